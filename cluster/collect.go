@@ -22,7 +22,7 @@ const (
 	collectFor = 10 * time.Second
 	// collectMore is how long it waits for further cosignatures once it has k.
 	collectMore = 300 * time.Millisecond
-	// collectJoining is how long it waits for them while a joining node is alive.
+	// collectJoining is how long it waits for them while a change of the committee is pending, and its new nodes are alive.
 	collectJoining = time.Second
 	// pollFor is how long a peer may wait for its own signature before it answers.
 	pollFor = 2 * time.Second
@@ -118,7 +118,8 @@ func (c *cosignatureCollector) collect(ctx context.Context, cut fsm.Cut) bool {
 	nodes := append(f.members.cosigners(cut.Size), joining...)
 	t := &cutCosignatures{cut: cut, policy: f.members.policyAt(cut.Size)}
 	patience := collectMore
-	if slices.ContainsFunc(joining, func(m fsm.Member) bool { return c.alive(m.Name) }) {
+	absent := func(m fsm.Member) bool { return !c.alive(m.Name) }
+	if f.members.changePending() && !slices.ContainsFunc(joining, absent) {
 		patience = collectJoining
 	}
 	votes := make(chan *cosignedRoot, len(nodes))
@@ -155,8 +156,8 @@ func (c *cosignatureCollector) collect(ctx context.Context, cut fsm.Cut) bool {
 	return c.publish(t)
 }
 
-// requestCosignature requests one node's cosignature. It gives up when ctx ends, or when
-// the node has signed a later cut without signing this one.
+// requestCosignature requests one node's cosignature. It gives up when ctx ends, when the
+// node has left the committee, or when it has signed a later cut without signing this one.
 func (c *cosignatureCollector) requestCosignature(ctx context.Context, m fsm.Member, cut fsm.Cut) *cosignedRoot {
 	f := c.finality
 	if m.Name == c.self {
@@ -177,7 +178,7 @@ func (c *cosignatureCollector) requestCosignature(ctx context.Context, m fsm.Mem
 			}
 			f.log.Warn("a peer sent an invalid cosignature", "peer", m.Name, "size", answer.Size)
 		}
-		if !pause(ctx, callPause) {
+		if !f.members.mayCall(m.Name) || !pause(ctx, callPause) {
 			return nil
 		}
 	}

@@ -77,8 +77,9 @@ type Config struct {
 
 // A Join admits a node that genesis does not name.
 type Join struct {
-	// Command is the committee's decision. It contains the log key, sealed for this node.
-	Command fsm.ReplaceNode
+	// Cluster and Newcomer come from the committee's decision, which contains the log key, sealed for this node.
+	Cluster [16]byte
+	fsm.Newcomer
 	// Peers are current members that genesis does not name either. The node first
 	// contacts these and the members in genesis, and learns the other members from them.
 	Peers []genesis.Node
@@ -174,19 +175,19 @@ func (c Config) findNode() (genesis.Node, *genesis.SealedKey, error) {
 		return c.Genesis.Nodes[index], nil, nil
 	}
 	if c.Join == nil {
-		return genesis.Node{}, nil, errors.New("this node is not a member of the cluster: neither genesis nor a replace_node command names its key")
+		return genesis.Node{}, nil, errors.New("this node is not a member of the cluster: neither genesis nor a command of the committee names its key")
 	}
-	self, err := c.Join.Command.Node.Open()
+	self, err := c.Join.Node.Open()
 	if err != nil {
-		return genesis.Node{}, nil, fmt.Errorf("read the replace_node command: %w", err)
+		return genesis.Node{}, nil, fmt.Errorf("read the command that admits this node: %w", err)
 	}
 	switch {
 	case self.NodeKey != key:
-		return genesis.Node{}, nil, fmt.Errorf("the replace_node command admits node %s with a key that is not this node's", self.Name)
-	case c.Join.Command.Cluster != c.Genesis.Cluster:
-		return genesis.Node{}, nil, fmt.Errorf("the replace_node command belongs to cluster %x, the genesis to cluster %s", c.Join.Command.Cluster, c.Genesis.ClusterID())
+		return genesis.Node{}, nil, fmt.Errorf("the command admits node %s with a key that is not this node's", self.Name)
+	case c.Join.Cluster != c.Genesis.Cluster:
+		return genesis.Node{}, nil, fmt.Errorf("the command belongs to cluster %x, the genesis to cluster %s", c.Join.Cluster, c.Genesis.ClusterID())
 	}
-	return self, &c.Join.Command.SealedLogKey, nil
+	return self, &c.Join.SealedLogKey, nil
 }
 
 // timeScale returns the factor by which periodic checks are slower than usual. Raft's timeout is long for

@@ -50,6 +50,7 @@
 //	place.go                                 and their place in Raft's log
 //	backfill.go missing.go staging.go        leaves fetched from peers
 //	members.go membersfile.go reconcile.go   members, and Raft's configuration
+//	electorate.go                            the votes that count while the size changes
 //	firststart.go join.go removal.go         new, joining and replaced nodes,
 //	oldcopy.go                               and old copies of a directory
 //	survivor.go newera.go                    recovery by new nodes, in a new era
@@ -208,6 +209,9 @@
 // A joining node first becomes a non-voter. When the change takes effect, it gets a vote and
 // the replaced node is removed; a dead node is removed first. A leader that was replaced
 // transfers the leadership once the new node has its vote.
+//
+// When the size changes, Raft's guard follows one vote at a time (electorate.go). A node that
+// leaves without a successor ends like a replaced one.
 //
 // A node with an empty disk may have forgotten its votes and signatures. At the first start
 // of a cluster all nodes of genesis must answer once that they are new. Later an empty node

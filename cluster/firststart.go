@@ -69,7 +69,7 @@ const replaceAdvice = "replace it by a new node with a new name and new keys " +
 // cluster only delays it: the waiting nodes name the peer.
 type firstStart struct {
 	self       string
-	faulty     uint32 // f
+	faulty     int // f
 	peers      []string
 	calls      *peerClient
 	waitingFor *atomic.Pointer[string] // the condition it waits for, for the node's status
@@ -172,12 +172,12 @@ func (f *firstStart) decide(replies []startReply) (allowed bool, waiting []strin
 	case len(seen) >= needed:
 		return false, nil, &EmptiedDirError{f.self, strings.Join(seen, " and ")}
 	}
-	return unseen >= needed && len(seen) <= int(f.faulty), waiting, nil
+	return unseen >= needed && len(seen) <= f.faulty, waiting, nil
 }
 
 // matchingAnswers returns how many of its peers must give the same answer before a node without a state believes it.
 // At least one of them is honest if at most f lie, and no peer is believed alone unless it is the only one.
-func matchingAnswers(faulty uint32, peers int) int { return min(peers, max(2, int(faulty)+1)) }
+func matchingAnswers(faulty, peers int) int { return min(peers, max(2, faulty+1)) }
 
 // start sends the question to one peer.
 func (c *peerClient) start(ctx context.Context, member string, q startQuestion) (a startAnswer, err error) {
@@ -266,7 +266,7 @@ func (n *Node) awaitStart(ctx context.Context) error {
 		return n.fetchMembers(ctx)
 	}
 	f := &firstStart{
-		self: n.self.Name, faulty: n.config.Genesis.Faulty, peers: n.members.peers(), calls: n.calls, waitingFor: &n.waitingFor, log: n.config.Logger,
+		self: n.self.Name, faulty: n.members.faulty(), peers: n.members.peers(), calls: n.calls, waitingFor: &n.waitingFor, log: n.config.Logger,
 	}
 	return f.await(ctx)
 }

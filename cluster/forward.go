@@ -114,7 +114,7 @@ func (n *Node) checkAnswer(ctx context.Context, leader string, c *fsm.Command, a
 	n.forwards.recordClaim(a.Outcome)
 	unknown := Answer{ID: a.ID, Err: &UnknownOutcome{ID: a.ID}}
 	if !n.knowsOutcome(ctx, a.Outcome) {
-		if n.config.Genesis.Faulty > 0 {
+		if n.members.faulty() > 0 {
 			return unknown
 		}
 		return a
@@ -141,7 +141,7 @@ func (n *Node) checkRefusal(leader string, c *fsm.Command, a Answer) Answer {
 		return a
 	}
 	n.forwards.remove(a.ID)
-	if n.config.Genesis.Faulty == 0 {
+	if n.members.faulty() == 0 {
 		return a
 	}
 	if a.Refusal != nil {
@@ -156,7 +156,7 @@ func (n *Node) checkRefusal(leader string, c *fsm.Command, a Answer) Answer {
 // knowsOutcome reports whether this node can compare an outcome with its own. With f > 0 it waits until it has applied
 // the entry.
 func (n *Node) knowsOutcome(ctx context.Context, o *fsm.Outcome) bool {
-	if n.config.Genesis.Faulty == 0 {
+	if n.members.faulty() == 0 {
 		return o.Entry <= n.View().Number()
 	}
 	return n.WaitApplied(ctx, o.Entry) == nil && n.replica.journalComplete()

@@ -365,14 +365,14 @@ func TestPeerMonitor(t *testing.T) {
 		{"behind and stuck", 5, 0, 2 * stuckAfter, false},
 		{"further than there are numbers", math.MaxUint64, 0, 0, false},
 	} {
-		f := newPeerMonitor(defaultRaftTimeout, 0, func(peer string) bool { return peer != "joiner" })
+		f := newPeerMonitor(defaultRaftTimeout, func() int { return 0 }, func(peer string) bool { return peer != "joiner" })
 		f.record("peer", Status{Entry: tc.entry}, now.Add(-tc.before))
 		f.record("peer", Status{Entry: tc.entry}, now.Add(-tc.heard))
 		if got := f.shouldWait(proposed, now); got != tc.want {
 			t.Errorf("%s: %v", tc.name, got)
 		}
 	}
-	f := newPeerMonitor(defaultRaftTimeout, 0, func(peer string) bool { return peer != "joiner" })
+	f := newPeerMonitor(defaultRaftTimeout, func() int { return 0 }, func(peer string) bool { return peer != "joiner" })
 	if f.shouldWait(proposed, now) {
 		t.Error("a leader without any status waits")
 	}
@@ -386,7 +386,7 @@ func TestPeerMonitor(t *testing.T) {
 		{10 * defaultRaftTimeout, silentAfter + time.Second, true, false},
 		{10 * defaultRaftTimeout, 11 * silentAfter, false, true},
 	} {
-		f := newPeerMonitor(tc.raftTimeout, 0, func(string) bool { return true })
+		f := newPeerMonitor(tc.raftTimeout, func() int { return 0 }, func(string) bool { return true })
 		if f.unresponsive("peer") || f.alive("peer") {
 			t.Error("a peer that never answered is unresponsive, or alive")
 		}
@@ -419,7 +419,7 @@ func TestPatienceWithFollowers(t *testing.T) {
 		{"it is near now and then", 40, false},
 		{"it trails half of the time", 2, true},
 	} {
-		f := newPeerMonitor(defaultRaftTimeout, 0, func(string) bool { return true })
+		f := newPeerMonitor(defaultRaftTimeout, func() int { return 0 }, func(string) bool { return true })
 		now, held := time.Now(), 0
 		const looks = 4_000
 		for i := range looks {

@@ -35,18 +35,18 @@ func (n *Node) fetchMembers(ctx context.Context) error {
 			case !known || m.NodeKey != n.self.NodeKey:
 				refused = append(refused, peer+" (has not applied the command yet)")
 			case m.Standing() == fsm.Retired:
-				refused = append(refused, peer+" (reports that the replacement was cancelled)")
+				refused = append(refused, peer+" (reports that its joining was cancelled)")
 			default:
 				lists = append(lists, answer.file)
 				refused = append(refused, peer+" (admits it, but not enough others have the same member list)")
 			}
 		}
-		if agreed, ok := agreedList(lists, matchingAnswers(n.config.Genesis.Faulty, len(replies))); ok {
+		if agreed, ok := agreedList(lists, matchingAnswers(n.members.faulty(), len(replies))); ok {
 			n.waitingFor.Store(nil)
 			return n.members.adoptFromPeer(agreed)
 		}
 		slices.Sort(refused)
-		text := "for the committee's replace_node command to take effect: " + strings.Join(refused, ", ")
+		text := "for the committee's decision to admit it: " + strings.Join(refused, ", ")
 		n.waitingFor.Store(&text)
 		if text != lastLogged {
 			n.config.Logger.Info("this node is joining and waits "+text, "node", n.self.Name)
@@ -63,7 +63,7 @@ func agreedList(lists []membersFile, needed int) (agreed membersFile, ok bool) {
 	for _, l := range lists {
 		same := 0
 		for _, other := range lists {
-			if slices.EqualFunc(l.Members, other.Members, sameMember) {
+			if slices.EqualFunc(l.Members, other.Members, sameMember) && slices.EqualFunc(l.Changes, other.Changes, sameChange) {
 				same++
 			}
 		}
@@ -79,6 +79,11 @@ func agreedList(lists []membersFile, needed int) (agreed membersFile, ok bool) {
 func sameMember(a, b fsm.Member) bool {
 	a.Seen, a.DisplayName = b.Seen, b.DisplayName
 	return a == b
+}
+
+// sameChange compares all fields that decide who counts.
+func sameChange(a, b fsm.Change) bool {
+	return a.Standing == b.Standing && a.Ended == b.Ended && a.Faulty == b.Faulty && slices.Equal(a.Old, b.Old) && slices.Equal(a.New, b.New)
 }
 
 // A membersReply is a peer's member list, or the error of the request.

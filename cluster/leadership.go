@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -167,7 +166,7 @@ func (l *leadership) markCut(e *fsm.Entry) {
 	}
 	e.Cut = view.NeedsCut() && l.cutLimiter.allow()
 	c := l.collector.collected.Load()
-	if c != nil && fitsHeader(view, c) && (l.completesChange(view, e, c) || e.Cut && c.Cut > view.Final().Number) {
+	if c != nil && fitsHeader(view, c) && (completesChange(view, e, c) || e.Cut && c.Cut > view.Final().Number) {
 		e.Cosigned = c
 	}
 }
@@ -181,21 +180,9 @@ func fitsHeader(view *fsm.View, c *fsm.Cosigned) bool {
 }
 
 // completesChange reports whether the entry can put the pending change of the committee
-// into effect. The entry must be a tick, and its cosignatures must include the new node's
-// and belong to a cut that covers the decision. It does not matter whether an earlier
-// entry carried the other cosignatures.
-func (l *leadership) completesChange(view *fsm.View, e *fsm.Entry, c *fsm.Cosigned) bool {
-	pending, ok := view.Pending()
-	if !ok || len(e.ClockStatements) == 0 {
-		return false
-	}
-	return bringsIntoEffect(view, pending, c)
-}
-
-// bringsIntoEffect reports whether the new node is among the cosigners of a cut that covers the decision.
-func bringsIntoEffect(view *fsm.View, pending fsm.Change, c *fsm.Cosigned) bool {
-	cut, _ := view.CutNumbered(c.Cut)
-	return cut.Size > pending.Decided && slices.ContainsFunc(c.Signatures, func(sig fsm.Cosignature) bool { return sig.Node == pending.New })
+// into effect. It does not matter whether an earlier entry carried some of the cosignatures.
+func completesChange(view *fsm.View, e *fsm.Entry, c *fsm.Cosigned) bool {
+	return len(e.ClockStatements) > 0 && view.CompletesChange(c)
 }
 
 // awaitOutcome waits for a proposed entry. If it is applied, its callers have been

@@ -46,21 +46,18 @@ type leaderWatch struct {
 	waits  time.Duration // how long a cut has waited to become final
 	undone time.Duration // how long Raft's configuration has differed from the state
 	change time.Duration // how long a change of the committee has been pending
-	joined bool          // the new node signs, so the change can take effect
+	joined bool          // the necessary nodes sign, so the change can take effect
 }
 
 // watchLeader checks the leader until ctx ends.
 func (n *Node) watchLeader(ctx context.Context) {
-	if n.config.Genesis.Faulty == 0 {
-		return
-	}
 	collector := &cosignatureCollector{
 		finality: n.finality, calls: n.calls, self: n.self.Name, alive: n.monitor.alive, onFinal: func(fsm.Cut) {},
 	}
 	w := leaderWatch{leniency: 1, checked: time.Now()}
 	var blamed time.Time
 	interval := dutyCheck * n.config.timeScale()
-	for pause(ctx, interval) {
+	for n.members.awaitFaulty(ctx) && pause(ctx, interval) {
 		now, leader := time.Now(), n.leader()
 		passed := min(now.Sub(w.checked), 2*interval) // this process may have been paused
 		w.checked = now
@@ -134,7 +131,7 @@ func (n *Node) neglected(ctx context.Context, w *leaderWatch, collector *cosigna
 		return "it does not bring Raft's configuration into line"
 	case w.change > limit && w.waits < limit/2: // cuts do become final
 		// The new node may have been ready only for a moment. So the leader gets more time.
-		ready := collector.collect(ctx, view.Cut()) && collector.signedByNew(view)
+		ready := collector.collect(ctx, view.Cut()) && collector.completesChange(view)
 		if ready && w.joined {
 			return "it does not bring a change of the committee into effect"
 		}
@@ -143,11 +140,10 @@ func (n *Node) neglected(ctx context.Context, w *leaderWatch, collector *cosigna
 	return ""
 }
 
-// signedByNew reports whether the collected cosignatures can bring the pending change of the committee into effect.
-func (c *cosignatureCollector) signedByNew(view *fsm.View) bool {
-	pending, ok := view.Pending()
+// completesChange reports whether the collected cosignatures can bring the pending change of the committee into effect.
+func (c *cosignatureCollector) completesChange(view *fsm.View) bool {
 	signed := c.collected.Load()
-	return ok && signed != nil && bringsIntoEffect(view, pending, signed)
+	return signed != nil && view.CompletesChange(signed)
 }
 
 // blameLeader stops following a leader for a while.

@@ -88,7 +88,7 @@ func TestLiarMisleadsJoiningNode(t *testing.T) {
 			}
 			return file
 		})
-		joining, err := c.joins[next].Command.Node.Open()
+		joining, err := c.joins[next].Node.Open()
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -36,8 +36,9 @@ type memberList struct {
 	mu       sync.Mutex
 	entry    uint64       // number of the entry that this list comes from
 	members  []fsm.Member // by seat
-	fromPeer bool         // the list comes from a peer, and no state of this node has confirmed it
-	servers  []string     // members of Raft's configuration
+	changes  []fsm.Change
+	fromPeer bool     // the list comes from a peer, and no state of this node has confirmed it
+	servers  []string // members of Raft's configuration
 	// contacts are the nodes that a joining node may contact before it has a member list.
 	// They include the node itself.
 	contacts []genesis.Node
@@ -48,7 +49,7 @@ type memberList struct {
 // a node that replays its log passes old states again. The list is on disk when
 // adoptState returns, so no decision that relies on it can outlive it.
 func (l *memberList) adoptState(view *fsm.View) error {
-	return l.replace(membersFile{Entry: view.Number(), Members: view.Members()})
+	return l.replace(membersFile{Entry: view.Number(), Members: view.Members(), Changes: view.Changes()})
 }
 
 // adoptFromPeer replaces the list by that of a peer, for a node without a state.
@@ -82,7 +83,7 @@ func (l *memberList) replace(next membersFile) error {
 	if err != nil {
 		return fmt.Errorf("save the member list: %w", err)
 	}
-	l.entry, l.members, l.fromPeer = next.Entry, next.Members, next.FromPeer
+	l.entry, l.members, l.changes, l.fromPeer = next.Entry, next.Members, next.Changes, next.FromPeer
 	l.updatePort()
 	return nil
 }
@@ -96,7 +97,7 @@ func (l *memberList) replacedBy(next membersFile) bool {
 	if l.fromPeer {
 		return next.FromPeer || slices.ContainsFunc(next.Members, func(m fsm.Member) bool { return m.Name == l.self })
 	}
-	return next.Entry >= l.entry && !slices.Equal(l.members, next.Members)
+	return next.Entry >= l.entry && (!slices.Equal(l.members, next.Members) || !slices.EqualFunc(l.changes, next.Changes, sameChange))
 }
 
 // follow stores the members of Raft's configuration.
@@ -189,7 +190,7 @@ func (l *memberList) mayCall(name string) bool {
 func (l *memberList) file() membersFile {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return membersFile{Entry: l.entry, Members: l.members}
+	return membersFile{Entry: l.entry, Members: l.members, Changes: l.changes}
 }
 
 // all returns all members there ever were, by seat.
@@ -246,11 +247,37 @@ func (l *memberList) joining() []fsm.Member {
 
 // policyAt returns the policy that verifies a checkpoint of that size.
 func (l *memberList) policyAt(size uint64) proof.Policy {
+	list := l.file()
 	var nodes []genesis.Node
-	for _, m := range l.cosigners(size) {
-		nodes = append(nodes, m.Node)
+	for _, m := range list.Members {
+		if m.CountsAt(size) {
+			nodes = append(nodes, m.Node)
+		}
 	}
-	return l.genesis.PolicyOf(nodes)
+	return l.genesis.PolicyOf(nodes, fsm.FaultyAt(l.genesis, list.Changes, size))
+}
+
+// faulty returns f: how many of the active members may lie.
+func (l *memberList) faulty() int { return int(fsm.FaultyAt(l.genesis, l.file().Changes, fsm.NoEnd)) }
+
+// changePending reports whether a change of the committee waits for cosignatures.
+func (l *memberList) changePending() bool {
+	return slices.ContainsFunc(l.file().Changes, func(c fsm.Change) bool { return c.Standing == proof.PolicyPending })
+}
+
+// awaitFaulty waits until members may lie, and reports whether ctx is still active.
+func (l *memberList) awaitFaulty(ctx context.Context) bool {
+	for {
+		changed := l.changed.next()
+		if l.faulty() > 0 {
+			return true
+		}
+		select {
+		case <-ctx.Done():
+			return false
+		case <-changed:
+		}
+	}
 }
 
 // runPerPeer runs f for every peer, for as long as it is a peer, until ctx ends.

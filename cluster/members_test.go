@@ -115,7 +115,7 @@ func TestToldMembersGiveWay(t *testing.T) {
 		c.awaitFinal(leader, 1)
 		note := c.members[leader].Checkpoint()
 
-		self, err := c.joins[fresh].Command.Node.Open()
+		self, err := c.joins[fresh].Node.Open()
 		if err != nil {
 			t.Fatal(err)
 		}

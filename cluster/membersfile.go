@@ -18,6 +18,7 @@ import (
 type membersFile struct {
 	Entry    uint64       `json:"entry,string"`
 	Members  []fsm.Member `json:"members"`
+	Changes  []fsm.Change `json:"changes,omitempty"`
 	FromPeer bool         `json:"told,omitempty"` // only on disk: see memberList
 }
 
@@ -77,6 +78,6 @@ func openMemberList(path string, self genesis.Node, g *genesis.Signed, join *Joi
 	if err != nil {
 		return nil, fmt.Errorf("%s is damaged: %w; %s", path, err, replaceAdvice)
 	}
-	r.entry, r.members, r.fromPeer = file.Entry, file.Members, file.FromPeer
+	r.entry, r.members, r.changes, r.fromPeer = file.Entry, file.Members, file.Changes, file.FromPeer
 	return r, nil
 }

@@ -89,7 +89,7 @@ func New(c Config) (*Node, error) {
 		config: c, dir: dataDir(c.Dir), self: self, disk: newDiskWatch(c.Dir, c.DiskTimeout),
 		pending: newPendingCommands(), verifier: newVerifier(), limiter: ratelimit.New(c.Limits),
 		uselessCommands: rate.NewLimiter(uselessPerSecond, uselessBurst),
-		raftHeld:        newRaftHold(c.Genesis.Faulty), raftStopped: make(chan struct{}), failed: make(chan error, 1),
+		raftStopped:     make(chan struct{}), failed: make(chan error, 1),
 	}
 	if err := n.open(logKey); err != nil {
 		return nil, errors.Join(err, n.closeStores())
@@ -115,7 +115,8 @@ func (n *Node) open(logKey ed25519.PrivateKey) error {
 		return err
 	}
 	n.useMovedPeers()
-	n.monitor = newPeerMonitor(n.config.RaftTimeout, max(1, int(g.Faulty)), n.members.isActive)
+	n.raftHeld = newRaftHold(n.members.faulty())
+	n.monitor = newPeerMonitor(n.config.RaftTimeout, func() int { return max(1, n.members.faulty()) }, n.members.isActive)
 	if err := n.openLastBackup(); err != nil {
 		return err
 	}

@@ -157,8 +157,8 @@ type raftHold struct {
 	confirmed map[string]bool
 }
 
-func newRaftHold(faulty uint32) *raftHold {
-	return &raftHold{needed: int(faulty) + 1, released: make(chan struct{}), confirmed: map[string]bool{}}
+func newRaftHold(faulty int) *raftHold {
+	return &raftHold{needed: faulty + 1, released: make(chan struct{}), confirmed: map[string]bool{}}
 }
 
 // confirm counts the confirmation of a peer. It returns true for the one that releases Raft.

@@ -63,15 +63,15 @@ type peerMonitor struct {
 	changed   signal        // fires when a status request has been answered or has failed
 	timeScale time.Duration // factor by which all times are longer than usual
 
-	// ignored is how many of the slowest peers never slow the leader. Some may only claim to lag.
-	ignored  int
+	// ignored returns how many of the slowest peers never slow the leader. Some may only claim to lag.
+	ignored  func() int
 	isActive func(peer string) bool // whether a peer is an active member
 
 	mu    sync.Mutex
 	peers map[string]peerRecord
 }
 
-func newPeerMonitor(raftTimeout time.Duration, ignored int, isActive func(peer string) bool) *peerMonitor {
+func newPeerMonitor(raftTimeout time.Duration, ignored func() int, isActive func(peer string) bool) *peerMonitor {
 	return &peerMonitor{
 		timeScale: max(1, raftTimeout/defaultRaftTimeout), ignored: ignored, isActive: isActive, peers: make(map[string]peerRecord),
 	}
@@ -161,7 +161,7 @@ func (m *peerMonitor) shouldWait(proposed uint64, now time.Time) bool {
 		m.peers[name] = r
 		wait = wait || trails && r.patienceUsed < most
 	}
-	return wait && slow > m.ignored
+	return wait && slow > m.ignored()
 }
 
 // list returns the last status of each named peer.

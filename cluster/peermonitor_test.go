@@ -21,7 +21,7 @@ func TestLeaderIgnoresSlowestFollower(t *testing.T) {
 		{"one lags and one is dead", lagging, near, FreshStatus, true},
 		{"one is dead", near, near, FreshStatus, false},
 	} {
-		m := newPeerMonitor(defaultRaftTimeout, 1, func(string) bool { return true })
+		m := newPeerMonitor(defaultRaftTimeout, func() int { return 1 }, func(string) bool { return true })
 		m.record("a", c.a, now)
 		m.record("b", c.b, now.Add(-c.silence))
 		if got := m.shouldWait(proposed, now); got != c.want {

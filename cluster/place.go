@@ -81,7 +81,7 @@ func (n *Node) servePlace(w http.ResponseWriter, r *http.Request) error {
 // checkPlace implements snapshotHost. It returns an error unless f members other than the leader confirm that there were
 // so many leaves after an entry of Raft's log, which has that term.
 func (n *Node) checkPlace(x place) error {
-	leader, missing := n.leader(), int(n.config.Genesis.Faulty)
+	leader, missing := n.leader(), n.members.faulty()
 	var failed []error
 	for _, peer := range n.members.peers() {
 		if missing == 0 {

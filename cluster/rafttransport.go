@@ -58,16 +58,6 @@ func (n *Node) newTransport() raft.Transport {
 	})
 }
 
-// electorate returns the members whose votes elect leaders.
-func (n *Node) electorate() raftguard.Committee {
-	g := n.config.Genesis
-	c := raftguard.Committee{Needed: int(g.Cosigners), Faulty: int(g.Faulty)}
-	for _, m := range n.members.all() {
-		c.Members = append(c.Members, raftguard.Member{Name: m.Name, Key: m.NodeKey, Active: m.Standing() == fsm.Active})
-	}
-	return c
-}
-
 // raftTerm returns Raft's term, also before Raft is opened.
 func (n *Node) raftTerm() uint64 {
 	if run := n.consensus.current.Load(); run != nil {
@@ -98,5 +88,5 @@ func (n *Node) progress() uint64 {
 		}
 	}
 	slices.Sort(entries)
-	return entries[max(0, len(entries)-1-int(n.config.Genesis.Faulty))]
+	return entries[max(0, len(entries)-1-n.members.faulty())]
 }

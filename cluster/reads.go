@@ -314,7 +314,7 @@ func (n *Node) readIndex(ctx context.Context, linearizable bool) (uint64, error)
 	defer cancel()
 	go n.cancelWithoutLeader(ctx, leader, cancel)
 	before := n.View().Number()
-	if n.config.Genesis.Faulty > 0 {
+	if n.members.faulty() > 0 {
 		// Others may have applied more. An entry that only the leader knows cannot be checked: it can hide the newest ones
 		// until these nodes have exchanged their status.
 		before = max(before, n.progress())

@@ -78,7 +78,7 @@ func nextStep(members []fsm.Member, configuration raft.Configuration, self strin
 }
 
 // errReplaced ends the leadership of a node that was replaced.
-var errReplaced = errors.New("this node was replaced and hands over the lead")
+var errReplaced = errors.New("this node leaves the committee and hands over the lead")
 
 // reconcile changes Raft's configuration to match the state, one change at a time, until
 // ctx ends. Only a leadership does this: it began behind Raft's barrier, so the state it

@@ -115,7 +115,7 @@ const defaultLiarFor = time.Hour
 // authorOf returns the leader that logged an entry, or "". Without its signature, only the present leader can be named.
 func (n *Node) authorOf(a *appliedEntry) string {
 	var l raft.Log
-	if n.config.Genesis.Faulty > 0 && n.raftStore.GetLog(a.index, &l) == nil {
+	if n.members.faulty() > 0 && n.raftStore.GetLog(a.index, &l) == nil {
 		return n.guard.AuthorOf(&l)
 	}
 	if r := n.raft.Load(); r != nil && r.CurrentTerm() == a.term {

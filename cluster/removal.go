@@ -30,7 +30,9 @@ const (
 // again.
 type RemovedError struct {
 	Node string `json:"node"`
-	By   string `json:"replaced_by"` // "" if the node never joined
+	By   string `json:"replaced_by"` // "" if the node never joined, or has no successor
+	// Shrunk reports that the node has left because the committee became smaller.
+	Shrunk bool `json:"shrunk,omitempty"`
 	// Size is the journal size from which on the node does not count.
 	Size uint64 `json:"size,string"`
 	// Era is the id of a new era that continues without the node, if that is the reason.
@@ -42,8 +44,12 @@ func (e *RemovedError) Error() string {
 		return fmt.Sprintf("node %s belongs to a committee that was lost, and its owner has signed that new nodes continue in era %s: "+
 			"it must not run again; keep its directory as evidence", e.Node, e.Era)
 	}
+	if e.Shrunk {
+		return fmt.Sprintf("node %s was removed, as leaf %d says: it has left the committee for good and must not run again; "+
+			"keep its directory for as long as you keep records", e.Node, e.Size-1)
+	}
 	if e.By == "" {
-		return fmt.Sprintf("node %s does not join the committee: its replace_node was cancelled or superseded, as leaf %d says; "+
+		return fmt.Sprintf("node %s does not join the committee: the command that admits it was cancelled or superseded, as leaf %d says; "+
 			"its directory is of no more use, and a new attempt needs a new name and new keys", e.Node, e.Size-1)
 	}
 	return fmt.Sprintf("node %s was replaced by %s, as leaf %d says: it has left the committee for good and must not run again; "+
@@ -87,7 +93,7 @@ func (n *Node) followConfiguration(ctx context.Context) {
 		}
 		removed := removalFrom(n.View().Members(), n.self.Name)
 		if removed != nil && leave == nil {
-			n.config.Logger.Info("this node was replaced and is leaving the committee", "replaced_by", removed.By, "leaf", removed.Size-1)
+			n.config.Logger.Info("this node is leaving the committee", "replaced_by", removed.By, "leaf", removed.Size-1)
 			timer := time.NewTimer(removalTimeout)
 			defer timer.Stop()
 			leave = timer.C
@@ -146,7 +152,7 @@ func (n *Node) watchRemoval(ctx context.Context) {
 			}
 			found := answer.removal(m)
 			by := fmt.Sprintf("%s at %d", found.By, found.Size)
-			if votes[by]++; votes[by] >= n.View().K() {
+			if votes[by]++; votes[by] >= n.electorate().Needed {
 				removed = found
 			}
 		}
@@ -187,5 +193,6 @@ func (r membersReply) removal(old fsm.Member) *RemovedError {
 			removed.By = m.Name
 		}
 	}
+	removed.Shrunk = removed.By == "" && old.From != fsm.NoEnd
 	return removed
 }

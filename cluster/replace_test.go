@@ -23,7 +23,7 @@ import (
 // name returns the name of node i.
 func (c *committee) name(i int) string {
 	if join := c.joins[i]; join != nil {
-		n, err := join.Command.Node.Open()
+		n, err := join.Node.Open()
 		if err != nil {
 			c.t.Fatal(err)
 		}
@@ -35,6 +35,14 @@ func (c *committee) name(i int) string {
 // addReplacement creates a node that replaces another, and the command that admits it.
 // peers are members that genesis does not name.
 func (c *committee) addReplacement(old string, peers ...int) (int, *fsm.Command) {
+	c.t.Helper()
+	i := c.addNewcomer(peers...)
+	body := fsm.ReplaceNode{ThresholdHeader: c.threshold(), Old: old, Node: c.joins[i].Node, SealedLogKey: c.joins[i].SealedLogKey}
+	return i, c.command(body, "replace_node", "alice", "bob")
+}
+
+// addNewcomer creates a node that genesis does not name.
+func (c *committee) addNewcomer(peers ...int) int {
 	c.t.Helper()
 	i := len(c.keys)
 	k := nodeKeys{node: newKey(c.t), cosigner: newKey(c.t)}
@@ -66,10 +74,9 @@ func (c *committee) addReplacement(old string, peers ...int) (int, *fsm.Command)
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	body := fsm.ReplaceNode{ThresholdHeader: c.threshold(), Old: old, Node: statement, SealedLogKey: sealed}
-	join := &Join{Command: body}
+	join := &Join{Cluster: c.genesis.Cluster, Newcomer: fsm.Newcomer{Node: statement, SealedLogKey: sealed}}
 	for _, p := range peers {
-		peer, err := c.joins[p].Command.Node.Open()
+		peer, err := c.joins[p].Node.Open()
 		if err != nil {
 			c.t.Fatal(err)
 		}
@@ -80,7 +87,7 @@ func (c *committee) addReplacement(old string, peers ...int) (int, *fsm.Command)
 	}
 	c.joins[i] = join
 	c.keys, c.sockets, c.members = append(c.keys, k), append(c.sockets, listener), append(c.members, nil)
-	return i, c.command(body, "replace_node", "alice", "bob")
+	return i
 }
 
 // servers returns the members of Raft's configuration on a node, with their suffrage.
@@ -185,7 +192,7 @@ func TestReplaceDeadNode(t *testing.T) {
 				fresh, cmd := c.addReplacement(c.name(gone))
 				started := time.Now()
 				c.start(fresh)
-				c.awaitWaiting(fresh, "replace_node")
+				c.awaitWaiting(fresh, "decision to admit it")
 				c.must(leader, cmd)
 				var voters []int
 				for i := range c.members {

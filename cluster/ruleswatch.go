@@ -13,7 +13,7 @@ import (
 func (n *Node) watchRules(ctx context.Context) {
 	for {
 		answered := n.monitor.changed.next()
-		if err := unknownRules(n.monitor.list(n.members.peers()), int(n.config.Genesis.Faulty)+1); err != nil {
+		if err := unknownRules(n.monitor.list(n.members.peers()), n.members.faulty()+1); err != nil {
 			n.fail(err)
 			return
 		}

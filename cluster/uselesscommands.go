@@ -19,7 +19,7 @@ const (
 
 // watchUseless stops following a leader that fills the journals with refused commands.
 func (n *Node) watchUseless(a *appliedEntry) {
-	if n.config.Genesis.Faulty == 0 || a.index <= n.consensus.replayed.Load() {
+	if n.members.faulty() == 0 || a.index <= n.consensus.replayed.Load() {
 		return
 	}
 	count := 0

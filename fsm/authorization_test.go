@@ -35,6 +35,8 @@ var authorized = map[string][]string{
 	"set_oracle_weight":    {"admin"},
 	"set_market":           {"admin"},
 	"deposit":              {"admin"},
+	"add_nodes":            {"admin"},
+	"remove_nodes":         {"admin"},
 	"replace_node":         {"admin"},
 	"cancel_replacement":   {"admin"},
 	"rollback":             {"admin"},

@@ -110,7 +110,7 @@ func (m *Machine) checkCosigned(c *Cosigned) bool {
 			counted++
 		}
 	}
-	return counted >= int(m.state.genesis.Cosigners)
+	return counted >= m.state.policyAt(cut.Size).K
 }
 
 func (s *state) checkpoint(c Cut) proof.Checkpoint {

@@ -21,7 +21,7 @@
 //     of a majority of the nodes.
 //   - A cut is a point in the journal at which all nodes sign the same root. A
 //     checkpoint is the signed statement of the journal's name, size and root there.
-//     It is final with the cosignatures of k nodes; genesis fixes k.
+//     It is final with the cosignatures of k nodes. Of n nodes, f may lie, and k = floor((n+f)/2)+1.
 //   - An era is the life of a committee from one founding of the cluster to the next.
 //   - A seat is the place of one node in the committee, numbered from 0.
 //   - A house is a group of voters with a quorum of its own.
@@ -91,6 +91,8 @@
 //	120  set_asset             threshold   threshold       admins
 //	121  set_display_name      threshold   threshold       admins
 //	122  raise_rules           threshold   threshold       admins
+//	123  add_nodes             threshold   threshold       admins
+//	124  remove_nodes          threshold   threshold       admins
 //
 // The table is append-only. A threshold command needs the signatures of several
 // admins; genesis fixes how many. The payload type of a command is
@@ -200,7 +202,7 @@
 //
 // The nodes of genesis have seats 0 to n-1; each later node gets the next number, and
 // no number is used twice. A member is joining, active or retired, in this order, and
-// never goes back. Exactly n members are active, and only they count: a majority of
+// never goes back. Exactly 3, 5 or 7 members are active, and only they count: a majority of
 // them for clock statements (no other node may make one), and k of them for
 // cosignatures.
 //
@@ -211,9 +213,13 @@
 // Another replace_node for the same old node supersedes it, and cancel_replacement
 // cancels it. Both retire the joining node, whose name and keys cannot be used again.
 //
+// add_nodes seats two new nodes, and remove_nodes retires two. f stays as it is, unless the
+// command has another one; it is at most floor((n-1)/3). cancel_replacement cancels these too.
+//
 // A change takes effect with the first tick whose header carries, for a cut that
 // includes the receipt of the decision, valid cosignatures of k nodes of the old
-// committee, of k nodes of the new one, and of the new node itself. It must be a tick
+// committee, of k nodes of the new one, and of the new node itself. A change of the
+// size needs all nodes of the new committee. It must be a tick
 // because a leader has only one pending tick: it requests the clocks for the next one
 // when all nodes know who is active. While a change is pending, a new cut is always
 // needed.
@@ -305,7 +311,7 @@
 //   - A payload has a maximum length, because JSON allows any white space: 1 KiB, or
 //     4 KiB if it has a short text such as a reason, an address or a reference. Only
 //     commands with lists or long texts (submit_readings, attest, propose, amend,
-//     register_meters, set_house, set_treasury, payout and record_payout) may fill a frame of 60 KiB. A longer payload is
+//     register_meters, set_house, set_treasury, payout, record_payout and add_nodes) may fill a frame of 60 KiB. A longer payload is
 //     malformed, and so is one above 4 KiB with more than three quarters of white space.
 //
 // # Snapshots
@@ -375,7 +381,7 @@
 //	settlementrules            settlements: their money, receipts and releases; settlementsums checks receipts
 //	marketrules                markets, meters, oracle weights and deposits
 //	keys, keyrules, principal  keys and principals, with displayname and providerrules
-//	members, changes           seats, and changes of the committee
+//	members, changes           seats, and changes of the committee, with changerules
 //	era                        new nodes continue after a recovery
 //	assetrules, displayname    how people write the money, and the names of members for people
 //	rules, nextrules*          rules by number, and how the committee activates the next ones

@@ -126,14 +126,14 @@ func (m *Machine) replayEra(leaf []byte) (*Result, error) {
 	return m.BeginEra(e)
 }
 
-// eraMembers returns the members that counted at a size, and the founding of their era.
-func (s *state) eraMembers(size uint64) (*genesis.Signed, []*member) {
+// eraAt returns the founding, the members and the changes of the era that has a size.
+func (s *state) eraAt(size uint64) (*genesis.Signed, []*member, []Change) {
 	for _, p := range s.past {
 		if size <= p.Size {
-			return p.Founding, p.members
+			return p.Founding, p.members, p.Changes
 		}
 	}
-	return s.genesis, s.members
+	return s.genesis, s.members, s.changes
 }
 
 // seats returns the number of seats that the cluster has used in all eras.
@@ -267,7 +267,7 @@ func (s *state) checkRecovery(e *genesis.SignedEra) error {
 
 // nodesAt returns the nodes that count at a size.
 func (s *state) nodesAt(size uint64) (nodes []proof.PolicyNode) {
-	_, members := s.eraMembers(size)
+	_, members, _ := s.eraAt(size)
 	for _, m := range members {
 		if m.CountsAt(size) {
 			nodes = append(nodes, m.InPolicy(m.Seat))

@@ -122,6 +122,10 @@ func (a *apply) thresholdRule(c *Command, signers []string) ([]Field, *Refusal) 
 		return a.deposit(body)
 	case *ReplaceNode:
 		return a.replaceNode(body)
+	case *AddNodes:
+		return a.addNodes(body)
+	case *RemoveNodes:
+		return a.removeNodes(body)
 	case *CancelReplacement:
 		return a.cancelReplacement(body)
 	case *Rollback:

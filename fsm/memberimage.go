@@ -44,8 +44,9 @@ func (m *Member) read(in *cryptobyte.String) bool {
 }
 
 func (c Change) add(b *cryptobyte.Builder) {
-	b.AddUint8(c.Old)
-	b.AddUint8(c.New)
+	addText(b, string(c.Old))
+	addText(b, string(c.New))
+	b.AddUint32(c.Faulty)
 	addText(b, c.Standing)
 	b.AddUint64(c.Decided)
 	b.AddUint64(c.Ended)
@@ -54,8 +55,11 @@ func (c Change) add(b *cryptobyte.Builder) {
 }
 
 func (c *Change) read(in *cryptobyte.String) bool {
-	return in.ReadUint8(&c.Old) && in.ReadUint8(&c.New) && readText(in, &c.Standing) &&
+	var leaving, joining string
+	ok := readText(in, &leaving) && readText(in, &joining) && in.ReadUint32(&c.Faulty) && readText(in, &c.Standing) &&
 		in.ReadUint64(&c.Decided) && in.ReadUint64(&c.Ended) && c.Cut.read(in) && in.ReadUint64(&c.Header)
+	c.Old, c.New = []uint8(leaving), []uint8(joining)
+	return ok
 }
 
 // loadEra reads the row of an era. The members and changes before it are those of the era
@@ -120,9 +124,6 @@ func (s *state) consistentEra(e *genesis.SignedEra, before PastEra) error {
 }
 
 func (r eraRecord) check() error {
-	if len(r.members) != len(r.founding.Nodes)+len(r.changes) {
-		return fmt.Errorf("%d members of %d nodes and %d changes", len(r.members), len(r.founding.Nodes), len(r.changes))
-	}
 	expected := make([]Member, 0, len(r.members))
 	for _, n := range r.founding.Nodes {
 		expected = append(expected, Member{Node: n, From: r.from, Until: NoEnd})
@@ -133,18 +134,14 @@ func (r eraRecord) check() error {
 		if err := r.checkChange(c, leaf, last); err != nil {
 			return err
 		}
-		if int(c.Old) >= len(expected) || int(c.New) != len(expected) || expected[c.Old].Standing() != Active {
-			return fmt.Errorf("change %d replaces seat %d by seat %d", c.Number, c.Old, c.New)
+		if !fitsSeats(c, expected, FaultyAt(r.founding, r.changes[:i], NoEnd)) {
+			return fmt.Errorf("change %d replaces the seats %v by %v, with f = %d", c.Number, c.Old, c.New, c.Faulty)
 		}
 		leaf = max(c.Decided, c.Ended)
-		joined := Member{From: NoEnd, Until: NoEnd}
-		switch c.Standing {
-		case proof.PolicyEffective:
-			expected[c.Old].Until, joined.From = c.Ended+1, c.Ended+1
-		case proof.PolicyCancelled, proof.PolicySuperseded:
-			joined.Until = c.Ended + 1
-		}
-		expected = append(expected, joined)
+		expected = seatsAfter(c, expected)
+	}
+	if len(r.members) != len(expected) {
+		return fmt.Errorf("%d members, and the changes lead to %d", len(r.members), len(expected))
 	}
 	for i, want := range expected {
 		m := r.members[i]
@@ -153,6 +150,43 @@ func (r eraRecord) check() error {
 		}
 	}
 	return nil
+}
+
+// fitsSeats reports whether a change is possible for these members, of which faulty may lie.
+func fitsSeats(c Change, members []Member, faulty uint32) bool {
+	n := len(c.New) - len(c.Old)
+	for _, m := range members {
+		if m.Standing() == Active {
+			n++
+		}
+	}
+	ok := len(c.Old)+len(c.New) == ResizeStep && genesis.ValidCommitteeSize(n) && c.Faulty <= genesis.DefaultFaulty(n) &&
+		(c.Resizes() || c.Faulty == faulty)
+	for i, seat := range c.Old {
+		ok = ok && int(seat) < len(members) && members[seat].Standing() == Active && (i == 0 || seat > c.Old[i-1])
+	}
+	for i, seat := range c.New {
+		ok = ok && int(seat) == len(members)+i
+	}
+	return ok
+}
+
+// seatsAfter records a change in the members. Those that it seats get no name.
+func seatsAfter(c Change, members []Member) []Member {
+	joined := Member{From: NoEnd, Until: NoEnd}
+	switch c.Standing {
+	case proof.PolicyEffective:
+		joined.From = c.Ended + 1
+		for _, seat := range c.Old {
+			members[seat].Until = c.Ended + 1
+		}
+	case proof.PolicyCancelled, proof.PolicySuperseded:
+		joined.Until = c.Ended + 1
+	}
+	for range c.New {
+		members = append(members, joined)
+	}
+	return members
 }
 
 // checkChange checks that the data of a change fit its standing. leaf is the last leaf of

@@ -19,7 +19,7 @@ const (
 	Joining = "joining"
 	// Active: the node's clock statements, cosignatures and Raft vote count.
 	Active = "active"
-	// Retired: the node was replaced, or its joining was cancelled. This is final.
+	// Retired: the node was replaced or removed, or its joining was cancelled. This is final.
 	Retired = "retired"
 )
 
@@ -106,13 +106,13 @@ func (s *state) memberNamed(name string) (*member, bool) {
 // order of seat.
 func (s *state) policyAt(size uint64) proof.Policy {
 	var nodes []genesis.Node
-	founding, members := s.eraMembers(size)
+	founding, members, changes := s.eraAt(size)
 	for _, m := range members {
 		if m.CountsAt(size) {
 			nodes = append(nodes, m.Node)
 		}
 	}
-	return founding.PolicyOf(nodes)
+	return founding.PolicyOf(nodes, FaultyAt(founding, changes, size))
 }
 
 // Member finds a member by its seat.
@@ -143,12 +143,15 @@ func rowsOf(members []*member) []Member {
 	return rows
 }
 
-// MembersChanged reports whether members may have changed since an earlier view. It
-// takes constant time.
+// MembersChanged reports whether the members or their changes may differ from those of an
+// earlier view. It takes constant time.
 func (v *View) MembersChanged(before *View) bool {
-	now, then := v.state.members, before.state.members
-	return len(now) != len(then) || &now[0] != &then[0]
+	return !sameSlice(v.state.members, before.state.members) || !sameSlice(v.state.changes, before.state.changes)
 }
+
+// sameSlice reports whether two slices are the same memory. The state copies a slice before it
+// changes an element.
+func sameSlice[T any](a, b []T) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
 
 // Policy returns the policy that verifies the next checkpoint.
 func (v *View) Policy() proof.Policy { return v.PolicyAt(v.state.edge.Size()) }

@@ -201,10 +201,33 @@ type ReplaceNode struct {
 	SealedLogKey    genesis.SealedKey  `json:"sealed_log_key" doc:"the journal's log key, sealed to the new node"`
 }
 
-// CancelReplacement cancels the replacement of a node.
+// Newcomers returns the node that joins.
+func (b *ReplaceNode) Newcomers() []Newcomer { return []Newcomer{{b.Node, b.SealedLogKey}} }
+
+// A Newcomer is a node that joins the committee.
+type Newcomer struct {
+	Node         genesis.SignedNode `json:"node" doc:"the parts of the new node's node.json"`
+	SealedLogKey genesis.SealedKey  `json:"sealed_log_key" doc:"the journal's log key, sealed to the new node"`
+}
+
+// AddNodes lets two more nodes join.
+type AddNodes struct {
+	ThresholdHeader `doc:"Lets two more nodes join a committee of three or five."`
+	Nodes           []Newcomer `json:"nodes" doc:"exactly two"`
+	Faulty          *uint32    `json:"faulty" doc:"f: how many nodes of the larger committee may lie; without it, f stays as it is"`
+}
+
+// RemoveNodes lets two nodes leave.
+type RemoveNodes struct {
+	ThresholdHeader `doc:"Lets two nodes leave a committee of five or seven."`
+	Nodes           []string `json:"nodes" doc:"names of exactly two active nodes"`
+	Faulty          *uint32  `json:"faulty" doc:"f: how many nodes of the smaller committee may lie; without it, f stays as it is"`
+}
+
+// CancelReplacement cancels the pending change of the committee.
 type CancelReplacement struct {
-	ThresholdHeader `doc:"Cancels the replacement of a node."`
-	Node            string `json:"node" doc:"the joining node" form:"id"`
+	ThresholdHeader `doc:"Cancels the pending change of the committee."`
+	Node            string `json:"node" doc:"a joining node, or one that remove_nodes names" form:"id"`
 }
 
 // DisbursementBody is the content of a disbursement; see package treasury.

@@ -45,7 +45,7 @@ func fill(t *testing.T, v reflect.Value, name string) {
 			fill(t, v.Index(i), name)
 		}
 	case reflect.Slice:
-		n := map[string]int{"payload": 1_000, "enc": 32, "ciphertext": 48, "word": 11}[name]
+		n := map[string]int{"payload": 1_000, "enc": 32, "ciphertext": 48, "word": 11, "nodes": ResizeStep}[name]
 		if n == 0 {
 			t.Fatalf("list %s: a payload with a list needs longPayload, or a length here", name)
 		}

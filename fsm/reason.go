@@ -50,6 +50,9 @@ var reasonTable = map[Code][]Reason{
 		{ReasonOneSignature, "The command takes one signature, so no other admin has to approve it.", "Send it: tallyvault submit FILE."},
 		{ReasonDeclined, "You have declined this command, which is final.", "If you have changed your mind, sign a new command with the same content."},
 		{"decimals", "The money of the cluster has another number of digits behind the point, which can never change.", "Keep the number of digits: the name and the symbol can change."},
+		{reasonChangePending, "Another change of the committee is not in effect yet.", "Wait for it, or cancel it: tallyvault node cancel-change."},
+		{reasonCommitteeSize, "A committee has 3, 5 or 7 nodes.", "To exchange a node, use tallyvault node replace."},
+		{reasonTooManyFaulty, "So many nodes must not lie in a committee of that size.", "State a lower number with --faulty: 0 for three nodes, at most 1 for five and 2 for seven."},
 		{oracle.ReasonFixed, "The asset of a market cannot change.", "Add another market with the new asset."},
 	},
 	LimitExceeded: {

@@ -184,7 +184,7 @@ func (a *apply) activateRules() {
 			know++
 		}
 	}
-	if know < a.s.genesis.Cosigners {
+	if int(know) < a.s.needed() {
 		return
 	}
 	a.receipt(KindRules, &RulesReceipt{ReceiptHead: a.head(KindRules), Rules: next.Number, Release: next.Release, Nodes: know})

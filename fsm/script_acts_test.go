@@ -207,6 +207,15 @@ func (s *script) thresholdCommand(c *call, by string) *Command {
 			b.Node.CosignerSignature[7] ^= 1
 		}
 		body = b
+	case "add-nodes":
+		b, apart := &AddNodes{Faulty: scriptFaulty(c)}, int(c.number("apart", 1))
+		for i, name := range strings.Split(c.text("new", ""), ",") {
+			place := 10 + len(s.r.m.state.members) + i*apart
+			b.Nodes = append(b.Nodes, s.r.replacement("", newNode(name, place)).Newcomers()...)
+		}
+		body = b
+	case "remove-nodes":
+		body = &RemoveNodes{Nodes: strings.Split(c.text("old", ""), ","), Faulty: scriptFaulty(c)}
 	case "cancel-replacement":
 		body = &CancelReplacement{Node: c.text("node", "")}
 	case "set-asset":
@@ -315,4 +324,12 @@ func (s *script) entry(e *Entry) {
 	if v := s.r.m.View(); restore(s.t, s.r, v).View().Digest() != v.Digest() {
 		s.t.Errorf("the state after entry %d is another one after a restart", v.Number())
 	}
+}
+
+// scriptFaulty returns the argument faulty, or nil.
+func scriptFaulty(c *call) *uint32 {
+	if !c.has("faulty") {
+		return nil
+	}
+	return new(uint32(c.number("faulty", 0)))
 }

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -127,7 +128,7 @@ func receiptLine(body any) string {
 	case *EvidenceReceipt:
 		return fmt.Sprintf("evidence against %s on reading %s/%d: first %s, then %s", b.Oracle, b.Market, b.Number, b.First, b.Second)
 	case *PolicyReceipt:
-		line := fmt.Sprintf("policy, change %d %s: %s for %s, %d of", b.Change, b.Standing, b.New, b.Old, b.Cosigners)
+		line := fmt.Sprintf("policy, change %d %s: %s for %s, %d of", b.Change, b.Standing, cmp.Or(b.New, "nobody"), cmp.Or(b.Old, "nobody"), b.Cosigners)
 		for _, n := range b.Nodes {
 			line += " " + n.Node
 		}
@@ -266,7 +267,7 @@ func (s *script) members() {
 		s.printf("%s", line)
 	}
 	for _, c := range s.r.m.View().Changes() {
-		line := fmt.Sprintf("change %d: seat %d for %d, decided at leaf %d, %s", c.Number, c.New, c.Old, c.Decided, c.Standing)
+		line := fmt.Sprintf("change %d: seats %v for %v, f = %d, decided at leaf %d, %s", c.Number, c.New, c.Old, c.Faulty, c.Decided, c.Standing)
 		if c.Ended > 0 {
 			line += fmt.Sprintf(" at leaf %d", c.Ended)
 		}

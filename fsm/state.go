@@ -127,7 +127,7 @@ func (s *state) epoch() uint64 { return s.epochAt(s.clock.height) }
 
 func (s *state) epochAt(height uint64) uint64 { return height / s.genesis.EpochBlocks }
 
-func (s *state) majority() int { return len(s.genesis.Nodes)/2 + 1 }
+func (s *state) majority() int { return s.activeCount()/2 + 1 }
 
 // raiseAlarm adds an alarm unless it is raised already, and pauses all outflows. There
 // are few alarms, because each is one of a fixed set of reasons.

@@ -54,6 +54,8 @@ const (
 	TypeSetAsset           Type = 120
 	TypeSetDisplayName     Type = 121
 	TypeRaiseRules         Type = 122
+	TypeAddNodes           Type = 123
+	TypeRemoveNodes        Type = 124
 )
 
 const (
@@ -145,6 +147,8 @@ var commandTable = append([]commandRow{
 	newRow[SetAsset](TypeSetAsset, "set_asset", scopeThreshold, shortPayload),
 	newRow[SetDisplayName](TypeSetDisplayName, "set_display_name", scopeThreshold, shortPayload),
 	newRow[RaiseRules](TypeRaiseRules, "raise_rules", scopeThreshold, shortPayload),
+	newRow[AddNodes](TypeAddNodes, "add_nodes", scopeThreshold, longPayload),
+	newRow[RemoveNodes](TypeRemoveNodes, "remove_nodes", scopeThreshold, shortPayload),
 }, nextCommands...)
 
 func newRow[T any](tag Type, name, scope string, maxPayload int) commandRow {

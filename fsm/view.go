@@ -51,7 +51,7 @@ func (v *View) Era() string { return v.state.era() }
 func (v *View) Origin() string { return v.state.genesis.Origin() }
 
 // K returns the number of cosignatures that make a checkpoint final.
-func (v *View) K() int { return int(v.state.genesis.Cosigners) }
+func (v *View) K() int { return v.state.needed() }
 
 // TreeSize returns the number of journal leaves so far.
 func (v *View) TreeSize() uint64 { return v.state.edge.Size() }

@@ -207,10 +207,8 @@ func (srv *Server) policy(w http.ResponseWriter, r *http.Request) error {
 func changesIn(s state) []api.PolicyChange {
 	changes := []api.PolicyChange{}
 	for _, c := range s.Changes() {
-		replaced, _ := s.Member(c.Old)
-		joined, _ := s.Member(c.New)
 		row := api.PolicyChange{
-			Change: api.Uint64(c.Number), Old: replaced.Name, New: joined.Name, Standing: c.Standing, Decided: api.Uint64(c.Decided),
+			Change: api.Uint64(c.Number), Old: s.NamesOf(c.Old), New: s.NamesOf(c.New), Standing: c.Standing, Decided: api.Uint64(c.Decided),
 		}
 		if c.Ended > 0 {
 			ended := api.Uint64(c.Ended)

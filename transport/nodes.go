@@ -39,9 +39,8 @@ type nothing struct{}
 func (srv *Server) nodes(ctx context.Context, _ *nothing) (api.Nodes, error) {
 	s := srv.stateFor(ctx)
 	status := srv.config.Node.Status()
-	g := s.Genesis()
 	out := api.Nodes{
-		Facts: s.facts(), Cluster: srv.cluster, Cosigners: g.Cosigners, Faulty: g.Faulty, Nodes: []api.Node{},
+		Facts: s.facts(), Cluster: srv.cluster, Cosigners: uint32(s.K()), Faulty: uint32(s.Faulty()), Nodes: []api.Node{},
 	}
 	for _, n := range s.Members() {
 		row := api.Node{

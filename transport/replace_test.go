@@ -61,7 +61,7 @@ func (c *threeNodes) replace(i int, name string) {
 	}
 	body := fsm.ReplaceNode{Old: old.Name, Node: raw, SealedLogKey: sealed}
 	body.Cluster = c.Genesis.Cluster
-	n.join = &cluster.Join{Command: body}
+	n.join = &cluster.Join{Cluster: body.Cluster, Newcomer: body.Newcomers()[0]}
 	c.Threshold(&body)
 	c.Nodes[i] = n
 	c.run(i, peer, api)

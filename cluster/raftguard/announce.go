@@ -21,7 +21,7 @@ type announcer struct {
 // Announce sends the index of the last committed entry to all followers. It never waits, and does nothing unless this
 // node leads.
 func (t *Transport) Announce(commit uint64) {
-	if t.guard.Committee().Faulty == 0 {
+	if !t.guard.Committee().confirms() {
 		return
 	}
 	t.committed.Store(commit)

@@ -6,8 +6,9 @@ import (
 )
 
 // The leader that logs an entry signs it, so that nobody can log one in its name later, and so that two entries in one
-// place convict it. The signature is in the entry's Extensions, which Raft stores and sends with it. A committee with
-// f = 0 does without. An entry that nobody has signed is never stored, so the leader that sends one has made it up.
+// place convict it. The signature is in the entry's Extensions, which Raft stores and sends with it. With f > 0 an entry
+// that nobody has signed is never stored, so the leader that sends one has made it up. With f = 0 nobody checks the signatures.
+// Leaders make them anyway, because the committee may grow, and its new nodes then receive the old entries.
 
 func (g *Guard) entryStatement(l *raft.Log) []byte {
 	return g.statement(kindEntry, l.Term, string(encodePosition(l.Index, digest{}.follow(l))))
@@ -15,9 +16,6 @@ func (g *Guard) entryStatement(l *raft.Log) []byte {
 
 // SignEntries signs the entries that this node logs as the leader, before they are stored.
 func (g *Guard) SignEntries(logs []*raft.Log) {
-	if g.Committee().Faulty == 0 {
-		return
-	}
 	g.mu.Lock()
 	term, led := g.ballot.term, g.ballot.votes != nil && g.ballot.votes.reached
 	g.mu.Unlock()

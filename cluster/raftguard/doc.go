@@ -31,7 +31,8 @@
 //  9. A snapshot ends with an entry that other members confirm. Raft receives it when it has arrived completely.
 //     Package cluster verifies its content.
 //
-// With f = 0, as in a committee of three, k is a majority, and rules 7 to 9 do not apply.
+// With f = 0, as in a committee of three, k is a majority, and rules 7 to 9 do not apply. Members apply a change of f at
+// different times. So leaders always sign their entries, and pass on signatures once any f above 0 was decided.
 //
 // # Remaining gap
 //

@@ -89,6 +89,11 @@ func (g *Guard) checkConfiguration(data []byte) error {
 		}
 	}
 	active, before, after := committee.active(), voters(now), voters(next)
+	for _, m := range committee.Members {
+		if m.Due {
+			active[m.Name] = true
+		}
+	}
 	for name := range active {
 		if before[name] && !after[name] {
 			return fmt.Errorf("%w: %s loses its vote", errUndecided, name)

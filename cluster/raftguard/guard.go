@@ -16,6 +16,7 @@ type Member struct {
 	Name   string
 	Key    [32]byte // public node key
 	Active bool     // its votes count
+	Due    bool     // it is to get a vote in Raft's configuration, and becomes active then
 }
 
 // A Committee elects leaders.
@@ -23,7 +24,13 @@ type Committee struct {
 	Members []Member
 	Needed  int // k: how many votes make a leader
 	Faulty  int // f: how many members may be hostile
+	// Confirms makes a leader pass on digests and confirmations although f is 0. Members that apply a change of f at
+	// another time may need them.
+	Confirms bool
 }
+
+// confirms reports whether leaders pass on digests and confirmations.
+func (c Committee) confirms() bool { return c.Faulty > 0 || c.Confirms }
 
 // active returns the names of the members whose votes count.
 func (c Committee) active() map[string]bool {

@@ -123,12 +123,12 @@ func (g *Guard) awaitStored(committee Committee, term, index uint64, stopping <-
 // acceptConfirmation keeps a follower's confirmation. It returns an error unless the follower has signed that it stores
 // the same entries as this leader. Those that are applied here need no signature: one of the two may have deleted them.
 func (g *Guard) acceptConfirmation(committee Committee, follower string, term, index uint64, signature []byte) error {
-	if committee.Faulty == 0 {
+	if !committee.confirms() {
 		return nil
 	}
 	if c, ok := g.openConfirmation(committee, follower, term, index, signature); ok {
 		g.addConfirmation(committee, term, follower, c)
-	} else if index > g.Applied() {
+	} else if committee.Faulty > 0 && index > g.Applied() {
 		return errors.New("it does not confirm that it has stored these entries")
 	}
 	return nil
@@ -165,11 +165,11 @@ type attachment struct {
 	confirmations map[string]confirmation
 }
 
-// attach returns the attachment of a message with the entries after before, up to last, or nil if no member may be
-// hostile.
+// attach returns the attachment of a message with the entries after before, up to last, or nil if no member needs
+// one.
 func (g *Guard) attach(term, before, last uint64) []byte {
 	c := g.chain.Load()
-	if c == nil || g.Committee().Faulty == 0 {
+	if c == nil || !g.Committee().confirms() {
 		return nil
 	}
 	c.mu.Lock()

@@ -15,9 +15,12 @@ import (
 
 func nodeCommand() *cli.Command {
 	return &cli.Command{
-		Name:        "node",
-		Usage:       "set up, examine and replace nodes",
-		Subcommands: []*cli.Command{nodeInitCommand(), nodeShowCommand(), nodeSheetCommand(), nodeReplaceCommand(), nodeCancelCommand(), nodeStepDownCommand(), nodeDoctorCommand()},
+		Name:  "node",
+		Usage: "set up, examine and replace nodes",
+		Subcommands: []*cli.Command{
+			nodeInitCommand(), nodeShowCommand(), nodeSheetCommand(), nodeReplaceCommand(), nodeAddCommand(), nodeRemoveCommand(), nodeCancelCommand(),
+			nodeStepDownCommand(), nodeDoctorCommand(),
+		},
 	}
 }
 

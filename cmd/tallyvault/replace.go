@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"fmt"
 
+	"github.com/cloudflare/circl/sign/ed25519"
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/nodedir"
@@ -42,69 +43,81 @@ func nodeReplace(c *cli.Context) error {
 	if err := requireFlags(c, "old", "dir", "genesis"); err != nil {
 		return err
 	}
-	path := c.Args().First()
-	file, err := readEvidence(path)
+	newcomers, err := readNewcomers(c)
 	if err != nil {
 		return err
 	}
-	statement, n, err := genesis.ReadSignedNode(file)
-	if err != nil {
-		return fmt.Errorf("%s: %w", path, smallfile.NameKind(err, file))
-	}
-	if n.Name == c.String("old") {
-		return usage("%s is the file of %s itself: a replacement has a new name and new keys", path, n.Name)
-	}
-	sealed, err := sealLogKey(c, n)
-	if err != nil {
-		return err
+	n := newcomers[0]
+	if n.SealedLogKey.Node == c.String("old") {
+		return usage("%s is the file of %s itself: a replacement has a new name and new keys", c.Args().First(), c.String("old"))
 	}
 	return runThreshold(c, "replace_node", func(h fsm.ThresholdHeader) (any, error) {
-		return fsm.ReplaceNode{ThresholdHeader: h, Old: c.String("old"), Node: statement, SealedLogKey: sealed}, nil
+		return fsm.ReplaceNode{ThresholdHeader: h, Old: c.String("old"), Node: n.Node, SealedLogKey: n.SealedLogKey}, nil
 	})
 }
 
-// sealLogKey decrypts the log key with the sealing key of a current node and encrypts it for
-// the new one. The plain key exists in memory only.
-func sealLogKey(c *cli.Context, n genesis.Node) (genesis.SealedKey, error) {
+// readNewcomers reads the node files in the arguments, and encrypts the log key for each node. The
+// plain key exists in memory only.
+func readNewcomers(c *cli.Context) ([]fsm.Newcomer, error) {
+	logKey, err := openLogKey(c)
+	if err != nil {
+		return nil, err
+	}
+	var newcomers []fsm.Newcomer
+	for _, path := range c.Args().Slice() {
+		file, err := readEvidence(path)
+		if err != nil {
+			return nil, err
+		}
+		statement, n, err := genesis.ReadSignedNode(file)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", path, smallfile.NameKind(err, file))
+		}
+		sealed, err := genesis.SealLogKey(rand.Reader, logKey, n)
+		if err != nil {
+			return nil, err
+		}
+		newcomers = append(newcomers, fsm.Newcomer{Node: statement, SealedLogKey: sealed})
+	}
+	return newcomers, nil
+}
+
+// openLogKey decrypts the log key with the sealing key of a current node.
+func openLogKey(c *cli.Context) (ed25519.PrivateKey, error) {
 	g, err := readGenesis(c)
 	if err != nil {
-		return genesis.SealedKey{}, err
+		return nil, err
 	}
 	dir, err := nodedir.Open(c.String("dir"), passphrases(c).Ask)
 	if err != nil {
-		return genesis.SealedKey{}, err
+		return nil, err
 	}
 	if err := dir.AdoptJoin(""); err != nil {
-		return genesis.SealedKey{}, err
+		return nil, err
 	}
-	logKey, err := dir.LogKey(g)
-	if err != nil {
-		return genesis.SealedKey{}, err
-	}
-	return genesis.SealLogKey(rand.Reader, logKey, n)
+	return dir.LogKey(g)
 }
 
 func nodeCancelCommand() *cli.Command {
 	return &cli.Command{
-		Name:  "cancel-replacement",
-		Usage: "create the command that cancels a replacement",
-		Description: `The committee remains as it is. The name and keys of the new node cannot be used again.
-This works until the new node has become a member.
+		Name:      "cancel-change",
+		Usage:     "create the command that cancels a change of the committee",
+		ArgsUsage: "NODE",
+		Description: `NODE is a node that is joining, or that "node remove" named. The committee remains as it
+is. Names and keys of joining nodes cannot be used again. This works until the change is in
+effect.
 
-   tallyvault node cancel-replacement --new node-d --key ann.key --genesis genesis.json --post` + thresholdHelp,
-		Flags:  thresholdFlags(&cli.StringFlag{Name: "new", Usage: "`NAME` of the node that should no longer join"}),
+   tallyvault node cancel-change node-d --key ann.key --genesis genesis.json --post` + thresholdHelp,
+		Flags:  thresholdFlags(),
 		Action: nodeCancel,
 	}
 }
 
 func nodeCancel(c *cli.Context) error {
-	if err := requireArguments(c, 0, 0); err != nil {
-		return err
-	}
-	if err := requireFlags(c, "new"); err != nil {
+	if err := requireArguments(c, 1, 1); err != nil {
 		return err
 	}
 	return runThreshold(c, "cancel_replacement", func(h fsm.ThresholdHeader) (any, error) {
-		return fsm.CancelReplacement{ThresholdHeader: h, Node: c.String("new")}, nil
+		return fsm.CancelReplacement{ThresholdHeader: h, Node: c.Args().First()}, nil
 	})
 }

@@ -411,7 +411,8 @@ func follow(ts *testscript.TestScript, neg bool, args []string) {
 		cmd.Dir, cmd.Stdin = ts.MkAbs("."), strings.NewReader("yes\n")
 		cmd.Env = []string{"PATH=" + ts.Getenv("PATH"), "HOME=" + ts.Getenv("HOME"), "TALLYVAULT_GENESIS=" + ts.Getenv("TALLYVAULT_GENESIS"), "TALLYVAULT_KEY=" + ts.Getenv("TALLYVAULT_KEY")}
 		out, err := cmd.CombinedOutput()
-		ts.Logf("%s\n%s", text, out)
+		_, _ = ts.Stdout().Write(out)
+		ts.Logf("%s", text)
 		if err != nil {
 			ts.Fatalf("%s\n\tdoes not work: %v", e, err)
 		}

@@ -35,7 +35,7 @@ the keys of this node, and every node must have signed it. The first start copie
    tallyvault serve --dir /var/lib/tallyvault --genesis genesis.json
    tallyvault serve --config /etc/tallyvault.yaml
 
-A node that replaces another one also needs the signed replace_node command at its
+A node that joins later also needs the signed replace_node or add_nodes command at its
 first start. It waits until the cluster has applied the command, catches up, and
 becomes a member:
 
@@ -83,7 +83,7 @@ SIGHUP. A mistake in the settings ends it with status 2. A crash ends it with a 
 func serveFlags() []cli.Flag {
 	return append([]cli.Flag{
 		dirFlag(), genesisFlag(" (first start only)"), passphraseFlag(),
-		&cli.StringFlag{Name: "join", Usage: "`FILE` with the signed replace_node command that admits this node (first start of a replacement only)"},
+		&cli.StringFlag{Name: "join", Usage: "`FILE` with the signed command that admits this node (only at the first start of a node that joins later)"},
 		&cli.StringSliceFlag{Name: "peer-node", Usage: "node `FILE` (node.json) of a current member that the genesis does not name, repeatable; for --join"},
 		&cli.StringFlag{Name: "recovery", Usage: "`FILE` with the signed era in which this node is new (first start only)"},
 		&cli.StringFlag{Name: "recovery-start", Usage: "directory `DIR` that \"recover start\" made; for --recovery"},
@@ -296,7 +296,7 @@ func (s *nodeProcess) join(c *cli.Context) (*cluster.Join, error) {
 	if s.dir.Join == nil {
 		return nil, nil
 	}
-	join := &cluster.Join{Command: *s.dir.Join}
+	join := &cluster.Join{Cluster: s.dir.Join.Cluster, Newcomer: s.dir.Join.Newcomer}
 	for _, path := range c.StringSlice("peer-node") {
 		n, err := nodedir.ReadNodeFile(path)
 		if err != nil {

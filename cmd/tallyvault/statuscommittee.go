@@ -209,7 +209,7 @@ func (s committeeStatus) counted(nodes []*nodeStatus) (raised []api.Condition, w
 		add(notFinal, "Accepted commands do not become final: %d nodes must cosign, and %d are running.", s.CosignersNeeded, s.Alive)
 	}
 	if s.Finalises && s.Alive < s.Committee && s.Alive == s.CosignersNeeded {
-		add(noSpareNode, "If one more node fails, no command is accepted.")
+		add(noSpareNode, "If one more node fails, no command is accepted. %s", conditions.Losable(s.Committee, s.CosignersNeeded))
 	}
 	return raised, worries
 }

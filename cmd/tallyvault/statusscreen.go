@@ -9,6 +9,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/conditions"
 )
 
 // Limits beyond which the screen shows a warning. The committee itself tolerates more.
@@ -61,7 +62,8 @@ func (s clusterStatus) screen(now time.Time) string {
 		fmt.Fprintf(&b, "cluster   %s, era %s, height %s, epoch %s, as of %s\n", st.Cluster, eraNumber(st.Era),
 			phrase.Group(num(st.Height)), phrase.Group(num(st.Epoch)), words.Time(st.Now-st.Now%1000))
 		fmt.Fprintf(&b, "commits   %s: %d of %d nodes are running, %d are needed\n", yesNo(s.Commits), s.Alive, s.Committee, s.CosignersNeeded)
-		fmt.Fprintf(&b, "finalises %s: %s\n\n", yesNo(s.Finalises), finalityText(s.committeeStatus, now))
+		fmt.Fprintf(&b, "finalises %s: %s\n", yesNo(s.Finalises), finalityText(s.committeeStatus, now))
+		fmt.Fprintf(&b, "reserve   %s\n\n", conditions.Reserve(s.Committee, s.Alive, s.CosignersNeeded))
 	}
 	rows := [][]string{{"node", "role", "ready", "entry", "lag", "leaves", "final", "clock", "disk free", "up", "version"}}
 	if s.DigestsEqual != nil {

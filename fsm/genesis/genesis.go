@@ -208,12 +208,12 @@ func (s *Signed) CosignerName(n Node) string { return s.ClusterID() + "/" + n.Na
 
 // Policy returns the policy that verifies checkpoints of this era until the first change
 // of the committee: the log key, and k of all nodes.
-func (s *Signed) Policy() proof.Policy { return s.PolicyOf(s.Nodes) }
+func (s *Signed) Policy() proof.Policy { return s.PolicyOf(s.Nodes, s.Faulty) }
 
-// PolicyOf returns the policy of a committee of this era with other nodes. The origin, the
-// log key and k stay the same.
-func (s *Signed) PolicyOf(nodes []Node) proof.Policy {
-	return policyOf(s.ClusterID(), s.Origin(), s.LogKey, s.Cosigners, nodes)
+// PolicyOf returns the policy of a committee of this era with other nodes, of which faulty may
+// lie. The origin and the log key stay the same.
+func (s *Signed) PolicyOf(nodes []Node, faulty uint32) proof.Policy {
+	return policyOf(s.ClusterID(), s.Origin(), s.LogKey, CosignersFor(len(nodes), faulty), nodes)
 }
 
 func policyOf(cluster, origin string, logKey [32]byte, k uint32, nodes []Node) proof.Policy {

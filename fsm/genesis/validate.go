@@ -40,6 +40,9 @@ func ValidRole(s string) bool {
 // DefaultFaulty returns the largest f that a committee of n tolerates: floor((n-1)/3).
 func DefaultFaulty(n int) uint32 { return uint32((n - 1) / 3) }
 
+// ValidCommitteeSize reports whether a committee may have n nodes.
+func ValidCommitteeSize(n int) bool { return n == 3 || n == 5 || n == 7 }
+
 // CosignersFor returns k = floor((n+f)/2)+1.
 func CosignersFor(n int, f uint32) uint32 { return (uint32(n)+f)/2 + 1 }
 
@@ -113,7 +116,7 @@ func (g *Genesis) BlocksPerDay() uint64 { return 24 * 60 * 60 * 1000 / uint64(ma
 
 func (g *Genesis) validateNodes() error {
 	n := len(g.Nodes)
-	if n != 3 && n != 5 && n != 7 {
+	if !ValidCommitteeSize(n) {
 		return fmt.Errorf("%d nodes: a committee starts with 3, 5 or 7", n)
 	}
 	if g.Faulty > DefaultFaulty(n) {

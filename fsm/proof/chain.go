@@ -12,7 +12,7 @@ import (
 
 const chainHeader = "tallyvault-policy-chain v1"
 
-// MaxSteps bounds a chain. A cluster has fewer seats.
+// MaxSteps bounds a chain. A cluster has fewer seats, and on average each step uses one or more.
 const MaxSteps = 256
 
 // A Step proves one change of the committee with two receipt files, or a new era. Decided has the
@@ -167,8 +167,10 @@ func (s Step) verify(before PolicyVersion) (change uint64, after PolicyVersion, 
 	if err != nil {
 		return 0, after, fmt.Errorf("the transition, under the policy after it: %w", err)
 	}
-	if !slices.Contains(signers, pending.New) {
-		return 0, after, fmt.Errorf("the transition is not cosigned by the new node %s", pending.New)
+	for _, w := range next.Witnesses {
+		if !slices.Contains(before.Policy.Witnesses, w) && !slices.Contains(signers, w.Name) {
+			return 0, after, fmt.Errorf("the transition is not cosigned by the new node %s", w.Name)
+		}
 	}
 	from, err := s.verifyEffect(pending, next, decided.Checkpoint)
 	return pending.Change, PolicyVersion{From: from, Policy: next, Nodes: pending.Nodes, Era: before.Era, Began: before.Began}, err

@@ -40,8 +40,8 @@ type PolicyReceipt struct {
 	// one more, which ends it.
 	Change   uint64 `json:"change" doc:"counts changes from 1"`
 	Standing string `json:"standing" enum:"pending,effective,cancelled,superseded"`
-	Old      string `json:"old"`
-	New      string `json:"new"`
+	Old      string `json:"old" doc:"the nodes that leave, separated by commas"`
+	New      string `json:"new" doc:"the nodes that join, separated by commas"`
 	// Decided is the leaf of the change's pending receipt.
 	Decided uint64 `json:"decided" doc:"leaf of the change's pending receipt"`
 	// Previous is the hash of the policy at the time of the decision. Policy is the

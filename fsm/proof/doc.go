@@ -84,7 +84,7 @@
 // beginning with the policy of genesis. Each step has two receipt files (see [Step]):
 //
 //   - The decision, under the note of the transition. That note must satisfy both the old and
-//     the new policy, and have the new node's cosignature.
+//     the new policy, and have the cosignature of each new node.
 //   - The effect, under a later note. That note must satisfy the new policy, and the receipt
 //     must name the decision and the transition.
 //

@@ -22,8 +22,8 @@ type PolicyChain struct {
 // PolicyChange is a change of the committee and its status.
 type PolicyChange struct {
 	Change   Uint64  `json:"change" doc:"number of the change, from 1"`
-	Old      string  `json:"old" doc:"the replaced node"`
-	New      string  `json:"new" doc:"the new node"`
+	Old      string  `json:"old" doc:"the nodes that leave, separated by commas"`
+	New      string  `json:"new" doc:"the nodes that join, separated by commas"`
 	Standing string  `json:"standing" enum:"pending,effective,cancelled,superseded"`
 	Decided  Uint64  `json:"decided" doc:"leaf of the receipt that records the decision"`
 	Ended    *Uint64 `json:"ended,omitempty" doc:"leaf of the receipt that ended the pending state. If the change took effect, the new policy applies to checkpoints that include this leaf"`

@@ -71,6 +71,9 @@ func (s *Sight) silentNodes() []Finding {
 			continue
 		}
 		f := Finding{Object: m.Name, Sentence: fmt.Sprintf("%s does not answer %s.", m.Name, s.Node)}
+		if members, running := s.running(); running > s.K() { // otherwise a condition about the committee has the figures
+			f.Sentence += " " + Reserve(members, running, s.K())
+		}
 		if p := s.Status.Peers[i]; p.Seen {
 			f.Since = s.ms() - p.Ago.Milliseconds()
 		}
@@ -89,7 +92,7 @@ func (s *Sight) noMajority() []Finding {
 		return nil
 	case running < s.K():
 		return []Finding{{Object: Committee, Since: s.lastTick(), Sentence: fmt.Sprintf(
-			"No command is accepted: this node reaches %d of %d nodes, itself included, and %d are needed.", running, members, s.K())}}
+			"No command is accepted: this node reaches %d of %d nodes, itself included, and %d are needed. %s", running, members, s.K(), Losable(members, s.K()))}}
 	case s.Status.Leader == "":
 		return []Finding{{Object: Committee, Since: s.lastTick(), Sentence: "No command is accepted: the nodes have no leader."}}
 	}
@@ -122,7 +125,21 @@ func (s *Sight) noSpareNode() []Finding {
 		return nil
 	}
 	return []Finding{{Object: Committee, Since: s.lastLoss(), Sentence: fmt.Sprintf(
-		"If one more node fails, no command is accepted: %d of %d nodes run, and %d are needed.", running, members, s.K())}}
+		"If one more node fails, no command is accepted: %d of %d nodes run, and %d are needed. %s", running, members, s.K(), Losable(members, s.K()))}}
+}
+
+// Reserve says how many more nodes may fail for a while, and how many may be lost for good.
+func Reserve(members, running, needed int) string {
+	spare := "No further node may fail for a while"
+	if running > needed {
+		spare = phrase.Count(uint64(running-needed), "more node") + " may fail for a while"
+	}
+	return spare + ". " + Losable(members, needed)
+}
+
+// Losable says how many nodes can be replaced at once: the others must be enough to cosign the change.
+func Losable(members, needed int) string {
+	return fmt.Sprintf("%d of the %d may be lost for good; with more, only a recovery helps.", members-needed, members)
 }
 
 func (s *Sight) paused() []Finding { return s.Paused }
@@ -146,7 +163,7 @@ func (s *Sight) refusedEntries() []Finding {
 
 // hostileMembers finds the members that others suspect. One node can lie about another. Of f+1 nodes, one is honest.
 func (s *Sight) hostileMembers() []Finding {
-	needed, active := max(int(s.Genesis().Faulty)+1, 2), s.activeMembers()
+	needed, active := max(s.Faulty()+1, 2), s.activeMembers()
 	var found []Finding
 	for _, m := range s.Members() {
 		witnesses := slices.DeleteFunc(s.nodesWith(func(node cluster.Status) bool { return slices.Contains(node.Suspects, m.Name) }), func(node string) bool {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"strings"
 
 	"github.com/cloudflare/circl/sign/ed25519"
 
@@ -15,14 +16,20 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
 
-// AdoptJoin binds a replacement node to the replace_node command that admits it. The first
+// A Join is a node's part of the command that admits it.
+type Join struct {
+	Cluster [16]byte
+	fsm.Newcomer
+}
+
+// AdoptJoin binds a new node to the replace_node or add_nodes command that admits it. The first
 // start copies the command into the directory; later starts may give the same one or an empty
 // path. A node named in the genesis has no such command. Call AdoptJoin before Adopt.
 func (d *Dir) AdoptJoin(path string) error {
 	own := filepath.Join(d.Path, joinFile)
 	kept, err := smallfile.Read(own, envelope.MaxJSON)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("reading the directory's replace_node command: %w", err)
+		return fmt.Errorf("reading the command that admitted this node: %w", err)
 	}
 	if path == "" {
 		if kept == nil {
@@ -32,7 +39,7 @@ func (d *Dir) AdoptJoin(path string) error {
 	}
 	given, err := smallfile.Read(path, envelope.MaxJSON)
 	if err != nil {
-		return fmt.Errorf("reading the replace_node command: %w", err)
+		return fmt.Errorf("reading the command that admits this node: %w", err)
 	}
 	if err := d.takeJoin(path, given); err != nil {
 		return err
@@ -43,17 +50,17 @@ func (d *Dir) AdoptJoin(path string) error {
 			return err
 		}
 		if d.joinID != id {
-			return fmt.Errorf("%s already joins with another replace_node command: a new attempt needs a new directory, name and keys", d.Path)
+			return fmt.Errorf("%s already joins with another command: a new attempt needs a new directory, name and keys", d.Path)
 		}
 		return nil
 	}
 	if err := smallfile.Replace(own, bytes.NewReader(given), 0o644); err != nil {
-		return fmt.Errorf("saving the replace_node command: %w", err)
+		return fmt.Errorf("saving the command that admits this node: %w", err)
 	}
 	return nil
 }
 
-// takeJoin parses a replace_node command and checks that it admits this node.
+// takeJoin parses a command and checks that it admits this node.
 func (d *Dir) takeJoin(path string, data []byte) error {
 	e, err := envelope.Parse(data)
 	if err != nil {
@@ -63,25 +70,35 @@ func (d *Dir) takeJoin(path string, data []byte) error {
 	if refusal != nil {
 		return fmt.Errorf("%s: %w", path, smallfile.NameKind(refusal, data))
 	}
-	body, ok := c.Body().(*fsm.ReplaceNode)
-	if !ok {
-		return fmt.Errorf("%s is a %s command, want replace_node", path, c.Name())
+	var newcomers []fsm.Newcomer
+	var cluster [16]byte
+	switch body := c.Body().(type) {
+	case *fsm.ReplaceNode:
+		newcomers, cluster = body.Newcomers(), body.Cluster
+	case *fsm.AddNodes:
+		newcomers, cluster = body.Nodes, body.Cluster
+	default:
+		return fmt.Errorf("%s is a %s command, want replace_node or add_nodes", path, c.Name())
 	}
-	n, err := body.Node.Open()
-	if err != nil {
-		return fmt.Errorf("%s: %w", path, err)
+	var names []string
+	for _, newcomer := range newcomers {
+		n, err := newcomer.Node.Open()
+		if err != nil {
+			return fmt.Errorf("%s: %w", path, err)
+		}
+		if n == d.Statement {
+			d.Join, d.joinID = &Join{cluster, newcomer}, c.Identity()
+			return nil
+		}
+		names = append(names, n.Name)
 	}
-	if n != d.Statement {
-		return fmt.Errorf("%s admits node %s, which is not the node in %s", path, n.Name, d.Path)
-	}
-	d.Join, d.joinID = body, c.Identity()
-	return nil
+	return fmt.Errorf("%s admits node %s, which is not the node in %s", path, strings.Join(names, " and node "), d.Path)
 }
 
 // joins checks that the command is for the cluster of the genesis.
 func (d *Dir) joins(g *genesis.Signed) error {
 	if d.Join.Cluster != g.Cluster {
-		return fmt.Errorf("the replace_node command in %s is for cluster %x, but the genesis is of cluster %s", d.Path, d.Join.Cluster, g.ClusterID())
+		return fmt.Errorf("the command in %s is for cluster %x, but the genesis is of cluster %s", d.Path, d.Join.Cluster, g.ClusterID())
 	}
 	return nil
 }

@@ -71,11 +71,11 @@ func TestJoin(t *testing.T) {
 		t.Fatalf("adopted %v, %v", own, err)
 	}
 	again := open()
-	if err := again.AdoptJoin(""); err != nil || again.Join == nil || again.Join.Old != dirs[1].Statement.Name {
+	if err := again.AdoptJoin(""); err != nil || again.Join == nil || again.Join.Cluster != g.Cluster {
 		t.Fatalf("the second start: %+v, %v", again.Join, err)
 	}
 	if _, err := again.Adopt(nil); err != nil {
 		t.Fatal(err)
 	}
-	wantError(t, open().AdoptJoin(command(2, g.Cluster)), "already joins with another replace_node command")
+	wantError(t, open().AdoptJoin(command(2, g.Cluster)), "already joins with another command")
 }

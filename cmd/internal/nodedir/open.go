@@ -21,7 +21,7 @@ type Dir struct {
 	Statement               genesis.Node
 	Node, Cosigner, Sealing keyfile.Key
 	// Join is the command that admits a node which the genesis does not name.
-	Join   *fsm.ReplaceNode
+	Join   *Join
 	joinID fsm.Identity
 }
 

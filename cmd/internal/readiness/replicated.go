@@ -42,8 +42,8 @@ func noCritical(s *Snapshot) Verdict {
 	switch {
 	case len(critical) > 0:
 		return red(figure, firstNames(critical)).withReason(note)
-	case !s.Commits || s.answering() < int(s.Genesis.Cosigners):
-		return red("nothing is accepted", fmt.Sprintf("%d of %d nodes answer; commands need %d and a leader.", s.answering(), s.committee(), s.Genesis.Cosigners)).withReason(note)
+	case !s.Commits || s.answering() < s.needed():
+		return red("nothing is accepted", fmt.Sprintf("%d of %d nodes answer; commands need %d and a leader.", s.answering(), s.committee(), s.needed())).withReason(note)
 	case !s.Finalises:
 		return red("nothing becomes final", "Too few nodes cosign.").withReason(note)
 	case wrong > 0:

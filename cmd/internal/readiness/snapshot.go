@@ -34,6 +34,14 @@ type Snapshot struct {
 // committee returns the number of its members.
 func (s *Snapshot) committee() int { return len(s.Nodes) }
 
+// needed returns k: how many of them must run.
+func (s *Snapshot) needed() int {
+	if s.Verifier == nil {
+		return int(s.Genesis.Cosigners)
+	}
+	return s.Verifier.History.Newest().Policy.K
+}
+
 // Cosigned returns the size of the newest journal that the committee has cosigned, as far as any node shows it.
 func (s *Snapshot) Cosigned() (size uint64) {
 	for _, n := range s.Nodes {

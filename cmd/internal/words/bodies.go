@@ -56,6 +56,10 @@ func describeKeys(body any) []string {
 		return []string{fmt.Sprintf("Revokes key %s at once. This cannot be undone.", envelope.KeyID(b.Key))}
 	case *fsm.SetDisplayName:
 		return []string{setDisplayName(b)}
+	case *fsm.AddNodes:
+		return addNodes(b)
+	case *fsm.RemoveNodes:
+		return removeNodes(b)
 	case *fsm.ReplaceNode:
 		return replaceNode(b)
 	case *fsm.CancelReplacement:

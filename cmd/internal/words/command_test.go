@@ -138,7 +138,15 @@ var examples = map[string]example{
 			"peers at     10.0.0.4:7101", "https://node-4.example:7100", "encrypted for node-4",
 		},
 	},
-	"cancel_replacement": {fsm.CancelReplacement{ThresholdHeader: threshold, Node: "node-4"}, []string{"Cancels the joining of node node-4", "cannot be used again"}},
+	"cancel_replacement": {fsm.CancelReplacement{ThresholdHeader: threshold, Node: "node-4"}, []string{"Cancels the change in which node node-4 joins", "cannot be used again"}},
+	"add_nodes": {
+		fsm.AddNodes{ThresholdHeader: threshold, Nodes: []fsm.Newcomer{{Node: nodeStatement(), SealedLogKey: genesis.SealedKey{Node: "node-4"}}}, Faulty: new(uint32(1))},
+		[]string{"Adds 1 node", "The new node is node-4.", "node key     8a88e3dd", "1 node may lie", "all nodes of the new committee"},
+	},
+	"remove_nodes": {
+		fsm.RemoveNodes{ThresholdHeader: threshold, Nodes: []string{"node-4", "node-5"}, Faulty: new(uint32(0))},
+		[]string{"Removes the nodes node-4 and node-5", "NO node may lie"},
+	},
 }
 
 func nodeStatement() genesis.SignedNode {

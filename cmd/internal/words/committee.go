@@ -9,10 +9,46 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/proof"
 )
 
-// replaceNode describes the replacement of a node. It shows the new keys, which an admin compares
-// with the operator before signing.
+// replaceNode describes the replacement of a node.
 func replaceNode(b *fsm.ReplaceNode) []string {
 	lines := []string{fmt.Sprintf("Replaces node %s by a new node. The old one cannot return.", name(b.Old))}
+	return append(append(lines, newcomer(b.Newcomers()[0])...),
+		"It takes effect once the new node has caught up and enough nodes of both committees have cosigned the same checkpoint.")
+}
+
+// resizeEffect is the last sentence about a change of the committee's size.
+const resizeEffect = "It takes effect once all nodes of the new committee, and enough of the old one, have cosigned the same checkpoint."
+
+func addNodes(b *fsm.AddNodes) []string {
+	lines := []string{fmt.Sprintf("Adds %s to the committee.", phrase.Count(uint64(len(b.Nodes)), "node"))}
+	for _, n := range b.Nodes {
+		lines = append(lines, newcomer(n)...)
+	}
+	return append(lines, faultyAfter(b.Faulty), resizeEffect)
+}
+
+func removeNodes(b *fsm.RemoveNodes) []string {
+	return []string{
+		fmt.Sprintf("Removes the nodes %s from the committee. They cannot return.", strings.Join(names(b.Nodes), " and ")),
+		faultyAfter(b.Faulty), resizeEffect,
+	}
+}
+
+// faultyAfter describes the f of a committee with another size.
+func faultyAfter(faulty *uint32) string {
+	switch {
+	case faulty == nil:
+		return "The number of nodes that may lie stays as it is."
+	case *faulty == 0:
+		return "From then on, NO node may lie: a single dishonest one can stop the others, or replace accepted commands."
+	}
+	return fmt.Sprintf("From then on, %s may lie without harm.", phrase.Count(uint64(*faulty), "node"))
+}
+
+// newcomer describes a node that joins. It shows the new keys, which an admin compares with the
+// operator before signing.
+func newcomer(b fsm.Newcomer) []string {
+	var lines []string
 	n, err := b.Node.Open()
 	if err != nil {
 		return append(lines, fmt.Sprintf("The node file of the new node is not valid (%+q): the cluster would refuse this command.", err))
@@ -29,17 +65,23 @@ func replaceNode(b *fsm.ReplaceNode) []string {
 		fmt.Sprintf("  recovery key %x", n.RecoveryKey),
 		fmt.Sprintf("  peers at     %s", n.PeerAddress),
 		fmt.Sprintf("  API at       %s", n.APIAddress),
-		fmt.Sprintf("Gives it the journal's log key, encrypted for %s.", name(b.SealedLogKey.Node)),
-		"It takes effect once the new node has caught up and enough nodes of both committees have cosigned the same checkpoint.")
+		fmt.Sprintf("Gives it the journal's log key, encrypted for %s.", name(b.SealedLogKey.Node)))
 }
 
 func cancelReplacement(b *fsm.CancelReplacement) []string {
-	return []string{fmt.Sprintf("Cancels the joining of node %s: the committee remains as it is, and the name and keys of %s cannot be used again.", name(b.Node), name(b.Node))}
+	return []string{fmt.Sprintf("Cancels the change in which node %s joins or leaves: the committee remains as it is. Names and keys of joining nodes cannot be used again.", name(b.Node))}
 }
 
 // policyChange describes the state of a change of the committee.
 func policyChange(b *fsm.PolicyReceipt) []string {
-	lines := []string{fmt.Sprintf("Change %d of the committee, node %s replaces %s: %s.", b.Change, b.New, b.Old, map[string]string{
+	subject := fmt.Sprintf("node %s replaces %s", b.New, b.Old)
+	switch {
+	case b.Old == "":
+		subject = strings.ReplaceAll(b.New, ",", " and ") + " join"
+	case b.New == "":
+		subject = strings.ReplaceAll(b.Old, ",", " and ") + " leave"
+	}
+	lines := []string{fmt.Sprintf("Change %d of the committee, %s: %s.", b.Change, subject, map[string]string{
 		proof.PolicyPending:    "decided; waiting for a checkpoint cosigned by both committees",
 		proof.PolicyEffective:  "in effect for all checkpoints that include this receipt",
 		proof.PolicyCancelled:  "cancelled; nothing changes",

@@ -903,7 +903,10 @@ export class History {
       ({ name: n.node, keyName: `${cluster}/${n.node}`, key: fromHex(n.cosigner_key), url: n.api_address })), pending.cosigners);
     check(after.hash === pending.policy, after, "the hash of the policy differs from the one in its receipt");
     const { cosigners } = after.verify(parseProof(decided).note);
-    check(cosigners.includes(pending.new), cosigners, `the transition is not cosigned by the new node ${pending.new}`);
+    for (const { name } of after.witnesses) {
+      const joins = !before.witnesses.some((w) => w.name === name);
+      check(!joins || cosigners.includes(name), cosigners, `the transition is not cosigned by the new node ${name}`);
+    }
     const effect = verifyProof(after, effective);
     const effected = policyReceipt(effect, "effective");
     const transition = decision.checkpoint;

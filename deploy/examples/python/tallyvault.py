@@ -933,8 +933,9 @@ class History:
         if after.hash.hex() != pending["policy"]:
             raise ValueError("the hash of the policy differs from the one in its receipt")
         _, cosigners = after.verify(_parse_proof(decided)[3])
-        if pending["new"] not in cosigners:
-            raise ValueError(f"the transition is not cosigned by the new node {pending['new']}")
+        for node in after.witnesses:
+            if node not in before.witnesses and node.name not in cosigners:
+                raise ValueError(f"the transition is not cosigned by the new node {node.name}")
         effect = verify_proof(after, effective)
         effected, transition = _policy_receipt(effect, "effective"), decision.checkpoint
         same = all(effected[name] == pending[name] for name in ("change", "decided", "previous", "policy"))
