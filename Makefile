@@ -16,7 +16,7 @@ SEED     ?= 0
 GOTEST   ?= go test
 
 # Modules of their own, so that their dependencies stay out of the tallyvault binary.
-NESTED := interop cmd/internal/bench/etcd deploy/grafana/generate deploy/browser
+NESTED := interop interop/witness cmd/internal/bench/etcd deploy/grafana/generate deploy/browser
 
 GOFUMPT       := bin/tools/gofumpt@v0.12.0
 GOLANGCI_LINT := bin/tools/golangci-lint@v2.15.0
@@ -183,6 +183,10 @@ observe: build ## run the demo with Prometheus and the alert rules beside it, un
 .PHONY: interop
 interop: ## verify receipts with another project's software; TALLYVAULT_PROOFS may name a demo's directory
 	cd interop && go test ./...
+
+.PHONY: interop-witness
+interop-witness: build ## let litewitness cosign for a real cluster, and check its mirror with tessera's fsck
+	go -C interop/witness test -count 1 -program $(CURDIR)/bin/tallyvault
 
 # axe finds barriers for people with disabilities. The tests need Chromium; Debian's package is enough.
 AXE_CORE := bin/tools/axe-core@4.14.1

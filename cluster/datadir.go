@@ -25,6 +25,7 @@ import (
 //	               missing, the node makes it again
 //	signed.json    the last checkpoint that this node signed
 //	checkpoint     the newest published checkpoint note
+//	witnessed      the newest checkpoint that enough outside witnesses have cosigned
 //	policy-chain   the changes of the committee up to that note, for backups; written when the node ends normally
 //	signatures.json the newest cosignature of each member, for members whose directory is an old copy
 //	members.json   the members in the newest state that this node applied
@@ -46,6 +47,7 @@ func (d dataDir) journal() string         { return d.path("journal") }
 func (d dataDir) statements() string      { return d.path("statements.db") }
 func (d dataDir) signed() string          { return d.path("signed.json") }
 func (d dataDir) checkpoint() string      { return d.path("checkpoint") }
+func (d dataDir) witnessed() string       { return d.path("witnessed") }
 func (d dataDir) policyChain() string     { return d.path("policy-chain") }
 func (d dataDir) signatures() string      { return d.path("signatures.json") }
 func (d dataDir) lastBackup() string      { return d.path("backup.json") }

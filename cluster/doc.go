@@ -37,6 +37,7 @@
 //	tick.go clock.go                         ticks, cuts, the time of the committee
 //	replica.go record.go applied.go          Apply, the journal, and the announcement
 //	finality.go collect.go policychain.go    cosignatures and checkpoints
+//	witnessing.go                            cosignatures of outside witnesses
 //	reads.go scan.go status.go               reads, readiness
 //	gauges.go providergauges.go              metrics of the state,
 //	epochtotals.go                           and of the receipts of an epoch
@@ -153,6 +154,9 @@
 // in an answer or on a pushed note, is kept as evidence. Once the committee's checkpoint of
 // that size is final it is added to the evidence, which then convinces third parties. While
 // there is a replicated alarm, no node cosigns.
+//
+// If the committee has named outside witnesses, each node sends them its final checkpoints (package
+// witness). If it requires some, [Node.Receipt] waits for their cosignatures. Nothing else does.
 //
 // # Disk
 //

@@ -35,7 +35,7 @@ func electorateOf(g *genesis.Signed, list membersFile, servers func() (raft.Conf
 			last = c
 		}
 	}
-	c, voting := raftguard.Committee{Confirms: most > 0}, 0
+	c, voting := raftguard.Committee{Confirms: most > 0, Resized: slices.ContainsFunc(list.Changes, fsm.Change.Resizes)}, 0
 	for _, m := range list.Members {
 		active := m.Standing() == fsm.Active
 		due := active && last.Resizes() && slices.Contains(last.New, m.Seat) && lacksVote(servers, m.Name)

@@ -20,6 +20,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/peer"
 	"github.com/tallyvault/tallyvault/cluster/raftguard"
 	"github.com/tallyvault/tallyvault/cluster/ratelimit"
+	"github.com/tallyvault/tallyvault/cluster/witness"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
 
@@ -69,9 +70,10 @@ type Node struct {
 	space         atomic.Pointer[diskspace.Space]
 	draining      atomic.Bool
 	waitingFor    atomic.Pointer[string] // the condition for taking part, nil once it is met
-	raftHeld      *raftHold              // until the data directory is confirmed
-	raftStopped   chan struct{}          // closed once Raft has stopped
-	failed        chan error             // holds the first fatal error
+	witnessing    *witness.Collector
+	raftHeld      *raftHold     // until the data directory is confirmed
+	raftStopped   chan struct{} // closed once Raft has stopped
+	failed        chan error    // holds the first fatal error
 }
 
 // New validates the configuration and opens the data directory. It starts nothing and
@@ -146,6 +148,9 @@ func (n *Node) open(logKey ed25519.PrivateKey) error {
 	}
 	n.economy = &economy{node: n, log: n.config.Logger}
 	if err := n.openFinality(logKey); err != nil {
+		return err
+	}
+	if err := n.openWitnessing(); err != nil {
 		return err
 	}
 	if err := n.openPort(); err != nil {

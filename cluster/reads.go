@@ -190,14 +190,14 @@ type Receipt struct {
 	File  []byte // the tlog-proof file: leaf, path and signed note
 }
 
-// Receipt returns a leaf with its proof under the newest published checkpoint.
+// Receipt returns a leaf with its proof under the checkpoint of [Node.Witnessed].
 func (n *Node) Receipt(i uint64) (Receipt, error) {
-	checkpoint := n.finality.published.Newest()
-	if i >= checkpoint.Size {
-		if i >= n.View().TreeSize() {
-			return Receipt{}, ErrNoLeaf
-		}
-		return Receipt{}, ErrNotFinal
+	if i >= max(n.FinalSize(), n.View().TreeSize()) {
+		return Receipt{}, ErrNoLeaf
+	}
+	checkpoint, err := n.Witnessed(i + 1)
+	if err != nil {
+		return Receipt{}, err
 	}
 	leaf, err := n.Leaf(i)
 	if err != nil {

@@ -160,6 +160,7 @@ func (n *Node) background(ctx context.Context, wait *sync.WaitGroup, run *raftRu
 	begin(func(ctx context.Context) { n.runRaft(ctx, run) })
 	begin(n.confirmDirectory)
 	begin(n.finality.run)
+	begin(n.witnessing.Run)
 	begin(n.watchForwards)
 	begin(n.watchLeader)
 	begin(n.watchClock)

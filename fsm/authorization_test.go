@@ -37,6 +37,7 @@ var authorized = map[string][]string{
 	"deposit":              {"admin"},
 	"add_nodes":            {"admin"},
 	"remove_nodes":         {"admin"},
+	"set_witnesses":        {"admin"},
 	"replace_node":         {"admin"},
 	"cancel_replacement":   {"admin"},
 	"rollback":             {"admin"},

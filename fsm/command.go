@@ -194,6 +194,8 @@ func (c *Command) Work() int {
 		return keyWork
 	case *ReplaceNode:
 		return 2 * keyWork
+	case *SetWitnesses:
+		return MaxOutsideWitnesses * keyWork
 	case *AddNodes:
 		return 2 * ResizeStep * keyWork
 	case *Queue:

@@ -93,6 +93,7 @@
 //	122  raise_rules           threshold   threshold       admins
 //	123  add_nodes             threshold   threshold       admins
 //	124  remove_nodes          threshold   threshold       admins
+//	125  set_witnesses         threshold   threshold       admins
 //
 // The table is append-only. A threshold command needs the signatures of several
 // admins; genesis fixes how many. The payload type of a command is
@@ -237,6 +238,10 @@
 // must pass the stricter rule of package signature, because independent programs verify
 // by that rule.
 //
+// set_witnesses names up to eight witnesses outside the committee, and how many of them a receipt
+// needs. The state only keeps the list, also in a new era. Their cosignatures never enter the log,
+// and a checkpoint is final without them.
+//
 // # Eras
 //
 // If too few nodes are left, new nodes continue the journal in a new era. [Machine.BeginEra]
@@ -311,7 +316,7 @@
 //   - A payload has a maximum length, because JSON allows any white space: 1 KiB, or
 //     4 KiB if it has a short text such as a reason, an address or a reference. Only
 //     commands with lists or long texts (submit_readings, attest, propose, amend,
-//     register_meters, set_house, set_treasury, payout, record_payout and add_nodes) may fill a frame of 60 KiB. A longer payload is
+//     register_meters, set_house, set_treasury, payout, record_payout, add_nodes and set_witnesses) may fill a frame of 60 KiB. A longer payload is
 //     malformed, and so is one above 4 KiB with more than three quarters of white space.
 //
 // # Snapshots
@@ -382,6 +387,7 @@
 //	marketrules                markets, meters, oracle weights and deposits
 //	keys, keyrules, principal  keys and principals, with displayname and providerrules
 //	members, changes           seats, and changes of the committee, with changerules
+//	witnesses                  the witnesses outside the committee
 //	era                        new nodes continue after a recovery
 //	assetrules, displayname    how people write the money, and the names of members for people
 //	rules, nextrules*          rules by number, and how the committee activates the next ones

@@ -126,6 +126,8 @@ func (a *apply) thresholdRule(c *Command, signers []string) ([]Field, *Refusal) 
 		return a.addNodes(body)
 	case *RemoveNodes:
 		return a.removeNodes(body)
+	case *SetWitnesses:
+		return a.setWitnesses(body)
 	case *CancelReplacement:
 		return a.cancelReplacement(body)
 	case *Rollback:

@@ -34,6 +34,7 @@ const (
 	rowDisplayName
 	rowRules
 	rowEra
+	rowWitnessing
 )
 
 // image calls emit with every row of the state. A row is only valid during the call.
@@ -94,6 +95,9 @@ func (s *state) image(emit func(row []byte)) {
 		row(rowDisplayName, func(b *cryptobyte.Builder) { addText(b, key); addText(b, name) })
 		return true
 	})
+	if s.witnessing.Since > 0 {
+		row(rowWitnessing, s.witnessing.add)
+	}
 }
 
 // imageMembers emits the committees of all eras. The row of an era follows the members and

@@ -48,6 +48,10 @@ func (s *state) loadRow(row []byte) error {
 		if err := s.seat(m); err != nil {
 			return fmt.Errorf("state image: member %s: %w", m.Name, err)
 		}
+	case rowWitnessing:
+		if !s.witnessing.read(&in) {
+			return errImage
+		}
 	case rowEra:
 		if err := s.loadEra(&in); err != nil {
 			return fmt.Errorf("state image: era: %w", err)

@@ -19,7 +19,7 @@ var longest = map[string]string{
 	"account": "provider/" + strings.Repeat("a", 64),
 	"reason":  strings.Repeat("\x01", 256), "reference": strings.Repeat("\x01", maxReference), "address": strings.Repeat("\x01", 128),
 	"payee": strings.Repeat("\x01", 512), "name": strings.Repeat("\x01", 64), "display_name": strings.Repeat("\x01", 64), "symbol": strings.Repeat("A", 12),
-	"release": strings.Repeat("a", maxRelease),
+	"nodes": strings.Repeat("a", 64), "release": strings.Repeat("a", maxRelease),
 }
 
 // fill sets every member to its longest value.

@@ -18,6 +18,9 @@ const (
 	ReasonInboxFull    = "inbox_full"
 )
 
+// ReasonNotWitnessed explains why a node does not serve a receipt yet. Apply never uses it.
+const ReasonNotWitnessed = "not_witnessed"
+
 // reasonOtherTerms refuses a payment whose terms are not those of its withdrawal.
 const reasonOtherTerms = "other_terms"
 
@@ -55,6 +58,9 @@ var reasonTable = map[Code][]Reason{
 		{reasonTooManyFaulty, "So many nodes must not lie in a committee of that size.", "State a lower number with --faulty: 0 for three nodes, at most 1 for five and 2 for seven."},
 		{oracle.ReasonFixed, "The asset of a market cannot change.", "Add another market with the new asset."},
 	},
+	NotFound: {
+		{ReasonNotWitnessed, "The record is final, but too few outside witnesses have cosigned it yet.", "Nothing is lost: try again later. tallyvault witness list shows which witness is missing."},
+	},
 	LimitExceeded: {
 		{ReasonInboxFull, "Too many commands that you have posted wait for signatures.", "Take some of them back: tallyvault command decline ID."},
 	},
@@ -72,6 +78,7 @@ var reasonTable = map[Code][]Reason{
 		{"external", "The account stands for the world outside the cluster.", "Name the account that gets the money: treasury, payer/NAME or provider/NAME."},
 		{"held", "The cluster itself keeps this account: its money waits for the end of dispute windows.", "Name the account without /held."},
 		{"not_spendable", "The cluster itself keeps this account.", "Name treasury, payer/NAME or provider/NAME."},
+		{reasonWitnesses, "A witness has an invalid key or URL, is named twice or is a node of this cluster; or more witnesses are required than named.", "Name at most 8 witnesses outside the committee, each with the verifier key that its operator publishes."},
 		{"money", "The name, the symbol or the number of digits of the money is not valid.", "Take a symbol of at most 12 letters and digits, such as EUR, and at most 18 digits behind the point."},
 		{"display_name", "The display name is too long, or has characters with which it could imitate another name or an id.", "Take at most 64 bytes: letters of one script, digits, single spaces and . , & ' -. A name whose Greek or Cyrillic letters all look like Latin ones is written with Latin ones."},
 		{"name_of_another", "The display name contains the id of another principal or node.", "Leave that id out of the name."},

@@ -35,8 +35,9 @@ type state struct {
 	alarms   []string      // replaced, never changed in place
 	asset    genesis.Asset // empty while the one of the genesis counts
 
-	members []*member // by seat; replaced, never changed in place
-	changes []Change  // of the committee, in order; replaced, never changed in place
+	members    []*member // by seat; replaced, never changed in place
+	changes    []Change  // of the committee, in order; replaced, never changed in place
+	witnessing Witnessing
 
 	principals  *btree.Map[string, Principal]
 	keys        *btree.Map[string, *Key]

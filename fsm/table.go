@@ -56,6 +56,7 @@ const (
 	TypeRaiseRules         Type = 122
 	TypeAddNodes           Type = 123
 	TypeRemoveNodes        Type = 124
+	TypeSetWitnesses       Type = 125
 )
 
 const (
@@ -149,6 +150,7 @@ var commandTable = append([]commandRow{
 	newRow[RaiseRules](TypeRaiseRules, "raise_rules", scopeThreshold, shortPayload),
 	newRow[AddNodes](TypeAddNodes, "add_nodes", scopeThreshold, longPayload),
 	newRow[RemoveNodes](TypeRemoveNodes, "remove_nodes", scopeThreshold, shortPayload),
+	newRow[SetWitnesses](TypeSetWitnesses, "set_witnesses", scopeThreshold, longPayload),
 }, nextCommands...)
 
 func newRow[T any](tag Type, name, scope string, maxPayload int) commandRow {

@@ -51,6 +51,7 @@ var audiences = map[string]access{
 	"disbursement-rollback": {everybody, ""}, "disbursement-cancel": {everybody, ""}, "disbursement-veto": {everybody, ""},
 
 	"nodes": {everybody, ""}, "checkpoint": {everybody, ""}, "policy": {everybody, ""}, "genesis": {everybody, ""}, "asset": {everybody, ""},
+	"final-checkpoint": {everybody, ""}, "witnesses": {everybody, ""}, "add-checkpoint": {everybody, ""},
 	"index": {everybody, ""}, "openapi": {everybody, ""}, "schemas": {everybody, ""}, "schema": {everybody, ""}, "reference": {everybody, ""},
 
 	"outcome":       {keyHolders, "The signer of the command, admins and auditors. All others get the answer for an unknown command."},

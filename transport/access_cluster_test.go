@@ -199,7 +199,8 @@ func (s *story) routesByRole(t *testing.T, commands map[string]string, paid stri
 		"lanes": both("/v1/lanes?key=%s", key("sunny"), key("windy")),
 		"nodes": {"/v1/nodes"}, "conditions": {"/v1/conditions"}, "node-report": {"/v1/node-report"}, "status": {"/v1/status"}, "reader": {"/v1/reader"}, "digest": {"/v1/digest"},
 		"receipt-list": {"/v1/receipts", "/v1/receipts?kind=reading,settlement&limit=1"}, "receipt": nil, "receipt-proof": nil, "events": nil, // leavesByRole and eventsByRole
-		"checkpoint": {"/checkpoint"}, "policy": {"/v1/policy", "/v1/policy?format=text"}, "genesis": {"/v1/genesis"}, "asset": {"/v1/asset"},
+		"checkpoint": {"/checkpoint"}, "final-checkpoint": {"/v1/checkpoint"}, "witnesses": {"/v1/witnesses"},
+		"policy": {"/v1/policy", "/v1/policy?format=text"}, "genesis": {"/v1/genesis"}, "asset": {"/v1/asset"},
 		"tile":  {"/tile/0/000.p/9", "/tile/entries/000.p/9"},
 		"index": nil, "openapi": nil, "schemas": nil, "schema": nil, "reference": nil, // the same for every cluster
 		"disbursements": {"/v1/treasury/disbursements"}, "disbursement": {"/v1/treasury/disbursements/" + paid},

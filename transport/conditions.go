@@ -75,7 +75,7 @@ func (srv *Server) sight() *conditions.Sight {
 	out := &conditions.Sight{
 		View: s.View, Node: node.Name(), Version: srv.config.Version, FinalSize: s.finalSize, Status: node.Status(), Refused: node.RefusedEntries(),
 		CheckpointAt: node.CheckpointTime(), Cosigners: len(node.Cosigners()), SnapshotAt: node.SnapshotTime(), CertificateEnds: srv.identity.operatorsEnd(),
-		Clock: node.Clock(), ClockError: node.ClockError(), Disk: node.Space(),
+		Clock: node.Clock(), ClockError: node.ClockError(), Disk: node.Space(), Witnesses: node.Witnesses(),
 		Rejected: func(meter string) (api.Reading, bool) {
 			newest, err := srv.rejectedOf(s, meter, 1)
 			if err != nil || len(newest) == 0 {

@@ -154,6 +154,7 @@
 //	payouts.go, deposits.go          payments outside the cluster, and deposits by their reference
 //	invoices.go                      payments of the same invoice
 //	evidence.go, tiles.go            receipts, proofs, checkpoints and tiles
+//	witnesses.go                     outside witnesses, and this node as a witness for others
 //	receiptlist.go, receiptwords.go, receiptdecided.go   receipts, the newest first, each in one sentence
 //	events.go, eventfilter.go, commandevent.go   the stream of events
 //	document.go, reference.go        OpenAPI, schemas and the reference page

@@ -33,7 +33,7 @@ func (srv *Server) evidenceRoutes() {
 	bytes := map[string]*huma.MediaType{binary: {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}}}
 	leaf := &huma.Param{Name: "leaf", In: "path", Required: true, Schema: &huma.Schema{Type: huma.TypeString, Pattern: "^(0|[1-9][0-9]*)$"}}
 	wait := &huma.Param{
-		Name: "wait", In: "query", Description: "final: wait up to 30 s until a cosigned checkpoint covers the leaf",
+		Name: "wait", In: "query", Description: "final: wait up to 30 s until a cosigned checkpoint covers the leaf; a proof file also waits for required outside witnesses",
 		Schema: &huma.Schema{Type: huma.TypeString, Enum: []any{"final"}},
 	}
 	srv.guarded(huma.Operation{
@@ -51,8 +51,18 @@ func (srv *Server) evidenceRoutes() {
 	srv.api.OpenAPI().AddOperation(&proof)
 	srv.raw(huma.Operation{
 		OperationID: "checkpoint", Method: http.MethodGet, Path: "/checkpoint", Tags: []string{"evidence"},
-		Summary: "The newest checkpoint cosigned by the committee (C2SP signed note)", Responses: srv.responses(http.StatusOK, "the note", text(plainText)),
+		Summary:     "The newest checkpoint with all required cosignatures (C2SP signed note)",
+		Description: "If the committee requires outside witnesses, this checkpoint waits for them. It satisfies the text of /v1/policy.",
+		Responses:   srv.responses(http.StatusOK, "the note", text(plainText)),
 	}, srv.checkpoint)
+	srv.raw(huma.Operation{
+		OperationID: "final-checkpoint", Method: http.MethodGet, Path: "/v1/checkpoint", Tags: []string{"evidence"},
+		Summary:     "The newest checkpoint cosigned by the committee (C2SP signed note)",
+		Description: "It never waits for outside witnesses, so that backups and audits do not depend on them.",
+		Responses:   srv.responses(http.StatusOK, "the note", text(plainText)),
+	}, func(w http.ResponseWriter, _ *http.Request) error {
+		return writeCheckpoint(w, srv.config.Node.Checkpoint())
+	})
 	srv.guarded(huma.Operation{
 		OperationID: "tile", Method: http.MethodGet, Path: "/tile/{tile...}", Tags: []string{"evidence"},
 		Summary:     "Tiles of the journal (C2SP tlog-tiles)",
@@ -87,9 +97,12 @@ func (srv *Server) receipt(w http.ResponseWriter, r *http.Request, reader Reader
 	if err != nil {
 		return err
 	}
-	srv.waitUntilFinal(r.Context(), leaf, query["wait"] == "final")
+	wait := srv.longPoll(query["wait"] == "final")
 	if proof {
-		return srv.proof(w, leaf)
+		return srv.proof(r.Context(), w, leaf, wait)
+	}
+	for srv.config.Node.FinalSize() <= leaf && wait.active(r.Context()) {
+		wait.waitFinal(r.Context(), leaf+1)
 	}
 	s := srv.stateFor(r.Context())
 	out := api.OneReceipt{
@@ -122,17 +135,13 @@ func (srv *Server) readLeaf(reader Reader, leaf uint64) ([]byte, error) {
 	return text, err
 }
 
-// waitUntilFinal waits for a checkpoint that covers the leaf, if the request asks for
-// that.
-func (srv *Server) waitUntilFinal(ctx context.Context, leaf uint64, wanted bool) {
-	wait := srv.longPoll(wanted)
-	for srv.config.Node.FinalSize() <= leaf && wait.active(ctx) {
-		wait.waitFinal(ctx, leaf+1)
-	}
-}
-
-func (srv *Server) proof(w http.ResponseWriter, leaf uint64) error {
+// proof serves a receipt file, as soon as a checkpoint has the leaf and all required cosignatures.
+func (srv *Server) proof(ctx context.Context, w http.ResponseWriter, leaf uint64, wait *longPoll) error {
 	receipt, err := srv.config.Node.Receipt(leaf)
+	for (errors.Is(err, cluster.ErrNotFinal) || errors.Is(err, cluster.ErrNotWitnessed)) && wait.active(ctx) {
+		wait.waitWitnessed(ctx, leaf+1)
+		receipt, err = srv.config.Node.Receipt(leaf)
+	}
 	if err != nil {
 		return err
 	}
@@ -170,7 +179,18 @@ func kindOf(leaf []byte) string {
 }
 
 func (srv *Server) checkpoint(w http.ResponseWriter, _ *http.Request) error {
-	note := srv.config.Node.Checkpoint()
+	node, least := srv.config.Node, uint64(0)
+	if node.View().Witnessing().Required == 0 {
+		least = node.FinalSize() // optional cosignatures delay nothing
+	}
+	published, err := node.Witnessed(least)
+	if errors.Is(err, cluster.ErrNotWitnessed) {
+		return problem(fsm.NotFound, fsm.Field{Name: "kind", Value: "checkpoint"}, fsm.Field{Name: "reason", Value: fsm.ReasonNotWitnessed})
+	}
+	return writeCheckpoint(w, published.Note)
+}
+
+func writeCheckpoint(w http.ResponseWriter, note []byte) error {
 	if note == nil {
 		return problem(fsm.NotFound, fsm.Field{Name: "kind", Value: "checkpoint"}, fsm.Field{Name: "reason", Value: "the committee has not cosigned a checkpoint yet"})
 	}
@@ -189,7 +209,7 @@ func (srv *Server) policy(w http.ResponseWriter, r *http.Request) error {
 	if wantsText(query["format"], r.Header.Get("Accept")) {
 		w.Header().Set("Content-Type", plainText)
 		// The policy that verifies /checkpoint and the proofs below it.
-		_, _ = w.Write(s.PolicyAt(s.finalSize).Format()) // the client may have disconnected
+		_, _ = w.Write(s.PolicyAt(s.finalSize).FormatWith(s.Witnessing().Trust())) // the client may have disconnected
 		return nil
 	}
 	steps, newest, err := srv.config.Node.PolicyChain()
@@ -197,10 +217,14 @@ func (srv *Server) policy(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	g := s.Genesis()
-	return writeJSON(w, api.PolicyChain{
+	chain := api.PolicyChain{
 		Facts: s.facts(), Genesis: g.Envelope.JSON(), Hash: hex.EncodeToString(g.Hash[:]),
 		Changes: changesIn(s), Chain: string(proof.FormatChain(steps)), Policy: string(newest.Format()),
-	})
+	}
+	if named := s.Witnessing(); named.Required > 0 {
+		chain.Witnesses, chain.WitnessesFrom = string(named.Trust().Format()), api.Uint64(named.Since+1)
+	}
+	return writeJSON(w, chain)
 }
 
 // changesIn lists the changes of the committee, with node names instead of seat numbers.

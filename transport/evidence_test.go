@@ -177,10 +177,11 @@ func (s *story) evidence(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	policy, err := proof.ParsePolicy(text)
+	trust, err := proof.ParsePolicy(text)
 	if err != nil {
 		t.Fatal(err)
 	}
+	policy, _ := trust.Committee()
 	var chain api.PolicyChain
 	s.get(t, "/v1/policy", nil, &chain)
 	file, err := s.Client("").Genesis(s.Context())

@@ -148,6 +148,8 @@ func problemOf(err error) (*api.Problem, http.Header) {
 		return problem(fsm.Unavailable, fsm.Field{Name: "reason", Value: "this node is still copying the journal"}), retryAfter(time.Second)
 	case errors.Is(err, cluster.ErrNoLeaf):
 		return problem(fsm.NotFound, fsm.Field{Name: "kind", Value: "leaf"}), nil
+	case errors.Is(err, cluster.ErrNotWitnessed):
+		return problem(fsm.NotFound, fsm.Field{Name: "kind", Value: "proof"}, fsm.Field{Name: "reason", Value: fsm.ReasonNotWitnessed}), nil
 	case errors.Is(err, cluster.ErrNotFinal):
 		return problem(fsm.NotFound, fsm.Field{Name: "kind", Value: "proof"}, fsm.Field{Name: "reason", Value: err.Error()}), nil
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):

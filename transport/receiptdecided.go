@@ -22,6 +22,7 @@ var decisions = map[fsm.Type]string{
 	fsm.TypeSetProvider:        "set|provider {provider} to {state}: {reason}",
 	fsm.TypeReplaceNode:        "replaced|node {old} by {new}",
 	fsm.TypeCancelReplacement:  "cancelled|the change of the committee that concerns {node}",
+	fsm.TypeSetWitnesses:       "named|{witnesses} outside witnesses, and required {required}",
 	fsm.TypeAddNodes:           "added|the nodes {new}",
 	fsm.TypeRemoveNodes:        "removed|the nodes {old}",
 	fsm.TypeRollback:           "took back|the payment {disbursement}",

@@ -86,6 +86,7 @@ func (srv *Server) routes() {
 	srv.keyRoutes()
 	srv.nodeRoutes()
 	srv.evidenceRoutes()
+	srv.witnessRoutes()
 	srv.receiptListRoute()
 	srv.marketDaysRoute()
 	srv.governorRoute()

@@ -20,6 +20,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/ratelimit"
+	"github.com/tallyvault/tallyvault/cluster/witness"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/conditions"
 	"github.com/tallyvault/tallyvault/transport/explorer"
@@ -51,7 +52,9 @@ type Config struct {
 	// them when they change. Set both or neither; without them the node makes a
 	// self-signed certificate.
 	TLSCert, TLSKey string
-	Limits          Limits
+	// Witness cosigns checkpoints of other logs. It may be nil.
+	Witness *witness.Service
+	Limits  Limits
 	// RateLimits has the limit for the reads of each signer. An empty table limits nothing.
 	RateLimits ratelimit.Table
 	Version    string

@@ -60,6 +60,13 @@ func (w *longPoll) waitFinal(ctx context.Context, size uint64) {
 	}
 }
 
+// waitWitnessed is like waitFinal and also waits for the required outside witnesses.
+func (w *longPoll) waitWitnessed(ctx context.Context, size uint64) {
+	ctx, cancel := w.withSlice(ctx)
+	defer cancel()
+	_ = w.server.config.Node.WaitWitnessed(ctx, size) // it fails only when ctx ends
+}
+
 func (w *longPoll) withSlice(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(ctx, min(pollSlice, time.Until(w.end)))
 }

@@ -39,6 +39,8 @@ func (g *Guard) checkCandidate(from string, term uint64, p proof) (chosen bool, 
 			return false, errors.New("this node does not know the leader that it succeeds")
 		case n < needed && g.possiblePreVotes(p, term, from) >= needed:
 			return false, errors.New("a member that would vote for it joins or has left, and one of the two nodes does not know that yet")
+		case n < needed && n > 1 && g.Committee().Resized:
+			return false, errors.New("it has the pre-votes of a smaller committee, and one of the two nodes may not know of a change yet")
 		case n < needed:
 			return false, misconduct("it requests votes with %d of %d pre-votes", n, needed)
 		}

@@ -27,6 +27,8 @@ type Committee struct {
 	// Confirms makes a leader pass on digests and confirmations although f is 0. Members that apply a change of f at
 	// another time may need them.
 	Confirms bool
+	// Resized reports that another size was decided at some time, so that honest members may differ about k.
+	Resized bool
 }
 
 // confirms reports whether leaders pass on digests and confirmations.

@@ -150,7 +150,22 @@ func TestCandidatesWait(t *testing.T) {
 		if _, hostile := errors.AsType[*Misconduct](err); err == nil || hostile {
 			t.Errorf("a candidate that does not know of a replacement yet: %v", err)
 		}
+		replaced.Resized = true
+		_, err = g.checkCandidate("node-b", 6, preVotes(6, 3))
+		if _, hostile := errors.AsType[*Misconduct](err); err == nil || hostile {
+			t.Errorf("a candidate that does not know of a larger committee yet: %v", err)
+		}
 	})
+}
+
+// Raft can send a request for votes after it has begun the next election. Nobody receives it.
+func TestLateRequestForVotes(t *testing.T) {
+	candidate, voter := &Transport{NetworkTransport: newTCP(t), guard: newGuards(t)[0]}, newTCP(t)
+	candidate.preVotesOf(&raft.RequestPreVoteRequest{Term: 7})
+	err := candidate.RequestVote("node-b", voter.LocalAddr(), &raft.RequestVoteRequest{Term: 6}, new(raft.RequestVoteResponse))
+	if !errors.Is(err, errLateCandidacy) {
+		t.Errorf("the request was sent: %v", err)
+	}
 }
 
 // A candidate that the last leader has chosen follows no other leader of its term before it gives up. Raft would remain a

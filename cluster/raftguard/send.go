@@ -15,6 +15,10 @@ import (
 // errNoPreVote replaces the text of another member, because Raft counts one text as a vote. That member logs its reason.
 var errNoPreVote = errors.New("it refuses the request for pre-votes, or the connection has failed")
 
+// errLateCandidacy holds back a request for votes that Raft sends after it has begun to collect the next pre-votes, as on
+// a slow disk. The others would take a request without pre-votes for that of a hostile member.
+var errLateCandidacy = errors.New("the election is over")
+
 // RequestVote implements raft.Transport. It returns a vote only once there are enough of them.
 func (t *Transport) RequestVote(id raft.ServerID, address raft.ServerAddress, request *raft.RequestVoteRequest, answer *raft.RequestVoteResponse) (err error) {
 	defer contain(&err)
@@ -23,6 +27,9 @@ func (t *Transport) RequestVote(id raft.ServerID, address raft.ServerAddress, re
 	sent := *request // Raft sends the same request to all
 	if sent.Candidate = t.provePreVotes(request.Term); sent.LeadershipTransfer {
 		sent.Candidate = g.keptPermission()
+	}
+	if len(sent.Candidate) == 0 {
+		return errLateCandidacy
 	}
 	if err := t.NetworkTransport.RequestVote(id, address, &sent, answer); err != nil {
 		return err

@@ -102,6 +102,9 @@ func checkEvidence(basis *receipt.Verifier, path string) checkedEvidence {
 	if err != nil {
 		return checkedEvidence{File: path, Error: err.Error()}
 	}
+	if basis.History == nil {
+		return checkedEvidence{File: path, Error: `the policy has no group "committee" that names the nodes`}
+	}
 	p, err := e.Verify(basis.History.In(e.Signed.Origin))
 	if err != nil {
 		return checkedEvidence{File: path, Error: err.Error()}

@@ -1,9 +1,14 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"fmt"
 
 	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 func policyCommand() *cli.Command {
@@ -23,9 +28,16 @@ sign a checkpoint. Get it from a person you trust; or get the chain, which "rece
 verify" checks against the hash of the genesis:
 
    tallyvault policy get --genesis genesis.json --out policy
-   tallyvault policy get --chain --genesis genesis.json --out chain.json`,
+   tallyvault policy get --chain --genesis genesis.json --out chain.json
+
+If the committee requires outside witnesses, the policy names them too. The chain cannot
+prove them. Save them once, compare their keys with their operators, and give the file to
+"receipt verify --witnesses":
+
+   tallyvault policy get --witnesses --genesis genesis.json --out witnesses`,
 		Flags: append([]cli.Flag{
-			&cli.BoolFlag{Name: "chain", Usage: "download the chain of policies since the genesis, as JSON"}, outFlag("the policy"),
+			&cli.BoolFlag{Name: "chain", Usage: "download the chain of policies since the genesis, as JSON"},
+			&cli.BoolFlag{Name: "witnesses", Usage: "download only the outside witnesses that the committee requires"}, outFlag("the policy"),
 		}, clusterFlags()...),
 		Action: policyGet,
 	}
@@ -35,19 +47,36 @@ func policyGet(c *cli.Context) error {
 	if err := requireArguments(c, 0, 0); err != nil {
 		return err
 	}
+	if c.Bool("chain") && c.Bool("witnesses") {
+		return usage("give --chain or --witnesses, not both: they are two files")
+	}
 	ctx, node, done, err := connect(c)
 	if err != nil {
 		return err
 	}
 	defer done()
 	var text []byte
-	if c.Bool("chain") {
+	switch {
+	case c.Bool("chain"):
 		text, err = node.GetBytes(ctx, "/v1/policy", nil)
-	} else {
+	case c.Bool("witnesses"):
+		text, err = requiredWitnesses(ctx, node)
+	default:
 		text, err = node.Policy(ctx)
 	}
 	if err != nil {
 		return fmt.Errorf("downloading the policy: %w", err)
 	}
 	return writeOutput(c, text)
+}
+
+func requiredWitnesses(ctx context.Context, node *client.Client) ([]byte, error) {
+	var chain api.PolicyChain
+	if err := node.Get(ctx, "/v1/policy", nil, &chain); err != nil {
+		return nil, err
+	}
+	if chain.Witnesses == "" {
+		return nil, withAdvice(errors.New("the committee requires no outside witness"), "The admins name them with tallyvault witness set --required.")
+	}
+	return []byte(chain.Witnesses), nil
 }

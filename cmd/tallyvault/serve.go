@@ -88,6 +88,7 @@ func serveFlags() []cli.Flag {
 		&cli.StringFlag{Name: "recovery", Usage: "`FILE` with the signed era in which this node is new (first start only)"},
 		&cli.StringFlag{Name: "recovery-start", Usage: "directory `DIR` that \"recover start\" made; for --recovery"},
 		peerFlag(),
+		&cli.StringSliceFlag{Name: "witness-for", Usage: "policy `FILE` of another cluster whose checkpoints this node cosigns as a witness, repeatable (runbooks/witnesses.md)"},
 		&cli.StringFlag{Name: "peer-listen", Usage: "`ADDRESS` to listen on for other nodes (default: the one in the genesis; for a host name, its port on all interfaces)"},
 		&cli.StringFlag{Name: "api-listen", Usage: "`ADDRESS` to listen on for the API (default: the same rule)"},
 		&cli.StringFlag{Name: "ops-addr", Value: opsDefault, Usage: "`ADDRESS` for health checks, metrics and profiles; empty for none"},
@@ -279,10 +280,14 @@ func (s *nodeProcess) open(c *cli.Context) error {
 		return fmt.Errorf("opening the node: %w", err)
 	}
 	s.node = node
+	service, err := s.openWitness(c)
+	if err != nil {
+		return errors.Join(err, node.Close())
+	}
 	s.server, err = transport.New(transport.Config{
 		Node: node, Genesis: s.genesis, NodeKey: s.dir.Node.Ed25519(), Dir: s.dir.Path,
 		TLSCert: c.String("tls-cert"), TLSKey: c.String("tls-key"),
-		Limits: limits(c), RateLimits: s.rates,
+		Limits: limits(c), RateLimits: s.rates, Witness: service,
 		Version: version(), Logger: s.log, Registry: s.registry,
 	})
 	if err != nil {

@@ -48,6 +48,9 @@ this command verifies against the hash:
 
    tallyvault receipt verify r.tlog-proof --genesis-hash HEX --policy-chain chain.json
 
+A policy file may have any groups of c2sp.org/tlog-policy, also of witnesses outside the
+committee. --witnesses demands such witnesses in addition to any of the three ways.
+
 With --walk, the file is one that tallyvault receipt get --walk has saved. All its parts are
 verified and must belong together, from the money back to the readings and their votes.
 
@@ -57,6 +60,7 @@ If anything was changed, the error names the part that is wrong.`,
 			&cli.StringFlag{Name: "policy", Usage: "policy `FILE`"},
 			&cli.StringFlag{Name: "genesis-hash", Usage: "SHA-256 of the genesis, 64 hex digits"},
 			&cli.StringFlag{Name: "policy-chain", Usage: "policy chain `FILE` from tallyvault policy get --chain"},
+			&cli.StringFlag{Name: "witnesses", Usage: "`FILE` from tallyvault policy get --witnesses: outside witnesses that must have cosigned too"},
 			&cli.BoolFlag{Name: "walk", Usage: "verify the evidence back to the readings"},
 			jsonFlag(),
 		},
@@ -91,6 +95,9 @@ func receiptVerify(c *cli.Context) error {
 		return err
 	}
 	basis, err := readBasis(c)
+	if err == nil && c.IsSet("witnesses") {
+		err = requireWitnesses(basis, c.String("witnesses"))
+	}
 	if err != nil {
 		return err
 	}
@@ -155,6 +162,14 @@ func readBasis(c *cli.Context) (*receipt.Verifier, error) {
 		return nil, err
 	}
 	return receipt.TrustGenesisHash(hash, chain)
+}
+
+func requireWitnesses(basis *receipt.Verifier, path string) error {
+	text, err := readEvidence(path)
+	if err != nil {
+		return err
+	}
+	return smallfile.NameKind(basis.Require(text, path), text)
 }
 
 // genesisBasis trusts the committee that the genesis names.

@@ -42,8 +42,9 @@ func committed(t *testing.T) []verdict {
 		Good, Bad []verdict
 	}](t, "deploy/examples/vectors/receipts.json")
 	policies := vectors[struct {
-		Good []string
-		Bad  []struct{ Name, Text string }
+		Good      []string
+		Bad       []struct{ Name, Text string }
+		Witnessed []verdict
 	}](t, "deploy/examples/vectors/policies.json")
 	chain := vectors[struct {
 		Terms []struct {
@@ -64,6 +65,7 @@ func committed(t *testing.T) []verdict {
 		good.Name, good.Policy = fmt.Sprint("good policy ", i), p
 		out = append(out, good)
 	}
+	out = append(out, policies.Witnessed...)
 	for _, p := range policies.Bad {
 		out = append(out, verdict{Name: "policy: " + p.Name, Policy: p.Text, File: good.File, Part: "policy"})
 	}

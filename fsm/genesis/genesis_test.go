@@ -250,11 +250,11 @@ func TestNodeStatement(t *testing.T) {
 
 func TestPolicyRoundTrips(t *testing.T) {
 	s := signed(t, 3)
-	p, err := proof.ParsePolicy(s.Policy().Format())
+	trust, err := proof.ParsePolicy(s.Policy().Format())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if p.Origin != s.Origin() || p.K != 2 || len(p.Witnesses) != 3 {
+	if p, _ := trust.Committee(); p.Origin != s.Origin() || p.K != 2 || len(p.Witnesses) != 3 {
 		t.Errorf("policy %+v", p)
 	}
 }

@@ -308,7 +308,7 @@ func (h *History) explain(err error, claimed Checkpoint, signed []byte) error {
 	var unknown []string
 	for line := range strings.Lines(string(lines)) {
 		c, err := ParseCosignature(line)
-		if err == nil && strings.HasPrefix(c.Name, cluster+"/") && !newest.Policy.includes(c) && !slices.Contains(unknown, c.Name) {
+		if err == nil && strings.HasPrefix(c.Name, cluster+"/") && !slices.ContainsFunc(newest.Policy.Witnesses, c.By) && !slices.Contains(unknown, c.Name) {
 			unknown = append(unknown, c.Name)
 		}
 	}
@@ -316,10 +316,4 @@ func (h *History) explain(err error, claimed Checkpoint, signed []byte) error {
 		return err
 	}
 	return &Error{refused.Part, &StaleError{Unknown: unknown, Err: refused.Err}}
-}
-
-func (p Policy) includes(c Cosignature) bool {
-	return slices.ContainsFunc(p.Witnesses, func(w Witness) bool {
-		return c.Name == w.KeyName && c.KeyHash == keyHash(w.KeyName, algCosignatureV1, w.Key)
-	})
 }

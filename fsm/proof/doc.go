@@ -9,8 +9,8 @@
 //
 // All formats except the policy chain are published by C2SP (c2sp.org), so independent
 // programs can verify this evidence. This package uses strict subsets: it accepts only the
-// one text that it would itself write for the same meaning. The only exception is comment
-// lines at the beginning of a policy.
+// one text that it would itself write for the same meaning. The exception is a policy
+// file, which people write too.
 //
 // # Names
 //
@@ -56,6 +56,18 @@
 //	witness node-c <vkey> https://node-c.example
 //	group committee 2 node-a node-b node-c
 //	quorum committee
+//
+// A policy file ([Trust]) may have any groups, also groups of groups, with a number, "any" or "all"
+// as the threshold. Comments, empty lines and URLs are optional. No witness or group may be a member
+// twice. So a file can also demand cosignatures of witnesses outside the committee ([Outside]):
+//
+//	witness witness:w.example <vkey> https://w.example
+//	group outside:witnesses 1 witness:w.example
+//	group outside:and-committee 2 committee outside:witnesses
+//	quorum outside:and-committee
+//
+// A witness cosigns a checkpoint only if it continues all that the witness has cosigned before. So
+// nodes that sign two histories get receipts for only one of them.
 //
 // # Receipt file
 //
@@ -108,7 +120,8 @@
 // era file, unless it received that very file by hand ([Founding]).
 //
 // If the committee never changed, the chain is only the first line. No proof can show that a
-// chain is complete; a [StaleError] reports that it is probably not.
+// chain is complete; a [StaleError] reports that it is probably not. Outside witnesses are not
+// part of the chain: the nodes against which they protect could leave them out.
 //
 // # Tree
 //

@@ -3,21 +3,22 @@ package proof
 import (
 	"errors"
 	"fmt"
-	"strconv"
+	"slices"
 	"strings"
 )
 
-// committee is the name of the only group in our policies.
-const committee = "committee"
+// Names of the groups in the policies that a cluster writes.
+const (
+	groupCommittee = "committee"
+	groupOutside   = "outside:witnesses"
+	groupBoth      = "outside:and-committee"
+)
 
 // MaxWitnesses bounds a policy; a committee has at most seven nodes.
 const MaxWitnesses = 32
 
-// maxPolicySize bounds the input of ParsePolicy.
-const maxPolicySize = 64 << 10
-
-// A Policy names the signatures that a checkpoint needs: that of the log and those of
-// at least K witnesses.
+// A Policy names the signatures that make a checkpoint final: that of the log and those of
+// at least K nodes.
 type Policy struct {
 	Origin    string
 	LogKey    [32]byte
@@ -25,8 +26,8 @@ type Policy struct {
 	K         int
 }
 
-// A Witness is a cosigner in the terms of a C2SP policy; here it is a node of the
-// committee. Name is the short name in the policy and in error messages. KeyName is the
+// A Witness is a cosigner in the terms of a C2SP policy: a node of the committee, or a
+// witness outside it. Name is the short name in the policy and in error messages. KeyName is the
 // name in signature lines.
 type Witness struct {
 	Name    string
@@ -35,148 +36,141 @@ type Witness struct {
 	URL     string
 }
 
-// Validate reports why ParsePolicy would not accept the text of a policy. It refuses a
-// key that two witnesses share, because it would count twice.
+// Validate reports why a policy has no text that ParsePolicy accepts, or why a node has no address.
 func (p Policy) Validate() error {
 	if err := checkName(p.Origin); err != nil {
 		return fmt.Errorf("policy: origin: %w", err)
 	}
-	if len(p.Witnesses) == 0 || len(p.Witnesses) > MaxWitnesses {
-		return fmt.Errorf("policy: %d witnesses, want 1 to %d", len(p.Witnesses), MaxWitnesses)
+	if len(p.Witnesses) == 0 {
+		return fmt.Errorf("policy: 0 witnesses, want 1 to %d", MaxWitnesses)
 	}
 	if p.K < 1 || p.K > len(p.Witnesses) {
 		return fmt.Errorf("policy: threshold %d of %d witnesses", p.K, len(p.Witnesses))
 	}
-	for i, w := range p.Witnesses {
-		if err := w.validate(); err != nil {
-			return fmt.Errorf("policy: witness %q: %w", w.Name, err)
+	if err := validateWitnesses(p.Witnesses); err != nil {
+		return fmt.Errorf("policy: %w", err)
+	}
+	return nil
+}
+
+// validateWitnesses checks the witnesses that a cluster names.
+func validateWitnesses(list []Witness) error {
+	var t Trust
+	for _, w := range list {
+		err := errors.Join(checkName(w.KeyName), checkURL(w.URL))
+		if w.Name == groupCommittee {
+			err = errReserved
 		}
-		for _, other := range p.Witnesses[:i] {
-			if err := w.distinct(other); err != nil {
-				return fmt.Errorf("policy: witness %q: %w", w.Name, err)
-			}
+		if err == nil {
+			err = t.addWitness(w)
+		}
+		if err != nil {
+			return fmt.Errorf("witness %q: %w", clip(w.Name), err)
 		}
 	}
 	return nil
 }
 
-func (w Witness) validate() error {
-	if err := checkName(w.Name); err != nil {
-		return err
+func checkURL(url string) error {
+	if !strings.HasPrefix(url, "https://") && !strings.HasPrefix(url, "http://") {
+		return fmt.Errorf("URL %q does not begin with https:// or http://", clip(url))
 	}
-	// "none" is a keyword in a quorum line, and "committee" is the name of the group.
-	if w.Name == "none" || w.Name == committee {
-		return errors.New("the name is a reserved word")
-	}
-	if err := checkName(w.KeyName); err != nil {
-		return fmt.Errorf("key %w", err)
-	}
-	if !strings.HasPrefix(w.URL, "https://") && !strings.HasPrefix(w.URL, "http://") {
-		return fmt.Errorf("URL %q does not begin with https:// or http://", clip(w.URL))
-	}
-	for _, c := range []byte(w.URL) {
+	for _, c := range []byte(url) {
 		if c <= ' ' || c > '~' || c == '#' {
-			return fmt.Errorf("URL %q has a character that is not allowed", clip(w.URL))
+			return fmt.Errorf("URL %q has a character that is not allowed", clip(url))
 		}
 	}
 	return nil
 }
 
-func (w Witness) distinct(other Witness) error {
-	switch {
-	case w.Name == other.Name:
-		return errors.New("the name is taken")
-	case w.KeyName == other.KeyName:
-		return fmt.Errorf("the key name is %q's too", other.Name)
-	case w.Key == other.Key:
-		return fmt.Errorf("the key is %q's too", other.Name)
-	}
-	return nil
-}
-
-// Format writes a valid policy as text; see Validate.
+// Format writes a valid policy as text. Policy receipts have the hash of exactly these bytes.
 func (p Policy) Format() []byte {
-	return []byte(fmt.Sprintf("# A checkpoint counts when the log and %d of these %d witnesses have signed it.\n",
-		p.K, len(p.Witnesses)) + strings.Join(p.lines(), "\n") + "\n")
+	return fmt.Appendf(nil, "# A checkpoint counts when the log and %d of these %d witnesses have signed it.\n%s",
+		p.K, len(p.Witnesses), p.Trust().Format())
 }
 
-// lines returns the policy without comments. ParsePolicy compares its input with them.
-func (p Policy) lines() []string {
-	lines := []string{"log " + LogVKey(p.Origin, p.LogKey)}
-	group := "group " + committee + " " + strconv.Itoa(p.K)
-	for _, w := range p.Witnesses {
-		lines = append(lines, "witness "+w.Name+" "+CosignerVKey(w.KeyName, w.Key)+" "+w.URL)
-		group += " " + w.Name
+// Trust returns the policy in the general form of a policy file.
+func (p Policy) Trust() Trust {
+	return Trust{
+		Logs: []Log{{p.Origin, p.LogKey}}, Witnesses: p.Witnesses,
+		Groups: []Group{{groupCommittee, p.K, namesOf(p.Witnesses)}}, Quorum: groupCommittee,
 	}
-	return append(lines, group, "quorum "+committee)
 }
 
-// ParsePolicy accepts exactly the texts that Format writes, except that any number of
-// comment lines may precede the log line. Errors name the line.
-func ParsePolicy(text []byte) (Policy, error) {
-	if len(text) > maxPolicySize {
-		return Policy{}, fmt.Errorf("policy: %d bytes, want at most %d", len(text), maxPolicySize)
+// FormatWith writes a policy file that also has outside witnesses. A checkpoint then needs the
+// committee and their quorum.
+func (p Policy) FormatWith(outside Trust) []byte {
+	if len(outside.Witnesses) == 0 {
+		return p.Format()
 	}
-	body, ok := strings.CutSuffix(string(text), "\n")
-	if !ok {
-		return Policy{}, errors.New("policy: the last line has no newline")
+	t := p.Trust()
+	t.Witnesses, t.Groups = slices.Concat(t.Witnesses, outside.Witnesses), append(t.Groups, outside.Groups...)
+	comment := "# A checkpoint counts when the log and the committee have signed it. Outside witnesses are not required.\n"
+	if outside.Quorum != NoQuorum {
+		t.Groups, t.Quorum = append(t.Groups, Group{groupBoth, 2, []string{groupCommittee, outside.Quorum}}), groupBoth
+		comment = "# A checkpoint counts when the log, the committee and enough outside witnesses have signed it.\n"
 	}
-	lines := strings.Split(body, "\n")
-	comments := 0
-	for comments < len(lines) && strings.HasPrefix(lines[comments], "#") {
-		comments++
+	return append([]byte(comment), t.Format()...)
+}
+
+// Committee returns the committee in a policy file that a cluster wrote.
+func (t Trust) Committee() (Policy, bool) {
+	g, found := t.group(groupCommittee)
+	if !found || len(t.Logs) != 1 {
+		return Policy{}, false
 	}
-	lines = lines[comments:]
-	p, err := readPolicy(lines, comments)
-	if err != nil {
-		return Policy{}, err
-	}
-	if err := p.Validate(); err != nil {
-		return Policy{}, err
-	}
-	// Each line must also be exactly the line that Format writes.
-	want := p.lines()
-	for i, line := range lines {
-		if i >= len(want) || line != want[i] {
-			return Policy{}, fmt.Errorf("policy: line %d: %q is not the canonical line", comments+i+1, clip(line))
+	p := Policy{Origin: t.Logs[0].Origin, LogKey: t.Logs[0].Key, K: g.Needed}
+	for _, w := range t.Witnesses {
+		if slices.Contains(g.Members, w.Name) {
+			p.Witnesses = append(p.Witnesses, w)
 		}
 	}
-	if len(lines) < len(want) {
-		return Policy{}, fmt.Errorf("policy: line %d is missing, want %q", comments+len(lines)+1, clip(want[len(lines)]))
-	}
-	return p, nil
+	return p, len(p.Witnesses) == len(g.Members) && p.Validate() == nil
 }
 
-// readPolicy reads the values from the lines. It checks only what it needs; ParsePolicy
-// compares the rest.
-func readPolicy(lines []string, comments int) (Policy, error) {
-	var p Policy
-	for i, line := range lines {
-		if err := p.readLine(i, strings.Split(line, " ")); err != nil {
-			return Policy{}, fmt.Errorf("policy: line %d: %w", comments+i+1, err)
-		}
+func namesOf(witnesses []Witness) []string {
+	names := make([]string, len(witnesses))
+	for i, w := range witnesses {
+		names[i] = w.Name
 	}
-	return p, nil
+	return names
 }
 
-func (p *Policy) readLine(i int, fields []string) (err error) {
-	switch keyword := fields[0]; {
-	case keyword == "log" && i == 0 && len(fields) == 2:
-		p.Origin, p.LogKey, err = parseVKey(fields[1], algEd25519)
-		return err
-	case keyword == "witness" && len(fields) == 4 && len(p.Witnesses) < MaxWitnesses:
-		w := Witness{Name: fields[1], URL: fields[3]}
-		w.KeyName, w.Key, err = parseVKey(fields[2], algCosignatureV1)
-		p.Witnesses = append(p.Witnesses, w)
-		return err
-	case keyword == "group" && len(fields) > 3 && p.K == 0:
-		p.K, err = strconv.Atoi(fields[2])
-		if err != nil || p.K < 1 {
-			return fmt.Errorf("%q is not a threshold", clip(fields[2]))
-		}
-		return nil
-	case keyword == "quorum" && len(fields) == 2:
-		return nil
+// outsidePrefix begins the short name of an outside witness. No node can have such a name.
+const outsidePrefix = "witness:"
+
+// OutsideWitness returns the witness with a verifier key (vkey) that takes checkpoints at a URL.
+func OutsideWitness(verifierKey, url string) (w Witness, err error) {
+	w.URL = url
+	if w.KeyName, w.Key, err = parseVKey(verifierKey, algCosignatureV1); err != nil {
+		return w, err
 	}
-	return fmt.Errorf("unexpected %q", clip(strings.Join(fields, " ")))
+	w.Name = outsidePrefix + w.KeyName
+	return w, validateWitnesses([]Witness{w})
+}
+
+// VKey returns the verifier key of a witness.
+func (w Witness) VKey() string { return CosignerVKey(w.KeyName, w.Key) }
+
+// Outside are the witnesses outside the committee, of which Required must cosign a checkpoint
+// before nodes serve receipts under it.
+type Outside struct {
+	Witnesses []Witness
+	Required  int
+}
+
+// Validate reports why the witnesses cannot be part of a policy.
+func (o Outside) Validate() error {
+	if o.Required < 0 || o.Required > len(o.Witnesses) {
+		return fmt.Errorf("%d of %d witnesses cannot be required", o.Required, len(o.Witnesses))
+	}
+	return validateWitnesses(o.Witnesses)
+}
+
+// Trust returns the witnesses in the form of a policy file without a log.
+func (o Outside) Trust() Trust {
+	if o.Required == 0 {
+		return Trust{Witnesses: o.Witnesses, Quorum: NoQuorum}
+	}
+	return Trust{Witnesses: o.Witnesses, Groups: []Group{{groupOutside, o.Required, namesOf(o.Witnesses)}}, Quorum: groupOutside}
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -14,21 +15,84 @@ func TestPolicyGolden(t *testing.T) {
 	} {
 		text := f.policy.Format()
 		golden(t, filepath.Join("testdata", name), text)
-		p, err := ParsePolicy(text)
-		if err != nil || !reflect.DeepEqual(p, f.policy) {
+		trust, err := ParsePolicy(text)
+		if p, _ := trust.Committee(); err != nil || !reflect.DeepEqual(p, f.policy) {
 			t.Errorf("%s: parsed %v, %v", name, p, err)
 		}
 	}
 }
 
-func TestPolicyCommentsMeanNothing(t *testing.T) {
-	p := newFixture(3, 2, 1).policy
-	bare := strings.Join(p.lines(), "\n") + "\n"
-	for _, head := range []string{"", "#\n", "# one\n# two\n"} {
-		got, err := ParsePolicy([]byte(head + bare))
-		if err != nil || !reflect.DeepEqual(got, p) {
-			t.Errorf("with head %q: %v, %v", head, got, err)
+func TestLayoutOfPolicyMeansNothing(t *testing.T) {
+	want := newFixture(3, 2, 1).policy.Trust()
+	bare := string(want.Format())
+	for _, text := range []string{
+		bare, "#\n\n" + bare + "\n# more", strings.TrimSuffix(bare, "\n"), strings.ReplaceAll(bare, "\n", " # why\r\n"), strings.ReplaceAll(bare, " ", " \t"),
+	} {
+		if got, err := ParsePolicy([]byte(text)); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%q: %v, %v", text, got, err)
 		}
+	}
+}
+
+func TestGroupsOfGroups(t *testing.T) {
+	f := newFixture(5, 1, 9)
+	head, _, _ := strings.Cut(string(f.policy.Format()), "group ")
+	trust, err := ParsePolicy([]byte(head + "group inner any node-a node-b\ngroup outer 2 inner node-c node-d\ngroup top all outer node-e\nquorum top\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := trust.Words(); got != "(2 of (1 of node-a, node-b), node-c, node-d) and node-e" {
+		t.Error(got)
+	}
+	for set := range 1 << 5 {
+		var signers []int
+		for i := range 5 {
+			if set>>i&1 == 1 {
+				signers = append(signers, i)
+			}
+		}
+		want := min(set&3, 1)+set>>2&1+set>>3&1 >= 2 && set>>4 == 1
+		if _, _, err := trust.VerifyCheckpoint(f.note(t, signers...)); (err == nil) != want {
+			t.Errorf("signed by %v: %v", signers, err)
+		}
+	}
+	_, _, err = trust.VerifyCheckpoint(f.note(t, 0, 1, 4))
+	if err == nil || err.Error() != "policy: cosignatures of outer: 2 of 3 needed, 1 valid: inner" {
+		t.Errorf("too few: %v", err)
+	}
+}
+
+func TestOutsideWitnesses(t *testing.T) {
+	f, key := newFixture(3, 2, 9), testKey(50)
+	w, err := OutsideWitness(CosignerVKey("w.example", publicKey(key)), "https://w.example")
+	if err != nil {
+		t.Fatal(err)
+	}
+	line := Cosign("w.example", key, 1, f.checkpoint()).Line()
+	for required := range 2 {
+		outside := Outside{[]Witness{w}, required}.Trust()
+		whole, err := ParsePolicy(f.policy.FormatWith(outside))
+		if committee, _ := whole.Committee(); err != nil || !reflect.DeepEqual(committee, f.policy) {
+			t.Fatalf("%v, %v", committee, err)
+		}
+		alone, err := ParseWitnesses(outside.Format())
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, trust := range []Trust{whole, alone} {
+			if _, _, err := trust.VerifyCheckpoint(f.note(t, 0, 1, 2)); (err == nil) != (required == 0) {
+				t.Errorf("%d required, without the witness: %v", required, err)
+			}
+			if _, names, err := trust.VerifyCheckpoint(append(f.note(t, 0, 1), line...)); err != nil || !slices.Contains(names, "witness:w.example") {
+				t.Errorf("%d required, with the witness: %v, %v", required, names, err)
+			}
+		}
+		if _, _, err := whole.VerifyCheckpoint(append(f.note(t, 0), line...)); err == nil {
+			t.Error("the witness counts as a node")
+		}
+	}
+	if _, err := ParseWitnesses(f.policy.Format()); err == nil {
+		t.Error("a whole policy is taken for a list of witnesses")
 	}
 }
 
@@ -37,7 +101,7 @@ type badPolicy struct{ text, says string }
 
 func badPolicies() map[string]badPolicy {
 	p := newFixture(3, 2, 1).policy
-	lines := p.lines()
+	lines := strings.Split(strings.TrimSpace(string(p.Trust().Format())), "\n")
 	edit := func(change func(l []string) []string) string {
 		return strings.Join(change(append([]string(nil), lines...)), "\n") + "\n"
 	}
@@ -45,39 +109,29 @@ func badPolicies() map[string]badPolicy {
 		return edit(func(l []string) []string { l[i] = line; return l })
 	}
 	return map[string]badPolicy{
-		"empty":                    {"", "no newline"},
-		"no last newline":          {strings.Join(lines, "\n"), "no newline"},
-		"no log":                   {edit(func(l []string) []string { return l[1:] }), "origin"},
+		"empty":                    {"", "quorum"},
+		"no log":                   {edit(func(l []string) []string { return l[1:] }), "log"},
 		"two logs":                 {edit(func(l []string) []string { return append(l[:1], l...) }), "line 2"},
 		"log key of a cosigner":    {replace(0, "log "+CosignerVKey(p.Origin, p.LogKey)), "line 1"},
-		"log with something":       {replace(0, lines[0]+" x"), "line 1"},
+		"log with something":       {replace(0, lines[0]+" x y"), "line 1"},
 		"log key hash in capitals": {replace(0, strings.Replace(lines[0], "+fd8fb37d+", "+FD8FB37D+", 1)), "line 1"},
 		"wrong key hash":           {replace(0, strings.Replace(lines[0], "+fd8fb37d+", "+fd8fb37e+", 1)), "line 1"},
 		"witness key of a log":     {replace(2, "witness node-b "+LogVKey("cosigner.node-b", p.Witnesses[1].Key)+" https://x"), "line 3"},
-		"witness without URL":      {replace(2, strings.Join(strings.Fields(lines[2])[:3], " ")), "line 3"},
-		"witness with a bad URL":   {replace(2, strings.Replace(lines[2], "https://", "ftp://", 1)), "node-b"},
-		"witness with a tab":       {replace(2, strings.Replace(lines[2], " ", "\t", 1)), "line 3"},
-		"witness with two spaces":  {replace(2, strings.Replace(lines[2], " ", "  ", 1)), "line 3"},
 		"witness called none":      {replace(2, strings.Replace(lines[2], "node-b ", "none ", 1)), "reserved"},
-		"witness called committee": {replace(2, strings.Replace(lines[2], "node-b ", "committee ", 1)), "reserved"},
 		"witness twice":            {edit(func(l []string) []string { l[2] = l[1]; return l }), "taken"},
 		"key twice":                {replace(2, strings.Replace(lines[1], "node-a ", "node-b ", 1)), "key name"},
 		"same key, other names":    {replace(2, "witness node-b "+CosignerVKey("other", p.Witnesses[0].Key)+" https://x"), "the key is"},
 		"threshold 0":              {replace(4, strings.Replace(lines[4], " 2 ", " 0 ", 1)), "line 5"},
 		"threshold 02":             {replace(4, strings.Replace(lines[4], " 2 ", " 02 ", 1)), "line 5"},
 		"threshold above n":        {replace(4, strings.Replace(lines[4], " 2 ", " 4 ", 1)), "4 of 3"},
-		"threshold any":            {replace(4, strings.Replace(lines[4], " 2 ", " any ", 1)), "line 5"},
-		"another group name":       {replace(4, strings.Replace(lines[4], "committee", "others", 1)), "line 5"},
-		"group lacks a node":       {replace(4, strings.TrimSuffix(lines[4], " node-c")), "line 5"},
-		"group in another order":   {replace(4, "group committee 2 node-b node-a node-c"), "line 5"},
 		"two groups":               {edit(func(l []string) []string { return append(l[:5], l[4], l[5]) }), "line 6"},
-		"no group":                 {edit(func(l []string) []string { return append(l[:4], l[5]) }), "threshold"},
-		"quorum none":              {replace(5, "quorum none"), "line 6"},
-		"no quorum":                {edit(func(l []string) []string { return l[:5] }), "line 6"},
-		"something after":          {edit(func(l []string) []string { return append(l, "# more") }), "line 7"},
-		"empty line":               {edit(func(l []string) []string { return append(l, "") }), "line 7"},
-		"comment in the middle":    {edit(func(l []string) []string { return append(l[:2:2], append([]string{"# x"}, l[2:]...)...) }), "line 3"},
-		"comment behind":           {replace(5, "quorum committee # all"), "line 6"},
+		"no group":                 {edit(func(l []string) []string { return append(l[:4], l[5]) }), "no group"},
+		"no quorum":                {edit(func(l []string) []string { return l[:5] }), "quorum"},
+		"member twice":             {replace(4, "group committee 2 node-a node-a"), "twice"},
+		"member of two groups":     {replace(4, "group one any node-a\ngroup committee 2 one node-a"), "twice"},
+		"group in itself":          {replace(4, "group committee any committee"), "no earlier line"},
+		"two quorums":              {replace(5, "quorum committee\nquorum none"), "line 7"},
+		"unknown keyword":          {replace(5, "quorum committee\nquorom none"), "line 7"},
 		"too long":                 {strings.Repeat("#\n", maxPolicySize), "bytes"},
 	}
 }
@@ -115,25 +169,18 @@ func TestPolicyLimits(t *testing.T) {
 	}
 }
 
-// A policy is a trust anchor without a signature, so a changed digit can give another
-// valid policy. But everything that can be checked is checked: after any flipped bit
-// the policy is refused, or only the threshold or a URL differs.
+// A policy is a trust anchor without a signature, so a changed digit can give another valid policy. But keys have
+// checksums: after any flipped bit the policy is refused, or has no key that it did not have before.
 func TestPolicyMangled(t *testing.T) {
-	want := newFixture(3, 2, 1).policy
+	want := newFixture(3, 2, 1).policy.Trust()
 	text := want.Format()
 	for i := range text {
 		for bit := range 8 {
 			mangled := bytes.Clone(text)
 			mangled[i] ^= 1 << bit
 			got, err := ParsePolicy(mangled)
-			if err != nil {
-				continue
-			}
-			got.K = want.K
-			for w := range got.Witnesses {
-				got.Witnesses[w].URL = want.Witnesses[w].URL
-			}
-			if !reflect.DeepEqual(got, want) {
+			sameKey := func(a, b Witness) bool { return a.VKey() == b.VKey() }
+			if err == nil && (!slices.Equal(got.Logs, want.Logs) || !slices.EqualFunc(got.Witnesses, want.Witnesses, sameKey) || got.Quorum != want.Quorum) {
 				t.Errorf("byte %d, bit %d: accepted as\n%s", i, bit, got.Format())
 			}
 		}
@@ -149,12 +196,8 @@ func FuzzParsePolicy(f *testing.F) {
 		if err != nil {
 			return
 		}
-		bare := string(text)
-		for strings.HasPrefix(bare, "#") {
-			_, bare, _ = strings.Cut(bare, "\n")
-		}
-		if got := strings.Join(p.lines(), "\n") + "\n"; got != bare {
-			t.Errorf("%q was accepted and is written as %q", bare, got)
+		if len(p.Format()) > maxPolicySize {
+			return
 		}
 		if again, err := ParsePolicy(p.Format()); err != nil || !reflect.DeepEqual(again, p) {
 			t.Errorf("%q does not come back: %v", p.Format(), err)

@@ -127,6 +127,11 @@ func VerifyProof(policy Policy, data []byte) (Verified, error) {
 	return verifyProof(func(note []byte) (Checkpoint, []string, error) { return VerifyCheckpoint(policy, note) }, data)
 }
 
+// VerifyProof is [VerifyProof] under a policy file.
+func (t Trust) VerifyProof(data []byte) (Verified, error) {
+	return verifyProof(t.VerifyCheckpoint, data)
+}
+
 func verifyProof(verify func(note []byte) (Checkpoint, []string, error), data []byte) (Verified, error) {
 	p, err := ParseProof(data)
 	if err != nil {

@@ -40,7 +40,7 @@ func TestRefusals(t *testing.T) {
 	for _, r := range list {
 		p, err := ParsePolicy([]byte(r.Policy))
 		if err == nil {
-			_, err = VerifyProof(p, []byte(r.File))
+			_, err = p.VerifyProof([]byte(r.File))
 		} else {
 			err = &Error{PartPolicy, err}
 		}

@@ -148,6 +148,11 @@ func ParseCosignature(line string) (Cosignature, error) {
 	return c, nil
 }
 
+// By reports whether the cosignature names the key of a witness. It does not verify it.
+func (c Cosignature) By(w Witness) bool {
+	return c.Name == w.KeyName && c.KeyHash == keyHash(w.KeyName, algCosignatureV1, w.Key)
+}
+
 // Verify reports whether the owner of pub cosigned cp under c's name and time.
 //
 // It uses crypto/ed25519 because all independent verifiers of this format do. A

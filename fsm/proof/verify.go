@@ -40,15 +40,19 @@ func refuse(part Part, format string, args ...any) error {
 	return &Error{Part: part, Err: fmt.Errorf(format, args...)}
 }
 
-// A QuorumError reports that too few witnesses cosigned. Valid has the short names of
+// A QuorumError reports that too few members of a group cosigned. Valid has the short names of
 // those that did, in the policy's order.
 type QuorumError struct {
+	Group             string
 	Needed, Witnesses int
 	Valid             []string
 }
 
 func (e *QuorumError) Error() string {
 	s := fmt.Sprintf("%d of %d needed, %d valid", e.Needed, e.Witnesses, len(e.Valid))
+	if e.Group != groupCommittee {
+		s = "cosignatures of " + e.Group + ": " + s
+	}
 	if len(e.Valid) > 0 {
 		s += ": " + strings.Join(e.Valid, ", ")
 	}
@@ -59,34 +63,42 @@ func (e *QuorumError) Error() string {
 // hundred signature lines, which fit.
 const maxNoteSize = 64 << 10
 
-// VerifyCheckpoint verifies a signed note under a policy. It returns the checkpoint and
-// the short names of the witnesses that cosigned it, in the policy's order.
+// VerifyCheckpoint verifies a signed note under the policy of a committee; see [Trust.VerifyCheckpoint].
+func VerifyCheckpoint(p Policy, signed []byte) (Checkpoint, []string, error) {
+	if err := p.Validate(); err != nil {
+		return Checkpoint{}, nil, &Error{PartPolicy, err}
+	}
+	return p.Trust().VerifyCheckpoint(signed)
+}
+
+// VerifyCheckpoint verifies a signed note. It returns the checkpoint and the short names of the
+// witnesses that cosigned it, in the policy's order. Without logs, it verifies only cosignatures.
 //
 // Signatures by unknown keys are ignored, as the format of signed notes requires, and
 // only the first of several signatures by one key counts. An invalid signature by a
 // known key is refused even if there are enough valid ones, because it shows that the
 // note was altered.
-func VerifyCheckpoint(p Policy, signed []byte) (Checkpoint, []string, error) {
-	if err := p.Validate(); err != nil {
-		return Checkpoint{}, nil, &Error{PartPolicy, err}
-	}
+func (t Trust) VerifyCheckpoint(signed []byte) (Checkpoint, []string, error) {
 	cp, err := ReadCheckpoint(signed)
 	if err != nil {
 		return Checkpoint{}, nil, &Error{PartCheckpoint, err}
 	}
-	if cp.Origin != p.Origin {
-		return Checkpoint{}, nil, refuse(PartPolicy, "the checkpoint's origin is %q, the policy's %q", cp.Origin, p.Origin)
+	if _, known := t.log(cp.Origin); !known && len(t.Logs) > 0 {
+		return Checkpoint{}, nil, refuse(PartPolicy, "the checkpoint's origin is %q, the policy's %q", cp.Origin, t.Logs[0].Origin)
 	}
-	n, err := note.Open(signed, p.verifiers(cp))
+	n, err := note.Open(signed, policyVerifiers{t, cp})
+	if unknown, ok := errors.AsType[*note.UnverifiedNoteError](err); ok && len(t.Logs) == 0 {
+		n, err = unknown.Note, nil
+	}
 	if err != nil {
-		return Checkpoint{}, nil, &Error{PartSignature, p.explain(err)}
+		return Checkpoint{}, nil, &Error{PartSignature, t.explain(err)}
 	}
 	for _, sig := range append(n.Sigs, n.UnverifiedSigs...) {
 		if _, err := decode64(sig.Base64); err != nil {
 			return Checkpoint{}, nil, refuse(PartSignature, "line of %q: %w", sig.Name, err)
 		}
 	}
-	valid, err := p.count(n.Sigs)
+	valid, err := t.count(cp.Origin, n.Sigs)
 	if err != nil {
 		return Checkpoint{}, nil, err
 	}
@@ -107,7 +119,7 @@ func ReadCheckpoint(signed []byte) (Checkpoint, error) {
 }
 
 // count applies the policy to verified signatures.
-func (p Policy) count(sigs []note.Signature) ([]string, error) {
+func (t Trust) count(origin string, sigs []note.Signature) ([]string, error) {
 	has := func(name string, hash uint32) bool {
 		for _, s := range sigs {
 			if s.Name == name && s.Hash == hash {
@@ -116,23 +128,23 @@ func (p Policy) count(sigs []note.Signature) ([]string, error) {
 		}
 		return false
 	}
-	if !has(p.Origin, keyHash(p.Origin, algEd25519, p.LogKey)) {
-		return nil, refuse(PartSignature, "the log %q has not signed", p.Origin)
+	if l, named := t.log(origin); named && !has(origin, keyHash(origin, algEd25519, l.Key)) {
+		return nil, refuse(PartSignature, "the log %q has not signed", origin)
 	}
 	var valid []string
-	for _, w := range p.Witnesses {
+	for _, w := range t.Witnesses {
 		if has(w.KeyName, keyHash(w.KeyName, algCosignatureV1, w.Key)) {
 			valid = append(valid, w.Name)
 		}
 	}
-	if len(valid) < p.K {
-		return nil, &Error{PartPolicy, &QuorumError{Needed: p.K, Witnesses: len(p.Witnesses), Valid: valid}}
+	if lacking := t.unmet(t.Quorum, valid); t.Quorum != NoQuorum && lacking != nil {
+		return nil, &Error{PartPolicy, lacking}
 	}
 	return valid, nil
 }
 
 // explain adds the name of the signer to an error of note.Open.
-func (p Policy) explain(err error) error {
+func (t Trust) explain(err error) error {
 	if _, ok := errors.AsType[*note.UnverifiedNoteError](err); ok {
 		return errors.New("neither the log nor any witness of the policy has signed")
 	}
@@ -140,7 +152,7 @@ func (p Policy) explain(err error) error {
 	if !ok {
 		return err
 	}
-	for _, w := range p.Witnesses {
+	for _, w := range t.Witnesses {
 		if w.KeyName == bad.Name && keyHash(w.KeyName, algCosignatureV1, w.Key) == bad.Hash {
 			return fmt.Errorf("the cosignature of %s is not valid for this checkpoint", w.Name)
 		}
@@ -148,17 +160,15 @@ func (p Policy) explain(err error) error {
 	return fmt.Errorf("the signature of the log %q is not valid for this checkpoint", bad.Name)
 }
 
-// verifiers returns the keys of a policy in the form that note.Open requires.
-func (p Policy) verifiers(cp Checkpoint) note.Verifiers { return policyVerifiers{p, cp} }
-
+// policyVerifiers has the keys of a policy in the form that note.Open requires.
 type policyVerifiers struct {
-	policy     Policy
+	policy     Trust
 	checkpoint Checkpoint
 }
 
 func (v policyVerifiers) Verifier(name string, hash uint32) (note.Verifier, error) {
-	if name == v.policy.Origin && hash == keyHash(name, algEd25519, v.policy.LogKey) {
-		return note.NewVerifier(LogVKey(name, v.policy.LogKey))
+	if l, named := v.policy.log(name); named && name == v.checkpoint.Origin && hash == keyHash(name, algEd25519, l.Key) {
+		return note.NewVerifier(LogVKey(name, l.Key))
 	}
 	for _, w := range v.policy.Witnesses {
 		if name == w.KeyName && hash == keyHash(name, algCosignatureV1, w.Key) {

@@ -50,5 +50,5 @@ type Checkpoint struct {
 	Size      Uint64   `json:"size"`
 	Root      string   `json:"root" doc:"base64 of the root hash, as in the note"`
 	Cosigners []string `json:"cosigners"`
-	Note      string   `json:"note" doc:"the signed note, the same as at /checkpoint"`
+	Note      string   `json:"note" doc:"the signed note, the same as at /v1/checkpoint"`
 }

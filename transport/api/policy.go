@@ -17,6 +17,17 @@ type PolicyChain struct {
 	Changes []PolicyChange  `json:"changes" doc:"every change of the committee in this era, oldest first; this list is not signed, the chain is"`
 	Chain   string          `json:"chain" doc:"proof of the effective changes that a checkpoint covers, in the format tallyvault-policy-chain v1"`
 	Policy  string          `json:"policy" doc:"the newest policy of the chain, as text"`
+	// The chain cannot prove the witnesses: the nodes against which they protect could leave them out.
+	Witnesses     string `json:"witnesses,omitempty" doc:"the outside witnesses that the committee requires, as a policy without a log; this is not signed, so keep a copy of your own"`
+	WitnessesFrom Uint64 `json:"witnesses_from,omitempty" doc:"the size of the journal from which on they are required"`
+}
+
+// Outside returns the outside witnesses that the node names as required. It has none if the committee requires none.
+func (c PolicyChain) Outside() (proof.Trust, error) {
+	if c.Witnesses == "" {
+		return proof.Trust{Quorum: proof.NoQuorum}, nil
+	}
+	return proof.ParseWitnesses([]byte(c.Witnesses))
 }
 
 // PolicyChange is a change of the committee and its status.

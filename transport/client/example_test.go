@@ -53,7 +53,7 @@ func startNode(leaves ...string) (*httptest.Server, *x509.CertPool) {
 		bundle = append(binary.BigEndian.AppendUint16(bundle, uint16(len(leaf))), leaf...)
 	}
 	mux := http.NewServeMux()
-	mux.HandleFunc("/checkpoint", func(w http.ResponseWriter, _ *http.Request) {
+	mux.HandleFunc("/v1/checkpoint", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintf(w, "%s\n— example/0 AAAA\n", checkpoint.Text())
 	})
 	mux.HandleFunc(fmt.Sprintf("/tile/entries/000.p/%d", len(leaves)), func(w http.ResponseWriter, _ *http.Request) {

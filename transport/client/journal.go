@@ -36,20 +36,35 @@ type Journal struct {
 	checkpoint []byte
 }
 
-// Journal fetches the newest checkpoint and returns the journal up to it. timeout bounds
+// Paths of the newest checkpoint: with the cosignatures of the committee, and with all that it requires.
+const (
+	finalCheckpoint     = "/v1/checkpoint"
+	witnessedCheckpoint = "/checkpoint"
+)
+
+// Journal fetches the newest final checkpoint and returns the journal up to it. timeout bounds
 // the time for each document with all its retries; ctx ends all reads. Leaves may contain
 // commands, so nodes serve them only to a client with a key.
 func (c *Client) Journal(ctx context.Context, timeout time.Duration) (*Journal, error) {
-	return openJournal(func(path string) ([]byte, error) {
+	return openJournal(c.fetcher(ctx, timeout), finalCheckpoint)
+}
+
+// WitnessedJournal is like Journal, up to the newest checkpoint that the required outside witnesses have cosigned.
+func (c *Client) WitnessedJournal(ctx context.Context, timeout time.Duration) (*Journal, error) {
+	return openJournal(c.fetcher(ctx, timeout), witnessedCheckpoint)
+}
+
+func (c *Client) fetcher(ctx context.Context, timeout time.Duration) func(path string) ([]byte, error) {
+	return func(path string) ([]byte, error) {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		return c.GetBytes(ctx, path, nil)
-	})
+	}
 }
 
 // openJournal calls fetch with the path of a document, from several goroutines at once.
-func openJournal(fetch func(path string) ([]byte, error)) (*Journal, error) {
-	checkpoint, err := fetch("/checkpoint")
+func openJournal(fetch func(path string) ([]byte, error), checkpointPath string) (*Journal, error) {
+	checkpoint, err := fetch(checkpointPath)
 	if err != nil {
 		return nil, fmt.Errorf("fetching the checkpoint: %w", err)
 	}
@@ -88,6 +103,9 @@ func (j *Journal) Root(size uint64) (tlog.Hash, error) {
 	return tlog.TreeHash(int64(size), tlog.TileHashReader(tlog.Tree{N: int64(cp.Size), Hash: cp.Root}, tileReader{j}))
 }
 
+// Tile fetches a tile of hashes, or an entry bundle if its level is -1. It does not verify it.
+func (j *Journal) Tile(t tlog.Tile) ([]byte, error) { return j.fetch("/" + TilePath(t)) }
+
 // A tileReader fetches tiles of hashes.
 type tileReader struct{ *Journal }
 
@@ -99,7 +117,7 @@ func (r tileReader) ReadTiles(tiles []tlog.Tile) ([][]byte, error) {
 	data := make([][]byte, len(tiles))
 	for i, t := range tiles {
 		var err error
-		if data[i], err = r.fetch("/tile/" + strings.TrimPrefix(t.Path(), "tile/8/")); err != nil {
+		if data[i], err = r.Tile(t); err != nil {
 			return nil, fmt.Errorf("fetching hashes: %w", err)
 		}
 	}
@@ -180,28 +198,36 @@ func (j *Journal) start(n uint64) bundle {
 
 func (j *Journal) fetchBundle(n uint64) ([][]byte, error) {
 	width := int(min(bundleLeaves, j.size-n*bundleLeaves))
-	data, err := j.fetch(bundlePath(n, width))
+	data, err := j.Tile(tlog.Tile{H: tileHeight, L: -1, N: int64(n), W: width})
 	if err != nil {
 		return nil, fmt.Errorf("fetching leaves from %d on: %w", n*bundleLeaves, err)
 	}
+	leaves, err := SplitBundle(data, width)
+	if err != nil {
+		return nil, fmt.Errorf("the bundle of leaves from %d on %w", n*bundleLeaves, err)
+	}
+	return leaves, nil
+}
+
+// SplitBundle returns the leaves of an entry bundle that must have so many.
+func SplitBundle(data []byte, width int) ([][]byte, error) {
 	leaves := make([][]byte, 0, width)
 	for range width {
 		if len(data) < 2 || len(data)-2 < int(binary.BigEndian.Uint16(data)) {
-			return nil, fmt.Errorf("the bundle of leaves from %d on is cut short", n*bundleLeaves)
+			return nil, errors.New("is cut short")
 		}
 		end := 2 + int(binary.BigEndian.Uint16(data))
 		leaves = append(leaves, data[2:end:end])
 		data = data[end:]
 	}
 	if len(data) > 0 {
-		return nil, fmt.Errorf("the bundle of leaves from %d on has bytes after its last leaf", n*bundleLeaves)
+		return nil, errors.New("has bytes after its last leaf")
 	}
 	return leaves, nil
 }
 
-// bundlePath is the path of a bundle by c2sp.org/tlog-tiles. Package tlog writes paths with
+// TilePath returns the path of a tile or an entry bundle by c2sp.org/tlog-tiles. Package tlog writes paths with
 // the tile height in them and with "data" instead of "entries".
-func bundlePath(n uint64, width int) string {
-	path := tlog.Tile{H: tileHeight, L: -1, N: int64(n), W: width}.Path()
-	return "/tile/entries/" + strings.TrimPrefix(path, "tile/8/data/")
+func TilePath(t tlog.Tile) string {
+	return strings.NewReplacer("tile/8/data/", "tile/entries/", "tile/8/", "tile/").Replace(t.Path())
 }

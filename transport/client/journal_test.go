@@ -22,7 +22,7 @@ type node struct {
 
 func newNode(size uint64) *node {
 	cp := proof.Checkpoint{Origin: "o/0", Size: size, Root: tlog.Hash{1}}
-	n := &node{files: map[string][]byte{"/checkpoint": []byte(cp.Text() + "\n— o/0 AAAA\n")}}
+	n := &node{files: map[string][]byte{finalCheckpoint: []byte(cp.Text() + "\n— o/0 AAAA\n")}}
 	for first := uint64(0); first < size; first += bundleLeaves {
 		width := min(bundleLeaves, size-first)
 		var data []byte
@@ -51,7 +51,7 @@ func (n *node) fetch(path string) ([]byte, error) {
 func TestLeavesComeInOrder(t *testing.T) {
 	const size = 256*20 + 3
 	n := newNode(size)
-	j, err := openJournal(n.fetch)
+	j, err := openJournal(n.fetch, finalCheckpoint)
 	if err != nil || j.Size() != size {
 		t.Fatalf("size %d, %v", j.Size(), err)
 	}
@@ -93,7 +93,7 @@ func TestDamagedBundles(t *testing.T) {
 	for name, bad := range map[string][]byte{"cut short": good[:len(good)-1], "bytes after": append(good[:len(good):len(good)], 0), "one byte": {0}} {
 		n := newNode(600)
 		n.files[second] = bad
-		j, err := openJournal(n.fetch)
+		j, err := openJournal(n.fetch, finalCheckpoint)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -104,8 +104,8 @@ func TestDamagedBundles(t *testing.T) {
 	}
 	for name, note := range map[string]string{"no note": "hello", "no checkpoint": "a\nb\n\n— x y\n"} {
 		n := newNode(1)
-		n.files["/checkpoint"] = []byte(note)
-		if _, err := openJournal(n.fetch); err == nil {
+		n.files[finalCheckpoint] = []byte(note)
+		if _, err := openJournal(n.fetch, finalCheckpoint); err == nil {
 			t.Errorf("%s: accepted", name)
 		}
 	}
@@ -113,7 +113,7 @@ func TestDamagedBundles(t *testing.T) {
 
 func TestAnErrorEndsLeaves(t *testing.T) {
 	n := newNode(256 * 30)
-	j, err := openJournal(n.fetch)
+	j, err := openJournal(n.fetch, finalCheckpoint)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -129,4 +129,8 @@ func TestAnErrorEndsLeaves(t *testing.T) {
 	if len(n.paths) > 1+bundlesAhead {
 		t.Errorf("%d requests were made for ten leaves", len(n.paths))
 	}
+}
+
+func bundlePath(n uint64, width int) string {
+	return "/" + TilePath(tlog.Tile{H: tileHeight, L: -1, N: int64(n), W: width})
 }

@@ -225,21 +225,26 @@ func (c *Client) AwaitCheckpoint(ctx context.Context, o Outcome) (Outcome, error
 // that does not exist yet.
 func (c *Client) Receipt(ctx context.Context, leaf uint64) ([]byte, error) {
 	path := "/v1/receipts/" + strconv.FormatUint(leaf, 10) + ".tlog-proof"
+	var query url.Values // the first request does not wait, so that the reason is known if the time runs out
+	var missing error
 	for round := 0; ; round++ {
-		proof, err := c.GetBytes(ctx, path, url.Values{"wait": {"final"}})
-		var r *Refused
-		if err == nil || !errors.As(err, &r) || r.Code != codeNotFound {
+		proof, err := c.GetBytes(ctx, path, query)
+		switch {
+		case IsCode(err, codeNotFound):
+			missing = err
+		case err == nil || missing == nil || ctx.Err() == nil:
 			return proof, err
 		}
-		if !pause(ctx, round, 0) {
-			return nil, fmt.Errorf("waiting for the proof of leaf %d: %w", leaf, err)
+		if ctx.Err() != nil || query != nil && !pause(ctx, round, 0) {
+			return nil, fmt.Errorf("waiting for the proof of leaf %d: %w", leaf, missing)
 		}
+		query = url.Values{"wait": {"final"}}
 	}
 }
 
-// Checkpoint reads the newest cosigned checkpoint, a signed note.
+// Checkpoint reads the newest final checkpoint, a signed note. It does not wait for outside witnesses.
 func (c *Client) Checkpoint(ctx context.Context) ([]byte, error) {
-	return c.GetBytes(ctx, "/checkpoint", nil)
+	return c.GetBytes(ctx, finalCheckpoint, nil)
 }
 
 // FinalSize reads the number of final leaves of the journal: 0 before the first checkpoint.
@@ -272,7 +277,11 @@ func (c *Client) Verifier(ctx context.Context) (*receipt.Verifier, error) {
 	if err := c.Get(ctx, "/v1/policy", nil, &chain); err != nil {
 		return nil, err
 	}
-	return receipt.TrustGenesis(c.config.Genesis, chain.Chain)
+	v, err := receipt.TrustGenesis(c.config.Genesis, chain.Chain)
+	if err == nil && chain.Witnesses != "" {
+		err = v.Require([]byte(chain.Witnesses), "the node's list of witnesses")
+	}
+	return v, err
 }
 
 // Genesis reads the signed genesis file. It does not verify it.

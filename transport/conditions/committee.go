@@ -166,19 +166,19 @@ func (s *Sight) hostileMembers() []Finding {
 	needed, active := max(s.Faulty()+1, 2), s.activeMembers()
 	var found []Finding
 	for _, m := range s.Members() {
-		witnesses := slices.DeleteFunc(s.nodesWith(func(node cluster.Status) bool { return slices.Contains(node.Suspects, m.Name) }), func(node string) bool {
+		reporters := slices.DeleteFunc(s.nodesWith(func(node cluster.Status) bool { return slices.Contains(node.Suspects, m.Name) }), func(node string) bool {
 			return node == m.Name || !slices.Contains(active, node)
 		})
-		if m.Standing() == fsm.Retired || len(witnesses) == 0 {
+		if m.Standing() == fsm.Retired || len(reporters) == 0 {
 			continue
 		}
 		verdict := "This is a proof."
-		if len(witnesses) < needed {
+		if len(reporters) < needed {
 			verdict = fmt.Sprintf("This is no proof: %d nodes must report it, since one can lie.", needed)
 		}
-		slices.Sort(witnesses)
+		slices.Sort(reporters)
 		found = append(found, Finding{Object: m.Name, Sentence: fmt.Sprintf("%s sends messages that no honest program sends, as %d of %d nodes report (%s). %s",
-			m.Name, len(witnesses), len(active), strings.Join(witnesses, ", "), verdict)})
+			m.Name, len(reporters), len(active), strings.Join(reporters, ", "), verdict)})
 	}
 	return found
 }

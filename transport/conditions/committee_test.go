@@ -3,6 +3,7 @@ package conditions
 import (
 	"crypto/rand"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -13,9 +14,11 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/diskspace"
+	"github.com/tallyvault/tallyvault/cluster/witness"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/fsm/strict"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -63,12 +66,25 @@ func newMachineOf(t *testing.T, n int) *fsm.Machine {
 // decideRules lets ann decide to follow rules 2.
 func decideRules(t *testing.T, m *fsm.Machine) {
 	t.Helper()
-	v := m.View()
-	payload := strict.Encode(fsm.RaiseRules{
-		ThresholdHeader: fsm.ThresholdHeader{Cluster: v.Cluster(), Era: v.Era(), IssuedAt: v.Now(), ExpiresAt: v.Now() + 1_000}, Rules: 2, Release: "v2",
-	})
-	seed := sha256.Sum256([]byte("ann"))
-	kind := fsm.TypeRaiseRules.PayloadType()
+	decide(t, m, fsm.TypeRaiseRules, fsm.RaiseRules{ThresholdHeader: headerFor(m.View()), Rules: 2, Release: "v2"})
+}
+
+// requiringWitness returns a state in which receipts need one outside witness.
+func requiringWitness(t *testing.T) *fsm.View {
+	t.Helper()
+	m, named := newMachine(t), fsm.NamedWitness{Key: proof.CosignerVKey("w", publicKey("w")), URL: "https://w.example"}
+	decide(t, m, fsm.TypeSetWitnesses, fsm.SetWitnesses{ThresholdHeader: headerFor(m.View()), Witnesses: []fsm.NamedWitness{named}, Required: 1})
+	return m.View()
+}
+
+func headerFor(v *fsm.View) fsm.ThresholdHeader {
+	return fsm.ThresholdHeader{Cluster: v.Cluster(), Era: v.Era(), IssuedAt: v.Now(), ExpiresAt: v.Now() + 1_000}
+}
+
+// decide applies ann's command as the first entry.
+func decide(t *testing.T, m *fsm.Machine, tag fsm.Type, body any) {
+	t.Helper()
+	v, kind, payload, seed := m.View(), tag.PayloadType(), strict.Encode(body), sha256.Sum256([]byte("ann"))
 	c, refusal := fsm.FromEnvelope(envelope.Envelope{
 		PayloadType: kind, Payload: payload, Signatures: []envelope.Signature{envelope.Sign(ed25519.NewKeyFromSeed(seed[:]), kind, payload)},
 	})
@@ -84,6 +100,7 @@ func decideRules(t *testing.T, m *fsm.Machine) {
 // Each kind of trouble of a node or the committee is found from the view of one node, and nothing
 // is found when all is well.
 func TestCommittee(t *testing.T) {
+	witnessed := requiringWitness(t)
 	now := time.UnixMilli(1_800_000_000_000)
 	machine := newMachine(t)
 	idle := machine.View()
@@ -92,6 +109,9 @@ func TestCommittee(t *testing.T) {
 	raised := decided.View()
 	machine.Apply([]byte("rubbish"), nil)
 	uncovered := machine.View() // has a leaf that no checkpoint covers
+	failedWitness := func(err error, length time.Duration) []witness.Status {
+		return []witness.Status{{Witness: proof.Witness{KeyName: "w"}, Failure: err, Since: now.Add(-length)}}
+	}
 	for _, c := range []struct {
 		name   string
 		change func(s *Sight)
@@ -137,6 +157,18 @@ func TestCommittee(t *testing.T) {
 		{"a backup that was made today, as another node knows", func(s *Sight) {
 			s.Status.BackupAt, s.Status.Peers[0].Status.BackupAt = now.Add(-9*day).UnixMilli(), now.Add(-day).UnixMilli()
 		}, nil},
+		{"a witness that has just failed", func(s *Sight) { s.View, s.Witnesses = witnessed, failedWitness(errors.New("no"), time.Second) }, nil},
+		{"an optional witness that fails", func(s *Sight) { s.Witnesses = failedWitness(errors.New("no"), time.Minute) }, []string{"witness_silent"}},
+		{"a required witness that fails", func(s *Sight) {
+			s.View, s.Witnesses = witnessed, failedWitness(errors.New("no"), time.Minute)
+		}, []string{"receipts_delayed", "witness_silent"}},
+		{"a witness with another root", func(s *Sight) { s.Witnesses = failedWitness(&witness.Refusal{Status: 422}, time.Minute) }, []string{"witness_contradicts"}},
+		{"a witness with a longer journal", func(s *Sight) {
+			s.Witnesses = failedWitness(&witness.Refusal{Status: 409, Size: 99}, time.Minute)
+		}, []string{"witness_contradicts"}},
+		{"a witness ahead of a node that catches up", func(s *Sight) {
+			s.Witnesses, s.Status.Lag = failedWitness(&witness.Refusal{Status: 409, Size: 99}, time.Minute), 9
+		}, []string{"witness_silent"}},
 		{"an old backup", func(s *Sight) { s.Status.BackupAt = now.Add(-4 * day).UnixMilli() }, []string{"backup_old"}},
 		{"two nodes that know the next rules", func(s *Sight) {
 			s.Status.KnownRules, s.Status.Peers[0].Status.KnownRules, s.Status.Peers[1].Status.KnownRules = 2, 2, 1
@@ -169,7 +201,7 @@ func TestCommittee(t *testing.T) {
 }
 
 // One node's word is no proof. The sentence names those that report a member.
-func TestWitnesses(t *testing.T) {
+func TestReportsOfHostileMembers(t *testing.T) {
 	s := &Sight{View: newMachine(t).View(), Node: "node-a", Status: cluster.Status{
 		Suspects: []string{"node-b"}, Peers: []cluster.PeerStatus{{Name: "node-b"}, {Name: "node-c"}, {Name: "stranger"}},
 	}}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/diskspace"
+	"github.com/tallyvault/tallyvault/cluster/witness"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -111,6 +112,7 @@ type Sight struct {
 	Refused   []cluster.RefusedEntry
 	Paused    []Finding // the pauses in force
 	Disk      diskspace.Space
+	Witnesses []witness.Status // outside the committee
 	// CheckpointAt is when the newest checkpoint came, and CertificateEnds the end of the
 	// operator's TLS certificate, in unix ms; 0 if there is none.
 	CheckpointAt, CertificateEnds int64

@@ -10,8 +10,9 @@ import (
 )
 
 const (
-	statusCommand = "tallyvault status"
-	doctorCommand = "tallyvault node doctor --dir DIR"
+	statusCommand  = "tallyvault status"
+	witnessCommand = "tallyvault witness list"
+	doctorCommand  = "tallyvault node doctor --dir DIR"
 
 	// Placeholder stands for the object in a row's command.
 	Placeholder = "OBJECT"
@@ -29,9 +30,12 @@ var table = slices.Concat([]Row{
 	{"treasury_stalled", api.Critical, "Is the treasury stuck?", "more than 100 payments are overdue for three epochs", admins, "tallyvault treasury list --status timelocked", "treasury.md#it-is-stuck", (*Sight).stalledTreasury, quick},
 	{"disk_full", api.Critical, "Can the nodes write?", "less than 5 % of a node's disk is free", operator, "df -h DIR", "disk.md", (*Sight).fullDisk, quick},
 	{cluster.AlarmHostile, api.Critical, "Which member misbehaves?", "a node got a message for Raft that no honest program sends", operators, statusCommand, "alarms.md#a-hostile-member", (*Sight).hostileMembers, quick},
+	{"witness_contradicts", api.Critical, "Is there only one history?", "an outside witness has cosigned a checkpoint that this node's journal does not have", admins, witnessCommand, "witnesses.md#a-witness-has-another-history", (*Sight).contradictingWitnesses, quick},
+	{"receipts_delayed", api.Critical, "Can people get receipts?", "fewer outside witnesses cosign than the committee requires, for 5 s", admins, witnessCommand, "witnesses.md#a-witness-does-not-cosign", (*Sight).delayedReceipts, quick},
 
 	{"one_more_failure_stops_us", api.Warning, "Can a node fail?", "the committee has no spare node", operators, doctorCommand, "node-down.md", (*Sight).noSpareNode, patient},
 	{"node_silent", api.Warning, "Do all nodes run?", "a node has not answered for 3 s", operator, doctorCommand, "node-down.md", (*Sight).silentNodes, patient},
+	{"witness_silent", api.Warning, "Do all outside witnesses cosign?", "an outside witness has not cosigned for 5 s", admins, witnessCommand, "witnesses.md#a-witness-does-not-cosign", (*Sight).silentWitnesses, quick},
 	{"paused", api.Warning, "Is money paid out?", "a pause is in force", admins, "tallyvault treasury unpause --help", "treasury.md", (*Sight).paused, quick},
 	{"refused_entry", api.Warning, "Does a leader misbehave?", "a leader logged an entry that no honest program writes", operators, "tallyvault audit --genesis genesis.json --journal DIR/journal", "alarms.md#a-refused-entry", (*Sight).refusedEntries, quick},
 	{"oracle_silent", api.Warning, "Do all oracles vote?", "readings were decided without the oracle for 3 s", "the oracle", "tallyvault oracle record OBJECT", "energy-stalled.md#an-oracle-is-silent", (*Sight).silentOracles, quick},

@@ -52,7 +52,7 @@ func (p *Pages) changes(w http.ResponseWriter, r *http.Request) {
 // digest is a hash of what changes when a page does, or "" if no node answers.
 func (p *Pages) digest(r *http.Request) string {
 	v := p.visit(r)
-	note, err := v.text("/checkpoint", nil)
+	note, err := v.text("/v1/checkpoint", nil)
 	if _, none := errors.AsType[*api.Problem](err); err != nil && !none {
 		return ""
 	}

@@ -57,8 +57,8 @@ func nodesPage(v *visit) (any, error) {
 	if out.Policy, err = read[api.PolicyChain](v, "/v1/policy", nil); err != nil {
 		return nil, err
 	}
-	if history, err := v.policies(); err == nil {
-		out.Groups = groupsOf(string(history.Newest().Policy.Format()), out.money)
+	if policies, err := v.policies(); err == nil {
+		out.Groups = groupsOf(policies[len(policies)-1].Policy, out.money)
 	}
 	return out, nil
 }

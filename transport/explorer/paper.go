@@ -137,7 +137,7 @@ func (p *Pages) paper(w http.ResponseWriter, r *http.Request) {
 		p.refuse(w, v, err)
 		return
 	}
-	history, err := v.policies()
+	policies, err := v.policies()
 	if err != nil {
 		p.refuse(w, v, err)
 		return
@@ -147,8 +147,8 @@ func (p *Pages) paper(w http.ResponseWriter, r *http.Request) {
 		p.refuse(w, v, err)
 		return
 	}
-	policy := history.Newest().Policy.Format()
-	file, err := Paper{Cluster: f.Cluster, Leaf: leaf, Proof: string(proof), Policy: string(policy), Symbol: f.money.Symbol, Digits: f.money.Decimals, Known: known}.HTML()
+	policy := policies[len(policies)-1].Policy
+	file, err := Paper{Cluster: f.Cluster, Leaf: leaf, Proof: string(proof), Policy: policy, Symbol: f.money.Symbol, Digits: f.money.Decimals, Known: known}.HTML()
 	if err != nil {
 		p.refuse(w, v, err)
 		return

@@ -104,9 +104,12 @@ const showReceipt = (() => {
     try {
       const r = await verifyReceipt(file, policies);
       const { title, lead, parts } = describe(r, money, known);
+      const nodes = r.cosigners.filter((name) => r.nodes.includes(name));
+      const outside = r.cosigners.filter((name) => !nodes.includes(name)).map((name) => name.replace(/^witness:/, ''));
+      const witnessed = outside.length > 0 ? ` Witnessed outside the committee by ${outside.join(', ')}.` : '';
       sheet.replaceChildren(
         element('h1', title), element('p', lead, 'lead'),
-        verdict(tally(r.cosigners.length, r.nodes.length), 'Verified: this receipt is genuine.', `Signed by ${r.cosigners.join(', ')}. ${r.needed} of ${r.nodes.length} are enough.`),
+        verdict(tally(nodes.length, r.nodes.length), 'Verified: this receipt is genuine.', `Signed by ${nodes.join(', ')}. ${r.needed} of ${r.nodes.length} are enough.${witnessed}`),
         ...parts);
       return groups(r.policy, asset);
     } catch (error) {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -20,8 +19,32 @@ type policyFrom struct {
 	Policy string `json:"policy"`
 }
 
+// policiesOf returns the policies that a chain proves, for the script that checks receipts. The outside witnesses count
+// from the size on at which the committee required them.
+func policiesOf(chain api.PolicyChain, trusted *genesis.Signed) ([]policyFrom, error) {
+	history, err := chain.History(trusted)
+	if err != nil {
+		return nil, err
+	}
+	outside, err := chain.Outside()
+	if err != nil {
+		return nil, err
+	}
+	var list []policyFrom
+	versions, since := history.Versions(), uint64(chain.WitnessesFrom)
+	for i, version := range versions {
+		if version.From < since {
+			list = append(list, policyFrom{version.From, string(version.Policy.Format())})
+		}
+		if i == len(versions)-1 || versions[i+1].From > since {
+			list = append(list, policyFrom{max(version.From, since), string(version.Policy.FormatWith(outside))})
+		}
+	}
+	return list, nil
+}
+
 // policies reads the policies of the committee since the genesis. Each must follow from the one before it.
-func (v *visit) policies() (*proof.History, error) {
+func (v *visit) policies() ([]policyFrom, error) {
 	chain, err := read[api.PolicyChain](v, "/v1/policy", nil)
 	if err != nil {
 		return nil, err
@@ -32,27 +55,23 @@ func (v *visit) policies() (*proof.History, error) {
 			return nil, err
 		}
 	}
-	history, err := chain.History(trusted)
+	list, err := policiesOf(chain, trusted)
 	if err != nil {
 		return nil, &api.Problem{
 			Status: http.StatusBadGateway, Cause: "The keys that the node sent do not follow from the genesis.", Detail: err.Error(),
 			Recovery: "Do not trust this node. Report it to its operator.",
 		}
 	}
-	return history, nil
+	return list, nil
 }
 
 // policies serves the keys of the committee, with which the browser checks receipts.
 func (p *Pages) policies(w http.ResponseWriter, r *http.Request) {
 	v := p.visit(r)
-	history, err := v.policies()
+	list, err := v.policies()
 	if err != nil {
 		p.refuse(w, v, err)
 		return
-	}
-	var list []policyFrom
-	for _, version := range history.Versions() {
-		list = append(list, policyFrom{version.From, string(version.Policy.Format())})
 	}
 	w.Header().Set("Content-Type", "application/json")
 	_ = json.NewEncoder(w).Encode(list) // the reader may have gone

@@ -61,25 +61,47 @@ const verifyReceipt = (() => {
     return { name, hash, key };
   };
 
+  // A policy has logs, witnesses, and groups of them, also groups of groups. No key may count twice.
   const parsePolicy = async (policy) => {
     check(policy.length <= MAX_POLICY, 'policy', 'it is too long');
-    const lines = policy.split('\n');
-    while (lines[0]?.startsWith('#')) lines.shift();
-    const words = lines.map((line) => line.split(' '));
-    check(lines.length >= 5 && lines.at(-1) === '' && lines.at(-2) === 'quorum committee', 'policy', 'its last lines are wrong');
-    check(words[0].length === 2 && words[0][0] === 'log', 'policy', 'it does not begin with a log');
-    const log = await parseKey(words[0][1], LOG);
-    const nodes = [];
-    for (const [kind, name, key, url, ...more] of words.slice(1, -3)) {
-      check(kind === 'witness' && isName(name) && !['none', 'committee'].includes(name) && /^https?:\/\/[!-"$-~]*$/.test(url) && more.length === 0, 'policy', 'the line of a witness is wrong');
-      nodes.push({ name, ...await parseKey(key, COSIGNER), node: name });
+    const [logs, witnesses, groups] = [[], [], new Map()];
+    let quorum;
+    const taken = (name) => name === 'none' || groups.has(name) || witnesses.some((w) => w.node === name);
+    for (const line of policy.split('\n')) {
+      const [keyword, ...fields] = line.split('#')[0].match(/[^ \t\r]+/g) ?? [];
+      const [name, second, ...rest] = fields;
+      if (keyword === 'log' && [1, 2].includes(fields.length)) {
+        const log = await parseKey(name, LOG);
+        check(!logs.some((l) => l.name === log.name), 'policy', 'it names a log twice');
+        logs.push(log);
+      } else if (keyword === 'witness' && [2, 3].includes(fields.length)) {
+        const key = await parseKey(second, COSIGNER);
+        check(isName(name) && !taken(name) && !witnesses.some((w) => w.name === key.name || equal(w.key, key.key)), 'policy', 'two witnesses share a name or key');
+        witnesses.push({ ...key, node: name });
+      } else if (keyword === 'group' && rest.length > 0) {
+        const needed = /^[1-9][0-9]?$/.test(second) ? Number(second) : { any: 1, all: rest.length }[second];
+        const everybody = [...rest, ...[...groups.values()].flatMap((g) => g.members)];
+        const known = rest.every((m) => m !== 'none' && taken(m)) && new Set(everybody).size === everybody.length;
+        check(isName(name) && !taken(name) && known && needed <= rest.length, 'policy', 'a group is wrong');
+        groups.set(name, { needed, members: rest });
+      } else if (keyword !== undefined) {
+        check(keyword === 'quorum' && fields.length === 1 && !quorum, 'policy', 'a line is wrong');
+        quorum = name;
+      }
     }
-    const [group, committee, k, ...names] = words.at(-3);
-    check(group === 'group' && committee === 'committee' && /^[1-9][0-9]?$/.test(k) && names.join(' ') === nodes.map((n) => n.node).join(' '), 'policy', 'its group is wrong');
-    const needed = Number(k);
-    const distinct = (value) => new Set(nodes.map(value)).size === nodes.length;
-    check(needed <= nodes.length && nodes.length <= 32 && distinct((n) => n.node) && distinct((n) => n.name) && distinct((n) => hex(n.key)), 'policy', 'its threshold is wrong, or two witnesses share a name or key');
-    return { log, nodes, needed, text: lines.join('\n') };
+    check(logs.length > 0 && taken(quorum) && witnesses.length <= 32 && groups.size <= 32, 'policy', 'it lacks a log or a quorum, or has too many witnesses');
+    return { logs, witnesses, groups, quorum, text: policy.replace(/^(#.*\n)*/, '') };
+  };
+
+  // lack says why a witness or group has not cosigned. It is empty if it has.
+  const lack = (policy, name, cosigners) => {
+    const group = policy.groups.get(name);
+    if (!group) return name === 'none' || cosigners.includes(name) ? '' : `${name} has not signed`;
+    const lacks = group.members.map((m) => lack(policy, m, cosigners));
+    const signed = lacks.filter((why) => !why).length;
+    if (signed >= group.needed) return '';
+    return lacks.find((why, i) => why && policy.groups.has(group.members[i]))
+      ?? `${group.needed} of ${lacks.length} ${name === 'committee' ? 'nodes' : 'witnesses'} must have signed, and ${signed} have`;
   };
 
   const parseProof = (file) => {
@@ -137,9 +159,10 @@ const verifyReceipt = (() => {
 
   // An invalid signature of a known key is an error even if enough others are valid: somebody changed the note.
   const verifyNote = async (policy, note) => {
-    check(note.origin === policy.log.name, 'policy', 'it is that of another committee');
-    const known = [{ ...policy.log, verify: (s) => signedBy(policy.log.key, text.encode(note.body), s) },
-      ...policy.nodes.map((n) => ({ ...n, verify: (s) => cosigned(n.key, note, s) }))];
+    const log = policy.logs.find((l) => l.name === note.origin);
+    check(log, 'policy', 'it is that of another committee');
+    const known = [{ ...log, verify: (s) => signedBy(log.key, text.encode(note.body), s) },
+      ...policy.witnesses.map((n) => ({ ...n, verify: (s) => cosigned(n.key, note, s) }))];
     const signed = new Set();
     for (const { name, hash, signature } of note.signatures) {
       const signer = known.find((n) => n.name === name && n.hash === hash);
@@ -149,7 +172,8 @@ const verifyReceipt = (() => {
     }
     check(signed.has(known[0]), 'checkpoint signature', 'the signature of the log is missing');
     const cosigners = known.slice(1).filter((n) => signed.has(n)).map((n) => n.node);
-    check(cosigners.length >= policy.needed, 'policy', `${policy.needed} of ${policy.nodes.length} nodes must have signed, and ${cosigners.length} have`);
+    const missing = lack(policy, policy.quorum, cosigners);
+    check(!missing, 'policy', missing);
     return cosigners;
   };
 
@@ -178,6 +202,7 @@ const verifyReceipt = (() => {
     check(equal(root, note.root), 'inclusion (leaf, index or proof path)', 'it does not lead to the root that the committee signed');
     // Other leaves are commands and the headers of log entries.
     const body = proof.leaf[0] === 0x7b ? JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(proof.leaf)) : null;
-    return { leaf: proof.index, body, cosigners, nodes: policy.nodes.map((n) => n.node), needed: policy.needed, policy: policy.text };
+    const { needed, members } = policy.groups.get('committee') ?? { needed: cosigners.length, members: cosigners };
+    return { leaf: proof.index, body, cosigners, nodes: members, needed, policy: policy.text };
   };
 })();

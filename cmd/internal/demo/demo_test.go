@@ -37,7 +37,7 @@ func verifyHere(policy, dir string) (int, error) {
 		if err != nil {
 			return i, err
 		}
-		if _, err := proof.VerifyProof(p, data); err != nil {
+		if _, err := p.VerifyProof(data); err != nil {
 			return i, err
 		}
 	}

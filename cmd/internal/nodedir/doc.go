@@ -6,6 +6,7 @@
 //	node.json          the node file: name, addresses and public keys, for the genesis
 //	genesis.json       the genesis of this node's cluster, from the first start on
 //	era.json           the era that this node was new in, unless it is the first one
+//	witness-for/       the newest checkpoint of each other log that the node witnesses
 //	join.json          the command that admitted a node which joined later
 //	cluster.json, raft/, journal/ and more: the data of package cluster
 //	api.key, api.crt   the self-signed API certificate, if the operator supplies none

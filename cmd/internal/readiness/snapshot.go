@@ -149,7 +149,7 @@ func (n *Node) prove(ctx context.Context, verifier *receipt.Verifier) Answer[*ui
 
 // cosigned verifies the newest checkpoint that the node shows.
 func (n *Node) cosigned(ctx context.Context, verifier *receipt.Verifier) Answer[uint64] {
-	note, err := n.API.GetBytes(ctx, "/checkpoint", nil)
+	note, err := n.API.GetBytes(ctx, "/v1/checkpoint", nil)
 	if err != nil {
 		return Answer[uint64]{Err: err}
 	}

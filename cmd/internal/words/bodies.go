@@ -56,6 +56,8 @@ func describeKeys(body any) []string {
 		return []string{fmt.Sprintf("Revokes key %s at once. This cannot be undone.", envelope.KeyID(b.Key))}
 	case *fsm.SetDisplayName:
 		return []string{setDisplayName(b)}
+	case *fsm.SetWitnesses:
+		return setWitnesses(b)
 	case *fsm.AddNodes:
 		return addNodes(b)
 	case *fsm.RemoveNodes:

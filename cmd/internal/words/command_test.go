@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/fsm/strict"
 )
 
@@ -143,10 +144,19 @@ var examples = map[string]example{
 		fsm.AddNodes{ThresholdHeader: threshold, Nodes: []fsm.Newcomer{{Node: nodeStatement(), SealedLogKey: genesis.SealedKey{Node: "node-4"}}}, Faulty: new(uint32(1))},
 		[]string{"Adds 1 node", "The new node is node-4.", "node key     8a88e3dd", "1 node may lie", "all nodes of the new committee"},
 	},
+	"set_witnesses": {
+		fsm.SetWitnesses{ThresholdHeader: threshold, Required: 1, Witnesses: []fsm.NamedWitness{namedWitness("one.example", 1), namedWitness("two.example", 2)}},
+		[]string{"one.example+", "at https://two.example", "1 of 2 must cosign", "not more than half"},
+	},
 	"remove_nodes": {
 		fsm.RemoveNodes{ThresholdHeader: threshold, Nodes: []string{"node-4", "node-5"}, Faulty: new(uint32(0))},
 		[]string{"Removes the nodes node-4 and node-5", "NO node may lie"},
 	},
+}
+
+func namedWitness(name string, seed byte) fsm.NamedWitness {
+	key := ed25519.NewKeyFromSeed(bytes.Repeat([]byte{seed}, 32))
+	return fsm.NamedWitness{Key: proof.CosignerVKey(name, [32]byte(key[32:])), URL: "https://" + name}
 }
 
 func nodeStatement() genesis.SignedNode {

@@ -72,6 +72,29 @@ func cancelReplacement(b *fsm.CancelReplacement) []string {
 	return []string{fmt.Sprintf("Cancels the change in which node %s joins or leaves: the committee remains as it is. Names and keys of joining nodes cannot be used again.", name(b.Node))}
 }
 
+func setWitnesses(b *fsm.SetWitnesses) []string {
+	outside, err := b.Outside()
+	if err != nil {
+		return []string{fmt.Sprintf("Names outside witnesses that are not valid (%+q): the cluster would refuse this command.", err)}
+	}
+	n, required := len(outside.Witnesses), outside.Required
+	if n == 0 {
+		return []string{"Ends the witnessing: NO outside witness cosigns checkpoints any more. People who demand one get no new receipts that they accept."}
+	}
+	lines := []string{"Names the outside witnesses, in place of all earlier ones. Every node sends them its checkpoints. Compare each key with its operator:"}
+	for _, w := range outside.Witnesses { // valid keys and URLs are plain ASCII without spaces
+		lines = append(lines, "  "+w.VKey(), "    at "+w.URL)
+	}
+	if required == 0 {
+		return append(lines, "None of them is required: receipts have their cosignatures if they come in time.")
+	}
+	lines = append(lines, fmt.Sprintf("%d of %d must cosign. While fewer do, nodes serve no new receipts; commands and payments go on.", required, n))
+	if 2*required <= n {
+		lines = append(lines, "This is not more than half: nodes that lie could have two histories cosigned by different witnesses.")
+	}
+	return lines
+}
+
 // policyChange describes the state of a change of the committee.
 func policyChange(b *fsm.PolicyReceipt) []string {
 	subject := fmt.Sprintf("node %s replaces %s", b.New, b.Old)

@@ -574,24 +574,6 @@ export class Policy {
     return sha256(this.text()).toString("hex");
   }
 
-  /** Parses a policy. Comments may precede it; the rest must be exactly the text that text() writes. */
-  static parse(text) {
-    return parsePart(PART.policy, () => {
-      const lines = text.split("\n");
-      while (lines[0]?.startsWith("#")) lines.shift();
-      const words = lines.map((line) => line.split(" "));
-      check(lines.length >= 5, lines, "lines are missing");
-      const log = parseVkey(words[0][1], LOG);
-      const witnesses = words.slice(1, -3).map(([, name, key, url]) => {
-        const { name: keyName, key: raw } = parseVkey(key, COSIGNER);
-        return { name, keyName, key: raw, url: string(url) };
-      });
-      const policy = new Policy(log.name, log.key, witnesses, Number(words.at(-3)[2]));
-      check([...policy.lines(), ""].join("\n") === lines.join("\n"), lines, "a line is not in canonical form");
-      return policy;
-    });
-  }
-
   /** Rejects a policy that has no text form or that would count a key twice. */
   #check() {
     const n = this.witnesses.length;
@@ -604,6 +586,72 @@ export class Policy {
     }
   }
 
+  /** Verifies a signed note; see PolicyFile.verify. */
+  verify(note) {
+    return new PolicyFile(this.text()).verify(note);
+  }
+}
+
+/**
+ * Any policy of C2SP: logs, witnesses, and groups of them, also groups of groups. It can demand cosignatures of witnesses
+ * outside the committee. A file in which one key could count twice is rejected.
+ */
+export class PolicyFile {
+  logs = new Map(); // keys by origin
+  witnesses = new Map();
+  groups = new Map();
+  quorum = "";
+
+  /** @param {string} text */
+  constructor(text) {
+    parsePart(PART.policy, () => {
+      for (const line of text.split("\n")) {
+        const fields = line.split("#")[0].match(/[^ \t\r]+/g);
+        if (fields) this.#read(...fields);
+      }
+      const small = text.length <= 65_536 && this.witnesses.size <= 32 && this.groups.size <= 32;
+      check(small && this.logs.size > 0 && this.#isTaken(this.quorum), text, "it is too long, or lacks a log or a quorum");
+    });
+  }
+
+  #isTaken(name) {
+    return name === "none" || this.witnesses.has(name) || this.groups.has(name);
+  }
+
+  #read(keyword, ...fields) {
+    const [name, second, ...rest] = fields;
+    if (keyword === "witness" || keyword === "group") check(!this.#isTaken(noteName(name)), name, `the name ${name} is taken`);
+    if (keyword === "log" && [1, 2].includes(fields.length)) {
+      const log = parseVkey(name, LOG);
+      check(!this.logs.has(log.name), log, "the log is named twice");
+      this.logs.set(log.name, log.key);
+    } else if (keyword === "witness" && [2, 3].includes(fields.length)) {
+      const { name: keyName, key } = parseVkey(second, COSIGNER);
+      check(![...this.witnesses.values()].some((w) => w.keyName === keyName || w.key.equals(key)), key, "two witnesses share a key or its name");
+      this.witnesses.set(name, { name, keyName, key, url: rest.join("") });
+    } else if (keyword === "group" && rest.length > 0) {
+      const needed = /^[1-9][0-9]?$/.test(second) ? Number(second) : { any: 1, all: rest.length }[second];
+      const everybody = [...rest, ...[...this.groups.values()].flatMap((g) => g.members)];
+      const known = rest.every((m) => m !== "none" && this.#isTaken(m)) && new Set(everybody).size === everybody.length;
+      check(known && needed <= rest.length, rest, `group ${name}: a member is unknown or a member twice, or the threshold is wrong`);
+      this.groups.set(name, { needed, members: rest });
+    } else {
+      check(keyword === "quorum" && fields.length === 1 && !this.quorum, keyword, `unexpected ${quoted(keyword)}`);
+      this.quorum = name;
+    }
+  }
+
+  /** Why a witness or group has not cosigned, or "" if it has. */
+  #lack(name, cosigners) {
+    const group = this.groups.get(name);
+    if (!group) return name === "none" || cosigners.includes(name) ? "" : `${name} has not cosigned`;
+    const lacks = group.members.map((m) => this.#lack(m, cosigners));
+    const valid = group.members.filter((_, i) => !lacks[i]);
+    if (valid.length >= group.needed) return "";
+    return lacks.find((lack, i) => lack && this.groups.has(group.members[i]))
+      ?? `${name}: ${group.needed} of ${group.members.length} required, valid: ${valid.join(", ") || "none"}`;
+  }
+
   /**
    * Verifies a signed note. Returns its checkpoint and its cosigners, in the policy's order.
    *
@@ -614,13 +662,13 @@ export class Policy {
    */
   verify(note) {
     const checkpoint = readCheckpoint(note);
-    if (checkpoint.origin !== this.origin) {
-      throw new EvidenceError(PART.policy, `the checkpoint's origin is ${checkpoint.origin}, the policy's ${this.origin}`);
-    }
-    const log = `${this.origin} ${keyHash(this.origin, LOG, this.logKey)}`;
-    const known = new Map([[log, (signature) => isValidSignature(this.logKey, Buffer.from(checkpointText(checkpoint)), signature)]]);
-    const places = this.witnesses.map((w) => `${w.keyName} ${keyHash(w.keyName, COSIGNER, w.key)}`);
-    this.witnesses.forEach((w, i) => known.set(places[i], (signature) => cosigned(w, checkpoint, signature)));
+    const { origin } = checkpoint;
+    const [logKey, witnesses] = [this.logs.get(origin), [...this.witnesses.values()]];
+    if (!logKey) throw new EvidenceError(PART.policy, `the checkpoint's origin is ${origin}, the policy's ${[...this.logs.keys()][0]}`);
+    const log = `${origin} ${keyHash(origin, LOG, logKey)}`;
+    const known = new Map([[log, (signature) => isValidSignature(logKey, Buffer.from(checkpointText(checkpoint)), signature)]]);
+    const places = witnesses.map((w) => `${w.keyName} ${keyHash(w.keyName, COSIGNER, w.key)}`);
+    witnesses.forEach((w, i) => known.set(places[i], (signature) => cosigned(w, checkpoint, signature)));
     const signed = new Set();
     for (const { name, hash, signature } of signatureLines(note)) {
       const place = `${name} ${hash}`;
@@ -629,10 +677,9 @@ export class Policy {
       signed.add(place);
     }
     if (!signed.has(log)) throw new EvidenceError(PART.signature, "the signature of the log is missing");
-    const cosigners = this.witnesses.filter((_, i) => signed.has(places[i])).map((w) => w.name);
-    if (cosigners.length < this.k) {
-      throw new EvidenceError(PART.policy, `${this.k} of ${this.witnesses.length} required, valid: ${cosigners.join(", ") || "none"}`);
-    }
+    const cosigners = witnesses.filter((_, i) => signed.has(places[i])).map((w) => w.name);
+    const lack = this.#lack(this.quorum, cosigners);
+    if (lack) throw new EvidenceError(PART.policy, lack);
     return { checkpoint, cosigners };
   }
 }
@@ -2343,7 +2390,7 @@ const VERBS = {
     if ((flags.genesis === undefined) === (flags.policy === undefined)) throw new Usage("give either --genesis or --policy");
     if (rest.length === 0) throw new Usage("give at least one receipt file");
     const verifier = flags.policy
-      ? Policy.parse(fs.readFileSync(flags.policy, "utf8"))
+      ? new PolicyFile(fs.readFileSync(flags.policy, "utf8"))
       : new History(genesisOf(flags), flags.chain ? fs.readFileSync(flags.chain) : undefined);
     let refused = 0;
     for (const name of rest) {

@@ -125,13 +125,18 @@ describe("evidence", () => {
   });
 
   it("policies", () => {
-    for (const good of vectors("policies.json").good) assert.deepEqual(tv.Policy.parse(good), genesis.policy);
-    for (const bad of vectors("policies.json").bad) assert.throws(() => tv.Policy.parse(bad.text), { part: tv.PART.policy }, bad.name);
+    for (const good of vectors("policies.json").good) tv.verifyProof(new tv.PolicyFile(good), Buffer.from(vectors("receipts.json").good[0].file));
+    for (const c of vectors("policies.json").witnessed) {
+      const verify = () => tv.verifyProof(new tv.PolicyFile(c.policy), Buffer.from(c.file));
+      if (c.part) assert.throws(verify, { part: c.part }, c.name);
+      else assert.deepEqual(verify().cosigners, c.cosigners);
+    }
+    for (const bad of vectors("policies.json").bad) assert.throws(() => new tv.PolicyFile(bad.text), { part: tv.PART.policy }, bad.name);
   });
 
   it("receipts", () => {
     const cases = vectors("receipts.json");
-    for (const verifier of [tv.Policy.parse(cases.policy), new tv.History(genesis)]) {
+    for (const verifier of [new tv.PolicyFile(cases.policy), new tv.History(genesis)]) {
       for (const good of cases.good) {
         const receipt = tv.verifyProof(verifier, Buffer.from(good.file));
         assert.deepEqual(

@@ -580,26 +580,6 @@ class Policy:
         """SHA-256 of the text, which receipts of policy changes contain."""
         return hashlib.sha256(self.text().encode()).digest()
 
-    @classmethod
-    def parse(cls, text: str) -> "Policy":
-        """Parses a policy. Comments may precede it; the rest must be exactly the text that text() writes."""
-        lines = text.split("\n")
-        while lines and lines[0].startswith("#"):
-            lines.pop(0)
-        try:
-            log, *witnesses, group, quorum, end = [line.split(" ") for line in lines]
-            origin, key = _parse_vkey(log[1], _LOG)
-            named = []
-            for _, name, vkey, url in witnesses:
-                named.append(Witness(name, *_parse_vkey(vkey, _COSIGNER), url))
-            policy = cls(origin, key, tuple(named), int(group[2]))
-            policy.check()
-        except (ValueError, IndexError) as error:
-            raise EvidenceError(POLICY, f"not a policy: {error}") from error
-        if policy.lines() + [""] != lines:
-            raise EvidenceError(POLICY, "a line is not in canonical form")
-        return policy
-
     def check(self) -> None:
         """Rejects a policy that has no text form or that would count a key twice."""
         if not 1 <= self.k <= len(self.witnesses) <= 32:
@@ -613,34 +593,98 @@ class Policy:
                 raise ValueError("two witnesses share a name or a key")
 
     def verify(self, note: bytes) -> tuple[Checkpoint, list[str]]:
+        """Verifies a signed note; see PolicyFile.verify."""
+        return PolicyFile(self.text()).verify(note)
+
+
+class PolicyFile:
+    """Any policy of C2SP: logs, witnesses, and groups of them, also groups of groups.
+
+    It can demand cosignatures of witnesses outside the committee. A file in which one key could count twice is rejected.
+    """
+
+    def __init__(self, text: str):
+        self.logs: dict[str, bytes] = {}  # keys by origin
+        self.witnesses: dict[str, Witness] = {}
+        self.groups: dict[str, tuple[int, list[str]]] = {}  # threshold and members
+        self.quorum = ""
+        for number, line in enumerate(text.split("\n"), 1):
+            fields = re.findall(r"[^ \t\r]+", line.partition("#")[0])
+            try:
+                if fields:
+                    self._read(*fields)
+            except ValueError as error:
+                raise EvidenceError(POLICY, f"line {number}: {error}") from error
+        if len(text) > 65_536 or not self.logs or not self._is_taken(self.quorum) or max(len(self.witnesses), len(self.groups)) > 32:
+            raise EvidenceError(POLICY, "it is too long, or lacks a log or a quorum")
+
+    def _is_taken(self, name: str) -> bool:
+        return name == "none" or name in self.witnesses or name in self.groups
+
+    def _read(self, keyword: str, *fields: str) -> None:
+        if keyword in ("witness", "group") and fields and self._is_taken(_name(fields[0])):
+            raise ValueError(f"the name {fields[0]} is taken")
+        if keyword == "log" and len(fields) in (1, 2):
+            origin, key = _parse_vkey(fields[0], _LOG)
+            if origin in self.logs:
+                raise ValueError("the log is named twice")
+            self.logs[origin] = key
+        elif keyword == "witness" and len(fields) in (2, 3):
+            new = Witness(fields[0], *_parse_vkey(fields[1], _COSIGNER), "".join(fields[2:]))
+            if any(w.key_name == new.key_name or w.key == new.key for w in self.witnesses.values()):
+                raise ValueError("two witnesses share a key or its name")
+            self.witnesses[new.name] = new
+        elif keyword == "group" and len(fields) > 2:
+            name, threshold, *members = fields
+            needed = {"any": 1, "all": len(members)}.get(threshold) or _count(threshold)
+            everybody = members + [m for _, earlier in self.groups.values() for m in earlier]
+            if "none" in members or not all(map(self._is_taken, members)) or len(set(everybody)) < len(everybody) or not 1 <= needed <= len(members):
+                raise ValueError("a member is unknown or a member twice, or the threshold is wrong")
+            self.groups[name] = (needed, members)
+        elif keyword == "quorum" and len(fields) == 1 and not self.quorum:
+            self.quorum = fields[0]
+        else:
+            raise ValueError(f"unexpected {keyword[:64]!r}")
+
+    def _lack(self, name: str, cosigners: list[str]) -> str:
+        """Why a witness or group has not cosigned, or "" if it has."""
+        if name not in self.groups:
+            return "" if name == "none" or name in cosigners else f"{name} has not cosigned"
+        needed, members = self.groups[name]
+        lacks = {m: self._lack(m, cosigners) for m in members}
+        valid = [m for m in members if not lacks[m]]
+        if len(valid) >= needed:
+            return ""
+        inner = [lacks[m] for m in members if m in self.groups and lacks[m]]
+        return inner[0] if inner else f"{name}: {needed} of {len(members)} required, valid: {', '.join(valid) or 'none'}"
+
+    def verify(self, note: bytes) -> tuple[Checkpoint, list[str]]:
         """Verifies a signed note. Returns its checkpoint and its cosigners, in the policy's order.
 
         Signatures by unknown keys are ignored. An invalid one by a known key is an error
         even if enough others are valid, because the note was altered.
         """
         checkpoint = Checkpoint.read(note)
-        if checkpoint.origin != self.origin:
-            raise EvidenceError(POLICY, f"the checkpoint's origin is {checkpoint.origin!r}, the policy's {self.origin!r}")
-        known = {(self.origin, _key_hash(self.origin, _LOG, self.log_key)): None}
-        known.update({(w.key_name, _key_hash(w.key_name, _COSIGNER, w.key)): w for w in self.witnesses})
+        origin, log_key = checkpoint.origin, self.logs.get(checkpoint.origin)
+        if log_key is None:
+            raise EvidenceError(POLICY, f"the checkpoint's origin is {origin!r}, the policy's {next(iter(self.logs))!r}")
+        known = {(origin, _key_hash(origin, _LOG, log_key)): None}
+        known.update({(w.key_name, _key_hash(w.key_name, _COSIGNER, w.key)): w for w in self.witnesses.values()})
         signed = set()
         for name, key_hash, signature in _signature_lines(note):
             place = (name, key_hash)
             if place not in known or place in signed:
                 continue
             witness = known[place]
-            if not (self._log_signed(checkpoint, signature) if witness is None else _cosigned(witness, checkpoint, signature)):
+            if not (_cosigned(witness, checkpoint, signature) if witness else is_valid_signature(log_key, checkpoint.text.encode(), signature)):
                 raise EvidenceError(SIGNATURE, f"the signature of {name} is not valid for this checkpoint")
             signed.add(place)
         if next(iter(known)) not in signed:
             raise EvidenceError(SIGNATURE, "the signature of the log is missing")
         cosigners = [w.name for place, w in known.items() if w and place in signed]
-        if len(cosigners) < self.k:
-            raise EvidenceError(POLICY, f"{self.k} of {len(self.witnesses)} required, valid: {', '.join(cosigners) or 'none'}")
+        if lack := self._lack(self.quorum, cosigners):
+            raise EvidenceError(POLICY, lack)
         return checkpoint, cosigners
-
-    def _log_signed(self, checkpoint: Checkpoint, signature: bytes) -> bool:
-        return is_valid_signature(self.log_key, checkpoint.text.encode(), signature)
 
 
 def _signature_lines(note: bytes) -> list[tuple[str, bytes, bytes]]:
@@ -753,7 +797,7 @@ def _parse_proof(data: bytes) -> tuple[bytes, int, list[bytes], bytes]:
         raise EvidenceError(part, str(error)) from error
 
 
-def verify_proof(verifier: Policy | History, data: bytes) -> Receipt:
+def verify_proof(verifier: Policy | PolicyFile | History, data: bytes) -> Receipt:
     """Verifies a receipt file offline. With a History, a receipt that did not survive a recovery raises Lost."""
     leaf, index, path, note = _parse_proof(data)
     checkpoint, cosigners = verifier.verify(note)
@@ -2088,7 +2132,7 @@ def _verify(args: argparse.Namespace, clock: Clock) -> int:
         raise Error("give either --genesis or --policy")
     if args.policy:
         with open(args.policy, encoding="utf-8") as file:
-            verifier: Policy | History = Policy.parse(file.read())
+            verifier: PolicyFile | History = PolicyFile(file.read())
     else:
         chain = _CHAIN_HEADER
         if args.chain:

@@ -146,15 +146,21 @@ class Evidence(unittest.TestCase):
 
     def test_policies(self):
         for good in vectors("policies.json")["good"]:
-            self.assertEqual(GENESIS.policy, tv.Policy.parse(good))
+            tv.verify_proof(tv.PolicyFile(good), vectors("receipts.json")["good"][0]["file"].encode())
+        for case in vectors("policies.json")["witnessed"]:
+            try:
+                got = {"cosigners": tv.verify_proof(tv.PolicyFile(case["policy"]), case["file"].encode()).cosigners}
+            except tv.EvidenceError as error:
+                got = {"part": error.part}
+            self.assertLessEqual(got.items(), case.items(), case["name"])
         for case in vectors("policies.json")["bad"]:
             with self.subTest(case["name"]), self.assertRaises(tv.EvidenceError) as refused:
-                tv.Policy.parse(case["text"])
+                tv.PolicyFile(case["text"])
             self.assertEqual(tv.POLICY, refused.exception.part)
 
     def test_receipts(self):
         cases = vectors("receipts.json")
-        policy = tv.Policy.parse(cases["policy"])
+        policy = tv.PolicyFile(cases["policy"])
         for verifier in (policy, tv.History(GENESIS)):
             for case in cases["good"]:
                 with self.subTest(case["name"]):

@@ -4,11 +4,15 @@ import (
 	"bytes"
 	"encoding/hex"
 	"errors"
+	"os"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/cloudflare/circl/sign/ed25519"
+
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 )
 
@@ -172,8 +176,64 @@ func elsewhere(w *world, leaf uint64) string {
 
 // policiesFile is policies.json.
 type policiesFile struct {
-	Good []string  `json:"good"`
-	Bad  []badText `json:"bad"`
+	Good      []string        `json:"good"`
+	Bad       []badText       `json:"bad"`
+	Witnessed []witnessedCase `json:"witnessed"`
+}
+
+// A witnessedCase is a receipt under a policy that requires an outside witness.
+type witnessedCase struct {
+	Name      string   `json:"name"`
+	Policy    string   `json:"policy"`
+	File      string   `json:"file"`
+	Part      string   `json:"part,omitempty"` // the invalid part
+	Index     uint64   `json:"index,omitempty"`
+	Cosigners []string `json:"cosigners,omitempty"`
+}
+
+// witnessedCases adds cosignatures of outside witnesses to the example receipt. One of two is required.
+func witnessedCases(t *testing.T, g *genesis.Signed) (cases []witnessedCase) {
+	t.Helper()
+	file, err := os.ReadFile("receipt.tlog-proof")
+	if err != nil {
+		t.Fatal(err)
+	}
+	plain, err := proof.VerifyProof(g.Policy(), file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	outside, key := proof.Outside{Required: 1}, ed25519.PrivateKey(nil)
+	for i, name := range []string{"one.example", "two.example"} {
+		key = ed25519.NewKeyFromSeed(slices.Repeat([]byte{byte(200 + i)}, 32))
+		w, err := proof.OutsideWitness(proof.CosignerVKey(name, [32]byte(key[32:])), "https://"+name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		outside.Witnesses = append(outside.Witnesses, w)
+	}
+	other := plain.Checkpoint
+	other.Root[0]++
+	policy, line := g.Policy().FormatWith(outside.Trust()), proof.Cosign("two.example", key, 1_760_000_000, plain.Checkpoint).Line()
+	withoutNodes, _, _ := strings.Cut(string(file), "— "+g.ClusterID()+"/node-")
+	cases = []witnessedCase{
+		{Name: "with a witness", File: string(file) + line},
+		{Name: "without a witness", File: string(file), Part: string(proof.PartPolicy)},
+		{Name: "without the nodes", File: withoutNodes + line, Part: string(proof.PartPolicy)},
+		{Name: "the witness has cosigned another root", File: string(file) + proof.Cosign("two.example", key, 1_760_000_000, other).Line(), Part: string(proof.PartSignature)},
+	}
+	trust, err := proof.ParsePolicy(policy)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range cases {
+		c := &cases[i]
+		v, err := trust.VerifyProof([]byte(c.File))
+		if refused, _ := errors.AsType[*proof.Error](err); (err == nil) != (c.Part == "") || err != nil && string(refused.Part) != c.Part {
+			t.Errorf("%s: %v", c.Name, err)
+		}
+		c.Policy, c.Index, c.Cosigners = string(policy), v.Index, v.Cosigners
+	}
+	return cases
 }
 
 func TestVectorsPolicies(t *testing.T) {
@@ -183,19 +243,22 @@ func TestVectorsPolicies(t *testing.T) {
 	edit := func(old, changed string) string { return string(text(plain).with(t, old, changed)) }
 	lines := strings.SplitAfter(plain, "\n")
 	without := func(i int) string { return strings.Join(slices.Delete(slices.Clone(lines), i, i+1), "") }
-	cases := policiesFile{Good: []string{good, plain, "# any\n# comments\n" + plain}, Bad: []badText{
-		{"no log", "the first line names the log", without(0)},
-		{"two logs", "exactly one log", lines[0] + plain},
+	cases := policiesFile{Good: []string{
+		good, plain, "# any\n# comments\n\n" + strings.ReplaceAll(plain, "\n", "\t# and spaces\r\n"), strings.TrimSuffix(plain, "\n"),
+		edit("group committee 2 node-a node-b node-c", "group some any node-b node-c\ngroup committee all node-a some"),
+	}, Bad: []badText{
+		{"no log", "a policy names a log", without(0)},
+		{"the log twice", "each origin has one key", lines[0] + plain},
 		{"key hash of another key", "the hash in a key does not follow from name and key", edit("/node-a+", "/node-a+0")},
-		{"group of one who is not", "the group names the witnesses in their order", edit("node-a node-b node-c", "node-a node-b node-d")},
-		{"a witness outside of the group", "the group names the witnesses in their order", edit(" node-a node-b node-c", " node-a node-b")},
-		{"more than all", "the threshold is at most the number of witnesses", edit("committee 2", "committee 4")},
+		{"group of one who is not", "an earlier line defines each member", edit("node-a node-b node-c", "node-a node-b node-d")},
+		{"a member twice", "no key may count twice", edit("node-a node-b node-c", "node-a node-a")},
+		{"a member of two groups", "no key may count twice", edit("group committee 2 node-a node-b node-c", "group one any node-a\ngroup committee 2 one node-a")},
+		{"more than all", "the threshold is at most the number of members", edit("committee 2", "committee 4")},
 		{"none needed", "the threshold is at least one", edit("committee 2", "committee 0")},
-		{"no quorum", "the last line names the quorum", without(5)},
+		{"no quorum", "a line names the quorum", without(5)},
+		{"two quorums", "only one line names the quorum", plain + "quorum none\n"},
 		{"witness twice", "two witnesses have one name", strings.Join(slices.Insert(slices.Clone(lines), 2, lines[1]), "")},
-		{"no end of the last line", "a policy ends with a newline", strings.TrimSuffix(plain, "\n")},
-		{"a comment further down", "comments stand at the head", strings.Join(slices.Insert(slices.Clone(lines), 2, "# here\n"), "")},
-	}}
+	}, Witnessed: witnessedCases(t, g)}
 	for _, p := range cases.Good {
 		if _, err := proof.ParsePolicy([]byte(p)); err != nil {
 			t.Error(err)

@@ -32,4 +32,10 @@
 // A policy chain cannot prove that it is complete. If it ends before a change of the
 // committee, members that left by that change still count. So use a chain that is newer
 // than the receipts.
+//
+// # Outside witnesses
+//
+// k nodes together can sign two histories. A witness outside the committee cosigns only one of them. A policy
+// file can demand its cosignature, and [Verifier.Require] adds that demand to any verifier. Keep your own copy of
+// the witnesses: nodes that lie would not name them.
 package receipt

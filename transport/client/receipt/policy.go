@@ -13,29 +13,50 @@ import (
 
 // Verifier verifies receipts of one journal.
 type Verifier struct {
-	History *proof.History  // the policy for every size of the journal
+	// History has the committee for every size of the journal. It is nil after TrustPolicy with a file that names
+	// no committee.
+	History *proof.History
 	Genesis *genesis.Signed // nil after TrustPolicy
 	// Assumes lists the facts that the verifier takes on trust, as the rest of a sentence that
 	// begins with "This assumes".
 	Assumes string
+
+	policy    *proof.Trust // after TrustPolicy
+	witnesses *proof.Trust // after Require
+	unchecked bool         // the chain names outside witnesses as required
 }
 
 // TrustPolicy makes a verifier from the text of a policy file, without any check of its
 // keys. name is the name of the file, for messages.
 func TrustPolicy(text []byte, name string) (*Verifier, error) {
-	p, err := proof.ParsePolicy(text)
+	t, err := proof.ParsePolicy(text)
 	if err != nil {
-		// The parser's message begins with "policy: ", as the message of wrong does.
-		return nil, wrong(fmt.Errorf("%s: %s", name, strings.TrimPrefix(err.Error(), "policy: ")))
+		return nil, wrongFile(name, err)
 	}
-	history, err := proof.VerifyChain(p, nil)
+	v := &Verifier{
+		policy:  &t,
+		Assumes: fmt.Sprintf("that %s is the true policy of %s: its keys were believed, not checked", name, t.Logs[0].Origin),
+	}
+	if committee, found := t.Committee(); found {
+		v.History, err = proof.VerifyChain(committee, nil)
+	}
+	return v, err
+}
+
+// Require makes the verifier also demand the cosignatures of outside witnesses. text is a policy file without a
+// log, so it stays valid when the committee changes. name is the name of the file, for messages.
+func (v *Verifier) Require(text []byte, name string) error {
+	t, err := proof.ParseWitnesses(text)
 	if err != nil {
-		return nil, err
+		return wrongFile(name, err)
 	}
-	return &Verifier{
-		History: history,
-		Assumes: fmt.Sprintf("that %s is the true policy of %s: its keys were believed, not checked", name, p.Origin),
-	}, nil
+	v.witnesses = &t
+	return nil
+}
+
+// wrongFile names the file in an error of its parser, which begins with "policy: " as the message of wrong does.
+func wrongFile(name string, err error) error {
+	return wrong(fmt.Errorf("%s: %s", name, strings.TrimPrefix(err.Error(), "policy: ")))
 }
 
 // TrustGenesisHash makes a verifier from the SHA-256 of the genesis payload and a policy
@@ -81,7 +102,7 @@ func trust(g *genesis.Signed, c api.PolicyChain) (*Verifier, error) {
 		return nil, err
 	}
 	return &Verifier{
-		History: history, Genesis: g,
+		History: history, Genesis: g, unchecked: c.Witnesses != "",
 		Assumes: fmt.Sprintf("that %x is the hash of the true genesis (short hash %s), and that the chain leaves out no change of the committee that was in effect; all else follows from it", g.Hash, g.ShortHash()),
 	}, nil
 }
@@ -91,14 +112,19 @@ func wrong(err error) error { return &proof.Error{Part: proof.PartPolicy, Err: e
 
 // Rule describes the newest policy in words.
 func (v *Verifier) Rule() string {
-	newest := v.History.Newest()
-	names := make([]string, 0, len(newest.Policy.Witnesses))
-	for _, w := range newest.Policy.Witnesses {
-		names = append(names, w.Name)
+	t, from := v.policy, uint64(0)
+	if t == nil {
+		t, from = new(v.History.Newest().Policy.Trust()), v.History.Newest().From
 	}
-	rule := fmt.Sprintf("journal %s, cosigned by %d of %s", newest.Policy.Origin, newest.Policy.K, strings.Join(names, ", "))
-	if newest.From > 0 {
-		rule += fmt.Sprintf(" from size %d on, and below by the committees before", newest.From)
+	rule := fmt.Sprintf("journal %s, cosigned by %s", t.Logs[0].Origin, t.Words())
+	if from > 0 {
+		rule += fmt.Sprintf(" from size %d on, and below by the committees before", from)
+	}
+	switch {
+	case v.witnesses != nil:
+		rule += "; and by " + v.witnesses.Words()
+	case v.unchecked:
+		rule += "; the outside witnesses that the committee requires were NOT checked (tallyvault receipt verify --witnesses)"
 	}
 	return rule
 }

@@ -1,6 +1,7 @@
 package receipt
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -28,7 +29,7 @@ type Proven struct {
 	Text      []byte
 	Leaf      uint64   // its number in the journal
 	Size      uint64   // of the journal at the checkpoint
-	Cosigners []string // the nodes that cosigned the checkpoint
+	Cosigners []string // the nodes and outside witnesses that cosigned the checkpoint
 }
 
 // Verify checks a receipt file, as nodes serve it at /v1/receipts/{leaf}.tlog-proof. Errors
@@ -36,16 +37,35 @@ type Proven struct {
 // proven but cannot be decoded is an error too. A leaf that was lost in a recovery is returned
 // together with an error that contains a [*proof.LostError].
 func (v *Verifier) Verify(file []byte) (Proven, error) {
-	verified, lost := v.History.VerifyProof(file)
+	verified, lost := v.verifyProof(file)
 	if _, was := errors.AsType[*proof.LostError](lost); lost != nil && !was {
 		return Proven{}, lost
 	}
 	var err error
+	if v.witnesses != nil {
+		witnessed, err := v.witnesses.VerifyProof(file)
+		if err != nil {
+			return Proven{}, err
+		}
+		verified.Cosigners = append(verified.Cosigners, witnessed.Cosigners...)
+	}
 	p := Proven{Text: verified.Leaf, Leaf: verified.Index, Size: verified.Checkpoint.Size, Cosigners: verified.Cosigners}
 	if p.Kind, p.Body, err = decode(verified.Leaf); err != nil {
 		return Proven{}, &proof.Error{Part: proof.PartLeaf, Err: err}
 	}
 	return p, lost
+}
+
+func (v *Verifier) verifyProof(file []byte) (proof.Verified, error) {
+	if v.policy == nil {
+		return v.History.VerifyProof(file)
+	}
+	verified, err := v.policy.VerifyProof(file)
+	if err != nil && v.History != nil {
+		_, explained := v.History.VerifyProof(file) // it also reports a committee that may have changed
+		err = cmp.Or(explained, err)
+	}
+	return verified, err
 }
 
 func decode(leaf []byte) (kind string, body any, err error) {

@@ -1,0 +1,34 @@
+// Package witness has both sides of c2sp.org/tlog-witness.
+//
+// A witness remembers the newest checkpoint of a log. It cosigns another one only with a proof that the
+// new tree continues the old one. So nodes that sign two histories can have only one of them witnessed.
+//
+// # Protocol
+//
+// The log posts to /add-checkpoint the size that it believes the witness to have, a consistency proof,
+// and the signed note:
+//
+//	old 20852014
+//	<base64 of one hash per line>
+//
+//	<signed note>
+//
+//	200  signature lines of the witness
+//	400  the request is malformed
+//	403  the signatures on the note do not satisfy the witness
+//	404  the witness does not know the origin
+//	409  the witness has another size, which is the body of the answer
+//	422  the proof is wrong: the witness has cosigned another history
+//
+// # Collecting cosignatures
+//
+// Each node runs a [Collector] of its own, so no leader can withhold cosignatures. It sends final
+// checkpoints only, at most one a second. A witness cosigns the same checkpoint again for the next node. A witness that
+// hangs delays no other one.
+//
+// # Being a witness
+//
+// A [Service] witnesses the logs that its operator has named in policy files. It demands the whole policy, not
+// only the log's signature. Every node of a committee has the log key, and could otherwise lead the witness into a
+// history of its own.
+package witness

@@ -1,0 +1,253 @@
+package proof
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// maxPolicySize bounds a policy file.
+const maxPolicySize = 64 << 10
+
+// NoQuorum is the quorum of a policy that needs no cosignature.
+const NoQuorum = "none"
+
+var errReserved = errors.New("the name is a reserved word")
+
+// Trust is the content of a policy file (c2sp.org/tlog-policy): the signatures that its owner
+// demands of a checkpoint.
+type Trust struct {
+	Logs      []Log // one of them must sign; ParseWitnesses returns none
+	Witnesses []Witness
+	Groups    []Group // each after its members
+	Quorum    string  // a witness or group that must have cosigned, or NoQuorum
+}
+
+// A Log signs the checkpoints of its origin.
+type Log struct {
+	Origin string
+	Key    [32]byte
+}
+
+// A Group has cosigned if Needed of its members have. Members are witnesses and other groups.
+type Group struct {
+	Name    string
+	Needed  int
+	Members []string
+}
+
+// ParsePolicy reads a policy file with at least one log. It refuses a file in which one key could
+// count twice. Errors name the line.
+func ParsePolicy(text []byte) (Trust, error) {
+	t, err := parseTrust(text)
+	if err == nil && len(t.Logs) == 0 {
+		return Trust{}, errors.New("policy: no line names a log")
+	}
+	return t, err
+}
+
+// ParseWitnesses reads a policy file without a log. It says which witnesses must cosign, while
+// something else vouches for the log.
+func ParseWitnesses(text []byte) (Trust, error) {
+	t, err := parseTrust(text)
+	if err == nil && len(t.Logs) > 0 {
+		return Trust{}, errors.New("policy: it names a log, so it is a whole policy and not a list of witnesses")
+	}
+	return t, err
+}
+
+func parseTrust(text []byte) (Trust, error) {
+	if len(text) > maxPolicySize {
+		return Trust{}, fmt.Errorf("policy: %d bytes, want at most %d", len(text), maxPolicySize)
+	}
+	var t Trust
+	for i, line := range strings.Split(string(text), "\n") {
+		line, _, _ = strings.Cut(line, "#")
+		fields := strings.FieldsFunc(line, func(c rune) bool { return c == ' ' || c == '\t' || c == '\r' })
+		if len(fields) == 0 {
+			continue
+		}
+		if err := t.readLine(fields[0], fields[1:]); err != nil {
+			return Trust{}, fmt.Errorf("policy: line %d: %w", i+1, err)
+		}
+	}
+	if t.Quorum == "" {
+		return Trust{}, errors.New("policy: no line names the quorum")
+	}
+	if t.Quorum != NoQuorum && !t.defines(t.Quorum) {
+		return Trust{}, fmt.Errorf("policy: the quorum %q is no witness and no group", clip(t.Quorum))
+	}
+	return t, nil
+}
+
+func (t *Trust) readLine(keyword string, fields []string) (err error) {
+	switch n := len(fields); {
+	case keyword == "log" && (n == 1 || n == 2): // the second field is a URL
+		var l Log
+		if l.Origin, l.Key, err = parseVKey(fields[0], algEd25519); err != nil {
+			return err
+		}
+		if _, twice := t.log(l.Origin); twice {
+			return fmt.Errorf("the log %q is named twice", l.Origin)
+		}
+		t.Logs = append(t.Logs, l)
+		return nil
+	case keyword == "witness" && (n == 2 || n == 3):
+		w := Witness{Name: fields[0], URL: strings.Join(fields[2:], "")}
+		if w.KeyName, w.Key, err = parseVKey(fields[1], algCosignatureV1); err != nil {
+			return err
+		}
+		return t.addWitness(w)
+	case keyword == "group" && n > 2:
+		return t.addGroup(fields[0], fields[1], fields[2:])
+	case keyword == "quorum" && n == 1 && t.Quorum == "":
+		t.Quorum = fields[0]
+		return nil
+	}
+	return fmt.Errorf("unexpected %q", clip(keyword+" "+strings.Join(fields, " ")))
+}
+
+func (t *Trust) addWitness(w Witness) error {
+	if len(t.Witnesses) == MaxWitnesses {
+		return fmt.Errorf("more than %d witnesses", MaxWitnesses)
+	}
+	if err := t.checkNew(w.Name); err != nil {
+		return err
+	}
+	for _, other := range t.Witnesses {
+		switch {
+		case w.KeyName == other.KeyName:
+			return fmt.Errorf("the key name is %q's too", other.Name)
+		case w.Key == other.Key:
+			return fmt.Errorf("the key is %q's too", other.Name)
+		}
+	}
+	t.Witnesses = append(t.Witnesses, w)
+	return nil
+}
+
+func (t *Trust) addGroup(name, threshold string, members []string) error {
+	if len(t.Groups) == MaxWitnesses {
+		return fmt.Errorf("more than %d groups", MaxWitnesses)
+	}
+	if err := t.checkNew(name); err != nil {
+		return err
+	}
+	for i, m := range members {
+		if !t.defines(m) {
+			return fmt.Errorf("no earlier line defines the member %q", clip(m))
+		}
+		if slices.Contains(members[:i], m) || slices.ContainsFunc(t.Groups, func(g Group) bool { return slices.Contains(g.Members, m) }) {
+			return fmt.Errorf("%q is a member twice, so that it could count twice", m)
+		}
+	}
+	needed := map[string]int{"any": 1, "all": len(members)}[threshold]
+	if n, err := parseCount(threshold); err == nil && n <= uint64(len(members)) {
+		needed = int(n)
+	}
+	if needed == 0 {
+		return fmt.Errorf("the threshold is %s of %d members; want any, all, or a number from 1 to theirs", clip(threshold), len(members))
+	}
+	t.Groups = append(t.Groups, Group{name, needed, members})
+	return nil
+}
+
+// checkNew checks the name of another witness or group.
+func (t Trust) checkNew(name string) error {
+	switch {
+	case name == NoQuorum:
+		return errReserved
+	case t.defines(name):
+		return fmt.Errorf("the name %q is taken", name)
+	}
+	return checkName(name)
+}
+
+func (t Trust) defines(name string) bool {
+	_, isGroup := t.group(name)
+	return isGroup || slices.ContainsFunc(t.Witnesses, func(w Witness) bool { return w.Name == name })
+}
+
+func (t Trust) group(name string) (Group, bool) {
+	if i := slices.IndexFunc(t.Groups, func(g Group) bool { return g.Name == name }); i >= 0 {
+		return t.Groups[i], true
+	}
+	return Group{}, false
+}
+
+func (t Trust) log(origin string) (Log, bool) {
+	if i := slices.IndexFunc(t.Logs, func(l Log) bool { return l.Origin == origin }); i >= 0 {
+		return t.Logs[i], true
+	}
+	return Log{}, false
+}
+
+// Format writes a policy file.
+func (t Trust) Format() []byte {
+	var lines []string
+	for _, l := range t.Logs {
+		lines = append(lines, "log "+LogVKey(l.Origin, l.Key))
+	}
+	for _, w := range t.Witnesses {
+		lines = append(lines, strings.TrimSuffix("witness "+w.Name+" "+w.VKey()+" "+w.URL, " "))
+	}
+	for _, g := range t.Groups {
+		lines = append(lines, "group "+g.Name+" "+strconv.Itoa(g.Needed)+" "+strings.Join(g.Members, " "))
+	}
+	return []byte(strings.Join(append(lines, "quorum "+t.Quorum, ""), "\n"))
+}
+
+// Words describes the quorum, for example "2 of node-a, node-b, node-c".
+func (t Trust) Words() string {
+	if t.Quorum == NoQuorum {
+		return "nobody"
+	}
+	return t.words(t.Quorum)
+}
+
+func (t Trust) words(name string) string {
+	g, isGroup := t.group(name)
+	if !isGroup {
+		return name
+	}
+	parts := make([]string, len(g.Members))
+	for i, m := range g.Members {
+		if parts[i] = t.words(m); parts[i] != m {
+			parts[i] = "(" + parts[i] + ")"
+		}
+	}
+	if g.Needed == len(parts) && len(parts) > 1 {
+		return strings.Join(parts, " and ")
+	}
+	return fmt.Sprintf("%d of %s", g.Needed, strings.Join(parts, ", "))
+}
+
+// unmet returns nil if a witness or group has cosigned, given the witnesses that have. Otherwise it
+// names the first group that lacks cosignatures of its own members.
+func (t Trust) unmet(name string, signed []string) *QuorumError {
+	g, isGroup := t.group(name)
+	if !isGroup {
+		if slices.Contains(signed, name) {
+			return nil
+		}
+		return &QuorumError{Group: name, Needed: 1, Witnesses: 1}
+	}
+	lacking := &QuorumError{Group: name, Needed: g.Needed, Witnesses: len(g.Members)}
+	var inner *QuorumError
+	for _, m := range g.Members {
+		err := t.unmet(m, signed)
+		if _, nested := t.group(m); nested && inner == nil {
+			inner = err
+		}
+		if err == nil {
+			lacking.Valid = append(lacking.Valid, m)
+		}
+	}
+	if len(lacking.Valid) >= g.Needed {
+		return nil
+	}
+	return cmp.Or(inner, lacking)
+}

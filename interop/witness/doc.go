@@ -1,0 +1,5 @@
+// Package witness tests a real cluster with programs of other projects: torchwood's litewitness cosigns its
+// checkpoints, torchwood verifies its receipts, and tessera's fsck checks its mirror.
+//
+//	make interop-witness
+package witness
