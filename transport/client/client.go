@@ -48,10 +48,13 @@ type Config struct {
 // Client sends commands to a cluster and reads from it. It is safe for concurrent use.
 type Client struct {
 	config    Config
-	endpoints []*endpoint
 	committee *committee   // nil without a genesis
 	last      atomic.Int64 // index of the endpoint that answered last
 	ahead     atomic.Int64 // cluster time minus local time, in ns
+
+	listing   sync.Mutex
+	listed    []*endpoint // see endpoints
+	listedEra string      // for which the list was made
 
 	mu    sync.Mutex
 	token string
@@ -87,20 +90,22 @@ func Dial(c Config) (*Client, error) {
 	client := &Client{config: c}
 	if c.Genesis != nil {
 		client.committee = newCommittee(c.Genesis)
+		client.committee.configured, client.committee.now = c.URLs, client.Now
+		client.listedEra = c.Genesis.Era()
 	}
 	for _, raw := range c.URLs {
 		e, err := newEndpoint(raw, c, client.committee, client.Now)
 		if err != nil {
 			return nil, err
 		}
-		client.endpoints = append(client.endpoints, e)
+		client.listed = append(client.listed, e)
 	}
 	return client, nil
 }
 
 // Close closes idle connections.
 func (c *Client) Close() {
-	for _, e := range c.endpoints {
+	for _, e := range c.endpoints() {
 		e.client.CloseIdleConnections()
 	}
 }

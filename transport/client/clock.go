@@ -66,7 +66,7 @@ func (c *Client) adjustClock(node string, p *api.Problem) (adjusted bool, err er
 // confirmTime reports whether the client may believe a node that the cluster's time is so far
 // ahead of the local clock. Otherwise it keeps the statement for comparison with other nodes.
 func (c *Client) confirmTime(node string, ahead time.Duration) bool {
-	if len(c.endpoints) == 1 || ahead.Abs() <= agreeWithin {
+	if len(c.endpoints()) == 1 || ahead.Abs() <= agreeWithin {
 		return true
 	}
 	c.mu.Lock()

@@ -1,69 +1,125 @@
 package client
 
 import (
-	"errors"
+	"context"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 // committee has the members that the client knows: those of the genesis, or of the newest policy chain that
 // it has verified. All endpoints share it, so a node cannot hide a change that another one has proven.
 type committee struct {
-	genesis *genesis.Signed
+	genesis    *genesis.Signed
+	configured []string // the URLs in the client's Config
+	now        func() time.Time
+	fixed      bool // whether the committee never enters another era
 
-	mu      sync.Mutex
-	origin  string // of the newest era that the client knows
-	era     uint64
-	changes int // in that era, as far as the client knows
-	members []member
+	mu         sync.Mutex
+	origin     string // of the newest era that the client knows
+	era        uint64
+	changes    int // in that era, as far as the client knows
+	members    []member
+	former     []member // of earlier eras
+	recoveries []Recovery
+	left       chan struct{} // closed when the client leaves the era
 }
 
 type member struct {
-	name, address string
-	key           [32]byte
+	name, url string
+	address   string // the URL in the form of addressIn
+	key       [32]byte
 }
 
 func newCommittee(g *genesis.Signed) *committee {
-	k := &committee{genesis: g, origin: g.Origin(), era: uint64(len(g.Eras()))}
+	k := &committee{genesis: g, origin: g.Origin(), era: uint64(len(g.Eras())), left: make(chan struct{})}
 	for _, n := range g.Nodes {
-		k.members = append(k.members, member{n.Name, addressIn(n.APIAddress), n.NodeKey})
+		k.members = append(k.members, member{n.Name, n.APIAddress, addressIn(n.APIAddress), n.NodeKey})
+	}
+	for _, e := range g.Eras() {
+		k.recoveries = append(k.recoveries, Recovery{e.ID(), e.Start.Size})
 	}
 	return k
 }
 
-// errTwoEras reports a chain into another era than the one that the client follows.
-var errTwoEras = errors.New("its policy chain leads into another era with the same number as the one that this client follows; ask the committee which one counts")
+// fixedCopy returns a committee with the same members that stays in its era.
+func (k *committee) fixedCopy() *committee {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return &committee{genesis: k.genesis, fixed: true, origin: k.origin, era: k.era, changes: k.changes, members: k.members}
+}
 
 // learn verifies a chain and takes over its newest committee, unless the client knows a newer one. The highest
-// era wins. Of two with the same number, the client never follows the second.
-func (k *committee) learn(chain api.PolicyChain) error {
+// era wins, once the era before has stopped; see checkLeave.
+func (k *committee) learn(ctx context.Context, chain api.PolicyChain) error {
 	history, err := chain.History(k.genesis)
 	if err != nil {
 		return err
 	}
+	if next := history.Newest(); next.Era > uint64(len(k.knownRecoveries())) && !k.fixed {
+		if err := k.checkLeave(ctx, next); err != nil {
+			return err
+		}
+	}
+	return k.adopt(history)
+}
+
+// adopt takes over the newest committee of a verified history.
+func (k *committee) adopt(history *proof.History) error {
 	newest, changes := history.Newest(), -1
+	var recoveries []Recovery
 	for _, version := range history.Versions() {
 		if version.Era == newest.Era {
 			changes++
+		}
+		if version.Era > uint64(len(recoveries)) {
+			recoveries = append(recoveries, Recovery{genesis.EraIn(version.Policy.Origin), version.From - 1})
 		}
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if newest.Era == k.era && newest.Policy.Origin != k.origin {
-		return errTwoEras
+		return ErrTwoEras
 	}
-	if newest.Era < k.era || newest.Era == k.era && changes <= k.changes {
+	if newest.Era < k.era || newest.Era == k.era && changes <= k.changes || newest.Era > k.era && k.fixed {
 		return nil
 	}
-	k.origin, k.era, k.changes, k.members = newest.Policy.Origin, newest.Era, changes, nil
+	if newest.Era > k.era {
+		k.former = append(k.former, k.members...)
+		close(k.left)
+		k.left = make(chan struct{})
+	}
+	k.origin, k.era, k.changes, k.members, k.recoveries = newest.Policy.Origin, newest.Era, changes, nil, recoveries
 	for _, n := range newest.Nodes {
-		k.members = append(k.members, member{n.Node, addressIn(n.APIAddress), n.NodeKey})
+		k.members = append(k.members, member{n.Node, n.APIAddress, addressIn(n.APIAddress), n.NodeKey})
 	}
 	return nil
+}
+
+// current returns the id of the era and its members.
+func (k *committee) current() (era string, members []member) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return genesis.EraIn(k.origin), k.members
+}
+
+func (k *committee) knownRecoveries() []Recovery {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return slices.Clone(k.recoveries)
+}
+
+// wasMemberAt reports whether a member of an earlier era had an address.
+func (k *committee) wasMemberAt(address string) bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return slices.ContainsFunc(k.former, func(m member) bool { return m.address == address })
 }
 
 // eraID returns the id of the newest era that the client knows.

@@ -62,6 +62,15 @@
 // is final. It continues through restarts of nodes and changes of the leader. A position is
 // the number of a journal leaf and means the same on every node.
 //
+// # New eras
+//
+// After a recovery, new nodes continue the cluster in a new era. One address that leads to a new node is enough:
+// the client verifies the era from its genesis on, and then uses the addresses of all new nodes instead of the old
+// ones. Before that it calls every address that it knows. It stays if a node of its era still has a leader
+// ([ErrEraServes]), or if it finds another era with the same number ([ErrTwoEras]). It never returns to an earlier era.
+//
+// A genesis file that contains the era needs none of this. The end of the old era may be lost; see [Client.Recoveries].
+//
 // # Time
 //
 // Tokens and commands carry the time, and the clock of a device may be wrong. A refusal for a

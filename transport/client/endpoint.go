@@ -40,6 +40,7 @@ type endpoint struct {
 
 	mu   sync.Mutex
 	pins map[api.Pin]pinned // nil before fetchPins
+	era  string             // in which the pins were verified
 }
 
 // pinned is the node that has signed a pin. If the pin has ended, it opens no new connection, but an open one
@@ -95,16 +96,20 @@ func (e *endpoint) verify(state tls.ConnectionState) error {
 	return nil
 }
 
-// ensurePins fetches the pins unless the endpoint has them.
+// ensurePins fetches the pins unless the endpoint has them. Pins and connections of an earlier era do not count.
 func (e *endpoint) ensurePins(ctx context.Context) error {
 	if e.committee == nil {
 		return nil
 	}
+	era := e.committee.eraID()
 	e.mu.Lock()
-	have := e.pins != nil
+	have, outdated := e.pins != nil, e.era != era
 	e.mu.Unlock()
-	if have {
+	if have && !outdated {
 		return nil
+	}
+	if have {
+		e.client.CloseIdleConnections()
 	}
 	return e.fetchPins(ctx)
 }
@@ -149,7 +154,7 @@ func (e *endpoint) requestPins(ctx context.Context, untrusted *http.Client, show
 	if failed := fetch(ctx, untrusted, e.base+"/v1/policy?format=json", maxChainBody, &chain); failed != nil {
 		return api.Pins{}, fmt.Errorf("%w; requesting its policy chain: %w", err, failed)
 	}
-	if failed := e.committee.learn(chain); failed != nil {
+	if failed := e.committee.learn(ctx, chain); failed != nil {
 		return api.Pins{}, fmt.Errorf("%w; its policy chain: %w", err, failed)
 	}
 	return e.verifiedPins(nodes, shown())
@@ -216,14 +221,18 @@ func (e *endpoint) verifiedPins(nodes api.Nodes, shown api.Pin) (api.Pins, error
 // keep stores verified pins. At a member's address they replace all earlier ones. Any other address may lead
 // to several nodes, so there they replace only those of the same node.
 func (e *endpoint) keep(pins api.Pins) {
-	owned := e.committee.at(addressIn(e.base)) != ""
+	owned, era := e.committee.at(addressIn(e.base)) != "", e.committee.eraID()
+	if _, member := e.committee.key(pins.Node); !member {
+		return // another endpoint has proven a new era meanwhile
+	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for pin, known := range e.pins {
-		if owned || known.node == pins.Node {
+		if owned || known.node == pins.Node || e.era != era {
 			e.pins[pin] = pinned{node: known.node, ended: true}
 		}
 	}
+	e.era = era
 	if e.pins == nil {
 		e.pins = map[api.Pin]pinned{}
 	}

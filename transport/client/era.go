@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"slices"
 
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -22,8 +23,90 @@ func (c *Client) Era(ctx context.Context) (string, error) {
 	if err := c.Get(ctx, "/v1/policy", url.Values{"format": {"json"}}, &chain); err != nil {
 		return "", fmt.Errorf("reading the policy chain of a new era: %w", err)
 	}
-	if err := c.committee.learn(chain); err != nil {
+	if err := c.committee.learn(ctx, chain); err != nil {
 		return "", fmt.Errorf("following the cluster into a new era: %w", err)
 	}
 	return c.committee.eraID(), nil
+}
+
+// A Recovery is the beginning of an era.
+type Recovery struct {
+	Era string `json:"era"` // its id
+	// Kept is the number of leaves that the era took over. Later leaves of the era before are lost, and their
+	// numbers are used again.
+	Kept uint64 `json:"kept"`
+}
+
+// Recoveries returns the eras after the first one that the client knows, oldest first. It makes no request: the
+// client verifies a new era before it accepts the first answer of a new node. Without a genesis it knows none.
+func (c *Client) Recoveries() []Recovery {
+	if c.committee == nil {
+		return nil
+	}
+	return c.committee.knownRecoveries()
+}
+
+// EraLeft returns a channel that is closed when the client leaves its current era.
+func (c *Client) EraLeft() <-chan struct{} {
+	if c.committee == nil {
+		return nil
+	}
+	c.committee.mu.Lock()
+	defer c.committee.mu.Unlock()
+	return c.committee.left
+}
+
+// CommonLeaves returns the number of leaves that two histories have in common. differ is false if both are the same.
+func CommonLeaves(a, b []Recovery) (leaves uint64, differ bool) {
+	same := 0
+	for same < min(len(a), len(b)) && a[same] == b[same] {
+		same++
+	}
+	leaves = ^uint64(0)
+	for _, r := range slices.Concat(a[same:], b[same:]) {
+		leaves, differ = min(leaves, r.Kept), true
+	}
+	return leaves, differ
+}
+
+// A LostEventsError ends [Client.Follow] if it has passed leaves that were then lost in a recovery. Undo the effects of
+// all events from leaf Kept on, and follow again after leaf Kept-1.
+type LostEventsError struct{ Kept uint64 }
+
+func (e *LostEventsError) Error() string {
+	return fmt.Sprintf("the events from leaf %d on were lost in a recovery", e.Kept)
+}
+
+// endpoints returns the URLs that the client uses now. The caller must not change the list. In a new era, the addresses of the
+// new nodes replace those of the old ones. A client with one URL keeps it, because its caller means that node.
+func (c *Client) endpoints() []*endpoint {
+	c.listing.Lock()
+	defer c.listing.Unlock()
+	if c.committee == nil || len(c.listed) == 1 || c.listedEra == c.committee.eraID() {
+		return c.listed
+	}
+	era, members := c.committee.current()
+	var list []*endpoint
+	for _, m := range members {
+		if e, err := newEndpoint(m.url, c.config, c.committee, c.Now); err == nil { // the era file has valid addresses
+			list = append(list, e)
+		}
+	}
+	for _, e := range c.listed {
+		if address := addressIn(e.base); c.committee.at(address) == "" && !c.committee.wasMemberAt(address) {
+			list = append(list, e) // such as a load balancer
+		} else {
+			e.client.CloseIdleConnections()
+		}
+	}
+	c.listed, c.listedEra = list, era
+	return list
+}
+
+// stillCurrent returns an earlier result of order, or a new one if a new era has replaced the endpoints since.
+func (c *Client) stillCurrent(nodes []*endpoint) []*endpoint {
+	if now := c.endpoints(); len(now) != len(nodes) || !slices.Contains(nodes, now[0]) {
+		return c.order()
+	}
+	return nodes
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"iter"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -48,8 +49,9 @@ const eventSilence = 25 * time.Second
 // node ends the stream, is silent or fails, Follow continues at the next node after the last
 // event. To continue after a restart, save the Leaf of the last event that was processed.
 //
-// The sequence ends with an error: a *Refused if a node refuses the request, or the error
-// of ctx.
+// The sequence ends with an error: a *Refused if a node refuses the request, a [*LostEventsError],
+// or the error of ctx. A position belongs to an era, so save [Client.Recoveries] with it, and
+// compare them with [CommonLeaves].
 func (c *Client) Follow(ctx context.Context, f EventFilter, after uint64) iter.Seq2[Event, error] {
 	return func(yield func(Event, error) bool) {
 		s := follower{client: c, filter: f, yield: yield}
@@ -72,6 +74,9 @@ type follower struct {
 	last   string     // id of the last block; "" until there is one
 	final  api.Uint64 // size of the last checkpoint
 	active bool       // whether the current stream has delivered an event
+
+	opened     bool       // whether there was a stream
+	recoveries []Recovery // that the client knew when the last stream began
 }
 
 // errStopped means that the caller has ended the iteration.
@@ -80,12 +85,13 @@ var errStopped = errors.New("the caller has ended the iteration")
 func (s *follower) run(ctx context.Context) error {
 	nodes := s.client.order()
 	for round, at := 0, 0; ; at++ {
+		nodes = s.client.stillCurrent(nodes)
 		node := nodes[at%len(nodes)]
 		s.active = false
 		err := s.stream(ctx, node)
 		var refusal *Refused
 		switch {
-		case errors.Is(err, errStopped):
+		case errors.Is(err, errStopped), errors.As(err, new(*LostEventsError)):
 			return err
 		case errors.As(err, &refusal) && refusal.Status < 500 && refusal.Code != codeRateLimited:
 			return err
@@ -119,16 +125,35 @@ func (s *follower) stream(ctx context.Context, node *endpoint) error {
 		return err
 	}
 	defer response.Body.Close()
+	if err := s.enterEra(); err != nil {
+		return err
+	}
 	blocks := newEventReader(response.Body)
 	for {
 		b, err := blocks.next(func() { silence.Reset(eventSilence) })
 		if err != nil {
 			return fmt.Errorf("%s: %w", node.base, errors.Join(err, context.Cause(ctx)))
 		}
+		if !slices.Equal(s.recoveries, s.client.Recoveries()) {
+			return fmt.Errorf("%s: its era has ended", node.base)
+		}
 		if err := s.deliver(b); err != nil {
 			return err
 		}
 	}
+}
+
+// enterEra checks that the position is still valid in the era of a new stream.
+func (s *follower) enterEra() error {
+	now := s.client.Recoveries()
+	if kept, differ := CommonLeaves(s.recoveries, now); differ && s.opened {
+		if last, err := strconv.ParseUint(s.last, 10, 64); err == nil && last >= kept {
+			return &LostEventsError{kept}
+		}
+		s.final = min(s.final, api.Uint64(kept))
+	}
+	s.recoveries, s.opened = now, true
+	return nil
 }
 
 // query requests the events after the last block.

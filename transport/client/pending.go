@@ -104,9 +104,10 @@ func noneAnswered(all []attempt, failed NodeErrors) error {
 // requestAll makes a request to all nodes at the same time, once.
 func (c *Client) requestAll(ctx context.Context, r request) []attempt {
 	r.timeout = inboxTimeout
-	all := make([]attempt, len(c.endpoints))
+	nodes := c.endpoints()
+	all := make([]attempt, len(nodes))
 	var running sync.WaitGroup
-	for i, e := range c.endpoints {
+	for i, e := range nodes {
 		running.Go(func() {
 			a, sent, err := c.requestFrom(ctx, e, r)
 			all[i] = attempt{node: e, answer: a, sent: sent, err: err}

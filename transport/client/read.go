@@ -154,7 +154,7 @@ func (c *Client) OutcomeSince(ctx context.Context, id envelope.Identity, entry u
 	query := url.Values{"min_index": {strconv.FormatUint(entry, 10)}}
 	first, node, err := c.outcomeFrom(ctx, id, query)
 	_, refused := errors.AsType[*Refused](err)
-	if !refused && len(first.Refused) == 0 || len(c.endpoints) == 1 {
+	if !refused && len(first.Refused) == 0 || len(c.endpoints()) == 1 {
 		return first, err
 	}
 	second, other, again := c.outcomeFrom(ctx, id, query, node)

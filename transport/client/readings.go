@@ -57,7 +57,7 @@ func (c *Client) OpenReadings(ctx context.Context, market string, after uint64, 
 			wrong = errors.Join(wrong, fmt.Errorf("%s: %w", node, err))
 			continue
 		}
-		if len(c.endpoints) == 1 {
+		if len(c.endpoints()) == 1 {
 			return OpenReadings{Readings: page}, nil
 		}
 		if len(page.Readings) == 0 && uint64(page.Last) <= after {

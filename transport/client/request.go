@@ -232,17 +232,18 @@ func (c *Client) authorize(request *http.Request) error {
 
 // order lists the endpoints, beginning with the one that answered last.
 func (c *Client) order() []*endpoint {
-	first := int(c.last.Load()) % len(c.endpoints)
-	return append(append([]*endpoint{}, c.endpoints[first:]...), c.endpoints[:first]...)
+	all := c.endpoints()
+	first := int(c.last.Load()) % len(all)
+	return slices.Concat(all[first:], all[:first])
 }
 
 // BeginAnywhere makes the next request begin with a random node instead of the first one. Agents and
 // gateways call it when they start: otherwise all that have the same list of URLs would load one node.
-func (c *Client) BeginAnywhere() { c.last.Store(rand.Int64N(int64(len(c.endpoints)))) }
+func (c *Client) BeginAnywhere() { c.last.Store(rand.Int64N(int64(len(c.endpoints())))) }
 
 // preferNode makes later requests begin with a node that has answered.
 func (c *Client) preferNode(e *endpoint) {
-	for i, other := range c.endpoints {
+	for i, other := range c.endpoints() {
 		if other == e {
 			c.last.Store(int64(i))
 		}
@@ -251,7 +252,7 @@ func (c *Client) preferNode(e *endpoint) {
 
 // leaveNode makes later requests begin with the node after this one.
 func (c *Client) leaveNode(e *endpoint) {
-	for i, other := range c.endpoints {
+	for i, other := range c.endpoints() {
 		if other == e {
 			c.last.Store(int64(i + 1))
 		}

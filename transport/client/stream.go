@@ -24,6 +24,7 @@ func (c *Client) GetStream(ctx context.Context, path string, query url.Values) (
 	}
 	nodes := c.order()
 	for round, at := 0, 0; ; at++ {
+		nodes = c.stillCurrent(nodes)
 		node := nodes[at%len(nodes)]
 		d, err := c.openDocument(ctx, node, path)
 		if err == nil {
