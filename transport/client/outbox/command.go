@@ -119,5 +119,5 @@ func (r *record) setResult(result client.ReadingResult, o api.Outcome) {
 	} else {
 		r.Stage, r.Number, r.Code, r.Reason = Accepted, result.Number, "", ""
 	}
-	r.Leaf, r.At = uint64(o.Leaf), clusterTime(o.At)
+	r.Leaf, r.Decided, r.At = uint64(o.Leaf), uint64(o.Leaf), clusterTime(o.At)
 }

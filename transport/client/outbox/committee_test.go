@@ -40,6 +40,7 @@ type committee struct {
 
 	mu       sync.Mutex
 	m        *fsm.Machine
+	log      [][]byte
 	cut      *fsm.Cut
 	outcomes map[fsm.Identity]*fsm.Outcome
 	accepted map[string]int // by meter and time: accepted readings
@@ -138,6 +139,11 @@ func (c *committee) single(who string, cmd any) {
 func (c *committee) apply(e *fsm.Entry) *fsm.Result {
 	e.Number, e.At = c.m.Number()+1, time.Now().UnixMilli()
 	raw := e.Encode()
+	c.log = append(c.log, raw)
+	return c.applyLogged(raw)
+}
+
+func (c *committee) applyLogged(raw []byte) *fsm.Result {
 	decoded, err := fsm.DecodeEntry(raw)
 	if err != nil {
 		c.t.Fatal(err)
@@ -401,6 +407,16 @@ func (l *link) Era(context.Context) (string, error) {
 	return l.m.View().Era(), nil
 }
 
+// Recoveries implements Cluster.
+func (l *link) Recoveries() (list []client.Recovery) {
+	l.committee.mu.Lock()
+	defer l.committee.mu.Unlock()
+	for _, e := range l.g.Eras() {
+		list = append(list, client.Recovery{Era: e.ID(), Kept: e.Start.Size})
+	}
+	return list
+}
+
 // FinalSize implements Cluster.
 func (l *link) FinalSize(context.Context) (uint64, error) {
 	if err := l.onStep("checkpoint"); err != nil {
@@ -416,6 +432,7 @@ func (l *link) Follow(ctx context.Context, _ client.EventFilter, after uint64) i
 	return func(yield func(client.Event, error) bool) {
 		for next := 0; ; {
 			l.committee.mu.Lock()
+			next = min(next, len(l.events)) // the end may be lost
 			events, moved := l.events[next:], l.changed
 			next += len(events)
 			l.committee.mu.Unlock()

@@ -55,6 +55,12 @@
 // again. [Status] counts the open disputes, also while the undisputed rest is paid. After an upheld
 // dispute it states how many register units of the settlement were refunded or restored.
 //
+// # New eras
+//
+// A recovery can lose the end of the journal, even a final one. The outbox then takes back every stage that
+// rested on a lost leaf. It sends a measurement again if its acceptance is lost, and otherwise reads its later
+// stages again. So a gateway must keep its file: it may have the only copy of those measurements.
+//
 // # Limits
 //
 // The outbox holds [Config].Capacity measurements. When it is full, it drops the oldest

@@ -33,11 +33,14 @@ func (o *Outbox) receive(ctx context.Context) error {
 		switch {
 		case ctx.Err() != nil:
 			return nil //nolint:nilerr // the caller has ended ctx
-		case !errors.As(err, &refusal):
+		case errors.Is(err, errNewEra), errors.As(err, new(*client.LostEventsError)):
+			wait = firstPause
+			continue
+		case !errors.As(err, &refusal) && !errors.Is(err, errUnreachable):
 			return err
 		}
 		// Perhaps the key is not registered yet, or was revoked.
-		o.config.Logger.Warn("the cluster refuses to send events", "error", err, "again_in", wait)
+		o.config.Logger.Warn("the cluster sends no events", "error", err, "again_in", wait)
 		timer := time.NewTimer(wait)
 		select {
 		case <-timer.C:
@@ -51,8 +54,12 @@ func (o *Outbox) receive(ctx context.Context) error {
 func (o *Outbox) follow(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	eras, err := o.enterEra(ctx)
+	if err != nil {
+		return err
+	}
 	var position uint64
-	err := o.db.View(func(tx *bbolt.Tx) error {
+	err = o.db.View(func(tx *bbolt.Tx) error {
 		position, _ = table{tx}.position()
 		return nil
 	})
@@ -78,28 +85,46 @@ func (o *Outbox) follow(ctx context.Context) error {
 		}
 		ended <- nil
 	}()
-	for first := range events {
-		page := []api.Event{first}
-		for len(page) < pageSize && len(events) > 0 {
-			page = append(page, <-events)
+	if err := o.applyAll(eras, events); err != nil {
+		cancel()
+		for range events { // until the goroutine above ends
 		}
-		if err := o.applyEvents(page); err != nil {
-			cancel()
-			for range events { // until the goroutine above ends
-			}
-			return errors.Join(err, <-ended)
-		}
+		return errors.Join(err, <-ended)
 	}
 	return <-ended
 }
 
+// applyAll applies the events of one era until their channel is closed.
+func (o *Outbox) applyAll(eras []client.Recovery, events <-chan api.Event) error {
+	for {
+		select {
+		case <-o.rewound:
+			return errNewEra
+		case first, open := <-events:
+			if !open {
+				return nil
+			}
+			page := []api.Event{first}
+			for len(page) < pageSize && len(events) > 0 {
+				page = append(page, <-events)
+			}
+			if err := o.applyEvents(eras, page); err != nil {
+				return err
+			}
+		}
+	}
+}
+
 // applyEvents applies events and saves the new position, in one transaction.
-func (o *Outbox) applyEvents(page []api.Event) error {
+func (o *Outbox) applyEvents(eras []client.Recovery, page []api.Event) error {
 	last := uint64(page[len(page)-1].Leaf)
 	touched := false
-	err := o.update(func(t table, changed func(before, after *record) error) error {
+	err := o.updateIn(eras, func(t table, changed change) error {
 		for _, e := range page {
 			err := applyEvent(t, e, func(before, after *record) error {
+				if e.Receipt != nil && before.Leaf >= uint64(e.Leaf) {
+					return nil // after a recovery, events come again that this record has already
+				}
 				touched = true
 				return changed(before, after)
 			})

@@ -52,6 +52,7 @@ type Cluster interface {
 	OutcomeSince(ctx context.Context, id envelope.Identity, entry uint64) (client.Outcome, error)
 	FinalSize(ctx context.Context) (uint64, error)
 	Era(ctx context.Context) (string, error)
+	Recoveries() []client.Recovery
 	Follow(ctx context.Context, f client.EventFilter, after uint64) iter.Seq2[client.Event, error]
 }
 
@@ -79,6 +80,7 @@ type Outbox struct {
 	db         *bbolt.DB
 	stored     chan struct{} // receives a value after new measurements
 	positioned chan struct{} // closed once the position in the journal is known
+	rewound    chan struct{} // receives a value after the position was moved back
 
 	// Used by the sender only.
 	signer command.Signer // in the newest era that the outbox knows
@@ -118,6 +120,7 @@ func Open(c Config) (*Outbox, error) {
 		return nil, fmt.Errorf("opening outbox %s: %w", c.Path, err)
 	}
 	o := &Outbox{config: c, signer: c.Signer, db: db, stored: make(chan struct{}, 1), positioned: make(chan struct{}), pauses: pauses{}}
+	o.rewound = make(chan struct{}, 1)
 	if err := o.prepare(); err != nil {
 		return nil, errors.Join(fmt.Errorf("opening outbox %s: %w", c.Path, err), db.Close())
 	}

@@ -28,7 +28,7 @@ const (
 	Paid         Stage = "paid" // its money is available
 )
 
-// rank orders the stages. A measurement never returns to a lower rank.
+// rank orders the stages. Only a recovery returns a measurement to a lower rank.
 func (s Stage) rank() int {
 	switch s {
 	case Stored, Sent:
@@ -120,7 +120,11 @@ func (f Status) followsSettlement() bool { return f.Stage == Settled || f.Disput
 
 // record is the stored form of a status. In stage sent, the command with its ID is in the bucket
 // of commands.
-type record struct{ Status }
+type record struct {
+	Status
+	// Decided is the leaf of the command that the cluster accepted or finally refused the measurement in.
+	Decided uint64 `json:"decided,omitempty"`
+}
 
 func (r *record) key() []byte { return recordKey(r.Meter, r.MeasuredAt) }
 

@@ -148,12 +148,12 @@ func TestOneNodeCannotRefuse(t *testing.T) {
 		{ID: id, Code: "TimestampSkew"},
 		{ID: id, Accepted: true, Refused: []api.RefusedReadings{{Code: "SettlementConflict", Reason: "duplicate", Positions: []int{0}}}},
 	} {
-		if err := box.applyEvents([]api.Event{{Kind: api.EventOutcome, Leaf: 1, Outcome: &o}}); err != nil {
+		if err := box.applyEvents(nil, []api.Event{{Kind: api.EventOutcome, Leaf: 1, Outcome: &o}}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	lie := client.Result{Outcome: api.Outcome{ID: id, Code: "TimestampSkew"}, Err: &client.Refused{Code: "TimestampSkew", Logged: true, Unconfirmed: true}}
-	if _, err := box.recordResults(t.Context(), []*sentCommand{c}, []client.Result{lie}); err != nil {
+	if _, err := box.recordResults(t.Context(), nil, []*sentCommand{c}, []client.Result{lie}); err != nil {
 		t.Fatal(err)
 	}
 	if status, _, err := box.Status(m.Meter, m.MeasuredAt); err != nil || status.Stage != Sent || status.ID != id {

@@ -26,6 +26,8 @@ func (o *Outbox) send(ctx context.Context) error {
 		switch {
 		case ctx.Err() != nil:
 			return nil //nolint:nilerr // the caller has ended ctx
+		case errors.Is(err, errNewEra):
+			continue
 		case errors.Is(err, errUnreachable):
 			// Stored measurements are safe while the cluster is unreachable.
 			wait = min(max(2*wait, firstPause), longestPause)
@@ -67,6 +69,10 @@ func (o *Outbox) idleTime() time.Duration {
 
 // sendBatch sends one batch and records its results. sent means that more may be ready.
 func (o *Outbox) sendBatch(ctx context.Context) (sent bool, err error) {
+	eras, err := o.enterEra(ctx)
+	if err != nil {
+		return false, err
+	}
 	next, err := o.pick(o.next)
 	if err != nil || len(next.again)+len(next.fresh) == 0 {
 		return false, err
@@ -96,7 +102,7 @@ func (o *Outbox) sendBatch(ctx context.Context) (sent bool, err error) {
 	bounded, cancel = context.WithTimeout(ctx, sendTimeout)
 	results := o.config.Cluster.SubmitBatch(bounded, envelopes)
 	cancel()
-	return o.recordResults(ctx, batch, results)
+	return o.recordResults(ctx, eras, batch, results)
 }
 
 // neverAccepted reports whether an API server refuses a command like this if it can never be accepted,
@@ -117,7 +123,10 @@ func (o *Outbox) initPosition(ctx context.Context) error {
 	if err != nil {
 		return errors.Join(errUnreachable, err)
 	}
-	err = o.db.Update(func(tx *bbolt.Tx) error { return table{tx}.setPosition(max(size, 1) - 1) })
+	err = o.db.Update(func(tx *bbolt.Tx) error {
+		t := table{tx}
+		return errors.Join(t.setPosition(max(size, 1)-1), t.setRecoveries(o.config.Cluster.Recoveries()))
+	})
 	if err == nil {
 		close(o.positioned)
 	}
@@ -126,7 +135,7 @@ func (o *Outbox) initPosition(ctx context.Context) error {
 
 // recordResults records the results of a batch. more means that there may be more to send at
 // once.
-func (o *Outbox) recordResults(ctx context.Context, batch []*sentCommand, results []client.Result) (more bool, err error) {
+func (o *Outbox) recordResults(ctx context.Context, eras []client.Recovery, batch []*sentCommand, results []client.Result) (more bool, err error) {
 	free := make([]logCheck, len(batch))
 	var unreached error
 	for i, result := range results {
@@ -149,7 +158,7 @@ func (o *Outbox) recordResults(ctx context.Context, batch []*sentCommand, result
 		}
 	}
 	now, done := time.Now(), 0
-	err = o.update(func(t table, changed change) error {
+	err = o.updateIn(eras, func(t table, changed change) error {
 		for i, result := range results {
 			ended, err := o.applyResult(t, batch[i], result, free[i], now, changed)
 			if err != nil {

@@ -27,6 +27,7 @@ var (
 	metaOwner    = []byte("owner")    // cluster and key
 	metaPosition = []byte("position") // the last leaf whose event was applied
 	metaCount    = []byte("count")    // of records
+	metaEras     = []byte("eras")     // the recoveries that position and leaves belong to, as JSON
 )
 
 // table reads and writes the file within one transaction.
@@ -140,13 +141,20 @@ func (t table) queueEviction(key []byte) error {
 
 // evict drops the record that was queued first. It returns false if none is queued.
 func (t table) evict() (bool, error) {
-	n, key := t.bucket(bucketEvictable).Cursor().First()
-	if n == nil {
-		return false, nil
+	for {
+		n, key := t.bucket(bucketEvictable).Cursor().First()
+		if n == nil {
+			return false, nil
+		}
+		key = bytes.Clone(key) // Delete may overwrite it
+		r, err := t.get(key)
+		if err := errors.Join(err, t.bucket(bucketEvictable).Delete(n)); err != nil {
+			return false, err
+		}
+		if r != nil && r.Done() { // a recovery may have opened it again
+			return true, errors.Join(t.bucket(bucketRecords).Delete(key), t.bucket(bucketMeta).Put(metaCount, encodeNumber(t.count()-1)))
+		}
 	}
-	key = bytes.Clone(key) // the next line may overwrite it
-	return true, errors.Join(t.bucket(bucketEvictable).Delete(n), t.bucket(bucketRecords).Delete(key),
-		t.bucket(bucketMeta).Put(metaCount, encodeNumber(t.count()-1)))
 }
 
 // checkOwner assigns a new file to the cluster and key, and rejects the file of another owner.
