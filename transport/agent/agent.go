@@ -176,6 +176,8 @@ type marketVoter struct {
 	log       *slog.Logger
 	evaluator *Evaluator
 
+	recoveries []client.Recovery // that the cursor belongs to
+
 	caughtUp bool              // with the readings that were live at the agent's start
 	cursor   uint64            // number of the last processed reading
 	nonce    uint64            // the lane's next nonce; 0 while it is unknown

@@ -38,6 +38,11 @@
 // While it runs, the agent sends the same attestation to any node that answers
 // until the outcome is known. A change of the leader only delays it.
 //
+// # New eras
+//
+// After a recovery the end of the journal may be lost, and its numbers are used again. So the agent
+// begins with the first open reading when its client enters a new era.
+//
 // # The policy file
 //
 // A policy is one JSON object; [Schema] describes its members. Register units are

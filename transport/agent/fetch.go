@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"slices"
 	"strconv"
 	"time"
 
@@ -24,11 +25,7 @@ type pageAnswer struct {
 // fetch returns the readings after the cursor, and the number of the newest reading. If there are
 // more than one page, it requests the next page too, and does not wait for it.
 func (w *marketVoter) fetch(ctx context.Context) (client.OpenReadings, error) {
-	if w.ahead == nil {
-		w.request(ctx, w.cursor)
-	}
-	page := <-w.ahead.answer
-	w.dropAhead()
+	page := w.awaitPage(ctx)
 	if page.err != nil {
 		return page.OpenReadings, fmt.Errorf("requesting readings: %w", page.err)
 	}
@@ -40,6 +37,37 @@ func (w *marketVoter) fetch(ctx context.Context) (client.OpenReadings, error) {
 		w.request(ctx, uint64(page.Readings.Readings[n-1].Number))
 	}
 	return page.OpenReadings, nil
+}
+
+// awaitPage waits for the page after the cursor. It begins again if the client enters a new era meanwhile.
+func (w *marketVoter) awaitPage(ctx context.Context) pageAnswer {
+	nodes := w.agent.config.Client
+	for {
+		left := nodes.EraLeft()
+		w.enterEra(nodes.Recoveries())
+		if w.ahead == nil {
+			w.request(ctx, w.cursor)
+		}
+		select {
+		case <-left:
+		case page := <-w.ahead.answer:
+			w.dropAhead()
+			if slices.Equal(w.recoveries, nodes.Recoveries()) {
+				return page
+			}
+		}
+	}
+}
+
+// enterEra begins with the first open reading again after a recovery. The end of the journal may be lost, with
+// readings, votes and meters. New readings then get numbers that the cursor has passed.
+func (w *marketVoter) enterEra(recoveries []client.Recovery) {
+	if slices.Equal(w.recoveries, recoveries) {
+		return
+	}
+	w.dropAhead()
+	clear(w.facts)
+	w.recoveries, w.cursor, w.caughtUp, w.waiting, w.nonce = recoveries, 0, false, nil, 0
 }
 
 // request begins to read the readings after a number. A stale state is good enough, since an
