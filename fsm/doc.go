@@ -255,6 +255,8 @@
 //   - All outflows are paused. If the file gives admins new keys, their old ones end, and the
 //     pause lasts at least three days.
 //   - Open withdrawals are unknown: the record of their payment may be lost.
+//   - The withdrawal itself may be lost too. Until the pause ends, record_payout with terms and
+//     without a withdrawal records such a payment, and debits the owner's account.
 //   - The first cut freezes the state, so that later nodes can begin with it.
 //
 // Recovery keys of a majority must sign the file: of the seats at the last final checkpoint,

@@ -101,11 +101,15 @@ func (a *apply) renewAdmins(keys []genesis.AdminKey) {
 // recoveryName stands in receipts where otherwise the name of a principal is.
 const recoveryName = "recovery"
 
+// heldBriefly as state.heldUntil marks the pause of a recovery that the admins may end at once.
+const heldBriefly = 1
+
 // holdOutflows pauses all outflows. Entries behind the start are lost, and with them maybe
 // records of payments. So nobody knows whether an open withdrawal was paid, until somebody
 // compares the bank statement.
 func (a *apply) holdOutflows(e *genesis.SignedEra) {
 	a.recordTreasury(a.s.book.DoubtWithdrawals(treasuryClock(a.s), recoveryName))
+	a.s.heldUntil = max(a.s.heldUntil, heldBriefly)
 	if len(e.AdminKeys) > 0 {
 		a.s.heldUntil = a.s.clock.height + a.s.genesis.RecoveryPause()
 	}

@@ -217,6 +217,45 @@ func TestWithdrawalsAreInDoubt(t *testing.T) {
 	}
 }
 
+// A withdrawal that was requested and paid in the lost part left its money in the account. The admins
+// record the payment once, and only during the pause of the recovery.
+func TestLostWithdrawalIsRecorded(t *testing.T) {
+	r := world(t)
+	lost := func(account, reference, result string, n uint64) *Command {
+		return r.threshold(&RecordPayout{Reference: reference, Result: result, PaymentTerms: PaymentTerms{account, amount(n), "IBAN 1"}})
+	}
+	refused := func(why string, c *Command) {
+		t.Helper()
+		if o := r.send(c)[0]; o.Refusal == nil {
+			t.Errorf("accepted: %s", why)
+		}
+	}
+	r.tick()
+	refused("without a recovery", lost("payer/city", "wire 1", "paid", 10))
+	r.begin(r.nextEra())
+	r.tick()
+	before := r.balance("payer/city")
+	r.must(lost("payer/city", "wire 1", "paid", 10))
+	refused("the same transfer", lost("payer/city", "WIRE  1", "paid", 10))
+	refused("a failed transfer", lost("payer/city", "wire 2", "failed", 10))
+	refused("more than the balance", lost("payer/city", "wire 2", "paid", uint64(before)))
+	refused("no amount", lost("payer/city", "wire 2", "paid", 0))
+	for _, account := range []string{"treasury", "leaving", "payer/nobody", "payee/grid", "provider/sunny/held", ""} {
+		refused("the account "+account, lost(account, "wire 2", "paid", 1))
+	}
+	if r.replay().View().Digest() != r.m.View().Digest() {
+		t.Error("a replay gives another state")
+	}
+	r.must(r.threshold(&Unpause{Scope: "all"}))
+	refused("after the pause", lost("payer/city", "wire 2", "paid", 10))
+	if got := r.balance("payer/city"); got != before-10 {
+		t.Errorf("the account has %d, before %d", got, before)
+	}
+	if err := r.m.state.consistent(); err != nil {
+		t.Error(err)
+	}
+}
+
 // A recovery in the middle of any history keeps every law: no money appears or disappears,
 // and replays and snapshots lead to the same state.
 func TestErasInRandomHistories(t *testing.T) {

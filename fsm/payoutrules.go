@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"crypto/sha256"
+
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -34,6 +36,9 @@ func (a *apply) recordPayout(signers []string, b *RecordPayout) ([]Field, *Refus
 		if !known {
 			return nil, refuse(MalformedPayload, Field{"field", "result"}, Field{"reason", "unsupported"})
 		}
+		if row.IsLost() {
+			return a.recordLostPayout(signers, row)
+		}
 		if refusal := a.s.checkTerms(row.Withdrawal, row.PaymentTerms); refusal != nil {
 			return nil, refusal
 		}
@@ -47,6 +52,29 @@ func (a *apply) recordPayout(signers []string, b *RecordPayout) ([]Field, *Refus
 		return nil, refusal
 	}
 	return a.eachPayment(len(b.Results), func(i int) ([]treasury.Effect, *Refusal) { return one(b.Results[i]) })
+}
+
+// IsLost reports whether a result is about a withdrawal that was lost in a recovery: it has terms, but no id.
+func (r PayoutResult) IsLost() bool {
+	return r.Withdrawal == [32]byte{} && r.PaymentTerms != PaymentTerms{}
+}
+
+// recordLostPayout debits an account without its owner's signature. So it is possible only during the pause that a
+// recovery began.
+func (a *apply) recordLostPayout(signers []string, row PayoutResult) ([]treasury.Effect, *Refusal) {
+	switch {
+	case a.s.heldUntil == 0:
+		return nil, refuse(InvalidTransition, Field{"current", "no_recovery"}, Field{"allowed", "none"})
+	case row.Result != treasury.Paid.String():
+		return nil, refuse(MalformedPayload, Field{"field", "result"}, Field{"reason", "unsupported"})
+	case !genesis.PlainLines(row.Payee, treasury.MaxPayee):
+		return nil, refuse(MalformedPayload, Field{"field", "payee"}, Field{"reason", "out_of_range"})
+	}
+	reference, _ := treasury.NormalizeReference(row.Reference) // the book refuses an invalid one
+	id := sha256.Sum256([]byte("lost withdrawal " + reference))
+	effects, refused := a.s.book.RecordLostPayout(a.s.ledger, treasuryClock(a.s), joinNames(signers), id,
+		treasury.AccountID(row.Account), row.Amount, row.Payee, clip(row.Reference))
+	return effects, fromTreasury(refused)
 }
 
 // checkList refuses a list that is too long, or that comes with the members for one payment.

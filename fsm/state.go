@@ -53,7 +53,7 @@ type state struct {
 	suspended   *btree.Map[string, suspension] // suspendedKey → disputed, so nobody pays them now
 	reserved    *btree.Map[string, Amount]     // payer → the sum for its suspended settlements
 	losses      *btree.Map[string, Losses]     // provider → what disputes have cost it
-	heldUntil   uint64                         // before this height, nobody can end the pause after a recovery
+	heldUntil   uint64                         // before this height, nobody can end the pause after a recovery; 0 outside of that pause
 
 	displayNames *btree.Map[string, string] // principal/ID or node/ID → its name for people
 

@@ -209,25 +209,6 @@ func (b *Book) newReference(reference string) (string, *Refusal) {
 	return normal, nil
 }
 
-// DoubtWithdrawals marks all open withdrawals as unknown, after records of payments may
-// have been lost.
-func (b *Book) DoubtWithdrawals(c Clock, by string) []Effect {
-	var open []*Withdrawal
-	b.withdrawals.Scan(func(_ string, w *Withdrawal) bool {
-		if w.State.Open() && w.State != Unknown {
-			open = append(open, w)
-		}
-		return true
-	})
-	r := &operation{b: b, c: c}
-	for _, w := range open {
-		next := *w
-		next.State = Unknown
-		r.recordWithdrawal(&next, ActUnknown, by, nil)
-	}
-	return r.effects
-}
-
 // RecordPayout records the result of a payment outside. While the result is
 // unknown, the withdrawal can be neither paid again nor recalled. The record of the payment
 // itself may be lost, see [Book.DoubtWithdrawals]; the reference is then the one that the

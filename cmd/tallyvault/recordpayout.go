@@ -26,9 +26,18 @@ the money that came in.
 
 Without --camt, it records the result of one transfer:
 
-   tallyvault treasury record-payout ID --reference "wire 7" --result paid --key ann.key --key ben.key --submit` + thresholdHelp,
+   tallyvault treasury record-payout ID --reference "wire 7" --result paid --key ann.key --key ben.key --submit
+
+During the pause after a recovery, --lost records a transfer whose withdrawal was lost. It
+debits the account, so that its owner cannot withdraw the same money again:
+
+   tallyvault treasury record-payout --lost payer/city --amount 12.50 --payee "City, AT61 1904 3002 3457 3201" \
+      --reference "wire 9" --key ann.key --key ben.key --submit` + thresholdHelp,
 		Flags: thresholdFlags(append([]cli.Flag{
 			&cli.StringFlag{Name: "camt", Usage: "`FILE` with the answer of the bank"},
+			&cli.StringFlag{Name: "lost", Usage: "`ACCOUNT` whose withdrawal was paid and then lost in a recovery"},
+			amountToType("amount", "with --lost: money that the bank paid"),
+			&cli.StringFlag{Name: "payee", Usage: "with --lost: the recipient on the bank statement, as `TEXT`"},
 			reference, &cli.StringFlag{Name: "result", Usage: "`RESULT` of the transfer: paid, failed, or unknown (which blocks a second attempt)"},
 		}, accountFlags()[1])...),
 		Action: recordPayout,
@@ -36,6 +45,12 @@ Without --camt, it records the result of one transfer:
 }
 
 func recordPayout(c *cli.Context) error {
+	if c.IsSet("lost") {
+		return recordLostPayout(c)
+	}
+	if c.IsSet("amount") || c.IsSet("payee") {
+		return usage("--amount and --payee are for --lost: the cluster has the terms of all other withdrawals")
+	}
 	if c.IsSet("camt") {
 		return recordAnswers(c)
 	}
@@ -55,6 +70,24 @@ func recordPayout(c *cli.Context) error {
 	}
 	return runThreshold(c, "record_payout", func(h fsm.ThresholdHeader) (any, error) {
 		return fsm.RecordPayout{ThresholdHeader: h, Withdrawal: id, Reference: c.String("reference"), Result: c.String("result"), PaymentTerms: terms}, nil
+	})
+}
+
+// recordLostPayout records a transfer whose withdrawal was lost in a recovery.
+func recordLostPayout(c *cli.Context) error {
+	if c.NArg() > 0 || c.IsSet("camt") || c.IsSet("result") {
+		return usage("--lost records one paid transfer that has no ID: give neither an ID, --camt nor --result")
+	}
+	if err := requireFlags(c, "amount", "payee", "reference"); err != nil {
+		return err
+	}
+	amount, err := typedAmount(c, "amount")
+	if err != nil {
+		return err
+	}
+	terms := fsm.PaymentTerms{Account: c.String("lost"), Amount: amount, Payee: c.String("payee")}
+	return runThreshold(c, "record_payout", func(h fsm.ThresholdHeader) (any, error) {
+		return fsm.RecordPayout{ThresholdHeader: h, Reference: c.String("reference"), Result: "paid", PaymentTerms: terms}, nil
 	})
 }
 

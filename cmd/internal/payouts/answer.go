@@ -36,6 +36,7 @@ type comparison struct {
 	found  map[string][]api.Payout // by the beginning of their references
 	seen   map[string]*seen        // by reference
 	order  []string
+	lost   bool // whether the bank paid a transfer of this program that the cluster does not know
 }
 
 // seen is what the bank says of one transfer.
@@ -58,6 +59,10 @@ func Compare(bookings []sepa.Booking, money phrase.Money, lookup Lookup) (Report
 			c.Problems = append(c.Problems, fmt.Sprintf("%s: a transfer came back (%s), and the bank does not say which one. Find it by its amount, and record it as failed: tallyvault treasury record-payout ID --reference TEXT --result failed", c.describe(b), b.Returned))
 		case len(list) == 0 && b.Credit && !b.Pending:
 			c.Credits = append(c.Credits, b)
+		case len(list) == 0 && !b.Credit && isOwn(b):
+			c.lost = true
+			c.Problems = append(c.Problems, fmt.Sprintf("%s: this program made the reference, but the cluster has no record of it. "+
+				"If it was lost in a recovery, record it before the pause ends: runbooks/recover-committee.md#compare-the-bank-statement", c.describe(b)))
 		case len(list) == 0:
 			c.Others = append(c.Others, fmt.Sprintf("%s: no payout has this reference", c.describe(b)))
 		case b.Pending:
@@ -72,6 +77,12 @@ func Compare(bookings []sepa.Booking, money phrase.Money, lookup Lookup) (Report
 		c.conclude(c.seen[reference])
 	}
 	return c.Report, nil
+}
+
+// isOwn reports whether a booking names a file of transfers that this program wrote.
+func isOwn(b sepa.Booking) bool {
+	_, err := TimeOf(b.File)
+	return err == nil || FileOf(b.Reference) != ""
 }
 
 // payouts returns the payouts of a booking: one, or all of a file.
@@ -166,6 +177,8 @@ func (c *comparison) conclude(s *seen) {
 		c.Problems = append(c.Problems, fmt.Sprintf("%s: debited on %s, but recorded as paid before that day. Ask the bank whether it paid twice", line, s.sent.Date))
 	case w.State == result:
 		c.Known = append(c.Known, fmt.Sprintf("%s: recorded as %s before", line, w.State))
+	case c.lost && s.returned != nil && w.State == treasury.Unknown.String():
+		c.Problems = append(c.Problems, fmt.Sprintf("%s%s. Not recorded as failed, because one of the transfers without a record may have repeated it", line, reason))
 	case w.State == treasury.Sent.String() || w.State == treasury.Unknown.String():
 		id, err := envelope.ParseIdentity(w.ID)
 		terms, err2 := Terms(w)

@@ -106,6 +106,13 @@ func TestCompare(t *testing.T) {
 	if err != nil || len(again.Problems) != 1 || !strings.Contains(again.Problems[0], "paid twice") {
 		t.Errorf("%v, %+v", err, again)
 	}
+	// After a recovery, a transfer that came back may have been repeated under a lost reference.
+	payouts[1].Withdrawal.State = "unknown"
+	lost, err := Compare([]sepa.Booking{back(Reference(file, 1), "1500"), out("TV-20261225-080000-AAAA-0001", "1500.00")}, euro, lookup)
+	if err != nil || len(lost.Problems) != 2 || len(lost.Results) != 0 {
+		t.Errorf("%v, %+v", err, lost)
+	}
+	payouts[1].Withdrawal.State = "sent"
 	lookups = 0
 	report, err := Compare([]sepa.Booking{
 		out(Reference(file, 0), "87.05"), out(Reference(file, 0), "87.05"), twice, back("", "3.00"),

@@ -36,7 +36,11 @@ func (d Describer) payoutResults(b *fsm.RecordPayout) []string {
 	explained := map[string]bool{}
 	for _, r := range rows {
 		terms = append(terms, r.PaymentTerms)
-		list = append(list, fmt.Sprintf("  %s: %s, with the reference %+q (withdrawal %x)", name(r.Result), d.terms(r.PaymentTerms), r.Reference, r.Withdrawal))
+		which := fmt.Sprintf("withdrawal %x", r.Withdrawal)
+		if r.IsLost() {
+			which = "its withdrawal was lost in the recovery, so this DEBITS THE ACCOUNT without the signature of its owner"
+		}
+		list = append(list, fmt.Sprintf("  %s: %s, with the reference %+q (%s)", name(r.Result), d.terms(r.PaymentTerms), r.Reference, which))
 		if !explained[r.Result] {
 			explained[r.Result], meanings = true, append(meanings, resultMeaning(r.Result))
 		}
