@@ -141,6 +141,9 @@ func leafOf(ctx context.Context, c *cli.Context, node *client.Client) (uint64, e
 	case c.IsSet("withdrawal"):
 		name := c.String("withdrawal")
 		e, err := node.Explain(ctx, name)
+		if err == nil && e.Kind == api.KindCommand { // a withdrawal has the id of the command that requested it
+			e, err = node.Explain(ctx, api.KindWithdrawal+"/"+name)
+		}
 		if err != nil {
 			return 0, fmt.Errorf("requesting withdrawal %s: %w", name, err)
 		}
