@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/ratelimit"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/proof"
 )
 
 // Config describes a node and its place in the cluster.
@@ -37,6 +38,9 @@ type Config struct {
 	// have moved. They apply to this node only. The member rows keep the old addresses,
 	// because the hashes of policies cover them.
 	MovedPeers map[string]string
+	// ChainAt returns the policy chain that an API address serves, unverified. The node looks there for a newer era.
+	// Nil means that it does not look.
+	ChainAt func(ctx context.Context, address string) ([]proof.Step, error)
 	// Version of the program, which the node states to its peers.
 	Version string
 	Logger  *slog.Logger

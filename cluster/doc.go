@@ -54,7 +54,7 @@
 //	electorate.go                            the votes that count while the size changes
 //	firststart.go join.go removal.go         new, joining and replaced nodes,
 //	oldcopy.go                               and old copies of a directory
-//	survivor.go newera.go                    recovery by new nodes, in a new era
+//	survivor.go newera.go oldera.go          recovery by new nodes, in a new era
 //	wire.go calls.go serve.go callrate.go    calls between nodes
 //	peermonitor.go forwardwatch.go           checks on peers and on the leader,
 //	leaderwatch.go uselesscommands.go        on the leader's other work,
@@ -227,6 +227,10 @@
 // verifies no checkpoint before. A replaced node learns of its replacement from its own
 // state, or from k members of its committee when it comes back. It records the replacement
 // in a file and never starts again (removal.go).
+//
+// Before a node votes, and whenever it has no leader, it reads the policy chains at the API
+// addresses of its peers. If one proves a newer era, the node ends for good (oldera.go). A node
+// that has a leader ignores eras, so stolen recovery sheets do not stop a working committee.
 //
 // # Releases
 //

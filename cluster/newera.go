@@ -3,7 +3,6 @@ package cluster
 import (
 	"bufio"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -56,8 +55,8 @@ func (s Start) Rerun(ctx context.Context, g *genesis.Signed, progress func(done,
 // nobody's word for the state. An interrupted call begins anew. If the node has its data already, nothing happens.
 func BeginEra(ctx context.Context, dir string, node genesis.Node, founding *genesis.Signed, e *genesis.SignedEra, s Start, progress func(done, total uint64)) error {
 	d := dataDir(dir)
-	if _, err := os.Stat(d.identity()); !errors.Is(err, fs.ErrNotExist) {
-		return err
+	if Begun(dir) {
+		return nil
 	}
 	// The mark shows that the files of an interrupted call may be replaced.
 	if _, err := os.Stat(d.beginning()); errors.Is(err, fs.ErrNotExist) {
@@ -86,21 +85,10 @@ func BeginEra(ctx context.Context, dir string, node genesis.Node, founding *gene
 	return os.Remove(d.beginning())
 }
 
-// Retire stops the node of a directory for good, because its owner signs a new era.
-func Retire(dir string, e *genesis.SignedEra) error {
-	d := dataDir(dir)
-	data, err := os.ReadFile(d.identity())
-	if err != nil {
-		return fmt.Errorf("stop the old node: %w", err)
-	}
-	var own owner
-	if err := json.Unmarshal(data, &own); err != nil {
-		return fmt.Errorf("stop the old node: %s is damaged: %w", d.identity(), err)
-	}
-	if InUse(dir) {
-		return fmt.Errorf("node %s runs: stop it first", own.Node)
-	}
-	return d.saveRemoval(&RemovedError{Node: own.Node, Size: e.Start.Size, Era: e.ID()})
+// Begun reports whether a directory has the data of a node.
+func Begun(dir string) bool {
+	_, err := os.Stat(dataDir(dir).identity())
+	return !errors.Is(err, fs.ErrNotExist)
 }
 
 // rerunStart fills the journal and writes the first state of the era. It returns the founding that is in force.

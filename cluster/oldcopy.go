@@ -108,6 +108,10 @@ func (c *peerClient) signed(ctx context.Context, member string) (a cosignatureAn
 func (n *Node) confirmDirectory(ctx context.Context) {
 	text := "for its peers to confirm that its data directory is not an old copy"
 	n.waitingFor.Store(&text)
+	if e := n.findNewerEra(ctx); e != nil {
+		n.endInEra(e)
+		return
+	}
 	n.members.runPerPeer(ctx, func(ctx context.Context, peer string) {
 		for {
 			calling, cancel := context.WithTimeout(ctx, startTimeout)

@@ -41,7 +41,7 @@ type RemovedError struct {
 
 func (e *RemovedError) Error() string {
 	if e.Era != "" {
-		return fmt.Sprintf("node %s belongs to a committee that was lost, and its owner has signed that new nodes continue in era %s: "+
+		return fmt.Sprintf("node %s belongs to a committee that was lost, and the owners of most seats have signed that new nodes continue in era %s: "+
 			"it must not run again; keep its directory as evidence", e.Node, e.Era)
 	}
 	if e.Shrunk {

@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"log/slog"
 	"os"
@@ -25,6 +26,8 @@ import (
 type Survivor struct {
 	dir        dataDir // the copy
 	log        *logstore.Store
+	Cluster    string
+	Era        string // only logs of the same era can be compared
 	Term, Last uint64 // of the last entry in Raft's log. Raft elects the node with the greatest.
 	Checkpoint []byte // the newest final checkpoint that the node knew, or nil
 }
@@ -32,13 +35,19 @@ type Survivor struct {
 // OpenSurvivor copies Raft's log from the directory of a stopped node to an empty one, and opens it.
 func OpenSurvivor(dir, into string) (*Survivor, error) {
 	from, to := dataDir(dir), dataDir(into)
-	s := &Survivor{dir: to}
-	var err error
+	own, err := from.readOwner()
+	if err != nil {
+		return nil, err
+	}
+	s := &Survivor{dir: to, Cluster: own.Cluster, Era: own.Era}
 	if s.Checkpoint, err = os.ReadFile(from.checkpoint()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("read the checkpoint of the node in %s: %w", dir, err)
 	}
 	if err := os.CopyFS(to.raft(), os.DirFS(from.raft())); err != nil {
 		return nil, fmt.Errorf("copy Raft's log from %s: %w", dir, err)
+	}
+	if err := copyIfPresent(from.start(), to.start()); err != nil {
+		return nil, fmt.Errorf("copy the first state of the era from %s: %w", dir, err)
 	}
 	if s.log, err = logstore.Open(logstore.Config{Path: to.raftLog(), OnFailure: func(error) {}}); err != nil {
 		return nil, err
@@ -47,6 +56,23 @@ func OpenSurvivor(dir, into string) (*Survivor, error) {
 		return nil, errors.Join(err, s.Close())
 	}
 	return s, nil
+}
+
+func copyIfPresent(from, to string) error {
+	source, err := os.Open(from)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer func() { _ = source.Close() }()
+	target, err := os.OpenFile(to, os.O_CREATE|os.O_WRONLY|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(target, source)
+	return errors.Join(err, target.Close())
 }
 
 // findEnd reads the end of the log, which is that of the newest snapshot if the log is empty.

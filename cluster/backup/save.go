@@ -108,8 +108,10 @@ func claim(dir string, g *genesis.Signed) error {
 	switch {
 	case err == nil && own.Hash != g.Hash:
 		return &ForeignError{dir, fmt.Sprintf("is a backup of the cluster %+q, genesis %s", own.Name, own.ShortHash())}
-	case err == nil:
+	case err == nil && (own.Era() == g.Era() || len(own.Eras()) > len(g.Eras())):
 		return nil
+	case err == nil: // an era without recovery keys is valid only with its file
+		return cosign.WriteFile(filepath.Join(dir, genesisName), g.File())
 	case !errors.Is(err, fs.ErrNotExist):
 		return err
 	}
@@ -125,7 +127,7 @@ func claim(dir string, g *genesis.Signed) error {
 			return &ForeignError{dir, fmt.Sprintf("contains %+q and is no backup", e.Name())}
 		}
 	}
-	return cosign.WriteFile(filepath.Join(dir, genesisName), append(g.Envelope.JSON(), '\n'))
+	return cosign.WriteFile(filepath.Join(dir, genesisName), g.File())
 }
 
 func readGenesis(dir string) (*genesis.Signed, error) {

@@ -97,6 +97,18 @@ func Load(dir string) (c Content, err error) {
 	return c, nil
 }
 
+// CheckAgainst verifies the checkpoint with a genesis that the caller trusts. The backup's own genesis file can
+// contain an era that no recovery key has signed.
+func (c Content) CheckAgainst(g *genesis.Signed) error {
+	if c.Genesis.Hash != g.Hash {
+		return fmt.Errorf("belongs to genesis %s, not to %s", c.Genesis.ShortHash(), g.ShortHash())
+	}
+	if _, _, err := verifyNote(g, c.PolicyChain, c.Checkpoint); err != nil {
+		return fmt.Errorf("is of an era that the given genesis does not accept: %w", err)
+	}
+	return nil
+}
+
 // Complete makes a backup of a directory that has a journal already. It can also have leaves after the checkpoint.
 func Complete(dir string, g *genesis.Signed, chain, note []byte) error {
 	if _, _, err := verifyNote(g, chain, note); err != nil {

@@ -257,11 +257,14 @@ func checkOwner(c *cli.Context, dir string) error {
 	if err != nil || trusted == nil {
 		return err
 	}
-	g, err := backup.Genesis(dir)
-	if err == nil && g.Hash != trusted.Hash {
-		err = fmt.Errorf("the backup in %s belongs to genesis %s, not to %s", dir, g.ShortHash(), trusted.ShortHash())
+	content, err := backup.Load(dir)
+	if err != nil {
+		return err
 	}
-	return err
+	if err := content.CheckAgainst(trusted); err != nil {
+		return fmt.Errorf("the backup in %s %w", dir, err)
+	}
+	return nil
 }
 
 func auditBackup(c *cli.Context, dir string, g *genesis.Signed) (audit.Report, error) {

@@ -16,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/nodedir"
 	"github.com/tallyvault/tallyvault/cmd/internal/recoverysheet"
 	"github.com/tallyvault/tallyvault/cmd/internal/smallfile"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 )
@@ -37,12 +38,16 @@ node never runs again: the command stops its directory for good, or you say that
 is gone.
 
    tallyvault recover sign era.json --start start --sheet sheet.txt --old-node /old/tallyvault
-   tallyvault recover sign era.json --start start --sheet sheet.txt --disk-is-gone`,
+   tallyvault recover sign era.json --start start --sheet sheet.txt --disk-is-gone
+
+The command refuses while the old committee works. Sign only one era: the old directory
+remembers which.`,
 		Flags: []cli.Flag{
 			startFlag(), dirFlag(),
 			&cli.StringFlag{Name: "sheet", Usage: "`FILE` with the recovery sheet of an old node"},
 			&cli.StringFlag{Name: "old-node", Usage: "directory `DIR` of that node, which never starts again"},
 			&cli.BoolFlag{Name: "disk-is-gone", Usage: "the directory of the old node is destroyed or lost"},
+			&cli.StringFlag{Name: "instead-of", Usage: "`ID` of an era that you signed before, and whose nodes never start"},
 			yesFlag(), passphraseFlag(),
 		},
 		Action: recoverSign,
@@ -62,10 +67,15 @@ func recoverSign(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := checkStart(c, e); err != nil {
+	view, err := checkStart(c, e)
+	if err != nil {
 		return err
 	}
-	printMessage(c, "%s\n", e.Summary())
+	seat := seatOf(e, key)
+	if err := checkOldNodes(c, e, view, seat); err != nil {
+		return err
+	}
+	printMessage(c, "%s\n", eraSummary(e, view))
 	if err := confirm(c, fmt.Sprintf("Do the others have the short hash %s too, and do you agree with everything above?", e.ShortHash())); err != nil {
 		return err
 	}
@@ -96,6 +106,8 @@ func checkSigner(c *cli.Context) error {
 	switch {
 	case c.IsSet("dir") == c.IsSet("sheet"):
 		return usage("give --dir (the new node's directory) or --sheet (the recovery sheet of an old node), but not both")
+	case c.IsSet("dir") && c.IsSet("old-node"):
+		return usage("--old-node is for --sheet: sign once as the new node, and once with the sheet")
 	case c.IsSet("sheet") && c.IsSet("old-node") == c.Bool("disk-is-gone"):
 		return usage("give --old-node (its directory) or --disk-is-gone with --sheet, but not both")
 	}
@@ -122,24 +134,27 @@ func eraKey(c *cli.Context) (ed25519.PrivateKey, error) {
 	return key.Ed25519(), nil
 }
 
-// checkStart applies the start again and compares its end with the era. The start must also have everything that the old
-// node of the signer knew to be final.
-func checkStart(c *cli.Context, e *genesis.SignedEra) error {
+// checkStart applies the start again, compares its end with the era, and returns the state there.
+func checkStart(c *cli.Context, e *genesis.SignedEra) (*fsm.View, error) {
 	start, err := openStart(c.String("start"))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	view, err := start.rerun(c, start.genesis)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if at := (genesis.Start{Size: view.TreeSize(), Root: view.Root(), Entry: view.Number()}); at != e.Start || e.Previous != view.Era() || e.Cluster != view.Cluster() {
-		return withAdvice(fmt.Errorf("the era does not continue the start in %s", c.String("start")), "Get both from the same person again.")
+		return nil, withAdvice(fmt.Errorf("the era does not continue the start in %s", c.String("start")), "Get both from the same person again.")
 	}
-	old := c.String("old-node")
-	if old == "" {
-		return nil
+	if old := c.String("old-node"); old != "" {
+		return view, start.includesNode(old)
 	}
+	return view, nil
+}
+
+// includesNode checks that the start has everything that an old node knew to be final.
+func (s startDir) includesNode(old string) error {
 	note, err := os.ReadFile(filepath.Join(old, "checkpoint"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // nothing was final there
@@ -151,7 +166,7 @@ func checkStart(c *cli.Context, e *genesis.SignedEra) error {
 	if err != nil {
 		return err
 	}
-	return start.includes(known)
+	return s.includes(known)
 }
 
 // includes checks that the start has the leaves under a checkpoint.

@@ -86,7 +86,25 @@ func (s *Signed) Follow(steps []proof.Step) (*Signed, error) {
 	if len(newest.eras) < len(s.eras) {
 		return nil, errors.New("the policy chain ends before the era that is known already")
 	}
+	if len(newest.eras) == len(s.eras) && newest.Era() != s.Era() {
+		return nil, fmt.Errorf("the policy chain leads into era %s, and era %s with the same number is known already", newest.Era(), s.Era())
+	}
 	return newest, nil
+}
+
+// Receive returns the founding with an era whose file the reader received by hand. The era replaces a known one
+// with its number, and all after that one.
+func (s *Signed) Receive(e *SignedEra) (*Signed, error) {
+	if err := e.CheckSigned(); err != nil || s.Trusts(e) {
+		return s, err
+	}
+	before := s.Founding()
+	for _, known := range s.eras {
+		if known.Number < e.Number {
+			before = before.InEra(known)
+		}
+	}
+	return before.next(e)
 }
 
 // EraIn returns the id of the era in whose checkpoints the journal has this name.

@@ -63,6 +63,27 @@ func TestFileWithEras(t *testing.T) {
 	}
 }
 
+// An era that is received by hand replaces its rival and all later eras.
+func TestReceive(t *testing.T) {
+	first := signed(t, 3)
+	one, rival := eraAfter(t, first, "node-d", "node-e", "node-f"), eraAfter(t, first, "node-x", "node-y", "node-z")
+	two := eraAfter(t, first.InEra(one), "node-g", "node-h", "node-i")
+	known := first.InEra(one).InEra(two)
+	if got, err := known.Receive(one); err != nil || got.Era() != two.ID() {
+		t.Errorf("a known era: %v", err)
+	}
+	if got, err := known.Receive(rival); err != nil || got.Era() != rival.ID() || len(got.Eras()) != 1 {
+		t.Errorf("a rival: %v", err)
+	}
+	if _, err := first.InEra(rival).Receive(two); err == nil {
+		t.Error("an era follows the rival of its predecessor")
+	}
+	rival.Envelope.Signatures = rival.Envelope.Signatures[1:]
+	if _, err := first.Receive(rival); err == nil {
+		t.Error("an era that lacks a signature is accepted")
+	}
+}
+
 func TestEraSummary(t *testing.T) {
 	s := signed(t, 3)
 	e := eraAfter(t, s, "node-d", "node-e", "node-f")

@@ -128,6 +128,9 @@ func (d *Dir) AdoptEra(g *genesis.Signed, e *genesis.SignedEra) error {
 	if own != nil && own.Era() != e.ID() {
 		return fmt.Errorf("%s belongs to era %s: a node of a new era needs a new name, new keys and a new directory", d.Path, own.Era())
 	}
+	if own == nil && !g.Trusts(e) && g.Era() != e.Previous {
+		return fmt.Errorf("era %d does not follow era %s, with which the genesis file ends: copy that file from another node", e.Number, g.Era())
+	}
 	if err := d.member(g.InEra(e)); err != nil || own != nil {
 		return err
 	}

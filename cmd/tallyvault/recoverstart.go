@@ -1,0 +1,212 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cluster"
+	"github.com/tallyvault/tallyvault/cluster/backup"
+	"github.com/tallyvault/tallyvault/cluster/journal"
+	"github.com/tallyvault/tallyvault/cluster/policychain"
+	"github.com/tallyvault/tallyvault/cmd/internal/nodedir"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/fsm/proof"
+)
+
+func recoverStartCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "start",
+		Usage:     "collect the journal from which new nodes continue",
+		ArgsUsage: "DIR",
+		Description: `Makes the directory DIR with everything that is left: from the directories of all old
+nodes that survived, or else from the newest backup. Of several nodes it takes the one
+that would have become the leader, with all entries of its log. The old directories are
+only read. After an interruption, run the same command again.
+
+   tallyvault recover start start --genesis genesis.json --journal /var/lib/tallyvault
+   tallyvault recover start start --genesis genesis.json --journal /srv/tallyvault-backup
+
+Give a copy of DIR to every operator. It contains everybody's readings and payees.`,
+		Flags: []cli.Flag{
+			&cli.StringSliceFlag{Name: "journal", Usage: "directory `DIR` of an old node, or of a backup, repeatable for nodes"},
+			genesisFlag(""), passphraseFlag(),
+		},
+		Action: recoverStart,
+	}
+}
+
+func recoverStart(c *cli.Context) error {
+	if err := requireArguments(c, 1, 1); err != nil {
+		return err
+	}
+	if err := requireFlags(c, "genesis", "journal"); err != nil {
+		return err
+	}
+	g, err := readGenesis(c)
+	if err != nil {
+		return err
+	}
+	into, sources := filepath.Clean(c.Args().First()), c.StringSlice("journal")
+	if _, err := os.Stat(into); err == nil {
+		return withAdvice(fmt.Errorf("%s exists", into), "Choose a new directory.")
+	}
+	collect := startFromNodes
+	if !cluster.Begun(sources[0]) {
+		collect = startFromBackup
+	}
+	// The start gets its name when it is complete, so nobody passes on a part of it.
+	draft := into + ".incomplete"
+	if err := os.RemoveAll(draft); err != nil {
+		return fmt.Errorf("removing an interrupted attempt: %w", err)
+	}
+	found, err := collect(c, g, sources, draft)
+	if err == nil {
+		err = os.Rename(draft, into)
+	}
+	if err != nil {
+		return errors.Join(err, os.RemoveAll(draft))
+	}
+	return printf(c, "The start is %s.\n", found)
+}
+
+// startFromBackup copies a backup, and returns a description of it.
+func startFromBackup(c *cli.Context, g *genesis.Signed, dirs []string, into string) (string, error) {
+	if len(dirs) > 1 {
+		return "", usage("--journal: give several nodes or one backup")
+	}
+	from := dirs[0]
+	content, err := backup.Load(from)
+	if err != nil {
+		return "", err
+	}
+	if err := content.CheckAgainst(g); err != nil {
+		return "", fmt.Errorf("the backup in %s %w", from, err)
+	}
+	if err := os.Mkdir(into, 0o700); err != nil { // the copy has everybody's readings
+		return "", fmt.Errorf("copying the backup: %w", err)
+	}
+	if err := os.CopyFS(into, os.DirFS(from)); err != nil {
+		return "", fmt.Errorf("copying the backup: %w", err)
+	}
+	progress := newProgress(c)
+	defer progress.end()
+	if _, err := backup.Verify(into, progress.show); err != nil {
+		return "", fmt.Errorf("checking the copy of %s: %w", from, err)
+	}
+	return fmt.Sprintf("the backup in %s, with %s. Everything after it is lost", from, phrase.Count(content.Verified.Size, "record")), nil
+}
+
+// startFromNodes makes the start from the old node that Raft would elect, and returns a description of it.
+func startFromNodes(c *cli.Context, g *genesis.Signed, dirs []string, into string) (found string, err error) {
+	if err := backup.Claim(into, g); err != nil {
+		return "", err
+	}
+	best, from, done, err := bestSurvivor(dirs, into)
+	defer func() { err = errors.Join(err, done()) }()
+	if err != nil {
+		return "", err
+	}
+	node, inForce, err := openOldNode(c, from, g)
+	if err != nil {
+		return "", err
+	}
+	progress := newProgress(c)
+	view, err := best.Replay(from, inForce, progress.show)
+	progress.end()
+	if err != nil {
+		return "", err
+	}
+	if err := errors.Join(os.Rename(best.CopiedJournal(), backup.Journal(into)), backup.Claim(into, inForce)); err != nil {
+		return "", err
+	}
+	chain, err := proveSurvivor(node, inForce, view, backup.Journal(into), best.Checkpoint)
+	if err != nil {
+		return "", err
+	}
+	found = fmt.Sprintf("the journal of %s, with %s up to entry %d", node.Statement.Name, phrase.Count(view.TreeSize(), "record"), view.Number())
+	return found, backup.Complete(into, inForce, chain, best.Checkpoint)
+}
+
+// openOldNode opens the directory of a survivor, and returns the founding with which it ran.
+func openOldNode(c *cli.Context, dir string, g *genesis.Signed) (*nodedir.Dir, *genesis.Signed, error) {
+	node, err := nodedir.Open(dir, passphrases(c).Ask)
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := node.AdoptJoin(""); err != nil { // it may have replaced another node
+		return nil, nil, err
+	}
+	inForce, err := node.Genesis()
+	if err == nil && (inForce == nil || inForce.Hash != g.Hash) {
+		err = fmt.Errorf("%s is a node of another cluster", dir)
+	}
+	return node, inForce, err
+}
+
+// bestSurvivor copies the logs of all nodes, and returns the one that Raft would elect, with the newest checkpoint of all.
+// done removes the copies.
+func bestSurvivor(dirs []string, into string) (best *cluster.Survivor, from string, done func() error, err error) {
+	var ends []func() error
+	done = func() error {
+		var failed error
+		for _, end := range ends {
+			failed = errors.Join(failed, end())
+		}
+		return failed
+	}
+	var newest proof.Checkpoint
+	var note []byte
+	for i, dir := range dirs {
+		if err := checkStopped(dir); err != nil {
+			return nil, "", done, err
+		}
+		copied := filepath.Join(into, fmt.Sprintf("node-%d.tmp", i))
+		s, err := cluster.OpenSurvivor(dir, copied)
+		if err == nil {
+			ends = append(ends, s.Close)
+		}
+		ends = append(ends, func() error { return os.RemoveAll(copied) })
+		if err != nil {
+			return nil, "", done, err
+		}
+		if best != nil && (s.Cluster != best.Cluster || s.Era != best.Era) {
+			return nil, "", done, fmt.Errorf("%s and %s are of different clusters or eras: name only nodes of the committee that was lost last", from, dir)
+		}
+		if best == nil || best.EndsBefore(s) {
+			best, from = s, dir
+		}
+		if cp, err := proof.ReadCheckpoint(s.Checkpoint); err == nil && cp.Size > newest.Size {
+			newest, note = cp, s.Checkpoint
+		}
+	}
+	if note == nil {
+		return nil, "", done, errors.New("none of these nodes knows a final checkpoint, so there is nothing that new nodes could continue: found a new cluster")
+	}
+	best.Checkpoint = note // the elected node has everything that was final anywhere
+	return best, from, done, nil
+}
+
+// proveSurvivor makes the policy chain up to the last checkpoint of an old node.
+func proveSurvivor(node *nodedir.Dir, g *genesis.Signed, view *fsm.View, dir string, note []byte) ([]byte, error) {
+	last, err := proof.ReadCheckpoint(note)
+	if err != nil {
+		return nil, err
+	}
+	logKey, err := node.LogKey(g)
+	if err != nil {
+		return nil, err
+	}
+	j, err := journal.OpenReadOnly(dir)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = j.Close() }()
+	steps, err := (&policychain.Prover{View: view, Journal: j, Leaf: j.Leaf, LogKey: logKey}).Prove(last, note)
+	return proof.FormatChain(steps), err
+}
