@@ -38,9 +38,20 @@ func (i isolated) Run() int {
 	return i.tests.Run()
 }
 
-func TestScripts(t *testing.T) {
+func TestScripts(t *testing.T) { runScripts(t, "testdata") }
+
+var full = flag.Bool("full", false, "also run the scripts in testdata/full, which start many nodes")
+
+func TestFullScripts(t *testing.T) {
+	if !*full {
+		t.Skip("these scripts run only with -full")
+	}
+	runScripts(t, "testdata/full")
+}
+
+func runScripts(t *testing.T, dir string) {
 	testscript.Run(t, testscript.Params{
-		Dir:                 "testdata",
+		Dir:                 dir,
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
 		Cmds:                scriptCommands,

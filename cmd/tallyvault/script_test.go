@@ -20,7 +20,6 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/pages"
 	"github.com/tallyvault/tallyvault/cmd/internal/trial"
 )
 
@@ -33,6 +32,8 @@ var scriptCommands = map[string]func(ts *testscript.TestScript, neg bool, args [
 	"serve":     serveProcess,
 	"pages":     servePages,
 	"crash":     crash,
+	"killat":    killAt,
+	"ends":      ends,
 	"halt":      halt,
 	"hangup":    hangup,
 	"await":     await,
@@ -384,40 +385,5 @@ func put(ts *testscript.TestScript, neg bool, args []string) {
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
 		ts.Fatalf("%s answered %s", args[0], response.Status)
-	}
-}
-
-// follow PAGE HEADING [OLD=NEW...]: runs the commands below a heading of a runbook, with names replaced. It answers their
-// questions with yes, and leaves out systemctl.
-func follow(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) < 2 {
-		ts.Fatalf("usage: follow PAGE HEADING [OLD=NEW...]")
-	}
-	examples, err := pages.Read(repository, "runbooks/"+args[0])
-	ts.Check(err)
-	names := []string{"sudo -u tallyvault ", "", "sudo ", ""}
-	for _, pair := range args[2:] {
-		before, after, _ := strings.Cut(pair, "=")
-		names = append(names, before, after)
-	}
-	ran := 0
-	for _, e := range examples {
-		text := strings.NewReplacer(names...).Replace(e.Command())
-		if e.Heading != args[1] || e.Inline || e.JSON || strings.HasPrefix(text, "systemctl ") {
-			continue
-		}
-		ran++
-		cmd := exec.Command("bash", "-c", text)
-		cmd.Dir, cmd.Stdin = ts.MkAbs("."), strings.NewReader("yes\n")
-		cmd.Env = []string{"PATH=" + ts.Getenv("PATH"), "HOME=" + ts.Getenv("HOME"), "TALLYVAULT_GENESIS=" + ts.Getenv("TALLYVAULT_GENESIS"), "TALLYVAULT_KEY=" + ts.Getenv("TALLYVAULT_KEY")}
-		out, err := cmd.CombinedOutput()
-		_, _ = ts.Stdout().Write(out)
-		ts.Logf("%s", text)
-		if err != nil {
-			ts.Fatalf("%s\n\tdoes not work: %v", e, err)
-		}
-	}
-	if ran == 0 {
-		ts.Fatalf("%s has no command below %q", args[0], args[1])
 	}
 }

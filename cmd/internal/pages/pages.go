@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -19,6 +20,7 @@ type Example struct {
 	Page    string // path from the root of the repository
 	Line    int
 	Heading string // of its section
+	Step    int    // number of the last item of a numbered list in its section, or 0
 	Text    string
 	Schema  string // of a JSON text: the word after the fence
 	JSON    bool
@@ -41,6 +43,7 @@ var Programs = []string{
 
 var (
 	heading = regexp.MustCompile(`^#+ (.+)$`)
+	step    = regexp.MustCompile(`^(\d+)\. `)
 	fence   = regexp.MustCompile("^\\s*```\\s*(\\S*)\\s*(\\S*)")
 	span    = regexp.MustCompile("`((?:tallyvault|go test|go run|make) [^`]+)`")
 )
@@ -53,11 +56,14 @@ func Read(root, page string) ([]Example, error) {
 	}
 	lines := strings.Split(string(text), "\n")
 	var all []Example
-	section := ""
+	section, number := "", 0
 	for i := 0; i < len(lines); i++ {
-		e := Example{Page: filepath.ToSlash(page), Line: i + 1, Heading: section}
+		if s := step.FindStringSubmatch(lines[i]); s != nil {
+			number, _ = strconv.Atoi(s[1]) // it has only digits
+		}
+		e := Example{Page: filepath.ToSlash(page), Line: i + 1, Heading: section, Step: number}
 		if h := heading.FindStringSubmatch(lines[i]); h != nil {
-			section = h[1]
+			section, number = h[1], 0
 			continue
 		}
 		if f := fence.FindStringSubmatch(lines[i]); f != nil {
