@@ -62,6 +62,10 @@ release-check: $(NFPM) ## build the release of the last commit twice, and compar
 package-check: $(NFPM) ## install, upgrade and remove the Debian package in dist on a clean Debian; needs root
 	NFPM='$(abspath $(NFPM))' .ci/package '$(DIST)'
 
+.PHONY: container-check
+container-check: ## build the image of the program in dist, and found a committee in it; needs root
+	.ci/container '$(DIST)'
+
 .PHONY: test
 test: ## run all tests, in less than five minutes on two cores
 	go test ./...
