@@ -7,14 +7,15 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
-	"path/filepath"
 
+	"github.com/cloudflare/circl/sign/ed25519"
 	"github.com/hashicorp/raft"
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/cluster/logstore"
+	"github.com/tallyvault/tallyvault/cluster/policychain"
 	"github.com/tallyvault/tallyvault/cluster/snapshot"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -103,8 +104,27 @@ func (s *Survivor) EndsBefore(other *Survivor) bool {
 	return s.Term < other.Term || s.Term == other.Term && s.Last < other.Last
 }
 
+// ElectSurvivor returns the position of the survivor that Raft would elect. That survivor has everything that was final on
+// any of them, so it gets the newest checkpoint of all.
+func ElectSurvivor(survivors []*Survivor) (best int) {
+	var newest proof.Checkpoint
+	var note []byte
+	for i, s := range survivors {
+		if survivors[best].EndsBefore(s) {
+			best = i
+		}
+		if cp, err := proof.ReadCheckpoint(s.Checkpoint); err == nil && cp.Size > newest.Size {
+			newest, note = cp, s.Checkpoint
+		}
+	}
+	survivors[best].Checkpoint = note
+	return best
+}
+
 // Close closes the log.
 func (s *Survivor) Close() error { return s.log.Close() }
+
+var errCatchingUp = errors.New("the journal of this node is incomplete, because it was catching up: use another node, or a backup")
 
 // Replay applies the newest snapshot and the whole log, committed or not, as Raft would if this node were elected.
 // from is the node's directory. The copy gets its journal, with all leaves at the end.
@@ -147,9 +167,55 @@ func (s *Survivor) replay(j *journal.Journal, g *genesis.Signed, progress func(d
 		progress(next-1, s.Last)
 	}
 	if !r.journalComplete() {
-		return nil, errors.New("the journal of this node is incomplete, because it was catching up: use another node, or a backup")
+		return nil, errCatchingUp
 	}
 	return r.view.Load(), nil
+}
+
+// Start proves the state that Replay has returned. The copy's journal must still be in its place.
+func (s *Survivor) Start(view *fsm.View, logKey ed25519.PrivateKey) (Start, error) {
+	j, err := journal.OpenReadOnly(s.dir.journal())
+	if err != nil {
+		return Start{}, err
+	}
+	defer func() { _ = j.Close() }()
+	prover := &policychain.Prover{View: view, Journal: j, Leaf: j.Leaf, LogKey: logKey}
+	note, err := s.lastNote(prover, j)
+	if err != nil {
+		return Start{}, fmt.Errorf("find the last checkpoint of the old nodes: %w", err)
+	}
+	last, err := proof.ReadCheckpoint(note)
+	if err != nil {
+		return Start{}, err
+	}
+	steps, err := prover.Prove(last, note)
+	return Start{Journal: s.dir.journal(), Checkpoint: note, Chain: proof.FormatChain(steps)}, err
+}
+
+// lastNote returns the checkpoint with which the era ends. An era's file can name only a cut that the state still
+// contains. Checkpoints reach a node apart from Raft's log, so the published one may be much older, or missing. The
+// newest final cut in the log takes its place then.
+func (s *Survivor) lastNote(p *policychain.Prover, j *journal.Journal) ([]byte, error) {
+	final := p.View.Final()
+	if s.Checkpoint == nil && final.Size == 0 {
+		return nil, errors.New("none of them knows a final checkpoint, so there is nothing that new nodes could continue: found a new cluster")
+	}
+	if s.Checkpoint == nil {
+		return p.FinalNote()
+	}
+	cp, err := proof.ReadCheckpoint(s.Checkpoint)
+	if err != nil {
+		return nil, err
+	}
+	if root, err := j.Root(cp.Size); err != nil || root != cp.Root {
+		return nil, errors.Join(fmt.Errorf("the log lacks the %d leaves that were final on one of these nodes", cp.Size), err)
+	}
+	for cut, ok := p.View.Cut(), true; ok && cut.Size >= final.Size; cut, ok = p.View.CutNumbered(cut.Number - 1) {
+		if cut.Size == cp.Size {
+			return s.Checkpoint, nil
+		}
+	}
+	return p.FinalNote()
 }
 
 // restore installs the newest snapshot and returns the index of the next entry in the log.
@@ -202,6 +268,3 @@ func (*survivorHost) proveBase(snapshot.Base, cosign.FinalCheckpoint) (chain, ev
 }
 
 func (*survivorHost) fetchProof(uint64, uint64, func(tlog.TreeProof) error) error { return errNoPeers }
-
-// CopiedJournal returns the directory of the journal in a survivor's copy.
-func (s *Survivor) CopiedJournal() string { return filepath.Clean(s.dir.journal()) }

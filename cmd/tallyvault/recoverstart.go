@@ -10,13 +10,10 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/backup"
-	"github.com/tallyvault/tallyvault/cluster/journal"
-	"github.com/tallyvault/tallyvault/cluster/policychain"
 	"github.com/tallyvault/tallyvault/cmd/internal/nodedir"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/fsm/proof"
 )
 
 func recoverStartCommand() *cli.Command {
@@ -122,15 +119,8 @@ func startFromNodes(c *cli.Context, g *genesis.Signed, dirs []string, into strin
 	if err != nil {
 		return "", err
 	}
-	if err := errors.Join(os.Rename(best.CopiedJournal(), backup.Journal(into)), backup.Claim(into, inForce)); err != nil {
-		return "", err
-	}
-	chain, err := proveSurvivor(node, inForce, view, backup.Journal(into), best.Checkpoint)
-	if err != nil {
-		return "", err
-	}
 	found = fmt.Sprintf("the journal of %s, with %s up to entry %d", node.Statement.Name, phrase.Count(view.TreeSize(), "record"), view.Number())
-	return found, backup.Complete(into, inForce, chain, best.Checkpoint)
+	return found, saveStart(best, node, inForce, view, into)
 }
 
 // openOldNode opens the directory of a survivor, and returns the founding with which it ran.
@@ -160,8 +150,7 @@ func bestSurvivor(dirs []string, into string) (best *cluster.Survivor, from stri
 		}
 		return failed
 	}
-	var newest proof.Checkpoint
-	var note []byte
+	var survivors []*cluster.Survivor
 	for i, dir := range dirs {
 		if err := checkStopped(dir); err != nil {
 			return nil, "", done, err
@@ -175,38 +164,26 @@ func bestSurvivor(dirs []string, into string) (best *cluster.Survivor, from stri
 		if err != nil {
 			return nil, "", done, err
 		}
-		if best != nil && (s.Cluster != best.Cluster || s.Era != best.Era) {
-			return nil, "", done, fmt.Errorf("%s and %s are of different clusters or eras: name only nodes of the committee that was lost last", from, dir)
-		}
-		if best == nil || best.EndsBefore(s) {
-			best, from = s, dir
-		}
-		if cp, err := proof.ReadCheckpoint(s.Checkpoint); err == nil && cp.Size > newest.Size {
-			newest, note = cp, s.Checkpoint
+		if survivors = append(survivors, s); s.Cluster != survivors[0].Cluster || s.Era != survivors[0].Era {
+			return nil, "", done, fmt.Errorf("%s and %s are of different clusters or eras: name only nodes of the committee that was lost last", dirs[0], dir)
 		}
 	}
-	if note == nil {
-		return nil, "", done, errors.New("none of these nodes knows a final checkpoint, so there is nothing that new nodes could continue: found a new cluster")
-	}
-	best.Checkpoint = note // the elected node has everything that was final anywhere
-	return best, from, done, nil
+	i := cluster.ElectSurvivor(survivors)
+	return survivors[i], dirs[i], done, nil
 }
 
-// proveSurvivor makes the policy chain up to the last checkpoint of an old node.
-func proveSurvivor(node *nodedir.Dir, g *genesis.Signed, view *fsm.View, dir string, note []byte) ([]byte, error) {
-	last, err := proof.ReadCheckpoint(note)
-	if err != nil {
-		return nil, err
-	}
+// saveStart moves the journal of a survivor into the directory of a start, and adds its proof.
+func saveStart(s *cluster.Survivor, node *nodedir.Dir, g *genesis.Signed, view *fsm.View, into string) error {
 	logKey, err := node.LogKey(g)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	j, err := journal.OpenReadOnly(dir)
+	start, err := s.Start(view, logKey)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	defer func() { _ = j.Close() }()
-	steps, err := (&policychain.Prover{View: view, Journal: j, Leaf: j.Leaf, LogKey: logKey}).Prove(last, note)
-	return proof.FormatChain(steps), err
+	if err := errors.Join(os.Rename(start.Journal, backup.Journal(into)), backup.Claim(into, g)); err != nil {
+		return err
+	}
+	return backup.Complete(into, g, start.Chain, start.Checkpoint)
 }
