@@ -13,6 +13,7 @@ FOR      ?= 20s
 T        ?= 20m
 DAYS     ?= 100
 SEED     ?= 0
+HISTORIES ?= 200
 GOTEST   ?= go test
 
 # Modules of their own, so that their dependencies stay out of the tallyvault binary.
@@ -103,7 +104,7 @@ gate-replay: ## run the gate's steps for changes to journals, receipts and their
 		settlement-audit replay receipts
 
 .PHONY: nightly
-nightly: sim soak fuzz release-check ## run for hours what rarely finds anything; needs root
+nightly: sim sim-eras soak fuzz release-check ## run for hours what rarely finds anything; needs root
 
 .PHONY: lint
 lint: fmt workflows vet golangci tidy deadcode ## run all static checks
@@ -171,6 +172,11 @@ fuzz: ## run each fuzz target below the directories FUZZ (all) with FUZZRUNS inp
 .PHONY: sim
 sim: ## simulate committees for DAYS (100) with every kind of fault
 	GOGC=400 go test ./cluster -run 'TestSimulation$$' -days $(DAYS) -seed $(SEED) -timeout 0
+
+# SEED=N HISTORIES=1 repeats the faults of one history.
+.PHONY: sim-eras
+sim-eras: ## simulate HISTORIES (200) short ones, each with a recovery and an activation of the next rules
+	GOGC=400 go test -tags nextrules ./cluster -run 'TestSimulationOfEras$$' -histories $(HISTORIES) -seed $(SEED) -timeout 0
 
 .PHONY: soak
 soak: ## run real nodes under load with random faults for T (20m); needs root

@@ -11,8 +11,9 @@ import (
 )
 
 var (
-	simDays = flag.Float64("days", 0.25, "simulate so many days of a committee")
-	simSeed = flag.Uint64("seed", 0, "draw the faults of the first cluster from this, 0 for any")
+	simDays      = flag.Float64("days", 0.25, "simulate so many days of a committee")
+	simSeed      = flag.Uint64("seed", 0, "draw the faults of the first cluster from this, 0 for any")
+	simHistories = flag.Int("histories", 2, "simulate so many short histories with recoveries")
 )
 
 // Limits in units of Raft's timeout: for writes to resume while a majority is connected,
@@ -27,11 +28,11 @@ const (
 var (
 	simSlow = simPace{
 		name: "slow", raft: time.Minute, idle: 2 * time.Minute, each: 30 * time.Minute, fault: 40 * time.Minute,
-		whole: 12 * time.Hour, threshold: 40, trailing: 20, interval: 20 * time.Minute,
+		whole: 12 * time.Hour, rare: 16, threshold: 40, trailing: 20, interval: 20 * time.Minute,
 	}
 	simUsual = simPace{
 		name: "usual", raft: time.Second, idle: 5 * time.Second, each: 30 * time.Second, fault: 40 * time.Second,
-		whole: 8 * time.Minute, threshold: 40, trailing: 20, interval: 20 * time.Second,
+		whole: 8 * time.Minute, rare: 16, threshold: 40, trailing: 20, interval: 20 * time.Second,
 	}
 )
 
@@ -60,10 +61,7 @@ var simTurns = []struct {
 // seed determines the faults, but not the order of goroutines or the random choices of
 // the nodes.
 func TestSimulation(t *testing.T) {
-	seed := *simSeed
-	if seed == 0 {
-		seed = rand.Uint64() >> 1
-	}
+	seed := firstSeed()
 	committees := map[int]*simCommittee{}
 	total := time.Duration(*simDays * float64(24*time.Hour))
 	if testing.Short() {
@@ -79,49 +77,94 @@ func TestSimulation(t *testing.T) {
 		}
 		lasts := min(total, turn.pace.whole)
 		total -= lasts
-		t.Run(fmt.Sprintf("%s/%d nodes/seed %d", turn.pace.name, turn.nodes, seed), func(t *testing.T) {
-			t.Parallel()
-			dir := simDir(t)
-			began := time.Now()
-			var w *simWorld
-			synctest.Test(t, func(t *testing.T) {
-				w = newSimWorld(t, c, dir, turn.pace, seed)
-				w.run(lasts)
-			})
-			t.Logf("%s in %s: %s", lasts, time.Since(began).Round(time.Millisecond), w.summary)
-		})
+		simulate(t, c, turn.pace, seed, lasts)
 	}
+}
+
+// TestSimulationOfEras runs short histories in which the rare events are frequent: most disks are
+// lost, and with the tag nextrules the next rules become active.
+func TestSimulationOfEras(t *testing.T) {
+	committees := []*simCommittee{newSimCommittee(t, 3), newSimCommittee(t, 5)}
+	first := firstSeed()
+	for k := range uint64(*simHistories) {
+		seed, pace := first+k, simUsual
+		if seed/2%2 == 1 {
+			pace = simSlow // a lagging node can then miss an epoch
+		}
+		pace.rare, pace.rounds, pace.fault, pace.each = 1, 2, 8*pace.raft, 6*pace.raft
+		pace.threshold, pace.trailing, pace.interval = 16, 8, pace.fault
+		simulate(t, committees[seed%2], pace, seed, 0)
+	}
+}
+
+func firstSeed() uint64 {
+	if *simSeed != 0 {
+		return *simSeed
+	}
+	return rand.Uint64() >> 1
+}
+
+// simulate runs one cluster in a parallel test.
+func simulate(t *testing.T, c *simCommittee, pace simPace, seed uint64, lasts time.Duration) {
+	t.Run(fmt.Sprintf("%s/%d nodes/seed %d", pace.name, len(c.keys), seed), func(t *testing.T) {
+		t.Parallel()
+		dir := simDir(t)
+		began := time.Now()
+		var w *simWorld
+		synctest.Test(t, func(t *testing.T) {
+			w = newSimWorld(t, c, dir, pace, seed)
+			w.run(lasts)
+		})
+		t.Logf("in %s: %s", time.Since(began).Round(time.Millisecond), w.summary)
+	})
 }
 
 // run simulates a committee for that long, with one or two faults at a time, and then
 // checks everything.
 func (w *simWorld) run(lasts time.Duration) {
+	defer w.end()
 	for i := range w.nodes {
 		w.start(i)
 	}
 	l := newSimLoad(w)
+	defer l.abort()
 	l.begin()
 	began, faults := time.Now(), 0
-	for time.Since(began) < lasts && !w.t.Failed() {
-		w.sleep(w.around(w.pace.fault))
-		w.resetClocks()
+	for (time.Since(began) < lasts || faults < w.pace.rounds) && !w.t.Failed() {
+		if faults > 0 && w.rand.IntN(w.pace.rare) == 0 && len(w.genesis.Eras()) < simMostEras {
+			w.recoverFromDisaster(l)
+		}
 		faults++
-		ends := w.startFaults()
-		if len(w.majority()) > 0 {
-			l.mustAccept("writes go on", l.deposit(1))
-		}
-		w.sleep(w.around(w.pace.fault))
-		for _, end := range ends {
-			end()
-		}
-		w.within("all nodes are ready", w.ready)
+		w.round(l)
 	}
+	w.finishRules(l)
 	l.finish(simPatience * w.pace.raft)
 	if !w.t.Failed() {
 		w.checkAll(l)
 	}
-	w.summary = fmt.Sprintf("%d entries, %d faults, %d readings, %d reads, %d settled, %d released, writes back after %d timeouts at most",
-		len(w.invariants.entries), faults, len(l.acts), len(l.looks), len(w.invariants.settled), w.invariants.released, w.longestOutage)
+	w.summary = fmt.Sprintf("%s, %d entries, %d faults, %d recoveries, rules %d, %d readings, %d reads, %d settled, %d released, writes back after %d timeouts at most",
+		time.Since(began).Round(time.Second), len(w.invariants.entries), faults, len(w.genesis.Eras()), w.member(0).View().Rules(), len(l.acts), len(l.looks),
+		len(w.invariants.settled), w.invariants.released, w.longestOutage)
+}
+
+// round runs a healthy committee for a while, and then with faults.
+func (w *simWorld) round(l *simLoad) {
+	w.sleep(w.around(w.pace.fault))
+	w.resetClocks()
+	write := w.nextWrite(l)
+	ends := w.startFaults()
+	if len(w.majority()) > 0 {
+		l.mustAccept("writes go on", write())
+	}
+	w.sleep(w.around(w.pace.fault))
+	for _, end := range ends {
+		end()
+	}
+	w.within("all nodes are ready", w.ready)
+}
+
+// end stops all nodes, and prints the story after a failure.
+func (w *simWorld) end() {
 	for i := range w.nodes {
 		w.stop(i)
 	}

@@ -2,12 +2,11 @@ package cluster
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
 	"github.com/anishathalye/porcupine"
-
-	"github.com/tallyvault/tallyvault/fsm/proof"
 )
 
 // checkAll checks the promises of the committee once all faults have ended and all
@@ -91,6 +90,9 @@ func (w *simWorld) checkAnswers(l *simLoad) {
 func (w *simWorld) checkFinality(l *simLoad) {
 	var leaves []uint64
 	last := uint64(0)
+	if eras := w.genesis.Eras(); len(eras) > 0 {
+		last = eras[len(eras)-1].Start.Size // the era's file
+	}
 	for _, act := range l.acts {
 		if act.outcome != nil {
 			last = max(last, act.outcome.Leaf)
@@ -105,11 +107,16 @@ func (w *simWorld) checkFinality(l *simLoad) {
 			}
 			return m.Ready()
 		})
+		history := w.history(i)
+		if history == nil {
+			continue
+		}
+		w.checkOldReceipts(history)
 		for range min(len(leaves), 10) {
 			leaf := leaves[w.rand.IntN(len(leaves))]
 			r, err := m.Receipt(leaf)
 			if err == nil {
-				_, err = proof.VerifyProof(w.genesis.Policy(), r.File)
+				_, err = history.VerifyProof(r.File)
 			}
 			if err != nil {
 				w.errorf("node %d: the receipt of leaf %d: %v", i, leaf, err)
@@ -140,10 +147,17 @@ func (w *simWorld) checkOrder(l *simLoad) {
 	histories := map[string][]porcupine.Operation{}
 	for _, act := range l.acts {
 		// A refused reading counts as a write only if the state machine used its nonce.
-		if act.outcome != nil && !act.outcome.Unconsumed {
-			histories[act.lane] = append(histories[act.lane], porcupine.Operation{
-				ClientId: 0, Input: simAccess{true, act.nonce}, Output: uint64(0), Call: act.began.UnixNano(), Return: act.ended.UnixNano(),
-			})
+		if act.outcome != nil && act.outcome.Unconsumed {
+			continue
+		}
+		write := porcupine.Operation{
+			ClientId: 0, Input: simAccess{true, act.nonce}, Output: uint64(0), Call: act.began.UnixNano(), Return: act.ended.UnixNano(),
+		}
+		if act.pending { // it may take effect after all reads
+			write.Return = math.MaxInt64
+		}
+		if act.outcome != nil || act.pending {
+			histories[act.lane] = append(histories[act.lane], write)
 		}
 	}
 	for _, s := range l.looks {

@@ -34,6 +34,7 @@ type simInvariants struct {
 	votes    map[uint64]uint8     // oracles that accept a reading, one bit each
 	settled  map[uint64]time.Time // when the money began to be held
 	released int
+	rules    simRules
 }
 
 // A simEntry is the result of an entry on one node.
@@ -58,8 +59,9 @@ func newSimInvariants(w *simWorld) *simInvariants {
 	}
 }
 
-// checkEntry runs on Raft's goroutine of a node, also for replayed entries.
-func (s *simInvariants) checkEntry(node int, a *appliedEntry) {
+// checkEntry runs on Raft's goroutine of a node, also for replayed entries. at is the time of
+// the application.
+func (s *simInvariants) checkEntry(node int, a *appliedEntry, at time.Time) {
 	have := simEntry{a.view.Root(), a.view.OutcomeChain(), node}
 	number := a.result.Number
 	s.mu.Lock()
@@ -76,7 +78,8 @@ func (s *simInvariants) checkEntry(node int, a *appliedEntry) {
 		s.entries[number] = have
 		s.checkTime(a)
 		s.checkOutcomes(a)
-		s.checkReceipts(a.result)
+		s.checkReceipts(a.result, at)
+		s.checkRules(a)
 	}
 	if first.root != have.root || first.chain != have.chain {
 		s.w.errorf("entry %d has root %s on node %d and %s on node %d", number, have.root, node, first.root, first.node)
@@ -141,7 +144,7 @@ func (s *simInvariants) recordAttestation(oracle fsm.KeyID, body *fsm.Attest) {
 // checkReceipts requires a quorum for every closed reading. It also measures by the
 // bubble's clock how long money was held, from the first application of the settlement on
 // any node to that of the release.
-func (s *simInvariants) checkReceipts(r *fsm.Result) {
+func (s *simInvariants) checkReceipts(r *fsm.Result, at time.Time) {
 	for _, receipt := range r.Receipts {
 		switch body := receipt.Body.(type) {
 		case *fsm.ReadingReceipt:
@@ -151,10 +154,10 @@ func (s *simInvariants) checkReceipts(r *fsm.Result) {
 			s.checkQuorum(body.Number)
 		case *fsm.SettlementReceipt:
 			s.checkQuorum(body.Readings.From)
-			s.settled[body.Settlement] = time.Now()
+			s.settled[body.Settlement] = at
 		case *fsm.ReleaseReceipt:
 			begun, ok := s.settled[body.Settlement]
-			if held := time.Since(begun); !ok || held < simWindow*time.Second-simMargin {
+			if held := at.Sub(begun); !ok || held < simWindow*time.Second-simMargin {
 				s.w.errorf("settlement %d was released after %s", body.Settlement, held)
 			}
 			s.released++

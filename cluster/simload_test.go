@@ -37,6 +37,9 @@ type simLoad struct {
 
 	salt uint64 // of threshold commands, which only the bubble's first goroutine creates
 
+	meters []*simMeter
+	agents []*simAgent
+
 	mu    sync.Mutex
 	acts  []*simReading
 	looks []simRead
@@ -45,6 +48,8 @@ type simLoad struct {
 // A simReading is a reading that was sent.
 type simReading struct {
 	id           fsm.Identity
+	cmd          *fsm.Command
+	pending      bool // the client has no answer
 	lane         string
 	nonce        uint64
 	began, ended time.Time
@@ -60,9 +65,20 @@ type simRead struct {
 
 func newSimLoad(w *simWorld) *simLoad {
 	l := &simLoad{w: w}
+	for i := range simMeters {
+		l.meters = append(l.meters, &simMeter{name: fmt.Sprintf("m-%d", i), register: 1_000})
+	}
+	for _, who := range []string{"oracle-a", "oracle-b", "oracle-c"} {
+		l.agents = append(l.agents, &simAgent{name: who, voted: map[uint64]bool{}})
+	}
+	l.open()
+	return l
+}
+
+// open allows commands, also again after abort.
+func (l *simLoad) open() {
 	l.ctx, l.end = context.WithCancel(context.Background())
 	l.closing, l.close = context.WithCancel(l.ctx)
-	return l
 }
 
 // begin registers the meters and starts all clients.
@@ -73,6 +89,10 @@ func (l *simLoad) begin() {
 	}
 	l.mustAccept("the meters are registered", l.command(fsm.RegisterMeters{ThresholdHeader: l.threshold(), Market: "energy", Meters: rows}, "register_meters", "alice", "bob"))
 	l.mustAccept("a deposit is made", l.deposit(1<<50))
+	l.startClients()
+}
+
+func (l *simLoad) startClients() {
 	people := 0
 	begin := func(every time.Duration, act func(random *rand.Rand)) {
 		people++
@@ -85,17 +105,24 @@ func (l *simLoad) begin() {
 			}
 		}()
 	}
-	for i := range simMeters {
-		m := &simMeter{name: fmt.Sprintf("m-%d", i), register: 1_000}
+	for _, m := range l.meters {
 		begin(l.w.pace.each, func(random *rand.Rand) { l.read(random, m) })
 	}
-	for _, who := range []string{"oracle-a", "oracle-b", "oracle-c"} {
-		agent := &simAgent{name: who, voted: map[uint64]bool{}}
+	for _, agent := range l.agents {
 		begin(l.w.pace.each, func(random *rand.Rand) { l.attest(random, agent) })
 	}
 	for range 2 {
 		begin(l.w.pace.each/2, l.readLane)
 	}
+	if simHasNextRules() {
+		begin(l.w.pace.each/2, l.sendNote)
+	}
+}
+
+// abort ends all clients at once. The outcomes of their pending commands stay unknown.
+func (l *simLoad) abort() {
+	l.end()
+	l.wait.Wait()
 }
 
 // finish waits until all clients know the outcomes of their last commands.
@@ -249,7 +276,7 @@ func (l *simLoad) read(random *rand.Rand, m *simMeter) {
 	m.register += 1 + random.Uint64N(uint64(l.w.pace.each.Milliseconds()/16))
 	lane, now := "m/"+m.name, time.Now()
 	cmd := l.reading(random, m, now)
-	act := &simReading{id: cmd.Identity(), lane: lane, nonce: m.nonce, began: now}
+	act := &simReading{id: cmd.Identity(), cmd: cmd, lane: lane, nonce: m.nonce, began: now}
 	l.mu.Lock()
 	l.acts = append(l.acts, act)
 	l.mu.Unlock()
@@ -264,7 +291,7 @@ func (l *simLoad) read(random *rand.Rand, m *simMeter) {
 		l.w.errorf("reading %d of %s, %s old, is refused: %v", m.nonce, m.name, time.Since(now), refusal)
 	}
 	l.mu.Lock()
-	act.outcome, act.ended = outcome, time.Now()
+	act.outcome, act.ended, act.pending = outcome, time.Now(), outcome == nil && refusal == nil
 	l.mu.Unlock()
 }
 

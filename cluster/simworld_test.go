@@ -30,6 +30,7 @@ var simStart = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 type simCommittee struct {
 	genesis *genesis.Signed
 	keys    []nodeKeys
+	first   int // number of nodes in earlier eras
 	people  map[string]ed25519.PrivateKey
 }
 
@@ -37,6 +38,12 @@ type simCommittee struct {
 func simKey(name string) ed25519.PrivateKey {
 	seed := sha256.Sum256([]byte(name))
 	return ed25519.NewKeyFromSeed(seed[:])
+}
+
+// simNodeKeys returns the keys of a node. Nodes are numbered through all eras.
+func simNodeKeys(number int) nodeKeys {
+	name := fmt.Sprintf("node-%c", 'a'+number)
+	return nodeKeys{node: simKey(name), cosigner: simKey(name + " cosigner"), sealing: sha256.Sum256([]byte(name))}
 }
 
 func newSimCommittee(t testing.TB, nodes int) *simCommittee {
@@ -55,8 +62,7 @@ func newSimCommittee(t testing.TB, nodes int) *simCommittee {
 	}
 	c := &simCommittee{}
 	for i := range nodes {
-		name := fmt.Sprintf("node-%c", 'a'+i)
-		k := nodeKeys{node: simKey(name), cosigner: simKey(name + " cosigner"), sealing: sha256.Sum256([]byte(name))}
+		k := simNodeKeys(i)
 		c.keys = append(c.keys, k)
 		g.Nodes = append(g.Nodes, k.statement(i, simAddr(i)))
 	}
@@ -71,6 +77,8 @@ type simPace struct {
 	raft, idle  time.Duration
 	each, fault time.Duration // time between two readings of a meter, and between faults
 	whole       time.Duration // lifetime of one cluster
+	rare        int           // one of so many rounds of faults has a recovery
+	rounds      int           // least number of rounds
 	// Snapshot threshold, interval and trailing logs.
 	threshold, trailing uint64
 	interval            time.Duration
@@ -89,6 +97,7 @@ type simWorld struct {
 	hostile    []string // members that were hostile for a while
 	invariants *simInvariants
 	story      simStory
+	receipts   [][]byte // final ones that clients got in earlier eras
 
 	era           string
 	provider      fsm.KeyID
@@ -105,17 +114,24 @@ type simNode struct {
 }
 
 func newSimWorld(t testing.TB, c *simCommittee, dir string, pace simPace, seed uint64) *simWorld {
-	w := &simWorld{
-		simCommittee: c, t: t, dir: dir, pace: pace, net: newSimNet(len(c.keys)),
-		rand: rand.New(rand.NewPCG(seed, seed)),
-	}
+	w := &simWorld{t: t, dir: dir, pace: pace, rand: rand.New(rand.NewPCG(seed, seed))}
+	w.seat(c)
+	w.invariants, w.provider = newSimInvariants(w), w.keyID("sunny")
+	return w
+}
+
+// seat gives a committee new machines and a new network. No node and no client may run.
+func (w *simWorld) seat(c *simCommittee) {
+	w.simCommittee, w.era, w.net = c, c.genesis.Era(), newSimNet(len(c.keys))
+	w.nodes, w.hostile = nil, nil
 	for range c.keys {
 		w.nodes = append(w.nodes, &simNode{})
 	}
-	sunny := envelope.KeyIDOf(c.people["sunny"].Public().(ed25519.PublicKey))
-	w.invariants, w.era, w.provider = newSimInvariants(w), firstEra(t, c.genesis), sunny
 	w.resetClocks()
-	return w
+}
+
+func (w *simWorld) keyID(who string) fsm.KeyID {
+	return envelope.KeyIDOf(w.people[who].Public().(ed25519.PublicKey))
 }
 
 // A simClock is a node's wall clock, with an offset and a drift.
@@ -144,7 +160,7 @@ func (c *simClock) set(offset time.Duration, ppm int64) {
 	c.offset, c.ppm, c.since = offset, ppm, time.Now()
 }
 
-func (w *simWorld) nodeDir(i int) string { return filepath.Join(w.dir, fmt.Sprintf("n%d", i)) }
+func (w *simWorld) nodeDir(i int) string { return filepath.Join(w.dir, fmt.Sprintf("n%d", w.first+i)) }
 
 // member returns the process of a node, or nil.
 func (w *simWorld) member(i int) *member {
@@ -174,11 +190,11 @@ func (w *simWorld) start(i int) {
 		SnapshotThreshold: w.pace.threshold, SnapshotInterval: w.pace.interval, TrailingLogs: w.pace.trailing,
 	}
 	if os.Getenv("TALLYVAULT_TESTLOG") != "" {
-		config.Logger = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug})).With("node", i)
+		config.Logger = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug})).With("node", w.first+i)
 	}
 	node, err := New(config)
 	if err != nil {
-		w.t.Fatalf("%s: node %d cannot start: %v\n%s", w.now(), i, err, w.story.String())
+		w.t.Fatalf("%s: node %d cannot start: %v", w.now(), i, err)
 	}
 	node.replica.host = &recordingHost{replicaHost: node, w: w, node: i}
 	ctx, cancel := context.WithCancel(context.Background())
@@ -201,7 +217,7 @@ type recordingHost struct {
 }
 
 func (h *recordingHost) entryApplied(a *appliedEntry) {
-	h.w.invariants.checkEntry(h.node, a)
+	h.w.invariants.checkEntry(h.node, a, time.Now())
 	h.replicaHost.entryApplied(a)
 }
 
@@ -230,13 +246,16 @@ func (w *simWorld) crash(i int, power bool) {
 	// The node first consumes all data that has arrived; no more comes. Otherwise Raft
 	// would never answer callers whose entries it has not passed to the state machine yet.
 	synctest.Wait()
-	saved := m.dir.journal() + ".crashed"
-	if err := errors.Join(os.RemoveAll(saved), os.CopyFS(saved, os.DirFS(m.dir.journal()))); err != nil {
+	// The whole disk returns to this moment. The process needs simulated time to end, and may
+	// still write a snapshot that refers to a newer journal.
+	dir := w.nodeDir(i)
+	saved := dir + ".crashed"
+	if err := errors.Join(os.RemoveAll(saved), os.CopyFS(saved, os.DirFS(dir))); err != nil {
 		w.t.Fatal(err)
 	}
 	m.fail(errKilled)
 	<-m.ended
-	if err := errors.Join(os.RemoveAll(m.dir.journal()), os.Rename(saved, m.dir.journal())); err != nil {
+	if err := errors.Join(os.RemoveAll(dir), os.Rename(saved, dir)); err != nil {
 		w.t.Fatal(err)
 	}
 	if !power {
