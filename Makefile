@@ -13,8 +13,9 @@ FOR      ?= 20s
 T        ?= 20m
 DAYS     ?= 100
 SEED     ?= 0
-HISTORIES ?= 200
 GOTEST   ?= go test
+
+HISTORIES ?= 200
 
 # Modules of their own, so that their dependencies stay out of the tallyvault binary.
 NESTED := interop interop/witness cmd/internal/bench/etcd deploy/grafana/generate deploy/browser
@@ -175,7 +176,7 @@ sim: ## simulate committees for DAYS (100) with every kind of fault
 
 # SEED=N HISTORIES=1 repeats the faults of one history.
 .PHONY: sim-eras
-sim-eras: ## simulate HISTORIES (200) short ones, each with a recovery and an activation of the next rules
+sim-eras: ## simulate HISTORIES (200) short histories, each with a recovery and an activation of the next rules
 	GOGC=400 go test -tags nextrules ./cluster -run 'TestSimulationOfEras$$' -histories $(HISTORIES) -seed $(SEED) -timeout 0
 
 .PHONY: soak

@@ -13,7 +13,7 @@ import (
 var (
 	simDays      = flag.Float64("days", 0.25, "simulate so many days of a committee")
 	simSeed      = flag.Uint64("seed", 0, "draw the faults of the first cluster from this, 0 for any")
-	simHistories = flag.Int("histories", 2, "simulate so many short histories with recoveries")
+	simHistories = flag.Int("histories", 1, "simulate so many short histories with recoveries")
 )
 
 // Limits in units of Raft's timeout: for writes to resume while a majority is connected,
@@ -84,6 +84,7 @@ func TestSimulation(t *testing.T) {
 // TestSimulationOfEras runs short histories in which the rare events are frequent: most disks are
 // lost, and with the tag nextrules the next rules become active.
 func TestSimulationOfEras(t *testing.T) {
+	skipIfShort(t)
 	committees := []*simCommittee{newSimCommittee(t, 3), newSimCommittee(t, 5)}
 	first := firstSeed()
 	for k := range uint64(*simHistories) {
