@@ -181,28 +181,18 @@ func (w *simWorld) history(i int) *proof.History {
 }
 
 // checkOldReceipts requires that each receipt of an earlier era verifies if its leaf is still in the journal, and is
-// reported as lost otherwise. The one exception is that of inUnprovenTail.
+// reported as lost otherwise. A leaf behind the last checkpoint of its era may be reported as unproven.
 func (w *simWorld) checkOldReceipts(h *proof.History) {
 	for _, file := range w.receipts {
 		v, err := h.VerifyProof(file)
-		_, lost := errors.AsType[*proof.LostError](err)
+		reported, lost := errors.AsType[*proof.LostError](err)
 		if err != nil && !lost {
 			w.errorf("a receipt of an earlier era: %v", err)
 			continue
 		}
 		leaf, _ := w.member(0).Leaf(v.Index)
-		if there := bytes.Equal(leaf, v.Leaf); there == lost && (there || !w.inUnprovenTail(v)) {
+		if there := bytes.Equal(leaf, v.Leaf); there == lost && (!lost || !reported.Unproven) {
 			w.errorf("leaf %d of %s is in the journal: %t; its receipt says: %v", v.Index, v.Checkpoint.Origin, there, err)
 		}
 	}
-}
-
-// inUnprovenTail reports whether a leaf lies between the last checkpoint of its era and the end of the next era's start.
-// A survivor that led in isolation has other entries there than those that became final. The policy chain does not
-// show that, so the receipt of such a lost leaf still verifies (DESIGN.md, "Simulation").
-func (w *simWorld) inUnprovenTail(v proof.Verified) bool {
-	return slices.ContainsFunc(w.genesis.Eras(), func(e *genesis.SignedEra) bool {
-		last, err := proof.ReadCheckpoint([]byte(e.Checkpoint))
-		return err == nil && last.Origin == v.Checkpoint.Origin && last.Size <= v.Index && v.Index < e.Start.Size
-	})
 }

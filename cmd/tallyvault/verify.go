@@ -86,7 +86,8 @@ type verifiedReceipt struct {
 	Cosigners []string `json:"cosigners,omitempty"`
 	Part      string   `json:"part,omitempty"`
 	Error     string   `json:"error,omitempty"`
-	Lost      string   `json:"lost,omitempty"` // the day of the recovery in which it was lost
+	Lost      string   `json:"lost,omitempty"`     // the day of the recovery in which it was lost
+	Unproven  bool     `json:"unproven,omitempty"` // it may have survived that recovery
 	words     string
 }
 
@@ -228,7 +229,7 @@ func verifyFile(basis *receipt.Verifier, path string, reader words.Describer) ve
 		var p receipt.Proven
 		p, err = basis.Verify(data)
 		if lost, was := errors.AsType[*proof.LostError](err); was {
-			out.Lost, err = time.UnixMilli(lost.Began).UTC().Format(time.DateOnly), nil
+			out.Lost, out.Unproven, err = time.UnixMilli(lost.Began).UTC().Format(time.DateOnly), lost.Unproven, nil
 		}
 		if err != nil {
 			err = nameWrongFile(err, data)
@@ -263,6 +264,9 @@ func printReceiptReport(c *cli.Context, v receiptReport) error {
 		switch {
 		case r.Error != "":
 			err = printf(c, "%s: REFUSED: %s\n", r.File, r.Error)
+		case r.Unproven:
+			err = printf(c, "%s: PERHAPS LOST: leaf %d was final, cosigned by %s, just before the recovery of %s. Download the receipt again from a new node, and compare it.\n",
+				r.File, r.Leaf, strings.Join(r.Cosigners, ", "), r.Lost)
 		case r.Lost != "":
 			err = printf(c, "%s: LOST: leaf %d was final, cosigned by %s, and was lost in the recovery of %s. It does not count any more.\n",
 				r.File, r.Leaf, strings.Join(r.Cosigners, ", "), r.Lost)

@@ -65,6 +65,24 @@ groups:
           who_can_act: "the operators"
           next_step: "tallyvault status"
           runbook: "runbooks/alarms.md#a-hostile-member"
+      - alert: WitnessContradicts
+        expr: "max by (condition) (tallyvault_condition{condition=\"witness_contradicts\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Is there only one history? An outside witness has cosigned a checkpoint that this node's journal does not have."
+          who_can_act: "the admins"
+          next_step: "tallyvault witness list"
+          runbook: "runbooks/witnesses.md#a-witness-has-another-history"
+      - alert: ReceiptsDelayed
+        expr: "max by (condition) (tallyvault_condition{condition=\"receipts_delayed\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Can people get receipts? Fewer outside witnesses cosign than the committee requires, for 5 s."
+          who_can_act: "the admins"
+          next_step: "tallyvault witness list"
+          runbook: "runbooks/witnesses.md#a-witness-does-not-cosign"
       - alert: OneMoreFailureStopsUs
         expr: "max by (condition) (tallyvault_condition{condition=\"one_more_failure_stops_us\"}) > 0"
         keep_firing_for: 1m
@@ -83,6 +101,15 @@ groups:
           who_can_act: "its operator"
           next_step: "tallyvault status"
           runbook: "runbooks/node-down.md"
+      - alert: WitnessSilent
+        expr: "max by (condition) (tallyvault_condition{condition=\"witness_silent\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Do all outside witnesses cosign? An outside witness has not cosigned for 5 s."
+          who_can_act: "the admins"
+          next_step: "tallyvault witness list"
+          runbook: "runbooks/witnesses.md#a-witness-does-not-cosign"
       - alert: Paused
         expr: "max by (condition) (tallyvault_condition{condition=\"paused\"}) > 0"
         keep_firing_for: 1m

@@ -106,6 +106,8 @@ type PolicyVersion struct {
 	// ms. Both are 0 in the era that began with genesis.
 	Era   uint64
 	Began int64
+
+	kept uint64 // in the first version of an era: the size of the last checkpoint before it
 }
 
 // A History is the sequence of policies that a chain has proven, beginning with that of

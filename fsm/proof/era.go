@@ -165,7 +165,8 @@ func (s *EraStep) verify(before PolicyVersion, read func([]byte) (*Era, error)) 
 
 // version returns the first policy of the era.
 func (e *Era) version() PolicyVersion {
-	return PolicyVersion{From: e.Start + 1, Policy: e.Policy, Nodes: e.Nodes, Era: e.Number, Began: e.CreatedAt}
+	last, _ := ReadCheckpoint(e.Checkpoint) // without one, nothing is proven to be kept
+	return PolicyVersion{From: e.Start + 1, Policy: e.Policy, Nodes: e.Nodes, Era: e.Number, Began: e.CreatedAt, kept: last.Size}
 }
 
 // addReceived adds the eras behind the end of the chain.
@@ -183,21 +184,27 @@ type LostError struct {
 	Leaf  uint64
 	Era   uint64 // the era that began without it
 	Began int64  // unix ms
+	// Unproven means that the next era has some leaf in this place, behind the last checkpoint that the
+	// survivors knew. It may be another one. Only a receipt of the new era shows which.
+	Unproven bool
 }
 
 func (e *LostError) Error() string {
+	if e.Unproven {
+		return fmt.Sprintf("leaf %d was final, but may have been lost before era %d", e.Leaf, e.Era)
+	}
 	return fmt.Sprintf("leaf %d was final, but was lost before era %d", e.Leaf, e.Era)
 }
 
-// checkKept returns a LostError if a verified leaf is not in the journal any more.
+// checkKept returns a LostError unless the chain proves that the next era has a verified leaf.
 func (h *History) checkKept(v Verified) error {
 	era, known := h.eraOf(v.Checkpoint.Origin)
 	if !known {
 		return nil
 	}
 	for _, next := range h.versions {
-		if next.Era == era+1 && v.Index+1 >= next.From {
-			return &Error{PartIndex, &LostError{Leaf: v.Index, Era: next.Era, Began: next.Began}}
+		if next.Era == era+1 && v.Index >= next.kept {
+			return &Error{PartIndex, &LostError{Leaf: v.Index, Era: next.Era, Began: next.Began, Unproven: v.Index+1 < next.From}}
 		}
 		if next.Era > era {
 			return nil

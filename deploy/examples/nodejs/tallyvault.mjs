@@ -1003,6 +1003,9 @@ export class History {
   checkKept(index, checkpoint) {
     const era = this.#ended.get(checkpoint.origin);
     if (era && index >= era.start) throw new Lost(PART.index, `leaf ${index} was final, lost in the recovery of ${utc(era.beganMs)}`);
+    if (era && index >= readCheckpoint(era.checkpoint).size) { // the new era may have another leaf there
+      throw new Lost(PART.index, `leaf ${index} was final, perhaps lost in the recovery of ${utc(era.beganMs)}: download its receipt again`);
+    }
   }
 }
 

@@ -1031,6 +1031,8 @@ class History:
         era = self._ended.get(checkpoint.origin)
         if era is not None and index >= era.start:
             raise Lost(INDEX, f"leaf {index} was final, lost in the recovery of {_utc(era.began_ms)}")
+        if era is not None and index >= Checkpoint.read(era.checkpoint).size:  # the new era may have another leaf there
+            raise Lost(INDEX, f"leaf {index} was final, perhaps lost in the recovery of {_utc(era.began_ms)}: download its receipt again")
 
 
 class Committee:
