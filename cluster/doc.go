@@ -55,6 +55,7 @@
 //	firststart.go join.go removal.go         new, joining and replaced nodes,
 //	oldcopy.go                               and old copies of a directory
 //	survivor.go newera.go oldera.go          recovery by new nodes, in a new era
+//	erajoin.go                               nodes that join after a recovery
 //	wire.go calls.go serve.go callrate.go    calls between nodes
 //	peermonitor.go forwardwatch.go           checks on peers and on the leader,
 //	leaderwatch.go uselesscommands.go        on the leader's other work,
@@ -230,7 +231,8 @@
 //
 // Before a node votes, and whenever it has no leader, it reads the policy chains at the API
 // addresses of its peers. If one proves a newer era, the node ends for good (oldera.go). A node
-// that has a leader ignores eras, so stolen recovery sheets do not stop a working committee.
+// that has a leader ignores eras. So stolen sheets of a majority, with one member's address,
+// stop each node only at its next start.
 //
 // # Releases
 //

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -15,7 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/proof"
 )
 
-// eraTimeout limits the search for a newer era. A node that starts votes so much later if a peer is silent.
+// eraTimeout limits the search for a newer era. A silent peer delays the first vote by this time.
 const eraTimeout = time.Second
 
 // An OldNode is the directory of a node whose era ends.
@@ -36,6 +38,8 @@ func ReadOldNode(dir string, e *genesis.SignedEra) (OldNode, error) {
 		return OldNode{}, fmt.Errorf("%s is a node of another cluster", dir)
 	case own.Era == e.ID():
 		return OldNode{}, fmt.Errorf("%s is a node of this very era", dir)
+	case eraNumber(own.Era) > e.Number:
+		return OldNode{}, fmt.Errorf("%s is a node of era %s, which is newer than era %d in the file", dir, own.Era, e.Number)
 	case InUse(dir):
 		return OldNode{}, fmt.Errorf("node %s runs: stop it first", own.Node)
 	}
@@ -44,6 +48,13 @@ func ReadOldNode(dir string, e *genesis.SignedEra) (OldNode, error) {
 		old.Successor = removed.Era
 	}
 	return old, nil
+}
+
+// eraNumber returns the number in the id of an era.
+func eraNumber(id string) uint64 {
+	text, _, _ := strings.Cut(id, "-")
+	number, _ := strconv.ParseUint(text, 10, 64) // the node has written the id itself
+	return number
 }
 
 // Retire stops the node of a directory for good, because new nodes continue in an era.
@@ -112,25 +123,28 @@ func successorIn(steps []proof.Step, g *genesis.Signed, members []fsm.Member) *g
 	if err != nil || len(newest.Eras()) <= len(g.Eras()) {
 		return nil
 	}
+	history, err := g.VerifyChain(steps)
+	if err != nil {
+		return nil
+	}
 	e := newest.Eras()[len(g.Eras())]
 	// An era that follows a rival of g's needs only the sheets of an earlier committee, so it stops no node.
-	if e.Previous != g.Era() || !signedByCurrentSeats(e, members) {
+	if e.Previous != g.Era() || !signedByCurrentSeats(e, history.Versions(), members) {
 		return nil
 	}
 	return e
 }
 
 // signedByCurrentSeats reports whether the seats that sign an era are not outdated. A chain can leave out the last changes of the
-// committee, and the sheets of replaced nodes must not stop it.
-func signedByCurrentSeats(e *genesis.SignedEra, members []fsm.Member) bool {
-	last, _ := proof.ReadCheckpoint([]byte(e.Checkpoint)) // the chain has verified it
+// committee, and the sheets of replaced nodes must not stop it. So the chain must pass through the committee that this node
+// knows, or the sheets must be those of that committee.
+func signedByCurrentSeats(e *genesis.SignedEra, chain []proof.PolicyVersion, members []fsm.Member) bool {
 	var active []proof.PolicyNode
-	upToDate := true
 	for _, m := range members {
 		if m.Standing() == fsm.Active {
 			active = append(active, m.InPolicy(m.Seat))
 		}
-		upToDate = upToDate && (m.Standing() != fsm.Retired || m.Until <= last.Size) && (m.Standing() != fsm.Active || m.From <= last.Size)
 	}
-	return upToDate || proof.CheckRecovery(active, e.RecoverySigners) == nil
+	passes := slices.ContainsFunc(chain, func(v proof.PolicyVersion) bool { return v.Era < e.Number && slices.Equal(v.Nodes, active) })
+	return passes || proof.CheckRecovery(active, e.RecoverySigners) == nil
 }

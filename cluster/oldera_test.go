@@ -14,22 +14,30 @@ func TestSheetsOfReplacedNodesStopNobody(t *testing.T) {
 		return fsm.Member{Node: genesis.Node{Name: string(name), RecoveryKey: [32]byte{name}}, From: from, Until: until}
 	}
 	a, b, c, d := seat('a', 0, fsm.NoEnd), seat('b', 0, fsm.NoEnd), seat('c', 0, 100), seat('d', 100, fsm.NoEnd)
+	policyOf := func(members ...fsm.Member) (v proof.PolicyVersion) {
+		for _, m := range members {
+			v.Nodes = append(v.Nodes, m.InPolicy(m.Seat))
+		}
+		return v
+	}
+	missed := seat('e', 120, fsm.NoEnd)
+	chain := []proof.PolicyVersion{policyOf(a, b, c), policyOf(a, b, d), policyOf(a, d, missed)}
 	for _, test := range []struct {
-		size    uint64
+		changes int // that the chain proves
 		signers []fsm.Member
 		want    bool
 	}{
-		{50, []fsm.Member{a, c}, false},
-		{50, []fsm.Member{a, b}, true},
-		{150, []fsm.Member{a, d}, true},
-		{150, []fsm.Member{a, seat('e', 120, fsm.NoEnd)}, true}, // the chain has proven a change that this node missed
+		{0, []fsm.Member{a, c}, false},
+		{0, []fsm.Member{a, b}, true},
+		{1, []fsm.Member{a, d}, true},
+		{2, []fsm.Member{a, missed}, true},
 	} {
-		e := &genesis.SignedEra{Era: genesis.Era{Checkpoint: string(proof.Assemble(proof.Checkpoint{Origin: "cluster/0", Size: test.size}, "", nil))}}
+		e := &genesis.SignedEra{Era: genesis.Era{Number: 1}}
 		for _, m := range test.signers {
 			e.RecoverySigners = append(e.RecoverySigners, m.RecoverySigner())
 		}
-		if got := signedByCurrentSeats(e, []fsm.Member{a, b, c, d}); got != test.want {
-			t.Errorf("%+v at size %d: %v", e.RecoverySigners, test.size, got)
+		if got := signedByCurrentSeats(e, chain[:test.changes+1], []fsm.Member{a, b, c, d}); got != test.want {
+			t.Errorf("%+v after %d changes: %v", e.RecoverySigners, test.changes, got)
 		}
 	}
 }

@@ -19,7 +19,7 @@ func (n *Node) newGuard() *raftguard.Guard {
 	return raftguard.New(raftguard.Config{
 		Cluster: n.config.Genesis.Cluster, Self: n.self.Name, Key: n.config.NodeKey,
 		MaxCommandBytes: termLen + fsm.MaxEntryBytes, ElectionTimeout: n.config.RaftTimeout, IdleLimit: n.config.idleLimit(),
-		Committee: n.electorate, Term: n.raftTerm, Applied: n.lastApplied, Progress: n.progress, Servers: n.servers,
+		Committee: n.electorate, Term: n.raftTerm, Applied: n.lastApplied, Progress: n.progress, Servers: n.servers, NeedsSnapshot: n.lacksStart,
 		SnapshotFile: func(length int64) (*os.File, error) { return n.consensus.incoming.arrive(length) }, OnRefused: n.refused,
 	})
 }

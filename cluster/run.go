@@ -175,6 +175,7 @@ func (n *Node) background(ctx context.Context, wait *sync.WaitGroup, run *raftRu
 	})
 	begin(n.followConfiguration)
 	begin(n.watchRemoval)
+	begin(n.compactForJoining)
 	begin(n.watchEra)
 	begin(n.auditor.run)
 	begin(n.epochTotals.run)

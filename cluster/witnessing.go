@@ -31,7 +31,7 @@ type Published struct {
 	Note []byte // nil if there is no such checkpoint
 }
 
-// Witnessed returns the newest checkpoint that includes so many leaves and has the cosignatures that the committee
+// Witnessed returns the newest checkpoint that has at least size leaves and the cosignatures that the committee
 // requires. If it requires no outside witness, a checkpoint with their cosignatures is still preferred.
 func (n *Node) Witnessed(size uint64) (Published, error) {
 	view, final := n.View(), n.finality.published.Newest()
@@ -40,12 +40,14 @@ func (n *Node) Witnessed(size uint64) (Published, error) {
 	}
 	named := view.Witnessing()
 	w, _ := n.witnessing.Newest()
-	// A node that replays its log does not know the witnesses yet.
-	current := w.Satisfies(named.Outside) || view.TreeSize() < w.Size
-	if w.Size >= max(1, size) && w.Size <= final.Size && current && n.members.policyAt(w.Size).Hash() == n.members.policyAt(final.Size).Hash() {
-		return Published{w.Checkpoint, w.Note()}, nil
+	replaying := w.Size > 0 && view.TreeSize() < final.Size // the state may not know the witnesses yet
+	required := named.Required > 0 || replaying
+	if w.Size >= max(1, size) && w.Size <= final.Size && (replaying || w.Satisfies(named.Outside)) {
+		if required || n.members.policyAt(w.Size).Hash() == n.members.policyAt(final.Size).Hash() {
+			return Published{w.Checkpoint, w.Note()}, nil
+		}
 	}
-	if named.Required > 0 {
+	if required {
 		return Published{}, ErrNotWitnessed
 	}
 	return Published{final.Checkpoint, final.Note}, nil

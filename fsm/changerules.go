@@ -84,13 +84,12 @@ func (a *apply) removeNodes(b *RemoveNodes) ([]Field, *Refusal) {
 func (s *state) resizeFacts(c Change) []Field {
 	n := len(s.committeeAfter(c))
 	return []Field{
-		number("nodes", uint64(n)), number("needed", uint64(genesis.CosignersFor(n, c.Faulty))), number("faulty", uint64(c.Faulty)),
+		number("nodes", uint64(n)), number("cosigners", uint64(genesis.CosignersFor(n, c.Faulty))), number("faulty", uint64(c.Faulty)),
 		number("change", c.Number),
 	}
 }
 
-// cancelReplacement cancels the pending change, given a node that it lets join, or that leaves
-// without a successor.
+// cancelReplacement cancels the pending change. b.Node must be a joining node, or one that is being removed.
 func (a *apply) cancelReplacement(b *CancelReplacement) ([]Field, *Refusal) {
 	m, known := a.s.memberNamed(b.Node)
 	if !known {
@@ -219,8 +218,11 @@ func (s *state) usedField(n genesis.Node, staying, beside []Member) string {
 	return ""
 }
 
-// keyUsed reports whether a member or principal has or ever had the key.
+// keyUsed reports whether a member or principal has or ever had the key, or an outside witness has it.
 func (s *state) keyUsed(raw [32]byte) bool {
+	if slices.ContainsFunc(s.witnessing.Witnesses, func(w proof.Witness) bool { return w.Key == raw }) {
+		return true
+	}
 	for m := range s.eachMember {
 		if raw == m.SealingKey {
 			return true

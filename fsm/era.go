@@ -101,8 +101,20 @@ func (a *apply) renewAdmins(keys []genesis.AdminKey) {
 // recoveryName stands in receipts where otherwise the name of a principal is.
 const recoveryName = "recovery"
 
-// heldBriefly as state.heldUntil marks the pause of a recovery that the admins may end at once.
+// heldBriefly is the value of state.heldUntil after a recovery without new admin keys. The admins may end that pause at once.
 const heldBriefly = 1
+
+// checkHold refuses a decision about money while the admins' keys are new from a recovery. The owners of the money need that
+// time to notice a recovery that nobody wanted.
+func (s *state) checkHold() *Refusal {
+	if s.heldUntil > heldBriefly && s.clock.height < s.heldUntil {
+		return refuse(Paused, Field{"scope", treasury.ScopeAll}, number("height", s.clock.height), number("until", s.heldUntil))
+	}
+	return nil
+}
+
+// RecoveryPaused reports whether the pause that a recovery began is still in force.
+func (v *View) RecoveryPaused() bool { return v.state.heldUntil > 0 }
 
 // holdOutflows pauses all outflows. Entries behind the start are lost, and with them maybe
 // records of payments. So nobody knows whether an open withdrawal was paid, until somebody

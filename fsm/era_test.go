@@ -299,3 +299,19 @@ func TestErasInRandomHistories(t *testing.T) {
 		}
 	})
 }
+
+// The owner recalled a withdrawal in the lost part, and was paid through another one. After the recovery her money is
+// in the first withdrawal again, and only she could recall it.
+func TestLostPayoutRecallsFailedWithdrawal(t *testing.T) {
+	r := world(t)
+	r.tick()
+	all := uint64(r.balance("payer/city"))
+	first := r.must(r.sign("city", &Withdraw{Amount: amount(all), Payee: "IBAN 1"}))[0].ID
+	r.begin(r.nextEra())
+	r.tick()
+	r.must(r.threshold(&RecordPayout{Withdrawal: first, Reference: "none", Result: "failed"}))
+	r.must(r.threshold(&RecordPayout{Reference: "wire 1", Result: "paid", PaymentTerms: PaymentTerms{"payer/city", amount(all - 1), "IBAN 1"}}))
+	if left, leaving := r.balance("payer/city"), r.balance("leaving"); left != 1 || leaving != 0 || r.m.state.consistent() != nil {
+		t.Errorf("the account has %d, and %d are leaving: %v", left, leaving, r.m.state.consistent())
+	}
+}

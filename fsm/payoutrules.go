@@ -65,6 +65,8 @@ func (a *apply) recordLostPayout(signers []string, row PayoutResult) ([]treasury
 	switch {
 	case a.s.heldUntil == 0:
 		return nil, refuse(InvalidTransition, Field{"current", "no_recovery"}, Field{"allowed", "none"})
+	case a.s.checkHold() != nil:
+		return nil, a.s.checkHold()
 	case row.Result != treasury.Paid.String():
 		return nil, refuse(MalformedPayload, Field{"field", "result"}, Field{"reason", "unsupported"})
 	case !genesis.PlainLines(row.Payee, treasury.MaxPayee):

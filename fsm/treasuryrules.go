@@ -179,8 +179,8 @@ func (a *apply) unpause(b *Unpause) ([]Field, *Refusal) {
 	if len(a.s.alarms) > 0 {
 		return nil, refuse(Paused, Field{"scope", treasury.ScopeAll}, Field{"alarm", a.s.alarms[0]})
 	}
-	if b.Scope == treasury.ScopeAll && a.s.heldUntil > heldBriefly && a.s.clock.height < a.s.heldUntil {
-		return nil, refuse(Paused, Field{"scope", treasury.ScopeAll}, number("height", a.s.clock.height), number("until", a.s.heldUntil))
+	if refusal := a.s.checkHold(); b.Scope == treasury.ScopeAll && refusal != nil {
+		return nil, refusal
 	}
 	if refusal := a.s.book.Unpause(b.Scope); refusal != nil {
 		return nil, fromTreasury(refusal)

@@ -44,6 +44,10 @@ func TestSetWitnesses(t *testing.T) {
 			t.Errorf("%s: %v", name, o.Refusal)
 		}
 	}
+	r.must(r.threshold(&SetWitnesses{Witnesses: []NamedWitness{{proof.CosignerVKey("w", publicOf(testKey("node-d cosigner"))), one.URL}}}))
+	if o := r.send(r.threshold(r.replacement("node-c", newNode("node-d", 9))))[0]; o.Refusal == nil || o.Refusal.Field("field") != "cosigner_key" {
+		t.Errorf("a node with the key of a witness: %v", o.Refusal)
+	}
 	r.must(r.threshold(&SetWitnesses{}))
 	if left := restore(t, r, r.m.View()).View().Witnessing(); len(left.Witnesses) > 0 || left.Required > 0 {
 		t.Errorf("%+v is left", left)

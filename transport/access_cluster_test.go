@@ -209,7 +209,7 @@ func (s *story) routesByRole(t *testing.T, commands map[string]string, paid stri
 		"withdrawals": {"/v1/treasury/withdrawals", "/v1/treasury/withdrawals?limit=1", "/v1/treasury/withdrawals?account=provider/windy"}, "treasury-export": {"/v1/treasury/export"}, "payees": {"/v1/treasury/payees"},
 		"payouts": {"/v1/treasury/payouts?reference=b", "/v1/treasury/payouts?reference=b&limit=1"}, "deposits": both("/v1/treasury/deposits?reference=%s", "bank-city", "bank-town"),
 	}
-	public := []string{"nodes", "conditions", "checkpoint", "policy", "genesis", "asset", "receipt-list", "reader"}
+	public := []string{"nodes", "conditions", "checkpoint", "final-checkpoint", "witnesses", "policy", "genesis", "asset", "receipt-list", "reader"}
 	_, document := s.do(t, http.MethodGet, s.Nodes[0].URL+"/openapi.json", "", nil)
 	for _, methods := range decode[struct {
 		Paths map[string]map[string]struct{ OperationID string }

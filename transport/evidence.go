@@ -52,7 +52,7 @@ func (srv *Server) evidenceRoutes() {
 	srv.raw(huma.Operation{
 		OperationID: "checkpoint", Method: http.MethodGet, Path: "/checkpoint", Tags: []string{"evidence"},
 		Summary:     "The newest checkpoint with all required cosignatures (C2SP signed note)",
-		Description: "If the committee requires outside witnesses, this checkpoint waits for them. It satisfies the text of /v1/policy.",
+		Description: "If the committee requires outside witnesses, this checkpoint waits for them. It satisfies the text of /v1/policy, unless the committee has changed since.",
 		Responses:   srv.responses(http.StatusOK, "the note", text(plainText)),
 	}, srv.checkpoint)
 	srv.raw(huma.Operation{
@@ -208,8 +208,8 @@ func (srv *Server) policy(w http.ResponseWriter, r *http.Request) error {
 	s := srv.stateFor(r.Context())
 	if wantsText(query["format"], r.Header.Get("Accept")) {
 		w.Header().Set("Content-Type", plainText)
-		// The policy that verifies /checkpoint and the proofs below it.
-		_, _ = w.Write(s.PolicyAt(s.finalSize).FormatWith(s.Witnessing().Trust())) // the client may have disconnected
+		// The policy of the newest final checkpoint. A witness needs it after a change, before /checkpoint can follow.
+		_, _ = w.Write(s.PolicyAt(s.finalSize).FormatWith(s.Witnessing().File())) // the client may have disconnected
 		return nil
 	}
 	steps, newest, err := srv.config.Node.PolicyChain()
@@ -222,7 +222,7 @@ func (srv *Server) policy(w http.ResponseWriter, r *http.Request) error {
 		Changes: changesIn(s), Chain: string(proof.FormatChain(steps)), Policy: string(newest.Format()),
 	}
 	if named := s.Witnessing(); named.Required > 0 {
-		chain.Witnesses, chain.WitnessesFrom = string(named.Trust().Format()), api.Uint64(named.Since+1)
+		chain.Witnesses, chain.WitnessesFrom = string(named.File().Format()), api.Uint64(named.Since+1)
 	}
 	return writeJSON(w, chain)
 }

@@ -307,7 +307,7 @@ func (s *story) backup(t *testing.T, hashes []tlog.Hash) {
 func (s *story) access(t *testing.T) {
 	u := s.Nodes[0].URL
 	for _, path := range []string{
-		"/v1/nodes", "/v1/policy", "/v1/genesis", "/checkpoint", "/openapi.json", "/tile/0/000.p/1",
+		"/v1/nodes", "/v1/policy", "/v1/genesis", "/checkpoint", "/v1/checkpoint", "/v1/witnesses", "/openapi.json", "/tile/0/000.p/1",
 	} {
 		if response, text := s.do(t, "GET", u+path, "", nil); response.StatusCode != 200 {
 			t.Errorf("%s: %d %s", path, response.StatusCode, text)

@@ -192,6 +192,9 @@ func (srv *Server) explainWithdrawal(s state, r Reader, name string) (api.Explan
 func (srv *Server) payoutWait(s state, r Reader, name, state, reference string) (w api.Wait, waits bool) {
 	w.Sentence = withdrawalText(state, reference)
 	do := payoutSteps[state]
+	if state == treasury.Unknown.String() && reference == "" {
+		w.Sentence, do = "was open at a recovery, so the record of its payment may be lost", "compare the bank statement: "+recoveryRunbook
+	}
 	if do == "" {
 		return w, false
 	}

@@ -17,6 +17,9 @@ var pauseTexts = map[string]string{
 	treasury.ScopeAll:      "Payments from the treasury, withdrawals and payouts are paused",
 }
 
+// recoveryRunbook has the steps that must precede the end of a recovery's pause.
+const recoveryRunbook = "runbooks/recover-committee.md#compare-the-bank-statement"
+
 // pauses returns the pauses in force. The state knows only the scopes; the newest receipt
 // about a scope names the admin, the time and the reason. Only readers of the treasury's affairs
 // get the name and the reason.
@@ -28,6 +31,9 @@ func (srv *Server) pauses(s state, r Reader) []api.Pause {
 			p.Alarm = s.Alarms()[0]
 			p.Ends = "when the alarm has been resolved, see " + alarmsRunbook
 		} else if b := srv.lastPause(s, scope); b != nil {
+			if scope == treasury.ScopeAll && s.RecoveryPaused() {
+				p.Ends = "after a recovery only when the admins have compared the bank statement, see " + recoveryRunbook
+			}
 			p.Since = b.At
 			if r.readsTreasury(s.View) {
 				p.By, p.Reason = b.By, b.Reason

@@ -53,7 +53,7 @@ type Config struct {
 	// self-signed certificate.
 	TLSCert, TLSKey string
 	// Witness cosigns checkpoints of other logs. It may be nil.
-	Witness *witness.Service
+	Witness *witness.Server
 	Limits  Limits
 	// RateLimits has the limit for the reads of each signer. An empty table limits nothing.
 	RateLimits ratelimit.Table

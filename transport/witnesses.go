@@ -61,11 +61,11 @@ func (srv *Server) witnesses(ctx context.Context, _ *nothing) (api.Witnesses, er
 		}
 		out.Witnesses = append(out.Witnesses, row)
 	}
-	if service := srv.config.Witness; service != nil {
+	if server := srv.config.Witness; server != nil {
 		self, _ := s.MemberNamed(node.Name())
-		out.Service = &api.WitnessService{Key: service.Key(), URL: strings.TrimSuffix(self.APIAddress, "/") + witnessPrefix}
-		for _, l := range service.Logs() {
-			out.Service.Logs = append(out.Service.Logs, api.WitnessedLog{Origin: l.Origin, Size: api.Uint64(l.Size)})
+		out.AsWitness = &api.WitnessRole{Key: server.Key(), URL: strings.TrimSuffix(self.APIAddress, "/") + witnessPrefix}
+		for _, l := range server.Logs() {
+			out.AsWitness.Logs = append(out.AsWitness.Logs, api.WitnessedLog{Origin: l.Origin, Size: api.Uint64(l.Size)})
 		}
 	}
 	return out, nil

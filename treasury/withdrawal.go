@@ -157,14 +157,19 @@ func (b *Book) Recall(l *Ledger, c Clock, by string, id ID, account AccountID) (
 	}
 
 	r := &operation{b: b, l: l, c: c}
-	l.Post(legs)
+	r.recall(w, by, legs)
+	return r.effects, nil
+}
+
+// recall posts the checked legs that return the money of a withdrawal.
+func (r *operation) recall(w *Withdrawal, by string, legs []Leg) {
+	r.l.Post(legs)
 	next := *w
 	next.State = Recalled
 	r.recordWithdrawal(&next, ActRecall, by, legs)
 	if next.Payouts == 0 {
-		b.withdrawals.Delete(string(id[:]))
+		r.b.withdrawals.Delete(string(w.ID[:]))
 	}
-	return r.effects, nil
 }
 
 // Payout records the reference under which the committee pays a withdrawal outside.

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"golang.org/x/mod/sumdb/tlog"
 
@@ -108,7 +109,7 @@ func claim(dir string, g *genesis.Signed) error {
 	switch {
 	case err == nil && own.Hash != g.Hash:
 		return &ForeignError{dir, fmt.Sprintf("is a backup of the cluster %+q, genesis %s", own.Name, own.ShortHash())}
-	case err == nil && (own.Era() == g.Era() || len(own.Eras()) > len(g.Eras())):
+	case err == nil && !slices.ContainsFunc(g.Eras(), func(e *genesis.SignedEra) bool { return e.Previous == own.Era() }): // g adds no era to it
 		return nil
 	case err == nil: // an era without recovery keys is valid only with its file
 		return cosign.WriteFile(filepath.Join(dir, genesisName), g.File())

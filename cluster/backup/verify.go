@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"strings"
@@ -19,7 +20,7 @@ type Report struct {
 	Genesis    *genesis.Signed // that the backup contains; compare its hash with one that you trust
 	Checkpoint proof.Checkpoint
 	Cosigners  []string
-	SignedAt   time.Time // when the last of them signed
+	SignedAt   time.Time // when the first of them signed
 	Leaves     uint64    // in the directory. Those after the checkpoint are not final.
 }
 
@@ -120,14 +121,14 @@ func Complete(dir string, g *genesis.Signed, chain, note []byte) error {
 // Claim makes an empty directory that of a backup, or checks that it is one of this cluster.
 func Claim(dir string, g *genesis.Signed) error { return claim(dir, g) }
 
-// signedAt returns the latest time in the cosignatures of a verified note.
+// signedAt returns the earliest time in the cosignatures of a verified note. Anybody can add a line with a later one.
 func signedAt(note []byte) time.Time {
-	var newest uint64
+	earliest := uint64(math.MaxInt64)
 	_, lines, _ := strings.Cut(string(note), "\n\n")
 	for line := range strings.Lines(lines) {
 		if c, err := proof.ParseCosignature(line); err == nil { // the first line is the log's
-			newest = max(newest, c.Time)
+			earliest = min(earliest, c.Time)
 		}
 	}
-	return time.Unix(int64(newest), 0)
+	return time.Unix(int64(earliest), 0)
 }

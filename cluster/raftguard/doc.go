@@ -40,6 +40,9 @@
 // hostile members together can replace an acknowledged entry that no other node has applied yet: the one as the
 // leader, the other as its witness.
 //
+// Once an era has decided another size, members may differ about k. A candidate with too few pre-votes is then still
+// refused, but reported as hostile only if it has none but its own.
+//
 // # Fields of messages
 //
 // Protocol version 3 of the library leaves some fields unused. They carry the additions:

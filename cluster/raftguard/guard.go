@@ -74,6 +74,8 @@ type Config struct {
 	Progress func() uint64
 	// Servers returns Raft's latest configuration. It returns false while Raft is starting.
 	Servers func() (raft.Configuration, bool)
+	// NeedsSnapshot reports whether this node lacks the state with which the log begins. It may be nil.
+	NeedsSnapshot func() bool
 	// SnapshotFile creates the file for an arriving snapshot of that length, or refuses it.
 	SnapshotFile func(length int64) (*os.File, error)
 	// OnRefused reports a message that the guard did not pass on. Only a [Misconduct] shows that its sender is

@@ -220,6 +220,9 @@ func (t *Transport) adaptEntries(from string, message *raft.RPC, m *raft.AppendE
 		m.Entries, m.LeaderCommitIndex = nil, 0
 		return nil
 	}
+	if m.PrevLogEntry == 0 && g.NeedsSnapshot != nil && g.NeedsSnapshot() {
+		return errors.New("it sends the log from its first entry on, and this node needs a snapshot")
+	}
 	probe, skipped := isProbe(m), g.skipDeleted(m)
 	waits := g.checkContent(m)
 	if waits != nil && !errors.Is(waits, errUndecided) {

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// roundEvery is the least time between two checkpoints that a node sends to a witness.
+	// roundEvery is the usual time between two checkpoints that a node sends to a witness.
 	roundEvery = time.Second
 	// answerFor limits the requests for one cosignature.
 	answerFor = 5 * time.Second
@@ -32,7 +32,7 @@ const (
 type CollectorConfig struct {
 	Path      string // file for the newest witnessed checkpoint
 	Client    *http.Client
-	Clock     func() time.Time // for the times in a Status
+	Clock     func() time.Time // the node's clock
 	Log       *slog.Logger
 	Final     *cosign.Publication
 	Named     func() proof.Outside // the witnesses that the committee has named
@@ -49,7 +49,7 @@ type Collector struct {
 	mu        sync.Mutex
 	witnessed Witnessed
 	changed   chan struct{} // closed and replaced when witnessed changes
-	records   map[proof.Witness]*record
+	progress  map[proof.Witness]*progress
 }
 
 // Status is what a node knows about one witness.
@@ -61,9 +61,10 @@ type Status struct {
 	Since   time.Time // when the failures began
 }
 
-// A record is the collector's state for one witness.
-type record struct {
+// progress is the collector's state for one witness.
+type progress struct {
 	Status
+	has   uint64 // the size that it probably has
 	busy  bool
 	retry time.Time
 }
@@ -71,7 +72,7 @@ type record struct {
 // OpenCollector reads the checkpoint of an earlier run. Its cosignatures were verified then, and a damaged file only
 // delays receipts until the witnesses answer.
 func OpenCollector(config CollectorConfig) (*Collector, error) {
-	c := &Collector{config: config, changed: make(chan struct{}), records: map[proof.Witness]*record{}}
+	c := &Collector{config: config, changed: make(chan struct{}), progress: map[proof.Witness]*progress{}}
 	data, err := os.ReadFile(config.Path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("read the newest witnessed checkpoint: %w", err)
@@ -96,7 +97,7 @@ func (c *Collector) Statuses() []Status {
 	var out []Status
 	for _, w := range named.Witnesses {
 		status := Status{Witness: w}
-		if r, known := c.records[w]; known {
+		if r, known := c.progress[w]; known {
 			status = r.Status
 		}
 		out = append(out, status)
@@ -128,8 +129,8 @@ func (c *Collector) Run(ctx context.Context) {
 		if len(named.Witnesses) > 0 && final.Note != nil {
 			wait = roundEvery
 			if final.Size > round.Size && (open == 0 || round.Satisfies(named)) {
-				if wait -= time.Since(began); wait <= 0 {
-					round, open, began, wait = &Witnessed{Checkpoint: final.Checkpoint}, 0, time.Now(), roundEvery
+				if wait = c.untilRound(began); wait <= 0 {
+					round, open, began, wait = &Witnessed{Checkpoint: final.Checkpoint}, 0, c.config.Clock(), roundEvery
 				}
 			}
 			if final.Size == round.Size {
@@ -147,9 +148,21 @@ func (c *Collector) Run(ctx context.Context) {
 			if a.round == round {
 				open--
 			}
-			c.note(a)
+			if c.record(a) {
+				began = time.Time{}
+			}
 		}
 	}
+}
+
+// untilRound returns the time until the round after one that began then. Under load, rounds begin at whole seconds. So all
+// nodes send the same checkpoint, and a distant one has a second before the others move the witness on.
+func (c *Collector) untilRound(began time.Time) time.Duration {
+	wait := began.Truncate(roundEvery).Add(roundEvery).Sub(c.config.Clock())
+	if wait > roundEvery { // the clock was set back
+		return 0
+	}
+	return wait
 }
 
 // ask starts a submission to each witness whose cosignature is missing, unless it is busy or has just failed. It
@@ -158,16 +171,16 @@ func (c *Collector) ask(ctx context.Context, asking *sync.WaitGroup, round *Witn
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, w := range named.Witnesses {
-		if c.records[w] == nil {
-			c.records[w] = &record{Status: Status{Witness: w}}
+		if c.progress[w] == nil {
+			c.progress[w] = &progress{Status: Status{Witness: w}}
 		}
-		r := c.records[w]
-		if r.busy || round.signedBy(w) || time.Now().Before(r.retry) {
+		r := c.progress[w]
+		if r.busy || round.signedBy(w) || r.has > round.Size || time.Now().Before(r.retry) {
 			continue
 		}
 		r.busy = true
 		started++
-		s, old := submission{c.config.Client, w, round.Checkpoint, round.final, c.config.ProveTree}, r.Size
+		s, old := submission{c.config.Client, w, round.Checkpoint, round.final, c.config.ProveTree}, r.has
 		asking.Go(func() {
 			limited, cancel := context.WithTimeout(ctx, answerFor)
 			defer cancel()
@@ -181,24 +194,32 @@ func (c *Collector) ask(ctx context.Context, asking *sync.WaitGroup, round *Witn
 	return started
 }
 
-// note records an answer. The pause before the next attempt grows with the length of a failure. The conditions
-// report failures, since a single one is usual: another node may be a checkpoint ahead.
-func (c *Collector) note(a answer) {
-	now := c.config.Clock()
+// record records an answer. The pause before the next attempt grows with the length of a failure.
+//
+// It reports whether another node has brought the witness to a newer checkpoint that this node has too. The next round
+// must then begin at once, or a node that is far from the witness would always be overtaken.
+func (c *Collector) record(a answer) (overtaken bool) {
+	now, final := c.config.Clock(), c.config.Final.Newest().Size
 	c.mu.Lock()
-	r := c.records[a.witness]
+	r := c.progress[a.witness]
 	r.busy = false
 	if r.Failure == nil {
 		r.Since = now
 	}
-	if r.Failure = a.err; a.err == nil {
-		r.Size, r.At = a.round.Size, now
+	r.Failure = a.err
+	refusal, refused := errors.AsType[*Refusal](a.err)
+	switch overtaken = refused && refusal.Size > a.round.Size && refusal.Size <= final; {
+	case a.err == nil:
+		r.Size, r.At, r.has = a.round.Size, now, a.round.Size
 		a.round.cosignatures = append(a.round.cosignatures, a.cosignature)
-	} else {
+	case overtaken:
+		r.has = refusal.Size
+	default:
 		r.retry = time.Now().Add(min(max(now.Sub(r.Since)/2, roundEvery/2), longestPause))
 	}
 	c.mu.Unlock()
 	c.promote(*a.round, c.config.Named())
+	return overtaken
 }
 
 // promote publishes a round if enough witnesses have cosigned it, and it has something new.

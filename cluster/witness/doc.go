@@ -23,12 +23,12 @@
 // # Collecting cosignatures
 //
 // Each node runs a [Collector] of its own, so no leader can withhold cosignatures. It sends final
-// checkpoints only, at most one a second. A witness cosigns the same checkpoint again for the next node. A witness that
+// checkpoints only, usually one a second. A witness cosigns the same checkpoint again for the next node. A witness that
 // hangs delays no other one.
 //
 // # Being a witness
 //
-// A [Service] witnesses the logs that its operator has named in policy files. It demands the whole policy, not
+// A [Server] witnesses the logs that its operator has named in policy files. It demands the whole policy, not
 // only the log's signature. Every node of a committee has the log key, and could otherwise lead the witness into a
 // history of its own.
 package witness

@@ -77,17 +77,17 @@ func (h history) request(old, size uint64) string {
 	return string(r.format())
 }
 
-func openService(t testing.TB, dir, name string) *Service {
+func openServer(t testing.TB, dir, name string) *Server {
 	t.Helper()
-	s, err := OpenService(ServiceConfig{Dir: dir, Name: name, Key: keyOf(name), Clock: time.Now, Policies: []proof.Trust{committee().Trust()}})
+	s, err := OpenServer(ServerConfig{Dir: dir, Name: name, Key: keyOf(name), Clock: time.Now, Policies: []proof.PolicyFile{committee().File()}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	return s
 }
 
-// The service cosigns one history, also if it starts again before each request.
-func TestService(t *testing.T) {
+// The server cosigns one history, also if it starts again before each request.
+func TestServer(t *testing.T) {
 	dir, one, other := t.TempDir(), newHistory(1_000), newHistory(15)
 	withoutNode, _, _ := strings.Cut(one.request(20, 30), "— node")
 	for _, c := range []struct {
@@ -109,7 +109,7 @@ func TestService(t *testing.T) {
 		{"nothing", "", 400},
 		{"the first history again", one.request(20, 30), 200},
 	} {
-		line, err := openService(t, dir, "w").AddCheckpoint([]byte(c.body))
+		line, err := openServer(t, dir, "w").AddCheckpoint([]byte(c.body))
 		status := http.StatusOK
 		if refusal, refused := errors.AsType[*Refusal](err); refused {
 			status = refusal.Status
@@ -120,18 +120,18 @@ func TestService(t *testing.T) {
 	}
 }
 
-func TestServiceRefusesToStart(t *testing.T) {
-	dir, policy := t.TempDir(), committee().Trust()
-	s := openService(t, dir, "w")
+func TestServerRefusesToStart(t *testing.T) {
+	dir, policy := t.TempDir(), committee().File()
+	s := openServer(t, dir, "w")
 	if err := os.WriteFile(s.logs[origin].path, []byte("damaged"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for want, config := range map[string]ServiceConfig{
-		"could cosign a second history": {Dir: dir, Name: "w", Policies: []proof.Trust{policy}},
-		"own journal":                   {Dir: t.TempDir(), Name: "cluster/node", Policies: []proof.Trust{policy}},
-		"two policies":                  {Dir: t.TempDir(), Name: "w", Policies: []proof.Trust{policy, policy}},
+	for want, config := range map[string]ServerConfig{
+		"could cosign a second history": {Dir: dir, Name: "w", Policies: []proof.PolicyFile{policy}},
+		"own journal":                   {Dir: t.TempDir(), Name: "cluster/node", Policies: []proof.PolicyFile{policy}},
+		"two policies":                  {Dir: t.TempDir(), Name: "w", Policies: []proof.PolicyFile{policy, policy}},
 	} {
-		if _, err := OpenService(config); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := OpenServer(config); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}
@@ -153,15 +153,15 @@ func FuzzParseRequest(f *testing.F) {
 // A network has witnesses in memory.
 type network struct {
 	mu       sync.Mutex
-	services map[string]*Service
+	servers  map[string]*Server
 	delays   map[string]time.Duration
 	requests int
 }
 
 func newNetwork(t *testing.T, delays map[string]time.Duration) *network {
-	n := &network{services: map[string]*Service{}, delays: delays}
+	n := &network{servers: map[string]*Server{}, delays: delays}
 	for name := range delays {
-		n.services[name] = openService(t, t.TempDir(), name)
+		n.servers[name] = openServer(t, t.TempDir(), name)
 	}
 	return n
 }
@@ -169,7 +169,7 @@ func newNetwork(t *testing.T, delays map[string]time.Duration) *network {
 func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
 	n.mu.Lock()
 	n.requests++
-	service, delay := n.services[r.URL.Host], n.delays[r.URL.Host]
+	server, delay := n.servers[r.URL.Host], n.delays[r.URL.Host]
 	n.mu.Unlock()
 	select {
 	case <-time.After(delay):
@@ -178,7 +178,7 @@ func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	body, _ := io.ReadAll(r.Body)
 	w := httptest.NewRecorder()
-	line, err := service.AddCheckpoint(body)
+	line, err := server.AddCheckpoint(body)
 	if refusal, refused := errors.AsType[*Refusal](err); refused {
 		w.WriteHeader(refusal.Status)
 		line = fmt.Sprintln(refusal.Size)
@@ -187,13 +187,25 @@ func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.Result(), nil
 }
 
+// A distant network is one from which each way takes some time.
+type distant struct {
+	*network
+	way time.Duration
+}
+
+func (d distant) RoundTrip(r *http.Request) (*http.Response, error) {
+	<-time.After(d.way)
+	defer func() { <-time.After(d.way) }()
+	return d.network.RoundTrip(r)
+}
+
 // A node has a collector, and checkpoints for it.
 type node struct {
 	*Collector
 	history history
 }
 
-func (n *network) start(t *testing.T, h history, required int, names ...string) node {
+func start(t *testing.T, n http.RoundTripper, h history, required int, names ...string) node {
 	t.Helper()
 	named, dir := proof.Outside{Required: required}, t.TempDir()
 	for _, name := range names {
@@ -233,7 +245,7 @@ func publish(t *testing.T, size uint64, then time.Duration, nodes ...node) {
 func (n node) witnessedSize(t *testing.T) uint64 {
 	t.Helper()
 	w, _ := n.Newest()
-	policy, err := proof.ParsePolicy(committee().FormatWith(n.config.Named().Trust()))
+	policy, err := proof.ParsePolicy(committee().FormatWith(n.config.Named().File()))
 	if err == nil && w.Size > 0 {
 		_, _, err = policy.VerifyCheckpoint(w.Note())
 	}
@@ -243,20 +255,20 @@ func (n node) witnessedSize(t *testing.T) uint64 {
 	return w.Size
 }
 
-// Three nodes share witnesses of different speeds while two checkpoints a second become final. One witness hangs.
+// Seven nodes at different distances share witnesses of different speeds while two checkpoints a second become final. One witness hangs.
 func TestCollectUnderLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		net := newNetwork(t, map[string]time.Duration{"near": 10 * time.Millisecond, "far": 150 * time.Millisecond, "hung": time.Hour})
+		net := newNetwork(t, map[string]time.Duration{"near": 10 * time.Millisecond, "far": 50 * time.Millisecond, "hung": time.Hour})
 		h := newHistory(0)
 		var nodes []node
-		for range 3 {
-			nodes = append(nodes, net.start(t, h, 2, "near", "far", "hung"))
+		for i := range 7 {
+			nodes = append(nodes, start(t, distant{net, time.Duration(i) * 30 * time.Millisecond}, h, 2, "near", "far", "hung"))
 			publish(t, 1, 370*time.Millisecond, nodes...)
 		}
 		for size := uint64(2); size <= 120; size++ {
 			publish(t, size, 500*time.Millisecond, nodes...)
 			for i, n := range nodes {
-				if behind := size - n.witnessedSize(t); behind > 16 {
+				if behind := size - n.witnessedSize(t); behind > 10 {
 					t.Fatalf("node %d is %d checkpoints behind %d", i, behind, size)
 				}
 			}
@@ -269,7 +281,7 @@ func TestCollectUnderLoad(t *testing.T) {
 		}
 		net.mu.Lock()
 		defer net.mu.Unlock()
-		if most := 3 * 3 * 2 * 60; net.requests > most {
+		if most := 7 * 3 * 2 * 60; net.requests > most {
 			t.Errorf("%d requests in a minute, want at most two a second from each node to each witness", net.requests)
 		}
 	})
@@ -279,7 +291,7 @@ func TestCollectUnderLoad(t *testing.T) {
 func TestWitnessComesBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := newNetwork(t, map[string]time.Duration{"w": 0})
-		n := net.start(t, newHistory(0), 1, "w")
+		n := start(t, net, newHistory(0), 1, "w")
 		publish(t, 10, time.Second, n)
 		for _, c := range []struct {
 			delay time.Duration
@@ -306,8 +318,8 @@ func TestWitnessComesBack(t *testing.T) {
 func TestSecondHistoryIsNotWitnessed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := newNetwork(t, map[string]time.Duration{"w": 0})
-		publish(t, 20, time.Second, net.start(t, newHistory(1_000), 1, "w"))
-		second := net.start(t, newHistory(15), 1, "w")
+		publish(t, 20, time.Second, start(t, net, newHistory(1_000), 1, "w"))
+		second := start(t, net, newHistory(15), 1, "w")
 		for _, c := range []struct {
 			size   uint64
 			status int

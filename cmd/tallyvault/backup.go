@@ -18,7 +18,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/fsm/proof"
-	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -118,17 +117,12 @@ func openBackupSource(c *cli.Context, g *genesis.Signed) (source backup.Source, 
 		s, done, err := openStoppedNode(c.String("journal"), g)
 		return s, func() error { return nil }, done, err
 	}
-	ctx, node, done, err := connect(c)
+	_, node, done, err := connect(c)
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	var chain api.PolicyChain
-	if err := node.Get(ctx, "/v1/policy", nil, &chain); err != nil {
-		done()
-		return nil, nil, nil, fmt.Errorf("fetching the policy chain: %w", err)
-	}
 	// --timeout limits each request. A first backup takes hours.
-	j, err := node.Journal(c.Context, c.Duration("timeout"))
+	j, chain, err := node.NewestJournal(c.Context, c.Duration("timeout"))
 	if err != nil {
 		done()
 		return nil, nil, nil, err
@@ -138,7 +132,7 @@ func openBackupSource(c *cli.Context, g *genesis.Signed) (source backup.Source, 
 		defer cancel()
 		return node.ReportBackup(ctx)
 	}
-	return runningNode{j, []byte(chain.Chain)}, report, done, nil
+	return runningNode{j, []byte(chain)}, report, done, nil
 }
 
 // A runningNode is a journal that is read over the API.
@@ -230,6 +224,9 @@ func backupVerify(c *cli.Context) error {
 	out := verifiedBackup{r.Genesis.ShortHash(), r.Leaves, r.Checkpoint.Size, r.SignedAt.UnixMilli(), r.Cosigners, nil}
 	text := fmt.Sprintf("The backup is complete and unchanged: %s, cosigned by %s on %s.\nIt belongs to the cluster %+q with the genesis %s.\n",
 		phrase.Count(r.Checkpoint.Size, "record"), strings.Join(r.Cosigners, ", "), words.Time(r.SignedAt.UnixMilli()), r.Genesis.Name, out.Genesis)
+	for _, e := range r.Genesis.Eras() {
+		text += fmt.Sprintf("Its genesis file also has era %d with the short hash %s.\n", e.Number, e.ShortHash())
+	}
 	clean := true
 	if c.Bool("full") {
 		report, err := auditBackup(c, dir, r.Genesis)

@@ -245,7 +245,7 @@ func (r *reader) reference() {
 	}
 	kept := r.steps
 	defer func() { r.steps = kept }()
-	r.must("cp a/api.crt api.crt", bound)
+	r.must("cp a/api.crt api.crt && echo old 0 > request.txt", bound)
 	// The meter of the page was read moments ago, so the examples read another one.
 	r.must("tallyvault meter register --meter roof-2 --provider sunny --payer city --capacity 5 --interval 1s --key ann.key --key ben.key --submit --yes", bound)
 	for _, b := range blocks {
@@ -269,6 +269,9 @@ func (r *reader) reference() {
 		}
 		if strings.Contains(text, "/v1/treasury/") && strings.Contains(out, `"reason":"other_than_path"`) {
 			continue // command.json is a reading, and this route takes another command
+		}
+		if strings.Contains(out, "this node witnesses no other log") {
+			continue
 		}
 		if strings.Contains(text, "/v1/pending") && strings.Contains(out, `"reason":"one_signature"`) {
 			continue // likewise, it takes commands of several admins

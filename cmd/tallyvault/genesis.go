@@ -207,10 +207,11 @@ func genesisVerify(c *cli.Context) error {
 	if err := requireArguments(c, 1, 1); err != nil {
 		return err
 	}
-	s, err := readGenesisFile(c.Args().First())
+	inForce, err := readGenesisFile(c.Args().First())
 	if err != nil {
 		return err
 	}
+	s := inForce.Founding()
 	if err := founding.CheckRules(s); err != nil {
 		return err
 	}
@@ -223,7 +224,18 @@ func genesisVerify(c *cli.Context) error {
 	} else {
 		err = printf(c, "%s%s", s.Summary(), founding.Advice(s))
 	}
-	return errors.Join(err, checkSignatures(list, c.Bool("complete")))
+	return errors.Join(err, checkSignatures(list, c.Bool("complete")), checkEras(c, inForce))
+}
+
+// checkEras checks the signatures of the eras that "genesis follow" has added to a file.
+func checkEras(c *cli.Context, s *genesis.Signed) error {
+	for _, e := range s.Eras() {
+		if err := e.CheckSigned(); err != nil {
+			return fmt.Errorf("era %d in the file: %w", e.Number, err)
+		}
+		printMessage(c, "The file also has era %d, short hash %s: after a recovery, other nodes continued.\n", e.Number, e.ShortHash())
+	}
+	return nil
 }
 
 func checkSignatures(list []founding.Signature, complete bool) error {

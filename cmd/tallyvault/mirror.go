@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -69,10 +70,11 @@ func writeMirror(c *cli.Context) error {
 	}
 	progress := newProgress(c)
 	m := &mirror.Mirror{Dir: c.Args().First(), Entries: c.Bool("entries"), Source: journal, Note: journal.Checkpoint(), Progress: progress.show}
-	if m.Chain, err = node.GetBytes(ctx, "/v1/policy", nil); err != nil {
+	var chain api.PolicyChain
+	if err := node.Get(ctx, "/v1/policy", nil, &chain); err != nil {
 		return fmt.Errorf("fetching the policy chain: %w", err)
 	}
-	cosigners, err := verifyMirrored(m, g)
+	cosigners, err := verifyMirrored(m, g, chain)
 	if err != nil {
 		return fmt.Errorf("verifying the checkpoint: %w", err)
 	}
@@ -84,10 +86,9 @@ func writeMirror(c *cli.Context) error {
 	return printMirror(c, writtenMirror{m.Dir, m.Entries, m.Checkpoint.Size, m.Checkpoint.Size - before, cosigners})
 }
 
-// verifyMirrored verifies the note of a mirror, and adds its checkpoint and its policy.
-func verifyMirrored(m *mirror.Mirror, g *genesis.Signed) (cosigners []string, err error) {
-	var chain api.PolicyChain
-	if err := errors.Join(g.CheckSigned(), json.Unmarshal(m.Chain, &chain)); err != nil {
+// verifyMirrored verifies the note of a mirror, and adds its checkpoint, its policy, and the verified part of the chain.
+func verifyMirrored(m *mirror.Mirror, g *genesis.Signed, chain api.PolicyChain) (cosigners []string, err error) {
+	if err := g.CheckSigned(); err != nil {
 		return nil, err
 	}
 	history, err := chain.History(g)
@@ -102,6 +103,10 @@ func verifyMirrored(m *mirror.Mirror, g *genesis.Signed) (cosigners []string, er
 		return nil, err
 	}
 	_, witnesses, err := outside.VerifyCheckpoint(m.Note)
+	if err != nil {
+		return nil, err
+	}
+	m.Chain, err = json.Marshal(api.PolicyChain{Genesis: g.Envelope.JSON(), Hash: hex.EncodeToString(g.Hash[:]), Changes: []api.PolicyChange{}, Chain: chain.Chain})
 	m.Policy = history.In(m.Checkpoint.Origin)(m.Checkpoint.Size).FormatWith(outside)
 	return append(cosigners, witnesses...), err
 }
@@ -121,7 +126,7 @@ func printMirror(c *cli.Context, m writtenMirror) error {
 	if m.Private {
 		printMessage(c, "This copy is PRIVATE: it contains everybody's readings and payees. Do not put it on a public web server.\n")
 	} else {
-		printMessage(c, "The copy has only hashes and public keys. Any web server can host it.\n")
+		printMessage(c, "The copy has hashes, public keys and the genesis with its names, as nodes show them to everybody. Any web server can host it.\n")
 	}
 	if c.Bool("json") {
 		return printJSON(c, m)

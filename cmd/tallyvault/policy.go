@@ -7,6 +7,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -34,10 +35,10 @@ If the committee requires outside witnesses, the policy names them too. The chai
 prove them. Save them once, compare their keys with their operators, and give the file to
 "receipt verify --witnesses":
 
-   tallyvault policy get --witnesses --genesis genesis.json --out witnesses`,
+   tallyvault policy get --only-witnesses --genesis genesis.json --out witnesses`,
 		Flags: append([]cli.Flag{
 			&cli.BoolFlag{Name: "chain", Usage: "download the chain of policies since the genesis, as JSON"},
-			&cli.BoolFlag{Name: "witnesses", Usage: "download only the outside witnesses that the committee requires"}, outFlag("the policy"),
+			&cli.BoolFlag{Name: "only-witnesses", Usage: "download only the outside witnesses that the committee requires"}, outFlag("the policy"),
 		}, clusterFlags()...),
 		Action: policyGet,
 	}
@@ -47,8 +48,8 @@ func policyGet(c *cli.Context) error {
 	if err := requireArguments(c, 0, 0); err != nil {
 		return err
 	}
-	if c.Bool("chain") && c.Bool("witnesses") {
-		return usage("give --chain or --witnesses, not both: they are two files")
+	if c.Bool("chain") && c.Bool("only-witnesses") {
+		return usage("give --chain or --only-witnesses, not both: they are two files")
 	}
 	ctx, node, done, err := connect(c)
 	if err != nil {
@@ -59,8 +60,10 @@ func policyGet(c *cli.Context) error {
 	switch {
 	case c.Bool("chain"):
 		text, err = node.GetBytes(ctx, "/v1/policy", nil)
-	case c.Bool("witnesses"):
-		text, err = requiredWitnesses(ctx, node)
+	case c.Bool("only-witnesses"):
+		text, err = requiredWitnesses(ctx, c, node)
+	case c.IsSet("genesis"):
+		text, err = provenPolicy(ctx, c, node)
 	default:
 		text, err = node.Policy(ctx)
 	}
@@ -70,13 +73,38 @@ func policyGet(c *cli.Context) error {
 	return writeOutput(c, text)
 }
 
-func requiredWitnesses(ctx context.Context, node *client.Client) ([]byte, error) {
-	var chain api.PolicyChain
-	if err := node.Get(ctx, "/v1/policy", nil, &chain); err != nil {
+// provenPolicy returns the policy of the committee that follows from the genesis, with the witnesses that the node names.
+func provenPolicy(ctx context.Context, c *cli.Context, node *client.Client) ([]byte, error) {
+	g, err := readGenesis(c)
+	if err != nil {
 		return nil, err
 	}
-	if chain.Witnesses == "" {
-		return nil, withAdvice(errors.New("the committee requires no outside witness"), "The admins name them with tallyvault witness set --required.")
+	chain, outside, err := fetchWitnesses(ctx, c, node)
+	if err != nil {
+		return nil, err
 	}
-	return []byte(chain.Witnesses), nil
+	history, err := chain.History(g)
+	if err != nil {
+		return nil, err
+	}
+	return history.Newest().Policy.FormatWith(outside), nil
+}
+
+func requiredWitnesses(ctx context.Context, c *cli.Context, node *client.Client) ([]byte, error) {
+	_, outside, err := fetchWitnesses(ctx, c, node)
+	if err == nil && outside.Quorum == proof.NoQuorum {
+		err = withAdvice(errors.New("the node says that the committee requires no outside witness"), "The admins name them with tallyvault witness set --required.")
+	}
+	return outside.Format(), err
+}
+
+// fetchWitnesses returns the policy chain and the witnesses beside it. Nothing proves these, so the reader must compare them.
+func fetchWitnesses(ctx context.Context, c *cli.Context, node *client.Client) (chain api.PolicyChain, outside proof.PolicyFile, err error) {
+	if err := node.Get(ctx, "/v1/policy", nil, &chain); err != nil {
+		return chain, outside, err
+	}
+	if outside, err = chain.Outside(); err == nil && outside.Quorum != proof.NoQuorum {
+		printMessage(c, "Outside the committee, a receipt needs %s.\nThis is the word of one node: compare the number with an admin, and the keys with their operators.\n", outside.Words())
+	}
+	return chain, outside, err
 }

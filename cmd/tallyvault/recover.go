@@ -16,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 )
 
@@ -36,6 +37,9 @@ all steps in order:
 	}
 }
 
+// ownGenesis ends the help for --genesis.
+const ownGenesis = " of your own, never one that came with the start"
+
 func startFlag() cli.Flag {
 	return &cli.StringFlag{Name: "start", Usage: "directory `DIR` that \"recover start\" made"}
 }
@@ -53,7 +57,7 @@ whose recovery sheets you have: a majority of the old committee must sign.
 
 An admin who lost her key gets a new one: tallyvault key new --genesis FILE, and --admin.`,
 		Flags: []cli.Flag{
-			startFlag(),
+			startFlag(), genesisFlag(ownGenesis),
 			&cli.StringSliceFlag{Name: "node", Usage: "node `FILE` (node.json) of a new node, repeatable"},
 			&cli.StringSliceFlag{Name: "seat", Usage: "`NAME` of an old node whose recovery sheet signs, repeatable"},
 			&cli.StringFlag{Name: "reason", Usage: "what happened, as `TEXT`"},
@@ -72,11 +76,11 @@ func recoverPlan(c *cli.Context) error {
 	if err := requireFlags(c, "start", "node", "reason"); err != nil {
 		return err
 	}
-	start, err := openStart(c.String("start"))
+	start, err := openOwnStart(c)
 	if err != nil {
 		return err
 	}
-	view, err := start.rerun(c, start.genesis)
+	view, err := start.rerun(c)
 	if err != nil {
 		return err
 	}
@@ -96,13 +100,8 @@ func recoverPlan(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	printMessage(c, "%s\nNext: every new operator and every owner of a recovery sheet runs tallyvault recover sign.\n", eraSummary(signed, view))
+	printMessage(c, "%s\nNext: every new operator and every owner of a recovery sheet runs tallyvault recover sign.\n", start.summary(signed))
 	return writeOutput(c, append(signed.Envelope.JSON(), '\n'))
-}
-
-// eraSummary describes an era together with the time at which its start ends.
-func eraSummary(e *genesis.SignedEra, start *fsm.View) string {
-	return fmt.Sprintf("%s\nThe start ends on %s. All later records are lost, even final ones.\n", e.Summary(), words.Time(start.Now()))
 }
 
 // addSigners adds the new nodes, the old seats and the new keys of admins.
@@ -141,28 +140,66 @@ func addSigners(c *cli.Context, e *genesis.Era, view *fsm.View) error {
 // A startDir is a directory that recover start made.
 type startDir struct {
 	cluster.Start
-	genesis *genesis.Signed
+	genesis *genesis.Signed // the operator's
+	final   uint64          // size of its checkpoint
+	finalAt int64           // the committee's time there, once the start was applied
 }
 
-func openStart(dir string) (startDir, error) {
+// openOwnStart opens the directory in --start, which must follow from the genesis in --genesis.
+func openOwnStart(c *cli.Context) (*startDir, error) {
+	if err := requireFlags(c, "genesis"); err != nil {
+		return nil, err
+	}
+	g, err := readGenesis(c)
+	if err != nil {
+		return nil, err
+	}
+	return openStart(c.String("start"), g)
+}
+
+// openStart opens a start that must follow from the operator's genesis. Its own genesis file does not count: the person who
+// made the start could have added an era that no recovery sheet has signed.
+func openStart(dir string, g *genesis.Signed) (*startDir, error) {
 	content, err := backup.Load(dir)
-	return startDir{cluster.Start{Journal: backup.Journal(dir), Checkpoint: content.Checkpoint, Chain: content.PolicyChain}, content.Genesis}, err
+	if err != nil {
+		return nil, err
+	}
+	if err := content.CheckAgainst(g); err != nil {
+		return nil, withAdvice(fmt.Errorf("the start in %s %w", dir, err), "Do not sign or use it, and do not take a genesis file from the person who made it.")
+	}
+	start := cluster.Start{Journal: backup.Journal(dir), Checkpoint: content.Checkpoint, Chain: content.PolicyChain}
+	return &startDir{Start: start, genesis: g, final: content.Verified.Size}, nil
 }
 
 // rerun applies the whole start again, and returns the state at its end.
-func (s startDir) rerun(c *cli.Context, g *genesis.Signed) (*fsm.View, error) {
-	machine, err := s.machine(c, g)
+func (s *startDir) rerun(c *cli.Context) (*fsm.View, error) {
+	machine, err := s.machine(c, s.genesis)
 	if err != nil {
 		return nil, err
 	}
 	return machine.View(), nil
 }
 
-func (s startDir) machine(c *cli.Context, g *genesis.Signed) (*fsm.Machine, error) {
+func (s *startDir) machine(c *cli.Context, g *genesis.Signed) (*fsm.Machine, error) {
 	progress := newProgress(c)
 	defer progress.end()
-	machine, _, err := s.Rerun(c.Context, g, progress.show, func(*fsm.Result) error { return nil })
+	machine, _, err := s.Rerun(c.Context, g, progress.show, func(r *fsm.Result) error {
+		if r.FirstLeaf < s.final {
+			s.finalAt = max(s.finalAt, r.Now)
+		}
+		return nil
+	})
 	return machine, err
+}
+
+// summary describes an era, and how much of its start is proven. The start must have been applied.
+func (s *startDir) summary(e *genesis.SignedEra) string {
+	text := fmt.Sprintf("%s\nThe committee has cosigned the start up to %s.", e.Summary(), words.Time(s.finalAt))
+	if e.Start.Size > s.final {
+		text += fmt.Sprintf("\nThe last %s have no cosignatures. They rest on the word of the person who made the start from a node's log.\n"+
+			"If the time above is not just before the accident, or the start is from a backup, do not sign.", phrase.Count(e.Start.Size-s.final, "record"))
+	}
+	return text + " All later records are lost, even final ones.\n"
 }
 
 func readEra(path string) (*genesis.SignedEra, error) {
@@ -186,7 +223,7 @@ func recoverVerifyCommand() *cli.Command {
 does. Nothing is written.
 
    tallyvault recover verify era.json --start start`,
-		Flags:  []cli.Flag{startFlag()},
+		Flags:  []cli.Flag{startFlag(), genesisFlag(ownGenesis)},
 		Action: recoverVerify,
 	}
 }
@@ -206,7 +243,7 @@ func recoverVerify(c *cli.Context) error {
 	if missing := e.MissingSigners(); len(missing) > 0 {
 		return withAdvice(fmt.Errorf("the era cannot begin yet: %s must sign", strings.Join(missing, ", ")), "Each runs tallyvault recover sign.")
 	}
-	start, err := openStart(c.String("start"))
+	start, err := openOwnStart(c)
 	if err != nil {
 		return err
 	}

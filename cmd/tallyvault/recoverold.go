@@ -80,8 +80,9 @@ func activeMembers(view *fsm.View) []fsm.Member {
 // checkOldNodes refuses a signature while the old committee works, or while the node of the signer's seat runs.
 func checkOldNodes(c *cli.Context, e *genesis.SignedEra, view *fsm.View, seat string) error {
 	running := runningNodes(c.Context, view)
-	if i := slices.IndexFunc(running, func(n oldMember) bool { return n.leader != "" }); i >= 0 {
-		return withAdvice(fmt.Errorf("the old committee still works: %s is its leader", running[i].leader),
+	led := slices.DeleteFunc(slices.Clone(running), func(n oldMember) bool { return n.leader == "" })
+	if len(led) >= client.Convincing(len(activeMembers(view))) {
+		return withAdvice(fmt.Errorf("the old committee still works: %s is its leader", led[0].leader),
 			"Do not sign, and find out who wants this era. If all operators agree on it, they stop their nodes and make the start again.")
 	}
 	if slices.ContainsFunc(running, func(n oldMember) bool { return n.name == seat }) {

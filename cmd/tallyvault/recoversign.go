@@ -43,7 +43,7 @@ is gone.
 The command refuses while the old committee works. Sign only one era: the old directory
 remembers which.`,
 		Flags: []cli.Flag{
-			startFlag(), dirFlag(),
+			startFlag(), genesisFlag(ownGenesis), dirFlag(),
 			&cli.StringFlag{Name: "sheet", Usage: "`FILE` with the recovery sheet of an old node"},
 			&cli.StringFlag{Name: "old-node", Usage: "directory `DIR` of that node, which never starts again"},
 			&cli.BoolFlag{Name: "disk-is-gone", Usage: "the directory of the old node is destroyed or lost"},
@@ -67,7 +67,11 @@ func recoverSign(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	view, err := checkStart(c, e)
+	start, err := openOwnStart(c)
+	if err != nil {
+		return err
+	}
+	view, err := start.check(c, e)
 	if err != nil {
 		return err
 	}
@@ -75,7 +79,7 @@ func recoverSign(c *cli.Context) error {
 	if err := checkOldNodes(c, e, view, seat); err != nil {
 		return err
 	}
-	printMessage(c, "%s\n", eraSummary(e, view))
+	printMessage(c, "%s\n", start.summary(e))
 	if err := confirm(c, fmt.Sprintf("Do the others have the short hash %s too, and do you agree with everything above?", e.ShortHash())); err != nil {
 		return err
 	}
@@ -134,27 +138,30 @@ func eraKey(c *cli.Context) (ed25519.PrivateKey, error) {
 	return key.Ed25519(), nil
 }
 
-// checkStart applies the start again, compares its end with the era, and returns the state there.
-func checkStart(c *cli.Context, e *genesis.SignedEra) (*fsm.View, error) {
-	start, err := openStart(c.String("start"))
-	if err != nil {
-		return nil, err
-	}
-	view, err := start.rerun(c, start.genesis)
+// check applies the start again, compares its end with the era, and returns the state there.
+func (s *startDir) check(c *cli.Context, e *genesis.SignedEra) (*fsm.View, error) {
+	view, err := s.rerun(c)
 	if err != nil {
 		return nil, err
 	}
 	if at := (genesis.Start{Size: view.TreeSize(), Root: view.Root(), Entry: view.Number()}); at != e.Start || e.Previous != view.Era() || e.Cluster != view.Cluster() {
 		return nil, withAdvice(fmt.Errorf("the era does not continue the start in %s", c.String("start")), "Get both from the same person again.")
 	}
+	var seats []proof.PolicyNode
+	for _, m := range activeMembers(view) {
+		seats = append(seats, m.InPolicy(m.Seat))
+	}
+	if err := proof.CheckRecovery(seats, e.RecoverySigners); err != nil && len(e.RecoverySigners) > 0 {
+		return nil, fmt.Errorf("the era does not name the seats at the end of the start: %w", err)
+	}
 	if old := c.String("old-node"); old != "" {
-		return view, start.includesNode(old)
+		return view, s.includesNode(old)
 	}
 	return view, nil
 }
 
 // includesNode checks that the start has everything that an old node knew to be final.
-func (s startDir) includesNode(old string) error {
+func (s *startDir) includesNode(old string) error {
 	note, err := os.ReadFile(filepath.Join(old, "checkpoint"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // nothing was final there
@@ -170,7 +177,7 @@ func (s startDir) includesNode(old string) error {
 }
 
 // includes checks that the start has the leaves under a checkpoint.
-func (s startDir) includes(known proof.Checkpoint) error {
+func (s *startDir) includes(known proof.Checkpoint) error {
 	j, err := journal.OpenReadOnly(s.Journal)
 	if err != nil {
 		return err

@@ -10,6 +10,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/backup"
+	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/cmd/internal/nodedir"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -72,7 +73,8 @@ func recoverStart(c *cli.Context) error {
 	return printf(c, "The start is %s.\n", found)
 }
 
-// startFromBackup copies a backup, and returns a description of it.
+// startFromBackup copies a backup up to its checkpoint, and returns a description of it. Nobody vouches for later leaves:
+// the keeper of the backup could have left out commands there.
 func startFromBackup(c *cli.Context, g *genesis.Signed, dirs []string, into string) (string, error) {
 	if len(dirs) > 1 {
 		return "", usage("--journal: give several nodes or one backup")
@@ -85,15 +87,15 @@ func startFromBackup(c *cli.Context, g *genesis.Signed, dirs []string, into stri
 	if err := content.CheckAgainst(g); err != nil {
 		return "", fmt.Errorf("the backup in %s %w", from, err)
 	}
-	if err := os.Mkdir(into, 0o700); err != nil { // the copy has everybody's readings
-		return "", fmt.Errorf("copying the backup: %w", err)
+	j, err := journal.OpenReadOnly(backup.Journal(from))
+	if err != nil {
+		return "", fmt.Errorf("reading the backup in %s: %w", from, err)
 	}
-	if err := os.CopyFS(into, os.DirFS(from)); err != nil {
-		return "", fmt.Errorf("copying the backup: %w", err)
+	defer func() { _ = j.Close() }()
+	if _, err := saveBackup(c, g, into, stoppedNode{j, content.Checkpoint, content.PolicyChain}); err != nil {
+		return "", fmt.Errorf("copying the backup in %s: %w", from, err)
 	}
-	progress := newProgress(c)
-	defer progress.end()
-	if _, err := backup.Verify(into, progress.show); err != nil {
+	if _, err := backup.Verify(into, func(_, _ uint64) {}); err != nil {
 		return "", fmt.Errorf("checking the copy of %s: %w", from, err)
 	}
 	return fmt.Sprintf("the backup in %s, with %s. Everything after it is lost", from, phrase.Count(content.Verified.Size, "record")), nil

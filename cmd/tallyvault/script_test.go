@@ -300,7 +300,7 @@ func quietly(ts *testscript.TestScript, args []string) (string, error) {
 	ts.Check(err)
 	cmd := exec.Command(program, args[1:]...)
 	cmd.Dir = ts.MkAbs(".")
-	for _, name := range []string{"XDG_CONFIG_HOME", "HOME", "TALLYVAULT_GENESIS", "TALLYVAULT_KEY", "TALLYVAULT_API"} {
+	for _, name := range []string{"PATH", "XDG_CONFIG_HOME", "HOME", "TALLYVAULT_GENESIS", "TALLYVAULT_KEY", "TALLYVAULT_API"} {
 		if value := ts.Getenv(name); value != "" {
 			cmd.Env = append(cmd.Env, name+"="+value)
 		}

@@ -280,14 +280,14 @@ func (s *nodeProcess) open(c *cli.Context) error {
 		return fmt.Errorf("opening the node: %w", err)
 	}
 	s.node = node
-	service, err := s.openWitness(c)
+	witnessServer, err := s.openWitness(c)
 	if err != nil {
 		return errors.Join(err, node.Close())
 	}
 	s.server, err = transport.New(transport.Config{
 		Node: node, Genesis: s.genesis, NodeKey: s.dir.Node.Ed25519(), Dir: s.dir.Path,
 		TLSCert: c.String("tls-cert"), TLSKey: c.String("tls-key"),
-		Limits: limits(c), RateLimits: s.rates, Witness: service,
+		Limits: limits(c), RateLimits: s.rates, Witness: witnessServer,
 		Version: version(), Logger: s.log, Registry: s.registry,
 	})
 	if err != nil {

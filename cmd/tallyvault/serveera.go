@@ -27,7 +27,7 @@ func adopt(c *cli.Context, dir *nodedir.Dir, given *genesis.Signed) (*genesis.Si
 	if !c.IsSet("recovery-start") || cluster.Begun(dir.Path) {
 		return adoptEra(dir, given, e) // a later start, or a node that joins and gets its data from the others
 	}
-	start, err := openStart(c.String("recovery-start"))
+	start, err := openStart(c.String("recovery-start"), given)
 	if err != nil {
 		return nil, err
 	}
@@ -50,9 +50,9 @@ func adoptEra(dir *nodedir.Dir, given *genesis.Signed, e *genesis.SignedEra) (*g
 	return dir.Adopt(given)
 }
 
-// upTo returns a founding with all eras before e. The operator's genesis file may lack them, or contain a rival of e. She
-// has signed e, which names the era before it by its hash, so the start can supply them.
-func (s startDir) upTo(given *genesis.Signed, e *genesis.SignedEra) (*genesis.Signed, error) {
+// upTo returns a founding with all eras before e. The operator's genesis file may lack them, or contain a rival of e. The
+// start can supply those that its chain proves.
+func (s *startDir) upTo(given *genesis.Signed, e *genesis.SignedEra) (*genesis.Signed, error) {
 	steps, err := proof.ParseChain(s.Chain)
 	if err != nil {
 		return nil, err

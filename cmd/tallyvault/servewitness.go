@@ -11,9 +11,9 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/proof"
 )
 
-// openWitness returns the service that witnesses the logs in --witness-for, or nil if there are none.
-func (s *nodeProcess) openWitness(c *cli.Context) (*witness.Service, error) {
-	var policies []proof.Trust
+// openWitness returns the server that witnesses the logs in --witness-for, or nil if there are none.
+func (s *nodeProcess) openWitness(c *cli.Context) (*witness.Server, error) {
+	var policies []proof.PolicyFile
 	for _, path := range c.StringSlice("witness-for") {
 		text, err := readEvidence(path)
 		if err != nil {
@@ -25,19 +25,19 @@ func (s *nodeProcess) openWitness(c *cli.Context) (*witness.Service, error) {
 		}
 		// A checkpoint comes here before it has cosignatures of outside witnesses.
 		if committee, found := policy.Committee(); found {
-			policy = committee.Trust()
+			policy = committee.File()
 		}
 		policies = append(policies, policy)
 	}
 	if len(policies) == 0 {
 		return nil, nil
 	}
-	service, err := witness.OpenService(witness.ServiceConfig{
+	server, err := witness.OpenServer(witness.ServerConfig{
 		Dir: filepath.Join(s.dir.Path, "witness-for"), Name: s.genesis.CosignerName(s.dir.Statement), Key: s.dir.Cosigner.Ed25519(),
 		Clock: s.node.Time, Policies: policies,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("--witness-for: %w", err)
 	}
-	return service, nil
+	return server, nil
 }

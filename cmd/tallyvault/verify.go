@@ -56,11 +56,11 @@ verified and must belong together, from the money back to the readings and their
 
 If anything was changed, the error names the part that is wrong.`,
 		Flags: []cli.Flag{
-			genesisFlag(", if none of its nodes was replaced"),
+			genesisFlag("; add --policy-chain if nodes have joined or left"),
 			&cli.StringFlag{Name: "policy", Usage: "policy `FILE`"},
 			&cli.StringFlag{Name: "genesis-hash", Usage: "SHA-256 of the genesis, 64 hex digits"},
 			&cli.StringFlag{Name: "policy-chain", Usage: "policy chain `FILE` from tallyvault policy get --chain"},
-			&cli.StringFlag{Name: "witnesses", Usage: "`FILE` from tallyvault policy get --witnesses: outside witnesses that must have cosigned too"},
+			&cli.StringFlag{Name: "witnesses", Usage: "`FILE` from tallyvault policy get --only-witnesses: outside witnesses that must have cosigned too"},
 			&cli.BoolFlag{Name: "walk", Usage: "verify the evidence back to the readings"},
 			jsonFlag(),
 		},
@@ -139,12 +139,12 @@ func receiptVerify(c *cli.Context) error {
 
 // readBasis reads the policy against which receipts are verified.
 func readBasis(c *cli.Context) (*receipt.Verifier, error) {
-	if c.IsSet("genesis") && !c.IsSet("policy") && !c.IsSet("genesis-hash") && !c.IsSet("policy-chain") {
+	if c.IsSet("genesis") && !c.IsSet("policy") && !c.IsSet("genesis-hash") {
 		return genesisBasis(c)
 	}
 	byChain := c.IsSet("genesis-hash") && c.IsSet("policy-chain")
 	if c.IsSet("policy") == (c.IsSet("genesis-hash") || c.IsSet("policy-chain")) || !c.IsSet("policy") && !byChain {
-		return nil, usage("give --policy, or --genesis-hash and --policy-chain together, or --genesis alone")
+		return nil, usage("give --policy, or --genesis-hash and --policy-chain together, or --genesis")
 	}
 	if !byChain {
 		text, err := readEvidence(c.String("policy"))
@@ -179,9 +179,16 @@ func genesisBasis(c *cli.Context) (*receipt.Verifier, error) {
 	if err != nil {
 		return nil, err
 	}
+	if c.IsSet("policy-chain") {
+		chain, err := readEvidence(c.String("policy-chain"))
+		if err != nil {
+			return nil, err
+		}
+		return receipt.TrustGenesisChain(g, chain)
+	}
 	basis, err := receipt.TrustGenesis(g, "")
 	if err == nil {
-		basis.Assumes = fmt.Sprintf("that %s is the true genesis, and that none of its nodes was replaced (otherwise: tallyvault policy get --chain)", c.String("genesis"))
+		basis.Assumes = fmt.Sprintf("that %s is the true genesis, and that no node has joined or left since (otherwise add --policy-chain)", c.String("genesis"))
 	}
 	return basis, err
 }
@@ -246,6 +253,9 @@ func verifyFile(basis *receipt.Verifier, path string, reader words.Describer) ve
 	out.Error, _ = words.Cause(err)
 	if refused, ok := errors.AsType[*proof.Error](err); ok {
 		out.Part = string(refused.Part)
+	}
+	if lacking, ok := errors.AsType[*proof.QuorumError](err); ok && lacking.Outside() {
+		out.Error += "; if the receipt is older than the witnesses, download it again"
 	}
 	return out
 }

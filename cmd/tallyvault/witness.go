@@ -75,7 +75,7 @@ func witnessesText(list api.Witnesses) string {
 		}
 		fmt.Fprintf(&b, "  %s: %s\n    --witness %s@%s\n", w.Name, state, w.Key, w.URL)
 	}
-	if s := list.Service; s != nil {
+	if s := list.AsWitness; s != nil {
 		fmt.Fprintf(&b, "\n%s is a witness for other logs. Their admins name it with:\n    --witness %s@%s\n", list.Node, s.Key, s.URL)
 		for _, l := range s.Logs {
 			fmt.Fprintf(&b, "  %s: cosigned %s leaves\n", l.Origin, phrase.Number(uint64(l.Size)))

@@ -57,7 +57,7 @@
 //	group committee 2 node-a node-b node-c
 //	quorum committee
 //
-// A policy file ([Trust]) may have any groups, also groups of groups, with a number, "any" or "all"
+// A policy file ([PolicyFile]) may have any groups, also groups of groups, with a number, "any" or "all"
 // as the threshold. Comments, empty lines and URLs are optional. No witness or group may be a member
 // twice. So a file can also demand cosignatures of witnesses outside the committee ([Outside]):
 //

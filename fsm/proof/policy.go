@@ -55,7 +55,7 @@ func (p Policy) Validate() error {
 
 // validateWitnesses checks the witnesses that a cluster names.
 func validateWitnesses(list []Witness) error {
-	var t Trust
+	var t PolicyFile
 	for _, w := range list {
 		err := errors.Join(checkName(w.KeyName), checkURL(w.URL))
 		if w.Name == groupCommittee {
@@ -86,12 +86,12 @@ func checkURL(url string) error {
 // Format writes a valid policy as text. Policy receipts have the hash of exactly these bytes.
 func (p Policy) Format() []byte {
 	return fmt.Appendf(nil, "# A checkpoint counts when the log and %d of these %d witnesses have signed it.\n%s",
-		p.K, len(p.Witnesses), p.Trust().Format())
+		p.K, len(p.Witnesses), p.File().Format())
 }
 
-// Trust returns the policy in the general form of a policy file.
-func (p Policy) Trust() Trust {
-	return Trust{
+// File returns the policy in the general form of a policy file.
+func (p Policy) File() PolicyFile {
+	return PolicyFile{
 		Logs: []Log{{p.Origin, p.LogKey}}, Witnesses: p.Witnesses,
 		Groups: []Group{{groupCommittee, p.K, namesOf(p.Witnesses)}}, Quorum: groupCommittee,
 	}
@@ -99,11 +99,11 @@ func (p Policy) Trust() Trust {
 
 // FormatWith writes a policy file that also has outside witnesses. A checkpoint then needs the
 // committee and their quorum.
-func (p Policy) FormatWith(outside Trust) []byte {
+func (p Policy) FormatWith(outside PolicyFile) []byte {
 	if len(outside.Witnesses) == 0 {
 		return p.Format()
 	}
-	t := p.Trust()
+	t := p.File()
 	t.Witnesses, t.Groups = slices.Concat(t.Witnesses, outside.Witnesses), append(t.Groups, outside.Groups...)
 	comment := "# A checkpoint counts when the log and the committee have signed it. Outside witnesses are not required.\n"
 	if outside.Quorum != NoQuorum {
@@ -114,7 +114,7 @@ func (p Policy) FormatWith(outside Trust) []byte {
 }
 
 // Committee returns the committee in a policy file that a cluster wrote.
-func (t Trust) Committee() (Policy, bool) {
+func (t PolicyFile) Committee() (Policy, bool) {
 	g, found := t.group(groupCommittee)
 	if !found || len(t.Logs) != 1 {
 		return Policy{}, false
@@ -167,10 +167,10 @@ func (o Outside) Validate() error {
 	return validateWitnesses(o.Witnesses)
 }
 
-// Trust returns the witnesses in the form of a policy file without a log.
-func (o Outside) Trust() Trust {
+// File returns the witnesses in the form of a policy file without a log.
+func (o Outside) File() PolicyFile {
 	if o.Required == 0 {
-		return Trust{Witnesses: o.Witnesses, Quorum: NoQuorum}
+		return PolicyFile{Witnesses: o.Witnesses, Quorum: NoQuorum}
 	}
-	return Trust{Witnesses: o.Witnesses, Groups: []Group{{groupOutside, o.Required, namesOf(o.Witnesses)}}, Quorum: groupOutside}
+	return PolicyFile{Witnesses: o.Witnesses, Groups: []Group{{groupOutside, o.Required, namesOf(o.Witnesses)}}, Quorum: groupOutside}
 }

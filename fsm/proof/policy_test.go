@@ -23,7 +23,7 @@ func TestPolicyGolden(t *testing.T) {
 }
 
 func TestLayoutOfPolicyMeansNothing(t *testing.T) {
-	want := newFixture(3, 2, 1).policy.Trust()
+	want := newFixture(3, 2, 1).policy.File()
 	bare := string(want.Format())
 	for _, text := range []string{
 		bare, "#\n\n" + bare + "\n# more", strings.TrimSuffix(bare, "\n"), strings.ReplaceAll(bare, "\n", " # why\r\n"), strings.ReplaceAll(bare, " ", " \t"),
@@ -70,7 +70,7 @@ func TestOutsideWitnesses(t *testing.T) {
 	}
 	line := Cosign("w.example", key, 1, f.checkpoint()).Line()
 	for required := range 2 {
-		outside := Outside{[]Witness{w}, required}.Trust()
+		outside := Outside{[]Witness{w}, required}.File()
 		whole, err := ParsePolicy(f.policy.FormatWith(outside))
 		if committee, _ := whole.Committee(); err != nil || !reflect.DeepEqual(committee, f.policy) {
 			t.Fatalf("%v, %v", committee, err)
@@ -79,7 +79,7 @@ func TestOutsideWitnesses(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, trust := range []Trust{whole, alone} {
+		for _, trust := range []PolicyFile{whole, alone} {
 			if _, _, err := trust.VerifyCheckpoint(f.note(t, 0, 1, 2)); (err == nil) != (required == 0) {
 				t.Errorf("%d required, without the witness: %v", required, err)
 			}
@@ -101,7 +101,7 @@ type badPolicy struct{ text, says string }
 
 func badPolicies() map[string]badPolicy {
 	p := newFixture(3, 2, 1).policy
-	lines := strings.Split(strings.TrimSpace(string(p.Trust().Format())), "\n")
+	lines := strings.Split(strings.TrimSpace(string(p.File().Format())), "\n")
 	edit := func(change func(l []string) []string) string {
 		return strings.Join(change(append([]string(nil), lines...)), "\n") + "\n"
 	}
@@ -172,7 +172,7 @@ func TestPolicyLimits(t *testing.T) {
 // A policy is a trust anchor without a signature, so a changed digit can give another valid policy. But keys have
 // checksums: after any flipped bit the policy is refused, or has no key that it did not have before.
 func TestPolicyMangled(t *testing.T) {
-	want := newFixture(3, 2, 1).policy.Trust()
+	want := newFixture(3, 2, 1).policy.File()
 	text := want.Format()
 	for i := range text {
 		for bit := range 8 {

@@ -128,7 +128,7 @@ func VerifyProof(policy Policy, data []byte) (Verified, error) {
 }
 
 // VerifyProof is [VerifyProof] under a policy file.
-func (t Trust) VerifyProof(data []byte) (Verified, error) {
+func (t PolicyFile) VerifyProof(data []byte) (Verified, error) {
 	return verifyProof(t.VerifyCheckpoint, data)
 }
 

@@ -48,6 +48,9 @@ type QuorumError struct {
 	Valid             []string
 }
 
+// Outside reports whether the outside witnesses of a cluster are lacking.
+func (e *QuorumError) Outside() bool { return e.Group == groupOutside }
+
 func (e *QuorumError) Error() string {
 	s := fmt.Sprintf("%d of %d needed, %d valid", e.Needed, e.Witnesses, len(e.Valid))
 	if e.Group != groupCommittee {
@@ -63,12 +66,12 @@ func (e *QuorumError) Error() string {
 // hundred signature lines, which fit.
 const maxNoteSize = 64 << 10
 
-// VerifyCheckpoint verifies a signed note under the policy of a committee; see [Trust.VerifyCheckpoint].
+// VerifyCheckpoint verifies a signed note under the policy of a committee; see [PolicyFile.VerifyCheckpoint].
 func VerifyCheckpoint(p Policy, signed []byte) (Checkpoint, []string, error) {
 	if err := p.Validate(); err != nil {
 		return Checkpoint{}, nil, &Error{PartPolicy, err}
 	}
-	return p.Trust().VerifyCheckpoint(signed)
+	return p.File().VerifyCheckpoint(signed)
 }
 
 // VerifyCheckpoint verifies a signed note. It returns the checkpoint and the short names of the
@@ -78,7 +81,7 @@ func VerifyCheckpoint(p Policy, signed []byte) (Checkpoint, []string, error) {
 // only the first of several signatures by one key counts. An invalid signature by a
 // known key is refused even if there are enough valid ones, because it shows that the
 // note was altered.
-func (t Trust) VerifyCheckpoint(signed []byte) (Checkpoint, []string, error) {
+func (t PolicyFile) VerifyCheckpoint(signed []byte) (Checkpoint, []string, error) {
 	cp, err := ReadCheckpoint(signed)
 	if err != nil {
 		return Checkpoint{}, nil, &Error{PartCheckpoint, err}
@@ -119,7 +122,7 @@ func ReadCheckpoint(signed []byte) (Checkpoint, error) {
 }
 
 // count applies the policy to verified signatures.
-func (t Trust) count(origin string, sigs []note.Signature) ([]string, error) {
+func (t PolicyFile) count(origin string, sigs []note.Signature) ([]string, error) {
 	has := func(name string, hash uint32) bool {
 		for _, s := range sigs {
 			if s.Name == name && s.Hash == hash {
@@ -144,7 +147,7 @@ func (t Trust) count(origin string, sigs []note.Signature) ([]string, error) {
 }
 
 // explain adds the name of the signer to an error of note.Open.
-func (t Trust) explain(err error) error {
+func (t PolicyFile) explain(err error) error {
 	if _, ok := errors.AsType[*note.UnverifiedNoteError](err); ok {
 		return errors.New("neither the log nor any witness of the policy has signed")
 	}
@@ -162,7 +165,7 @@ func (t Trust) explain(err error) error {
 
 // policyVerifiers has the keys of a policy in the form that note.Open requires.
 type policyVerifiers struct {
-	policy     Trust
+	policy     PolicyFile
 	checkpoint Checkpoint
 }
 

@@ -80,7 +80,8 @@ func (r rig) fsck(logKey string) error {
 	r.check(err)
 	verifier, err := note.NewVerifier(logKey)
 	r.check(err)
-	return fsck.New(verifier.Name(), verifier, fetcher, hashLeaves, fsck.Opts{}).Check(r.Context())
+	// Each worker ends at its first finding, and the check hangs when none is left.
+	return fsck.New(verifier.Name(), verifier, fetcher, hashLeaves, fsck.Opts{N: 16}).Check(r.Context())
 }
 
 func hashLeaves(data []byte) (hashes [][]byte, err error) {

@@ -23,9 +23,9 @@ type PolicyChain struct {
 }
 
 // Outside returns the outside witnesses that the node names as required. It has none if the committee requires none.
-func (c PolicyChain) Outside() (proof.Trust, error) {
+func (c PolicyChain) Outside() (proof.PolicyFile, error) {
 	if c.Witnesses == "" {
-		return proof.Trust{Quorum: proof.NoQuorum}, nil
+		return proof.PolicyFile{Quorum: proof.NoQuorum}, nil
 	}
 	return proof.ParseWitnesses([]byte(c.Witnesses))
 }

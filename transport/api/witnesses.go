@@ -3,12 +3,12 @@ package api
 // Witnesses describes the witnesses outside the committee, as one node sees them.
 type Witnesses struct {
 	Facts
-	Node      string          `json:"node" doc:"the node that answers"`
-	LogKey    string          `json:"log_key" doc:"verifier key (vkey) of this cluster's journal, which the operator of a witness needs; its name is the origin"`
-	Required  int             `json:"required" doc:"how many witnesses must cosign a checkpoint before nodes serve receipts under it"`
-	FinalSize Uint64          `json:"final_size" doc:"leaves under the newest final checkpoint"`
-	Witnesses []Witness       `json:"witnesses"`
-	Service   *WitnessService `json:"service,omitempty" doc:"present if this node is a witness for other logs"`
+	Node      string       `json:"node" doc:"the node that answers"`
+	LogKey    string       `json:"log_key" doc:"verifier key (vkey) of this cluster's journal, which the operator of a witness needs; its name is the origin"`
+	Required  int          `json:"required" doc:"how many witnesses must cosign a checkpoint before nodes serve receipts under it"`
+	FinalSize Uint64       `json:"final_size" doc:"leaves under the newest final checkpoint"`
+	Witnesses []Witness    `json:"witnesses"`
+	AsWitness *WitnessRole `json:"as_witness,omitempty" doc:"present if this node is a witness for other logs"`
 }
 
 // Witness is one outside witness.
@@ -21,8 +21,8 @@ type Witness struct {
 	Failure string `json:"failure,omitempty" doc:"why the last attempt failed"`
 }
 
-// WitnessService describes a node as a witness for other logs.
-type WitnessService struct {
+// WitnessRole describes a node as a witness for other logs.
+type WitnessRole struct {
 	Key  string         `json:"key" doc:"the verifier key (vkey) with which it cosigns"`
 	URL  string         `json:"url" doc:"the address that /add-checkpoint follows"`
 	Logs []WitnessedLog `json:"logs"`

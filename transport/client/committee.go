@@ -52,7 +52,7 @@ func newCommittee(g *genesis.Signed) *committee {
 func (k *committee) fixedCopy() *committee {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return &committee{genesis: k.genesis, fixed: true, origin: k.origin, era: k.era, changes: k.changes, members: k.members}
+	return &committee{genesis: k.genesis, fixed: true, origin: k.origin, era: k.era, changes: k.changes, members: k.members, recoveries: k.recoveries}
 }
 
 // learn verifies a chain and takes over its newest committee, unless the client knows a newer one. The highest
@@ -72,30 +72,32 @@ func (k *committee) learn(ctx context.Context, chain api.PolicyChain) error {
 
 // adopt takes over the newest committee of a verified history.
 func (k *committee) adopt(history *proof.History) error {
-	newest, changes := history.Newest(), -1
+	newest, changes := history.Newest(), map[uint64]int{} // by era
 	var recoveries []Recovery
-	for _, version := range history.Versions() {
-		if version.Era == newest.Era {
-			changes++
-		}
+	for _, version := range history.Versions()[1:] {
 		if version.Era > uint64(len(recoveries)) {
 			recoveries = append(recoveries, Recovery{genesis.EraIn(version.Policy.Origin), version.From - 1})
+		} else {
+			changes[version.Era]++
 		}
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if newest.Era == k.era && newest.Policy.Origin != k.origin {
+	if newest.Era >= k.era && !slices.Equal(recoveries[:len(k.recoveries)], k.recoveries) {
 		return ErrTwoEras
 	}
-	if newest.Era < k.era || newest.Era == k.era && changes <= k.changes || newest.Era > k.era && k.fixed {
+	if newest.Era < k.era || newest.Era == k.era && changes[k.era] <= k.changes || newest.Era > k.era && k.fixed {
 		return nil
 	}
 	if newest.Era > k.era {
+		if changes[k.era] < k.changes {
+			return ErrOldSeats
+		}
 		k.former = append(k.former, k.members...)
 		close(k.left)
 		k.left = make(chan struct{})
 	}
-	k.origin, k.era, k.changes, k.members, k.recoveries = newest.Policy.Origin, newest.Era, changes, nil, recoveries
+	k.origin, k.era, k.changes, k.members, k.recoveries = newest.Policy.Origin, newest.Era, changes[newest.Era], nil, recoveries
 	for _, n := range newest.Nodes {
 		k.members = append(k.members, member{n.Node, n.APIAddress, addressIn(n.APIAddress), n.NodeKey})
 	}

@@ -50,8 +50,9 @@ const eventSilence = 25 * time.Second
 // event. To continue after a restart, save the Leaf of the last event that was processed.
 //
 // The sequence ends with an error: a *Refused if a node refuses the request, a [*LostEventsError],
-// or the error of ctx. A position belongs to an era, so save [Client.Recoveries] with it, and
-// compare them with [CommonLeaves].
+// or the error of ctx. A position belongs to an era, so save [Client.Recoveries] with it. After a
+// restart, call [Client.Era] first, so that the client knows the newest era, and then compare them with
+// [CommonLeaves].
 func (c *Client) Follow(ctx context.Context, f EventFilter, after uint64) iter.Seq2[Event, error] {
 	return func(yield func(Event, error) bool) {
 		s := follower{client: c, filter: f, yield: yield}

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -13,6 +14,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 const (
@@ -47,6 +49,38 @@ const (
 // commands, so nodes serve them only to a client with a key.
 func (c *Client) Journal(ctx context.Context, timeout time.Duration) (*Journal, error) {
 	return openJournal(c.fetcher(ctx, timeout), finalCheckpoint)
+}
+
+// NewestJournal is like Journal, with the newest checkpoint that any node can prove, and returns its policy chain too.
+// So one node cannot keep a backup old. The client needs a genesis.
+func (c *Client) NewestJournal(ctx context.Context, timeout time.Duration) (j *Journal, chain string, err error) {
+	limited, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	notes := c.requestAll(limited, getRequest(finalCheckpoint, nil))
+	for _, t := range c.requestAll(limited, getRequest("/v1/policy", nil)) { // afterwards, so that each chain has its note's committee
+		var shown api.PolicyChain
+		i := slices.IndexFunc(notes, func(n attempt) bool { return n.node == t.node })
+		if i < 0 || t.err != nil || json.Unmarshal(t.answer.body, &shown) != nil {
+			continue
+		}
+		history, err := shown.History(c.config.Genesis)
+		if err != nil {
+			continue
+		}
+		if cp, _, err := history.VerifyCheckpoint(notes[i].answer.body); err == nil && (j == nil || cp.Size > j.size) {
+			j, chain = &Journal{fetch: c.fetcher(ctx, timeout), size: cp.Size, checkpoint: notes[i].answer.body}, shown.Chain
+			c.preferNode(t.node)
+		}
+	}
+	if j != nil {
+		return j, chain, nil
+	}
+	// No node has answered in time, or none has a proof. These requests wait, and their errors have the reason.
+	var shown api.PolicyChain
+	if j, err = c.Journal(ctx, timeout); err == nil {
+		err = c.Get(limited, "/v1/policy", nil, &shown)
+	}
+	return j, shown.Chain, err
 }
 
 // WitnessedJournal is like Journal, up to the newest checkpoint that the required outside witnesses have cosigned.

@@ -139,10 +139,18 @@ func Reserve(members, running, needed int) string {
 
 // Losable says how many nodes can be replaced at once: the others must be enough to cosign the change.
 func Losable(members, needed int) string {
-	return fmt.Sprintf("%d of the %d may be lost for good; with more, only a recovery helps.", members-needed, members)
+	return fmt.Sprintf("%d of the %d may be lost for good; with more, only a recovery helps (runbooks/recover-committee.md).", members-needed, members)
 }
 
-func (s *Sight) paused() []Finding { return s.Paused }
+func (s *Sight) paused() []Finding {
+	found := slices.Clone(s.Paused)
+	for i := range found {
+		if s.RecoveryPaused() {
+			found[i].Advice = &Advice{admins, "tallyvault treasury withdrawals", "recover-committee.md#compare-the-bank-statement"}
+		}
+	}
+	return found
+}
 
 // refusedEntries groups the refused entries by leader.
 func (s *Sight) refusedEntries() []Finding {

@@ -147,7 +147,7 @@ func (p *Pages) paper(w http.ResponseWriter, r *http.Request) {
 		p.refuse(w, v, err)
 		return
 	}
-	policy := policies[len(policies)-1].Policy
+	policy := policyFor(policies, proof)
 	file, err := Paper{Cluster: f.Cluster, Leaf: leaf, Proof: string(proof), Policy: policy, Symbol: f.money.Symbol, Digits: f.money.Decimals, Known: known}.HTML()
 	if err != nil {
 		p.refuse(w, v, err)

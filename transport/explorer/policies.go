@@ -6,10 +6,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -41,6 +43,18 @@ func policiesOf(chain api.PolicyChain, trusted *genesis.Signed) ([]policyFrom, e
 		}
 	}
 	return list, nil
+}
+
+// policyFor returns the policy for the checkpoint in a receipt file.
+func policyFor(list []policyFrom, file []byte) string {
+	p, _ := proof.ParseProof(file) // the script reports a malformed file
+	cp, _ := proof.ReadCheckpoint(p.Note)
+	for _, from := range slices.Backward(list) {
+		if from.From <= cp.Size {
+			return from.Policy
+		}
+	}
+	return list[0].Policy
 }
 
 // policies reads the policies of the committee since the genesis. Each must follow from the one before it.

@@ -268,10 +268,10 @@ func example(r route, op operation, address string) string {
 	if r.Token != "public" {
 		b.WriteString(` -H "Authorization: Bearer $(tallyvault token)" \` + "\n    ")
 	}
-	if r.Method == http.MethodPost && r.Body == "" {
+	if r.Method == http.MethodPost && op.RequestBody == nil {
 		b.WriteString(" -X POST")
 	}
-	if r.Body != "" {
+	if op.RequestBody != nil {
 		for media := range op.RequestBody.Content {
 			b.WriteString(" -H 'Content-Type: " + media + `' --data-binary ` + bodyData(r.Body, media) + " \\\n    ")
 		}
@@ -293,6 +293,8 @@ func bodyData(schema, media string) string {
 	switch {
 	case strings.HasSuffix(media, "ndjson"):
 		return "@commands.ndjson"
+	case strings.HasPrefix(media, "text/plain"):
+		return "@request.txt"
 	case schema == "Posting":
 		return `"{\"envelope\": $(cat command.json)}"`
 	}

@@ -81,6 +81,10 @@ func Examine(ctx context.Context, c Config) *Report {
 
 // genesis returns the genesis of the node, or nil if there is no valid one.
 func (r *Report) genesis(c Config, dir *nodedir.Dir) *genesis.Signed {
+	if err := dir.AdoptJoin(""); err != nil { // the genesis does not name a node that joined later
+		r.bad(Fail, "genesis", "copy the signed command that admitted this node to join.json", "%v", err)
+		return nil
+	}
 	g, err := dir.Genesis()
 	if err == nil && g == nil {
 		g = c.Genesis

@@ -53,6 +53,9 @@ func (m *Mirror) Write() (before uint64, err error) {
 	if err != nil {
 		return 0, err
 	}
+	if old.Size > m.Checkpoint.Size && old.Origin != m.Checkpoint.Origin {
+		return 0, ErrOtherHistory
+	}
 	if old.Size > m.Checkpoint.Size {
 		return 0, fmt.Errorf("the mirror has %d leaves, and the node only %d: try again later, or with another node", old.Size, m.Checkpoint.Size)
 	}

@@ -56,7 +56,7 @@ func (d Describer) describeTreasuryThreshold(body any) ([]string, error) {
 			fmt.Sprintf("Disbursements that depend on it are cancelled. Reason: %+q.", b.Reason),
 		}, nil
 	case *fsm.Unpause:
-		return []string{scopeWords("Resumes", b.Scope)}, nil
+		return []string{scopeWords("Resumes", b.Scope), "After a recovery, compare the bank statement first: a transfer whose record was lost could be made twice."}, nil
 	case *fsm.SetHouse:
 		return house(b.House), nil
 	case *fsm.SetTreasury:

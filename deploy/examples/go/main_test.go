@@ -12,6 +12,7 @@ import (
 
 	"github.com/cloudflare/circl/sign/ed25519"
 
+	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 	"github.com/tallyvault/tallyvault/transport/client/outbox"
 )
@@ -59,8 +60,9 @@ func TestRunRefuses(t *testing.T) {
 // unused is a cluster that receives no requests.
 type unused struct{ outbox.Cluster }
 
-func (unused) Now() time.Time { return time.Now() }
-func (unused) BeginAnywhere() {}
+func (unused) Now() time.Time                { return time.Now() }
+func (unused) BeginAnywhere()                {}
+func (unused) Recoveries() []client.Recovery { return nil }
 
 func emptyBox(t *testing.T) *outbox.Outbox {
 	t.Helper()

@@ -213,7 +213,7 @@ func witnessedCases(t *testing.T, g *genesis.Signed) (cases []witnessedCase) {
 	}
 	other := plain.Checkpoint
 	other.Root[0]++
-	policy, line := g.Policy().FormatWith(outside.Trust()), proof.Cosign("two.example", key, 1_760_000_000, plain.Checkpoint).Line()
+	policy, line := g.Policy().FormatWith(outside.File()), proof.Cosign("two.example", key, 1_760_000_000, plain.Checkpoint).Line()
 	withoutNodes, _, _ := strings.Cut(string(file), "— "+g.ClusterID()+"/node-")
 	cases = []witnessedCase{
 		{Name: "with a witness", File: string(file) + line},

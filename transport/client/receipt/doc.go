@@ -25,7 +25,8 @@
 //   - [TrustGenesisHash] starts from the SHA-256 of the genesis, the file that founded
 //     the cluster. Get this hash from a source other than the file: read aloud, printed or
 //     published. Every later change of the committee must follow from the policy before it.
-//   - [TrustGenesis] does the same with a genesis file that the caller already trusts.
+//   - [TrustGenesis] does the same with a genesis file that the caller already trusts, and so does
+//     [TrustGenesisChain].
 //   - [TrustPolicy] takes a policy file as true. The person who supplied the file could have
 //     put other keys into it.
 //

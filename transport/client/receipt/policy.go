@@ -21,9 +21,9 @@ type Verifier struct {
 	// begins with "This assumes".
 	Assumes string
 
-	policy    *proof.Trust // after TrustPolicy
-	witnesses *proof.Trust // after Require
-	unchecked bool         // the chain names outside witnesses as required
+	policy    *proof.PolicyFile // after TrustPolicy
+	witnesses *proof.PolicyFile // after Require
+	unchecked bool              // the chain names outside witnesses as required
 }
 
 // TrustPolicy makes a verifier from the text of a policy file, without any check of its
@@ -47,6 +47,9 @@ func TrustPolicy(text []byte, name string) (*Verifier, error) {
 // log, so it stays valid when the committee changes. name is the name of the file, for messages.
 func (v *Verifier) Require(text []byte, name string) error {
 	t, err := proof.ParseWitnesses(text)
+	if err == nil && t.Quorum == proof.NoQuorum {
+		err = errors.New("its quorum is none, so it demands no witness")
+	}
 	if err != nil {
 		return wrongFile(name, err)
 	}
@@ -93,6 +96,15 @@ func TrustGenesis(g *genesis.Signed, changes string) (*Verifier, error) {
 	return trust(g, api.PolicyChain{Chain: changes})
 }
 
+// TrustGenesisChain is like TrustGenesis, given the whole JSON document that nodes serve at /v1/policy.
+func TrustGenesisChain(g *genesis.Signed, chain []byte) (*Verifier, error) {
+	var c api.PolicyChain
+	if err := json.Unmarshal(chain, &c); err != nil {
+		return nil, wrong(fmt.Errorf("the policy chain is not JSON: %w", err))
+	}
+	return trust(g, c)
+}
+
 func trust(g *genesis.Signed, c api.PolicyChain) (*Verifier, error) {
 	if err := g.CheckSigned(); err != nil {
 		return nil, wrong(err)
@@ -114,7 +126,7 @@ func wrong(err error) error { return &proof.Error{Part: proof.PartPolicy, Err: e
 func (v *Verifier) Rule() string {
 	t, from := v.policy, uint64(0)
 	if t == nil {
-		t, from = new(v.History.Newest().Policy.Trust()), v.History.Newest().From
+		t, from = new(v.History.Newest().Policy.File()), v.History.Newest().From
 	}
 	rule := fmt.Sprintf("journal %s, cosigned by %s", t.Logs[0].Origin, t.Words())
 	if from > 0 {

@@ -17,9 +17,9 @@ const NoQuorum = "none"
 
 var errReserved = errors.New("the name is a reserved word")
 
-// Trust is the content of a policy file (c2sp.org/tlog-policy): the signatures that its owner
+// A PolicyFile is the content of a policy file (c2sp.org/tlog-policy): the signatures that its owner
 // demands of a checkpoint.
-type Trust struct {
+type PolicyFile struct {
 	Logs      []Log // one of them must sign; ParseWitnesses returns none
 	Witnesses []Witness
 	Groups    []Group // each after its members
@@ -41,29 +41,29 @@ type Group struct {
 
 // ParsePolicy reads a policy file with at least one log. It refuses a file in which one key could
 // count twice. Errors name the line.
-func ParsePolicy(text []byte) (Trust, error) {
-	t, err := parseTrust(text)
+func ParsePolicy(text []byte) (PolicyFile, error) {
+	t, err := parseFile(text)
 	if err == nil && len(t.Logs) == 0 {
-		return Trust{}, errors.New("policy: no line names a log")
+		return PolicyFile{}, errors.New("policy: no line names a log")
 	}
 	return t, err
 }
 
 // ParseWitnesses reads a policy file without a log. It says which witnesses must cosign, while
 // something else vouches for the log.
-func ParseWitnesses(text []byte) (Trust, error) {
-	t, err := parseTrust(text)
+func ParseWitnesses(text []byte) (PolicyFile, error) {
+	t, err := parseFile(text)
 	if err == nil && len(t.Logs) > 0 {
-		return Trust{}, errors.New("policy: it names a log, so it is a whole policy and not a list of witnesses")
+		return PolicyFile{}, errors.New("policy: it names a log, so it is a whole policy and not a list of witnesses")
 	}
 	return t, err
 }
 
-func parseTrust(text []byte) (Trust, error) {
+func parseFile(text []byte) (PolicyFile, error) {
 	if len(text) > maxPolicySize {
-		return Trust{}, fmt.Errorf("policy: %d bytes, want at most %d", len(text), maxPolicySize)
+		return PolicyFile{}, fmt.Errorf("policy: %d bytes, want at most %d", len(text), maxPolicySize)
 	}
-	var t Trust
+	var t PolicyFile
 	for i, line := range strings.Split(string(text), "\n") {
 		line, _, _ = strings.Cut(line, "#")
 		fields := strings.FieldsFunc(line, func(c rune) bool { return c == ' ' || c == '\t' || c == '\r' })
@@ -71,19 +71,19 @@ func parseTrust(text []byte) (Trust, error) {
 			continue
 		}
 		if err := t.readLine(fields[0], fields[1:]); err != nil {
-			return Trust{}, fmt.Errorf("policy: line %d: %w", i+1, err)
+			return PolicyFile{}, fmt.Errorf("policy: line %d: %w", i+1, err)
 		}
 	}
 	if t.Quorum == "" {
-		return Trust{}, errors.New("policy: no line names the quorum")
+		return PolicyFile{}, errors.New("policy: no line names the quorum")
 	}
 	if t.Quorum != NoQuorum && !t.defines(t.Quorum) {
-		return Trust{}, fmt.Errorf("policy: the quorum %q is no witness and no group", clip(t.Quorum))
+		return PolicyFile{}, fmt.Errorf("policy: the quorum %q is no witness and no group", clip(t.Quorum))
 	}
 	return t, nil
 }
 
-func (t *Trust) readLine(keyword string, fields []string) (err error) {
+func (t *PolicyFile) readLine(keyword string, fields []string) (err error) {
 	switch n := len(fields); {
 	case keyword == "log" && (n == 1 || n == 2): // the second field is a URL
 		var l Log
@@ -110,7 +110,7 @@ func (t *Trust) readLine(keyword string, fields []string) (err error) {
 	return fmt.Errorf("unexpected %q", clip(keyword+" "+strings.Join(fields, " ")))
 }
 
-func (t *Trust) addWitness(w Witness) error {
+func (t *PolicyFile) addWitness(w Witness) error {
 	if len(t.Witnesses) == MaxWitnesses {
 		return fmt.Errorf("more than %d witnesses", MaxWitnesses)
 	}
@@ -129,7 +129,7 @@ func (t *Trust) addWitness(w Witness) error {
 	return nil
 }
 
-func (t *Trust) addGroup(name, threshold string, members []string) error {
+func (t *PolicyFile) addGroup(name, threshold string, members []string) error {
 	if len(t.Groups) == MaxWitnesses {
 		return fmt.Errorf("more than %d groups", MaxWitnesses)
 	}
@@ -156,7 +156,7 @@ func (t *Trust) addGroup(name, threshold string, members []string) error {
 }
 
 // checkNew checks the name of another witness or group.
-func (t Trust) checkNew(name string) error {
+func (t PolicyFile) checkNew(name string) error {
 	switch {
 	case name == NoQuorum:
 		return errReserved
@@ -166,19 +166,19 @@ func (t Trust) checkNew(name string) error {
 	return checkName(name)
 }
 
-func (t Trust) defines(name string) bool {
+func (t PolicyFile) defines(name string) bool {
 	_, isGroup := t.group(name)
 	return isGroup || slices.ContainsFunc(t.Witnesses, func(w Witness) bool { return w.Name == name })
 }
 
-func (t Trust) group(name string) (Group, bool) {
+func (t PolicyFile) group(name string) (Group, bool) {
 	if i := slices.IndexFunc(t.Groups, func(g Group) bool { return g.Name == name }); i >= 0 {
 		return t.Groups[i], true
 	}
 	return Group{}, false
 }
 
-func (t Trust) log(origin string) (Log, bool) {
+func (t PolicyFile) log(origin string) (Log, bool) {
 	if i := slices.IndexFunc(t.Logs, func(l Log) bool { return l.Origin == origin }); i >= 0 {
 		return t.Logs[i], true
 	}
@@ -186,7 +186,7 @@ func (t Trust) log(origin string) (Log, bool) {
 }
 
 // Format writes a policy file.
-func (t Trust) Format() []byte {
+func (t PolicyFile) Format() []byte {
 	var lines []string
 	for _, l := range t.Logs {
 		lines = append(lines, "log "+LogVKey(l.Origin, l.Key))
@@ -201,14 +201,14 @@ func (t Trust) Format() []byte {
 }
 
 // Words describes the quorum, for example "2 of node-a, node-b, node-c".
-func (t Trust) Words() string {
+func (t PolicyFile) Words() string {
 	if t.Quorum == NoQuorum {
 		return "nobody"
 	}
 	return t.words(t.Quorum)
 }
 
-func (t Trust) words(name string) string {
+func (t PolicyFile) words(name string) string {
 	g, isGroup := t.group(name)
 	if !isGroup {
 		return name
@@ -227,7 +227,7 @@ func (t Trust) words(name string) string {
 
 // unmet returns nil if a witness or group has cosigned, given the witnesses that have. Otherwise it
 // names the first group that lacks cosignatures of its own members.
-func (t Trust) unmet(name string, signed []string) *QuorumError {
+func (t PolicyFile) unmet(name string, signed []string) *QuorumError {
 	g, isGroup := t.group(name)
 	if !isGroup {
 		if slices.Contains(signed, name) {

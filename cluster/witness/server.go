@@ -20,37 +20,37 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/proof"
 )
 
-// ServiceConfig configures a [Service].
-type ServiceConfig struct {
+// ServerConfig configures a [Server].
+type ServerConfig struct {
 	Dir string // has the newest checkpoint of each log
 	// Name and Key are those of the node's cosigner. The name begins with the id of its cluster.
 	Name     string
 	Key      ed25519.PrivateKey
 	Clock    func() time.Time
-	Policies []proof.Trust // of the logs to witness
+	Policies []proof.PolicyFile // of the logs to witness
 }
 
-// A Service is a witness for other logs.
-type Service struct {
-	config ServiceConfig
+// A Server is a witness for other logs.
+type Server struct {
+	config ServerConfig
 	logs   map[string]*knownLog // by origin
 }
 
-// A knownLog is a log that the service witnesses.
+// A knownLog is a log that the server witnesses.
 type knownLog struct {
-	policy proof.Trust
+	policy proof.PolicyFile
 	path   string
 
 	mu     sync.Mutex
 	newest proof.Checkpoint // it is on disk
 }
 
-// OpenService reads the checkpoints that the service has cosigned in earlier runs.
-func OpenService(config ServiceConfig) (*Service, error) {
+// OpenServer reads the checkpoints that the server has cosigned in earlier runs.
+func OpenServer(config ServerConfig) (*Server, error) {
 	if err := os.MkdirAll(config.Dir, 0o700); err != nil {
 		return nil, fmt.Errorf("create the directory of witnessed logs: %w", err)
 	}
-	s := &Service{config: config, logs: map[string]*knownLog{}}
+	s := &Server{config: config, logs: map[string]*knownLog{}}
 	cluster, _, _ := strings.Cut(config.Name, "/")
 	for _, policy := range config.Policies {
 		for _, l := range policy.Logs {
@@ -78,7 +78,7 @@ func (k *knownLog) read(l proof.Log) error {
 		return nil
 	}
 	if err == nil {
-		k.newest, _, err = proof.Trust{Logs: []proof.Log{l}, Quorum: proof.NoQuorum}.VerifyCheckpoint(note)
+		k.newest, _, err = proof.PolicyFile{Logs: []proof.Log{l}, Quorum: proof.NoQuorum}.VerifyCheckpoint(note)
 	}
 	if err != nil {
 		return fmt.Errorf("read the newest checkpoint of %s in %s: %w; without it this node could cosign a second history, so tell that log's admins before you remove the file",
@@ -87,13 +87,13 @@ func (k *knownLog) read(l proof.Log) error {
 	return nil
 }
 
-// Key returns the verifier key of the service.
-func (s *Service) Key() string {
+// Key returns the verifier key of the server.
+func (s *Server) Key() string {
 	return proof.CosignerVKey(s.config.Name, [32]byte(s.config.Key[ed25519.SeedSize:]))
 }
 
 // Logs returns the newest checkpoint of each log, ordered by origin. Its size is 0 if none has come.
-func (s *Service) Logs() []proof.Checkpoint {
+func (s *Server) Logs() []proof.Checkpoint {
 	var out []proof.Checkpoint
 	for origin, l := range s.logs {
 		l.mu.Lock()
@@ -106,7 +106,7 @@ func (s *Service) Logs() []proof.Checkpoint {
 
 // AddCheckpoint answers the body of a request with a signature line, or with a [*Refusal]. The checkpoint is on
 // disk before it is cosigned.
-func (s *Service) AddCheckpoint(body []byte) (line string, err error) {
+func (s *Server) AddCheckpoint(body []byte) (line string, err error) {
 	r, err := parseRequest(body)
 	if err != nil {
 		return "", &Refusal{Status: http.StatusBadRequest, Detail: err.Error()}
