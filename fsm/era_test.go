@@ -238,7 +238,7 @@ func TestLostWithdrawalIsRecorded(t *testing.T) {
 	r.must(lost("payer/city", "wire 1", "paid", 10))
 	refused("the same transfer", lost("payer/city", "WIRE  1", "paid", 10))
 	refused("a failed transfer", lost("payer/city", "wire 2", "failed", 10))
-	refused("more than the balance", lost("payer/city", "wire 2", "paid", uint64(before)))
+	refused("more than the balance", lost("payer/city", "wire 2", "paid", before))
 	refused("no amount", lost("payer/city", "wire 2", "paid", 0))
 	for _, account := range []string{"treasury", "leaving", "payer/nobody", "payee/grid", "provider/sunny/held", ""} {
 		refused("the account "+account, lost(account, "wire 2", "paid", 1))
@@ -305,7 +305,7 @@ func TestErasInRandomHistories(t *testing.T) {
 func TestLostPayoutRecallsFailedWithdrawal(t *testing.T) {
 	r := world(t)
 	r.tick()
-	all := uint64(r.balance("payer/city"))
+	all := r.balance("payer/city")
 	first := r.must(r.sign("city", &Withdraw{Amount: amount(all), Payee: "IBAN 1"}))[0].ID
 	r.begin(r.nextEra())
 	r.tick()

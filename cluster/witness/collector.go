@@ -145,11 +145,10 @@ func (c *Collector) Run(ctx context.Context) {
 		case <-published:
 		case <-time.After(wait):
 		case a := <-answers:
-			if a.round == round {
-				open--
-			}
-			if c.record(a) {
-				began = time.Time{}
+			if overtaken := c.record(a); a.round == round && overtaken {
+				open = 0
+			} else if a.round == round {
+				open = max(0, open-1)
 			}
 		}
 	}
@@ -196,8 +195,8 @@ func (c *Collector) ask(ctx context.Context, asking *sync.WaitGroup, round *Witn
 
 // record records an answer. The pause before the next attempt grows with the length of a failure.
 //
-// It reports whether another node has brought the witness to a newer checkpoint that this node has too. The next round
-// must then begin at once, or a node that is far from the witness would always be overtaken.
+// It reports whether another node has brought the witness to a newer checkpoint that this node has too. That is no
+// reason for a pause, and the round need not wait for its other witnesses.
 func (c *Collector) record(a answer) (overtaken bool) {
 	now, final := c.config.Clock(), c.config.Final.Newest().Size
 	c.mu.Lock()

@@ -23,7 +23,7 @@
 // # Collecting cosignatures
 //
 // Each node runs a [Collector] of its own, so no leader can withhold cosignatures. It sends final
-// checkpoints only, usually one a second. A witness cosigns the same checkpoint again for the next node. A witness that
+// checkpoints only, at most one a second. A witness cosigns the same checkpoint again for the next node. A witness that
 // hangs delays no other one.
 //
 // # Being a witness

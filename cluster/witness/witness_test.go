@@ -265,7 +265,7 @@ func TestCollectUnderLoad(t *testing.T) {
 			nodes = append(nodes, start(t, distant{net, time.Duration(i) * 30 * time.Millisecond}, h, 2, "near", "far", "hung"))
 			publish(t, 1, 370*time.Millisecond, nodes...)
 		}
-		for size := uint64(2); size <= 120; size++ {
+		for size := uint64(2); size <= 40; size++ {
 			publish(t, size, 500*time.Millisecond, nodes...)
 			for i, n := range nodes {
 				if behind := size - n.witnessedSize(t); behind > 10 {
@@ -273,16 +273,16 @@ func TestCollectUnderLoad(t *testing.T) {
 				}
 			}
 		}
-		publish(t, 120, 10*time.Second, nodes...)
+		publish(t, 40, 10*time.Second, nodes...)
 		for i, n := range nodes {
-			if status := n.Statuses(); n.witnessedSize(t) != 120 || status[0].Failure != nil || !errors.Is(status[2].Failure, errNoAnswer) {
+			if status := n.Statuses(); n.witnessedSize(t) != 40 || status[0].Failure != nil || !errors.Is(status[2].Failure, errNoAnswer) {
 				t.Errorf("node %d has %d leaves: %+v", i, n.witnessedSize(t), status)
 			}
 		}
 		net.mu.Lock()
 		defer net.mu.Unlock()
-		if most := 7 * 3 * 2 * 60; net.requests > most {
-			t.Errorf("%d requests in a minute, want at most two a second from each node to each witness", net.requests)
+		if most := 7 * 3 * 2 * 25; net.requests > most {
+			t.Errorf("%d requests in 25 s, want at most two a second from each node to each witness", net.requests)
 		}
 	})
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"io"
 	"os"
 	"os/exec"
 	"regexp"
@@ -32,7 +31,7 @@ func follow(ts *testscript.TestScript, neg bool, args []string) {
 		cmd := scriptProcess(ts, "bash", "-c", text)
 		cmd.Stdin = strings.NewReader("yes\n")
 		out, err := cmd.CombinedOutput()
-		_, _ = io.WriteString(ts.Stdout(), string(out))
+		_, _ = ts.Stdout().Write(out)
 		if err != nil && neg {
 			return
 		}
