@@ -32,7 +32,7 @@ const (
 	pushTimeout = 5 * time.Second
 	// pushAgain is the interval after which a peer gets the same note again. It may have lost the note since it
 	// acknowledged it: its program may have been replaced by an honest one.
-	pushAgain = time.Minute
+	pushAgain = 10 * time.Second
 )
 
 // A cosignatureCollector is the leader's part in making cuts final: it collects the
@@ -43,6 +43,7 @@ type cosignatureCollector struct {
 	self     string
 	alive    func(peer string) bool
 	onFinal  func(cut fsm.Cut) // receives each cut when it becomes final
+	again    time.Duration     // pushAgain, for this committee's network
 	// collected holds the cosignatures of the last final cut, for the header of the next
 	// one.
 	collected atomic.Pointer[fsm.Cosigned]
@@ -283,7 +284,7 @@ func (c *cosignatureCollector) push(ctx context.Context, peer string) {
 		case <-ctx.Done():
 			return
 		case <-changed:
-		case <-time.After(pushAgain):
+		case <-time.After(c.again):
 			sent = cosign.FinalCheckpoint{}
 		}
 	}

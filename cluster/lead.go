@@ -92,8 +92,11 @@ func (n *Node) leadOneTerm(ctx context.Context, run *raftRun) {
 func (n *Node) newLeadership(ctx context.Context, run *raftRun) *leadership {
 	l := &leadership{
 		term: run.raft.CurrentTerm(), raft: run.raft, replica: n.replica, pending: n.pending, clock: n.config.Clock, clocks: n.clocks,
-		collector: &cosignatureCollector{finality: n.finality, calls: n.calls, self: n.self.Name, alive: n.monitor.alive, onFinal: n.recordCutFinal},
-		monitor:   n.monitor, log: n.config.Logger, idleTick: n.config.idleTick,
+		collector: &cosignatureCollector{
+			finality: n.finality, calls: n.calls, self: n.self.Name, alive: n.monitor.alive, onFinal: n.recordCutFinal,
+			again: pushAgain * n.config.timeScale(),
+		},
+		monitor: n.monitor, log: n.config.Logger, idleTick: n.config.idleTick,
 		queue: newQueue(), ticks: make(chan *tick), tickNow: make(chan struct{}, 1), slots: make(chan struct{}, maxProposedEntries),
 		raftStopped: run.stopped, ended: make(chan struct{}),
 	}

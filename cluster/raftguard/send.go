@@ -177,8 +177,25 @@ func (t *Transport) weighTerm(id raft.ServerID, named, ours uint64) error {
 }
 
 // snapshotPause is how many times as long as the last snapshot for a member took, this node sends it no other one. A
-// hostile member could deny its log to receive one after the other.
+// hostile member could deny its log to receive one after the other. Waiting for a connection or an answer does not
+// count, so that an honest member gets its snapshot as soon as a broken link works again.
 const snapshotPause = 4
+
+// A timedReader measures the time from its first read to its last one.
+type timedReader struct {
+	source      io.Reader
+	first, last time.Time
+}
+
+// Read implements io.Reader.
+func (r *timedReader) Read(b []byte) (int, error) {
+	if r.first.IsZero() {
+		r.first = time.Now()
+	}
+	n, err := r.source.Read(b)
+	r.last = time.Now()
+	return n, err
+}
 
 func (g *Guard) maySendSnapshot(member string) bool {
 	g.mu.Lock()
@@ -186,11 +203,10 @@ func (g *Guard) maySendSnapshot(member string) bool {
 	return !time.Now().Before(g.snapshots[member])
 }
 
-func (g *Guard) sentSnapshot(member string, began time.Time) {
+func (g *Guard) sentSnapshot(member string, data *timedReader) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	now := time.Now()
-	g.snapshots[member] = now.Add(snapshotPause * now.Sub(began))
+	g.snapshots[member] = data.last.Add(snapshotPause * data.last.Sub(data.first))
 }
 
 // InstallSnapshot implements raft.Transport.
@@ -198,9 +214,10 @@ func (t *Transport) InstallSnapshot(id raft.ServerID, address raft.ServerAddress
 	if !t.guard.maySendSnapshot(string(id)) {
 		return errors.New("it requests snapshots too often")
 	}
-	defer t.guard.sentSnapshot(string(id), time.Now())
+	timed := &timedReader{source: data}
+	defer t.guard.sentSnapshot(string(id), timed)
 	m.Leader = join(t.guard.prove(m.Term), t.guard.attach(m.Term, m.LastLogIndex, math.MaxUint64))
-	if err := t.NetworkTransport.InstallSnapshot(id, address, m, answer, data); err != nil {
+	if err := t.NetworkTransport.InstallSnapshot(id, address, m, answer, timed); err != nil {
 		return err
 	}
 	return t.weighTerm(id, answer.Term, m.Term)
