@@ -265,13 +265,10 @@ func TestCollectUnderLoad(t *testing.T) {
 			nodes = append(nodes, start(t, distant{net, time.Duration(i) * 30 * time.Millisecond}, h, 2, "near", "far", "hung"))
 			publish(t, 1, 370*time.Millisecond, nodes...)
 		}
-		// A round in which one witness has failed waits for the one that hangs. The next round may fail too.
-		const every = 500 * time.Millisecond
-		const most = uint64((answerFor + 3*roundEvery) / every)
 		for size := uint64(2); size <= 40; size++ {
-			publish(t, size, every, nodes...)
+			publish(t, size, 500*time.Millisecond, nodes...)
 			for i, n := range nodes {
-				if behind := size - n.witnessedSize(t); behind > most {
+				if behind := size - n.witnessedSize(t); behind > 10 {
 					t.Fatalf("node %d is %d checkpoints behind %d", i, behind, size)
 				}
 			}
