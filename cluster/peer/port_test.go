@@ -17,6 +17,7 @@ import (
 
 	"github.com/cloudflare/circl/sign/ed25519"
 	"github.com/hashicorp/raft"
+	"golang.org/x/time/rate"
 )
 
 const patience = 10 * time.Second
@@ -451,13 +452,18 @@ func TestRemovedDuringHandshake(t *testing.T) {
 func TestManyConnectionsInARow(t *testing.T) {
 	r := newRig(t, "a", "b")
 	a, _ := r.port("a", cluster, r.members)
-	_, refused := r.port("b", cluster, r.members)
+	b, refused := r.port("b", cluster, r.members)
 	for range 2*MaxPerMember + 100 {
 		conn, err := a.Raft().Dial("b", patience)
 		if err != nil {
 			break
 		}
 		_ = conn.Close()
+		b.mu.Lock()
+		if limit := b.opened["a"]; limit != nil {
+			limit.SetLimit(rate.Every(time.Hour)) // a slow machine would never reach the real rate
+		}
+		b.mu.Unlock()
 	}
 	refused.wait(t, reasonBusy)
 }
