@@ -74,13 +74,26 @@ test: ## run all tests, in less than five minutes on two cores
 
 # Go 1.26's race detector crashes in testing/synctest if there is more than one processor: two
 # goroutines that read expired timers at the same time share one context of the detector. So
-# packages that use it get one; races are found without parallelism too. Damage to files is tried
-# at fewer places (-short).
+# packages that use it get one; races are found without parallelism too.
+#
+# The detector makes signatures and hashes ten times slower. So only race-all has the packages that
+# start no goroutine (PURE), and the tests that repeat the same paths for long (LONG, and -short).
+PURE    = /fsm|/treasury$$
+LONG    = ^Test(HostileMember|ManyCallsOfOneMember|AuditFindsAlterations|IdleLeaderElectedAgain|HonestLeaderIsNotBlamed|FlippedBytes|StalePages|CrashAtEveryStep|EveryFlippedByteIsNamed|RandomHistories|FalseRegisters|DeadArraysAreNoticed)$$
 BUBBLES = $$(grep -rl '"testing/synctest"' --include=*_test.go cluster transport | xargs dirname | sort -u | sed 's,^,./,')
 .PHONY: race
-race: ## run the tests of all packages with concurrency below cmd with the race detector
-	CGO_ENABLED=1 $(GOTEST) -race -short -cpu 1 -timeout 20m $(BUBBLES)
-	CGO_ENABLED=1 $(GOTEST) -race -parallel 2 $$(go list ./... | grep -v -e /cmd/ -e /deploy/ | grep -vxFf <(go list $(BUBBLES)))
+race: ## run the tests of the packages with concurrency below cmd with the race detector
+	$(call detect-races,-short -skip '$(LONG)',/cmd/|/deploy/|$(PURE))
+
+.PHONY: race-all
+race-all: ## run all tests below cmd with the race detector
+	$(call detect-races,,/cmd/|/deploy/)
+
+# The arguments are flags of go test, and a pattern of the packages to leave out.
+define detect-races
+CGO_ENABLED=1 $(GOTEST) -race $(1) -cpu 1 -timeout 40m $(BUBBLES)
+CGO_ENABLED=1 $(GOTEST) -race $(1) -parallel 2 -timeout 20m $$(go list ./... | grep -vE '$(2)' | grep -vxFf <(go list $(BUBBLES)))
+endef
 
 .PHONY: check
 check: lint vuln test race ## run everything that must pass before a commit
@@ -105,7 +118,7 @@ gate-replay: ## run the gate's steps for changes to journals, receipts and their
 		settlement-audit replay receipts
 
 .PHONY: nightly
-nightly: sim sim-eras soak fuzz release-check ## run for hours what rarely finds anything; needs root
+nightly: sim sim-eras soak fuzz race-all release-check ## run for hours what rarely finds anything; needs root
 
 .PHONY: lint
 lint: fmt workflows vet golangci tidy deadcode ## run all static checks
