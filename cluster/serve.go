@@ -49,7 +49,7 @@ func (n *Node) peerHandler() http.Handler {
 				return // the caller has given up
 			}
 			r.Body = http.MaxBytesReader(w, r.Body, limit)
-			if err := serve(w, r); err != nil {
+			if err := serve(w, r); err != nil && r.Context().Err() == nil { // otherwise the caller has gone
 				status, text := http.StatusBadRequest, err.Error()
 				if refused, ok := errors.AsType[*callError](err); ok {
 					status, text = refused.status, refused.text

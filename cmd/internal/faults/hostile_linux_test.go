@@ -25,8 +25,12 @@ const (
 	attackedResumeWithin = 20 * time.Second
 	// mostMemory is the largest memory that a node may ever take.
 	mostMemory = 512 << 20
-	// mostTerms is by how much an attack may raise a term.
+	// mostTerms is by how much the elections during an attack may raise a term.
 	mostTerms = 50
+	// One member alone can end a leadership that has lasted twenty seconds, so on a slow machine mostJumps times in
+	// one attack. The term then rises by termJump; see package raftguard.
+	mostJumps = 2
+	termJump  = 1_000_000
 )
 
 // An attack is repeated on each other node.
@@ -72,7 +76,7 @@ func TestHostileMember(t *testing.T) {
 		memory := r.checkMemory(x.name)
 		stop()
 		terms := i.highestTerm() - before
-		if terms > mostTerms {
+		if terms/termJump > mostJumps || terms%termJump > mostTerms {
 			t.Errorf("%s: the term rose by %d", x.name, terms)
 		}
 		t.Logf("%s: writes continued after %v, the term rose by %d, and a node took up to %d MiB", x.name, took.Round(time.Millisecond), terms, memory>>20)
