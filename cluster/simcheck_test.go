@@ -23,8 +23,9 @@ func (w *simWorld) checkAll(l *simLoad) {
 		}
 		w.within(fmt.Sprintf("node %d has no alarm", i), func() error {
 			list := m.alarms.list()
-			if len(w.hostile) > 0 { // it may have sent a false snapshot
-				list = slices.DeleteFunc(list, func(alarm string) bool { return alarm == AlarmSnapshot || alarm == AlarmHostile })
+			if len(w.hostile) > 0 { // it may have sent a false snapshot, or a false answer as the leader
+				deserved := []string{AlarmHostile, AlarmSnapshot, AlarmAnswer}
+				list = slices.DeleteFunc(list, func(alarm string) bool { return slices.Contains(deserved, alarm) })
 			}
 			if len(list) > 0 {
 				return fmt.Errorf("%v", list)
