@@ -3,7 +3,6 @@ package faults
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -91,22 +90,6 @@ func TestHostileMember(t *testing.T) {
 	}
 	operator.cleared("hostile_member") // the restarted nodes misbehave in nobody's eyes
 	r.verify(l)
-}
-
-// leaderAmong waits until one of these nodes leads, and returns it.
-func (r *rig) leaderAmong(nodes []*node) *node {
-	r.t.Helper()
-	var found *node
-	eventually(r.t, readyWithin, "somebody leads", func() error {
-		for i, n := range nodes {
-			if s, err := r.status(i); err == nil && s.Role == "leader" {
-				found = n
-				return nil
-			}
-		}
-		return errors.New("nobody does")
-	})
-	return found
 }
 
 // checkMemory returns the most memory that a running node has taken since its start.

@@ -55,19 +55,24 @@ func (l *lookout) readiness(flags ...string) (r readiness.Result) {
 // turns waits until a row has a state, and returns the row.
 func (l *lookout) turns(id string, state readiness.State, flags ...string) (row readiness.Judged) {
 	l.t.Helper()
-	if !slices.Contains(flags, withReplay) {
-		flags = append(flags, "--skip-replay")
-	}
 	took := eventually(l.t, noticedWithin, id+" is "+string(state), func() error {
-		rows := l.readiness(flags...).Rows
-		row = rows[slices.IndexFunc(rows, func(r readiness.Judged) bool { return r.ID == id })]
-		if row.State != state {
+		if row = l.row(id, flags...); row.State != state {
 			return fmt.Errorf("it is %s: %s %s", row.State, row.Figure, row.Reason)
 		}
 		return nil
 	})
 	l.t.Logf("NOTICED %s is %s after %.1f s: %s. %s", id, state, took.Seconds(), row.Figure, row.Reason)
 	return row
+}
+
+// row returns one row of the present report.
+func (l *lookout) row(id string, flags ...string) readiness.Judged {
+	l.t.Helper()
+	if !slices.Contains(flags, withReplay) {
+		flags = append(flags, "--skip-replay")
+	}
+	rows := l.readiness(flags...).Rows
+	return rows[slices.IndexFunc(rows, func(r readiness.Judged) bool { return r.ID == id })]
 }
 
 // repair follows the runbook of a row.

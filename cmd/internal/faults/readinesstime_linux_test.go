@@ -179,9 +179,10 @@ func (c *calendar) grow(l *lookout, tested string) {
 func (l *lookout) governs(figure string) {
 	l.t.Helper()
 	eventually(l.t, noticedWithin, "the governor shows "+figure, func() error {
-		if row := l.turns("governor", readiness.Green); !strings.Contains(row.Figure, figure) {
-			return fmt.Errorf("%s. %s", row.Figure, row.Reason)
+		if row := l.row("governor"); row.State != readiness.Green || !strings.Contains(row.Figure, figure) {
+			return fmt.Errorf("it is %s: %s. %s", row.State, row.Figure, row.Reason)
 		}
 		return nil
 	})
+	l.t.Logf("NOTICED the governor shows %q", figure)
 }

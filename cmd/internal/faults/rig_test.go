@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -176,10 +177,16 @@ func (r *rig) ready() {
 // leader waits for a leader and returns it.
 func (r *rig) leader() *node {
 	r.t.Helper()
+	return r.leaderAmong(r.nodes)
+}
+
+// leaderAmong waits until one of these nodes leads, and returns it. The others may be paused or stopped.
+func (r *rig) leaderAmong(nodes []*node) *node {
+	r.t.Helper()
 	var found *node
 	eventually(r.t, readyWithin, "somebody leads", func() error {
-		for i, n := range r.nodes {
-			if s, err := r.status(i); err == nil && s.Role == "leader" && s.Ready {
+		for _, n := range nodes {
+			if s, err := r.status(slices.Index(r.nodes, n)); err == nil && s.Role == "leader" && s.Ready {
 				found = n
 				return nil
 			}

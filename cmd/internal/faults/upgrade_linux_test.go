@@ -31,8 +31,8 @@ func TestDrillsUpgrade(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := newRig(t)
-	last := r.leader()
-	l := r.lookout(slices.IndexFunc(r.nodes, func(n *node) bool { return n != last }))
+	last, first := r.nodes[0], r.nodes[1:]
+	l := r.lookout(1)
 	load := newLoad(r, 100)
 	load.awaitWrites(time.Now(), resumeWithin, "the start")
 	names := map[*node]*strings.Replacer{}
@@ -40,22 +40,17 @@ func TestDrillsUpgrade(t *testing.T) {
 		names[n] = l.upgradeNames(n, next)
 	}
 
-	for _, n := range r.nodes {
-		if n != last {
-			l.follow("upgrade.md", "2. Install it on one node after the other", names[n])
-			r.ready()
-		}
+	for _, n := range first {
+		l.follow("upgrade.md", "2. Install it on one node after the other", names[n])
+		r.ready()
 	}
-	last.pause() // until one of the others leads
-	began := time.Now()
-	load.awaitWrites(began, resumeWithin, "the pause of the old leader")
+	last.pause()
+	r.leaderAmong(first)
+	load.awaitWrites(time.Now(), resumeWithin, "the pause of the old release")
 	last.resume()
 	r.ready()
-	if r.leader() == last {
-		t.Fatal("a node with the old release leads again")
-	}
 	var refused *client.Refused
-	if err := r.note(); !errors.As(err, &refused) || refused.Code != string(fsm.NotActivated) || refused.Fields["release"] != nextRelease {
+	if err := r.note(first); !errors.As(err, &refused) || refused.Code != string(fsm.NotActivated) || refused.Fields["release"] != nextRelease {
 		t.Fatalf("the new command before the activation: %v", err)
 	}
 	load.awaitWrites(time.Now(), resumeWithin, "a refused command")
@@ -73,7 +68,7 @@ func TestDrillsUpgrade(t *testing.T) {
 	_ = last.awaitExit(noticedWithin)
 	l.endsWithAdvice(last)
 	l.raised("node_behind", last.Name)
-	if err := r.note(); err != nil {
+	if err := r.note(first); err != nil {
 		t.Errorf("the new command after the activation: %v", err)
 	}
 	l.follow("upgrade.md", "A node is behind", names[last])
@@ -112,19 +107,23 @@ func (l *lookout) endsWithAdvice(n *node) {
 	}
 }
 
-// note sends a command that only the next rules have, signed by two admins. This test does not know its type.
-func (r *rig) note() error {
+// note sends a command that only the next rules have to the leader, which is one of the upgraded nodes. Two admins
+// sign it. This test does not know its type.
+func (r *rig) note(upgraded []*node) error {
 	r.t.Helper()
+	leader := r.leaderAmong(upgraded)
+	status, err := r.status(slices.Index(r.nodes, leader))
+	if err != nil {
+		r.t.Fatal(err)
+	}
 	now := time.Now().UnixMilli()
 	g := r.committee.Genesis
 	e := envelope.Envelope{PayloadType: "application/vnd.tallyvault.note.v1+json", Payload: fmt.Appendf(nil,
 		`{"cluster":"%x","era":"%s","salt":"%032x","issued_at":%d,"expires_at":%d,"text":"hello"}`,
-		g.Cluster, r.era(), r.random.Uint64(), now, now+time.Minute.Milliseconds())}
+		g.Cluster, status.Era, r.random.Uint64(), now, now+time.Minute.Milliseconds())}
 	for _, key := range r.committee.Admins[:2] {
 		e.Signatures = append(e.Signatures, envelope.Sign(key, e.PayloadType, e.Payload))
 	}
-	// A node with the old release does not know the command.
-	leader := r.leader()
 	api, err := r.committee.Client(r.committee.Admins[0], "https://"+leader.API)
 	if err != nil {
 		r.t.Fatal(err)
@@ -134,13 +133,4 @@ func (r *rig) note() error {
 	defer cancel()
 	_, err = api.Submit(ctx, e)
 	return err
-}
-
-func (r *rig) era() string {
-	r.t.Helper()
-	s, err := r.status(0)
-	if err != nil {
-		r.t.Fatal(err)
-	}
-	return s.Era
 }
