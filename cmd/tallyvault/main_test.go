@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
@@ -65,7 +66,9 @@ func runScripts(t *testing.T, dir string) {
 			e.Values[processKey{}] = map[string]*process{}
 			e.Setenv("XDG_CONFIG_HOME", e.WorkDir+"/.config")
 			e.Setenv("HOME", e.WorkDir) // macOS has the configuration directory there
-			return nil
+			examples, err := filepath.Abs(repository + "/deploy/examples")
+			e.Setenv("EXAMPLES", examples)
+			return err
 		},
 	})
 }

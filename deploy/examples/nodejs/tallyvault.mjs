@@ -939,6 +939,11 @@ export class History {
     return this.#ended.size;
   }
 
+  /** The id of each era after the first one, and the number of leaves that it has kept. @returns {[string, number][]} */
+  get recoveries() {
+    return [...this.#ended.values()].map((era) => [era.id, era.start]);
+  }
+
   #follow(last, decided, effective) {
     const { from, policy: before } = this.terms.at(-1);
     const decision = verifyProof(before, decided);
@@ -1303,7 +1308,10 @@ export const pauseMs = (round, retryAfter = 0) => Math.max(retryAfter, Math.min(
 /** Tries one node after the other until one answers or the time is over. */
 export class Client {
   #key;
+  #urls;
+  #timeoutMs;
   #nodes;
+  #nodesEra;
   #token = "";
   #tokenEnds = 0;
 
@@ -1317,8 +1325,24 @@ export class Client {
     this.clock = clock;
     this.#key = key;
     this.committee = new Committee(genesis);
-    const members = this.committee.history.terms.at(-1).policy.witnesses;
-    this.#nodes = (urls?.length ? urls : members.map((w) => w.url)).map((url) => new Node(url, genesis, this.committee, clock, timeoutMs));
+    this.#urls = urls;
+    this.#timeoutMs = timeoutMs;
+    this.#listNodes();
+  }
+
+  #listNodes() {
+    const urls = this.#urls?.length ? this.#urls : this.committee.history.terms.at(-1).policy.witnesses.map((w) => w.url);
+    this.#nodes = urls.map((url) => new Node(url, this.genesis, this.committee, this.clock, this.#timeoutMs));
+    this.#nodesEra = this.era;
+  }
+
+  /** The node to try next. In a new era no connection to an old node is used again. */
+  #node() {
+    if (this.#nodesEra !== this.era) {
+      this.close();
+      this.#listNodes();
+    }
+    return this.#nodes[0];
   }
 
   close() {
@@ -1359,7 +1383,7 @@ export class Client {
   }
 
   async #authorised(target) {
-    const ask = () => this.#nodes[0].request("GET", target, { headers: this.#headers() });
+    const ask = () => this.#node().request("GET", target, { headers: this.#headers() });
     const answer = await ask();
     if (answer.status !== 401 || !(Math.abs(answer.dateMs - this.clock.nowMs()) > 20_000)) return answer;
     if (!(await this.confirmsTime(answer.dateMs))) return answer;
@@ -1409,7 +1433,7 @@ export class Client {
     const body = envelopes.map((e) => e + "\n").join("");
     let answer;
     try {
-      answer = await this.#nodes[0].request("POST", "/v1/commands:batch", { body, headers: { "Content-Type": "application/x-ndjson" } });
+      answer = await this.#node().request("POST", "/v1/commands:batch", { body, headers: { "Content-Type": "application/x-ndjson" } });
     } catch (error) {
       this.#nextNode();
       throw error;
@@ -1454,14 +1478,19 @@ export class Client {
   }
 
   /** The policies of the committee since the genesis, verified. */
-  async history() {
-    this.committee.learn((await this.get("/v1/policy", { format: "json" })).chain);
+  async history(timeoutMs = 30_000) {
+    this.committee.learn((await this.get("/v1/policy", { format: "json" }, timeoutMs)).chain);
     return this.committee.history;
   }
 
   /** The id of the newest era that the client knows. */
   get era() {
     return this.committee.history.era;
+  }
+
+  /** The recoveries that led to this era; see History. */
+  get recoveries() {
+    return this.committee.history.recoveries;
   }
 
   /** Whether a policy chain leads into the era that a node states. The client follows it then. */
@@ -1482,7 +1511,7 @@ export const FATE = {
 /**
  * @typedef {{seq: number, market: string, meter: string, register: string, measuredAt: number, clockSync: string, meterStatus: string,
  *   correction: number | null, fate: string, nonce: number | null, identity: string | null, command: string | null,
- *   number: string | null, detail: string, recovery: string, code: string, skewed: number, leaf: string | null,
+ *   number: string | null, acceptedLeaf: number | null, detail: string, recovery: string, code: string, skewed: number, leaf: string | null,
  *   settlement: string | null, net: string | null, final: boolean}} Reading
  * @typedef {{market: string, meter: string, register: number | bigint | string, measuredAt?: number, clockSync?: string, meterStatus?: string}} Measurement
  */
@@ -1653,7 +1682,7 @@ export class Outbox {
         seq: this.#last + rows.size + 1, market: m.market, meter: m.meter, register: String(register), measuredAt,
         clockSync: m.clockSync ?? "ntp", meterStatus: m.meterStatus ?? "ok", correction: stamped ? this.clock.correctionMs : null,
         fate: FATE.stored, nonce: null, identity: null, command: null, number: null, detail: "", recovery: "", code: "", skewed: 0,
-        leaf: null, settlement: null, net: null, final: false,
+        acceptedLeaf: null, leaf: null, settlement: null, net: null, final: false,
       });
       return this.#last + rows.size;
     });
@@ -1765,12 +1794,37 @@ export class Outbox {
     this.#write([{ newKey: true }, { fact: "cluster", value: cluster }, { fact: "key", value: key }]);
   }
 
+  /** The recoveries that led to the era in which the readings have their progress. @returns {[string, number][]} */
+  recoveries() {
+    return this.fact("recoveries") ?? [];
+  }
+
+  /** Takes back all progress that rests on lost leaves. A new era uses their numbers again, and those of lost readings. */
+  enterEra(recoveries) {
+    const onlyIn = (a, b) => a.filter(([era]) => !b.some(([other]) => other === era));
+    const differing = [...onlyIn(recoveries, this.recoveries()), ...onlyIn(this.recoveries(), recoveries)];
+    if (differing.length === 0) return;
+    const kept = Math.min(...differing.map(([, leaves]) => leaves));
+    const changes = [...this.#rows.values()].map((row) => ({ seq: row.seq, set: afterRecovery(row, kept) }));
+    this.#write([...changes.filter((change) => change.set), { fact: "recoveries", value: recoveries }]);
+  }
+
   /** Deletes finished readings that were measured before a time. */
   prune(beforeMs) {
     const old = [...this.#rows.values()].filter((row) => row.measuredAt < beforeMs && isDone(row));
     this.#write([{ last: this.#last }, ...old.map((row) => ({ forget: row.seq }))]);
     return old.length;
   }
+}
+
+/** The changes to a reading when only the first leaves of the journal are kept, or null. */
+function afterRecovery(row, kept) {
+  const undecided = { leaf: null, settlement: null, net: null, final: false, detail: "" };
+  if (row.acceptedLeaf !== null && row.acceptedLeaf >= kept) {
+    return { ...undecided, fate: FATE.stored, number: null, acceptedLeaf: null, detail: "lost in a recovery" };
+  }
+  if (row.leaf !== null && Number(row.leaf) >= kept) return { ...undecided, fate: FATE.accepted };
+  return row.settlement === null ? null : { fate: FATE.settled, final: false }; // its release may be lost
 }
 
 const byMeter = (a, b) => (a.meter < b.meter ? -1 : Number(a.meter > b.meter));
@@ -1860,6 +1914,8 @@ export class Gateway {
    */
   async send(timeoutMs = 60_000) {
     const ends = performance.now() + timeoutMs;
+    // A genesis file with a new era can open readings again.
+    if (this.client.recoveries.length >= this.outbox.recoveries().length) await this.#enterEra(timeoutMs);
     for (let round = 0; this.outbox.countOpen() > 0 && performance.now() < ends; round++) {
       let retryAfter = 0;
       try {
@@ -1882,6 +1938,7 @@ export class Gateway {
    * @returns {Promise<[string, Reading[]][]>}
    */
   async next(timeoutMs = 30_000) {
+    await this.#enterEra(timeoutMs);
     const now = performance.now();
     const paused = new Set([...this.#pauses].filter(([, pause]) => pause.until > now).map(([meter]) => meter));
     const keys = new Map([[this.#key.id, this.#key.public]]);
@@ -1895,6 +1952,7 @@ export class Gateway {
       // A new outbox has no nonces and reads them. An old copy gets them with a refusal.
       this.outbox.raiseNonces(await this.client.lastNonces(timeoutMs));
       this.#resumed = true;
+      return this.next(timeoutMs); // the request may have led into a new era
     }
     const groups = new Map(); // by market, or by meter if the reading was refused before
     for (const row of unsigned) {
@@ -1902,6 +1960,16 @@ export class Gateway {
       groups.set(group, [...(groups.get(group) ?? []), row]);
     }
     return [...ready, ...[...groups.values()].map((rows) => this.outbox.sign(rows, (list, nonce) => this.#envelope(list, nonce)))];
+  }
+
+  /** Brings the outbox into the client's era. After a restart the client knows only its genesis, and catches up first. */
+  async #enterEra(timeoutMs) {
+    const era = this.outbox.recoveries().length;
+    if (this.client.recoveries.length < era) await this.client.history(timeoutMs);
+    if (this.client.recoveries.length < era) {
+      throw new Unavailable(`the outbox is in era ${era}, and the nodes that answer are of an earlier one: give the new genesis file`);
+    }
+    this.outbox.enterEra(this.client.recoveries);
   }
 
   #envelope(rows, nonce) {
@@ -1944,7 +2012,7 @@ export class Gateway {
       rows.forEach((row) => this.outbox.requeue(row.seq)); // signed again, for the new era
       return true;
     }
-    if (rows.length === 1) return this.#refused(rows[0], refused);
+    if (rows.length === 1) return this.#refused(rows[0], refused, outcome);
     if (refused.code === "Unavailable") return false; // unknown or temporary: send the same bytes again
     if (refused.code === "RateLimited") {
       for (const row of rows) await this.#refused(row, refused);
@@ -1960,7 +2028,7 @@ export class Gateway {
    */
   #recordAccepted(rows, outcome) {
     if (rows.length === 1) {
-      this.outbox.updateAll([this.#accepted(rows[0], outcome.result.number)]);
+      this.outbox.updateAll([this.#accepted(rows[0], outcome.result.number, outcome)]);
       return;
     }
     const kinds = outcome.refused ?? [];
@@ -1968,7 +2036,7 @@ export class Gateway {
     const first = BigInt(outcome.result?.first.split("/")[1] ?? 0);
     const accepted = rows.filter((_, position) => !refused.has(position));
     this.outbox.updateAll([
-      ...accepted.map((row, i) => this.#accepted(row, String(first + BigInt(i)))),
+      ...accepted.map((row, i) => this.#accepted(row, String(first + BigInt(i)), outcome)),
       ...kinds.flatMap((kind) => this.#separated(kind.positions.map((position) => rows[position]), new Refused(kind))),
     ]);
   }
@@ -1984,12 +2052,12 @@ export class Gateway {
     return rows.map((row) => [row.seq, { fate: FATE.stored, command: null, ...reason }]);
   }
 
-  #accepted(row, number, identity = row.identity) {
+  #accepted(row, number, outcome, identity = row.identity) {
     this.#pauses.delete(row.meter);
-    return [row.seq, { fate: FATE.accepted, number, identity, command: null, detail: "", recovery: "", code: "" }];
+    return [row.seq, { fate: FATE.accepted, number, acceptedLeaf: Number(outcome.leaf), identity, command: null, detail: "", recovery: "", code: "" }];
   }
 
-  async #refused(row, refused) {
+  async #refused(row, refused, outcome = null) {
     const reason = { code: refused.code, detail: causeOf(refused), recovery: refused.recovery };
     if ((refused.code === "TimestampSkew" || refused.code === "Expired") && refused.fields.now) return this.#skewed(row, refused, reason);
     if (refused.fields.last_nonce) { // NonceReplay, or a nonce that is too high
@@ -2002,10 +2070,10 @@ export class Gateway {
       if (wait > 0) this.#pauses.set(row.meter, { until: performance.now() + wait, length: 250 }); // more readings of this meter than the cluster takes
       return false; // unknown or temporary: send the same bytes again
     }
-    if (refused.code === "SettlementConflict" && refused.fields.reason === "duplicate") {
+    if (outcome && refused.code === "SettlementConflict" && refused.fields.reason === "duplicate") {
       const same = await this.#sameReading(row, refused.fields.number);
       if (same) {
-        this.outbox.updateAll([this.#accepted(row, same.number, same.identity)]);
+        this.outbox.updateAll([this.#accepted(row, same.number, outcome, same.identity)]);
         return true;
       }
     }
@@ -2046,18 +2114,32 @@ export class Gateway {
   /** Reads the progress of accepted readings. Returns the number of unfinished ones. */
   async follow(timeoutMs = 30_000) {
     const ends = performance.now() + timeoutMs;
+    try {
+      do await this.#enterEra(timeoutMs);
+      while (!(await this.#followInEra(ends)));
+    } catch (error) {
+      if (!(error instanceof Unavailable)) throw error; // the next call continues
+    }
+    return this.outbox.readings().filter(isFollowed).length;
+  }
+
+  /** Returns false if a node of a new era answers: the number of a reading may belong to another one there. */
+  async #followInEra(ends) {
+    const { era } = this.client;
     const updates = [];
     try {
       for (const row of this.outbox.readings().filter(isFollowed)) {
         if (performance.now() > ends) break;
-        updates.push([row.seq, await this.#readProgress(row, Math.max(1000, ends - performance.now()))]);
+        const progress = await this.#readProgress(row, Math.max(1000, ends - performance.now()));
+        if (this.client.era !== era) break;
+        updates.push([row.seq, progress]);
       }
     } catch (error) {
-      if (!(error instanceof Unavailable)) throw error;
+      if (!(error instanceof Refused) || this.client.era === era) throw error;
     } finally {
       this.outbox.updateAll(updates);
     }
-    return this.outbox.readings().filter(isFollowed).length;
+    return this.client.era === era;
   }
 
   async #readProgress(row, timeoutMs) {
@@ -2079,7 +2161,7 @@ export class Gateway {
   }
 
   /**
-   * Fetches the receipt of a closed reading and isValidSignature that it belongs to this reading.
+   * Fetches the receipt of a closed reading and checks that it belongs to this reading.
    * @returns {Promise<{file: Buffer, receipt: Receipt}>}
    */
   async receipt(seq, timeoutMs = 40_000) {

@@ -346,11 +346,23 @@ class Cluster {
   limited = 0;
   current = tv.FIRST_ERA; // of the cluster
   era = tv.FIRST_ERA; // that its client knows
+  recoveries = []; // that its client knows
+  kept = 0; // leaves, by the current era
+
+  /** Begins a new era with the first commands. Each is one leaf, and must have one accepted reading. */
+  recover(kept) {
+    Object.assign(this, { current: "1-" + "5".repeat(64), kept, outcomes: new Map([...this.outcomes].slice(0, kept)), readings: this.readings.slice(0, kept) });
+  }
+
+  async history() {
+    await this.follows(this.current);
+  }
 
   close() {}
 
   async follows(era) {
     this.era = era;
+    this.recoveries = era === tv.FIRST_ERA ? [] : [[era, this.kept]];
     return true;
   }
 
@@ -411,6 +423,7 @@ class Cluster {
       const refusal = this.add(r, id);
       outcome = { id, accepted: !refusal, ...(refusal ?? { result: { number: String(this.readings.length) } }) };
     }
+    outcome.leaf = String(this.outcomes.size);
     this.outcomes.set(id, outcome);
     return { outcome };
   }
@@ -470,9 +483,49 @@ describe("gateway", () => {
     for (let n = 0; n < 2; n++) gateway.outbox.addAll([m("roof-1", n, 1000 + n), m("roof-2", n, 1000 + n)]);
     const [[sent]] = await gateway.next();
     await cluster.postBatch([sent]); // the answer is lost, and then the committee
-    cluster.current = "1-" + "5".repeat(64);
+    cluster.recover(2);
     assert.equal(await gateway.send(5000), 0);
     assert.deepEqual([registers("roof-1"), registers("roof-2")], [[0, 1], [0, 1]]);
+  });
+
+  it("lost readings go before new ones", async () => {
+    const gateway = open();
+    gateway.outbox.addAll([0, 1, 2].map((n) => m("roof-1", n, 1000 + n)));
+    await gateway.send(5000);
+    cluster.recover(1);
+    gateway.outbox.add(m("roof-1", 3, 1003));
+    assert.equal(await gateway.send(5000), 0);
+    assert.deepEqual(registers(), [0, 1, 2, 3]);
+  });
+
+  it("lost progress is taken back", () => {
+    const { outbox } = open();
+    const paid = { fate: "released", settlement: "4", net: "20", final: true };
+    [[5, "9"], [9, "10"], [10, "11"]].forEach(([acceptedLeaf, leaf], n) => outbox.update(outbox.add(m("roof-1", n, 1000 + n)), { ...paid, acceptedLeaf, leaf }));
+    outbox.enterEra([["1-a", 10]]);
+    assert.deepEqual(outbox.readings().map((r) => [r.fate, r.net, r.final]), [["settled", "20", false], ["accepted", null, false], ["stored", null, false]]);
+    outbox.enterEra([["1-b", 5]]); // a rival era
+    assert.deepEqual(outbox.readings().map((r) => r.fate), ["stored", "stored", "stored"]);
+  });
+
+  it("the number of a lost reading is not followed", async () => {
+    const gateway = open();
+    gateway.outbox.add(m("roof-1", 1, 1000));
+    await gateway.send(5000);
+    cluster.recover(0);
+    cluster.get = async () => {
+      await cluster.history();
+      return { status: "rejected", receipt: { leaf: "3", final: true } };
+    };
+    assert.equal(await gateway.follow(5000), 0);
+    assert.equal(gateway.outbox.reading(1).fate, "stored");
+  });
+
+  it("old nodes get nothing after a new era", async () => {
+    const gateway = open();
+    gateway.outbox.enterEra([["1-a", 10]]);
+    gateway.outbox.add(m("roof-1", 1, 1000));
+    assert.deepEqual([await gateway.send(200), registers()], [1, []]);
   });
 
   it("a dispute delays the end", async () => {

@@ -1019,6 +1019,11 @@ class History:
     def era_number(self) -> int:
         return len(self._ended)
 
+    @property
+    def recoveries(self) -> list[tuple[str, int]]:
+        """The id of each era after the first one, and the number of leaves that it has kept."""
+        return [(era.id, era.start) for era in self._ended.values()]
+
     def verify(self, note: bytes) -> tuple[Checkpoint, list[str]]:
         """Verifies a signed note with the policy for its era and size."""
         stated = Checkpoint.read(note)
@@ -1291,9 +1296,20 @@ class Client:
                  clock: Clock | None = None, timeout: float = 10.0):
         self.genesis, self._key, self.clock = genesis, key, clock or Clock()
         self.committee = Committee(genesis)
-        urls = urls or [w.url for w in self.committee.history.terms[-1][1].witnesses]
-        self._nodes = [Node(url, genesis, self.committee, self.clock, timeout) for url in urls]
+        self._urls, self._timeout = urls, timeout
+        self._list_nodes()
         self._token, self._token_ends = "", 0
+
+    def _list_nodes(self) -> None:
+        urls = self._urls or [w.url for w in self.committee.history.terms[-1][1].witnesses]
+        self._nodes, self._nodes_era = [Node(url, self.genesis, self.committee, self.clock, self._timeout) for url in urls], self.era
+
+    def _node(self) -> Node:
+        """The node to try next. In a new era no connection to an old node is used again."""
+        if self._nodes_era != self.era:
+            self.close()
+            self._list_nodes()
+        return self._nodes[0]
 
     def close(self) -> None:
         for node in self._nodes:
@@ -1330,13 +1346,13 @@ class Client:
         raise AssertionError("unreachable")
 
     def _authorised(self, path: str) -> Answer:
-        answer = self._nodes[0].request("GET", path, headers=self._headers())
+        answer = self._node().request("GET", path, headers=self._headers())
         if (answer.status == 401 and answer.date_ms is not None and abs(answer.date_ms - self.clock.now_ms()) > 20_000
                 and self.confirms_time(answer.date_ms)):
             # The token has a wrong time. Use the node's clock until the cluster reports the time.
             self.clock.correct(answer.date_ms)
             self._token_ends = 0
-            answer = self._nodes[0].request("GET", path, headers=self._headers())
+            answer = self._node().request("GET", path, headers=self._headers())
         return answer
 
     def confirms_time(self, stated_ms: int) -> bool:
@@ -1371,7 +1387,7 @@ class Client:
         """
         body = "".join(e + "\n" for e in envelopes).encode()
         try:
-            answer = self._nodes[0].request("POST", "/v1/commands:batch", body, {"Content-Type": "application/x-ndjson"})
+            answer = self._node().request("POST", "/v1/commands:batch", body, {"Content-Type": "application/x-ndjson"})
         except Unavailable:
             self._next_node()
             raise
@@ -1408,15 +1424,20 @@ class Client:
                 return found
             query["after"] = page["next"]
 
-    def history(self) -> History:
+    def history(self, timeout: float = 30.0) -> History:
         """The policies of the committee since the genesis, verified."""
-        self.committee.learn(self.get("/v1/policy", format="json")["chain"].encode())
+        self.committee.learn(self.get("/v1/policy", timeout, format="json")["chain"].encode())
         return self.committee.history
 
     @property
     def era(self) -> str:
         """The id of the newest era that the client knows."""
         return self.committee.history.era
+
+    @property
+    def recoveries(self) -> list[tuple[str, int]]:
+        """The recoveries that led to this era; see History."""
+        return self.committee.history.recoveries
 
     def follows(self, era: str) -> bool:
         """Whether a policy chain leads into the era that a node states. The client follows it then."""
@@ -1439,7 +1460,8 @@ CREATE TABLE IF NOT EXISTS readings (
     correction INTEGER,          -- of the clock that gave measured_at; NULL if the meter gave it
     fate TEXT NOT NULL DEFAULT 'stored',
     nonce INTEGER, identity TEXT, command TEXT,    -- identity of the signed command until its outcome is known
-    number TEXT, detail TEXT NOT NULL DEFAULT '', recovery TEXT NOT NULL DEFAULT '', code TEXT NOT NULL DEFAULT '',
+    number TEXT, accepted_leaf INTEGER,            -- the journal has the reading up to this leaf
+    detail TEXT NOT NULL DEFAULT '', recovery TEXT NOT NULL DEFAULT '', code TEXT NOT NULL DEFAULT '',
     skewed INTEGER NOT NULL DEFAULT 0,             -- number of refusals for a wrong time
     leaf TEXT, settlement TEXT, net TEXT, final INTEGER NOT NULL DEFAULT 0,
     UNIQUE (meter, measured_at));
@@ -1468,6 +1490,7 @@ class Reading:
     identity: str | None
     command: str | None
     number: str | None
+    accepted_leaf: int | None
     detail: str
     recovery: str
     code: str
@@ -1635,6 +1658,24 @@ class Outbox:
         if self.fact("cluster") != cluster:
             raise Error(f"this outbox belongs to cluster {self.fact('cluster')}, not {cluster}")
 
+    def recoveries(self) -> list[tuple[str, int]]:
+        """The recoveries that led to the era in which the readings have their progress."""
+        return [(era, kept) for era, kept in json.loads(self.fact("recoveries") or "[]")]
+
+    def enter_era(self, recoveries: Sequence[tuple[str, int]]) -> None:
+        """Takes back all progress that rests on lost leaves. A new era uses their numbers again, and those of lost readings."""
+        differing = set(self.recoveries()) ^ set(recoveries)
+        if not differing:
+            return
+        kept = min(leaves for _, leaves in differing)
+        with self._transaction() as db:
+            db.execute("UPDATE readings SET fate = 'settled', final = 0 WHERE settlement IS NOT NULL")  # its release may be lost
+            db.execute("UPDATE readings SET fate = 'accepted', leaf = NULL, settlement = NULL, net = NULL, final = 0, detail = '' "
+                       "WHERE CAST(leaf AS INTEGER) >= ?", (kept,))
+            db.execute("UPDATE readings SET fate = 'stored', number = NULL, accepted_leaf = NULL, detail = 'lost in a recovery' "
+                       "WHERE fate = 'accepted' AND accepted_leaf >= ?", (kept,))
+            db.execute("INSERT OR REPLACE INTO facts VALUES ('recoveries', ?)", (_compact(list(recoveries)),))
+
     def prune(self, before_ms: int) -> int:
         """Deletes finished readings that were measured before a time."""
         with self._transaction() as db:
@@ -1688,6 +1729,8 @@ class Gateway:
         Open readings are safe: the next call sends them.
         """
         ends, round_number = time.monotonic() + timeout, 0
+        if len(self.client.recoveries) >= len(self.outbox.recoveries()):
+            self._enter_era(timeout)  # a genesis file with a new era can open readings again
         while self.outbox.count_open() and time.monotonic() < ends:
             retry_after = 0.0
             try:
@@ -1704,6 +1747,7 @@ class Gateway:
 
     def _next(self, timeout: float) -> list[tuple[str, list[Reading]]]:
         """Signs and returns the next commands, with one reading of each meter that is not paused."""
+        self._enter_era(timeout)
         now = time.monotonic()
         paused = {meter for meter, (until, _) in self._pauses.items() if until > now}
         ready = []
@@ -1718,10 +1762,20 @@ class Gateway:
             # A new outbox has no nonces and reads them. An old copy gets them with a refusal.
             self.outbox.raise_nonces(self.client.last_nonces(timeout))
             self._resumed = True
+            return self._next(timeout)  # the request may have led into a new era
         groups: dict[str, list[Reading]] = {}  # by market, or by meter if the reading was refused before
         for row in unsigned:
             groups.setdefault("m/" + row.meter if row.code else row.market, []).append(row)
         return ready + [self.outbox.sign(rows, self._envelope) for rows in groups.values()]
+
+    def _enter_era(self, timeout: float) -> None:
+        """Brings the outbox into the client's era. After a restart the client knows only its genesis, and catches up first."""
+        era = len(self.outbox.recoveries())
+        if len(self.client.recoveries) < era:
+            self.client.history(timeout)
+        if len(self.client.recoveries) < era:
+            raise Unavailable(f"the outbox is in era {era}, and the nodes that answer are of an earlier one: give the new genesis file")
+        self.outbox.enter_era(self.client.recoveries)
 
     def _is_signed(self, envelope: str) -> bool:
         """Whether a stored envelope is undamaged."""
@@ -1764,7 +1818,7 @@ class Gateway:
                 self.outbox.requeue(row.seq)
             return True
         if len(rows) == 1:
-            return self._refused(rows[0], refused)
+            return self._refused(rows[0], refused, outcome)
         if refused.code == "Unavailable":
             return False  # unknown or temporary: send the same bytes again
         if refused.code == "RateLimited":
@@ -1780,12 +1834,12 @@ class Gateway:
         One transaction has all results: the positions in an outcome count all readings of the command.
         """
         if len(rows) == 1:
-            self.outbox.update_all([self._accepted(rows[0], outcome["result"]["number"])])
+            self.outbox.update_all([self._accepted(rows[0], outcome["result"]["number"], outcome)])
             return
         refused = {position for kind in outcome.get("refused", []) for position in kind["positions"]}
         accepted = [row for position, row in enumerate(rows) if position not in refused]
         first = int(outcome["result"]["first"].partition("/")[2]) if accepted else 0
-        updates = [self._accepted(row, str(number)) for number, row in enumerate(accepted, first)]
+        updates = [self._accepted(row, str(number), outcome) for number, row in enumerate(accepted, first)]
         for kind in outcome.get("refused", []):
             updates += self._separated([rows[position] for position in kind["positions"]], Refused.of_problem(kind))
         self.outbox.update_all(updates)
@@ -1801,12 +1855,12 @@ class Gateway:
         reason = {"code": refused.code, "detail": _cause_of(refused), "recovery": refused.recovery}
         return [(row.seq, {"fate": STORED, "command": None, **reason}) for row in rows]
 
-    def _accepted(self, row: Reading, number: str, identity: str | None = None) -> tuple[int, dict[str, Any]]:
+    def _accepted(self, row: Reading, number: str, outcome: Mapping[str, Any], identity: str | None = None) -> tuple[int, dict[str, Any]]:
         self._pauses.pop(row.meter, None)
-        return row.seq, {"fate": ACCEPTED, "number": number, "identity": identity or row.identity, "command": None,
-                         "detail": "", "recovery": "", "code": ""}
+        return row.seq, {"fate": ACCEPTED, "number": number, "accepted_leaf": int(outcome["leaf"]), "identity": identity or row.identity,
+                         "command": None, "detail": "", "recovery": "", "code": ""}
 
-    def _refused(self, row: Reading, refused: Refused) -> bool:
+    def _refused(self, row: Reading, refused: Refused, outcome: Mapping[str, Any] | None = None) -> bool:
         reason = {"code": refused.code, "detail": _cause_of(refused), "recovery": refused.recovery}
         if refused.code in ("TimestampSkew", "Expired") and "now" in refused.fields:
             return self._skewed(row, refused, reason)
@@ -1819,10 +1873,10 @@ class Gateway:
                 wait = min(float(refused.fields["retry_after_s"]), LONGEST_METER_PAUSE_S)
                 self._pauses[row.meter] = (time.monotonic() + wait, 0.25)
             return False  # unknown or temporary: send the same bytes again
-        if refused.code == "SettlementConflict" and refused.fields.get("reason") == "duplicate":
+        if outcome is not None and refused.code == "SettlementConflict" and refused.fields.get("reason") == "duplicate":
             same = self._same_reading(row, refused.fields["number"])
             if same is not None:
-                self.outbox.update_all([self._accepted(row, same["number"], same["identity"])])
+                self.outbox.update_all([self._accepted(row, same["number"], outcome, same["identity"])])
                 return True
         if refused.code in _WAITS or refused.fields.get("reason") == "not_own_meter":  # not registered yet
             self._pause(row.meter)
@@ -1859,17 +1913,30 @@ class Gateway:
 
     def follow(self, timeout: float = 30.0) -> int:
         """Reads the progress of accepted readings. Returns the number of unfinished ones."""
-        ends, updates = time.monotonic() + timeout, []
+        ends = time.monotonic() + timeout
+        with contextlib.suppress(Unavailable):  # the next call continues
+            self._enter_era(timeout)
+            while not self._follow_in_era(ends):
+                self._enter_era(timeout)
+        return len(self.outbox.readings(_FOLLOWED))
+
+    def _follow_in_era(self, ends: float) -> bool:
+        """Returns False if a node of a new era answers: the number of a reading may belong to another one there."""
+        era, updates = self.client.era, []
         try:
             for row in self.outbox.readings(_FOLLOWED):
                 if time.monotonic() > ends:
                     break
-                updates.append((row.seq, self._read_progress(row, max(1.0, ends - time.monotonic()))))
-        except Unavailable:
-            pass  # the next call continues
+                progress = self._read_progress(row, max(1.0, ends - time.monotonic()))
+                if self.client.era != era:
+                    break
+                updates.append((row.seq, progress))
+        except Refused:
+            if self.client.era == era:
+                raise
         finally:
             self.outbox.update_all(updates)
-        return len(self.outbox.readings(_FOLLOWED))
+        return self.client.era == era
 
     def _read_progress(self, row: Reading, timeout: float) -> dict[str, Any]:
         known: dict[str, Any] = {}
@@ -1891,7 +1958,7 @@ class Gateway:
         return {**known, "fate": fate, "detail": _settlement_detail(state), "final": int(final)}
 
     def receipt(self, seq: int, timeout: float = 40.0) -> tuple[bytes, Receipt]:
-        """Fetches the receipt of a closed reading and is_valid_signature that it belongs to this reading."""
+        """Fetches the receipt of a closed reading and checks that it belongs to this reading."""
         row = self.outbox.reading(seq)
         if row.leaf is None:
             raise Error(f"reading {seq} is {row.fate}: it has a receipt when it is closed or settled")
@@ -1900,7 +1967,6 @@ class Gateway:
         if not receipt.proves_reading(row.identity or ""):
             raise EvidenceError(LEAF, f"the receipt at leaf {row.leaf} does not belong to reading {row.number} of {row.meter}")
         return file, receipt
-
 
     def position(self) -> dict[str, Any]:
         """Where the money of the provider is now, next to the settled readings of this outbox and their net.
@@ -2074,7 +2140,7 @@ def _show(args: argparse.Namespace, clock: Clock) -> int:
         if args.json:
             members = dataclasses.asdict(row)
             members.update(final=bool(row.final), done=row.done)
-            print(_compact({name: value for name, value in members.items() if name not in ("command", "correction", "skewed")}))
+            print(_compact({name: value for name, value in members.items() if name not in ("command", "accepted_leaf", "correction", "skewed")}))
             continue
         fate = row.fate + (", final" if row.final else "")
         words = [row.detail, row.recovery, f"net {row.net}" if row.net else ""]

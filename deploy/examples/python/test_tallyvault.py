@@ -340,6 +340,15 @@ class Cluster:
         self.together = 0  # commands with many readings
         self.interval_s, self.free_at, self.limited = 0.0, {}, 0  # between two readings of a meter
         self.current, self.era = tv.FIRST_ERA, tv.FIRST_ERA  # the eras of the cluster and of its client
+        self.recoveries, self.kept = [], 0  # that the client knows; the leaves that the current era has kept
+
+    def recover(self, kept):
+        """Begins a new era with the first commands. Each is one leaf, and must have one accepted reading."""
+        self.current, self.kept = "1-" + "5" * 64, kept
+        self.outcomes, self.readings = dict(list(self.outcomes.items())[:kept]), self.readings[:kept]
+
+    def history(self, _):
+        self.follows(self.current)
 
     def last_nonces(self, _):
         if not self.reachable:
@@ -350,7 +359,7 @@ class Cluster:
         return stated_ms == self.now_ms
 
     def follows(self, era):
-        self.era = era
+        self.era, self.recoveries = era, [] if era == tv.FIRST_ERA else [(era, self.kept)]
         return True
 
     def outcome(self, identity):
@@ -406,6 +415,7 @@ class Cluster:
             outcome = {"id": identity, "accepted": True, "refused": refused}
             if len(refused) < len(many):
                 outcome["result"] = {"first": f"energy/{first}"}
+        outcome["leaf"] = str(len(self.outcomes))
         self.outcomes[identity] = outcome
         return {"outcome": outcome}
 
@@ -538,9 +548,49 @@ class Sent(OnDisk):
                 gateway.outbox.add("energy", meter, n, 1000 + n)
         sent = gateway._next(5)
         self.cluster.post_batch([sent[0][0]])  # the answer is lost, and then the committee
-        self.cluster.current = "1-" + "5" * 64
+        self.cluster.recover(kept=2)
         self.assertEqual(0, gateway.send(5))
         self.assertEqual(([0, 1], [0, 1]), (self.registers("roof-1"), self.registers("roof-2")))
+
+    def test_lost_readings_go_before_new_ones(self):
+        gateway = self.gateway()
+        for n in range(3):
+            gateway.outbox.add("energy", "roof-1", n, 1000 + n)
+        gateway.send(5)
+        self.cluster.recover(kept=1)
+        gateway.outbox.add("energy", "roof-1", 3, 1003)
+        self.assertEqual(0, gateway.send(5))
+        self.assertEqual([0, 1, 2, 3], self.registers())
+
+    def test_lost_progress_is_taken_back(self):
+        gateway = self.gateway()
+        paid = {"fate": tv.RELEASED, "settlement": "4", "net": "20", "final": 1}
+        for n, (accepted, closed) in enumerate([(5, 9), (9, 10), (10, 11)]):
+            gateway.outbox.update(gateway.outbox.add("energy", "roof-1", n, 1000 + n), accepted_leaf=accepted, leaf=str(closed), **paid)
+        gateway.outbox.enter_era([("1-a", 10)])
+        self.assertEqual([(tv.SETTLED, "20", 0), (tv.ACCEPTED, None, 0), (tv.STORED, None, 0)], [(r.fate, r.net, r.final) for r in gateway.outbox.readings()])
+        gateway.outbox.enter_era([("1-b", 5)])  # a rival era
+        self.assertEqual({tv.STORED}, {r.fate for r in gateway.outbox.readings()})
+
+    def test_the_number_of_a_lost_reading_is_not_followed(self):
+        gateway = self.gateway()
+        gateway.outbox.add("energy", "roof-1", 1, 1000)
+        gateway.send(5)
+        self.cluster.recover(kept=0)
+
+        def another_reading(*_):
+            self.cluster.follows(self.cluster.current)
+            return {"status": "rejected", "receipt": {"leaf": "3", "final": True}}
+
+        self.cluster.get = another_reading
+        self.assertEqual(0, gateway.follow(5))
+        self.assertEqual(tv.STORED, gateway.outbox.reading(1).fate)
+
+    def test_old_nodes_get_nothing_after_a_new_era(self):
+        gateway = self.gateway()
+        gateway.outbox.enter_era([("1-a", 10)])
+        gateway.outbox.add("energy", "roof-1", 1, 1000)
+        self.assertEqual((1, []), (gateway.send(0.2), self.registers()))
 
     def test_killed_after_sending(self):
         gateway = self.gateway()
