@@ -193,7 +193,7 @@ func (srv *Server) payoutWait(s state, r Reader, name, state, reference string) 
 	w.Sentence = withdrawalText(state, reference)
 	do := payoutSteps[state]
 	if state == treasury.Unknown.String() && reference == "" {
-		w.Sentence, do = "was under way at a recovery, so the record of its payment may be lost", "compare the bank statement: "+recoveryRunbook
+		w.Sentence, do = "was open at a recovery, so the record of its payment may be lost", "compare the bank statement: "+recoveryRunbook
 	}
 	if do == "" {
 		return w, false

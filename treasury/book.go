@@ -42,7 +42,6 @@ type Book struct {
 	references  *btree.Map[string, ID] // of payouts
 	history     *btree.Map[uint64, Flow]
 	payees      *btree.Map[string, Payee]
-	doubted     uint64 // the sequence of the last disbursement before the newest recovery
 
 	// The fields below follow from the rows above and are not in the image.
 	sequence      uint64

@@ -19,7 +19,6 @@ const (
 	tagReference
 	tagFlow
 	tagPayee
-	tagDoubted // only after a recovery
 )
 
 // Image emits the whole book as rows: by table, and within a table by key. Two
@@ -64,9 +63,6 @@ func (b *Book) Image(emit func(row []byte)) {
 	b.payees.Scan(func(_ string, p Payee) bool {
 		return row(tagPayee, func(c *coder) { c.text(&p.Name); c.text(&p.Address) })
 	})
-	if b.doubted > 0 {
-		row(tagDoubted, func(c *coder) { c.u64(&b.doubted) })
-	}
 }
 
 func (c *coder) houses(list *[]House) {
@@ -155,10 +151,6 @@ func (b *Book) load(tag byte, c *coder) (order string, err error) {
 		key = tail("", f.Epoch)
 	case tagPayee:
 		return b.loadPayee(c)
-	case tagDoubted:
-		if c.u64(&b.doubted); b.doubted == 0 || b.doubted > b.sequence {
-			return "", fmt.Errorf("sequence %d is not between 1 and %d", b.doubted, b.sequence)
-		}
 	default:
 		return "", errors.New("unknown tag")
 	}

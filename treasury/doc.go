@@ -294,8 +294,7 @@
 // withdrawal can be neither paid again nor recalled. The book drops a withdrawal that is
 // recalled before anybody sent it and keeps all others.
 //
-// A recovery can lose records of payments (recovery.go). All open withdrawals are unknown then,
-// and so is the withdrawal that a disbursement from before the recovery becomes later.
+// A recovery can lose records of payments (recovery.go). All open withdrawals are unknown then.
 // [Book.RecordLostPayout] records a payment whose withdrawal is lost too, from request to paid.
 //
 // # Example: a disbursement

@@ -151,13 +151,8 @@ func (r *operation) finalize(d *Disbursement) {
 	next.Status, next.Ending, next.Failure = Finalized, EndWindow, Failure{}
 	r.record(&next, ActFinalize, "", legs)
 	r.b.addFollowUp(followUpWake, &next)
-	if !to.IsPayee() {
-		return
-	}
-	w := &Withdrawal{ID: d.ID, Account: to, Amount: d.Body.Amount, Payee: d.Body.Payee}
-	r.addWithdrawal(w, "", nil)
-	if d.Sequence <= r.b.doubted { // it may have been finalized and paid in the part that a recovery lost
-		r.doubt(w, "")
+	if to.IsPayee() {
+		r.addWithdrawal(&Withdrawal{ID: d.ID, Account: to, Amount: d.Body.Amount, Payee: d.Body.Payee}, "", nil)
 	}
 }
 

@@ -3,9 +3,8 @@ package treasury
 import "slices"
 
 // DoubtWithdrawals marks all open withdrawals as unknown, after records of payments may
-// have been lost. So are those that live disbursements to payees will become.
+// have been lost.
 func (b *Book) DoubtWithdrawals(c Clock, by string) []Effect {
-	b.doubted = b.sequence
 	var open []*Withdrawal
 	b.withdrawals.Scan(func(_ string, w *Withdrawal) bool {
 		if w.State.Open() && w.State != Unknown {
@@ -15,16 +14,11 @@ func (b *Book) DoubtWithdrawals(c Clock, by string) []Effect {
 	})
 	r := &operation{b: b, c: c}
 	for _, w := range open {
-		r.doubt(w, by)
+		next := *w
+		next.State = Unknown
+		r.recordWithdrawal(&next, ActUnknown, by, nil)
 	}
 	return r.effects
-}
-
-// doubt marks a withdrawal as unknown.
-func (r *operation) doubt(w *Withdrawal, by string) {
-	next := *w
-	next.State = Unknown
-	r.recordWithdrawal(&next, ActUnknown, by, nil)
 }
 
 // RecordLostPayout records a payment outside whose withdrawal was lost in a recovery. The money

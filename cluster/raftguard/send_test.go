@@ -55,5 +55,9 @@ func TestPauseAfterSnapshot(t *testing.T) {
 				t.Errorf("after %s of work, the next snapshot may follow at once: %t", work, may)
 			}
 		}
+		pass(snapshotPause * 2 * time.Second)
+		if !leader.guard.maySendSnapshot("node-b") {
+			t.Error("the pause does not end")
+		}
 	})
 }

@@ -995,6 +995,11 @@ export class History {
     this.#recoveryKeys = era.recoveryKeys;
   }
 
+  /** The number of policies that one era has had. */
+  countTerms(origin) {
+    return this.terms.filter((term) => term.policy.origin === origin).length;
+  }
+
   /** Verifies a signed note with the policy for its era and size. @param {Buffer} note */
   verify(note) {
     const { origin, size } = readCheckpoint(note);
@@ -1017,20 +1022,32 @@ export class History {
 /** The newest committee that a client knows. All its connections share it, so no node can hide a change that another one has proven. */
 export class Committee {
   #genesis;
+  #checkLeave;
 
-  /** @param {Genesis} genesis */
-  constructor(genesis) {
+  /** @param {Genesis} genesis @param {() => Promise<void>} checkLeave raises an error if the client must stay in its era */
+  constructor(genesis, checkLeave = async () => {}) {
     this.#genesis = genesis;
+    this.#checkLeave = checkLeave;
     this.history = new History(genesis);
   }
 
   /** Verifies a policy chain and follows it if it is newer. The highest era wins; of two with the same number, never the second. */
-  learn(chain) {
+  async learn(chain) {
     const [now, known] = [new History(this.#genesis, Buffer.from(chain)), this.history];
-    if (now.eraNumber === known.eraNumber && now.era !== known.era) {
+    if (now.eraNumber < known.eraNumber) return;
+    if (known.recoveries.some(([era], i) => era !== now.recoveries[i][0])) {
       throw new TallyvaultError(`leads into era ${now.era}, but this program follows ${known.era}: ask the committee which one counts`);
     }
-    if (now.eraNumber > known.eraNumber || (now.eraNumber === known.eraNumber && now.terms.length > known.terms.length)) this.history = now;
+    const { origin } = known.terms.at(-1).policy;
+    const moreTerms = now.countTerms(origin) - known.countTerms(origin);
+    if (now.eraNumber > known.eraNumber) {
+      if (moreTerms < 0) { // the sheets of nodes that have left may have signed it
+        throw new TallyvaultError(`leads into era ${now.era}, which leaves out a change of the committee: if it is right, give the new genesis file`);
+      }
+      await this.#checkLeave();
+      if (this.history !== known) return this.learn(chain); // another request has brought a chain meanwhile
+    }
+    if (now.eraNumber > known.eraNumber || moreTerms > 0) this.history = now;
   }
 }
 
@@ -1232,7 +1249,7 @@ class Node {
       if (!(error instanceof UnknownNode)) throw error;
       // It joined or moved later: the policy chain proves that it is in the committee.
       const { chain } = await this.#fetch("/v1/policy?format=json", (await this.#connect()).socket);
-      this.#committee.learn(chain);
+      await this.#committee.learn(chain);
       pins = check();
     }
     if (!pins.pins.includes(shown)) throw new TallyvaultError(`uses a TLS key that node ${pins.node} has not signed`);
@@ -1300,6 +1317,7 @@ function problemIn(answer) {
 
 const FIRST_PAUSE_MS = 100;
 const LONGEST_PAUSE_MS = 5_000;
+const LEAVE_TIMEOUT_MS = 2000; // for each old node, before the client enters a new era
 const jitter = () => 0.5 + Math.random() / 2;
 
 /** The random, growing pause before the next round; at least as long as a node requested. */
@@ -1324,7 +1342,7 @@ export class Client {
     this.genesis = genesis;
     this.clock = clock;
     this.#key = key;
-    this.committee = new Committee(genesis);
+    this.committee = new Committee(genesis, () => this.#checkLeave());
     this.#urls = urls;
     this.#timeoutMs = timeoutMs;
     this.#listNodes();
@@ -1334,6 +1352,29 @@ export class Client {
     const urls = this.#urls?.length ? this.#urls : this.committee.history.terms.at(-1).policy.witnesses.map((w) => w.url);
     this.#nodes = urls.map((url) => new Node(url, this.genesis, this.committee, this.clock, this.#timeoutMs));
     this.#nodesEra = this.era;
+  }
+
+  /** Stays in an era while its committee works. More members must state that than may lie, and at least two. */
+  async #checkLeave() {
+    const members = this.committee.history.terms.at(-1).policy.witnesses;
+    const working = (await Promise.all(members.map((member) => this.#hasLeader(member.url)))).filter(Boolean).length;
+    if (working >= Math.max(2, Math.floor((members.length - 1) / 3) + 1)) {
+      throw new TallyvaultError("leads into a new era, but the committee before it still works: ask the committee which one counts");
+    }
+  }
+
+  /** Whether a member of the client's era answers at an address, and has a leader. */
+  async #hasLeader(url) {
+    const committee = new Committee(this.genesis, () => Promise.reject(new TallyvaultError("is of another era")));
+    committee.history = this.committee.history;
+    const node = new Node(url, this.genesis, committee, this.clock, LEAVE_TIMEOUT_MS);
+    try {
+      return JSON.parse((await node.request("GET", "/v1/nodes")).body).nodes.some((n) => n.leader);
+    } catch {
+      return false;
+    } finally {
+      node.close();
+    }
   }
 
   /** The node to try next. In a new era no connection to an old node is used again. */
@@ -1479,7 +1520,7 @@ export class Client {
 
   /** The policies of the committee since the genesis, verified. */
   async history(timeoutMs = 30_000) {
-    this.committee.learn((await this.get("/v1/policy", { format: "json" }, timeoutMs)).chain);
+    await this.committee.learn((await this.get("/v1/policy", { format: "json" }, timeoutMs)).chain);
     return this.committee.history;
   }
 
@@ -1880,6 +1921,8 @@ const MAX_SKEWED = 5;
 export class Gateway {
   #key;
   #genesis;
+  /** Why the last send or follow has not reached the cluster. @type {Unavailable | null} */
+  obstacle = null;
   #resumed = false;
   #pauses = new Map(); // meter: {until, length}
 
@@ -1914,10 +1957,12 @@ export class Gateway {
    */
   async send(timeoutMs = 60_000) {
     const ends = performance.now() + timeoutMs;
+    this.obstacle = null;
     // A genesis file with a new era can open readings again.
     if (this.client.recoveries.length >= this.outbox.recoveries().length) await this.#enterEra(timeoutMs);
     for (let round = 0; this.outbox.countOpen() > 0 && performance.now() < ends; round++) {
       let retryAfter = 0;
+      this.obstacle = null;
       try {
         const commands = await this.next(ends - performance.now());
         if (commands.length > 0 && await this.#post(commands)) {
@@ -1927,6 +1972,7 @@ export class Gateway {
       } catch (error) {
         if (!(error instanceof Unavailable)) throw error;
         retryAfter = error.retryAfterMs;
+        this.obstacle = error;
       }
       await sleep(Math.min(pauseMs(round, retryAfter), Math.max(0, ends - performance.now())));
     }
@@ -2114,11 +2160,13 @@ export class Gateway {
   /** Reads the progress of accepted readings. Returns the number of unfinished ones. */
   async follow(timeoutMs = 30_000) {
     const ends = performance.now() + timeoutMs;
+    this.obstacle = null;
     try {
       do await this.#enterEra(timeoutMs);
       while (!(await this.#followInEra(ends)));
     } catch (error) {
-      if (!(error instanceof Unavailable)) throw error; // the next call continues
+      if (!(error instanceof Unavailable)) throw error;
+      this.obstacle = error; // the next call continues
     }
     return this.outbox.readings().filter(isFollowed).length;
   }
@@ -2351,6 +2399,10 @@ function toMembers(r) {
   };
 }
 
+function logObstacle({ obstacle }) {
+  if (obstacle) log(`no answer: ${obstacle.message}`);
+}
+
 /** Yields measurements from JSON lines. Calls onError for each invalid line. */
 async function* measurementsIn(stream, market, onError) {
   let number = 0;
@@ -2384,6 +2436,7 @@ const VERBS = {
 
   send: (flags, rest, clock) => withGateway(flags, clock, async (gateway) => {
     const left = await gateway.send(secondsOf(flags.for, 60));
+    logObstacle(gateway);
     log(`${left} still open`);
     return left ? 3 : 0;
   }),
@@ -2396,8 +2449,10 @@ const VERBS = {
       await sleep(1000);
       left = await gateway.follow(remaining());
     }
-    log(`${left} not final yet`);
-    return left && flags["until-done"] ? 3 : 0;
+    logObstacle(gateway);
+    const unsent = gateway.outbox.countOpen();
+    log(`${left} not final yet${unsent ? `, ${unsent} still to be sent` : ""}`);
+    return (left || unsent) && flags["until-done"] ? 3 : 0;
   }),
 
   run: (flags, rest, clock) => withGateway(flags, clock, async (gateway) => {
@@ -2418,7 +2473,9 @@ const VERBS = {
     for (;;) {
       try {
         await gateway.send(every);
+        logObstacle(gateway);
         await gateway.follow(every);
+        logObstacle(gateway);
       } catch (error) {
         if (!(error instanceof Refused)) throw error;
         log(`${error.message} ${error.recovery}`);

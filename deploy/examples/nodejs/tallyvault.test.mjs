@@ -190,13 +190,19 @@ describe("evidence", () => {
     assert.throws(() => new tv.History(genesis, Buffer.from(byHand.chain)), /recovery keys/);
   });
 
-  it("two eras of one number", () => {
+  it("two eras of one number", async () => {
     const cases = vectors("eras.json");
     const committee = new tv.Committee(genesis);
-    committee.learn(cases.chain);
-    assert.throws(() => committee.learn(cases.other_chain), /ask the committee/);
-    committee.learn(vectors("chain.json").chain); // of the era before
+    await committee.learn(cases.chain);
+    await assert.rejects(committee.learn(cases.other_chain), /ask the committee/);
+    await committee.learn(vectors("chain.json").chain); // of the era before
     assert.equal(committee.history.era, cases.era);
+  });
+
+  it("an era without a known change", async () => {
+    const committee = new tv.Committee(genesis);
+    await committee.learn(vectors("chain.json").chain);
+    await assert.rejects(committee.learn(vectors("eras.json").chain), /leaves out a change/);
   });
 
   it("every byte of a receipt counts", () => {
@@ -526,6 +532,7 @@ describe("gateway", () => {
     gateway.outbox.enterEra([["1-a", 10]]);
     gateway.outbox.add(m("roof-1", 1, 1000));
     assert.deepEqual([await gateway.send(200), registers()], [1, []]);
+    assert.match(gateway.obstacle.message, /give the new genesis file/);
   });
 
   it("a dispute delays the end", async () => {

@@ -1024,6 +1024,10 @@ class History:
         """The id of each era after the first one, and the number of leaves that it has kept."""
         return [(era.id, era.start) for era in self._ended.values()]
 
+    def count_terms(self, origin: str) -> int:
+        """The number of policies that one era has had."""
+        return sum(policy.origin == origin for _, policy in self.terms)
+
     def verify(self, note: bytes) -> tuple[Checkpoint, list[str]]:
         """Verifies a signed note with the policy for its era and size."""
         stated = Checkpoint.read(note)
@@ -1043,15 +1047,24 @@ class History:
 class Committee:
     """The newest committee that a client knows. All its connections share it, so no node can hide a change that another one has proven."""
 
-    def __init__(self, genesis: Genesis):
-        self._genesis, self.history = genesis, History(genesis)
+    def __init__(self, genesis: Genesis, check_leave: Callable[[], None] = lambda: None):
+        """check_leave raises an Error if the client must stay in its era."""
+        self._genesis, self.history, self._check_leave = genesis, History(genesis), check_leave
 
     def learn(self, chain: bytes) -> None:
         """Verifies a policy chain and follows it if it is newer. The highest era wins; of two with the same number, never the second."""
         new, known = History(self._genesis, chain), self.history
-        if new.era_number == known.era_number and new.era != known.era:
+        if new.era_number < known.era_number:
+            return
+        if new.recoveries[:known.era_number] != known.recoveries:
             raise Error(f"leads into era {new.era}, but this program follows {known.era}: ask the committee which one counts")
-        if (new.era_number, len(new.terms)) > (known.era_number, len(known.terms)):
+        origin = known.terms[-1][1].origin
+        more_terms = new.count_terms(origin) - known.count_terms(origin)
+        if new.era_number > known.era_number:
+            if more_terms < 0:  # the sheets of nodes that have left may have signed it
+                raise Error(f"leads into era {new.era}, which leaves out a change of the committee: if it is right, give the new genesis file")
+            self._check_leave()
+        if new.era_number > known.era_number or more_terms > 0:
             self.history = new
 
 
@@ -1282,6 +1295,7 @@ def _answer(response: http.client.HTTPResponse) -> Answer:
 
 
 FIRST_PAUSE_S, LONGEST_PAUSE_S = 0.1, 5.0
+LEAVE_TIMEOUT_S = 2.0  # for each old node, before the client enters a new era
 
 
 def pause_s(round_number: int, retry_after: float = 0.0) -> float:
@@ -1295,7 +1309,7 @@ class Client:
     def __init__(self, genesis: Genesis, key: Key | None = None, urls: Sequence[str] | None = None, *,
                  clock: Clock | None = None, timeout: float = 10.0):
         self.genesis, self._key, self.clock = genesis, key, clock or Clock()
-        self.committee = Committee(genesis)
+        self.committee = Committee(genesis, self._check_leave)
         self._urls, self._timeout = urls, timeout
         self._list_nodes()
         self._token, self._token_ends = "", 0
@@ -1303,6 +1317,24 @@ class Client:
     def _list_nodes(self) -> None:
         urls = self._urls or [w.url for w in self.committee.history.terms[-1][1].witnesses]
         self._nodes, self._nodes_era = [Node(url, self.genesis, self.committee, self.clock, self._timeout) for url in urls], self.era
+
+    def _check_leave(self) -> None:
+        """Stays in an era while its committee works. More members must state that than may lie, and at least two."""
+        members = self.committee.history.terms[-1][1].witnesses
+        if sum(self._has_leader(member.url) for member in members) >= max(2, (len(members) - 1) // 3 + 1):
+            raise Error("leads into a new era, but the committee before it still works: ask the committee which one counts")
+
+    def _has_leader(self, url: str) -> bool:
+        """Whether a member of the client's era answers at an address, and has a leader."""
+        def stay() -> None:
+            raise Error("is of another era")
+
+        committee = Committee(self.genesis, stay)
+        committee.history = self.committee.history
+        with contextlib.closing(Node(url, self.genesis, committee, self.clock, LEAVE_TIMEOUT_S)) as node:
+            with contextlib.suppress(Unavailable, ValueError, KeyError, TypeError, AttributeError):
+                return any(n.get("leader") for n in _json(node.request("GET", "/v1/nodes").body)["nodes"])
+        return False
 
     def _node(self) -> Node:
         """The node to try next. In a new era no connection to an old node is used again."""
@@ -1709,6 +1741,7 @@ class Gateway:
         self.outbox = Outbox(outbox, clock)
         self.client = Client(genesis, key, urls, clock=self.outbox.clock, timeout=timeout)
         self.outbox.bind(genesis.cluster, key.id)
+        self.obstacle: Unavailable | None = None  # why the last send or follow has not reached the cluster
         self._resumed = False
         self._pauses: dict[str, tuple[float, float]] = {}  # meter: end (monotonic) and length of its pause
 
@@ -1728,18 +1761,18 @@ class Gateway:
 
         Open readings are safe: the next call sends them.
         """
-        ends, round_number = time.monotonic() + timeout, 0
+        ends, round_number, self.obstacle = time.monotonic() + timeout, 0, None
         if len(self.client.recoveries) >= len(self.outbox.recoveries()):
             self._enter_era(timeout)  # a genesis file with a new era can open readings again
         while self.outbox.count_open() and time.monotonic() < ends:
-            retry_after = 0.0
+            retry_after, self.obstacle = 0.0, None
             try:
                 commands = self._next(ends - time.monotonic())
                 if commands and self._post(commands):
                     round_number = 0
                     continue
             except Unavailable as error:
-                retry_after = error.retry_after
+                retry_after, self.obstacle = error.retry_after, error
             wait = min(pause_s(round_number, retry_after), max(0.0, ends - time.monotonic()))
             time.sleep(wait)
             round_number += 1
@@ -1913,11 +1946,13 @@ class Gateway:
 
     def follow(self, timeout: float = 30.0) -> int:
         """Reads the progress of accepted readings. Returns the number of unfinished ones."""
-        ends = time.monotonic() + timeout
-        with contextlib.suppress(Unavailable):  # the next call continues
+        ends, self.obstacle = time.monotonic() + timeout, None
+        try:
             self._enter_era(timeout)
             while not self._follow_in_era(ends):
                 self._enter_era(timeout)
+        except Unavailable as error:
+            self.obstacle = error  # the next call continues
         return len(self.outbox.readings(_FOLLOWED))
 
     def _follow_in_era(self, ends: float) -> bool:
@@ -2106,6 +2141,7 @@ def _add(args: argparse.Namespace, clock: Clock) -> int:
 def _send(args: argparse.Namespace, clock: Clock) -> int:
     with _gateway(args, clock) as gateway:
         left = gateway.send(args.seconds)
+        _log_obstacle(gateway)
         _log(f"{left} still open")
         return 3 if left else 0
 
@@ -2117,19 +2153,27 @@ def _follow(args: argparse.Namespace, clock: Clock) -> int:
         while args.until_done and left and time.monotonic() < ends:
             time.sleep(1)
             left = gateway.follow(max(1.0, ends - time.monotonic()))
-        _log(f"{left} not final yet")
-        return 3 if left and args.until_done else 0
+        _log_obstacle(gateway)
+        unsent = gateway.outbox.count_open()
+        _log(f"{left} not final yet" + (f", {unsent} still to be sent" if unsent else ""))
+        return 3 if (left or unsent) and args.until_done else 0
 
 
 def _run(args: argparse.Namespace, clock: Clock) -> int:
     with _gateway(args, clock) as gateway:
         while True:
             try:
-                gateway.send(args.every)
-                gateway.follow(args.every)
+                for work in (gateway.send, gateway.follow):
+                    work(args.every)
+                    _log_obstacle(gateway)
             except Refused as refused:
                 _log(f"{refused} {refused.recovery}")
             time.sleep(args.every)
+
+
+def _log_obstacle(gateway: Gateway) -> None:
+    if gateway.obstacle:
+        _log(f"no answer: {gateway.obstacle}")
 
 
 def _show(args: argparse.Namespace, clock: Clock) -> int:

@@ -227,6 +227,11 @@ class Evidence(unittest.TestCase):
         committee.learn(vectors("chain.json")["chain"].encode())  # of the era before
         self.assertEqual(cases["era"], committee.history.era)
 
+    def test_an_era_without_a_known_change(self):
+        committee = tv.Committee(GENESIS)
+        committee.learn(vectors("chain.json")["chain"].encode())
+        self.assertRaisesRegex(tv.Error, "leaves out a change", committee.learn, vectors("eras.json")["chain"].encode())
+
     def test_every_byte_of_a_receipt_counts(self):
         policy, good = GENESIS.policy, text("receipt.tlog-proof").encode()
         for at in range(len(good)):
@@ -591,6 +596,7 @@ class Sent(OnDisk):
         gateway.outbox.enter_era([("1-a", 10)])
         gateway.outbox.add("energy", "roof-1", 1, 1000)
         self.assertEqual((1, []), (gateway.send(0.2), self.registers()))
+        self.assertIn("give the new genesis file", str(gateway.obstacle))
 
     def test_killed_after_sending(self):
         gateway = self.gateway()
