@@ -3,12 +3,14 @@ package fsm
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
 // After a recovery, the new nodes continue with all balances, nonces and keys, and the old
@@ -238,7 +240,9 @@ func TestLostWithdrawalIsRecorded(t *testing.T) {
 	r.must(lost("payer/city", "wire 1", "paid", 10))
 	refused("the same transfer", lost("payer/city", "WIRE  1", "paid", 10))
 	refused("a failed transfer", lost("payer/city", "wire 2", "failed", 10))
-	refused("more than the balance", lost("payer/city", "wire 2", "paid", before))
+	if o := r.must(lost("payer/city", "wire 3", "paid", before))[0]; !slices.Contains(o.Result, Field{"state", "owed"}) {
+		t.Errorf("more than the balance: %+v", o)
+	}
 	refused("no amount", lost("payer/city", "wire 2", "paid", 0))
 	for _, account := range []string{"treasury", "leaving", "payer/nobody", "payee/grid", "provider/sunny/held", ""} {
 		refused("the account "+account, lost(account, "wire 2", "paid", 1))
@@ -314,4 +318,27 @@ func TestLostPayoutRecallsFailedWithdrawal(t *testing.T) {
 	if left, leaving := r.balance("payer/city"), r.balance("leaving"); left != 1 || leaving != 0 || r.m.state.consistent() != nil {
 		t.Errorf("the account has %d, and %d are leaving: %v", left, leaving, r.m.state.consistent())
 	}
+}
+
+// The account lacks the money for two lost payouts. They outlast the pause and a snapshot, and the next deposit pays both.
+func TestOwedPayoutsAreCollected(t *testing.T) {
+	r := world(t)
+	r.tick()
+	all := r.balance("payer/city")
+	r.begin(r.nextEra())
+	r.tick()
+	for _, reference := range []string{"wire 1", "wire 2"} {
+		r.must(r.threshold(&RecordPayout{Reference: reference, Result: "paid", PaymentTerms: PaymentTerms{"payer/city", amount(all + 1), "IBAN 1"}}))
+	}
+	r.must(r.threshold(&Unpause{Scope: "all"}))
+	r.m = restore(t, r, r.m.View())
+	if o := r.send(r.sign("city", &Withdraw{Amount: amount(1), Payee: "IBAN 1"}))[0]; o.Refusal == nil || o.Refusal.Field("reason") != "lost_payout" {
+		t.Errorf("a withdrawal while payouts are owed: %+v", o)
+	}
+	r.must(r.threshold(&Deposit{Account: "payer/city", Asset: treasury.Asset, Amount: amount(all + 7), Reference: "late"}))
+	r.tick()
+	if left := r.balance("payer/city"); left != 5 || r.m.state.consistent() != nil {
+		t.Errorf("the account has %d: %v", left, r.m.state.consistent())
+	}
+	r.must(r.sign("city", &Withdraw{Amount: amount(5), Payee: "IBAN 1"}))
 }

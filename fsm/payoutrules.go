@@ -46,7 +46,11 @@ func (a *apply) recordPayout(signers []string, b *RecordPayout) ([]Field, *Refus
 		return effects, fromTreasury(refused)
 	}
 	if len(b.Results) == 0 {
-		return a.finishPayment(one(PayoutResult{b.Withdrawal, b.Reference, b.Result, b.PaymentTerms}))
+		effects, refusal := one(PayoutResult{b.Withdrawal, b.Reference, b.Result, b.PaymentTerms})
+		if refusal == nil && len(effects) == 0 { // a lost payout, which has no withdrawal yet
+			return []Field{{"account", b.Account}, {"state", map[string]string{"paid": "owed", "failed": "dropped"}[b.Result]}}, nil
+		}
+		return a.finishPayment(effects, refusal)
 	}
 	if refusal := checkList("results", len(b.Results), PayoutResult{b.Withdrawal, b.Reference, b.Result, b.PaymentTerms}); refusal != nil {
 		return nil, refusal
@@ -60,23 +64,40 @@ func (r PayoutResult) IsLost() bool {
 }
 
 // recordLostPayout debits an account without its owner's signature. So it is possible only during the pause that a
-// recovery began.
+// recovery began. The result failed deletes a payout that is still owed, at any time.
 func (a *apply) recordLostPayout(signers []string, row PayoutResult) ([]treasury.Effect, *Refusal) {
+	account := treasury.AccountID(row.Account)
 	switch {
-	case a.s.heldUntil == 0:
-		return nil, refuse(InvalidTransition, Field{"current", "no_recovery"}, Field{"allowed", "none"})
 	case a.s.checkHold() != nil:
 		return nil, a.s.checkHold()
+	case row.Result == treasury.Failed.String():
+		return nil, fromTreasury(a.s.book.DropOwedPayout(account, row.Amount, clip(row.Reference)))
+	case a.s.heldUntil == 0:
+		return nil, refuse(InvalidTransition, Field{"current", "no_recovery"}, Field{"allowed", "none"})
 	case row.Result != treasury.Paid.String():
 		return nil, refuse(MalformedPayload, Field{"field", "result"}, Field{"reason", "unsupported"})
 	case !genesis.PlainLines(row.Payee, treasury.MaxPayee):
 		return nil, refuse(MalformedPayload, Field{"field", "payee"}, Field{"reason", "out_of_range"})
 	}
 	reference, _ := treasury.NormalizeReference(row.Reference) // the book refuses an invalid one
-	id := sha256.Sum256([]byte("lost withdrawal " + reference))
-	effects, refused := a.s.book.RecordLostPayout(a.s.ledger, treasuryClock(a.s), joinNames(signers), id,
-		treasury.AccountID(row.Account), row.Amount, row.Payee, clip(row.Reference))
+	effects, refused := a.s.book.RecordLostPayout(a.s.ledger, treasuryClock(a.s), treasury.LostPayout{
+		ID: sha256.Sum256([]byte("lost withdrawal " + reference)), Account: account, Amount: row.Amount, Payee: row.Payee,
+		Reference: clip(row.Reference), By: joinNames(signers),
+	})
 	return effects, fromTreasury(refused)
+}
+
+// resumeOwedPayouts schedules a debit if an account has the money for a lost payout that it owes.
+func (s *state) resumeOwedPayouts(id treasury.AccountID) {
+	if _, covered := s.book.Collectable(s.ledger, id); covered {
+		s.schedule(s.clock.height, dueItem{kind: dueOwedPayout, id: string(id)})
+	}
+}
+
+// collectOwedPayout debits an account for one lost payout, and schedules the next.
+func (a *apply) collectOwedPayout(id treasury.AccountID) {
+	a.recordTreasury(a.s.book.Collect(a.s.ledger, treasuryClock(a.s), id))
+	a.s.resumeOwedPayouts(id)
 }
 
 // checkList refuses a list that is too long, or that comes with the members for one payment.

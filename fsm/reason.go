@@ -86,6 +86,7 @@ var reasonTable = map[Code][]Reason{
 	InsufficientFunds: {
 		{"receivables", "The payer owes settlements, and cannot withdraw money before they are paid.", "Deposit what is missing: tallyvault explain PAYER shows how much."},
 		{"fines", "The provider owes fines for false readings.", "Withdraw at most the balance without the amount owed."},
+		{treasury.ReasonLostPayout, "The bank has paid the owner money that the account lacks since a recovery.", "Wait until the account has that amount, or deposit it: it is then debited. Cancelled withdrawals count too."},
 		{"bond", "The bond of a dispute is higher than the balance.", "Deposit the difference, or dispute fewer settlements."},
 		{"open_readings", "A part of the money is owed for readings that are not settled yet.", "Withdraw at most the balance without the amount owed."},
 	},

@@ -61,6 +61,7 @@ func (a *apply) trackTransfers(legs []treasury.Leg) {
 		a.touched = append(a.touched, l.From, l.To)
 		a.s.resumePayer(l.To)
 		a.s.resumeFines(l.To)
+		a.s.resumeOwedPayouts(l.To)
 	}
 }
 

@@ -42,6 +42,7 @@ type Book struct {
 	references  *btree.Map[string, ID] // of payouts
 	history     *btree.Map[uint64, Flow]
 	payees      *btree.Map[string, Payee]
+	owed        *btree.Map[string, LostPayout] // by owedKey
 
 	// The fields below follow from the rows above and are not in the image.
 	sequence      uint64
@@ -122,6 +123,7 @@ func emptyBook() *Book {
 		dependents:    new(btree.Map[string, struct{}]),
 		rollUsers:     new(btree.Map[uint64, uint64]),
 		openByOwner:   new(btree.Map[string, uint32]),
+		owed:          new(btree.Map[string, LostPayout]),
 		payees:        new(btree.Map[string, Payee]),
 		unfinished:    new(btree.Map[string, uint32]),
 		finished:      [2]*btree.Map[string, struct{}]{new(btree.Map[string, struct{}]), new(btree.Map[string, struct{}])},
@@ -140,7 +142,7 @@ func (b *Book) Copy() *Book {
 	c.ids, c.byStatus, c.byDestination = b.ids.Copy(), b.byStatus.Copy(), b.byDestination.Copy()
 	c.timers, c.unfunded, c.bySize = b.timers.Copy(), b.unfunded.Copy(), b.bySize.Copy()
 	c.executable, c.dependents = b.executable.Copy(), b.dependents.Copy()
-	c.rollUsers, c.openByOwner = b.rollUsers.Copy(), b.openByOwner.Copy()
+	c.rollUsers, c.openByOwner, c.owed = b.rollUsers.Copy(), b.openByOwner.Copy(), b.owed.Copy()
 	c.payees, c.addresses, c.unfinished = b.payees.Copy(), b.addresses.Copy(), b.unfinished.Copy()
 	for class, rows := range b.finished {
 		c.finished[class] = rows.Copy()

@@ -1,6 +1,7 @@
 package treasury
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -19,6 +20,7 @@ const (
 	tagReference
 	tagFlow
 	tagPayee
+	tagOwed
 )
 
 // Image emits the whole book as rows: by table, and within a table by key. Two
@@ -62,6 +64,9 @@ func (b *Book) Image(emit func(row []byte)) {
 	})
 	b.payees.Scan(func(_ string, p Payee) bool {
 		return row(tagPayee, func(c *coder) { c.text(&p.Name); c.text(&p.Address) })
+	})
+	b.owed.Scan(func(_ string, p LostPayout) bool {
+		return row(tagOwed, func(c *coder) { c.lostPayout(&p) })
 	})
 }
 
@@ -151,6 +156,8 @@ func (b *Book) load(tag byte, c *coder) (order string, err error) {
 		key = tail("", f.Epoch)
 	case tagPayee:
 		return b.loadPayee(c)
+	case tagOwed:
+		return b.loadOwed(c)
 	default:
 		return "", errors.New("unknown tag")
 	}
@@ -236,4 +243,19 @@ func (b *Book) loadWithdrawal(c *coder) (string, error) {
 	}
 	b.putWithdrawal(&w)
 	return string(w.ID[:]), nil
+}
+
+func (b *Book) loadOwed(c *coder) (string, error) {
+	var p LostPayout
+	c.lostPayout(&p)
+	if c.err != nil {
+		return "", c.err
+	}
+	_, refused := b.newReference(p.Reference)
+	if refused = cmp.Or(refused, p.validate()); refused != nil {
+		return "", refused
+	}
+	key := owedKey(p.Account, p.Reference)
+	b.owed.Set(key, p)
+	return key, nil
 }

@@ -223,6 +223,16 @@ func (c *coder) withdrawal(w *Withdrawal) {
 	c.moment(&w.Requested, &w.Changed)
 }
 
+func (c *coder) lostPayout(p *LostPayout) {
+	c.id(&p.ID)
+	c.text((*string)(&p.Account))
+	c.amount(&p.Amount)
+	c.text(&p.Payee)
+	c.text(&p.Reference)
+	c.text(&p.By)
+	c.moment(&p.Recorded)
+}
+
 func (c *coder) params(p *Params) {
 	c.u64(&p.EpochBlocks, &p.GraceEpochs)
 	c.amount(&p.EpochCap, &p.DestinationCap, &p.FourEyesAbove)

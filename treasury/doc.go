@@ -296,6 +296,9 @@
 //
 // A recovery can lose records of payments (recovery.go). All open withdrawals are unknown then.
 // [Book.RecordLostPayout] records a payment whose withdrawal is lost too, from request to paid.
+// If the account lacks the money, the payment is owed. A payer or a provider can then neither withdraw
+// nor be paid out until [Book.Collect] has debited her. A payment to a payee is always owed: the next
+// disbursement of that amount to that payee is paid as soon as it is finalized.
 //
 // # Example: a disbursement
 //

@@ -151,8 +151,14 @@ func (r *operation) finalize(d *Disbursement) {
 	next.Status, next.Ending, next.Failure = Finalized, EndWindow, Failure{}
 	r.record(&next, ActFinalize, "", legs)
 	r.b.addFollowUp(followUpWake, &next)
-	if to.IsPayee() {
-		r.addWithdrawal(&Withdrawal{ID: d.ID, Account: to, Amount: d.Body.Amount, Payee: d.Body.Payee}, "", nil)
+	if !to.IsPayee() {
+		return
+	}
+	w := &Withdrawal{ID: d.ID, Account: to, Amount: d.Body.Amount, Payee: d.Body.Payee}
+	r.addWithdrawal(w, "", nil)
+	// The bank may have paid it in the part that a recovery has lost.
+	if p, paid := r.b.findOwed(to, func(p LostPayout) bool { return p.Amount == w.Amount }); paid && r.l.Check(p.legs()[1:]) == nil {
+		r.markPaid(w, p)
 	}
 }
 

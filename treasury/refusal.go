@@ -48,6 +48,7 @@ const (
 	ReasonTimelock         = "timelock"
 	ReasonWindowOver       = "window_over"
 	ReasonCharacters       = "characters"       // empty, or characters that cannot be compared safely
+	ReasonLostPayout       = "lost_payout"      // the account owes a payout that a recovery has lost
 	ReasonAddressTaken     = "address_of_payee" // the payment address belongs to another payee
 )
 
@@ -68,6 +69,7 @@ const (
 	LimitPayees          = "payees"
 	LimitWithdrawals     = "withdrawals"
 	LimitOpenWithdrawals = "open_withdrawals"
+	LimitOwedPayouts     = "owed_payouts"
 )
 
 // The values of the field "kind" of a NotFound. The set is closed.
@@ -76,6 +78,7 @@ const (
 	KindDisbursement = "disbursement"
 	KindWithdrawal   = "withdrawal"
 	KindPayee        = "payee"
+	KindOwedPayout   = "owed_payout"
 )
 
 // Field is one named fact of a refusal, with its value as a canonical string.

@@ -63,6 +63,9 @@ func (b *Book) Withdraw(l *Ledger, c Clock, by string, id ID, account AccountID,
 	if b.withdrawals.Len() >= MaxWithdrawals {
 		return nil, limitExceeded(LimitWithdrawals, MaxWithdrawals)
 	}
+	if refused := b.checkNotOwing(account); refused != nil {
+		return nil, refused
+	}
 	legs := []Leg{{account, Leaving, amount}}
 	if refused := l.Check(legs); refused != nil {
 		return nil, refused
@@ -186,6 +189,9 @@ func (b *Book) Payout(c Clock, by string, id ID, reference string) ([]Effect, *R
 	if b.paused.all {
 		return nil, b.refusePaused()
 	}
+	if refused := b.checkNotOwing(w.Account); refused != nil {
+		return nil, refused
+	}
 	normal, refused := b.newReference(reference)
 	if refused != nil {
 		return nil, refused
@@ -210,6 +216,11 @@ func (b *Book) newReference(reference string) (string, *Refusal) {
 	}
 	if used, ok := b.references.Get(normal); ok {
 		return "", refuse(InvalidTransition, Field{"reference", reference}, Field{"current", "used"}, Field{"allowed", "none"}, Field{"withdrawal", used.String()})
+	}
+	for p := range b.OwedPayouts {
+		if owed, _ := NormalizeReference(p.Reference); owed == normal {
+			return "", refuse(InvalidTransition, Field{"reference", reference}, Field{"current", "owed"}, Field{"allowed", "none"})
+		}
 	}
 	return normal, nil
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -29,7 +30,8 @@ Without --camt, it records the result of one transfer:
    tallyvault treasury record-payout ID --reference "wire 7" --result paid --key ann.key --key ben.key --submit
 
 During the pause after a recovery, --lost records a transfer whose withdrawal was lost. It
-debits the account, so that its owner cannot withdraw the same money again:
+debits the account, so that its owner cannot withdraw the same money again. An account that
+lacks the money owes it; the same command with --result failed takes that back:
 
    tallyvault treasury record-payout --lost payer/city --amount 12.50 --payee "City, AT61 1904 3002 3457 3201" \
       --reference "wire 9" --key ann.key --key ben.key --submit` + thresholdHelp,
@@ -75,8 +77,8 @@ func recordPayout(c *cli.Context) error {
 
 // recordLostPayout records a transfer whose withdrawal was lost in a recovery.
 func recordLostPayout(c *cli.Context) error {
-	if c.NArg() > 0 || c.IsSet("camt") || c.IsSet("result") {
-		return usage("--lost records one paid transfer that has no ID: give neither an ID, --camt nor --result")
+	if c.NArg() > 0 || c.IsSet("camt") {
+		return usage("--lost records one transfer that has no ID: give neither an ID nor --camt")
 	}
 	if err := requireFlags(c, "amount", "payee", "reference"); err != nil {
 		return err
@@ -87,7 +89,7 @@ func recordLostPayout(c *cli.Context) error {
 	}
 	terms := fsm.PaymentTerms{Account: c.String("lost"), Amount: amount, Payee: c.String("payee")}
 	return runThreshold(c, "record_payout", func(h fsm.ThresholdHeader) (any, error) {
-		return fsm.RecordPayout{ThresholdHeader: h, Reference: c.String("reference"), Result: "paid", PaymentTerms: terms}, nil
+		return fsm.RecordPayout{ThresholdHeader: h, Reference: c.String("reference"), Result: cmp.Or(c.String("result"), "paid"), PaymentTerms: terms}, nil
 	})
 }
 

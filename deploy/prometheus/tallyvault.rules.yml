@@ -227,6 +227,15 @@ groups:
           who_can_act: "the admins"
           next_step: "tallyvault treasury payouts"
           runbook: "runbooks/treasury.md#a-payout-has-no-result"
+      - alert: PayoutOwed
+        expr: "max by (condition) (tallyvault_condition{condition=\"payout_owed\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Do the books agree with the bank? The bank made a payout that a recovery has lost, and its account lacks the money."
+          who_can_act: "the admins"
+          next_step: "tallyvault status"
+          runbook: "runbooks/recover-committee.md#a-lost-payout-is-owed"
       - alert: DisputeOverdue
         expr: "max by (condition) (tallyvault_condition{condition=\"dispute_overdue\"}) > 0"
         keep_firing_for: 1m

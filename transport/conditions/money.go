@@ -6,6 +6,7 @@ import (
 	"math"
 	"math/big"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
@@ -17,9 +18,10 @@ import (
 
 const (
 	// minCovered is the part of the dispute window, a quarter, over which a payer's rate is measured at least.
-	minCovered = 4
-	payoutWait = 2 * day
-	maxListed  = 1_000 // disbursements of one status that a check looks at
+	minCovered    = 4
+	payoutWait    = 2 * day
+	maxOwedListed = 20
+	maxListed     = 1_000 // disbursements of one status that a check looks at
 )
 
 // emptyPayers finds the payers who owe settlements. A dispute about a small part of one does not hide that
@@ -262,6 +264,24 @@ func (s *Sight) unrecordedPayouts() []Finding {
 		return nil
 	}
 	return []Finding{{Object: treasuryObject, Since: since, Sentence: counted(count, "payout", "has", "have") + " no result: look at the bank statement and record it."}}
+}
+
+// owedPayouts finds the lost payouts that wait for money.
+func (s *Sight) owedPayouts() []Finding {
+	var count uint64
+	var listed []string
+	since := int64(math.MaxInt64)
+	for p := range s.Book().OwedPayouts {
+		count, since = count+1, min(since, p.Recorded.At)
+		if len(listed) < maxOwedListed {
+			listed = append(listed, fmt.Sprintf("%s owes %s (reference %+q)", p.Account, s.money(p.Amount.Big()), p.Reference))
+		}
+	}
+	if count == 0 {
+		return nil
+	}
+	sentence := counted(count, "lost payout", "is", "are") + " owed"
+	return []Finding{{Object: treasuryObject, Since: since, Sentence: sentence + ".", Detail: sentence + ": " + strings.Join(listed, ", ") + "."}}
 }
 
 // invoicesTwice finds payments under way with the same recipient, amount and text as an earlier one that

@@ -62,7 +62,7 @@ func Compare(bookings []sepa.Booking, money phrase.Money, lookup Lookup) (Report
 		case len(list) == 0 && !b.Credit && isOwn(b):
 			c.lost = true
 			c.Problems = append(c.Problems, fmt.Sprintf("%s: this program made the reference, but the cluster has no record of it. "+
-				"If it was lost in a recovery, record it before the pause ends: runbooks/recover-committee.md#compare-the-bank-statement", c.describe(b)))
+				"If it was lost in a recovery, record it before the pause ends, unless tallyvault status lists it as owed: runbooks/recover-committee.md#compare-the-bank-statement", c.describe(b)))
 		case len(list) == 0:
 			c.Others = append(c.Others, fmt.Sprintf("%s: no payout has this reference", c.describe(b)))
 		case b.Pending:

@@ -37,12 +37,16 @@ func (d Describer) payoutResults(b *fsm.RecordPayout) []string {
 	for _, r := range rows {
 		terms = append(terms, r.PaymentTerms)
 		which := fmt.Sprintf("withdrawal %x", r.Withdrawal)
+		meaning := resultMeaning(r.Result)
 		if r.IsLost() {
-			which = "its withdrawal was lost in the recovery, so this DEBITS THE ACCOUNT without the signature of its owner"
+			which = "its withdrawal was lost in the recovery, so this DEBITS THE ACCOUNT without the signature of its owner, as soon as it has the money"
+			if r.Result == "failed" {
+				which, meaning = "a lost payout", "failed: the account NO LONGER OWES the lost payout, and can withdraw that money."
+			}
 		}
 		list = append(list, fmt.Sprintf("  %s: %s, with the reference %+q (%s)", name(r.Result), d.terms(r.PaymentTerms), r.Reference, which))
-		if !explained[r.Result] {
-			explained[r.Result], meanings = true, append(meanings, resultMeaning(r.Result))
+		if !explained[meaning] {
+			explained[meaning], meanings = true, append(meanings, meaning)
 		}
 	}
 	return append(d.sum("Records the results of", terms, meanings...), list...)

@@ -117,7 +117,7 @@ func TestPayoutListsInWords(t *testing.T) {
 		},
 		"record_payout": {
 			fsm.RecordPayout{ThresholdHeader: threshold, Results: []fsm.PayoutResult{
-				{Withdrawal: earlier, Reference: "TV-1", Result: "paid", PaymentTerms: toSun}, {Reference: "TV-2", Result: "failed", PaymentTerms: toSun},
+				{Withdrawal: earlier, Reference: "TV-1", Result: "paid", PaymentTerms: toSun}, {Withdrawal: [32]byte{2}, Reference: "TV-2", Result: "failed", PaymentTerms: toSun},
 			}},
 			[]string{"results of 2 bank transfers, 100.00 EUR", `paid: 50.00 EUR`, `failed: 50.00 EUR`, "can be paid again"},
 		},
