@@ -237,13 +237,14 @@ func (v *View) Reserved(payer string) Amount {
 	return reserved
 }
 
-// canPay reports whether the payer of a settlement has the money for it, beyond what is reserved.
+// canPay reports whether the payer of a settlement has the money for it, beyond what is reserved
+// or owed for lost payouts.
 func (s *state) canPay(set oracle.Settlement) bool {
 	if s.ledger.Check(holdLegs(set)) != nil {
 		return false
 	}
-	reserved, some := s.reserved.Get(set.Payer)
-	if !some {
+	reserved, _ := s.reserved.Get(set.Payer)
+	if reserved = reserved.Add(s.book.Owed(treasury.Payer(set.Payer))); reserved.IsZero() {
 		return true
 	}
 	account, _ := s.ledger.Account(treasury.Payer(set.Payer))

@@ -256,7 +256,9 @@
 //     pause lasts at least three days.
 //   - Open withdrawals are unknown: the record of their payment may be lost.
 //   - The withdrawal itself may be lost too. Until the pause ends, record_payout with terms and
-//     without a withdrawal records such a payment, and debits the owner's account.
+//     without a withdrawal records such a payment, and debits the owner's account. If that lacks
+//     the money, the payment is owed: the account pays nothing else until it is debited, or until
+//     record_payout with the result failed deletes the record.
 //   - The first cut freezes the state, so that later nodes can begin with it.
 //
 // Recovery keys of a majority must sign the file: of the seats at the last final checkpoint,

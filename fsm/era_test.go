@@ -342,3 +342,26 @@ func TestOwedPayoutsAreCollected(t *testing.T) {
 	}
 	r.must(r.sign("city", &Withdraw{Amount: amount(5), Payee: "IBAN 1"}))
 }
+
+// The bank has paid a payer more than she has. The rest pays no settlement, unless the admins delete that record.
+func TestOwedMoneyPaysNoSettlement(t *testing.T) {
+	r := world(t)
+	r.must(r.threshold(&Deposit{Account: "payer/village", Asset: treasury.Asset, Amount: amount(300), Reference: "bank 2"}))
+	r.tick()
+	r.begin(r.nextEra())
+	r.tick()
+	record := func(result string) {
+		r.must(r.threshold(&RecordPayout{Reference: "wire 1", Result: result, PaymentTerms: PaymentTerms{"payer/village", amount(301), "IBAN 1"}}))
+	}
+	record("paid")
+	r.must(r.sign("windy", r.reading("m-2", 0, r.now-3*hour)), r.sign("windy", r.reading("m-2", 9_000, r.now-2*hour)))
+	r.must(r.sign("oracle-a", r.attestation(1, 2)), r.sign("oracle-b", r.attestation(1, 2)))
+	if left := r.balance("payer/village"); left != 300 || !r.m.state.hasReceivables("village") {
+		t.Errorf("the account has %d of the 301 that it owes", left)
+	}
+	record("failed")
+	r.tick()
+	if left := r.balance("payer/village"); left != 75 || r.m.state.consistent() != nil {
+		t.Errorf("the account has %d after a settlement of 225: %v", left, r.m.state.consistent())
+	}
+}

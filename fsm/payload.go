@@ -389,7 +389,7 @@ type PayoutRow struct {
 
 // RecordPayout records the results of payments outside the cluster: one, or a list of them.
 type RecordPayout struct {
-	ThresholdHeader `doc:"Records the results of payments outside the cluster: either one, or a list. The result unknown blocks another attempt until it is resolved. During the pause after a recovery, the result paid with terms and without a withdrawal records a payment whose withdrawal was lost, and debits the account as soon as it has the money. Until then the result failed with the same terms deletes that record."`
+	ThresholdHeader `doc:"Records the results of payments outside the cluster: either one, or a list. The result unknown blocks another attempt until it is resolved. During the pause after a recovery, the result paid with terms and without a withdrawal records a payment whose withdrawal was lost, and debits the account as soon as it has the money. Until then the result failed with the same account, amount and reference deletes that record."`
 	Withdrawal      [32]byte `json:"withdrawal,optional"`
 	Reference       string   `json:"reference,optional"`
 	Result          string   `json:"result,optional" enum:"paid,failed,unknown"`

@@ -64,14 +64,18 @@ func (r PayoutResult) IsLost() bool {
 }
 
 // recordLostPayout debits an account without its owner's signature. So it is possible only during the pause that a
-// recovery began. The result failed deletes a payout that is still owed, at any time.
+// recovery began. The result failed deletes a payout that is still owed, also after the pause.
 func (a *apply) recordLostPayout(signers []string, row PayoutResult) ([]treasury.Effect, *Refusal) {
 	account := treasury.AccountID(row.Account)
 	switch {
 	case a.s.checkHold() != nil:
 		return nil, a.s.checkHold()
 	case row.Result == treasury.Failed.String():
-		return nil, fromTreasury(a.s.book.DropOwedPayout(account, row.Amount, clip(row.Reference)))
+		if refused := a.s.book.DropOwedPayout(account, row.Amount, clip(row.Reference)); refused != nil {
+			return nil, fromTreasury(refused)
+		}
+		a.s.resumePayer(account)
+		return nil, nil
 	case a.s.heldUntil == 0:
 		return nil, refuse(InvalidTransition, Field{"current", "no_recovery"}, Field{"allowed", "none"})
 	case row.Result != treasury.Paid.String():

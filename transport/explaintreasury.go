@@ -214,6 +214,9 @@ var payoutSteps = map[string]string{
 }
 
 func withdrawalText(state, reference string) string {
+	if state == treasury.Failed.String() && reference == "" { // it was never sent, as the admins have found after a recovery
+		state = treasury.Requested.String()
+	}
 	reference = fmt.Sprintf("%+q", reference)
 	return map[string]string{
 		treasury.Requested.String(): "waits for the admins to record a reference and make the bank transfer under it",

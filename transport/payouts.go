@@ -74,10 +74,14 @@ func withdrawalStates(list string) (states []treasury.WithdrawalState, err error
 }
 
 func withdrawalOf(s state, w *treasury.Withdrawal) api.Withdrawal {
-	return api.Withdrawal{
+	out := api.Withdrawal{
 		ID: w.ID.String(), State: w.State.String(), Account: string(w.Account), DisplayName: s.ownerName(string(w.Account)), Asset: treasury.Asset, Amount: w.Amount.String(), Payee: w.Payee,
 		Reference: w.Reference, Payouts: w.Payouts, Requested: *momentOf(w.Requested), Changed: *momentOf(w.Changed),
 	}
+	if owed := s.Book().Owed(w.Account); w.State.Open() && !owed.IsZero() {
+		out.AccountOwes = owed.String()
+	}
+	return out
 }
 
 // transferOf returns the bank transfer that pays a disbursement to a recipient outside the cluster,
@@ -109,7 +113,9 @@ func (srv *Server) payouts(s state, r Reader, in *payoutsInput) (api.Payouts, er
 			return false
 		}
 		last = reference
-		out.Payouts = append(out.Payouts, api.Payout{Reference: reference, Withdrawal: withdrawalOf(s, w)})
+		row := api.Payout{Reference: reference, Withdrawal: withdrawalOf(s, w)}
+		row.Withdrawal.State = cmp.Or(row.Withdrawal.State, api.StateOwed)
+		out.Payouts = append(out.Payouts, row)
 		return true
 	})
 	out.Page = p.Page

@@ -3,6 +3,8 @@ package treasury
 import (
 	"slices"
 	"strings"
+
+	"github.com/tidwall/btree"
 )
 
 // Filter selects disbursements for a list. Zero fields select everything.
@@ -196,14 +198,43 @@ func (b *Book) Waits(d *Disbursement) Wait {
 }
 
 // References yields the references of payouts that begin with a text, in order, with the withdrawal
-// that each of them paid. A withdrawal that was paid again later has another reference now.
+// that each of them paid. A withdrawal that was paid again later has another reference now. That of
+// an owed payout does not exist yet, and has no state.
 func (b *Book) References(beginning string, yield func(reference string, w *Withdrawal) bool) {
 	prefix, valid := NormalizeReference(beginning)
 	if !valid {
 		return
 	}
+	owed, more := b.owedWithdrawals(prefix), true
+	yieldOwedBefore := func(reference string) bool {
+		for first, _, ok := owed.Min(); more && ok && first < reference; first, _, ok = owed.Min() {
+			_, w, _ := owed.PopMin()
+			more = yield(first, w)
+		}
+		return more
+	}
 	b.references.Ascend(prefix, func(reference string, id ID) bool {
-		w, known := b.Withdrawal(id)
-		return strings.HasPrefix(reference, prefix) && (!known || yield(reference, w))
+		if !strings.HasPrefix(reference, prefix) || !yieldOwedBefore(reference) {
+			return false
+		}
+		if w, known := b.Withdrawal(id); known {
+			more = yield(reference, w)
+		}
+		return more
 	})
+	yieldOwedBefore("\xff")
+}
+
+// owedWithdrawals returns the withdrawals that owed payouts will become, by normalized reference.
+func (b *Book) owedWithdrawals(prefix string) *btree.Map[string, *Withdrawal] {
+	found := new(btree.Map[string, *Withdrawal])
+	b.owed.Scan(func(key string, p LostPayout) bool {
+		if reference := key[len(p.Account)+1:]; strings.HasPrefix(reference, prefix) {
+			found.Set(reference, &Withdrawal{
+				ID: p.ID, Account: p.Account, Amount: p.Amount, Payee: p.Payee, Reference: p.Reference, Payouts: 1, Requested: p.Recorded, Changed: p.Recorded,
+			})
+		}
+		return true
+	})
+	return found
 }

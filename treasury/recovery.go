@@ -64,11 +64,16 @@ func (p *LostPayout) legs() []Leg {
 // RecordLostPayout debits an account for a lost payout, since its owner could otherwise withdraw
 // the money a second time. There are no effects if the account lacks the money: the payout is then owed.
 //
-// The owner may have recalled another withdrawal in the lost part, to get the money for this one. So her
-// failed withdrawals are recalled if that covers it.
+// A failed withdrawal of the same amount was repeated in the lost part, and is paid now. The owner may also have
+// recalled others there, to get the money for this one. So her failed withdrawals are recalled if that covers it.
 func (b *Book) RecordLostPayout(l *Ledger, c Clock, p LostPayout) ([]Effect, *Refusal) {
 	if refused := b.checkLostPayout(l, &p); refused != nil {
 		return nil, refused
+	}
+	r := &operation{b: b, l: l, c: c}
+	if w := b.failedLike(p); w != nil && l.Check(p.legs()[1:]) == nil {
+		r.markPaid(w, p)
+		return r.effects, nil
 	}
 	failed, returned := b.failedUntilCovered(l, p.Account, p.legs())
 	covered := !p.Account.IsPayee() && l.Check(slices.Concat(returned, p.legs())) == nil
@@ -76,7 +81,6 @@ func (b *Book) RecordLostPayout(l *Ledger, c Clock, p LostPayout) ([]Effect, *Re
 		return nil, limitExceeded(LimitOwedPayouts, MaxOwedPayouts)
 	}
 
-	r := &operation{b: b, l: l, c: c}
 	if !covered {
 		p.Recorded = r.moment()
 		b.owed.Set(owedKey(p.Account, p.Reference), p)
@@ -109,6 +113,17 @@ func (b *Book) checkLostPayout(l *Ledger, p *LostPayout) *Refusal {
 	return nil
 }
 
+// failedLike returns a failed withdrawal with the account and the amount of a lost payout, or nil.
+func (b *Book) failedLike(p LostPayout) (found *Withdrawal) {
+	b.withdrawals.Scan(func(_ string, w *Withdrawal) bool {
+		if w.Account == p.Account && w.State == Failed && w.Amount == p.Amount {
+			found = w
+		}
+		return found == nil
+	})
+	return found
+}
+
 // maxRecalled bounds the withdrawals that one lost payout recalls.
 const maxRecalled = 16
 
@@ -134,13 +149,13 @@ func (r *operation) debit(p LostPayout) {
 	r.markPaid(w, p)
 }
 
-// markPaid records that a requested withdrawal is the one that a lost payout has paid.
+// markPaid records that a requested or failed withdrawal is the one that a lost payout has paid.
 func (r *operation) markPaid(w *Withdrawal, p LostPayout) {
 	r.b.owed.Delete(owedKey(p.Account, p.Reference))
 	normal, _ := NormalizeReference(p.Reference)
 	r.b.references.Set(normal, w.ID)
 	sent := *w
-	sent.State, sent.Reference, sent.Payouts = Sent, p.Reference, 1
+	sent.State, sent.Reference, sent.Payouts = Sent, p.Reference, w.Payouts+1
 	r.recordWithdrawal(&sent, ActPayout, p.By, nil, Field{"reference", p.Reference})
 	paid, left := sent, p.legs()[1:]
 	paid.State = Paid
@@ -183,13 +198,23 @@ func (b *Book) Collect(l *Ledger, c Clock, account AccountID) []Effect {
 	return r.effects
 }
 
-// checkNotOwing refuses to let more money leave for a payer or a provider who owes a lost payout.
+// Owed returns the sum of the lost payouts that a payer or a provider owes. A payee owes nothing: the treasury pays for her.
+func (b *Book) Owed(account AccountID) (sum Amount) {
+	b.findOwed(account, func(p LostPayout) bool {
+		if !account.IsPayee() {
+			sum = sum.Add(p.Amount)
+		}
+		return false
+	})
+	return sum
+}
+
+// checkNotOwing refuses to let more money leave for an account that owes a lost payout.
 func (b *Book) checkNotOwing(account AccountID) *Refusal {
-	p, owes := b.findOwed(account, func(LostPayout) bool { return !account.IsPayee() })
-	if !owes {
-		return nil
+	if owed := b.Owed(account); !owed.IsZero() {
+		return refuse(InsufficientFunds, Field{"reason", ReasonLostPayout}, Field{"account", string(account)}, Field{"owed", owed.String()})
 	}
-	return refuse(InsufficientFunds, Field{"reason", ReasonLostPayout}, Field{"account", string(account)}, Field{"owed", p.Amount.String()}, Field{"reference", p.Reference})
+	return nil
 }
 
 // DropOwedPayout deletes an owed payout that was a mistake, or that the committee gives up.

@@ -2,6 +2,7 @@ package treasury
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 )
 
@@ -93,4 +94,42 @@ func TestOwedPayoutsAreLimited(t *testing.T) {
 	_, r := m.b.RecordLostPayout(m.l, m.c, lostPayout(Provider("sun"), 2, "one more"))
 	m.refused(r, "LimitExceeded owed_payouts")
 	m.must(m.b.RecordLostPayout(m.l, m.c, lostPayout(Provider("sun"), 1, "covered")))
+}
+
+// Owed payouts are found by their references, between the others.
+func TestReferencesIncludeOwedPayouts(t *testing.T) {
+	m := found(t, 0)
+	m.earn(2)
+	for reference, amount := range map[string]uint64{"a 1": 9, "a 2": 1, "A 3": 9, "a 4": 1, "a 5": 9, "b": 9} {
+		m.must(m.b.RecordLostPayout(m.l, m.c, lostPayout(Provider("sun"), amount, reference)))
+	}
+	all := []string{"a 1:", "a 2:paid", "a 3:", "a 4:paid", "a 5:"}
+	for limit := 1; limit <= len(all)+1; limit++ {
+		var got []string
+		m.b.References("a", func(reference string, w *Withdrawal) bool {
+			got = append(got, reference+":"+w.State.String())
+			return len(got) < limit
+		})
+		if !slices.Equal(got, all[:min(limit, len(all))]) {
+			t.Errorf("at most %d: %q", limit, got)
+		}
+	}
+}
+
+// A transfer to a payee failed, and its repetition is lost. Nobody can repeat it again.
+func TestLostPayoutRepeatedAFailedOne(t *testing.T) {
+	m := found(t, 1_000)
+	m.refused(m.b.SetPayee(m.c, "acme", "Acme GmbH, IBAN 2"), "accepted")
+	body := pay(70)
+	body.Destination, body.Payee = "payee/acme", "Acme GmbH, IBAN 2"
+	m.decide("a", body)
+	m.pass(20)
+	m.must(m.b.Payout(m.c, "ann,ben", idOf("a"), "bank 1"))
+	m.b.DoubtWithdrawals(m.c, "recovery")
+	m.must(m.b.RecordPayout(m.l, m.c, "ann,ben", idOf("a"), "bank 1", Failed))
+	m.must(m.b.RecordLostPayout(m.l, m.c, lostPayout("payee/acme", 70, "bank 2")))
+	_, r := m.b.Payout(m.c, "ann,ben", idOf("a"), "bank 3")
+	m.refused(r, "InvalidTransition paid")
+	m.holds(map[AccountID]uint64{Leaving: 0, Treasury: 930})
+	m.checkInvariants()
 }

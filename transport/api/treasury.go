@@ -278,7 +278,7 @@ type TreasurySummary struct {
 // Withdrawal is money that is leaving the cluster.
 type Withdrawal struct {
 	ID          string `json:"id" doc:"identity of the command that requested it, or id of the disbursement to a payee outside the cluster"`
-	State       string `json:"state" enum:"requested,sent,unknown,failed,paid,recalled"`
+	State       string `json:"state" enum:"requested,sent,unknown,failed,paid,recalled,owed" doc:"owed occurs only in a list of payouts: the bank has paid, a recovery has lost the withdrawal, and the account lacks the money"`
 	Account     string `json:"account"`
 	DisplayName string `json:"display_name,omitempty" doc:"name of its owner for people"`
 	Asset       string `json:"asset"`
@@ -286,9 +286,13 @@ type Withdrawal struct {
 	Payee       string `json:"payee"`
 	Reference   string `json:"reference,omitempty" doc:"reference of the latest payment outside the cluster"`
 	Payouts     uint32 `json:"payouts"`
+	AccountOwes string `json:"account_owes,omitempty" doc:"sum of the lost payouts that the account owes; until they are debited, an open withdrawal cannot be paid"`
 	Requested   Moment `json:"requested"`
 	Changed     Moment `json:"changed"`
 }
+
+// StateOwed is the state of a lost payout that has no withdrawal yet.
+const StateOwed = "owed"
 
 // Pause is a pause of payments that is in force.
 type Pause struct {

@@ -280,6 +280,9 @@ func (s *Sight) owedPayouts() []Finding {
 	if count == 0 {
 		return nil
 	}
+	if count > maxOwedListed {
+		listed = append(listed, "and others")
+	}
 	sentence := counted(count, "lost payout", "is", "are") + " owed"
 	return []Finding{{Object: treasuryObject, Since: since, Sentence: sentence + ".", Detail: sentence + ": " + strings.Join(listed, ", ") + "."}}
 }

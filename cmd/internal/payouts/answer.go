@@ -62,7 +62,7 @@ func Compare(bookings []sepa.Booking, money phrase.Money, lookup Lookup) (Report
 		case len(list) == 0 && !b.Credit && isOwn(b):
 			c.lost = true
 			c.Problems = append(c.Problems, fmt.Sprintf("%s: this program made the reference, but the cluster has no record of it. "+
-				"If it was lost in a recovery, record it before the pause ends, unless tallyvault status lists it as owed: runbooks/recover-committee.md#compare-the-bank-statement", c.describe(b)))
+				"If it was lost in a recovery, record it before the pause ends: runbooks/recover-committee.md#compare-the-bank-statement", c.describe(b)))
 		case len(list) == 0:
 			c.Others = append(c.Others, fmt.Sprintf("%s: no payout has this reference", c.describe(b)))
 		case b.Pending:
@@ -175,6 +175,8 @@ func (c *comparison) conclude(s *seen) {
 		c.Known = append(c.Known, fmt.Sprintf("%s: paid again later, with the reference %s", line, w.Reference))
 	case s.paidBefore():
 		c.Problems = append(c.Problems, fmt.Sprintf("%s: debited on %s, but recorded as paid before that day. Ask the bank whether it paid twice", line, s.sent.Date))
+	case w.State == api.StateOwed && s.returned == nil:
+		c.Known = append(c.Known, fmt.Sprintf("%s: recorded as lost, and %s owes it", line, w.Account))
 	case w.State == result:
 		c.Known = append(c.Known, fmt.Sprintf("%s: recorded as %s before", line, w.State))
 	case c.lost && s.returned != nil && w.State == treasury.Unknown.String():
@@ -188,6 +190,8 @@ func (c *comparison) conclude(s *seen) {
 		}
 		c.Results = append(c.Results, fsm.PayoutResult{Withdrawal: id, Reference: w.Reference, Result: result, PaymentTerms: terms})
 		c.Recorded = append(c.Recorded, fmt.Sprintf("%s: %s%s", line, result, reason))
+	case w.State == api.StateOwed:
+		c.Problems = append(c.Problems, fmt.Sprintf("%s%s, but %s owes it. Delete that record: runbooks/recover-committee.md#a-lost-payout-is-owed", line, reason, w.Account))
 	case s.returned != nil:
 		c.Problems = append(c.Problems, fmt.Sprintf("%s%s after it was recorded as paid. The money is on the bank account again: tallyvault deposit --account %s --amount %s --reference %s",
 			line, reason, phrase.Quote(backTo(w.Account)), phrase.Quote(c.money.Plain(w.Amount)), phrase.Quote(orText(s.returned.BankID, "TEXT"))))

@@ -79,7 +79,10 @@ type Bank struct {
 func Plan(list []api.Withdrawal, bank Bank) (ready, apart []Transfer) {
 	for _, w := range list {
 		t := bank.NewTransfer(w)
-		if t.Problem == "" && w.State == treasury.Failed.String() && !bank.Retry {
+		if w.AccountOwes != "" {
+			t.Problem = fmt.Sprintf("its account owes %s for a payout that a recovery has lost", bank.Money.Amount(w.AccountOwes))
+		}
+		if t.Problem == "" && w.State == treasury.Failed.String() && w.Reference != "" && !bank.Retry {
 			t.Problem = fmt.Sprintf("the transfer %s failed: ask for another account, or repeat it with --retry", w.Reference)
 		}
 		if t.Problem == "" {

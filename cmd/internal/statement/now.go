@@ -67,6 +67,14 @@ func (d Data) waiting() table {
 			treasury.Failed.String(): "the bank transfer came back. The committee can repeat it. If the account is wrong, take the money back and withdraw it again: " +
 				"tallyvault treasury cancel-withdrawal " + phrase.Quote(w.ID),
 		}[w.State]
+		switch {
+		case w.AccountOwes != "":
+			state = "waits, because the account owes " + d.Money.Amount(w.AccountOwes) + " for a payout that a recovery has lost"
+		case w.Reference == "" && w.State == treasury.Unknown.String():
+			state = "was open at a recovery; the committee compares the statement of its bank"
+		case w.Reference == "":
+			state = "waits until the committee makes the bank transfer"
+		}
 		t.Rows = append(t.Rows, []string{time.UnixMilli(w.Requested.At).UTC().Format(time.DateOnly), d.Money.Number(w.Amount), w.Payee, state})
 	}
 	return t

@@ -117,9 +117,11 @@ func TestPayoutListsInWords(t *testing.T) {
 		},
 		"record_payout": {
 			fsm.RecordPayout{ThresholdHeader: threshold, Results: []fsm.PayoutResult{
-				{Withdrawal: earlier, Reference: "TV-1", Result: "paid", PaymentTerms: toSun}, {Withdrawal: [32]byte{2}, Reference: "TV-2", Result: "failed", PaymentTerms: toSun},
+				{Withdrawal: earlier, Reference: "TV-1", Result: "paid", PaymentTerms: toSun},
+				{Withdrawal: [32]byte{2}, Reference: "TV-2", Result: "failed", PaymentTerms: toSun},
+				{Reference: "TV-3", Result: "failed", PaymentTerms: toSun},
 			}},
-			[]string{"results of 2 bank transfers, 100.00 EUR", `paid: 50.00 EUR`, `failed: 50.00 EUR`, "can be paid again"},
+			[]string{"results of 3 bank transfers, 150.00 EUR", `paid: 50.00 EUR`, `failed: 50.00 EUR`, "can be paid again", "NO LONGER OWES"},
 		},
 	} {
 		checkWords(t, draft(t, name, c.payload), c.want)
