@@ -41,7 +41,7 @@ func (i isolated) Run() int {
 
 func TestScripts(t *testing.T) { runScripts(t, "testdata") }
 
-var full = flag.Bool("full", false, "also run the scripts in testdata/full, which start many nodes")
+var full = flag.Bool("full", false, "also run the scripts in testdata/full, which start many nodes or take long")
 
 func TestFullScripts(t *testing.T) {
 	if !*full {

@@ -325,7 +325,7 @@ func TestEnumsAreComplete(t *testing.T) {
 		"a disbursement's receipt": {enum(fsm.DisbursementReceipt{}, "Status"), statuses},
 		"a disbursement":           {enum(api.Disbursement{}, "Status"), statuses},
 		"a withdrawal's receipt":   {enum(fsm.WithdrawalReceipt{}, "State"), states},
-		"a withdrawal":             {enum(api.Withdrawal{}, "State"), states},
+		"a withdrawal":             {enum(api.Withdrawal{}, "State"), append(states, api.StateOwed)},
 		"a verdict":                {enum(fsm.Vote{}, "Verdict"), []string{fsm.VerdictApprove, fsm.VerdictReject}},
 		"a ballot":                 {enum(api.Ballot{}, "Verdict"), enum(fsm.Vote{}, "Verdict")},
 	} {
