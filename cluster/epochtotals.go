@@ -11,13 +11,17 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 )
 
-// epochTotalsEvery is the least time between two looks at new receipts.
-const epochTotalsEvery = 100 * time.Millisecond
+const (
+	// epochTotalsEvery is the least time between two looks at new receipts.
+	epochTotalsEvery = 100 * time.Millisecond
+	// epochTotalsRetry is the pause after a failed read.
+	epochTotalsRetry = 30 * time.Second
+)
 
 // epochTotals sums the settlements that were paid in the current epoch, and the fees that the treasury
 // received. It reads their receipts in the journal, from the beginning of the epoch on. So a restart or a
 // snapshot changes no sum, and nodes have equal ones. A journal that it cannot read or parse is a matter
-// for the auditor, and leaves the node without these sums.
+// for the auditor, and leaves the node without these sums while that lasts.
 type epochTotals struct {
 	leafFollower
 	log    *slog.Logger
@@ -43,6 +47,7 @@ func (t *epochTotals) at(epoch uint64) (settledEpoch, bool) {
 }
 
 func (t *epochTotals) run(ctx context.Context) {
+	failing := false
 	for pause(ctx, epochTotalsEvery) {
 		changed := t.replica.viewChanged.next()
 		// The view comes first, as in the auditor.
@@ -50,9 +55,14 @@ func (t *epochTotals) run(ctx context.Context) {
 		if t.replica.journalComplete() {
 			if err := t.follow(ctx, view.Epoch(), view.TreeSize()); err != nil && ctx.Err() == nil {
 				t.newest.Store(nil)
-				t.log.Error("cannot sum the settlements of the epoch; their metrics are missing until the next start", "error", err)
-				return
+				if !failing {
+					t.log.Error("cannot sum the settlements of the epoch; their metrics are missing until the journal can be read", "error", err)
+				}
+				failing = true
+				pause(ctx, epochTotalsRetry)
+				continue
 			}
+			failing = false
 		}
 		select {
 		case <-changed:

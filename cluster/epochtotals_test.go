@@ -2,15 +2,17 @@ package cluster
 
 import (
 	"bytes"
+	"context"
 	"log/slog"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// A receipt that does not parse costs the sums of the epoch, and is logged once. The node goes on.
+// A receipt that does not parse costs the sums of the epoch, and is logged once. The sums return when the journal can be read.
 func TestDamagedReceiptOmitsEpochTotals(t *testing.T) {
 	h := newHistory(t, newCommittee(t))
 	ahead := newHistory(t, h.c)
@@ -26,11 +28,24 @@ func TestDamagedReceiptOmitsEpochTotals(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	readable := h.view()
 	h.r.view.Store(ahead.view())
-	synctest.Test(t, func(t *testing.T) { totals.run(t.Context()) })
-	if sums, known := totals.at(h.view().Epoch()); known {
-		t.Errorf("the node still exports %+v", sums)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithCancel(t.Context())
+		var running sync.WaitGroup
+		running.Go(func() { totals.run(ctx) })
+		defer running.Wait()
+		defer cancel()
+		pause(ctx, 3*epochTotalsRetry)
+		if sums, known := totals.at(readable.Epoch()); known {
+			t.Errorf("the node still exports %+v", sums)
+		}
+		h.r.view.Store(readable)
+		pause(ctx, 2*epochTotalsRetry)
+		if _, known := totals.at(readable.Epoch()); !known {
+			t.Error("the sums do not return")
+		}
+	})
 	if strings.Count(out.String(), "level=ERROR") != 1 {
 		t.Errorf("the log has\n%s", out.String())
 	}
