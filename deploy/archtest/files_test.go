@@ -24,6 +24,8 @@ var topLevel = map[string]string{
 	"fsm":       "the state machine",
 	"oracle":    "the rules of readings",
 	"treasury":  "the rules of money",
+	"internal":  "small packages that several layers share",
+	"docs":      "pages for look-up",
 	"deploy":    "units, containers, rules, dashboards, examples, this test",
 	"runbooks":  "one page for each procedure",
 	"interop":   "a module of its own: verifiers that are not ours",

@@ -19,6 +19,7 @@ type layer struct {
 
 // layers are all layers, the lowest first.
 var layers = [][]layer{
+	{{path: "internal/sorted", what: "the sorted map of the state"}},
 	{
 		{path: "oracle", what: "the rules of readings"},
 		{path: "treasury", what: "the rules of money"},
@@ -63,7 +64,7 @@ func layerOf(pkg string) (height int, on layer, found bool) {
 
 // isPure reports whether a package is below cluster.
 func isPure(pkg string) bool {
-	for _, name := range []string{"oracle", "treasury", "fsm"} {
+	for _, name := range []string{"internal/sorted", "oracle", "treasury", "fsm"} {
 		if pkg == name || strings.HasPrefix(pkg, name+"/") {
 			return true
 		}
