@@ -52,7 +52,7 @@ release: $(NFPM) ## build Linux binaries for RELEASES (amd64 arm64 armv7), Debia
 	@[[ -n "$(VERSION)" ]] || { echo "the release needs a version, and there is no commit: make release VERSION=..."; exit 1; }
 	mkdir -p '$(DIST)'
 	rm -f '$(DIST)'/tallyvault-* '$(DIST)/SHA256SUMS'
-	$(foreach a,$(RELEASES),$(call release-env,$(a)) go build -trimpath -buildvcs=false -ldflags='-w -X main.release=$(VERSION)' -o '$(DIST)/tallyvault-linux-$(a)' ./cmd/tallyvault &&) true
+	$(foreach a,$(RELEASES),$(call release-env,$(a)) go build -trimpath -buildvcs=false -ldflags='-w -X github.com/tallyvault/tallyvault/internal/format.release=$(VERSION)' -o '$(DIST)/tallyvault-linux-$(a)' ./cmd/tallyvault &&) true
 	NFPM='$(abspath $(NFPM))' deploy/debian/build '$(VERSION)' '$(DIST)' $(DEBS)
 	cd '$(DIST)' && sha256sum tallyvault-* >SHA256SUMS && cat SHA256SUMS
 

@@ -1,11 +1,11 @@
 package main
 
 import (
-	"fmt"
 	"runtime"
-	"runtime/debug"
 
 	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/internal/format"
 )
 
 func versionCommand() *cli.Command {
@@ -29,34 +29,5 @@ func versionCommand() *cli.Command {
 	}
 }
 
-// release is the tag or the commit of a release. "make release" sets it with the linker. The
-// version that the Go toolchain records is not enough for releases: it lacks the tag in a
-// shallow clone, and is empty outside a clone.
-var release string
-
-// version returns the release, or else the version that the Go toolchain has recorded.
-func version() string {
-	if release != "" {
-		return release
-	}
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return "unknown"
-	}
-	text, revision, changed := info.Main.Version, "", ""
-	for _, s := range info.Settings {
-		switch {
-		case s.Key == "vcs.revision":
-			revision = s.Value
-		case s.Key == "vcs.modified" && s.Value == "true":
-			changed = "+changes"
-		}
-	}
-	if text == "" || text == "(devel)" {
-		text = "devel"
-		if revision != "" {
-			text = fmt.Sprintf("devel-%.12s%s", revision, changed)
-		}
-	}
-	return text
-}
+// version returns the name of this release.
+func version() string { return format.Release() }

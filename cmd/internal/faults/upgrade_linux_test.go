@@ -26,7 +26,7 @@ const nextRelease = "v1.1.0"
 func TestDrillsUpgrade(t *testing.T) {
 	requireFull(t)
 	t.Parallel()
-	next, err := buildProgram(t.TempDir(), "-tags", "nextrules", "-ldflags", "-X main.release="+nextRelease)
+	next, err := buildProgram(t.TempDir(), "-tags", "nextrules", "-ldflags", "-X github.com/tallyvault/tallyvault/internal/format.release="+nextRelease)
 	if err != nil {
 		t.Fatal(err)
 	}
