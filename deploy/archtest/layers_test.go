@@ -26,7 +26,10 @@ var layers = [][]layer{
 	},
 	{{path: "fsm/...", what: "formats and proofs of the state machine", siblings: true}},
 	{{path: "fsm", what: "the state machine"}},
-	{{path: "internal/format", what: "the versions of local files"}},
+	{
+		{path: "internal/format", what: "the versions of local files"},
+		{path: "internal/e62c18a4", what: "the frozen types of an older release"},
+	},
 	{{path: "cluster/...", what: "parts of the node", siblings: true}},
 	{{path: "cluster", what: "the node"}},
 	{{path: "transport/...", what: "parts of the API server", siblings: true}},
