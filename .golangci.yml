@@ -78,6 +78,10 @@ linters:
       # Raft's library no longer uses these fields, so they carry signatures (package raftguard).
       - linters: [staticcheck]
         text: use RPCHeader.Addr instead
+      # These files keep and test the names of earlier releases.
+      - path: (^|/)deprecated[a-z_]*\.go$
+        linters: [staticcheck]
+        text: SA1019
       # Tests have long stories and tables, and files left open are closed at their end.
       - path: _test\.go$
         linters: [funlen, errcheck, bodyclose]

@@ -216,6 +216,7 @@ func (n *Node) keepTime(a *appliedEntry) {
 		return
 	}
 	n.committeeTime.Store(&tickTime{median: a.view.Median(), at: time.Now()})
+	n.nodeMetrics.ClockAhead(n.ClockError())
 }
 
 // watchClock compares this node's clock with the committee's time until ctx ends.

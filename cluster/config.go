@@ -87,6 +87,9 @@ type Join struct {
 	// Peers are current members that genesis does not name either. The node first
 	// contacts these and the members in genesis, and learns the other members from them.
 	Peers []genesis.Node
+
+	// Deprecated: set Cluster and Newcomer. Without them, this command supplies both.
+	Command fsm.ReplaceNode
 }
 
 // Bounds of RaftTimeout.
@@ -181,17 +184,18 @@ func (c Config) findNode() (genesis.Node, *genesis.SealedKey, error) {
 	if c.Join == nil {
 		return genesis.Node{}, nil, errors.New("this node is not a member of the cluster: neither genesis nor a command of the committee names its key")
 	}
-	self, err := c.Join.Node.Open()
+	cluster, newcomer := c.Join.admission()
+	self, err := newcomer.Node.Open()
 	if err != nil {
 		return genesis.Node{}, nil, fmt.Errorf("read the command that admits this node: %w", err)
 	}
 	switch {
 	case self.NodeKey != key:
 		return genesis.Node{}, nil, fmt.Errorf("the command admits node %s with a key that is not this node's", self.Name)
-	case c.Join.Cluster != c.Genesis.Cluster:
-		return genesis.Node{}, nil, fmt.Errorf("the command belongs to cluster %x, the genesis to cluster %s", c.Join.Cluster, c.Genesis.ClusterID())
+	case cluster != c.Genesis.Cluster:
+		return genesis.Node{}, nil, fmt.Errorf("the command belongs to cluster %x, the genesis to cluster %s", cluster, c.Genesis.ClusterID())
 	}
-	return self, &c.Join.SealedLogKey, nil
+	return self, &newcomer.SealedLogKey, nil
 }
 
 // timeScale returns the factor by which periodic checks are slower than usual. Raft's timeout is long for

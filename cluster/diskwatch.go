@@ -33,6 +33,9 @@ type HungDiskError struct {
 	Dir       string
 	Operation string        // the operation that hangs
 	For       time.Duration // at least; excludes time in which the process was stopped
+
+	// Deprecated: use Operation.
+	What string
 }
 
 // Error implements error.
@@ -101,7 +104,7 @@ func (w *diskWatch) check() error {
 	defer w.mu.Unlock()
 	for d := range w.work {
 		if d.checks++; d.checks > d.maxChecks {
-			return &HungDiskError{Dir: w.dir, Operation: d.operation, For: time.Duration(d.maxChecks) * w.every}
+			return &HungDiskError{Dir: w.dir, Operation: d.operation, What: d.operation, For: time.Duration(d.maxChecks) * w.every}
 		}
 	}
 	return nil

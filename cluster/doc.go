@@ -65,6 +65,7 @@
 //	statementkeeper.go arrivals.go           sums and movements for statements
 //	lastbackup.go                            the time of the last backup
 //	signal.go                                waiting for changes
+//	deprecated.go                            names of earlier releases
 //
 // # From a command to its outcome
 //

@@ -50,6 +50,9 @@ type Result struct {
 
 	// Refused reports that the entry as a whole was refused and the alarm raised.
 	Refused bool
+
+	// Deprecated: use NeedsCut.
+	Dirty bool
 }
 
 // Reasons for refusing a whole entry. The journal contains these numbers.
@@ -85,6 +88,7 @@ func (m *Machine) Apply(raw []byte, e *Entry) *Result {
 	if err := s.checkRules(); err != nil {
 		panic("fsm: " + err.Error())
 	}
+	e = e.withStatements()
 	a := &apply{m: m, s: s, entry: e, result: &Result{
 		FirstLeaf: s.edge.Size(), FirstOrdinal: s.commands,
 	}}
@@ -225,6 +229,7 @@ func (a *apply) finish() *Result {
 	r, s := a.result, a.s
 	r.Number, r.Height, r.Now, r.Epoch = s.number, s.clock.height, s.clock.now, s.epoch()
 	r.NeedsCut = s.needsCut()
+	r.Dirty = r.NeedsCut
 	r.DueLeft = s.dueNow()
 	return r
 }

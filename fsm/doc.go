@@ -400,6 +400,7 @@
 //	seed                       the secret from which receipts get their salts
 //	state, view                the state, and the state for reading
 //	image, load, snapshot      the state as rows, with memberimage and consistent
+//	deprecated                 names of earlier releases
 //
 // # Worked example
 //

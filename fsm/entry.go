@@ -38,6 +38,10 @@ type Entry struct {
 	// Cosigned holds the cosignatures that the leader collected for an earlier cut.
 	Cosigned *Cosigned
 	Commands []*Command
+
+	// Deprecated: use ClockStatements. Decoding fills both; if the caller sets this one, it counts.
+	Statements []ClockStatement
+	decoded    []ClockStatement // Statements as decoding filled them
 }
 
 // ClockStatement is the signed clock reading of one node for one tick.
@@ -64,6 +68,7 @@ type Cosignature struct {
 // header encodes everything but the commands. It includes their number, so that a
 // reader of the journal can find the leaves that belong to the entry.
 func (e *Entry) header() []byte {
+	e = e.withStatements()
 	b := cryptobyte.NewBuilder(make([]byte, 0, 256))
 	b.AddUint8(entryVersion)
 	b.AddUint64(e.Number)
@@ -175,6 +180,7 @@ func readHeader(s *cryptobyte.String) (*Entry, int, error) {
 		st.At = int64(stAt)
 		e.ClockStatements = append(e.ClockStatements, st)
 	}
+	e.Statements, e.decoded = e.ClockStatements, e.ClockStatements
 	if !s.ReadUint8(&cut) {
 		return nil, 0, errCutShort
 	}

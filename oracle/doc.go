@@ -385,6 +385,7 @@
 //	reputation.go record.go                        how reliable providers and oracles were
 //	effect.go refusal.go query.go                  results of calls, and reads
 //	image.go row.go recordrows.go load*.go consistent.go   the state as rows
+//	deprecated.go                                  names of earlier releases
 //
 // # Image
 //

@@ -87,6 +87,9 @@ type Settled struct {
 	Readings   []CreditedReading
 	Oracles    []Member
 	Required   uint64
+
+	// Deprecated: use the Reading of [Credited]. This one is set in mode real_time, where a reading settles alone.
+	Reading Reading
 }
 
 // CreditedReading is a reading that a settlement covers.

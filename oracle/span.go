@@ -98,9 +98,10 @@ func (k *closing) credit(meter meterRow, row liveRow, to point, x excludedTotal)
 	}
 	meter = k.extendSpan(meter, row, to, x, t)
 	meter = k.remove(row, meter)
-	k.effects = append(k.effects, Credited{Reading: row.reading(), Settles: meter.span.settles})
+	reading := row.reading()
+	k.effects = append(k.effects, Credited{Reading: reading, Settles: meter.span.settles})
 	if !t.batch {
-		k.settle(meter)
+		k.settleFor(meter, reading)
 		return
 	}
 	k.b.credited.Set(row.sub.number, meter.spec)
@@ -143,7 +144,10 @@ func (b *book) terms(meter meterRow, row liveRow) terms {
 
 // settle turns the span of a meter into a settlement, and returns the updated row of the
 // meter.
-func (k *closing) settle(meter meterRow) meterRow {
+func (k *closing) settle(meter meterRow) meterRow { return k.settleFor(meter, Reading{}) }
+
+// settleFor is settle, with the reading that the effect names as the only one of the span.
+func (k *closing) settleFor(meter meterRow, only Reading) meterRow {
 	sp := meter.span
 	readings, voters := sp.readings(), k.b.mustElectorate(sp.electorate)
 	set := k.newSettlement(meter, readings)
@@ -156,7 +160,7 @@ func (k *closing) settle(meter meterRow) meterRow {
 	}
 	meter.span, meter.remainder, meter.feeRemainder = nil, set.RemainderAfter, set.FeeRemainderAfter
 	k.s.meters.Set(meter.spec.id, meter)
-	k.addSettlement(set, Settled{Readings: readings, Oracles: slices.Clone(voters.Members), Required: voters.Required})
+	k.addSettlement(set, Settled{Readings: readings, Oracles: slices.Clone(voters.Members), Required: voters.Required, Reading: only})
 	return meter
 }
 

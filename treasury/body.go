@@ -61,6 +61,7 @@ const contentPrefix = "tallyvault disbursement v1\n"
 // Content returns the hash that votes name. The package documentation describes the
 // hashed bytes.
 func (b Body) Content() [32]byte {
+	b.Terms = b.synced()
 	w := coder{w: cryptobyte.NewBuilder([]byte(contentPrefix))}
 	w.body(&b)
 	return sha256.Sum256(w.w.BytesOrPanic())

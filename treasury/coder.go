@@ -153,6 +153,9 @@ func (c *coder) moment(vs ...*Moment) {
 func (c *coder) terms(t *Terms) {
 	each(c, &t.Quorums, MaxQuorums, func(f *Quorum) { c.text(&f.House); c.u32(&f.Ppm) })
 	c.u64(&t.VoteEpochs, &t.TimelockEpochs, &t.RollbackEpochs)
+	if c.w == nil {
+		*t = t.synced()
+	}
 }
 
 func (c *coder) body(b *Body) {

@@ -41,36 +41,40 @@ type Remedy struct {
 	Actor string
 	// Recovery is the next step, as one sentence.
 	Recovery string
+
+	// Deprecated: use Actor.
+	Who string
 }
 
 // remedies lists all failures.
 var remedies = []struct {
-	code   Code
-	detail string
-	Remedy
+	code            Code
+	detail          string
+	retries         bool
+	actor, recovery string
 }{
-	{InsufficientFunds, DetailFree, Remedy{true, "admins", "Deposit money into the treasury, or wait until other reservations end. The payment is retried as soon as money is free, oldest first."}},
-	{InvalidTarget, DetailNoAccount, Remedy{true, "admins", "Register the payer or provider in the destination. The payment is then retried automatically."}},
-	{InvalidTarget, DetailOtherAsset, Remedy{true, "proposer", "The destination holds another asset. Veto the disbursement and propose it again with an account of the treasury's asset."}},
-	{InvalidTarget, DetailNoPayee, Remedy{true, "admins", "Register the payee with its payment address (set_payee). The payment is then retried automatically."}},
-	{InvalidTarget, DetailOtherAddress, Remedy{true, "proposer", "The payee is registered with another payment address than the one voted on. Veto the disbursement and propose it again with the registered address."}},
-	{StaleDependency, DetailEnded, Remedy{false, "proposer", "Propose the disbursement again without the ended dependency, or propose that dependency again first."}},
-	{CircularDependency, DetailCycle, Remedy{false, "proposer", "Propose the disbursement again without one of the dependencies in the cycle."}},
-	{ExecutionFailed, DetailEpochCap, Remedy{true, "nobody", "The cap of this epoch is used up. The payment is retried in the next epoch."}},
-	{ExecutionFailed, DetailDestination, Remedy{true, "nobody", "The destination's cap of this epoch is used up. The payment is retried in the next epoch."}},
-	{ExecutionFailed, DetailAboveCap, Remedy{true, "admins", "The amount exceeds a cap. Raise the cap with set_treasury, or veto the disbursement."}},
-	{ExecutionFailed, DetailFourEyes, Remedy{false, "admins", "Two admins other than the proposer must each send execute. If the limit is exceeded only together with other payments to this destination, it is also retried in the next epoch."}},
-	{ExecutionFailed, DetailContent, Remedy{false, "admins", "The stored disbursement differs from the one that was voted on. Veto it and compare the nodes' digests."}},
-	{ExecutionFailed, DetailLedger, Remedy{true, "admins", "The transfer exceeds the ledger's limits. Veto the disbursement and pay another account."}},
-	{ExecutionFailed, DetailDepth, Remedy{false, "proposer", "Propose the disbursement again with a shorter chain of dependencies."}},
-	{ExecutionFailed, DetailGraph, Remedy{false, "proposer", "Propose the disbursement again with fewer direct and indirect dependencies."}},
+	{InsufficientFunds, DetailFree, true, "admins", "Deposit money into the treasury, or wait until other reservations end. The payment is retried as soon as money is free, oldest first."},
+	{InvalidTarget, DetailNoAccount, true, "admins", "Register the payer or provider in the destination. The payment is then retried automatically."},
+	{InvalidTarget, DetailOtherAsset, true, "proposer", "The destination holds another asset. Veto the disbursement and propose it again with an account of the treasury's asset."},
+	{InvalidTarget, DetailNoPayee, true, "admins", "Register the payee with its payment address (set_payee). The payment is then retried automatically."},
+	{InvalidTarget, DetailOtherAddress, true, "proposer", "The payee is registered with another payment address than the one voted on. Veto the disbursement and propose it again with the registered address."},
+	{StaleDependency, DetailEnded, false, "proposer", "Propose the disbursement again without the ended dependency, or propose that dependency again first."},
+	{CircularDependency, DetailCycle, false, "proposer", "Propose the disbursement again without one of the dependencies in the cycle."},
+	{ExecutionFailed, DetailEpochCap, true, "nobody", "The cap of this epoch is used up. The payment is retried in the next epoch."},
+	{ExecutionFailed, DetailDestination, true, "nobody", "The destination's cap of this epoch is used up. The payment is retried in the next epoch."},
+	{ExecutionFailed, DetailAboveCap, true, "admins", "The amount exceeds a cap. Raise the cap with set_treasury, or veto the disbursement."},
+	{ExecutionFailed, DetailFourEyes, false, "admins", "Two admins other than the proposer must each send execute. If the limit is exceeded only together with other payments to this destination, it is also retried in the next epoch."},
+	{ExecutionFailed, DetailContent, false, "admins", "The stored disbursement differs from the one that was voted on. Veto it and compare the nodes' digests."},
+	{ExecutionFailed, DetailLedger, true, "admins", "The transfer exceeds the ledger's limits. Veto the disbursement and pay another account."},
+	{ExecutionFailed, DetailDepth, false, "proposer", "Propose the disbursement again with a shorter chain of dependencies."},
+	{ExecutionFailed, DetailGraph, false, "proposer", "Propose the disbursement again with fewer direct and indirect dependencies."},
 }
 
 // Remedy returns the advice for a failure.
 func (f Failure) Remedy() Remedy {
 	for _, r := range remedies {
 		if r.code == f.Code && r.detail == f.Detail {
-			return r.Remedy
+			return Remedy{Retries: r.retries, Actor: r.actor, Recovery: r.recovery, Who: r.actor}
 		}
 	}
 	return Remedy{}

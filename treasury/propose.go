@@ -3,6 +3,7 @@ package treasury
 // Propose adds a disbursement as a draft. Its id is the identity of the proposing
 // command, and source the command's leaf in the journal.
 func (b *Book) Propose(c Clock, by string, id ID, body Body, source uint64) ([]Effect, *Refusal) {
+	body.Terms = body.synced()
 	if _, known := b.Get(id); known {
 		return nil, refuse(InvalidTransition, Field{"disbursement", id.String()}, Field{"current", "proposed"}, Field{"allowed", "none"})
 	}
@@ -48,6 +49,7 @@ func (b *Book) checkBody(c Clock, body Body) *Refusal {
 // Amend replaces the body of a draft, which keeps its id. Only its proposer may
 // amend it.
 func (b *Book) Amend(c Clock, by string, id ID, body Body, source uint64) ([]Effect, *Refusal) {
+	body.Terms = body.synced()
 	d, refused := b.findOwn(by, id)
 	if refused != nil {
 		return nil, refused

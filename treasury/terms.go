@@ -32,6 +32,10 @@ type Terms struct {
 	VoteEpochs     uint64
 	TimelockEpochs uint64
 	RollbackEpochs uint64
+
+	// Deprecated: use Quorums. The book fills both; if the caller sets this one, it counts.
+	Quorum []Quorum
+	filled []Quorum // Quorum as the book filled it
 }
 
 // Bracket holds the minimum terms for disbursements from an amount on.
@@ -71,7 +75,7 @@ func (p Params) Validate() *Refusal {
 	case p.EpochCap.Cmp(maxMoney) > 0 || p.DestinationCap.Cmp(maxMoney) > 0 || p.FourEyesAbove.Cmp(maxMoney) > 0:
 		return malformed("caps", ReasonOutOfRange)
 	}
-	for i, b := range p.Brackets {
+	for i, b := range p.synced().Brackets {
 		if i > 0 && b.From.Cmp(p.Brackets[i-1].From) <= 0 {
 			return malformed("brackets", ReasonNotAscending)
 		}
@@ -170,7 +174,7 @@ func (t Terms) stricterOf(least Terms) Terms {
 			a, b = a[1:], b[1:]
 		}
 	}
-	return out
+	return out.synced()
 }
 
 // exceeds reports whether v is above the limit. A limit of zero means none.

@@ -67,7 +67,7 @@ func Run(ctx context.Context, c Config) (Report, error) {
 	if c.Source == nil {
 		j, err := journal.OpenReadOnly(c.Dir)
 		if damaged, ok := errors.AsType[*journal.DamagedError](err); ok {
-			return Report{FirstMismatch: &Mismatch{Leaf: damaged.Index, Reason: damaged.Error()}}, nil
+			return Report{FirstMismatch: &Mismatch{Leaf: damaged.Index, Reason: damaged.Error(), What: damaged.Error()}}, nil
 		}
 		if err != nil {
 			return Report{}, fmt.Errorf("audit: %w", err)

@@ -27,6 +27,9 @@ type Books struct {
 	// receipts.
 	OnTransfer func(from, to string, amount *big.Int)
 
+	// Deprecated: use OnTransfer. Both are called.
+	Posted func(from, to string, amount *big.Int)
+
 	// Number of each kind of event so far.
 	Settlements, Releases, Deposits, Disbursements, Withdrawals, Disputes uint64
 }
@@ -130,6 +133,9 @@ func (b *Books) move(from, to string, amount fsm.Amount) error {
 	}
 	if b.OnTransfer != nil {
 		b.OnTransfer(from, to, v)
+	}
+	if b.Posted != nil {
+		b.Posted(from, to, v)
 	}
 	return nil
 }

@@ -60,6 +60,9 @@ type Mismatch struct {
 	// Recorded is the leaf in the journal, and Computed the leaf that the state machine
 	// produced. Each is nil if there is none.
 	Recorded, Computed []byte
+
+	// Deprecated: use Reason.
+	What string
 }
 
 // String returns the leaf's number and the reason.

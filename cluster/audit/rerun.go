@@ -68,7 +68,8 @@ func (a *audit) checkNote(note []byte) {
 }
 
 func (a *audit) mismatch(leaf uint64, recorded, computed []byte, format string, args ...any) error {
-	a.report.FirstMismatch = &Mismatch{Leaf: leaf, Reason: fmt.Sprintf(format, args...), Recorded: recorded, Computed: computed}
+	reason := fmt.Sprintf(format, args...)
+	a.report.FirstMismatch = &Mismatch{Leaf: leaf, Reason: reason, What: reason, Recorded: recorded, Computed: computed}
 	return errMismatch
 }
 

@@ -66,6 +66,7 @@ func (a *Archive) Len() int {
 // size and root, so the same evidence is written once. Keep returns an error if there
 // are eight files about the node already.
 func (a *Archive) Keep(e Evidence) (string, error) {
+	e = e.synced()
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	name := fmt.Sprintf("%s-%d-%s%s", e.Node, e.Signed.Size, hex.EncodeToString(e.Signed.Root[:8]), evidenceSuffix)

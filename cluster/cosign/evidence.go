@@ -28,11 +28,16 @@ type Evidence struct {
 	// everybody with the policy. They may be added later than the rest.
 	Final []byte
 	Path  tlog.TreeProof
+
+	// Deprecated: use Computed. [ParseEvidence] fills both; if the caller sets this one, it counts.
+	Ours   proof.Checkpoint
+	filled proof.Checkpoint // Ours as parsing filled it
 }
 
 // Valid reports whether the signature is valid and the two checkpoints contradict each
 // other. That is proof enough for the finder, which computed one of them.
 func (e Evidence) Valid() bool {
+	e = e.synced()
 	return e.Signed.Origin == e.Computed.Origin && e.Signed.Size == e.Computed.Size && e.Signed.Root != e.Computed.Root &&
 		e.Cosignature.Verify(e.Key, e.Signed)
 }
@@ -59,6 +64,7 @@ type Contradiction struct {
 // else. It checks that a cosigner of the policy signed one root, and that a final
 // checkpoint includes a tree of the same size with another root.
 func (e Evidence) Verify(policyAt func(size uint64) proof.Policy) (Contradiction, error) {
+	e = e.synced()
 	policy := policyAt(e.Signed.Size)
 	i := slices.IndexFunc(policy.Witnesses, func(w proof.Witness) bool { return w.KeyName == e.Cosignature.Name })
 	switch {
@@ -107,6 +113,7 @@ const howToCheck = "signed is a checkpoint with this node's cosignature (c2sp.or
 
 // Format returns the content of the evidence's file.
 func (e Evidence) Format() ([]byte, error) {
+	e = e.synced()
 	file := evidenceFile{
 		Node: e.Node, CosignerKey: hex.EncodeToString(e.Key[:]), Signed: e.Signed.Text() + "\n" + e.Cosignature.Line(),
 		Computed: e.Computed.Text(), Final: string(e.Final), HowToCheck: howToCheck,
@@ -156,5 +163,5 @@ func ParseEvidence(data []byte) (Evidence, error) {
 		}
 		e.Path = append(e.Path, hash)
 	}
-	return e, nil
+	return e.synced(), nil
 }

@@ -34,6 +34,9 @@ type Config struct {
 	// returns the function to call at the end. With it the caller can detect a write
 	// that hangs. It may be nil.
 	Watch func(operation string) (end func())
+
+	// Deprecated: use OnFailure. Without it, this function is called.
+	Fail func(error)
 }
 
 // Create writes the mark of a log that has never been written. It is called once in a
@@ -82,6 +85,9 @@ func checkUnused(path string) error {
 // passed. The error is a [*DamagedError] if acknowledged data is missing or wrong, and
 // [ErrLocked] while another process has the log open.
 func Open(c Config) (*Store, error) {
+	if c.OnFailure == nil {
+		c.OnFailure = c.Fail
+	}
 	if c.OnFailure == nil {
 		return nil, errors.New("open raft's log: Config.OnFailure is missing")
 	}

@@ -16,6 +16,7 @@ type Node struct {
 	audits   prometheus.Counter
 	failures prometheus.Counter
 	audited  prometheus.Gauge
+	ahead    prometheus.Gauge
 }
 
 // NewNode creates and registers the metrics. Reasons lists every reason for which a
@@ -44,6 +45,7 @@ func NewNode(registry prometheus.Registerer, reasons, peers []string) (*Node, er
 		audited: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "settlement_audit_timestamp_seconds", Help: "Time of the newest audit of the whole ledger by this node; 0 before the first.",
 		}),
+		ahead: newClockAhead(),
 	}
 	for _, reason := range reasons {
 		n.refused.WithLabelValues(reason)
@@ -53,7 +55,7 @@ func NewNode(registry prometheus.Registerer, reasons, peers []string) (*Node, er
 			n.messages.WithLabelValues(peer, misconduct)
 		}
 	}
-	return n, register(registry, n.refused, n.messages, n.final, n.forwards, n.audits, n.failures, n.audited)
+	return n, register(registry, n.refused, n.messages, n.final, n.forwards, n.audits, n.failures, n.audited, n.ahead)
 }
 
 // PeerRefused counts a refused connection.

@@ -61,6 +61,9 @@ type Config struct {
 	// with a bad connection it may send many messages that are never answered. Nil stands for no call.
 	OnMessageRefused func(member string, reason error, misconduct bool)
 	Logger           *slog.Logger
+
+	// Deprecated: use OnRefused. Without it, this function is called.
+	Refused func(reason string)
 }
 
 // A Port is the listening socket of a node for its peers, and dials the peers' ports.
@@ -105,6 +108,9 @@ func New(c Config) (*Port, error) {
 		raft: newQueue(c.Self), calls: newQueue(c.Self),
 		open: map[*Conn]struct{}{}, dialled: map[*outgoing]struct{}{}, unanswered: map[string]*atomic.Int64{},
 		opened: map[string]*rate.Limiter{}, excess: c.OnMessageRefused, slots: make(chan struct{}, MaxHandshakes),
+	}
+	if p.refused == nil {
+		p.refused = c.Refused
 	}
 	if p.excess == nil {
 		p.excess = func(string, error, bool) {}

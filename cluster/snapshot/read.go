@@ -72,6 +72,13 @@ type Receiver struct {
 	// OnApplied is called after each entry of the tail, with the result and the
 	// machine.
 	OnApplied func(*fsm.Result, *fsm.Machine)
+
+	// Deprecated: use KnownTrees.
+	Known func(size uint64) ([]proof.Checkpoint, error)
+	// Deprecated: use FetchProof.
+	Prove func(size, old uint64, holds func(tlog.TreeProof) error) error
+	// Deprecated: use OnApplied.
+	Replayed func(*fsm.Result, *fsm.Machine)
 }
 
 // A VerifiedState is the state at the end of a snapshot that passed verification.
@@ -85,6 +92,7 @@ type VerifiedState struct {
 // snapshot, and [ErrUnproven] if a consistency proof is missing. Any other error is a
 // failure of the receiver itself.
 func (c *Receiver) Read(r io.Reader) (*VerifiedState, error) {
+	c = withDeprecated(*c)
 	in := bufio.NewReaderSize(r, 1<<16)
 	h, err := readHead(in, c.Genesis)
 	if err != nil {

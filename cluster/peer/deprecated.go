@@ -1,0 +1,4 @@
+package peer
+
+// Deprecated: use [RefusalReasons].
+func Reasons() []string { return RefusalReasons() }
