@@ -46,12 +46,12 @@ func TestRegistration(t *testing.T) {
 func TestRegistrationLimits(t *testing.T) {
 	s := world(t, energy(), 1)
 	for s.providers.Len() < MaxProviders {
-		s.providers.Load(fmt.Sprintf("sun%08d", s.providers.Len()), Provider{})
+		s.providers.Set(fmt.Sprintf("sun%08d", s.providers.Len()), Provider{})
 	}
 	refused(t, s.AddProvider("late"), "LimitExceeded limit=providers max=131072")
 	spec := &meterSpec{}
 	for s.meters.Len() < MaxMeters {
-		s.meters.Load(fmt.Sprintf("roof%08d", s.meters.Len()), meterRow{spec: spec})
+		s.meters.Set(fmt.Sprintf("roof%08d", s.meters.Len()), meterRow{spec: spec})
 	}
 	refused(t, s.AddMeter(meterNamed("late")), "LimitExceeded limit=meters max=1048576")
 }

@@ -194,7 +194,7 @@ func TestAccountsLimit(t *testing.T) {
 	l := NewLedger()
 	for i := range MaxAccounts {
 		id := AccountID(fmt.Sprintf("payer/p%08d", i))
-		l.accounts.Load(id, Account{ID: id, Asset: "BLOCK"})
+		l.accounts.Set(id, Account{ID: id, Asset: "BLOCK"})
 	}
 	r := l.CheckOpen("BLOCK", Payer("late"))
 	if r == nil || r.Error() != "LimitExceeded limit=accounts max=1048576" {
