@@ -35,6 +35,7 @@ func (srv *Server) commandEvent(r Reader, f eventFilter, s cluster.ScannedLeaf) 
 	if e.Kind = f.kindOfCommand(command, len(e.Readings), whole); e.Kind == "" {
 		return nil, nil
 	}
+	addOnlyReading(e)
 	if whole { // the outcome also concerns the other readings
 		outcome := outcomeOf(o, srv.config.Node.FinalSize())
 		e.Outcome = &outcome

@@ -164,4 +164,5 @@
 //	backups.go                       the report that a backup is complete
 //	ops.go, opshosts.go, profile.go, metrics.go, loglevel.go   health, profiles, metrics and the log's level for operators
 //	stepdown.go                      an operator's request that another node leads
+//	deprecated.go                    names, a route and a member of earlier releases
 package transport

@@ -207,6 +207,7 @@ func (s *story) eventsSay(t *testing.T, events []streamBlock) {
 		default:
 			t.Errorf("%s says nothing", e)
 		}
+		checkDeprecatedReading(t, e.Data)
 		if r := e.Data.Readings; len(r) > 0 && fmt.Sprint(uint64(r[0].Number)) != e.Data.Outcome.Result["number"] {
 			t.Errorf("%s: %+v, %+v", e, r, e.Data.Outcome)
 		}

@@ -42,6 +42,7 @@ func TestExplain(t *testing.T) {
 	t.Run("readings", s.readings)
 	t.Run("settlements", s.settlements)
 	t.Run("position", s.position)
+	t.Run("deprecated statement", s.deprecatedStatement)
 	t.Run("walks", s.walks)
 	t.Run("commands", s.commands)
 	t.Run("ids", s.ids)

@@ -23,6 +23,7 @@ func (srv *Server) positionRoutes() {
 			"Every page examines all unreleased settlements and draws on the address's budget accordingly, so request large pages.",
 	}, srv.position)
 	srv.payerRoutes()
+	srv.deprecatedRoutes()
 }
 
 // positionInput selects a provider and a position among its lines.

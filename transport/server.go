@@ -64,6 +64,9 @@ type Config struct {
 	// ReadHeaderTimeout limits the time for a request's header; the whole request may
 	// take four times as long. Default 5 s.
 	ReadHeaderTimeout time.Duration
+
+	// Deprecated: the genesis decides whether records are public. If they are not, [New] refuses this setting.
+	PublicReads bool
 }
 
 // Server is the HTTP API of one node.
@@ -128,6 +131,9 @@ func New(c Config) (*Server, error) {
 func (c Config) normal() (Config, error) {
 	if len(c.NodeKey) != ed25519.PrivateKeySize {
 		return c, errors.New("the node key must be an Ed25519 private key")
+	}
+	if c.PublicReads && !c.Genesis.PublicRecords {
+		return c, errRecordsNotPublic
 	}
 	c.Limits = c.Limits.withDefaults()
 	if c.Limits.ChecksBurst < maxBatchLines || c.Limits.ChecksPerSecond <= 0 {

@@ -56,6 +56,7 @@ Exit status: 0 success, 1 refused or failed, 2 wrong usage, 3 outcome unknown.`,
 	}
 	after := slices.IndexFunc(app.Commands, func(c *cli.Command) bool { return c.Name == "meter" })
 	app.Commands = slices.Insert(app.Commands, after, presetNouns()...)
+	addDeprecated(app)
 	hideZeroDefaults()
 	app.Action = showGroupHelp
 	app.OnUsageError = wrongUsage

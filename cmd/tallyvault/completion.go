@@ -104,7 +104,7 @@ func candidates(app *cli.App, words []string) []string {
 	}
 	var found []string
 	if strings.HasPrefix(last, "-") {
-		for _, f := range flags {
+		for _, f := range visibleFlags(flags) {
 			found = append(found, "--"+f.Names()[0])
 		}
 		found = append(found, "--help")

@@ -127,7 +127,7 @@ func wrongUsage(c *cli.Context, err error, _ bool) error {
 	if found := unknownFlag.FindStringSubmatch(wrong.message); found != nil {
 		wrong.message = "there is no flag --" + found[1]
 		var known []string
-		for _, f := range c.Command.Flags {
+		for _, f := range visibleFlags(c.Command.Flags) {
 			known = append(known, f.Names()[0])
 		}
 		for _, name := range words.Similar(found[1], known) {

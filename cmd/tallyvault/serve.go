@@ -147,7 +147,7 @@ func serve(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	g, err := adopt(c, dir, given)
+	g, err := adoptIfReadsAgree(c, dir, given)
 	if err != nil {
 		return err
 	}

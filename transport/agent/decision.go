@@ -35,6 +35,9 @@ type Decision struct {
 	Jump     api.Uint64 `json:"jump,omitempty" doc:"units that this reading added to them"`
 	Stated   bool       `json:"stated,omitempty" doc:"whether the vote states them"`
 	Doubtful bool       `json:"doubtful,omitempty" doc:"whether the register may be false; the next reading decides"`
+
+	// Deprecated: use Explanation. [ReadDecisions] fills both.
+	Words string `json:"-"`
 }
 
 func decisionOn(r *api.Reading, v Verdict, now int64) Decision {

@@ -102,5 +102,6 @@ func readLogLine(line []byte, number int, begin func(logHead) error, yield func(
 	if err := d.check(); err != nil {
 		return err
 	}
+	d.Words = d.Explanation
 	return yield(d)
 }

@@ -30,6 +30,9 @@ type MeterCount struct {
 
 	FirstMeasuredAt  int64  `json:"first_reject_measured_at,omitempty"`
 	FirstExplanation string `json:"first_reject,omitempty"`
+
+	// Deprecated: use FirstExplanation.
+	FirstWords string `json:"-"`
 }
 
 // Outcome is the committee's decision on a reading.
@@ -96,7 +99,7 @@ func (d *DryRun) Add(c Reading, fate Outcome) Verdict {
 			count.WouldReject++
 		}
 		if count.FirstExplanation == "" {
-			count.FirstMeasuredAt, count.FirstExplanation = c.MeasuredAt, v.Explanation
+			count.FirstMeasuredAt, count.FirstExplanation, count.FirstWords = c.MeasuredAt, v.Explanation, v.Explanation
 		}
 	case Abstain:
 		count.Abstain++

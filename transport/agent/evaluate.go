@@ -47,7 +47,9 @@ func (e *Evaluator) Evaluate(c Reading) Verdict {
 	if s.rule > 0 {
 		s.compareWith(s.measure())
 	}
-	return s.verdict()
+	v := s.verdict()
+	v.Words = v.Explanation
+	return v
 }
 
 // Record adds a reading and its verdict to the history, for comparisons with later

@@ -85,6 +85,9 @@ type Verdict struct {
 
 	Observed *uint64 // the register that the oracle reports itself
 	Until    int64   // unix ms until which the reference may still get the data; 0 if the verdict is final
+
+	// Deprecated: use Explanation.
+	Words string
 }
 
 // sameVote reports whether two verdicts lead to the same vote with the same exclusion.

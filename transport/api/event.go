@@ -43,6 +43,9 @@ type Event struct {
 	Receipt    json.RawMessage `json:"receipt,omitempty" doc:"the receipt as stored in the journal"`
 	Checkpoint *Checkpoint     `json:"checkpoint,omitempty" doc:"everything below its size is final; the event follows all events below that size"`
 	Reason     string          `json:"reason,omitempty" doc:"reason for the end of the stream: shutdown, token_expired, key_ended, behind, unavailable"`
+
+	// Deprecated: use Readings. A node sets this too if the event has exactly one reading.
+	Reading *Reading `json:"reading,omitempty" hidden:"true"`
 }
 
 // Checkpoint is a size of the journal that the committee has cosigned.

@@ -17,6 +17,23 @@ type Statement struct {
 	Months      []StatementPart  `json:"months,omitempty" doc:"months with movements; only on the first page"`
 	Days        []StatementPart  `json:"days,omitempty" doc:"days with movements; only on the first page"`
 	Movements   []Movement       `json:"movements" doc:"in order; only these are paged"`
+
+	// Only GET /v1/providers/{provider}/statement, a deprecated name of the position, fills the fields below.
+
+	// Deprecated: use [Position].
+	Provider string `json:"provider,omitzero" hidden:"true"`
+	// Deprecated: use [Position].
+	Active bool `json:"active,omitzero" hidden:"true"`
+	// Deprecated: use [Position].
+	Height Uint64 `json:"height,omitzero" hidden:"true"`
+	// Deprecated: use [Position].
+	Totals PositionTotals `json:"totals,omitzero" hidden:"true"`
+	// Deprecated: use [Position].
+	Accounts []Account `json:"accounts,omitzero" hidden:"true"`
+	// Deprecated: use [Position].
+	Markets []PositionMarket `json:"markets,omitzero" hidden:"true"`
+	// Deprecated: use [Position].
+	Lines []Settlement `json:"lines,omitzero" hidden:"true"`
 }
 
 // StatementBalance is the money of a provider or payer at one moment, in minor units.
