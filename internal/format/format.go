@@ -8,10 +8,14 @@
 // A file without them has the first version. A reader checks the version before it decodes the
 // rest, refuses a newer one with a [NewerError], and leaves that file untouched.
 //
+// A directory has its version in [DirFile]. [CheckDir] checks that and all files in the directory,
+// so that a program refuses it before it has written or repaired anything.
+//
 // Signed or hashed bytes have no such members, and neither have files that people write.
 package format
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -47,6 +51,24 @@ func CheckJSON(name string, text []byte, known uint32) error {
 	var s Stamp
 	_ = json.Unmarshal(text, &s) // a member of another type stays zero
 	return s.Check(name, known)
+}
+
+// MarshalJSON returns the text of a file: an indented object that begins with a stamp.
+func MarshalJSON(version uint32, object any) ([]byte, error) {
+	stamp, err := json.Marshal(New(version))
+	if err != nil {
+		return nil, err
+	}
+	members, err := json.Marshal(object)
+	if err != nil {
+		return nil, err
+	}
+	if string(members) != "{}" {
+		stamp = append(append(stamp[:len(stamp)-1], ','), members[1:]...)
+	}
+	var text bytes.Buffer
+	err = json.Indent(&text, stamp, "", "  ")
+	return append(text.Bytes(), '\n'), err
 }
 
 // NewerError reports data that a newer release wrote. Nothing is damaged.
