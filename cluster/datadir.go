@@ -17,6 +17,7 @@ import (
 
 // A dataDir is the directory that holds everything a node must not lose:
 //
+//	tallyvault-format.json the version of the directory, see CheckVersions
 //	cluster.json   cluster, era and node that the directory belongs to
 //	raft/log.db    Raft's log, term and vote; log.db.mark records its expected length
 //	raft/snapshots Raft's snapshots
@@ -125,11 +126,7 @@ func (d dataDir) write(o owner, origin string) error {
 	if err := logstore.Create(d.raftLog()); err != nil {
 		return fmt.Errorf("create the data directory: %w", err)
 	}
-	data, err := json.MarshalIndent(o, "", "  ")
-	if err != nil {
-		return fmt.Errorf("create the data directory: %w", err)
-	}
-	return cosign.WriteFile(d.identity(), append(data, '\n'))
+	return writeStamped(d.identity(), o)
 }
 
 // InUse reports whether a running node uses the data directory.
@@ -141,6 +138,9 @@ func InUse(dir string) bool { return logstore.InUse(dataDir(dir).raftLog()) }
 // started reports whether a node has ever used the directory.
 func CheckDataDir(dir string, g *genesis.Signed, node string, cosignerKey ed25519.PrivateKey) (started bool, found []error) {
 	d := dataDir(dir)
+	if err := CheckVersions(dir); err != nil {
+		return true, []error{err}
+	}
 	data, err := os.ReadFile(d.identity())
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil

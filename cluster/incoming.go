@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -13,7 +12,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/cluster/diskspace"
 	"github.com/tallyvault/tallyvault/cluster/snapshot"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -186,17 +184,13 @@ func (o *incomingSnapshots) archive(s *incomingSnapshot, why error) (path string
 	if len(kept) >= maxRefused {
 		return "", nil
 	}
-	about, err := json.MarshalIndent(refusalRecord{o.leader(), o.clock().UTC(), s.index, s.term, why.Error(), digest}, "", "  ")
-	if err != nil {
-		return "", fmt.Errorf("keep a refused snapshot: %w", err)
-	}
 	if err := os.MkdirAll(o.dir, 0o700); err != nil {
 		return "", fmt.Errorf("keep a refused snapshot: %w", err)
 	}
 	if err := os.Rename(o.path, path+".snapshot"); err != nil {
 		return "", fmt.Errorf("keep a refused snapshot: %w", err)
 	}
-	return path, cosign.WriteFile(path+".json", append(about, '\n'))
+	return path, writeStamped(path+".json", refusalRecord{o.leader(), o.clock().UTC(), s.index, s.term, why.Error(), digest})
 }
 
 // refusedFiles returns the records of the refused snapshots.

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-
-	"github.com/tallyvault/tallyvault/cluster/cosign"
 )
 
 // A lastBackup is the content of backup.json.
@@ -34,11 +32,7 @@ func (n *Node) openLastBackup() error {
 // RecordBackup records that somebody has just completed a backup of the journal. Peers learn it with the status.
 func (n *Node) RecordBackup() error {
 	last := lastBackup{n.config.Clock().UnixMilli()}
-	data, err := json.Marshal(last)
-	if err == nil {
-		err = cosign.WriteFile(n.dir.lastBackup(), append(data, '\n'))
-	}
-	if err != nil {
+	if err := writeStamped(n.dir.lastBackup(), last); err != nil {
 		return fmt.Errorf("record a backup: %w", err)
 	}
 	n.backupAt.Store(last.At)

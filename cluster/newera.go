@@ -55,8 +55,8 @@ func (s Start) Rerun(ctx context.Context, g *genesis.Signed, progress func(done,
 // nobody's word for the state. An interrupted call begins anew. If the node has its data already, nothing happens.
 func BeginEra(ctx context.Context, dir string, node genesis.Node, founding *genesis.Signed, e *genesis.SignedEra, s Start, progress func(done, total uint64)) error {
 	d := dataDir(dir)
-	if Begun(dir) {
-		return nil
+	if err := CheckVersions(dir); err != nil || Begun(dir) {
+		return err
 	}
 	// The mark shows that the files of an interrupted call may be replaced.
 	if _, err := os.Stat(d.beginning()); errors.Is(err, fs.ErrNotExist) {

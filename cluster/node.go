@@ -22,6 +22,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/ratelimit"
 	"github.com/tallyvault/tallyvault/cluster/witness"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/format"
 )
 
 // A Node is one member of a committee. The package documentation describes its work.
@@ -93,7 +94,13 @@ func New(c Config) (*Node, error) {
 		uselessCommands: rate.NewLimiter(uselessPerSecond, uselessBurst),
 		raftStopped:     make(chan struct{}), failed: make(chan error, 1),
 	}
+	if err := CheckVersions(c.Dir); err != nil {
+		return nil, err
+	}
 	if err := n.open(logKey); err != nil {
+		return nil, errors.Join(err, n.closeStores())
+	}
+	if err := format.StampDir(c.Dir, cosign.WriteFile); err != nil {
 		return nil, errors.Join(err, n.closeStores())
 	}
 	return n, nil

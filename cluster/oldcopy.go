@@ -58,8 +58,13 @@ func openNewestSignatures(path string) (*newestSignatures, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the newest signatures of the members: %w", err)
 	}
-	if json.Unmarshal(data, &s.of) != nil || s.of == nil {
-		s.of = map[string]cosignatureAnswer{}
+	var members map[string]json.RawMessage
+	_ = json.Unmarshal(data, &members)
+	for name, text := range members {
+		var a cosignatureAnswer
+		if json.Unmarshal(text, &a) == nil { // the members of a stamp are no objects
+			s.of[name] = a
+		}
 	}
 	return s, nil
 }

@@ -66,7 +66,11 @@ func Retire(dir string, e *genesis.SignedEra) error {
 	return dataDir(dir).saveRemoval(&RemovedError{Node: old.Name, Size: e.Start.Size, Era: e.ID()})
 }
 
+// readOwner reads the owner of a directory that no newer release has written.
 func (d dataDir) readOwner() (own owner, err error) {
+	if err := CheckVersions(string(d)); err != nil {
+		return own, err
+	}
 	data, err := os.ReadFile(d.identity())
 	if err != nil {
 		return own, fmt.Errorf("%s is no directory of a node that has run: %w", d, err)

@@ -74,15 +74,12 @@ func (r *refusedEntries) add(e RefusedEntry, raw []byte) (bool, error) {
 		return false, nil
 	}
 	r.kept = append(r.kept, e)
-	text, err := json.MarshalIndent(e, "", "  ")
-	if err == nil {
-		err = os.MkdirAll(r.dir, 0o700)
-	}
+	err := os.MkdirAll(r.dir, 0o700)
 	if err == nil {
 		err = cosign.WriteFile(r.path(e)+".entry", raw)
 	}
 	if err == nil {
-		err = cosign.WriteFile(r.path(e)+".json", append(text, '\n'))
+		err = writeStamped(r.path(e)+".json", e)
 	}
 	if err != nil {
 		return true, fmt.Errorf("keep a refused entry: %w", err)

@@ -12,7 +12,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/fsm"
 )
 
@@ -73,11 +72,7 @@ func (d dataDir) checkNotRemoved(node string) error {
 }
 
 func (d dataDir) saveRemoval(removed *RemovedError) error {
-	data, err := json.MarshalIndent(removed, "", "  ")
-	if err != nil {
-		return err
-	}
-	return cosign.WriteFile(d.removed(), append(data, '\n'))
+	return writeStamped(d.removed(), removed)
 }
 
 // followConfiguration keeps the member list in step with Raft's configuration. It ends

@@ -14,9 +14,6 @@ import (
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
-// inboxDir is the directory of the inbox below the node's data directory.
-const inboxDir = "inbox"
-
 // maxPosting bounds the body with a command and the decisions of 64 admins not to sign it.
 const maxPosting = 2 * envelope.MaxJSON
 

@@ -121,7 +121,7 @@ func New(c Config) (*Server, error) {
 	}
 	srv := newServer(c)
 	srv.identity, srv.violations = identity, newViolations(c.Node.Clock())
-	if srv.inbox, err = inbox.Open(filepath.Join(c.Dir, inboxDir), c.Logger); err != nil {
+	if srv.inbox, err = inbox.Open(filepath.Join(c.Dir, inbox.DirName), c.Logger); err != nil {
 		return nil, fmt.Errorf("open the inbox of commands that wait for signatures: %w", err)
 	}
 	return srv, nil

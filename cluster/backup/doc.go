@@ -3,6 +3,7 @@
 // # Files
 //
 //	genesis.json   the genesis of the cluster; written first, so it names the owner of the directory
+//	tallyvault-format.json  the version of the directory
 //	journal/       the leaves and their hashes (package journal)
 //	policy-chain   proves the changes of the committee since genesis
 //	checkpoint     a final checkpoint; written last, when all leaves under it are on disk

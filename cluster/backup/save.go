@@ -15,6 +15,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/format"
 )
 
 // Names in the directory of a backup. A node's directory has the same names for its journal and checkpoint.
@@ -97,8 +98,17 @@ func explain(dir string, err error) error {
 	return fmt.Errorf("backup in %s: %w", dir, err)
 }
 
-// claim writes the genesis to an empty directory, or checks that the directory is a backup of this cluster.
+// claim makes a directory a backup of this cluster, or checks that it is one.
 func claim(dir string, g *genesis.Signed) error {
+	if err := claimGenesis(dir, g); err != nil {
+		return err
+	}
+	// The stamp comes second, because a directory with any file and no genesis is no backup.
+	return format.StampDir(dir, cosign.WriteFile)
+}
+
+// claimGenesis writes the genesis to an empty directory, or checks the one that is there.
+func claimGenesis(dir string, g *genesis.Signed) error {
 	// A node's directory has a genesis and a journal too, and this would write to its journal.
 	for _, name := range []string{"node.json", "cluster.json"} {
 		if _, err := os.Lstat(filepath.Join(dir, name)); !errors.Is(err, fs.ErrNotExist) {
@@ -131,7 +141,15 @@ func claim(dir string, g *genesis.Signed) error {
 	return cosign.WriteFile(filepath.Join(dir, genesisName), g.File())
 }
 
+// readGenesis is the first step of every use of a backup, so it refuses one of a newer release.
 func readGenesis(dir string) (*genesis.Signed, error) {
+	err := format.CheckDir(dir,
+		format.Files{Pattern: genesisName, Check: format.Stream(format.CheckEnvelope)},
+		format.Files{Pattern: chainName, Check: format.Prefixed("tallyvault-policy-chain v", format.First)},
+		format.Files{Pattern: journalName, Check: journal.CheckVersions})
+	if err != nil {
+		return nil, err
+	}
 	data, err := os.ReadFile(filepath.Join(dir, genesisName))
 	if err != nil {
 		return nil, fmt.Errorf("read the backup's genesis: %w", err)

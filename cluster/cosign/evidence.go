@@ -12,6 +12,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/format"
 )
 
 // Evidence shows that a node cosigned another checkpoint than the finder of the
@@ -99,6 +100,8 @@ func (e Evidence) Verify(policyAt func(size uint64) proof.Policy) (Contradiction
 // An evidenceFile is the JSON form of evidence. Signed and final are signed notes, so
 // that other programs can read them too.
 type evidenceFile struct {
+	format.Stamp // not written at the first version, because released readers refuse other members
+
 	Node        string   `json:"node"`
 	CosignerKey string   `json:"cosigner_key"`
 	Signed      string   `json:"signed"`
@@ -128,6 +131,9 @@ func (e Evidence) Format() ([]byte, error) {
 // ParseEvidence reads the output of Format. It does not check whether the evidence is
 // true.
 func ParseEvidence(data []byte) (Evidence, error) {
+	if err := format.CheckJSON("the evidence", data, format.First); err != nil {
+		return Evidence{}, err
+	}
 	var file evidenceFile
 	in := json.NewDecoder(bytes.NewReader(data))
 	in.DisallowUnknownFields()

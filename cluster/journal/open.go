@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/format"
 	"golang.org/x/mod/sumdb/tlog"
 )
 
@@ -66,8 +67,22 @@ func open(dir string, lay layout, readOnly bool) (_ *Journal, err error) {
 
 func (j *Journal) sequences() []*sequence { return []*sequence{j.leaves, j.outcomes} }
 
+// CheckVersions returns an error if a newer release wrote a file of the journal in dir. It
+// changes nothing. The version of the mark covers the files that have no header.
+func CheckVersions(dir string) error {
+	return format.CheckDir(dir, []format.Files{
+		{Pattern: markName, Check: format.Prefixed("tallyvault-journal-mark ", format.First)},
+		{Pattern: "*/*" + plainSuffix, Check: format.Prefixed("TVPLAIN", format.First)},
+		{Pattern: "*/*" + sealedSuffix, Check: format.Prefixed("TVSEAL", format.First)},
+		{Pattern: "*/*" + runSuffix, Check: format.Prefixed("TVINDEX", format.First)},
+	}...)
+}
+
 // claim locks the journal and makes sure that there is a mark.
 func (j *Journal) claim() error {
+	if err := CheckVersions(j.dir); err != nil {
+		return err
+	}
 	if j.readOnly {
 		_, exists, err := readMark(j.dir)
 		if err == nil && !exists {

@@ -2,12 +2,15 @@ package logstore
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"hash/fnv"
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/tallyvault/tallyvault/internal/format"
 )
 
 func TestFlippedBytes(t *testing.T) {
@@ -218,6 +221,26 @@ func TestDamagedMarks(t *testing.T) {
 		t.Errorf("without a mark: %v", err)
 	}
 	s.done()
+}
+
+// The other slot must not stand in for one of a newer release, but it does for a flipped bit in the version.
+func TestMarkOfNewerRelease(t *testing.T) {
+	s := newSpecimen(t)
+	marks := bytes.Clone(s.mark)
+	marks[len(markPrefix)] = '3'
+	s.restore(s.bolt, marks)
+	s.must(CheckVersion(s.path() + markSuffix))
+
+	text := markPrefix + "2 written_by v9.1.0\n"
+	copy(marks, make([]byte, slotSize))
+	copy(marks, fmt.Sprintf("%ssum %x\n", text, sha256.Sum256([]byte(text))))
+	s.restore(s.bolt, marks)
+	if _, err := Open(s.config()); !format.IsNewer(err) {
+		t.Errorf("got %v", err)
+	}
+	if bolt, left := s.files(); !bytes.Equal(left, marks) || !bytes.Equal(bolt, s.bolt) {
+		t.Error("the files have changed")
+	}
 }
 
 // Every refusal names the file, the damage and the remedy, not only bolt's own error.

@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	markHeader = "tallyvault-raft-log-mark 1"
+	markPrefix = "tallyvault-raft-log-mark "
+	markHeader = markPrefix + "1"
 	// slotSize is the size of a slot, and so the largest size of a mark. Settings that
 	// would not fit are refused.
 	slotSize = 4096
@@ -69,19 +70,28 @@ func (m mark) fits() error {
 	return err
 }
 
-// parseMark is the inverse of mark.slot. It accepts only the exact output of slot.
-func parseMark(slot []byte) (mark, error) {
+// summedText returns the text that the checksum of a slot covers.
+func summedText(slot []byte) (string, error) {
 	text := strings.TrimRight(string(slot), "\x00")
 	at := strings.LastIndex(text, "sum ")
 	if at < 0 {
-		return mark{}, errors.New("the checksum is missing")
+		return "", errors.New("the checksum is missing")
 	}
 	sum := sha256.Sum256([]byte(text[:at]))
 	if text[at:] != "sum "+hex.EncodeToString(sum[:])+"\n" {
-		return mark{}, errors.New("the checksum is wrong")
+		return "", errors.New("the checksum is wrong")
+	}
+	return text[:at], nil
+}
+
+// parseMark is the inverse of mark.slot. It accepts only the exact output of slot.
+func parseMark(slot []byte) (mark, error) {
+	text, err := summedText(slot)
+	if err != nil {
+		return mark{}, err
 	}
 	m := mark{settings: make(map[string]setting)}
-	lines := strings.Split(strings.TrimSuffix(text[:at], "\n"), "\n")
+	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
 	if len(lines) < 5 || lines[0] != markHeader {
 		return mark{}, errors.New("it has another version or no header")
 	}

@@ -3,14 +3,18 @@
 package logstore
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
+
+	"github.com/tallyvault/tallyvault/internal/format"
 )
 
 const (
@@ -34,6 +38,9 @@ type markFile struct {
 // openMark locks a store and reads its newest valid mark. The operating system releases
 // the lock when the process ends.
 func openMark(path string) (*markFile, mark, error) {
+	if err := CheckVersion(path); err != nil {
+		return nil, mark{}, err
+	}
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, mark{}, &DamagedError{Path: path, Problem: "the mark is missing, and with it the record of this node's promises"}
@@ -46,6 +53,31 @@ func openMark(path string) (*markFile, mark, error) {
 		return nil, mark{}, errors.Join(err, f.Close())
 	}
 	return &markFile{file: f, number: m.number, safe: safe}, m, nil
+}
+
+// CheckVersion returns an error if a newer release wrote the mark at a path, whose version is
+// that of the whole log. It changes nothing.
+//
+// One newer slot is enough, since it may record a vote that the other one lacks. But beside a
+// valid slot it needs its checksum: a flipped bit in the version only costs that slot.
+func CheckVersion(markPath string) error {
+	return format.Stream(func(path string, in io.Reader) error {
+		text, _ := io.ReadAll(io.LimitReader(in, slots*slotSize))
+		var newer error
+		valid := false
+		for slot := range slices.Chunk(text, slotSize) {
+			_, damage := summedText(slot)
+			err := format.CheckHeader(path, slot, markPrefix, format.First)
+			if damage == nil && err != nil {
+				return err
+			}
+			newer, valid = cmp.Or(newer, err), valid || damage == nil
+		}
+		if valid {
+			return nil
+		}
+		return newer
+	})(markPath)
 }
 
 // InUse reports whether a process has the log at a path open. Its test of the lock lasts for

@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/fsm/strict"
+	"github.com/tallyvault/tallyvault/internal/format"
 )
 
 // Size limits of the parts, in bytes. A forged length cannot make a reader allocate more.
@@ -143,6 +144,27 @@ func checkEnd(v *fsm.View, h head, note proof.Checkpoint, history *proof.History
 		return fmt.Errorf("for the checkpoint of %d leaves, the policy chain and the state name different committees", note.Size)
 	}
 	return nil
+}
+
+// CheckVersion returns an error if a newer release wrote a snapshot, or the image of the state
+// in it. It verifies nothing. The name is that of the file.
+func CheckVersion(name string, r io.Reader) error {
+	in := bufio.NewReader(r)
+	start, _ := in.Peek(format.MaxHeader)
+	if err := format.CheckHeader(name, start, "tallyvault-snapshot v", snapshotVersion); err != nil {
+		return err
+	}
+	err := fsm.ReadMagic(in, magic)
+	for _, most := range []uint32{maxHead, maxChain, maxEvidence} {
+		if err == nil {
+			_, err = fsm.ReadBlock(in, most)
+		}
+	}
+	if err != nil {
+		return nil //nolint:nilerr // Read reports the damage
+	}
+	start, _ = in.Peek(format.MaxHeader)
+	return format.CheckHeader(name, start, "tallyvault-image v", imageVersion)
 }
 
 func readHead(in *bufio.Reader, g *genesis.Signed) (head, error) {

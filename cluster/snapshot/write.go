@@ -14,6 +14,12 @@ import (
 
 const magic = "tallyvault-snapshot v2\n"
 
+// The versions in the first lines of a snapshot and of its image, which package fsm writes.
+const (
+	snapshotVersion = 2
+	imageVersion    = 4
+)
+
 // MaxTail is the largest number of leaves between the image and the end of a snapshot.
 const MaxTail = 1 << 21
 

@@ -14,7 +14,7 @@
 //
 // The index is a bbolt file beside the journal. It contains nothing that the journal lacks, and no
 // rule reads it. [Open] begins a new file if there is none, or if it is damaged, belongs to another
-// cluster or has another format. Its user then adds all receipts again from leaf 0 on. The rows, with
+// cluster or has an older format. Its user then adds all receipts again from leaf 0 on. The rows, with
 // numbers in big-endian order:
 //
 //	state                                     format and owner, leaves read, log entry, replicated time

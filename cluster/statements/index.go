@@ -13,10 +13,16 @@ import (
 
 	"go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
+
+	"github.com/tallyvault/tallyvault/internal/format"
 )
 
-// format names the layout of the rows. Change it with them, and nodes make the file again.
-const format = "tallyvault statements 8"
+// The file names the layout of its rows with this prefix and version. Raise the version when the
+// rows change, and nodes make the file again.
+const (
+	formatPrefix  = "tallyvault statements "
+	formatVersion = 8
+)
 
 // lockTimeout is how long Open waits for another process that has the file open.
 const lockTimeout = 5 * time.Second
@@ -47,7 +53,7 @@ func (e *DamagedError) Error() string {
 }
 func (e *DamagedError) Unwrap() error { return e.err }
 
-func damaged(format string, args ...any) error { return &DamagedError{fmt.Errorf(format, args...)} }
+func damaged(text string, args ...any) error { return &DamagedError{fmt.Errorf(text, args...)} }
 
 var errClosed = errors.New("the index of statements is closed")
 
@@ -61,14 +67,41 @@ type Index struct {
 }
 
 // Open opens the index of an owner, such as a cluster with its era. It replaces a file that it cannot
-// use, and returns the reason.
+// use, and returns the reason. It refuses a file of a newer release.
 func Open(path, owner string) (x *Index, replaced, err error) {
+	if err := CheckVersion(path); err != nil {
+		return nil, nil, err
+	}
 	x = &Index{path: path, owner: owner}
 	err = guarded(x.open)
 	if _, unusable := errors.AsType[*DamagedError](err); unusable {
 		replaced, err = err, x.Reset()
 	}
 	return x, replaced, err
+}
+
+// CheckVersion returns an error if a newer release wrote the index at a path. It changes nothing,
+// and passes a file that is missing, damaged or in use.
+func CheckVersion(path string) error {
+	var header []byte
+	_ = guarded(func() error {
+		db, err := bbolt.Open(path, 0, &bbolt.Options{ReadOnly: true, Timeout: time.Nanosecond})
+		if err != nil {
+			return err
+		}
+		defer func() { _ = db.Close() }()
+		return db.View(func(tx *bbolt.Tx) error {
+			if state := tx.Bucket(bucketState); state != nil {
+				value := state.Get([]byte("format"))
+				header = append(header, value[:min(len(value), format.MaxHeader)]...)
+			}
+			return nil
+		})
+	})
+	if err := format.CheckHeader(path, append(header, '\n'), formatPrefix, formatVersion); err != nil {
+		return fmt.Errorf("%w; or remove this file alone, and the node makes it again from the journal", err)
+	}
+	return nil
 }
 
 // open opens the file, and creates it if there is none.
@@ -96,7 +129,7 @@ func (x *Index) claim(tx *bbolt.Tx) error {
 	if file.Size() < tx.Size() {
 		return damaged("%d of %d bytes are there", file.Size(), tx.Size())
 	}
-	want := format + " of " + x.owner
+	want := fmt.Sprintf("%s%d of %s", formatPrefix, formatVersion, x.owner)
 	if state := tx.Bucket(bucketState); state != nil {
 		if got := string(state.Get([]byte("format"))); got != want {
 			return damaged("its format is %.200q, want %q", got, want)

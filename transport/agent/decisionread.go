@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+
+	"github.com/tallyvault/tallyvault/internal/format"
 )
 
 // ErrNoDecisions means that no decision log exists at the path.
@@ -86,7 +88,10 @@ func readLogFile(file io.Reader, begin func(logHead) error, yield func(Decision)
 func readLogLine(line []byte, number int, begin func(logHead) error, yield func(Decision) error) error {
 	in := json.NewDecoder(bytes.NewReader(line))
 	if number == 1 {
-		var head logHead
+		if err := format.CheckJSON("the file", line, logVersion); err != nil {
+			return err
+		}
+		head := logHead{Version: format.First}
 		if err := in.Decode(&head); err != nil || head.Log != logName {
 			return errors.New("this is not a decision log of an oracle agent")
 		}

@@ -10,6 +10,8 @@ import (
 	"sync"
 
 	"github.com/gofrs/flock"
+
+	"github.com/tallyvault/tallyvault/internal/format"
 )
 
 // Default and maximum sizes of a decision log.
@@ -57,7 +59,7 @@ type Decisions struct {
 	past  []Decision // the decisions in the files at their opening
 }
 
-// logHead is the first line of each file.
+// logHead is the first line of each file, without the release that wrote it.
 type logHead struct {
 	Log     string `json:"log"`
 	Version int    `json:"version"`
@@ -75,6 +77,9 @@ const (
 func OpenDecisions(path string, o LogOptions) (*Decisions, error) {
 	o, err := o.normal()
 	if err != nil {
+		return nil, err
+	}
+	if err := format.JSON(logVersion)(path); err != nil {
 		return nil, err
 	}
 	d := &Decisions{path: path, options: o, lock: flock.New(path + ".lock")}
@@ -155,7 +160,10 @@ func (d *Decisions) open() error {
 	if d.size > 0 {
 		return nil
 	}
-	head, err := json.Marshal(d.owner)
+	head, err := json.Marshal(struct {
+		logHead
+		WrittenBy string `json:"written_by"`
+	}{d.owner, format.Release()})
 	if err != nil {
 		return err
 	}

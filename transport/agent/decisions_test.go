@@ -153,12 +153,11 @@ func TestDecisionsTornByACrash(t *testing.T) {
 func TestDecisionLogsThatAreRefused(t *testing.T) {
 	head := `{"log":"tallyvault oracle decisions","version":1,"cluster":"c1","oracle":"olga"}` + "\n"
 	for name, text := range map[string]string{
-		"another file":  "{\"rules\": []}\n",
-		"no JSON":       head + "hello\n",
-		"later version": strings.Replace(head, "1", "2", 1),
-		"no reading":    head + "{}\n",
-		"no vote":       head + `{"market":"e","meter":"m","number":"1","identity":"` + strings.Repeat("00", 32) + `","vote":"maybe"}` + "\n",
-		"endless line":  head + strings.Repeat(" ", maxLogLine+1) + "\n",
+		"another file": "{\"rules\": []}\n",
+		"no JSON":      head + "hello\n",
+		"no reading":   head + "{}\n",
+		"no vote":      head + `{"market":"e","meter":"m","number":"1","identity":"` + strings.Repeat("00", 32) + `","vote":"maybe"}` + "\n",
+		"endless line": head + strings.Repeat(" ", maxLogLine+1) + "\n",
 	} {
 		path := filepath.Join(t.TempDir(), "decisions")
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
@@ -172,6 +171,22 @@ func TestDecisionLogsThatAreRefused(t *testing.T) {
 		if _, err := OpenDecisions(filepath.Join(t.TempDir(), "d"), o); err == nil {
 			t.Errorf("%+v is taken", o)
 		}
+	}
+}
+
+func TestDecisionLogOfNewerRelease(t *testing.T) {
+	dir := t.TempDir()
+	path := filepath.Join(dir, "decisions")
+	const text = `{"log":"tallyvault oracle decisions","version":2,"written_by":"v9.1.0"}` + "\nno end of line"
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := OpenDecisions(path, LogOptions{}); err == nil || !strings.Contains(err.Error(), path+" was written by release v9.1.0") {
+		t.Errorf("got %v", err)
+	}
+	left, _ := os.ReadFile(path)
+	if files, _ := os.ReadDir(dir); string(left) != text || len(files) != 1 {
+		t.Errorf("the directory has %v, and the log %q", files, left)
 	}
 }
 

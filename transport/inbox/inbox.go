@@ -12,6 +12,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/format"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -30,9 +31,20 @@ type Inbox struct {
 	items map[fsm.Identity]*item
 }
 
+// DirName is the name of the inbox in the directory of a node.
+const DirName = "inbox"
+
+// CheckVersions returns an error if a newer release wrote a file of the inbox in dir. It changes nothing.
+func CheckVersions(dir string) error {
+	return format.CheckDir(dir, format.Files{Pattern: "*" + suffix, Check: format.JSON(format.First)})
+}
+
 // Open reads the inbox in a directory, and creates the directory if necessary. It leaves out damaged
-// files: the other nodes have the same commands.
+// files: the other nodes have the same commands. It refuses files of a newer release.
 func Open(dir string, log *slog.Logger) (*Inbox, error) {
+	if err := CheckVersions(dir); err != nil {
+		return nil, err
+	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/format"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
@@ -50,5 +51,15 @@ func TestOpenLeavesOutDamage(t *testing.T) {
 	}
 	if read := b.items[parsed.Identity()]; read.poster != "ann" || read.postedAt != 5 || read.size() != whole.size() || len(read.declined) != 1 {
 		t.Errorf("read %+v", read)
+	}
+}
+
+func TestItemOfNewerRelease(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "a"+suffix), []byte(`{"version": 2}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Open(dir, slog.New(slog.DiscardHandler)); !format.IsNewer(err) {
+		t.Errorf("got %v", err)
 	}
 }

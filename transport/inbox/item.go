@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/format"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -161,11 +162,11 @@ func (i *item) write(dir string) error {
 	for _, d := range i.declined {
 		f.Declined = append(f.Declined, api.EnvelopeOf(d))
 	}
-	text, err := json.Marshal(f)
+	text, err := format.MarshalJSON(format.First, f)
 	if err != nil {
 		return err
 	}
-	return cosign.WriteFile(fileOf(dir, i.command.Identity()), append(text, '\n'))
+	return cosign.WriteFile(fileOf(dir, i.command.Identity()), text)
 }
 
 func readItem(path string) (*item, error) {

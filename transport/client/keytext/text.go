@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	fileformat "github.com/tallyvault/tallyvault/internal/format"
 )
 
 const (
@@ -21,7 +23,7 @@ func Encrypted(content []byte) bool {
 	return bytes.HasPrefix(bytes.TrimLeft(content, " \t\r\n"), []byte(encryptedFormat))
 }
 
-// ErrDamaged is the cause of every error about the content of a key file.
+// ErrDamaged is the cause of every error about the content of a key file, unless a newer release wrote it.
 var ErrDamaged = errors.New("damaged key file")
 
 // Text formats a private key file. name goes into the comment for people.
@@ -111,6 +113,9 @@ func statedPublic(kind Kind, idHex, publicHex string) (Public, error) {
 // else. The last line must end with a newline: that reports a file that is cut off in a hex
 // field as cut off.
 func split(text, format string, names ...string) (Kind, []string, error) {
+	if err := fileformat.CheckHeader("the key file", []byte(text), strings.TrimSuffix(format, "1 "), fileformat.First); err != nil {
+		return "", nil, err
+	}
 	first, rest, whole := strings.Cut(text, "\n")
 	kind, ours := strings.CutPrefix(first, format)
 	if !ours || !whole {
