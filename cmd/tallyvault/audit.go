@@ -1,7 +1,9 @@
 package main
 
 import (
+	"cmp"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -16,6 +18,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/nodedir"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/e62c18a4"
 )
 
 func auditCommand() *cli.Command {
@@ -42,8 +45,16 @@ The exit status is 0 if everything matches, and 1 if something differs or was no
 			readerKeyFlag(), jsonFlag(),
 			&cli.IntFlag{Name: "workers", Usage: "number of processor cores that verify signatures (default: all)"},
 		}, clusterFlags()...),
-		Action: runAudit,
+		Action: func(c *cli.Context) error { return withReceiptAdvice(runAudit(c)) },
 	}
+}
+
+// withReceiptAdvice names the check that remains for a cluster that this program cannot audit.
+func withReceiptAdvice(err error) error {
+	if _, old := errors.AsType[*e62c18a4.DataError](err); old {
+		return withAdvice(err, "Its receipts still verify: tallyvault receipt verify --genesis FILE RECEIPT. For a whole audit, use the program of %s.", e62c18a4.Name)
+	}
+	return err
 }
 
 func runAudit(c *cli.Context) error {
@@ -113,7 +124,9 @@ func openJournal(c *cli.Context, config *audit.Config) (done func(), err error) 
 			return nil, fmt.Errorf("%s is neither a journal directory nor an https URL", where)
 		}
 		config.Dir = where
-		return func() {}, checkStopped(filepath.Dir(filepath.Clean(where)))
+		node := filepath.Dir(filepath.Clean(where))
+		// A node that was never started has no journal, so where may be its directory.
+		return func() {}, cmp.Or(nodedir.CheckVersions(node), nodedir.CheckJournal(where), nodedir.CheckRelease(where), checkStopped(node))
 	}
 	_, node, done, err := connectTo(c, []string{where})
 	if err != nil {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/audit"
 	"github.com/tallyvault/tallyvault/cluster/backup"
 	"github.com/tallyvault/tallyvault/cluster/journal"
+	"github.com/tallyvault/tallyvault/cmd/internal/nodedir"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -101,6 +103,9 @@ func backupSave(c *cli.Context) error {
 }
 
 func saveBackup(c *cli.Context, g *genesis.Signed, dir string, source backup.Source) (saved backup.Saved, err error) {
+	if err := nodedir.CheckRelease(dir); err != nil {
+		return saved, err
+	}
 	d, err := backup.Open(dir, g)
 	if err != nil {
 		return saved, err
@@ -157,7 +162,7 @@ func (n stoppedNode) Checkpoint() []byte { return n.checkpoint }
 func (n stoppedNode) PolicyChain() []byte { return n.chain }
 
 func openStoppedNode(dir string, g *genesis.Signed) (s stoppedNode, done func(), err error) {
-	if err := checkStopped(dir); err != nil {
+	if err := cmp.Or(nodedir.CheckRelease(dir), checkStopped(dir)); err != nil {
 		return s, nil, err
 	}
 	if s.checkpoint, err = os.ReadFile(filepath.Join(dir, "checkpoint")); errors.Is(err, fs.ErrNotExist) {
@@ -212,6 +217,9 @@ func backupVerify(c *cli.Context) error {
 		return err
 	}
 	dir := c.Args().First()
+	if err := nodedir.CheckRelease(dir); err != nil {
+		return err
+	}
 	if err := checkOwner(c, dir); err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/nodedir"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -122,9 +123,10 @@ func report(err error, stderr io.Writer) int {
 	return status
 }
 
+// needsRelease reports whether only another release of the program can continue.
 func needsRelease(err error) bool {
 	_, is := errors.AsType[*fsm.UnknownRulesError](err)
-	return is
+	return is || nodedir.OtherRelease(err)
 }
 
 // explain describes a mistake in the command line, with the help that explains the usage.

@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/backup"
 	"github.com/tallyvault/tallyvault/cmd/internal/nodedir"
 	"github.com/tallyvault/tallyvault/cmd/internal/publickey"
+	"github.com/tallyvault/tallyvault/cmd/internal/smallfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -160,6 +161,9 @@ func openOwnStart(c *cli.Context) (*startDir, error) {
 // openStart opens a start that must follow from the operator's genesis. Its own genesis file does not count: the person who
 // made the start could have added an era that no recovery sheet has signed.
 func openStart(dir string, g *genesis.Signed) (*startDir, error) {
+	if err := nodedir.CheckRelease(dir); err != nil {
+		return nil, err
+	}
 	content, err := backup.Load(dir)
 	if err != nil {
 		return nil, err
@@ -209,7 +213,7 @@ func readEra(path string) (*genesis.SignedEra, error) {
 	}
 	e, err := genesis.ParseEra(data)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
+		return nil, fmt.Errorf("%s: %w", path, smallfile.NameKind(err, data))
 	}
 	return e, nil
 }

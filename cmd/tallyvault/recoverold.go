@@ -12,6 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cluster"
+	"github.com/tallyvault/tallyvault/cmd/internal/nodedir"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -40,6 +41,9 @@ func recoverRetire(c *cli.Context) error {
 		return err
 	}
 	if err := requireFlags(c, "old-node"); err != nil {
+		return err
+	}
+	if err := nodedir.CheckRelease(c.String("old-node")); err != nil {
 		return err
 	}
 	e, err := readEra(c.Args().First())

@@ -162,6 +162,9 @@ func (s *startDir) check(c *cli.Context, e *genesis.SignedEra) (*fsm.View, error
 
 // includesNode checks that the start has everything that an old node knew to be final.
 func (s *startDir) includesNode(old string) error {
+	if err := nodedir.CheckRelease(old); err != nil {
+		return err
+	}
 	note, err := os.ReadFile(filepath.Join(old, "checkpoint"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // nothing was final there

@@ -60,6 +60,11 @@ func recoverStart(c *cli.Context) error {
 	}
 	// The start gets its name when it is complete, so nobody passes on a part of it.
 	draft := into + ".incomplete"
+	for _, dir := range append(sources, draft) {
+		if err := nodedir.CheckRelease(dir); err != nil {
+			return err
+		}
+	}
 	if err := os.RemoveAll(draft); err != nil {
 		return fmt.Errorf("removing an interrupted attempt: %w", err)
 	}

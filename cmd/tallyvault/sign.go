@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/cloudflare/circl/sign/ed25519"
 	"github.com/urfave/cli/v2"
@@ -11,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/e62c18a4"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
@@ -97,6 +99,9 @@ func readCommand(c *cli.Context, path string) (envelope.Envelope, error) {
 		return envelope.Envelope{}, fmt.Errorf("reading a command: %w", err)
 	}
 	e, err := command.Read(data)
+	if err != nil && strings.Contains(err.Error(), `"max_gap_ms" is missing`) { // the one payload that has gained a required member
+		return e, withAdvice(fmt.Errorf("%s: %w", path, err), "Commands of release %s lack this member. Create the command again with tallyvault market set.", e62c18a4.Name)
+	}
 	if err != nil {
 		return e, fmt.Errorf("%s: %w", path, smallfile.NameKind(err, data))
 	}

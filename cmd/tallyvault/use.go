@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/settings"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/format"
 )
 
 // useName is the command that saves values for the others. Only its own flags set them:
@@ -168,6 +169,9 @@ func checkKeyFile(path string) error {
 }
 
 func damagedFile(err error) error {
+	if format.IsNewer(err) {
+		return err
+	}
 	return withAdvice(usage("reading the saved values: %v", err), "Remove it with tallyvault use --clear.")
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/tallyvault/tallyvault/internal/format"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -40,6 +41,9 @@ func ReadExport(r io.Reader) (api.TreasuryExport, error) {
 	}
 	text, err := json.Marshal(members)
 	if err != nil {
+		return e, err
+	}
+	if err := format.CheckHeader("the export", members["format"], `"tallyvault treasury export v`, format.First); err != nil {
 		return e, err
 	}
 	if err := json.Unmarshal(text, &e); err != nil {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/tallyvault/tallyvault/internal/format"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -31,5 +32,11 @@ func TestReadExport(t *testing.T) {
 		if _, err := ReadExport(strings.NewReader(bad)); err == nil {
 			t.Errorf("%s was accepted as an export", bad)
 		}
+	}
+}
+
+func TestExportOfNewerRelease(t *testing.T) {
+	if _, err := ReadExport(strings.NewReader(`{"format": "tallyvault treasury export v2", "receipts": 7}`)); !format.IsNewer(err) {
+		t.Errorf("got %v", err)
 	}
 }

@@ -50,12 +50,15 @@ func Examine(ctx context.Context, c Config) *Report {
 		r.bad(Fail, "directory", "use --dir to name the directory that \"tallyvault node init\" created; if its disk is lost, replace the node (runbooks/replace-node.md)", "%v", err)
 		return r
 	}
-	if !r.files(c) {
+	if !r.release(nodedir.CheckRelease(c.Dir)) || !r.files(c) {
 		return r
 	}
 	r.permissions(c.Dir)
 	r.disk(c.Dir)
 	dir, err := nodedir.Open(c.Dir, c.Ask)
+	if !r.release(err) { // the version of an encrypted key is known only now
+		return r
+	}
 	if err != nil {
 		r.bad(Fail, "keys", "fix this first, then run the doctor again: the other checks need the keys", "%v", err)
 		return r
@@ -77,6 +80,15 @@ func Examine(ctx context.Context, c Config) *Report {
 	e.others(ctx)
 	e.heard(ctx)
 	return r
+}
+
+// release reports false if an error is about data of another release. No other check may run then:
+// they would call the data damaged, and the test of the disk writes into the directory.
+func (r *Report) release(err error) bool {
+	if nodedir.OtherRelease(err) {
+		r.bad(Fail, "release", "delete and repair nothing; the release that wrote the directory can still run it", "%v", err)
+	}
+	return !nodedir.OtherRelease(err)
 }
 
 // genesis returns the genesis of the node, or nil if there is no valid one.

@@ -3,6 +3,7 @@
 //	checkpoint          the signed note; it is written last, so that readers never miss a tile
 //	policy              the policy that verifies it
 //	policy-chain.json   the proof that its committee follows from the genesis
+//	tallyvault-format.json  the version of the directory
 //	tile/L/N[.p/W]      hashes
 //	tile/entries/N      the leaves themselves, only in a private mirror
 //
@@ -23,6 +24,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/smallfile"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/format"
 )
 
 // A Source serves the tiles of a journal. Nothing that it returns is believed.
@@ -68,6 +70,9 @@ func (m *Mirror) Write() (before uint64, err error) {
 			return 0, ErrOtherHistory
 		}
 	}
+	if err := format.StampDir(m.Dir, func(_ string, stamp []byte) error { return m.write(format.DirFile, stamp) }); err != nil {
+		return 0, err
+	}
 	if err := m.copyTiles(old.Size); err != nil {
 		return 0, err
 	}
@@ -84,6 +89,9 @@ func (m *Mirror) Write() (before uint64, err error) {
 
 // open checks that the directory is new or a mirror of the same kind, and returns its checkpoint.
 func (m *Mirror) open() (proof.Checkpoint, error) {
+	if err := format.CheckDir(m.Dir); err != nil {
+		return proof.Checkpoint{}, err
+	}
 	files, err := os.ReadDir(m.Dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return proof.Checkpoint{}, err

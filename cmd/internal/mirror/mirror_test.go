@@ -12,6 +12,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/format"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -117,5 +118,20 @@ func TestRefusedDirectories(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}
+	}
+}
+
+func TestMirrorOfNewerRelease(t *testing.T) {
+	j, dir := newJournal("leaf", 30), t.TempDir()
+	stamp := filepath.Join(dir, format.DirFile)
+	if err := j.mirror(dir, 20, false); err != nil || !format.IsNewer(format.JSON(0)(stamp)) {
+		t.Fatalf("the mirror has no version: %v", err)
+	}
+	if err := os.WriteFile(stamp, []byte(`{"version": 2}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	err := j.mirror(dir, 30, false)
+	if tiles, _ := filepath.Glob(filepath.Join(dir, "tile/0/000.p/30")); !format.IsNewer(err) || len(tiles) > 0 {
+		t.Errorf("got %v, and the new tiles %v", err, tiles)
 	}
 }

@@ -1,5 +1,6 @@
 // Package nodedir creates and opens the directory of a node:
 //
+//	tallyvault-format.json  the version of the directory, see [CheckRelease]
 //	keys/node.key      signs the genesis, clock readings and certificates
 //	keys/cosigner.key  signs checkpoints only
 //	keys/sealing.key   decrypts the log key, which the genesis contains in encrypted form

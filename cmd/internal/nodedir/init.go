@@ -9,9 +9,11 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/cmd/internal/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/smallfile"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/format"
 )
 
 // Names in a node's directory.
@@ -64,6 +66,9 @@ func Init(dir string, addresses NodeAddresses, passphrase string, random io.Read
 			return genesis.Node{}, recovery, err
 		}
 	}
+	if err := format.StampDir(dir, cosign.WriteFile); err != nil {
+		return genesis.Node{}, recovery, err
+	}
 	// The node file comes last: if it exists, the keys are complete.
 	path := filepath.Join(dir, statementFile)
 	if err := smallfile.Replace(path, bytes.NewReader(append(signed.JSON(), '\n')), 0o644); err != nil {
@@ -74,6 +79,9 @@ func Init(dir string, addresses NodeAddresses, passphrase string, random io.Read
 
 // prepare creates the directories. It rejects a directory that already contains a node.
 func prepare(dir string) error {
+	if err := CheckVersions(dir); err != nil {
+		return err
+	}
 	for _, name := range []string{statementFile, filepath.Join(keysDir, nodeKey), genesisFile, clusterFile} {
 		_, err := os.Lstat(filepath.Join(dir, name))
 		if err == nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/e62c18a4"
 )
 
 // Dir is an opened node directory with its private keys in memory.
@@ -28,6 +29,9 @@ type Dir struct {
 // Open reads the node file and the keys and checks that they match. ask returns the passphrase
 // of encrypted keys, see keyfile.Read.
 func Open(path string, ask func(prompt string) (string, error)) (*Dir, error) {
+	if err := CheckRelease(path); err != nil {
+		return nil, err
+	}
 	d := &Dir{Path: path}
 	var err error
 	d.Statement, err = ReadNodeFile(filepath.Join(path, statementFile))
@@ -49,7 +53,7 @@ func Open(path string, ask func(prompt string) (string, error)) (*Dir, error) {
 	} {
 		file := filepath.Join(path, keysDir, k.name)
 		key, err := keyfile.Read(file, ask)
-		if errors.Is(err, fs.ErrPermission) {
+		if errors.Is(err, fs.ErrPermission) || OtherRelease(err) {
 			return nil, err
 		}
 		if err != nil {
@@ -70,6 +74,9 @@ func ReadNodeFile(path string) (genesis.Node, error) {
 		return genesis.Node{}, err
 	}
 	n, err := genesis.ParseNode(data)
+	if err != nil && e62c18a4.IsNodeFile(data) {
+		return genesis.Node{}, &e62c18a4.DataError{Name: path}
+	}
 	if err != nil {
 		return genesis.Node{}, fmt.Errorf("%s: %w", path, smallfile.NameKind(err, data))
 	}

@@ -31,6 +31,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/strict"
+	"github.com/tallyvault/tallyvault/internal/format"
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
@@ -49,6 +50,10 @@ type File struct {
 	Proof       [64]byte `json:"proof"`
 	// PaperKey is zero unless the principal has a second key.
 	PaperKey genesis.PaperKey `json:"paper_key,optional"`
+	// Version and WrittenBy are the stamp. The first version is written without it, because
+	// released readers refuse other members.
+	Version   uint32 `json:"version,optional"`
+	WrittenBy string `json:"written_by,optional"`
 }
 
 // New returns the public key file of a key, with the proof.
@@ -83,6 +88,9 @@ func Parse(data []byte) (File, error) {
 	var s File
 	if len(data) > maxSize {
 		return s, fmt.Errorf("public key file of %d bytes, want at most %d", len(data), maxSize)
+	}
+	if err := format.CheckJSON("the public key file", data, format.First); err != nil {
+		return s, err
 	}
 	if err := strict.Decode(data, &s); err != nil {
 		return s, fmt.Errorf("public key file: %w", err)

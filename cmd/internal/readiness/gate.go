@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/smallfile"
+	"github.com/tallyvault/tallyvault/internal/format"
 )
 
 // gateFormat is the first member of every gate report.
@@ -48,7 +49,11 @@ func ReadGate(path string) (*GateReport, error) {
 		return nil, fmt.Errorf("reading the gate report: %w", err)
 	}
 	var g GateReport
-	if err := json.Unmarshal(text, &g); err != nil || g.Format != gateFormat {
+	err = json.Unmarshal(text, &g)
+	if newer := format.CheckHeader(path, []byte(g.Format), "tallyvault-gate/", format.First); newer != nil {
+		return nil, newer
+	}
+	if err != nil || g.Format != gateFormat {
 		return nil, fmt.Errorf("%s is not a gate report: want JSON with the format %q", path, gateFormat)
 	}
 	return &g, nil

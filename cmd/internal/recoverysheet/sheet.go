@@ -14,7 +14,7 @@ import (
 )
 
 // keyStart begins the first line of the key, below the text for people.
-const keyStart = "tallyvault-key v1 "
+const keyStart = "tallyvault-key "
 
 // Text returns the sheet of a node.
 func Text(node string, key keyfile.Key) string {
@@ -36,7 +36,7 @@ func Parse(text string) (keyfile.Key, error) {
 	text = strings.ReplaceAll(text, "\r\n", "\n")
 	start := strings.Index(text, keyStart)
 	if start < 0 || start > 0 && text[start-1] != '\n' {
-		return keyfile.Key{}, fmt.Errorf("no line begins with %q: copy the last five lines of the sheet", strings.TrimSpace(keyStart))
+		return keyfile.Key{}, fmt.Errorf("no line begins with %q: copy the last five lines of the sheet", keyStart+"v1")
 	}
 	key, err := keytext.Parse(strings.TrimRight(text[start:], " \n") + "\n")
 	if err != nil {

@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -10,10 +11,14 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/smallfile"
+	"github.com/tallyvault/tallyvault/internal/format"
 )
 
 // maxFormat limits the length of a saved format.
 const maxFormat = 64 << 10
+
+// formatPrefix begins the first line of a saved format, a comment with the version of the file.
+const formatPrefix = "# tallyvault-import-format "
 
 var formatName = regexp.MustCompile(`^[a-z][a-z0-9-]{0,31}$`)
 
@@ -33,7 +38,7 @@ func ReadFormat(name string) (string, error) {
 		return "", fs.ErrNotExist
 	}
 	text, err := smallfile.Read(path, maxFormat)
-	return string(text), err
+	return string(text), cmp.Or(err, format.CheckHeader(path, text, formatPrefix, format.First))
 }
 
 // WriteFormat saves a format, and returns the path of its file. It replaces an older one.
@@ -42,13 +47,13 @@ func WriteFormat(name, text string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if err := checkHome(path); err != nil {
+	if err := cmp.Or(checkHome(path), format.Prefixed(formatPrefix, format.First)(path)); err != nil {
 		return "", err
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return "", err
 	}
-	return path, smallfile.Replace(path, strings.NewReader(text), 0o600)
+	return path, smallfile.Replace(path, strings.NewReader(format.Header(formatPrefix, format.First)+text), 0o600)
 }
 
 // FormatNames returns the names of all saved formats.

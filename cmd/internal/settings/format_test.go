@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/tallyvault/tallyvault/internal/format"
 )
 
 func TestFormats(t *testing.T) {
@@ -25,7 +27,7 @@ func TestFormats(t *testing.T) {
 		if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
 			t.Errorf("the file: %v, %v", info, err)
 		}
-		if got, err := ReadFormat("city"); err != nil || got != text {
+		if got, err := ReadFormat("city"); err != nil || !strings.HasSuffix(got, "\n"+text) {
 			t.Errorf("read %q, %v", got, err)
 		}
 	}
@@ -36,5 +38,22 @@ func TestFormats(t *testing.T) {
 		if _, err := WriteFormat(name, "x"); err == nil {
 			t.Errorf("the name %q was accepted", name)
 		}
+	}
+}
+
+func TestFormatOfNewerReleaseIsKept(t *testing.T) {
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	path, err := WriteFormat("city", "tz UTC\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, _ := os.ReadFile(path)
+	newer := strings.Replace(string(text), "format 1", "format 2", 1)
+	if err := os.WriteFile(path, []byte(newer), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	_, err = WriteFormat("city", "unit kwh\n")
+	if left, _ := os.ReadFile(path); !format.IsNewer(err) || string(left) != newer {
+		t.Errorf("got %v, and the file has %q", err, left)
 	}
 }

@@ -2,6 +2,7 @@ package settings
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -13,6 +14,7 @@ import (
 	"syscall"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/smallfile"
+	"github.com/tallyvault/tallyvault/internal/format"
 )
 
 // Saved is the cluster that "tallyvault use" has saved, with the key of the person
@@ -99,6 +101,9 @@ func ReadSaved() (Saved, error) {
 	if err != nil {
 		return Saved{}, err
 	}
+	if err := format.CheckJSON(path, text, format.First); err != nil {
+		return Saved{}, err
+	}
 	var s Saved
 	if err := json.Unmarshal(text, &s); err != nil {
 		return Saved{}, fmt.Errorf("%s is damaged: %w", path, err)
@@ -137,23 +142,23 @@ func WriteSaved(s Saved) error {
 	if err != nil {
 		return err
 	}
-	if err := checkHome(path); err != nil {
+	if err := cmp.Or(checkHome(path), format.JSON(format.First)(path)); err != nil {
 		return err
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
-	text, err := json.MarshalIndent(s, "", "  ")
+	text, err := format.MarshalJSON(format.First, s)
 	if err != nil {
 		return err
 	}
-	return smallfile.Replace(path, bytes.NewReader(append(text, '\n')), 0o600)
+	return smallfile.Replace(path, bytes.NewReader(text), 0o600)
 }
 
 // ClearSaved removes the saved values. Without any it does nothing.
 func ClearSaved() error {
 	if path, err := SavedFile(); err == nil {
-		if err := checkHome(path); err != nil {
+		if err := cmp.Or(checkHome(path), format.JSON(format.First)(path)); err != nil {
 			return err
 		}
 		if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {

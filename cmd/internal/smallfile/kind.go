@@ -1,9 +1,12 @@
 package smallfile
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"strings"
+
+	"github.com/tallyvault/tallyvault/internal/format"
 )
 
 // heads are the first characters of files that are not JSON.
@@ -70,9 +73,16 @@ func kindOfPayload(payload string) string {
 	return "a command, " + name
 }
 
-// NameKind adds the kind of the file to an error about a wrong file.
+// NameKind adds the kind of the file to an error about a wrong file. For a signed file of a newer
+// release, it returns that cause instead.
 func NameKind(err error, content []byte) error {
-	if kind := Kind(content); err != nil && kind != "" {
+	if err == nil || format.IsNewer(err) {
+		return err
+	}
+	if newer := format.CheckEnvelope("the file", bytes.NewReader(content)); newer != nil {
+		return newer
+	}
+	if kind := Kind(content); kind != "" {
 		return fmt.Errorf("%w: the file looks like %s", err, kind)
 	}
 	return err
