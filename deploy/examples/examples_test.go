@@ -53,11 +53,11 @@ func run(t *testing.T, dir string, line ...string) {
 	}
 }
 
-// read reads the program and the vectors, so that the go command drops a cached result when they
-// change.
+// read reads the program, the vectors and the test data, so that the go command drops a cached
+// result when they change.
 func read(t *testing.T, dir string) {
 	t.Helper()
-	for _, pattern := range []string{dir + "/*.*", "vectors/*.json", "vectors/*.tlog-proof"} {
+	for _, pattern := range []string{dir + "/*.*", "vectors/*.json", "vectors/*.tlog-proof", "testdata/*.json", "testdata/*/*"} {
 		files, err := filepath.Glob(pattern)
 		if err != nil || len(files) == 0 {
 			t.Fatalf("%s: %v", pattern, err)

@@ -38,8 +38,10 @@
  * - After the loss of most of the committee's disks, new nodes continue in a new
  *   era. The gateway follows them if recovery keys of most old nodes have signed,
  *   and signs readings again that the old nodes never logged.
- * - It isValidSignature receipts without a network: signed note, k of n cosignatures,
- *   RFC 6962 inclusion.
+ * - It verifies receipts without a network: signed note, k of n cosignatures,
+ *   RFC 6962 inclusion. That includes the receipts of release e62c18a4.
+ * - It ignores unknown members of receipts and pins. After a refusal with an unknown
+ *   code it keeps the reading and tries again later.
  *
  * `node tallyvault.mjs help` lists the same functions as commands.
  *
@@ -73,6 +75,18 @@ const MAX_PAYLOAD = 60 << 10;
 const MAX_READINGS = 512; // under one signature
 const MAX_BATCH = 256; // readings under one signature of this gateway, each of another meter
 const READING_TTL_MS = 3_600_000;
+
+/** The newest format of an outbox that this file reads. */
+export const OUTBOX_VERSION = 1;
+
+/** The writer's name in an outbox. Set it to the release's name when the version changes. */
+export const RELEASE = "after-dbe36273";
+
+/** The refusals that this file knows. Any other code is that of a newer release, and is never final. */
+const CODES = new Set(["MalformedPayload", "UnknownKey", "SignatureInvalid", "KeyRevoked", "WrongCluster", "WrongEra", "Expired", "NotFound",
+  "MeterMismatch", "NonceReplay", "Unauthorized", "Paused", "ProviderInactive", "TimestampSkew", "SettlementConflict",
+  "InvalidTarget", "InvalidTransition", "InsufficientFunds", "QuorumFailed", "StaleDependency", "CircularDependency",
+  "ExecutionFailed", "LimitExceeded", "RateLimited", "Unavailable", "NotActivated"]);
 
 /** An error of this program, with a message for people. */
 export class TallyvaultError extends Error {}
@@ -215,6 +229,39 @@ function strictJSON(data, whole = true) {
   }
   return value;
 }
+
+/**
+ * The types of known members: a check of one value, a list of one shape, or shapes by name.
+ * @typedef {((value: any) => unknown) | Shape[] | {[member: string]: Shape}} Shape
+ */
+
+/**
+ * Parses a JSON object that a newer release may have written. Known members must have their types; all others may have any.
+ * @param {Buffer} data
+ * @param {(value: any) => Shape} shapeOf
+ * @returns {Record<string, any>}
+ */
+function lenientJSON(data, shapeOf) {
+  const value = strictJSON(data, false);
+  // JSON.parse makes whole numbers of 1.0 and 1e3. In the copy for the check they are fractions.
+  const copy = JSON.parse(utf8(data).replace(/("(?:[^"\\]|\\.)*")|-?\d+[.eE][\d.eE+-]*/g, (_, text) => text ?? "0.5"));
+  checkTypes(copy, shapeOf(value), "the text");
+  return value;
+}
+
+/** @param {any} value @param {Shape} shape @param {string} name @returns {void} */
+function checkTypes(value, shape, name) {
+  const why = `${name} has the wrong type`;
+  if (typeof shape === "function") check(shape(value), value, why);
+  else if (Array.isArray(shape)) check(Array.isArray(value), value, why).forEach((element) => checkTypes(element, shape[0], name));
+  else for (const member of Object.keys(check(isObject(value), value, why))) if (Object.hasOwn(shape, member)) checkTypes(value[member], shape[member], member);
+}
+
+/** @param {...string} names @returns {Record<string, Shape>} the shape of members that are strings */
+const strings = (...names) => Object.fromEntries(names.map((name) => [name, isString]));
+
+/** @param {unknown} value @returns {boolean} */
+const isString = (value) => typeof value === "string";
 
 /** Decodes both alphabets of base64, padded or not, as DSSE requires. */
 function base64Any(text) {
@@ -590,6 +637,13 @@ export class Policy {
   verify(note) {
     return new PolicyFile(this.text()).verify(note);
   }
+
+  // Deprecated
+
+  /** @deprecated Use PolicyFile, which reads every policy. @param {string} text @returns {Policy} */
+  static parse(text) {
+    return committeePolicy(text);
+  }
 }
 
 /**
@@ -712,6 +766,20 @@ function rootOf(index, size, leaf, hashes) {
   return sha256(Buffer.from([1]), left, right);
 }
 
+/** The members of all receipts, and those of the kinds that this file interprets. */
+const RECEIPT = { ...strings("kind", "entry", "height", "salt"), at: Number.isInteger };
+const RECEIPT_KINDS = new Map(Object.entries({
+  reading: { ...strings("market", "number", "identity", "meter", "register", "status"), measured_at: Number.isInteger },
+  settlement: {
+    ...strings("market", "settlement", "status", "meter", "provider", "payer", "asset", "gross", "fee", "net"),
+    readings: { ...strings("count", "root"), list: [strings("identity")] },
+  },
+  policy: {
+    ...strings("change", "standing", "decided", "previous", "policy"), cosigners: Number.isInteger,
+    nodes: [strings("node", "node_key", "cosigner_key", "recovery_key", "api_address")], transition: strings("size", "root"),
+  },
+}));
+
 /** The content of a verified receipt file. */
 export class Receipt {
   /** @param {Buffer} leaf @param {number} index @param {Checkpoint} checkpoint @param {string[]} cosigners */
@@ -719,9 +787,9 @@ export class Receipt {
     Object.assign(this, { leaf, index, checkpoint, cosigners });
   }
 
-  /** The members of the receipt, or null if the leaf is a command or an entry's header. */
+  /** The members of the receipt, or null if the leaf is a command or an entry's header. Unknown kinds and members pass. */
   get body() {
-    return this.leaf[0] === 0x7b ? strictJSON(this.leaf) : null;
+    return this.leaf[0] === 0x7b ? lenientJSON(this.leaf, ({ kind }) => ({ ...RECEIPT, ...RECEIPT_KINDS.get(kind) })) : null;
   }
 
   /** Whether this is the receipt of how a reading closed, given by its identity. A settlement can cover several. */
@@ -732,6 +800,13 @@ export class Receipt {
     const { list = [], count, root } = body.readings;
     return list.some((row) => row.identity === readingIdentity)
       || (count === "1" && root === leafHash(Buffer.from(readingIdentity, "hex")).toString("hex"));
+  }
+
+  // Deprecated
+
+  /** @deprecated Use provesReading, which also accepts a settlement of several readings. @param {string} readingIdentity @returns {boolean} */
+  isAbout(readingIdentity) {
+    return this.provesReading(readingIdentity) && citesOne(this);
   }
 }
 
@@ -811,6 +886,8 @@ const policyIn = (content, cluster, origin) => new Policy(origin, fromHex(conten
  * The file that founded a cluster, signed by each of its nodes. All other trust follows from it.
  *
  * The file can have a line for each era since (tallyvault genesis follow). These eras are trusted as the genesis is.
+ *
+ * A genesis of release e62c18a4 has no recovery keys (isE62c18a4). It verifies receipts, but takes no commands.
  */
 export class Genesis {
   /** @param {Buffer | string} file */
@@ -824,7 +901,8 @@ export class Genesis {
     try {
       this.content = strictJSON(this.envelope.payload);
       this.nodeKeys = keysIn(this.content.nodes, "name", "node_key");
-      this.recoveryKeys = keysIn(this.content.nodes, "name", "recovery_key");
+      this.isE62c18a4 = !this.content.nodes.some((node) => "recovery_key" in node);
+      this.recoveryKeys = this.isE62c18a4 ? new Map() : keysIn(this.content.nodes, "name", "recovery_key");
       this.policy = policyIn(this.content, this.cluster, this.origin);
     } catch (error) {
       throw new TallyvaultError(`genesis: ${error.message}`);
@@ -834,6 +912,9 @@ export class Genesis {
     }
     if (this.envelope.signatures.length !== this.nodeKeys.size) {
       throw new TallyvaultError("genesis has signatures of keys that are not its nodes");
+    }
+    if (eras.length > 0 && this.isE62c18a4) {
+      throw new TallyvaultError("the genesis file has eras, but its genesis is of release e62c18a4, which has none");
     }
     this.eras = eras.map((line) => new Era(line));
     this.eras.forEach((era, i) => {
@@ -847,6 +928,20 @@ export class Genesis {
     const genesis = new Genesis(fs.readFileSync(file));
     if (hash !== undefined && genesis.hash !== hash) throw new TallyvaultError(`${file} is the genesis ${genesis.hash}, not ${hash}`);
     return genesis;
+  }
+
+  /** Raises an error if this file cannot send to the cluster of this genesis. @returns {void} */
+  checkCurrent() {
+    if (!this.isE62c18a4) return;
+    throw new TallyvaultError(`the genesis of cluster ${this.cluster} was written by release e62c18a4. It is not damaged, and its receipts `
+      + "still verify. To send readings, carry the cluster into a new one and give the new genesis: run tallyvault migrate --help");
+  }
+
+  // Deprecated
+
+  /** @deprecated Use the witnesses of policy, or History for the present committee. @returns {string[]} */
+  get urls() {
+    return this.policy.witnesses.map((witness) => witness.url);
   }
 }
 
@@ -967,7 +1062,8 @@ export class History {
       && effect.index >= transition.size && decimal(pending.change) > last, effected, "the receipt of the effect does not match the decision and the transition");
     this.terms.push({ from: effect.index + 1, policy: after });
     this.nodeKeys = keysIn(pending.nodes, "node", "node_key");
-    this.#recoveryKeys = keysIn(pending.nodes, "node", "recovery_key");
+    // A cluster of e62c18a4 has no recovery keys, so no era can follow it.
+    if (this.#recoveryKeys.size > 0) this.#recoveryKeys = keysIn(pending.nodes, "node", "recovery_key");
     return decimal(pending.change);
   }
 
@@ -1088,19 +1184,21 @@ function policyReceipt(receipt, standing) {
 /** A node that is not in the genesis. It may have joined the committee later. */
 export class UnknownNode extends TallyvaultError {}
 
+const PINS = { ...strings("cluster", "node"), pins: [isString], issued_at: Number.isInteger, expires_at: Number.isInteger };
+
 /**
  * Verifies the pins of a node: the list of its TLS keys, signed with its node key.
  *
  * Pins that are not valid yet mean that this clock is behind, which is no reason to reject them;
- * only expired pins are rejected.
+ * only expired pins are rejected. Unknown members are ignored.
  * @param {string} text @param {string} cluster @param {Map<string, Buffer>} nodeKeys @param {number} nowMs
  */
 export function verifyPins(text, cluster, nodeKeys, nowMs) {
   const envelope = Envelope.parse(text);
   let pins;
   try {
-    pins = strictJSON(envelope.payload);
-    check(envelope.payloadType === PINS_TYPE && Object.keys(pins).sort().join() === "cluster,expires_at,issued_at,node,pins", pins, "not a list of pins");
+    pins = lenientJSON(envelope.payload, () => PINS);
+    check(envelope.payloadType === PINS_TYPE && Object.keys(PINS).every((name) => name in pins), pins, "not a list of pins");
     check(pins.pins.length >= 1 && pins.pins.length <= 4 && pins.pins.every(hexOf(32)), pins, "it needs 1 to 4 pins");
     integer(pins.expires_at);
   } catch (error) {
@@ -1471,6 +1569,7 @@ export class Client {
    * @param {string[]} envelopes
    */
   async postBatch(envelopes) {
+    this.genesis.checkCurrent();
     const body = envelopes.map((e) => e + "\n").join("");
     let answer;
     try {
@@ -1482,7 +1581,7 @@ export class Client {
     if (answer.status !== 200) {
       this.#nextNode();
       const problem = problemIn(answer);
-      if (answer.status === 429 || answer.status >= 500) throw new Unavailable(problem.message, answer.retryAfterMs);
+      if (answer.status === 429 || answer.status >= 500 || !CODES.has(problem.code)) throw new Unavailable(problem.message, answer.retryAfterMs);
       throw problem;
     }
     const lines = answer.body.toString().split("\n").map((line) => {
@@ -1550,17 +1649,20 @@ export const FATE = {
 };
 
 /**
+ * A reading has former if the cluster before a migration accepted it. That is the cluster's id and the reading's numbers
+ * there, which mean nothing in the new cluster. envelope is that of command, until its outcome is known.
+ * @typedef {{cluster: string, number: string, leaf: string | null, settlement: string | null}} Former
  * @typedef {{seq: number, market: string, meter: string, register: string, measuredAt: number, clockSync: string, meterStatus: string,
  *   correction: number | null, fate: string, nonce: number | null, identity: string | null, command: string | null,
  *   number: string | null, acceptedLeaf: number | null, detail: string, recovery: string, code: string, skewed: number, leaf: string | null,
- *   settlement: string | null, net: string | null, final: boolean}} Reading
+ *   settlement: string | null, net: string | null, final: boolean, envelope: string | null, former?: Former}} Reading
  * @typedef {{market: string, meter: string, register: number | bigint | string, measuredAt?: number, clockSync?: string, meterStatus?: string}} Measurement
  */
 
 const isOpen = (r) => r.fate === FATE.stored || r.fate === FATE.sent;
 
 /** Whether a reading is final. @param {Reading} r */
-export const isDone = (r) => r.fate === FATE.refused || (r.final && (r.fate === FATE.closed || r.fate === FATE.released));
+export const isDone = (r) => r.fate === FATE.refused || Boolean(r.former) || (r.final && (r.fate === FATE.closed || r.fate === FATE.released));
 
 const isFollowed = (r) => !isOpen(r) && !isDone(r);
 
@@ -1570,6 +1672,8 @@ const isFollowed = (r) => !isOpen(r) && !isDone(r);
  * A line is a checksum (16 hex digits of SHA-256) and a list of changes in JSON, which apply all or
  * none. After a crash an incomplete last line is cut off. Any other damaged line is an error. Only
  * one process may open the file.
+ *
+ * An outbox of release e62c18a4 keeps all its values until bind carries it into the new cluster.
  */
 export class Outbox {
   #file;
@@ -1581,6 +1685,7 @@ export class Outbox {
   #facts = new Map();
   #last = 0; // seq
   #changes = 0; // number of changes in the file
+  #isE62c18a4 = false;
 
   /** @param {string} file @param {Clock} clock */
   constructor(file, clock = new Clock()) {
@@ -1589,7 +1694,7 @@ export class Outbox {
     lock(file + ".lock");
     try {
       this.#read();
-      if (this.#changes > 1000 + 4 * this.#rows.size) this.#rewrite();
+      if (!this.#isE62c18a4 && this.#changes > 1000 + 4 * this.#rows.size) this.#rewrite();
     } catch (error) {
       this.close();
       throw error;
@@ -1608,22 +1713,30 @@ export class Outbox {
     this.#descriptor = fs.openSync(this.#file, "a+", 0o600);
     if (isNew) syncDirectory(this.#file);
     const data = fs.readFileSync(this.#file);
-    let at = 0;
-    for (let number = 1; at < data.length; number++) {
+    const lines = [];
+    let [at, damaged] = [0, false];
+    while (at < data.length) {
       const end = data.indexOf(10, at);
       const line = data.subarray(at, end < 0 ? data.length : end);
       if (end < 0 || line.includes(0)) break; // a crash during the write
-      if (`${checksum(line.subarray(17))} ` !== line.subarray(0, 17).toString("latin1")) {
-        throw new TallyvaultError(`${this.#file} is damaged in line ${number}: move it away and start with a new outbox; the cluster still has all accepted readings`);
-      }
-      this.#apply(JSON.parse(line.subarray(17)));
+      damaged = `${checksum(line.subarray(17))} ` !== line.subarray(0, 17).toString("latin1");
+      if (damaged) break;
+      lines.push(JSON.parse(line.subarray(17)));
       at = end + 1;
     }
+    const changes = lines.flat();
+    checkVersion(this.#file, changes); // first, because the other lines of a newer release may have any form
+    if (damaged) {
+      throw new TallyvaultError(`${this.#file} is damaged in line ${lines.length + 1}: move it away and start with a new outbox; the cluster still has all accepted readings`);
+    }
+    this.#isE62c18a4 = isOfE62c18a4(changes);
+    this.#apply(changes);
     if (at < data.length) {
       if (data.indexOf(10, at) >= 0 && data.indexOf(10, at) < data.length - 1) throw new TallyvaultError(`${this.#file} is damaged after byte ${at}`);
       fs.ftruncateSync(this.#descriptor, at);
       fs.fsyncSync(this.#descriptor);
     }
+    if (at === 0) this.#write(STAMP);
   }
 
   /** Rewrites the file with the current values only. */
@@ -1657,7 +1770,7 @@ export class Outbox {
   #apply(changes) {
     for (const c of changes) {
       if (c.add) {
-        this.#rows.set(c.add.seq, c.add);
+        this.#rows.set(c.add.seq, { command: null, acceptedLeaf: null, ...c.add }); // e62c18a4 lacks these two
         this.#places.set(`${c.add.meter} ${c.add.measuredAt}`, c.add.seq);
         this.#last = Math.max(this.#last, c.add.seq);
       } else if (c.seq) {
@@ -1733,14 +1846,19 @@ export class Outbox {
 
   /** @returns {Reading[]} in the order in which they were stored */
   readings() {
-    return [...this.#rows.values()].map((row) => ({ ...row }));
+    return [...this.#rows.values()].map((row) => this.#copy(row));
+  }
+
+  /** @param {Reading} row @returns {Reading} */
+  #copy(row) {
+    return { ...row, envelope: this.#commands.get(row.command) ?? (row.fate === FATE.sent && row.envelope || null) };
   }
 
   /** @returns {Reading} */
   reading(seq) {
     const row = this.#rows.get(seq);
     if (!row) throw new TallyvaultError(`there is no reading ${seq} in this outbox`);
-    return { ...row };
+    return this.#copy(row);
   }
 
   /** The oldest reading of each meter, in order of meter, except for meters of which one is on its way. */
@@ -1750,16 +1868,17 @@ export class Outbox {
     for (const row of this.#rows.values()) {
       if (isOpen(row) && !paused.has(row.meter) && (!next.has(row.meter) || before(row, next.get(row.meter)))) next.set(row.meter, row);
     }
-    return [...next.values()].filter((row) => row.fate === FATE.stored).sort(byMeter).slice(0, limit).map((row) => ({ ...row }));
+    return [...next.values()].filter((row) => row.fate === FATE.stored).sort(byMeter).slice(0, limit).map((row) => this.#copy(row));
   }
 
   /** The signed commands without an outcome, with their readings in order. @returns {[string, Reading[]][]} */
   commands() {
     const sent = new Map();
     for (const row of [...this.#rows.values()].filter((r) => r.fate === FATE.sent).sort(byMeter)) {
-      sent.set(row.command, [...(sent.get(row.command) ?? []), { ...row }]);
+      const command = row.command ?? row.identity; // e62c18a4 signs each reading alone
+      sent.set(command, [...(sent.get(command) ?? []), this.#copy(row)]);
     }
-    return [...sent].map(([command, rows]) => [this.#commands.get(command), rows]);
+    return [...sent.values()].map((rows) => [rows[0].envelope ?? "", rows]);
   }
 
   countOpen() {
@@ -1772,7 +1891,7 @@ export class Outbox {
 
   /** @param {[number, Partial<Reading>][]} updates with one sync */
   updateAll(updates) {
-    this.#write(updates.map(([seq, set]) => ({ seq, set })));
+    this.#write(updates.flatMap(([seq, set]) => ("envelope" in set ? withCommand(seq, set) : { seq, set })));
   }
 
   /**
@@ -1830,9 +1949,24 @@ export class Outbox {
 
   /** Binds the outbox to one cluster at the first use. A new key of the provider starts with new lanes. */
   bind(cluster, key) {
+    if (this.#isE62c18a4) this.#migrate(cluster);
     if ((this.fact("cluster") ?? cluster) !== cluster) throw new TallyvaultError(`this outbox belongs to cluster ${this.fact("cluster")}, not ${cluster}`);
     if (this.fact("key") === key) return;
     this.#write([{ newKey: true }, { fact: "cluster", value: cluster }, { fact: "key", value: key }]);
+  }
+
+  /**
+   * Carries an outbox of e62c18a4 into a new cluster, with one line.
+   *
+   * Readings in doubt are signed again. None is paid twice: the new cluster refuses all up to the meter's last credited one.
+   * @param {string} cluster
+   * @returns {void}
+   */
+  #migrate(cluster) {
+    const former = this.fact("cluster");
+    const changes = this.readings().flatMap((row) => (former === cluster ? inSameCluster(row) : inNewCluster(row, former)));
+    this.#write([...STAMP, ...(former === cluster ? [] : [{ newKey: true }, { fact: "cluster", value: cluster }]), ...changes]);
+    this.#isE62c18a4 = false;
   }
 
   /** The recoveries that led to the era in which the readings have their progress. @returns {[string, number][]} */
@@ -1856,7 +1990,70 @@ export class Outbox {
     this.#write([{ last: this.#last }, ...old.map((row) => ({ forget: row.seq }))]);
     return old.length;
   }
+
+  // Deprecated
+
+  /** @deprecated Use requeue. @param {number} seq @param {Partial<Reading>} members @returns {void} */
+  unsign(seq, members = {}) {
+    this.requeue(seq, members);
+  }
+
+  /** @deprecated Use hasLane. @param {string} lane @returns {boolean} */
+  knowsLane(lane) {
+    return this.hasLane(lane);
+  }
+
+  /**
+   * @deprecated Use bind. With the cluster that it has, an outbox of e62c18a4 stays ready for its migration.
+   * @param {string} cluster @param {string} key @returns {void}
+   */
+  belong(cluster, key) {
+    if (!(this.#isE62c18a4 && this.fact("cluster") === cluster)) this.bind(cluster, key);
+  }
 }
+
+/** @typedef {Record<string, any>} Change an element of a line in an outbox */
+
+/** @type {Change[]} */
+const STAMP = [{ fact: "version", value: OUTBOX_VERSION }, { fact: "written_by", value: RELEASE }];
+
+/**
+ * Rejects the outbox of a newer release. Every version has the facts "version" and "written_by"; the first may lack them.
+ * @param {string} file @param {Change[]} changes @returns {void}
+ */
+function checkVersion(file, changes) {
+  const [version = 1, name = ""] = STAMP.map(({ fact }) => changes.findLast((change) => change?.fact === fact)?.value);
+  if (!/^[0-9]{1,10}$/.test(version)) throw new TallyvaultError(`${file} is damaged: its version is not a number`);
+  if (Number(version) <= OUTBOX_VERSION) return;
+  const [writer, install] = /^[!-~]{1,64}$/.test(name) ? [`release ${name}`, `release ${name}`] : ["a newer release", "the release that wrote it"];
+  throw new TallyvaultError(`${file} was written by ${writer} in format version ${version}, and this program (${RELEASE}) reads only up to version `
+    + `${OUTBOX_VERSION}. It is not damaged, and was left untouched: install ${install} or a newer one`);
+}
+
+/** Whether e62c18a4 has added readings, and no later release has signed or migrated any. @param {Change[]} changes @returns {boolean} */
+const isOfE62c18a4 = (changes) => changes.some((c) => c.add && !("command" in c.add))
+  && !changes.some((c) => c.command || c.fact === "version" || Number.isInteger(c.add?.acceptedLeaf));
+
+/** The changes to a reading of e62c18a4 whose cluster was migrated. @param {Reading} row @param {string} cluster @returns {Change[]} */
+function inNewCluster(row, cluster) {
+  const { seq, number, leaf, settlement } = row;
+  if (number !== null) return [{ seq, set: { number: null, leaf: null, settlement: null, former: { cluster, number, leaf, settlement } } }];
+  const unsigned = { fate: FATE.stored, nonce: null, identity: null, envelope: null, detail: "", recovery: "", code: "", skewed: 0 };
+  return isOpen(row) ? [{ seq, set: unsigned }] : [];
+}
+
+/**
+ * The changes to a reading that the library of e62c18a4 has sent to this cluster. It noted no leaf of acceptance, so assume the latest one.
+ * @param {Reading} row @returns {Change[]}
+ */
+function inSameCluster({ seq, number, leaf, identity, envelope }) {
+  if (envelope !== null) return [{ command: identity, envelope }, { seq, set: { command: identity, envelope: null } }];
+  return number === null ? [] : [{ seq, set: { acceptedLeaf: Number(leaf ?? MAX_TREE) } }];
+}
+
+/** The numbers of a reading in the cluster before a migration. @param {Former} former @returns {string} */
+const formerPlace = (former) => ["number", "settlement", "leaf"].filter((name) => former[name]).map((name) => `${name} ${former[name]}`).join(", ")
+  + ` of the former cluster ${former.cluster}`;
 
 /** The changes to a reading when only the first leaves of the journal are kept, or null. */
 function afterRecovery(row, kept) {
@@ -1913,7 +2110,7 @@ function isAlive(pid) {
 
 /** Temporary refusals, for example a limit, a missing registration or a pause. The reading waits. */
 const WAITS = new Set(["LimitExceeded", "NotFound", "UnknownKey", "KeyRevoked", "Unauthorized", "Paused", "ProviderInactive",
-  "InvalidTransition", "InsufficientFunds", "WrongEra", "WrongCluster", "Expired"]);
+  "InvalidTransition", "InsufficientFunds", "WrongEra", "WrongCluster", "Expired", "NotActivated"]);
 const LONGEST_METER_PAUSE_MS = 60_000;
 const MAX_SKEWED = 5;
 
@@ -1930,7 +2127,8 @@ export class Gateway {
    * @param {string} outbox the file
    * @param {Genesis} genesis
    * @param {Key} key
-   * @param {{urls?: string[], clock?: Clock, timeoutMs?: number, client?: Client}} options
+   * @param {{urls?: string[], clock?: Clock, timeoutMs?: number, client?: Client, era?: string}} options
+   *   era is deprecated and has no effect: the gateway follows the eras that the cluster proves
    */
   constructor(outbox, genesis, key, { urls, clock, timeoutMs, client } = {}) {
     this.#key = key;
@@ -1938,6 +2136,9 @@ export class Gateway {
     this.outbox = new Outbox(outbox, clock);
     this.client = client ?? new Client(genesis, key, { urls, clock: this.outbox.clock, timeoutMs });
     try {
+      // With a genesis of e62c18a4 the gateway stores and follows, and its outbox stays ready for the new cluster.
+      if (genesis.isE62c18a4 && (this.outbox.fact("cluster") ?? genesis.cluster) === genesis.cluster) return;
+      genesis.checkCurrent();
       this.outbox.bind(genesis.cluster, key.id);
     } catch (error) {
       this.close();
@@ -1956,10 +2157,11 @@ export class Gateway {
    * Open readings are safe: the next call sends them.
    */
   async send(timeoutMs = 60_000) {
+    this.#genesis.checkCurrent();
     const ends = performance.now() + timeoutMs;
     this.obstacle = null;
     // A genesis file with a new era can open readings again.
-    if (this.client.recoveries.length >= this.outbox.recoveries().length) await this.#enterEra(timeoutMs);
+    if (this.#current.recoveries.length >= this.outbox.recoveries().length) await this.#enterEra(timeoutMs);
     for (let round = 0; this.outbox.countOpen() > 0 && performance.now() < ends; round++) {
       let retryAfter = 0;
       this.obstacle = null;
@@ -1984,6 +2186,7 @@ export class Gateway {
    * @returns {Promise<[string, Reading[]][]>}
    */
   async next(timeoutMs = 30_000) {
+    this.#genesis.checkCurrent();
     await this.#enterEra(timeoutMs);
     const now = performance.now();
     const paused = new Set([...this.#pauses].filter(([, pause]) => pause.until > now).map(([meter]) => meter));
@@ -2002,26 +2205,26 @@ export class Gateway {
     }
     const groups = new Map(); // by market, or by meter if the reading was refused before
     for (const row of unsigned) {
-      const group = row.code ? `m/${row.meter}` : row.market;
+      const group = row.code || this.#current !== this.client ? `m/${row.meter}` : row.market;
       groups.set(group, [...(groups.get(group) ?? []), row]);
     }
-    return [...ready, ...[...groups.values()].map((rows) => this.outbox.sign(rows, (list, nonce) => this.#envelope(list, nonce)))];
+    return [...ready, ...[...groups.values()].map((rows) => this.outbox.sign(rows, (list, nonce) => this.#envelope(list, nonce)))].map(asReading);
   }
 
   /** Brings the outbox into the client's era. After a restart the client knows only its genesis, and catches up first. */
   async #enterEra(timeoutMs) {
     const era = this.outbox.recoveries().length;
-    if (this.client.recoveries.length < era) await this.client.history(timeoutMs);
-    if (this.client.recoveries.length < era) {
+    if (this.#current.recoveries.length < era) await this.client.history(timeoutMs);
+    if (this.#current.recoveries.length < era) {
       throw new Unavailable(`the outbox is in era ${era}, and the nodes that answer are of an earlier one: give the new genesis file`);
     }
-    this.outbox.enterEra(this.client.recoveries);
+    this.outbox.enterEra(this.#current.recoveries);
   }
 
   #envelope(rows, nonce) {
     const issuedAt = this.outbox.clock.nowMs();
     const header = {
-      cluster: this.#genesis.cluster, era: this.client.era, lane: `m/${rows[0].meter}`, nonce, issuedAt, expiresAt: issuedAt + READING_TTL_MS,
+      cluster: this.#genesis.cluster, era: this.#current.era, lane: `m/${rows[0].meter}`, nonce, issuedAt, expiresAt: issuedAt + READING_TTL_MS,
       signer: this.#key.id, market: rows[0].market,
     };
     if (rows.length === 1) return Envelope.sign(READING_TYPE, readingPayload({ ...rows[0], ...header }), this.#key);
@@ -2044,8 +2247,8 @@ export class Gateway {
     let refused = null;
     if (!outcome) {
       refused = new Refused(line.problem ?? { code: "Unavailable" });
-      if (["NonceReplay", "Expired", "WrongEra"].includes(refused.code)) {
-        // These bytes cannot take effect any more, but they may have before: read the outcome.
+      if (["NonceReplay", "Expired", "WrongEra"].includes(refused.code) || !CODES.has(refused.code)) {
+        // These bytes may have taken effect before: read the outcome.
         outcome = await this.client.outcome(rows[0].command);
       }
     }
@@ -2054,7 +2257,7 @@ export class Gateway {
       return true;
     }
     if (outcome) refused = new Refused({ ...outcome, logged: true });
-    if (refused.code === "WrongEra" && refused.fields.era && await this.client.follows(refused.fields.era)) {
+    if (refused.code === "WrongEra" && refused.fields.era && await this.#current.follows(refused.fields.era)) {
       rows.forEach((row) => this.outbox.requeue(row.seq)); // signed again, for the new era
       return true;
     }
@@ -2100,11 +2303,18 @@ export class Gateway {
 
   #accepted(row, number, outcome, identity = row.identity) {
     this.#pauses.delete(row.meter);
-    return [row.seq, { fate: FATE.accepted, number, acceptedLeaf: Number(outcome.leaf), identity, command: null, detail: "", recovery: "", code: "" }];
+    return [row.seq, { fate: FATE.accepted, number, acceptedLeaf: Number(outcome.leaf ?? MAX_TREE), identity, command: null,
+      detail: "", recovery: "", code: "" }];
   }
 
   async #refused(row, refused, outcome = null) {
     const reason = { code: refused.code, detail: causeOf(refused), recovery: refused.recovery };
+    if (!CODES.has(refused.code)) { // not final. Without an outcome the signed bytes can still take effect, and are sent again
+      this.#pause(row.meter);
+      if (outcome) this.outbox.requeue(row.seq, reason);
+      else this.outbox.update(row.seq, reason);
+      return false;
+    }
     if ((refused.code === "TimestampSkew" || refused.code === "Expired") && refused.fields.now) return this.#skewed(row, refused, reason);
     if (refused.fields.last_nonce) { // NonceReplay, or a nonce that is too high
       this.outbox.setNonce(`m/${row.meter}`, Number(refused.fields.last_nonce));
@@ -2134,7 +2344,7 @@ export class Gateway {
 
   /** Corrects the clock and signs again. If the time is wrong again, the clock of the meter is wrong. */
   async #skewed(row, refused, reason) {
-    const confirmed = await this.client.confirmsTime(Number(refused.fields.now));
+    const confirmed = await this.#current.confirmsTime(Number(refused.fields.now));
     this.outbox.requeue(row.seq, { skewed: row.skewed + 1, ...reason });
     if (confirmed) this.outbox.correctClock(Number(refused.fields.now));
     const { measuredAt } = this.outbox.reading(row.seq); // moved, if this clock gave it
@@ -2151,8 +2361,9 @@ export class Gateway {
   /** The accepted reading of this meter and time, if its register is the same. Needed after the loss of the disk. */
   async #sameReading(row, number) {
     const known = await this.client.get(`/v1/readings/${row.market}/${number}`).catch((error) => {
-      if (error instanceof Refused) return null;
-      throw error;
+      if (!(error instanceof Refused)) throw error;
+      if (!CODES.has(error.code)) throw new Unavailable(error.message);
+      return null;
     });
     return known && known.meter === row.meter && known.measured_at === row.measuredAt && known.register === row.register ? known : null;
   }
@@ -2173,21 +2384,21 @@ export class Gateway {
 
   /** Returns false if a node of a new era answers: the number of a reading may belong to another one there. */
   async #followInEra(ends) {
-    const { era } = this.client;
+    const { era } = this.#current;
     const updates = [];
     try {
       for (const row of this.outbox.readings().filter(isFollowed)) {
         if (performance.now() > ends) break;
         const progress = await this.#readProgress(row, Math.max(1000, ends - performance.now()));
-        if (this.client.era !== era) break;
+        if (this.#current.era !== era) break;
         updates.push([row.seq, progress]);
       }
     } catch (error) {
-      if (!(error instanceof Refused) || this.client.era === era) throw error;
+      if (!(error instanceof Refused) || this.#current.era === era) throw error;
     } finally {
       this.outbox.updateAll(updates);
     }
-    return this.client.era === era;
+    return this.#current.era === era;
   }
 
   async #readProgress(row, timeoutMs) {
@@ -2214,6 +2425,7 @@ export class Gateway {
    */
   async receipt(seq, timeoutMs = 40_000) {
     const row = this.outbox.reading(seq);
+    if (row.former) throw new TallyvaultError(`reading ${seq} is ${formerPlace(row.former)}, whose archive has its receipt: run tallyvault migrate --help`);
     if (row.leaf === null) throw new TallyvaultError(`reading ${seq} is ${row.fate}: it has a receipt when it is closed or settled`);
     const file = await this.client.getBytes(`/v1/receipts/${row.leaf}.tlog-proof`, { wait: "final" }, timeoutMs);
     const receipt = verifyProof(await this.client.history(), file);
@@ -2229,13 +2441,18 @@ export class Gateway {
    * unknown lists unreleased settlements of the provider that include no reading of this outbox.
    */
   async position() {
+    return this.#summary("position");
+  }
+
+  /** @param {string} route @returns {Promise<Summary>} */
+  async #summary(route) {
     const { keys } = await this.client.get("/v1/keys", { key: this.#key.id });
     const provider = keys[0].principal;
     const lines = [];
     const query = { limit: 1000 };
     let page;
     do {
-      page = await this.client.get(`/v1/providers/${provider}/position`, query);
+      page = await this.client.get(`/v1/providers/${provider}/${route}`, query);
       lines.push(...page.lines);
       query.after = page.next;
     } while (page.next);
@@ -2246,7 +2463,21 @@ export class Gateway {
       unknown: lines.map((line) => `${line.market}/${line.number}`).filter((name) => !known.has(name)),
     };
   }
+
+  // Deprecated
+
+  /** @deprecated Use position. @returns {Promise<Summary>} */
+  async statement() {
+    return this.#summary("statement");
+  }
+
+  /** The client, or the parts that a replacement for it lacks if that was written for e62c18a4. @returns {Client | typeof NO_ERAS} */
+  get #current() {
+    return this.client.recoveries ? this.client : NO_ERAS;
+  }
 }
+
+/** @typedef {{provider: string, totals: Record<string, string>, readings: number, net: string, unknown: string[]}} Summary */
 
 /** Where the money of a settlement is, and what disputes concern or have refunded. */
 const settlementDetail = ({ status, disputes, refunded }) =>
@@ -2378,14 +2609,38 @@ function sequenceIn(rest) {
 const log = (text) => process.stderr.write(text + "\n");
 const print = (text) => process.stdout.write(text + "\n");
 
+/** The policy chain in a file: the file itself, or the member chain of the JSON that /v1/policy returns. @param {Buffer} file @returns {Buffer} */
+function chainIn(file) {
+  try {
+    return Buffer.from(string(strictJSON(file, false).chain));
+  } catch {
+    return file;
+  }
+}
+
+/** @param {Summary} summary @param {boolean | undefined} json @returns {number} the exit status */
+function printSummary(summary, json) {
+  if (json) {
+    print(JSON.stringify(summary));
+    return 0;
+  }
+  print(`${summary.provider}: ` + Object.entries(summary.totals).map(([name, amount]) => `${name.replaceAll("_", " ")} ${amount}`).join(", "));
+  print(`this outbox: ${summary.readings} readings paid for, net ${summary.net}, which ` + (summary.net === summary.totals.credited
+    ? "agrees" : "differs: run follow first; readings of other outboxes and deleted ones are missing here"));
+  if (summary.unknown.length) print(`settlements without a reading in this outbox: ${summary.unknown.join(", ")}`);
+  return 0;
+}
+
 function printReceipt(name, receipt) {
+  const body = parsePart(PART.leaf, () => receipt.body);
   print(`${name}: verified, leaf ${receipt.index} of ${receipt.checkpoint.size}, cosigned by ${receipt.cosigners.join(", ")}`);
-  if (receipt.body) print("  " + receipt.leaf.toString());
+  if (body) print("  " + receipt.leaf.toString());
 }
 
 function formatRow(row) {
   const fate = row.fate + (row.final ? ", final" : "");
-  const rest = [row.detail, row.recovery, row.net === null ? "" : `net ${row.net}`].filter(Boolean).join(" ");
+  const rest = [row.detail, row.recovery, row.net === null ? "" : `net ${row.net}`, row.former && `(${formerPlace(row.former)})`]
+    .filter(Boolean).join(" ");
   return [String(row.seq).padStart(6), row.meter.padEnd(20), row.register.padStart(14), utc(row.measuredAt), fate.padEnd(16),
     (row.number ? `number ${row.number}` : "").padEnd(14), rest].join("  ").trimEnd();
 }
@@ -2395,7 +2650,7 @@ function toMembers(r) {
   return {
     seq: r.seq, market: r.market, meter: r.meter, register: r.register, measured_at: r.measuredAt, clock_sync: r.clockSync,
     meter_status: r.meterStatus, fate: r.fate, nonce: r.nonce, identity: r.identity, number: r.number, detail: r.detail,
-    recovery: r.recovery, code: r.code, leaf: r.leaf, settlement: r.settlement, net: r.net, final: r.final, done: isDone(r),
+    recovery: r.recovery, code: r.code, leaf: r.leaf, settlement: r.settlement, net: r.net, final: r.final, former: r.former, done: isDone(r),
   };
 }
 
@@ -2515,25 +2770,17 @@ const VERBS = {
     return 0;
   }),
 
-  position: (flags, rest, clock) => withGateway(flags, clock, async (gateway) => {
-    const summary = await gateway.position();
-    if (flags.json) {
-      print(JSON.stringify(summary));
-      return 0;
-    }
-    print(`${summary.provider}: ` + Object.entries(summary.totals).map(([name, amount]) => `${name.replaceAll("_", " ")} ${amount}`).join(", "));
-    print(`this outbox: ${summary.readings} readings paid for, net ${summary.net}, which ` + (summary.net === summary.totals.credited
-      ? "agrees" : "differs: run follow first; readings of other outboxes and deleted ones are missing here"));
-    if (summary.unknown.length) print(`settlements without a reading in this outbox: ${summary.unknown.join(", ")}`);
-    return 0;
-  }),
+  position: (flags, rest, clock) => withGateway(flags, clock, async (gateway) => printSummary(await gateway.position(), flags.json)),
+
+  // Deprecated: use position.
+  statement: (flags, rest, clock) => withGateway(flags, clock, async (gateway) => printSummary(await gateway.statement(), flags.json)),
 
   verify(flags, rest) {
     if ((flags.genesis === undefined) === (flags.policy === undefined)) throw new Usage("give either --genesis or --policy");
     if (rest.length === 0) throw new Usage("give at least one receipt file");
     const verifier = flags.policy
       ? new PolicyFile(fs.readFileSync(flags.policy, "utf8"))
-      : new History(genesisOf(flags), flags.chain ? fs.readFileSync(flags.chain) : undefined);
+      : new History(genesisOf(flags), flags.chain ? chainIn(fs.readFileSync(flags.chain)) : undefined);
     let refused = 0;
     for (const name of rest) {
       try {
@@ -2608,6 +2855,61 @@ function isProgram() {
   } catch {
     return false; // imported from something other than a file
   }
+}
+
+// ---------------------------------------------------------------------------
+// Deprecated: names of release e62c18a4. Its methods are at the ends of their classes, under the same mark.
+
+/** @deprecated Use FIRST_ERA. */
+export const ERA_ZERO = FIRST_ERA;
+
+/** A client of e62c18a4 has one era, believes the time of one node, and gets one reading in each command. */
+const NO_ERAS = { era: FIRST_ERA, recoveries: [], follows: async () => false, confirmsTime: async () => true };
+
+/** @deprecated Use isValidSignature. @param {Buffer} publicKey @param {Buffer} message @param {Buffer} signature @returns {boolean} */
+export function verifies(publicKey, message, signature) {
+  return isValidSignature(publicKey, message, signature);
+}
+
+/**
+ * @deprecated Use parseReading, which also reads commands with many readings.
+ * @param {Buffer | string} text @param {Map<string, Buffer>} keys @returns {Record<string, any>}
+ */
+export function openReading(text, keys) {
+  if (Envelope.parse(text).payloadType !== READING_TYPE) throw new Refused({ code: "MalformedPayload", detail: "not a command with one reading" });
+  return parseReading(text, keys);
+}
+
+/** Policy.parse: the policy of a committee, in the one text that Policy.lines gives it, after any comments. @param {string} text @returns {Policy} */
+function committeePolicy(text) {
+  const { logs: [[origin, logKey]], witnesses, groups } = new PolicyFile(text);
+  return parsePart(PART.policy, () => {
+    const why = "not the policy of a committee alone: read it with PolicyFile";
+    const policy = new Policy(origin, logKey, [...witnesses.values()], check(groups.has("committee"), groups.get("committee"), why).needed);
+    return check(text.replace(/^(#[^\n]*\n)*/, "") === [...policy.lines(), ""].join("\n"), policy, why);
+  });
+}
+
+/**
+ * Gateway.next: gives a command the members of its reading, without listing them. A command with several has only envelope and nonce.
+ * @param {[string, Reading[]]} command @returns {[string, Reading[]]}
+ */
+function asReading(command) {
+  const [envelope, rows] = command;
+  const members = rows.length === 1 ? rows[0] : { envelope, nonce: rows[0].nonce };
+  return Object.defineProperties(command, Object.fromEntries(Object.entries(members).map(([name, value]) => [name, { value }])));
+}
+
+/** Receipt.isAbout: whether a receipt of readings has only one. @param {Receipt} receipt @returns {boolean} */
+const citesOne = ({ body }) => body.kind === "reading" || body.readings.count === "1";
+
+/**
+ * Outbox.update with the member envelope: stores it as the command of the reading.
+ * @param {number} seq @param {Partial<Reading>} members @returns {Change[]}
+ */
+function withCommand(seq, { envelope, ...others }) {
+  const command = envelope ? Envelope.parse(envelope).identity : null;
+  return [...(command ? [{ command, envelope }] : []), { seq, set: { command, ...others } }];
 }
 
 if (isProgram()) process.exitCode = await main(process.argv.slice(2));

@@ -39,8 +39,10 @@ Rules that it follows:
 * After the loss of most of the committee's disks, new nodes continue in a new
   era. The gateway follows them if recovery keys of most old nodes have signed,
   and signs readings again that the old nodes never logged.
-* It is_valid_signature receipts without a network: signed note, k of n cosignatures,
-  RFC 6962 inclusion.
+* It verifies receipts without a network: signed note, k of n cosignatures,
+  RFC 6962 inclusion. That includes the receipts of release e62c18a4.
+* It ignores unknown members of receipts and pins. After a refusal with an unknown
+  code it keeps the reading and tries again later.
 
 `python3 tallyvault.py --help` lists the same functions as commands.
 """
@@ -57,6 +59,7 @@ import hashlib
 import http.client
 import json
 import os
+import pathlib
 import random
 import re
 import socket
@@ -64,8 +67,9 @@ import sqlite3
 import ssl
 import sys
 import time
+import types
 import urllib.parse
-from typing import Any, Callable, Iterable, Iterator, Mapping, Sequence
+from typing import Any, Callable, Iterable, Iterator, Mapping, Sequence, overload
 
 from cryptography import x509
 from cryptography.exceptions import InvalidSignature
@@ -86,6 +90,15 @@ MAX_TOKEN_LIFE_S = 300
 MAX_READINGS = 512  # under one signature
 MAX_BATCH = 256  # readings under one signature of this gateway, each of another meter
 READING_TTL_MS = 3_600_000
+
+OUTBOX_VERSION = 1  # the newest format of an outbox that this file reads
+RELEASE = "after-dbe36273"  # the writer's name in an outbox; set it to the release's name when the version changes
+
+# The refusals that this file knows. Any other code is that of a newer release, and is never final.
+_CODES = {"MalformedPayload", "UnknownKey", "SignatureInvalid", "KeyRevoked", "WrongCluster", "WrongEra", "Expired", "NotFound",
+          "MeterMismatch", "NonceReplay", "Unauthorized", "Paused", "ProviderInactive", "TimestampSkew", "SettlementConflict",
+          "InvalidTarget", "InvalidTransition", "InsufficientFunds", "QuorumFailed", "StaleDependency", "CircularDependency",
+          "ExecutionFailed", "LimitExceeded", "RateLimited", "Unavailable", "NotActivated"}
 
 
 class Error(Exception):
@@ -211,6 +224,18 @@ def _json(data: bytes | str) -> Any:
 
 def _no_constant(name: str) -> None:
     raise ValueError(f"{name} is not JSON")
+
+
+def _check_types(value: Any, shape: Any, name: str) -> None:
+    """Checks the types of known members, and ignores all others. A shape is a type, a list of one shape, or shapes by name."""
+    if type(value) is not (shape if isinstance(shape, type) else type(shape)):
+        raise ValueError(f"{name} has the wrong type")
+    if isinstance(shape, list):
+        for element in value:
+            _check_types(element, shape[0], name)
+    elif isinstance(shape, dict):
+        for member in filter(value.__contains__, shape):
+            _check_types(value[member], shape[member], member)
 
 
 def _base64_any(text: Any) -> bytes:
@@ -596,6 +621,13 @@ class Policy:
         """Verifies a signed note; see PolicyFile.verify."""
         return PolicyFile(self.text()).verify(note)
 
+    # Deprecated
+
+    @classmethod
+    def parse(cls, text: str) -> "Policy":
+        """Deprecated: use PolicyFile, which reads every policy."""
+        return _committee_policy(text)
+
 
 class PolicyFile:
     """Any policy of C2SP: logs, witnesses, and groups of them, also groups of groups.
@@ -738,6 +770,18 @@ def _root(index: int, size: int, leaf: bytes, path: Sequence[bytes]) -> bytes:
     return hashlib.sha256(b"\1" + left + right).digest()
 
 
+# The members of all receipts, and those of the kinds that this file interprets.
+_RECEIPT = {"kind": str, "entry": str, "height": str, "at": int, "salt": str}
+_RECEIPT_KINDS: dict[str, dict[str, Any]] = {
+    "reading": {**dict.fromkeys(("market", "number", "identity", "meter", "register", "status"), str), "measured_at": int},
+    "settlement": {**dict.fromkeys(("market", "settlement", "status", "meter", "provider", "payer", "asset", "gross", "fee", "net"), str),
+                   "readings": {"count": str, "root": str, "list": [{"identity": str}]}},
+    "policy": {**dict.fromkeys(("change", "standing", "decided", "previous", "policy"), str), "cosigners": int,
+               "nodes": [dict.fromkeys(("node", "node_key", "cosigner_key", "recovery_key", "api_address"), str)],
+               "transition": {"size": str, "root": str}},
+}
+
+
 @dataclasses.dataclass(frozen=True)
 class Receipt:
     """The content of a verified receipt file."""
@@ -749,8 +793,13 @@ class Receipt:
 
     @property
     def body(self) -> dict[str, Any] | None:
-        """The members of the receipt, or None if the leaf is a command or an entry's header."""
-        return _json(self.leaf) if self.leaf.startswith(b"{") else None
+        """The members of the receipt, or None if the leaf is a command or an entry's header. Unknown kinds and members pass."""
+        if not self.leaf.startswith(b"{"):
+            return None
+        body = _json(self.leaf)
+        _check_types(body, _RECEIPT, "the receipt")
+        _check_types(body, _RECEIPT_KINDS.get(body.get("kind"), {}), "the receipt")
+        return body
 
     def proves_reading(self, reading_identity: str) -> bool:
         """Whether this is the receipt of how a reading closed, given by its identity. A settlement can cover several."""
@@ -762,6 +811,12 @@ class Receipt:
         readings = body["readings"]
         return (any(row["identity"] == reading_identity for row in readings.get("list", []))
                 or readings["count"] == "1" and readings["root"] == leaf_hash(bytes.fromhex(reading_identity)).hex())
+
+    # Deprecated
+
+    def is_about(self, reading_identity: str) -> bool:
+        """Deprecated: use proves_reading, which also accepts a settlement of several readings."""
+        return self.proves_reading(reading_identity) and _cites_one(self)
 
 
 def _parse_proof(data: bytes) -> tuple[bytes, int, list[bytes], bytes]:
@@ -797,8 +852,14 @@ def _parse_proof(data: bytes) -> tuple[bytes, int, list[bytes], bytes]:
         raise EvidenceError(part, str(error)) from error
 
 
-def verify_proof(verifier: Policy | PolicyFile | History, data: bytes) -> Receipt:
+@overload
+def verify_proof(verifier: Policy | PolicyFile | History, data: bytes) -> Receipt: ...
+@overload  # Deprecated
+def verify_proof(judge: Callable[[bytes], tuple[Checkpoint, list[str]]], data: bytes) -> Receipt: ...
+def verify_proof(verifier: Any = None, data: bytes = b"", *, judge: Any = None) -> Receipt:
     """Verifies a receipt file offline. With a History, a receipt that did not survive a recovery raises Lost."""
+    if not hasattr(verifier, "verify"):
+        verifier = _verifier_of(judge or verifier)
     leaf, index, path, note = _parse_proof(data)
     checkpoint, cosigners = verifier.verify(note)
     if index >= checkpoint.size:
@@ -837,6 +898,8 @@ class Genesis:
     """The file that founded a cluster, signed by each of its nodes. All other trust follows from it.
 
     The file can have a line for each era since (tallyvault genesis follow). These eras are trusted as the genesis is.
+
+    A genesis of release e62c18a4 has no recovery keys (is_e62c18a4). It verifies receipts, but takes no commands.
     """
 
     def __init__(self, file: bytes | str):
@@ -850,7 +913,8 @@ class Genesis:
         try:
             self.content = _json(self.envelope.payload)
             self.node_keys = _keys_in(self.content["nodes"], "name", "node_key")
-            self.recovery_keys = _keys_in(self.content["nodes"], "name", "recovery_key")
+            self.is_e62c18a4 = not any("recovery_key" in node for node in self.content["nodes"])
+            self.recovery_keys = {} if self.is_e62c18a4 else _keys_in(self.content["nodes"], "name", "recovery_key")
             self.policy = _policy_in(self.content, self.cluster, self.origin)
         except (ValueError, KeyError, TypeError) as error:
             raise Error(f"genesis: {error}") from error
@@ -859,6 +923,8 @@ class Genesis:
                 raise Error(f"genesis is not signed by node {name}")
         if len(self.envelope.signatures) != len(self.node_keys):
             raise Error("genesis has signatures of keys that are not its nodes")
+        if eras and self.is_e62c18a4:
+            raise Error("the genesis file has eras, but its genesis is of release e62c18a4, which has none")
         self.eras = [Era(line) for line in eras]
         for era, origin in zip(self.eras, [self.origin, *(era.policy.origin for era in self.eras)]):
             if era.previous != origin:
@@ -872,6 +938,19 @@ class Genesis:
         if hash is not None and genesis.hash != hash:
             raise Error(f"{path} is the genesis {genesis.hash}, not {hash}")
         return genesis
+
+    def check_current(self) -> None:
+        """Raises an Error if this file cannot send to the cluster of this genesis."""
+        if self.is_e62c18a4:
+            raise Error(f"the genesis of cluster {self.cluster} was written by release e62c18a4. It is not damaged, and its receipts "
+                        "still verify. To send readings, carry the cluster into a new one and give the new genesis: run tallyvault migrate --help")
+
+    # Deprecated
+
+    @property
+    def nodes(self) -> dict[str, dict[str, Any]]:
+        """Deprecated: use content["nodes"], or History for the present committee."""
+        return {node["name"]: node for node in self.content["nodes"]}
 
 
 def _split_eras(file: bytes) -> tuple[bytes, list[bytes]]:
@@ -989,7 +1068,8 @@ class History:
             raise ValueError("the receipt of the effect does not match the decision and the transition")
         self.terms.append((effect.index + 1, after))
         self.node_keys = _keys_in(pending["nodes"], "node", "node_key")
-        self._recovery_keys = _keys_in(pending["nodes"], "node", "recovery_key")
+        if self._recovery_keys:  # a cluster of e62c18a4 has none, so no era can follow it
+            self._recovery_keys = _keys_in(pending["nodes"], "node", "recovery_key")
         return _decimal(pending["change"])
 
     def _follow_era(self, file: bytes, path: Sequence[bytes], received: set[str]) -> None:
@@ -1107,16 +1187,20 @@ def _policy_receipt(receipt: Receipt, standing: str) -> dict[str, Any]:
     return body
 
 
+_PINS = {"cluster": str, "node": str, "pins": [str], "issued_at": int, "expires_at": int}
+
+
 def verify_pins(text: bytes | str, cluster: str, node_keys: Mapping[str, bytes], now_ms: int) -> dict[str, Any]:
     """Verifies the pins of a node: the list of its TLS keys, signed with its node key.
 
     Pins that are not valid yet mean that this clock is behind, which is no reason to reject them;
-    only expired pins are rejected.
+    only expired pins are rejected. Unknown members are ignored.
     """
     try:
         envelope = Envelope.parse(text)
         pins = _json(envelope.payload)
-        if envelope.payload_type != PINS_TYPE or set(pins) != {"cluster", "node", "pins", "issued_at", "expires_at"}:
+        _check_types(pins, _PINS, "the payload")
+        if envelope.payload_type != PINS_TYPE or not pins.keys() >= _PINS.keys():
             raise ValueError("not a list of pins")
         if not 1 <= len(pins["pins"]) <= 4:
             raise ValueError("it needs 1 to 4 pins")
@@ -1183,7 +1267,14 @@ class Answer:
 class Node:
     """The API of one node, over one connection with a pinned TLS key."""
 
-    def __init__(self, url: str, genesis: Genesis, committee: Committee, clock: Clock, timeout: float):
+    @overload
+    def __init__(self, url: str, genesis: Genesis, committee: Committee, clock: Clock, timeout: float) -> None: ...
+    @overload  # Deprecated
+    def __init__(self, url: str, genesis: Genesis, clock: Clock, timeout: float) -> None: ...
+    def __init__(self, url: str, genesis: Genesis, committee: Any = None, clock: Any = None, timeout: Any = None) -> None:
+        if isinstance(committee, Clock):  # Deprecated: the form without a committee
+            committee, clock, timeout = None, committee, timeout if clock is None else clock
+        committee = committee or Committee(genesis)
         place = urllib.parse.urlsplit(url)
         if place.scheme != "https" or not place.hostname or place.query:
             raise Error(f"{url!r} is not the https URL of a node")
@@ -1247,6 +1338,12 @@ class Node:
         check_address(self.url, pins["node"], known.terms[-1][1])
         return pins
 
+    # Deprecated
+
+    def ask(self, method: str, path: str, body: bytes | None = None, headers: Mapping[str, str] | None = None) -> Answer:
+        """Deprecated: use request."""
+        return self.request(method, path, body, headers)
+
 
 def check_address(url: str, node: str, policy: Policy) -> None:
     """At the address of a member, only that member may answer. Otherwise one node could answer for all.
@@ -1298,9 +1395,13 @@ FIRST_PAUSE_S, LONGEST_PAUSE_S = 0.1, 5.0
 LEAVE_TIMEOUT_S = 2.0  # for each old node, before the client enters a new era
 
 
-def pause_s(round_number: int, retry_after: float = 0.0) -> float:
+@overload
+def pause_s(round_number: int, retry_after: float = 0.0) -> float: ...
+@overload  # Deprecated
+def pause_s(round_number: int, asked: float) -> float: ...
+def pause_s(round_number: int, retry_after: float = 0.0, *, asked: float = 0.0) -> float:
     """The random, growing pause before the next round; at least as long as a node requested."""
-    return max(retry_after, min(FIRST_PAUSE_S * 2 ** min(round_number, 16), LONGEST_PAUSE_S) * random.uniform(0.5, 1.0))
+    return max(retry_after, asked, min(FIRST_PAUSE_S * 2 ** min(round_number, 16), LONGEST_PAUSE_S) * random.uniform(0.5, 1.0))
 
 
 class Client:
@@ -1417,6 +1518,7 @@ class Client:
         Unavailable means that their outcomes are unknown: send the same bytes again.
         A missing line of the answer becomes a problem with the code Unavailable.
         """
+        self.genesis.check_current()
         body = "".join(e + "\n" for e in envelopes).encode()
         try:
             answer = self._node().request("POST", "/v1/commands:batch", body, {"Content-Type": "application/x-ndjson"})
@@ -1426,7 +1528,7 @@ class Client:
         if answer.status != 200:
             self._next_node()
             problem = answer.problem()
-            if answer.status == 429 or answer.status >= 500:
+            if answer.status == 429 or answer.status >= 500 or problem.code not in _CODES:
                 raise Unavailable(str(problem), answer.retry_after)
             raise problem
         lines: list[dict[str, Any]] = []
@@ -1507,7 +1609,11 @@ CREATE TABLE IF NOT EXISTS facts (name TEXT PRIMARY KEY, value TEXT NOT NULL);
 
 @dataclasses.dataclass(frozen=True)
 class Reading:
-    """A row of the outbox. fate is the stage that the reading has reached."""
+    """A row of the outbox. fate is the stage that the reading has reached.
+
+    former is set if the cluster before a migration accepted the reading. It has that cluster's id ("cluster") and the
+    "number", "leaf" and "settlement" there, which mean nothing in the new cluster.
+    """
 
     seq: int
     market: str
@@ -1520,35 +1626,89 @@ class Reading:
     fate: str
     nonce: int | None
     identity: str | None
-    command: str | None
-    number: str | None
-    accepted_leaf: int | None
-    detail: str
-    recovery: str
-    code: str
-    skewed: int
-    leaf: str | None
-    settlement: str | None
-    net: str | None
-    final: int
+    command: str | None = None
+    number: str | None = None
+    accepted_leaf: int | None = None
+    detail: str = ""
+    recovery: str = ""
+    code: str = ""
+    skewed: int = 0
+    leaf: str | None = None
+    settlement: str | None = None
+    net: str | None = None
+    final: int = 0
+    envelope: str | None = dataclasses.field(default=None, repr=False, compare=False)  # of command, until its outcome is known
+    former: dict[str, str | None] | None = dataclasses.field(default=None, hash=False)
 
     @property
     def done(self) -> bool:
         """Whether the row is final."""
-        return self.fate == REFUSED or bool(self.final and self.fate in (CLOSED, RELEASED))
+        return self.fate == REFUSED or bool(self.former or self.final and self.fate in (CLOSED, RELEASED))
+
+
+def _check_version(db: sqlite3.Connection, path: str) -> None:
+    """Rejects the outbox of a newer release. Every version has the facts "version" and "written_by"; the first may lack them."""
+    if "value" not in _columns(db, "facts"):
+        return
+    stamp = dict(db.execute("SELECT name, value FROM facts WHERE name IN ('version', 'written_by')").fetchall())
+    version, name = str(stamp.get("version", 1)), str(stamp.get("written_by", ""))
+    if not re.fullmatch(r"[0-9]{1,10}", version):
+        raise Error(f"{path} is damaged: its version is not a number")
+    if int(version) > OUTBOX_VERSION:
+        writer, install = (f"release {name}",) * 2 if re.fullmatch(r"[!-~]{1,64}", name) else ("a newer release", "the release that wrote it")
+        raise Error(f"{path} was written by {writer} in format version {version}, and this program ({RELEASE}) reads only up to version "
+                    f"{OUTBOX_VERSION}. It is not damaged, and was left untouched: install {install} or a newer one")
+
+
+def _columns(db: sqlite3.Connection, table: str) -> set[str]:
+    return {column[1] for column in db.execute(f"PRAGMA table_info({table})")}
 
 
 class Outbox:
-    """Measurements on disk (sqlite, synchronous). Any number of processes may add; only one may send."""
+    """Measurements on disk (sqlite, synchronous). Any number of processes may add; only one may send.
+
+    An outbox of release e62c18a4 keeps all its values until bind carries it into the new cluster.
+    """
 
     def __init__(self, path: str, clock: Clock | None = None):
         self.clock = clock or Clock()
+        file = pathlib.Path(os.path.realpath(os.fsdecode(path)))
+        if file.exists() and os.path.exists(f"{file}-wal"):  # a connection that can write merges this log when it closes
+            with contextlib.closing(sqlite3.connect(file.as_uri() + "?mode=ro", timeout=30.0, uri=True)) as db:
+                _check_version(db, path)
         self._db = sqlite3.connect(path, timeout=30.0, isolation_level=None)
-        self._db.row_factory = lambda _, row: row
+        try:
+            _check_version(self._db, path)
+            self._prepare()
+        except BaseException:
+            self.close()
+            raise
+        self.clock.correction_ms = int(self.fact("correction_ms") or self.clock.correction_ms)
+
+    def _prepare(self) -> None:
+        """Creates the tables of a new outbox, and adds what one of e62c18a4 lacks. That release can still use it then."""
         self._db.execute("PRAGMA journal_mode = WAL")
         self._db.execute("PRAGMA synchronous = FULL")  # a committed transaction is on disk
+        is_new = not _columns(self._db, "readings")
         self._db.executescript(_SCHEMA)
-        self.clock.correction_ms = int(self.fact("correction_ms") or self.clock.correction_ms)
+        if is_new:
+            with self._transaction():
+                self._stamp()
+        if self._is_e62c18a4():
+            with self._transaction() as db:
+                for name, kind in (("command", "TEXT"), ("accepted_leaf", "INTEGER"), ("former", "TEXT")):
+                    if name not in _columns(db, "readings"):
+                        db.execute(f"ALTER TABLE readings ADD COLUMN {name} {kind}")
+                db.execute("INSERT OR IGNORE INTO commands SELECT identity, envelope FROM readings WHERE fate = 'sent'")
+                db.execute("UPDATE readings SET command = identity WHERE envelope IS NOT NULL")
+                db.execute("UPDATE readings SET command = NULL WHERE command IS NOT NULL AND fate != 'sent'")
+        self._former = "former" if "former" in _columns(self._db, "readings") else "NULL"
+
+    def _is_e62c18a4(self) -> bool:
+        return "envelope" in _columns(self._db, "readings") and self.fact("version") is None
+
+    def _stamp(self) -> None:
+        self._db.executemany("INSERT OR IGNORE INTO facts VALUES (?, ?)", [("version", str(OUTBOX_VERSION)), ("written_by", RELEASE)])
 
     def close(self) -> None:
         self._db.close()
@@ -1596,8 +1756,10 @@ class Outbox:
         return seq
 
     def readings(self, where: str = "TRUE", *values: Any) -> list[Reading]:
-        columns = ", ".join(field.name for field in dataclasses.fields(Reading))
-        return [Reading(*row) for row in self._db.execute(f"SELECT {columns} FROM readings WHERE {where} ORDER BY seq", values)]
+        derived = {"envelope": "(SELECT c.envelope FROM commands c WHERE c.identity = command)", "former": self._former}
+        columns = ", ".join(f"{derived.get(field.name, field.name)} AS {field.name}" for field in dataclasses.fields(Reading))
+        rows = self._db.execute(f"SELECT * FROM (SELECT {columns} FROM readings) AS readings WHERE {where} ORDER BY seq", values)
+        return [Reading(*row, former=former and json.loads(former)) for *row, former in rows]
 
     def reading(self, seq: int) -> Reading:
         for row in self.readings("seq = ?", seq):
@@ -1618,8 +1780,7 @@ class Outbox:
         sent: dict[str, list[Reading]] = {}
         for row in sorted(self.readings("fate = 'sent'"), key=lambda row: row.meter):
             sent.setdefault(row.command or "", []).append(row)
-        return [(self._db.execute("SELECT envelope FROM commands WHERE identity = ?", (identity,)).fetchone()[0], rows)
-                for identity, rows in sent.items()]
+        return [(rows[0].envelope or "", rows) for rows in sent.values()]
 
     def count_open(self) -> int:
         return self._db.execute("SELECT COUNT(*) FROM readings WHERE fate IN ('stored', 'sent')").fetchone()[0]
@@ -1635,6 +1796,8 @@ class Outbox:
 
     @staticmethod
     def _set(db: sqlite3.Connection, seq: int, members: Mapping[str, Any]) -> None:
+        if "envelope" in members:
+            members = _with_command(db, members)
         db.execute(f"UPDATE readings SET {', '.join(name + ' = ?' for name in members)} WHERE seq = ?", (*members.values(), seq))
 
     def sign(self, rows: Sequence[Reading], make: Callable[[Sequence[Reading], int], Envelope]) -> tuple[str, list[Reading]]:
@@ -1683,12 +1846,33 @@ class Outbox:
     def bind(self, cluster: str, key: str) -> None:
         """Binds the outbox to one cluster at the first use. A new key of the provider starts with new lanes."""
         with self._transaction() as db:
+            if self._is_e62c18a4():
+                self._migrate(cluster)
             db.executemany("INSERT OR IGNORE INTO facts VALUES (?, ?)", [("cluster", cluster), ("key", key)])
+            if self.fact("cluster") != cluster:
+                raise Error(f"this outbox belongs to cluster {self.fact('cluster')}, not {cluster}")
             if self.fact("key") != key:
                 db.execute("DELETE FROM lanes")
                 db.execute("UPDATE facts SET value = ? WHERE name = 'key'", (key,))
-        if self.fact("cluster") != cluster:
-            raise Error(f"this outbox belongs to cluster {self.fact('cluster')}, not {cluster}")
+
+    def _migrate(self, cluster: str) -> None:
+        """Carries an outbox of e62c18a4 into a new cluster, within the transaction of bind.
+
+        Readings in doubt are signed again. None is paid twice: the new cluster refuses all up to the meter's last credited one.
+        """
+        former = self.fact("cluster")
+        self._stamp()
+        self._db.execute("UPDATE readings SET envelope = NULL")
+        if former == cluster:  # the old library has sent to this cluster. It noted no leaf of acceptance, so assume the latest one
+            self._db.execute("UPDATE readings SET accepted_leaf = COALESCE(leaf, ?) WHERE number IS NOT NULL", (_MAX_TREE,))
+            return
+        for row in self.readings("number IS NOT NULL"):
+            numbers = {"number": row.number, "leaf": row.leaf, "settlement": row.settlement}
+            self._set(self._db, row.seq, {**dict.fromkeys(numbers), "former": _compact({"cluster": former, **numbers})})
+        self._db.execute("UPDATE readings SET fate = 'stored', nonce = NULL, identity = NULL, command = NULL, "
+                         "detail = '', recovery = '', code = '', skewed = 0 WHERE fate IN ('stored', 'sent')")
+        for statement in ("DELETE FROM commands", "DELETE FROM lanes", "DELETE FROM facts WHERE name = 'cluster'"):
+            self._db.execute(statement)
 
     def recoveries(self) -> list[tuple[str, int]]:
         """The recoveries that led to the era in which the readings have their progress."""
@@ -1711,8 +1895,23 @@ class Outbox:
     def prune(self, before_ms: int) -> int:
         """Deletes finished readings that were measured before a time."""
         with self._transaction() as db:
-            return db.execute("DELETE FROM readings WHERE measured_at < ? AND "
-                              "(fate = 'refused' OR final AND fate IN ('closed', 'released'))", (before_ms,)).rowcount
+            return db.execute(f"DELETE FROM readings WHERE measured_at < ? AND ({self._former} IS NOT NULL OR "
+                              "fate = 'refused' OR final AND fate IN ('closed', 'released'))", (before_ms,)).rowcount
+
+    # Deprecated
+
+    def unsign(self, seq: int, **members: Any) -> None:
+        """Deprecated: use requeue."""
+        self.requeue(seq, **members)
+
+    def knows_lane(self, lane: str) -> bool:
+        """Deprecated: use has_lane."""
+        return self.has_lane(lane)
+
+    def belong(self, cluster: str, key: str) -> None:
+        """Deprecated: use bind. With the cluster that it has, an outbox of e62c18a4 stays ready for its migration."""
+        if not (self._is_e62c18a4() and self.fact("cluster") == cluster):
+            self.bind(cluster, key)
 
 
 # --------------------------------------------------------------------------
@@ -1720,8 +1919,8 @@ class Outbox:
 
 # Temporary refusals, for example a limit, a missing registration or a pause. The reading waits.
 _WAITS = {"LimitExceeded", "NotFound", "UnknownKey", "KeyRevoked", "Unauthorized", "Paused", "ProviderInactive",
-          "InvalidTransition", "InsufficientFunds", "WrongEra", "WrongCluster", "Expired"}
-_FOLLOWED = "fate IN ('accepted', 'settled') OR fate IN ('closed', 'released') AND NOT final"
+          "InvalidTransition", "InsufficientFunds", "WrongEra", "WrongCluster", "Expired", "NotActivated"}
+_FOLLOWED = "(fate IN ('accepted', 'settled') OR fate IN ('closed', 'released') AND NOT final) AND former IS NULL"
 LONGEST_METER_PAUSE_S = 60.0
 MAX_SKEWED = 5
 
@@ -1730,7 +1929,8 @@ class Gateway:
     """Connects the outbox of one key to the cluster."""
 
     def __init__(self, outbox: str, genesis: Genesis, key: Key, urls: Sequence[str] | None = None, *,
-                 clock: Clock | None = None, timeout: float = 10.0):
+                 clock: Clock | None = None, timeout: float = 10.0, era: str | None = None):
+        """era is deprecated and has no effect: the gateway follows the eras that the cluster proves."""
         self._lock = open(outbox + ".lock", "w")
         try:
             fcntl.flock(self._lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -1738,9 +1938,15 @@ class Gateway:
             self._lock.close()
             raise Error(f"another program already sends from {outbox}") from error
         self._key, self._genesis = key, genesis
-        self.outbox = Outbox(outbox, clock)
-        self.client = Client(genesis, key, urls, clock=self.outbox.clock, timeout=timeout)
-        self.outbox.bind(genesis.cluster, key.id)
+        with contextlib.ExitStack() as on_error:
+            on_error.enter_context(self._lock)
+            self.outbox = on_error.enter_context(contextlib.closing(Outbox(outbox, clock)))
+            self.client = Client(genesis, key, urls, clock=self.outbox.clock, timeout=timeout)
+            # With a genesis of e62c18a4 the gateway stores and follows, and its outbox stays ready for the new cluster.
+            if not genesis.is_e62c18a4 or self.outbox.fact("cluster") not in (None, genesis.cluster):
+                genesis.check_current()
+                self.outbox.bind(genesis.cluster, key.id)
+            on_error.pop_all()
         self.obstacle: Unavailable | None = None  # why the last send or follow has not reached the cluster
         self._resumed = False
         self._pauses: dict[str, tuple[float, float]] = {}  # meter: end (monotonic) and length of its pause
@@ -1761,8 +1967,9 @@ class Gateway:
 
         Open readings are safe: the next call sends them.
         """
+        self._genesis.check_current()
         ends, round_number, self.obstacle = time.monotonic() + timeout, 0, None
-        if len(self.client.recoveries) >= len(self.outbox.recoveries()):
+        if len(self._current.recoveries) >= len(self.outbox.recoveries()):
             self._enter_era(timeout)  # a genesis file with a new era can open readings again
         while self.outbox.count_open() and time.monotonic() < ends:
             retry_after, self.obstacle = 0.0, None
@@ -1798,17 +2005,17 @@ class Gateway:
             return self._next(timeout)  # the request may have led into a new era
         groups: dict[str, list[Reading]] = {}  # by market, or by meter if the reading was refused before
         for row in unsigned:
-            groups.setdefault("m/" + row.meter if row.code else row.market, []).append(row)
+            groups.setdefault("m/" + row.meter if row.code or self._current is not self.client else row.market, []).append(row)
         return ready + [self.outbox.sign(rows, self._envelope) for rows in groups.values()]
 
     def _enter_era(self, timeout: float) -> None:
         """Brings the outbox into the client's era. After a restart the client knows only its genesis, and catches up first."""
         era = len(self.outbox.recoveries())
-        if len(self.client.recoveries) < era:
+        if len(self._current.recoveries) < era:
             self.client.history(timeout)
-        if len(self.client.recoveries) < era:
+        if len(self._current.recoveries) < era:
             raise Unavailable(f"the outbox is in era {era}, and the nodes that answer are of an earlier one: give the new genesis file")
-        self.outbox.enter_era(self.client.recoveries)
+        self.outbox.enter_era(self._current.recoveries)
 
     def _is_signed(self, envelope: str) -> bool:
         """Whether a stored envelope is undamaged."""
@@ -1819,7 +2026,7 @@ class Gateway:
 
     def _envelope(self, rows: Sequence[Reading], nonce: int) -> Envelope:
         now, row = self.outbox.clock.now_ms(), rows[0]
-        header = {"cluster": self._genesis.cluster, "era": self.client.era, "lane": "m/" + row.meter, "nonce": nonce, "issued_at": now,
+        header = {"cluster": self._genesis.cluster, "era": self._current.era, "lane": "m/" + row.meter, "nonce": nonce, "issued_at": now,
                   "expires_at": now + READING_TTL_MS, "signer": self._key.id, "market": row.market}
         if len(rows) == 1:
             return Envelope.sign(READING_TYPE, reading_payload(
@@ -1838,15 +2045,15 @@ class Gateway:
         outcome = line.get("outcome")
         if outcome is None:
             refused = Refused.of_problem(line.get("problem") or {"code": "Unavailable"})
-            if refused.code in ("NonceReplay", "Expired", "WrongEra"):
-                # These bytes cannot take effect any more, but they may have before: read the outcome.
+            if refused.code in ("NonceReplay", "Expired", "WrongEra") or refused.code not in _CODES:
+                # These bytes may have taken effect before: read the outcome.
                 outcome = self.client.outcome(rows[0].command or "")
         if outcome is not None:
             if outcome["accepted"]:
                 self._record_accepted(rows, outcome)
                 return True
             refused = Refused.of_problem({**outcome, "logged": True})
-        if refused.code == "WrongEra" and "era" in refused.fields and self.client.follows(refused.fields["era"]):
+        if refused.code == "WrongEra" and "era" in refused.fields and self._current.follows(refused.fields["era"]):
             for row in rows:  # signed again, for the new era
                 self.outbox.requeue(row.seq)
             return True
@@ -1890,11 +2097,15 @@ class Gateway:
 
     def _accepted(self, row: Reading, number: str, outcome: Mapping[str, Any], identity: str | None = None) -> tuple[int, dict[str, Any]]:
         self._pauses.pop(row.meter, None)
-        return row.seq, {"fate": ACCEPTED, "number": number, "accepted_leaf": int(outcome["leaf"]), "identity": identity or row.identity,
-                         "command": None, "detail": "", "recovery": "", "code": ""}
+        return row.seq, {"fate": ACCEPTED, "number": number, "accepted_leaf": int(outcome.get("leaf", _MAX_TREE)),
+                         "identity": identity or row.identity, "command": None, "detail": "", "recovery": "", "code": ""}
 
     def _refused(self, row: Reading, refused: Refused, outcome: Mapping[str, Any] | None = None) -> bool:
         reason = {"code": refused.code, "detail": _cause_of(refused), "recovery": refused.recovery}
+        if refused.code not in _CODES:  # not final. Without an outcome the signed bytes can still take effect, and are sent again
+            self._pause(row.meter)
+            (self.outbox.update if outcome is None else self.outbox.requeue)(row.seq, **reason)
+            return False
         if refused.code in ("TimestampSkew", "Expired") and "now" in refused.fields:
             return self._skewed(row, refused, reason)
         if "last_nonce" in refused.fields:  # NonceReplay, or a nonce that is too high
@@ -1920,7 +2131,7 @@ class Gateway:
 
     def _skewed(self, row: Reading, refused: Refused, reason: Mapping[str, str]) -> bool:
         """Corrects the clock and signs again. If the time is wrong again, the clock of the meter is wrong."""
-        confirmed = self.client.confirms_time(int(refused.fields["now"]))
+        confirmed = self._current.confirms_time(int(refused.fields["now"]))
         self.outbox.requeue(row.seq, skewed=row.skewed + 1, **reason)
         if confirmed:
             self.outbox.correct_clock(int(refused.fields["now"]))
@@ -1939,7 +2150,9 @@ class Gateway:
         """The accepted reading of this meter and time, if its register is the same. Needed after the loss of the disk."""
         try:
             known = self.client.get(f"/v1/readings/{row.market}/{number}")
-        except Refused:
+        except Refused as refused:
+            if refused.code not in _CODES:
+                raise Unavailable(str(refused)) from refused
             return None
         same = (known.get("meter"), known.get("measured_at"), known.get("register")) == (row.meter, row.measured_at, row.register)
         return known if same else None
@@ -1957,21 +2170,21 @@ class Gateway:
 
     def _follow_in_era(self, ends: float) -> bool:
         """Returns False if a node of a new era answers: the number of a reading may belong to another one there."""
-        era, updates = self.client.era, []
+        era, updates = self._current.era, []
         try:
             for row in self.outbox.readings(_FOLLOWED):
                 if time.monotonic() > ends:
                     break
                 progress = self._read_progress(row, max(1.0, ends - time.monotonic()))
-                if self.client.era != era:
+                if self._current.era != era:
                     break
                 updates.append((row.seq, progress))
         except Refused:
-            if self.client.era == era:
+            if self._current.era == era:
                 raise
         finally:
             self.outbox.update_all(updates)
-        return self.client.era == era
+        return self._current.era == era
 
     def _read_progress(self, row: Reading, timeout: float) -> dict[str, Any]:
         known: dict[str, Any] = {}
@@ -1995,6 +2208,8 @@ class Gateway:
     def receipt(self, seq: int, timeout: float = 40.0) -> tuple[bytes, Receipt]:
         """Fetches the receipt of a closed reading and checks that it belongs to this reading."""
         row = self.outbox.reading(seq)
+        if row.former:
+            raise Error(f"reading {seq} is {_former_place(row.former)}, whose archive has its receipt: run tallyvault migrate --help")
         if row.leaf is None:
             raise Error(f"reading {seq} is {row.fate}: it has a receipt when it is closed or settled")
         file = self.client.get_bytes(f"/v1/receipts/{row.leaf}.tlog-proof", timeout, wait="final")
@@ -2008,10 +2223,13 @@ class Gateway:
 
         unknown lists unreleased settlements of the provider that include no reading of this outbox.
         """
+        return self._summary("position")
+
+    def _summary(self, route: str) -> dict[str, Any]:
         provider = self.client.get("/v1/keys", key=self._key.id)["keys"][0]["principal"]
         lines, query = [], {"limit": 1000}
         while True:
-            page = self.client.get(f"/v1/providers/{provider}/position", **query)
+            page = self.client.get(f"/v1/providers/{provider}/{route}", **query)
             lines += page["lines"]
             if not page.get("next"):
                 break
@@ -2022,6 +2240,23 @@ class Gateway:
             "provider": provider, "totals": page["totals"], "readings": len(paid), "net": str(sum(int(row.net or 0) for row in paid)),
             "unknown": [f"{line['market']}/{line['number']}" for line in lines if (line["market"], line["number"]) not in known],
         }
+
+    # Deprecated
+
+    def statement(self) -> dict[str, Any]:
+        """Deprecated: use position."""
+        return self._summary("statement")
+
+    @property
+    def _current(self) -> Any:
+        """The client, or the parts that a replacement for it lacks if that was written for e62c18a4."""
+        return self.client if hasattr(self.client, "recoveries") else _NO_ERAS
+
+
+def _former_place(former: Mapping[str, str | None]) -> str:
+    """The numbers of a reading in the cluster before a migration."""
+    numbers = ", ".join(f"{name} {former[name]}" for name in ("number", "settlement", "leaf") if former[name])
+    return f"{numbers} of the former cluster {former['cluster']}"
 
 
 def _settlement_detail(state: Mapping[str, Any]) -> str:
@@ -2055,8 +2290,8 @@ def _parser() -> argparse.ArgumentParser:
                                      epilog="Exit status: 0 done, 1 refused, 2 usage, 3 some readings are still open.")
     verbs = parser.add_subparsers(dest="verb", required=True, metavar="VERB")
 
-    def verb(name: str, help: str, *, outbox: bool = False, cluster: bool = False) -> argparse.ArgumentParser:
-        added = verbs.add_parser(name, help=help, description=help)
+    def verb(name: str, help: str, *, outbox: bool = False, cluster: bool = False, hidden: bool = False) -> argparse.ArgumentParser:
+        added = verbs.add_parser(name, description=help, **({} if hidden else {"help": help}))
         if outbox:
             added.add_argument("--outbox", default="outbox.db", metavar="FILE", help="the sqlite outbox (default: outbox.db)")
         if cluster:
@@ -2087,6 +2322,8 @@ def _parser() -> argparse.ArgumentParser:
     receipt.add_argument("--chain", metavar="FILE", help="name for the policy chain, which verify needs after a change of the committee")
     position = verb("position", "compare the provider's money with this outbox", outbox=True, cluster=True)
     position.add_argument("--json", action="store_true")
+    statement = verb("statement", "deprecated: use position", outbox=True, cluster=True, hidden=True)
+    statement.add_argument("--json", action="store_true")
     verify = verb("verify", "verify receipt files, without a network")
     verify.add_argument("--genesis", metavar="FILE")
     verify.add_argument("--genesis-hash", metavar="HEX", help="its SHA-256, if you got it from another source")
@@ -2184,10 +2421,11 @@ def _show(args: argparse.Namespace, clock: Clock) -> int:
         if args.json:
             members = dataclasses.asdict(row)
             members.update(final=bool(row.final), done=row.done)
-            print(_compact({name: value for name, value in members.items() if name not in ("command", "accepted_leaf", "correction", "skewed")}))
+            hidden = ("command", "accepted_leaf", "correction", "skewed", "envelope", *(() if row.former else ("former",)))
+            print(_compact({name: value for name, value in members.items() if name not in hidden}))
             continue
         fate = row.fate + (", final" if row.final else "")
-        words = [row.detail, row.recovery, f"net {row.net}" if row.net else ""]
+        words = [row.detail, row.recovery, f"net {row.net}" if row.net else "", f"({_former_place(row.former)})" if row.former else ""]
         number = f"number {row.number}" if row.number else ""
         print("  ".join([f"{row.seq:>6}", f"{row.meter:<20}", f"{row.register:>14}", _utc(row.measured_at), f"{fate:<16}",
                          f"{number:<14}", " ".join(filter(None, words))]).rstrip())
@@ -2226,7 +2464,7 @@ def _receipt(args: argparse.Namespace, clock: Clock) -> int:
 
 def _position(args: argparse.Namespace, clock: Clock) -> int:
     with _gateway(args, clock) as gateway:
-        summary = gateway.position()
+        summary = gateway.statement() if args.verb == "statement" else gateway.position()
     if args.json:
         print(_compact(summary))
         return 0
@@ -2249,7 +2487,7 @@ def _verify(args: argparse.Namespace, clock: Clock) -> int:
         chain = _CHAIN_HEADER
         if args.chain:
             with open(args.chain, "rb") as file:
-                chain = file.read()
+                chain = _chain_in(file.read())
         verifier = History(Genesis.load(args.genesis, args.genesis_hash), chain)
     refused = 0
     for name in args.files:
@@ -2262,9 +2500,20 @@ def _verify(args: argparse.Namespace, clock: Clock) -> int:
     return 1 if refused else 0
 
 
+def _chain_in(file: bytes) -> bytes:
+    """The policy chain in a file: the file itself, or the member chain of the JSON that /v1/policy returns."""
+    with contextlib.suppress(ValueError, KeyError, TypeError):
+        return _string(_json(file)["chain"]).encode()
+    return file
+
+
 def _print_receipt(name: str, receipt: Receipt) -> None:
+    try:
+        body = receipt.body
+    except ValueError as error:
+        raise EvidenceError(LEAF, str(error)) from error
     print(f"{name}: verified, leaf {receipt.index} of {receipt.checkpoint.size}, cosigned by {', '.join(receipt.cosigners)}")
-    if receipt.body is not None:
+    if body is not None:
         print("  " + receipt.leaf.decode())
 
 
@@ -2285,7 +2534,7 @@ def _log(text: str) -> None:
 
 
 _VERBS = {"add": _add, "send": _send, "follow": _follow, "run": _run, "show": _show, "retry": _retry, "prune": _prune,
-          "receipt": _receipt, "position": _position, "verify": _verify, "token": _token, "get": _get}
+          "receipt": _receipt, "position": _position, "statement": _position, "verify": _verify, "token": _token, "get": _get}
 
 
 def main(arguments: Sequence[str] | None = None, clock: Clock | None = None) -> int:
@@ -2304,6 +2553,62 @@ def main(arguments: Sequence[str] | None = None, clock: Clock | None = None) -> 
         return 1
     except KeyboardInterrupt:
         return 0
+
+
+# --------------------------------------------------------------------------
+# Deprecated: names and arguments of release e62c18a4. Its methods are at the ends of their classes, under the same mark.
+
+ERA_ZERO = FIRST_ERA
+
+# A client of e62c18a4 has one era, believes the time of one node, and gets one reading in each command.
+_NO_ERAS = types.SimpleNamespace(era=FIRST_ERA, recoveries=(), follows=lambda era: False, confirms_time=lambda stated_ms: True)
+
+
+def verifies(public: bytes, message: bytes, signature: bytes) -> bool:
+    """Deprecated: use is_valid_signature."""
+    return is_valid_signature(public, message, signature)
+
+
+def open_reading(text: bytes | str, keys: Mapping[str, bytes]) -> dict[str, Any]:
+    """Deprecated: use parse_reading, which also reads commands with many readings."""
+    if Envelope.parse(text).payload_type != READING_TYPE:
+        raise Refused("MalformedPayload", "not a command with one reading")
+    return parse_reading(text, keys)
+
+
+def _committee_policy(text: str) -> Policy:
+    """Policy.parse: the policy of a committee, in the one text that Policy.lines gives it, after any comments."""
+    file = PolicyFile(text)
+    policy = Policy(*next(iter(file.logs.items())), tuple(file.witnesses.values()), file.groups.get("committee", (0, []))[0])
+    if re.sub(r"\A(#.*\n)*", "", text) != "\n".join([*policy.lines(), ""]):
+        raise EvidenceError(POLICY, "not the policy of a committee alone: read it with PolicyFile")
+    try:
+        policy.check()
+    except ValueError as error:
+        raise EvidenceError(POLICY, str(error)) from error
+    return policy
+
+
+def _cites_one(receipt: Receipt) -> bool:
+    """Receipt.is_about: whether a receipt of readings has only one."""
+    body = receipt.body or {}
+    return body["kind"] == "reading" or body["readings"]["count"] == "1"
+
+
+def _verifier_of(judge: Callable[[bytes], tuple[Checkpoint, list[str]]]) -> Any:
+    """verify_proof with a function. History.verify stands for its History, which also knows the lost leaves."""
+    owner = getattr(judge, "__self__", None)
+    return owner if isinstance(owner, History) and judge == owner.verify else types.SimpleNamespace(verify=judge)
+
+
+def _with_command(db: sqlite3.Connection, members: Mapping[str, Any]) -> dict[str, Any]:
+    """Outbox.update with the member envelope: stores it as the command of the reading."""
+    others = dict(members)
+    text = others.pop("envelope")
+    command = text and Envelope.parse(text).identity
+    if command:
+        db.execute("INSERT OR IGNORE INTO commands VALUES (?, ?)", (command, text))
+    return {"command": command, **others}
 
 
 if __name__ == "__main__":
