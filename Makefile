@@ -28,6 +28,7 @@ ACTIONLINT    := bin/tools/actionlint@v1.7.12
 CYCLONEDX     := bin/tools/cyclonedx-gomod@v1.10.0
 GO_LICENSES   := bin/tools/go-licenses@v2.0.1
 NFPM          := bin/tools/nfpm@v2.48.0
+APIDIFF       := bin/tools/apidiff@v0.0.0-20261211212107-2c960c75c82f
 
 .PHONY: help
 help: ## show this list
@@ -117,8 +118,32 @@ gate-replay: ## run the gate's steps for changes to journals, receipts and their
 	@.ci/gate lint tests=./fsm/...,./cluster/journal/...,./cluster/audit/...,./deploy/examples/vectors fuzz=./fsm,./cluster/journal \
 		settlement-audit replay receipts
 
+# deploy/compat/doc.go describes the guards. They mostly wait for nodes, so more of them run than there are processors.
+COMPAT = go -C deploy/compat test -v -count 1 -parallel 4 -timeout 30m -apidiff '$(abspath $(APIDIFF))' $(if $(PREBUILT),-prebuilt '$(abspath $(PREBUILT))')
+GUARDS ?= .
+GIT    = git -c safe.directory='$(CURDIR)'
+
+.PHONY: compat
+compat: build $(APIDIFF) ## check that all that releases offered and stored still works, or only the tests GUARDS
+	$(COMPAT) -run '$(GUARDS)' -program '$(CURDIR)/bin/tallyvault' | grep -v '^=== \(RUN\|PAUSE\|CONT\)'
+
+.PHONY: compat-add
+compat-add: $(APIDIFF) ## add the commit or tag RELEASE to the guards of "make compat"; needs jq, curl and zstd
+	@[[ -n '$(RELEASE)' ]] || { echo "name the release: make compat-add RELEASE=COMMIT"; exit 1; }
+	commit=$$($(GIT) rev-parse --verify '$(RELEASE)^{commit}'); $(COMPAT) -run AddRelease -add "$${commit:0:8}"
+
+.PHONY: migration
+migration: build bin/tallyvault-e62c18a4 ## migrate a living cluster of e62c18a4, and kill the migration at each step
+	go test ./cmd/internal/migrate -run Living -count 1 -timeout 30m -program '$(CURDIR)/bin/tallyvault' -old-program '$(CURDIR)/bin/tallyvault-e62c18a4'
+
+# The program of a release, from the history.
+bin/tallyvault-%:
+	@$(GIT) cat-file -e '$*^{commit}' || { echo "this clone lacks the commit $*; git fetch --unshallow gets it"; exit 1; }
+	source=$$(mktemp -d); trap 'rm -rf "$$source"' EXIT; $(GIT) archive '$*' | tar -x -C "$$source"; \
+	CGO_ENABLED=0 go -C "$$source" build -o '$(CURDIR)/$@' ./cmd/tallyvault
+
 .PHONY: nightly
-nightly: sim sim-eras soak fuzz race-all release-check ## run for hours what rarely finds anything; needs root
+nightly: migration sim sim-eras soak fuzz race-all release-check ## run for hours what rarely finds anything; needs root
 
 .PHONY: lint
 lint: fmt workflows vet golangci tidy deadcode ## run all static checks
@@ -248,6 +273,8 @@ $(GO_LICENSES):
 	$(call install,github.com/google/go-licenses/v2)
 $(NFPM):
 	$(call install,github.com/goreleaser/nfpm/v2/cmd/nfpm)
+$(APIDIFF):
+	$(call install,golang.org/x/exp/cmd/apidiff)
 
 $(AXE_CORE):
 	npm install --prefix bin/axe --no-save --ignore-scripts --no-audit --no-fund --loglevel=error $(notdir $@)

@@ -19,6 +19,8 @@ jobs:
     timeout-minutes: 75
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the gateways and verifiers of releases are built from the history
       - uses: actions/setup-go@v5
         with:
           go-version-file: go.mod

@@ -15,6 +15,8 @@ jobs:
     timeout-minutes: 350
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the program of e62c18a4 is built from the history
       - uses: actions/setup-go@v5
         with:
           go-version-file: go.mod
