@@ -24,6 +24,8 @@ var layers = [][]layer{
 		{path: "oracle", what: "the rules of readings"},
 		{path: "treasury", what: "the rules of money"},
 	},
+	{{path: "fsm/strict", what: "the JSON of the replicated rules"}},
+	{{path: "internal/lenient", what: "the JSON reader of clients and verifiers"}},
 	{{path: "fsm/...", what: "formats and proofs of the state machine", siblings: true}},
 	{{path: "fsm", what: "the state machine"}},
 	{
@@ -68,7 +70,7 @@ func layerOf(pkg string) (height int, on layer, found bool) {
 
 // isPure reports whether a package is below cluster.
 func isPure(pkg string) bool {
-	for _, name := range []string{"internal/sorted", "oracle", "treasury", "fsm"} {
+	for _, name := range []string{"internal/sorted", "internal/lenient", "oracle", "treasury", "fsm"} {
 		if pkg == name || strings.HasPrefix(pkg, name+"/") {
 			return true
 		}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/tallyvault/tallyvault/fsm/strict"
+	"github.com/tallyvault/tallyvault/internal/lenient"
 )
 
 const chainHeader = "tallyvault-policy-chain v1"
@@ -198,12 +198,14 @@ func (s Step) verifyEffect(pending *PolicyReceipt, next Policy, transition Check
 	return verified.Index + 1, nil
 }
 
-var policyReceiptCodec = strict.Compile(PolicyReceipt{})
+// policyReceipts reads the policy receipts of all releases. A newer one may add members, and
+// e62c18a4 wrote no salt and no recovery keys. The hash in the receipt binds the whole policy.
+var policyReceipts = lenient.New(PolicyReceipt{}, "salt", "recovery_key")
 
 // readPolicyReceipt decodes a leaf that must be a policy receipt with the standing.
 func readPolicyReceipt(v Verified, standing string) (*PolicyReceipt, error) {
 	var r PolicyReceipt
-	if err := policyReceiptCodec.Decode(v.Leaf, &r); err != nil {
+	if _, err := policyReceipts.Decode(v.Leaf, &r); err != nil {
 		return nil, fmt.Errorf("leaf %d is not a policy receipt: %w", v.Index, err)
 	}
 	if r.Kind != KindPolicy || r.Standing != standing {

@@ -19,6 +19,7 @@ type life struct {
 	committees [3][]int
 	steps      []Step
 	sizes      [2]uint64 // from which on the second and the third committee count
+	added      string    // members at the end of further policy receipts, each after a comma
 }
 
 func newLife(t testing.TB) *life {
@@ -72,16 +73,33 @@ func (l *life) change(i int) (decided, effective PolicyReceipt) {
 func (l *life) prove(t testing.TB, i int, decided, effective PolicyReceipt, transition, later []int) Step {
 	t.Helper()
 	decided.Decided = uint64(len(l.leaves))
-	l.leaves = append(l.leaves, strict.Encode(decided), []byte("between"))
+	l.leaves = append(l.leaves, l.encode(decided), []byte("between"))
 	cp := l.checkpoint()
 	file := l.receipt(t, int(decided.Decided), transition...)
 	effective.Decided = decided.Decided
 	if effective.Transition == nil && effective.Standing == PolicyEffective {
 		effective.Transition = &Transition{Cut: uint64(i) + 4, Size: cp.Size, Root: cp.Root}
 	}
-	l.leaves = append(l.leaves, []byte("header"), strict.Encode(effective))
+	l.leaves = append(l.leaves, []byte("header"), l.encode(effective))
 	l.leaves = append(l.leaves, []byte("after"))
 	return Step{Decided: file, Effective: l.receipt(t, len(l.leaves)-2, later...)}
+}
+
+func (l *life) encode(r PolicyReceipt) []byte {
+	text := strict.Encode(r)
+	return append(text[:len(text)-1], l.added+"}"...)
+}
+
+func TestChainOfANewerRelease(t *testing.T) {
+	for added, valid := range map[string]bool{`,"note":{"by":["ann"]}`: true, `,"cosigners":1`: false} {
+		l := newLife(t)
+		l.added = added
+		decided, effective := l.change(0)
+		h, err := VerifyChain(l.policyOf(0), []Step{l.prove(t, 0, decided, effective, []int{0, 1, 3}, l.committees[1])})
+		if (err == nil) != valid || valid && h.Newest().Policy.Hash() != l.policyOf(1).Hash() {
+			t.Errorf("%s: %v", added, err)
+		}
+	}
 }
 
 func TestChain(t *testing.T) {

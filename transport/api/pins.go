@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/signature"
 	"github.com/tallyvault/tallyvault/fsm/strict"
+	"github.com/tallyvault/tallyvault/internal/lenient"
 )
 
 // PinsPayloadType is the payload type of a node's pins.
@@ -84,14 +85,16 @@ func (e *OtherClusterError) Error() string {
 	return fmt.Sprintf("pins are for cluster %x, not %x", e.Found, e.Wanted)
 }
 
+var pinsReader = lenient.New(Pins{})
+
 // VerifyPins checks that pins are signed by the key of the node that they name, are for
-// this cluster, and have not expired.
+// this cluster, and have not expired. It ignores members that a newer release has added.
 func VerifyPins(e envelope.Envelope, cluster [16]byte, keys NodeKeys, now time.Time) (Pins, error) {
 	var p Pins
 	if e.PayloadType != PinsPayloadType {
 		return p, fmt.Errorf("pins have payload type %q", e.PayloadType)
 	}
-	if err := strict.Decode(e.Payload, &p); err != nil {
+	if _, err := pinsReader.Decode(e.Payload, &p); err != nil {
 		return p, fmt.Errorf("reading pins: %w", err)
 	}
 	if p.Cluster != cluster {
