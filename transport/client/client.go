@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/cloudflare/circl/sign/ed25519"
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/e62c18a4"
 )
 
 const (
@@ -43,6 +45,11 @@ type Config struct {
 	// Stuck, if set, is called after each round in which no node could answer a read. Its error ends
 	// the read. If it returns true, the client accepts the last state that one node knows.
 	Stuck func(ctx context.Context) (stale bool, err error)
+
+	// OneRound has the effect of NoRetry.
+	//
+	// Deprecated: Use NoRetry.
+	OneRound bool
 }
 
 // Client sends commands to a cluster and reads from it. It is safe for concurrent use.
@@ -64,11 +71,25 @@ type Client struct {
 	stated map[string]time.Duration
 }
 
+// ParseGenesis is [genesis.Parse] for a file that a person has named. Its errors begin with the name.
+// For a genesis of release e62c18a4, whose cluster no client can use, the error names the next step.
+func ParseGenesis(name string, file []byte) (*genesis.Signed, error) {
+	g, err := genesis.Parse(file)
+	switch {
+	case err == nil:
+		return g, nil
+	case e62c18a4.IsGenesis(file):
+		return nil, &e62c18a4.DataError{Name: name}
+	}
+	return nil, fmt.Errorf("%s: %w", name, err)
+}
+
 // Dial makes a client. The client connects when it makes the first request.
 func Dial(c Config) (*Client, error) {
 	if len(c.URLs) == 0 {
 		return nil, errors.New("connecting to a cluster: no node URL given")
 	}
+	c.NoRetry = c.NoRetry || c.OneRound
 	if c.Timeout == 0 {
 		c.Timeout = defaultTimeout
 	}

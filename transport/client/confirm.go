@@ -21,6 +21,7 @@ var errOneNode = errors.New("only one node has stated which of the readings were
 // readings count when two nodes name the same ones; until then the error is ErrUnknown with errOneNode.
 // A caller that names one URL only trusts that node.
 func (c *Client) confirmRefusals(ctx context.Context, by attempt, lines [][]byte, ids []envelope.Identity, results []Result) {
+	defer doubtUnknownCodes(results)
 	if len(c.endpoints()) == 1 {
 		return
 	}

@@ -52,6 +52,9 @@
 // would sign a second payment. So the client sends each refused command to other nodes, too, until
 // two give the same code. If no two do, the refusal is Unconfirmed.
 //
+// A newer release may add codes. Unless the log has the refusal, such a code is Unconfirmed too,
+// and the error is [ErrUnknown].
+//
 // One signature can cover many readings. Such a command can be accepted although the cluster refused
 // some of the readings: [ReadingResults] returns the result of each. The client returns such an outcome
 // when two nodes name the same refused readings. Until then it sends the same bytes again.
@@ -60,7 +63,8 @@
 //
 // [Client.Follow] yields the events of the journal from any position on, and reports which part
 // is final. It continues through restarts of nodes and changes of the leader. A position is
-// the number of a journal leaf and means the same on every node.
+// the number of a journal leaf and means the same on every node. A newer release may add kinds of
+// events and members of receipts: skip unknown kinds, and decode receipts with [receipt.Parse].
 //
 // # New eras
 //

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -88,16 +89,35 @@ type Refused struct {
 	Logged   bool // the refusal is replicated and has consumed the nonce
 	// Unconfirmed means that no second node has refused the command with the same code. If the
 	// first node lies, the command may still take effect: send the same bytes again later.
+	// It is also set if the command was not logged and this program does not know the code.
 	Unconfirmed bool
 }
 
 // Error returns code, detail and next step. For an unconfirmed refusal, that step is never a new command.
 func (r *Refused) Error() string {
 	next := r.Recovery
-	if r.Unconfirmed {
+	switch {
+	case r.Is(ErrUnknown):
+		next = "This program does not know that code, so send the same bytes again and sign no other command."
+	case r.Unconfirmed:
 		next = "No second node confirms this, so send the same bytes again and sign no other command."
 	}
 	return fmt.Sprintf("%s: %s %s", r.Code, r.Detail, next)
+}
+
+// Is reports that an unconfirmed refusal with a code of a newer release is [ErrUnknown].
+func (r *Refused) Is(target error) bool {
+	return target == ErrUnknown && r.Unconfirmed && !fsm.Code(r.Code).Known()
+}
+
+// doubtUnknownCodes marks the refusals with a code of a newer release, unless the log has them.
+// Such a code may mean that the command is still on its way.
+func doubtUnknownCodes(results []Result) {
+	for _, result := range results {
+		if r, ok := errors.AsType[*Refused](result.Err); ok && result.Outcome.ID == "" && !fsm.Code(r.Code).Known() {
+			r.Unconfirmed = true
+		}
+	}
 }
 
 func refused(p *api.Problem) *Refused {

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -166,11 +167,34 @@ func (s *follower) query() string {
 	return query.Encode()
 }
 
+// parseEvent decodes an event. In one of an unknown kind, known names may have another form or
+// meaning. So it never counts as a checkpoint, and keeps only kind, leaf and receipt if the rest does not fit.
+func parseEvent(data []byte) (Event, error) {
+	var e Event
+	err := json.Unmarshal(data, &e)
+	if err == nil && e.Checkpoint == nil || isKnownEvent(e.Kind) {
+		return e, err
+	}
+	var head struct {
+		Kind    string          `json:"kind"`
+		Leaf    api.Uint64      `json:"leaf"`
+		Receipt json.RawMessage `json:"receipt"`
+	}
+	if failed := json.Unmarshal(data, &head); failed != nil || head.Kind == "" || isKnownEvent(head.Kind) {
+		return e, cmp.Or(err, failed)
+	}
+	return Event{Kind: head.Kind, Leaf: head.Leaf, Receipt: head.Receipt}, nil
+}
+
+func isKnownEvent(kind string) bool {
+	return kind == api.EventEnd || slices.Contains(api.EventKinds(), kind)
+}
+
 // deliver yields the event of a block, unless it repeats a checkpoint.
 func (s *follower) deliver(b block) error {
 	if b.data != "" {
-		var e Event
-		if err := json.Unmarshal([]byte(b.data), &e); err != nil {
+		e, err := parseEvent([]byte(b.data))
+		if err != nil {
 			return fmt.Errorf("reading an event: %w", err)
 		}
 		switch {

@@ -98,10 +98,11 @@ func (c *Client) openReceipt(ctx context.Context, leaf uint64) (file string, bod
 	if err != nil {
 		return "", nil, err
 	}
+	var content receipt.Content
 	if len(p.Leaf) > 0 && p.Leaf[0] == fsm.LeafReceipt {
-		_, body, err = fsm.ParseReceipt(p.Leaf)
+		content, err = receipt.Parse(p.Leaf)
 	}
-	return string(text), body, err
+	return string(text), content.Body, err
 }
 
 // walkWithdrawal adds the receipt of the request, and returns the settlements whose releases cover
@@ -175,11 +176,11 @@ func (c *Client) releases(ctx context.Context, provider string, from, to uint64,
 		if e.Receipt == nil {
 			continue
 		}
-		_, body, err := fsm.ParseReceipt(e.Receipt)
+		content, err := receipt.Parse(e.Receipt)
 		if err != nil {
 			return nil, false, fmt.Errorf("%w: leaf %d is no receipt", ErrFalseAnswer, e.Leaf)
 		}
-		paid := earningOf(body)
+		paid := earningOf(content.Body)
 		if paid.net.IsZero() {
 			continue
 		}

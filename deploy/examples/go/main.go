@@ -27,7 +27,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 	"github.com/tallyvault/tallyvault/transport/client/keytext"
@@ -77,9 +76,9 @@ func run(ctx context.Context, args []string, in io.Reader, out, stderr io.Writer
 	if err != nil {
 		return err
 	}
-	g, err := genesis.Parse(text)
+	g, err := client.ParseGenesis(s.genesis, text)
 	if err != nil {
-		return fmt.Errorf("%s: %w", s.genesis, err)
+		return err
 	}
 	key, err := keytext.ReadSigningKey(s.key)
 	if err != nil {

@@ -31,7 +31,7 @@
 // A refusal counts when two nodes confirm it, unless the client knows only one. SettlementConflict,
 // MalformedPayload and MeterMismatch are final, but a meter that is not registered yet waits for that.
 // After any other refusal the outbox waits, longer each time, and later measurements of the same meter
-// wait too.
+// wait too. That includes codes of a newer release.
 //
 // Nonces are on disk. If the disk is lost, or replaced by an old copy, the outbox reads the last
 // nonce of each lane from the cluster. If the gateway then stores its measurements again, the
@@ -60,6 +60,21 @@
 // A recovery can lose the end of the journal, even a final one. The outbox then takes back every stage that
 // rested on a lost leaf. It sends a measurement again if its acceptance is lost, and otherwise reads its later
 // stages again. So a gateway must keep its file: it may have the only copy of those measurements.
+//
+// # Other releases
+//
+// The file has a version. [Open] refuses a newer one and leaves it untouched. A file belongs to one
+// cluster and one key, with one exception: `tallyvault migrate` carries a cluster of release e62c18a4
+// into a new one, and Open migrates a file of that release to the cluster in its [Config]. That is one
+// transaction, which holds the whole file in memory, and it cannot be undone.
+//
+//   - A measurement that the old cluster accepted or refused keeps its stage and is never sent again.
+//     Its numbers move to [Status].Archived.
+//   - A stored measurement, or one without a known outcome, is signed for the new cluster. Each meter
+//     starts there from its last credited reading. So if the old cluster has paid for the measurement,
+//     the new one refuses it with SettlementConflict and the reason "closed".
+//   - A stored measurement with an invalid ClockSync or MeterStatus becomes refused. The next reading of
+//     its meter covers its units.
 //
 // # Limits
 //

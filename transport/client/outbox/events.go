@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/receipt"
 )
 
 // maxUnsavedLeaves is how far the position on disk may fall behind while no event concerns a
@@ -158,14 +159,14 @@ func applyEvent(t table, e api.Event, changed change) error {
 		return applyCheckpoint(t, uint64(e.Checkpoint.Size), changed)
 	case e.Outcome != nil:
 		return applyOutcome(t, *e.Outcome, changed)
-	case e.Receipt == nil:
-		return nil
+	case fsm.ReceiptKind(e.Receipt) == "":
+		return nil // no receipt, or one of a kind that a newer release has added
 	}
-	_, body, err := fsm.ParseReceipt(e.Receipt)
+	content, err := receipt.Parse(e.Receipt)
 	if err != nil {
 		return err
 	}
-	switch b := body.(type) {
+	switch b := content.Body.(type) {
 	case *fsm.ReadingReceipt:
 		r, err := t.byNumber(b.Market, b.Number)
 		if err != nil || r == nil {
@@ -180,8 +181,8 @@ func applyEvent(t table, e api.Event, changed change) error {
 	case *fsm.ReleaseReceipt:
 		return t.changeSettled(b.Market, b.Settlement, e, b.At, changed, func(r *record) { r.Stage = Paid })
 	case *fsm.DisputeReceipt:
-		if b.Status == fsm.DisputeAgreed {
-			return nil // the other party must agree too
+		if b.Status != fsm.DisputeOpen && b.Status != fsm.DisputeUpheld && b.Status != fsm.DisputeDismissed {
+			return nil // it neither begins nor ends the dispute
 		}
 		return t.changeSettled(b.Market, b.Settlement, e, b.At, changed, func(r *record) { r.applyDispute(b) })
 	}
@@ -259,8 +260,10 @@ func (r *record) applyDispute(b *fsm.DisputeReceipt) {
 		return
 	case b.Reason == oracle.WronglyExcluded:
 		r.Restored += b.Upheld
-	default:
+	case b.Reason == oracle.FalseReading, b.Reason == oracle.NotOwed:
 		r.Refunded += b.Upheld
+	case b.Upheld > 0:
+		r.Reason = fmt.Sprintf("a dispute with the unknown reason %q was upheld for %d units", b.Reason, b.Upheld)
 	}
 	r.Disputes--
 }

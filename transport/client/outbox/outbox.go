@@ -72,6 +72,11 @@ type Config struct {
 	// is on disk. Run calls it, one call at a time. The last calls before a crash may be missing.
 	OnChange func(Status)
 	Logger   *slog.Logger
+
+	// Changed receives every change of a stage, and of whether it is final.
+	//
+	// Deprecated: Use OnChange.
+	Changed func(Status)
 }
 
 // Outbox is an open outbox. It is safe for concurrent use.
@@ -90,7 +95,8 @@ type Outbox struct {
 	notifying sync.Mutex // held during calls of OnChange
 }
 
-// Open opens an outbox, or creates its file. Only one process may have it open.
+// Open opens an outbox, or creates its file. Only one process may have it open. It migrates a file of
+// release e62c18a4, and refuses one of a newer release without a change.
 func Open(c Config) (*Outbox, error) {
 	if c.Cluster == nil || c.Provider == "" || len(c.Signer.Key) == 0 {
 		return nil, errors.New("opening an outbox: cluster, signer and provider are required")
@@ -144,18 +150,32 @@ func syncDir(path string) error {
 
 func (o *Outbox) prepare() error {
 	owner := fmt.Sprintf("cluster %s, key %s", hex.EncodeToString(o.config.Signer.Cluster[:]), o.config.Signer.KeyID())
-	return o.db.Update(func(tx *bbolt.Tx) error {
+	var from string
+	err := o.db.Update(func(tx *bbolt.Tx) (err error) {
+		t := table{tx}
+		if err := t.checkVersion(); err != nil {
+			return err
+		}
+		older := t.isOlder()
 		for _, name := range buckets {
 			if _, err := tx.CreateBucketIfNotExists(name); err != nil {
 				return err
 			}
 		}
-		t := table{tx}
+		if older {
+			if from, err = t.migrate(owner); err != nil {
+				return err
+			}
+		}
 		if _, ok := t.position(); ok {
 			close(o.positioned)
 		}
-		return t.checkOwner(owner)
+		return errors.Join(t.checkOwner(owner), t.stamp())
 	})
+	if err == nil && from != "" {
+		o.config.Logger.Info("migrated an outbox of release e62c18a4; its open measurements go to the new cluster", "file", o.config.Path, "old_cluster", from)
+	}
+	return err
 }
 
 // Close closes the file. Run must have returned.
@@ -291,12 +311,16 @@ func (o *Outbox) Run(ctx context.Context) error {
 // update changes records in one transaction, and then calls OnChange for those whose stage
 // or disputes have changed.
 func (o *Outbox) update(fn func(t table, changed func(before, after *record) error) error) error {
-	var updated []Status
+	var updated, staged []Status
 	err := o.db.Update(func(tx *bbolt.Tx) error {
 		t := table{tx}
 		return fn(t, func(before, after *record) error {
-			if before.Stage != after.Stage || before.Final != after.Final || before.Disputes != after.Disputes {
+			moved := before.Stage != after.Stage || before.Final != after.Final
+			if moved || before.Disputes != after.Disputes {
 				updated = append(updated, after.Status)
+			}
+			if moved && o.config.Changed != nil {
+				staged = append(staged, after.Status)
 			}
 			return t.put(before, after)
 		})
@@ -308,6 +332,9 @@ func (o *Outbox) update(fn func(t table, changed func(before, after *record) err
 	defer o.notifying.Unlock()
 	for _, status := range updated {
 		o.config.OnChange(status)
+	}
+	for _, status := range staged {
+		o.config.Changed(status)
 	}
 	return nil
 }

@@ -195,8 +195,12 @@ func (t table) isRegistered(r *record) bool {
 	}
 	c := t.bucket(bucketRecords).Cursor()
 	c.Seek(r.key())
-	before, _ := c.Prev()
-	return before != nil && meterIn(before) == r.Meter
+	key, text := c.Prev()
+	if key == nil || meterIn(key) != r.Meter {
+		return false
+	}
+	before, err := decodeRecord(text)
+	return err == nil && !before.isArchived()
 }
 
 func readingsOf(records []*record) []command.Reading {

@@ -110,10 +110,25 @@ type Status struct {
 	Leaf uint64 `json:"leaf,omitempty"`
 	// At is the time of the change to the stage, by the cluster's clock.
 	At time.Time `json:"at"`
+	// Archived is set if the measurement ended in a cluster of release e62c18a4. Stage and Final are
+	// the last ones that the outbox received from it. ID, Number, Settlement and Leaf are then empty.
+	Archived Archived `json:"archived,omitzero"`
 }
 
+// Archived locates a measurement in the archive of the cluster that `tallyvault migrate` carried into
+// this one. Its numbers mean nothing in this cluster.
+type Archived struct {
+	Cluster    string `json:"cluster"` // the id of the old cluster
+	ID         string `json:"id,omitempty"`
+	Number     uint64 `json:"number,omitempty"`
+	Settlement uint64 `json:"settlement,omitempty"`
+	Leaf       uint64 `json:"leaf,omitempty"`
+}
+
+func (f Status) isArchived() bool { return f.Archived.Cluster != "" }
+
 // Done reports whether the status will never change again.
-func (f Status) Done() bool { return f.Stage.last() && f.Final && f.Disputes == 0 }
+func (f Status) Done() bool { return f.isArchived() || f.Stage.last() && f.Final && f.Disputes == 0 }
 
 // followsSettlement reports whether receipts of the settlement can still change the status.
 func (f Status) followsSettlement() bool { return f.Stage == Settled || f.Disputes > 0 }

@@ -28,6 +28,7 @@ var (
 	metaPosition = []byte("position") // the last leaf whose event was applied
 	metaCount    = []byte("count")    // of records
 	metaEras     = []byte("eras")     // the recoveries that position and leaves belong to, as JSON
+	metaFormat   = []byte("format")   // the version of the file, as JSON
 )
 
 // table reads and writes the file within one transaction.
@@ -95,6 +96,9 @@ func (t table) put(before, r *record) error {
 
 // link adds a record to the indexes.
 func (t table) link(key []byte, r *record) error {
+	if r.isArchived() {
+		return nil // no event of this cluster concerns it
+	}
 	var errs []error
 	if r.Stage.rank() == 0 {
 		errs = append(errs, t.bucket(bucketOpen).Put(key, nil))

@@ -25,14 +25,20 @@
 //   - [TrustGenesisHash] starts from the SHA-256 of the genesis, the file that founded
 //     the cluster. Get this hash from a source other than the file: read aloud, printed or
 //     published. Every later change of the committee must follow from the policy before it.
-//   - [TrustGenesis] does the same with a genesis file that the caller already trusts, and so does
-//     [TrustGenesisChain].
+//   - [TrustGenesis] does the same with a genesis file that the caller already trusts, and so do
+//     [TrustGenesisChain] and [TrustGenesisFile].
 //   - [TrustPolicy] takes a policy file as true. The person who supplied the file could have
 //     put other keys into it.
 //
 // A policy chain cannot prove that it is complete. If it ends before a change of the
 // committee, members that left by that change still count. So use a chain that is newer
 // than the receipts.
+//
+// # Other releases
+//
+// The proof covers the bytes of a leaf, whichever release wrote them. A receipt of a newer release
+// verifies, and [Proven].Unknown lists the kind, members and words that this program does not know.
+// Receipts of release e62c18a4 verify too. [TrustGenesisFile] and [TrustGenesisHash] read its genesis.
 //
 // # Outside witnesses
 //

@@ -16,7 +16,9 @@ type Verifier struct {
 	// History has the committee for every size of the journal. It is nil after TrustPolicy with a file that names
 	// no committee.
 	History *proof.History
-	Genesis *genesis.Signed // nil after TrustPolicy
+	Genesis *genesis.Signed // nil after TrustPolicy, and for a genesis of release e62c18a4
+	// Release is "e62c18a4" if the genesis is of that release, and otherwise "".
+	Release string
 	// Assumes lists the facts that the verifier takes on trust, as the rest of a sentence that
 	// begins with "This assumes".
 	Assumes string
@@ -69,14 +71,14 @@ func TrustGenesisHash(hash [32]byte, chain []byte) (*Verifier, error) {
 	if err := json.Unmarshal(chain, &c); err != nil {
 		return nil, wrong(fmt.Errorf("the policy chain is not JSON: %w", err))
 	}
-	g, err := genesis.Parse(c.Genesis)
+	g, err := readOrigin(c.Genesis)
 	if err != nil {
 		return nil, wrong(fmt.Errorf("the policy chain's genesis: %w", err))
 	}
-	if g.Hash != hash {
-		return nil, wrong(fmt.Errorf("the policy chain begins with genesis %x, not with %x", g.Hash, hash))
+	if g.hash != hash {
+		return nil, wrong(fmt.Errorf("the policy chain begins with genesis %x, not with %x", g.hash, hash))
 	}
-	v, err := trust(g, c)
+	v, err := g.trust(c)
 	if err != nil {
 		return nil, err
 	}
@@ -113,10 +115,11 @@ func trust(g *genesis.Signed, c api.PolicyChain) (*Verifier, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Verifier{
-		History: history, Genesis: g, unchecked: c.Witnesses != "",
-		Assumes: fmt.Sprintf("that %x is the hash of the true genesis (short hash %s), and that the chain leaves out no change of the committee that was in effect; all else follows from it", g.Hash, g.ShortHash()),
-	}, nil
+	return &Verifier{History: history, Genesis: g, unchecked: c.Witnesses != "", Assumes: assumesGenesis(g.Hash, g.ShortHash())}, nil
+}
+
+func assumesGenesis(hash [32]byte, short string) string {
+	return fmt.Sprintf("that %x is the hash of the true genesis (short hash %s), and that the chain leaves out no change of the committee that was in effect; all else follows from it", hash, short)
 }
 
 // wrong marks an error as one about the policy.

@@ -42,6 +42,9 @@ type Walked struct {
 	Withdrawal  *fsm.WithdrawalReceipt // its newest receipt in the walk; nil if there is none
 	Covered     fsm.Amount             // of the withdrawal, by what the settlements below paid before
 	Settlements []WalkedSettlement     // in the order of the file, which begins with the newest release
+	// Unknown are the receipts with parts that this program does not understand. The checks of the
+	// walk cover only their known parts.
+	Unknown []Proven
 }
 
 // WalkedSettlement is a settlement with the readings that it pays for.
@@ -93,6 +96,7 @@ func (v *Verifier) VerifyWalk(file []byte) (Walked, error) {
 		return Walked{}, err
 	}
 	l := links{releases: map[string]Proven{}, disputes: map[string][]Proven{}, readings: map[fsm.Identity]submitted{}}
+	var unknown []Proven
 	for i, text := range w.Receipts {
 		p, err := v.Verify([]byte(text))
 		if err == nil {
@@ -100,6 +104,9 @@ func (v *Verifier) VerifyWalk(file []byte) (Walked, error) {
 		}
 		if err != nil {
 			return Walked{}, fmt.Errorf("receipt %d of the walk: %w", i+1, err)
+		}
+		if len(p.Unknown) > 0 {
+			unknown = append(unknown, p)
 		}
 	}
 	commands, err := VerifyCommands(w.Commands)
@@ -114,7 +121,9 @@ func (v *Verifier) VerifyWalk(file []byte) (Walked, error) {
 			return Walked{}, fmt.Errorf("reading %d of the walk: %w", i+1, err)
 		}
 	}
-	return l.follow()
+	walked, err := l.follow()
+	walked.Unknown = unknown
+	return walked, err
 }
 
 func parseWalk(file []byte) (Walk, error) {
@@ -137,6 +146,12 @@ func parseWalk(file []byte) (Walk, error) {
 }
 
 func (l *links) addReceipt(p Proven) error {
+	if p.Release != "" {
+		return fmt.Errorf("it is of release %s, whose receipts do not list readings: verify it by itself, not in a walk", p.Release)
+	}
+	if p.Body == nil && len(p.Unknown) > 0 {
+		return nil // of an unknown kind; Walked lists it
+	}
 	switch b := p.Body.(type) {
 	case *fsm.SettlementReceipt:
 		for _, s := range l.settlements {
