@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/receipt"
 )
 
 // disputeSigned disputes all settlements with readings that a key signed, the largest first. Before,
@@ -187,9 +188,15 @@ func (t theft) settlements(ctx context.Context, node *client.Client) (found, lat
 		if e.Checkpoint != nil && uint64(e.Checkpoint.Size) >= size {
 			break
 		}
-		_, body, err := fsm.ParseReceipt(e.Receipt)
-		b, is := body.(*fsm.SettlementReceipt)
-		if err != nil || !is || b.At < t.since.UnixMilli() || seen[fsm.NumberKey(b.Market, b.Settlement)] {
+		if e.Kind != fsm.KindSettlement {
+			continue
+		}
+		content, err := receipt.Parse(e.Receipt)
+		if err != nil {
+			return nil, nil, fmt.Errorf("reading the settlement in leaf %d: %w", e.Leaf, err)
+		}
+		b, is := content.Body.(*fsm.SettlementReceipt)
+		if !is || b.At < t.since.UnixMilli() || seen[fsm.NumberKey(b.Market, b.Settlement)] {
 			continue
 		}
 		seen[fsm.NumberKey(b.Market, b.Settlement)] = true

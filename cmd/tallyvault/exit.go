@@ -101,7 +101,7 @@ func report(err error, stderr io.Writer) int {
 	text, next := words.Cause(err)
 	status := exitRefused
 	switch refused, ok := errors.AsType[*client.Refused](err); {
-	case ok:
+	case ok && !errors.Is(refused, client.ErrUnknown):
 		text, next = strings.TrimSuffix(words.Refusal(money, refused.Code, refused.Cause, refused.Recovery, refused.Fields), "\n"), ""
 	case errors.Is(err, client.ErrUnknown):
 		status = exitUnknown

@@ -16,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/smallfile"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/e62c18a4"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -166,6 +167,9 @@ func readGenesisFile(path string) (*genesis.Signed, error) {
 		return nil, fmt.Errorf("reading the genesis: %w", err)
 	}
 	g, err := genesis.Parse(data)
+	if err != nil && e62c18a4.IsGenesis(data) {
+		return nil, &olderGenesisError{path, data}
+	}
 	if err != nil {
 		return nil, fmt.Errorf("genesis %s: %w", path, smallfile.NameKind(err, data))
 	}

@@ -194,7 +194,8 @@ func genesisVerifyCommand() *cli.Command {
 		ArgsUsage: "FILE",
 		Description: `Shows the members, what any one or two of them can do, how many nodes must cosign, and
 a short hash to compare with the other operators. An invalid signature is an error. A
-missing one is listed, and is an error only with --complete.
+missing one is listed, and is an error only with --complete. A genesis of release e62c18a4
+must have all signatures.
 
    tallyvault genesis verify genesis.json
    tallyvault genesis verify --complete genesis.json`,
@@ -208,6 +209,9 @@ func genesisVerify(c *cli.Context) error {
 		return err
 	}
 	inForce, err := readGenesisFile(c.Args().First())
+	if older, ok := errors.AsType[*olderGenesisError](err); ok {
+		return verifyOlderGenesis(c, older.file)
+	}
 	if err != nil {
 		return err
 	}

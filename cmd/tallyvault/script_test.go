@@ -47,6 +47,7 @@ var scriptCommands = map[string]func(ts *testscript.TestScript, neg bool, args [
 	"findlines": findLines,
 	"summaries": summaries,
 	"vectors":   vectors,
+	"older":     older,
 	"follow":    follow,
 }
 

@@ -139,6 +139,8 @@ func reportSent(ctx context.Context, c *cli.Context, node *client.Client, e enve
 	s.ID = e.Identity().String()
 	status := exitStatus(exitDone)
 	switch refused, ok := errors.AsType[*client.Refused](err); {
+	case ok && errors.Is(refused, client.ErrUnknown):
+		s.Unknown, s.Error, status = true, "this program does not know the code of the refusal: "+refused.Code+": "+refused.Detail, exitUnknown
 	case ok && refused.Unconfirmed:
 		s.Unknown, s.Error, status = true, "one node refused it, and no other node confirms that: "+refused.Code+": "+refused.Detail, exitUnknown
 	case ok && !s.Logged:

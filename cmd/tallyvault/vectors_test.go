@@ -47,3 +47,11 @@ func vectors(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(err)
 	write("settlement.html", string(page))
 }
+
+// older: copies the stored files of release e62c18a4 into the directory old.
+func older(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 0 {
+		ts.Fatalf("usage: older")
+	}
+	ts.Check(os.CopyFS(ts.MkAbs("old"), os.DirFS(filepath.Join(repository, "internal/e62c18a4/testdata"))))
+}

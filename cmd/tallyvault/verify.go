@@ -1,10 +1,12 @@
 package main
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,6 +14,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/smallfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
@@ -54,6 +57,9 @@ committee. --witnesses demands such witnesses in addition to any of the three wa
 With --walk, the file is one that tallyvault receipt get --walk has saved. All its parts are
 verified and must belong together, from the money back to the readings and their votes.
 
+Receipts, the genesis and the policy chain of release e62c18a4 verify in the same ways. A receipt
+of a newer release verifies too, with a list of the parts that this program does not understand.
+
 If anything was changed, the error names the part that is wrong.`,
 		Flags: []cli.Flag{
 			genesisFlag("; add --policy-chain if nodes have joined or left"),
@@ -88,7 +94,11 @@ type verifiedReceipt struct {
 	Error     string   `json:"error,omitempty"`
 	Lost      string   `json:"lost,omitempty"`     // the day of the recovery in which it was lost
 	Unproven  bool     `json:"unproven,omitempty"` // it may have survived that recovery
-	words     string
+	// Release names an older release that wrote the leaf. Unknown lists what a newer one has added.
+	Release string            `json:"release,omitempty"`
+	Unknown []receipt.Unknown `json:"unknown,omitempty"`
+	Receipt json.RawMessage   `json:"receipt,omitempty"` // as the journal has it
+	words   string
 }
 
 func receiptVerify(c *cli.Context) error {
@@ -110,7 +120,7 @@ func receiptVerify(c *cli.Context) error {
 		return err
 	}
 	v := receiptReport{Rule: basis.Rule(), Assumes: basis.Assumes}
-	reader := words.Describer{Genesis: basis.Genesis, Now: time.Now()}
+	reader := words.Describer{Genesis: basis.Genesis, Release: basis.Release, Now: time.Now()}
 	for _, path := range files {
 		if err := c.Context.Err(); err != nil {
 			return err
@@ -176,18 +186,26 @@ func requireWitnesses(basis *receipt.Verifier, path string) error {
 // genesisBasis trusts the committee that the genesis names.
 func genesisBasis(c *cli.Context) (*receipt.Verifier, error) {
 	g, err := readGenesis(c)
-	if err != nil {
+	older, isOlder := errors.AsType[*olderGenesisError](err)
+	if err != nil && !isOlder {
 		return nil, err
 	}
+	chain := []byte(nil)
 	if c.IsSet("policy-chain") {
-		chain, err := readEvidence(c.String("policy-chain"))
-		if err != nil {
+		if chain, err = readEvidence(c.String("policy-chain")); err != nil {
 			return nil, err
 		}
-		return receipt.TrustGenesisChain(g, chain)
 	}
-	basis, err := receipt.TrustGenesis(g, "")
-	if err == nil {
+	var basis *receipt.Verifier
+	switch {
+	case isOlder:
+		basis, err = receipt.TrustGenesisFile(older.file, chain)
+	case c.IsSet("policy-chain"):
+		basis, err = receipt.TrustGenesisChain(g, chain)
+	default:
+		basis, err = receipt.TrustGenesis(g, "")
+	}
+	if err == nil && !c.IsSet("policy-chain") {
 		basis.Assumes = fmt.Sprintf("that %s is the true genesis, and that no node has joined or left since (otherwise add --policy-chain)", c.String("genesis"))
 	}
 	return basis, err
@@ -247,6 +265,10 @@ func verifyFile(basis *receipt.Verifier, path string, reader words.Describer) ve
 		}
 		if err == nil {
 			out.Kind, out.Leaf, out.Size, out.Cosigners = p.Kind, p.Leaf, p.Size, p.Cosigners
+			out.Release, out.Unknown = p.Release, p.Unknown
+			if p.Text[0] == fsm.LeafReceipt {
+				out.Receipt = p.Text
+			}
 			return out
 		}
 	}
@@ -280,7 +302,7 @@ func printReceiptReport(c *cli.Context, v receiptReport) error {
 		case r.Lost != "":
 			err = printf(c, "%s: LOST: leaf %d was final, cosigned by %s, and was lost in the recovery of %s. It does not count any more.\n",
 				r.File, r.Leaf, strings.Join(r.Cosigners, ", "), r.Lost)
-		case len(v.Receipts) <= fewReceipts:
+		case len(v.Receipts) <= fewReceipts || len(r.Unknown) > 0:
 			err = printf(c, "%s: verified, leaf %d of %d, cosigned by %s\n  %s\n", r.File, r.Leaf, r.Size, strings.Join(r.Cosigners, ", "),
 				strings.ReplaceAll(strings.TrimRight(r.words, "\n"), "\n", "\n  "))
 		}
@@ -294,6 +316,9 @@ func printReceiptReport(c *cli.Context, v receiptReport) error {
 	}
 	if err := printf(c, "%d verified, %d refused%s\n", v.Verified, v.Failed, lost); err != nil {
 		return err
+	}
+	if i := slices.IndexFunc(v.Receipts, func(r verifiedReceipt) bool { return r.Release != "" }); i >= 0 {
+		printMessage(c, "The journal was written by release %s.\n", v.Receipts[i].Release)
 	}
 	printMessage(c, "Rule: %s.\nThis assumes %s.\n", v.Rule, v.Assumes)
 	return nil

@@ -65,6 +65,8 @@ type walkReport struct {
 	Withdrawal  json.RawMessage    `json:"withdrawal,omitempty"`
 	Covered     string             `json:"covered,omitempty"`
 	Settlements []walkedSettlement `json:"settlements,omitempty"`
+	// Unknown has, by leaf, the parts of receipts that this program does not understand.
+	Unknown map[uint64][]receipt.Unknown `json:"unknown,omitempty"`
 }
 
 type walkedSettlement struct {
@@ -120,6 +122,10 @@ func reportOf(basis *receipt.Verifier, w receipt.Walked, wrong error) walkReport
 	}
 	if w.Withdrawal != nil {
 		out.Withdrawal, out.Covered = strict.Encode(*w.Withdrawal), w.Covered.String()
+	}
+	out.Unknown = map[uint64][]receipt.Unknown{}
+	for _, p := range w.Unknown {
+		out.Unknown[p.Leaf] = p.Unknown
 	}
 	for _, s := range w.Settlements {
 		shown := walkedSettlement{Leaf: s.Proven.Leaf, Receipt: s.Proven.Text, Release: s.Released.Text, Readings: []walkedReading{}}

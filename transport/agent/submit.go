@@ -186,6 +186,9 @@ func (w *marketVoter) refused(r *client.Refused) error {
 	if code == fsm.LimitExceeded && r.Fields["limit"] == "nonce_gap" {
 		code = fsm.NonceReplay
 	}
+	if !code.Known() {
+		return r // a code of a newer release: the votes may still be possible
+	}
 	switch code {
 	case fsm.NonceReplay:
 		w.nonce = 0 // another process uses the lane, or the agent's count is wrong

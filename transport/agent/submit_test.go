@@ -3,6 +3,7 @@ package agent
 import (
 	"crypto/x509"
 	"encoding/json"
+	"errors"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -109,5 +110,14 @@ func TestVotesOnTheOthersCount(t *testing.T) {
 				t.Errorf("%d votes count after %d requests, want %d after at most %d", len(*accepted), requests, test.accepted, test.most)
 			}
 		})
+	}
+}
+
+// The agent gives up no vote for a refusal that it does not know.
+func TestUnknownRefusalKeepsTheVotes(t *testing.T) {
+	for code, final := range map[string]bool{"Queued": false, string(fsm.NotFound): true} {
+		if err := voterWith(10).refused(&client.Refused{Code: code}); err == nil || errors.Is(err, errOutOfReach) != final {
+			t.Errorf("%s: %v", code, err)
+		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client/receipt"
 )
 
 //go:embed explorer.css
@@ -111,8 +112,8 @@ func (v *visit) knownOf(leaf string) (Known, error) {
 	if err != nil || len(r.Body) == 0 {
 		return Known{}, err
 	}
-	_, body, err := fsm.ParseReceipt(r.Body)
-	s, settled := body.(*fsm.SettlementReceipt)
+	content, err := receipt.Parse(r.Body)
+	s, settled := content.Body.(*fsm.SettlementReceipt)
 	if err != nil || !settled {
 		return Known{}, err
 	}

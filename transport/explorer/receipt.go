@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client/receipt"
 )
 
 type receiptView struct {
@@ -50,12 +51,12 @@ func receiptPage(v *visit) (any, error) {
 		out.Title = "Leaf " + leaf
 		return out, nil
 	}
-	_, body, err := fsm.ParseReceipt(out.Receipt.Body)
+	content, err := receipt.Parse(out.Receipt.Body)
 	if err != nil {
 		return nil, err
 	}
-	out.At = body.(interface{ Head() fsm.ReceiptHead }).Head().At
-	if s, settled := body.(*fsm.SettlementReceipt); settled {
+	out.At = content.Head.At
+	if s, settled := content.Body.(*fsm.SettlementReceipt); settled {
 		if out.names, err = v.namesOf(s.Meter); err != nil {
 			return nil, err
 		}
@@ -64,12 +65,18 @@ func receiptPage(v *visit) (any, error) {
 			return nil, err
 		}
 		out.Sum, out.Facts = out.settlement(s, unit)
-	} else {
-		out.Facts, out.Moved = out.facts(reflect.ValueOf(body).Elem())
+	} else if content.Body != nil {
+		out.Facts, out.Moved = out.facts(reflect.ValueOf(content.Body).Elem())
+	}
+	for _, u := range content.Unknown {
+		out.Facts = append(out.Facts, fact{Name: notUnderstood, Value: u.String()})
 	}
 	out.Text, err = indented(out.Receipt.Body)
 	return out, err
 }
+
+// notUnderstood labels the parts of a receipt that a newer release has added.
+const notUnderstood = "Not understood by this program"
 
 // namesOf returns the names of the provider and the payer of a meter, by id, if they have any.
 func (v *visit) namesOf(meter string) (map[string]string, error) {

@@ -4,8 +4,8 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client/receipt"
 )
 
 // result is an object that fits the words of a reader. A part of it is empty if the object has none.
@@ -48,12 +48,12 @@ func (r *result) describe(v *visit, f frame, object string) error {
 		if err != nil || found == nil || found.Happened == nil {
 			return err
 		}
-		_, body, err := fsm.ParseReceipt(found.Body)
+		content, err := receipt.Parse(found.Body)
 		if err != nil {
 			return err
 		}
 		r.Note, r.Name, r.Amount = r.Name, found.Happened.Headline, found.Happened.Amount
-		r.At = body.(interface{ Head() fsm.ReceiptHead }).Head().At
+		r.At = content.Head.At
 	default:
 		found, err := part[api.Explanation](v, "/v1/explain/"+url.PathEscape(object), stale())
 		if err != nil || found == nil {

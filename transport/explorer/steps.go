@@ -7,6 +7,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client/receipt"
 )
 
 // A step is one moment in the life of a payment.
@@ -39,28 +40,33 @@ func readStory(f frame, events []api.TreasuryEvent) (story, error) {
 	out := story{votes: map[string]ballot{}}
 	entry := uint64(0)
 	for _, e := range events {
-		_, body, err := fsm.ParseReceipt(e.Body)
+		content, err := receipt.Parse(e.Body)
 		if err != nil {
 			return out, fmt.Errorf("receipt in leaf %d: %w", uint64(e.Leaf), err)
 		}
 		var next step
-		var head fsm.ReceiptHead
-		switch r := body.(type) {
+		head := content.Head
+		switch r := content.Body.(type) {
 		case *fsm.DisbursementReceipt:
 			if verdict := factOf(r.Facts, "verdict"); verdict != "" {
 				out.votes[r.By] = ballot{r.At, verdict == fsm.VerdictApprove, []api.TreasuryEvent{e}}
 				continue
 			}
-			head, next = r.ReceiptHead, f.told(r)
+			next = f.told(r)
 			next.minor = r.Action == "timelock"
 		case *fsm.WithdrawalReceipt:
-			head, next = r.ReceiptHead, f.titled(r.StepText(), r.By)
+			next = f.titled(r.StepText(), r.By)
 			next.minor = r.Action == "withdraw"
 			if r.Reference != "" {
 				next.Lines = append(next.Lines, "Reference: "+r.Reference+".")
 			}
+		case nil:
+			next.Title = "A step of a newer release"
 		default:
 			return out, fmt.Errorf("the receipt in leaf %d is not a step of a payment: its kind is %s", uint64(e.Leaf), e.Kind)
+		}
+		for _, u := range content.Unknown {
+			next.Lines = append(next.Lines, notUnderstood+": "+u.String()+".")
 		}
 		next.At, next.Receipts = head.At, []api.TreasuryEvent{e}
 		if last := len(out.steps) - 1; last >= 0 && head.Entry == entry {

@@ -1,7 +1,6 @@
 package accounting
 
 import (
-	"encoding/json"
 	"fmt"
 	"maps"
 	"math/big"
@@ -13,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client/receipt"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -40,6 +40,8 @@ type Books struct {
 
 	references map[string]*Transfer // bank transfers by reference
 	names      map[string]string    // display names by account of the ledger
+
+	unknown string // describes the first receipt that this program does not fully understand
 }
 
 type transfer struct {
@@ -92,31 +94,38 @@ func New(e api.TreasuryExport, money phrase.Money, period Period) (*Books, error
 func (b *Books) Complete() bool { return b.moved.Cmp(b.total) >= 0 }
 
 // Add adds a receipt, in the order of the journal. It ignores receipts that moved no money, and
-// those that are newer than the export.
-func (b *Books) Add(leaf uint64, receipt []byte) error {
+// those that are newer than the export. It books the known parts of a receipt of a newer release.
+// If an unknown part has moved money, Finish finds the difference to the export.
+func (b *Books) Add(leaf uint64, text []byte) error {
 	if leaf >= uint64(b.export.Leaves) {
 		return nil
 	}
-	_, body, err := fsm.ParseReceipt(receipt)
+	content, err := receipt.Parse(text)
 	if err != nil {
 		return fmt.Errorf("receipt in leaf %d: %w", leaf, err)
 	}
+	if len(content.Unknown) > 0 && b.unknown == "" {
+		b.unknown = fmt.Sprintf("%v in the receipt in leaf %d", content.Unknown[0], leaf)
+	}
+	body := content.Body
 	b.transfers = b.transfers[:0]
 	if err := b.ledger.Record(body); err != nil {
-		return fmt.Errorf("receipt in leaf %d: %w", leaf, err)
+		return fmt.Errorf("receipt in leaf %d: %w: %s", leaf, err, b.nextStep())
 	}
-	var head struct {
-		At int64 `json:"at"`
-	}
-	if err := json.Unmarshal(receipt, &head); err != nil {
-		return fmt.Errorf("receipt in leaf %d: %w", leaf, err)
-	}
-	number, at := strconv.FormatUint(leaf, 10), timeOf(head.At)
+	number, at := strconv.FormatUint(leaf, 10), timeOf(content.Head.At)
 	b.note(number, at, body)
 	if len(b.transfers) > 0 {
 		b.post(transaction{receipt: number, at: at, about: b.describe(body), postings: b.postings(body)})
 	}
 	return nil
+}
+
+// nextStep returns the advice for books that do not add up.
+func (b *Books) nextStep() string {
+	if b.unknown != "" {
+		return "this program does not understand " + b.unknown + "; install the release that the nodes run"
+	}
+	return "run tallyvault audit, with the release that the nodes run"
 }
 
 // post adds a transaction to the balances, and to the list if it belongs to the period.
@@ -151,9 +160,9 @@ func add(balances map[string]*big.Int, p posting) {
 }
 
 // postings converts the transfers of a receipt, with one posting for each account.
-func (b *Books) postings(receipt any) []posting {
+func (b *Books) postings(body any) []posting {
 	destination := ""
-	if d, ok := receipt.(*fsm.DisbursementReceipt); ok {
+	if d, ok := body.(*fsm.DisbursementReceipt); ok {
 		destination = d.Destination
 	}
 	var list []posting
@@ -205,11 +214,11 @@ func (b *Books) Finish() error {
 	for _, a := range b.export.Accounts {
 		have := sumsOf(b.sums, a.Account)
 		if have.debits.String() != a.Debits || have.credits.String() != a.Credits {
-			return fmt.Errorf("account %s has debits of %v and credits of %v in the receipts, but %s and %s in the export: run tallyvault audit", a.Account, &have.debits, &have.credits, a.Debits, a.Credits)
+			return fmt.Errorf("account %s has debits of %v and credits of %v in the receipts, but %s and %s in the export: %s", a.Account, &have.debits, &have.credits, a.Debits, a.Credits, b.nextStep())
 		}
 	}
 	if len(b.sums) != len(b.export.Accounts) {
-		return fmt.Errorf("the receipts have %d accounts, but the export has %d: run tallyvault audit", len(b.sums), len(b.export.Accounts))
+		return fmt.Errorf("the receipts have %d accounts, but the export has %d: %s", len(b.sums), len(b.export.Accounts), b.nextStep())
 	}
 	maps.DeleteFunc(b.opening, func(_ string, balance *big.Int) bool { return balance.Sign() == 0 })
 	maps.DeleteFunc(b.closing, func(account string, balance *big.Int) bool {

@@ -145,3 +145,23 @@ func TestPageExplainsAccounts(t *testing.T) {
 		}
 	}
 }
+
+// Parts of receipts that a newer release has added count only if the export shows that they moved no money.
+func TestBooksOfANewerRelease(t *testing.T) {
+	first, second := deposited("2026-10-09", "treasury", "9", "1"), deposited("2026-10-09", "payer/city", "5", "2")
+	noted := []byte(strings.TrimSuffix(string(first), "}") + `,"memo":"x"}`)
+	gift := []byte(strings.Replace(string(second), "threshold", "gift", 1))
+	for want, receipts := range map[string][][]byte{
+		"": {noted, second, gift},
+		`does not understand kind = "gift" in the receipt in leaf 11`: {first, gift},
+		`does not understand memo = "x" in the receipt in leaf 10`:    {noted},
+	} {
+		b, err := New(exportOf(t, "2026-10-10", first, second), euros, Period{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := addAll(b, receipts...); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("error %v, want one with %q", err, want)
+		}
+	}
+}

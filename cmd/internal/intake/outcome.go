@@ -81,7 +81,7 @@ func (s *sender) recordOutcome(l *backlog, r Reading, e envelope.Envelope, got c
 		return s.advance(), nil
 	case !no && tooFast(got.Err):
 		return sendAgain, nil
-	case !no:
+	case !no, errors.Is(refused, client.ErrUnknown):
 		return unknownOutcome, fmt.Errorf("meter %s, %s: %w", l.meter, time.UnixMilli(r.MeasuredAt).UTC().Format(time.RFC3339), got.Err)
 	case alreadyAccepted(refused):
 		l.accepted = true

@@ -46,6 +46,7 @@ func TestRecordOutcome(t *testing.T) {
 		{name: "another provider's meter", got: refusal("MeterMismatch"), fate: finished, refused: 1, nonce: 7, stopped: true},
 		{name: "an unknown key", got: refusal("UnknownKey"), fate: finished, refused: 1, nonce: 7, stopped: true},
 		{name: "too fast", got: client.Result{Err: fmt.Errorf("%w: %w", client.ErrUnavailable, &api.Problem{Code: "RateLimited"})}, fate: sendAgain, nonce: 7},
+		{name: "a code of a newer release", got: client.Result{Err: &client.Refused{Code: "Queued", Unconfirmed: true}}, fate: unknownOutcome, nonce: 7, unknown: true},
 		{name: "unknown", got: client.Result{Err: fmt.Errorf("%w: reset", client.ErrUnknown)}, fate: unknownOutcome, nonce: 7, unknown: true},
 	} {
 		t.Run(c.name, func(t *testing.T) {

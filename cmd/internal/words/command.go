@@ -23,6 +23,8 @@ type Describer struct {
 	Money phrase.Money
 	// Now is the reference for expressions such as "in 3 days".
 	Now time.Time
+	// Release is "e62c18a4" if the leaves are of that release, and otherwise "".
+	Release string
 }
 
 // ErrNoWords means that this program has no description for a command.

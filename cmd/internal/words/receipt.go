@@ -8,6 +8,8 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/e62c18a4"
+	"github.com/tallyvault/tallyvault/transport/client/receipt"
 )
 
 // Leaf describes a journal leaf: a receipt, a command or the header of a log entry.
@@ -26,31 +28,67 @@ func (d Describer) Leaf(leaf []byte) (string, error) {
 		}
 		return "the file of a new era\n\n" + e.Summary(), nil
 	case leaf[0] == fsm.LeafCommand:
-		c, err := fsm.ParseFrame(leaf[1:])
-		if err != nil {
-			return "", fmt.Errorf("the leaf should be a command: %w", err)
-		}
-		text, err := d.Command(c.Envelope())
-		return "the signed command " + text, err
+		return d.commandLeaf(leaf[1:])
 	}
-	kind, body, err := fsm.ParseReceipt(leaf)
+	c, err := receipt.Parse(leaf)
 	if err != nil {
 		return "", fmt.Errorf("the leaf should be a receipt: %w", err)
 	}
-	said, head := d.states(body)
-	return fmt.Sprintf("%s receipt, from log entry %d at height %d, %s\n  %s\n",
-		kind, head.Entry, head.Height, Time(head.At), strings.Join(said, "\n  ")), nil
+	of := ""
+	if d.Release = c.Release; c.Release != "" {
+		of = " of release " + c.Release
+	}
+	said := append(d.states(c.Body), NotUnderstood(c.Unknown)...)
+	return fmt.Sprintf("%s receipt%s, from log entry %d at height %d, %s\n  %s\n",
+		c.Kind, of, c.Head.Entry, c.Head.Height, Time(c.Head.At), strings.Join(said, "\n  ")), nil
+}
+
+// NotUnderstood returns a line for each part of a receipt that a newer release has added.
+func NotUnderstood(list []receipt.Unknown) (lines []string) {
+	for _, u := range list {
+		lines = append(lines, "NOT UNDERSTOOD by this program: "+u.String())
+	}
+	if len(list) > 0 {
+		lines = append(lines, "Install a newer release to have that explained. It may concern money.")
+	}
+	return lines
+}
+
+// commandLeaf describes a logged command. It shows the payload of another release as it was signed,
+// since the words for today's rules may not be true of it.
+func (d Describer) commandLeaf(frame []byte) (string, error) {
+	if t := fsm.FrameType(frame); t != 0 && !slices.Contains(fsm.CommandNames(), t.String()) {
+		return fmt.Sprintf("a signed command of type %d, which this program does not know: install a newer release to have it explained\n", t), nil
+	}
+	c, err := fsm.ParseFrame(frame)
+	if err != nil {
+		return "", fmt.Errorf("the leaf should be a command: %w", err)
+	}
+	about := "of release " + d.Release
+	if d.Release == "" {
+		if text, err := d.Command(c.Envelope()); err == nil {
+			return "the signed command " + text, nil
+		}
+		about = "in a form that this program cannot explain"
+	}
+	text := fmt.Sprintf("the signed command %s, %s\n  %v\n", c.Name(), about, receipt.Unknown{Path: "payload", Value: string(c.Payload)})
+	for _, id := range c.KeyIDs {
+		text += fmt.Sprintf("  claims to be signed by key %s\n", id)
+	}
+	return text + fmt.Sprintf("  identity %s\n", c.Identity()), nil
 }
 
 // states describes the contents of a receipt. It has a case for every kind.
-func (d Describer) states(body any) ([]string, fsm.ReceiptHead) {
+func (d Describer) states(body any) []string {
 	switch b := body.(type) {
+	case nil:
+		return nil // of an unknown kind
 	case *fsm.SettlementReceipt:
-		return d.settlement(b), b.ReceiptHead
+		return d.settlement(b)
 	case *fsm.ReleaseReceipt:
-		return d.release(b), b.ReceiptHead
+		return d.release(b)
 	case *fsm.ReadingReceipt:
-		return reading(b), b.ReceiptHead
+		return reading(b)
 	case *fsm.ThresholdReceipt:
 		about := slices.Clone(b.Facts)
 		for i, f := range about {
@@ -59,37 +97,39 @@ func (d Describer) states(body any) ([]string, fsm.ReceiptHead) {
 		return []string{
 			fmt.Sprintf("%s was executed: %s.", b.Command, fsm.Facts(d.money(), about)),
 			fmt.Sprintf("Signed by %s. Identity %s.", strings.Join(names(b.Signers), ", "), b.Identity),
-		}, b.ReceiptHead
+		}
 	case *fsm.EvidenceReceipt:
 		return []string{
 			fmt.Sprintf("Oracle %s contradicted itself about reading %d of market %s: %+q, then %+q.", b.Oracle, b.Number, b.Market, b.First, b.Second),
-		}, b.ReceiptHead
+		}
 	case *fsm.CutReceipt:
-		return cut(b), b.ReceiptHead
+		return d.cut(b)
 	case *fsm.PolicyReceipt:
-		return policyChange(b), b.ReceiptHead
+		return policyChange(b)
 	case *fsm.RulesReceipt:
 		return []string{
 			fmt.Sprintf("From the next log entry on, the committee follows rules %d, which release %s introduced.", b.Rules, name(b.Release)),
 			fmt.Sprintf("%s of the committee stated that they know them.", phrase.Count(uint64(b.Nodes), "node")),
-		}, b.ReceiptHead
+		}
 	case *fsm.DisbursementReceipt:
-		return d.disbursementStep(b), b.ReceiptHead
+		return d.disbursementStep(b)
 	case *fsm.WithdrawalReceipt:
-		return d.withdrawalStep(b), b.ReceiptHead
+		return d.withdrawalStep(b)
 	case *fsm.DisputeReceipt:
-		return d.disputeStep(b), b.ReceiptHead
+		return d.disputeStep(b)
 	case *fsm.FineReceipt:
-		return d.fine(b), b.ReceiptHead
+		return d.fine(b)
 	case *fsm.PauseReceipt:
-		return []string{fmt.Sprintf("%s stopped all payments of scope %s: %s.", b.By, b.Scope, name(b.Reason))}, b.ReceiptHead
+		return []string{fmt.Sprintf("%s stopped all payments of scope %s: %s.", b.By, b.Scope, name(b.Reason))}
 	}
 	panic(fmt.Sprintf("words: no words for receipt %T", body))
 }
 
 func (d Describer) settlement(b *fsm.SettlementReceipt) []string {
-	where := "waiting for the payer's money"
+	where := "status " + name(b.Status)
 	switch b.Status {
+	case fsm.StatusReceivable:
+		where = "waiting for the payer's money"
 	case fsm.StatusHeld:
 		where = fmt.Sprintf("held until height %s", phrase.Number(b.ReleaseHeight))
 	case fsm.StatusRehearsal:
@@ -175,10 +215,14 @@ func reading(b *fsm.ReadingReceipt) []string {
 	}
 }
 
-func cut(b *fsm.CutReceipt) []string {
+func (d Describer) cut(b *fsm.CutReceipt) []string {
+	hash := "Keyed hash"
+	if d.Release == e62c18a4.Name {
+		hash = "Hash chain"
+	}
 	lines := []string{
 		fmt.Sprintf("Cut %d: the journal had %s leaves and the Merkle root %s.", b.Cut, phrase.Number(b.Size), b.Root),
-		fmt.Sprintf("Keyed hash of all outcomes: %x.", b.OutcomeChain),
+		fmt.Sprintf("%s of all outcomes: %x.", hash, b.OutcomeChain),
 	}
 	if b.Digest != nil {
 		lines = append(lines, fmt.Sprintf("Hash of the whole state at cut %d: %x.", b.Digest.Cut, b.Digest.Value))

@@ -40,6 +40,9 @@ func (d Describer) Walk(w receipt.Walked) string {
 			fmt.Fprintf(&b, "  %s\n", d.evidence(s, s.Readings.List[i], r))
 		}
 	}
+	for _, p := range w.Unknown {
+		fmt.Fprintf(&b, "\nOnly the known parts of the receipt in leaf %d were checked against the others.\n  %s\n", p.Leaf, strings.Join(NotUnderstood(p.Unknown), "\n  "))
+	}
 	return b.String()
 }
 
