@@ -14,7 +14,7 @@ const exceptionsPage = "docs/compatibility.md"
 // Everything that a release offered to programs is still there, apart from its listed exceptions.
 func TestOffers(t *testing.T) {
 	guard(t)
-	today, api := surface(t, root), exportAPI(t, root)
+	today, api := withHiddenAliases(surface(t, root)), exportAPI(t, root)
 	page, err := os.ReadFile(filepath.Join(root, exceptionsPage))
 	if err != nil {
 		t.Error(err)
