@@ -60,7 +60,7 @@ func metricSurface(page string) (all []string) {
 func pythonSurface(t *testing.T, dir string) []string {
 	t.Helper()
 	return lines(run(t, dir, "python3", "-B", "-W", "ignore", "-c", `
-import inspect, sys, tallyvault
+import inspect, sys, tallyvault, typing
 
 def foreign(value):
     origin = getattr(value, "__module__", None) if callable(value) else type(value).__module__
@@ -76,11 +76,12 @@ def show(name, value):
                 if member == "__init__" or not member.startswith("_"):
                     show(f"{name}.{member}", inspect.getattr_static(value, member, None))
     elif inspect.isfunction(value):
-        for i, p in enumerate(inspect.signature(value).parameters.values()):
-            if p.name not in ("self", "cls") and p.kind not in (p.VAR_POSITIONAL, p.VAR_KEYWORD):
-                print("python", name, "keyword" if p.kind == p.KEYWORD_ONLY else f"argument {i}", p.name)
-                if p.default is p.empty:
-                    print(f"required python {name}.{p.name}")
+        for form in (value, *typing.get_overloads(value)):
+            for i, p in enumerate(inspect.signature(form).parameters.values()):
+                if p.name not in ("self", "cls") and p.kind not in (p.VAR_POSITIONAL, p.VAR_KEYWORD):
+                    print("python", name, "keyword" if p.kind == p.KEYWORD_ONLY else f"argument {i}", p.name)
+                    if p.default is p.empty and form is value:
+                        print(f"required python {name}.{p.name}")
 
 for name in dir(tallyvault):
     if not name.startswith("_") and not foreign(getattr(tallyvault, name)):
