@@ -55,6 +55,7 @@ import contextlib
 import dataclasses
 import email.utils
 import fcntl
+import functools
 import hashlib
 import http.client
 import json
@@ -2609,6 +2610,22 @@ def _with_command(db: sqlite3.Connection, members: Mapping[str, Any]) -> dict[st
     if command:
         db.execute("INSERT OR IGNORE INTO commands VALUES (?, ?)", (command, text))
     return {"command": command, **others}
+
+
+def _with_old_order(init: Callable[..., None]) -> Callable[..., None]:
+    """Reading with 21 arguments: they are those of e62c18a4, which has envelope in place of command, and no accepted_leaf."""
+    names = [{"command": "envelope"}.get(field.name, field.name) for field in dataclasses.fields(Reading) if field.name != "accepted_leaf"]
+
+    @functools.wraps(init)
+    def either(self: Reading, *values: Any, **named: Any) -> None:
+        if len(values) + len(named) == 21:
+            values, named = (), dict(zip(names, values), **named)
+        init(self, *values, **named)
+
+    return either
+
+
+Reading.__init__ = _with_old_order(Reading.__init__)
 
 
 if __name__ == "__main__":

@@ -331,6 +331,13 @@ class Deprecated(WithGateway):
         outbox.update(seq, fate=tv.REFUSED, envelope=None)
         self.assertIsNone(outbox.reading(seq).envelope)
 
+    def test_the_arguments_of_a_reading(self) -> None:
+        first, last = (1, "energy", "roof-1", "5", 1000, "ntp", "ok", None, tv.SENT, 1, "id"), ("why", "do", "Paused", 0, "9", "4", "20")
+        for row in (tv.Reading(*first, "signed", "3", *last, 1), tv.Reading(*first, "signed", "3", *last, final=1)):
+            self.assertEqual(("signed", None, "3", "why", 1), (row.envelope, row.command, row.number, row.detail, row.final))
+        row = tv.Reading(*first, "command", "3", 7, *last, final=1)
+        self.assertEqual(("command", 7, "why", "20"), (row.command, row.accepted_leaf, row.detail, row.net))
+
     def test_a_replaced_client(self) -> None:
         gateway = self.gateway()
         gateway.client = mock.Mock(["post_batch", "last_nonces", "outcome", "get", "close"], wraps=self.cluster)
