@@ -105,7 +105,7 @@ func report(err error, stderr io.Writer) int {
 		text, next = strings.TrimSuffix(words.Refusal(money, refused.Code, refused.Cause, refused.Recovery, refused.Fields), "\n"), ""
 	case errors.Is(err, client.ErrUnknown):
 		status = exitUnknown
-	case needsRelease(err):
+	case needsRelease(command, err):
 		status = exitUsage // systemd must not start the same program again
 	case errors.Is(err, context.Canceled):
 		text, next = "interrupted", ""
@@ -123,10 +123,10 @@ func report(err error, stderr io.Writer) int {
 	return status
 }
 
-// needsRelease reports whether only another release of the program can continue.
-func needsRelease(err error) bool {
+// needsRelease reports whether a service can continue only with another release of the program.
+func needsRelease(command string, err error) bool {
 	_, is := errors.AsType[*fsm.UnknownRulesError](err)
-	return is || nodedir.OtherRelease(err)
+	return is || nodedir.OtherRelease(err) && (command == "tallyvault serve" || command == "tallyvault oracle agent")
 }
 
 // explain describes a mistake in the command line, with the help that explains the usage.

@@ -5,3 +5,11 @@ key: old/olga.key
 policy: oracle_policy.json
 decision-log: old/omar.decisions
 ops-addr: 127.0.0.1:9501
+
+# Settings of other commands of that release.
+asset: BLOCK
+lines: true
+new: node-d
+public-reads: false
+vs-etcd:
+  - http://127.0.0.1:2379
