@@ -14,6 +14,7 @@
 //     those in docs/compatibility.md. (offers_test.go)
 //   - TestStoredData opens each world with today's program, compares its facts, and goes on using
 //     it. (stored_test.go)
+//   - TestDataOfE62c18a4 checks the release whose nodes need a migration. (e62c18a4_test.go)
 //   - TestJournals applies each journal again, and compares root and digest. (journals_test.go)
 //   - TestReleasedClients runs the gateways and verifiers of each release against today's cluster.
 //     (clients_test.go)
