@@ -31,7 +31,7 @@ func (m *matching) explain(movement bankstatement.Movement, list []candidate) (r
 	}
 	if t := m.near(movement.Date, movement.Amount, (*Transfer).recorded); t != nil {
 		m.found[t] = true
-		return fmt.Sprintf("perhaps it is recorded: receipt %s of %s has the same amount for %s, with the reference %q", t.Receipt, day(t.At), t.Party, t.Reference), "tallyvault explain receipt/" + phrase.Quote(t.Receipt), t
+		return fmt.Sprintf("perhaps it is recorded: receipt %s of %s has the same amount for %s, with the reference %q", t.Receipt, day(t.At), t.Party, t.Reference), t.lookup(), t
 	}
 	if t := m.payoutLike(movement); t != nil {
 		if movement.Amount.Sign() < 0 {
@@ -46,7 +46,7 @@ func (m *matching) explain(movement bankstatement.Movement, list []candidate) (r
 		return "its reference and amount are recorded once, and the statement has them twice", "if it is another payment: " + m.deposit("ACCOUNT", movement, "REFERENCE"), nil
 	case len(list) > 0:
 		t := list[0].transfers[0]
-		return fmt.Sprintf("the books have another amount for %q, %s", t.Reference, m.money.Amount(list[0].sum.String())), "tallyvault explain receipt/" + phrase.Quote(t.Receipt), nil
+		return fmt.Sprintf("the books have another amount for %q, %s", t.Reference, m.money.Amount(list[0].sum.String())), t.lookup(), nil
 	case movement.Amount.Sign() < 0:
 		return "money went out, and no payout has its reference: a fee of the bank, or a payment past the ledger", "", nil
 	}

@@ -174,3 +174,30 @@ func TestOtherMonth(t *testing.T) {
 		t.Errorf("December's statement in November: %v", err)
 	}
 }
+
+// After a migration, the transfers of the old cluster stand for the deposits that carried the balances.
+func TestContinue(t *testing.T) {
+	receipts := [][]byte{deposited("2026-11-10", "payer/city", "6500", "migration 1f payer/city"), deposited("2026-11-12", "payer/city", "100", "bank 3")}
+	period, _ := Month("2026-11")
+	b, err := New(exportOf(t, "2026-12-24", receipts...), euros, period)
+	if err == nil {
+		err = addAll(b, receipts...)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	b.Continue([]Transfer{
+		{Reference: "bank 1", Party: "payer/city", Receipt: "7", Amount: "5000", At: period.From.AddDate(0, 0, -3)},
+		{Reference: "bank 2", Party: "payer/city", Receipt: "8", Amount: "2000", At: period.From.AddDate(0, 0, 1)},
+		{Reference: "wire 1", Party: "provider/sun", Receipt: "9", Amount: "-500", At: period.From.AddDate(0, 0, 2)},
+	}, "migration 1f ")
+	r := reconcile(t, b, "2026-11-01;bank 1;50,00", "2026-11-02;bank 2;20,00", "2026-11-03;wire 1;-5,00", "2026-11-12;bank 3;1,00", "2026-11-13;bank 2;21,00")
+	if r.Matched != 3 || len(r.Books) != 0 || r.InBooks != (Side{"5000", "6600"}) {
+		t.Errorf("%+v", r)
+	}
+	want := `5000 it was recorded on 2026-10-29, in another period
+2100 the books have another amount for "bank 2", 20.00 EUR -> tallyvault receipt get --archive MIGRATION 8`
+	if got := inShort(r.Statement); got != want {
+		t.Errorf("differences\n%s\nwant\n%s", got, want)
+	}
+}

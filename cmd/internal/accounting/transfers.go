@@ -11,6 +11,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -22,6 +23,8 @@ type Transfer struct {
 	Receipt   string    `json:"receipt"`
 	Amount    string    `json:"amount"` // minor units, below zero for a payout
 	At        time.Time `json:"at"`
+	// Archived is set if the receipt is in the journal of the cluster before a migration.
+	Archived bool `json:"archived,omitempty"`
 
 	payout  string // id of the withdrawal
 	account string // in the ledger
@@ -57,6 +60,41 @@ func (b *Books) keep(t *Transfer) {
 	b.references[t.payout+" "+bare(t.Reference)] = t
 }
 
+// Continue prepares the books of a migrated cluster for [Books.Reconcile]. The bank has never seen the deposits
+// that carried the balances, whose references have the prefix. So the transfers of the old cluster replace them.
+func (b *Books) Continue(old []Transfer, prefix string) {
+	book := func(t *Transfer, amount *big.Int) {
+		if t.At.Before(b.period.From) {
+			add(b.opening, posting{bank, amount})
+		}
+		if !b.period.ended(t.At) {
+			add(b.closing, posting{bank, amount})
+		}
+	}
+	for key, t := range b.references {
+		if t.State == cameIn && strings.HasPrefix(t.Reference, prefix) {
+			book(t, new(big.Int).Neg(t.minor))
+			delete(b.references, key)
+		}
+	}
+	for _, t := range old {
+		t.Archived, t.State, t.account = true, cameIn, t.Party
+		if t.minor, _ = new(big.Int).SetString(t.Amount, 10); t.minor.Sign() < 0 {
+			t.State = treasury.Paid.String()
+		}
+		book(&t, t.minor)
+		b.references["archived "+t.Receipt] = &t
+	}
+}
+
+// lookup returns the command that shows the receipt of a transfer.
+func (t *Transfer) lookup() string {
+	if t.Archived {
+		return "tallyvault receipt get --archive MIGRATION " + phrase.Quote(t.Receipt)
+	}
+	return "tallyvault explain receipt/" + phrase.Quote(t.Receipt)
+}
+
 // recorded reports whether the books of any period contain a transfer.
 func (t *Transfer) recorded() bool { return t.State == cameIn || t.State == treasury.Paid.String() }
 
@@ -70,7 +108,7 @@ func (b *Books) inOrder() []*Transfer {
 	return slices.SortedFunc(maps.Values(b.references), func(s, t *Transfer) int {
 		first, _ := strconv.ParseUint(s.Receipt, 10, 64)
 		second, _ := strconv.ParseUint(t.Receipt, 10, 64)
-		return cmp.Or(cmp.Compare(first, second), strings.Compare(s.Reference, t.Reference))
+		return cmp.Or(s.At.Compare(t.At), cmp.Compare(first, second), strings.Compare(s.Reference, t.Reference))
 	})
 }
 
