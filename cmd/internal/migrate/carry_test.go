@@ -1,0 +1,123 @@
+package migrate
+
+import (
+	"fmt"
+	"maps"
+	"strings"
+	"testing"
+	"time"
+)
+
+const (
+	inNew     = " --genesis migration/genesis.json"
+	newAdmins = inNew + " --key ann.key --key ben-2.key --yes --submit"
+)
+
+// storedBalances are those of the old cluster in TestLiving, and so in the stored directory.
+var storedBalances = map[string]string{
+	"external/BLOCK": "-105237", "payer/city": "98750", "provider/sunny": "1467", "provider/windy": "300", "treasury": "4720",
+}
+
+// The steps after "migrate read" need no old program.
+func TestStored(t *testing.T) {
+	if *program == "" {
+		t.Skip("the step compat of .ci/run runs this, with the program")
+	}
+	carry(unpack(t))
+}
+
+// carry founds the new cluster, fills it and uses it.
+func carry(s shell) {
+	create := "migrate genesis migration --old-node o1" + s.initNodes("a", "b", "c")
+	s.want(1, create, "needs a new proof of admin ben, key \\w+ and admin dora")
+	s.killed(0, "migrate prove migration --key ben-2.key")
+	s.run("migrate prove migration --key dora.key")
+	s.killed(0, create)
+	s.want(1, "migrate apply migration --key ann.key", "not signed by node")
+	for _, dir := range []string{"a", "b", "c"} {
+		s.run("genesis sign migration/genesis.json --yes --dir %s", dir)
+	}
+	signed := s.read("migration/genesis.json")
+	s.want(1, create+" --public-records", "exists, with other nodes, people or flags")
+	if s.want(0, create); s.read("migration/genesis.json") != signed {
+		s.Fatal("the signed genesis was replaced")
+	}
+	for _, dir := range []string{"a", "b", "c"} {
+		s.serve(dir, "--raft-timeout 3s"+inNew)
+	}
+	s.await("accounts --key ann.key"+inNew, "treasury")
+
+	apply := func(keys ...string) string {
+		return "migrate apply migration --yes --key " + strings.Join(keys, ".key --key ") + ".key"
+	}
+	s.want(1, "migrate apply migration --key ann.key", "To sign for the migration", "deposit: 98750 for payer/city", "not signed")
+	s.want(1, "migrate check migration --key ann.key", `in all +105,237 +0\s`, "provider sunny gives a proof")
+	s.want(1, "migrate check migration --key olga.key", "may not read all balances")
+	s.killed(1, apply("sunny", "gateway", "windy", "town", "otto"), "the admins copy migration/proofs/sunny-")
+
+	// No admin has another one's key. Each turn signs what the turn before made possible.
+	for _, admin := range []string{"ann", "dora", "ann", "dora", "ann", "dora"} {
+		s.killed(1, apply(admin), "not complete")
+	}
+	s.want(1, "migrate check migration --key cleo.key", `in all +105,237 +105,237\s`, "register 1,250.010 of meter roof-1: provider sunny runs", "and 61 more")
+	s.killed(1, apply("gateway"), "the oracles run migrate apply")
+	s.killed(1, apply("windy"), "the oracles run migrate apply")
+	s.killed(0, apply("olga"), "Your part is complete")
+	complete := fmt.Sprintf("%d of %[1]d meters(?s).*The migration is complete", fleet+4)
+	s.want(0, apply("ann", "ben-2")+" --wait", complete)
+
+	if got := s.balances("--key ann.key" + inNew); !maps.Equal(got, storedBalances) {
+		s.Fatalf("the new cluster has %v, want %v", got, storedBalances)
+	}
+	s.want(0, "market list --json --key ann.key"+inNew, `(?s)"water".*"olga",\s*"weight": ?"2".*"otto",\s*"weight": ?"1"`)
+	s.want(0, "treasury rules --json --key ann.key"+inNew, `"90000"`, `(?s)"builders".*"dora".*"otto"`)
+	s.want(1, "treasury withdraw --amount 1 --payee x --key gateway.key --yes"+inNew, "scope")
+	useArchive(s)
+	useReferences(s)
+
+	// 4 kWh from the old register on, at 25 each.
+	s.run("energy submit-reading --key gateway.key --meter roof-1 --register 1254.010" + inNew)
+	s.run("oracle attest --key olga.key --yes --market energy --from %d --to %[1]d"+inNew, fleet+4)
+	if got := s.balances("--key ann.key" + inNew)["payer/city"]; got != "98650" {
+		s.Errorf("the payer has %s after one more reading, want 98650", got)
+	}
+	s.want(0, "migrate check migration --key ann.key --old-node o1", complete, `payer/city +98,750 +98,750 +98,650`)
+}
+
+func useArchive(s shell) {
+	s.run("receipt get --archive migration --withdrawal wire~2 --out paid.tlog-proof")
+	s.want(0, "receipt verify paid.tlog-proof --genesis migration/archive/genesis.json --policy-chain migration/archive/policy-chain.json", "wire 2")
+	s.want(0, "receipt get --archive migration/archive --settlement 1", "cosigned by", "tlog-proof")
+	s.want(1, "receipt get --archive migration --settlement 99", "no such receipt")
+}
+
+func useReferences(s shell) {
+	const again = "deposit --account payer/city --amount 100000 --reference BANK~~1"
+	s.want(1, again+newAdmins, `"Bank 1" was recorded before the migration: 100000`)
+	s.write("elsewhere.json", s.read("migration/genesis.json"))
+	s.want(1, again+" --genesis elsewhere.json", "Copy used-references.json")
+	s.want(1, again+" --genesis elsewhere.json --used-references migration/used-references.json", "recorded before the migration")
+	s.run("deposit --account payer/city --amount 1 --reference bank~9 --out new.json" + inNew)
+	s.write("draft.json", strings.NewReplacer(`"account": ""`, `"account": "treasury"`, `"asset": ""`, `"asset": "BLOCK"`, `"amount": "0"`, `"amount": "1"`,
+		`"reference": ""`, `"reference": "bank 2"`).Replace(s.draft("deposit")))
+	s.want(1, "sign draft.json"+newAdmins, "recorded before the migration")
+
+	s.run("asset set --name Euro --symbol EUR --decimals 2" + newAdmins)
+	used, err := ReadReferences(s.path("migration/" + ReferencesName))
+	s.must(err)
+	day := time.UnixMilli(used.Transfers[0].At).UTC().Format(time.DateOnly)
+	s.write("bank.xml", `<Document xmlns="urn:iso:std:iso:20022:tech:xsd:camt.053.001.08"><BkToCstmrStmt><Stmt><Ntry><Amt Ccy="EUR">1000.00</Amt><CdtDbtInd>CRDT</CdtDbtInd>
+		<Sts><Cd>BOOK</Cd></Sts><BookgDt><Dt>`+day+`</Dt></BookgDt><AcctSvcrRef>bank 1</AcctSvcrRef><AddtlNtryInf>payer/city</AddtlNtryInf></Ntry></Stmt></BkToCstmrStmt></Document>`)
+	s.want(0, "deposit --camt bank.xml"+newAdmins, "recorded before, for payer/city")
+	s.write("bank.csv", strings.ReplaceAll("date,amount,text\n@,1000.00,bank 1\n@,50.00,bank 2\n@,-0.20,wire 2\n@,2.50,bank 3\n@,0.07,bank 4\n", "@", day))
+	if out := s.want(0, "treasury reconcile bank.csv --key ann.key"+inNew, "5 of 5 movements", "books end with 1,052.37 EUR"); strings.Contains(out, "Only in the books") {
+		s.Errorf("the opening deposits are differences:\n%s", out)
+	}
+}
+
+// draft returns the template of a command.
+func (s shell) draft(name string) string {
+	out, err := s.command(s.Context(), "command template "+name+inNew).Output()
+	s.must(err)
+	return string(out)
+}

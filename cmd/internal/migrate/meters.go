@@ -1,0 +1,141 @@
+package migrate
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"slices"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+)
+
+// metersPerCommand keeps a command within its size, whatever the length of the ids.
+const metersPerCommand = 128
+
+// meters compares the chosen old meters with those that the filter selects, and returns the unregistered ones.
+func (s *survey) meters(ctx context.Context, filter url.Values, chosen func(Meter) bool) (missing []Meter, err error) {
+	list, err := s.node.meters(ctx, filter)
+	if err != nil {
+		return nil, err
+	}
+	registered := map[string]api.Meter{}
+	for _, m := range list {
+		registered[m.Meter] = m
+	}
+	for _, old := range s.dir.State.Meters {
+		if !chosen(old) {
+			continue
+		}
+		s.Meters++
+		m, known := registered[old.Meter]
+		if !known {
+			missing = append(missing, old)
+		} else if err := s.meter(ctx, old, m); err != nil {
+			return nil, err
+		}
+	}
+	return missing, nil
+}
+
+func (s *survey) meter(ctx context.Context, old Meter, m api.Meter) error {
+	row := rowOf(m)
+	row.CountsFrom = old.CountsFrom
+	register := func(n uint64) string { return phrase.Decimal(n, old.Decimals) }
+	switch {
+	case row != old.MeterRow || m.Market != old.Market:
+		s.Problems = append(s.Problems, fmt.Sprintf("meter %s was registered by hand, with another market, party, capacity, interval or number of decimals than in the old cluster", m.Meter))
+	case !old.hasRegister() || m.Base != nil && uint64(m.Base.Register) == old.Register:
+		s.CarriedMeters++
+	case m.Base == nil:
+		next := "provider " + old.Provider + " runs migrate apply"
+		if m.Pending > 0 {
+			next = "the oracles run migrate apply"
+		}
+		s.baselines = append(s.baselines, old)
+		s.Waiting = append(s.Waiting, Item{"register", register(old.Register) + " of meter " + m.Meter, next})
+	default:
+		first, err := s.baseline(ctx, m.Meter)
+		if err != nil {
+			return err
+		}
+		if first == old.Register {
+			s.CarriedMeters++
+			break
+		}
+		s.Problems = append(s.Problems, fmt.Sprintf("meter %s began with the register %s, and was paid up to %s in the old cluster: another reading became its baseline. "+
+			"Settle the difference with a payment (runbooks/migrate.md)", m.Meter, register(first), register(old.Register)))
+	}
+	return nil
+}
+
+// baseline returns the first register of a meter that has counted since.
+func (s *survey) baseline(ctx context.Context, meter string) (uint64, error) {
+	for query := (url.Values{"limit": {"200"}}); ; {
+		var page api.MeterReadings
+		if err := s.node.get(ctx, "/v1/meters/"+url.PathEscape(meter)+"/readings", query, &page); err != nil {
+			return 0, err
+		}
+		for _, r := range page.Readings {
+			if r.Status == "baseline" && r.Register != nil {
+				return uint64(*r.Register), nil
+			}
+		}
+		if page.Next == "" {
+			return 0, fmt.Errorf("the node shows no baseline of meter %s: try another one with --api", meter)
+		}
+		query.Set("before", page.Next)
+	}
+}
+
+// register decides on the missing meters, in groups that depend only on the state and on the parties.
+// So all admins sign the same commands.
+func (s *survey) register(missing []Meter, ready bool) {
+	type parties struct{ market, provider, payer string }
+	var order []parties
+	groups := map[parties][]fsm.MeterRow{}
+	for _, m := range missing {
+		p := parties{m.Market, m.Provider, m.Payer}
+		if groups[p] == nil {
+			order = append(order, p)
+		}
+		groups[p] = append(groups[p], m.MeterRow)
+	}
+	for _, p := range order {
+		for rows := range slices.Chunk(groups[p], metersPerCommand) {
+			subject := fmt.Sprintf("%s of %s for %s in %s, from %s on", phrase.Count(uint64(len(rows)), "meter"), p.provider, p.payer, p.market, rows[0].Meter)
+			switch {
+			case s.awaits(genesis.RoleProvider, p.provider, "register_meters", subject) || s.awaits(genesis.RolePayer, p.payer, "register_meters", subject):
+			case !ready:
+				s.Waiting = append(s.Waiting, Item{"register_meters", subject, afterPeople})
+			default:
+				s.decide("register_meters", subject, func(h fsm.ThresholdHeader) any {
+					return fsm.RegisterMeters{ThresholdHeader: h, Market: p.market, Meters: rows}
+				})
+			}
+		}
+	}
+}
+
+// part surveys the meters of a provider, or those in the markets of an oracle.
+func (s *survey) part(ctx context.Context, who api.Reader) error {
+	for _, market := range s.dir.State.Markets {
+		filter := url.Values{"market": {market.Market}}
+		votes := slices.ContainsFunc(s.dir.State.Weights, func(w genesis.OracleWeight) bool { return w.Oracle == who.Principal && w.Market == market.Market })
+		if who.Role == genesis.RoleProvider {
+			filter.Set("provider", who.Principal)
+		} else if !votes {
+			continue
+		}
+		missing, err := s.meters(ctx, filter, func(m Meter) bool { return m.Market == market.Market && (votes || m.Provider == who.Principal) })
+		if err != nil {
+			return err
+		}
+		if len(missing) > 0 {
+			s.Waiting = append(s.Waiting, Item{"register_meters", phrase.Count(uint64(len(missing)), "meter") + " in " + market.Market, "the admins run migrate apply"})
+		}
+	}
+	return nil
+}

@@ -1,0 +1,280 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/cloudflare/circl/sign/ed25519"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
+)
+
+// maxPosted bounds the commands that wait for other admins. An inbox takes 100 of each admin, and 1 MiB.
+const maxPosted = 20
+
+// Run is the work of some keys in the new cluster.
+type Run struct {
+	// Confirm shows what the keys are about to sign. Its error ends the run.
+	Confirm func(lines []string) error
+
+	dir      *Dir
+	genesis  *genesis.Signed
+	signers  []*signer
+	deposits map[string]api.Deposit     // that were found, by reference
+	posted   map[envelope.Identity]bool // commands that the nodes have
+	sent     map[string]bool            // meters whose register was submitted since the last pause
+	voted    map[string]bool            // by oracle and identity of the reading; a late vote is in no tally
+}
+
+// A signer is a key at hand.
+type signer struct {
+	command.Signer
+	node reader
+	who  api.Reader // zero until the new cluster knows the key
+}
+
+// NewRun prepares the work of these keys. The caller must call Close.
+func (d *Dir) NewRun(g *genesis.Signed, access Access, keys []ed25519.PrivateKey) (*Run, error) {
+	r := &Run{dir: d, genesis: g, deposits: map[string]api.Deposit{}, posted: map[envelope.Identity]bool{}, sent: map[string]bool{}, voted: map[string]bool{}}
+	for _, key := range keys {
+		if slices.ContainsFunc(r.signers, func(s *signer) bool { return s.Key.Equal(key) }) {
+			continue
+		}
+		node, err := access.dial(g, key)
+		if err != nil {
+			return nil, err
+		}
+		r.signers = append(r.signers, &signer{Signer: command.Signer{Key: key, Cluster: g.Cluster, Era: g.Era()}, node: node})
+	}
+	return r, nil
+}
+
+// Close closes the connections.
+func (r *Run) Close() {
+	for _, s := range r.signers {
+		s.node.Close()
+	}
+}
+
+// Check compares the whole new cluster with the state. The first key must be an admin's or an auditor's.
+func (r *Run) Check(ctx context.Context) (Report, error) {
+	first := r.signers[0]
+	if err := first.node.get(ctx, "/v1/reader", nil, &first.who); err != nil {
+		return Report{}, err
+	}
+	if !first.who.Everything {
+		return Report{}, fmt.Errorf("%s %s may not read all balances: give the key of an admin or an auditor. tallyvault migrate apply shows your own part", first.who.Role, first.who.Principal)
+	}
+	s := r.newSurvey(first)
+	err := s.all(ctx)
+	return s.result(), err
+}
+
+// Apply signs what is due until nothing more is. With wait it goes on until its report is complete or has a
+// problem, and calls wait with each report before a pause.
+func (r *Run) Apply(ctx context.Context, wait func(Report)) (Report, error) {
+	for {
+		report, progress, err := r.round(ctx)
+		switch {
+		case err != nil || len(report.Problems) > 0 && !progress:
+			return report, err
+		case progress:
+			continue
+		case report.Complete || wait == nil || !slices.ContainsFunc(r.signers, func(s *signer) bool { return s.who.Role != "" }):
+			return report, nil
+		}
+		wait(report)
+		clear(r.sent)
+		if err := pause(ctx, 2*time.Second); err != nil {
+			return report, err
+		}
+	}
+}
+
+func (r *Run) newSurvey(s *signer) *survey {
+	return &survey{Run: r, node: s.node, Report: Report{Migration: r.dir.ID()}}
+}
+
+func (s *survey) result() Report {
+	r := s.Report
+	r.Complete = len(r.Waiting) == 0 && len(r.Problems) == 0
+	// Programs get empty lists, and no null.
+	r.Accounts, r.Waiting = append([]AccountReport{}, r.Accounts...), append([]Item{}, r.Waiting...)
+	r.Problems, r.Unproven, r.Notes = append([]string{}, r.Problems...), append([]string{}, r.Unproven...), append([]string{}, r.Notes...)
+	return r
+}
+
+// round lets each key sign once, and reports whether the cluster has accepted something. The report is from before.
+func (r *Run) round(ctx context.Context) (_ Report, progress bool, err error) {
+	unregistered, err := r.identify(ctx)
+	if err != nil {
+		return Report{}, false, err
+	}
+	total := r.newSurvey(r.signers[0])
+	total.Waiting = unregistered
+	if s := r.readerOfAll(); s != nil {
+		total = r.newSurvey(s)
+		if err := total.all(ctx); err != nil {
+			return Report{}, false, err
+		}
+	}
+	if progress, err = r.signDecisions(ctx, total); progress || err != nil {
+		return total.result(), progress, err
+	}
+	for _, s := range r.signers {
+		if s.who.Role != genesis.RoleProvider && s.who.Role != genesis.RoleOracle {
+			continue
+		}
+		part := r.newSurvey(s)
+		if err := part.part(ctx, s.who); err != nil {
+			return Report{}, false, err
+		}
+		if !total.Whole {
+			total.Meters, total.CarriedMeters = total.Meters+part.Meters, total.CarriedMeters+part.CarriedMeters
+			total.Waiting, total.Problems = append(total.Waiting, part.Waiting...), append(total.Problems, part.Problems...)
+		}
+		signed, err := total.signBaselines(ctx, s, part.baselines)
+		if err != nil {
+			return Report{}, false, err
+		}
+		progress = progress || signed
+	}
+	return total.result(), progress, nil
+}
+
+// readerOfAll returns a registered admin or auditor, or nil.
+func (r *Run) readerOfAll() *signer {
+	for _, s := range r.signers {
+		if s.who.Role == genesis.RoleAdmin || s.who.Role == genesis.RoleAuditor {
+			return s
+		}
+	}
+	return nil
+}
+
+// identify requests the owners of the keys. For those that the new cluster lacks, it writes a proof.
+func (r *Run) identify(ctx context.Context) (unregistered []Item, err error) {
+	for _, s := range r.signers {
+		if s.who.Role != "" {
+			continue
+		}
+		if known, err := r.isKnown(ctx, s); err != nil {
+			return nil, err
+		} else if known {
+			continue
+		}
+		path, err := r.dir.Prove(s.Key, r.genesis.Cluster)
+		if err != nil {
+			return nil, fmt.Errorf("the new cluster does not accept the key %s: %w", s.KeyID(), err)
+		}
+		k, _ := r.dir.keyOf(s.Key)
+		unregistered = append(unregistered, Item{"key", k.String(), "the admins copy " + path + " into their directory " + ProofsName + ", and run migrate apply"})
+	}
+	return unregistered, nil
+}
+
+// isKnown reports whether the new cluster accepts a key, and then sets its owner.
+func (r *Run) isKnown(ctx context.Context, s *signer) (bool, error) {
+	if admin := r.readerOfAll(); admin != nil { // nodes count the request of an unknown key as a violation
+		var found api.Keys
+		if err := admin.node.get(ctx, "/v1/keys", url.Values{"key": {s.KeyID().String()}}, &found); err != nil || len(found.Keys) == 0 {
+			return false, err
+		}
+	}
+	err := s.node.get(ctx, "/v1/reader", nil, &s.who)
+	if refused, ok := errors.AsType[*client.Refused](err); ok && refused.Fields["token"] != "" {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// signDecisions signs the missing threshold commands with the admins' keys, and gives them to the nodes.
+func (r *Run) signDecisions(ctx context.Context, s *survey) (progress bool, err error) {
+	var admins []ed25519.PrivateKey
+	var node reader
+	people := map[string]bool{}
+	for _, a := range r.signers {
+		if k := s.keys[a.KeyID().String()]; k.Live && slices.Contains(k.Scopes, "threshold") && !people[k.Principal] {
+			admins, node, people[k.Principal] = append(admins, a.Key), a.node, true
+		}
+	}
+	if len(admins) == 0 {
+		return false, nil
+	}
+	decisions := s.decisions
+	if len(admins) < int(r.genesis.AdminThreshold) {
+		decisions = decisions[:min(len(decisions), maxPosted)]
+	}
+	var commands []envelope.Envelope
+	var lines []string
+	for _, d := range decisions {
+		e := command.Unsigned(d.name, d.payload(r.header(d, node.Now())))
+		if !r.posted[e.Identity()] {
+			commands, lines = append(commands, e), append(lines, d.name+": "+d.subject)
+		}
+	}
+	if len(commands) == 0 {
+		return false, nil
+	}
+	if err := r.Confirm(lines); err != nil {
+		return false, err
+	}
+	for i, e := range commands {
+		submitted, err := r.post(ctx, node, e, admins)
+		if err := s.noteRefusal(lines[i], err); err != nil {
+			return false, err
+		}
+		progress = progress || submitted
+	}
+	return progress, nil
+}
+
+// header returns the same header for every admin, so that the nodes join their signatures. It changes every
+// 15 days, and is valid for 30.
+func (r *Run) header(d decision, now time.Time) fsm.ThresholdHeader {
+	const period = fsm.MaxThresholdTTLMs / 2
+	created := r.genesis.Founding().CreatedAt
+	issued := created + max(0, now.UnixMilli()-created)/period*period
+	salt := sha256.Sum256([]byte(r.dir.ID() + d.name))
+	return fsm.ThresholdHeader{Cluster: r.genesis.Cluster, Era: r.genesis.Era(), Salt: [16]byte(salt[:16]), IssuedAt: issued, ExpiresAt: issued + 2*period}
+}
+
+func (r *Run) post(ctx context.Context, node reader, e envelope.Envelope, admins []ed25519.PrivateKey) (accepted bool, err error) {
+	if e, err = command.Sign(e, admins...); err != nil {
+		return false, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, node.timeout)
+	defer cancel()
+	posted, err := node.Post(ctx, e)
+	err = cmp.Or(err, posted.Err)
+	r.posted[e.Identity()] = err == nil
+	return err == nil && posted.Submitted, err
+}
+
+// noteRefusal makes a refusal a problem in the report, so that the other commands go on. It returns other errors.
+func (s *survey) noteRefusal(subject string, err error) error {
+	refused, ok := errors.AsType[*client.Refused](err)
+	if ok {
+		s.Problems = append(s.Problems, fmt.Sprintf("%s was refused (%s): %s %s", subject, refused.Code, refused.Cause, refused.Recovery))
+	} else if err != nil {
+		return fmt.Errorf("%s: %w; it is safe to run this again", subject, err)
+	}
+	return nil
+}
+
+// describe names a reading of a baseline.
+func describe(m Meter) string {
+	return "register " + phrase.Decimal(m.Register, m.Decimals) + " of meter " + m.Meter
+}
