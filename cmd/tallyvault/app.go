@@ -50,7 +50,7 @@ Exit status: 0 success, 1 refused or failed, 2 wrong usage, 3 outcome unknown.`,
 			meterCommand(), readingCommand(), marketCommand(), governorCommand(), settleCommand(), assetCommand(), depositCommand(), treasuryCommand(), govCommand(),
 			commandCommand(), signCommand(), submitCommand(),
 			statusCommand(), readinessCommand(), openCommand(), watchCommand(), explainCommand(), statementCommand(), accountsCommand(), settlementsCommand(), disputeCommand(), tokenCommand(),
-			receiptCommand(), evidenceCommand(), policyCommand(), witnessCommand(), mirrorCommand(), auditCommand(), backupCommand(), recoverCommand(), rulesCommand(),
+			receiptCommand(), evidenceCommand(), policyCommand(), witnessCommand(), mirrorCommand(), auditCommand(), backupCommand(), recoverCommand(), rulesCommand(), migrateCommand(),
 			demoCommand(), benchCommand(), versionCommand(), helpCommand(), completionCommand(), completeCommand(), manCommand(),
 		},
 	}

@@ -29,6 +29,7 @@ the reason, and exit status 1. To look first, use --check.
 			amountToType("amount", "money received"),
 			&cli.StringFlag{Name: "reference", Usage: "`TEXT` that identifies the payment"},
 			&cli.StringFlag{Name: "camt", Usage: "`FILE` of the bank (camt.053 or camt.054) with the payments"},
+			usedReferencesFlag(),
 		),
 		Action: deposit,
 	}
@@ -53,6 +54,9 @@ func deposit(c *cli.Context) error {
 	}
 	amount, err := typedAmount(c, "amount")
 	if err != nil {
+		return err
+	}
+	if err := checkUnusedReference(c, c.String("reference")); err != nil {
 		return err
 	}
 	if err := warnOfSameDeposit(c, c.String("account"), c.String("reference"), amount); err != nil {

@@ -54,7 +54,7 @@ func knownDeposits(ctx context.Context, c *cli.Context, nodes inboxes) (known pa
 	known.Since = func(account string, day time.Time) ([]payouts.Deposit, error) {
 		return depositsSince(ctx, nodes.Client, account, day)
 	}
-	return known, nil
+	return withUsedReferences(c, known)
 }
 
 // depositsSince returns the deposits into the account of a payer or provider since a day. A statement can

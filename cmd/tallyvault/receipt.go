@@ -40,7 +40,11 @@ verifies it. Your key must be allowed to read it; you can pass the file on to an
 a withdrawal was paid from, their settlements, the signed readings and the oracles that
 accepted them. tallyvault receipt verify --walk checks it offline.
 
-   tallyvault receipt get --withdrawal 9c56ab12 --walk --key pv-1.key --out payout.json`,
+   tallyvault receipt get --withdrawal 9c56ab12 --walk --key pv-1.key --out payout.json
+
+--archive takes the receipt from the journal of a cluster that was migrated, without any node.
+
+   tallyvault receipt get --archive migration --settlement 12 --out r.tlog-proof`,
 		Flags: append([]cli.Flag{
 			&cli.Uint64Flag{Name: "reading", Usage: "`NUMBER` of a reading, instead of a leaf"},
 			&cli.Uint64Flag{Name: "settlement", Usage: "`NUMBER` of a settlement, instead of a leaf"},
@@ -48,6 +52,7 @@ accepted them. tallyvault receipt verify --walk checks it offline.
 			&cli.StringFlag{Name: "withdrawal", Usage: "`ID` of a withdrawal, its first digits or the reference of its bank transfer, instead of a leaf"},
 			&cli.BoolFlag{Name: "walk", Usage: "save the evidence back to the readings"},
 			&cli.BoolFlag{Name: "whole", Usage: "with --walk: add signed commands that also show readings of other meters"},
+			&cli.StringFlag{Name: "archive", Usage: "`DIR` of a migration, or of a stopped node of release e62c18a4"},
 			marketFlag(), outFlag("the receipt"), readerKeyFlag(),
 		}, clusterFlags()...),
 		Action: receiptGet,
@@ -66,6 +71,9 @@ func receiptGet(c *cli.Context) error {
 	}
 	if ways != 1 {
 		return usage("give either a leaf, --reading, --settlement, --dispute or --withdrawal")
+	}
+	if c.IsSet("archive") {
+		return getArchived(c)
 	}
 	ctx, node, done, err := connect(c)
 	if err != nil {
@@ -152,6 +160,10 @@ func leafOf(ctx context.Context, c *cli.Context, node *client.Client) (uint64, e
 		}
 		return uint64(e.Receipt.Leaf), nil
 	}
+	return typedLeaf(c)
+}
+
+func typedLeaf(c *cli.Context) (uint64, error) {
 	leaf, err := strconv.ParseUint(c.Args().First(), 10, 64)
 	if err != nil {
 		return 0, usage("%q is not a leaf number", c.Args().First())

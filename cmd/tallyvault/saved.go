@@ -19,12 +19,16 @@ var savedFlags = []string{"genesis", "key", "api", "holder", "iban", "bic"}
 // explicitOnly lists commands that do not take some of these flags from the saved
 // values. A saved value would do harm there.
 var explicitOnly = map[string][]string{
-	"tallyvault serve":        {"genesis"},        // a node belongs to the genesis in its directory
-	"tallyvault node doctor":  {"genesis"},        // the same
-	"tallyvault genesis sign": {"key"},            // a node signs there, no person
-	"tallyvault key new":      {"genesis"},        // without a genesis, the key is for a cluster to be founded
-	"tallyvault key prove":    {"genesis", "key"}, // the same
-	"tallyvault bench":        {"genesis"},        // it pays invented money into its target
+	"tallyvault serve":         {"genesis"},        // a node belongs to the genesis in its directory
+	"tallyvault node doctor":   {"genesis"},        // the same
+	"tallyvault genesis sign":  {"key"},            // a node signs there, no person
+	"tallyvault key new":       {"genesis"},        // without a genesis, the key is for a cluster to be founded
+	"tallyvault key prove":     {"genesis", "key"}, // the same
+	"tallyvault migrate read":  {"key", "api"},     // the saved values are for neither cluster of a migration
+	"tallyvault migrate prove": {"key"},
+	"tallyvault migrate apply": {"api"},
+	"tallyvault migrate check": {"key", "api"},
+	"tallyvault bench":         {"genesis"}, // it pays invented money into its target
 }
 
 // isSaved reports whether a flag has its value from the saved values.

@@ -117,6 +117,9 @@ func reviewAndSign(c *cli.Context, e envelope.Envelope, g *genesis.Signed) (enve
 	if err := checkCluster(e, g); err != nil {
 		return e, err
 	}
+	if err := checkSignedDeposit(c, e); err != nil {
+		return e, err
+	}
 	var keys []ed25519.PrivateKey
 	who := ""
 	for _, path := range c.StringSlice("key") {

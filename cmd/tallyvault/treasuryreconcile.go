@@ -32,7 +32,7 @@ it. Rows that cannot be read are listed, and the exit status is 1.
 		Flags: append(append(periodFlags(),
 			&cli.StringFlag{Name: "amount-column", Usage: "`TITLE` or number of the column with the amounts in a CSV file"},
 			&cli.StringFlag{Name: "out-column", Usage: "`TITLE` or number of the column for money that went out, if it has its own"},
-			accountFlags()[1], readerKeyFlag(), staleFlag(), jsonFlag()), clusterFlags()...),
+			accountFlags()[1], usedReferencesFlag(), readerKeyFlag(), staleFlag(), jsonFlag()), clusterFlags()...),
 		Action: treasuryReconcile,
 	}
 }
@@ -63,6 +63,9 @@ func treasuryReconcile(c *cli.Context) error {
 	}
 	books, err := readBooks(ctx, c, node, period)
 	if err != nil {
+		return err
+	}
+	if err := continueOldBooks(c, books); err != nil {
 		return err
 	}
 	r, err := books.Reconcile(statement)

@@ -1,0 +1,126 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/accounting"
+	"github.com/tallyvault/tallyvault/cmd/internal/migrate"
+	"github.com/tallyvault/tallyvault/cmd/internal/payouts"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/transport/client/command"
+)
+
+const usedReferencesName = "used-references"
+
+func usedReferencesFlag() cli.Flag {
+	return &cli.StringFlag{Name: usedReferencesName, Usage: "`FILE` with the bank transfers from before a migration (default: " + migrate.ReferencesName + " beside the genesis)"}
+}
+
+// usedReferences returns the bank transfers from before the migration that founded the cluster, if one did.
+func usedReferences(c *cli.Context) (used migrate.References, migrated bool, err error) {
+	g, err := optionalGenesis(c)
+	path := c.String(usedReferencesName)
+	if err != nil || path == "" && (g == nil || migrate.IDIn(g) == "") {
+		return used, false, err
+	}
+	path = cmp.Or(path, filepath.Join(filepath.Dir(c.String("genesis")), migrate.ReferencesName))
+	used, err = migrate.ReadReferences(path)
+	if err == nil && g != nil && used.ID() != migrate.IDIn(g) {
+		err = fmt.Errorf("%s was changed, or belongs to another cluster than %+q", path, g.Name)
+	}
+	if err != nil {
+		return used, true, withAdvice(fmt.Errorf("reading the bank transfers from before the migration: %w", err),
+			"Copy %s from the directory of the migration, and put it beside the genesis. Without it, money could be recorded twice.", migrate.ReferencesName)
+	}
+	return used, true, nil
+}
+
+// checkUnusedReference refuses the reference of a deposit that the cluster before a migration has recorded.
+func checkUnusedReference(c *cli.Context, reference string) error {
+	used, _, err := usedReferences(c)
+	if t, found := used.Deposit(reference); err == nil && found {
+		err = withAdvice(fmt.Errorf("the reference %q was recorded before the migration: %s minor units for %s, on %s", t.Reference, t.Amount, t.Account, words.Time(t.At)),
+			"That money is part of the balance that was carried. If this is another payment, give its own reference.")
+	}
+	return err
+}
+
+// checkSignedDeposit makes the same check for an admin who signs another one's deposit. Without the file it only warns,
+// since the author of the command had it.
+func checkSignedDeposit(c *cli.Context, e envelope.Envelope) error {
+	parsed, err := command.Parse(e)
+	if err != nil {
+		return err
+	}
+	d, ok := parsed.Body().(*fsm.Deposit)
+	if !ok || c.IsSet("camt") { // the matcher of a bank's file has checked all its references
+		return nil
+	}
+	if err = checkUnusedReference(c, d.Reference); errors.Is(err, fs.ErrNotExist) {
+		printMessage(c, "Not compared with the deposits from before the migration: %s is not beside the genesis.\n\n", migrate.ReferencesName)
+		return nil
+	}
+	return err
+}
+
+// withUsedReferences adds the deposits from before a migration to those that the cluster knows.
+func withUsedReferences(c *cli.Context, known payouts.Deposits) (payouts.Deposits, error) {
+	used, migrated, err := usedReferences(c)
+	if err != nil || !migrated {
+		return known, err
+	}
+	deposit := func(t migrate.Transfer) *payouts.Deposit {
+		return &payouts.Deposit{Account: t.Account, Amount: t.Amount.String(), Reference: t.Reference, At: time.UnixMilli(t.At)}
+	}
+	all, opening := known, migrate.OpeningPrefix(used.ID())
+	all.Named = func(reference string) (*payouts.Deposit, error) {
+		if t, found := used.Deposit(reference); found {
+			return deposit(t), nil
+		}
+		return known.Named(reference)
+	}
+	all.Since = func(account string, day time.Time) (list []payouts.Deposit, err error) {
+		for _, t := range used.Transfers {
+			if !t.Payout && t.Account == account && t.At >= day.UnixMilli() {
+				list = append(list, *deposit(t))
+			}
+		}
+		recent, err := known.Since(account, day)
+		for _, d := range recent {
+			if !strings.HasPrefix(d.Reference, opening) {
+				list = append(list, d)
+			}
+		}
+		return list, err
+	}
+	return all, nil
+}
+
+// continueOldBooks lets a comparison with the bank reach back before a migration.
+func continueOldBooks(c *cli.Context, books *accounting.Books) error {
+	used, migrated, err := usedReferences(c)
+	if err != nil || !migrated {
+		return err
+	}
+	var old []accounting.Transfer
+	for _, t := range used.Transfers {
+		amount := t.Amount.String()
+		if t.Payout {
+			amount = "-" + amount
+		}
+		old = append(old, accounting.Transfer{Reference: t.Reference, Party: t.Account, Receipt: strconv.FormatUint(t.Leaf, 10), Amount: amount, At: time.UnixMilli(t.At).UTC()})
+	}
+	books.Continue(old, migrate.OpeningPrefix(used.ID()))
+	return nil
+}
