@@ -14,7 +14,7 @@ const exceptionsPage = "docs/compatibility.md"
 // Everything that a release offered to programs is still there, apart from its listed exceptions.
 func TestOffers(t *testing.T) {
 	guard(t)
-	today, api := withHiddenAliases(surface(t, root)), exportAPI(t, root)
+	today, api := surface(t, root), exportAPI(t, root)
 	page, err := os.ReadFile(filepath.Join(root, exceptionsPage))
 	if err != nil {
 		t.Error(err)
@@ -55,7 +55,7 @@ func advice(commit string) string {
 // surfaceBreaks returns the released lines that are gone, and the new requirements of things that existed.
 // A line that only continues another lost one, such as an argument of a function, is left out.
 func surfaceBreaks(released, today []string) (breaks []string) {
-	for _, line := range without(released, today) {
+	for _, line := range without(released, withOldSchemaNames(released, today)) {
 		continues := slices.ContainsFunc(breaks, func(lost string) bool { return strings.HasPrefix(line, lost+" ") })
 		if !continues && !strings.HasPrefix(line, "required ") { // a member may become optional
 			breaks = append(breaks, line)
@@ -149,6 +149,13 @@ func TestChangedRoutesAreNoticed(t *testing.T) {
 	} {
 		expectBreaks(t, routeSurface(t, []byte(document)), routeSurface(t, []byte(strings.Replace(document, c.from, c.to, 1))), c.want...)
 	}
+}
+
+// A schema with a new name is one break, as long as it has all members.
+func TestRenamedSchemaIsNoticed(t *testing.T) {
+	released := []string{"field A object", "field A.b B", "field B object", "field B.c C", "field C object", "field C.d string", "field C.e string"}
+	today := []string{"field A object", "field A.b X", "field X object", "field X.c Y", "field Y object", "field Y.d string"}
+	expectBreaks(t, released, today, "field B object", "field C object", "field C.e string")
 }
 
 func TestChangedMetricsAreNoticed(t *testing.T) {

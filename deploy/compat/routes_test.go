@@ -124,3 +124,34 @@ func routeSurface(t *testing.T, text []byte) (all []string) {
 	}
 	return all
 }
+
+// withOldSchemaNames adds lines to today's surface wherever an object has another schema than it had.
+// The members of the new schema then count for the old one, because JSON has no names of schemas.
+func withOldSchemaNames(released, today []string) []string {
+	all := slices.Clone(today)
+	for added := true; added; {
+		added = false
+		for _, line := range without(released, all) {
+			words := strings.Fields(line)
+			if words[0] != "field" || !slices.Contains(released, "field "+words[2]+" object") {
+				continue
+			}
+			member, old := "field "+words[1]+" ", words[2]
+			i := slices.IndexFunc(all, func(now string) bool { return strings.HasPrefix(now, member) })
+			if i < 0 {
+				continue
+			}
+			renamed := strings.TrimPrefix(all[i], member)
+			if !slices.Contains(today, "field "+renamed+" object") {
+				continue
+			}
+			all, added = append(all, line), true
+			for _, now := range today {
+				if kind, rest, _ := strings.Cut(now, " "); strings.HasPrefix(rest, renamed+".") {
+					all = append(all, kind+" "+old+strings.TrimPrefix(rest, renamed))
+				}
+			}
+		}
+	}
+	return all
+}

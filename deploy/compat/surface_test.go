@@ -1,8 +1,9 @@
 package compat
 
 import (
-	"encoding/json"
 	"fmt"
+	"io/fs"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -11,12 +12,12 @@ import (
 )
 
 // surface returns one sorted line for each thing that programs can depend on, apart from the Go API.
-// Other tests keep the two documents equal to what a node serves.
+// A test of the package transport keeps the page of metrics equal to what a node serves.
 func surface(t *testing.T, source string) []string {
 	t.Helper()
 	all := slices.Concat(
 		commandSurface(t, source),
-		routeSurface(t, read(t, source, "deploy/openapi.json")),
+		routeSurface(t, fullDocument(t, source)),
 		metricSurface(string(read(t, source, "runbooks/metrics.md"))),
 		pythonSurface(t, filepath.Join(source, "deploy/examples/python")),
 		nodeSurface(t, filepath.Join(source, "deploy/examples/nodejs/tallyvault.mjs")),
@@ -28,13 +29,41 @@ func surface(t *testing.T, source string) []string {
 // commandSurface builds the program with one more file, which prints commands, flags and variables.
 func commandSurface(t *testing.T, source string) []string {
 	t.Helper()
-	overlay, err := json.Marshal(map[string]any{"Replace": map[string]string{
-		"cmd/tallyvault/printsurface.go": absolute(t, "testdata/commands.go"),
-	}})
-	must(t, err)
-	path := filepath.Join(t.TempDir(), "overlay.json")
-	write(t, path, overlay)
-	return lines(run(t, ".", build(t, source, "./cmd/tallyvault", "-overlay", path)))
+	return lines(runWith(t, source, "./cmd/tallyvault", map[string]string{
+		"cmd/tallyvault/printsurface.go": string(read(t, "testdata/commands.go")),
+	}))
+}
+
+// fullDocument returns the OpenAPI document as it would be if no route and no member were hidden.
+func fullDocument(t *testing.T, source string) []byte {
+	t.Helper()
+	files := map[string]string{
+		"transport/printroutes.go": string(read(t, "testdata/routes.go")),
+		"cmd/printroutes/main.go":  `package main; import "` + module + `/transport"; func main() { if err := transport.PrintRoutes(); err != nil { panic(err) } }`,
+	}
+	const newAPI = "humago.New(srv.mux, config)"
+	reveal := strings.NewReplacer(newAPI, "revealing{"+newAPI+"}", ` hidden:"true"`, "")
+	for _, pattern := range []string{"transport/*.go", "transport/api/*.go"} {
+		names, err := fs.Glob(os.DirFS(source), pattern)
+		must(t, err)
+		for _, name := range names {
+			files[name] = reveal.Replace(string(read(t, source, name)))
+		}
+	}
+	return []byte(runWith(t, source, "./cmd/printroutes", files))
+}
+
+// runWith builds a program as if the sources had these files, and returns its output. The sources stay untouched.
+func runWith(t *testing.T, source, pkg string, files map[string]string) string {
+	t.Helper()
+	dir, replace := t.TempDir(), map[string]string{}
+	for name, text := range files {
+		replace[name] = filepath.Join(dir, name)
+		write(t, replace[name], []byte(text))
+	}
+	overlay := filepath.Join(dir, "overlay.json")
+	write(t, overlay, encode(map[string]any{"Replace": replace}))
+	return run(t, ".", build(t, source, pkg, "-overlay", overlay))
 }
 
 var (
