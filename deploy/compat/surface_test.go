@@ -85,7 +85,8 @@ func metricSurface(page string) (all []string) {
 	return all
 }
 
-// pythonSurface imports the library, so that names count wherever they are defined.
+// pythonSurface imports the library, so that names count wherever they are defined. A function that also
+// accepts older arguments has an overload for them, or lists them in its attribute deprecated_arguments.
 func pythonSurface(t *testing.T, dir string) []string {
 	t.Helper()
 	return lines(run(t, dir, "python3", "-B", "-W", "ignore", "-c", `
@@ -105,6 +106,8 @@ def show(name, value):
                 if member == "__init__" or not member.startswith("_"):
                     show(f"{name}.{member}", inspect.getattr_static(value, member, None))
     elif inspect.isfunction(value):
+        for i, argument in enumerate(getattr(value, "deprecated_arguments", [])):
+            print("python", name, f"argument {i}", argument)
         for form in (value, *typing.get_overloads(value)):
             for i, p in enumerate(inspect.signature(form).parameters.values()):
                 if p.name not in ("self", "cls") and p.kind not in (p.VAR_POSITIONAL, p.VAR_KEYWORD):

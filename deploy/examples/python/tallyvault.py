@@ -2622,6 +2622,7 @@ def _with_old_order(init: Callable[..., None]) -> Callable[..., None]:
             values, named = (), dict(zip(names, values), **named)
         init(self, *values, **named)
 
+    setattr(either, "deprecated_arguments", ["self", *names[:21]])  # a dataclass has no place for an overload
     return either
 
 
