@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/nodedir"
@@ -126,7 +127,7 @@ func report(err error, stderr io.Writer) int {
 // needsRelease reports whether a service can continue only with another release of the program.
 func needsRelease(command string, err error) bool {
 	_, is := errors.AsType[*fsm.UnknownRulesError](err)
-	return is || nodedir.OtherRelease(err) && (command == "tallyvault serve" || command == "tallyvault oracle agent")
+	return is || nodedir.OtherRelease(err) && slices.Contains([]string{"tallyvault serve", "tallyvault oracle agent"}, command)
 }
 
 // explain describes a mistake in the command line, with the help that explains the usage.
