@@ -186,7 +186,8 @@ func (w *world) sendOutboxes() {
 		printed, _ := w.command(w.library(language, "send", "--outbox", outbox, "--genesis", "genesis.json", "--key", key, "--for", "60")).CombinedOutput()
 		// In a new era, an outbox follows the payment of its second reading again.
 		sent := []string{"closed released accepted", "closed settled accepted"}
-		if got := w.fates(language, outbox); !slices.Contains(sent, got) && !strings.Contains(string(printed), "too_old") {
+		tooOld := strings.Contains(w.run(w.library(language, "show", "--json", "--outbox", outbox)), "too_old")
+		if got := w.fates(language, outbox); !slices.Contains(sent, got) && !tooOld {
 			w.t.Errorf("after sending, the outbox for %s has the readings %q:\n%s", language, got, printed)
 		}
 	}
