@@ -115,7 +115,7 @@ gate-energy: ## run the gate's steps for changes to the rules of readings, and g
 
 .PHONY: gate-replay
 gate-replay: ## run the gate's steps for changes to journals, receipts and their replay
-	@.ci/gate lint tests=./fsm/...,./cluster/journal/...,./cluster/audit/...,./deploy/examples/vectors fuzz=./fsm,./cluster/journal \
+	@.ci/gate lint tests=./fsm/...,./internal/...,./cluster/journal/...,./cluster/audit/...,./deploy/examples/vectors fuzz=./fsm,./cluster/journal \
 		settlement-audit replay receipts
 
 # deploy/compat/doc.go describes the guards. They mostly wait for nodes, so more of them run than there are processors.
