@@ -150,7 +150,7 @@ func (s Step) verify(before PolicyVersion) (change uint64, after PolicyVersion, 
 	if err != nil {
 		return 0, after, fmt.Errorf("the decision, under the policy before it: %w", err)
 	}
-	pending, err := readPolicyReceipt(decided, PolicyPending)
+	pending, err := readPolicyReceipt(decided, PolicyPending, before.Nodes)
 	if err != nil {
 		return 0, after, fmt.Errorf("the decision: %w", err)
 	}
@@ -185,7 +185,7 @@ func (s Step) verifyEffect(pending *PolicyReceipt, next Policy, transition Check
 	if err != nil {
 		return 0, fmt.Errorf("the effect, under the policy after it: %w", err)
 	}
-	effect, err := readPolicyReceipt(verified, PolicyEffective)
+	effect, err := readPolicyReceipt(verified, PolicyEffective, pending.Nodes)
 	if err != nil {
 		return 0, fmt.Errorf("the effect: %w", err)
 	}
@@ -198,14 +198,22 @@ func (s Step) verifyEffect(pending *PolicyReceipt, next Policy, transition Check
 	return verified.Index + 1, nil
 }
 
-// policyReceipts reads the policy receipts of all releases. A newer one may add members, and
-// e62c18a4 wrote no salt and no recovery keys. The hash in the receipt binds the whole policy.
-var policyReceipts = lenient.New(PolicyReceipt{}, "salt", "recovery_key")
+// The readers of policy receipts accept the members that a newer release adds. The hash in the receipt binds the
+// whole policy. Release e62c18a4 wrote no salt and no recovery keys.
+var (
+	policyReceipts      = lenient.New(PolicyReceipt{})
+	olderPolicyReceipts = lenient.New(PolicyReceipt{}, "salt", "recovery_key")
+)
 
-// readPolicyReceipt decodes a leaf that must be a policy receipt with the standing.
-func readPolicyReceipt(v Verified, standing string) (*PolicyReceipt, error) {
+// readPolicyReceipt decodes a leaf that must be a policy receipt with the standing. A committee that has
+// recovery keys writes all members.
+func readPolicyReceipt(v Verified, standing string, committee []PolicyNode) (*PolicyReceipt, error) {
+	reader := olderPolicyReceipts
+	if len(committee) > 0 && committee[0].RecoveryKey != ([32]byte{}) {
+		reader = policyReceipts
+	}
 	var r PolicyReceipt
-	if _, err := policyReceipts.Decode(v.Leaf, &r); err != nil {
+	if _, err := reader.Decode(v.Leaf, &r); err != nil {
 		return nil, fmt.Errorf("leaf %d is not a policy receipt: %w", v.Index, err)
 	}
 	if r.Kind != KindPolicy || r.Standing != standing {

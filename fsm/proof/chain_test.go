@@ -3,6 +3,7 @@ package proof
 import (
 	"errors"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -98,6 +99,17 @@ func TestChainOfANewerRelease(t *testing.T) {
 		h, err := VerifyChain(l.policyOf(0), []Step{l.prove(t, 0, decided, effective, []int{0, 1, 3}, l.committees[1])})
 		if (err == nil) != valid || valid && h.Newest().Policy.Hash() != l.policyOf(1).Hash() {
 			t.Errorf("%s: %v", added, err)
+		}
+	}
+}
+
+// Only a committee without recovery keys, which is one of e62c18a4, may leave out members.
+func TestOlderPolicyReceipt(t *testing.T) {
+	decided, _ := newLife(t).change(0)
+	older := Verified{Leaf: regexp.MustCompile(`,"(salt|recovery_key)":"\w+"`).ReplaceAll(strict.Encode(decided), nil)}
+	for key, valid := range map[[32]byte]bool{{}: true, {1}: false} {
+		if _, err := readPolicyReceipt(older, PolicyPending, []PolicyNode{{RecoveryKey: key}}); (err == nil) != valid {
+			t.Errorf("recovery key %x: %v", key[0], err)
 		}
 	}
 }

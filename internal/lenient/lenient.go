@@ -4,7 +4,7 @@
 // strict. So duplicates, missing members and wrong types of known members are refused. Check
 // signatures and proofs over the original bytes: the decoded value may be only a part of them.
 //
-// Clients and verifiers use this package. The replicated rules never do.
+// Clients use this package, and so does everybody who verifies a policy chain. Apply never does.
 package lenient
 
 import (
