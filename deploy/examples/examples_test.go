@@ -5,7 +5,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"testing"
+
+	"github.com/tallyvault/tallyvault/fsm"
 )
 
 // languages runs a test for each example program. The test receives the program's directory and its
@@ -37,6 +40,22 @@ func TestUnits(t *testing.T) {
 		}
 		run(t, dir, interpreter, "--test")
 	})
+}
+
+// A code that a library lacks would never be final there.
+func TestLibrariesKnowAllCodes(t *testing.T) {
+	for _, name := range []string{"python/tallyvault.py", "nodejs/tallyvault.mjs"} {
+		text, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		list := regexp.MustCompile(`CODES = [^}\]]*`).Find(text)
+		for _, code := range fsm.Codes() {
+			if !bytes.Contains(list, []byte(`"`+code+`"`)) {
+				t.Errorf("CODES in %s lacks %s", name, code)
+			}
+		}
+	}
 }
 
 // run runs a command in a program's directory and requires success.

@@ -223,6 +223,14 @@ describe("migration", () => {
     assert.deepEqual([rows.map((r) => r.fate), rows[1].number, fs.readFileSync(outboxFile)], [STAGES, "7", original]);
   });
 
+  it("a copy undoes a wrong genesis", () => {
+    const outbox = new tv.Outbox(outboxFile);
+    outbox.bind("wrong", "key");
+    assert.throws(() => outbox.bind("right", "key"), /start with its copy .*e62c18a4/);
+    outbox.close();
+    assert.deepEqual(fs.readFileSync(outboxFile + ".e62c18a4"), original);
+  });
+
   it("every stage", async () => {
     const before = stored();
     // The new cluster begins at the last credited readings. For the first meter that is the one in doubt.
@@ -240,7 +248,7 @@ describe("migration", () => {
     let reads = 0;
     cluster.get = async () => ++reads && { status: "pending" };
     assert.deepEqual([await open().follow(30_000), reads], [3, 3]);
-    await assert.rejects(gateway.receipt(2), /leaf 56 of the former cluster .* tallyvault migrate --help/);
+    await assert.rejects(gateway.receipt(2), /leaf 56 of the former cluster .* --archive MIGRATION 56/);
     gateway.outbox.enterEra([["1-a", 0]]); // a recovery of the new cluster
     assert.deepEqual(gateway.outbox.readings().slice(0, 7), after.slice(0, 7));
     assert.equal(gateway.outbox.prune(NOW_MS), 7);

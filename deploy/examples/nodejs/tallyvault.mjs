@@ -1949,8 +1949,13 @@ export class Outbox {
 
   /** Binds the outbox to one cluster at the first use. A new key of the provider starts with new lanes. */
   bind(cluster, key) {
+    const copy = this.#file + ".e62c18a4"; // from before a migration
+    if (this.#isE62c18a4 && this.fact("cluster") !== cluster) fs.copyFileSync(this.#file, copy);
     if (this.#isE62c18a4) this.#migrate(cluster);
-    if ((this.fact("cluster") ?? cluster) !== cluster) throw new TallyvaultError(`this outbox belongs to cluster ${this.fact("cluster")}, not ${cluster}`);
+    if ((this.fact("cluster") ?? cluster) !== cluster) {
+      const undo = fs.existsSync(copy) ? `; if it was migrated with a wrong genesis, start with its copy ${copy}` : "";
+      throw new TallyvaultError(`this outbox belongs to cluster ${this.fact("cluster")}, not ${cluster}${undo}`);
+    }
     if (this.fact("key") === key) return;
     this.#write([{ newKey: true }, { fact: "cluster", value: cluster }, { fact: "key", value: key }]);
   }
@@ -2425,7 +2430,10 @@ export class Gateway {
    */
   async receipt(seq, timeoutMs = 40_000) {
     const row = this.outbox.reading(seq);
-    if (row.former) throw new TallyvaultError(`reading ${seq} is ${formerPlace(row.former)}, whose archive has its receipt: run tallyvault migrate --help`);
+    if (row.former) {
+      throw new TallyvaultError(`reading ${seq} is ${formerPlace(row.former)}, whose archive has its receipt: `
+        + `tallyvault receipt get --archive MIGRATION ${row.former.leaf ?? "LEAF"}`);
+    }
     if (row.leaf === null) throw new TallyvaultError(`reading ${seq} is ${row.fate}: it has a receipt when it is closed or settled`);
     const file = await this.client.getBytes(`/v1/receipts/${row.leaf}.tlog-proof`, { wait: "final" }, timeoutMs);
     const receipt = verifyProof(await this.client.history(), file);

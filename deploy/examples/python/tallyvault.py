@@ -1677,6 +1677,7 @@ class Outbox:
         if file.exists() and os.path.exists(f"{file}-wal"):  # a connection that can write merges this log when it closes
             with contextlib.closing(sqlite3.connect(file.as_uri() + "?mode=ro", timeout=30.0, uri=True)) as db:
                 _check_version(db, path)
+        self._copy: pathlib.Path = file.with_name(file.name + ".e62c18a4")  # from before a migration
         self._db = sqlite3.connect(path, timeout=30.0, isolation_level=None)
         try:
             _check_version(self._db, path)
@@ -1846,12 +1847,16 @@ class Outbox:
 
     def bind(self, cluster: str, key: str) -> None:
         """Binds the outbox to one cluster at the first use. A new key of the provider starts with new lanes."""
+        if self._is_e62c18a4() and self.fact("cluster") != cluster:
+            self._copy.unlink(missing_ok=True)
+            self._db.execute("VACUUM INTO ?", (str(self._copy),))
         with self._transaction() as db:
             if self._is_e62c18a4():
                 self._migrate(cluster)
             db.executemany("INSERT OR IGNORE INTO facts VALUES (?, ?)", [("cluster", cluster), ("key", key)])
             if self.fact("cluster") != cluster:
-                raise Error(f"this outbox belongs to cluster {self.fact('cluster')}, not {cluster}")
+                undo = f"; if it was migrated with a wrong genesis, start with its copy {self._copy}" if self._copy.exists() else ""
+                raise Error(f"this outbox belongs to cluster {self.fact('cluster')}, not {cluster}{undo}")
             if self.fact("key") != key:
                 db.execute("DELETE FROM lanes")
                 db.execute("UPDATE facts SET value = ? WHERE name = 'key'", (key,))
@@ -2210,7 +2215,8 @@ class Gateway:
         """Fetches the receipt of a closed reading and checks that it belongs to this reading."""
         row = self.outbox.reading(seq)
         if row.former:
-            raise Error(f"reading {seq} is {_former_place(row.former)}, whose archive has its receipt: run tallyvault migrate --help")
+            raise Error(f"reading {seq} is {_former_place(row.former)}, whose archive has its receipt: "
+                        f"tallyvault receipt get --archive MIGRATION {row.former['leaf'] or 'LEAF'}")
         if row.leaf is None:
             raise Error(f"reading {seq} is {row.fate}: it has a receipt when it is closed or settled")
         file = self.client.get_bytes(f"/v1/receipts/{row.leaf}.tlog-proof", timeout, wait="final")

@@ -212,6 +212,15 @@ class Migration(WithGateway):
         rows = [json.loads(line) for line in run("show", "--json", "--outbox", self.path)[1].splitlines()]
         self.assertEqual((STAGES, "3", before), ([row["fate"] for row in rows], rows[1]["number"], values()))
 
+    def test_copy_undoes_a_wrong_genesis(self) -> None:
+        before = self.stored()
+        with contextlib.closing(tv.Outbox(self.path)) as outbox:
+            outbox.bind("wrong", "key")
+            self.assertRaisesRegex(tv.Error, "start with its copy .*e62c18a4", outbox.bind, "right", "key")
+        with contextlib.closing(tv.Outbox(f"{self.path}.e62c18a4")) as copy:
+            self.assertEqual(before, copy.readings())
+            copy.bind("right", "key")
+
     def test_every_stage(self) -> None:
         before, rule = self.stored(), self.cluster.rule
         # The new cluster begins at the last credited readings. For the first meter that is the one in doubt.
@@ -227,7 +236,7 @@ class Migration(WithGateway):
             self.assertEqual((dataclasses.replace(old, number=None, leaf=None, settlement=None, former=former), True), (new, new.done))
         self.cluster.get = mock.Mock(return_value={"status": "pending"})
         self.assertEqual((3, 3), (gateway.follow(30), self.cluster.get.call_count))
-        self.assertRaisesRegex(tv.Error, "leaf 52 of the former cluster .* tallyvault migrate --help", gateway.receipt, 2)
+        self.assertRaisesRegex(tv.Error, "leaf 52 of the former cluster .* --archive MIGRATION 52", gateway.receipt, 2)
         self.assertIn("(number 3, settlement 1, leaf 52 of the former cluster", run("show", "--outbox", self.path)[1])
         gateway.outbox.enter_era([("1-a", 0)])  # a recovery of the new cluster
         self.assertEqual(after[:7], gateway.outbox.readings()[:7])

@@ -66,7 +66,7 @@
 // The file has a version. [Open] refuses a newer one and leaves it untouched. A file belongs to one
 // cluster and one key, with one exception: `tallyvault migrate` carries a cluster of release e62c18a4
 // into a new one, and Open migrates a file of that release to the cluster in its [Config]. That is one
-// transaction, which holds the whole file in memory, and it cannot be undone.
+// transaction, which holds the whole file in memory. A copy with the ending .e62c18a4 stays beside it.
 //
 //   - A measurement that the old cluster accepted or refused keeps its stage and is never sent again.
 //     Its numbers move to [Status].Archived.

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"strings"
 
+	"go.etcd.io/bbolt"
+
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/e62c18a4"
 	"github.com/tallyvault/tallyvault/internal/format"
@@ -47,6 +49,19 @@ func (t table) stamp() error {
 // isOlder reports whether release e62c18a4 wrote the file.
 func (t table) isOlder() bool {
 	return t.bucket(bucketOlderIDs) != nil && t.bucket(bucketCommands) == nil
+}
+
+// copySuffix ends the name of the copy that a migration leaves. With it, a start with a wrong genesis can be undone.
+const copySuffix = "." + e62c18a4.Name
+
+// copyOlder copies a file of release e62c18a4.
+func (o *Outbox) copyOlder() error {
+	return o.db.View(func(tx *bbolt.Tx) error {
+		if !(table{tx}).isOlder() {
+			return nil
+		}
+		return tx.CopyFile(o.config.Path+copySuffix, 0o600)
+	})
 }
 
 // migrate converts a file of release e62c18a4 for the cluster that continues its cluster. All

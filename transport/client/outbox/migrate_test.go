@@ -158,6 +158,22 @@ func TestOlderOutboxContinuesInNewCluster(t *testing.T) {
 	})
 }
 
+func TestCopyUndoesAWrongGenesis(t *testing.T) {
+	config := storedBy(t, "e62c18a4", newCommittee(t, 9))
+	wrong := config
+	wrong.Signer.Cluster[0]++
+	first := must(Open(wrong))
+	want := len(listed(t, first))
+	if err := errors.Join(first.Close(), os.Rename(config.Path+copySuffix, config.Path)); err != nil {
+		t.Fatal(err)
+	}
+	second := must(Open(config))
+	defer second.Close()
+	if got := len(listed(t, second)); got != want || got == 0 {
+		t.Errorf("the copy has %d measurements, want %d", got, want)
+	}
+}
+
 func TestArchivedMeasurementsMakeRoom(t *testing.T) {
 	config := storedBy(t, "e62c18a4", newCommittee(t, 1))
 	config.Capacity = 22

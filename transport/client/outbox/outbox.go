@@ -150,6 +150,9 @@ func syncDir(path string) error {
 
 func (o *Outbox) prepare() error {
 	owner := fmt.Sprintf("cluster %s, key %s", hex.EncodeToString(o.config.Signer.Cluster[:]), o.config.Signer.KeyID())
+	if err := o.copyOlder(); err != nil {
+		return fmt.Errorf("copying it before its migration: %w", err)
+	}
 	var from string
 	err := o.db.Update(func(tx *bbolt.Tx) (err error) {
 		t := table{tx}
@@ -173,7 +176,7 @@ func (o *Outbox) prepare() error {
 		return errors.Join(t.checkOwner(owner), t.stamp())
 	})
 	if err == nil && from != "" {
-		o.config.Logger.Info("migrated an outbox of release e62c18a4; its open measurements go to the new cluster", "file", o.config.Path, "old_cluster", from)
+		o.config.Logger.Info("migrated an outbox of release e62c18a4; its open measurements go to the new cluster", "file", o.config.Path, "old_cluster", from, "copy", o.config.Path+copySuffix)
 	}
 	return err
 }
