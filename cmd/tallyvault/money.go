@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"net/url"
 	"strings"
 	"time"
 
@@ -33,6 +34,9 @@ func clusterMoney(ctx context.Context, c *cli.Context, node *client.Client) (phr
 	}
 	money := g.Money().Phrase()
 	var a api.Asset
+	if !namesAsset(g) && readingKey(c) != "" {
+		catchUp(ctx, node)
+	}
 	switch err := node.Get(ctx, "/v1/asset", nil, &a); {
 	case client.IsCode(err, string(fsm.NotFound)): // a node of an older release: the asset cannot have changed
 	case err != nil:
@@ -44,6 +48,14 @@ func clusterMoney(ctx context.Context, c *cli.Context, node *client.Client) (phr
 	}
 	state.money = &money
 	return money, nil
+}
+
+// catchUp lets a node apply what the leader has. It states the asset from its own state, and might miss the
+// decision that gave amounts their digits. Without a leader, the command's own requests report that.
+func catchUp(ctx context.Context, node *client.Client) {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	_ = node.Get(ctx, "/v1/markets", url.Values{"limit": {"1"}}, new(api.Markets))
 }
 
 // knownMoney returns how to write amounts in the text of an outcome. It asks no node, since the outcome must
