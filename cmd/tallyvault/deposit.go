@@ -56,7 +56,7 @@ func deposit(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := checkUnusedReference(c, c.String("reference")); err != nil {
+	if err := checkUnusedReferences(c, false, c.String("reference")); err != nil {
 		return err
 	}
 	if err := warnOfSameDeposit(c, c.String("account"), c.String("reference"), amount); err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/founding"
 	"github.com/tallyvault/tallyvault/cmd/internal/keyfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/migrate"
 	"github.com/tallyvault/tallyvault/cmd/internal/nodedir"
 	"github.com/tallyvault/tallyvault/cmd/internal/smallfile"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -59,6 +60,9 @@ func genesisSign(c *cli.Context) error {
 		return err
 	}
 	printMessage(c, "%s%s\n", s.Summary(), founding.Advice(s))
+	if id := migrate.IDIn(s); id != "" {
+		printMessage(c, "This genesis takes over the balances of the migration %s. %s\n\n", id, checkOwnOldNode)
+	}
 	if err := confirm(c, fmt.Sprintf("Do the others have the short hash %s too, and do you agree with everything above?", s.ShortHash())); err != nil {
 		return err
 	}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/founding"
 	"github.com/tallyvault/tallyvault/cmd/internal/migrate"
 	"github.com/tallyvault/tallyvault/cmd/internal/nodedir"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
@@ -188,7 +187,7 @@ func migrateProveCommand() *cli.Command {
 		Name: "prove", Usage: "give a new proof that you have your key", ArgsUsage: "DIR",
 		Description: `You keep your key. But unless the old genesis names it, its proof holds only for the old cluster.
 This writes a new one into DIR/proofs: for the genesis if DIR has none yet, and otherwise for the new
-cluster. Send that file to the admins, who put it into their DIR/proofs. It is not secret.
+cluster. It says who needs the file in her own DIR/proofs. The file is not secret.
 
    tallyvault migrate prove migration --key sunny.key`,
 		Flags: []cli.Flag{keyFlag("a principal of the old cluster"), passphraseFlag()},
@@ -198,8 +197,9 @@ cluster. Send that file to the admins, who put it into their DIR/proofs. It is n
 				return err
 			}
 			var cluster [16]byte
+			next := "This proof is for the genesis. Send it to the operator who runs tallyvault migrate genesis, before she does."
 			if g, err := d.NewGenesis(); err == nil {
-				cluster = g.Cluster
+				cluster, next = g.Cluster, "This proof is for the new cluster. Send it to all admins."
 			} else if !errors.Is(err, fs.ErrNotExist) {
 				return err
 			}
@@ -211,6 +211,7 @@ cluster. Send that file to the admins, who put it into their DIR/proofs. It is n
 			if err != nil {
 				return fmt.Errorf("%s: %w", c.String("key"), err)
 			}
+			printMessage(c, "%s It belongs into the directory %s.\n", next, migrate.ProofsName)
 			return printf(c, "%s\n", path)
 		},
 	}
@@ -220,9 +221,9 @@ func migrateGenesisCommand() *cli.Command {
 	return &cli.Command{
 		Name: "genesis", Usage: "create the genesis of the new cluster", ArgsUsage: "DIR",
 		Description: `Writes DIR/genesis.json, with the markets, windows, houses and admin threshold of the old cluster and
-everybody who has a proof. It first checks that an old node is stopped and has decided nothing since
-it was read. The genesis names no asset, so amounts stay whole minor units until the admins run
-tallyvault asset set.
+everybody who has a proof. It first checks the archive, that no old node answers, and that those
+in --old-node have decided nothing since they were read. The genesis names no asset, so amounts stay
+whole minor units until the admins run tallyvault asset set.
 
    tallyvault migrate genesis migration --old-node old/a --node a/node.json --node b/node.json --node c/node.json`,
 		Flags: []cli.Flag{
@@ -236,16 +237,30 @@ tallyvault asset set.
 	}
 }
 
+const checkOwnOldNode = "Before she signs the genesis, each operator of an old node runs: tallyvault migrate check DIR --old-node DIR"
+
 func oldNodeFlag() cli.Flag {
 	return &cli.StringSliceFlag{Name: "old-node", Usage: "`DIR` of a stopped old node, which is only read; repeatable"}
 }
 
-func checkStoppedNodes(c *cli.Context, d *migrate.Dir) error {
+// checkOldCluster checks that the old cluster has ended, and that its archive is whole.
+func checkOldCluster(c *cli.Context, d *migrate.Dir) error {
+	if err := d.CheckSilent(c.Context); err != nil {
+		return err
+	}
+	bar := newProgress(c)
+	err := d.CheckArchive(bar.show)
+	if bar.end(); err != nil {
+		return err
+	}
 	for _, dir := range c.StringSlice("old-node") {
 		if err := d.CheckStopped(dir); err != nil {
 			return err
 		}
 		printMessage(c, "The old node in %s is stopped, and has decided nothing since it was read.\n", dir)
+	}
+	if n := len(c.StringSlice("old-node")); n > 0 && n < len(d.Old.Nodes) {
+		printMessage(c, "The other old nodes may have gone on without it. %s\n", checkOwnOldNode)
 	}
 	return nil
 }
@@ -255,7 +270,7 @@ func migrateGenesis(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := checkStoppedNodes(c, d); err != nil {
+	if err := checkOldCluster(c, d); err != nil {
 		return err
 	}
 	choices := migrate.Choices{PublicRecords: c.Bool("public-records"), Without: c.StringSlice("without")}
@@ -274,7 +289,11 @@ func migrateGenesis(c *cli.Context) error {
 		return err
 	}
 	path := filepath.Join(d.Path, migrate.GenesisName)
-	printMessage(c, "\n%s%s\nNext: every operator runs tallyvault genesis sign %s --dir DIR, and starts her node. Then: tallyvault migrate apply --help\n",
-		g.Summary(), founding.Advice(g), phrase.Quote(path))
+	_, awaited, later, err := d.Founders()
+	if err != nil {
+		return err
+	}
+	printMessage(c, "\n%s%s\nNext: the file goes to every operator, who runs tallyvault genesis sign %s --dir DIR. When all have signed, they start their nodes.\n",
+		g.Summary(), section("Not in the genesis; their owners give a proof for the new cluster with tallyvault migrate apply", keyNames(append(awaited, later...))), phrase.Quote(path))
 	return printf(c, "%s\n", path)
 }

@@ -64,6 +64,9 @@ func migrateApply(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := d.CheckSilent(c.Context); err != nil {
+		return err
+	}
 	run, err := openRun(c, d, c.StringSlice("key"))
 	if err != nil {
 		return err
@@ -95,8 +98,8 @@ func migrateCheckCommand() *cli.Command {
 	return &cli.Command{
 		Name: "check", Usage: "compare the new cluster with the old one", ArgsUsage: "DIR",
 		Description: `Compares every old balance with the deposit that carried it, and every meter's first register with
-the one up to which it was paid. It signs nothing. The exit status is 0 only if all agree. That
-stays true when the new cluster is in use.
+the one up to which it was paid. It verifies the archive, and signs nothing. The exit status is 0
+only if all agree. That stays true when the new cluster is in use.
 
    tallyvault migrate check migration --key ann.key
 
@@ -117,7 +120,7 @@ func migrateCheck(c *cli.Context) error {
 	if !c.IsSet("key") && !c.IsSet("old-node") {
 		return usage("--key or --old-node must be given")
 	}
-	if err := checkStoppedNodes(c, d); err != nil {
+	if err := checkOldCluster(c, d); err != nil {
 		return err
 	}
 	if !c.IsSet("key") {
@@ -135,26 +138,29 @@ func migrateCheck(c *cli.Context) error {
 	return printMigration(c, report)
 }
 
-// waitingLines names the first few items of each next step, and counts the others.
+// waitingLines names the first few items of each kind, and counts the others.
 func waitingLines(items []migrate.Item) []string {
-	const shown = 5
+	const shown = 10
 	var first []migrate.Item
 	counts := map[string]int{}
 	for _, item := range items {
-		if counts[item.Next]++; counts[item.Next] <= shown {
+		if counts[item.Kind]++; counts[item.Kind] <= shown {
 			first = append(first, item)
 		}
 	}
 	lines := itemLines(first)
 	if more := len(items) - len(first); more > 0 {
-		lines = append(lines, fmt.Sprintf("and %s more with the same steps; --json lists all", phrase.Number(uint64(more))))
+		lines = append(lines, fmt.Sprintf("and %s more of these kinds; --json lists all", phrase.Number(uint64(more))))
 	}
 	return lines
 }
 
 // printMigration prints a report, and returns an error unless it is complete.
 func printMigration(c *cli.Context, r migrate.Report) error {
-	text := fmt.Sprintf("Migration %s: %d of %s carried, with the old registers.\n", r.Migration, r.CarriedMeters, phrase.Count(uint64(r.Meters), "meter"))
+	text := "Migration " + r.Migration + ".\n"
+	if r.Meters > 0 {
+		text += fmt.Sprintf("%d of %s can go on from where the old cluster stopped.\n", r.CarriedMeters, phrase.Count(uint64(r.Meters), "meter"))
+	}
 	if r.Whole {
 		rows := [][]string{{"  minor units", "old cluster", "carried", "now"}}
 		for _, a := range r.Accounts {
@@ -172,6 +178,9 @@ func printMigration(c *cli.Context, r migrate.Report) error {
 	}
 	if err := printResult(c, r, text); err != nil || r.Complete {
 		return err
+	}
+	if len(r.Waiting) == 0 {
+		return withAdvice(errors.New("the new cluster differs from the old one"), "Nothing is left to sign, and gateways can start. Correct the differences above by hand; this check goes on naming them.")
 	}
 	return withAdvice(errors.New("the migration is not complete"), "Start no gateway yet. When the others have acted, run tallyvault migrate apply again.")
 }

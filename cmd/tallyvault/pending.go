@@ -42,7 +42,7 @@ admin who is needed sees the outcome. The first digits of an id are enough.
 
    tallyvault command approve 9f3a61c2be04 --key ben.key --genesis genesis.json
    tallyvault command approve --all --key ben.key --genesis genesis.json`,
-		Flags:  append([]cli.Flag{keysFlag("an admin"), allFlag(), yesFlag(), outFlag("the command with all signatures so far"), jsonFlag(), waitFinalFlag()}, clusterFlags()...),
+		Flags:  append([]cli.Flag{keysFlag("an admin"), allFlag(), yesFlag(), outFlag("the command with all signatures so far"), jsonFlag(), waitFinalFlag(), usedReferencesFlag()}, clusterFlags()...),
 		Action: commandApprove,
 	}
 }

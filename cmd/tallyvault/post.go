@@ -28,7 +28,7 @@ before. The nodes keep the command until enough admins have approved it, and the
 effect at once. The commands that make such a file do both in one step with --post.
 
    tallyvault command post payout.json --key ann.key --genesis genesis.json`,
-		Flags:  append([]cli.Flag{keysFlag("an admin who signs now"), yesFlag(), jsonFlag(), waitFinalFlag()}, clusterFlags()...),
+		Flags:  append([]cli.Flag{keysFlag("an admin who signs now"), yesFlag(), jsonFlag(), waitFinalFlag(), usedReferencesFlag()}, clusterFlags()...),
 		Action: commandPost,
 	}
 }

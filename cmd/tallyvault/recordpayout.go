@@ -37,6 +37,7 @@ lacks the money owes it; the same command with --result failed takes that back:
       --reference "wire 9" --key ann.key --key ben.key --submit` + thresholdHelp,
 		Flags: thresholdFlags(append([]cli.Flag{
 			&cli.StringFlag{Name: "camt", Usage: "`FILE` with the answer of the bank"},
+			usedReferencesFlag(),
 			&cli.StringFlag{Name: "lost", Usage: "`ACCOUNT` whose withdrawal was paid and then lost in a recovery"},
 			amountToType("amount", "with --lost: money that the bank paid"),
 			&cli.StringFlag{Name: "payee", Usage: "with --lost: the recipient on the bank statement, as `TEXT`"},

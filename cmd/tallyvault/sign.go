@@ -38,7 +38,7 @@ standard output or --out. With --submit it is sent, so the last signer needs one
    tallyvault sign deposit-1.json --key bob.key --genesis genesis.json --submit`,
 		Flags: append([]cli.Flag{
 			keysFlag("the signer"), genesisFlag(", to show names, verify earlier signatures and reject commands for another cluster"),
-			yesFlag(), outFlag("the signed command"), postFlag(), submitFlag(), jsonFlag(), waitFinalFlag(),
+			yesFlag(), outFlag("the signed command"), postFlag(), submitFlag(), jsonFlag(), waitFinalFlag(), usedReferencesFlag(),
 		}, slices.DeleteFunc(clusterFlags(), func(f cli.Flag) bool { return f.Names()[0] == "genesis" })...),
 		Action: sign,
 	}
@@ -117,7 +117,7 @@ func reviewAndSign(c *cli.Context, e envelope.Envelope, g *genesis.Signed) (enve
 	if err := checkCluster(e, g); err != nil {
 		return e, err
 	}
-	if err := checkSignedDeposit(c, e); err != nil {
+	if err := checkReferencesIn(c, e); err != nil {
 		return e, err
 	}
 	var keys []ed25519.PrivateKey

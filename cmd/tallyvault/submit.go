@@ -35,7 +35,7 @@ when two nodes agree; with a single --api, you trust that node.
 
    tallyvault submit deposit-2.json --genesis genesis.json
    tallyvault submit a.json b.json --api https://a.example:8443 --json --wait-final`,
-		Flags:  append(clusterFlags(), jsonFlag(), waitFinalFlag()),
+		Flags:  append(clusterFlags(), jsonFlag(), waitFinalFlag(), usedReferencesFlag()),
 		Action: submit,
 	}
 }
@@ -61,6 +61,9 @@ func submit(c *cli.Context) error {
 	}
 	for i, e := range list {
 		if err := checkCluster(e, g); err != nil {
+			return fmt.Errorf("%s: %w", c.Args().Get(i), err)
+		}
+		if err := checkReferencesIn(c, e); err != nil {
 			return fmt.Errorf("%s: %w", c.Args().Get(i), err)
 		}
 	}

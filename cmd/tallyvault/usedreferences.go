@@ -2,9 +2,8 @@ package main
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"io/fs"
+	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -30,7 +29,7 @@ func usedReferencesFlag() cli.Flag {
 // usedReferences returns the bank transfers from before the migration that founded the cluster, if one did.
 func usedReferences(c *cli.Context) (used migrate.References, migrated bool, err error) {
 	g, err := optionalGenesis(c)
-	path := c.String(usedReferencesName)
+	path := cmp.Or(c.String(usedReferencesName), os.Getenv(variableOf(usedReferencesName))) // also for commands without the flag
 	if err != nil || path == "" && (g == nil || migrate.IDIn(g) == "") {
 		return used, false, err
 	}
@@ -41,37 +40,43 @@ func usedReferences(c *cli.Context) (used migrate.References, migrated bool, err
 	}
 	if err != nil {
 		return used, true, withAdvice(fmt.Errorf("reading the bank transfers from before the migration: %w", err),
-			"Copy %s from the directory of the migration, and put it beside the genesis. Without it, money could be recorded twice.", migrate.ReferencesName)
+			"Copy %s from the directory of the migration, and put it beside the genesis or name it in $%s. Without it, money could be recorded twice.",
+			migrate.ReferencesName, variableOf(usedReferencesName))
 	}
 	return used, true, nil
 }
 
-// checkUnusedReference refuses the reference of a deposit that the cluster before a migration has recorded.
-func checkUnusedReference(c *cli.Context, reference string) error {
+// checkUnusedReferences refuses references of payouts or deposits that the cluster before a migration has recorded.
+func checkUnusedReferences(c *cli.Context, payout bool, references ...string) error {
 	used, _, err := usedReferences(c)
-	if t, found := used.Deposit(reference); err == nil && found {
-		err = withAdvice(fmt.Errorf("the reference %q was recorded before the migration: %s minor units for %s, on %s", t.Reference, t.Amount, t.Account, words.Time(t.At)),
-			"That money is part of the balance that was carried. If this is another payment, give its own reference.")
+	for _, reference := range references {
+		if t, found := used.Find(reference, payout); err == nil && found {
+			return withAdvice(fmt.Errorf("the reference %q was recorded before the migration: %s minor units for %s, on %s", t.Reference, t.Amount, t.Account, words.Time(t.At)),
+				"The balances that were carried include that transfer. If this is another one, give its own reference.")
+		}
 	}
 	return err
 }
 
-// checkSignedDeposit makes the same check for an admin who signs another one's deposit. Without the file it only warns,
-// since the author of the command had it.
-func checkSignedDeposit(c *cli.Context, e envelope.Envelope) error {
+// checkReferencesIn makes the same check for a command that somebody is about to sign or send.
+func checkReferencesIn(c *cli.Context, e envelope.Envelope) error {
 	parsed, err := command.Parse(e)
 	if err != nil {
-		return err
+		return nil //nolint:nilerr // The cluster refuses it, with the reason.
 	}
-	d, ok := parsed.Body().(*fsm.Deposit)
-	if !ok || c.IsSet("camt") { // the matcher of a bank's file has checked all its references
-		return nil
+	switch b := parsed.Body().(type) {
+	case *fsm.Deposit:
+		if !c.IsSet("camt") { // the matcher of a bank's file has checked all its references
+			return checkUnusedReferences(c, false, b.Reference)
+		}
+	case *fsm.Payout:
+		references := []string{b.Reference}
+		for _, p := range b.Payouts {
+			references = append(references, p.Reference)
+		}
+		return checkUnusedReferences(c, true, references...)
 	}
-	if err = checkUnusedReference(c, d.Reference); errors.Is(err, fs.ErrNotExist) {
-		printMessage(c, "Not compared with the deposits from before the migration: %s is not beside the genesis.\n\n", migrate.ReferencesName)
-		return nil
-	}
-	return err
+	return nil
 }
 
 // withUsedReferences adds the deposits from before a migration to those that the cluster knows.
@@ -85,7 +90,7 @@ func withUsedReferences(c *cli.Context, known payouts.Deposits) (payouts.Deposit
 	}
 	all, opening := known, migrate.OpeningPrefix(used.ID())
 	all.Named = func(reference string) (*payouts.Deposit, error) {
-		if t, found := used.Deposit(reference); found {
+		if t, found := used.Find(reference, false); found {
 			return deposit(t), nil
 		}
 		return known.Named(reference)

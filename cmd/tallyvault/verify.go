@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/e62c18a4"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
 	"github.com/tallyvault/tallyvault/transport/explorer"
 )
@@ -275,6 +276,9 @@ func verifyFile(basis *receipt.Verifier, path string, reader words.Describer) ve
 	out.Error, _ = words.Cause(err)
 	if refused, ok := errors.AsType[*proof.Error](err); ok {
 		out.Part = string(refused.Part)
+		if p, err := proof.ParseProof(data); err == nil && refused.Part == proof.PartPolicy && e62c18a4.IsReceipt(p.Leaf) {
+			out.Error += "; the receipt has the form of release " + e62c18a4.Name + ", so give the genesis of its own cluster, which a migration keeps in its archive"
+		}
 	}
 	if lacking, ok := errors.AsType[*proof.QuorumError](err); ok && lacking.Outside() {
 		out.Error += "; if the receipt is older than the witnesses, download it again"

@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/gofrs/flock"
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/cluster/journal"
@@ -18,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/e62c18a4"
+	"github.com/tallyvault/tallyvault/internal/format"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -60,13 +60,13 @@ func OpenArchive(path string) (_ *Archive, err error) {
 	}
 	note, err := os.ReadFile(filepath.Join(path, checkpointName))
 	if err != nil {
-		return nil, err
+		return nil, damaged(err)
 	}
 	if err := a.verify(chain, note); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	if a.journal, err = journal.OpenReadOnly(filepath.Join(path, journalName)); err != nil {
-		return nil, err
+		return nil, damaged(err)
 	}
 	return a, nil
 }
@@ -188,7 +188,7 @@ func (a *Archive) Find(matches func(receipt any) bool) (leaf uint64, found bool,
 		}
 		return nil
 	})
-	return leaf, found, err
+	return leaf, found, damaged(err)
 }
 
 // Receipt returns a leaf with its proof as a file, and verifies it.
@@ -198,44 +198,44 @@ func (a *Archive) Receipt(leaf uint64) ([]byte, proof.Verified, error) {
 	}
 	text, err := a.journal.Leaf(leaf)
 	if err != nil {
-		return nil, proof.Verified{}, err
+		return nil, proof.Verified{}, damaged(err)
 	}
 	path, err := a.journal.ProveRecord(a.size, leaf)
 	if err != nil {
-		return nil, proof.Verified{}, err
+		return nil, proof.Verified{}, damaged(err)
 	}
 	file := proof.FormatProof(text, leaf, path, a.checkpoint)
 	verified, err := a.history.VerifyProof(file)
-	return file, verified, err
+	return file, verified, damaged(err)
 }
 
-// CheckStopped checks that an old node does not run, and has decided nothing since the state was read.
-// Otherwise the same money could be spent in both clusters.
-func (d *Dir) CheckStopped(node string) error {
-	g, err := ReadOldGenesis(filepath.Join(node, GenesisName))
-	if err == nil && g.Hash != d.Old.Hash {
-		err = fmt.Errorf("it belongs to the cluster %+q", g.Name)
-	}
-	if err == nil {
-		_, err = os.Stat(filepath.Join(node, "raft")) // the archive has no later leaves to show
-	}
-	if err != nil {
-		return fmt.Errorf("%s is no directory of an old node: %w", node, err)
-	}
-	lock := flock.New(filepath.Join(node, journalName, "lock"), flock.SetFlag(os.O_RDONLY))
-	if free, err := lock.TryRLock(); err != nil || !free {
-		return errors.Join(err, fmt.Errorf("the old node in %s still runs: stop all old nodes for good", node))
-	}
-	defer lock.Close() //nolint:errcheck // It was only read.
-	j, err := journal.OpenReadOnly(filepath.Join(node, journalName))
+// CheckArchive reads the whole archive, and checks that it has the journal up to the state.
+func (d *Dir) CheckArchive(progress func(done, total uint64)) error {
+	a, err := OpenArchive(d.Path)
 	if err != nil {
 		return err
 	}
-	defer j.Close() //nolint:errcheck // It was only read.
-	if root, err := j.Root(min(j.Size(), d.State.Leaves)); err != nil || root != d.State.Root {
-		return errors.Join(err, fmt.Errorf("the journal in %s lacks decisions that the migration has: name a node that ran until the end and was stopped in order", node))
+	defer a.Close()
+	if err := a.journal.Verify(progress); err != nil {
+		return damaged(err)
 	}
-	return eachChange(j, d.State.Leaves, j.Size(), func(uint64, any) error {
-		return fmt.Errorf("the old cluster went on after it was read, as %s shows. Start the old nodes, and run tallyvault migrate read again", node)
-	})
+	if _, _, err := a.Receipt(a.size - 1); err != nil { // its proof binds all leaves to the checkpoint
+		return err
+	}
+	if root, err := a.journal.Root(d.State.Leaves); err != nil || root != d.State.Root || a.size < d.State.Leaves {
+		return damaged(errors.New("it lacks the decisions that led to the state"))
+	}
+	return nil
+}
+
+// damaged gives an error of the archive its next step. That of a node's journal does not apply.
+func damaged(err error) error {
+	if err == nil || format.IsNewer(err) {
+		return err
+	}
+	cause := err.Error()
+	if j, ok := errors.AsType[*journal.DamagedError](err); ok {
+		cause = j.File + ": " + j.Problem
+	}
+	return fmt.Errorf("the archive is damaged or incomplete: %s. Copy it again from somebody who has it, and keep the directories of the old nodes until then", cause)
 }

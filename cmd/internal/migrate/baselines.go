@@ -3,6 +3,7 @@ package migrate
 import (
 	"context"
 	"crypto/sha256"
+	"fmt"
 	"net/url"
 	"slices"
 	"time"
@@ -46,16 +47,36 @@ func (s *survey) signBaselines(ctx context.Context, by *signer, meters []Meter) 
 	return progress, nil
 }
 
-// isBaseline reports whether an open reading has the old register of one of the meters, and no earlier time.
+// isBaseline reports whether an open reading has the old register and time of one of the meters. With a later
+// time, the growth until the next reading could exceed the meter's capacity.
 func isBaseline(r api.Reading, due map[string]Meter) bool {
 	m, ok := due[r.Meter]
-	return ok && r.Register != nil && uint64(*r.Register) == m.Register && r.MeasuredAt >= m.CountsFrom
+	return ok && r.Register != nil && uint64(*r.Register) == m.Register && r.MeasuredAt == m.CountsFrom
 }
 
-// baselineTime returns the time of a register, or the earliest one that the market still accepts for a while.
-func baselineTime(m Meter, market genesis.Market, now time.Time) time.Time {
-	margin := min(market.SkewMs, market.MaxReadingAgeMs/2)
-	return time.UnixMilli(max(m.CountsFrom, now.UnixMilli()-market.MaxReadingAgeMs+margin))
+// ageFor returns a maximum age of readings, in whole days, that accepts a register for another month.
+func ageFor(measuredAt int64, now time.Time) int64 {
+	const dayMs = 24 * 3_600_000
+	return ((now.UnixMilli()-measuredAt)/dayMs + 31) * dayMs
+}
+
+// withRoomForBaselines returns the rows for the genesis. A market accepts older readings than before if one of its
+// registers has used up half of the maximum age.
+func (s *State) withRoomForBaselines(now time.Time) []genesis.Market {
+	rows := slices.Clone(s.Markets)
+	for i, row := range s.Markets {
+		for _, m := range s.Meters {
+			if m.Market == row.Market && m.hasRegister() && now.UnixMilli()-m.CountsFrom > row.MaxReadingAgeMs/2 {
+				rows[i].MaxReadingAgeMs = max(rows[i].MaxReadingAgeMs, ageFor(m.CountsFrom, now))
+			}
+		}
+	}
+	return rows
+}
+
+// setAge returns the command that changes the maximum age of readings.
+func setAge(market string, ms int64) string {
+	return fmt.Sprintf("tallyvault market set --market %s --max-reading-age %s --post", phrase.Quote(market), phrase.Quote((time.Duration(ms) * time.Millisecond).String()))
 }
 
 // submit signs the old registers of a provider's meters, unless they wait for the oracles already.
@@ -73,8 +94,7 @@ func (s *survey) submit(ctx context.Context, by *signer, market genesis.Market, 
 	var lines []string
 	for _, m := range s.dir.State.Meters { // in order of their ids
 		if _, ok := due[m.Meter]; ok && !s.sent[m.Meter] {
-			s.sent[m.Meter] = true
-			readings = append(readings, command.Reading{Market: m.Market, Meter: m.Meter, Register: m.Register, MeasuredAt: baselineTime(m, market, by.node.Now())})
+			readings = append(readings, command.Reading{Market: m.Market, Meter: m.Meter, Register: m.Register, MeasuredAt: time.UnixMilli(m.CountsFrom)})
 			lines = append(lines, "submit_reading: "+describe(m))
 		}
 	}
@@ -99,9 +119,15 @@ func (s *survey) submit(ctx context.Context, by *signer, market genesis.Market, 
 			return false, err
 		}
 		for i, result := range results {
-			progress = progress || result.Refused == nil
-			if result.Refused != nil && result.Refused.Code != string(fsm.LimitExceeded) { // votes make room
-				_ = s.noteRefusal(describe(due[batch[i].Meter]), result.Refused) // it returns no refusal
+			switch m, r := due[batch[i].Meter], result.Refused; {
+			case r == nil:
+				s.sent[m.Meter], progress = true, true
+			case r.Fields["reason"] == oracle.ReasonTooClose: // to an open reading, which the report names
+			case r.Fields["reason"] == oracle.ReasonTooOld:
+				s.Problems = append(s.Problems, fmt.Sprintf("the %s is older than market %s accepts. The admins raise that limit, and you run this again when it applies: %s",
+					describe(m), m.Market, setAge(m.Market, ageFor(m.CountsFrom, by.node.Now()))))
+			case r.Code != string(fsm.LimitExceeded): // votes make room
+				_ = s.noteRefusal(describe(m), r) // it returns no refusal
 			}
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/smallfile"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/strict"
 	"github.com/tallyvault/tallyvault/internal/e62c18a4"
 	"github.com/tallyvault/tallyvault/internal/format"
@@ -48,7 +49,7 @@ func Open(path string) (*Dir, error) {
 	if err == nil {
 		d.Old, err = ReadOldGenesis(filepath.Join(path, ArchiveName, GenesisName))
 	}
-	if err == nil && (d.References.State != hashOf(d.State) || d.State.Cluster != d.Old.Cluster) {
+	if err == nil && (d.References.State != hashOf(d.State) || d.State.Transfers != hashOf(References{Transfers: d.References.Transfers}) || d.State.Cluster != d.Old.Cluster) {
 		err = fmt.Errorf("%s, %s and the archive do not belong together", stateName, ReferencesName)
 	}
 	if _, newer := errors.AsType[*format.NewerError](err); err != nil && !newer {
@@ -66,10 +67,14 @@ func ReadOldGenesis(path string) (*e62c18a4.Signed, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !e62c18a4.IsGenesis(data) {
+	if _, err := genesis.Parse(data); err == nil {
 		return nil, fmt.Errorf("%s is no genesis of release %s, and only clusters of that release need a migration", path, e62c18a4.Name)
 	}
-	return e62c18a4.ParseGenesis(data)
+	g, err := e62c18a4.ParseGenesis(data)
+	if err != nil {
+		return nil, fmt.Errorf("%s is damaged or another file: %w. Each old node has a copy in its directory", path, smallfile.NameKind(err, data))
+	}
+	return g, nil
 }
 
 // checkPlace refuses a directory that has other files than those of a migration, or lies in a node's.
@@ -84,6 +89,9 @@ func checkPlace(path string) error {
 	}
 	above, err := filepath.Abs(path)
 	for ; err == nil && above != filepath.Dir(above); above = filepath.Dir(above) {
+		if target, err := filepath.EvalSymlinks(above); err == nil {
+			above = target
+		}
 		if _, err := os.Stat(filepath.Join(above, "keys", "node.key")); err == nil {
 			return fmt.Errorf("%s is the directory of a node, which a migration never changes: name a new directory outside it", above)
 		}

@@ -66,7 +66,11 @@ func (d *Dir) Prove(private ed25519.PrivateKey, cluster [16]byte) (string, error
 	if err != nil {
 		return "", err
 	}
-	path := filepath.Join(d.Path, ProofsName, fmt.Sprintf("%s-%.8s.json", k.Principal, k.ID()))
+	target := "genesis"
+	if cluster != ([16]byte{}) {
+		target = fmt.Sprintf("cluster-%x", cluster[:4])
+	}
+	path := filepath.Join(d.Path, ProofsName, fmt.Sprintf("%s-%.8s-for-%s.json", k.Principal, k.ID(), target))
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return "", err
 	}
@@ -126,7 +130,14 @@ type Choices struct {
 // Genesis writes the unsigned genesis of the new cluster. It keeps an existing one with the same content,
 // because operators may have signed it.
 func (d *Dir) Genesis(c Choices, now time.Time) (*genesis.Signed, error) {
-	plan, err := d.plan(c)
+	path := filepath.Join(d.Path, GenesisName)
+	first, err := readGenesis(path)
+	if err == nil {
+		now = time.UnixMilli(first.Founding().CreatedAt)
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	plan, err := d.plan(c, now)
 	if err != nil {
 		return nil, err
 	}
@@ -134,23 +145,18 @@ func (d *Dir) Genesis(c Choices, now time.Time) (*genesis.Signed, error) {
 	if err != nil {
 		return nil, fmt.Errorf("assembling the genesis: %w", err)
 	}
-	path := filepath.Join(d.Path, GenesisName)
-	if err := smallfile.Create(path, bytes.NewReader(append(g.Envelope.JSON(), '\n'))); !errors.Is(err, fs.ErrExist) {
-		return g, err
-	}
-	first, err := readGenesis(path)
-	if err != nil {
-		return nil, err
+	if first == nil {
+		return g, smallfile.Create(path, bytes.NewReader(append(g.Envelope.JSON(), '\n')))
 	}
 	again := g.Genesis
-	again.CreatedAt, again.LogKey, again.SealedLogKeys = first.CreatedAt, first.LogKey, first.SealedLogKeys
-	if hashOf(again) != hashOf(first.Founding().Genesis) {
+	again.LogKey, again.SealedLogKeys = first.LogKey, first.SealedLogKeys
+	if hashOf(again) != hashOf(first.Genesis) {
 		return nil, fmt.Errorf("%s exists, with other nodes, people or flags. Delete it if no node has started with it: two clusters would each get all the money", path)
 	}
 	return first, nil
 }
 
-func (d *Dir) plan(c Choices) (p founding.Plan, err error) {
+func (d *Dir) plan(c Choices, now time.Time) (p founding.Plan, err error) {
 	founders, err := d.chosenFounders(c.Without)
 	if err != nil {
 		return p, err
@@ -165,7 +171,7 @@ func (d *Dir) plan(c Choices) (p founding.Plan, err error) {
 	}
 	p.Preset = genesis.Genesis{
 		Profile: old.Profile, BlockMs: old.BlockMs, AllowanceMs: old.AllowanceMs, EpochBlocks: old.EpochBlocks,
-		Markets: s.Markets[:min(len(s.Markets), genesis.MaxMarkets)], Treasury: &s.Treasury,
+		Markets: s.withRoomForBaselines(now)[:min(len(s.Markets), genesis.MaxMarkets)], Treasury: &s.Treasury,
 		ShortTreasuryWindows: old.ShortTreasuryWindows, PublicRecords: c.PublicRecords,
 	}
 	for _, w := range s.Weights {
@@ -207,7 +213,11 @@ func (d *Dir) chosenFounders(without []string) ([]genesis.Principal, error) {
 		return nil, fmt.Errorf("the genesis needs a new proof of %s. Each runs: tallyvault migrate prove %s --key FILE. To go on without one, give --without NAME",
 			phrase.List(missing, "and"), phrase.Quote(d.Path))
 	}
-	return slices.DeleteFunc(founders, func(p genesis.Principal) bool { return slices.Contains(without, p.Principal) }), nil
+	founders = slices.DeleteFunc(founders, func(p genesis.Principal) bool { return slices.Contains(without, p.Principal) })
+	if admins := slices.DeleteFunc(slices.Clone(founders), func(p genesis.Principal) bool { return p.Role != genesis.RoleAdmin }); len(admins) < int(d.Old.AdminThreshold) {
+		return nil, fmt.Errorf("%d admins must sign, and the genesis would have only %d with all scopes: leave out fewer, and collect their proofs", d.Old.AdminThreshold, len(admins))
+	}
+	return founders, nil
 }
 
 // NewGenesis returns the genesis in the directory, and checks that it is for this migration. The error is

@@ -42,7 +42,10 @@ func TestLiving(t *testing.T) {
 
 	s.killed(0, read, "Its cosigned receipts lead to the same", "planned for epoch 100000", "rounding remainder")
 	s.want(1, "migrate read o1/migration --old-genesis old.json --key ann.key", "directory of a node")
-	s.want(1, "migrate genesis migration --old-node o1 --node o1/node.json", "still runs")
+	s.want(1, "migrate genesis migration --old-node o3 --node o1/node.json", "still runs: node-o\\d answers") // o3 is stopped
+	d, err := Open(s.path("migration"))
+	s.must(err)
+	wantError(t, d.CheckStopped(s.path("o1")), "still runs")
 	if first, second := s.read("first/state.json"), s.read("migration/state.json"); first != second {
 		t.Errorf("two admins read other states:\n%s\n%s", first, second)
 	}
@@ -77,7 +80,7 @@ func foundOld(s shell) (stop func()) {
 	s.write("rules.json", `{"grace_epochs": "5000", "four_eyes_above": "90000", "brackets": [{"from_amount": "0", "quorum": [{"house": "operators", "ppm": 600000}],
 		"vote_window_epochs": "5000", "timelock_epochs": "0", "rollback_window_epochs": "1"}]}`)
 	s.run("genesis create --name feeder --profile custom --epoch-blocks 2 --admin-threshold 2 --oracle-weight energy:olga=1 --treasury rules.json "+
-		"--unit-price 25 --dispute-window-blocks 2 --max-reading-age 48h --out old.json%s", flags)
+		"--unit-price 25 --dispute-window-blocks 2 --max-reading-age 10h --out old.json%s", flags)
 	var stops []func()
 	for _, dir := range []string{"o1", "o2", "o3"} {
 		s.run("genesis sign old.json --yes --dir %s", dir)

@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"slices"
 
+	"lukechampine.com/uint128"
+
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -29,7 +31,7 @@ func (s *survey) meters(ctx context.Context, filter url.Values, chosen func(Mete
 		if !chosen(old) {
 			continue
 		}
-		s.Meters++
+		s.seen[old.Meter] = false
 		m, known := registered[old.Meter]
 		if !known {
 			missing = append(missing, old)
@@ -43,35 +45,50 @@ func (s *survey) meters(ctx context.Context, filter url.Values, chosen func(Mete
 func (s *survey) meter(ctx context.Context, old Meter, m api.Meter) error {
 	row := rowOf(m)
 	row.CountsFrom = old.CountsFrom
-	register := func(n uint64) string { return phrase.Decimal(n, old.Decimals) }
 	switch {
 	case row != old.MeterRow || m.Market != old.Market:
 		s.Problems = append(s.Problems, fmt.Sprintf("meter %s was registered by hand, with another market, party, capacity, interval or number of decimals than in the old cluster", m.Meter))
-	case !old.hasRegister() || m.Base != nil && uint64(m.Base.Register) == old.Register:
-		s.CarriedMeters++
+	case !old.hasRegister() || s.begun[m.Meter]:
+		s.seen[m.Meter] = true
 	case m.Base == nil:
-		next := "provider " + old.Provider + " runs migrate apply"
-		if m.Pending > 0 {
-			next = "the oracles run migrate apply"
+		next := "provider " + old.Provider + " runs migrate apply, again if its readings have expired"
+		if m.Newest != nil && (uint64(m.Newest.Register) != old.Register || m.Newest.MeasuredAt != old.CountsFrom) {
+			next = "another reading of it is open, which the oracles must reject or let expire; then " + next
+		} else if m.Newest != nil {
+			next = "the oracles run migrate apply, before the reading expires"
 		}
 		s.baselines = append(s.baselines, old)
-		s.Waiting = append(s.Waiting, Item{"register", register(old.Register) + " of meter " + m.Meter, next})
+		s.Waiting = append(s.Waiting, Item{"register", phrase.Decimal(old.Register, old.Decimals) + " of meter " + m.Meter, next})
 	default:
 		first, err := s.baseline(ctx, m.Meter)
 		if err != nil {
 			return err
 		}
-		if first == old.Register {
-			s.CarriedMeters++
-			break
+		if s.begun[m.Meter] = first == old.Register; s.begun[m.Meter] {
+			s.seen[m.Meter] = true
+		} else {
+			s.Problems = append(s.Problems, s.wrongBaseline(old, first))
 		}
-		s.Problems = append(s.Problems, fmt.Sprintf("meter %s began with the register %s, and was paid up to %s in the old cluster: another reading became its baseline. "+
-			"Settle the difference with a payment (runbooks/migrate.md)", m.Meter, register(first), register(old.Register)))
 	}
 	return nil
 }
 
-// baseline returns the first register of a meter that has counted since.
+// wrongBaseline describes a meter whose first reading was not its old register, and the money that this concerns.
+func (s *survey) wrongBaseline(m Meter, first uint64) string {
+	market := s.dir.State.Markets[slices.IndexFunc(s.dir.State.Markets, func(row genesis.Market) bool { return row.Market == m.Market })]
+	units, fate := first-m.Register, "were never paid to provider "+m.Provider
+	if first < m.Register {
+		units, fate = m.Register-first, "are paid twice by payer "+m.Payer
+	}
+	gross := uint128.From64(units).Mul64(market.UnitPrice)
+	for range m.Decimals {
+		gross = gross.Div64(10)
+	}
+	return fmt.Sprintf("meter %s began with the register %s, and the old cluster paid up to %s. So %s %s for %s minor units %s: settle that by hand (runbooks/migrate.md)",
+		m.Meter, phrase.Decimal(first, m.Decimals), phrase.Decimal(m.Register, m.Decimals), phrase.Decimal(units, m.Decimals), market.Unit, gross, fate)
+}
+
+// baseline returns the first register of a meter.
 func (s *survey) baseline(ctx context.Context, meter string) (uint64, error) {
 	for query := (url.Values{"limit": {"200"}}); ; {
 		var page api.MeterReadings

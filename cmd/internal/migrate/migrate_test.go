@@ -74,6 +74,7 @@ func TestChangedFilesAreRefused(t *testing.T) {
 	for _, c := range []struct{ file, old, new, want string }{
 		{stateName, `"98750"`, `"98751"`, "do not belong together"},
 		{stateName, `"balances"`, `"balance"`, "is damaged"},
+		{ReferencesName, "Bank 1", "Bank 7", "do not belong together"},
 		{ReferencesName, `"state": "`, `"state": "0`, "is damaged"},
 		{stateName, `"version": 1`, `"version": 2`, "in format version 2"},
 	} {
@@ -99,7 +100,7 @@ func TestReferencesHaveTheirID(t *testing.T) {
 		}
 	}
 	for reference, want := range map[string]bool{" bank   1": true, "BANK 4": true, "bank 5": false, "wire 2": false} {
-		if _, found := d.References.Deposit(reference); found != want {
+		if _, found := d.References.Find(reference, false); found != want {
 			t.Errorf("%q is a used deposit: %v", reference, found)
 		}
 	}
@@ -121,7 +122,7 @@ func TestGenesisCarriesTheRules(t *testing.T) {
 	wantError(t, err, "no such admin or oracle")
 	choices.Without = []string{"ben", "dora", "cleo"}
 	_, err = d.Genesis(choices, time.Now())
-	wantError(t, err, "admin_threshold 2 of 1")
+	wantError(t, err, "would have only 1")
 	choices.Without = choices.Without[:2]
 	g, err := d.Genesis(choices, time.Now())
 	if err != nil {
@@ -149,6 +150,25 @@ func TestOldNodeMustHaveTheState(t *testing.T) {
 	wantError(t, d.CheckStopped(s.path("o1")), "lacks decisions")
 }
 
+func TestDamagedArchiveIsNamed(t *testing.T) {
+	const leaves = "migration/archive/journal/leaves/0000000000.plain"
+	for _, damage := range []func(s shell){
+		func(s shell) { s.must(os.RemoveAll(s.path("migration/archive/journal"))) },
+		func(s shell) { s.must(os.Remove(s.path("migration/archive/checkpoint"))) },
+		func(s shell) { s.write(leaves, s.read(leaves)[:999]) },
+		func(s shell) { s.write(leaves, strings.Replace(s.read(leaves), "Bank 1", "Bank 7", 1)) },
+	} {
+		s, d := openStored(t)
+		s.must(d.CheckArchive(func(uint64, uint64) {}))
+		damage(s)
+		wantError(t, d.CheckArchive(func(uint64, uint64) {}), "Copy it again")
+	}
+	s := unpack(t)
+	s.write("cut.json", s.read("o1/genesis.json")[:99])
+	_, err := ReadOldGenesis(s.path("cut.json"))
+	wantError(t, err, "is damaged or another file")
+}
+
 func TestPlace(t *testing.T) {
 	s := unpack(t)
 	s.must(os.MkdirAll(s.path("o1/keys"), 0o700))
@@ -156,6 +176,8 @@ func TestPlace(t *testing.T) {
 	s.must(errors.Join(checkPlace(s.path("migration")), checkPlace(s.path("new/below"))))
 	wantError(t, checkPlace(s.path("o1")), "is no migration")
 	wantError(t, checkPlace(s.path("o1/migration")), "directory of a node")
+	s.must(os.Symlink(s.path("o1/journal"), s.path("link")))
+	wantError(t, checkPlace(s.path("link/migration")), "directory of a node")
 }
 
 func TestScopesDoNotWiden(t *testing.T) {
@@ -175,11 +197,16 @@ func TestScopesDoNotWiden(t *testing.T) {
 	}
 }
 
-func TestBaselineTime(t *testing.T) {
-	market, now := genesis.Market{SkewMs: 100, MaxReadingAgeMs: 1_000}, time.UnixMilli(10_000)
-	for measured, want := range map[int64]int64{9_500: 9_500, 9_050: 9_100, 1: 9_100} {
-		if got := baselineTime(Meter{MeterRow: fsm.MeterRow{CountsFrom: measured}}, market, now).UnixMilli(); got != want {
-			t.Errorf("a register of %d is sent for %d, want %d", measured, got, want)
+// An old register keeps its time, so its market must accept that time for long enough.
+func TestRoomForBaselines(t *testing.T) {
+	const day = 24 * 3_600_000
+	for age, want := range map[int64]int64{3 * day: 7 * day, 4 * day: 35 * day, 20*day + 1: 51 * day} {
+		s := State{
+			Markets: []genesis.Market{{Market: "energy", MaxReadingAgeMs: 7 * day}, {Market: "water", MaxReadingAgeMs: 7 * day}},
+			Meters:  []Meter{{Market: "energy", MeterRow: fsm.MeterRow{CountsFrom: 100*day - age}}, {Market: "water"}},
+		}
+		if rows := s.withRoomForBaselines(time.UnixMilli(100 * day)); rows[0].MaxReadingAgeMs != want || rows[1] != s.Markets[1] || s.Markets[0].MaxReadingAgeMs != 7*day {
+			t.Errorf("a register of %d days: %+v", age/day, rows)
 		}
 	}
 }

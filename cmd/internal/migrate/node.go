@@ -28,13 +28,18 @@ type reader struct {
 
 func (a Access) dial(g *genesis.Signed, key ed25519.PrivateKey) (reader, error) {
 	urls := a.URLs
-	for _, n := range g.Nodes {
-		if len(a.URLs) == 0 {
-			urls = append(urls, n.APIAddress)
-		}
+	if len(urls) == 0 {
+		urls = addressesOf(g)
 	}
 	c, err := client.Dial(client.Config{URLs: urls, Genesis: g, Key: key})
 	return reader{c, a.Timeout}, err
+}
+
+func addressesOf(g *genesis.Signed) (urls []string) {
+	for _, n := range g.Nodes {
+		urls = append(urls, n.APIAddress)
+	}
+	return urls
 }
 
 func (r reader) get(ctx context.Context, path string, query url.Values, out any) error {

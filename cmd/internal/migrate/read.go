@@ -151,6 +151,7 @@ func (d *Dir) fill(a answers, archive *Archive) (err error) {
 		}
 	}
 	s.addMeters(a.meters)
+	s.Transfers = hashOf(References{Transfers: h.transfers})
 	d.References = References{State: hashOf(*s), Transfers: h.transfers}
 	return nil
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // References are the bank transfers of the old cluster. The new cluster does not know them, so the
-// programs of admins must refuse a second deposit.
+// programs of admins must refuse a second use of their references.
 type References struct {
 	State     [32]byte   `json:"state"` // hash of the state
 	Transfers []Transfer `json:"transfers"`
@@ -38,12 +38,12 @@ func (r References) ID() string {
 	return hex.EncodeToString(hash[:8])
 }
 
-// Deposit returns the deposit with a reference. Upper and lower case and additional spaces make no
+// Find returns the payout or the deposit with a reference. Upper and lower case and additional spaces make no
 // difference, as in the new cluster.
-func (r References) Deposit(reference string) (Transfer, bool) {
+func (r References) Find(reference string, payout bool) (Transfer, bool) {
 	reference = fold(reference)
 	for _, t := range r.Transfers {
-		if !t.Payout && fold(t.Reference) == reference {
+		if t.Payout == payout && fold(t.Reference) == reference {
 			return t, true
 		}
 	}

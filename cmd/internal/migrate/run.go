@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 	"time"
@@ -34,7 +35,8 @@ type Run struct {
 	signers  []*signer
 	deposits map[string]api.Deposit     // that were found, by reference
 	posted   map[envelope.Identity]bool // commands that the nodes have
-	sent     map[string]bool            // meters whose register was submitted since the last pause
+	begun    map[string]bool            // meters whose first reading was found to be the old register
+	sent     map[string]bool            // meters whose register was accepted since the last pause
 	voted    map[string]bool            // by oracle and identity of the reading; a late vote is in no tally
 }
 
@@ -47,7 +49,7 @@ type signer struct {
 
 // NewRun prepares the work of these keys. The caller must call Close.
 func (d *Dir) NewRun(g *genesis.Signed, access Access, keys []ed25519.PrivateKey) (*Run, error) {
-	r := &Run{dir: d, genesis: g, deposits: map[string]api.Deposit{}, posted: map[envelope.Identity]bool{}, sent: map[string]bool{}, voted: map[string]bool{}}
+	r := &Run{dir: d, genesis: g, deposits: map[string]api.Deposit{}, posted: map[envelope.Identity]bool{}, begun: map[string]bool{}, sent: map[string]bool{}, voted: map[string]bool{}}
 	for _, key := range keys {
 		if slices.ContainsFunc(r.signers, func(s *signer) bool { return s.Key.Equal(key) }) {
 			continue
@@ -104,11 +106,17 @@ func (r *Run) Apply(ctx context.Context, wait func(Report)) (Report, error) {
 }
 
 func (r *Run) newSurvey(s *signer) *survey {
-	return &survey{Run: r, node: s.node, Report: Report{Migration: r.dir.ID()}}
+	return &survey{Run: r, node: s.node, seen: map[string]bool{}, Report: Report{Migration: r.dir.ID()}}
 }
 
 func (s *survey) result() Report {
 	r := s.Report
+	r.Meters = len(s.seen)
+	for _, carried := range s.seen {
+		if carried {
+			r.CarriedMeters++
+		}
+	}
 	r.Complete = len(r.Waiting) == 0 && len(r.Problems) == 0
 	// Programs get empty lists, and no null.
 	r.Accounts, r.Waiting = append([]AccountReport{}, r.Accounts...), append([]Item{}, r.Waiting...)
@@ -142,8 +150,8 @@ func (r *Run) round(ctx context.Context) (_ Report, progress bool, err error) {
 			return Report{}, false, err
 		}
 		if !total.Whole {
-			total.Meters, total.CarriedMeters = total.Meters+part.Meters, total.CarriedMeters+part.CarriedMeters
-			total.Waiting, total.Problems = append(total.Waiting, part.Waiting...), append(total.Problems, part.Problems...)
+			maps.Copy(total.seen, part.seen)
+			total.Waiting, total.Problems = union(total.Waiting, part.Waiting), union(total.Problems, part.Problems)
 		}
 		signed, err := total.signBaselines(ctx, s, part.baselines)
 		if err != nil {
@@ -152,6 +160,15 @@ func (r *Run) round(ctx context.Context) (_ Report, progress bool, err error) {
 		progress = progress || signed
 	}
 	return total.result(), progress, nil
+}
+
+// union appends the elements that a list lacks.
+func union[T comparable](list, more []T) []T {
+	has := map[T]bool{}
+	for _, v := range list {
+		has[v] = true
+	}
+	return append(list, slices.DeleteFunc(more, func(v T) bool { return has[v] })...)
 }
 
 // readerOfAll returns a registered admin or auditor, or nil.
@@ -180,7 +197,7 @@ func (r *Run) identify(ctx context.Context) (unregistered []Item, err error) {
 			return nil, fmt.Errorf("the new cluster does not accept the key %s: %w", s.KeyID(), err)
 		}
 		k, _ := r.dir.keyOf(s.Key)
-		unregistered = append(unregistered, Item{"key", k.String(), "the admins copy " + path + " into their directory " + ProofsName + ", and run migrate apply"})
+		unregistered = append(unregistered, Item{"key", k.String(), "send its new proof " + path + " to all admins, who put it into " + ProofsName + " and run migrate apply"})
 	}
 	return unregistered, nil
 }
@@ -188,8 +205,10 @@ func (r *Run) identify(ctx context.Context) (unregistered []Item, err error) {
 // isKnown reports whether the new cluster accepts a key, and then sets its owner.
 func (r *Run) isKnown(ctx context.Context, s *signer) (bool, error) {
 	if admin := r.readerOfAll(); admin != nil { // nodes count the request of an unknown key as a violation
-		var found api.Keys
-		if err := admin.node.get(ctx, "/v1/keys", url.Values{"key": {s.KeyID().String()}}, &found); err != nil || len(found.Keys) == 0 {
+		err := admin.node.get(ctx, "/v1/keys", url.Values{"key": {s.KeyID().String()}}, new(api.Keys))
+		if client.IsCode(err, string(fsm.NotFound)) {
+			return false, nil
+		} else if err != nil {
 			return false, err
 		}
 	}
@@ -210,17 +229,21 @@ func (r *Run) signDecisions(ctx context.Context, s *survey) (progress bool, err 
 			admins, node, people[k.Principal] = append(admins, a.Key), a.node, true
 		}
 	}
-	if len(admins) == 0 {
+	if len(admins) == 0 || len(s.decisions) == 0 {
 		return false, nil
 	}
 	decisions := s.decisions
 	if len(admins) < int(r.genesis.AdminThreshold) {
 		decisions = decisions[:min(len(decisions), maxPosted)]
+		if err := r.notePosted(ctx, node, slices.Collect(maps.Keys(people))); err != nil {
+			return false, err
+		}
 	}
 	var commands []envelope.Envelope
 	var lines []string
 	for _, d := range decisions {
 		e := command.Unsigned(d.name, d.payload(r.header(d, node.Now())))
+		s.Waiting[d.item].Next = "another admin runs migrate apply with the same proofs, or tallyvault command approve " + phrase.Quote(e.Identity().String()[:12])
 		if !r.posted[e.Identity()] {
 			commands, lines = append(commands, e), append(lines, d.name+": "+d.subject)
 		}
@@ -239,6 +262,17 @@ func (r *Run) signDecisions(ctx context.Context, s *survey) (progress bool, err 
 		progress = progress || submitted
 	}
 	return progress, nil
+}
+
+// notePosted notes the commands that these admins have signed before, and that wait for others.
+func (r *Run) notePosted(ctx context.Context, node reader, admins []string) error {
+	ctx, cancel := context.WithTimeout(ctx, node.timeout)
+	defer cancel()
+	inbox, err := node.Inbox(ctx)
+	for _, p := range inbox.Commands {
+		r.posted[p.Command.Identity()] = p.Missing() > 0 && !slices.ContainsFunc(admins, p.WaitsFor)
+	}
+	return err
 }
 
 // header returns the same header for every admin, so that the nodes join their signatures. It changes every

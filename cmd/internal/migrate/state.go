@@ -25,6 +25,8 @@ type State struct {
 	Houses   []genesis.House        `json:"houses"`
 	Meters   []Meter                `json:"meters"`
 	Balances []Balance              `json:"balances"`
+	// Transfers is the hash of the bank transfers in the references.
+	Transfers [32]byte `json:"transfers"`
 	// Notes name what is not carried.
 	Notes []string `json:"notes"`
 }

@@ -8,8 +8,6 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/fsm/genesis"
-	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -48,6 +46,7 @@ type decision struct {
 	name    string // of the command
 	subject string
 	payload func(fsm.ThresholdHeader) any
+	item    int // its place in the list of what is waited for
 }
 
 // A survey is a report with the work that follows from it.
@@ -57,12 +56,14 @@ type survey struct {
 	node      reader
 	roles     map[string]string  // of the registered principals
 	keys      map[string]api.Key // by id
+	joining   map[string]bool    // principals whose registration is among the decisions
 	decisions []decision
-	baselines []Meter // registered, without a base
+	seen      map[string]bool // the meters that were compared; true if carried
+	baselines []Meter         // registered, without a base
 }
 
 func (s *survey) decide(name, subject string, payload func(fsm.ThresholdHeader) any) {
-	s.decisions = append(s.decisions, decision{name, subject, payload})
+	s.decisions = append(s.decisions, decision{name, subject, payload, len(s.Waiting)})
 	s.Waiting = append(s.Waiting, Item{name, subject, "the admins run migrate apply"})
 }
 
@@ -73,8 +74,10 @@ func (s *survey) awaits(role, principal, kind, subject string) bool {
 		return false
 	case has != "":
 		s.Problems = append(s.Problems, fmt.Sprintf("%s is registered as %s, and %s needs a %s", principal, has, subject, role))
+	case s.joining[principal]:
+		s.Waiting = append(s.Waiting, Item{kind, subject, afterPeople})
 	case slices.ContainsFunc(s.dir.State.Keys, func(k Key) bool { return k.Principal == principal }):
-		s.Waiting = append(s.Waiting, Item{kind, subject, role + " " + principal + " gives a proof, and the admins register it"})
+		s.Waiting = append(s.Waiting, Item{kind, subject, role + " " + principal + " gives a proof for the new cluster, and the admins register it"})
 	default:
 		s.Waiting = append(s.Waiting, Item{kind, subject, role + " " + principal + " has no key left: the admins register a new one"})
 	}
@@ -83,19 +86,15 @@ func (s *survey) awaits(role, principal, kind, subject string) bool {
 
 // all surveys the whole cluster.
 func (s *survey) all(ctx context.Context) error {
-	s.Whole, s.Notes = true, s.dir.State.Notes
+	s.Whole, s.Notes = true, slices.Clone(s.dir.State.Notes)
 	if err := s.people(ctx); err != nil {
 		return err
 	}
-	markets, err := s.node.markets(ctx)
-	if err != nil {
-		return err
+	if len(s.decisions) == 0 { // a house gets all its new members at once
+		if err := s.votes(ctx); err != nil {
+			return err
+		}
 	}
-	var rules api.TreasuryRules
-	if err := s.node.get(ctx, "/v1/treasury/rules", nil, &rules); err != nil {
-		return err
-	}
-	s.votes(markets, rules.Houses)
 	ready := len(s.decisions) == 0 // money and meters follow the people who decide on them
 	if err := s.balances(ctx, ready); err != nil {
 		return err
@@ -118,17 +117,23 @@ func (s *survey) people(ctx context.Context) error {
 	for _, k := range keys {
 		s.roles[k.Principal], s.keys[k.Key] = k.Role, k
 	}
-	begun := map[string]bool{}
+	s.joining = map[string]bool{}
 	for _, k := range s.dir.State.Keys {
-		if _, registered := s.keys[k.ID().String()]; registered || begun[k.Principal] {
+		if _, registered := s.keys[k.ID().String()]; registered || s.joining[k.Principal] {
 			continue
 		}
 		f, proven := proofs.of(k, s.genesis.Cluster)
+		_, early := proofs.of(k, [16]byte{})
+		_, old := proofs.of(k, s.dir.Old.Cluster)
 		switch {
+		case !proven && early:
+			s.Unproven = append(s.Unproven, k.String()+": its proof is for a genesis, and the genesis does not have it")
+		case !proven && old:
+			s.Unproven = append(s.Unproven, k.String()+": its proof is for the old cluster")
 		case !proven:
 			s.Unproven = append(s.Unproven, k.String())
 		case s.roles[k.Principal] == "":
-			begun[k.Principal] = true
+			s.joining[k.Principal] = true
 			s.decide("register_principal", k.String(), func(h fsm.ThresholdHeader) any {
 				return fsm.RegisterPrincipal{ThresholdHeader: h, Principal: k.Principal, Role: k.Role, Scopes: k.Scopes, PublicKey: k.PublicKey, Proof: f.Proof}
 			})
@@ -139,48 +144,6 @@ func (s *survey) people(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// votes surveys the markets, weights and seats that the genesis could not have. It leaves alone what the
-// genesis has, since the admins may have changed that since.
-func (s *survey) votes(markets []api.Market, houses []api.House) {
-	founding := s.genesis.Founding()
-	late := func(principal string) bool {
-		return s.roles[principal] != "" && !slices.ContainsFunc(founding.Principals, func(p genesis.Principal) bool { return p.Principal == principal })
-	}
-	for _, row := range s.dir.State.Markets {
-		i := slices.IndexFunc(markets, func(m api.Market) bool { return m.Market == row.Market })
-		if i < 0 {
-			s.decide("set_market", row.Market, func(h fsm.ThresholdHeader) any { return fsm.SetMarket{ThresholdHeader: h, Market: row} })
-			continue
-		}
-		for _, w := range s.dir.State.Weights {
-			due := w.Market == row.Market && (late(w.Oracle) || s.roles[w.Oracle] != "" && !hasMarket(founding.Markets, w.Market))
-			if due && !slices.ContainsFunc(markets[i].Oracles, func(o api.OracleWeight) bool { return o.Oracle == w.Oracle }) {
-				s.decide("set_oracle_weight", fmt.Sprintf("%s in %s, weight %d", w.Oracle, w.Market, w.Weight), func(h fsm.ThresholdHeader) any {
-					return fsm.SetOracleWeight{ThresholdHeader: h, OracleWeight: w}
-				})
-			}
-		}
-	}
-	for _, old := range s.dir.State.Houses {
-		house := genesis.House{House: old.House}
-		if i := slices.IndexFunc(houses, func(h api.House) bool { return h.House == old.House }); i >= 0 {
-			house = houseOf(houses[i])
-		}
-		var joining []string
-		for _, m := range old.Members {
-			if late(m.Principal) && !slices.ContainsFunc(house.Members, func(seat genesis.Member) bool { return seat.Principal == m.Principal }) {
-				house.Members, joining = append(house.Members, m), append(joining, m.Principal)
-			}
-		}
-		if len(joining) > 0 {
-			slices.SortFunc(house.Members, func(a, b genesis.Member) int { return strings.Compare(a.Principal, b.Principal) })
-			s.decide("set_house", phrase.List(joining, "and")+" in house "+house.House, func(h fsm.ThresholdHeader) any {
-				return fsm.SetHouse{ThresholdHeader: h, House: house}
-			})
-		}
-	}
 }
 
 // afterPeople is the next step of what waits only for earlier decisions.
