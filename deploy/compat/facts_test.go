@@ -63,7 +63,7 @@ func changedFacts(path string, want, got any) (changed []string) {
 	return changed
 }
 
-// lasts reports whether a value is the same whenever a program is asked for it.
+// lasts reports whether a value is the same in every answer.
 func lasts(path string, value any) bool {
 	names := append([]string{""}, strings.Split(path, ".")...)
 	parent, name := names[len(names)-2], names[len(names)-1]

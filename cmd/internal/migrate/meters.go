@@ -14,7 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
-// metersPerCommand keeps a command within its size, whatever the length of the ids.
+// metersPerCommand keeps a command within its size, even with the longest ids.
 const metersPerCommand = 128
 
 // meters compares the chosen old meters with those that the filter selects, and returns the unregistered ones.

@@ -12,7 +12,6 @@ import pathlib
 import shutil
 import signal
 import sqlite3
-import unittest
 from typing import Any
 from unittest import mock
 
@@ -254,7 +253,7 @@ class Migration(WithGateway):
         for last in itertools.count():
             shutil.copy(OLD / "outbox.db", self.path)
             if (child := os.fork()) == 0:
-                def doomed(*arguments: Any, **options: Any) -> sqlite3.Connection:
+                def doomed(*arguments: Any, last: int = last, **options: Any) -> sqlite3.Connection:
                     db, count = connect(*arguments, **options), itertools.count()
                     db.set_trace_callback(lambda _: next(count) == last and os.kill(os.getpid(), signal.SIGKILL))
                     return db

@@ -7,7 +7,7 @@ import hashlib
 import json
 import os
 import sys
-from typing import Callable
+from collections.abc import Callable
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "python"))
 import tallyvault as tv
@@ -75,7 +75,7 @@ def receipt(change: Callable[[str], str]) -> str:
 
 
 def cases(make: Callable[[Callable[[str], str]], str], **replacements: tuple[str, str]) -> dict[str, str]:
-    return {name: make(lambda text: text.replace(*replacement)) for name, replacement in replacements.items()}
+    return {name: make(lambda text, pair=replacement: text.replace(*pair)) for name, replacement in replacements.items()}
 
 
 if __name__ == "__main__":
