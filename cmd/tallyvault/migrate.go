@@ -221,8 +221,8 @@ func migrateGenesisCommand() *cli.Command {
 	return &cli.Command{
 		Name: "genesis", Usage: "create the genesis of the new cluster", ArgsUsage: "DIR",
 		Description: `Writes DIR/genesis.json, with the markets, windows, houses and admin threshold of the old cluster and
-everybody who has a proof. It first checks the archive, that no old node answers, and that those
-in --old-node have decided nothing since they were read. The genesis names no asset, so amounts stay
+everybody who has a proof. It first checks the archive, that no old node answers, and that the one
+in --old-node has decided nothing since it was read. The genesis names no asset, so amounts stay
 whole minor units until the admins run tallyvault asset set.
 
    tallyvault migrate genesis migration --old-node old/a --node a/node.json --node b/node.json --node c/node.json`,
@@ -230,7 +230,7 @@ whole minor units until the admins run tallyvault asset set.
 			oldNodeFlag(),
 			&cli.StringSliceFlag{Name: "node", Usage: "`FILE` (node.json) of a new node, repeatable"},
 			&cli.UintFlag{Name: "faulty", Usage: "number of nodes that may lie (default: as in the old cluster, if there are as many nodes)"},
-			&cli.BoolFlag{Name: "public-records", Usage: "let anybody read all records without a key, for ever; it replaces serve --public-reads"},
+			&cli.BoolFlag{Name: "public-records", Usage: "let anybody read all records without a key, for ever"},
 			&cli.StringSliceFlag{Name: "without", Usage: "`NAME` of an admin or oracle to leave out of the genesis, repeatable"},
 		},
 		Action: migrateGenesis,
@@ -240,7 +240,7 @@ whole minor units until the admins run tallyvault asset set.
 const checkOwnOldNode = "Before she signs the genesis, each operator of an old node runs: tallyvault migrate check DIR --old-node DIR"
 
 func oldNodeFlag() cli.Flag {
-	return &cli.StringSliceFlag{Name: "old-node", Usage: "`DIR` of a stopped old node, which is only read; repeatable"}
+	return &cli.StringFlag{Name: "old-node", Usage: "`DIR` of a stopped old node, which is only read"}
 }
 
 // checkOldCluster checks that the old cluster has ended, and that its archive is whole.
@@ -253,15 +253,13 @@ func checkOldCluster(c *cli.Context, d *migrate.Dir) error {
 	if bar.end(); err != nil {
 		return err
 	}
-	for _, dir := range c.StringSlice("old-node") {
-		if err := d.CheckStopped(dir); err != nil {
-			return err
-		}
-		printMessage(c, "The old node in %s is stopped, and has decided nothing since it was read.\n", dir)
+	if !c.IsSet("old-node") {
+		return nil
 	}
-	if n := len(c.StringSlice("old-node")); n > 0 && n < len(d.Old.Nodes) {
-		printMessage(c, "The other old nodes may have gone on without it. %s\n", checkOwnOldNode)
+	if err := d.CheckStopped(c.String("old-node")); err != nil {
+		return err
 	}
+	printMessage(c, "The old node in %s is stopped, and has decided nothing since it was read.\nThe other old nodes may have gone on without it. %s\n", c.String("old-node"), checkOwnOldNode)
 	return nil
 }
 
