@@ -18,7 +18,7 @@ GOTEST   ?= go test
 HISTORIES ?= 200
 
 # Modules of their own, so that their dependencies stay out of the tallyvault binary.
-NESTED := interop interop/witness cmd/internal/bench/etcd deploy/grafana/generate deploy/browser
+NESTED := interop interop/witness cmd/internal/lab/bench/etcd deploy/grafana/generate deploy/browser
 
 GOFUMPT       := bin/tools/gofumpt@v0.12.0
 GOLANGCI_LINT := bin/tools/golangci-lint@v2.15.0
@@ -106,7 +106,7 @@ gate: ## run everything that must pass before a release, or only STEPS; see gate
 
 .PHONY: gate-treasury
 gate-treasury: ## run the gate's steps for changes to the rules of money
-	@.ci/gate lint tests=./treasury/...,./fsm/...,./cluster/audit/...,./cmd/internal/accounting fuzz=./treasury,./fsm \
+	@.ci/gate lint tests=./treasury/...,./fsm/...,./cluster/audit/...,./cmd/internal/bank/accounting fuzz=./treasury,./fsm \
 		settlement-audit drills=DrillsMoney
 
 .PHONY: gate-energy
@@ -134,7 +134,7 @@ compat-add: $(APIDIFF) ## add the commit or tag RELEASE to the guards of "make c
 
 .PHONY: migration
 migration: build bin/tallyvault-e62c18a4 ## migrate a living cluster of e62c18a4, and kill the migration at each step
-	go test ./cmd/internal/migrate -run Living -count 1 -timeout 30m -program '$(CURDIR)/bin/tallyvault' -old-program '$(CURDIR)/bin/tallyvault-e62c18a4'
+	go test ./cmd/internal/operator/migrate -run Living -count 1 -timeout 30m -program '$(CURDIR)/bin/tallyvault' -old-program '$(CURDIR)/bin/tallyvault-e62c18a4'
 
 # The program of a release, from the history.
 bin/tallyvault-%:
@@ -219,7 +219,7 @@ sim-eras: ## simulate HISTORIES (200) short histories, each with a recovery and 
 
 .PHONY: soak
 soak: ## run real nodes under load with random faults for T (20m); needs root
-	go test ./cmd/internal/faults -run 'TestSoak$$' -soak $(T) -timeout 0 -v
+	go test ./cmd/systemtest/faults -run 'TestSoak$$' -soak $(T) -timeout 0 -v
 
 .PHONY: demo
 demo: ## run the demo for FOR (20s)
@@ -250,7 +250,7 @@ dashboards: ## write the Grafana dashboards and the observability map anew
 
 .PHONY: bench-etcd
 bench-etcd: build ## compare with the etcd cluster at URL, in the empty directory DIR
-	cd cmd/internal/bench/etcd && go run . -program $(CURDIR)/bin/tallyvault -dir $(abspath $(DIR)) $(URL)
+	cd cmd/internal/lab/bench/etcd && go run . -program $(CURDIR)/bin/tallyvault -dir $(abspath $(DIR)) $(URL)
 
 .PHONY: clean
 clean: ## delete everything built, including tools

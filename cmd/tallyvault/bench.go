@@ -9,8 +9,8 @@ import (
 	"github.com/urfave/cli/v2"
 	"golang.org/x/term"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/bench"
-	"github.com/tallyvault/tallyvault/cmd/internal/demo"
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/bench"
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/demo"
 )
 
 // benchCommand measures a cluster.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/settings"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
 )
 
 // env returns the environment variable of a setting, as the cli library expects it.

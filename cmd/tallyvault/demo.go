@@ -9,8 +9,8 @@ import (
 	"github.com/urfave/cli/v2"
 	"golang.org/x/term"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/demo"
-	"github.com/tallyvault/tallyvault/cmd/internal/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/demo"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
 // demoCommand runs a cluster of three nodes in this process.

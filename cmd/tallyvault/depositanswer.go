@@ -7,8 +7,8 @@ import (
 	"github.com/urfave/cli/v2"
 	"lukechampine.com/uint128"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/payouts"
-	"github.com/tallyvault/tallyvault/cmd/internal/sepa"
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/treasury"

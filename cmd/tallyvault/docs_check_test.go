@@ -13,7 +13,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/pages"
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/pages"
 )
 
 // Everything that documents and help texts show must exist: commands with their flags

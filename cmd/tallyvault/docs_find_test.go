@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/pages"
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/pages"
 )
 
 // repository is the path from this package to the root of the clone.

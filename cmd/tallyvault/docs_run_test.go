@@ -19,8 +19,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/pages"
-	"github.com/tallyvault/tallyvault/cmd/internal/trial"
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/pages"
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
 )
 
 // pause is the time that a slow reader of README.md takes before the steps that have a

@@ -9,8 +9,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/access"
-	"github.com/tallyvault/tallyvault/cmd/internal/doctor"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/access"
+	"github.com/tallyvault/tallyvault/cmd/internal/operator/doctor"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/doctor"
+	"github.com/tallyvault/tallyvault/cmd/internal/operator/doctor"
 )
 
 func TestDoctorSaysHowToStart(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 )
 
 func TestQualityText(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/intervals"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
 // formatFlags describe the format of a file of interval values.

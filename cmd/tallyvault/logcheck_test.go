@@ -14,7 +14,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/pages"
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/pages"
 )
 
 // logs METHODS FILE...: checks logs in JSON, which together must be about so many kinds of

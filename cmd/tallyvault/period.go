@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/accounting"
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/accounting"
 )
 
 // periodFlags choose days in UTC.

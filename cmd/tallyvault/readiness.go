@@ -15,7 +15,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cluster/audit"
-	"github.com/tallyvault/tallyvault/cmd/internal/readiness"
+	"github.com/tallyvault/tallyvault/cmd/internal/operator/readiness"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"

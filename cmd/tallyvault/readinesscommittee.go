@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/readiness"
+	"github.com/tallyvault/tallyvault/cmd/internal/operator/readiness"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/transport/api"

@@ -9,7 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/settings"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
 )
 
 // savedFlags are the flags that "tallyvault use" saves. The genesis comes first:

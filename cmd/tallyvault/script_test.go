@@ -20,7 +20,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/trial"
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
 )
 
 // scriptCommands are the commands of the scripts besides those of testscript.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/pages"
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/pages"
 )
 
 // follow PAGE HEADING [STEP] [OLD=NEW...]: runs the commands below a heading of a runbook, or those of one numbered step, with

@@ -8,7 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/access"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/access"
 )
 
 // checkFiles returns an error if this user cannot use a file that the node needs. Found later,

@@ -11,9 +11,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/accounting"
-	"github.com/tallyvault/tallyvault/cmd/internal/migrate"
-	"github.com/tallyvault/tallyvault/cmd/internal/payouts"
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/accounting"
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
+	"github.com/tallyvault/tallyvault/cmd/internal/operator/migrate"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"

@@ -9,7 +9,7 @@ import (
 )
 
 // trackRecord is the page that lists the tested faults, with a command for each.
-const trackRecord = "../../cmd/internal/faults/README.md"
+const trackRecord = "../../cmd/systemtest/faults/README.md"
 
 // Tests are renamed and flags disappear. So each command of the track record must
 // exist, and each go test must select at least one test for every name between its

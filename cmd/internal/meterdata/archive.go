@@ -10,7 +10,7 @@ import (
 	"math"
 	"os"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
 const (

@@ -11,11 +11,11 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/dsmr"
-	"github.com/tallyvault/tallyvault/cmd/internal/greenbutton"
-	"github.com/tallyvault/tallyvault/cmd/internal/intervals"
-	"github.com/tallyvault/tallyvault/cmd/internal/nem12"
-	"github.com/tallyvault/tallyvault/cmd/internal/portalcsv"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/dsmr"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/greenbutton"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/nem12"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/portalcsv"
 )
 
 // Format is the format of a file.

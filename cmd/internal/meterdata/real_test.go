@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
 // publicFiles returns the names of public meter data files, which are not part of the

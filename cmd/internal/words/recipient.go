@@ -3,7 +3,7 @@ package words
 import (
 	"fmt"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/sepa"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
 )
 
 // paidTo states the bank account that a file for the bank pays for an address, so that people compare

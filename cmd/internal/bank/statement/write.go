@@ -1,0 +1,116 @@
+package statement
+
+import (
+	_ "embed" // the page's template
+	"fmt"
+	"html/template"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/sheet"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+)
+
+// Text writes the statement for a terminal. The answer to the usual question comes last, where it stays
+// visible.
+func Text(out io.Writer, d Data) error {
+	var b strings.Builder
+	b.WriteString(d.Title() + "\n" + d.basis() + "\n")
+	for _, t := range d.tables() {
+		rows := slices.Concat([][]string{t.Head}, t.Rows)
+		for _, row := range rows {
+			for i, cell := range row {
+				row[i] = strings.ReplaceAll(cell, "\n", " ")
+			}
+		}
+		b.WriteString("\n" + t.Title + "\n" + words.Columns(rows, t.Sums...))
+	}
+	for _, note := range d.notes() {
+		b.WriteString("\n" + note + "\n")
+	}
+	b.WriteString("\n" + d.Answer() + "\n")
+	_, err := io.WriteString(out, words.Escape(b.String()))
+	return err
+}
+
+// Table writes one row for each movement. With readings, it writes one row for each of these instead.
+func Table(out io.Writer, d Data) error {
+	if d.Readings != nil {
+		return readingsTable(out, d)
+	}
+	rows := [][]string{{"Date", "Time (UTC)", "Reason", "Details", "Amount", "Balance", "Currency", "Other party", "Meter", "Settlement", "Bank reference", "Receipt"}}
+	for _, m := range d.Movements {
+		at := time.UnixMilli(m.At).UTC()
+		rows = append(rows, []string{
+			at.Format(time.DateOnly), at.Format(time.TimeOnly), m.Reason, sheet.Text(m.Text), d.Money.Plain(m.Amount), d.Money.Plain(m.Balance), sheet.Text(d.Money.Symbol),
+			sheet.Text(m.Other), sheet.Text(m.Meter), sheet.Text(m.Settlement), sheet.Text(m.Reference), fmt.Sprint(uint64(m.Leaf)),
+		})
+	}
+	return sheet.Write(out, rows)
+}
+
+func readingsTable(out io.Writer, d Data) error {
+	rows := [][]string{{"Reading", "Meter", "Measured (UTC)", "Register", "Result", "Reason", "Receipt"}}
+	for _, r := range d.Readings {
+		register, receipt := d.provenRegister(r)
+		rows = append(rows, []string{
+			sheet.Text(fmt.Sprintf("%s/%d", r.Market, r.Number)), sheet.Text(r.Meter), time.UnixMilli(r.MeasuredAt).UTC().Format(time.DateTime),
+			strings.ReplaceAll(register, ",", ""), r.Status, sheet.Text(r.Cause), receipt,
+		})
+	}
+	return sheet.Write(out, rows)
+}
+
+// The page is one file without scripts, fonts, pictures or network access, and people print it.
+var (
+	//go:embed page.html
+	pageText string
+	//go:embed style.css
+	style string
+
+	page = template.Must(template.Must(template.New("style").Parse(style)).New("page").Parse(pageText))
+)
+
+// shown is the input of the page's template.
+type shown struct {
+	Data
+	Basis, Answer, Made string
+	Tables              []shownTable
+	Notes               []string
+}
+
+type shownTable struct {
+	Title string
+	Head  []shownCell
+	Rows  [][]shownCell
+}
+
+type shownCell struct {
+	Text string
+	Sum  bool
+}
+
+// Page writes the statement for printing.
+func Page(out io.Writer, d Data, made time.Time) error {
+	s := shown{Data: d, Basis: d.basis(), Answer: d.Answer(), Made: words.Time(made.UnixMilli() / 1000 * 1000), Notes: d.notes()}
+	for _, t := range d.tables() {
+		part := shownTable{Title: t.Title, Head: cells(t, t.Head)}
+		for _, row := range t.Rows {
+			part.Rows = append(part.Rows, cells(t, row))
+		}
+		s.Tables = append(s.Tables, part)
+	}
+	if err := page.Execute(out, s); err != nil {
+		return fmt.Errorf("write the page: %w", err)
+	}
+	return nil
+}
+
+func cells(t table, row []string) (list []shownCell) {
+	for i, text := range row {
+		list = append(list, shownCell{text, slices.Contains(t.Sums, i)})
+	}
+	return list
+}

@@ -1,0 +1,148 @@
+// Package mirror writes a static copy of a journal in the layout of c2sp.org/tlog-tiles:
+//
+//	checkpoint          the signed note; it is written last, so that readers never miss a tile
+//	policy              the policy that verifies it
+//	policy-chain.json   the proof that its committee follows from the genesis
+//	tallyvault-format.json  the version of the directory
+//	tile/L/N[.p/W]      hashes
+//	tile/entries/N      the leaves themselves, only in a private mirror
+//
+// Each tile is verified against the checkpoint before it is written. A later run adds only what is new, and refuses a
+// checkpoint that does not continue the one in the directory.
+package mirror
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/format"
+)
+
+// A Source serves the tiles of a journal. Nothing that it returns is believed.
+type Source interface {
+	// Tile returns a tile of hashes, or an entry bundle if its level is -1.
+	Tile(t tlog.Tile) ([]byte, error)
+	// Root returns the root of the first leaves, proven by the checkpoint.
+	Root(size uint64) (tlog.Hash, error)
+}
+
+// A Mirror is one run that brings a directory up to a checkpoint.
+type Mirror struct {
+	Dir     string
+	Entries bool // the mirror has the leaves, and only its owner can read it
+	Source  Source
+	// Checkpoint is the content of Note, which the caller has verified.
+	Checkpoint          proof.Checkpoint
+	Note, Policy, Chain []byte
+	Progress            func(done, total uint64) // in tiles
+}
+
+// ErrOtherHistory reports a checkpoint that does not continue the one in the directory.
+var ErrOtherHistory = errors.New("the journal does not continue the checkpoint in the mirror")
+
+// Write updates the directory, and returns how many leaves it had before.
+func (m *Mirror) Write() (before uint64, err error) {
+	old, err := m.open()
+	if err != nil {
+		return 0, err
+	}
+	if old.Size > m.Checkpoint.Size && old.Origin != m.Checkpoint.Origin {
+		return 0, ErrOtherHistory
+	}
+	if old.Size > m.Checkpoint.Size {
+		return 0, fmt.Errorf("the mirror has %d leaves, and the node only %d: try again later, or with another node", old.Size, m.Checkpoint.Size)
+	}
+	if old.Size > 0 {
+		root, err := m.Source.Root(old.Size)
+		if err != nil {
+			return 0, err
+		}
+		if root != old.Root {
+			return 0, ErrOtherHistory
+		}
+	}
+	if err := format.StampDir(m.Dir, func(_ string, stamp []byte) error { return m.write(format.DirFile, stamp) }); err != nil {
+		return 0, err
+	}
+	if err := m.copyTiles(old.Size); err != nil {
+		return 0, err
+	}
+	for _, file := range []struct {
+		name    string
+		content []byte
+	}{{"policy-chain.json", m.Chain}, {"policy", m.Policy}, {"checkpoint", m.Note}} {
+		if err := m.write(file.name, file.content); err != nil {
+			return 0, err
+		}
+	}
+	return old.Size, m.removePartialTiles(old.Size)
+}
+
+// open checks that the directory is new or a mirror of the same kind, and returns its checkpoint.
+func (m *Mirror) open() (proof.Checkpoint, error) {
+	if err := format.CheckDir(m.Dir); err != nil {
+		return proof.Checkpoint{}, err
+	}
+	files, err := os.ReadDir(m.Dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return proof.Checkpoint{}, err
+	}
+	if len(files) == 0 {
+		return proof.Checkpoint{}, m.create()
+	}
+	if !slices.ContainsFunc(files, func(f fs.DirEntry) bool { return f.Name() == "tile" }) {
+		return proof.Checkpoint{}, fmt.Errorf("%s has other files and is no mirror: name a new or empty directory", m.Dir)
+	}
+	_, err = os.Stat(m.path("tile/entries"))
+	switch private := err == nil; {
+	case private && !m.Entries:
+		return proof.Checkpoint{}, fmt.Errorf("%s is a private mirror with entries: give --entries, or name another directory", m.Dir)
+	case !private && m.Entries:
+		return proof.Checkpoint{}, fmt.Errorf("%s is a public mirror, which a web server may show: name another directory for the entries", m.Dir)
+	}
+	note, err := os.ReadFile(m.path("checkpoint"))
+	if errors.Is(err, fs.ErrNotExist) {
+		return proof.Checkpoint{}, nil // the first run was interrupted
+	}
+	if err != nil {
+		return proof.Checkpoint{}, err
+	}
+	return proof.ReadCheckpoint(note)
+}
+
+// create begins a mirror. Its first directory shows its kind.
+func (m *Mirror) create() error {
+	if !m.Entries {
+		return os.MkdirAll(m.path("tile"), m.mode())
+	}
+	if err := os.MkdirAll(m.path("tile/entries"), m.mode()); err != nil {
+		return err
+	}
+	return os.Chmod(m.Dir, m.mode())
+}
+
+// mode returns the permissions of directories.
+func (m *Mirror) mode() fs.FileMode {
+	if m.Entries {
+		return 0o700
+	}
+	return 0o755
+}
+
+func (m *Mirror) path(name string) string { return filepath.Join(m.Dir, filepath.FromSlash(name)) }
+
+func (m *Mirror) write(name string, content []byte) error {
+	if err := os.MkdirAll(filepath.Dir(m.path(name)), m.mode()); err != nil {
+		return err
+	}
+	return smallfile.Replace(m.path(name), bytes.NewReader(content), m.mode()&^0o111)
+}

@@ -1,0 +1,169 @@
+package settings
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/internal/format"
+)
+
+// Saved is the cluster that "tallyvault use" has saved, with the key of the person
+// who uses it. All paths are absolute. The key and the URLs belong to this cluster and
+// are of no use with another genesis.
+type Saved struct {
+	Genesis string `json:"genesis"`
+	// GenesisHash is the hash of the genesis in hex. It identifies the cluster, even if
+	// somebody replaces the file.
+	GenesisHash string   `json:"genesis_hash"`
+	Key         string   `json:"key,omitempty"`
+	API         []string `json:"api,omitempty"`
+	// The bank account of the committee, for files of transfers.
+	Holder string `json:"holder,omitempty"`
+	IBAN   string `json:"iban,omitempty"`
+	BIC    string `json:"bic,omitempty"`
+}
+
+// check rejects values that WriteSaved cannot have written.
+func (s Saved) check() error {
+	switch hash, err := hex.DecodeString(s.GenesisHash); {
+	case s.Genesis == "":
+		return errors.New("it names no genesis")
+	case err != nil || len(hash) != sha256.Size:
+		return errors.New("it has no valid hash of the genesis")
+	case !filepath.IsAbs(s.Genesis) || s.Key != "" && !filepath.IsAbs(s.Key):
+		return errors.New("it has a relative path")
+	}
+	return nil
+}
+
+// Values returns the saved values of a flag.
+func (s Saved) Values(flag string) []string {
+	switch {
+	case flag == "genesis" && s.Genesis != "":
+		return []string{s.Genesis}
+	case flag == "key" && s.Key != "":
+		return []string{s.Key}
+	case flag == "api":
+		return s.API
+	}
+	if value := map[string]string{"holder": s.Holder, "iban": s.IBAN, "bic": s.BIC}[flag]; value != "" {
+		return []string{value}
+	}
+	return nil
+}
+
+// SavedFile returns the path of the file with the saved values.
+func SavedFile() (string, error) {
+	dir, err := os.UserConfigDir()
+	if err != nil {
+		return "", fmt.Errorf("finding your configuration directory: %w", err)
+	}
+	return filepath.Join(dir, "tallyvault", "context.json"), nil
+}
+
+// ReadSaved reads the values that the user of the program has saved. The result is empty
+// without any, and for a user without a configuration directory, such as a system service.
+// With sudo, HOME may still be another user's: her file is ignored.
+func ReadSaved() (Saved, error) {
+	path, err := SavedFile()
+	if err != nil {
+		return Saved{}, nil
+	}
+	file, err := os.Open(path)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
+		return Saved{}, nil
+	}
+	if err != nil {
+		return Saved{}, err
+	}
+	defer file.Close() //nolint:errcheck // opened for reading only
+	info, err := file.Stat()
+	if err != nil {
+		return Saved{}, err
+	}
+	if owner, ok := info.Sys().(*syscall.Stat_t); ok && int(owner.Uid) != os.Geteuid() {
+		return Saved{}, nil
+	}
+	if info.Mode().Perm()&0o022 != 0 {
+		return Saved{}, fmt.Errorf("other users can change %s (mode %04o)", path, info.Mode().Perm())
+	}
+	text, err := smallfile.From(file, path, maxSize)
+	if err != nil {
+		return Saved{}, err
+	}
+	if err := format.CheckJSON(path, text, format.First); err != nil {
+		return Saved{}, err
+	}
+	var s Saved
+	if err := json.Unmarshal(text, &s); err != nil {
+		return Saved{}, fmt.Errorf("%s is damaged: %w", path, err)
+	}
+	if err := s.check(); err != nil {
+		return Saved{}, fmt.Errorf("%s is damaged: %w", path, err)
+	}
+	return s, nil
+}
+
+// ErrOthersHome means that root would write into the home of another user. With sudo, HOME
+// may still be hers: she could not change or read a file that root leaves there.
+var ErrOthersHome = errors.New("belongs to another user, and you are root")
+
+// checkHome returns ErrOthersHome for root if any existing directory above the path has
+// another owner.
+func checkHome(path string) error {
+	if os.Geteuid() != 0 {
+		return nil
+	}
+	for dir := filepath.Dir(path); ; dir = filepath.Dir(dir) {
+		if info, err := os.Stat(dir); err == nil {
+			if owner, ok := info.Sys().(*syscall.Stat_t); ok && owner.Uid != 0 {
+				return fmt.Errorf("%s %w", dir, ErrOthersHome)
+			}
+		}
+		if dir == filepath.Dir(dir) {
+			return nil
+		}
+	}
+}
+
+// WriteSaved replaces the saved values. After a crash the old or the new file is there.
+func WriteSaved(s Saved) error {
+	path, err := SavedFile()
+	if err != nil {
+		return err
+	}
+	if err := cmp.Or(checkHome(path), format.JSON(format.First)(path)); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return err
+	}
+	text, err := format.MarshalJSON(format.First, s)
+	if err != nil {
+		return err
+	}
+	return smallfile.Replace(path, bytes.NewReader(text), 0o600)
+}
+
+// ClearSaved removes the saved values. Without any it does nothing.
+func ClearSaved() error {
+	if path, err := SavedFile(); err == nil {
+		if err := cmp.Or(checkHome(path), format.JSON(format.First)(path)); err != nil {
+			return err
+		}
+		if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
+}

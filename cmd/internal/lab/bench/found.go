@@ -1,0 +1,83 @@
+package bench
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/oracle"
+)
+
+// The bench's own cluster has two markets. So the oracles are idle in the first phase,
+// and it leaves no backlog for the second.
+const (
+	ingestMarket = "ingest"
+	settleMarket = "energy"
+)
+
+// cluster is the cluster under measurement.
+type cluster struct {
+	*trial.Committee
+	nodes []*child // none if it belongs to somebody else
+}
+
+// newCluster makes the keys, directories and genesis of a cluster on free ports.
+func newCluster(c Config) (*cluster, error) {
+	g, err := genesis.Preset(genesis.ProfileCustom)
+	if err != nil {
+		return nil, err
+	}
+	row := g.Markets[0]
+	row.Mode, row.BatchIntervalBlocks = oracle.ModeRealTime, 0
+	if c.SettleEvery > 0 {
+		row.Mode, row.BatchIntervalBlocks = oracle.ModeBatch, uint64(c.SettleEvery.Milliseconds())/uint64(g.BlockMs)
+	}
+	row.MaxPendingPerMeter, row.MaxLiveReadings = oracle.MaxPendingPerMeter, oracle.MaxLiveReadings
+	if c.Leaves > 0 && !c.Hold {
+		row.DisputeWindowBlocks = shortWindow
+	}
+	g.Markets = nil
+	for _, market := range []string{ingestMarket, settleMarket} {
+		row.Market = market
+		g.Markets = append(g.Markets, row)
+	}
+	places, err := trial.LoopbackAddresses(c.Nodes)
+	if err != nil {
+		return nil, err
+	}
+	committee, err := trial.NewCommittee(trial.Config{Name: "bench", Dir: c.Dir, Nodes: places, Genesis: g, Oracles: 3})
+	if err != nil {
+		return nil, err
+	}
+	s := &cluster{Committee: committee}
+	for _, seat := range committee.Seats {
+		s.nodes = append(s.nodes, &child{name: seat.Name, dir: seat.Dir, ops: seat.Ops})
+	}
+	return s, nil
+}
+
+// ownsNodes reports whether the bench runs the nodes.
+func (s *cluster) ownsNodes() bool { return len(s.nodes) > 0 }
+
+// poll calls done repeatedly until it returns true or ctx ends. Then the error names the
+// condition that was still missing.
+func poll(ctx context.Context, every time.Duration, done func() (bool, error)) error {
+	tick := time.NewTicker(every)
+	defer tick.Stop()
+	for {
+		ok, missing := done()
+		if ok {
+			return nil
+		}
+		select {
+		case <-ctx.Done():
+			if missing != nil {
+				return fmt.Errorf("%w: %w", context.Cause(ctx), missing)
+			}
+			return context.Cause(ctx)
+		case <-tick.C:
+		}
+	}
+}

@@ -1,0 +1,161 @@
+package bench
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime"
+	"syscall"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
+)
+
+// How long the nodes may take to elect a leader and serve: the bench's own, and those of
+// a running cluster.
+const (
+	readyWithin  = time.Minute
+	targetWithin = 10 * time.Second
+)
+
+// Run measures a cluster. The summary is complete only if the error is nil; Clean reports
+// whether its figures are valid.
+func Run(ctx context.Context, c Config) (s Summary, err error) {
+	if err := c.validate(); err != nil {
+		return s, err
+	}
+	s = Summary{
+		Nodes: c.Nodes, Batch: c.Batch, Signed: c.PerSignature, Clients: c.Clients, Meters: c.Meters, Refused: map[string]int{}, Resent: map[string]int{},
+		Version: c.Version, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH,
+		CPUs: runtime.NumCPU(), Load: loadAverage(),
+	}
+	if len(c.Target) > 0 {
+		s.Nodes = len(c.Genesis.Nodes)
+		return s, measure(ctx, c, &cluster{Committee: &trial.Committee{Genesis: c.Genesis, URLs: c.Target, Admins: c.Admins}}, nil, &s)
+	}
+	if s.FileSystem, err = prepareDir(c.Dir); err != nil {
+		return s, err
+	}
+	own, err := newCluster(c)
+	if err != nil {
+		return s, fmt.Errorf("founding a cluster in %s: %w", c.Dir, err)
+	}
+	running, fail := context.WithCancelCause(ctx)
+	err = own.start(running, c, fail)
+	if err == nil {
+		err = measure(running, c, own, fail, &s)
+	}
+	if cause := context.Cause(running); cause != nil && ctx.Err() == nil {
+		err = cause
+	}
+	fail(context.Canceled) // nodes that end from here on were stopped
+	err = errors.Join(err, own.stop())
+	own.addLifetimeUsage(s.NodeUsage)
+	return s, err
+}
+
+// addLifetimeUsage fills in the resources of a node's whole life where the system does
+// not report on a running process.
+func (s *cluster) addLifetimeUsage(nodes []Node) {
+	for i := range nodes {
+		if nodes[i].RSS == 0 {
+			nodes[i].CPUSeconds, nodes[i].RSS = s.nodes[i].life.cpuSeconds, s.nodes[i].life.rss
+		}
+	}
+}
+
+// measure runs the phases on a cluster that is starting or running. If one of the bench's own nodes ends, fail is
+// called.
+func measure(ctx context.Context, c Config, on *cluster, fail context.CancelCauseFunc, s *Summary) error {
+	watchers, err := on.NodeClients()
+	if err != nil {
+		return err
+	}
+	for _, w := range watchers {
+		defer w.Close()
+	}
+	leader, err := on.ready(ctx, watchers)
+	if err != nil {
+		return err
+	}
+	sender, err := newSender(ctx, on, watchers)
+	if err != nil {
+		return err
+	}
+	defer sender.links.close()
+	// Requests go to the leader directly, which orders them in any case.
+	sender.at.Store(int64(leader))
+
+	if !on.ownsNodes() { // checked before anything is registered there
+		if _, err := marketOf(ctx, watchers[leader], c.Market); err != nil {
+			return err
+		}
+	}
+	setup, cancel := context.WithTimeout(ctx, registration)
+	defer cancel()
+	who, err := on.RegisterParties(setup, watchers[leader], "bench")
+	if err != nil {
+		return err
+	}
+	base := rig{
+		config: c, cluster: on, parties: who, sender: sender, watchers: watchers, leader: leader,
+		signer: command.Signer{Key: who.Key, Cluster: on.Genesis.Cluster},
+	}
+	if c.Failovers > 0 {
+		return base.failovers(ctx, c, fail, s)
+	}
+	held, err := base.ingest(ctx, s)
+	if err != nil {
+		return fmt.Errorf("phase ingest: %w", err)
+	}
+	if !on.ownsNodes() {
+		return nil
+	}
+	if err := base.settle(ctx, s); err != nil {
+		return fmt.Errorf("phase settle: %w", err)
+	}
+	if c.Leaves == 0 {
+		return nil
+	}
+	if err := base.ingestAgain(ctx, s, held); err != nil {
+		return fmt.Errorf("phase ingest, repeated: %w", err)
+	}
+	return nil
+}
+
+// ready waits for all nodes and returns the index of the leader.
+func (s *cluster) ready(ctx context.Context, watchers []*client.Client) (leader int, err error) {
+	within := readyWithin
+	if !s.ownsNodes() {
+		within = targetWithin
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, within, fmt.Errorf("not ready within %v", within))
+	defer cancel()
+	for i, w := range watchers {
+		err := poll(ctx, 50*time.Millisecond, func() (bool, error) {
+			status, err := w.Status(ctx)
+			if err != nil {
+				return false, err
+			}
+			if status.Role == "leader" {
+				leader = i
+			}
+			return status.Ready && status.Leader != "", fmt.Errorf("not ready: %v", status.Reasons)
+		})
+		if err != nil {
+			return 0, fmt.Errorf("waiting for %s: %w", s.URLs[i], err)
+		}
+	}
+	return leader, nil
+}
+
+// ownCPUSeconds returns the processor time of this process so far.
+func ownCPUSeconds() float64 {
+	var r syscall.Rusage
+	if syscall.Getrusage(syscall.RUSAGE_SELF, &r) != nil {
+		return 0
+	}
+	return float64(r.Utime.Nano()+r.Stime.Nano()) / float64(time.Second)
+}

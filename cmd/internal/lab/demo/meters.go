@@ -1,0 +1,198 @@
+package demo
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/households"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+)
+
+// meter is a meter with the readings that it will send.
+type meter struct {
+	preset        genesis.MarketPreset // of its market
+	id            string
+	provider      string
+	payer         string
+	capacity      uint64 // steps of the register per hour, which are watts for energy
+	points        []intervals.Point
+	implausible   *households.ImplausibleReading // sent instead of the true reading at implausibleAt
+	implausibleAt int
+
+	// Only meters with a past have these times, in unix ms: the meter sends nothing from silent on, and
+	// was replaced at swapped by one whose register began at 0. 0 means never.
+	silent, swapped int64
+}
+
+func (m *meter) market() string { return m.preset.Market.Market }
+
+// The providers and payers. The first two of each trade energy.
+const (
+	energy      = "energy"
+	gridCoop    = "grid-coop"
+	sunCoop     = "sun-coop"
+	cloudCoop   = "cloud-coop"
+	townPaper   = "town-paper"
+	cityUtility = "city-utility"
+	greenFund   = "green-fund"
+	university  = "university"
+	brewery     = "brewery"
+)
+
+var (
+	providers = []string{gridCoop, sunCoop, cloudCoop, townPaper}
+	payers    = []string{cityUtility, greenFund, university, brewery}
+)
+
+// latitudeMilli is where the generated homes are: 48 degrees north, with times in UTC.
+const latitudeMilli = 48_000
+
+// Hours in which no PV plant can feed in there, at any time of the year.
+const (
+	nightFrom = 22
+	nightTo   = 3
+)
+
+// allMeters returns the meters of all markets.
+func (c Config) allMeters(now time.Time) ([]*meter, error) {
+	if c.Days > 0 {
+		return c.metersWithPast(now)
+	}
+	meters, err := c.meters(now)
+	return append(c.loadMeters(now), meters...), err
+}
+
+// meters takes the readings of the market energy from the input file or generates them.
+func (c Config) meters(now time.Time) ([]*meter, error) {
+	if c.Input != nil {
+		return c.fileMeters(now)
+	}
+	end := now.UTC().Truncate(interval)
+	all, err := households.Generate(c.Seed, households.Config{
+		Households: c.Households, PV: c.PV, Start: end.Add(-time.Duration(c.rounds()) * interval), Interval: interval,
+		Count: c.rounds(), LatitudeMilli: latitudeMilli,
+	})
+	if err != nil {
+		return nil, err
+	}
+	var out []*meter
+	for _, s := range all {
+		m := newMeter(energy, s.Meter, gridCoop, cityUtility, s.CapacityW)
+		m.points = s.Points
+		if s.Kind == households.PV {
+			m.provider, m.payer = sunCoop, greenFund
+		}
+		out = append(out, m)
+	}
+	addImplausible(out, all)
+	return out, nil
+}
+
+// implausibleAfter is the largest number of true readings before an implausible one, if every
+// reading is possible. In a long run, people need not wait for it.
+const implausibleAfter = 25
+
+// addImplausible replaces one reading of a PV plant, and lets the counter of a household jump.
+func addImplausible(meters []*meter, all []households.Series) {
+	lied := map[households.Kind]bool{}
+	for i, s := range all {
+		if lied[s.Kind] {
+			continue
+		}
+		n := len(s.Points)
+		for k := 0; k < n && !lied[s.Kind]; k++ {
+			at := (min(n/3, implausibleAfter) + k) % n // the first possible one after these, else before
+			lie, ok := s.Overload(at)
+			if s.Kind == households.PV {
+				lie, ok = s.FeedInAtNight(at)
+				ok = ok && inNight(lie.Point.MeasuredAt)
+			}
+			if ok {
+				lied[s.Kind] = true
+				meters[i].replaceReading(lie)
+				if s.Kind != households.PV {
+					meters[i].keepJump()
+				}
+			}
+		}
+	}
+}
+
+// clockError is the error of a meter's clock for which the agents allow.
+const clockError = 5 * time.Minute
+
+// inNight reports whether the interval that ends at this time lies in the night for certain.
+func inNight(at int64) bool {
+	end := time.UnixMilli(at).UTC().Add(clockError)
+	start := end.Add(-interval - 2*clockError)
+	dark := func(t time.Time) bool { return t.Hour() >= nightFrom || t.Hour() < nightTo }
+	return dark(start) && dark(end.Add(-time.Millisecond))
+}
+
+func (m *meter) replaceReading(lie households.ImplausibleReading) {
+	for i, p := range m.points {
+		if p.MeasuredAt == lie.Point.MeasuredAt {
+			m.implausible, m.implausibleAt = &lie, i
+		}
+	}
+}
+
+// keepJump raises all readings after the implausible one, as a faulty counter does. The oracles
+// exclude the jump when the next reading confirms it.
+func (m *meter) keepJump() {
+	m.points = slices.Clone(m.points)
+	for i := m.implausibleAt + 1; i < len(m.points); i++ {
+		m.points[i].Register += m.implausible.Point.Register - m.implausible.TrueRegister
+	}
+}
+
+// fileMeters takes the newest readings of each meter of the input. Their times are
+// shifted so that the newest of all is now.
+func (c Config) fileMeters(now time.Time) ([]*meter, error) {
+	c.Input.ShiftTime(now.UnixMilli() - c.Input.Summary.To)
+	points, err := c.Input.Points(intervals.DefaultDecimals)
+	if err != nil {
+		return nil, fmt.Errorf("reading the input: %w", err)
+	}
+	known := map[string]intervals.MeterSummary{}
+	for _, m := range c.Input.Summary.Meters {
+		known[m.ID] = m
+	}
+	byID := map[string]*meter{}
+	var out []*meter
+	for _, p := range points {
+		if p.MeasuredAt < now.Add(-maxAge).UnixMilli() {
+			continue
+		}
+		m := byID[p.Meter]
+		if m == nil {
+			m = newMeter(energy, p.Meter, gridCoop, cityUtility, max(2*known[p.Meter].PeakW, 1_000))
+			if known[p.Meter].Direction == intervals.Export || strings.Contains(p.Meter, "pv") || strings.Contains(p.Meter, "solar") {
+				m.provider, m.payer = sunCoop, greenFund
+			}
+			byID[p.Meter] = m
+			out = append(out, m)
+		}
+		m.points = append(m.points, p)
+	}
+	for i, m := range out {
+		m.points = m.points[max(0, len(m.points)-c.rounds()-1):]
+		if i == 0 && len(m.points) > 4 {
+			m.replaceReading(overload(m))
+			m.keepJump()
+		}
+	}
+	return out, nil
+}
+
+// overload returns a reading that is forty times the meter's capacity.
+func overload(m *meter) households.ImplausibleReading {
+	i := len(m.points) / 2
+	before, point := m.points[i-1], m.points[i]
+	honest := point.Register
+	point.Register = before.Register + 40*m.capacity*uint64(point.MeasuredAt-before.MeasuredAt)/3_600_000
+	return households.ImplausibleReading{Point: point, TrueRegister: honest, Reason: "a meter measures forty times its capacity"}
+}

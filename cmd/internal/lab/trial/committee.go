@@ -1,0 +1,190 @@
+package trial
+
+import (
+	"crypto/rand"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"runtime"
+	"time"
+
+	"github.com/cloudflare/circl/sign/ed25519"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+// Threshold is the number of signatures, from three admins, of a threshold command.
+const Threshold = 2
+
+// NodeAddresses are the addresses that one node listens on, as host:port.
+type NodeAddresses struct{ Peer, API, Ops string }
+
+// Config describes a committee to be founded.
+type Config struct {
+	Name string
+	// Dir is the directory for the genesis file and, unless NodeDir is set, for the
+	// nodes' directories.
+	Dir     string
+	NodeDir func(node int) string
+	Nodes   []NodeAddresses
+	// Genesis is a preset with the caller's changes. Every oracle gets weight one in
+	// each of its markets.
+	Genesis genesis.Genesis
+	Oracles int
+}
+
+// Seat is a node whose files are ready to be started.
+type Seat struct {
+	NodeAddresses
+	Name, Dir string
+}
+
+// Committee is a committee founded here, or a running one of another operator. The
+// latter has no seats and no genesis file.
+type Committee struct {
+	Genesis *genesis.Signed
+	File    string // genesis file
+	URLs    []string
+	Admins  []ed25519.PrivateKey
+	Oracles []ed25519.PrivateKey
+	Seats   []Seat
+}
+
+// NewCommittee makes the keys, the nodes' directories and the signed genesis file.
+func NewCommittee(config Config) (*Committee, error) {
+	g := config.Genesis
+	g.Name, g.CreatedAt, g.AdminThreshold = config.Name, time.Now().UnixMilli(), Threshold
+	g.Faulty = genesis.DefaultFaulty(len(config.Nodes)) // as "genesis create" does
+	c := &Committee{File: filepath.Join(config.Dir, "genesis.json")}
+	var err error
+	if c.Admins, err = principals(&g, genesis.RoleAdmin, 3); err != nil {
+		return nil, err
+	}
+	if c.Oracles, err = principals(&g, genesis.RoleOracle, config.Oracles); err != nil {
+		return nil, err
+	}
+	for _, oracle := range g.Principals[len(c.Admins):] {
+		for _, m := range g.Markets {
+			g.OracleWeights = append(g.OracleWeights, genesis.OracleWeight{Market: m.Market, Oracle: oracle.Principal, Weight: 1})
+		}
+	}
+	for i, addresses := range config.Nodes {
+		if err := c.addSeat(config, &g, i, addresses); err != nil {
+			return nil, err
+		}
+	}
+	return c, c.sign(g)
+}
+
+// principals adds n principals of a role to genesis and returns their keys.
+func principals(g *genesis.Genesis, role string, n int) ([]ed25519.PrivateKey, error) {
+	var keys []ed25519.PrivateKey
+	for i := range n {
+		key, err := keyfile.Generate(keyfile.Ed25519, rand.Reader)
+		if err != nil {
+			return nil, err
+		}
+		name := fmt.Sprintf("%s-%d", role, i+1)
+		possession := genesis.Possession{Principal: name, Role: role, Key: key.Public}
+		g.Principals = append(g.Principals, genesis.Principal{
+			Principal: name, Role: role, PublicKey: key.Public, Proof: possession.Prove(key.Ed25519()),
+		})
+		keys = append(keys, key.Ed25519())
+	}
+	return keys, nil
+}
+
+// addSeat makes a node's directory and adds the node to genesis.
+func (c *Committee) addSeat(config Config, g *genesis.Genesis, i int, addresses NodeAddresses) error {
+	s := Seat{NodeAddresses: addresses, Name: fmt.Sprintf("node-%c", 'a'+i)}
+	s.Dir = filepath.Join(config.Dir, s.Name)
+	if config.NodeDir != nil {
+		s.Dir = config.NodeDir(i)
+	}
+	node, _, err := nodedir.Init(s.Dir, nodedir.NodeAddresses{
+		Name: s.Name, PeerAddress: addresses.Peer, APIAddress: "https://" + addresses.API,
+	}, "", rand.Reader)
+	if err != nil {
+		return err
+	}
+	g.Nodes = append(g.Nodes, node)
+	c.URLs = append(c.URLs, node.APIAddress)
+	c.Seats = append(c.Seats, s)
+	return nil
+}
+
+func (c *Committee) sign(g genesis.Genesis) error {
+	signed, err := genesis.Assemble(rand.Reader, g)
+	if err != nil {
+		return err
+	}
+	for _, s := range c.Seats {
+		opened, err := nodedir.Open(s.Dir, nil)
+		if err != nil {
+			return err
+		}
+		if err := signed.Sign(opened.Node.Ed25519()); err != nil {
+			return err
+		}
+	}
+	c.Genesis = signed
+	return os.WriteFile(c.File, append(signed.Envelope.JSON(), '\n'), 0o644)
+}
+
+// LoopbackAddresses returns the addresses of nodes that start later on this machine.
+func LoopbackAddresses(nodes int) ([]NodeAddresses, error) {
+	free, err := FreeAddresses(3 * nodes)
+	if err != nil {
+		return nil, err
+	}
+	var all []NodeAddresses
+	for i := range nodes {
+		all = append(all, NodeAddresses{Peer: free[3*i], API: free[3*i+1], Ops: free[3*i+2]})
+	}
+	return all, nil
+}
+
+// FreeAddresses returns n free addresses of this machine, for servers that start later. On
+// Linux they have a random loopback address. On 127.0.0.1 the system could give their ports
+// to other programs before a server starts, or while it restarts.
+func FreeAddresses(n int) ([]string, error) {
+	host := "127.0.0.1"
+	if runtime.GOOS == "linux" { // others have only this one
+		var random [3]byte
+		_, _ = rand.Read(random[:]) // never fails
+		host = fmt.Sprintf("127.%d.%d.%d", 1+random[0]%254, random[1], 1+random[2]%254)
+	}
+	var free []string
+	// All ports stay open until the last is found, so that no two are equal.
+	for range n {
+		listener, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
+		if err != nil {
+			return nil, fmt.Errorf("finding a free port: %w", err)
+		}
+		defer listener.Close() //nolint:errcheck // it has no connections
+		free = append(free, listener.Addr().String())
+	}
+	return free, nil
+}
+
+// Client returns a client of the nodes at these URLs that acts for the owner of key.
+func (c *Committee) Client(key ed25519.PrivateKey, urls ...string) (*client.Client, error) {
+	return client.Dial(client.Config{URLs: urls, Genesis: c.Genesis, Key: key})
+}
+
+// NodeClients returns one client for each node, in the order of the URLs.
+func (c *Committee) NodeClients() ([]*client.Client, error) {
+	var list []*client.Client
+	for _, url := range c.URLs {
+		w, err := c.Client(c.Admins[0], url)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, w)
+	}
+	return list, nil
+}

@@ -1,0 +1,111 @@
+package trial
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"fmt"
+	"time"
+
+	"github.com/cloudflare/circl/sign/ed25519"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
+)
+
+const (
+	payerFunds = 1 << 60
+	concurrent = 4 // registrations of meters
+)
+
+// Parties are a provider that sends readings and a payer that pays for them.
+type Parties struct {
+	Suffix   string // keeps names unique when several trials use one cluster
+	Provider string
+	Payer    string
+	Key      ed25519.PrivateKey // the provider's
+}
+
+// RegisterParties registers a provider and a payer, and deposits the payer's money.
+func (c *Committee) RegisterParties(ctx context.Context, api *client.Client, name string) (Parties, error) {
+	var random [4]byte
+	if _, err := rand.Read(random[:]); err != nil {
+		return Parties{}, err
+	}
+	p := Parties{Suffix: hex.EncodeToString(random[:])}
+	p.Provider, p.Payer = name+"-provider-"+p.Suffix, name+"-payer-"+p.Suffix
+	var err error
+	if p.Key, err = c.RegisterPrincipal(ctx, api, p.Provider, genesis.RoleProvider); err != nil {
+		return p, err
+	}
+	if _, err := c.RegisterPrincipal(ctx, api, p.Payer, genesis.RolePayer); err != nil {
+		return p, err
+	}
+	return p, c.SubmitAsAdmins(ctx, api, Deposit("payer/"+p.Payer, payerFunds, p.Payer))
+}
+
+// RegisterPrincipal registers a principal with a new key.
+func (c *Committee) RegisterPrincipal(ctx context.Context, api *client.Client, name, role string) (ed25519.PrivateKey, error) {
+	key, err := keyfile.Generate(keyfile.Ed25519, rand.Reader)
+	if err != nil {
+		return nil, err
+	}
+	possession := genesis.Possession{Cluster: c.Genesis.Cluster, Principal: name, Role: role, Key: key.Public}
+	command := &fsm.RegisterPrincipal{Principal: name, Role: role, PublicKey: key.Public, Proof: possession.Prove(key.Ed25519())}
+	if err := c.SubmitAsAdmins(ctx, api, command); err != nil {
+		return nil, fmt.Errorf("registering %s: %w", name, err)
+	}
+	return key.Ed25519(), nil
+}
+
+// Deposit returns the command for a deposit. Each needs another reference.
+func Deposit(account string, amount uint64, reference string) *fsm.Deposit {
+	return &fsm.Deposit{Account: account, Asset: "BLOCK", Amount: fsm.Amount{Lo: amount}, Reference: reference}
+}
+
+// RegisterMeters registers meters with a market, in as few commands as possible.
+func (c *Committee) RegisterMeters(ctx context.Context, api *client.Client, market string, meters []fsm.MeterRow) error {
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(concurrent)
+	for start := 0; start < len(meters); start += fsm.MaxMetersPerCommand {
+		command := &fsm.RegisterMeters{Market: market, Meters: meters[start:min(start+fsm.MaxMetersPerCommand, len(meters))]}
+		group.Go(func() error { return c.SubmitAsAdmins(ctx, api, command) })
+	}
+	if err := group.Wait(); err != nil {
+		return fmt.Errorf("registering meters: %w", err)
+	}
+	return nil
+}
+
+// SubmitAsAdmins signs a threshold command and submits it.
+func (c *Committee) SubmitAsAdmins(ctx context.Context, api *client.Client, payload any) error {
+	e, err := c.SignAsAdmins(payload)
+	if err == nil {
+		_, err = api.Submit(ctx, e)
+	}
+	return err
+}
+
+// SignAsAdmins signs a threshold command with as many admins as the threshold requires.
+func (c *Committee) SignAsAdmins(payload any) (envelope.Envelope, error) {
+	var salt [16]byte
+	if _, err := rand.Read(salt[:]); err != nil {
+		return envelope.Envelope{}, err
+	}
+	first := command.Signer{Key: c.Admins[0], Cluster: c.Genesis.Cluster}
+	e, err := first.BuildThreshold(payload, salt, time.Now(), time.Hour)
+	if err != nil {
+		return e, err
+	}
+	for _, key := range c.Admins[1:c.Genesis.AdminThreshold] {
+		if e, err = command.Sign(e, key); err != nil {
+			return e, err
+		}
+	}
+	return e, nil
+}

@@ -1,0 +1,173 @@
+package nem12
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+)
+
+// file is the state of reading one file.
+type file struct {
+	*intervals.Builder
+	line    int
+	version string   // from the 100 record; "" before it and after a 900 record
+	bare    bool     // the file has no 100 record
+	ended   int      // line of the last 900 record
+	channel *channel // of the last 200 record; nil before the first
+	day     *day     // of the last 300 record, until its 400 records are read
+	days    map[calendarDay]readOnce
+	// lastReads holds the newest register of each NEM13 meter, as written in the file.
+	lastReads map[string]string
+}
+
+// Read passes all values of a file to the builder.
+func Read(input io.Reader, b *intervals.Builder) error {
+	f := &file{Builder: b, days: map[calendarDay]readOnce{}, lastReads: map[string]string{}}
+	b.Summary().Zone = marketTime
+	lines := bufio.NewScanner(b.LimitLines(input))
+	lines.Buffer(nil, intervals.MaxLineBytes+1)
+	for lines.Scan() {
+		f.line++
+		text := lines.Bytes()
+		if f.line == 1 {
+			text = bytes.TrimPrefix(text, []byte("\xef\xbb\xbf"))
+		}
+		fields, err := splitFields(string(text))
+		if err == nil && len(fields) == 0 {
+			continue
+		}
+		switch {
+		case err == nil:
+			err = f.readRecord(fields)
+		case f.version == "":
+			err = f.readRecord([]string{string(text)}) // It rejects the file, because this is no 100 record.
+		default:
+			err = f.Skip(f.line, "", err)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if err := lines.Err(); err != nil {
+		return fmt.Errorf("reading the file: %w", err)
+	}
+	return f.checkEnd()
+}
+
+// checkEnd checks the 900 record at the end. Portals that leave out the 100 record often leave
+// out this one too.
+func (f *file) checkEnd() error {
+	switch {
+	case f.version == "" && f.ended == 0:
+		return errors.New("the file is empty: want a 100 record first")
+	case f.version != "" && f.bare:
+		f.Note("The file has neither a 100 nor a 900 record, as from some distributors' portals. Check that its last day is the last one you expect.")
+		return f.addDay()
+	case f.version != "":
+		f.Note("The file has no 900 record at its end. Check that its last day is the last one you expect; otherwise download it again.")
+		return f.addDay()
+	case f.bare:
+		f.Note("The file has no 100 record, as from some distributors' portals.")
+	}
+	return nil
+}
+
+// splitFields splits a line into fields and removes spaces around them and empty fields at the
+// end. Lines with quotes are parsed as CSV.
+func splitFields(line string) ([]string, error) {
+	var fields []string
+	if strings.Contains(line, `"`) {
+		var err error
+		if fields, err = csv.NewReader(strings.NewReader(line)).Read(); err != nil && !errors.Is(err, io.EOF) {
+			return nil, fmt.Errorf("invalid CSV: %w", err)
+		}
+	} else {
+		fields = strings.Split(line, ",")
+	}
+	for i := range fields {
+		fields[i] = strings.TrimSpace(fields[i])
+	}
+	for len(fields) > 0 && fields[len(fields)-1] == "" {
+		fields = fields[:len(fields)-1]
+	}
+	return fields, nil
+}
+
+// readRecord reads one record. It returns an error only if the whole file is unusable, or for
+// any unusable record if the options are strict.
+func (f *file) readRecord(fields []string) error {
+	if f.version == "" && fields[0] != "100" {
+		if f.ended > 0 && !f.bare {
+			return fmt.Errorf("line %d: a record after the 900 record in line %d, which ends the file", f.line, f.ended)
+		}
+		if f.version = versionOf(fields[0]); f.version == "" {
+			return fmt.Errorf("line %d: the file begins with %.20q: want a 100 record", f.line, fields[0])
+		}
+		f.bare = true
+	}
+	if fields[0] == "400" {
+		return f.readQuality(fields)
+	}
+	if fields[0] == "500" || fields[0] == "550" {
+		return nil
+	}
+	read := f.readerOf(fields[0])
+	if read == nil {
+		// An unknown record does not end the day: its 400 records may still follow.
+		return f.Skip(f.line, "", fmt.Errorf("unknown %s record %.20q", f.version, fields[0]))
+	}
+	if err := f.addDay(); err != nil {
+		return err
+	}
+	return read(fields)
+}
+
+// readerOf returns the method that reads records of a type, or nil for an unknown type.
+func (f *file) readerOf(recordType string) func([]string) error {
+	switch {
+	case recordType == "100":
+		return f.readHeader
+	case recordType == "900":
+		return f.readEnd
+	case recordType == "200" && f.version == nem12:
+		return f.readChannel
+	case recordType == "300" && f.version == nem12:
+		return f.readDay
+	case recordType == "250" && f.version == nem13:
+		return f.readQuantity
+	}
+	return nil
+}
+
+func (f *file) readEnd([]string) error {
+	f.version, f.ended, f.channel = "", f.line, nil
+	return nil
+}
+
+// The versions of the format.
+const (
+	nem12 = "NEM12"
+	nem13 = "NEM13"
+)
+
+// versionOf returns the version of a file that begins with a record of data, or "".
+func versionOf(recordType string) string {
+	return map[string]string{"200": nem12, "250": nem13}[recordType]
+}
+
+func (f *file) readHeader(fields []string) error {
+	switch {
+	case f.version != "":
+		return fmt.Errorf("line %d: a second 100 record before the 900 record of the first", f.line)
+	case len(fields) < 2 || fields[1] != nem12 && fields[1] != nem13:
+		return fmt.Errorf("line %d: the 100 record names neither %s nor %s", f.line, nem12, nem13)
+	}
+	f.version = fields[1]
+	return nil
+}

@@ -1,0 +1,116 @@
+package portalcsv
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+)
+
+// series are words that number the parts of a flow, which count together: tariffs and phases.
+var series = parseTerms(`ht nt hp hc t controlled general super tarif- tariff- rate peak offpeak off on shoulder day night high low normal tag nacht hochtarif- niedertarif- dag nat laag hoog daluren piek dal
+	heures pleines creuses punta llano valle fascia phase- fase- zone period periode p f l r s channel kanal tagstrom- nachtstrom- hiver ete haute basse saison`)
+
+// neutral words say nothing about the origin or the use of energy.
+var neutral = parseTerms(`from to the in into of and per for by on at with my our your total- sum all aus von vom im in ins dem das der die des und fur zum zur mein- de la le les el los las du des en a al au van het een naar uit
+	fra til av fran och i z ze do od przed po bilans- godzin- active activ- activa attiv- actief aktiv- wirk- czynn- act aktywn- main- mains ac gross brutto hour- hourly quarter- daily real actual gemessen- measured wolumen- energii elektrycznej
+	sieci siec red rede rete reseau nettet natet net nett da na della dalla rete id no nr raw value- s`)
+
+// isForeign reports whether a name has a word that the reader does not know. It may be that of a
+// room or a device, or change the meaning of the others.
+func (l label) isForeign() bool {
+	return slices.ContainsFunc(l.words, func(word string) bool {
+		known := isSeries(word) || isYear(word) || isOneOf(word, neutral) || units[word].kind != noUnit
+		for _, t := range []topic{topicImport, topicExport, topicDelivery, topicProduction, topicEnergy, topicRegister, topicNet, topicMeter, topicTotal, topicDaily, topicUnit} {
+			known = known || isOneOf(word, terms[t])
+		}
+		return !known
+	})
+}
+
+// hasSeries reports whether a name has the word of a tariff or phase.
+func (l label) hasSeries() bool { return l.contains(series) }
+
+// isSeries reports whether a word is a small number, a letter, or the name of a tariff or phase.
+func isSeries(word string) bool {
+	letters := strings.TrimRight(word, "0123456789")
+	return len(word)-len(letters) < 4 && (len(letters) < 2 || isOneOf(letters, series))
+}
+
+func isYear(word string) bool { return len(word) == 4 && word > "1990" && word < "2100" }
+
+// quantity returns the words of a name that are the same for all parts of a flow.
+func (l label) quantity() string {
+	var kept []string
+	for _, word := range l.words {
+		switch {
+		case isYear(word):
+			kept = append(kept, word)
+		case !isSeries(word) && !isOneOf(word, neutral) && units[word].kind == noUnit:
+			kept = append(kept, strings.TrimRight(word, "0123456789"))
+		}
+	}
+	return strings.Join(kept, " ")
+}
+
+// checkAlternatives returns a question if the energy of a column may be a part of another one, or
+// something else. Columns count beside each other if they have different flows, are parts of one by
+// tariff or phase, or if all have names of their own, as in a file of many meters.
+func (c *collector) checkAlternatives(groups []*group) error {
+	o := c.b.Options()
+	if o.ValueColumn != "" || len(o.MeterColumns) > 0 || o.ExportColumn != "" || len(groups) > 0 && c.layout.values[groups[0].column].length > 0 {
+		return nil
+	}
+	isKnown := func(g *group) bool { return c.flowOf(g) != "" && !c.labelOf(g).isForeign() }
+	for _, g := range groups {
+		for _, other := range groups {
+			if other.column == g.column || !isKnown(other) {
+				continue
+			}
+			flow, same := c.flowOf(g), c.flowOf(g) == c.flowOf(other)
+			if flow == "" || same && !c.areParts(g, other) {
+				return c.askColumns(g, other, groups)
+			}
+		}
+	}
+	return nil
+}
+
+// areParts reports whether two columns of one flow are parts of it, by tariff or phase.
+func (c *collector) areParts(g, other *group) bool {
+	a, b := c.labelOf(g), c.labelOf(other)
+	return a.quantity() == b.quantity() || a.hasSeries() && b.hasSeries() && !a.isForeign() && !b.isForeign()
+}
+
+// flowOf returns the flow of a column. Energy without any other word is that from the grid.
+func (c *collector) flowOf(g *group) string {
+	flow := c.layout.flow(c.layout.values[g.column])
+	if l := c.labelOf(g); flow == "" && !l.isForeign() && !(l.is(topicMeter) && !l.is(topicRegister)) {
+		return string(intervals.Import)
+	}
+	return flow
+}
+
+// askColumns asks whether a column counts beside another one.
+func (c *collector) askColumns(unclear, known *group, groups []*group) error {
+	exported, answers, all := "", []string{}, []string{}
+	name := func(g *group) string { return c.layout.names[c.layout.values[g.column].index] }
+	for _, g := range groups {
+		all = append(all, name(g))
+		if c.flowOf(g) == string(intervals.Export) {
+			exported = " " + flag("export-column", name(g))
+		}
+	}
+	for _, g := range []*group{known, unclear} {
+		answer := flag("value-column", name(g))
+		if c.flowOf(g) == string(intervals.Import) {
+			answer += exported
+		}
+		answers = append(answers, answer)
+	}
+	if len(c.layout.ids) == 0 {
+		answers = append(answers, flag("meter-columns", strings.Join(all, ","))+" (all of them)")
+	}
+	return &Question{fmt.Sprintf("the energy in %q may be a part of that in %q, or not from the meter", name(unclear), name(known)), answers}
+}

@@ -1,0 +1,323 @@
+package portalcsv
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+)
+
+// group is the streams of one column in one unit. They share all decisions.
+type group struct {
+	column   int
+	unit     unit
+	streams  []*stream
+	figures  figures
+	step     int64
+	kind     intervals.Kind
+	restarts bool // registers that begin at zero every day
+	negative intervals.Negative
+	large    bool // most values belong to a large site, or the user has confirmed them
+}
+
+// reportIgnored names the columns that hold no energy of a meter.
+func (c *collector) reportIgnored() error {
+	for _, i := range c.layout.ignored {
+		if err := c.b.Ignore(c.layout.names[i.index], i.reason, c.layout.columns[i.index].numbers); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// emit decides the kind of each column's values and passes them to the builder.
+func (c *collector) emit(parts []Part) error {
+	if err := c.reportIgnored(); err != nil {
+		return err
+	}
+	skip := func(s *stream) func(entry, error) error {
+		return func(e entry, reason error) error {
+			c.b.BeginPart(parts[e.part].Name)
+			return c.b.Skip(int(e.line), c.nameOf(s), reason)
+		}
+	}
+	if err := c.joinParts(parts); err != nil {
+		return err
+	}
+	if err := c.mergeCategories(); err != nil {
+		return err
+	}
+	if err := c.checkKeys(); err != nil {
+		return err
+	}
+	clocks := clockwork{repeated: c.b.CountRepeated, zone: c.layout.clocks(), numbered: c.isNumbered()}
+	if c.layout.period != none {
+		clocks.length = c.layout.periodLength.Milliseconds()
+	} else if len(c.layout.values) > 0 {
+		clocks.length = c.layout.values[0].length.Milliseconds()
+	}
+	for _, s := range c.streams {
+		if err := dropTotals(s, skip(s)); err != nil {
+			return err
+		}
+		if parts[0].several > 0 {
+			s.sortDays()
+		}
+		if c.layout.end == none && c.layout.endClock == none && lateMidnights(s) {
+			clocks.numbered, c.lateMidnights = true, true
+		}
+	}
+	for _, s := range c.streams {
+		if err := clocks.place(s, skip(s)); err != nil {
+			return err
+		}
+	}
+	if l := c.layout; l.start != none && l.end != none && l.columns[l.start].withClock+l.columns[l.end].withClock == 0 && l.startClock == none {
+		clocks.closeDays(c.streams)
+	}
+	groups, err := c.decide()
+	if err != nil {
+		return err
+	}
+	if groups, err = c.dropCopies(groups); err != nil {
+		return err
+	}
+	if err := c.checkAlternatives(groups); err != nil {
+		return err
+	}
+	given := c.b.Options().Interval > 0
+	step := cmp.Or(c.b.Options().Interval.Milliseconds(), stepOf(c.streams))
+	c.b.SetInterval(time.Duration(step) * time.Millisecond)
+	atEnd := c.labelsAtEnd(step)
+	c.b.Summary().Understood.Labels = intervals.LabelStart
+	if atEnd {
+		c.b.Summary().Understood.Labels = intervals.LabelEnd
+	}
+	for _, g := range groups {
+		for _, s := range g.streams {
+			e := emitter{c: c, group: g, stream: s, skip: skip(s), step: step, given: given, atEnd: atEnd, parts: parts}
+			if err := e.emit(); err != nil {
+				return err
+			}
+			s.entries = nil // The builder has them now.
+		}
+	}
+	return nil
+}
+
+// isNumbered reports whether labels such as 24:00 or numbers stand for the intervals of a day.
+func (c *collector) isNumbered() bool {
+	l := c.layout
+	if c.lateMidnights || l.period != none || len(l.values) > 0 && l.values[0].length > 0 {
+		return true
+	}
+	for _, i := range []int{l.start, l.startClock, l.end, l.endClock} {
+		if i != none && l.columns[i].latest >= 24*time.Hour {
+			return true
+		}
+	}
+	return false
+}
+
+// labelsAtEnd reports whether times without an end of their own stand at the end of their
+// interval: by the options, the name of the column, a label of 24:00, or a file that begins one
+// interval after midnight and ends at midnight.
+func (c *collector) labelsAtEnd(step int64) bool {
+	l, o := c.layout, c.b.Options()
+	switch {
+	case o.Labels != "":
+		return o.Labels == intervals.LabelEnd
+	case l.start == none && l.end != none:
+		return true
+	case l.period != none || len(l.values) > 0 && l.values[0].length > 0 || l.isPositional():
+		return false
+	case c.isNumbered():
+		return true
+	}
+	zone := l.clocks()
+	if zone == nil {
+		zone = time.UTC
+	}
+	clockOf := func(ms int64) int64 {
+		at := time.UnixMilli(ms).In(zone)
+		return int64(at.Hour())*hourMs + int64(at.Minute())*60_000 + int64(at.Second())*1000
+	}
+	all := 0
+	for _, s := range c.streams {
+		if n := len(s.entries); n > 1 && step < dayMs-hourMs {
+			// A file in UTC has whole days of its own, which begin at another time of the zone.
+			if s.entries[0].clock == 0 || clockOf(s.entries[0].label()) != step || clockOf(s.entries[n-1].label()) != 0 {
+				return false
+			}
+			all++
+		}
+	}
+	return all > 0
+}
+
+// mergeCategories joins the streams of a meter whose categories never have values at the same
+// time. Such categories are tariffs, not registers.
+func (c *collector) mergeCategories() error {
+	type place struct {
+		id     string
+		column int
+		unit   intervals.Unit
+	}
+	together := map[place][]*stream{}
+	for _, s := range c.streams {
+		key := place{s.id, s.column, s.unit.name}
+		together[key] = append(together[key], s)
+	}
+	left := map[*stream]bool{}
+	for _, list := range together {
+		if len(list) > 1 && overlap(list) {
+			kept, err := c.dropRepeated(list)
+			if err != nil {
+				return err
+			}
+			for _, s := range kept {
+				left[s] = true
+			}
+			continue
+		}
+		if slices.ContainsFunc(list, func(s *stream) bool { return len(list) > 1 && c.describe(s.category).direction == intervals.Export }) {
+			for _, s := range list {
+				left[s] = true
+			}
+			continue
+		}
+		list[0].category = ""
+		left[joined(list)] = true
+	}
+	c.streams = slices.DeleteFunc(c.streams, func(s *stream) bool { return !left[s] })
+	return nil
+}
+
+// overlap reports whether streams have many values at the same times. A few are normal on the
+// day when clocks go back.
+func overlap(list []*stream) bool {
+	seen := map[int64]*stream{}
+	same, all := 0, 0
+	for _, s := range list {
+		for _, e := range s.entries {
+			if other := seen[e.label()]; other != nil && other != s {
+				same++
+			}
+			seen[e.label()] = s
+			all++
+		}
+	}
+	return same*50 > all
+}
+
+// decide groups the streams and decides the kind of each group. Columns of one file mostly have
+// the same kind, so a register that did not move follows the others.
+func (c *collector) decide() (groups []*group, err error) {
+	type key struct {
+		column int
+		unit   intervals.Unit
+	}
+	byKey := map[key]*group{}
+	for _, s := range c.streams {
+		k := key{s.column, s.unit.name}
+		g := byKey[k]
+		if g == nil {
+			g = &group{column: s.column, unit: s.unit}
+			byKey[k] = g
+			groups = append(groups, g)
+		}
+		g.streams = append(g.streams, s)
+	}
+	c.measure(groups)
+	if err := c.settleOpen(groups); err != nil {
+		return nil, err
+	}
+	if err := c.decideKinds(groups); err != nil {
+		return nil, err
+	}
+	for _, g := range groups {
+		if g.negative, err = c.negativeOf(g, c.directionOf(g.streams[0])); err != nil {
+			return nil, err
+		}
+	}
+	return groups, nil
+}
+
+// measure collects the facts that decide the kind of each group.
+func (c *collector) measure(groups []*group) {
+	for _, g := range groups {
+		g.figures = figures{}
+		for _, s := range g.streams {
+			g.figures.add(s, c.layout.clocks())
+		}
+		g.step = cmp.Or(stepOf(g.streams), c.b.Options().Interval.Milliseconds())
+	}
+}
+
+// decideKinds decides the kind of each group. A column that alone could be either is a register
+// if one with the same name but for the direction is one, such as Import T1 and Export T1.
+func (c *collector) decideKinds(groups []*group) error {
+	questions := make([]error, len(groups))
+	siblings := map[string]bool{}
+	name := func(g *group) string {
+		return c.layout.columns[c.layout.values[g.column].index].label.withoutDirection()
+	}
+	for i, g := range groups {
+		questions[i] = c.decideKind(g)
+		if g.kind == intervals.RegisterValue {
+			siblings[name(g)] = true
+		}
+	}
+	for i, g := range groups {
+		if g.kind != intervals.RegisterValue && g.unit.kind != powerUnit && siblings[name(g)] && g.figures.falls == 0 && c.b.Options().Values == "" {
+			g.kind, questions[i] = intervals.RegisterValue, nil
+		}
+		if questions[i] != nil {
+			return questions[i]
+		}
+	}
+	return nil
+}
+
+// directionOf returns the flow of a stream: that of its category, else that of its column.
+func (c *collector) directionOf(s *stream) intervals.Direction {
+	return cmp.Or(s.direction, c.layout.values[s.column].direction)
+}
+
+// nameOf returns the name of the meter of a stream.
+func (c *collector) nameOf(s *stream) string {
+	v := c.layout.values[s.column]
+	name := s.id
+	switch {
+	case name == "" && s.category != "" && len(c.layout.values) == 1:
+		return shortName(s.category, v.index)
+	case name == "" && v.length > 0: // The column has a time as its name.
+		name = "meter"
+		if s.column > 0 {
+			name += "-" + string(v.direction)
+		}
+	case name == "":
+		name = shortName(cmp.Or(v.name, "meter"), v.index)
+	case v.suffix != "":
+		name += "-" + shortName(v.suffix[1:], v.index)
+	}
+	if s.category != "" {
+		name += "/" + shortName(s.category, v.index)
+	}
+	return name
+}
+
+// maxName is the length of a column's name that leaves room for a suffix in an id.
+const maxName = 54
+
+// shortName returns the name or category of a column so that it can be part of an id. The number
+// of the column keeps cut names apart.
+func shortName(name string, column int) string {
+	name = spellSigns(name)
+	if runes := []rune(name); len(runes) > maxName {
+		return fmt.Sprintf("%s %d", string(runes[:maxName]), column+1)
+	}
+	return name
+}

@@ -1,0 +1,54 @@
+package portalcsv
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+)
+
+// TestKindOfValues has one column for each decision between energy of intervals and readings of a
+// register, in hours unless the case has days.
+func TestKindOfValues(t *testing.T) {
+	const ask = "--values interval or --values register"
+	rising := func(first, step float64, n int) string {
+		var values []string
+		for i := range n {
+			values = append(values, fmt.Sprintf("%.2f", first+step*float64(i)))
+		}
+		return strings.Join(values, " ")
+	}
+	for _, c := range []struct{ name, header, values, want string }{
+		{"a value below zero", "x", "5 6 -1 7", "18, x-export 1"},
+		{"always the same", "x", "0.5 0.5 0.5", "1.5"},
+		{"a register that stands still", "Meterstand", "500 500 500", "0"},
+		{"always the same, as much as a town", "x", "33000 33000 33000", "0"},
+		{"a register by its name", "Zählerstand", "3 5 7 8", "5"},
+		{"a reading by its name", "Meter reading", "3 5 7 8", "5"},
+		{"a register with one wrong reading", "Zählerstand", "900 901 902 0 903 904 905", "5, 1 not used"},
+		{"a large register with one wrong reading", "x", rising(33000, 1, 15) + " 0 " + rising(33015, 1, 15), "29, 1 not used"},
+		{"a small register with one wrong reading", "x", rising(500, 1, 15) + " 0 " + rising(515, 1, 15), ask},
+		{"energy that falls", "x", "0.5 0.4 0.6 0.7", "2.2"},
+		{"values far above their steps", "x", "4711.1 4711.2 4711.3 4711.4", "0.3"},
+		{"energy that hardly changes", "x", rising(20, 0.01, 12), ask},
+		{"two readings as much as a town", "x", "33000 33001", "1"},
+		{"a plant with a steady load", "x", "60 60.1", ask},
+		{"some readings of a new meter", "x", rising(80, 0.5, 5), "2"},
+		{"many readings of a new meter", "x", rising(12, 0.1, 20), "1.9"},
+		{"a home whose use hardly rises", "x", rising(0.1, 0.002, 8), "0.85"},
+		{"a few values that rise by chance", "x", "0.5 0.7 1.1", "2.3"},
+		{"usage that rises", "Usage", rising(0.5, 0.5, 12), "39"},
+		{"the production of a morning, or a new register", "x", rising(0, 0.5, 12), ask},
+	} {
+		text := "time;" + c.header + " (kWh)\n"
+		for i, value := range strings.Fields(c.values) {
+			text += time.Date(2026, 9, 14, i, 0, 0, 0, time.UTC).Format("2006-01-02 15:04;") + value + "\n"
+		}
+		got := strings.Replace(outcomeOf(text, intervals.Options{TZ: time.UTC}), "; ", ", ", 1)
+		if !strings.HasSuffix(got, c.want) || c.want != ask && !strings.HasSuffix(got, " "+c.want) {
+			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,231 @@
+package portalcsv
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+)
+
+// none marks a role that no column has.
+const none = -1
+
+// layout assigns a role to the columns of a table.
+type layout struct {
+	columns []*column
+	names   []string
+	// nameless marks a file without a header. Its names only number the columns.
+	nameless bool
+	unnamed  bool // numbers behind the last name of the header
+
+	// start and end have the date of an interval, and its time of day unless startClock and
+	// endClock have that.
+	start, startClock, end, endClock int
+	// calendar has the columns with the parts of a date, if no column has a whole one.
+	calendar []int
+	// stamp is the form of times that are plain numbers.
+	stamp int
+	// period has the number of the interval within its day, from 0 or 1.
+	period       int
+	periodFirst  int // 0 or 1
+	hourPart     hourPart
+	periodLength time.Duration
+
+	ids        []int  // together they name the meter
+	meter      string // its number above the header, if no column names it
+	categories []int  // they may distinguish several registers of a meter
+	unit       int
+	typed      int // its texts name units among other words
+	quality    int
+	values     []valueColumn
+	ignored    []ignoredColumn
+
+	zone       *time.Location // of the file, if given
+	fixed      *time.Location // of the clocks in the file, if it names an offset
+	winterName string         // of the clocks in the file
+}
+
+// ignoredColumn is a column of numbers that are not energy.
+type ignoredColumn struct {
+	index  int
+	reason string
+}
+
+// findLayout assigns the roles by the given options, then by the names and contents of the
+// columns.
+func findLayout(columns []*column, t *table, o intervals.Options) (*layout, error) {
+	l := &layout{columns: columns, zone: o.TZ, nameless: t.nameless, unnamed: t.unnamed, start: none, startClock: none, end: none, endClock: none, period: none, hourPart: hourPart{column: none}, unit: none, typed: none, quality: none}
+	for _, c := range columns {
+		l.names = append(l.names, c.name)
+	}
+	if err := checkOptions(o); err != nil {
+		return nil, err
+	}
+	if err := l.findTimes(o); err != nil {
+		return nil, err
+	}
+	l.findZone(t.before)
+	if err := l.findKeys(o); err != nil {
+		return nil, err
+	}
+	if len(o.MeterColumns) == 0 {
+		l.meter = meterAbove(t.before)
+	}
+	return l, l.findValues(o, unitAbove(t.before))
+}
+
+// checkOptions rejects options that exclude each other.
+func checkOptions(o intervals.Options) error {
+	switch {
+	case o.Layout == intervals.Long && len(o.MeterColumns) > 0:
+		return fmt.Errorf("the file has one value per row: use --meter-column instead of --meter-columns")
+	case o.Layout == intervals.Long && !o.Start.IsZero():
+		return fmt.Errorf("the file has one value per row: --start cannot replace its time column")
+	case o.Layout == intervals.Wide && o.MeterColumn != "":
+		return fmt.Errorf("the file has one column per meter: name the columns with --meter-columns, and no meter column")
+	case len(o.MeterColumns) > 0 && o.ValueColumn != "":
+		return fmt.Errorf("--value-column and --meter-columns exclude each other: give one of them")
+	}
+	return nil
+}
+
+// find returns the index of the column that an option names, without regard to letter case, or
+// to a unit in brackets.
+func (l *layout) find(name, kind string) (int, error) {
+	for _, same := range []func(string) bool{
+		func(other string) bool { return other == name },
+		func(other string) bool { return fold(strings.TrimSpace(other)) == fold(strings.TrimSpace(name)) },
+		func(other string) bool { return fold(withoutUnit(other)) == fold(withoutUnit(name)) },
+	} {
+		if at := slices.IndexFunc(l.names, same); at >= 0 {
+			return at, nil
+		}
+	}
+	return none, fmt.Errorf("no %s column %q in the header %s", kind, name, quoteNames(l.names))
+}
+
+// withoutUnit removes a unit in brackets from the end of a name.
+func withoutUnit(name string) string {
+	at := strings.LastIndexAny(name, "([")
+	if at > 0 && unitOf(name[at:]).kind != noUnit {
+		return strings.TrimSpace(name[:at])
+	}
+	return name
+}
+
+// isUsed reports whether a column has a role that excludes others.
+func (l *layout) isUsed(i int) bool {
+	return i == l.start || i == l.startClock || i == l.end || i == l.endClock || i == l.period || i == l.hourPart.column || i == l.unit || i == l.quality ||
+		slices.Contains(l.calendar, i) || slices.Contains(l.ids, i) || slices.Contains(l.categories, i)
+}
+
+// findKeys finds the columns that name the meter, its registers, units and the quality.
+func (l *layout) findKeys(o intervals.Options) (err error) {
+	if o.QualityColumn != "" {
+		if l.quality, err = l.find(o.QualityColumn, "quality"); err != nil {
+			return err
+		}
+	}
+	if o.MeterColumn != "" {
+		id, err := l.find(o.MeterColumn, "meter")
+		if err != nil {
+			return err
+		}
+		l.ids = []int{id}
+	} else if o.Layout != intervals.Wide && len(o.MeterColumns) == 0 && o.Start.IsZero() {
+		l.findMeter()
+	}
+	if len(l.ids) == 0 && o.Layout == intervals.Long {
+		return fmt.Errorf("cannot recognize the meter column in the header %s: name it with --meter-column", quoteNames(l.names))
+	}
+	for i, c := range l.columns {
+		if l.isUsed(i) || c.hasMoments() || o.ValueColumn == c.name || o.ExportColumn == c.name || c.texts+c.numbers == 0 {
+			continue
+		}
+		switch {
+		case l.unit == none && c.texts > 0 && c.hasUnits():
+			l.unit = i
+		case c.texts > 0 && !c.many && c.hasDirections(), c.texts > c.numbers && !c.many && len(c.values) > 1 && c.label.is(topicCategory) && !c.label.is(topicQuality):
+			l.categories = append(l.categories, i)
+		case l.quality == none && c.label.is(topicQuality) && (c.texts > 0 || c.isWhole()) && headerUnit(c.name).kind == noUnit && !c.many:
+			l.quality = i
+		}
+	}
+	l.typed = slices.IndexFunc(l.columns, (*column).namesUnits)
+	return nil
+}
+
+// hasUnits reports whether all texts of a column are units, and one of them is of energy or
+// power. The mark A for an actual value is no unit.
+func (c *column) hasUnits() bool {
+	measures := false
+	for text := range c.values {
+		u := unitOf(text)
+		if u.kind == noUnit {
+			return false
+		}
+		measures = measures || u.kind != otherUnit
+	}
+	return measures && !c.many && c.numbers == 0
+}
+
+// hasDirections reports whether the texts of a column distinguish directions, as in
+// "Afname Dag" and "Injectie Dag".
+func (c *column) hasDirections() bool {
+	if len(c.values) < 2 {
+		return false
+	}
+	for text := range c.values {
+		if categoryOf(text).direction == "" && !newLabel(text).is(topicProduction) {
+			return false
+		}
+	}
+	return true
+}
+
+// usualIDs are names of the column with the meter, the most certain first.
+var usualIDs = []string{"meter", "meter_id", "customer_id", "customer", "nmi", "household", "household_id", "site_id", "lclid"}
+
+// findMeter selects the column that names the meter: one with a usual name, else the one with
+// the most different values.
+func (l *layout) findMeter() {
+	for _, name := range usualIDs {
+		if at := slices.IndexFunc(l.names, func(other string) bool { return strings.EqualFold(other, name) }); at >= 0 && !l.isUsed(at) && l.columns[at].canName() {
+			l.ids = []int{at}
+			return
+		}
+	}
+	best, most := none, 0
+	for i, c := range l.columns {
+		if l.isUsed(i) || !l.hasNumbersBeside(i) || !c.label.is(topicMeter) || !c.canName() || c.label.is(topicQuality) || c.label.is(topicRegister) || c.hasDirections() {
+			continue
+		}
+		different := len(c.values)
+		if c.many {
+			different = maxDistinct + 1
+		}
+		if different > most {
+			best, most = i, different
+		}
+	}
+	if best != none {
+		l.ids = []int{best}
+	}
+}
+
+// hasNumbersBeside reports whether another column can have the values.
+func (l *layout) hasNumbersBeside(i int) bool {
+	for j, c := range l.columns {
+		if j != i && !l.isUsed(j) && c.hasNumbers() && !slices.Contains(calendarNames, strings.ToLower(c.name)) {
+			return true
+		}
+	}
+	return i != none && l.columns[i].texts > 0
+}
+
+// canName reports whether the values of a column can be the names of meters.
+func (c *column) canName() bool {
+	return c.texts+c.numbers > 0 && !c.hasMoments() && (c.texts > 0 || c.numbers == c.marks.whole+c.marks.zeros) && headerUnit(c.name).kind == noUnit
+}

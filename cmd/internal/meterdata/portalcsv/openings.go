@@ -1,0 +1,63 @@
+package portalcsv
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+)
+
+// The words for the readings of a register at both ends of an interval.
+var (
+	openingWords = parseTerms(`opening start- anfang- begin- previous prior old alt alter initial ancien anterior precedent- vorig-`)
+	closingWords = parseTerms(`closing end- ende final current new neu neuer latest actual nouveau attuale huidig-`)
+)
+
+// pairReadings finds a column with the reading at the start of each interval beside one with that
+// at its end. The energy is their difference.
+func (l *layout) pairReadings(list []candidate) []candidate {
+	if len(list) != 2 {
+		return list
+	}
+	for i := range list {
+		opening, closing := l.columns[list[i].index], l.columns[list[1-i].index]
+		if opening.label.without(openingWords) != closing.label.without(closingWords) || !opening.label.contains(openingWords) || !closing.label.contains(closingWords) {
+			continue
+		}
+		if opening.low > closing.low || opening.high > closing.high {
+			continue
+		}
+		l.ignored = append(l.ignored, ignoredColumn{list[i].index, "the reading at the start, which was subtracted from that at the end"})
+		pair := list[1-i]
+		pair.opening = list[i].index + 1
+		return []candidate{pair}
+	}
+	return list
+}
+
+// without returns the words of a label except some.
+func (l label) without(list []term) string {
+	return strings.Join(slices.DeleteFunc(slices.Clone(l.words), func(word string) bool { return isOneOf(word, list) }), " ")
+}
+
+// sinceOpening subtracts the reading at the start of an interval from that at its end.
+func (c *collector) sinceOpening(r record, v valueColumn, u unit, reading intervals.Decimal) (intervals.Decimal, error) {
+	text := strings.TrimSpace(cell(r.cells, v.opening-1))
+	n, ok := splitNumeral(text)
+	if !ok {
+		return reading, fmt.Errorf("opening reading %.40q: %w", text, errNumber)
+	}
+	opening, err := n.parse(c.mark)
+	if err == nil {
+		opening, err = opening.TimesTenTo(u.exponent)
+	}
+	if err != nil {
+		return reading, fmt.Errorf("opening reading %.40q: %w", text, err)
+	}
+	energy, err := reading.Minus(opening)
+	if err == nil && energy.Sign() < 0 {
+		err = fmt.Errorf("the register falls from %s to %s: the energy between them is unknown", opening, reading)
+	}
+	return energy, err
+}

@@ -1,0 +1,161 @@
+package portalcsv
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+)
+
+// Part is one CSV file, or one of several in an archive. Its content is read more than once,
+// because the whole file decides the meaning of each row.
+type Part struct {
+	Name string // within an archive; empty for a single file
+	Open func() (io.ReadCloser, error)
+	// Each line from firstLine on has become several, if the file had one column per interval.
+	firstLine, several int
+}
+
+// readTables passes the values of tables with the same columns to the builder. They count as one
+// file. If there are several such files, their intervals may differ in length.
+func readTables(b *intervals.Builder, tables []*table, several bool) error {
+	lastLines := make([]int, len(tables))
+	parts := make([]Part, len(tables))
+	var columns []*column
+	for i, t := range tables {
+		var err error
+		parts[i] = t.part
+		if columns, lastLines[i], err = t.survey(columns); err != nil {
+			return inPart(t.part, err)
+		}
+	}
+	if f, known := recognize(tables[0].header); known {
+		b.Answer(f.answers)
+	}
+	o := b.Options()
+	if !slices.ContainsFunc(columns, func(c *column) bool { return c.blank+c.numbers+c.moments+c.texts > 0 }) {
+		return errors.New("no value in the file: it has a header, but no rows")
+	}
+	l, err := findLayout(columns, tables[0], o)
+	if err != nil {
+		return err
+	}
+	c := &collector{
+		several: several,
+		b:       b, layout: l, byKey: map[streamKey]*stream{}, finest: severalDays, byMark: map[string]uint16{}, known: map[string]category{}, typeUnits: map[string]unit{}, rows: map[string]int{},
+	}
+	if err := c.decideForms(tables[0]); err != nil {
+		return err
+	}
+	for i, t := range tables {
+		if err := c.read(t, i, lastLines[i]); err != nil {
+			return inPart(t.part, err)
+		}
+	}
+	c.summarize(tables[0])
+	return c.emit(parts)
+}
+
+func inPart(part Part, err error) error {
+	if part.Name == "" {
+		return err
+	}
+	return fmt.Errorf("%s in the archive: %w", part.Name, err)
+}
+
+// decideForms decides the order of dates and the decimal mark, by the options or by all rows.
+func (c *collector) decideForms(t *table) error {
+	if err := c.decideMark(t.separator); err != nil {
+		return err
+	}
+	return c.decideDates(c.b.Options(), t.dateHint())
+}
+
+// decideDates decides the order of day and month for all columns of dates together.
+func (c *collector) decideDates(o intervals.Options, hint intervals.DateOrder) error {
+	if yearFirst, err := c.hasYearFirst(o.Dates, hint); err != nil || yearFirst {
+		c.order = intervals.YearFirst
+		return err
+	}
+	if o.Dates == intervals.YearFirst { // Only short dates can have it.
+		o.Dates = ""
+	}
+	if hint == intervals.YearFirst {
+		hint = ""
+	}
+	l := c.layout
+	var order intervals.DateOrder
+	for _, i := range []int{l.start, l.end} {
+		if i != none && hint == "" && l.columns[i].order.firstBig != l.columns[i].order.secondBig {
+			hint, _ = l.columns[i].order.decide(false) // One column shows the order of the other.
+		}
+	}
+	for _, i := range []int{l.start, l.end} {
+		if i == none || l.columns[i].order.swappable == 0 {
+			continue
+		}
+		e := l.columns[i].order
+		if e.firstBig > 0 && e.secondBig > 0 {
+			return fmt.Errorf("the column %q mixes day/month and month/day: some dates have the day first, others the month; export the file again without opening it in a spreadsheet", l.names[i])
+		}
+		own, decided := e.decide(l.hasHours())
+		switch {
+		case o.Dates != "":
+			if decided && own != o.Dates && e.firstBig+e.secondBig > 0 {
+				return &Question{fmt.Sprintf("--dates is %s, but the file has dates such as %s", o.Dates, e.bigExample), []string{flag("dates", string(own))}}
+			}
+			own = o.Dates
+		case !decided && hint != "":
+			own = hint
+		case !decided && c.mark == intervals.DecimalComma && (!c.open || c.likely):
+			own = intervals.DayFirst // No country writes 1,5 and the month first.
+		case !decided && order == "":
+			return &Question{fmt.Sprintf("dates such as %s may have the day or the month first", e.example), []string{"--dates day-first", "--dates month-first"}}
+		case !decided:
+			continue
+		}
+		order = own
+	}
+	c.order = order
+	return nil
+}
+
+// hasHours reports whether the rows have times of day, so that several rows belong to one date.
+func (l *layout) hasHours() bool {
+	return l.period != none || slices.ContainsFunc([]int{l.start, l.end, l.startClock, l.endClock}, func(i int) bool {
+		return i != none && l.columns[i].withClock > 0
+	})
+}
+
+// summarize records how the file was understood.
+func (c *collector) summarize(t *table) {
+	s := c.b.Summary()
+	l := c.layout
+	c.noteZone()
+	s.Layout = intervals.Wide
+	var decimal intervals.DecimalMark // empty if all numbers are whole
+	if len(l.ids) > 0 {
+		s.Layout, s.MeterColumn = intervals.Long, l.names[l.ids[0]]
+	}
+	if l.start != none {
+		s.TimeColumn = l.names[l.start]
+	} else if l.end != none {
+		s.TimeColumn = l.names[l.end]
+	}
+	for _, v := range l.values {
+		s.ValueColumns = append(s.ValueColumns, l.names[v.index])
+		if m := l.columns[v.index].marks; m.sure != [2]int{} || m.open != [2]int{} {
+			decimal = c.mark
+		}
+	}
+	s.Zone = cmp.Or(l.zone, c.zone, l.fixed)
+	s.Understood = intervals.Understood{Encoding: t.charset.name, Dates: c.order, Decimal: decimal}
+	for _, separator := range separators {
+		if separator.mark == t.separator {
+			s.Understood.Separator = separator.name
+		}
+	}
+}

@@ -1,0 +1,74 @@
+package portalcsv
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+)
+
+// Negative values up to these bounds are noise, or an inverter's own use at night.
+const (
+	mostOwnUse  = 100 // W
+	noise       = 5   // W
+	ownUseShare = 20  // of the positive energy, at most 1/20
+	leastIdle   = 4   // at least 1/4 of the values are not positive, as at night
+)
+
+// negativeOf decides the meaning of values below zero.
+func (c *collector) negativeOf(g *group, d intervals.Direction) (intervals.Negative, error) {
+	v, o, f := c.layout.values[g.column], c.b.Options(), g.figures
+	l := c.layout.columns[v.index].label
+	if f.lowest >= 0 || o.Negative != "" {
+		return o.Negative, nil
+	}
+	power := func(value int64) int64 {
+		if g.kind == intervals.AveragePower {
+			return value / million
+		}
+		return watts(value, g.step)
+	}
+	deepest := power(-f.deepest)
+	imported, exported := c.hasOther(v, intervals.Import), c.hasOther(v, intervals.Export)
+	small := deepest <= mostOwnUse && -f.negative <= f.positive/ownUseShare
+	produces := l.is(topicProduction)
+	switch {
+	case f.positive == 0 && d == intervals.Export && !imported && o.ExportColumn == "":
+		return "", &Question{
+			fmt.Sprintf("all values of %q are below zero: energy into the grid with a minus sign, or energy from it", l.text),
+			[]string{flag("export-column", l.text), "--negative export (energy in the other direction)"},
+		}
+	case f.positive == 0 && (!produces || deepest > mostOwnUse):
+		return intervals.NegativeExport, nil
+	case small && (produces || exported || d == "" && power(-f.deepestByDay) <= noise && power(f.highestByNight) <= mostOwnUse && (deepest <= noise || f.idle >= f.values/leastIdle)):
+		return intervals.NegativeZero, nil
+	case produces || exported || d == intervals.Export && imported:
+		return "", &Question{
+			fmt.Sprintf("the column %q has values below zero", c.layout.names[v.index]),
+			[]string{"--negative zero", "--negative export (energy in the other direction)"},
+		}
+	}
+	return intervals.NegativeExport, nil
+}
+
+// hasOther reports whether another column has the energy of a direction.
+func (c *collector) hasOther(v valueColumn, d intervals.Direction) bool {
+	return slices.ContainsFunc(c.layout.values, func(other valueColumn) bool { return other.index != v.index && other.direction == d })
+}
+
+// signsOf returns the directions of values above and below zero. Those below zero have the other
+// direction. If all are below zero and the other direction has a column of its own, the sign means
+// nothing.
+func (c *collector) signsOf(s *stream, hasPositive bool) (above, below intervals.Direction) {
+	v, d := c.layout.values[s.column], c.directionOf(s)
+	produces := d == "" && c.layout.columns[v.index].label.is(topicProduction)
+	above, below = intervals.Import, intervals.Export
+	if d == intervals.Export || produces {
+		above, below = d, intervals.Import
+	}
+	isCounted := c.hasOther(v, below) || d == intervals.Export && c.b.Options().ExportColumn != ""
+	if !hasPositive && (produces || isCounted && d != "" && d != intervals.Net) {
+		below = above
+	}
+	return above, below
+}

@@ -1,0 +1,240 @@
+package portalcsv
+
+import (
+	"fmt"
+	"math"
+	"strings"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+)
+
+// column holds the facts about one column in all rows of the file. They decide its role, the
+// order of its dates and the form of its numbers.
+type column struct {
+	name  string
+	label label
+
+	blank, numbers, moments, texts int
+
+	marks             marks
+	affix             string // the unit beside its numbers; "?" if they have several
+	low, high         int64  // of the numbers, in millionths
+	stamps            [stampForms]int
+	clocks, fractions int // numbers that can be a time of day
+
+	withDate   int // of the moments
+	withClock  int // those with a time of day other than midnight, which many programs add to a date
+	spans      int // moments with a start and an end
+	withOffset int
+	order      dateEvidence
+	years      yearEvidence
+	last       moment
+	moved      bool          // not all moments are the same
+	latest     time.Duration // time of day; at least 24 hours if the last label of a day is 24:00
+
+	values map[string]int // texts and whole numbers with their counts, up to maxDistinct
+	many   bool           // there are more
+}
+
+const (
+	// maxDistinct is the number of different texts that a column of categories may have.
+	maxDistinct = 256
+	// maxColumns bounds the memory for the facts.
+	maxColumns = intervals.MaxMeters
+)
+
+// survey reads all rows of a table and returns its columns and the line of the last row with
+// data. columns has those of the previous parts of an archive, which count together.
+func (t *table) survey(columns []*column) ([]*column, int, error) {
+	if len(t.header) > maxColumns {
+		return nil, 0, fmt.Errorf("the file has more than %d columns", maxColumns)
+	}
+	if columns == nil {
+		for _, name := range t.header {
+			columns = append(columns, &column{name: name, label: newLabel(name), values: map[string]int{}, low: math.MaxInt64, high: math.MinInt64})
+		}
+	}
+	last := 0
+	err := t.each(func(r record) error {
+		if r.line < t.firstLine {
+			return nil
+		}
+		moments, numbers := 0, 0
+		for i, c := range columns {
+			if i >= len(r.cells) {
+				break
+			}
+			switch c.add(r.cells[i]) {
+			case momentCell:
+				moments++
+			case numberCell:
+				numbers++
+			default:
+			}
+		}
+		if moments > 0 && numbers > 0 || numbers > 1 {
+			last = r.line
+		}
+		return nil
+	})
+	return columns, last, err
+}
+
+// add counts one cell and returns its kind.
+func (c *column) add(cell string) cellKind {
+	cell = strings.TrimSpace(cell)
+	if isMissing(cell) {
+		c.blank++
+		return blankCell
+	}
+	if !plainDigits(cell) {
+		if start, end, isSpan, ok := parseSpan(cell); ok {
+			c.addMoment(start)
+			if isSpan {
+				c.spans++
+				c.addMoment(end)
+				c.moments--
+			}
+			return momentCell
+		}
+	}
+	n, ok := splitNumeral(cell)
+	if !ok {
+		c.texts++
+		c.distinct(cell)
+		return textCell
+	}
+	c.addNumber(n)
+	return numberCell
+}
+
+func (c *column) addMoment(m moment) {
+	c.moments++
+	c.moved = c.moved || c.moments > 1 && m != c.last
+	c.last = m
+	if m.hasDate {
+		c.withDate++
+		c.order.add(m)
+		c.years.add(m)
+	}
+	if m.hasTime {
+		if m.clock%(24*time.Hour) != 0 {
+			c.withClock++
+		}
+		c.latest = max(c.latest, m.clock)
+	}
+	if m.hasOffset || m.zone != "" {
+		c.withOffset++
+	}
+}
+
+func (c *column) addNumber(n numeral) {
+	c.numbers++
+	c.marks.add(n)
+	if n.affix != c.affix && c.numbers > 1 {
+		c.affix = "?"
+	} else {
+		c.affix = n.affix
+	}
+	if isClockDigits(n.digits) {
+		c.clocks++
+	}
+	if isDayFraction(n.digits) {
+		c.fractions++
+	}
+	if form := stampForm(n.digits); form != noStamp {
+		c.stamps[form]++
+	}
+	if number, err := n.parse(intervals.DecimalPoint); err == nil {
+		c.low, c.high = min(c.low, number.Micros()), max(c.high, number.Micros())
+	}
+	if !c.many && !strings.ContainsAny(n.digits, ".,") {
+		c.distinct(n.digits)
+	}
+}
+
+func (c *column) distinct(text string) {
+	if c.many {
+		return
+	}
+	if _, known := c.values[text]; !known && len(c.values) == maxDistinct {
+		c.many, c.values = true, nil
+		return
+	}
+	c.values[strings.Clone(text)]++
+}
+
+// isWhole reports whether all numbers are whole.
+func (c *column) isWhole() bool { return c.numbers == c.marks.whole }
+
+// isConstant reports whether all cells with a value have the same one.
+func (c *column) isConstant() bool {
+	return !c.many && len(c.values) <= 1 && c.moments == 0 && c.low >= c.high
+}
+
+// hasMoments reports whether the column has dates or times.
+func (c *column) hasMoments() bool { return c.moments > c.texts+c.numbers }
+
+// hasNumbers reports whether the column has numbers.
+func (c *column) hasNumbers() bool { return c.numbers > 0 && c.numbers >= c.texts+c.moments }
+
+// dateEvidence shows the order of day and month in dates such as 03/04/2026.
+type dateEvidence struct {
+	swappable               int
+	firstBig, secondBig     int // numbers above 12 can only be days
+	lastFirst, lastSecond   int
+	firstMoved, secondMoved int    // changes from one row to the next
+	example, bigExample     string // a date, and one that shows the order
+}
+
+func (e *dateEvidence) add(m moment) {
+	if !m.swappable {
+		return
+	}
+	e.swappable++
+	if m.day > 12 {
+		e.firstBig++
+	}
+	if m.month > 12 {
+		e.secondBig++
+	}
+	if e.bigExample == "" && max(m.day, m.month) > 12 {
+		e.bigExample = m.dateText()
+	}
+	if e.swappable > 1 {
+		if m.day != e.lastFirst {
+			e.firstMoved++
+		}
+		if m.month != e.lastSecond {
+			e.secondMoved++
+		}
+	}
+	e.lastFirst, e.lastSecond = m.day, m.month
+	if e.example == "" {
+		e.example = m.dateText()
+	}
+}
+
+func (m moment) dateText() string { return fmt.Sprintf("%02d/%02d/%d", m.day, m.month, m.year) }
+
+// decide returns the order. It decides by numbers above 12. Otherwise the number that changes is the day, because
+// the values of a file follow each other. Only a file with one value a day can also have one a
+// month, on its first day.
+func (e dateEvidence) decide(hasClock bool) (order intervals.DateOrder, decided bool) {
+	switch {
+	case e.firstBig > 0 && e.secondBig > 0:
+		return "", false
+	case e.firstBig > 0:
+		return intervals.DayFirst, true
+	case e.secondBig > 0:
+		return intervals.MonthFirst, true
+	case e.firstMoved > 0 && e.secondMoved == 0 && (hasClock || e.lastSecond != 1):
+		return intervals.DayFirst, true
+	case e.secondMoved > 0 && e.firstMoved == 0 && (hasClock || e.lastFirst != 1):
+		return intervals.MonthFirst, true
+	case e.firstMoved == 0 && e.secondMoved == 0 && e.lastFirst == e.lastSecond:
+		return intervals.DayFirst, true // 09/09 is the same day in both
+	}
+	return "", false
+}

@@ -1,0 +1,237 @@
+package portalcsv
+
+import (
+	"cmp"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+)
+
+// clockwork converts the local times of all streams to instants.
+type clockwork struct {
+	zone *time.Location
+	// numbered marks labels that can count the elapsed intervals of a day: hours up to 24 or
+	// 25, and numbers instead of times.
+	numbered bool
+	length   int64 // of an interval whose label is a number
+	repeated func(values int)
+}
+
+// place converts the times of a stream, in the order of the file, and sorts its entries. skip
+// receives entries whose time another entry has.
+func (k clockwork) place(s *stream, skip func(entry, error) error) error {
+	clock := intervals.NewClock(k.zone)
+	long := k.elapsedDays(s)
+	kept := s.entries[:0]
+	var again []entry // their times were used
+	var reasons []error
+	for _, e := range s.entries {
+		var err error
+		label := &e.start
+		if e.start == noTime {
+			label = &e.end
+		}
+		midnight := *label - int64(e.clock)
+		switch {
+		case !e.exact && long[midnight]:
+			year, month, day := time.UnixMilli(midnight).UTC().Date()
+			instant := time.Date(year, month, day, 0, 0, 0, 0, k.zone).UnixMilli() + int64(e.clock)
+			*label, err = clock.Instant(time.UnixMilli(instant).UTC(), false)
+		default:
+			local := *label
+			*label, err = clock.Instant(time.UnixMilli(local).UTC(), !e.exact)
+			if err == nil && label == &e.start && e.end != noTime && !e.exact {
+				e.end = k.endAfter(e.start, e.end)
+			}
+		}
+		if err != nil {
+			at := time.UnixMilli(midnight + int64(e.clock)).UTC().Format("2006-01-02 15:04")
+			*label = midnight + int64(e.clock)
+			again, reasons = append(again, e), append(reasons, fmt.Errorf("time %q: %w", at, err))
+			continue
+		}
+		kept = append(kept, e)
+	}
+	s.entries = kept
+	slices.SortStableFunc(s.entries, func(a, b entry) int { return cmp.Compare(a.label(), b.label()) })
+	for i, e := range again {
+		// Overlapping downloads have some rows again. If nearly all rows have the time of another,
+		// the times are not those of the values.
+		if len(again) <= mostCopies*len(s.entries) && k.has(s, e) {
+			k.repeated(1)
+		} else if err := skip(e, reasons[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// mostCopies is the number of times that a download may be in an archive again.
+const mostCopies = 4
+
+// hashRow identifies a row in files that overlap.
+func hashRow(cells []string) uint32 {
+	sum := crc32.NewIEEE()
+	for _, text := range cells {
+		_, _ = io.WriteString(sum, text) // a hash returns no errors
+		_, _ = sum.Write([]byte{0})
+	}
+	return sum.Sum32()
+}
+
+// has reports whether a stream has an entry with the same time and number, from an equal row.
+// Downloads often overlap. But if the rows differ, the reader may not have recognized the column
+// that names the meter.
+func (k clockwork) has(s *stream, e entry) bool {
+	times := []time.Time{time.UnixMilli(e.label())}
+	if !e.exact && k.zone != nil {
+		times, _ = intervals.Instants(times[0].UTC(), k.zone)
+	}
+	return slices.ContainsFunc(times, func(at time.Time) bool {
+		i, found := slices.BinarySearchFunc(s.entries, at.UnixMilli(), func(other entry, ms int64) int { return cmp.Compare(other.label(), ms) })
+		return found && s.entries[i].number == e.number && s.entries[i].row == e.row
+	})
+}
+
+// sortDays puts the days in order, each with its entries in the order of the file. A table with a
+// column for each day has the first hour of all days before the second one.
+func (s *stream) sortDays() {
+	slices.SortStableFunc(s.entries, func(a, b entry) int {
+		return cmp.Compare(a.label()-int64(a.clock), b.label()-int64(b.clock))
+	})
+}
+
+// lateMidnights moves the label 00:00 to the end of its day, if it always follows the last other
+// label of the same date. It reports whether the stream has such labels.
+func lateMidnights(s *stream) bool {
+	found := false
+	for i, e := range s.entries {
+		if e.clock != 0 || e.exact || i == 0 {
+			continue
+		}
+		before := s.entries[i-1]
+		if before.label()-int64(before.clock) != e.label() || int64(before.clock) < dayMs/2 {
+			return false
+		}
+		found = true
+	}
+	if !found || s.entries[0].clock == 0 {
+		return false
+	}
+	for i := range s.entries {
+		if e := &s.entries[i]; e.clock == 0 && e.start != noTime {
+			e.start += dayMs
+			e.clock = int32(dayMs)
+		}
+	}
+	return true
+}
+
+// label returns the time at which an entry stands.
+func (e entry) label() int64 {
+	if e.start != noTime {
+		return e.start
+	}
+	return e.end
+}
+
+// endAfter returns the first instant after the start at which clocks show the end.
+func (k clockwork) endAfter(start, local int64) int64 {
+	found, _ := intervals.Instants(time.UnixMilli(local).UTC(), k.zone)
+	for _, instant := range found {
+		if instant.UnixMilli() > start {
+			return instant.UnixMilli()
+		}
+	}
+	return noTime
+}
+
+// elapsedDays returns the days on which clocks change and whose labels count the hours that
+// passed: up to 23 or 25, unlike the hours that clocks show.
+func (k clockwork) elapsedDays(s *stream) map[int64]bool {
+	if !k.numbered || k.zone == nil {
+		return nil
+	}
+	last := map[int64]int64{}
+	for _, e := range s.entries {
+		if midnight := e.label() - int64(e.clock); !e.exact && (e.start == noTime || e.end == noTime) {
+			last[midnight] = max(last[midnight], int64(e.clock)+k.length)
+		}
+	}
+	elapsed := map[int64]bool{}
+	for midnight, end := range last {
+		year, month, day := time.UnixMilli(midnight).UTC().Date()
+		length := time.Date(year, month, day+1, 0, 0, 0, 0, k.zone).Sub(time.Date(year, month, day, 0, 0, 0, 0, k.zone)).Milliseconds()
+		if length != dayMs && length == end {
+			elapsed[midnight] = true
+		}
+	}
+	return elapsed
+}
+
+// stepOf returns the most frequent distance between two times of some streams, or 0.
+func stepOf(streams []*stream) int64 {
+	steps := intervals.Steps{}
+	for _, s := range streams {
+		for i := 1; i < len(s.entries); i++ {
+			steps.Add(s.entries[i].label() - s.entries[i-1].label())
+		}
+	}
+	return steps.MostFrequent()
+}
+
+// closeDays moves the ends of intervals to the start of the next day, if each next interval begins
+// there: 2026-01-31 is then the last day of the interval.
+func (k clockwork) closeDays(streams []*stream) {
+	next, all := 0, 0
+	day := calendarStep{days: 1}
+	for _, s := range streams {
+		for i := 1; i < len(s.entries); i++ {
+			if before := s.entries[i-1]; before.end != noTime {
+				all++
+				if day.add(before.end, k.zone, 1) == s.entries[i].start {
+					next++
+				}
+			}
+		}
+	}
+	if next*2 <= all {
+		return
+	}
+	for _, s := range streams {
+		for i := range s.entries {
+			if e := &s.entries[i]; e.end != noTime {
+				e.end = day.add(e.end, k.zone, 1)
+			}
+		}
+	}
+}
+
+// calendarStep is a number of days or months between two local times, which differs in hours.
+type calendarStep struct{ months, days int }
+
+// calendarStepOf returns the calendar step of intervals of a day or more.
+func calendarStepOf(step int64) (c calendarStep, ok bool) {
+	days := int((step + dayMs/2) / dayMs)
+	switch {
+	case step < dayMs-hourMs:
+		return c, false
+	case days >= 28 && days <= 31:
+		return calendarStep{months: 1}, true
+	}
+	return calendarStep{days: days}, true
+}
+
+// add returns the instant that is one step later or earlier.
+func (c calendarStep) add(ms int64, zone *time.Location, direction int) int64 {
+	if zone == nil {
+		zone = time.UTC
+	}
+	return time.UnixMilli(ms).In(zone).AddDate(0, direction*c.months, direction*c.days).UnixMilli()
+}
+
+const hourMs = int64(time.Hour / time.Millisecond)

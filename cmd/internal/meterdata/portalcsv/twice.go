@@ -1,0 +1,145 @@
+package portalcsv
+
+import (
+	"slices"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+)
+
+// dropCopies leaves out columns that count energy which other columns have too: readings of the
+// meter beside the usage, the total of a day beside the lifetime total, and the sum of tariffs.
+func (c *collector) dropCopies(groups []*group) ([]*group, error) {
+	for _, find := range []struct {
+		reason string
+		isCopy func(g *group, others []*group) bool
+	}{
+		{"average power; the rows of energy count", isPowerOf},
+		{"readings of the energy that another column has", c.isReadingOf},
+		{"the part of another register that belongs to the day", c.isDailyOf},
+		{"the sum of other columns", c.isSumOf},
+		{"the energy that another column has, measured at another place", c.isMeasuredTwice},
+	} {
+		for i := 0; i < len(groups); i++ {
+			g := groups[i]
+			if c.b.Options().ValueColumn != "" || len(c.b.Options().MeterColumns) > 0 || !find.isCopy(g, slices.Delete(slices.Clone(groups), i, i+1)) {
+				continue
+			}
+			column := c.layout.values[g.column].index
+			if err := c.b.Ignore(c.layout.names[column], find.reason, g.figures.values); err != nil {
+				return nil, err
+			}
+			groups = slices.Delete(groups, i, i+1)
+			i--
+		}
+	}
+	return groups, nil
+}
+
+// energy returns about how much a group counts, in millionths of a kWh.
+func (g *group) energy() int64 {
+	if g.kind != intervals.RegisterValue {
+		return g.figures.positive
+	}
+	return g.figures.counted
+}
+
+// isPowerOf reports whether other rows of the same meters have the energy of this power.
+func isPowerOf(g *group, others []*group) bool {
+	return g.unit.kind == powerUnit && slices.ContainsFunc(others, func(other *group) bool {
+		return other.unit.kind == energyUnit && other.column == g.column && !slices.ContainsFunc(g.streams, func(s *stream) bool {
+			return !slices.ContainsFunc(other.streams, func(same *stream) bool { return same.id == s.id && same.direction == s.direction })
+		})
+	})
+}
+
+// isReadingOf reports whether the steps of a register are the values of another column.
+func (c *collector) isReadingOf(g *group, others []*group) bool {
+	return g.kind == intervals.RegisterValue && slices.ContainsFunc(others, func(other *group) bool {
+		return other.kind == intervals.IntervalEnergy && len(other.streams) == len(g.streams) && (stepsAre(g, other, 0) || stepsAre(g, other, 1))
+	})
+}
+
+// stepsAre reports whether nearly all steps of a register are the intervals that begin with them,
+// or those that end with them.
+func stepsAre(register, other *group, offset int) bool {
+	same, all := 0, 0
+	for i, s := range register.streams {
+		values := other.streams[i].entries
+		for j := 1; j < len(s.entries) && j < len(values); j++ {
+			step, value := s.entries[j].number.Micros()-s.entries[j-1].number.Micros(), values[j-1+offset].number.Micros()
+			if step == 0 && value == 0 {
+				continue
+			}
+			all++
+			// Registers in files often have only whole or tenth kWh.
+			if isNear(step, value, 20) || min(step, value) >= 5*tenWh && max(step-value, value-step) <= 2*tenWh {
+				same++
+			}
+		}
+	}
+	return all > 0 && same*10 >= all*9
+}
+
+// tenWh is the usual resolution of a register in a file, in millionths of a kWh.
+const tenWh = 10_000
+
+func (c *collector) labelOf(g *group) label {
+	return c.layout.columns[c.layout.values[g.column].index].label
+}
+
+// isDailyOf reports whether a register of the day grows like another one of the same flow.
+func (c *collector) isDailyOf(g *group, others []*group) bool {
+	return g.kind == intervals.RegisterValue && c.labelOf(g).is(topicDaily) && slices.ContainsFunc(others, func(other *group) bool {
+		return other.kind == intervals.RegisterValue && !c.labelOf(other).is(topicDaily) && c.isSameFlow(g, other) &&
+			isNear(g.energy(), other.energy(), 50)
+	})
+}
+
+func (c *collector) isSameFlow(g, other *group) bool {
+	return c.layout.flow(c.layout.values[g.column]) == c.layout.flow(c.layout.values[other.column])
+}
+
+// isMeasuredTwice reports whether a column of production has almost the values of another one, as
+// the yield of an inverter and that of its modules.
+func (c *collector) isMeasuredTwice(g *group, others []*group) bool {
+	l := c.labelOf(g)
+	return c.flowOf(g) == "production" && !l.isForeign() && slices.ContainsFunc(others, func(other *group) bool {
+		o := c.labelOf(other)
+		return g.kind != intervals.RegisterValue && other.kind == g.kind && c.isSameFlow(g, other) && !o.isForeign() && l.quantity() != o.quantity() &&
+			g.energy() <= other.energy() && valuesAreNear(g, other)
+	})
+}
+
+func valuesAreNear(g, other *group) bool {
+	if len(g.streams) != len(other.streams) {
+		return false
+	}
+	for i, s := range g.streams {
+		values := other.streams[i].entries
+		for j := range s.entries {
+			if j >= len(values) || !isNear(s.entries[j].number.Micros(), values[j].number.Micros(), 10) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// isSumOf reports whether a column that is called a total is the sum of the others with the same
+// flow.
+func (c *collector) isSumOf(g *group, others []*group) bool {
+	sum, count := int64(0), 0
+	for _, other := range others {
+		if other.kind == g.kind && c.isSameFlow(g, other) {
+			sum = saturated(sum, other.energy())
+			count++
+		}
+	}
+	return count > 0 && c.labelOf(g).is(topicTotal) && g.energy() > 0 && isNear(sum, g.energy(), 1000)
+}
+
+// isNear reports whether two numbers differ by no more than one part of many.
+func isNear(a, b, parts int64) bool {
+	difference := a - b
+	return max(difference, -difference) <= max(a, b)/parts
+}

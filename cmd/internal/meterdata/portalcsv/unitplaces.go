@@ -1,0 +1,138 @@
+package portalcsv
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+)
+
+// setUnit decides the unit of a column: its own, else that of the options, of the lines above
+// the header, or kWh.
+func (l *layout) setUnit(v *valueColumn, o intervals.Options, above []unit, explicit bool) error {
+	given := units[string(o.Unit)]
+	hasOwn := v.unit.kind != noUnit && v.unit.kind != otherUnit
+	switch {
+	case o.Unit != "" && (!hasOwn || explicit):
+		v.unit = given
+	case o.Unit != "" && v.unit.name != given.name:
+		return &Question{
+			fmt.Sprintf("the column %q has values in %s, but --unit is %s", l.names[v.index], v.unit.name, o.Unit),
+			[]string{flag("unit", string(v.unit.name)), flag("value-column", l.names[v.index]) + " beside --unit"},
+		}
+	case hasOwn:
+	case len(above) > 1:
+		return askUnit("the lines above the header name several units for the column %q", l.names[v.index])
+	case len(above) == 1:
+		v.unit, v.assumed = above[0], true
+	case l.typed == none && l.unit == none && l.columns[v.index].label.isPower():
+		return askUnit("the column %q has power, but no unit", l.names[v.index])
+	default:
+		v.unit, v.assumed = unit{}, true
+	}
+	return nil
+}
+
+func askUnit(problem, column string) error {
+	return &Question{fmt.Sprintf(problem, column), []string{"--unit kw", "--unit w", "--unit kwh"}}
+}
+
+// isPower reports whether a name is that of power. English names such as "Power usage" mean energy.
+func (l label) isPower() bool {
+	return l.is(topicPower) || l.has("power") && !l.is(topicUsage)
+}
+
+// unitAbove returns the units that the lines above the header name: after a label as in
+// "UOM: kWh", in a small table with the column "Unit", or else in a title such as "Load in kW".
+func unitAbove(before []record) (titles []unit) {
+	for row, r := range before {
+		for i, text := range r.cells {
+			name, value, joined := strings.Cut(text, ":")
+			beside, below := cell(r.cells, i+1), ""
+			if row+1 < len(before) && !joined {
+				below = cell(before[row+1].cells, i)
+			}
+			if newLabel(name).is(topicUnit) {
+				for _, text := range []string{value, beside, below} {
+					if u := unitOf(text); u.kind == energyUnit || u.kind == powerUnit {
+						return []unit{u}
+					}
+				}
+			}
+			if u := statedUnit(text); u.kind != noUnit && kindOf(beside) != numberCell && kindOf(below) != numberCell && !slices.Contains(titles, u) {
+				titles = append(titles, u)
+			}
+		}
+	}
+	return titles
+}
+
+var (
+	// codes matches dates, years and the numbers of registers, such as 1-1:1.29.0.
+	codes = regexp.MustCompile(`[0-9]+([.:/*-][0-9]+){2,}|\b(19|20)[0-9]{2}\b`)
+	// amounts matches 5 kW, and the week KW 37.
+	amounts = regexp.MustCompile(`[0-9] ?[kmg]?wh?\b|\bkw ?[0-9]`)
+)
+
+// statedUnit returns the unit that a text gives to values elsewhere, as in "Active Import (kW)". An
+// amount has the unit for itself alone.
+func statedUnit(text string) unit {
+	text = strings.TrimSpace(codes.ReplaceAllString(fold(text), " "))
+	if text == "" || text[len(text)-1] >= '0' && text[len(text)-1] <= '9' || amounts.MatchString(text) {
+		return unit{}
+	}
+	if u := headerUnit(text); u.kind == energyUnit || u.kind == powerUnit || u.reason == reactive {
+		return u
+	}
+	return unit{}
+}
+
+// namesUnits reports whether texts of a column name units among other words, as those of a type
+// can.
+func (c *column) namesUnits() bool {
+	for text := range c.values {
+		if statedUnit(text).kind != noUnit {
+			return c.texts > 0 && !c.hasMoments()
+		}
+	}
+	return false
+}
+
+// unitOf returns the unit of one value: the one beside the number, in the row, or of the column.
+func (c *collector) unitOf(r record, v valueColumn, text string) (unit, error) {
+	if c.layout.unit != none {
+		if text := cell(r.cells, c.layout.unit); strings.TrimSpace(text) != "" {
+			u := unitOf(text)
+			if u.kind == noUnit {
+				return u, fmt.Errorf("unknown unit %.20q", text)
+			}
+			return u, nil
+		}
+	}
+	if c.layout.columns[v.index].affix == "?" {
+		if n, ok := splitNumeral(text); ok && n.affix != "" {
+			if u := unitOf(n.affix); u.kind != otherUnit {
+				return u, nil
+			}
+			return unit{}, fmt.Errorf("value %.40q: its unit is not one of energy", text)
+		}
+	}
+	if v.assumed && c.layout.typed != none {
+		if u := c.typeUnit(cell(r.cells, c.layout.typed)); u.kind != noUnit {
+			return u, nil
+		}
+	}
+	return v.unit, nil
+}
+
+// typeUnit returns the unit in the type of a row, which most rows share with others.
+func (c *collector) typeUnit(text string) unit {
+	u, known := c.typeUnits[text]
+	if !known {
+		u = statedUnit(text)
+		c.typeUnits[strings.Clone(text)] = u
+	}
+	return u
+}

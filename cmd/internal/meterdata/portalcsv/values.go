@@ -1,0 +1,294 @@
+package portalcsv
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+)
+
+// valueColumn is a column with values to import.
+type valueColumn struct {
+	index     int
+	name      string // of the column, without its unit
+	unit      unit
+	direction intervals.Direction
+	suffix    string // for the name of the meter, if another column names it
+	opening   int    // the number of the column with the reading before, from 1; 0 if there is none
+	assumed   bool   // its unit is that of the lines above the header, or kWh
+	// after is the start of the interval within the day, if each row has a whole day.
+	after  time.Duration
+	length time.Duration
+	series int // index of the first column of the same day
+}
+
+// findValues selects the columns with energy: those that the options name, else by their names
+// and units.
+func (l *layout) findValues(o intervals.Options, above []unit) (err error) {
+	explicit, err := l.namedValues(o)
+	if err != nil {
+		return err
+	}
+	chosen := explicit
+	isDay := false
+	if o.ValueColumn == "" && o.ExportColumn == "" && !l.unnamed {
+		if isDay, err = l.findDayColumns(explicit); err != nil {
+			return err
+		}
+	}
+	if isDay {
+		chosen = l.values
+	} else if len(chosen) == 0 {
+		if l.unnamed {
+			return &Question{"the rows have more numbers than the header has names; if they are the decimals of 0,5, export the file with semicolons", []string{"--value-column NAME"}}
+		}
+		if chosen, err = l.recognizeValues(); err != nil {
+			return err
+		}
+	}
+	for i := range chosen {
+		if err := l.setUnit(&chosen[i], o, above, len(explicit) > 0); err != nil {
+			return err
+		}
+	}
+	l.values = chosen
+	l.nameValues(o)
+	return nil
+}
+
+// namedValues returns the columns that the options name.
+func (l *layout) namedValues(o intervals.Options) (list []valueColumn, err error) {
+	if o.ValueColumn != "" {
+		at, err := l.find(o.ValueColumn, "value")
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, l.newValue(at))
+	}
+	for _, pattern := range o.MeterColumns {
+		found := false
+		for i, name := range l.names {
+			matches, err := path.Match(pattern, name)
+			if err != nil {
+				return nil, fmt.Errorf("meter column pattern %q: %w", pattern, err)
+			}
+			if !matches && name != pattern && !strings.EqualFold(withoutUnit(name), pattern) || i == l.start || i == l.end {
+				continue
+			}
+			found = true
+			if !slices.ContainsFunc(list, func(v valueColumn) bool { return v.index == i }) {
+				list = append(list, l.newValue(i))
+			}
+		}
+		if !found {
+			return nil, fmt.Errorf("no meter column %q in the header %s", pattern, quoteNames(l.names))
+		}
+	}
+	if o.ExportColumn == "" {
+		return list, nil
+	}
+	at, err := l.find(o.ExportColumn, "export")
+	if err != nil {
+		return nil, err
+	}
+	if len(list) == 0 {
+		if list, err = l.recognizeValues(); err != nil {
+			return nil, err
+		}
+		list = slices.DeleteFunc(list, func(v valueColumn) bool { return v.index == at || v.direction == intervals.Export })
+	}
+	for i := range list {
+		list[i].direction = intervals.Import
+	}
+	exported := l.newValue(at)
+	exported.direction = intervals.Export
+	return append(list, exported), nil
+}
+
+func (l *layout) newValue(i int) valueColumn {
+	c := l.columns[i]
+	u := headerUnit(c.name)
+	if u.kind == noUnit && c.affix != "?" {
+		u = unitOf(c.affix)
+	}
+	return valueColumn{index: i, name: withoutUnit(c.name), unit: u, direction: c.label.direction()}
+}
+
+// calendarNames are names of columns whose numbers are never energy.
+var calendarNames = []string{
+	"", "row", "index", "id", "year", "month", "week", "day", "hour", "minute",
+	"day_type", "weekday", "day_of_week", "dst", "daylight_savings_status", "holiday",
+}
+
+// candidate is a column of numbers that may have values.
+type candidate struct {
+	valueColumn
+	known bool // its name is one of energy
+}
+
+// recognizeValues selects the columns of energy. If some have a unit of energy or a usual name,
+// the others are something else.
+func (l *layout) recognizeValues() ([]valueColumn, error) {
+	var list []candidate
+	hasNumbers := l.hasNumbersBeside(none)
+	for i, c := range l.columns {
+		// In a file without any value, the names of the columns must do.
+		if l.isUsed(i) || c.hasMoments() || !c.hasNumbers() && (hasNumbers || c.texts > 0) || slices.Contains(calendarNames, strings.ToLower(c.name)) || c.isIdentifier() && l.hasNumbersBeside(i) {
+			continue
+		}
+		v := l.newValue(i)
+		reason := c.notEnergy(v.unit)
+		if reason == "" && c.label.has("charge") && slices.ContainsFunc(l.columns, func(c *column) bool { return c.label.has("discharge") }) {
+			reason = battery
+		}
+		if reason != "" {
+			l.ignored = append(l.ignored, ignoredColumn{i, reason})
+			continue
+		}
+		known := v.unit.kind != noUnit || v.direction != "" || c.label.is(topicProduction) || c.label.is(topicDelivery) || c.label.is(topicRegister) || c.label.is(topicEnergy)
+		list = append(list, candidate{v, known})
+	}
+	if l.nameless {
+		list = slices.DeleteFunc(list, func(c candidate) bool { return l.columns[c.index].isConstant() && l.columns[c.index].isWhole() })
+		if len(list) != 1 {
+			return nil, &Question{"the file has no names of columns, and several have numbers", []string{"--value-column 'column 1'", "another number"}}
+		}
+	}
+	list, err := l.dropUnknown(list)
+	if err != nil {
+		return nil, err
+	}
+	list = l.pairReadings(list)
+	l.nameDelivery(list)
+	list = l.dropPower(list)
+	list = l.dropNet(list)
+	list = l.dropHouse(list)
+	values := make([]valueColumn, len(list))
+	for i, c := range list {
+		values[i] = c.valueColumn
+	}
+	if len(values) == 0 {
+		names := l.names
+		if len(l.ignored) > 0 {
+			return nil, &noEnergy{&Question{fmt.Sprintf("no column of energy: %q is %s", l.names[l.ignored[0].index], l.ignored[0].reason), []string{"--value-column NAME"}}}
+		}
+		return nil, fmt.Errorf("no column of numbers in the header %s: name the column with --value-column, or those of several meters with --meter-columns", quoteNames(names))
+	}
+	return values, nil
+}
+
+// notEnergy returns the reason why a column of numbers has no energy.
+func (c *column) notEnergy(u unit) string {
+	switch l := c.label; {
+	case u.kind == otherUnit:
+		return u.reason
+	case l.is(topicCost):
+		return money
+	case l.is(topicGas) || l.has("extra", "device"): // the second meter on the port of a smart meter
+		return "gas"
+	case l.isSelfUse():
+		return "energy used where it was produced"
+	case u.kind == powerUnit && l.is(topicPeak):
+		return "a highest or lowest power, not an average"
+	case u.kind == noUnit && l.is(topicOther):
+		return "not energy"
+	}
+	if u.kind == energyUnit && c.label.contains(averages) {
+		return comparison
+	}
+	return c.label.asideReason()
+}
+
+// isIdentifier reports whether all numbers are larger than any energy, as those of products are.
+func (c *column) isIdentifier() bool {
+	const least = 1_000_000_000_000
+	return c.numbers > 0 && c.isWhole() && c.low/million >= least
+}
+
+// dropUnknown leaves out columns without a unit of energy or a usual name, if others have one.
+// Where no column has a unit, an unknown column with fractions may be energy: the reader asks.
+func (l *layout) dropUnknown(list []candidate) ([]candidate, error) {
+	known := slices.ContainsFunc(list, func(c candidate) bool { return c.known })
+	withUnit := slices.ContainsFunc(list, func(c candidate) bool { return c.unit.kind != noUnit })
+	if !known { // A constant number may be that of a product or contract.
+		constant := func(c candidate) bool { return l.columns[c.index].isConstant() && l.columns[c.index].isWhole() }
+		if slices.ContainsFunc(list, func(c candidate) bool { return !constant(c) }) {
+			list = slices.DeleteFunc(list, constant)
+		}
+		return list, nil
+	}
+	var kept []candidate
+	for _, c := range list {
+		column := l.columns[c.index]
+		switch {
+		case c.known && (c.unit.kind != noUnit || !withUnit || c.direction != ""):
+			kept = append(kept, c)
+		case withUnit || column.isWhole():
+			l.ignored = append(l.ignored, ignoredColumn{c.index, "its name is not one of energy"})
+		default:
+			return nil, &Question{fmt.Sprintf("the column %q may have energy or something else", column.name), []string{"--value-column NAME", "--meter-columns NAME,NAME"}}
+		}
+	}
+	return kept, nil
+}
+
+// flow is the quantity that a column counts, so that it is not imported twice.
+func (l *layout) flow(v valueColumn) string {
+	if v.direction == "" && l.columns[v.index].label.is(topicProduction) {
+		return "production"
+	}
+	return string(v.direction)
+}
+
+// dropPower leaves out the average power of a flow that has a column of energy too.
+func (l *layout) dropPower(list []candidate) []candidate {
+	return slices.DeleteFunc(slices.Clone(list), func(c candidate) bool {
+		if c.unit.kind != powerUnit {
+			return false
+		}
+		counted := slices.ContainsFunc(list, func(other candidate) bool {
+			return other.unit.kind != powerUnit && (l.flow(c.valueColumn) == "" || l.flow(other.valueColumn) == "" || l.flow(other.valueColumn) == l.flow(c.valueColumn))
+		})
+		if counted {
+			l.ignored = append(l.ignored, ignoredColumn{c.index, "average power; the column of energy counts"})
+		}
+		return counted
+	})
+}
+
+// dropNet leaves out a net column if import and export have columns of their own.
+func (l *layout) dropNet(list []candidate) []candidate {
+	l.nameExport(list)
+	if !has(list, intervals.Import) || !has(list, intervals.Export) {
+		return list
+	}
+	return slices.DeleteFunc(list, func(c candidate) bool {
+		if c.direction == intervals.Net {
+			l.ignored = append(l.ignored, ignoredColumn{c.index, "the difference of import and export"})
+		}
+		return c.direction == intervals.Net
+	})
+}
+
+// nameValues sets the suffixes of meters in files that name the meter in each row: none for the
+// first column, -export for energy fed into the grid, and the name of the column for others.
+func (l *layout) nameValues(o intervals.Options) {
+	plain, exported := false, false
+	for i := range l.values {
+		v := &l.values[i]
+		switch {
+		case v.direction == intervals.Export && !exported && len(l.values) > 1:
+			v.suffix, exported = exportSuffix, true
+		case !plain:
+			plain = true
+		default:
+			v.suffix = "-" + v.name
+		}
+	}
+}
+
+// exportSuffix is appended to a meter's name for the meter of its exported energy.
+const exportSuffix = "-export"

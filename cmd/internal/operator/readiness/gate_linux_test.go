@@ -1,0 +1,97 @@
+package readiness
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// The steps of a gate that does nothing. The environment decides how one of them ends.
+const idleSteps = `#!/usr/bin/env bash
+case $1 in
+replay) echo "cafe  tallyvault-linux-amd64" >"$SCRATCH/programs" ;;
+fuzz) echo "$SAYS"; exit "${STATUS:-0}" ;;
+esac
+[[ -z ${MAKEFLAGS:-} ]]
+exit
+`
+
+// idleGate returns a clone whose gate has the real scripts and steps that do nothing.
+func idleGate(t *testing.T) string {
+	t.Helper()
+	for _, program := range []string{"bash", "git", "jq"} {
+		if _, err := exec.LookPath(program); err != nil {
+			t.Skipf("SKIPPED: no %s on this machine; the gate's report was NOT tested", program)
+		}
+	}
+	clone, steps := filepath.Join(t.TempDir(), "a clone"), idleSteps
+	for _, name := range gateSteps {
+		steps += fmt.Sprintf("step_%s() { :; }\n", name)
+	}
+	if err := os.CopyFS(filepath.Join(clone, ".ci"), os.DirFS("../../../../.ci")); err != nil {
+		t.Fatal(err)
+	}
+	for name, text := range map[string]string{
+		".ci/steps": steps, "cmd/internal/operator/readiness/steps.txt": stepList, ".gitignore": "gate-report*.json",
+	} {
+		name = filepath.Join(clone, name)
+		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(name, []byte(text), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	commit := exec.Command("bash", "-c", "git init -q && git add . && git -c user.name=a -c user.email=a@example.com commit -qm a")
+	commit.Dir = clone
+	if out, err := commit.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	return clone
+}
+
+// The report that the gate writes is the one that readiness reads.
+func TestGateWritesItsReport(t *testing.T) {
+	clone := idleGate(t)
+	const whole, part = "gate-report.json", "gate-report-part.json"
+	for _, c := range []struct {
+		what, steps, environment string
+		status                   int
+		report                   string
+		state                    State
+		reason, last             string
+	}{
+		{"all steps", "", "MAKEFLAGS=FUZZ=./fsm", 0, whole, Green, "10 of 10 steps passed Commit", "PASSED in"},
+		{"without public data", "", "TALLYVAULT_TESTDATA= SAYS=SKIPPED:TALLYVAULT_TESTDATA", 0, whole, Green, "10 of 10 steps passed, without public data", "Without public data"},
+		{"a check without its tool", "", "SAYS=SKIPPED:gcc", 3, whole, Red, "fuzz (SKIPPED:gcc)", "No release can rest on it without: fuzz"},
+		{"a failure", "", "STATUS=7", 1, whole, Red, "fuzz (it printed nothing) and race (an earlier step failed)", "make gate STEPS=fuzz"},
+		{"one step", "lint", "", 0, part, Red, "names no tested program", "These steps passed: lint"},
+		{"a selection", "fuzz=./fsm gate", "", 0, part, Red, "9 of 10 steps passed These did not pass: fuzz (only ./fsm).", "without: fuzz"},
+		{"an unknown step", "lnt", "", 2, "", "", "", `There is no step "lnt"`},
+	} {
+		t.Run(c.what, func(t *testing.T) {
+			gate := exec.Command(filepath.Join(clone, ".ci/gate"), strings.Fields(c.steps)...)
+			gate.Env = append(os.Environ(), append([]string{"TALLYVAULT_TESTDATA=/data"}, strings.Fields(c.environment)...)...)
+			out, _ := gate.CombinedOutput()
+			if status := gate.ProcessState.ExitCode(); status != c.status || !strings.Contains(string(out), c.last) {
+				t.Fatalf("status %d, want %d and %q:\n%s", status, c.status, c.last, out)
+			}
+			if c.report == "" {
+				return
+			}
+			s, err := good(), error(nil)
+			if s.Gate, err = ReadGate(filepath.Join(clone, c.report)); err != nil {
+				t.Fatal(err)
+			}
+			if v := gatePassed(s); v.State != c.state || !strings.Contains(v.Figure+" "+v.Reason, c.reason) {
+				t.Errorf("%+v, want %s with %q", v, c.state, c.reason)
+			}
+			if err := os.Remove(filepath.Join(clone, c.report)); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+}

@@ -1,0 +1,80 @@
+package readiness
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+var update = flag.Bool("update", false, "write generated pages anew")
+
+const pageHead = "# Can we go live?\n" + `One command answers it, with the reasons. It takes the key of an admin or an auditor.
+
+    tallyvault readiness --key auditor.key --genesis genesis.json
+
+The exit status is 0 only if all rows below are green. A row is grey if it cannot be judged, and then the cluster is not ready either. Work through
+the red rows first: each names what was found, the command that shows more, and the page that makes it green again. ` + "`--json`" + ` has the same for programs.
+
+Two kinds of evidence are not in the cluster. The release gate writes a report about exactly one build, and your Prometheus knows whether the
+dashboards work. Name both:
+
+    tallyvault readiness --gate-report gate-report.json --prometheus http://prometheus.example:9090
+
+One row executes a whole journal again. That takes as long as ` + "`tallyvault audit`" + `; ` + "`--skip-replay`" + ` leaves it out.
+
+A single node can lie. So figures that all nodes share need the answers of a majority, and the worst answer counts. The members of the committee
+are those that its signatures prove.
+
+| row | question | green if |
+|---|---|---|
+`
+
+// titleOf returns the heading to which a link leads.
+func titleOf(t *testing.T, link string) string {
+	t.Helper()
+	page, section, _ := strings.Cut(link, "#")
+	text, err := os.ReadFile(filepath.Join("../../../../runbooks", page))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(string(text)) {
+		title, heading := strings.CutPrefix(strings.TrimLeft(line, "#"), " ")
+		title = strings.TrimSpace(title)
+		anchor := strings.ReplaceAll(strings.ToLower(punctuation.ReplaceAllString(title, "")), " ", "-")
+		if heading && line[0] == '#' && (section == "" || anchor == section) {
+			return title
+		}
+	}
+	t.Fatalf("%s has no section %s", page, section)
+	return ""
+}
+
+var punctuation = regexp.MustCompile(`[^\w -]`)
+
+// runbooks/MAINNET_READINESS_CHECKLIST.md is made from the rows.
+func TestChecklist(t *testing.T) {
+	var b strings.Builder
+	b.WriteString(pageHead)
+	for _, r := range Rows() {
+		fmt.Fprintf(&b, "| [%s](#%s) | %s | %s |\n", r.ID, r.ID, r.Question, r.Threshold)
+	}
+	for _, r := range Rows() {
+		fmt.Fprintf(&b, "\n## %s\n%s\n\n- **Measured:** %s\n- **Green:** %s\n- **When it is red:** %s See [%s](%s).\n\n      %s\n", r.ID, r.Question, r.Measured, r.Threshold,
+			r.WhenRed, titleOf(t, r.Runbook), r.Runbook, strings.NewReplacer("URL", "https://a.example:8443", "PROMETHEUS", "http://prometheus.example:9090").Replace(r.Command))
+	}
+	b.WriteString("\nThis page is made from the table that the command uses: `go test ./cmd/internal/operator/readiness -run Checklist -update`\n")
+	const page = "../../../../runbooks/MAINNET_READINESS_CHECKLIST.md"
+	if *update {
+		if err := os.WriteFile(page, []byte(b.String()), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	got, err := os.ReadFile(page)
+	if err != nil || string(got) != b.String() {
+		t.Errorf("%s is not what the table says: go test ./cmd/internal/operator/readiness -run Checklist -update (%v)", page, err)
+	}
+}
