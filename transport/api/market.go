@@ -9,12 +9,6 @@ type Facts struct {
 	Final bool   `json:"final" doc:"whether a checkpoint cosigned by the committee covers everything in the answer"`
 }
 
-// Page is the common part of all lists.
-type Page struct {
-	Facts
-	Next string `json:"next,omitempty" doc:"pass it as after= to get the next page; absent on the last page"`
-}
-
 // MarketRow has the parameters of a market.
 type MarketRow struct {
 	Market              string `json:"market"`

@@ -1,0 +1,42 @@
+package client
+
+import (
+	"context"
+	"maps"
+	"net/url"
+
+	"github.com/tallyvault/tallyvault/transport/api"
+)
+
+// Read returns the answer of a route, e.g. Read(ctx, c, api.GetDispute.Of("energy", 7), nil). It
+// tries the nodes as [Client.Get] does.
+func Read[T any](ctx context.Context, c *Client, route api.Route[T], query url.Values) (T, error) {
+	var answer T
+	var err error
+	if raw, ok := any(&answer).(*[]byte); ok {
+		*raw, err = c.GetBytes(ctx, string(route), query)
+	} else {
+		err = c.Get(ctx, string(route), query, &answer)
+	}
+	return answer, err
+}
+
+// ReadAll returns the items on all pages of a list. The result is never nil without an error.
+func ReadAll[P api.Paged[T], T any](ctx context.Context, c *Client, route api.Route[P], query url.Values) ([]T, error) {
+	paging := url.Values{}
+	maps.Copy(paging, query)
+	paging.Set("limit", "1000")
+	all := []T{}
+	for {
+		page, err := Read(ctx, c, route, paging)
+		if err != nil {
+			return nil, err
+		}
+		items, next := page.Items()
+		all = append(all, items...)
+		if next == "" {
+			return all, nil
+		}
+		paging.Set("after", next)
+	}
+}
