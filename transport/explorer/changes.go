@@ -52,11 +52,11 @@ func (p *Pages) changes(w http.ResponseWriter, r *http.Request) {
 // digest is a hash of what changes when a page does, or "" if no node answers.
 func (p *Pages) digest(r *http.Request) string {
 	v := p.visit(r)
-	note, err := v.text("/v1/checkpoint", nil)
+	note, err := try(v, api.GetFinalCheckpoint, nil)
 	if _, none := errors.AsType[*api.Problem](err); err != nil && !none {
 		return ""
 	}
-	found, err := read[api.Conditions](v, "/v1/conditions", nil)
+	found, err := try(v, api.GetConditions, nil)
 	if err != nil {
 		return ""
 	}

@@ -19,10 +19,10 @@ const longestMark = 40
 var courseClasses = []string{"s1", "s2", "s3", "s4"}
 
 // course draws the treasury's money over time: only what is free, or all of it.
-func (v *visit) course(f frame, height float64, all bool) (template.HTML, error) {
-	past, err := read[api.TreasuryCourse](v, "/v1/treasury/course", stale())
-	if err != nil || len(past.Moments) == 0 {
-		return "", err
+func (v *visit) course(f frame, height float64, all bool) template.HTML {
+	past := read(v, api.GetTreasuryCourse, stale())
+	if len(past.Moments) == 0 {
+		return ""
 	}
 	first, last := past.Moments[0], past.Moments[len(past.Moments)-1]
 	chart := areas{
@@ -47,7 +47,7 @@ func (v *visit) course(f frame, height float64, all bool) (template.HTML, error)
 		}
 		chart.levels = append(chart.levels, l)
 	}
-	return chart.draw(), nil
+	return chart.draw()
 }
 
 // float converts minor units for a chart.

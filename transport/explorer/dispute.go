@@ -2,7 +2,6 @@ package explorer
 
 import (
 	"net/http"
-	"net/url"
 	"slices"
 
 	"github.com/tallyvault/tallyvault/fsm"
@@ -18,28 +17,21 @@ type disputeView struct {
 	at      int64 // the time of that height
 }
 
-func disputePage(v *visit) (any, error) {
+func disputePage(v *visit) any {
 	market, number := v.request.PathValue("market"), v.request.PathValue("number")
-	f, err := v.frame("Markets", "Dispute "+market+"/"+number)
-	if err != nil {
-		return nil, err
-	}
-	why, err := read[api.Explanation](v, "/v1/explain/dispute/"+url.PathEscape(market)+"/"+url.PathEscape(number), stale())
-	if err != nil {
-		return nil, err
-	}
+	f := v.frame("Markets", "Dispute "+market+"/"+number)
+	why := read(v, (explainName+"/{number}").Of(api.KindDispute, market, number), stale())
 	if why.Dispute == nil {
-		return nil, &api.Problem{Status: http.StatusNotFound, Cause: "There is no such dispute.", Recovery: "The page of the market lists its disputes."}
+		v.fail(&api.Problem{Status: http.StatusNotFound, Cause: "There is no such dispute.", Recovery: "The page of the market lists its disputes."})
+		return nil
 	}
 	out := disputeView{frame: f, Dispute: *why.Dispute, height: why.Height, at: why.Now}
 	if i := slices.IndexFunc(why.Waits, func(w api.Wait) bool { return w.For == api.WaitDispute }); i >= 0 {
 		out.Wait = &why.Waits[i]
 	}
-	if out.names, err = v.namesOf(out.Dispute.Meter); err != nil {
-		return nil, err
-	}
-	out.Unit, err = v.unit(market)
-	return out, err
+	out.names = v.namesOf(out.Dispute.Meter)
+	out.Unit = v.unit(market)
+	return out
 }
 
 // Headline says who disputes, or who was right.

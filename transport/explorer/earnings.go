@@ -2,7 +2,6 @@ package explorer
 
 import (
 	"cmp"
-	"net/url"
 	"slices"
 
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -24,51 +23,38 @@ type due struct {
 	Payment string // the payment from the treasury, or "" for settlements
 }
 
-func (v *visit) earnings(f frame, provider string) (earnings, error) {
+func (v *visit) earnings(f frame, provider string) earnings {
 	out := earnings{frame: f}
-	var err error
-	if out.Position, err = read[api.Position](v, "/v1/providers/"+url.PathEscape(provider)+"/position", stale("limit", "1")); err != nil {
-		return out, err
-	}
-	if err := out.readDisputes(v); err != nil {
-		return out, err
-	}
-	err = out.readWithdrawals(v)
-	return out, err
+	out.Position = read(v, api.GetProviderPosition.Of(provider), stale("limit", "1"))
+	out.readDisputes(v)
+	out.readWithdrawals(v)
+	return out
 }
 
 // readDisputes reads the open disputes about the provider's earnings.
-func (e *earnings) readDisputes(v *visit) error {
+func (e *earnings) readDisputes(v *visit) {
 	if !e.Some(e.Position.Totals.Disputed) {
-		return nil
+		return
 	}
 	for _, m := range e.Position.Markets[:min(len(e.Position.Markets), maxNamed)] {
-		list, err := part[api.Disputes](v, "/v1/disputes", stale("market", m.Market, "limit", "1000"))
-		if err != nil {
-			return err
-		}
-		if list != nil {
-			e.Disputes = append(e.Disputes, slices.DeleteFunc(list.Disputes, func(d api.Dispute) bool { return d.Provider != e.Position.Provider })...)
-		}
+		list := v.disputes("market", m.Market, "limit", "1000")
+		e.Disputes = append(e.Disputes, slices.DeleteFunc(list, func(d api.Dispute) bool { return d.Provider != e.Position.Provider })...)
 	}
-	return nil
 }
 
 // readWithdrawals reads the newest payments to the provider's bank, and adds up those that have not arrived.
-func (e *earnings) readWithdrawals(v *visit) error {
+func (e *earnings) readWithdrawals(v *visit) {
 	account := api.KindProvider + "/" + e.Position.Provider
-	newest, err := part[api.Withdrawals](v, "/v1/treasury/withdrawals", stale("account", account, "limit", "5"))
-	if err != nil || newest == nil {
-		return err
+	newest := part(v, api.GetWithdrawals, stale("account", account, "limit", "5"))
+	if newest == nil {
+		return
 	}
 	e.Withdrawals = newest.Withdrawals
-	leaving, err := part[api.Withdrawals](v, "/v1/treasury/withdrawals", stale("account", account, "state", openTransfers(), "limit", "1000"))
-	if leaving != nil {
+	if leaving := part(v, api.GetWithdrawals, stale("account", account, "state", openTransfers(), "limit", "1000")); leaving != nil {
 		for _, w := range leaving.Withdrawals {
 			e.Leaving = total(e.Leaving, w.Amount)
 		}
 	}
-	return err
 }
 
 // NextSettlement is when the first confirmed readings are settled, or 0.

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -23,6 +24,29 @@ func TestNoPageWithoutItsFrame(t *testing.T) {
 		for _, path := range append(everyPage("energy"), "/papers/7") {
 			if w := a.open(path); w.Code != http.StatusServiceUnavailable || !strings.Contains(w.Body.String(), "The node is busy.") {
 				t.Errorf("%s without %s: status %d: %s", path, busy, w.Code, visible(w.Body.String()))
+			}
+		}
+	}
+}
+
+// Pages go on with zero values after a failed read. None of them may reach the reader, and no other read follows.
+func TestNoPageAfterAFailedRead(t *testing.T) {
+	a := newInventedAPI(t)
+	for _, path := range everyPage("energy") {
+		a.busy = ""
+		a.open(path)
+		for _, busy := range slices.Clone(a.reads) {
+			if busy == string(api.GetGovernor) || busy == string(api.GetProviderService) {
+				continue // see TestPagesWithoutLateFigures
+			}
+			a.busy = busy
+			if w := a.open(path); w.Code != http.StatusServiceUnavailable || !strings.Contains(w.Body.String(), "The node is busy.") {
+				t.Errorf("%s without %s: status %d: %s", path, busy, w.Code, visible(w.Body.String()))
+			}
+			for _, later := range a.reads[slices.Index(a.reads, busy)+1:] {
+				if !slices.Contains([]string{"/v1/reader", "/v1/asset", "/v1/conditions"}, later) { // the frame of the refusal
+					t.Errorf("%s reads %s after %s has failed", path, later, busy)
+				}
 			}
 		}
 	}

@@ -66,7 +66,7 @@ type Pages struct {
 }
 
 // A page reads the answers that it needs, and returns the input of its template.
-type page func(v *visit) (any, error)
+type page func(v *visit) any
 
 // pages lists all pages: the pattern of the path, and the name of the template.
 var pages = []struct {
@@ -177,16 +177,24 @@ func protect(h http.Header) {
 
 func (p *Pages) serve(w http.ResponseWriter, r *http.Request, name string, read page) {
 	v := p.visit(r)
-	data, err := read(v)
-	if other, ok := errors.AsType[*elsewhere](err); ok {
+	data := read(v)
+	if other, ok := errors.AsType[*elsewhere](v.err); ok {
 		http.Redirect(w, r, other.page, http.StatusSeeOther)
+	} else if v.err != nil {
+		p.refuse(w, v, v.err)
+	} else {
+		p.write(w, http.StatusOK, name, data)
+	}
+}
+
+// send sends a file, or the reason why the visit has failed.
+func (p *Pages) send(w http.ResponseWriter, v *visit, media string, file []byte) {
+	if v.err != nil {
+		p.refuse(w, v, v.err)
 		return
 	}
-	if err != nil {
-		p.refuse(w, v, err)
-		return
-	}
-	p.write(w, http.StatusOK, name, data)
+	w.Header().Set("Content-Type", media)
+	_, _ = w.Write(file) // the reader may have gone
 }
 
 // refuse shows why there is no page.
@@ -203,8 +211,8 @@ func (p *Pages) refuse(w http.ResponseWriter, v *visit, err error) {
 	if again {
 		w.Header().Set("Refresh", refreshAfter(why.Fields["retry_after_s"])) // also without scripts
 	}
-	f, _ := v.frame("", why.Cause) // the page has no figures
-	p.write(w, cmp.Or(why.Status, http.StatusBadGateway), "refused", refusedView{frame: f, Why: why})
+	v.err = nil // the page has no figures, so it shows as much of its frame as can be read
+	p.write(w, cmp.Or(why.Status, http.StatusBadGateway), "refused", refusedView{frame: v.frame("", why.Cause), Why: why})
 }
 
 // refreshAfter returns the seconds until a page loads again. They come from a node, and the header could also
@@ -225,8 +233,7 @@ func (p *Pages) SignIn(w http.ResponseWriter, r *http.Request, principal string)
 		p.refuse(w, v, &api.Problem{Status: http.StatusForbidden, Cause: "This link has ended.", Recovery: "It works once, for 5 minutes. Get another one with: tallyvault open --link"})
 		return
 	}
-	f, _ := v.frame("", "Sign in") // the page has no figures
-	p.write(w, http.StatusOK, "signin", signInView{frame: f, Principal: principal})
+	p.write(w, http.StatusOK, "signin", signInView{frame: v.frame("", "Sign in"), Principal: principal}) // the page needs no figures
 }
 
 // Refuse shows why there is no page.

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"html/template"
 	"net/http"
+
+	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 // PaymentFile returns the page of a payment as one file without scripts, for people who decide on it and do
@@ -18,9 +20,10 @@ func PaymentFile(ctx context.Context, c Config, id string) ([]byte, error) {
 		return nil, fmt.Errorf("naming the page: %w", err)
 	}
 	r.SetPathValue("id", id)
-	view, err := paymentPage((&Pages{config: c}).visit(r))
-	if err != nil {
-		return nil, err
+	v := (&Pages{config: c}).visit(r)
+	view := paymentPage(v)
+	if v.err != nil {
+		return nil, v.err
 	}
 	page, err := template.ParseFS(files, "pages/file.html", "pages/parts.html", "pages/payment.html")
 	if err != nil {
@@ -38,7 +41,7 @@ func PaymentFile(ctx context.Context, c Config, id string) ([]byte, error) {
 
 // treasuryFile sends the file behind the treasury's page: everything on it, for other programs.
 func (p *Pages) treasuryFile(w http.ResponseWriter, r *http.Request) {
-	file, err := p.config.Read(r.Context(), "/v1/treasury/export", stale())
+	file, err := p.config.Read(r.Context(), string(api.GetTreasuryExport), stale())
 	if err != nil {
 		p.refuse(w, p.visit(r), fmt.Errorf("reading the treasury's export: %w", err))
 		return

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -25,56 +24,48 @@ const maxFound = 50
 
 // findPage explains what a reader typed: a name or a part of it, an id, a reference, words from a payment, or
 // the number of a receipt.
-func findPage(v *visit) (any, error) {
+func findPage(v *visit) any {
 	query := strings.TrimSpace(v.request.URL.Query().Get("q"))
-	f, err := v.frame("", "Find")
-	if err != nil {
-		return nil, err
-	}
-	out := findView{frame: f, Query: query}
+	out := findView{frame: v.frame("", "Find"), Query: query}
 	if query == "" {
-		return out, nil
+		return out
 	}
 	out.Title = query
 	if strings.Trim(query, "0123456789") == "" {
-		if _, err := read[api.OneReceipt](v, "/v1/receipts/"+query, nil); err == nil {
-			return nil, &elsewhere{out.Link("/journal/" + query)}
+		if _, err := try(v, api.GetReceipt.Of(query), nil); err == nil {
+			v.fail(&elsewhere{out.Link("/journal/" + query)})
 		}
 	}
-	found, err := read[api.Explanation](v, "/v1/explain/"+url.PathEscape(query), stale())
+	found, err := try(v, api.GetExplain.Of(query), stale())
 	no, refused := errors.AsType[*api.Problem](err)
 	switch {
 	case err == nil:
-		out.Found = &found
+		out.Found, out.Title = &found, objectName(found.Object)
 		if page := out.Page(); page != "" {
-			return nil, &elsewhere{page}
+			v.fail(&elsewhere{page})
 		}
-		out.Title = objectName(found.Object)
-		return out, nil
 	case refused && no.Fields["objects"] != "":
-		same, err := v.results(out.frame, strings.Split(no.Fields["objects"], ", "))
-		if err != nil {
-			return nil, err
-		}
-		out.Many, out.More, err = v.like(out.frame, query)
+		same := v.results(out.frame, strings.Split(no.Fields["objects"], ", "))
+		out.Many, out.More = v.like(out.frame, query)
 		out.Many = append(out.Many, same...)
 		if others := no.Fields["others"]; others != "" {
 			out.More = others + " more"
 		}
-		return out, err
-	case refused && (no.Status == http.StatusNotFound || no.Status == http.StatusBadRequest):
-		out.Many, out.More, err = v.like(out.frame, query)
+	case refusedWith(err, http.StatusNotFound, http.StatusBadRequest):
+		out.Many, out.More = v.like(out.frame, query)
 		out.Why = "Nothing that you may read has this name, id or reference."
 		if len(out.Many) == 1 {
-			return nil, &elsewhere{out.Many[0].Link}
+			v.fail(&elsewhere{out.Many[0].Link})
 		}
+	default:
+		v.fail(err)
 	}
-	return out, err
+	return out
 }
 
 // like lists the markets, providers, payers and meters whose name has the words in it.
-func (v *visit) like(f frame, words string) (out []result, more string, err error) {
-	found, err := read[api.Names](v, "/v1/names", stale("text", fmt.Sprintf("%.128s", words), "limit", decimal(maxFound)))
+func (v *visit) like(f frame, words string) (out []result, more string) {
+	found := read(v, api.GetNames, stale("text", fmt.Sprintf("%.128s", words), "limit", decimal(maxFound)))
 	for _, n := range found.Names {
 		kind, id, _ := strings.Cut(n.Object, "/")
 		out = append(out, result{choice: choice{Name: cmp.Or(n.DisplayName, id), Link: f.object(kind, id)}, Note: capital(kind)})
@@ -82,7 +73,7 @@ func (v *visit) like(f frame, words string) (out []result, more string, err erro
 	if found.More {
 		more = "others"
 	}
-	return out, more, err
+	return out, more
 }
 
 // elsewhere sends the reader to another page.

@@ -25,20 +25,14 @@ var journalFilters = []filter{
 	{"Disputes", "dispute,evidence"},
 }
 
-func journalPage(v *visit) (any, error) {
+func journalPage(v *visit) any {
 	query := v.request.URL.Query()
-	f, err := v.frame("Journal", "Journal")
-	if err != nil {
-		return nil, err
-	}
-	out := journalView{frame: f, Kinds: query.Get("kind")}
-	if out.Receipts, out.Searched, err = v.receipts(out.Kinds, query.Get("before"), 50); err != nil {
-		return nil, err
-	}
+	out := journalView{frame: v.frame("Journal", "Journal"), Kinds: query.Get("kind")}
+	out.Receipts, out.Searched = v.receipts(out.Kinds, query.Get("before"), 50)
 	if out.Searched != "" {
 		out.Next = out.Link("/journal?" + url.Values{"kind": {out.Kinds}, "before": {out.Searched}}.Encode())
 	}
-	return out, nil
+	return out
 }
 
 // Filters lists the choices of the page.
@@ -50,16 +44,13 @@ func (j journalView) Filters() []choice {
 const searches = 6
 
 // receipts reads a page of receipts, the newest first. It can be empty although there are older ones.
-func (v *visit) receipts(kinds, before string, limit int) (list []api.ListedReceipt, next string, err error) {
+func (v *visit) receipts(kinds, before string, limit int) (list []api.ListedReceipt, next string) {
 	reads := 0
 	for next = before; ; {
-		page, err := read[api.Receipts](v, "/v1/receipts", stale("kind", kinds, "before", next, "limit", decimal(limit)))
-		if err != nil {
-			return nil, "", err
-		}
+		page := read(v, api.GetReceiptList, stale("kind", kinds, "before", next, "limit", decimal(limit)))
 		reads++
 		if next = page.Next; len(page.Receipts) > 0 || next == "" || reads == searches {
-			return page.Receipts, next, nil
+			return page.Receipts, next
 		}
 	}
 }
@@ -68,21 +59,10 @@ func (v *visit) receipts(kinds, before string, limit int) (list []api.ListedRece
 func (r receiptView) Related() []choice { return r.links(r.Why.Related) }
 
 // checkPage checks receipt files in the browser.
-func checkPage(v *visit) (any, error) { return v.frame("Journal", "Check a receipt") }
+func checkPage(v *visit) any { return v.frame("Journal", "Check a receipt") }
 
 // proof serves the proof file of a receipt.
 func (p *Pages) proof(w http.ResponseWriter, r *http.Request) {
-	p.pass(w, r, "/v1/receipts/"+url.PathEscape(r.PathValue("leaf"))+".tlog-proof", nil)
-}
-
-// pass serves a text of the API.
-func (p *Pages) pass(w http.ResponseWriter, r *http.Request, path string, query url.Values) {
 	v := p.visit(r)
-	file, err := v.text(path, query)
-	if err != nil {
-		p.refuse(w, v, err)
-		return
-	}
-	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	_, _ = w.Write(file) // the reader may have gone
+	p.send(w, v, "text/plain; charset=utf-8", read(v, api.GetReceiptProof.Of(r.PathValue("leaf")), nil))
 }

@@ -36,85 +36,50 @@ type marketChange struct {
 	Values [][]string // parameter, value before and after
 }
 
-func marketPage(v *visit) (any, error) {
+func marketPage(v *visit) any {
 	name := v.request.PathValue("market")
-	f, err := v.frame("Markets", name)
-	if err != nil {
-		return nil, err
-	}
-	out := marketView{frame: f}
-	list, err := read[api.Markets](v, "/v1/markets", stale())
-	if err != nil {
-		return nil, err
-	}
+	out := marketView{frame: v.frame("Markets", name)}
+	list := read(v, api.GetMarkets, stale())
 	i := slices.IndexFunc(list.Markets, func(m api.Market) bool { return m.Market == name })
 	if i < 0 {
-		return nil, &api.Problem{Status: 404, Cause: "There is no market " + name + ".", Recovery: "The page Markets lists them."}
+		v.fail(&api.Problem{Status: 404, Cause: "There is no market " + name + ".", Recovery: "The page Markets lists them."})
+		return nil
 	}
 	out.Market = list.Markets[i]
-	status, err := part[api.Status](v, "/v1/status", nil)
-	if err != nil {
-		return nil, err
-	}
-	if status != nil {
+	if status := part(v, api.GetStatus, nil); status != nil {
 		out.blockMs = status.BlockMs
 	}
-	rules, err := part[api.TreasuryRules](v, "/v1/treasury/rules", stale())
-	if err != nil {
-		return nil, err
-	}
-	out.names = map[string]string{}
-	if rules != nil {
+	if rules := part(v, api.GetTreasuryRules, stale()); rules != nil {
 		out.know(*rules)
 	}
-	for _, step := range []func(*visit) error{out.readDays, out.readSteadiness, out.readConditions, out.readMeters, out.readOracles, out.readDisputes, out.readChanges} {
-		if err := step(v); err != nil {
-			return nil, err
-		}
+	if days := part(v, api.GetMarketDays.Of(name), stale()); days != nil {
+		out.Delivered = out.delivered(*days)
 	}
-	return out, nil
-}
-
-func (m *marketView) readDays(v *visit) error {
-	days, err := part[api.MarketDays](v, "/v1/markets/"+url.PathEscape(m.Market.Market)+"/days", stale())
-	if days != nil {
-		m.Delivered = m.delivered(*days)
+	if s, known := v.steadiness(name)[name]; known {
+		out.Steady = &s
 	}
-	return err
-}
-
-func (m *marketView) readSteadiness(v *visit) error {
-	judged, err := v.steadiness(m.Market.Market)
-	if s, known := judged[m.Market.Market]; known {
-		m.Steady = &s
+	out.readConditions(v)
+	if idle := part(v, api.GetMeters, meterQuery("market", name, "idle", "true")); idle != nil {
+		out.Idle = out.meterList(*idle)
 	}
-	return err
+	out.readOracles(v)
+	out.Disputes, out.Ended = v.disputes("market", name, "limit", "20"), v.disputes("market", name, "ended", "true", "limit", "20")
+	out.readChanges(v)
+	return out
 }
 
 // readConditions reads what needs somebody. Meters have a list of their own.
-func (m *marketView) readConditions(v *visit) error {
-	found, err := read[api.Conditions](v, "/v1/conditions", url.Values{"market": {m.Market.Market}})
+func (m *marketView) readConditions(v *visit) {
+	found := read(v, api.GetConditions, url.Values{"market": {m.Market.Market}})
 	m.Conditions = slices.DeleteFunc(found.Conditions, func(c api.Condition) bool {
 		return c.Condition == api.MeterSilent || c.Condition == api.MeterNotCounting
 	})
-	return err
 }
 
-func (m *marketView) readMeters(v *visit) (err error) {
-	if m.Idle, err = v.meters(m.frame, "market", m.Market.Market, "idle", "true"); mayNot(err) {
-		return nil
-	}
-	return err
-}
-
-func (m *marketView) readOracles(v *visit) error {
+func (m *marketView) readOracles(v *visit) {
 	for _, o := range m.Market.Oracles {
 		row := oracleRow{OracleWeight: o}
-		record, err := part[api.OracleRecord](v, "/v1/oracles/"+url.PathEscape(o.Oracle)+"/record", stale())
-		if err != nil {
-			return err
-		}
-		if record != nil {
+		if record := part(v, api.GetOracleRecord.Of(o.Oracle), stale()); record != nil {
 			for i, r := range record.Markets {
 				if r.Market == m.Market.Market {
 					row.Record = &record.Markets[i]
@@ -128,30 +93,21 @@ func (m *marketView) readOracles(v *visit) error {
 		}
 		m.Oracles = append(m.Oracles, row)
 	}
-	return nil
 }
 
-func (m *marketView) readDisputes(v *visit) error {
-	for _, list := range []struct {
-		ended string
-		to    *[]api.Dispute
-	}{{"", &m.Disputes}, {"true", &m.Ended}} {
-		found, err := part[api.Disputes](v, "/v1/disputes", stale("market", m.Market.Market, "ended", list.ended, "limit", "20"))
-		if err != nil {
-			return err
-		}
-		if found != nil {
-			*list.to = found.Disputes
-		}
+// disputes reads a page of disputes, if the reader may. Filters of the API follow as pairs.
+func (v *visit) disputes(filters ...string) []api.Dispute {
+	if found := part(v, api.GetDisputes, stale(filters...)); found != nil {
+		return found.Disputes
 	}
 	return nil
 }
 
 // readChanges reads how the rules changed.
-func (m *marketView) readChanges(v *visit) error {
-	history, err := part[api.MarketHistory](v, "/v1/markets/"+url.PathEscape(m.Market.Market)+"/history", stale())
-	if err != nil || history == nil {
-		return err
+func (m *marketView) readChanges(v *visit) {
+	history := part(v, api.GetMarketHistory.Of(m.Market.Market), stale())
+	if history == nil {
+		return
 	}
 	words := genesis.MarketWords{
 		Price:  func(_ string, minor uint64) string { return m.Amount(decimal(minor)) },
@@ -166,7 +122,6 @@ func (m *marketView) readChanges(v *visit) error {
 		}
 		m.Changes = append(m.Changes, row)
 	}
-	return nil
 }
 
 // Lead is the first sentence of the page.

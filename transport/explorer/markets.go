@@ -14,34 +14,23 @@ type marketsView struct {
 	progress map[string]api.MarketSummary
 }
 
-func marketsPage(v *visit) (any, error) {
-	f, err := v.frame("Markets", "Markets")
-	if err != nil {
-		return nil, err
-	}
-	out := marketsView{frame: f}
-	list, err := read[api.Markets](v, "/v1/markets", stale())
-	if err != nil {
-		return nil, err
-	}
-	out.Markets = list.Markets
-	if out.Steady, err = v.steadiness(""); err != nil {
-		return nil, err
-	}
-	out.progress, err = v.progress()
-	return out, err
+func marketsPage(v *visit) any {
+	out := marketsView{frame: v.frame("Markets", "Markets")}
+	out.Markets = read(v, api.GetMarkets, stale()).Markets
+	out.Steady = v.steadiness("")
+	out.progress = v.progress()
+	return out
 }
 
 // progress reads the counts of each market that the reader may see.
-func (v *visit) progress() (map[string]api.MarketSummary, error) {
+func (v *visit) progress() map[string]api.MarketSummary {
 	out := map[string]api.MarketSummary{}
-	summary, err := part[api.EnergySummary](v, "/v1/energy/summary", stale())
-	if summary != nil {
+	if summary := part(v, api.GetEnergySummary, stale()); summary != nil {
 		for _, m := range summary.Markets {
 			out[m.Market] = m
 		}
 	}
-	return out, err
+	return out
 }
 
 // Progress returns the counts of a market, or nil if the reader may not see them.

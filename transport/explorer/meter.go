@@ -19,13 +19,9 @@ type metersView struct {
 }
 
 // metersPage lists the meters of a market, provider or payer.
-func metersPage(v *visit) (any, error) {
+func metersPage(v *visit) any {
 	query := v.request.URL.Query()
-	f, err := v.frame("Markets", "Meters")
-	if err != nil {
-		return nil, err
-	}
-	out := metersView{frame: f, Idle: query.Get("idle") == "true"}
+	out := metersView{frame: v.frame("Markets", "Meters"), Idle: query.Get("idle") == "true"}
 	same, filters := url.Values{}, []string{"after", query.Get("after")}
 	for _, kind := range []string{oracle.KindMarket, api.KindProvider, api.KindPayer} {
 		if name := query.Get(kind); name != "" {
@@ -41,14 +37,12 @@ func metersPage(v *visit) (any, error) {
 		same.Set("idle", "true")
 		filters = append(filters, "idle", "true")
 	}
-	if out.Meters, err = v.meters(out.frame, filters...); err != nil {
-		return nil, err
-	}
+	out.Meters = v.meters(out.frame, filters...)
 	if out.Meters.Next != "" {
 		same.Set("after", out.Meters.Next)
 		out.Next = out.Link("/meters?" + same.Encode())
 	}
-	return out, nil
+	return out
 }
 
 // Lead counts the meters of all pages.
@@ -89,40 +83,26 @@ type readingRow struct {
 	Leaf   *api.Uint64
 }
 
-func meterPage(v *visit) (any, error) {
+func meterPage(v *visit) any {
 	id, before := v.request.PathValue("meter"), v.request.URL.Query().Get("before")
-	f, err := v.frame("Markets", id)
-	if err != nil {
-		return nil, err
-	}
-	out := meterView{frame: f, First: before == ""}
-	found, err := v.meters(out.frame, "meter", id)
-	if err != nil {
-		return nil, err
-	}
+	out := meterView{frame: v.frame("Markets", id), First: before == ""}
+	found := v.meters(out.frame, "meter", id)
 	if len(found.Rows) == 0 {
-		return nil, &api.Problem{Status: http.StatusNotFound, Cause: "There is no meter " + id + ".", Recovery: "The page of its market lists the meters."}
+		v.fail(&api.Problem{Status: http.StatusNotFound, Cause: "There is no meter " + id + ".", Recovery: "The page of its market lists the meters."})
+		return nil
 	}
-	path := "/v1/meters/" + url.PathEscape(id)
-	closed, err := read[api.MeterReadings](v, path+"/readings", stale("before", before, "limit", "50"))
-	if err != nil {
-		return nil, err
-	}
+	closed := read(v, api.GetMeterReadings.Of(id), stale("before", before, "limit", "50"))
 	out.Meter = found.Rows[0]
 	out.Closed = out.closed(closed)
 	if closed.Next != "" {
 		out.Next = out.Link("/meters/" + url.PathEscape(id) + "?before=" + url.QueryEscape(closed.Next))
 	}
 	if !out.First {
-		return out, nil
+		return out
 	}
-	days, err := read[api.MarketDays](v, path+"/days", stale())
-	if err != nil {
-		return nil, err
-	}
-	out.Delivered = out.delivered(days)
-	err = out.readPresent(v)
-	return out, err
+	out.Delivered = out.delivered(read(v, api.GetMeterDays.Of(id), stale()))
+	out.readPresent(v)
+	return out
 }
 
 // closed describes a page of closed readings. Readings of one settlement are paid together.
@@ -157,11 +137,8 @@ func (f frame) closed(page api.MeterReadings) []readingRow {
 }
 
 // readPresent reads the open readings of the meter, its market, and what needs somebody.
-func (m *meterView) readPresent(v *visit) error {
-	open, err := read[api.Readings](v, "/v1/readings", stale("market", m.Meter.Market, "meter", m.Meter.Meter.Meter, "limit", "20"))
-	if err != nil {
-		return err
-	}
+func (m *meterView) readPresent(v *visit) {
+	open := read(v, api.GetReadings, stale("market", m.Meter.Market, "meter", m.Meter.Meter.Meter, "limit", "20"))
 	for i := len(open.Readings) - 1; i >= 0; i-- {
 		r := open.Readings[i]
 		row := readingRow{At: r.MeasuredAt, Register: m.Units(*r.Register, m.Meter.Decimals, m.Meter.Unit), fate: fate{Word: "Being checked"}}
@@ -170,20 +147,16 @@ func (m *meterView) readPresent(v *visit) error {
 		}
 		m.Open = append(m.Open, row)
 	}
-	markets, err := read[api.Markets](v, "/v1/markets", stale())
-	if err != nil {
-		return err
-	}
+	markets := read(v, api.GetMarkets, stale())
 	for _, market := range markets.Markets {
 		if market.Market == m.Meter.Market {
 			m.Market = market.MarketRow
 		}
 	}
-	found, err := read[api.Conditions](v, "/v1/conditions", nil)
+	found := read(v, api.GetConditions, nil)
 	for _, c := range found.Conditions {
 		if c.Object == m.Meter.Meter.Meter {
 			m.Conditions = append(m.Conditions, c)
 		}
 	}
-	return err
 }

@@ -30,12 +30,15 @@ type meterList struct {
 const metersShown = 50 // on one page
 
 // meters reads a page of meters. Filters of the API follow as pairs.
-func (v *visit) meters(f frame, filters ...string) (out meterList, err error) {
-	query := append([]string{"details", "true", "limit", decimal(metersShown)}, filters...)
-	found, err := read[api.Meters](v, "/v1/meters", stale(query...))
-	if err != nil {
-		return out, err
-	}
+func (v *visit) meters(f frame, filters ...string) meterList {
+	return f.meterList(read(v, api.GetMeters, meterQuery(filters...)))
+}
+
+func meterQuery(filters ...string) url.Values {
+	return stale(append([]string{"details", "true", "limit", decimal(metersShown)}, filters...)...)
+}
+
+func (f frame) meterList(found api.Meters) (out meterList) {
 	for _, m := range found.Meters {
 		row := meterRow{Meter: m, Week: f.week(api.MarketDays{Unit: m.Unit, Days: m.Days})}
 		row.describe(f)
@@ -44,17 +47,17 @@ func (v *visit) meters(f frame, filters ...string) (out meterList, err error) {
 	if out.Next = found.Next; found.Counts != nil {
 		out.Counts = *found.Counts
 	}
-	return out, nil
+	return out
 }
 
 // metersOf reads the meters of a provider or payer for its page, and returns the address of the page with the
 // next ones.
-func (v *visit) metersOf(f frame, kind, name string) (out meterList, next string, err error) {
-	out, err = v.meters(f, kind, name, "after", v.request.URL.Query().Get("after"))
+func (v *visit) metersOf(f frame, kind, name string) (out meterList, next string) {
+	out = v.meters(f, kind, name, "after", v.request.URL.Query().Get("after"))
 	if out.Next != "" {
 		next = f.object(kind, name) + "?" + url.Values{"after": {out.Next}}.Encode() + "#meters"
 	}
-	return out, next, err
+	return out, next
 }
 
 // describe says when the newest reading was measured, and what became of it. A reading is open, or counts and

@@ -33,19 +33,10 @@ type nodesView struct {
 	Groups     string // that a receipt shows if it was saved as a page; empty if the keys do not follow from the genesis
 }
 
-func nodesPage(v *visit) (any, error) {
-	f, err := v.frame("Nodes", "Nodes")
-	if err != nil {
-		return nil, err
-	}
-	out := nodesView{frame: f}
-	if out.committee, out.Status, err = v.committee(); err != nil {
-		return nil, err
-	}
-	found, err := read[api.Conditions](v, "/v1/conditions", nil)
-	if err != nil {
-		return nil, err
-	}
+func nodesPage(v *visit) any {
+	out := nodesView{frame: v.frame("Nodes", "Nodes")}
+	out.committee, out.Status = v.committee()
+	found := read(v, api.GetConditions, nil)
 	for _, c := range found.Conditions {
 		for _, m := range out.Members {
 			if c.Object == m.Node.Node || c.Object == "committee" {
@@ -54,26 +45,18 @@ func nodesPage(v *visit) (any, error) {
 			}
 		}
 	}
-	if out.Policy, err = read[api.PolicyChain](v, "/v1/policy", nil); err != nil {
-		return nil, err
-	}
+	out.Policy = read(v, api.GetPolicy, nil)
 	if policies, err := v.policies(); err == nil {
 		out.Groups = groupsOf(policies[len(policies)-1].Policy, out.money)
 	}
-	return out, nil
+	return out
 }
 
 // committee reads the nodes and what the answering one knows about the others.
-func (v *visit) committee() (committee, *api.Status, error) {
+func (v *visit) committee() (committee, *api.Status) {
 	var out committee
-	nodes, err := read[api.Nodes](v, "/v1/nodes", nil)
-	if err != nil {
-		return out, nil, err
-	}
-	status, err := part[api.Status](v, "/v1/status", nil)
-	if err != nil {
-		return out, nil, err
-	}
+	nodes := read(v, api.GetNodes, nil)
+	status := part(v, api.GetStatus, nil)
 	peers := map[string]*api.Peer{}
 	if status != nil {
 		for i := range status.Peers {
@@ -100,7 +83,7 @@ func (v *visit) committee() (committee, *api.Status, error) {
 	if status != nil {
 		out.Tally = tally(answers, out.Reached >= out.Needed, fmt.Sprintf("%d of %s %s", out.Reached, phrase.Count(uint64(out.Active), "node"), phrase.Verb(uint64(out.Reached), "answers", "answer")))
 	}
-	return out, status, nil
+	return out, status
 }
 
 func (m member) answers() bool { return m.Class == "ok" }

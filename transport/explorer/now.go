@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"html/template"
 	"math/big"
-	"net/url"
 	"slices"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -37,33 +36,27 @@ type marketWeek struct {
 	Open         api.Uint64
 }
 
-func nowPage(v *visit) (any, error) {
-	f, err := v.frame("Now", "Now")
-	if err != nil {
-		return nil, err
-	}
-	out := nowView{frame: f}
-	found, err := read[api.Conditions](v, "/v1/conditions", nil)
-	if err != nil {
-		return nil, err
-	}
+func nowPage(v *visit) any {
+	out := nowView{frame: v.frame("Now", "Now")}
+	found := read(v, api.GetConditions, nil)
 	critical := slices.IndexFunc(found.Conditions, func(c api.Condition) bool { return c.Severity != api.Critical })
 	if critical < 0 {
 		critical = len(found.Conditions)
 	}
 	out.Urgent = out.Concerns(found.Conditions[:critical])
-	steps := []func(*visit) error{out.readMoney, out.readTransfers, out.readMarkets, out.readPayers, out.readNodes}
 	if out.personal() {
-		steps = []func(*visit) error{out.readOwn, out.readMoney}
-	}
-	for _, step := range steps {
-		if err := step(v); err != nil {
-			return nil, err
-		}
+		out.readOwn(v)
+		out.readMoney(v)
+	} else {
+		out.readMoney(v)
+		out.readTransfers(v)
+		out.readMarkets(v)
+		out.readPayers(v)
+		out.committee, _ = v.committee()
 	}
 	out.addConditions(found.Conditions[critical:])
-	out.Receipts, out.Older, err = v.receipts("", "", 8)
-	return out, err
+	out.Receipts, out.Older = v.receipts("", "", 8)
+	return out
 }
 
 // personal reports whether the reader wants to know about one account, and not about the machines.
@@ -71,36 +64,26 @@ func (n *nowView) personal() bool {
 	return n.Reader.Role == api.KindProvider || n.Reader.Role == api.KindPayer
 }
 
-func (n *nowView) readOwn(v *visit) error {
+func (n *nowView) readOwn(v *visit) {
 	if n.Reader.Role == api.KindProvider {
-		own, err := v.earnings(n.frame, n.Reader.Principal)
+		own := v.earnings(n.frame, n.Reader.Principal)
 		n.Earnings = &own
-		return err
+		return
 	}
-	own, err := read[api.PayerPosition](v, "/v1/payers/"+url.PathEscape(n.Reader.Principal)+"/position", stale())
+	own := read(v, api.GetPayerPosition.Of(n.Reader.Principal), stale())
 	n.Payer = &own
-	return err
-}
-
-func (n *nowView) readNodes(v *visit) (err error) {
-	n.committee, _, err = v.committee()
-	return err
 }
 
 // readMoney reads the treasury's part of the page.
-func (n *nowView) readMoney(v *visit) (err error) {
-	if n.Balance, err = part[api.TreasuryBalance](v, "/v1/treasury/balance", stale()); err != nil || n.Balance == nil {
-		return err
+func (n *nowView) readMoney(v *visit) {
+	if n.Balance = part(v, api.GetTreasuryBalance, stale()); n.Balance == nil {
+		return
 	}
-	if n.Chart, err = v.course(n.frame, 110, false); err != nil {
-		return err
-	}
-	waiting, err := part[api.Disbursements](v, "/v1/treasury/disbursements", stale("status", livePayments, "limit", "50"))
-	if waiting != nil {
+	n.Chart = v.course(n.frame, 110, false)
+	if waiting := part(v, api.GetDisbursements, stale("status", livePayments, "limit", "50")); waiting != nil {
 		n.Payments = waiting.Disbursements
 		n.addVotes()
 	}
-	return err
 }
 
 // shownConcerns is the number of open disputes and transfers from which on the page reads no more of them.
@@ -110,29 +93,21 @@ const shownConcerns = 100
 const marketsShown = 8
 
 // readMarkets reads what each market delivered in the last seven days.
-func (n *nowView) readMarkets(v *visit) error {
-	markets, err := part[api.Markets](v, "/v1/markets", stale())
-	if err != nil || markets == nil {
-		return err
+func (n *nowView) readMarkets(v *visit) {
+	markets := part(v, api.GetMarkets, stale())
+	if markets == nil {
+		return
 	}
-	progress, err := v.progress()
-	if err != nil {
-		return err
-	}
+	progress := v.progress()
 	for _, m := range markets.Markets {
 		if progress[m.Market].OpenDisputes > 0 && len(n.Mine)+len(n.Others) < shownConcerns {
-			if err := n.readDisputes(v, m.Market); err != nil {
-				return err
-			}
+			n.readDisputes(v, m.Market)
 		}
 		if n.MoreMarkets = len(n.Markets) == marketsShown; n.MoreMarkets {
 			continue
 		}
 		row := marketWeek{Market: m, Open: progress[m.Market].OpenReadings}
-		days, err := part[api.MarketDays](v, "/v1/markets/"+url.PathEscape(m.Market)+"/days", stale("days", "7"))
-		if err != nil {
-			return err
-		}
+		days := part(v, api.GetMarketDays.Of(m.Market), stale("days", "7"))
 		if days == nil {
 			continue // a row without figures says nothing
 		}
@@ -142,7 +117,6 @@ func (n *nowView) readMarkets(v *visit) error {
 		}
 		n.Markets = append(n.Markets, row)
 	}
-	return nil
 }
 
 // unitsOf adds up what was delivered on some days.
@@ -157,12 +131,10 @@ func unitsOf(days []api.MarketDay) string {
 }
 
 // readPayers reads the payers whose money ends first.
-func (n *nowView) readPayers(v *visit) error {
-	list, err := part[api.Payers](v, "/v1/payers", stale("soonest", "true", "limit", "5"))
-	if list != nil {
+func (n *nowView) readPayers(v *visit) {
+	if list := part(v, api.GetPayers, stale("soonest", "true", "limit", "5")); list != nil {
 		n.Payers = list.Payers
 	}
-	return err
 }
 
 // Verdict is the first sentence of the page.

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"html/template"
 	"net/http"
-	"net/url"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -107,54 +106,33 @@ func sourceHash(text string) string {
 }
 
 // knownOf returns the unit and the names that belong to the receipt of a settlement. Other receipts have none.
-func (v *visit) knownOf(leaf string) (Known, error) {
-	r, err := read[api.OneReceipt](v, "/v1/receipts/"+url.PathEscape(leaf), nil)
-	if err != nil || len(r.Body) == 0 {
-		return Known{}, err
+func (v *visit) knownOf(leaf string) Known {
+	r := read(v, api.GetReceipt.Of(leaf), nil)
+	if len(r.Body) == 0 {
+		return Known{}
 	}
 	content, err := receipt.Parse(r.Body)
-	s, settled := content.Body.(*fsm.SettlementReceipt)
-	if err != nil || !settled {
-		return Known{}, err
+	v.fail(err)
+	if s, settled := content.Body.(*fsm.SettlementReceipt); settled {
+		return Known{Unit: v.unit(s.Market), Names: v.namesOf(s.Meter)}
 	}
-	unit, err := v.unit(s.Market)
-	if err != nil {
-		return Known{}, err
-	}
-	names, err := v.namesOf(s.Meter)
-	return Known{Unit: unit, Names: names}, err
+	return Known{}
 }
 
 // paper serves a receipt as one HTML file.
 func (p *Pages) paper(w http.ResponseWriter, r *http.Request) {
 	v, leaf := p.visit(r), r.PathValue("leaf")
-	f, err := v.frame("", "Receipt "+leaf)
-	if err != nil {
-		p.refuse(w, v, err)
-		return
-	}
-	proof, err := v.text("/v1/receipts/"+url.PathEscape(leaf)+".tlog-proof", nil)
-	if err != nil {
-		p.refuse(w, v, err)
-		return
-	}
+	f, proof := v.frame("", "Receipt "+leaf), read(v, api.GetReceiptProof.Of(leaf), nil)
 	policies, err := v.policies()
-	if err != nil {
-		p.refuse(w, v, err)
-		return
+	v.fail(err)
+	paper := Paper{Cluster: f.Cluster, Leaf: leaf, Proof: string(proof), Symbol: f.money.Symbol, Digits: f.money.Decimals, Known: v.knownOf(leaf)}
+	var file []byte
+	if v.err == nil {
+		paper.Policy = policyFor(policies, proof)
+		file, v.err = paper.HTML()
 	}
-	known, err := v.knownOf(leaf)
-	if err != nil {
-		p.refuse(w, v, err)
-		return
+	if v.err == nil {
+		w.Header().Set("Content-Disposition", `attachment; filename="receipt-`+leaf+`.html"`)
 	}
-	policy := policyFor(policies, proof)
-	file, err := Paper{Cluster: f.Cluster, Leaf: leaf, Proof: string(proof), Policy: policy, Symbol: f.money.Symbol, Digits: f.money.Decimals, Known: known}.HTML()
-	if err != nil {
-		p.refuse(w, v, err)
-		return
-	}
-	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	w.Header().Set("Content-Disposition", `attachment; filename="receipt-`+leaf+`.html"`)
-	_, _ = w.Write(file) // the reader may have gone
+	p.send(w, v, "text/html; charset=utf-8", file)
 }

@@ -23,28 +23,21 @@ func (p providersView) Delivered(provider string) string {
 	return p.Share(*share - *share%1_000)
 }
 
-func providersPage(v *visit) (any, error) {
-	f, err := v.frame("Providers", "Providers")
-	if err != nil {
-		return nil, err
-	}
-	out := providersView{frame: f}
+func providersPage(v *visit) any {
+	out := providersView{frame: v.frame("Providers", "Providers")}
 	query := stale("after", v.request.URL.Query().Get("after"), "limit", decimal(partiesShown))
-	list, err := read[api.Providers](v, "/v1/providers", query)
-	if err != nil {
-		return nil, err
-	}
+	list := read(v, api.GetProviders, query)
 	if out.Providers = list.Providers; list.Next != "" {
 		out.More = out.Link("/providers?" + url.Values{"after": {list.Next}}.Encode())
 	}
 	out.service = map[string]api.ProviderService{}
-	service, err := extra[api.ProviderServices](v, "/v1/provider-service", query) // of the same providers
+	service := part(v, api.GetProviderService, query, notComputed) // of the same providers
 	if service != nil {
 		for _, s := range service.Providers {
 			out.service[s.Provider] = s
 		}
 	}
-	return out, err
+	return out
 }
 
 // idBeside returns the id if people read another name.

@@ -3,7 +3,6 @@ package explorer
 import (
 	"cmp"
 	"html/template"
-	"net/url"
 	"slices"
 	"time"
 
@@ -28,20 +27,11 @@ type payerMeter struct {
 	Cost *api.StatementMeter // nil if it cost nothing yet
 }
 
-func payerPage(v *visit) (any, error) {
+func payerPage(v *visit) any {
 	name := v.request.PathValue("payer")
-	f, err := v.frame("Payers", name)
-	if err != nil {
-		return nil, err
-	}
-	out := payerView{frame: f}
-	if out.Position, err = read[api.PayerPosition](v, "/v1/payers/"+url.PathEscape(name)+"/position", stale()); err != nil {
-		return nil, err
-	}
-	statement, err := v.statement(name)
-	if err != nil {
-		return nil, err
-	}
+	out := payerView{frame: v.frame("Payers", name)}
+	out.Position = read(v, api.GetPayerPosition.Of(name), stale())
+	statement := v.statement(name)
 	out.Title = cmp.Or(statement.DisplayName, name)
 	out.Months = months(statement, func(m *month, s api.StatementSum) {
 		switch s.Reason {
@@ -52,15 +42,13 @@ func payerPage(v *visit) (any, error) {
 		}
 	})
 	out.Chart = out.bars(out.Months, "Spent each month. The table below has the figures.")
-	if out.Deposits, err = v.deposits(name, statement.Days); err != nil {
-		return nil, err
-	}
-	err = out.readMeters(v)
-	return out, err
+	out.Deposits = v.deposits(name, statement.Days)
+	out.readMeters(v)
+	return out
 }
 
 // deposits reads the newest deposits. The sums of the days say where they are.
-func (v *visit) deposits(payer string, days []api.StatementPart) (out []api.Movement, err error) {
+func (v *visit) deposits(payer string, days []api.StatementPart) (out []api.Movement) {
 	const most = 5
 	for _, day := range slices.Backward(days) {
 		if len(out) >= most {
@@ -71,28 +59,23 @@ func (v *visit) deposits(payer string, days []api.StatementPart) (out []api.Move
 		}
 		first, err := time.Parse(time.DateOnly, day.Period)
 		if err != nil {
-			return nil, err
+			v.fail(err)
+			return nil
 		}
-		found, err := read[api.Statement](v, "/v1/statements/"+url.PathEscape(payer), stale("reason", "deposit", "from", day.Period, "until", first.AddDate(0, 0, 1).Format(time.DateOnly), "limit", "50"))
-		if err != nil {
-			return nil, err
-		}
+		found := read(v, api.GetStatement.Of(payer), stale("reason", "deposit", "from", day.Period, "until", first.AddDate(0, 0, 1).Format(time.DateOnly), "limit", "50"))
 		slices.Reverse(found.Movements)
 		out = append(out, found.Movements...)
 	}
-	return out[:min(len(out), most)], nil
+	return out[:min(len(out), most)]
 }
 
 // readMeters reads a page of meters and what each cost in this month.
-func (p *payerView) readMeters(v *visit) error {
+func (p *payerView) readMeters(v *visit) {
 	name, after := p.Position.Payer, v.request.URL.Query().Get("after")
-	list, more, err := v.metersOf(p.frame, api.KindPayer, name)
-	if err != nil {
-		return err
-	}
+	list, more := v.metersOf(p.frame, api.KindPayer, name)
 	p.Counts, p.MoreMeters = list.Counts, more
 	// The costs are by name too, without the meters that cost nothing.
-	costs, err := read[api.StatementMeters](v, "/v1/statements/"+url.PathEscape(name)+"/meters", stale("after", after, "limit", decimal(metersShown)))
+	costs := read(v, api.GetStatementMeters.Of(name), stale("after", after, "limit", decimal(metersShown)))
 	for _, m := range list.Rows {
 		row := payerMeter{meterRow: m}
 		if i := slices.IndexFunc(costs.Meters, func(c api.StatementMeter) bool { return c.Meter == m.Meter.Meter }); i >= 0 {
@@ -100,7 +83,6 @@ func (p *payerView) readMeters(v *visit) error {
 		}
 		p.Meters = append(p.Meters, row)
 	}
-	return err
 }
 
 // Lead says how long the money lasts.

@@ -16,18 +16,15 @@ type payersView struct {
 
 const partiesShown = 100 // payers or providers on one page
 
-func payersPage(v *visit) (any, error) {
-	f, err := v.frame("Payers", "Payers")
-	if err != nil {
-		return nil, err
-	}
+func payersPage(v *visit) any {
+	f := v.frame("Payers", "Payers")
 	after := v.request.URL.Query().Get("after")
 	out := payersView{frame: f, First: after == ""}
-	out.Found, err = read[api.Payers](v, "/v1/payers", stale("soonest", "true", "after", after, "limit", decimal(partiesShown)))
+	out.Found = read(v, api.GetPayers, stale("soonest", "true", "after", after, "limit", decimal(partiesShown)))
 	if out.Found.Next != "" {
 		out.More = out.Link("/payers?" + url.Values{"after": {out.Found.Next}}.Encode())
 	}
-	return out, err
+	return out
 }
 
 // Lead says whose money ends first.

@@ -1,7 +1,7 @@
 package explorer
 
 import (
-	"net/url"
+	"net/http"
 	"slices"
 
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -21,58 +21,37 @@ type paymentView struct {
 // maxNamed bounds the related payments whose titles a page reads.
 const maxNamed = 8
 
-func paymentPage(v *visit) (any, error) {
+func paymentPage(v *visit) any {
 	id := v.request.PathValue("id")
-	d, err := read[api.OneDisbursement](v, "/v1/treasury/disbursements/"+url.PathEscape(id), stale())
-	if err != nil {
-		return nil, err
-	}
-	f, err := v.frame("Treasury", d.Title)
-	if err != nil {
-		return nil, err
-	}
-	out := paymentView{frame: f, Payment: d}
-	rules, err := read[api.TreasuryRules](v, "/v1/treasury/rules", stale())
-	if err != nil {
-		return nil, err
-	}
+	d := read(v, api.GetDisbursement.Of(id), stale())
+	out := paymentView{frame: v.frame("Treasury", d.Title), Payment: d}
+	rules := read(v, api.GetTreasuryRules, stale())
 	out.know(rules)
-	if out.Why, err = read[api.Explanation](v, "/v1/explain/disbursement/"+url.PathEscape(id), stale()); err != nil {
-		return nil, err
-	}
-	history, err := read[api.Timeline](v, "/v1/treasury/timeline", stale("disbursement", id))
-	if err != nil {
-		return nil, err
-	}
+	out.Why = read(v, explainName.Of(api.KindDisbursement, id), stale())
+	history := read(v, api.GetTreasuryTimeline, stale("disbursement", id))
 	past, err := readStory(out.frame, history.Events)
-	if err != nil {
-		return nil, err
-	}
+	v.fail(err)
 	out.Houses = housesOf(d, rules, past.votes)
 	out.Steps = append(past.steps, out.future()...)
-	if out.After, err = v.named(d.Deps); err != nil {
-		return nil, err
-	}
-	out.Before, err = v.named(d.Dependents)
-	return out, err
+	out.After = v.named(d.Deps)
+	out.Before = v.named(d.Dependents)
+	return out
 }
 
 // named reads payments by id. A dependency may be announced before it is proposed, and has no title then.
-func (v *visit) named(ids []string) (out []api.Disbursement, err error) {
+func (v *visit) named(ids []string) (out []api.Disbursement) {
 	for i, id := range ids {
 		d := api.OneDisbursement{Disbursement: api.Disbursement{ID: id, Title: "payment " + id[:min(len(id), 12)]}}
 		if i < maxNamed {
-			found, err := read[api.OneDisbursement](v, "/v1/treasury/disbursements/"+url.PathEscape(id), stale())
-			if err != nil && !isMissing(err) {
-				return nil, err
-			}
-			if err == nil {
+			if found, err := try(v, api.GetDisbursement.Of(id), stale()); err == nil {
 				d = found
+			} else if !refusedWith(err, http.StatusNotFound) {
+				v.fail(err)
 			}
 		}
 		out = append(out, d.Disbursement)
 	}
-	return out, nil
+	return out
 }
 
 // Lead says where the payment is, and who can act.

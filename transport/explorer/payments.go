@@ -38,22 +38,15 @@ var paymentFilters = []filter{
 	{"Ended without payment", statuses(func(s treasury.Status) bool { return !s.Live() && s != treasury.Finalized })},
 }
 
-func paymentsPage(v *visit) (any, error) {
+func paymentsPage(v *visit) any {
 	query := v.request.URL.Query()
-	f, err := v.frame("Treasury", "Payments")
-	if err != nil {
-		return nil, err
-	}
-	out := paymentsView{frame: f, Status: query.Get("status")}
-	list, err := read[api.Disbursements](v, "/v1/treasury/disbursements", stale("status", out.Status, "before", query.Get("before"), "limit", "50"))
-	if err != nil {
-		return nil, err
-	}
+	out := paymentsView{frame: v.frame("Treasury", "Payments"), Status: query.Get("status")}
+	list := read(v, api.GetDisbursements, stale("status", out.Status, "before", query.Get("before"), "limit", "50"))
 	out.Payments = list.Disbursements
 	if list.Next != "" {
 		out.Next = out.Link("/payments?" + url.Values{"status": {out.Status}, "before": {list.Next}}.Encode())
 	}
-	return out, nil
+	return out
 }
 
 // Filters lists the choices of the page.

@@ -59,7 +59,7 @@ func policyFor(list []policyFrom, file []byte) string {
 
 // policies reads the policies of the committee since the genesis. Each must follow from the one before it.
 func (v *visit) policies() ([]policyFrom, error) {
-	chain, err := read[api.PolicyChain](v, "/v1/policy", nil)
+	chain, err := try(v, api.GetPolicy, nil)
 	if err != nil {
 		return nil, err
 	}

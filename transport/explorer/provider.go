@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"html/template"
 	"math/big"
-	"net/url"
 	"slices"
 	"time"
 
@@ -29,28 +28,12 @@ type month struct {
 	Granted           string // paid to a provider by the treasury
 }
 
-func providerPage(v *visit) (any, error) {
+func providerPage(v *visit) any {
 	name := v.request.PathValue("provider")
-	f, err := v.frame("Providers", name)
-	if err != nil {
-		return nil, err
-	}
-	out := providerView{ID: name}
-	if out.earnings, err = v.earnings(f, name); err != nil {
-		return nil, err
-	}
-	if out.Meters, out.MoreMeters, err = v.metersOf(out.frame, api.KindProvider, name); err != nil {
-		return nil, err
-	}
-	idle, err := read[api.Meters](v, "/v1/meters", stale("provider", name, "idle", "true", "limit", "5"))
-	if err != nil {
-		return nil, err
-	}
-	out.Idle = idle.Meters
-	statement, err := v.statement(name)
-	if err != nil {
-		return nil, err
-	}
+	out := providerView{ID: name, earnings: v.earnings(v.frame("Providers", name), name)}
+	out.Meters, out.MoreMeters = v.metersOf(out.frame, api.KindProvider, name)
+	out.Idle = read(v, api.GetMeters, stale("provider", name, "idle", "true", "limit", "5")).Meters
+	statement := v.statement(name)
 	out.Title = cmp.Or(statement.DisplayName, name)
 	out.Months = months(statement, func(m *month, s api.StatementSum) {
 		switch s.Reason {
@@ -63,7 +46,7 @@ func providerPage(v *visit) (any, error) {
 		}
 	})
 	out.Chart = out.bars(out.Months, "Earned each month. The table below has the figures.")
-	return out, nil
+	return out
 }
 
 // Earned is what all readings so far have earned, after refunds: the sum of all months.
@@ -77,10 +60,10 @@ func (p providerView) Granted() bool {
 }
 
 // statement reads the last twelve months of a provider or payer.
-func (v *visit) statement(account string) (api.Statement, error) {
+func (v *visit) statement(account string) api.Statement {
 	now := v.pages.config.Clock().UTC()
 	from := time.Date(now.Year(), now.Month()-11, 1, 0, 0, 0, 0, time.UTC)
-	return read[api.Statement](v, "/v1/statements/"+url.PathEscape(account), stale("from", from.Format(time.DateOnly), "limit", "1"))
+	return read(v, api.GetStatement.Of(account), stale("from", from.Format(time.DateOnly), "limit", "1"))
 }
 
 // months converts the months of a statement. add adds a sum to its month.

@@ -3,7 +3,6 @@ package explorer
 import (
 	"encoding/json"
 	"html/template"
-	"net/url"
 	"reflect"
 	"strings"
 
@@ -34,37 +33,24 @@ type fact struct {
 	Time              template.HTML // instead of a value
 }
 
-func receiptPage(v *visit) (any, error) {
+func receiptPage(v *visit) any {
 	leaf := v.request.PathValue("leaf")
-	f, err := v.frame("Journal", "Receipt "+leaf)
-	if err != nil {
-		return nil, err
-	}
-	out := receiptView{frame: f, Leaf: leaf}
-	if out.Receipt, err = read[api.OneReceipt](v, "/v1/receipts/"+url.PathEscape(leaf), nil); err != nil {
-		return nil, err
-	}
-	if out.Why, err = read[api.Explanation](v, "/v1/explain/receipt/"+url.PathEscape(leaf), stale()); err != nil {
-		return nil, err
-	}
+	out := receiptView{frame: v.frame("Journal", "Receipt "+leaf), Leaf: leaf}
+	out.Receipt = read(v, api.GetReceipt.Of(leaf), nil)
+	out.Why = read(v, explainName.Of(api.KindReceipt, leaf), stale())
 	if len(out.Receipt.Body) == 0 { // such as the header of a log entry
 		out.Title = "Leaf " + leaf
-		return out, nil
+		return out
 	}
 	content, err := receipt.Parse(out.Receipt.Body)
 	if err != nil {
-		return nil, err
+		v.fail(err)
+		return nil
 	}
 	out.At = content.Head.At
 	if s, settled := content.Body.(*fsm.SettlementReceipt); settled {
-		if out.names, err = v.namesOf(s.Meter); err != nil {
-			return nil, err
-		}
-		unit, err := v.unit(s.Market)
-		if err != nil {
-			return nil, err
-		}
-		out.Sum, out.Facts = out.settlement(s, unit)
+		out.names = v.namesOf(s.Meter)
+		out.Sum, out.Facts = out.settlement(s, v.unit(s.Market))
 	} else if content.Body != nil {
 		out.Facts, out.Moved = out.facts(reflect.ValueOf(content.Body).Elem())
 	}
@@ -72,20 +58,21 @@ func receiptPage(v *visit) (any, error) {
 		out.Facts = append(out.Facts, fact{Name: notUnderstood, Value: u.String()})
 	}
 	out.Text, err = indented(out.Receipt.Body)
-	return out, err
+	v.fail(err)
+	return out
 }
 
 // notUnderstood labels the parts of a receipt that a newer release has added.
 const notUnderstood = "Not understood by this program"
 
 // namesOf returns the names of the provider and the payer of a meter, by id, if they have any.
-func (v *visit) namesOf(meter string) (map[string]string, error) {
-	meters, err := part[api.Meters](v, "/v1/meters", stale("meter", meter))
-	if err != nil || meters == nil || len(meters.Meters) == 0 {
-		return nil, err
+func (v *visit) namesOf(meter string) map[string]string {
+	meters := part(v, api.GetMeters, stale("meter", meter))
+	if meters == nil || len(meters.Meters) == 0 {
+		return nil
 	}
 	m := meters.Meters[0]
-	return map[string]string{m.Provider: m.ProviderDisplayName, m.Payer: m.PayerDisplayName}, nil
+	return map[string]string{m.Provider: m.ProviderDisplayName, m.Payer: m.PayerDisplayName}
 }
 
 // indented writes JSON with line breaks.
@@ -99,17 +86,17 @@ func indented(body json.RawMessage) (string, error) {
 }
 
 // unit returns the unit of a market, or "" for readers who may not know the market.
-func (v *visit) unit(market string) (string, error) {
-	list, err := part[api.Markets](v, "/v1/markets", stale())
-	if err != nil || list == nil {
-		return "", err
+func (v *visit) unit(market string) string {
+	list := part(v, api.GetMarkets, stale())
+	if list == nil {
+		return ""
 	}
 	for _, m := range list.Markets {
 		if m.Market == market {
-			return m.Unit, nil
+			return m.Unit
 		}
 	}
-	return "", nil
+	return ""
 }
 
 // settlement lists how the amount was computed, its payer and its provider.

@@ -1,7 +1,7 @@
 package explorer
 
 import (
-	"net/url"
+	"net/http"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -18,50 +18,48 @@ type result struct {
 }
 
 // results describes objects such as withdrawal/ID. The API names at most eight.
-func (v *visit) results(f frame, objects []string) ([]result, error) {
+func (v *visit) results(f frame, objects []string) []result {
 	list := make([]result, 0, len(objects))
 	for i, link := range f.links(objects) {
 		row := result{choice: link}
 		if i < maxNamed {
-			if err := row.describe(v, f, objects[i]); err != nil && !isMissing(err) {
-				return nil, err
-			}
+			row.describe(v, f, objects[i])
 		}
 		list = append(list, row)
 	}
-	return list, nil
+	return list
 }
 
-func (r *result) describe(v *visit, f frame, object string) error {
+func (r *result) describe(v *visit, f frame, object string) {
 	kind, name, _ := strings.Cut(object, "/")
 	switch kind {
 	case api.KindDisbursement:
-		found, err := part[api.OneDisbursement](v, "/v1/treasury/disbursements/"+url.PathEscape(name), stale())
-		if err != nil || found == nil {
-			return err
+		found := part(v, api.GetDisbursement.Of(name), stale(), http.StatusNotFound)
+		if found == nil {
+			return
 		}
 		d := found.Disbursement
 		state := f.State(d)
 		r.Name, r.Note, r.Word, r.Class, r.At, r.Amount = d.Title, "Payment to "+f.Recipient(d), state.Word, state.Class, f.Since(d), d.Amount
 	case api.KindReceipt:
-		found, err := part[api.OneReceipt](v, "/v1/receipts/"+url.PathEscape(name), nil)
-		if err != nil || found == nil || found.Happened == nil {
-			return err
+		found := part(v, api.GetReceipt.Of(name), nil, http.StatusNotFound)
+		if found == nil || found.Happened == nil {
+			return
 		}
 		content, err := receipt.Parse(found.Body)
 		if err != nil {
-			return err
+			v.fail(err)
+			return
 		}
 		r.Note, r.Name, r.Amount = r.Name, found.Happened.Headline, found.Happened.Amount
 		r.At = content.Head.At
 	default:
-		found, err := part[api.Explanation](v, "/v1/explain/"+url.PathEscape(object), stale())
-		if err != nil || found == nil {
-			return err
+		found := part(v, api.GetExplain.Of(object), stale(), http.StatusNotFound)
+		if found == nil {
+			return
 		}
 		r.explained(f, *found)
 	}
-	return nil
 }
 
 // explained takes the state, the time and the amount from an explanation.

@@ -99,9 +99,9 @@ func TestIncompleteMonth(t *testing.T) {
 	a["/v1/treasury/history"] = api.TreasuryHistory{Epochs: []api.TreasuryFlow{{Accrued: "200", At: third}, {Accrued: "100", At: second}}}
 	for everIn, from := range map[string]int64{"300": 0, "301": second} {
 		v := New(Config{Read: a.read}).visit(httptest.NewRequest(http.MethodGet, "/treasury", nil))
-		months, err := v.flowMonths(everIn)
-		if err != nil || len(months) != 1 || months[0].In != "300" || months[0].From != from {
-			t.Errorf("%s came in: %+v, %v", everIn, months, err)
+		months := v.flowMonths(everIn)
+		if v.err != nil || len(months) != 1 || months[0].In != "300" || months[0].From != from {
+			t.Errorf("%s came in: %+v, %v", everIn, months, v.err)
 		}
 	}
 }

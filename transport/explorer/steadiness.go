@@ -27,11 +27,11 @@ func (s steadiness) Word() string {
 }
 
 // steadiness reads the judgements of one market, or of all, by name. The one of all together has no name.
-func (v *visit) steadiness(market string) (map[string]steadiness, error) {
+func (v *visit) steadiness(market string) map[string]steadiness {
 	out := map[string]steadiness{}
-	g, err := extra[api.Governor](v, "/v1/governor", stale("market", market))
-	if err != nil || g == nil {
-		return out, err
+	g := part(v, api.GetGovernor, stale("market", market), notComputed)
+	if g == nil {
+		return out
 	}
 	if g.Economy != nil {
 		out[""] = steadiness{*g.Economy}
@@ -39,5 +39,5 @@ func (v *visit) steadiness(market string) (map[string]steadiness, error) {
 	for _, m := range g.Markets {
 		out[m.Market] = steadiness{m.GovernorSeries}
 	}
-	return out, nil
+	return out
 }

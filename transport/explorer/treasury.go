@@ -64,36 +64,19 @@ func knownWait(reason string) string {
 	return ""
 }
 
-func treasuryPage(v *visit) (any, error) {
-	f, err := v.frame("Treasury", "Treasury")
-	if err != nil {
-		return nil, err
-	}
-	out := treasuryView{frame: f}
-	if out.Balance, err = read[api.TreasuryBalance](v, "/v1/treasury/balance", stale()); err != nil {
-		return nil, err
-	}
-	if out.Summary, err = read[api.TreasurySummary](v, "/v1/treasury/summary", stale()); err != nil {
-		return nil, err
-	}
-	if out.Rules, err = read[api.TreasuryRules](v, "/v1/treasury/rules", stale()); err != nil {
-		return nil, err
-	}
+func treasuryPage(v *visit) any {
+	out := treasuryView{frame: v.frame("Treasury", "Treasury")}
+	out.Balance = read(v, api.GetTreasuryBalance, stale())
+	out.Summary = read(v, api.GetTreasurySummary, stale())
+	out.Rules = read(v, api.GetTreasuryRules, stale())
 	out.know(out.Rules)
-	if out.Chart, err = v.course(out.frame, 190, true); err != nil {
-		return nil, err
-	}
-	if out.Months, err = v.flowMonths(out.Balance.Accrued); err != nil {
-		return nil, err
-	}
-	if err := out.readWaiting(v); err != nil {
-		return nil, err
-	}
-	withdrawals, err := part[api.Withdrawals](v, "/v1/treasury/withdrawals", stale("state", openTransfers(), "limit", "200"))
-	if withdrawals != nil {
+	out.Chart = v.course(out.frame, 190, true)
+	out.Months = v.flowMonths(out.Balance.Accrued)
+	out.readWaiting(v)
+	if withdrawals := part(v, api.GetWithdrawals, stale("state", openTransfers(), "limit", "200")); withdrawals != nil {
 		out.Withdrawals, out.Transfers = withdrawals.Withdrawals, withdrawals.Next != ""
 	}
-	return out, err
+	return out
 }
 
 // openTransfers are the states of withdrawals that have not arrived.
@@ -106,11 +89,8 @@ func openTransfers() string {
 }
 
 // readWaiting reads the payments under way, by what they wait for.
-func (t *treasuryView) readWaiting(v *visit) error {
-	waiting, err := read[api.Disbursements](v, "/v1/treasury/disbursements", stale("status", livePayments, "limit", "200"))
-	if err != nil {
-		return err
-	}
+func (t *treasuryView) readWaiting(v *visit) {
+	waiting := read(v, api.GetDisbursements, stale("status", livePayments, "limit", "200"))
 	for _, row := range waitWords {
 		g := waitingGroup{For: row.words}
 		for _, c := range t.Summary.Waiting {
@@ -129,7 +109,6 @@ func (t *treasuryView) readWaiting(v *visit) error {
 		g.More = g.Count - min(g.Count, api.Uint64(len(g.List)))
 		t.Waiting = append(t.Waiting, g)
 	}
-	return nil
 }
 
 // flowMonth is what moved in one month.
@@ -142,20 +121,17 @@ type flowMonth struct {
 
 // flowMonths adds up the treasury's history by month. The state forgets old epochs, so what came in by month can
 // be less than all that ever came in. The oldest month is incomplete then.
-func (v *visit) flowMonths(everIn string) (out []flowMonth, err error) {
+func (v *visit) flowMonths(everIn string) (out []flowMonth) {
 	const most, reads = 12, 5 // the state keeps 4,096 epochs
 	before, in, oldest := "", "0", int64(0)
 	for range reads {
-		history, err := read[api.TreasuryHistory](v, "/v1/treasury/history", stale("before", before, "limit", "1000"))
-		if err != nil {
-			return nil, err
-		}
+		history := read(v, api.GetTreasuryHistory, stale("before", before, "limit", "1000"))
 		for _, e := range history.Epochs {
 			in, oldest = total(in, e.Accrued), e.At
 			name := time.UnixMilli(e.At).UTC().Format("January 2006")
 			if len(out) == 0 || out[len(out)-1].Name != name {
 				if len(out) == most {
-					return out, nil
+					return out
 				}
 				out = append(out, flowMonth{Name: name, In: "0", Paid: "0", Back: "0", Left: e.Current})
 			}
@@ -169,7 +145,7 @@ func (v *visit) flowMonths(everIn string) (out []flowMonth, err error) {
 	if len(out) > 0 && integer(in).Cmp(integer(everIn)) < 0 {
 		out[len(out)-1].From = oldest
 	}
-	return out, nil
+	return out
 }
 
 // Lead says where the money is that is not free.

@@ -1,12 +1,14 @@
 package explorer
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	pathpkg "path"
+	"slices"
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -14,12 +16,14 @@ import (
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
-// A visit is one request for a page.
+// A visit is one request for a page. It keeps the first error of the page, and all later reads return zero values.
+// So the code of a page checks no errors: whoever sends the page checks err first.
 type visit struct {
 	pages   *Pages
 	request *http.Request
 	known   map[string]answer // what the page has read so far
 	silent  error             // set once no node answers; the page then waits for no other read
+	err     error             // why there is no page
 }
 
 // answer is the answer to a read.
@@ -32,34 +36,62 @@ func (p *Pages) visit(r *http.Request) *visit {
 	return &visit{pages: p, request: r, known: map[string]answer{}}
 }
 
-// mayNot reports whether the reader lacks the right to read something, or a key.
-func mayNot(err error) bool {
+// fail records why there is no page, unless there is an earlier reason.
+func (v *visit) fail(err error) { v.err = cmp.Or(v.err, err) }
+
+// refusedWith reports whether an error is a refusal with one of these HTTP statuses.
+func refusedWith(err error, statuses ...int) bool {
 	r, ok := errors.AsType[*api.Problem](err)
-	return ok && (r.Status == http.StatusUnauthorized || r.Status == http.StatusForbidden)
+	return ok && slices.Contains(statuses, r.Status)
 }
 
-// isMissing reports whether something does not exist, as far as the reader may know.
-func isMissing(err error) bool {
-	r, ok := errors.AsType[*api.Problem](err)
-	return ok && r.Status == http.StatusNotFound
-}
+// explainName is the route that explains an object of a known kind.
+const explainName = api.GetExplain + "/{name}"
 
-// read reads a document of the API. Pages accept the state of the node as it is: people look when
+// read reads a document that the page needs. Pages accept the state of the node as it is: people look when
 // the committee accepts nothing.
-func read[T any](v *visit, path string, query url.Values) (T, error) {
-	var out T
-	body, err := v.text(path, query)
-	if err != nil {
-		return out, err
+func read[T any](v *visit, route api.Route[T], query url.Values) T {
+	out, err := try(v, route, query)
+	v.fail(err)
+	return out
+}
+
+// part is like read, for a part of a page that readers without the right for it do not see. It returns nil for
+// them, and after a refusal with one of the given statuses.
+func part[T any](v *visit, route api.Route[T], query url.Values, absent ...int) *T {
+	out, err := try(v, route, query)
+	if err == nil {
+		return &out
 	}
-	if err := json.Unmarshal(body, &out); err != nil {
-		return out, fmt.Errorf("reading the answer to %s: %w", path, err)
+	if !refusedWith(err, append(absent, http.StatusUnauthorized, http.StatusForbidden)...) {
+		v.fail(err)
+	}
+	return nil
+}
+
+// notComputed is the status of figures that a node cannot compute yet. After its start, that can take minutes.
+const notComputed = http.StatusServiceUnavailable
+
+// try is like read, but leaves the error to the caller.
+func try[T any](v *visit, route api.Route[T], query url.Values) (T, error) {
+	var out, none T
+	body, err := v.text(string(route), query)
+	if err != nil {
+		return none, err
+	}
+	if raw, ok := any(&out).(*[]byte); ok {
+		*raw = body
+	} else if err := json.Unmarshal(body, &out); err != nil {
+		return none, fmt.Errorf("reading the answer to %s: %w", route, err)
 	}
 	return out, nil
 }
 
 // text reads a document without decoding it, once for each page. A refusal is an *api.Problem.
 func (v *visit) text(path string, query url.Values) ([]byte, error) {
+	if v.err != nil {
+		return nil, v.err
+	}
 	if pathpkg.Clean(path) != path { // a name such as ".." would lead to another document
 		return nil, &api.Problem{Status: http.StatusNotFound, Cause: "There is nothing of this name."}
 	}
@@ -81,24 +113,6 @@ func (v *visit) text(path string, query url.Values) ([]byte, error) {
 	return body, err
 }
 
-// part is like read, for a part of a page that readers without the right for it do not see.
-func part[T any](v *visit, path string, query url.Values) (*T, error) {
-	out, err := read[T](v, path, query)
-	if mayNot(err) {
-		return nil, nil //nolint:nilnil // the template leaves the part out
-	}
-	return &out, err
-}
-
-// extra is like part, and also leaves out figures that the node cannot compute yet. After its start, that can take minutes.
-func extra[T any](v *visit, path string, query url.Values) (*T, error) {
-	out, err := part[T](v, path, query)
-	if r, ok := errors.AsType[*api.Problem](err); ok && r.Status == http.StatusServiceUnavailable {
-		return nil, nil //nolint:nilnil // as in part
-	}
-	return out, err
-}
-
 // stale are the parameters of a read that any node can answer alone. More parameters follow as pairs.
 func stale(pairs ...string) url.Values {
 	out := url.Values{"consistency": {"stale"}}
@@ -112,32 +126,25 @@ func stale(pairs ...string) url.Values {
 
 // frame returns the common part of the pages. There is no page without it: an amount would lose its point, and
 // old figures would look new.
-func (v *visit) frame(here, title string) (frame, error) {
+func (v *visit) frame(here, title string) frame {
 	c := v.pages.config
 	f := frame{Here: here, Title: title, Cluster: c.Name, Own: c.Own, prefix: c.Prefix, Version: v.pages.version, Path: v.request.URL.Path, now: c.Clock(), File: c.File}
-	reader, err := part[api.Reader](v, "/v1/reader", nil)
-	if err != nil {
-		return f, err
-	}
-	if reader != nil {
+	if reader := part(v, api.GetReader, nil); reader != nil {
 		f.Reader = *reader
 	}
 	f.Paying = f.Reader.Role == api.KindPayer || v.request.PathValue(api.KindPayer) != ""
-	asset, err := read[api.Asset](v, "/v1/asset", nil)
-	if err != nil {
-		return f, err
-	}
+	asset := read(v, api.GetAsset, nil)
 	f.money, f.Index = phrase.Money{Symbol: asset.Symbol, Decimals: asset.Decimals}, asset.Index
 	if g := c.Genesis; g != nil && g.Asset != (genesis.Asset{}) {
 		f.money.Decimals = g.Asset.Decimals // they never change, so no node needs to be believed
 	}
-	found, err := read[api.Conditions](v, "/v1/conditions", nil)
+	found := read(v, api.GetConditions, nil)
 	for i, c := range found.Conditions {
 		if c.Condition == "no_majority" {
 			f.Outage = &found.Conditions[i]
 		}
 	}
-	return f, err
+	return f
 }
 
 // frame is the common part of the input of all templates.

@@ -56,13 +56,13 @@ func (n *nowView) addVotes() {
 }
 
 // readTransfers adds the bank transfers that admins must make or record.
-func (n *nowView) readTransfers(v *visit) error {
+func (n *nowView) readTransfers(v *visit) {
 	if !n.Reader.Everything {
-		return nil
+		return
 	}
-	list, err := part[api.Withdrawals](v, "/v1/treasury/withdrawals", stale("state", "requested,sent,unknown,failed", "limit", "20"))
-	if err != nil || list == nil {
-		return err
+	list := part(v, api.GetWithdrawals, stale("state", openTransfers(), "limit", "20"))
+	if list == nil {
+		return
 	}
 	for _, w := range list.Withdrawals {
 		_, owner, _ := strings.Cut(w.Account, "/")
@@ -74,21 +74,15 @@ func (n *nowView) readTransfers(v *visit) error {
 		}
 		n.add(n.isAdmin(), c)
 	}
-	return nil
 }
 
 // readDisputes adds the open disputes of a market.
-func (n *nowView) readDisputes(v *visit, market string) error {
-	list, err := part[api.Disputes](v, "/v1/disputes", stale("market", market, "limit", "20"))
-	if err != nil || list == nil {
-		return err
-	}
-	for _, d := range list.Disputes {
+func (n *nowView) readDisputes(v *visit, market string) {
+	for _, d := range v.disputes("market", market, "limit", "20") {
 		c := concern{Link: n.object(api.KindDispute, d.Market+"/"+strconv.FormatUint(uint64(d.Number), 10))}
 		c.Sentence, c.Actor, c.Since = "Decide the dispute of "+cmp.Or(d.OpenerName, d.Opener)+" about "+n.Amount(d.Gross)+" for meter "+d.Meter, "the admins", d.OpenedAt
 		n.add(n.isAdmin(), c)
 	}
-	return nil
 }
 
 // addConditions adds what the nodes have noticed. A provider or payer reads only about its own affairs.
