@@ -139,8 +139,7 @@ func (a *Agent) Ready() error {
 // name.
 func (a *Agent) fetchOwner(ctx context.Context) (owner api.Key) {
 	a.retry(ctx, "the owner of the oracle's key", func() error {
-		var keys api.Keys
-		err := a.config.Client.Get(ctx, "/v1/keys", url.Values{"key": {a.signer.KeyID().String()}}, &keys)
+		keys, err := client.Read(ctx, a.config.Client, api.GetKeys, url.Values{"key": {a.signer.KeyID().String()}})
 		if err == nil && len(keys.Keys) != 1 {
 			return errors.New("the cluster does not know the key")
 		}

@@ -120,19 +120,24 @@ func agreed[F comparable](id string, answers []map[string]F) (facts *F, ok bool)
 	return nil, false
 }
 
+// readFrom reads a route from a node that is not in except, and adds the node that answered to nodes.
+func readFrom[T any](ctx context.Context, w *marketVoter, route api.Route[T], query url.Values, except []string, nodes *[]string) (answer T, err error) {
+	node, err := w.agent.config.Client.GetFrom(ctx, string(route), query, &answer, except...)
+	if node != "" && !slices.Contains(*nodes, node) {
+		*nodes = append(*nodes, node)
+	}
+	return answer, err
+}
+
 // rowFrom requests the market's parameters.
 func (w *marketVoter) rowFrom(ctx context.Context, _, except []string) (found map[string]api.MarketRow, nodes []string, err error) {
-	var list api.Markets
-	node, err := w.agent.config.Client.GetFrom(ctx, "/v1/markets", url.Values{"limit": {strconv.Itoa(pageSize)}}, &list, except...)
-	if node != "" {
-		nodes = []string{node}
-	}
+	list, err := readFrom(ctx, w, api.GetMarkets, url.Values{"limit": {strconv.Itoa(pageSize)}}, except, &nodes)
 	if err != nil {
 		return nil, nodes, err
 	}
 	i := slices.IndexFunc(list.Markets, func(m api.Market) bool { return m.MarketRow.Market == w.market })
 	if i < 0 {
-		return nil, nodes, fmt.Errorf("%s has no market %s", node, w.market)
+		return nil, nodes, fmt.Errorf("%s has no market %s", nodes[0], w.market)
 	}
 	return map[string]api.MarketRow{w.market: list.Markets[i].MarketRow}, nodes, nil
 }
@@ -143,11 +148,7 @@ func (w *marketVoter) metersFrom(ctx context.Context, ids, except []string) (fou
 	first, last := ids[0], ids[len(ids)-1]
 	query := url.Values{"market": {w.market}, "limit": {strconv.Itoa(pageSize)}, "after": {first[:len(first)-1]}}
 	for {
-		var list api.Meters
-		node, err := w.agent.config.Client.GetFrom(ctx, "/v1/meters", query, &list, except...)
-		if node != "" && !slices.Contains(nodes, node) {
-			nodes = append(nodes, node)
-		}
+		list, err := readFrom(ctx, w, api.GetMeters, query, except, &nodes)
 		if err != nil {
 			return nil, nodes, err
 		}

@@ -77,11 +77,7 @@ func (w *marketVoter) openFrom(ctx context.Context, first, last uint64, except [
 	found = map[string]bool{}
 	query := url.Values{"market": {w.market}, "limit": {strconv.Itoa(pageSize)}, "after": {decimal(first - 1)}}
 	for {
-		var page api.Readings
-		node, err := w.agent.config.Client.GetFrom(ctx, "/v1/readings", query, &page, except...)
-		if node != "" && !slices.Contains(nodes, node) {
-			nodes = append(nodes, node)
-		}
+		page, err := readFrom(ctx, w, api.GetReadings, query, except, &nodes)
 		if err != nil {
 			return nil, nodes, err
 		}

@@ -15,6 +15,7 @@ type Paged[T any] interface {
 func (p Accounts) Items() ([]Account, string)                 { return p.Accounts, p.Next }
 func (p Disputes) Items() ([]Dispute, string)                 { return p.Disputes, p.Next }
 func (p Keys) Items() ([]Key, string)                         { return p.Keys, p.Next }
+func (p Lanes) Items() ([]Lane, string)                       { return p.Lanes, p.Next }
 func (p MarketHistory) Items() ([]MarketChange, string)       { return p.Changes, p.Next }
 func (p Markets) Items() ([]Market, string)                   { return p.Markets, p.Next }
 func (p Meters) Items() ([]Meter, string)                     { return p.Meters, p.Next }

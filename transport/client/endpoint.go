@@ -141,7 +141,7 @@ func (e *endpoint) fetchPins(ctx context.Context) error {
 // allow this node here, the node may have joined or moved since. Then a policy chain must prove it.
 func (e *endpoint) requestPins(ctx context.Context, untrusted *http.Client, shown func() api.Pin) (api.Pins, error) {
 	var nodes api.Nodes
-	if err := fetch(ctx, untrusted, e.base+"/v1/nodes", maxNodesBody, &nodes); err != nil {
+	if err := fetch(ctx, untrusted, e.base+string(api.GetNodes), maxNodesBody, &nodes); err != nil {
 		return api.Pins{}, fmt.Errorf("requesting its pins: %w", err)
 	}
 	pins, err := e.verifiedPins(nodes, shown())
@@ -151,7 +151,7 @@ func (e *endpoint) requestPins(ctx context.Context, untrusted *http.Client, show
 		return pins, err
 	}
 	var chain api.PolicyChain
-	if failed := fetch(ctx, untrusted, e.base+"/v1/policy?format=json", maxChainBody, &chain); failed != nil {
+	if failed := fetch(ctx, untrusted, e.base+policyAsJSON, maxChainBody, &chain); failed != nil {
 		return api.Pins{}, fmt.Errorf("%w; requesting its policy chain: %w", err, failed)
 	}
 	if failed := e.committee.learn(ctx, chain); failed != nil {
@@ -179,6 +179,9 @@ func fetch(ctx context.Context, client *http.Client, url string, limit int64, in
 	}
 	return json.Unmarshal(body, into)
 }
+
+// policyAsJSON requests the policy chain.
+const policyAsJSON = string(api.GetPolicy) + "?format=json"
 
 // wrongNodeError means that a node answers at the address of another one.
 type wrongNodeError struct{ answering, owner string }

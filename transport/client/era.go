@@ -12,15 +12,15 @@ import (
 // Era returns the id of the cluster's era, which commands must name. If a node states another
 // one than the client knows, a policy chain must prove it, so no node can invent an era.
 func (c *Client) Era(ctx context.Context) (string, error) {
-	var status api.Status
-	if err := c.Get(ctx, "/v1/status", nil, &status); err != nil {
+	status, err := c.Status(ctx)
+	if err != nil {
 		return "", fmt.Errorf("reading the era: %w", err)
 	}
 	if c.committee == nil || status.Era == c.committee.eraID() {
 		return status.Era, nil
 	}
-	var chain api.PolicyChain
-	if err := c.Get(ctx, "/v1/policy", url.Values{"format": {"json"}}, &chain); err != nil {
+	chain, err := Read(ctx, c, api.GetPolicy, url.Values{"format": {"json"}})
+	if err != nil {
 		return "", fmt.Errorf("reading the policy chain of a new era: %w", err)
 	}
 	if err := c.committee.learn(ctx, chain); err != nil {

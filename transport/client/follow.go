@@ -122,7 +122,7 @@ func (s *follower) stream(ctx context.Context, node *endpoint) error {
 	defer cancel(nil)
 	silence := time.AfterFunc(eventSilence, func() { cancel(errors.New("the node is silent")) })
 	defer silence.Stop()
-	response, err := s.client.openStream(ctx, node, "/v1/events?"+s.query())
+	response, err := s.client.openStream(ctx, node, string(api.GetEvents)+"?"+s.query())
 	if err != nil {
 		return err
 	}

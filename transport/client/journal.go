@@ -40,7 +40,7 @@ type Journal struct {
 
 // Paths of the newest checkpoint: with the cosignatures of the committee, and with all that it requires.
 const (
-	finalCheckpoint     = "/v1/checkpoint"
+	finalCheckpoint     = string(api.GetFinalCheckpoint)
 	witnessedCheckpoint = "/checkpoint"
 )
 
@@ -57,7 +57,7 @@ func (c *Client) NewestJournal(ctx context.Context, timeout time.Duration) (j *J
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	notes := c.requestAll(limited, getRequest(finalCheckpoint, nil))
-	for _, t := range c.requestAll(limited, getRequest("/v1/policy", nil)) { // afterwards, so that each chain has its note's committee
+	for _, t := range c.requestAll(limited, getRequest(string(api.GetPolicy), nil)) { // afterwards, so that each chain has its note's committee
 		var shown api.PolicyChain
 		i := slices.IndexFunc(notes, func(n attempt) bool { return n.node == t.node })
 		if i < 0 || t.err != nil || json.Unmarshal(t.answer.body, &shown) != nil {
@@ -78,7 +78,7 @@ func (c *Client) NewestJournal(ctx context.Context, timeout time.Duration) (j *J
 	// No node has answered in time, or none has a proof. These requests wait, and their errors have the reason.
 	var shown api.PolicyChain
 	if j, err = c.Journal(ctx, timeout); err == nil {
-		err = c.Get(limited, "/v1/policy", nil, &shown)
+		shown, err = Read(limited, c, api.GetPolicy, nil)
 	}
 	return j, shown.Chain, err
 }

@@ -34,7 +34,7 @@ func FetchChain(ctx context.Context, address string) (api.PolicyChain, error) {
 	defer transport.CloseIdleConnections()
 	var chain api.PolicyChain
 	untrusted := &http.Client{Transport: transport, CheckRedirect: noRedirect}
-	err := fetch(ctx, untrusted, strings.TrimSuffix(address, "/")+"/v1/policy?format=json", maxChainBody, &chain)
+	err := fetch(ctx, untrusted, strings.TrimSuffix(address, "/")+policyAsJSON, maxChainBody, &chain)
 	return chain, err
 }
 
@@ -100,7 +100,7 @@ func (k *committee) servingAt(ctx context.Context, url string, history *proof.Hi
 	}
 	defer e.client.CloseIdleConnections()
 	var nodes api.Nodes
-	if e.ensurePins(ctx) != nil || fetch(ctx, e.client, e.base+"/v1/nodes", maxNodesBody, &nodes) != nil ||
+	if e.ensurePins(ctx) != nil || fetch(ctx, e.client, e.base+string(api.GetNodes), maxNodesBody, &nodes) != nil ||
 		!slices.ContainsFunc(nodes.Nodes, func(n api.Node) bool { return n.Leader }) {
 		return ""
 	}

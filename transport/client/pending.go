@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -62,7 +61,7 @@ func (p Pending) Missing() int { return max(p.Required-len(p.Signers), 0) }
 // each command from its text, so a node that alters a command only adds another one, without signatures.
 func (c *Client) Inbox(ctx context.Context) (Inbox, error) {
 	var in Inbox
-	all := c.requestAll(ctx, request{method: http.MethodGet, path: "/v1/pending"})
+	all := c.requestAll(ctx, getRequest(string(api.GetPending), nil))
 	found := merger{}
 	answered := map[string]bool{}
 	for node, t := range all {

@@ -178,7 +178,7 @@ func (c *Client) outcome(ctx context.Context, id envelope.Identity, query url.Va
 
 // outcomeFrom also returns the node that answered; see GetFrom.
 func (c *Client) outcomeFrom(ctx context.Context, id envelope.Identity, query url.Values, except ...string) (o Outcome, node string, err error) {
-	if node, err = c.GetFrom(ctx, "/v1/commands/"+id.String(), query, &o, except...); err != nil {
+	if node, err = c.GetFrom(ctx, string(api.GetOutcome.Of(id)), query, &o, except...); err != nil {
 		return Outcome{}, node, err
 	}
 	if err := checkIdentity(o, id); err != nil {
@@ -224,11 +224,10 @@ func (c *Client) AwaitCheckpoint(ctx context.Context, o Outcome) (Outcome, error
 // file. Package receipt verifies it. A receipt that the client's key may not read looks like one
 // that does not exist yet.
 func (c *Client) Receipt(ctx context.Context, leaf uint64) ([]byte, error) {
-	path := "/v1/receipts/" + strconv.FormatUint(leaf, 10) + ".tlog-proof"
 	var query url.Values // the first request does not wait, so that the reason is known if the time runs out
 	var missing error
 	for round := 0; ; round++ {
-		proof, err := c.GetBytes(ctx, path, query)
+		proof, err := Read(ctx, c, api.GetReceiptProof.Of(leaf), query)
 		switch {
 		case IsCode(err, codeNotFound):
 			missing = err
@@ -244,7 +243,7 @@ func (c *Client) Receipt(ctx context.Context, leaf uint64) ([]byte, error) {
 
 // Checkpoint reads the newest final checkpoint, a signed note. It does not wait for outside witnesses.
 func (c *Client) Checkpoint(ctx context.Context) ([]byte, error) {
-	return c.GetBytes(ctx, finalCheckpoint, nil)
+	return Read(ctx, c, api.GetFinalCheckpoint, nil)
 }
 
 // FinalSize reads the number of final leaves of the journal: 0 before the first checkpoint.
@@ -264,7 +263,7 @@ func (c *Client) FinalSize(ctx context.Context) (uint64, error) {
 // Policy reads the policy for the newest checkpoint: the keys of the committee and how many
 // of them must sign. The result is text in the C2SP format.
 func (c *Client) Policy(ctx context.Context) ([]byte, error) {
-	return c.GetBytes(ctx, "/v1/policy", url.Values{"format": {"text"}})
+	return c.GetBytes(ctx, string(api.GetPolicy), url.Values{"format": {"text"}})
 }
 
 // Verifier fetches the policy chain and returns a verifier of receipts that trusts the
@@ -273,8 +272,8 @@ func (c *Client) Verifier(ctx context.Context) (*receipt.Verifier, error) {
 	if c.config.Genesis == nil {
 		return nil, errors.New("verifying receipts takes a genesis: set Config.Genesis")
 	}
-	var chain api.PolicyChain
-	if err := c.Get(ctx, "/v1/policy", nil, &chain); err != nil {
+	chain, err := Read(ctx, c, api.GetPolicy, nil)
+	if err != nil {
 		return nil, err
 	}
 	v, err := receipt.TrustGenesis(c.config.Genesis, chain.Chain)
@@ -286,70 +285,47 @@ func (c *Client) Verifier(ctx context.Context) (*receipt.Verifier, error) {
 
 // Genesis reads the signed genesis file. It does not verify it.
 func (c *Client) Genesis(ctx context.Context) ([]byte, error) {
-	return c.GetBytes(ctx, "/v1/genesis", nil)
+	return c.GetBytes(ctx, string(api.GetGenesis), nil)
 }
 
 // Explain reads a description of an object: its state, its open conditions and the people
 // that can act on it. id is the identity of a command, KIND/NAME, MARKET/NUMBER for a reading,
 // or a bare name.
 func (c *Client) Explain(ctx context.Context, id string) (api.Explanation, error) {
-	var e api.Explanation
-	path := url.URL{Path: "/v1/explain/" + id}
-	err := c.Get(ctx, path.EscapedPath(), nil, &e)
-	return e, err
+	path := url.URL{Path: string(api.GetExplain.Of("")) + id} // slashes stay, because some proxies refuse escaped ones
+	return Read(ctx, c, api.Route[api.Explanation](path.EscapedPath()), nil)
 }
 
 // Reputation reads the reputation of a provider.
 func (c *Client) Reputation(ctx context.Context, provider string) (api.Reputation, error) {
-	var out api.Reputation
-	err := c.Get(ctx, "/v1/providers/"+url.PathEscape(provider)+"/reputation", nil, &out)
-	return out, err
+	return Read(ctx, c, api.GetReputation.Of(provider), nil)
 }
 
 // OracleRecord reads how an oracle has voted, by market.
 func (c *Client) OracleRecord(ctx context.Context, oracle string) (api.OracleRecord, error) {
-	var out api.OracleRecord
-	err := c.Get(ctx, "/v1/oracles/"+url.PathEscape(oracle)+"/record", nil, &out)
-	return out, err
+	return Read(ctx, c, api.GetOracleRecord.Of(oracle), nil)
 }
 
 // Status reads the status of the answering node.
 func (c *Client) Status(ctx context.Context) (api.Status, error) {
-	var s api.Status
-	err := c.Get(ctx, "/v1/status", nil, &s)
-	return s, err
+	return Read(ctx, c, api.GetStatus, nil)
 }
 
 // Conditions reads everything that needs somebody, as the answering node sees it.
 func (c *Client) Conditions(ctx context.Context) (api.Conditions, error) {
-	var out api.Conditions
-	err := c.Get(ctx, "/v1/conditions", nil, &out)
-	return out, err
+	return Read(ctx, c, api.GetConditions, nil)
 }
 
 // Digest reads the digest of the answering node's current state.
 func (c *Client) Digest(ctx context.Context) (api.Digest, error) {
-	var d api.Digest
-	err := c.Get(ctx, "/v1/digest", nil, &d)
-	return d, err
+	return Read(ctx, c, api.GetDigest, nil)
 }
 
 // Lanes reads the last nonce of each lane that a key has used. A lane is a sequence of
 // nonces of one key.
 func (c *Client) Lanes(ctx context.Context, key envelope.KeyID) ([]api.Lane, error) {
-	var lanes []api.Lane
-	query := url.Values{"key": {key.String()}, "limit": {"1000"}}
-	for {
-		var page api.Lanes
-		if err := c.Get(ctx, "/v1/lanes", query, &page); err != nil {
-			return nil, err
-		}
-		lanes = append(lanes, page.Lanes...)
-		if page.Next == "" {
-			return lanes, nil
-		}
-		query.Set("after", page.Next)
-	}
+	lanes, err := ReadAll(ctx, c, api.GetLanes, url.Values{"key": {key.String()}})
+	return append([]api.Lane(nil), lanes...), err // nil if there are none
 }
 
 // NextNonce reads the lowest nonce that a key can use next on a lane.
@@ -362,9 +338,9 @@ func (c *Client) NextNonce(ctx context.Context, key envelope.KeyID, lane string)
 // which that holds. The read is linearizable: it includes every command whose outcome any
 // node had reported before the call.
 func (c *Client) LastNonce(ctx context.Context, key envelope.KeyID, lane string) (nonce, entry uint64, err error) {
-	var l api.Lanes
 	query := url.Values{"key": {key.String()}, "lane": {lane}, "consistency": {"linearizable"}}
-	if err := c.Get(ctx, "/v1/lanes", query, &l); err != nil {
+	l, err := Read(ctx, c, api.GetLanes, query)
+	if err != nil {
 		return 0, 0, err
 	}
 	for _, row := range l.Lanes {

@@ -83,7 +83,7 @@ func (c *Client) OpenReadings(ctx context.Context, market string, after uint64, 
 // readingsFrom reads a page of readings. A page is so long that encoding/json would need most of an
 // agent's processor time.
 func (c *Client) readingsFrom(ctx context.Context, query url.Values, page *api.Readings, except []string) (*attempt, error) {
-	return c.getFrom(ctx, "/v1/readings", query, func(body []byte) error {
+	return c.getFrom(ctx, string(api.GetReadings), query, func(body []byte) error {
 		*page = api.Readings{} // a faulty answer of another node may have left something
 		return json.Unmarshal(body, page)
 	}, except)

@@ -207,9 +207,9 @@ type settledPart struct {
 }
 
 func (c *Client) settledPart(ctx context.Context, key string) (settledPart, error) {
-	var set api.OneSettlement
-	path := "/v1/settlements/" + key
-	if err := c.Get(ctx, path, nil, &set); err != nil {
+	market, number, _ := strings.Cut(key, "/")
+	set, err := Read(ctx, c, api.GetSettlement.Of(market, number), nil)
+	if err != nil {
 		return settledPart{}, err
 	}
 	part := settledPart{meter: set.Meter}
@@ -227,12 +227,12 @@ func (c *Client) settledPart(ctx context.Context, key string) (settledPart, erro
 		part.receipts = append(part.receipts, string(file))
 	}
 	for after := ""; ; {
-		var page api.Readings
 		query := url.Values{}
 		if after != "" {
 			query.Set("after", after)
 		}
-		if err := c.Get(ctx, path+"/readings", query, &page); err != nil {
+		page, err := Read(ctx, c, api.GetSettledReadings.Of(market, number), query)
+		if err != nil {
 			return part, err
 		}
 		part.readings, part.commands = append(part.readings, page.Readings...), append(part.commands, page.Commands...)

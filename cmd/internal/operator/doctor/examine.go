@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -164,12 +165,12 @@ func (e *examination) own(ctx context.Context) {
 		e.bad(Fail, "api port", movedAdvice(e.self.Name)+"; clients can use --api",
 			"the node is running, but does not answer at %s, where the genesis places it", e.self.APIAddress)
 	} else {
-		e.free("api port", firstOf(e.config.APIListen, nodedir.ListenAddress(e.self.APIAddress)))
+		e.free("api port", cmp.Or(e.config.APIListen, nodedir.ListenAddress(e.self.APIAddress)))
 	}
 	if e.Running {
 		return // heard checks it
 	}
-	e.free("peer port", firstOf(e.config.PeerListen, nodedir.ListenAddress(e.self.PeerAddress)))
+	e.free("peer port", cmp.Or(e.config.PeerListen, nodedir.ListenAddress(e.self.PeerAddress)))
 	if e.config.OpsListen != "" {
 		e.free("ops port", e.config.OpsListen)
 	}
@@ -182,7 +183,7 @@ func (e *examination) heard(ctx context.Context) {
 	if !e.Running {
 		return
 	}
-	address := firstOf(e.config.MovedPeers[e.self.Name], e.self.PeerAddress)
+	address := cmp.Or(e.config.MovedPeers[e.self.Name], e.self.PeerAddress)
 	err := peer.Probe(ctx, e.cluster, e.self.Name, e.dir.Node.Ed25519(), peer.Member{Name: e.self.Name, Address: address, Key: e.self.NodeKey})
 	reached := slices.ContainsFunc(e.Findings, func(f Finding) bool { return f.State == OK && strings.HasPrefix(f.Check, seenBy) })
 	switch {
@@ -241,13 +242,6 @@ func (e *examination) others(ctx context.Context) {
 	for _, part := range reports {
 		e.Findings = append(e.Findings, part.Findings...)
 	}
-}
-
-func firstOf(given, otherwise string) string {
-	if given != "" {
-		return given
-	}
-	return otherwise
 }
 
 // why returns the cause for which an address cannot be reached, without the address itself.

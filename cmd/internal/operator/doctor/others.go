@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -49,7 +50,7 @@ func visit(ctx context.Context, url string) (visitor, error) {
 	var v visitor
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true}} // the pins are checked instead of a chain
 	defer transport.CloseIdleConnections()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url+"/v1/nodes", nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url+string(api.GetNodes), nil)
 	if err != nil {
 		return v, err
 	}
@@ -133,7 +134,7 @@ func keyText(key [32]byte) string { return hex.EncodeToString(key[:]) }
 // other checks the connection to another member, and from there to this node.
 func (e *examination) other(ctx context.Context, m api.Node) {
 	key, _ := e.keyOf(m.Node)
-	member := peer.Member{Name: m.Node, Address: firstOf(e.config.MovedPeers[m.Node], m.PeerAddress), Key: key}
+	member := peer.Member{Name: m.Node, Address: cmp.Or(e.config.MovedPeers[m.Node], m.PeerAddress), Key: key}
 	if err := peer.Probe(ctx, e.cluster, e.self.Name, e.dir.Node.Ed25519(), member); err != nil {
 		e.bad(Fail, "peer port of "+m.Node, "ask its operator whether the node is running; if it is, check DNS, routes and firewalls between the two nodes", "%s cannot be reached: %s", member.Address, why(err, member.Address))
 	} else {

@@ -116,21 +116,21 @@ func (n *Node) read(ctx context.Context, verifier *receipt.Verifier) {
 	defer cancel()
 	n.Cosigned = n.cosigned(ctx, verifier)
 	n.Proof = n.prove(ctx, verifier)
-	n.Report.Err = n.API.Get(ctx, "/v1/node-report", nil, &n.Report.Value)
-	n.Treasury = get[api.TreasurySummary](ctx, n, "/v1/treasury/summary")
+	n.Report.Value, n.Report.Err = client.Read(ctx, n.API, api.GetNodeReport, nil)
+	n.Treasury = get(ctx, n, api.GetTreasurySummary)
 	weekAgo := strconv.FormatInt(n.Status.Now-longestTimelock.Milliseconds(), 10)
-	n.Timelocked = pages(ctx, n, "/v1/treasury/disbursements", "before", func(p api.Disbursements) ([]api.Disbursement, string) {
+	n.Timelocked = pages(ctx, n, api.GetDisbursements, "before", func(p api.Disbursements) ([]api.Disbursement, string) {
 		return p.Disbursements, p.Next
 	}, "status", "timelocked", "until", weekAgo, "limit", "200")
 	n.Markets = n.markets(ctx)
-	n.Governor = get[api.Governor](ctx, n, "/v1/governor")
-	n.Services = pages(ctx, n, "/v1/provider-service", "after", func(p api.ProviderServices) ([]api.ProviderService, string) { return p.Providers, p.Next })
+	n.Governor = get(ctx, n, api.GetGovernor)
+	n.Services = pages(ctx, n, api.GetProviderService, "after", api.ProviderServices.Items)
 }
 
 // prove verifies the proof of the newest final receipt that the node shows. So the node has made at least one,
 // unless there is no receipt yet.
 func (n *Node) prove(ctx context.Context, verifier *receipt.Verifier) Answer[*uint64] {
-	newest := get[api.Receipts](ctx, n, "/v1/receipts", "limit", "20")
+	newest := get(ctx, n, api.GetReceiptList, "limit", "20")
 	i := slices.IndexFunc(newest.Value.Receipts, func(r api.ListedReceipt) bool { return r.Final })
 	if newest.Err != nil || i < 0 {
 		return Answer[*uint64]{Err: newest.Err}
@@ -149,7 +149,7 @@ func (n *Node) prove(ctx context.Context, verifier *receipt.Verifier) Answer[*ui
 
 // cosigned verifies the newest checkpoint that the node shows.
 func (n *Node) cosigned(ctx context.Context, verifier *receipt.Verifier) Answer[uint64] {
-	note, err := n.API.GetBytes(ctx, "/v1/checkpoint", nil)
+	note, err := n.API.Checkpoint(ctx)
 	if err != nil {
 		return Answer[uint64]{Err: err}
 	}
@@ -159,13 +159,13 @@ func (n *Node) cosigned(ctx context.Context, verifier *receipt.Verifier) Answer[
 
 // markets reads the figures of each market.
 func (n *Node) markets(ctx context.Context) Answer[[]Market] {
-	all := pages(ctx, n, "/v1/markets", "after", func(p api.Markets) ([]api.Market, string) { return p.Markets, p.Next })
+	all := pages(ctx, n, api.GetMarkets, "after", api.Markets.Items)
 	out := Answer[[]Market]{Err: all.Err}
 	for _, m := range all.Value {
 		row := Market{Name: m.Market, Epochs: m.DisputeEpochs}
-		meters := get[api.Meters](ctx, n, "/v1/meters", "market", m.Market, "limit", "1")
-		days := get[api.MarketDays](ctx, n, "/v1/markets/"+url.PathEscape(m.Market)+"/days", "days", "2")
-		disputes := pages(ctx, n, "/v1/disputes", "after", func(p api.Disputes) ([]api.Dispute, string) { return p.Disputes, p.Next }, "market", m.Market)
+		meters := get(ctx, n, api.GetMeters, "market", m.Market, "limit", "1")
+		days := get(ctx, n, api.GetMarketDays.Of(m.Market), "days", "2")
+		disputes := pages(ctx, n, api.GetDisputes, "after", api.Disputes.Items, "market", m.Market)
 		for _, err := range []error{meters.Err, days.Err, disputes.Err} {
 			if err != nil {
 				return Answer[[]Market]{Err: err}
@@ -189,20 +189,20 @@ func add(a, b uint64) uint64 {
 }
 
 // get reads a document. Parameters follow as pairs. The node answers alone, so this works while the committee accepts nothing.
-func get[T any](ctx context.Context, n *Node, path string, parameters ...string) (out Answer[T]) {
+func get[T any](ctx context.Context, n *Node, route api.Route[T], parameters ...string) (out Answer[T]) {
 	query := url.Values{"consistency": {"stale"}}
 	for i := 0; i+1 < len(parameters); i += 2 {
 		query.Set(parameters[i], parameters[i+1])
 	}
-	out.Err = n.API.Get(ctx, path, query, &out.Value)
+	out.Value, out.Err = client.Read(ctx, n.API, route, query)
 	return out
 }
 
 // pages reads a list. The parameter next continues it.
-func pages[P, T any](ctx context.Context, n *Node, path, next string, items func(P) ([]T, string), parameters ...string) (out Answer[[]T]) {
+func pages[P, T any](ctx context.Context, n *Node, route api.Route[P], next string, items func(P) ([]T, string), parameters ...string) (out Answer[[]T]) {
 	from := parameters
 	for range maxPages {
-		page := get[P](ctx, n, path, from...)
+		page := get(ctx, n, route, from...)
 		if page.Err != nil {
 			return Answer[[]T]{Err: page.Err}
 		}
@@ -212,5 +212,5 @@ func pages[P, T any](ctx context.Context, n *Node, path, next string, items func
 		}
 		from = append(parameters[:len(parameters):len(parameters)], next, more)
 	}
-	return Answer[[]T]{Err: fmt.Errorf("its list %s does not end", path)}
+	return Answer[[]T]{Err: fmt.Errorf("its list %s does not end", route)}
 }
