@@ -11,6 +11,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/bench"
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/demo"
+	"github.com/tallyvault/tallyvault/internal/format"
 )
 
 // benchCommand measures a cluster.
@@ -82,7 +83,7 @@ func runBench(c *cli.Context) error {
 		Dir: c.String("dir"), Nodes: c.Int("nodes"), Batch: c.Int("batch"), PerSignature: c.Int("per-signature"), Clients: c.Int("clients"),
 		Meters: c.Int("meters"), For: c.Duration("for"), Profiles: c.String("profiles"), SettleEvery: c.Duration("settle-every"),
 		Pending: c.Int("pending"), Leaves: c.Int("leaves"), Hold: c.Bool("hold"), Failovers: c.Int("failovers"),
-		Version: version(), Progress: benchProgress(c),
+		Version: format.Release(), Progress: benchProgress(c),
 	}
 	if targets := c.StringSlice("target"); len(targets) > 0 {
 		if err := targetOf(c, targets, &config); err != nil {

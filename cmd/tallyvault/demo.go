@@ -11,6 +11,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/demo"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/internal/format"
 )
 
 // demoCommand runs a cluster of three nodes in this process.
@@ -70,7 +71,7 @@ func runDemo(c *cli.Context) error {
 	}
 	config := demo.Config{
 		Dir: c.String("dir"), For: c.Duration("for"), Households: c.Int("households"), PV: c.Int("pv"), Seed: c.Uint64("seed"),
-		Version: version(), Verify: demo.VerifyInChild,
+		Version: format.Release(), Verify: demo.VerifyInChild,
 		Progress: &demo.Screen{Out: c.App.ErrWriter, Terminal: term.IsTerminal(int(os.Stderr.Fd()))},
 	}
 	if c.Bool("stay") {

@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/format"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -61,7 +62,7 @@ func nodeDoctor(c *cli.Context) error {
 		return err
 	}
 	config := doctor.Config{
-		Dir: c.String("dir"), Ask: passphrases(c).Ask, Version: version(),
+		Dir: c.String("dir"), Ask: passphrases(c).Ask, Version: format.Release(),
 		PeerListen: c.String("peer-listen"), APIListen: c.String("api-listen"), OpsListen: opsListen(c), MovedPeers: moved,
 	}
 	for _, name := range readByNode {

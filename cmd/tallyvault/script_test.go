@@ -21,6 +21,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
+	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 // scriptCommands are the commands of the scripts besides those of testscript.
@@ -315,7 +316,9 @@ func leader(ts *testscript.TestScript, neg bool, args []string) {
 	deadline := time.Now().Add(bound)
 	for {
 		out, err := quietly(ts, []string{"tallyvault", "status", "--json"})
-		var s clusterStatus
+		var s struct {
+			Nodes []struct{ Status *api.Status }
+		}
 		if err == nil {
 			ts.Check(json.Unmarshal([]byte(out), &s))
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/format"
 	"github.com/tallyvault/tallyvault/transport"
 )
 
@@ -271,7 +272,7 @@ func (s *nodeProcess) open(c *cli.Context) error {
 	node, err := cluster.New(cluster.Config{
 		Dir: s.dir.Path, Genesis: s.genesis, Join: join,
 		NodeKey: s.dir.Node.Ed25519(), CosignerKey: s.dir.Cosigner.Ed25519(), SealingKey: s.dir.Sealing.Seed,
-		PeerListener: s.peer, MovedPeers: s.moved, ChainAt: chainAt, Clock: nodeClock(), Version: version(), Logger: s.log, Registry: s.registry,
+		PeerListener: s.peer, MovedPeers: s.moved, ChainAt: chainAt, Clock: nodeClock(), Version: format.Release(), Logger: s.log, Registry: s.registry,
 		RaftTimeout: c.Duration("raft-timeout"), SnapshotThreshold: c.Uint64("snapshot-threshold"),
 		SnapshotInterval: c.Duration("snapshot-interval"), TrailingLogs: c.Uint64("trailing-logs"),
 		DiskTimeout: c.Duration("disk-timeout"), Limits: s.rates, NameProviders: c.Bool("provider-metrics"),
@@ -288,7 +289,7 @@ func (s *nodeProcess) open(c *cli.Context) error {
 		Node: node, Genesis: s.genesis, NodeKey: s.dir.Node.Ed25519(), Dir: s.dir.Path,
 		TLSCert: c.String("tls-cert"), TLSKey: c.String("tls-key"),
 		Limits: limits(c), RateLimits: s.rates, Witness: witnessServer,
-		Version: version(), Logger: s.log, Registry: s.registry,
+		Version: format.Release(), Logger: s.log, Registry: s.registry,
 	})
 	if err != nil {
 		return errors.Join(fmt.Errorf("opening the API: %w", err), node.Close())

@@ -20,7 +20,8 @@ import (
 // indentation of a draft adds to that.
 const maxCommandFile = 512 << 10
 
-func signCommand() *cli.Command {
+// signCommand returns "tallyvault sign". compare shows what a command would change in the cluster.
+func signCommand(compare func(*cli.Context, envelope.Envelope)) *cli.Command {
 	return &cli.Command{
 		Name:      "sign",
 		Usage:     "review a command and sign it",
@@ -40,7 +41,7 @@ standard output or --out. With --submit it is sent, so the last signer needs one
 			keysFlag("the signer"), genesisFlag(", to show names, verify earlier signatures and reject commands for another cluster"),
 			yesFlag(), outFlag("the signed command"), postFlag(), submitFlag(), jsonFlag(), waitFinalFlag(), usedReferencesFlag(),
 		}, slices.DeleteFunc(clusterFlags(), func(f cli.Flag) bool { return f.Names()[0] == "genesis" })...),
-		Action: sign,
+		Action: func(c *cli.Context) error { return sign(c, compare) },
 	}
 }
 
@@ -48,7 +49,7 @@ func keysFlag(whose string) cli.Flag {
 	return &cli.StringSliceFlag{Name: "key", Usage: "private key `FILE` of " + whose + ", repeatable"}
 }
 
-func sign(c *cli.Context) error {
+func sign(c *cli.Context, compare func(*cli.Context, envelope.Envelope)) error {
 	if err := requireArguments(c, 1, 1); err != nil {
 		return err
 	}
@@ -66,7 +67,7 @@ func sign(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	compareMarket(c, e)
+	compare(c, e)
 	if e, err = reviewAndSign(c, e, g); err != nil {
 		return err
 	}

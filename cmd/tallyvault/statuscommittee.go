@@ -183,7 +183,6 @@ func allSee(nodes []*nodeStatus, name string) bool {
 // The screen derives these conditions from the answers of all nodes, which show more than the view of
 // one.
 const (
-	noMajority  = "no_majority"
 	notFinal    = "not_final"
 	noSpareNode = "one_more_failure_stops_us"
 )

@@ -18,6 +18,9 @@ func staleFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "stale", Usage: "if the committee accepts nothing, show the last state that one node knows"}
 }
 
+// noMajority is the condition of a committee that accepts no commands.
+const noMajority = "no_majority"
+
 // outageAfter is how long the committee must have accepted nothing until a command no longer waits for
 // it. Elections and restarts are over sooner.
 const outageAfter = 10 * time.Second

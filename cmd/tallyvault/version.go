@@ -22,12 +22,9 @@ func versionCommand() *cli.Command {
 				return err
 			}
 			if c.Bool("json") {
-				return printJSON(c, map[string]string{"version": version(), "go": runtime.Version(), "system": runtime.GOOS + "/" + runtime.GOARCH})
+				return printJSON(c, map[string]string{"version": format.Release(), "go": runtime.Version(), "system": runtime.GOOS + "/" + runtime.GOARCH})
 			}
-			return printf(c, "tallyvault %s (%s, %s/%s)\n", version(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
+			return printf(c, "tallyvault %s (%s, %s/%s)\n", format.Release(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 		},
 	}
 }
-
-// version returns the name of this release.
-func version() string { return format.Release() }

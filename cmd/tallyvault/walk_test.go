@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -17,7 +16,7 @@ import (
 
 // A walk whose releases do not cover the withdrawal is not reported as verified.
 func TestWalkReport(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join(repository, "deploy/examples/vectors/genesis.json"))
+	text, err := os.ReadFile("../../deploy/examples/vectors/genesis.json")
 	if err != nil {
 		t.Fatal(err)
 	}
