@@ -13,6 +13,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	clicmd "github.com/tallyvault/tallyvault/cmd/internal/cli"
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/pages"
 )
 
@@ -93,7 +94,7 @@ func checkProgram(line string) string {
 	line, _, _ = strings.Cut(line, " > ")
 	line, _, _ = strings.Cut(line, " | ")
 	words := splitWords(line)
-	app := newApp(words, strings.NewReader(""), io.Discard, io.Discard)
+	app := clicmd.NewApp(words, strings.NewReader(""), io.Discard, io.Discard)
 	reached := false
 	idle(app.Commands, &reached)
 	if err := app.Run(words); err != nil {
@@ -261,6 +262,6 @@ func helpExamples() []pages.Example {
 			walk(c.Subcommands)
 		}
 	}
-	walk(newApp([]string{"tallyvault", "energy"}, strings.NewReader(""), io.Discard, io.Discard).Commands)
+	walk(clicmd.NewApp([]string{"tallyvault", "energy"}, strings.NewReader(""), io.Discard, io.Discard).Commands)
 	return all
 }

@@ -9,12 +9,14 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli"
 )
 
 // TestMain lets the scripts run this test binary as the program tallyvault.
 func TestMain(m *testing.M) {
 	testscript.Main(isolated{m}, map[string]func(){
-		"tallyvault": func() { os.Exit(run(os.Args, os.Stdin, os.Stdout, os.Stderr)) },
+		"tallyvault": func() { os.Exit(cli.Run(os.Args, os.Stdin, os.Stdout, os.Stderr)) },
 		"crasher":    func() { crashWithSignal(); panic("as intended") },
 	})
 }

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/cli"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/internal/format"
 )
 
@@ -62,7 +64,7 @@ func treeState(t *testing.T, dir string) string {
 // runLine runs a command line, and returns its status and all its output in one line.
 func runLine(line string) (int, string) {
 	var out bytes.Buffer
-	status := run(strings.Fields("tallyvault "+line), strings.NewReader(""), &out, &out)
+	status := cli.Run(strings.Fields("tallyvault "+line), strings.NewReader(""), &out, &out)
 	return status, strings.Join(strings.Fields(out.String()), " ")
 }
 
@@ -72,7 +74,7 @@ func wantUntouched(t *testing.T, dir, line string, words ...string) {
 	before := treeState(t, dir)
 	status, out := runLine(line)
 	for _, want := range append(words, "not damaged") {
-		if status == exitDone || !strings.Contains(out, want) {
+		if status == shell.ExitDone || !strings.Contains(out, want) {
 			t.Errorf("%s: status %d, want a failure with %q: %s", line, status, want, out)
 		}
 	}
@@ -216,7 +218,7 @@ func TestStampsOfFirstVersion(t *testing.T) {
 		"use --genesis new/genesis.json":                                                                        "config/tallyvault/context.json",
 		"key show new/keys/ann.json":                                                                            "new/keys/ann.json",
 	} {
-		if status, out := runLine(line); status != exitDone {
+		if status, out := runLine(line); status != shell.ExitDone {
 			t.Errorf("%s: status %d: %s", line, status, out)
 		}
 		if !format.IsNewer(format.JSON(0)(stamped)) {
@@ -263,7 +265,7 @@ func TestDataOfE62c18a4IsNamed(t *testing.T) {
 		}
 		wantUntouched(t, "old", line, words...)
 	}
-	if status, _ := runLine("serve --dir old/a"); status != exitUsage {
+	if status, _ := runLine("serve --dir old/a"); status != shell.ExitUsage {
 		t.Errorf("status %d: systemd would start the node again", status)
 	}
 }
@@ -280,14 +282,14 @@ func TestFilesOfE62c18a4Open(t *testing.T) {
 		line, want string
 		status     int
 	}{
-		{"key show old/ann.key", "11fbf341c794a0bbfc69be7600023622", exitDone},
-		{"key show old/ann.json", "ann (admin)", exitDone},
-		{"key show --passphrase-file old/pass encrypted.age", "3dff60b05c1639c1f5091e063295435c", exitDone},
-		{"oracle explain --config settings.yaml", "accept reading 5 of market energy", exitDone},
-		{"oracle policy check oracle_policy.json", "valid policy with 2 rules", exitDone},
-		{"oracle policy check oracle_policy_faults.json", "valid policy with 4 rules", exitDone},
-		{sign + "old/half.cmd", "the command is for cluster bfc3ca4bc4a19b274edda442d9f7b4a6", exitRefused},
-		{sign + "set_market.json", "release e62c18a4 lack this member", exitRefused},
+		{"key show old/ann.key", "11fbf341c794a0bbfc69be7600023622", shell.ExitDone},
+		{"key show old/ann.json", "ann (admin)", shell.ExitDone},
+		{"key show --passphrase-file old/pass encrypted.age", "3dff60b05c1639c1f5091e063295435c", shell.ExitDone},
+		{"oracle explain --config settings.yaml", "accept reading 5 of market energy", shell.ExitDone},
+		{"oracle policy check oracle_policy.json", "valid policy with 2 rules", shell.ExitDone},
+		{"oracle policy check oracle_policy_faults.json", "valid policy with 4 rules", shell.ExitDone},
+		{sign + "old/half.cmd", "the command is for cluster bfc3ca4bc4a19b274edda442d9f7b4a6", shell.ExitRefused},
+		{sign + "set_market.json", "release e62c18a4 lack this member", shell.ExitRefused},
 	} {
 		if status, out := runLine(c.line); status != c.status || !strings.Contains(out, c.want) {
 			t.Errorf("%s: status %d, want %d and %q: %s", c.line, status, c.status, c.want, out)

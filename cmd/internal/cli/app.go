@@ -1,0 +1,113 @@
+package cli
+
+import (
+	"io"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/committee"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/demo"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/keys"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/market"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/migrate"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/node"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/oracle"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/status"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/treasury"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/verify"
+)
+
+// NewApp builds the command line. It needs the arguments only to see whether they begin
+// with the id of a market.
+func NewApp(args []string, stdin io.Reader, stdout, stderr io.Writer) *cli.App {
+	app := &cli.App{
+		Name:      "tallyvault",
+		Usage:     "an oracle and a treasury run by a committee, with receipts that anyone can verify",
+		UsageText: "tallyvault [--config FILE] NOUN VERB [flags]",
+		Description: `A committee of 3, 5 or 7 nodes accepts signed meter readings. Oracles vote on them,
+and the cluster pays providers for the readings that reach a quorum. Every outcome
+has a receipt that you can verify offline.
+
+See everything at work:   tallyvault demo
+Run your own cluster:     tallyvault node init --help
+                          tallyvault genesis create --help
+                          tallyvault serve --help
+Save cluster and key:     tallyvault use --genesis FILE --key FILE
+Submit a meter reading:   tallyvault energy submit-reading --help
+                          (also storage, compute, ad, and the id of any other market)
+Import a file of them:    tallyvault energy import --help
+Verify a receipt:         tallyvault receipt verify --help
+
+You can set every flag with an environment variable as well: --ops-addr is
+TALLYVAULT_OPS_ADDR. Or write "name: value" lines to a file and name it with --config.
+A flag takes precedence over the variable, the variable over the file, and the file
+over the values saved with "tallyvault use".
+
+Exit status: 0 success, 1 refused or failed, 2 wrong usage, 3 outcome unknown.`,
+		Flags:  []cli.Flag{shell.ConfigFlag(), cli.HelpFlag}, // the library omits --help if there is a command help
+		Reader: stdin, Writer: stdout, ErrWriter: stderr,
+		HideVersion: true, HideHelpCommand: true,
+		ExitErrHandler: func(*cli.Context, error) {}, // report does it
+		Commands: []*cli.Command{
+			useCommand(), keys.Command(), node.Command(), node.GenesisCommand(), node.ServeCommand(),
+			keys.PrincipalCommand("provider"), keys.PrincipalCommand("payer"), oracle.Command(),
+			keys.PrincipalCommand("admin"), keys.PrincipalCommand("auditor"), keys.RenameCommand(),
+			market.MeterCommand(), market.ReadingCommand(), market.Command(), market.GovernorCommand(), market.SettleCommand(), market.AssetCommand(), treasury.DepositCommand(), treasury.Command(), treasury.GovCommand(),
+			signing.CommandCommand(), signing.SignCommand(market.Compare), signing.SubmitCommand(),
+			status.Command(), status.ReadinessCommand(), status.OpenCommand(), status.WatchCommand(), status.ExplainCommand(), treasury.StatementCommand(), treasury.AccountsCommand(), market.SettlementsCommand(), market.DisputeCommand(), keys.TokenCommand(),
+			verify.ReceiptCommand(), verify.EvidenceCommand(), verify.PolicyCommand(), committee.WitnessCommand(), verify.MirrorCommand(), verify.AuditCommand(), node.BackupCommand(), node.RecoverCommand(), committee.RulesCommand(), migrate.Command(),
+			demo.Command(), demo.BenchCommand(), versionCommand(), helpCommand(), completionCommand(), completeCommand(), manCommand(),
+		},
+	}
+	after := slices.IndexFunc(app.Commands, func(c *cli.Command) bool { return c.Name == "meter" })
+	app.Commands = slices.Insert(app.Commands, after, market.PresetNouns()...)
+	addDeprecated(app)
+	hideZeroDefaults()
+	app.Action = showGroupHelp
+	app.OnUsageError = wrongUsage
+	if id, ok := marketNoun(app, args); ok {
+		app.Commands = append(app.Commands, market.TradeCommand(id))
+	}
+	for _, command := range app.Commands {
+		addSharedFlags(command, app.Name+" "+command.Name)
+	}
+	return app
+}
+
+// hideZeroDefaults removes defaults such as "false" and "0s" from the help. The cli
+// library keeps its printer in a package variable.
+var hideZeroDefaults = sync.OnceFunc(func() {
+	stock := cli.FlagStringer
+	noise := strings.NewReplacer(" (default: false)", "", " (default: 0s)", "", " (default: 0)", "")
+	cli.FlagStringer = func(f cli.Flag) string { return noise.Replace(stock(f)) }
+})
+
+// addSharedFlags gives a command and its subcommands the behaviour that all of them
+// share: the --config flag, environment variables, and errors that refer to their help.
+func addSharedFlags(c *cli.Command, name string) {
+	c.HideHelpCommand = true
+	c.OnUsageError = wrongUsage
+	for _, sub := range c.Subcommands {
+		// The library sets the full name of top-level commands only.
+		sub.HelpName = name + " " + sub.Name
+		addSharedFlags(sub, sub.HelpName)
+	}
+	if len(c.Subcommands) > 0 {
+		c.Action = showGroupHelp
+		return
+	}
+	c.Flags = append(c.Flags, shell.ConfigFlag())
+	if c.Name == useName {
+		c.Before = func(ctx *cli.Context) error { shell.Begin(ctx); return nil }
+	} else {
+		shell.AddVariables(c.Flags)
+		c.Before = func(ctx *cli.Context) error { shell.Begin(ctx); return shell.Configure(ctx) }
+	}
+	action := c.Action
+	c.Action = func(ctx *cli.Context) error { return shell.ExplainError(ctx, action(ctx)) }
+}

@@ -1,0 +1,136 @@
+package cli
+
+import (
+	"io"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+)
+
+// leaves calls f for every command without subcommands.
+func leaves(commands []*cli.Command, name string, f func(name string, c *cli.Command)) {
+	for _, c := range commands {
+		full := name + " " + c.Name
+		if len(c.Subcommands) > 0 {
+			leaves(c.Subcommands, full, f)
+			continue
+		}
+		f(full, c)
+	}
+}
+
+func testApp(args ...string) *cli.App {
+	return NewApp(append([]string{"tallyvault"}, args...), strings.NewReader(""), io.Discard, io.Discard)
+}
+
+// The help of every command has a purpose, an example that calls the command, and for every
+// flag a description and its environment variable.
+func TestEveryCommandTeaches(t *testing.T) {
+	app := testApp("energy", "submit-reading")
+	leaves(app.Commands, "tallyvault", func(name string, c *cli.Command) {
+		// Of two names for a command, the examples use the shorter one.
+		if c.Usage == "" || !strings.Contains(c.Description, strings.Replace(name, "gov treasury", "treasury", 1)) {
+			t.Errorf("%s: its help has no example of itself", name)
+		}
+		for _, f := range c.Flags {
+			flag, ok := f.(cli.DocGenerationFlag)
+			if !ok || flag.GetUsage() == "" {
+				t.Errorf("%s --%s: no usage", name, f.Names()[0])
+				continue
+			}
+			if vars := flag.GetEnvVars(); len(vars) == 0 && c.Name != useName && !slices.Contains(shell.CommandLineOnly, f.Names()[0]) {
+				t.Errorf("%s --%s: no variable", name, f.Names()[0])
+			}
+		}
+	})
+}
+
+// A configuration file or a variable can set a flag of several commands, so the flag must
+// have the same type in all of them.
+func TestOneNameIsOneKindOfSetting(t *testing.T) {
+	kinds, vars := map[string]reflect.Type{}, map[string]string{}
+	// The exceptions: --key is a list in commands that several people sign, --meter is a list
+	// for files with many meters, --house is a list of members in a genesis, and --interval and
+	// --decimals are also columns of a CSV file. --from and --to are readings of a vote or days of the
+	// books, and --readings is a number in a benchmark. --node and --journal are lists where a committee
+	// is founded or recovered.
+	apart := []string{"key", "meter", "house", "interval", "decimals", "from", "to", "readings", "node", "journal"}
+	leaves(testApp("energy", "submit-reading").Commands, "tallyvault", func(name string, c *cli.Command) {
+		for _, f := range c.Flags {
+			flag := f.Names()[0]
+			kind := reflect.TypeOf(f)
+			if known, ok := kinds[flag]; ok && known != kind && !slices.Contains(apart, flag) {
+				t.Errorf("%s --%s is a %v, elsewhere a %v", name, flag, kind, known)
+			}
+			kinds[flag] = kind
+			for _, v := range f.(cli.DocGenerationFlag).GetEnvVars() {
+				if other, ok := vars[v]; ok && other != flag {
+					t.Errorf("%s sets both --%s and --%s", v, flag, other)
+				}
+				vars[v] = flag
+			}
+		}
+	})
+}
+
+// People type all amounts in the same way. Only files have minor units.
+func TestNoFlagTakesMinorUnits(t *testing.T) {
+	leaves(testApp("energy", "submit-reading").Commands, "tallyvault", func(name string, c *cli.Command) {
+		for _, f := range c.Flags {
+			if usage := f.(cli.DocGenerationFlag).GetUsage(); strings.Contains(usage, "minor unit") {
+				t.Errorf("%s --%s: %s", name, f.Names()[0], usage)
+			}
+		}
+	})
+}
+
+func TestFlagsMayStandAnywhere(t *testing.T) {
+	tests := []struct{ in, want string }{
+		{"genesis verify FILE --json", "genesis verify --json -- FILE"},
+		{"genesis sign FILE --dir D --yes", "genesis sign --dir D --yes -- FILE"},
+		{"sign - --key K --key=L", "sign --key K --key=L -- -"},
+		{"--config C submit A --json B --api U", "--config C submit --json --api U -- A B"},
+		{"submit -- --json A", "submit -- --json A"},
+		{"submit A -- --json", "submit -- A --json"},
+		{"genesis frobnicate --json", "genesis frobnicate --json"},
+		{"key show FILE --frob", "key show --frob -- FILE"},
+		{"key show FILE --passphrase-file", "key show --passphrase-file -- FILE"},
+		{"genesis create --principal P --node N", "genesis create --principal P --node N"},
+		{"", ""},
+	}
+	for _, test := range tests {
+		in := append([]string{"tallyvault"}, strings.Fields(test.in)...)
+		got := strings.Join(flagsFirst(testApp(), in)[1:], " ")
+		if got != test.want {
+			t.Errorf("%q became %q, want %q", test.in, got, test.want)
+		}
+	}
+	if got := flagsFirst(testApp(), nil); len(got) != 0 {
+		t.Errorf("no arguments became %q", got)
+	}
+}
+
+func TestMarketsAreNouns(t *testing.T) {
+	for line, want := range map[string]string{
+		"water submit-reading":           "water",
+		"--config C heat submit-reading": "heat",
+		"water --help":                   "water",
+		"energy submit-reading":          "", // a command like any other
+		"water":                          "",
+		"water frobnicate":               "",
+		"Water submit-reading":           "",
+		"status submit-reading":          "",
+		"":                               "",
+	} {
+		args := append([]string{"tallyvault"}, strings.Fields(line)...)
+		id, ok := marketNoun(testApp(), args)
+		if got := map[bool]string{true: id}[ok]; got != want {
+			t.Errorf("%q: market %q, want %q", line, got, want)
+		}
+	}
+}

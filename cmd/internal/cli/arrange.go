@@ -1,0 +1,103 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/market"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/oracle"
+)
+
+// flagsFirst moves flags before the arguments. The library stops parsing flags at the
+// first argument, but people also write "genesis verify FILE --json". Words after "--"
+// remain arguments, even with a leading dash.
+func flagsFirst(app *cli.App, args []string) []string {
+	if len(args) == 0 {
+		return args
+	}
+	out, rest := args[:1:1], args[1:]
+	flags, commands := app.Flags, app.Commands
+	for len(rest) > 0 && len(commands) > 0 {
+		if isFlag(rest[0]) {
+			n := wordsOfFlag(flags, rest)
+			out, rest = append(out, rest[:n]...), rest[n:]
+			continue
+		}
+		command := commandNamed(commands, rest[0])
+		if command == nil {
+			return append(out, rest...)
+		}
+		out, rest = append(out, rest[0]), rest[1:]
+		flags, commands = command.Flags, command.Subcommands
+	}
+	var arguments []string
+	for len(rest) > 0 {
+		if rest[0] == "--" {
+			arguments = append(arguments, rest[1:]...)
+			break
+		}
+		if !isFlag(rest[0]) {
+			arguments, rest = append(arguments, rest[0]), rest[1:]
+			continue
+		}
+		n := wordsOfFlag(flags, rest)
+		out, rest = append(out, rest[:n]...), rest[n:]
+	}
+	if len(arguments) == 0 {
+		return out
+	}
+	return append(append(out, "--"), arguments...)
+}
+
+func isFlag(s string) bool { return len(s) > 1 && s[0] == '-' }
+
+// wordsOfFlag returns how many words a flag and its value take: two for "--name value".
+func wordsOfFlag(flags []cli.Flag, line []string) int {
+	name := strings.TrimLeft(line[0], "-")
+	if line[0] == "--" || strings.Contains(name, "=") || len(line) == 1 {
+		return 1
+	}
+	for _, f := range flags {
+		if _, isBool := f.(*cli.BoolFlag); !isBool && slices.Contains(f.Names(), name) {
+			return 2
+		}
+	}
+	return 1 // a switch, --help, or an unknown flag, which the library will reject
+}
+
+func commandNamed(commands []*cli.Command, name string) *cli.Command {
+	for _, c := range commands {
+		if c.HasName(name) {
+			return c
+		}
+	}
+	return nil
+}
+
+// isSlip reports whether somebody who typed a word may have meant a command. People seldom
+// mistype the first or the last letter: "water" is a market and no wrong "meter" or "watch".
+func isSlip(typed, command string) bool {
+	return typed[0] == command[0] && (typed[len(typed)-1] == command[len(command)-1] || strings.HasPrefix(command, typed))
+}
+
+// marketNoun returns the market id that the command line begins with, if it is not a preset
+// one. Markets are rows of the cluster's state, so this program has no list of all ids.
+func marketNoun(app *cli.App, args []string) (id string, ok bool) {
+	if len(args) == 0 {
+		return "", false
+	}
+	rest := args[1:]
+	for len(rest) > 0 && isFlag(rest[0]) {
+		rest = rest[min(wordsOfFlag(app.Flags, rest), len(rest)):]
+	}
+	if len(rest) < 2 || commandNamed(app.Commands, rest[0]) != nil || !oracle.ValidID(rest[0]) {
+		return "", false
+	}
+	isVerb := commandNamed(market.TradeCommand(rest[0]).Subcommands, rest[1]) != nil
+	wantsHelp := rest[1] == "--help" || rest[1] == "-h"
+	isMisspelt := slices.ContainsFunc(words.Similar(rest[0], namesOf(app.Commands)), func(name string) bool { return isSlip(rest[0], name) })
+	return rest[0], isVerb || wantsHelp && !isMisspelt
+}

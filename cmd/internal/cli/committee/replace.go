@@ -1,0 +1,126 @@
+package committee
+
+import (
+	"crypto/rand"
+	"fmt"
+
+	"github.com/cloudflare/circl/sign/ed25519"
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/verify"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+)
+
+func NodeReplaceCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "replace",
+		Usage:     "create the command that replaces a node by a new one",
+		ArgsUsage: "FILE",
+		Description: `FILE is the node.json of the new node. Run this on the machine of a current node: it
+decrypts the journal's signing key with the keys in DIR and encrypts it for the new node.
+Compare the new node's keys with its operator before you sign.
+
+   tallyvault node replace node-d.json --old node-c --dir /var/lib/tallyvault \
+      --genesis genesis.json --out replace.json
+
+The old node remains a member until the new one has caught up and enough nodes of both
+committees have cosigned the same checkpoint. It cannot return after that. Start the new
+node with the signed command: tallyvault serve --join.` + signing.ThresholdHelp,
+		Flags: signing.ThresholdFlags(
+			&cli.StringFlag{Name: "old", Usage: "`NAME` of the node to replace"},
+			&cli.StringFlag{Name: "dir", Usage: "directory `DIR` of a current node on this machine, which may be running"},
+		),
+		Action: nodeReplace,
+	}
+}
+
+func nodeReplace(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 1, 1); err != nil {
+		return err
+	}
+	if err := shell.RequireFlags(c, "old", "dir", "genesis"); err != nil {
+		return err
+	}
+	newcomers, err := readNewcomers(c)
+	if err != nil {
+		return err
+	}
+	n := newcomers[0]
+	if n.SealedLogKey.Node == c.String("old") {
+		return shell.Usage("%s is the file of %s itself: a replacement has a new name and new keys", c.Args().First(), c.String("old"))
+	}
+	return signing.RunThreshold(c, "replace_node", func(h fsm.ThresholdHeader) (any, error) {
+		return fsm.ReplaceNode{ThresholdHeader: h, Old: c.String("old"), Node: n.Node, SealedLogKey: n.SealedLogKey}, nil
+	})
+}
+
+// readNewcomers reads the node files in the arguments, and encrypts the log key for each node. The
+// plain key exists in memory only.
+func readNewcomers(c *cli.Context) ([]fsm.Newcomer, error) {
+	logKey, err := openLogKey(c)
+	if err != nil {
+		return nil, err
+	}
+	var newcomers []fsm.Newcomer
+	for _, path := range c.Args().Slice() {
+		file, err := verify.ReadEvidence(path)
+		if err != nil {
+			return nil, err
+		}
+		statement, n, err := genesis.ReadSignedNode(file)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", path, smallfile.NameKind(err, file))
+		}
+		sealed, err := genesis.SealLogKey(rand.Reader, logKey, n)
+		if err != nil {
+			return nil, err
+		}
+		newcomers = append(newcomers, fsm.Newcomer{Node: statement, SealedLogKey: sealed})
+	}
+	return newcomers, nil
+}
+
+// openLogKey decrypts the log key with the sealing key of a current node.
+func openLogKey(c *cli.Context) (ed25519.PrivateKey, error) {
+	g, err := shell.ReadGenesis(c)
+	if err != nil {
+		return nil, err
+	}
+	dir, err := nodedir.Open(c.String("dir"), shell.Passphrases(c).Ask)
+	if err != nil {
+		return nil, err
+	}
+	if err := dir.AdoptJoin(""); err != nil {
+		return nil, err
+	}
+	return dir.LogKey(g)
+}
+
+func NodeCancelCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "cancel-change",
+		Usage:     "create the command that cancels a change of the committee",
+		ArgsUsage: "NODE",
+		Description: `NODE is a node that is joining, or that "node remove" named. The committee remains as it
+is. Names and keys of joining nodes cannot be used again. This works until the change is in
+effect.
+
+   tallyvault node cancel-change node-d --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
+		Flags:  signing.ThresholdFlags(),
+		Action: nodeCancel,
+	}
+}
+
+func nodeCancel(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 1, 1); err != nil {
+		return err
+	}
+	return signing.RunThreshold(c, "cancel_replacement", func(h fsm.ThresholdHeader) (any, error) {
+		return fsm.CancelReplacement{ThresholdHeader: h, Node: c.Args().First()}, nil
+	})
+}

@@ -1,0 +1,206 @@
+package committee
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+func RulesCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "rules",
+		Usage: "show or activate the rules that a new release brings",
+		Description: `All nodes follow the same rules, which have a number. A new release can know the next number.
+It follows the old rules until enough nodes know the new ones and the admins activate them.`,
+		Subcommands: []*cli.Command{rulesShowCommand(), rulesRaiseCommand(), rulesKeepCommand()},
+	}
+}
+
+func rulesShowCommand() *cli.Command {
+	return &cli.Command{
+		Name: "show", Usage: "show the active rules, and which nodes know the next ones",
+		Description: "   tallyvault rules show --key ann.key --genesis genesis.json",
+		Flags:       append([]cli.Flag{shell.ReaderKeyFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
+		Action: func(c *cli.Context) error {
+			if err := shell.RequireArguments(c, 0, 0); err != nil {
+				return err
+			}
+			ctx, node, done, err := shell.Connect(c)
+			if err != nil {
+				return err
+			}
+			defer done()
+			r, err := readCommitteeRules(ctx, node)
+			if err != nil {
+				return err
+			}
+			if c.Bool("json") {
+				return shell.PrintJSON(c, r)
+			}
+			return shell.Printf(c, "%s", r)
+		},
+	}
+}
+
+func rulesRaiseCommand() *cli.Command {
+	return &cli.Command{
+		Name: "raise", Usage: "create the command that activates the next rules",
+		Description: `The rules become active as soon as enough nodes know them, and not before --in is over. Nodes
+with an older release stop then, until they are upgraded. The activation cannot be undone.
+Before it, "tallyvault rules keep" withdraws the decision.
+
+   tallyvault rules raise --in 1h --key ann.key --key ben.key --genesis genesis.json --submit` + signing.ThresholdHelp,
+		Flags: signing.ThresholdFlags(&cli.DurationFlag{Name: "in", Usage: "`TIME` that remains to upgrade the other nodes, such as 24h"}),
+		Action: func(c *cli.Context) error {
+			if err := shell.RequireArguments(c, 0, 0); err != nil {
+				return err
+			}
+			next, err := nextRules(c)
+			if err != nil {
+				return err
+			}
+			return signing.RunThreshold(c, "raise_rules", func(h fsm.ThresholdHeader) (any, error) {
+				next.ThresholdHeader = h
+				return next, nil
+			})
+		},
+	}
+}
+
+func rulesKeepCommand() *cli.Command {
+	return &cli.Command{
+		Name: "keep", Usage: "create the command that withdraws an activation before it happens",
+		Description: "   tallyvault rules keep --key ann.key --key ben.key --genesis genesis.json --submit" + signing.ThresholdHelp,
+		Flags:       signing.ThresholdFlags(),
+		Action: func(c *cli.Context) error {
+			if err := shell.RequireArguments(c, 0, 0); err != nil {
+				return err
+			}
+			ctx, node, done, err := shell.Connect(c)
+			if err != nil {
+				return err
+			}
+			defer done()
+			r, err := readCommitteeRules(ctx, node)
+			if err != nil {
+				return err
+			}
+			if r.Next == nil {
+				return fmt.Errorf("no activation is decided: the committee follows rules %d", r.Active)
+			}
+			return signing.RunThreshold(c, "raise_rules", func(h fsm.ThresholdHeader) (any, error) {
+				return fsm.RaiseRules{ThresholdHeader: h, Rules: r.Active}, nil
+			})
+		},
+	}
+}
+
+// nextRules returns the command for the rules after the active ones.
+func nextRules(c *cli.Context) (next fsm.RaiseRules, err error) {
+	ctx, node, done, err := shell.Connect(c)
+	if err != nil {
+		return next, err
+	}
+	defer done()
+	r, err := readCommitteeRules(ctx, node)
+	if err != nil {
+		return next, err
+	}
+	if r.release == "" {
+		return next, fmt.Errorf("no running node knows rules %d: first install a release that does", r.Active+1)
+	}
+	if behind := r.behind(); len(behind) > 0 {
+		shell.PrintMessage(c, "These nodes do not know rules %d and will stop: %s.\n", r.Active+1, strings.Join(behind, ", "))
+	}
+	next = fsm.RaiseRules{Rules: r.Active + 1, Release: r.release}
+	if wait := c.Duration("in"); wait > 0 {
+		next.FromHeight = r.height + uint64(wait/(time.Duration(r.blockMs)*time.Millisecond)) + 1
+	}
+	return next, nil
+}
+
+// committeeRules are the rules of the committee, and those that its nodes know.
+type committeeRules struct {
+	Active uint32         `json:"active"`
+	Next   *api.NextRules `json:"next,omitempty"`
+	Needed int            `json:"needed"` // nodes that must know the next rules
+	Nodes  []nodeRules    `json:"nodes"`
+
+	release string // the first that knows the rules after the active ones; "" if no node does
+	height  uint64
+	blockMs int64
+}
+
+type nodeRules struct {
+	Node    string `json:"node"`
+	Release string `json:"release"`
+	Known   uint32 `json:"known"` // the newest rules that it knows, as last reported
+	Running bool   `json:"running"`
+}
+
+func readCommitteeRules(ctx context.Context, node *client.Client) (committeeRules, error) {
+	s, err := node.Status(ctx)
+	if err != nil {
+		return committeeRules{}, fmt.Errorf("requesting the rules: %w", err)
+	}
+	r := committeeRules{
+		Active: s.Rules.Active, Next: s.Rules.Next, Needed: s.CosignersNeeded, release: s.Rules.NextRelease, height: uint64(s.Height), blockMs: s.BlockMs,
+		Nodes: []nodeRules{{s.Node, s.Version, s.Rules.Known, true}},
+	}
+	for _, p := range s.Peers {
+		if p.Seen {
+			r.Nodes = append(r.Nodes, nodeRules{p.Node, p.Version, p.KnownRules, p.Reached})
+			r.release = max(r.release, p.NextRelease) // those of honest nodes are equal or empty
+		}
+	}
+	slices.SortFunc(r.Nodes, func(a, b nodeRules) int { return strings.Compare(a.Node, b.Node) })
+	return r, nil
+}
+
+// behind returns the nodes that do not know the rules after the active ones.
+func (r committeeRules) behind() (names []string) {
+	for _, n := range r.Nodes {
+		if n.Known <= r.Active {
+			names = append(names, n.Node)
+		}
+	}
+	return names
+}
+
+func (r committeeRules) String() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "The committee follows rules %d.\n\n", r.Active)
+	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	_, _ = fmt.Fprintln(table, "node\trelease\tknows rules up to")
+	for _, n := range r.Nodes {
+		state := ""
+		if !n.Running {
+			state = " (silent)"
+		}
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%d%s\n", n.Node, n.Release, n.Known, state)
+	}
+	_ = table.Flush() // a builder never fails
+	know := len(r.Nodes) - len(r.behind())
+	switch {
+	case r.Next != nil:
+		fmt.Fprintf(&b, "\nRules %d become active at height %s or later, once %s in operation know them.\n",
+			r.Next.Rules, phrase.Number(uint64(r.Next.FromHeight)), phrase.Count(uint64(r.Needed), "node"))
+	case know >= r.Needed:
+		fmt.Fprintf(&b, "\n%s know rules %d, and %d are enough. The admins can activate them: tallyvault rules raise\n", phrase.Count(uint64(know), "node"), r.Active+1, r.Needed)
+	case know > 0:
+		fmt.Fprintf(&b, "\nRules %d can be activated once %s know them.\n", r.Active+1, phrase.Count(uint64(r.Needed), "node"))
+	}
+	return b.String()
+}

@@ -1,0 +1,69 @@
+package committee
+
+import (
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+)
+
+func NodeStepDownCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "step-down",
+		Usage: "let another node lead before you restart this one",
+		Description: `Enter it on the node's machine. If the node leads the committee, it hands the leadership to
+another node, and the command prints the name of the node that leads then. If it does not
+lead, nothing changes. Clients wait for about a second meanwhile.
+
+   tallyvault node step-down
+   tallyvault node step-down --config /etc/tallyvault/node.yaml
+
+A node also hands over its leadership when it is stopped in order. Use this command before
+work on its network or disk, or to restart only after another node has taken over:
+
+   tallyvault node step-down && sudo systemctl restart tallyvault`,
+		Flags:  []cli.Flag{&cli.StringFlag{Name: "ops-addr", Value: shell.OpsDefault, Usage: "`ADDRESS` that \"tallyvault serve\" has for health checks"}},
+		Action: nodeStepDown,
+	}
+}
+
+// stepDownTimeout is longer than the node tries.
+const stepDownTimeout = 15 * time.Second
+
+func nodeStepDown(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 0, 0); err != nil {
+		return err
+	}
+	host, port, err := net.SplitHostPort(c.String("ops-addr"))
+	if err != nil {
+		return shell.Usage("--ops-addr %q: want HOST:PORT, as in the settings of the node", c.String("ops-addr"))
+	}
+	if ip := net.ParseIP(host); host == "" || ip != nil && ip.IsUnspecified() {
+		host = "localhost" // the node listens at all addresses
+	}
+	request, err := http.NewRequestWithContext(c.Context, http.MethodPost, "http://"+net.JoinHostPort(host, port)+"/step-down", http.NoBody)
+	if err != nil {
+		return err
+	}
+	client := http.Client{Timeout: stepDownTimeout}
+	response, err := client.Do(request)
+	if err != nil {
+		return fmt.Errorf("reach the node at --ops-addr: %w", err)
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(io.LimitReader(response.Body, 4<<10))
+	if err != nil {
+		return err
+	}
+	answer := strings.TrimSpace(string(text))
+	if response.StatusCode != http.StatusOK {
+		return fmt.Errorf("the node did not hand over its leadership: %s", answer)
+	}
+	return shell.Printf(c, "%s leads\n", answer)
+}

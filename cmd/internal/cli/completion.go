@@ -1,0 +1,123 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/market"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/oracle"
+)
+
+// completionScripts pass the words typed so far to "tallyvault complete" and offer its
+// output, or file names if there is none. The scripts of the cli library are not used: they
+// evaluate the line that is being typed.
+var completionScripts = map[string]string{
+	"bash": `_tallyvault() {
+	local IFS=$'\n'
+	COMPREPLY=($("${COMP_WORDS[0]}" complete -- "${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null))
+}
+complete -o bashdefault -o default -F _tallyvault tallyvault
+`,
+	"zsh": `#compdef tallyvault
+_tallyvault() {
+	local -a found
+	found=("${(@f)$("${words[1]}" complete -- "${(@)words[2,CURRENT]}" 2>/dev/null)}")
+	if [[ -n "${found[1]}" ]]; then compadd -- "${found[@]}"; else _files; fi
+}
+compdef _tallyvault tallyvault
+`,
+	"fish": `complete -c tallyvault -a '(tallyvault complete -- (commandline -opc)[2..] (commandline -ct) 2>/dev/null)'
+`,
+}
+
+func completionCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "completion",
+		Usage:     "print the script that makes your shell complete commands and flags",
+		ArgsUsage: "bash|zsh|fish",
+		Description: `   tallyvault completion bash > /etc/bash_completion.d/tallyvault
+   tallyvault completion zsh > /usr/share/zsh/site-functions/_tallyvault
+   tallyvault completion fish > ~/.config/fish/completions/tallyvault.fish
+
+or, only for the current shell:
+
+   source <(tallyvault completion bash)`,
+		Action: func(c *cli.Context) error {
+			if err := shell.RequireArguments(c, 1, 1); err != nil {
+				return err
+			}
+			script, ok := completionScripts[c.Args().First()]
+			if !ok {
+				return shell.Usage("there is no completion for %q: want bash, zsh or fish", c.Args().First())
+			}
+			return shell.Printf(c, "%s", script)
+		},
+	}
+}
+
+// completeCommand is called by the completion scripts.
+func completeCommand() *cli.Command {
+	return &cli.Command{
+		Name:        "complete",
+		Usage:       "print the possible completions of the last word",
+		ArgsUsage:   "WORD...",
+		Hidden:      true,
+		Description: "Called by the scripts that \"tallyvault completion\" prints.\n\n   tallyvault complete -- meter re",
+		Action: func(c *cli.Context) error {
+			for _, word := range candidates(c.App, c.Args().Slice()) {
+				if err := shell.Printf(c, "%s\n", word); err != nil {
+					return err
+				}
+			}
+			return nil
+		},
+	}
+}
+
+// candidates returns the completions of the last word.
+func candidates(app *cli.App, words []string) []string {
+	if len(words) == 0 {
+		return nil
+	}
+	rest, last := words[:len(words)-1], words[len(words)-1]
+	flags, commands, atNoun := app.Flags, app.Commands, true
+	for len(rest) > 0 {
+		if isFlag(rest[0]) {
+			n := wordsOfFlag(flags, append(slices.Clone(rest), last))
+			if n > len(rest) {
+				return nil // the last word is this flag's value
+			}
+			rest = rest[n:]
+			continue
+		}
+		command := commandNamed(commands, rest[0])
+		if command == nil && atNoun && oracle.ValidID(rest[0]) {
+			command = market.TradeCommand(rest[0])
+			addSharedFlags(command, command.Name)
+		}
+		commands = nil // no verb follows an argument
+		if command != nil {
+			flags, commands = command.Flags, command.Subcommands
+		}
+		atNoun, rest = false, rest[1:]
+	}
+	var found []string
+	if strings.HasPrefix(last, "-") {
+		for _, f := range visibleFlags(flags) {
+			found = append(found, "--"+f.Names()[0])
+		}
+		found = append(found, "--help")
+	} else {
+		for _, c := range commands {
+			if !c.Hidden {
+				found = append(found, c.Name)
+			}
+		}
+	}
+	found = slices.DeleteFunc(found, func(s string) bool { return !strings.HasPrefix(s, last) })
+	slices.Sort(found)
+	return slices.Compact(found)
+}

@@ -1,0 +1,152 @@
+package demo
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"github.com/urfave/cli/v2"
+	"golang.org/x/term"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/bench"
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/demo"
+	"github.com/tallyvault/tallyvault/internal/format"
+)
+
+// BenchCommand measures a cluster.
+func BenchCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "bench",
+		Usage: "measure how many readings per second a cluster accepts and settles",
+		Description: `Creates a cluster in --dir, runs its nodes as separate processes, and sends readings that
+were signed in advance: first without oracles, then with three oracle agents that vote.
+The directory must be empty and on a disk, not in memory. At the end all processes are
+stopped and the directory remains.
+
+   tallyvault bench --dir /var/tmp/bench
+   tallyvault bench --dir /var/tmp/bench --batch 1 --clients 256 --json
+
+By default each reading is settled by itself, which is the most work. With --settle-every,
+one settlement covers a meter's readings of that time, as in the profile production.
+
+--pending measures the memory for a number of open readings. --leaves measures the effect
+of a long journal, and with --hold also that of a large state.
+
+--failovers measures instead how long writes stop when the leader is killed:
+
+   tallyvault bench --dir /var/tmp/bench --nodes 5 --failovers 10
+
+--target measures a running cluster instead. The bench registers a provider, a payer and
+meters there, so it needs the keys of enough admins:
+
+   tallyvault bench --target https://node-a:8443 --genesis genesis.json \
+       --market energy --key ann.key --key ben.key
+
+Use a test cluster only: the new entries remain, and so does the invented money credited
+to the payer. The bench cannot measure the resources of a target, and readings are settled
+only if the target has oracles that vote. Nodes limit the requests of one address and the
+readings of one meter (serve --checks-per-second, --rate-limit); if that limits a result,
+"resent" contains RateLimited. The bench's own cluster has no such limits.
+
+The exit status is 1 if readings were lost or refused.`,
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "dir", Usage: "directory `DIR` for the cluster, empty or new, on a disk"},
+			&cli.IntFlag{Name: "nodes", Value: 3, Usage: "number of nodes: 3, 5 or 7"},
+			&cli.IntFlag{Name: "batch", Value: 128, Usage: "readings per request"},
+			&cli.IntFlag{Name: "per-signature", Value: 1, Usage: "readings under one signature, up to 512"},
+			&cli.IntFlag{Name: "clients", Usage: "parallel requests (default: 16, or 256 with --batch 1)"},
+			&cli.IntFlag{Name: "meters", Value: 10_000, Usage: "number of meters"},
+			&cli.DurationFlag{Name: "for", Value: 15 * time.Second, Usage: "duration of each phase"},
+			&cli.DurationFlag{Name: "settle-every", Usage: "settle a meter's readings of this time together, as in mode batch (default: each by itself)"},
+			&cli.StringFlag{Name: "profiles", Usage: "`DIR` for CPU and memory profiles of the nodes and of this process"},
+			&cli.IntFlag{Name: "pending", Usage: "continue the first phase until this number of readings is open, instead of --for"},
+			&cli.IntFlag{Name: "leaves", Usage: "settle readings until the journal has this number of leaves, then repeat the first phase"},
+			&cli.BoolFlag{Name: "hold", Usage: "with --leaves: release no settlements before the repetition"},
+			&cli.IntFlag{Name: "failovers", Usage: "kill the leader this number of times, and measure only when writes continue"},
+			shell.JSONFlag(),
+			&cli.StringSliceFlag{Name: "target", Usage: "`URL` of the API of a running cluster's node, repeatable"},
+			shell.GenesisFlag(" named by --target"),
+			&cli.StringSliceFlag{Name: "key", Usage: "with --target: private key `FILE` of an admin, repeatable"},
+			&cli.StringFlag{Name: "market", Value: "energy", Usage: "with --target: market that receives the readings"},
+			shell.PassphraseFlag(),
+		},
+		Action: runBench,
+	}
+}
+
+func runBench(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 0, 0); err != nil {
+		return err
+	}
+	config := bench.Config{
+		Dir: c.String("dir"), Nodes: c.Int("nodes"), Batch: c.Int("batch"), PerSignature: c.Int("per-signature"), Clients: c.Int("clients"),
+		Meters: c.Int("meters"), For: c.Duration("for"), Profiles: c.String("profiles"), SettleEvery: c.Duration("settle-every"),
+		Pending: c.Int("pending"), Leaves: c.Int("leaves"), Hold: c.Bool("hold"), Failovers: c.Int("failovers"),
+		Version: format.Release(), Progress: benchProgress(c),
+	}
+	if targets := c.StringSlice("target"); len(targets) > 0 {
+		if err := targetOf(c, targets, &config); err != nil {
+			return err
+		}
+	} else {
+		if err := shell.RequireFlags(c, "dir"); err != nil {
+			return err
+		}
+		self, err := os.Executable()
+		if err != nil {
+			return fmt.Errorf("finding this program: %w", err)
+		}
+		config.Program = self
+	}
+	summary, err := bench.Run(c.Context, config)
+	if err != nil {
+		return fmt.Errorf("bench: %w", err)
+	}
+	if c.Bool("json") {
+		err = shell.PrintJSON(c, summary)
+	} else {
+		summary.WriteText(c.App.Writer)
+	}
+	if err == nil && !summary.Clean() {
+		err = fmt.Errorf("bench: %d readings lost, refused %v: the results are not valid", summary.Lost, summary.Refused)
+	}
+	return err
+}
+
+// targetOf reads the genesis and the admin keys of a running cluster.
+func targetOf(c *cli.Context, urls []string, config *bench.Config) error {
+	for _, flag := range []string{"dir", "nodes", "pending", "leaves", "hold", "settle-every", "failovers"} {
+		if c.IsSet(flag) {
+			return shell.Usage("--%s cannot be combined with --target", flag)
+		}
+	}
+	if err := shell.RequireFlags(c, "genesis", "key"); err != nil {
+		return err
+	}
+	g, err := shell.ReadGenesis(c)
+	if err != nil {
+		return err
+	}
+	if err := g.CheckSigned(); err != nil {
+		return err
+	}
+	config.Target, config.Genesis, config.Market = urls, g, c.String("market")
+	for _, path := range c.StringSlice("key") {
+		key, err := shell.ReadKey(c, path)
+		if err != nil {
+			return err
+		}
+		config.Admins = append(config.Admins, key.Ed25519())
+	}
+	return nil
+}
+
+// benchProgress shows the progress on a terminal only. It is of no use in a log file.
+func benchProgress(c *cli.Context) bench.Progress {
+	if terminal := term.IsTerminal(int(os.Stderr.Fd())); terminal {
+		return &demo.Screen{Out: c.App.ErrWriter, Terminal: true}
+	}
+	return &demo.Screen{Out: io.Discard}
+}

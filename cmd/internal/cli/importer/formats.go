@@ -1,0 +1,133 @@
+package importer
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/portalcsv"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+)
+
+func FormatsCommand(market string) *cli.Command {
+	return &cli.Command{
+		Name:  "formats",
+		Usage: "list the exports of portals that import knows",
+		Description: fmt.Sprintf(`Lists the portals and devices whose exports %[1]s import was tested with. It recognizes
+their files by the columns; most others are read too. With --format NAME, times without an
+offset are in the time zone of the format. The list also has the formats that you have saved
+with import --save-format NAME.
+
+   tallyvault %[1]s formats
+   tallyvault %[1]s import usage.csv --format pge --dry-run`, market),
+		Flags:  []cli.Flag{shell.JSONFlag()},
+		Action: listFormats,
+	}
+}
+
+// listedFormat is a format in the JSON output.
+type listedFormat struct {
+	Name   string `json:"name"`
+	Portal string `json:"portal"`
+	Zone   string `json:"time_zone,omitempty"`
+}
+
+func listFormats(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 0, 0); err != nil {
+		return err
+	}
+	var list []listedFormat
+	rows := [][]string{{"format", "portal or device", "time zone"}}
+	own, err := savedFormats()
+	if err != nil {
+		return err
+	}
+	for _, f := range append(portalcsv.Formats(), own...) {
+		list = append(list, listedFormat{f.Name, f.Portal, f.Zone})
+		rows = append(rows, []string{f.Name, f.Portal, cmp.Or(f.Zone, "-")})
+	}
+	if c.Bool("json") {
+		return shell.PrintJSON(c, list)
+	}
+	return shell.Printf(c, "%s", words.Columns(rows))
+}
+
+// savedFormats returns the formats that the user has saved.
+func savedFormats() ([]portalcsv.Format, error) {
+	names, err := settings.FormatNames()
+	if err != nil {
+		return nil, fmt.Errorf("listing your formats: %w", err)
+	}
+	var list []portalcsv.Format
+	for _, name := range names {
+		f, err := savedFormat(name)
+		if err != nil {
+			return nil, err
+		}
+		f.Portal = cmp.Or(f.Portal, "saved by you")
+		list = append(list, f)
+	}
+	return list, nil
+}
+
+func savedFormat(name string) (portalcsv.Format, error) {
+	text, err := settings.ReadFormat(name)
+	if err != nil {
+		return portalcsv.Format{}, err
+	}
+	return portalcsv.ParseFormat(name, text)
+}
+
+// isShipped reports whether a name belongs to the program.
+func isShipped(name string) bool {
+	_, err := meterdata.ParseFormat(name)
+	return err == nil || slices.ContainsFunc(portalcsv.Formats(), func(f portalcsv.Format) bool { return f.Name == name })
+}
+
+// chooseFormat returns the format that a name stands for. A portal's name, or that of a saved
+// format, gives answers about CSV files, and leaves open whether the file is one.
+func chooseFormat(name string) (meterdata.Format, intervals.Options, error) {
+	name = strings.ToLower(name)
+	for _, f := range portalcsv.Formats() {
+		if f.Name == name {
+			return meterdata.Auto, f.Answers(), nil
+		}
+	}
+	format, err := meterdata.ParseFormat(name)
+	if err == nil {
+		return format, intervals.Options{}, nil
+	}
+	f, savedErr := savedFormat(name)
+	if errors.Is(savedErr, fs.ErrNotExist) {
+		return format, intervals.Options{}, fmt.Errorf("%w, or a name that tallyvault energy formats lists", err)
+	}
+	return meterdata.Auto, f.Answers(), savedErr
+}
+
+// saveFormat saves how the file was read, for the next file of the same portal.
+func saveFormat(c *cli.Context, o intervals.Options, s intervals.Summary) error {
+	name := c.String("save-format")
+	switch {
+	case name == "":
+		return nil
+	case isShipped(name):
+		return shell.Usage("--save-format %s: the program has a format with this name; choose another one", name)
+	case s.Format != string(meterdata.CSV):
+		return shell.Usage("--save-format is for csv files; %s files need no answers", s.Format)
+	}
+	path, err := settings.WriteFormat(name, portalcsv.NewFormat(name, o, s.Understood).String())
+	if err != nil {
+		return fmt.Errorf("saving the format: %w", err)
+	}
+	shell.PrintMessage(c, "Saved the answers in %s. Next time: --format %s\n", path, name)
+	return nil
+}

@@ -1,0 +1,353 @@
+package importer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/schollz/progressbar/v3"
+	"github.com/urfave/cli/v2"
+	"golang.org/x/term"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
+)
+
+func Command(market string) *cli.Command {
+	return &cli.Command{
+		Name:      "import",
+		Usage:     "submit the interval values in a file as meter readings",
+		ArgsUsage: "FILE",
+		Description: fmt.Sprintf(`Reads half-hourly, quarter-hourly or other interval values and sends one reading for the
+end of each interval. It reads csv, nem12 (AEMO's NEM12 and NEM13), greenbutton (ESPI) and
+dsmr (P1 telegrams), also packed with zip, gzip or tar; the content shows the format.
+Exports of portals are read as downloaded. Import prints how it understood the file, and the
+energy of one day: compare it with the portal. If the file leaves a question open, import
+stops and names the flag that answers it; --save-format keeps the answers for the next file.
+
+Register values continue from the meter's newest one in the cluster. You can therefore import
+the same or an overlapping file again, also after a crash or from another machine: nothing is
+counted twice. If a meter has too many open readings, import waits until some are closed.
+
+The name in the file determines the id of the meter: 10006414 becomes m-10006414, and
+channel E1 of N1 in a NEM12 file becomes n1-e1. --meter sets another id. Energy drawn from
+the grid and energy fed into it are two meters. --dry-run shows meters, sums and gaps and
+sends nothing; with --genesis it also shows which readings the cluster already has.
+
+   tallyvault %[1]s import meters.csv --tz Australia/Sydney --dry-run
+   tallyvault %[1]s import NEM12#site.zip --dry-run
+   tallyvault %[1]s import usage.csv --tz Europe/Berlin --dates day-first --save-format city --dry-run
+   tallyvault %[1]s import meters.csv --tz Australia/Sydney \
+      --meter 10006414=roof-7 --key sunny.key --genesis genesis.json
+
+Import reports rows that it cannot use and continues; --strict stops at the first one.
+The exit status is 0 if the cluster has all readings, 1 if rows were not used or readings
+refused or not sent, and 3 if outcomes are unknown. You can always run the command again.`, market),
+		Flags: append(append(append([]cli.Flag{
+			&cli.StringFlag{Name: "market", Value: market, Hidden: true, Usage: "`ID` of the market", EnvVars: shell.Env("READING_MARKET")},
+		}, FormatFlags()...),
+			&cli.StringSliceFlag{Name: "meter", Usage: "`NAME[=ID]` of a meter in the file and its id in the cluster, repeatable (default: all meters)"},
+			&cli.StringFlag{Name: "save-format", Usage: "csv: save the answers under a `NAME`, for --format NAME next time"},
+			&cli.BoolFlag{Name: "strict", Usage: "stop at the first row that cannot be used"},
+			&cli.BoolFlag{Name: "dry-run", Usage: "show what would be sent, and send nothing"},
+			&cli.StringFlag{Name: "meters-out", Usage: "with --dry-run: write a `FILE` for meter register --file, with --provider and --payer"},
+			&cli.StringFlag{Name: "provider", Usage: "with --meters-out: `NAME` of the provider, who submits the readings and is paid"},
+			&cli.StringFlag{Name: "payer", Usage: "with --meters-out: `NAME` of the payer"},
+			&cli.BoolFlag{Name: "rebase-time", Usage: "move all times by whole days to just before the founding of the cluster (profiles demo and trial only)"},
+			&cli.StringFlag{Name: "rebase-until", Usage: "with --rebase-time: `TIME` that moves to the day of the founding, for files that overlap (default: the last time in the file)"},
+			&cli.StringFlag{Name: "clock-sync", Value: "unstated", Usage: "source of the meters' time"},
+			&cli.StringFlag{Name: "meter-status", Value: "unstated", Usage: "status of the meters, if the file has none"},
+			&cli.DurationFlag{Name: "room", Value: 10 * time.Minute, Usage: "how long to wait when a meter has too many open readings"},
+			shell.KeyFlag("the provider"), shell.JSONFlag(), signing.WaitFinalFlag(),
+		), shell.ClusterFlags()...),
+		Action: importFile,
+	}
+}
+
+func importFile(c *cli.Context) error {
+	if err := checkImportFlags(c); err != nil {
+		return err
+	}
+	file, err := ReadIntervals(c, c.Args().First(), intervals.Limit{})
+	if err != nil {
+		return err
+	}
+	named, err := SelectedMeters(file)
+	if err != nil {
+		return err
+	}
+	g, err := shell.OptionalGenesis(c)
+	if err != nil {
+		return err
+	}
+	if err := rebase(c, g, &file); err != nil {
+		return err
+	}
+	if c.IsSet("meters-out") {
+		if err := writeMeters(c, named, file); err != nil {
+			return err
+		}
+	}
+	if g == nil {
+		return showPlan(c, newImported(file, named, nil))
+	}
+	ctx, node, done, err := connectLong(c)
+	if err != nil {
+		return err
+	}
+	defer done()
+	d, err := planImport(ctx, c, node, file, named)
+	if err != nil {
+		return err
+	}
+	if c.Bool("dry-run") {
+		return showPlan(c, d.imported)
+	}
+	return d.send(ctx, c, node, g)
+}
+
+func checkImportFlags(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 1, 1); err != nil {
+		return err
+	}
+	if !c.Bool("dry-run") {
+		if err := shell.RequireFlags(c, "key", "genesis"); err != nil {
+			return err
+		}
+	}
+	if c.IsSet("meters-out") {
+		if !c.Bool("dry-run") {
+			return shell.Usage("--meters-out is for --dry-run")
+		}
+		if err := shell.RequireFlags(c, "provider", "payer"); err != nil {
+			return err
+		}
+	}
+	for _, name := range []string{"clock-sync", "meter-status"} {
+		if intervals.QualityWord(c.String(name)) != c.String(name) {
+			return shell.Usage("--%s %q: want up to 32 lower-case letters, digits, - _ and ., a letter first", name, c.String(name))
+		}
+	}
+	return nil
+}
+
+// connectLong connects without a time limit for the whole command. --timeout applies to each
+// request.
+func connectLong(c *cli.Context) (context.Context, *client.Client, func(), error) {
+	_, node, done, err := shell.Connect(c)
+	return c.Context, node, done, err
+}
+
+// importPlan is the result of comparing the file with the cluster, before anything is sent.
+type importPlan struct {
+	imported
+	market api.Market
+	meters map[string]api.Meter
+	plans  []intake.Plan
+}
+
+// planImport reads the meters' state from the cluster and decides which readings to send.
+func planImport(ctx context.Context, c *cli.Context, node *client.Client, file intervals.File, named []NamedSeries) (importPlan, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.Duration("timeout"))
+	defer cancel()
+	var d importPlan
+	market, known, err := intake.Market(ctx, node, c.String("market"))
+	if err != nil {
+		return d, err
+	}
+	if !known {
+		return d, fmt.Errorf("the cluster has no market %s; tallyvault market list shows them", c.String("market"))
+	}
+	d.market = market
+	var ids []string
+	for _, n := range named {
+		ids = append(ids, n.ID)
+	}
+	if d.meters, err = intake.Meters(ctx, node, ids); err != nil {
+		return d, err
+	}
+	within := intake.BoundsOf(d.market, time.Now())
+	plans := map[string]intake.Plan{}
+	for i, n := range named {
+		m, ok := d.meters[n.ID]
+		switch {
+		case !ok:
+			named[i].wrong = fmt.Sprintf("meter %s is not registered: tallyvault meter register --meter %s", n.ID, phrase.Quote(n.ID))
+		case m.Market != d.market.Market:
+			named[i].wrong = fmt.Sprintf("meter %s belongs to market %s", n.ID, m.Market)
+		}
+		if named[i].wrong != "" {
+			continue
+		}
+		named[i].decimals = m.Decimals
+		decimals, err := intake.Decimals(d.market.Unit, m.Decimals)
+		if err != nil {
+			return d, err
+		}
+		within.Every = 0
+		if 2*file.Summary.Interval.Milliseconds() < m.IntervalMs { // The file has a value every few seconds or minutes.
+			within.Every = m.IntervalMs
+		}
+		plan, err := intake.NewPlan(n.Series, n.ID, decimals, intake.MarkOf(m), within)
+		if err != nil {
+			return d, err
+		}
+		plans[n.ID] = plan
+		d.plans = append(d.plans, plan)
+	}
+	d.imported = newImported(file, named, plans)
+	return d, nil
+}
+
+// send sends the planned readings and prints the result.
+func (d importPlan) send(ctx context.Context, c *cli.Context, node *client.Client, g *genesis.Signed) error {
+	key, err := shell.SigningKey(c)
+	if err != nil {
+		return err
+	}
+	p, err := signing.HeadersFor(c)
+	if err != nil {
+		return err
+	}
+	bar := NewSendBar(c, d.toSend())
+	result, ended := intake.Send(ctx, intake.Config{
+		Client: node, Signer: command.Signer{Key: key.Ed25519(), Cluster: g.Cluster, Era: p.Era}, Market: d.market,
+		ClockSync: c.String("clock-sync"), MeterStatus: c.String("meter-status"),
+		Timeout: c.Duration("timeout"), Room: c.Duration("room"), Progress: bar.Show,
+	}, d.plans, d.meters)
+	bar.End()
+	d.sent = &importResult{
+		Accepted: result.Accepted, There: result.AlreadyAccepted, Refused: result.Refused(),
+		Refusals: result.Refusals, Unsent: result.Unsent,
+	}
+	if c.Bool("wait-final") && result.Accepted > 0 && ended == nil {
+		waiting, cancel := context.WithTimeout(ctx, c.Duration("timeout"))
+		defer cancel()
+		outcome, err := node.AwaitFinal(waiting, result.Last)
+		if err != nil {
+			ended = err
+		}
+		d.sent.Final = outcome.Final
+	}
+	if ended == nil {
+		d.sent.Oracles = d.awaitVerdict(ctx, c, node)
+	}
+	if err := d.report(c); err != nil {
+		return err
+	}
+	return d.status(ended)
+}
+
+// verdictPatience is the longest time to wait for the oracles. Agents vote within seconds, people
+// within hours.
+const verdictPatience = 10 * time.Second
+
+// awaitVerdict returns the oracles' decisions about the file, or nil if they cannot be read.
+func (d importPlan) awaitVerdict(ctx context.Context, c *cli.Context, node *client.Client) *intake.Verdict {
+	spans := map[string]intake.Span{}
+	for _, m := range d.Meters {
+		if m.Wrong == "" {
+			spans[m.Meter] = intake.Span{From: m.From, To: m.To}
+		}
+	}
+	if len(spans) == 0 {
+		return nil
+	}
+	patience := min(verdictPatience, c.Duration("room"))
+	ctx, cancel := context.WithTimeout(ctx, patience+c.Duration("timeout"))
+	defer cancel()
+	v, err := intake.AwaitVerdict(ctx, node, d.market.Market, spans, patience)
+	if err != nil {
+		shell.PrintMessage(c, "The oracles' decisions are unknown: %v\n", err)
+		return nil
+	}
+	return &v
+}
+
+// status returns the error that ends the command after its report.
+func (d importPlan) status(ended error) error {
+	switch {
+	case errors.Is(ended, client.ErrUnknown):
+		return shell.WithAdvice(ended, "Run the same command again: it finds out what there is and sends the rest.")
+	case ended != nil:
+		return shell.WithAdvice(ended, "Accepted readings count. Run the same command again to send the rest.")
+	case d.sent.Refused > 0 || len(d.sent.Unsent) > 0 || len(d.wrong()) > 0 || d.Refused > 0, d.sent.Oracles != nil && d.sent.Oracles.AllRejected():
+		return shell.ExitStatus(shell.ExitRefused)
+	}
+	return nil
+}
+
+// sendBar draws a progress bar if standard error is a terminal.
+type sendBar struct{ bar *progressbar.ProgressBar }
+
+func NewSendBar(c *cli.Context, readings int) *sendBar {
+	if c.App.ErrWriter != os.Stderr || !term.IsTerminal(int(os.Stderr.Fd())) || readings == 0 {
+		return &sendBar{}
+	}
+	return &sendBar{progressbar.NewOptions(readings,
+		progressbar.OptionSetWriter(os.Stderr), progressbar.OptionSetDescription("readings"),
+		progressbar.OptionShowCount(), progressbar.OptionShowIts(), progressbar.OptionClearOnFinish())}
+}
+
+func (b *sendBar) Show(done int, waiting string) {
+	if b.bar == nil {
+		return
+	}
+	text := "readings"
+	if waiting != "" {
+		text += ", " + waiting
+	}
+	b.bar.Describe(text)
+	_ = b.bar.Set(done) // the import continues without a bar
+}
+
+func (b *sendBar) End() {
+	if b.bar != nil {
+		_ = b.bar.Finish()
+	}
+}
+
+// rebase moves the times of a historical file to a range that a test cluster accepts. The
+// distance depends only on the genesis and the file, so that every import of the file moves it
+// by the same number of days.
+func rebase(c *cli.Context, g *genesis.Signed, file *intervals.File) error {
+	if !c.Bool("rebase-time") {
+		if c.IsSet("rebase-until") {
+			return shell.Usage("--rebase-until needs --rebase-time")
+		}
+		return nil
+	}
+	if g == nil {
+		return shell.Usage("--rebase-time needs --genesis: times move to the founding of that cluster")
+	}
+	if g.Profile != genesis.ProfileDemo && g.Profile != genesis.ProfileTrial {
+		return shell.WithAdvice(fmt.Errorf("--rebase-time works with the profiles demo and trial; this cluster has the profile %s", g.Profile),
+			"Real readings keep the times at which they were measured.")
+	}
+	until := file.Summary.To
+	if text := c.String("rebase-until"); text != "" {
+		at, err := intervals.ParseTime(text, time.UTC)
+		if err != nil {
+			return shell.Usage("--rebase-until: %v", err)
+		}
+		until = at.UnixMilli()
+	}
+	const day = 24 * 60 * 60 * 1000
+	by := (g.CreatedAt - until) / day * day
+	if by < 0 && (g.CreatedAt-until)%day != 0 {
+		by -= day
+	}
+	file.ShiftTime(by)
+	shell.PrintMessage(c, "Times are moved by %d days: the file now ends at %s.\n", by/day, words.Time(file.Summary.To))
+	return nil
+}

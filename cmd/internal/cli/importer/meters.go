@@ -1,0 +1,65 @@
+package importer
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/csv"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+)
+
+// writeMeters writes a file for meter register, so that no one has to type the meters of a
+// large file. The capacity is twice the highest power in the file, but no less than
+// a small connection has; people should check it.
+func writeMeters(c *cli.Context, named []NamedSeries, file intervals.File) error {
+	told := map[string]intervals.MeterSummary{}
+	for _, m := range file.Summary.Meters {
+		told[m.ID] = m
+	}
+	var text bytes.Buffer
+	out := csv.NewWriter(&text)
+	_ = out.Write(MeterColumns) // a buffer returns no errors
+	for _, n := range named {
+		m := told[n.Series.ID]
+		interval := cmp.Or(file.Summary.Interval, time.Duration(m.To-m.From)*time.Millisecond)
+		_ = out.Write([]string{
+			n.ID, c.String("provider"), c.String("payer"), capacityFor(m.PeakW), interval.String(), strconv.Itoa(decimalsOf(m.KWh)),
+		})
+	}
+	out.Flush()
+	if err := shell.CreateFile(c.String("meters-out"), text.Bytes()); err != nil {
+		return err
+	}
+	shell.PrintMessage(c, "Wrote %s. Check the capacities, then run: tallyvault meter register --file %s\n", c.String("meters-out"), phrase.Quote(c.String("meters-out")))
+	return nil
+}
+
+// leastCapacity is that of a small connection, in W. A file of a few hours or days shows less.
+const leastCapacity = 4000
+
+// capacityFor returns the proposed capacity in kW, with three decimals.
+func capacityFor(peakW uint64) string {
+	watts := ProposedCapacity(peakW)
+	return fmt.Sprintf("%d.%03d", watts/1000, watts%1000)
+}
+
+// ProposedCapacity returns twice a power in W, or the least capacity.
+func ProposedCapacity(peakW uint64) uint64 { return max(leastCapacity, 2*min(peakW, 1<<50)) }
+
+// decimalsOf returns the decimals that a register needs for a sum: at least those for
+// watt-hours, at most the maximum of a register.
+func decimalsOf(kwh string) int {
+	_, fraction, _ := strings.Cut(kwh, ".")
+	return min(max(len(strings.TrimSuffix(fraction, "…")), intervals.DefaultDecimals), intervals.MaxDecimals)
+}
+
+// MeterColumns are the columns of a CSV file of meters, and the flags for a single one.
+var MeterColumns = []string{"meter", "provider", "payer", "capacity", "interval", "decimals"}

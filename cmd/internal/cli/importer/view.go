@@ -1,0 +1,377 @@
+package importer
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+)
+
+// NamedSeries is a meter of the file with its id in the cluster.
+type NamedSeries struct {
+	ID     string
+	Series intervals.Series
+	// decimals of the register and the reason why nothing can be sent, from the cluster
+	decimals uint8
+	wrong    string
+}
+
+// SelectedMeters returns the meters of the file that --meter or the format names, or all of them.
+func SelectedMeters(file intervals.File) ([]NamedSeries, error) {
+	wanted := file.Meters
+	var list []NamedSeries
+	if len(wanted) == 0 {
+		for _, s := range file.Series {
+			list = append(list, NamedSeries{ID: s.ID, Series: s})
+		}
+		return list, nil
+	}
+	taken := map[string]bool{}
+	for _, text := range wanted {
+		name, id, given := strings.Cut(text, "=")
+		found := false
+		for _, s := range file.Series {
+			if s.Name != name && s.ID != name {
+				continue
+			}
+			if !given {
+				id = s.ID
+			}
+			if taken[id] {
+				return nil, shell.Usage("--meter names the id %s twice", id)
+			}
+			taken[id], found = true, true
+			list = append(list, NamedSeries{ID: id, Series: s})
+			break
+		}
+		if !found {
+			return nil, shell.Usage("--meter %s: the file has no such meter; --dry-run lists its meters", text)
+		}
+	}
+	return list, nil
+}
+
+// imported is the JSON output: the contents of the file, compared with the cluster.
+type imported struct {
+	From    int64           `json:"from"`
+	To      int64           `json:"to"`
+	Seconds float64         `json:"interval_seconds"`
+	Values  int             `json:"values"`
+	Missing int             `json:"missing"`
+	Refused int             `json:"rows_refused"`
+	Rows    []refusedRow    `json:"rows,omitempty"`
+	Ignored []ignoredValues `json:"not_energy,omitempty"`
+	Notes   []string        `json:"notes,omitempty"`
+	Read    understood      `json:"understood"`
+	Meters  []importedMeter `json:"meters"`
+	asked   bool
+	sent    *importResult
+}
+
+type refusedRow struct {
+	File   string `json:"file,omitempty"`
+	Line   int    `json:"line"`
+	Meter  string `json:"meter,omitempty"`
+	Reason string `json:"reason"`
+}
+
+type ignoredValues struct {
+	Channel string `json:"channel"`
+	Why     string `json:"why"`
+	Values  int    `json:"values"`
+}
+
+// importedMeter is one meter of the file. Its plan is known after reading from the cluster.
+type importedMeter struct {
+	Meter     string         `json:"meter"`
+	Name      string         `json:"name"`
+	Direction string         `json:"direction,omitempty"`
+	Values    int            `json:"values"`
+	From      int64          `json:"from"`
+	To        int64          `json:"to"`
+	KWh       string         `json:"kwh"`
+	DayKWh    string         `json:"day_kwh"`
+	Unit      string         `json:"unit,omitempty"`
+	Kind      string         `json:"kind,omitempty"`
+	PeakW     uint64         `json:"peak_w"`
+	Gaps      int            `json:"gaps"`
+	Missing   float64        `json:"missing_seconds"`
+	GapList   []gap          `json:"gap_list,omitempty"`
+	Qualities map[string]int `json:"qualities,omitempty"`
+
+	Wrong  string       `json:"wrong,omitempty"`
+	Mark   *intake.Mark `json:"mark,omitempty"`
+	ToSend *int         `json:"to_send,omitempty"`
+	There  int          `json:"there,omitempty"`
+	TooOld int          `json:"too_old,omitempty"`
+	Future int          `json:"future,omitempty"`
+	Torn   *gap         `json:"torn,omitempty"`
+
+	decimals uint8
+}
+
+type gap struct {
+	From int64 `json:"from"`
+	To   int64 `json:"to"`
+}
+
+// importResult counts the readings by their outcome.
+type importResult struct {
+	Accepted int              `json:"accepted"`
+	There    int              `json:"there"`
+	Refused  int              `json:"refused"`
+	Refusals []intake.Refusal `json:"refusals,omitempty"`
+	Unsent   []intake.Unsent  `json:"unsent,omitempty"`
+	Final    bool             `json:"final"`
+	Oracles  *intake.Verdict  `json:"oracles,omitempty"`
+}
+
+// newImported describes the selected meters. Without a cluster, plans is nil.
+func newImported(file intervals.File, named []NamedSeries, plans map[string]intake.Plan) imported {
+	s := file.Summary
+	out := imported{
+		Seconds: s.Interval.Seconds(), Missing: s.Empty, Refused: s.Skipped, Notes: s.Notes, Meters: []importedMeter{}, asked: plans != nil,
+	}
+	for _, e := range s.Errors {
+		out.Rows = append(out.Rows, refusedRow{File: e.File, Line: e.Line, Meter: e.Meter, Reason: e.Reason.Error()})
+	}
+	for _, i := range s.Ignored {
+		out.Ignored = append(out.Ignored, ignoredValues{Channel: i.Name, Why: i.Reason, Values: i.Values})
+	}
+	told := map[string]intervals.MeterSummary{}
+	for _, m := range s.Meters {
+		told[m.ID] = m
+	}
+	for _, n := range named {
+		m := meterOf(n, told[n.Series.ID])
+		if plan, ok := plans[n.ID]; ok {
+			m.planned(plan)
+		}
+		if len(out.Meters) == 0 || m.From < out.From {
+			out.From = m.From
+		}
+		out.To = max(out.To, m.To)
+		out.Values += m.Values
+		out.Meters = append(out.Meters, m)
+	}
+	out.Read = understand(file, named)
+	return out
+}
+
+func meterOf(n NamedSeries, m intervals.MeterSummary) importedMeter {
+	out := importedMeter{
+		Meter: n.ID, Name: m.Name, Direction: string(m.Direction), Values: m.Rows, From: m.From, To: m.To, KWh: m.KWh, DayKWh: m.DayKWh, Unit: string(m.Unit), Kind: string(m.Kind),
+		PeakW: m.PeakW, Gaps: m.GapCount, Missing: m.Missing.Seconds(), Qualities: m.Qualities, Wrong: n.wrong, decimals: n.decimals,
+	}
+	for _, g := range m.Gaps {
+		out.GapList = append(out.GapList, gap(g))
+	}
+	return out
+}
+
+func (m *importedMeter) planned(p intake.Plan) {
+	n := len(p.Readings)
+	m.Mark, m.ToSend, m.There, m.TooOld, m.Future = p.Mark, &n, p.Covered, p.TooOld, p.Future
+	if p.Straddling != nil {
+		g := gap(*p.Straddling)
+		m.Torn = &g
+	}
+}
+
+// toSend counts the readings of all plans.
+func (i imported) toSend() int {
+	n := 0
+	for _, m := range i.Meters {
+		if m.ToSend != nil {
+			n += *m.ToSend
+		}
+	}
+	return n
+}
+
+// wrong returns one sentence for each reason why readings cannot be sent.
+func (i imported) wrong() []string {
+	var list []string
+	for _, m := range i.Meters {
+		if m.Wrong != "" {
+			list = append(list, m.Wrong)
+		}
+		if m.Future > 0 {
+			list = append(list, fmt.Sprintf("meter %s: %d intervals end in the future and are not sent; is the time zone right?", m.Meter, m.Future))
+		}
+		if m.TooOld > 0 && m.Mark == nil {
+			list = append(list, fmt.Sprintf("meter %s: %d intervals are too old for the market and are not counted", m.Meter, m.TooOld))
+		}
+		if m.Torn != nil {
+			list = append(list, fmt.Sprintf("meter %s: the interval %s to %s began before the meter's newest reading in the cluster and is not sent",
+				m.Meter, words.Time(m.Torn.From), words.Time(m.Torn.To)))
+		}
+	}
+	return list
+}
+
+// showPlan prints the output of a dry run. Rows that were not used are lost energy, so the exit
+// status is not 0.
+func showPlan(c *cli.Context, i imported) error {
+	show := i.show
+	if c.Bool("json") {
+		show = func(c *cli.Context) error { return shell.PrintJSON(c, i) }
+	}
+	if err := show(c); err != nil {
+		return err
+	}
+	if i.Refused > 0 {
+		return shell.ExitStatus(shell.ExitRefused)
+	}
+	return nil
+}
+
+// show prints the contents of the file as text.
+func (i imported) show(c *cli.Context) error {
+	rows := [][]string{{"meter", "in the file", "flow", "values", "from", "to", "kWh", "gaps", "missing", "quality"}}
+	if i.asked {
+		rows[0] = append(rows[0], "newest register", "already there", "to send")
+	}
+	for _, m := range i.Meters {
+		row := []string{
+			m.Meter, m.Name, cmp.Or(m.Direction, "-"), fmt.Sprint(m.Values), words.Time(m.From), words.Time(m.To), m.KWh,
+			fmt.Sprint(m.Gaps), missingTime(m.Missing), qualityText(m.Qualities),
+		}
+		if i.asked {
+			mark, toSend := "-", "-"
+			if m.Mark != nil {
+				mark = phrase.Decimal(m.Mark.Register, m.decimals) + " at " + words.Time(m.Mark.MeasuredAt)
+			}
+			if m.ToSend != nil {
+				toSend = fmt.Sprint(*m.ToSend)
+			}
+			row = append(row, mark, fmt.Sprint(m.There), toSend)
+		}
+		rows = append(rows, row)
+	}
+	text := i.Read.text(len(i.Meters), i.From, i.To) + "\n" + words.Columns(rows) + i.totals()
+	for _, m := range i.Meters {
+		for _, g := range m.GapList {
+			text += fmt.Sprintf("gap: %s has no values from %s to %s\n", m.Meter, words.Time(g.From), words.Time(g.To))
+		}
+	}
+	for _, w := range i.wrong() {
+		text += w + "\n"
+	}
+	return shell.Printf(c, "%s", text)
+}
+
+func missingTime(seconds float64) string {
+	if seconds == 0 {
+		return "-"
+	}
+	return phrase.Duration(int64(seconds) * 1000)
+}
+
+// fewQualities is the number of qualities shown per meter. --json has all.
+const fewQualities = 12
+
+// qualityText lists quality words with their counts.
+func qualityText(qualities map[string]int) string {
+	if len(qualities) == 0 {
+		return "-"
+	}
+	var said []string
+	sorted := slices.Sorted(maps.Keys(qualities))
+	for _, word := range sorted[:min(len(sorted), fewQualities)] {
+		said = append(said, fmt.Sprintf("%s %d", word, qualities[word]))
+	}
+	if more := len(sorted) - fewQualities; more > 0 {
+		said = append(said, fmt.Sprintf("%d more", more))
+	}
+	return strings.Join(said, ", ")
+}
+
+func (i imported) totals() string {
+	text := fmt.Sprintf("%s, %d values", phrase.Count(uint64(len(i.Meters)), "meter"), i.Values)
+	if i.Missing > 0 {
+		text += fmt.Sprintf(", %d missing", i.Missing)
+	}
+	if i.Refused > 0 {
+		text += fmt.Sprintf(", %d rows not used", i.Refused)
+	}
+	if i.asked {
+		text += fmt.Sprintf("; %d readings to send", i.toSend())
+	}
+	return text + ".\n"
+}
+
+// report prints the outcome of the import.
+func (i imported) report(c *cli.Context) error {
+	if c.Bool("json") {
+		return shell.PrintJSON(c, struct {
+			imported
+			Sent *importResult `json:"sent"`
+		}{i, i.sent})
+	}
+	r := i.sent
+	there := r.There
+	for _, m := range i.Meters {
+		there += m.There
+	}
+	text := i.Read.text(len(i.Meters), i.From, i.To)
+	text += r.counts(there)
+	if r.Final {
+		text += "All of them are final: covered by a cosigned checkpoint.\n"
+	}
+	text += verdictText(r.Oracles)
+	for _, refusal := range r.Refusals {
+		text += fmt.Sprintf("%d × %s  the first: meter %s, measured %s\n", refusal.Readings,
+			words.Refusal(phrase.Money{}, refusal.Code, refusal.Cause, refusal.Recovery, refusal.Fields), refusal.Meter, words.Time(refusal.At))
+	}
+	for _, u := range r.Unsent {
+		text += fmt.Sprintf("%d readings of meter %s were not sent: %s\n", u.Readings, u.Meter, u.Reason)
+	}
+	for _, w := range i.wrong() {
+		text += w + "\n"
+	}
+	return shell.Printf(c, "%s", text)
+}
+
+// counts says how many readings the cluster received, and how many the oracles accepted if that
+// is certain: all readings of the file are new and decided, and the list of rejected ones is whole.
+func (r importResult) counts(there int) string {
+	text := fmt.Sprintf("%d readings received", r.Accepted)
+	v := r.Oracles
+	if v != nil && v.Open == 0 && v.Rejected > 0 && v.Rejected < min(r.Accepted+1, intake.MaxListed) && there+r.Refused == 0 {
+		return fmt.Sprintf("%s: %d accepted by the oracles, %d rejected.\n", text, r.Accepted-v.Rejected, v.Rejected)
+	}
+	return fmt.Sprintf("%s, %d already in the cluster, %d refused.\n", text, there, r.Refused)
+}
+
+// verdictText describes the oracles' decisions about the readings of a file.
+func verdictText(v *intake.Verdict) string {
+	if v == nil {
+		return ""
+	}
+	var text string
+	switch {
+	case v.AllRejected():
+		text = fmt.Sprintf("The oracles rejected all readings of this file: nothing of it is credited. Show them with: tallyvault reading list --meter %s\n", phrase.Quote(v.Meter))
+	case v.Rejected > 0:
+		text = fmt.Sprintf("The oracles rejected %d readings of this file; the next accepted reading of the meter includes their energy, unless the oracles exclude it.\nShow the reasons with: tallyvault reading list\n", v.Rejected)
+	case v.Open == 0 && v.Credited:
+		text = "The oracles accepted the readings of this file.\n"
+	}
+	if v.Rejected > 0 && v.Cause != "" {
+		text += fmt.Sprintf("rejected, for example: meter %s, measured %s: %s\n", v.Meter, words.Time(v.At), v.Cause)
+	}
+	if v.Open > 0 {
+		text += fmt.Sprintf("%d readings wait for the votes of oracles.\n", v.Open)
+	}
+	return text
+}

@@ -1,0 +1,46 @@
+package importer
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+)
+
+func TestQualityText(t *testing.T) {
+	words := map[string]int{}
+	for i := range fewQualities {
+		words[fmt.Sprintf("w%02d", i)] = i
+	}
+	if got := qualityText(words); strings.Contains(got, "more") || !strings.HasSuffix(got, "w11 11") {
+		t.Errorf("as many as fit: %s", got)
+	}
+	words["x"], words["y"] = 1, 1
+	if got := qualityText(words); !strings.HasSuffix(got, "w11 11, 2 more") {
+		t.Errorf("two more: %s", got)
+	}
+	if got := qualityText(nil); got != "-" {
+		t.Errorf("none: %s", got)
+	}
+}
+
+// The number of accepted readings is stated only where it is certain.
+func TestImportCounts(t *testing.T) {
+	for _, c := range []struct {
+		sent  importResult
+		there int
+		want  string
+	}{
+		{importResult{Accepted: 2881, Oracles: &intake.Verdict{Rejected: 38}}, 0, "2881 readings received: 2843 accepted by the oracles, 38 rejected.\n"},
+		{importResult{Accepted: 3, Oracles: &intake.Verdict{Rejected: 3}}, 0, "3 readings received: 0 accepted by the oracles, 3 rejected.\n"},
+		{importResult{Accepted: 2881, Oracles: &intake.Verdict{Rejected: intake.MaxListed}}, 0, "2881 readings received, 0 already in the cluster, 0 refused.\n"},
+		{importResult{Accepted: 9, Oracles: &intake.Verdict{Rejected: 1, Open: 1}}, 0, "9 readings received, 0 already in the cluster, 0 refused.\n"},
+		{importResult{Accepted: 9, Oracles: &intake.Verdict{Rejected: 1}}, 2, "9 readings received, 2 already in the cluster, 0 refused.\n"},
+		{importResult{Accepted: 9, Refused: 1}, 0, "9 readings received, 0 already in the cluster, 1 refused.\n"},
+	} {
+		if got := c.sent.counts(c.there); got != c.want {
+			t.Errorf("%+v: %s", c.sent, got)
+		}
+	}
+}

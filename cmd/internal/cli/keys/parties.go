@@ -1,0 +1,253 @@
+package keys
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math/big"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// party is a registered principal with what people ask about its role.
+type party struct {
+	Name        string            `json:"name"`
+	DisplayName string            `json:"display_name,omitempty"`
+	Role        string            `json:"role"`
+	Keys        []string          `json:"keys"`               // the valid ones
+	Accounts    map[string]string `json:"accounts,omitempty"` // balances
+	Meters      []string          `json:"meters,omitempty"`   // of a provider or payer
+	Owed        string            `json:"owed,omitempty"`     // by a payer, for credited readings that are not settled yet
+	Disputed    string            `json:"disputed,omitempty"` // price of the units in open disputes, of a provider or payer
+	Weights     map[string]string `json:"weights,omitempty"`  // of an oracle, by market
+
+	Standing *api.Provider `json:"standing,omitempty"` // of a provider
+}
+
+// PartyListCommand lists the principals of a role.
+func PartyListCommand(role string) *cli.Command {
+	head := map[string][]string{
+		genesis.RoleProvider: {"provider", "valid keys", "meters", "available", "held", "disputed", "score", "confidence", "state"},
+		genesis.RolePayer:    {"payer", "valid keys", "meters", "balance", "to be settled", "disputed"},
+		genesis.RoleOracle:   {"oracle", "valid keys", "weight"},
+	}[role]
+	if head == nil {
+		head = []string{role, "valid keys", "key ids"}
+	}
+	return shell.MoneyListCommand("list", "the registered "+role+"s", "tallyvault "+role+" list", nil,
+		func(ctx context.Context, _ *cli.Context, node *client.Client) ([]party, error) {
+			return fetchParties(ctx, node, role)
+		}, head, func(money phrase.Money, p party) []string { return p.row(money) })
+}
+
+func (p party) row(money phrase.Money) []string {
+	row := []string{phrase.Called(p.DisplayName, p.Name), fmt.Sprint(len(p.Keys))}
+	balance := func(id treasury.AccountID) string { return money.Amount(p.Accounts[string(id)]) }
+	switch p.Role {
+	case genesis.RoleProvider:
+		row = append(row, fmt.Sprint(len(p.Meters)), balance(treasury.Provider(p.Name)), balance(treasury.ProviderHeld(p.Name)), money.Amount(p.Disputed))
+		return append(row, p.standing()...)
+	case genesis.RolePayer:
+		return append(row, fmt.Sprint(len(p.Meters)), balance(treasury.Payer(p.Name)), money.Amount(cmp.Or(p.Owed, "0")), money.Amount(p.Disputed))
+	case genesis.RoleOracle:
+		var weights []string
+		for _, market := range slices.Sorted(maps.Keys(p.Weights)) {
+			weights = append(weights, market+" "+p.Weights[market])
+		}
+		return append(row, cmp.Or(strings.Join(weights, ", "), "-"))
+	}
+	return append(row, cmp.Or(strings.Join(p.Keys, " "), "-"))
+}
+
+// standing returns the score of a provider, the confidence in it, and the provider's state.
+func (p party) standing() []string {
+	if p.Standing == nil {
+		return []string{"-", "-", "-"}
+	}
+	state := fsm.ProviderActive
+	if !p.Standing.Active {
+		state = fsm.ProviderSuspended
+	}
+	return []string{shell.RoundPercent(p.Standing.ScorePpm), shell.RoundPercent(p.Standing.ConfidencePpm), state}
+}
+
+// fetchParties returns the principals of a role that the reader may see, by name.
+func fetchParties(ctx context.Context, node *client.Client, role string) ([]party, error) {
+	keys, err := shell.FetchKeys(ctx, node, url.Values{})
+	if err != nil {
+		return nil, err
+	}
+	known := map[string]*party{}
+	for _, k := range keys {
+		if k.Role != role {
+			continue
+		}
+		if known[k.Principal] == nil {
+			known[k.Principal] = &party{Name: k.Principal, DisplayName: k.DisplayName, Role: role, Keys: []string{}, Accounts: map[string]string{}, Weights: map[string]string{}}
+		}
+		if k.Live {
+			known[k.Principal].Keys = append(known[k.Principal].Keys, k.Key)
+		}
+	}
+	switch role {
+	case genesis.RoleProvider:
+		err = errors.Join(addDeals(ctx, node, role, known), addDisputed(ctx, node, role, known), addStandings(ctx, node, known))
+	case genesis.RolePayer:
+		err = errors.Join(addDeals(ctx, node, role, known), addDisputed(ctx, node, role, known))
+	case genesis.RoleOracle:
+		err = addWeights(ctx, node, known)
+	}
+	list := []party{}
+	for _, name := range slices.Sorted(maps.Keys(known)) {
+		list = append(list, *known[name])
+	}
+	return list, err
+}
+
+// addDeals adds the meters and the balances of providers or payers.
+func addDeals(ctx context.Context, node *client.Client, role string, known map[string]*party) error {
+	meters, err := shell.FetchPages(ctx, node, "/v1/meters", url.Values{}, func(p *api.Meters) ([]api.Meter, string) { return p.Meters, p.Next })
+	if err != nil {
+		return err
+	}
+	for _, m := range meters {
+		name := m.Provider
+		if role == genesis.RolePayer {
+			name = m.Payer
+		}
+		if p := known[name]; p != nil {
+			p.Meters = append(p.Meters, m.Meter)
+		}
+	}
+	accounts, err := shell.FetchAccounts(ctx, node)
+	for _, a := range accounts {
+		kind, rest, _ := strings.Cut(a.Account, "/")
+		name, _, _ := strings.Cut(rest, "/")
+		if p := known[name]; p != nil && kind == role {
+			p.Accounts[a.Account], p.Owed = a.Balance, a.Owed
+		}
+	}
+	return err
+}
+
+// addStandings adds the state and the reputation of providers.
+func addStandings(ctx context.Context, node *client.Client, known map[string]*party) error {
+	providers, err := shell.FetchPages(ctx, node, "/v1/providers", url.Values{}, func(p *api.Providers) ([]api.Provider, string) { return p.Providers, p.Next })
+	for i := range providers {
+		if p := known[providers[i].Provider]; p != nil {
+			p.Standing = &providers[i]
+		}
+	}
+	return err
+}
+
+// addDisputed adds the price of the units in open disputes.
+func addDisputed(ctx context.Context, node *client.Client, role string, known map[string]*party) error {
+	markets, err := shell.FetchMarkets(ctx, node)
+	if err != nil {
+		return err
+	}
+	sums := map[string]*big.Int{}
+	for name := range known {
+		sums[name] = new(big.Int)
+	}
+	for _, m := range markets {
+		disputes, err := shell.FetchDisputes(ctx, node, m.Market, false)
+		if err != nil {
+			return err
+		}
+		for _, d := range disputes {
+			name := d.Provider
+			if role == genesis.RolePayer {
+				name = d.Payer
+			}
+			if gross, ok := new(big.Int).SetString(d.Gross, 10); ok && sums[name] != nil {
+				sums[name].Add(sums[name], gross)
+			}
+		}
+	}
+	for name, sum := range sums {
+		known[name].Disputed = sum.String()
+	}
+	return nil
+}
+
+// addWeights adds the voting weights of oracles.
+func addWeights(ctx context.Context, node *client.Client, known map[string]*party) error {
+	markets, err := shell.FetchMarkets(ctx, node)
+	for _, m := range markets {
+		for _, w := range m.Oracles {
+			if p := known[w.Oracle]; p != nil {
+				p.Weights[m.Market] = fmt.Sprint(uint64(w.Weight))
+			}
+		}
+	}
+	return err
+}
+
+// listedKey is a registered key, with its validity in words.
+type listedKey struct {
+	api.Key
+	valid string
+}
+
+func keyListCommand() *cli.Command {
+	return shell.ListCommand("list", "the registered keys", "tallyvault key list --principal sunny",
+		[]cli.Flag{
+			&cli.StringFlag{Name: "principal", Usage: "only keys of this `NAME`"},
+			&cli.BoolFlag{Name: "ended", Usage: "also list keys that have ended; old signatures refer to them"},
+		},
+		fetchListedKeys,
+		[]string{"key", "owner", "role", "valid", "rights"},
+		func(k listedKey) []string {
+			return []string{k.Key.Key, phrase.Called(k.DisplayName, k.Principal), k.Role, k.valid, strings.Join(k.Scopes, ", ")}
+		})
+}
+
+func fetchListedKeys(ctx context.Context, c *cli.Context, node *client.Client) ([]listedKey, error) {
+	query := url.Values{}
+	if c.IsSet("principal") {
+		query.Set("principal", c.String("principal"))
+	}
+	keys, err := shell.FetchKeys(ctx, node, query)
+	if err != nil {
+		return nil, err
+	}
+	status, err := node.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	g, err := shell.OptionalGenesis(c)
+	list := []listedKey{}
+	for _, k := range keys {
+		valid := "yes"
+		switch {
+		case !k.Live && !c.Bool("ended"):
+			continue
+		case !k.Live:
+			valid = "ended"
+		case k.Until != nil:
+			valid = fmt.Sprintf("until height %d", *k.Until)
+			if g != nil {
+				left := int64(*k.Until-min(*k.Until, status.Height)) * int64(g.BlockMs)
+				valid = "until about " + words.Time(status.Now+left)
+			}
+		}
+		list = append(list, listedKey{k, valid})
+	}
+	return list, err
+}

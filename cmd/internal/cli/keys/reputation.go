@@ -1,0 +1,130 @@
+package keys
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+func providerReputationCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "reputation",
+		Usage:     "show how reliably a provider delivers",
+		ArgsUsage: "[PROVIDER]",
+		Description: `The score is the expected share of successes in four respects, and the confidence shows how
+many events it rests on. Both inform people; no rule depends on them. With each epoch, older
+events count half as much. --explain shows the counters and the arithmetic. Without PROVIDER,
+it is the reputation of your key's owner.
+
+   tallyvault provider reputation sunny --explain --key auditor.key --genesis genesis.json`,
+		Flags: append([]cli.Flag{
+			&cli.BoolFlag{Name: "explain", Usage: "show the counters and the arithmetic"},
+			shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag(),
+		}, shell.ClusterFlags()...),
+		Action: func(c *cli.Context) error {
+			return showRecord(c, (*client.Client).Reputation, func(r api.Reputation) string {
+				if c.Bool("explain") {
+					return reputationWords(r) + reputationArithmetic(r)
+				}
+				return reputationWords(r)
+			})
+		},
+	}
+}
+
+func OracleRecordCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "record",
+		Usage:     "show how often an oracle voted in time, late, against the decision or not at all",
+		ArgsUsage: "[ORACLE]",
+		Description: `Each decided reading on which the oracle could vote is counted once. A late vote is no fault:
+enough others had voted before. Without ORACLE, it is the record of your key's owner.
+
+   tallyvault oracle record olga --key auditor.key --genesis genesis.json`,
+		Flags:  append([]cli.Flag{shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
+		Action: func(c *cli.Context) error { return showRecord(c, (*client.Client).OracleRecord, recordWords) },
+	}
+}
+
+// showRecord prints a record of the principal in the first argument, or of the key's owner.
+func showRecord[T any](c *cli.Context, fetch func(*client.Client, context.Context, string) (T, error), text func(T) string) error {
+	if err := shell.RequireArguments(c, 0, 1); err != nil {
+		return err
+	}
+	ctx, node, done, err := shell.Connect(c)
+	if err != nil {
+		return err
+	}
+	defer done()
+	name := c.Args().First()
+	if name == "" {
+		owner, err := shell.KeyOwner(ctx, c, node)
+		if err != nil {
+			return err
+		}
+		name = owner.Principal
+	}
+	record, err := fetch(node, ctx, name)
+	if err != nil {
+		return err
+	}
+	if c.Bool("json") {
+		return shell.PrintJSON(c, record)
+	}
+	return shell.Printf(c, "%s", text(record))
+}
+
+func reputationWords(r api.Reputation) string {
+	text := fmt.Sprintf("Provider %s in epoch %d: score %s, confidence %s\n",
+		r.Provider, r.Epoch, shell.RoundPercent(r.ScorePpm), shell.RoundPercent(r.ConfidencePpm))
+	if r.Change != nil {
+		did := "Suspended"
+		if r.Change.Active {
+			did = "Readmitted"
+		}
+		text += fmt.Sprintf("%s by %s on %s: %+q\n", did, strings.Join(r.Change.Signers, " and "), words.Time(r.Change.At), r.Change.Reason)
+	}
+	return text
+}
+
+// reputationArithmetic shows every step from the counters to the score, with all digits.
+func reputationArithmetic(r api.Reputation) string {
+	rows := [][]string{{"", "successes s", "failures f", "mean (s+1)/(s+f+2)", "weight", "weight x mean"}}
+	var events, sum uint64
+	for _, c := range r.Counters {
+		events += uint64(c.Successes + c.Failures)
+		part := uint64(c.WeightPercent) * uint64(c.MeanPpm)
+		sum += part
+		rows = append(rows, []string{
+			c.Name, phrase.Decimal(uint64(c.Successes), 6), phrase.Decimal(uint64(c.Failures), 6), phrase.Decimal(uint64(c.MeanPpm), 6),
+			fmt.Sprintf("0.%02d", c.WeightPercent), phrase.Decimal(part, 8),
+		})
+	}
+	rows = append(rows, []string{"sum", "", "", "", "", phrase.Decimal(sum, 8)})
+	return "\n" + words.Columns(rows, 1, 2, 3, 4, 5) + fmt.Sprintf(`
+score       the sum, rounded down: %s
+confidence  n / (n + 20) for all events, n = %s: %s
+All counters are halved every %d epochs, a week with the profile production.
+`, phrase.Decimal(uint64(r.ScorePpm), 6), phrase.Decimal(events, 6), phrase.Decimal(uint64(r.ConfidencePpm), 6), oracle.HalfLife)
+}
+
+func recordWords(r api.OracleRecord) string {
+	rows := [][]string{{"market", "decided", "= in time", "+ late", "+ outvoted", "+ silent", "contradictions"}}
+	for _, m := range r.Markets {
+		row := []string{m.Market}
+		for _, n := range []api.Uint64{m.InTime + m.Late + m.Outvoted + m.Silent, m.InTime, m.Late, m.Outvoted, m.Silent, m.Equivocations} {
+			row = append(row, phrase.Number(uint64(n)))
+		}
+		rows = append(rows, row)
+	}
+	return words.Columns(rows, 1, 2, 3, 4, 5, 6)
+}

@@ -1,0 +1,173 @@
+package keys
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/keytext"
+)
+
+func keyRotateCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "rotate",
+		Usage: "replace your key by a new one; the old one stays valid for a while",
+		Description: `Creates a new key file, registers the key with the signature of the old one, and waits for
+the outcome. No admin is needed. Until the old key ends, both are valid: change your
+gateways and programs to the new one meanwhile. An old key that ends cannot rotate again.
+
+   tallyvault key rotate --key pv-1.key --genesis genesis.json
+
+If somebody else may have the old key, end it at once with --overlap 0s. If you have lost
+it, the admins register another one: tallyvault key register.`,
+		Flags: append([]cli.Flag{
+			shell.KeyFlag("the owner, which will be replaced"),
+			&cli.StringFlag{Name: "new-key", Usage: "write the new private key to `FILE` (default: pv-1-2.key for pv-1.key, and so on)"},
+			&cli.DurationFlag{Name: "overlap", Value: 7 * 24 * time.Hour, Usage: "time for which the old key stays valid"},
+			&cli.BoolFlag{Name: "encrypt", Usage: "encrypt the new key with a passphrase, even if the old one is not"},
+			&cli.BoolFlag{Name: "check", Usage: "only explain what would be signed"},
+			shell.YesFlag(), shell.JSONFlag(), signing.WaitFinalFlag(),
+		}, shell.ClusterFlags()...),
+		Action: keyRotate,
+	}
+}
+
+func keyRotate(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 0, 0); err != nil {
+		return err
+	}
+	if err := shell.RequireFlags(c, "key", "genesis"); err != nil {
+		return err
+	}
+	g, err := shell.ReadGenesis(c)
+	if err != nil {
+		return err
+	}
+	if c.Duration("overlap") < 0 {
+		return shell.Usage("--overlap %s is negative", c.Duration("overlap"))
+	}
+	next, err := keyfile.Generate(keyfile.Ed25519, rand.Reader)
+	if err != nil {
+		return err
+	}
+	path := newKeyPath(c)
+	if _, err := os.Lstat(path); err == nil {
+		return shell.WithAdvice(fmt.Errorf("%s exists already and is not overwritten", path), "Name another file with --new-key.")
+	}
+	var owner api.Key
+	written := false
+	err = signing.Single{
+		Name: "rotate_key",
+		Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
+			var err error
+			if owner, err = shell.KeyNamed(ctx, node, envelope.KeyID(*h.Signer).String()); err != nil {
+				return nil, err
+			}
+			if owner.Until != nil {
+				return nil, shell.WithAdvice(errors.New("the end of this key is set already: it was rotated before"),
+					"Use the newest key of %s. tallyvault key list --principal %s shows its id.", owner.Principal, phrase.Quote(owner.Principal))
+			}
+			possession := genesis.Possession{Cluster: h.Cluster, Principal: owner.Principal, Role: owner.Role, Key: next.Public}
+			blocks := uint64(c.Duration("overlap").Milliseconds()) / uint64(g.BlockMs)
+			return fsm.RotateKey{Header: h, PublicKey: next.Public, Proof: possession.Prove(next.Ed25519()), OverlapBlocks: blocks}, nil
+		},
+		// The file must exist before the cluster accepts the key.
+		Confirmed: func() error { written = true; return writeNextKey(c, path, next) },
+		Accepted:  func(o api.Outcome) error { return afterRotation(c, g, owner, path, o) },
+	}.Run(c)
+	if _, exists := os.Lstat(path); err != nil && written && exists == nil {
+		shell.PrintMessage(c, "Keep %s until you know the outcome: tallyvault key list --principal %s shows whether key %s is registered. Delete it if not.\n",
+			path, phrase.Quote(owner.Principal), envelope.KeyID(next.ID()))
+	}
+	return err
+}
+
+// numberedKey matches the name of a key file that a rotation has created.
+var numberedKey = regexp.MustCompile(`^(.*)-([0-9]{1,4})$`)
+
+// newKeyPath returns the file for the new key: sunny-2.key replaces sunny.key, and sunny-3.key
+// replaces that.
+func newKeyPath(c *cli.Context) string {
+	if c.IsSet("new-key") {
+		return c.String("new-key")
+	}
+	old := c.String("key")
+	ending := filepath.Ext(old)
+	stem, number := strings.TrimSuffix(old, ending), 1
+	if parts := numberedKey.FindStringSubmatch(stem); parts != nil {
+		if earlier, err := os.Stat(parts[1] + ending); err == nil && earlier.Mode().IsRegular() {
+			stem = parts[1]
+			number, _ = strconv.Atoi(parts[2]) // at most four digits
+		}
+	}
+	for {
+		number++
+		path := fmt.Sprintf("%s-%d%s", stem, number, ending)
+		if _, err := os.Lstat(path); err != nil {
+			return path
+		}
+	}
+}
+
+// writeNextKey writes the new private key. It is encrypted if the old one is.
+func writeNextKey(c *cli.Context, path string, next keyfile.Key) error {
+	old, err := keytext.Read(c.String("key"), true)
+	if err != nil {
+		return err
+	}
+	passphrase := ""
+	if keytext.Encrypted(old) {
+		passphrase, err = shell.Passphrases(c).AskNew("Passphrase for " + path)
+		if err == nil && passphrase == "" {
+			err = errors.New("the passphrase is empty, but the old key has one")
+		}
+	} else {
+		passphrase, err = shell.NewPassphrase(c, "Passphrase for "+path)
+	}
+	if err != nil {
+		return err
+	}
+	if err := keyfile.Write(path, next, passphrase); err != nil {
+		return err
+	}
+	shell.PrintMessage(c, "Wrote %s, the new private key. It is valid when the cluster has accepted it.\n", path)
+	return nil
+}
+
+// afterRotation prints the next step.
+func afterRotation(c *cli.Context, g *genesis.Signed, owner api.Key, path string, o api.Outcome) error {
+	until, err := strconv.ParseUint(o.Result["old_key_until"], 10, 64)
+	if err != nil {
+		return fmt.Errorf("the outcome does not state when the old key ends: %w", err)
+	}
+	left := int64(until-min(until, uint64(o.Height))) * int64(g.BlockMs)
+	if left == 0 {
+		shell.PrintMessage(c, "\n%s %s now signs with %s. The old key has ended.\n", owner.Role, owner.Principal, path)
+	} else {
+		shell.PrintMessage(c, "\n%s %s now signs with %s. The old key %s stays valid until about %s.\nNext step: before then, give the new file to every gateway and program that uses the old one.\n",
+			owner.Role, owner.Principal, path, c.String("key"), words.Time(o.At+left))
+	}
+	if shell.IsSaved(c, "key") {
+		shell.PrintMessage(c, "For your own commands: tallyvault use --key %s\n", phrase.Quote(path))
+	}
+	return nil
+}

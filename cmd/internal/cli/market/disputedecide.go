@@ -1,0 +1,130 @@
+package market
+
+import (
+	"context"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+func disputeAgreeCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "agree",
+		Usage:     "agree with the openers of disputes, as the provider or the payer",
+		ArgsUsage: "DISPUTE...",
+		Description: `Once both parties agree, the dispute is upheld: the disputed amount returns to the payer, or
+excluded units are paid. The fine for a false reading is only half then.
+
+   tallyvault dispute agree energy/5 --key sunny.key --genesis genesis.json`,
+		Flags: signing.SingleFlags(),
+		Action: func(c *cli.Context) error {
+			market, numbers, err := disputesNamed(c)
+			if err != nil {
+				return err
+			}
+			return signing.Single{Name: "agree", Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
+				_, err := showDisputes(ctx, c, node, market, numbers)
+				return fsm.Agree{Header: h, Market: market, Disputes: numbers}, err
+			}}.Run(c)
+		},
+	}
+}
+
+func disputeResolveCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "resolve",
+		Usage:     "create the command that decides disputes",
+		ArgsUsage: "DISPUTE...",
+		Description: `Say who is right: --uphold for the opener, --dismiss for the other side, or --upheld with the
+number of disputed units about which the opener is right. If that is less than half, the
+opener's bond goes to the other party.
+
+   tallyvault dispute resolve energy/5 --uphold --note 'photo of the meter' \
+      --key ann.key --key ben.key --genesis genesis.json --submit` + signing.ThresholdHelp,
+		Flags: signing.ThresholdFlags(
+			&cli.BoolFlag{Name: "uphold", Usage: "the opener is right"},
+			&cli.BoolFlag{Name: "dismiss", Usage: "the opener is wrong"},
+			&cli.StringFlag{Name: "upheld", Usage: "disputed `UNITS` about which the opener is right, such as 12.5 (only for a single dispute)"},
+			&cli.StringFlag{Name: "reason", Usage: "correct the opener's reason: false_reading or not_owed"},
+			&cli.StringFlag{Name: "note", Usage: "one line about the reasons; it is public to the parties"},
+		),
+		Action: disputeResolve,
+	}
+}
+
+func disputeResolve(c *cli.Context) error {
+	market, numbers, err := disputesNamed(c)
+	if err != nil {
+		return err
+	}
+	if given := btoi(c.Bool("uphold")) + btoi(c.Bool("dismiss")) + btoi(c.IsSet("upheld")); given != 1 {
+		return shell.Usage("decide with one of --uphold, --dismiss and --upheld")
+	}
+	if c.IsSet("upheld") && len(numbers) > 1 {
+		return shell.Usage("--upheld decides a single dispute")
+	}
+	ctx, node, done, err := shell.Connect(c)
+	if err != nil {
+		return err
+	}
+	defer done()
+	disputes, err := showDisputes(ctx, c, node, market, numbers)
+	if err != nil {
+		return err
+	}
+	b := fsm.Resolve{Market: market, Note: c.String("note")}
+	for _, d := range disputes {
+		upheld := uint64(0)
+		switch {
+		case c.Bool("uphold"):
+			upheld = uint64(d.Units)
+		case c.IsSet("upheld"):
+			if upheld, err = words.ParseRegister(c.String("upheld"), d.Decimals); err != nil {
+				return shell.Usage("--upheld: %v", err)
+			}
+		}
+		b.Resolutions = append(b.Resolutions, fsm.Resolution{Dispute: uint64(d.Number), Upheld: upheld, Reason: c.String("reason")})
+	}
+	return signing.RunThreshold(c, "resolve", func(h fsm.ThresholdHeader) (any, error) {
+		b.ThresholdHeader = h
+		return b, nil
+	})
+}
+
+func btoi(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
+}
+
+func disputesNamed(c *cli.Context) (market string, numbers []uint64, err error) {
+	if err := shell.RequireArguments(c, 1, -1); err != nil {
+		return "", nil, err
+	}
+	return numberedNames(c, api.KindDispute)
+}
+
+// showDisputes reads disputes and shows them to the person who signs.
+func showDisputes(ctx context.Context, c *cli.Context, node *client.Client, market string, numbers []uint64) ([]api.Dispute, error) {
+	money, err := shell.ClusterMoney(ctx, c, node)
+	if err != nil {
+		return nil, err
+	}
+	var list []api.Dispute
+	for _, n := range numbers {
+		d, err := shell.OneDispute(ctx, node, market, n)
+		if err != nil {
+			return nil, err
+		}
+		shell.PrintMessage(c, "%s\n", disputeText(money, d))
+		list = append(list, d)
+	}
+	return list, nil
+}

@@ -1,0 +1,123 @@
+package market
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+func disputeOpenCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "open",
+		Usage:     "dispute settlements before they are paid out",
+		ArgsUsage: "[SETTLEMENT...]",
+		Description: `Say with --owed how many units are owed for the settlement. Only the difference is disputed,
+and the rest is paid out on time. "tallyvault settlements" lists the settlements.
+
+   tallyvault dispute open energy/17 --owed 12 --note 'the meter shows 1,012 kWh' \
+      --key city.key --genesis genesis.json
+
+With --reason false_reading (the default), the register was never that high: after an upheld
+dispute, the units that the meter really shows are credited again. With --reason not_owed, the
+register is right, but nothing was delivered. With --reason excluded, a provider claims units
+that oracles excluded.
+
+After a key was stolen, dispute everything that was signed with it, the largest amount first.
+Revoke the key before.
+
+   tallyvault dispute open --signed-by 9c56... --since '2h ago' --key ann.key --genesis genesis.json`,
+		Flags: append([]cli.Flag{
+			&cli.StringFlag{Name: "owed", Usage: "`UNITS` that are owed for the settlement, a number in the unit of the market such as 12.5 (default: 0; with --reason excluded, all)"},
+			&cli.StringFlag{Name: "reason", Value: oracle.FalseReading, Usage: "false_reading, not_owed or excluded"},
+			&cli.StringFlag{Name: "note", Usage: "one line for those who decide"},
+			&cli.StringFlag{Name: "signed-by", Usage: "dispute all settlements with readings that the key with this `ID` signed"},
+			&cli.StringFlag{Name: "since", Usage: "only readings signed since then: 2025-10-09T12:15:00Z, or \"2h ago\" (with --signed-by)"},
+		}, signing.SingleFlags()...),
+		Action: disputeOpen,
+	}
+}
+
+func disputeOpen(c *cli.Context) error {
+	if c.IsSet("signed-by") {
+		return disputeSigned(c)
+	}
+	if c.NArg() == 0 {
+		return shell.Usage("name the settlements, such as energy/17, or give --signed-by KEY")
+	}
+	market, numbers, err := numberedNames(c, api.KindSettlement)
+	if err != nil {
+		return err
+	}
+	if c.IsSet("owed") && len(numbers) > 1 {
+		return shell.Usage("--owed belongs to a single settlement")
+	}
+	return openDisputes(c, market, numbers)
+}
+
+// openDisputes signs and sends one command that disputes settlements of a market.
+func openDisputes(c *cli.Context, market string, numbers []uint64) error {
+	return signing.Single{Name: "dispute", Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
+		b := fsm.Dispute{Header: h, Market: market, Reason: c.String("reason"), Note: c.String("note")}
+		for _, n := range numbers {
+			owed, err := owedFor(ctx, c, node, market, n)
+			if err != nil {
+				return nil, err
+			}
+			b.Disputes = append(b.Disputes, fsm.DisputedSettlement{Settlement: n, Owed: owed})
+		}
+		return b, nil
+	}}.Run(c)
+}
+
+// owedFor returns the units that the signer finds owed for a settlement, and shows the
+// difference.
+func owedFor(ctx context.Context, c *cli.Context, node *client.Client, market string, number uint64) (uint64, error) {
+	set, err := oneSettlement(ctx, node, market, number)
+	if err != nil {
+		return 0, err
+	}
+	meter, err := meterNamed(ctx, node, set.Meter)
+	if err != nil {
+		return 0, err
+	}
+	credited, owed := uint64(*set.Delta), uint64(0)
+	if c.String("reason") == oracle.WronglyExcluded {
+		owed = credited + uint64(max(set.ExcludedAfter, set.ExcludedBefore)-set.ExcludedBefore)
+	}
+	if c.IsSet("owed") {
+		if owed, err = words.ParseRegister(c.String("owed"), meter.Decimals); err != nil {
+			return 0, shell.Usage("--owed: %v", strings.TrimPrefix(err.Error(), "register "))
+		}
+	}
+	if c.String("reason") != oracle.WronglyExcluded && owed >= credited {
+		return 0, shell.Usage("the settlement credits %s units, and you find %s owed: want fewer, or --reason excluded", phrase.Decimal(credited, meter.Decimals), phrase.Decimal(owed, meter.Decimals))
+	}
+	money, err := shell.ClusterMoney(ctx, c, node)
+	if err != nil {
+		return 0, err
+	}
+	shell.PrintMessage(c, "Settlement %s/%d of meter %s credits %s units for %s. You find %s units owed.\n",
+		market, number, set.Meter, phrase.Decimal(credited, meter.Decimals), money.Amount(set.Gross), phrase.Decimal(owed, meter.Decimals))
+	return owed, nil
+}
+
+func oneSettlement(ctx context.Context, node *client.Client, market string, number uint64) (api.Settlement, error) {
+	var out api.OneSettlement
+	err := node.Get(ctx, fmt.Sprintf("/v1/settlements/%s/%d", url.PathEscape(market), number), nil, &out)
+	if err != nil {
+		err = fmt.Errorf("requesting settlement %s/%d: %w", market, number, err)
+	}
+	return out.Settlement, err
+}

@@ -1,0 +1,124 @@
+package market
+
+import (
+	"fmt"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cluster/governor"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+)
+
+func GovernorCommand() *cli.Command {
+	return &cli.Command{
+		Name:        "governor",
+		Usage:       "show whether the figures of the markets are steady enough for real money",
+		Description: words.Wrap(governor.Preset().String()+" The governor only advises. Admins let a steady market go live: tallyvault market set --market energy --stage live", 95, ""),
+		Subcommands: []*cli.Command{
+			{
+				Name: "status", Usage: "show whether each market is steady, why, and what to do next",
+				Description: "   tallyvault governor status --key auditor.key --genesis genesis.json",
+				Flags:       append([]cli.Flag{shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
+				Action: func(c *cli.Context) error {
+					return showGovernor(c, url.Values{}, governorStatus)
+				},
+			},
+			{
+				Name: "history", Usage: "show the figures of a market, or of all together, epoch by epoch",
+				ArgsUsage:   "[MARKET]",
+				Description: "   tallyvault governor history energy --key auditor.key --genesis genesis.json",
+				Flags:       append([]cli.Flag{&cli.IntFlag{Name: "epochs", Value: 24, Usage: "how many of the newest epochs, at most 1000"}, shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
+				Action: func(c *cli.Context) error {
+					if err := shell.RequireArguments(c, 0, 1); err != nil {
+						return err
+					}
+					return showGovernor(c, url.Values{"market": {c.Args().First()}, "limit": {strconv.Itoa(c.Int("epochs"))}}, governorHistory)
+				},
+			},
+		},
+	}
+}
+
+// showGovernor prints the answer of GET /v1/governor.
+func showGovernor(c *cli.Context, query url.Values, text func(api.Governor, phrase.Money) string) error {
+	ctx, node, done, err := shell.Connect(c)
+	if err != nil {
+		return err
+	}
+	defer done()
+	var answer api.Governor
+	if err := node.Get(ctx, "/v1/governor", query, &answer); err != nil {
+		return err
+	}
+	if c.Bool("json") {
+		return shell.PrintJSON(c, answer)
+	}
+	money, err := shell.ClusterMoney(ctx, c, node)
+	if err != nil {
+		return err
+	}
+	return shell.Printf(c, "%s", text(answer, money))
+}
+
+func governorStatus(g api.Governor, _ phrase.Money) string {
+	var b strings.Builder
+	write := func(name string, s api.GovernorSeries) {
+		b.WriteString(words.Wrap(fmt.Sprintf("%s: %s. %s", name, stateWords[s.State], s.Advice), 110, "  "))
+		if s.Command != "" {
+			b.WriteString("  Next: " + s.Command + "\n")
+		}
+	}
+	if g.Economy != nil {
+		write("all markets", *g.Economy)
+	}
+	for _, m := range g.Markets {
+		write(fmt.Sprintf("%s (%s)", m.Market, m.Stage), m.GovernorSeries)
+	}
+	if b.Len() == 0 {
+		return "There is no market whose figures your key may read.\n"
+	}
+	return b.String()
+}
+
+var stateWords = map[string]string{"steady": "steady", "unsteady": "not steady", "unknown": "not known yet"}
+
+func governorHistory(g api.Governor, money phrase.Money) string {
+	series := g.Economy
+	if len(g.Markets) == 1 && series == nil {
+		series = &g.Markets[0].GovernorSeries
+	}
+	if series == nil {
+		return "Your key may not read the figures of all markets. Name one: tallyvault governor history MARKET\n"
+	}
+	rows := [][]string{{"epoch", "intervals", "price", "fees", "capacity used", "providers' part", "", "changed from week to week"}}
+	for _, j := range series.Judgements {
+		changed := make([]string, len(j.Changes))
+		for i, c := range j.Changes {
+			changed[i] = c.Figure
+		}
+		rows = append(rows, []string{
+			strconv.FormatUint(uint64(j.Epoch), 10), phrase.Number(uint64(j.Transactions)), money.Number(j.Volume), money.Number(j.Inflow),
+			ppmWords(strconv.FormatUint(uint64(j.UtilizationPpm), 10)), ppmWords(j.MarginPpm), stateWords[j.State], strings.Join(changed, ", "),
+		})
+	}
+	return words.Columns(rows, 0, 1, 2, 3, 4, 5)
+}
+
+// ppmWords writes parts per million, which can be below 0, with one digit behind the point.
+func ppmWords(ppm string) string {
+	digits, negative := strings.CutPrefix(ppm, "-")
+	n, err := strconv.ParseUint(digits, 10, 32)
+	switch {
+	case err != nil:
+		return ppm + " ppm"
+	case negative:
+		return "-" + shell.RoundPercent(uint32(n))
+	}
+	return shell.RoundPercent(uint32(n))
+}

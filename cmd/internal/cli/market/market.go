@@ -1,0 +1,134 @@
+package market
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+)
+
+func Command() *cli.Command {
+	return &cli.Command{
+		Name:        "market",
+		Usage:       "show markets, and change their parameters",
+		Subcommands: []*cli.Command{marketListCommand(), marketShowCommand(), marketSummaryCommand(), marketHistoryCommand(), marketSetCommand(), marketRollbackCommand()},
+	}
+}
+
+func marketSetCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "set",
+		Usage: "create the command that adds a market or changes its parameters",
+		Description: `The flags change single parameters; the others stay as they are in the cluster. You see the
+difference before you sign. The change applies from the next epoch that leaves enough time
+for the signatures, or from --activation-epoch.
+
+An id that the cluster does not have adds a market, which opens at once. Then give the
+oracles their weights (tallyvault oracle weight) and register meters.
+
+   tallyvault market set --market energy --unit-price 0.27 \
+      --key ann.key --key ben.key --genesis genesis.json --submit
+   tallyvault market set --market water --noun meter --unit m3 --unit-price 4.00 \
+      --key ann.key --key ben.key --genesis genesis.json --submit` + signing.ThresholdHelp,
+		Flags: signing.ThresholdFlags(append([]cli.Flag{
+			shell.MarketFlag(),
+			&cli.Uint64Flag{Name: "activation-epoch", Usage: "epoch from which the new values apply (default: one of the next)"},
+		}, RowFlags()...)...),
+		Action: marketSet,
+	}
+}
+
+func marketSet(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 0, 0); err != nil {
+		return err
+	}
+	if err := shell.RequireFlags(c, "genesis"); err != nil {
+		return err
+	}
+	row, epoch, err := nextRow(c)
+	if err != nil {
+		return err
+	}
+	return signing.RunThreshold(c, "set_market", func(h fsm.ThresholdHeader) (any, error) {
+		return fsm.SetMarket{ThresholdHeader: h, Market: row, ActivationEpoch: epoch}, nil
+	})
+}
+
+// nextRow returns the parameters that the flags request, and the epoch from which they apply.
+func nextRow(c *cli.Context) (row genesis.Market, epoch uint64, err error) {
+	ctx, node, done, err := shell.Connect(c)
+	if err != nil {
+		return row, 0, err
+	}
+	defer done()
+	m, err := readMarket(ctx, c, node, c.String("market"))
+	if err != nil {
+		return row, 0, err
+	}
+	money, err := shell.ClusterMoney(ctx, c, node)
+	if err != nil {
+		return row, 0, err
+	}
+	if !m.exists {
+		if row, err = NewRow(c, m.genesis.Profile, c.String("market")); err == nil {
+			err = ApplyRowFlags(c, money, &row, m.genesis.BlocksPerDay())
+		}
+		return row, 0, err
+	}
+	epoch = c.Uint64("activation-epoch")
+	if !c.IsSet("activation-epoch") {
+		epoch = m.epochAfter(timeToSign(c, m.genesis))
+	} else if epoch <= uint64(m.status.Epoch) {
+		return row, 0, shell.Usage("--activation-epoch %d: this epoch has begun already; the current one is %d", epoch, uint64(m.status.Epoch))
+	}
+	row = m.rowAt(epoch)
+	if err := ApplyRowFlags(c, money, &row, m.genesis.BlocksPerDay()); err != nil {
+		return row, 0, err
+	}
+	changes := m.changes(row, epoch)
+	if changes == "" {
+		return row, 0, shell.Usage("nothing changes: market %s has these parameters already", row.Market)
+	}
+	shell.PrintMessage(c, "%s\n", changes)
+	return row, epoch, nil
+}
+
+// timeToSign is the time that a change of a market leaves for its signatures. With all keys at
+// hand, one person reads and confirms it. Otherwise several people pass a file on.
+func timeToSign(c *cli.Context, g *genesis.Signed) time.Duration {
+	switch {
+	case !c.Bool("submit"):
+		const epochs = 24
+		return epochs * time.Duration(g.EpochBlocks) * time.Duration(g.BlockMs) * time.Millisecond
+	case c.Bool("yes"):
+		return 10 * time.Second
+	}
+	return 2 * time.Minute
+}
+
+// NewRow returns the initial parameters of a new market: those of its preset. Any other market
+// begins with the limits and windows of the first preset, and the flags say what it trades. The
+// interval of a settlement is left to [ApplyRowFlags], because it depends on the time between blocks.
+func NewRow(c *cli.Context, profile, id string) (genesis.Market, error) {
+	preset, err := genesis.Preset(profile)
+	if err != nil {
+		return genesis.Market{}, err
+	}
+	for _, row := range preset.Markets {
+		row.BatchIntervalBlocks = 0
+		if row.Market == id {
+			return row, nil
+		}
+	}
+	if err := shell.RequireFlags(c, "noun", "unit", "unit-price"); err != nil {
+		return genesis.Market{}, fmt.Errorf("market %s does not exist yet: %w", id, err)
+	}
+	row := preset.Markets[0]
+	row.Market, row.BatchIntervalBlocks = id, 0
+	return row, nil
+}

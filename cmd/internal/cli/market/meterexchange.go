@@ -1,0 +1,102 @@
+package market
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+func meterExchangeCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "exchange",
+		Usage: "create the command that starts a meter's register anew, after the device was exchanged",
+		Description: `A new device counts from another value, so the cluster would reject its readings. First let
+the last reading of the old device be settled: energy that it counted later is never paid.
+Then give the value and the time at which the new device began. The page
+runbooks/meter-exchange.md has all steps.
+
+   tallyvault meter exchange --meter roof-1 --register 0.2 --measured-at 2026-11-23T10:00:00Z \
+      --key ann.key --key ben.key --genesis genesis.json --submit
+
+With --reason rollover it does the same for a register that began again at zero.` + signing.ThresholdHelp,
+		Flags: signing.ThresholdFlags(
+			&cli.StringFlag{Name: "meter", Usage: "`ID` of the meter"},
+			&cli.StringFlag{Name: "register", Usage: "first value of the new register, in the unit of the market"},
+			&cli.StringFlag{Name: "measured-at", Usage: "when it had this value: 2026-11-23T10:00:00Z, or \"1h ago\" (default: now)"},
+			&cli.StringFlag{Name: "reason", Value: oracle.RebaseSwap, Usage: "`swap|rollover`: another device, or the same one after its highest value"},
+		),
+		Action: meterExchange,
+	}
+}
+
+func meterExchange(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 0, 0); err != nil {
+		return err
+	}
+	if err := shell.RequireFlags(c, "meter", "register", "genesis"); err != nil {
+		return err
+	}
+	ctx, node, done, err := shell.Connect(c)
+	if err != nil {
+		return err
+	}
+	defer done()
+	meter, err := meterNamed(ctx, node, c.String("meter"))
+	if err != nil {
+		return err
+	}
+	b, err := newBase(c, node, meter)
+	if err != nil {
+		return err
+	}
+	return signing.RunThreshold(c, "rebase_meter", func(h fsm.ThresholdHeader) (any, error) {
+		b.ThresholdHeader = h
+		return b, nil
+	})
+}
+
+// newBase returns the new base of a meter's register. It refuses what the cluster would refuse
+// after all admins have signed.
+func newBase(c *cli.Context, node *client.Client, m api.Meter) (fsm.RebaseMeter, error) {
+	b := fsm.RebaseMeter{Meter: m.Meter, Reason: c.String("reason")}
+	if m.Base == nil {
+		return b, shell.WithAdvice(fmt.Errorf("meter %s has no settled reading yet, so there is no register to replace", m.Meter),
+			"Let the new device send its readings: the first one becomes the baseline.")
+	}
+	if m.Pending > 0 {
+		return b, shell.WithAdvice(fmt.Errorf("meter %s still has %s", m.Meter, phrase.Count(uint64(m.Pending), "open reading")),
+			"Wait until the oracles have closed them: tallyvault explain meter/%s.", phrase.Quote(m.Meter))
+	}
+	register, err := words.ParseRegister(c.String("register"), m.Decimals)
+	if err != nil {
+		return b, shell.Usage("--%v", err)
+	}
+	at := node.Now()
+	if c.IsSet("measured-at") {
+		if at, err = pastTime("measured-at", c.String("measured-at"), at); err != nil {
+			return b, err
+		}
+	}
+	if last := time.UnixMilli(m.Base.MeasuredAt); at.Before(last) {
+		return b, shell.Usage("--measured-at %s is before the last settled reading of the meter, which was measured %s", words.Time(at.UnixMilli()), words.Time(m.Base.MeasuredAt))
+	}
+	b.Register, b.MeasuredAt = register, at.UnixMilli()
+	if m.Span != nil {
+		shell.PrintMessage(c, "%s of the old device will be settled first.\n", phrase.Count(uint64(m.Span.Readings), "credited reading"))
+	}
+	shell.PrintMessage(c, `Old device: settled up to %s, measured %s. What it counted later is never paid.
+New device: paid from %s on, measured %s.
+
+`, phrase.Decimal(uint64(m.Base.Register), m.Decimals), words.Time(m.Base.MeasuredAt), phrase.Decimal(register, m.Decimals), words.Time(b.MeasuredAt))
+	return b, nil
+}

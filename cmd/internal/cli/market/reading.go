@@ -1,0 +1,68 @@
+package market
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+func ReadingCommand() *cli.Command {
+	return &cli.Command{
+		Name:        "reading",
+		Usage:       "list rejected and open readings",
+		Subcommands: []*cli.Command{readingListCommand()},
+	}
+}
+
+// Values of --status.
+const (
+	statusRejected = "rejected"
+	statusOpen     = "open"
+)
+
+func readingListCommand() *cli.Command {
+	list := shell.ListCommand("list", "readings: the rejected ones with the reason, or the open ones", "tallyvault reading list --meter roof-1",
+		[]cli.Flag{
+			&cli.StringFlag{Name: "status", Value: statusRejected, Usage: "rejected (they credit nothing) or open (they wait for votes)"},
+			&cli.StringFlag{Name: "meter", Usage: "only readings of this `METER`"},
+			&cli.StringFlag{Name: "market", Usage: "only readings of this `MARKET` (default: all; of open readings, those of energy)"},
+		},
+		fetchReadings, []string{"reading", "meter", "measured", "status", "reason"},
+		func(r api.Reading) []string {
+			reason := r.Cause
+			if r.Tally != nil {
+				reason = fmt.Sprintf("accepted by weight %d of the required %d", r.Tally.Accept, r.Tally.Required)
+			}
+			return []string{fmt.Sprintf("%s/%d", r.Market, r.Number), r.Meter, words.Time(r.MeasuredAt), r.Status, reason}
+		})
+	list.Description += "\n\nThe energy of a rejected reading is not lost: the next accepted reading of the meter covers it.\nWhile a reading is open, \"tallyvault explain tally/energy/17\" shows the votes."
+	return list
+}
+
+func fetchReadings(ctx context.Context, c *cli.Context, node *client.Client) ([]api.Reading, error) {
+	query := url.Values{}
+	if c.IsSet("market") {
+		query.Set("market", c.String("market"))
+	}
+	if c.IsSet("meter") {
+		query.Set("meter", c.String("meter"))
+	}
+	switch status := c.String("status"); status {
+	case statusRejected:
+		return shell.FetchPages(ctx, node, "/v1/readings/rejected", query, func(p *api.RejectedReadings) ([]api.Reading, string) { return p.Readings, p.Next })
+	case statusOpen:
+		if !c.IsSet("market") {
+			query.Set("market", "energy")
+		}
+		return shell.FetchPages(ctx, node, "/v1/readings", query, func(p *api.Readings) ([]api.Reading, string) { return p.Readings, p.Next })
+	default:
+		return nil, shell.Usage("--status must be %s or %s, found %q", statusRejected, statusOpen, status)
+	}
+}

@@ -1,0 +1,103 @@
+package market
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+)
+
+func marketRollbackCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "rollback",
+		Usage:     "create the command that undoes the newest change of a market",
+		ArgsUsage: "MARKET",
+		Description: `A planned change is cancelled. One that applies already can be undone for 24 epochs: the
+parameters from before it return with the next epoch. What was settled meanwhile stays as
+it is. You see the difference before you sign.
+
+   tallyvault market rollback energy --key ann.key --key ben.key --genesis genesis.json --submit` + signing.ThresholdHelp,
+		Flags: signing.ThresholdFlags(
+			&cli.Uint64Flag{Name: "activation-epoch", Usage: "epoch from which the change applies (default: that of the newest one)"},
+		),
+		Action: marketRollback,
+	}
+}
+
+func marketRollback(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 1, 1); err != nil {
+		return err
+	}
+	m, err := namedMarket(c)
+	if err != nil {
+		return err
+	}
+	undoable := m.undoable()
+	if len(undoable) == 0 {
+		return shell.WithAdvice(fmt.Errorf("market %s has no change that can be rolled back", m.Market.Market),
+			"tallyvault market history %s shows all changes. To bring old parameters back, set them: tallyvault market set.", phrase.Quote(m.Market.Market))
+	}
+	change := undoable[len(undoable)-1]
+	if c.IsSet("activation-epoch") {
+		change = c.Uint64("activation-epoch")
+	} else if m.undone() {
+		return shell.WithAdvice(fmt.Errorf("the newest change of market %s is undone already: the parameters from before it return with epoch %d", m.Market.Market, change),
+			"To keep the change after all, cancel the undoing: --activation-epoch %d.", change)
+	}
+	text := m.rollback(change)
+	if text == "" {
+		return shell.Usage("--activation-epoch %d: the changes of market %s that can be rolled back apply from epoch %s", change, m.Market.Market, epochs(undoable))
+	}
+	shell.PrintMessage(c, "%s\n", text)
+	return signing.RunThreshold(c, "rollback_market", func(h fsm.ThresholdHeader) (any, error) {
+		return fsm.RollbackMarket{ThresholdHeader: h, Market: m.Market.Market, ActivationEpoch: change}, nil
+	})
+}
+
+// undone reports whether the newest planned change brings back the parameters from before the
+// last one.
+func (m marketState) undone() bool {
+	n := len(m.Scheduled)
+	return n > 0 && m.Previous != nil && m.Scheduled[n-1].MarketRow == m.Previous.MarketRow
+}
+
+// undoable returns the activation epochs of the changes that can be rolled back, in order.
+func (m marketState) undoable() []uint64 {
+	var list []uint64
+	if m.Previous != nil {
+		list = append(list, uint64(m.Previous.ChangedEpoch))
+	}
+	for _, next := range m.Scheduled {
+		list = append(list, uint64(next.ActivationEpoch))
+	}
+	return list
+}
+
+func epochs(list []uint64) string {
+	var texts []string
+	for _, epoch := range list {
+		texts = append(texts, fmt.Sprint(epoch))
+	}
+	return strings.Join(texts, " or ")
+}
+
+// rollback describes the effect of undoing a change, or returns "" if that is not possible.
+func (m marketState) rollback(change uint64) string {
+	if m.Previous != nil && change == uint64(m.Previous.ChangedEpoch) {
+		next, last := uint64(m.status.Epoch)+1, uint64(m.Previous.RollbackUntil)
+		return m.difference(m.Previous.MarketRow.Parameters(), next) + fmt.Sprintf(
+			"The parameters return with the epoch after the last signature. That must come before the end of epoch %d, at about %s.\n", last, m.startOf(last+1))
+	}
+	for _, next := range m.Scheduled {
+		if change == uint64(next.ActivationEpoch) {
+			return m.difference(m.rowAt(change-1), change) + fmt.Sprintf(
+				"The change is planned for epoch %d, which begins at about %s.\n", change, m.startOf(change))
+		}
+	}
+	return ""
+}

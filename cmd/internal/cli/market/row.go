@@ -1,0 +1,157 @@
+package market
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/oracle"
+)
+
+// RowFlags change single parameters of a market, in a genesis or in a set_market command.
+func RowFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "noun", Usage: "kind of device that is read, such as meter"},
+		&cli.StringFlag{Name: "unit", Usage: "unit that it counts, such as kWh"},
+		shell.AmountToType("unit-price", "price of one unit"),
+		&cli.UintFlag{Name: "fee-bps", Usage: "fee for the treasury, in hundredths of a percent"},
+		&cli.DurationFlag{Name: "skew", Usage: "maximum error of a signer's clock"},
+		&cli.DurationFlag{Name: "max-reading-age", Usage: "maximum age of a reading"},
+		&cli.DurationFlag{Name: "max-gap", Usage: "longest time between two readings for which a meter's capacity counts"},
+		&cli.UintFlag{Name: "deviation-ppm", Usage: "maximum difference between a reading and the median of the oracles, in parts per million"},
+		&cli.UintFlag{Name: "quorum-ppm", Usage: "share of the oracle weight that must accept a reading, in parts per million, above 500000"},
+		&cli.Uint64Flag{Name: "expiry-blocks", Usage: "blocks after which a reading without quorum expires"},
+		&cli.Uint64Flag{Name: "dispute-window-blocks", Usage: "blocks for which settled amounts are held before release"},
+		shell.AmountToType("dispute-bond", "smallest bond of a payer or provider who disputes a settlement"),
+		&cli.UintFlag{Name: "dispute-epochs", Usage: "epochs in which the admins should decide a dispute"},
+		&cli.UintFlag{Name: "slashing-rate-bps", Usage: "fine for a false reading, in hundredths of a percent of the refund"},
+		&cli.StringFlag{Name: "mode", Usage: "real_time, where each reading is settled by itself, or batch"},
+		&cli.Uint64Flag{Name: "batch-interval-blocks", Usage: "blocks whose readings one settlement covers in mode batch (default: a day)"},
+		&cli.UintFlag{Name: "max-pending-per-meter", Usage: "maximum number of pending readings per meter"},
+		&cli.UintFlag{Name: "max-live-readings", Usage: "maximum number of open readings in the market"},
+		&cli.StringFlag{Name: "stage", Usage: "live, or rehearsal, in which no money moves"},
+	}
+}
+
+// ApplyRowFlags changes the parameters whose flags are set. day is the number of blocks in a day. It
+// refuses what the cluster would refuse after all admins have signed.
+func ApplyRowFlags(c *cli.Context, money phrase.Money, m *genesis.Market, day uint64) error {
+	for name, into := range map[string]*string{"noun": &m.Noun, "unit": &m.Unit, "stage": &m.Stage, "mode": &m.Mode} {
+		if c.IsSet(name) {
+			*into = c.String(name)
+		}
+	}
+	for name, into := range map[string]*uint64{
+		"expiry-blocks": &m.ExpiryBlocks, "dispute-window-blocks": &m.DisputeWindowBlocks, "batch-interval-blocks": &m.BatchIntervalBlocks,
+	} {
+		if c.IsSet(name) {
+			*into = c.Uint64(name)
+		}
+	}
+	for name, into := range map[string]*uint32{
+		"fee-bps": &m.FeeBps, "deviation-ppm": &m.DeviationPpm, "quorum-ppm": &m.QuorumThresholdPpm,
+		"dispute-epochs": &m.DisputeEpochs, "slashing-rate-bps": &m.SlashingRateBps,
+		"max-pending-per-meter": &m.MaxPendingPerMeter, "max-live-readings": &m.MaxLiveReadings,
+	} {
+		if c.IsSet(name) {
+			*into = ClampUint32(c.Uint(name))
+		}
+	}
+	for name, into := range map[string]*int64{"skew": &m.SkewMs, "max-reading-age": &m.MaxReadingAgeMs, "max-gap": &m.MaxGapMs} {
+		if c.IsSet(name) {
+			*into = c.Duration(name).Milliseconds()
+		}
+	}
+	for name, into := range map[string]*uint64{"unit-price": &m.UnitPrice, "dispute-bond": &m.DisputeBond} {
+		if err := applyPrice(c, money, name, into); err != nil {
+			return err
+		}
+	}
+	if err := completeMode(c, m, day); err != nil {
+		return err
+	}
+	_, _, refusal := fsm.SilentOracles(*m, nil)
+	if refusal == nil {
+		return nil
+	}
+	field := refusal.Field("field")
+	return shell.Usage("--%s: the cluster refuses this value: %s", cmp.Or(rowFlagOf[field], strings.ReplaceAll(field, "_", "-")), refusal.Field("reason"))
+}
+
+// applyPrice changes an amount of a market, which may be 0, if its flag is set.
+func applyPrice(c *cli.Context, money phrase.Money, name string, into *uint64) error {
+	switch {
+	case !c.IsSet(name):
+		return nil
+	case c.String(name) == "0":
+		*into = 0
+		return nil
+	}
+	amount, err := shell.AmountFlag(c, money, name)
+	if err == nil && amount.Hi != 0 {
+		err = shell.Usage("--%s %s: this is too much for a market", name, c.String(name))
+	}
+	*into = amount.Lo
+	return err
+}
+
+// rowFlagOf has the flags whose names differ from those of their parameters.
+var rowFlagOf = map[string]string{
+	"id": "market", "skew_ms": "skew", "max_reading_age_ms": "max-reading-age", "max_gap_ms": "max-gap", "quorum_threshold_ppm": "quorum-ppm",
+}
+
+// completeMode gives a market the interval that belongs to its mode: in mode batch a day, unless the
+// flags or the market have another one.
+func completeMode(c *cli.Context, m *genesis.Market, day uint64) error {
+	given := c.IsSet("batch-interval-blocks")
+	switch {
+	case m.Mode != oracle.ModeBatch && m.Mode != oracle.ModeRealTime:
+		return shell.Usage("--mode %q: want %s or %s", m.Mode, oracle.ModeRealTime, oracle.ModeBatch)
+	case m.Mode == oracle.ModeRealTime && given:
+		return shell.Usage("--batch-interval-blocks needs --mode %s: in mode %s each reading is settled by itself", oracle.ModeBatch, oracle.ModeRealTime)
+	case m.Mode == oracle.ModeRealTime:
+		m.BatchIntervalBlocks = 0
+	case m.BatchIntervalBlocks == 0 && given:
+		return shell.Usage("--batch-interval-blocks 0: to settle each reading by itself, use --mode %s", oracle.ModeRealTime)
+	case m.BatchIntervalBlocks == 0:
+		m.BatchIntervalBlocks = day
+	}
+	return nil
+}
+
+// ClampUint32 converts a number to 32 bits. A number that is too large becomes the maximum,
+// which every rule rejects; it must not wrap around to a valid one.
+func ClampUint32(n uint) uint32 { return uint32(min(n, 1<<32-1)) }
+
+// BlockFlags set the time parameters of a cluster.
+func BlockFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.DurationFlag{Name: "block", Usage: "time between blocks"},
+		&cli.Uint64Flag{Name: "epoch-blocks", Usage: "blocks per epoch"},
+		&cli.DurationFlag{Name: "allowance", Usage: "maximum by which a leader can move time ahead of the committee's clocks"},
+	}
+}
+
+// ApplyTimeFlags changes the time parameters whose flags are set. A settlement still covers a day.
+func ApplyTimeFlags(c *cli.Context, g *genesis.Genesis) {
+	if c.IsSet("block") {
+		g.BlockMs = ClampUint32(uint(max(0, c.Duration("block")/time.Millisecond)))
+		for i := range g.Markets {
+			if m := &g.Markets[i]; m.Mode == oracle.ModeBatch {
+				m.BatchIntervalBlocks = g.BlocksPerDay()
+			}
+		}
+	}
+	if c.IsSet("allowance") {
+		g.AllowanceMs = ClampUint32(uint(max(0, c.Duration("allowance")/time.Millisecond)))
+	}
+	if c.IsSet("epoch-blocks") {
+		g.EpochBlocks = c.Uint64("epoch-blocks")
+	}
+}

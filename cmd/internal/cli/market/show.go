@@ -1,0 +1,207 @@
+package market
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+func marketListCommand() *cli.Command {
+	return shell.MoneyListCommand("list", "the markets", "tallyvault market list", nil,
+		func(ctx context.Context, _ *cli.Context, node *client.Client) ([]api.Market, error) {
+			return shell.FetchMarkets(ctx, node)
+		},
+		[]string{"market", "unit", "price", "fee", "quorum", "silent oracles", "settled", "stage", "readings", "next change", "undo until"},
+		func(money phrase.Money, m api.Market) []string {
+			planned, undo := "-", "-"
+			if len(m.Scheduled) > 0 {
+				planned = fmt.Sprintf("epoch %d", m.Scheduled[0].ActivationEpoch)
+			}
+			if m.Previous != nil {
+				undo = fmt.Sprintf("epoch %d", m.Previous.RollbackUntil)
+			}
+			return []string{
+				m.Market, m.Unit, money.Amount(shell.Number(m.UnitPrice)), phrase.Percent(uint64(m.FeeBps) * 100),
+				phrase.Percent(uint64(m.QuorumThresholdPpm)), silentOracles(m.MarketRow.Parameters(), m.Oracles), settledWhen(m.MarketRow), m.Stage,
+				fmt.Sprint(uint64(m.LastReading)), planned, undo,
+			}
+		})
+}
+
+func settledWhen(m api.MarketRow) string {
+	if m.Mode == oracle.ModeBatch {
+		return "every " + phrase.Count(uint64(m.BatchIntervalBlocks), "block")
+	}
+	return "at once"
+}
+
+func marketSummaryCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "summary",
+		Usage: "print what is in progress in each market, as JSON",
+		Description: `Counts open readings, pending credits, disputes, oracles and providers.
+
+   tallyvault market summary --key auditor.key --genesis genesis.json`,
+		Flags: append([]cli.Flag{shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
+		Action: func(c *cli.Context) error {
+			if err := shell.RequireArguments(c, 0, 0); err != nil {
+				return err
+			}
+			ctx, node, done, err := shell.Connect(c)
+			if err != nil {
+				return err
+			}
+			defer done()
+			return shell.ShowAnswer(ctx, c, node, "/v1/energy/summary", nil)
+		},
+	}
+}
+
+func marketShowCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "show",
+		Usage:     "show the parameters of a market, and its planned and newest changes",
+		ArgsUsage: "MARKET",
+		Description: `Also shows until when the newest change can be rolled back.
+
+   tallyvault market show energy --key auditor.key --genesis genesis.json`,
+		Flags: append([]cli.Flag{shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
+		Action: func(c *cli.Context) error {
+			if err := shell.RequireArguments(c, 1, 1); err != nil {
+				return err
+			}
+			m, err := namedMarket(c)
+			if err != nil {
+				return err
+			}
+			if c.Bool("json") {
+				return shell.PrintJSON(c, m.Market)
+			}
+			return shell.Printf(c, "%s", m.text())
+		},
+	}
+}
+
+// namedMarket reads the market that the first argument names.
+func namedMarket(c *cli.Context) (marketState, error) {
+	if err := shell.RequireFlags(c, "genesis"); err != nil {
+		return marketState{}, err
+	}
+	ctx, node, done, err := shell.Connect(c)
+	if err != nil {
+		return marketState{}, err
+	}
+	defer done()
+	id := c.Args().First()
+	m, err := readMarket(ctx, c, node, id)
+	if err == nil && !m.exists {
+		err = fmt.Errorf("the cluster has no market %s; tallyvault market list shows all", id)
+	}
+	return m, err
+}
+
+// text describes a market with its planned changes and the newest one.
+func (m marketState) text() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "Market %s, in epoch %d\n", m.Market.Market, m.status.Epoch)
+	for _, line := range m.words.Market(m.MarketRow.Parameters()) {
+		fmt.Fprintf(&b, "  %s\n", line)
+	}
+	fmt.Fprintf(&b, "  Oracles that may be silent: %s.\n", silentOracles(m.MarketRow.Parameters(), m.Oracles))
+	before := m.MarketRow.Parameters()
+	for _, next := range m.Scheduled {
+		epoch := uint64(next.ActivationEpoch)
+		fmt.Fprintf(&b, "\nPlanned for epoch %d, at about %s:\n%s", epoch, m.startOf(epoch), changeTable(m.words, before, next.MarketRow.Parameters()))
+		before = next.MarketRow.Parameters()
+	}
+	if p := m.Previous; p != nil {
+		last := uint64(p.RollbackUntil)
+		fmt.Fprintf(&b, "\nChanged with epoch %d:\n%s", p.ChangedEpoch, changeTable(m.words, p.MarketRow.Parameters(), m.MarketRow.Parameters()))
+		fmt.Fprintf(&b, "This can be rolled back until the end of epoch %d, at about %s: tallyvault market rollback %s --activation-epoch %d\n",
+			last, m.startOf(last+1), phrase.Quote(m.Market.Market), p.ChangedEpoch)
+	}
+	return b.String()
+}
+
+func changeTable(reader words.Describer, before, after genesis.Market) string {
+	rows := [][]string{{"  parameter", "before", "after"}}
+	for _, change := range reader.MarketChanges(before, after) {
+		rows = append(rows, append([]string{"  " + change[0]}, change[1:]...))
+	}
+	return shell.Table(rows)
+}
+
+func marketHistoryCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "history",
+		Usage:     "show who changed the parameters of a market, and when",
+		ArgsUsage: "MARKET",
+		Description: `Each change has a receipt. The command "tallyvault receipt get LEAF" fetches it with its proof.
+
+   tallyvault market history energy --key auditor.key --genesis genesis.json`,
+		Flags:  append([]cli.Flag{shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
+		Action: marketHistory,
+	}
+}
+
+func marketHistory(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 1, 1); err != nil {
+		return err
+	}
+	ctx, node, done, err := shell.Connect(c)
+	if err != nil {
+		return err
+	}
+	defer done()
+	id := c.Args().First()
+	changes, err := shell.FetchPages(ctx, node, "/v1/markets/"+url.PathEscape(id)+"/history", url.Values{},
+		func(p *api.MarketHistory) ([]api.MarketChange, string) { return p.Changes, p.Next })
+	if err != nil {
+		return fmt.Errorf("requesting the history of market %s: %w", id, err)
+	}
+	if c.Bool("json") {
+		return shell.PrintJSON(c, changes)
+	}
+	if len(changes) == 0 {
+		return shell.Printf(c, "Market %s has the parameters of genesis. Nobody has changed them.\n", id)
+	}
+	reader, err := shell.DescriberFrom(ctx, c, node)
+	if err != nil {
+		return err
+	}
+	for _, change := range changes {
+		if err := shell.Printf(c, "%s\n", changeText(reader, change)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// changeText describes a change of a market: its time, signers, first epoch and parameters.
+func changeText(reader words.Describer, change api.MarketChange) string {
+	what := fmt.Sprintf("changed it from epoch %d on", change.ActivationEpoch)
+	switch {
+	case change.Before == nil:
+		what = "added the market"
+	case change.UndoneEpoch != nil && *change.UndoneEpoch == change.ActivationEpoch:
+		what = fmt.Sprintf("cancelled the change planned for epoch %d", *change.UndoneEpoch)
+	case change.UndoneEpoch != nil:
+		what = fmt.Sprintf("undid the change of epoch %d, from epoch %d on", *change.UndoneEpoch, change.ActivationEpoch)
+	}
+	text := fmt.Sprintf("%s  %s %s (%s, receipt at leaf %d)\n", words.Time(change.At-change.At%1000), strings.Join(change.Signers, " and "), what, change.Command, change.Receipt.Leaf)
+	if change.Before == nil {
+		return text + "  " + strings.Join(reader.Market(change.After.Parameters()), "\n  ") + "\n"
+	}
+	return text + changeTable(reader, change.Before.Parameters(), change.After.Parameters())
+}

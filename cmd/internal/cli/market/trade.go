@@ -1,0 +1,251 @@
+package market
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
+)
+
+// PresetNouns are the nouns of the markets that a new cluster has.
+func PresetNouns() []*cli.Command {
+	var list []*cli.Command
+	for _, m := range genesis.MarketPresets() {
+		list = append(list, TradeCommand(m.Market.Market))
+	}
+	return list
+}
+
+// TradeCommand is the noun of a market, whose id is its name. The help names the device and the
+// unit if the market is a preset one. For any other one, only the cluster knows them.
+func TradeCommand(market string) *cli.Command {
+	preset, known := genesis.PresetMarket(market)
+	row := preset.Market
+	if !known {
+		row = genesis.Market{Market: market, Noun: "meter", Unit: "the unit of the market"}
+	}
+	command := &cli.Command{
+		Name:        market,
+		Usage:       fmt.Sprintf("submit readings of a %s, in %s", row.Noun, row.Unit),
+		Hidden:      !known,
+		Subcommands: []*cli.Command{submitReadingCommand(row)},
+	}
+	if _, err := intake.Decimals(row.Unit, preset.Decimals); err == nil || !known { // the files contain energy
+		command.Subcommands = append(command.Subcommands, importer.Command(market), importer.FormatsCommand(market))
+	}
+	return command
+}
+
+func submitReadingCommand(m genesis.Market) *cli.Command {
+	return &cli.Command{
+		Name:  "submit-reading",
+		Usage: "sign and send one reading of a " + m.Noun,
+		Description: fmt.Sprintf(`Signs the reading and sends it. If the outcome is unknown (exit status 3), the signed
+command is saved to a file: submit that file again instead of signing another reading.
+With --out it is always saved, before it is sent.
+
+--register is the total that the %[2]s shows, in %[3]s. After the number you can name
+another size of the unit, with the prefix k, M, G, T or P or none.
+--register-units is the same value as a whole number of the register's smallest steps.
+
+   tallyvault %[1]s submit-reading --meter m-1 --register 1500.25 \
+      --key pv-1.key --genesis genesis.json --wait-final`, m.Market, m.Noun, m.Unit),
+		Flags: append([]cli.Flag{
+			&cli.StringFlag{Name: "market", Value: m.Market, Hidden: true, Usage: "`ID` of the market", EnvVars: shell.Env("READING_MARKET")},
+			&cli.StringFlag{Name: "meter", Usage: "`ID` of the " + m.Noun},
+			&cli.StringFlag{Name: "register", Usage: "register value in " + m.Unit + ", such as 1500.25"},
+			&cli.Uint64Flag{Name: "register-units", Usage: "register value as a whole number of the meter's smallest steps; instead of --register"},
+			&cli.StringFlag{Name: "measured-at", Usage: "when the register was read: 2025-10-09T12:15:00Z, or \"1h ago\" (default: now)"},
+			&cli.StringFlag{Name: "clock-sync", Value: "ntp", Usage: "source of the meter's time"},
+			&cli.StringFlag{Name: "meter-status", Value: "ok", Usage: "status reported by the meter"},
+			&cli.StringFlag{Name: "supersedes", Usage: "`ID` of the pending reading that this one replaces"},
+			&cli.StringFlag{Name: "lane", Usage: "sequence of nonces to use (default: one for each meter)"},
+			shell.KeyFlag("the provider"), signing.ValidForFlag(), shell.JSONFlag(), signing.WaitFinalFlag(), shell.OutFlag("the signed command"),
+			&cli.BoolFlag{Name: "wait-closed", Usage: "wait until the reading is settled, rejected or expired"},
+		}, shell.ClusterFlags()...),
+		Action: submitReading,
+	}
+}
+
+func submitReading(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 0, 0); err != nil {
+		return err
+	}
+	if err := shell.RequireFlags(c, "meter", "key", "genesis"); err != nil {
+		return err
+	}
+	if c.IsSet("register") == c.IsSet("register-units") {
+		return shell.Usage("give either --register or --register-units")
+	}
+	key, err := shell.SigningKey(c)
+	if err != nil {
+		return err
+	}
+	ctx, node, done, err := shell.Connect(c)
+	if err != nil {
+		return err
+	}
+	defer done()
+	e, err := buildReading(ctx, c, node, key)
+	if err != nil {
+		return err
+	}
+	outcome, status, err := signing.SendNumbered(ctx, c, node, e, key)
+	if err := shell.StatusOr(status, err); err != nil {
+		return err
+	}
+	if !c.Bool("wait-final") && !c.Bool("wait-closed") {
+		return nil
+	}
+	return waitForReading(ctx, c, node, outcome.Result["number"])
+}
+
+// pastTime parses a time with its zone, or a span before now such as "1h ago".
+func pastTime(flag, text string, now time.Time) (time.Time, error) {
+	if span, ok := strings.CutSuffix(text, " ago"); ok {
+		if d, err := time.ParseDuration(span); err == nil && d >= 0 {
+			return now.Add(-d), nil
+		}
+	} else if at, err := time.Parse(time.RFC3339Nano, text); err == nil {
+		return at, nil
+	}
+	return time.Time{}, shell.Usage("--%s %q: give a time with its zone, such as 2025-10-09T12:15:00Z, or a span such as \"1h ago\"", flag, text)
+}
+
+// buildReading returns the unsigned command that submits a reading.
+func buildReading(ctx context.Context, c *cli.Context, node *client.Client, key keyfile.Key) (envelope.Envelope, error) {
+	b := fsm.SubmitReading{
+		Market: c.String("market"), Meter: c.String("meter"), MeasuredAt: time.Now().UnixMilli(),
+		Quality: fsm.Quality{ClockSync: c.String("clock-sync"), MeterStatus: c.String("meter-status")},
+	}
+	if c.IsSet("measured-at") {
+		at, err := pastTime("measured-at", c.String("measured-at"), time.Now())
+		if err != nil {
+			return envelope.Envelope{}, err
+		}
+		b.MeasuredAt = at.UnixMilli()
+	}
+	if c.IsSet("supersedes") {
+		id, err := envelope.ParseIdentity(c.String("supersedes"))
+		if err != nil {
+			return envelope.Envelope{}, shell.Usage("--supersedes: %v", err)
+		}
+		b.Supersedes = (*[32]byte)(&id)
+	}
+	var err error
+	if b.Register, err = register64(ctx, c, node); err != nil {
+		return envelope.Envelope{}, err
+	}
+	lane := c.String("lane")
+	if lane == "" {
+		lane = "m/" + b.Meter
+	}
+	signer := envelope.KeyID(key.ID())
+	nonce, err := node.NextNonce(ctx, signer, lane)
+	if err != nil {
+		return envelope.Envelope{}, fmt.Errorf("requesting the next nonce of lane %s: %w", lane, err)
+	}
+	p, err := signing.HeadersFor(c)
+	if err != nil {
+		return envelope.Envelope{}, err
+	}
+	b.Header = p.Single(lane, nonce, &signer)
+	return command.Unsigned("submit_reading", b), nil
+}
+
+// register64 returns the register value in the meter's smallest steps. To convert a decimal
+// number, it reads the number of decimals from the cluster.
+func register64(ctx context.Context, c *cli.Context, node *client.Client) (uint64, error) {
+	if c.IsSet("register-units") {
+		return c.Uint64("register-units"), nil
+	}
+	meter, err := meterNamed(ctx, node, c.String("meter"))
+	if err != nil {
+		return 0, err
+	}
+	if meter.Market != c.String("market") {
+		return 0, fmt.Errorf("meter %s belongs to market %s: tallyvault %s submit-reading", meter.Meter, meter.Market, phrase.Quote(meter.Market))
+	}
+	number, unit := words.SplitQuantity(c.String("register"))
+	var n uint64
+	if unit == "" {
+		n, err = words.ParseRegister(number, meter.Decimals)
+	} else {
+		market, _, failed := intake.Market(ctx, node, meter.Market)
+		if failed != nil {
+			return 0, failed
+		}
+		n, err = words.ParseQuantity(number, unit, market.Unit, meter.Decimals)
+	}
+	if err != nil {
+		return 0, shell.Usage("--register: %v", err)
+	}
+	return n, nil
+}
+
+// betweenLooks is the pause between two requests for a reading.
+const betweenLooks = 250 * time.Millisecond
+
+// waitForReading prints the status of a reading. With --wait-closed it first waits until the
+// reading is closed.
+func waitForReading(ctx context.Context, c *cli.Context, node *client.Client, number string) error {
+	path := "/v1/readings/" + c.String("market") + "/" + number
+	for {
+		var r api.OneReading
+		if err := node.Get(ctx, path, nil, &r); err != nil {
+			return fmt.Errorf("requesting reading %s: %w", number, err)
+		}
+		open := r.Status == "pending" || r.Status == "accepted"
+		if !open || !c.Bool("wait-closed") {
+			return printReading(c, r, open)
+		}
+		select {
+		case <-ctx.Done():
+			if err := printReading(c, r, true); err != nil {
+				return err
+			}
+			return shell.ExitStatus(shell.ExitUnknown)
+		case <-time.After(betweenLooks):
+		}
+	}
+}
+
+func printReading(c *cli.Context, r api.OneReading, open bool) error {
+	var err error
+	if c.Bool("json") {
+		err = shell.PrintJSON(c, r)
+	} else {
+		text := fmt.Sprintf("reading %d of market %s: %s", r.Number, r.Market, r.Status)
+		if r.Reason != "" {
+			text += " (" + r.Reason + ")"
+		}
+		if open && r.Tally != nil {
+			text += fmt.Sprintf("; accepted by weight %d of the required %d", r.Tally.Accept, r.Tally.Required)
+		}
+		if r.Receipt != nil {
+			text += "; receipt at leaf " + strconv.FormatUint(uint64(r.Receipt.Leaf), 10)
+		}
+		err = shell.Printf(c, "%s\n", text)
+	}
+	if err == nil && (r.Status == "rejected" || r.Status == "quorum_failed") {
+		return shell.ExitStatus(shell.ExitRefused)
+	}
+	return err
+}

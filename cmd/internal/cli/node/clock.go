@@ -1,0 +1,10 @@
+//go:build !wrongclock
+
+package node
+
+import (
+	"time"
+)
+
+// nodeClock returns the clock of a node.
+func nodeClock() func() time.Time { return time.Now }

@@ -1,0 +1,18 @@
+package node
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/operator/doctor"
+)
+
+func TestDoctorSaysHowToStart(t *testing.T) {
+	down := &doctor.Report{Node: "node-b", CanStart: true}
+	if got := doctorWords(down, "as always."); !strings.HasSuffix(got, "Nothing keeps the node from starting. Start it as always.\n") {
+		t.Error(got)
+	}
+	if got := doctorWords(&doctor.Report{Node: "node-b", Running: true}, "as always."); strings.Contains(got, "Start") {
+		t.Error(got)
+	}
+}

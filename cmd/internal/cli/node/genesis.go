@@ -1,0 +1,293 @@
+package node
+
+import (
+	"crypto/rand"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/market"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/treasury"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/publickey"
+	"github.com/tallyvault/tallyvault/cmd/internal/operator/founding"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+)
+
+func GenesisCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "genesis",
+		Usage: "create, check and sign the founding file of a cluster",
+		Description: `One operator creates the genesis from the public files of all nodes and people. Every
+operator then reads its summary, compares the short hash with the others by telephone,
+and signs. The genesis is valid when all nodes have signed it.
+
+   tallyvault genesis create ... --out genesis.json
+   tallyvault genesis verify genesis.json
+   tallyvault genesis sign genesis.json --dir /var/lib/tallyvault
+   tallyvault genesis merge signed-by-a.json signed-by-b.json --out genesis.json`,
+		Subcommands: []*cli.Command{genesisCreateCommand(), genesisVerifyCommand(), genesisSignCommand(), genesisMergeCommand(), genesisFollowCommand()},
+	}
+}
+
+func genesisCreateCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "create",
+		Usage: "create a genesis from the public files of nodes and people",
+		Description: `The profile sets the length of all windows, such as the time for a dispute: seconds
+(demo), minutes (trial, for people who type the commands) or at least a day (production).
+With the profile custom you can set any length.
+
+The cluster has the markets energy, storage, compute and ad, with usual units and prices.
+Flags such as --unit-price change single values of one market, the one named by --market.
+With an id of your own, --market adds another one. A market takes readings once an oracle
+has a weight in it. The output shows how many oracles may be silent in each.
+
+Amounts are in euros, with two digits behind the point. --asset-symbol and its neighbours
+name other money. The digits can never change.
+
+Name three admins, of whom two must sign: then the committee can decide while one is away.
+Each should have a second key on paper (tallyvault key new --paper), because a lost key is
+a common accident.
+
+This also creates the journal's signing key, encrypts it for every node, and keeps no
+copy.
+
+   tallyvault genesis create --name north --profile production \
+      --node a.json --node b.json --node c.json \
+      --principal alice.json --principal bob.json --principal carol.json \
+      --principal oracle-a.json --principal oracle-b.json --principal oracle-c.json \
+      --oracle-weight oracle-a=1 --oracle-weight oracle-b=1 --oracle-weight oracle-c=1 \
+      --admin-threshold 2 --market energy --unit-price 0.25 --out genesis.json`,
+		Flags: append(append([]cli.Flag{
+			&cli.StringFlag{Name: "name", Usage: "`NAME` of the cluster"},
+			&cli.StringFlag{Name: "profile", Value: genesis.ProfileProduction, Usage: "how long windows are: demo (seconds), trial (minutes), production (days) or custom"},
+			&cli.StringSliceFlag{Name: "node", Usage: "node `FILE` (node.json), repeatable"},
+			&cli.StringSliceFlag{Name: "principal-file", Aliases: []string{"principal"}, Usage: "public key `FILE` of a person or a device, repeatable"},
+			&cli.StringSliceFlag{Name: "oracle-weight", Usage: "voting weight of an oracle, `[MARKET:]ORACLE=WEIGHT`, repeatable (without MARKET: in every market)"},
+			&cli.UintFlag{Name: "admin-threshold", Usage: "number of admins who must sign a change of the cluster (default: 2 of three or more, otherwise 1)"},
+			&cli.UintFlag{Name: "faulty", Usage: "number of nodes that may lie (default: the most that the committee tolerates; the output compares the choices)"},
+			&cli.StringFlag{Name: "market", Value: "energy", Usage: "`ID` of the market that the flags for a market change or add"},
+			&cli.BoolFlag{Name: "public-records", Usage: "let anybody read all readings, balances and payees without a key, for ever"},
+			shell.OutFlag("the unsigned genesis"),
+		}, slices.Concat(market.FoundingAssetFlags(), treasury.RuleFlags(), market.BlockFlags())...), market.RowFlags()...),
+		Action: genesisCreate,
+	}
+}
+
+func genesisCreate(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 0, 0); err != nil {
+		return err
+	}
+	if err := shell.RequireFlags(c, "name", "node", "principal-file"); err != nil {
+		return err
+	}
+	plan, err := foundingPlan(c)
+	if err != nil {
+		return err
+	}
+	s, err := founding.Assemble(plan, time.Now(), rand.Reader)
+	if err != nil {
+		return fmt.Errorf("assembling the genesis: %w", err)
+	}
+	shell.PrintMessage(c, "%s%s\nNext: every operator runs tallyvault genesis verify and tallyvault genesis sign.\n", s.Summary(), founding.Advice(s))
+	return shell.WriteOutput(c, append(s.Envelope.JSON(), '\n'))
+}
+
+func foundingPlan(c *cli.Context) (p founding.Plan, err error) {
+	p.Name = c.String("name")
+	if p.Preset, err = genesis.Preset(c.String("profile")); err != nil {
+		return p, shell.Usage("%v", err)
+	}
+	market.ApplyTimeFlags(c, &p.Preset)
+	p.Preset.PublicRecords = c.Bool("public-records")
+	if p.Preset.Asset, err = market.TypedAsset(c, "asset-"); err != nil {
+		return p, err
+	}
+	if err := changeMarket(c, &p.Preset); err != nil {
+		return p, err
+	}
+	if err := treasury.ApplyRuleFlags(c, &p.Preset); err != nil {
+		return p, err
+	}
+	if c.IsSet("faulty") {
+		f := market.ClampUint32(c.Uint("faulty"))
+		p.Faulty = &f
+	}
+	for _, path := range c.StringSlice("node") {
+		n, err := nodedir.ReadNodeFile(path)
+		if err != nil {
+			return p, fmt.Errorf("reading a node file: %w", err)
+		}
+		p.Nodes = append(p.Nodes, n)
+	}
+	for _, path := range c.StringSlice("principal-file") {
+		s, err := publickey.ReadFile(path)
+		if err != nil {
+			return p, err
+		}
+		founder, err := s.Founder()
+		if err != nil {
+			return p, fmt.Errorf("%s: %w", path, err)
+		}
+		p.Principals = append(p.Principals, founder)
+	}
+	p.AdminThreshold = founding.DefaultThreshold(p.Principals)
+	if c.IsSet("admin-threshold") {
+		p.AdminThreshold = market.ClampUint32(c.Uint("admin-threshold"))
+	}
+	for _, text := range c.StringSlice("oracle-weight") {
+		weights, err := parseWeight(text, p.Preset.Markets)
+		if err != nil {
+			return p, err
+		}
+		p.OracleWeights = append(p.OracleWeights, weights...)
+	}
+	return p, nil
+}
+
+// changeMarket applies the flags for a market to the one named by --market, and adds that if
+// it is none of the preset ones.
+func changeMarket(c *cli.Context, g *genesis.Genesis) error {
+	id := c.String("market")
+	i := slices.IndexFunc(g.Markets, func(m genesis.Market) bool { return m.Market == id })
+	if i < 0 {
+		row, err := market.NewRow(c, g.Profile, id)
+		if err != nil {
+			return err
+		}
+		i, g.Markets = len(g.Markets), append(g.Markets, row)
+	}
+	return market.ApplyRowFlags(c, g.Money().Phrase(), &g.Markets[i], g.BlocksPerDay())
+}
+
+// parseWeight parses the weight of an oracle in one market or, if it names none, in all.
+func parseWeight(text string, markets []genesis.Market) ([]genesis.OracleWeight, error) {
+	market, rest, one := strings.Cut(text, ":")
+	if !one {
+		rest = text
+	}
+	oracle, number, ok := strings.Cut(rest, "=")
+	weight, err := strconv.ParseUint(number, 10, 64)
+	if !ok || err != nil {
+		return nil, shell.Usage("--oracle-weight %q: want MARKET:ORACLE=WEIGHT, such as energy:oracle-a=1, or ORACLE=WEIGHT", text)
+	}
+	if one {
+		return []genesis.OracleWeight{{Market: market, Oracle: oracle, Weight: weight}}, nil
+	}
+	var all []genesis.OracleWeight
+	for _, m := range markets {
+		all = append(all, genesis.OracleWeight{Market: m.Market, Oracle: oracle, Weight: weight})
+	}
+	return all, nil
+}
+
+func genesisVerifyCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "verify",
+		Usage:     "explain a genesis in plain words and list its signatures",
+		ArgsUsage: "FILE",
+		Description: `Shows the members, what any one or two of them can do, how many nodes must cosign, and
+a short hash to compare with the other operators. An invalid signature is an error. A
+missing one is listed, and is an error only with --complete. A genesis of release e62c18a4
+must have all signatures.
+
+   tallyvault genesis verify genesis.json
+   tallyvault genesis verify --complete genesis.json`,
+		Flags:  []cli.Flag{shell.JSONFlag(), &cli.BoolFlag{Name: "complete", Usage: "fail if a node has not signed yet"}},
+		Action: genesisVerify,
+	}
+}
+
+func genesisVerify(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 1, 1); err != nil {
+		return err
+	}
+	inForce, err := shell.ReadGenesisFile(c.Args().First())
+	if older, ok := errors.AsType[*shell.OlderGenesisError](err); ok {
+		return verifyOlderGenesis(c, older.File)
+	}
+	if err != nil {
+		return err
+	}
+	s := inForce.Founding()
+	if err := founding.CheckRules(s); err != nil {
+		return err
+	}
+	list, err := founding.Signatures(s)
+	if err != nil {
+		return err
+	}
+	if c.Bool("json") {
+		err = shell.PrintJSON(c, genesisFacts(s, list))
+	} else {
+		err = shell.Printf(c, "%s%s", s.Summary(), founding.Advice(s))
+	}
+	return errors.Join(err, checkSignatures(list, c.Bool("complete")), checkEras(c, inForce))
+}
+
+// checkEras checks the signatures of the eras that "genesis follow" has added to a file.
+func checkEras(c *cli.Context, s *genesis.Signed) error {
+	for _, e := range s.Eras() {
+		if err := e.CheckSigned(); err != nil {
+			return fmt.Errorf("era %d in the file: %w", e.Number, err)
+		}
+		shell.PrintMessage(c, "The file also has era %d, short hash %s: after a recovery, other nodes continued.\n", e.Number, e.ShortHash())
+	}
+	return nil
+}
+
+func checkSignatures(list []founding.Signature, complete bool) error {
+	for _, v := range list {
+		if v.Verdict == founding.Wrong {
+			return shell.WithAdvice(fmt.Errorf("the signature of node %s does not match this genesis: the file was changed, or the signature was", v.Node),
+				"Get the file from its author again, compare the short hash, and sign again.")
+		}
+	}
+	for _, v := range list {
+		if v.Verdict == founding.Missing && complete {
+			return shell.WithAdvice(fmt.Errorf("node %s has not signed", v.Node), "Its operator must run tallyvault genesis sign.")
+		}
+	}
+	return nil
+}
+
+// genesisSummary is the output of genesis verify --json.
+type genesisSummary struct {
+	Cluster   string `json:"cluster"`
+	Hash      string `json:"hash"`
+	ShortHash string `json:"short_hash"`
+	Name      string `json:"name"`
+	Profile   string `json:"profile"`
+	Nodes     int    `json:"nodes"`
+	Faulty    uint32 `json:"faulty"`
+	Cosigners uint32 `json:"cosigners"`
+	// PublicRecords means that nobody needs a key to read.
+	PublicRecords bool `json:"public_records"`
+	// SilentOracles is, by market, how many oracles may be silent, whichever they are.
+	SilentOracles map[string]int    `json:"silent_oracles"`
+	Signatures    map[string]string `json:"signatures"`
+}
+
+func genesisFacts(s *genesis.Signed, list []founding.Signature) genesisSummary {
+	g := genesisSummary{
+		Cluster: s.ClusterID(), Hash: hex.EncodeToString(s.Hash[:]), ShortHash: s.ShortHash(), Name: s.Name, Profile: s.Profile,
+		Nodes: len(s.Nodes), Faulty: s.Faulty, Cosigners: s.Cosigners, PublicRecords: s.PublicRecords,
+		SilentOracles: map[string]int{}, Signatures: map[string]string{},
+	}
+	for _, m := range s.Markets {
+		g.SilentOracles[m.Market], _, _ = fsm.SilentOracles(m, s.OracleWeights) // founding.CheckRules has accepted the market
+	}
+	for _, v := range list {
+		g.Signatures[v.Node] = string(v.Verdict)
+	}
+	return g
+}

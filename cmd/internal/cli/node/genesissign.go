@@ -1,0 +1,138 @@
+package node
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	migratecmd "github.com/tallyvault/tallyvault/cmd/internal/cli/migrate"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/operator/founding"
+	"github.com/tallyvault/tallyvault/cmd/internal/operator/migrate"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+)
+
+func genesisSignCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "sign",
+		Usage:     "review a genesis and sign it with your node's key",
+		ArgsUsage: "FILE",
+		Description: `Explains the genesis in plain words, asks you, and adds your node's signature to FILE.
+Compare the short hash with the other operators before you sign.
+
+   tallyvault genesis sign genesis.json --dir /var/lib/tallyvault
+
+Operators can sign copies at the same time and combine them with genesis merge.`,
+		Flags: []cli.Flag{
+			dirFlag(), shell.KeyFlag("the node, instead of --dir"), shell.YesFlag(), shell.PassphraseFlag(),
+			shell.OutFlag("the signed genesis"),
+		},
+		Action: genesisSign,
+	}
+}
+
+func genesisSign(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 1, 1); err != nil {
+		return err
+	}
+	key, err := nodeSigningKey(c)
+	if err != nil {
+		return err
+	}
+	path := c.Args().First()
+	s, err := shell.ReadGenesisFile(path)
+	if err != nil {
+		return err
+	}
+	if err := founding.CheckRules(s); err != nil {
+		return err
+	}
+	signed, err := founding.Sign(s, key.Ed25519())
+	if errors.Is(err, founding.ErrSigned) {
+		shell.PrintMessage(c, "Nothing to do: %v.\n", err)
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	shell.PrintMessage(c, "%s%s\n", s.Summary(), founding.Advice(s))
+	if id := migrate.IDIn(s); id != "" {
+		shell.PrintMessage(c, "This genesis takes over the balances of the migration %s. %s\n\n", id, migratecmd.CheckOwnOldNode)
+	}
+	if err := shell.Confirm(c, fmt.Sprintf("Do the others have the short hash %s too, and do you agree with everything above?", s.ShortHash())); err != nil {
+		return err
+	}
+	text := append(signed.Envelope.JSON(), '\n')
+	if c.IsSet("out") {
+		err = shell.WriteOutput(c, text)
+	} else {
+		err = smallfile.Replace(path, bytes.NewReader(text), 0o644)
+	}
+	if err == nil {
+		i, _ := s.NodeIndex(key.Public)
+		shell.PrintMessage(c, "Signed by %s; still missing: %s.\n", s.Nodes[i].Name, listOrNone(signed.MissingSigners()))
+	}
+	return err
+}
+
+func listOrNone(names []string) string {
+	if len(names) == 0 {
+		return "nobody"
+	}
+	return strings.Join(names, ", ")
+}
+
+// nodeSigningKey returns the node key in --dir, or the one in --key.
+func nodeSigningKey(c *cli.Context) (keyfile.Key, error) {
+	if c.IsSet("dir") == c.IsSet("key") {
+		return keyfile.Key{}, shell.Usage("give --dir (the node's directory) or --key (its node key), but not both")
+	}
+	if c.IsSet("key") {
+		return shell.ReadKey(c, c.String("key"))
+	}
+	dir, err := nodedir.Open(c.String("dir"), shell.Passphrases(c).Ask)
+	if err != nil {
+		return keyfile.Key{}, err
+	}
+	return dir.Node, nil
+}
+
+func genesisMergeCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "merge",
+		Usage:     "combine the signatures of several copies of a genesis",
+		ArgsUsage: "FILE...",
+		Description: `All files must contain the same genesis, and every signature must be valid.
+
+   tallyvault genesis merge from-a.json from-b.json from-c.json --out genesis.json`,
+		Flags:  []cli.Flag{shell.OutFlag("the merged genesis")},
+		Action: genesisMerge,
+	}
+}
+
+func genesisMerge(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 1, -1); err != nil {
+		return err
+	}
+	paths := c.Args().Slice()
+	var copies []*genesis.Signed
+	for _, path := range paths {
+		s, err := shell.ReadGenesisFile(path)
+		if err != nil {
+			return err
+		}
+		copies = append(copies, s)
+	}
+	merged, part, err := founding.Merge(copies...)
+	if err != nil {
+		return fmt.Errorf("%s: %w", paths[part], err)
+	}
+	shell.PrintMessage(c, "Merged genesis %s; still missing: %s.\n", merged.ShortHash(), listOrNone(merged.MissingSigners()))
+	return shell.WriteOutput(c, append(merged.Envelope.JSON(), '\n'))
+}

@@ -1,0 +1,269 @@
+package node
+
+import (
+	"crypto/rand"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cluster"
+	"github.com/tallyvault/tallyvault/cluster/backup"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/market"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/publickey"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/fsm/proof"
+)
+
+func RecoverCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "recover",
+		Usage: "continue with new nodes after most disks of the committee were lost",
+		Description: `New nodes continue the journal with all balances, meters, keys and the treasury. The old
+operators sign with the recovery sheets of their nodes. runbooks/recover-committee.md has
+all steps in order:
+
+   tallyvault recover start   collect what is left
+   tallyvault recover plan    write the file of the new era
+   tallyvault recover sign    sign it, as a new node or with an old recovery sheet
+   tallyvault recover verify  check it before the new nodes start
+   tallyvault recover retire  stop an old node for good that turns up later`,
+		Subcommands: []*cli.Command{recoverStartCommand(), recoverPlanCommand(), recoverSignCommand(), recoverVerifyCommand(), recoverRetireCommand()},
+	}
+}
+
+// ownGenesis ends the help for --genesis.
+const ownGenesis = " of your own, never one that came with the start"
+
+func startFlag() cli.Flag {
+	return &cli.StringFlag{Name: "start", Usage: "directory `DIR` that \"recover start\" made"}
+}
+
+func recoverPlanCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "plan",
+		Usage: "write the file of a new era, for all to sign",
+		Description: `Names the new nodes and the place in the journal where they continue. Every new operator
+runs "node init" first, with a new name, and sends the file node.json. Name the old nodes
+whose recovery sheets you have: a majority of the old committee must sign.
+
+   tallyvault recover plan --start start --node d.json --node e.json --node f.json \
+      --seat node-a --seat node-b --reason "fire in the data centre" --out era.json
+
+An admin who lost her key gets a new one: tallyvault key new --genesis FILE, and --admin.`,
+		Flags: []cli.Flag{
+			startFlag(), shell.GenesisFlag(ownGenesis),
+			&cli.StringSliceFlag{Name: "node", Usage: "node `FILE` (node.json) of a new node, repeatable"},
+			&cli.StringSliceFlag{Name: "seat", Usage: "`NAME` of an old node whose recovery sheet signs, repeatable"},
+			&cli.StringFlag{Name: "reason", Usage: "what happened, as `TEXT`"},
+			&cli.StringSliceFlag{Name: "admin", Usage: "public key `FILE` of an admin who lost her old keys, repeatable"},
+			&cli.UintFlag{Name: "faulty", Usage: "number of nodes that may lie (default: the most that the committee tolerates)"},
+			shell.OutFlag("the unsigned era"),
+		},
+		Action: recoverPlan,
+	}
+}
+
+func recoverPlan(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 0, 0); err != nil {
+		return err
+	}
+	if err := shell.RequireFlags(c, "start", "node", "reason"); err != nil {
+		return err
+	}
+	start, err := openOwnStart(c)
+	if err != nil {
+		return err
+	}
+	view, err := start.rerun(c)
+	if err != nil {
+		return err
+	}
+	steps, err := proof.ParseChain(start.Chain)
+	if err != nil {
+		return err
+	}
+	e, err := view.PlanEra(start.Checkpoint, steps)
+	if err != nil {
+		return err
+	}
+	e.CreatedAt, e.Reason = time.Now().UnixMilli(), c.String("reason")
+	if err := addSigners(c, &e, view); err != nil {
+		return err
+	}
+	signed, err := genesis.AssembleEra(rand.Reader, e)
+	if err != nil {
+		return err
+	}
+	shell.PrintMessage(c, "%s\nNext: every new operator and every owner of a recovery sheet runs tallyvault recover sign.\n", start.summary(signed))
+	return shell.WriteOutput(c, append(signed.Envelope.JSON(), '\n'))
+}
+
+// addSigners adds the new nodes, the old seats and the new keys of admins.
+func addSigners(c *cli.Context, e *genesis.Era, view *fsm.View) error {
+	for _, path := range c.StringSlice("node") {
+		n, err := nodedir.ReadNodeFile(path)
+		if err != nil {
+			return fmt.Errorf("reading a node file: %w", err)
+		}
+		e.Nodes = append(e.Nodes, n)
+	}
+	e.Faulty = genesis.DefaultFaulty(len(e.Nodes))
+	if c.IsSet("faulty") {
+		e.Faulty = market.ClampUint32(c.Uint("faulty"))
+	}
+	for _, name := range c.StringSlice("seat") {
+		m, known := view.MemberNamed(name)
+		if !known {
+			return shell.Usage("--seat: the old committee had no node %q", name)
+		}
+		e.RecoverySigners = append(e.RecoverySigners, m.RecoverySigner())
+	}
+	if signers, needed := len(e.RecoverySigners), len(activeMembers(view))/2+1; signers > 0 && signers < needed {
+		return shell.Usage("--seat: %d sheets are needed. With fewer, leave out --seat: then everybody must receive the era by hand", needed)
+	}
+	for _, path := range c.StringSlice("admin") {
+		f, err := publickey.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		e.AdminKeys = append(e.AdminKeys, genesis.AdminKey{Principal: f.Principal, PublicKey: f.PublicKey, Proof: f.Proof, PaperKey: f.PaperKey})
+	}
+	return nil
+}
+
+// A startDir is a directory that recover start made.
+type startDir struct {
+	cluster.Start
+	genesis *genesis.Signed // the operator's
+	final   uint64          // size of its checkpoint
+	finalAt int64           // the committee's time there, once the start was applied
+}
+
+// openOwnStart opens the directory in --start, which must follow from the genesis in --genesis.
+func openOwnStart(c *cli.Context) (*startDir, error) {
+	if err := shell.RequireFlags(c, "genesis"); err != nil {
+		return nil, err
+	}
+	g, err := shell.ReadGenesis(c)
+	if err != nil {
+		return nil, err
+	}
+	return openStart(c.String("start"), g)
+}
+
+// openStart opens a start that must follow from the operator's genesis. Its own genesis file does not count: the person who
+// made the start could have added an era that no recovery sheet has signed.
+func openStart(dir string, g *genesis.Signed) (*startDir, error) {
+	if err := nodedir.CheckRelease(dir); err != nil {
+		return nil, err
+	}
+	content, err := backup.Load(dir)
+	if err != nil {
+		return nil, err
+	}
+	if err := content.CheckAgainst(g); err != nil {
+		return nil, shell.WithAdvice(fmt.Errorf("the start in %s %w", dir, err), "Do not sign or use it, and do not take a genesis file from the person who made it.")
+	}
+	start := cluster.Start{Journal: backup.Journal(dir), Checkpoint: content.Checkpoint, Chain: content.PolicyChain}
+	return &startDir{Start: start, genesis: g, final: content.Verified.Size}, nil
+}
+
+// rerun applies the whole start again, and returns the state at its end.
+func (s *startDir) rerun(c *cli.Context) (*fsm.View, error) {
+	machine, err := s.machine(c, s.genesis)
+	if err != nil {
+		return nil, err
+	}
+	return machine.View(), nil
+}
+
+func (s *startDir) machine(c *cli.Context, g *genesis.Signed) (*fsm.Machine, error) {
+	progress := shell.NewProgress(c)
+	defer progress.End()
+	machine, _, err := s.Rerun(c.Context, g, progress.Show, func(r *fsm.Result) error {
+		if r.FirstLeaf < s.final {
+			s.finalAt = max(s.finalAt, r.Now)
+		}
+		return nil
+	})
+	return machine, err
+}
+
+// summary describes an era, and how much of its start is proven. The start must have been applied.
+func (s *startDir) summary(e *genesis.SignedEra) string {
+	text := fmt.Sprintf("%s\nThe committee has cosigned the start up to %s.", e.Summary(), words.Time(s.finalAt))
+	if e.Start.Size > s.final {
+		text += fmt.Sprintf("\nThe last %s have no cosignatures. They rest on the word of the person who made the start from a node's log.\n"+
+			"If the time above is not just before the accident, or the start is from a backup, do not sign.", phrase.Count(e.Start.Size-s.final, "record"))
+	}
+	return text + " All later records are lost, even final ones.\n"
+}
+
+func readEra(path string) (*genesis.SignedEra, error) {
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return nil, fmt.Errorf("reading the era: %w", err)
+	}
+	e, err := genesis.ParseEra(data)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, smallfile.NameKind(err, data))
+	}
+	return e, nil
+}
+
+func recoverVerifyCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "verify",
+		Usage:     "check that a new era can begin",
+		ArgsUsage: "FILE",
+		Description: `Checks all signatures, applies the whole start again, and begins the era as a new node
+does. Nothing is written.
+
+   tallyvault recover verify era.json --start start`,
+		Flags:  []cli.Flag{startFlag(), shell.GenesisFlag(ownGenesis)},
+		Action: recoverVerify,
+	}
+}
+
+func recoverVerify(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 1, 1); err != nil {
+		return err
+	}
+	if err := shell.RequireFlags(c, "start"); err != nil {
+		return err
+	}
+	e, err := readEra(c.Args().First())
+	if err != nil {
+		return err
+	}
+	shell.PrintMessage(c, "%s\n", e.Summary())
+	if missing := e.MissingSigners(); len(missing) > 0 {
+		return shell.WithAdvice(fmt.Errorf("the era cannot begin yet: %s must sign", strings.Join(missing, ", ")), "Each runs tallyvault recover sign.")
+	}
+	start, err := openOwnStart(c)
+	if err != nil {
+		return err
+	}
+	g, note := start.genesis, ""
+	if len(e.RecoverySigners) == 0 {
+		g, note = g.InEra(e), "No recovery sheet signs it, so everybody must receive it by hand: tallyvault genesis follow --era FILE\n"
+	}
+	machine, err := start.machine(c, g)
+	if err != nil {
+		return err
+	}
+	if _, err := machine.BeginEra(e); err != nil {
+		return err
+	}
+	shell.PrintMessage(c, "%s", note)
+	return shell.Printf(c, "The era can begin: all signatures are valid, and the start leads to the stated root.\n")
+}

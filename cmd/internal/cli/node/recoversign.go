@@ -1,0 +1,198 @@
+package node
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/cloudflare/circl/sign/ed25519"
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cluster"
+	"github.com/tallyvault/tallyvault/cluster/journal"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/recoverysheet"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/proof"
+)
+
+func recoverSignCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "sign",
+		Usage:     "review a new era and sign it",
+		ArgsUsage: "FILE",
+		Description: `Applies the whole start again, explains the era in plain words, asks you, and adds your
+signature to FILE. Compare the short hash with the others by telephone.
+
+As the operator of a new node:
+
+   tallyvault recover sign era.json --start start --dir /var/lib/tallyvault
+
+As the owner of an old node's recovery sheet, typed into a file. You vouch that the old
+node never runs again: the command stops its directory for good, or you say that the disk
+is gone.
+
+   tallyvault recover sign era.json --start start --sheet sheet.txt --old-node /old/tallyvault
+   tallyvault recover sign era.json --start start --sheet sheet.txt --disk-is-gone
+
+The command refuses while the old committee works. Sign only one era: the old directory
+remembers which.`,
+		Flags: []cli.Flag{
+			startFlag(), shell.GenesisFlag(ownGenesis), dirFlag(),
+			&cli.StringFlag{Name: "sheet", Usage: "`FILE` with the recovery sheet of an old node"},
+			&cli.StringFlag{Name: "old-node", Usage: "directory `DIR` of that node, which never starts again"},
+			&cli.BoolFlag{Name: "disk-is-gone", Usage: "the directory of the old node is destroyed or lost"},
+			&cli.StringFlag{Name: "instead-of", Usage: "`ID` of an era that you signed before, and whose nodes never start"},
+			shell.YesFlag(), shell.PassphraseFlag(),
+		},
+		Action: recoverSign,
+	}
+}
+
+func recoverSign(c *cli.Context) error {
+	if err := checkSigner(c); err != nil {
+		return err
+	}
+	path := c.Args().First()
+	e, err := readEra(path)
+	if err != nil {
+		return err
+	}
+	key, err := eraKey(c)
+	if err != nil {
+		return err
+	}
+	start, err := openOwnStart(c)
+	if err != nil {
+		return err
+	}
+	view, err := start.check(c, e)
+	if err != nil {
+		return err
+	}
+	seat := seatOf(e, key)
+	if err := checkOldNodes(c, e, view, seat); err != nil {
+		return err
+	}
+	shell.PrintMessage(c, "%s\n", start.summary(e))
+	if err := shell.Confirm(c, fmt.Sprintf("Do the others have the short hash %s too, and do you agree with everything above?", e.ShortHash())); err != nil {
+		return err
+	}
+	if err := e.Sign(key); err != nil {
+		return err
+	}
+	// The old node is stopped first: a signature must never be on its way while it can still run.
+	if old := c.String("old-node"); old != "" {
+		if err := cluster.Retire(old, e); err != nil {
+			return err
+		}
+	}
+	if err := smallfile.Replace(path, bytes.NewReader(append(e.Envelope.JSON(), '\n')), 0o644); err != nil {
+		return err
+	}
+	shell.PrintMessage(c, "Signed; still missing: %s.\n", listOrNone(e.MissingSigners()))
+	return nil
+}
+
+// checkSigner checks that the command line names one signer, and for an old seat the fate of its node.
+func checkSigner(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 1, 1); err != nil {
+		return err
+	}
+	if err := shell.RequireFlags(c, "start"); err != nil {
+		return err
+	}
+	switch {
+	case c.IsSet("dir") == c.IsSet("sheet"):
+		return shell.Usage("give --dir (the new node's directory) or --sheet (the recovery sheet of an old node), but not both")
+	case c.IsSet("dir") && c.IsSet("old-node"):
+		return shell.Usage("--old-node is for --sheet: sign once as the new node, and once with the sheet")
+	case c.IsSet("sheet") && c.IsSet("old-node") == c.Bool("disk-is-gone"):
+		return shell.Usage("give --old-node (its directory) or --disk-is-gone with --sheet, but not both")
+	}
+	return nil
+}
+
+// eraKey returns the key of the new node in --dir, or the one on the recovery sheet.
+func eraKey(c *cli.Context) (ed25519.PrivateKey, error) {
+	if c.IsSet("dir") {
+		dir, err := nodedir.Open(c.String("dir"), shell.Passphrases(c).Ask)
+		if err != nil {
+			return nil, err
+		}
+		return dir.Node.Ed25519(), nil
+	}
+	text, err := smallfile.Read(c.String("sheet"), maxSheet)
+	if err != nil {
+		return nil, fmt.Errorf("reading the recovery sheet: %w", err)
+	}
+	key, err := recoverysheet.Parse(string(text))
+	if err != nil {
+		return nil, shell.WithAdvice(fmt.Errorf("reading the recovery sheet %s: %w", c.String("sheet"), err), "Compare the file with the paper, letter by letter.")
+	}
+	return key.Ed25519(), nil
+}
+
+// check applies the start again, compares its end with the era, and returns the state there.
+func (s *startDir) check(c *cli.Context, e *genesis.SignedEra) (*fsm.View, error) {
+	view, err := s.rerun(c)
+	if err != nil {
+		return nil, err
+	}
+	if at := (genesis.Start{Size: view.TreeSize(), Root: view.Root(), Entry: view.Number()}); at != e.Start || e.Previous != view.Era() || e.Cluster != view.Cluster() {
+		return nil, shell.WithAdvice(fmt.Errorf("the era does not continue the start in %s", c.String("start")), "Get both from the same person again.")
+	}
+	var seats []proof.PolicyNode
+	for _, m := range activeMembers(view) {
+		seats = append(seats, m.InPolicy(m.Seat))
+	}
+	if err := proof.CheckRecovery(seats, e.RecoverySigners); err != nil && len(e.RecoverySigners) > 0 {
+		return nil, fmt.Errorf("the era does not name the seats at the end of the start: %w", err)
+	}
+	if old := c.String("old-node"); old != "" {
+		return view, s.includesNode(old)
+	}
+	return view, nil
+}
+
+// includesNode checks that the start has everything that an old node knew to be final.
+func (s *startDir) includesNode(old string) error {
+	if err := nodedir.CheckRelease(old); err != nil {
+		return err
+	}
+	note, err := os.ReadFile(filepath.Join(old, "checkpoint"))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil // nothing was final there
+	}
+	if err != nil {
+		return fmt.Errorf("reading the checkpoint of the old node: %w", err)
+	}
+	known, err := proof.ReadCheckpoint(note)
+	if err != nil {
+		return err
+	}
+	return s.includes(known)
+}
+
+// includes checks that the start has the leaves under a checkpoint.
+func (s *startDir) includes(known proof.Checkpoint) error {
+	j, err := journal.OpenReadOnly(s.Journal)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = j.Close() }()
+	if known.Size <= j.Size() {
+		root, err := j.Root(known.Size)
+		if err != nil || root == known.Root {
+			return err
+		}
+	}
+	return shell.WithAdvice(fmt.Errorf("the start lacks records that were final: this node knows a checkpoint of %d records", known.Size),
+		"Do not sign. Make the start again, with --journal and the directory of this node.")
+}

@@ -1,0 +1,320 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cluster"
+	"github.com/tallyvault/tallyvault/cluster/metrics"
+	"github.com/tallyvault/tallyvault/cluster/ratelimit"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/format"
+	"github.com/tallyvault/tallyvault/transport"
+)
+
+func ServeCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "serve",
+		Usage: "run this node",
+		Description: `Starts the node in --dir and runs it until SIGINT or SIGTERM. The genesis must name
+the keys of this node, and every node must have signed it. The first start copies
+--genesis into the directory; later starts need no --genesis.
+
+   tallyvault serve --dir /var/lib/tallyvault --genesis genesis.json
+   tallyvault serve --config /etc/tallyvault.yaml
+
+A node that joins later also needs the signed replace_node or add_nodes command at its
+first start. It waits until the cluster has applied the command, catches up, and
+becomes a member:
+
+   tallyvault serve --dir /var/lib/tallyvault --genesis genesis.json --join replace.json
+
+New nodes that continue after most disks were lost need the signed era and its start at
+their first start. Each applies the whole journal again (runbooks/recover-committee.md):
+
+   tallyvault serve --dir /var/lib/tallyvault --genesis genesis.json \
+      --recovery era.json --recovery-start start
+
+If machines have moved and a node does not find the others any more, name their new
+addresses. The same flags can be used on all nodes:
+
+   tallyvault serve --dir /var/lib/tallyvault \
+      --peer node-a=192.0.2.21:7100 --peer node-b=192.0.2.22:7100
+
+Each signer may send only so much. The leader limits commands: 100 readings a minute for
+each meter and one more for each interval that it missed, and 600 other commands a minute
+for each principal. The node that answers limits reads to 1,000 a minute. Whoever sends
+more is told how long to wait. --rate-limit changes a limit; give the same ones to all
+nodes, since any of them may lead:
+
+   --rate-limit attest=300              300 attestations a minute, 50 of them at once
+   --rate-limit submit_reading=200/40   200 a minute for each meter, 40 of them at once
+   --rate-limit reads@auditor=off       no limit for one role (or the id of a key)
+   --rate-limit '*=1000'                all commands without a limit of their own
+   --rate-limit off                     no limits
+
+The node prints the addresses on which it listens. /livez, /readyz, /metrics and
+/debug/pprof/ are at --ops-addr. They answer only to names of this machine, and not to
+pages of other sites, so that no web page can use them through your browser; --ops-host
+adds a name. /metrics shows names of providers only with --provider-metrics. To change the
+level of the log while the node runs, enter this on its machine (see runbooks/logs.md):
+
+   curl -X PUT --data debug http://127.0.0.1:9401/loglevel
+
+The node reads a new certificate (--tls-cert) by itself within seconds, and at once on
+SIGHUP. A mistake in the settings ends it with status 2. A crash ends it with a signal.`,
+		Flags:  serveFlags(),
+		Action: serve,
+	}
+}
+
+func serveFlags() []cli.Flag {
+	return append([]cli.Flag{
+		dirFlag(), shell.GenesisFlag(" (first start only)"), shell.PassphraseFlag(),
+		&cli.StringFlag{Name: "join", Usage: "`FILE` with the signed command that admits this node (only at the first start of a node that joins later)"},
+		&cli.StringSliceFlag{Name: "peer-node", Usage: "node `FILE` (node.json) of a current member that the genesis does not name, repeatable; for --join"},
+		&cli.StringFlag{Name: "recovery", Usage: "`FILE` with the signed era in which this node is new (first start only)"},
+		&cli.StringFlag{Name: "recovery-start", Usage: "directory `DIR` that \"recover start\" made; for --recovery"},
+		peerFlag(),
+		&cli.StringSliceFlag{Name: "witness-for", Usage: "policy `FILE` of another cluster whose checkpoints this node cosigns as a witness, repeatable (runbooks/witnesses.md)"},
+		&cli.StringFlag{Name: "peer-listen", Usage: "`ADDRESS` to listen on for other nodes (default: the one in the genesis; for a host name, its port on all interfaces)"},
+		&cli.StringFlag{Name: "api-listen", Usage: "`ADDRESS` to listen on for the API (default: the same rule)"},
+		&cli.StringFlag{Name: "ops-addr", Value: shell.OpsDefault, Usage: "`ADDRESS` for health checks, metrics and profiles; empty for none"},
+		shell.OpsHostFlag(),
+		&cli.BoolFlag{Name: "provider-metrics", Usage: "name providers in the metrics (default: all are \"other\")"},
+		&cli.StringFlag{Name: "tls-cert", Usage: "PEM `FILE` with the certificate of the API (default: self-signed; clients verify it with the node key)"},
+		&cli.StringFlag{Name: "tls-key", Usage: "PEM `FILE` with the private key of that certificate"},
+		&cli.Float64Flag{Name: "checks-per-second", Usage: "work for one client address, as signature checks per second (default 5000); all addresses that have not proven a key share a fifth"},
+		&cli.StringSliceFlag{Name: "rate-limit", Usage: "`METHOD[@ROLE]=NUMBER[/BURST]`: requests a minute for each signer, or off; repeatable"},
+		&cli.IntFlag{Name: "connections-per-address", Usage: "open connections per client address (default 256)"},
+		&cli.IntFlag{Name: "streams", Usage: "open event streams in total (default 256)"},
+		&cli.IntFlag{Name: "streams-per-address", Usage: "open event streams per client address (default 64)"},
+		&cli.DurationFlag{Name: "raft-timeout", Value: time.Second, Usage: "how long to wait for the leader before starting an election"},
+		&cli.Uint64Flag{Name: "snapshot-threshold", Usage: "log entries between two snapshots (default 256)"},
+		&cli.DurationFlag{Name: "snapshot-interval", Usage: "how often to check whether a snapshot is due (default 30s)"},
+		&cli.Uint64Flag{Name: "trailing-logs", Usage: "log entries to keep after a snapshot, for slow followers (default 10240)"},
+		&cli.DurationFlag{Name: "disk-timeout", Usage: "stop the node when one write to its directory takes longer (default 10s)"},
+	}, shell.LogFlags()...)
+}
+
+func serve(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 0, 0); err != nil {
+		return err
+	}
+	if err := shell.RequireFlags(c, "dir"); err != nil {
+		return err
+	}
+	log, level, err := shell.Logger(c)
+	if err != nil {
+		return err
+	}
+	moved, err := movedPeers(c)
+	if err != nil {
+		return err
+	}
+	if c.IsSet("tls-cert") != c.IsSet("tls-key") {
+		return shell.Usage("--tls-cert and --tls-key belong together: give both or neither")
+	}
+	rates, err := ratelimit.Defaults().With(fsm.CommandNames(), c.StringSlice("rate-limit")...)
+	if err != nil {
+		return shell.Usage("--rate-limit: %v", err)
+	}
+	if err := checkFiles(c, log); err != nil {
+		return err
+	}
+	hangups := shell.CatchHangups()
+	defer hangups.Stop()
+	dir, err := nodedir.Open(c.String("dir"), shell.Passphrases(c).Ask)
+	if err != nil {
+		return err
+	}
+	if err := dir.AdoptJoin(c.String("join")); err != nil {
+		return err
+	}
+	given, err := shell.OptionalGenesis(c)
+	if err != nil {
+		return err
+	}
+	g, err := adoptIfReadsAgree(c, dir, given)
+	if err != nil {
+		return err
+	}
+	s := nodeProcess{dir: dir, genesis: g, log: log, level: level, moved: moved, rates: rates, opsHosts: shell.OpsHosts(c), hangups: hangups}
+	if err := s.listen(c); err != nil {
+		return errors.Join(err, s.close())
+	}
+	if err := s.open(c); err != nil {
+		return withDiskAdvice(errors.Join(err, s.close()))
+	}
+	if err := s.announce(c); err != nil {
+		return errors.Join(err, s.node.Close(), s.close())
+	}
+	return withDiskAdvice(s.run(c.Context))
+}
+
+func peerFlag() cli.Flag {
+	return &cli.StringSliceFlag{Name: "peer", Usage: "new peer address of another node, `NAME=HOST:PORT`, repeatable (default: the one in the genesis)"}
+}
+
+// movedPeers returns the addresses in --peer by the name of the node.
+func movedPeers(c *cli.Context) (map[string]string, error) {
+	moved := map[string]string{}
+	for _, text := range c.StringSlice("peer") {
+		name, address, _ := strings.Cut(text, "=")
+		host, port, err := net.SplitHostPort(address)
+		if err != nil || name == "" || host == "" || port == "" {
+			return nil, shell.Usage("--peer %q: want NAME=HOST:PORT, such as node-b=b.example.org:7100", text)
+		}
+		if _, twice := moved[name]; twice {
+			return nil, shell.Usage("--peer gives two addresses for %s", name)
+		}
+		moved[name] = address
+	}
+	return moved, nil
+}
+
+// nodeProcess is a running node with its listeners.
+type nodeProcess struct {
+	dir            *nodedir.Dir
+	genesis        *genesis.Signed
+	log            *slog.Logger
+	level          *slog.LevelVar    // of log
+	moved          map[string]string // new addresses of other nodes by name
+	rates          ratelimit.Table
+	opsHosts       []string // names of this machine for the ops listener
+	hangups        *shell.Hangups
+	peer, api, ops net.Listener
+	node           *cluster.Node
+	server         *transport.Server
+	registry       *prometheus.Registry
+}
+
+// listen opens the sockets first, because an address in use is the most common reason for a
+// failed start.
+func (s *nodeProcess) listen(c *cli.Context) error {
+	self, named := s.genesis.NodeNamed(s.dir.Statement.Name)
+	if !named {
+		self = s.dir.Statement
+	}
+	s.opsHosts = append(s.opsHosts, self.PeerAddress, strings.TrimPrefix(self.APIAddress, "https://"))
+	for _, l := range []struct {
+		flag, otherwise string
+		into            *net.Listener
+	}{
+		{"peer-listen", nodedir.ListenAddress(self.PeerAddress), &s.peer},
+		{"api-listen", nodedir.ListenAddress(self.APIAddress), &s.api},
+		{"ops-addr", "", &s.ops},
+	} {
+		address := c.String(l.flag)
+		if address == "" {
+			address = l.otherwise
+		}
+		if address == "" && l.flag == "ops-addr" {
+			continue
+		}
+		listener, err := net.Listen("tcp", address)
+		if wrong, ok := errors.AsType[*net.AddrError](err); ok {
+			return shell.Usage("--%s: %v", l.flag, wrong)
+		}
+		if err != nil {
+			return fmt.Errorf("--%s: %w", l.flag, err)
+		}
+		*l.into = listener
+	}
+	return nil
+}
+
+func (s *nodeProcess) close() error {
+	var errs []error
+	for _, l := range []net.Listener{s.peer, s.api, s.ops} {
+		if l == nil {
+			continue
+		}
+		if err := l.Close(); !errors.Is(err, net.ErrClosed) {
+			errs = append(errs, err)
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// open creates the node and its API server.
+func (s *nodeProcess) open(c *cli.Context) error {
+	s.registry = prometheus.NewRegistry()
+	if err := metrics.InstallProcess(s.registry); err != nil {
+		return err
+	}
+	join, err := s.join(c)
+	if err != nil {
+		return err
+	}
+	node, err := cluster.New(cluster.Config{
+		Dir: s.dir.Path, Genesis: s.genesis, Join: join,
+		NodeKey: s.dir.Node.Ed25519(), CosignerKey: s.dir.Cosigner.Ed25519(), SealingKey: s.dir.Sealing.Seed,
+		PeerListener: s.peer, MovedPeers: s.moved, ChainAt: chainAt, Clock: nodeClock(), Version: format.Release(), Logger: s.log, Registry: s.registry,
+		RaftTimeout: c.Duration("raft-timeout"), SnapshotThreshold: c.Uint64("snapshot-threshold"),
+		SnapshotInterval: c.Duration("snapshot-interval"), TrailingLogs: c.Uint64("trailing-logs"),
+		DiskTimeout: c.Duration("disk-timeout"), Limits: s.rates, NameProviders: c.Bool("provider-metrics"),
+	})
+	if err != nil {
+		return fmt.Errorf("opening the node: %w", err)
+	}
+	s.node = node
+	witnessServer, err := s.openWitness(c)
+	if err != nil {
+		return errors.Join(err, node.Close())
+	}
+	s.server, err = transport.New(transport.Config{
+		Node: node, Genesis: s.genesis, NodeKey: s.dir.Node.Ed25519(), Dir: s.dir.Path,
+		TLSCert: c.String("tls-cert"), TLSKey: c.String("tls-key"),
+		Limits: limits(c), RateLimits: s.rates, Witness: witnessServer,
+		Version: format.Release(), Logger: s.log, Registry: s.registry,
+	})
+	if err != nil {
+		return errors.Join(fmt.Errorf("opening the API: %w", err), node.Close())
+	}
+	return nil
+}
+
+// join returns how a replacement node joins, and nil for a node that the genesis names.
+func (s *nodeProcess) join(c *cli.Context) (*cluster.Join, error) {
+	if s.dir.Join == nil {
+		return nil, nil
+	}
+	join := &cluster.Join{Cluster: s.dir.Join.Cluster, Newcomer: s.dir.Join.Newcomer}
+	for _, path := range c.StringSlice("peer-node") {
+		n, err := nodedir.ReadNodeFile(path)
+		if err != nil {
+			return nil, fmt.Errorf("--peer-node: %w", err)
+		}
+		join.Peers = append(join.Peers, n)
+	}
+	return join, nil
+}
+
+// limits returns the limits of the API server. Zero values keep their defaults.
+func limits(c *cli.Context) transport.Limits {
+	return transport.Limits{
+		ChecksPerSecond: c.Float64("checks-per-second"), ConnectionsPerAddress: c.Int("connections-per-address"),
+		Streams: c.Int("streams"), StreamsPerAddress: c.Int("streams-per-address"),
+	}
+}
+
+// announce prints the addresses of the node, for people and scripts.
+func (s *nodeProcess) announce(c *cli.Context) error {
+	text := fmt.Sprintf("node %s of cluster %q (%s)\npeers %s\napi https://%s\n",
+		s.dir.Statement.Name, s.genesis.Name, s.genesis.ClusterID(), s.peer.Addr(), s.api.Addr())
+	if s.ops != nil {
+		text += fmt.Sprintf("ops http://%s\n", s.ops.Addr())
+	}
+	return shell.Printf(c, "%s", text)
+}

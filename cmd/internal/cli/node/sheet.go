@@ -1,0 +1,95 @@
+package node
+
+import (
+	"fmt"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/recoverysheet"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+)
+
+// maxSheet bounds a file with a recovery sheet.
+const maxSheet = 16 << 10
+
+// giveSheet prints the recovery sheet of a new node, or writes it to the file that
+// --recovery-sheet names. Nothing else has the key.
+func giveSheet(c *cli.Context, n genesis.Node, dir string, key keyfile.Key) error {
+	text := recoverysheet.Text(n.Name, key)
+	path := c.String("recovery-sheet")
+	if path == "" {
+		shell.PrintMessage(c, "\nPrint or copy this sheet now. The key on it is saved nowhere.\n\n")
+		return shell.Printf(c, "\n%s", text)
+	}
+	if err := keyfile.WriteSheet(path, text); err != nil {
+		return shell.WithAdvice(err, "The recovery key of this node is lost. Delete %s and run this command again.", dir)
+	}
+	shell.PrintMessage(c, "  recovery %s  print it, keep the paper away from this machine, and delete the file\n", path)
+	return nil
+}
+
+func nodeSheetCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "sheet",
+		Usage:     "test the recovery sheet of a node",
+		ArgsUsage: "FILE",
+		Description: `A recovery sheet is the paper that "node init" printed. Test it once a year: type its last
+five lines into a file, on any machine, and delete the file afterwards. The command
+finds typing errors, and says whether the key belongs to the node:
+
+   tallyvault node sheet sheet.txt --node node-a.json`,
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "node", Usage: "node.json `FILE` of the node"},
+			shell.GenesisFlag(", instead of --node if the node is in it"),
+		},
+		Action: nodeSheet,
+	}
+}
+
+func nodeSheet(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 1, 1); err != nil {
+		return err
+	}
+	text, err := smallfile.Read(c.Args().First(), maxSheet)
+	if err != nil {
+		return fmt.Errorf("reading the recovery sheet: %w", err)
+	}
+	key, err := recoverysheet.Parse(string(text))
+	if err != nil {
+		return shell.WithAdvice(fmt.Errorf("reading the recovery sheet %s: %w", c.Args().First(), err), "Compare the file with the paper, letter by letter.")
+	}
+	n, err := ownerOfSheet(c, key)
+	if err != nil {
+		return err
+	}
+	return shell.Printf(c, "The sheet is good: it has the recovery key of node %s, id %x.\nDelete %s now.\n", n.Name, key.ID(), c.Args().First())
+}
+
+// ownerOfSheet finds the node whose recovery key is on the sheet.
+func ownerOfSheet(c *cli.Context, key keyfile.Key) (genesis.Node, error) {
+	if c.IsSet("node") {
+		n, err := nodedir.ReadNodeFile(c.String("node"))
+		if err != nil {
+			return n, fmt.Errorf("reading a node file: %w", err)
+		}
+		return n, recoverysheet.Check(key, n)
+	}
+	if err := shell.RequireFlags(c, "genesis"); err != nil {
+		return genesis.Node{}, err
+	}
+	g, err := shell.ReadGenesis(c)
+	if err != nil {
+		return genesis.Node{}, err
+	}
+	for _, n := range g.Nodes {
+		if recoverysheet.Check(key, n) == nil {
+			return n, nil
+		}
+	}
+	return genesis.Node{}, shell.WithAdvice(fmt.Errorf("no node of the genesis has the key %x of this sheet", key.ID()),
+		"If the node joined later, give its file: --node node.json")
+}

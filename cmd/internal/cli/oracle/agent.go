@@ -1,0 +1,151 @@
+package oracle
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"strings"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
+	"github.com/urfave/cli/v2"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/transport"
+	"github.com/tallyvault/tallyvault/transport/agent"
+)
+
+func oracleAgentCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "agent",
+		Usage: "vote on readings automatically, according to a policy",
+		Description: `Checks every new reading against the limits in the policy and votes on it, until you stop
+the agent. The log shows the reason, the limit and the rule of each rejection, and at the
+level debug the value.
+The policy is a JSON file (tallyvault oracle policy --help):
+
+   {"default": "abstain", "rules": [
+     {"market": "energy", "meter": "pv-*", "max_delta_per_hour": "6000",
+      "night": {"from": "22:00", "to": "04:00", "utc_offset": "+00:00", "max_delta": "0"}},
+     {"market": "energy", "meter": "*", "max_delta_per_hour": "15000"}]}
+
+   tallyvault oracle agent --policy policy.json --key oracle-a.key --genesis genesis.json \
+      --decision-log /var/lib/tallyvault-agent/decisions --ops-addr 127.0.0.1:9501
+
+With --decision-log, the agent writes every vote to the disk before it sends it. It then
+never contradicts itself after a crash, and "tallyvault oracle explain" can show its
+reasons. /livez, /readyz, /metrics and /loglevel are at --ops-addr.
+
+--dry-run tests a policy and sends nothing. It checks past readings of the cluster, or a
+file of interval values:
+
+   tallyvault oracle agent --dry-run --policy policy.json --key ann.key --genesis genesis.json
+   tallyvault oracle agent --dry-run --policy policy.json --input meters.csv --tz Australia/Sydney`,
+		Flags: append(append(append([]cli.Flag{
+			policyFileFlag(), shell.KeyFlag("the oracle"), decisionLogFlag(),
+			&cli.Int64Flag{Name: "decision-log-bytes", Usage: "size at which the agent starts the next log file (default 64 MiB)"},
+			&cli.IntFlag{Name: "decision-log-files", Usage: "number of log files to keep (default 4)"},
+			&cli.StringFlag{Name: "ops-addr", Usage: "`ADDRESS` for health checks and metrics, such as 127.0.0.1:9501 (default: none)"},
+			shell.OpsHostFlag(),
+		}, dryRunFlags()...), shell.LogFlags()...), shell.ClusterFlags()...),
+		Action: oracleAgent,
+	}
+}
+
+func policyFileFlag() cli.Flag { return &cli.StringFlag{Name: "policy", Usage: "policy `FILE`"} }
+
+func decisionLogFlag() cli.Flag {
+	return &cli.StringFlag{Name: "decision-log", Usage: "`FILE` with the agent's votes, one JSON object per line; older ones are in FILE.1 and so on"}
+}
+
+func oracleAgent(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 0, 0); err != nil {
+		return err
+	}
+	if !c.IsSet("policy") {
+		return shell.Usage("--policy must be given: without a policy the agent does not vote")
+	}
+	policy, err := agent.ReadPolicy(c.String("policy"))
+	if err != nil {
+		return err
+	}
+	if c.Bool("dry-run") {
+		return oracleDryRun(c, policy)
+	}
+	if c.IsSet("input") {
+		return shell.Usage("--input is for --dry-run: an agent votes on the readings of the cluster")
+	}
+	if err := shell.RequireFlags(c, "key", "genesis"); err != nil {
+		return err
+	}
+	key, err := shell.SigningKey(c)
+	if err != nil {
+		return err
+	}
+	node, err := shell.Dial(c, &key)
+	if err != nil {
+		return err
+	}
+	defer node.Close()
+	p, err := signing.HeadersFor(c)
+	if err != nil {
+		return err
+	}
+	log, level, err := shell.Logger(c)
+	if err != nil {
+		return err
+	}
+	config := agent.Config{
+		Client: node, Key: key.Ed25519(), Cluster: p.Cluster, Era: p.Era, Policy: policy, Logger: log,
+	}
+	if path := c.String("decision-log"); path != "" {
+		config.Decisions, err = agent.OpenDecisions(path, agent.LogOptions{Bytes: c.Int64("decision-log-bytes"), Files: c.Int("decision-log-files")})
+		if err != nil {
+			return err
+		}
+		defer func() { _ = config.Decisions.Close() }() // each decision was synced when it was written
+	} else {
+		log.Warn("without --decision-log, an agent that is killed while it votes may contradict itself after its restart")
+	}
+	shell.PrintMessage(c, "Voting on readings of %s as %s until stopped.\n", strings.Join(policy.Markets(), ", "), key)
+	return runAgent(c, config, level)
+}
+
+// runAgent runs the agent and its listener for health checks and metrics.
+func runAgent(c *cli.Context, config agent.Config, level *slog.LevelVar) error {
+	registry := prometheus.NewRegistry()
+	config.Registry = registry
+	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	a, err := agent.New(config)
+	if err != nil {
+		return err
+	}
+	var listener net.Listener
+	if address := c.String("ops-addr"); address != "" {
+		if listener, err = net.Listen("tcp", address); err != nil {
+			return fmt.Errorf("--ops-addr: %w", err)
+		}
+		if err := shell.Printf(c, "ops http://%s\n", listener.Addr()); err != nil {
+			return errors.Join(err, listener.Close())
+		}
+	}
+	group, ctx := errgroup.WithContext(c.Context)
+	group.Go(func() error {
+		if err := a.Run(ctx); err != nil {
+			return err
+		}
+		return ctx.Err()
+	})
+	if listener != nil {
+		ops := transport.OpsServer{Ready: a.Ready, Gatherer: registry, Logger: config.Logger, Level: level, Hosts: shell.OpsHosts(c)}
+		group.Go(func() error { return ops.Run(ctx, listener) })
+	}
+	if err := group.Wait(); err != nil && c.Context.Err() == nil {
+		return err
+	}
+	config.Logger.Info("stopped in order")
+	return nil
+}

@@ -1,0 +1,47 @@
+package oracle
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+)
+
+// exclusions parses the values of --exclude, each NUMBER:TOTAL:REASON, for the accepted readings
+// of an attestation. The total is in the unit of the market, as the display of a meter shows it.
+func exclusions(texts []string, b fsm.Attest, list []api.Reading, meters map[string]api.Meter) ([]fsm.Exclusion, error) {
+	var all []fsm.Exclusion
+	for _, text := range texts {
+		parts := strings.Split(text, ":")
+		number, err := strconv.ParseUint(parts[0], 10, 64)
+		if len(parts) != 3 || err != nil {
+			return nil, shell.Usage("--exclude %q: want NUMBER:TOTAL:REASON, such as 10:18.5:step", text)
+		}
+		i := slices.IndexFunc(list, func(r api.Reading) bool { return uint64(r.Number) == number })
+		switch {
+		case i < 0:
+			return nil, shell.Usage("--exclude %s: this reading is not open, or not in the range", text)
+		case slices.Contains(b.Rejects, number):
+			return nil, shell.Usage("--exclude %s: a rejected reading credits nothing, so there is nothing to exclude", text)
+		case slices.ContainsFunc(all, func(x fsm.Exclusion) bool { return x.Number == number }):
+			return nil, shell.Usage("--exclude %s: reading %d has a total already", text, number)
+		}
+		meter := meters[list[i].Meter]
+		total, err := words.ParseRegister(parts[1], meter.Decimals)
+		if err != nil {
+			return nil, shell.Usage("--exclude %s: %v", text, err)
+		}
+		if register := list[i].Register; register != nil && total > uint64(*register) {
+			return nil, shell.Usage("--exclude %s: the register of meter %s has only %s", text, meter.Meter, phrase.Decimal(uint64(*register), meter.Decimals))
+		}
+		all = append(all, fsm.Exclusion{Number: number, Total: total, Reason: parts[2]})
+	}
+	slices.SortFunc(all, func(a, b fsm.Exclusion) int { return cmp.Compare(a.Number, b.Number) })
+	return all, nil
+}

@@ -1,0 +1,159 @@
+package oracle
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/transport/agent"
+)
+
+func oracleExplainCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "explain",
+		Usage: "show how and why an agent voted, from its decision log",
+		Description: `Reads the decision log of an agent, which may be running, and prints the matching votes,
+oldest first: the vote, the reason, the value found, the limit, and the number of the rule
+in the policy.
+
+   tallyvault oracle explain --decision-log decisions --number 12
+   tallyvault oracle explain --decision-log decisions --meter roof-1 --vote reject --last 10
+   tallyvault oracle explain --reasons`,
+		Flags: []cli.Flag{
+			decisionLogFlag(),
+			&cli.StringFlag{Name: "market", Usage: "only this market (`ID`)"},
+			&cli.Uint64Flag{Name: "number", Usage: "only the reading with this `NUMBER`"},
+			&cli.StringFlag{Name: "meter", Usage: "only this meter (`ID`)"},
+			&cli.StringFlag{Name: "vote", Usage: "only this vote: accept, reject or abstain"},
+			&cli.StringFlag{Name: "reason", Usage: "only this reason"},
+			&cli.IntFlag{Name: "last", Usage: "only the newest `N` matching votes"},
+			&cli.BoolFlag{Name: "reasons", Usage: "list the reasons and what they mean"},
+			shell.JSONFlag(),
+		},
+		Action: oracleExplain,
+	}
+}
+
+func oracleExplain(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 0, 0); err != nil {
+		return err
+	}
+	if c.Bool("reasons") {
+		return listReasons(c)
+	}
+	if err := shell.RequireFlags(c, "decision-log"); err != nil {
+		return err
+	}
+	wanted, err := decisionFilter(c)
+	if err != nil {
+		return err
+	}
+	last := c.Int("last")
+	var found []agent.Decision
+	err = agent.ReadDecisions(c.String("decision-log"), func(d agent.Decision) error {
+		if !wanted(d) {
+			return nil
+		}
+		if last == 0 {
+			return printDecision(c, d)
+		}
+		if found = append(found, d); len(found) > last {
+			found = found[1:]
+		}
+		return nil
+	})
+	if errors.Is(err, agent.ErrNoDecisions) {
+		return shell.WithAdvice(err, "An agent writes one if you start it with --decision-log FILE.")
+	}
+	if err != nil {
+		return err
+	}
+	for _, d := range found {
+		if err := printDecision(c, d); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// decisionFilter returns the filter that the flags describe.
+func decisionFilter(c *cli.Context) (func(agent.Decision) bool, error) {
+	vote, reason := agent.Vote(c.String("vote")), agent.Reason(c.String("reason"))
+	if vote != "" && vote != agent.Accept && vote != agent.Reject && vote != agent.Abstain {
+		return nil, shell.Usage("--vote %s: want accept, reject or abstain", vote)
+	}
+	known := reason == ""
+	for _, r := range agent.Reasons() {
+		known = known || r.Reason == reason
+	}
+	if !known {
+		return nil, shell.Usage("--reason %s is not known: tallyvault oracle explain --reasons lists them", reason)
+	}
+	if c.Int("last") < 0 {
+		return nil, shell.Usage("--last %d is negative", c.Int("last"))
+	}
+	return func(d agent.Decision) bool {
+		return (!c.IsSet("market") || d.Market == c.String("market")) &&
+			(!c.IsSet("number") || uint64(d.Number) == c.Uint64("number")) &&
+			(!c.IsSet("meter") || d.Meter == c.String("meter")) &&
+			(vote == "" || d.Vote == vote) && (reason == "" || d.Reason == reason)
+	}, nil
+}
+
+func printDecision(c *cli.Context, d agent.Decision) error {
+	if c.Bool("json") {
+		line, err := json.Marshal(d)
+		if err != nil {
+			return err
+		}
+		return shell.Printf(c, "%s\n", line)
+	}
+	return shell.Printf(c, "%s", decisionWords(d))
+}
+
+func decisionWords(d agent.Decision) string {
+	var b strings.Builder
+	by := "the policy's default"
+	if d.Rule > 0 {
+		by = fmt.Sprintf("rule %d", d.Rule)
+	}
+	if d.Reason == agent.UnknownMeter {
+		by = "reject_unknown_meters"
+	}
+	fmt.Fprintf(&b, "%s: %s reading %d of market %s by %s (%s): %s\n", words.Time(d.At), d.Vote, d.Number, d.Market, by, d.Reason, d.Explanation)
+	fmt.Fprintf(&b, "   meter %s, register %d, measured %s", d.Meter, d.Register, words.Time(d.MeasuredAt))
+	if d.Earlier != nil {
+		fmt.Fprintf(&b, "; before it %d at %s", d.Earlier.Register, words.Time(d.Earlier.MeasuredAt))
+	}
+	if d.Excluded > 0 {
+		fmt.Fprintf(&b, "; %d units of it do not count (%s)", d.Excluded, d.Cause)
+	}
+	if d.Observed != nil {
+		fmt.Fprintf(&b, "; observed %d", *d.Observed)
+	}
+	b.WriteString("\n")
+	if d.Limit != "" {
+		fmt.Fprintf(&b, "   found %s, limit %s\n", d.Value, d.Limit)
+	}
+	return b.String()
+}
+
+func listReasons(c *cli.Context) error {
+	if c.Bool("json") {
+		meanings := map[string]string{}
+		for _, r := range agent.Reasons() {
+			meanings[string(r.Reason)] = r.Means
+		}
+		return shell.PrintJSON(c, meanings)
+	}
+	rows := [][]string{{"reason", "effect", "meaning"}}
+	for _, r := range agent.Reasons() {
+		rows = append(rows, []string{string(r.Reason), r.Effect, r.Means})
+	}
+	return shell.Printf(c, "%s", shell.Table(rows))
+}

@@ -1,0 +1,168 @@
+package oracle
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+	"strconv"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/keys"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+func Command() *cli.Command {
+	return &cli.Command{
+		Name:  "oracle",
+		Usage: "vote on readings as an oracle, and register and list oracles",
+		Subcommands: []*cli.Command{
+			oracleAttestCommand(), oracleAgentCommand(), oracleExplainCommand(), oraclePolicyCommand(),
+			oracleReadingsCommand(), keys.RegisterCommand("oracle"), keys.PartyListCommand("oracle"), oracleWeightCommand(), keys.OracleRecordCommand(),
+		},
+	}
+}
+
+func oracleWeightCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "weight",
+		Usage: "create the command that sets the voting weight of an oracle in a market",
+		Description: `The weight applies from the next epoch. With weight 0 the oracle has no vote.
+
+   tallyvault oracle weight --market energy --oracle oracle-d --weight 1 \
+      --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
+		Flags: signing.ThresholdFlags(
+			shell.MarketFlag(),
+			&cli.StringFlag{Name: "oracle", Usage: "`NAME` of the oracle"},
+			&cli.Uint64Flag{Name: "weight", Usage: "voting weight"},
+		),
+		Action: func(c *cli.Context) error {
+			if err := shell.RequireArguments(c, 0, 0); err != nil {
+				return err
+			}
+			if err := shell.RequireFlags(c, "oracle", "weight"); err != nil {
+				return err
+			}
+			return signing.RunThreshold(c, "set_oracle_weight", func(h fsm.ThresholdHeader) (any, error) {
+				return fsm.SetOracleWeight{ThresholdHeader: h, OracleWeight: genesis.OracleWeight{
+					Market: c.String("market"), Oracle: c.String("oracle"), Weight: c.Uint64("weight"),
+				}}, nil
+			})
+		},
+	}
+}
+
+func oracleReadingsCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "readings",
+		Usage: "list the readings that are waiting for votes",
+		Description: `Shows the open readings of a market with the votes so far.
+
+   tallyvault oracle readings --market energy --key oracle-a.key --genesis genesis.json`,
+		Flags: append([]cli.Flag{shell.MarketFlag(), shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
+		Action: func(c *cli.Context) error {
+			if err := shell.RequireArguments(c, 0, 0); err != nil {
+				return err
+			}
+			ctx, node, done, err := shell.Connect(c)
+			if err != nil {
+				return err
+			}
+			defer done()
+			list, err := liveReadings(ctx, node, c.String("market"), 1, 1<<64-1)
+			if err != nil {
+				return err
+			}
+			if c.Bool("json") {
+				return shell.PrintJSON(c, list)
+			}
+			meters, err := metersOfReadings(ctx, node, list)
+			if err != nil {
+				return err
+			}
+			return shell.Printf(c, "%s", readingTable(list, meters))
+		},
+	}
+}
+
+// liveReadings fetches the open readings with numbers from first to last, as their providers
+// signed them. It leaves out a base on which two nodes disagree.
+func liveReadings(ctx context.Context, node *client.Client, market string, first, last uint64) ([]api.Reading, error) {
+	list := []api.Reading{}
+	for after := first - 1; ; {
+		page, err := node.OpenReadings(ctx, market, after, url.Values{"limit": {"1000"}})
+		if err != nil {
+			return nil, fmt.Errorf("requesting readings: %w", err)
+		}
+		for _, r := range page.Readings.Readings {
+			if uint64(r.Number) > last {
+				return list, nil
+			}
+			if _, differs := page.OtherBases[uint64(r.Number)]; differs {
+				r.Base = nil
+			}
+			list = append(list, r)
+		}
+		if page.Next == "" {
+			return list, nil
+		}
+		next, err := strconv.ParseUint(page.Next, 10, 64)
+		if err != nil || next <= after {
+			return nil, fmt.Errorf("requesting readings: a node continues the list after %q", page.Next)
+		}
+		after = next
+	}
+}
+
+// metersOfReadings reads the meters of readings.
+func metersOfReadings(ctx context.Context, node *client.Client, list []api.Reading) (map[string]api.Meter, error) {
+	ids := map[string]bool{}
+	for _, r := range list {
+		ids[r.Meter] = true
+	}
+	meters, err := intake.Meters(ctx, node, slices.Collect(maps.Keys(ids)))
+	if err != nil {
+		return nil, fmt.Errorf("requesting the meters of the readings: %w", err)
+	}
+	return meters, nil
+}
+
+// readingTable shows registers in the unit of the market, as the display of a meter does. The
+// excluded total is that of the meter so far.
+func readingTable(list []api.Reading, meters map[string]api.Meter) string {
+	rows := [][]string{{"number", "meter", "register", "since base", "excluded", "measured", "status", "accept", "reject", "required"}}
+	for _, r := range list {
+		row := []string{fmt.Sprint(uint64(r.Number)), r.Meter, "", "", "", words.Time(r.MeasuredAt), r.Status, "", "", ""}
+		if r.Register != nil {
+			row[2] = phrase.Decimal(uint64(*r.Register), meters[r.Meter].Decimals)
+			if r.Base != nil {
+				row[3] = increase(uint64(r.Base.Register), uint64(*r.Register), meters[r.Meter].Decimals)
+				row[4] = phrase.Decimal(uint64(r.Base.Excluded), meters[r.Meter].Decimals)
+			}
+		}
+		if r.Tally != nil {
+			row[7], row[8], row[9] = fmt.Sprint(uint64(r.Tally.Accept)), fmt.Sprint(uint64(r.Tally.Reject)), fmt.Sprint(uint64(r.Tally.Required))
+		}
+		rows = append(rows, row)
+	}
+	return words.Columns(rows)
+}
+
+// increase returns the difference of two registers. It is negative if the register went
+// back.
+func increase(from, to uint64, decimals uint8) string {
+	if to < from {
+		return "-" + phrase.Decimal(from-to, decimals)
+	}
+	return phrase.Decimal(to-from, decimals)
+}

@@ -1,0 +1,118 @@
+package oracle
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/transport/agent"
+)
+
+func oraclePolicyCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "policy",
+		Usage: "check the policy of an oracle agent, or print its schema",
+		Description: `A policy is a JSON object with a list of rules. The first rule that matches the market
+and the meter of a reading decides. Register values are strings. The schema documents
+every member, and editors can use it:
+
+   tallyvault oracle policy schema > oracle_policy.schema.json
+   tallyvault oracle policy check policy.json`,
+		Subcommands: []*cli.Command{oraclePolicyCheckCommand(), oraclePolicySchemaCommand()},
+	}
+}
+
+func oraclePolicySchemaCommand() *cli.Command {
+	return &cli.Command{
+		Name:        "schema",
+		Usage:       "print the JSON Schema of a policy",
+		Description: "The schema describes every member of a policy.\n\n   tallyvault oracle policy schema > oracle_policy.schema.json",
+		Action: func(c *cli.Context) error {
+			if err := shell.RequireArguments(c, 0, 0); err != nil {
+				return err
+			}
+			schema, err := agent.Schema()
+			if err != nil {
+				return err
+			}
+			return shell.Printf(c, "%s", schema)
+		},
+	}
+}
+
+func oraclePolicyCheckCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "check",
+		Usage:     "check a policy and summarise it",
+		ArgsUsage: "FILE",
+		Description: `Reports errors with line and column, and warns of rules that never apply or have no
+limits. --meter shows which rule applies to a meter.
+
+   tallyvault oracle policy check policy.json
+   tallyvault oracle policy check policy.json --market energy --meter roof-1`,
+		Flags: []cli.Flag{
+			shell.MarketFlag(),
+			&cli.StringFlag{Name: "meter", Usage: "show the rule for the meter with this `ID`"},
+			shell.JSONFlag(),
+		},
+		Action: oraclePolicyCheck,
+	}
+}
+
+// policyReport is the result of a check.
+type policyReport struct {
+	Rules      int      `json:"rules"`
+	Markets    []string `json:"markets"`
+	References []string `json:"references"`
+	Default    string   `json:"default"`
+	Warnings   []string `json:"warnings"`
+	Rule       *int     `json:"rule,omitempty"` // the rule for --meter; 0 is the default vote
+}
+
+func oraclePolicyCheck(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 1, 1); err != nil {
+		return err
+	}
+	file := c.Args().First()
+	p, err := agent.ReadPolicy(file)
+	if err != nil {
+		return err
+	}
+	report := policyReport{
+		Rules: len(p.Rules), Markets: p.Markets(), References: []string{}, Default: string(p.Default), Warnings: append([]string{}, p.Warnings()...),
+	}
+	for name := range p.References {
+		report.References = append(report.References, name)
+	}
+	slices.Sort(report.References)
+	if meter := c.String("meter"); meter != "" {
+		_, rule := p.RuleFor(c.String("market"), meter)
+		report.Rule = &rule
+	}
+	if c.Bool("json") {
+		return shell.PrintJSON(c, report)
+	}
+	return shell.Printf(c, "%s", report.words(file, c.String("market"), c.String("meter")))
+}
+
+func (r policyReport) words(file, market, meter string) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s is a valid policy with %d rules for %s. Default: %s.\n", file, r.Rules, strings.Join(r.Markets, ", "), r.Default)
+	if len(r.References) > 0 {
+		fmt.Fprintf(&b, "It compares readings with %s.\n", strings.Join(r.References, ", "))
+	}
+	for _, w := range r.Warnings {
+		fmt.Fprintf(&b, "Warning: %s.\n", w)
+	}
+	switch {
+	case r.Rule == nil:
+	case *r.Rule == 0:
+		fmt.Fprintf(&b, "No rule applies to meter %s of market %s. Default: %s.\n", meter, market, r.Default)
+	default:
+		fmt.Fprintf(&b, "Rule %d applies to meter %s of market %s.\n", *r.Rule, meter, market)
+	}
+	return b.String()
+}

@@ -1,0 +1,65 @@
+package shell
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+)
+
+// RequireArguments checks that there are between least and most arguments. A negative most
+// sets no limit.
+func RequireArguments(c *cli.Context, least, most int) error {
+	n := c.NArg()
+	switch {
+	case n < least:
+		return Usage("%s is missing: the usage is %s %s", c.Command.ArgsUsage, c.Command.HelpName, c.Command.ArgsUsage)
+	case most >= 0 && n > most && most == 0:
+		return Usage("%s takes no arguments, found %q", c.Command.HelpName, c.Args().First())
+	case most >= 0 && n > most:
+		return Usage("%q is one argument too many", c.Args().Get(most))
+	}
+	return nil
+}
+
+// RequireFlags checks that each flag has a value, from the command line or elsewhere.
+func RequireFlags(c *cli.Context, names ...string) error {
+	var missing []string
+	for _, name := range names {
+		if !c.IsSet(name) {
+			missing = append(missing, "--"+name)
+		}
+	}
+	if len(missing) == 0 {
+		return nil
+	}
+	hint := ""
+	if slices.ContainsFunc(names, func(name string) bool { return !c.IsSet(name) && takesSaved(c, name) }) {
+		hint = ` (or saved once with "tallyvault use")`
+	}
+	return Usage("%s must be given%s", strings.Join(missing, " and "), hint)
+}
+
+// IDArgument parses the first argument, an id.
+func IDArgument(c *cli.Context) (id [32]byte, err error) {
+	parsed, err := envelope.ParseIdentity(c.Args().First())
+	if err != nil {
+		return id, Usage("%q is not an id of 64 digits; tallyvault explain %s shows the whole one, and tallyvault treasury list all of them", c.Args().First(), phrase.Quote(c.Args().First()))
+	}
+	return parsed, nil
+}
+
+// MaxBodyFile bounds a proposal or a file of rules.
+const MaxBodyFile = 64 << 10
+
+// ReadFileOrInput reads a file, or standard input where the path is a dash.
+func ReadFileOrInput(c *cli.Context, path string, most int) ([]byte, error) {
+	if path == "-" {
+		return smallfile.From(c.App.Reader, "standard input", most)
+	}
+	return smallfile.Read(path, most)
+}

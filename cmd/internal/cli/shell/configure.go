@@ -1,0 +1,117 @@
+package shell
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
+)
+
+// Env returns the environment variable of a setting, as the cli library expects it.
+func Env(name string) []string { return []string{"TALLYVAULT_" + name} }
+
+func ConfigFlag() cli.Flag {
+	return &cli.StringFlag{Name: "config", Usage: "`FILE` with settings, one \"name: value\" per line", EnvVars: Env("CONFIG")}
+}
+
+// CommandLineOnly are flags that neither a file nor a variable may set. Consent to sign
+// must be given for each command.
+var CommandLineOnly = []string{"yes", "config", "help"}
+
+// AddVariables gives each flag the environment variable that follows from its name, unless
+// it has another one already.
+func AddVariables(flags []cli.Flag) {
+	for _, f := range flags {
+		name := f.Names()[0]
+		vars := reflect.ValueOf(f).Elem().FieldByName("EnvVars")
+		if vars.Len() == 0 && !slices.Contains(CommandLineOnly, name) {
+			vars.Set(reflect.ValueOf([]string{VariableOf(name)}))
+		}
+	}
+}
+
+// VariableOf returns the environment variable that sets a flag.
+func VariableOf(flag string) string {
+	return Env(strings.ToUpper(strings.ReplaceAll(flag, "-", "_")))[0]
+}
+
+// Configure sets the flags that neither the command line nor the environment has set:
+// first from the configuration file, then from the saved values.
+func Configure(c *cli.Context) error {
+	if err := readConfig(c); err != nil {
+		return err
+	}
+	return applySaved(c)
+}
+
+// readConfig applies the configuration file. It rejects a name that is no flag of any
+// command: a misspelt setting must not be ignored silently.
+func readConfig(c *cli.Context) error {
+	path := ConfigPath(c)
+	if path == "" {
+		return nil
+	}
+	list, err := settings.ReadFile(path)
+	if err != nil {
+		return Usage("%v", err)
+	}
+	known := settingNames(c.App.Commands)
+	for _, s := range list {
+		if !known[s.Name] {
+			return Usage("configuration %s: line %d: there is no setting %q", path, s.Line, s.Name)
+		}
+		if err := fill(c, s); err != nil {
+			return Usage("configuration %s: line %d: %s: %v", path, s.Line, s.Name, err)
+		}
+	}
+	return nil
+}
+
+// ConfigPath returns the value of --config, which may stand before the noun or after the
+// verb.
+func ConfigPath(c *cli.Context) string {
+	for _, level := range c.Lineage() {
+		if path := level.String("config"); level.IsSet("config") && path != "" {
+			return path
+		}
+	}
+	return ""
+}
+
+// fill sets a flag of the command from the configuration file, unless it is set already.
+func fill(c *cli.Context, s settings.Setting) error {
+	for _, f := range c.Command.Flags {
+		if !slices.Contains(f.Names(), s.Name) || c.IsSet(s.Name) {
+			continue
+		}
+		if many, ok := f.(cli.DocGenerationSliceFlag); s.List && (!ok || !many.IsSliceFlag()) {
+			return Usage("takes one value, not a list")
+		}
+		for _, value := range s.Values {
+			if err := c.Set(s.Name, value); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	return nil // the setting belongs to another command
+}
+
+// settingNames returns the flags of all commands.
+func settingNames(commands []*cli.Command) map[string]bool {
+	names := map[string]bool{}
+	for _, c := range commands {
+		for _, f := range c.Flags {
+			if name := f.Names()[0]; !slices.Contains(CommandLineOnly, name) {
+				names[name] = true
+			}
+		}
+		for name := range settingNames(c.Subcommands) {
+			names[name] = true
+		}
+	}
+	return names
+}

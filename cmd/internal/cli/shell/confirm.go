@@ -1,0 +1,52 @@
+package shell
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+)
+
+var ErrDeclined = errors.New("not signed")
+
+// Confirm asks the person to type yes. If the command itself was read from standard input,
+// it asks on the terminal.
+func Confirm(c *cli.Context, question string) error {
+	if c.Bool("yes") {
+		return nil
+	}
+	in := c.App.Reader
+	if slices.Contains(c.Args().Slice(), "-") {
+		terminal, err := os.Open("/dev/tty")
+		if err != nil {
+			return WithAdvice(fmt.Errorf("there is no terminal to ask for confirmation: %w", err), "Read the command from a file, or check it and add --yes.")
+		}
+		defer terminal.Close() // nothing is written to it
+		in = terminal
+	}
+	PrintMessage(c, "%s [yes/no] ", question)
+	// A read from a terminal cannot be cancelled. After a signal, this goroutine stays
+	// blocked until the process ends, which follows at once.
+	answer := make(chan string, 1)
+	go func() {
+		line, err := bufio.NewReader(io.LimitReader(in, 100)).ReadString('\n')
+		if err != nil && line == "" {
+			line = "nothing"
+		}
+		answer <- strings.ToLower(strings.TrimSpace(line))
+	}()
+	select {
+	case <-c.Context.Done():
+		return c.Context.Err()
+	case said := <-answer:
+		if said == "yes" || said == "y" {
+			return nil
+		}
+		return fmt.Errorf("%w: the answer was %q, not yes (--yes signs without asking)", ErrDeclined, said)
+	}
+}

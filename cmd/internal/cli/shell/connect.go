@@ -1,0 +1,105 @@
+package shell
+
+import (
+	"context"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+// Dial returns a client for the cluster that ClusterFlags select. key may be nil.
+func Dial(c *cli.Context, key *keyfile.Key) (*client.Client, error) {
+	return dialURLs(c, c.StringSlice("api"), key)
+}
+
+// dialURLs returns a client for these nodes of the cluster. Without URLs it uses all nodes.
+func dialURLs(c *cli.Context, urls []string, key *keyfile.Key) (*client.Client, error) {
+	return DialWith(c, client.Config{URLs: urls}, key)
+}
+
+func DialWith(c *cli.Context, config client.Config, key *keyfile.Key) (*client.Client, error) {
+	urls := config.URLs
+	if c.IsSet("genesis") {
+		g, err := ReadGenesis(c)
+		if err != nil {
+			return nil, err
+		}
+		if err := g.CheckSigned(); err != nil {
+			return nil, err
+		}
+		config.Genesis = g
+		if len(urls) == 0 {
+			config.URLs = ApiAddresses(g)
+		}
+	}
+	if len(config.URLs) == 0 {
+		return nil, ErrNoNode()
+	}
+	if key != nil {
+		if config.Genesis == nil {
+			return nil, Usage("--genesis must be given with --key: a request is signed for one cluster")
+		}
+		config.Key = key.Ed25519()
+	}
+	api, err := client.Dial(config)
+	if err != nil {
+		return nil, Usage("%v", err)
+	}
+	return api, nil
+}
+
+// TrustsOneNode reports whether --api names a single node, so that no other node confirms its answers.
+func TrustsOneNode(c *cli.Context) bool { return c.IsSet("api") && len(c.StringSlice("api")) == 1 }
+
+func ErrNoNode() error {
+	return Usage(`no node to talk to: give --genesis FILE or --api URL, or save them once with "tallyvault use"`)
+}
+
+// ApiAddresses returns the API URLs of all nodes in a genesis.
+func ApiAddresses(g *genesis.Signed) []string {
+	var urls []string
+	for _, n := range g.Nodes {
+		urls = append(urls, n.APIAddress)
+	}
+	return urls
+}
+
+// Connect returns a client that signs its requests with the first --key, if there is one, and a
+// context that ends after --timeout. The caller must call done.
+func Connect(c *cli.Context) (ctx context.Context, api *client.Client, done func(), err error) {
+	return ConnectTo(c, c.StringSlice("api"))
+}
+
+func ConnectTo(c *cli.Context, urls []string) (ctx context.Context, api *client.Client, done func(), err error) {
+	if api, err = DialReader(c, client.Config{URLs: urls, Stuck: whenStuck(c, urls)}); err != nil {
+		return nil, nil, nil, err
+	}
+	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
+	return ctx, api, func() { cancel(); api.Close() }, nil
+}
+
+// DialReader returns a client with the key in --key, or the saved one.
+func DialReader(c *cli.Context, config client.Config) (*client.Client, error) {
+	path := ReadingKey(c)
+	if path == "" {
+		return DialWith(c, config, nil)
+	}
+	key, err := ReadKey(c, path)
+	if err != nil {
+		return nil, err
+	}
+	return DialWith(c, config, &key)
+}
+
+// A PageRefusal is a refusal that the pages understand too.
+type PageRefusal struct{ *client.Refused }
+
+// Unwrap returns the refusal as the client and as the pages know it.
+func (r PageRefusal) Unwrap() []error {
+	no := r.Refused
+	return []error{no, &api.Problem{Status: no.Status, Code: no.Code, Detail: no.Detail, Cause: no.Cause, Recovery: no.Recovery, Runbook: no.Runbook, Fields: no.Fields}}
+}

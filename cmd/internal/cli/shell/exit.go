@@ -1,0 +1,183 @@
+package shell
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+// Exit statuses.
+const (
+	ExitDone    = 0
+	ExitRefused = 1
+	ExitUsage   = 2
+	ExitUnknown = 3
+)
+
+// UsageError is a mistake in the command line or in a setting.
+type UsageError struct {
+	Message string
+	causes  []error // that the message contains
+	// Command is the full name of the command whose help explains the usage.
+	Command string
+	// Meant lists what the person probably meant.
+	Meant []string
+}
+
+func (e *UsageError) Error() string   { return e.Message }
+func (e *UsageError) Unwrap() []error { return e.causes }
+
+// Usage returns an error that leads to exit status 2.
+func Usage(format string, args ...any) error {
+	wrong := &UsageError{Message: fmt.Sprintf(format, args...)}
+	for _, arg := range args {
+		if cause, ok := arg.(error); ok {
+			wrong.causes = append(wrong.causes, cause)
+		}
+	}
+	return wrong
+}
+
+// adviceError is an error with the next step for the person.
+type adviceError struct {
+	err  error
+	next string
+}
+
+func (e *adviceError) Error() string { return e.err.Error() }
+func (e *adviceError) Unwrap() error { return e.err }
+
+func WithAdvice(err error, format string, args ...any) error {
+	return &adviceError{err: err, next: fmt.Sprintf(format, args...)}
+}
+
+// commandError is an error of a command that had started.
+type commandError struct {
+	err     error
+	command string // its full name
+	money   phrase.Money
+	// saved lists the saved values that it used. The person may have forgotten them.
+	saved string
+}
+
+func (e *commandError) Error() string { return e.err.Error() }
+func (e *commandError) Unwrap() error { return e.err }
+
+// ExitStatus ends the program with a status and prints nothing: the output has explained
+// the failure already.
+type ExitStatus int
+
+func (t ExitStatus) Error() string { return fmt.Sprintf("exit status %d", int(t)) }
+
+// Report prints an error for people and returns the exit status. It names the command that
+// the person has entered, then the cause, then the next step.
+func Report(err error, stderr io.Writer) int {
+	if err == nil {
+		return ExitDone
+	}
+	if status, ok := errors.AsType[ExitStatus](err); ok {
+		return int(status)
+	}
+	// An error of writing to stderr cannot be reported anywhere.
+	say := func(format string, args ...any) {
+		_, _ = io.WriteString(stderr, words.Escape(fmt.Sprintf(format, args...)))
+	}
+	if wrong, ok := errors.AsType[*UsageError](err); ok {
+		say("%s", wrong.explain(err))
+		return ExitUsage
+	}
+	command, saved, money := "tallyvault", "", phrase.Money{}
+	if failed, ok := errors.AsType[*commandError](err); ok {
+		command, saved, money = failed.command, failed.saved, failed.money
+	}
+	text, next := words.Cause(err)
+	status := ExitRefused
+	switch refused, ok := errors.AsType[*client.Refused](err); {
+	case ok && !errors.Is(refused, client.ErrUnknown):
+		text, next = strings.TrimSuffix(words.Refusal(money, refused.Code, refused.Cause, refused.Recovery, refused.Fields), "\n"), ""
+	case errors.Is(err, client.ErrUnknown):
+		status = ExitUnknown
+	case needsRelease(command, err):
+		status = ExitUsage // systemd must not start the same program again
+	case errors.Is(err, context.Canceled):
+		text, next = "interrupted", ""
+	}
+	say("%s: %s\n", command, text)
+	if advice, ok := errors.AsType[*adviceError](err); ok {
+		next = advice.next
+	}
+	if next != "" {
+		say("  %s\n", next)
+	}
+	if saved != "" {
+		say("  Saved by \"tallyvault use\": %s.\n", saved)
+	}
+	return status
+}
+
+// needsRelease reports whether a service can continue only with another release of the program.
+func needsRelease(command string, err error) bool {
+	_, is := errors.AsType[*fsm.UnknownRulesError](err)
+	return is || nodedir.OtherRelease(err) && slices.Contains([]string{"tallyvault serve", "tallyvault oracle agent"}, command)
+}
+
+// explain describes a mistake in the command line, with the help that explains the usage.
+func (e *UsageError) explain(whole error) string {
+	text, next := words.Cause(whole)
+	text = "tallyvault: " + text + "\n"
+	if len(e.Meant) > 0 {
+		text += "  Did you mean " + strings.Join(e.Meant, ", or ") + "?\n"
+	}
+	if advice, ok := errors.AsType[*adviceError](whole); ok {
+		next = advice.next
+	}
+	if next != "" {
+		text += "  " + next + "\n"
+	}
+	if e.Command != "" {
+		text += "  See " + e.Command + " --help.\n"
+	}
+	return text
+}
+
+// ExplainError adds to an error of a command the command's name, the saved values that it used,
+// and the next step if it follows from the flags: the help, or a missing --key.
+func ExplainError(c *cli.Context, err error) error {
+	if refused, ok := errors.AsType[*client.Refused](err); ok && refused.Fields["token"] != "" && takesKey(c) && !c.IsSet("key") {
+		err = WithAdvice(err, "Give --key FILE: this cluster answers registered keys only.")
+	}
+	if wrong, ok := err.(*UsageError); ok && wrong.Command == "" { //nolint:errorlint // only an unwrapped one lacks its command
+		wrong.Command = c.Command.HelpName
+	}
+	if err == nil {
+		return nil
+	}
+	failed := &commandError{err: err, command: c.Command.HelpName, money: KnownMoney(c)}
+	if !errors.Is(err, ErrDeclined) {
+		failed.saved = savedWords(c)
+	}
+	return failed
+}
+
+func takesKey(c *cli.Context) bool {
+	return slices.ContainsFunc(c.Command.Flags, func(f cli.Flag) bool { return f.Names()[0] == "key" })
+}
+
+// StatusOr returns the error, or else the exit status of a command that was not accepted.
+func StatusOr(status ExitStatus, err error) error {
+	if err == nil && status != ExitDone {
+		return status
+	}
+	return err
+}

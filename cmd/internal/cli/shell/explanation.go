@@ -1,0 +1,108 @@
+package shell
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// Explanation formats an answer as text: the main sentence, one line per open condition,
+// and related objects.
+func Explanation(money phrase.Money, e api.Explanation) string {
+	var b strings.Builder
+	b.WriteString(words.Wrap(e.Sentence, 100, ""))
+	if len(e.Waits) > 0 {
+		b.WriteString("\n")
+		rows := [][]string{{"waits for", "have", "need", "ends by itself", "who can act"}}
+		for _, w := range e.Waits {
+			rows = append(rows, waitRow(money, w))
+		}
+		b.WriteString(words.Columns(rows))
+	}
+	if e.Tally != nil {
+		b.WriteString("\n" + tallyTable(*e.Tally))
+	}
+	if e.Settlement != nil && len(e.Settlement.Covers) > 0 {
+		b.WriteString("\n" + covered(*e.Settlement))
+	}
+	if len(e.Keys) > 0 {
+		rows := [][]string{{"key", "active", "scopes"}}
+		for _, k := range e.Keys {
+			rows = append(rows, []string{k.Key, YesNo(k.Live), strings.Join(k.Scopes, ", ")})
+		}
+		b.WriteString("\n" + words.Columns(rows))
+	}
+	if len(e.Alarms) > 0 {
+		fmt.Fprintf(&b, "\nALARM: %s (runbooks/alarms.md)\n", strings.Join(e.Alarms, "; "))
+	}
+	if len(e.Related) > 0 {
+		fmt.Fprintf(&b, "\nSee also: %s\n", strings.Join(e.Related, ", "))
+	}
+	if e.Runbook != "" {
+		fmt.Fprintf(&b, "Runbook: %s\n", e.Runbook)
+	}
+	return b.String()
+}
+
+func waitRow(money phrase.Money, w api.Wait) []string {
+	row := []string{strings.ReplaceAll(w.For, "_", " "), "-", "-", "-", "no one needs to"}
+	amount := func(n string) string { return phrase.Group(n) + " " + w.Unit }
+	if w.Unit == treasury.Asset {
+		amount = money.Amount
+	}
+	if w.Have != "" {
+		row[1] = strings.TrimSuffix(amount(w.Have), " "+w.Unit)
+	}
+	if w.Need != "" {
+		row[2] = amount(w.Need)
+	}
+	if w.Until != nil {
+		row[3] = fmt.Sprintf("height %d, %s", *w.Until, "in "+phrase.About(*w.AboutMs))
+	}
+	if w.For == api.WaitFinality {
+		row[4] = "the nodes, automatically"
+	} else if len(w.Who) > 0 {
+		row[4] = strings.Join(w.Who, ", ")
+	}
+	return row
+}
+
+// tallyTable lists the votes on a reading.
+func tallyTable(sheet api.TallySheet) string {
+	rows := [][]string{{"oracle", "weight", "vote"}}
+	for _, m := range sheet.Members {
+		vote := m.Vote
+		if m.Excluded != nil {
+			vote += fmt.Sprintf(", but %s register units of the meter do not count in all (%s)", phrase.Group(Number(*m.Excluded)), m.ExcludedFor)
+		}
+		if m.Silent != "" {
+			vote += ", " + m.Silent
+		}
+		if m.Twice {
+			vote += ", contradicted later"
+		}
+		rows = append(rows, []string{m.Oracle, phrase.Group(Number(m.Weight)), vote})
+	}
+	return words.Columns(rows)
+}
+
+// covered lists the readings of a settlement, those with the same oracles on one line.
+func covered(set api.Settlement) string {
+	var b strings.Builder
+	for _, group := range set.Covers {
+		numbers := make([]string, 0, len(group.Numbers))
+		for _, n := range group.Numbers {
+			numbers = append(numbers, fmt.Sprint(uint64(n)))
+		}
+		text := fmt.Sprintf("%s of %s, accepted by %s: %s", phrase.Count(uint64(len(numbers)), "reading"), set.Market, strings.Join(group.AcceptedBy, ", "), strings.Join(numbers, ", "))
+		if group.ExcludedFor != "" {
+			text += fmt.Sprintf(" (from here on, %s register units do not count: %s)", phrase.Number(uint64(group.Excluded)), group.ExcludedFor)
+		}
+		b.WriteString(words.Wrap(text, 100, "  "))
+	}
+	return b.String()
+}

@@ -1,0 +1,62 @@
+package shell
+
+import (
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
+)
+
+// These flags are shared, so that each has the same meaning in every command.
+
+func JSONFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "json", Usage: "print JSON instead of text"}
+}
+
+func YesFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "yes", Usage: "sign without asking (on the command line only)"}
+}
+
+func OutFlag(content string) cli.Flag {
+	return &cli.StringFlag{Name: "out", Usage: "write " + content + " to `FILE`"}
+}
+
+func GenesisFlag(purpose string) cli.Flag {
+	return &cli.StringFlag{Name: "genesis", Usage: "genesis `FILE` of the cluster" + purpose}
+}
+
+func KeyFlag(owner string) cli.Flag {
+	return &cli.StringFlag{Name: "key", Usage: "private key `FILE` of " + owner}
+}
+
+// ReaderKeyFlag is the key flag of commands that only read from the cluster.
+func ReaderKeyFlag() cli.Flag {
+	return &cli.StringFlag{Name: "key", Usage: "your private key `FILE` (not needed if the genesis makes all records public)"}
+}
+
+func PassphraseFlag() cli.Flag {
+	return &cli.StringFlag{Name: "passphrase-file", Usage: "`FILE` with the passphrase of your encrypted keys in its first line (default: $" + keyfile.PassphraseEnv + ", else you are asked)"}
+}
+
+// ClusterFlags select the cluster and its nodes.
+func ClusterFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringSliceFlag{Name: "api", Usage: "`URL` of a node's API, repeatable (default: all nodes in the genesis)"},
+		GenesisFlag(", to verify the nodes' certificates (default: the certificate authorities of this system)"),
+		&cli.DurationFlag{Name: "timeout", Value: time.Minute, Usage: "give up after this time"},
+		PassphraseFlag(),
+	}
+}
+
+func DisplayNameFlag(whose string) cli.Flag {
+	return &cli.StringFlag{Name: "display-name", Usage: "`NAME` of " + whose + " for people, such as \"Green Credit Union\""}
+}
+
+func MarketFlag() cli.Flag {
+	return &cli.StringFlag{Name: "market", Value: "energy", Usage: "`ID` of the market"}
+}
+
+func ReasonFlag() cli.Flag {
+	return &cli.StringFlag{Name: "reason", Usage: "reason, one line of `TEXT` that everyone can read"}
+}

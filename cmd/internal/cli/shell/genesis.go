@@ -1,0 +1,62 @@
+package shell
+
+import (
+	"fmt"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/e62c18a4"
+)
+
+// ReadGenesis returns the genesis in the file named by --genesis.
+func ReadGenesis(c *cli.Context) (*genesis.Signed, error) {
+	return ReadGenesisOnce(c, c.String("genesis"))
+}
+
+func ReadGenesisFile(path string) (*genesis.Signed, error) {
+	data, err := smallfile.Read(path, genesis.MaxFile)
+	if err != nil {
+		return nil, fmt.Errorf("reading the genesis: %w", err)
+	}
+	g, err := genesis.Parse(data)
+	if err != nil && e62c18a4.IsGenesis(data) {
+		return nil, &OlderGenesisError{path, data}
+	}
+	if err != nil {
+		return nil, fmt.Errorf("genesis %s: %w", path, smallfile.NameKind(err, data))
+	}
+	return g, nil
+}
+
+// OptionalGenesis returns nil when no genesis is named.
+func OptionalGenesis(c *cli.Context) (*genesis.Signed, error) {
+	if !c.IsSet("genesis") {
+		return nil, nil
+	}
+	return ReadGenesis(c)
+}
+
+// OlderGenesisError reports a genesis of release e62c18a4. The commands that verify go on with its text.
+type OlderGenesisError struct {
+	path string
+	File []byte
+}
+
+func (e *OlderGenesisError) Error() string { return e.Unwrap().Error() }
+func (e *OlderGenesisError) Unwrap() error { return &e62c18a4.DataError{Name: e.path} }
+
+// ReadGenesisOnce returns the genesis in a file. A command reads and parses each file once,
+// so it cannot check one genesis and use another.
+func ReadGenesisOnce(c *cli.Context, path string) (*genesis.Signed, error) {
+	known := stateOf(c).genesis
+	if known[path] == nil {
+		g, err := ReadGenesisFile(path)
+		if err != nil {
+			return nil, err
+		}
+		known[path] = g
+	}
+	return known[path], nil
+}

@@ -1,0 +1,52 @@
+package shell
+
+import (
+	"context"
+	"os"
+	"os/signal"
+	"syscall"
+)
+
+// Hangups are the SIGHUP signals of this process. Operators send them to make a node read its
+// certificate again. The system sends one when the node's terminal closes, and that ends the
+// node.
+type Hangups struct {
+	signals chan os.Signal
+	// terminal is set if the process has a terminal and was not started with nohup.
+	terminal bool
+}
+
+func CatchHangups() *Hangups {
+	h := &Hangups{signals: make(chan os.Signal, 1), terminal: !signal.Ignored(syscall.SIGHUP) && hasTerminal()}
+	signal.Notify(h.signals, syscall.SIGHUP)
+	return h
+}
+
+func (h *Hangups) Stop() { signal.Stop(h.signals) }
+
+// Handle calls reload for each signal until ctx ends. If the terminal was closed, it calls
+// end instead.
+func (h *Hangups) Handle(ctx context.Context, reload, end func()) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-h.signals:
+			if h.terminal && !hasTerminal() {
+				end()
+				return
+			}
+			reload()
+		}
+	}
+}
+
+// hasTerminal reports whether the process has a controlling terminal.
+func hasTerminal() bool {
+	terminal, err := os.OpenFile("/dev/tty", os.O_RDWR, 0)
+	if err != nil {
+		return false
+	}
+	_ = terminal.Close() // nothing was written
+	return true
+}

@@ -1,0 +1,31 @@
+package shell
+
+import (
+	"context"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+)
+
+// invocation is the state of one command while it runs: the files that it has read, and
+// the flags that it took from the saved values.
+type invocation struct {
+	genesis map[string]*genesis.Signed
+	keys    map[string]keyfile.Key
+	saved   []string
+	money   *phrase.Money // as a node answered
+}
+
+type invocationKey struct{}
+
+// Begin gives a command its state.
+func Begin(c *cli.Context) {
+	c.Context = context.WithValue(c.Context, invocationKey{}, &invocation{
+		genesis: map[string]*genesis.Signed{}, keys: map[string]keyfile.Key{},
+	})
+}
+
+func stateOf(c *cli.Context) *invocation { return c.Context.Value(invocationKey{}).(*invocation) }

@@ -1,0 +1,86 @@
+package shell
+
+import (
+	"fmt"
+	"os"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
+)
+
+// firstKey returns the first file named by --key, or "".
+func firstKey(c *cli.Context) string {
+	if !c.IsSet("key") {
+		return ""
+	}
+	if list := c.StringSlice("key"); len(list) > 0 {
+		return list[0]
+	}
+	return c.String("key")
+}
+
+func Passphrases(c *cli.Context) keyfile.Passphrases {
+	return keyfile.Passphrases{File: c.String("passphrase-file")}
+}
+
+// SigningKey opens the key named by --key for a command that signs with it. It names the
+// file when the person did not.
+func SigningKey(c *cli.Context) (keyfile.Key, error) {
+	path := firstKey(c)
+	key, err := ReadKey(c, path)
+	if err == nil && IsSaved(c, "key") {
+		PrintMessage(c, "Signing with %s (saved by \"tallyvault use\").\n", path)
+	}
+	return key, err
+}
+
+func CanSign(path string, key keyfile.Key) error {
+	if key.Kind != keyfile.Ed25519 {
+		return fmt.Errorf("%s holds a key of kind %s, which cannot sign", path, key.Kind)
+	}
+	return nil
+}
+
+// ReadKey opens a signing key. A command reads each file once and therefore
+// asks for each passphrase once.
+func ReadKey(c *cli.Context, path string) (keyfile.Key, error) {
+	known := stateOf(c).keys
+	if key, ok := known[path]; ok {
+		return key, nil
+	}
+	key, err := keyfile.Read(path, Passphrases(c).Ask)
+	if err != nil {
+		return key, err
+	}
+	if err := CanSign(path, key); err != nil {
+		return key, err
+	}
+	known[path] = key
+	return key, nil
+}
+
+// NewPassphrase returns an empty passphrase unless the flags or the environment request
+// encryption.
+func NewPassphrase(c *cli.Context, prompt string) (string, error) {
+	if !c.Bool("encrypt") && !c.IsSet("passphrase-file") && os.Getenv(keyfile.PassphraseEnv) == "" {
+		return "", nil
+	}
+	passphrase, err := Passphrases(c).AskNew(prompt)
+	if err == nil && passphrase == "" {
+		err = fmt.Errorf("the passphrase is empty")
+	}
+	return passphrase, err
+}
+
+// OptionalKey opens the key named by --key. It returns nil if there is none.
+func OptionalKey(c *cli.Context) (*keyfile.Key, error) {
+	if !c.IsSet("key") {
+		return nil, nil
+	}
+	k, err := ReadKey(c, c.String("key"))
+	if err != nil {
+		return nil, err
+	}
+	return &k, nil
+}

@@ -1,0 +1,51 @@
+package shell
+
+import (
+	"log/slog"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/transport"
+)
+
+// LogFlags configure the log of a long-running command.
+func LogFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "log-level", Value: "info", Usage: "debug, info, warn or error; PUT /loglevel at --ops-addr changes it later"},
+		&cli.StringFlag{Name: "log-format", Value: "text", Usage: "text or json"},
+	}
+}
+
+// Logger returns a logger to standard error, and its level, which can change later. Standard
+// output is for results.
+func Logger(c *cli.Context) (*slog.Logger, *slog.LevelVar, error) {
+	first, ok := transport.ParseLevel(c.String("log-level"))
+	if !ok {
+		return nil, nil, Usage("--log-level %q: want debug, info, warn or error", c.String("log-level"))
+	}
+	level := new(slog.LevelVar)
+	level.Set(first)
+	options := &slog.HandlerOptions{Level: level, ReplaceAttr: plainErrors}
+	switch c.String("log-format") {
+	case "text":
+		return slog.New(slog.NewTextHandler(c.App.ErrWriter, options)), level, nil
+	case "json":
+		return slog.New(slog.NewJSONHandler(c.App.ErrWriter, options)), level, nil
+	}
+	return nil, nil, Usage("--log-format %q: want text or json", c.String("log-format"))
+}
+
+// plainErrors writes errors in the log with the same words as those that end a command. The
+// original text follows as another attribute, because people search for it.
+func plainErrors(_ []string, a slog.Attr) slog.Attr {
+	if err, ok := a.Value.Any().(error); ok && err != nil {
+		text, _ := words.Cause(err)
+		if text == err.Error() {
+			return slog.String(a.Key, text)
+		}
+		// A group without a name puts its attributes beside the others.
+		return slog.Attr{Value: slog.GroupValue(slog.String(a.Key, text), slog.String("original_"+a.Key, err.Error()))}
+	}
+	return a
+}

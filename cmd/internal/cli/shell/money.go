@@ -1,0 +1,166 @@
+package shell
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+	"lukechampine.com/uint128"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+// ClusterMoney returns how the cluster writes amounts. It asks the node once per run. The digits behind
+// the point are those of the genesis if that names an asset, since a node could lie about them.
+func ClusterMoney(ctx context.Context, c *cli.Context, node *client.Client) (phrase.Money, error) {
+	state := stateOf(c)
+	if state.money != nil {
+		return *state.money, nil
+	}
+	g, err := OptionalGenesis(c)
+	if err != nil {
+		return phrase.Money{}, err
+	}
+	if g == nil {
+		g = &genesis.Signed{}
+	}
+	money := g.Money().Phrase()
+	var a api.Asset
+	if !namesAsset(g) && ReadingKey(c) != "" {
+		catchUp(ctx, node)
+	}
+	switch err := node.Get(ctx, "/v1/asset", nil, &a); {
+	case client.IsCode(err, string(fsm.NotFound)): // a node of an older release: the asset cannot have changed
+	case err != nil:
+		return phrase.Money{}, fmt.Errorf("requesting how the cluster writes amounts: %w", err)
+	case namesAsset(g):
+		money.Symbol = a.Symbol
+	default:
+		money = phrase.Money{Symbol: a.Symbol, Decimals: a.Decimals}
+	}
+	state.money = &money
+	return money, nil
+}
+
+// catchUp lets a node apply what the leader has. It states the asset from its own state, and might miss the
+// decision that gave amounts their digits. Without a leader, the command's own requests report that.
+func catchUp(ctx context.Context, node *client.Client) {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	_ = node.Get(ctx, "/v1/markets", url.Values{"limit": {"1"}}, new(api.Markets))
+}
+
+// KnownMoney returns how to write amounts in the text of an outcome. It asks no node, since the outcome must
+// be printed in any case: without a genesis, the text has minor units and says so.
+func KnownMoney(c *cli.Context) phrase.Money {
+	if money := stateOf(c).money; money != nil {
+		return *money
+	}
+	if g, err := OptionalGenesis(c); err == nil && namesAsset(g) {
+		return g.Money().Phrase()
+	}
+	return phrase.Money{}
+}
+
+func namesAsset(g *genesis.Signed) bool { return g != nil && g.Asset != (genesis.Asset{}) }
+
+// TypedMoney returns how to read amounts that a person typed. It asks a node only if the genesis names
+// no asset.
+func TypedMoney(c *cli.Context) (phrase.Money, error) {
+	g, err := OptionalGenesis(c)
+	if err != nil {
+		return phrase.Money{}, err
+	}
+	if namesAsset(g) {
+		return g.Money().Phrase(), nil
+	}
+	node, err := Dial(c, nil)
+	if err != nil {
+		return phrase.Money{}, err
+	}
+	defer node.Close()
+	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
+	defer cancel()
+	return ClusterMoney(ctx, c, node)
+}
+
+// AmountToType is a flag for an amount as people write it.
+func AmountToType(name, what string) cli.Flag {
+	return &cli.StringFlag{Name: name, Usage: what + ", an `AMOUNT` such as 12.50"}
+}
+
+// TypedAmount returns the minor units of a flag such as --amount 12.50.
+func TypedAmount(c *cli.Context, name string) (fsm.Amount, error) {
+	money, err := TypedMoney(c)
+	if err != nil {
+		return fsm.Amount{}, err
+	}
+	return AmountFlag(c, money, name)
+}
+
+// AmountFlag is TypedAmount for a command that knows already how the cluster writes amounts.
+func AmountFlag(c *cli.Context, money phrase.Money, name string) (fsm.Amount, error) {
+	minor, err := money.Parse(c.String(name))
+	if err != nil {
+		return fsm.Amount{}, Usage("--%s: %v", name, err)
+	}
+	amount, err := uint128.FromString(minor)
+	if err != nil {
+		return amount, Usage("--%s %s: this is more than the ledger can hold", name, c.String(name))
+	}
+	return amount, nil
+}
+
+// amountColumns returns the columns of a table that hold amounts. They are easier to compare if they are
+// aligned on the right.
+func amountColumns(c *cli.Context, rows [][]string) (right []int) {
+	money := stateOf(c).money
+	if money == nil || len(rows) < 2 {
+		return nil
+	}
+	for i, cell := range rows[1] {
+		if strings.HasSuffix(cell, " "+money.Symbol) {
+			right = append(right, i)
+		}
+	}
+	return right
+}
+
+// Describer describes commands to the person who signs them. She may be offline: then the text has the
+// minor units if the genesis names no asset.
+func Describer(c *cli.Context, g *genesis.Signed) words.Describer {
+	d := words.Describer{Genesis: g, Now: time.Now()}
+	if namesAsset(g) {
+		return d
+	}
+	node, err := DialWith(c, client.Config{URLs: c.StringSlice("api"), NoRetry: true}, nil)
+	if err != nil {
+		return d
+	}
+	defer node.Close()
+	ctx, cancel := context.WithTimeout(c.Context, TimeToCompare)
+	defer cancel()
+	d.Money, _ = ClusterMoney(ctx, c, node)
+	return d
+}
+
+// DescriberFrom describes what a node has answered.
+func DescriberFrom(ctx context.Context, c *cli.Context, node *client.Client) (words.Describer, error) {
+	g, err := OptionalGenesis(c)
+	if err != nil {
+		return words.Describer{}, err
+	}
+	money, err := ClusterMoney(ctx, c, node)
+	return words.Describer{Genesis: g, Money: money, Now: time.Now()}, err
+}
+
+// TimeToCompare bounds the request for the parameters in force, since a signer may be offline.
+const TimeToCompare = 5 * time.Second

@@ -1,0 +1,121 @@
+package shell
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"os"
+	"strconv"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+// PrintMessage writes a message for people to standard error. Its own failure cannot be
+// reported anywhere.
+func PrintMessage(c *cli.Context, format string, args ...any) {
+	_, _ = io.WriteString(c.App.ErrWriter, words.Escape(fmt.Sprintf(format, args...)))
+}
+
+// Printf writes a result as text or as one line of JSON. It escapes control characters.
+func Printf(c *cli.Context, format string, args ...any) error {
+	return WriteResult(c, words.Escape(fmt.Sprintf(format, args...)))
+}
+
+// WriteResult writes a result that may contain escape sequences for the terminal.
+func WriteResult(c *cli.Context, text string) error {
+	if _, err := io.WriteString(c.App.Writer, text); err != nil {
+		return fmt.Errorf("writing the result: %w", err)
+	}
+	return nil
+}
+
+// PrintJSON writes a result as indented JSON.
+func PrintJSON(c *cli.Context, v any) error {
+	encoder := json.NewEncoder(c.App.Writer)
+	encoder.SetIndent("", "  ")
+	encoder.SetEscapeHTML(false)
+	if err := encoder.Encode(v); err != nil {
+		return fmt.Errorf("writing the result: %w", err)
+	}
+	return nil
+}
+
+// WriteOutput writes a result to the file named by --out, else to standard output. It does
+// not overwrite a file, which could hold a signature.
+func WriteOutput(c *cli.Context, data []byte) error {
+	return WriteOutputFrom(c, bytes.NewReader(data))
+}
+
+// WriteOutputFrom is WriteOutput for content that is too large for memory.
+func WriteOutputFrom(c *cli.Context, data io.Reader) error {
+	path := c.String("out")
+	if path == "" || path == "-" {
+		if _, err := io.Copy(c.App.Writer, data); err != nil {
+			return fmt.Errorf("writing the result: %w", err)
+		}
+		return nil
+	}
+	if err := createFileFrom(path, data); err != nil {
+		return err
+	}
+	PrintMessage(c, "Wrote %s.\n", path)
+	return nil
+}
+
+func CreateFile(path string, data []byte) error {
+	return createFileFrom(path, bytes.NewReader(data))
+}
+
+// createFileFrom creates a file. After a failure there is no partial file.
+func createFileFrom(path string, data io.Reader) error {
+	err := smallfile.Create(path, data)
+	if errors.Is(err, os.ErrExist) {
+		return WithAdvice(fmt.Errorf("%s exists already and is not overwritten", path), "Name another file, or remove that one.")
+	}
+	if err != nil {
+		return fmt.Errorf("writing the result: %w", err)
+	}
+	return nil
+}
+
+// OptionalNumber writes a number, or a dash if there is none.
+func OptionalNumber(n *api.Uint64) string {
+	if n == nil {
+		return "-"
+	}
+	return Number(*n)
+}
+
+// Table aligns columns of text.
+func Table(rows [][]string) string { return words.Columns(rows) }
+
+// RoundPercent writes a share with one decimal, rounded down.
+func RoundPercent(ppm uint32) string { return phrase.Percent(uint64(ppm - ppm%1_000)) }
+
+func Number(n api.Uint64) string { return strconv.FormatUint(uint64(n), 10) }
+
+func YesNo(yes bool) string {
+	if yes {
+		return "yes"
+	}
+	return "NO"
+}
+
+// ShowAnswer prints the JSON answer of a node, indented.
+func ShowAnswer(ctx context.Context, c *cli.Context, node *client.Client, path string, query url.Values) error {
+	var raw json.RawMessage
+	if err := node.Get(ctx, path, query, &raw); err != nil {
+		return err
+	}
+	return PrintJSON(c, raw)
+}

@@ -1,0 +1,166 @@
+package shell
+
+import (
+	"encoding/hex"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
+	"github.com/tallyvault/tallyvault/internal/format"
+)
+
+// SavedFlags are the flags that "tallyvault use" saves. The genesis comes first:
+// the others belong to its cluster.
+var SavedFlags = []string{"genesis", "key", "api", "holder", "iban", "bic"}
+
+// explicitOnly lists commands that do not take some of these flags from the saved
+// values. A saved value would do harm there.
+var explicitOnly = map[string][]string{
+	"tallyvault serve":         {"genesis"},        // a node belongs to the genesis in its directory
+	"tallyvault node doctor":   {"genesis"},        // the same
+	"tallyvault genesis sign":  {"key"},            // a node signs there, no person
+	"tallyvault key new":       {"genesis"},        // without a genesis, the key is for a cluster to be founded
+	"tallyvault key prove":     {"genesis", "key"}, // the same
+	"tallyvault migrate read":  {"key", "api"},     // the saved values are for neither cluster of a migration
+	"tallyvault migrate prove": {"key"},
+	"tallyvault migrate apply": {"api"},
+	"tallyvault migrate check": {"key", "api"},
+	"tallyvault bench":         {"genesis"}, // it pays invented money into its target
+}
+
+// IsSaved reports whether a flag has its value from the saved values.
+func IsSaved(c *cli.Context, flag string) bool {
+	return slices.Contains(stateOf(c).saved, flag)
+}
+
+// applySaved fills in flags from the saved values that nothing else has set.
+func applySaved(c *cli.Context) error {
+	var open []string
+	for _, name := range SavedFlags {
+		if takesSaved(c, name) && !c.IsSet(name) {
+			open = append(open, name)
+		}
+	}
+	if len(open) == 0 {
+		return nil
+	}
+	saved, err := settings.ReadSaved()
+	if err != nil {
+		return DamagedFile(err)
+	}
+	if saved.Genesis == "" || c.IsSet("cluster") || c.IsSet("genesis") && !IsSavedGenesis(c, saved, c.String("genesis")) {
+		return nil // nothing is saved, or it is for another cluster
+	}
+	for _, name := range open {
+		values := saved.Values(name)
+		if err := CheckSavedFile(c, saved, name); err != nil {
+			return SavedFileError(name, err)
+		}
+		for _, value := range values {
+			if err := c.Set(name, value); err != nil {
+				return DamagedFile(err)
+			}
+		}
+		if len(values) > 0 {
+			stateOf(c).saved = append(stateOf(c).saved, name)
+		}
+	}
+	return nil
+}
+
+// addsOwnSignature lists the commands with which one person adds her signature to those of others.
+var addsOwnSignature = []string{"tallyvault sign", "tallyvault command approve", "tallyvault command post"}
+
+// takesSaved reports whether a command takes a flag from the saved values. Where several
+// people sign, every key must be named: which admins sign is the point of the command.
+func takesSaved(c *cli.Context, name string) bool {
+	command := c.Command
+	i := slices.IndexFunc(command.Flags, func(f cli.Flag) bool { return f.Names()[0] == name })
+	if i < 0 || slices.Contains(explicitOnly[command.HelpName], name) {
+		return false
+	}
+	if command.Name == "import" && c.Bool("dry-run") {
+		return false // without --genesis it asks no node
+	}
+	_, several := command.Flags[i].(*cli.StringSliceFlag)
+	return name != "key" || !several || slices.Contains(addsOwnSignature, command.HelpName)
+}
+
+// ReadingKey returns the file of the key that signs requests to read, or "". Commands that
+// several admins sign do not sign with the saved key, but they read with it.
+func ReadingKey(c *cli.Context) string {
+	i := slices.IndexFunc(c.Command.Flags, func(f cli.Flag) bool { return f.Names()[0] == "key" })
+	if path := firstKey(c); path != "" || i < 0 || takesSaved(c, "key") {
+		return path
+	}
+	saved, err := settings.ReadSaved()
+	if err != nil || saved.Genesis == "" || !IsSavedGenesis(c, saved, c.String("genesis")) {
+		return ""
+	}
+	return saved.Key
+}
+
+// CheckSavedFile returns an error if a saved file cannot be opened, or if the genesis is no
+// longer the one that was saved. Otherwise an attacker who replaces that file would choose the
+// nodes that the person talks to.
+func CheckSavedFile(c *cli.Context, saved settings.Saved, name string) error {
+	if name != "genesis" && name != "key" || len(saved.Values(name)) == 0 {
+		return nil
+	}
+	path := saved.Values(name)[0]
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	_ = file.Close() // it was only read
+	if name != "genesis" {
+		return nil
+	}
+	g, err := ReadGenesisOnce(c, path)
+	if err != nil {
+		return err
+	}
+	if hash := hex.EncodeToString(g.Hash[:]); hash != saved.GenesisHash {
+		return fmt.Errorf("%s now has the genesis %s, not the saved %s", path, hash, saved.GenesisHash)
+	}
+	return nil
+}
+
+// IsSavedGenesis reports whether a file has the genesis of the saved cluster.
+func IsSavedGenesis(c *cli.Context, saved settings.Saved, path string) bool {
+	g, err := ReadGenesisOnce(c, path)
+	return err == nil && hex.EncodeToString(g.Hash[:]) == saved.GenesisHash
+}
+
+// savedWords lists what a command took from the saved values, for its errors.
+func savedWords(c *cli.Context) string {
+	var list []string
+	for _, name := range stateOf(c).saved {
+		if name == "api" {
+			list = append(list, "nodes "+strings.Join(c.StringSlice("api"), " "))
+			continue
+		}
+		value := c.String(name)
+		if value == "" {
+			value = strings.Join(c.StringSlice(name), " ")
+		}
+		list = append(list, fmt.Sprintf("%s %s", name, value))
+	}
+	return strings.Join(list, ", ")
+}
+
+func DamagedFile(err error) error {
+	if format.IsNewer(err) {
+		return err
+	}
+	return WithAdvice(Usage("reading the saved values: %v", err), "Remove it with tallyvault use --clear.")
+}
+
+func SavedFileError(name string, err error) error {
+	return WithAdvice(Usage("the %s saved by \"tallyvault use\": %v", name, err),
+		"Save another one with tallyvault use --genesis FILE --key FILE, or forget it with tallyvault use --clear.")
+}

@@ -1,0 +1,286 @@
+package signing
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+func commandPendingCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "pending",
+		Usage: "list the commands that wait for signatures",
+		Description: `Reads all nodes and merges what they have. Admins and auditors see the list. The text comes
+from the bytes that are signed, not from a node. A command can have all signatures and still
+wait, because two admins approved it at the same time on different nodes. Any admin can then
+submit it with approve.
+
+   tallyvault command pending --key ben.key --genesis genesis.json`,
+		Flags:  append([]cli.Flag{shell.KeyFlag("an admin or an auditor"), shell.JSONFlag()}, shell.ClusterFlags()...),
+		Action: commandPending,
+	}
+}
+
+func commandApproveCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "approve",
+		Usage:     "sign commands that wait for signatures",
+		ArgsUsage: "ID...",
+		Description: `Shows in plain words what each command does, asks for confirmation, and signs it. The last
+admin who is needed sees the outcome. The first digits of an id are enough.
+
+   tallyvault command approve 9f3a61c2be04 --key ben.key --genesis genesis.json
+   tallyvault command approve --all --key ben.key --genesis genesis.json`,
+		Flags:  append([]cli.Flag{KeysFlag("an admin"), allFlag(), shell.YesFlag(), shell.OutFlag("the command with all signatures so far"), shell.JSONFlag(), WaitFinalFlag(), UsedReferencesFlag()}, shell.ClusterFlags()...),
+		Action: commandApprove,
+	}
+}
+
+func commandDeclineCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "decline",
+		Usage:     "refuse to sign a command, or take your signature back",
+		ArgsUsage: "ID...",
+		Description: `The other admins see your reason, and can still approve the command without you. A command
+that everybody has taken back disappears. Your decision about a command is final.
+
+Somebody who has copied your signature could still use it until the command expires.
+
+   tallyvault command decline 9f3a61c2be04 --reason "wrong account" --key ben.key --genesis genesis.json`,
+		Flags: append([]cli.Flag{
+			&cli.StringFlag{Name: "reason", Usage: "`TEXT` that the other admins see"}, shell.KeyFlag("an admin"),
+		}, shell.ClusterFlags()...),
+		Action: commandDecline,
+	}
+}
+
+// pendingRow is the JSON output for a command that waits for signatures.
+type pendingRow struct {
+	ID        string        `json:"id"`
+	Command   string        `json:"command"`
+	Does      []string      `json:"does"`
+	Signed    []string      `json:"signed"`
+	Declined  []declinedRow `json:"declined"`
+	Missing   int           `json:"missing"`
+	ExpiresAt int64         `json:"expires_at"`
+	Envelope  api.Envelope  `json:"envelope"`
+}
+
+type declinedRow struct {
+	Principal string `json:"principal"`
+	Reason    string `json:"reason"`
+}
+
+func commandPending(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 0, 0); err != nil {
+		return err
+	}
+	if err := shell.RequireFlags(c, "key", "genesis"); err != nil {
+		return err
+	}
+	ctx, nodes, done, err := ConnectToInboxes(c)
+	if err != nil {
+		return err
+	}
+	defer done()
+	in, err := nodes.Inbox(ctx)
+	if err != nil {
+		return err
+	}
+	nodes.ReportFailed(c, in.Failed)
+	describer, err := shell.DescriberFrom(ctx, c, nodes.Client)
+	if err != nil {
+		return err
+	}
+	rows, text := []pendingRow{}, ""
+	for _, p := range in.Commands {
+		row, err := pendingRowOf(p, describer)
+		if err != nil {
+			return err
+		}
+		rows, text = append(rows, row), text+row.text(p, in)
+	}
+	switch {
+	case c.Bool("json"):
+		return shell.PrintJSON(c, rows)
+	case len(rows) == 0:
+		return shell.Printf(c, "No command waits for signatures.\n")
+	}
+	return shell.Printf(c, "%s", text)
+}
+
+func pendingRowOf(p client.Pending, describer words.Describer) (pendingRow, error) {
+	does, err := describer.Effect(p.Command)
+	if err != nil {
+		return pendingRow{}, err
+	}
+	row := pendingRow{
+		ID: p.Command.Identity().String(), Command: CommandName(p.Command), Does: does, Signed: p.Signers, Declined: []declinedRow{},
+		Missing: p.Missing(), ExpiresAt: p.Expires.UnixMilli(), Envelope: api.EnvelopeOf(p.Command),
+	}
+	for _, d := range p.Declined {
+		row.Declined = append(row.Declined, declinedRow{d.Principal, d.Reason})
+	}
+	return row, nil
+}
+
+// text describes a command for the list.
+func (r pendingRow) text(p client.Pending, in client.Inbox) string {
+	var b strings.Builder
+	id := ShortID(p.Command)
+	fmt.Fprintf(&b, "%s  %s\n", id, r.Command)
+	for _, line := range r.Does {
+		b.WriteString("  " + words.Wrap(line, 110, "    "))
+	}
+	standing := "waits for " + moreAdmins(r.Missing)
+	if r.Missing == 0 {
+		standing = "has all signatures"
+	}
+	fmt.Fprintf(&b, "  Signed by %s; %s. Expires in %s.\n", strings.Join(r.Signed, ", "), standing, phrase.Duration(time.Until(p.Expires).Milliseconds()))
+	for _, d := range r.Declined {
+		fmt.Fprintf(&b, "  Declined by %s: %q\n", d.Principal, d.Reason)
+	}
+	if in.MaySign && !p.DeclinedBy(in.Reader) && (r.Missing == 0 || p.WaitsFor(in.Reader)) {
+		fmt.Fprintf(&b, "  Next: tallyvault command approve %s\n", phrase.Quote(id))
+	}
+	return b.String()
+}
+
+func allFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "all", Usage: "one after the other, all commands that wait for your signature"}
+}
+
+// namedIn returns the commands that the arguments name by the first digits of their ids. With --all, it
+// returns those that wait for the reader.
+func namedIn(c *cli.Context, in client.Inbox) ([]client.Pending, error) {
+	if c.Bool("all") {
+		return slices.DeleteFunc(in.Commands, func(p client.Pending) bool { return !p.WaitsFor(in.Reader) }), nil
+	}
+	var named []client.Pending
+	for _, id := range c.Args().Slice() {
+		found := slices.DeleteFunc(slices.Clone(in.Commands), func(p client.Pending) bool {
+			return !strings.HasPrefix(p.Command.Identity().String(), strings.ToLower(id))
+		})
+		switch {
+		case len(found) == 0:
+			return nil, shell.WithAdvice(fmt.Errorf("no command %s waits for signatures", id), "It may have taken effect or expired: tallyvault explain %s. The others are in tallyvault command pending.", phrase.Quote(id))
+		case len(found) > 1:
+			return nil, shell.Usage("%s is the beginning of %d ids: give more digits", id, len(found))
+		}
+		named = append(named, found[0])
+	}
+	return named, nil
+}
+
+// checkApprove checks the flags and arguments of approve.
+func checkApprove(c *cli.Context) error {
+	switch {
+	case !c.Bool("all"):
+		if err := shell.RequireArguments(c, 1, -1); err != nil {
+			return err
+		}
+	case c.NArg() > 0:
+		return shell.Usage("give --all or ids, not both")
+	case c.Bool("yes"):
+		return shell.Usage("--all does not work with --yes: read what you sign, or name the commands that you have read")
+	}
+	if c.IsSet("out") && (c.NArg() > 1 || c.Bool("all")) {
+		return shell.Usage("--out takes one command: give a single ID")
+	}
+	return shell.RequireFlags(c, "key", "genesis")
+}
+
+func commandApprove(c *cli.Context) error {
+	if err := checkApprove(c); err != nil {
+		return err
+	}
+	g, err := shell.ReadGenesis(c)
+	if err != nil {
+		return err
+	}
+	return eachNamed(c, func(_ context.Context, _ Inboxes, in client.Inbox, p client.Pending) error {
+		err := approve(c, g, in, p)
+		if c.Bool("all") && errors.Is(err, shell.ErrDeclined) {
+			shell.PrintMessage(c, "Left out %s.\n", ShortID(p.Command))
+			return nil
+		}
+		return err
+	})
+}
+
+// eachNamed calls f for each command that waits and that the arguments name, until it returns an error.
+func eachNamed(c *cli.Context, f func(context.Context, Inboxes, client.Inbox, client.Pending) error) error {
+	ctx, nodes, done, err := ConnectToInboxes(c)
+	if err != nil {
+		return err
+	}
+	defer done()
+	in, err := nodes.Inbox(ctx)
+	if err != nil {
+		return err
+	}
+	named, err := namedIn(c, in)
+	if err != nil {
+		return err
+	}
+	for _, p := range named {
+		if err := f(ctx, nodes, in, p); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func approve(c *cli.Context, g *genesis.Signed, in client.Inbox, p client.Pending) error {
+	e := p.Command
+	if !in.MaySign {
+		return shell.WithAdvice(fmt.Errorf("%s is not an admin, so the signature would not count", in.Reader), "Use the key of an admin.")
+	}
+	if p.DeclinedBy(in.Reader) {
+		return shell.WithAdvice(fmt.Errorf("you have declined %s %s, which is final", CommandName(e), ShortID(e)), "If you have changed your mind, post a new command with the same content.")
+	}
+	signed, err := hasSigned(c, e)
+	if err != nil {
+		return err
+	}
+	if signed {
+		shell.PrintMessage(c, "You have signed %s %s before.\n", CommandName(e), ShortID(e))
+	} else if e, err = ReviewAndSign(c, e, g); err != nil {
+		return err
+	}
+	if c.IsSet("out") {
+		if err := shell.WriteOutput(c, append(e.JSON(), '\n')); err != nil {
+			return err
+		}
+	}
+	return postOne(c, e)
+}
+
+func commandDecline(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 1, -1); err != nil {
+		return err
+	}
+	if err := shell.RequireFlags(c, "key", "genesis", "reason"); err != nil {
+		return err
+	}
+	return eachNamed(c, func(ctx context.Context, nodes Inboxes, _ client.Inbox, p client.Pending) error {
+		failed, err := nodes.Decline(ctx, p, c.String("reason"))
+		if err != nil {
+			return err
+		}
+		nodes.ReportFailed(c, failed)
+		return shell.Printf(c, "declined: %s %s\n", CommandName(p.Command), ShortID(p.Command))
+	})
+}

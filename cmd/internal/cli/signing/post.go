@@ -1,0 +1,172 @@
+package signing
+
+import (
+	"context"
+	"slices"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
+)
+
+func postFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "post", Usage: "after signing, give the command to the nodes, where the other admins approve it"}
+}
+
+func commandPostCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "post",
+		Usage:     "give a command to the nodes, where other admins approve it",
+		ArgsUsage: "FILE|-",
+		Description: `For a command in a file that several admins must sign. Your key signs it, unless it has done so
+before. The nodes keep the command until enough admins have approved it, and then it takes
+effect at once. The commands that make such a file do both in one step with --post.
+
+   tallyvault command post payout.json --key ann.key --genesis genesis.json`,
+		Flags:  append([]cli.Flag{KeysFlag("an admin who signs now"), shell.YesFlag(), shell.JSONFlag(), WaitFinalFlag(), UsedReferencesFlag()}, shell.ClusterFlags()...),
+		Action: commandPost,
+	}
+}
+
+func commandPost(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 1, 1); err != nil {
+		return err
+	}
+	if err := shell.RequireFlags(c, "key", "genesis"); err != nil {
+		return err
+	}
+	g, err := shell.ReadGenesis(c)
+	if err != nil {
+		return err
+	}
+	e, err := ReadCommand(c, c.Args().First())
+	if err != nil {
+		return err
+	}
+	if parsed, err := command.Parse(e); err == nil && parsed.ThresholdHeader() == nil {
+		return shell.Usage("%s takes one signature, so nobody else has to approve it: tallyvault sign %s --submit", parsed.Name(), phrase.Quote(c.Args().First()))
+	}
+	signed, err := hasSigned(c, e)
+	if err != nil {
+		return err
+	}
+	if !signed {
+		if e, err = ReviewAndSign(c, e, g); err != nil {
+			return err
+		}
+	}
+	return postOne(c, e)
+}
+
+// hasSigned reports whether all keys named by --key have signed a command.
+func hasSigned(c *cli.Context, e envelope.Envelope) (bool, error) {
+	for _, path := range c.StringSlice("key") {
+		key, err := shell.ReadKey(c, path)
+		if err != nil {
+			return false, err
+		}
+		own := envelope.Sign(key.Ed25519(), e.PayloadType, e.Payload)
+		if !slices.Contains(e.Signatures, own) {
+			return false, nil
+		}
+	}
+	return true, nil
+}
+
+// Inboxes is a client of all nodes, since each node has an inbox of its own.
+type Inboxes struct {
+	*client.Client
+	replaced map[string]bool // URLs of nodes that have left the committee
+}
+
+// ConnectToInboxes is like connect, and includes the nodes that joined after the genesis. It keeps those
+// that are said to have left, because a node that lies could name any.
+func ConnectToInboxes(c *cli.Context) (context.Context, Inboxes, func(), error) {
+	ctx, node, done, err := shell.Connect(c)
+	all := Inboxes{node, map[string]bool{}}
+	if err != nil || c.IsSet("api") {
+		return ctx, all, done, err
+	}
+	g, err := shell.ReadGenesis(c)
+	if err != nil {
+		return ctx, all, done, err
+	}
+	var committee api.Nodes
+	if err := node.Get(ctx, "/v1/nodes", nil, &committee); err != nil {
+		done()
+		return ctx, all, done, err
+	}
+	urls := shell.ApiAddresses(g)
+	for _, m := range committee.Nodes {
+		all.replaced[m.APIAddress] = m.Standing == "retired"
+		if m.Standing == "active" && !slices.Contains(urls, m.APIAddress) {
+			urls = append(urls, m.APIAddress)
+		}
+	}
+	if len(urls) == len(g.Nodes) {
+		return ctx, all, done, nil
+	}
+	done()
+	ctx, all.Client, done, err = shell.ConnectTo(c, urls)
+	return ctx, all, done, err
+}
+
+// ReportFailed names the nodes that took no part.
+func (n Inboxes) ReportFailed(c *cli.Context, failed client.NodeErrors) {
+	for _, f := range failed {
+		if !n.replaced[f.URL] {
+			shell.PrintMessage(c, "%s took no part: %s\n", f.URL, words.Reason(f.Err))
+		}
+	}
+}
+
+// postOne gives a signed command to the nodes.
+func postOne(c *cli.Context, e envelope.Envelope) error {
+	ctx, nodes, done, err := ConnectToInboxes(c)
+	if err != nil {
+		return err
+	}
+	defer done()
+	return nodes.post(ctx, c, e)
+}
+
+// waiting is the JSON output for a command that waits for more signatures.
+type waiting struct {
+	ID      string `json:"id"`
+	Command string `json:"command"`
+	Missing int    `json:"missing"`
+	Nodes   int    `json:"nodes"` // that keep it
+}
+
+// post gives a signed command to the nodes. It prints how many admins must still approve it, or the
+// outcome if enough have.
+func (n Inboxes) post(ctx context.Context, c *cli.Context, e envelope.Envelope) error {
+	posted, err := n.Post(ctx, e)
+	if err != nil {
+		return err
+	}
+	if posted.Submitted {
+		return reportAndSave(ctx, c, n.Client, posted.Command, posted.Outcome, posted.Err)
+	}
+	n.ReportFailed(c, posted.Failed)
+	if c.Bool("json") {
+		return shell.PrintJSON(c, waiting{e.Identity().String(), CommandName(e), posted.Missing, posted.Kept})
+	}
+	return shell.Printf(c, "%s %s waits for %s, who can approve it: tallyvault command approve %s\n", CommandName(e), ShortID(e), moreAdmins(posted.Missing), phrase.Quote(ShortID(e)))
+}
+
+// ShortID returns the beginning of a command's id, by which people name it.
+func ShortID(e envelope.Envelope) string { return e.Identity().String()[:12] }
+
+func moreAdmins(n int) string {
+	if n == 1 {
+		return "1 more admin"
+	}
+	return phrase.Number(uint64(n)) + " more admins"
+}

@@ -1,0 +1,159 @@
+package signing
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cloudflare/circl/sign/ed25519"
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/e62c18a4"
+	"github.com/tallyvault/tallyvault/transport/client/command"
+)
+
+// maxCommandFile bounds a command file. A signed command has at most 96 KiB, and the
+// indentation of a draft adds to that.
+const maxCommandFile = 512 << 10
+
+// SignCommand returns "tallyvault sign". compare shows what a command would change in the cluster.
+func SignCommand(compare func(*cli.Context, envelope.Envelope)) *cli.Command {
+	return &cli.Command{
+		Name:      "sign",
+		Usage:     "review a command and sign it",
+		ArgsUsage: "FILE|-",
+		Description: `You need this for a command in a file, for example on a machine without a network. Other
+commands sign by themselves, with --key or with the key that "tallyvault use" has saved. If
+several admins must sign, they need no files: see "tallyvault command pending".
+
+FILE holds an unsigned command, or one that others have signed already; "-" reads
+standard input. You see in plain words what the command does, taken from the exact
+bytes that are signed, and you are asked for confirmation. The signed command goes to
+standard output or --out. With --submit it is sent, so the last signer needs one command:
+
+   tallyvault sign deposit.json --key alice.key --genesis genesis.json --out deposit-1.json
+   tallyvault sign deposit-1.json --key bob.key --genesis genesis.json --submit`,
+		Flags: append([]cli.Flag{
+			KeysFlag("the signer"), shell.GenesisFlag(", to show names, verify earlier signatures and reject commands for another cluster"),
+			shell.YesFlag(), shell.OutFlag("the signed command"), postFlag(), submitFlag(), shell.JSONFlag(), WaitFinalFlag(), UsedReferencesFlag(),
+		}, slices.DeleteFunc(shell.ClusterFlags(), func(f cli.Flag) bool { return f.Names()[0] == "genesis" })...),
+		Action: func(c *cli.Context) error { return sign(c, compare) },
+	}
+}
+
+func KeysFlag(whose string) cli.Flag {
+	return &cli.StringSliceFlag{Name: "key", Usage: "private key `FILE` of " + whose + ", repeatable"}
+}
+
+func sign(c *cli.Context, compare func(*cli.Context, envelope.Envelope)) error {
+	if err := shell.RequireArguments(c, 1, 1); err != nil {
+		return err
+	}
+	if err := shell.RequireFlags(c, "key"); err != nil {
+		return err
+	}
+	if err := CheckSending(c); err != nil {
+		return err
+	}
+	g, err := shell.OptionalGenesis(c)
+	if err != nil {
+		return err
+	}
+	e, err := ReadCommand(c, c.Args().First())
+	if err != nil {
+		return err
+	}
+	compare(c, e)
+	if e, err = ReviewAndSign(c, e, g); err != nil {
+		return err
+	}
+	return writeOrSend(c, e)
+}
+
+func submitFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "submit", Usage: "send the command after signing"}
+}
+
+// writeOrSend writes a signed command, or sends it if --submit or --post is set. With --out it does
+// both.
+func writeOrSend(c *cli.Context, e envelope.Envelope) error {
+	sends := c.Bool("submit") || c.Bool("post")
+	if !sends || c.IsSet("out") {
+		if err := shell.WriteOutput(c, append(e.JSON(), '\n')); err != nil || !sends {
+			return err
+		}
+	}
+	if c.Bool("post") {
+		return postOne(c, e)
+	}
+	return sendOne(c, e)
+}
+
+// ReadCommand reads a command, signed or not, from a file or from standard input.
+func ReadCommand(c *cli.Context, path string) (envelope.Envelope, error) {
+	data, err := shell.ReadFileOrInput(c, path, maxCommandFile)
+	if err != nil {
+		return envelope.Envelope{}, fmt.Errorf("reading a command: %w", err)
+	}
+	e, err := command.Read(data)
+	if err != nil && strings.Contains(err.Error(), `"max_gap_ms" is missing`) { // the one payload that has gained a required member
+		return e, shell.WithAdvice(fmt.Errorf("%s: %w", path, err), "Commands of release %s lack this member. Create the command again with tallyvault market set.", e62c18a4.Name)
+	}
+	if err != nil {
+		return e, fmt.Errorf("%s: %w", path, smallfile.NameKind(err, data))
+	}
+	return e, nil
+}
+
+// ReviewAndSign explains a command, asks for confirmation, and signs it with every --key.
+func ReviewAndSign(c *cli.Context, e envelope.Envelope, g *genesis.Signed) (envelope.Envelope, error) {
+	said, err := shell.Describer(c, g).Command(e)
+	if err != nil {
+		return e, err
+	}
+	if err := checkCluster(e, g); err != nil {
+		return e, err
+	}
+	if err := checkReferencesIn(c, e); err != nil {
+		return e, err
+	}
+	var keys []ed25519.PrivateKey
+	who := ""
+	for _, path := range c.StringSlice("key") {
+		key, err := shell.ReadKey(c, path)
+		if err != nil {
+			return e, err
+		}
+		keys = append(keys, key.Ed25519())
+		who += fmt.Sprintf("  you sign as  %s\n", words.Describer{Genesis: g}.Signer(envelope.KeyID(key.ID())))
+		if shell.IsSaved(c, "key") {
+			who += fmt.Sprintf("  key file     %s (saved by \"tallyvault use\")\n", path)
+		}
+	}
+	signed, err := command.Sign(e, keys...)
+	if err != nil {
+		return e, err
+	}
+	shell.PrintMessage(c, "%s%s", said, who)
+	return signed, shell.Confirm(c, "Sign this?")
+}
+
+// checkCluster rejects a command for another cluster than that of the genesis.
+func checkCluster(e envelope.Envelope, g *genesis.Signed) error {
+	if g == nil {
+		return nil
+	}
+	parsed, err := command.Parse(e)
+	if err != nil {
+		return err
+	}
+	if cluster := command.ClusterOf(parsed); cluster != g.Cluster {
+		return fmt.Errorf("the command is for cluster %x, but the genesis is of cluster %s", cluster, g.ClusterID())
+	}
+	return nil
+}

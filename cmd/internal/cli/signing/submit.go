@@ -1,0 +1,215 @@
+package signing
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
+)
+
+func WaitFinalFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "wait-final", Usage: "wait until the outcome is final: covered by a checkpoint that the committee has cosigned"}
+}
+
+func SubmitCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "submit",
+		Usage:     "send signed commands and print their outcomes",
+		ArgsUsage: "FILE...",
+		Description: `Sends each file and retries with other nodes until the outcome is known. You can send
+a command again at any time: it takes effect once, and you get the same outcome. Exit
+status 3 means that the outcome is unknown: send the same file again. A refusal counts
+when two nodes agree; with a single --api, you trust that node.
+
+   tallyvault submit deposit-2.json --genesis genesis.json
+   tallyvault submit a.json b.json --api https://a.example:8443 --json --wait-final`,
+		Flags:  append(shell.ClusterFlags(), shell.JSONFlag(), WaitFinalFlag(), UsedReferencesFlag()),
+		Action: submit,
+	}
+}
+
+func submit(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 1, -1); err != nil {
+		return err
+	}
+	var list []envelope.Envelope
+	for _, path := range c.Args().Slice() {
+		e, err := ReadCommand(c, path)
+		if err != nil {
+			return err
+		}
+		if len(e.Signatures) == 0 {
+			return shell.WithAdvice(fmt.Errorf("%s is not signed", path), "Sign it first: tallyvault sign %s --key FILE.", phrase.Quote(path))
+		}
+		list = append(list, e)
+	}
+	g, err := shell.OptionalGenesis(c)
+	if err != nil {
+		return err
+	}
+	for i, e := range list {
+		if err := checkCluster(e, g); err != nil {
+			return fmt.Errorf("%s: %w", c.Args().Get(i), err)
+		}
+		if err := checkReferencesIn(c, e); err != nil {
+			return fmt.Errorf("%s: %w", c.Args().Get(i), err)
+		}
+	}
+	ctx, node, done, err := shell.Connect(c)
+	if err != nil {
+		return err
+	}
+	defer done()
+	worst := shell.ExitStatus(shell.ExitDone)
+	for _, e := range list {
+		_, status, err := send(ctx, c, node, e)
+		if err != nil {
+			return err
+		}
+		worst = max(worst, status)
+	}
+	if worst != shell.ExitDone {
+		return worst
+	}
+	return nil
+}
+
+// submitResult is the JSON output for one submitted command.
+type submitResult struct {
+	api.Outcome
+	// Logged is false for a command refused before it was logged. It used no nonce, if two nodes agree on that.
+	Logged  bool   `json:"logged"`
+	Unknown bool   `json:"unknown,omitempty"`
+	Error   string `json:"error,omitempty"`
+}
+
+// send submits one command and prints its outcome. The status covers refused commands and
+// unknown outcomes. After an error, nothing more should be sent.
+func send(ctx context.Context, c *cli.Context, node *client.Client, e envelope.Envelope) (api.Outcome, shell.ExitStatus, error) {
+	outcome, err := node.Submit(ctx, e)
+	return ReportSent(ctx, c, node, e, outcome, err)
+}
+
+// SendNumbered signs a command with one signature, sends it and prints its outcome. If another
+// terminal with the same key uses the nonce first, the command gets the next one. --out names a
+// file for the command, which is written before the command is sent. Without it, a command with
+// an unknown outcome is saved.
+func SendNumbered(ctx context.Context, c *cli.Context, node *client.Client, unsigned envelope.Envelope, key keyfile.Key) (api.Outcome, shell.ExitStatus, error) {
+	written := false
+	e, outcome, err := node.SubmitNumbered(ctx, unsigned, key.Ed25519(), func(e envelope.Envelope) error {
+		text := append(e.JSON(), '\n')
+		switch {
+		case !c.IsSet("out"):
+			return nil
+		case written: // by this command, which can never take effect any more
+			return smallfile.Replace(c.String("out"), bytes.NewReader(text), 0o644)
+		}
+		written = true
+		return shell.CreateFile(c.String("out"), text)
+	})
+	if len(e.Signatures) == 0 {
+		return outcome, shell.ExitRefused, err
+	}
+	outcome, status, err := ReportSent(ctx, c, node, e, outcome, err)
+	if status == shell.ExitUnknown && !c.IsSet("out") {
+		saveUnresolved(c, e)
+	}
+	return outcome, status, err
+}
+
+// ReportSent prints the outcome of a command that was sent.
+func ReportSent(ctx context.Context, c *cli.Context, node *client.Client, e envelope.Envelope, outcome api.Outcome, err error) (api.Outcome, shell.ExitStatus, error) {
+	if c.Bool("wait-final") && outcome.ID != "" && !outcome.Final {
+		awaited, waiting := node.AwaitCheckpoint(ctx, outcome)
+		if waiting != nil {
+			return outcome, shell.ExitUnknown, waiting
+		}
+		outcome = awaited
+	}
+	s := submitResult{Outcome: outcome, Logged: outcome.ID != ""}
+	s.ID = e.Identity().String()
+	status := shell.ExitStatus(shell.ExitDone)
+	switch refused, ok := errors.AsType[*client.Refused](err); {
+	case ok && errors.Is(refused, client.ErrUnknown):
+		s.Unknown, s.Error, status = true, "this program does not know the code of the refusal: "+refused.Code+": "+refused.Detail, shell.ExitUnknown
+	case ok && refused.Unconfirmed:
+		s.Unknown, s.Error, status = true, "one node refused it, and no other node confirms that: "+refused.Code+": "+refused.Detail, shell.ExitUnknown
+	case ok && !s.Logged:
+		s.Command, s.Code, s.Cause, s.Recovery, s.Fields = CommandName(e), refused.Code, refused.Cause, refused.Recovery, refused.Fields
+		status = shell.ExitRefused
+	case ok:
+		status = shell.ExitRefused
+	case errors.Is(err, client.ErrUnknown):
+		s.Unknown, status = true, shell.ExitUnknown
+		s.Error, _ = words.Cause(err)
+	case len(outcome.Refused) > 0:
+		status = shell.ExitRefused // some of its readings
+	case err != nil:
+		return outcome, shell.ExitRefused, fmt.Errorf("sending command %s: %w", e.Identity(), err)
+	}
+	return outcome, status, printOutcome(c, s)
+}
+
+// printOutcome prints the outcome of a command as text or as one line of JSON.
+func printOutcome(c *cli.Context, s submitResult) error {
+	if c.Bool("json") {
+		line, err := json.Marshal(s)
+		if err != nil {
+			return err
+		}
+		return shell.Printf(c, "%s\n", line)
+	}
+	switch {
+	case s.Unknown:
+		return shell.Printf(c, "the outcome of %s is not known: %s\n  Send the same file again: it takes effect at most once.\n", s.ID, s.Error)
+	case !s.Logged:
+		proof := ": no nonce was used"
+		if shell.TrustsOneNode(c) {
+			proof = ", according to the only node in --api\n  Before you sign a new command, another node can confirm that: tallyvault explain " + phrase.Quote(s.ID) + " --api URL"
+		}
+		return shell.Printf(c, "%s  refused before it was logged%s\n", words.Refusal(shell.KnownMoney(c), s.Code, s.Cause, s.Recovery, s.Fields), proof)
+	}
+	return shell.Printf(c, "%s", words.Outcome(shell.KnownMoney(c), s.Outcome))
+}
+
+func CommandName(e envelope.Envelope) string {
+	parsed, err := command.Parse(e)
+	if err != nil {
+		return "unknown" // send gets only commands that were parsed before
+	}
+	return parsed.Name()
+}
+
+// saveUnresolved saves a command with an unknown outcome, so that the person can send the
+// same bytes again.
+func saveUnresolved(c *cli.Context, e envelope.Envelope) {
+	path := fmt.Sprintf("%s-%s.json", CommandName(e), e.Identity().String()[:16])
+	if err := shell.CreateFile(path, append(e.JSON(), '\n')); err != nil {
+		shell.PrintMessage(c, "The signed command could not be saved (%v). It is:\n%s\n", err, e.JSON())
+		return
+	}
+	shell.PrintMessage(c, "The signed command is in %s. Send it again: tallyvault submit %s\nDo not sign a new one instead: both could take effect.\n", path, phrase.Quote(path))
+}
+
+// reportAndSave prints the outcome of a command that was sent. If that is unknown and --out has not
+// saved the command, it does.
+func reportAndSave(ctx context.Context, c *cli.Context, node *client.Client, e envelope.Envelope, outcome api.Outcome, err error) error {
+	_, status, err := ReportSent(ctx, c, node, e, outcome, err)
+	if status == shell.ExitUnknown && !c.IsSet("out") {
+		saveUnresolved(c, e)
+	}
+	return shell.StatusOr(status, err)
+}

@@ -1,0 +1,241 @@
+package status
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/conditions"
+)
+
+// committeeStatus combines the answers of all nodes.
+type committeeStatus struct {
+	Cluster         string          `json:"cluster,omitempty"`
+	Committee       int             `json:"committee"` // active nodes
+	Answering       int             `json:"answering"`
+	Alive           int             `json:"alive"`            // nodes that answer here or answered another node recently
+	CosignersNeeded int             `json:"cosigners_needed"` // as many must run for commands to be accepted
+	Majority        int             `json:"majority"`         // the same, for programs that read the output
+	Commits         bool            `json:"commits"`
+	Finalises       bool            `json:"finalises"`
+	Conditions      []api.Condition `json:"conditions"` // as the nodes see them
+	Worries         []string        `json:"worries"`    // what the answers of all nodes show besides
+
+	newest *api.Status // the answer of the node with the highest log entry
+	silent []string    // active nodes that are not alive
+}
+
+// committeeOf combines the answers.
+func committeeOf(nodes []*nodeStatus) committeeStatus {
+	out := committeeStatus{Conditions: []api.Condition{}, Worries: []string{}}
+	heard := map[string]bool{}
+	for _, n := range nodes {
+		if n.Status == nil {
+			continue
+		}
+		out.Answering++
+		if out.newest == nil || n.Status.Index > out.newest.Index {
+			out.newest = n.Status
+		}
+		heard[n.Status.Node] = true
+		for _, p := range n.Status.Peers {
+			if p.Reached {
+				heard[p.Node] = true
+			}
+		}
+	}
+	if out.newest == nil {
+		out.Conditions = append(out.Conditions, noAnswer(nodes))
+		for _, n := range nodes {
+			out.Worries = append(out.Worries, fmt.Sprintf("%s does not answer: %s", n.label(), n.Error))
+		}
+		return out
+	}
+	for _, m := range membersOf(nodes) {
+		switch {
+		case m.Standing != "active":
+		case heard[m.Node]:
+			out.Alive++
+		default:
+			out.silent = append(out.silent, m.Node)
+		}
+	}
+	out.Cluster, out.Committee, out.CosignersNeeded = out.newest.Cluster, out.newest.Nodes, out.newest.CosignersNeeded
+	out.Majority = out.CosignersNeeded
+	led := slices.ContainsFunc(nodes, func(n *nodeStatus) bool { return n.Status != nil && n.Status.Leader != "" })
+	out.Commits = led && out.Alive >= out.CosignersNeeded
+	out.Finalises = out.Commits && len(alarmsOnAll(nodes)) == 0 && !allSee(nodes, notFinal)
+	raised, early := out.counted(nodes)
+	out.Conditions = append(raised, conditionsOf(nodes)...)
+	out.Worries = append(early, out.worries(nodes)...)
+	return out
+}
+
+// countOnce leaves one answer of each node. Several URLs can lead to the same node: by mistake, or because somebody
+// redirects the traffic to others.
+func countOnce(nodes []*nodeStatus) {
+	first := map[string]string{}
+	for _, n := range nodes {
+		if n.Status == nil || n.Node == "" {
+			continue
+		}
+		if url, repeated := first[n.Node]; repeated {
+			n.Error = fmt.Sprintf("it leads to %s, which has answered at %s", n.Node, url)
+			n.Node, n.Status, n.Conditions, n.ClockMs, n.repeats = "", nil, nil, nil, true
+			continue
+		}
+		first[n.Node] = n.URL
+	}
+}
+
+// noAnswer returns the condition that no node answers this program.
+func noAnswer(nodes []*nodeStatus) api.Condition {
+	sentence := "No node answers this machine."
+	if r := refusalOf(nodes); r != nil {
+		sentence = "No node shows its state to this key: " + r.Cause
+	}
+	return conditions.NoAnswer.About(conditions.Committee, 0, sentence)
+}
+
+// refusalOf returns the first refusal of the key, or nil.
+func refusalOf(nodes []*nodeStatus) *client.Refused {
+	for _, n := range nodes {
+		if n.refused != nil {
+			return n.refused
+		}
+	}
+	return nil
+}
+
+// membersOf returns the committee according to the node with the highest log entry.
+func membersOf(nodes []*nodeStatus) []api.Node {
+	var best *nodeStatus
+	for _, n := range nodes {
+		if n.Status != nil && (best == nil || n.Status.Index > best.Status.Index) {
+			best = n
+		}
+	}
+	if best == nil {
+		return nil
+	}
+	return best.members
+}
+
+// alarmsOnAll returns the replicated alarms that every answering node reports. No node
+// cosigns while one of them is active.
+func alarmsOnAll(nodes []*nodeStatus) []string {
+	count, answering := map[string]int{}, 0
+	for _, n := range nodes {
+		if n.Status == nil {
+			continue
+		}
+		answering++
+		for _, a := range n.Status.Alarms {
+			count[a]++
+		}
+	}
+	var all []string
+	for alarm, n := range count {
+		if n == answering && alarm == fsm.AlarmConservation {
+			all = append(all, alarm)
+		}
+	}
+	return all
+}
+
+// worries returns one sentence for each problem, the most serious first.
+func (s committeeStatus) worries(nodes []*nodeStatus) []string {
+	list := []string{}
+	add := func(bad bool, format string, args ...any) {
+		if bad {
+			list = append(list, fmt.Sprintf(format, args...))
+		}
+	}
+	for _, n := range nodes {
+		if n.Status == nil {
+			add(!retired(nodes, n) && !s.has(n.label(), "node_silent"), "%s does not answer: %s", n.label(), n.Error)
+			continue
+		}
+		add(!n.Status.Ready, "%s is not ready: %s", n.Status.Node, strings.Join(n.Status.Reasons, "; "))
+		behind := s.newest.Index - n.Status.Index
+		add(uint64(behind) > lagTolerance, "%s is %s log entries behind", n.Status.Node, phrase.Group(shell.Number(behind)))
+		add(n.clockOff() > clockTolerance && !s.has(n.Status.Node, "clock_off"), "The clock of %s differs from this machine's by %s: one of them is wrong", n.Status.Node, phrase.Duration(n.clockOff().Milliseconds()))
+	}
+	return list
+}
+
+// has reports whether a node has a condition, which says more than a worry.
+func (s committeeStatus) has(node, condition string) bool {
+	return slices.ContainsFunc(s.Conditions, func(c api.Condition) bool { return c.Condition == condition && c.Object == node })
+}
+
+// allSee reports whether all answering nodes report a condition.
+func allSee(nodes []*nodeStatus, name string) bool {
+	return !slices.ContainsFunc(nodes, func(n *nodeStatus) bool {
+		return n.Status != nil && !slices.ContainsFunc(n.Conditions, func(c api.Condition) bool { return c.Condition == name })
+	})
+}
+
+// The screen derives these conditions from the answers of all nodes, which show more than the view of
+// one.
+const (
+	notFinal    = "not_final"
+	noSpareNode = "one_more_failure_stops_us"
+)
+
+// counted returns the conditions of the committee as a whole. Those that no node has raised yet, as during
+// an election, are only worries.
+func (s committeeStatus) counted(nodes []*nodeStatus) (raised []api.Condition, worries []string) {
+	raised, worries = []api.Condition{}, []string{}
+	add := func(name, format string, args ...any) {
+		since, sentence := firstRaised(nodes, name), fmt.Sprintf(format, args...)
+		if since == 0 {
+			worries = append(worries, sentence)
+			return
+		}
+		rows := conditions.Rows()
+		row := rows[slices.IndexFunc(rows, func(r conditions.Row) bool { return r.Name == name })]
+		raised = append(raised, row.About(conditions.Committee, since, sentence))
+	}
+	if !s.Commits {
+		add(shell.NoMajority, "Nothing is committed: %d of the %d nodes are running; %d nodes and a leader are needed.", s.Alive, s.Committee, s.CosignersNeeded)
+	}
+	if !s.Finalises && (s.Commits || allSee(nodes, notFinal)) {
+		add(notFinal, "Accepted commands do not become final: %d nodes must cosign, and %d are running.", s.CosignersNeeded, s.Alive)
+	}
+	if s.Finalises && s.Alive < s.Committee && s.Alive == s.CosignersNeeded {
+		add(noSpareNode, "If one more node fails, no command is accepted. %s", conditions.Losable(s.Committee, s.CosignersNeeded))
+	}
+	return raised, worries
+}
+
+// firstRaised returns when the first node raised a condition, or 0 if none has.
+func firstRaised(nodes []*nodeStatus, name string) (since int64) {
+	for _, n := range nodes {
+		for _, c := range n.Conditions {
+			if c.Condition == name && c.Since > 0 && (since == 0 || c.Since < since) {
+				since = c.Since
+			}
+		}
+	}
+	return since
+}
+
+// conditionsOf merges the conditions that the nodes see.
+func conditionsOf(nodes []*nodeStatus) []api.Condition {
+	all := []api.Condition{}
+	for _, n := range nodes {
+		for _, c := range n.Conditions {
+			known := slices.ContainsFunc(all, func(k api.Condition) bool { return k.Condition == c.Condition && k.Object == c.Object })
+			if !known && !slices.Contains([]string{shell.NoMajority, notFinal, noSpareNode}, c.Condition) {
+				all = append(all, c)
+			}
+		}
+	}
+	return all
+}

@@ -1,0 +1,98 @@
+package status
+
+import (
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/transport/api"
+)
+
+func ExplainCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "explain",
+		Usage:     "explain an object: what it is waiting for and who can act",
+		ArgsUsage: "ID",
+		Description: `ID is one of
+
+   energy/17              reading 17 of the market energy; 17 alone if no other market has one
+   settlement/energy/3    settlement 3 and its money
+   tally/energy/17        the votes on reading 17
+   roof-1, sunny, city    a meter, provider, payer, oracle, admin or node
+   provider/sunny/held    an account of the ledger
+   9c56, 9c56ab12...      a command, payment, withdrawal or key, by the first digits of its id
+   receipt/42             the receipt at leaf 42 of the journal
+   "bank 2026-11-23/1"    the reference of a bank transfer
+   "invoice 77"           words from the title or memo of a payment from the treasury
+   sunny.key              a file: a key, a public key, a signed command or a receipt
+
+If an ID stands for several objects, the answer lists them: then use KIND/NAME, such as
+meter/windy.
+
+   tallyvault explain energy/17 --key auditor.key --genesis genesis.json`,
+		Flags:  append([]cli.Flag{shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
+		Action: explain,
+	}
+}
+
+func explain(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 1, -1); err != nil {
+		return err
+	}
+	id, err := idIn(c, strings.Join(c.Args().Slice(), " "))
+	if err != nil {
+		return err
+	}
+	ctx, node, done, err := shell.Connect(c)
+	if err != nil {
+		return err
+	}
+	defer done()
+	e, err := node.Explain(ctx, id)
+	if err != nil {
+		return err
+	}
+	if c.Bool("json") {
+		return shell.PrintJSON(c, e)
+	}
+	money, err := shell.ClusterMoney(ctx, c, node)
+	if err != nil {
+		return err
+	}
+	return shell.Printf(c, "%s", shell.Explanation(money, e))
+}
+
+// maxExplained bounds the size of a file whose id is explained.
+const maxExplained = 1 << 20
+
+// idIn returns the id of the object in a file. Every other argument is an id itself.
+func idIn(c *cli.Context, argument string) (string, error) {
+	if info, err := os.Stat(argument); err != nil || !info.Mode().IsRegular() {
+		return argument, nil //nolint:nilerr // There is no such file.
+	}
+	content, err := smallfile.Read(argument, maxExplained)
+	if err != nil {
+		return "", err
+	}
+	kind := smallfile.Kind(content)
+	switch {
+	case kind == "":
+		return argument, nil
+	case strings.Contains(kind, "key"):
+		k, err := shell.DescribeKey(c, argument)
+		return api.KindKey + "/" + k.KeyID, err
+	case kind == "a receipt":
+		p, err := proof.ParseProof(content)
+		return fmt.Sprintf("%s/%d", api.KindReceipt, p.Index), err
+	case strings.HasPrefix(kind, "a command"):
+		e, err := envelope.Parse(content)
+		return api.KindCommand + "/" + e.Identity().String(), err
+	}
+	return "", fmt.Errorf("%s looks like %s: explain takes the file of a key, a signed command or a receipt", argument, kind)
+}

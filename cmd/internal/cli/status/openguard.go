@@ -1,0 +1,85 @@
+package status
+
+import (
+	"crypto/rand"
+	"net"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+)
+
+// loopback refuses addresses that other computers can reach.
+func loopback(address string) (string, error) {
+	host, _, err := net.SplitHostPort(address)
+	if err != nil {
+		return "", shell.Usage("--listen %q: want an address with a port, such as 127.0.0.1:8080", address)
+	}
+	if ip := net.ParseIP(host); ip == nil || !ip.IsLoopback() {
+		return "", shell.Usage("--listen %q: want a loopback address such as 127.0.0.1:8080, since the pages have the rights of your key", address)
+	}
+	return address, nil
+}
+
+// guard accepts only requests that name the address of the pages, so that another site cannot reach them
+// through a name of its own.
+func guard(address, prefix string, door *entrance, pages http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.Host != address || r.Method != http.MethodGet:
+			http.NotFound(w, r)
+		case r.URL.Path == door.path:
+			door.ServeHTTP(w, r)
+		case strings.HasPrefix(r.URL.Path, prefix+"/"):
+			pages.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// entranceLife is how long a browser may take to start.
+const entranceLife = time.Minute
+
+// entrance leads to the pages once. Everybody on this computer can see the arguments of a browser, so these
+// contain the path of the entrance, and never the secret path of the pages.
+type entrance struct {
+	path  string
+	to    string // address of the first page
+	until time.Time
+	used  atomic.Bool
+}
+
+func newEntrance(to string) *entrance {
+	return &entrance{path: "/" + rand.Text(), to: to, until: time.Now().Add(entranceLife)}
+}
+
+// ServeHTTP implements http.Handler.
+func (e *entrance) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	w.Header().Set("Cache-Control", "no-store")
+	if e.used.Swap(true) || time.Now().After(e.until) {
+		http.Error(w, "This address works once, for a minute. Open the one that tallyvault has printed.\n"+
+			"If this is the first time that you see it, another program was faster: end tallyvault with Ctrl-C, and start it again with --no-browser.", http.StatusGone)
+		return
+	}
+	http.Redirect(w, r, e.to, http.StatusSeeOther)
+}
+
+// ownListener accepts only connections from programs of this program's user, where the system names the user.
+type ownListener struct{ net.Listener }
+
+// Accept implements net.Listener.
+func (l ownListener) Accept() (net.Conn, error) {
+	for {
+		conn, err := l.Listener.Accept()
+		if err != nil {
+			return nil, err
+		}
+		if isOwn(conn) {
+			return conn, nil
+		}
+		_ = conn.Close()
+	}
+}

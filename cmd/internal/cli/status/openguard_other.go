@@ -1,0 +1,8 @@
+//go:build !linux
+
+package status
+
+import "net"
+
+// isOwn accepts every connection, since it cannot find the user at the other end on this system.
+func isOwn(net.Conn) bool { return true }

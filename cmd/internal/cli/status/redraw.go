@@ -1,0 +1,103 @@
+package status
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"golang.org/x/term"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+)
+
+// Escape sequences: move the cursor to the upper left corner, clear the rest of the line,
+// clear the screen below the cursor.
+const (
+	toTop      = "\x1b[H"
+	clearRight = "\x1b[K"
+	clearBelow = "\x1b[J"
+)
+
+// watch polls until it is interrupted, which is no error.
+func (p *statusPoller) watch() error {
+	ctx := p.c.Context
+	ticker := time.NewTicker(p.c.Duration("every"))
+	defer ticker.Stop()
+	for first := true; ; first = false {
+		out := p.poll(ctx)
+		if ctx.Err() != nil {
+			return nil
+		}
+		if err := p.draw(out, first); err != nil {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-ticker.C:
+		}
+	}
+}
+
+// draw replaces the previous screen. Without a terminal it appends.
+func (p *statusPoller) draw(out clusterStatus, first bool) error {
+	if p.c.Bool("json") {
+		line, err := json.Marshal(out)
+		if err != nil {
+			return fmt.Errorf("writing the result: %w", err)
+		}
+		return shell.Printf(p.c, "%s\n", line)
+	}
+	now := time.Now()
+	text := out.screen(now)
+	width, height, err := terminalSize(p.c.App.Writer)
+	if err != nil {
+		if !first {
+			text = "\n" + text
+		}
+		return shell.Printf(p.c, "%s", text)
+	}
+	footer := fmt.Sprintf("every %s, last %s; stop with Ctrl-C", p.c.Duration("every"), now.UTC().Format("15:04:05 UTC"))
+	if first {
+		if err := shell.WriteResult(p.c, toTop+clearBelow); err != nil {
+			return err
+		}
+	}
+	return shell.WriteResult(p.c, frame(words.Escape(text+"\n"+footer), width, height))
+}
+
+func terminalSize(out any) (width, height int, err error) {
+	file, ok := out.(*os.File)
+	if !ok || !term.IsTerminal(int(file.Fd())) {
+		return 0, 0, context.Canceled
+	}
+	return term.GetSize(int(file.Fd()))
+}
+
+// frame makes text overwrite the previous frame. It truncates lines at the width of the
+// terminal, because a wrapped line would shift the rest.
+func frame(text string, width, height int) string {
+	lines := strings.Split(text, "\n")
+	if len(lines) >= height && height > 1 {
+		lines = lines[:height-1]
+	}
+	var b strings.Builder
+	b.WriteString(toTop)
+	for _, line := range lines {
+		b.WriteString(cut(line, width) + clearRight + "\n")
+	}
+	b.WriteString(clearBelow)
+	return b.String()
+}
+
+func cut(line string, width int) string {
+	if width < 1 || utf8.RuneCountInString(line) <= width {
+		return line
+	}
+	return string([]rune(line)[:width-1]) + "…"
+}

@@ -1,0 +1,146 @@
+package status
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/conditions"
+)
+
+// Limits beyond which the screen shows a warning. The committee itself tolerates more.
+const (
+	clockTolerance = 2 * time.Second
+	lagTolerance   = 256
+)
+
+// retired reports whether a node of the genesis has been replaced.
+func retired(nodes []*nodeStatus, n *nodeStatus) bool {
+	return slices.ContainsFunc(membersOf(nodes), func(m api.Node) bool { return m.APIAddress == n.URL && m.Standing == "retired" })
+}
+
+func (n *nodeStatus) label() string {
+	if n.Node != "" {
+		return n.Node
+	}
+	return n.URL
+}
+
+// clockOff returns the minimum difference between the clocks, given the measuring error.
+func (n *nodeStatus) clockOff() time.Duration {
+	if n.ClockMs == nil {
+		return 0
+	}
+	off := time.Duration(*n.ClockMs) * time.Millisecond
+	return max(off.Abs()-time.Duration(n.ClockOffMs)*time.Millisecond, 0)
+}
+
+// screen formats the status as text.
+func (s clusterStatus) screen(now time.Time) string {
+	var b strings.Builder
+	for _, c := range s.Conditions {
+		b.WriteString(words.Wrap("! "+conditionText(c), 110, "  "))
+	}
+	for _, w := range s.Worries {
+		b.WriteString(words.Wrap("! "+w, 110, "  "))
+	}
+	switch s.ToSign {
+	case 0:
+	case 1:
+		b.WriteString("! 1 command waits for your signature: tallyvault command pending\n")
+	default:
+		fmt.Fprintf(&b, "! %d commands wait for your signature: tallyvault command pending\n", s.ToSign)
+	}
+	if len(s.Conditions)+len(s.Worries)+s.ToSign > 0 {
+		b.WriteString("\n")
+	}
+	if st := s.newest; st != nil {
+		fmt.Fprintf(&b, "cluster   %s, era %s, height %s, epoch %s, as of %s\n", st.Cluster, eraNumber(st.Era),
+			phrase.Group(shell.Number(st.Height)), phrase.Group(shell.Number(st.Epoch)), words.Time(st.Now-st.Now%1000))
+		fmt.Fprintf(&b, "commits   %s: %d of %d nodes are running, %d are needed\n", shell.YesNo(s.Commits), s.Alive, s.Committee, s.CosignersNeeded)
+		fmt.Fprintf(&b, "finalises %s: %s\n", shell.YesNo(s.Finalises), finalityText(s.committeeStatus, now))
+		fmt.Fprintf(&b, "reserve   %s\n\n", conditions.Reserve(s.Committee, s.Alive, s.CosignersNeeded))
+	}
+	rows := [][]string{{"node", "role", "ready", "entry", "lag", "leaves", "final", "clock", "disk free", "up", "version"}}
+	if s.DigestsEqual != nil {
+		rows[0] = append(rows[0], "state digest")
+	}
+	for _, n := range s.Nodes {
+		rows = append(rows, s.row(n))
+	}
+	b.WriteString(words.Columns(rows, 3, 4, 5, 6, 7))
+	switch {
+	case s.DigestsEqual == nil:
+	case *s.DigestsEqual:
+		b.WriteString("\nThe states of the nodes are equal.\n")
+	default:
+		b.WriteString("\nTHE STATES DIFFER.\n")
+	}
+	return b.String()
+}
+
+// conditionText states what is wrong, since when, who can act and the next command.
+func conditionText(c api.Condition) string {
+	text := c.Sentence
+	if c.Since > 0 {
+		text += " Since " + words.Time(c.Since-c.Since%1000) + "."
+	}
+	return fmt.Sprintf("%s Who can act: %s. Next: %s (%s)", text, c.Actor, c.Command, c.Runbook)
+}
+
+func (s clusterStatus) row(n *nodeStatus) []string {
+	st := n.Status
+	if st == nil {
+		if retired(s.Nodes, n) {
+			return []string{n.label(), "replaced"}
+		}
+		return []string{n.label(), "no answer"}
+	}
+	row := []string{
+		phrase.Called(st.DisplayName, st.Node), st.Role, shell.YesNo(st.Ready), phrase.Group(shell.Number(st.Index)), phrase.Group(shell.Number(max(s.newest.Index-st.Index, st.Lag))),
+		phrase.Group(shell.Number(st.TreeSize)), phrase.Group(shell.Number(st.FinalSize)), "-", "-", "-", st.Version,
+	}
+	if n.ClockMs != nil {
+		row[7] = fmt.Sprintf("%+d ±%d ms", *n.ClockMs, n.ClockOffMs)
+		if n.clockOff() > clockTolerance {
+			row[7] = fmt.Sprintf("%+.1f s", float64(*n.ClockMs)/1000)
+		}
+	}
+	if st.Disk != nil {
+		row[8] = fmt.Sprintf("%s (%d %%)", phrase.Bytes(uint64(st.Disk.Free)), uint64(st.Disk.Free)*100/max(uint64(st.Disk.Total), 1))
+	}
+	if st.StartedAt > 0 {
+		row[9] = phrase.Duration(st.Clock - st.StartedAt)
+	}
+	if n.Digest != "" {
+		row = append(row, fmt.Sprintf("%.16s at entry %d", n.Digest, n.DigestIndex))
+	}
+	return row
+}
+
+// finalityText describes the newest checkpoint: its size, cosigners and age.
+func finalityText(s committeeStatus, now time.Time) string {
+	st := s.newest
+	if st.FinalSize == 0 {
+		return fmt.Sprintf("no checkpoint yet; %d of %d nodes must cosign one", s.CosignersNeeded, s.Committee)
+	}
+	text := fmt.Sprintf("%s of %s leaves, cosigned by %d of %d nodes, %d are needed", phrase.Group(shell.Number(st.FinalSize)), phrase.Group(shell.Number(st.TreeSize)),
+		len(st.Cosigners), s.Committee, s.CosignersNeeded)
+	if st.CheckpointAt > 0 {
+		age := max(now.Sub(time.UnixMilli(st.CheckpointAt)), 0)
+		if age < time.Second {
+			text += ", just now"
+		} else {
+			text += ", " + phrase.Duration(age.Truncate(time.Second).Milliseconds()) + " ago"
+		}
+	}
+	if st.Final && st.TreeSize > st.FinalSize {
+		text += "; nothing waits, because the newer leaves only record the time"
+	}
+	return text
+}

@@ -1,0 +1,64 @@
+package status
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/tallyvault/tallyvault/transport/api"
+)
+
+// A condition is reported once when it is raised, and once when two looks have shown that it is over.
+// Silence shows nothing.
+func TestConditionSet(t *testing.T) {
+	disk := api.Condition{Condition: "disk_low", Object: "node-b", Since: 1, Sentence: "The disk of node-b has 12 % left."}
+	payer := api.Condition{Condition: "payer_low", Object: "city", Since: 1}
+	// committee returns the answers of node-a, which reports conditions at a log entry, and of others.
+	committee := func(index api.Uint64, now []api.Condition, others ...*nodeStatus) []*nodeStatus {
+		return append(others, answered("node-a", 3, func(n *nodeStatus) { n.Status.Index, n.Conditions = index, now }))
+	}
+	b, c := answered("node-b", 3, nil), answered("node-c", 3, nil)
+	none := []*nodeStatus{silent("node-a"), silent("node-b"), silent("node-c")}
+	full := api.Condition{Condition: "disk_full", Object: "node-b", Since: 1, Sentence: "The disk of node-b has 3 % left."}
+	spare := api.Condition{Condition: noSpareNode, Object: "committee", Since: 1}
+	set := conditionSet{}
+	for i, step := range []struct {
+		nodes []*nodeStatus
+		want  string
+	}{
+		{committee(200, []api.Condition{disk}, b, c), "raised disk_low "},
+		{committee(200, []api.Condition{disk, payer}, b, c), "raised payer_low "},
+		{committee(200, []api.Condition{payer}, b, c), ""},
+		{committee(200, []api.Condition{disk, payer}, b, c), ""},
+		{committee(200, []api.Condition{payer}, silent("node-b"), c), ""},
+		{committee(200, []api.Condition{payer}, silent("node-b"), c), ""},
+		{none, "raised no_answer "},
+		{none, ""},
+		{none, ""},
+		{committee(150, nil, b, c), ""}, // has yet to read its log
+		{committee(150, nil, b, c), "cleared no_answer "},
+		{committee(201, nil, b, c), ""},
+		{committee(201, nil, b, c), "cleared disk_low cleared payer_low "},
+		{committee(201, nil, b, c), ""},
+		{committee(201, []api.Condition{disk}, b, c), "raised disk_low "},
+		{committee(201, []api.Condition{full}, b, c), "raised disk_full "}, // worse, not over
+		{committee(201, []api.Condition{full}, b, c), ""},
+		{committee(201, nil, b, c), ""},
+		{committee(201, nil, b, c), "cleared disk_full cleared disk_low "},
+		{committee(201, []api.Condition{spare}, silent("node-b"), c), "raised one_more_failure_stops_us "},
+		{committee(201, nil, silent("node-b"), silent("node-c")), ""},
+		{committee(201, nil, silent("node-b"), silent("node-c")), ""},
+		{committee(201, nil, b, c), ""},
+		{committee(201, nil, b, c), "cleared one_more_failure_stops_us "},
+	} {
+		got := ""
+		for _, e := range set.next(committeeOf(step.nodes)) {
+			got += e.Event + " " + e.Condition.Condition + " "
+			if told := strings.HasPrefix(e.Sentence, "Over. The last report was: "); told != (e.Event == "cleared") {
+				t.Errorf("look %d: %s: %s", i, e.Event, e.Sentence)
+			}
+		}
+		if got != step.want {
+			t.Errorf("look %d: %q, want %q", i, got, step.want)
+		}
+	}
+}

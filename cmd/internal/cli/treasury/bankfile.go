@@ -1,0 +1,139 @@
+package treasury
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// writeBankFileAgain writes the file of transfers that were recorded before.
+func writeBankFileAgain(c *cli.Context) error {
+	id := strings.ToUpper(c.String("again"))
+	if _, err := payouts.TimeOf(id); err != nil {
+		return shell.Usage("--again: %v", err)
+	}
+	from, err := PayingAccount(c)
+	if err != nil {
+		return err
+	}
+	ctx, node, done, err := shell.Connect(c)
+	if err != nil {
+		return err
+	}
+	defer done()
+	list, err := payoutsOfFile(ctx, c, node, id)
+	if err != nil {
+		return err
+	}
+	if len(list) == 0 {
+		return shell.WithAdvice(fmt.Errorf("no transfer of %s is recorded", id), "Perhaps the other admins have not approved it yet: tallyvault command pending")
+	}
+	return writeBankFile(ctx, c, node, from, id, list)
+}
+
+// payoutsOfFile returns the recorded transfers of a file, as two nodes state them: a single one could put
+// other bank accounts into the file. Who names only one node with --api trusts it.
+func payoutsOfFile(ctx context.Context, c *cli.Context, node *client.Client, id string) ([]api.Payout, error) {
+	query := url.Values{"reference": {id + "-"}, "limit": {"1000"}}
+	var list, again api.Payouts
+	first, err := node.GetFrom(ctx, payoutsPath, query, &list)
+	if err != nil {
+		return nil, fmt.Errorf("requesting the transfers of %s: %w", id, err)
+	}
+	if shell.TrustsOneNode(c) {
+		shell.PrintMessage(c, "Only %s has stated the bank accounts in this file, since --api names no other node.\n", first)
+		return list.Payouts, nil
+	}
+	second, err := node.GetFrom(ctx, payoutsPath, query, &again, first)
+	if err != nil {
+		return nil, shell.WithAdvice(fmt.Errorf("no second node confirms the bank accounts in %s: %w", id, err),
+			"Run the same command again when another node answers. If you trust %s alone, name only its address with --api.", first)
+	}
+	if !slices.Equal(list.Payouts, again.Payouts) {
+		return nil, fmt.Errorf("%w: %s and %s state different transfers of %s; no file was written. If a result was recorded just now, run the same command again. Otherwise leave out the wrong node with --api",
+			client.ErrFalseAnswer, first, second, id)
+	}
+	return list.Payouts, nil
+}
+
+// errLeftOut ends a command that has written a file without some recorded transfers.
+var errLeftOut = errors.New("the file lacks the transfers that are named above")
+
+// writeBankFile writes recorded transfers. It refuses those that the bank has answered: it has their file.
+func writeBankFile(ctx context.Context, c *cli.Context, node *client.Client, from sepa.Account, id string, list []api.Payout) error {
+	at, err := payouts.TimeOf(id)
+	if err != nil {
+		return err
+	}
+	money, err := shell.ClusterMoney(ctx, c, node)
+	if err != nil {
+		return err
+	}
+	bank := payouts.Bank{Money: money, Own: from.IBAN}
+	file, ready, left := sepa.File{ID: id, Made: at, On: time.Now(), From: from}, []payouts.Transfer{}, error(nil)
+	for _, p := range list {
+		reference := p.Withdrawal.Reference
+		if current, _ := treasury.NormalizeReference(reference); p.Withdrawal.State != treasury.Sent.String() || current != p.Reference {
+			return fmt.Errorf("the bank has answered for %s, so it has this file already", strings.ToUpper(p.Reference))
+		}
+		t := bank.NewTransfer(p.Withdrawal)
+		if t.Problem != "" {
+			shell.PrintMessage(c, "NOT in the file: %s to %+q: %s. Its owner can cancel it when you have recorded: tallyvault treasury record-payout %s --reference %s --result failed\n",
+				money.Amount(p.Withdrawal.Amount), p.Withdrawal.Payee, t.Problem, phrase.Quote(p.Withdrawal.ID), phrase.Quote(reference))
+			left = errLeftOut
+			continue
+		}
+		if t.Text, err = textForRecipient(ctx, c, node, p.Withdrawal); err != nil {
+			return err
+		}
+		ready = append(ready, t)
+		file.Transfers = append(file.Transfers, t.Order(reference))
+	}
+	text, err := file.XML()
+	if err != nil {
+		return err
+	}
+	if err := shell.WriteOutput(c, text); err != nil {
+		return err
+	}
+	shell.PrintMessage(c, "%s: %s, %s in all. Give the file to your bank once; it refuses a second one with this ID.\n",
+		id, phrase.Count(uint64(len(ready)), "transfer"), money.Amount(sumOf(ready)))
+	return left
+}
+
+// textForRecipient returns the text on the recipient's bank statement: the invoice, or the cluster that pays.
+func textForRecipient(ctx context.Context, c *cli.Context, node *client.Client, w api.Withdrawal) (string, error) {
+	if !treasury.AccountID(w.Account).IsPayee() {
+		g, err := shell.ReadGenesis(c)
+		if err != nil {
+			return "", err
+		}
+		_, owner, _ := strings.Cut(w.Account, "/") // not the whole account: a transfer that comes back must not look like a deposit
+		return g.Name + ": payout of " + owner, nil
+	}
+	var d api.OneDisbursement
+	if err := node.Get(ctx, disbursementPath(w.ID), nil, &d); err != nil {
+		return "", fmt.Errorf("reading the text of payment %s: %w", w.ID, err)
+	}
+	if d.Source == nil {
+		return "", shell.WithAdvice(fmt.Errorf("the node does not have the text of payment %s", w.ID), "Use another node: --api URL.")
+	}
+	if d.Memo != "" {
+		return d.Memo, nil
+	}
+	return d.Title, nil
+}

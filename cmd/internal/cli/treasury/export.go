@@ -1,0 +1,163 @@
+package treasury
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"net/url"
+	"slices"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/accounting"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+func treasuryExportCommand() *cli.Command {
+	return &cli.Command{
+		Name: "export", Usage: "export the books of the committee, or all data of the treasury as JSON",
+		Description: `The books have a transaction for every receipt that moved money: as a journal for hledger or
+Beancount, or as a table for a spreadsheet, with one row for each posting. --balances
+writes one row for each account instead. runbooks/accounting.md explains the accounts.
+
+A month begins with its opening balances, which equal the closing balances of the month
+before. Days begin at midnight UTC. The command fails if the receipts do not add up to the
+balances in the cluster's ledger.
+
+   tallyvault treasury export --month 2026-11 --format hledger --out 2026-11.journal
+   tallyvault treasury export --month 2026-11 --format csv --out 2026-11.csv
+   tallyvault treasury export --month 2026-11 --format csv --balances --out balances.csv
+   tallyvault treasury export --from 2026-01-01 --until 2027-01-01 --format beancount --out 2026.beancount
+
+JSON is the exact answer of /v1/treasury/export, the same from every node at the same log
+entry. /v1/schemas/TreasuryExport documents the fields.
+
+   tallyvault treasury export --json --out treasury.json --key auditor.key --genesis genesis.json`,
+		Flags: slices.Concat([]cli.Flag{
+			&cli.StringFlag{Name: "format", Value: formatJSON, Usage: "output `FORMAT`: json, hledger, beancount or csv"},
+			&cli.BoolFlag{Name: "balances", Usage: "with --format csv: one row for each account"},
+		}, shell.PeriodFlags(), []cli.Flag{shell.OutFlag("the export"), shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()),
+		Action: treasuryExport,
+	}
+}
+
+// The formats of exports and timelines.
+const (
+	formatJSON      = "json"
+	formatHledger   = "hledger"
+	formatBeancount = "beancount"
+	formatCSV       = "csv"
+)
+
+func treasuryExport(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 0, 0); err != nil {
+		return err
+	}
+	write, err := bookWriter(c)
+	if err != nil {
+		return err
+	}
+	period, err := shell.PeriodOf(c)
+	if err != nil {
+		return err
+	}
+	if write == nil && period != (accounting.Period{}) {
+		return shell.Usage("the JSON export has no period: choose --format hledger, beancount or csv")
+	}
+	ctx, node, done, err := shell.Connect(c)
+	if err != nil {
+		return err
+	}
+	defer done()
+	if write == nil {
+		export, err := OpenExport(ctx, node, nil)
+		if err != nil {
+			return err
+		}
+		defer export.Close()
+		return shell.WriteOutputFrom(c, export)
+	}
+	books, err := readBooks(ctx, c, node, period)
+	if err != nil {
+		return err
+	}
+	var out bytes.Buffer
+	if err := write(books, &out); err != nil {
+		return err
+	}
+	return shell.WriteOutput(c, out.Bytes())
+}
+
+// OpenExport returns the exact answer of the API. The caller must close it.
+func OpenExport(ctx context.Context, node *client.Client, query url.Values) (io.ReadCloser, error) {
+	return node.GetStream(ctx, "/v1/treasury/export", query)
+}
+
+// bookWriter returns the function that writes the chosen format, or nil for JSON.
+func bookWriter(c *cli.Context) (func(*accounting.Books, io.Writer) error, error) {
+	format := c.String("format")
+	if c.Bool("json") {
+		if c.IsSet("format") && format != formatJSON {
+			return nil, shell.Usage("--json and --format %s exclude each other", format)
+		}
+		format = formatJSON
+	}
+	if c.Bool("balances") && format != formatCSV {
+		return nil, shell.Usage("--balances is for --format csv")
+	}
+	switch format {
+	case formatJSON:
+		return nil, nil
+	case formatHledger:
+		return (*accounting.Books).WriteJournal, nil
+	case formatBeancount:
+		return (*accounting.Books).WriteBeancount, nil
+	case formatCSV:
+		if c.Bool("balances") {
+			return (*accounting.Books).WriteBalances, nil
+		}
+		return (*accounting.Books).WriteTable, nil
+	}
+	return nil, shell.Usage("--format %q: want json, hledger, beancount or csv", format)
+}
+
+// readBooks reads the ledger and all receipts that lead to it.
+func readBooks(ctx context.Context, c *cli.Context, node *client.Client, period accounting.Period) (*accounting.Books, error) {
+	export, err := OpenExport(ctx, node, nil)
+	if err != nil {
+		return nil, err
+	}
+	defer export.Close()
+	e, err := accounting.ReadExport(export)
+	if err != nil {
+		return nil, fmt.Errorf("reading the export: %w", err)
+	}
+	money, err := shell.ClusterMoney(ctx, c, node)
+	if err != nil {
+		return nil, err
+	}
+	books, err := accounting.New(e, money, period)
+	if err != nil {
+		return nil, err
+	}
+	filter := client.EventFilter{Kinds: slices.Concat(accounting.ReceiptKinds(), []string{api.EventCheckpoint})}
+	for event, err := range node.Follow(ctx, filter, 0) {
+		if err != nil {
+			return nil, fmt.Errorf("reading the receipts: %w", err)
+		}
+		// A checkpoint follows all receipts that it covers. So nothing is missing after one, even if
+		// the last receipts moved no money.
+		if event.Kind == api.EventCheckpoint && (books.Complete() || event.Leaf >= e.Leaves) {
+			break
+		}
+		if event.Kind != api.EventCheckpoint {
+			if err := books.Add(uint64(event.Leaf), event.Receipt); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return books, books.Finish()
+}

@@ -1,0 +1,225 @@
+package treasury
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"math/rand/v2"
+	"os"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/client/command"
+)
+
+// maxBankFile bounds a file for the bank: 400 transfers take less than 300 KiB.
+const maxBankFile = 1 << 20
+
+// payByFile records the references of transfers and then writes them to a file for the bank. The signed
+// command is saved beside that file before it is sent. After an interruption the next run sends the same
+// command again, which takes effect once, and writes what it recorded.
+func payByFile(c *cli.Context) error {
+	out := c.String("out")
+	if out == "" || out == "-" {
+		return shell.Usage("--out must name the file for the bank: after an interruption, the same command continues with it")
+	}
+	from, err := PayingAccount(c)
+	if err != nil {
+		return err
+	}
+	saved := out + ".command"
+	e, id, err := interruptedPayouts(c, saved)
+	if file, readErr := smallfile.Read(out, maxBankFile); err == nil && readErr == nil && sepa.ID(file) == id {
+		err = fs.ErrNotExist // only the removal was interrupted
+		if removed := os.Remove(saved); removed != nil {
+			return removed
+		}
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		if written, err := isWritten(c, out); written || err != nil {
+			return err
+		}
+		e, id, err = newPayouts(c, saved)
+	}
+	if err != nil {
+		return err
+	}
+	ctx, node, done, err := shell.Connect(c)
+	if err != nil {
+		return err
+	}
+	defer done()
+	outcome, err := node.Submit(ctx, e)
+	_, status, err := signing.ReportSent(ctx, c, node, e, outcome, err)
+	if err != nil || status == shell.ExitUnknown {
+		shell.PrintMessage(c, "Run the same command again: it continues with %s.\n", saved)
+		return shell.StatusOr(status, err)
+	}
+	list, err := payoutsOfFile(ctx, c, node, id)
+	if err != nil {
+		return err
+	}
+	if len(list) == 0 && status == shell.ExitDone {
+		return shell.WithAdvice(fmt.Errorf("the transfers of %s are recorded, but the node shows none", id), "Run the same command again: it continues with %s.", saved)
+	}
+	if len(list) > 0 {
+		err = writeBankFile(ctx, c, node, from, id, list)
+		if err != nil && !errors.Is(err, errLeftOut) {
+			return err
+		}
+		status = shell.ExitDone // the file has what was recorded; the outcome has named the others
+	}
+	return errors.Join(os.Remove(saved), shell.StatusOr(status, err))
+}
+
+// interruptedPayouts returns the command that an interrupted run has saved, and the ID of its file.
+func interruptedPayouts(c *cli.Context, saved string) (e envelope.Envelope, id string, err error) {
+	if e, err = signing.ReadCommand(c, saved); err != nil {
+		return e, "", err
+	}
+	parsed, err := command.Parse(e)
+	if err != nil {
+		return e, "", err
+	}
+	if b, ok := parsed.Body().(*fsm.Payout); ok && len(b.Payouts) > 0 {
+		id = payouts.FileOf(b.Payouts[0].Reference)
+	}
+	if id == "" {
+		return e, "", fmt.Errorf("%s is no command with the transfers of a file", saved)
+	}
+	shell.PrintMessage(c, "Continuing with the transfers of %s, which an earlier run has signed.\n", id)
+	return e, id, nil
+}
+
+// isWritten reports whether a complete file for the bank is there. It is an error if payments came after it.
+func isWritten(c *cli.Context, out string) (bool, error) {
+	file, err := smallfile.Read(out, maxBankFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	id := sepa.ID(file)
+	if err != nil || id == "" {
+		return false, errors.Join(err, fmt.Errorf("%s exists already and is no file for a bank: name another file", out))
+	}
+	p, err := readPayouts(c)
+	if err != nil {
+		return false, err
+	}
+	shell.PrintMessage(c, "%s is complete, with the transfers of %s. It stays as it is.\n", out, id)
+	if len(p.Ready) > 0 {
+		return true, shell.WithAdvice(fmt.Errorf("%s came after it", phrase.Count(uint64(len(p.Ready)), "payout")), "Name another file for them: --out FILE.")
+	}
+	return true, nil
+}
+
+// newPayouts signs the command for all transfers that are ready, and saves it.
+func newPayouts(c *cli.Context, saved string) (e envelope.Envelope, id string, err error) {
+	build, id, err := preparePayouts(c)
+	if err != nil {
+		return e, id, err
+	}
+	e, g, err := signing.BuildThreshold(c, "payout", build)
+	if err != nil {
+		return e, id, err
+	}
+	if e, err = signing.ReviewAndSign(c, e, g); err != nil {
+		return e, id, err
+	}
+	return e, id, shell.CreateFile(saved, append(e.JSON(), '\n'))
+}
+
+// postPayouts lets the other admins approve the references.
+func postPayouts(c *cli.Context) error {
+	build, id, err := preparePayouts(c)
+	if err != nil {
+		return err
+	}
+	if err := signing.RunThreshold(c, "payout", build); err != nil || !c.Bool("post") {
+		return err
+	}
+	shell.PrintMessage(c, "When it is approved, write the file for the bank: tallyvault treasury payouts --format sepa --again %s --out FILE\n", phrase.Quote(id))
+	return nil
+}
+
+// preparePayouts shows the transfers that are ready and returns the payload that records their references.
+func preparePayouts(c *cli.Context) (build func(fsm.ThresholdHeader) (any, error), id string, err error) {
+	p, err := readPayouts(c)
+	if err != nil {
+		return nil, "", err
+	}
+	if err := addTexts(c, &p); err != nil {
+		return nil, "", err
+	}
+	if !payouts.Euros(p.money) {
+		return nil, "", shell.WithAdvice(fmt.Errorf("the money of this cluster is written like %s, and a SEPA file needs euros with cents", p.money.Amount("1250")),
+			"If it is euros, name it once: tallyvault asset set --name Euro --symbol EUR --decimals 2")
+	}
+	for _, t := range p.Apart {
+		shell.PrintMessage(c, "Not in the file: %s to %+q: %s (withdrawal %s)\n", p.money.Amount(t.Withdrawal.Amount), t.Withdrawal.Payee, t.Problem, t.Withdrawal.ID)
+	}
+	if len(p.Ready) == 0 {
+		err := errors.New("no transfer is to be made")
+		if len(p.Files) > 0 && p.Files[0].ID != "" {
+			err = shell.WithAdvice(err, "To write the last file again: tallyvault treasury payouts --format sepa --again %s --out FILE", phrase.Quote(p.Files[0].ID))
+		}
+		return nil, "", err
+	}
+	id = payouts.NewID(time.Now(), uint16(rand.Uint32()))
+	rows, err := payoutRows(id, p.Ready)
+	if err != nil {
+		return nil, "", err
+	}
+	if more := len(p.Ready) - len(rows); more > 0 {
+		shell.PrintMessage(c, "One file has at most %s. Run the command again with another --out for the other %d.\n", phrase.Count(uint64(len(rows)), "transfer"), more)
+		p.Ready = p.Ready[:len(rows)]
+	}
+	shell.PrintMessage(c, "%s, %s in all, as %s:\n%s\n", phrase.Count(uint64(len(rows)), "transfer"), p.money.Amount(sumOf(p.Ready)), id, transferTable(p.money, p.Ready))
+	return func(h fsm.ThresholdHeader) (any, error) { return fsm.Payout{ThresholdHeader: h, Payouts: rows}, nil }, id, nil
+}
+
+// addTexts adds the texts for the recipients. A transfer without one is listed apart.
+func addTexts(c *cli.Context, p *pendingPayouts) error {
+	ctx, node, done, err := shell.Connect(c)
+	if err != nil {
+		return err
+	}
+	defer done()
+	ready := p.Ready
+	p.Ready = nil
+	for _, t := range ready {
+		if t.Text, err = textForRecipient(ctx, c, node, t.Withdrawal); err != nil {
+			t.Problem = err.Error()
+			p.Apart = append(p.Apart, t)
+			continue
+		}
+		p.Ready = append(p.Ready, t)
+	}
+	return nil
+}
+
+// payoutRows returns the rows of a command that records transfers. One command may not have room for all. The
+// file for the bank is checked before anybody signs.
+func payoutRows(id string, list []payouts.Transfer) ([]fsm.PayoutRow, error) {
+	var rows []fsm.PayoutRow
+	file := sepa.File{ID: id}
+	for i, t := range list {
+		withdrawal, err := envelope.ParseIdentity(t.Withdrawal.ID)
+		terms, err2 := payouts.Terms(t.Withdrawal)
+		if err := errors.Join(err, err2); err != nil {
+			return nil, fmt.Errorf("the node describes a withdrawal wrongly: %w", err)
+		}
+		rows = append(rows, fsm.PayoutRow{Withdrawal: withdrawal, Reference: payouts.Reference(id, i), PaymentTerms: terms})
+		file.Transfers = append(file.Transfers, t.Order(payouts.Reference(id, i)))
+	}
+	_, err := file.XML()
+	return payouts.Fitting(rows), err
+}

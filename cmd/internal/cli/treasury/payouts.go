@@ -1,0 +1,136 @@
+package treasury
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"net/url"
+	"slices"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/sheet"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+const formatSEPA = "sepa"
+
+func treasuryPayoutsCommand() *cli.Command {
+	flags := signing.ThresholdFlags(append([]cli.Flag{
+		&cli.StringFlag{Name: "format", Value: formatText, Usage: "output `FORMAT`: text, csv, or sepa for a file that the bank takes (pain.001)"},
+		&cli.StringFlag{Name: "again", Usage: "write the file with this `ID` again, such as TV-20261223-221530-3F9A"},
+		&cli.BoolFlag{Name: "retry", Usage: "also repeat transfers that failed"},
+	}, AccountFlags()...)...)
+	return &cli.Command{
+		Name: "payouts", Usage: "list the bank transfers to make, and write them as a file for the bank",
+		Description: `Lists the withdrawals and the payments to payees that wait for a bank transfer. Those
+without a valid IBAN are listed apart, with the reason.
+
+   tallyvault treasury payouts
+   tallyvault treasury payouts --format csv --out 2026-12-24.csv
+
+With --submit, the admins record a reference for every transfer, and then the file for the
+bank is written. If that is interrupted, run the same command again: it continues, and
+nothing is paid twice. Save the account of the committee before, with "tallyvault use".
+
+   tallyvault use --holder "Solar Fund" --iban "DE89 3704 0044 0532 0130 00"
+   tallyvault treasury payouts --format sepa --out 2026-12-24.xml --key ann.key --key ben.key --submit
+
+If the admins are in different places, the first one posts the command. When the others have
+approved it, write the file with the ID that the first one has seen:
+
+   tallyvault treasury payouts --key ann.key --post
+   tallyvault treasury payouts --format sepa --again TV-20261223-221530-3F9A --out 2026-12-24.xml`,
+		Flags:  append(slices.DeleteFunc(flags, func(f cli.Flag) bool { return f.Names()[0] == "out" }), shell.OutFlag("the list, or the file for the bank,")),
+		Action: treasuryPayouts,
+	}
+}
+
+// AccountFlags describe the bank account of the committee.
+func AccountFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "holder", Usage: "`NAME` of the holder of the committee's bank account"},
+		&cli.StringFlag{Name: "iban", Usage: "`IBAN` of the committee's bank account"},
+		&cli.StringFlag{Name: "bic", Usage: "`BIC` of its bank, if the bank wants one"},
+	}
+}
+
+func treasuryPayouts(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 0, 0); err != nil {
+		return err
+	}
+	if err := signing.CheckSending(c); err != nil {
+		return err
+	}
+	format := c.String("format")
+	if !slices.Contains([]string{formatText, formatCSV, formatSEPA}, format) {
+		return shell.Usage("--format %q: want text, csv or sepa", format)
+	}
+	switch bank := format == formatSEPA; {
+	case c.Bool("post") || c.Bool("check") || c.Bool("dry-run"):
+		return postPayouts(c)
+	case c.IsSet("again") && bank:
+		return writeBankFileAgain(c)
+	case c.Bool("submit") && bank:
+		return payByFile(c)
+	case c.IsSet("again") || c.Bool("submit"):
+		return shell.Usage("--again and --submit write a file for the bank: add --format sepa")
+	case bank:
+		return shell.Usage("a file for the bank has only transfers whose references are recorded: add --submit and the keys of the admins, or --again with the ID of an earlier file")
+	}
+	p, err := readPayouts(c)
+	if err != nil {
+		return err
+	}
+	if format == formatCSV {
+		var table bytes.Buffer
+		if err := sheet.Write(&table, p.rows()); err != nil {
+			return err
+		}
+		return shell.WriteOutput(c, table.Bytes())
+	}
+	if c.Bool("json") {
+		return shell.PrintJSON(c, p)
+	}
+	return shell.WriteOutput(c, []byte(words.Escape(p.text())))
+}
+
+const payoutsPath = "/v1/treasury/payouts"
+
+// fetchRecorded returns the payouts whose references begin with a text.
+func fetchRecorded(ctx context.Context, node *client.Client, beginning string) ([]api.Payout, error) {
+	list, err := shell.FetchPages(ctx, node, payoutsPath, url.Values{"reference": {beginning}}, func(p *api.Payouts) ([]api.Payout, string) { return p.Payouts, p.Next })
+	if err != nil {
+		return nil, fmt.Errorf("requesting the payouts %s: %w", beginning, err)
+	}
+	return list, nil
+}
+
+// PayingAccount returns the bank account of the committee.
+func PayingAccount(c *cli.Context) (sepa.Account, error) {
+	if !c.IsSet("holder") || !c.IsSet("iban") {
+		return sepa.Account{}, shell.WithAdvice(shell.Usage("--holder and --iban must be given: the file names the bank account that pays"),
+			"Save them once: tallyvault use --holder NAME --iban IBAN")
+	}
+	a, err := sepa.NewAccount(c.String("holder"), c.String("iban"), c.String("bic"))
+	if err != nil {
+		return a, shell.Usage("%v", err)
+	}
+	return a, nil
+}
+
+// warnOfAddress prints why no file for the bank can pay to an address, while its owner can still correct it.
+func warnOfAddress(c *cli.Context, address string) {
+	r, err := sepa.FindRecipient(address)
+	if err == nil && r.Name != "" {
+		err = sepa.Transfer{Reference: "1", To: r, Cents: 1}.Check()
+	}
+	if err != nil && address != "" {
+		shell.PrintMessage(c, "CHECK THE ACCOUNT %+q: %v. No file for the bank can pay to it; somebody must make the transfer by hand.\n\n", address, err)
+	}
+}

@@ -1,0 +1,236 @@
+package treasury
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/accounting"
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/statement"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+func StatementCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "statement",
+		Usage:     "show how the money of a provider or payer changed in a month",
+		ArgsUsage: "[ACCOUNT]",
+		Description: `Shows the opening balance, every movement with its reason and receipt, the closing balance,
+and sums by day, month and meter. For the present month, it also shows where the money is
+now. ACCOUNT is the name of a provider or payer (default: the owner of your key), and the
+month is the present one without --month, --from and --until. Days begin at midnight UTC.
+
+   tallyvault statement --month 2026-11 --key sunny.key --genesis genesis.json
+   tallyvault statement city --month 2026-11 --format html --out city.html --key auditor.key --genesis genesis.json
+
+--format csv has one row for each movement, for a spreadsheet. With --readings, the
+statement of a provider also lists each reading that closed in that time, and why a rejected
+one credits nothing; the CSV then has the readings only.`,
+		Flags: append(append(shell.PeriodFlags(),
+			&cli.BoolFlag{Name: "readings", Usage: "list the closed readings of a provider"},
+			&cli.StringFlag{Name: "format", Value: formatText, Usage: "output `FORMAT`: text, json, csv or html"},
+			shell.OutFlag("the statement"), shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag(),
+		), shell.ClusterFlags()...),
+		Action: showStatement,
+	}
+}
+
+func showStatement(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 0, 1); err != nil {
+		return err
+	}
+	format := c.String("format")
+	if c.Bool("json") {
+		if c.IsSet("format") && format != formatJSON {
+			return shell.Usage("--json and --format %s exclude each other", format)
+		}
+		format = formatJSON
+	}
+	write, known := map[string]func(io.Writer, statement.Data) error{
+		formatText: statement.Text, formatCSV: statement.Table, formatJSON: statementJSON,
+		formatHTML: func(out io.Writer, d statement.Data) error { return statement.Page(out, d, time.Now()) },
+	}[format]
+	if !known {
+		return shell.Usage("--format %q: want text, json, csv or html", format)
+	}
+	period, err := shell.PeriodOf(c)
+	if err != nil {
+		return err
+	}
+	ctx, node, done, err := shell.Connect(c)
+	if err != nil {
+		return err
+	}
+	defer done()
+	data, err := fetchStatement(ctx, c, node, period)
+	if err != nil {
+		return err
+	}
+	if format == formatCSV && len(data.Movements) == 0 && data.Readings == nil {
+		shell.PrintMessage(c, "%s\n", data.Empty())
+	}
+	var out bytes.Buffer
+	if err := write(&out, data); err != nil {
+		return err
+	}
+	return shell.WriteOutput(c, out.Bytes())
+}
+
+func statementJSON(out io.Writer, d statement.Data) error {
+	encoder := json.NewEncoder(out)
+	encoder.SetIndent("", "  ")
+	encoder.SetEscapeHTML(false)
+	return encoder.Encode(d)
+}
+
+// statementAccount returns the account in the first argument, or the owner of the key.
+func statementAccount(ctx context.Context, c *cli.Context, node *client.Client) (string, error) {
+	if name := c.Args().First(); name != "" {
+		_, principal, long := strings.Cut(name, "/") // as other commands name it: payer/city
+		if long {
+			return principal, nil
+		}
+		return name, nil
+	}
+	owner, err := shell.KeyOwner(ctx, c, node)
+	if err == nil && owner.Role != genesis.RoleProvider && owner.Role != genesis.RolePayer {
+		err = shell.Usage("ACCOUNT is missing: name a provider or payer, since %s is neither", owner.Principal)
+	}
+	return owner.Principal, err
+}
+
+// fetchStatement reads all parts of a statement.
+func fetchStatement(ctx context.Context, c *cli.Context, node *client.Client, period accounting.Period) (d statement.Data, err error) {
+	name, err := statementAccount(ctx, c, node)
+	if err != nil {
+		return d, err
+	}
+	if d.Money, err = shell.ClusterMoney(ctx, c, node); err != nil {
+		return d, err
+	}
+	g, err := shell.OptionalGenesis(c)
+	if err != nil {
+		return d, err
+	}
+	if g != nil {
+		d.Cluster, d.Node = g.Name, g.Nodes[0].APIAddress
+	}
+	path, query := "/v1/statements/"+url.PathEscape(name), periodQuery(period)
+	if d.Statement, err = fetchMovements(ctx, node, path, query); err != nil {
+		return d, err
+	}
+	if err := period.CheckBegun(time.UnixMilli(d.Now).UTC()); err != nil {
+		return d, err
+	}
+	if d.Meters, err = fetchMeterSums(ctx, node, path, d.Statement); err != nil {
+		return d, err
+	}
+	if c.Bool("readings") {
+		if err := fetchClosedReadings(ctx, node, path, periodQuery(period), &d); err != nil {
+			return d, err
+		}
+	}
+	return d, fetchNow(ctx, node, &d)
+}
+
+// periodQuery returns the parameters of a period. Without any, it is the present month.
+func periodQuery(p accounting.Period) url.Values {
+	query := url.Values{}
+	if !p.Until.IsZero() {
+		query.Set("until", p.Until.Format(time.DateOnly))
+		query.Set("from", "1970-01-01")
+	}
+	if !p.From.IsZero() {
+		query.Set("from", p.From.Format(time.DateOnly))
+	}
+	return query
+}
+
+// fetchClosedReadings adds the closed readings, and the decimals of their registers.
+func fetchClosedReadings(ctx context.Context, node *client.Client, path string, query url.Values, d *statement.Data) error {
+	meters, err := shell.FetchMeters(ctx, node, "")
+	if err != nil {
+		return err
+	}
+	d.Decimals = map[string]uint8{}
+	for _, m := range meters {
+		d.Decimals[m.Meter] = m.Decimals
+	}
+	d.Readings, err = shell.FetchPages(ctx, node, path+"/readings", query, func(p *api.StatementReadings) ([]api.Reading, string) { return p.Readings, p.Next })
+	return err
+}
+
+// fetchMovements reads all pages of movements. The period may go on meanwhile, so the sums are those of
+// the first page, and later movements are left out.
+func fetchMovements(ctx context.Context, node *client.Client, path string, query url.Values) (api.Statement, error) {
+	query.Set("limit", "1000")
+	var whole api.Statement
+	if err := node.Get(ctx, path, query, &whole); err != nil {
+		return whole, err
+	}
+	expected := uint64(0)
+	for _, s := range whole.Sums {
+		expected += uint64(s.Movements)
+	}
+	for next := whole.Next; next != ""; {
+		query.Set("after", next)
+		var page api.Statement
+		if err := node.Get(ctx, path, query, &page); err != nil {
+			return whole, err
+		}
+		whole.Movements, next = append(whole.Movements, page.Movements...), page.Next
+	}
+	whole.Movements = whole.Movements[:min(uint64(len(whole.Movements)), expected)]
+	whole.Next = ""
+	return whole, nil
+}
+
+// fetchMeterSums reads the sums of a single whole month by meter.
+func fetchMeterSums(ctx context.Context, node *client.Client, path string, s api.Statement) ([]api.StatementMeter, error) {
+	from, err := time.Parse(time.DateOnly, s.From)
+	if err != nil {
+		return nil, fmt.Errorf("read the period of the statement: %w", err)
+	}
+	until, err := time.Parse(time.DateOnly, s.Until)
+	if err != nil {
+		return nil, fmt.Errorf("read the period of the statement: %w", err)
+	}
+	end := from.AddDate(0, 1, 0)
+	if from.Day() != 1 || until.After(end) || until.Before(end) && time.UnixMilli(s.Now).After(until) {
+		return nil, nil
+	}
+	query := url.Values{"month": {from.Format("2006-01")}}
+	return shell.FetchPages(ctx, node, path+"/meters", query, func(p *api.StatementMeters) ([]api.StatementMeter, string) { return p.Meters, p.Next })
+}
+
+// fetchNow adds where the money is now, if the period has not ended.
+func fetchNow(ctx context.Context, node *client.Client, d *statement.Data) error {
+	if !d.Current() {
+		return nil
+	}
+	account := d.Role + "/" + d.Account
+	waiting, err := shell.FetchPages(ctx, node, "/v1/treasury/withdrawals", url.Values{"state": {"requested,sent,unknown,failed"}},
+		func(p *api.Withdrawals) ([]api.Withdrawal, string) { return p.Withdrawals, p.Next })
+	if err != nil {
+		return err
+	}
+	d.Waiting = slices.DeleteFunc(waiting, func(w api.Withdrawal) bool { return w.Account != account }) // admins read those of all
+	path := "/v1/" + d.Role + "s/" + url.PathEscape(d.Account) + "/position"
+	if d.Role == genesis.RolePayer {
+		d.Payer = new(api.PayerPosition)
+		return node.Get(ctx, path, nil, d.Payer)
+	}
+	d.Provider = new(api.Position)
+	return node.Get(ctx, path, url.Values{"limit": {"1"}}, d.Provider)
+}

@@ -1,0 +1,127 @@
+package treasury
+
+import (
+	"context"
+	"errors"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/explorer"
+)
+
+const (
+	formatText = "text"
+	formatHTML = "html"
+)
+
+func treasuryTimelineCommand() *cli.Command {
+	return &cli.Command{
+		Name: "timeline", Usage: "show the history of a disbursement with all its receipts", ArgsUsage: "ID",
+		Description: `Writes text, JSON, or one HTML page for a board. The page needs no other file and no
+network; its links open the proofs at a node.
+
+   tallyvault treasury timeline ID --key auditor.key --genesis genesis.json
+   tallyvault treasury timeline ID --format html --out payment.html --key auditor.key --genesis genesis.json`,
+		Flags: append([]cli.Flag{
+			&cli.StringFlag{Name: "format", Value: formatText, Usage: "output `FORMAT`: text, json or html"},
+			shell.OutFlag("the history"), shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag(),
+		}, shell.ClusterFlags()...),
+		Action: treasuryTimeline,
+	}
+}
+
+func treasuryTimeline(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 1, 1); err != nil {
+		return err
+	}
+	if _, err := shell.IDArgument(c); err != nil {
+		return err
+	}
+	format := c.String("format")
+	if c.Bool("json") {
+		if c.IsSet("format") && format != formatJSON {
+			return shell.Usage("--json and --format %s exclude each other", format)
+		}
+		format = formatJSON
+	}
+	draw, known := map[string]func(context.Context, *cli.Context, *client.Client) ([]byte, error){
+		formatText: timelineText, formatJSON: timelineJSON, formatHTML: timelinePage,
+	}[format]
+	if !known {
+		return shell.Usage("--format %q: want text, json or html", format)
+	}
+	ctx, node, done, err := shell.Connect(c)
+	if err != nil {
+		return err
+	}
+	defer done()
+	text, err := draw(ctx, c, node)
+	if err != nil {
+		return err
+	}
+	return shell.WriteOutput(c, text)
+}
+
+const timelinePath = "/v1/treasury/timeline"
+
+func timelineQuery(c *cli.Context) url.Values {
+	return url.Values{"disbursement": {c.Args().First()}}
+}
+
+func timelineJSON(ctx context.Context, c *cli.Context, node *client.Client) ([]byte, error) {
+	return node.GetBytes(ctx, timelinePath, timelineQuery(c))
+}
+
+func timelineText(ctx context.Context, c *cli.Context, node *client.Client) ([]byte, error) {
+	reader, err := shell.DescriberFrom(ctx, c, node)
+	if err != nil {
+		return nil, err
+	}
+	var t api.Timeline
+	if err := node.Get(ctx, timelinePath, timelineQuery(c), &t); err != nil {
+		return nil, err
+	}
+	var b strings.Builder
+	for _, e := range t.Events {
+		said, err := reader.Leaf(e.Body)
+		if err != nil {
+			return nil, err
+		}
+		b.WriteString(said + "  proof: " + e.Proof + "\n")
+	}
+	return []byte(b.String()), nil
+}
+
+// timelinePage writes the page of the explorer as a file for a board.
+func timelinePage(ctx context.Context, c *cli.Context, node *client.Client) ([]byte, error) {
+	g, err := shell.OptionalGenesis(c)
+	if err != nil {
+		return nil, err
+	}
+	status, err := node.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	config := explorer.Config{Name: "Cluster " + status.Cluster, Clock: time.Now}
+	if g != nil {
+		config.Name, config.Prefix = g.Name, g.Nodes[0].APIAddress
+	}
+	if urls := c.StringSlice("api"); len(urls) > 0 {
+		config.Prefix = strings.TrimRight(urls[0], "/")
+	}
+	config.Read = func(ctx context.Context, path string, query url.Values) ([]byte, error) {
+		query.Del("consistency") // a file is read later than a page, so it must be up to date when it is made
+		body, err := node.GetBytes(ctx, path, query)
+		if no, refused := errors.AsType[*client.Refused](err); refused {
+			return nil, shell.PageRefusal{Refused: no} // a page can do without some answers, such as a dependency that is not proposed yet
+		}
+		return body, err
+	}
+	return explorer.PaymentFile(ctx, config, c.Args().First())
+}

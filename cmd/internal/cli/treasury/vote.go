@@ -1,0 +1,62 @@
+package treasury
+
+import (
+	"context"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+func treasuryVoteCommand() *cli.Command {
+	return &cli.Command{
+		Name: "vote", Usage: "vote on a disbursement (a vote cannot be changed)", ArgsUsage: "ID",
+		Description: `Shows the disbursement and asks you. The vote contains a hash of what you see, so it does
+not count for another text or amount.
+
+   tallyvault treasury vote ID --verdict approve --key ben.key --genesis genesis.json`,
+		Flags: append([]cli.Flag{
+			&cli.StringFlag{Name: "verdict", Usage: "your vote: `approve|reject`"},
+		}, signing.SingleFlags()...),
+		Action: treasuryVote,
+	}
+}
+
+// treasuryVote shows the disbursement before it asks for confirmation. It computes the
+// signed hash from the text shown, so a node cannot show one thing and have another signed.
+func treasuryVote(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 1, 1); err != nil {
+		return err
+	}
+	verdict := c.String("verdict")
+	if verdict != fsm.VerdictApprove && verdict != fsm.VerdictReject {
+		return shell.Usage("--verdict must be %s or %s, found %q", fsm.VerdictApprove, fsm.VerdictReject, verdict)
+	}
+	id, err := shell.IDArgument(c)
+	if err != nil {
+		return err
+	}
+	return signing.Single{Name: "vote", Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
+		var d api.OneDisbursement
+		if err := node.Get(ctx, disbursementPath(c.Args().First()), nil, &d); err != nil {
+			return nil, err
+		}
+		b, content, err := checkedBody(d.Disbursement)
+		if err != nil {
+			return nil, err
+		}
+		g, err := shell.ReadGenesis(c)
+		if err != nil {
+			return nil, err
+		}
+		shell.PrintMessage(c, "%s\n", shell.Describer(c, g).Disbursement(b))
+		printSameInvoice(c, d.SameInvoice)
+		return fsm.Vote{Header: h, Disbursement: id, Content: content, Verdict: verdict}, nil
+	}}.Run(c)
+}
+
+func disbursementPath(id string) string { return "/v1/treasury/disbursements/" + id }

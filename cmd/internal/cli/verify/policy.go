@@ -1,0 +1,111 @@
+package verify
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+func PolicyCommand() *cli.Command {
+	return &cli.Command{
+		Name:        "policy",
+		Usage:       "get the policy, which you need to verify receipts",
+		Subcommands: []*cli.Command{policyGetCommand()},
+	}
+}
+
+func policyGetCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "get",
+		Usage: "download the current policy, or the chain of policies since the genesis",
+		Description: `The policy names the journal's key, the nodes' cosigner keys, and how many of them must
+sign a checkpoint. Get it from a person you trust; or get the chain, which "receipt
+verify" checks against the hash of the genesis:
+
+   tallyvault policy get --genesis genesis.json --out policy
+   tallyvault policy get --chain --genesis genesis.json --out chain.json
+
+If the committee requires outside witnesses, the policy names them too. The chain cannot
+prove them. Save them once, compare their keys with their operators, and give the file to
+"receipt verify --witnesses":
+
+   tallyvault policy get --only-witnesses --genesis genesis.json --out witnesses`,
+		Flags: append([]cli.Flag{
+			&cli.BoolFlag{Name: "chain", Usage: "download the chain of policies since the genesis, as JSON"},
+			&cli.BoolFlag{Name: "only-witnesses", Usage: "download only the outside witnesses that the committee requires"}, shell.OutFlag("the policy"),
+		}, shell.ClusterFlags()...),
+		Action: policyGet,
+	}
+}
+
+func policyGet(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 0, 0); err != nil {
+		return err
+	}
+	if c.Bool("chain") && c.Bool("only-witnesses") {
+		return shell.Usage("give --chain or --only-witnesses, not both: they are two files")
+	}
+	ctx, node, done, err := shell.Connect(c)
+	if err != nil {
+		return err
+	}
+	defer done()
+	var text []byte
+	switch {
+	case c.Bool("chain"):
+		text, err = node.GetBytes(ctx, "/v1/policy", nil)
+	case c.Bool("only-witnesses"):
+		text, err = requiredWitnesses(ctx, c, node)
+	case c.IsSet("genesis"):
+		text, err = provenPolicy(ctx, c, node)
+	default:
+		text, err = node.Policy(ctx)
+	}
+	if err != nil {
+		return fmt.Errorf("downloading the policy: %w", err)
+	}
+	return shell.WriteOutput(c, text)
+}
+
+// provenPolicy returns the policy of the committee that follows from the genesis, with the witnesses that the node names.
+func provenPolicy(ctx context.Context, c *cli.Context, node *client.Client) ([]byte, error) {
+	g, err := shell.ReadGenesis(c)
+	if err != nil {
+		return nil, err
+	}
+	chain, outside, err := fetchWitnesses(ctx, c, node)
+	if err != nil {
+		return nil, err
+	}
+	history, err := chain.History(g)
+	if err != nil {
+		return nil, err
+	}
+	return history.Newest().Policy.FormatWith(outside), nil
+}
+
+func requiredWitnesses(ctx context.Context, c *cli.Context, node *client.Client) ([]byte, error) {
+	_, outside, err := fetchWitnesses(ctx, c, node)
+	if err == nil && outside.Quorum == proof.NoQuorum {
+		err = shell.WithAdvice(errors.New("the node says that the committee requires no outside witness"), "The admins name them with tallyvault witness set --required.")
+	}
+	return outside.Format(), err
+}
+
+// fetchWitnesses returns the policy chain and the witnesses beside it. Nothing proves these, so the reader must compare them.
+func fetchWitnesses(ctx context.Context, c *cli.Context, node *client.Client) (chain api.PolicyChain, outside proof.PolicyFile, err error) {
+	if err := node.Get(ctx, "/v1/policy", nil, &chain); err != nil {
+		return chain, outside, err
+	}
+	if outside, err = chain.Outside(); err == nil && outside.Quorum != proof.NoQuorum {
+		shell.PrintMessage(c, "Outside the committee, a receipt needs %s.\nThis is the word of one node: compare the number with an admin, and the keys with their operators.\n", outside.Words())
+	}
+	return chain, outside, err
+}

@@ -1,0 +1,173 @@
+package verify
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+func ReceiptCommand() *cli.Command {
+	return &cli.Command{
+		Name:        "receipt",
+		Usage:       "download receipts and verify them offline",
+		Subcommands: []*cli.Command{receiptGetCommand(), receiptVerifyCommand()},
+	}
+}
+
+func receiptGetCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "get",
+		Usage:     "download a receipt with its proof",
+		ArgsUsage: "[LEAF]",
+		Description: `Downloads the receipt at a journal leaf, or the newest receipt of a reading, a
+settlement or a dispute, as a C2SP tlog-proof file. Waits until a cosigned checkpoint covers it, and
+verifies it. Your key must be allowed to read it; you can pass the file on to anybody.
+
+   tallyvault receipt get 4711 --key pv-1.key --genesis genesis.json --out r.tlog-proof
+   tallyvault receipt get --settlement 12 --market energy \
+      --key pv-1.key --genesis genesis.json --out r.tlog-proof
+
+--walk saves all evidence from the money back to the readings in one file: the releases that
+a withdrawal was paid from, their settlements, the signed readings and the oracles that
+accepted them. tallyvault receipt verify --walk checks it offline.
+
+   tallyvault receipt get --withdrawal 9c56ab12 --walk --key pv-1.key --out payout.json
+
+--archive takes the receipt from the journal of a cluster that was migrated, without any node.
+
+   tallyvault receipt get --archive migration --settlement 12 --out r.tlog-proof`,
+		Flags: append([]cli.Flag{
+			&cli.Uint64Flag{Name: "reading", Usage: "`NUMBER` of a reading, instead of a leaf"},
+			&cli.Uint64Flag{Name: "settlement", Usage: "`NUMBER` of a settlement, instead of a leaf"},
+			&cli.Uint64Flag{Name: "dispute", Usage: "`NUMBER` of a dispute, instead of a leaf"},
+			&cli.StringFlag{Name: "withdrawal", Usage: "`ID` of a withdrawal, its first digits or the reference of its bank transfer, instead of a leaf"},
+			&cli.BoolFlag{Name: "walk", Usage: "save the evidence back to the readings"},
+			&cli.BoolFlag{Name: "whole", Usage: "with --walk: add signed commands that also show readings of other meters"},
+			&cli.StringFlag{Name: "archive", Usage: "`DIR` of a migration, or of a stopped node of release e62c18a4"},
+			shell.MarketFlag(), shell.OutFlag("the receipt"), shell.ReaderKeyFlag(),
+		}, shell.ClusterFlags()...),
+		Action: receiptGet,
+	}
+}
+
+func receiptGet(c *cli.Context) error {
+	if err := shell.RequireArguments(c, 0, 1); err != nil {
+		return err
+	}
+	ways := 0
+	for _, given := range []bool{c.NArg() == 1, c.IsSet("reading"), c.IsSet("settlement"), c.IsSet("dispute"), c.IsSet("withdrawal")} {
+		if given {
+			ways++
+		}
+	}
+	if ways != 1 {
+		return shell.Usage("give either a leaf, --reading, --settlement, --dispute or --withdrawal")
+	}
+	if c.IsSet("archive") {
+		return getArchived(c)
+	}
+	ctx, node, done, err := shell.Connect(c)
+	if err != nil {
+		return err
+	}
+	defer done()
+	leaf, err := leafOf(ctx, c, node)
+	if err != nil {
+		return err
+	}
+	if c.Bool("walk") {
+		return getWalk(ctx, c, node, leaf)
+	}
+	file, err := node.Receipt(ctx, leaf)
+	if err != nil {
+		return fmt.Errorf("downloading the receipt at leaf %d: %w", leaf, err)
+	}
+	if c.IsSet("genesis") {
+		if err := verifyDownload(ctx, c, node, file); err != nil {
+			return err
+		}
+	}
+	return shell.WriteOutput(c, file)
+}
+
+// verifyDownload verifies a receipt before it is written, under the committee that the genesis
+// and the policy chain since then name.
+func verifyDownload(ctx context.Context, c *cli.Context, node *client.Client, file []byte) error {
+	verifier, err := node.Verifier(ctx)
+	if err != nil {
+		return fmt.Errorf("requesting the policy: %w", err)
+	}
+	p, err := verifier.Verify(file)
+	if err != nil {
+		return shell.WithAdvice(fmt.Errorf("the node sent a receipt that does not verify: %w", err), "Download it from another node with --api URL, and report this one to its operator.")
+	}
+	shell.PrintMessage(c, "Verified: leaf %d of %d, cosigned by %s.\n", p.Leaf, p.Size, strings.Join(p.Cosigners, ", "))
+	return nil
+}
+
+// leafOf returns the journal leaf that the command line selects.
+func leafOf(ctx context.Context, c *cli.Context, node *client.Client) (uint64, error) {
+	market := url.PathEscape(c.String("market"))
+	switch {
+	case c.IsSet("reading"):
+		var r api.OneReading
+		n := c.Uint64("reading")
+		if err := node.Get(ctx, fmt.Sprintf("/v1/readings/%s/%d", market, n), nil, &r); err != nil {
+			return 0, fmt.Errorf("requesting reading %d: %w", n, err)
+		}
+		if r.Receipt == nil {
+			return 0, fmt.Errorf("reading %d is %s and has no receipt yet", n, r.Status)
+		}
+		return uint64(r.Receipt.Leaf), nil
+	case c.IsSet("settlement"):
+		var s api.OneSettlement
+		n := c.Uint64("settlement")
+		if err := node.Get(ctx, fmt.Sprintf("/v1/settlements/%s/%d", market, n), nil, &s); err != nil {
+			return 0, fmt.Errorf("requesting settlement %d: %w", n, err)
+		}
+		for _, r := range slices.Backward(s.Receipts) {
+			if r.Kind == fsm.KindSettlement || r.Kind == fsm.KindRelease { // others are about its disputes
+				return uint64(r.Leaf), nil
+			}
+		}
+		return 0, fmt.Errorf("settlement %d has no receipt yet", n)
+	case c.IsSet("dispute"):
+		d, err := shell.OneDispute(ctx, node, c.String("market"), c.Uint64("dispute"))
+		if err != nil {
+			return 0, err
+		}
+		return uint64(d.Receipts[len(d.Receipts)-1].Leaf), nil
+	case c.IsSet("withdrawal"):
+		name := c.String("withdrawal")
+		e, err := node.Explain(ctx, name)
+		if err == nil && e.Kind == api.KindCommand { // a withdrawal has the id of the command that requested it
+			e, err = node.Explain(ctx, api.KindWithdrawal+"/"+name)
+		}
+		if err != nil {
+			return 0, fmt.Errorf("requesting withdrawal %s: %w", name, err)
+		}
+		if e.Kind != api.KindWithdrawal || e.Receipt == nil {
+			return 0, fmt.Errorf("%q is not a withdrawal, but a %s", name, e.Kind)
+		}
+		return uint64(e.Receipt.Leaf), nil
+	}
+	return typedLeaf(c)
+}
+
+func typedLeaf(c *cli.Context) (uint64, error) {
+	leaf, err := strconv.ParseUint(c.Args().First(), 10, 64)
+	if err != nil {
+		return 0, shell.Usage("%q is not a leaf number", c.Args().First())
+	}
+	return leaf, nil
+}

@@ -1,0 +1,153 @@
+package verify
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/fsm/strict"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/receipt"
+)
+
+// maxWalk bounds the size of a walk, in bytes.
+const maxWalk = 256 << 20
+
+// getWalk downloads the evidence from a receipt back to the readings.
+func getWalk(ctx context.Context, c *cli.Context, node *client.Client, leaf uint64) error {
+	w, err := node.Walk(ctx, leaf, c.Bool("whole"))
+	if err != nil {
+		return fmt.Errorf("following the receipt at leaf %d: %w", leaf, err)
+	}
+	file, err := json.Marshal(w)
+	if err != nil {
+		return err
+	}
+	if c.IsSet("genesis") {
+		verifier, err := node.Verifier(ctx)
+		if err != nil {
+			return fmt.Errorf("requesting the policy: %w", err)
+		}
+		walked, err := verifier.VerifyWalk(file)
+		if err != nil {
+			return shell.WithAdvice(fmt.Errorf("the node sent evidence that does not verify: %w", err), "Download it from another node with --api URL, and report this one to its operator.")
+		}
+		shell.PrintMessage(c, "Verified: %s.\n%s", phrase.Count(uint64(len(walked.Settlements)), "settlement"), unexplained(words.Describer{Genesis: verifier.Genesis}, walked))
+	}
+	if len(w.Readings) > 0 && !c.Bool("whole") {
+		shell.PrintMessage(c, "Of %s, only the text is in the file, since their signatures also cover readings of other meters.\n", phrase.Count(uint64(len(w.Readings)), "reading"))
+	}
+	return shell.WriteOutput(c, append(file, '\n'))
+}
+
+// unexplained describes the part of a withdrawal that no settlement in the walk covers.
+func unexplained(reader words.Describer, w receipt.Walked) string {
+	if w.Withdrawal == nil || w.Covered.Cmp(w.Withdrawal.Amount) >= 0 {
+		return ""
+	}
+	return fmt.Sprintf("NOT EXPLAINED: %s of the %s withdrawn. That part came from a deposit, a bond or the treasury, or releases are missing in the walk.\n",
+		reader.Amount(w.Withdrawal.Amount.Sub(w.Covered)), reader.Amount(w.Withdrawal.Amount))
+}
+
+// walkReport is the JSON output of receipt verify --walk.
+type walkReport struct {
+	Verified    bool               `json:"verified"`
+	Error       string             `json:"error,omitempty"` // the first contradiction
+	Rule        string             `json:"rule"`
+	Assumes     string             `json:"assumes"`
+	Withdrawal  json.RawMessage    `json:"withdrawal,omitempty"`
+	Covered     string             `json:"covered,omitempty"`
+	Settlements []walkedSettlement `json:"settlements,omitempty"`
+	// Unknown has, by leaf, the parts of receipts that this program does not understand.
+	Unknown map[uint64][]receipt.Unknown `json:"unknown,omitempty"`
+}
+
+type walkedSettlement struct {
+	Leaf     uint64            `json:"leaf"`
+	Receipt  json.RawMessage   `json:"receipt"`
+	Release  json.RawMessage   `json:"release,omitempty"`
+	Disputes []json.RawMessage `json:"disputes,omitempty"`
+	Readings []walkedReading   `json:"readings"`
+}
+
+type walkedReading struct {
+	Number     uint64   `json:"number"`
+	Register   string   `json:"register"`
+	MeasuredAt int64    `json:"measured_at"`
+	SignedBy   string   `json:"signed_by,omitempty"` // absent if the committee vouches for the signature
+	AcceptedBy []string `json:"accepted_by"`
+	Weight     uint64   `json:"weight"`
+	Required   uint64   `json:"required"`
+}
+
+func verifyWalk(c *cli.Context, basis *receipt.Verifier) error {
+	if err := shell.RequireArguments(c, 1, 1); err != nil {
+		return err
+	}
+	file, err := smallfile.Read(c.Args().First(), maxWalk)
+	if err != nil {
+		return err
+	}
+	walked, wrong := basis.VerifyWalk(file)
+	wrong = nameWrongFile(wrong, file)
+	reader := words.Describer{Genesis: basis.Genesis, Now: time.Now()}
+	missing := unexplained(reader, walked)
+	switch {
+	case c.Bool("json"):
+		err = shell.PrintJSON(c, reportOf(basis, walked, wrong))
+	case wrong != nil:
+		err = shell.Printf(c, "%s: REFUSED: %v\n", c.Args().First(), wrong)
+	default:
+		err = shell.Printf(c, "%s: verified\n%s%s", c.Args().First(), reader.Walk(walked), missing)
+	}
+	shell.PrintMessage(c, "Rule: %s.\nThis assumes %s.\nThe committee vouches for the owner of each key and for the oracles' weights.\n", basis.Rule(), basis.Assumes)
+	if err == nil && (wrong != nil || missing != "") {
+		return shell.ExitStatus(shell.ExitRefused)
+	}
+	return err
+}
+
+func reportOf(basis *receipt.Verifier, w receipt.Walked, wrong error) walkReport {
+	out := walkReport{Verified: wrong == nil && unexplained(words.Describer{}, w) == "", Rule: basis.Rule(), Assumes: basis.Assumes}
+	if wrong != nil {
+		out.Error = wrong.Error()
+		return out
+	}
+	if w.Withdrawal != nil {
+		out.Withdrawal, out.Covered = strict.Encode(*w.Withdrawal), w.Covered.String()
+	}
+	out.Unknown = map[uint64][]receipt.Unknown{}
+	for _, p := range w.Unknown {
+		out.Unknown[p.Leaf] = p.Unknown
+	}
+	for _, s := range w.Settlements {
+		shown := walkedSettlement{Leaf: s.Proven.Leaf, Receipt: s.Proven.Text, Release: s.Released.Text, Readings: []walkedReading{}}
+		for _, p := range s.Disputes {
+			shown.Disputes = append(shown.Disputes, p.Text)
+		}
+		for i, r := range s.Evidence {
+			shown.Readings = append(shown.Readings, walkedReadingOf(s.SettlementReceipt, i, r))
+		}
+		out.Settlements = append(out.Settlements, shown)
+	}
+	return out
+}
+
+func walkedReadingOf(s *fsm.SettlementReceipt, i int, r receipt.WalkedReading) walkedReading {
+	out := walkedReading{
+		Number: s.Readings.List[i].Number, Register: phrase.Decimal(r.Register, s.Decimals), MeasuredAt: r.MeasuredAt,
+		AcceptedBy: r.AcceptedBy, Weight: r.Weight, Required: s.Required,
+	}
+	if r.Signer != nil {
+		out.SignedBy = r.Signer.String()
+	}
+	return out
+}

@@ -1,8 +1,0 @@
-//go:build !wrongclock
-
-package main
-
-import "time"
-
-// nodeClock returns the clock of a node.
-func nodeClock() func() time.Time { return time.Now }

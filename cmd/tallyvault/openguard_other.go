@@ -1,8 +1,0 @@
-//go:build !linux
-
-package main
-
-import "net"
-
-// isOwn accepts every connection, since it cannot find the user at the other end on this system.
-func isOwn(net.Conn) bool { return true }
