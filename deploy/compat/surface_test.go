@@ -29,9 +29,11 @@ func surface(t *testing.T, source string) []string {
 // commandSurface builds the program with one more file, which prints commands, flags and variables.
 func commandSurface(t *testing.T, source string) []string {
 	t.Helper()
-	return lines(runWith(t, source, "./cmd/tallyvault", map[string]string{
-		"cmd/tallyvault/printsurface.go": string(read(t, "testdata/commands.go")),
-	}))
+	dir, text := "cmd/tallyvault", string(read(t, "testdata/commands.go"))
+	if _, err := os.Stat(filepath.Join(source, "cmd/internal/cli")); err == nil { // the first releases have their commands in package main
+		dir, text = "cmd/internal/cli", strings.NewReplacer("package main", "package cli", "newApp(", "NewApp(").Replace(text)
+	}
+	return lines(runWith(t, source, "./cmd/tallyvault", map[string]string{dir + "/printsurface.go": text}))
 }
 
 // fullDocument returns the OpenAPI document as it would be if no route and no member were hidden.

@@ -1,4 +1,4 @@
-// The guards add this file to cmd/tallyvault, of a release or of this checkout. The program then
+// The guards add this file to the command line of a release or of this checkout. The program then
 // prints its command line, with the hidden parts that no help shows.
 package main
 

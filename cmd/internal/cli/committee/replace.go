@@ -1,3 +1,4 @@
+// Package committee has the verbs that change the committee: its members, leader, rules and witnesses.
 package committee
 
 import (

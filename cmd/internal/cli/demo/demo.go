@@ -1,3 +1,4 @@
+// Package demo has the commands that start a committee of their own: demo and bench.
 package demo
 
 import (

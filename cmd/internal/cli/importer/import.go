@@ -1,3 +1,4 @@
+// Package importer has the verbs that read files of meter data and submit their readings.
 package importer
 
 import (

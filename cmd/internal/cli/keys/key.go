@@ -1,3 +1,5 @@
+// Package keys has the nouns key and token, and those of the parties that hold keys: provider, payer,
+// admin and auditor.
 package keys
 
 import (

@@ -1,3 +1,5 @@
+// Package market has the nouns market, meter, reading, settle, dispute, governor and asset, and the
+// noun of each single market, such as energy.
 package market
 
 import (

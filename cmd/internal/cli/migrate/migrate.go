@@ -1,3 +1,4 @@
+// Package migrate has the noun migrate, which continues a cluster of release e62c18a4 in a new one.
 package migrate
 
 import (

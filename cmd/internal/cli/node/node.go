@@ -1,3 +1,5 @@
+// Package node has the commands that work on the directory of a node: node, genesis, serve, backup
+// and recover.
 package node
 
 import (

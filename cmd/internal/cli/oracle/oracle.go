@@ -1,3 +1,4 @@
+// Package oracle has the noun oracle: votes by hand, the agent, and its policy.
 package oracle
 
 import (

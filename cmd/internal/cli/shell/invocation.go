@@ -1,3 +1,5 @@
+// Package shell has what all commands share: flags and their sources, key files and the genesis,
+// connections to nodes, output, and the exit status. It defines no command.
 package shell
 
 import (

@@ -1,3 +1,5 @@
+// Package signing builds, explains, signs and sends commands. It has the verbs command, sign and
+// submit, and the two forms of every shortcut: [Single] for one signature, and [RunThreshold] for several admins.
 package signing
 
 import (

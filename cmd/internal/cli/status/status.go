@@ -1,3 +1,4 @@
+// Package status has the commands that observe a cluster: status, watch, explain, readiness and open.
 package status
 
 import (

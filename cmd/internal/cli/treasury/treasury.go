@@ -1,3 +1,4 @@
+// Package treasury has the nouns that move or list money: treasury, deposit, statement and accounts.
 package treasury
 
 import (

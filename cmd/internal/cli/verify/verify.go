@@ -1,3 +1,4 @@
+// Package verify has the nouns of auditors: receipt, evidence, policy, mirror and audit.
 package verify
 
 import (
