@@ -70,8 +70,24 @@ container-check: ## build the image of the program in dist, and found a committe
 	.ci/container '$(DIST)'
 
 .PHONY: test
-test: ## run all tests, in less than five minutes on two cores
+test: ## run the tests that need nothing but Go and start no node process
 	go test ./...
+
+# System tests start nodes or other programs, and have the build tag "system". All tests below cmd/systemtest
+# are such tests; in other packages their names begin with TestSystem. One package runs at a time, because
+# each starts as many committees as two cores can serve.
+PACKAGES ?= ./...
+TEST_FILES = go list -f '{{.ImportPath}} {{.TestGoFiles}} {{.XTestGoFiles}}'
+SYSTEM     = TALLYVAULT_TEST_PROGRAM='$(CURDIR)/bin/tallyvault' $(GOTEST) -tags system -count 1 -p 1 -timeout 20m
+.PHONY: system
+system: build ## run the system tests of PACKAGES (all): real nodes, and other programs than Go
+	@set -euo pipefail; plain=$$($(TEST_FILES) $(PACKAGES)); apart=; beside=; \
+	tagged=$$($(TEST_FILES) -tags system $(PACKAGES)); \
+	for package in $$(grep -vxF "$$plain" <<<"$$tagged" | cut -d' ' -f1); do \
+		if [[ $$package == */cmd/systemtest/* ]]; then apart+=" $$package"; else beside+=" $$package"; fi; \
+	done; \
+	[[ -z $$beside ]] || $(SYSTEM) -run '^TestSystem' $$beside; \
+	[[ -z $$apart ]] || $(SYSTEM) $$apart
 
 # Go 1.26's race detector crashes in testing/synctest if there is more than one processor: two
 # goroutines that read expired timers at the same time share one context of the detector. So
@@ -97,7 +113,7 @@ CGO_ENABLED=1 $(GOTEST) -race $(1) -parallel 2 -timeout 20m $$(go list ./... | g
 endef
 
 .PHONY: check
-check: lint vuln test race ## run everything that must pass before a commit
+check: lint vuln test system race ## run everything that must pass before a commit
 
 # .ci/gate describes the report, and .ci/steps the steps.
 .PHONY: gate
@@ -134,7 +150,7 @@ compat-add: $(APIDIFF) ## add the commit or tag RELEASE to the guards of "make c
 
 .PHONY: migration
 migration: build bin/tallyvault-e62c18a4 ## migrate a living cluster of e62c18a4, and kill the migration at each step
-	go test ./cmd/internal/operator/migrate -run Living -count 1 -timeout 30m -program '$(CURDIR)/bin/tallyvault' -old-program '$(CURDIR)/bin/tallyvault-e62c18a4'
+	go test -tags system ./cmd/internal/operator/migrate -run Living -count 1 -timeout 30m -program '$(CURDIR)/bin/tallyvault' -old-program '$(CURDIR)/bin/tallyvault-e62c18a4'
 
 # The program of a release, from the history.
 bin/tallyvault-%:
@@ -174,7 +190,7 @@ tidy: ## check that go.mod and go.sum are tidy in all modules
 # Examples that need a cluster are compiled but not run, so they are left out.
 .PHONY: deadcode
 deadcode: $(DEADCODE) ## list unreachable functions
-	@found=$$(GOGC=400 $(DEADCODE) -test ./... | grep -v ': unreachable func: Example' || true); if [[ -n $$found ]]; then echo "$$found"; exit 1; fi
+	@found=$$(GOGC=400 $(DEADCODE) -tags system -test ./... | grep -v ': unreachable func: Example' || true); if [[ -n $$found ]]; then echo "$$found"; exit 1; fi
 
 # The inventory has all modules in the program, and deploy/licenses.json the allowed licences with reasons.
 INVENTORY := deploy/inventory.cdx.json
@@ -195,16 +211,21 @@ vuln: $(GOVULNCHECK) ## list known vulnerabilities in functions that the code ca
 		echo "SKIPPED: govulncheck could not reach its database; vulnerabilities were NOT checked"; \
 	else exit $$status; fi
 
-# Go runs one fuzz target at a time. The limit is a number of inputs and not a time: up
-# to Go 1.26 a timed run may fail with "context deadline exceeded" and without an input
-# that causes it (golang/go issue 75804).
+# Go runs one fuzz target at a time, and would link its package again for each.
+# The limit is a number of inputs and not a time: up to Go 1.26 a timed run may fail with
+# "context deadline exceeded" and without an input that causes it (golang/go issue 75804).
 .PHONY: fuzz
 fuzz: ## run each fuzz target below the directories FUZZ (all) with FUZZRUNS inputs (100000)
-	@grep -rE --include='*_test.go' --exclude-dir=bin '^func Fuzz' $(FUZZ) \
-	| sed -E 's|^(.*)/[^/]*:func (Fuzz[A-Za-z0-9_]*).*|\1 \2|' | sort \
-	| while read -r package target; do \
-		echo "$$package $$target"; \
-		go test -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZRUNS)x "$$package" </dev/null; \
+	@tests=$$(mktemp); trap 'rm -f "$$tests"' EXIT; \
+	packages=$$(grep -rl --include='*_test.go' --exclude-dir=bin '^func Fuzz' $(FUZZ) | xargs dirname | sort -u); \
+	for package in $$packages; do \
+		go test -c -fuzz . -o "$$tests" "$$package"; \
+		cache=$$(go env GOCACHE)/fuzz/$$(go list "$$package"); \
+		targets=$$(cd "$$package" && "$$tests" -test.list '^Fuzz'); \
+		for target in $$targets; do \
+			echo "$$package $$target"; \
+			(cd "$$package" && "$$tests" -test.paniconexit0 -test.run '^$$' -test.fuzz "^$$target\$$" -test.fuzztime $(FUZZRUNS)x -test.fuzzcachedir "$$cache" </dev/null); \
+		done; \
 	done
 
 # The name of a failed test contains its seed. SEED=N DAYS=0.5 repeats its faults.
@@ -219,7 +240,7 @@ sim-eras: ## simulate HISTORIES (200) short histories, each with a recovery and 
 
 .PHONY: soak
 soak: ## run real nodes under load with random faults for T (20m); needs root
-	go test ./cmd/systemtest/faults -run 'TestSoak$$' -soak $(T) -timeout 0 -v
+	go test -tags system ./cmd/systemtest/faults -run 'TestSoak$$' -soak $(T) -timeout 0 -v
 
 .PHONY: demo
 demo: ## run the demo for FOR (20s)

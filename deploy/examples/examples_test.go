@@ -1,3 +1,5 @@
+//go:build system
+
 package examples
 
 import (
@@ -5,10 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"testing"
-
-	"github.com/tallyvault/tallyvault/fsm"
 )
 
 // languages runs a test for each example program. The test receives the program's directory and its
@@ -32,7 +31,7 @@ func languages(t *testing.T, test func(t *testing.T, dir string, interpreter str
 	})
 }
 
-func TestUnits(t *testing.T) {
+func TestSystemUnits(t *testing.T) {
 	languages(t, func(t *testing.T, dir, interpreter string) {
 		if dir == "python" {
 			run(t, dir, interpreter, "-m", "unittest")
@@ -40,22 +39,6 @@ func TestUnits(t *testing.T) {
 		}
 		run(t, dir, interpreter, "--test")
 	})
-}
-
-// A code that a library lacks would never be final there.
-func TestLibrariesKnowAllCodes(t *testing.T) {
-	for _, name := range []string{"python/tallyvault.py", "nodejs/tallyvault.mjs"} {
-		text, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		list := regexp.MustCompile(`CODES = [^}\]]*`).Find(text)
-		for _, code := range fsm.Codes() {
-			if !bytes.Contains(list, []byte(`"`+code+`"`)) {
-				t.Errorf("CODES in %s lacks %s", name, code)
-			}
-		}
-	}
 }
 
 // run runs a command in a program's directory and requires success.

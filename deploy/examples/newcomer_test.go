@@ -1,3 +1,5 @@
+//go:build system
+
 package examples
 
 import (
@@ -22,7 +24,7 @@ import (
 
 // A node that joined after genesis proves its membership with the policy chain. A client waits as
 // long as the node requests, and sends nothing to a node without a valid chain.
-func TestNewcomer(t *testing.T) {
+func TestSystemNewcomer(t *testing.T) {
 	languages(t, func(t *testing.T, dir, interpreter string) {
 		read(t, dir)
 		file := map[string]string{"python": "tallyvault.py", "nodejs": "tallyvault.mjs"}[dir]

@@ -1,3 +1,5 @@
+//go:build system
+
 package notify
 
 import (
@@ -44,7 +46,7 @@ func serve(t *testing.T) (string, <-chan request) {
 	return server.URL, got
 }
 
-func TestNtfy(t *testing.T) {
+func TestSystemNtfy(t *testing.T) {
 	url, got := serve(t)
 	run(t, "ntfy.sh", "NTFY_URL="+url)
 	if r := <-got; r.Get("Title") != "disk_low raised (node-a)" || r.Get("Priority") != "urgent" || r.body != "The disk of node-a has 4 % left.\n\ndf -h DIR\n" {
@@ -53,7 +55,7 @@ func TestNtfy(t *testing.T) {
 }
 
 // A message that a condition is over has no next step.
-func TestCleared(t *testing.T) {
+func TestSystemCleared(t *testing.T) {
 	url, got := serve(t)
 	run(t, "ntfy.sh", "NTFY_URL="+url, "EVENT=cleared", "SENTENCE=Over.")
 	if r := <-got; r.Get("Title") != "disk_low cleared (node-a)" || r.Get("Priority") != "default" || r.body != "Over.\n" {
@@ -61,7 +63,7 @@ func TestCleared(t *testing.T) {
 	}
 }
 
-func TestWebhook(t *testing.T) {
+func TestSystemWebhook(t *testing.T) {
 	url, got := serve(t)
 	run(t, "webhook.sh", "WEBHOOK_URL="+url)
 	if r := <-got; r.Get("Content-Type") != "application/json" || r.body != `{"condition": "disk_low"}` {
@@ -69,7 +71,7 @@ func TestWebhook(t *testing.T) {
 	}
 }
 
-func TestMail(t *testing.T) {
+func TestSystemMail(t *testing.T) {
 	dir := t.TempDir()
 	standIn := "#!/bin/sh\nprintf '%s|' \"$@\" >\"$0.got\"\ncat >>\"$0.got\"\n"
 	if err := os.WriteFile(filepath.Join(dir, "mail"), []byte(standIn), 0o700); err != nil { //nolint:gosec // it must run

@@ -1,3 +1,5 @@
+//go:build system
+
 package prometheus
 
 import (
@@ -11,7 +13,7 @@ import (
 
 const observe = "observe.sh"
 
-func TestObserveNamesThePackage(t *testing.T) {
+func TestSystemObserveNamesThePackage(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{"bash", "dirname"} {
 		program, err := exec.LookPath(name)

@@ -1,3 +1,5 @@
+//go:build system && linux
+
 package faults
 
 import (
@@ -78,7 +80,7 @@ func (l *lookout) neglectMachine(n *node) {
 		l.must(fmt.Sprintf("mkdir -p %[1]s; openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days %d -subj /CN=%s -keyout %[1]s/key.pem -out %[1]s/cert.pem", tls, days, n.Name))
 	}
 	certify(10)
-	older, err := buildProgram(l.t.TempDir(), "-ldflags", "-X github.com/tallyvault/tallyvault/internal/format.release=v0.0.1")
+	older, err := buildProgram(l.t.TempDir(), "-tags", "wrongclock", "-ldflags", "-X github.com/tallyvault/tallyvault/internal/format.release=v0.0.1")
 	if err != nil {
 		l.t.Fatal(err)
 	}

@@ -1,3 +1,5 @@
+//go:build system && linux
+
 package faults
 
 import (
@@ -8,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -20,11 +23,9 @@ var (
 	seeded = flag.Uint64("seed", 0, "repeat the random draws of an earlier run")
 )
 
-// Variables by which the tests inside the new namespaces learn about the process that
-// made them.
 const (
-	insideVariable = "TALLYVAULT_FAULTS_INSIDE"
-	binaryVariable = "TALLYVAULT_FAULTS_BINARY"
+	insideVariable = "TALLYVAULT_FAULTS_INSIDE" // set in the new namespaces
+	binaryVariable = "TALLYVAULT_TEST_PROGRAM"  // the absolute path of the program, if it is built already
 )
 
 // binary is the program under test. A few tests have another one, by their names.
@@ -58,7 +59,7 @@ func TestMain(m *testing.M) {
 	m.Run() // its status is the process's
 }
 
-// buildAndRun builds the program and runs the tests in new namespaces, or in this process
+// buildAndRun builds the program if necessary, and runs the tests in new namespaces, or in this process
 // if that is not possible.
 func buildAndRun(m *testing.M) (int, error) {
 	dir, err := os.MkdirTemp("", "tallyvault-faults-")
@@ -66,11 +67,15 @@ func buildAndRun(m *testing.M) (int, error) {
 		return 1, err
 	}
 	defer os.RemoveAll(dir)
+	// Other builds get directories beside the program, and scripts find it by its name.
 	program := filepath.Join(dir, "tallyvault")
-	build := exec.Command("go", "build", "-o", program, "github.com/tallyvault/tallyvault/cmd/tallyvault")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		return 1, fmt.Errorf("building the program: %w\n%s", err, out)
+	if built := os.Getenv(binaryVariable); built != "" {
+		err = os.Symlink(built, program)
+	} else {
+		_, err = buildProgram(dir)
+	}
+	if err != nil {
+		return 1, err
 	}
 	if err := os.Setenv(binaryVariable, program); err != nil {
 		return 1, err
@@ -85,6 +90,17 @@ func buildAndRun(m *testing.M) (int, error) {
 		return m.Run(), nil
 	}
 	return code, err
+}
+
+// buildProgram builds the program in a directory, with these flags.
+func buildProgram(dir string, flags ...string) (string, error) {
+	program := filepath.Join(dir, "tallyvault")
+	build := exec.Command("go", slices.Concat([]string{"build", "-o", program}, flags, []string{"github.com/tallyvault/tallyvault/cmd/tallyvault"})...)
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := build.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("building the program: %w\n%s", err, out)
+	}
+	return program, nil
 }
 
 var errNoNamespaces = errors.New("cannot create namespaces")
@@ -145,7 +161,7 @@ func runProgram(name string, args ...string) error {
 func requireFull(t *testing.T) {
 	t.Helper()
 	if !*full {
-		t.Skip("only with -full: go test ./cmd/systemtest/faults -full")
+		t.Skip("only with -full: go test -tags system ./cmd/systemtest/faults -full")
 	}
 }
 

@@ -1,10 +1,10 @@
+//go:build system && linux
+
 package faults
 
 import (
 	"flag"
-	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"sync"
@@ -137,7 +137,9 @@ func (r *rig) beginFault() (name string, end func()) {
 }
 
 // wrongClocks is the program with a clock that tests can change.
-var wrongClocks = sync.OnceValues(func() (string, error) { return buildProgram(filepath.Join(filepath.Dir(binary), "wrongclocks")) })
+var wrongClocks = sync.OnceValues(func() (string, error) {
+	return buildProgram(filepath.Join(filepath.Dir(binary), "wrongclocks"), "-tags", "wrongclock")
+})
 
 // withWrongClocks lets the test run the program with a clock that it can change.
 func withWrongClocks(t *testing.T) {
@@ -147,17 +149,6 @@ func withWrongClocks(t *testing.T) {
 		t.Fatal(err)
 	}
 	otherPrograms.Store(t.Name(), program)
-}
-
-// buildProgram builds the program with a clock that tests can change, and with more flags.
-func buildProgram(dir string, flags ...string) (string, error) {
-	program := filepath.Join(dir, "tallyvault")
-	build := exec.Command("go", append(append([]string{"build", "-tags", "wrongclock", "-o", program}, flags...), "github.com/tallyvault/tallyvault/cmd/tallyvault")...)
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("building the program: %w\n%s", err, out)
-	}
-	return program, nil
 }
 
 // Random faults follow each other under load, for as long as -soak requests.

@@ -3,9 +3,6 @@ package accounting
 import (
 	"encoding/csv"
 	"math/big"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -66,60 +63,6 @@ func journalOf(t *testing.T, b *Books) string {
 func TestJournal(t *testing.T) {
 	if text := journalOf(t, booksOf(t, "2026-10")); !strings.HasSuffix(text, october) {
 		t.Errorf("October is\n%s\nwant\n%s", text, october)
-	}
-}
-
-// run runs a program on a file with this text.
-func run(t *testing.T, text, program string, args ...string) (string, error) {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), "books")
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	output, err := exec.Command(program, append(args, path)...).CombinedOutput()
-	return string(output), err
-}
-
-func TestHledgerReadsJournal(t *testing.T) {
-	program, err := exec.LookPath("hledger")
-	if err != nil {
-		t.Skip("SKIPPED: hledger is not installed")
-	}
-	for _, month := range []string{"", "2026-08", "2026-09", "2026-10", "2026-11", "2026-12"} {
-		if output, err := run(t, journalOf(t, booksOf(t, month)), program, "check", "--strict", "-f"); err != nil {
-			t.Errorf("month %q: %v\n%s", month, err, output)
-		}
-	}
-	text := journalOf(t, booksOf(t, "2026-10"))
-	if _, err := run(t, strings.Replace(text, "= 1500.00", "= 1500.01", 1), program, "check", "--strict", "-f"); err == nil {
-		t.Error("hledger accepts a wrong balance")
-	}
-	for report, wants := range map[string][]string{
-		"balancesheet":    {"assets:bank", "1500.00 EUR", "liabilities:payers:city", "970.00 EUR", "Net:", "497.30 EUR"},
-		"incomestatement": {"income:fees", "0.30 EUR", "expenses:payees:acme", "3.00 EUR", "Net:", "-2.70 EUR"},
-	} {
-		output, err := run(t, text, program, report, "-f")
-		for _, want := range wants {
-			if err != nil || !strings.Contains(output, want) {
-				t.Errorf("%s lacks %s: %v\n%s", report, want, err, output)
-			}
-		}
-	}
-}
-
-func TestBeancountReadsLedger(t *testing.T) {
-	program, err := exec.LookPath("bean-check")
-	if err != nil {
-		t.Skip("SKIPPED: beancount is not installed")
-	}
-	for _, month := range []string{"", "2026-10", "2026-11"} {
-		var text strings.Builder
-		if err := booksOf(t, month).WriteBeancount(&text); err != nil {
-			t.Fatal(err)
-		}
-		if output, err := run(t, text.String(), program); err != nil {
-			t.Errorf("month %q: %v\n%s\n%s", month, err, output, text.String())
-		}
 	}
 }
 

@@ -1,7 +1,6 @@
 package accounting
 
 import (
-	"os/exec"
 	"regexp"
 	"strings"
 	"testing"
@@ -19,30 +18,26 @@ func hostile() []string {
 	return append(texts, "Sun\n    liabilities:providers:sun-coop  0.01 EUR\n    liabilities:payouts  -0.01 EUR\n\ncomment")
 }
 
-// TestTextsCannotChangeBooks writes hostile texts and counts the transactions that the programs read.
-func TestTextsCannotChangeBooks(t *testing.T) {
+// hostileBooks returns books with a transaction for each hostile text.
+func hostileBooks(t *testing.T) *Books {
+	t.Helper()
 	b := booksOf(t, "2026-11")
 	for _, text := range hostile() {
 		b.transactions = append(b.transactions, transaction{receipt: "7", at: b.period.From, about: description{text, text, text}})
 	}
+	return b
+}
+
+// TestTextsCannotChangeBooks writes hostile texts and counts the transactions. In readers_test.go, other programs read them.
+func TestTextsCannotChangeBooks(t *testing.T) {
+	b := hostileBooks(t)
 	want := len(b.entries())
-	if program, err := exec.LookPath("hledger"); err == nil {
-		output, err := run(t, journalOf(t, b), program, "print", "-f")
-		if got := strings.Count("\n"+output, "\n2026-"); err != nil || got != want+1 { // and the closing balances
-			t.Errorf("hledger reads %d transactions, want %d: %v\n%.2000s", got, want+1, err, output)
-		}
-	}
 	var text strings.Builder
 	if err := b.WriteBeancount(&text); err != nil {
 		t.Fatal(err)
 	}
 	if got := len(regexp.MustCompile(`(?m)^2026-11-\d\d \* ".*"$`).FindAllString(text.String(), -1)); got != want {
 		t.Errorf("beancount has %d transactions, want %d", got, want)
-	}
-	if program, err := exec.LookPath("bean-check"); err == nil {
-		if output, err := run(t, text.String(), program); err != nil {
-			t.Errorf("%v\n%.2000s", err, output)
-		}
 	}
 	if strings.ContainsFunc(text.String()+journalOf(t, b), func(r rune) bool { return r < ' ' && r != '\n' }) {
 		t.Error("the books have control characters")

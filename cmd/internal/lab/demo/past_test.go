@@ -1,3 +1,5 @@
+//go:build system
+
 package demo
 
 import (
@@ -10,10 +12,7 @@ import (
 )
 
 // After its past, a cluster shows the present and has something of everything that people look at.
-func TestPastHasEverything(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs three nodes")
-	}
+func TestSystemPastHasEverything(t *testing.T) {
 	config := Config{Dir: t.TempDir(), For: MinFor, Stay: true, Days: MinDays, Households: 3, PV: 2, Progress: quiet{t}}
 	ctx, cancel := context.WithTimeout(context.Background(), startWithin+settleWithin)
 	defer cancel()

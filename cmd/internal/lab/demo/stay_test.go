@@ -1,3 +1,5 @@
+//go:build system
+
 package demo
 
 import (
@@ -13,10 +15,7 @@ import (
 )
 
 // A committee that stays serves its metrics until the context ends, and then stops in order.
-func TestDemoStays(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs three nodes")
-	}
+func TestSystemDemoStays(t *testing.T) {
 	dir := t.TempDir()
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
@@ -58,10 +57,7 @@ func TestDemoStays(t *testing.T) {
 }
 
 // A committee that stays ends by itself when its time is over.
-func TestDemoStaysForItsTime(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs three nodes")
-	}
+func TestSystemDemoStaysForItsTime(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), startWithin+settleWithin)
 	defer cancel()
 	s, err := Run(ctx, Config{Dir: t.TempDir(), For: MinFor, Stay: true, Households: 2, PV: 1, Progress: quiet{t}})

@@ -1,3 +1,5 @@
+//go:build system
+
 package migrate
 
 import (
@@ -18,25 +20,24 @@ const (
 	newAdmins = inNew + " --key ann.key --key ben-2.key --yes --submit"
 )
 
-// storedBalances are those of the old cluster in TestLiving, and so in the stored directory.
-var storedBalances = map[string]string{
-	"external/BLOCK": "-105237", "payer/city": "98750", "provider/sunny": "1467", "provider/windy": "300", "treasury": "4720",
-}
-
-// The steps after "migrate read" need no old program.
-func TestStored(t *testing.T) {
-	if *program == "" {
-		t.Skip("the step compat of .ci/run runs this, with the program")
-	}
-	carry(unpack(t))
-}
-
-// A gateway and an oracle that begin too early give a meter another first register. The check names the money.
-func TestStoredWithEarlyGateway(t *testing.T) {
+// withProgram returns a shell with the program in a copy of the stored directory.
+func withProgram(t *testing.T) shell {
 	if *program == "" {
 		t.Skip("the step compat of .ci/run runs this, with the program")
 	}
 	s := unpack(t)
+	s.program = *program
+	return s
+}
+
+// The steps after "migrate read" need no old program.
+func TestSystemStored(t *testing.T) {
+	carry(withProgram(t))
+}
+
+// A gateway and an oracle that begin too early give a meter another first register. The check names the money.
+func TestSystemStoredWithEarlyGateway(t *testing.T) {
+	s := withProgram(t)
 	s.want(0, "migrate genesis migration --old-node o1 --without ben --without dora"+s.initNodes("a", "b", "c"), "other old nodes may have gone on")
 	start(s)
 	s.want(1, apply("ann", "cleo", "sunny", "windy", "town"), "To sign(?s).*submit_reading: register 20.000 of meter roof-2")

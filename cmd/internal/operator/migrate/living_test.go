@@ -1,3 +1,5 @@
+//go:build system
+
 package migrate
 
 import (
@@ -18,7 +20,7 @@ const (
 )
 
 // A cluster of e62c18a4 is carried into a new one, with every step killed many times.
-func TestLiving(t *testing.T) {
+func TestSystemLiving(t *testing.T) {
 	if *program == "" || *oldProgram == "" {
 		t.Skip("make migration runs this, with both programs")
 	}

@@ -1,20 +1,17 @@
+//go:build system
+
 package migrate
 
 import (
 	"context"
-	"crypto/sha256"
 	"encoding/json"
 	"flag"
 	"fmt"
-	"io/fs"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"syscall"
-	"testing"
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
@@ -23,20 +20,11 @@ import (
 var (
 	program    = flag.String("program", "", "the built tallyvault; tests with nodes are skipped without it")
 	oldProgram = flag.String("old-program", "", "the built tallyvault of e62c18a4")
-	update     = flag.Bool("update", false, "let TestLiving write "+stored+" anew")
+	update     = flag.Bool("update", false, "let TestSystemLiving write "+stored+" anew")
 )
-
-// stored has a directory that "migrate read" wrote, the keys of its people and a stopped old node.
-const stored = "testdata/read.tar.gz"
 
 // patience bounds every wait.
 const patience = 3 * time.Minute
-
-// A shell runs one program in a directory.
-type shell struct {
-	*testing.T
-	program, dir string
-}
 
 // command splits a line at spaces. A "~" stands for a space within an argument.
 func (s shell) command(ctx context.Context, line string) *exec.Cmd {
@@ -48,8 +36,6 @@ func (s shell) command(ctx context.Context, line string) *exec.Cmd {
 	c.Dir, c.Env = s.dir, []string{"XDG_CONFIG_HOME=" + s.path("config"), "TZ=UTC"}
 	return c
 }
-
-func (s shell) path(name string) string { return filepath.Join(s.dir, name) }
 
 func (s shell) try(line string) (output string, status int) {
 	ctx, cancel := context.WithTimeout(s.Context(), patience)
@@ -142,48 +128,10 @@ func (s shell) serve(dir, flags string) (stop func()) {
 	return stop
 }
 
-func (s shell) must(err error) {
-	s.Helper()
-	if err != nil {
-		s.Fatal(err)
-	}
-}
-
-func (s shell) write(name, content string) {
-	s.must(os.WriteFile(s.path(name), []byte(content), 0o600))
-}
-
-func (s shell) read(name string) string {
-	text, err := os.ReadFile(s.path(name))
-	s.must(err)
-	return string(text)
-}
-
 func (s shell) tar(args ...string) {
 	if out, err := exec.Command("tar", slices.Concat([]string{"-C", s.dir}, args)...).CombinedOutput(); err != nil {
 		s.Fatalf("tar: %v: %s", err, out)
 	}
-}
-
-// unpack returns a shell in a copy of the stored directory.
-func unpack(t *testing.T) shell {
-	s := shell{t, *program, t.TempDir()}
-	s.tar("--no-same-owner", "-xzf", stored)
-	return s
-}
-
-// fingerprint returns a hash of the names and contents of all files in directories.
-func (s shell) fingerprint(dirs ...string) string {
-	hash := sha256.New()
-	for _, dir := range dirs {
-		s.must(fs.WalkDir(os.DirFS(s.dir), dir, func(name string, e fs.DirEntry, err error) error {
-			if fmt.Fprintln(hash, name); err == nil && !e.IsDir() {
-				fmt.Fprintln(hash, s.read(name))
-			}
-			return err
-		}))
-	}
-	return fmt.Sprintf("%x", hash.Sum(nil))
 }
 
 // balances returns the accounts that are not empty.
