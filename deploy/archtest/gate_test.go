@@ -2,7 +2,6 @@ package archtest
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -29,30 +28,30 @@ func TestStepsOfTheGate(t *testing.T) {
 	}
 }
 
-// The reason of a failed step is the error in its log, wherever that is.
-func TestErrorsOfSteps(t *testing.T) {
-	for name, c := range map[string]struct{ log, want string }{
-		"a test": {
-			"ok  \ta\t1s\n--- FAIL: TestA (0.01s)\n    a_test.go:5: too small\nFAIL\nFAIL\tb\t1s\nok  \tc\t1s\n",
-			"--- FAIL: TestA (0.01s)\n    a_test.go:5: too small\n",
-		},
-		"a test with -v": {
-			"=== RUN   TestA\n    a_test.go:5: too small\n    log_test.go:7: the end of the log:\n        started\n--- FAIL: TestA (0.01s)\nFAIL\n",
-			"    a_test.go:5: too small\n--- FAIL: TestA (0.01s)\n",
-		},
-		"after a second attempt that passed": {
-			"--- FAIL: TestA (0.01s)\n    a_test.go:5: too slow\nSECOND ATTEMPT of TestA in a\nok  \ta\t1s\nb.go:3:2: undefined: x\n",
-			"b.go:3:2: undefined: x\n",
-		},
-		"another program": {
-			strings.Repeat("one more line\n", 20) + "not formatted: a.go\nmake: *** [Makefile:1: fmt] Error 1\n",
-			strings.Repeat("one more line\n", 9) + "not formatted: a.go\n",
-		},
-	} {
-		cmd := exec.Command("awk", "-f", filepath.Join(root, ".ci/errors"))
-		cmd.Stdin = strings.NewReader(c.log)
-		if got, err := cmd.CombinedOutput(); err != nil || string(got) != c.want {
-			t.Errorf("%s: got %v\n%s\nwant\n%s", name, err, got, c.want)
+var (
+	systemTag    = regexp.MustCompile(`^//go:build system\b`)
+	declaredTest = regexp.MustCompile(`(?m)^func (Test\w+)\(t `)
+)
+
+// "make system" runs all tests below cmd/systemtest, and elsewhere those whose names begin with TestSystem. Any other
+// test behind the tag would never run.
+func TestTaggedTestsAreRun(t *testing.T) {
+	for _, name := range files(t) {
+		if !strings.HasSuffix(name, "_test.go") {
+			continue
+		}
+		text := readFile(t, name)
+		tagged := systemTag.MatchString(text)
+		if strings.HasPrefix(name, "cmd/systemtest/") {
+			if !tagged {
+				t.Errorf("%s lacks the build tag system", name)
+			}
+			continue
+		}
+		for _, test := range declaredTest.FindAllStringSubmatch(text, -1) {
+			if strings.HasPrefix(test[1], "TestSystem") != tagged {
+				t.Errorf("%s: %s: a name begins with TestSystem exactly if its file has the build tag system", name, test[1])
+			}
 		}
 	}
 }

@@ -2,7 +2,7 @@ package archtest
 
 import (
 	"os"
-	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -88,24 +88,14 @@ func checkRecorded(t *testing.T, command string) string {
 // line, from the source: building them all would take too long here.
 func declaredTests(t *testing.T, folder string) string {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "git", "ls-files", "--cached", "--others", "--exclude-standard", folder)
-	cmd.Dir = "../.."
-	files, err := cmd.Output()
+	paths, err := filepath.Glob(filepath.Join(root, folder, "*_test.go"))
 	if err != nil {
-		t.Skipf("not in a git checkout: %v", err)
+		t.Fatal(err)
 	}
 	declared := regexp.MustCompile(`(?m)^func ((Test|Fuzz|Benchmark)\w+)`)
 	var names []string
-	for name := range strings.Lines(string(files)) {
-		name = strings.TrimSpace(name)
-		if !strings.HasSuffix(name, "_test.go") {
-			continue
-		}
-		source, err := os.ReadFile("../../" + name)
-		if err != nil {
-			continue // deleted and not committed yet
-		}
-		for _, m := range declared.FindAllStringSubmatch(string(source), -1) {
+	for _, path := range paths {
+		for _, m := range declared.FindAllStringSubmatch(readFile(t, filepath.Join(folder, filepath.Base(path))), -1) {
 			names = append(names, m[1])
 		}
 	}

@@ -1,3 +1,5 @@
+//go:build system
+
 package readiness
 
 import (
@@ -13,6 +15,7 @@ import (
 const idleSteps = `#!/usr/bin/env bash
 case $1 in
 replay) echo "cafe  tallyvault-linux-amd64" >"$SCRATCH/programs" ;;
+dashboards) exit "${DASHBOARDS:-0}" ;;
 fuzz) echo "$SAYS"; exit "${STATUS:-0}" ;;
 esac
 [[ -z ${MAKEFLAGS:-} ]]
@@ -54,7 +57,7 @@ func idleGate(t *testing.T) string {
 }
 
 // The report that the gate writes is the one that readiness reads.
-func TestGateWritesItsReport(t *testing.T) {
+func TestSystemGateWritesItsReport(t *testing.T) {
 	clone := idleGate(t)
 	const whole, part = "gate-report.json", "gate-report-part.json"
 	for _, c := range []struct {
@@ -68,6 +71,7 @@ func TestGateWritesItsReport(t *testing.T) {
 		{"without public data", "", "TALLYVAULT_TESTDATA= SAYS=SKIPPED:TALLYVAULT_TESTDATA", 0, whole, Green, "10 of 10 steps passed, without public data", "Without public data"},
 		{"a check without its tool", "", "SAYS=SKIPPED:gcc", 3, whole, Red, "fuzz (SKIPPED:gcc)", "No release can rest on it without: fuzz"},
 		{"a failure", "", "STATUS=7", 1, whole, Red, "fuzz (it printed nothing) and race (an earlier step failed)", "make gate STEPS=fuzz"},
+		{"a failure beside another step", "", "DASHBOARDS=7", 1, whole, Red, "dashboards (it printed nothing), drills (an earlier step failed), fuzz (an earlier step failed)", "make gate STEPS=dashboards"},
 		{"one step", "lint", "", 0, part, Red, "names no tested program", "These steps passed: lint"},
 		{"a selection", "fuzz=./fsm gate", "", 0, part, Red, "9 of 10 steps passed These did not pass: fuzz (only ./fsm).", "without: fuzz"},
 		{"an unknown step", "lnt", "", 2, "", "", "", `There is no step "lnt"`},
