@@ -7,6 +7,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
 func (srv *Server) backupRoute() {
@@ -16,7 +17,7 @@ func (srv *Server) backupRoute() {
 		Description: "tallyvault backup save does so. The nodes only record the time, and raise the condition backup_old when it is too long ago. " +
 			"They cannot check whether the copy still exists.",
 	}
-	huma.Register(srv.api, declare(op), func(_ context.Context, in *struct{ Credentials }) (*struct{ Body api.LastBackup }, error) {
+	huma.Register(srv.api, srv.declare(rights.Restricted, op), func(_ context.Context, in *struct{ Credentials }) (*struct{ Body api.LastBackup }, error) {
 		_, err := srv.fullReader(op.OperationID, &in.Credentials)
 		if err == nil {
 			err = srv.config.Node.RecordBackup()

@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
 )
 
 // line is one line of a batch: a command, or the reason why the line is not one.
@@ -67,7 +68,7 @@ func (srv *Server) split(address netip.Prefix, body []byte) ([]line, error) {
 		var refusal *fsm.Refusal
 		if l.command, refusal = srv.parse(scanner.Bytes()); refusal != nil {
 			srv.refusedAtDoor(address, l.command, refusal)
-			l.command, l.problem = nil, problemFrom(refusal)
+			l.command, l.problem = nil, query.ProblemFrom(refusal)
 		}
 		lines = append(lines, l)
 	}
@@ -75,7 +76,7 @@ func (srv *Server) split(address netip.Prefix, body []byte) ([]line, error) {
 		return nil, fmt.Errorf("reading the lines of a batch: %w", err)
 	}
 	if len(lines) == 0 {
-		return nil, problem(fsm.MalformedPayload, fsm.Field{Name: "detail", Value: "the batch is empty"})
+		return nil, query.Problem(fsm.MalformedPayload, fsm.Field{Name: "detail", Value: "the batch is empty"})
 	}
 	return lines, nil
 }

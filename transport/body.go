@@ -14,6 +14,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
 )
 
 // maxPreallocated limits the memory that a request gets because of its Content-Length
@@ -68,9 +69,9 @@ func (srv *Server) readBody(w http.ResponseWriter, r *http.Request, limit int64)
 	case errors.As(err, &tooLong):
 		err = tooLarge(fmt.Sprintf("the request body is longer than %d bytes", limit))
 	case errors.Is(err, errNoRoom):
-		err = huma.ErrorWithHeaders(problem(fsm.Unavailable, fsm.Field{Name: "reason", Value: err.Error()}), retryAfter(time.Second))
+		err = huma.ErrorWithHeaders(query.Problem(fsm.Unavailable, fsm.Field{Name: "reason", Value: err.Error()}), retryAfter(time.Second))
 	default:
-		err = problem(fsm.MalformedPayload, fsm.Field{Name: "detail", Value: "the request body ended early"})
+		err = query.Problem(fsm.MalformedPayload, fsm.Field{Name: "detail", Value: "the request body ended early"})
 	}
 	release()
 	return nil, nil, err
@@ -85,7 +86,7 @@ func (srv *Server) chargeBody(r *http.Request, body []byte) (int, error) {
 }
 
 func tooLarge(detail string) *api.Problem {
-	p := problem(fsm.MalformedPayload, fsm.Field{Name: "detail", Value: detail})
+	p := query.Problem(fsm.MalformedPayload, fsm.Field{Name: "detail", Value: detail})
 	p.Status = http.StatusRequestEntityTooLarge
 	return p
 }
@@ -109,7 +110,7 @@ func (srv *Server) content(mediaType string, body any) map[string]*huma.MediaTyp
 // responses describes the successful answer, and the problem that every route can return.
 func (srv *Server) responses(status int, description string, content map[string]*huma.MediaType) map[string]*huma.Response {
 	return map[string]*huma.Response{
-		decimal(uint64(status)): {Description: description, Content: content},
-		"default":               {Description: "a problem", Content: srv.content(api.ProblemContentType, api.Problem{})},
+		query.Decimal(uint64(status)): {Description: description, Content: content},
+		"default":                     {Description: "a problem", Content: srv.content(api.ProblemContentType, api.Problem{})},
 	}
 }

@@ -7,18 +7,20 @@ import (
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
 // commandEvent returns the event of a command, which contains its outcome. A refusal that
 // did not use up the nonce gives no event: the same command may have, or still get,
 // another outcome.
-func (srv *Server) commandEvent(r Reader, f eventFilter, s cluster.ScannedLeaf) (*api.Event, error) {
+func (srv *Server) commandEvent(r rights.Reader, f eventFilter, s cluster.ScannedLeaf) (*api.Event, error) {
 	command, err := fsm.ParseFrame(s.Text[1:])
 	if err != nil {
 		return nil, fmt.Errorf("command in leaf %d: %w", s.Leaf, err)
 	}
 	v := srv.config.Node.View()
-	whole := r.readsCommand(v, command)
+	whole := r.ReadsCommand(v, command)
 	if _, many := command.Body().(*fsm.SubmitReadings); !whole && !many {
 		return nil, nil
 	}
@@ -37,7 +39,7 @@ func (srv *Server) commandEvent(r Reader, f eventFilter, s cluster.ScannedLeaf) 
 	}
 	addOnlyReading(e)
 	if whole { // the outcome also concerns the other readings
-		outcome := outcomeOf(o, srv.config.Node.FinalSize())
+		outcome := query.OutcomeOf(o, srv.config.Node.FinalSize())
 		e.Outcome = &outcome
 	}
 	return e, nil
@@ -91,10 +93,10 @@ func (f eventFilter) kindOfCommand(c *fsm.Command, accepted int, whole bool) str
 
 // readingsFor returns the readings that a command submitted, as far as the reader may read them
 // and the filter selects them. whole means that the reader may read the whole command.
-func readingsFor(r Reader, f eventFilter, v *fsm.View, c *fsm.Command, o *fsm.Outcome, whole bool) []api.Reading {
+func readingsFor(r rights.Reader, f eventFilter, v *fsm.View, c *fsm.Command, o *fsm.Outcome, whole bool) []api.Reading {
 	var list []api.Reading
 	for _, b := range c.AcceptedReadings(o) {
-		if f.meter != "" && f.meter != b.Meter || !whole && !r.readsMeter(v, b.Meter) {
+		if f.meter != "" && f.meter != b.Meter || !whole && !r.ReadsMeter(v, b.Meter) {
 			continue
 		}
 		register, height := api.Uint64(b.Register), api.Uint64(o.Height)
@@ -103,7 +105,7 @@ func readingsFor(r Reader, f eventFilter, v *fsm.View, c *fsm.Command, o *fsm.Ou
 			MeasuredAt: b.MeasuredAt, IssuedAt: b.IssuedAt, ClockSync: b.Quality.ClockSync, MeterStatus: b.Quality.MeterStatus,
 			AcceptedAt: o.At, AcceptedHeight: &height,
 		}
-		submission{c, b}.describe(&shown)
+		query.Submission{Command: c, Reading: b}.Describe(&shown)
 		if whole {
 			shown.Text = ""
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
 )
 
 func (srv *Server) commandRoutes() {
@@ -29,11 +30,6 @@ func (srv *Server) commandRoutes() {
 		RequestBody: &huma.RequestBody{Required: true, Content: srv.content("application/x-ndjson", api.Envelope{})},
 		Responses:   srv.responses(http.StatusOK, "one line per command", srv.content("application/x-ndjson", api.BatchLine{})),
 	}, srv.submitBatch)
-	outcome := huma.Operation{
-		OperationID: "outcome", Method: http.MethodGet, Path: "/v1/commands/{id}", Tags: []string{"commands"},
-		Summary: "The outcome of a command by its identity",
-	}
-	huma.Register(srv.api, declare(outcome), srv.outcome)
 }
 
 func (srv *Server) submit(w http.ResponseWriter, r *http.Request) error {
@@ -180,12 +176,12 @@ func (srv *Server) outcomeFrom(c *fsm.Command, a cluster.Answer) (api.Outcome, e
 		return api.Outcome{}, errors.New("the cluster returned neither an outcome nor an error")
 	}
 	srv.logOutcome(c, a.Outcome)
-	outcome := srv.wholeOutcome(a.Outcome)
+	outcome := query.WholeOutcome(srv.now(), a.Outcome)
 	if a.Outcome.Refusal == nil {
 		return outcome, nil
 	}
 	srv.config.Node.CountRefused(c, a.Outcome.Refusal)
-	p := problemFrom(a.Outcome.Refusal)
+	p := query.ProblemFrom(a.Outcome.Refusal)
 	p.Cause, p.Recovery = outcome.Cause, outcome.Recovery
 	p.Logged, p.Outcome = true, &outcome
 	return outcome, p

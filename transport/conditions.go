@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/danielgtaylor/huma/v2"
-
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/conditions"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
 // conditionsInput contains an optional token.
@@ -17,41 +17,35 @@ type conditionsInput struct {
 	Market string `query:"market" maxLength:"64" doc:"only conditions of this market, its meters and its oracles"`
 }
 
-func (srv *Server) conditionRoute() {
-	checksToken(srv, huma.Operation{
-		OperationID: "conditions", Path: "/v1/conditions", Tags: []string{"cluster"},
-		Summary:     "Everything that needs somebody",
-		Description: "Each condition names the object, who can act and the next command. One node is enough: it answers also while the committee accepts nothing. It looks every two seconds.",
-	}, func(_ context.Context, in *conditionsInput) (api.Conditions, error) {
-		r, err := srv.reader("conditions", in.credentials())
-		if err != nil {
-			return api.Conditions{}, err // without some of the conditions, all might seem to be well
-		}
-		return srv.conditionsFor(r, in.Market), nil
-	})
+func (srv *Server) readConditions(_ context.Context, in *conditionsInput) (api.Conditions, error) {
+	r, err := srv.reader("conditions", in.credentials())
+	if err != nil {
+		return api.Conditions{}, err // without some of the conditions, all might seem to be well
+	}
+	return srv.conditionsFor(r, in.Market), nil
 }
 
 // maxObjects is the number of objects with one condition that an answer names. It counts the others.
 const maxObjects = 100
 
 // conditionsFor returns the conditions that concern records which the reader may read, of a market or of all.
-func (srv *Server) conditionsFor(r Reader, market string) api.Conditions {
+func (srv *Server) conditionsFor(r rights.Reader, market string) api.Conditions {
 	report := srv.conditions.Latest()
-	s := state{View: report.Sight.View, finalSize: report.Sight.FinalSize}
-	out := api.Conditions{Facts: s.facts(), Node: report.Sight.Node, At: report.Sight.Clock.UnixMilli(), Conditions: []api.Condition{}}
+	s := query.State{View: report.Sight.View, FinalSize: report.Sight.FinalSize}
+	out := api.Conditions{Facts: s.Facts(), Node: report.Sight.Node, At: report.Sight.Clock.UnixMilli(), Conditions: []api.Condition{}}
 	count := map[string]int{}
 	for _, f := range report.Found {
 		if market != "" && f.Records.Market != market && f.Object != market {
 			continue
 		}
-		if !f.Records.IsPublic() && !r.readsDeal(s.View, f.Records.Market, f.Records.Provider, f.Records.Payer) {
+		if !f.Records.IsPublic() && !r.ReadsDeal(s.View, f.Records.Market, f.Records.Provider, f.Records.Payer) {
 			continue
 		}
 		if count[f.Name]++; count[f.Name] > maxObjects {
 			continue
 		}
 		sentence := f.Sentence
-		if f.Detail != "" && r.readsTreasury(s.View) {
+		if f.Detail != "" && r.ReadsTreasury(s.View) {
 			sentence = f.Detail
 		}
 		shown := f.Condition(sentence)
@@ -73,20 +67,20 @@ func (srv *Server) conditionsFor(r Reader, market string) api.Conditions {
 func (srv *Server) sight() *conditions.Sight {
 	node, s := srv.config.Node, srv.now()
 	out := &conditions.Sight{
-		View: s.View, Node: node.Name(), Version: srv.config.Version, FinalSize: s.finalSize, Status: node.Status(), Refused: node.RefusedEntries(),
+		View: s.View, Node: node.Name(), Version: srv.config.Version, FinalSize: s.FinalSize, Status: node.Status(), Refused: node.RefusedEntries(),
 		CheckpointAt: node.CheckpointTime(), Cosigners: len(node.Cosigners()), SnapshotAt: node.SnapshotTime(), CertificateEnds: srv.identity.operatorsEnd(),
 		Clock: node.Clock(), ClockError: node.ClockError(), Disk: node.Space(), Witnesses: node.Witnesses(),
 		Rejected: func(meter string) (api.Reading, bool) {
-			newest, err := srv.rejectedOf(s, meter, 1)
+			newest, err := query.RejectedOf(s, meter, 1)
 			if err != nil || len(newest) == 0 {
 				return api.Reading{}, false // the condition is found without it
 			}
 			return newest[0], true
 		},
 	}
-	full := srv.pauses(s, Reader{all: true})
-	for i, p := range srv.pauses(s, Reader{}) {
-		out.Paused = append(out.Paused, conditions.Finding{Object: "treasury", Since: p.Since, Sentence: pauseText(p), Detail: pauseText(full[i])})
+	full := query.Pauses(s, rights.Reader{All: true})
+	for i, p := range query.Pauses(s, rights.Reader{}) {
+		out.Paused = append(out.Paused, conditions.Finding{Object: "treasury", Since: p.Since, Sentence: query.PauseText(p), Detail: query.PauseText(full[i])})
 	}
 	return out
 }

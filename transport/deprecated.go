@@ -3,8 +3,9 @@ package transport
 import (
 	"errors"
 
-	"github.com/danielgtaylor/huma/v2"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
 // Deprecated: use [Server].
@@ -16,12 +17,36 @@ type Ops = OpsServer
 // Deprecated: use [PageInput].
 type Place = PageInput
 
+// Freshness selects how new the state of a read must be.
+//
+// Deprecated: no exported function takes it. The OpenAPI document describes the parameters of reads.
+type Freshness query.Freshness
+
+// Deprecated: see [Freshness].
+type PageInput query.PageInput
+
+// Deprecated: see [Freshness].
+type ListInput struct {
+	Freshness
+	Credentials
+	PageInput
+}
+
+// Deprecated: see [Freshness].
+type PeriodInput struct {
+	ListInput
+	Account, From, Until string
+}
+
+// Deprecated: no exported function takes or returns it. api.Reader describes the rights of a key.
+type Reader struct{}
+
 var errRecordsNotPublic = errors.New("the API server cannot serve reads without a token: the genesis decides that, and its records are not public")
 
 // deprecatedRoutes registers routes of earlier releases. The OpenAPI document does not list them.
 func (srv *Server) deprecatedRoutes() {
 	// It is the same operation, so the same rights, limits and counters apply.
-	read(srv, huma.Operation{OperationID: "provider-position", Path: "/v1/providers/{provider}/statement", Hidden: true}, srv.position)
+	read(group{srv: srv, hidden: true}, "provider-position", "/v1/providers/{provider}/statement", query.ProviderPosition, rights.OfMoney, "")
 }
 
 // addOnlyReading fills the deprecated member reading of an event with one reading.

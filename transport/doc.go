@@ -54,9 +54,9 @@
 // Public are checkpoints, cuts, hash tiles, the policy chain, the genesis, the list of nodes
 // and the API's documents. A genesis with public_records opens everything to everybody.
 //
-// access.go holds all of these rules. The table audiences states who may call each route; a
-// route that it does not list needs a key that reads everything. Handlers get the caller's
-// rights as a [Reader]. A record that the caller may not read is left out of lists, and looks
+// Package internal/rights holds all of these rules, internal/query the functions of reads, and
+// internal/explain the explanations. reads.go registers each read with its route, its function and
+// those who may call it. A record that the caller may not read is left out of lists, and looks
 // everywhere else like one that does not exist. Lists count only rows that the caller may
 // read, because the position of the next page names the last of them.
 //
@@ -127,35 +127,24 @@
 // # Problems
 //
 // Every error is an RFC 9457 problem document. One function makes it from fsm's table of
-// codes; statusOf lists the HTTP status of each code.
+// codes; internal/query/problem.go lists the HTTP status of each code.
 //
 // # Files, in reading order
 //
-//	server.go, routes.go, serve.go   configuration, routes, and the handling of requests
-//	access.go                        who may read what
+//	server.go, routes.go, serve.go   configuration, the registration of routes, and the handling of requests
+//	reads.go                         the table of reads, each with its function and its readers
+//	access.go                        the checks of the caller before a read
 //	limits.go, proofs.go, quota.go   budgets, and shares of limited resources for each address
 //	listener.go, body.go             connections, and memory for request bodies
 //	token.go, identity.go, certificate.go   reading tokens, and the TLS certificates of node and operator
-//	commands.go, batch.go, outcome.go, wait.go, problem.go, wording.go
+//	commands.go, batch.go, treasury.go, problem.go   commands, and errors as problem documents
+//	outcome.go, readings.go, wait.go   reads that wait for an outcome or a reading
 //	commandlog.go                    log lines about commands
 //	pending.go                       commands that wait for signatures (package inbox keeps them)
-//	markets.go, markethistory.go, marketdays.go, readings.go, rejected.go, signedreading.go, metersum.go
-//	governor.go, governoradvice.go   whether the figures of markets are steady
-//	providerservice.go               how much of the expected readings came, and how late
-//	meters.go                        the meters, with what became of the newest reading of each
-//	names.go                         the search for a part of a name
-//	meterreadings.go                 the closed readings of a meter, the newest first, and its days
-//	asset.go, money.go, disputes.go, keys.go, nodes.go, conditions.go
-//	position.go, payerposition.go    where the money of a provider or payer is now
-//	statement.go, movement.go, statementreadings.go   and how it changed in a period
-//	explain*.go                      what an object waits for and who can act
-//	reputation.go                    how reliable providers and oracles were
-//	treasury*.go, pause.go           the treasury's commands, reads and export, and its pauses
-//	payouts.go, deposits.go          payments outside the cluster, and deposits by their reference
-//	invoices.go                      payments of the same invoice
+//	nodes.go, conditions.go          the committee, this node's status, and what needs somebody
+//	treasuryexport.go                the treasury's export, sent at the pace of a budget
 //	evidence.go, tiles.go            receipts, proofs, checkpoints and tiles
 //	witnesses.go                     outside witnesses, and this node as a witness for others
-//	receiptlist.go, receiptwords.go, receiptdecided.go   receipts, the newest first, each in one sentence
 //	events.go, eventfilter.go, commandevent.go   the stream of events
 //	document.go, reference.go        OpenAPI, schemas and the reference page
 //	pages.go                         the pages of package explorer, with the reads for them

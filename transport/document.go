@@ -13,6 +13,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
 	"github.com/tallyvault/tallyvault/transport/schema"
 )
 
@@ -58,12 +59,12 @@ func (srv *Server) documentRoutes() {
 		Responses: srv.responses(http.StatusOK, "OpenAPI 3.1", map[string]*huma.MediaType{openAPIJSON: {Schema: object}}),
 	}, srv.serveOpenAPI)
 	srv.raw(huma.Operation{
-		OperationID: "schemas", Method: http.MethodGet, Path: "/v1/schemas", Tags: []string{"documents"},
+		OperationID: "schemas", Method: http.MethodGet, Path: string(api.GetSchemas), Tags: []string{"documents"},
 		Summary:   "The names of the JSON Schemas of all payloads, receipts and bodies",
 		Responses: srv.responses(http.StatusOK, "the names", srv.content("application/json", api.Schemas{})),
 	}, srv.serveSchemas)
 	srv.raw(huma.Operation{
-		OperationID: "schema", Method: http.MethodGet, Path: "/v1/schemas/{name}", Tags: []string{"documents"},
+		OperationID: "schema", Method: http.MethodGet, Path: string(api.GetSchema), Tags: []string{"documents"},
 		Summary:    "A self-contained JSON Schema (2020-12)",
 		Parameters: []*huma.Param{{Name: "name", In: "path", Required: true, Example: "SubmitReadingPayload", Schema: &huma.Schema{Type: huma.TypeString}}},
 		Responses:  srv.responses(http.StatusOK, "the schema", map[string]*huma.MediaType{schemaJSON: {Schema: object}}),
@@ -93,7 +94,7 @@ func (srv *Server) serveSchema(w http.ResponseWriter, r *http.Request) error {
 	}
 	text, ok := doc.standalone[r.PathValue("name")]
 	if !ok {
-		return missing("schema", r.PathValue("name"))
+		return query.Missing("schema", r.PathValue("name"))
 	}
 	return writeDocument(w, schemaJSON, text)
 }
@@ -158,7 +159,7 @@ func (srv *Server) makeDocument() (doc document, err error) {
 	return doc, doc.makeStandalone()
 }
 
-func schemaPath(name string) string { return "/v1/schemas/" + name }
+func schemaPath(name string) string { return string(api.GetSchema.Of(name)) }
 
 func indented(v any) ([]byte, error) {
 	text, err := json.MarshalIndent(v, "", "  ")
@@ -236,7 +237,7 @@ func (srv *Server) addEnums() {
 		property(at[0], at[1]).Enum = codes
 	}
 	property("Outcome", "command").Enum = commands
-	kinds := append(receipts, kindEntry, kindCommand, kindUndecodable, kindEra)
+	kinds := append(receipts, query.KindEntry, query.KindCommand, query.KindUndecodable, query.KindEra)
 	for _, name := range []string{"Receipt", "OneReceipt"} {
 		property(name, "kind").Enum = kinds
 		property(name, "body").AnyOf = bodies

@@ -2,7 +2,6 @@ package transport
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,6 +10,8 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
 // eventFilter selects the events of a stream. An empty field matches everything.
@@ -22,19 +23,19 @@ type eventFilter struct {
 // publicKinds are the kinds of events that contain no records of anybody.
 var publicKinds = []string{fsm.KindPolicy, fsm.KindRules, fsm.KindCut, api.EventCheckpoint, api.EventEnd}
 
-func parseEventFilter(query map[string]string) (eventFilter, error) {
-	f := eventFilter{market: query["market"], meter: query["meter"], provider: query["provider"]}
+func parseEventFilter(params map[string]string) (eventFilter, error) {
+	f := eventFilter{market: params["market"], meter: params["meter"], provider: params["provider"]}
 	for name, value := range map[string]string{"market": f.market, "meter": f.meter, "provider": f.provider} {
 		if len(value) > maxFilterBytes {
-			return f, malformed(name, fmt.Errorf("it is longer than %d bytes", maxFilterBytes))
+			return f, query.Malformed(name, fmt.Errorf("it is longer than %d bytes", maxFilterBytes))
 		}
 	}
-	if query["kind"] == "" {
+	if params["kind"] == "" {
 		return f, nil
 	}
-	for kind := range strings.SplitSeq(query["kind"], ",") {
+	for kind := range strings.SplitSeq(params["kind"], ",") {
 		if !slices.Contains(api.EventKinds(), kind) {
-			return f, malformed("kind", fmt.Errorf("%.64q is not a kind of event; the kinds are %s", kind, strings.Join(api.EventKinds(), ", ")))
+			return f, query.Malformed("kind", fmt.Errorf("%.64q is not a kind of event; the kinds are %s", kind, strings.Join(api.EventKinds(), ", ")))
 		}
 		if !slices.Contains(f.kinds, kind) { // each leaf is compared with all of them
 			f.kinds = append(f.kinds, kind)
@@ -72,12 +73,12 @@ func (f eventFilter) namesRecords() bool {
 
 // event converts a leaf to an event. It returns nil if the filter does not select the leaf,
 // or if the reader may not read it.
-func (srv *Server) event(r Reader, f eventFilter, s cluster.ScannedLeaf) (*api.Event, error) {
+func (srv *Server) event(r rights.Reader, f eventFilter, s cluster.ScannedLeaf) (*api.Event, error) {
 	switch {
 	case len(s.Text) == 0 || s.Text[0] == fsm.LeafHeader || s.Text[0] == fsm.LeafEra:
 		return nil, nil // receipts show the effects of a new era
 	case s.Text[0] == fsm.LeafCommand:
-		if r.isNobody() || !f.wantsCommand(fsm.FrameType(s.Text[1:])) {
+		if r.IsNobody() || !f.wantsCommand(fsm.FrameType(s.Text[1:])) {
 			return nil, nil
 		}
 		return srv.commandEvent(r, f, s)
@@ -87,14 +88,14 @@ func (srv *Server) event(r Reader, f eventFilter, s cluster.ScannedLeaf) (*api.E
 		}
 		return srv.receiptEvent(r, f, s)
 	}
-	if !r.all || !f.wants(api.EventUndecodable) || f.market+f.meter+f.provider != "" {
+	if !r.All || !f.wants(api.EventUndecodable) || f.market+f.meter+f.provider != "" {
 		return nil, nil
 	}
 	return &api.Event{Kind: api.EventUndecodable, Leaf: api.Uint64(s.Leaf)}, nil
 }
 
 // receiptEvent returns the event of a receipt.
-func (srv *Server) receiptEvent(r Reader, f eventFilter, s cluster.ScannedLeaf) (*api.Event, error) {
+func (srv *Server) receiptEvent(r rights.Reader, f eventFilter, s cluster.ScannedLeaf) (*api.Event, error) {
 	kind, body, err := fsm.ParseReceipt(s.Text)
 	if err != nil {
 		return nil, fmt.Errorf("receipt in leaf %d: %w", s.Leaf, err)
@@ -107,7 +108,7 @@ func (srv *Server) receiptEvent(r Reader, f eventFilter, s cluster.ScannedLeaf) 
 	if err != nil || !f.matches(about) {
 		return nil, err
 	}
-	if readable, err := srv.readsReceipt(r, srv.config.Node.View(), body); err != nil || !readable {
+	if readable, err := r.ReadsReceipt(srv.config.Node, srv.config.Node.View(), body); err != nil || !readable {
 		return nil, err
 	}
 	e.Market, e.Meter, e.Receipt = about.market, about.meter, bytes.Clone(s.Text)
@@ -151,7 +152,7 @@ func (srv *Server) receiptSubject(f eventFilter, body any) (subject, error) {
 		if f.meter == "" || f.market != "" && f.market != b.Market {
 			return about, nil // avoids reading the index when the filter does not need it
 		}
-		settlement, err := srv.settlementReceipt(b.Market, b.Settlement)
+		settlement, err := rights.SettlementReceipt(srv.config.Node, b.Market, b.Settlement)
 		if err != nil {
 			return about, err
 		}
@@ -161,20 +162,6 @@ func (srv *Server) receiptSubject(f eventFilter, body any) (subject, error) {
 		return subject{market: b.Fact("market"), meter: b.Fact("meter")}, nil
 	}
 	return subject{}, nil
-}
-
-// settlementReceipt finds the receipt that created a settlement.
-func (srv *Server) settlementReceipt(market string, number uint64) (*fsm.SettlementReceipt, error) {
-	receipts, err := srv.receiptsAbout(srv.now(), fsm.RefSettlement, fsm.NumberKey(market, number))
-	if err != nil {
-		return nil, err
-	}
-	for _, r := range receipts {
-		if b, ok := r.body.(*fsm.SettlementReceipt); ok {
-			return b, nil
-		}
-	}
-	return nil, errors.New("the index has no receipt of settlement " + fsm.NumberKey(market, number))
 }
 
 func checkpointEvent(last uint64, p cosign.FinalCheckpoint) *api.Event {

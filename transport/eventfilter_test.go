@@ -6,6 +6,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
 // A stream decodes only leaves that can give an event that its filter selects. The leaves here are cut
@@ -22,7 +23,7 @@ func TestFiltersDecodeOnlyWhatTheyNeed(t *testing.T) {
 		"submit_reading": command("submit_reading"), "attest": command("attest"),
 		"settlement": `{"kind":"settlement",`, "reading": `{"kind":"reading",`, "cut": `{"kind":"cut",`,
 	}
-	reader := Reader{all: true, principal: "ada"}
+	reader := rights.Reader{All: true, Principal: "ada"}
 	for _, tt := range []struct {
 		filter  string
 		decoded []string

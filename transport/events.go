@@ -15,6 +15,8 @@ import (
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
 // eventTimes are the time limits of a stream of events.
@@ -45,8 +47,8 @@ func (srv *Server) eventRoutes() {
 	parameter := func(name, in, doc string) *huma.Param {
 		return &huma.Param{Name: name, In: in, Description: doc, Schema: &huma.Schema{Type: huma.TypeString}}
 	}
-	srv.guarded(huma.Operation{
-		OperationID: "events", Method: http.MethodGet, Path: "/v1/events", Tags: []string{"events"},
+	srv.guarded(rights.PublicParts.Described("Without a token, the stream contains only cuts, checkpoints and changes of the committee. "+rights.OfMeters.Readers), huma.Operation{
+		OperationID: "events", Method: http.MethodGet, Path: string(api.GetEvents), Tags: []string{"events"},
 		Summary: "A live stream of events (server-sent events)", Description: eventsDescription,
 		Parameters: []*huma.Param{
 			parameter("after", "query", "only events after this journal leaf"),
@@ -62,19 +64,19 @@ func (srv *Server) eventRoutes() {
 
 // events starts a stream. All checks come before the first byte, while the request can
 // still be refused with a status.
-func (srv *Server) events(w http.ResponseWriter, r *http.Request, reader Reader) error {
-	query, err := onlyQuery(r, "after", "kind", "market", "meter", "provider")
+func (srv *Server) events(w http.ResponseWriter, r *http.Request, reader rights.Reader) error {
+	params, err := onlyQuery(r, "after", "kind", "market", "meter", "provider")
 	if err != nil {
 		return err
 	}
 	s := &stream{server: srv, reader: reader, out: w, control: http.NewResponseController(w)}
-	if s.filter, err = parseEventFilter(query); err != nil {
+	if s.filter, err = parseEventFilter(params); err != nil {
 		return err
 	}
-	if reader.isNobody() && s.filter.namesRecords() {
+	if reader.IsNobody() && s.filter.namesRecords() {
 		return unauthenticated(fsm.Unauthorized, noToken)
 	}
-	if s.last, err = srv.eventPosition(query["after"], r.Header.Get("Last-Event-ID")); err != nil {
+	if s.last, err = srv.eventPosition(params["after"], r.Header.Get("Last-Event-ID")); err != nil {
 		return err
 	}
 	leave, err := srv.streams.enter(addressOf(r.RemoteAddr))
@@ -98,8 +100,8 @@ func (srv *Server) eventPosition(after, lastID string) (uint64, error) {
 		return max(srv.config.Node.View().TreeSize(), 1) - 1, nil
 	}
 	leaf, err := strconv.ParseUint(text, 10, 63)
-	if err != nil || decimal(leaf) != text {
-		return 0, malformed(name, errors.New("it must be the decimal number of a journal leaf"))
+	if err != nil || query.Decimal(leaf) != text {
+		return 0, query.Malformed(name, errors.New("it must be the decimal number of a journal leaf"))
 	}
 	return leaf, nil
 }
@@ -111,7 +113,7 @@ type stream struct {
 	out     http.ResponseWriter
 	control *http.ResponseController
 	filter  eventFilter
-	reader  Reader
+	reader  rights.Reader
 	scan    *cluster.Scan // nil until there is something to send
 	last    uint64        // the last leaf that the stream has passed
 	final   uint64        // size of the last checkpoint sent
@@ -196,15 +198,15 @@ func (s *stream) endReason() string {
 		return api.EndShutdown
 	default:
 	}
-	if s.reader.until.IsZero() {
+	if s.reader.Until.IsZero() {
 		return ""
 	}
 	v := s.server.config.Node.View()
-	key, ok := v.Key(s.reader.key)
+	key, ok := v.Key(s.reader.Key)
 	switch {
 	case !ok || !key.LiveAt(v.Height()) || !key.Has(fsm.ScopeRead):
 		return api.EndKey
-	case s.server.config.Node.Time().After(s.reader.until.Add(clockSlack)):
+	case s.server.config.Node.Time().After(s.reader.Until.Add(clockSlack)):
 		return api.EndToken
 	}
 	return ""

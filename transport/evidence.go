@@ -15,6 +15,8 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
 // Media types of evidence.
@@ -36,14 +38,14 @@ func (srv *Server) evidenceRoutes() {
 		Name: "wait", In: "query", Description: "final: wait up to 30 s until a cosigned checkpoint covers the leaf; a proof file also waits for required outside witnesses",
 		Schema: &huma.Schema{Type: huma.TypeString, Enum: []any{"final"}},
 	}
-	srv.guarded(huma.Operation{
-		OperationID: "receipt", Method: http.MethodGet, Path: "/v1/receipts/{leaf}", Tags: []string{"evidence"},
+	srv.guarded(rights.OfReceipts, huma.Operation{
+		OperationID: "receipt", Method: http.MethodGet, Path: string(api.GetReceipt), Tags: []string{"evidence"},
 		Summary:    "The content of a journal leaf, and whether a proof exists yet",
 		Parameters: []*huma.Param{leaf, wait}, Responses: srv.responses(http.StatusOK, "the receipt", srv.content("application/json", api.OneReceipt{})),
 	}, srv.receipt)
 	// The router has no patterns with a suffix, so the route above serves this path too.
-	proof := declare(huma.Operation{
-		OperationID: "receipt-proof", Method: http.MethodGet, Path: "/v1/receipts/{leaf}" + proofSuffix, Tags: []string{"evidence"},
+	proof := srv.declare(rights.OfReceipts, huma.Operation{
+		OperationID: "receipt-proof", Method: http.MethodGet, Path: string(api.GetReceiptProof), Tags: []string{"evidence"},
 		Summary:     "The proof file of a journal leaf (C2SP tlog-proof)",
 		Description: "Anybody can verify the file offline, so its owner can pass it on.",
 		Parameters:  []*huma.Param{leaf, wait}, Responses: srv.responses(http.StatusOK, "the proof", text(plainText)),
@@ -56,14 +58,14 @@ func (srv *Server) evidenceRoutes() {
 		Responses:   srv.responses(http.StatusOK, "the note", text(plainText)),
 	}, srv.checkpoint)
 	srv.raw(huma.Operation{
-		OperationID: "final-checkpoint", Method: http.MethodGet, Path: "/v1/checkpoint", Tags: []string{"evidence"},
+		OperationID: "final-checkpoint", Method: http.MethodGet, Path: string(api.GetFinalCheckpoint), Tags: []string{"evidence"},
 		Summary:     "The newest checkpoint cosigned by the committee (C2SP signed note)",
 		Description: "It never waits for outside witnesses, so that backups and audits do not depend on them.",
 		Responses:   srv.responses(http.StatusOK, "the note", text(plainText)),
 	}, func(w http.ResponseWriter, _ *http.Request) error {
 		return writeCheckpoint(w, srv.config.Node.Checkpoint())
 	})
-	srv.guarded(huma.Operation{
+	srv.guarded(rights.PublicParts.Described("Hashes are public; every receipt contains a secret salt, so nobody can guess its content from its hash. Entries require a key that reads everything."), huma.Operation{
 		OperationID: "tile", Method: http.MethodGet, Path: "/tile/{tile...}", Tags: []string{"evidence"},
 		Summary:     "Tiles of the journal (C2SP tlog-tiles)",
 		Description: "<level>/<number>[.p/<width>] are hashes; entries/<number>[.p/<width>] are leaves.",
@@ -71,33 +73,33 @@ func (srv *Server) evidenceRoutes() {
 		Responses:   srv.responses(http.StatusOK, "the tile", bytes),
 	}, srv.tile)
 	srv.raw(huma.Operation{
-		OperationID: "policy", Method: http.MethodGet, Path: "/v1/policy", Tags: []string{"evidence"},
+		OperationID: "policy", Method: http.MethodGet, Path: string(api.GetPolicy), Tags: []string{"evidence"},
 		Summary:    "The chain of verification policies since genesis; as text, the policy that verifies /checkpoint",
 		Parameters: []*huma.Param{{Name: "format", In: "query", Schema: &huma.Schema{Type: huma.TypeString, Enum: []any{"json", "text"}}}},
 		Responses:  srv.responses(http.StatusOK, "the chain", map[string]*huma.MediaType{"application/json": srv.content("application/json", api.PolicyChain{})["application/json"], plainText: {Schema: &huma.Schema{Type: huma.TypeString}}}),
 	}, srv.policy)
 	srv.raw(huma.Operation{
-		OperationID: "genesis", Method: http.MethodGet, Path: "/v1/genesis", Tags: []string{"evidence"},
+		OperationID: "genesis", Method: http.MethodGet, Path: string(api.GetGenesis), Tags: []string{"evidence"},
 		Summary: "The genesis file", Responses: srv.responses(http.StatusOK, "the signed envelope", srv.content("application/json", api.Envelope{})),
 	}, srv.genesis)
 }
 
 // receipt serves a leaf to those who may read it.
-func (srv *Server) receipt(w http.ResponseWriter, r *http.Request, reader Reader) error {
-	query, err := onlyQuery(r, "wait")
+func (srv *Server) receipt(w http.ResponseWriter, r *http.Request, reader rights.Reader) error {
+	params, err := onlyQuery(r, "wait")
 	if err != nil {
 		return err
 	}
 	name, proof := strings.CutSuffix(r.PathValue("leaf"), proofSuffix)
 	leaf, err := strconv.ParseUint(name, 10, 64)
-	if err != nil || decimal(leaf) != name {
-		return malformed("leaf", errors.New("it must be the decimal number of a leaf"))
+	if err != nil || query.Decimal(leaf) != name {
+		return query.Malformed("leaf", errors.New("it must be the decimal number of a leaf"))
 	}
-	text, err := srv.readLeaf(reader, leaf)
+	text, err := reader.Leaf(srv.config.Node, leaf)
 	if err != nil {
 		return err
 	}
-	wait := srv.longPoll(query["wait"] == "final")
+	wait := srv.longPoll(params["wait"] == "final")
 	if proof {
 		return srv.proof(r.Context(), w, leaf, wait)
 	}
@@ -106,33 +108,20 @@ func (srv *Server) receipt(w http.ResponseWriter, r *http.Request, reader Reader
 	}
 	s := srv.stateFor(r.Context())
 	out := api.OneReceipt{
-		Receipt:    api.Receipt{Leaf: api.Uint64(leaf), Kind: kindOf(text), Final: leaf < s.finalSize},
+		Receipt:    api.Receipt{Leaf: api.Uint64(leaf), Kind: query.KindOf(text), Final: leaf < s.FinalSize},
 		Index:      api.Uint64(s.Number()),
-		Checkpoint: api.Uint64(s.finalSize),
+		Checkpoint: api.Uint64(s.FinalSize),
 	}
 	if text[0] == fsm.LeafReceipt {
 		out.Body = json.RawMessage(text)
-		happened := s.happened(reader, bodyOf(&out.Receipt))
+		happened := s.Happened(reader, query.BodyOf(&out.Receipt))
 		out.Happened = &happened
 	}
 	if out.Final {
-		out.Proof = "/v1/receipts/" + name + proofSuffix
+		out.Proof = string(api.GetReceiptProof.Of(leaf))
 	}
-	w.Header().Set("Tallyvault-Index", decimal(s.Number()))
+	w.Header().Set("Tallyvault-Index", query.Decimal(s.Number()))
 	return writeJSON(w, out)
-}
-
-// readLeaf returns a leaf. One that the reader may not read does not exist for that reader.
-func (srv *Server) readLeaf(reader Reader, leaf uint64) ([]byte, error) {
-	text, err := srv.config.Node.Leaf(leaf)
-	if err != nil {
-		return nil, err
-	}
-	readable, err := srv.readsLeaf(reader, srv.config.Node.View(), text)
-	if err == nil && !readable {
-		err = cluster.ErrNoLeaf
-	}
-	return text, err
 }
 
 // proof serves a receipt file, as soon as a checkpoint has the leaf and all required cosignatures.
@@ -150,34 +139,6 @@ func (srv *Server) proof(ctx context.Context, w http.ResponseWriter, leaf uint64
 	return nil
 }
 
-// Names in the API for leaves that are not receipts.
-const (
-	kindEntry       = "entry"
-	kindCommand     = "command"
-	kindUndecodable = "undecodable"
-	kindEra         = "era"
-)
-
-func kindOf(leaf []byte) string {
-	switch {
-	case len(leaf) == 0:
-		return ""
-	case leaf[0] == fsm.LeafHeader:
-		return kindEntry
-	case leaf[0] == fsm.LeafCommand:
-		return kindCommand
-	case leaf[0] == fsm.LeafUndecodable:
-		return kindUndecodable
-	case leaf[0] == fsm.LeafEra:
-		return kindEra
-	}
-	kind, _, err := fsm.ParseReceipt(leaf)
-	if err != nil {
-		return ""
-	}
-	return kind
-}
-
 func (srv *Server) checkpoint(w http.ResponseWriter, _ *http.Request) error {
 	node, least := srv.config.Node, uint64(0)
 	if node.View().Witnessing().Required == 0 {
@@ -185,14 +146,14 @@ func (srv *Server) checkpoint(w http.ResponseWriter, _ *http.Request) error {
 	}
 	published, err := node.Witnessed(least)
 	if errors.Is(err, cluster.ErrNotWitnessed) {
-		return problem(fsm.NotFound, fsm.Field{Name: "kind", Value: "checkpoint"}, fsm.Field{Name: "reason", Value: fsm.ReasonNotWitnessed})
+		return query.Problem(fsm.NotFound, fsm.Field{Name: "kind", Value: "checkpoint"}, fsm.Field{Name: "reason", Value: fsm.ReasonNotWitnessed})
 	}
 	return writeCheckpoint(w, published.Note)
 }
 
 func writeCheckpoint(w http.ResponseWriter, note []byte) error {
 	if note == nil {
-		return problem(fsm.NotFound, fsm.Field{Name: "kind", Value: "checkpoint"}, fsm.Field{Name: "reason", Value: "the committee has not cosigned a checkpoint yet"})
+		return query.Problem(fsm.NotFound, fsm.Field{Name: "kind", Value: "checkpoint"}, fsm.Field{Name: "reason", Value: "the committee has not cosigned a checkpoint yet"})
 	}
 	w.Header().Set("Content-Type", plainText)
 	w.Header().Set("Cache-Control", "no-cache")
@@ -201,15 +162,15 @@ func writeCheckpoint(w http.ResponseWriter, note []byte) error {
 }
 
 func (srv *Server) policy(w http.ResponseWriter, r *http.Request) error {
-	query, err := onlyQuery(r, "format")
+	params, err := onlyQuery(r, "format")
 	if err != nil {
 		return err
 	}
 	s := srv.stateFor(r.Context())
-	if wantsText(query["format"], r.Header.Get("Accept")) {
+	if wantsText(params["format"], r.Header.Get("Accept")) {
 		w.Header().Set("Content-Type", plainText)
 		// The policy of the newest final checkpoint. A witness needs it after a change, before /checkpoint can follow.
-		_, _ = w.Write(s.PolicyAt(s.finalSize).FormatWith(s.Witnessing().File())) // the client may have disconnected
+		_, _ = w.Write(s.PolicyAt(s.FinalSize).FormatWith(s.Witnessing().File())) // the client may have disconnected
 		return nil
 	}
 	steps, newest, err := srv.config.Node.PolicyChain()
@@ -218,7 +179,7 @@ func (srv *Server) policy(w http.ResponseWriter, r *http.Request) error {
 	}
 	g := s.Genesis()
 	chain := api.PolicyChain{
-		Facts: s.facts(), Genesis: g.Envelope.JSON(), Hash: hex.EncodeToString(g.Hash[:]),
+		Facts: s.Facts(), Genesis: g.Envelope.JSON(), Hash: hex.EncodeToString(g.Hash[:]),
 		Changes: changesIn(s), Chain: string(proof.FormatChain(steps)), Policy: string(newest.Format()),
 	}
 	if named := s.Witnessing(); named.Required > 0 {
@@ -228,7 +189,7 @@ func (srv *Server) policy(w http.ResponseWriter, r *http.Request) error {
 }
 
 // changesIn lists the changes of the committee, with node names instead of seat numbers.
-func changesIn(s state) []api.PolicyChange {
+func changesIn(s query.State) []api.PolicyChange {
 	changes := []api.PolicyChange{}
 	for _, c := range s.Changes() {
 		row := api.PolicyChange{
@@ -262,7 +223,7 @@ func onlyQuery(r *http.Request, names ...string) (map[string]string, error) {
 			known = known || n == name
 		}
 		if !known || len(given) != 1 {
-			return nil, malformed("query", errors.New("it contains an unknown or repeated parameter"))
+			return nil, query.Malformed("query", errors.New("it contains an unknown or repeated parameter"))
 		}
 		values[name] = given[0]
 	}

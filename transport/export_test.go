@@ -5,6 +5,8 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -13,19 +15,21 @@ func Updating() bool { return *update }
 
 // ForgottenDisbursement reads a disbursement from the journal alone.
 func (srv *Server) ForgottenDisbursement(id string) (api.Disbursement, error) {
-	return srv.forgottenDisbursement(srv.now(), id)
+	return query.ForgottenDisbursement(srv.now(), id)
 }
 
 // InvoiceOf returns the hash that payments of one invoice share.
-func (srv *Server) InvoiceOf(d *treasury.Disbursement) ([32]byte, error) { return srv.invoiceOf(d) }
+func (srv *Server) InvoiceOf(d *treasury.Disbursement) ([32]byte, error) {
+	return query.InvoiceOf(srv.now(), d)
+}
 
 // Reads reports whether the owner of a key may read a receipt; the zero key is nobody's.
 func (srv *Server) Reads(id fsm.KeyID, receipt any) (bool, error) {
-	v, reader := srv.config.Node.View(), Reader{}
+	v, reader := srv.config.Node.View(), rights.Reader{}
 	if key, known := v.Key(id); known {
 		reader, _ = checkReader(key, v.Height())
 	}
-	return srv.readsReceipt(reader, v, receipt)
+	return reader.ReadsReceipt(srv.config.Node, v, receipt)
 }
 
 // SetRowCost sets the cost of examining a row, in signature checks.

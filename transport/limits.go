@@ -13,6 +13,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
 )
 
 // Fixed limits of the server. Operators can change those in [Limits].
@@ -201,8 +202,6 @@ func (b budget) headers() http.Header {
 	return h
 }
 
-func decimal(n uint64) string { return strconv.FormatUint(n, 10) }
-
 func seconds(d time.Duration) string {
 	return strconv.FormatInt(int64(d/time.Second), 10)
 }
@@ -246,7 +245,7 @@ func tooMany(address netip.Prefix, left budget) error {
 	if left.Shared {
 		fields = append(fields, fsm.Field{Name: "limit", Value: "all addresses that have not proven a key; send a token with the request"})
 	}
-	p := problem(fsm.RateLimited, fields...)
+	p := query.Problem(fsm.RateLimited, fields...)
 	return huma.ErrorWithHeaders(p, left.headers())
 }
 
@@ -254,20 +253,31 @@ func tooMany(address netip.Prefix, left budget) error {
 // check.
 const defaultRowCost = 1.0 / 128
 
-// chargeRows draws from an address's budget for a read that will examine more rows than it
-// returns, even where records are public. One read costs at most half of a full budget, so
-// every read stays possible. Call it before the work.
-func (srv *Server) chargeRows(address netip.Prefix, rows int) error {
-	return srv.charge(address, srv.price(rows), time.Now())
+// rowBudget is the budget of the address that a read comes from.
+type rowBudget struct {
+	srv     *Server
+	address netip.Prefix
 }
 
-// oweRows is for reads that learn only at the end how many rows they examine. If the budget does
-// not suffice, the next requests of the address are refused.
-func (srv *Server) oweRows(address netip.Prefix, rows int) {
-	srv.budgets.owe(address, srv.price(rows), time.Now())
+// ChargeRows implements rights.Budget.
+func (b rowBudget) ChargeRows(rows int) error {
+	return b.srv.charge(b.address, b.srv.price(rows), time.Now())
 }
 
-// price is the cost of examining that many rows, in signature checks.
+// OweRows implements rights.Budget.
+func (b rowBudget) OweRows(rows int) { b.srv.budgets.owe(b.address, b.srv.price(rows), time.Now()) }
+
+// OweParsed implements rights.Budget.
+func (b rowBudget) OweParsed(bytes int) {
+	b.srv.budgets.owe(b.address, bytes/parsedPerCheck, time.Now())
+}
+
+// price is the cost of examining that many rows, in signature checks. One read costs at most half of
+// a full budget, so every read stays possible.
 func (srv *Server) price(rows int) int {
 	return int(min(float64(rows)*srv.rowCost, float64(srv.config.Limits.ChecksBurst/2)))
 }
+
+// defaultSignedBytes limits the payloads of the signed commands on one page of readings. A
+// thousand commands of normal length fit.
+const defaultSignedBytes = 1 << 20

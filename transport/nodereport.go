@@ -11,7 +11,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/danielgtaylor/huma/v2"
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 
@@ -27,17 +26,6 @@ const (
 	receiptsFailed = "receipt_validation_errors_total"
 )
 
-func (srv *Server) nodeReportRoute() {
-	checksToken(srv, huma.Operation{
-		OperationID: "node-report", Path: "/v1/node-report", Tags: []string{"cluster"},
-		Summary: "What the answering node has counted and checked about itself",
-		Description: "It covers this node since its start, so read it from every node. It answers also while the committee accepts nothing. " +
-			"A violation is a command that a registered key signed without the right to it, or a read that is reserved to other roles. " +
-			"These are none: a command that lacks further signatures, an ended key, a suspended provider, an unknown meter, and a wrong signature. " +
-			"Clients confirm a refusal at a second node, so one attempt can count on two.",
-	}, srv.nodeReport)
-}
-
 func (srv *Server) nodeReport(_ context.Context, in *struct{ Credentials }) (api.NodeReport, error) {
 	if _, err := srv.reader("node-report", in.credentials()); err != nil {
 		return api.NodeReport{}, err
@@ -48,7 +36,7 @@ func (srv *Server) nodeReport(_ context.Context, in *struct{ Credentials }) (api
 	}
 	now := srv.config.Node.Clock()
 	return api.NodeReport{
-		Facts: srv.now().facts(), Node: srv.config.Node.Name(), Version: srv.config.Version, Program: programSum(),
+		Facts: srv.now().Facts(), Node: srv.config.Node.Name(), Version: srv.config.Version, Program: programSum(),
 		At: now.UnixMilli(), StartedAt: srv.violations.began.UnixMilli(), Violations: srv.violations.report(now),
 		LedgerAudits: api.AuditCount{
 			Balanced: countOf(families, auditsBalanced),

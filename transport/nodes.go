@@ -4,34 +4,13 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
-	"net/http"
-
-	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
-
-func (srv *Server) nodeRoutes() {
-	public(srv, huma.Operation{
-		OperationID: "nodes", Path: "/v1/nodes", Tags: []string{"cluster"},
-		Summary:     "The committee, with signed pins of the answering node's TLS key",
-		Description: "A node signs pins for its own TLS key only, so request them from every node that you connect to.",
-	}, srv.nodes)
-	srv.conditionRoute()
-	srv.nodeReportRoute()
-	srv.assetRoute()
-	read(srv, huma.Operation{
-		OperationID: "status", Path: "/v1/status", Tags: []string{"cluster"}, Summary: "Status of the answering node",
-	}, srv.status)
-	digest := huma.Operation{
-		OperationID: "digest", Method: http.MethodGet, Path: "/v1/digest", Tags: []string{"cluster"},
-		Summary:     "Digest of the answering node's current state",
-		Description: "Nodes that have applied the same log entry return the same digest.",
-	}
-	huma.Register(srv.api, declare(digest), srv.digest)
-}
 
 // nothing is the input of a route without parameters.
 type nothing struct{}
@@ -40,7 +19,7 @@ func (srv *Server) nodes(ctx context.Context, _ *nothing) (api.Nodes, error) {
 	s := srv.stateFor(ctx)
 	status := srv.config.Node.Status()
 	out := api.Nodes{
-		Facts: s.facts(), Cluster: srv.cluster, Cosigners: uint32(s.K()), Faulty: uint32(s.Faulty()), Nodes: []api.Node{},
+		Facts: s.Facts(), Cluster: srv.cluster, Cosigners: uint32(s.K()), Faulty: uint32(s.Faulty()), Nodes: []api.Node{},
 	}
 	for _, n := range s.Members() {
 		row := api.Node{
@@ -58,21 +37,22 @@ func (srv *Server) nodes(ctx context.Context, _ *nothing) (api.Nodes, error) {
 // localInput is the input of a read about the answering node itself, which always uses
 // that node's newest state.
 type localInput struct {
-	Credentials
+	query.Caller
 	MinIndex uint64 `query:"min_index" doc:"wait until this node has applied this log entry"`
 }
 
-func (in *localInput) freshness() Freshness {
-	return Freshness{Consistency: "stale", MinIndex: in.MinIndex}
+// Common implements readInput.
+func (in *localInput) Common() query.Input {
+	return query.Input{Freshness: query.Freshness{Consistency: "stale", MinIndex: in.MinIndex}, Caller: in.Caller}
 }
 
-func (srv *Server) status(s state, _ Reader, _ *localInput) (api.Status, error) {
+func (srv *Server) status(s query.State, _ rights.Reader, _ *localInput) (api.Status, error) {
 	node := srv.config.Node.Status()
 	out := api.Status{
-		Facts: s.facts(), Node: srv.config.Node.Name(), DisplayName: s.NodeDisplayName(srv.config.Node.Name()), Cluster: srv.cluster, Era: s.Era(), Version: srv.config.Version, Rules: rulesOf(s, node),
+		Facts: s.Facts(), Node: srv.config.Node.Name(), DisplayName: s.NodeDisplayName(srv.config.Node.Name()), Cluster: srv.cluster, Era: s.Era(), Version: srv.config.Version, Rules: rulesOf(s, node),
 		Role: node.Role, Leader: node.Leader, Ready: true, Reasons: []string{},
 		Height: api.Uint64(s.Height()), Epoch: api.Uint64(s.Epoch()), Now: s.Now(), BlockMs: int64(s.Genesis().BlockMs),
-		TreeSize: api.Uint64(s.TreeSize()), FinalSize: api.Uint64(s.finalSize), Lag: api.Uint64(node.Lag),
+		TreeSize: api.Uint64(s.TreeSize()), FinalSize: api.Uint64(s.FinalSize), Lag: api.Uint64(node.Lag),
 		Alarms: append(append([]string{}, node.Alarms...), node.LocalAlarms...), Peers: []api.Peer{},
 		Cosigners: srv.config.Node.Cosigners(), CosignersNeeded: s.K(), CheckpointAt: srv.config.Node.CheckpointTime(),
 		Clock: srv.config.Node.Clock().UnixMilli(), StartedAt: srv.started.UnixMilli(), Disk: srv.disk(),
@@ -98,7 +78,7 @@ func (srv *Server) status(s state, _ Reader, _ *localInput) (api.Status, error) 
 	return out, nil
 }
 
-func rulesOf(s state, node cluster.Status) api.Rules {
+func rulesOf(s query.State, node cluster.Status) api.Rules {
 	out := api.Rules{Active: s.Rules(), Known: node.KnownRules, NextRelease: node.NextRelease}
 	if next, decided := s.Raise(); decided {
 		out.Next = &api.NextRules{Rules: next.Number, Release: next.Release, FromHeight: api.Uint64(next.FromHeight)}
@@ -126,22 +106,27 @@ func reasonsOf(err error) []string {
 // the digest belongs.
 func (srv *Server) digest(ctx context.Context, in *localInput) (*answer[api.Digest], error) {
 	srv.metrics.calls.WithLabelValues("digest", anyMarket).Inc()
-	if _, err := srv.reader("digest", in.credentials()); err != nil {
-		return nil, srv.httpError(err)
+	c := credentialsOf(ctx, in.Caller)
+	if _, err := srv.reader("digest", c); err != nil {
+		return nil, err
 	}
-	s, err := srv.state(ctx, in.freshness())
+	s, err := srv.state(ctx, in.Common().Freshness)
 	if err != nil {
-		return nil, srv.httpError(err)
+		return nil, err
 	}
 	readings, settlements := s.Oracle().CountOpen()
-	if err := srv.chargeRows(in.address, readings+settlements); err != nil {
-		return nil, srv.httpError(err)
+	if err := (rowBudget{srv, c.address}).ChargeRows(readings + settlements); err != nil {
+		return nil, err
 	}
 	entry, sum, err := srv.config.Node.Digest(ctx)
 	if err != nil {
-		return nil, srv.httpError(err)
+		return nil, err
 	}
 	return &answer[api.Digest]{
-		Index: decimal(entry), Body: api.Digest{Index: api.Uint64(entry), Digest: hex.EncodeToString(sum[:])},
+		Index: query.Decimal(entry), Body: api.Digest{Index: api.Uint64(entry), Digest: hex.EncodeToString(sum[:])},
 	}, nil
+}
+
+func (srv *Server) asset(ctx context.Context, _ *nothing) (api.Asset, error) {
+	return query.Asset(srv.stateFor(ctx)), nil
 }

@@ -16,6 +16,8 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/explain"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -95,7 +97,7 @@ func TestOpenAPISetsAreComplete(t *testing.T) {
 		}
 	}
 	events := append([]string{api.EventAccepted, api.EventClosed, api.EventRejected, api.EventOutcome, api.EventUndecodable, api.EventCheckpoint}, receipts...)
-	waits := append(slices.Collect(maps.Keys(waitSentences)), treasury.WaitRetry,
+	waits := append(slices.Collect(maps.Keys(query.WaitSentences)), treasury.WaitRetry,
 		api.WaitQuorum, api.WaitSettlement, api.WaitEarlier, api.WaitReading, api.WaitFunds, api.WaitWindow, api.WaitFinality, api.WaitPayout, api.WaitDispute, api.WaitReadmission)
 	schemas := unconnected().api.OpenAPI().Components.Schemas.Map()
 	documented := func(name, member string) (values []string) {
@@ -105,7 +107,7 @@ func TestOpenAPISetsAreComplete(t *testing.T) {
 		return values
 	}
 	for name, c := range map[string]struct{ listed, made []string }{
-		"kinds that are explained": {documented("Explanation", "kind"), kinds()},
+		"kinds that are explained": {documented("Explanation", "kind"), explain.Kinds()},
 		"reasons for waiting":      {documented("Wait", "for"), waits},
 		"kinds of events":          {api.EventKinds(), events},
 	} {

@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/explorer"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
 )
 
 // pagePrice is the cost of a page in signature checks, charged before its first read. It includes as many
@@ -29,7 +30,7 @@ const pageCall = "page"
 type pageReads struct {
 	address netip.Prefix
 	session *session // nil for a reader without a key
-	state   func() state
+	state   func() query.State
 	admit   func() error // charges for the page, once
 	done    atomic.Int32 // reads so far
 }
@@ -43,7 +44,7 @@ func pageOf(ctx context.Context) *pageReads {
 }
 
 // stateFor returns the newest state, or that of the page for which the server reads.
-func (srv *Server) stateFor(ctx context.Context) state {
+func (srv *Server) stateFor(ctx context.Context) query.State {
 	if page := pageOf(ctx); page != nil {
 		return page.state()
 	}
@@ -82,7 +83,7 @@ func (srv *Server) serveTreasuryFile(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	export := r.Clone(r.Context())
-	export.URL = &url.URL{Path: "/v1/treasury/export", RawQuery: "consistency=stale"}
+	export.URL = &url.URL{Path: string(api.GetTreasuryExport), RawQuery: "consistency=stale"}
 	srv.mux.ServeHTTP(w, export)
 }
 
@@ -129,14 +130,14 @@ func (srv *Server) serveChanges(w http.ResponseWriter, r *http.Request) {
 }
 
 // readForPage answers a read of a page.
-func (srv *Server) readForPage(ctx context.Context, path string, query url.Values) ([]byte, error) {
+func (srv *Server) readForPage(ctx context.Context, path string, params url.Values) ([]byte, error) {
 	page := pageOf(ctx)
 	if err := page.admit(); err != nil {
 		no, _ := srv.problemFor(srv.config.Logger, err)
 		return nil, no
 	}
-	if len(query) > 0 {
-		path += "?" + query.Encode()
+	if len(params) > 0 {
+		path += "?" + params.Encode()
 	}
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, path, http.NoBody)
 	if err != nil {
@@ -153,7 +154,7 @@ func (srv *Server) readForPage(ctx context.Context, path string, query url.Value
 	}
 	no := &api.Problem{}
 	if err := json.Unmarshal(w.body.Bytes(), no); err != nil {
-		no = problem(fsm.NotFound, fsm.Field{Name: "kind", Value: "route"})
+		no = query.Problem(fsm.NotFound, fsm.Field{Name: "kind", Value: "route"})
 	}
 	no.Status = w.status
 	return nil, no

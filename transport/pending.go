@@ -12,6 +12,8 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
 // maxPosting bounds the body with a command and the decisions of 64 admins not to sign it.
@@ -21,13 +23,8 @@ const maxPosting = 2 * envelope.MaxJSON
 const freshFor = time.Second
 
 func (srv *Server) pendingRoutes() {
-	huma.Register(srv.api, declare(huma.Operation{
-		OperationID: "pending", Method: http.MethodGet, Path: "/v1/pending", Tags: []string{"commands"},
-		Summary:     "The commands that wait for signatures on this node",
-		Description: "Each node has only what was given to it: read all nodes, and merge the signatures. A command disappears when it has taken effect or has expired.",
-	}), srv.pending)
-	srv.handle(huma.Operation{
-		OperationID: "post-pending", Method: http.MethodPost, Path: "/v1/pending", Tags: []string{"commands"},
+	srv.handle(rights.Restricted, huma.Operation{
+		OperationID: "post-pending", Method: http.MethodPost, Path: string(api.GetPending), Tags: []string{"commands"},
 		Summary: "Keep a command until enough admins have signed it",
 		Description: "For a threshold command with the signature of at least one admin, and for further signatures on it. Nothing is replicated: give it to every node, and submit the command yourself when no signature is missing. " +
 			"Signatures and decisions that do not count are left out. A decision not to sign a command is final for the admin who signed it. An admin can have 100 commands with 1 MiB on a node.\n\nOnly admins can do this.",
@@ -36,24 +33,14 @@ func (srv *Server) pendingRoutes() {
 	}, srv.postPending)
 }
 
-// fullReader checks the token of a request, also where records are public: a command that waits is no
-// record yet.
-func (srv *Server) fullReader(operation string, c *Credentials) (Reader, error) {
-	r, err := srv.authenticate(operation, c)
-	if err == nil && !r.all {
-		err = r.refuse(everythingRead)
-	}
-	return r, err
-}
-
 // reachable returns the newest state that this node can get soon. Without a leader, there is none to wait for.
-func (srv *Server) reachable(ctx context.Context) state {
+func (srv *Server) reachable(ctx context.Context) query.State {
 	if srv.config.Node.Status().Leader == "" {
 		return srv.now()
 	}
 	ctx, cancel := context.WithTimeout(ctx, freshFor)
 	defer cancel()
-	if s, err := srv.state(ctx, Freshness{}); err == nil {
+	if s, err := srv.state(ctx, query.Freshness{}); err == nil {
 		return s
 	}
 	return srv.now()
@@ -62,12 +49,12 @@ func (srv *Server) reachable(ctx context.Context) state {
 func (srv *Server) pending(ctx context.Context, in *struct{ Credentials }) (*answer[api.PendingCommands], error) {
 	r, err := srv.fullReader("pending", &in.Credentials)
 	if err != nil {
-		return nil, srv.httpError(err)
+		return nil, err
 	}
 	srv.metrics.calls.WithLabelValues("pending", anyMarket).Inc()
 	s := srv.reachable(ctx)
-	return &answer[api.PendingCommands]{Index: decimal(s.Number()), Body: api.PendingCommands{
-		Facts: s.facts(), Node: srv.config.Node.Name(), Reader: r.principal, MaySign: r.role == genesis.RoleAdmin, Commands: srv.inbox.List(s.View),
+	return &answer[api.PendingCommands]{Index: query.Decimal(s.Number()), Body: api.PendingCommands{
+		Facts: s.Facts(), Node: srv.config.Node.Name(), Reader: r.Principal, MaySign: r.Role == genesis.RoleAdmin, Commands: srv.inbox.List(s.View),
 	}}, nil
 }
 
@@ -76,8 +63,8 @@ func (srv *Server) postPending(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	if reader.role != genesis.RoleAdmin {
-		return srv.refusedToRole("post-pending", reader, problem(fsm.Unauthorized, fsm.Field{Name: "key", Value: reader.key.String()}, fsm.Field{Name: "role", Value: reader.role}))
+	if reader.Role != genesis.RoleAdmin {
+		return srv.refusedToRole("post-pending", reader, query.Problem(fsm.Unauthorized, fsm.Field{Name: "key", Value: reader.Key.String()}, fsm.Field{Name: "role", Value: reader.Role}))
 	}
 	body, release, err := srv.readBody(w, r, maxPosting)
 	if err != nil {
@@ -89,11 +76,11 @@ func (srv *Server) postPending(w http.ResponseWriter, r *http.Request) error {
 	}
 	var in api.Posting
 	if err := json.Unmarshal(body, &in); err != nil {
-		return malformed("body", err)
+		return query.Malformed("body", err)
 	}
 	e, err := in.Envelope.Decode()
 	if err != nil {
-		return malformed("envelope", err)
+		return query.Malformed("envelope", err)
 	}
 	if len(in.Declined) > envelope.MaxSignatures {
 		return tooLarge("more than 64 decisions")
@@ -101,13 +88,13 @@ func (srv *Server) postPending(w http.ResponseWriter, r *http.Request) error {
 	declined := make([]envelope.Envelope, len(in.Declined))
 	for i, d := range in.Declined {
 		if declined[i], err = d.Decode(); err != nil {
-			return malformed("declined", err)
+			return query.Malformed("declined", err)
 		}
 	}
 	if err := srv.charge(addressOf(r.RemoteAddr), len(e.Signatures)+len(declined), time.Now()); err != nil {
 		return err
 	}
-	kept, err := srv.inbox.Post(srv.reachable(r.Context()).View, reader.principal, e, declined)
+	kept, err := srv.inbox.Post(srv.reachable(r.Context()).View, reader.Principal, e, declined)
 	if err != nil {
 		return err
 	}

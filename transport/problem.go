@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"math"
 	"net/http"
-	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -17,107 +15,9 @@ import (
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/ratelimit"
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
 )
-
-// statusOf is the HTTP status of each code. Statuses serve generic software such as
-// proxies, browsers and retry libraries; the code states the exact cause.
-var statusOf = map[fsm.Code]int{
-	fsm.MalformedPayload:   http.StatusBadRequest,
-	fsm.UnknownKey:         http.StatusForbidden,
-	fsm.SignatureInvalid:   http.StatusForbidden,
-	fsm.KeyRevoked:         http.StatusForbidden,
-	fsm.Unauthorized:       http.StatusForbidden,
-	fsm.ProviderInactive:   http.StatusForbidden,
-	fsm.NotFound:           http.StatusNotFound,
-	fsm.WrongCluster:       http.StatusConflict,
-	fsm.WrongEra:           http.StatusConflict,
-	fsm.NonceReplay:        http.StatusConflict,
-	fsm.Paused:             http.StatusConflict,
-	fsm.SettlementConflict: http.StatusConflict,
-	fsm.InvalidTransition:  http.StatusConflict,
-	fsm.InsufficientFunds:  http.StatusConflict,
-	fsm.StaleDependency:    http.StatusConflict,
-	fsm.CircularDependency: http.StatusConflict,
-	fsm.Expired:            http.StatusUnprocessableEntity,
-	fsm.MeterMismatch:      http.StatusUnprocessableEntity,
-	fsm.TimestampSkew:      http.StatusUnprocessableEntity,
-	fsm.InvalidTarget:      http.StatusUnprocessableEntity,
-	fsm.QuorumFailed:       http.StatusUnprocessableEntity,
-	fsm.ExecutionFailed:    http.StatusUnprocessableEntity,
-	fsm.LimitExceeded:      http.StatusUnprocessableEntity,
-	fsm.NotActivated:       http.StatusConflict,
-	fsm.RateLimited:        http.StatusTooManyRequests,
-	fsm.Unavailable:        http.StatusServiceUnavailable,
-}
-
-// problem makes a problem document from the table of codes.
-func problem(code fsm.Code, fields ...fsm.Field) *api.Problem {
-	return problemFrom(&fsm.Refusal{Code: code, Fields: fields})
-}
-
-func problemFrom(r *fsm.Refusal) *api.Problem {
-	r = withoutParserWords(r)
-	cause, recovery := wordingOf(r)
-	return &api.Problem{
-		Type:     "urn:tallyvault:problem:" + string(r.Code),
-		Title:    string(r.Code),
-		Status:   statusOf[r.Code],
-		Detail:   detailOf(phrase.Money{}, r),
-		Code:     string(r.Code),
-		Cause:    cause,
-		Recovery: recovery,
-		Runbook:  runbookOf(r.Code),
-		Fields:   fieldsOf(r),
-	}
-}
-
-// parserWords are the words of the JSON library in a detail.
-var parserWords = regexp.MustCompile(`(?:not valid JSON: )?jsontext: .*? after offset ([0-9]+)`)
-
-// withoutParserWords returns a refusal whose details name the place of an error in JSON instead
-// of the library's words about it.
-func withoutParserWords(r *fsm.Refusal) *fsm.Refusal {
-	plain := *r
-	plain.Fields = slices.Clone(r.Fields)
-	for i, f := range plain.Fields {
-		if f.Name == "detail" {
-			text := parserWords.ReplaceAllString(f.Value, "not valid JSON after byte $1")
-			plain.Fields[i].Value = strings.ReplaceAll(text, "jsontext: ", "")
-		}
-	}
-	return &plain
-}
-
-func runbookOf(code fsm.Code) string {
-	return "runbooks/refusals.md#" + strings.ToLower(string(code))
-}
-
-// detailOf is the cause with its values in parentheses. Problem documents are for programs, so amounts are
-// in minor units there, and say so.
-func detailOf(money phrase.Money, r *fsm.Refusal) string {
-	cause, _ := wordingOf(r)
-	return withValues(money, cause, r.Fields)
-}
-
-func withValues(money phrase.Money, cause string, fields []fsm.Field) string {
-	if len(fields) == 0 {
-		return cause
-	}
-	return strings.TrimSuffix(cause, ".") + " (" + fsm.Facts(money, fields) + ")."
-}
-
-func fieldsOf(r *fsm.Refusal) map[string]string {
-	if r == nil || len(r.Fields) == 0 {
-		return nil
-	}
-	fields := make(map[string]string, len(r.Fields))
-	for _, f := range r.Fields {
-		fields[f.Name] = f.Value
-	}
-	return fields
-}
 
 // problemOf is the only place that converts errors for callers. The text of an unexpected
 // error goes to the log and not to the caller.
@@ -137,25 +37,25 @@ func problemOf(err error) (*api.Problem, http.Header) {
 		}
 		return known, nil
 	case errors.As(err, &refusal):
-		return problemFrom(refusal), nil
+		return query.ProblemFrom(refusal), nil
 	case errors.As(err, &unavailable):
-		return problem(fsm.Unavailable, fsm.Field{Name: "reason", Value: unavailable.Reason}), retryAfter(unavailable.RetryAfter)
+		return query.Problem(fsm.Unavailable, fsm.Field{Name: "reason", Value: unavailable.Reason}), retryAfter(unavailable.RetryAfter)
 	case errors.As(err, &exceeded):
 		return overLimit(exceeded)
 	case errors.As(err, &unknown):
 		return unknownOutcome(unknown.ID), nil
 	case errors.Is(err, cluster.ErrIncomplete):
-		return problem(fsm.Unavailable, fsm.Field{Name: "reason", Value: "this node is still copying the journal"}), retryAfter(time.Second)
+		return query.Problem(fsm.Unavailable, fsm.Field{Name: "reason", Value: "this node is still copying the journal"}), retryAfter(time.Second)
 	case errors.Is(err, cluster.ErrNoLeaf):
-		return problem(fsm.NotFound, fsm.Field{Name: "kind", Value: "leaf"}), nil
+		return query.Problem(fsm.NotFound, fsm.Field{Name: "kind", Value: "leaf"}), nil
 	case errors.Is(err, cluster.ErrNotWitnessed):
-		return problem(fsm.NotFound, fsm.Field{Name: "kind", Value: "proof"}, fsm.Field{Name: "reason", Value: fsm.ReasonNotWitnessed}), nil
+		return query.Problem(fsm.NotFound, fsm.Field{Name: "kind", Value: "proof"}, fsm.Field{Name: "reason", Value: fsm.ReasonNotWitnessed}), nil
 	case errors.Is(err, cluster.ErrNotFinal):
-		return problem(fsm.NotFound, fsm.Field{Name: "kind", Value: "proof"}, fsm.Field{Name: "reason", Value: err.Error()}), nil
+		return query.Problem(fsm.NotFound, fsm.Field{Name: "kind", Value: "proof"}, fsm.Field{Name: "reason", Value: err.Error()}), nil
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
-		return problem(fsm.Unavailable, fsm.Field{Name: "reason", Value: "the request timed out"}), retryAfter(time.Second)
+		return query.Problem(fsm.Unavailable, fsm.Field{Name: "reason", Value: "the request timed out"}), retryAfter(time.Second)
 	}
-	p := problem(fsm.Unavailable, fsm.Field{Name: "reason", Value: "internal error"})
+	p := query.Problem(fsm.Unavailable, fsm.Field{Name: "reason", Value: "internal error"})
 	p.Status = http.StatusInternalServerError
 	return p, nil
 }
@@ -164,7 +64,7 @@ func problemOf(err error) (*api.Problem, http.Header) {
 // retry_after_s is exact, while the header counts whole seconds.
 func overLimit(e *ratelimit.Exceeded) (*api.Problem, http.Header) {
 	wait := strconv.FormatFloat(math.Ceil(e.Wait.Seconds()*1000)/1000, 'f', -1, 64)
-	p := problem(fsm.RateLimited,
+	p := query.Problem(fsm.RateLimited,
 		fsm.Field{Name: "method", Value: e.Method}, fsm.Field{Name: "subject", Value: e.Subject},
 		fsm.Field{Name: "per_minute", Value: strconv.Itoa(e.PerMinute)}, fsm.Field{Name: "burst", Value: strconv.Itoa(e.Burst)},
 		fsm.Field{Name: "retry_after_s", Value: wait})
@@ -181,7 +81,7 @@ func roundUp(d time.Duration) time.Duration {
 // unknownOutcome reports that a command may or may not have been logged. Its status is
 // 504, since after a 503 nothing was logged for certain.
 func unknownOutcome(id fsm.Identity) *api.Problem {
-	p := problem(fsm.Unavailable, fsm.Field{Name: "id", Value: id.String()}, fsm.Field{Name: "reason", Value: "the outcome is still unknown"})
+	p := query.Problem(fsm.Unavailable, fsm.Field{Name: "id", Value: id.String()}, fsm.Field{Name: "reason", Value: "the outcome is still unknown"})
 	p.Status = http.StatusGatewayTimeout
 	return p
 }
@@ -199,7 +99,7 @@ func problemOfStatus(status int, message string, errs ...error) huma.StatusError
 			words = append(words, describe(err))
 		}
 	}
-	p := problem(codeOfStatus(status), fsm.Field{Name: "detail", Value: strings.Join(words, "; ")})
+	p := query.Problem(codeOfStatus(status), fsm.Field{Name: "detail", Value: strings.Join(words, "; ")})
 	p.Status = status
 	return p
 }

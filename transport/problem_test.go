@@ -15,15 +15,17 @@ import (
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
 func TestEveryCodeHasAStatus(t *testing.T) {
 	for _, code := range fsm.Codes() {
-		status, ok := statusOf[code]
+		status, ok := query.StatusOf[code]
 		if !ok || status < 400 || http.StatusText(status) == "" {
 			t.Errorf("%s has status %d", code, status)
 		}
-		p := problem(code, fsm.Field{Name: "a", Value: "1"}, fsm.Field{Name: "b", Value: "2"})
+		p := query.Problem(code, fsm.Field{Name: "a", Value: "1"}, fsm.Field{Name: "b", Value: "2"})
 		if p.Code != string(code) || p.Title != string(code) || p.Status != status || p.Cause == "" || p.Recovery == "" || p.Logged {
 			t.Errorf("problem of %s: %+v", code, p)
 		}
@@ -31,8 +33,8 @@ func TestEveryCodeHasAStatus(t *testing.T) {
 			t.Errorf("detail of %s: %q, fields %v", code, p.Detail, p.Fields)
 		}
 	}
-	if len(statusOf) != len(fsm.Codes()) {
-		t.Errorf("%d statuses for %d codes", len(statusOf), len(fsm.Codes()))
+	if len(query.StatusOf) != len(fsm.Codes()) {
+		t.Errorf("%d statuses for %d codes", len(query.StatusOf), len(fsm.Codes()))
 	}
 }
 
@@ -59,7 +61,7 @@ func TestProblemOf(t *testing.T) {
 		{"deadline", context.DeadlineExceeded, fsm.Unavailable, 503, "reason=the request timed out", "1"},
 		{"unforeseen", io.ErrUnexpectedEOF, fsm.Unavailable, 500, "reason=internal error", ""},
 		{"problem", unauthenticated(fsm.Expired, "late"), fsm.Expired, 401, "token=late", ""},
-		{"with headers", huma.ErrorWithHeaders(problem(fsm.RateLimited), http.Header{"Retry-After": {"9"}}), fsm.RateLimited, 429, "", "9"},
+		{"with headers", huma.ErrorWithHeaders(query.Problem(fsm.RateLimited), http.Header{"Retry-After": {"9"}}), fsm.RateLimited, 429, "", "9"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -129,7 +131,7 @@ func TestParserErrorsArePlain(t *testing.T) {
 		if refusal == nil {
 			t.Fatalf("%q was accepted", text)
 		}
-		if p := problemFrom(refusal); strings.Contains(p.Detail, "jsontext") || strings.Contains(p.Fields["detail"], "jsontext") || !strings.Contains(p.Detail, "JSON") {
+		if p := query.ProblemFrom(refusal); strings.Contains(p.Detail, "jsontext") || strings.Contains(p.Fields["detail"], "jsontext") || !strings.Contains(p.Detail, "JSON") {
 			t.Errorf("%q: %s", text, p.Detail)
 		}
 	}
@@ -159,11 +161,11 @@ func TestWordingOfRefusals(t *testing.T) {
 		{fsm.InvalidTransition, []fsm.Field{{Name: "reason", Value: "window_over"}}, "tallyvault market set"},
 		{fsm.UnknownKey, []fsm.Field{{Name: "key", Value: "12"}}, fsm.UnknownKey.Recovery()},
 		{fsm.Expired, []fsm.Field{{Name: "token", Value: "it has expired"}}, "no valid token"},
-		{fsm.Unauthorized, []fsm.Field{{Name: "may_not_read", Value: treasuryRead}}, "members of the treasury's houses"},
-		{fsm.Unauthorized, []fsm.Field{{Name: "may_not_read", Value: everythingRead}}, "Only admins and auditors"},
+		{fsm.Unauthorized, []fsm.Field{{Name: "may_not_read", Value: rights.TreasuryRead}}, "members of the treasury's houses"},
+		{fsm.Unauthorized, []fsm.Field{{Name: "may_not_read", Value: rights.EverythingRead}}, "Only admins and auditors"},
 		{fsm.Unauthorized, nil, fsm.Unauthorized.Recovery()},
 	} {
-		cause, recovery := wordingOf(&fsm.Refusal{Code: tt.code, Fields: tt.fields})
+		cause, recovery := query.WordingOf(&fsm.Refusal{Code: tt.code, Fields: tt.fields})
 		if text := cause + " " + recovery; !strings.Contains(text, tt.want) {
 			t.Errorf("%s %v: %q, want %q", tt.code, tt.fields, text, tt.want)
 		}

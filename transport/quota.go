@@ -9,6 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
 )
 
 // quota divides a scarce resource of the node, such as connections, among addresses.
@@ -105,6 +106,6 @@ func (q *quota) enter(address netip.Prefix) (leave func(), err error) {
 		return h.release, nil
 	}
 	limit := fmt.Sprintf("%d %s per address, %d in total, a quarter of them for addresses that have proven a key", q.ofEach, q.kind, q.inAll)
-	p := problem(fsm.RateLimited, fsm.Field{Name: "address", Value: address.String()}, fsm.Field{Name: "limit", Value: limit})
+	p := query.Problem(fsm.RateLimited, fsm.Field{Name: "address", Value: address.String()}, fsm.Field{Name: "limit", Value: limit})
 	return nil, huma.ErrorWithHeaders(p, retryAfter(time.Second))
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
 	"github.com/tallyvault/tallyvault/transport/reference"
 	"github.com/tallyvault/tallyvault/transport/schema"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -38,7 +39,7 @@ func (srv *Server) index(w http.ResponseWriter, r *http.Request) error {
 		return nil
 	}
 	return writeJSON(w, api.Index{
-		Cluster: srv.cluster, Reference: referencePath, OpenAPI: "/openapi.json", Schemas: "/v1/schemas", Nodes: "/v1/nodes",
+		Cluster: srv.cluster, Reference: referencePath, OpenAPI: "/openapi.json", Schemas: string(api.GetSchemas), Nodes: string(api.GetNodes),
 	})
 }
 
@@ -74,7 +75,7 @@ func (srv *Server) renderReference() (reference.Page, error) {
 	}
 	for _, code := range fsm.Codes() {
 		source.Codes = append(source.Codes, reference.Code{
-			Code: string(code), Cause: code.Cause(), Recovery: code.Recovery(), Runbook: runbookOf(code), Status: statusOf[code],
+			Code: string(code), Cause: code.Cause(), Recovery: code.Recovery(), Runbook: query.RunbookOf(code), Status: query.StatusOf[code],
 		})
 	}
 	for _, id := range []treasury.AccountID{

@@ -25,6 +25,7 @@ import (
 	"github.com/tallyvault/tallyvault/transport/conditions"
 	"github.com/tallyvault/tallyvault/transport/explorer"
 	"github.com/tallyvault/tallyvault/transport/inbox"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
 	"github.com/tallyvault/tallyvault/transport/reference"
 )
 
@@ -80,6 +81,7 @@ type Server struct {
 	reads       *ratelimit.Limiter
 	metrics     *metrics
 	api         huma.API
+	audiences   map[string]rights.Audience // by operation; one without an entry needs a key that reads everything
 	mux         *http.ServeMux
 	document    func() (document, error)       // generated once, on the first request
 	page        func() (reference.Page, error) // likewise
@@ -165,6 +167,7 @@ func newServer(c Config) *Server {
 		budgets:     newBudgets(c.Limits, proofs),
 		reads:       ratelimit.New(c.RateLimits),
 		metrics:     newMetrics(c.Registry),
+		audiences:   map[string]rights.Audience{},
 		mux:         http.NewServeMux(),
 		streams:     newQuota("streams of events", c.Limits.Streams, c.Limits.StreamsPerAddress, 1, proofs),
 		exports:     newQuota("exports", maxExports, maxExportsPerAddress, 1, proofs),

@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
 const (
@@ -122,21 +123,21 @@ func (srv *Server) sessionOf(r *http.Request) *session {
 		srv.sessions.end(cookie.Value)
 		return nil
 	}
-	srv.proofs.add(addressOf(r.RemoteAddr), reader.principal, time.Now())
+	srv.proofs.add(addressOf(r.RemoteAddr), reader.Principal, time.Now())
 	return &s
 }
 
 // sessionReader returns the rights of a session, which are those that its key has now.
-func (srv *Server) sessionReader(s *session) (Reader, *api.Problem) {
+func (srv *Server) sessionReader(s *session) (rights.Reader, *api.Problem) {
 	if s == nil || time.Now().After(s.until) {
-		return Reader{}, unauthenticated(fsm.Unauthorized, noToken)
+		return rights.Reader{}, unauthenticated(fsm.Unauthorized, noToken)
 	}
 	v := srv.config.Node.View()
 	key, known := v.Keys().Get(s.key)
 	if !known {
-		return Reader{}, unauthenticated(fsm.UnknownKey, errUnknownTokenKey.Error())
+		return rights.Reader{}, unauthenticated(fsm.UnknownKey, errUnknownTokenKey.Error())
 	}
 	r, p := checkReader(key, v.Height())
-	r.key, r.until = s.key, s.until
+	r.Key, r.Until = s.key, s.until
 	return r, p
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
 // sessionPath is the beginning of a link, which ends with its secret.
@@ -20,22 +21,16 @@ func (srv *Server) sessionRoutes() {
 		Summary:     "A link that opens the pages of this node in a browser, with the rights of your key",
 		Description: "The link works once, for 5 minutes. The browser then has a cookie for 8 hours, until the key ends or the node restarts.",
 	}
-	huma.Register(srv.api, declare(op), func(_ context.Context, in *struct{ Credentials }) (*struct{ Body api.SessionLink }, error) {
+	huma.Register(srv.api, srv.declare(rights.AnyKey, op), func(_ context.Context, in *struct{ Credentials }) (*struct{ Body api.SessionLink }, error) {
 		r, err := srv.reader(op.OperationID, &in.Credentials)
 		if err != nil {
 			return nil, srv.httpError(err)
 		}
-		if r.isNobody() || r.principal == "" {
+		if r.IsNobody() || r.Principal == "" {
 			return nil, srv.httpError(unauthenticated(fsm.Unauthorized, noToken))
 		}
-		secret, until := srv.sessions.link(r.key, r.principal, time.Now())
+		secret, until := srv.sessions.link(r.Key, r.Principal, time.Now())
 		return &struct{ Body api.SessionLink }{api.SessionLink{Path: sessionPath + secret, Until: until.UnixMilli()}}, nil
-	})
-	checksToken(srv, huma.Operation{
-		OperationID: "reader", Path: "/v1/reader", Tags: []string{"keys"}, Summary: "Who reads, and the rights of that key",
-	}, func(ctx context.Context, in *struct{ Credentials }) (api.Reader, error) {
-		r, err := srv.reader("reader", &in.Credentials)
-		return api.Reader{Principal: r.principal, Role: r.role, Everything: r.all, Treasury: r.readsTreasury(srv.stateFor(ctx).View)}, err
 	})
 	srv.mux.HandleFunc("GET "+sessionPath+"{secret}", srv.offerSession)
 	srv.mux.HandleFunc("POST "+sessionPath+"{secret}", srv.openSession)
@@ -98,4 +93,9 @@ func (srv *Server) setCookie(w http.ResponseWriter, secret string, life time.Dur
 	http.SetCookie(w, &http.Cookie{
 		Name: srv.cookieName(), Value: secret, Path: "/", MaxAge: int(life.Seconds()), HttpOnly: true, Secure: true, SameSite: http.SameSiteLaxMode,
 	})
+}
+
+func (srv *Server) readReader(ctx context.Context, in *struct{ Credentials }) (api.Reader, error) {
+	r, err := srv.reader("reader", &in.Credentials)
+	return api.Reader{Principal: r.Principal, Role: r.Role, Everything: r.All, Treasury: r.ReadsTreasury(srv.stateFor(ctx).View)}, err
 }

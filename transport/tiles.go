@@ -6,6 +6,8 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
 // tile serves only tiles below the published checkpoint, so every client can check a tile
@@ -13,23 +15,23 @@ import (
 //
 // Hashes are public, since every receipt is salted. A reader of all leaves can compute the
 // salts, so entries need a reader of everything.
-func (srv *Server) tile(w http.ResponseWriter, r *http.Request, reader Reader) error {
+func (srv *Server) tile(w http.ResponseWriter, r *http.Request, reader rights.Reader) error {
 	path := r.PathValue("tile")
 	level, index, width, err := journal.ParseTilePath("tile/" + path)
 	if err != nil {
-		return malformed("path", err)
+		return query.Malformed("path", err)
 	}
 	if level == journal.EntriesLevel {
 		switch {
-		case reader.isNobody():
+		case reader.IsNobody():
 			return unauthenticated(fsm.Unauthorized, noToken)
-		case !reader.all:
-			return srv.refusedToRole("tile", reader, reader.refuse(everythingRead))
+		case !reader.All:
+			return srv.refusedToRole("tile", reader, reader.Refuse(rights.EverythingRead))
 		}
 		return srv.entries(w, index, width)
 	}
 	if !covered(level, index, width, srv.config.Node.FinalSize()) {
-		return missing("tile", path)
+		return query.Missing("tile", path)
 	}
 	data, err := srv.config.Node.Journal().TileData(level, index, width)
 	if err != nil {
@@ -40,7 +42,7 @@ func (srv *Server) tile(w http.ResponseWriter, r *http.Request, reader Reader) e
 
 func (srv *Server) entries(w http.ResponseWriter, index uint64, width int) error {
 	if !covered(0, index, width, srv.config.Node.FinalSize()) {
-		return missing("tile", "entries")
+		return query.Missing("tile", "entries")
 	}
 	data, err := srv.config.Node.Journal().EntryBundle(index, width)
 	if err != nil {
@@ -68,7 +70,7 @@ func writeTile(w http.ResponseWriter, caches string, data []byte) error {
 func journalError(err error, what string) error {
 	var beyond *journal.RangeError
 	if errors.As(err, &beyond) {
-		return missing("tile", what)
+		return query.Missing("tile", what)
 	}
 	return err
 }

@@ -14,6 +14,8 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
 const noToken = "the request has none"
@@ -30,13 +32,13 @@ type keyState struct {
 
 // readerOf checks an Authorization header. It returns status 401 if the token is invalid,
 // and 403 if it proves a key that may not read.
-func readerOf(authorization string, subject keyState, now time.Time) (Reader, *api.Problem) {
+func readerOf(authorization string, subject keyState, now time.Time) (rights.Reader, *api.Problem) {
 	text, ok := strings.CutPrefix(authorization, "Bearer ")
 	if !ok {
-		return Reader{}, unauthenticated(fsm.Unauthorized, noToken)
+		return rights.Reader{}, unauthenticated(fsm.Unauthorized, noToken)
 	}
 	if len(text) > maxTokenBytes {
-		return Reader{}, unauthenticated(fsm.MalformedPayload, fmt.Sprintf("it is longer than %d bytes", maxTokenBytes))
+		return rights.Reader{}, unauthenticated(fsm.MalformedPayload, fmt.Sprintf("it is longer than %d bytes", maxTokenBytes))
 	}
 	var found *fsm.Key
 	var wrongKey error
@@ -53,31 +55,31 @@ func readerOf(authorization string, subject keyState, now time.Time) (Reader, *a
 	}
 	if err != nil {
 		code, text := tokenFault(err)
-		return Reader{}, unauthenticated(code, text)
+		return rights.Reader{}, unauthenticated(code, text)
 	}
 	if claims.IssuedAt == nil {
-		return Reader{}, unauthenticated(fsm.MalformedPayload, "it lacks the claim iat")
+		return rights.Reader{}, unauthenticated(fsm.MalformedPayload, "it lacks the claim iat")
 	}
 	if life := claims.ExpiresAt.Sub(claims.IssuedAt.Time); life > api.MaxTokenLife {
-		return Reader{}, unauthenticated(fsm.Expired, fmt.Sprintf("it is valid for %s; the maximum is %s", life, api.MaxTokenLife))
+		return rights.Reader{}, unauthenticated(fsm.Expired, fmt.Sprintf("it is valid for %s; the maximum is %s", life, api.MaxTokenLife))
 	}
 	r, p := checkReader(found, subject.height)
-	r.key, r.until = found.ID, claims.ExpiresAt.Time
+	r.Key, r.Until = found.ID, claims.ExpiresAt.Time
 	return r, p
 }
 
 // checkReader checks whether a key may read, after the caller has proven that it holds
 // the key.
-func checkReader(key *fsm.Key, height uint64) (Reader, *api.Problem) {
+func checkReader(key *fsm.Key, height uint64) (rights.Reader, *api.Problem) {
 	if !key.LiveAt(height) {
-		return Reader{}, problem(fsm.KeyRevoked, fsm.Field{Name: "key", Value: key.ID.String()})
+		return rights.Reader{}, query.Problem(fsm.KeyRevoked, fsm.Field{Name: "key", Value: key.ID.String()})
 	}
 	if !key.Has(fsm.ScopeRead) {
-		return Reader{}, problem(fsm.Unauthorized,
+		return rights.Reader{}, query.Problem(fsm.Unauthorized,
 			fsm.Field{Name: "key", Value: key.ID.String()}, fsm.Field{Name: "scope", Value: fsm.ScopeRead})
 	}
 	all := key.Role == genesis.RoleAdmin || key.Role == genesis.RoleAuditor
-	return Reader{principal: key.Principal, role: key.Role, all: all}, nil
+	return rights.Reader{Principal: key.Principal, Role: key.Role, All: all}, nil
 }
 
 // tokenParser accepts one algorithm only. Otherwise a token could choose how it is
@@ -141,7 +143,7 @@ func tokenFault(err error) (fsm.Code, string) {
 }
 
 func unauthenticated(code fsm.Code, detail string) *api.Problem {
-	p := problem(code, fsm.Field{Name: "token", Value: detail})
+	p := query.Problem(code, fsm.Field{Name: "token", Value: detail})
 	p.Status = http.StatusUnauthorized
 	return p
 }

@@ -98,7 +98,7 @@ func TestTokens(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			r, p := readerOf(tt.header, subject, tt.at)
 			if tt.code == "" {
-				if p != nil || r.principal != "ada" {
+				if p != nil || r.Principal != "ada" {
 					t.Errorf("refused with %v, reader %+v", p, r)
 				}
 				return

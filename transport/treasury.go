@@ -14,7 +14,7 @@ import (
 // them too. Envelope and handler are the same; a route only checks that the envelope
 // matches its path.
 
-const disbursementsPath = "/v1/treasury/disbursements"
+const disbursementsPath = string(api.GetDisbursements)
 
 func (srv *Server) treasuryCommandRoutes() {
 	srv.treasuryCommand(huma.Operation{

@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -187,7 +188,7 @@ func (srv *Server) refusedSigned(v *fsm.View, c *fsm.Command, refusal *fsm.Refus
 //     in every gateway, and the last one can be anybody's.
 //   - The meter is unknown. One that belongs to another provider is a violation.
 func lacksRight(v *fsm.View, key *fsm.Key, c *fsm.Command, refusal *fsm.Refusal) bool {
-	r := Reader{principal: key.Principal, role: key.Role}
+	r := rights.Reader{Principal: key.Principal, Role: key.Role}
 	switch {
 	case refusal.Code == fsm.MeterMismatch:
 		return isForeignMeter(v, key.Principal, refusal.Field("meter"))
@@ -195,9 +196,9 @@ func lacksRight(v *fsm.View, key *fsm.Key, c *fsm.Command, refusal *fsm.Refusal)
 		return false
 	case refusal.Field("reason") == oracle.ReasonNotElectorate:
 		market, _ := commandSubject(v, c)
-		return !r.readsMarket(v, market)
+		return !r.ReadsMarket(v, market)
 	case refusal.Field("reason") == treasury.ReasonNotMember:
-		return !r.readsTreasury(v)
+		return !r.ReadsTreasury(v)
 	}
 	return true
 }
@@ -227,8 +228,8 @@ func (srv *Server) refusedInList(v *fsm.View, c *fsm.Command, o *fsm.Outcome) {
 
 // refusedToRole counts a request that only some roles may make, and returns its refusal. The program makes all other
 // reads with every key and leaves out those that are refused, so they do not count.
-func (srv *Server) refusedToRole(operation string, r Reader, refusal error) error {
-	if key, known := srv.config.Node.View().Key(r.key); known {
+func (srv *Server) refusedToRole(operation string, r rights.Reader, refusal error) error {
+	if key, known := srv.config.Node.View().Key(r.Key); known {
 		srv.countViolation(key, operation, fsm.Unauthorized, envelope.Identity{})
 	}
 	return refusal

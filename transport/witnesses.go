@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/witness"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
 )
 
 const (
@@ -22,10 +23,6 @@ const (
 )
 
 func (srv *Server) witnessRoutes() {
-	public(srv, huma.Operation{
-		OperationID: "witnesses", Path: "/v1/witnesses", Tags: []string{"evidence"},
-		Summary: "The witnesses outside the committee, and the logs that this node witnesses",
-	}, srv.witnesses)
 	text := map[string]*huma.MediaType{plainText: {Schema: &huma.Schema{Type: huma.TypeString}}}
 	responses := srv.responses(http.StatusOK, "the cosignature, as a line of a signed note", text)
 	for status, meaning := range map[string]string{
@@ -48,8 +45,8 @@ func (srv *Server) witnessRoutes() {
 func (srv *Server) witnesses(ctx context.Context, _ *nothing) (api.Witnesses, error) {
 	s, node := srv.stateFor(ctx), srv.config.Node
 	out := api.Witnesses{
-		Facts: s.facts(), Node: node.Name(), LogKey: proof.LogVKey(s.Origin(), s.Genesis().LogKey),
-		Required: s.Witnessing().Required, FinalSize: api.Uint64(s.finalSize), Witnesses: []api.Witness{},
+		Facts: s.Facts(), Node: node.Name(), LogKey: proof.LogVKey(s.Origin(), s.Genesis().LogKey),
+		Required: s.Witnessing().Required, FinalSize: api.Uint64(s.FinalSize), Witnesses: []api.Witness{},
 	}
 	for _, w := range node.Witnesses() {
 		row := api.Witness{Name: w.KeyName, Key: w.VKey(), URL: w.URL, Size: api.Uint64(w.Size)}
@@ -91,7 +88,7 @@ func (srv *Server) addCheckpoint(w http.ResponseWriter, r *http.Request) error {
 	case refused && refusal.Status == http.StatusConflict:
 		w.Header().Set("Content-Type", witness.SizeType)
 		w.WriteHeader(http.StatusConflict)
-		line = decimal(refusal.Size) + "\n"
+		line = query.Decimal(refusal.Size) + "\n"
 	case refused:
 		http.Error(w, refusal.Error(), refusal.Status)
 		return nil

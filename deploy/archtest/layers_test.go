@@ -35,6 +35,9 @@ var layers = [][]layer{
 	{{path: "cluster/...", what: "parts of the node", siblings: true}},
 	{{path: "cluster", what: "the node"}},
 	{{path: "transport/...", what: "parts of the API server", siblings: true}},
+	{{path: "transport/internal/rights", what: "who may read what"}},
+	{{path: "transport/internal/query", what: "the reads of the API"}},
+	{{path: "transport/internal/explain", what: "the explanations of the API"}},
 	{{path: "transport", what: "the API server"}},
 	{{path: "deploy/grafana", what: "the queries of the dashboards"}},
 	{{path: "cmd/internal/...", what: "parts of the program", siblings: true}},
@@ -56,16 +59,17 @@ func (f layer) holds(pkg string) bool {
 	return pkg == f.path
 }
 
-// layerOf finds the layer of a package and its height.
-func layerOf(pkg string) (height int, on layer, found bool) {
+// layerOf finds the layer of a package and its height. A layer that names the package comes before
+// one that ends in /...
+func layerOf(pkg string) (at int, on layer, found bool) {
 	for height, level := range layers {
 		for _, f := range level {
-			if f.holds(pkg) {
-				return height, f, true
+			if f.path == pkg || !found && f.holds(pkg) {
+				at, on, found = height, f, true
 			}
 		}
 	}
-	return 0, layer{}, false
+	return at, on, found
 }
 
 // isPure reports whether a package is below cluster.

@@ -45,7 +45,7 @@ func fullDocument(t *testing.T, source string) []byte {
 	}
 	const newAPI = "humago.New(srv.mux, config)"
 	reveal := strings.NewReplacer(newAPI, "revealing{"+newAPI+"}", ` hidden:"true"`, "")
-	for _, pattern := range []string{"transport/*.go", "transport/api/*.go"} {
+	for _, pattern := range []string{"transport/*.go", "transport/api/*.go", "transport/internal/*/*.go"} {
 		names, err := fs.Glob(os.DirFS(source), pattern)
 		must(t, err)
 		for _, name := range names {

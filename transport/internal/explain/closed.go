@@ -1,0 +1,88 @@
+package explain
+
+import (
+	"fmt"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
+)
+
+func explainClosed(s state, reader rights.Reader, market string, number uint64) (api.Explanation, error) {
+	closed, err := query.ClosedReading(s.State, reader, market, number)
+	if err != nil {
+		return api.Explanation{}, err
+	}
+	if _, err := query.FindSubmission(s.State, &closed); err != nil {
+		return api.Explanation{}, err
+	}
+	meter, _ := s.Oracle().Meter(closed.Meter)
+	out := api.Explanation{
+		Status: closed.Status, Reading: &closed, Related: []string{api.KindMeter + "/" + closed.Meter},
+		Sentence: fmt.Sprintf("Reading %s of %s is %s", fsm.NumberKey(market, number), closed.Meter, query.ClosedText(closed)),
+	}
+	if closed.Receipt == nil {
+		w := spanWait(s, meter)
+		out.Waits = []api.Wait{w}
+		out.Sentence += "; it " + w.Sentence + exclusionText(s, meter, closed)
+		return out, nil
+	}
+	switch b := query.BodyOf(closed.Receipt).(type) {
+	case *fsm.SettlementReceipt:
+		settlement := api.KindSettlement + "/" + fsm.NumberKey(b.Market, b.Settlement)
+		out.Related = append(out.Related, settlement)
+		if others := b.Readings.Count - 1; others > 0 {
+			out.Sentence += " together with " + phrase.Count(others, "other reading")
+		}
+		out.Sentence += fmt.Sprintf(" by %s: %s gross, %s of it fee", settlement, s.Amount(b.Gross.String()), s.Sum(b.Fee.String()))
+	case *fsm.ReadingReceipt:
+		if b.Status == string(oracle.QuorumFailed) {
+			out.Sentence += ": " + query.RejectionCause(b)
+		}
+	}
+	awaitFinality(s, &out, uint64(closed.Receipt.Leaf), query.ReceiptTime(closed.Receipt.Body))
+	out.Sentence += exclusionText(s, meter, closed)
+	switch oracle.Reason(closed.Reason) {
+	case oracle.Decreasing:
+		suggestExchange(&out, closed.Meter)
+	case oracle.OverCapacity:
+		out.Sentence += ". If the meter is registered with too low a capacity, the admins register the device under a new name: tallyvault meter register"
+	case oracle.Unobserved:
+		out.Sentence += fmt.Sprintf(". The first accepted reading measured after %s becomes the baseline", query.TimeText(meter.CountsFrom))
+	default:
+	}
+	return out, nil
+}
+
+// spanWait returns the wait of a meter's credited readings for their settlement.
+func spanWait(s state, m oracle.Meter) api.Wait {
+	w := api.Wait{
+		For: api.WaitSettlement, Object: api.KindMeter + "/" + m.ID, Do: "tallyvault settle " + phrase.Quote(m.ID),
+		Who: []string{api.KindProvider + "/" + m.Provider, api.KindPayer + "/" + m.Payer},
+	}
+	w = s.until(w, m.Span.Settles, "one settlement covers all of them")
+	w.Sentence = fmt.Sprintf("is settled together with the other credited readings of its meter %s, or at once with tallyvault settle %s", s.inBlocks(m.Span.Settles), phrase.Quote(m.ID))
+	return w
+}
+
+// exclusionReasons describe why oracles exclude units.
+var exclusionReasons = map[string]string{
+	oracle.ExcludedRate:  "the register rose faster than the meter can count",
+	oracle.ExcludedStep:  "the register jumped",
+	oracle.ExcludedNight: "the register rose at night",
+	oracle.ExcludedDark:  "the register rose without sun",
+}
+
+// exclusionText describes the units that do not count from a reading on, if oracles changed them
+// with it, and the way out.
+func exclusionText(s state, m oracle.Meter, r api.Reading) string {
+	if r.ExcludedFor == "" {
+		return ""
+	}
+	return fmt.Sprintf(". From this reading on, %s of the register do not count, since the oracles found that %s. "+
+		"If that is wrong, ask them: as soon as they state a lower total with a later reading, the units are credited",
+		unitsOf(s, m, uint64(r.Excluded)), exclusionReasons[r.ExcludedFor])
+}

@@ -1,0 +1,129 @@
+package explain
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
+)
+
+// explainCommand explains the outcome of a command. If the command created an object, the
+// explanation continues with that object.
+func explainCommand(s state, r rights.Reader, name string) (api.Explanation, error) {
+	id, err := envelope.ParseIdentity(name)
+	if err != nil {
+		return api.Explanation{}, query.Malformed("id", err)
+	}
+	o, err := r.Outcome(s.Node, id)
+	if err != nil {
+		return api.Explanation{}, err
+	}
+	if o == nil || o.Leaf >= s.TreeSize() {
+		return api.Explanation{}, query.Problem(fsm.NotFound, fsm.Field{Name: "kind", Value: api.KindCommand}, fsm.Field{Name: "id", Value: name},
+			fsm.Field{Name: "reason", Value: "no command with this identity has been logged so far; if it was refused before it was logged, or if its outcome is unknown, sending the same bytes again is safe"})
+	}
+	shown := query.WholeOutcome(s.State, o)
+	out := api.Explanation{Status: "accepted", Outcome: &shown}
+	about := fmt.Sprintf("Command %s, logged at height %d,", shown.Command, o.Height)
+	if !shown.Accepted {
+		out.Status = "refused"
+		out.Sentence = fmt.Sprintf("%s was refused with %s: %s %s", about, shown.Code, query.WithValues(s.Money().Phrase(), shown.Cause, o.Refusal.Fields), strings.TrimSuffix(shown.Recovery, "."))
+		awaitFinality(s, &out, query.OutcomeEnd(o)-1, o.At)
+		out.Runbook = query.RunbookOf(o.Refusal.Code)
+		return out, nil
+	}
+	out.Sentence = about + " was accepted"
+	if o.Type == fsm.TypeSubmitReadings {
+		return explainReadings(s, out, o)
+	}
+	created, inner, err := explainCreated(s, r, o, shown.Result)
+	if err != nil {
+		return out, err
+	}
+	if created != "" {
+		out.Waits, out.Reading, out.Disbursement, out.Runbook = inner.Waits, inner.Reading, inner.Disbursement, inner.Runbook
+		out.Withdrawal = inner.Withdrawal
+		out.Related = append([]string{created}, inner.Related...)
+		out.Sentence += ". " + inner.Sentence
+		return out, nil
+	}
+	if o.Type == fsm.TypeAttest {
+		out.Sentence += fmt.Sprintf(": %s of its votes counted, %s came too late, %s repeated an earlier vote, %s contradicted an earlier vote, %s were from an oracle outside the electorate",
+			shown.Result["counted"], shown.Result["late"], shown.Result["repeated"], shown.Result["equivocations"], shown.Result["not_in_electorate"])
+	}
+	awaitFinality(s, &out, query.OutcomeEnd(o)-1, o.At)
+	return out, nil
+}
+
+// maxRelatedReadings limits how many of its readings the explanation of a command names.
+const maxRelatedReadings = 16
+
+// explainReadings completes the explanation of a command with many readings. Each of them can be
+// explained by itself.
+func explainReadings(s state, out api.Explanation, o *fsm.Outcome) (api.Explanation, error) {
+	command, err := rights.CommandAt(s.Node, o.Leaf)
+	if err != nil {
+		return out, err
+	}
+	accepted := command.AcceptedReadings(o)
+	open := uint64(0)
+	for i, r := range accepted {
+		name := fsm.NumberKey(r.Market, r.Number)
+		if i < maxRelatedReadings {
+			out.Related = append(out.Related, api.KindReading+"/"+name)
+		}
+		if _, live := s.Oracle().Reading(r.Market, r.Number); live {
+			open++
+		}
+	}
+	if n := uint64(len(accepted)); n > 0 {
+		first, last := accepted[0], accepted[n-1]
+		out.Sentence += fmt.Sprintf(" with %s, %s to %s, of which %s open", phrase.Count(n, "reading"), fsm.NumberKey(first.Market, first.Number), fsm.NumberKey(last.Market, last.Number), areStill(open))
+	} else {
+		out.Status, out.Sentence = "refused", out.Sentence+", but none of its readings was"
+	}
+	for _, r := range out.Outcome.Refused {
+		out.Sentence += fmt.Sprintf("; %s refused with %s", wereRefused(len(r.Positions)), strings.TrimSpace(r.Code+" "+r.Reason))
+		out.Runbook = query.RunbookOf(fsm.Code(r.Code))
+	}
+	awaitFinality(s, &out, query.OutcomeEnd(o)-1, o.At)
+	return out, nil
+}
+
+func areStill(n uint64) string {
+	if n == 1 {
+		return "1 is still"
+	}
+	return phrase.Number(n) + " are still"
+}
+
+func wereRefused(n int) string {
+	if n == 1 {
+		return "1 reading was"
+	}
+	return phrase.Number(uint64(n)) + " readings were"
+}
+
+// explainCreated explains the reading, disbursement or withdrawal that a command created. It
+// returns an empty name if the command created none of them.
+func explainCreated(s state, r rights.Reader, o *fsm.Outcome, result map[string]string) (name string, inner api.Explanation, err error) {
+	if o.Type == fsm.TypeSubmitReading {
+		reading := result["market"] + "/" + result["number"]
+		inner, err = explainReading(s, r, reading)
+		return api.KindReading + "/" + reading, inner, err
+	}
+	if id := result["disbursement"]; id != "" {
+		inner, err = explainDisbursement(s, r, id)
+		return api.KindDisbursement + "/" + id, inner, err
+	}
+	if o.Type == fsm.TypeWithdraw {
+		inner, err = explainWithdrawal(s, r, o.ID.String())
+		return api.KindWithdrawal + "/" + o.ID.String(), inner, err
+	}
+	return "", inner, nil
+}

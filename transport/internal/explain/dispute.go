@@ -1,0 +1,75 @@
+package explain
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
+)
+
+func explainDispute(s state, r rights.Reader, name string) (api.Explanation, error) {
+	market, number, err := numberedName(s, name)
+	if err != nil {
+		return api.Explanation{}, err
+	}
+	found, err := query.Dispute(s.State, r, &query.NumberedInput{Market: market, Number: query.Decimal(number)})
+	if err != nil {
+		return api.Explanation{}, err
+	}
+	d := found.Dispute
+	m, _ := s.Oracle().Meter(d.Meter)
+	out := api.Explanation{
+		Status: d.Status, Dispute: &d, Runbook: disputesRunbook,
+		Related: []string{api.KindSettlement + "/" + fsm.NumberKey(market, uint64(d.Settlement)), api.KindMeter + "/" + d.Meter},
+		Sentence: fmt.Sprintf("Dispute %s: %s disputes %s of settlement %s, which cost %s", name, s.Called(d.Opener), unitsOf(s, m, uint64(d.Units)),
+			fsm.NumberKey(market, uint64(d.Settlement)), s.Amount(d.Gross)),
+	}
+	if live, open := s.Oracle().Dispute(market, number); open {
+		w := decisionWait(s, live)
+		out.Waits, out.Sentence = append(out.Waits, w), out.Sentence+"; it "+w.Sentence
+	} else {
+		out.Sentence += fmt.Sprintf("; %s by %s, with %s", d.Status, d.EndedBy, returned(s, m, d))
+	}
+	if last := d.Receipts[len(d.Receipts)-1]; d.Status != fsm.DisputeOpen { // an open one has no final result
+		awaitFinality(s, &out, uint64(last.Leaf), query.ReceiptTime(last.Body))
+	}
+	err = addMoney(s, r, &out, market, uint64(d.Settlement))
+	return out, err
+}
+
+// returned describes what an ended dispute returned to its opener.
+func returned(s state, m oracle.Meter, d api.Dispute) string {
+	if d.Reason == oracle.WronglyExcluded {
+		return unitsOf(s, m, uint64(d.Upheld)) + " settled after all"
+	}
+	return s.Sum(d.Refund) + " refunded"
+}
+
+const disputesRunbook = "runbooks/disputes.md"
+
+// decisionWait returns who can end a dispute, and until when.
+func decisionWait(s state, d oracle.Dispute) api.Wait {
+	w := s.until(api.Wait{For: api.WaitDispute, Who: adminsOf(s), Do: "decide it: tallyvault dispute resolve"}, d.Ends, "it is dismissed, and the bond is returned")
+	var missing []string
+	if !d.ProviderAgrees {
+		missing, w.Who = append(missing, s.Called(d.Provider)), append(w.Who, genesis.RoleProvider+"/"+d.Provider)
+	}
+	if !d.PayerAgrees {
+		missing, w.Who = append(missing, s.Called(d.Payer)), append(w.Who, genesis.RolePayer+"/"+d.Payer)
+	}
+	standing := "open"
+	if s.Height() >= d.Overdue {
+		standing = "overdue"
+	} else {
+		w.Then = fmt.Sprintf("a decision is due by height %d (%s); after that, %s", d.Overdue, s.inBlocks(d.Overdue), w.Then)
+	}
+	w.Sentence = fmt.Sprintf("is %s, and waits for %s to agree or for %s to decide; without that, it is dismissed in %s",
+		standing, strings.Join(missing, " and "), phrase.Count(uint64(s.Genesis().AdminThreshold), "admin"), phrase.About(s.BlocksMs(d.Ends-min(d.Ends, s.Height()))))
+	return w
+}

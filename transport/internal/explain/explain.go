@@ -1,0 +1,157 @@
+package explain
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cluster"
+	"github.com/tallyvault/tallyvault/cluster/journal"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
+)
+
+// Node is the part of a node that explanations call, besides that of package query.
+type Node interface {
+	Status() cluster.Status
+	Journal() *journal.Journal
+}
+
+// state is the source of one explanation.
+type state struct {
+	query.State
+	node Node
+}
+
+// An explainer explains one kind of object: what it is waiting for and who can act. A new
+// kind needs a function and a row in explainers.
+// An object that the reader may not read does not exist for that reader.
+type explainer func(s state, r rights.Reader, name string) (api.Explanation, error)
+
+var explainers = map[string]explainer{
+	api.KindCommand:    explainCommand,
+	api.KindReading:    explainReading,
+	api.KindTally:      explainTally,
+	api.KindSettlement: explainSettlement,
+	api.KindDispute:    explainDispute,
+	api.KindMeter:      explainMeter,
+	api.KindProvider:   explainProvider,
+
+	api.KindDisbursement: explainDisbursement,
+	api.KindWithdrawal:   explainWithdrawal,
+	api.KindAccount:      explainAccount,
+	api.KindPayer:        explainPayer,
+	api.KindAdmin:        explainPrincipal,
+	api.KindOracle:       explainPrincipal,
+	api.KindAuditor:      explainPrincipal,
+	api.KindKey:          explainKey,
+	api.KindNode:         explainNode,
+	api.KindReceipt:      explainReceipt,
+}
+
+// Object explains the object that an id stands for.
+func Object(from query.State, node Node, r rights.Reader, id string) (api.Explanation, error) {
+	s := state{from, node}
+	o, err := objectNamed(s, r, id)
+	if err != nil {
+		return api.Explanation{}, err
+	}
+	out, err := explainers[o.kind](s, r, o.name)
+	if err != nil {
+		return out, err
+	}
+	out.Object, out.Kind, out.Index = o.String(), o.kind, api.Uint64(s.Number())
+	out.Height, out.Now = api.Uint64(s.Height()), s.Now()
+	out.Sentence += "."
+	if out.Related == nil {
+		out.Related = []string{}
+	}
+	if out.Waits == nil {
+		out.Waits = []api.Wait{}
+	}
+	out.Final = s.AllFinal() && !slices.ContainsFunc(out.Waits, func(w api.Wait) bool { return w.For == api.WaitFinality })
+	status := s.node.Status()
+	if out.Alarms = append(slices.Clone(status.Alarms), status.LocalAlarms...); len(out.Alarms) > 0 {
+		out.Runbook = query.AlarmsRunbook
+	}
+	return out, nil
+}
+
+const finalityRunbook = "runbooks/not-final.md"
+
+var identityShape = regexp.MustCompile(`^[0-9a-f]{64}$`)
+
+// numberedName splits MARKET/NUMBER.
+func numberedName(s state, name string) (market string, number uint64, err error) {
+	market, digits, _ := strings.Cut(name, "/")
+	if !numberedShape.MatchString(name) {
+		return "", 0, query.Malformed("id", errors.New("it must be MARKET/NUMBER, such as energy/17"))
+	}
+	if _, known := s.Oracle().Market(market); !known {
+		return "", 0, query.Missing(oracle.KindMarket, market)
+	}
+	return market, query.ParseNumber(digits), nil
+}
+
+// until adds to a wait the height at which it ends without anybody's action.
+func (s state) until(w api.Wait, height uint64, then string) api.Wait {
+	left := height - min(height, s.Height())
+	until, blocks, about := api.Uint64(height), api.Uint64(left), s.BlocksMs(left)
+	w.Until, w.Blocks, w.AboutMs, w.Then = &until, &blocks, &about, then
+	return w
+}
+
+// inBlocks describes how far away a height is, in blocks and in time.
+func (s state) inBlocks(height uint64) string {
+	left := height - min(height, s.Height())
+	return fmt.Sprintf("in %s, %s", phrase.Count(left, "block"), phrase.About(s.BlocksMs(left)))
+}
+
+// finality returns the wait for a checkpoint that covers the leaf, if there is none yet.
+func finality(s state, leaf uint64) (api.Wait, bool) {
+	if leaf < s.FinalSize {
+		return api.Wait{}, false
+	}
+	var who []string
+	active := 0
+	for _, m := range s.Members() {
+		if m.Standing() == fsm.Active {
+			who, active = append(who, "node/"+m.Name), active+1
+		}
+	}
+	w := api.Wait{
+		For: api.WaitFinality, Who: who, Do: "cosign a checkpoint that covers it", Unit: "leaves",
+		Need: query.Decimal(leaf + 1), Have: query.Decimal(s.FinalSize), Short: query.Decimal(leaf + 1 - s.FinalSize),
+		Sentence: fmt.Sprintf("not final yet: leaf %d needs a checkpoint cosigned by %d of %d nodes, and the newest one covers %s leaves",
+			leaf, s.K(), active, phrase.Number(s.FinalSize)),
+	}
+	if len(s.Alarms()) > 0 {
+		w.Sentence += fmt.Sprintf("; nodes do not cosign while alarm %s is active, see %s", strings.Join(s.Alarms(), ", "), query.AlarmsRunbook)
+	}
+	return w, true
+}
+
+// finalitySoon is the time within which an outcome normally becomes final, in ms. Only
+// after it does an explanation refer to the runbook.
+const finalitySoon = 60_000
+
+// awaitFinality adds that wait, or the word final, to an explanation. The leaf was written
+// at the given replicated time.
+func awaitFinality(s state, out *api.Explanation, leaf uint64, at int64) {
+	w, waits := finality(s, leaf)
+	if !waits {
+		out.Sentence += "; final"
+		return
+	}
+	out.Waits = append(out.Waits, w)
+	out.Sentence += "; " + w.Sentence
+	if s.Now()-at > finalitySoon || len(s.Alarms()) > 0 {
+		out.Runbook = finalityRunbook
+	}
+}

@@ -1,0 +1,139 @@
+package explain
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
+)
+
+func explainMeter(s state, r rights.Reader, name string) (api.Explanation, error) {
+	m, known := s.Oracle().Meter(name)
+	if !known || !r.ReadsMeter(s.View, name) {
+		return api.Explanation{}, query.Missing(oracle.KindMeter, name)
+	}
+	shown := query.MeterOf(s.State, m)
+	out := api.Explanation{Status: "idle", Meter: &shown, Related: []string{api.KindProvider + "/" + m.Provider}}
+	out.Sentence = fmt.Sprintf("Meter %s of provider %s, paid by %s in market %s, %s", name, s.Called(m.Provider), s.Called(m.Payer), m.Market, standing(s, m))
+	if m.Span.Readings > 0 {
+		out.Waits = append(out.Waits, spanWait(s, m))
+	}
+	if head, open := headOf(s, m); open {
+		explainHead(s, m, head, &out)
+	} else {
+		awaitReading(s, m, &out)
+	}
+	if number, owed := oldestReceivable(s, m); owed {
+		err := addMoney(s, r, &out, m.Market, number)
+		return out, err
+	}
+	return out, nil
+}
+
+// oldestReceivable returns the first settlement of a meter that its payer could not pay yet.
+func oldestReceivable(s state, m oracle.Meter) (number uint64, owed bool) {
+	examined := 0
+	s.Receivables(m.Payer, func(market string, n uint64) bool {
+		examined++
+		set, _ := s.Oracle().Settlement(market, n)
+		number, owed = n, set.Meter == m.ID
+		return !owed
+	})
+	s.OweRows(examined)
+	return number, owed
+}
+
+// awaitReading completes the explanation of a meter without open readings.
+func awaitReading(s state, m oracle.Meter, out *api.Explanation) {
+	w := api.Wait{For: api.WaitReading, Who: out.Related, Do: "send a reading"}
+	w.Sentence = fmt.Sprintf("is waiting for a reading from %s", s.Called(m.Provider))
+	if m.HasBase {
+		if late := s.Now() - m.BaseMeasuredAt - m.IntervalMs; late > 0 {
+			out.Status = "overdue"
+			w.Sentence += fmt.Sprintf(", expected %s ago", phrase.Duration(late))
+		} else {
+			w.Sentence += fmt.Sprintf(", expected in %s", phrase.Duration(-late))
+		}
+	}
+	out.Waits = append(out.Waits, w)
+	out.Sentence += " and " + w.Sentence + unsettled(s, m)
+	if out.Status == "overdue" {
+		suggestExchange(out, m.ID)
+	}
+}
+
+// standing describes up to where a meter is settled.
+func standing(s state, m oracle.Meter) string {
+	settled := m.BaseRegister
+	switch {
+	case !m.HasBase:
+		return "has no baseline yet (its first reading sets it and credits nothing)"
+	case m.Span.Readings > 0:
+		settled = m.Span.FromRegister
+	}
+	return "is settled up to register " + unitsOf(s, m, settled)
+}
+
+// unsettled describes the credited readings of a meter and its excluded units, if there are any.
+func unsettled(s state, m oracle.Meter) string {
+	text := ""
+	if sp := m.Span; sp.Readings > 0 {
+		text = fmt.Sprintf(". It has %s up to register %s for %s, settled %s, or at once with tallyvault settle %s",
+			phrase.Count(uint64(sp.Readings), "credited reading"), unitsOf(s, m, m.BaseRegister), s.Amount(sp.Gross.String()), s.inBlocks(sp.Settles), phrase.Quote(m.ID))
+	}
+	if m.Excluded > 0 {
+		text += fmt.Sprintf(". Of its register, %s do not count, as oracles excluded them", unitsOf(s, m, m.Excluded))
+	}
+	return text
+}
+
+// unitsOf writes register units of a meter in the unit of its market.
+func unitsOf(s state, m oracle.Meter, n uint64) string {
+	return phrase.Decimal(n, m.Decimals) + " " + query.UnitOf(s.State, m.Market)
+}
+
+// explainHead completes the explanation of a meter with open readings, of which head was measured
+// first.
+func explainHead(s state, m oracle.Meter, head oracle.Reading, out *api.Explanation) {
+	out.Status = "open"
+	name := fsm.NumberKey(head.Market, head.Number)
+	object := api.KindReading + "/" + name
+	out.Related = append(out.Related, object)
+	inner := explainLive(s, head)
+	for _, w := range inner.Waits {
+		w.Object = object
+		out.Waits = append(out.Waits, w)
+	}
+	out.Sentence += fmt.Sprintf(" and has %s: %s", phrase.Count(uint64(m.Pending), "open reading"), lowerFirst(inner.Sentence))
+	out.Sentence += unsettled(s, m)
+	if m.HasBase && head.Register < m.BaseRegister {
+		out.Sentence += fmt.Sprintf(". The register of reading %s is lower than the last one that counts", name)
+		suggestExchange(out, m.ID)
+	}
+}
+
+// exchangeRunbook is the page about meters whose register starts anew.
+const exchangeRunbook = "runbooks/meter-exchange.md"
+
+// suggestExchange adds to an explanation the way out for a register that fell. All later
+// readings of the meter would be rejected.
+func suggestExchange(out *api.Explanation, meter string) {
+	out.Sentence += ". If the device was exchanged or its register rolled over, the admins start the register anew: tallyvault meter exchange --meter " + phrase.Quote(meter)
+	out.Runbook = exchangeRunbook
+}
+
+// headOf returns the open reading of a meter that was measured first.
+func headOf(s state, m oracle.Meter) (head oracle.Reading, open bool) {
+	s.Oracle().LiveReadingsOfMeter(m.ID, 0, func(r oracle.Reading) bool {
+		head, open = r, true
+		return false
+	})
+	return head, open
+}
+
+func lowerFirst(sentence string) string { return strings.ToLower(sentence[:1]) + sentence[1:] }

@@ -1,0 +1,96 @@
+package explain
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cluster"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
+)
+
+// kindsOfRefs are the kinds of objects that receipts are about.
+var kindsOfRefs = map[byte]string{
+	fsm.RefReading: api.KindReading, fsm.RefSettlement: api.KindSettlement,
+	fsm.RefDispute: api.KindDispute, fsm.RefDisbursement: api.KindDisbursement, fsm.RefWithdrawal: api.KindWithdrawal,
+}
+
+// explainReceipt describes the receipt at a leaf of the journal.
+func explainReceipt(s state, r rights.Reader, name string) (api.Explanation, error) {
+	if !numberShape.MatchString(name) {
+		return api.Explanation{}, query.Malformed("id", errors.New("a receipt has the number of a journal leaf, such as receipt/42"))
+	}
+	leaf := query.ParseNumber(name)
+	if leaf >= s.TreeSize() {
+		return api.Explanation{}, query.Missing(api.KindReceipt, name)
+	}
+	text, err := r.Leaf(s.Node, leaf)
+	if errors.Is(err, cluster.ErrNoLeaf) {
+		return api.Explanation{}, query.Missing(api.KindReceipt, name)
+	}
+	if err != nil {
+		return api.Explanation{}, err
+	}
+	out := api.Explanation{Status: query.KindOf(text)}
+	if text[0] != fsm.LeafReceipt {
+		out.Sentence = fmt.Sprintf("Leaf %s of the journal holds no receipt, but %s", name, leafText[out.Status])
+		return out, nil
+	}
+	body := query.BodyOf(&api.Receipt{Body: text})
+	at := query.ReceiptTime(text)
+	out.Receipt = &api.Receipt{Leaf: api.Uint64(leaf), Kind: out.Status, Final: leaf < s.FinalSize, Body: text}
+	for _, ref := range fsm.RefsOf(body) {
+		if kind := kindsOfRefs[ref.Kind]; kind != "" && len(out.Related) < maxNamed {
+			out.Related = append(out.Related, kind+"/"+ref.Key)
+		}
+	}
+	out.Sentence = fmt.Sprintf("Receipt %s of %s %s", name, query.TimeText(at), receiptText(s, body))
+	awaitFinality(s, &out, leaf, at)
+	if b, settled := body.(*fsm.SettlementReceipt); settled {
+		err = addMoney(s, r, &out, b.Market, b.Settlement)
+	}
+	return out, err
+}
+
+var leafText = map[string]string{
+	query.KindEntry: "the header of a log entry", query.KindCommand: "a command; tallyvault explain shows the outcome of a command by its id",
+	query.KindUndecodable: "an entry that could not be decoded", query.KindEra: "the file of a new era, in which new nodes continue the journal", "": "other data",
+}
+
+// receiptText describes what a receipt states.
+func receiptText(s state, body any) string {
+	switch b := body.(type) {
+	case *fsm.SettlementReceipt:
+		return fmt.Sprintf("states settlement %s: %s net from %s to %s", fsm.NumberKey(b.Market, b.Settlement), s.Amount(b.Net.String()), b.Payer, b.Provider)
+	case *fsm.ReleaseReceipt:
+		return fmt.Sprintf("states that the dispute window of settlement %s ended", fsm.NumberKey(b.Market, b.Settlement))
+	case *fsm.ReadingReceipt:
+		return fmt.Sprintf("states that reading %s closed: %s", fsm.NumberKey(b.Market, b.Number), query.ClosedText(api.Reading{Status: b.Status, Reason: b.Reason}))
+	case *fsm.DisputeReceipt:
+		return fmt.Sprintf("states a step of dispute %s: %s", fsm.NumberKey(b.Market, b.Dispute), b.Status)
+	case *fsm.FineReceipt:
+		return fmt.Sprintf("states fines of provider %s: %s imposed, %s paid, %s owed", b.Provider,
+			s.Sum(b.Imposed.String()), s.Sum(b.Paid.String()), s.Sum(b.Owed.String()))
+	case *fsm.DisbursementReceipt:
+		return fmt.Sprintf("states a step of disbursement %+q: %s", b.Title, b.StepText())
+	case *fsm.WithdrawalReceipt:
+		return fmt.Sprintf("states a step of a withdrawal of %s from %s: %s", s.Amount(b.Amount.String()), b.Account, b.StepText())
+	case *fsm.ThresholdReceipt:
+		return fmt.Sprintf("states the command %s, signed by %s: %s", b.Command, strings.Join(b.Signers, ", "), fsm.Facts(s.Money().Phrase(), b.Facts))
+	case *fsm.EvidenceReceipt:
+		return fmt.Sprintf("states that oracle %s signed two different verdicts on reading %s", b.Oracle, fsm.NumberKey(b.Market, b.Number))
+	case *fsm.PauseReceipt:
+		return fmt.Sprintf("states that %s paused payments (scope %s): %s", b.By, b.Scope, b.Reason)
+	case *fsm.CutReceipt:
+		return fmt.Sprintf("states the root of the journal with %s leaves", phrase.Number(b.Size))
+	case *fsm.RulesReceipt:
+		return fmt.Sprintf("states that the entries after it follow rules %d", b.Rules)
+	case *fsm.PolicyReceipt:
+		return "states a change of the committee"
+	}
+	return "has an unknown kind"
+}

@@ -1,0 +1,255 @@
+package explain
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+const treasuryRunbook = "runbooks/treasury.md"
+
+// explainDisbursement explains what a disbursement is waiting for, and names who can act.
+func explainDisbursement(s state, r rights.Reader, name string) (api.Explanation, error) {
+	if !r.ReadsTreasury(s.View) {
+		return api.Explanation{}, query.Missing(treasury.KindDisbursement, name)
+	}
+	shown, err := query.WholeDisbursement(s.State, name)
+	if err != nil {
+		return api.Explanation{}, err
+	}
+	out := api.Explanation{
+		Status: shown.Status, Disbursement: &shown, Related: []string{}, Runbook: treasuryRunbook,
+		Sentence: fmt.Sprintf("Disbursement %s, %+q, %s to %s, is %s", name, shown.Title, s.Amount(shown.Amount), shown.Destination, shown.Status),
+	}
+	for _, dep := range shown.Deps {
+		out.Related = append(out.Related, api.KindDisbursement+"/"+dep)
+	}
+	if row, err := s.Disbursement(name); err == nil && row.Status.Live() {
+		wait := disbursementWait(s, row, s.Book().Waits(row))
+		if wait.For == treasury.WaitUnpause {
+			wait.Sentence = lowerFirst(strings.TrimSuffix(query.PauseSentence(s.State, r), "."))
+		}
+		out.Waits, out.Sentence = []api.Wait{wait}, out.Sentence+": "+wait.Sentence
+	} else {
+		out.Sentence += " (reason: " + shown.Ending + ")"
+	}
+	if err := awaitLastStep(s, &out, name); err != nil {
+		return out, err
+	}
+	addPayout(s, r, &out, name)
+	if row, err := s.Disbursement(name); err == nil {
+		err = addSameInvoice(s, &out, row)
+		return out, err
+	}
+	return out, nil
+}
+
+// awaitLastStep adds whether the last receipt of a disbursement is final.
+func awaitLastStep(s state, out *api.Explanation, name string) error {
+	leaves, err := s.Node.Refs(fsm.RefDisbursement, name)
+	if err != nil {
+		return err
+	}
+	leaves = slices.DeleteFunc(leaves, func(leaf uint64) bool { return leaf >= s.TreeSize() })
+	if len(leaves) == 0 {
+		return nil
+	}
+	last := leaves[len(leaves)-1]
+	body, err := s.Node.Leaf(last)
+	if err == nil {
+		awaitFinality(s, out, last, query.ReceiptTime(body))
+	}
+	return err
+}
+
+// addPayout adds the state of the bank transfer to the explanation of a disbursement. Only
+// finalized payments to recipients outside the cluster have one.
+func addPayout(s state, r rights.Reader, out *api.Explanation, name string) {
+	var id treasury.ID
+	if envelope.ParseHex(id[:], name) != nil {
+		return
+	}
+	w, known := s.Book().Withdrawal(id)
+	if !known {
+		return
+	}
+	out.Related = append(out.Related, api.KindWithdrawal+"/"+name)
+	wait, waits := payoutWait(s, r, name, w.State.String(), w.Reference)
+	out.Sentence += ". The money " + wait.Sentence
+	if waits {
+		out.Waits = append(out.Waits, wait)
+		out.Sentence += "; next: " + wait.Do
+	}
+}
+
+// disbursementWait converts what a disbursement is waiting for.
+func disbursementWait(s state, d *treasury.Disbursement, w treasury.Wait) api.Wait {
+	sentence := lowerFirst(strings.TrimSuffix(query.WaitOf(s.State, d, w).Sentence, "."))
+	out := api.Wait{For: w.For, Who: actorsFor(s, d, w), Sentence: sentence}
+	if len(w.On) > 0 {
+		out.Object = api.KindDisbursement + "/" + w.On[0].String()
+	}
+	if w.For == treasury.WaitFunds {
+		free := s.Book().Balance().Free
+		out.Unit, out.Need, out.Have, out.Short = treasury.Asset, d.Body.Amount.String(), free.String(), "0"
+		if free.Cmp(d.Body.Amount) < 0 {
+			out.Short = d.Body.Amount.Sub(free).String()
+		}
+	}
+	if w.For == treasury.WaitVotes {
+		addVotes(&out, d.Tallies)
+	}
+	if now := s.Book().Height(); w.Until > now {
+		out = s.until(out, s.Height()+w.Until-now, "the cluster continues with it")
+	}
+	return out
+}
+
+// addVotes adds the votes so far to a wait: in the sentence those of all houses, and as
+// amounts those of the first house that has not approved yet.
+func addVotes(w *api.Wait, tallies []treasury.Tally) {
+	for _, t := range tallies {
+		w.Sentence += fmt.Sprintf("; house %s: %d for, %d against, of %d, and %d are needed", t.House, t.Approve, t.Reject, t.Total, t.Required())
+		if w.Unit == "" && t.Approve < t.Required() {
+			w.Unit, w.Have, w.Need, w.Short = "weight", query.Decimal(t.Approve), query.Decimal(t.Required()), query.Decimal(t.Required()-t.Approve)
+		}
+	}
+}
+
+// actorsFor returns who can act now, as role/name.
+func actorsFor(s state, d *treasury.Disbursement, w treasury.Wait) []string {
+	named := func(names ...string) []string {
+		out := []string{}
+		for _, name := range names {
+			p, _ := s.Principal(name)
+			out = append(out, p.Role+"/"+name)
+		}
+		return out
+	}
+	switch {
+	case w.For == treasury.WaitVotes:
+		return named(s.Book().Missing(d)...)
+	case w.Actor == "proposer":
+		return named(d.Proposer)
+	case w.For == treasury.WaitConfirmation:
+		return slices.DeleteFunc(adminsOf(s), func(admin string) bool {
+			name := strings.TrimPrefix(admin, genesis.RoleAdmin+"/")
+			return name == d.Proposer || slices.Contains(d.Confirmed, name)
+		})
+	case w.Actor == "admins":
+		return adminsOf(s)
+	}
+	return []string{}
+}
+
+// explainWithdrawal explains how far the bank transfer of a withdrawal has come.
+func explainWithdrawal(s state, r rights.Reader, name string) (api.Explanation, error) {
+	receipts, err := query.ReceiptsAbout(s.State, fsm.RefWithdrawal, name)
+	if err != nil {
+		return api.Explanation{}, err
+	}
+	if len(receipts) == 0 {
+		return api.Explanation{}, query.Missing(api.KindWithdrawal, name)
+	}
+	last := receipts[len(receipts)-1]
+	w, ok := last.Body.(*fsm.WithdrawalReceipt)
+	if !ok {
+		return api.Explanation{}, errors.New("the index points to a receipt of another kind")
+	}
+	if !r.ReadsAccount(treasury.AccountID(w.Account)) {
+		return api.Explanation{}, query.Missing(api.KindWithdrawal, name)
+	}
+	out := api.Explanation{
+		Status: w.State, Related: []string{api.KindAccount + "/" + w.Account}, Runbook: treasuryRunbook, Receipt: &last.Shown,
+		Sentence: fmt.Sprintf("Withdrawal %s of %s from %s to %+q ", name, s.Amount(w.Amount.String()), w.Account, w.Payee),
+	}
+	var id treasury.ID
+	if envelope.ParseHex(id[:], name) == nil {
+		if row, known := s.Book().Withdrawal(id); known {
+			shown := query.WithdrawalOf(s.State, row)
+			out.Withdrawal = &shown
+		}
+	}
+	wait, waits := payoutWait(s, r, name, w.State, w.Reference)
+	out.Sentence += wait.Sentence
+	if waits {
+		out.Waits = []api.Wait{wait}
+		out.Sentence += "; next: " + wait.Do
+	}
+	awaitFinality(s, &out, uint64(last.Shown.Leaf), w.At)
+	return out, nil
+}
+
+// payoutWait describes the state of a bank transfer, and reports whether it needs an admin.
+func payoutWait(s state, r rights.Reader, name, state, reference string) (w api.Wait, waits bool) {
+	w.Sentence = withdrawalText(state, reference)
+	do := payoutSteps[state]
+	if state == treasury.Unknown.String() && reference == "" {
+		w.Sentence, do = "was open at a recovery, so the record of its payment may be lost", "compare the bank statement: "+query.RecoveryRunbook
+	}
+	if do == "" {
+		return w, false
+	}
+	w.For, w.Who, w.Do = api.WaitPayout, adminsOf(s), strings.NewReplacer("ID", phrase.Quote(name), "REFERENCE", phrase.Quote(reference)).Replace(do)
+	if s.Book().Paused() {
+		w.Sentence += "; " + lowerFirst(strings.TrimSuffix(query.PauseSentence(s.State, r), "."))
+	}
+	return w, true
+}
+
+// payoutSteps are the commands that bring a withdrawal on, by its state.
+var payoutSteps = map[string]string{
+	treasury.Requested.String(): "tallyvault treasury payout ID --reference TEXT",
+	treasury.Failed.String():    "tallyvault treasury payout ID --reference TEXT",
+	treasury.Sent.String():      "tallyvault treasury record-payout ID --reference REFERENCE --result paid",
+	treasury.Unknown.String():   "tallyvault treasury record-payout ID --reference REFERENCE --result paid",
+}
+
+func withdrawalText(state, reference string) string {
+	if state == treasury.Failed.String() && reference == "" { // it was never sent, as the admins have found after a recovery
+		state = treasury.Requested.String()
+	}
+	reference = fmt.Sprintf("%+q", reference)
+	return map[string]string{
+		treasury.Requested.String(): "waits for the admins to record a reference and make the bank transfer under it",
+		treasury.Failed.String():    "waits for another bank transfer: the one with reference " + reference + " did not arrive",
+		treasury.Sent.String():      "was sent with reference " + reference + "; the admins must record whether it arrived",
+		treasury.Unknown.String():   "was sent with reference " + reference + ", but nobody knows yet whether it arrived",
+		treasury.Paid.String():      "is paid, with reference " + reference,
+		treasury.Recalled.String():  "was cancelled by its owner, who has the money back",
+	}[state]
+}
+
+// addSameInvoice warns in the explanation of a disbursement that its invoice may be paid twice.
+func addSameInvoice(s state, out *api.Explanation, d *treasury.Disbursement) error {
+	if !d.Status.Live() {
+		return nil
+	}
+	same, err := query.SameInvoice(s.State, d)
+	for _, other := range same {
+		out.Related = append(out.Related, api.KindDisbursement+"/"+other.ID.String())
+		out.Sentence += fmt.Sprintf(". Disbursement %s has the same recipient, amount and text; it is %s since %s", other.ID, other.Status, query.TimeText(since(other).At))
+	}
+	return err
+}
+
+// since returns when a disbursement reached its status.
+func since(d *treasury.Disbursement) treasury.Moment {
+	at, live := map[treasury.Status]treasury.Moment{
+		treasury.Draft: d.Proposed, treasury.Voting: d.Opened, treasury.Queued: d.Queued, treasury.Timelocked: d.Timelocked, treasury.Executed: d.Executed,
+	}[d.Status]
+	if !live {
+		return d.Ended
+	}
+	return at
+}

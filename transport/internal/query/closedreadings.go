@@ -1,0 +1,169 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/tallyvault/tallyvault/cluster/statements"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
+)
+
+// meterReadingsInput selects a page of the closed readings of a meter.
+type meterReadingsInput struct {
+	Input
+	Meter  string `path:"meter" maxLength:"64"`
+	Before string `query:"before" maxLength:"40" doc:"next from the previous page; absent for the first page"`
+	Limit  int    `query:"limit" minimum:"1" maximum:"200" default:"50" doc:"maximum number of readings in the answer"`
+}
+
+// place returns the place before which the page begins.
+func (in *meterReadingsInput) place() (p statements.Place, err error) {
+	if in.Before == "" {
+		return p, nil
+	}
+	if _, err := fmt.Sscanf(in.Before, "%d.%d", &p.Day, &p.Leaf); err != nil {
+		return p, Malformed("before", errors.New("it must be next from the previous page"))
+	}
+	return p, nil
+}
+
+// MeterReadings answers [api.GetMeterReadings].
+func MeterReadings(ctx context.Context, s State, r rights.Reader, in *meterReadingsInput) (api.MeterReadings, error) {
+	m, known := s.Oracle().Meter(in.Meter)
+	if !known || !r.ReadsMeter(s.View, in.Meter) {
+		return api.MeterReadings{}, Missing(oracle.KindMeter, in.Meter)
+	}
+	begin, err := in.place()
+	if err != nil {
+		return api.MeterReadings{}, err
+	}
+	out := api.MeterReadings{Meter: m.ID, Market: m.Market, Unit: UnitOf(s, m.Market), Decimals: m.Decimals, Readings: []api.ClosedReading{}}
+	var places []statements.Place
+	out.Facts, err = readStatements(ctx, s, func(index *statements.Reader) error {
+		places = nil
+		return index.ReadingsOfMeter(m.ID, begin, func(p statements.Place) bool {
+			places = append(places, p)
+			return len(places) <= in.Limit
+		})
+	})
+	if err != nil {
+		return out, err
+	}
+	all := newSubmissions(s)
+	defer func() { s.OweParsed(all.bytes) }()
+	for i, p := range places {
+		if len(out.Readings) >= in.Limit {
+			out.Next = fmt.Sprintf("%d.%d", places[i-1].Day, places[i-1].Leaf)
+			break
+		}
+		f, err := receiptAt(s, p.Leaf)
+		if err != nil {
+			return out, err
+		}
+		closed, err := closedBy(f, all)
+		if err != nil {
+			return out, err
+		}
+		paid := paidBy(s, f.Body)
+		for _, one := range slices.Backward(closed) {
+			out.Readings = append(out.Readings, api.ClosedReading{Reading: one, Paid: paid})
+		}
+	}
+	// A reading can be rejected before the earlier ones are settled.
+	slices.SortStableFunc(out.Readings, func(a, b api.ClosedReading) int { return cmp.Compare(b.MeasuredAt, a.MeasuredAt) })
+	s.OweRows(RowsPerText * len(out.Readings))
+	return out, nil
+}
+
+// paidBy returns the money of the settlement that a receipt states, or nil if it states none.
+func paidBy(s State, body any) *api.ReadingMoney {
+	b, settled := body.(*fsm.SettlementReceipt)
+	if !settled {
+		return nil
+	}
+	out := &api.ReadingMoney{
+		Settlement: api.Uint64(b.Settlement), Status: statusReleased, Readings: api.Uint64(b.Readings.Count),
+		Units: decimalUnits(fsm.Amount{Lo: b.Delta}.Big(), b.Decimals), Gross: b.Gross.String(), Net: b.Net.String(),
+	}
+	if b.Status == fsm.StatusRehearsal {
+		out.Status = b.Status
+	} else if live, open := s.Oracle().Settlement(b.Market, b.Settlement); open {
+		out.Status = settlementOf(live).Status
+	}
+	return out
+}
+
+// StatementReadings lists the closed readings of a provider, by the receipts that closed them.
+func StatementReadings(ctx context.Context, s State, r rights.Reader, in *PeriodInput) (api.StatementReadings, error) {
+	p, err := in.read(s, r)
+	if err != nil {
+		return api.StatementReadings{}, err
+	}
+	if p.role != genesis.RoleProvider {
+		return api.StatementReadings{}, Missing(oracle.KindProvider, in.Account)
+	}
+	out := api.StatementReadings{Account: p.name, Readings: []api.Reading{}}
+	var places []statements.Place
+	out.Facts, err = readStatements(ctx, s, func(index *statements.Reader) error {
+		places = nil
+		return index.Readings(p.account(), p.first, p.last, p.after, func(place statements.Place) bool {
+			places = append(places, place)
+			return len(places) <= in.Limit
+		})
+	})
+	if err != nil {
+		return out, err
+	}
+	all := newSubmissions(s)
+	defer func() { s.OweParsed(all.bytes) }()
+	for i, place := range places {
+		if len(out.Readings) >= in.Limit {
+			out.Next = placeText(places[i-1])
+			break
+		}
+		f, err := receiptAt(s, place.Leaf)
+		if err != nil {
+			return out, err
+		}
+		closed, err := closedBy(f, all)
+		if err != nil {
+			return out, err
+		}
+		out.Readings = append(out.Readings, closed...)
+	}
+	s.OweRows(RowsPerText * len(out.Readings))
+	return out, nil
+}
+
+// closedBy returns the readings that a receipt closed.
+func closedBy(f found, all *submissions) ([]api.Reading, error) {
+	proof := api.Receipt{Leaf: f.Shown.Leaf, Kind: f.Shown.Kind, Final: f.Shown.Final}
+	switch b := f.Body.(type) {
+	case *fsm.ReadingReceipt:
+		r := closedWithout(b)
+		r.Receipt = &proof
+		return []api.Reading{r}, nil
+	case *fsm.SettlementReceipt:
+		var list []api.Reading
+		for _, cited := range b.Readings.List {
+			r := api.Reading{Market: b.Market, Number: api.Uint64(cited.Number), Receipt: &proof}
+			describeSettled(&r, b)
+			submitted, err := all.of(b.Market, cited.Number)
+			if err != nil {
+				return nil, err
+			}
+			submitted.Describe(&r)
+			r.Text = "" // the list has its values
+			list = append(list, r)
+		}
+		return list, nil
+	}
+	return nil, errors.New("the index of statements points to a receipt of another kind")
+}

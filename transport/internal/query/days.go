@@ -1,0 +1,74 @@
+package query
+
+import (
+	"context"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cluster/statements"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
+)
+
+// maxMarketDays is the longest period of an answer about a market.
+const maxMarketDays = 400
+
+// marketDaysInput selects a market and a period.
+type marketDaysInput struct {
+	Input
+	Market string `path:"market" maxLength:"64"`
+	Days   int    `query:"days" minimum:"1" maximum:"400" default:"30" doc:"how many days, until today"`
+}
+
+// MarketDays answers [api.GetMarketDays].
+func MarketDays(ctx context.Context, s State, r rights.Reader, in *marketDaysInput) (api.MarketDays, error) {
+	m, known := s.Oracle().Market(in.Market)
+	if !known {
+		return api.MarketDays{}, Missing(oracle.KindMarket, in.Market)
+	}
+	if !r.ReadsMarket(s.View, in.Market) {
+		return api.MarketDays{}, r.Refuse("the figures of market " + in.Market)
+	}
+	return days(ctx, s, in.Days, api.MarketDays{Market: m.ID, Unit: m.Unit}, func(index *statements.Reader, first, last statements.Day, yield func(statements.MarketDay)) error {
+		return index.MarketDays(m.ID, first, last, yield)
+	})
+}
+
+// days completes an answer with the last days of a market or meter.
+func days(ctx context.Context, s State, count int, out api.MarketDays, read func(index *statements.Reader, first, last statements.Day, yield func(statements.MarketDay)) error) (api.MarketDays, error) {
+	last := statements.DayOf(s.Now())
+	first := last - min(last, statements.Day(min(count, maxMarketDays)-1))
+	var err error
+	out.Facts, err = readStatements(ctx, s, func(index *statements.Reader) error {
+		out.Days = []api.MarketDay{}
+		return read(index, first, last, func(d statements.MarketDay) {
+			out.Days = append(out.Days, marketDayOf(d))
+		})
+	})
+	return out, err
+}
+
+func marketDayOf(d statements.MarketDay) api.MarketDay {
+	return api.MarketDay{
+		Day: d.Day.Time().Format(time.DateOnly), Settlements: api.Uint64(d.Settlements), Rejected: api.Uint64(d.Rejected),
+		Units: decimalUnits(d.Units, statements.MarketDecimals), Gross: d.Gross.String(),
+	}
+}
+
+// meterDaysInput selects a meter and a period.
+type meterDaysInput struct {
+	Input
+	Meter string `path:"meter" maxLength:"64"`
+	Days  int    `query:"days" minimum:"1" maximum:"400" default:"30" doc:"how many days, until today"`
+}
+
+// MeterDays answers [api.GetMeterDays].
+func MeterDays(ctx context.Context, s State, r rights.Reader, in *meterDaysInput) (api.MarketDays, error) {
+	m, known := s.Oracle().Meter(in.Meter)
+	if !known || !r.ReadsMeter(s.View, in.Meter) {
+		return api.MarketDays{}, Missing(oracle.KindMeter, in.Meter)
+	}
+	return days(ctx, s, in.Days, api.MarketDays{Market: m.Market, Meter: m.ID, Unit: UnitOf(s, m.Market)}, func(index *statements.Reader, first, last statements.Day, yield func(statements.MarketDay)) error {
+		return index.MeterDays(m.ID, first, last, yield)
+	})
+}

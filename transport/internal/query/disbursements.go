@@ -1,0 +1,318 @@
+package query
+
+import (
+	"crypto/sha256"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/fsm/strict"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// disbursementsInput selects a page of disbursements.
+type disbursementsInput struct {
+	Input
+	Status      string `query:"status" maxLength:"160" doc:"one status, or several separated by commas"`
+	Destination string `query:"destination" maxLength:"128" doc:"account that receives the money"`
+	MinAmount   string `query:"min_amount" maxLength:"40" doc:"minor units"`
+	MaxAmount   string `query:"max_amount" maxLength:"40" doc:"minor units; 0 means no limit"`
+	Invoice     string `query:"invoice" pattern:"^([0-9a-f]{64})?$" doc:"only payments of one invoice; needs destination. SHA-256 of the destination, the amount, and the letters and digits of the memo in lower case, separated by line feeds. A disbursement without a memo counts with its title"`
+	FromEpoch   uint64 `query:"from_epoch" doc:"executed in this epoch or later"`
+	ToEpoch     uint64 `query:"to_epoch" doc:"executed in this epoch or earlier; 0 means no limit"`
+	Since       int64  `query:"since" doc:"proposed at this time or later, unix ms"`
+	Until       int64  `query:"until" doc:"proposed before this time, unix ms; 0 means no limit"`
+	Before      uint64 `query:"before" doc:"next from the previous page; absent for the first page"`
+	Limit       int    `query:"limit" minimum:"1" maximum:"200" default:"50" doc:"maximum number of items in the answer; a page with fewer items can still have a next page"`
+}
+
+func (in *disbursementsInput) filter() (treasury.Filter, error) {
+	f := treasury.Filter{Destination: treasury.AccountID(in.Destination), Since: in.Since, Until: in.Until, Before: in.Before}
+	if in.Status != "" {
+		for name := range strings.SplitSeq(in.Status, ",") {
+			s, ok := treasury.ParseStatus(name)
+			if !ok {
+				return f, badQuery("status", name)
+			}
+			f.Statuses = append(f.Statuses, s)
+		}
+	}
+	for _, a := range []struct {
+		name, text string
+		into       *treasury.Amount
+	}{{"min_amount", in.MinAmount, &f.MinAmount}, {"max_amount", in.MaxAmount, &f.MaxAmount}} {
+		if a.text == "" {
+			continue
+		}
+		v, err := strict.ParseAmount(a.text)
+		if err != nil {
+			return f, badQuery(a.name, a.text)
+		}
+		*a.into = v
+	}
+	if in.FromEpoch > 0 || in.ToEpoch > 0 {
+		f.FromEpoch = &in.FromEpoch
+	}
+	if in.ToEpoch > 0 {
+		f.ToEpoch = &in.ToEpoch
+	}
+	return f, nil
+}
+
+// Disbursements answers [api.GetDisbursements].
+func Disbursements(s State, _ rights.Reader, in *disbursementsInput) (api.Disbursements, error) {
+	out := api.Disbursements{Page: api.Page{Facts: s.Facts()}, Disbursements: []api.Disbursement{}}
+	f, err := in.filter()
+	if err != nil {
+		return out, err
+	}
+	if in.Invoice != "" && in.Destination == "" {
+		return out, badQuery("destination", "")
+	}
+	page, next := s.Book().List(f, in.Limit)
+	if in.Invoice != "" {
+		var invoice [sha256.Size]byte
+		if err := envelope.ParseHex(invoice[:], in.Invoice); err != nil {
+			return out, badQuery("invoice", in.Invoice)
+		}
+		if page, err = ofInvoice(s, invoice, page); err != nil {
+			return out, err
+		}
+	}
+	for _, d := range page {
+		out.Disbursements = append(out.Disbursements, disbursementOf(s, d))
+	}
+	if next > 0 {
+		out.Next = Decimal(next)
+	}
+	return out, nil
+}
+
+// idInput selects a disbursement.
+type idInput struct {
+	Input
+	ID string `path:"id" maxLength:"64"`
+}
+
+// Disbursement finds a disbursement by its id in hex.
+func (s State) Disbursement(id string) (*treasury.Disbursement, error) {
+	var key treasury.ID
+	if envelope.ParseHex(key[:], id) == nil {
+		if d, known := s.Book().Get(key); known {
+			return d, nil
+		}
+	}
+	return nil, Missing(treasury.KindDisbursement, id)
+}
+
+// maxDependents limits how many dependents an answer lists.
+const maxDependents = 100
+
+// Disbursement answers [api.GetDisbursement].
+func Disbursement(s State, _ rights.Reader, in *idInput) (api.OneDisbursement, error) {
+	out := api.OneDisbursement{Facts: s.Facts()}
+	var err error
+	if out.Disbursement, err = WholeDisbursement(s, in.ID); err != nil {
+		return out, err
+	}
+	if d, err := s.Disbursement(in.ID); err == nil { // otherwise only the journal still has it
+		s.addLiveParts(&out, d)
+		same, err := SameInvoice(s, d)
+		if err != nil {
+			return out, err
+		}
+		for _, other := range same {
+			out.SameInvoice = append(out.SameInvoice, disbursementOf(s, other))
+		}
+	}
+	return out, nil
+}
+
+// addLiveParts adds the parts of an answer that exist while the book has the disbursement.
+func (s State) addLiveParts(out *api.OneDisbursement, d *treasury.Disbursement) {
+	out.Ballots = ballotsOf(s, d)
+	if at, ok := s.Book().Earliest(treasury.Clock{Now: s.Now(), Height: s.Height()}, d); ok {
+		out.Earliest = &api.Dates{Executed: s.dueAt(at.Executed), Finalized: s.dueAt(at.Finalized)}
+	}
+	s.Book().Dependents(d.ID, func(dependent *treasury.Disbursement) bool {
+		out.Dependents = append(out.Dependents, dependent.ID.String())
+		return len(out.Dependents) < maxDependents
+	})
+}
+
+// timelineInput selects the disbursement whose history is returned.
+type timelineInput struct {
+	Input
+	Disbursement string `query:"disbursement" required:"true" maxLength:"64"`
+}
+
+// TreasuryTimeline answers [api.GetTreasuryTimeline].
+func TreasuryTimeline(s State, reader rights.Reader, in *timelineInput) (api.Timeline, error) {
+	out := api.Timeline{Facts: s.Facts(), Disbursement: in.Disbursement, Events: []api.TreasuryEvent{}}
+	if _, err := envelope.ParseIdentity(in.Disbursement); err != nil {
+		return out, Missing(treasury.KindDisbursement, in.Disbursement)
+	}
+	for _, kind := range []byte{fsm.RefDisbursement, fsm.RefWithdrawal} {
+		receipts, err := ReceiptsAbout(s, kind, in.Disbursement)
+		if err != nil {
+			return out, err
+		}
+		for _, r := range receipts {
+			if readable, err := reader.ReadsReceipt(s.Node, s.View, r.Body); err != nil || !readable {
+				if err != nil {
+					return out, err
+				}
+				continue
+			}
+			out.Events = append(out.Events, api.TreasuryEvent{Receipt: r.Shown, Proof: string(api.GetReceiptProof.Of(uint64(r.Shown.Leaf)))})
+		}
+	}
+	if _, err := s.Disbursement(in.Disbursement); err != nil && len(out.Events) == 0 {
+		return out, err
+	}
+	return out, nil
+}
+
+func ballotsOf(s State, d *treasury.Disbursement) (out []api.Ballot) {
+	for _, b := range s.Book().Ballots(d.ID) {
+		verdict := fsm.VerdictReject
+		if b.Approve {
+			verdict = fsm.VerdictApprove
+		}
+		out = append(out, api.Ballot{Principal: b.Principal, Verdict: verdict})
+	}
+	return out
+}
+
+func momentOf(m treasury.Moment) *api.Moment {
+	if m.At == 0 {
+		return nil
+	}
+	return &api.Moment{At: m.At, Height: api.Uint64(m.Height)}
+}
+
+// due returns when a treasury height is reached; nil for 0, which means never.
+func (s State) due(height uint64) *api.Due {
+	if height == 0 {
+		return nil
+	}
+	due := s.dueAt(height)
+	return &due
+}
+
+// dueAt returns a treasury height, which may be 0, with the earliest time at which it is reached.
+func (s State) dueAt(height uint64) api.Due {
+	out := api.Due{TreasuryHeight: api.Uint64(height)}
+	if now := s.Book().Height(); !s.Book().Paused() {
+		out.At = s.Now() + int64(max(height, now)-now)*int64(s.Genesis().BlockMs)
+	}
+	return out
+}
+
+func disbursementOf(s State, d *treasury.Disbursement) api.Disbursement {
+	out := api.Disbursement{
+		ID: d.ID.String(), Sequence: api.Uint64(d.Sequence), Status: d.Status.String(), Proposer: d.Proposer, Asset: treasury.Asset, Content: treasury.ID(d.Content).String(),
+		Reserved: d.Reserved, Confirmed: d.Confirmed, Proposed: momentOf(d.Proposed), Opened: momentOf(d.Opened), Queued: momentOf(d.Queued),
+		Timelocked: momentOf(d.Timelocked), Executed: momentOf(d.Executed), Ended: momentOf(d.Ended), Ending: d.Ending, Result: endingWords[d.Ending], Due: s.due(d.Due),
+		Failure: failureOf(s, d.Failure), Transfer: transferOf(s, d.ID), Next: []string{},
+	}
+	addBody(&out, d.Body)
+	out.DestinationName, out.ProposerName = s.ownerName(out.Destination), s.DisplayName(d.Proposer)
+	if d.Opened.At != 0 && d.Status.Live() {
+		terms := termsOf(d.Effective)
+		out.Terms = &terms
+	}
+	for _, t := range d.Tallies {
+		out.Tallies = append(out.Tallies, api.HouseTally{
+			House: t.House, Ppm: t.Ppm, Weight: api.Uint64(t.Total), Approve: api.Uint64(t.Approve), Reject: api.Uint64(t.Reject), Required: api.Uint64(t.Required()),
+		})
+	}
+	for _, n := range d.Status.Next() {
+		out.Next = append(out.Next, n.String())
+	}
+	if w := s.Book().Waits(d); w.For != "" {
+		out.Waits = WaitOf(s, d, w)
+	}
+	return out
+}
+
+func termsOf(t treasury.Terms) api.Terms {
+	out := api.Terms{
+		Quorum: []api.HouseFloor{}, VoteWindowEpochs: api.Uint64(t.VoteEpochs), TimelockEpochs: api.Uint64(t.TimelockEpochs), RollbackWindowEpochs: api.Uint64(t.RollbackEpochs),
+	}
+	for _, f := range t.Quorums {
+		out.Quorum = append(out.Quorum, api.HouseFloor(f))
+	}
+	return out
+}
+
+func failureOf(s State, f treasury.Failure) *api.Failure {
+	if f.Code == "" {
+		return nil
+	}
+	remedy := f.Remedy()
+	return &api.Failure{
+		Code: string(f.Code), Detail: f.Detail, Subject: f.Subject, Cycle: f.Cycle(), Attempts: f.Attempts, First: f.First, Last: f.Last,
+		Next: s.due(f.Next), Retries: remedy.Retries, Who: remedy.Actor, Recovery: remedy.Recovery,
+	}
+}
+
+// endingWords explain how a disbursement ended.
+var endingWords = map[string]string{
+	treasury.EndProposer:  "its proposer cancelled it",
+	treasury.EndVeto:      "an admin ended it with a veto",
+	treasury.EndQuorum:    "a group of voters did not reach the required share",
+	treasury.EndUnopened:  "no vote was opened in time",
+	treasury.EndGrace:     "it could not be paid in time",
+	treasury.EndError:     "an error ended it",
+	treasury.EndWindow:    "the money belongs to the recipient, and the rollback window has ended",
+	treasury.EndCommittee: "the committee rolled it back, and the money returned to the treasury",
+}
+
+// WaitSentences explain what a disbursement is waiting for. The sentence for a failed
+// execution comes from its error.
+var WaitSentences = map[string]string{
+	treasury.WaitOpening:      "It is a draft; its proposer must open the vote.",
+	treasury.WaitVotes:        "The vote is open; ", // and who can vote
+	treasury.WaitFunds:        "It is approved, but the treasury has too little free money; a deposit resolves this.",
+	treasury.WaitDependencies: "It is approved; other payments must be final before it.",
+	treasury.WaitTimelock:     "Its waiting period is running; any admin can still stop it.",
+	treasury.WaitConfirmation: "Its waiting period has ended; two admins other than the proposer must confirm it.",
+	treasury.WaitWindow:       "It is paid, and the money is held; enough admins together can still take it back.",
+	treasury.WaitExecutor:     "It is due; the cluster processes it with one of the next ticks.",
+	treasury.WaitUnpause:      "The treasury is paused; its windows are suspended until enough admins together unpause it.",
+}
+
+// canVote names those who can still vote.
+func (s State) canVote(missing []string) string {
+	const most = 5
+	if len(missing) == 0 {
+		return "everybody has voted"
+	}
+	names := make([]string, 0, most+1)
+	for _, who := range missing[:min(len(missing), most)] {
+		names = append(names, s.name(who))
+	}
+	if more := len(missing) - most; more > 0 {
+		names = append(names, phrase.Number(uint64(more))+" more")
+	}
+	return phrase.List(names, "and") + " can still vote"
+}
+
+func WaitOf(s State, d *treasury.Disbursement, w treasury.Wait) *api.DisbursementWait {
+	out := &api.DisbursementWait{For: w.For, Who: w.Actor, Until: s.due(w.Until), Sentence: WaitSentences[w.For]}
+	for _, id := range w.On {
+		out.On = append(out.On, id.String())
+	}
+	if w.For == treasury.WaitVotes {
+		out.Missing = s.Book().Missing(d)
+		out.Sentence += s.canVote(out.Missing) + "."
+	}
+	if w.For == treasury.WaitRetry {
+		out.Sentence = "It cannot be executed yet: " + d.Failure.Remedy().Recovery
+	}
+	return out
+}

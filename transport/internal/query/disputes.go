@@ -1,0 +1,204 @@
+package query
+
+import (
+	"math/big"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// disputesInput selects disputes.
+type disputesInput struct {
+	Input
+	Market     string `query:"market" required:"true" maxLength:"64"`
+	Ended      bool   `query:"ended" doc:"list those that have ended"`
+	Settlement uint64 `query:"settlement" doc:"only disputes of this settlement"`
+	After      uint64 `query:"after" doc:"next from the previous page; absent for the first page"`
+	Limit      int    `query:"limit" minimum:"1" maximum:"1000" default:"100"`
+}
+
+// Disputes answers [api.GetDisputes].
+func Disputes(s State, r rights.Reader, in *disputesInput) (api.Disputes, error) {
+	p, last := s.page(in.Limit), ""
+	out := api.Disputes{Disputes: []api.Dispute{}}
+	if _, ok := s.Oracle().Market(in.Market); !ok {
+		return out, Missing(oracle.KindMarket, in.Market)
+	}
+	skipped := 0
+	add := func(d api.Dispute) bool {
+		if !r.ReadsDeal(s.View, d.Market, d.Provider, d.Payer) || in.Settlement != 0 && uint64(d.Settlement) != in.Settlement {
+			skipped++
+			return true
+		}
+		if !p.take(last) {
+			return false
+		}
+		last = Decimal(uint64(d.Number))
+		d.OpenerName = s.DisplayName(d.Opener)
+		out.Disputes = append(out.Disputes, d)
+		return true
+	}
+	var err error
+	if in.Ended {
+		var below uint64
+		below, err = endedDisputes(s, in, add)
+		if p.Next == "" && below > 0 {
+			p.Next = Decimal(below)
+		}
+	} else {
+		s.Oracle().Disputes(in.Market, in.After, func(d oracle.Dispute) bool { return add(disputeOf(s, d)) })
+	}
+	out.Page = p.Page
+	s.OweRows(skipped)
+	return out, err
+}
+
+// endedDisputes yields the ended disputes of a market from the receipts, the newest first. One call
+// examines a bounded number of them. It returns the number below which the next one continues, or 0.
+func endedDisputes(s State, in *disputesInput, yield func(api.Dispute) bool) (below uint64, err error) {
+	n := s.Oracle().LastDispute(in.Market)
+	if in.After > 0 {
+		n = min(n, in.After-1)
+	}
+	least := n - min(n, SearchedCommands)
+	for ; n > least; n-- {
+		if _, open := s.Oracle().Dispute(in.Market, n); open {
+			continue
+		}
+		if err := s.ChargeRows(RowsPerText); err != nil {
+			return 0, err
+		}
+		d, err := disputeFromReceipts(s, in.Market, n)
+		if err != nil {
+			return 0, err
+		}
+		d.Receipts, d.Note, d.Decision = nil, "", ""
+		if !yield(d) {
+			return 0, nil
+		}
+	}
+	if least > 0 {
+		below = least + 1
+	}
+	return below, nil
+}
+
+// Dispute answers [api.GetDispute].
+func Dispute(s State, r rights.Reader, in *NumberedInput) (api.OneDispute, error) {
+	out := api.OneDispute{Facts: s.Facts()}
+	d, err := disputeFromReceipts(s, in.Market, in.number())
+	if err != nil {
+		return out, err
+	}
+	if !r.ReadsDeal(s.View, d.Market, d.Provider, d.Payer) {
+		return out, Missing(oracle.KindDispute, fsm.NumberKey(in.Market, in.number()))
+	}
+	out.Dispute = d
+	out.Final = d.Receipts[len(d.Receipts)-1].Final
+	return out, nil
+}
+
+// disputeOf describes an open dispute.
+func disputeOf(s State, d oracle.Dispute) api.Dispute {
+	m, _ := s.Oracle().Meter(d.Meter)
+	out := api.Dispute{
+		Market: d.Market, Number: api.Uint64(d.Number), Status: fsm.DisputeOpen, Settlement: api.Uint64(d.Settlement),
+		Meter: d.Meter, Provider: d.Provider, Payer: d.Payer, Opener: d.Opener, Reason: d.Reason, Units: api.Uint64(d.Part.Units), Decimals: m.Decimals,
+		Asset: treasury.Asset, Gross: d.Part.Gross.String(), Fee: d.Part.Fee.String(), Bond: d.Bond.String(), Agreed: []string{},
+		OpenedAt: d.OpenedAt, Overdue: api.Uint64(d.Overdue), Ends: api.Uint64(d.Ends),
+	}
+	if d.ProviderAgrees {
+		out.Agreed = append(out.Agreed, d.Provider)
+	}
+	if d.PayerAgrees {
+		out.Agreed = append(out.Agreed, d.Payer)
+	}
+	return out
+}
+
+// disputeFromReceipts describes a dispute by its receipts.
+func disputeFromReceipts(s State, market string, number uint64) (api.Dispute, error) {
+	key := fsm.NumberKey(market, number)
+	receipts, err := ReceiptsAbout(s, fsm.RefDispute, key)
+	if err != nil {
+		return api.Dispute{}, err
+	}
+	out := api.Dispute{Agreed: []string{}}
+	for _, r := range receipts {
+		out.Receipts = append(out.Receipts, r.Shown)
+		if b, ok := r.Body.(*fsm.DisputeReceipt); ok {
+			addStep(&out, b)
+		}
+	}
+	if out.Number == 0 {
+		return out, Missing(oracle.KindDispute, key)
+	}
+	m, _ := s.Oracle().Meter(out.Meter)
+	out.Decimals = m.Decimals
+	return out, nil
+}
+
+// addStep adds what a receipt states to the description of a dispute.
+func addStep(out *api.Dispute, b *fsm.DisputeReceipt) {
+	switch b.Status {
+	case fsm.DisputeOpen:
+		*out = api.Dispute{
+			Market: b.Market, Number: api.Uint64(b.Dispute), Status: b.Status, Settlement: api.Uint64(b.Settlement),
+			Meter: b.Meter, Provider: b.Provider, Payer: b.Payer, Opener: b.Opener, Reason: b.Reason, Note: b.Note, Units: api.Uint64(b.Units),
+			Asset: b.Asset, Gross: b.Gross.String(), Fee: b.Fee.String(), Bond: b.Bond.String(), Agreed: []string{},
+			OpenedAt: b.At, Overdue: api.Uint64(b.Overdue), Ends: api.Uint64(b.Ends), Receipts: out.Receipts,
+		}
+		if b.Opener == b.Provider || b.Opener == b.Payer {
+			out.Agreed = append(out.Agreed, b.Opener)
+		}
+	case fsm.DisputeAgreed:
+		out.Agreed = append(out.Agreed, b.By)
+	default:
+		out.Status, out.EndedBy, out.EndedAt, out.Upheld = b.Status, b.By, b.At, api.Uint64(b.Upheld)
+		out.Refund, out.Fine, out.BondLost, out.Decision = b.Refund.String(), b.Fine.String(), b.BondLost, b.Note
+	}
+}
+
+// disputedSum adds up amounts of the open disputes for which money is held.
+func disputedSum(s State, amount func(oracle.Dispute) fsm.Amount) *big.Int {
+	sum := new(big.Int)
+	s.Oracle().Markets(func(m oracle.Market) bool {
+		s.Oracle().Disputes(m.ID, 0, func(d oracle.Dispute) bool {
+			set, _ := s.Oracle().Settlement(d.Market, d.Settlement)
+			if d.Reason != oracle.WronglyExcluded && !d.Rehearsal && !set.Suspended {
+				sum.Add(sum, amount(d).Big())
+			}
+			return true
+		})
+		return true
+	})
+	return sum
+}
+
+// disputedOf returns the earnings of a provider that open disputes concern.
+func disputedOf(s State, provider string) *big.Int {
+	return disputedSum(s, func(d oracle.Dispute) (net fsm.Amount) {
+		if d.Provider == provider {
+			net = d.Part.Net()
+		}
+		return net
+	})
+}
+
+// disputedMoney returns what all disputes hold and have moved.
+func disputedMoney(s State) api.DisputedMoney {
+	open := 0
+	s.Oracle().Markets(func(m oracle.Market) bool {
+		open += s.Oracle().CountDisputes(m.ID)
+		return true
+	})
+	bonds, _ := s.Ledger().Account(treasury.Bonds)
+	lost := s.AllLosses()
+	return api.DisputedMoney{
+		Open: api.Uint64(open), Bonds: AccountOf(s, bonds).Balance, Refunded: lost.Refunded.String(), Fined: lost.Fined.String(), FinesOwed: lost.Owed.String(),
+		Disputed: disputedSum(s, func(d oracle.Dispute) fsm.Amount { return d.Part.Gross }).String(),
+	}
+}

@@ -1,0 +1,29 @@
+// Package query answers the reads of the API: it turns the state and the journal of a node into
+// the types of package api.
+//
+// The function of a read has the name of its route: [Markets] answers api.GetMarkets. It takes a
+// [State], the rights of the caller, and an input whose fields are the parameters of the route. It
+// returns only what the caller may read. Package transport registers it, checks the token and
+// takes the state.
+//
+// # Files, in reading order
+//
+//	state.go                         the state and the parameters of a read, and pages of lists
+//	problem.go                       problem documents, with their statuses and wording
+//	journal.go, outcome.go           receipts, commands and outcomes from the journal
+//	markets.go, markethistory.go     markets, and the changes of their parameters
+//	days.go                          what a market or meter delivered on each day
+//	governor.go                      whether the figures of markets are steady
+//	providers.go                     providers, their service, and how reliable providers and oracles were
+//	meters.go, metersum.go           meters, and their sums for a provider
+//	readings.go, signedreading.go    open and single readings, and the commands that submitted them
+//	closedreadings.go, rejected.go   the closed readings of a meter or provider
+//	settlements.go, disputes.go, accounts.go   money between payers and providers
+//	position.go, payers.go           where the money of a provider or payer is now
+//	statement.go, movement.go        how that money changed in a period
+//	treasury.go, treasurycourse.go, treasuryexport.go, pause.go   the treasury's balance, history, rules, export and pauses
+//	disbursements.go, disbursementtext.go   disbursements, their texts, and payments of the same invoice
+//	transfers.go                     deposits, withdrawals, payouts and payees
+//	receipts.go, receiptwords.go     receipts, the newest first, each in one sentence
+//	keys.go, names.go                keys and lanes, and the search for a part of a name
+package query

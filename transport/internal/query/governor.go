@@ -1,0 +1,181 @@
+package query
+
+import (
+	"context"
+	"fmt"
+	"math/big"
+	"slices"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cluster/governor"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
+)
+
+type governorInput struct {
+	Input
+	Market string `query:"market" maxLength:"64" doc:"only this market, and not the sums of all"`
+	Limit  int    `query:"limit" minimum:"1" maximum:"1000" default:"1" doc:"judgements of each market"`
+}
+
+// Governor answers [api.GetGovernor].
+func Governor(ctx context.Context, s State, r rights.Reader, in *governorInput) (api.Governor, error) {
+	if _, known := s.Oracle().Market(in.Market); in.Market != "" && !known {
+		return api.Governor{}, Missing(oracle.KindMarket, in.Market)
+	}
+	if in.Market != "" && !r.ReadsMarket(s.View, in.Market) {
+		return api.Governor{}, r.Refuse("the figures of market " + in.Market)
+	}
+	economy, err := s.Node.Economy(ctx, s.View)
+	if err != nil {
+		return api.Governor{}, err
+	}
+	out := api.Governor{
+		Facts: s.Facts(), Epoch: api.Uint64(economy.Epoch), WindowMs: economy.Rules.WindowMs, LagMs: economy.Rules.LagMs, TolerancePpm: api.Uint64(economy.Rules.Tolerance),
+		EnterEpochs: api.Uint64(economy.Rules.Enter), ExitEpochs: api.Uint64(economy.Rules.Exit), Markets: []api.GovernorMarket{},
+	}
+	money := s.Money().Phrase()
+	s.Oracle().Markets(func(m oracle.Market) bool {
+		if (in.Market == "" || in.Market == m.ID) && r.ReadsMarket(s.View, m.ID) {
+			a := adviser{economy.Rules, money, m.ID, m.Stage}
+			out.Markets = append(out.Markets, api.GovernorMarket{Market: m.ID, Stage: m.Stage, GovernorSeries: a.series(economy.Market(m.ID), in.Limit)})
+		}
+		return true
+	})
+	if in.Market == "" && r.All {
+		whole := adviser{rules: economy.Rules, money: money}.series(economy.Whole, in.Limit)
+		out.Economy = &whole
+	}
+	return out, nil
+}
+
+// series returns the newest judgements with the advice that follows from the last one.
+func (a adviser) series(judgements []governor.Judgement, limit int) api.GovernorSeries {
+	var last governor.Judgement
+	if len(judgements) > 0 {
+		last = judgements[len(judgements)-1]
+	}
+	out := api.GovernorSeries{State: stateOf(last), Judgements: []api.GovernorJudgement{}}
+	out.Advice, out.Command = a.advise(last)
+	for _, j := range slices.Backward(judgements[max(0, len(judgements)-limit):]) {
+		out.Judgements = append(out.Judgements, judgementOf(j))
+	}
+	return out
+}
+
+func judgementOf(j governor.Judgement) api.GovernorJudgement {
+	out := api.GovernorJudgement{
+		GovernorSample: api.GovernorSample{
+			Epoch: api.Uint64(j.Epoch), UtilizationPpm: api.Uint64(j.Utilization.Uint64()), MarginPpm: j.Margin.String(),
+			Transactions: api.Uint64(j.Transactions.Uint64()), Volume: j.Volume.String(), Inflow: j.Inflow.String(),
+		},
+		State: stateOf(j), Streak: api.Uint64(j.Streak), Changes: []api.GovernorChange{},
+	}
+	for _, c := range j.Changes {
+		out.Changes = append(out.Changes, api.GovernorChange{Figure: c.Figure, Before: c.Before.String(), Now: c.Now.String(), Ppm: c.Ppm})
+	}
+	return out
+}
+
+func stateOf(j governor.Judgement) string {
+	switch {
+	case !j.Known:
+		return "unknown"
+	case j.Steady:
+		return "steady"
+	}
+	return "unsteady"
+}
+
+// An adviser puts the newest judgement of a market into words. Without a market it is about all of them.
+type adviser struct {
+	rules         governor.Rules
+	money         phrase.Money
+	market, stage string
+}
+
+// advise returns the reason of a judgement with the next step, and the command for it, if there is one.
+func (a adviser) advise(j governor.Judgement) (advice, command string) {
+	switch {
+	case !j.Known && j.From > 0:
+		return fmt.Sprintf("There are no two whole weeks to compare yet. Look again on %s.", time.UnixMilli(j.From).UTC().Format("2 January 2006")), ""
+	case !j.Known:
+		return "Nothing was settled in two weeks. Look at the meters.", a.command("tallyvault meter list", " --market ")
+	case len(j.Changes) == 0:
+		next, command := a.unchanged(j)
+		return fmt.Sprintf("No figure changed by more than %s from one week to the next. %s", phrase.Percent(uint64(a.rules.Tolerance)), next), command
+	}
+	next := "Find the reason."
+	switch {
+	case j.Steady:
+		next = fmt.Sprintf("After %s more like that it is no longer steady. Find the reason.", phrase.Count(uint64(a.rules.Exit-j.Streak), "epoch"))
+	case a.stage == oracle.StageRehearsal:
+		next = "Find the reason before the market goes live."
+	case a.stage == oracle.StageLive:
+		next = "Find the reason. The market stays live."
+	}
+	return fmt.Sprintf("From one week to the next, %s. %s", a.changed(j.Changes), next), a.command("tallyvault governor history", " ")
+}
+
+// unchanged returns the next step after an epoch without a change.
+func (a adviser) unchanged(j governor.Judgement) (next, command string) {
+	switch {
+	case !j.Steady:
+		return fmt.Sprintf("After %s more like that it is steady. Wait.", phrase.Count(uint64(a.rules.Enter-j.Streak), "epoch")), ""
+	case a.stage == oracle.StageRehearsal:
+		return "The market can go live.", "tallyvault market set --market " + phrase.Quote(a.market) + " --stage live"
+	}
+	return "There is nothing to do.", ""
+}
+
+// command adds the market to a command, if there is one.
+func (a adviser) command(text, flag string) string {
+	if a.market == "" {
+		return text
+	}
+	return text + flag + phrase.Quote(a.market)
+}
+
+// changed lists changes with both values.
+func (a adviser) changed(changes []governor.Change) string {
+	list := make([]string, len(changes))
+	for i, c := range changes {
+		name, write := a.figure(c.Figure)
+		verb, by := "rose", c.Ppm
+		if by < 0 {
+			verb, by = "fell", -by
+		}
+		list[i] = fmt.Sprintf("%s %s from %s to %s", name, verb, write(c.Before), write(c.Now))
+		if by < governor.MostPpm {
+			list[i] += fmt.Sprintf(" (%s)", share(big.NewInt(by)))
+		}
+	}
+	return phrase.List(list, "and")
+}
+
+// figure returns the name of a figure in a sentence, and how its values are written.
+func (a adviser) figure(name string) (called string, write func(*big.Int) string) {
+	money := func(n *big.Int) string { return a.money.Amount(n.String()) }
+	switch name {
+	case governor.Utilization:
+		return "the used part of the meters' capacity", share
+	case governor.Margin:
+		return "the providers' part of the price", share
+	case governor.Transactions:
+		return "the number of settled intervals", func(n *big.Int) string { return phrase.Group(n.String()) }
+	case governor.Volume:
+		return "the price of all deliveries", money
+	}
+	return "the treasury's fees", money
+}
+
+// share writes parts per million for people, with a digit behind the point.
+func share(ppm *big.Int) string {
+	const digit = 1_000
+	if ppm.Sign() < 0 {
+		return "-" + share(new(big.Int).Neg(ppm))
+	}
+	return phrase.Percent((ppm.Uint64() + digit/2) / digit * digit)
+}

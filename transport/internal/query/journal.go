@@ -1,0 +1,126 @@
+package query
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"github.com/tallyvault/tallyvault/cluster"
+	"github.com/tallyvault/tallyvault/cluster/statements"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
+)
+
+// Names in the API for leaves that are not receipts.
+const (
+	KindEntry       = "entry"
+	KindCommand     = "command"
+	KindUndecodable = "undecodable"
+	KindEra         = "era"
+)
+
+func KindOf(leaf []byte) string {
+	switch {
+	case len(leaf) == 0:
+		return ""
+	case leaf[0] == fsm.LeafHeader:
+		return KindEntry
+	case leaf[0] == fsm.LeafCommand:
+		return KindCommand
+	case leaf[0] == fsm.LeafUndecodable:
+		return KindUndecodable
+	case leaf[0] == fsm.LeafEra:
+		return KindEra
+	}
+	kind, _, err := fsm.ParseReceipt(leaf)
+	if err != nil {
+		return ""
+	}
+	return kind
+}
+
+// ReceiptTime returns the replicated time of a receipt that has been decoded before.
+func ReceiptTime(body []byte) int64 {
+	var head struct {
+		At int64 `json:"at"`
+	}
+	if err := json.Unmarshal(body, &head); err != nil {
+		panic("transport: decoding a receipt that was decoded before: " + err.Error())
+	}
+	return head.At
+}
+
+// BodyOf decodes the body of a receipt that has been decoded before.
+func BodyOf(r *api.Receipt) any {
+	_, body, err := fsm.ParseReceipt(r.Body)
+	if err != nil {
+		panic("transport: decoding a receipt that was decoded before: " + err.Error())
+	}
+	return body
+}
+
+// loggedCommand returns a command that is known to be in the log.
+func loggedCommand(s State, id fsm.Identity) (*fsm.Command, error) {
+	o, _, err := s.Node.Outcome(id)
+	if err != nil {
+		return nil, err
+	}
+	if o == nil {
+		return nil, fmt.Errorf("reading command %s: %w", id, cluster.ErrIncomplete)
+	}
+	return rights.CommandAt(s.Node, o.Leaf)
+}
+
+// found is a receipt from the journal.
+type found struct {
+	Body  any
+	Shown api.Receipt
+}
+
+// ReceiptsAbout reads the receipts about an object that the index lists, oldest first, up
+// to the end of the view.
+func ReceiptsAbout(s State, kind byte, key string) ([]found, error) {
+	leaves, err := s.Node.Refs(kind, key)
+	if err != nil {
+		return nil, err
+	}
+	var out []found
+	for _, leaf := range leaves {
+		if leaf >= s.TreeSize() {
+			break
+		}
+		f, err := receiptAt(s, leaf)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, f)
+	}
+	return out, nil
+}
+
+// receiptAt reads the receipt at a leaf that the index lists.
+func receiptAt(s State, leaf uint64) (found, error) {
+	text, err := s.Node.Leaf(leaf)
+	if err != nil {
+		return found{}, err
+	}
+	f := found{Shown: api.Receipt{Leaf: api.Uint64(leaf), Final: leaf < s.FinalSize, Body: json.RawMessage(text)}}
+	if f.Shown.Kind, f.Body, err = fsm.ParseReceipt(text); err != nil {
+		return found{}, errors.Join(errors.New("the index points to a leaf that is not a receipt"), err)
+	}
+	return f, nil
+}
+
+// readStatements reads the index of statements when it covers the state, and returns the state that
+// the answer reflects.
+func readStatements(ctx context.Context, s State, read func(*statements.Reader) error) (api.Facts, error) {
+	facts := s.Facts()
+	err := s.Node.Statements(ctx, s.Number(), func(r *statements.Reader) error {
+		at, err := r.Position()
+		facts = api.Facts{Index: api.Uint64(at.Entry), Final: at.Leaves <= s.FinalSize}
+		return errors.Join(err, read(r))
+	})
+	return facts, err
+}

@@ -1,0 +1,85 @@
+package query
+
+import (
+	"github.com/tallyvault/tallyvault/cluster"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
+)
+
+// Markets answers [api.GetMarkets].
+func Markets(s State, _ rights.Reader, in *ListInput) (api.Markets, error) {
+	p, last := s.page(in.Limit), ""
+	out := api.Markets{Markets: []api.Market{}}
+	s.Oracle().Markets(func(m oracle.Market) bool {
+		if m.ID <= in.After {
+			return true
+		}
+		if !p.take(last) {
+			return false
+		}
+		last = m.ID
+		out.Markets = append(out.Markets, marketOf(s, m))
+		return true
+	})
+	out.Page = p.Page
+	return out, nil
+}
+
+func marketOf(s State, m oracle.Market) api.Market {
+	state := s.Oracle()
+	out := api.Market{
+		MarketRow: rowOf(m), LastReading: api.Uint64(state.LastNumber(m.ID)),
+		Scheduled: []api.ScheduledMarket{}, Oracles: []api.OracleWeight{},
+	}
+	state.Scheduled(m.ID, func(epoch uint64, next oracle.Market) bool {
+		out.Scheduled = append(out.Scheduled, api.ScheduledMarket{ActivationEpoch: api.Uint64(epoch), MarketRow: rowOf(next)})
+		return true
+	})
+	if epoch, previous, changed := state.ChangedSince(m.ID); changed && s.Epoch() <= epoch+oracle.RollbackEpochs {
+		out.Previous = &api.PreviousMarket{
+			ChangedEpoch: api.Uint64(epoch), RollbackUntil: api.Uint64(epoch + oracle.RollbackEpochs), MarketRow: rowOf(previous),
+		}
+	}
+	for _, w := range state.Weights(m.ID) {
+		out.Oracles = append(out.Oracles, api.OracleWeight{Oracle: w.Oracle, DisplayName: s.DisplayName(w.Oracle), Weight: api.Uint64(w.Weight)})
+	}
+	return out
+}
+
+func rowOf(m oracle.Market) api.MarketRow {
+	return api.MarketRow{
+		Market: m.ID, Noun: m.Noun, Unit: m.Unit, Asset: m.Asset, UnitPrice: api.Uint64(m.UnitPrice), FeeBps: m.FeeBps,
+		SkewMs: m.SkewMs, MaxReadingAgeMs: m.MaxReadingAgeMs, MaxGapMs: m.MaxGapMs, DeviationPpm: m.DeviationPpm,
+		QuorumThresholdPpm: m.QuorumThresholdPpm, ExpiryBlocks: api.Uint64(m.ExpiryBlocks),
+		DisputeWindowBlocks: api.Uint64(m.DisputeWindowBlocks), BatchIntervalBlocks: api.Uint64(m.BatchIntervalBlocks),
+		DisputeBond: api.Uint64(m.DisputeBond), DisputeEpochs: m.DisputeEpochs, SlashingRateBps: m.SlashingRateBps, MaxPendingPerMeter: m.MaxPendingPerMeter,
+		MaxLiveReadings: m.MaxLiveReadings, Mode: m.Mode, Stage: m.Stage,
+	}
+}
+
+// EnergySummary answers [api.GetEnergySummary].
+func EnergySummary(s State, r rights.Reader, _ *Input) (api.EnergySummary, error) {
+	out := api.EnergySummary{Facts: s.Facts(), Markets: []api.MarketSummary{}}
+	s.Oracle().Providers("", func(p oracle.Provider) bool {
+		if p.Active {
+			out.ActiveProviders++
+		} else {
+			out.SuspendedProviders++
+		}
+		return true
+	})
+	s.OweRows(int(out.ActiveProviders + out.SuspendedProviders))
+	s.Oracle().Markets(func(m oracle.Market) bool {
+		if !r.ReadsMarket(s.View, m.ID) {
+			return true // with few providers, the totals would show those of a competitor
+		}
+		f := cluster.FiguresOf(s.View, m.ID)
+		out.Markets = append(out.Markets, api.MarketSummary{
+			Market: m.ID, OpenReadings: api.Uint64(f.OpenReadings), PendingCredits: api.Uint64(f.PendingCredits),
+			OpenDisputes: api.Uint64(f.OpenDisputes), ActiveOracles: api.Uint64(f.Oracles),
+		})
+		return true
+	})
+	return out, nil
+}

@@ -1,0 +1,185 @@
+package query
+
+import (
+	"context"
+
+	"github.com/tallyvault/tallyvault/cluster/statements"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
+)
+
+// metersInput filters the list of meters.
+type metersInput struct {
+	ListInput
+	Market   string `query:"market" maxLength:"64" doc:"only meters of this market"`
+	Provider string `query:"provider" maxLength:"64" doc:"only meters of this provider"`
+	Payer    string `query:"payer" maxLength:"64" doc:"only meters of this payer"`
+	Meter    string `query:"meter" maxLength:"64" doc:"only this meter"`
+	Idle     bool   `query:"idle" doc:"only meters with a condition, and those without any reading that counts or is being checked"`
+	Details  bool   `query:"details" doc:"add what became of the newest reading of each meter, what it delivered in seven days, and counts over all pages"`
+}
+
+// selects reports whether a meter has the market and the parties of the filter.
+func (in *metersInput) selects(m oracle.Meter) bool {
+	return (in.Market == "" || m.Market == in.Market) && (in.Provider == "" || m.Provider == in.Provider) && (in.Payer == "" || m.Payer == in.Payer)
+}
+
+// meterWalk collects a page of meters, and counts all that fit.
+type meterWalk struct {
+	State
+	reader     rights.Reader
+	in         *metersInput
+	conditions map[string]string // of meters
+	page       page
+	out        api.Meters
+	counts     api.MeterCounts
+	examined   int
+}
+
+// add examines a meter. It returns false if the walk can end.
+func (w *meterWalk) add(m oracle.Meter) bool {
+	w.examined++
+	if !w.in.selects(m) || !w.reader.ReadsDeal(w.View, m.Market, m.Provider, m.Payer) {
+		return true
+	}
+	condition := w.conditions[m.ID]
+	idle := condition != "" || !m.HasBase && m.Pending == 0
+	w.counts.Meters++
+	w.counts.Pending += api.Uint64(m.Pending)
+	if idle {
+		w.counts.Idle++
+	}
+	if m.ID <= w.in.After || w.in.Idle && !idle {
+		return true
+	}
+	last := ""
+	if n := len(w.out.Meters); n > 0 {
+		last = w.out.Meters[n-1].Meter
+	}
+	if !w.page.take(last) {
+		return w.in.Details // which counts the others too
+	}
+	row := MeterOf(w.State, m)
+	if w.in.Details {
+		row.Condition = condition
+	}
+	w.out.Meters = append(w.out.Meters, row)
+	return true
+}
+
+// Meters answers [api.GetMeters].
+func Meters(ctx context.Context, s State, r rights.Reader, in *metersInput) (api.Meters, error) {
+	w := meterWalk{State: s, reader: r, in: in, page: s.page(in.Limit), out: api.Meters{Meters: []api.Meter{}}}
+	if in.Details || in.Idle {
+		w.conditions = s.Watcher.Latest().Meters
+	}
+	after := in.After
+	if in.Details {
+		after = ""
+	}
+	if in.Meter == "" {
+		s.Oracle().Meters(after, w.add)
+	} else if m, known := s.Oracle().Meter(in.Meter); !known || !r.ReadsMeter(s.View, in.Meter) {
+		return w.out, Missing(oracle.KindMeter, in.Meter)
+	} else {
+		w.add(m)
+	}
+	w.out.Page = w.page.Page
+	s.OweRows(w.examined - len(w.out.Meters))
+	if !in.Details {
+		return w.out, nil
+	}
+	w.out.Counts = &w.counts
+	return w.out, addDetails(ctx, s, w.out.Meters)
+}
+
+// weekDays is the number of days in the details of a meter.
+const weekDays = 7
+
+// addDetails adds to each meter the reading that was closed last, and its newest days.
+func addDetails(ctx context.Context, s State, list []api.Meter) error {
+	today := statements.DayOf(s.Now())
+	places := make([]statements.Place, len(list))
+	_, err := readStatements(ctx, s, func(index *statements.Reader) error {
+		for i := range list {
+			list[i].Days = nil
+			err := index.ReadingsOfMeter(list[i].Meter, statements.Place{}, func(p statements.Place) bool {
+				places[i] = p
+				return false
+			})
+			if err != nil {
+				return err
+			}
+			err = index.MeterDays(list[i].Meter, today-min(today, weekDays-1), today, func(d statements.MarketDay) {
+				list[i].Days = append(list[i].Days, marketDayOf(d))
+			})
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	s.OweRows(RowsPerText * len(list))
+	for i, p := range places {
+		if p == (statements.Place{}) {
+			continue // no reading of the meter is closed yet
+		}
+		f, err := receiptAt(s, p.Leaf)
+		if err != nil {
+			return err
+		}
+		list[i].Closed = closedLast(s, f)
+	}
+	return nil
+}
+
+// closedLast returns the newest reading that a receipt closed.
+func closedLast(s State, f found) *api.ClosedReading {
+	out := &api.ClosedReading{Paid: paidBy(s, f.Body)}
+	switch b := f.Body.(type) {
+	case *fsm.ReadingReceipt:
+		out.Reading = closedWithout(b)
+	case *fsm.SettlementReceipt:
+		register := api.Uint64(b.ToRegister)
+		out.Reading = api.Reading{Market: b.Market, Number: api.Uint64(b.Readings.List[len(b.Readings.List)-1].Number)}
+		describeSettled(&out.Reading, b)
+		out.Register, out.MeasuredAt = &register, b.ToMeasuredAt
+	}
+	out.Receipt = &api.Receipt{Leaf: f.Shown.Leaf, Kind: f.Shown.Kind, Final: f.Shown.Final}
+	return out
+}
+
+func MeterOf(s State, m oracle.Meter) api.Meter {
+	out := api.Meter{
+		Meter: m.ID, Market: m.Market, Provider: m.Provider, Payer: m.Payer, Capacity: api.Uint64(m.Capacity),
+		IntervalMs: m.IntervalMs, Decimals: m.Decimals, Base: baseOf(m), Remainder: api.Uint64(m.Remainder), Pending: m.Pending,
+		Unit: UnitOf(s, m.Market), CountsFrom: m.CountsFrom, ProviderDisplayName: s.DisplayName(m.Provider), PayerDisplayName: s.DisplayName(m.Payer),
+	}
+	if sp := m.Span; sp.Readings > 0 {
+		out.Span = &api.Span{
+			Readings: sp.Readings, FromMeasuredAt: sp.FromMeasuredAt, UnitPrice: api.Uint64(sp.UnitPrice),
+			Gross: sp.Gross.String(), SettlesHeight: api.Uint64(sp.Settles),
+		}
+	}
+	if newest, ok := s.Oracle().NewestReadingOfMeter(m.ID); ok {
+		out.Newest = &api.Base{Register: api.Uint64(newest.Register), MeasuredAt: newest.MeasuredAt}
+	}
+	return out
+}
+
+func baseOf(m oracle.Meter) *api.Base {
+	if !m.HasBase {
+		return nil
+	}
+	return &api.Base{Register: api.Uint64(m.BaseRegister), MeasuredAt: m.BaseMeasuredAt, Excluded: api.Uint64(m.Excluded), Refunded: api.Uint64(m.Refunded)}
+}
+
+func UnitOf(s State, market string) string {
+	m, _ := s.Oracle().Market(market)
+	return m.Unit
+}

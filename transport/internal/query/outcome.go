@@ -1,0 +1,77 @@
+package query
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
+)
+
+// OutcomeEnd is the size of the smallest journal that contains a whole outcome.
+func OutcomeEnd(o *fsm.Outcome) uint64 {
+	end := o.Leaf
+	for _, leaf := range o.Receipts {
+		end = max(end, leaf)
+	}
+	return end + 1
+}
+
+// OutcomeOf converts an outcome for the API. It is final once the published checkpoint
+// covers its command and all its receipts.
+func OutcomeOf(o *fsm.Outcome, finalSize uint64) api.Outcome {
+	last := o.Leaf
+	for _, leaf := range o.Receipts {
+		last = max(last, leaf)
+	}
+	out := api.Outcome{
+		ID: o.ID.String(), Command: o.Type.String(), Accepted: o.Refusal == nil,
+		Entry: api.Uint64(o.Entry), Height: api.Uint64(o.Height), At: o.At, Leaf: api.Uint64(o.Leaf),
+		Receipts: api.Uint64s(o.Receipts), Final: last < finalSize,
+	}
+	if o.Refusal == nil && o.Type == fsm.TypeSubmitReadings {
+		if market, number, some := o.FirstReading(); some {
+			out.Result = map[string]string{"first": fsm.NumberKey(market, number)}
+		}
+		out.Refused = refusedOf(o.RefusedReadings())
+		return out
+	}
+	if refused := o.RefusedPayments(); len(refused) > 0 {
+		out.Result, out.Refused = fieldsOf(&fsm.Refusal{Fields: o.Result[:1]}), refusedOf(refused)
+		return out
+	}
+	if o.Refusal == nil {
+		out.Result = fieldsOf(&fsm.Refusal{Fields: o.Result})
+		return out
+	}
+	out.Code, out.Fields = string(o.Refusal.Code), fieldsOf(o.Refusal)
+	out.Cause, out.Recovery = WordingOf(o.Refusal)
+	return out
+}
+
+// refusedOf converts the refused elements of a command's list.
+func refusedOf(list []fsm.RefusedElements) (out []api.RefusedReadings) {
+	for _, r := range list {
+		cause, recovery := WordingOf(&fsm.Refusal{Code: r.Code, Fields: []fsm.Field{{Name: "reason", Value: r.Reason}}})
+		out = append(out, api.RefusedReadings{Code: string(r.Code), Reason: r.Reason, Cause: cause, Recovery: recovery, Positions: r.Positions})
+	}
+	return out
+}
+
+// WholeOutcome is outcomeOf with the facts in this node's journal that explain a refusal. Who enters a
+// payment twice reads what it was recorded as.
+func WholeOutcome(s State, o *fsm.Outcome) api.Outcome {
+	out := OutcomeOf(o, s.Node.FinalSize())
+	if o.Refusal == nil || o.Type != fsm.TypeDeposit || o.Refusal.Field("current") != fsm.Deposited {
+		return out
+	}
+	s.View = s.Node.View()
+	earlier, err := depositsNamed(s, rights.Reader{All: true}, o.Refusal.Field("reference")) // admins have signed the command
+	if err == nil && len(earlier) > 0 {
+		d := earlier[0]
+		out.Cause = fmt.Sprintf("The reference %+q is recorded already: %s for %s on %s (receipt %d).", o.Refusal.Field("reference"),
+			s.Amount(d.Amount), d.Account, time.UnixMilli(d.At).UTC().Format(time.DateOnly), d.Leaf)
+	}
+	return out
+}

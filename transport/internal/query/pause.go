@@ -1,0 +1,105 @@
+package query
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// pauseTexts describe the scopes of a pause.
+var pauseTexts = map[string]string{
+	treasury.ScopeTreasury: "Payments from the treasury are paused",
+	treasury.ScopeAll:      "Payments from the treasury, withdrawals and payouts are paused",
+}
+
+// RecoveryRunbook has the steps that must precede the end of a recovery's pause.
+const RecoveryRunbook = "runbooks/recover-committee.md#compare-the-bank-statement"
+
+// Pauses returns the pauses in force. The state knows only the scopes; the newest receipt
+// about a scope names the admin, the time and the reason. Only readers of the treasury's affairs
+// get the name and the reason.
+func Pauses(s State, r rights.Reader) []api.Pause {
+	list := []api.Pause{}
+	for _, scope := range s.Book().PausedScopes() {
+		p := api.Pause{Scope: scope, Ends: fmt.Sprintf("when %d admins sign: tallyvault treasury unpause --scope %s", s.Genesis().AdminThreshold, phrase.Quote(scope))}
+		if scope == treasury.ScopeAll && len(s.Alarms()) > 0 {
+			p.Alarm = s.Alarms()[0]
+			p.Ends = "when the alarm has been resolved, see " + AlarmsRunbook
+		} else if b := lastPause(s, scope); b != nil {
+			if scope == treasury.ScopeAll && s.RecoveryPaused() {
+				p.Ends = "after a recovery only when the admins have compared the bank statement, see " + RecoveryRunbook
+			}
+			p.Since = b.At
+			if r.ReadsTreasury(s.View) {
+				p.By, p.Reason = b.By, b.Reason
+			}
+		}
+		list = append(list, p)
+	}
+	return list
+}
+
+// lastPause returns the newest receipt of a pause, or nil if this node does not have it yet. A long
+// history must not make the public conditions expensive, so it reads one leaf only.
+func lastPause(s State, scope string) *fsm.PauseReceipt {
+	leaves, err := s.Node.Refs(fsm.RefPause, scope)
+	if err != nil {
+		return nil
+	}
+	for _, leaf := range slices.Backward(leaves) {
+		if leaf < s.TreeSize() {
+			f, _ := receiptAt(s, leaf)
+			b, _ := f.Body.(*fsm.PauseReceipt)
+			return b
+		}
+	}
+	return nil
+}
+
+// PauseSentence describes the pauses in force.
+func PauseSentence(s State, r rights.Reader) string {
+	var sentences []string
+	for _, p := range Pauses(s, r) {
+		sentences = append(sentences, PauseText(p))
+	}
+	return strings.Join(sentences, " ")
+}
+
+func PauseText(p api.Pause) string {
+	text := pauseTexts[p.Scope]
+	if p.Since > 0 {
+		text += " since " + TimeText(p.Since)
+	}
+	switch {
+	case p.Alarm != "":
+		text += " because of the alarm " + p.Alarm
+	case p.By != "":
+		text += " by " + p.By
+	}
+	if p.Reason != "" {
+		text += fmt.Sprintf(" (%+q)", p.Reason)
+	}
+	return text + ". The pause ends " + p.Ends + "."
+}
+
+// ExplainPause replaces the general words of a refusal by the pause in force that caused it. Anybody
+// can send a refused command again, so the words are those for a reader without rights.
+func ExplainPause(s State, p *api.Problem) {
+	sentence := PauseSentence(s, rights.Reader{})
+	if sentence == "" {
+		return // it has just ended
+	}
+	p.Cause, p.Detail, p.Recovery = sentence, sentence, "Send the command again after the pause."
+	if p.Outcome != nil {
+		p.Outcome.Cause, p.Outcome.Recovery = p.Cause, p.Recovery
+	}
+}
+
+// AlarmsRunbook is the page about alarms.
+const AlarmsRunbook = "runbooks/alarms.md"

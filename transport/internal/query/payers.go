@@ -1,0 +1,167 @@
+package query
+
+import (
+	"cmp"
+	"errors"
+	"math"
+	"math/big"
+	"slices"
+	"strconv"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/conditions"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// payerInput selects a payer.
+type payerInput struct {
+	Input
+	Payer string `path:"payer" maxLength:"64"`
+}
+
+// PayerPosition answers [api.GetPayerPosition].
+func PayerPosition(s State, r rights.Reader, in *payerInput) (api.PayerPosition, error) {
+	p, known := s.Principal(in.Payer)
+	if !known || p.Role != genesis.RolePayer || !r.Is(in.Payer) {
+		return api.PayerPosition{}, Missing(api.KindPayer, in.Payer)
+	}
+	_, settlements := s.Oracle().CountOpen()
+	if err := s.ChargeRows(settlements); err != nil {
+		return api.PayerPosition{}, err
+	}
+	row, _ := s.Ledger().Account(treasury.Payer(p.Name))
+	owed, count := ReceivableFrom(s, p.Name)
+	out := api.PayerPosition{
+		Facts: s.Facts(), Payer: p.Name, Asset: treasury.Asset, Now: s.Now(), Balance: AccountOf(s, row).Balance,
+		Unsettled: s.Oracle().Owed(p.Name).String(), Receivable: owed.String(), Settlements: api.Uint64(count), Disputed: DisputedFrom(s, p.Name).String(),
+	}
+	if count == 0 {
+		out.LastsMs = s.lastingMs(conditions.MoneyLasts(s.View, func(payer string) bool { return payer == p.Name }), p.Name)
+	}
+	return out, nil
+}
+
+// payersInput selects a page of payers.
+type payersInput struct {
+	ListInput
+	Soonest bool `query:"soonest" doc:"list first those who owe money, then those whose money ends first, instead of by name"`
+}
+
+// Payers lists payers with their money. The price of credited readings and the duration come from one walk
+// over all unreleased settlements.
+func Payers(s State, r rights.Reader, in *payersInput) (api.Payers, error) {
+	_, settlements := s.Oracle().CountOpen()
+	if err := s.ChargeRows(settlements); err != nil {
+		return api.Payers{}, err
+	}
+	lasts := conditions.MoneyLasts(s.View, r.Is)
+	if in.Soonest {
+		return soonestPayers(s, r, in, lasts)
+	}
+	p, last := s.page(in.Limit), ""
+	out := api.Payers{Payers: []api.Payer{}}
+	s.Principals(in.After, func(row fsm.Principal) bool {
+		if row.Role != genesis.RolePayer || !r.Is(row.Name) {
+			return true
+		}
+		if !p.take(last) {
+			return false
+		}
+		last = row.Name
+		out.Payers = append(out.Payers, payerOf(s, row.Name, lasts))
+		return true
+	})
+	out.Page = p.Page
+	return out, nil
+}
+
+func payerOf(s State, name string, lasts map[string]uint64) api.Payer {
+	account, _ := s.Ledger().Account(treasury.Payer(name))
+	owed, count := ReceivableFrom(s, name)
+	out := api.Payer{Payer: name, DisplayName: s.DisplayName(name), Balance: AccountOf(s, account).Balance, Unsettled: s.Oracle().Owed(name).String(), Receivable: owed.String()}
+	if count == 0 {
+		out.LastsMs = s.lastingMs(lasts, name)
+	}
+	return out
+}
+
+// soonestPayers sorts all payers by when their money ends. So its pages begin behind a number of payers.
+func soonestPayers(s State, r rights.Reader, in *payersInput, lasts map[string]uint64) (api.Payers, error) {
+	out, first := api.Payers{Page: api.Page{Facts: s.Facts()}, Payers: []api.Payer{}}, 0
+	if in.After != "" {
+		n, err := strconv.ParseUint(in.After, 10, 31)
+		if err != nil {
+			return out, Malformed("after", errors.New("it must be next from the previous page"))
+		}
+		first = int(n)
+	}
+	balance := new(big.Int)
+	s.Principals("", func(row fsm.Principal) bool {
+		if row.Role == genesis.RolePayer && r.Is(row.Name) {
+			out.Payers = append(out.Payers, payerOf(s, row.Name, lasts))
+			account, _ := s.Ledger().Account(treasury.Payer(row.Name))
+			own, _ := account.Balance()
+			balance.Add(balance, own.Big())
+		}
+		return true
+	})
+	s.OweRows(len(out.Payers))
+	out.Count, out.Balance = api.Uint64(len(out.Payers)), balance.String()
+	slices.SortStableFunc(out.Payers, func(a, b api.Payer) int { return cmp.Compare(moneyEnds(a), moneyEnds(b)) })
+	end := min(first+in.Limit, len(out.Payers))
+	if end < len(out.Payers) {
+		out.Next = strconv.Itoa(end)
+	}
+	out.Payers = out.Payers[min(first, end):end]
+	return out, nil
+}
+
+// moneyEnds returns for how long the money of a payer lasts: -1 if it owes some, and the maximum if nobody knows.
+func moneyEnds(p api.Payer) int64 {
+	switch {
+	case p.Receivable != "0":
+		return -1
+	case p.LastsMs == nil:
+		return math.MaxInt64
+	}
+	return *p.LastsMs
+}
+
+// lastingMs returns for how long the money of a payer lasts, or nil if that is unknown.
+func (s State) lastingMs(blocks map[string]uint64, payer string) *int64 {
+	n, known := blocks[payer]
+	if !known {
+		return nil
+	}
+	ms := s.BlocksMs(min(n, maxLastingBlocks))
+	return &ms
+}
+
+// maxLastingBlocks keeps the time that money lasts within the range of times.
+const maxLastingBlocks = 1 << 40
+
+// ReceivableFrom returns the price and the number of the settlements that a payer could not pay yet.
+func ReceivableFrom(s State, payer string) (owed *big.Int, settlements uint64) {
+	owed = new(big.Int)
+	s.Receivables(payer, func(market string, number uint64) bool {
+		set, _ := s.Oracle().Settlement(market, number)
+		owed.Add(owed, set.Rest().Gross.Big())
+		settlements++
+		return true
+	})
+	return owed, settlements
+}
+
+// DisputedFrom returns what a payer paid for units that open disputes concern.
+func DisputedFrom(s State, payer string) *big.Int {
+	return disputedSum(s, func(d oracle.Dispute) (gross fsm.Amount) {
+		if d.Payer == payer {
+			gross = d.Part.Gross
+		}
+		return gross
+	})
+}

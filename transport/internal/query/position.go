@@ -1,0 +1,185 @@
+package query
+
+import (
+	"cmp"
+	"errors"
+	"math/big"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// positionInput selects a provider and a position among its lines.
+type positionInput struct {
+	ListInput
+	Provider string `path:"provider" maxLength:"64"`
+}
+
+// Cursor is a place among settlements: after the given number of the given market.
+type Cursor struct {
+	market string
+	number uint64
+}
+
+// ProviderPosition answers [api.GetProviderPosition].
+func ProviderPosition(s State, r rights.Reader, in *positionInput) (api.Position, error) {
+	p, known := s.Oracle().Provider(in.Provider)
+	if !known || !r.Is(in.Provider) {
+		return api.Position{}, Missing(oracle.KindProvider, in.Provider)
+	}
+	var after Cursor
+	if in.After != "" {
+		market, digits, _ := strings.Cut(in.After, "/")
+		after = Cursor{market, ParseNumber(digits)}
+		if after.number == 0 {
+			return api.Position{}, Malformed("after", errors.New("it must be next from the previous page, MARKET/NUMBER"))
+		}
+	}
+	return PositionOf(s, p, after, in.Limit)
+}
+
+// PositionOf returns the position with at most limit lines after a position.
+func PositionOf(s State, p oracle.Provider, after Cursor, limit int) (api.Position, error) {
+	_, settlements := s.Oracle().CountOpen()
+	if err := s.ChargeRows(settlements + s.Oracle().CountMeters()); err != nil {
+		return api.Position{}, err
+	}
+	page, last := s.page(limit), ""
+	out := api.Position{
+		Provider: p.ID, Active: p.Active, Height: api.Uint64(s.Height()), Now: s.Now(),
+		Markets: []api.PositionMarket{}, Lines: []api.Settlement{},
+	}
+	var receivable, unsettled, measured big.Int
+	meters := meterSums(s, p.ID)
+	s.Oracle().Markets(func(m oracle.Market) bool {
+		sum := marketSum{State: s, meterSum: cmp.Or(meters[m.ID], &meterSum{})}
+		s.Oracle().Settlements(m.ID, 0, func(set oracle.Settlement) bool {
+			if set.Provider != p.ID {
+				return true
+			}
+			sum.add(set)
+			behind := m.ID > after.market || m.ID == after.market && set.Number > after.number
+			if behind && page.Next == "" && limit > 0 && page.take(last) {
+				last = m.ID + "/" + Decimal(set.Number)
+				out.Lines = append(out.Lines, settlementOf(set))
+			}
+			return true
+		})
+		measured.Add(&measured, &sum.measured)
+		if sum.any() {
+			out.Markets = append(out.Markets, sum.shown(m))
+			receivable.Add(&receivable, &sum.receivable)
+			unsettled.Add(&unsettled, &sum.unsettled)
+		}
+		return true
+	})
+	out.Page = page.Page
+	held, _ := s.Ledger().Account(treasury.ProviderHeld(p.ID))
+	own, _ := s.Ledger().Account(treasury.Provider(p.ID))
+	out.Asset, out.Accounts = own.Asset, []api.Account{AccountOf(s, own), AccountOf(s, held)}
+	lost := s.Losses(p.ID)
+	out.Totals = api.PositionTotals{
+		Disputed: disputedOf(s, p.ID).String(), Refunded: lost.Refunded.String(), Fined: lost.Fined.String(), FinesOwed: lost.Owed.String(),
+		Credited: held.Credits.String(), Released: held.Debits.Sub(lost.Refunded).String(), Held: out.Accounts[1].Balance,
+		Receivable: receivable.String(), Unsettled: unsettled.String(), Available: out.Accounts[0].Balance, PaidOut: own.Debits.String(),
+		Measured: measured.String(),
+	}
+	out.Payments = paymentsTo(s, own.ID)
+	return out, nil
+}
+
+// maxPayments bounds the payments from the treasury in a position.
+const maxPayments = 100
+
+// paymentsTo returns the payments from the treasury to an account that can still be taken back.
+func paymentsTo(s State, account treasury.AccountID) []api.PositionPayment {
+	list, _ := s.Book().List(treasury.Filter{Destination: account, Statuses: []treasury.Status{treasury.Executed}}, maxPayments)
+	s.OweRows(len(list))
+	out := make([]api.PositionPayment, 0, len(list))
+	for _, d := range list {
+		out = append(out, api.PositionPayment{Disbursement: d.ID.String(), Amount: d.Body.Amount.String(), Due: s.due(d.Due)})
+	}
+	return out
+}
+
+// marketSum adds up one provider's settlements in one market. Receivables are in no
+// account, so their sum can exceed 128 bits.
+type marketSum struct {
+	State
+	*meterSum
+	held, receivable        big.Int
+	settlements, rehearsals uint64
+	next                    uint64
+	days                    map[string]*daySum
+}
+
+type daySum struct {
+	amount      big.Int
+	settlements uint64
+	from, until uint64
+}
+
+func (m *marketSum) any() bool {
+	return m.settlements+m.rehearsals+m.readings > 0 || m.excluded.Sign() > 0
+}
+
+func (m *marketSum) add(set oracle.Settlement) {
+	net := set.Rest().Net().Big()
+	switch {
+	case set.Released:
+		return // its disputed part is in the totals
+	case set.Rehearsal:
+		m.rehearsals++
+		return
+	case set.ReleaseHeight == 0:
+		m.receivable.Add(&m.receivable, net)
+		m.settlements++
+		return
+	}
+	m.held.Add(&m.held, net)
+	m.settlements++
+	if m.next == 0 || set.ReleaseHeight < m.next {
+		m.next = set.ReleaseHeight
+	}
+	if m.days == nil {
+		m.days = map[string]*daySum{}
+	}
+	date := time.UnixMilli(m.at(set.ReleaseHeight)).UTC().Format(time.DateOnly)
+	day := m.days[date]
+	if day == nil {
+		day = &daySum{from: set.ReleaseHeight}
+		m.days[date] = day
+	}
+	day.amount.Add(&day.amount, net)
+	day.settlements++
+	day.from, day.until = min(day.from, set.ReleaseHeight), max(day.until, set.ReleaseHeight)
+}
+
+func (m *marketSum) shown(market oracle.Market) api.PositionMarket {
+	out := api.PositionMarket{
+		Market: market.ID, Unit: market.Unit, Held: m.held.String(), Receivable: m.receivable.String(),
+		Settlements: api.Uint64(m.settlements), Rehearsals: api.Uint64(m.rehearsals), Due: []api.PositionDue{},
+		Unsettled: m.unsettled.String(), UnsettledReadings: api.Uint64(m.readings), ExcludedUnits: m.excludedUnits(),
+	}
+	if m.settles > 0 {
+		settles := api.Uint64(m.settles)
+		out.NextSettlement, out.NextSettlementAt = &settles, m.at(m.settles)
+	}
+	if m.next > 0 {
+		next := api.Uint64(m.next)
+		out.NextRelease = &next
+	}
+	for date, day := range m.days {
+		out.Due = append(out.Due, api.PositionDue{
+			Date: date, FromHeight: api.Uint64(day.from), UntilHeight: api.Uint64(day.until), At: m.at(day.until),
+			Amount: day.amount.String(), Settlements: api.Uint64(day.settlements),
+		})
+	}
+	slices.SortFunc(out.Due, func(a, b api.PositionDue) int { return strings.Compare(a.Date, b.Date) })
+	return out
+}

@@ -1,0 +1,203 @@
+package query
+
+import (
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// StatusOf is the HTTP status of each code. Statuses serve generic software such as
+// proxies, browsers and retry libraries; the code states the exact cause.
+var StatusOf = map[fsm.Code]int{
+	fsm.MalformedPayload:   http.StatusBadRequest,
+	fsm.UnknownKey:         http.StatusForbidden,
+	fsm.SignatureInvalid:   http.StatusForbidden,
+	fsm.KeyRevoked:         http.StatusForbidden,
+	fsm.Unauthorized:       http.StatusForbidden,
+	fsm.ProviderInactive:   http.StatusForbidden,
+	fsm.NotFound:           http.StatusNotFound,
+	fsm.WrongCluster:       http.StatusConflict,
+	fsm.WrongEra:           http.StatusConflict,
+	fsm.NonceReplay:        http.StatusConflict,
+	fsm.Paused:             http.StatusConflict,
+	fsm.SettlementConflict: http.StatusConflict,
+	fsm.InvalidTransition:  http.StatusConflict,
+	fsm.InsufficientFunds:  http.StatusConflict,
+	fsm.StaleDependency:    http.StatusConflict,
+	fsm.CircularDependency: http.StatusConflict,
+	fsm.Expired:            http.StatusUnprocessableEntity,
+	fsm.MeterMismatch:      http.StatusUnprocessableEntity,
+	fsm.TimestampSkew:      http.StatusUnprocessableEntity,
+	fsm.InvalidTarget:      http.StatusUnprocessableEntity,
+	fsm.QuorumFailed:       http.StatusUnprocessableEntity,
+	fsm.ExecutionFailed:    http.StatusUnprocessableEntity,
+	fsm.LimitExceeded:      http.StatusUnprocessableEntity,
+	fsm.NotActivated:       http.StatusConflict,
+	fsm.RateLimited:        http.StatusTooManyRequests,
+	fsm.Unavailable:        http.StatusServiceUnavailable,
+}
+
+// Problem makes a problem document from the table of codes.
+func Problem(code fsm.Code, fields ...fsm.Field) *api.Problem {
+	return ProblemFrom(&fsm.Refusal{Code: code, Fields: fields})
+}
+
+func ProblemFrom(r *fsm.Refusal) *api.Problem {
+	r = withoutParserWords(r)
+	cause, recovery := WordingOf(r)
+	return &api.Problem{
+		Type:     "urn:tallyvault:problem:" + string(r.Code),
+		Title:    string(r.Code),
+		Status:   StatusOf[r.Code],
+		Detail:   detailOf(phrase.Money{}, r),
+		Code:     string(r.Code),
+		Cause:    cause,
+		Recovery: recovery,
+		Runbook:  RunbookOf(r.Code),
+		Fields:   fieldsOf(r),
+	}
+}
+
+// parserWords are the words of the JSON library in a detail.
+var parserWords = regexp.MustCompile(`(?:not valid JSON: )?jsontext: .*? after offset ([0-9]+)`)
+
+// withoutParserWords returns a refusal whose details name the place of an error in JSON instead
+// of the library's words about it.
+func withoutParserWords(r *fsm.Refusal) *fsm.Refusal {
+	plain := *r
+	plain.Fields = slices.Clone(r.Fields)
+	for i, f := range plain.Fields {
+		if f.Name == "detail" {
+			text := parserWords.ReplaceAllString(f.Value, "not valid JSON after byte $1")
+			plain.Fields[i].Value = strings.ReplaceAll(text, "jsontext: ", "")
+		}
+	}
+	return &plain
+}
+
+func RunbookOf(code fsm.Code) string {
+	return "runbooks/refusals.md#" + strings.ToLower(string(code))
+}
+
+// detailOf is the cause with its values in parentheses. Problem documents are for programs, so amounts are
+// in minor units there, and say so.
+func detailOf(money phrase.Money, r *fsm.Refusal) string {
+	cause, _ := WordingOf(r)
+	return WithValues(money, cause, r.Fields)
+}
+
+func WithValues(money phrase.Money, cause string, fields []fsm.Field) string {
+	if len(fields) == 0 {
+		return cause
+	}
+	return strings.TrimSuffix(cause, ".") + " (" + fsm.Facts(money, fields) + ")."
+}
+
+func fieldsOf(r *fsm.Refusal) map[string]string {
+	if r == nil || len(r.Fields) == 0 {
+		return nil
+	}
+	fields := make(map[string]string, len(r.Fields))
+	for _, f := range r.Fields {
+		fields[f.Name] = f.Value
+	}
+	return fields
+}
+
+// WordingOf returns the cause of a refusal and the next step. The sentences of the code
+// apply to all refusals with that code; some refusals allow more exact ones.
+func WordingOf(r *fsm.Refusal) (cause, recovery string) {
+	fields := fieldsOf(r)
+	cause, recovery = r.Code.Cause(), r.Code.Recovery()
+	if reason, known := r.Reason(); known {
+		return reason.Cause, reason.Recovery
+	}
+	switch r.Code {
+	case fsm.ProviderInactive:
+		return cause, strings.ReplaceAll(recovery, "NAME", phrase.Quote(fields["provider"]))
+	case fsm.MalformedPayload:
+		if allowed := fields["allowed"]; allowed != "" {
+			return "The member " + fields["field"] + " accepts only certain words.", "Use " + allowed + ", and sign again."
+		}
+	case fsm.InvalidTransition:
+		switch {
+		case fields["current"] == "voted":
+			return "You have already voted on this disbursement, and a vote cannot be changed.", "No further step is needed."
+		case fields["current"] == "no_electorate":
+			return "The market has no oracles yet. Their weights count from the next epoch on.",
+				"Wait for the next epoch. If the market has no weights, the admins set them: tallyvault oracle weight."
+		case fields["provider"] != "":
+			return "The provider is " + fields["current"] + " already.", "No further step is needed."
+		case fields["current"] == fsm.Deposited:
+			return "A deposit with this reference is recorded already.",
+				"If this is another payment, take the bank's own reference, which no other line of the statement has."
+		case fields["current"] == "used":
+			return "This reference belongs to another payment.", "Use a new reference."
+		case fields["current"] == "last_admins":
+			return "Without this key, fewer admins would be left than decisions take.", "First give its owner another key with tallyvault key register, or register another admin."
+		case fields["allowed"] == "register_key":
+			return "Somebody of this name is registered already.", "To give the same person another key, use tallyvault key register."
+		case fields["current"] == "ending":
+			return "This key was rotated before, and its end is set.", "Sign with the newest key of its owner."
+		case fields["allowed"] == "none":
+			recovery = "This step cannot be taken any more."
+		}
+	case fsm.InsufficientFunds:
+		if name, own := strings.CutPrefix(fields["account"], string(treasury.Provider(""))); own {
+			recovery = "Money that is still held becomes available when its dispute window ends; tallyvault statement " + phrase.Quote(name) + " shows the dates."
+		}
+	case fsm.Unauthorized:
+		if fields["required"] != "" && fields["reason"] == "" {
+			return "Too few admins have signed the command.", "Give --post instead of --submit. Then the others approve it: tallyvault command approve ID."
+		}
+		if what, read := readRefusals[fields["may_not_read"]]; read {
+			return what.cause, what.recovery
+		}
+	default:
+	}
+	if fields["token"] != "" && r.Code != fsm.UnknownKey {
+		return "The request has no valid token, which proves who is reading.", "Give --key FILE, or create a token with tallyvault token."
+	}
+	return cause, recovery
+}
+
+// readRefusals are the words for a key that may not read a part of the API.
+var readRefusals = map[string]struct{ cause, recovery string }{
+	rights.EverythingRead: {"Only admins and auditors may read this.", "Use the key of an admin or an auditor."},
+	rights.TreasuryRead:   {"Only admins, auditors and the members of the treasury's houses may read this.", "Use the key of one of them."},
+}
+
+// TimeText writes a time in unix ms for people.
+func TimeText(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04:05 UTC") }
+
+// Malformed refuses a parameter of a request. The sentences of its code are about signed
+// commands.
+func Malformed(field string, err error) *api.Problem {
+	values := []fsm.Field{{Name: "field", Value: field}, {Name: "detail", Value: err.Error()}}
+	p := Problem(fsm.MalformedPayload, values...)
+	p.Cause, p.Recovery = "A parameter of the request is not valid.", "Correct it and send the request again."
+	p.Detail = WithValues(phrase.Money{}, p.Cause, values)
+	return p
+}
+
+// Missing reports that an object does not exist.
+func Missing(kind, id string) *api.Problem {
+	values := []fsm.Field{{Name: "kind", Value: kind}, {Name: "id", Value: id}}
+	p := Problem(fsm.NotFound, values...)
+	p.Cause = "Nothing with this id exists, or this key may not read it."
+	p.Recovery = "Check the id, and use the key of its owner, an admin or an auditor."
+	p.Detail = WithValues(phrase.Money{}, p.Cause, values)
+	return p
+}
+
+func badQuery(name, value string) error {
+	return Problem(fsm.MalformedPayload, fsm.Field{Name: "field", Value: name}, fsm.Field{Name: "value", Value: value})
+}

@@ -1,0 +1,262 @@
+package query
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// Happened says in one sentence what a receipt states, for people who look through many. Headline and detail are
+// a sentence without the amount too, because lists have a column for it.
+func (s State) Happened(r rights.Reader, body any) api.Happening {
+	h := s.event(r, body)
+	h.Detail = strings.TrimRight(h.Detail, ": ") // a reason can be empty
+	h.Sentence = strings.TrimSpace(h.Headline + " " + h.Detail)
+	if h.Amount != "" {
+		h.Sentence += ": " + s.Amount(h.Amount)
+	}
+	if !strings.HasSuffix(h.Sentence, ".") {
+		h.Sentence += "."
+	}
+	return h
+}
+
+// event returns the parts of the sentence.
+func (s State) event(r rights.Reader, body any) api.Happening {
+	switch b := body.(type) {
+	case *fsm.SettlementReceipt:
+		return s.settled(r, b)
+	case *fsm.ReleaseReceipt:
+		settlement := "settlement " + fsm.NumberKey(b.Market, b.Settlement)
+		if b.Rehearsal {
+			return api.Happening{Headline: "A rehearsal ended", Detail: "with " + settlement}
+		}
+		return api.Happening{Headline: s.name(b.Provider) + " can withdraw", Amount: b.Net.String(), Detail: "what it earned with " + settlement}
+	case *fsm.ReadingReceipt:
+		if b.Status == string(oracle.Baseline) {
+			return api.Happening{Headline: "Meter " + b.Meter + " counts", Detail: fmt.Sprintf("from reading %d on", b.Number)}
+		}
+		return api.Happening{Headline: "Meter " + b.Meter + " earned nothing", Detail: fmt.Sprintf("for reading %d: %s", b.Number, closedCause(b))}
+	case *fsm.DisputeReceipt:
+		return s.disputed(b)
+	case *fsm.FineReceipt:
+		if b.Imposed.IsZero() {
+			return api.Happening{Headline: s.name(b.Provider) + " paid", Amount: b.Paid.String(), Detail: "for its fines"}
+		}
+		return api.Happening{Headline: s.name(b.Provider) + " was fined", Amount: b.Imposed.String(), Detail: "for a false reading"}
+	case *fsm.DisbursementReceipt:
+		return s.paymentStep(b)
+	case *fsm.WithdrawalReceipt:
+		return s.withdrawalStep(b)
+	case *fsm.ThresholdReceipt:
+		return s.decided(b)
+	case *fsm.EvidenceReceipt:
+		return api.Happening{Headline: "Oracle " + s.name(b.Oracle) + " contradicted itself", Detail: "on reading " + fsm.NumberKey(b.Market, b.Number)}
+	case *fsm.PauseReceipt:
+		return api.Happening{Headline: s.name(b.By) + " paused payments", Detail: "and gave the reason: " + cmp.Or(b.Reason, "none")}
+	case *fsm.CutReceipt:
+		return api.Happening{Headline: "The committee signed the journal", Detail: "up to leaf " + phrase.Number(b.Size)}
+	case *fsm.RulesReceipt:
+		return api.Happening{Headline: "The committee follows new rules", Detail: fmt.Sprintf("with number %d", b.Rules)}
+	case *fsm.PolicyReceipt:
+		return api.Happening{Headline: "The committee changed"}
+	}
+	return api.Happening{Headline: "A receipt of an unknown kind"}
+}
+
+// name returns the display name of a principal, or its id. Lists have no room for both.
+func (s State) name(principal string) string { return cmp.Or(s.DisplayName(principal), principal) }
+
+// names returns the names of several principals, which receipts separate by commas.
+func (s State) names(principals ...string) string {
+	list := make([]string, 0, len(principals))
+	for _, p := range principals {
+		list = append(list, s.name(p))
+	}
+	return phrase.List(list, "and")
+}
+
+// owner returns the name of the owner of an account, or the account.
+func (s State) owner(account string) string {
+	if name := s.ownerName(account); name != "" {
+		return name
+	}
+	kind, id, _ := strings.Cut(account, "/")
+	if kind == "treasury" {
+		return "the treasury"
+	}
+	return cmp.Or(id, account)
+}
+
+// settled describes a settlement by what the provider gets, or for its payer by what that one paid.
+func (s State) settled(r rights.Reader, b *fsm.SettlementReceipt) api.Happening {
+	quantity, from := phrase.Quantity(phrase.Decimal(b.Delta, b.Decimals), UnitOf(s, b.Market)), "from meter "+b.Meter
+	switch {
+	case b.Status == fsm.StatusRehearsal:
+		return api.Happening{Headline: s.name(b.Provider) + " delivered " + quantity, Detail: from + ", in a rehearsal that moves no money"}
+	case b.Status == fsm.StatusReceivable:
+		return api.Happening{Headline: s.name(b.Payer) + " owes " + s.name(b.Provider), Amount: b.Gross.String(), Detail: "for " + quantity + " " + from}
+	case r.Role == genesis.RolePayer && r.Principal == b.Payer:
+		return api.Happening{Headline: s.name(b.Payer) + " paid " + s.name(b.Provider), Amount: b.Gross.String(), Detail: "for " + quantity + " " + from}
+	case b.Net.IsZero():
+		return api.Happening{Headline: s.name(b.Provider) + " earned nothing", Detail: "for " + quantity + " " + from}
+	}
+	return api.Happening{Headline: s.name(b.Provider) + " earned money", Amount: b.Net.String(), Detail: "for " + quantity + " " + from + ", paid by " + s.name(b.Payer)}
+}
+
+// closedCause says why a reading earned nothing.
+func closedCause(b *fsm.ReadingReceipt) string {
+	if b.Status == string(oracle.Superseded) {
+		return "a later command replaced it"
+	}
+	return RejectionCause(b)
+}
+
+func (s State) disputed(b *fsm.DisputeReceipt) api.Happening {
+	about := fmt.Sprintf("in the dispute about %s for meter %s", s.Amount(b.Gross.String()), b.Meter)
+	switch {
+	case b.Status == fsm.DisputeOpen:
+		return api.Happening{Headline: s.name(b.Opener) + " opened a dispute", Amount: b.Gross.String(), Detail: "about a settlement of meter " + b.Meter}
+	case b.Status == fsm.DisputeAgreed:
+		return api.Happening{Headline: s.name(b.By) + " agreed", Detail: about}
+	case b.Status == fsm.DisputeUpheld && !b.Refund.IsZero():
+		return api.Happening{Headline: s.name(b.Payer) + " got money back", Amount: b.Refund.String(), Detail: fmt.Sprintf("for meter %s: %s was right in a dispute", b.Meter, s.name(b.Opener))}
+	case b.Status == fsm.DisputeUpheld:
+		return api.Happening{Headline: s.name(b.Opener) + " was right", Detail: about}
+	}
+	return api.Happening{Headline: s.name(b.Opener) + " was not right", Detail: about}
+}
+
+// paymentVerbs say what people did with a payment. The other steps follow from time and votes.
+var paymentVerbs = map[string]string{
+	"propose": "proposed a payment", "amend": "changed the draft of a payment", "open": "opened the vote on a payment", "confirm": "confirmed a payment",
+	"rollback": "took back a payment", "cancel": "cancelled a payment", "veto": "stopped a payment",
+}
+
+func (s State) paymentStep(b *fsm.DisbursementReceipt) api.Happening {
+	by, to, purpose := s.names(strings.Split(b.By, ",")...), s.owner(b.Destination), ""
+	payment := "the payment to " + to
+	if b.Title != "" {
+		payment, purpose = "“"+b.Title+"”", " for “"+b.Title+"”"
+	}
+	verb, internal := paymentVerbs[b.Action], !strings.HasPrefix(b.Destination, string(treasury.PayeeAccount("")))
+	switch {
+	case b.Action == "vote" && b.By != "":
+		verdict := " voted for"
+		if fieldsOf(&fsm.Refusal{Fields: b.Facts})["verdict"] == fsm.VerdictReject {
+			verdict = " voted against"
+		}
+		return api.Happening{Headline: by + verdict, Detail: payment}
+	case verb != "" && b.By != "":
+		return api.Happening{Headline: by + " " + verb, Amount: b.Amount.String(), Detail: "to " + to + purpose}
+	case b.Action == "execute":
+		return api.Happening{Headline: upper(to) + " will be paid", Amount: b.Amount.String(), Detail: strings.TrimSpace(purpose + " unless admins take the money back")}
+	case b.Action == "finalize" && internal:
+		return api.Happening{Headline: upper(to) + " was paid", Amount: b.Amount.String(), Detail: strings.TrimSpace(purpose)}
+	}
+	return api.Happening{Headline: upper(payment) + ":", Detail: b.StepText()}
+}
+
+// transferVerbs say what happened with a bank transfer. TO is its recipient, and BY those who caused the step.
+var transferVerbs = map[string]string{
+	"withdraw": "TO asked for a payout", "recall": "TO took back its request for a payout", "payout": "BY ordered the bank transfer to TO",
+	"paid": "TO was paid by bank transfer", "failed": "The bank transfer to TO failed", "unknown": "Nobody knows yet whether the bank transfer to TO arrived",
+}
+
+func (s State) withdrawalStep(b *fsm.WithdrawalReceipt) api.Happening {
+	to := s.owner(b.Account)
+	words := transferVerbs[b.Action]
+	if b.Action == "withdraw" && b.By == "" { // the end of a payment to a recipient outside the cluster
+		words = "A bank transfer to TO is due"
+	}
+	h := api.Happening{Headline: upper(strings.NewReplacer("TO", to, "BY", cmp.Or(s.names(strings.Split(b.By, ",")...), "somebody")).Replace(words)), Amount: b.Amount.String(), Detail: "(account " + b.Payee}
+	if b.Reference != "" {
+		h.Detail += ", reference " + b.Reference
+	}
+	h.Detail += ")"
+	return h
+}
+
+// decisions say what the admins did with each command: a verb, and behind the bar the rest. Names in braces are
+// facts of the receipt. Its other readers see all facts on the page of the receipt.
+var decisions = map[fsm.Type]string{
+	fsm.TypeRegisterPrincipal:  "registered|{principal} as {role}",
+	fsm.TypeRegisterKey:        "registered a key|of {principal}",
+	fsm.TypeRevokePrincipalKey: "revoked a key|of {principal}",
+	fsm.TypeRegisterMeters:     "registered meters|in market {market}: {meters}",
+	fsm.TypeRebaseMeter:        "set the register|of meter {meter} anew: {reason}",
+	fsm.TypeSetOracleWeight:    "set the weight|of oracle {oracle} in market {market} to {weight}",
+	fsm.TypeSetMarket:          "changed the rules|of market {market}, with effect in epoch {activation_epoch}",
+	fsm.TypeRollbackMarket:     "took back a change|of market {market}, that of epoch {undone_epoch}",
+	fsm.TypeSetProvider:        "set|provider {provider} to {state}: {reason}",
+	fsm.TypeReplaceNode:        "replaced|node {old} by {new}",
+	fsm.TypeCancelReplacement:  "cancelled|the change of the committee that concerns {node}",
+	fsm.TypeSetWitnesses:       "named|{witnesses} outside witnesses, and required {required}",
+	fsm.TypeAddNodes:           "added|the nodes {new}",
+	fsm.TypeRemoveNodes:        "removed|the nodes {old}",
+	fsm.TypeRollback:           "took back|the payment {disbursement}",
+	fsm.TypeUnpause:            "ended|the pause of payments",
+	fsm.TypeSetHouse:           "changed the voters|of house {house}: {members} members",
+	fsm.TypeSetTreasury:        "changed the rules|of the treasury",
+	fsm.TypePayout:             "ordered bank transfers|for payouts",
+	fsm.TypeRecordPayout:       "recorded bank transfers|of payouts",
+	fsm.TypeSetPayee:           "set a bank account|of payee {payee}",
+	fsm.TypeResolve:            "decided disputes|in market {market}: {disputes}",
+	fsm.TypeSetAsset:           "set the currency|to {name}, written {symbol}",
+	fsm.TypeSetDisplayName:     "set the name|of {id}: {display_name}",
+	fsm.TypeRaiseRules:         "decided|to follow rules {rules}",
+}
+
+// decided describes a command that several admins signed.
+func (s State) decided(b *fsm.ThresholdReceipt) api.Happening {
+	if b.Command == fsm.TypeDeposit.String() {
+		headline := s.owner(b.Fact("account")) + " paid in money"
+		if b.Fact("account") == string(treasury.Treasury) {
+			headline = "The treasury received a deposit"
+		}
+		return api.Happening{Headline: headline, Amount: b.Fact("amount"), Detail: "with reference " + b.Fact("reference")}
+	}
+	pairs := []string{}
+	for _, f := range b.Facts {
+		value := f.Value
+		switch f.Name {
+		case "principal", "provider", "oracle":
+			value = s.name(value)
+		case "disbursement":
+			value = s.titleOf(value)
+		}
+		pairs = append(pairs, "{"+f.Name+"}", value)
+	}
+	text := strings.ReplaceAll(b.Command, "_", " ")
+	for command, words := range decisions {
+		if command.String() == b.Command {
+			text = words
+		}
+	}
+	verb, rest, _ := strings.Cut(text, "|")
+	return api.Happening{Headline: s.names(b.Signers...) + " " + verb, Detail: strings.NewReplacer(pairs...).Replace(rest)}
+}
+
+// titleOf returns the title of a payment, or the beginning of its id if it has ended long ago.
+func (s State) titleOf(id string) string {
+	if d, err := s.Disbursement(id); err == nil && d.Body.Title != "" {
+		return "“" + d.Body.Title + "”"
+	}
+	return id[:min(len(id), 12)] + "…"
+}
+
+// upper begins a sentence with a capital letter. Ids of principals stay as they are.
+func upper(text string) string {
+	if strings.HasPrefix(text, "the ") {
+		return "T" + text[1:]
+	}
+	return text
+}

@@ -1,0 +1,199 @@
+package query
+
+import (
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
+)
+
+// settlementsInput selects unreleased settlements.
+type settlementsInput struct {
+	Input
+	Market string `query:"market" required:"true" maxLength:"64"`
+	After  uint64 `query:"after" doc:"only settlements with a higher number"`
+	Limit  int    `query:"limit" minimum:"1" maximum:"1000" default:"100"`
+}
+
+// Settlements answers [api.GetSettlements].
+func Settlements(s State, r rights.Reader, in *settlementsInput) (api.Settlements, error) {
+	p, last := s.page(in.Limit), ""
+	out := api.Settlements{Settlements: []api.Settlement{}}
+	if _, ok := s.Oracle().Market(in.Market); !ok {
+		return out, Missing(oracle.KindMarket, in.Market)
+	}
+	whole, skipped := r.ReadsMarket(s.View, in.Market), 0
+	s.Oracle().Settlements(in.Market, in.After, func(set oracle.Settlement) bool {
+		if !whole && !r.Is(set.Provider) && !r.Is(set.Payer) {
+			skipped++
+			return true
+		}
+		if !p.take(last) {
+			return false
+		}
+		last = Decimal(set.Number)
+		out.Settlements = append(out.Settlements, settlementOf(set))
+		return true
+	})
+	out.Page = p.Page
+	s.OweRows(skipped)
+	return out, nil
+}
+
+func settlementOf(set oracle.Settlement) api.Settlement {
+	from, to, delta := api.Uint64(set.FromRegister), api.Uint64(set.ToRegister), api.Uint64(set.Delta)
+	price, height := api.Uint64(set.UnitPrice), api.Uint64(set.Height)
+	out := api.Settlement{
+		Market: set.Market, Number: api.Uint64(set.Number), Status: fsm.StatusHeld,
+		Meter: set.Meter, Provider: set.Provider, Payer: set.Payer, Asset: set.Asset,
+		Readings: api.Uint64(set.Count), FirstReading: api.Uint64(set.FromNumber), LastReading: api.Uint64(set.ToNumber),
+		ExcludedBefore: api.Uint64(set.ExcludedBefore), ExcludedAfter: api.Uint64(set.ExcludedAfter),
+		FromRegister: &from, ToRegister: &to, Delta: &delta,
+		FromMeasuredAt: set.FromMeasuredAt, ToMeasuredAt: set.ToMeasuredAt, UnitPrice: &price,
+		Gross: set.Gross.String(), Fee: set.Fee.String(), Net: set.Net.String(), Rehearsal: set.Rehearsal, Height: &height,
+		Disputes: set.Disputes, Restores: api.Uint64(set.Restores),
+	}
+	if set.Disputed.Units > 0 {
+		out.Disputed = set.Disputed.Gross.String()
+	}
+	if set.Refunded.Units > 0 {
+		out.Refunded = set.Refunded.Gross.String()
+	}
+	if !set.Released {
+		out.ToRelease = set.Rest().Net().String()
+	}
+	switch {
+	case set.Released:
+		out.Status = statusReleased
+	case set.Rehearsal:
+		out.Status = fsm.StatusRehearsal
+	case set.ReleaseHeight == 0:
+		out.Status = fsm.StatusReceivable
+	default:
+		release := api.Uint64(set.ReleaseHeight)
+		out.ReleaseHeight = &release
+	}
+	return out
+}
+
+// Settlement describes a settlement from its receipts, which have the same content before
+// and after the release. The newest one shows where the money is.
+func Settlement(s State, reader rights.Reader, in *NumberedInput) (api.OneSettlement, error) {
+	out := api.OneSettlement{Facts: s.Facts()}
+	key := fsm.NumberKey(in.Market, in.number())
+	receipts, err := ReceiptsAbout(s, fsm.RefSettlement, key)
+	if err != nil {
+		return out, err
+	}
+	if len(receipts) == 0 {
+		return out, Missing("settlement", key)
+	}
+	var refunded fsm.Amount
+	for _, r := range receipts {
+		switch b := r.Body.(type) {
+		case *fsm.SettlementReceipt:
+			if !reader.ReadsDeal(s.View, b.Market, b.Provider, b.Payer) {
+				return api.OneSettlement{}, Missing("settlement", key)
+			}
+			covers := out.Covers
+			out.Settlement = settlementIn(b, out.Receipts)
+			if out.Covers = coveredBy(b); out.Covers == nil {
+				out.Covers = covers // only the first receipt lists the readings
+			}
+		case *fsm.ReleaseReceipt:
+			out.Status = statusReleased
+		case *fsm.DisputeReceipt:
+			refunded = refunded.Add(b.Refund)
+		}
+		out.Receipts = append(out.Receipts, r.Shown)
+	}
+	if live, open := s.Oracle().Settlement(in.Market, in.number()); open {
+		now := settlementOf(live)
+		out.Disputed, out.Disputes, out.ToRelease = now.Disputed, now.Disputes, now.ToRelease
+	}
+	if !refunded.IsZero() {
+		out.Refunded = refunded.String()
+	}
+	out.Final = receipts[len(receipts)-1].Shown.Final
+	return out, nil
+}
+
+// coveredBy groups the readings that a settlement's first receipt lists.
+func coveredBy(b *fsm.SettlementReceipt) []api.CoveredReadings {
+	var groups []api.CoveredReadings
+	for i, r := range b.Readings.List {
+		if i > 0 && r.Reason == "" && r.Accepted == b.Readings.List[i-1].Accepted {
+			last := &groups[len(groups)-1]
+			last.Numbers = append(last.Numbers, api.Uint64(r.Number))
+			continue
+		}
+		groups = append(groups, api.CoveredReadings{
+			Numbers: []api.Uint64{api.Uint64(r.Number)}, AcceptedBy: acceptedBy(b, r),
+			Excluded: api.Uint64(r.Excluded), ExcludedFor: r.Reason,
+		})
+	}
+	return groups
+}
+
+// acceptedBy returns the oracles that accepted a reading of a settlement.
+func acceptedBy(b *fsm.SettlementReceipt, r fsm.SettledReading) []string {
+	list := []string{}
+	for i, name := range b.Oracles {
+		if r.Accepted&(1<<i) != 0 {
+			list = append(list, name)
+		}
+	}
+	return list
+}
+
+// settledInput selects the readings of a settlement.
+type settledInput struct {
+	Input
+	Market string `path:"market" maxLength:"64"`
+	Number string `path:"number" maxLength:"20" pattern:"^[1-9][0-9]*$"`
+	After  uint64 `query:"after" doc:"next from the previous page; absent for the first page"`
+}
+
+// SettledReadings answers [api.GetSettledReadings].
+func SettledReadings(s State, reader rights.Reader, in *settledInput) (api.Readings, error) {
+	set, err := Settlement(s, reader, &NumberedInput{Market: in.Market, Number: in.Number})
+	if err != nil {
+		return api.Readings{}, err
+	}
+	first := BodyOf(&set.Receipts[0]).(*fsm.SettlementReceipt) // the only one with the list
+	out := api.Readings{Page: api.Page{Facts: s.Facts()}, Last: api.Uint64(s.Oracle().LastNumber(in.Market)), Readings: []api.Reading{}}
+	for _, cited := range first.Readings.List {
+		if cited.Number == in.After { // the previous page ended here
+			out.Readings = out.Readings[:0]
+			continue
+		}
+		r := api.Reading{Market: in.Market, Number: api.Uint64(cited.Number)}
+		describeSettled(&r, first)
+		out.Readings = append(out.Readings, r)
+	}
+	s.OweRows(RowsPerText * len(out.Readings))
+	return out, addSignedPage(s, reader, &out, numberOf)
+}
+
+func settlementIn(b *fsm.SettlementReceipt, receipts []api.Receipt) api.Settlement {
+	from, to, delta := api.Uint64(b.FromRegister), api.Uint64(b.ToRegister), api.Uint64(b.Delta)
+	price, height := api.Uint64(b.UnitPrice), api.Uint64(b.Height)
+	out := api.Settlement{
+		Market: b.Market, Number: api.Uint64(b.Settlement), Status: b.Status,
+		Meter: b.Meter, Provider: b.Provider, Payer: b.Payer, Asset: b.Asset,
+		Readings: api.Uint64(b.Readings.Count), FirstReading: api.Uint64(b.Readings.From), LastReading: api.Uint64(b.Readings.To),
+		ExcludedBefore: api.Uint64(b.ExcludedBefore), ExcludedAfter: api.Uint64(b.ExcludedAfter),
+		FromRegister: &from, ToRegister: &to, Delta: &delta,
+		FromMeasuredAt: b.FromMeasuredAt, ToMeasuredAt: b.ToMeasuredAt, UnitPrice: &price,
+		Gross: b.Gross.String(), Fee: b.Fee.String(), Net: b.Net.String(),
+		Rehearsal: b.Status == fsm.StatusRehearsal, Height: &height, Receipts: receipts, Restores: api.Uint64(b.Restores),
+	}
+	if b.ReleaseHeight > 0 {
+		release := api.Uint64(b.ReleaseHeight)
+		out.ReleaseHeight = &release
+	}
+	return out
+}
+
+// statusReleased is the status of a settlement whose dispute window is over.
+const statusReleased = "released"

@@ -1,0 +1,121 @@
+package query
+
+import (
+	"encoding/hex"
+	"errors"
+	"fmt"
+
+	"github.com/tallyvault/tallyvault/cluster"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
+)
+
+// A Submission is a reading with the command that submitted it.
+type Submission struct {
+	Command *fsm.Command
+	Reading fsm.SignedReading
+}
+
+// submissions finds the commands that submitted readings. It reads a command with many readings
+// once.
+type submissions struct {
+	node  Node
+	found map[string]Submission // by fsm.NumberKey
+	last  *fsm.Outcome          // of the command that was read last
+	bytes int                   // read from the journal
+}
+
+func newSubmissions(s State) *submissions {
+	return &submissions{node: s.Node, found: map[string]Submission{}}
+}
+
+// of returns the submission of a reading.
+func (l *submissions) of(market string, number uint64) (Submission, error) {
+	key := fsm.NumberKey(market, number)
+	if known, ok := l.found[key]; ok {
+		return known, nil
+	}
+	command, outcome, err := l.node.ReadingCommand(market, number, l.last)
+	if err != nil {
+		return Submission{}, fmt.Errorf("reading the command of reading %s: %w", key, err)
+	}
+	if l.last = outcome; command != nil {
+		l.bytes += len(command.Payload)
+		for _, r := range command.AcceptedReadings(outcome) {
+			l.found[fsm.NumberKey(market, r.Number)] = Submission{command, r}
+		}
+	}
+	known, ok := l.found[key]
+	if !ok {
+		return Submission{}, fmt.Errorf("reading the command of reading %s: %w", key, cluster.ErrIncomplete)
+	}
+	return known, nil
+}
+
+// Describe adds to a reading where it was submitted.
+func (b Submission) Describe(r *api.Reading) {
+	r.Identity, r.Command = b.Reading.Identity.String(), b.Command.Identity().String()
+	r.Position, r.Text = b.Reading.Position, string(b.Reading.Text)
+	if r.Register == nil { // a credited reading, or one of several in a settlement
+		register := api.Uint64(b.Reading.Register)
+		r.Register, r.MeasuredAt = &register, b.Reading.MeasuredAt
+	}
+}
+
+// FindSubmission adds to a single reading where it was submitted, and returns the command. While
+// this node is still fetching that part of the journal, it returns nil.
+func FindSubmission(s State, r *api.Reading) (*fsm.Command, error) {
+	b, err := newSubmissions(s).of(r.Market, uint64(r.Number))
+	if errors.Is(err, cluster.ErrIncomplete) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	b.Describe(r)
+	return b.Command, nil
+}
+
+// addSignedPage adds to a page the commands that submitted its readings, each of them once, with
+// the public keys of their signers. An oracle evaluates these values instead of those that this
+// node states. The page ends early if the commands are too long together; position returns where the
+// next one begins.
+//
+// A command with readings of many payers is only for readers of the whole market. The others get
+// the text of their readings.
+func addSignedPage(s State, reader rights.Reader, page *api.Readings, position func(api.Reading) string) error {
+	all, listed, size := newSubmissions(s), map[*fsm.Command]bool{}, 0
+	defer func() { s.OweParsed(all.bytes) }()
+	for i := range page.Readings {
+		r := &page.Readings[i]
+		b, err := all.of(r.Market, uint64(r.Number))
+		if err != nil {
+			return err
+		}
+		b.Describe(r)
+		if !listed[b.Command] && reader.ReadsCommand(s.View, b.Command) {
+			signed := signedCommand(s, b.Command)
+			if size += len(signed.Signed.Payload); size > s.SignedBytes && i > 0 {
+				page.Readings = page.Readings[:i]
+				page.Next = position(page.Readings[i-1])
+				return nil
+			}
+			page.Commands, listed[b.Command] = append(page.Commands, signed), true
+		}
+		if listed[b.Command] {
+			r.Text = ""
+		}
+	}
+	return nil
+}
+
+// signedCommand returns a command with the key of its signer.
+func signedCommand(s State, c *fsm.Command) api.SignedCommand {
+	out := api.SignedCommand{Signed: api.EnvelopeOf(c.Envelope())}
+	if key, known := s.Key(c.KeyIDs[0]); known {
+		public := key.Public()
+		out.SignerKey = hex.EncodeToString(public[:])
+	}
+	return out
+}

@@ -1,0 +1,225 @@
+package query
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/big"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cluster/statements"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// PeriodInput selects an account, a period, and a page in it.
+type PeriodInput struct {
+	ListInput
+	Account string `path:"account" maxLength:"64" doc:"name of the provider or payer"`
+	From    string `query:"from" maxLength:"10" doc:"first day, such as 2026-11-01; default: the first of this month"`
+	Until   string `query:"until" maxLength:"10" doc:"the day after the last one; default: tomorrow"`
+}
+
+// statementInput can select the movements for one reason.
+type statementInput struct {
+	PeriodInput
+	Reason string `query:"reason" enum:"deposit,settlement,refund,bond,fine,withdrawal,disbursement" doc:"only movements for this reason; the sums are those of all"`
+}
+
+// period is a valid PeriodInput.
+type period struct {
+	owner
+	first, last statements.Day
+	after       statements.Place
+}
+
+// owner is a provider or payer whose statement the reader may read.
+type owner struct{ name, role string }
+
+// account returns the name of its account in the index.
+func (o owner) account() string { return o.role + "/" + o.name }
+
+func ownerOf(s State, r rights.Reader, name string) (owner, error) {
+	p, known := s.Principal(name)
+	if !known || !r.Is(name) || p.Role != genesis.RoleProvider && p.Role != genesis.RolePayer {
+		return owner{}, Missing(api.KindAccount, name)
+	}
+	return owner{name, p.Role}, nil
+}
+
+func (in *PeriodInput) read(s State, r rights.Reader) (p period, err error) {
+	if p.owner, err = ownerOf(s, r, in.Account); err != nil {
+		return p, err
+	}
+	today := time.UnixMilli(s.Now()).UTC()
+	first, end := today.AddDate(0, 0, 1-today.Day()), today.AddDate(0, 0, 1)
+	for _, f := range []struct {
+		name, value string
+		day         *time.Time
+	}{{"from", in.From, &first}, {"until", in.Until, &end}} {
+		if f.value == "" {
+			continue
+		}
+		if *f.day, err = time.Parse(time.DateOnly, f.value); err != nil || f.day.Year() < 1970 || f.day.Year() > 9999 {
+			return p, Malformed(f.name, errors.New("want a day such as 2026-11-30"))
+		}
+	}
+	p.first, p.last = statements.DayOf(first.UnixMilli()), statements.DayOf(end.UnixMilli())-1
+	if !first.Before(end) {
+		return p, Malformed("until", fmt.Errorf("want a day after %s", first.Format(time.DateOnly)))
+	}
+	if in.After != "" {
+		if _, err := fmt.Sscanf(in.After, "%d.%d.%d", &p.after.Day, &p.after.Leaf, &p.after.Reason); err != nil {
+			return p, Malformed("after", errors.New("it must be next from the previous page"))
+		}
+	}
+	return p, nil
+}
+
+// placeText is a value of after.
+func placeText(p statements.Place) string { return fmt.Sprintf("%d.%d.%d", p.Day, p.Leaf, p.Reason) }
+
+// Statement answers [api.GetStatement].
+func Statement(ctx context.Context, s State, r rights.Reader, in *statementInput) (api.Statement, error) {
+	p, err := in.read(s, r)
+	if err != nil {
+		return api.Statement{}, err
+	}
+	out := api.Statement{
+		Account: p.name, DisplayName: s.DisplayName(p.name), Role: p.role, Asset: treasury.Asset,
+		From: p.first.Time().Format(time.DateOnly), Until: (p.last + 1).Time().Format(time.DateOnly), Now: s.Now(),
+	}
+	var found []statements.Movement
+	skipped := 0
+	out.Facts, err = readStatements(ctx, s, func(index *statements.Reader) error {
+		found, out.Next = nil, ""
+		opening, err := index.Opening(p.account(), p.first)
+		if err != nil {
+			return err
+		}
+		sums := newPeriodSums(opening)
+		if err := index.Days(p.account(), p.first, p.last, sums.add); err != nil {
+			return err
+		}
+		sums.show(&out, in.After == "")
+		return index.Movements(p.account(), p.first, p.last, p.after, func(m statements.Movement) bool {
+			if in.Reason != "" && m.Reason.String() != in.Reason {
+				skipped++
+				return true
+			}
+			if len(found) == in.Limit {
+				out.Next = placeText(found[in.Limit-1].Place)
+				return false
+			}
+			found = append(found, m)
+			return true
+		})
+	})
+	if err != nil {
+		return out, err
+	}
+	s.OweRows(len(out.Days) + skipped + RowsPerText*len(found))
+	out.Movements, err = movementsOf(s, p.role, found)
+	return out, err
+}
+
+// periodSums adds up the days of a period.
+type periodSums struct {
+	opening, closing api.StatementBalance
+	all, month       statements.Sums
+	days, months     []api.StatementPart
+	current          statements.Month
+}
+
+func newPeriodSums(opening statements.Balance) *periodSums {
+	shown := balanceOf(opening)
+	return &periodSums{opening: shown, closing: shown, days: []api.StatementPart{}, months: []api.StatementPart{}}
+}
+
+func (p *periodSums) add(day statements.DaySum) {
+	p.closing = balanceOf(day.Closing)
+	if len(day.Sums) == 0 {
+		return // only the held part changed
+	}
+	if month := day.Day.Month(); month != p.current {
+		p.current, p.month = month, nil
+		p.months = append(p.months, api.StatementPart{Period: day.Day.Time().Format(monthFormat)})
+	}
+	p.all.Add(day.Sums)
+	p.month.Add(day.Sums)
+	p.days = append(p.days, api.StatementPart{Period: day.Day.Time().Format(time.DateOnly), Closing: p.closing, Sums: sumsOf(day.Sums)})
+	month := &p.months[len(p.months)-1]
+	month.Closing, month.Sums = p.closing, sumsOf(p.month)
+}
+
+const monthFormat = "2006-01"
+
+func (p *periodSums) show(out *api.Statement, parts bool) {
+	out.Opening, out.Closing, out.Sums = p.opening, p.closing, sumsOf(p.all)
+	if parts {
+		out.Months, out.Days = p.months, p.days
+	}
+}
+
+func balanceOf(b statements.Balance) api.StatementBalance {
+	return api.StatementBalance{Total: b.Total.String(), Held: b.Held.String()}
+}
+
+func sumsOf(sums statements.Sums) []api.StatementSum {
+	out := []api.StatementSum{}
+	for _, s := range sums {
+		out = append(out, api.StatementSum{Reason: s.Reason.String(), Movements: api.Uint64(s.Movements), In: s.In.String(), Out: s.Out.String()})
+	}
+	return out
+}
+
+// monthInput selects the meters of one month.
+type monthInput struct {
+	ListInput
+	Account string `path:"account" maxLength:"64" doc:"name of the provider or payer"`
+	Month   string `query:"month" maxLength:"7" doc:"such as 2026-11; default: this month"`
+}
+
+// StatementMeters answers [api.GetStatementMeters].
+func StatementMeters(ctx context.Context, s State, r rights.Reader, in *monthInput) (api.StatementMeters, error) {
+	own, err := ownerOf(s, r, in.Account)
+	if err != nil {
+		return api.StatementMeters{}, err
+	}
+	at := time.UnixMilli(s.Now()).UTC()
+	if in.Month != "" {
+		if at, err = time.Parse(monthFormat, in.Month); err != nil || at.Year() < 1970 {
+			return api.StatementMeters{}, Malformed("month", errors.New("want a month such as 2026-11"))
+		}
+	}
+	out := api.StatementMeters{Account: in.Account, Month: at.Format(monthFormat)}
+	out.Facts, err = readStatements(ctx, s, func(index *statements.Reader) error {
+		out.Meters, out.Next = []api.StatementMeter{}, ""
+		return index.Meters(own.account(), statements.DayOf(at.UnixMilli()).Month(), in.After, func(m statements.MeterSum) bool {
+			if len(out.Meters) == in.Limit {
+				out.Next = out.Meters[in.Limit-1].Meter
+				return false
+			}
+			out.Meters = append(out.Meters, meterSumOf(s, m))
+			return true
+		})
+	})
+	s.OweRows(len(out.Meters))
+	return out, err
+}
+
+func meterSumOf(s State, m statements.MeterSum) api.StatementMeter {
+	meter, _ := s.Oracle().Meter(m.Meter)
+	market, _ := s.Oracle().Market(meter.Market)
+	return api.StatementMeter{
+		Meter: m.Meter, Market: meter.Market, Settlements: api.Uint64(m.Settlements), Units: decimalUnits(m.Units, meter.Decimals), Unit: market.Unit,
+		Amount: m.Amount.String(), Refunds: m.Refunds.String(),
+	}
+}
+
+// decimalUnits writes units of a register in the unit of the market, without trailing zeros.
+func decimalUnits(units *big.Int, decimals uint8) string {
+	return plainDecimal(new(big.Rat).SetFrac(units, tenTo(decimals)))
+}

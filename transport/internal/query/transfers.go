@@ -1,0 +1,194 @@
+package query
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cluster"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// depositsInput names a deposit.
+type depositsInput struct {
+	Input
+	Reference string `query:"reference" required:"true" minLength:"1" maxLength:"128" doc:"the whole reference, regardless of case and additional spaces"`
+}
+
+// Deposits returns the deposit with a reference. The rules accept each reference once.
+func Deposits(s State, r rights.Reader, in *depositsInput) (api.Deposits, error) {
+	list, err := depositsNamed(s, r, in.Reference)
+	return api.Deposits{Facts: s.Facts(), Deposits: list}, err
+}
+
+func depositsNamed(s State, r rights.Reader, name string) ([]api.Deposit, error) {
+	out := []api.Deposit{}
+	reference, valid := treasury.NormalizeReference(name)
+	if !valid {
+		return out, nil
+	}
+	leaves, err := s.Node.Refs(fsm.RefReference, reference)
+	if err != nil {
+		return out, err
+	}
+	for _, leaf := range leaves {
+		if leaf >= s.TreeSize() {
+			continue
+		}
+		text, err := r.Leaf(s.Node, leaf)
+		if errors.Is(err, cluster.ErrNoLeaf) {
+			continue
+		}
+		if err != nil {
+			return out, err
+		}
+		receipt, threshold := BodyOf(&api.Receipt{Body: text}).(*fsm.ThresholdReceipt)
+		if !threshold || receipt.Command != fsm.TypeDeposit.String() {
+			continue // a payout has this reference
+		}
+		facts := map[string]string{}
+		for _, f := range receipt.Facts {
+			facts[f.Name] = f.Value
+		}
+		out = append(out, api.Deposit{
+			Leaf: api.Uint64(leaf), At: receipt.At, Account: facts["account"], Amount: facts["amount"], Reference: facts["reference"],
+		})
+	}
+	return out, nil
+}
+
+// withdrawalsInput selects a page of withdrawals.
+type withdrawalsInput struct {
+	ListInput
+	Account string `query:"account" maxLength:"128" doc:"only the withdrawals of this account that were requested last, the newest first, without further pages"`
+	State   string `query:"state" maxLength:"60" doc:"one state, or several separated by commas: requested, sent, unknown, failed, paid, recalled"`
+}
+
+// Withdrawals answers [api.GetWithdrawals].
+func Withdrawals(s State, r rights.Reader, in *withdrawalsInput) (api.Withdrawals, error) {
+	p, last := s.page(in.Limit), ""
+	out := api.Withdrawals{Withdrawals: []api.Withdrawal{}}
+	var after treasury.ID
+	if in.After != "" {
+		if err := envelope.ParseHex(after[:], in.After); err != nil {
+			return out, Malformed("after", err)
+		}
+	}
+	states, err := withdrawalStates(in.State)
+	if err != nil {
+		return out, err
+	}
+	skipped := 0
+	s.Book().Withdrawals(after, func(w *treasury.Withdrawal) bool {
+		if !r.ReadsAccount(w.Account) || in.State != "" && !slices.Contains(states, w.State) || in.Account != "" && string(w.Account) != in.Account {
+			skipped++
+			return true
+		}
+		if in.Account == "" && !p.take(last) {
+			return false
+		}
+		last = w.ID.String()
+		out.Withdrawals = append(out.Withdrawals, WithdrawalOf(s, w))
+		return true
+	})
+	out.Page = p.Page
+	s.OweRows(skipped)
+	if in.Account != "" {
+		slices.SortStableFunc(out.Withdrawals, func(a, b api.Withdrawal) int { return cmp.Compare(b.Requested.At, a.Requested.At) })
+		out.Withdrawals = out.Withdrawals[:min(len(out.Withdrawals), in.Limit)]
+	}
+	return out, nil
+}
+
+// withdrawalStates parses a list of states. An unknown one would give an empty list, which reads as if
+// nothing had to be paid.
+func withdrawalStates(list string) (states []treasury.WithdrawalState, err error) {
+	if list == "" {
+		return nil, nil
+	}
+	known := map[string]treasury.WithdrawalState{}
+	for s := treasury.Requested; s <= treasury.Recalled; s++ {
+		known[s.String()] = s
+	}
+	for name := range strings.SplitSeq(list, ",") {
+		s, ok := known[name]
+		if !ok {
+			return nil, Malformed("state", fmt.Errorf("%.20q is no state of a withdrawal", name))
+		}
+		states = append(states, s)
+	}
+	return states, nil
+}
+
+func WithdrawalOf(s State, w *treasury.Withdrawal) api.Withdrawal {
+	out := api.Withdrawal{
+		ID: w.ID.String(), State: w.State.String(), Account: string(w.Account), DisplayName: s.ownerName(string(w.Account)), Asset: treasury.Asset, Amount: w.Amount.String(), Payee: w.Payee,
+		Reference: w.Reference, Payouts: w.Payouts, Requested: *momentOf(w.Requested), Changed: *momentOf(w.Changed),
+	}
+	if owed := s.Book().Owed(w.Account); w.State.Open() && !owed.IsZero() {
+		out.AccountOwes = owed.String()
+	}
+	return out
+}
+
+// transferOf returns the bank transfer that pays a disbursement to a recipient outside the cluster,
+// or nil if there is none yet.
+func transferOf(s State, id treasury.ID) *api.BankTransfer {
+	w, known := s.Book().Withdrawal(id)
+	if !known {
+		return nil
+	}
+	return &api.BankTransfer{State: w.State.String(), Reference: w.Reference, At: w.Changed.At}
+}
+
+// payoutsInput selects a page of payments outside the cluster.
+type payoutsInput struct {
+	ListInput
+	Reference string `query:"reference" required:"true" minLength:"1" maxLength:"128" doc:"beginning of the references, regardless of case and spaces"`
+}
+
+// Payouts answers [api.GetPayouts].
+func Payouts(s State, r rights.Reader, in *payoutsInput) (api.Payouts, error) {
+	p, last := s.page(in.Limit), ""
+	out := api.Payouts{Payouts: []api.Payout{}}
+	skipped := 0
+	s.Book().References(in.Reference, func(reference string, w *treasury.Withdrawal) bool {
+		if reference <= in.After || !r.ReadsAccount(w.Account) {
+			skipped++
+			return true
+		}
+		if !p.take(last) {
+			return false
+		}
+		last = reference
+		row := api.Payout{Reference: reference, Withdrawal: WithdrawalOf(s, w)}
+		row.Withdrawal.State = cmp.Or(row.Withdrawal.State, api.StateOwed)
+		out.Payouts = append(out.Payouts, row)
+		return true
+	})
+	out.Page = p.Page
+	s.OweRows(skipped)
+	return out, nil
+}
+
+// Payees answers [api.GetPayees].
+func Payees(s State, _ rights.Reader, in *ListInput) (api.Payees, error) {
+	p, last := s.page(in.Limit), ""
+	out := api.Payees{Payees: []api.Payee{}}
+	s.Book().Payees(in.After, func(payee treasury.Payee) bool {
+		if !p.take(last) {
+			return false
+		}
+		last = payee.Name
+		out.Payees = append(out.Payees, api.Payee{Payee: payee.Name, Account: string(treasury.PayeeAccount(payee.Name)), Address: payee.Address})
+		return true
+	})
+	out.Page = p.Page
+	return out, nil
+}
