@@ -4,6 +4,8 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/tallyvault/tallyvault/internal/sentence"
 )
 
 // A later action cannot be forgotten.
@@ -13,12 +15,12 @@ func TestStepsHaveTexts(t *testing.T) {
 		action, _ := reflect.TypeOf(receipt).FieldByName("Action")
 		for name := range strings.SplitSeq(action.Tag.Get("enum"), ",") {
 			steps++
-			if stepTexts[name] == "" {
+			if sentence.Steps[name].First == "" {
 				t.Errorf("step %s has no text", name)
 			}
 		}
 	}
-	if steps != len(stepTexts) {
-		t.Errorf("%d steps have %d texts", steps, len(stepTexts))
+	if steps != len(sentence.Steps) {
+		t.Errorf("%d steps have %d texts", steps, len(sentence.Steps))
 	}
 }

@@ -24,6 +24,7 @@ var layers = [][]layer{
 		{path: "oracle", what: "the rules of readings"},
 		{path: "treasury", what: "the rules of money"},
 	},
+	{{path: "internal/sentence", what: "sentences from clauses"}},
 	{{path: "fsm/strict", what: "the JSON of the replicated rules"}},
 	{{path: "internal/lenient", what: "the JSON reader of clients and verifiers"}},
 	{{path: "fsm/...", what: "formats and proofs of the state machine", siblings: true}},
@@ -74,7 +75,7 @@ func layerOf(pkg string) (at int, on layer, found bool) {
 
 // isPure reports whether a package is below cluster.
 func isPure(pkg string) bool {
-	for _, name := range []string{"internal/sorted", "internal/lenient", "oracle", "treasury", "fsm"} {
+	for _, name := range []string{"internal/sorted", "internal/lenient", "internal/sentence", "oracle", "treasury", "fsm"} {
 		if pkg == name || strings.HasPrefix(pkg, name+"/") {
 			return true
 		}

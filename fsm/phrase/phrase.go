@@ -36,10 +36,11 @@ func Duration(ms int64) string {
 	return duration(ms, true)
 }
 
-// About writes a length of time in its largest unit alone, for estimates: "about 2 h".
-func About(ms int64) string {
-	return "about " + duration(ms, false)
-}
+// About writes an estimate of a length of time: "about 2 h".
+func About(ms int64) string { return "about " + Rounded(ms) }
+
+// Rounded writes a length of time in its largest unit alone: "2 h".
+func Rounded(ms int64) string { return duration(ms, false) }
 
 func duration(ms int64, exact bool) string {
 	ms = min(max(ms, -longest), longest)
