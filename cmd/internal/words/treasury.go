@@ -129,15 +129,20 @@ func terms(quorum []genesis.Quorum, vote, timelock, rollback uint64) string {
 		}
 		return phrase.Count(n, "epoch")
 	}
+	passed := "as in its bracket"
+	if len(quorum) > 0 {
+		passed = shares(quorum)
+	}
+	return fmt.Sprintf("Approval: %s. Vote: %s, timelock: %s, rollback: %s.", passed, window(vote), window(timelock), window(rollback))
+}
+
+// shares describes the votes that each house must give.
+func shares(quorum []genesis.Quorum) string {
 	houses := make([]string, 0, len(quorum))
 	for _, f := range quorum {
 		houses = append(houses, phrase.Percent(uint64(f.Ppm))+" of house "+name(f.House))
 	}
-	passed := "as in its bracket"
-	if len(houses) > 0 {
-		passed = "at least " + strings.Join(houses, " and ")
-	}
-	return fmt.Sprintf("Approval: %s. Vote: %s, timelock: %s, rollback: %s.", passed, window(vote), window(timelock), window(rollback))
+	return "at least " + strings.Join(houses, " and ")
 }
 
 func house(h genesis.House) []string {
@@ -164,13 +169,8 @@ func (d Describer) Treasury(t genesis.Treasury) []string {
 			phrase.Count(t.GraceEpochs, "epoch"), limit(t.EpochCap), limit(t.DestinationCap), limit(t.FourEyesAbove)),
 	}
 	for _, b := range t.Brackets {
-		timelock := phrase.Count(b.TimelockEpochs, "epoch")
-		houses := make([]string, 0, len(b.Quorum))
-		for _, f := range b.Quorum {
-			houses = append(houses, phrase.Percent(uint64(f.Ppm))+" of house "+name(f.House))
-		}
-		lines = append(lines, fmt.Sprintf("From %s: at least %s; vote %s, timelock %s, rollback %s.", d.Amount(b.FromAmount),
-			strings.Join(houses, " and "), phrase.Count(b.VoteWindowEpochs, "epoch"), timelock, phrase.Count(b.RollbackWindowEpochs, "epoch")))
+		lines = append(lines, fmt.Sprintf("From %s: %s; vote %s, timelock %s, rollback %s.", d.Amount(b.FromAmount),
+			shares(b.Quorum), phrase.Count(b.VoteWindowEpochs, "epoch"), phrase.Count(b.TimelockEpochs, "epoch"), phrase.Count(b.RollbackWindowEpochs, "epoch")))
 	}
 	return lines
 }

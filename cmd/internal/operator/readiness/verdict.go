@@ -9,6 +9,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -37,8 +38,8 @@ func red(figure, reason string) Verdict   { return Verdict{Red, figure, reason} 
 func grey(reason string) Verdict          { return Verdict{Grey, "", reason} }
 
 // withReason adds a sentence to the reason.
-func (v Verdict) withReason(sentence string) Verdict {
-	v.Reason = strings.TrimSpace(v.Reason + " " + sentence)
+func (v Verdict) withReason(text string) Verdict {
+	v.Reason = strings.TrimSpace(v.Reason + " " + text)
 	return v
 }
 
@@ -105,7 +106,7 @@ func reasonOf(err error) string {
 	case refused.Fields["kind"] == "route":
 		return "its release does not have this figure"
 	}
-	return strings.TrimSuffix(refused.Detail, ".")
+	return sentence.Unfinished(refused.Detail)
 }
 
 // agreed judges replicated state. It takes the worst judgement, and needs the answers of a majority.
