@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/sentence"
 )
 
 const (
@@ -163,7 +164,7 @@ func (s *Sight) refusedEntries() []Finding {
 		if !slices.ContainsFunc(found, func(f Finding) bool { return f.Object == leader }) {
 			found = append(found, Finding{Object: leader, Since: e.At.UnixMilli(), Sentence: fmt.Sprintf(
 				"%s logged an entry that no honest program writes: %s. It changed nothing. Check that node's program, disk and memory, then move the evidence away (refused/entries).",
-				strings.ToUpper(leader[:1])+leader[1:], e.Reason)})
+				sentence.Capital(leader), e.Reason)})
 		}
 	}
 	return found

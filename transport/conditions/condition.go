@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
 
 // Row is one kind of trouble.
@@ -95,8 +96,15 @@ func (f Found) Who() string {
 	if f.Advice != nil {
 		return "" // the admins
 	}
-	who, _, _ := strings.Cut(f.Actor, ",")
-	return map[string]string{"the provider": f.Records.Provider, "the payer": f.Records.Payer, "the oracle": f.Object, "its owner": f.Object, operator: f.Object}[who]
+	switch f.Actor {
+	case waiting.Provider:
+		return f.Records.Provider
+	case waiting.Payer, waiting.PayerAndAdmins:
+		return f.Records.Payer
+	case waiting.Oracle, waiting.OracleAndAdmins, waiting.OwnerAndAdmins, waiting.Operator:
+		return f.Object
+	}
+	return ""
 }
 
 // Committee is the object of conditions that concern the whole committee.

@@ -240,12 +240,7 @@ func (s *Sight) lapsingVotes() []Finding {
 
 // passes reports whether every house of a disbursement has enough approvals.
 func passes(d *treasury.Disbursement) bool {
-	for _, t := range d.Tallies {
-		if t.Approve < t.Required() {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(d.Tallies, func(t treasury.Tally) bool { return t.Approve < t.Required() })
 }
 
 // unrecordedPayouts finds payouts that were sent and have no result.

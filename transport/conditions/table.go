@@ -7,6 +7,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
 
 const (
@@ -17,16 +18,16 @@ const (
 	// Placeholder stands for the object in a row's command.
 	Placeholder = "OBJECT"
 
-	operators = "the operators"
-	operator  = "its operator"
-	admins    = "the admins"
+	operators = waiting.Operators
+	operator  = waiting.Operator
+	admins    = waiting.Admins
 )
 
 var table = slices.Concat([]Row{
 	{"no_majority", api.Critical, "Are commands accepted?", "too few nodes answer, or there is no leader", operators, doctorCommand, "node-down.md", (*Sight).noMajority, patient},
 	{"not_final", api.Critical, "Are outcomes final?", "commands or receipts wait for a checkpoint, and none came for 4 s", operators, statusCommand, "not-final.md", (*Sight).notFinal, patient},
-	{"market_stalled", api.Critical, "Are readings settled?", "readings expire without a quorum, or wait for it for a quarter of their time", "the oracles", "tallyvault reading list --status open --market OBJECT", "energy-stalled.md", (*Sight).stalledMarkets, walk},
-	{"payer_without_money", api.Critical, "Are providers paid?", "a settlement waits for its payer's money", "the payer, and " + admins + ", who record deposits", "tallyvault explain OBJECT", "payer-without-money.md", (*Sight).emptyPayers, walk},
+	{"market_stalled", api.Critical, "Are readings settled?", "readings expire without a quorum, or wait for it for a quarter of their time", waiting.Oracles, "tallyvault reading list --status open --market OBJECT", "energy-stalled.md", (*Sight).stalledMarkets, walk},
+	{"payer_without_money", api.Critical, "Are providers paid?", "a settlement waits for its payer's money", waiting.PayerAndAdmins, "tallyvault explain OBJECT", "payer-without-money.md", (*Sight).emptyPayers, walk},
 	{"treasury_stalled", api.Critical, "Is the treasury stuck?", "more than 100 payments are overdue for three epochs", admins, "tallyvault treasury list --status timelocked", "treasury.md#it-is-stuck", (*Sight).stalledTreasury, quick},
 	{"disk_full", api.Critical, "Can the nodes write?", "less than 5 % of a node's disk is free", operator, "df -h DIR", "disk.md", (*Sight).fullDisk, quick},
 	{cluster.AlarmHostile, api.Critical, "Which member misbehaves?", "a node got a message for Raft that no honest program sends", operators, statusCommand, "alarms.md#a-hostile-member", (*Sight).hostileMembers, quick},
@@ -38,16 +39,16 @@ var table = slices.Concat([]Row{
 	{"witness_silent", api.Warning, "Do all outside witnesses cosign?", "an outside witness has not cosigned for 5 s", admins, witnessCommand, "witnesses.md#a-witness-does-not-cosign", (*Sight).silentWitnesses, quick},
 	{"paused", api.Warning, "Is money paid out?", "a pause is in force", admins, "tallyvault treasury unpause --help", "treasury.md", (*Sight).paused, quick},
 	{"refused_entry", api.Warning, "Does a leader misbehave?", "a leader logged an entry that no honest program writes", operators, "tallyvault audit --genesis genesis.json --journal DIR/journal", "alarms.md#a-refused-entry", (*Sight).refusedEntries, quick},
-	{"oracle_silent", api.Warning, "Do all oracles vote?", "readings were decided without the oracle for 3 s", "the oracle", "tallyvault oracle record OBJECT", "energy-stalled.md#an-oracle-is-silent", (*Sight).silentOracles, quick},
-	{"oracle_outvoted", api.Warning, "Do the oracles agree?", "more than a tenth of the oracle's votes of the last hour, and at least five, were outvoted", "the oracle, and " + admins + ", who set weights", "tallyvault oracle record OBJECT", "energy-stalled.md#an-oracle-is-outvoted", (*Sight).outvotedOracles, quick},
+	{"oracle_silent", api.Warning, "Do all oracles vote?", "readings were decided without the oracle for 3 s", waiting.Oracle, "tallyvault oracle record OBJECT", "energy-stalled.md#an-oracle-is-silent", (*Sight).silentOracles, quick},
+	{"oracle_outvoted", api.Warning, "Do the oracles agree?", "more than a tenth of the oracle's votes of the last hour, and at least five, were outvoted", waiting.OracleAndAdmins, "tallyvault oracle record OBJECT", "energy-stalled.md#an-oracle-is-outvoted", (*Sight).outvotedOracles, quick},
 	{"oracle_contradicts_itself", api.Warning, "Is an oracle honest?", "the oracle voted in two ways on a reading, and its weight was not set since", admins, "tallyvault oracle record OBJECT", "providers.md#how-reliable-is-an-oracle", (*Sight).contradictoryOracles, quick},
-	{api.MeterNotCounting, api.Warning, "Do my readings count?", "the last three readings of the meter credited nothing, or oracles excluded units of the last one", "the provider", "tallyvault reading list --meter OBJECT", "energy-stalled.md#a-meter-sends-and-nothing-counts", (*Sight).metersNotCounting, walk},
-	{api.MeterSilent, api.Warning, "Do all meters send?", "four readings in a row are missing", "the provider", "tallyvault explain OBJECT", "energy-stalled.md#a-meter-is-silent", (*Sight).silentMeters, walk},
-	{"payer_low", api.Warning, "How long does the money last?", "at the present rate, the payer's money ends within one dispute window", "the payer", "tallyvault explain OBJECT", "payer-without-money.md", (*Sight).poorPayers, walk},
+	{api.MeterNotCounting, api.Warning, "Do my readings count?", "the last three readings of the meter credited nothing, or oracles excluded units of the last one", waiting.Provider, "tallyvault reading list --meter OBJECT", "energy-stalled.md#a-meter-sends-and-nothing-counts", (*Sight).metersNotCounting, walk},
+	{api.MeterSilent, api.Warning, "Do all meters send?", "four readings in a row are missing", waiting.Provider, "tallyvault explain OBJECT", "energy-stalled.md#a-meter-is-silent", (*Sight).silentMeters, walk},
+	{"payer_low", api.Warning, "How long does the money last?", "at the present rate, the payer's money ends within one dispute window", waiting.Payer, "tallyvault explain OBJECT", "payer-without-money.md", (*Sight).poorPayers, walk},
 	{"treasury_without_money", api.Warning, "Can the treasury pay?", "an approved disbursement waits for money", admins, "tallyvault treasury balance", "treasury.md#it-is-stuck", (*Sight).unfundedTreasury, quick},
-	{"disbursement_overdue", api.Warning, "Was a payment made?", "an approved payment is due, and cannot be made until somebody acts", admins + ", or its proposer", "tallyvault treasury status OBJECT", "treasury.md#a-payment-is-overdue", (*Sight).overduePayments, quick},
-	{"vote_lapsing", api.Warning, "Does a vote need me?", "three quarters of the vote's time are over, and a quorum is missing", "the voters", "tallyvault treasury list --status voting", "treasury.md#a-vote-is-about-to-lapse", (*Sight).lapsingVotes, quick},
-	{"invoice_twice", api.Warning, "Is an invoice paid twice?", "two payments under way have the same recipient, amount and text", "the voters, and " + admins, "tallyvault treasury status OBJECT", "treasury.md#an-invoice-may-be-paid-twice", (*Sight).invoicesTwice, walk},
+	{"disbursement_overdue", api.Warning, "Was a payment made?", "an approved payment is due, and cannot be made until somebody acts", waiting.AdminsOrProposer, "tallyvault treasury status OBJECT", "treasury.md#a-payment-is-overdue", (*Sight).overduePayments, quick},
+	{"vote_lapsing", api.Warning, "Does a vote need me?", "three quarters of the vote's time are over, and a quorum is missing", waiting.Voters, "tallyvault treasury list --status voting", "treasury.md#a-vote-is-about-to-lapse", (*Sight).lapsingVotes, quick},
+	{"invoice_twice", api.Warning, "Is an invoice paid twice?", "two payments under way have the same recipient, amount and text", waiting.VotersAndAdmins, "tallyvault treasury status OBJECT", "treasury.md#an-invoice-may-be-paid-twice", (*Sight).invoicesTwice, walk},
 	{"payout_unrecorded", api.Warning, "Did the bank pay?", "a payout was sent two days ago, and its result is not recorded", admins, "tallyvault treasury payouts", "treasury.md#a-payout-has-no-result", (*Sight).unrecordedPayouts, quick},
 	{"payout_owed", api.Warning, "Do the books agree with the bank?", "the bank made a payout that a recovery has lost, and its account lacks the money", admins, statusCommand, "recover-committee.md#a-lost-payout-is-owed", (*Sight).owedPayouts, quick},
 	{"dispute_overdue", api.Warning, "Are disputes decided?", "a dispute is open for longer than the market's dispute_epochs", admins, "tallyvault dispute list", "disputes.md", (*Sight).overdueDisputes, walk},
@@ -56,8 +57,8 @@ var table = slices.Concat([]Row{
 	{"versions_differ", api.Warning, "Do all nodes run the same release?", "the nodes run more than one version", operators, statusCommand, "install.md#install-a-new-version-one-node-at-a-time", (*Sight).otherVersions, quick},
 	{"node_behind", api.Warning, "Does every node know the rules?", "the node's release does not know the rules that the committee follows, or has decided to follow", operator, "tallyvault rules show", "upgrade.md#a-node-is-behind", (*Sight).nodesBehind, quick},
 	{"rules_inactive", api.Warning, "Can new rules be activated?", "enough nodes know newer rules than the committee follows", admins, "tallyvault rules show", "upgrade.md#4-activate-the-new-rules", (*Sight).inactiveRules, quick},
-	{"key_ending", api.Warning, "Can I still sign next week?", "the last key of a principal ends within seven days", "its owner, and " + admins + ", who register another key", "tallyvault key list --principal OBJECT", "keys.md#a-principals-last-key-ends", (*Sight).endingKeys, walk},
-	{"backup_old", api.Warning, "Can we start again after a fire?", "no backup of the journal was reported for three days", admins + ", or an auditor", "tallyvault backup save DIR", "backup.md", (*Sight).oldBackup, quick},
+	{"key_ending", api.Warning, "Can I still sign next week?", "the last key of a principal ends within seven days", waiting.OwnerAndAdmins, "tallyvault key list --principal OBJECT", "keys.md#a-principals-last-key-ends", (*Sight).endingKeys, walk},
+	{"backup_old", api.Warning, "Can we start again after a fire?", "no backup of the journal was reported for three days", waiting.AdminsOrAuditor, "tallyvault backup save DIR", "backup.md", (*Sight).oldBackup, quick},
 	{"certificate_ending", api.Warning, "Can clients still connect next week?", "the operator's TLS certificate ends within 14 days", operator, "openssl x509 -enddate -noout -in FILE", "certificate.md", (*Sight).endingCertificate, quick},
 }, alarmRows())
 
@@ -70,13 +71,13 @@ var NoAnswer = Row{
 // ToApprove is raised by programs too, because each node has only a part of the signatures.
 var ToApprove = Row{
 	"approval_missing", api.Warning, "Does a command wait for my signature?", "an admin has posted a command, and you have not signed or declined it; only `tallyvault watch` reports it",
-	"the admins who have not signed", "tallyvault command approve " + Placeholder, "README.md#approve-a-command", nil, quick,
+	waiting.UnsignedAdmins, "tallyvault command approve " + Placeholder, "README.md#approve-a-command", nil, quick,
 }
 
 // alarmRows returns a row for each alarm. NODE stands for the node that raises it.
 func alarmRows() []Row {
 	var rows []Row
-	for _, a := range []struct{ name, sentence string }{
+	for _, a := range []struct{ name, template string }{
 		{fsm.AlarmConservation, "The ledger does not add up. No node cosigns, and outflows are paused."},
 		{cluster.AlarmLocalLedger, "The ledger of NODE does not balance. It signs nothing."},
 		{cluster.AlarmBooks, "The receipts and the ledger of NODE disagree. It signs nothing."},
@@ -89,11 +90,11 @@ func alarmRows() []Row {
 	} {
 		rows = append(rows, Row{a.name, api.Critical, "Is the committee honest and healthy?", "the alarm is raised", operators, statusCommand, "alarms.md", func(s *Sight) []Finding {
 			if slices.Contains(s.Status.Alarms, a.name) {
-				return []Finding{{Object: Committee, Sentence: a.sentence}}
+				return []Finding{{Object: Committee, Sentence: a.template}}
 			}
 			var found []Finding
 			for _, node := range s.nodesWith(func(node cluster.Status) bool { return slices.Contains(node.LocalAlarms, a.name) }) {
-				found = append(found, Finding{Object: node, Sentence: strings.ReplaceAll(a.sentence, "NODE", node)})
+				found = append(found, Finding{Object: node, Sentence: strings.ReplaceAll(a.template, "NODE", node)})
 			}
 			return found
 		}, quick})

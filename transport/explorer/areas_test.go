@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -72,7 +73,9 @@ func TestWordsForFigures(t *testing.T) {
 	for got, want := range map[string]string{
 		f.short("1480000"): "14,800 EUR", f.short("1480050"): "14,800.50 EUR", f.axis(500000): "5,000",
 		f.Measured("1204.61", "kWh"): "1,204.6 kWh", f.Measured("0.0665600", "PBh"): "66.6 TBh", f.Measured("0", "kWh"): "0 kWh", f.Measured("3.5", "kWh"): "3.5 kWh",
-		f.Clauses("It is a draft; its proposer must open the vote.").Rest: "Its proposer must open the vote.", listed([]string{"a", "b", "c"}, "and"): "a, b and c",
+		f.WaitLines(&api.DisbursementWait{For: "opening"}).Rest:                                           "Its proposer must open the vote.",
+		f.WaitLines(&api.DisbursementWait{For: "moon", Sentence: "It is night; the sun ends this."}).Rest: "The sun ends this.",
+		phrase.List([]string{"a", "b", "c"}, "and"):                                                       "a, b and c",
 	} {
 		if got != want {
 			t.Errorf("%q, want %q", got, want)

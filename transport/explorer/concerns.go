@@ -3,6 +3,7 @@ package explorer
 import (
 	"strings"
 
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -37,7 +38,7 @@ func (f frame) Concerns(list []api.Condition) (out []concern) {
 	}
 	for i := range out {
 		if c := &out[i]; len(c.Objects) > 1 {
-			c.Sentence += " The same is true of " + listed(c.Objects[1:], "and") + "."
+			c.Sentence += " The same is true of " + phrase.List(c.Objects[1:], "and") + "."
 		}
 	}
 	return out

@@ -3,14 +3,10 @@ package explorer
 import (
 	"html/template"
 	"math/big"
-	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
-
-// about writes a length of time for people: 42 days.
-func about(ms int64) string { return strings.TrimPrefix(phrase.About(ms), "about ") }
 
 // longestMark bounds the titles in the chart. A longer one is on the page of payments.
 const longestMark = 40
@@ -27,7 +23,7 @@ func (v *visit) course(f frame, height float64, all bool) template.HTML {
 	first, last := past.Moments[0], past.Moments[len(past.Moments)-1]
 	chart := areas{
 		classes: courseClasses[:1], until: past.Now, height: height, width: 650, value: f.axis,
-		label: "Free money of the treasury over " + about(past.Now-first.At) + ": " + f.Amount(first.Free) + " at first, " + f.Amount(last.Free) + " now",
+		label: "Free money of the treasury over " + phrase.Rounded(past.Now-first.At) + ": " + f.Amount(first.Free) + " at first, " + f.Amount(last.Free) + " now",
 	}
 	if all {
 		chart.classes, chart.width = courseClasses, 1050

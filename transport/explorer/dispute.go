@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -47,7 +48,7 @@ func (d disputeView) Headline() string {
 }
 
 // Claim is the opener's reason.
-func (d disputeView) Claim() string { return capital(fsm.DisputeClaim(d.Dispute.Reason)) }
+func (d disputeView) Claim() string { return sentence.Capital(fsm.DisputeClaim(d.Dispute.Reason)) }
 
 // Receipts lists the receipts of the dispute itself, which both parties may read. Others state a fine.
 func (d disputeView) Receipts() []api.Receipt {

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -68,7 +69,7 @@ func (v *visit) like(f frame, words string) (out []result, more string) {
 	found := read(v, api.GetNames, stale("text", fmt.Sprintf("%.128s", words), "limit", decimal(maxFound)))
 	for _, n := range found.Names {
 		kind, id, _ := strings.Cut(n.Object, "/")
-		out = append(out, result{choice: choice{Name: cmp.Or(n.DisplayName, id), Link: f.object(kind, id)}, Note: capital(kind)})
+		out = append(out, result{choice: choice{Name: cmp.Or(n.DisplayName, id), Link: f.object(kind, id)}, Note: sentence.Capital(kind)})
 	}
 	if found.More {
 		more = "others"
@@ -84,9 +85,8 @@ func (e *elsewhere) Error() string { return "see " + e.page }
 
 // Page returns the page of the found object, or "".
 func (f findView) Page() string {
-	kind, name, _ := strings.Cut(f.Found.Object, "/")
-	if page := f.object(kind, name); !strings.Contains(page, "/find?") {
-		return page
+	if kind, name, _ := strings.Cut(f.Found.Object, "/"); objectPages[kind] != "" {
+		return f.object(kind, name)
 	}
 	return ""
 }
@@ -136,5 +136,5 @@ func objectName(object string) string {
 	if len(name) == 64 {
 		name = name[:12] + "…" // an identity
 	}
-	return capital(kind) + " " + name
+	return sentence.Capital(kind) + " " + name
 }

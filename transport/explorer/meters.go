@@ -5,6 +5,7 @@ import (
 	"net/url"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -83,7 +84,7 @@ func (m *meterRow) describe(f frame) {
 		m.fate = fate{"Silent", "wait", "It should send every " + phrase.Duration(m.IntervalMs) + "."}
 	case m.Condition != api.MeterNotCounting:
 	case closed != nil && closed.Paid == nil && (m.Base == nil || closed.MeasuredAt > m.Base.MeasuredAt):
-		m.fate = fate{"Earns nothing", "no", ended(closed.Cause)}
+		m.fate = fate{"Earns nothing", "no", sentence.Of(closed.Cause)}
 	default:
 		m.fate = fate{"Counts in part", "no", "The oracles excluded units of its last reading."}
 	}
@@ -106,7 +107,7 @@ func (f frame) fate(r api.ClosedReading, unit string) fate {
 	case r.Status == "superseded":
 		return fate{Word: "Replaced", Why: "A later command has another value for the same moment."}
 	}
-	return fate{"Earned nothing", "no", capital(r.Cause) + "."}
+	return fate{"Earned nothing", "no", sentence.Capital(r.Cause) + "."}
 }
 
 // settled is the amount of a settlement: what the provider gets, or what the payer pays.

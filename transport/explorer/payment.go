@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -64,7 +65,7 @@ func (p paymentView) Lead() string {
 		return "The bank transfer with the reference " + t.Reference + " arrived."
 	}
 	if d.Waits == nil {
-		return ended(d.Result)
+		return sentence.Of(d.Result)
 	}
 	said := d.Waits.Sentence
 	if len(d.Waits.Missing) > 0 {
@@ -117,7 +118,7 @@ func (p paymentView) Transfer() *api.Wait {
 func (p paymentView) future() (out []step) {
 	d := p.Payment
 	if d.Waits != nil {
-		words := p.Clauses(d.Waits.Sentence)
+		words := p.WaitLines(d.Waits)
 		here := step{Class: "here", Title: words.First}
 		if words.Rest != "" {
 			here.Lines = append(here.Lines, words.Rest)

@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -125,11 +126,11 @@ func (f frame) Since(d api.Disbursement) int64 {
 // Note says more about the state of a payment, unless the word says it all.
 func (f frame) Note(d api.Disbursement) string {
 	if d.Waits != nil {
-		words := f.Clauses(d.Waits.Sentence)
+		words := f.WaitLines(d.Waits)
 		return cmp.Or(words.Rest, words.First+".")
 	}
 	if d.Status == treasury.Finalized.String() {
 		return ""
 	}
-	return ended(d.Result)
+	return sentence.Of(d.Result)
 }

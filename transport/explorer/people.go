@@ -5,7 +5,9 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
 
 // know remembers the names of those who vote, for answers that have only their ids.
@@ -30,11 +32,6 @@ func (f frame) people(ids []string, last string) string {
 	for _, id := range ids {
 		names = append(names, f.Person(id[strings.LastIndexByte(id, '/')+1:]))
 	}
-	return listed(names, last)
-}
-
-// listed joins names: a, b and c.
-func listed(names []string, last string) string {
 	return phrase.List(names, last)
 }
 
@@ -49,30 +46,20 @@ func (f frame) Proposer(d api.Disbursement) string {
 	return cmp.Or(d.ProposerName, f.Person(d.Proposer))
 }
 
-// clauses are the two parts of a sentence: its first clause, and what follows a semicolon or colon.
-type clauses struct{ First, Rest string }
+// twoLines are a statement in bold type, and a sentence below it or "".
+type twoLines struct{ First, Rest string }
 
-// Clauses splits a sentence of the API, for a line in bold type and another one below it.
-func (f frame) Clauses(sentence string) clauses {
-	sentence = capital(sentence)
-	at := strings.IndexAny(sentence, ";:")
-	if at < 0 || at+2 > len(sentence) {
-		return clauses{First: strings.TrimSuffix(sentence, ".")}
-	}
-	return clauses{sentence[:at], ended(strings.TrimSpace(sentence[at+1:]))}
+func linesOf(c sentence.Clauses) twoLines {
+	return twoLines{sentence.Capital(c.First), sentence.Of(c.Rest)}
 }
 
-// capital begins a sentence.
-func capital(text string) string {
-	return strings.ToUpper(text[:min(1, len(text))]) + text[min(1, len(text)):]
-}
-
-// ended makes a sentence of a clause.
-func ended(text string) string {
-	if text == "" {
-		return ""
+// WaitLines says what a payment waits for.
+func (f frame) WaitLines(w *api.DisbursementWait) twoLines {
+	words := waiting.Words(w.For)
+	if words.Rest == "" { // only the node's sentence has the names of voters, a remedy, or a reason of a newer release
+		words = sentence.Parse(w.Sentence)
 	}
-	return capital(strings.TrimSuffix(text, ".")) + "."
+	return linesOf(words)
 }
 
 // Lasts says how long money lasts.
@@ -84,7 +71,7 @@ func (f frame) Lasts(ms *int64) string {
 	case *ms > longest:
 		return "more than 2 years"
 	}
-	return about(*ms)
+	return phrase.Rounded(*ms)
 }
 
 // Some reports whether an amount is not zero.
@@ -107,4 +94,4 @@ func needSomebody(n int) string {
 func (f frame) Who(ids []string) string { return f.people(ids, "or") }
 
 // Capital begins a sentence with a text.
-func (f frame) Capital(text string) string { return capital(text) }
+func (f frame) Capital(text string) string { return sentence.Capital(text) }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
 )
@@ -163,7 +164,7 @@ func (f frame) facts(body reflect.Value) (facts []fact, moved []fsm.ReceiptLeg) 
 }
 
 // label writes the name of a member for people.
-func label(name string) string { return capital(strings.ReplaceAll(name, "_", " ")) }
+func label(name string) string { return sentence.Capital(strings.ReplaceAll(name, "_", " ")) }
 
 // fact describes a text of a receipt, with the page of the object that it names.
 func (f frame) fact(name, value string) fact {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
 )
@@ -55,7 +56,7 @@ func readStory(f frame, events []api.TreasuryEvent) (story, error) {
 			next = f.told(r)
 			next.minor = r.Action == "timelock"
 		case *fsm.WithdrawalReceipt:
-			next = f.titled(r.StepText(), r.By)
+			next = f.titled(r.Action, r.By)
 			next.minor = r.Action == "withdraw"
 			if r.Reference != "" {
 				next.Lines = append(next.Lines, "Reference: "+r.Reference+".")
@@ -91,9 +92,9 @@ func (s *step) join(next step) {
 	s.Title, s.Lines = next.Title, append(s.Lines, next.Lines...)
 }
 
-// titled splits the text of a step: what happened and who did it, then the rest.
-func (f frame) titled(text, by string) step {
-	words := f.Clauses(text)
+// titled describes a step: what happened and who did it, then the rest.
+func (f frame) titled(action, by string) step {
+	words := linesOf(sentence.Steps[action])
 	out := step{Title: words.First}
 	if by != "" {
 		out.Title += " by " + f.people(strings.Split(by, ","), "and")
@@ -106,13 +107,13 @@ func (f frame) titled(text, by string) step {
 
 // told describes a step of a disbursement.
 func (f frame) told(r *fsm.DisbursementReceipt) step {
-	out := f.titled(r.StepText(), r.By)
+	out := f.titled(r.Action, r.By)
 	for i, fact := range r.Facts {
 		switch after := r.Facts[i:]; fact.Name {
 		case "house":
 			out.Lines = append(out.Lines, votesNeeded(after, r.Facts[:i]))
 		case "reason":
-			out.Lines = append(out.Lines, "Reason: "+strings.TrimSuffix(fact.Value, ".")+".")
+			out.Lines = append(out.Lines, "Reason: "+sentence.End(fact.Value))
 		case "confirmed":
 			out.Lines = append(out.Lines, fmt.Sprintf("%s of %s confirmations.", fact.Value, factOf(after, "required")))
 		}

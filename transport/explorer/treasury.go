@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -171,10 +172,11 @@ func (t treasuryView) Stopped() (out []string) {
 		if p.By != "" {
 			said += " by " + t.Person(p.By)
 		}
+		end := "."
 		if p.Reason != "" {
-			said += ": " + strings.TrimSuffix(p.Reason, ".")
+			end = ": " + sentence.End(p.Reason)
 		}
-		out = append(out, said+". The pause ends "+p.Ends+".")
+		out = append(out, said+end+" The pause ends "+p.Ends+".")
 	}
 	return out
 }
@@ -211,7 +213,7 @@ func (t treasuryView) needed(b api.TreasuryBracket) string {
 		}
 		parts = append(parts, phrase.Number(tally.Required())+" of "+phrase.Count(tally.Total, "vote")+house)
 	}
-	return cmp.Or(listed(parts, "and"), "no votes")
+	return cmp.Or(phrase.List(parts, "and"), "no votes")
 }
 
 // LastMonth is the newest month whose books are complete.

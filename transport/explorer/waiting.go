@@ -3,11 +3,13 @@ package explorer
 import (
 	"cmp"
 	"slices"
-	"strconv"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
 // named are conditions about votes, bank transfers and disputes, which the first page lists one by one.
@@ -31,26 +33,33 @@ func (n *nowView) isAdmin() bool { return n.Reader.Role == genesis.RoleAdmin }
 
 // addVotes adds the payments that wait for people.
 func (n *nowView) addVotes() {
+	me := n.Reader.Principal
+	meAsAdmin := func() []string {
+		if n.isAdmin() {
+			return []string{me}
+		}
+		return nil
+	}
 	for _, d := range n.Payments {
 		if d.Waits == nil {
 			continue
 		}
-		me, payment := n.Reader.Principal, "“"+d.Title+"”, "+n.Amount(d.Amount)+" to "+n.Recipient(d)
+		payment := "“" + d.Title + "”, " + n.Amount(d.Amount) + " to " + n.Recipient(d)
 		c := concern{Link: n.Link("/payments/" + d.ID)}
 		if d.Waits.Until != nil {
 			c.Until = d.Waits.Until.At
 		}
 		switch d.Waits.For {
-		case "votes":
-			c.Sentence, c.Actor = "Vote on "+payment, n.Clauses(d.Waits.Sentence).Rest
-			n.add(slices.Contains(d.Waits.Missing, me), c)
-		case "opening":
+		case treasury.WaitVotes:
+			c.Sentence, c.Actor = "Vote on "+payment, n.WaitLines(d.Waits).Rest
+		case treasury.WaitOpening:
 			c.Sentence, c.Actor = "Open the vote on "+payment, n.Proposer(d)
-			n.add(d.Proposer == me, c)
-		case "confirmation":
+		case treasury.WaitConfirmation:
 			c.Sentence, c.Actor = "Confirm "+payment, "two admins other than "+n.Proposer(d)
-			n.add(n.isAdmin() && d.Proposer != me && !slices.Contains(d.Confirmed, me), c)
+		default:
+			continue
 		}
+		n.add(slices.Contains(waiting.Actors(d, meAsAdmin), me), c)
 	}
 	n.Payments = n.Payments[:min(len(n.Payments), shownPayments)]
 }
@@ -68,7 +77,7 @@ func (n *nowView) readTransfers(v *visit) {
 		_, owner, _ := strings.Cut(w.Account, "/")
 		owner = cmp.Or(w.DisplayName, owner)
 		c := concern{Link: n.object(api.KindWithdrawal, w.ID)}
-		c.Sentence, c.Actor, c.Since = "Transfer "+n.Amount(w.Amount)+" to "+owner, "the admins", w.Changed.At
+		c.Sentence, c.Actor, c.Since = "Transfer "+n.Amount(w.Amount)+" to "+owner, waiting.Admins, w.Changed.At
 		if w.State == "sent" || w.State == "unknown" {
 			c.Sentence = "Record whether " + n.Amount(w.Amount) + " arrived at " + owner
 		}
@@ -79,8 +88,8 @@ func (n *nowView) readTransfers(v *visit) {
 // readDisputes adds the open disputes of a market.
 func (n *nowView) readDisputes(v *visit, market string) {
 	for _, d := range v.disputes("market", market, "limit", "20") {
-		c := concern{Link: n.object(api.KindDispute, d.Market+"/"+strconv.FormatUint(uint64(d.Number), 10))}
-		c.Sentence, c.Actor, c.Since = "Decide the dispute of "+cmp.Or(d.OpenerName, d.Opener)+" about "+n.Amount(d.Gross)+" for meter "+d.Meter, "the admins", d.OpenedAt
+		c := concern{Link: n.object(api.KindDispute, fsm.NumberKey(d.Market, uint64(d.Number)))}
+		c.Sentence, c.Actor, c.Since = "Decide the dispute of "+cmp.Or(d.OpenerName, d.Opener)+" about "+n.Amount(d.Gross)+" for meter "+d.Meter, waiting.Admins, d.OpenedAt
 		n.add(n.isAdmin(), c)
 	}
 }
@@ -93,7 +102,7 @@ func (n *nowView) addConditions(list []api.Condition) {
 		switch {
 		case n.Reader.Everything && slices.Contains(named, c.Condition):
 		case n.personal() && !own && c.Market == "" && c.Condition != "paused":
-		case own || c.Who == "" && n.isAdmin() && strings.Contains(c.Actor, "the admins"):
+		case own || c.Who == "" && n.isAdmin() && waiting.ForAdmins(c.Actor):
 			c.Who, c.WhoName, c.Actor = "", "", ""
 			mine = append(mine, c)
 		default:
@@ -109,7 +118,7 @@ func rank(c api.Condition) int {
 	switch {
 	case c.Condition == "payer_low":
 		return 0
-	case strings.Contains(c.Actor, "operator"):
+	case waiting.ForOperators(c.Actor):
 		return 2
 	}
 	return 1

@@ -66,12 +66,15 @@ func lines(text string) []string {
 	return parts
 }
 
+// objectPages are the kinds of objects that have pages of their own.
+var objectPages = map[string]string{
+	api.KindDisbursement: "/payments/", api.KindProvider: "/providers/", api.KindPayer: "/payers/", api.KindReceipt: "/journal/", api.KindMeter: "/meters/",
+	api.KindDispute: "/disputes/", oracle.KindMarket: "/markets/",
+}
+
 // object returns the page of an object that answers name, such as node-a, energy/17 or disbursement/ID.
 func (f frame) object(kind, name string) string {
-	page := map[string]string{
-		api.KindDisbursement: "/payments/", api.KindProvider: "/providers/", api.KindPayer: "/payers/", api.KindReceipt: "/journal/", api.KindMeter: "/meters/",
-		api.KindDispute: "/disputes/", oracle.KindMarket: "/markets/",
-	}[kind]
+	page := objectPages[kind]
 	if page == "" {
 		return f.Link("/find?q=" + template.URLQueryEscaper(kind+"/"+name))
 	}
