@@ -35,16 +35,21 @@ type dueItem struct {
 // see expiryKey.
 func (s *state) schedule(height uint64, item dueItem) {
 	s.dueSequence++
-	rest := binary.BigEndian.AppendUint64([]byte{item.kind}, s.dueSequence)
-	s.due.Set(ordered(height, string(rest)), item)
+	s.due.Set(dueKey(height, item.kind, s.dueSequence, ""), item)
 }
 
 // expiryKey returns the queue key of a reading's expiry. It contains the reading's
 // market and number instead of a sequence number, so that the item can be found and
 // deleted.
 func expiryKey(height uint64, market string, number uint64) string {
-	rest := binary.BigEndian.AppendUint64([]byte{dueExpire}, number)
-	return ordered(height, string(append(rest, market...)))
+	return dueKey(height, dueExpire, number, market)
+}
+
+// dueKey orders the queue by height, kind and number.
+func dueKey(height uint64, kind uint8, number uint64, rest string) string {
+	key := binary.BigEndian.AppendUint64(make([]byte, 0, 64), height)
+	key = binary.BigEndian.AppendUint64(append(key, kind), number)
+	return string(append(key, rest...))
 }
 
 func (s *state) scheduleExpiry(height uint64, market string, number uint64) {

@@ -58,15 +58,10 @@ func (s *state) hasQueue(payer string) bool {
 	return ok
 }
 
-func (s *state) firstReceivable(payer string) (key string, r receivable, ok bool) {
+func (s *state) firstReceivable(payer string) (string, receivable, bool) {
 	prefix := payer + "\x00"
-	s.receivables.Ascend(prefix, func(k string, v receivable) bool {
-		if strings.HasPrefix(k, prefix) {
-			key, r, ok = k, v, true
-		}
-		return false
-	})
-	return key, r, ok
+	key, r, _ := s.receivables.Ceiling(prefix)
+	return key, r, strings.HasPrefix(key, prefix)
 }
 
 // queueReceivable adds a settlement to the end of the payer's queue.

@@ -27,21 +27,13 @@ func momentOf(meter, key string) int64 {
 	return int64(binary.BigEndian.Uint64([]byte(key[len(meter)+1:])))
 }
 
-// ascend yields the live readings of a meter that were measured at or after a time, in order of
-// measuring.
-func (s *State) ascend(b *book, meter string, from int64, yield func(liveRow) bool) {
-	s.moments.Ascend(momentKey(meter, from), func(key string, number uint64) bool {
-		return momentOf(meter, key) >= 0 && yield(b.mustLive(number))
-	})
-}
-
 // head returns the earliest live reading of a meter by time of measuring.
-func (s *State) head(b *book, meter string) (row liveRow, ok bool) {
-	s.ascend(b, meter, 0, func(r liveRow) bool {
-		row, ok = r, true
-		return false
-	})
-	return row, ok
+func (s *State) head(b *book, meter string) (liveRow, bool) {
+	key, number, _ := s.moments.Ceiling(meter)
+	if momentOf(meter, key) < 0 {
+		return liveRow{}, false
+	}
+	return b.mustLive(number), true
 }
 
 // mustLive returns a reading that another table refers to.

@@ -106,7 +106,10 @@ func (s *State) LiveReadingsOfMeter(meter string, from int64, yield func(Reading
 	if !ok {
 		return
 	}
-	s.ascend(s.book(m.spec.market), meter, from, func(row liveRow) bool { return yield(row.reading()) })
+	b := s.book(m.spec.market)
+	s.moments.Ascend(momentKey(meter, from), func(key string, number uint64) bool {
+		return momentOf(meter, key) >= 0 && yield(b.mustLive(number).reading())
+	})
 }
 
 // NewestReadingOfMeter returns the live reading of a meter that was measured last.
@@ -115,11 +118,8 @@ func (s *State) NewestReadingOfMeter(meter string) (newest Reading, ok bool) {
 	if !known || m.pending == 0 {
 		return newest, false
 	}
-	s.moments.Descend(momentKey(meter, maxUnixMs), func(key string, number uint64) bool {
-		newest, ok = s.book(m.spec.market).mustLive(number).reading(), true
-		return false
-	})
-	return newest, ok
+	_, number, _ := s.moments.Floor(momentKey(meter, maxUnixMs))
+	return s.book(m.spec.market).mustLive(number).reading(), true
 }
 
 // LastNumber returns the newest reading number of a market.

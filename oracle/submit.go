@@ -24,12 +24,13 @@ func (s *State) Submit(c Clock, provider string, r SubmitReading, id Identity) (
 	if ref != nil {
 		return 0, nil, ref
 	}
-	old, replaces, ref := s.checkMoment(b, r)
+	moment := momentKey(r.Meter, r.MeasuredAt)
+	old, replaces, ref := s.checkMoment(b, r, moment)
 	if ref != nil {
 		return 0, nil, ref
 	}
 	if !replaces {
-		if ref := s.checkSpacing(meter, r); ref != nil {
+		if ref := s.checkSpacing(meter, r, moment); ref != nil {
 			return 0, nil, ref
 		}
 	}
@@ -52,6 +53,7 @@ func (s *State) Submit(c Clock, provider string, r SubmitReading, id Identity) (
 	}
 	expires := c.Height + b.row.ExpiryBlocks
 	number := s.addReading(b, c, r, id, meter, expires)
+	s.moments.Set(moment, number)
 	return number, append(k.effects, DueExpire{b.row.ID, number, expires}), nil
 }
 
@@ -120,8 +122,8 @@ func (b *book) checkTimes(c Clock, meter meterRow, r SubmitReading) *Refusal {
 
 // checkMoment checks that no live reading has the same meter and time, except the
 // one that this reading supersedes.
-func (s *State) checkMoment(b *book, r SubmitReading) (old liveRow, replaces bool, ref *Refusal) {
-	number, taken := s.moments.Get(momentKey(r.Meter, r.MeasuredAt))
+func (s *State) checkMoment(b *book, r SubmitReading, moment string) (old liveRow, replaces bool, ref *Refusal) {
+	number, taken := s.moments.Get(moment)
 	if !taken {
 		if r.Supersedes != nil {
 			return old, false, notFound(KindReading, r.Supersedes.String())
@@ -141,7 +143,7 @@ func (s *State) checkMoment(b *book, r SubmitReading) (old liveRow, replaces boo
 // checkSpacing checks that the reading was measured at least half an interval away from the
 // meter's base and from its other live readings. Each reading costs the committee votes and a
 // receipt, so the meter's interval limits how many there are.
-func (s *State) checkSpacing(meter meterRow, r SubmitReading) *Refusal {
+func (s *State) checkSpacing(meter meterRow, r SubmitReading, moment string) *Refusal {
 	tooClose := func(other int64) *Refusal {
 		if 2*max(r.MeasuredAt-other, other-r.MeasuredAt) >= meter.spec.intervalMs {
 			return nil
@@ -156,16 +158,9 @@ func (s *State) checkSpacing(meter meterRow, r SubmitReading) *Refusal {
 	if meter.pending == 0 {
 		return nil
 	}
-	before, after, key := int64(-1), int64(-1), momentKey(r.Meter, r.MeasuredAt)
-	s.moments.Descend(key, func(key string, _ uint64) bool {
-		before = momentOf(r.Meter, key)
-		return false
-	})
-	s.moments.Ascend(key, func(key string, _ uint64) bool {
-		after = momentOf(r.Meter, key)
-		return false
-	})
-	for _, other := range [...]int64{before, after} {
+	before, _, _ := s.moments.Floor(moment)
+	after, _, _ := s.moments.Ceiling(moment)
+	for _, other := range [...]int64{momentOf(r.Meter, before), momentOf(r.Meter, after)} {
 		if other >= 0 {
 			if ref := tooClose(other); ref != nil {
 				return ref
@@ -207,7 +202,6 @@ func (s *State) addReading(b *book, c Clock, r SubmitReading, id Identity, meter
 	}
 	b.identities.add(number, id)
 	b.live.Set(number, liveRow{sub: sub})
-	s.moments.Set(momentKey(meter.spec.id, r.MeasuredAt), number)
 	meter.pending++
 	s.meters.Set(meter.spec.id, meter)
 	b.retainElectorate(b.newest)

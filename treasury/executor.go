@@ -28,15 +28,12 @@ func (b *Book) hasFollowUp(d *Disbursement) bool {
 }
 
 // dependent returns the next voting or queued dependent of a disbursement.
-func (b *Book) dependent(id ID, after uint64) (found *Disbursement, ok bool) {
-	prefix := string(id[:])
-	b.dependents.Ascend(dependentKey(id, after+1), func(key string, _ struct{}) bool {
-		if key[:len(prefix)] == prefix {
-			found, ok = b.at(key), true
-		}
-		return false
-	})
-	return found, ok
+func (b *Book) dependent(id ID, after uint64) (*Disbursement, bool) {
+	key, _, ok := b.dependents.Ceiling(dependentKey(id, after+1))
+	if !ok || key[:len(id)] != string(id[:]) {
+		return nil, false
+	}
+	return b.at(key), true
 }
 
 // Tick handles about as many due items as the budget allows, and returns their

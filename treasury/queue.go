@@ -121,15 +121,8 @@ func (r *operation) sweepOne() {
 		b.sweep = sweep{}
 		return
 	}
-	var key string
-	b.unfunded.Ascend(b.sweep.cursor, func(k string, _ struct{}) bool {
-		if k == b.sweep.cursor {
-			return true
-		}
-		key = k
-		return false
-	})
-	if key == "" {
+	key, _, found := b.unfunded.Ceiling(b.sweep.cursor + "\x00") // the first key after the cursor
+	if !found {
 		b.sweep = sweep{active: b.sweep.again}
 		return
 	}
