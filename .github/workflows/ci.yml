@@ -23,7 +23,9 @@ jobs:
           fetch-depth: 0 # the gateways and verifiers of releases are built from the history
       - uses: actions/setup-go@v5
         with:
-          go-version-file: go.mod
+          go-version: '1.26'
+          check-latest: true # the newest patch
+          cache-dependency-path: '**/go.sum'
       - run: sudo env "PATH=$PATH" "HOME=$HOME" .ci/run
 
   # The program also runs on macOS, where only the tests run.
@@ -34,5 +36,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with:
-          go-version-file: go.mod
+          go-version: '1.26'
+          check-latest: true # the newest patch
+          cache-dependency-path: '**/go.sum'
       - run: go test ./...

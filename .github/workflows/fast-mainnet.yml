@@ -19,7 +19,9 @@ jobs:
           fetch-depth: 0 # the version is that of a tag
       - uses: actions/setup-go@v5
         with:
-          go-version-file: go.mod
+          go-version: '1.26'
+          check-latest: true # the newest patch
+          cache-dependency-path: '**/go.sum'
       - run: sudo env "PATH=$PATH" "HOME=$HOME" make gate
       - uses: actions/upload-artifact@v4
         if: always()

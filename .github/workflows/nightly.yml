@@ -19,6 +19,8 @@ jobs:
           fetch-depth: 0 # the program of e62c18a4 is built from the history
       - uses: actions/setup-go@v5
         with:
-          go-version-file: go.mod
+          go-version: '1.26'
+          check-latest: true # the newest patch
+          cache-dependency-path: '**/go.sum'
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq strace e2fsprogs iproute2
       - run: sudo env "PATH=$PATH" "HOME=$HOME" make nightly
