@@ -23,7 +23,7 @@
 //   - linearizable reads and the readings between them have a linear order
 //     (github.com/anishathalye/porcupine).
 //
-// The example programs in other languages (deploy/examples) pass the same checks:
+// The client libraries for other languages (deploy/examples) pass the same checks:
 // every journal has all readings that they measured while they were offline.
 //
 // The test of true units uses the program's own oracle agents instead. It compares the
