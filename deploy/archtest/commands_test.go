@@ -84,7 +84,7 @@ func isQuoted(value ast.Expr) bool {
 }
 
 // safe are the function that quotes, and names of values without free text.
-var safe = map[string]bool{"quote": true, "keyid": true, "version": true, "role": true, "user": true, "me": true, "result": true, "expected": true}
+var safe = map[string]bool{"quote": true, "keyid": true, "version": true, "release": true, "role": true, "user": true, "me": true, "result": true, "expected": true}
 
 // textOf returns the value of a string literal, or "".
 func textOf(value ast.Expr) string {

@@ -88,7 +88,7 @@ var hideZeroDefaults = sync.OnceFunc(func() {
 })
 
 // addSharedFlags gives a command and its subcommands the behaviour that all of them
-// share: the --config flag, environment variables, and errors that refer to their help.
+// share: the --config flag, environment variables, the check of arguments, and errors that refer to their help.
 func addSharedFlags(c *cli.Command, name string) {
 	c.HideHelpCommand = true
 	c.OnUsageError = wrongUsage
@@ -102,12 +102,21 @@ func addSharedFlags(c *cli.Command, name string) {
 		return
 	}
 	c.Flags = append(c.Flags, shell.ConfigFlag())
+	checks, action := c.Before, c.Action
+	if checks == nil {
+		checks = shell.Needs()
+	}
 	if c.Name == useName {
 		c.Before = func(ctx *cli.Context) error { shell.Begin(ctx); return nil }
 	} else {
 		shell.AddVariables(c.Flags)
 		c.Before = func(ctx *cli.Context) error { shell.Begin(ctx); return shell.Configure(ctx) }
 	}
-	action := c.Action
-	c.Action = func(ctx *cli.Context) error { return shell.ExplainError(ctx, action(ctx)) }
+	c.Action = func(ctx *cli.Context) error {
+		err := checks(ctx)
+		if err == nil {
+			err = action(ctx)
+		}
+		return shell.ExplainError(ctx, err)
+	}
 }

@@ -46,9 +46,6 @@ or, only for the current shell:
 
    source <(tallyvault completion bash)`,
 		Action: func(c *cli.Context) error {
-			if err := shell.RequireArguments(c, 1, 1); err != nil {
-				return err
-			}
 			script, ok := completionScripts[c.Args().First()]
 			if !ok {
 				return shell.Usage("there is no completion for %q: want bash, zsh or fish", c.Args().First())
@@ -66,6 +63,7 @@ func completeCommand() *cli.Command {
 		ArgsUsage:   "WORD...",
 		Hidden:      true,
 		Description: "Called by the scripts that \"tallyvault completion\" prints.\n\n   tallyvault complete -- meter re",
+		Before:      shell.OwnChecks,
 		Action: func(c *cli.Context) error {
 			for _, word := range candidates(c.App, c.Args().Slice()) {
 				if err := shell.Printf(c, "%s\n", word); err != nil {

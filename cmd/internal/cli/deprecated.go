@@ -54,7 +54,8 @@ func cancelReplacementCommand() *cli.Command {
 		Description: `It cancels the change that lets a new node join, like "node cancel-change".
 
    tallyvault node cancel-replacement --new node-d --genesis genesis.json --out cancel.json`,
-		Flags: signing.ThresholdFlags(&cli.StringFlag{Name: "new", Usage: "`NAME` of the node that was to join"}),
+		Flags:  signing.ThresholdFlags(&cli.StringFlag{Name: "new", Usage: "`NAME` of the node that was to join"}),
+		Before: shell.OwnChecks,
 		Action: func(c *cli.Context) error {
 			shell.PrintMessage(c, "\"node cancel-replacement\" is deprecated: use \"tallyvault node cancel-change NODE\".\n")
 			if err := shell.RequireArguments(c, 0, 0); err != nil {

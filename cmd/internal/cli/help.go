@@ -24,6 +24,7 @@ func helpCommand() *cli.Command {
 		ArgsUsage: "[NOUN [VERB]]",
 		Description: `   tallyvault help treasury
    tallyvault help treasury vote`,
+		Before: shell.OwnChecks,
 		Action: func(c *cli.Context) error { return showHelpOf(c, c.Args().Slice()) },
 	}
 }

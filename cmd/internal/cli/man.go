@@ -16,9 +16,6 @@ func manCommand() *cli.Command {
 		Hidden:      true,
 		Description: "   tallyvault man > tallyvault.1",
 		Action: func(c *cli.Context) error {
-			if err := shell.RequireArguments(c, 0, 0); err != nil {
-				return err
-			}
 			app := NewApp(nil, nil, nil, nil)
 			app.Description = verbatim(app.Description)
 			describeUsage(app.Commands, app.Name)

@@ -60,9 +60,6 @@ import --dry-run do not use the saved genesis.`,
 }
 
 func use(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
 	changes := slices.ContainsFunc(shell.SavedFlags, c.IsSet)
 	switch {
 	case c.Bool("clear") && changes:

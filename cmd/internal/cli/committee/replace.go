@@ -36,17 +36,12 @@ node with the signed command: tallyvault serve --join.` + signing.ThresholdHelp,
 			&cli.StringFlag{Name: "old", Usage: "`NAME` of the node to replace"},
 			&cli.StringFlag{Name: "dir", Usage: "directory `DIR` of a current node on this machine, which may be running"},
 		),
+		Before: shell.Needs("old", "dir", "genesis"),
 		Action: nodeReplace,
 	}
 }
 
 func nodeReplace(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
-	if err := shell.RequireFlags(c, "old", "dir", "genesis"); err != nil {
-		return err
-	}
 	newcomers, err := readNewcomers(c)
 	if err != nil {
 		return err
@@ -118,9 +113,6 @@ effect.
 }
 
 func nodeCancel(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
 	return signing.RunThreshold(c, "cancel_replacement", func(h fsm.ThresholdHeader) (any, error) {
 		return fsm.CancelReplacement{ThresholdHeader: h, Node: c.Args().First()}, nil
 	})

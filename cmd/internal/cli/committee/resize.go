@@ -52,6 +52,7 @@ Start both nodes with the signed command: tallyvault serve --join.` + resizeHelp
 			&cli.StringFlag{Name: "dir", Usage: "directory `DIR` of a current node on this machine, which may be running"},
 			faultyFlag(),
 		),
+		Before: shell.OwnChecks,
 		Action: nodeAdd,
 	}
 }
@@ -81,6 +82,7 @@ func NodeRemoveCommand() *cli.Command {
 
    tallyvault node remove node-d node-e --faulty 0 --key ann.key --genesis genesis.json --post` + resizeHelp + signing.ThresholdHelp,
 		Flags:  signing.ThresholdFlags(faultyFlag()),
+		Before: shell.OwnChecks,
 		Action: nodeRemove,
 	}
 }

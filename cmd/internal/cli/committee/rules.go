@@ -33,24 +33,13 @@ func rulesShowCommand() *cli.Command {
 		Name: "show", Usage: "show the active rules, and which nodes know the next ones",
 		Description: "   tallyvault rules show --key ann.key --genesis genesis.json",
 		Flags:       append([]cli.Flag{shell.ReaderKeyFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
-		Action: func(c *cli.Context) error {
-			if err := shell.RequireArguments(c, 0, 0); err != nil {
-				return err
-			}
-			ctx, node, done, err := shell.Connect(c)
-			if err != nil {
-				return err
-			}
-			defer done()
+		Action: shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) error {
 			r, err := readCommitteeRules(ctx, node)
 			if err != nil {
 				return err
 			}
-			if c.Bool("json") {
-				return shell.PrintJSON(c, r)
-			}
-			return shell.Printf(c, "%s", r)
-		},
+			return shell.Print(c, r, r.String())
+		}),
 	}
 }
 
@@ -64,9 +53,6 @@ Before it, "tallyvault rules keep" withdraws the decision.
    tallyvault rules raise --in 1h --key ann.key --key ben.key --genesis genesis.json --submit` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(&cli.DurationFlag{Name: "in", Usage: "`TIME` that remains to upgrade the other nodes, such as 24h"}),
 		Action: func(c *cli.Context) error {
-			if err := shell.RequireArguments(c, 0, 0); err != nil {
-				return err
-			}
 			next, err := nextRules(c)
 			if err != nil {
 				return err
@@ -84,15 +70,7 @@ func rulesKeepCommand() *cli.Command {
 		Name: "keep", Usage: "create the command that withdraws an activation before it happens",
 		Description: "   tallyvault rules keep --key ann.key --key ben.key --genesis genesis.json --submit" + signing.ThresholdHelp,
 		Flags:       signing.ThresholdFlags(),
-		Action: func(c *cli.Context) error {
-			if err := shell.RequireArguments(c, 0, 0); err != nil {
-				return err
-			}
-			ctx, node, done, err := shell.Connect(c)
-			if err != nil {
-				return err
-			}
-			defer done()
+		Action: shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) error {
 			r, err := readCommitteeRules(ctx, node)
 			if err != nil {
 				return err
@@ -103,7 +81,7 @@ func rulesKeepCommand() *cli.Command {
 			return signing.RunThreshold(c, "raise_rules", func(h fsm.ThresholdHeader) (any, error) {
 				return fsm.RaiseRules{ThresholdHeader: h, Rules: r.Active}, nil
 			})
-		},
+		}),
 	}
 }
 

@@ -37,9 +37,6 @@ work on its network or disk, or to restart only after another node has taken ove
 const stepDownTimeout = 15 * time.Second
 
 func nodeStepDown(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
 	host, port, err := net.SplitHostPort(c.String("ops-addr"))
 	if err != nil {
 		return shell.Usage("--ops-addr %q: want HOST:PORT, as in the settings of the node", c.String("ops-addr"))

@@ -1,6 +1,7 @@
 package committee
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 func WitnessCommand() *cli.Command {
@@ -35,27 +37,16 @@ Choose another one with --api. No key is needed.
 
    tallyvault witness list --genesis genesis.json`,
 		Flags:  append([]cli.Flag{shell.JSONFlag()}, shell.ClusterFlags()...),
-		Action: witnessList,
+		Action: shell.Connected(witnessList),
 	}
 }
 
-func witnessList(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
-	ctx, node, done, err := shell.Connect(c)
+func witnessList(ctx context.Context, c *cli.Context, node *client.Client) error {
+	list, err := client.Read(ctx, node, api.GetWitnesses, nil)
 	if err != nil {
-		return err
-	}
-	defer done()
-	var list api.Witnesses
-	if err := node.Get(ctx, "/v1/witnesses", nil, &list); err != nil {
 		return fmt.Errorf("requesting the witnesses: %w", err)
 	}
-	if c.Bool("json") {
-		return shell.PrintJSON(c, list)
-	}
-	return shell.Printf(c, "%s", witnessesText(list))
+	return shell.Print(c, list, witnessesText(list))
 }
 
 func witnessesText(list api.Witnesses) string {
@@ -109,9 +100,6 @@ they cosign. --none ends the witnessing.` + signing.ThresholdHelp,
 }
 
 func witnessSet(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
 	if c.Bool("none") == c.IsSet("witness") || c.IsSet("witness") != c.IsSet("required") {
 		return shell.Usage("give --witness and --required, or --none alone")
 	}

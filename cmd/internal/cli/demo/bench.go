@@ -77,9 +77,6 @@ The exit status is 1 if readings were lost or refused.`,
 }
 
 func runBench(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
 	config := bench.Config{
 		Dir: c.String("dir"), Nodes: c.Int("nodes"), Batch: c.Int("batch"), PerSignature: c.Int("per-signature"), Clients: c.Int("clients"),
 		Meters: c.Int("meters"), For: c.Duration("for"), Profiles: c.String("profiles"), SettleEvery: c.Duration("settle-every"),

@@ -64,6 +64,7 @@ The times in a file are shifted so that its newest reading is now.`,
 			&cli.StringFlag{Name: "input", Usage: "`FILE` of interval values, instead of simulated households and PV plants"},
 			&cli.IntFlag{Name: "meters", Value: 64, Usage: "maximum number of meters to use from the file"},
 		}, importer.FormatFlags()...),
+		Before: shell.OwnChecks,
 		Action: runDemo,
 	}
 }

@@ -42,9 +42,6 @@ type listedFormat struct {
 }
 
 func listFormats(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
 	var list []listedFormat
 	rows := [][]string{{"format", "portal or device", "time zone"}}
 	own, err := savedFormats()
@@ -55,10 +52,7 @@ func listFormats(c *cli.Context) error {
 		list = append(list, listedFormat{f.Name, f.Portal, f.Zone})
 		rows = append(rows, []string{f.Name, f.Portal, cmp.Or(f.Zone, "-")})
 	}
-	if c.Bool("json") {
-		return shell.PrintJSON(c, list)
-	}
-	return shell.Printf(c, "%s", words.Columns(rows))
+	return shell.Print(c, list, words.Columns(rows))
 }
 
 // savedFormats returns the formats that the user has saved.

@@ -118,9 +118,6 @@ func importFile(c *cli.Context) error {
 }
 
 func checkImportFlags(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
 	if !c.Bool("dry-run") {
 		if err := shell.RequireFlags(c, "key", "genesis"); err != nil {
 			return err

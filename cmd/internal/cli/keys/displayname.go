@@ -24,9 +24,6 @@ changes. Without --display-name, people read only the id. A node is named as nod
    tallyvault rename node/node-a --display-name "City Utility" --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(shell.DisplayNameFlag("the principal or node")),
 		Action: func(c *cli.Context) error {
-			if err := shell.RequireArguments(c, 1, 1); err != nil {
-				return err
-			}
 			kind, id := fsm.NamedPrincipal, c.Args().First()
 			if node, is := strings.CutPrefix(id, "node/"); is {
 				kind, id = fsm.NamedNode, node

@@ -61,17 +61,12 @@ the genesis registers both. The second key replaces a lost one without any decis
 			&cli.BoolFlag{Name: "encrypt", Aliases: []string{"passphrase"}, Usage: "encrypt the private key with a passphrase"},
 			shell.PassphraseFlag(),
 		}, clusterIDFlags()...),
+		Before: shell.Needs("principal", "role", "out"),
 		Action: keyNew,
 	}
 }
 
 func keyNew(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
-	if err := shell.RequireFlags(c, "principal", "role", "out"); err != nil {
-		return err
-	}
 	cluster, err := clusterOf(c)
 	if err != nil {
 		return err
@@ -165,9 +160,6 @@ func keyShowCommand() *cli.Command {
 }
 
 func keyShow(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
 	k, err := shell.DescribeKey(c, c.Args().First())
 	if err != nil {
 		return err
@@ -199,17 +191,12 @@ one with the same name, role and key for the cluster that you name.
 
    tallyvault key prove pv-1.json --key pv-1.key --genesis genesis.json --out pv-1-north.json`,
 		Flags:  append([]cli.Flag{shell.KeyFlag("the principal"), shell.OutFlag("the new public key file"), shell.PassphraseFlag()}, clusterIDFlags()...),
+		Before: shell.Needs("key"),
 		Action: keyProve,
 	}
 }
 
 func keyProve(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
-	if err := shell.RequireFlags(c, "key"); err != nil {
-		return err
-	}
 	old, err := publickey.ReadFile(c.Args().First())
 	if err != nil {
 		return err

@@ -120,7 +120,7 @@ func fetchParties(ctx context.Context, node *client.Client, role string) ([]part
 
 // addDeals adds the meters and the balances of providers or payers.
 func addDeals(ctx context.Context, node *client.Client, role string, known map[string]*party) error {
-	meters, err := shell.FetchPages(ctx, node, "/v1/meters", url.Values{}, func(p *api.Meters) ([]api.Meter, string) { return p.Meters, p.Next })
+	meters, err := client.ReadAll(ctx, node, api.GetMeters, nil)
 	if err != nil {
 		return err
 	}
@@ -146,7 +146,7 @@ func addDeals(ctx context.Context, node *client.Client, role string, known map[s
 
 // addStandings adds the state and the reputation of providers.
 func addStandings(ctx context.Context, node *client.Client, known map[string]*party) error {
-	providers, err := shell.FetchPages(ctx, node, "/v1/providers", url.Values{}, func(p *api.Providers) ([]api.Provider, string) { return p.Providers, p.Next })
+	providers, err := client.ReadAll(ctx, node, api.GetProviders, nil)
 	for i := range providers {
 		if p := known[providers[i].Provider]; p != nil {
 			p.Standing = &providers[i]

@@ -49,9 +49,6 @@ machine. Compare the key id with the owner before you sign.
 }
 
 func register(c *cli.Context, role string) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
 	s, err := publickey.ReadFile(c.Args().First())
 	if err != nil {
 		return err

@@ -2,7 +2,6 @@ package keys
 
 import (
 	"context"
-	"net/url"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -16,9 +15,7 @@ import (
 func providerServiceCommand() *cli.Command {
 	command := shell.ListCommand("service", "how much the providers delivered in the last day", "tallyvault provider service", nil,
 		func(ctx context.Context, _ *cli.Context, node *client.Client) ([]api.ProviderService, error) {
-			return shell.FetchPages(ctx, node, "/v1/provider-service", url.Values{}, func(p *api.ProviderServices) ([]api.ProviderService, string) {
-				return p.Providers, p.Next
-			})
+			return client.ReadAll(ctx, node, api.GetProviderService, nil)
 		},
 		[]string{"provider", "delivered", "expected", "availability", "latency"}, serviceRow)
 	command.Usage = "show how much each provider delivered in the last day, and how late"

@@ -57,9 +57,6 @@ enough others had voted before. Without ORACLE, it is the record of your key's o
 
 // showRecord prints a record of the principal in the first argument, or of the key's owner.
 func showRecord[T any](c *cli.Context, fetch func(*client.Client, context.Context, string) (T, error), text func(T) string) error {
-	if err := shell.RequireArguments(c, 0, 1); err != nil {
-		return err
-	}
 	ctx, node, done, err := shell.Connect(c)
 	if err != nil {
 		return err
@@ -77,10 +74,7 @@ func showRecord[T any](c *cli.Context, fetch func(*client.Client, context.Contex
 	if err != nil {
 		return err
 	}
-	if c.Bool("json") {
-		return shell.PrintJSON(c, record)
-	}
-	return shell.Printf(c, "%s", text(record))
+	return shell.Print(c, record, text(record))
 }
 
 func reputationWords(r api.Reputation) string {

@@ -35,22 +35,12 @@ The key of somebody else takes several admins:
 
    tallyvault key revoke pv-1 --key ann.key --key ben.key --genesis genesis.json --submit` + signing.ThresholdHelp,
 		Flags:  signing.ThresholdFlags(),
-		Action: keyRevoke,
+		Before: shell.Needs("genesis"),
+		Action: shell.Connected(keyRevoke),
 	}
 }
 
-func keyRevoke(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
-	if err := shell.RequireFlags(c, "genesis"); err != nil {
-		return err
-	}
-	ctx, node, done, err := shell.Connect(c)
-	if err != nil {
-		return err
-	}
-	defer done()
+func keyRevoke(ctx context.Context, c *cli.Context, node *client.Client) error {
 	key, err := findKey(ctx, c, node, c.Args().First())
 	if err != nil {
 		return err
@@ -138,9 +128,6 @@ you sign. --replaces ends the old key with the same command.
 }
 
 func keyRegister(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
 	s, err := publickey.ReadFile(c.Args().First())
 	if err != nil {
 		return err

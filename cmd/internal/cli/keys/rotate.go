@@ -47,17 +47,12 @@ it, the admins register another one: tallyvault key register.`,
 			&cli.BoolFlag{Name: "check", Usage: "only explain what would be signed"},
 			shell.YesFlag(), shell.JSONFlag(), signing.WaitFinalFlag(),
 		}, shell.ClusterFlags()...),
+		Before: shell.Needs("key", "genesis"),
 		Action: keyRotate,
 	}
 }
 
 func keyRotate(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
-	if err := shell.RequireFlags(c, "key", "genesis"); err != nil {
-		return err
-	}
 	g, err := shell.ReadGenesis(c)
 	if err != nil {
 		return err

@@ -42,9 +42,6 @@ tallyvault meter exchange --help.
 }
 
 func setProvider(c *cli.Context, active bool) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
 	if err := shell.RequireFlags(c, "reason"); err != nil {
 		return err
 	}

@@ -24,17 +24,12 @@ minutes. Anyone who has it can read as you during that time.
 			&cli.StringFlag{Name: "cluster", Usage: "`ID` of the cluster, 32 hex digits; instead of --genesis"},
 			&cli.DurationFlag{Name: "ttl", Value: api.MaxTokenLife, Usage: "lifetime of the token, at most 5m"}, shell.PassphraseFlag(),
 		},
+		Before: shell.Needs("key"),
 		Action: token,
 	}
 }
 
 func token(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
-	if err := shell.RequireFlags(c, "key"); err != nil {
-		return err
-	}
 	cluster, err := clusterOf(c)
 	if err != nil {
 		return err

@@ -30,9 +30,6 @@ func assetShowCommand() *cli.Command {
 		Description: "   tallyvault asset show --genesis genesis.json",
 		Flags:       append([]cli.Flag{shell.JSONFlag()}, shell.ClusterFlags()...),
 		Action: func(c *cli.Context) error {
-			if err := shell.RequireArguments(c, 0, 0); err != nil {
-				return err
-			}
 			node, err := shell.Dial(c, nil)
 			if err != nil {
 				return err
@@ -46,8 +43,8 @@ func assetShowCommand() *cli.Command {
 }
 
 func showAsset(ctx context.Context, c *cli.Context, node *client.Client) error {
-	var a api.Asset
-	if err := node.Get(ctx, "/v1/asset", nil, &a); err != nil {
+	a, err := client.Read(ctx, node, api.GetAsset, nil)
+	if err != nil {
 		return err
 	}
 	if c.Bool("json") {
@@ -65,14 +62,9 @@ the point can be set once. Before you sign, amounts keep the symbol that the gen
 
    tallyvault asset set --name Euro --symbol EUR --decimals 2 \
       --key ann.key --key ben.key --genesis genesis.json --submit` + signing.ThresholdHelp,
-		Flags: signing.ThresholdFlags(assetFlags("")...),
+		Flags:  signing.ThresholdFlags(assetFlags("")...),
+		Before: shell.Needs("symbol", "decimals"),
 		Action: func(c *cli.Context) error {
-			if err := shell.RequireArguments(c, 0, 0); err != nil {
-				return err
-			}
-			if err := shell.RequireFlags(c, "symbol", "decimals"); err != nil {
-				return err
-			}
 			asset, err := TypedAsset(c, "")
 			if err != nil {
 				return err

@@ -90,9 +90,6 @@ func disputeShowCommand() *cli.Command {
 }
 
 func disputeShow(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
 	market, numbers, err := numberedNames(c, api.KindDispute)
 	if err != nil {
 		return err

@@ -105,9 +105,6 @@ func btoi(b bool) int {
 }
 
 func disputesNamed(c *cli.Context) (market string, numbers []uint64, err error) {
-	if err := shell.RequireArguments(c, 1, -1); err != nil {
-		return "", nil, err
-	}
 	return numberedNames(c, api.KindDispute)
 }
 

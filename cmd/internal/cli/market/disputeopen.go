@@ -3,7 +3,6 @@ package market
 import (
 	"context"
 	"fmt"
-	"net/url"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -114,8 +113,7 @@ func owedFor(ctx context.Context, c *cli.Context, node *client.Client, market st
 }
 
 func oneSettlement(ctx context.Context, node *client.Client, market string, number uint64) (api.Settlement, error) {
-	var out api.OneSettlement
-	err := node.Get(ctx, fmt.Sprintf("/v1/settlements/%s/%d", url.PathEscape(market), number), nil, &out)
+	out, err := client.Read(ctx, node, api.GetSettlement.Of(market, number), nil)
 	if err != nil {
 		err = fmt.Errorf("requesting settlement %s/%d: %w", market, number, err)
 	}

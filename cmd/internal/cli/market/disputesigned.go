@@ -26,9 +26,6 @@ import (
 // it settles the provider's credited readings, since only settlements can be disputed. It lists
 // the settlements that cannot be disputed any more.
 func disputeSigned(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
 	if c.IsSet("owed") {
 		return shell.Usage("--owed belongs to a single settlement")
 	}
@@ -101,8 +98,8 @@ func theftOf(ctx context.Context, c *cli.Context, node *client.Client, key envel
 }
 
 func ownerOf(ctx context.Context, node *client.Client, id envelope.KeyID) (string, error) {
-	var keys api.Keys
-	if err := node.Get(ctx, "/v1/keys", url.Values{"key": {id.String()}}, &keys); err != nil {
+	keys, err := client.Read(ctx, node, api.GetKeys, url.Values{"key": {id.String()}})
+	if err != nil {
 		return "", fmt.Errorf("requesting key %s: %w", id, err)
 	}
 	if len(keys.Keys) == 0 {
@@ -114,7 +111,7 @@ func ownerOf(ctx context.Context, node *client.Client, id envelope.KeyID) (strin
 // settleMeters settles the credited readings of the provider's meters, and returns the number of its
 // readings that oracles have not decided.
 func (t theft) settleMeters(ctx context.Context, c *cli.Context, node *client.Client) (open uint64, err error) {
-	meters, err := shell.FetchPages(ctx, node, "/v1/meters", url.Values{"provider": {t.provider}}, func(p *api.Meters) ([]api.Meter, string) { return p.Meters, p.Next })
+	meters, err := client.ReadAll(ctx, node, api.GetMeters, url.Values{"provider": {t.provider}})
 	if err != nil {
 		return 0, fmt.Errorf("requesting the meters of %s: %w", t.provider, err)
 	}
@@ -229,10 +226,9 @@ func amountOf(text string) *big.Int {
 // stolen returns a settlement if it has a reading that the key signed since the theft, and otherwise
 // an empty one.
 func (t theft) stolen(ctx context.Context, node *client.Client, b *fsm.SettlementReceipt) (api.Settlement, error) {
-	path := fmt.Sprintf("/v1/settlements/%s/%d/readings", url.PathEscape(b.Market), b.Settlement)
 	for query := (url.Values{}); ; {
-		var page api.Readings
-		if err := node.Get(ctx, path, query, &page); err != nil {
+		page, err := client.Read(ctx, node, api.GetSettledReadings.Of(b.Market, b.Settlement), query)
+		if err != nil {
 			return api.Settlement{}, fmt.Errorf("requesting the readings of settlement %s/%d: %w", b.Market, b.Settlement, err)
 		}
 		signed := map[string]bool{} // the commands that the key signed

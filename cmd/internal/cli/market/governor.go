@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 func GovernorCommand() *cli.Command {
@@ -25,6 +26,7 @@ func GovernorCommand() *cli.Command {
 				Name: "status", Usage: "show whether each market is steady, why, and what to do next",
 				Description: "   tallyvault governor status --key auditor.key --genesis genesis.json",
 				Flags:       append([]cli.Flag{shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
+				Before:      shell.OwnChecks, // releases ignore arguments here
 				Action: func(c *cli.Context) error {
 					return showGovernor(c, url.Values{}, governorStatus)
 				},
@@ -35,9 +37,6 @@ func GovernorCommand() *cli.Command {
 				Description: "   tallyvault governor history energy --key auditor.key --genesis genesis.json",
 				Flags:       append([]cli.Flag{&cli.IntFlag{Name: "epochs", Value: 24, Usage: "how many of the newest epochs, at most 1000"}, shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
 				Action: func(c *cli.Context) error {
-					if err := shell.RequireArguments(c, 0, 1); err != nil {
-						return err
-					}
 					return showGovernor(c, url.Values{"market": {c.Args().First()}, "limit": {strconv.Itoa(c.Int("epochs"))}}, governorHistory)
 				},
 			},
@@ -52,8 +51,8 @@ func showGovernor(c *cli.Context, query url.Values, text func(api.Governor, phra
 		return err
 	}
 	defer done()
-	var answer api.Governor
-	if err := node.Get(ctx, "/v1/governor", query, &answer); err != nil {
+	answer, err := client.Read(ctx, node, api.GetGovernor, query)
+	if err != nil {
 		return err
 	}
 	if c.Bool("json") {

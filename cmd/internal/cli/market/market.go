@@ -41,17 +41,12 @@ oracles their weights (tallyvault oracle weight) and register meters.
 			shell.MarketFlag(),
 			&cli.Uint64Flag{Name: "activation-epoch", Usage: "epoch from which the new values apply (default: one of the next)"},
 		}, RowFlags()...)...),
+		Before: shell.Needs("genesis"),
 		Action: marketSet,
 	}
 }
 
 func marketSet(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
-	if err := shell.RequireFlags(c, "genesis"); err != nil {
-		return err
-	}
 	row, epoch, err := nextRow(c)
 	if err != nil {
 		return err

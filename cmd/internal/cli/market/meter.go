@@ -64,9 +64,6 @@ the first reading with --counts-from.` + signing.ThresholdHelp,
 }
 
 func meterRegister(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
 	rows, err := meterRows(c)
 	if err != nil {
 		return err

@@ -1,6 +1,7 @@
 package market
 
 import (
+	"context"
 	"fmt"
 	"time"
 
@@ -35,22 +36,12 @@ With --reason rollover it does the same for a register that began again at zero.
 			&cli.StringFlag{Name: "measured-at", Usage: "when it had this value: 2026-11-23T10:00:00Z, or \"1h ago\" (default: now)"},
 			&cli.StringFlag{Name: "reason", Value: oracle.RebaseSwap, Usage: "`swap|rollover`: another device, or the same one after its highest value"},
 		),
-		Action: meterExchange,
+		Before: shell.Needs("meter", "register", "genesis"),
+		Action: shell.Connected(meterExchange),
 	}
 }
 
-func meterExchange(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
-	if err := shell.RequireFlags(c, "meter", "register", "genesis"); err != nil {
-		return err
-	}
-	ctx, node, done, err := shell.Connect(c)
-	if err != nil {
-		return err
-	}
-	defer done()
+func meterExchange(ctx context.Context, c *cli.Context, node *client.Client) error {
 	meter, err := meterNamed(ctx, node, c.String("meter"))
 	if err != nil {
 		return err

@@ -56,12 +56,12 @@ func fetchReadings(ctx context.Context, c *cli.Context, node *client.Client) ([]
 	}
 	switch status := c.String("status"); status {
 	case statusRejected:
-		return shell.FetchPages(ctx, node, "/v1/readings/rejected", query, func(p *api.RejectedReadings) ([]api.Reading, string) { return p.Readings, p.Next })
+		return client.ReadAll(ctx, node, api.GetRejectedReadings, query)
 	case statusOpen:
 		if !c.IsSet("market") {
 			query.Set("market", "energy")
 		}
-		return shell.FetchPages(ctx, node, "/v1/readings", query, func(p *api.Readings) ([]api.Reading, string) { return p.Readings, p.Next })
+		return client.ReadAll(ctx, node, api.GetReadings, query)
 	default:
 		return nil, shell.Usage("--status must be %s or %s, found %q", statusRejected, statusOpen, status)
 	}

@@ -30,9 +30,6 @@ it is. You see the difference before you sign.
 }
 
 func marketRollback(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
 	m, err := namedMarket(c)
 	if err != nil {
 		return err

@@ -37,9 +37,6 @@ With --measured-at it is refused unless the settlement covers the reading of tha
 }
 
 func settle(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
 	id := c.Args().First()
 	return signing.Single{Name: "settle", Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
 		b := fsm.Settle{Header: h, Meter: id}
@@ -84,7 +81,7 @@ func SettlementsCommand() *cli.Command {
 		[]cli.Flag{shell.MarketFlag()},
 		func(ctx context.Context, c *cli.Context, node *client.Client) ([]api.Settlement, error) {
 			query := url.Values{"market": {c.String("market")}}
-			return shell.FetchPages(ctx, node, "/v1/settlements", query, func(p *api.Settlements) ([]api.Settlement, string) { return p.Settlements, p.Next })
+			return client.ReadAll(ctx, node, api.GetSettlements, query)
 		},
 		[]string{"number", "meter", "provider", "payer", "register units", "gross", "fee", "net", "status", "until height"},
 		func(money phrase.Money, s api.Settlement) []string {

@@ -3,7 +3,6 @@ package market
 import (
 	"context"
 	"fmt"
-	"net/url"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -53,18 +52,8 @@ func marketSummaryCommand() *cli.Command {
 		Description: `Counts open readings, pending credits, disputes, oracles and providers.
 
    tallyvault market summary --key auditor.key --genesis genesis.json`,
-		Flags: append([]cli.Flag{shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
-		Action: func(c *cli.Context) error {
-			if err := shell.RequireArguments(c, 0, 0); err != nil {
-				return err
-			}
-			ctx, node, done, err := shell.Connect(c)
-			if err != nil {
-				return err
-			}
-			defer done()
-			return shell.ShowAnswer(ctx, c, node, "/v1/energy/summary", nil)
-		},
+		Flags:  append([]cli.Flag{shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
+		Action: shell.Connected(shell.ShowAnswer(api.GetEnergySummary)),
 	}
 }
 
@@ -78,17 +67,11 @@ func marketShowCommand() *cli.Command {
    tallyvault market show energy --key auditor.key --genesis genesis.json`,
 		Flags: append([]cli.Flag{shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
 		Action: func(c *cli.Context) error {
-			if err := shell.RequireArguments(c, 1, 1); err != nil {
-				return err
-			}
 			m, err := namedMarket(c)
 			if err != nil {
 				return err
 			}
-			if c.Bool("json") {
-				return shell.PrintJSON(c, m.Market)
-			}
-			return shell.Printf(c, "%s", m.text())
+			return shell.Print(c, m.Market, m.text())
 		},
 	}
 }
@@ -151,22 +134,13 @@ func marketHistoryCommand() *cli.Command {
 
    tallyvault market history energy --key auditor.key --genesis genesis.json`,
 		Flags:  append([]cli.Flag{shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
-		Action: marketHistory,
+		Action: shell.Connected(marketHistory),
 	}
 }
 
-func marketHistory(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
-	ctx, node, done, err := shell.Connect(c)
-	if err != nil {
-		return err
-	}
-	defer done()
+func marketHistory(ctx context.Context, c *cli.Context, node *client.Client) error {
 	id := c.Args().First()
-	changes, err := shell.FetchPages(ctx, node, "/v1/markets/"+url.PathEscape(id)+"/history", url.Values{},
-		func(p *api.MarketHistory) ([]api.MarketChange, string) { return p.Changes, p.Next })
+	changes, err := client.ReadAll(ctx, node, api.GetMarketHistory.Of(id), nil)
 	if err != nil {
 		return fmt.Errorf("requesting the history of market %s: %w", id, err)
 	}

@@ -80,17 +80,12 @@ another size of the unit, with the prefix k, M, G, T or P or none.
 			shell.KeyFlag("the provider"), signing.ValidForFlag(), shell.JSONFlag(), signing.WaitFinalFlag(), shell.OutFlag("the signed command"),
 			&cli.BoolFlag{Name: "wait-closed", Usage: "wait until the reading is settled, rejected or expired"},
 		}, shell.ClusterFlags()...),
+		Before: shell.Needs("meter", "key", "genesis"),
 		Action: submitReading,
 	}
 }
 
 func submitReading(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
-	if err := shell.RequireFlags(c, "meter", "key", "genesis"); err != nil {
-		return err
-	}
 	if c.IsSet("register") == c.IsSet("register-units") {
 		return shell.Usage("give either --register or --register-units")
 	}
@@ -206,10 +201,9 @@ const betweenLooks = 250 * time.Millisecond
 // waitForReading prints the status of a reading. With --wait-closed it first waits until the
 // reading is closed.
 func waitForReading(ctx context.Context, c *cli.Context, node *client.Client, number string) error {
-	path := "/v1/readings/" + c.String("market") + "/" + number
 	for {
-		var r api.OneReading
-		if err := node.Get(ctx, path, nil, &r); err != nil {
+		r, err := client.Read(ctx, node, api.GetReading.Of(c.String("market"), number), nil)
+		if err != nil {
 			return fmt.Errorf("requesting reading %s: %w", number, err)
 		}
 		open := r.Status == "pending" || r.Status == "accepted"

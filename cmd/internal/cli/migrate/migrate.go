@@ -66,9 +66,6 @@ func accessOf(c *cli.Context) migrate.Access {
 
 // openMigration checks the command line, and opens the directory that it names.
 func openMigration(c *cli.Context, flags ...string) (*migrate.Dir, error) {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return nil, err
-	}
 	if err := shell.RequireFlags(c, flags...); err != nil {
 		return nil, err
 	}
@@ -85,6 +82,7 @@ a new proof of her key. Admins who read the same resting cluster get the same id
 
    tallyvault migrate read migration --old-genesis old/genesis.json --key ann.key`,
 		Flags:  migrationFlags(&cli.StringFlag{Name: "old-genesis", Usage: "genesis `FILE` of the old cluster"}, shell.KeyFlag("anybody in the old cluster"), shell.JSONFlag()),
+		Before: shell.Needs("old-genesis", "key"),
 		Action: migrateRead,
 	}
 }
@@ -99,12 +97,6 @@ type readMigration struct {
 }
 
 func migrateRead(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
-	if err := shell.RequireFlags(c, "old-genesis", "key"); err != nil {
-		return err
-	}
 	old, err := migrate.ReadOldGenesis(c.String("old-genesis"))
 	if err != nil {
 		return fmt.Errorf("reading the old genesis: %w", err)
@@ -140,10 +132,7 @@ func migrateRead(c *cli.Context) error {
 }
 
 func printResult(c *cli.Context, result any, text string) error {
-	if c.Bool("json") {
-		return shell.PrintJSON(c, result)
-	}
-	return shell.Printf(c, "%s", strings.TrimPrefix(text, "\n"))
+	return shell.Print(c, result, strings.TrimPrefix(text, "\n"))
 }
 
 func keyNames(keys []migrate.Key) []string {

@@ -57,6 +57,7 @@ A backup does not bring back a single node: that is replaced (runbooks/replace-n
 			&cli.StringFlag{Name: "journal", Usage: "copy from the directory `DIR` of a stopped node"},
 			shell.ReaderKeyFlag(), shell.JSONFlag(),
 		}, shell.ClusterFlags()...),
+		Before: shell.Needs("genesis"),
 		Action: backupSave,
 	}
 }
@@ -70,12 +71,6 @@ type savedBackup struct {
 }
 
 func backupSave(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
-	if err := shell.RequireFlags(c, "genesis"); err != nil {
-		return err
-	}
 	g, err := shell.ReadGenesis(c)
 	if err == nil {
 		err = g.CheckSigned()
@@ -96,12 +91,9 @@ func backupSave(c *cli.Context) error {
 	if err := report(); err != nil {
 		shell.PrintMessage(c, "The backup is complete, but no node could record it, and the condition backup_old may be raised: %s\n", words.Reason(err))
 	}
-	if c.Bool("json") {
-		return shell.PrintJSON(c, savedBackup{dir, saved.Added, saved.Checkpoint.Size, saved.Cosigners})
-	}
-	return shell.Printf(c, "Saved %s in %s, %d of them new. They are final, cosigned by %s.\n"+
+	return shell.Print(c, savedBackup{dir, saved.Added, saved.Checkpoint.Size, saved.Cosigners}, fmt.Sprintf("Saved %s in %s, %d of them new. They are final, cosigned by %s.\n"+
 		"The copy contains everybody's readings and payees. Keep it like the books of a bank.\n",
-		phrase.Count(saved.Checkpoint.Size, "record"), dir, saved.Added, strings.Join(saved.Cosigners, ", "))
+		phrase.Count(saved.Checkpoint.Size, "record"), dir, saved.Added, strings.Join(saved.Cosigners, ", ")))
 }
 
 func saveBackup(c *cli.Context, g *genesis.Signed, dir string, source backup.Source) (saved backup.Saved, err error) {
@@ -215,9 +207,6 @@ type verifiedBackup struct {
 }
 
 func backupVerify(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
 	dir := c.Args().First()
 	if err := nodedir.CheckRelease(dir); err != nil {
 		return err
@@ -247,11 +236,7 @@ func backupVerify(c *cli.Context) error {
 		out.Audit, clean = &summary, report.Clean()
 		text += verify.AuditWords(words.Describer{Genesis: r.Genesis}, report, false)
 	}
-	if c.Bool("json") {
-		err = shell.PrintJSON(c, out)
-	} else {
-		err = shell.Printf(c, "%s", text)
-	}
+	err = shell.Print(c, out, text)
 	if err == nil && !clean {
 		return shell.ExitStatus(shell.ExitRefused)
 	}

@@ -47,17 +47,12 @@ The exit status is 1 if a check fails. Warnings do not change it.`,
 			&cli.StringFlag{Name: "tls-cert", Usage: "PEM `FILE` with the certificate of the API, if the node has one"},
 			&cli.StringFlag{Name: "tls-key", Usage: "PEM `FILE` with the private key of that certificate"},
 		},
+		Before: shell.Needs("dir"),
 		Action: nodeDoctor,
 	}
 }
 
 func nodeDoctor(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
-	if err := shell.RequireFlags(c, "dir"); err != nil {
-		return err
-	}
 	moved, err := movedPeers(c)
 	if err != nil {
 		return err
@@ -90,11 +85,7 @@ func nodeDoctor(c *cli.Context) error {
 		}
 	}
 	report := doctor.Examine(c.Context, config)
-	if c.Bool("json") {
-		err = shell.PrintJSON(c, report)
-	} else {
-		err = shell.Printf(c, "%s", doctorWords(report, startCommand(c)))
-	}
+	err = shell.Print(c, report, doctorWords(report, startCommand(c)))
 	if err == nil && report.Worst() == doctor.Fail {
 		return shell.ExitStatus(shell.ExitRefused)
 	}

@@ -79,17 +79,12 @@ copy.
 			&cli.BoolFlag{Name: "public-records", Usage: "let anybody read all readings, balances and payees without a key, for ever"},
 			shell.OutFlag("the unsigned genesis"),
 		}, slices.Concat(market.FoundingAssetFlags(), treasury.RuleFlags(), market.BlockFlags())...), market.RowFlags()...),
+		Before: shell.Needs("name", "node", "principal-file"),
 		Action: genesisCreate,
 	}
 }
 
 func genesisCreate(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
-	if err := shell.RequireFlags(c, "name", "node", "principal-file"); err != nil {
-		return err
-	}
 	plan, err := foundingPlan(c)
 	if err != nil {
 		return err
@@ -208,9 +203,6 @@ must have all signatures.
 }
 
 func genesisVerify(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
 	inForce, err := shell.ReadGenesisFile(c.Args().First())
 	if older, ok := errors.AsType[*shell.OlderGenesisError](err); ok {
 		return verifyOlderGenesis(c, older.File)
@@ -226,11 +218,7 @@ func genesisVerify(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if c.Bool("json") {
-		err = shell.PrintJSON(c, genesisFacts(s, list))
-	} else {
-		err = shell.Printf(c, "%s%s", s.Summary(), founding.Advice(s))
-	}
+	err = shell.Print(c, genesisFacts(s, list), fmt.Sprintf("%s%s", s.Summary(), founding.Advice(s)))
 	return errors.Join(err, checkSignatures(list, c.Bool("complete")), checkEras(c, inForce))
 }
 

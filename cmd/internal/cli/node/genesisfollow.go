@@ -35,17 +35,12 @@ somebody you trust, compare its short hash by telephone, and add it without any 
 		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: "era", Usage: "`FILE` of an era that you received by hand, and trust like the genesis"}, shell.YesFlag(),
 		}, shell.ClusterFlags()...),
+		Before: shell.Needs("genesis"),
 		Action: genesisFollow,
 	}
 }
 
 func genesisFollow(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
-	if err := shell.RequireFlags(c, "genesis"); err != nil {
-		return err
-	}
 	g, err := shell.ReadGenesis(c)
 	if err != nil {
 		return err
@@ -76,8 +71,8 @@ func followChain(c *cli.Context, g *genesis.Signed) (*genesis.Signed, error) {
 	defer node.Close()
 	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
 	defer cancel()
-	var chain api.PolicyChain
-	if err := node.Get(ctx, "/v1/policy", nil, &chain); err != nil {
+	chain, err := client.Read(ctx, node, api.GetPolicy, nil)
+	if err != nil {
 		return nil, fmt.Errorf("downloading the policy chain: %w", err)
 	}
 	steps, err := proof.ParseChain([]byte(chain.Chain))

@@ -38,9 +38,6 @@ Operators can sign copies at the same time and combine them with genesis merge.`
 }
 
 func genesisSign(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
 	key, err := nodeSigningKey(c)
 	if err != nil {
 		return err
@@ -117,9 +114,6 @@ func genesisMergeCommand() *cli.Command {
 }
 
 func genesisMerge(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, -1); err != nil {
-		return err
-	}
 	paths := c.Args().Slice()
 	var copies []*genesis.Signed
 	for _, path := range paths {

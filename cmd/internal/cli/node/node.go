@@ -58,6 +58,7 @@ these flags the command takes the full name of this machine and the ports 7100 a
 			shell.PassphraseFlag(),
 			&cli.StringFlag{Name: "recovery-sheet", Usage: "write the recovery sheet to `FILE` instead of printing it"},
 		},
+		Before: shell.Needs("name", "dir"),
 		Action: nodeInit,
 	}
 }
@@ -67,12 +68,6 @@ func dirFlag() cli.Flag {
 }
 
 func nodeInit(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
-	if err := shell.RequireFlags(c, "name", "dir"); err != nil {
-		return err
-	}
 	seat, err := nodeAddresses(c)
 	if err != nil {
 		return err
@@ -141,9 +136,6 @@ telephone before you use it in a genesis.
 }
 
 func nodeShow(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
 	n, err := nodedir.ReadNodeFile(c.Args().First())
 	if err != nil {
 		return fmt.Errorf("reading a node file: %w", err)

@@ -68,17 +68,12 @@ An admin who lost her key gets a new one: tallyvault key new --genesis FILE, and
 			&cli.UintFlag{Name: "faulty", Usage: "number of nodes that may lie (default: the most that the committee tolerates)"},
 			shell.OutFlag("the unsigned era"),
 		},
+		Before: shell.Needs("start", "node", "reason"),
 		Action: recoverPlan,
 	}
 }
 
 func recoverPlan(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
-	if err := shell.RequireFlags(c, "start", "node", "reason"); err != nil {
-		return err
-	}
 	start, err := openOwnStart(c)
 	if err != nil {
 		return err
@@ -230,17 +225,12 @@ does. Nothing is written.
 
    tallyvault recover verify era.json --start start`,
 		Flags:  []cli.Flag{startFlag(), shell.GenesisFlag(ownGenesis)},
+		Before: shell.Needs("start"),
 		Action: recoverVerify,
 	}
 }
 
 func recoverVerify(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
-	if err := shell.RequireFlags(c, "start"); err != nil {
-		return err
-	}
 	e, err := readEra(c.Args().First())
 	if err != nil {
 		return err

@@ -33,17 +33,12 @@ count. FILE is the era that counts. The node never starts again; its records sta
 
    tallyvault recover retire era.json --old-node /var/lib/tallyvault`,
 		Flags:  []cli.Flag{&cli.StringFlag{Name: "old-node", Usage: "directory `DIR` of the stopped node"}, shell.YesFlag()},
+		Before: shell.Needs("old-node"),
 		Action: recoverRetire,
 	}
 }
 
 func recoverRetire(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
-	if err := shell.RequireFlags(c, "old-node"); err != nil {
-		return err
-	}
 	if err := nodedir.CheckRelease(c.String("old-node")); err != nil {
 		return err
 	}
@@ -136,7 +131,7 @@ func callOldMember(ctx context.Context, g *genesis.Signed, m fsm.Member) (found 
 	}
 	defer node.Close()
 	var committee api.Nodes
-	if name, err := node.GetFrom(ctx, "/v1/nodes", nil, &committee); err != nil || name != m.Name {
+	if name, err := node.GetFrom(ctx, string(api.GetNodes), nil, &committee); err != nil || name != m.Name {
 		return found
 	}
 	found.name = m.Name

@@ -102,9 +102,6 @@ func recoverSign(c *cli.Context) error {
 
 // checkSigner checks that the command line names one signer, and for an old seat the fate of its node.
 func checkSigner(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
 	if err := shell.RequireFlags(c, "start"); err != nil {
 		return err
 	}

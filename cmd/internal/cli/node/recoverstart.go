@@ -37,17 +37,12 @@ Give a copy of DIR to every operator. It contains everybody's readings and payee
 			&cli.StringSliceFlag{Name: "journal", Usage: "directory `DIR` of an old node, or of a backup, repeatable for nodes"},
 			shell.GenesisFlag(""), shell.PassphraseFlag(),
 		},
+		Before: shell.Needs("genesis", "journal"),
 		Action: recoverStart,
 	}
 }
 
 func recoverStart(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
-	if err := shell.RequireFlags(c, "genesis", "journal"); err != nil {
-		return err
-	}
 	g, err := shell.ReadGenesis(c)
 	if err != nil {
 		return err

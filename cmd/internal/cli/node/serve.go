@@ -74,6 +74,7 @@ level of the log while the node runs, enter this on its machine (see runbooks/lo
 The node reads a new certificate (--tls-cert) by itself within seconds, and at once on
 SIGHUP. A mistake in the settings ends it with status 2. A crash ends it with a signal.`,
 		Flags:  serveFlags(),
+		Before: shell.Needs("dir"),
 		Action: serve,
 	}
 }
@@ -108,12 +109,6 @@ func serveFlags() []cli.Flag {
 }
 
 func serve(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
-	if err := shell.RequireFlags(c, "dir"); err != nil {
-		return err
-	}
 	log, level, err := shell.Logger(c)
 	if err != nil {
 		return err

@@ -51,9 +51,6 @@ finds typing errors, and says whether the key belongs to the node:
 }
 
 func nodeSheet(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
 	text, err := smallfile.Read(c.Args().First(), maxSheet)
 	if err != nil {
 		return fmt.Errorf("reading the recovery sheet: %w", err)

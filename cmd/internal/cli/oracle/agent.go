@@ -62,9 +62,6 @@ func decisionLogFlag() cli.Flag {
 }
 
 func oracleAgent(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
 	if !c.IsSet("policy") {
 		return shell.Usage("--policy must be given: without a policy the agent does not vote")
 	}

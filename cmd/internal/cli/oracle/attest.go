@@ -44,17 +44,12 @@ paid if enough oracles agree.
 			&cli.StringFlag{Name: "lane", Value: "15", Usage: "sequence of nonces to use; an agent with the same key uses lanes from 0 up"},
 			shell.KeyFlag("the oracle"), shell.YesFlag(), signing.ValidForFlag(), shell.JSONFlag(), signing.WaitFinalFlag(),
 		}, shell.ClusterFlags()...),
+		Before: shell.Needs("from", "to", "key", "genesis"),
 		Action: oracleAttest,
 	}
 }
 
 func oracleAttest(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
-	if err := shell.RequireFlags(c, "from", "to", "key", "genesis"); err != nil {
-		return err
-	}
 	first, last := c.Uint64("from"), c.Uint64("to")
 	if first < 1 || last < first {
 		return shell.Usage("--from %d --to %d: readings are numbered from 1, and the range must not be empty", first, last)

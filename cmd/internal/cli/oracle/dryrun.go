@@ -53,10 +53,7 @@ func oracleDryRun(c *cli.Context, policy agent.Policy) error {
 	if err != nil {
 		return err
 	}
-	if c.Bool("json") {
-		return shell.PrintJSON(c, map[string]any{"meters": append([]agent.MeterCount{}, run.Counts()...)})
-	}
-	return shell.Printf(c, "%s", dryRunWords(run.Counts()))
+	return shell.Print(c, map[string]any{"meters": append([]agent.MeterCount{}, run.Counts()...)}, dryRunWords(run.Counts()))
 }
 
 // dryRunFile checks a file as if the meters had been read at the end of each interval.
@@ -188,9 +185,9 @@ const parallelReads = 8
 // pastReadings returns the newest readings of a market, open or closed, ordered by the time
 // of measurement.
 func pastReadings(ctx context.Context, c *cli.Context, node *client.Client, market string, most uint64) ([]api.Reading, error) {
-	var page api.Readings
 	query := url.Values{"market": {market}, "after": {strconv.FormatUint(1<<64-1, 10)}, "limit": {"1"}}
-	if err := node.Get(ctx, "/v1/readings", query, &page); err != nil {
+	page, err := client.Read(ctx, node, api.GetReadings, query)
+	if err != nil {
 		return nil, fmt.Errorf("requesting the readings of market %s: %w", market, err)
 	}
 	last := uint64(page.Last)
@@ -205,8 +202,7 @@ func pastReadings(ctx context.Context, c *cli.Context, node *client.Client, mark
 			break
 		}
 		group.Go(func() error {
-			var one api.OneReading
-			err := node.Get(ctx, fmt.Sprintf("/v1/readings/%s/%d", market, first+uint64(i)), url.Values{"consistency": {"stale"}}, &one)
+			one, err := client.Read(ctx, node, api.GetReading.Of(market, first+uint64(i)), url.Values{"consistency": {"stale"}})
 			if err != nil && !client.IsCode(err, "NotFound") {
 				return fmt.Errorf("requesting reading %d of market %s: %w", first+uint64(i), market, err)
 			}

@@ -40,9 +40,6 @@ in the policy.
 }
 
 func oracleExplain(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
 	if c.Bool("reasons") {
 		return listReasons(c)
 	}

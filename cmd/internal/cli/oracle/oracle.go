@@ -47,13 +47,8 @@ func oracleWeightCommand() *cli.Command {
 			&cli.StringFlag{Name: "oracle", Usage: "`NAME` of the oracle"},
 			&cli.Uint64Flag{Name: "weight", Usage: "voting weight"},
 		),
+		Before: shell.Needs("oracle", "weight"),
 		Action: func(c *cli.Context) error {
-			if err := shell.RequireArguments(c, 0, 0); err != nil {
-				return err
-			}
-			if err := shell.RequireFlags(c, "oracle", "weight"); err != nil {
-				return err
-			}
 			return signing.RunThreshold(c, "set_oracle_weight", func(h fsm.ThresholdHeader) (any, error) {
 				return fsm.SetOracleWeight{ThresholdHeader: h, OracleWeight: genesis.OracleWeight{
 					Market: c.String("market"), Oracle: c.String("oracle"), Weight: c.Uint64("weight"),
@@ -71,15 +66,7 @@ func oracleReadingsCommand() *cli.Command {
 
    tallyvault oracle readings --market energy --key oracle-a.key --genesis genesis.json`,
 		Flags: append([]cli.Flag{shell.MarketFlag(), shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
-		Action: func(c *cli.Context) error {
-			if err := shell.RequireArguments(c, 0, 0); err != nil {
-				return err
-			}
-			ctx, node, done, err := shell.Connect(c)
-			if err != nil {
-				return err
-			}
-			defer done()
+		Action: shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) error {
 			list, err := liveReadings(ctx, node, c.String("market"), 1, 1<<64-1)
 			if err != nil {
 				return err
@@ -92,7 +79,7 @@ func oracleReadingsCommand() *cli.Command {
 				return err
 			}
 			return shell.Printf(c, "%s", readingTable(list, meters))
-		},
+		}),
 	}
 }
 

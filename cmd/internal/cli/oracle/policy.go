@@ -31,9 +31,6 @@ func oraclePolicySchemaCommand() *cli.Command {
 		Usage:       "print the JSON Schema of a policy",
 		Description: "The schema describes every member of a policy.\n\n   tallyvault oracle policy schema > oracle_policy.schema.json",
 		Action: func(c *cli.Context) error {
-			if err := shell.RequireArguments(c, 0, 0); err != nil {
-				return err
-			}
 			schema, err := agent.Schema()
 			if err != nil {
 				return err
@@ -73,9 +70,6 @@ type policyReport struct {
 }
 
 func oraclePolicyCheck(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
 	file := c.Args().First()
 	p, err := agent.ReadPolicy(file)
 	if err != nil {
@@ -92,10 +86,7 @@ func oraclePolicyCheck(c *cli.Context) error {
 		_, rule := p.RuleFor(c.String("market"), meter)
 		report.Rule = &rule
 	}
-	if c.Bool("json") {
-		return shell.PrintJSON(c, report)
-	}
-	return shell.Printf(c, "%s", report.words(file, c.String("market"), c.String("meter")))
+	return shell.Print(c, report, report.words(file, c.String("market"), c.String("meter")))
 }
 
 func (r policyReport) words(file, market, meter string) string {

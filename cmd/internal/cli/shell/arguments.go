@@ -11,6 +11,27 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
+// Needs returns the checks of a command, for its field Before: the arguments that its ArgsUsage
+// shows, and a value for each of these flags. "FILE" is one argument, "[FILE]" at most one, and
+// "FILE..." one or more. A command without Before gets Needs().
+func Needs(flags ...string) cli.BeforeFunc {
+	return func(c *cli.Context) error {
+		shown := c.Command.ArgsUsage
+		most := len(strings.Fields(shown))
+		least := most - strings.Count(shown, "[")
+		if strings.Contains(shown, "...") {
+			most = -1
+		}
+		if err := RequireArguments(c, least, most); err != nil {
+			return err
+		}
+		return RequireFlags(c, flags...)
+	}
+}
+
+// OwnChecks is the Before of a command that checks its arguments itself.
+func OwnChecks(*cli.Context) error { return nil }
+
 // RequireArguments checks that there are between least and most arguments. A negative most
 // sets no limit.
 func RequireArguments(c *cli.Context, least, most int) error {

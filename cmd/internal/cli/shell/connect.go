@@ -33,11 +33,11 @@ func DialWith(c *cli.Context, config client.Config, key *keyfile.Key) (*client.C
 		}
 		config.Genesis = g
 		if len(urls) == 0 {
-			config.URLs = ApiAddresses(g)
+			config.URLs = APIAddresses(g)
 		}
 	}
 	if len(config.URLs) == 0 {
-		return nil, ErrNoNode()
+		return nil, NoNodeError()
 	}
 	if key != nil {
 		if config.Genesis == nil {
@@ -55,17 +55,32 @@ func DialWith(c *cli.Context, config client.Config, key *keyfile.Key) (*client.C
 // TrustsOneNode reports whether --api names a single node, so that no other node confirms its answers.
 func TrustsOneNode(c *cli.Context) bool { return c.IsSet("api") && len(c.StringSlice("api")) == 1 }
 
-func ErrNoNode() error {
+func NoNodeError() error {
 	return Usage(`no node to talk to: give --genesis FILE or --api URL, or save them once with "tallyvault use"`)
 }
 
-// ApiAddresses returns the API URLs of all nodes in a genesis.
-func ApiAddresses(g *genesis.Signed) []string {
+// APIAddresses returns the API URLs of all nodes in a genesis.
+func APIAddresses(g *genesis.Signed) []string {
 	var urls []string
 	for _, n := range g.Nodes {
 		urls = append(urls, n.APIAddress)
 	}
 	return urls
+}
+
+// Online is the work of a command that has connected to the cluster.
+type Online func(ctx context.Context, c *cli.Context, node *client.Client) error
+
+// Connected returns an action that connects as [Connect] does, and then does the work.
+func Connected(work Online) cli.ActionFunc {
+	return func(c *cli.Context) error {
+		ctx, node, done, err := Connect(c)
+		if err != nil {
+			return err
+		}
+		defer done()
+		return work(ctx, c, node)
+	}
 }
 
 // Connect returns a client that signs its requests with the first --key, if there is one, and a

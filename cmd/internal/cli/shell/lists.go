@@ -3,7 +3,6 @@ package shell
 import (
 	"context"
 	"fmt"
-	"net/url"
 
 	"github.com/urfave/cli/v2"
 
@@ -34,15 +33,7 @@ func listWith[T any](name, what, example string, flags []cli.Flag, fetch fetcher
 		Usage:       "list " + what,
 		Description: fmt.Sprintf("Lists %s with their current state.\n\n   %s --key auditor.key --genesis genesis.json", what, example),
 		Flags:       append(append(flags, ReaderKeyFlag(), StaleFlag(), JSONFlag()), ClusterFlags()...),
-		Action: func(c *cli.Context) error {
-			if err := RequireArguments(c, 0, 0); err != nil {
-				return err
-			}
-			ctx, node, done, err := Connect(c)
-			if err != nil {
-				return err
-			}
-			defer done()
+		Action: Connected(func(ctx context.Context, c *cli.Context, node *client.Client) error {
 			list, err := fetch(ctx, c, node)
 			if err != nil {
 				return fmt.Errorf("requesting %s: %w", what, err)
@@ -59,24 +50,6 @@ func listWith[T any](name, what, example string, flags []cli.Flag, fetch fetcher
 				rows = append(rows, row(item))
 			}
 			return Printf(c, "%s", words.Columns(rows, amountColumns(c, rows)...))
-		},
-	}
-}
-
-// FetchPages returns all pages of a list.
-func FetchPages[P, T any](ctx context.Context, node *client.Client, path string, query url.Values, items func(*P) ([]T, string)) ([]T, error) {
-	query.Set("limit", "1000")
-	list := []T{}
-	for {
-		var page P
-		if err := node.Get(ctx, path, query, &page); err != nil {
-			return nil, err
-		}
-		got, next := items(&page)
-		list = append(list, got...)
-		if next == "" {
-			return list, nil
-		}
-		query.Set("after", next)
+		}),
 	}
 }

@@ -16,12 +16,11 @@ import (
 
 func FetchDisputes(ctx context.Context, node *client.Client, market string, ended bool) ([]api.Dispute, error) {
 	query := url.Values{"market": {market}, "ended": {strconv.FormatBool(ended)}}
-	return FetchPages(ctx, node, "/v1/disputes", query, func(p *api.Disputes) ([]api.Dispute, string) { return p.Disputes, p.Next })
+	return client.ReadAll(ctx, node, api.GetDisputes, query)
 }
 
 func OneDispute(ctx context.Context, node *client.Client, market string, number uint64) (api.Dispute, error) {
-	var out api.OneDispute
-	err := node.Get(ctx, fmt.Sprintf("/v1/disputes/%s/%d", url.PathEscape(market), number), nil, &out)
+	out, err := client.Read(ctx, node, api.GetDispute.Of(market, number), nil)
 	if err != nil {
 		err = fmt.Errorf("requesting dispute %s/%d: %w", market, number, err)
 	}
@@ -50,20 +49,20 @@ func KeyNamed(ctx context.Context, node *client.Client, id string) (api.Key, err
 }
 
 func FetchKeys(ctx context.Context, node *client.Client, query url.Values) ([]api.Key, error) {
-	return FetchPages(ctx, node, "/v1/keys", query, func(p *api.Keys) ([]api.Key, string) { return p.Keys, p.Next })
+	return client.ReadAll(ctx, node, api.GetKeys, query)
 }
 
 func FetchAccounts(ctx context.Context, node *client.Client) ([]api.Account, error) {
-	return FetchPages(ctx, node, "/v1/accounts", url.Values{}, func(p *api.Accounts) ([]api.Account, string) { return p.Accounts, p.Next })
+	return client.ReadAll(ctx, node, api.GetAccounts, nil)
 }
 
 func FetchMeters(ctx context.Context, node *client.Client, market string) ([]api.Meter, error) {
 	query := url.Values{"market": {market}}
-	return FetchPages(ctx, node, "/v1/meters", query, func(p *api.Meters) ([]api.Meter, string) { return p.Meters, p.Next })
+	return client.ReadAll(ctx, node, api.GetMeters, query)
 }
 
 func FetchMarkets(ctx context.Context, node *client.Client) ([]api.Market, error) {
-	return FetchPages(ctx, node, "/v1/markets", url.Values{}, func(p *api.Markets) ([]api.Market, string) { return p.Markets, p.Next })
+	return client.ReadAll(ctx, node, api.GetMarkets, nil)
 }
 
 // KeyOwner returns the registered key in --key, with the principal that holds it.

@@ -33,11 +33,10 @@ func ClusterMoney(ctx context.Context, c *cli.Context, node *client.Client) (phr
 		g = &genesis.Signed{}
 	}
 	money := g.Money().Phrase()
-	var a api.Asset
 	if !namesAsset(g) && ReadingKey(c) != "" {
 		catchUp(ctx, node)
 	}
-	switch err := node.Get(ctx, "/v1/asset", nil, &a); {
+	switch a, err := client.Read(ctx, node, api.GetAsset, nil); {
 	case client.IsCode(err, string(fsm.NotFound)): // a node of an older release: the asset cannot have changed
 	case err != nil:
 		return phrase.Money{}, fmt.Errorf("requesting how the cluster writes amounts: %w", err)
@@ -55,7 +54,7 @@ func ClusterMoney(ctx context.Context, c *cli.Context, node *client.Client) (phr
 func catchUp(ctx context.Context, node *client.Client) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
-	_ = node.Get(ctx, "/v1/markets", url.Values{"limit": {"1"}}, new(api.Markets))
+	_, _ = client.Read(ctx, node, api.GetMarkets, url.Values{"limit": {"1"}})
 }
 
 // KnownMoney returns how to write amounts in the text of an outcome. It asks no node, since the outcome must

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/url"
 	"os"
 	"strconv"
 
@@ -111,11 +110,21 @@ func YesNo(yes bool) string {
 	return "NO"
 }
 
-// ShowAnswer prints the JSON answer of a node, indented.
-func ShowAnswer(ctx context.Context, c *cli.Context, node *client.Client, path string, query url.Values) error {
-	var raw json.RawMessage
-	if err := node.Get(ctx, path, query, &raw); err != nil {
-		return err
+// Print writes a result: the value with --json, else the text.
+func Print(c *cli.Context, value any, text string) error {
+	if c.Bool("json") {
+		return PrintJSON(c, value)
 	}
-	return PrintJSON(c, raw)
+	return Printf(c, "%s", text)
+}
+
+// ShowAnswer prints the JSON answer of a node, indented. Members that this release lacks are kept.
+func ShowAnswer[T any](route api.Route[T]) Online {
+	return func(ctx context.Context, c *cli.Context, node *client.Client) error {
+		raw, err := client.Read(ctx, node, api.Route[json.RawMessage](route), nil)
+		if err != nil {
+			return err
+		}
+		return PrintJSON(c, raw)
+	}
 }

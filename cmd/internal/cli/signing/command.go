@@ -45,9 +45,6 @@ func commandListCommand() *cli.Command {
 		Usage:       "list all commands",
 		Description: "Prints one name per line, for \"command template\".\n\n   tallyvault command list",
 		Action: func(c *cli.Context) error {
-			if err := shell.RequireArguments(c, 0, 0); err != nil {
-				return err
-			}
 			return shell.Printf(c, "%s\n", strings.Join(fsm.CommandNames(), "\n"))
 		},
 	}
@@ -94,9 +91,6 @@ func HeadersFor(c *cli.Context) (command.Headers, error) {
 }
 
 func commandTemplate(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
 	p, err := HeadersFor(c)
 	if err != nil {
 		return err

@@ -29,6 +29,7 @@ submit it with approve.
 
    tallyvault command pending --key ben.key --genesis genesis.json`,
 		Flags:  append([]cli.Flag{shell.KeyFlag("an admin or an auditor"), shell.JSONFlag()}, shell.ClusterFlags()...),
+		Before: shell.Needs("key", "genesis"),
 		Action: commandPending,
 	}
 }
@@ -44,6 +45,7 @@ admin who is needed sees the outcome. The first digits of an id are enough.
    tallyvault command approve 9f3a61c2be04 --key ben.key --genesis genesis.json
    tallyvault command approve --all --key ben.key --genesis genesis.json`,
 		Flags:  append([]cli.Flag{KeysFlag("an admin"), allFlag(), shell.YesFlag(), shell.OutFlag("the command with all signatures so far"), shell.JSONFlag(), WaitFinalFlag(), UsedReferencesFlag()}, shell.ClusterFlags()...),
+		Before: shell.OwnChecks,
 		Action: commandApprove,
 	}
 }
@@ -62,6 +64,7 @@ Somebody who has copied your signature could still use it until the command expi
 		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: "reason", Usage: "`TEXT` that the other admins see"}, shell.KeyFlag("an admin"),
 		}, shell.ClusterFlags()...),
+		Before: shell.Needs("key", "genesis", "reason"),
 		Action: commandDecline,
 	}
 }
@@ -84,12 +87,6 @@ type declinedRow struct {
 }
 
 func commandPending(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
-	if err := shell.RequireFlags(c, "key", "genesis"); err != nil {
-		return err
-	}
 	ctx, nodes, done, err := ConnectToInboxes(c)
 	if err != nil {
 		return err
@@ -269,12 +266,6 @@ func approve(c *cli.Context, g *genesis.Signed, in client.Inbox, p client.Pendin
 }
 
 func commandDecline(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, -1); err != nil {
-		return err
-	}
-	if err := shell.RequireFlags(c, "key", "genesis", "reason"); err != nil {
-		return err
-	}
 	return eachNamed(c, func(ctx context.Context, nodes Inboxes, _ client.Inbox, p client.Pending) error {
 		failed, err := nodes.Decline(ctx, p, c.String("reason"))
 		if err != nil {

@@ -2,6 +2,7 @@ package signing
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/urfave/cli/v2"
@@ -30,17 +31,12 @@ effect at once. The commands that make such a file do both in one step with --po
 
    tallyvault command post payout.json --key ann.key --genesis genesis.json`,
 		Flags:  append([]cli.Flag{KeysFlag("an admin who signs now"), shell.YesFlag(), shell.JSONFlag(), WaitFinalFlag(), UsedReferencesFlag()}, shell.ClusterFlags()...),
+		Before: shell.Needs("key", "genesis"),
 		Action: commandPost,
 	}
 }
 
 func commandPost(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
-	if err := shell.RequireFlags(c, "key", "genesis"); err != nil {
-		return err
-	}
 	g, err := shell.ReadGenesis(c)
 	if err != nil {
 		return err
@@ -97,12 +93,12 @@ func ConnectToInboxes(c *cli.Context) (context.Context, Inboxes, func(), error) 
 	if err != nil {
 		return ctx, all, done, err
 	}
-	var committee api.Nodes
-	if err := node.Get(ctx, "/v1/nodes", nil, &committee); err != nil {
+	committee, err := client.Read(ctx, node, api.GetNodes, nil)
+	if err != nil {
 		done()
 		return ctx, all, done, err
 	}
-	urls := shell.ApiAddresses(g)
+	urls := shell.APIAddresses(g)
 	for _, m := range committee.Nodes {
 		all.replaced[m.APIAddress] = m.Standing == "retired"
 		if m.Standing == "active" && !slices.Contains(urls, m.APIAddress) {
@@ -155,10 +151,7 @@ func (n Inboxes) post(ctx context.Context, c *cli.Context, e envelope.Envelope) 
 		return reportAndSave(ctx, c, n.Client, posted.Command, posted.Outcome, posted.Err)
 	}
 	n.ReportFailed(c, posted.Failed)
-	if c.Bool("json") {
-		return shell.PrintJSON(c, waiting{e.Identity().String(), CommandName(e), posted.Missing, posted.Kept})
-	}
-	return shell.Printf(c, "%s %s waits for %s, who can approve it: tallyvault command approve %s\n", CommandName(e), ShortID(e), moreAdmins(posted.Missing), phrase.Quote(ShortID(e)))
+	return shell.Print(c, waiting{e.Identity().String(), CommandName(e), posted.Missing, posted.Kept}, fmt.Sprintf("%s %s waits for %s, who can approve it: tallyvault command approve %s\n", CommandName(e), ShortID(e), moreAdmins(posted.Missing), phrase.Quote(ShortID(e))))
 }
 
 // ShortID returns the beginning of a command's id, by which people name it.

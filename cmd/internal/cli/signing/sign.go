@@ -53,9 +53,6 @@ func KeysFlag(whose string) cli.Flag {
 }
 
 func sign(c *cli.Context, compare func(*cli.Context, envelope.Envelope)) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
 	if err := shell.RequireFlags(c, "key"); err != nil {
 		return err
 	}

@@ -42,9 +42,6 @@ when two nodes agree; with a single --api, you trust that node.
 }
 
 func submit(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, -1); err != nil {
-		return err
-	}
 	var list []envelope.Envelope
 	for _, path := range c.Args().Slice() {
 		e, err := ReadCommand(c, path)

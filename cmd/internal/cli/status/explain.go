@@ -37,6 +37,7 @@ meter/windy.
 
    tallyvault explain energy/17 --key auditor.key --genesis genesis.json`,
 		Flags:  append([]cli.Flag{shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
+		Before: shell.OwnChecks, // the words of an ID need no quotes
 		Action: explain,
 	}
 }

@@ -242,7 +242,7 @@ func eachNode(c *cli.Context, key *keyfile.Key) ([]*nodeStatus, error) {
 			return nil, err
 		}
 		if len(urls) == 0 {
-			urls = shell.ApiAddresses(g)
+			urls = shell.APIAddresses(g)
 		}
 		for _, n := range g.Nodes {
 			names[n.APIAddress] = n.Name
@@ -257,7 +257,7 @@ func eachNode(c *cli.Context, key *keyfile.Key) ([]*nodeStatus, error) {
 		nodes = append(nodes, &nodeStatus{URL: u, Node: names[u], node: node})
 	}
 	if len(nodes) == 0 {
-		return nil, shell.ErrNoNode()
+		return nil, shell.NoNodeError()
 	}
 	return nodes, nil
 }

@@ -50,7 +50,7 @@ func writeBankFileAgain(c *cli.Context) error {
 func payoutsOfFile(ctx context.Context, c *cli.Context, node *client.Client, id string) ([]api.Payout, error) {
 	query := url.Values{"reference": {id + "-"}, "limit": {"1000"}}
 	var list, again api.Payouts
-	first, err := node.GetFrom(ctx, payoutsPath, query, &list)
+	first, err := node.GetFrom(ctx, string(api.GetPayouts), query, &list)
 	if err != nil {
 		return nil, fmt.Errorf("requesting the transfers of %s: %w", id, err)
 	}
@@ -58,7 +58,7 @@ func payoutsOfFile(ctx context.Context, c *cli.Context, node *client.Client, id 
 		shell.PrintMessage(c, "Only %s has stated the bank accounts in this file, since --api names no other node.\n", first)
 		return list.Payouts, nil
 	}
-	second, err := node.GetFrom(ctx, payoutsPath, query, &again, first)
+	second, err := node.GetFrom(ctx, string(api.GetPayouts), query, &again, first)
 	if err != nil {
 		return nil, shell.WithAdvice(fmt.Errorf("no second node confirms the bank accounts in %s: %w", id, err),
 			"Run the same command again when another node answers. If you trust %s alone, name only its address with --api.", first)
@@ -125,8 +125,8 @@ func textForRecipient(ctx context.Context, c *cli.Context, node *client.Client, 
 		_, owner, _ := strings.Cut(w.Account, "/") // not the whole account: a transfer that comes back must not look like a deposit
 		return g.Name + ": payout of " + owner, nil
 	}
-	var d api.OneDisbursement
-	if err := node.Get(ctx, disbursementPath(w.ID), nil, &d); err != nil {
+	d, err := client.Read(ctx, node, api.GetDisbursement.Of(w.ID), nil)
+	if err != nil {
 		return "", fmt.Errorf("reading the text of payment %s: %w", w.ID, err)
 	}
 	if d.Source == nil {

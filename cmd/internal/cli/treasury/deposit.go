@@ -38,9 +38,6 @@ the reason, and exit status 1. To look first, use --check.
 }
 
 func deposit(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
 	if c.IsSet("camt") {
 		return depositAnswers(c)
 	}

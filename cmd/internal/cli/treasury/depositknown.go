@@ -46,8 +46,8 @@ func knownDeposits(ctx context.Context, c *cli.Context, nodes signing.Inboxes) (
 		}
 	}
 	known.Named = func(reference string) (*payouts.Deposit, error) {
-		var found api.Deposits
-		if err := nodes.Get(ctx, "/v1/treasury/deposits", url.Values{"reference": {reference}}, &found); err != nil || len(found.Deposits) == 0 {
+		found, err := client.Read(ctx, nodes.Client, api.GetDeposits, url.Values{"reference": {reference}})
+		if err != nil || len(found.Deposits) == 0 {
 			return nil, err
 		}
 		d := found.Deposits[0]
@@ -66,9 +66,8 @@ func depositsSince(ctx context.Context, node *client.Client, account string, day
 		return nil, nil
 	}
 	_, name, _ := strings.Cut(account, "/")
-	path := "/v1/statements/" + url.PathEscape(name)
-	var whole api.Statement
-	if err := node.Get(ctx, path, url.Values{"from": {day.UTC().Format(time.DateOnly)}, "limit": {"1"}}, &whole); err != nil {
+	whole, err := client.Read(ctx, node, api.GetStatement.Of(name), url.Values{"from": {day.UTC().Format(time.DateOnly)}, "limit": {"1"}})
+	if err != nil {
 		return nil, err
 	}
 	for _, d := range whole.Days {
@@ -79,7 +78,7 @@ func depositsSince(ctx context.Context, node *client.Client, account string, day
 		if !hasDeposit(d.Sums) {
 			continue
 		}
-		part, err := fetchMovements(ctx, node, path, url.Values{"from": {d.Period}, "until": {at.AddDate(0, 0, 1).Format(time.DateOnly)}})
+		part, err := fetchMovements(ctx, node, name, url.Values{"from": {d.Period}, "until": {at.AddDate(0, 0, 1).Format(time.DateOnly)}})
 		if err != nil {
 			return nil, err
 		}

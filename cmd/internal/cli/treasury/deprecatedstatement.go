@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 func ProviderStatementCommand() *cli.Command {
@@ -25,6 +26,7 @@ func ProviderStatementCommand() *cli.Command {
 		Flags: append([]cli.Flag{
 			&cli.BoolFlag{Name: "lines", Usage: "list the settlements that are held or receivable"}, shell.ReaderKeyFlag(), shell.JSONFlag(),
 		}, shell.ClusterFlags()...),
+		Before: shell.OwnChecks,
 		Action: providerStatement,
 	}
 }
@@ -41,21 +43,17 @@ func providerStatement(c *cli.Context) error {
 	defer done()
 	// Pages come from states a moment apart. The totals are those of the last page.
 	var last api.Position
-	lines, err := shell.FetchPages(ctx, node, "/v1/providers/"+url.PathEscape(c.Args().First())+"/position", url.Values{},
-		func(page *api.Position) ([]api.Settlement, string) {
-			if last = *page; !c.Bool("lines") && !c.Bool("json") {
-				return nil, ""
-			}
-			return page.Lines, page.Next
-		})
-	if err != nil {
-		return err
+	lines := []api.Settlement{}
+	for query := (url.Values{"limit": {"1000"}}); ; query.Set("after", last.Next) {
+		if last, err = client.Read(ctx, node, api.GetProviderPosition.Of(c.Args().First()), query); err != nil {
+			return err
+		}
+		if lines = append(lines, last.Lines...); last.Next == "" || !c.Bool("lines") && !c.Bool("json") {
+			break
+		}
 	}
 	last.Lines = lines
-	if c.Bool("json") {
-		return shell.PrintJSON(c, last)
-	}
-	return shell.Printf(c, "%s", positionText(last, c.Bool("lines")))
+	return shell.Print(c, last, positionText(last, c.Bool("lines")))
 }
 
 // positionText returns the text of "provider statement". Scripts read it, so it keeps its words and its minor units.

@@ -53,9 +53,6 @@ const (
 )
 
 func treasuryExport(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
 	write, err := bookWriter(c)
 	if err != nil {
 		return err
@@ -93,7 +90,7 @@ func treasuryExport(c *cli.Context) error {
 
 // OpenExport returns the exact answer of the API. The caller must close it.
 func OpenExport(ctx context.Context, node *client.Client, query url.Values) (io.ReadCloser, error) {
-	return node.GetStream(ctx, "/v1/treasury/export", query)
+	return node.GetStream(ctx, string(api.GetTreasuryExport), query)
 }
 
 // bookWriter returns the function that writes the chosen format, or nil for JSON.

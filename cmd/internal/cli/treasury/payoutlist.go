@@ -16,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -46,8 +47,7 @@ func readPayouts(c *cli.Context) (pendingPayouts, error) {
 	if p.money, err = shell.ClusterMoney(ctx, c, node); err != nil {
 		return p, err
 	}
-	list, err := shell.FetchPages(ctx, node, "/v1/treasury/withdrawals", url.Values{"state": {"requested,failed,sent,unknown"}},
-		func(p *api.Withdrawals) ([]api.Withdrawal, string) { return p.Withdrawals, p.Next })
+	list, err := client.ReadAll(ctx, node, api.GetWithdrawals, url.Values{"state": {"requested,failed,sent,unknown"}})
 	if err != nil {
 		return p, fmt.Errorf("requesting the payouts: %w", err)
 	}

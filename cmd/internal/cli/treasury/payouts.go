@@ -61,9 +61,6 @@ func AccountFlags() []cli.Flag {
 }
 
 func treasuryPayouts(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
 	if err := signing.CheckSending(c); err != nil {
 		return err
 	}
@@ -100,11 +97,9 @@ func treasuryPayouts(c *cli.Context) error {
 	return shell.WriteOutput(c, []byte(words.Escape(p.text())))
 }
 
-const payoutsPath = "/v1/treasury/payouts"
-
 // fetchRecorded returns the payouts whose references begin with a text.
 func fetchRecorded(ctx context.Context, node *client.Client, beginning string) ([]api.Payout, error) {
-	list, err := shell.FetchPages(ctx, node, payoutsPath, url.Values{"reference": {beginning}}, func(p *api.Payouts) ([]api.Payout, string) { return p.Payouts, p.Next })
+	list, err := client.ReadAll(ctx, node, api.GetPayouts, url.Values{"reference": {beginning}})
 	if err != nil {
 		return nil, fmt.Errorf("requesting the payouts %s: %w", beginning, err)
 	}

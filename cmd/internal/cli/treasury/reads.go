@@ -26,16 +26,12 @@ func treasuryReads() []*cli.Command {
 	return []*cli.Command{
 		treasuryRead("status", "show what a disbursement is waiting for, who can act, and the earliest dates", "ID", disbursementStatus),
 		treasuryRead("show", "print a disbursement as JSON", "ID", func(ctx context.Context, c *cli.Context, node *client.Client) error {
-			return shell.ShowAnswer(ctx, c, node, "/v1/treasury/disbursements/"+c.Args().First(), nil)
+			return shell.ShowAnswer(api.GetDisbursement.Of(c.Args().First()))(ctx, c, node)
 		}),
 		treasuryTimelineCommand(), treasuryExportCommand(), treasuryReconcileCommand(),
 		treasuryRead("balance", "show the money of the treasury", "", treasuryBalance),
-		treasuryRead("summary", "print counts, balances and the state of automatic payments, as JSON", "", func(ctx context.Context, c *cli.Context, node *client.Client) error {
-			return shell.ShowAnswer(ctx, c, node, "/v1/treasury/summary", nil)
-		}),
-		treasuryRead("rules", "print the current rules and voters, as JSON", "", func(ctx context.Context, c *cli.Context, node *client.Client) error {
-			return shell.ShowAnswer(ctx, c, node, "/v1/treasury/rules", nil)
-		}),
+		treasuryRead("summary", "print counts, balances and the state of automatic payments, as JSON", "", shell.ShowAnswer(api.GetTreasurySummary)),
+		treasuryRead("rules", "print the current rules and voters, as JSON", "", shell.ShowAnswer(api.GetTreasuryRules)),
 		shell.MoneyListCommand("list", "disbursements, newest first", "tallyvault treasury list --status voting,queued",
 			listFilters(),
 			listDisbursements, []string{"DISBURSEMENT", "STATUS", "AMOUNT", "TO", "TITLE", "WAITS FOR"},
@@ -66,30 +62,21 @@ func treasuryReads() []*cli.Command {
 }
 
 func fetchPayees(ctx context.Context, node *client.Client) ([]api.Payee, error) {
-	return shell.FetchPages(ctx, node, "/v1/treasury/payees", url.Values{}, func(p *api.Payees) ([]api.Payee, string) { return p.Payees, p.Next })
+	return client.ReadAll(ctx, node, api.GetPayees, nil)
 }
 
-func treasuryRead(name, what, args string, read func(ctx context.Context, c *cli.Context, node *client.Client) error) *cli.Command {
+func treasuryRead(name, what, args string, read shell.Online) *cli.Command {
 	return &cli.Command{
 		Name: name, Usage: what, ArgsUsage: args,
 		Description: strings.TrimRight("   tallyvault treasury "+name+" "+args, " ") + " --key auditor.key --genesis genesis.json",
 		Flags:       append([]cli.Flag{shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
 		Action: func(c *cli.Context) error {
-			n := len(strings.Fields(args))
-			if err := shell.RequireArguments(c, n, n); err != nil {
-				return err
-			}
-			if n > 0 {
+			if args != "" {
 				if _, err := shell.IDArgument(c); err != nil {
 					return err
 				}
 			}
-			ctx, node, done, err := shell.Connect(c)
-			if err != nil {
-				return err
-			}
-			defer done()
-			return read(ctx, c, node)
+			return shell.Connected(read)(c)
 		},
 	}
 }
@@ -137,8 +124,8 @@ func listDisbursements(ctx context.Context, c *cli.Context, node *client.Client)
 		query.Set(name, strconv.FormatInt(at.UnixMilli(), 10))
 	}
 	for {
-		var page api.Disbursements
-		if err := node.Get(ctx, "/v1/treasury/disbursements", query, &page); err != nil {
+		page, err := client.Read(ctx, node, api.GetDisbursements, query)
+		if err != nil {
 			return nil, err
 		}
 		list = append(list, page.Disbursements...)
@@ -150,14 +137,14 @@ func listDisbursements(ctx context.Context, c *cli.Context, node *client.Client)
 }
 
 func listWithdrawals(ctx context.Context, _ *cli.Context, node *client.Client) ([]api.Withdrawal, error) {
-	return shell.FetchPages(ctx, node, "/v1/treasury/withdrawals", url.Values{}, func(p *api.Withdrawals) ([]api.Withdrawal, string) { return p.Withdrawals, p.Next })
+	return client.ReadAll(ctx, node, api.GetWithdrawals, nil)
 }
 
 // disbursementStatus prints in its first line what the disbursement is waiting for and who
 // can act.
 func disbursementStatus(ctx context.Context, c *cli.Context, node *client.Client) error {
-	var d api.OneDisbursement
-	if err := node.Get(ctx, disbursementPath(c.Args().First()), nil, &d); err != nil {
+	d, err := client.Read(ctx, node, api.GetDisbursement.Of(c.Args().First()), nil)
+	if err != nil {
 		return err
 	}
 	if c.Bool("json") {
@@ -263,8 +250,8 @@ func dependencyLines(ctx context.Context, node *client.Client, d api.Disbursemen
 			continue
 		}
 		seen[id] = true
-		var dep api.OneDisbursement
-		if err := node.Get(ctx, disbursementPath(id), nil, &dep); client.IsCode(err, string(fsm.NotFound)) {
+		dep, err := client.Read(ctx, node, api.GetDisbursement.Of(id), nil)
+		if client.IsCode(err, string(fsm.NotFound)) {
 			lines = append(lines, "  waits for "+id+", which has not been proposed")
 			continue
 		} else if err != nil {
@@ -279,8 +266,8 @@ func dependencyLines(ctx context.Context, node *client.Client, d api.Disbursemen
 }
 
 func treasuryBalance(ctx context.Context, c *cli.Context, node *client.Client) error {
-	var b api.TreasuryBalance
-	if err := node.Get(ctx, "/v1/treasury/balance", nil, &b); err != nil {
+	b, err := client.Read(ctx, node, api.GetTreasuryBalance, nil)
+	if err != nil {
 		return err
 	}
 	if c.Bool("json") {

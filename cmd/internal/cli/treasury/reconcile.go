@@ -43,9 +43,6 @@ it. Rows that cannot be read are listed, and the exit status is 1.
 var errUnread = errors.New("not every movement on the statement was read: see the list above")
 
 func treasuryReconcile(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
 	period, err := shell.PeriodOf(c)
 	if err != nil {
 		return err
@@ -74,11 +71,7 @@ func treasuryReconcile(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if c.Bool("json") {
-		err = shell.PrintJSON(c, r)
-	} else {
-		err = shell.Printf(c, "%s", reconciliationWords(r, money))
-	}
+	err = shell.Print(c, r, reconciliationWords(r, money))
 	if err == nil && (len(r.Unread) > 0 || r.Missing != "0") {
 		return errUnread
 	}

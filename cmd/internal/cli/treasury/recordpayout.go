@@ -45,6 +45,7 @@ lacks the money owes it; the same command with --result failed takes that back:
 			&cli.StringFlag{Name: "payee", Usage: "with --lost: the recipient on the bank statement, as `TEXT`"},
 			reference, &cli.StringFlag{Name: "result", Usage: "`RESULT` of the transfer: paid, failed, or unknown (which blocks a second attempt)"},
 		}, AccountFlags()[1])...),
+		Before: shell.OwnChecks,
 		Action: recordPayout,
 	}
 }
@@ -118,9 +119,6 @@ var errUnrecorded = errors.New("not everything is recorded: see the list above")
 
 // recordAnswers records the results in the answer of a bank.
 func recordAnswers(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
 	if c.IsSet("result") || c.IsSet("reference") {
 		return shell.Usage("--camt has the references and results itself")
 	}

@@ -54,9 +54,6 @@ and dashes make no difference. Without --address the payee is removed.
 }
 
 func setPayee(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
 	name := strings.TrimPrefix(c.Args().First(), "payee/")
 	warnOfAddress(c, c.String("address"))
 	return signing.RunThreshold(c, "set_payee", func(h fsm.ThresholdHeader) (any, error) {
@@ -65,9 +62,6 @@ func setPayee(c *cli.Context) error {
 }
 
 func setHouse(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
 	h := genesis.House{House: c.String("house")}
 	for _, text := range c.StringSlice("member") {
 		m, err := parseMember(text)
@@ -83,9 +77,6 @@ func setHouse(c *cli.Context) error {
 }
 
 func setRules(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
 	rules, err := readRules(c, c.Args().First())
 	if err != nil {
 		return err

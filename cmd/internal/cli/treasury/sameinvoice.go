@@ -44,11 +44,11 @@ func warnOfSameInvoice(ctx context.Context, c *cli.Context, node *client.Client,
 	for i, s := range like.Statuses {
 		statuses[i] = s.String()
 	}
-	var page api.Disbursements
-	if err := node.Get(ctx, "/v1/treasury/disbursements", url.Values{
+	page, err := client.Read(ctx, node, api.GetDisbursements, url.Values{
 		"destination": {string(like.Destination)}, "min_amount": {like.MinAmount.String()}, "max_amount": {like.MaxAmount.String()},
 		"invoice": {hex.EncodeToString(invoice[:])}, "status": {strings.Join(statuses, ",")}, "limit": {"200"},
-	}, &page); err != nil {
+	})
+	if err != nil {
 		return fmt.Errorf("looking for payments of the same invoice: %w", err)
 	}
 	printSameInvoice(c, slices.DeleteFunc(page.Disbursements, func(d api.Disbursement) bool { return d.ID == id }))

@@ -47,9 +47,6 @@ one credits nothing; the CSV then has the readings only.`,
 }
 
 func showStatement(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 1); err != nil {
-		return err
-	}
 	format := c.String("format")
 	if c.Bool("json") {
 		if c.IsSet("format") && format != formatJSON {
@@ -126,18 +123,17 @@ func fetchStatement(ctx context.Context, c *cli.Context, node *client.Client, pe
 	if g != nil {
 		d.Cluster, d.Node = g.Name, g.Nodes[0].APIAddress
 	}
-	path, query := "/v1/statements/"+url.PathEscape(name), periodQuery(period)
-	if d.Statement, err = fetchMovements(ctx, node, path, query); err != nil {
+	if d.Statement, err = fetchMovements(ctx, node, name, periodQuery(period)); err != nil {
 		return d, err
 	}
 	if err := period.CheckBegun(time.UnixMilli(d.Now).UTC()); err != nil {
 		return d, err
 	}
-	if d.Meters, err = fetchMeterSums(ctx, node, path, d.Statement); err != nil {
+	if d.Meters, err = fetchMeterSums(ctx, node, name, d.Statement); err != nil {
 		return d, err
 	}
 	if c.Bool("readings") {
-		if err := fetchClosedReadings(ctx, node, path, periodQuery(period), &d); err != nil {
+		if err := fetchClosedReadings(ctx, node, name, periodQuery(period), &d); err != nil {
 			return d, err
 		}
 	}
@@ -158,7 +154,7 @@ func periodQuery(p accounting.Period) url.Values {
 }
 
 // fetchClosedReadings adds the closed readings, and the decimals of their registers.
-func fetchClosedReadings(ctx context.Context, node *client.Client, path string, query url.Values, d *statement.Data) error {
+func fetchClosedReadings(ctx context.Context, node *client.Client, name string, query url.Values, d *statement.Data) error {
 	meters, err := shell.FetchMeters(ctx, node, "")
 	if err != nil {
 		return err
@@ -167,16 +163,16 @@ func fetchClosedReadings(ctx context.Context, node *client.Client, path string, 
 	for _, m := range meters {
 		d.Decimals[m.Meter] = m.Decimals
 	}
-	d.Readings, err = shell.FetchPages(ctx, node, path+"/readings", query, func(p *api.StatementReadings) ([]api.Reading, string) { return p.Readings, p.Next })
+	d.Readings, err = client.ReadAll(ctx, node, api.GetStatementReadings.Of(name), query)
 	return err
 }
 
 // fetchMovements reads all pages of movements. The period may go on meanwhile, so the sums are those of
 // the first page, and later movements are left out.
-func fetchMovements(ctx context.Context, node *client.Client, path string, query url.Values) (api.Statement, error) {
+func fetchMovements(ctx context.Context, node *client.Client, name string, query url.Values) (api.Statement, error) {
 	query.Set("limit", "1000")
-	var whole api.Statement
-	if err := node.Get(ctx, path, query, &whole); err != nil {
+	whole, err := client.Read(ctx, node, api.GetStatement.Of(name), query)
+	if err != nil {
 		return whole, err
 	}
 	expected := uint64(0)
@@ -185,8 +181,8 @@ func fetchMovements(ctx context.Context, node *client.Client, path string, query
 	}
 	for next := whole.Next; next != ""; {
 		query.Set("after", next)
-		var page api.Statement
-		if err := node.Get(ctx, path, query, &page); err != nil {
+		page, err := client.Read(ctx, node, api.GetStatement.Of(name), query)
+		if err != nil {
 			return whole, err
 		}
 		whole.Movements, next = append(whole.Movements, page.Movements...), page.Next
@@ -197,7 +193,7 @@ func fetchMovements(ctx context.Context, node *client.Client, path string, query
 }
 
 // fetchMeterSums reads the sums of a single whole month by meter.
-func fetchMeterSums(ctx context.Context, node *client.Client, path string, s api.Statement) ([]api.StatementMeter, error) {
+func fetchMeterSums(ctx context.Context, node *client.Client, name string, s api.Statement) ([]api.StatementMeter, error) {
 	from, err := time.Parse(time.DateOnly, s.From)
 	if err != nil {
 		return nil, fmt.Errorf("read the period of the statement: %w", err)
@@ -211,7 +207,7 @@ func fetchMeterSums(ctx context.Context, node *client.Client, path string, s api
 		return nil, nil
 	}
 	query := url.Values{"month": {from.Format("2006-01")}}
-	return shell.FetchPages(ctx, node, path+"/meters", query, func(p *api.StatementMeters) ([]api.StatementMeter, string) { return p.Meters, p.Next })
+	return client.ReadAll(ctx, node, api.GetStatementMeters.Of(name), query)
 }
 
 // fetchNow adds where the money is now, if the period has not ended.
@@ -220,17 +216,17 @@ func fetchNow(ctx context.Context, node *client.Client, d *statement.Data) error
 		return nil
 	}
 	account := d.Role + "/" + d.Account
-	waiting, err := shell.FetchPages(ctx, node, "/v1/treasury/withdrawals", url.Values{"state": {"requested,sent,unknown,failed"}},
-		func(p *api.Withdrawals) ([]api.Withdrawal, string) { return p.Withdrawals, p.Next })
+	waiting, err := client.ReadAll(ctx, node, api.GetWithdrawals, url.Values{"state": {"requested,sent,unknown,failed"}})
 	if err != nil {
 		return err
 	}
 	d.Waiting = slices.DeleteFunc(waiting, func(w api.Withdrawal) bool { return w.Account != account }) // admins read those of all
-	path := "/v1/" + d.Role + "s/" + url.PathEscape(d.Account) + "/position"
 	if d.Role == genesis.RolePayer {
-		d.Payer = new(api.PayerPosition)
-		return node.Get(ctx, path, nil, d.Payer)
+		position, err := client.Read(ctx, node, api.GetPayerPosition.Of(d.Account), nil)
+		d.Payer = &position
+		return err
 	}
-	d.Provider = new(api.Position)
-	return node.Get(ctx, path, url.Values{"limit": {"1"}}, d.Provider)
+	position, err := client.Read(ctx, node, api.GetProviderPosition.Of(d.Account), url.Values{"limit": {"1"}})
+	d.Provider = &position
+	return err
 }

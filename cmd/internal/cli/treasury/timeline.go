@@ -37,9 +37,6 @@ network; its links open the proofs at a node.
 }
 
 func treasuryTimeline(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
 	if _, err := shell.IDArgument(c); err != nil {
 		return err
 	}
@@ -68,14 +65,12 @@ func treasuryTimeline(c *cli.Context) error {
 	return shell.WriteOutput(c, text)
 }
 
-const timelinePath = "/v1/treasury/timeline"
-
 func timelineQuery(c *cli.Context) url.Values {
 	return url.Values{"disbursement": {c.Args().First()}}
 }
 
 func timelineJSON(ctx context.Context, c *cli.Context, node *client.Client) ([]byte, error) {
-	return node.GetBytes(ctx, timelinePath, timelineQuery(c))
+	return node.GetBytes(ctx, string(api.GetTreasuryTimeline), timelineQuery(c))
 }
 
 func timelineText(ctx context.Context, c *cli.Context, node *client.Client) ([]byte, error) {
@@ -83,8 +78,8 @@ func timelineText(ctx context.Context, c *cli.Context, node *client.Client) ([]b
 	if err != nil {
 		return nil, err
 	}
-	var t api.Timeline
-	if err := node.Get(ctx, timelinePath, timelineQuery(c), &t); err != nil {
+	t, err := client.Read(ctx, node, api.GetTreasuryTimeline, timelineQuery(c))
+	if err != nil {
 		return nil, err
 	}
 	var b strings.Builder

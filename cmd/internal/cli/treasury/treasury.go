@@ -130,9 +130,6 @@ func treasuryAmendCommand() *cli.Command {
 
 // withDisbursement reads the proposal named by the last of n arguments.
 func withDisbursement(c *cli.Context, n int, use func(fsm.DisbursementBody) error) error {
-	if err := shell.RequireArguments(c, n, n); err != nil {
-		return err
-	}
 	text, err := shell.ReadFileOrInput(c, c.Args().Get(n-1), shell.MaxBodyFile)
 	if err != nil {
 		return err
@@ -151,9 +148,6 @@ func treasuryStep(name, what string, build func(h fsm.Header, id [32]byte, c *cl
 		Description: "ID is the id of the disbursement, as shown by tallyvault treasury list.\n\n   tallyvault treasury " + name + " ID --key ann.key --genesis genesis.json",
 		Flags:       append(own, signing.SingleFlags()...),
 		Action: func(c *cli.Context) error {
-			if err := shell.RequireArguments(c, 1, 1); err != nil {
-				return err
-			}
 			id, err := shell.IDArgument(c)
 			if err != nil {
 				return err
@@ -168,14 +162,9 @@ func treasuryPauseCommand() *cli.Command {
 		Name: "pause", Usage: "stop payments; resuming them takes several admins",
 		Description: "Scope \"treasury\" stops disbursements. Scope \"all\" also stops withdrawals and payouts. One signature is enough.\n\n" +
 			"   tallyvault treasury pause --scope treasury --reason audit --key ann.key --genesis genesis.json",
-		Flags: append([]cli.Flag{scopeFlag(), shell.ReasonFlag()}, signing.SingleFlags()...),
+		Flags:  append([]cli.Flag{scopeFlag(), shell.ReasonFlag()}, signing.SingleFlags()...),
+		Before: shell.Needs("reason"),
 		Action: func(c *cli.Context) error {
-			if err := shell.RequireArguments(c, 0, 0); err != nil {
-				return err
-			}
-			if err := shell.RequireFlags(c, "reason"); err != nil {
-				return err
-			}
 			return signing.RunSingle(c, "pause", func(h fsm.Header) (any, error) {
 				return fsm.Pause{Header: h, Scope: c.String("scope"), Reason: c.String("reason")}, nil
 			})
@@ -198,13 +187,8 @@ record a reference, make the bank transfer under it, and record the result. The 
 			shell.AmountToType("amount", "money to pay out"),
 			&cli.StringFlag{Name: "payee", Usage: "bank details or another `TEXT` that names the recipient"},
 		}, signing.SingleFlags()...),
+		Before: shell.Needs("amount", "payee"),
 		Action: func(c *cli.Context) error {
-			if err := shell.RequireArguments(c, 0, 0); err != nil {
-				return err
-			}
-			if err := shell.RequireFlags(c, "amount", "payee"); err != nil {
-				return err
-			}
 			amount, err := shell.TypedAmount(c, "amount")
 			if err != nil {
 				return err
@@ -227,9 +211,6 @@ failed. "tallyvault treasury withdrawals" shows the ID.
    tallyvault treasury cancel-withdrawal ID --key sunny.key --genesis genesis.json`,
 		Flags: signing.SingleFlags(),
 		Action: func(c *cli.Context) error {
-			if err := shell.RequireArguments(c, 1, 1); err != nil {
-				return err
-			}
 			id, err := shell.IDArgument(c)
 			if err != nil {
 				return err
@@ -246,9 +227,6 @@ func treasuryThresholdCommands() []*cli.Command {
 			Name: name, Usage: what, Description: "   tallyvault treasury " + name + " " + example + " --key ann.key --genesis genesis.json --post" + signing.ThresholdHelp,
 			Flags: signing.ThresholdFlags(flags...),
 			Action: func(c *cli.Context) error {
-				if err := shell.RequireArguments(c, args, args); err != nil {
-					return err
-				}
 				if err := shell.RequireFlags(c, needed...); err != nil {
 					return err
 				}

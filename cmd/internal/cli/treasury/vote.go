@@ -29,9 +29,6 @@ not count for another text or amount.
 // treasuryVote shows the disbursement before it asks for confirmation. It computes the
 // signed hash from the text shown, so a node cannot show one thing and have another signed.
 func treasuryVote(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
 	verdict := c.String("verdict")
 	if verdict != fsm.VerdictApprove && verdict != fsm.VerdictReject {
 		return shell.Usage("--verdict must be %s or %s, found %q", fsm.VerdictApprove, fsm.VerdictReject, verdict)
@@ -41,8 +38,8 @@ func treasuryVote(c *cli.Context) error {
 		return err
 	}
 	return signing.Single{Name: "vote", Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
-		var d api.OneDisbursement
-		if err := node.Get(ctx, disbursementPath(c.Args().First()), nil, &d); err != nil {
+		d, err := client.Read(ctx, node, api.GetDisbursement.Of(c.Args().First()), nil)
+		if err != nil {
 			return nil, err
 		}
 		b, content, err := checkedBody(d.Disbursement)
@@ -58,5 +55,3 @@ func treasuryVote(c *cli.Context) error {
 		return fsm.Vote{Header: h, Disbursement: id, Content: content, Verdict: verdict}, nil
 	}}.Run(c)
 }
-
-func disbursementPath(id string) string { return "/v1/treasury/disbursements/" + id }

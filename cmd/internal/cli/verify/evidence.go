@@ -62,9 +62,6 @@ type checkedEvidence struct {
 }
 
 func evidenceVerify(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, -1); err != nil {
-		return err
-	}
 	basis, err := readBasis(c)
 	if err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 func MirrorCommand() *cli.Command {
@@ -36,6 +37,7 @@ server. It takes the key of an auditor or an admin:
 		Flags: append([]cli.Flag{
 			&cli.BoolFlag{Name: "entries", Usage: "add everybody's records, for a private copy"}, shell.ReaderKeyFlag(), shell.JSONFlag(),
 		}, shell.ClusterFlags()...),
+		Before: shell.Needs("genesis"),
 		Action: writeMirror,
 	}
 }
@@ -50,12 +52,6 @@ type writtenMirror struct {
 }
 
 func writeMirror(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
-	if err := shell.RequireFlags(c, "genesis"); err != nil {
-		return err
-	}
 	g, err := shell.ReadGenesis(c)
 	if err != nil {
 		return err
@@ -71,8 +67,8 @@ func writeMirror(c *cli.Context) error {
 	}
 	progress := shell.NewProgress(c)
 	m := &mirror.Mirror{Dir: c.Args().First(), Entries: c.Bool("entries"), Source: journal, Note: journal.Checkpoint(), Progress: progress.Show}
-	var chain api.PolicyChain
-	if err := node.Get(ctx, "/v1/policy", nil, &chain); err != nil {
+	chain, err := client.Read(ctx, node, api.GetPolicy, nil)
+	if err != nil {
 		return fmt.Errorf("fetching the policy chain: %w", err)
 	}
 	cosigners, err := verifyMirrored(m, g, chain)
@@ -129,8 +125,5 @@ func printMirror(c *cli.Context, m writtenMirror) error {
 	} else {
 		shell.PrintMessage(c, "The copy has hashes, public keys and the genesis with its names, as nodes show them to everybody. Any web server can host it.\n")
 	}
-	if c.Bool("json") {
-		return shell.PrintJSON(c, m)
-	}
-	return shell.Printf(c, "%s mirrors %s, %d of them new, cosigned by %s.\n", m.Dir, phrase.Count(m.Leaves, "record"), m.Added, strings.Join(m.CosignedBy, ", "))
+	return shell.Print(c, m, fmt.Sprintf("%s mirrors %s, %d of them new, cosigned by %s.\n", m.Dir, phrase.Count(m.Leaves, "record"), m.Added, strings.Join(m.CosignedBy, ", ")))
 }

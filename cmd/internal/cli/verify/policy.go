@@ -46,9 +46,6 @@ prove them. Save them once, compare their keys with their operators, and give th
 }
 
 func policyGet(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
 	if c.Bool("chain") && c.Bool("only-witnesses") {
 		return shell.Usage("give --chain or --only-witnesses, not both: they are two files")
 	}
@@ -60,7 +57,7 @@ func policyGet(c *cli.Context) error {
 	var text []byte
 	switch {
 	case c.Bool("chain"):
-		text, err = node.GetBytes(ctx, "/v1/policy", nil)
+		text, err = node.GetBytes(ctx, string(api.GetPolicy), nil)
 	case c.Bool("only-witnesses"):
 		text, err = requiredWitnesses(ctx, c, node)
 	case c.IsSet("genesis"):
@@ -101,7 +98,7 @@ func requiredWitnesses(ctx context.Context, c *cli.Context, node *client.Client)
 
 // fetchWitnesses returns the policy chain and the witnesses beside it. Nothing proves these, so the reader must compare them.
 func fetchWitnesses(ctx context.Context, c *cli.Context, node *client.Client) (chain api.PolicyChain, outside proof.PolicyFile, err error) {
-	if err := node.Get(ctx, "/v1/policy", nil, &chain); err != nil {
+	if chain, err = client.Read(ctx, node, api.GetPolicy, nil); err != nil {
 		return chain, outside, err
 	}
 	if outside, err = chain.Outside(); err == nil && outside.Quorum != proof.NoQuorum {

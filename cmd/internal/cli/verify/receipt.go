@@ -3,7 +3,6 @@ package verify
 import (
 	"context"
 	"fmt"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -61,9 +60,6 @@ accepted them. tallyvault receipt verify --walk checks it offline.
 }
 
 func receiptGet(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 1); err != nil {
-		return err
-	}
 	ways := 0
 	for _, given := range []bool{c.NArg() == 1, c.IsSet("reading"), c.IsSet("settlement"), c.IsSet("dispute"), c.IsSet("withdrawal")} {
 		if given {
@@ -117,12 +113,12 @@ func verifyDownload(ctx context.Context, c *cli.Context, node *client.Client, fi
 
 // leafOf returns the journal leaf that the command line selects.
 func leafOf(ctx context.Context, c *cli.Context, node *client.Client) (uint64, error) {
-	market := url.PathEscape(c.String("market"))
+	market := c.String("market")
 	switch {
 	case c.IsSet("reading"):
-		var r api.OneReading
 		n := c.Uint64("reading")
-		if err := node.Get(ctx, fmt.Sprintf("/v1/readings/%s/%d", market, n), nil, &r); err != nil {
+		r, err := client.Read(ctx, node, api.GetReading.Of(market, n), nil)
+		if err != nil {
 			return 0, fmt.Errorf("requesting reading %d: %w", n, err)
 		}
 		if r.Receipt == nil {
@@ -130,9 +126,9 @@ func leafOf(ctx context.Context, c *cli.Context, node *client.Client) (uint64, e
 		}
 		return uint64(r.Receipt.Leaf), nil
 	case c.IsSet("settlement"):
-		var s api.OneSettlement
 		n := c.Uint64("settlement")
-		if err := node.Get(ctx, fmt.Sprintf("/v1/settlements/%s/%d", market, n), nil, &s); err != nil {
+		s, err := client.Read(ctx, node, api.GetSettlement.Of(market, n), nil)
+		if err != nil {
 			return 0, fmt.Errorf("requesting settlement %d: %w", n, err)
 		}
 		for _, r := range slices.Backward(s.Receipts) {

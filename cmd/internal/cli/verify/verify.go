@@ -105,9 +105,6 @@ type verifiedReceipt struct {
 }
 
 func receiptVerify(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 1, -1); err != nil {
-		return err
-	}
 	basis, err := readBasis(c)
 	if err == nil && c.IsSet("witnesses") {
 		err = requireWitnesses(basis, c.String("witnesses"))

@@ -89,9 +89,6 @@ type walkedReading struct {
 }
 
 func verifyWalk(c *cli.Context, basis *receipt.Verifier) error {
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
 	file, err := smallfile.Read(c.Args().First(), maxWalk)
 	if err != nil {
 		return err

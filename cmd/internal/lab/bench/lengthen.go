@@ -90,7 +90,6 @@ func (p *phase) isEmpty(ctx context.Context, market string) (bool, error) {
 
 // hasHeldSettlements reports whether a market has settlements that are not released.
 func hasHeldSettlements(ctx context.Context, c *client.Client, market string) (bool, error) {
-	var page api.Settlements
-	err := c.Get(ctx, "/v1/settlements", url.Values{"market": {market}, "limit": {"1"}}, &page)
+	page, err := client.Read(ctx, c, api.GetSettlements, url.Values{"market": {market}, "limit": {"1"}})
 	return len(page.Settlements) > 0, err
 }

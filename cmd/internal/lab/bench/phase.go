@@ -231,8 +231,8 @@ func (p *phase) marketRow(ctx context.Context) (api.Market, error) {
 }
 
 func marketOf(ctx context.Context, node *client.Client, market string) (api.Market, error) {
-	var list api.Markets
-	if err := node.Get(ctx, "/v1/markets", nil, &list); err != nil {
+	list, err := client.Read(ctx, node, api.GetMarkets, nil)
+	if err != nil {
 		return api.Market{}, err
 	}
 	var names []string

@@ -42,8 +42,8 @@ type sender struct {
 func newSender(ctx context.Context, s *cluster, watchers []*client.Client) (*sender, error) {
 	var statements []api.Pins
 	for i, w := range watchers {
-		var nodes api.Nodes
-		if err := w.Get(ctx, "/v1/nodes", nil, &nodes); err != nil {
+		nodes, err := client.Read(ctx, w, api.GetNodes, nil)
+		if err != nil {
 			return nil, fmt.Errorf("reading the pins of %s: %w", s.URLs[i], err)
 		}
 		for _, n := range nodes.Nodes {

@@ -140,9 +140,9 @@ func (p *phase) followClosed(ctx context.Context) {
 
 // closedUpTo returns the highest number up to which all readings are closed.
 func closedUpTo(ctx context.Context, c *client.Client, market string) (uint64, error) {
-	var page api.Readings
 	query := url.Values{"market": {market}, "limit": {"1"}, "consistency": {"stale"}}
-	if err := c.Get(ctx, "/v1/readings", query, &page); err != nil {
+	page, err := client.Read(ctx, c, api.GetReadings, query)
+	if err != nil {
 		return 0, err
 	}
 	if len(page.Readings) == 0 {
@@ -178,8 +178,8 @@ func (p *phase) awaitSettled(ctx context.Context) error {
 	query := url.Values{"market": {p.fleet.market}, "limit": {"1000"}}
 	return poll(ctx, p.config.SettleEvery/10, func() (bool, error) {
 		for {
-			var page api.Meters
-			if err := p.watchers[p.leader].Get(ctx, "/v1/meters", query, &page); err != nil {
+			page, err := client.Read(ctx, p.watchers[p.leader], api.GetMeters, query)
+			if err != nil {
 				return false, err
 			}
 			for _, m := range page.Meters {
@@ -199,8 +199,8 @@ func (p *phase) awaitSettled(ctx context.Context) error {
 func countRejected(ctx context.Context, c *client.Client, market string) (n int, err error) {
 	query := url.Values{"market": {market}}
 	for {
-		var page api.RejectedReadings
-		if err := c.Get(ctx, "/v1/readings/rejected", query, &page); err != nil {
+		page, err := client.Read(ctx, c, api.GetRejectedReadings, query)
+		if err != nil {
 			return 0, fmt.Errorf("counting rejected readings: %w", err)
 		}
 		if n += len(page.Readings); page.Next == "" {
@@ -217,9 +217,9 @@ func countSettlements(ctx context.Context, c *client.Client, market string, most
 	low, high := 0, most // there are at least low and at most high
 	for low < high {
 		middle := (low + high) / 2
-		var page api.Settlements
 		query := url.Values{"market": {market}, "limit": {"1"}, "after": {strconv.Itoa(middle)}}
-		if err := c.Get(ctx, "/v1/settlements", query, &page); err != nil {
+		page, err := client.Read(ctx, c, api.GetSettlements, query)
+		if err != nil {
 			return 0, fmt.Errorf("counting settlements: %w", err)
 		}
 		if len(page.Settlements) == 0 {

@@ -37,7 +37,7 @@ func marketFrom(ctx context.Context, node *client.Client, id string, except ...s
 	query := url.Values{"limit": {"1000"}}
 	for {
 		var page api.Markets
-		at, err := node.GetFrom(ctx, "/v1/markets", query, &page, except...)
+		at, err := node.GetFrom(ctx, string(api.GetMarkets), query, &page, except...)
 		if err != nil {
 			return m, false, from, err
 		}

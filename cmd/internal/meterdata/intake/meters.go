@@ -47,11 +47,11 @@ func Meters(ctx context.Context, node *client.Client, ids []string) (map[string]
 // decimals. A node that states false ones would make a provider sign ten times the energy.
 func meterRows(ctx context.Context, node *client.Client, query url.Values) (api.Meters, error) {
 	var rows, others api.Meters
-	first, err := node.GetFrom(ctx, "/v1/meters", query, &rows)
+	first, err := node.GetFrom(ctx, string(api.GetMeters), query, &rows)
 	if err != nil {
 		return rows, err
 	}
-	second, err := node.GetFrom(ctx, "/v1/meters", query, &others, first)
+	second, err := node.GetFrom(ctx, string(api.GetMeters), query, &others, first)
 	if err != nil {
 		return rows, nil //nolint:nilerr // no second node answers
 	}

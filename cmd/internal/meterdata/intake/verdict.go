@@ -72,8 +72,8 @@ func (v *Verdict) addRejected(ctx context.Context, node *client.Client, market s
 	}
 	for _, query := range queries {
 		for {
-			var page api.RejectedReadings
-			if err := node.Get(ctx, "/v1/readings/rejected", query, &page); err != nil {
+			page, err := client.Read(ctx, node, api.GetRejectedReadings, query)
+			if err != nil {
 				return fmt.Errorf("reading the rejected readings: %w", err)
 			}
 			for _, r := range page.Readings {
