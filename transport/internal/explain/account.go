@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
@@ -55,13 +56,9 @@ func explainPayer(s state, r rights.Reader, name string) (api.Explanation, error
 	if disputed := query.DisputedFrom(s.State, name); disputed.Sign() > 0 {
 		out.Sentence += fmt.Sprintf("; of what it paid, %s are disputed and held until the disputes end", s.Sum(disputed.String()))
 	}
-	if short := new(big.Int).Sub(owed, have); settlements > 0 && short.Sign() > 0 {
-		w := api.Wait{
-			For: api.WaitFunds, Who: adminsOf(s), Unit: account.Asset, Need: owed.String(), Have: have.String(), Short: short.String(),
-			Do: fmt.Sprintf("record a deposit to %s, signed by %d admins", id, s.Genesis().AdminThreshold),
-		}
-		w.Sentence = fmt.Sprintf("lacks %s for %s; a deposit to %s, signed by %d admins, resolves this",
-			s.Sum(short.String()), phrase.Count(settlements, "settlement"), id, s.Genesis().AdminThreshold)
+	if settlements > 0 && owed.Cmp(have) > 0 {
+		w := depositWait(s, name, account.Asset, owed, have)
+		w.Sentence = fmt.Sprintf("lacks %s for %s; %s, resolves this", s.Sum(w.Short), phrase.Count(settlements, "settlement"), s.deposit(name))
 		out.Status, out.Waits = "short", []api.Wait{w}
 		out.Sentence += " and " + w.Sentence
 	}
@@ -77,7 +74,7 @@ func explainPrincipal(s state, r rights.Reader, name string) (api.Explanation, e
 	out := api.Explanation{Status: "active"}
 	keys, live := keysOf(s, p)
 	out.Keys = keys
-	out.Sentence = fmt.Sprintf("%s %s has %s", strings.ToUpper(p.Role[:1])+p.Role[1:], s.Called(name), phrase.Count(live, "active key"))
+	out.Sentence = fmt.Sprintf("%s %s has %s", sentence.Capital(p.Role), s.Called(name), phrase.Count(live, "active key"))
 	if live == 0 {
 		out.Status = "inactive"
 		out.Sentence += " and cannot sign until the admins register one"

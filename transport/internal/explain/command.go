@@ -7,6 +7,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
@@ -32,7 +33,7 @@ func explainCommand(s state, r rights.Reader, name string) (api.Explanation, err
 	about := fmt.Sprintf("Command %s, logged at height %d,", shown.Command, o.Height)
 	if !shown.Accepted {
 		out.Status = "refused"
-		out.Sentence = fmt.Sprintf("%s was refused with %s: %s %s", about, shown.Code, query.WithValues(s.Money().Phrase(), shown.Cause, o.Refusal.Fields), strings.TrimSuffix(shown.Recovery, "."))
+		out.Sentence = fmt.Sprintf("%s was refused with %s: %s %s", about, shown.Code, query.WithValues(s.Money().Phrase(), shown.Cause, o.Refusal.Fields), sentence.Unfinished(shown.Recovery))
 		awaitFinality(s, &out, query.OutcomeEnd(o)-1, o.At)
 		out.Runbook = query.RunbookOf(o.Refusal.Code)
 		return out, nil
@@ -83,30 +84,17 @@ func explainReadings(s state, out api.Explanation, o *fsm.Outcome) (api.Explanat
 	}
 	if n := uint64(len(accepted)); n > 0 {
 		first, last := accepted[0], accepted[n-1]
-		out.Sentence += fmt.Sprintf(" with %s, %s to %s, of which %s open", phrase.Count(n, "reading"), fsm.NumberKey(first.Market, first.Number), fsm.NumberKey(last.Market, last.Number), areStill(open))
+		out.Sentence += fmt.Sprintf(" with %s, %s to %s, of which %s %s still open", phrase.Count(n, "reading"), fsm.NumberKey(first.Market, first.Number), fsm.NumberKey(last.Market, last.Number), phrase.Number(open), phrase.Verb(open, "is", "are"))
 	} else {
 		out.Status, out.Sentence = "refused", out.Sentence+", but none of its readings was"
 	}
 	for _, r := range out.Outcome.Refused {
-		out.Sentence += fmt.Sprintf("; %s refused with %s", wereRefused(len(r.Positions)), strings.TrimSpace(r.Code+" "+r.Reason))
+		n := uint64(len(r.Positions))
+		out.Sentence += fmt.Sprintf("; %s %s refused with %s", phrase.Count(n, "reading"), phrase.Verb(n, "was", "were"), strings.TrimSpace(r.Code+" "+r.Reason))
 		out.Runbook = query.RunbookOf(fsm.Code(r.Code))
 	}
 	awaitFinality(s, &out, query.OutcomeEnd(o)-1, o.At)
 	return out, nil
-}
-
-func areStill(n uint64) string {
-	if n == 1 {
-		return "1 is still"
-	}
-	return phrase.Number(n) + " are still"
-}
-
-func wereRefused(n int) string {
-	if n == 1 {
-		return "1 reading was"
-	}
-	return phrase.Number(uint64(n)) + " readings were"
 }
 
 // explainCreated explains the reading, disbursement or withdrawal that a command created. It

@@ -2,7 +2,6 @@ package explain
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -109,7 +108,7 @@ func explainHead(s state, m oracle.Meter, head oracle.Reading, out *api.Explanat
 		w.Object = object
 		out.Waits = append(out.Waits, w)
 	}
-	out.Sentence += fmt.Sprintf(" and has %s: %s", phrase.Count(uint64(m.Pending), "open reading"), lowerFirst(inner.Sentence))
+	out.Sentence += fmt.Sprintf(" and has %s: %s", phrase.Count(uint64(m.Pending), "open reading"), inner.Sentence)
 	out.Sentence += unsettled(s, m)
 	if m.HasBase && head.Register < m.BaseRegister {
 		out.Sentence += fmt.Sprintf(". The register of reading %s is lower than the last one that counts", name)
@@ -135,5 +134,3 @@ func headOf(s state, m oracle.Meter) (head oracle.Reading, open bool) {
 	})
 	return head, open
 }
-
-func lowerFirst(sentence string) string { return strings.ToLower(sentence[:1]) + sentence[1:] }

@@ -116,7 +116,7 @@ func settlementWait(s state, r rights.Reader, set oracle.Settlement) (api.Wait, 
 	if !r.ReadsAccount(treasury.Payer(set.Payer)) && w.Do != "" {
 		// The amounts would show the payer's balance and what it owes to others.
 		w.Need, w.Have, w.Short, w.Unit = "", "", "", ""
-		w.Sentence = fmt.Sprintf("is receivable: payer %s lacks money; a deposit to %s, signed by %d admins, resolves this", s.Called(set.Payer), treasury.Payer(set.Payer), s.Genesis().AdminThreshold)
+		w.Sentence = fmt.Sprintf("is receivable: payer %s lacks money; %s, resolves this", s.Called(set.Payer), s.deposit(set.Payer))
 	}
 	return w, nil
 }
@@ -138,40 +138,58 @@ func fundsWait(s state, set oracle.Settlement) api.Wait {
 	account := treasury.Payer(set.Payer)
 	row, _ := s.Ledger().Account(account)
 	have, _ := row.Balance()
-	short := new(big.Int).Sub(need, have.Big())
-	if short.Sign() < 0 {
-		short.SetInt64(0)
-	}
-	w := api.Wait{
-		For: api.WaitFunds, Who: adminsOf(s), Unit: set.Asset, Need: need.String(), Have: have.String(), Short: short.String(),
-		Do: fmt.Sprintf("record a deposit to %s, signed by %d admins", account, s.Genesis().AdminThreshold),
-	}
-	if short.Sign() == 0 {
+	w := depositWait(s, set.Payer, set.Asset, need, have.Big())
+	if w.Short == "0" {
 		w.Who, w.Do = []string{}, ""
 		w.Sentence = fmt.Sprintf("is receivable: %s now has enough money, and the next log entries pay %s", account, phrase.Count(before+1, "settlement"))
 		return w
 	}
-	w.Sentence = fmt.Sprintf("is receivable: payer %s lacks %s", s.Called(set.Payer), s.Amount(short.String()))
+	w.Sentence = fmt.Sprintf("is receivable: payer %s lacks %s", s.Called(set.Payer), s.Amount(w.Short))
 	if before > 0 {
 		w.Sentence += fmt.Sprintf(", which includes %s before this one", phrase.Count(before, "settlement"))
 	}
-	w.Sentence += fmt.Sprintf("; a deposit to %s, signed by %d admins, resolves this", account, s.Genesis().AdminThreshold)
+	w.Sentence += "; " + s.deposit(set.Payer) + ", resolves this"
 	return w
+}
+
+// depositWait returns the wait for money that a payer lacks, without its sentence.
+func depositWait(s state, payer, asset string, need, have *big.Int) api.Wait {
+	w := api.Wait{For: api.WaitFunds, Who: adminsOf(s), Do: "record " + s.deposit(payer), Unit: asset, Need: need.String(), Have: have.String(), Short: "0"}
+	if need.Cmp(have) > 0 {
+		w.Short = new(big.Int).Sub(need, have).String()
+	}
+	return w
+}
+
+// deposit names the command that gives a payer money.
+func (s state) deposit(payer string) string {
+	return fmt.Sprintf("a deposit to %s, signed by %d admins", treasury.Payer(payer), s.Genesis().AdminThreshold)
 }
 
 // maxNamed limits how many principals an explanation lists.
 const maxNamed = 64
 
-// adminsOf lists the admins who can sign now.
-func adminsOf(s state) []string {
-	admins := []string{}
+// adminsOf lists the admins who can sign now, as role/name.
+func adminsOf(s state) []string { return s.withRoles(s.admins()) }
+
+func (s state) admins() (names []string) {
 	s.Principals("", func(p fsm.Principal) bool {
 		if p.Role == genesis.RoleAdmin && s.LiveKeys(p.Name, p.Role) > 0 {
-			admins = append(admins, p.Role+"/"+p.Name)
+			names = append(names, p.Name)
 		}
-		return len(admins) < maxNamed
+		return len(names) < maxNamed
 	})
-	return admins
+	return names
+}
+
+// withRoles writes principals as role/name.
+func (s state) withRoles(names []string) []string {
+	out := []string{}
+	for _, name := range names {
+		p, _ := s.Principal(name)
+		out = append(out, p.Role+"/"+name)
+	}
+	return out
 }
 
 func explainProvider(s state, r rights.Reader, name string) (api.Explanation, error) {

@@ -7,6 +7,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
@@ -23,6 +24,7 @@ func explainReading(s state, reader rights.Reader, name string) (api.Explanation
 			return api.Explanation{}, query.Missing(oracle.KindReading, name)
 		}
 		out := explainLive(s, r)
+		out.Sentence = sentence.Capital(out.Sentence)
 		command, err := query.FindSubmission(s.State, out.Reading)
 		if command != nil && reader.Signed(s.View, command) {
 			out.Related = append(out.Related, api.KindCommand+"/"+out.Reading.Command)
@@ -39,7 +41,7 @@ func explainReading(s state, reader rights.Reader, name string) (api.Explanation
 	return out, err
 }
 
-// explainLive explains what an open reading is waiting for.
+// explainLive explains what an open reading is waiting for. Its sentence is a clause.
 func explainLive(s state, r oracle.Reading) api.Explanation {
 	shown := query.LiveReading(s.State, r)
 	name := fsm.NumberKey(r.Market, r.Number)
@@ -64,9 +66,12 @@ func explainLive(s state, r oracle.Reading) api.Explanation {
 	if r.State == oracle.ReadingAccepted {
 		parts[0] = "has its quorum and " + parts[0]
 	}
-	out.Sentence = fmt.Sprintf("Reading %s of %s %s", name, r.Meter, strings.Join(parts, "; then it "))
+	out.Sentence = fmt.Sprintf("reading %s of %s %s", name, r.Meter, strings.Join(parts, "; then it "))
 	return out
 }
+
+// withoutQuorum is what happens to a reading whose time ends.
+const withoutQuorum = "it closes with QuorumFailed and credits nothing; the meter's base is unchanged"
 
 // quorumWait returns the wait of a reading for votes.
 func quorumWait(s state, r oracle.Reading) api.Wait {
@@ -77,7 +82,7 @@ func quorumWait(s state, r oracle.Reading) api.Wait {
 		For: api.WaitQuorum, Who: who, Do: "attest to it", Unit: "weight",
 		Need: query.Decimal(required), Have: query.Decimal(accept), Short: query.Decimal(required - min(required, accept)),
 	}
-	w = s.until(w, r.ExpiresHeight, "it closes with QuorumFailed and credits nothing; the meter's base is unchanged")
+	w = s.until(w, r.ExpiresHeight, withoutQuorum)
 	w.Sentence = fmt.Sprintf("is waiting for %s of the oracle weight: accepted by %s", phrase.Percent(uint64(sheet.ThresholdPpm)), phrase.Percent(ppm(accept, uint64(sheet.Total))))
 	if sheet.Reject > 0 {
 		w.Sentence += ", rejected by " + phrase.Percent(ppm(uint64(sheet.Reject), uint64(sheet.Total)))
@@ -115,7 +120,7 @@ func exclusionWait(s state, r oracle.Reading) (api.Wait, bool) {
 		return api.Wait{}, false
 	}
 	who, missing := missingVotes(sheet)
-	w := s.until(api.Wait{For: api.WaitQuorum, Who: who, Do: "attest to it"}, r.ExpiresHeight, "it closes with QuorumFailed and credits nothing; the meter's base is unchanged")
+	w := s.until(api.Wait{For: api.WaitQuorum, Who: who, Do: "attest to it"}, r.ExpiresHeight, withoutQuorum)
 	w.Sentence = fmt.Sprintf("is waiting for more votes, since the oracles exclude different numbers of units: no vote yet from %s; without them it closes with QuorumFailed %s",
 		strings.Join(missing, ", "), s.inBlocks(r.ExpiresHeight))
 	return w, true

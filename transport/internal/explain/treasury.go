@@ -4,15 +4,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
-	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -35,9 +34,9 @@ func explainDisbursement(s state, r rights.Reader, name string) (api.Explanation
 		out.Related = append(out.Related, api.KindDisbursement+"/"+dep)
 	}
 	if row, err := s.Disbursement(name); err == nil && row.Status.Live() {
-		wait := disbursementWait(s, row, s.Book().Waits(row))
+		wait := disbursementWait(s, row, shown)
 		if wait.For == treasury.WaitUnpause {
-			wait.Sentence = lowerFirst(strings.TrimSuffix(query.PauseSentence(s.State, r), "."))
+			wait.Sentence = query.PausesClause(s.State, r)
 		}
 		out.Waits, out.Sentence = []api.Wait{wait}, out.Sentence+": "+wait.Sentence
 	} else {
@@ -93,9 +92,9 @@ func addPayout(s state, r rights.Reader, out *api.Explanation, name string) {
 }
 
 // disbursementWait converts what a disbursement is waiting for.
-func disbursementWait(s state, d *treasury.Disbursement, w treasury.Wait) api.Wait {
-	sentence := lowerFirst(strings.TrimSuffix(query.WaitOf(s.State, d, w).Sentence, "."))
-	out := api.Wait{For: w.For, Who: actorsFor(s, d, w), Sentence: sentence}
+func disbursementWait(s state, d *treasury.Disbursement, shown api.Disbursement) api.Wait {
+	w := s.Book().Waits(d)
+	out := api.Wait{For: w.For, Who: s.withRoles(waiting.Actors(shown, s.admins)), Sentence: query.WaitClause(s.State, d, w.For, shown.Waits.Missing)}
 	if len(w.On) > 0 {
 		out.Object = api.KindDisbursement + "/" + w.On[0].String()
 	}
@@ -124,32 +123,6 @@ func addVotes(w *api.Wait, tallies []treasury.Tally) {
 			w.Unit, w.Have, w.Need, w.Short = "weight", query.Decimal(t.Approve), query.Decimal(t.Required()), query.Decimal(t.Required()-t.Approve)
 		}
 	}
-}
-
-// actorsFor returns who can act now, as role/name.
-func actorsFor(s state, d *treasury.Disbursement, w treasury.Wait) []string {
-	named := func(names ...string) []string {
-		out := []string{}
-		for _, name := range names {
-			p, _ := s.Principal(name)
-			out = append(out, p.Role+"/"+name)
-		}
-		return out
-	}
-	switch {
-	case w.For == treasury.WaitVotes:
-		return named(s.Book().Missing(d)...)
-	case w.Actor == "proposer":
-		return named(d.Proposer)
-	case w.For == treasury.WaitConfirmation:
-		return slices.DeleteFunc(adminsOf(s), func(admin string) bool {
-			name := strings.TrimPrefix(admin, genesis.RoleAdmin+"/")
-			return name == d.Proposer || slices.Contains(d.Confirmed, name)
-		})
-	case w.Actor == "admins":
-		return adminsOf(s)
-	}
-	return []string{}
 }
 
 // explainWithdrawal explains how far the bank transfer of a withdrawal has come.
@@ -193,26 +166,29 @@ func explainWithdrawal(s state, r rights.Reader, name string) (api.Explanation, 
 // payoutWait describes the state of a bank transfer, and reports whether it needs an admin.
 func payoutWait(s state, r rights.Reader, name, state, reference string) (w api.Wait, waits bool) {
 	w.Sentence = withdrawalText(state, reference)
-	do := payoutSteps[state]
+	do := payoutStep(name, state, reference)
 	if state == treasury.Unknown.String() && reference == "" {
 		w.Sentence, do = "was open at a recovery, so the record of its payment may be lost", "compare the bank statement: "+query.RecoveryRunbook
 	}
 	if do == "" {
 		return w, false
 	}
-	w.For, w.Who, w.Do = api.WaitPayout, adminsOf(s), strings.NewReplacer("ID", phrase.Quote(name), "REFERENCE", phrase.Quote(reference)).Replace(do)
+	w.For, w.Who, w.Do = api.WaitPayout, adminsOf(s), do
 	if s.Book().Paused() {
-		w.Sentence += "; " + lowerFirst(strings.TrimSuffix(query.PauseSentence(s.State, r), "."))
+		w.Sentence += "; " + query.PausesClause(s.State, r)
 	}
 	return w, true
 }
 
-// payoutSteps are the commands that bring a withdrawal on, by its state.
-var payoutSteps = map[string]string{
-	treasury.Requested.String(): "tallyvault treasury payout ID --reference TEXT",
-	treasury.Failed.String():    "tallyvault treasury payout ID --reference TEXT",
-	treasury.Sent.String():      "tallyvault treasury record-payout ID --reference REFERENCE --result paid",
-	treasury.Unknown.String():   "tallyvault treasury record-payout ID --reference REFERENCE --result paid",
+// payoutStep returns the command that brings a withdrawal on, or "" if it has ended.
+func payoutStep(id, state, reference string) string {
+	switch state {
+	case treasury.Requested.String(), treasury.Failed.String():
+		return "tallyvault treasury payout " + phrase.Quote(id) + " --reference TEXT"
+	case treasury.Sent.String(), treasury.Unknown.String():
+		return "tallyvault treasury record-payout " + phrase.Quote(id) + " --reference " + phrase.Quote(reference) + " --result paid"
+	}
+	return ""
 }
 
 func withdrawalText(state, reference string) string {

@@ -8,8 +8,10 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/fsm/strict"
+	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -234,7 +236,7 @@ func disbursementOf(s State, d *treasury.Disbursement) api.Disbursement {
 		out.Next = append(out.Next, n.String())
 	}
 	if w := s.Book().Waits(d); w.For != "" {
-		out.Waits = WaitOf(s, d, w)
+		out.Waits = waitOf(s, d, w)
 	}
 	return out
 }
@@ -302,17 +304,26 @@ func (s State) canVote(missing []string) string {
 	return phrase.List(names, "and") + " can still vote"
 }
 
-func WaitOf(s State, d *treasury.Disbursement, w treasury.Wait) *api.DisbursementWait {
-	out := &api.DisbursementWait{For: w.For, Who: w.Actor, Until: s.due(w.Until), Sentence: WaitSentences[w.For]}
+// WaitClause describes what a disbursement is waiting for. missing are those who can still vote.
+func WaitClause(s State, d *treasury.Disbursement, reason string, missing []string) string {
+	words := waiting.Words(reason)
+	switch reason {
+	case treasury.WaitVotes:
+		words.Rest = s.canVote(missing)
+	case treasury.WaitRetry:
+		words.Rest = sentence.Unfinished(d.Failure.Remedy().Recovery)
+	}
+	return words.String()
+}
+
+func waitOf(s State, d *treasury.Disbursement, w treasury.Wait) *api.DisbursementWait {
+	out := &api.DisbursementWait{For: w.For, Who: w.Actor, Until: s.due(w.Until)}
 	for _, id := range w.On {
 		out.On = append(out.On, id.String())
 	}
 	if w.For == treasury.WaitVotes {
 		out.Missing = s.Book().Missing(d)
-		out.Sentence += s.canVote(out.Missing) + "."
 	}
-	if w.For == treasury.WaitRetry {
-		out.Sentence = "It cannot be executed yet: " + d.Failure.Remedy().Recovery
-	}
+	out.Sentence = sentence.Of(WaitClause(s, d, w.For, out.Missing))
 	return out
 }

@@ -3,10 +3,10 @@ package query
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -14,8 +14,8 @@ import (
 
 // pauseTexts describe the scopes of a pause.
 var pauseTexts = map[string]string{
-	treasury.ScopeTreasury: "Payments from the treasury are paused",
-	treasury.ScopeAll:      "Payments from the treasury, withdrawals and payouts are paused",
+	treasury.ScopeTreasury: "payments from the treasury are paused",
+	treasury.ScopeAll:      "payments from the treasury, withdrawals and payouts are paused",
 }
 
 // RecoveryRunbook has the steps that must precede the end of a recovery's pause.
@@ -62,16 +62,22 @@ func lastPause(s State, scope string) *fsm.PauseReceipt {
 	return nil
 }
 
-// PauseSentence describes the pauses in force.
-func PauseSentence(s State, r rights.Reader) string {
-	var sentences []string
-	for _, p := range Pauses(s, r) {
-		sentences = append(sentences, PauseText(p))
+// PausesClause describes the pauses in force, or returns "" if there are none.
+func PausesClause(s State, r rights.Reader) (text string) {
+	for i, p := range Pauses(s, r) {
+		if i == 0 {
+			text = pauseClause(p)
+		} else {
+			text += ". " + sentence.Capital(pauseClause(p))
+		}
 	}
-	return strings.Join(sentences, " ")
+	return text
 }
 
-func PauseText(p api.Pause) string {
+// PauseText describes a pause in sentences.
+func PauseText(p api.Pause) string { return sentence.Of(pauseClause(p)) }
+
+func pauseClause(p api.Pause) string {
 	text := pauseTexts[p.Scope]
 	if p.Since > 0 {
 		text += " since " + TimeText(p.Since)
@@ -85,17 +91,17 @@ func PauseText(p api.Pause) string {
 	if p.Reason != "" {
 		text += fmt.Sprintf(" (%+q)", p.Reason)
 	}
-	return text + ". The pause ends " + p.Ends + "."
+	return text + ". The pause ends " + p.Ends
 }
 
 // ExplainPause replaces the general words of a refusal by the pause in force that caused it. Anybody
 // can send a refused command again, so the words are those for a reader without rights.
 func ExplainPause(s State, p *api.Problem) {
-	sentence := PauseSentence(s, rights.Reader{})
-	if sentence == "" {
+	cause := sentence.Of(PausesClause(s, rights.Reader{}))
+	if cause == "" {
 		return // it has just ended
 	}
-	p.Cause, p.Detail, p.Recovery = sentence, sentence, "Send the command again after the pause."
+	p.Cause, p.Detail, p.Recovery = cause, cause, "Send the command again after the pause."
 	if p.Outcome != nil {
 		p.Outcome.Cause, p.Outcome.Recovery = p.Cause, p.Recovery
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -98,7 +99,7 @@ func WithValues(money phrase.Money, cause string, fields []fsm.Field) string {
 	if len(fields) == 0 {
 		return cause
 	}
-	return strings.TrimSuffix(cause, ".") + " (" + fsm.Facts(money, fields) + ")."
+	return sentence.Unfinished(cause) + " (" + fsm.Facts(money, fields) + ")."
 }
 
 func fieldsOf(r *fsm.Refusal) map[string]string {

@@ -8,6 +8,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
@@ -23,9 +24,7 @@ func (s State) Happened(r rights.Reader, body any) api.Happening {
 	if h.Amount != "" {
 		h.Sentence += ": " + s.Amount(h.Amount)
 	}
-	if !strings.HasSuffix(h.Sentence, ".") {
-		h.Sentence += "."
-	}
+	h.Sentence = sentence.End(h.Sentence)
 	return h
 }
 
@@ -256,7 +255,7 @@ func (s State) titleOf(id string) string {
 // upper begins a sentence with a capital letter. Ids of principals stay as they are.
 func upper(text string) string {
 	if strings.HasPrefix(text, "the ") {
-		return "T" + text[1:]
+		return sentence.Capital(text)
 	}
 	return text
 }

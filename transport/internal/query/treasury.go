@@ -65,7 +65,7 @@ func TreasurySummary(s State, r rights.Reader, _ *Input) (api.TreasurySummary, e
 		n, amount := book.Count(status)
 		out.Counts = append(out.Counts, api.StatusCount{Status: status.String(), Count: api.Uint64(n), Amount: amount.String()})
 	}
-	out.Waiting = waiting(s)
+	out.Waiting = countWaiting(s)
 	book.History(0, func(f treasury.Flow) bool {
 		flow := flowOf(f)
 		out.LastChange = &flow
@@ -74,8 +74,8 @@ func TreasurySummary(s State, r rights.Reader, _ *Input) (api.TreasurySummary, e
 	return out, nil
 }
 
-// waiting counts the unfinished disbursements by what they wait for.
-func waiting(s State) []api.WaitCount {
+// countWaiting counts the unfinished disbursements by what they wait for.
+func countWaiting(s State) []api.WaitCount {
 	count, amount, examined := map[string]uint64{}, map[string]treasury.Amount{}, 0
 	s.Book().Unfinished(func(d *treasury.Disbursement) bool {
 		reason := s.Book().Waits(d).For
