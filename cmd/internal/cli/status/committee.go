@@ -69,7 +69,7 @@ func committeeOf(nodes []*nodeStatus) committeeStatus {
 	out.Majority = out.CosignersNeeded
 	led := slices.ContainsFunc(nodes, func(n *nodeStatus) bool { return n.Status != nil && n.Status.Leader != "" })
 	out.Commits = led && out.Alive >= out.CosignersNeeded
-	out.Finalises = out.Commits && len(alarmsOnAll(nodes)) == 0 && !allSee(nodes, notFinal)
+	out.Finalises = out.Commits && !onAll(nodes, (*nodeStatus).ledgerAlarm) && !onAll(nodes, (*nodeStatus).seesNotFinal)
 	raised, early := out.counted(nodes)
 	out.Conditions = append(raised, conditionsOf(nodes)...)
 	out.Worries = append(early, out.worries(nodes)...)
@@ -126,26 +126,9 @@ func membersOf(nodes []*nodeStatus) []api.Node {
 	return best.members
 }
 
-// alarmsOnAll returns the replicated alarms that every answering node reports. No node
-// cosigns while one of them is active.
-func alarmsOnAll(nodes []*nodeStatus) []string {
-	count, answering := map[string]int{}, 0
-	for _, n := range nodes {
-		if n.Status == nil {
-			continue
-		}
-		answering++
-		for _, a := range n.Status.Alarms {
-			count[a]++
-		}
-	}
-	var all []string
-	for alarm, n := range count {
-		if n == answering && alarm == fsm.AlarmConservation {
-			all = append(all, alarm)
-		}
-	}
-	return all
+// ledgerAlarm reports whether a node has the replicated alarm during which no node cosigns.
+func (n *nodeStatus) ledgerAlarm() bool {
+	return slices.Contains(n.Status.Alarms, fsm.AlarmConservation)
 }
 
 // worries returns one sentence for each problem, the most serious first.
@@ -174,11 +157,14 @@ func (s committeeStatus) has(node, condition string) bool {
 	return slices.ContainsFunc(s.Conditions, func(c api.Condition) bool { return c.Condition == condition && c.Object == node })
 }
 
-// allSee reports whether all answering nodes report a condition.
-func allSee(nodes []*nodeStatus, name string) bool {
-	return !slices.ContainsFunc(nodes, func(n *nodeStatus) bool {
-		return n.Status != nil && !slices.ContainsFunc(n.Conditions, func(c api.Condition) bool { return c.Condition == name })
-	})
+// seesNotFinal reports whether a node has raised the condition that outcomes do not become final.
+func (n *nodeStatus) seesNotFinal() bool {
+	return slices.ContainsFunc(n.Conditions, func(c api.Condition) bool { return c.Condition == notFinal })
+}
+
+// onAll reports whether something is true of all answering nodes.
+func onAll(nodes []*nodeStatus, is func(*nodeStatus) bool) bool {
+	return !slices.ContainsFunc(nodes, func(n *nodeStatus) bool { return n.Status != nil && !is(n) })
 }
 
 // The screen derives these conditions from the answers of all nodes, which show more than the view of
@@ -198,14 +184,12 @@ func (s committeeStatus) counted(nodes []*nodeStatus) (raised []api.Condition, w
 			worries = append(worries, sentence)
 			return
 		}
-		rows := conditions.Rows()
-		row := rows[slices.IndexFunc(rows, func(r conditions.Row) bool { return r.Name == name })]
-		raised = append(raised, row.About(conditions.Committee, since, sentence))
+		raised = append(raised, rowOf(api.Condition{Condition: name}).About(conditions.Committee, since, sentence))
 	}
 	if !s.Commits {
 		add(shell.NoMajority, "Nothing is committed: %d of the %d nodes are running; %d nodes and a leader are needed.", s.Alive, s.Committee, s.CosignersNeeded)
 	}
-	if !s.Finalises && (s.Commits || allSee(nodes, notFinal)) {
+	if !s.Finalises && (s.Commits || onAll(nodes, (*nodeStatus).seesNotFinal)) {
 		add(notFinal, "Accepted commands do not become final: %d nodes must cosign, and %d are running.", s.CosignersNeeded, s.Alive)
 	}
 	if s.Finalises && s.Alive < s.Committee && s.Alive == s.CosignersNeeded {

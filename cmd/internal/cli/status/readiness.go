@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/url"
 	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -20,6 +19,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/readiness"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -96,15 +96,10 @@ func readSnapshot(c *cli.Context) (*readiness.Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	key, err := shell.OptionalKey(c)
+	poller, err := newPoller(c)
 	if err != nil {
 		return nil, err
 	}
-	nodes, err := eachNode(c, key)
-	if err != nil {
-		return nil, err
-	}
-	poller := &statusPoller{c: c, key: key, nodes: nodes}
 	poller.poll(c.Context)
 	if err := mayJudge(c, poller.nodes); err != nil {
 		return nil, err
@@ -140,8 +135,7 @@ func mayJudge(c *cli.Context, nodes []*nodeStatus) error {
 		if n.Status == nil {
 			return
 		}
-		var reader api.Reader
-		if err := n.node.Get(ctx, "/v1/reader", nil, &reader); err == nil && reader.Everything {
+		if reader, err := client.Read(ctx, n.node, api.GetReader, nil); err == nil && reader.Everything {
 			entitled.Store(true)
 		} else if err == nil {
 			limited.Add(1)
@@ -211,7 +205,7 @@ func replayFrom(c *cli.Context, s *readiness.Snapshot, n readiness.Node) readine
 		out.Why = "The committee has not cosigned a checkpoint yet."
 	} else if err != nil {
 		text, _ := words.Cause(err)
-		out.Why = "The journal of " + n.Name + " could not be read: " + strings.TrimSuffix(text, ".") + "."
+		out.Why = "The journal of " + n.Name + " could not be read: " + sentence.End(text)
 	}
 	out.Took = time.Since(begin)
 	return out

@@ -23,27 +23,6 @@ const (
 	clearBelow = "\x1b[J"
 )
 
-// watch polls until it is interrupted, which is no error.
-func (p *statusPoller) watch() error {
-	ctx := p.c.Context
-	ticker := time.NewTicker(p.c.Duration("every"))
-	defer ticker.Stop()
-	for first := true; ; first = false {
-		out := p.poll(ctx)
-		if ctx.Err() != nil {
-			return nil
-		}
-		if err := p.draw(out, first); err != nil {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-ticker.C:
-		}
-	}
-}
-
 // draw replaces the previous screen. Without a terminal it appends.
 func (p *statusPoller) draw(out clusterStatus, first bool) error {
 	if p.c.Bool("json") {

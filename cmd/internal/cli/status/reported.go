@@ -2,7 +2,6 @@ package status
 
 import (
 	"regexp"
-	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -18,19 +17,25 @@ var plainObject = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._/-]*$`)
 func reported(list []api.Condition) []api.Condition {
 	out := make([]api.Condition, 0, len(list))
 	for _, c := range list {
-		row := conditions.Row{Name: words.Line(c.Condition), Severity: api.Warning, Actor: "the operators"} // of a newer release
-		if i := slices.IndexFunc(conditions.Rows(), func(r conditions.Row) bool { return r.Name == c.Condition }); i >= 0 {
-			row = conditions.Rows()[i]
-		} else if c.Severity == api.Critical {
-			row.Severity = api.Critical
-		}
-		if row.Command == "" || !plainObject.MatchString(c.Object) {
+		row := rowOf(c)
+		if !plainObject.MatchString(c.Object) {
 			row.Command = "tallyvault status"
-		}
-		if row.Runbook == "" {
-			row.Runbook = "README.md"
 		}
 		out = append(out, row.About(words.Line(c.Object), c.Since, words.Line(c.Sentence)))
 	}
 	return out
+}
+
+// rowOf returns this program's row for a condition, or a general one for a condition of a newer release.
+func rowOf(c api.Condition) conditions.Row {
+	for _, row := range conditions.Rows() {
+		if row.Name == c.Condition {
+			return row
+		}
+	}
+	row := conditions.Row{Name: words.Line(c.Condition), Severity: api.Warning, Actor: "the operators", Command: "tallyvault status", Runbook: "README.md"}
+	if c.Severity == api.Critical {
+		row.Severity = api.Critical
+	}
+	return row
 }

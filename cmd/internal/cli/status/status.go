@@ -85,20 +85,15 @@ func status(c *cli.Context) error {
 	if c.Duration("every") < 100*time.Millisecond {
 		return shell.Usage("--every %s is too often: the minimum is 100ms", c.Duration("every"))
 	}
-	key, err := shell.OptionalKey(c)
+	poller, err := newPoller(c)
 	if err != nil {
 		return err
 	}
-	nodes, err := eachNode(c, key)
-	if err != nil {
-		return err
-	}
-	poller := &statusPoller{c: c, key: key, nodes: nodes}
 	if c.Bool("watch") {
-		return poller.watch()
+		return poller.repeat(poller.draw)
 	}
 	out := poller.poll(c.Context)
-	if r := refusalOf(nodes); r != nil && out.Answering == 0 && !c.Bool("json") {
+	if r := refusalOf(poller.nodes); r != nil && out.Answering == 0 && !c.Bool("json") {
 		return r
 	}
 	if c.Bool("json") {
@@ -144,6 +139,27 @@ func (p *statusPoller) poll(ctx context.Context) clusterStatus {
 	return out
 }
 
+// repeat polls at the interval of --every until it is interrupted, which is no error.
+func (p *statusPoller) repeat(show func(out clusterStatus, first bool) error) error {
+	ctx := p.c.Context
+	ticker := time.NewTicker(p.c.Duration("every"))
+	defer ticker.Stop()
+	for first := true; ; first = false {
+		out := p.poll(ctx)
+		if ctx.Err() != nil {
+			return nil
+		}
+		if err := show(out, first); err != nil {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-ticker.C:
+		}
+	}
+}
+
 func (p *statusPoller) round(ctx context.Context, within time.Duration, nodes []*nodeStatus) {
 	each(nodes, func(n *nodeStatus) {
 		ctx, cancel := context.WithTimeout(ctx, within)
@@ -157,7 +173,7 @@ func (p *statusPoller) round(ctx context.Context, within time.Duration, nodes []
 func (n *nodeStatus) query(ctx context.Context) {
 	n.Status, n.ClockMs, n.Error, n.Conditions, n.refused, n.repeats = nil, nil, "", nil, nil, false
 	var committee api.Nodes
-	proven, err := n.node.GetFrom(ctx, "/v1/nodes", nil, &committee)
+	proven, err := n.node.GetFrom(ctx, string(api.GetNodes), nil, &committee)
 	if err != nil {
 		n.Error = words.Reason(err)
 		return
@@ -232,8 +248,12 @@ func statusOf(c *cli.Context, s clusterStatus, err error) error {
 	return nil
 }
 
-// eachNode returns a client for every node.
-func eachNode(c *cli.Context, key *keyfile.Key) ([]*nodeStatus, error) {
+// newPoller returns a poller with a client for every node.
+func newPoller(c *cli.Context) (*statusPoller, error) {
+	key, err := shell.OptionalKey(c)
+	if err != nil {
+		return nil, err
+	}
 	urls := c.StringSlice("api")
 	names := map[string]string{}
 	if c.IsSet("genesis") {
@@ -259,7 +279,7 @@ func eachNode(c *cli.Context, key *keyfile.Key) ([]*nodeStatus, error) {
 	if len(nodes) == 0 {
 		return nil, shell.NoNodeError()
 	}
-	return nodes, nil
+	return &statusPoller{c: c, key: key, nodes: nodes}, nil
 }
 
 // each calls f for all nodes in parallel.
@@ -309,8 +329,7 @@ func (n *nodeStatus) fetchDigest(ctx context.Context, at api.Uint64) {
 	if n.DigestIndex > 0 && n.DigestIndex == at {
 		return // the other nodes have yet to reach this entry
 	}
-	var d api.Digest
-	err := n.node.Get(ctx, "/v1/digest", url.Values{"min_index": {strconv.FormatUint(uint64(at), 10)}}, &d)
+	d, err := client.Read(ctx, n.node, api.GetDigest, url.Values{"min_index": {strconv.FormatUint(uint64(at), 10)}})
 	if err != nil {
 		n.Error, n.Digest, n.DigestIndex = words.Reason(err), "", 0
 		return

@@ -58,36 +58,18 @@ func watchConditions(c *cli.Context) error {
 	if err := shell.RequireArguments(c, 0, 0); err != nil {
 		return err
 	}
-	key, err := shell.OptionalKey(c)
+	poller, err := newPoller(c)
 	if err != nil {
 		return err
 	}
-	nodes, err := eachNode(c, key)
-	if err != nil {
-		return err
-	}
-	poller := &statusPoller{c: c, key: key, nodes: nodes}
 	seen := conditionSet{}
-	ticker := time.NewTicker(c.Duration("every"))
-	defer ticker.Stop()
-	for first := true; ; first = false {
-		out := poller.poll(c.Context)
-		if c.Context.Err() != nil {
-			return nil //nolint:nilerr // interrupted by the person, which is no error
-		}
-		if r := refusalOf(nodes); first && r != nil && out.Answering == 0 {
+	return poller.repeat(func(out clusterStatus, first bool) error {
+		if r := refusalOf(out.Nodes); first && r != nil && out.Answering == 0 {
 			return r
 		}
 		out.Conditions = append(out.Conditions, out.toReport()...)
-		if err := reportConditions(c, seen.next(out.committeeStatus)); err != nil {
-			return err
-		}
-		select {
-		case <-ticker.C:
-		case <-c.Context.Done():
-			return nil
-		}
-	}
+		return reportConditions(c, seen.next(out.committeeStatus))
+	})
 }
 
 // conditionSet has the conditions that were reported as raised, by name and object.
