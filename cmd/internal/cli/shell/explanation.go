@@ -50,15 +50,18 @@ func Explanation(money phrase.Money, e api.Explanation) string {
 
 func waitRow(money phrase.Money, w api.Wait) []string {
 	row := []string{strings.ReplaceAll(w.For, "_", " "), "-", "-", "-", "no one needs to"}
-	amount := func(n string) string { return phrase.Group(n) + " " + w.Unit }
+	have, need := phrase.Group, func(n string) string { return phrase.Group(n) + " " + w.Unit }
 	if w.Unit == treasury.Asset {
-		amount = money.Amount
+		have, need = money.Amount, money.Amount
+		if money.Symbol == w.Unit && !money.Unproven {
+			have = money.Number
+		}
 	}
 	if w.Have != "" {
-		row[1] = strings.TrimSuffix(amount(w.Have), " "+w.Unit)
+		row[1] = have(w.Have)
 	}
 	if w.Need != "" {
-		row[2] = amount(w.Need)
+		row[2] = need(w.Need)
 	}
 	if w.Until != nil {
 		row[3] = fmt.Sprintf("height %d, %s", *w.Until, "in "+phrase.About(*w.AboutMs))

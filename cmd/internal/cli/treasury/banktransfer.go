@@ -8,21 +8,21 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// transferSentence describes the bank transfer to a recipient outside the cluster. It begins with a verb.
-func transferSentence(t api.BankTransfer) string {
+// transferClause describes the bank transfer to a recipient outside the cluster. It begins with a verb.
+func transferClause(t api.BankTransfer) string {
 	at, reference := words.Time(t.At), fmt.Sprintf("%+q", t.Reference)
 	if t.Reference == "" && t.State == treasury.Unknown.String() {
-		return "was open at a recovery, so the record of its bank transfer may be lost."
+		return "was open at a recovery, so the record of its bank transfer may be lost"
 	}
 	if t.Reference == "" { // also if it was recorded as failed after a recovery
 		t.State = treasury.Requested.String()
 	}
 	return map[string]string{
-		treasury.Requested.String(): "is not paid yet: the bank transfer is still to be made (tallyvault treasury payouts).",
-		treasury.Sent.String():      "is not paid yet: its bank transfer is recorded since " + at + ", with the reference " + reference + ", and has no result.",
-		treasury.Unknown.String():   "has a bank transfer with the reference " + reference + ", and nobody knows whether it arrived.",
-		treasury.Failed.String():    "is not paid: the bank transfer with the reference " + reference + " failed on " + at + ". It must be made again.",
-		treasury.Paid.String():      "was paid on " + at + " by bank transfer, with the reference " + reference + ".",
+		treasury.Requested.String(): "is not paid yet: the bank transfer is still to be made (tallyvault treasury payouts)",
+		treasury.Sent.String():      "is not paid yet: its bank transfer is recorded since " + at + ", with the reference " + reference + ", and has no result",
+		treasury.Unknown.String():   "has a bank transfer with the reference " + reference + ", and nobody knows whether it arrived",
+		treasury.Failed.String():    "is not paid: the bank transfer with the reference " + reference + " failed on " + at + ". It must be made again",
+		treasury.Paid.String():      "was paid on " + at + " by bank transfer, with the reference " + reference,
 	}[t.State]
 }
 

@@ -199,7 +199,7 @@ const actorNobody = "nobody"
 
 func statusSentence(d api.Disbursement) string {
 	if d.Transfer != nil {
-		return d.Status + ": It " + transferSentence(*d.Transfer)
+		return d.Status + ": It " + transferClause(*d.Transfer) + "."
 	}
 	if d.Waits == nil {
 		return fmt.Sprintf("%s: %s. This is final.", d.Status, d.Result)

@@ -58,7 +58,7 @@ func warnOfSameInvoice(ctx context.Context, c *cli.Context, node *client.Client,
 // howFar describes how far a payment has come, and since when.
 func howFar(d api.Disbursement) string {
 	if d.Transfer != nil {
-		return strings.TrimSuffix(transferSentence(*d.Transfer), ".")
+		return transferClause(*d.Transfer)
 	}
 	for _, step := range []struct {
 		at   *api.Moment
