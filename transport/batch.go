@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/netip"
 
@@ -46,9 +47,7 @@ func (srv *Server) submitBatch(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	for name, values := range left.headers() {
-		w.Header()[name] = values
-	}
+	maps.Copy(w.Header(), left.headers())
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	srv.submitLines(r, w, lines)
 	return nil

@@ -96,9 +96,7 @@ func writeJSON(w http.ResponseWriter, body any) error {
 	if err != nil {
 		return fmt.Errorf("encoding an answer: %w", err)
 	}
-	w.Header().Set("Content-Type", "application/json")
-	_, _ = w.Write(append(text, '\n')) // the client may have disconnected
-	return nil
+	return writeDocument(w, "application/json", append(text, '\n'))
 }
 
 // content describes a body of one type for the OpenAPI document.

@@ -99,11 +99,10 @@ func readingsFor(r rights.Reader, f eventFilter, v *fsm.View, c *fsm.Command, o 
 		if f.meter != "" && f.meter != b.Meter || !whole && !r.ReadsMeter(v, b.Meter) {
 			continue
 		}
-		register, height := api.Uint64(b.Register), api.Uint64(o.Height)
 		shown := api.Reading{
-			Market: b.Market, Number: api.Uint64(b.Number), Status: "pending", Meter: b.Meter, Register: &register,
+			Market: b.Market, Number: api.Uint64(b.Number), Status: "pending", Meter: b.Meter, Register: new(api.Uint64(b.Register)),
 			MeasuredAt: b.MeasuredAt, IssuedAt: b.IssuedAt, ClockSync: b.Quality.ClockSync, MeterStatus: b.Quality.MeterStatus,
-			AcceptedAt: o.At, AcceptedHeight: &height,
+			AcceptedAt: o.At, AcceptedHeight: new(api.Uint64(o.Height)),
 		}
 		query.Submission{Command: c, Reading: b}.Describe(&shown)
 		if whole {

@@ -2,6 +2,7 @@ package transport
 
 import (
 	"errors"
+	"maps"
 	"net/http"
 	"time"
 
@@ -73,9 +74,7 @@ func (srv *Server) submitIf(w http.ResponseWriter, r *http.Request, objection fu
 	if err != nil {
 		return err
 	}
-	for name, values := range left.headers() {
-		w.Header()[name] = values
-	}
+	maps.Copy(w.Header(), left.headers())
 	return writeJSON(w, outcome)
 }
 

@@ -17,25 +17,18 @@ type conditionsInput struct {
 	Market string `query:"market" maxLength:"64" doc:"only conditions of this market, its meters and its oracles"`
 }
 
-func (srv *Server) readConditions(_ context.Context, in *conditionsInput) (api.Conditions, error) {
-	r, err := srv.reader("conditions", in.credentials())
-	if err != nil {
-		return api.Conditions{}, err // without some of the conditions, all might seem to be well
-	}
-	return srv.conditionsFor(r, in.Market), nil
-}
-
 // maxObjects is the number of objects with one condition that an answer names. It counts the others.
 const maxObjects = 100
 
-// conditionsFor returns the conditions that concern records which the reader may read, of a market or of all.
-func (srv *Server) conditionsFor(r rights.Reader, market string) api.Conditions {
+// readConditions returns the conditions that concern records which the reader may read, of a market or of all.
+// An invalid token is refused, since all might seem to be well without some of the conditions.
+func (srv *Server) readConditions(_ context.Context, r rights.Reader, in *conditionsInput) (api.Conditions, error) {
 	report := srv.conditions.Latest()
 	s := query.State{View: report.Sight.View, FinalSize: report.Sight.FinalSize}
 	out := api.Conditions{Facts: s.Facts(), Node: report.Sight.Node, At: report.Sight.Clock.UnixMilli(), Conditions: []api.Condition{}}
 	count := map[string]int{}
 	for _, f := range report.Found {
-		if market != "" && f.Records.Market != market && f.Object != market {
+		if in.Market != "" && f.Records.Market != in.Market && f.Object != in.Market {
 			continue
 		}
 		if !f.Records.IsPublic() && !r.ReadsDeal(s.View, f.Records.Market, f.Records.Provider, f.Records.Payer) {
@@ -60,7 +53,7 @@ func (srv *Server) conditionsFor(r rights.Reader, market string) api.Conditions 
 			out.Conditions = append(out.Conditions, row.About(conditions.Committee, 0, fmt.Sprintf("The same is true of %s more.", phrase.Count(uint64(more), "object"))))
 		}
 	}
-	return out
+	return out, nil
 }
 
 // sight is what this node knows now.

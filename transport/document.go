@@ -61,7 +61,7 @@ func (srv *Server) documentRoutes() {
 	srv.raw(huma.Operation{
 		OperationID: "schemas", Method: http.MethodGet, Path: string(api.GetSchemas), Tags: []string{"documents"},
 		Summary:   "The names of the JSON Schemas of all payloads, receipts and bodies",
-		Responses: srv.responses(http.StatusOK, "the names", srv.content("application/json", api.Schemas{})),
+		Responses: srv.responses(http.StatusOK, "the names", contentOf(srv, api.GetSchemas)),
 	}, srv.serveSchemas)
 	srv.raw(huma.Operation{
 		OperationID: "schema", Method: http.MethodGet, Path: string(api.GetSchema), Tags: []string{"documents"},

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -41,7 +42,7 @@ func (srv *Server) evidenceRoutes() {
 	srv.guarded(rights.OfReceipts, huma.Operation{
 		OperationID: "receipt", Method: http.MethodGet, Path: string(api.GetReceipt), Tags: []string{"evidence"},
 		Summary:    "The content of a journal leaf, and whether a proof exists yet",
-		Parameters: []*huma.Param{leaf, wait}, Responses: srv.responses(http.StatusOK, "the receipt", srv.content("application/json", api.OneReceipt{})),
+		Parameters: []*huma.Param{leaf, wait}, Responses: srv.responses(http.StatusOK, "the receipt", contentOf(srv, api.GetReceipt)),
 	}, srv.receipt)
 	// The router has no patterns with a suffix, so the route above serves this path too.
 	proof := srv.declare(rights.OfReceipts, huma.Operation{
@@ -76,11 +77,11 @@ func (srv *Server) evidenceRoutes() {
 		OperationID: "policy", Method: http.MethodGet, Path: string(api.GetPolicy), Tags: []string{"evidence"},
 		Summary:    "The chain of verification policies since genesis; as text, the policy that verifies /checkpoint",
 		Parameters: []*huma.Param{{Name: "format", In: "query", Schema: &huma.Schema{Type: huma.TypeString, Enum: []any{"json", "text"}}}},
-		Responses:  srv.responses(http.StatusOK, "the chain", map[string]*huma.MediaType{"application/json": srv.content("application/json", api.PolicyChain{})["application/json"], plainText: {Schema: &huma.Schema{Type: huma.TypeString}}}),
+		Responses:  srv.responses(http.StatusOK, "the chain", map[string]*huma.MediaType{"application/json": contentOf(srv, api.GetPolicy)["application/json"], plainText: {Schema: &huma.Schema{Type: huma.TypeString}}}),
 	}, srv.policy)
 	srv.raw(huma.Operation{
 		OperationID: "genesis", Method: http.MethodGet, Path: string(api.GetGenesis), Tags: []string{"evidence"},
-		Summary: "The genesis file", Responses: srv.responses(http.StatusOK, "the signed envelope", srv.content("application/json", api.Envelope{})),
+		Summary: "The genesis file", Responses: srv.responses(http.StatusOK, "the signed envelope", contentOf(srv, api.GetGenesis)),
 	}, srv.genesis)
 }
 
@@ -104,7 +105,7 @@ func (srv *Server) receipt(w http.ResponseWriter, r *http.Request, reader rights
 		return srv.proof(r.Context(), w, leaf, wait)
 	}
 	for srv.config.Node.FinalSize() <= leaf && wait.active(r.Context()) {
-		wait.waitFinal(r.Context(), leaf+1)
+		wait.until(r.Context(), srv.config.Node.WaitFinal, leaf+1)
 	}
 	s := srv.stateFor(r.Context())
 	out := api.OneReceipt{
@@ -114,8 +115,7 @@ func (srv *Server) receipt(w http.ResponseWriter, r *http.Request, reader rights
 	}
 	if text[0] == fsm.LeafReceipt {
 		out.Body = json.RawMessage(text)
-		happened := s.Happened(reader, query.BodyOf(&out.Receipt))
-		out.Happened = &happened
+		out.Happened = new(s.Happened(reader, query.BodyOf(&out.Receipt)))
 	}
 	if out.Final {
 		out.Proof = string(api.GetReceiptProof.Of(leaf))
@@ -128,15 +128,13 @@ func (srv *Server) receipt(w http.ResponseWriter, r *http.Request, reader rights
 func (srv *Server) proof(ctx context.Context, w http.ResponseWriter, leaf uint64, wait *longPoll) error {
 	receipt, err := srv.config.Node.Receipt(leaf)
 	for (errors.Is(err, cluster.ErrNotFinal) || errors.Is(err, cluster.ErrNotWitnessed)) && wait.active(ctx) {
-		wait.waitWitnessed(ctx, leaf+1)
+		wait.until(ctx, srv.config.Node.WaitWitnessed, leaf+1)
 		receipt, err = srv.config.Node.Receipt(leaf)
 	}
 	if err != nil {
 		return err
 	}
-	w.Header().Set("Content-Type", plainText)
-	_, _ = w.Write(receipt.File) // the client may have disconnected
-	return nil
+	return writeDocument(w, plainText, receipt.File)
 }
 
 func (srv *Server) checkpoint(w http.ResponseWriter, _ *http.Request) error {
@@ -155,10 +153,8 @@ func writeCheckpoint(w http.ResponseWriter, note []byte) error {
 	if note == nil {
 		return query.Problem(fsm.NotFound, fsm.Field{Name: "kind", Value: "checkpoint"}, fsm.Field{Name: "reason", Value: "the committee has not cosigned a checkpoint yet"})
 	}
-	w.Header().Set("Content-Type", plainText)
 	w.Header().Set("Cache-Control", "no-cache")
-	_, _ = w.Write(note) // the client may have disconnected
-	return nil
+	return writeDocument(w, plainText, note)
 }
 
 func (srv *Server) policy(w http.ResponseWriter, r *http.Request) error {
@@ -168,10 +164,8 @@ func (srv *Server) policy(w http.ResponseWriter, r *http.Request) error {
 	}
 	s := srv.stateFor(r.Context())
 	if wantsText(params["format"], r.Header.Get("Accept")) {
-		w.Header().Set("Content-Type", plainText)
 		// The policy of the newest final checkpoint. A witness needs it after a change, before /checkpoint can follow.
-		_, _ = w.Write(s.PolicyAt(s.FinalSize).FormatWith(s.Witnessing().File())) // the client may have disconnected
-		return nil
+		return writeDocument(w, plainText, s.PolicyAt(s.FinalSize).FormatWith(s.Witnessing().File()))
 	}
 	steps, newest, err := srv.config.Node.PolicyChain()
 	if err != nil {
@@ -196,8 +190,7 @@ func changesIn(s query.State) []api.PolicyChange {
 			Change: api.Uint64(c.Number), Old: s.NamesOf(c.Old), New: s.NamesOf(c.New), Standing: c.Standing, Decided: api.Uint64(c.Decided),
 		}
 		if c.Ended > 0 {
-			ended := api.Uint64(c.Ended)
-			row.Ended = &ended
+			row.Ended = new(api.Uint64(c.Ended))
 		}
 		changes = append(changes, row)
 	}
@@ -209,20 +202,14 @@ func wantsText(format, accept string) bool {
 }
 
 func (srv *Server) genesis(w http.ResponseWriter, _ *http.Request) error {
-	w.Header().Set("Content-Type", "application/json")
-	_, _ = w.Write(srv.config.Genesis.File()) // the client may have disconnected
-	return nil
+	return writeDocument(w, "application/json", srv.config.Genesis.File())
 }
 
 // onlyQuery reads the query of a raw route. It rejects unknown and repeated parameters.
 func onlyQuery(r *http.Request, names ...string) (map[string]string, error) {
 	values := map[string]string{}
 	for name, given := range r.URL.Query() {
-		known := false
-		for _, n := range names {
-			known = known || n == name
-		}
-		if !known || len(given) != 1 {
+		if !slices.Contains(names, name) || len(given) != 1 {
 			return nil, query.Malformed("query", errors.New("it contains an unknown or repeated parameter"))
 		}
 		values[name] = given[0]

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"math"
 	"net"
 	"net/http"
@@ -40,25 +41,11 @@ type Limits struct {
 }
 
 func (l Limits) withDefaults() Limits {
-	if l.Connections == 0 {
-		l.Connections = 2048
+	return Limits{
+		Connections: cmp.Or(l.Connections, 2048), ConnectionsPerAddress: cmp.Or(l.ConnectionsPerAddress, 256),
+		ChecksPerSecond: cmp.Or(l.ChecksPerSecond, 5000), ChecksBurst: cmp.Or(l.ChecksBurst, 10_000),
+		Streams: cmp.Or(l.Streams, 256), StreamsPerAddress: cmp.Or(l.StreamsPerAddress, 64),
 	}
-	if l.ConnectionsPerAddress == 0 {
-		l.ConnectionsPerAddress = 256
-	}
-	if l.ChecksPerSecond == 0 {
-		l.ChecksPerSecond = 5000
-	}
-	if l.ChecksBurst == 0 {
-		l.ChecksBurst = 10_000
-	}
-	if l.Streams == 0 {
-		l.Streams = 256
-	}
-	if l.StreamsPerAddress == 0 {
-		l.StreamsPerAddress = 64
-	}
-	return l
 }
 
 // Prices in signature checks, by approximate processor time. The price of a request

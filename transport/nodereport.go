@@ -15,6 +15,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
 // These counters are read back by their names. A test fails if the node has none with such a name.
@@ -26,10 +27,7 @@ const (
 	receiptsFailed = "receipt_validation_errors_total"
 )
 
-func (srv *Server) nodeReport(_ context.Context, in *struct{ Credentials }) (api.NodeReport, error) {
-	if _, err := srv.reader("node-report", in.credentials()); err != nil {
-		return api.NodeReport{}, err
-	}
+func (srv *Server) nodeReport(_ context.Context, _ rights.Reader, _ *struct{ Credentials }) (api.NodeReport, error) {
 	families, err := srv.config.Registry.Gather()
 	if err != nil {
 		return api.NodeReport{}, fmt.Errorf("gather the metrics: %w", err)

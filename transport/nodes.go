@@ -12,11 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
-// nothing is the input of a route without parameters.
-type nothing struct{}
-
-func (srv *Server) nodes(ctx context.Context, _ *nothing) (api.Nodes, error) {
-	s := srv.stateFor(ctx)
+func (srv *Server) nodes(s query.State) api.Nodes {
 	status := srv.config.Node.Status()
 	out := api.Nodes{
 		Facts: s.Facts(), Cluster: srv.cluster, Cosigners: uint32(s.K()), Faulty: uint32(s.Faulty()), Nodes: []api.Node{},
@@ -31,7 +27,7 @@ func (srv *Server) nodes(ctx context.Context, _ *nothing) (api.Nodes, error) {
 		}
 		out.Nodes = append(out.Nodes, row)
 	}
-	return out, nil
+	return out
 }
 
 // localInput is the input of a read about the answering node itself, which always uses
@@ -54,7 +50,7 @@ func (srv *Server) status(s query.State, _ rights.Reader, _ *localInput) (api.St
 		Height: api.Uint64(s.Height()), Epoch: api.Uint64(s.Epoch()), Now: s.Now(), BlockMs: int64(s.Genesis().BlockMs),
 		TreeSize: api.Uint64(s.TreeSize()), FinalSize: api.Uint64(s.FinalSize), Lag: api.Uint64(node.Lag),
 		Alarms: append(append([]string{}, node.Alarms...), node.LocalAlarms...), Peers: []api.Peer{},
-		Cosigners: srv.config.Node.Cosigners(), CosignersNeeded: s.K(), CheckpointAt: srv.config.Node.CheckpointTime(),
+		Cosigners: append([]string{}, srv.config.Node.Cosigners()...), CosignersNeeded: s.K(), CheckpointAt: srv.config.Node.CheckpointTime(),
 		Clock: srv.config.Node.Clock().UnixMilli(), StartedAt: srv.started.UnixMilli(), Disk: srv.disk(),
 	}
 	for _, m := range s.Members() {
@@ -64,9 +60,6 @@ func (srv *Server) status(s query.State, _ rights.Reader, _ *localInput) (api.St
 	}
 	if err := srv.config.Node.Ready(); err != nil {
 		out.Ready, out.Reasons = false, reasonsOf(err)
-	}
-	if len(out.Cosigners) == 0 {
-		out.Cosigners = []string{}
 	}
 	for _, p := range node.Peers {
 		out.Peers = append(out.Peers, api.Peer{
@@ -125,8 +118,4 @@ func (srv *Server) digest(ctx context.Context, in *localInput) (*answer[api.Dige
 	return &answer[api.Digest]{
 		Index: query.Decimal(entry), Body: api.Digest{Index: api.Uint64(entry), Digest: hex.EncodeToString(sum[:])},
 	}, nil
-}
-
-func (srv *Server) asset(ctx context.Context, _ *nothing) (api.Asset, error) {
-	return query.Asset(srv.stateFor(ctx)), nil
 }

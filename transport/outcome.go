@@ -22,20 +22,7 @@ type outcomeInput struct {
 // outcome that another node has just returned.
 //
 // A command of somebody else takes the same path as an unknown one, waits included.
-func (srv *Server) outcome(ctx context.Context, in *outcomeInput) (*answer[api.Outcome], error) {
-	srv.metrics.calls.WithLabelValues("outcome", anyMarket).Inc()
-	r, err := srv.reader("outcome", in.credentials())
-	if err != nil {
-		return nil, err
-	}
-	body, err := srv.findOutcome(ctx, r, in)
-	if err != nil {
-		return nil, err
-	}
-	return &answer[api.Outcome]{Index: query.Decimal(srv.config.Node.View().Number()), Body: body}, nil
-}
-
-func (srv *Server) findOutcome(ctx context.Context, r rights.Reader, in *outcomeInput) (api.Outcome, error) {
+func (srv *Server) outcome(ctx context.Context, r rights.Reader, in *outcomeInput) (api.Outcome, error) {
 	id, err := envelope.ParseIdentity(in.ID)
 	if err != nil {
 		return api.Outcome{}, query.Malformed("id", err)
@@ -49,9 +36,9 @@ func (srv *Server) findOutcome(ctx context.Context, r rights.Reader, in *outcome
 	}
 	for err == nil && (o == nil || query.OutcomeEnd(o) > srv.config.Node.FinalSize()) && wait.active(ctx) {
 		if o != nil {
-			wait.waitFinal(ctx, query.OutcomeEnd(o))
+			wait.until(ctx, srv.config.Node.WaitFinal, query.OutcomeEnd(o))
 		} else {
-			wait.waitApplied(ctx, number+1)
+			wait.until(ctx, srv.config.Node.WaitApplied, number+1)
 		}
 		number = srv.config.Node.View().Number()
 		o, err = r.Outcome(srv.config.Node, id)

@@ -34,7 +34,7 @@ func (srv *Server) readings(ctx context.Context, in *query.ReadingsInput) (*answ
 			err := in.Complete(s, r, &out)
 			return &answer[api.Readings]{Index: query.Decimal(s.Number()), Body: out}, err
 		}
-		wait.waitApplied(ctx, s.Number()+1)
+		wait.until(ctx, srv.config.Node.WaitApplied, s.Number()+1)
 		s = srv.now()
 	}
 }

@@ -24,7 +24,7 @@ func (srv *Server) readRoutes() {
 }
 
 func (srv *Server) commandReads(g group) {
-	register(g, "outcome", api.GetOutcome, srv.outcome, rights.KeyHolders.Described("The signer of the command, admins and auditors. All others get the answer for an unknown command."),
+	readLocal(g, "outcome", api.GetOutcome, srv.outcome, rights.KeyHolders.Described("The signer of the command, admins and auditors. All others get the answer for an unknown command."),
 		"The outcome of a command by its identity")
 	register(g, "pending", api.GetPending, srv.pending, rights.Restricted,
 		"The commands that wait for signatures on this node",
@@ -103,7 +103,7 @@ func (srv *Server) moneyReads(g group) {
 }
 
 func (srv *Server) treasuryReads(g group) {
-	public(g, "asset", api.GetAsset, srv.asset,
+	public(g, "asset", api.GetAsset, query.Asset,
 		"How people write the money of the cluster",
 		"All amounts in the API are whole minor units. This is the name, the symbol and the number of digits behind the point with which people write them.")
 	read(g, "treasury-balance", api.GetTreasuryBalance, query.TreasuryBalance, rights.OfVotes, "The treasury's balance")
@@ -156,18 +156,18 @@ func (srv *Server) explainReads(g group) {
 func (srv *Server) keyReads(g group) {
 	read(g, "keys", api.GetKeys, query.Keys, rights.OfMoney, "The registered keys by id, including ended ones")
 	read(g, "lanes", api.GetLanes, query.Lanes, rights.OfMoney, "The lanes that a key has used, each with its last nonce")
-	checksToken(g, "reader", api.GetReader, srv.readReader, rights.PublicParts.Described("Everybody. The answer is about the caller."),
+	readLocal(g, "reader", api.GetReader, srv.readerRights, rights.PublicParts.Described("Everybody. The answer is about the caller."),
 		"Who reads, and the rights of that key")
 }
 
 func (srv *Server) clusterReads(g group) {
-	checksToken(g, "conditions", api.GetConditions, srv.readConditions, rights.PublicParts.Described("Without a token, only conditions of nodes and of the committee are shown. "+rights.OfMeters.Readers+" Those who may read the treasury also see who paused payments, and why."),
+	readLocal(g, "conditions", api.GetConditions, srv.readConditions, rights.PublicParts.Described("Without a token, only conditions of nodes and of the committee are shown. "+rights.OfMeters.Readers+" Those who may read the treasury also see who paused payments, and why."),
 		"Everything that needs somebody",
 		"Each condition names the object, who can act and the next command. One node is enough: it answers also while the committee accepts nothing. It looks every two seconds.")
 	register(g, "digest", api.GetDigest, srv.digest, rights.AnyKey,
 		"Digest of the answering node's current state",
 		"Nodes that have applied the same log entry return the same digest.")
-	checksToken(g, "node-report", api.GetNodeReport, srv.nodeReport, rights.Restricted,
+	readLocal(g, "node-report", api.GetNodeReport, srv.nodeReport, rights.Restricted,
 		"What the answering node has counted and checked about itself",
 		"It covers this node since its start, so read it from every node. It answers also while the committee accepts nothing. "+
 			"A violation is a command that a registered key signed without the right to it, or a read that is reserved to other roles. "+

@@ -142,21 +142,42 @@ func readWaiting[I any, P readInput[I], B any](g group, id string, route api.Rou
 	}, who, summary, description...)
 }
 
-// public registers a read that requires no token.
-func public[I, B any](g group, id string, route api.Route[B], f func(context.Context, *I) (B, error), summary string, description ...string) {
-	checksToken(g, id, route, f, rights.Public, summary, description...)
+// public registers a read that requires no token, and uses the newest state of this node.
+func public[B any](g group, id string, route api.Route[B], f func(query.State) B, summary string, description ...string) {
+	register(g, id, route, func(ctx context.Context, _ *struct{}) (*answer[B], error) {
+		g.srv.metrics.calls.WithLabelValues(id, anyMarket).Inc()
+		return newest(g.srv, f(g.srv.stateFor(ctx))), nil
+	}, rights.Public, summary, description...)
 }
 
-// checksToken registers a read that works while the committee accepts nothing. Its function checks the token.
-func checksToken[I, B any](g group, id string, route api.Route[B], f func(context.Context, *I) (B, error), who rights.Access, summary string, description ...string) {
+// withCredentials is an input that embeds [Credentials].
+type withCredentials[I any] interface {
+	*I
+	credentials() *Credentials
+}
+
+// readLocal registers a read that checks the token but takes no state from the leader, so it works while the
+// committee accepts nothing.
+func readLocal[I any, P withCredentials[I], B any](g group, id string, route api.Route[B], f func(context.Context, rights.Reader, *I) (B, error), who rights.Access, summary string, description ...string) {
 	register(g, id, route, func(ctx context.Context, in *I) (*answer[B], error) {
 		g.srv.metrics.calls.WithLabelValues(id, anyMarket).Inc()
-		body, err := f(ctx, in)
+		r, err := g.srv.reader(id, P(in).credentials())
 		if err != nil {
 			return nil, err
 		}
-		return &answer[B]{Index: query.Decimal(g.srv.config.Node.View().Number()), Body: body}, nil
+		body, err := f(ctx, r, in)
+		return newest(g.srv, body), err
 	}, who, summary, description...)
+}
+
+// newest returns an answer that reflects at most the newest entry of this node.
+func newest[B any](srv *Server, body B) *answer[B] {
+	return &answer[B]{Index: query.Decimal(srv.config.Node.View().Number()), Body: body}
+}
+
+// contentOf documents the answer of a read that writes its body itself.
+func contentOf[B any](srv *Server, _ api.Route[B]) map[string]*huma.MediaType {
+	return srv.content("application/json", *new(B))
 }
 
 // raw registers a route that requires no token, and reads and writes its bodies itself; op

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"net/url"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"sync"
 	"time"
 
@@ -150,9 +152,7 @@ func (c Config) normal() (Config, error) {
 	if c.Registry == nil {
 		c.Registry = prometheus.NewRegistry()
 	}
-	if c.ReadHeaderTimeout == 0 {
-		c.ReadHeaderTimeout = readHeaderTimeout
-	}
+	c.ReadHeaderTimeout = cmp.Or(c.ReadHeaderTimeout, readHeaderTimeout)
 	return c, nil
 }
 
@@ -198,13 +198,8 @@ func newServer(c Config) *Server {
 func hostsOf(self genesis.Node) []string {
 	hosts := []string{"localhost", "127.0.0.1", "::1"}
 	u, err := url.Parse(self.APIAddress)
-	if err != nil || u.Hostname() == "" {
+	if err != nil || u.Hostname() == "" || slices.Contains(hosts, u.Hostname()) {
 		return hosts
-	}
-	for _, host := range hosts {
-		if host == u.Hostname() {
-			return hosts
-		}
 	}
 	if ip, err := netip.ParseAddr(u.Hostname()); err == nil && ip.IsUnspecified() {
 		return hosts

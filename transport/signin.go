@@ -95,7 +95,6 @@ func (srv *Server) setCookie(w http.ResponseWriter, secret string, life time.Dur
 	})
 }
 
-func (srv *Server) readReader(ctx context.Context, in *struct{ Credentials }) (api.Reader, error) {
-	r, err := srv.reader("reader", &in.Credentials)
-	return api.Reader{Principal: r.Principal, Role: r.Role, Everything: r.All, Treasury: r.ReadsTreasury(srv.stateFor(ctx).View)}, err
+func (srv *Server) readerRights(ctx context.Context, r rights.Reader, _ *struct{ Credentials }) (api.Reader, error) {
+	return api.Reader{Principal: r.Principal, Role: r.Role, Everything: r.All, Treasury: r.ReadsTreasury(srv.stateFor(ctx).View)}, nil
 }

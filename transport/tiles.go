@@ -61,10 +61,8 @@ func covered(level int, index uint64, width int, size uint64) bool {
 // writeTile allows caches to keep the tile for ever, since a tile of a given width never
 // changes. The caches that may do so are public or private ones.
 func writeTile(w http.ResponseWriter, caches string, data []byte) error {
-	w.Header().Set("Content-Type", binary)
 	w.Header().Set("Cache-Control", caches+", max-age=31536000, immutable")
-	_, _ = w.Write(data) // the client may have disconnected
-	return nil
+	return writeDocument(w, binary, data)
 }
 
 func journalError(err error, what string) error {

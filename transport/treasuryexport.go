@@ -32,7 +32,7 @@ func (srv *Server) exportRoute() {
 		Summary: "The complete state of the treasury, as one snapshot",
 		Description: "Nodes that have applied the same log entry return the same bytes. The section “Snapshot of the treasury” of /reference explains how to read and check it. " +
 			"The length is unlimited, and the speed depends on the address's budget. If the JSON is incomplete, the export was interrupted.",
-		Responses: map[string]*huma.Response{"200": {Description: "OK", Content: srv.content("application/json", api.TreasuryExport{})}},
+		Responses: map[string]*huma.Response{"200": {Description: "OK", Content: contentOf(srv, api.GetTreasuryExport)}},
 	}
 	huma.Register(srv.api, srv.declare(rights.Restricted, op), srv.treasuryExport)
 }

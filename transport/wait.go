@@ -40,33 +40,12 @@ func (w *longPoll) active(ctx context.Context) bool {
 	}
 }
 
-// waitApplied waits for a log entry, for at most pollSlice. It does not report why it
-// returned: the caller checks the state again.
-func (w *longPoll) waitApplied(ctx context.Context, entry uint64) {
-	ctx, cancel := w.withSlice(ctx)
+// until calls one of the node's waits, such as WaitApplied, for at most pollSlice. It does not report
+// why it returned: the caller checks the state again.
+func (w *longPoll) until(ctx context.Context, wait func(context.Context, uint64) error, target uint64) {
+	ctx, cancel := context.WithTimeout(ctx, min(pollSlice, time.Until(w.end)))
 	defer cancel()
-	if w.server.config.Node.WaitApplied(ctx, entry) != nil {
+	if wait(ctx, target) != nil {
 		<-ctx.Done() // prevents a busy loop if the node fails
 	}
-}
-
-// waitFinal is like waitApplied and waits for a published checkpoint of at least that
-// size.
-func (w *longPoll) waitFinal(ctx context.Context, size uint64) {
-	ctx, cancel := w.withSlice(ctx)
-	defer cancel()
-	if w.server.config.Node.WaitFinal(ctx, size) != nil {
-		<-ctx.Done()
-	}
-}
-
-// waitWitnessed is like waitFinal and also waits for the required outside witnesses.
-func (w *longPoll) waitWitnessed(ctx context.Context, size uint64) {
-	ctx, cancel := w.withSlice(ctx)
-	defer cancel()
-	_ = w.server.config.Node.WaitWitnessed(ctx, size) // it fails only when ctx ends
-}
-
-func (w *longPoll) withSlice(ctx context.Context) (context.Context, context.CancelFunc) {
-	return context.WithTimeout(ctx, min(pollSlice, time.Until(w.end)))
 }

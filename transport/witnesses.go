@@ -1,7 +1,6 @@
 package transport
 
 import (
-	"context"
 	"errors"
 	"net/http"
 	"strings"
@@ -42,8 +41,8 @@ func (srv *Server) witnessRoutes() {
 	}, srv.addCheckpoint)
 }
 
-func (srv *Server) witnesses(ctx context.Context, _ *nothing) (api.Witnesses, error) {
-	s, node := srv.stateFor(ctx), srv.config.Node
+func (srv *Server) witnesses(s query.State) api.Witnesses {
+	node := srv.config.Node
 	out := api.Witnesses{
 		Facts: s.Facts(), Node: node.Name(), LogKey: proof.LogVKey(s.Origin(), s.Genesis().LogKey),
 		Required: s.Witnessing().Required, FinalSize: api.Uint64(s.FinalSize), Witnesses: []api.Witness{},
@@ -65,7 +64,7 @@ func (srv *Server) witnesses(ctx context.Context, _ *nothing) (api.Witnesses, er
 			out.AsWitness.Logs = append(out.AsWitness.Logs, api.WitnessedLog{Origin: l.Origin, Size: api.Uint64(l.Size)})
 		}
 	}
-	return out, nil
+	return out
 }
 
 // addCheckpoint answers in the protocol of witnesses, and with problem documents only when it is overloaded.

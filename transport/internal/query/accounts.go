@@ -23,8 +23,8 @@ func (s State) Sum(minor string) string { return s.Money().Phrase().Number(minor
 
 // Accounts answers [api.GetAccounts].
 func Accounts(s State, r rights.Reader, in *ListInput) (api.Accounts, error) {
-	p, last := s.page(in.Limit), ""
-	out := api.Accounts{Accounts: []api.Account{}}
+	var out api.Accounts
+	p := listOf(s, &out.Page, &out.Accounts, in.Limit)
 	each := s.Ledger().Accounts
 	if !r.All {
 		each = func(after treasury.AccountID, yield func(treasury.Account) bool) {
@@ -36,17 +36,12 @@ func Accounts(s State, r rights.Reader, in *ListInput) (api.Accounts, error) {
 		}
 	}
 	each(treasury.AccountID(in.After), func(a treasury.Account) bool {
-		if !p.take(last) {
-			return false
-		}
-		last = string(a.ID)
-		out.Accounts = append(out.Accounts, AccountOf(s, a))
-		return true
+		return p.add(string(a.ID), AccountOf(s, a))
 	})
-	out.Page = p.Page
 	return out, nil
 }
 
+// AccountOf describes an account of the ledger.
 func AccountOf(s State, a treasury.Account) api.Account {
 	balance, negative := a.Balance()
 	text := balance.String()
@@ -76,4 +71,10 @@ func (s State) ownerName(account string) string {
 	}
 	owner, _, _ := strings.Cut(rest, "/")
 	return s.DisplayName(owner)
+}
+
+// account describes the account with an id. One that is not open is empty.
+func (s State) account(id treasury.AccountID) api.Account {
+	a, _ := s.Ledger().Account(id)
+	return AccountOf(s, a)
 }

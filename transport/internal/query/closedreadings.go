@@ -23,26 +23,16 @@ type meterReadingsInput struct {
 	Limit  int    `query:"limit" minimum:"1" maximum:"200" default:"50" doc:"maximum number of readings in the answer"`
 }
 
-// place returns the place before which the page begins.
-func (in *meterReadingsInput) place() (p statements.Place, err error) {
-	if in.Before == "" {
-		return p, nil
-	}
-	if _, err := fmt.Sscanf(in.Before, "%d.%d", &p.Day, &p.Leaf); err != nil {
-		return p, Malformed("before", errors.New("it must be next from the previous page"))
-	}
-	return p, nil
-}
-
 // MeterReadings answers [api.GetMeterReadings].
 func MeterReadings(ctx context.Context, s State, r rights.Reader, in *meterReadingsInput) (api.MeterReadings, error) {
 	m, known := s.Oracle().Meter(in.Meter)
 	if !known || !r.ReadsMeter(s.View, in.Meter) {
 		return api.MeterReadings{}, Missing(oracle.KindMeter, in.Meter)
 	}
-	begin, err := in.place()
+	var begin statements.Place
+	_, err := fmt.Sscanf(cmp.Or(in.Before, "0.0"), "%d.%d", &begin.Day, &begin.Leaf)
 	if err != nil {
-		return api.MeterReadings{}, err
+		return api.MeterReadings{}, Malformed("before", errNoPosition)
 	}
 	out := api.MeterReadings{Meter: m.ID, Market: m.Market, Unit: UnitOf(s, m.Market), Decimals: m.Decimals, Readings: []api.ClosedReading{}}
 	var places []statements.Place
@@ -56,30 +46,18 @@ func MeterReadings(ctx context.Context, s State, r rights.Reader, in *meterReadi
 	if err != nil {
 		return out, err
 	}
-	all := newSubmissions(s)
-	defer func() { s.OweParsed(all.bytes) }()
-	for i, p := range places {
-		if len(out.Readings) >= in.Limit {
-			out.Next = fmt.Sprintf("%d.%d", places[i-1].Day, places[i-1].Leaf)
-			break
-		}
-		f, err := receiptAt(s, p.Leaf)
-		if err != nil {
-			return out, err
-		}
-		closed, err := closedBy(f, all)
-		if err != nil {
-			return out, err
-		}
+	last, err := closedAt(s, places, in.Limit, func(f Found, closed []api.Reading) {
 		paid := paidBy(s, f.Body)
 		for _, one := range slices.Backward(closed) {
 			out.Readings = append(out.Readings, api.ClosedReading{Reading: one, Paid: paid})
 		}
+	})
+	if last != nil {
+		out.Next = fmt.Sprintf("%d.%d", last.Day, last.Leaf)
 	}
 	// A reading can be rejected before the earlier ones are settled.
 	slices.SortStableFunc(out.Readings, func(a, b api.ClosedReading) int { return cmp.Compare(b.MeasuredAt, a.MeasuredAt) })
-	s.OweRows(RowsPerText * len(out.Readings))
-	return out, nil
+	return out, err
 }
 
 // paidBy returns the money of the settlement that a receipt states, or nil if it states none.
@@ -121,39 +99,50 @@ func StatementReadings(ctx context.Context, s State, r rights.Reader, in *Period
 	if err != nil {
 		return out, err
 	}
-	all := newSubmissions(s)
+	last, err := closedAt(s, places, in.Limit, func(_ Found, closed []api.Reading) { out.Readings = append(out.Readings, closed...) })
+	if last != nil {
+		out.Next = placeText(*last)
+	}
+	return out, err
+}
+
+// closedAt yields the receipts at the places with the readings that they closed, until the page has limit
+// readings. If another page follows, it returns the last place of this one.
+func closedAt(s State, places []statements.Place, limit int, yield func(Found, []api.Reading)) (last *statements.Place, err error) {
+	all, count := newSubmissions(s), 0
 	defer func() { s.OweParsed(all.bytes) }()
 	for i, place := range places {
-		if len(out.Readings) >= in.Limit {
-			out.Next = placeText(places[i-1])
+		if count >= limit {
+			last = &places[i-1]
 			break
 		}
 		f, err := receiptAt(s, place.Leaf)
 		if err != nil {
-			return out, err
+			return nil, err
 		}
 		closed, err := closedBy(f, all)
 		if err != nil {
-			return out, err
+			return nil, err
 		}
-		out.Readings = append(out.Readings, closed...)
+		yield(f, closed)
+		count += len(closed)
 	}
-	s.OweRows(RowsPerText * len(out.Readings))
-	return out, nil
+	s.OweRows(RowsPerText * count)
+	return last, nil
 }
 
 // closedBy returns the readings that a receipt closed.
-func closedBy(f found, all *submissions) ([]api.Reading, error) {
-	proof := api.Receipt{Leaf: f.Shown.Leaf, Kind: f.Shown.Kind, Final: f.Shown.Final}
+func closedBy(f Found, all *submissions) ([]api.Reading, error) {
+	proof := f.withoutBody()
 	switch b := f.Body.(type) {
 	case *fsm.ReadingReceipt:
 		r := closedWithout(b)
-		r.Receipt = &proof
+		r.Receipt = proof
 		return []api.Reading{r}, nil
 	case *fsm.SettlementReceipt:
 		var list []api.Reading
 		for _, cited := range b.Readings.List {
-			r := api.Reading{Market: b.Market, Number: api.Uint64(cited.Number), Receipt: &proof}
+			r := api.Reading{Market: b.Market, Number: api.Uint64(cited.Number), Receipt: proof}
 			describeSettled(&r, b)
 			submitted, err := all.of(b.Market, cited.Number)
 			if err != nil {

@@ -29,21 +29,17 @@ func MarketDays(ctx context.Context, s State, r rights.Reader, in *marketDaysInp
 	if !r.ReadsMarket(s.View, in.Market) {
 		return api.MarketDays{}, r.Refuse("the figures of market " + in.Market)
 	}
-	return days(ctx, s, in.Days, api.MarketDays{Market: m.ID, Unit: m.Unit}, func(index *statements.Reader, first, last statements.Day, yield func(statements.MarketDay)) error {
-		return index.MarketDays(m.ID, first, last, yield)
-	})
+	return days(ctx, s, in.Days, api.MarketDays{Market: m.ID, Unit: m.Unit}, m.ID, (*statements.Reader).MarketDays)
 }
 
 // days completes an answer with the last days of a market or meter.
-func days(ctx context.Context, s State, count int, out api.MarketDays, read func(index *statements.Reader, first, last statements.Day, yield func(statements.MarketDay)) error) (api.MarketDays, error) {
+func days(ctx context.Context, s State, count int, out api.MarketDays, id string, read func(index *statements.Reader, id string, first, last statements.Day, yield func(statements.MarketDay)) error) (api.MarketDays, error) {
 	last := statements.DayOf(s.Now())
 	first := last - min(last, statements.Day(min(count, maxMarketDays)-1))
 	var err error
 	out.Facts, err = readStatements(ctx, s, func(index *statements.Reader) error {
 		out.Days = []api.MarketDay{}
-		return read(index, first, last, func(d statements.MarketDay) {
-			out.Days = append(out.Days, marketDayOf(d))
-		})
+		return read(index, id, first, last, func(d statements.MarketDay) { out.Days = append(out.Days, marketDayOf(d)) })
 	})
 	return out, err
 }
@@ -68,7 +64,5 @@ func MeterDays(ctx context.Context, s State, r rights.Reader, in *meterDaysInput
 	if !known || !r.ReadsMeter(s.View, in.Meter) {
 		return api.MarketDays{}, Missing(oracle.KindMeter, in.Meter)
 	}
-	return days(ctx, s, in.Days, api.MarketDays{Market: m.Market, Meter: m.ID, Unit: UnitOf(s, m.Market)}, func(index *statements.Reader, first, last statements.Day, yield func(statements.MarketDay)) error {
-		return index.MeterDays(m.ID, first, last, yield)
-	})
+	return days(ctx, s, in.Days, api.MarketDays{Market: m.Market, Meter: m.ID, Unit: UnitOf(s, m.Market)}, m.ID, (*statements.Reader).MeterDays)
 }

@@ -163,13 +163,13 @@ func TreasuryTimeline(s State, reader rights.Reader, in *timelineInput) (api.Tim
 			return out, err
 		}
 		for _, r := range receipts {
-			if readable, err := reader.ReadsReceipt(s.Node, s.View, r.Body); err != nil || !readable {
-				if err != nil {
-					return out, err
-				}
-				continue
+			readable, err := reader.ReadsReceipt(s.Node, s.View, r.Body)
+			if err != nil {
+				return out, err
 			}
-			out.Events = append(out.Events, api.TreasuryEvent{Receipt: r.Shown, Proof: string(api.GetReceiptProof.Of(uint64(r.Shown.Leaf)))})
+			if readable {
+				out.Events = append(out.Events, api.TreasuryEvent{Receipt: r.Shown, Proof: string(api.GetReceiptProof.Of(uint64(r.Shown.Leaf)))})
+			}
 		}
 	}
 	if _, err := s.Disbursement(in.Disbursement); err != nil && len(out.Events) == 0 {
@@ -201,8 +201,7 @@ func (s State) due(height uint64) *api.Due {
 	if height == 0 {
 		return nil
 	}
-	due := s.dueAt(height)
-	return &due
+	return new(s.dueAt(height))
 }
 
 // dueAt returns a treasury height, which may be 0, with the earliest time at which it is reached.
@@ -224,8 +223,7 @@ func disbursementOf(s State, d *treasury.Disbursement) api.Disbursement {
 	addBody(&out, d.Body)
 	out.DestinationName, out.ProposerName = s.ownerName(out.Destination), s.DisplayName(d.Proposer)
 	if d.Opened.At != 0 && d.Status.Live() {
-		terms := termsOf(d.Effective)
-		out.Terms = &terms
+		out.Terms = new(termsOf(d.Effective))
 	}
 	for _, t := range d.Tallies {
 		out.Tallies = append(out.Tallies, api.HouseTally{

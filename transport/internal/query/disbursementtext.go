@@ -84,16 +84,16 @@ func ForgottenDisbursement(s State, id string) (api.Disbursement, error) {
 	if err != nil {
 		return api.Disbursement{}, Missing(treasury.KindDisbursement, id)
 	}
-	receipts, err := ReceiptsAbout(s, fsm.RefDisbursement, id)
+	f, err := newestReceipt(s, fsm.RefDisbursement, id)
 	if err != nil {
 		return api.Disbursement{}, err
 	}
-	if len(receipts) == 0 {
+	if f.Body == nil {
 		return api.Disbursement{}, Missing(treasury.KindDisbursement, id)
 	}
-	last, ok := receipts[len(receipts)-1].Body.(*fsm.DisbursementReceipt)
+	last, ok := f.Body.(*fsm.DisbursementReceipt)
 	if !ok {
-		return api.Disbursement{}, errors.New("the index points to a receipt of another kind")
+		return api.Disbursement{}, errOtherKind
 	}
 	out := api.Disbursement{
 		ID: id, Status: last.Status, Proposer: last.Proposer, ProposerName: s.DisplayName(last.Proposer), DestinationName: s.ownerName(last.Destination), Title: last.Title, Destination: last.Destination, Asset: last.Asset,
@@ -112,8 +112,7 @@ func addText(s State, out *api.Disbursement, leaf uint64, content [32]byte) erro
 	body, there, err := textAt(s, leaf, content)
 	if there {
 		addBody(out, body)
-		source := api.Uint64(leaf)
-		out.Source = &source
+		out.Source = new(api.Uint64(leaf))
 	}
 	return err
 }

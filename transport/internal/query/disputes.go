@@ -22,37 +22,29 @@ type disputesInput struct {
 
 // Disputes answers [api.GetDisputes].
 func Disputes(s State, r rights.Reader, in *disputesInput) (api.Disputes, error) {
-	p, last := s.page(in.Limit), ""
-	out := api.Disputes{Disputes: []api.Dispute{}}
+	var out api.Disputes
+	p := listOf(s, &out.Page, &out.Disputes, in.Limit)
 	if _, ok := s.Oracle().Market(in.Market); !ok {
 		return out, Missing(oracle.KindMarket, in.Market)
 	}
-	skipped := 0
 	add := func(d api.Dispute) bool {
 		if !r.ReadsDeal(s.View, d.Market, d.Provider, d.Payer) || in.Settlement != 0 && uint64(d.Settlement) != in.Settlement {
-			skipped++
-			return true
+			return p.skip()
 		}
-		if !p.take(last) {
-			return false
-		}
-		last = Decimal(uint64(d.Number))
 		d.OpenerName = s.DisplayName(d.Opener)
-		out.Disputes = append(out.Disputes, d)
-		return true
+		return p.add(Decimal(uint64(d.Number)), d)
 	}
 	var err error
 	if in.Ended {
 		var below uint64
 		below, err = endedDisputes(s, in, add)
-		if p.Next == "" && below > 0 {
-			p.Next = Decimal(below)
+		if out.Next == "" && below > 0 {
+			out.Next = Decimal(below)
 		}
 	} else {
 		s.Oracle().Disputes(in.Market, in.After, func(d oracle.Dispute) bool { return add(disputeOf(s, d)) })
 	}
-	out.Page = p.Page
-	s.OweRows(skipped)
+	s.OweRows(p.skipped)
 	return out, err
 }
 
@@ -94,7 +86,7 @@ func Dispute(s State, r rights.Reader, in *NumberedInput) (api.OneDispute, error
 		return out, err
 	}
 	if !r.ReadsDeal(s.View, d.Market, d.Provider, d.Payer) {
-		return out, Missing(oracle.KindDispute, fsm.NumberKey(in.Market, in.number()))
+		return out, Missing(oracle.KindDispute, in.key())
 	}
 	out.Dispute = d
 	out.Final = d.Receipts[len(d.Receipts)-1].Final
@@ -195,10 +187,9 @@ func disputedMoney(s State) api.DisputedMoney {
 		open += s.Oracle().CountDisputes(m.ID)
 		return true
 	})
-	bonds, _ := s.Ledger().Account(treasury.Bonds)
 	lost := s.AllLosses()
 	return api.DisputedMoney{
-		Open: api.Uint64(open), Bonds: AccountOf(s, bonds).Balance, Refunded: lost.Refunded.String(), Fined: lost.Fined.String(), FinesOwed: lost.Owed.String(),
+		Open: api.Uint64(open), Bonds: s.account(treasury.Bonds).Balance, Refunded: lost.Refunded.String(), Fined: lost.Fined.String(), FinesOwed: lost.Owed.String(),
 		Disputed: disputedSum(s, func(d oracle.Dispute) fsm.Amount { return d.Part.Gross }).String(),
 	}
 }

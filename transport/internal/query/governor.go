@@ -45,8 +45,7 @@ func Governor(ctx context.Context, s State, r rights.Reader, in *governorInput) 
 		return true
 	})
 	if in.Market == "" && r.All {
-		whole := adviser{rules: economy.Rules, money: money}.series(economy.Whole, in.Limit)
-		out.Economy = &whole
+		out.Economy = new(adviser{rules: economy.Rules, money: money}.series(economy.Whole, in.Limit))
 	}
 	return out, nil
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/statements"
@@ -21,6 +22,7 @@ const (
 	KindEra         = "era"
 )
 
+// KindOf returns the kind of a leaf, or "" if it is unknown.
 func KindOf(leaf []byte) string {
 	switch {
 	case len(leaf) == 0:
@@ -73,42 +75,58 @@ func loggedCommand(s State, id fsm.Identity) (*fsm.Command, error) {
 	return rights.CommandAt(s.Node, o.Leaf)
 }
 
-// found is a receipt from the journal.
-type found struct {
+// Found is a receipt from the journal.
+type Found struct {
 	Body  any
 	Shown api.Receipt
 }
 
-// ReceiptsAbout reads the receipts about an object that the index lists, oldest first, up
-// to the end of the view.
-func ReceiptsAbout(s State, kind byte, key string) ([]found, error) {
+var errOtherKind = errors.New("the index points to a receipt of another kind")
+
+// withoutBody returns the place of the receipt.
+func (f Found) withoutBody() *api.Receipt {
+	return &api.Receipt{Leaf: f.Shown.Leaf, Kind: f.Shown.Kind, Final: f.Shown.Final}
+}
+
+// leavesAbout returns the leaves that the index lists for an object, oldest first, up to the end of the view.
+func leavesAbout(s State, kind byte, key string) ([]uint64, error) {
 	leaves, err := s.Node.Refs(kind, key)
+	return slices.DeleteFunc(leaves, func(leaf uint64) bool { return leaf >= s.TreeSize() }), err
+}
+
+// ReceiptsAbout reads the receipts about an object, oldest first, up to the end of the view.
+func ReceiptsAbout(s State, kind byte, key string) ([]Found, error) {
+	leaves, err := leavesAbout(s, kind, key)
 	if err != nil {
 		return nil, err
 	}
-	var out []found
-	for _, leaf := range leaves {
-		if leaf >= s.TreeSize() {
-			break
-		}
-		f, err := receiptAt(s, leaf)
-		if err != nil {
+	out := make([]Found, len(leaves))
+	for i, leaf := range leaves {
+		if out[i], err = receiptAt(s, leaf); err != nil {
 			return nil, err
 		}
-		out = append(out, f)
 	}
 	return out, nil
 }
 
+// newestReceipt reads only the newest receipt about an object. Its Body is nil if there is none.
+func newestReceipt(s State, kind byte, key string) (Found, error) {
+	leaves, err := leavesAbout(s, kind, key)
+	if err != nil || len(leaves) == 0 {
+		return Found{}, err
+	}
+	return receiptAt(s, leaves[len(leaves)-1])
+}
+
 // receiptAt reads the receipt at a leaf that the index lists.
-func receiptAt(s State, leaf uint64) (found, error) {
+func receiptAt(s State, leaf uint64) (Found, error) {
 	text, err := s.Node.Leaf(leaf)
 	if err != nil {
-		return found{}, err
+		return Found{}, err
 	}
-	f := found{Shown: api.Receipt{Leaf: api.Uint64(leaf), Final: leaf < s.FinalSize, Body: json.RawMessage(text)}}
+	f := Found{Shown: api.Receipt{Leaf: api.Uint64(leaf), Final: leaf < s.FinalSize, Body: json.RawMessage(text)}}
 	if f.Shown.Kind, f.Body, err = fsm.ParseReceipt(text); err != nil {
-		return found{}, errors.Join(errors.New("the index points to a leaf that is not a receipt"), err)
+		return Found{}, errors.Join(errors.New("the index points to a leaf that is not a receipt"), err)
 	}
 	return f, nil
 }

@@ -19,18 +19,14 @@ type keysInput struct {
 
 // Keys answers [api.GetKeys].
 func Keys(s State, r rights.Reader, in *keysInput) (api.Keys, error) {
-	p, last := s.page(in.Limit), ""
-	out := api.Keys{Keys: []api.Key{}}
+	var out api.Keys
+	p := listOf(s, &out.Page, &out.Keys, in.Limit)
 	if in.Key != "" {
-		id, err := envelope.ParseKeyID(in.Key)
+		k, err := readableKey(s, r, in.Key)
 		if err != nil {
-			return out, Malformed("key", err)
+			return out, err
 		}
-		k, known := s.Key(id)
-		if !known || !r.Is(k.Principal) {
-			return out, Missing("key", in.Key)
-		}
-		out.Page, out.Keys = p.Page, append(out.Keys, KeyOf(s, k))
+		p.add(in.Key, KeyOf(s, k))
 		return out, nil
 	}
 	var after envelope.KeyID
@@ -40,26 +36,23 @@ func Keys(s State, r rights.Reader, in *keysInput) (api.Keys, error) {
 			return out, Malformed("after", err)
 		}
 	}
-	skipped := 0
 	s.AscendKeys(after, func(k *fsm.Key) bool {
 		if !r.Is(k.Principal) {
-			skipped++
-			return true
+			return p.skip()
 		}
-		if !p.take(last) {
+		if !p.take(k.ID.String()) {
 			return false
 		}
-		last = k.ID.String()
 		if in.Principal == "" || k.Principal == in.Principal {
 			out.Keys = append(out.Keys, KeyOf(s, k))
 		}
 		return true
 	})
-	out.Page = p.Page
-	s.OweRows(skipped)
+	s.OweRows(p.skipped)
 	return out, nil
 }
 
+// KeyOf describes a key.
 func KeyOf(s State, k *fsm.Key) api.Key {
 	public := k.Public()
 	out := api.Key{
@@ -67,8 +60,7 @@ func KeyOf(s State, k *fsm.Key) api.Key {
 		Scopes: append([]string{fsm.ScopeRead}, k.Scopes...), From: api.Uint64(k.From), Live: k.LiveAt(s.Height()), DisplayName: s.DisplayName(k.Principal),
 	}
 	if k.Until != fsm.NoEnd {
-		until := api.Uint64(k.Until)
-		out.Until = &until
+		out.Until = new(api.Uint64(k.Until))
 	}
 	return out
 }
@@ -84,28 +76,30 @@ type lanesInput struct {
 
 // Lanes answers [api.GetLanes].
 func Lanes(s State, r rights.Reader, in *lanesInput) (api.Lanes, error) {
-	p, last := s.page(in.Limit), ""
-	out := api.Lanes{Key: in.Key, Lanes: []api.Lane{}}
-	id, err := envelope.ParseKeyID(in.Key)
+	out := api.Lanes{Key: in.Key}
+	p := listOf(s, &out.Page, &out.Lanes, in.Limit)
+	k, err := readableKey(s, r, in.Key)
 	if err != nil {
-		return out, Malformed("key", err)
-	}
-	if key, known := s.Key(id); !known || !r.Is(key.Principal) {
-		return out, Missing("key", in.Key)
+		return out, err
 	}
 	if in.Lane != "" {
-		out.Page = p.Page
-		out.Lanes = append(out.Lanes, api.Lane{Lane: in.Lane, LastNonce: api.Uint64(s.View.Lane(id, in.Lane))})
+		p.add(in.Lane, api.Lane{Lane: in.Lane, LastNonce: api.Uint64(s.View.Lane(k.ID, in.Lane))})
 		return out, nil
 	}
-	s.View.Lanes(id, in.After, func(lane string, nonce uint64) bool {
-		if !p.take(last) {
-			return false
-		}
-		last = lane
-		out.Lanes = append(out.Lanes, api.Lane{Lane: lane, LastNonce: api.Uint64(nonce)})
-		return true
+	s.View.Lanes(k.ID, in.After, func(lane string, nonce uint64) bool {
+		return p.add(lane, api.Lane{Lane: lane, LastNonce: api.Uint64(nonce)})
 	})
-	out.Page = p.Page
 	return out, nil
+}
+
+// readableKey returns the key with an id, if the reader may read it.
+func readableKey(s State, r rights.Reader, text string) (*fsm.Key, error) {
+	id, err := envelope.ParseKeyID(text)
+	if err != nil {
+		return nil, Malformed("key", err)
+	}
+	if k, known := s.Key(id); known && r.Is(k.Principal) {
+		return k, nil
+	}
+	return nil, Missing("key", text)
 }

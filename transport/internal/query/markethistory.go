@@ -1,7 +1,6 @@
 package query
 
 import (
-	"errors"
 	"slices"
 
 	"github.com/tallyvault/tallyvault/fsm"
@@ -23,8 +22,8 @@ type marketHistoryInput struct {
 // command has the parameters. Each change is compared with the result of those before, so every
 // page reads them all; the admins decide few.
 func MarketHistory(s State, _ rights.Reader, in *marketHistoryInput) (api.MarketHistory, error) {
-	p, last := s.page(in.Limit), ""
-	out := api.MarketHistory{Changes: []api.MarketChange{}}
+	var out api.MarketHistory
+	p := listOf(s, &out.Page, &out.Changes, in.Limit)
 	if _, known := s.Oracle().Market(in.Market); !known {
 		return out, Missing(oracle.KindMarket, in.Market)
 	}
@@ -39,39 +38,31 @@ func MarketHistory(s State, _ rights.Reader, in *marketHistoryInput) (api.Market
 		if err != nil {
 			return out, err
 		}
-		if uint64(r.Shown.Leaf) <= in.After && in.After > 0 {
-			continue
-		}
-		if !p.take(last) {
+		if leaf := uint64(r.Shown.Leaf); (in.After == 0 || leaf > in.After) && !p.add(Decimal(leaf), change) {
 			break
 		}
-		last = Decimal(uint64(r.Shown.Leaf))
-		out.Changes = append(out.Changes, change)
 	}
-	out.Page = p.Page
 	return out, nil
 }
 
 // marketChange describes the change that a receipt states, and applies it to the plan.
-func marketChange(s State, plan *marketPlan, r found) (api.MarketChange, error) {
+func marketChange(s State, plan *marketPlan, r Found) (api.MarketChange, error) {
 	b, ok := r.Body.(*fsm.ThresholdReceipt)
 	if !ok {
-		return api.MarketChange{}, errors.New("the index points to a receipt of another kind")
+		return api.MarketChange{}, errOtherKind
 	}
 	command, err := loggedCommand(s, b.Identity)
 	if err != nil {
 		return api.MarketChange{}, err
 	}
-	facts := fieldsOf(&fsm.Refusal{Fields: b.Facts})
-	epoch := ParseNumber(facts["activation_epoch"])
+	epoch := ParseNumber(b.Fact("activation_epoch"))
 	out := api.MarketChange{Command: b.Command, Identity: b.Identity.String(), At: b.At, Signers: b.Signers, Receipt: r.Shown}
 	switch c := command.Body().(type) {
 	case *fsm.SetMarket:
 		out.Before, out.After = plan.at(epoch), rowOf(fsm.OracleMarket(c.Market))
 		plan.set(epoch, out.After)
 	case *fsm.RollbackMarket:
-		undone := api.Uint64(c.ActivationEpoch)
-		out.UndoneEpoch = &undone
+		out.UndoneEpoch = new(api.Uint64(c.ActivationEpoch))
 		epoch = max(epoch, c.ActivationEpoch) // a change that was only planned is cancelled
 		out.Before = plan.at(epoch)
 		out.After = plan.undo(c.ActivationEpoch, epoch)

@@ -9,20 +9,11 @@ import (
 
 // Markets answers [api.GetMarkets].
 func Markets(s State, _ rights.Reader, in *ListInput) (api.Markets, error) {
-	p, last := s.page(in.Limit), ""
-	out := api.Markets{Markets: []api.Market{}}
+	var out api.Markets
+	p := listOf(s, &out.Page, &out.Markets, in.Limit)
 	s.Oracle().Markets(func(m oracle.Market) bool {
-		if m.ID <= in.After {
-			return true
-		}
-		if !p.take(last) {
-			return false
-		}
-		last = m.ID
-		out.Markets = append(out.Markets, marketOf(s, m))
-		return true
+		return m.ID <= in.After || p.add(m.ID, marketOf(s, m))
 	})
-	out.Page = p.Page
 	return out, nil
 }
 

@@ -26,14 +26,39 @@ func (in *metersInput) selects(m oracle.Meter) bool {
 	return (in.Market == "" || m.Market == in.Market) && (in.Provider == "" || m.Provider == in.Provider) && (in.Payer == "" || m.Payer == in.Payer)
 }
 
+// Meters answers [api.GetMeters].
+func Meters(ctx context.Context, s State, r rights.Reader, in *metersInput) (api.Meters, error) {
+	var out api.Meters
+	w := meterWalk{State: s, reader: r, in: in, list: listOf(s, &out.Page, &out.Meters, in.Limit)}
+	if in.Details || in.Idle {
+		w.conditions = s.Watcher.Latest().Meters
+	}
+	after := in.After
+	if in.Details {
+		after = ""
+	}
+	if in.Meter == "" {
+		s.Oracle().Meters(after, w.add)
+	} else if m, known := s.Oracle().Meter(in.Meter); !known || !r.ReadsMeter(s.View, in.Meter) {
+		return out, Missing(oracle.KindMeter, in.Meter)
+	} else {
+		w.add(m)
+	}
+	s.OweRows(w.examined - len(out.Meters))
+	if !in.Details {
+		return out, nil
+	}
+	out.Counts = &w.counts
+	return out, addDetails(ctx, s, out.Meters)
+}
+
 // meterWalk collects a page of meters, and counts all that fit.
 type meterWalk struct {
 	State
 	reader     rights.Reader
 	in         *metersInput
 	conditions map[string]string // of meters
-	page       page
-	out        api.Meters
+	list       *list[api.Meter]
 	counts     api.MeterCounts
 	examined   int
 }
@@ -51,48 +76,14 @@ func (w *meterWalk) add(m oracle.Meter) bool {
 	if idle {
 		w.counts.Idle++
 	}
-	if m.ID <= w.in.After || w.in.Idle && !idle {
+	if m.ID <= w.in.After || w.in.Idle && !idle || w.list.page.Next != "" {
 		return true
-	}
-	last := ""
-	if n := len(w.out.Meters); n > 0 {
-		last = w.out.Meters[n-1].Meter
-	}
-	if !w.page.take(last) {
-		return w.in.Details // which counts the others too
 	}
 	row := MeterOf(w.State, m)
 	if w.in.Details {
 		row.Condition = condition
 	}
-	w.out.Meters = append(w.out.Meters, row)
-	return true
-}
-
-// Meters answers [api.GetMeters].
-func Meters(ctx context.Context, s State, r rights.Reader, in *metersInput) (api.Meters, error) {
-	w := meterWalk{State: s, reader: r, in: in, page: s.page(in.Limit), out: api.Meters{Meters: []api.Meter{}}}
-	if in.Details || in.Idle {
-		w.conditions = s.Watcher.Latest().Meters
-	}
-	after := in.After
-	if in.Details {
-		after = ""
-	}
-	if in.Meter == "" {
-		s.Oracle().Meters(after, w.add)
-	} else if m, known := s.Oracle().Meter(in.Meter); !known || !r.ReadsMeter(s.View, in.Meter) {
-		return w.out, Missing(oracle.KindMeter, in.Meter)
-	} else {
-		w.add(m)
-	}
-	w.out.Page = w.page.Page
-	s.OweRows(w.examined - len(w.out.Meters))
-	if !in.Details {
-		return w.out, nil
-	}
-	w.out.Counts = &w.counts
-	return w.out, addDetails(ctx, s, w.out.Meters)
+	return w.list.add(m.ID, row) || w.in.Details // which counts the others too
 }
 
 // weekDays is the number of days in the details of a meter.
@@ -139,21 +130,21 @@ func addDetails(ctx context.Context, s State, list []api.Meter) error {
 }
 
 // closedLast returns the newest reading that a receipt closed.
-func closedLast(s State, f found) *api.ClosedReading {
+func closedLast(s State, f Found) *api.ClosedReading {
 	out := &api.ClosedReading{Paid: paidBy(s, f.Body)}
 	switch b := f.Body.(type) {
 	case *fsm.ReadingReceipt:
 		out.Reading = closedWithout(b)
 	case *fsm.SettlementReceipt:
-		register := api.Uint64(b.ToRegister)
 		out.Reading = api.Reading{Market: b.Market, Number: api.Uint64(b.Readings.List[len(b.Readings.List)-1].Number)}
 		describeSettled(&out.Reading, b)
-		out.Register, out.MeasuredAt = &register, b.ToMeasuredAt
+		out.Register, out.MeasuredAt = new(api.Uint64(b.ToRegister)), b.ToMeasuredAt
 	}
-	out.Receipt = &api.Receipt{Leaf: f.Shown.Leaf, Kind: f.Shown.Kind, Final: f.Shown.Final}
+	out.Receipt = f.withoutBody()
 	return out
 }
 
+// MeterOf describes a meter.
 func MeterOf(s State, m oracle.Meter) api.Meter {
 	out := api.Meter{
 		Meter: m.ID, Market: m.Market, Provider: m.Provider, Payer: m.Payer, Capacity: api.Uint64(m.Capacity),
@@ -179,6 +170,7 @@ func baseOf(m oracle.Meter) *api.Base {
 	return &api.Base{Register: api.Uint64(m.BaseRegister), MeasuredAt: m.BaseMeasuredAt, Excluded: api.Uint64(m.Excluded), Refunded: api.Uint64(m.Refunded)}
 }
 
+// UnitOf returns the unit of a market, such as kWh.
 func UnitOf(s State, market string) string {
 	m, _ := s.Oracle().Market(market)
 	return m.Unit

@@ -21,14 +21,10 @@ func OutcomeEnd(o *fsm.Outcome) uint64 {
 // OutcomeOf converts an outcome for the API. It is final once the published checkpoint
 // covers its command and all its receipts.
 func OutcomeOf(o *fsm.Outcome, finalSize uint64) api.Outcome {
-	last := o.Leaf
-	for _, leaf := range o.Receipts {
-		last = max(last, leaf)
-	}
 	out := api.Outcome{
 		ID: o.ID.String(), Command: o.Type.String(), Accepted: o.Refusal == nil,
 		Entry: api.Uint64(o.Entry), Height: api.Uint64(o.Height), At: o.At, Leaf: api.Uint64(o.Leaf),
-		Receipts: api.Uint64s(o.Receipts), Final: last < finalSize,
+		Receipts: api.Uint64s(o.Receipts), Final: OutcomeEnd(o) <= finalSize,
 	}
 	if o.Refusal == nil && o.Type == fsm.TypeSubmitReadings {
 		if market, number, some := o.FirstReading(); some {
@@ -38,14 +34,14 @@ func OutcomeOf(o *fsm.Outcome, finalSize uint64) api.Outcome {
 		return out
 	}
 	if refused := o.RefusedPayments(); len(refused) > 0 {
-		out.Result, out.Refused = fieldsOf(&fsm.Refusal{Fields: o.Result[:1]}), refusedOf(refused)
+		out.Result, out.Refused = fieldsOf(o.Result[:1]), refusedOf(refused)
 		return out
 	}
 	if o.Refusal == nil {
-		out.Result = fieldsOf(&fsm.Refusal{Fields: o.Result})
+		out.Result = fieldsOf(o.Result)
 		return out
 	}
-	out.Code, out.Fields = string(o.Refusal.Code), fieldsOf(o.Refusal)
+	out.Code, out.Fields = string(o.Refusal.Code), fieldsOf(o.Refusal.Fields)
 	out.Cause, out.Recovery = WordingOf(o.Refusal)
 	return out
 }

@@ -2,7 +2,6 @@ package query
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -48,18 +47,9 @@ func Pauses(s State, r rights.Reader) []api.Pause {
 // lastPause returns the newest receipt of a pause, or nil if this node does not have it yet. A long
 // history must not make the public conditions expensive, so it reads one leaf only.
 func lastPause(s State, scope string) *fsm.PauseReceipt {
-	leaves, err := s.Node.Refs(fsm.RefPause, scope)
-	if err != nil {
-		return nil
-	}
-	for _, leaf := range slices.Backward(leaves) {
-		if leaf < s.TreeSize() {
-			f, _ := receiptAt(s, leaf)
-			b, _ := f.Body.(*fsm.PauseReceipt)
-			return b
-		}
-	}
-	return nil
+	f, _ := newestReceipt(s, fsm.RefPause, scope)
+	b, _ := f.Body.(*fsm.PauseReceipt)
+	return b
 }
 
 // PausesClause describes the pauses in force, or returns "" if there are none.

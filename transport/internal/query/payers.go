@@ -2,7 +2,6 @@ package query
 
 import (
 	"cmp"
-	"errors"
 	"math"
 	"math/big"
 	"slices"
@@ -33,10 +32,9 @@ func PayerPosition(s State, r rights.Reader, in *payerInput) (api.PayerPosition,
 	if err := s.ChargeRows(settlements); err != nil {
 		return api.PayerPosition{}, err
 	}
-	row, _ := s.Ledger().Account(treasury.Payer(p.Name))
 	owed, count := ReceivableFrom(s, p.Name)
 	out := api.PayerPosition{
-		Facts: s.Facts(), Payer: p.Name, Asset: treasury.Asset, Now: s.Now(), Balance: AccountOf(s, row).Balance,
+		Facts: s.Facts(), Payer: p.Name, Asset: treasury.Asset, Now: s.Now(), Balance: s.account(treasury.Payer(p.Name)).Balance,
 		Unsettled: s.Oracle().Owed(p.Name).String(), Receivable: owed.String(), Settlements: api.Uint64(count), Disputed: DisputedFrom(s, p.Name).String(),
 	}
 	if count == 0 {
@@ -62,27 +60,17 @@ func Payers(s State, r rights.Reader, in *payersInput) (api.Payers, error) {
 	if in.Soonest {
 		return soonestPayers(s, r, in, lasts)
 	}
-	p, last := s.page(in.Limit), ""
-	out := api.Payers{Payers: []api.Payer{}}
+	var out api.Payers
+	p := listOf(s, &out.Page, &out.Payers, in.Limit)
 	s.Principals(in.After, func(row fsm.Principal) bool {
-		if row.Role != genesis.RolePayer || !r.Is(row.Name) {
-			return true
-		}
-		if !p.take(last) {
-			return false
-		}
-		last = row.Name
-		out.Payers = append(out.Payers, payerOf(s, row.Name, lasts))
-		return true
+		return row.Role != genesis.RolePayer || !r.Is(row.Name) || p.add(row.Name, payerOf(s, row.Name, lasts))
 	})
-	out.Page = p.Page
 	return out, nil
 }
 
 func payerOf(s State, name string, lasts map[string]uint64) api.Payer {
-	account, _ := s.Ledger().Account(treasury.Payer(name))
 	owed, count := ReceivableFrom(s, name)
-	out := api.Payer{Payer: name, DisplayName: s.DisplayName(name), Balance: AccountOf(s, account).Balance, Unsettled: s.Oracle().Owed(name).String(), Receivable: owed.String()}
+	out := api.Payer{Payer: name, DisplayName: s.DisplayName(name), Balance: s.account(treasury.Payer(name)).Balance, Unsettled: s.Oracle().Owed(name).String(), Receivable: owed.String()}
 	if count == 0 {
 		out.LastsMs = s.lastingMs(lasts, name)
 	}
@@ -95,7 +83,7 @@ func soonestPayers(s State, r rights.Reader, in *payersInput, lasts map[string]u
 	if in.After != "" {
 		n, err := strconv.ParseUint(in.After, 10, 31)
 		if err != nil {
-			return out, Malformed("after", errors.New("it must be next from the previous page"))
+			return out, Malformed("after", errNoPosition)
 		}
 		first = int(n)
 	}
@@ -137,8 +125,7 @@ func (s State) lastingMs(blocks map[string]uint64, payer string) *int64 {
 	if !known {
 		return nil
 	}
-	ms := s.BlocksMs(min(n, maxLastingBlocks))
-	return &ms
+	return new(s.BlocksMs(min(n, maxLastingBlocks)))
 }
 
 // maxLastingBlocks keeps the time that money lasts within the range of times.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
@@ -49,11 +50,8 @@ func PositionOf(s State, p oracle.Provider, after Cursor, limit int) (api.Positi
 	if err := s.ChargeRows(settlements + s.Oracle().CountMeters()); err != nil {
 		return api.Position{}, err
 	}
-	page, last := s.page(limit), ""
-	out := api.Position{
-		Provider: p.ID, Active: p.Active, Height: api.Uint64(s.Height()), Now: s.Now(),
-		Markets: []api.PositionMarket{}, Lines: []api.Settlement{},
-	}
+	out := api.Position{Provider: p.ID, Active: p.Active, Height: api.Uint64(s.Height()), Now: s.Now(), Markets: []api.PositionMarket{}}
+	lines := listOf(s, &out.Page, &out.Lines, limit)
 	var receivable, unsettled, measured big.Int
 	meters := meterSums(s, p.ID)
 	s.Oracle().Markets(func(m oracle.Market) bool {
@@ -64,9 +62,8 @@ func PositionOf(s State, p oracle.Provider, after Cursor, limit int) (api.Positi
 			}
 			sum.add(set)
 			behind := m.ID > after.market || m.ID == after.market && set.Number > after.number
-			if behind && page.Next == "" && limit > 0 && page.take(last) {
-				last = m.ID + "/" + Decimal(set.Number)
-				out.Lines = append(out.Lines, settlementOf(set))
+			if behind && out.Next == "" && limit > 0 {
+				lines.add(fsm.NumberKey(m.ID, set.Number), settlementOf(set))
 			}
 			return true
 		})
@@ -78,7 +75,6 @@ func PositionOf(s State, p oracle.Provider, after Cursor, limit int) (api.Positi
 		}
 		return true
 	})
-	out.Page = page.Page
 	held, _ := s.Ledger().Account(treasury.ProviderHeld(p.ID))
 	own, _ := s.Ledger().Account(treasury.Provider(p.ID))
 	out.Asset, out.Accounts = own.Asset, []api.Account{AccountOf(s, own), AccountOf(s, held)}
@@ -167,12 +163,10 @@ func (m *marketSum) shown(market oracle.Market) api.PositionMarket {
 		Unsettled: m.unsettled.String(), UnsettledReadings: api.Uint64(m.readings), ExcludedUnits: m.excludedUnits(),
 	}
 	if m.settles > 0 {
-		settles := api.Uint64(m.settles)
-		out.NextSettlement, out.NextSettlementAt = &settles, m.at(m.settles)
+		out.NextSettlement, out.NextSettlementAt = new(api.Uint64(m.settles)), m.at(m.settles)
 	}
 	if m.next > 0 {
-		next := api.Uint64(m.next)
-		out.NextRelease = &next
+		out.NextRelease = new(api.Uint64(m.next))
 	}
 	for date, day := range m.days {
 		out.Due = append(out.Due, api.PositionDue{

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"errors"
 	"net/http"
 	"regexp"
 	"slices"
@@ -51,6 +52,7 @@ func Problem(code fsm.Code, fields ...fsm.Field) *api.Problem {
 	return ProblemFrom(&fsm.Refusal{Code: code, Fields: fields})
 }
 
+// ProblemFrom makes the problem document of a refusal.
 func ProblemFrom(r *fsm.Refusal) *api.Problem {
 	r = withoutParserWords(r)
 	cause, recovery := WordingOf(r)
@@ -58,12 +60,12 @@ func ProblemFrom(r *fsm.Refusal) *api.Problem {
 		Type:     "urn:tallyvault:problem:" + string(r.Code),
 		Title:    string(r.Code),
 		Status:   StatusOf[r.Code],
-		Detail:   detailOf(phrase.Money{}, r),
+		Detail:   WithValues(phrase.Money{}, cause, r.Fields), // for programs, so amounts are in minor units, and say so
 		Code:     string(r.Code),
 		Cause:    cause,
 		Recovery: recovery,
 		Runbook:  RunbookOf(r.Code),
-		Fields:   fieldsOf(r),
+		Fields:   fieldsOf(r.Fields),
 	}
 }
 
@@ -84,17 +86,12 @@ func withoutParserWords(r *fsm.Refusal) *fsm.Refusal {
 	return &plain
 }
 
+// RunbookOf returns the section about a code in the runbooks.
 func RunbookOf(code fsm.Code) string {
 	return "runbooks/refusals.md#" + strings.ToLower(string(code))
 }
 
-// detailOf is the cause with its values in parentheses. Problem documents are for programs, so amounts are
-// in minor units there, and say so.
-func detailOf(money phrase.Money, r *fsm.Refusal) string {
-	cause, _ := WordingOf(r)
-	return WithValues(money, cause, r.Fields)
-}
-
+// WithValues returns a cause with its values in parentheses.
 func WithValues(money phrase.Money, cause string, fields []fsm.Field) string {
 	if len(fields) == 0 {
 		return cause
@@ -102,12 +99,12 @@ func WithValues(money phrase.Money, cause string, fields []fsm.Field) string {
 	return sentence.Unfinished(cause) + " (" + fsm.Facts(money, fields) + ")."
 }
 
-func fieldsOf(r *fsm.Refusal) map[string]string {
-	if r == nil || len(r.Fields) == 0 {
+func fieldsOf(list []fsm.Field) map[string]string {
+	if len(list) == 0 {
 		return nil
 	}
-	fields := make(map[string]string, len(r.Fields))
-	for _, f := range r.Fields {
+	fields := make(map[string]string, len(list))
+	for _, f := range list {
 		fields[f.Name] = f.Value
 	}
 	return fields
@@ -116,7 +113,7 @@ func fieldsOf(r *fsm.Refusal) map[string]string {
 // WordingOf returns the cause of a refusal and the next step. The sentences of the code
 // apply to all refusals with that code; some refusals allow more exact ones.
 func WordingOf(r *fsm.Refusal) (cause, recovery string) {
-	fields := fieldsOf(r)
+	fields := fieldsOf(r.Fields)
 	cause, recovery = r.Code.Cause(), r.Code.Recovery()
 	if reason, known := r.Reason(); known {
 		return reason.Cause, reason.Recovery
@@ -178,6 +175,8 @@ var readRefusals = map[string]struct{ cause, recovery string }{
 
 // TimeText writes a time in unix ms for people.
 func TimeText(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04:05 UTC") }
+
+var errNoPosition = errors.New("it must be next from the previous page")
 
 // Malformed refuses a parameter of a request. The sentences of its code are about signed
 // commands.

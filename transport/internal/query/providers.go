@@ -2,7 +2,6 @@ package query
 
 import (
 	"context"
-	"slices"
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/governor"
@@ -19,22 +18,15 @@ func ProviderService(ctx context.Context, s State, r rights.Reader, in *ListInpu
 	if err != nil {
 		return api.ProviderServices{}, err
 	}
-	page, last, skipped := s.page(in.Limit), "", 0
-	out := api.ProviderServices{From: economy.ServedFrom, Until: economy.ServedUntil, Providers: []api.ProviderService{}}
-	s.Oracle().Providers(in.After, func(p oracle.Provider) bool {
-		if !r.Is(p.ID) {
-			skipped++
-			return true
+	out := api.ProviderServices{From: economy.ServedFrom, Until: economy.ServedUntil}
+	p := listOf(s, &out.Page, &out.Providers, in.Limit)
+	s.Oracle().Providers(in.After, func(row oracle.Provider) bool {
+		if !r.Is(row.ID) {
+			return p.skip()
 		}
-		if !page.take(last) {
-			return false
-		}
-		last = p.ID
-		out.Providers = append(out.Providers, serviceOf(s, p, economy.Services[p.ID]))
-		return true
+		return p.add(row.ID, serviceOf(s, row, economy.Services[row.ID]))
 	})
-	out.Page = page.Page
-	s.OweRows(skipped)
+	s.OweRows(p.skipped)
 	return out, nil
 }
 
@@ -47,8 +39,7 @@ func serviceOf(s State, p oracle.Provider, service cluster.Service) api.Provider
 		Expected: api.Uint64(service.Expected), Delivered: api.Uint64(service.Delivered),
 	}
 	if service.Expected > 0 {
-		share := uint32(service.Delivered * governor.Million / service.Expected)
-		out.AvailabilityPpm = &share
+		out.AvailabilityPpm = new(uint32(service.Delivered * governor.Million / service.Expected))
 	}
 	if service.Reported {
 		out.LatencyMs = &service.LatencyMs
@@ -109,25 +100,14 @@ func dealsWith(s State, r rights.Reader, provider string) bool {
 // LastProviderChange returns the newest suspension or readmission of a provider, or nil if there
 // was none.
 func LastProviderChange(s State, provider string) (*api.ProviderChange, error) {
-	leaves, err := s.Node.Refs(fsm.RefProvider, provider)
-	if err != nil {
+	f, err := newestReceipt(s, fsm.RefProvider, provider)
+	b, ok := f.Body.(*fsm.ThresholdReceipt)
+	if !ok {
 		return nil, err
 	}
-	for _, leaf := range slices.Backward(leaves) {
-		if leaf >= s.TreeSize() {
-			continue
-		}
-		f, err := receiptAt(s, leaf)
-		b, ok := f.Body.(*fsm.ThresholdReceipt)
-		if err != nil || !ok {
-			return nil, err
-		}
-		facts := fieldsOf(&fsm.Refusal{Fields: b.Facts})
-		return &api.ProviderChange{
-			Active: facts["state"] == fsm.ProviderActive, At: b.At, Signers: b.Signers, Reason: facts["reason"], Receipt: api.Uint64(leaf),
-		}, nil
-	}
-	return nil, nil
+	return &api.ProviderChange{
+		Active: b.Fact("state") == fsm.ProviderActive, At: b.At, Signers: b.Signers, Reason: b.Fact("reason"), Receipt: f.Shown.Leaf,
+	}, nil
 }
 
 type oracleRecordInput struct {
@@ -155,32 +135,24 @@ func OracleRecord(s State, _ rights.Reader, in *oracleRecordInput) (api.OracleRe
 
 // Providers answers [api.GetProviders].
 func Providers(s State, r rights.Reader, in *ListInput) (api.Providers, error) {
-	p, last := s.page(in.Limit), ""
-	out := api.Providers{Providers: []api.Provider{}}
-	skipped := 0
+	var out api.Providers
+	p := listOf(s, &out.Page, &out.Providers, in.Limit)
 	s.Oracle().Providers(in.After, func(row oracle.Provider) bool {
 		if !r.Is(row.ID) {
-			skipped++
-			return true
+			return p.skip()
 		}
-		if !p.take(last) {
-			return false
-		}
-		last = row.ID
-		out.Providers = append(out.Providers, ProviderOf(s, row))
-		return true
+		return p.add(row.ID, ProviderOf(s, row))
 	})
-	out.Page = p.Page
-	s.OweRows(skipped)
+	s.OweRows(p.skipped)
 	return out, nil
 }
 
+// ProviderOf describes a provider.
 func ProviderOf(s State, p oracle.Provider) api.Provider {
 	r := p.Reputation.At(s.Epoch())
-	held, _ := s.Ledger().Account(treasury.ProviderHeld(p.ID))
-	own, _ := s.Ledger().Account(treasury.Provider(p.ID))
+	own := s.account(treasury.Provider(p.ID))
 	return api.Provider{
-		Held: AccountOf(s, held).Balance, Available: AccountOf(s, own).Balance, PaidOut: own.Debits.String(),
+		Held: s.account(treasury.ProviderHeld(p.ID)).Balance, Available: own.Balance, PaidOut: own.Debits,
 		Provider: p.ID, DisplayName: s.DisplayName(p.ID), Active: p.Active, ScorePpm: uint32(r.Score()), ConfidencePpm: uint32(r.Confidence()),
 	}
 }

@@ -62,23 +62,18 @@ func shortenReadings(list []api.Reading, reader rights.Reader) {
 
 // Readings lists the open readings that the reader may read.
 func Readings(s State, reader rights.Reader, in *ReadingsInput) api.Readings {
-	p, last := s.page(in.Limit), ""
-	out := api.Readings{Last: api.Uint64(s.Oracle().LastNumber(in.Market)), Readings: []api.Reading{}}
-	whole, skipped := reader.ReadsMarket(s.View, in.Market), 0
+	out := api.Readings{Last: api.Uint64(s.Oracle().LastNumber(in.Market))}
+	p := listOf(s, &out.Page, &out.Readings, in.Limit)
+	whole := reader.ReadsMarket(s.View, in.Market)
 	yield := func(r oracle.Reading) bool {
 		if r.Market != in.Market {
 			return true
 		}
 		if !whole && !reader.ReadsMeter(s.View, r.Meter) {
-			skipped++
-			return true
+			return p.skip()
 		}
-		if !p.take(last) {
-			return false
-		}
-		out.Readings = append(out.Readings, LiveReading(s, r))
-		last = in.position(out.Readings[len(out.Readings)-1])
-		return true
+		shown := LiveReading(s, r)
+		return p.add(in.position(shown), shown)
 	}
 	switch {
 	case in.Meter != "" && in.After > 0:
@@ -88,20 +83,19 @@ func Readings(s State, reader rights.Reader, in *ReadingsInput) api.Readings {
 	default:
 		s.Oracle().LiveReadings(in.Market, in.After, yield)
 	}
-	out.Page = p.Page
-	s.OweRows(skipped)
+	s.OweRows(p.skipped)
 	return out
 }
 
+// LiveReading describes an open reading.
 func LiveReading(s State, r oracle.Reading) api.Reading {
 	accept, reject, total, required := s.Oracle().Tally(r)
 	meter, _ := s.Oracle().Meter(r.Meter)
-	register, height := api.Uint64(r.Register), api.Uint64(r.AcceptedHeight)
 	return api.Reading{
 		Market: r.Market, Number: api.Uint64(r.Number), Identity: r.Identity.String(), Status: r.State.String(),
-		Meter: r.Meter, Register: &register, MeasuredAt: r.MeasuredAt, IssuedAt: r.IssuedAt,
+		Meter: r.Meter, Register: new(api.Uint64(r.Register)), MeasuredAt: r.MeasuredAt, IssuedAt: r.IssuedAt,
 		ClockSync: r.Quality.ClockSync, MeterStatus: r.Quality.MeterStatus,
-		AcceptedAt: r.AcceptedAt, AcceptedHeight: &height, Base: baseOf(meter),
+		AcceptedAt: r.AcceptedAt, AcceptedHeight: new(api.Uint64(r.AcceptedHeight)), Base: baseOf(meter),
 		Votes: votesOn(s, r),
 		Tally: &api.Tally{Accept: api.Uint64(accept), Reject: api.Uint64(reject), Total: api.Uint64(total), Required: api.Uint64(required)},
 	}
@@ -131,7 +125,7 @@ func Reading(s State, reader rights.Reader, in *NumberedInput) (api.OneReading, 
 	out := api.OneReading{Facts: s.Facts()}
 	if r, ok := s.Oracle().Reading(in.Market, in.number()); ok {
 		if !reader.ReadsMeter(s.View, r.Meter) {
-			return out, Missing(oracle.KindReading, fsm.NumberKey(in.Market, in.number()))
+			return out, Missing(oracle.KindReading, in.key())
 		}
 		out.Reading = LiveReading(s, r)
 	} else {
@@ -159,9 +153,8 @@ func ClosedReading(s State, reader rights.Reader, market string, number uint64) 
 	for _, r := range receipts {
 		switch b := r.Body.(type) {
 		case *fsm.ReadingReceipt:
-			register := api.Uint64(b.Register)
 			out.Identity, out.Status, out.Reason = b.Identity.String(), b.Status, b.Reason
-			out.Meter, out.Register, out.MeasuredAt = b.Meter, &register, b.MeasuredAt
+			out.Meter, out.Register, out.MeasuredAt = b.Meter, new(api.Uint64(b.Register)), b.MeasuredAt
 		case *fsm.SettlementReceipt:
 			if r, err = newestOf(s, b, r); err != nil {
 				return api.Reading{}, err
@@ -170,12 +163,10 @@ func ClosedReading(s State, reader rights.Reader, market string, number uint64) 
 		default:
 			continue // evidence about its votes, which did not close it
 		}
-		shown := r.Shown
-		out.Receipt = &shown
+		out.Receipt = &r.Shown
 	}
 	if r, m, credited := s.Oracle().CreditedReading(market, number); credited {
-		settles := api.Uint64(m.Span.Settles)
-		out.Status, out.Meter, out.SettlesHeight = "credited", m.ID, &settles
+		out.Status, out.Meter, out.SettlesHeight = "credited", m.ID, new(api.Uint64(m.Span.Settles))
 		out.Excluded, out.ExcludedFor = api.Uint64(r.Excluded), r.Reason
 	}
 	if out.Meter == "" || !reader.ReadsMeter(s.View, out.Meter) {
@@ -186,7 +177,7 @@ func ClosedReading(s State, reader rights.Reader, market string, number uint64) 
 
 // newestOf returns the newest receipt about the money of a settlement, given its first one. A
 // settlement whose payer lacked money has two.
-func newestOf(s State, b *fsm.SettlementReceipt, first found) (found, error) {
+func newestOf(s State, b *fsm.SettlementReceipt, first Found) (Found, error) {
 	if b.Status != fsm.StatusReceivable {
 		return first, nil
 	}
@@ -203,8 +194,7 @@ func newestOf(s State, b *fsm.SettlementReceipt, first found) (found, error) {
 func describeSettled(r *api.Reading, b *fsm.SettlementReceipt) {
 	r.Status, r.Meter = "settled", b.Meter
 	if b.Readings.Count == 1 {
-		register := api.Uint64(b.ToRegister)
-		r.Register, r.MeasuredAt = &register, b.ToMeasuredAt
+		r.Register, r.MeasuredAt = new(api.Uint64(b.ToRegister)), b.ToMeasuredAt
 	}
 	for _, cited := range b.Readings.List {
 		if cited.Number != uint64(r.Number) {

@@ -63,10 +63,11 @@ func ReceiptList(s State, r rights.Reader, in *receiptsInput) (api.Receipts, err
 		if err != nil {
 			return out, err
 		}
-		if readable, err := r.ReadsReceipt(s.Node, s.View, body); err != nil || !readable {
-			if err != nil {
-				return out, err
-			}
+		readable, err := r.ReadsReceipt(s.Node, s.View, body)
+		if err != nil {
+			return out, err
+		}
+		if !readable {
 			continue
 		}
 		out.Receipts = append(out.Receipts, api.ListedReceipt{

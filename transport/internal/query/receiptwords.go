@@ -150,7 +150,7 @@ func (s State) paymentStep(b *fsm.DisbursementReceipt) api.Happening {
 	switch {
 	case b.Action == "vote" && b.By != "":
 		verdict := " voted for"
-		if fieldsOf(&fsm.Refusal{Fields: b.Facts})["verdict"] == fsm.VerdictReject {
+		if fieldsOf(b.Facts)["verdict"] == fsm.VerdictReject {
 			verdict = " voted against"
 		}
 		return api.Happening{Headline: by + verdict, Detail: payment}

@@ -1,7 +1,6 @@
 package query
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
@@ -57,25 +56,19 @@ func RejectedReadings(s State, r rights.Reader, in *rejectedInput) (api.Rejected
 
 // RejectedOf returns the newest rejected readings of a meter, at most so many.
 func RejectedOf(s State, meter string, most int) ([]api.Reading, error) {
-	leaves, err := s.Node.Refs(fsm.RefRejected, meter)
+	leaves, err := leavesAbout(s, fsm.RefRejected, meter)
 	if err != nil {
 		return nil, err
 	}
 	var list []api.Reading
-	for _, leaf := range slices.Backward(leaves) {
-		if leaf >= s.TreeSize() {
-			continue
-		}
-		if len(list) == most {
-			break
-		}
+	for _, leaf := range slices.Backward(leaves[max(0, len(leaves)-most):]) {
 		f, err := receiptAt(s, leaf)
 		if err != nil {
 			return nil, err
 		}
 		b, ok := f.Body.(*fsm.ReadingReceipt)
 		if !ok {
-			return nil, errors.New("the index points to a receipt of another kind")
+			return nil, errOtherKind
 		}
 		closed := closedWithout(b)
 		closed.Receipt = &f.Shown
@@ -86,10 +79,9 @@ func RejectedOf(s State, meter string, most int) ([]api.Reading, error) {
 
 // closedWithout returns a reading that closed without a settlement.
 func closedWithout(b *fsm.ReadingReceipt) api.Reading {
-	register := api.Uint64(b.Register)
 	return api.Reading{
 		Market: b.Market, Number: api.Uint64(b.Number), Identity: b.Identity.String(), Status: b.Status, Reason: b.Reason,
-		Cause: RejectionCause(b), Meter: b.Meter, Register: &register, MeasuredAt: b.MeasuredAt,
+		Cause: RejectionCause(b), Meter: b.Meter, Register: new(api.Uint64(b.Register)), MeasuredAt: b.MeasuredAt,
 	}
 }
 

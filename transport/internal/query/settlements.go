@@ -17,40 +17,31 @@ type settlementsInput struct {
 
 // Settlements answers [api.GetSettlements].
 func Settlements(s State, r rights.Reader, in *settlementsInput) (api.Settlements, error) {
-	p, last := s.page(in.Limit), ""
-	out := api.Settlements{Settlements: []api.Settlement{}}
+	var out api.Settlements
+	p := listOf(s, &out.Page, &out.Settlements, in.Limit)
 	if _, ok := s.Oracle().Market(in.Market); !ok {
 		return out, Missing(oracle.KindMarket, in.Market)
 	}
-	whole, skipped := r.ReadsMarket(s.View, in.Market), 0
+	whole := r.ReadsMarket(s.View, in.Market)
 	s.Oracle().Settlements(in.Market, in.After, func(set oracle.Settlement) bool {
 		if !whole && !r.Is(set.Provider) && !r.Is(set.Payer) {
-			skipped++
-			return true
+			return p.skip()
 		}
-		if !p.take(last) {
-			return false
-		}
-		last = Decimal(set.Number)
-		out.Settlements = append(out.Settlements, settlementOf(set))
-		return true
+		return p.add(Decimal(set.Number), settlementOf(set))
 	})
-	out.Page = p.Page
-	s.OweRows(skipped)
+	s.OweRows(p.skipped)
 	return out, nil
 }
 
 func settlementOf(set oracle.Settlement) api.Settlement {
-	from, to, delta := api.Uint64(set.FromRegister), api.Uint64(set.ToRegister), api.Uint64(set.Delta)
-	price, height := api.Uint64(set.UnitPrice), api.Uint64(set.Height)
 	out := api.Settlement{
 		Market: set.Market, Number: api.Uint64(set.Number), Status: fsm.StatusHeld,
 		Meter: set.Meter, Provider: set.Provider, Payer: set.Payer, Asset: set.Asset,
 		Readings: api.Uint64(set.Count), FirstReading: api.Uint64(set.FromNumber), LastReading: api.Uint64(set.ToNumber),
 		ExcludedBefore: api.Uint64(set.ExcludedBefore), ExcludedAfter: api.Uint64(set.ExcludedAfter),
-		FromRegister: &from, ToRegister: &to, Delta: &delta,
-		FromMeasuredAt: set.FromMeasuredAt, ToMeasuredAt: set.ToMeasuredAt, UnitPrice: &price,
-		Gross: set.Gross.String(), Fee: set.Fee.String(), Net: set.Net.String(), Rehearsal: set.Rehearsal, Height: &height,
+		FromRegister: new(api.Uint64(set.FromRegister)), ToRegister: new(api.Uint64(set.ToRegister)), Delta: new(api.Uint64(set.Delta)),
+		FromMeasuredAt: set.FromMeasuredAt, ToMeasuredAt: set.ToMeasuredAt, UnitPrice: new(api.Uint64(set.UnitPrice)),
+		Gross: set.Gross.String(), Fee: set.Fee.String(), Net: set.Net.String(), Rehearsal: set.Rehearsal, Height: new(api.Uint64(set.Height)),
 		Disputes: set.Disputes, Restores: api.Uint64(set.Restores),
 	}
 	if set.Disputed.Units > 0 {
@@ -70,8 +61,7 @@ func settlementOf(set oracle.Settlement) api.Settlement {
 	case set.ReleaseHeight == 0:
 		out.Status = fsm.StatusReceivable
 	default:
-		release := api.Uint64(set.ReleaseHeight)
-		out.ReleaseHeight = &release
+		out.ReleaseHeight = new(api.Uint64(set.ReleaseHeight))
 	}
 	return out
 }
@@ -80,7 +70,7 @@ func settlementOf(set oracle.Settlement) api.Settlement {
 // and after the release. The newest one shows where the money is.
 func Settlement(s State, reader rights.Reader, in *NumberedInput) (api.OneSettlement, error) {
 	out := api.OneSettlement{Facts: s.Facts()}
-	key := fsm.NumberKey(in.Market, in.number())
+	key := in.key()
 	receipts, err := ReceiptsAbout(s, fsm.RefSettlement, key)
 	if err != nil {
 		return out, err
@@ -176,21 +166,18 @@ func SettledReadings(s State, reader rights.Reader, in *settledInput) (api.Readi
 }
 
 func settlementIn(b *fsm.SettlementReceipt, receipts []api.Receipt) api.Settlement {
-	from, to, delta := api.Uint64(b.FromRegister), api.Uint64(b.ToRegister), api.Uint64(b.Delta)
-	price, height := api.Uint64(b.UnitPrice), api.Uint64(b.Height)
 	out := api.Settlement{
 		Market: b.Market, Number: api.Uint64(b.Settlement), Status: b.Status,
 		Meter: b.Meter, Provider: b.Provider, Payer: b.Payer, Asset: b.Asset,
 		Readings: api.Uint64(b.Readings.Count), FirstReading: api.Uint64(b.Readings.From), LastReading: api.Uint64(b.Readings.To),
 		ExcludedBefore: api.Uint64(b.ExcludedBefore), ExcludedAfter: api.Uint64(b.ExcludedAfter),
-		FromRegister: &from, ToRegister: &to, Delta: &delta,
-		FromMeasuredAt: b.FromMeasuredAt, ToMeasuredAt: b.ToMeasuredAt, UnitPrice: &price,
+		FromRegister: new(api.Uint64(b.FromRegister)), ToRegister: new(api.Uint64(b.ToRegister)), Delta: new(api.Uint64(b.Delta)),
+		FromMeasuredAt: b.FromMeasuredAt, ToMeasuredAt: b.ToMeasuredAt, UnitPrice: new(api.Uint64(b.UnitPrice)),
 		Gross: b.Gross.String(), Fee: b.Fee.String(), Net: b.Net.String(),
-		Rehearsal: b.Status == fsm.StatusRehearsal, Height: &height, Receipts: receipts, Restores: api.Uint64(b.Restores),
+		Rehearsal: b.Status == fsm.StatusRehearsal, Height: new(api.Uint64(b.Height)), Receipts: receipts, Restores: api.Uint64(b.Restores),
 	}
 	if b.ReleaseHeight > 0 {
-		release := api.Uint64(b.ReleaseHeight)
-		out.ReleaseHeight = &release
+		out.ReleaseHeight = new(api.Uint64(b.ReleaseHeight))
 	}
 	return out
 }

@@ -58,8 +58,7 @@ func (b Submission) Describe(r *api.Reading) {
 	r.Identity, r.Command = b.Reading.Identity.String(), b.Command.Identity().String()
 	r.Position, r.Text = b.Reading.Position, string(b.Reading.Text)
 	if r.Register == nil { // a credited reading, or one of several in a settlement
-		register := api.Uint64(b.Reading.Register)
-		r.Register, r.MeasuredAt = &register, b.Reading.MeasuredAt
+		r.Register, r.MeasuredAt = new(api.Uint64(b.Reading.Register)), b.Reading.MeasuredAt
 	}
 }
 

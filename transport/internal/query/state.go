@@ -91,24 +91,47 @@ const SearchedCommands = 10_000
 // RowsPerText is the cost, in rows, of reading a leaf of the journal.
 const RowsPerText = 16
 
+// Decimal writes a number as the API does.
 func Decimal(n uint64) string { return strconv.FormatUint(n, 10) }
 
-// page limits the number of items in a list.
-type page struct {
-	left int
-	api.Page
+// list fills one page of a list.
+type list[T any] struct {
+	page    *api.Page
+	items   *[]T
+	left    int
+	last    string // position of the last row taken
+	skipped int
 }
 
-func (s State) page(limit int) page { return page{left: limit, Page: api.Page{Facts: s.Facts()}} }
+// listOf begins an empty page in an answer.
+func listOf[T any](s State, page *api.Page, items *[]T, limit int) *list[T] {
+	*page, *items = api.Page{Facts: s.Facts()}, []T{}
+	return &list[T]{page: page, items: items, left: limit}
+}
 
-// take reserves room for one more item. If the page is full, it sets the position of the
-// next page to the last item taken and returns false.
-func (p *page) take(last string) bool {
-	if p.left == 0 {
-		p.Next = last
+// take reserves room for the row at a position. If the page is full, it sets the position of the
+// next page to the last row taken and returns false.
+func (l *list[T]) take(position string) bool {
+	if l.left == 0 {
+		l.page.Next = l.last
 		return false
 	}
-	p.left--
+	l.left, l.last = l.left-1, position
+	return true
+}
+
+// add appends an item, and returns false if the page was full.
+func (l *list[T]) add(position string, item T) bool {
+	room := l.take(position)
+	if room {
+		*l.items = append(*l.items, item)
+	}
+	return room
+}
+
+// skip counts a row that is left out, and returns true so that the walk continues.
+func (l *list[T]) skip() bool {
+	l.skipped++
 	return true
 }
 
@@ -125,6 +148,8 @@ type NumberedInput struct {
 }
 
 func (in *NumberedInput) number() uint64 { return ParseNumber(in.Number) }
+
+func (in *NumberedInput) key() string { return fsm.NumberKey(in.Market, in.number()) }
 
 // ParseNumber returns 0, which no object has, for an invalid number.
 func ParseNumber(digits string) uint64 {

@@ -72,7 +72,7 @@ func (in *PeriodInput) read(s State, r rights.Reader) (p period, err error) {
 	}
 	if in.After != "" {
 		if _, err := fmt.Sscanf(in.After, "%d.%d.%d", &p.after.Day, &p.after.Leaf, &p.after.Reason); err != nil {
-			return p, Malformed("after", errors.New("it must be next from the previous page"))
+			return p, Malformed("after", errNoPosition)
 		}
 	}
 	return p, nil

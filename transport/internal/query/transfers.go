@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -33,14 +34,11 @@ func depositsNamed(s State, r rights.Reader, name string) ([]api.Deposit, error)
 	if !valid {
 		return out, nil
 	}
-	leaves, err := s.Node.Refs(fsm.RefReference, reference)
+	leaves, err := leavesAbout(s, fsm.RefReference, reference)
 	if err != nil {
 		return out, err
 	}
 	for _, leaf := range leaves {
-		if leaf >= s.TreeSize() {
-			continue
-		}
 		text, err := r.Leaf(s.Node, leaf)
 		if errors.Is(err, cluster.ErrNoLeaf) {
 			continue
@@ -52,12 +50,8 @@ func depositsNamed(s State, r rights.Reader, name string) ([]api.Deposit, error)
 		if !threshold || receipt.Command != fsm.TypeDeposit.String() {
 			continue // a payout has this reference
 		}
-		facts := map[string]string{}
-		for _, f := range receipt.Facts {
-			facts[f.Name] = f.Value
-		}
 		out = append(out, api.Deposit{
-			Leaf: api.Uint64(leaf), At: receipt.At, Account: facts["account"], Amount: facts["amount"], Reference: facts["reference"],
+			Leaf: api.Uint64(leaf), At: receipt.At, Account: receipt.Fact("account"), Amount: receipt.Fact("amount"), Reference: receipt.Fact("reference"),
 		})
 	}
 	return out, nil
@@ -72,8 +66,11 @@ type withdrawalsInput struct {
 
 // Withdrawals answers [api.GetWithdrawals].
 func Withdrawals(s State, r rights.Reader, in *withdrawalsInput) (api.Withdrawals, error) {
-	p, last := s.page(in.Limit), ""
-	out := api.Withdrawals{Withdrawals: []api.Withdrawal{}}
+	var out api.Withdrawals
+	p := listOf(s, &out.Page, &out.Withdrawals, in.Limit)
+	if in.Account != "" {
+		p.left = math.MaxInt // the newest ones are known only after the walk
+	}
 	var after treasury.ID
 	if in.After != "" {
 		if err := envelope.ParseHex(after[:], in.After); err != nil {
@@ -84,21 +81,13 @@ func Withdrawals(s State, r rights.Reader, in *withdrawalsInput) (api.Withdrawal
 	if err != nil {
 		return out, err
 	}
-	skipped := 0
 	s.Book().Withdrawals(after, func(w *treasury.Withdrawal) bool {
 		if !r.ReadsAccount(w.Account) || in.State != "" && !slices.Contains(states, w.State) || in.Account != "" && string(w.Account) != in.Account {
-			skipped++
-			return true
+			return p.skip()
 		}
-		if in.Account == "" && !p.take(last) {
-			return false
-		}
-		last = w.ID.String()
-		out.Withdrawals = append(out.Withdrawals, WithdrawalOf(s, w))
-		return true
+		return p.add(w.ID.String(), WithdrawalOf(s, w))
 	})
-	out.Page = p.Page
-	s.OweRows(skipped)
+	s.OweRows(p.skipped)
 	if in.Account != "" {
 		slices.SortStableFunc(out.Withdrawals, func(a, b api.Withdrawal) int { return cmp.Compare(b.Requested.At, a.Requested.At) })
 		out.Withdrawals = out.Withdrawals[:min(len(out.Withdrawals), in.Limit)]
@@ -126,6 +115,7 @@ func withdrawalStates(list string) (states []treasury.WithdrawalState, err error
 	return states, nil
 }
 
+// WithdrawalOf describes a withdrawal.
 func WithdrawalOf(s State, w *treasury.Withdrawal) api.Withdrawal {
 	out := api.Withdrawal{
 		ID: w.ID.String(), State: w.State.String(), Account: string(w.Account), DisplayName: s.ownerName(string(w.Account)), Asset: treasury.Asset, Amount: w.Amount.String(), Payee: w.Payee,
@@ -155,40 +145,26 @@ type payoutsInput struct {
 
 // Payouts answers [api.GetPayouts].
 func Payouts(s State, r rights.Reader, in *payoutsInput) (api.Payouts, error) {
-	p, last := s.page(in.Limit), ""
-	out := api.Payouts{Payouts: []api.Payout{}}
-	skipped := 0
+	var out api.Payouts
+	p := listOf(s, &out.Page, &out.Payouts, in.Limit)
 	s.Book().References(in.Reference, func(reference string, w *treasury.Withdrawal) bool {
 		if reference <= in.After || !r.ReadsAccount(w.Account) {
-			skipped++
-			return true
+			return p.skip()
 		}
-		if !p.take(last) {
-			return false
-		}
-		last = reference
 		row := api.Payout{Reference: reference, Withdrawal: WithdrawalOf(s, w)}
 		row.Withdrawal.State = cmp.Or(row.Withdrawal.State, api.StateOwed)
-		out.Payouts = append(out.Payouts, row)
-		return true
+		return p.add(reference, row)
 	})
-	out.Page = p.Page
-	s.OweRows(skipped)
+	s.OweRows(p.skipped)
 	return out, nil
 }
 
 // Payees answers [api.GetPayees].
 func Payees(s State, _ rights.Reader, in *ListInput) (api.Payees, error) {
-	p, last := s.page(in.Limit), ""
-	out := api.Payees{Payees: []api.Payee{}}
+	var out api.Payees
+	p := listOf(s, &out.Page, &out.Payees, in.Limit)
 	s.Book().Payees(in.After, func(payee treasury.Payee) bool {
-		if !p.take(last) {
-			return false
-		}
-		last = payee.Name
-		out.Payees = append(out.Payees, api.Payee{Payee: payee.Name, Account: string(treasury.PayeeAccount(payee.Name)), Address: payee.Address})
-		return true
+		return p.add(payee.Name, api.Payee{Payee: payee.Name, Account: string(treasury.PayeeAccount(payee.Name)), Address: payee.Address})
 	})
-	out.Page = p.Page
 	return out, nil
 }

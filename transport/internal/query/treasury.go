@@ -33,17 +33,11 @@ type historyInput struct {
 
 // TreasuryHistory answers [api.GetTreasuryHistory].
 func TreasuryHistory(s State, _ rights.Reader, in *historyInput) (api.TreasuryHistory, error) {
-	p, last := s.page(in.Limit), ""
-	out := api.TreasuryHistory{Epochs: []api.TreasuryFlow{}}
+	var out api.TreasuryHistory
+	p := listOf(s, &out.Page, &out.Epochs, in.Limit)
 	s.Book().History(in.Before, func(f treasury.Flow) bool {
-		if !p.take(last) {
-			return false
-		}
-		last = Decimal(f.Epoch)
-		out.Epochs = append(out.Epochs, flowOf(f))
-		return true
+		return p.add(Decimal(f.Epoch), flowOf(f))
 	})
-	out.Page = p.Page
 	return out, nil
 }
 
@@ -67,8 +61,7 @@ func TreasurySummary(s State, r rights.Reader, _ *Input) (api.TreasurySummary, e
 	}
 	out.Waiting = countWaiting(s)
 	book.History(0, func(f treasury.Flow) bool {
-		flow := flowOf(f)
-		out.LastChange = &flow
+		out.LastChange = new(flowOf(f))
 		return false
 	})
 	return out, nil

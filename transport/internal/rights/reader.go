@@ -68,6 +68,7 @@ func (r Reader) OwnAccounts() []treasury.AccountID {
 	return nil
 }
 
+// ReadsAccount reports whether the reader may read an account of the ledger.
 func (r Reader) ReadsAccount(id treasury.AccountID) bool {
 	return r.All || slices.Contains(r.OwnAccounts(), id)
 }
