@@ -138,8 +138,7 @@
 //	listener.go, body.go             connections, and memory for request bodies
 //	token.go, identity.go, certificate.go   reading tokens, and the TLS certificates of node and operator
 //	commands.go, batch.go, treasury.go, problem.go   commands, and errors as problem documents
-//	outcome.go, readings.go, wait.go   reads that wait for an outcome or a reading
-//	commandlog.go                    log lines about commands
+//	wait.go                          reads that wait for an outcome or a reading
 //	pending.go                       commands that wait for signatures (package inbox keeps them)
 //	nodes.go, conditions.go          the committee, this node's status, and what needs somebody
 //	treasuryexport.go                the treasury's export, sent at the pace of a budget
@@ -151,7 +150,6 @@
 //	sessions.go, signin.go           the browsers that read pages with the rights of a key
 //	nodereport.go, violations.go     the node's report about itself
 //	backups.go                       the report that a backup is complete
-//	ops.go, opshosts.go, profile.go, metrics.go, loglevel.go   health, profiles, metrics and the log's level for operators
-//	stepdown.go                      an operator's request that another node leads
+//	ops.go, opshosts.go, metrics.go  the operator's listener: health, profiles, metrics, the log's level, stepping down
 //	deprecated.go                    names, a route and a member of earlier releases
 package transport

@@ -1,12 +1,17 @@
 package transport
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"net/http"
+	"net/netip"
+	"runtime/pprof"
+	"strconv"
 	"strings"
 	"time"
 
@@ -86,4 +91,132 @@ func writeText(w http.ResponseWriter, status int, words string) {
 	w.Header().Set("Cache-Control", "no-store")
 	w.WriteHeader(status)
 	_, _ = fmt.Fprintln(w, words) // the client may have disconnected
+}
+
+// stepDownRoute lets the operator hand the leadership of this node to another one.
+func (o OpsServer) stepDownRoute(mux *http.ServeMux) {
+	if o.StepDown == nil {
+		return
+	}
+	mux.HandleFunc("POST /step-down", func(w http.ResponseWriter, r *http.Request) {
+		if !fromThisMachine(r) {
+			writeText(w, http.StatusForbidden, "only a program on the same machine may hand over the leadership")
+			return
+		}
+		ctx, cancel := context.WithTimeout(r.Context(), opsTimeout)
+		defer cancel()
+		leader, err := o.StepDown(ctx)
+		if err != nil {
+			writeText(w, http.StatusServiceUnavailable, err.Error())
+			return
+		}
+		writeText(w, http.StatusOK, leader)
+	})
+}
+
+// Duration of a CPU profile.
+const (
+	profileDefault = 10 * time.Second
+	profileMost    = 2 * time.Minute
+)
+
+// profileRoutes adds profiles of processor time and memory, in the format that `go tool
+// pprof` reads. They contain function names and counts, and no data of the node.
+func profileRoutes(mux *http.ServeMux) {
+	mux.HandleFunc("GET /debug/pprof/profile", serveProcessorProfile)
+	for _, name := range []string{"allocs", "heap", "goroutine"} {
+		mux.HandleFunc("GET /debug/pprof/"+name, func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", "application/octet-stream")
+			_ = pprof.Lookup(name).WriteTo(w, 0) // the client may have disconnected
+		})
+	}
+}
+
+// serveProcessorProfile records for the requested number of seconds, or until the client
+// disconnects.
+func serveProcessorProfile(w http.ResponseWriter, r *http.Request) {
+	length := profileDefault
+	if text := r.FormValue("seconds"); text != "" {
+		n, err := strconv.ParseUint(text, 10, 16)
+		if length = time.Duration(n) * time.Second; err != nil || length < time.Second || length > profileMost {
+			writeText(w, http.StatusBadRequest, "seconds must be between 1 and "+seconds(profileMost))
+			return
+		}
+	}
+	if http.NewResponseController(w).SetWriteDeadline(time.Now().Add(length+opsTimeout)) != nil {
+		writeText(w, http.StatusInternalServerError, "this connection does not support such a long answer")
+		return
+	}
+	w.Header().Set("Content-Type", "application/octet-stream")
+	if err := pprof.StartCPUProfile(w); err != nil {
+		writeText(w, http.StatusConflict, err.Error())
+		return
+	}
+	defer pprof.StopCPUProfile()
+	select {
+	case <-r.Context().Done():
+	case <-time.After(length):
+	}
+}
+
+// levelRoutes let the operator read and change the level of the log while the program runs.
+func (o OpsServer) levelRoutes(mux *http.ServeMux) {
+	if o.Level == nil {
+		return
+	}
+	mux.HandleFunc("GET /loglevel", func(w http.ResponseWriter, _ *http.Request) {
+		writeText(w, http.StatusOK, nameOfLevel(o.Level.Level()))
+	})
+	mux.HandleFunc("PUT /loglevel", o.setLevel)
+}
+
+// maxLevelBytes is more than the name of a level needs.
+const maxLevelBytes = 64
+
+func (o OpsServer) setLevel(w http.ResponseWriter, r *http.Request) {
+	if !fromThisMachine(r) {
+		writeText(w, http.StatusForbidden, "only a program on the same machine may change the level of the log")
+		return
+	}
+	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxLevelBytes))
+	level, ok := ParseLevel(string(bytes.TrimSpace(text)))
+	if err != nil || !ok {
+		writeText(w, http.StatusBadRequest, "the body must be debug, info, warn or error")
+		return
+	}
+	o.Level.Set(level)
+	// This line appears at every level.
+	o.Logger.Log(r.Context(), max(level, slog.LevelInfo), "the level of the log is now "+nameOfLevel(level))
+	writeText(w, http.StatusOK, nameOfLevel(level))
+}
+
+// ParseLevel reads debug, info, warn or error. Package slog also accepts "error+100000", which
+// would hide even errors.
+func ParseLevel(name string) (level slog.Level, ok bool) {
+	for _, level := range []slog.Level{slog.LevelDebug, slog.LevelInfo, slog.LevelWarn, slog.LevelError} {
+		if strings.EqualFold(name, level.String()) {
+			return level, true
+		}
+	}
+	return 0, false
+}
+
+func nameOfLevel(level slog.Level) string { return strings.ToLower(level.String()) }
+
+// fromThisMachine reports whether both ends of the connection have the same address, or the
+// client has a loopback address.
+func fromThisMachine(r *http.Request) bool {
+	client, err := netip.ParseAddrPort(r.RemoteAddr)
+	if err != nil {
+		return false
+	}
+	if client.Addr().Unmap().IsLoopback() {
+		return true
+	}
+	here, ok := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
+	if !ok {
+		return false
+	}
+	server, err := netip.ParseAddrPort(here.String())
+	return err == nil && server.Addr().Unmap() == client.Addr().Unmap()
 }

@@ -15,12 +15,12 @@
 //	days.go                          what a market or meter delivered on each day
 //	governor.go                      whether the figures of markets are steady
 //	providers.go                     providers, their service, and how reliable providers and oracles were
-//	meters.go, metersum.go           meters, and their sums for a provider
+//	meters.go                        meters, with what became of the newest reading of each
 //	readings.go, signedreading.go    open and single readings, and the commands that submitted them
 //	closedreadings.go, rejected.go   the closed readings of a meter or provider
 //	settlements.go, disputes.go, accounts.go   money between payers and providers
 //	position.go, payers.go           where the money of a provider or payer is now
-//	statement.go, movement.go        how that money changed in a period
+//	statement.go                     how that money changed in a period
 //	treasury.go, treasurycourse.go, treasuryexport.go, pause.go   the treasury's balance, history, rules, export and pauses
 //	disbursements.go, disbursementtext.go   disbursements, their texts, and payments of the same invoice
 //	transfers.go                     deposits, withdrawals, payouts and payees
