@@ -16,16 +16,6 @@ import (
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
-// fullReader checks the token of a request, also where records are public: a command that waits is no
-// record yet.
-func (srv *Server) fullReader(operation string, c *Credentials) (rights.Reader, error) {
-	r, err := srv.authenticate(operation, c)
-	if err == nil && !r.All {
-		err = r.Refuse(rights.EverythingRead)
-	}
-	return r, err
-}
-
 // Credentials identify the sender of a request. The HTTP library fills them in and calls
 // Resolve after it has read the parameters.
 type Credentials struct {
@@ -98,6 +88,16 @@ func (srv *Server) reader(operation string, c *Credentials) (rights.Reader, erro
 	r, err := srv.authenticate(operation, c)
 	if err == nil && who == rights.FullReaders && !r.All {
 		err = srv.refusedToRole(operation, r, r.Refuse(rights.EverythingRead))
+	}
+	return r, err
+}
+
+// fullReader checks the token of a request, also where records are public: a command that waits is no
+// record yet.
+func (srv *Server) fullReader(operation string, c *Credentials) (rights.Reader, error) {
+	r, err := srv.authenticate(operation, c)
+	if err == nil && !r.All {
+		err = r.Refuse(rights.EverythingRead)
 	}
 	return r, err
 }
