@@ -4,6 +4,9 @@
 // same figures, and a page cannot show more than its reader may know. [Config.Read] connects the two: on
 // a node it is the server itself, in "tallyvault open" the reader's own client.
 //
+// A page reads typed routes through its visit, which keeps the first error and then reads no more. So the code of
+// a page checks no errors, and its reader gets either the whole page or the reason why there is none.
+//
 // Members choose names, titles and memos, and a node can lie to "tallyvault open". So every value is escaped
 // for its place in the page, also in charts. The tests draw all pages from invented answers that try to break
 // out. A page links only to what its reader may open; [api.Reader] has the rights.

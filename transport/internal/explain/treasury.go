@@ -36,7 +36,7 @@ func explainDisbursement(s state, r rights.Reader, name string) (api.Explanation
 	if row, err := s.Disbursement(name); err == nil && row.Status.Live() {
 		wait := disbursementWait(s, row, shown)
 		if wait.For == treasury.WaitUnpause {
-			wait.Sentence = query.PausesClause(s.State, r)
+			wait.Sentence = query.PausesClause(query.Pauses(s.State, r))
 		}
 		out.Waits, out.Sentence = []api.Wait{wait}, out.Sentence+": "+wait.Sentence
 	} else {
@@ -175,7 +175,7 @@ func payoutWait(s state, r rights.Reader, name, state, reference string) (w api.
 	}
 	w.For, w.Who, w.Do = api.WaitPayout, adminsOf(s), do
 	if s.Book().Paused() {
-		w.Sentence += "; " + query.PausesClause(s.State, r)
+		w.Sentence += "; " + query.PausesClause(query.Pauses(s.State, r))
 	}
 	return w, true
 }

@@ -52,9 +52,9 @@ func lastPause(s State, scope string) *fsm.PauseReceipt {
 	return b
 }
 
-// PausesClause describes the pauses in force, or returns "" if there are none.
-func PausesClause(s State, r rights.Reader) (text string) {
-	for i, p := range Pauses(s, r) {
+// PausesClause describes pauses, or returns "" if there are none.
+func PausesClause(pauses []api.Pause) (text string) {
+	for i, p := range pauses {
 		if i == 0 {
 			text = pauseClause(p)
 		} else {
@@ -87,7 +87,7 @@ func pauseClause(p api.Pause) string {
 // ExplainPause replaces the general words of a refusal by the pause in force that caused it. Anybody
 // can send a refused command again, so the words are those for a reader without rights.
 func ExplainPause(s State, p *api.Problem) {
-	cause := sentence.Of(PausesClause(s, rights.Reader{}))
+	cause := sentence.Of(PausesClause(Pauses(s, rights.Reader{})))
 	if cause == "" {
 		return // it has just ended
 	}
