@@ -35,9 +35,13 @@ func TestDashboards(t *testing.T) {
 	if all == nil {
 		return
 	}
-	queries := grafana.Queries("15s")
-	all.answers(queries, "all nodes")
-	one.answers(queries, "one node")
+	// Both are watched at the same time, because some queries have values for a few seconds only.
+	for scraped, p := range map[string]*prometheus{"all nodes": all, "one node": one} {
+		t.Run(scraped, func(t *testing.T) {
+			t.Parallel()
+			p.answers(t, grafana.Queries("15s"))
+		})
+	}
 }
 
 // demoTargets reads the addresses of the nodes' metrics, which the demo writes for Prometheus.
@@ -55,14 +59,14 @@ func demoTargets(file string) (addresses []string, err error) {
 }
 
 // answers waits until each query has had a value. A query that Prometheus refuses fails the test at once.
-func (p *prometheus) answers(queries []grafana.Query, scraped string) {
-	p.t.Helper()
+func (p *prometheus) answers(t *testing.T, queries []grafana.Query) {
+	t.Helper()
 	empty := slices.Clone(queries)
-	took := eventually(p.t, drawnWithin, "with "+scraped+", every panel has a value", func() error {
+	took := eventually(t, drawnWithin, "every panel has a value", func() error {
 		empty = slices.DeleteFunc(empty, func(q grafana.Query) bool {
 			values, err := p.query(q.Expr)
 			if err != nil {
-				p.t.Fatalf("%s: %s: %v", q.Panel, q.Expr, err)
+				t.Fatalf("%s: %s: %v", q.Panel, q.Expr, err)
 			}
 			return values > 0
 		})
@@ -71,5 +75,5 @@ func (p *prometheus) answers(queries []grafana.Query, scraped string) {
 		}
 		return nil
 	})
-	p.t.Logf("with %s, %d queries have values after %.0f s", scraped, len(queries), took.Seconds())
+	t.Logf("%d queries have values after %.0f s", len(queries), took.Seconds())
 }
