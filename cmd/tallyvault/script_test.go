@@ -1,393 +1,57 @@
 package main
 
 import (
-	"bufio"
-	"bytes"
+	"encoding/hex"
 	"encoding/json"
-	"encoding/pem"
-	"errors"
-	"io"
-	"net/http"
-	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"regexp"
-	"strconv"
 	"strings"
-	"syscall"
-	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/explorer"
 )
 
-// scriptCommands are the commands of the scripts besides those of testscript.
-var scriptCommands = map[string]func(ts *testscript.TestScript, neg bool, args []string){
-	"exits":     exits,
-	"mode":      mode,
-	"flip":      flip,
-	"ports":     ports,
-	"serve":     serveProcess,
-	"pages":     servePages,
-	"crash":     crash,
-	"killat":    killAt,
-	"ends":      ends,
-	"halt":      halt,
-	"hangup":    hangup,
-	"await":     await,
-	"leader":    leader,
-	"setenv":    setenv,
-	"sum":       sum,
-	"swallower": swallower,
-	"fetch":     fetch,
-	"put":       put,
-	"logs":      logs,
-	"findlines": findLines,
-	"summaries": summaries,
-	"vectors":   vectors,
-	"older":     older,
-	"follow":    follow,
-}
-
-// bound is the time limit for every wait in a script.
-const bound = 30 * time.Second
-
-// exits STATUS COMMAND...: checks the exit status of a command.
-func exits(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) < 2 {
-		ts.Fatalf("usage: exits STATUS COMMAND...")
+// vectors: writes files of deploy/examples/vectors for receipt verify, and sets $HASH to the
+// hash of their genesis. broken.json is a policy chain that ends with another policy.
+func vectors(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 0 {
+		ts.Fatalf("usage: vectors")
 	}
-	want, err := strconv.Atoi(args[0])
-	ts.Check(err)
-	err = ts.Exec(args[1], args[2:]...)
-	got := 0
-	if ended, ok := errors.AsType[*exec.ExitError](err); ok {
-		got = ended.ExitCode()
-	} else {
+	read := func(name string) []byte {
+		text, err := os.ReadFile(filepath.Join(repository, "deploy/examples/vectors", name))
 		ts.Check(err)
+		return text
 	}
-	if got != want {
-		ts.Fatalf("exit status %d, want %d", got, want)
-	}
-}
-
-// mode OCTAL FILE...: checks the permissions of files.
-func mode(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) < 2 {
-		ts.Fatalf("usage: mode OCTAL FILE...")
-	}
-	want, err := strconv.ParseUint(args[0], 8, 32)
+	write := func(name, text string) { ts.Check(os.WriteFile(ts.MkAbs(name), []byte(text), 0o644)) }
+	var receipts struct{ Good []struct{ File string } }
+	ts.Check(json.Unmarshal(read("receipts.json"), &receipts))
+	write("settlement.tlog-proof", receipts.Good[0].File)
+	write("baseline.tlog-proof", receipts.Good[1].File)
+	policy := string(read("policy"))
+	write("policy", policy)
+	g, err := genesis.Parse(read("genesis.json"))
 	ts.Check(err)
-	for _, path := range args[1:] {
-		info, err := os.Stat(ts.MkAbs(path))
+	chain := api.PolicyChain{Genesis: g.Envelope.JSON(), Hash: hex.EncodeToString(g.Hash[:]), Chain: string(proof.FormatChain(nil)), Policy: policy}
+	for name, policy := range map[string]string{"chain.json": policy, "broken.json": strings.Replace(policy, "committee 2", "committee 1", 1)} {
+		chain.Policy = policy
+		text, err := json.Marshal(chain)
 		ts.Check(err)
-		if got := info.Mode().Perm(); got != os.FileMode(want) {
-			ts.Fatalf("%s has mode %04o, want %04o", path, got, want)
-		}
+		write(name, string(text))
 	}
-}
-
-// flip FILE TEXT: changes the byte after the first TEXT in FILE. A second call restores it.
-// \n in TEXT is a line end.
-func flip(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) != 2 {
-		ts.Fatalf("usage: flip FILE TEXT")
-	}
-	path := ts.MkAbs(args[0])
-	data, err := os.ReadFile(path)
+	ts.Setenv("HASH", chain.Hash)
+	page, err := explorer.Paper{Cluster: "demo", Leaf: "16", Proof: receipts.Good[0].File, Policy: "another policy", Symbol: "EUR", Digits: 2}.HTML()
 	ts.Check(err)
-	text := []byte(strings.ReplaceAll(args[1], `\n`, "\n"))
-	at := bytes.Index(data, text)
-	if at < 0 || at+len(text) == len(data) {
-		ts.Fatalf("%s has no byte behind %q", args[0], text)
-	}
-	data[at+len(text)] = another(data[at+len(text)])
-	info, err := os.Stat(path)
-	ts.Check(err)
-	ts.Check(os.WriteFile(path, data, info.Mode()))
+	write("settlement.html", string(page))
 }
 
-// another returns a different byte of the same class, a digit for a digit and a letter for a
-// letter, so that hex and base64 remain valid. Applied twice, it returns b.
-func another(b byte) byte {
-	switch {
-	case b >= 'a' && b <= 'z':
-		return 'a' + ((b - 'a') ^ 1)
-	case b >= 'A' && b <= 'Z':
-		return 'A' + ((b - 'A') ^ 1)
-	case b == '+':
-		return '/'
-	case b == '/':
-		return '+'
+// older: copies the stored files of release e62c18a4 into the directory old.
+func older(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 0 {
+		ts.Fatalf("usage: older")
 	}
-	return b ^ 1
-}
-
-// ports NAME...: sets each variable to a free loopback address.
-func ports(ts *testscript.TestScript, neg bool, args []string) {
-	free, err := trial.FreeAddresses(len(args))
-	ts.Check(err)
-	for i, name := range args {
-		ts.Setenv(name, free[i])
-	}
-}
-
-// setenv NAME REGEXP FILE: sets a variable to the text that the group in REGEXP matches in
-// FILE.
-func setenv(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) != 3 {
-		ts.Fatalf("usage: setenv NAME REGEXP FILE")
-	}
-	found := regexp.MustCompile(args[1]).FindStringSubmatch(ts.ReadFile(args[2]))
-	if len(found) != 2 {
-		ts.Fatalf("%s does not match %s with one group", args[2], args[1])
-	}
-	ts.Setenv(args[0], found[1])
-}
-
-// sum TOTAL PART...: checks that the parts add up to the total.
-func sum(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) < 2 {
-		ts.Fatalf("usage: sum TOTAL PART...")
-	}
-	left := 0
-	for i, arg := range args {
-		n, err := strconv.Atoi(arg)
-		ts.Check(err)
-		if i > 0 {
-			n = -n
-		}
-		left += n
-	}
-	if left != 0 {
-		ts.Fatalf("%s is not the sum of %s", args[0], strings.Join(args[1:], " and "))
-	}
-}
-
-type processKey struct{}
-
-// process is a node that runs in the background of a script.
-type process struct {
-	cmd   *exec.Cmd
-	ended chan error
-}
-
-func processes(ts *testscript.TestScript) map[string]*process {
-	return ts.Value(processKey{}).(map[string]*process)
-}
-
-// serve NAME FLAG...: runs tallyvault serve in the background and returns when it has printed
-// its addresses. Its output is in NAME.out, its log in NAME.log.
-func serveProcess(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) < 1 {
-		ts.Fatalf("usage: serve NAME FLAG...")
-	}
-	name := args[0]
-	program, err := exec.LookPath("tallyvault")
-	ts.Check(err)
-	log, err := os.OpenFile(ts.MkAbs(name+".log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
-	ts.Check(err)
-	defer log.Close()
-	cmd := exec.Command(program, append([]string{"serve"}, args[1:]...)...)
-	cmd.Dir, cmd.Stderr = ts.MkAbs("."), log
-	stdout, err := cmd.StdoutPipe()
-	ts.Check(err)
-	ts.Check(cmd.Start())
-	p := &process{cmd: cmd, ended: make(chan error, 1)}
-	processes(ts)[name] = p
-	ts.Defer(func() {
-		_ = cmd.Process.Kill()
-		<-p.ended
-	})
-	said := make(chan string, 1)
-	go func() {
-		text := ""
-		for scan := bufio.NewScanner(stdout); scan.Scan(); {
-			if text += scan.Text() + "\n"; strings.HasPrefix(scan.Text(), "ops ") {
-				said <- text
-			}
-		}
-		p.ended <- cmd.Wait()
-		close(p.ended)
-	}()
-	select {
-	case text := <-said:
-		ts.Check(os.WriteFile(ts.MkAbs(name+".out"), []byte(text), 0o644))
-	case err := <-p.ended:
-		ts.Fatalf("%s ended: %v\n%s", name, err, ts.ReadFile(name+".log"))
-	case <-time.After(bound):
-		ts.Fatalf("%s does not say where it listens\n%s", name, ts.ReadFile(name+".log"))
-	}
-}
-
-// pages NAME FLAG...: runs tallyvault open in the background, and sets a variable to the address of its pages.
-func servePages(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) < 1 {
-		ts.Fatalf("usage: pages NAME FLAG...")
-	}
-	program, err := exec.LookPath("tallyvault")
-	ts.Check(err)
-	cmd := exec.Command(program, append([]string{"open", "--no-browser"}, args[1:]...)...)
-	cmd.Dir = ts.MkAbs(".")
-	cmd.Env = []string{"HOME=" + ts.Getenv("HOME"), "TALLYVAULT_GENESIS=" + ts.Getenv("TALLYVAULT_GENESIS")}
-	stderr, err := cmd.StderrPipe()
-	ts.Check(err)
-	ts.Check(cmd.Start())
-	ts.Defer(func() {
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
-	})
-	for said := bufio.NewScanner(stderr); said.Scan(); {
-		if _, address, found := strings.Cut(said.Text(), "The pages are at "); found {
-			ts.Setenv(args[0], strings.TrimSuffix(address, "/"))
-			return
-		}
-	}
-	ts.Fatalf("tallyvault open does not say where the pages are")
-}
-
-// crash NAME: kills a node.
-func crash(ts *testscript.TestScript, neg bool, args []string) {
-	p := processes(ts)[args[0]]
-	ts.Check(p.cmd.Process.Kill())
-	<-p.ended
-}
-
-// hangup NAME: sends SIGHUP to a node.
-func hangup(ts *testscript.TestScript, neg bool, args []string) {
-	ts.Check(processes(ts)[args[0]].cmd.Process.Signal(syscall.SIGHUP))
-}
-
-// halt NAME...: stops nodes with SIGTERM and checks that they exit without an error.
-func halt(ts *testscript.TestScript, neg bool, args []string) {
-	for _, name := range args {
-		ts.Check(processes(ts)[name].cmd.Process.Signal(syscall.SIGTERM))
-	}
-	for _, name := range args {
-		select {
-		case err := <-processes(ts)[name].ended:
-			if err != nil {
-				ts.Fatalf("%s: %v\n%s", name, err, ts.ReadFile(name+".log"))
-			}
-		case <-time.After(bound):
-			ts.Fatalf("%s does not stop\n%s", name, ts.ReadFile(name+".log"))
-		}
-	}
-}
-
-// await REGEXP COMMAND...: repeats a command until it succeeds and its output matches.
-func await(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) < 2 {
-		ts.Fatalf("usage: await REGEXP COMMAND...")
-	}
-	want := regexp.MustCompile("(?m)" + args[0])
-	for deadline := time.Now().Add(bound); ; {
-		out, err := quietly(ts, args[1:])
-		if err == nil && want.MatchString(out) {
-			return
-		}
-		if time.Now().After(deadline) {
-			ts.Fatalf("waited %s for %s; the last answer was (%v)\n%s", bound, args[0], err, out)
-		}
-		<-time.After(100 * time.Millisecond) // the pause between two attempts
-	}
-}
-
-// quietly runs a command without writing to the log of the script.
-func quietly(ts *testscript.TestScript, args []string) (string, error) {
-	program, err := exec.LookPath(args[0])
-	ts.Check(err)
-	cmd := exec.Command(program, args[1:]...)
-	cmd.Dir = ts.MkAbs(".")
-	for _, name := range []string{"PATH", "XDG_CONFIG_HOME", "HOME", "TALLYVAULT_GENESIS", "TALLYVAULT_KEY", "TALLYVAULT_API"} {
-		if value := ts.Getenv(name); value != "" {
-			cmd.Env = append(cmd.Env, name+"="+value)
-		}
-	}
-	out, err := cmd.CombinedOutput()
-	return string(out), err
-}
-
-// leader NAME: sets a variable to the name of the leader.
-func leader(ts *testscript.TestScript, neg bool, args []string) {
-	deadline := time.Now().Add(bound)
-	for {
-		out, err := quietly(ts, []string{"tallyvault", "status", "--json"})
-		var s struct {
-			Nodes []struct{ Status *api.Status }
-		}
-		if err == nil {
-			ts.Check(json.Unmarshal([]byte(out), &s))
-		}
-		for _, n := range s.Nodes {
-			if n.Status != nil && n.Status.Role == "leader" {
-				ts.Setenv(args[0], n.Status.Node)
-				return
-			}
-		}
-		if time.Now().After(deadline) {
-			ts.Fatalf("nobody leads: %v\n%s", err, out)
-		}
-		<-time.After(100 * time.Millisecond)
-	}
-}
-
-// swallower NAME: sets a variable to the URL of a server that reads commands and never
-// answers. Programs started by the script trust its certificate.
-func swallower(ts *testscript.TestScript, neg bool, args []string) {
-	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		panic(http.ErrAbortHandler)
-	}))
-	ts.Defer(server.Close)
-	ca := filepath.Join(ts.MkAbs("."), "ca.pem")
-	block := &pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}
-	ts.Check(os.WriteFile(ca, pem.EncodeToMemory(block), 0o644))
-	ts.Setenv("SSL_CERT_FILE", ca)
-	ts.Setenv(args[0], server.URL)
-}
-
-// fetch URL FILE [TEXT]: downloads a file from a local server. The status must be 200. With TEXT, it repeats that
-// until the file has the text.
-func fetch(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) < 2 || len(args) > 3 {
-		ts.Fatalf("usage: fetch URL FILE [TEXT]")
-	}
-	client := http.Client{Timeout: bound}
-	for deadline := time.Now().Add(bound); ; {
-		response, err := client.Get(args[0])
-		ts.Check(err)
-		body, err := io.ReadAll(response.Body)
-		_ = response.Body.Close()
-		ts.Check(err)
-		ts.Check(os.WriteFile(ts.MkAbs(args[1]), body, 0o644))
-		if response.StatusCode != http.StatusOK {
-			ts.Fatalf("%s answered %s: %s", args[0], response.Status, body)
-		}
-		if len(args) == 2 || bytes.Contains(body, []byte(args[2])) {
-			return
-		}
-		if time.Now().After(deadline) {
-			ts.Fatalf("waited %s for %q in %s: %s", bound, args[2], args[0], body)
-		}
-		<-time.After(100 * time.Millisecond) // the pause between two attempts
-	}
-}
-
-// put URL TEXT: sends a text to a local server, which must accept it.
-func put(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) != 2 {
-		ts.Fatalf("usage: put URL TEXT")
-	}
-	request, err := http.NewRequest(http.MethodPut, args[0], strings.NewReader(args[1]))
-	ts.Check(err)
-	client := http.Client{Timeout: bound}
-	response, err := client.Do(request)
-	ts.Check(err)
-	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
-		ts.Fatalf("%s answered %s", args[0], response.Status)
-	}
+	ts.Check(os.CopyFS(ts.MkAbs("old"), os.DirFS(filepath.Join(repository, "internal/e62c18a4/testdata"))))
 }
