@@ -2,15 +2,13 @@ package main
 
 import (
 	"errors"
-	"flag"
-	"fmt"
 	"os"
-	"path/filepath"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli"
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/script"
 )
 
 // TestMain lets the scripts run this test binary as the program tallyvault.
@@ -34,43 +32,20 @@ func (i isolated) Run() int {
 	if err := errors.Join(os.Setenv("XDG_CONFIG_HOME", dir), os.Setenv("HOME", dir)); err != nil {
 		panic(err)
 	}
-	// The scripts mostly wait for elections and settlements.
-	if err := flag.Set("test.parallel", "4"); err != nil {
-		panic(err)
-	}
 	return i.tests.Run()
 }
 
-func TestScripts(t *testing.T) { runScripts(t, "testdata") }
-
-var full = flag.Bool("full", false, "also run the scripts in testdata/full, which start many nodes or take long")
-
-func TestFullScripts(t *testing.T) {
-	if !*full {
-		t.Skip("these scripts run only with -full")
-	}
-	runScripts(t, "testdata/full")
-}
-
-func runScripts(t *testing.T, dir string) {
+// The scripts that start nodes or need other programs are in cmd/systemtest/scripts.
+func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
-		Dir:                 dir,
+		Dir:                 "testdata",
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
-		Cmds:                scriptCommands,
-		Condition: func(name string) (bool, error) {
-			if name != "root" {
-				return false, fmt.Errorf("unknown condition %q", name)
-			}
-			return os.Geteuid() == 0, nil
-		},
+		Cmds:                script.With(script.Commands{"swallower": swallower, "vectors": vectors, "older": older}),
 		Setup: func(e *testscript.Env) error {
-			e.Values[processKey{}] = map[string]*process{}
 			e.Setenv("XDG_CONFIG_HOME", e.WorkDir+"/.config")
 			e.Setenv("HOME", e.WorkDir) // macOS has the configuration directory there
-			examples, err := filepath.Abs(repository + "/deploy/examples")
-			e.Setenv("EXAMPLES", examples)
-			return err
+			return nil
 		},
 	})
 }

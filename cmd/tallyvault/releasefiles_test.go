@@ -1,12 +1,15 @@
 package main
 
 import (
+	"archive/tar"
 	"bytes"
+	"compress/gzip"
 	"crypto/sha256"
+	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -25,18 +28,42 @@ func enterStoredData(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, release := range map[string]string{"old": "e62c18a4", "new": "dbe36273"} {
-		into := filepath.Join(dir, name)
-		if err := os.Mkdir(into, 0o700); err != nil {
+		if err := unpack(filepath.Join(repository, "deploy/compat/releases", release, "world.tar.gz"), filepath.Join(dir, name)); err != nil {
 			t.Fatal(err)
-		}
-		archive := filepath.Join(repository, "deploy/compat/releases", release, "world.tar.gz")
-		if out, err := exec.Command("tar", "--no-same-owner", "-xzf", archive, "-C", into).CombinedOutput(); err != nil {
-			t.Fatalf("%v: %s", err, out)
 		}
 	}
 	t.Chdir(dir)
 	t.Setenv("HOME", dir)
 	t.Setenv("XDG_CONFIG_HOME", filepath.Join(dir, "config"))
+}
+
+// unpack writes the files and directories of a compressed archive into a new directory.
+func unpack(path, into string) error {
+	packed, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	unpacked, err := gzip.NewReader(bytes.NewReader(packed))
+	if err != nil {
+		return err
+	}
+	archive := tar.NewReader(unpacked)
+	for err = os.Mkdir(into, 0o700); err == nil; {
+		var entry *tar.Header
+		if entry, err = archive.Next(); errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		name, mode := filepath.Join(into, entry.Name), entry.FileInfo().Mode()
+		if mode.IsDir() {
+			err = os.MkdirAll(name, mode.Perm())
+			continue
+		}
+		content, failed := io.ReadAll(archive)
+		err = errors.Join(failed, os.WriteFile(name, content, mode.Perm()))
+	}
+	return err
 }
 
 // treeState lists every file and directory below dir, with its time and content.

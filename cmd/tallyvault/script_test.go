@@ -3,6 +3,9 @@ package main
 import (
 	"encoding/hex"
 	"encoding/json"
+	"encoding/pem"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -54,4 +57,18 @@ func older(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Fatalf("usage: older")
 	}
 	ts.Check(os.CopyFS(ts.MkAbs("old"), os.DirFS(filepath.Join(repository, "internal/e62c18a4/testdata"))))
+}
+
+// swallower NAME: sets a variable to the URL of a server that reads commands and never
+// answers. Programs started by the script trust its certificate.
+func swallower(ts *testscript.TestScript, neg bool, args []string) {
+	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		panic(http.ErrAbortHandler)
+	}))
+	ts.Defer(server.Close)
+	ca := filepath.Join(ts.MkAbs("."), "ca.pem")
+	block := &pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}
+	ts.Check(os.WriteFile(ca, pem.EncodeToMemory(block), 0o644))
+	ts.Setenv("SSL_CERT_FILE", ca)
+	ts.Setenv(args[0], server.URL)
 }

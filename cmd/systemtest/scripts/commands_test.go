@@ -1,17 +1,15 @@
-package main
+//go:build system
+
+package scripts
 
 import (
 	"bufio"
 	"bytes"
 	"encoding/json"
-	"encoding/pem"
-	"errors"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -20,16 +18,12 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/script"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
-// scriptCommands are the commands of the scripts besides those of testscript.
-var scriptCommands = map[string]func(ts *testscript.TestScript, neg bool, args []string){
-	"exits":     exits,
-	"mode":      mode,
-	"flip":      flip,
-	"ports":     ports,
+// commands are the commands that only scripts with nodes have.
+var commands = script.Commands{
 	"serve":     serveProcess,
 	"pages":     servePages,
 	"crash":     crash,
@@ -39,114 +33,21 @@ var scriptCommands = map[string]func(ts *testscript.TestScript, neg bool, args [
 	"hangup":    hangup,
 	"await":     await,
 	"leader":    leader,
-	"setenv":    setenv,
 	"sum":       sum,
-	"swallower": swallower,
 	"fetch":     fetch,
 	"put":       put,
 	"logs":      logs,
 	"findlines": findLines,
 	"summaries": summaries,
-	"vectors":   vectors,
-	"older":     older,
 	"follow":    follow,
 }
 
 // bound is the time limit for every wait in a script.
 const bound = 30 * time.Second
 
-// exits STATUS COMMAND...: checks the exit status of a command.
-func exits(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) < 2 {
-		ts.Fatalf("usage: exits STATUS COMMAND...")
-	}
-	want, err := strconv.Atoi(args[0])
-	ts.Check(err)
-	err = ts.Exec(args[1], args[2:]...)
-	got := 0
-	if ended, ok := errors.AsType[*exec.ExitError](err); ok {
-		got = ended.ExitCode()
-	} else {
-		ts.Check(err)
-	}
-	if got != want {
-		ts.Fatalf("exit status %d, want %d", got, want)
-	}
-}
-
-// mode OCTAL FILE...: checks the permissions of files.
-func mode(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) < 2 {
-		ts.Fatalf("usage: mode OCTAL FILE...")
-	}
-	want, err := strconv.ParseUint(args[0], 8, 32)
-	ts.Check(err)
-	for _, path := range args[1:] {
-		info, err := os.Stat(ts.MkAbs(path))
-		ts.Check(err)
-		if got := info.Mode().Perm(); got != os.FileMode(want) {
-			ts.Fatalf("%s has mode %04o, want %04o", path, got, want)
-		}
-	}
-}
-
-// flip FILE TEXT: changes the byte after the first TEXT in FILE. A second call restores it.
-// \n in TEXT is a line end.
-func flip(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) != 2 {
-		ts.Fatalf("usage: flip FILE TEXT")
-	}
-	path := ts.MkAbs(args[0])
-	data, err := os.ReadFile(path)
-	ts.Check(err)
-	text := []byte(strings.ReplaceAll(args[1], `\n`, "\n"))
-	at := bytes.Index(data, text)
-	if at < 0 || at+len(text) == len(data) {
-		ts.Fatalf("%s has no byte behind %q", args[0], text)
-	}
-	data[at+len(text)] = another(data[at+len(text)])
-	info, err := os.Stat(path)
-	ts.Check(err)
-	ts.Check(os.WriteFile(path, data, info.Mode()))
-}
-
-// another returns a different byte of the same class, a digit for a digit and a letter for a
-// letter, so that hex and base64 remain valid. Applied twice, it returns b.
-func another(b byte) byte {
-	switch {
-	case b >= 'a' && b <= 'z':
-		return 'a' + ((b - 'a') ^ 1)
-	case b >= 'A' && b <= 'Z':
-		return 'A' + ((b - 'A') ^ 1)
-	case b == '+':
-		return '/'
-	case b == '/':
-		return '+'
-	}
-	return b ^ 1
-}
-
-// ports NAME...: sets each variable to a free loopback address.
-func ports(ts *testscript.TestScript, neg bool, args []string) {
-	free, err := trial.FreeAddresses(len(args))
-	ts.Check(err)
-	for i, name := range args {
-		ts.Setenv(name, free[i])
-	}
-}
-
-// setenv NAME REGEXP FILE: sets a variable to the text that the group in REGEXP matches in
-// FILE.
-func setenv(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) != 3 {
-		ts.Fatalf("usage: setenv NAME REGEXP FILE")
-	}
-	found := regexp.MustCompile(args[1]).FindStringSubmatch(ts.ReadFile(args[2]))
-	if len(found) != 2 {
-		ts.Fatalf("%s does not match %s with one group", args[2], args[1])
-	}
-	ts.Setenv(args[0], found[1])
-}
+// calmRaft is the Raft timeout of nodes, unless a script is about elections. With less, a busy machine
+// changes the leader between two commands.
+const calmRaft = "3s"
 
 // sum TOTAL PART...: checks that the parts add up to the total.
 func sum(ts *testscript.TestScript, neg bool, args []string) {
@@ -193,6 +94,7 @@ func serveProcess(ts *testscript.TestScript, neg bool, args []string) {
 	defer log.Close()
 	cmd := exec.Command(program, append([]string{"serve"}, args[1:]...)...)
 	cmd.Dir, cmd.Stderr = ts.MkAbs("."), log
+	cmd.Env = append(os.Environ(), "TALLYVAULT_RAFT_TIMEOUT="+calmRaft)
 	stdout, err := cmd.StdoutPipe()
 	ts.Check(err)
 	ts.Check(cmd.Start())
@@ -333,20 +235,6 @@ func leader(ts *testscript.TestScript, neg bool, args []string) {
 		}
 		<-time.After(100 * time.Millisecond)
 	}
-}
-
-// swallower NAME: sets a variable to the URL of a server that reads commands and never
-// answers. Programs started by the script trust its certificate.
-func swallower(ts *testscript.TestScript, neg bool, args []string) {
-	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		panic(http.ErrAbortHandler)
-	}))
-	ts.Defer(server.Close)
-	ca := filepath.Join(ts.MkAbs("."), "ca.pem")
-	block := &pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}
-	ts.Check(os.WriteFile(ca, pem.EncodeToMemory(block), 0o644))
-	ts.Setenv("SSL_CERT_FILE", ca)
-	ts.Setenv(args[0], server.URL)
 }
 
 // fetch URL FILE [TEXT]: downloads a file from a local server. The status must be 200. With TEXT, it repeats that

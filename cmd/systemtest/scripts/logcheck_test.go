@@ -1,4 +1,6 @@
-package main
+//go:build system
+
+package scripts
 
 import (
 	"encoding/json"
@@ -76,7 +78,7 @@ func findLines(ts *testscript.TestScript, neg bool, args []string) {
 
 // logCheck checks the lines of a log.
 type logCheck struct {
-	keys    []string
+	keys    string // the first cells of the tables in runbooks/logs.md
 	secrets []string
 	methods map[string]bool
 }
@@ -84,7 +86,8 @@ type logCheck struct {
 // newLogCheck reads the private keys below a directory, and the passphrase in a file of this name.
 // No log may contain them, nor a token, which begins like all JSON in base64.
 func newLogCheck(dir string) (*logCheck, error) {
-	keys, err := knownLogKeys()
+	page, err := os.ReadFile(filepath.Join(repository, "runbooks/logs.md"))
+	keys := strings.Join(regexp.MustCompile("(?m)^\\| `[^|]*").FindAllString(string(page), -1), "")
 	c := &logCheck{keys: keys, secrets: []string{"Bearer ", "eyJ"}, methods: map[string]bool{}}
 	if err != nil {
 		return nil, err
@@ -113,7 +116,7 @@ func (c *logCheck) line(text string) error {
 		return fmt.Errorf("not JSON: %w", err)
 	}
 	for key := range values {
-		if !slices.Contains(c.keys, key) {
+		if !strings.Contains(c.keys, "`"+key+"`") {
 			return fmt.Errorf("unknown key %q", key)
 		}
 		if values["level"] != "DEBUG" && slices.Contains([]string{"register", "value", "explanation"}, key) {

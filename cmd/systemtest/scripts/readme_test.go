@@ -1,4 +1,6 @@
-package main
+//go:build system
+
+package scripts
 
 import (
 	"context"
@@ -24,7 +26,7 @@ import (
 )
 
 // pause is the time that a slow reader of README.md takes before the steps that have a
-// deadline. The gate runs the test once more with a minute.
+// deadline. .ci/run runs the test once more with half a minute.
 var pause = flag.Duration("pause", 0, "time to wait before an oracle attests and before the second vote, as a slow reader of README.md would")
 
 // exceptions lists the lines of README.md that are not simply run, by their beginning.
@@ -35,7 +37,7 @@ var exceptions = []struct {
 	why    string
 }{
 	{"go run ", "", "the gate runs the demo"},
-	{"go test ", "", "this test is part of it"},
+	{"go test ", "", "the gate runs it"},
 	{"make ", "", "the gate builds"},
 	{"tallyvault demo", "", "the gate runs the demo"},
 	{"tallyvault bench", "", "it takes minutes; testdata/bench.txtar has a short one"},
@@ -76,12 +78,16 @@ func TestReadmeRuns(t *testing.T) {
 	}
 	r := &reader{t: t, dir: t.TempDir(), ports: freePorts(t), nodes: map[string]func(){}}
 	r.write("curl/.curlrc", "silent\nshow-error\nfail-with-body\nmax-time = 20\n")
-	r.steps = []string{"export CURL_HOME=" + r.dir + "/curl XDG_CONFIG_HOME=" + r.dir + "/config TALLYVAULT_OPS_ADDR=127.0.0.1:0"}
+	r.steps = []string{"export CURL_HOME=" + r.dir + "/curl XDG_CONFIG_HOME=" + r.dir + "/config TALLYVAULT_OPS_ADDR=127.0.0.1:0 TALLYVAULT_RAFT_TIMEOUT=" + calmRaft}
 	if err := os.Symlink(filepath.Join(root, "deploy"), filepath.Join(r.dir, "deploy")); err != nil {
 		t.Fatal(err)
 	}
+	examples, err := pages.Read(repository, "README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
 	ran := 0
-	for _, e := range ofPage(t, filepath.Join(repository, "README.md")) {
+	for _, e := range examples {
 		if e.JSON || e.Inline || !r.types(e) {
 			continue
 		}
@@ -123,7 +129,7 @@ func (r *reader) types(e pages.Example) bool {
 			<-time.After(*pause)
 		}
 		if out, err := r.shell(text, bound); err != nil {
-			r.t.Fatalf("%s\n\tdoes not work: %v\n%s\nCorrect the page. If the line cannot run as it stands, add it to exceptions (docs_run_test.go)", e, err, out)
+			r.t.Fatalf("%s\n\tdoes not work: %v\n%s\nCorrect the page. If the line cannot run as it stands, add it to exceptions (readme_test.go)", e, err, out)
 		}
 	}
 	return true
@@ -256,7 +262,7 @@ func (r *reader) reference() {
 		}
 		for _, v := range variable.FindAllStringSubmatch(text, -1) {
 			if values[v[1]] == "" {
-				r.t.Fatalf("/reference shows\n%s\nGive $%s a value in values (docs_run_test.go)", text, v[1])
+				r.t.Fatalf("/reference shows\n%s\nGive $%s a value in values (readme_test.go)", text, v[1])
 			}
 			r.steps = append(r.steps, "export "+v[1]+"="+values[v[1]])
 		}

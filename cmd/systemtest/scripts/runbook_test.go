@@ -1,4 +1,6 @@
-package main
+//go:build system
+
+package scripts
 
 import (
 	"os"
@@ -25,7 +27,7 @@ func follow(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Logf("%s", text)
 		if words := strings.Fields(text); strings.HasPrefix(text, "tallyvault serve ") {
 			name := words[slices.Index(words, "--dir")+1]
-			serveProcess(ts, neg, slices.Concat([]string{name}, words[2:], []string{"--ops-addr", "127.0.0.1:0", "--raft-timeout", "500ms"}))
+			serveProcess(ts, neg, slices.Concat([]string{name}, words[2:], []string{"--ops-addr", "127.0.0.1:0"}))
 			continue
 		}
 		cmd := scriptProcess(ts, "bash", "-c", text)

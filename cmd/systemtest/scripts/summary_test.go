@@ -1,4 +1,6 @@
-package main
+//go:build system
+
+package scripts
 
 import (
 	"encoding/json"
