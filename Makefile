@@ -74,11 +74,11 @@ test: ## run the tests that need nothing but Go and start no node process
 	go test ./...
 
 # System tests start nodes or other programs, and have the build tag "system". All tests below cmd/systemtest
-# are such tests; in other packages their names begin with TestSystem. One package runs at a time, because
-# each starts as many committees as two cores can serve.
+# are such tests; in other packages their names begin with TestSystem. The former run one package at a time,
+# because they start several committees at once; the latter run one package for each core.
 PACKAGES ?= ./...
 TEST_FILES = go list -f '{{.ImportPath}} {{.TestGoFiles}} {{.XTestGoFiles}}'
-SYSTEM     = TALLYVAULT_TEST_PROGRAM='$(CURDIR)/bin/tallyvault' $(GOTEST) -tags system -count 1 -p 1 -timeout 20m
+SYSTEM     = CGO_ENABLED=0 TALLYVAULT_TEST_PROGRAM='$(CURDIR)/bin/tallyvault' $(GOTEST) -tags system -count 1 -timeout 20m
 .PHONY: system
 system: build ## run the system tests of PACKAGES (all): real nodes, and other programs than Go
 	@set -euo pipefail; plain=$$($(TEST_FILES) $(PACKAGES)); apart=; beside=; \
@@ -87,7 +87,7 @@ system: build ## run the system tests of PACKAGES (all): real nodes, and other p
 		if [[ $$package == */cmd/systemtest/* ]]; then apart+=" $$package"; else beside+=" $$package"; fi; \
 	done; \
 	[[ -z $$beside ]] || $(SYSTEM) -run '^TestSystem' $$beside; \
-	[[ -z $$apart ]] || $(SYSTEM) $$apart
+	[[ -z $$apart ]] || $(SYSTEM) -p 1 $$apart
 
 # Go 1.26's race detector crashes in testing/synctest if there is more than one processor: two
 # goroutines that read expired timers at the same time share one context of the detector. So

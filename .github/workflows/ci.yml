@@ -40,3 +40,4 @@ jobs:
           check-latest: true # the newest patch
           cache-dependency-path: '**/go.sum'
       - run: go test ./...
+      - run: make system

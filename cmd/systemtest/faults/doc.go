@@ -49,9 +49,9 @@
 // process carries the packets. Disk tests use loop devices with file systems of their
 // own, and strace. A test whose requirements are missing is skipped with the reason.
 //
-//	go test -tags system ./cmd/systemtest/faults              a short part, a minute
-//	go test -tags system ./cmd/systemtest/faults -full        every fault, some minutes
-//	make soak T=20m                                           one after the other, for that long
+//	go test -tags system ./cmd/systemtest/faults         a short part, a minute; "make system" runs it
+//	go test -tags system ./cmd/systemtest/faults -full   every fault, some minutes
+//	make soak T=20m                                      one after the other, for that long
 //
 // A failure prints its seed. -seed repeats the same draws, but not the same timing.
 package faults
