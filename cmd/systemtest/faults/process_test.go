@@ -63,6 +63,7 @@ func (p *process) start() {
 		// long as the process.
 		runtime.LockOSThread()
 		err := cmd.Start()
+		p.running.Store(err == nil) // here, because the process may end before start returns
 		started <- err
 		if err == nil {
 			p.err = cmd.Wait()
@@ -74,7 +75,6 @@ func (p *process) start() {
 		p.t.Fatalf("starting %s: %v", p.name(), err)
 	}
 	p.child = cmd.Process
-	p.running.Store(true)
 }
 
 // kill kills the process with signal 9.
