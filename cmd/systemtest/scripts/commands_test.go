@@ -45,6 +45,9 @@ var commands = script.Commands{
 // bound is the time limit for every wait in a script.
 const bound = 30 * time.Second
 
+// between is the pause between two looks at a state. Most looks start a process.
+const between = 250 * time.Millisecond
+
 // calmRaft is the Raft timeout of nodes, unless a script is about elections. With less, a busy machine
 // changes the leader between two commands.
 const calmRaft = "3s"
@@ -194,7 +197,7 @@ func await(ts *testscript.TestScript, neg bool, args []string) {
 		if time.Now().After(deadline) {
 			ts.Fatalf("waited %s for %s; the last answer was (%v)\n%s", bound, args[0], err, out)
 		}
-		<-time.After(100 * time.Millisecond) // the pause between two attempts
+		<-time.After(between)
 	}
 }
 
@@ -233,7 +236,7 @@ func leader(ts *testscript.TestScript, neg bool, args []string) {
 		if time.Now().After(deadline) {
 			ts.Fatalf("nobody leads: %v\n%s", err, out)
 		}
-		<-time.After(100 * time.Millisecond)
+		<-time.After(between)
 	}
 }
 
@@ -260,7 +263,7 @@ func fetch(ts *testscript.TestScript, neg bool, args []string) {
 		if time.Now().After(deadline) {
 			ts.Fatalf("waited %s for %q in %s: %s", bound, args[2], args[0], body)
 		}
-		<-time.After(100 * time.Millisecond) // the pause between two attempts
+		<-time.After(between)
 	}
 }
 

@@ -30,7 +30,7 @@ func TestMain(m *testing.M) {
 	err = errors.Join(install(filepath.Join(dir, "tallyvault")),
 		os.Setenv("PATH", dir+string(filepath.ListSeparator)+os.Getenv("PATH")),
 		os.Setenv("XDG_CONFIG_HOME", filepath.Join(dir, "config")), os.Setenv("HOME", dir),
-		flag.Set("test.parallel", "4")) // the scripts mostly wait for elections and settlements
+		flag.Set("test.parallel", "6")) // the scripts mostly wait for elections and settlements
 	if err != nil {
 		panic(err)
 	}
