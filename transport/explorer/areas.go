@@ -45,9 +45,8 @@ func (a areas) flat() bool {
 		return true
 	}
 	least, most := slices.Clone(a.levels[0].parts), slices.Clone(a.levels[0].parts)
-	top := 0.0
+	top := highest(a.levels)
 	for _, l := range a.levels {
-		top = math.Max(top, l.sum())
 		for i, v := range l.parts {
 			least[i], most[i] = math.Min(least[i], v), math.Max(most[i], v)
 		}
@@ -65,10 +64,7 @@ func (a areas) draw() template.HTML {
 	if a.flat() {
 		return ""
 	}
-	top := 0.0
-	for _, l := range a.levels {
-		top = math.Max(top, l.sum())
-	}
+	top := highest(a.levels)
 	scale := (a.height - 6) / top
 	var b strings.Builder
 	fmt.Fprintf(&b, `<svg class="chart axis" role="img" aria-label="%s" height="%.0f">`, html.EscapeString(a.label), a.height+22)
@@ -81,10 +77,7 @@ func (a areas) draw() template.HTML {
 		}
 	}
 	b.WriteString("</svg>")
-	for _, at := range ticks(top) {
-		y := a.height - at*scale
-		fmt.Fprintf(&b, `<line x1="0" x2="100%%" y1="%.1f" y2="%.1f"/><text x="-10" y="%.1f" text-anchor="end">%s</text>`, y, y, y+4, html.EscapeString(a.value(at)))
-	}
+	drawAxis(&b, a.height, top, scale, a.value)
 	a.marks(&b, scale, top)
 	a.times(&b)
 	b.WriteString("</svg>")

@@ -53,20 +53,14 @@ func (b bar) sum() (total float64) {
 
 // bars draws one bar for each equal time. value writes the numbers of the axis.
 func bars(list []bar, height float64, label string, value func(float64) string) template.HTML {
-	top := 0.0
-	for _, r := range list {
-		top = math.Max(top, r.sum())
-	}
+	top := highest(list)
 	if top == 0 {
 		return ""
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, `<svg class="chart axis" role="img" aria-label="%s" height="%.0f">`, html.EscapeString(label), height+24)
 	scale := (height - 6) / top
-	for _, at := range ticks(top) {
-		y := height - at*scale
-		fmt.Fprintf(&b, `<line x1="0" x2="100%%" y1="%.1f" y2="%.1f"/><text x="-10" y="%.1f" text-anchor="end">%s</text>`, y, y, y+4, html.EscapeString(value(at)))
-	}
+	drawAxis(&b, height, top, scale, value)
 	n := float64(len(list))
 	every := (len(list) + 5) / 6 // names that fit side by side
 	for i, r := range list {
@@ -88,6 +82,22 @@ func bars(list []bar, height float64, label string, value func(float64) string) 
 	}
 	b.WriteString("</svg>")
 	return template.HTML(b.String()) //nolint:gosec // numbers and escaped text
+}
+
+// highest returns the greatest sum of some bars or levels.
+func highest[T interface{ sum() float64 }](list []T) (top float64) {
+	for _, item := range list {
+		top = math.Max(top, item.sum())
+	}
+	return top
+}
+
+// drawAxis draws the lines of round values, and writes these beside them.
+func drawAxis(b *strings.Builder, height, top, scale float64, value func(float64) string) {
+	for _, at := range ticks(top) {
+		y := height - at*scale
+		fmt.Fprintf(b, `<line x1="0" x2="100%%" y1="%.1f" y2="%.1f"/><text x="-10" y="%.1f" text-anchor="end">%s</text>`, y, y, y+4, html.EscapeString(value(at)))
+	}
 }
 
 // ticks returns up to three round values of an axis, from 0.

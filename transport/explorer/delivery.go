@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"html"
 	"html/template"
-	"math"
 	"math/big"
 	"strconv"
 	"strings"
@@ -115,10 +114,7 @@ func (f frame) week(days api.MarketDays) template.HTML {
 
 // sparks draws small bars without an axis, for a cell of a table.
 func sparks(list []bar, height float64, label string) template.HTML {
-	top := 0.0
-	for _, r := range list {
-		top = math.Max(top, r.sum())
-	}
+	top := highest(list)
 	var b strings.Builder
 	fmt.Fprintf(&b, `<svg class="chart" role="img" aria-label="%s" height="%.0f">`, html.EscapeString(label), height)
 	for i, r := range list {

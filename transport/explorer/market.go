@@ -39,13 +39,12 @@ type marketChange struct {
 func marketPage(v *visit) any {
 	name := v.request.PathValue("market")
 	out := marketView{frame: v.frame("Markets", name)}
-	list := read(v, api.GetMarkets, stale())
-	i := slices.IndexFunc(list.Markets, func(m api.Market) bool { return m.Market == name })
-	if i < 0 {
+	market, known := marketIn(read(v, api.GetMarkets, stale()), name)
+	if !known {
 		v.fail(&api.Problem{Status: 404, Cause: "There is no market " + name + ".", Recovery: "The page Markets lists them."})
 		return nil
 	}
-	out.Market = list.Markets[i]
+	out.Market = market
 	if status := part(v, api.GetStatus, nil); status != nil {
 		out.blockMs = status.BlockMs
 	}
@@ -66,6 +65,13 @@ func marketPage(v *visit) any {
 	out.Disputes, out.Ended = v.disputes("market", name, "limit", "20"), v.disputes("market", name, "ended", "true", "limit", "20")
 	out.readChanges(v)
 	return out
+}
+
+func marketIn(list api.Markets, name string) (m api.Market, known bool) {
+	if i := slices.IndexFunc(list.Markets, func(m api.Market) bool { return m.Market == name }); i >= 0 {
+		return list.Markets[i], true
+	}
+	return m, false
 }
 
 // readConditions reads what needs somebody. Meters have a list of their own.

@@ -3,6 +3,7 @@ package explorer
 import (
 	"net/http"
 	"net/url"
+	"slices"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/oracle"
@@ -147,16 +148,7 @@ func (m *meterView) readPresent(v *visit) {
 		}
 		m.Open = append(m.Open, row)
 	}
-	markets := read(v, api.GetMarkets, stale())
-	for _, market := range markets.Markets {
-		if market.Market == m.Meter.Market {
-			m.Market = market.MarketRow
-		}
-	}
-	found := read(v, api.GetConditions, nil)
-	for _, c := range found.Conditions {
-		if c.Object == m.Meter.Meter.Meter {
-			m.Conditions = append(m.Conditions, c)
-		}
-	}
+	market, _ := marketIn(read(v, api.GetMarkets, stale()), m.Meter.Market)
+	m.Market = market.MarketRow
+	m.Conditions = slices.DeleteFunc(read(v, api.GetConditions, nil).Conditions, func(c api.Condition) bool { return c.Object != m.Meter.Meter.Meter })
 }

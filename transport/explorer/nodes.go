@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"html/template"
+	"slices"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -36,13 +37,9 @@ type nodesView struct {
 func nodesPage(v *visit) any {
 	out := nodesView{frame: v.frame("Nodes", "Nodes")}
 	out.committee, out.Status = v.committee()
-	found := read(v, api.GetConditions, nil)
-	for _, c := range found.Conditions {
-		for _, m := range out.Members {
-			if c.Object == m.Node.Node || c.Object == "committee" {
-				out.Conditions = append(out.Conditions, c)
-				break
-			}
+	for _, c := range read(v, api.GetConditions, nil).Conditions {
+		if slices.ContainsFunc(out.Members, func(m member) bool { return c.Object == m.Node.Node || c.Object == "committee" }) {
+			out.Conditions = append(out.Conditions, c)
 		}
 	}
 	out.Policy = read(v, api.GetPolicy, nil)

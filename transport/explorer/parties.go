@@ -39,11 +39,3 @@ func providersPage(v *visit) any {
 	}
 	return out
 }
-
-// idBeside returns the id if people read another name.
-func idBeside(displayName, id string) string {
-	if displayName == "" {
-		return ""
-	}
-	return id
-}

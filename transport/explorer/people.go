@@ -24,7 +24,12 @@ func (f *frame) know(rules api.TreasuryRules) {
 func (f frame) Person(id string) string { return cmp.Or(f.names[id], id) }
 
 // Names returns the id of somebody who has a name for people, to write it beside that name.
-func (f frame) Names(id string) string { return idBeside(f.names[id], id) }
+func (f frame) Names(id string) string {
+	if f.names[id] == "" {
+		return ""
+	}
+	return id
+}
 
 // people writes names such as admin/ann as a list.
 func (f frame) people(ids []string, last string) string {

@@ -88,14 +88,9 @@ func indented(body json.RawMessage) (string, error) {
 
 // unit returns the unit of a market, or "" for readers who may not know the market.
 func (v *visit) unit(market string) string {
-	list := part(v, api.GetMarkets, stale())
-	if list == nil {
-		return ""
-	}
-	for _, m := range list.Markets {
-		if m.Market == market {
-			return m.Unit
-		}
+	if list := part(v, api.GetMarkets, stale()); list != nil {
+		m, _ := marketIn(*list, market)
+		return m.Unit
 	}
 	return ""
 }
