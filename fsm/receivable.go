@@ -54,6 +54,9 @@ func (s *state) hasReceivables(payer string) bool { return s.hasQueue(payer) || 
 
 // hasQueue reports whether settlements are in the payer's queue.
 func (s *state) hasQueue(payer string) bool {
+	if s.receivables.Len() == 0 {
+		return false
+	}
 	_, _, ok := s.firstReceivable(payer)
 	return ok
 }

@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"slices"
+
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -56,6 +58,7 @@ func citedReadings(f oracle.Settled) citation {
 			Excluded: r.Excluded, ExcludedBy: r.ExcludedBy, Reason: r.Reason,
 		})
 	}
+	c.oracles, c.weights = slices.Grow(c.oracles, len(f.Oracles)), slices.Grow(c.weights, len(f.Oracles))
 	for _, o := range f.Oracles {
 		c.oracles, c.weights = append(c.oracles, o.Oracle), append(c.weights, o.Weight)
 	}
@@ -89,9 +92,10 @@ func (a *apply) holdSettlement(set oracle.Settlement, cited citation) {
 
 // holdLegs returns the transfers that holdSettlement makes, without those of zero.
 func holdLegs(set oracle.Settlement) []treasury.Leg {
+	payer, rest := treasury.Payer(set.Payer), set.Rest()
 	return nonZero(
-		treasury.Leg{From: treasury.Payer(set.Payer), To: treasury.ProviderHeld(set.Provider), Amount: set.Rest().Net()},
-		treasury.Leg{From: treasury.Payer(set.Payer), To: treasury.TreasuryHeld, Amount: set.Rest().Fee},
+		treasury.Leg{From: payer, To: treasury.ProviderHeld(set.Provider), Amount: rest.Net()},
+		treasury.Leg{From: payer, To: treasury.TreasuryHeld, Amount: rest.Fee},
 	)
 }
 

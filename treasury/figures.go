@@ -113,7 +113,11 @@ func (b *Book) updateOverdue(c Clock) {
 
 // Overdue counts the disbursements whose timelock and scheduled epoch are over, up
 // to a limit.
-func (b *Book) Overdue(limit int) (n int) {
+func (b *Book) Overdue(limit int) int {
+	if key, _, ok := b.executable.Min(); !ok || first(key) > b.height {
+		return 0 // as in most ticks, which then allocate nothing
+	}
+	n := 0
 	b.executable.Scan(func(key string, _ struct{}) bool {
 		if first(key) > b.height || n == limit {
 			return false

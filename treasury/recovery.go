@@ -169,17 +169,17 @@ func (b *Book) OwedPayouts(yield func(LostPayout) bool) {
 }
 
 // findOwed returns the first owed payout of an account that matches.
-func (b *Book) findOwed(account AccountID, matches func(LostPayout) bool) (found LostPayout, ok bool) {
+func (b *Book) findOwed(account AccountID, matches func(LostPayout) bool) (LostPayout, bool) {
 	if b.owed.Len() == 0 {
-		return found, false
+		return LostPayout{}, false
 	}
-	b.owed.Ascend(owedKey(account, ""), func(_ string, p LostPayout) bool {
-		if p.Account == account && matches(p) {
-			found, ok = p, true
+	key, p, ok := b.owed.Ceiling(owedKey(account, ""))
+	for ; ok && p.Account == account; key, p, ok = b.owed.Ceiling(key + "\x00") {
+		if matches(p) {
+			return p, true
 		}
-		return p.Account == account && !ok
-	})
-	return found, ok
+	}
+	return LostPayout{}, false
 }
 
 // Collectable returns an owed payout that a payer's or a provider's balance covers now.
