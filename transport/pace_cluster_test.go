@@ -1,3 +1,5 @@
+//go:build system
+
 package transport_test
 
 import (
@@ -19,18 +21,18 @@ import (
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
-// attackers are the cases of TestPaceBesideAttacker.
+// attackers are the cases of TestSystemPaceBesideAttacker.
 var attackers = map[string]func(t *testing.T, target attackTarget){
 	"one key with 600 commands a second":        attackWithKey,
 	"64 strangers with 1,000 requests a second": attackAsStrangers,
 }
 
-// TestPaceBesideAttacker measures the pace of an honest provider, alternately alone and
+// TestSystemPaceBesideAttacker measures the pace of an honest provider, alternately alone and
 // beside an attacker. The provider must keep at least half of it. TALLYVAULT_PACE_SECONDS
 // is the length of each phase:
 //
-//	TALLYVAULT_PACE_SECONDS=6 go test ./transport -run PaceBesideAttacker -v
-func TestPaceBesideAttacker(t *testing.T) {
+//	TALLYVAULT_PACE_SECONDS=6 go test -tags system ./transport -run PaceBesideAttacker -v
+func TestSystemPaceBesideAttacker(t *testing.T) {
 	seconds, err := strconv.Atoi(os.Getenv("TALLYVAULT_PACE_SECONDS"))
 	if err != nil {
 		t.Skip("TALLYVAULT_PACE_SECONDS is not set")
@@ -98,7 +100,7 @@ const attackEnv = "TALLYVAULT_TEST_ATTACK"
 // requests, and returns a function that ends it.
 func (c *threeNodes) attack(t *testing.T, name string) (end func()) {
 	t.Helper()
-	cmd := exec.Command("nice", "-n", "19", os.Args[0], "-test.run", "^TestAttacker$")
+	cmd := exec.Command("nice", "-n", "19", os.Args[0], "-test.run", "^TestSystemAttacker$")
 	cmd.Env = append(os.Environ(), fmt.Sprintf("%s=%s|%s|%s|%s|%s", attackEnv, name, c.Genesis.ClusterID(), c.Nodes[0].URL, c.Nodes[1].URL, c.Nodes[2].URL))
 	before := c.requests()
 	if err := cmd.Start(); err != nil {
@@ -118,11 +120,11 @@ type attackTarget struct {
 	urls    []string
 }
 
-// TestAttacker is the process that TestPaceBesideAttacker starts.
-func TestAttacker(t *testing.T) {
+// TestSystemAttacker is the process that TestSystemPaceBesideAttacker starts.
+func TestSystemAttacker(t *testing.T) {
 	settings := strings.Split(os.Getenv(attackEnv), "|")
 	if len(settings) != 5 {
-		t.Skip("only TestPaceBesideAttacker starts this")
+		t.Skip("only TestSystemPaceBesideAttacker starts this")
 	}
 	attackers[settings[0]](t, attackTarget{cluster: settings[1], urls: settings[2:]})
 	<-t.Context().Done() // until the process is killed

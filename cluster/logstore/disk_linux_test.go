@@ -1,3 +1,5 @@
+//go:build system
+
 package logstore
 
 import (
@@ -27,7 +29,7 @@ func mount(t *testing.T, source, kind string, flags uintptr, data string) string
 
 // The store stops when the disk is full. Once there is room, it opens again with
 // everything that was confirmed.
-func TestFullDisk(t *testing.T) {
+func TestSystemFullDisk(t *testing.T) {
 	r := newRig(t)
 	r.kill()
 	r.dir = mount(t, "tmpfs", "tmpfs", 0, "size=1m")
@@ -62,7 +64,7 @@ func TestFullDisk(t *testing.T) {
 // In a separate process the n-th sync or write fails, for each n until no call is left
 // to fail. The process reports one error and ends, and everything that it confirmed is
 // there.
-func TestFailingDisk(t *testing.T) {
+func TestSystemFailingDisk(t *testing.T) {
 	strace, err := exec.LookPath("strace")
 	if err != nil {
 		t.Skip("SKIPPED: no strace here")
@@ -81,7 +83,7 @@ func TestFailingDisk(t *testing.T) {
 				r := newRig(t)
 				r.kill()
 				cmd := exec.Command(strace, "-f", "-qq", "-o", "/dev/null", "-e", "trace="+call, "-e", fmt.Sprintf("inject=%s:when=%d", fault, n),
-					os.Args[0], "-test.run=^TestLifeInChild$")
+					os.Args[0], "-test.run=^TestSystemLifeInChild$")
 				cmd.Env = append(os.Environ(), "LOGSTORE_CHILD="+r.path())
 				out, _ := cmd.CombinedOutput()
 				answered, failed := r.readChild(string(out))
@@ -122,12 +124,12 @@ func (r *rig) readChild(out string) (answered int, failed bool) {
 	return answered, failed
 }
 
-// TestLifeInChild is the child process: it opens the store, writes, and ends when the
+// TestSystemLifeInChild is the child process: it opens the store, writes, and ends when the
 // store reports a failure.
-func TestLifeInChild(t *testing.T) {
+func TestSystemLifeInChild(t *testing.T) {
 	path := os.Getenv("LOGSTORE_CHILD")
 	if path == "" {
-		t.Skip("only for the child process of TestFailingDisk")
+		t.Skip("only for the child process of TestSystemFailingDisk")
 	}
 	runtime.LockOSThread() // strace counts calls by thread
 	end := func(err error) {
@@ -149,7 +151,7 @@ func TestLifeInChild(t *testing.T) {
 
 // A power cut loses nothing that was confirmed. The test shuts a file system on a loop
 // device down without writing its caches.
-func TestPowerCut(t *testing.T) {
+func TestSystemPowerCut(t *testing.T) {
 	image := filepath.Join(t.TempDir(), "disk")
 	for _, tool := range [][]string{
 		{"truncate", "-s", "64M", image}, {"mkfs.ext4", "-q", "-F", image},
