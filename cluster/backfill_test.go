@@ -86,6 +86,7 @@ func TestSnapshotAcrossReplacement(t *testing.T) {
 			t.Fatal("the old node does not report that it was replaced")
 		}
 		c.members[gone] = nil
+		c.checkPolicyChain(c.leader(), 1)
 		n := 0
 		c.eventually("the chain goes into the snapshots", func() error {
 			n++

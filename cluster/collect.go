@@ -91,6 +91,7 @@ type cutCosignatures struct {
 	agreeing      []cosignedRoot // from members whose cosignature counts
 	joining       []cosignedRoot // from joining members
 	contradicting []cosignedRoot // on another root
+	passed        []string       // members that will not sign this cut
 	published     int            // number of cosignatures on the published note
 }
 
@@ -123,26 +124,34 @@ func (c *cosignatureCollector) collect(ctx context.Context, cut fsm.Cut) bool {
 	if f.members.changePending() && !slices.ContainsFunc(joining, absent) {
 		patience = collectJoining
 	}
-	votes := make(chan *cosignedRoot, len(nodes))
+	votes, passed := make(chan cosignedRoot, len(nodes)), make(chan fsm.Member, len(nodes))
 	for _, m := range nodes {
-		asking.Add(1)
-		go func() {
-			defer asking.Done()
-			votes <- c.requestCosignature(ctx, m, cut)
-		}()
+		asking.Go(func() {
+			if v := c.requestCosignature(ctx, m, cut); v != nil {
+				votes <- *v
+			} else {
+				passed <- m
+			}
+		})
 	}
 	var more <-chan time.Time
-	for range nodes {
-		var v *cosignedRoot
+	for len(t.agreeing)+len(t.joining)+len(t.contradicting)+len(t.passed) < len(nodes) {
+		applied := f.cutApplied.next()
+		if t.published == 0 && c.overtaken(t, nodes) {
+			return false
+		}
+		var v cosignedRoot
 		select {
 		case v = <-votes:
+		case m := <-passed:
+			t.passed = append(t.passed, m.Name)
+			continue
+		case <-applied:
+			continue
 		case <-more:
 			return c.publish(t)
 		}
-		if v == nil {
-			continue
-		}
-		t.add(*v)
+		t.add(v)
 		if v.root != cut.Root {
 			c.handleContradiction(t)
 			continue
@@ -155,6 +164,21 @@ func (c *cosignatureCollector) collect(ctx context.Context, cut fsm.Cut) bool {
 		}
 	}
 	return c.publish(t)
+}
+
+// overtaken reports whether the collector should go on to a newer cut. A node signs only its newest cut, so it
+// can pass over this one. If the living nodes that remain are too few, waiting would only delay the next checkpoint.
+func (c *cosignatureCollector) overtaken(t *cutCosignatures, nodes []fsm.Member) bool {
+	if len(t.passed) == 0 || c.finality.replica.view.Load().Cut().Size == t.cut.Size {
+		return false
+	}
+	left := 0
+	for _, m := range nodes {
+		if m.CountsAt(t.cut.Size) && !slices.Contains(t.passed, m.Name) && (m.Name == c.self || c.alive(m.Name)) {
+			left++
+		}
+	}
+	return left < t.policy.K
 }
 
 // requestCosignature requests one node's cosignature. It gives up when ctx ends, when the
