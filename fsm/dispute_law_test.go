@@ -2,6 +2,8 @@ package fsm
 
 import (
 	"fmt"
+	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -28,34 +30,49 @@ type quarrel struct {
 // No history of disputes pays a disputed unit, refunds more than was paid, or loses money. After an
 // honest reading, a meter's total is right, also if a verdict was wrong.
 func TestRandomDisputes(t *testing.T) {
-	ended := map[string]int{}
-	rapid.Check(t, func(rt *rapid.T) {
-		batch := rapid.Bool().Draw(rt, "batch")
-		r := world(t, func(g *genesis.Genesis) {
-			m := &g.Markets[0]
-			m.DisputeWindowBlocks, m.DisputeBond, m.FeeBps = 6, 3, 1_234
-			m.UnitPrice = rapid.SampledFrom([]uint64{25, 333, 7_777}).Draw(rt, "price")
-			if batch {
-				m.Mode, m.BatchIntervalBlocks = "batch", 4
-			}
+	rapid.Check(t, func(rt *rapid.T) { anyQuarrel(t, rt) })
+}
+
+// The same laws hold for each way in which a dispute can end. Random histories can miss a way, so
+// these histories come from a fixed stream.
+func TestDisputesEndInEveryWay(t *testing.T) {
+	missing := []string{"false_reading upheld", "false_reading dismissed", "not_owed upheld", "excluded upheld", "by silence"}
+	ended, stream, draws := map[string]int{}, rand.NewChaCha8([32]byte{}), make([]byte, 1<<16)
+	for i := 0; i < 100 && len(missing) > 0; i++ {
+		_, _ = stream.Read(draws)
+		t.Run(fmt.Sprint("history ", i), func(t *testing.T) {
+			rapid.MakeFuzz(func(rt *rapid.T) { anyQuarrel(t, rt).countEnds(ended) })(t, draws)
 		})
-		q := &quarrel{rig: r, rt: rt, settled: map[uint64]*SettlementReceipt{}, moved: map[uint64]uint64{}}
-		r.must(r.threshold(&RegisterMeters{Market: "energy", Meters: []MeterRow{
-			{Meter: "m", Provider: "sunny", Payer: "village", Capacity: 1 << 40, IntervalMs: 1_000, Decimals: 3, CountsFrom: 1},
-		}}), r.threshold(&Deposit{Account: "payer/village", Asset: "BLOCK", Amount: amount(2_000), Reference: "first"}))
-		for i := range rapid.IntRange(5, 30).Draw(rt, "steps") {
-			q.step(i)
-			if err := r.m.state.consistent(); err != nil {
-				rt.Fatal(err)
-			}
+		missing = slices.DeleteFunc(missing, func(how string) bool { return ended[how] > 0 })
+	}
+	if len(missing) > 0 {
+		t.Errorf("no dispute ended like this: %q; others: %v", missing, ended)
+	}
+}
+
+// anyQuarrel draws one history and checks it.
+func anyQuarrel(t *testing.T, rt *rapid.T) *quarrel {
+	batch := rapid.Bool().Draw(rt, "batch")
+	r := world(t, func(g *genesis.Genesis) {
+		m := &g.Markets[0]
+		m.DisputeWindowBlocks, m.DisputeBond, m.FeeBps = 6, 3, 1_234
+		m.UnitPrice = rapid.SampledFrom([]uint64{25, 333, 7_777}).Draw(rt, "price")
+		if batch {
+			m.Mode, m.BatchIntervalBlocks = "batch", 4
 		}
-		q.end(ended)
 	})
-	for _, how := range []string{"false_reading upheld", "false_reading dismissed", "not_owed upheld", "excluded upheld", "by silence"} {
-		if ended[how] == 0 {
-			t.Errorf("no dispute ended like this: %s; others: %v", how, ended)
+	q := &quarrel{rig: r, rt: rt, settled: map[uint64]*SettlementReceipt{}, moved: map[uint64]uint64{}}
+	r.must(r.threshold(&RegisterMeters{Market: "energy", Meters: []MeterRow{
+		{Meter: "m", Provider: "sunny", Payer: "village", Capacity: 1 << 40, IntervalMs: 1_000, Decimals: 3, CountsFrom: 1},
+	}}), r.threshold(&Deposit{Account: "payer/village", Asset: "BLOCK", Amount: amount(2_000), Reference: "first"}))
+	for i := range rapid.IntRange(5, 30).Draw(rt, "steps") {
+		q.step(i)
+		if err := r.m.state.consistent(); err != nil {
+			rt.Fatal(err)
 		}
 	}
+	q.end()
+	return q
 }
 
 func (q *quarrel) step(i int) {
@@ -199,7 +216,7 @@ func (q *quarrel) ended(b *DisputeReceipt) {
 }
 
 // end lets all windows pass, and compares the units and the money with what the meter shows.
-func (q *quarrel) end(ended map[string]int) {
+func (q *quarrel) end() {
 	q.must(q.threshold(&Deposit{Account: "payer/village", Asset: "BLOCK", Amount: amount(1 << 40), Reference: "enough"}))
 	q.watch()
 	q.wait(60)
@@ -218,7 +235,6 @@ func (q *quarrel) end(ended map[string]int) {
 	if open := q.m.state.oracle.CountDisputes("energy"); open > 0 || q.balance("bonds/held") > 0 || q.balance("provider/sunny/held") > 0 {
 		q.rt.Fatalf("%d disputes are open", open)
 	}
-	q.countEnds(ended)
 }
 
 // countEnds counts the ways in which disputes ended.

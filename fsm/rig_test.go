@@ -3,6 +3,8 @@ package fsm
 import (
 	"crypto/sha256"
 	"fmt"
+	"slices"
+	"sync"
 	"testing"
 
 	"github.com/cloudflare/circl/sign/ed25519"
@@ -33,10 +35,17 @@ type rig struct {
 
 const rigStart = 1_764_000_000_000
 
+// testKeys holds the keys that testKey has derived. Deriving a key takes as long as signing.
+var testKeys sync.Map
+
 // testKey derives a key from a name, so that every run uses the same keys.
 func testKey(name string) ed25519.PrivateKey {
-	seed := sha256.Sum256([]byte(name))
-	return ed25519.NewKeyFromSeed(seed[:])
+	key, known := testKeys.Load(name)
+	if !known {
+		seed := sha256.Sum256([]byte(name))
+		key, _ = testKeys.LoadOrStore(name, ed25519.NewKeyFromSeed(seed[:]))
+	}
+	return slices.Clone(key.(ed25519.PrivateKey))
 }
 
 func publicOf(k ed25519.PrivateKey) [32]byte { return [32]byte(k.Public().(ed25519.PublicKey)) }
