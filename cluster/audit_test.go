@@ -40,7 +40,7 @@ type auditedJournal struct {
 }
 
 func newAudited(t *testing.T) *auditedJournal {
-	c := newCommittee(t).startAll()
+	c := startOnLoopback(t)
 	answers := c.must(0, c.deposits("audited", 30)...)
 	c.must(1, c.deposits("audited too", 3)...)
 	c.awaitFinal(0, answers[29].Outcome.Receipts[0]+1)

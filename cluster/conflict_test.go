@@ -381,7 +381,7 @@ func TestSlowFollower(t *testing.T) {
 // other node has, and the others continue and drop their logs. When it comes back it
 // drops these entries, continues from the others' snapshot, and can lead.
 func TestConflictingTailOfDeadLeader(t *testing.T) {
-	c := newCommittee(t, smallSnapshots).startAll()
+	c := startOnLoopback(t, smallSnapshots)
 	c.must(0, c.deposits("common", 3)...)
 	old := c.leader()
 	c.kill(old)

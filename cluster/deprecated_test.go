@@ -14,7 +14,7 @@ import (
 
 func TestDeprecatedNames(t *testing.T) {
 	skipIfShort(t)
-	c := newCommittee(t).startAll()
+	c := startOnLoopback(t)
 	i := c.leader()
 	deposit := c.deposit("first")
 	c.must(i, deposit)

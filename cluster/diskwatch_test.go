@@ -48,7 +48,7 @@ func TestDiskWatch(t *testing.T) {
 // from its peers. Another node leads, and this one ends without waiting for Raft. It
 // comes back when the disk works again.
 func TestHungDiskLosesTheLead(t *testing.T) {
-	c := newCommittee(t, func(config *Config) { config.DiskTimeout = minDiskTimeout }).startAll()
+	c := startOnLoopback(t, func(config *Config) { config.DiskTimeout = minDiskTimeout })
 	leader := c.leader()
 	m := c.members[leader]
 	c.members[leader] = nil

@@ -52,7 +52,7 @@ func (c *committee) write(stop <-chan struct{}, name string, nodes []*member) *w
 // A killed leader comes back with its data, and no acknowledged command is lost or
 // applied twice.
 func TestKillLeader(t *testing.T) {
-	c := newCommittee(t).startAll()
+	c := startOnLoopback(t)
 	stop := make(chan struct{})
 	var wait sync.WaitGroup
 	leader := c.leader()
@@ -103,7 +103,7 @@ func (c *committee) applied(m *member, commands uint64) error {
 
 // A leader that stops in good order transfers its leadership.
 func TestStopLeader(t *testing.T) {
-	c := newCommittee(t).startAll()
+	c := startOnLoopback(t)
 	leader := c.leader()
 	c.must(leader, c.deposits("before", 5)...)
 	c.stop(leader)
@@ -119,7 +119,7 @@ func TestStopLeader(t *testing.T) {
 
 // All nodes die at once and continue from their disks.
 func TestKillAll(t *testing.T) {
-	c := newCommittee(t).startAll()
+	c := startOnLoopback(t)
 	answers := c.must(0, c.deposits("before", 10)...)
 	receipt := answers[9].Outcome.Receipts[0]
 	c.awaitFinal(0, receipt+1)

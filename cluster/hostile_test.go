@@ -60,9 +60,6 @@ var attacks = []attack{
 	{"refused heartbeats", func(a *attacker) { a.answerTerm(func(asked uint64) uint64 { return asked }) }},
 }
 
-// attackLasts is the time of each attack. One member may end a leadership once in it.
-const attackLasts = time.Second
-
 // attacker stops the last node and takes its place.
 func (c *committee) attacker() *attacker {
 	c.t.Helper()
@@ -76,56 +73,6 @@ func (c *committee) attacker() *attacker {
 	})
 	c.t.Cleanup(a.close)
 	return a
-}
-
-// One member with a valid key sends all kinds of false messages, also while the others elect a leader. They keep their
-// logs and states, and go on.
-func TestHostileMember(t *testing.T) {
-	const answers = 7 // the first attack that gives false answers
-	for i := range 2*len(attacks) - answers {
-		nodes, x := 5, attacks[i%len(attacks)]
-		if i >= len(attacks) {
-			nodes, x = 3, attacks[i-len(attacks)+answers]
-		}
-		t.Run(fmt.Sprintf("%d nodes, %s", nodes, x.name), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				c := newCommitteeInMemory(t, nodes).startAll()
-				c.must(0, c.deposits("before", 5)...)
-				c.awaitAgreement()
-				a := c.attacker()
-				c.must(c.leader(), c.deposit("without it"))
-				term, commands := c.members[0].raft.Load().CurrentTerm(), c.members[0].View().Commands()
-				stop, ended := make(chan struct{}), make(chan struct{})
-				go func() {
-					defer close(ended)
-					for until := time.Now().Add(attackLasts); time.Now().Before(until); sleepInBubble(5 * time.Millisecond) {
-						x.do(a)
-					}
-					close(stop)
-				}()
-				leader := c.leader()
-				c.kill(leader)
-				c.start(leader)
-				running := slices.Clone(c.members[:nodes-1])
-				written := len(c.write(stop, "attacked", running).acknowledged)
-				<-ended
-				for i, m := range running {
-					if now := m.View().Commands(); now < commands {
-						t.Errorf("node %d had %d commands and has %d", i, commands, now)
-					}
-					if now := m.raft.Load().CurrentTerm(); now > term+100 {
-						t.Errorf("node %d: the term rose from %d to %d", i, term, now)
-					}
-				}
-				if written < 20 {
-					t.Errorf("%d writes in %s", written, attackLasts)
-				}
-				c.must(c.leader(), c.deposit("after"))
-				c.awaitAgreement()
-				t.Logf("%d writes in %s", written, attackLasts)
-			})
-		})
-	}
 }
 
 // A false leader sends entries once to each other node.

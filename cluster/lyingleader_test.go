@@ -136,7 +136,7 @@ func TestLyingLeaderSnapshot(t *testing.T) {
 // A node whose newest snapshot is damaged does not start from an older one. The error
 // names the file and the next step.
 func TestDamagedSnapshotRefused(t *testing.T) {
-	c := newCommittee(t, smallSnapshots).startAll()
+	c := startOnLoopback(t, smallSnapshots)
 	c.awaitSnapshot(1, "first")
 	c.awaitSnapshot(1, "second")
 	c.stop(1)

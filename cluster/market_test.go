@@ -37,12 +37,12 @@ func (c *committee) attestedReading(i int, register uint64, measuredAt int64) *f
 // All its receipts can be found and verified, and each step is counted once.
 func TestReadingToReceipt(t *testing.T) {
 	var registry *prometheus.Registry // of the first node since its last start
-	c := newCommittee(t, func(config *Config) {
+	c := startOnLoopback(t, func(config *Config) {
 		if strings.HasSuffix(config.Dir, "n0") {
 			registry = prometheus.NewRegistry()
 			config.Registry = registry
 		}
-	}).startAll()
+	})
 	c.must(0, c.deposit("credit"), c.command(fsm.RegisterMeters{
 		ThresholdHeader: c.threshold(), Market: "energy",
 		Meters: []fsm.MeterRow{{Meter: "m-1", Provider: "sunny", Payer: "city", Capacity: 1_000_000, IntervalMs: 1_000, Decimals: 3, CountsFrom: 1}},

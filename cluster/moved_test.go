@@ -5,8 +5,7 @@ import "testing"
 // TestRenumberedMachines moves all nodes to new addresses while they are stopped. They find
 // each other again once each node has the addresses of the others.
 func TestRenumberedMachines(t *testing.T) {
-	c := newCommittee(t)
-	c.startAll()
+	c := startOnLoopback(t)
 	c.must(c.leader(), c.deposit("before the move"))
 	for i := range c.members {
 		c.stop(i)

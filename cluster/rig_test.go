@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"log/slog"
@@ -27,8 +28,19 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/strict"
 )
 
-// patience limits every wait in these tests.
+// patience limits every wait in these tests, except for those that may include elections on real clocks.
 const patience = 20 * time.Second
+
+// realRaftTimeout is Raft's timeout on real clocks. It is long, so that a busy machine causes no election.
+const realRaftTimeout = 3 * time.Second
+
+// TestMain runs more tests at once than there are processors: those on real clocks mostly wait for elections.
+func TestMain(m *testing.M) {
+	if err := flag.Set("test.parallel", "20"); err != nil {
+		panic(err)
+	}
+	m.Run()
+}
 
 // nodeKeys are the private keys of one node.
 type nodeKeys struct {
@@ -52,7 +64,8 @@ type committee struct {
 	joins   map[int]*Join        // of nodes that genesis does not name
 	prepare func(i int, n *Node) // changes a node before it runs, if set
 
-	trusting bool // f = 0, also in a committee of five or seven
+	trusting   bool // f = 0, also in a committee of five or seven
+	slowBlocks bool // a block lasts a second, not a tenth
 
 	hostile string // the only member that others may suspect
 
@@ -86,6 +99,13 @@ func newCommittee(t *testing.T, change ...func(*Config)) *committee {
 	return c
 }
 
+// startOnLoopback runs three nodes on real sockets and clocks, in a parallel test.
+func startOnLoopback(t *testing.T, change ...func(*Config)) *committee {
+	t.Helper()
+	t.Parallel()
+	return newCommittee(t, change...).startAll()
+}
+
 // maxNodesInMemory limits a committee in memory, with all replacements.
 const maxNodesInMemory = 8
 
@@ -103,6 +123,15 @@ func newCommitteeInMemory(t *testing.T, nodes int, change ...func(*Config)) *com
 
 // calmRaft makes elections and heartbeats rarer, for tests that simulate many minutes.
 func calmRaft(c *Config) { c.RaftTimeout = time.Second }
+
+// newCommitteeOfSlowBlocks is like newCommitteeInMemory, with a tenth of the ticks.
+func newCommitteeOfSlowBlocks(t *testing.T, nodes int, change ...func(*Config)) *committee {
+	t.Helper()
+	t.Cleanup(func() { sleepInBubble(time.Minute) })
+	c := &committee{t: t, dir: simDir(t), net: newSimNet(maxNodesInMemory), slowBlocks: true}
+	c.found(nodes, change...)
+	return c
+}
 
 // newTrustingCommittee is like newCommitteeInMemory, with f = 0.
 func newTrustingCommittee(t *testing.T, nodes int, change ...func(*Config)) *committee {
@@ -128,6 +157,9 @@ func (c *committee) found(nodes int, change ...func(*Config)) {
 	g.Name, g.CreatedAt, g.AdminThreshold, g.BlockMs = "rig", time.Now().UnixMilli(), 2, 100
 	g.Markets[0].ExpiryBlocks = 10_000 // elections on a busy machine must not let readings expire
 	g.Markets = g.Markets[:1]          // energy
+	if c.slowBlocks {
+		g.BlockMs = 1_000
+	}
 	if !c.trusting {
 		g.Faulty = genesis.DefaultFaulty(nodes)
 	}
@@ -247,13 +279,13 @@ func (c *committee) nodeDir(i int) string { return filepath.Join(c.dir, fmt.Spri
 func (c *committee) config(i int) Config {
 	config := Config{
 		Dir: c.nodeDir(i), Genesis: c.genesis, NodeKey: c.keys[i].node, CosignerKey: c.keys[i].cosigner,
-		SealingKey: c.keys[i].sealing, Join: c.joins[i], RaftTimeout: 150 * time.Millisecond, Logger: slog.New(slog.DiscardHandler),
+		SealingKey: c.keys[i].sealing, Join: c.joins[i], RaftTimeout: realRaftTimeout, Logger: slog.New(slog.DiscardHandler),
 	}
 	if os.Getenv("TALLYVAULT_TESTLOG") != "" {
 		config.Logger = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug})).With("node", i)
 	}
 	if c.net != nil {
-		config.dial = c.net.dialer(i)
+		config.dial, config.RaftTimeout = c.net.dialer(i), 150*time.Millisecond
 	}
 	c.change(&config)
 	return config
@@ -400,6 +432,10 @@ func skipIfShort(t *testing.T) {
 // eventually waits until ask returns nil, and fails with its last error.
 func (c *committee) eventually(what string, ask func() error) {
 	c.t.Helper()
+	if c.net == nil {
+		c.eventuallyIn(20*realRaftTimeout, what, ask) // an election takes two or three timeouts, and may end in a tie
+		return
+	}
 	c.eventuallyIn(patience, what, ask)
 }
 

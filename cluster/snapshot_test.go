@@ -137,7 +137,7 @@ func TestBackfill(t *testing.T) {
 // If a peer sends leaves or outcomes that do not match the restored state, the journal
 // does not change.
 func TestBackfillChecks(t *testing.T) {
-	c := newCommittee(t).startAll()
+	c := startOnLoopback(t)
 	c.must(0, c.deposits("some", 10)...)
 	c.awaitAgreement()
 	good := c.members[0]

@@ -19,7 +19,7 @@ import (
 
 // Commands can be submitted on any node, and become final and provable on all nodes.
 func TestSubmitAnywhere(t *testing.T) {
-	c := newCommittee(t).startAll()
+	c := startOnLoopback(t)
 	for i := range c.members {
 		answers := c.must(i, c.deposits(string(rune('x'+i)), 20)...)
 		for _, a := range answers {
@@ -93,7 +93,7 @@ func TestResend(t *testing.T) {
 // Commands that were forwarded to a leader that no longer answers, like a paused one, go
 // to the next leader as soon as there is one.
 func TestForwardOutlivesLeader(t *testing.T) {
-	c := newCommittee(t).startAll()
+	c := startOnLoopback(t)
 	leader := c.leader()
 	old, follower := c.members[leader], c.other(leader)
 	old.pending.mu.Lock()

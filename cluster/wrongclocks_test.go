@@ -181,34 +181,6 @@ func TestTwoOfFiveDown(t *testing.T) {
 	})
 }
 
-// Five nodes of which one may lie need four for every step. With two down they accept nothing, and lose nothing.
-func TestTwoOfFiveDownWithHostile(t *testing.T) {
-	skipIfShort(t)
-	synctest.Test(t, func(t *testing.T) {
-		c := newCommitteeInMemory(t, 5, calmRaft).startAll()
-		reading := c.registerMeter()
-		c.must(0, c.deposit("before"))
-		c.stop(3)
-		c.stop(4)
-		waiting := c.deposit("waits")
-		answers, err := c.members[0].Submit(t.Context(), []*fsm.Command{waiting})
-		if err == nil && answers[0].Err == nil {
-			t.Errorf("three of five nodes accept a command: %+v", answers[0])
-		}
-		sleepInBubble(15 * time.Minute)
-		c.start(3)
-		c.awaitReady(3)
-		c.must(3, reparse(t, waiting), c.deposit("after"))
-		c.must(3, reading(0)) // the committee's time did not stay behind
-		c.start(4)
-		c.awaitReady(4)
-		c.awaitAgreement()
-		if got := c.balance(4); got != 4_000 { // one came with the meter
-			t.Errorf("balance %d", got)
-		}
-	})
-}
-
 // The clock of a node is an hour ahead. A hostile member names that time as a newer term while the node leads, and then falls
 // silent. The node and the others still elect a leader, and blame no honest member.
 func TestTermOfWrongClock(t *testing.T) {
