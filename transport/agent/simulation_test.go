@@ -1,3 +1,5 @@
+//go:build system
+
 package agent
 
 import (
@@ -260,7 +262,7 @@ func lies() []lie {
 
 // Each world has three agents with the same policy, and one of them restarts now and then. After
 // the register is honest again, the credited total is right, and honest readings count.
-func TestFalseRegisters(t *testing.T) {
+func TestSystemFalseRegisters(t *testing.T) {
 	for _, l := range lies() {
 		t.Run(l.name, func(t *testing.T) {
 			for seed := range uint64(4) { // one with all agents, and one without each

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -25,9 +26,17 @@ import (
 
 const energy = "energy"
 
+// testKeys holds the keys that keyOf has derived. Deriving a key takes as long as signing.
+var testKeys sync.Map
+
+// keyOf derives a key from a name, so that every run uses the same keys.
 func keyOf(name string) ed25519.PrivateKey {
-	seed := sha256.Sum256([]byte("outbox " + name))
-	return ed25519.NewKeyFromSeed(seed[:])
+	key, known := testKeys.Load(name)
+	if !known {
+		seed := sha256.Sum256([]byte("outbox " + name))
+		key, _ = testKeys.LoadOrStore(name, ed25519.NewKeyFromSeed(seed[:]))
+	}
+	return slices.Clone(key.(ed25519.PrivateKey))
 }
 
 func publicOf(k ed25519.PrivateKey) [32]byte { return [32]byte(k.Public().(ed25519.PublicKey)) }

@@ -1,13 +1,13 @@
+//go:build system
+
 package outbox
 
 import (
-	"context"
 	"errors"
 	"flag"
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -15,134 +15,15 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// life is a gateway over several runs, with crashes between them.
-type life struct {
-	t      *testing.T
-	c      *committee
-	random *rand.Rand
-	path   string
-	files  int
-	stored map[string]Measurement // acknowledged by Store
-}
-
-// process is one run of the gateway's program.
-type process struct {
-	*life
-	box    *Outbox
-	cancel context.CancelFunc
-	ended  chan error
-
-	mu    sync.Mutex
-	left  int  // steps until the crash; 0 means none
-	dead  bool // has crashed: no more effects on disk or committee
-	image string
-}
-
-var seeds = flag.Int("seeds", 10, "lives of a gateway that TestCrashAtEveryStep goes through")
-
-var errCrashed = errors.New("crashed")
-
-// begin starts the program on the current disk. It crashes after the given number of steps.
-func (l *life) begin(crashAfter int, ahead time.Duration) *process {
-	l.t.Helper()
-	p := &process{life: l, left: crashAfter, ended: make(chan error, 1)}
-	p.start(Config{
-		Path: l.path, Cluster: &link{committee: l.c, clockAhead: ahead, onStep: p.step}, Signer: l.c.signer("sunny"), Provider: "sunny",
-		OnChange: func(Status) { _ = p.step("changed") },
-	})
-	return p
-}
-
-func (p *process) start(c Config) {
-	p.t.Helper()
-	var err error
-	if p.box, err = Open(c); err != nil {
-		p.t.Fatal(err)
-	}
-	var ctx context.Context
-	ctx, p.cancel = context.WithCancel(context.Background())
-	go func() { p.ended <- p.box.Run(ctx) }()
-}
-
-// step counts the program's interactions with its surroundings. At the last one it copies the disk
-// and so discards all later work of the program.
-func (p *process) step(where string) error {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.dead {
-		return errCrashed
-	}
-	if p.left > 0 {
-		if p.left--; p.left == 0 {
-			p.dead = true
-			p.image = p.next()
-			if err := p.box.db.View(func(tx *bbolt.Tx) error { return tx.CopyFile(p.image, 0o600) }); err != nil {
-				p.t.Fatal(err)
-			}
-			p.cancel()
-			return fmt.Errorf("%w at %s", errCrashed, where)
-		}
-	}
-	return nil
-}
-
-func (l *life) next() string {
-	l.files++
-	return filepath.Join(filepath.Dir(l.path), fmt.Sprintf("outbox-%d", l.files))
-}
-
-// end stops the program. After a crash it continues with the disk of the crash.
-func (p *process) end() {
-	p.t.Helper()
-	p.cancel()
-	if err := <-p.ended; err != nil {
-		p.t.Fatalf("the outbox ended: %v", err)
-	}
-	if err := p.box.Close(); err != nil {
-		p.t.Fatal(err)
-	}
-	if p.image != "" {
-		p.path = p.image
-	}
-}
-
-// measure stores some measurements, of which some were stored before.
-func (p *process) measure(base time.Time) {
-	p.t.Helper()
-	p.mu.Lock()
-	dead := p.dead
-	p.mu.Unlock()
-	if dead {
-		return
-	}
-	var ms []Measurement
-	for range 1 + p.random.IntN(3) {
-		meter, n := p.random.IntN(3), p.random.IntN(12)
-		ms = append(ms, Measurement{
-			Market: energy, Meter: meterOf(meter), Register: 1000 + uint64(n)*10,
-			MeasuredAt: base.Add(time.Duration(n) * time.Minute), ClockSync: "ntp", MeterStatus: "ok",
-		})
-	}
-	if err := p.box.Store(ms...); err != nil {
-		p.t.Fatal(err)
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.dead {
-		return // the disk may have been copied before Store
-	}
-	for _, m := range ms {
-		p.stored[fmt.Sprintf("%s %d", m.Meter, m.MeasuredAt.UnixMilli())] = m
-	}
-}
-
 // Every stored measurement is accepted or refused exactly once, and the outbox learns the result,
 // although the program crashes, the disk is lost, the clock is wrong and messages are lost.
-func TestCrashAtEveryStep(t *testing.T) {
+func TestSystemCrashAtEveryStep(t *testing.T) {
 	for seed := range *seeds {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { crash(t, uint64(seed)) }) })
 	}
 }
+
+var seeds = flag.Int("seeds", 10, "lives of a gateway that TestSystemCrashAtEveryStep goes through")
 
 func crash(t *testing.T, seed uint64) {
 	l := &life{
@@ -174,6 +55,71 @@ func crash(t *testing.T, seed uint64) {
 	l.simulate(900)
 	l.verify(p, lost)
 	p.end()
+}
+
+// begin starts the program on the current disk. It crashes after the given number of steps.
+func (l *life) begin(crashAfter int, ahead time.Duration) *process {
+	l.t.Helper()
+	p := &process{life: l, left: crashAfter, ended: make(chan error, 1)}
+	p.start(Config{
+		Path: l.path, Cluster: &link{committee: l.c, clockAhead: ahead, onStep: p.step}, Signer: l.c.signer("sunny"), Provider: "sunny",
+		OnChange: func(Status) { _ = p.step("changed") },
+	})
+	return p
+}
+
+// step counts the program's interactions with its surroundings. At the last one it copies the disk
+// and so discards all later work of the program.
+func (p *process) step(where string) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.dead {
+		return errCrashed
+	}
+	if p.left > 0 {
+		if p.left--; p.left == 0 {
+			p.dead = true
+			p.image = p.next()
+			if err := p.box.db.View(func(tx *bbolt.Tx) error { return tx.CopyFile(p.image, 0o600) }); err != nil {
+				p.t.Fatal(err)
+			}
+			p.cancel()
+			return fmt.Errorf("%w at %s", errCrashed, where)
+		}
+	}
+	return nil
+}
+
+var errCrashed = errors.New("crashed")
+
+// measure stores some measurements, of which some were stored before.
+func (p *process) measure(base time.Time) {
+	p.t.Helper()
+	p.mu.Lock()
+	dead := p.dead
+	p.mu.Unlock()
+	if dead {
+		return
+	}
+	var ms []Measurement
+	for range 1 + p.random.IntN(3) {
+		meter, n := p.random.IntN(3), p.random.IntN(12)
+		ms = append(ms, Measurement{
+			Market: energy, Meter: meterOf(meter), Register: 1000 + uint64(n)*10,
+			MeasuredAt: base.Add(time.Duration(n) * time.Minute), ClockSync: "ntp", MeterStatus: "ok",
+		})
+	}
+	if err := p.box.Store(ms...); err != nil {
+		p.t.Fatal(err)
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.dead {
+		return // the disk may have been copied before Store
+	}
+	for _, m := range ms {
+		p.stored[fmt.Sprintf("%s %d", m.Meter, m.MeasuredAt.UnixMilli())] = m
+	}
 }
 
 // simulate runs the cluster for some seconds, with an attestation now and then.
