@@ -20,7 +20,6 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/ratelimit"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
-	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -29,8 +28,7 @@ import (
 // TestThreeNodes runs one story of a cluster through its API. The parts build on each
 // other and run in order.
 func TestThreeNodes(t *testing.T) {
-	patient := func(g *genesis.Genesis) { g.Markets[0].ExpiryBlocks *= 2 } // the oracles start long after the first reading
-	c := startWith(t, nil, patient, ratelimit.Rule{Method: "withdraw", PerMinute: 1, Burst: 1})
+	c := startWith(t, nil, nil, ratelimit.Rule{Method: "withdraw", PerMinute: 1, Burst: 1})
 	if err := metrics.InstallProcess(c.Nodes[0].Registry); err != nil {
 		t.Fatal(err)
 	}

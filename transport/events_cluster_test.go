@@ -369,6 +369,7 @@ func TestSlowReaderOfEvents(t *testing.T) {
 		}
 	}
 	h := hurried(t, c, transport.Limits{}, 300*time.Millisecond, time.Minute)
+	patient := hurried(t, c, transport.Limits{}, time.Minute, time.Minute) // on a busy machine every reader is slow
 	token := s.token(t, "ada")
 	for _, http2 := range []bool{true, false} {
 		small := insecure(t)
@@ -408,7 +409,7 @@ func TestSlowReaderOfEvents(t *testing.T) {
 		if len(seen) == 0 || len(seen) >= commands {
 			t.Fatalf("%d events came to a reader who did not read", len(seen))
 		}
-		rest := s.listenTo(t, h.events(), token, last).until("the last command", func(e streamBlock) bool {
+		rest := s.listenTo(t, patient.events(), token, last).until("the last command", func(e streamBlock) bool {
 			if e.Data.Outcome != nil {
 				seen[e.ID]++
 			}

@@ -20,8 +20,8 @@ import (
 // its slot.
 func TestRequestReadTimeout(t *testing.T) {
 	c := startWith(t, nil, publicRecords)
-	// Requests must arrive within 400 ms.
-	h := c.another(t, transport.Config{ReadHeaderTimeout: 100 * time.Millisecond}, func(srv *transport.Server) {
+	// Requests must arrive within 1.6 s.
+	h := c.another(t, transport.Config{ReadHeaderTimeout: 400 * time.Millisecond}, func(srv *transport.Server) {
 		srv.SetEventTimes(20*time.Millisecond, time.Minute, time.Minute)
 	})
 	open := func() float64 { return h.gauge(t, "tallyvault_event_streams") }
@@ -33,15 +33,15 @@ func TestRequestReadTimeout(t *testing.T) {
 		}
 		s := &story{threeNodes: c, web: web}
 		e := s.listenTo(t, h.events(), "", "")
-		for begun := time.Now(); time.Since(begun) < 900*time.Millisecond; {
+		for begun := time.Now(); time.Since(begun) < 2*time.Second; {
 			if _, ok := e.next(); !ok {
 				t.Fatalf("HTTP/2 %v: the stream ended after %s", http2, time.Since(begun))
 			}
 		}
 		e.hangUp()
 		begun := time.Now()
-		response, text := s.do(t, "GET", h.url+"/v1/readings?market=energy&wait=1", "", nil)
-		if took := time.Since(begun); response.StatusCode != 200 || (response.ProtoMajor == 2) != http2 || took < time.Second {
+		response, text := s.do(t, "GET", h.url+"/v1/readings?market=energy&wait=2", "", nil)
+		if took := time.Since(begun); response.StatusCode != 200 || (response.ProtoMajor == 2) != http2 || took < 2*time.Second {
 			t.Errorf("%s after %s: %d %s", response.Proto, took, response.StatusCode, text)
 		}
 	}
@@ -55,7 +55,7 @@ func TestRequestReadTimeout(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.Until("the stream to begin", func() bool { return open() == 1 })
-	if err := conn.SetReadDeadline(time.Now().Add(5 * time.Second)); err != nil {
+	if err := conn.SetReadDeadline(time.Now().Add(20 * time.Second)); err != nil {
 		t.Fatal(err)
 	}
 	line, err := bufio.NewReader(conn).ReadString('\n')

@@ -7,7 +7,7 @@ import (
 
 // TestMain runs more tests at once than there are processors: those with clusters mostly wait.
 func TestMain(m *testing.M) {
-	if err := flag.Set("test.parallel", "4"); err != nil {
+	if err := flag.Set("test.parallel", "14"); err != nil {
 		panic(err)
 	}
 	m.Run()

@@ -24,7 +24,7 @@ import (
 // promised are names on which operators' dashboards and alerts rely. Each changes because of something that
 // comes through the API. Package cluster tests two more: no request can break the ledger, which
 // settlement_audit_conservation_failures_total counts, and economics_epoch_treasury_inflow_block falls back to zero
-// with each of this committee's short epochs.
+// with each of this committee's short epochs. TestDamagedReceipt tests receipt_validation_errors_total.
 var promised = []string{
 	"governance_disbursements_total", "treasury_disbursement_backlog", "treasury_disbursement_lag_seconds", "treasury_disbursement_overdue",
 	"treasury_execution_errors_total", "treasury_balance", "treasury_executor_tick_duration_seconds", "treasury_dependency_failures_total",
@@ -32,7 +32,7 @@ var promised = []string{
 	"energy_slashing_total", "energy_signature_failure_total", "energy_kwh_traded_total", "energy_provider_fulfillment_ms", "energy_rpc_total",
 	"energy_rpc_rate_limited_total", "energy_quorum_shortfall_total", "energy_reading_reject_total", "energy_dispute_total",
 	"energy_reputation_score", "energy_reputation_confidence", "oracle_latency_seconds", "oracle_reading_latency_seconds",
-	"oracle_submission_errors_total", "oracle_active_count", "receipt_emitted_total", "receipt_validation_errors_total", "receipt_pending_depth",
+	"oracle_submission_errors_total", "oracle_active_count", "receipt_emitted_total", "receipt_pending_depth",
 	"settlement_audit_balance_total", "economics_epoch_tx_count", "economics_epoch_tx_volume_block",
 	"economics_prev_market_metrics_utilization_ppm", "economics_prev_market_metrics_provider_margin_ppm",
 }
@@ -84,11 +84,10 @@ func gather(t *testing.T, registry *prometheus.Registry) []*dto.MetricFamily {
 
 // troubles adds those that the rest of the story lacks.
 func (s *story) troubles(t *testing.T) {
-	s.accepted(t, "windy", "m/"+meterB, &fsm.SubmitReading{ // no oracle runs
-		Market: energy, Meter: meterB, Register: 9_000_000, MeasuredAt: time.Now().UnixMilli(), Quality: fsm.Quality{ClockSync: "ntp", MeterStatus: "ok"},
-	})
-	s.Threshold(&fsm.SetOracleWeight{OracleWeight: genesis.OracleWeight{Market: energy, Oracle: "oracle-c"}})
-	s.Threshold(&fsm.SetProvider{Provider: "windy", Reason: "opened meter"})
+	hasty, view := s.Genesis.Markets[0], s.Nodes[0].Cluster.View
+	hasty.ExpiryBlocks = 2
+	from := view().Epoch() + 3
+	s.Threshold(&fsm.SetMarket{Market: hasty, ActivationEpoch: from})
 	s.refused(t, "oracle-a", &fsm.Attest{Market: energy, Ranges: []fsm.AttestedRange{{From: 999, To: 999}}}, http.StatusNotFound)
 	s.accepted(t, "city", "8", &fsm.Withdraw{Amount: fsm.Amount{Lo: 1}, Payee: "IBAN"})
 	s.refused(t, "city", &fsm.Withdraw{Amount: fsm.Amount{Lo: 1}, Payee: "IBAN"}, http.StatusTooManyRequests)
@@ -97,7 +96,13 @@ func (s *story) troubles(t *testing.T) {
 	s.awaitChange(t, "treasury_disbursement_overdue")
 	s.approved(t, "provider/sunny", unpayable)
 	s.accepted(t, "bob", "8", &fsm.Veto{Disbursement: unpayable, Reason: "nobody"})
-	s.damagedReceipt(t)
+	s.Until("the epoch in which readings expire soon", func() bool { return view().Epoch() >= from })
+	s.accepted(t, "windy", "m/"+meterB, &fsm.SubmitReading{ // no oracle runs
+		Market: energy, Meter: meterB, Register: 9_000_000, MeasuredAt: time.Now().UnixMilli(), Quality: fsm.Quality{ClockSync: "ntp", MeterStatus: "ok"},
+	})
+	s.awaitChange(t, "energy_quorum_shortfall_total")
+	s.Threshold(&fsm.SetOracleWeight{OracleWeight: genesis.OracleWeight{Market: energy, Oracle: "oracle-c"}})
+	s.Threshold(&fsm.SetProvider{Provider: "windy", Reason: "opened meter"})
 	var summary api.EnergySummary
 	s.get(t, "/v1/energy/summary", nil, &summary)
 	if len(summary.Markets) != 1 || summary.Markets[0].Market != energy || summary.ActiveProviders != 1 || summary.SuspendedProviders != 1 {
@@ -143,9 +148,16 @@ func (s *story) approved(t *testing.T, destination string, deps ...[32]byte) [32
 	return id
 }
 
-// damagedReceipt reads a receipt while one of its bytes on the first node's disk is wrong.
-func (s *story) damagedReceipt(t *testing.T) {
+// TestDamagedReceipt reads a receipt while one of its bytes on the first node's disk is wrong. It has a
+// committee of its own, because the node's auditor and indexes may read that byte too.
+func TestDamagedReceipt(t *testing.T) {
 	const number = 3
+	c := start(t, nil)
+	c.World()
+	s := &story{threeNodes: c, web: insecure(t), figures: figures{registry: c.Nodes[0].Registry}}
+	_, document := s.do(t, http.MethodGet, c.Nodes[0].URL+"/openapi.json", "", nil)
+	s.answers = answersOf(t, document)
+	c.Until("the leaf being final", func() bool { return c.Nodes[0].Cluster.FinalSize() > number })
 	leaf, err := s.Nodes[0].Cluster.Leaf(number)
 	if err != nil {
 		t.Fatal(err)
@@ -178,6 +190,7 @@ func (s *story) damagedReceipt(t *testing.T) {
 	if response.StatusCode != http.StatusInternalServerError {
 		t.Errorf("a damaged leaf: %s %s", response.Status, text)
 	}
+	s.awaitChange(t, "receipt_validation_errors_total")
 }
 
 // metricNames: transport/metricnames.txt lists the metrics that the code of this repository defines, as a running

@@ -71,6 +71,8 @@ func TestStatementOfARealMonth(t *testing.T) {
 	clock.Store(first.UnixMilli())
 	began := time.Now()
 	c := &threeNodes{clock: func() time.Time { return time.UnixMilli(clock.Load()).Add(time.Since(began)) }}
+	// Nodes sign their pins by their own clocks. For a client of today, those of 2013 have expired.
+	c.clientClock = func() time.Time { return first.Add(time.Since(began)) }
 	c.found(t, func(g *genesis.Genesis) {
 		g.PublicRecords = true
 		g.Markets[0].UnitPrice, g.Markets[0].FeeBps = monthPrice, monthFee

@@ -31,6 +31,13 @@ import (
 // patience limits every wait of a test.
 const patience = 60 * time.Second
 
+// raftTimeout is long, so that a busy machine causes no election.
+const raftTimeout = 3 * time.Second
+
+// working has a place for each test that uses its committee. More tests run at once, but the others
+// only wait for the first election or for their nodes to stop.
+var working = make(chan struct{}, 5)
+
 // The market and the meters that World registers.
 const (
 	energy = "energy"
@@ -50,6 +57,8 @@ type threeNodes struct {
 	change func(*transport.Config)
 	rates  ratelimit.Table
 	clock  func() time.Time // of the nodes; nil for the real one
+
+	clientClock func() time.Time // nil for the real one
 
 	mu      sync.Mutex
 	clients map[string]*client.Client // by key owner and nodes
@@ -107,7 +116,8 @@ func (c *threeNodes) found(t testing.TB, shape func(*genesis.Genesis)) {
 		t.Fatal(err)
 	}
 	g.Name, g.CreatedAt, g.AdminThreshold = "three nodes", c.now().UnixMilli(), 2
-	g.Markets = g.Markets[:1] // energy
+	g.Markets = g.Markets[:1]         // energy
+	g.Markets[0].ExpiryBlocks = 3_600 // no reading expires because the machine is busy
 	for i := range c.Nodes {
 		peers[i], apis[i] = listen(t), listen(t)
 		n := &oneNode{Name: fmt.Sprintf("node-%c", 'a'+i)}
@@ -140,6 +150,8 @@ func (c *threeNodes) found(t testing.TB, shape func(*genesis.Genesis)) {
 		c.run(i, peers[i], apis[i])
 	}
 	c.awaitReady()
+	working <- struct{}{}
+	t.Cleanup(func() { <-working })
 }
 
 // now returns the time of the nodes' clocks.
@@ -261,7 +273,7 @@ func (c *threeNodes) run(i int, peer, door net.Listener) {
 	logger := slog.New(slog.NewTextHandler(testLog{c.t}, &slog.HandlerOptions{Level: slog.LevelWarn})).With("node", n.Name)
 	node, err := cluster.New(cluster.Config{
 		Limits: c.rates, Dir: n.dir, Genesis: c.Genesis, NodeKey: n.nodeKey, CosignerKey: n.cosignerKey, SealingKey: n.sealing,
-		Join: n.join, PeerListener: peer, Logger: logger, Registry: n.Registry, RaftTimeout: 300 * time.Millisecond, Clock: c.clock,
+		Join: n.join, PeerListener: peer, Logger: logger, Registry: n.Registry, RaftTimeout: raftTimeout, Clock: c.clock,
 	})
 	if err != nil {
 		c.t.Fatal(err)
@@ -374,7 +386,7 @@ func (c *threeNodes) Client(who string, nodes ...int) *client.Client {
 	if known, ok := c.clients[name]; ok {
 		return known
 	}
-	config := client.Config{Genesis: c.Genesis, Key: c.people[who]}
+	config := client.Config{Genesis: c.Genesis, Key: c.people[who], Clock: c.clientClock}
 	for _, i := range nodes {
 		config.URLs = append(config.URLs, c.Nodes[i].URL)
 	}
