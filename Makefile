@@ -93,10 +93,13 @@ system: build ## run the system tests of PACKAGES (all): real nodes, and other p
 # goroutines that read expired timers at the same time share one context of the detector. So
 # packages that use it get one; races are found without parallelism too.
 #
-# The detector makes signatures and hashes ten times slower. So only race-all has the packages that
-# start no goroutine (PURE), and the tests that repeat the same paths for long (LONG, and -short).
+# The detector makes code several times slower. So only race-all has the packages that start no
+# goroutine (PURE), and the tests that repeat the same paths for long (LONG, and -short). The
+# arithmetic of signatures and key exchanges in other projects' packages (MATHS) is not instrumented.
+MATHS   = $(addprefix crypto/internal/fips140/,edwards25519 nistec mlkem sha3) github.com/cloudflare/circl github.com/oasisprotocol/curve25519-voi
+RACE    = -race -tags system $(MATHS:%=-gcflags=%/...=-race=false)
 PURE    = /fsm|/treasury$$
-LONG    = ^Test(HostileMember|ManyCallsOfOneMember|AuditFindsAlterations|IdleLeaderElectedAgain|HonestLeaderIsNotBlamed|FlippedBytes|StalePages|CrashAtEveryStep|EveryFlippedByteIsNamed|RandomHistories|FalseRegisters|DeadArraysAreNoticed)$$
+LONG    = ^Test(System)?(HostileMember|ManyCallsOfOneMember|AuditFindsAlterations|IdleLeaderElectedAgain|HonestLeaderIsNotBlamed|FlippedBytes|StalePages|CrashAtEveryStep|EveryFlippedByteIsNamed|RandomHistories|FalseRegisters|DeadArraysAreNoticed)$$
 BUBBLES = $$(grep -rl '"testing/synctest"' --include=*_test.go cluster transport | xargs dirname | sort -u | sed 's,^,./,')
 .PHONY: race
 race: ## run the tests of the packages with concurrency below cmd with the race detector
@@ -106,10 +109,13 @@ race: ## run the tests of the packages with concurrency below cmd with the race 
 race-all: ## run all tests below cmd with the race detector
 	$(call detect-races,,/cmd/|/deploy/)
 
-# The arguments are flags of go test, and a pattern of the packages to leave out.
+# The arguments are flags of go test, and a pattern of the packages to leave out. The two commands run side by
+# side, after a build of what they share. Without GORACE, each test binary sleeps for a second at its end.
 define detect-races
-CGO_ENABLED=1 $(GOTEST) -race $(1) -cpu 1 -timeout 40m $(BUBBLES)
-CGO_ENABLED=1 $(GOTEST) -race $(1) -parallel 2 -timeout 20m $$(go list ./... | grep -vE '$(2)' | grep -vxFf <(go list $(BUBBLES)))
+export CGO_ENABLED=1 GORACE=atexit_sleep_ms=0; go build $(RACE) ./transport/...; \
+$(GOTEST) $(RACE) $(1) -p 1 -cpu 1 -timeout 40m $(BUBBLES) & bubbles=$$!; status=0; \
+$(GOTEST) $(RACE) $(1) -parallel 6 -timeout 20m $$(go list ./transport ./... | grep -vE '$(2)' | grep -vxFf <(go list $(BUBBLES))) || status=$$?; \
+wait $$bubbles; exit $$status
 endef
 
 .PHONY: check
