@@ -42,8 +42,9 @@ var commands = script.Commands{
 	"follow":    follow,
 }
 
-// bound is the time limit for every wait in a script.
-const bound = 30 * time.Second
+// bound ends a wait for a state that never comes. It must not measure the machine: a node needs seconds of
+// processor time to decrypt its keys, and 18 s to notice that a peer is silent.
+const bound = 2 * time.Minute
 
 // between is the pause between two looks at a state. Most looks start a process.
 const between = 250 * time.Millisecond
