@@ -28,7 +28,9 @@ import (
 // TestThreeNodes runs one story of a cluster through its API. The parts build on each
 // other and run in order.
 func TestThreeNodes(t *testing.T) {
-	c := startWith(t, nil, nil, ratelimit.Rule{Method: "withdraw", PerMinute: 1, Burst: 1})
+	clock := &stoppableClock{}
+	c := &threeNodes{rates: ratelimit.Table{{Method: "withdraw", PerMinute: 1, Burst: 1}}, clock: clock.now}
+	c.found(t, nil)
 	if err := metrics.InstallProcess(c.Nodes[0].Registry); err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +46,7 @@ func TestThreeNodes(t *testing.T) {
 	t.Run("batch", s.batch)
 	t.Run("attestation and settlement", s.settle)
 	t.Run("steady figures", s.steadyFigures)
-	t.Run("treasury", s.treasury)
+	t.Run("treasury", func(t *testing.T) { s.treasury(t, clock) })
 	t.Run("approvals", s.approvals)
 	t.Run("lists", s.lists)
 	t.Run("changes of a market", s.marketChanges)

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -21,9 +22,20 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
+// A stoppableClock shows the real time, but none after its limit.
+type stoppableClock struct{ limit atomic.Pointer[time.Time] }
+
+func (c *stoppableClock) now() time.Time {
+	now := time.Now()
+	if limit := c.limit.Load(); limit != nil && now.After(*limit) {
+		return *limit
+	}
+	return now
+}
+
 // treasury sends every treasury command through its own route and uses all reads: one
 // disbursement is completed, and others end early.
-func (s *story) treasury(t *testing.T) {
+func (s *story) treasury(t *testing.T, clock *stoppableClock) {
 	s.Threshold(&fsm.Deposit{Account: "treasury", Asset: "BLOCK", Amount: fsm.Amount{Lo: 10_000}, Reference: "treasury 1"})
 	s.Threshold(&fsm.SetPayee{Payee: "acme", Address: "IBAN"})
 	nonces := map[string]uint64{}
@@ -74,6 +86,10 @@ func (s *story) treasury(t *testing.T) {
 		return d
 	}
 
+	// The window for a rollback lasts five seconds. The clock stands, so that it cannot end between two requests.
+	stopped := time.Now()
+	clock.limit.Store(&stopped)
+	defer clock.limit.Store(nil)
 	paid, paidPath := decided(100)
 	after, afterPath := decided(200, paid)
 	if d := show(afterPath); d.Status != "queued" || d.Waits == nil || d.Waits.For != "dependencies" || len(d.Waits.On) != 1 {
@@ -113,8 +129,10 @@ func (s *story) treasury(t *testing.T) {
 		t.Errorf("%s", text)
 	}
 	nonces["bob"]--
-	await(afterPath, "executed") // after the first one is finalized
+	clock.limit.Store(new(stopped.Add(7 * time.Second))) // the first window ends, and the second one does not
+	await(afterPath, "executed")                         // after the first one is finalized
 	s.rollback(t, base+afterPath+"/rollback", after)
+	clock.limit.Store(nil)
 	if d := await(afterPath, "rolled_back"); d.Waits != nil || len(d.Next) != 0 || d.Ending != "committee" {
 		t.Errorf("%+v", d)
 	}
