@@ -29,7 +29,7 @@ import (
 // other and run in order.
 func TestThreeNodes(t *testing.T) {
 	clock := &stoppableClock{}
-	c := &threeNodes{rates: ratelimit.Table{{Method: "withdraw", PerMinute: 1, Burst: 1}}, clock: clock.now}
+	c := &threeNodes{rates: ratelimit.Table{{Method: "withdraw", PerMinute: 1, Burst: 1}}, clock: clock.now, longest: true}
 	c.found(t, nil)
 	if err := metrics.InstallProcess(c.Nodes[0].Registry); err != nil {
 		t.Fatal(err)

@@ -5,9 +5,10 @@ import (
 	"testing"
 )
 
-// TestMain runs more tests at once than there are processors: those with clusters mostly wait.
+// TestMain runs more tests at once than there are processors: those with clusters mostly wait,
+// and takePlace limits their number.
 func TestMain(m *testing.M) {
-	if err := flag.Set("test.parallel", "14"); err != nil {
+	if err := flag.Set("test.parallel", "64"); err != nil {
 		panic(err)
 	}
 	m.Run()

@@ -34,9 +34,17 @@ const patience = 60 * time.Second
 // raftTimeout is long, so that a busy machine causes no election.
 const raftTimeout = 3 * time.Second
 
-// working has a place for each test that uses its committee. More tests run at once, but the others
-// only wait for the first election or for their nodes to stop.
-var working = make(chan struct{}, 5)
+// running has a place for each committee, and working for each test that uses its committee. The other
+// committees only wait for their first election or for their nodes to stop.
+var running, working = make(chan struct{}, 14), make(chan struct{}, 5)
+
+// takePlace waits for a place and keeps it until the test ends.
+func (c *threeNodes) takePlace(places chan struct{}) {
+	if !c.longest {
+		places <- struct{}{}
+		c.t.Cleanup(func() { <-places })
+	}
+}
 
 // The market and the meters that World registers.
 const (
@@ -59,6 +67,7 @@ type threeNodes struct {
 	clock  func() time.Time // of the nodes; nil for the real one
 
 	clientClock func() time.Time // nil for the real one
+	longest     bool             // the test waits for no place, because it decides when the package ends
 
 	mu      sync.Mutex
 	clients map[string]*client.Client // by key owner and nodes
@@ -109,6 +118,7 @@ func (c *threeNodes) found(t testing.TB, shape func(*genesis.Genesis)) {
 		test.Parallel()
 	}
 	c.t, c.people, c.clients = t, map[string]ed25519.PrivateKey{}, map[string]*client.Client{}
+	c.takePlace(running)
 	dir := t.TempDir()
 	var peers, apis [3]net.Listener
 	g, err := genesis.Preset(genesis.ProfileDemo)
@@ -150,8 +160,7 @@ func (c *threeNodes) found(t testing.TB, shape func(*genesis.Genesis)) {
 		c.run(i, peers[i], apis[i])
 	}
 	c.awaitReady()
-	working <- struct{}{}
-	t.Cleanup(func() { <-working })
+	c.takePlace(working)
 }
 
 // now returns the time of the nodes' clocks.
