@@ -59,6 +59,15 @@ func TestArrowsAreNoticed(t *testing.T) {
 		{"transport", "cmd/internal/files/keyfile", []string{"not below it"}},
 		{"cmd/internal/files/keyfile", "cmd/tallyvault", []string{"not below it"}},
 		{"cmd/tallyvault", "deploy/archtest", []string{"not below it"}},
+		{"cmd/internal/cli/node", "cmd/internal/cli/shell", nil},
+		{"cmd/internal/bank/statement", "cmd/internal/words", nil},
+		{"transport/internal/explain", "transport/internal/query", nil},
+		{"transport/internal/rights", "transport/internal/query", []string{"not below it"}},
+		{"transport/explorer", "transport/internal/rights", []string{"not below it"}},
+		{"cmd/internal/cli/signing", "cmd/internal/cli/market", []string{"not below it"}},
+		{"cmd/internal/files/keyfile", "cmd/internal/words", []string{"not below it"}},
+		{"cmd/internal/bank/payouts", "cmd/internal/lab/trial", []string{"not below it"}},
+		{"cmd/internal/cli", "cmd/internal/cli/claims", []string{"is in no layer"}},
 		{"cmd/tallyvault", "util", []string{"is in no layer"}},
 		{"util", "oracle", []string{"package util is in no layer"}},
 	} {
@@ -68,6 +77,13 @@ func TestArrowsAreNoticed(t *testing.T) {
 			expect(t, checkLayers(fset, source{pkg: c.pkg, path: c.pkg + "/a.go", file: file}), c.want...)
 		})
 	}
+}
+
+func TestConfinedLibrariesAreNoticed(t *testing.T) {
+	fset := token.NewFileSet()
+	file := parse(t, fset, "a.go", `package a; import (_ "github.com/tidwall/btree"; _ "github.com/urfave/cli/v2")`)
+	expect(t, checkLayers(fset, source{pkg: "oracle", file: file}), "only internal/sorted", "only cmd/internal/cli")
+	expect(t, checkLayers(fset, source{pkg: "cmd/internal/cli/node", file: file}), "only internal/sorted")
 }
 
 func TestImportsAreNoticed(t *testing.T) {

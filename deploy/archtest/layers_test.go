@@ -3,6 +3,7 @@ package archtest
 import (
 	"fmt"
 	"go/token"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -41,17 +42,44 @@ var layers = [][]layer{
 	{{path: "transport/internal/explain", what: "the explanations of the API"}},
 	{{path: "transport", what: "the API server"}},
 	{{path: "deploy/grafana", what: "the queries of the dashboards"}},
-	{{path: "cmd/internal/...", what: "parts of the program", siblings: true}},
-	{{path: "cmd/...", what: "the program"}},
+	{
+		{path: "cmd/internal/files/...", what: "the program's local files", siblings: true},
+		{path: "cmd/internal/meterdata/...", what: "readers of meter data", siblings: true},
+	},
+	{{path: "cmd/internal/meterdata", what: "the choice among readers of meter data"}},
+	{{path: "cmd/internal/words", what: "text for the terminal"}},
+	{
+		{path: "cmd/internal/bank/...", what: "bank files and books", siblings: true},
+		{path: "cmd/internal/operator/...", what: "the work of operators", siblings: true},
+		{path: "cmd/internal/lab/...", what: "demo, bench and trial committees", siblings: true},
+	},
+	{{path: "cmd/internal/cli/shell", what: "what all commands share"}},
+	{{path: "cmd/internal/cli/signing", what: "signing and sending"}},
+	{{path: "cmd/internal/cli/importer", what: "the import of meter data"}},
+	{{path: "cmd/internal/cli/market", what: "the commands of markets"}},
+	{{path: "cmd/internal/cli/verify", what: "the commands of auditors"}},
+	{{path: "cmd/internal/cli/keys", what: "the commands of keys"}},
+	{{path: "cmd/internal/cli/treasury", what: "the commands of money"}},
+	{{path: "cmd/internal/cli/status", what: "the commands that observe"}},
+	{{path: "cmd/internal/cli/committee", what: "the changes of the committee"}},
+	{{path: "cmd/internal/cli/migrate", what: "the migration"}},
+	{{path: "cmd/internal/cli/node", what: "the commands of operators"}},
+	{{path: "cmd/internal/cli/oracle", what: "the commands of oracles"}},
+	{{path: "cmd/internal/cli/demo", what: "demo and bench"}},
+	{{path: "cmd/internal/cli", what: "the tree of commands"}},
+	{{path: "cmd/systemtest/...", what: "tests with processes", siblings: true}},
+	{
+		{path: "cmd/tallyvault", what: "the program"},
+		{path: "cmd/systemtest", what: "the description of tests with processes"},
+	},
 	{
 		{path: "deploy/...", what: "deployment files and architecture tests"},
 		{path: "runbooks", what: "procedures, and the tests of their commands"},
 	},
 }
 
-// exceptions are imports of higher layers, as "importer -> imported", each with its
-// reason. There are none.
-var exceptions = map[string]string{}
+// fixtures found a committee. The tests of every package in cmd may import them.
+var fixtures = []string{"cmd/internal/lab/trial", "cmd/internal/operator/founding"}
 
 func (f layer) holds(pkg string) bool {
 	if below, all := strings.CutSuffix(f.path, "/..."); all {
@@ -60,17 +88,22 @@ func (f layer) holds(pkg string) bool {
 	return pkg == f.path
 }
 
-// layerOf finds the layer of a package and its height. A layer that names the package comes before
-// one that ends in /...
-func layerOf(pkg string) (at int, on layer, found bool) {
-	for height, level := range layers {
+// layerOf finds the layer of a package and its height. If several hold it, the longest path wins.
+func layerOf(pkg string) (height int, on layer, found bool) {
+	for h, level := range layers {
 		for _, f := range level {
-			if f.path == pkg || !found && f.holds(pkg) {
-				at, on, found = height, f, true
+			if f.holds(pkg) && len(strings.TrimSuffix(f.path, "...")) > len(strings.TrimSuffix(on.path, "...")) {
+				height, on, found = h, f, true
 			}
 		}
 	}
-	return at, on, found
+	return height, on, found
+}
+
+// confined are libraries that only one tree of packages may import, each with the reason.
+var confined = map[string]struct{ tree, reason string }{
+	"github.com/tidwall/btree": {"internal/sorted", "the compiler generates its functions again in every package that can reach it"},
+	"github.com/urfave/cli/v2": {"cmd/internal/cli", "other packages take values, so that they can be used and tested without a command line"},
 }
 
 // isPure reports whether a package is below cluster.
@@ -92,8 +125,11 @@ func checkLayers(fset *token.FileSet, s source) []finding {
 	var broken []finding
 	for _, spec := range s.file.Imports {
 		imported, _ := strconv.Unquote(spec.Path.Value) // the parser has checked it
+		if only, is := confined[imported]; is && !s.test && !strings.HasPrefix(s.pkg+"/", only.tree+"/") {
+			broken = append(broken, finding{at(fset, spec.Pos()), fmt.Sprintf("only %s imports %s: %s", only.tree, imported, only.reason)})
+		}
 		pkg, ours := strings.CutPrefix(imported, module+"/")
-		if !ours || exceptions[s.pkg+" -> "+pkg] != "" || pkg == s.pkg {
+		if !ours || pkg == s.pkg || s.test && strings.HasPrefix(s.pkg, "cmd/") && slices.Contains(fixtures, pkg) {
 			continue
 		}
 		lower, other, found := layerOf(pkg)
