@@ -48,9 +48,6 @@ your key for 8 hours. Revoking the key ends that.`,
 }
 
 func open(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 1); err != nil {
-		return err
-	}
 	// A page says at once that no node answers, and then tries again by itself.
 	node, err := shell.DialReader(c, client.Config{URLs: c.StringSlice("api"), NoRetry: true})
 	if err != nil {

@@ -47,27 +47,18 @@ The exit status is 0 only if all rows are green, and otherwise 1.`,
 			&cli.BoolFlag{Name: "skip-replay", Usage: "do not execute the journal again"},
 			shell.ReaderKeyFlag(), shell.JSONFlag(),
 		}, shell.ClusterFlags()...),
+		Before: shell.Needs("genesis"),
 		Action: isReady,
 	}
 }
 
 func isReady(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
-	if err := shell.RequireFlags(c, "genesis"); err != nil {
-		return err
-	}
 	s, err := readSnapshot(c)
 	if err != nil {
 		return err
 	}
 	result := readiness.Judge(s)
-	if c.Bool("json") {
-		err = shell.PrintJSON(c, result)
-	} else {
-		err = shell.Printf(c, "%s", result.Text())
-	}
+	err = shell.Print(c, result, result.Text())
 	if err == nil && !result.Ready {
 		return shell.ExitStatus(shell.ExitRefused)
 	}

@@ -79,9 +79,6 @@ type clusterStatus struct {
 }
 
 func status(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
 	if c.Duration("every") < 100*time.Millisecond {
 		return shell.Usage("--every %s is too often: the minimum is 100ms", c.Duration("every"))
 	}
@@ -96,11 +93,7 @@ func status(c *cli.Context) error {
 	if r := refusalOf(poller.nodes); r != nil && out.Answering == 0 && !c.Bool("json") {
 		return r
 	}
-	if c.Bool("json") {
-		err = shell.PrintJSON(c, out)
-	} else {
-		err = shell.Printf(c, "%s", out.screen(time.Now()))
-	}
+	err = shell.Print(c, out, out.screen(time.Now()))
 	return statusOf(c, out, err)
 }
 

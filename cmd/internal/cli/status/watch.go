@@ -55,9 +55,6 @@ type conditionEvent struct {
 }
 
 func watchConditions(c *cli.Context) error {
-	if err := shell.RequireArguments(c, 0, 0); err != nil {
-		return err
-	}
 	poller, err := newPoller(c)
 	if err != nil {
 		return err
