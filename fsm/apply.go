@@ -98,10 +98,13 @@ func (m *Machine) Apply(raw []byte, e *Entry) *Result {
 	}
 	next := s.clock.advance(e, uint64(s.genesis.AllowanceMs), uint64(s.genesis.BlockMs))
 	var before *View
-	if e.Cut && s.mustFreeze(s.epochAt(next.height)) {
-		before = m.View()
+	var cut Cut
+	if e.Cut {
+		cut = Cut{Number: s.cutCount + 1, Size: s.edge.Size(), Root: s.edge.Root()}
+		if s.mustFreeze(s.epochAt(next.height)) {
+			before = m.View()
+		}
 	}
-	cut := Cut{Number: s.cutCount + 1, Size: s.edge.Size(), Root: s.edge.Root()}
 	s.number = e.Number
 	a.recordEntry()
 	a.passTime(next)

@@ -255,7 +255,7 @@ var receiptTable = []receiptRow{
 func encodeReceipt(body any) []byte {
 	switch b := body.(type) {
 	case *SettlementReceipt:
-		return settlementCodec.Append(make([]byte, 0, 768), b)
+		return settlementCodec.Append(make([]byte, 0, 1_280), b)
 	case *ReleaseReceipt:
 		return releaseCodec.Append(nil, b)
 	case *ReadingReceipt:

@@ -56,8 +56,8 @@ func (e *Edge) Hashes() []tlog.Hash {
 
 // Append adds a leaf, given its record hash.
 func (e *Edge) Append(leaf tlog.Hash) {
-	// A leaf completes at most one subtree per level, so the list stays on the stack.
-	var stored [levels]tlog.Hash
+	// Only one leaf in 256 completes more subtrees. Room for all levels would be cleared for each leaf.
+	var stored [8]tlog.Hash
 	e.AppendStored(stored[:0], leaf)
 }
 
