@@ -19,6 +19,20 @@ type admission struct {
 	deferred map[string]error
 }
 
+// join returns the pending command for c, and admits c if it is new. Both are one step: a second
+// call with the same batch would otherwise skip c and queue the next nonce of its lane before it.
+func (a *admission) join(pending *pendingCommands, c *fsm.Command) *pendingCommand {
+	a.queue.admitting.Lock()
+	defer a.queue.admitting.Unlock()
+	p, first := pending.add(c.Identity())
+	if first {
+		if err := a.admit(c, p); err != nil {
+			pending.fail(p, err)
+		}
+	}
+	return p
+}
+
 func (a *admission) admit(c *fsm.Command, p *pendingCommand) error {
 	key, _ := a.view.Keys().Get(c.KeyIDs[0])
 	lane := ""

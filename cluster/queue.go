@@ -61,6 +61,8 @@ type backlog struct {
 // the one served last. So somebody with thousands of waiting commands delays the others by
 // about one entry. The commands of one principal keep their order.
 type queue struct {
+	admitting sync.Mutex // held by [admission.join], before mu
+
 	mu       sync.Mutex
 	backlogs map[string]*backlog
 	next     turns

@@ -184,14 +184,7 @@ func (n *Node) submitAsLeader(ctx context.Context, l *leadership, commands []*fs
 			answers[i] = n.answerRefused(c, refusal)
 			continue
 		}
-		p, first := n.pending.add(c.Identity())
-		waiting[i] = p
-		if !first {
-			continue
-		}
-		if err := admission.admit(c, p); err != nil {
-			n.pending.fail(p, err)
-		}
+		waiting[i] = admission.join(n.pending, c)
 	}
 	for i, p := range waiting {
 		if p == nil {
