@@ -13,7 +13,6 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster/audit"
 	"github.com/tallyvault/tallyvault/cluster/journal"
-	"github.com/tallyvault/tallyvault/fsm"
 )
 
 // sliceSource is a journal in memory, without the tree's hashes.
@@ -144,74 +143,6 @@ func treeOf(t *testing.T, dir string) string {
 		t.Fatal(err)
 	}
 	return b.String()
-}
-
-// For every alteration the audit names a leaf at the alteration or right after it.
-func TestAuditFindsAlterations(t *testing.T) {
-	a := newAudited(t)
-	threshold := a.findLeaf("threshold receipt", isReceipt("threshold"))
-	cut := a.findLeaf("cut receipt", isReceipt("cut"))
-	command := a.findLeaf("command", func(leaf []byte) bool { return leaf[0] == fsm.LeafCommand })
-	entry := command - 1
-	replace := func(i uint64, old, new string) func(sliceSource) sliceSource {
-		return func(s sliceSource) sliceSource {
-			s[i] = bytes.Replace(s[i], []byte(old), []byte(new), 1)
-			return s
-		}
-	}
-	flip := func(i uint64, at int) func(sliceSource) sliceSource {
-		return func(s sliceSource) sliceSource {
-			s[i] = bytes.Clone(s[i])
-			s[i][at] ^= 1
-			return s
-		}
-	}
-	cases := []struct {
-		name        string
-		alter       func(sliceSource) sliceSource
-		first, last uint64 // range of the leaf that the report must name
-		says        string
-	}{
-		{"a receipt's amount", replace(threshold, `"1000"`, `"1001"`), threshold, threshold, "threshold receipt differs"},
-		{"a cut's root", replace(cut, `"root":"`, `"root":"0`), cut, cut, "differs"},
-		{"a receipt left out", func(s sliceSource) sliceSource { return append(s[:threshold:threshold], s[threshold+1:]...) }, threshold, threshold, ""},
-		{"a receipt invented", func(s sliceSource) sliceSource {
-			return append(append(s[:threshold:threshold], s[threshold]), s[threshold:]...)
-		}, threshold, threshold + 30, ""},
-		{"a command's payload", replace(command, `"amount":"1000"`, `"amount":"9000"`), command, cut + 1_000, ""},
-		{"a command's signature", flip(command, 20), command, cut + 1_000, ""},
-		{"a command's tag", flip(command, 1), command, command, "cannot be used"},
-		{"an entry's time", flip(entry, 17), entry, cut + 1_000, ""},
-		{"an entry's number", flip(entry, 9), entry, entry, ""},
-		{"an entry's end", func(s sliceSource) sliceSource { return s[:command+1] }, command, command + 1, ""},
-		{"a journal cut short", func(s sliceSource) sliceSource { return s[:entry] }, entry, entry, "the journal ends here"},
-	}
-	for _, tc := range cases {
-		t.Run(tc.name, func(t *testing.T) {
-			altered := tc.alter(append(sliceSource(nil), a.leaves...))
-			report, err := audit.Run(t.Context(), audit.Config{Genesis: a.genesis, Source: altered, Checkpoint: a.note})
-			if err != nil {
-				t.Fatal(err)
-			}
-			m := report.FirstMismatch
-			if m == nil || report.Clean() {
-				t.Fatal("nothing was found")
-			}
-			if m.Leaf < tc.first || m.Leaf > tc.last || !strings.Contains(m.Reason, tc.says) {
-				t.Errorf("%s, want leaf %d to %d", m, tc.first, tc.last)
-			}
-		})
-	}
-	t.Run("the checkpoint", func(t *testing.T) {
-		for at := range a.note {
-			note := bytes.Clone(a.note)
-			note[at] ^= 1
-			report, err := audit.Run(t.Context(), audit.Config{Genesis: a.genesis, Source: a.leaves, Checkpoint: note})
-			if err != nil || report.Clean() || !strings.Contains(report.FirstMismatch.Reason, "checkpoint") {
-				t.Errorf("byte %d: %v, %v", at, err, report.FirstMismatch)
-			}
-		}
-	})
 }
 
 // The audit detects one flipped byte in the file of the leaves and names the leaf, even

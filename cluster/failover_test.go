@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -49,51 +48,6 @@ func (c *committee) write(stop <-chan struct{}, name string, nodes []*member) *w
 	}
 }
 
-// A killed leader comes back with its data, and no acknowledged command is lost or
-// applied twice.
-func TestKillLeader(t *testing.T) {
-	c := startOnLoopback(t)
-	stop := make(chan struct{})
-	var wait sync.WaitGroup
-	leader := c.leader()
-	survivors := []*member{}
-	for i, m := range c.members {
-		if i != leader {
-			survivors = append(survivors, m)
-		}
-	}
-	result := make(chan *writer, 1)
-	wait.Add(1)
-	go func() {
-		defer wait.Done()
-		result <- c.write(stop, "w", survivors)
-	}()
-	c.eventually("the first writes are applied", func() error { return c.applied(survivors[0], 20) })
-	c.kill(leader)
-	killed := time.Now()
-	next := c.leader()
-	before := c.members[next].View().Commands()
-	c.eventually("writes go on", func() error { return c.applied(c.members[next], before+20) })
-	t.Logf("writes went on %s after the leader was killed", time.Since(killed).Round(time.Millisecond))
-	c.start(leader)
-	c.awaitReady(leader)
-	close(stop)
-	wait.Wait()
-	w := <-result
-	c.awaitAgreement()
-	for reference, entry := range w.acknowledged {
-		if entry == 0 || entry > c.members[leader].View().Number() {
-			t.Errorf("deposit %q was acknowledged in entry %d", reference, entry)
-		}
-	}
-	for i := range c.members {
-		low, high := uint64(len(w.acknowledged))*1_000, uint64(len(w.acknowledged)+w.unknown)*1_000
-		if got := c.balance(i); got < low || got > high {
-			t.Errorf("node %d: balance %d, want %d to %d", i, got, low, high)
-		}
-	}
-}
-
 func (c *committee) applied(m *member, commands uint64) error {
 	if got := m.View().Commands(); got < commands {
 		return fmt.Errorf("%d commands of %d", got, commands)
@@ -114,33 +68,6 @@ func TestStopLeader(t *testing.T) {
 	c.awaitAgreement()
 	if got := c.balance(leader); got != 10_000 {
 		t.Errorf("balance %d, want 10000", got)
-	}
-}
-
-// All nodes die at once and continue from their disks.
-func TestKillAll(t *testing.T) {
-	c := startOnLoopback(t)
-	answers := c.must(0, c.deposits("before", 10)...)
-	receipt := answers[9].Outcome.Receipts[0]
-	c.awaitFinal(0, receipt+1)
-	size := c.members[0].FinalSize()
-	for i := range c.members {
-		c.kill(i)
-	}
-	c.startAll()
-	c.awaitAgreement()
-	c.must(1, c.deposits("after", 1)...)
-	for i := range c.members {
-		if got := c.members[i].FinalSize(); i == 0 && got < size {
-			t.Errorf("node %d: the published checkpoint went back from %d to %d", i, size, got)
-		}
-		if _, err := c.members[i].Receipt(receipt); err != nil {
-			t.Errorf("node %d: receipt %d: %v", i, receipt, err)
-		}
-	}
-	c.awaitAgreement()
-	if got := c.balance(2); got != 11_000 {
-		t.Errorf("balance %d, want 11000", got)
 	}
 }
 

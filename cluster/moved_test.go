@@ -1,10 +1,12 @@
+//go:build system
+
 package cluster
 
 import "testing"
 
-// TestRenumberedMachines moves all nodes to new addresses while they are stopped. They find
+// TestSystemRenumberedMachines moves all nodes to new addresses while they are stopped. They find
 // each other again once each node has the addresses of the others.
-func TestRenumberedMachines(t *testing.T) {
+func TestSystemRenumberedMachines(t *testing.T) {
 	c := startOnLoopback(t)
 	c.must(c.leader(), c.deposit("before the move"))
 	for i := range c.members {

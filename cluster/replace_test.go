@@ -9,7 +9,6 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"github.com/cloudflare/circl/dh/x25519"
 	"github.com/hashicorp/raft"
@@ -170,54 +169,6 @@ func (c *committee) checkBalance(i int, before uint64, w *writer) {
 	low, high := before+uint64(len(w.acknowledged))*1_000, before+uint64(len(w.acknowledged)+w.unknown)*1_000
 	if got := c.balance(i); got < low || got > high {
 		c.t.Errorf("node %d: balance %d, want %d to %d", i, got, low, high)
-	}
-}
-
-// A dead node is replaced under load. Then the cluster tolerates the loss of another
-// node.
-func TestReplaceDeadNode(t *testing.T) {
-	for _, nodes := range []int{3, 5} {
-		t.Run(fmt.Sprint(nodes), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				c := newCommitteeInMemory(t, nodes, func(c *Config) {
-					c.SnapshotThreshold, c.SnapshotInterval, c.TrailingLogs = 50, 100*time.Millisecond, 10
-				})
-				c.startAll()
-				leader := c.leader()
-				first := c.must(leader, c.deposits("first", 300)...)
-				gone := c.other(leader)
-				c.kill(gone)
-				c.wipe(gone)
-				end := c.load(leader)
-				fresh, cmd := c.addReplacement(c.name(gone))
-				started := time.Now()
-				c.start(fresh)
-				c.awaitWaiting(fresh, "decision to admit it")
-				c.must(leader, cmd)
-				var voters []int
-				for i := range c.members {
-					if i != gone {
-						voters = append(voters, i)
-					}
-				}
-				c.awaitVoters(voters...)
-				t.Logf("from start to voter in %s", time.Since(started).Round(time.Millisecond))
-				w := end()
-				c.awaitReady(fresh)
-				c.awaitAgreement()
-				c.checkBalance(fresh, 300_000, w)
-				last := c.must(fresh, c.deposit("through the new node"))
-				c.checkProof(fresh, first[0].Outcome.Leaf)
-				c.checkProof(leader, last[0].Outcome.Leaf)
-				// Now the leader dies, so the new node is needed.
-				c.kill(leader)
-				next := c.leader()
-				last = c.must(next, c.deposit("after another death"))
-				if nodes == 3 {
-					c.checkProof(next, last[0].Outcome.Leaf)
-				}
-			})
-		})
 	}
 }
 
@@ -400,57 +351,6 @@ func TestReplaceEverybody(t *testing.T) {
 			t.Errorf("the audit of it all: %v, %+v", err, report)
 		}
 	})
-}
-
-// The new node and the leader are killed at each stage of a replacement, which completes
-// nevertheless.
-func TestReplaceThroughCrashes(t *testing.T) {
-	stages := map[string]func(c *committee, i int, name string) error{
-		"decided":   func(c *committee, i int, name string) error { return c.hasStanding(i, name, fsm.Joining) },
-		"taken in":  func(c *committee, i int, name string) error { return c.hasSuffrage(i, name, "") },
-		"effective": func(c *committee, i int, name string) error { return c.hasStanding(i, name, fsm.Active) },
-		"voter":     func(c *committee, i int, name string) error { return c.hasSuffrage(i, name, "voter") },
-	}
-	for stage, reached := range stages {
-		for _, victim := range []string{"newcomer", "leader"} {
-			t.Run(stage+", "+victim, func(t *testing.T) {
-				synctest.Test(t, func(t *testing.T) {
-					c := newCommitteeInMemory(t, 5).startAll()
-					leader := c.leader()
-					old := c.other(leader)
-					c.kill(old)
-					fresh, cmd := c.addReplacement(c.name(old))
-					c.start(fresh)
-					c.must(leader, cmd)
-					c.eventually("stage "+stage, func() error { return reached(c, leader, c.name(fresh)) })
-					killed := fresh
-					if victim == "leader" {
-						killed = leader
-					}
-					if m := c.members[killed]; m.raft.Load() == nil {
-						c.stop(killed)
-					} else {
-						c.kill(killed)
-					}
-					if victim == "newcomer" { // otherwise too few nodes are left to elect a leader
-						c.must(c.leader(), c.deposit("meanwhile"))
-					}
-					c.start(killed)
-					var voters []int
-					for i := range c.members {
-						if i != old {
-							voters = append(voters, i)
-						}
-					}
-					c.awaitVoters(voters...)
-					c.awaitReady(fresh)
-					c.awaitReady(killed)
-					c.must(fresh, c.deposit("at last"))
-					c.awaitAgreement()
-				})
-			})
-		}
-	}
 }
 
 func (c *committee) hasStanding(i int, name, want string) error {

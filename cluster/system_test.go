@@ -3,11 +3,14 @@
 package cluster
 
 import (
+	"bytes"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -15,6 +18,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/tallyvault/tallyvault/cluster/audit"
 	"github.com/tallyvault/tallyvault/fsm"
 )
 
@@ -209,4 +213,210 @@ func (l *liar) holdTime(clocks *nodeClocks, _ *fsm.Command) func() {
 		return kept[key(r.URL.Host, q.Tick)]
 	})
 	return func() {}
+}
+
+// The new node and the leader are killed at each stage of a replacement, which completes
+// nevertheless.
+func TestSystemReplaceThroughCrashes(t *testing.T) {
+	stages := map[string]func(c *committee, i int, name string) error{
+		"decided":   func(c *committee, i int, name string) error { return c.hasStanding(i, name, fsm.Joining) },
+		"taken in":  func(c *committee, i int, name string) error { return c.hasSuffrage(i, name, "") },
+		"effective": func(c *committee, i int, name string) error { return c.hasStanding(i, name, fsm.Active) },
+		"voter":     func(c *committee, i int, name string) error { return c.hasSuffrage(i, name, "voter") },
+	}
+	for stage, reached := range stages {
+		for _, victim := range []string{"newcomer", "leader"} {
+			t.Run(stage+", "+victim, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					c := newCommitteeInMemory(t, 5).startAll()
+					leader := c.leader()
+					old := c.other(leader)
+					c.kill(old)
+					fresh, cmd := c.addReplacement(c.name(old))
+					c.start(fresh)
+					c.must(leader, cmd)
+					c.eventually("stage "+stage, func() error { return reached(c, leader, c.name(fresh)) })
+					killed := fresh
+					if victim == "leader" {
+						killed = leader
+					}
+					if m := c.members[killed]; m.raft.Load() == nil {
+						c.stop(killed)
+					} else {
+						c.kill(killed)
+					}
+					if victim == "newcomer" { // otherwise too few nodes are left to elect a leader
+						c.must(c.leader(), c.deposit("meanwhile"))
+					}
+					c.start(killed)
+					var voters []int
+					for i := range c.members {
+						if i != old {
+							voters = append(voters, i)
+						}
+					}
+					c.awaitVoters(voters...)
+					c.awaitReady(fresh)
+					c.awaitReady(killed)
+					c.must(fresh, c.deposit("at last"))
+					c.awaitAgreement()
+				})
+			})
+		}
+	}
+}
+
+// A dead node is replaced under load. Then the cluster tolerates the loss of another
+// node.
+func TestSystemReplaceDeadNode(t *testing.T) {
+	for _, nodes := range []int{3, 5} {
+		t.Run(fmt.Sprint(nodes), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := newCommitteeInMemory(t, nodes, func(c *Config) {
+					c.SnapshotThreshold, c.SnapshotInterval, c.TrailingLogs = 50, 100*time.Millisecond, 10
+				})
+				c.startAll()
+				leader := c.leader()
+				first := c.must(leader, c.deposits("first", 300)...)
+				gone := c.other(leader)
+				c.kill(gone)
+				c.wipe(gone)
+				end := c.load(leader)
+				fresh, cmd := c.addReplacement(c.name(gone))
+				started := time.Now()
+				c.start(fresh)
+				c.awaitWaiting(fresh, "decision to admit it")
+				c.must(leader, cmd)
+				var voters []int
+				for i := range c.members {
+					if i != gone {
+						voters = append(voters, i)
+					}
+				}
+				c.awaitVoters(voters...)
+				t.Logf("from start to voter in %s", time.Since(started).Round(time.Millisecond))
+				w := end()
+				c.awaitReady(fresh)
+				c.awaitAgreement()
+				c.checkBalance(fresh, 300_000, w)
+				last := c.must(fresh, c.deposit("through the new node"))
+				c.checkProof(fresh, first[0].Outcome.Leaf)
+				c.checkProof(leader, last[0].Outcome.Leaf)
+				// Now the leader dies, so the new node is needed.
+				c.kill(leader)
+				next := c.leader()
+				last = c.must(next, c.deposit("after another death"))
+				if nodes == 3 {
+					c.checkProof(next, last[0].Outcome.Leaf)
+				}
+			})
+		})
+	}
+}
+
+// The committee replaces a leader that hinders its own replacement.
+func TestSystemIdleLeaderIsReplaced(t *testing.T) {
+	skipIfShort(t)
+	for _, all := range []bool{true, false} {
+		t.Run(fmt.Sprintf("it ignores the cosignatures of all nodes: %v", all), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				// The followers wait for one and a half times dutyLimit. With this timeout, that leaves
+				// a quarter of leaderSeat for the election and the change.
+				c := newCommitteeOfSlowBlocks(t, 5, func(c *Config) { c.RaftTimeout = 500 * time.Millisecond })
+				c.prepare = makeCallsChangeable
+				c.startAll()
+				c.must(0, c.deposit("before"))
+				i := c.leader()
+				l := &liar{c.members[i], c, i}
+				c.hostile = l.Name()
+				fresh, replace := c.addReplacement(l.Name())
+				ignored := c.name(fresh)
+				if all {
+					ignored = ""
+				}
+				l.answerOwnCalls(ignored, pathCosignature, func(*http.Request) []byte { return nil })
+				c.must(c.other(i), replace)
+				c.start(fresh)
+				c.eventuallyIn(leaderSeat, "the leader is replaced", func() error {
+					if c.members[c.other(i)].members.isActive(l.Name()) {
+						return errors.New("it is active")
+					}
+					return nil
+				})
+				l.ownCalls().changed.Store(nil)
+				if removed, ok := errors.AsType[*RemovedError](l.exit(t)); !ok || removed.By != c.name(fresh) {
+					t.Errorf("it ends with %v", removed)
+				}
+				c.setMember(i, nil)
+			})
+		})
+	}
+}
+
+// For every alteration the audit names a leaf at the alteration or right after it.
+func TestSystemAuditFindsAlterations(t *testing.T) {
+	a := newAudited(t)
+	threshold := a.findLeaf("threshold receipt", isReceipt("threshold"))
+	cut := a.findLeaf("cut receipt", isReceipt("cut"))
+	command := a.findLeaf("command", func(leaf []byte) bool { return leaf[0] == fsm.LeafCommand })
+	entry := command - 1
+	replace := func(i uint64, old, new string) func(sliceSource) sliceSource {
+		return func(s sliceSource) sliceSource {
+			s[i] = bytes.Replace(s[i], []byte(old), []byte(new), 1)
+			return s
+		}
+	}
+	flip := func(i uint64, at int) func(sliceSource) sliceSource {
+		return func(s sliceSource) sliceSource {
+			s[i] = bytes.Clone(s[i])
+			s[i][at] ^= 1
+			return s
+		}
+	}
+	cases := []struct {
+		name        string
+		alter       func(sliceSource) sliceSource
+		first, last uint64 // range of the leaf that the report must name
+		says        string
+	}{
+		{"a receipt's amount", replace(threshold, `"1000"`, `"1001"`), threshold, threshold, "threshold receipt differs"},
+		{"a cut's root", replace(cut, `"root":"`, `"root":"0`), cut, cut, "differs"},
+		{"a receipt left out", func(s sliceSource) sliceSource { return append(s[:threshold:threshold], s[threshold+1:]...) }, threshold, threshold, ""},
+		{"a receipt invented", func(s sliceSource) sliceSource {
+			return append(append(s[:threshold:threshold], s[threshold]), s[threshold:]...)
+		}, threshold, threshold + 30, ""},
+		{"a command's payload", replace(command, `"amount":"1000"`, `"amount":"9000"`), command, cut + 1_000, ""},
+		{"a command's signature", flip(command, 20), command, cut + 1_000, ""},
+		{"a command's tag", flip(command, 1), command, command, "cannot be used"},
+		{"an entry's time", flip(entry, 17), entry, cut + 1_000, ""},
+		{"an entry's number", flip(entry, 9), entry, entry, ""},
+		{"an entry's end", func(s sliceSource) sliceSource { return s[:command+1] }, command, command + 1, ""},
+		{"a journal cut short", func(s sliceSource) sliceSource { return s[:entry] }, entry, entry, "the journal ends here"},
+	}
+	for _, tc := range cases {
+		t.Run(tc.name, func(t *testing.T) {
+			altered := tc.alter(append(sliceSource(nil), a.leaves...))
+			report, err := audit.Run(t.Context(), audit.Config{Genesis: a.genesis, Source: altered, Checkpoint: a.note})
+			if err != nil {
+				t.Fatal(err)
+			}
+			m := report.FirstMismatch
+			if m == nil || report.Clean() {
+				t.Fatal("nothing was found")
+			}
+			if m.Leaf < tc.first || m.Leaf > tc.last || !strings.Contains(m.Reason, tc.says) {
+				t.Errorf("%s, want leaf %d to %d", m, tc.first, tc.last)
+			}
+		})
+	}
+	t.Run("the checkpoint", func(t *testing.T) {
+		for at := range a.note {
+			note := bytes.Clone(a.note)
+			note[at] ^= 1
+			report, err := audit.Run(t.Context(), audit.Config{Genesis: a.genesis, Source: a.leaves, Checkpoint: note})
+			if err != nil || report.Clean() || !strings.Contains(report.FirstMismatch.Reason, "checkpoint") {
+				t.Errorf("byte %d: %v, %v", at, err, report.FirstMismatch)
+			}
+		}
+	})
 }

@@ -1,3 +1,5 @@
+//go:build system
+
 package transport_test
 
 import (
@@ -78,7 +80,7 @@ func (r runner) attester(cl *client.Client, most api.Uint64, decisions *agent.De
 // starts again, the vote is not visible yet and the agent's policy has changed. Then the
 // first vote arrives, followed by the agent's new one. With a decision log the two are
 // equal; without one they contradict each other.
-func TestKilledAgentContradictsNothing(t *testing.T) {
+func TestSystemKilledAgentContradictsNothing(t *testing.T) {
 	c := start(t, nil)
 	c.World()
 	r := runner{t, c}

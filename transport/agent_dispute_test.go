@@ -1,3 +1,5 @@
+//go:build system
+
 package transport_test
 
 import (
@@ -36,7 +38,7 @@ func (c *threeNodes) refund(first uint64, settlements ...uint64) {
 
 // After a dispute the agents accept the next correct reading, whether its register has the refunded
 // units or not, and it is credited.
-func TestAgentsAcceptReadingsAfterDisputes(t *testing.T) {
+func TestSystemAgentsAcceptReadingsAfterDisputes(t *testing.T) {
 	c := startWith(t, nil, func(g *genesis.Genesis) { g.Markets[0].DisputeWindowBlocks = 3_600 })
 	c.World()
 	r := runner{t, c}

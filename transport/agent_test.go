@@ -1,3 +1,5 @@
+//go:build system
+
 package transport_test
 
 import (
@@ -67,7 +69,7 @@ func (r runner) until(number int, status string) {
 
 // Plausible readings are settled soon after their arrival, and implausible ones are
 // rejected. An agent that is stopped and started again does not vote twice.
-func TestAgentsAttest(t *testing.T) {
+func TestSystemAgentsAttest(t *testing.T) {
 	c := start(t, nil)
 	c.World()
 	r := runner{t, c}

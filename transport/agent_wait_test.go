@@ -1,3 +1,5 @@
+//go:build system
+
 package transport_test
 
 import (
@@ -10,7 +12,7 @@ import (
 
 // An agent keeps one request for readings open, and votes soon after one arrives. It continues when
 // the node or something before it ends that request.
-func TestAgentWaitsForReadings(t *testing.T) {
+func TestSystemAgentWaitsForReadings(t *testing.T) {
 	r := runner{t, start(t, nil)}
 	r.c.World()
 	var requests atomic.Int64

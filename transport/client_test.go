@@ -1,3 +1,5 @@
+//go:build system
+
 package transport_test
 
 import (
@@ -26,7 +28,7 @@ import (
 
 // Every acknowledged reading is stored exactly once, although the leader stops in the
 // middle and comes back later.
-func TestSubmitOutlivesTheLeader(t *testing.T) {
+func TestSystemSubmitOutlivesTheLeader(t *testing.T) {
 	c := start(t, nil)
 	c.World()
 	const commands = 60
@@ -63,7 +65,7 @@ func TestSubmitOutlivesTheLeader(t *testing.T) {
 }
 
 // A batch returns one result per command, in order, including refusals.
-func TestSubmitBatch(t *testing.T) {
+func TestSystemSubmitBatch(t *testing.T) {
 	c := start(t, nil)
 	c.World()
 	var envelopes []envelope.Envelope
@@ -92,7 +94,7 @@ func TestSubmitBatch(t *testing.T) {
 }
 
 // Unreachable URLs only cost time. If all are unreachable, nothing was sent.
-func TestDeadNodes(t *testing.T) {
+func TestSystemDeadNodes(t *testing.T) {
 	c := start(t, nil)
 	c.World()
 	dead, err := net.Listen("tcp", "127.0.0.1:0")
@@ -127,7 +129,7 @@ func TestDeadNodes(t *testing.T) {
 }
 
 // A node that accepts a command and then sends no answer leaves the outcome unknown.
-func TestSilentNodeLeavesTheOutcomeUnknown(t *testing.T) {
+func TestSystemSilentNodeLeavesTheOutcomeUnknown(t *testing.T) {
 	c := start(t, nil)
 	c.World()
 	// A relay in front of a real node, which stops forwarding answers.
@@ -155,7 +157,7 @@ func TestSilentNodeLeavesTheOutcomeUnknown(t *testing.T) {
 
 // A silent node does not delay a client while another one answers, with single commands
 // and with batches, although the client would wait a minute for it.
-func TestSilentNodeDoesNotBlock(t *testing.T) {
+func TestSystemSilentNodeDoesNotBlock(t *testing.T) {
 	c := start(t, nil)
 	c.World()
 	ctx, cancel := context.WithTimeout(c.Context(), 15*time.Second)
@@ -302,7 +304,7 @@ func otherGenesis(t *testing.T, c *threeNodes) *genesis.Signed {
 }
 
 // A client sends no request to a server whose TLS key no node of the genesis has signed.
-func TestStrangersAreNotTrusted(t *testing.T) {
+func TestSystemStrangersAreNotTrusted(t *testing.T) {
 	c := start(t, nil)
 	c.World()
 	cl, err := client.Dial(client.Config{URLs: []string{c.Nodes[0].URL}, Genesis: otherGenesis(t, c), Key: c.Key("ada")})
@@ -324,7 +326,7 @@ func TestStrangersAreNotTrusted(t *testing.T) {
 }
 
 // When a node returns with another TLS key, the client requests new pins.
-func TestNewCertificateIsAccepted(t *testing.T) {
+func TestSystemNewCertificateIsAccepted(t *testing.T) {
 	dirs := map[string]string{}
 	c := start(t, func(config *transport.Config) {
 		// Each start creates a new key.

@@ -1,3 +1,5 @@
+//go:build system
+
 package transport_test
 
 import (
@@ -13,7 +15,7 @@ import (
 
 // An oracle accepts a reading and then rejects it. The admins are asked to review its weight until
 // they set it, even to the same value.
-func TestContradictionAsksForAReview(t *testing.T) {
+func TestSystemContradictionAsksForAReview(t *testing.T) {
 	c := start(t, nil)
 	c.World()
 	if _, err := c.Client("").Submit(c.Context(), c.Reading(1, 5_000, base.Add(time.Minute))); err != nil {

@@ -1,3 +1,5 @@
+//go:build system
+
 package transport_test
 
 import (
@@ -43,7 +45,7 @@ func (c *threeNodes) attesting(t *testing.T) {
 
 // A follower receives every reading once and in order, and learns when it is final,
 // although the answering node and the leader stop and come back.
-func TestFollowThroughLeaderChanges(t *testing.T) {
+func TestSystemFollowThroughLeaderChanges(t *testing.T) {
 	c := start(t, nil)
 	c.World()
 	ctx, cancel := context.WithCancel(c.Context())
@@ -103,7 +105,7 @@ func TestFollowThroughLeaderChanges(t *testing.T) {
 
 // A refusal by the node ends the sequence with that refusal; so does the end of the
 // caller's context.
-func TestFollowEnds(t *testing.T) {
+func TestSystemFollowEnds(t *testing.T) {
 	c := start(t, nil)
 	c.World()
 	for _, err := range c.Client("").Follow(c.Context(), client.EventFilter{Kinds: []string{api.EventOutcome}}, 0) {
@@ -154,7 +156,7 @@ func (c *threeNodes) dialWrong(t *testing.T, who string, ahead time.Duration) *c
 }
 
 // A client whose clock is wrong learns the correct time, from tokens and from commands.
-func TestClockIsCorrected(t *testing.T) {
+func TestSystemClockIsCorrected(t *testing.T) {
 	c := start(t, nil)
 	c.World()
 	nonce := uint64(0)
@@ -189,7 +191,7 @@ func TestClockIsCorrected(t *testing.T) {
 
 // A gateway with a wrong clock completes all its work, although its leader and its disk
 // fail. Its receipts verify with the genesis alone.
-func TestOutbox(t *testing.T) {
+func TestSystemOutbox(t *testing.T) {
 	c := start(t, nil)
 	c.World()
 	c.attesting(t)

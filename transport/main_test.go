@@ -2,6 +2,7 @@ package transport_test
 
 import (
 	"flag"
+	"runtime/debug"
 	"testing"
 )
 
@@ -11,5 +12,6 @@ func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", "64"); err != nil {
 		panic(err)
 	}
+	debug.SetGCPercent(400) // committees allocate much and keep little
 	m.Run()
 }

@@ -1,3 +1,5 @@
+//go:build system
+
 package transport_test
 
 import (
@@ -24,7 +26,7 @@ const meterC = "meter-c"
 
 // TestManyReadings submits readings of two households under one signature. Each household sees
 // its own, and oracles can verify all.
-func TestManyReadings(t *testing.T) {
+func TestSystemManyReadings(t *testing.T) {
 	s := twoHouseholds(t)
 	s.Threshold(&fsm.RegisterMeters{Market: energy, Meters: []fsm.MeterRow{
 		{Meter: meterC, Provider: "sunny", Payer: "town", Capacity: 1_000_000, IntervalMs: 1_000, Decimals: 3, CountsFrom: 1},

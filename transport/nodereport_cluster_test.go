@@ -1,3 +1,5 @@
+//go:build system
+
 package transport_test
 
 import (
@@ -16,7 +18,7 @@ import (
 )
 
 // A node reports the commands and reads that a key had no right to, and leaves out honest mistakes.
-func TestNodeReport(t *testing.T) {
+func TestSystemNodeReport(t *testing.T) {
 	c := start(t, nil)
 	c.World()
 	s := &story{threeNodes: c, web: insecure(t)}

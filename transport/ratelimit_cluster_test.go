@@ -1,7 +1,12 @@
+//go:build system
+
 package transport_test
 
 import (
 	"net/http"
+	"strconv"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -14,8 +19,8 @@ import (
 
 // A meter that sends too fast is told how long to wait, by every node. Its nonces stay unused,
 // and a client that catches up loses nothing.
-func TestRateLimits(t *testing.T) {
-	rates, err := ratelimit.Table{}.With(fsm.CommandNames(), "submit_reading=120/5", "reads@auditor=60/3")
+func TestSystemRateLimits(t *testing.T) {
+	rates, err := ratelimit.Table{}.With(fsm.CommandNames(), "submit_reading=120/5", "reads@auditor=1/3")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,15 +35,16 @@ func TestRateLimits(t *testing.T) {
 	s := &story{threeNodes: c, web: insecure(t)}
 	// The measurements are ahead of the cluster's time, so that the meter has missed no reading.
 	start := time.Now()
-	reading := func(nonce uint64) envelope.Envelope {
+	onLane := func(lane string, nonce uint64) envelope.Envelope {
 		e, err := s.Signer("sunny").Build(&fsm.SubmitReading{
 			Market: energy, Meter: meter, Register: nonce, MeasuredAt: start.Add(time.Duration(nonce) * 30 * time.Second).UnixMilli(),
-		}, "m/"+meter, nonce, time.Now(), time.Hour)
+		}, lane, nonce, time.Now(), time.Hour)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return e
 	}
+	reading := func(nonce uint64) envelope.Envelope { return onLane("m/"+meter, nonce) }
 
 	if _, text := s.do(t, http.MethodPost, s.Nodes[0].URL+"/v1/commands", "", reading(1).JSON()); !decode[api.Outcome](t, text).Accepted {
 		t.Fatalf("the first reading: %s", text)
@@ -77,22 +83,31 @@ func TestRateLimits(t *testing.T) {
 		}
 	}
 
-	// A single command gets the status and the headers.
-	for nonce := uint64(22); ; nonce++ {
-		e := reading(nonce)
-		response, text := s.do(t, http.MethodPost, s.Nodes[nonce%3].URL+"/v1/commands", "", e.JSON())
-		if response.StatusCode == http.StatusOK && nonce < 60 {
-			continue
-		}
-		p := decode[api.Problem](t, text)
-		if response.StatusCode != 429 || p.Logged || p.Fields["subject"] != meter || p.Fields["per_minute"] != "120" ||
-			response.Header.Get("RateLimit-Limit") != "5" || response.Header.Get("RateLimit-Remaining") != "0" || response.Header.Get("Retry-After") != "1" {
-			t.Fatalf("%d %v %s", response.StatusCode, response.Header, text)
-		}
-		if _, err := s.Client("sunny").Submit(s.Context(), e); err != nil {
-			t.Errorf("the same bytes after the wait: %v", err)
-		}
-		break
+	// A single command gets the status and the headers. These are sent at once, because the bucket fills
+	// again while a slow committee commits one after the other.
+	var singles sync.WaitGroup
+	var limited atomic.Pointer[envelope.Envelope]
+	for lane := range uint64(fsm.NumberedLanes) {
+		e := onLane(strconv.FormatUint(lane, 10), 22+lane)
+		singles.Go(func() {
+			response, text := s.do(t, http.MethodPost, s.Nodes[lane%3].URL+"/v1/commands", "", e.JSON())
+			if response.StatusCode == http.StatusOK {
+				return
+			}
+			p := decode[api.Problem](t, text)
+			if response.StatusCode != 429 || p.Logged || p.Fields["subject"] != meter || p.Fields["per_minute"] != "120" ||
+				response.Header.Get("RateLimit-Limit") != "5" || response.Header.Get("RateLimit-Remaining") != "0" || response.Header.Get("Retry-After") != "1" {
+				t.Errorf("%d %v %s", response.StatusCode, response.Header, text)
+			}
+			limited.Store(&e)
+		})
+	}
+	singles.Wait()
+	if limited.Load() == nil {
+		t.Fatal("no single command was limited")
+	}
+	if _, err := s.Client("sunny").Submit(s.Context(), *limited.Load()); err != nil {
+		t.Errorf("the same bytes after the wait: %v", err)
 	}
 
 	for range 3 {

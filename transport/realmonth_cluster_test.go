@@ -1,3 +1,5 @@
+//go:build system
+
 package transport_test
 
 import (
@@ -64,7 +66,7 @@ func householdDays(t *testing.T) map[string][]uint64 {
 // A month of a real household goes through three nodes, whose clocks run as fast as its readings come. The
 // statements equal a computation over the file to the last minor unit, also from a node that was
 // restarted and from one that replaced another.
-func TestStatementOfARealMonth(t *testing.T) {
+func TestSystemStatementOfARealMonth(t *testing.T) {
 	days := householdDays(t)
 	var clock atomic.Int64
 	first := time.Date(2013, 9, 30, 0, 0, 0, 0, time.UTC)

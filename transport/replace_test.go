@@ -1,3 +1,5 @@
+//go:build system
+
 package transport_test
 
 import (
@@ -73,7 +75,7 @@ func (c *threeNodes) replace(i int, name string) {
 
 // A client that has only the genesis follows a change of the committee: it verifies the
 // chain, and then trusts the new node and its receipts, although the genesis gives the address to the old one.
-func TestReplacedNodeIsTrustedByTheChain(t *testing.T) {
+func TestSystemReplacedNodeIsTrustedByTheChain(t *testing.T) {
 	c := start(t, nil)
 	c.World()
 	before := c.Threshold(&fsm.Deposit{Account: "payer/city", Asset: "BLOCK", Amount: fsm.Amount{Lo: 1}, Reference: "before"})

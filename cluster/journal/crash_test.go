@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"testing"
 
 	"golang.org/x/mod/sumdb/tlog"
 	"pgregory.net/rapid"
@@ -230,25 +229,4 @@ func (h *history) compare() {
 	if want := rootOf(j.Size()); root != want {
 		h.t.Fatalf("root of %d leaves = %v, want %v", j.Size(), root, want)
 	}
-}
-
-func TestRandomHistories(t *testing.T) {
-	n := 0
-	base := t.TempDir()
-	rapid.Check(t, func(rt *rapid.T) {
-		n++
-		h := &history{t: rt, dir: filepath.Join(base, fmt.Sprint(n))}
-		h.open()
-		defer func() { h.j.release(); os.RemoveAll(h.dir) }()
-		steps := map[string]func(*rapid.T){}
-		for name, step := range map[string]func(){
-			"leaves": h.appendLeaves, "outcomes": h.appendOutcomes, "put": h.put,
-			"sync": h.sync, "reopen": h.reopen, "crash": h.crash, "": h.compare,
-		} {
-			steps[name] = func(t *rapid.T) { h.t = t; step() }
-		}
-		rt.Repeat(steps)
-		h.t = rt
-		h.check(h.j.Verify(nil))
-	})
 }

@@ -4,9 +4,12 @@ package journal
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
+
+	"pgregory.net/rapid"
 )
 
 // Opening or verifying finds any flipped byte, and names its file.
@@ -38,4 +41,25 @@ func TestSystemEveryFlippedByteIsNamed(t *testing.T) {
 	if err := damaged(dir); err != nil {
 		t.Fatalf("after all bytes were put back: %v", err)
 	}
+}
+
+func TestSystemRandomHistories(t *testing.T) {
+	n := 0
+	base := t.TempDir()
+	rapid.Check(t, func(rt *rapid.T) {
+		n++
+		h := &history{t: rt, dir: filepath.Join(base, fmt.Sprint(n))}
+		h.open()
+		defer func() { h.j.release(); os.RemoveAll(h.dir) }()
+		steps := map[string]func(*rapid.T){}
+		for name, step := range map[string]func(){
+			"leaves": h.appendLeaves, "outcomes": h.appendOutcomes, "put": h.put,
+			"sync": h.sync, "reopen": h.reopen, "crash": h.crash, "": h.compare,
+		} {
+			steps[name] = func(t *rapid.T) { h.t = t; step() }
+		}
+		rt.Repeat(steps)
+		h.t = rt
+		h.check(h.j.Verify(nil))
+	})
 }

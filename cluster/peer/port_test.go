@@ -442,6 +442,7 @@ func TestRemovedDuringHandshake(t *testing.T) {
 	if c, reason := north.register(server); c == nil || c.Peer != "south" {
 		t.Errorf("a member is refused: %q", reason)
 	}
+	go func() { _, _ = io.Copy(io.Discard, conns[1]) }() // a pipe has no buffer for the alert that closes TLS
 	north.Disconnect("south")
 	if _, err := server.Write([]byte("x")); err == nil {
 		t.Error("Disconnect does not end it")

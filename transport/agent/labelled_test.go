@@ -153,24 +153,3 @@ func plants(t *testing.T) (past []PastReading) {
 	}
 	return past
 }
-
-func TestDeadArraysAreNoticed(t *testing.T) {
-	run := NewDryRun(faultsPolicy(t), nil)
-	run.Run(plants(t))
-	var noticed []string
-	for _, n := range run.Counts() {
-		t.Logf("%s: %d of %d rejected: %v", n.Meter, n.Reject, n.Readings, n.Reasons)
-		if n.Rule == 0 {
-			t.Errorf("no rule matches %s", n.Meter)
-		}
-		if n.Reject*10 > n.Readings {
-			noticed = append(noticed, n.Meter)
-			t.Logf("   %s: %s", moment(n.FirstMeasuredAt), n.FirstExplanation)
-		}
-	}
-	for i, name := range []string{"b14", "b15"} {
-		if i >= len(noticed) || !strings.HasSuffix(noticed[i], name) || len(noticed) != 2 {
-			t.Fatalf("more than a tenth was rejected of %v, want b14 and b15", noticed)
-		}
-	}
-}

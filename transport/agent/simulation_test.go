@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"math"
 	"math/rand/v2"
+	"strings"
 	"testing"
 	"time"
 
@@ -321,5 +322,26 @@ func (w *world) check(l lie, seed uint64, truth []Register) {
 	off := float64(w.credited) - owed
 	if math.Abs(off) > 500 || longest > l.after || m.BaseMeasuredAt < w.clock.Now-2*quarter || plausible != (rejected == 0) {
 		w.t.Errorf("seed %d: credited %d of %.0f, off by %.0f; %d rejected, %d honest ones in a row; settled up to %s", seed, w.credited, owed, off, rejected, longest, moment(m.BaseMeasuredAt))
+	}
+}
+
+func TestSystemDeadArraysAreNoticed(t *testing.T) {
+	run := NewDryRun(faultsPolicy(t), nil)
+	run.Run(plants(t))
+	var noticed []string
+	for _, n := range run.Counts() {
+		t.Logf("%s: %d of %d rejected: %v", n.Meter, n.Reject, n.Readings, n.Reasons)
+		if n.Rule == 0 {
+			t.Errorf("no rule matches %s", n.Meter)
+		}
+		if n.Reject*10 > n.Readings {
+			noticed = append(noticed, n.Meter)
+			t.Logf("   %s: %s", moment(n.FirstMeasuredAt), n.FirstExplanation)
+		}
+	}
+	for i, name := range []string{"b14", "b15"} {
+		if i >= len(noticed) || !strings.HasSuffix(noticed[i], name) || len(noticed) != 2 {
+			t.Fatalf("more than a tenth was rejected of %v, want b14 and b15", noticed)
+		}
 	}
 }
