@@ -159,6 +159,7 @@ type withCredentials[I any] interface {
 // readLocal registers a read that checks the token but takes no state from the leader, so it works while the
 // committee accepts nothing.
 func readLocal[I any, P withCredentials[I], B any](g group, id string, route api.Route[B], f func(context.Context, rights.Reader, *I) (B, error), who rights.Access, summary string, description ...string) {
+	mustNotNeedState(id, who)
 	register(g, id, route, func(ctx context.Context, in *I) (*answer[B], error) {
 		g.srv.metrics.calls.WithLabelValues(id, anyMarket).Inc()
 		r, err := g.srv.reader(id, P(in).credentials())
@@ -168,6 +169,13 @@ func readLocal[I any, P withCredentials[I], B any](g group, id string, route api
 		body, err := f(ctx, r, in)
 		return newest(g.srv, body), err
 	}, who, summary, description...)
+}
+
+// mustNotNeedState panics for a route for voters, because only readerAndState has the state that names them.
+func mustNotNeedState(id string, who rights.Access) {
+	if who.Audience == rights.Voters {
+		panic("transport: the route " + id + " is for voters: register it with read or readWaiting")
+	}
 }
 
 // newest returns an answer that reflects at most the newest entry of this node.
@@ -189,6 +197,7 @@ func (srv *Server) raw(op huma.Operation, f func(w http.ResponseWriter, r *http.
 // guarded is like raw, for a route that returns records. The handler returns what the Reader
 // may read.
 func (srv *Server) guarded(who rights.Access, op huma.Operation, f func(w http.ResponseWriter, r *http.Request, reader rights.Reader) error) {
+	mustNotNeedState(op.OperationID, who)
 	srv.handle(who, op, func(w http.ResponseWriter, r *http.Request) error {
 		reader, err := srv.reader(op.OperationID, credentialsOf(r.Context(), query.Caller{Authorization: r.Header.Get("Authorization"), Remote: r.RemoteAddr}))
 		if err != nil {
