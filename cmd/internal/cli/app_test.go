@@ -1,8 +1,10 @@
 package cli
 
 import (
+	"cmp"
 	"io"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -133,4 +135,24 @@ func TestMarketsAreNouns(t *testing.T) {
 			t.Errorf("%q: market %q, want %q", line, got, want)
 		}
 	}
+}
+
+// A command with a Before of its own would lose the check of its arguments.
+func TestSurplusArgumentsAreRefused(t *testing.T) {
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	t.Setenv("HOME", t.TempDir())
+	t.Chdir(t.TempDir())
+	unlimited := []string{"tallyvault explain", "tallyvault governor status", "tallyvault help"}
+	ownWords := map[string]string{"tallyvault node add": "two", "tallyvault node remove": "two"}
+	leaves(testApp().Commands, "tallyvault", func(name string, c *cli.Command) {
+		if strings.Contains(c.ArgsUsage, "...") || slices.Contains(unlimited, name) {
+			return
+		}
+		var said strings.Builder
+		status := Run(strings.Fields(name+" a b c"), strings.NewReader(""), io.Discard, &said)
+		want := regexp.MustCompile(cmp.Or(ownWords[name], "takes no arguments|one argument too many"))
+		if status != 2 || !want.MatchString(said.String()) {
+			t.Errorf("%s a b c: status %d, %s", name, status, &said)
+		}
+	})
 }
