@@ -7,5 +7,5 @@
 //
 // observe.sh starts a Prometheus with these rules beside the demo's cluster ("make observe").
 //
-// The tests let promtool raise and clear every alert.
+// The system tests (go test -tags system) let promtool raise and clear every alert.
 package prometheus
