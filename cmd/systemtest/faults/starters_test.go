@@ -19,6 +19,7 @@ func TestLibraryExamples(t *testing.T) {
 		status               int
 	}{
 		{"a register with a point", "1200.5", "usage: ", 2},
+		{"a register that is too large", "99999999999999999999999", "example.", 1},
 		{"the first reading", "1200000", " 1200000 accepted", 0},
 		{"a second one in the same interval", "1200001", " 1200001 refused", 1},
 	} {
@@ -39,7 +40,7 @@ func (p *program) runExample(register string, status int, want string) error {
 	cmd.Dir = filepath.Dir(p.outbox)
 	cmd.Env = append(cmd.Environ(), "PYTHONDONTWRITEBYTECODE=1")
 	out, _ := cmd.CombinedOutput() // the status is checked below
-	if cmd.ProcessState.ExitCode() != status || !strings.Contains(string(out), want) {
+	if cmd.ProcessState.ExitCode() != status || !strings.Contains(string(out), want) || strings.Contains(string(out), "tallyvault"+filepath.Ext(file)) { // no stack trace
 		return fmt.Errorf("%s: %v, want exit status %d and %q\n%s", file, cmd.ProcessState, status, want, out)
 	}
 	return nil

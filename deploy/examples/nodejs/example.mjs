@@ -29,5 +29,10 @@ if (process.argv.length !== 6 || !/^\d+$/.test(register)) {
   console.error("usage: example.mjs GENESIS KEY METER REGISTER");
   process.exit(2);
 }
-const gateway = new Gateway("outbox.log", Genesis.load(genesis), Key.load(key));
-process.exitCode = await deliver(gateway, meter, BigInt(register)).finally(() => gateway.close());
+try {
+  const gateway = new Gateway("outbox.log", Genesis.load(genesis), Key.load(key));
+  process.exitCode = await deliver(gateway, meter, BigInt(register)).finally(() => gateway.close());
+} catch (error) {
+  console.error(`example.mjs: ${error instanceof Error ? error.message : error}`);
+  process.exitCode = 1;
+}

@@ -3,9 +3,10 @@
     python3 example.py genesis.json sunny.key roof-1 1200000
 """
 
+import sqlite3
 import sys
 
-from tallyvault import REFUSED, Gateway, Genesis, Key
+from tallyvault import REFUSED, Error, Gateway, Genesis, Key
 
 
 def deliver(genesis: Genesis, key: Key, meter: str, register: int) -> int:
@@ -28,4 +29,7 @@ if __name__ == "__main__":
         print("usage: example.py GENESIS KEY METER REGISTER", file=sys.stderr)
         sys.exit(2)
     # A real gateway reads the register from its meter here, as a whole number of the smallest unit.
-    sys.exit(deliver(Genesis.load(sys.argv[1]), Key.load(sys.argv[2]), sys.argv[3], int(sys.argv[4])))
+    try:
+        sys.exit(deliver(Genesis.load(sys.argv[1]), Key.load(sys.argv[2]), sys.argv[3], int(sys.argv[4])))
+    except (Error, OSError, sqlite3.Error, ValueError) as error:
+        sys.exit(f"example.py: {error}")
