@@ -13,7 +13,8 @@ import (
 const maxFiles = 35
 
 // large are the packages above the limit or near it, with their number of files. The number rises only
-// for a new rule or page. That of portalcsv never does: a new portal is a file in its directory formats.
+// for a new rule, page or noun of the API. That of portalcsv never does: a new portal is a file in its
+// directory formats.
 var large = map[string]int{
 	"cluster":                          81,
 	"fsm":                              60,
@@ -40,7 +41,7 @@ func checkSizes(all []source, large map[string]int) (broken []finding) {
 	for _, pkg := range slices.Sorted(maps.Keys(count)) {
 		switch n, listed := large[pkg]; {
 		case listed && count[pkg] != n:
-			broken = append(broken, finding{pkg, fmt.Sprintf("has %d files, not %d: put new code into an internal package, unless it is a new rule or page; else correct sizes_test.go", count[pkg], n)})
+			broken = append(broken, finding{pkg, fmt.Sprintf("has %d files, not %d: put new code into an internal package, unless it is a new rule, page or noun of the API; else correct sizes_test.go", count[pkg], n)})
 		case !listed && count[pkg] > maxFiles:
 			broken = append(broken, finding{pkg, fmt.Sprintf("has %d files, more than %d: divide it, so that a reader can hold it in mind", count[pkg], maxFiles)})
 		}
