@@ -36,7 +36,7 @@ const raftTimeout = 3 * time.Second
 
 // running has a place for each committee, and working for each test that uses its committee. The other
 // committees only wait for their first election or for their nodes to stop.
-var running, working = make(chan struct{}, 14), make(chan struct{}, 5)
+var running, working = make(chan struct{}, maxRunning), make(chan struct{}, maxWorking)
 
 // takePlace waits for a place and keeps it until the test ends.
 func (c *threeNodes) takePlace(places chan struct{}) {

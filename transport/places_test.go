@@ -1,0 +1,5 @@
+//go:build !race
+
+package transport_test
+
+const maxRunning, maxWorking = 14, 5
