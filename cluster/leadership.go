@@ -53,6 +53,9 @@ type leadership struct {
 	accepting atomic.Bool   // whether commands are accepted
 	proposed  atomic.Uint64 // number of the last entry given to Raft
 	proposals sync.WaitGroup
+
+	// timeRead is when the clocks were read for the newest applied tick. It is set before accepting.
+	timeRead atomic.Pointer[time.Time]
 }
 
 // errLeadershipLost ends a leadership whose term is over.

@@ -177,6 +177,11 @@ func (n *Node) submitAsLeader(ctx context.Context, l *leadership, commands []*fs
 	for i, c := range commands {
 		answers[i].ID = c.Identity()
 		refusal := view.Check(c)
+		if refusal != nil && refusal.Code == fsm.TimestampSkew && l.timeIsStale() {
+			// The sender's clock may be right, and a refusal would make it adopt the stale time.
+			answers[i].Err = unavailable("too few nodes answer, so the committee's time stands still")
+			continue
+		}
 		if refusal == nil {
 			refusal = n.checkRule(ctx, l, c)
 		}

@@ -420,3 +420,32 @@ func TestSystemAuditFindsAlterations(t *testing.T) {
 		}
 	})
 }
+
+// With long timeouts, three of five nodes keep a leader for minutes, but apply no tick. Every right clock is
+// then too far ahead of their time.
+func TestSystemStalledLeaderBlamesNoClock(t *testing.T) {
+	skipIfShort(t)
+	synctest.Test(t, func(t *testing.T) {
+		c := newCommitteeInMemory(t, 5, func(config *Config) { config.RaftTimeout, config.idleTick = maxRaftTimeout, 3*time.Minute })
+		for i := range c.members {
+			c.start(i)
+		}
+		sleepInBubble(10 * maxRaftTimeout)
+		leader := c.leader()
+		down := []int{(leader + 1) % 5, (leader + 2) % 5}
+		for _, i := range down {
+			c.stop(i)
+		}
+		sleepInBubble(time.Until(time.UnixMilli(c.members[leader].View().Now()).Add(5*time.Minute + time.Second)))
+		late := c.deposit("late")
+		answers, err := c.members[leader].Submit(t.Context(), []*fsm.Command{late})
+		if err != nil || !strings.Contains(fmt.Sprint(answers[0].Err), "time stands still") {
+			t.Fatalf("%+v, %v; want an answer that lets the sender try again", answers, err)
+		}
+		for _, i := range down {
+			c.start(i)
+		}
+		sleepInBubble(30 * maxRaftTimeout)
+		c.must(c.leader(), late)
+	})
+}

@@ -45,6 +45,7 @@ func (l *leadership) runTicks(ctx context.Context) {
 			}
 			continue
 		}
+		began := time.Now()
 		if err := l.proposeTick(ctx, view); err != nil {
 			if ctx.Err() != nil {
 				return
@@ -56,8 +57,17 @@ func (l *leadership) runTicks(ctx context.Context) {
 			continue
 		}
 		last = time.Now()
+		l.timeRead.Store(&began)
+		if l.timeIsStale() {
+			last = time.Time{} // the tick waited for missing nodes, and its statements are old
+		}
 		l.accepting.Store(true)
 	}
+}
+
+// timeIsStale reports whether the replicated time lags, because too few nodes have stored a newer tick.
+func (l *leadership) timeIsStale() bool {
+	return time.Since(*l.timeRead.Load()) > l.idleTick+time.Minute
 }
 
 // Tick makes the next tick at once if this node leads. It is for programs that set the clock of
