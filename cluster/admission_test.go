@@ -34,12 +34,13 @@ func TestCopiesOfOneBatchKeepItsOrder(t *testing.T) {
 	for i := range batch {
 		batch[i] = c.command(fsm.SubmitReading{Header: c.single("sunny", "0"), Market: "energy", Meter: "m-1", Register: 1, MeasuredAt: 1}, "submit_reading", "sunny")
 	}
+	view := machine.View()
 	for range 200 {
 		queue, pending, limiter := newQueue(), newPendingCommands(), ratelimit.New(ratelimit.Table{})
 		var copies sync.WaitGroup
 		for range 4 {
 			copies.Go(func() {
-				a := admission{limiter: limiter, queue: queue, view: machine.View(), deferred: map[string]error{}}
+				a := admission{limiter: limiter, queue: queue, view: view, deferred: map[string]error{}}
 				for _, command := range batch {
 					a.join(pending, command)
 				}

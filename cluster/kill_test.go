@@ -139,7 +139,8 @@ func TestSystemConflictingTailOfDeadLeader(t *testing.T) {
 // from its peers. Another node leads, and this one ends without waiting for Raft. It
 // comes back when the disk works again.
 func TestSystemHungDiskLosesTheLead(t *testing.T) {
-	c := startOnLoopback(t, func(config *Config) { config.DiskTimeout = minDiskTimeout })
+	// It runs alone: beside other committees, a write to a healthy disk can take longer than this timeout.
+	c := newCommittee(t, func(config *Config) { config.DiskTimeout = minDiskTimeout }).startAll()
 	leader := c.leader()
 	m := c.members[leader]
 	c.members[leader] = nil

@@ -15,6 +15,7 @@ import (
 	"runtime/debug"
 	"runtime/pprof"
 	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -37,7 +38,7 @@ const realRaftTimeout = 3 * time.Second
 
 // TestMain runs more tests at once than there are processors: those on real clocks mostly wait for elections.
 func TestMain(m *testing.M) {
-	if err := flag.Set("test.parallel", "20"); err != nil {
+	if err := flag.Set("test.parallel", strconv.Itoa(maxCommittees)); err != nil {
 		panic(err)
 	}
 	debug.SetGCPercent(400) // committees allocate much and keep little
