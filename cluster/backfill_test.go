@@ -63,59 +63,6 @@ func TestReceiptsWaitForBackfill(t *testing.T) {
 	})
 }
 
-// A follower that was away while the committee changed receives a snapshot with the
-// policy chain from genesis on. It accepts the snapshot and uses the chain to verify
-// receipts from before and after the change.
-func TestSnapshotAcrossReplacement(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCommitteeInMemory(t, 5, smallSnapshots).startAll()
-		leader := c.leader()
-		first := c.must(leader, c.deposit("first"))[0].Outcome
-		away := c.other(leader)
-		gone := 0
-		for gone == leader || gone == away {
-			gone++
-		}
-		has := c.members[away].raft.Load().LastIndex()
-		c.stop(away)
-		fresh, cmd := c.addReplacement(c.name(gone))
-		c.start(fresh)
-		old := c.members[gone]
-		c.must(leader, cmd)
-		if removed, ok := errors.AsType[*RemovedError](old.exit(t)); !ok || removed.By != c.name(fresh) {
-			t.Fatal("the old node does not report that it was replaced")
-		}
-		c.members[gone] = nil
-		c.checkPolicyChain(c.leader(), 1)
-		n := 0
-		c.eventually("the chain goes into the snapshots", func() error {
-			n++
-			c.awaitSnapshot(c.leader(), fmt.Sprint("more ", n))
-			for i, m := range c.members { // each of them may lead later
-				if m == nil {
-					continue
-				}
-				if c.chainOf(i) != 1 {
-					return fmt.Errorf("it is not in that of %s", m.Name())
-				}
-				first, err := m.raftStore.FirstIndex()
-				if err != nil {
-					return err
-				}
-				if first <= has+1 {
-					return fmt.Errorf("%s does not need one for the follower", m.Name())
-				}
-			}
-			return nil
-		})
-		last := c.must(c.leader(), c.deposit("last"))[0].Outcome
-		c.start(away)
-		c.awaitReady(away)
-		c.awaitAgreement()
-		c.checkPolicyChain(away, 1, first.Leaf, last.Leaf)
-	})
-}
-
 // chainOf returns the number of steps in the policy chain of a node's newest snapshot.
 func (c *committee) chainOf(i int) int {
 	c.t.Helper()

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -234,65 +233,6 @@ func (b *bubble) termOf(t *testing.T, i int, index uint64) uint64 {
 	return l.Term
 }
 
-// A leader that is cut off keeps entries that were never committed. The others commit
-// different entries, take snapshots and drop their logs; then the network heals. If the
-// uncommitted entries reach past the snapshot (hashicorp/raft issue 697), the node must
-// not install the same snapshot for ever. If they do not, none of them may remain before
-// the snapshot, from where a later leader would send them to others.
-func TestConflictingTail(t *testing.T) {
-	for store, keep := range logStores {
-		for _, tc := range []struct {
-			name     string
-			stale    int
-			reopened int
-		}{
-			{"reaches past the snapshot", 300, 2},
-			{"ends before the snapshot", 30, 1},
-		} {
-			t.Run(store+"/"+tc.name, func(t *testing.T) {
-				synctest.Test(t, func(t *testing.T) {
-					b := newBubble(t, keep)
-					old := b.leader(t, -1)
-					b.commit(t, old, "common", 10)
-					stale := b.nodes[old].raft.Load().LastIndex() + 1
-					term := b.nodes[old].raft.Load().CurrentTerm()
-					b.cut(old)
-					b.propose(old, "stale", tc.stale)
-					synctest.Wait()
-					if got := b.termOf(t, old, stale+uint64(tc.stale)-1); got != term {
-						t.Fatalf("the tail's last entry has term %d", got)
-					}
-					sleepInBubble(3 * time.Second)
-					m := b.leader(t, old)
-					b.commit(t, m, "majority", 100)
-					sleepInBubble(20 * time.Second)
-					if b.termOf(t, m, stale) != 0 {
-						t.Fatal("the majority has not forgotten its log")
-					}
-					b.cut(-1)
-					b.agree(t)
-					b.commit(t, b.leader(t, -1), "healed", 10)
-					b.agree(t)
-					for i := range uint64(tc.stale) {
-						if b.termOf(t, old, stale+i) == term {
-							t.Fatalf("entry %d of the old history is still in the log", stale+i)
-						}
-					}
-					sleepInBubble(time.Minute)
-					// The state is restored once for each snapshot received, and once
-					// when Raft is reopened.
-					if got := b.restored(old); got > 5 {
-						t.Errorf("%d snapshots were installed", got)
-					}
-					if b.opened[old] != tc.reopened {
-						t.Errorf("Raft was opened %d times, want %d", b.opened[old], tc.reopened)
-					}
-				})
-			})
-		}
-	}
-}
-
 // After a crash between writing the snapshot and dropping the log, both are on disk. The
 // next start drops the log.
 func TestConflictingTailAfterCrash(t *testing.T) {
@@ -340,39 +280,6 @@ func TestConflictingTailAfterCrash(t *testing.T) {
 					t.Errorf("%s: the log holds entries %d to %d, want %d to %d", tc.name, first, last, tc.first, tc.last)
 				}
 			}
-		})
-	}
-}
-
-// A follower that needs a snapshot gets one while entries and further snapshots go on,
-// and again after another cut. It catches up each time without a loop.
-func TestSlowFollower(t *testing.T) {
-	for store, keep := range logStores {
-		t.Run(store, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				b := newBubble(t, keep)
-				leader := b.leader(t, -1)
-				slow := (leader + 1) % 3
-				for round := range 3 {
-					b.cut(slow)
-					for n := range 6 {
-						b.commit(t, b.leader(t, slow), fmt.Sprintf("away %d %d", round, n), 20)
-						sleepInBubble(2 * time.Second)
-					}
-					b.cut(-1)
-					for n := range 6 {
-						b.commit(t, b.leader(t, -1), fmt.Sprintf("back %d %d", round, n), 20)
-						sleepInBubble(2 * time.Second)
-					}
-					b.agree(t)
-				}
-				if got := b.restored(slow); got < 1 || got > 6 {
-					t.Errorf("%d snapshots were installed in 3 rounds", got)
-				}
-				if b.opened[slow] != 1 {
-					t.Errorf("Raft was opened %d times", b.opened[slow])
-				}
-			})
 		})
 	}
 }

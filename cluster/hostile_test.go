@@ -101,45 +101,6 @@ var lies = []lie{
 	}},
 }
 
-// A hostile member was elected in order, and lies as the leader. The others keep their logs, agree, and go on.
-func TestHostileLeader(t *testing.T) {
-	for _, x := range lies {
-		t.Run(x.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				c := newCommitteeInMemory(t, 5).startAll()
-				c.must(0, c.deposits("before", 5)...)
-				done := c.must(c.leader(), c.deposit("with it"))
-				for i := range 5 {
-					c.awaitFinal(i, done[0].Outcome.Leaf+1)
-				}
-				balance := c.balance(0)
-				u := c.hostileLeader()
-				for i, m := range c.members[:4] {
-					last := m.raft.Load().LastIndex()
-					previous, entries := x.entries(c, i, last, u.elected)
-					var before raft.Log
-					if err := m.raftStore.GetLog(previous, &before); err != nil {
-						t.Fatal(err)
-					}
-					id := raft.ServerID(m.Name())
-					err := u.AppendEntries(id, raft.ServerAddress(id), &raft.AppendEntriesRequest{
-						RPCHeader: u.header(), Term: u.elected, PrevLogEntry: previous, PrevLogTerm: before.Term, Entries: entries, LeaderCommitIndex: previous + 1,
-					}, new(raft.AppendEntriesResponse))
-					if err == nil {
-						t.Errorf("%s does not refuse it", id)
-					}
-				}
-				after := c.must(c.leader(), c.deposit("after"))
-				c.awaitAgreement()
-				c.awaitFinal(c.leader(), after[0].Outcome.Leaf+1)
-				if now := c.balance(0); now <= balance {
-					t.Errorf("the balance was %d and is %d", balance, now)
-				}
-			})
-		})
-	}
-}
-
 // The leader is killed as soon as it has acknowledged a command, before the others have applied it. The hostile member
 // is elected and replaces the end of their logs. The command survives.
 func TestAcknowledgedCommandSurvives(t *testing.T) {

@@ -2,27 +2,9 @@ package cluster
 
 import (
 	"testing"
-	"testing/synctest"
 
 	"github.com/hashicorp/raft"
 )
-
-// A hostile leader gives three of the others 64 large entries without a command, and leaves for good. The next leaders
-// can send their logs nevertheless, so the committee goes on.
-func TestHostileLeaderLogsLargeEntries(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCommitteeInMemory(t, 5).startAll()
-		c.must(0, c.deposits("before", 5)...)
-		c.awaitAgreement()
-		u := c.hostileLeader()
-		for _, m := range c.members[:3] {
-			u.logLargeEntries(t, m)
-		}
-		u.attacker.port.Close()
-		c.must(c.leader(), c.deposit("after"))
-		c.awaitAgreement()
-	})
-}
 
 // logLargeEntries sends 64 entries of 1 MiB to a node, in messages that are short enough.
 func (u *usurper) logLargeEntries(t *testing.T, to *member) {

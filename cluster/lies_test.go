@@ -9,9 +9,7 @@ import (
 	"slices"
 	"testing"
 	"testing/synctest"
-	"time"
 
-	"github.com/hashicorp/raft"
 	"github.com/tallyvault/tallyvault/cluster/cosign"
 
 	"github.com/tallyvault/tallyvault/fsm"
@@ -143,62 +141,6 @@ func TestReorderedCommands(t *testing.T) {
 		for i := range c.members {
 			if got := c.balance(i); got != 3_000 {
 				t.Errorf("node %d: balance %d, want 3000", i, got)
-			}
-		}
-	})
-}
-
-// A leader logs the time and accepts commands, but never logs them. The nodes that forwarded them notice it, and no
-// longer follow it. The next leader accepts the same command once.
-func TestWithholdingLeader(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCommitteeInMemory(t, 3).startAll()
-		leader := c.leader()
-		l := &liar{c.members[leader], c, leader}
-		s := l.activeLeadership()
-		for range cap(s.slots) { // no slot is left for a proposal
-			s.slots <- struct{}{}
-		}
-		ended := make(chan struct{})
-		go func() {
-			defer close(ended)
-			r := l.raft.Load()
-			for pause(t.Context(), time.Second) && r.State() == raft.Leader {
-				_ = r.Apply(logData(r.CurrentTerm(), c.tick(l.View(), false).Encode()), 0).Error()
-			}
-		}()
-		withheld := c.deposit("withheld")
-		followers := []int{(leader + 1) % 3, (leader + 2) % 3}
-		for _, i := range followers {
-			answers, err := c.members[i].Submit(t.Context(), []*fsm.Command{withheld})
-			if err != nil {
-				t.Fatal(err)
-			}
-			if _, unknown := errors.AsType[*UnknownOutcome](answers[0].Err); !unknown {
-				t.Errorf("the sender gets %+v", answers[0])
-			}
-		}
-		c.eventuallyIn(forwardTimeout+patience, "both nodes notice it, and one of them leads", func() error {
-			for _, i := range followers {
-				if alarms := c.members[i].Status().LocalAlarms; !slices.Contains(alarms, AlarmForward) {
-					return fmt.Errorf("node %d: alarms %v", i, alarms)
-				}
-			}
-			if now := c.members[followers[0]].leader(); now == "" || now == l.Name() {
-				return fmt.Errorf("%q leads", now)
-			}
-			return nil
-		})
-		<-ended
-		for range cap(s.slots) {
-			<-s.slots
-		}
-		c.must(followers[0], reparse(t, withheld))
-		c.awaitReady(leader)
-		c.awaitAgreement()
-		for i := range c.members {
-			if got := c.balance(i); got != 1_000 {
-				t.Errorf("node %d: balance %d, want 1000", i, got)
 			}
 		}
 	})

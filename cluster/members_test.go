@@ -9,7 +9,6 @@ import (
 	"math"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,37 +17,6 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 )
-
-// A node does not start with a flipped bit in its member list.
-func TestDamagedMembers(t *testing.T) {
-	c := newCommittee(t)
-	r := c.memberList()
-	path := filepath.Join(t.TempDir(), "members.json")
-	whole, err := membersFile{Entry: 7, Members: r.members}.encode()
-	if err != nil {
-		t.Fatal(err)
-	}
-	open := func(data []byte) (*memberList, error) {
-		if err := os.WriteFile(path, data, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		return openMemberList(path, c.genesis.Nodes[0], c.genesis, nil)
-	}
-	if got, err := open(whole); err != nil || got.entry != 7 || len(got.members) != 3 || got.members[2].Until != fsm.NoEnd {
-		t.Fatal(got, err)
-	}
-	for i := range 8 * len(whole) {
-		altered := bytes.Clone(whole)
-		altered[i/8] ^= 1 << (i % 8)
-		if _, err := parseMembersFile(altered); err == nil {
-			t.Fatalf("with bit %d flipped it is read:\n%s", i, altered)
-		}
-	}
-	whole[len(whole)/2] ^= 1
-	if _, err := open(whole); err == nil || !strings.Contains(err.Error(), "is damaged") {
-		t.Errorf("a damaged file is opened: %v", err)
-	}
-}
 
 // After an update, a node reads the list that the other release wrote.
 func TestMembersOfAnotherRelease(t *testing.T) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
-	"os"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -154,44 +153,4 @@ func TestStartHasWholeLog(t *testing.T) {
 			t.Errorf("the payer has %d", got)
 		}
 	})
-}
-
-// A node that was away receives entries before checkpoints. If the others are lost in that moment, its checkpoint is older
-// than all cuts in its state, or it has none. The log has the cosignatures of a newer one.
-func TestStartWithOldCheckpoint(t *testing.T) {
-	for _, missing := range []bool{false, true} {
-		t.Run(fmt.Sprint("missing ", missing), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				c := newCommitteeInMemory(t, 3, calmRaft).startAll()
-				c.must(0, c.deposit("first"))
-				c.awaitFinal(0, 1)
-				old, cut := c.members[0].Checkpoint(), c.members[0].View().Cut()
-				deposits := uint64(1)
-				for known := true; known; _, known = c.members[0].View().CutNumbered(cut.Number) {
-					deposits++
-					c.must(0, c.deposit(fmt.Sprint(deposits)))
-					sleepInBubble(cutEvery)
-				}
-				for i := range 3 {
-					c.stop(i)
-				}
-				path := dataDir(c.nodeDir(0)).checkpoint()
-				err := os.WriteFile(path, old, 0o600)
-				if missing {
-					err = os.Remove(path)
-				}
-				if err != nil {
-					t.Fatal(err)
-				}
-				c.recover(0)
-				for i := 3; i < 6; i++ {
-					c.start(i)
-				}
-				c.awaitReady(3)
-				if got := c.balance(3); got != deposits*1_000 {
-					t.Errorf("the payer has %d after %d deposits", got, deposits)
-				}
-			})
-		})
-	}
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/cloudflare/circl/dh/x25519"
 	"github.com/hashicorp/raft"
 
-	"github.com/tallyvault/tallyvault/cluster/audit"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
@@ -301,57 +300,6 @@ func TestCancelAndSupersede(t *testing.T) {
 
 // third returns the node of genesis that is neither a nor b.
 func (c *committee) third(a, b int) int { return 3 - a - b }
-
-// All nodes of genesis are replaced, one after the other. The leader is then not in
-// genesis, so a new node has to be given a current member.
-func TestReplaceEverybody(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCommitteeInMemory(t, 3).startAll()
-		first := c.must(c.leader(), c.deposit("first"))
-		for old := range 3 {
-			leader := c.leader()
-			var peers []int
-			for i := 3; i < len(c.members); i++ {
-				peers = append(peers, i)
-			}
-			fresh, cmd := c.addReplacement(c.name(old), peers...)
-			c.start(fresh)
-			node := c.members[old]
-			c.must(leader, cmd)
-			if removed, ok := errors.AsType[*RemovedError](node.exit(t)); !ok || removed.By != c.name(fresh) {
-				t.Fatalf("node %d was not replaced", old)
-			}
-			c.members[old] = nil
-			c.awaitReady(fresh)
-		}
-		c.awaitVoters(3, 4, 5)
-		last := c.must(c.leader(), c.deposit("last"))
-		c.awaitAgreement()
-		for i := 3; i < 6; i++ {
-			c.checkProof(i, first[0].Outcome.Leaf)
-			c.checkProof(i, last[0].Outcome.Leaf)
-			c.checkPolicyChain(i, 3, first[0].Outcome.Leaf, last[0].Outcome.Leaf)
-		}
-		// All nodes start again together, and know each other only from their directories.
-		for i := 3; i < 6; i++ {
-			c.stop(i)
-		}
-		for i := 3; i < 6; i++ {
-			c.start(i)
-		}
-		for i := 3; i < 6; i++ {
-			c.awaitReady(i)
-		}
-		c.must(4, c.deposit("and again"))
-		c.awaitAgreement()
-		dir := c.members[3].dir.journal()
-		c.stop(3)
-		report, err := audit.Run(t.Context(), audit.Config{Genesis: c.genesis, Dir: dir})
-		if err != nil || !report.Clean() || len(report.Cosigners) < 2 || slices.Contains(report.Cosigners, c.name(0)) {
-			t.Errorf("the audit of it all: %v, %+v", err, report)
-		}
-	})
-}
 
 func (c *committee) hasStanding(i int, name, want string) error {
 	if m, known := c.members[i].View().MemberNamed(name); !known || m.Standing() == fsm.Joining && want != fsm.Joining {

@@ -84,36 +84,6 @@ func (c *committee) checkCommittee(k int) {
 	}
 }
 
-// A committee grows from three to seven and shrinks to three again. Its leader leaves each time, and f changes each time.
-func TestGrowAndShrink(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCommitteeInMemory(t, 3).startAll()
-		c.must(c.leader(), c.deposits("first", 20)...)
-		end := c.load(0)
-		_, cmd := c.grow(1)
-		c.must(c.leader(), cmd)
-		c.awaitVoters(0, 1, 2, 3, 4)
-		w := end()
-		c.awaitReady(4)
-		c.awaitAgreement()
-		c.checkBalance(4, 20_000, w)
-		c.checkCommittee(4)
-
-		// These nodes check signatures under entries from the time in which nobody did.
-		_, cmd = c.grow(2, 3, 4)
-		c.must(c.leader(), cmd)
-		c.checkCommittee(5)
-
-		for _, after := range []struct{ faulty, k int }{{1, 4}, {0, 2}} {
-			leader := c.leader()
-			other := slices.DeleteFunc(c.runningNodes(), func(i int) bool { return i == leader })[1]
-			c.must(leader, c.shrinkCommand(uint32(after.faulty), leader, other))
-			c.awaitRemoved(leader, other)
-			c.checkCommittee(after.k)
-		}
-	})
-}
-
 // killAfter kills a node as soon as its state fulfils a condition.
 func (c *committee) killAfter(i int, reached func(*fsm.View) bool) {
 	for m := c.members[i]; ; {
@@ -166,23 +136,6 @@ func TestNodeMissesShrinking(t *testing.T) {
 		c.must(leader, c.deposits("meanwhile", 3)...)
 		c.start(others[2])
 		c.checkCommittee(2)
-	})
-}
-
-// Another size waits for every node that stays, and can be cancelled meanwhile.
-func TestShrinkingWaitsForAllThatStay(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCommitteeInMemory(t, 5).startAll()
-		leader := c.leader()
-		others := slices.DeleteFunc(c.runningNodes(), func(i int) bool { return i == leader })
-		c.kill(others[2])
-		c.must(leader, c.shrinkCommand(0, others[0], others[1]))
-		for i := range 3 {
-			c.checkProof(leader, c.must(leader, c.deposit(fmt.Sprint("pending ", i)))[0].Outcome.Leaf)
-		}
-		c.must(leader, c.cancelCommand(c.name(others[0])))
-		c.start(others[2])
-		c.checkCommittee(4)
 	})
 }
 

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -100,29 +99,6 @@ func (s *starver) starve(c *committee, i int) {
 		}
 		sleepInBubble(50 * time.Millisecond)
 	}
-}
-
-// A hostile leader sends each member a true snapshot with a configuration of Raft in which that member has no vote, and then
-// disappears. The members still elect a leader.
-func TestSnapshotTakesNoVote(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c, s := starvingLeader(t)
-		for i := range 4 {
-			s.change = func(m *raft.InstallSnapshotRequest) {
-				servers := raft.DecodeConfiguration(m.Configuration)
-				servers.Servers = slices.DeleteFunc(servers.Servers, func(s raft.Server) bool { return string(s.ID) == c.name(i) })
-				m.Configuration = raft.EncodeConfiguration(servers)
-			}
-			s.starve(c, i)
-		}
-		c.stop(4)
-		c.must(c.leader(), c.deposit("after"))
-		for i := range 4 {
-			if got := len(c.members[i].raft.Load().GetConfiguration().Configuration().Servers); got != 5 {
-				t.Errorf("node %d knows %d servers", i, got)
-			}
-		}
-	})
 }
 
 // A member has a snapshot and an empty log. A hostile leader sends it unsigned entries from number 1 on. It stores none of

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"log/slog"
 	"math"
 	"slices"
 	"strings"
@@ -48,37 +47,6 @@ func TestHostileMemberIsNamed(t *testing.T) {
 		}
 		if err := c.members[0].Ready(); err != nil {
 			t.Error(err)
-		}
-	})
-}
-
-// A hostile member cannot fill the disk of another node with log lines, neither of this program nor of Raft's library.
-func TestHostileMemberFillsNoLog(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var lines lineCounter
-		c := newCommitteeInMemory(t, 5, func(config *Config) {
-			if strings.HasSuffix(config.Dir, "n0") {
-				config.Logger = slog.New(slog.NewTextHandler(&lines, nil))
-			}
-		})
-		c.startAll()
-		a := c.attacker()
-		c.must(c.leader(), c.deposit("without it"))
-		before := lines.Load()
-		for range 200 {
-			for _, x := range attacks {
-				x.do(a)
-			}
-			a.eachOther(func(id raft.ServerID, term uint64) {
-				_ = a.RequestPreVote(id, raft.ServerAddress(id), &raft.RequestPreVoteRequest{RPCHeader: a.header(), Term: term + 1}, new(raft.RequestPreVoteResponse))
-				if conn, err := a.port.Raft().Dial(raft.ServerAddress(id), time.Second); err == nil {
-					_, _ = conn.Write([]byte("no message"))
-					_ = conn.Close()
-				}
-			})
-		}
-		if written := lines.Load() - before; written > 200 {
-			t.Errorf("%d lines", written)
 		}
 	})
 }

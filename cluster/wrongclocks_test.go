@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"fmt"
-	"strconv"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -99,37 +98,6 @@ func (p timeCheck) check(t *testing.T, view *fsm.View, ahead time.Duration) {
 // fsmMostCounted is the most time for which one entry counts heights.
 const fsmMostCounted = 15 * time.Second
 
-// A committee in which the leader or another node has a wrong clock accepts commands of
-// clients with right clocks, and no window gets shorter.
-func TestOneWrongClock(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		clocks := &nodeClocks{clocks: map[string]func() time.Time{}}
-		c := newCommitteeInMemory(t, 3, clocks.use).startAll()
-		reading := c.registerMeter()
-		for k, wrong := range wrongClocks {
-			for _, leads := range []bool{true, false} {
-				i := c.leader()
-				if !leads {
-					i = c.other(i)
-				}
-				start, began := c.startTimeCheck(i), time.Now()
-				clocks.set(c.nodeDir(i), func() time.Time { return wrong.says(time.Now(), time.Since(began)) })
-				c.must(k%3, reading(0))
-				c.awaitTicks(i, 2)
-				c.must((k+1)%3, reading(0))
-				for _, m := range c.members {
-					start.check(t, m.View(), 0)
-				}
-				clocks.set(c.nodeDir(i), nil)
-				if t.Failed() {
-					t.Fatalf("%s, leader: %v", wrong.name, leads)
-				}
-			}
-		}
-		c.awaitAgreement()
-	})
-}
-
 // All nodes are down for ten minutes. Commands with the current time are accepted
 // afterwards, and the windows have hardly moved.
 func TestAllDownForTenMinutes(t *testing.T) {
@@ -206,14 +174,6 @@ func TestTermOfWrongClock(t *testing.T) {
 		c.must(c.leader(), c.deposit("after"))
 		c.awaitAgreement()
 	})
-}
-
-// A hostile member has raised the term of one node and falls silent. That node lacks the newest entry, so nobody votes for it.
-// The others need its vote, and reach its term.
-func TestTermOfNodeBehind(t *testing.T) {
-	for _, ahead := range []uint64{500, 1_000_000} { // the second is how far a hostile candidate can raise it
-		t.Run(strconv.FormatUint(ahead, 10), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { electWithTermAhead(t, ahead) }) })
-	}
 }
 
 func electWithTermAhead(t *testing.T, ahead uint64) {

@@ -143,7 +143,7 @@ func (s *story) documented(t *testing.T) {
 		})
 		for _, status := range good {
 			if !s.answers.seen[r.id+" "+status] {
-				t.Errorf("no part of TestThreeNodes has met %s of %s %s: let one ask for it with s.do or s.get", status, r.method, r.template)
+				t.Errorf("no part of TestSystemThreeNodes has met %s of %s %s: let one ask for it with s.do or s.get", status, r.method, r.template)
 			}
 		}
 	}
