@@ -39,7 +39,7 @@ func (p *program) runExample(register string, status int, want string) error {
 	cmd := exec.CommandContext(ctx, p.line[0], file, p.rig.committee.File, p.key, p.meters[0], register)
 	cmd.Dir = filepath.Dir(p.outbox)
 	cmd.Env = append(cmd.Environ(), "PYTHONDONTWRITEBYTECODE=1")
-	out, _ := cmd.CombinedOutput() // the status is checked below
+	out, _ := cmd.CombinedOutput()                                                                                                                       // the status is checked below
 	if cmd.ProcessState.ExitCode() != status || !strings.Contains(string(out), want) || strings.Contains(string(out), "tallyvault"+filepath.Ext(file)) { // no stack trace
 		return fmt.Errorf("%s: %v, want exit status %d and %q\n%s", file, cmd.ProcessState, status, want, out)
 	}
