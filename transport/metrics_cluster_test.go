@@ -209,7 +209,7 @@ func (s *story) metricNames(t *testing.T) {
 		}
 	}
 	if committed, err := os.ReadFile(path); err != nil || string(committed) != names.String() {
-		t.Errorf("%s differs from the metrics of a node: %v. Run go test ./transport -run ThreeNodes -update", path, err)
+		t.Errorf("%s differs from the metrics of a node: %v. Run go test -tags system ./transport -run ThreeNodes -update", path, err)
 	}
 	var report api.NodeReport
 	if s.get(t, "/v1/node-report", nil, &report); len(report.Metrics.Missing) > 0 || report.Metrics.Declared < 50 {
@@ -238,7 +238,7 @@ func (s *story) metricsPage(t *testing.T) {
 	for _, c := range []struct{ a, b, fault string }{{page, string(committed), "lacks"}, {string(committed), page, "has, and no node exports"}} {
 		for line := range strings.Lines(c.a) {
 			if !strings.Contains(c.b, line) {
-				t.Errorf("%s %s: %sRun go test ./transport -run ThreeNodes -update", path, c.fault, line)
+				t.Errorf("%s %s: %sRun go test -tags system ./transport -run ThreeNodes -update", path, c.fault, line)
 			}
 		}
 	}
