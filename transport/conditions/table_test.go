@@ -7,7 +7,7 @@ import (
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
 
-// The pages give a condition to the people whom its actor names. A new actor needs a name in package waiting.
+// The pages select the readers of a condition by its actor. A new actor needs a name in package waiting.
 func TestActorsAreKnown(t *testing.T) {
 	for _, row := range append(Rows(), NoAnswer, ToApprove) {
 		if waiting.ForAdmins(row.Actor) != strings.Contains(row.Actor, "admin") || waiting.ForOperators(row.Actor) != strings.Contains(row.Actor, "operator") {

@@ -17,7 +17,7 @@ import (
 )
 
 // A visit is one request for a page. It keeps the first error of the page, and all later reads return zero values.
-// So the code of a page checks no errors: whoever sends the page checks err first.
+// So the code of a page checks no errors: its caller checks err before it sends the page.
 type visit struct {
 	pages   *Pages
 	request *http.Request
