@@ -4,19 +4,22 @@ package readiness
 
 import (
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 )
 
 // The steps of a gate that does nothing. The environment decides how one of them ends.
 const idleSteps = `#!/usr/bin/env bash
 case $1 in
 replay) echo "cafe  tallyvault-linux-amd64" >"$SCRATCH/programs" ;;
-dashboards) exit "${DASHBOARDS:-0}" ;;
-fuzz) echo "$SAYS"; exit "${STATUS:-0}" ;;
+dashboards) [[ -z $STARTED ]] || read -r <"$STARTED"; exit "${DASHBOARDS:-0}" ;;
+fuzz) [[ -z $STARTED ]] || (echo >"$STARTED"; sleep 120); echo "$SAYS"; exit "${STATUS:-0}" ;;
 esac
 [[ -z ${MAKEFLAGS:-} ]]
 exit
@@ -97,5 +100,32 @@ func TestSystemGateWritesItsReport(t *testing.T) {
 				t.Error(err)
 			}
 		})
+	}
+}
+
+// A step that runs beside a failed one must not go on to load the machine.
+func TestSystemFailedGateLeavesNoProcess(t *testing.T) {
+	clone, started := idleGate(t), filepath.Join(t.TempDir(), "started")
+	if err := syscall.Mkfifo(started, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	// Every process of the gate inherits this pipe, so it ends with the last of them.
+	alive, inherited, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer alive.Close()
+	gate := exec.Command(filepath.Join(clone, ".ci/gate"), "dashboards", "fuzz")
+	gate.Env, gate.ExtraFiles = append(os.Environ(), "DASHBOARDS=7", "STARTED="+started), []*os.File{inherited}
+	out, _ := gate.CombinedOutput()
+	inherited.Close()
+	if status := gate.ProcessState.ExitCode(); status != 1 {
+		t.Fatalf("status %d, want 1:\n%s", status, out)
+	}
+	if err := alive.SetReadDeadline(time.Now().Add(time.Minute)); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := io.ReadAll(alive); err != nil {
+		t.Errorf("a process of the step fuzz outlived the gate: %v", err)
 	}
 }
