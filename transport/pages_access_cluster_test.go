@@ -222,9 +222,10 @@ func TestPagesWithoutMajority(t *testing.T) {
 	ada := s.browserOf(t, "ada")
 	c.Stop(1)
 	c.Stop(2)
+	// "Out of date" alone may be left from the first election, and the next check would end it.
 	s.Until("the node to notice it", func() bool {
 		_, text := ada.open(t, "/")
-		return strings.Contains(text, "Out of date.")
+		return strings.Contains(text, "Out of date.") && strings.Contains(text, "this node reaches 1 of 3 nodes")
 	})
 	// A read that waits for a leader ends with a refusal, and so would its page.
 	for path, text := range ada.crawl(t, http.StatusOK) {
