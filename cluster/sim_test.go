@@ -23,6 +23,9 @@ const (
 	simPatience = 20
 )
 
+// simSettled is how many timeouts a working leader ignores a single node whose term is ahead: settledAfter in raftguard.
+const simSettled = 20
+
 // simPaces are the configurations of simulated clusters. Days are affordable only with
 // the timeouts for the slowest supported networks; hours use the normal ones.
 var (
@@ -96,6 +99,35 @@ func TestSimulationOfEras(t *testing.T) {
 		pace.threshold, pace.trailing, pace.interval = 16, 8, pace.fault
 		simulate(t, committees[seed%2], pace, seed, 0)
 	}
+}
+
+// A hostile candidate can raise the term of one honest node. The others go on, and that node returns
+// once their leader is settled enough to believe it.
+func TestSimulationOfNodeAhead(t *testing.T) {
+	skipIfShort(t)
+	c, dir := newSimCommittee(t, 5), simDir(t)
+	synctest.Test(t, func(t *testing.T) {
+		w := newSimWorld(t, c, dir, simUsual, 1)
+		defer w.end()
+		for i := range w.nodes {
+			w.start(i)
+		}
+		w.within("all nodes are ready", w.ready)
+		leader := w.leader()
+		ahead := (leader + 1) % len(w.nodes)
+		term := w.member(ahead).raft.Load().CurrentTerm() + 256
+		if err := w.member(ahead).raftStore.SetUint64(raftTerm, term); err != nil {
+			t.Fatal(err)
+		}
+		w.stop(ahead)
+		w.start(ahead)
+		w.within("all nodes are ready", func() error {
+			if now := w.member(leader).raft.Load().CurrentTerm(); now < term {
+				return fmt.Errorf("the first leader is in term %d, and node %d in %d", now, ahead, term)
+			}
+			return w.ready()
+		})
+	})
 }
 
 func firstSeed() uint64 {

@@ -35,20 +35,45 @@ func (w *simWorld) checkAll(l *simLoad) {
 	}
 }
 
-// within repeats ask until it returns nil, for some of Raft's timeouts.
+// within repeats ask until it returns nil, for some of Raft's timeouts. The time in which a leader ignores
+// a node whose term is ahead does not count, but only as long as raftguard demands it, and once for each leader.
 func (w *simWorld) within(what string, ask func() error) {
-	began := time.Now()
+	began, step, limit := time.Now(), w.pace.raft/10, simPatience*w.pace.raft
+	ignored := make([]time.Duration, len(w.nodes)) // by leader
 	for {
 		err := ask()
 		if err == nil {
 			return
 		}
-		if time.Since(began) > simPatience*w.pace.raft {
+		if time.Since(began) > limit {
 			w.errorf("not within %s: %s: %v", time.Since(began), what, err)
 			return
 		}
-		w.sleep(w.pace.raft / 10)
+		if leader, ok := w.leaderBehindOneNode(); ok && ignored[leader] < simSettled*w.pace.raft {
+			ignored[leader] += step
+			limit += step
+		}
+		w.sleep(step)
 	}
+}
+
+// leaderBehindOneNode returns a node that leads while exactly one other is in a newer term.
+func (w *simWorld) leaderBehindOneNode() (leader int, ok bool) {
+	var terms []uint64
+	var leading uint64
+	for i := range w.nodes {
+		m := w.member(i)
+		if m == nil || m.raft.Load() == nil {
+			continue
+		}
+		term := m.raft.Load().CurrentTerm()
+		terms = append(terms, term)
+		if m.activeLeadership() != nil && term > leading {
+			leader, leading = i, term
+		}
+	}
+	newer := slices.DeleteFunc(terms, func(term uint64) bool { return term <= leading })
+	return leader, leading > 0 && len(newer) == 1
 }
 
 // checkDigests requires the same digest on all nodes.

@@ -23,7 +23,8 @@ const (
 )
 
 // An exception lets one member alone name a newer term, since an honest node whose term is ahead could not
-// return otherwise.
+// return otherwise. Raft steps down at once, but takes the term only as a candidate. If another member
+// is elected before that, the node waits for an exception of that leader.
 type exception struct {
 	term    uint64 // believed until the penalty for the next exception has passed
 	penalty penalty
