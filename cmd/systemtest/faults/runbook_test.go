@@ -47,6 +47,7 @@ func (l *lookout) follow(page, heading string, names *strings.Replacer) {
 		l.t.Fatal(err)
 	}
 	ran := 0
+	var posted pages.Posted
 	for _, e := range examples {
 		if e.Heading != heading && anchor(e.Heading) != heading || e.Inline || e.JSON {
 			continue
@@ -60,7 +61,7 @@ func (l *lookout) follow(page, heading string, names *strings.Replacer) {
 			l.t.Logf("%s\n\tis not run: %s", e, reason)
 			continue
 		}
-		text := names.Replace(e.Command())
+		text := names.Replace(posted.Fill(e.Command()))
 		switch {
 		case strings.HasPrefix(text, "tallyvault serve "):
 			l.serve(l.nodeOf(text), text)
@@ -69,9 +70,11 @@ func (l *lookout) follow(page, heading string, names *strings.Replacer) {
 			l.control(text, names)
 			continue
 		}
-		if out, err := l.shell(l.bounded(text)); err != nil {
+		out, err := l.shell(l.bounded(text))
+		if err != nil {
 			l.t.Errorf("%s\n\tdoes not work: %v\n%s\n%s\nCorrect the page or the program", e, err, text, out)
 		}
+		posted.Scan(out)
 	}
 	if ran == 0 {
 		l.t.Errorf("%s has no command below %q", page, heading)

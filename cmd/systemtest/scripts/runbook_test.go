@@ -23,7 +23,10 @@ func follow(ts *testscript.TestScript, neg bool, args []string) {
 	if len(args) < 2 {
 		ts.Fatalf("usage: follow PAGE HEADING [STEP] [OLD=NEW...]")
 	}
-	for _, text := range runbookCommands(ts, args[0], args[1], args[2:]) {
+	commands, names := runbookCommands(ts, args[0], args[1], args[2:])
+	var posted pages.Posted
+	for _, text := range commands {
+		text = names.Replace(posted.Fill(text))
 		ts.Logf("%s", text)
 		if words := strings.Fields(text); strings.HasPrefix(text, "tallyvault serve ") {
 			name := words[slices.Index(words, "--dir")+1]
@@ -34,6 +37,7 @@ func follow(ts *testscript.TestScript, neg bool, args []string) {
 		cmd.Stdin = strings.NewReader("yes\n")
 		out, err := cmd.CombinedOutput()
 		_, _ = ts.Stdout().Write(out)
+		posted.Scan(string(out))
 		if err != nil && neg {
 			return
 		}
@@ -46,8 +50,8 @@ func follow(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// runbookCommands returns the commands that the arguments of follow select.
-func runbookCommands(ts *testscript.TestScript, page, heading string, args []string) (commands []string) {
+// runbookCommands returns the commands that the arguments of follow select, and the replacement of their names.
+func runbookCommands(ts *testscript.TestScript, page, heading string, args []string) (commands []string, _ *strings.Replacer) {
 	examples, err := pages.Read(repository, "runbooks/"+page)
 	ts.Check(err)
 	step, names := 0, []string{"sudo -u tallyvault ", "", "sudo ", ""}
@@ -59,16 +63,17 @@ func runbookCommands(ts *testscript.TestScript, page, heading string, args []str
 		step, err = strconv.Atoi(arg)
 		ts.Check(err)
 	}
+	replacer := strings.NewReplacer(names...)
 	for _, e := range examples {
-		text := strings.NewReplacer(names...).Replace(e.Command())
+		text := replacer.Replace(e.Command())
 		if e.Heading == heading && (step == 0 || e.Step == step) && !e.Inline && !e.JSON && !strings.HasPrefix(text, "systemctl ") {
-			commands = append(commands, text)
+			commands = append(commands, e.Command())
 		}
 	}
 	if len(commands) == 0 {
 		ts.Fatalf("%s has no such command below %q", page, heading)
 	}
-	return commands
+	return commands, replacer
 }
 
 func scriptProcess(ts *testscript.TestScript, program string, args ...string) *exec.Cmd {
