@@ -217,9 +217,9 @@ func (s *story) metricNames(t *testing.T) {
 	}
 }
 
-// metricsPage: runbooks/metrics.md lists exactly the metrics of a running node and of a running agent.
+// metricsPage: docs/metrics.md lists exactly the metrics of a running node and of a running agent.
 func (s *story) metricsPage(t *testing.T) {
-	const path = "../runbooks/metrics.md"
+	const path = "../docs/metrics.md"
 	page := ""
 	s.Until("the sums of the epoch, which a busy node has later", func() bool {
 		page = metricsPage(append(gather(t, s.Nodes[0].Registry), gather(t, s.agent)...))

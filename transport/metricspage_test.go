@@ -18,7 +18,7 @@ page from a running committee, and fails if a metric is missing here or there. `
 - **Gauges** of the committee come from its state and its receipts, so a restart changes none.
 - The label ` + "`provider`" + ` is ` + "`other`" + ` unless the node runs with ` + "`--provider-metrics`" + `. Some names begin with energy although the metric covers all markets.
 
-[observability_map.md](observability_map.md) leads from a question to its metric.
+[observability_map.md](../runbooks/observability_map.md) leads from a question to its metric.
 `
 
 // sections of the page, with the beginnings of their metrics' names. The first match counts.

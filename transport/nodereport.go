@@ -67,7 +67,7 @@ func countOf(families []*dto.MetricFamily, name string) api.Uint64 {
 }
 
 // metricNames lists the metrics of a running node, one a line. A test makes it together with
-// runbooks/metrics.md. It lacks those of libraries, which depend on their version and on the system.
+// docs/metrics.md. It lacks those of libraries, which depend on their version and on the system.
 //
 //go:embed metricnames.txt
 var metricNames string

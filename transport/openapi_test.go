@@ -21,7 +21,7 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-var update = flag.Bool("update", false, "rewrite deploy/openapi.json, deploy/schemas and runbooks/metrics.md")
+var update = flag.Bool("update", false, "rewrite deploy/openapi.json, deploy/schemas and docs/metrics.md")
 
 const documentFile = "../deploy/openapi.json"
 

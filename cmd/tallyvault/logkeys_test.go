@@ -17,9 +17,9 @@ import (
 // alwaysKeys are the log keys that no call names: those of log/slog and of plainErrors.
 var alwaysKeys = []string{"time", "level", "msg", "original_error"}
 
-// knownLogKeys returns the keys that runbooks/logs.md explains.
+// knownLogKeys returns the keys that docs/logs.md explains.
 func knownLogKeys() ([]string, error) {
-	page, err := os.ReadFile(filepath.Join(repository, "runbooks/logs.md"))
+	page, err := os.ReadFile(filepath.Join(repository, "docs/logs.md"))
 	var keys []string
 	for _, row := range regexp.MustCompile("(?m)^\\| (`[^|]*) \\|").FindAllStringSubmatch(string(page), -1) {
 		for _, key := range regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(row[1], -1) {
@@ -40,13 +40,13 @@ func TestLogKeys(t *testing.T) {
 		for key, at := range keysOf(t, file) {
 			used[key] = at
 			if !slices.Contains(known, key) {
-				t.Errorf("%s: runbooks/logs.md does not explain the key %q: use another, or add it", at, key)
+				t.Errorf("%s: docs/logs.md does not explain the key %q: use another, or add it", at, key)
 			}
 		}
 	}
 	for _, key := range known {
 		if _, ok := used[key]; !ok && !slices.Contains(alwaysKeys, key) {
-			t.Errorf("runbooks/logs.md explains the key %q, which no log call uses", key)
+			t.Errorf("docs/logs.md explains the key %q, which no log call uses", key)
 		}
 	}
 }

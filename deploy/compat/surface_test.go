@@ -15,10 +15,14 @@ import (
 // A test of the package transport keeps the page of metrics equal to what a node serves.
 func surface(t *testing.T, source string) []string {
 	t.Helper()
+	metrics := "docs/metrics.md"
+	if !exists(filepath.Join(source, metrics)) { // the first releases have the page among the runbooks
+		metrics = "runbooks/metrics.md"
+	}
 	all := slices.Concat(
 		commandSurface(t, source),
 		routeSurface(t, fullDocument(t, source)),
-		metricSurface(string(read(t, source, "runbooks/metrics.md"))),
+		metricSurface(string(read(t, source, metrics))),
 		pythonSurface(t, filepath.Join(source, "deploy/examples/python")),
 		nodeSurface(t, filepath.Join(source, "deploy/examples/nodejs/tallyvault.mjs")),
 	)

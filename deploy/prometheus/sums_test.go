@@ -13,7 +13,7 @@ var counterRow = regexp.MustCompile("(?m)^\\| `((?:treasury|governance|energy|or
 // Each node counts the events of the committee, so that only the maximum of the nodes is right. Events of one
 // node need the sum.
 func TestSums(t *testing.T) {
-	page, err := os.ReadFile("../../runbooks/metrics.md")
+	page, err := os.ReadFile("../../docs/metrics.md")
 	if err != nil {
 		t.Fatal(err)
 	}

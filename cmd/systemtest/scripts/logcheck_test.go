@@ -44,13 +44,13 @@ func logs(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// findlines IDENTITY FILE...: runs the commands of runbooks/logs.md that follow one command. The files
+// findlines IDENTITY FILE...: runs the commands of docs/logs.md that follow one command. The files
 // have the output and the log of a node, as the systemd journal does.
 func findLines(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: findlines IDENTITY FILE...")
 	}
-	examples, err := pages.Read(repository, "runbooks/logs.md")
+	examples, err := pages.Read(repository, "docs/logs.md")
 	ts.Check(err)
 	names, ran := strings.NewReplacer("journalctl -u tallyvault -o cat", "cat "+strings.Join(args[1:], " "), "HEX", args[0]), 0
 	for _, e := range examples {
@@ -72,13 +72,13 @@ func findLines(ts *testscript.TestScript, neg bool, args []string) {
 		}
 	}
 	if ran < 2 {
-		ts.Fatalf("runbooks/logs.md follows a command in %d ways", ran)
+		ts.Fatalf("docs/logs.md follows a command in %d ways", ran)
 	}
 }
 
 // logCheck checks the lines of a log.
 type logCheck struct {
-	keys    string // the first cells of the tables in runbooks/logs.md
+	keys    string // the first cells of the tables in docs/logs.md
 	secrets []string
 	methods map[string]bool
 }
@@ -86,7 +86,7 @@ type logCheck struct {
 // newLogCheck reads the private keys below a directory, and the passphrase in a file of this name.
 // No log may contain them, nor a token, which begins like all JSON in base64.
 func newLogCheck(dir string) (*logCheck, error) {
-	page, err := os.ReadFile(filepath.Join(repository, "runbooks/logs.md"))
+	page, err := os.ReadFile(filepath.Join(repository, "docs/logs.md"))
 	keys := strings.Join(regexp.MustCompile("(?m)^\\| `[^|]*").FindAllString(string(page), -1), "")
 	c := &logCheck{keys: keys, secrets: []string{"Bearer ", "eyJ"}, methods: map[string]bool{}}
 	if err != nil {

@@ -67,7 +67,7 @@ The node prints the addresses on which it listens. /livez, /readyz, /metrics and
 /debug/pprof/ are at --ops-addr. They answer only to names of this machine, and not to
 pages of other sites, so that no web page can use them through your browser; --ops-host
 adds a name. /metrics shows names of providers only with --provider-metrics. To change the
-level of the log while the node runs, enter this on its machine (see runbooks/logs.md):
+level of the log while the node runs, enter this on its machine (see docs/logs.md):
 
    curl -X PUT --data debug http://127.0.0.1:9401/loglevel
 
