@@ -18,8 +18,8 @@ import (
 )
 
 // Everything that documents and help texts show must exist: commands with their flags
-// and values, tests, make targets, routes and files. TestReadmeRuns also runs the
-// commands of README.md.
+// and values, tests, make targets, routes and files. TestTutorialRuns also runs the
+// commands of docs/tutorial.md.
 func TestDocumentedCommandsExist(t *testing.T) {
 	checked := map[string]int{}
 	for _, e := range append(examples(t), helpExamples()...) {

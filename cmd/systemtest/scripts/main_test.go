@@ -49,7 +49,7 @@ func install(path string) error {
 }
 
 func TestScripts(t *testing.T) {
-	t.Parallel() // beside README.md
+	t.Parallel() // beside docs/tutorial.md
 	testscript.Run(t, testscript.Params{
 		Dir:                 "testdata",
 		RequireExplicitExec: true,

@@ -25,11 +25,11 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
 )
 
-// pause is the time that a slow reader of README.md takes before the steps that have a
+// pause is the time that a slow reader of docs/tutorial.md takes before the steps that have a
 // deadline. .ci/run runs the test once more with half a minute.
-var pause = flag.Duration("pause", 0, "time to wait before an oracle attests and before the second vote, as a slow reader of README.md would")
+var pause = flag.Duration("pause", 0, "time to wait before an oracle attests and before the second vote, as a slow reader of docs/tutorial.md would")
 
-// exceptions lists the lines of README.md that are not simply run, by their beginning.
+// exceptions lists the lines of docs/tutorial.md that are not simply run, by their beginning.
 // Every other line runs once, as it stands, in its place.
 var exceptions = []struct {
 	begins string
@@ -63,12 +63,12 @@ type reader struct {
 	nodes map[string]func() // stop the node of a directory
 }
 
-// TestReadmeRuns types README.md from the first node to the audit, and every example of
+// TestTutorialRuns types docs/tutorial.md from the first node to the audit, and every example of
 // the page that a node serves at /reference.
-func TestReadmeRuns(t *testing.T) {
+func TestTutorialRuns(t *testing.T) {
 	for _, program := range []string{"bash", "curl"} {
 		if _, err := exec.LookPath(program); err != nil {
-			t.Skipf("SKIPPED: no %s here; the examples of README.md were NOT run", program)
+			t.Skipf("SKIPPED: no %s here; the examples of docs/tutorial.md were NOT run", program)
 		}
 	}
 	t.Parallel() // beside the scripts
@@ -82,7 +82,7 @@ func TestReadmeRuns(t *testing.T) {
 	if err := os.Symlink(filepath.Join(root, "deploy"), filepath.Join(r.dir, "deploy")); err != nil {
 		t.Fatal(err)
 	}
-	examples, err := pages.Read(repository, "README.md")
+	examples, err := pages.Read(repository, "docs/tutorial.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -97,7 +97,7 @@ func TestReadmeRuns(t *testing.T) {
 		}
 	}
 	if ran < 45 {
-		t.Errorf("only %d lines of README.md were run; it has more", ran)
+		t.Errorf("only %d lines of docs/tutorial.md were run; it has more", ran)
 	}
 }
 
@@ -129,7 +129,7 @@ func (r *reader) types(e pages.Example) bool {
 			<-time.After(*pause)
 		}
 		if out, err := r.shell(text, bound); err != nil {
-			r.t.Fatalf("%s\n\tdoes not work: %v\n%s\nCorrect the page. If the line cannot run as it stands, add it to exceptions (readme_test.go)", e, err, out)
+			r.t.Fatalf("%s\n\tdoes not work: %v\n%s\nCorrect the page. If the line cannot run as it stands, add it to exceptions (tutorial_test.go)", e, err, out)
 		}
 	}
 	return true
@@ -215,7 +215,7 @@ func (r *reader) stay(text string) {
 	r.t.Cleanup(stop)
 }
 
-// pagePorts are the addresses that README.md uses.
+// pagePorts are the addresses that docs/tutorial.md uses.
 var pagePorts = []string{"127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103", "127.0.0.1:7201", "127.0.0.1:7202", "127.0.0.1:7203", "127.0.0.1:9402", "127.0.0.1:9403"}
 
 func freePorts(t *testing.T) *strings.Replacer {
@@ -262,7 +262,7 @@ func (r *reader) reference() {
 		}
 		for _, v := range variable.FindAllStringSubmatch(text, -1) {
 			if values[v[1]] == "" {
-				r.t.Fatalf("/reference shows\n%s\nGive $%s a value in values (readme_test.go)", text, v[1])
+				r.t.Fatalf("/reference shows\n%s\nGive $%s a value in values (tutorial_test.go)", text, v[1])
 			}
 			r.steps = append(r.steps, "export "+v[1]+"="+values[v[1]])
 		}
