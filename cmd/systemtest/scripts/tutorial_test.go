@@ -36,13 +36,7 @@ var exceptions = []struct {
 	how    string // "" leaves the line to TestDocumentedCommandsExist
 	why    string
 }{
-	{"go run ", "", "the gate runs the demo"},
-	{"go test ", "", "the gate runs it"},
-	{"make ", "", "the gate builds"},
-	{"tallyvault demo", "", "the gate runs the demo"},
-	{"tallyvault bench", "", "it takes minutes; testdata/bench.txtar has a short one"},
 	{"tallyvault open", "", "it runs until Ctrl-C; testdata/pages.txtar opens its pages"},
-	{"tallyvault energy import", "", "it needs a file of meter data; the importer's scripts run it"},
 	{"tallyvault serve", "stays", "it is a node"},
 	{"tallyvault status", "again", "the nodes take a moment to elect a leader"},
 	{"tallyvault explain", "again", "a reading takes a moment to close"},
@@ -63,7 +57,7 @@ type reader struct {
 	nodes map[string]func() // stop the node of a directory
 }
 
-// TestTutorialRuns types docs/tutorial.md from the first node to the audit, and every example of
+// TestTutorialRuns types docs/tutorial.md in an empty directory, and every example of
 // the page that a node serves at /reference.
 func TestTutorialRuns(t *testing.T) {
 	for _, program := range []string{"bash", "curl"} {
@@ -72,16 +66,9 @@ func TestTutorialRuns(t *testing.T) {
 		}
 	}
 	t.Parallel() // beside the scripts
-	root, err := filepath.Abs(repository)
-	if err != nil {
-		t.Fatal(err)
-	}
 	r := &reader{t: t, dir: t.TempDir(), ports: freePorts(t), nodes: map[string]func(){}}
 	r.write("curl/.curlrc", "silent\nshow-error\nfail-with-body\nmax-time = 20\n")
 	r.steps = []string{"export CURL_HOME=" + r.dir + "/curl XDG_CONFIG_HOME=" + r.dir + "/config TALLYVAULT_OPS_ADDR=127.0.0.1:0 TALLYVAULT_RAFT_TIMEOUT=" + calmRaft}
-	if err := os.Symlink(filepath.Join(root, "deploy"), filepath.Join(r.dir, "deploy")); err != nil {
-		t.Fatal(err)
-	}
 	examples, err := pages.Read(repository, "docs/tutorial.md")
 	if err != nil {
 		t.Fatal(err)
@@ -96,7 +83,7 @@ func TestTutorialRuns(t *testing.T) {
 			r.reference()
 		}
 	}
-	if ran < 45 {
+	if ran < 60 {
 		t.Errorf("only %d lines of docs/tutorial.md were run; it has more", ran)
 	}
 }
