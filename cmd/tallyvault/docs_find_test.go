@@ -23,7 +23,7 @@ func documents(t *testing.T) []string {
 			return err
 		}
 		name := d.Name()
-		if d.IsDir() && (name == "bin" || name == "dist" || name == "testdata" || name == "node_modules" || len(name) > 2 && name[0] == '.') {
+		if d.IsDir() && skipped(name) {
 			return filepath.SkipDir
 		}
 		if strings.HasSuffix(name, ".md") {
@@ -35,6 +35,11 @@ func documents(t *testing.T) []string {
 		t.Fatalf("pages: %v, %v", found, err)
 	}
 	return found
+}
+
+// skipped reports whether a directory has only data of tests, built files or settings.
+func skipped(name string) bool {
+	return name == "bin" || name == "dist" || name == "testdata" || name == "node_modules" || len(name) > 2 && name[0] == '.'
 }
 
 // goFiles returns the sources whose comments may contain commands.
