@@ -1,5 +1,5 @@
 // Package bench measures how many signed readings a second a cluster accepts, how many
-// of them it settles, and how long that takes. README.md has the figures.
+// of them it settles, and how long that takes. docs/performance.md has the figures.
 //
 // It founds a cluster in an empty directory and runs each node as a process of the
 // tallyvault binary, with its own files, TLS and Raft. So it measures the software that

@@ -8,7 +8,7 @@
 //	go run . -program ../../../../../bin/tallyvault -dir DIR http://127.0.0.1:2379
 //
 // This is a module of its own: etcd's client brings gRPC with it, which no node needs.
-// The README of package bench has the figures.
+// docs/performance.md has the figures.
 package main
 
 import (
