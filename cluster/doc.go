@@ -2,7 +2,7 @@
 // Raft, applies them to the state machine (package fsm), writes the results to its
 // journal, and makes them final together with its peers. This package owns the clock,
 // the goroutines, the files and the only lock around the state; the packages below it
-// only compute. DESIGN.md has the decisions behind it, with the alternatives not taken.
+// only compute. docs/design/cluster.md has the decisions, with the alternatives not taken.
 //
 // # Terms
 //
@@ -145,7 +145,7 @@
 //
 // # Finality
 //
-// There is at most one cut a second, and only if something was added since the last one.
+// There are at most two cuts a second, and only if something was added since the last one.
 // A tick can be a cut, and under load an entry with commands. Every node that has applied
 // the cut compares its root with its journal and cosigns it (the rules are in package
 // cosign). The leader collects the cosignatures, publishes the checkpoint when k nodes

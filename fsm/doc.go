@@ -2,8 +2,8 @@
 // [Machine.Apply] turns each entry into a new state, journal leaves, outcomes and
 // receipts. The same genesis file and the same entries give the same bytes on every
 // machine. The package reads no clock, random source, file or network, and starts no
-// goroutine. This page is its specification; DESIGN.md has the reasons for the
-// larger decisions.
+// goroutine. This page is its specification; docs/design/fsm.md has the reasons for
+// the larger decisions.
 //
 // # Terms
 //

@@ -25,9 +25,9 @@
 //	504  unknown whether the command was logged; send the same bytes again
 //
 // POST /v1/commands:batch takes one envelope per line and answers with one line for each,
-// in the same order. Its status is 200 even if commands were refused. Anybody who has the
-// identity of a command, which is a hash of the signed bytes, can read the outcome again
-// at /v1/commands/{id}.
+// in the same order. Its status is 200 even if commands were refused. The identity of a
+// command is a hash of the signed bytes. With it, the signer, admins and auditors can read the
+// outcome again at /v1/commands/{id}.
 //
 // # Checks before a command is logged
 //
@@ -122,7 +122,7 @@
 // Each node vouches for itself only. At the API address of a member, a client accepts the pins of that member
 // and of no other. The genesis lists the addresses, and the policy chain proves later ones. At any other
 // address, such as that of a load balancer, every member may answer. A client that compares two nodes
-// compares the names that signed the pins, because two addresses can lead to one node. DESIGN.md has the reasons.
+// compares the names that signed the pins, because two addresses can lead to one node. See docs/design/transport.md.
 //
 // # Problems
 //

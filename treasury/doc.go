@@ -342,5 +342,5 @@
 // scheduled epoch, expected receipts (account, amount), quorum (house, ppm in 4
 // bytes), and the windows of vote, timelock and rollback.
 //
-// DESIGN.md gives the reasons for these rules and the alternatives not taken.
+// docs/design/treasury.md gives the reasons for these rules and the alternatives not taken.
 package treasury
