@@ -16,7 +16,7 @@
 //     (files_test.go)
 //   - Text from others in commands that people copy is quoted for a shell.
 //     (commands_test.go)
-//   - The track record of the fault tests names tests that exist. (record_test.go)
+//   - The tables of faults in docs/testing.md name tests that exist. (record_test.go)
 //   - The release gate has the steps that its readers need, and explains failures.
 //     (gate_test.go)
 //

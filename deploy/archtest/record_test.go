@@ -4,34 +4,36 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
 
-// trackRecord is the page that lists the tested faults, with a command for each.
-const trackRecord = "../../cmd/systemtest/faults/README.md"
+var (
+	// abbreviation matches a line of the legend, such as "full PATTERN   go test ...".
+	abbreviation = regexp.MustCompile(`(?m)^(\w+) ([A-Z ]+?)  +(go test .*)$`)
+	codeSpan     = regexp.MustCompile("`([^`]+)`")
+)
 
-// Tests are renamed and flags disappear. So each command of the track record must
+// Tests are renamed and flags disappear. So each command in the tables of faults must
 // exist, and each go test must select at least one test for every name between its
 // bars.
-func TestTrackRecordNamesTests(t *testing.T) {
-	page, err := os.ReadFile(trackRecord)
-	if err != nil {
-		t.Fatal(err)
-	}
+func TestFaultTablesNameTests(t *testing.T) {
+	_, faults, _ := strings.Cut(readFile(t, "docs/testing.md"), "\n## Tested faults\n")
+	legend := abbreviation.FindAllStringSubmatch(faults, -1)
 	rows := 0
-	for line := range strings.Lines(string(page)) {
+	for line := range strings.Lines(faults) {
 		if !strings.HasPrefix(line, "| ") || strings.HasPrefix(line, "| fault ") {
 			continue
 		}
 		rows++
-		line = strings.ReplaceAll(line, `\|`, "|") // an escaped bar inside a cell
-		commands := regexp.MustCompile("`((go test|make|tallyvault|cd interop) [^`]*)`").FindAllStringSubmatch(line, -1)
+		cell := line[strings.LastIndex(line, " | "):]
+		commands := codeSpan.FindAllStringSubmatch(strings.ReplaceAll(cell, `\|`, "|"), -1)
 		if len(commands) == 0 {
 			t.Errorf("a row without a command: %s", line)
 		}
 		for _, c := range commands {
-			if wrong := checkRecorded(t, c[1]); wrong != "" {
+			if wrong := checkRecorded(t, expandCommand(legend, c[1])); wrong != "" {
 				t.Errorf("%s: %s", c[1], wrong)
 			}
 		}
@@ -41,7 +43,23 @@ func TestTrackRecordNamesTests(t *testing.T) {
 	}
 }
 
-// checkRecorded returns the error in a command of the track record, or nothing.
+// expandCommand returns the whole command for an abbreviation of the legend, and other commands unchanged.
+func expandCommand(legend [][]string, command string) string {
+	words := strings.Fields(command)
+	for _, line := range legend {
+		names, whole := strings.Fields(line[2]), line[3]
+		if words[0] != line[1] || len(words) != len(names)+1 {
+			continue
+		}
+		for i, name := range names {
+			whole = strings.Replace(whole, name, words[i+1], 1)
+		}
+		return whole
+	}
+	return command
+}
+
+// checkRecorded returns the error in a command of the tables, or nothing.
 func checkRecorded(t *testing.T, command string) string {
 	t.Helper()
 	words := strings.Fields(strings.ReplaceAll(command, "'", ""))
@@ -55,8 +73,11 @@ func checkRecorded(t *testing.T, command string) string {
 		}
 		return ""
 	}
-	if words[0] != "go" {
+	if words[0] == "tallyvault" || words[0] == "cd" {
 		return ""
+	}
+	if words[0] != "go" {
+		return "is neither a command nor in the legend"
 	}
 	var folder, selected string
 	for i, w := range words {
@@ -70,7 +91,12 @@ func checkRecorded(t *testing.T, command string) string {
 	if folder == "" || selected == "" {
 		return "names no package or no test"
 	}
-	names := declaredTests(t, folder)
+	if script, is := strings.CutPrefix(selected, "Scripts/"); is {
+		if _, err := os.Stat(filepath.Join(root, folder, "testdata", script+".txtar")); err != nil {
+			return "no such script"
+		}
+	}
+	names := declaredTests(t, folder, slices.Contains(words, "system"))
 	for part := range strings.SplitSeq(selected, "|") {
 		first, _, _ := strings.Cut(part, "/")
 		pattern, err := regexp.Compile(first)
@@ -85,8 +111,9 @@ func checkRecorded(t *testing.T, command string) string {
 }
 
 // declaredTests lists the tests, fuzz targets and benchmarks of a folder, one a
-// line, from the source: building them all would take too long here.
-func declaredTests(t *testing.T, folder string) string {
+// line, from the source: building them all would take too long here. System tests
+// count only for a command with their tag.
+func declaredTests(t *testing.T, folder string, system bool) string {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join(root, folder, "*_test.go"))
 	if err != nil {
@@ -95,7 +122,11 @@ func declaredTests(t *testing.T, folder string) string {
 	declared := regexp.MustCompile(`(?m)^func ((Test|Fuzz|Benchmark)\w+)`)
 	var names []string
 	for _, path := range paths {
-		for _, m := range declared.FindAllStringSubmatch(readFile(t, filepath.Join(folder, filepath.Base(path))), -1) {
+		text := readFile(t, filepath.Join(folder, filepath.Base(path)))
+		if systemTag.MatchString(text) && !system {
+			continue
+		}
+		for _, m := range declared.FindAllStringSubmatch(text, -1) {
 			names = append(names, m[1])
 		}
 	}
