@@ -17,6 +17,8 @@
 //   - Text from others in commands that people copy is quoted for a shell.
 //     (commands_test.go)
 //   - The tables of faults in docs/testing.md name tests that exist. (record_test.go)
+//   - docs/limits.md states every limit and the profiles as the code has them.
+//     (limits_test.go, profiles_test.go)
 //   - The release gate has the steps that its readers need, and explains failures.
 //     (gate_test.go)
 //
