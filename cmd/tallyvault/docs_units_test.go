@@ -16,7 +16,7 @@ func TestDocumentedUnits(t *testing.T) {
 	starts := regexp.MustCompile(`(?m)^ExecStart=\S*/(tallyvault .*)$`)
 	config := regexp.MustCompile(` --config (\S+)$`)
 	for unit, runbook := range map[string]string{
-		"tallyvault.service": "install.md", "tallyvault-agent.service": "install.md", "tallyvault-watch.service": "install.md",
+		"tallyvault.service": "install.md", "tallyvault-agent.service": "install.md", "tallyvault-watch.service": "monitoring.md",
 		"tallyvault-backup.service": "backup.md",
 	} {
 		page, err := os.ReadFile(filepath.Join(repository, "runbooks", runbook))

@@ -1,5 +1,5 @@
 # An example that sends alerts by mail: critical ones at once, the others after five minutes.
-# Start Alertmanager with a password, so that no web page can silence the alerts: runbooks/install.md.
+# Start Alertmanager with a password, so that no web page can silence the alerts: runbooks/monitoring.md.
 global:
   smtp_smarthost: mail.example.org:587
   smtp_from: tallyvault@example.org

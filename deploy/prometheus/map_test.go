@@ -111,17 +111,19 @@ func (p panel) runbook() string {
 }
 
 const mapHead = `# Which question, which figure, which page?
-` + "`tallyvault status`" + ` shows every condition that is raised, from any one node, and names the OBJECT of each command below. The metric ` + "`tallyvault_condition{condition=\"NAME\"}`" + ` is the
-number of objects with the condition, and each condition has an alert in [tallyvault.rules.yml](../deploy/prometheus/tallyvault.rules.yml).
-An alert ends a minute after its condition, so that trouble which comes and goes is one message. While Prometheus reaches no node at all, the
-alert ` + "`NoNodeAnswers`" + ` replaces all others.
+` + "`tallyvault status`" + ` shows every condition that is raised, from any one node, and names the OBJECT of each command below.
+Each condition has an alert in [tallyvault.rules.yml](../deploy/prometheus/tallyvault.rules.yml). An alert ends a minute after its
+condition, so that trouble which comes and goes is one message. While Prometheus reaches no node at all, the alert ` + "`NoNodeAnswers`" + `
+replaces all others. [monitoring.md](monitoring.md) sets up alerts and dashboards.
 
-The panels are those of the [dashboards](README.md#dashboards). ` + "`go test ./deploy/prometheus -update`" + ` makes this page from the conditions that the
-program checks, and from the dashboards.
+` + "`go test ./deploy/prometheus -update`" + ` makes this page from the conditions that the program checks, and from the dashboards.
 
 ## Conditions
-| question | condition | raised when | who acts | first command | page | metric | panel |
-|---|---|---|---|---|---|---|---|
+The metric ` + "`tallyvault_condition{condition=\"NAME\"}`" + ` is the number of objects with a condition, and the first of the [panels](#panels)
+shows it. The last column names a further metric and its panel, if there is one.
+
+| question | condition | raised when | who acts | first command | page | metric and panel |
+|---|---|---|---|---|---|---|
 `
 
 // observabilityMap writes the page that leads from a question to its figures and its runbook. The
@@ -130,21 +132,30 @@ func observabilityMap(t *testing.T) string {
 	all := panels(t)
 	var b strings.Builder
 	b.WriteString(mapHead)
-	for _, row := range conditions.Rows() {
+	rows := conditions.Rows()
+	var names []string
+	for i, row := range rows {
 		f, own := figures[row.Name]
+		shown := fmt.Sprintf("`%s`: %s", f.metric, f.panel)
 		if !own {
-			f = allFigures
+			f, shown = allFigures, ""
 		}
 		if i := slices.IndexFunc(all, func(p panel) bool { return p.Title == f.panel }); i < 0 || !slices.Contains(all[i].metrics(), f.metric) {
 			t.Errorf("condition %s: no panel %q shows %s", row.Name, f.panel, f.metric)
 		}
-		b.WriteString(mapRow(row, f))
+		// Neighbours that differ only in their names share a line.
+		names = append(names, row.Name)
+		if i+1 < len(rows) && !own && figures[rows[i+1].Name] == (figure{}) && mapRow(row, "") == mapRow(rows[i+1], "") {
+			continue
+		}
+		b.WriteString(mapRow(row, shown, names...))
+		names = nil
 	}
-	b.WriteString(mapRow(conditions.NoAnswer, figure{"up", "none, but the alert `NoNodeAnswers`"}))
-	b.WriteString(mapRow(conditions.ToApprove, figure{"none", "none"}))
+	b.WriteString(mapRow(conditions.NoAnswer, "only `up`, and the alert `NoNodeAnswers`", conditions.NoAnswer.Name))
+	b.WriteString(mapRow(conditions.ToApprove, "no metric or alert", conditions.ToApprove.Name))
 	b.WriteString("\n## Panels\n| question | dashboard | metrics | page |\n|---|---|---|---|\n")
 	for _, p := range all {
-		fmt.Fprintf(&b, "| %s | %s | `%s` | [%s](%s) |\n", p.Title, p.board, strings.Join(p.metrics(), "`, `"), p.runbook(), p.runbook())
+		fmt.Fprintf(&b, "| %s | %s | `%s` | %s |\n", p.Title, p.board, strings.Join(p.metrics(), "`, `"), pageLink(p.runbook()))
 	}
 	return b.String()
 }
@@ -189,9 +200,20 @@ func TestPagesOfPanels(t *testing.T) {
 	}
 }
 
-func mapRow(row conditions.Row, f figure) string {
-	return fmt.Sprintf("| %s | <a id=%q></a>`%s` | %s | %s | `%s` | [%s](%s) | `%s` | %s |\n",
-		row.Question, row.Name, row.Name, row.Threshold, row.Actor, row.Command, row.Runbook, row.Runbook, f.metric, f.panel)
+// mapRow returns the line of the conditions with these names.
+func mapRow(row conditions.Row, shown string, names ...string) string {
+	var anchors []string
+	for _, name := range names {
+		anchors = append(anchors, fmt.Sprintf("<a id=%q></a>`%s`", name, name))
+	}
+	return fmt.Sprintf("| %s | %s | %s | %s | `%s` | %s | %s |\n",
+		row.Question, strings.Join(anchors, ", "), row.Threshold, row.Actor, row.Command, pageLink(row.Runbook), shown)
+}
+
+// pageLink returns a link to a runbook or one of its sections, with the name of the page as its text.
+func pageLink(target string) string {
+	page, _, _ := strings.Cut(target, ".md")
+	return fmt.Sprintf("[%s](%s)", page, target)
 }
 
 // Every condition with a figure of its own exists.

@@ -271,7 +271,7 @@ groups:
           summary: "Do all nodes run the same release? The nodes run more than one version."
           who_can_act: "the operators"
           next_step: "tallyvault status"
-          runbook: "runbooks/install.md#install-a-new-version-one-node-at-a-time"
+          runbook: "runbooks/upgrade.md"
       - alert: NodeBehind
         expr: "max by (condition, node) (tallyvault_condition{condition=\"node_behind\"}) > 0"
         keep_firing_for: 1m

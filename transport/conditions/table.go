@@ -54,7 +54,7 @@ var table = slices.Concat([]Row{
 	{"dispute_overdue", api.Warning, "Are disputes decided?", "a dispute is open for longer than the market's dispute_epochs", admins, "tallyvault dispute list", "disputes.md", (*Sight).overdueDisputes, walk},
 	{"disk_low", api.Warning, "Can the nodes write?", "less than 15 % of a node's disk is free", operator, "df -h DIR", "disk.md", (*Sight).lowDisk, quick},
 	{"clock_off", api.Warning, "Are the clocks right?", "a node's clock and the committee's time differ by more than 5 s", operator, "timedatectl", "clock.md", (*Sight).wrongClocks, quick},
-	{"versions_differ", api.Warning, "Do all nodes run the same release?", "the nodes run more than one version", operators, statusCommand, "install.md#install-a-new-version-one-node-at-a-time", (*Sight).otherVersions, quick},
+	{"versions_differ", api.Warning, "Do all nodes run the same release?", "the nodes run more than one version", operators, statusCommand, "upgrade.md", (*Sight).otherVersions, quick},
 	{"node_behind", api.Warning, "Does every node know the rules?", "the node's release does not know the rules that the committee follows, or has decided to follow", operator, "tallyvault rules show", "upgrade.md#a-node-is-behind", (*Sight).nodesBehind, quick},
 	{"rules_inactive", api.Warning, "Can new rules be activated?", "enough nodes know newer rules than the committee follows", admins, "tallyvault rules show", "upgrade.md#4-activate-the-new-rules", (*Sight).inactiveRules, quick},
 	{"key_ending", api.Warning, "Can I still sign next week?", "the last key of a principal ends within seven days", waiting.OwnerAndAdmins, "tallyvault key list --principal OBJECT", "keys.md#a-principals-last-key-ends", (*Sight).endingKeys, walk},
@@ -71,7 +71,7 @@ var NoAnswer = Row{
 // ToApprove is raised by programs too, because each node has only a part of the signatures.
 var ToApprove = Row{
 	"approval_missing", api.Warning, "Does a command wait for my signature?", "an admin has posted a command, and you have not signed or declined it; only `tallyvault watch` reports it",
-	waiting.UnsignedAdmins, "tallyvault command approve " + Placeholder, "README.md#approve-a-command", nil, quick,
+	waiting.UnsignedAdmins, "tallyvault command approve " + Placeholder, "approve.md", nil, quick,
 }
 
 // alarmRows returns a row for each alarm. NODE stands for the node that raises it.

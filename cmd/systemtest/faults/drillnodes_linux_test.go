@@ -86,7 +86,7 @@ func (l *lookout) neglectMachine(n *node) {
 	}
 	names := l.namesOf(n, fmt.Sprintf("tls-cert: %[1]s/cert.pem\ntls-key: %[1]s/key.pem\n", tls),
 		pageProgram, older, "dist/tallyvault-linux-amd64", l.program,
-		"/etc/tallyvault/tls", tls, "node-a.example.org:7200", n.API)
+		"/etc/tallyvault/tls", tls, "a.example.org:7200", n.API)
 	l.control("systemctl restart tallyvault", names)
 	l.ready()
 	own := l.rig.lookout(l.port(n) - 1) // only the node itself knows its certificate
@@ -100,7 +100,7 @@ func (l *lookout) neglectMachine(n *node) {
 	l.follow("clock.md", "A clock is wrong", names)
 	l.cleared("clock_differs")
 	l.cleared("clock_off")
-	l.follow("install.md", "Install a new version, one node at a time", names)
+	l.follow("upgrade.md", "2. Install it on one node after the other", names)
 	l.ready()
 	l.cleared("versions_differ")
 	certify(90)
@@ -237,8 +237,7 @@ func (l *lookout) replace(i int) {
 	names := l.namesOf(n, "", "d.example.org:7100", n.Peer, "d.example.org:7200", n.API, "/etc/tallyvault/replace.json", filepath.Join(l.dir, "replace-installed.json"))
 	l.follow("replace-node.md", "Create the new node", names)
 	l.must("cp " + n.Dir + "/node.json node-d.json")
-	waiting := `$(tallyvault command pending --key ben.key --json | grep -o '"id": *"[0-9a-f]*"' | cut -d'"' -f4)`
-	l.follow("replace-node.md", "Sign the replacement", l.namesOf(l.nodes[l.node], "", "approve ID", "approve "+waiting))
+	l.follow("replace-node.md", "Sign the replacement", l.namesOf(l.nodes[l.node], ""))
 	l.watchers[i].Close()
 	l.nodes[i], l.watchers[i], l.committee.URLs[i] = n, watcher, url
 	l.follow("replace-node.md", "Start the new node", names)

@@ -22,15 +22,12 @@ the red rows first: each names what was found, the command that shows more, and 
 Two kinds of evidence are not in the cluster. The release gate writes a report about exactly one build, and your Prometheus knows whether the
 dashboards work. Name both:
 
-    tallyvault readiness --gate-report gate-report.json --prometheus http://prometheus.example:9090
+    tallyvault readiness --gate-report gate-report.json --prometheus http://prometheus.example.org:9090
 
 One row executes a whole journal again. That takes as long as ` + "`tallyvault audit`" + `; ` + "`--skip-replay`" + ` leaves it out.
 
 A single node can lie. So figures that all nodes share need the answers of a majority, and the worst answer counts. The members of the committee
 are those that its signatures prove.
-
-| row | question | green if |
-|---|---|---|
 `
 
 // titleOf returns the heading to which a link leads.
@@ -60,11 +57,8 @@ func TestChecklist(t *testing.T) {
 	var b strings.Builder
 	b.WriteString(pageHead)
 	for _, r := range Rows() {
-		fmt.Fprintf(&b, "| [%s](#%s) | %s | %s |\n", r.ID, r.ID, r.Question, r.Threshold)
-	}
-	for _, r := range Rows() {
 		fmt.Fprintf(&b, "\n## %s\n%s\n\n- **Measured:** %s\n- **Green:** %s\n- **When it is red:** %s See [%s](%s).\n\n      %s\n", r.ID, r.Question, r.Measured, r.Threshold,
-			r.WhenRed, titleOf(t, r.Runbook), r.Runbook, strings.NewReplacer("URL", "https://a.example:8443", "PROMETHEUS", "http://prometheus.example:9090").Replace(r.Command))
+			r.WhenRed, titleOf(t, r.Runbook), r.Runbook, strings.NewReplacer("URL", "https://a.example.org:7200", "PROMETHEUS", "http://prometheus.example.org:9090").Replace(r.Command))
 	}
 	b.WriteString("\nThis page is made from the table that the command uses: `go test ./cmd/internal/operator/readiness -run Checklist -update`\n")
 	const page = "../../../../runbooks/MAINNET_READINESS_CHECKLIST.md"

@@ -97,7 +97,7 @@ var rows = []Row{
 	},
 	{
 		"dashboards", "Do the dashboards show something?", "queries of the dashboards that a Prometheus with figures of the nodes answers (`--prometheus URL`), or the step `dashboards` of the gate report", "every query answered",
-		"tallyvault readiness --prometheus PROMETHEUS", "README.md#dashboards",
+		"tallyvault readiness --prometheus PROMETHEUS", "monitoring.md#dashboards",
 		"If Prometheus reaches no node, correct its targets. If it refuses a query, update it, or look at `gate-report.json`.", dashboardsAnswer,
 	},
 	{
@@ -107,12 +107,12 @@ var rows = []Row{
 	},
 	{
 		"metrics", "Are all metrics there?", "metrics that the nodes declare, and that their page `/metrics` lacks", "no metric missing",
-		"curl http://127.0.0.1:9401/metrics", "metrics.md",
+		"curl http://127.0.0.1:9401/metrics", "../docs/metrics.md",
 		"The reason names the metrics and the node. Install the same release on all nodes.", metricsComplete,
 	},
 	{
 		"gate", "Is exactly this program tested?", "the gate report (`--gate-report FILE`), compared with the hashes of the programs that the nodes run", "every step passed, for the program of every node",
-		gate, "install.md#install-a-new-version-one-node-at-a-time",
+		gate, "upgrade.md#2-install-it-on-one-node-after-the-other",
 		"Run the gate on the commit that the nodes run. If they run another build than the tested one, install that one.", gatePassed,
 	},
 }
