@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"net/url"
@@ -14,11 +15,12 @@ import (
 	"github.com/urfave/cli/v2"
 
 	clicmd "github.com/tallyvault/tallyvault/cmd/internal/cli"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/pages"
 )
 
 // Everything that documents and help texts show must exist: commands with their flags
-// and values, tests, make targets, routes and files. TestTutorialRuns also runs the
+// and values (and all that are required), tests, make targets, routes and files. TestTutorialRuns also runs the
 // commands of docs/tutorial.md.
 func TestDocumentedCommandsExist(t *testing.T) {
 	checked := map[string]int{}
@@ -62,7 +64,9 @@ func checkExample(e pages.Example) string {
 		wrong := ""
 		switch words[0] {
 		case "tallyvault":
-			wrong = checkProgram(step)
+			if !e.Inline || !isName(words[1:]) { // within a sentence, a name only has to exist
+				wrong = checkProgram(step)
+			}
 		case "go":
 			wrong = checkGo(repository, words[1:])
 			if wrong != "" && checkGo(dir, words[1:]) == "" {
@@ -89,32 +93,103 @@ func checkExample(e pages.Example) string {
 	return ""
 }
 
-// checkProgram parses a command with the real command line, without running its action.
+var (
+	substitution = regexp.MustCompile(`\$\([^)]*\)`)
+	// operator matches the first word that belongs to the shell: a redirection, a pipe or the end of the command.
+	operator = regexp.MustCompile(`^(\d?>.*|<|<<.*|\|\|?|&|;)$`)
+)
+
+// checkProgram runs a command with the real command line and its checks, but without its action.
 func checkProgram(line string) string {
-	line, _, _ = strings.Cut(line, " > ")
-	line, _, _ = strings.Cut(line, " | ")
-	words := splitWords(line)
+	words := splitWords(substitution.ReplaceAllString(line, "1"))
+	if end := slices.IndexFunc(words, operator.MatchString); end >= 0 {
+		words = words[:end]
+	}
+	keys := slices.DeleteFunc(slices.Clone(words), func(w string) bool { return w != "--key" && !strings.HasPrefix(w, "--key=") })
+	if len(keys) > 1 && (words[1] != "bench" || !slices.Contains(words, "--target")) {
+		return "it has two keys on one machine: show --post, and then tallyvault command approve ID --key ben.key"
+	}
 	app := clicmd.NewApp(words, strings.NewReader(""), io.Discard, io.Discard)
 	reached := false
 	idle(app.Commands, &reached)
-	if err := app.Run(words); err != nil {
+	if err := app.Run(clicmd.FlagsFirst(app, words)); err != nil {
 		return err.Error()
 	}
-	if !reached && !strings.HasSuffix(line, "--help") {
+	if !reached && !slices.Contains(words, "--help") {
 		return "the command is incomplete"
 	}
 	return ""
 }
 
-// idle replaces the actions of all commands.
+// isName reports whether the words are the name of a command and nothing else.
+func isName(words []string) bool {
+	c := &cli.Command{Subcommands: clicmd.NewApp(append([]string{"tallyvault"}, words...), nil, nil, nil).Commands}
+	for _, word := range words {
+		if c = c.Command(word); c == nil {
+			return false
+		}
+	}
+	return true
+}
+
+// idle replaces the actions of all commands. Their checks stay, and find the values that "tallyvault use" can save.
 func idle(commands []*cli.Command, reached *bool) {
 	for _, c := range commands {
-		c.Before = nil
 		if len(c.Subcommands) > 0 {
 			idle(c.Subcommands, reached)
 			continue
 		}
+		checks := c.Before
+		c.Before = func(ctx *cli.Context) error {
+			if shell.ConfigPath(ctx) != "" {
+				return nil // the reader's file may have every flag
+			}
+			for _, name := range []string{"genesis", "key"} {
+				if shell.TakesSaved(ctx, name) && !ctx.IsSet(name) {
+					if err := ctx.Set(name, "saved"); err != nil {
+						return err
+					}
+				}
+			}
+			return checks(ctx)
+		}
 		c.Action = func(*cli.Context) error { *reached = true; return nil }
+	}
+}
+
+func TestWrongExamplesAreNoticed(t *testing.T) {
+	const deposit = "tallyvault deposit --account treasury --amount 5 --reference r "
+	for _, test := range []struct {
+		text   string
+		inline bool
+		want   string
+	}{
+		{"tallyvault treasury pause", false, "--reason must be given"},
+		{"tallyvault treasury pause", true, ""},
+		{"tallyvault treasury", true, ""},
+		{"tallyvault treasury paws", true, "has no command"},
+		{"tallyvault treasury pause --scope all", true, "--reason must be given"},
+		{"tallyvault treasury pause --reason audit > out.txt", false, ""},
+		{"tallyvault treasury veto ID", true, "--reason must be given"},
+		{"tallyvault treasury veto --reason why", false, "ID is missing"},
+		{"tallyvault treasury veto ID --reasn why", false, "no flag --reasn"},
+		{"tallyvault treasury vote ID", false, "--verdict must be"},
+		{"tallyvault treasury example invoice", false, "no example"},
+		{"tallyvault status now", false, "takes no arguments"},
+		{"tallyvault command approve ID", false, ""},
+		{"tallyvault serve --dir a --raft-timeout 1y", false, "want a number with its unit"},
+		{"tallyvault deposit --account treasury --key ann.key --post", false, "--amount and --reference must be given"},
+		{deposit + "--key ann.key --post", false, ""},
+		{deposit + "--post", false, "--post needs --key"}, // admins do not sign it with the saved key
+		{deposit + "--key ann.key --key=ben.key --submit", false, "two keys"},
+		{"tallyvault bench --target https://example.org --genesis g.json --key ann.key --key ben.key", false, ""},
+		{"tallyvault bench --target https://example.org --key ann.key", false, "--genesis must be given"},
+		{"tallyvault bench --dir d --key ann.key --key ben.key", false, "two keys"},
+	} {
+		got := checkExample(pages.Example{Text: test.text, Inline: test.inline})
+		if !strings.Contains(got, test.want) || test.want == "" && got != "" {
+			t.Errorf("%s (in a sentence: %t): %q, want %q", test.text, test.inline, got, test.want)
+		}
 	}
 }
 
@@ -187,7 +262,7 @@ func checkCurl(words []string) string {
 }
 
 // operators matches the routes of the ops listener, which openapi.json does not list.
-const operators = `^/(livez|readyz|metrics|loglevel|step-down|debug/pprof/.*)$`
+const operators = `^/(livez|readyz|metrics|loglevel|step-down|debug/pprof/(profile|heap|allocs|goroutine))$`
 
 func routes() []*regexp.Regexp {
 	found := []*regexp.Regexp{regexp.MustCompile(operators)}
@@ -256,7 +331,7 @@ func helpExamples() []pages.Example {
 				var text string
 				text, i = pages.Joined(lines, i)
 				if word := pages.FirstWord(text); indented && (word == "tallyvault" || word == "curl") {
-					all = append(all, pages.Example{Page: "the help of " + c.HelpName, Line: at, Text: text})
+					all = append(all, pages.Example{Page: "the help of " + cmp.Or(c.HelpName, c.Name), Line: at, Text: text})
 				}
 			}
 			walk(c.Subcommands)

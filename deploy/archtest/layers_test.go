@@ -41,7 +41,10 @@ var layers = [][]layer{
 	{{path: "transport/internal/query", what: "the reads of the API"}},
 	{{path: "transport/internal/explain", what: "the explanations of the API"}},
 	{{path: "transport", what: "the API server"}},
-	{{path: "deploy/grafana", what: "the queries of the dashboards"}},
+	{
+		{path: "deploy/grafana", what: "the queries of the dashboards"},
+		{path: "deploy/examples", what: "the example files that the program prints"},
+	},
 	{
 		{path: "cmd/internal/files/...", what: "the program's local files", siblings: true},
 		{path: "cmd/internal/meterdata/...", what: "readers of meter data", siblings: true},

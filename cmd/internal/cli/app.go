@@ -46,7 +46,8 @@ Verify a receipt:         tallyvault receipt verify --help
 You can set every flag with an environment variable as well: --ops-addr is
 TALLYVAULT_OPS_ADDR. Or write "name: value" lines to a file and name it with --config.
 A flag takes precedence over the variable, the variable over the file, and the file
-over the values saved with "tallyvault use".
+over the values saved with "tallyvault use". Write durations as 90m or 14d. The first
+digits of an id are enough.
 
 Exit status: 0 success, 1 refused or failed, 2 wrong usage, 3 outcome unknown.`,
 		Flags:  []cli.Flag{shell.ConfigFlag(), cli.HelpFlag}, // the library omits --help if there is a command help
@@ -67,6 +68,7 @@ Exit status: 0 success, 1 refused or failed, 2 wrong usage, 3 outcome unknown.`,
 	after := slices.IndexFunc(app.Commands, func(c *cli.Command) bool { return c.Name == "meter" })
 	app.Commands = slices.Insert(app.Commands, after, market.PresetNouns()...)
 	addDeprecated(app)
+	addGroups(app)
 	hideZeroDefaults()
 	app.Action = showGroupHelp
 	app.OnUsageError = wrongUsage
@@ -88,7 +90,8 @@ var hideZeroDefaults = sync.OnceFunc(func() {
 })
 
 // addSharedFlags gives a command and its subcommands the behaviour that all of them
-// share: the --config flag, environment variables, the check of arguments, and errors that refer to their help.
+// share: --config, --verbose, environment variables, days in durations, the check of arguments, and errors
+// that refer to their help. Before runs all checks of the command line, so that tests can check examples.
 func addSharedFlags(c *cli.Command, name string) {
 	c.HideHelpCommand = true
 	c.OnUsageError = wrongUsage
@@ -101,22 +104,30 @@ func addSharedFlags(c *cli.Command, name string) {
 		c.Action = showGroupHelp
 		return
 	}
+	if shell.HasFlag(c, "wait-final") { // it prints an outcome
+		c.Flags = append(c.Flags, &cli.BoolFlag{Name: "verbose", Usage: "on a terminal, also show lane, nonce, journal leaf and the whole id"})
+	}
 	c.Flags = append(c.Flags, shell.ConfigFlag())
+	shell.AcceptDays(c.Flags)
+	if c.Name != useName {
+		shell.AddVariables(c.Flags)
+	}
 	checks, action := c.Before, c.Action
 	if checks == nil {
 		checks = shell.Needs()
 	}
-	if c.Name == useName {
-		c.Before = func(ctx *cli.Context) error { shell.Begin(ctx); return nil }
-	} else {
-		shell.AddVariables(c.Flags)
-		c.Before = func(ctx *cli.Context) error { shell.Begin(ctx); return shell.Configure(ctx) }
-	}
-	c.Action = func(ctx *cli.Context) error {
+	c.Before = func(ctx *cli.Context) error {
+		shell.Begin(ctx)
+		if c.Name != useName {
+			if err := shell.Configure(ctx); err != nil {
+				return err
+			}
+		}
 		err := checks(ctx)
-		if err == nil {
-			err = action(ctx)
+		if err == nil && shell.HasFlag(c, "post") {
+			err = signing.CheckSending(ctx)
 		}
 		return shell.ExplainError(ctx, err)
 	}
+	c.Action = func(ctx *cli.Context) error { return shell.ExplainError(ctx, action(ctx)) }
 }

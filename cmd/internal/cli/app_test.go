@@ -107,12 +107,12 @@ func TestFlagsMayStandAnywhere(t *testing.T) {
 	}
 	for _, test := range tests {
 		in := append([]string{"tallyvault"}, strings.Fields(test.in)...)
-		got := strings.Join(flagsFirst(testApp(), in)[1:], " ")
+		got := strings.Join(FlagsFirst(testApp(), in)[1:], " ")
 		if got != test.want {
 			t.Errorf("%q became %q, want %q", test.in, got, test.want)
 		}
 	}
-	if got := flagsFirst(testApp(), nil); len(got) != 0 {
+	if got := FlagsFirst(testApp(), nil); len(got) != 0 {
 		t.Errorf("no arguments became %q", got)
 	}
 }

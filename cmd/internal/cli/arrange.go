@@ -11,10 +11,10 @@ import (
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
-// flagsFirst moves flags before the arguments. The library stops parsing flags at the
+// FlagsFirst moves flags before the arguments. The library stops parsing flags at the
 // first argument, but people also write "genesis verify FILE --json". Words after "--"
 // remain arguments, even with a leading dash.
-func flagsFirst(app *cli.App, args []string) []string {
+func FlagsFirst(app *cli.App, args []string) []string {
 	if len(args) == 0 {
 		return args
 	}

@@ -151,8 +151,8 @@ func wantedValue(flags []cli.Flag, name string, err error) string {
 			continue
 		}
 		switch f.(type) {
-		case *cli.DurationFlag:
-			return "want a number with its unit, such as 90s, 15m or 2h"
+		case *cli.GenericFlag: // a duration, whose error has the reason
+			return invalidValue.ReplaceAllString(err.Error(), "")
 		case *cli.IntFlag, *cli.Int64Flag, *cli.UintFlag, *cli.Uint64Flag, *cli.Uint64SliceFlag, *cli.IntSliceFlag:
 			return "want a whole number"
 		case *cli.Float64Flag:

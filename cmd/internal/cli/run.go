@@ -31,7 +31,7 @@ func Run(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 
 	dropEmptyVariables()
 	app := NewApp(args, stdin, stdout, stderr)
-	return shell.Report(app.RunContext(ctx, flagsFirst(app, args)), stderr)
+	return shell.Report(app.RunContext(ctx, FlagsFirst(app, args)), stderr)
 }
 
 // dropEmptyVariables unsets variables with an empty value, because the cli library would

@@ -29,7 +29,7 @@ func (d Describer) describe(body any) ([]string, error) {
 	case *fsm.Resolve:
 		return resolve(b), nil
 	}
-	if lines := describeKeys(body); lines != nil {
+	if lines := d.describeKeys(body); lines != nil {
 		return lines, nil
 	}
 	if lines := d.describeMarkets(body); lines != nil {
@@ -39,12 +39,12 @@ func (d Describer) describe(body any) ([]string, error) {
 }
 
 // describeKeys describes commands about principals, keys and nodes, and returns nil for others.
-func describeKeys(body any) []string {
+func (d Describer) describeKeys(body any) []string {
 	switch b := body.(type) {
 	case *fsm.RotateKey:
 		return []string{
 			fmt.Sprintf("Replaces the signing key by key %s of the same principal.", keyID(b.PublicKey)),
-			fmt.Sprintf("The old key remains valid for %s.", phrase.Count(b.OverlapBlocks, "block")),
+			fmt.Sprintf("The old key remains valid for %s.", d.Count(b.OverlapBlocks, "block")),
 		}
 	case *fsm.RevokeKey:
 		return []string{fmt.Sprintf("Revokes the signer's own key %s at once. This cannot be undone.", envelope.KeyID(b.Key))}
@@ -275,18 +275,18 @@ func setOracleWeight(b *fsm.SetOracleWeight) []string {
 func (d Describer) Market(m genesis.Market) []string {
 	settled := "Each reading is settled by itself"
 	if m.BatchIntervalBlocks > 0 {
-		settled = "One settlement covers a meter's readings of " + phrase.Count(m.BatchIntervalBlocks, "block")
+		settled = "One settlement covers a meter's readings of " + d.Count(m.BatchIntervalBlocks, "block")
 	}
 	return []string{
 		fmt.Sprintf("Price: %s per %s (read from a %s), including a fee of %s.",
 			d.amountOf(m.Asset, fsm.Amount{Lo: m.UnitPrice}), name(m.Unit), name(m.Noun), phrase.Percent(uint64(m.FeeBps)*100)),
 		fmt.Sprintf("Quorum: %s of the oracle weight within %s. A reading may differ by %s from the median of the oracles.",
-			phrase.Percent(uint64(m.QuorumThresholdPpm)), phrase.Count(m.ExpiryBlocks, "block"), phrase.Percent(uint64(m.DeviationPpm))),
+			phrase.Percent(uint64(m.QuorumThresholdPpm)), d.Count(m.ExpiryBlocks, "block"), phrase.Percent(uint64(m.DeviationPpm))),
 		fmt.Sprintf("Times: clock error up to %s, age of a reading up to %s, dispute window %s.",
-			phrase.Duration(m.SkewMs), phrase.Duration(m.MaxReadingAgeMs), phrase.Count(m.DisputeWindowBlocks, "block")),
-		fmt.Sprintf("%s (mode %s). A meter's capacity counts for gaps of up to %s.", settled, name(m.Mode), phrase.Duration(m.MaxGapMs)),
+			d.span(m.SkewMs, phrase.Duration), d.span(m.MaxReadingAgeMs, phrase.Duration), d.Count(m.DisputeWindowBlocks, "block")),
+		fmt.Sprintf("%s (mode %s). A meter's capacity counts for gaps of up to %s.", settled, name(m.Mode), d.span(m.MaxGapMs, phrase.Duration)),
 		fmt.Sprintf("Disputes: bond at least %s, decided within %s, fine for a false reading %s of the refund.",
-			d.Amount(fsm.Amount{Lo: m.DisputeBond}), phrase.Count(uint64(m.DisputeEpochs), "epoch"), phrase.Percent(uint64(m.SlashingRateBps)*100)),
+			d.Amount(fsm.Amount{Lo: m.DisputeBond}), d.Count(uint64(m.DisputeEpochs), "epoch"), phrase.Percent(uint64(m.SlashingRateBps)*100)),
 		fmt.Sprintf("Limits: %s pending readings per meter, %s in total. Stage %s.",
 			phrase.Number(uint64(m.MaxPendingPerMeter)), phrase.Number(uint64(m.MaxLiveReadings)), name(m.Stage)),
 	}

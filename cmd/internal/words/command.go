@@ -25,6 +25,9 @@ type Describer struct {
 	Now time.Time
 	// Release is "e62c18a4" if the leaves are of that release, and otherwise "".
 	Release string
+	// Terminal adds durations to numbers of blocks and epochs. Brief leaves out the lane, the nonce and a
+	// time of issue that has passed. Without them, the text is that which programs read.
+	Terminal, Brief bool
 }
 
 // ErrNoWords means that this program has no description for a command.
@@ -62,6 +65,9 @@ func (d Describer) place(b *strings.Builder, c *fsm.Command) {
 	if h := c.Header(); h != nil {
 		cluster, era, issued, expires = h.Cluster, h.Era, h.IssuedAt, h.ExpiresAt
 		order = fmt.Sprintf("  order        lane %s, nonce %d; takes one signature", name(h.Lane), h.Nonce)
+		if d.Brief {
+			order = "  takes        one signature"
+		}
 		if h.Signer != nil {
 			order += ", by " + d.Signer(envelope.KeyID(*h.Signer))
 		}
@@ -85,7 +91,9 @@ func (d Describer) place(b *strings.Builder, c *fsm.Command) {
 	number = name(number)
 	fmt.Fprintf(b, "  cluster      %sid %x, era %s\n", called, cluster, number)
 	b.WriteString(order)
-	fmt.Fprintf(b, "  issued       %s\n", Time(issued))
+	if !d.Brief || issued > d.Now.UnixMilli() {
+		fmt.Fprintf(b, "  issued       %s\n", Time(issued))
+	}
 	fmt.Fprintf(b, "  valid until  %s (%s)\n", Time(expires), d.until(expires))
 }
 

@@ -17,8 +17,10 @@ func (d Describer) MarketChanges(before, after genesis.Market) [][]string {
 		Price: func(asset string, minor uint64) string {
 			return d.amountOf(cmp.Or(asset, treasury.Asset), fsm.Amount{Lo: minor})
 		},
-		Blocks: func(n uint64) string { return phrase.Count(n, "block") },
-		Time:   func(ms int64) string { return phrase.Group(fmt.Sprint(ms)) + " ms" },
+		Blocks: func(n uint64) string { return d.Count(n, "block") },
+		Time:   func(ms int64) string { return d.span(ms, milliseconds) },
 		Name:   name,
 	}.Changes(before, after)
 }
+
+func milliseconds(ms int64) string { return phrase.Group(fmt.Sprint(ms)) + " ms" }

@@ -18,8 +18,17 @@ var followUps = map[string]string{
 	"withdraw": "the money is reserved; next, the admins record a reference (tallyvault treasury payout) and make the bank transfer under it",
 }
 
-// Outcome describes the outcome of a command.
-func Outcome(money phrase.Money, o api.Outcome) string {
+// BriefOutcome describes the outcome of a command without its place in the log and the journal.
+func BriefOutcome(money phrase.Money, o api.Outcome) string {
+	final := "final"
+	if !o.Final {
+		final = "not final yet (normally within seconds)"
+	}
+	return fmt.Sprintf("%s  %s; command %.12s\n", result(money, o), final, o.ID)
+}
+
+// result describes what a command did, or why it was refused.
+func result(money phrase.Money, o api.Outcome) string {
 	var b strings.Builder
 	if o.Accepted {
 		fmt.Fprintf(&b, "accepted: %s\n", o.Command)
@@ -35,6 +44,13 @@ func Outcome(money phrase.Money, o api.Outcome) string {
 	if next := followUps[o.Command]; o.Accepted && next != "" {
 		fmt.Fprintf(&b, "  %s\n", next)
 	}
+	return b.String()
+}
+
+// Outcome describes the outcome of a command.
+func Outcome(money phrase.Money, o api.Outcome) string {
+	var b strings.Builder
+	b.WriteString(result(money, o))
 	fmt.Fprintf(&b, "  in log entry %d at height %d, %s; journal leaf %d\n", o.Entry, o.Height, Time(o.At), o.Leaf)
 	if len(o.Receipts) > 0 {
 		leaves := make([]string, 0, len(o.Receipts))

@@ -118,16 +118,16 @@ func (d Describer) disbursement(b fsm.DisbursementBody) []string {
 	for _, e := range b.ExpectedReceipts {
 		lines = append(lines, fmt.Sprintf("  Expects a receipt of %s for %+q.", d.Amount(e.Amount), e.Account))
 	}
-	return append(lines, "  "+terms(b.Quorum, b.VoteWindowEpochs, b.TimelockEpochs, b.RollbackWindowEpochs))
+	return append(lines, "  "+d.voteTerms(b.Quorum, b.VoteWindowEpochs, b.TimelockEpochs, b.RollbackWindowEpochs))
 }
 
-// terms describes the quorum and the windows. Missing values come from the bracket of the amount.
-func terms(quorum []genesis.Quorum, vote, timelock, rollback uint64) string {
+// voteTerms describes the quorum and the windows. Missing values come from the bracket of the amount.
+func (d Describer) voteTerms(quorum []genesis.Quorum, vote, timelock, rollback uint64) string {
 	window := func(n uint64) string {
 		if n == 0 {
 			return "as in its bracket"
 		}
-		return phrase.Count(n, "epoch")
+		return d.Count(n, "epoch")
 	}
 	passed := "as in its bracket"
 	if len(quorum) > 0 {
@@ -166,11 +166,11 @@ func (d Describer) Treasury(t genesis.Treasury) []string {
 	}
 	lines := []string{
 		fmt.Sprintf("Grace period: %s. Limit per epoch: %s, per destination: %s. Two people must confirm above: %s.",
-			phrase.Count(t.GraceEpochs, "epoch"), limit(t.EpochCap), limit(t.DestinationCap), limit(t.FourEyesAbove)),
+			d.Count(t.GraceEpochs, "epoch"), limit(t.EpochCap), limit(t.DestinationCap), limit(t.FourEyesAbove)),
 	}
 	for _, b := range t.Brackets {
 		lines = append(lines, fmt.Sprintf("From %s: %s; vote %s, timelock %s, rollback %s.", d.Amount(b.FromAmount),
-			shares(b.Quorum), phrase.Count(b.VoteWindowEpochs, "epoch"), phrase.Count(b.TimelockEpochs, "epoch"), phrase.Count(b.RollbackWindowEpochs, "epoch")))
+			shares(b.Quorum), d.Count(b.VoteWindowEpochs, "epoch"), d.Count(b.TimelockEpochs, "epoch"), d.Count(b.RollbackWindowEpochs, "epoch")))
 	}
 	return lines
 }

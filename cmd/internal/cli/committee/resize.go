@@ -52,18 +52,19 @@ Start both nodes with the signed command: tallyvault serve --join.` + resizeHelp
 			&cli.StringFlag{Name: "dir", Usage: "directory `DIR` of a current node on this machine, which may be running"},
 			faultyFlag(),
 		),
-		Before: shell.OwnChecks,
+		Before: checkNodeAdd,
 		Action: nodeAdd,
 	}
 }
 
-func nodeAdd(c *cli.Context) error {
+func checkNodeAdd(c *cli.Context) error {
 	if err := requireTwoNodes(c); err != nil {
 		return err
 	}
-	if err := shell.RequireFlags(c, "dir", "genesis"); err != nil {
-		return err
-	}
+	return shell.RequireFlags(c, "dir", "genesis")
+}
+
+func nodeAdd(c *cli.Context) error {
 	newcomers, err := readNewcomers(c)
 	if err != nil {
 		return err
@@ -82,15 +83,12 @@ func NodeRemoveCommand() *cli.Command {
 
    tallyvault node remove node-d node-e --faulty 0 --key ann.key --genesis genesis.json --post` + resizeHelp + signing.ThresholdHelp,
 		Flags:  signing.ThresholdFlags(faultyFlag()),
-		Before: shell.OwnChecks,
+		Before: requireTwoNodes,
 		Action: nodeRemove,
 	}
 }
 
 func nodeRemove(c *cli.Context) error {
-	if err := requireTwoNodes(c); err != nil {
-		return err
-	}
 	return signing.RunThreshold(c, "remove_nodes", func(h fsm.ThresholdHeader) (any, error) {
 		return fsm.RemoveNodes{ThresholdHeader: h, Nodes: c.Args().Slice(), Faulty: faultyAfter(c)}, nil
 	})

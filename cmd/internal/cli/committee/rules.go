@@ -50,7 +50,7 @@ func rulesRaiseCommand() *cli.Command {
 with an older release stop then, until they are upgraded. The activation cannot be undone.
 Before it, "tallyvault rules keep" withdraws the decision.
 
-   tallyvault rules raise --in 1h --key ann.key --key ben.key --genesis genesis.json --submit` + signing.ThresholdHelp,
+   tallyvault rules raise --in 1h --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(&cli.DurationFlag{Name: "in", Usage: "`TIME` that remains to upgrade the other nodes, such as 24h"}),
 		Action: func(c *cli.Context) error {
 			next, err := nextRules(c)
@@ -68,7 +68,7 @@ Before it, "tallyvault rules keep" withdraws the decision.
 func rulesKeepCommand() *cli.Command {
 	return &cli.Command{
 		Name: "keep", Usage: "create the command that withdraws an activation before it happens",
-		Description: "   tallyvault rules keep --key ann.key --key ben.key --genesis genesis.json --submit" + signing.ThresholdHelp,
+		Description: "   tallyvault rules keep --key ann.key --genesis genesis.json --post" + signing.ThresholdHelp,
 		Flags:       signing.ThresholdFlags(),
 		Action: shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) error {
 			r, err := readCommitteeRules(ctx, node)

@@ -95,14 +95,19 @@ they cosign. --none ends the witnessing.` + signing.ThresholdHelp,
 			&cli.UintFlag{Name: "required", Usage: "`NUMBER` of witnesses that must cosign before nodes serve a receipt; may be 0"},
 			&cli.BoolFlag{Name: "none", Usage: "name no witness any more"},
 		),
+		Before: shell.NeedsAnd(checkWitnessFlags),
 		Action: witnessSet,
 	}
 }
 
-func witnessSet(c *cli.Context) error {
+func checkWitnessFlags(c *cli.Context) error {
 	if c.Bool("none") == c.IsSet("witness") || c.IsSet("witness") != c.IsSet("required") {
 		return shell.Usage("give --witness and --required, or --none alone")
 	}
+	return nil
+}
+
+func witnessSet(c *cli.Context) error {
 	body := fsm.SetWitnesses{Witnesses: []fsm.NamedWitness{}, Required: market.ClampUint32(c.Uint("required"))}
 	for _, text := range c.StringSlice("witness") {
 		at := strings.LastIndex(text, "@http")

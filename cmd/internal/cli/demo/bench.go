@@ -72,8 +72,21 @@ The exit status is 1 if readings were lost or refused.`,
 			&cli.StringFlag{Name: "market", Value: "energy", Usage: "with --target: market that receives the readings"},
 			shell.PassphraseFlag(),
 		},
+		Before: shell.NeedsAnd(checkBench),
 		Action: runBench,
 	}
+}
+
+func checkBench(c *cli.Context) error {
+	if len(c.StringSlice("target")) == 0 {
+		return shell.RequireFlags(c, "dir")
+	}
+	for _, flag := range []string{"dir", "nodes", "pending", "leaves", "hold", "settle-every", "failovers"} {
+		if c.IsSet(flag) {
+			return shell.Usage("--%s cannot be combined with --target", flag)
+		}
+	}
+	return shell.RequireFlags(c, "genesis", "key")
 }
 
 func runBench(c *cli.Context) error {
@@ -88,9 +101,6 @@ func runBench(c *cli.Context) error {
 			return err
 		}
 	} else {
-		if err := shell.RequireFlags(c, "dir"); err != nil {
-			return err
-		}
 		self, err := os.Executable()
 		if err != nil {
 			return fmt.Errorf("finding this program: %w", err)
@@ -114,14 +124,6 @@ func runBench(c *cli.Context) error {
 
 // targetOf reads the genesis and the admin keys of a running cluster.
 func targetOf(c *cli.Context, urls []string, config *bench.Config) error {
-	for _, flag := range []string{"dir", "nodes", "pending", "leaves", "hold", "settle-every", "failovers"} {
-		if c.IsSet(flag) {
-			return shell.Usage("--%s cannot be combined with --target", flag)
-		}
-	}
-	if err := shell.RequireFlags(c, "genesis", "key"); err != nil {
-		return err
-	}
 	g, err := shell.ReadGenesis(c)
 	if err != nil {
 		return err

@@ -71,14 +71,12 @@ refused or not sent, and 3 if outcomes are unknown. You can always run the comma
 			&cli.DurationFlag{Name: "room", Value: 10 * time.Minute, Usage: "how long to wait when a meter has too many open readings"},
 			shell.KeyFlag("the provider"), shell.JSONFlag(), signing.WaitFinalFlag(),
 		), shell.ClusterFlags()...),
+		Before: shell.NeedsAnd(checkImportFlags),
 		Action: importFile,
 	}
 }
 
 func importFile(c *cli.Context) error {
-	if err := checkImportFlags(c); err != nil {
-		return err
-	}
 	file, err := ReadIntervals(c, c.Args().First(), intervals.Limit{})
 	if err != nil {
 		return err

@@ -20,7 +20,7 @@ that name, since a name that its owner chooses could imitate another one. The id
 changes. Without --display-name, people read only the id. A node is named as node/NAME.
 
    tallyvault rename green --display-name "Green Credit Union" \
-      --key ann.key --key ben.key --genesis genesis.json --submit
+      --key ann.key --genesis genesis.json --post
    tallyvault rename node/node-a --display-name "City Utility" --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(shell.DisplayNameFlag("the principal or node")),
 		Action: func(c *cli.Context) error {

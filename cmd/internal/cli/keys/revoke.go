@@ -23,8 +23,8 @@ func keyRevokeCommand() *cli.Command {
 		Name:      "revoke",
 		Usage:     "end a key at once: your own, or as admins that of somebody else",
 		ArgsUsage: "KEY",
-		Description: `KEY is the id of the key, a file with its public or private half, or the name of its owner
-if she has only one. Nobody can undo this.
+		Description: `KEY is the id of the key or its first digits, a file with its public or private half, or the
+name of its owner if she has only one. Nobody can undo this.
 
 A key of your own takes your signature only, and the command is sent at once. Sign with
 another key of yours, or with the lost one itself:
@@ -33,7 +33,7 @@ another key of yours, or with the lost one itself:
 
 The key of somebody else takes several admins:
 
-   tallyvault key revoke pv-1 --key ann.key --key ben.key --genesis genesis.json --submit` + signing.ThresholdHelp,
+   tallyvault key revoke pv-1 --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
 		Flags:  signing.ThresholdFlags(),
 		Before: shell.Needs("genesis"),
 		Action: shell.Connected(keyRevoke),
@@ -95,6 +95,13 @@ func findKey(ctx context.Context, c *cli.Context, node *client.Client, text stri
 	if err != nil {
 		return api.Key{}, err
 	}
+	if len(all) == 0 && shell.IDShape.MatchString(text) { // a name such as "abba" counts first
+		id, err := shell.WholeID(c, api.KindKey, text)
+		if err != nil {
+			return api.Key{}, err
+		}
+		return shell.KeyNamed(ctx, node, id)
+	}
 	var live []string
 	var found api.Key
 	for _, k := range all {
@@ -121,7 +128,7 @@ machine, under the same name and role as before. Compare the key id with the own
 you sign. --replaces ends the old key with the same command.
 
    tallyvault key register pv-1-new.json --replaces pv-1 \
-      --key ann.key --key ben.key --genesis genesis.json --submit` + signing.ThresholdHelp,
+      --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
 		Flags:  signing.ThresholdFlags(&cli.StringFlag{Name: "replaces", Usage: "`KEY` that ends at once: its id, a file with its public half, or its owner's name"}),
 		Action: keyRegister,
 	}

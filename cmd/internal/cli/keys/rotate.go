@@ -57,9 +57,6 @@ func keyRotate(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if c.Duration("overlap") < 0 {
-		return shell.Usage("--overlap %s is negative", c.Duration("overlap"))
-	}
 	next, err := keyfile.Generate(keyfile.Ed25519, rand.Reader)
 	if err != nil {
 		return err

@@ -19,8 +19,9 @@ func providerSuspendCommand() *cli.Command {
 and settled, and the provider can withdraw its money. The provider sees the reason.
 
    tallyvault provider suspend sunny --reason "meter roof-1 was opened" \
-      --key ann.key --key ben.key --genesis genesis.json --submit` + signing.ThresholdHelp,
+      --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
 		Flags:  signing.ThresholdFlags(shell.ReasonFlag()),
+		Before: shell.Needs("reason"),
 		Action: func(c *cli.Context) error { return setProvider(c, false) },
 	}
 }
@@ -35,16 +36,14 @@ units counted since the suspension. If they must not count, rebase the meter bef
 tallyvault meter exchange --help.
 
    tallyvault provider readmit sunny --reason "the meter has a new seal" \
-      --key ann.key --key ben.key --genesis genesis.json --submit` + signing.ThresholdHelp,
+      --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
 		Flags:  signing.ThresholdFlags(shell.ReasonFlag()),
+		Before: shell.Needs("reason"),
 		Action: func(c *cli.Context) error { return setProvider(c, true) },
 	}
 }
 
 func setProvider(c *cli.Context, active bool) error {
-	if err := shell.RequireFlags(c, "reason"); err != nil {
-		return err
-	}
 	name := strings.TrimPrefix(c.Args().First(), "provider/")
 	return signing.RunThreshold(c, "set_provider", func(h fsm.ThresholdHeader) (any, error) {
 		return fsm.SetProvider{ThresholdHeader: h, Provider: name, Active: active, Reason: c.String("reason")}, nil

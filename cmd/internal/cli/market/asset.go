@@ -61,7 +61,7 @@ func assetSetCommand() *cli.Command {
 the point can be set once. Before you sign, amounts keep the symbol that the genesis names.
 
    tallyvault asset set --name Euro --symbol EUR --decimals 2 \
-      --key ann.key --key ben.key --genesis genesis.json --submit` + signing.ThresholdHelp,
+      --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
 		Flags:  signing.ThresholdFlags(assetFlags("")...),
 		Before: shell.Needs("symbol", "decimals"),
 		Action: func(c *cli.Context) error {

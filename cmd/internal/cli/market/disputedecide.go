@@ -46,7 +46,7 @@ number of disputed units about which the opener is right. If that is less than h
 opener's bond goes to the other party.
 
    tallyvault dispute resolve energy/5 --uphold --note 'photo of the meter' \
-      --key ann.key --key ben.key --genesis genesis.json --submit` + signing.ThresholdHelp,
+      --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(
 			&cli.BoolFlag{Name: "uphold", Usage: "the opener is right"},
 			&cli.BoolFlag{Name: "dismiss", Usage: "the opener is wrong"},
@@ -54,17 +54,22 @@ opener's bond goes to the other party.
 			&cli.StringFlag{Name: "reason", Usage: "correct the opener's reason: false_reading or not_owed"},
 			&cli.StringFlag{Name: "note", Usage: "one line about the reasons; it is public to the parties"},
 		),
+		Before: shell.NeedsAnd(checkDecision),
 		Action: disputeResolve,
 	}
+}
+
+func checkDecision(c *cli.Context) error {
+	if given := btoi(c.Bool("uphold")) + btoi(c.Bool("dismiss")) + btoi(c.IsSet("upheld")); given != 1 {
+		return shell.Usage("decide with one of --uphold, --dismiss and --upheld")
+	}
+	return nil
 }
 
 func disputeResolve(c *cli.Context) error {
 	market, numbers, err := disputesNamed(c)
 	if err != nil {
 		return err
-	}
-	if given := btoi(c.Bool("uphold")) + btoi(c.Bool("dismiss")) + btoi(c.IsSet("upheld")); given != 1 {
-		return shell.Usage("decide with one of --uphold, --dismiss and --upheld")
 	}
 	if c.IsSet("upheld") && len(numbers) > 1 {
 		return shell.Usage("--upheld decides a single dispute")

@@ -44,16 +44,21 @@ Revoke the key before.
 			&cli.StringFlag{Name: "signed-by", Usage: "dispute all settlements with readings that the key with this `ID` signed"},
 			&cli.StringFlag{Name: "since", Usage: "only readings signed since then: 2025-10-09T12:15:00Z, or \"2h ago\" (with --signed-by)"},
 		}, signing.SingleFlags()...),
+		Before: shell.NeedsAnd(checkDisputed),
 		Action: disputeOpen,
 	}
+}
+
+func checkDisputed(c *cli.Context) error {
+	if c.NArg() == 0 && !c.IsSet("signed-by") {
+		return shell.Usage("name the settlements, such as energy/17, or give --signed-by KEY")
+	}
+	return nil
 }
 
 func disputeOpen(c *cli.Context) error {
 	if c.IsSet("signed-by") {
 		return disputeSigned(c)
-	}
-	if c.NArg() == 0 {
-		return shell.Usage("name the settlements, such as energy/17, or give --signed-by KEY")
 	}
 	market, numbers, err := numberedNames(c, api.KindSettlement)
 	if err != nil {

@@ -29,9 +29,13 @@ func disputeSigned(c *cli.Context) error {
 	if c.IsSet("owed") {
 		return shell.Usage("--owed belongs to a single settlement")
 	}
-	id, err := envelope.ParseKeyID(c.String("signed-by"))
+	whole, err := shell.WholeID(c, api.KindKey, c.String("signed-by"))
 	if err != nil {
-		return shell.Usage("--signed-by: %v", err)
+		return err
+	}
+	id, err := envelope.ParseKeyID(whole)
+	if err != nil {
+		return err
 	}
 	ctx, node, done, err := shell.Connect(c)
 	if err != nil {

@@ -28,22 +28,30 @@ func marketSetCommand() *cli.Command {
 		Usage: "create the command that adds a market or changes its parameters",
 		Description: `The flags change single parameters; the others stay as they are in the cluster. You see the
 difference before you sign. The change applies from the next epoch that leaves enough time
-for the signatures, or from --activation-epoch.
+for the signatures, or as --activation-in or --activation-epoch says.
 
 An id that the cluster does not have adds a market, which opens at once. Then give the
 oracles their weights (tallyvault oracle weight) and register meters.
 
    tallyvault market set --market energy --unit-price 0.27 \
-      --key ann.key --key ben.key --genesis genesis.json --submit
+      --key ann.key --genesis genesis.json --post
    tallyvault market set --market water --noun meter --unit m3 --unit-price 4.00 \
-      --key ann.key --key ben.key --genesis genesis.json --submit` + signing.ThresholdHelp,
+      --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(append([]cli.Flag{
 			shell.MarketFlag(),
 			&cli.Uint64Flag{Name: "activation-epoch", Usage: "epoch from which the new values apply (default: one of the next)"},
+			&cli.DurationFlag{Name: "activation-in", Usage: "instead of --activation-epoch: the first epoch that begins after this `DURATION`, such as 14d"},
 		}, RowFlags()...)...),
-		Before: shell.Needs("genesis"),
+		Before: shell.NeedsAnd(checkActivation, "genesis"),
 		Action: marketSet,
 	}
+}
+
+func checkActivation(c *cli.Context) error {
+	if c.IsSet("activation-in") && c.IsSet("activation-epoch") {
+		return shell.Usage("give --activation-in or --activation-epoch, not both")
+	}
+	return nil
 }
 
 func marketSet(c *cli.Context) error {
@@ -73,7 +81,7 @@ func nextRow(c *cli.Context) (row genesis.Market, epoch uint64, err error) {
 	}
 	if !m.exists {
 		if row, err = NewRow(c, m.genesis.Profile, c.String("market")); err == nil {
-			err = ApplyRowFlags(c, money, &row, m.genesis.BlocksPerDay())
+			err = ApplyRowFlags(c, money, &row, &m.genesis.Genesis)
 		}
 		return row, 0, err
 	}
@@ -84,7 +92,7 @@ func nextRow(c *cli.Context) (row genesis.Market, epoch uint64, err error) {
 		return row, 0, shell.Usage("--activation-epoch %d: this epoch has begun already; the current one is %d", epoch, uint64(m.status.Epoch))
 	}
 	row = m.rowAt(epoch)
-	if err := ApplyRowFlags(c, money, &row, m.genesis.BlocksPerDay()); err != nil {
+	if err := ApplyRowFlags(c, money, &row, &m.genesis.Genesis); err != nil {
 		return row, 0, err
 	}
 	changes := m.changes(row, epoch)
@@ -99,6 +107,8 @@ func nextRow(c *cli.Context) (row genesis.Market, epoch uint64, err error) {
 // hand, one person reads and confirms it. Otherwise several people pass a file on.
 func timeToSign(c *cli.Context, g *genesis.Signed) time.Duration {
 	switch {
+	case c.IsSet("activation-in"):
+		return c.Duration("activation-in")
 	case !c.Bool("submit"):
 		const epochs = 24
 		return epochs * time.Duration(g.EpochBlocks) * time.Duration(g.BlockMs) * time.Millisecond

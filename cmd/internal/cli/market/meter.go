@@ -57,8 +57,9 @@ the first reading with --counts-from.` + signing.ThresholdHelp,
 			&cli.StringFlag{Name: "capacity", Usage: "most that the meter can count in an hour, in the unit of the market"},
 			&cli.StringFlag{Name: "interval", Usage: "time between readings, such as 15m (default: the usual one)"},
 			&cli.StringFlag{Name: "decimals", Usage: "decimals of the register (default: the usual ones, or 3)"},
-			&cli.StringFlag{Name: "counts-from", Usage: "from when on the meter's units are paid: 2026-11-23T10:00:00Z, or \"240h ago\" (default: now; in trials, a year ago)"},
+			&cli.StringFlag{Name: "counts-from", Usage: "from when on the meter's units are paid: 2026-11-23T10:00:00Z, or \"10d ago\" (default: now; in trials, a year ago)"},
 		),
+		Before: shell.NeedsAnd(checkMeterFlags),
 		Action: meterRegister,
 	}
 }
@@ -121,6 +122,14 @@ func meterRows(c *cli.Context) ([]fsm.MeterRow, error) {
 	}
 	row, err := singleMeter(c)
 	return []fsm.MeterRow{row}, err
+}
+
+func checkMeterFlags(c *cli.Context) error {
+	if c.IsSet("file") {
+		return nil
+	}
+	_, err := singleMeter(c)
+	return err
 }
 
 // singleMeter returns the meter that the flags describe. Its market's preset has the usual
@@ -202,7 +211,7 @@ func meterRow(fields []string) (row fsm.MeterRow, err error) {
 	if err != nil || decimals > 9 {
 		return row, fmt.Errorf("decimals %q: want 0 to 9", fields[5])
 	}
-	interval, err := time.ParseDuration(fields[4])
+	interval, err := words.ParseDuration(fields[4])
 	if err != nil || interval < time.Millisecond {
 		return row, fmt.Errorf("interval %q: want a duration such as 15m or 1h", fields[4])
 	}

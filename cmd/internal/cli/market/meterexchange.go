@@ -27,7 +27,7 @@ Then give the value and the time at which the new device began. The page
 runbooks/meter-exchange.md has all steps.
 
    tallyvault meter exchange --meter roof-1 --register 0.2 --measured-at 2026-11-23T10:00:00Z \
-      --key ann.key --key ben.key --genesis genesis.json --submit
+      --key ann.key --genesis genesis.json --post
 
 With --reason rollover it does the same for a register that began again at zero.` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(

@@ -21,10 +21,11 @@ func marketRollbackCommand() *cli.Command {
 parameters from before it return with the next epoch. What was settled meanwhile stays as
 it is. You see the difference before you sign.
 
-   tallyvault market rollback energy --key ann.key --key ben.key --genesis genesis.json --submit` + signing.ThresholdHelp,
+   tallyvault market rollback energy --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(
 			&cli.Uint64Flag{Name: "activation-epoch", Usage: "epoch from which the change applies (default: that of the newest one)"},
 		),
+		Before: shell.Needs("genesis"),
 		Action: marketRollback,
 	}
 }

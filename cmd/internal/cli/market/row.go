@@ -27,21 +27,31 @@ func RowFlags() []cli.Flag {
 		&cli.UintFlag{Name: "deviation-ppm", Usage: "maximum difference between a reading and the median of the oracles, in parts per million"},
 		&cli.UintFlag{Name: "quorum-ppm", Usage: "share of the oracle weight that must accept a reading, in parts per million, above 500000"},
 		&cli.Uint64Flag{Name: "expiry-blocks", Usage: "blocks after which a reading without quorum expires"},
+		shell.InsteadOf("expiry-blocks", "expiry", "90m"),
 		&cli.Uint64Flag{Name: "dispute-window-blocks", Usage: "blocks for which settled amounts are held before release"},
+		shell.InsteadOf("dispute-window-blocks", "dispute-window", "14d"),
 		shell.AmountToType("dispute-bond", "smallest bond of a payer or provider who disputes a settlement"),
 		&cli.UintFlag{Name: "dispute-epochs", Usage: "epochs in which the admins should decide a dispute"},
+		shell.InsteadOf("dispute-epochs", "dispute-time", "3d"),
 		&cli.UintFlag{Name: "slashing-rate-bps", Usage: "fine for a false reading, in hundredths of a percent of the refund"},
 		&cli.StringFlag{Name: "mode", Usage: "real_time, where each reading is settled by itself, or batch"},
 		&cli.Uint64Flag{Name: "batch-interval-blocks", Usage: "blocks whose readings one settlement covers in mode batch (default: a day)"},
+		shell.InsteadOf("batch-interval-blocks", "batch-interval", "6h"),
 		&cli.UintFlag{Name: "max-pending-per-meter", Usage: "maximum number of pending readings per meter"},
 		&cli.UintFlag{Name: "max-live-readings", Usage: "maximum number of open readings in the market"},
 		&cli.StringFlag{Name: "stage", Usage: "live, or rehearsal, in which no money moves"},
 	}
 }
 
-// ApplyRowFlags changes the parameters whose flags are set. day is the number of blocks in a day. It
+// ApplyRowFlags changes the parameters whose flags are set. g has the lengths of blocks and epochs. It
 // refuses what the cluster would refuse after all admins have signed.
-func ApplyRowFlags(c *cli.Context, money phrase.Money, m *genesis.Market, day uint64) error {
+func ApplyRowFlags(c *cli.Context, money phrase.Money, m *genesis.Market, g *genesis.Genesis) error {
+	if err := cmp.Or(
+		shell.SetCount(c, g, "expiry-blocks", "expiry", "block"), shell.SetCount(c, g, "dispute-window-blocks", "dispute-window", "block"),
+		shell.SetCount(c, g, "dispute-epochs", "dispute-time", "epoch"), shell.SetCount(c, g, "batch-interval-blocks", "batch-interval", "block"),
+	); err != nil {
+		return err
+	}
 	for name, into := range map[string]*string{"noun": &m.Noun, "unit": &m.Unit, "stage": &m.Stage, "mode": &m.Mode} {
 		if c.IsSet(name) {
 			*into = c.String(name)
@@ -73,7 +83,7 @@ func ApplyRowFlags(c *cli.Context, money phrase.Money, m *genesis.Market, day ui
 			return err
 		}
 	}
-	if err := completeMode(c, m, day); err != nil {
+	if err := completeMode(c, m, g.BlocksPerDay()); err != nil {
 		return err
 	}
 	_, _, refusal := fsm.SilentOracles(*m, nil)
@@ -134,14 +144,15 @@ func BlockFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.DurationFlag{Name: "block", Usage: "time between blocks"},
 		&cli.Uint64Flag{Name: "epoch-blocks", Usage: "blocks per epoch"},
+		shell.InsteadOf("epoch-blocks", "epoch", "1h"),
 		&cli.DurationFlag{Name: "allowance", Usage: "maximum by which a leader can move time ahead of the committee's clocks"},
 	}
 }
 
 // ApplyTimeFlags changes the time parameters whose flags are set. A settlement still covers a day.
-func ApplyTimeFlags(c *cli.Context, g *genesis.Genesis) {
+func ApplyTimeFlags(c *cli.Context, g *genesis.Genesis) error {
 	if c.IsSet("block") {
-		g.BlockMs = ClampUint32(uint(max(0, c.Duration("block")/time.Millisecond)))
+		g.BlockMs = ClampUint32(uint(c.Duration("block") / time.Millisecond))
 		for i := range g.Markets {
 			if m := &g.Markets[i]; m.Mode == oracle.ModeBatch {
 				m.BatchIntervalBlocks = g.BlocksPerDay()
@@ -149,9 +160,11 @@ func ApplyTimeFlags(c *cli.Context, g *genesis.Genesis) {
 		}
 	}
 	if c.IsSet("allowance") {
-		g.AllowanceMs = ClampUint32(uint(max(0, c.Duration("allowance")/time.Millisecond)))
+		g.AllowanceMs = ClampUint32(uint(c.Duration("allowance") / time.Millisecond))
 	}
+	err := shell.SetCount(c, g, "epoch-blocks", "epoch", "block")
 	if c.IsSet("epoch-blocks") {
 		g.EpochBlocks = c.Uint64("epoch-blocks")
 	}
+	return err
 }

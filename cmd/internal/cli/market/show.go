@@ -17,9 +17,13 @@ import (
 )
 
 func marketListCommand() *cli.Command {
+	var reader words.Describer
 	return shell.MoneyListCommand("list", "the markets", "tallyvault market list", nil,
-		func(ctx context.Context, _ *cli.Context, node *client.Client) ([]api.Market, error) {
-			return shell.FetchMarkets(ctx, node)
+		func(ctx context.Context, c *cli.Context, node *client.Client) (all []api.Market, err error) {
+			if all, err = shell.FetchMarkets(ctx, node); err == nil && !c.Bool("json") {
+				reader, err = shell.DescriberFrom(ctx, c, node)
+			}
+			return all, err
 		},
 		[]string{"market", "unit", "price", "fee", "quorum", "silent oracles", "settled", "stage", "readings", "next change", "undo until"},
 		func(money phrase.Money, m api.Market) []string {
@@ -32,15 +36,15 @@ func marketListCommand() *cli.Command {
 			}
 			return []string{
 				m.Market, m.Unit, money.Amount(shell.Number(m.UnitPrice)), phrase.Percent(uint64(m.FeeBps) * 100),
-				phrase.Percent(uint64(m.QuorumThresholdPpm)), silentOracles(m.MarketRow.Parameters(), m.Oracles), settledWhen(m.MarketRow), m.Stage,
+				phrase.Percent(uint64(m.QuorumThresholdPpm)), silentOracles(m.MarketRow.Parameters(), m.Oracles), settledWhen(reader, m.MarketRow), m.Stage,
 				fmt.Sprint(uint64(m.LastReading)), planned, undo,
 			}
 		})
 }
 
-func settledWhen(m api.MarketRow) string {
+func settledWhen(reader words.Describer, m api.MarketRow) string {
 	if m.Mode == oracle.ModeBatch {
-		return "every " + phrase.Count(uint64(m.BatchIntervalBlocks), "block")
+		return "every " + reader.Count(uint64(m.BatchIntervalBlocks), "block")
 	}
 	return "at once"
 }
@@ -65,7 +69,8 @@ func marketShowCommand() *cli.Command {
 		Description: `Also shows until when the newest change can be rolled back.
 
    tallyvault market show energy --key auditor.key --genesis genesis.json`,
-		Flags: append([]cli.Flag{shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
+		Flags:  append([]cli.Flag{shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
+		Before: shell.Needs("genesis"),
 		Action: func(c *cli.Context) error {
 			m, err := namedMarket(c)
 			if err != nil {
@@ -78,9 +83,6 @@ func marketShowCommand() *cli.Command {
 
 // namedMarket reads the market that the first argument names.
 func namedMarket(c *cli.Context) (marketState, error) {
-	if err := shell.RequireFlags(c, "genesis"); err != nil {
-		return marketState{}, err
-	}
 	ctx, node, done, err := shell.Connect(c)
 	if err != nil {
 		return marketState{}, err

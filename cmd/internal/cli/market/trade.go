@@ -80,15 +80,19 @@ another size of the unit, with the prefix k, M, G, T or P or none.
 			shell.KeyFlag("the provider"), signing.ValidForFlag(), shell.JSONFlag(), signing.WaitFinalFlag(), shell.OutFlag("the signed command"),
 			&cli.BoolFlag{Name: "wait-closed", Usage: "wait until the reading is settled, rejected or expired"},
 		}, shell.ClusterFlags()...),
-		Before: shell.Needs("meter", "key", "genesis"),
+		Before: shell.NeedsAnd(checkRegister, "meter", "key", "genesis"),
 		Action: submitReading,
 	}
 }
 
-func submitReading(c *cli.Context) error {
+func checkRegister(c *cli.Context) error {
 	if c.IsSet("register") == c.IsSet("register-units") {
 		return shell.Usage("give either --register or --register-units")
 	}
+	return nil
+}
+
+func submitReading(c *cli.Context) error {
 	key, err := shell.SigningKey(c)
 	if err != nil {
 		return err
@@ -115,7 +119,7 @@ func submitReading(c *cli.Context) error {
 // pastTime parses a time with its zone, or a span before now such as "1h ago".
 func pastTime(flag, text string, now time.Time) (time.Time, error) {
 	if span, ok := strings.CutSuffix(text, " ago"); ok {
-		if d, err := time.ParseDuration(span); err == nil && d >= 0 {
+		if d, err := words.ParseDuration(span); err == nil {
 			return now.Add(-d), nil
 		}
 	} else if at, err := time.Parse(time.RFC3339Nano, text); err == nil {
@@ -138,9 +142,13 @@ func buildReading(ctx context.Context, c *cli.Context, node *client.Client, key 
 		b.MeasuredAt = at.UnixMilli()
 	}
 	if c.IsSet("supersedes") {
-		id, err := envelope.ParseIdentity(c.String("supersedes"))
+		whole, err := shell.WholeID(c, api.KindCommand, c.String("supersedes"))
 		if err != nil {
-			return envelope.Envelope{}, shell.Usage("--supersedes: %v", err)
+			return envelope.Envelope{}, err
+		}
+		id, err := envelope.ParseIdentity(whole)
+		if err != nil {
+			return envelope.Envelope{}, err
 		}
 		b.Supersedes = (*[32]byte)(&id)
 	}

@@ -34,6 +34,7 @@ and the output names who must act. --wait stays, and signs as the others go on.
    tallyvault migrate apply migration --key ann.key --wait`,
 		Flags: migrationFlags(signing.KeysFlag("somebody who signs now"), shell.YesFlag(), shell.JSONFlag(),
 			&cli.BoolFlag{Name: "wait", Usage: "stay until the others have done their part"}),
+		Before: shell.Needs("key"),
 		Action: migrateApply,
 	}
 }
@@ -62,7 +63,7 @@ func openRun(c *cli.Context, d *migrate.Dir, paths []string) (*migrate.Run, erro
 }
 
 func migrateApply(c *cli.Context) error {
-	d, err := openMigration(c, "key")
+	d, err := migrate.Open(c.Args().First())
 	if err != nil {
 		return err
 	}
@@ -110,17 +111,22 @@ state was read. That needs neither a key nor the new cluster.
 
    tallyvault migrate check migration --old-node old/b`,
 		Flags:  migrationFlags(shell.KeyFlag("an admin or an auditor"), oldNodeFlag(), shell.JSONFlag()),
+		Before: shell.NeedsAnd(checkKeyOrNode),
 		Action: migrateCheck,
 	}
 }
 
-func migrateCheck(c *cli.Context) error {
-	d, err := openMigration(c)
-	if err != nil {
-		return err
-	}
+func checkKeyOrNode(c *cli.Context) error {
 	if !c.IsSet("key") && !c.IsSet("old-node") {
 		return shell.Usage("--key or --old-node must be given")
+	}
+	return nil
+}
+
+func migrateCheck(c *cli.Context) error {
+	d, err := migrate.Open(c.Args().First())
+	if err != nil {
+		return err
 	}
 	if err := checkOldCluster(c, d); err != nil {
 		return err

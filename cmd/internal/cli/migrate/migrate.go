@@ -64,14 +64,6 @@ func accessOf(c *cli.Context) migrate.Access {
 	return migrate.Access{URLs: c.StringSlice("api"), Timeout: c.Duration("timeout")}
 }
 
-// openMigration checks the command line, and opens the directory that it names.
-func openMigration(c *cli.Context, flags ...string) (*migrate.Dir, error) {
-	if err := shell.RequireFlags(c, flags...); err != nil {
-		return nil, err
-	}
-	return migrate.Open(c.Args().First())
-}
-
 func migrateReadCommand() *cli.Command {
 	return &cli.Command{
 		Name: "read", Usage: "save the state and the journal of the running old cluster", ArgsUsage: "DIR",
@@ -182,9 +174,10 @@ This writes a new one into DIR/proofs: for the genesis if DIR has none yet, and 
 cluster. It says who needs the file in her own DIR/proofs. The file is not secret.
 
    tallyvault migrate prove migration --key sunny.key`,
-		Flags: []cli.Flag{shell.KeyFlag("a principal of the old cluster"), shell.PassphraseFlag()},
+		Flags:  []cli.Flag{shell.KeyFlag("a principal of the old cluster"), shell.PassphraseFlag()},
+		Before: shell.Needs("key"),
 		Action: func(c *cli.Context) error {
-			d, err := openMigration(c, "key")
+			d, err := migrate.Open(c.Args().First())
 			if err != nil {
 				return err
 			}
@@ -225,6 +218,7 @@ whole minor units until the admins run tallyvault asset set.
 			&cli.BoolFlag{Name: "public-records", Usage: "let anybody read all records without a key, for ever"},
 			&cli.StringSliceFlag{Name: "without", Usage: "`NAME` of an admin or oracle to leave out of the genesis, repeatable"},
 		},
+		Before: shell.Needs("old-node", "node"),
 		Action: migrateGenesis,
 	}
 }
@@ -256,7 +250,7 @@ func checkOldCluster(c *cli.Context, d *migrate.Dir) error {
 }
 
 func migrateGenesis(c *cli.Context) error {
-	d, err := openMigration(c, "old-node", "node")
+	d, err := migrate.Open(c.Args().First())
 	if err != nil {
 		return err
 	}

@@ -30,7 +30,7 @@ func GenesisCommand() *cli.Command {
 operator then reads its summary, compares the short hash with the others by telephone,
 and signs. The genesis is valid when all nodes have signed it.
 
-   tallyvault genesis create ... --out genesis.json
+   tallyvault genesis create --help
    tallyvault genesis verify genesis.json
    tallyvault genesis sign genesis.json --dir /var/lib/tallyvault
    tallyvault genesis merge signed-by-a.json signed-by-b.json --out genesis.json`,
@@ -102,7 +102,9 @@ func foundingPlan(c *cli.Context) (p founding.Plan, err error) {
 	if p.Preset, err = genesis.Preset(c.String("profile")); err != nil {
 		return p, shell.Usage("%v", err)
 	}
-	market.ApplyTimeFlags(c, &p.Preset)
+	if err := market.ApplyTimeFlags(c, &p.Preset); err != nil {
+		return p, err
+	}
 	p.Preset.PublicRecords = c.Bool("public-records")
 	if p.Preset.Asset, err = market.TypedAsset(c, "asset-"); err != nil {
 		return p, err
@@ -161,7 +163,7 @@ func changeMarket(c *cli.Context, g *genesis.Genesis) error {
 		}
 		i, g.Markets = len(g.Markets), append(g.Markets, row)
 	}
-	return market.ApplyRowFlags(c, g.Money().Phrase(), &g.Markets[i], g.BlocksPerDay())
+	return market.ApplyRowFlags(c, g.Money().Phrase(), &g.Markets[i], g)
 }
 
 // parseWeight parses the weight of an oracle in one market or, if it names none, in all.

@@ -17,7 +17,9 @@ func TestBatchIntervalIsADay(t *testing.T) {
 			t.Fatal(err)
 		}
 		app := &cli.App{Flags: append(append(market.RowFlags(), market.BlockFlags()...), &cli.StringFlag{Name: "market"}), Action: func(c *cli.Context) error {
-			market.ApplyTimeFlags(c, &g)
+			if err := market.ApplyTimeFlags(c, &g); err != nil {
+				return err
+			}
 			return changeMarket(c, &g)
 		}}
 		if err := app.Run([]string{"create", "--market", "water", "--noun", "meter", "--unit", "m3", "--unit-price", "4.00", "--block", block}); err != nil {

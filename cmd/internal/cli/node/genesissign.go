@@ -33,6 +33,7 @@ Operators can sign copies at the same time and combine them with genesis merge.`
 			dirFlag(), shell.KeyFlag("the node, instead of --dir"), shell.YesFlag(), shell.PassphraseFlag(),
 			shell.OutFlag("the signed genesis"),
 		},
+		Before: shell.NeedsAnd(checkDirOrKey),
 		Action: genesisSign,
 	}
 }
@@ -85,11 +86,15 @@ func listOrNone(names []string) string {
 	return strings.Join(names, ", ")
 }
 
+func checkDirOrKey(c *cli.Context) error {
+	if c.IsSet("dir") == c.IsSet("key") {
+		return shell.Usage("give --dir (the node's directory) or --key (its node key), but not both")
+	}
+	return nil
+}
+
 // nodeSigningKey returns the node key in --dir, or the one in --key.
 func nodeSigningKey(c *cli.Context) (keyfile.Key, error) {
-	if c.IsSet("dir") == c.IsSet("key") {
-		return keyfile.Key{}, shell.Usage("give --dir (the node's directory) or --key (its node key), but not both")
-	}
 	if c.IsSet("key") {
 		return shell.ReadKey(c, c.String("key"))
 	}

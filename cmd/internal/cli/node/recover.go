@@ -29,13 +29,13 @@ func RecoverCommand() *cli.Command {
 		Usage: "continue with new nodes after most disks of the committee were lost",
 		Description: `New nodes continue the journal with all balances, meters, keys and the treasury. The old
 operators sign with the recovery sheets of their nodes. runbooks/recover-committee.md has
-all steps in order:
+all steps. The verbs, in their order:
 
-   tallyvault recover start   collect what is left
-   tallyvault recover plan    write the file of the new era
-   tallyvault recover sign    sign it, as a new node or with an old recovery sheet
-   tallyvault recover verify  check it before the new nodes start
-   tallyvault recover retire  stop an old node for good that turns up later`,
+   start   collect what is left
+   plan    write the file of the new era
+   sign    sign it, as a new node or with an old recovery sheet
+   verify  check it before the new nodes start
+   retire  stop an old node for good that turns up later`,
 		Subcommands: []*cli.Command{recoverStartCommand(), recoverPlanCommand(), recoverSignCommand(), recoverVerifyCommand(), recoverRetireCommand()},
 	}
 }

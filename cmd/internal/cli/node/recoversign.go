@@ -51,14 +51,12 @@ remembers which.`,
 			&cli.StringFlag{Name: "instead-of", Usage: "`ID` of an era that you signed before, and whose nodes never start"},
 			shell.YesFlag(), shell.PassphraseFlag(),
 		},
+		Before: shell.NeedsAnd(checkSigner, "start"),
 		Action: recoverSign,
 	}
 }
 
 func recoverSign(c *cli.Context) error {
-	if err := checkSigner(c); err != nil {
-		return err
-	}
 	path := c.Args().First()
 	e, err := readEra(path)
 	if err != nil {
@@ -102,9 +100,6 @@ func recoverSign(c *cli.Context) error {
 
 // checkSigner checks that the command line names one signer, and for an old seat the fate of its node.
 func checkSigner(c *cli.Context) error {
-	if err := shell.RequireFlags(c, "start"); err != nil {
-		return err
-	}
 	switch {
 	case c.IsSet("dir") == c.IsSet("sheet"):
 		return shell.Usage("give --dir (the new node's directory) or --sheet (the recovery sheet of an old node), but not both")

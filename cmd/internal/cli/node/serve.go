@@ -63,9 +63,10 @@ nodes, since any of them may lead:
    --rate-limit '*=1000'                all commands without a limit of their own
    --rate-limit off                     no limits
 
-The node prints the addresses on which it listens. /livez, /readyz, /metrics and
-/debug/pprof/ are at --ops-addr. They answer only to names of this machine, and not to
-pages of other sites, so that no web page can use them through your browser; --ops-host
+The node prints the addresses on which it listens. /livez, /readyz and /metrics are at
+--ops-addr, and so are the profiles for "go tool pprof": /debug/pprof/profile, /debug/pprof/heap,
+/debug/pprof/allocs and /debug/pprof/goroutine. They answer only to names of this machine, and
+not to pages of other sites, so that no web page can use them through your browser; --ops-host
 adds a name. /metrics shows names of providers only with --provider-metrics. To change the
 level of the log while the node runs, enter this on its machine (see docs/logs.md):
 

@@ -51,6 +51,7 @@ file of interval values:
 			&cli.StringFlag{Name: "ops-addr", Usage: "`ADDRESS` for health checks and metrics, such as 127.0.0.1:9501 (default: none)"},
 			shell.OpsHostFlag(),
 		}, dryRunFlags()...), shell.LogFlags()...), shell.ClusterFlags()...),
+		Before: shell.NeedsAnd(checkAgent),
 		Action: oracleAgent,
 	}
 }
@@ -61,22 +62,25 @@ func decisionLogFlag() cli.Flag {
 	return &cli.StringFlag{Name: "decision-log", Usage: "`FILE` with the agent's votes, one JSON object per line; older ones are in FILE.1 and so on"}
 }
 
-func oracleAgent(c *cli.Context) error {
-	if !c.IsSet("policy") {
+func checkAgent(c *cli.Context) error {
+	switch {
+	case !c.IsSet("policy"):
 		return shell.Usage("--policy must be given: without a policy the agent does not vote")
+	case c.Bool("dry-run"):
+		return nil
+	case c.IsSet("input"):
+		return shell.Usage("--input is for --dry-run: an agent votes on the readings of the cluster")
 	}
+	return shell.RequireFlags(c, "key", "genesis")
+}
+
+func oracleAgent(c *cli.Context) error {
 	policy, err := agent.ReadPolicy(c.String("policy"))
 	if err != nil {
 		return err
 	}
 	if c.Bool("dry-run") {
 		return oracleDryRun(c, policy)
-	}
-	if c.IsSet("input") {
-		return shell.Usage("--input is for --dry-run: an agent votes on the readings of the cluster")
-	}
-	if err := shell.RequireFlags(c, "key", "genesis"); err != nil {
-		return err
 	}
 	key, err := shell.SigningKey(c)
 	if err != nil {

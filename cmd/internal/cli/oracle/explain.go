@@ -35,6 +35,12 @@ in the policy.
 			&cli.BoolFlag{Name: "reasons", Usage: "list the reasons and what they mean"},
 			shell.JSONFlag(),
 		},
+		Before: shell.NeedsAnd(func(c *cli.Context) error {
+			if c.Bool("reasons") {
+				return nil
+			}
+			return shell.RequireFlags(c, "decision-log")
+		}),
 		Action: oracleExplain,
 	}
 }
@@ -42,9 +48,6 @@ in the policy.
 func oracleExplain(c *cli.Context) error {
 	if c.Bool("reasons") {
 		return listReasons(c)
-	}
-	if err := shell.RequireFlags(c, "decision-log"); err != nil {
-		return err
 	}
 	wanted, err := decisionFilter(c)
 	if err != nil {

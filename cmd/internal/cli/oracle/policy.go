@@ -14,15 +14,30 @@ import (
 func oraclePolicyCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "policy",
-		Usage: "check the policy of an oracle agent, or print its schema",
+		Usage: "check the policy of an oracle agent, or print an example or the schema",
 		Description: `A policy is a JSON object with a list of rules. The first rule that matches the market
 and the meter of a reading decides. Register values are strings. The schema documents
 every member, and editors can use it:
 
+   tallyvault oracle policy example --out policy.json
    tallyvault oracle policy schema > oracle_policy.schema.json
    tallyvault oracle policy check policy.json`,
-		Subcommands: []*cli.Command{oraclePolicyCheckCommand(), oraclePolicySchemaCommand()},
+		Subcommands: []*cli.Command{oraclePolicyExampleCommand(), oraclePolicyCheckCommand(), oraclePolicySchemaCommand()},
 	}
+}
+
+func oraclePolicyExampleCommand() *cli.Command {
+	return shell.ExampleCommand("print a policy, as a file to edit", `basic    limits of plausibility for households and roofs (the default)
+faults   rules that detect inverters which are stuck, jump or fail
+schema   the JSON Schema of a policy
+
+The agent needs only the policy. An editor finds the schema if it lies beside the policy under
+the name in "$schema":
+
+   tallyvault oracle policy example --out policy.json
+   tallyvault oracle policy example schema --out oracle_policy.schema.json`,
+		shell.Example{Name: "basic", File: "oracle_policy.json"}, shell.Example{Name: "faults", File: "oracle_policy_faults.json"},
+		shell.Example{Name: "schema", File: "oracle_policy.schema.json"})
 }
 
 func oraclePolicySchemaCommand() *cli.Command {

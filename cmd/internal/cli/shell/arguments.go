@@ -7,8 +7,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
-	"github.com/tallyvault/tallyvault/fsm/envelope"
-	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
 // Needs returns the checks of a command, for its field Before: the arguments that its ArgsUsage
@@ -29,7 +27,27 @@ func Needs(flags ...string) cli.BeforeFunc {
 	}
 }
 
-// OwnChecks is the Before of a command that checks its arguments itself.
+// NeedsAnd is [Needs] with a further check, for flags that depend on each other.
+func NeedsAnd(check cli.BeforeFunc, flags ...string) cli.BeforeFunc {
+	return func(c *cli.Context) error {
+		if err := Needs(flags...)(c); err != nil {
+			return err
+		}
+		return check(c)
+	}
+}
+
+// NeedsUnless is [Needs] for flags that the flag other replaces.
+func NeedsUnless(other string, flags ...string) cli.BeforeFunc {
+	return func(c *cli.Context) error {
+		if c.IsSet(other) {
+			return Needs()(c)
+		}
+		return Needs(flags...)(c)
+	}
+}
+
+// OwnChecks is the Before of a command that takes any arguments, or checks them itself.
 func OwnChecks(*cli.Context) error { return nil }
 
 // RequireArguments checks that there are between least and most arguments. A negative most
@@ -59,19 +77,10 @@ func RequireFlags(c *cli.Context, names ...string) error {
 		return nil
 	}
 	hint := ""
-	if slices.ContainsFunc(names, func(name string) bool { return !c.IsSet(name) && takesSaved(c, name) }) {
+	if slices.ContainsFunc(names, func(name string) bool { return !c.IsSet(name) && TakesSaved(c, name) }) {
 		hint = ` (or saved once with "tallyvault use")`
 	}
 	return Usage("%s must be given%s", strings.Join(missing, " and "), hint)
-}
-
-// IDArgument parses the first argument, an id.
-func IDArgument(c *cli.Context) (id [32]byte, err error) {
-	parsed, err := envelope.ParseIdentity(c.Args().First())
-	if err != nil {
-		return id, Usage("%q is not an id of 64 digits; tallyvault explain %s shows the whole one, and tallyvault treasury list all of them", c.Args().First(), phrase.Quote(c.Args().First()))
-	}
-	return parsed, nil
 }
 
 // MaxBodyFile bounds a proposal or a file of rules.

@@ -154,7 +154,7 @@ func (e *UsageError) explain(whole error) string {
 // ExplainError adds to an error of a command the command's name, the saved values that it used,
 // and the next step if it follows from the flags: the help, or a missing --key.
 func ExplainError(c *cli.Context, err error) error {
-	if refused, ok := errors.AsType[*client.Refused](err); ok && refused.Fields["token"] != "" && takesKey(c) && !c.IsSet("key") {
+	if refused, ok := errors.AsType[*client.Refused](err); ok && refused.Fields["token"] != "" && HasFlag(c.Command, "key") && !c.IsSet("key") {
 		err = WithAdvice(err, "Give --key FILE: this cluster answers registered keys only.")
 	}
 	if wrong, ok := err.(*UsageError); ok && wrong.Command == "" { //nolint:errorlint // only an unwrapped one lacks its command
@@ -168,10 +168,6 @@ func ExplainError(c *cli.Context, err error) error {
 		failed.saved = savedWords(c)
 	}
 	return failed
-}
-
-func takesKey(c *cli.Context) bool {
-	return slices.ContainsFunc(c.Command.Flags, func(f cli.Flag) bool { return f.Names()[0] == "key" })
 }
 
 // StatusOr returns the error, or else the exit status of a command that was not accepted.

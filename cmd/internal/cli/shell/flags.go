@@ -1,12 +1,18 @@
 package shell
 
 import (
+	"slices"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 )
+
+// HasFlag reports whether a command takes a flag.
+func HasFlag(command *cli.Command, name string) bool {
+	return slices.ContainsFunc(command.Flags, func(f cli.Flag) bool { return f.Names()[0] == name })
+}
 
 // These flags are shared, so that each has the same meaning in every command.
 

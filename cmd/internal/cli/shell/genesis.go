@@ -38,6 +38,18 @@ func OptionalGenesis(c *cli.Context) (*genesis.Signed, error) {
 	return ReadGenesis(c)
 }
 
+// NeededGenesis is for commands that need --genesis only to convert a duration.
+func NeededGenesis(c *cli.Context) (*genesis.Genesis, error) {
+	if err := RequireFlags(c, "genesis"); err != nil {
+		return nil, err
+	}
+	g, err := ReadGenesis(c)
+	if err != nil {
+		return nil, err
+	}
+	return &g.Genesis, nil
+}
+
 // OlderGenesisError reports a genesis of release e62c18a4. The commands that verify go on with its text.
 type OlderGenesisError struct {
 	path string

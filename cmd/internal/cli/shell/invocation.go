@@ -19,6 +19,7 @@ type invocation struct {
 	keys    map[string]keyfile.Key
 	saved   []string
 	money   *phrase.Money // as a node answered
+	id      string        // the whole id of the first argument
 }
 
 type invocationKey struct{}

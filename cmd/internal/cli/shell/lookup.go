@@ -39,8 +39,8 @@ func KeySpan(k api.Key) string {
 // KeyNamed reads a registered key by its id.
 func KeyNamed(ctx context.Context, node *client.Client, id string) (api.Key, error) {
 	list, err := FetchKeys(ctx, node, url.Values{"key": {id}})
-	if err == nil && len(list) != 1 {
-		err = errors.New("the node returned another number of keys")
+	if err == nil && (len(list) != 1 || list[0].Key != id) {
+		err = errors.New("the node returned other keys")
 	}
 	if err != nil {
 		return api.Key{}, fmt.Errorf("requesting key %s: %w", id, err)

@@ -11,6 +11,7 @@ import (
 	"strconv"
 
 	"github.com/urfave/cli/v2"
+	"golang.org/x/term"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
@@ -24,6 +25,15 @@ import (
 func PrintMessage(c *cli.Context, format string, args ...any) {
 	_, _ = io.WriteString(c.App.ErrWriter, words.Escape(fmt.Sprintf(format, args...)))
 }
+
+// onTerminal reports whether a person reads the results. Programs get the same bytes from every release.
+func onTerminal(c *cli.Context) bool {
+	file, is := c.App.Writer.(*os.File)
+	return is && term.IsTerminal(int(file.Fd())) && !c.Bool("json")
+}
+
+// Brief reports whether texts leave out what people seldom need.
+func Brief(c *cli.Context) bool { return onTerminal(c) && !c.Bool("verbose") }
 
 // Printf writes a result as text or as one line of JSON. It escapes control characters.
 func Printf(c *cli.Context, format string, args ...any) error {

@@ -41,7 +41,7 @@ func IsSaved(c *cli.Context, flag string) bool {
 func applySaved(c *cli.Context) error {
 	var open []string
 	for _, name := range SavedFlags {
-		if takesSaved(c, name) && !c.IsSet(name) {
+		if TakesSaved(c, name) && !c.IsSet(name) {
 			open = append(open, name)
 		}
 	}
@@ -75,9 +75,9 @@ func applySaved(c *cli.Context) error {
 // addsOwnSignature lists the commands with which one person adds her signature to those of others.
 var addsOwnSignature = []string{"tallyvault sign", "tallyvault command approve", "tallyvault command post"}
 
-// takesSaved reports whether a command takes a flag from the saved values. Where several
+// TakesSaved reports whether a command takes a flag from the saved values. Where several
 // people sign, every key must be named: which admins sign is the point of the command.
-func takesSaved(c *cli.Context, name string) bool {
+func TakesSaved(c *cli.Context, name string) bool {
 	command := c.Command
 	i := slices.IndexFunc(command.Flags, func(f cli.Flag) bool { return f.Names()[0] == name })
 	if i < 0 || slices.Contains(explicitOnly[command.HelpName], name) {
@@ -94,7 +94,7 @@ func takesSaved(c *cli.Context, name string) bool {
 // several admins sign do not sign with the saved key, but they read with it.
 func ReadingKey(c *cli.Context) string {
 	i := slices.IndexFunc(c.Command.Flags, func(f cli.Flag) bool { return f.Names()[0] == "key" })
-	if path := firstKey(c); path != "" || i < 0 || takesSaved(c, "key") {
+	if path := firstKey(c); path != "" || i < 0 || TakesSaved(c, "key") {
 		return path
 	}
 	saved, err := settings.ReadSaved()

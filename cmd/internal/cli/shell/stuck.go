@@ -3,7 +3,6 @@ package shell
 import (
 	"context"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
@@ -40,7 +39,7 @@ func whenStuck(c *cli.Context, urls []string) func(context.Context) (stale bool,
 			return true, nil
 		}
 		next := `"tallyvault status" shows which nodes are missing.`
-		if slices.ContainsFunc(c.Command.Flags, func(f cli.Flag) bool { return f.Names()[0] == "stale" }) {
+		if HasFlag(c.Command, "stale") {
 			next += " With --stale, this command shows the last state that one node knows."
 		}
 		return false, WithAdvice(fmt.Errorf("no node can answer this now: %s", text), "%s", next)

@@ -65,12 +65,13 @@ rest. Write 64-bit numbers as strings, and times in Unix milliseconds.
 			&cli.Uint64Flag{Name: "nonce", Value: 1, Usage: "nonce of the command; must be above the last one of its lane"},
 			&cli.StringFlag{Name: "signer", Usage: "key `FILE` of the only signer, private or public"},
 		},
+		Before: shell.Needs("genesis"),
 		Action: commandTemplate,
 	}
 }
 
 func ValidForFlag() cli.Flag {
-	return &cli.DurationFlag{Name: "valid-for", Usage: "lifetime of the command (default: 1h with one signature, at most 24h; 168h with several, at most 720h)"}
+	return &cli.DurationFlag{Name: "valid-for", Usage: "lifetime of the command (default: 1h with one signature, at most 1d; 7d with several, at most 30d)"}
 }
 
 // HeadersFor returns the cluster, era and time for a new command.
@@ -84,9 +85,6 @@ func HeadersFor(c *cli.Context) (command.Headers, error) {
 	}
 	p := command.HeadersFor(g, time.Now())
 	p.Life = c.Duration("valid-for")
-	if p.Life < 0 {
-		return p, shell.Usage("--valid-for %s is negative", p.Life)
-	}
 	return p, nil
 }
 

@@ -45,7 +45,7 @@ admin who is needed sees the outcome. The first digits of an id are enough.
    tallyvault command approve 9f3a61c2be04 --key ben.key --genesis genesis.json
    tallyvault command approve --all --key ben.key --genesis genesis.json`,
 		Flags:  append([]cli.Flag{KeysFlag("an admin"), allFlag(), shell.YesFlag(), shell.OutFlag("the command with all signatures so far"), shell.JSONFlag(), WaitFinalFlag(), UsedReferencesFlag()}, shell.ClusterFlags()...),
-		Before: shell.OwnChecks,
+		Before: checkApprove,
 		Action: commandApprove,
 	}
 }
@@ -174,7 +174,11 @@ func namedIn(c *cli.Context, in client.Inbox) ([]client.Pending, error) {
 		case len(found) == 0:
 			return nil, shell.WithAdvice(fmt.Errorf("no command %s waits for signatures", id), "It may have taken effect or expired: tallyvault explain %s. The others are in tallyvault command pending.", phrase.Quote(id))
 		case len(found) > 1:
-			return nil, shell.Usage("%s is the beginning of %d ids: give more digits", id, len(found))
+			var list []string
+			for _, p := range found {
+				list = append(list, fmt.Sprintf("%s (%s)", p.Command.Identity(), CommandName(p.Command)))
+			}
+			return nil, shell.WithAdvice(shell.Usage("%s is the beginning of %d ids: give more digits", id, len(found)), "Use one of these: %s.", strings.Join(list, ", "))
 		}
 		named = append(named, found[0])
 	}
@@ -200,9 +204,6 @@ func checkApprove(c *cli.Context) error {
 }
 
 func commandApprove(c *cli.Context) error {
-	if err := checkApprove(c); err != nil {
-		return err
-	}
 	g, err := shell.ReadGenesis(c)
 	if err != nil {
 		return err

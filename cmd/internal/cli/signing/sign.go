@@ -44,6 +44,7 @@ standard output or --out. With --submit it is sent, so the last signer needs one
 			KeysFlag("the signer"), shell.GenesisFlag(", to show names, verify earlier signatures and reject commands for another cluster"),
 			shell.YesFlag(), shell.OutFlag("the signed command"), postFlag(), submitFlag(), shell.JSONFlag(), WaitFinalFlag(), UsedReferencesFlag(),
 		}, slices.DeleteFunc(shell.ClusterFlags(), func(f cli.Flag) bool { return f.Names()[0] == "genesis" })...),
+		Before: shell.Needs("key"),
 		Action: func(c *cli.Context) error { return sign(c, compare) },
 	}
 }
@@ -53,12 +54,6 @@ func KeysFlag(whose string) cli.Flag {
 }
 
 func sign(c *cli.Context, compare func(*cli.Context, envelope.Envelope)) error {
-	if err := shell.RequireFlags(c, "key"); err != nil {
-		return err
-	}
-	if err := CheckSending(c); err != nil {
-		return err
-	}
 	g, err := shell.OptionalGenesis(c)
 	if err != nil {
 		return err

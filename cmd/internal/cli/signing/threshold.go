@@ -56,9 +56,6 @@ func preview(c *cli.Context, e envelope.Envelope, g *genesis.Signed) error {
 
 // RunThreshold builds a threshold command. It signs and sends it if the flags say so.
 func RunThreshold(c *cli.Context, name string, build func(h fsm.ThresholdHeader) (any, error)) error {
-	if err := CheckSending(c); err != nil {
-		return err
-	}
 	e, g, err := BuildThreshold(c, name, build)
 	if err != nil {
 		return err
@@ -93,7 +90,7 @@ func BuildThreshold(c *cli.Context, name string, build func(h fsm.ThresholdHeade
 	return e, g, err
 }
 
-// CheckSending checks the flags that send a command after signing.
+// CheckSending checks the flags that send a command after signing. It runs before every command with --post.
 func CheckSending(c *cli.Context) error {
 	switch {
 	case c.Bool("submit") && c.Bool("post"):

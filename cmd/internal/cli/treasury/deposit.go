@@ -33,6 +33,7 @@ the reason, and exit status 1. To look first, use --check.
 			&cli.StringFlag{Name: "camt", Usage: "`FILE` of the bank (camt.053 or camt.054) with the payments"},
 			signing.UsedReferencesFlag(),
 		),
+		Before: shell.NeedsUnless("camt", "account", "amount", "reference"),
 		Action: deposit,
 	}
 }
@@ -40,12 +41,6 @@ the reason, and exit status 1. To look first, use --check.
 func deposit(c *cli.Context) error {
 	if c.IsSet("camt") {
 		return depositAnswers(c)
-	}
-	if err := shell.RequireFlags(c, "account", "amount", "reference"); err != nil {
-		return err
-	}
-	if err := signing.CheckSending(c); err != nil {
-		return err
 	}
 	account := c.String("account")
 	if account != string(treasury.Treasury) && !strings.Contains(account, "/") {

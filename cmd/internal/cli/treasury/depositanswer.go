@@ -23,9 +23,6 @@ var errCreditsLeft = errors.New("not every payment is recorded: see the list abo
 // with the reference of the bank, so one that is refused does not stop the others. The cluster accepts a
 // reference once, so a file can be read again.
 func depositAnswers(c *cli.Context) error {
-	if err := signing.CheckSending(c); err != nil {
-		return err
-	}
 	for _, name := range []string{"account", "amount", "reference", "out", "dry-run"} {
 		if c.IsSet(name) {
 			return shell.Usage("--camt makes a command for each payment in the file, so --%s does not work with it", name)

@@ -34,18 +34,17 @@ without a valid IBAN are listed apart, with the reason.
    tallyvault treasury payouts
    tallyvault treasury payouts --format csv --out 2026-12-24.csv
 
-With --submit, the admins record a reference for every transfer, and then the file for the
-bank is written. If that is interrupted, run the same command again: it continues, and
-nothing is paid twice. Save the account of the committee before, with "tallyvault use".
+For a file for the bank, the admins first record a reference for every transfer. One admin posts
+that command, and the others approve it. Then write the file, with the ID that the first one has
+seen. Save the account of the committee before, with "tallyvault use".
 
    tallyvault use --holder "Solar Fund" --iban "DE89 3704 0044 0532 0130 00"
-   tallyvault treasury payouts --format sepa --out 2026-12-24.xml --key ann.key --key ben.key --submit
-
-If the admins are in different places, the first one posts the command. When the others have
-approved it, write the file with the ID that the first one has seen:
-
    tallyvault treasury payouts --key ann.key --post
-   tallyvault treasury payouts --format sepa --again TV-20261223-221530-3F9A --out 2026-12-24.xml`,
+   tallyvault command approve ID --key ben.key
+   tallyvault treasury payouts --format sepa --again TV-20261223-221530-3F9A --out 2026-12-24.xml
+
+If all keys are at hand, --submit with --format sepa, --out and a --key for each admin does all
+of this. If that is interrupted, run the same command again: it continues, and nothing is paid twice.`,
 		Flags:  append(slices.DeleteFunc(flags, func(f cli.Flag) bool { return f.Names()[0] == "out" }), shell.OutFlag("the list, or the file for the bank,")),
 		Action: treasuryPayouts,
 	}
@@ -61,9 +60,6 @@ func AccountFlags() []cli.Flag {
 }
 
 func treasuryPayouts(c *cli.Context) error {
-	if err := signing.CheckSending(c); err != nil {
-		return err
-	}
 	format := c.String("format")
 	if !slices.Contains([]string{formatText, formatCSV, formatSEPA}, format) {
 		return shell.Usage("--format %q: want text, csv or sepa", format)

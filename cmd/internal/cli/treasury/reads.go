@@ -26,7 +26,7 @@ func treasuryReads() []*cli.Command {
 	return []*cli.Command{
 		treasuryRead("status", "show what a disbursement is waiting for, who can act, and the earliest dates", "ID", disbursementStatus),
 		treasuryRead("show", "print a disbursement as JSON", "ID", func(ctx context.Context, c *cli.Context, node *client.Client) error {
-			return shell.ShowAnswer(api.GetDisbursement.Of(c.Args().First()))(ctx, c, node)
+			return shell.ShowAnswer(api.GetDisbursement.Of(shell.ArgumentID(c)))(ctx, c, node)
 		}),
 		treasuryTimelineCommand(), treasuryExportCommand(), treasuryReconcileCommand(),
 		treasuryRead("balance", "show the money of the treasury", "", treasuryBalance),
@@ -72,7 +72,7 @@ func treasuryRead(name, what, args string, read shell.Online) *cli.Command {
 		Flags:       append([]cli.Flag{shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
 		Action: func(c *cli.Context) error {
 			if args != "" {
-				if _, err := shell.IDArgument(c); err != nil {
+				if _, err := shell.IDArgument(c, api.KindDisbursement); err != nil {
 					return err
 				}
 			}
@@ -143,7 +143,7 @@ func listWithdrawals(ctx context.Context, _ *cli.Context, node *client.Client) (
 // disbursementStatus prints in its first line what the disbursement is waiting for and who
 // can act.
 func disbursementStatus(ctx context.Context, c *cli.Context, node *client.Client) error {
-	d, err := client.Read(ctx, node, api.GetDisbursement.Of(c.Args().First()), nil)
+	d, err := client.Read(ctx, node, api.GetDisbursement.Of(shell.ArgumentID(c)), nil)
 	if err != nil {
 		return err
 	}

@@ -25,18 +25,18 @@ archive). It finds the transfers by their references and compares the amounts. B
 sign, it lists the results that it records, everything that it does not record and why, and
 the money that came in.
 
-   tallyvault treasury record-payout --camt statement.xml --key ann.key --key ben.key --submit
+   tallyvault treasury record-payout --camt statement.xml --key ann.key --post
 
 Without --camt, it records the result of one transfer:
 
-   tallyvault treasury record-payout ID --reference "wire 7" --result paid --key ann.key --key ben.key --submit
+   tallyvault treasury record-payout ID --reference "wire 7" --result paid --key ann.key --post
 
 During the pause after a recovery, --lost records a transfer whose withdrawal was lost. It
 debits the account, so that its owner cannot withdraw the same money again. An account that
 lacks the money owes it; the same command with --result failed takes that back:
 
    tallyvault treasury record-payout --lost payer/city --amount 12.50 --payee "City, AT61 1904 3002 3457 3201" \
-      --reference "wire 9" --key ann.key --key ben.key --submit` + signing.ThresholdHelp,
+      --reference "wire 9" --key ann.key --post` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(append([]cli.Flag{
 			&cli.StringFlag{Name: "camt", Usage: "`FILE` with the answer of the bank"},
 			signing.UsedReferencesFlag(),
@@ -45,28 +45,36 @@ lacks the money owes it; the same command with --result failed takes that back:
 			&cli.StringFlag{Name: "payee", Usage: "with --lost: the recipient on the bank statement, as `TEXT`"},
 			reference, &cli.StringFlag{Name: "result", Usage: "`RESULT` of the transfer: paid, failed, or unknown (which blocks a second attempt)"},
 		}, AccountFlags()[1])...),
-		Before: shell.OwnChecks,
+		Before: checkRecordPayout,
 		Action: recordPayout,
 	}
+}
+
+func checkRecordPayout(c *cli.Context) error {
+	switch {
+	case c.IsSet("lost") && (c.NArg() > 0 || c.IsSet("camt")):
+		return shell.Usage("--lost records one transfer that has no ID: give neither an ID nor --camt")
+	case c.IsSet("lost"):
+		return shell.RequireFlags(c, "amount", "payee", "reference")
+	case c.IsSet("amount") || c.IsSet("payee"):
+		return shell.Usage("--amount and --payee are for --lost: the cluster has the terms of all other withdrawals")
+	case c.IsSet("camt"):
+		return nil
+	}
+	if err := shell.RequireArguments(c, 1, 1); err != nil {
+		return err
+	}
+	return shell.RequireFlags(c, "reference", "result")
 }
 
 func recordPayout(c *cli.Context) error {
 	if c.IsSet("lost") {
 		return recordLostPayout(c)
 	}
-	if c.IsSet("amount") || c.IsSet("payee") {
-		return shell.Usage("--amount and --payee are for --lost: the cluster has the terms of all other withdrawals")
-	}
 	if c.IsSet("camt") {
 		return recordAnswers(c)
 	}
-	if err := shell.RequireArguments(c, 1, 1); err != nil {
-		return err
-	}
-	if err := shell.RequireFlags(c, "reference", "result"); err != nil {
-		return err
-	}
-	id, err := shell.IDArgument(c)
+	id, err := shell.IDArgument(c, api.KindWithdrawal)
 	if err != nil {
 		return err
 	}
@@ -81,12 +89,6 @@ func recordPayout(c *cli.Context) error {
 
 // recordLostPayout records a transfer whose withdrawal was lost in a recovery.
 func recordLostPayout(c *cli.Context) error {
-	if c.NArg() > 0 || c.IsSet("camt") {
-		return shell.Usage("--lost records one transfer that has no ID: give neither an ID nor --camt")
-	}
-	if err := shell.RequireFlags(c, "amount", "payee", "reference"); err != nil {
-		return err
-	}
 	amount, err := shell.TypedAmount(c, "amount")
 	if err != nil {
 		return err

@@ -32,8 +32,9 @@ the houses that existed when they started.
 		},
 		{
 			Name: "set-rules", Usage: "replace the treasury's rules: deadlines, limits, confirmations and brackets", ArgsUsage: "FILE",
-			Description: `FILE is JSON as in deploy/examples/treasury_rules.json; "-" reads standard input. Open
-disbursements keep the rules under which they were opened.
+			Description: `FILE is JSON, as "tallyvault treasury example rules" prints it; "-" reads standard input.
+Open disbursements keep the rules under which they were opened.
+` + durationsHelp + `
 
    tallyvault treasury set-rules rules.json --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
 			Flags:  signing.ThresholdFlags(),
@@ -77,7 +78,7 @@ func setHouse(c *cli.Context) error {
 }
 
 func setRules(c *cli.Context) error {
-	rules, err := readRules(c, c.Args().First())
+	rules, err := readRules(c, c.Args().First(), nil)
 	if err != nil {
 		return err
 	}
@@ -86,8 +87,8 @@ func setRules(c *cli.Context) error {
 	})
 }
 
-func readRules(c *cli.Context, path string) (rules genesis.Treasury, err error) {
-	text, err := shell.ReadFileOrInput(c, path, shell.MaxBodyFile)
+func readRules(c *cli.Context, path string, g *genesis.Genesis) (rules genesis.Treasury, err error) {
+	text, err := readWithEpochs(c, path, g)
 	if err != nil {
 		return rules, err
 	}
@@ -117,7 +118,7 @@ func sortMembers(members []genesis.Member) {
 // RuleFlags are the treasury flags of genesis create.
 func RuleFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "treasury", Usage: "`FILE` with the treasury's rules, as in deploy/examples/treasury_rules.json (default: those of the profile)"},
+		&cli.StringFlag{Name: "treasury", Usage: "`FILE` with the treasury's rules, as \"tallyvault treasury example rules\" prints them (default: those of the profile)"},
 		&cli.StringSliceFlag{Name: "house", Usage: "voter on disbursements, `HOUSE:PRINCIPAL=WEIGHT`, repeatable (default: all admins, in the house operators)"},
 		&cli.BoolFlag{Name: "short-treasury-windows", Usage: "allow treasury windows of less than a day in production"},
 	}
@@ -127,7 +128,7 @@ func RuleFlags() []cli.Flag {
 func ApplyRuleFlags(c *cli.Context, g *genesis.Genesis) error {
 	g.ShortTreasuryWindows = c.Bool("short-treasury-windows")
 	if c.IsSet("treasury") {
-		rules, err := readRules(c, c.String("treasury"))
+		rules, err := readRules(c, c.String("treasury"), g)
 		if err != nil {
 			return err
 		}

@@ -37,7 +37,7 @@ network; its links open the proofs at a node.
 }
 
 func treasuryTimeline(c *cli.Context) error {
-	if _, err := shell.IDArgument(c); err != nil {
+	if _, err := shell.IDArgument(c, api.KindDisbursement); err != nil {
 		return err
 	}
 	format := c.String("format")
@@ -66,7 +66,7 @@ func treasuryTimeline(c *cli.Context) error {
 }
 
 func timelineQuery(c *cli.Context) url.Values {
-	return url.Values{"disbursement": {c.Args().First()}}
+	return url.Values{"disbursement": {shell.ArgumentID(c)}}
 }
 
 func timelineJSON(ctx context.Context, c *cli.Context, node *client.Client) ([]byte, error) {
@@ -118,5 +118,5 @@ func timelinePage(ctx context.Context, c *cli.Context, node *client.Client) ([]b
 		}
 		return body, err
 	}
-	return explorer.PaymentFile(ctx, config, c.Args().First())
+	return explorer.PaymentFile(ctx, config, shell.ArgumentID(c))
 }

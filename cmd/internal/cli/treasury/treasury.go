@@ -33,7 +33,7 @@ does the rest by itself.
    tallyvault treasury vote ID --verdict approve --key ben.key --genesis genesis.json
    tallyvault treasury status ID --key ben.key --genesis genesis.json`,
 		Subcommands: append([]*cli.Command{
-			treasurySubmitCommand(), treasuryAmendCommand(),
+			treasuryExampleCommand(), treasurySubmitCommand(), treasuryAmendCommand(),
 			treasuryStep("open", "start the vote on your draft", func(h fsm.Header, id [32]byte, _ *cli.Context) (any, error) {
 				return fsm.Open{Header: h, Disbursement: id}, nil
 			}),
@@ -48,7 +48,7 @@ does the rest by itself.
 				return fsm.Execute{Header: h, Disbursement: id}, nil
 			}),
 			treasuryStep("veto", "stop a disbursement that has not been paid yet", func(h fsm.Header, id [32]byte, c *cli.Context) (any, error) {
-				return fsm.Veto{Header: h, Disbursement: id, Reason: c.String("reason")}, shell.RequireFlags(c, "reason")
+				return fsm.Veto{Header: h, Disbursement: id, Reason: c.String("reason")}, nil
 			}, shell.ReasonFlag()),
 			treasuryPauseCommand(), treasuryWithdrawCommand(), treasuryCancelWithdrawalCommand(),
 		}, slices.Concat(treasuryThresholdCommands(), treasuryRuleCommands(), treasuryReads())...),
@@ -78,7 +78,8 @@ required:
 
 For a recipient outside the cluster, use the destination payee/NAME and write its bank
 account to "payee". Before the payment, the admins register both: tallyvault treasury set-payee.
-The output shows the id of the disbursement. See deploy/examples for a complete proposal.
+The output shows the id of the disbursement. "tallyvault treasury example" prints complete proposals.
+` + durationsHelp + `
 
    tallyvault treasury submit payment.json --key ann.key --genesis genesis.json`,
 		Flags: signing.SingleFlags(),
@@ -116,12 +117,12 @@ func treasuryAmendCommand() *cli.Command {
 		Flags:       signing.SingleFlags(),
 		Action: func(c *cli.Context) error {
 			return withDisbursement(c, 2, func(b fsm.DisbursementBody) error {
-				id, err := shell.IDArgument(c)
+				id, err := shell.IDArgument(c, api.KindDisbursement)
 				if err != nil {
 					return err
 				}
 				return signing.Single{Name: "amend", Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
-					return fsm.Amend{Header: h, Disbursement: id, DisbursementBody: b}, warnOfSameInvoice(ctx, c, node, b, c.Args().First())
+					return fsm.Amend{Header: h, Disbursement: id, DisbursementBody: b}, warnOfSameInvoice(ctx, c, node, b, shell.ArgumentID(c))
 				}}.Run(c)
 			})
 		},
@@ -130,7 +131,7 @@ func treasuryAmendCommand() *cli.Command {
 
 // withDisbursement reads the proposal named by the last of n arguments.
 func withDisbursement(c *cli.Context, n int, use func(fsm.DisbursementBody) error) error {
-	text, err := shell.ReadFileOrInput(c, c.Args().Get(n-1), shell.MaxBodyFile)
+	text, err := readWithEpochs(c, c.Args().Get(n-1), nil)
 	if err != nil {
 		return err
 	}
@@ -141,14 +142,19 @@ func withDisbursement(c *cli.Context, n int, use func(fsm.DisbursementBody) erro
 	return use(b)
 }
 
-// treasuryStep returns a command with one signature that changes one disbursement.
+// treasuryStep returns a command with one signature that changes one disbursement. Its own flags are required.
 func treasuryStep(name, what string, build func(h fsm.Header, id [32]byte, c *cli.Context) (any, error), own ...cli.Flag) *cli.Command {
+	example, needed := name+" ID", []string{}
+	for _, f := range own {
+		example, needed = example+" --"+f.Names()[0]+" TEXT", append(needed, f.Names()[0])
+	}
 	return &cli.Command{
 		Name: name, Usage: what, ArgsUsage: "ID",
-		Description: "ID is the id of the disbursement, as shown by tallyvault treasury list.\n\n   tallyvault treasury " + name + " ID --key ann.key --genesis genesis.json",
+		Description: "ID is the id of the disbursement, as shown by tallyvault treasury list, or its first digits.\n\n   tallyvault treasury " + example + " --key ann.key --genesis genesis.json",
 		Flags:       append(own, signing.SingleFlags()...),
+		Before:      shell.Needs(needed...),
 		Action: func(c *cli.Context) error {
-			id, err := shell.IDArgument(c)
+			id, err := shell.IDArgument(c, api.KindDisbursement)
 			if err != nil {
 				return err
 			}
@@ -211,7 +217,7 @@ failed. "tallyvault treasury withdrawals" shows the ID.
    tallyvault treasury cancel-withdrawal ID --key sunny.key --genesis genesis.json`,
 		Flags: signing.SingleFlags(),
 		Action: func(c *cli.Context) error {
-			id, err := shell.IDArgument(c)
+			id, err := shell.IDArgument(c, api.KindWithdrawal)
 			if err != nil {
 				return err
 			}
@@ -222,40 +228,38 @@ failed. "tallyvault treasury withdrawals" shows the ID.
 
 // treasuryThresholdCommands are the treasury commands that several admins sign.
 func treasuryThresholdCommands() []*cli.Command {
-	about := func(name, what, example string, args int, flags []cli.Flag, build func(c *cli.Context, h fsm.ThresholdHeader, id [32]byte) (any, error), needed ...string) *cli.Command {
+	about := func(name, what, example, kind string, flags []cli.Flag, build func(c *cli.Context, h fsm.ThresholdHeader, id [32]byte) (any, error), needed ...string) *cli.Command {
 		command := &cli.Command{
 			Name: name, Usage: what, Description: "   tallyvault treasury " + name + " " + example + " --key ann.key --genesis genesis.json --post" + signing.ThresholdHelp,
-			Flags: signing.ThresholdFlags(flags...),
+			Flags:  signing.ThresholdFlags(flags...),
+			Before: shell.Needs(needed...),
 			Action: func(c *cli.Context) error {
-				if err := shell.RequireFlags(c, needed...); err != nil {
-					return err
-				}
 				var id [32]byte
-				if args > 0 {
+				if kind != "" {
 					var err error
-					if id, err = shell.IDArgument(c); err != nil {
+					if id, err = shell.IDArgument(c, kind); err != nil {
 						return err
 					}
 				}
 				return signing.RunThreshold(c, strings.ReplaceAll(name, "-", "_"), func(h fsm.ThresholdHeader) (any, error) { return build(c, h, id) })
 			},
 		}
-		if args > 0 {
+		if kind != "" {
 			command.ArgsUsage = "ID"
 		}
 		return command
 	}
 	reference := &cli.StringFlag{Name: "reference", Usage: "`TEXT` that identifies the bank transfer; each reference can be used once"}
 	return []*cli.Command{
-		about("rollback", "take back a payment during its rollback window", `ID --reason "wrong account"`, 1, []cli.Flag{shell.ReasonFlag()},
+		about("rollback", "take back a payment during its rollback window", `ID --reason "wrong account"`, api.KindDisbursement, []cli.Flag{shell.ReasonFlag()},
 			func(c *cli.Context, h fsm.ThresholdHeader, id [32]byte) (any, error) {
 				return fsm.Rollback{ThresholdHeader: h, Disbursement: id, Reason: c.String("reason")}, nil
 			}, "reason"),
-		about("unpause", "resume payments", "--scope treasury", 0, []cli.Flag{scopeFlag()},
+		about("unpause", "resume payments", "--scope treasury", "", []cli.Flag{scopeFlag()},
 			func(c *cli.Context, h fsm.ThresholdHeader, _ [32]byte) (any, error) {
 				return fsm.Unpause{ThresholdHeader: h, Scope: c.String("scope")}, nil
 			}),
-		about("payout", "record the reference of a bank transfer that pays a withdrawal, before you make it", `ID --reference "wire 7"`, 1, []cli.Flag{reference},
+		about("payout", "record the reference of a bank transfer that pays a withdrawal, before you make it", `ID --reference "wire 7"`, api.KindWithdrawal, []cli.Flag{reference},
 			func(c *cli.Context, h fsm.ThresholdHeader, id [32]byte) (any, error) {
 				terms, err := termsOf(c, id)
 				return fsm.Payout{ThresholdHeader: h, Withdrawal: id, Reference: c.String("reference"), PaymentTerms: terms}, err

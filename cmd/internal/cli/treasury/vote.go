@@ -22,23 +22,27 @@ not count for another text or amount.
 		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: "verdict", Usage: "your vote: `approve|reject`"},
 		}, signing.SingleFlags()...),
+		Before: shell.NeedsAnd(checkVerdict),
 		Action: treasuryVote,
 	}
+}
+
+func checkVerdict(c *cli.Context) error {
+	if verdict := c.String("verdict"); verdict != fsm.VerdictApprove && verdict != fsm.VerdictReject {
+		return shell.Usage("--verdict must be %s or %s, found %q", fsm.VerdictApprove, fsm.VerdictReject, verdict)
+	}
+	return nil
 }
 
 // treasuryVote shows the disbursement before it asks for confirmation. It computes the
 // signed hash from the text shown, so a node cannot show one thing and have another signed.
 func treasuryVote(c *cli.Context) error {
-	verdict := c.String("verdict")
-	if verdict != fsm.VerdictApprove && verdict != fsm.VerdictReject {
-		return shell.Usage("--verdict must be %s or %s, found %q", fsm.VerdictApprove, fsm.VerdictReject, verdict)
-	}
-	id, err := shell.IDArgument(c)
+	id, err := shell.IDArgument(c, api.KindDisbursement)
 	if err != nil {
 		return err
 	}
 	return signing.Single{Name: "vote", Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
-		d, err := client.Read(ctx, node, api.GetDisbursement.Of(c.Args().First()), nil)
+		d, err := client.Read(ctx, node, api.GetDisbursement.Of(shell.ArgumentID(c)), nil)
 		if err != nil {
 			return nil, err
 		}
@@ -52,6 +56,6 @@ func treasuryVote(c *cli.Context) error {
 		}
 		shell.PrintMessage(c, "%s\n", shell.Describer(c, g).Disbursement(b))
 		printSameInvoice(c, d.SameInvoice)
-		return fsm.Vote{Header: h, Disbursement: id, Content: content, Verdict: verdict}, nil
+		return fsm.Vote{Header: h, Disbursement: id, Content: content, Verdict: c.String("verdict")}, nil
 	}}.Run(c)
 }

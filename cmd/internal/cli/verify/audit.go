@@ -44,6 +44,7 @@ The exit status is 0 if everything matches, and 1 if something differs or was no
 			shell.ReaderKeyFlag(), shell.JSONFlag(),
 			&cli.IntFlag{Name: "workers", Usage: "number of processor cores that verify signatures (default: all)"},
 		}, shell.ClusterFlags()...),
+		Before: shell.Needs("genesis", "journal"),
 		Action: func(c *cli.Context) error { return withReceiptAdvice(runAudit(c)) },
 	}
 }
@@ -57,9 +58,6 @@ func withReceiptAdvice(err error) error {
 }
 
 func runAudit(c *cli.Context) error {
-	if err := shell.RequireFlags(c, "genesis", "journal"); err != nil {
-		return err
-	}
 	g, err := shell.ReadGenesis(c)
 	if err != nil {
 		return err

@@ -55,11 +55,12 @@ accepted them. tallyvault receipt verify --walk checks it offline.
 			&cli.StringFlag{Name: "archive", Usage: "`DIR` of a migration, or of a stopped node of release e62c18a4"},
 			shell.MarketFlag(), shell.OutFlag("the receipt"), shell.ReaderKeyFlag(),
 		}, shell.ClusterFlags()...),
+		Before: shell.NeedsAnd(checkOneReceipt),
 		Action: receiptGet,
 	}
 }
 
-func receiptGet(c *cli.Context) error {
+func checkOneReceipt(c *cli.Context) error {
 	ways := 0
 	for _, given := range []bool{c.NArg() == 1, c.IsSet("reading"), c.IsSet("settlement"), c.IsSet("dispute"), c.IsSet("withdrawal")} {
 		if given {
@@ -69,6 +70,10 @@ func receiptGet(c *cli.Context) error {
 	if ways != 1 {
 		return shell.Usage("give either a leaf, --reading, --settlement, --dispute or --withdrawal")
 	}
+	return nil
+}
+
+func receiptGet(c *cli.Context) error {
 	if c.IsSet("archive") {
 		return getArchived(c)
 	}
