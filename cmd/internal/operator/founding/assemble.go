@@ -8,6 +8,7 @@ import (
 	"github.com/cloudflare/circl/sign/ed25519"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
 
@@ -57,9 +58,15 @@ func Assemble(p Plan, now time.Time, random io.Reader) (*genesis.Signed, error) 
 	if err := sealLogKey(&g, random); err != nil {
 		return nil, err
 	}
+	if g.AdminThreshold > envelope.MaxSignatures {
+		return nil, fmt.Errorf("a command holds at most %d signatures, so %d admins could never sign one: choose a lower admin threshold", envelope.MaxSignatures, g.AdminThreshold)
+	}
 	s, err := genesis.Unsigned(g)
 	if err != nil {
 		return nil, err
+	}
+	if size := len(s.Envelope.Payload); size > envelope.MaxPayload {
+		return nil, fmt.Errorf("it would have %d bytes, and at most %d are allowed: name fewer principals, and register the others after the founding", size, envelope.MaxPayload)
 	}
 	return s, CheckRules(s)
 }

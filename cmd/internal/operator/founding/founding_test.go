@@ -223,3 +223,21 @@ func TestForeignAndWrongSignaturesAreNamed(t *testing.T) {
 		t.Errorf("merging two payloads: part %d, %v", part, err)
 	}
 }
+
+// Both would be noticed only after the founders have signed.
+func TestAssembleRefusesUnusableGenesis(t *testing.T) {
+	for _, c := range []struct {
+		admins    int
+		threshold uint32
+		want      string
+	}{{65, 65, "choose a lower admin threshold"}, {230, 2, "name fewer principals"}} {
+		p := plan(t, committee(t, 3))
+		p.AdminThreshold = c.threshold
+		for i := range c.admins {
+			p.Principals = append(p.Principals, principal(t, fmt.Sprint("admin-", i), genesis.RoleAdmin))
+		}
+		if _, err := Assemble(p, time.Now(), rand.Reader); err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%d of %d admins: %v, want %q", c.threshold, c.admins, err, c.want)
+		}
+	}
+}
