@@ -2,6 +2,7 @@ package shell
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -18,15 +19,24 @@ func AcceptDays(flags []cli.Flag) {
 		if d, is := f.(*cli.DurationFlag); is {
 			flags[i] = &cli.GenericFlag{
 				Name: d.Name, Aliases: d.Aliases, Usage: d.Usage, Hidden: d.Hidden, EnvVars: d.EnvVars,
-				Value: &durationValue{d.Value}, DefaultText: words.Duration(d.Value),
+				Value: &durationValue{d.Value, slices.Contains(timesLeft, d.Name)}, DefaultText: words.Duration(d.Value),
 			}
 		}
 	}
 }
 
-type durationValue struct{ time.Duration }
+// timesLeft are the flags for which releases took a negative duration as none. A script may have computed it from a deadline.
+var timesLeft = []string{"in", "room"}
+
+type durationValue struct {
+	time.Duration
+	timeLeft bool
+}
 
 func (v *durationValue) Set(text string) (err error) {
+	if d, err := time.ParseDuration(text); err == nil && d < 0 && v.timeLeft {
+		text = "0s"
+	}
 	v.Duration, err = words.ParseDuration(text)
 	return err
 }

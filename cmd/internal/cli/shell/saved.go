@@ -80,7 +80,7 @@ var addsOwnSignature = []string{"tallyvault sign", "tallyvault command approve",
 func TakesSaved(c *cli.Context, name string) bool {
 	command := c.Command
 	i := slices.IndexFunc(command.Flags, func(f cli.Flag) bool { return f.Names()[0] == name })
-	if i < 0 || slices.Contains(explicitOnly[command.HelpName], name) {
+	if i < 0 || !slices.Contains(SavedFlags, name) || slices.Contains(explicitOnly[command.HelpName], name) {
 		return false
 	}
 	if command.Name == "import" && c.Bool("dry-run") {

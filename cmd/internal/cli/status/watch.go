@@ -37,7 +37,7 @@ reports each command that waits for her signature; with that of an auditor, all 
    tallyvault watch --exec 'mail -s "$CONDITION $EVENT: $OBJECT" ann@example.org' \
       --key auditor.key --genesis genesis.json
 
-deploy/notify has programs for mail, ntfy and webhooks, and a systemd unit.`,
+runbooks/monitoring.md sets it up with systemd, and with programs for mail, ntfy and webhooks.`,
 		Flags: append([]cli.Flag{
 			shell.ReaderKeyFlag(), shell.JSONFlag(),
 			&cli.StringFlag{Name: "exec", Usage: "`COMMAND` for the shell, run for each change"},
