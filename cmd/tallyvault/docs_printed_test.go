@@ -15,7 +15,7 @@ import (
 )
 
 // printedLinks lists each link to a page that a program, alert, dashboard or unit has ever had. It only grows.
-const printedLinks = "testdata/links.txt"
+const printedLinks = "testdata/printed.links"
 
 // Installed programs and alert rules keep their links while the pages move on.
 func TestDocumentedLinksOfPrograms(t *testing.T) {

@@ -48,7 +48,7 @@ func TestDocumentedUnits(t *testing.T) {
 		// Check the settings as flags: a file may also contain settings of other commands.
 		line := strings.TrimSuffix(start[1], named[0])
 		for _, s := range list {
-			line += " --" + s.Name + " " + strings.Join(s.Values, " --"+s.Name+" ")
+			line += " --" + s.Name + " '" + strings.Join(s.Values, "' --"+s.Name+" '") + "'"
 		}
 		if wrong := checkProgram(line); wrong != "" || len(list) == 0 {
 			t.Errorf("%s: %s, with %d settings: %s", unit, line, len(list), wrong)
