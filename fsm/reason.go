@@ -56,7 +56,7 @@ var reasonTable = map[Code][]Reason{
 		{reasonChangePending, "Another change of the committee is not in effect yet.", "Wait for it, or cancel it: tallyvault node cancel-change."},
 		{reasonCommitteeSize, "A committee has 3, 5 or 7 nodes.", "To exchange a node, use tallyvault node replace."},
 		{reasonTooManyFaulty, "So many nodes must not lie in a committee of that size.", "State a lower number with --faulty: 0 for three nodes, at most 1 for five and 2 for seven."},
-		{oracle.ReasonFixed, "The asset of a market cannot change.", "Add another market with the new asset."},
+		{oracle.ReasonFixed, "The asset of a market cannot change.", "Keep the asset: all markets use the money of the cluster."},
 	},
 	NotFound: {
 		{ReasonNotWitnessed, "The record is final, but too few outside witnesses have cosigned it yet.", "Nothing is lost: try again later. tallyvault witness list shows which witness is missing."},
