@@ -87,6 +87,7 @@ func (w *town) stopMajority(l *lookout) {
 	l.send(&w.roof, 1)
 	l.raised("market_stalled", market)
 	l.follow("receipts-flatlining.md", "A market emits nothing", asWritten)
+	l.follow("energy-stalled.md", "Energy Stalled", asWritten)
 	var open []struct{ Number string }
 	l.read(&open, "tallyvault reading list --status open --json")
 	if len(open) == 0 {

@@ -124,6 +124,13 @@ func (c *calendar) repairGateway(l *lookout) {
 	l.turns("providers", readiness.Green)
 }
 
+// weeksBehind replaces names in pairs, for admins whose clocks are weeks behind the committee's. Their commands must be valid
+// for longer. They also use one node: with such a clock, the client leaves out the first of several nodes that answers.
+func (l *lookout) weeksBehind(names ...string) *strings.Replacer {
+	only := " --api " + l.committee.URLs[l.node]
+	return strings.NewReplacer(append(names, "--post", "--post --valid-for 700h"+only, "command approve", "command approve"+only)...)
+}
+
 // forgetPayment leaves a payment in its timelock for a week, because its recipient is not registered.
 func (c *calendar) forgetPayment(l *lookout) {
 	l.t.Helper()
@@ -135,8 +142,7 @@ func (c *calendar) forgetPayment(l *lookout) {
 	if !strings.Contains(row.Reason, id) {
 		l.t.Errorf("timelock: %s", row.Reason)
 	}
-	// By these people's clocks, the committee is weeks ahead, so their commands must be valid for longer.
-	names := strings.NewReplacer("ID", id, "acme", "bert", "Acme GmbH, AT61 1904 3002 3457 3201", "Bert Meier, DE89 3704 0044 0532 0130 00", "--submit", "--submit --valid-for 700h")
+	names := l.weeksBehind("ID", id, "acme", "bert", "Acme GmbH, AT61 1904 3002 3457 3201", "Bert Meier, DE89 3704 0044 0532 0130 00")
 	l.repair(row, names)
 	l.follow("treasury.md", "A payment is overdue", names)
 	l.turns("timelock", readiness.Green)
@@ -153,7 +159,8 @@ func (c *calendar) grow(l *lookout, tested string) {
 	const rehearse = "tallyvault market set --market energy --stage rehearsal --yes --valid-for 700h"
 	l.asAdmins(rehearse)
 	l.governs("1 steady in rehearsal")
-	l.follow("markets.md", "May a market go live?", strings.NewReplacer("--submit", "--submit --yes --valid-for 700h"))
+	l.follow("markets.md", "May a market go live?", l.weeksBehind())
+	sleep(24 * time.Second) // a posted change leaves 24 epochs for the signatures
 	l.governs("1 live")
 	eventually(l.t, noticedWithin, "the town can go live", func() error {
 		r := l.readiness(tested)
