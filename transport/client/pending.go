@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -106,11 +107,23 @@ func (c *Client) requestAll(ctx context.Context, r request) []attempt {
 	nodes := c.endpoints()
 	all := make([]attempt, len(nodes))
 	var running sync.WaitGroup
-	for i, e := range nodes {
+	send := func(i int) {
 		running.Go(func() {
-			a, sent, err := c.requestFrom(ctx, e, r)
-			all[i] = attempt{node: e, answer: a, sent: sent, err: err}
+			a, sent, err := c.requestFrom(ctx, nodes[i], r)
+			all[i] = attempt{node: nodes[i], answer: a, sent: sent, err: err}
 		})
+	}
+	ahead := c.ahead.Load()
+	for i := range nodes {
+		send(i)
+	}
+	running.Wait()
+
+	// Once two nodes have corrected the clock, those that refused the first token get a new one.
+	for i := range nodes {
+		if c.ahead.Load() != ahead && (errors.Is(all[i].err, errClock) || all[i].answer.status == http.StatusUnauthorized) {
+			send(i)
+		}
 	}
 	running.Wait()
 	return all

@@ -2,8 +2,11 @@ package client_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -116,5 +119,30 @@ func TestInboxOfTwoKeys(t *testing.T) {
 	in, err := c.Inbox(t.Context())
 	if err != nil || len(in.Commands) != 1 || in.Commands[0].Missing() != 1 || len(in.Commands[0].Declined) != 1 {
 		t.Errorf("%+v, %v", in, err)
+	}
+}
+
+// The nodes that answer before two have agreed on the time must be asked again: a command may be only in their inboxes.
+func TestInboxWithWrongClock(t *testing.T) {
+	var arrived sync.WaitGroup
+	var nodes []http.HandlerFunc
+	for amount := range uint64(3) {
+		arrived.Add(1)
+		inbox := inboxWith(pendingOn(depositOf(t, amount+1, 1), 1))
+		var requests atomic.Int32
+		nodes = append(nodes, func(w http.ResponseWriter, r *http.Request) {
+			if requests.Add(1) > 1 {
+				inbox(w, r)
+				return
+			}
+			arrived.Done()
+			arrived.Wait()
+			w.WriteHeader(http.StatusUnauthorized)
+			fmt.Fprintf(w, `{"code":"Expired","fields":{"now":"%d"}}`, time.Now().Add(time.Hour).UnixMilli())
+		})
+	}
+	c := clientOfAll(t, client.Config{Key: adminKey(4), Cluster: "07000000000000000000000000000000"}, nodes...)
+	if in, err := c.Inbox(t.Context()); err != nil || len(in.Commands) != 3 || len(in.Failed) != 0 {
+		t.Errorf("%d commands of 3; failed: %v; %v", len(in.Commands), in.Failed, err)
 	}
 }

@@ -125,10 +125,9 @@ func (c *calendar) repairGateway(l *lookout) {
 }
 
 // weeksBehind replaces names in pairs, for admins whose clocks are weeks behind the committee's. Their commands must be valid
-// for longer. They also use one node: with such a clock, the client leaves out the first of several nodes that answers.
-func (l *lookout) weeksBehind(names ...string) *strings.Replacer {
-	only := " --api " + l.committee.URLs[l.node]
-	return strings.NewReplacer(append(names, "--post", "--post --valid-for 700h"+only, "command approve", "command approve"+only)...)
+// for longer.
+func weeksBehind(names ...string) *strings.Replacer {
+	return strings.NewReplacer(append(names, "--post", "--post --valid-for 700h")...)
 }
 
 // forgetPayment leaves a payment in its timelock for a week, because its recipient is not registered.
@@ -142,7 +141,7 @@ func (c *calendar) forgetPayment(l *lookout) {
 	if !strings.Contains(row.Reason, id) {
 		l.t.Errorf("timelock: %s", row.Reason)
 	}
-	names := l.weeksBehind("ID", id, "acme", "bert", "Acme GmbH, AT61 1904 3002 3457 3201", "Bert Meier, DE89 3704 0044 0532 0130 00")
+	names := weeksBehind("ID", id, "acme", "bert", "Acme GmbH, AT61 1904 3002 3457 3201", "Bert Meier, DE89 3704 0044 0532 0130 00")
 	l.repair(row, names)
 	l.follow("treasury.md", "A payment is overdue", names)
 	l.turns("timelock", readiness.Green)
@@ -158,10 +157,9 @@ func (c *calendar) grow(l *lookout, tested string) {
 	// By these people's clocks, the committee is weeks ahead, so their commands must be valid for longer.
 	const rehearse = "tallyvault market set --market energy --stage rehearsal --yes --valid-for 700h"
 	l.asAdmins(rehearse)
-	l.governs("1 steady in rehearsal")
-	l.follow("markets.md", "May a market go live?", l.weeksBehind())
-	sleep(24 * time.Second) // a posted change leaves 24 epochs for the signatures
-	l.governs("1 live")
+	l.governs("1 steady in rehearsal", noticedWithin)
+	l.follow("markets.md", "May a market go live?", weeksBehind())
+	l.governs("1 live", 24*time.Second+noticedWithin) // a posted change leaves 24 epochs for the signatures
 	eventually(l.t, noticedWithin, "the town can go live", func() error {
 		r := l.readiness(tested)
 		if !r.Ready {
@@ -174,20 +172,20 @@ func (c *calendar) grow(l *lookout, tested string) {
 	c.turnWeek(l)
 	c.often.deliver(l)
 	l.turns("economics", readiness.Red)
-	l.governs("look at energy")
+	l.governs("look at energy", noticedWithin)
 	l.asAdmins(rehearse)
 	l.turns("governor", readiness.Red)
 	c.turnWeek(l)
 	c.often.deliver(l)
 	c.turn(l, 48*time.Hour)
 	l.turns("economics", readiness.Green)
-	l.governs("1 steady in rehearsal")
+	l.governs("1 steady in rehearsal", noticedWithin)
 }
 
 // governs waits until the row of the governor is green with a figure.
-func (l *lookout) governs(figure string) {
+func (l *lookout) governs(figure string, within time.Duration) {
 	l.t.Helper()
-	eventually(l.t, noticedWithin, "the governor shows "+figure, func() error {
+	eventually(l.t, within, "the governor shows "+figure, func() error {
 		if row := l.row("governor"); row.State != readiness.Green || !strings.Contains(row.Figure, figure) {
 			return fmt.Errorf("it is %s: %s. %s", row.State, row.Figure, row.Reason)
 		}
