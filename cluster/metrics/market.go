@@ -76,7 +76,7 @@ func NewMarket(registry prometheus.Registerer, names bool) (*Market, error) {
 		emitted:          counter("receipt_emitted_total", "Receipts written, by market; the market is none for receipts that belong to no market.", "market"),
 		proved:           prometheus.NewCounter(prometheus.CounterOpts{Name: "receipt_proofs_total", Help: "Receipts that this node proved from its journal."}),
 		invalid:          counter("receipt_validation_errors_total", "Receipts that this node could not prove from its journal.", "market", "reason"),
-		disputes:         counter("energy_dispute_total", "Disputes that reached a state, by market.", "market", "state"),
+		disputes:         counter("energy_dispute_total", "Disputes that reached a state (open, agreed, upheld or dismissed), by market.", "market", "state"),
 		fines:            counter("energy_slashing_total", "Fines imposed on providers after disputes, by market and provider.", "market", "provider"),
 		names:            names,
 		providers:        map[string]bool{},

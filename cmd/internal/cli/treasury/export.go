@@ -21,7 +21,7 @@ func treasuryExportCommand() *cli.Command {
 		Name: "export", Usage: "export the books of the committee, or all data of the treasury as JSON",
 		Description: `The books have a transaction for every receipt that moved money: as a journal for hledger or
 Beancount, or as a table for a spreadsheet, with one row for each posting. --balances
-writes one row for each account instead. runbooks/accounting.md explains the accounts.
+writes one row for each account instead. docs/accounts.md explains the accounts.
 
 A month begins with its opening balances, which equal the closing balances of the month
 before. Days begin at midnight UTC. The command fails if the receipts do not add up to the
