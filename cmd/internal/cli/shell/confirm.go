@@ -1,7 +1,6 @@
 package shell
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"io"
@@ -33,13 +32,7 @@ func Confirm(c *cli.Context, question string) error {
 	// A read from a terminal cannot be cancelled. After a signal, this goroutine stays
 	// blocked until the process ends, which follows at once.
 	answer := make(chan string, 1)
-	go func() {
-		line, err := bufio.NewReader(io.LimitReader(in, 100)).ReadString('\n')
-		if err != nil && line == "" {
-			line = "nothing"
-		}
-		answer <- strings.ToLower(strings.TrimSpace(line))
-	}()
+	go func() { answer <- readAnswer(in) }()
 	select {
 	case <-c.Context.Done():
 		return c.Context.Err()
@@ -49,4 +42,18 @@ func Confirm(c *cli.Context, question string) error {
 		}
 		return fmt.Errorf("%w: the answer was %q, not yes (--yes signs without asking)", ErrDeclined, said)
 	}
+}
+
+// readAnswer reads one line and nothing behind it, which may be the answer to the next question.
+func readAnswer(in io.Reader) string {
+	var line strings.Builder
+	for line.Len() < 100 && !strings.HasSuffix(line.String(), "\n") {
+		if _, err := io.CopyN(&line, in, 1); err != nil {
+			break
+		}
+	}
+	if line.Len() == 0 {
+		return "nothing"
+	}
+	return strings.ToLower(strings.TrimSpace(line.String()))
 }
