@@ -9,12 +9,19 @@ homepage: https://github.com/tallyvault/tallyvault
 license: Apache-2.0
 description: |-
   oracle and treasury run by a committee
-  Nodes of several organisations check signed meter readings, keep one ledger, and cosign a receipt for each payment.
-  The program is the node, the tools of all participants, and the offline verifier.
+  Nodes of several organisations check signed meter readings, keep one ledger,
+  and cosign a receipt for each payment. The program is the node, the tools of
+  all participants, and the offline verifier.
+  The manual begins at /usr/share/doc/tallyvault/README.md.
 depends:
-  - passwd
+  - curl # notify/ntfy.sh and notify/webhook.sh
+  - passwd # useradd in postinst
+  - procps # kill in "systemctl reload tallyvault"
 recommends:
+  - ca-certificates # for curl
   - systemd (>= 250)
+suggests:
+  - bsd-mailx | mailx # notify/mail.sh; a recommendation would install a mail server
 deb:
   compression: gzip
 scripts:
@@ -53,7 +60,18 @@ contents:
   - src: deploy/notify/*.sh
     dst: /usr/share/tallyvault/notify
     file_info: {mode: 0755}
-  - src: LICENSE
+  - src: ${STAGE}/manual
+    dst: /usr/share/doc/tallyvault
+    type: tree
+    expand: true
+  - src: deploy/debian/lintian-overrides
+    dst: /usr/share/lintian/overrides/tallyvault
+    file_info: {mode: 0644}
+  - src: ${STAGE}/changelog.gz
+    dst: /usr/share/doc/tallyvault/changelog.gz
+    expand: true
+    file_info: {mode: 0644}
+  - src: deploy/debian/copyright
     dst: /usr/share/doc/tallyvault/copyright
     file_info: {mode: 0644}
   - src: deploy/inventory.cdx.json
