@@ -8,11 +8,15 @@ import sys
 
 from tallyvault import REFUSED, Error, Gateway, Genesis, Key
 
+if len(sys.argv) != 5 or not sys.argv[4].isdecimal():
+    print("usage: example.py GENESIS KEY METER REGISTER", file=sys.stderr)
+    sys.exit(2)
+# A real gateway reads the register from its meter here, as a whole number of the smallest unit.
+genesis, key, meter, register = sys.argv[1:]
 
-def deliver(genesis: Genesis, key: Key, meter: str, register: int) -> int:
-    """Stores the register, sends all unsent readings, and returns the exit status."""
-    with Gateway("outbox.db", genesis, key) as gateway:
-        seq = gateway.outbox.add("energy", meter, register)  # on disk, also without a network
+try:
+    with Gateway("outbox.db", Genesis.load(genesis), Key.load(key)) as gateway:
+        seq = gateway.outbox.add("energy", meter, int(register))  # on disk, also without a network
         unsent = gateway.send(timeout=60)
         gateway.follow(timeout=10)  # the oracles may have decided on earlier readings
 
@@ -20,16 +24,7 @@ def deliver(genesis: Genesis, key: Key, meter: str, register: int) -> int:
             print(reading.seq, reading.meter, reading.register, reading.fate, reading.detail)
         if unsent:
             print(f"{unsent} unsent, kept for the next run: {gateway.obstacle or 'see above'}", file=sys.stderr)
-            return 3
-        return 1 if gateway.outbox.reading(seq).fate == REFUSED else 0
-
-
-if __name__ == "__main__":
-    if len(sys.argv) != 5 or not sys.argv[4].isdecimal():
-        print("usage: example.py GENESIS KEY METER REGISTER", file=sys.stderr)
-        sys.exit(2)
-    # A real gateway reads the register from its meter here, as a whole number of the smallest unit.
-    try:
-        sys.exit(deliver(Genesis.load(sys.argv[1]), Key.load(sys.argv[2]), sys.argv[3], int(sys.argv[4])))
-    except (Error, OSError, sqlite3.Error, ValueError) as error:
-        sys.exit(f"example.py: {error}")
+            sys.exit(3)
+        sys.exit(1 if gateway.outbox.reading(seq).fate == REFUSED else 0)
+except (Error, OSError, sqlite3.Error, ValueError) as error:
+    sys.exit(f"example.py: {error}")
