@@ -22,6 +22,7 @@ recommends:
   - systemd (>= 250)
 suggests:
   - bsd-mailx | mailx # notify/mail.sh; a recommendation would install a mail server
+  - jq # examples in the manual and at /reference
 deb:
   compression: gzip
 scripts:
