@@ -62,7 +62,7 @@ release-check: $(NFPM) ## build the release of the last commit twice, and compar
 	NFPM='$(abspath $(NFPM))' .ci/reproduce $(RELEASES)
 
 .PHONY: package-check
-package-check: $(NFPM) ## install, upgrade and remove the Debian package in dist on a clean Debian; needs root
+package-check: $(NFPM) ## run lintian on the Debian package in dist; install, use, upgrade and remove it on a clean Debian; needs root
 	NFPM='$(abspath $(NFPM))' .ci/package '$(DIST)'
 
 .PHONY: container-check
@@ -271,6 +271,10 @@ AXE_CORE := bin/tools/axe-core@4.14.1
 .PHONY: browser
 browser: build $(AXE_CORE) ## click through the pages in Chromium, and check receipts there; needs npm
 	AXE=$(CURDIR)/$(AXE_CORE)/axe.min.js go -C deploy/browser test -count 1 -program $(CURDIR)/bin/tallyvault
+
+.PHONY: picture
+picture: build ## write docs/overview.png, the first page of a demo as an admin sees it; needs Chromium
+	go -C deploy/browser test -count 1 -run OverviewPicture -days 60 -program '$(CURDIR)/bin/tallyvault' -overview '$(CURDIR)/docs/overview.png'
 
 .PHONY: dashboards
 dashboards: ## write the Grafana dashboards and the observability map anew

@@ -5,6 +5,7 @@
 // It is a module of its own, so that programs that use Tallyvault need no browser:
 //
 //	make browser
+//	make picture
 //	go -C deploy/browser test -pictures DIR
 //
 // Without Chromium the tests are skipped and say so. AXE names the file axe.min.js of the npm package axe-core.

@@ -26,6 +26,7 @@ var (
 	pictures = flag.String("pictures", "", "directory for pictures of every page")
 	built    = flag.String("program", "", "the program tallyvault, instead of a new build")
 	running  = flag.String("demo", "", "directory of a running demo, instead of a new one")
+	days     = flag.String("days", "14", "length of the past of a new demo")
 )
 
 const (
@@ -97,12 +98,13 @@ func (s *site) begin(dir, chromium string) error {
 	}
 	if s.dir == "" {
 		s.dir = filepath.Join(dir, "trial")
-		if _, _, err := s.start(s.ctx, `settled [1-9]`, "demo", "--stay", "--days", "14", "--dir", s.dir, "--households", "6", "--pv", "2"); err != nil {
+		if _, _, err := s.start(s.ctx, `settled [1-9]`, "demo", "--stay", "--days", *days, "--dir", s.dir, "--households", "6", "--pv", "2"); err != nil {
 			return err
 		}
 	}
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(chromium), chromedp.UserDataDir(filepath.Join(dir, "profile")),
-		chromedp.DisableGPU, chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true))
+		chromedp.DisableGPU, chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true),
+		chromedp.Flag("disable-lcd-text", true)) // pictures have no coloured edges
 	if os.Geteuid() == 0 { // Chromium refuses to start as root otherwise
 		options = append(options, chromedp.NoSandbox)
 	}
