@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # disk.sh PROGRAM DIR: measures the bytes that a node keeps for good, at the pace of real meters. It runs three
-# nodes with the profile production and three oracle agents in the new directory DIR, on the ports 27101 to 27203.
-# It takes ten minutes, and needs jq and zstd. docs/performance.md has the figures.
+# nodes and three oracle agents in the new directory DIR, on the ports 27101 to 27203. The market energy is that of the
+# profile production. The market quick settles and releases within the run, which shows what that adds.
+# It takes twelve minutes, and needs jq and zstd. docs/performance.md has the figures.
 set -euo pipefail
 program=$(realpath "$1")
 mkdir "$2"
@@ -21,7 +22,8 @@ found() {
 		tallyvault key new --principal "o$i" --role oracle --out "o$i.key"
 		members+=(--node "n$i/node.json" --principal "o$i.json" --oracle-weight "o$i=1")
 	done
-	tallyvault genesis create --name disk --profile production --admin-threshold 1 "${members[@]}" --out genesis.json
+	tallyvault genesis create --name disk --profile custom --admin-threshold 1 "${members[@]}" --out genesis.json \
+		--market quick --noun meter --unit kWh --unit-price 0.25 --batch-interval 60s --dispute-window 10s
 	for i in 1 2 3; do tallyvault genesis sign genesis.json --dir "n$i" --yes; done
 	for i in 1 2 3; do serve "$i"; done
 	measured=$!
@@ -31,14 +33,14 @@ found() {
 	admin provider register sunny.json
 	admin payer register city.json
 	admin deposit --account payer/city --amount 100000.00 --reference start
-	for i in 0 1 2 3; do
+	for i in {0..7}; do
 		{
 			echo meter,provider,payer,capacity,interval,decimals
 			seq -f 'm-%g,sunny,city,5,30m,3' $((250 * i + 1)) $((250 * i + 250))
 		} >meters.csv
-		admin meter register --file meters.csv --counts-from '30h ago'
+		admin meter register --market "${markets[i / 4]}" --file meters.csv --counts-from '30h ago'
 	done
-	echo '{"default": "abstain", "rules": [{"market": "energy", "meter": "*", "max_delta_per_hour": "5000"}]}' >policy.json
+	jq -n '{default: "abstain", rules: [{market: $ARGS.positional[], meter: "*", max_delta_per_hour: "5000"}]}' --args "${markets[@]}" >policy.json
 	for i in 1 2 3; do "$program" oracle agent --key "o$i.key" --policy policy.json >>"o$i.log" 2>&1 & done
 }
 
@@ -50,9 +52,20 @@ kept() {
 	} | wc -c
 }
 
+# await_none COMMAND...: waits until a list is empty.
+await_none() {
+	until "$program" "$@" --json | jq -e 'length == 0' >>commands.log; do sleep 1; done
+}
+
+await_release() {
+	await_none reading list --status open --market quick
+	sleep 65 # the interval of settlements
+	await_none settlements --market quick
+}
+
 # report WHAT COUNT: waits for the votes, and prints how much the journal has grown for each of COUNT.
 report() {
-	until "$program" reading list --status open --json | jq -e 'length == 0' >>commands.log; do sleep 1; done
+	for market in "${markets[@]}"; do await_none reading list --status open --market "$market"; done
 	sleep 2 # for the last checkpoint
 	kill "$measured" && wait "$measured" # a node writes its index when it stops
 	local now
@@ -63,19 +76,19 @@ report() {
 	measured=$!
 }
 
-# import FROM TO: imports the half hours that began so many half hours ago, for all meters.
+# import MARKET FROM TO: imports the half hours that began so many half hours ago, for all meters of the market with this index.
 import() {
 	local now=$((began / 1800 * 1800)) i meter at wh
 	echo meter,time,kwh >readings.csv
-	for ((i = $1; i >= $2; i--)); do
+	for ((i = $2; i >= $3; i--)); do
 		at=$(date -u -d "@$((now - 1800 * i))" +%FT%TZ)
-		for meter in {1..1000}; do
+		for ((meter = 1000 * $1 + 1; meter <= 1000 * $1 + 1000; meter++)); do
 			wh=$((RANDOM % 900 + 100))
 			last[meter]=$((${last[meter]:-0} + wh))
 			echo "$meter,$at,0.$wh"
 		done
 	done >>readings.csv
-	tallyvault energy import readings.csv --labels start --key sunny.key
+	tallyvault "${markets[$1]}" import readings.csv --labels start --key sunny.key
 }
 
 # send FIRST LAST PAUSE: each of these meters sends one reading by itself.
@@ -89,12 +102,18 @@ send() {
 	for meter in "${senders[@]}"; do wait "$meter"; done
 }
 
+markets=(energy quick) # with the meters 1 to 1,000, and 1,001 to 2,000
 began=$(date +%s) last=() # the register of each meter, in Wh
 found
-import 53 52
+import 0 53 52
+import 1 53 52
+await_release
 report baselines 0
-import 51 4
-report 'a reading in an imported file' 48000
+import 1 51 4
+await_release
+report 'a reading in an imported file, with its share of settlement and release' 48000
+import 0 51 4
+report 'the same before its settlement' 48000
 send 1 100 1.8
 report 'a reading of 1,000 meters that send by themselves' 100
 send 101 700 0.18
