@@ -120,9 +120,9 @@ replaces all others. [monitoring.md](monitoring.md) sets up alerts and dashboard
 
 ## Conditions
 The metric ` + "`tallyvault_condition{condition=\"NAME\"}`" + ` is the number of objects with a condition, and the first of the [panels](#panels)
-shows it. The last column names a further metric and its panel, if there is one.
+shows it. The last column names a further metric, which another panel shows.
 
-| question | condition | raised when | who acts | first command | page | metric and panel |
+| question | condition | raised when | who acts | first command | page | metric |
 |---|---|---|---|---|---|---|
 `
 
@@ -136,7 +136,7 @@ func observabilityMap(t *testing.T) string {
 	var names []string
 	for i, row := range rows {
 		f, own := figures[row.Name]
-		shown := fmt.Sprintf("`%s`: %s", f.metric, f.panel)
+		shown := "`" + f.metric + "`"
 		if !own {
 			f, shown = allFigures, ""
 		}

@@ -12,12 +12,12 @@ import (
 
 var update = flag.Bool("update", false, "write generated pages anew")
 
-const pageHead = "# Can we go live?\n" + `One command answers it, with the reasons. It takes the key of an admin or an auditor.
+const pageHead = "# Can we go live?\n" + `One command answers it, with the key of an admin or an auditor.
 
     tallyvault readiness --key auditor.key --genesis genesis.json
 
 The exit status is 0 only if all rows below are green. A row is grey if it cannot be judged, and then the cluster is not ready either. Work through
-the red rows first: each names what was found, the command that shows more, and the page that makes it green again. ` + "`--json`" + ` has the same for programs.
+the red rows first. The command beside each question shows the details.
 
 Two kinds of evidence are not in the cluster. The release gate writes a report about exactly one build, and your Prometheus knows whether the
 dashboards work. Name both:
@@ -57,8 +57,9 @@ func TestChecklist(t *testing.T) {
 	var b strings.Builder
 	b.WriteString(pageHead)
 	for _, r := range Rows() {
-		fmt.Fprintf(&b, "\n## %s\n%s\n\n- **Measured:** %s\n- **Green:** %s\n- **When it is red:** %s See [%s](%s).\n\n      %s\n", r.ID, r.Question, r.Measured, r.Threshold,
-			r.WhenRed, titleOf(t, r.Runbook), r.Runbook, strings.NewReplacer("URL", "https://a.example.org:7200", "PROMETHEUS", "http://prometheus.example.org:9090").Replace(r.Command))
+		command := strings.NewReplacer("URL", "https://a.example.org:7200", "PROMETHEUS", "http://prometheus.example.org:9090").Replace(r.Command)
+		fmt.Fprintf(&b, "\n## %s\n%s (`%s`)\n- Measured: %s\n- Green: %s\n- Red: %s See [%s](%s).\n", r.ID, r.Question, command, r.Measured, r.Threshold,
+			r.WhenRed, titleOf(t, r.Runbook), r.Runbook)
 	}
 	b.WriteString("\nThis page is made from the table that the command uses: `go test ./cmd/internal/operator/readiness -run Checklist -update`\n")
 	const page = "../../../../runbooks/MAINNET_READINESS_CHECKLIST.md"
