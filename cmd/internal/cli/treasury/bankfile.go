@@ -107,6 +107,13 @@ func writeBankFile(ctx context.Context, c *cli.Context, node *client.Client, fro
 	if err != nil {
 		return err
 	}
+	summary, err := client.Read(ctx, node, api.GetTreasurySummary, nil)
+	if err != nil {
+		return err
+	}
+	if slices.Contains(summary.Paused, "all") {
+		shell.PrintMessage(c, "WARNING: all payments are paused, but a pause cannot stop the bank. Do not upload this file before you know the reason: tallyvault status\n")
+	}
 	if err := shell.WriteOutput(c, text); err != nil {
 		return err
 	}
