@@ -9,6 +9,7 @@ type MarketWords struct {
 	Blocks func(n uint64) string
 	Time   func(ms int64) string
 	Name   func(id string) string
+	Epochs func(n uint64) string // may be nil
 }
 
 // Changes lists the parameters that differ between two rows of a market: the name, the value in before and
@@ -37,7 +38,7 @@ func (w MarketWords) values(m Market) [][2]string {
 		{"deviation from the median", phrase.Percent(uint64(m.DeviationPpm))},
 		{"dispute window", w.Blocks(m.DisputeWindowBlocks)},
 		{"smallest bond of a dispute", w.Price("", m.DisputeBond)},
-		{"time to decide a dispute", phrase.Count(uint64(m.DisputeEpochs), "epoch")},
+		{"time to decide a dispute", w.epochs(uint64(m.DisputeEpochs))},
 		{"fine for a false reading", phrase.Percent(uint64(m.SlashingRateBps)*100) + " of the refund"},
 		{"error of a clock", w.Time(m.SkewMs)},
 		{"age of a reading", w.Time(m.MaxReadingAgeMs)},
@@ -48,4 +49,11 @@ func (w MarketWords) values(m Market) [][2]string {
 		{"interval of a settlement", w.Blocks(m.BatchIntervalBlocks)},
 		{"stage", w.Name(m.Stage)},
 	}
+}
+
+func (w MarketWords) epochs(n uint64) string {
+	if w.Epochs == nil {
+		return phrase.Count(n, "epoch")
+	}
+	return w.Epochs(n)
 }

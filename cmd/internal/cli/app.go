@@ -2,6 +2,7 @@ package cli
 
 import (
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -69,7 +70,7 @@ Exit status: 0 success, 1 refused or failed, 2 wrong usage, 3 outcome unknown.`,
 	app.Commands = slices.Insert(app.Commands, after, market.PresetNouns()...)
 	addDeprecated(app)
 	addGroups(app)
-	hideZeroDefaults()
+	shortenFlagHelp()
 	app.Action = showGroupHelp
 	app.OnUsageError = wrongUsage
 	if id, ok := marketNoun(app, args); ok {
@@ -81,12 +82,13 @@ Exit status: 0 success, 1 refused or failed, 2 wrong usage, 3 outcome unknown.`,
 	return app
 }
 
-// hideZeroDefaults removes defaults such as "false" and "0s" from the help. The cli
-// library keeps its printer in a package variable.
-var hideZeroDefaults = sync.OnceFunc(func() {
+// shortenFlagHelp removes defaults such as "false" and "0s" from the help, and the second name of a repeatable flag,
+// which would push all descriptions to the right. The cli library keeps its printer in a package variable.
+var shortenFlagHelp = sync.OnceFunc(func() {
 	stock := cli.FlagStringer
 	noise := strings.NewReplacer(" (default: false)", "", " (default: 0s)", "", " (default: 0)", "")
-	cli.FlagStringer = func(f cli.Flag) string { return noise.Replace(stock(f)) }
+	again := regexp.MustCompile(` \[ --[^\t]* \]\t`)
+	cli.FlagStringer = func(f cli.Flag) string { return again.ReplaceAllString(noise.Replace(stock(f)), "\t") }
 })
 
 // addSharedFlags gives a command and its subcommands the behaviour that all of them

@@ -154,6 +154,9 @@ func wantedValue(flags []cli.Flag, name string, err error) string {
 		case *cli.GenericFlag: // a duration, whose error has the reason
 			return invalidValue.ReplaceAllString(err.Error(), "")
 		case *cli.IntFlag, *cli.Int64Flag, *cli.UintFlag, *cli.Uint64Flag, *cli.Uint64SliceFlag, *cli.IntSliceFlag:
+			if other, is := shell.DurationOf[name]; is {
+				return "want a whole number; for a duration, use --" + other
+			}
 			return "want a whole number"
 		case *cli.Float64Flag:
 			return "want a number"

@@ -52,3 +52,18 @@ func TestOnlyATerminalShowsDurationsOfCounts(t *testing.T) {
 		}
 	}
 }
+
+func FuzzParseDuration(f *testing.F) {
+	for _, text := range []string{"14d", "1.5w2h", "-1d", "90m", ".5d"} {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		d, err := ParseDuration(text)
+		if stock, wrong := time.ParseDuration(text); wrong == nil && stock >= 0 && (err != nil || d != stock) {
+			t.Errorf("%q is %v, %v; the library reads %v", text, d, err, stock)
+		}
+		if again, err := ParseDuration(Duration(d)); d < 0 || again != d || err != nil {
+			t.Errorf("%q is %v, written as %s: %v", text, d, Duration(d), err)
+		}
+	})
+}

@@ -18,6 +18,7 @@ func (d Describer) MarketChanges(before, after genesis.Market) [][]string {
 			return d.amountOf(cmp.Or(asset, treasury.Asset), fsm.Amount{Lo: minor})
 		},
 		Blocks: func(n uint64) string { return d.Count(n, "block") },
+		Epochs: func(n uint64) string { return d.Count(n, "epoch") },
 		Time:   func(ms int64) string { return d.span(ms, milliseconds) },
 		Name:   name,
 	}.Changes(before, after)

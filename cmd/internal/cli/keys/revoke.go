@@ -95,7 +95,7 @@ func findKey(ctx context.Context, c *cli.Context, node *client.Client, text stri
 	if err != nil {
 		return api.Key{}, err
 	}
-	if len(all) == 0 && shell.IDShape.MatchString(text) { // a name such as "abba" counts first
+	if len(all) == 0 && shell.IDDigits(api.KindKey, text) != "" { // a name such as "abba" counts first
 		id, err := shell.WholeID(c, api.KindKey, text)
 		if err != nil {
 			return api.Key{}, err

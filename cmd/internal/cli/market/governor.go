@@ -35,22 +35,27 @@ func GovernorCommand() *cli.Command {
 				Name: "history", Usage: "show the figures of a market, or of all together, epoch by epoch",
 				ArgsUsage:   "[MARKET]",
 				Description: "   tallyvault governor history energy --key auditor.key --genesis genesis.json",
-				Flags:       append([]cli.Flag{&cli.IntFlag{Name: "epochs", Value: 24, Usage: "how many of the newest epochs, at most 1000"}, shell.InsteadOf("epochs", "period", "7d"), shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
-				Action: func(c *cli.Context) error {
-					if c.IsSet("period") {
-						g, err := shell.NeededGenesis(c)
-						if err == nil {
-							err = shell.SetCount(c, g, "epochs", "period", "epoch")
-						}
-						if err != nil {
-							return err
-						}
-					}
-					return showGovernor(c, url.Values{"market": {c.Args().First()}, "limit": {strconv.Itoa(c.Int("epochs"))}}, governorHistory)
-				},
+				Flags:       append([]cli.Flag{&cli.IntFlag{Name: "epochs", Value: 24, Usage: "how many of the newest epochs, at most 1000"}, shell.InsteadOf("epochs", "7d"), shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
+				Action:      showHistory,
 			},
 		},
 	}
+}
+
+func showHistory(c *cli.Context) error {
+	if c.IsSet("period") {
+		g, err := shell.NeededGenesis(c)
+		if err == nil {
+			err = shell.SetCounts(c, g, "epochs")
+		}
+		if err != nil {
+			return err
+		}
+		if n := c.Int("epochs"); n < 1 || n > 1000 {
+			return shell.Usage("--period has %d epochs: want 1 to 1000, at most %s", n, words.Duration(words.Length(g, 1000, "epoch")))
+		}
+	}
+	return showGovernor(c, url.Values{"market": {c.Args().First()}, "limit": {strconv.Itoa(c.Int("epochs"))}}, governorHistory)
 }
 
 // showGovernor prints the answer of GET /v1/governor.

@@ -75,9 +75,13 @@ func nextRow(c *cli.Context) (row genesis.Market, epoch uint64, err error) {
 	if err != nil {
 		return row, 0, err
 	}
+	m.words.Terminal = shell.OnTerminal(c.App.ErrWriter) // the changes are part of the text before signing
 	money, err := shell.ClusterMoney(ctx, c, node)
 	if err != nil {
 		return row, 0, err
+	}
+	if !m.exists && c.IsSet("activation-in") {
+		return row, 0, shell.Usage("--activation-in: a new market opens at once; to move no money yet, give --stage rehearsal")
 	}
 	if !m.exists {
 		if row, err = NewRow(c, m.genesis.Profile, c.String("market")); err == nil {

@@ -27,16 +27,16 @@ func RowFlags() []cli.Flag {
 		&cli.UintFlag{Name: "deviation-ppm", Usage: "maximum difference between a reading and the median of the oracles, in parts per million"},
 		&cli.UintFlag{Name: "quorum-ppm", Usage: "share of the oracle weight that must accept a reading, in parts per million, above 500000"},
 		&cli.Uint64Flag{Name: "expiry-blocks", Usage: "blocks after which a reading without quorum expires"},
-		shell.InsteadOf("expiry-blocks", "expiry", "90m"),
+		shell.InsteadOf("expiry-blocks", "90m"),
 		&cli.Uint64Flag{Name: "dispute-window-blocks", Usage: "blocks for which settled amounts are held before release"},
-		shell.InsteadOf("dispute-window-blocks", "dispute-window", "14d"),
+		shell.InsteadOf("dispute-window-blocks", "14d"),
 		shell.AmountToType("dispute-bond", "smallest bond of a payer or provider who disputes a settlement"),
 		&cli.UintFlag{Name: "dispute-epochs", Usage: "epochs in which the admins should decide a dispute"},
-		shell.InsteadOf("dispute-epochs", "dispute-time", "3d"),
+		shell.InsteadOf("dispute-epochs", "3d"),
 		&cli.UintFlag{Name: "slashing-rate-bps", Usage: "fine for a false reading, in hundredths of a percent of the refund"},
 		&cli.StringFlag{Name: "mode", Usage: "real_time, where each reading is settled by itself, or batch"},
 		&cli.Uint64Flag{Name: "batch-interval-blocks", Usage: "blocks whose readings one settlement covers in mode batch (default: a day)"},
-		shell.InsteadOf("batch-interval-blocks", "batch-interval", "6h"),
+		shell.InsteadOf("batch-interval-blocks", "6h"),
 		&cli.UintFlag{Name: "max-pending-per-meter", Usage: "maximum number of pending readings per meter"},
 		&cli.UintFlag{Name: "max-live-readings", Usage: "maximum number of open readings in the market"},
 		&cli.StringFlag{Name: "stage", Usage: "live, or rehearsal, in which no money moves"},
@@ -46,10 +46,7 @@ func RowFlags() []cli.Flag {
 // ApplyRowFlags changes the parameters whose flags are set. g has the lengths of blocks and epochs. It
 // refuses what the cluster would refuse after all admins have signed.
 func ApplyRowFlags(c *cli.Context, money phrase.Money, m *genesis.Market, g *genesis.Genesis) error {
-	if err := cmp.Or(
-		shell.SetCount(c, g, "expiry-blocks", "expiry", "block"), shell.SetCount(c, g, "dispute-window-blocks", "dispute-window", "block"),
-		shell.SetCount(c, g, "dispute-epochs", "dispute-time", "epoch"), shell.SetCount(c, g, "batch-interval-blocks", "batch-interval", "block"),
-	); err != nil {
+	if err := shell.SetCounts(c, g, "expiry-blocks", "dispute-window-blocks", "dispute-epochs", "batch-interval-blocks"); err != nil {
 		return err
 	}
 	for name, into := range map[string]*string{"noun": &m.Noun, "unit": &m.Unit, "stage": &m.Stage, "mode": &m.Mode} {
@@ -91,7 +88,8 @@ func ApplyRowFlags(c *cli.Context, money phrase.Money, m *genesis.Market, g *gen
 		return nil
 	}
 	field := refusal.Field("field")
-	return shell.Usage("--%s: the cluster refuses this value: %s", cmp.Or(rowFlagOf[field], strings.ReplaceAll(field, "_", "-")), refusal.Field("reason"))
+	flag := shell.Typed(c, cmp.Or(rowFlagOf[field], strings.ReplaceAll(field, "_", "-")))
+	return shell.WithAdvice(shell.Usage("--%s: the cluster refuses this value: %s", flag, refusal.Field("reason")), "docs/limits.md has the bounds.")
 }
 
 // applyPrice changes an amount of a market, which may be 0, if its flag is set.
@@ -119,16 +117,16 @@ var rowFlagOf = map[string]string{
 // completeMode gives a market the interval that belongs to its mode: in mode batch a day, unless the
 // flags or the market have another one.
 func completeMode(c *cli.Context, m *genesis.Market, day uint64) error {
-	given := c.IsSet("batch-interval-blocks")
+	given, flag := c.IsSet("batch-interval-blocks"), shell.Typed(c, "batch-interval-blocks")
 	switch {
 	case m.Mode != oracle.ModeBatch && m.Mode != oracle.ModeRealTime:
 		return shell.Usage("--mode %q: want %s or %s", m.Mode, oracle.ModeRealTime, oracle.ModeBatch)
 	case m.Mode == oracle.ModeRealTime && given:
-		return shell.Usage("--batch-interval-blocks needs --mode %s: in mode %s each reading is settled by itself", oracle.ModeBatch, oracle.ModeRealTime)
+		return shell.Usage("--%s needs --mode %s: in mode %s each reading is settled by itself", flag, oracle.ModeBatch, oracle.ModeRealTime)
 	case m.Mode == oracle.ModeRealTime:
 		m.BatchIntervalBlocks = 0
 	case m.BatchIntervalBlocks == 0 && given:
-		return shell.Usage("--batch-interval-blocks 0: to settle each reading by itself, use --mode %s", oracle.ModeRealTime)
+		return shell.Usage("--%s 0: to settle each reading by itself, use --mode %s", flag, oracle.ModeRealTime)
 	case m.BatchIntervalBlocks == 0:
 		m.BatchIntervalBlocks = day
 	}
@@ -144,7 +142,7 @@ func BlockFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.DurationFlag{Name: "block", Usage: "time between blocks"},
 		&cli.Uint64Flag{Name: "epoch-blocks", Usage: "blocks per epoch"},
-		shell.InsteadOf("epoch-blocks", "epoch", "1h"),
+		shell.InsteadOf("epoch-blocks", "1h"),
 		&cli.DurationFlag{Name: "allowance", Usage: "maximum by which a leader can move time ahead of the committee's clocks"},
 	}
 }
@@ -162,7 +160,7 @@ func ApplyTimeFlags(c *cli.Context, g *genesis.Genesis) error {
 	if c.IsSet("allowance") {
 		g.AllowanceMs = ClampUint32(uint(c.Duration("allowance") / time.Millisecond))
 	}
-	err := shell.SetCount(c, g, "epoch-blocks", "epoch", "block")
+	err := shell.SetCounts(c, g, "epoch-blocks")
 	if c.IsSet("epoch-blocks") {
 		g.EpochBlocks = c.Uint64("epoch-blocks")
 	}

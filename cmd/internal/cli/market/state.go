@@ -130,7 +130,7 @@ func Compare(c *cli.Context, e envelope.Envelope) {
 	}
 }
 
-// readMarketOnce reads a market without retries.
+// readMarketOnce reads a market without retries, for the text before signing.
 func readMarketOnce(c *cli.Context, id string) (marketState, error) {
 	key, err := shell.ReadKey(c, shell.ReadingKey(c))
 	if err != nil {
@@ -143,7 +143,9 @@ func readMarketOnce(c *cli.Context, id string) (marketState, error) {
 	defer node.Close()
 	ctx, cancel := context.WithTimeout(c.Context, shell.TimeToCompare)
 	defer cancel()
-	return readMarket(ctx, c, node, id)
+	m, err := readMarket(ctx, c, node, id)
+	m.words.Terminal = shell.OnTerminal(c.App.ErrWriter)
+	return m, err
 }
 
 // silentOracles shows how many oracles of a market may be silent: "1 of 3".

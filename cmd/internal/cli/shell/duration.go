@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -41,24 +42,47 @@ func (v *durationValue) Set(text string) (err error) {
 	return err
 }
 
-// InsteadOf is the flag for a duration beside one that counts blocks or epochs. [SetCount] converts it.
-func InsteadOf(count, name, example string) cli.Flag {
-	return &cli.DurationFlag{Name: name, Usage: "instead of --" + count + ": a `DURATION` such as " + example}
+// DurationOf has the flag for a duration beside each flag that counts blocks or epochs.
+var DurationOf = map[string]string{
+	"expiry-blocks": "expiry", "dispute-window-blocks": "dispute-window", "batch-interval-blocks": "batch-interval",
+	"epoch-blocks": "epoch", "dispute-epochs": "dispute-time", "epochs": "period",
 }
 
-// SetCount sets the flag that counts blocks or epochs, if the flag for its duration is set.
-func SetCount(c *cli.Context, g *genesis.Genesis, count, name, unit string) error {
-	if !c.IsSet(name) {
-		return nil
+// InsteadOf returns the flag for the duration of a count. [SetCounts] converts it.
+func InsteadOf(count, example string) cli.Flag {
+	return &cli.DurationFlag{Name: DurationOf[count], Usage: "instead of --" + count + ": a `DURATION` such as " + example}
+}
+
+// Typed returns the name under which a person has given a flag, for messages.
+func Typed(c *cli.Context, flag string) string {
+	if name, is := DurationOf[flag]; is && c.IsSet(name) {
+		return name
 	}
-	if c.IsSet(count) {
-		return Usage("give --%s or --%s, not both", name, count)
+	return flag
+}
+
+// SetCounts sets each flag that counts blocks or epochs, if the flag for its duration is set.
+func SetCounts(c *cli.Context, g *genesis.Genesis, counts ...string) error {
+	for _, count := range counts {
+		name, unit := DurationOf[count], "epoch"
+		if !c.IsSet(name) {
+			continue
+		}
+		if c.IsSet(count) {
+			return Usage("give --%s or --%s, not both; variables and --config count too", name, count)
+		}
+		if strings.HasSuffix(count, "-blocks") {
+			unit = "block"
+		}
+		n, err := CountOf(g, c.Duration(name), unit)
+		if err == nil {
+			err = c.Set(count, n)
+		}
+		if err != nil {
+			return Usage("--%s: %v", name, err)
+		}
 	}
-	n, err := CountOf(g, c.Duration(name), unit)
-	if err != nil {
-		return Usage("--%s: %v", name, err)
-	}
-	return c.Set(count, n)
+	return nil
 }
 
 // CountOf returns the number of blocks or epochs in a duration. It does not round: people sign the number.

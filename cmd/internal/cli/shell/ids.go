@@ -16,8 +16,17 @@ import (
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
-// IDShape matches an id or its beginning. A node searches for no fewer digits.
-var IDShape = regexp.MustCompile(`^[0-9a-fA-F]{4,64}$`)
+// idShape matches an id or its beginning. A node searches for no fewer digits.
+var idShape = regexp.MustCompile(`^[0-9a-f]{4,64}$`)
+
+// IDDigits returns the digits of an id as the program prints it: also with its kind, or in groups. It returns "" for other text.
+func IDDigits(kind, typed string) string {
+	digits := strings.ToLower(strings.ReplaceAll(strings.TrimPrefix(typed, kind+"/"), " ", ""))
+	if !idShape.MatchString(digits) {
+		return ""
+	}
+	return digits
+}
 
 // idKinds are the kinds of objects whose ids may be shortened.
 var idKinds = map[string]struct {
@@ -26,7 +35,7 @@ var idKinds = map[string]struct {
 }{
 	api.KindDisbursement: {64, "tallyvault treasury list"},
 	api.KindWithdrawal:   {64, "tallyvault treasury withdrawals"},
-	api.KindCommand:      {64, "the output of the command with --verbose"},
+	api.KindCommand:      {64, "the output of the command"},
 	api.KindKey:          {32, "tallyvault key list"},
 }
 
@@ -46,9 +55,9 @@ func ArgumentID(c *cli.Context) string { return stateOf(c).id }
 // WholeID returns the id of an object from its first digits. A whole id needs no node. A command that
 // signs shows the object, because the node has chosen it.
 func WholeID(c *cli.Context, kind, typed string) (string, error) {
-	of, digits := idKinds[kind], strings.ToLower(typed)
+	of, digits := idKinds[kind], IDDigits(kind, typed)
 	switch {
-	case !IDShape.MatchString(digits) || len(digits) > of.digits:
+	case digits == "" || len(digits) > of.digits:
 		return "", WithAdvice(Usage("%q is not an id of a %s: give its %d hex digits, or at least the first 4", typed, kind, of.digits), "See %s.", of.list)
 	case len(digits) == of.digits:
 		return digits, nil
@@ -61,14 +70,14 @@ func WholeID(c *cli.Context, kind, typed string) (string, error) {
 	whole := strings.TrimPrefix(e.Object, kind+"/")
 	switch refused, ok := errors.AsType[*client.Refused](err); {
 	case ok && refused.Fields["objects"] != "":
-		return "", WithAdvice(Usage("%s is the beginning of several ids: give more digits", typed), "%s", words.Line(refused.Recovery))
+		return "", WithAdvice(Usage("%s is the beginning of several ids: give more digits", typed), "%s\nTo tell them apart, see %s.", words.Line(refused.Recovery), of.list)
 	case client.IsCode(err, string(fsm.NotFound)), ok && refused.Fields["field"] == "id": // a node calls digits malformed that it cannot complete
 		return "", WithAdvice(fmt.Errorf("no %s that this key may read has an id that begins with %s", kind, typed), "Compare the digits with %s.", of.list)
 	case ok:
 		return "", err
 	case err != nil:
 		return "", WithAdvice(fmt.Errorf("looking up the %s that begins with %s: %w", kind, typed, err), "Only a node can complete an id. Without one, give all %d digits.", of.digits)
-	case e.Kind != kind || len(whole) != of.digits || !IDShape.MatchString(whole) || !strings.HasPrefix(whole, digits):
+	case e.Kind != kind || len(whole) != of.digits || !idShape.MatchString(whole) || !strings.HasPrefix(whole, digits):
 		return "", WithAdvice(fmt.Errorf("the node answered with %q, which is no %s that begins with %s", e.Object, kind, typed), "Use another node with --api URL, and report this one to its operator.")
 	}
 	if HasFlag(c.Command, "valid-for") {

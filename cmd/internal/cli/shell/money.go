@@ -136,7 +136,7 @@ func amountColumns(c *cli.Context, rows [][]string) (right []int) {
 // Describer describes commands to the person who signs them. She may be offline: then the text has the
 // minor units if the genesis names no asset.
 func Describer(c *cli.Context, g *genesis.Signed) words.Describer {
-	d := words.Describer{Genesis: g, Now: time.Now(), Terminal: onTerminal(c), Brief: Brief(c)}
+	d := words.Describer{Genesis: g, Now: time.Now(), Terminal: OnTerminal(c.App.ErrWriter), Brief: Brief(c, c.App.ErrWriter)}
 	if namesAsset(g) {
 		return d
 	}
@@ -158,7 +158,7 @@ func DescriberFrom(ctx context.Context, c *cli.Context, node *client.Client) (wo
 		return words.Describer{}, err
 	}
 	money, err := ClusterMoney(ctx, c, node)
-	return words.Describer{Genesis: g, Money: money, Now: time.Now(), Terminal: onTerminal(c)}, err
+	return words.Describer{Genesis: g, Money: money, Now: time.Now(), Terminal: OnTerminal(c.App.Writer) && !c.Bool("json")}, err
 }
 
 // TimeToCompare bounds the request for the parameters in force, since a signer may be offline.

@@ -26,14 +26,14 @@ func PrintMessage(c *cli.Context, format string, args ...any) {
 	_, _ = io.WriteString(c.App.ErrWriter, words.Escape(fmt.Sprintf(format, args...)))
 }
 
-// onTerminal reports whether a person reads the results. Programs get the same bytes from every release.
-func onTerminal(c *cli.Context) bool {
-	file, is := c.App.Writer.(*os.File)
-	return is && term.IsTerminal(int(file.Fd())) && !c.Bool("json")
+// OnTerminal reports whether a person reads a stream. Programs get the same bytes from every release.
+func OnTerminal(w io.Writer) bool {
+	file, is := w.(*os.File)
+	return is && term.IsTerminal(int(file.Fd()))
 }
 
-// Brief reports whether texts leave out what people seldom need.
-func Brief(c *cli.Context) bool { return onTerminal(c) && !c.Bool("verbose") }
+// Brief reports whether the texts for a stream leave out what people seldom need.
+func Brief(c *cli.Context, w io.Writer) bool { return OnTerminal(w) && !c.Bool("verbose") }
 
 // Printf writes a result as text or as one line of JSON. It escapes control characters.
 func Printf(c *cli.Context, format string, args ...any) error {

@@ -1,6 +1,7 @@
 package treasury
 
 import (
+	"fmt"
 	"regexp"
 
 	"github.com/urfave/cli/v2"
@@ -28,9 +29,9 @@ Amounts are in minor units. `+durationsHelp+`
 
 const durationsHelp = `Members that end in _epochs also take a duration, such as "3d".`
 
-// typedEpochs matches a member that counts epochs, with a unit in its value. It cannot match within a
+// typedEpochs matches a member that counts epochs, with more than digits in its value. It cannot match within a
 // string of JSON, where quotes are escaped.
-var typedEpochs = regexp.MustCompile(`"(\w+_epochs)"(\s*:\s*)"([-+]?[0-9.]+[a-z][0-9.a-z]*)"`)
+var typedEpochs = regexp.MustCompile(`"(\w+_epochs)"(\s*:\s*)"([^"\\]*[^"\\0-9][^"\\]*)"`)
 
 // readWithEpochs reads a proposal or rules, and replaces durations by numbers of epochs. If g is nil,
 // a duration needs --genesis.
@@ -44,6 +45,14 @@ func readWithEpochs(c *cli.Context, path string, g *genesis.Genesis) ([]byte, er
 			return nil, err
 		}
 	}
+	if text, err = countEpochs(text, g); err != nil {
+		return nil, shell.Usage("%s: %v", path, err)
+	}
+	return text, nil
+}
+
+// countEpochs replaces the durations in a JSON text by numbers of epochs.
+func countEpochs(text []byte, g *genesis.Genesis) (_ []byte, err error) {
 	text = typedEpochs.ReplaceAllFunc(text, func(member []byte) []byte {
 		parts, n := typedEpochs.FindStringSubmatch(string(member)), ""
 		d, wrong := words.ParseDuration(parts[3])
@@ -51,7 +60,7 @@ func readWithEpochs(c *cli.Context, path string, g *genesis.Genesis) ([]byte, er
 			n, wrong = shell.CountOf(g, d, "epoch")
 		}
 		if wrong != nil {
-			err = shell.Usage("%s: %s: %v", path, parts[1], wrong)
+			err = fmt.Errorf("%s: %w", parts[1], wrong)
 		}
 		return []byte(`"` + parts[1] + `"` + parts[2] + `"` + n + `"`)
 	})

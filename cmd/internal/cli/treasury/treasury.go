@@ -137,7 +137,8 @@ func withDisbursement(c *cli.Context, n int, use func(fsm.DisbursementBody) erro
 	}
 	var b fsm.DisbursementBody
 	if err := strict.Decode(text, &b); err != nil {
-		return shell.Usage("%s is not a disbursement: %v", c.Args().Get(n-1), err)
+		return shell.WithAdvice(shell.Usage("%s is not a disbursement: %v", c.Args().Get(n-1), err),
+			`Compare it with tallyvault treasury example. Amounts are in minor units, such as "1500" for 15.00, and ids have all their digits.`)
 	}
 	return use(b)
 }

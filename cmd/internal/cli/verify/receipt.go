@@ -50,6 +50,7 @@ accepted them. tallyvault receipt verify --walk checks it offline.
 			&cli.Uint64Flag{Name: "settlement", Usage: "`NUMBER` of a settlement, instead of a leaf"},
 			&cli.Uint64Flag{Name: "dispute", Usage: "`NUMBER` of a dispute, instead of a leaf"},
 			&cli.StringFlag{Name: "withdrawal", Usage: "`ID` of a withdrawal, its first digits or the reference of its bank transfer, instead of a leaf"},
+			&cli.StringFlag{Name: "command", Usage: "`ID` of a command or its first digits, instead of a leaf: the last receipt that it caused"},
 			&cli.BoolFlag{Name: "walk", Usage: "save the evidence back to the readings"},
 			&cli.BoolFlag{Name: "whole", Usage: "with --walk: add signed commands that also show readings of other meters"},
 			&cli.StringFlag{Name: "archive", Usage: "`DIR` of a migration, or of a stopped node of release e62c18a4"},
@@ -62,13 +63,13 @@ accepted them. tallyvault receipt verify --walk checks it offline.
 
 func checkOneReceipt(c *cli.Context) error {
 	ways := 0
-	for _, given := range []bool{c.NArg() == 1, c.IsSet("reading"), c.IsSet("settlement"), c.IsSet("dispute"), c.IsSet("withdrawal")} {
+	for _, given := range []bool{c.NArg() == 1, c.IsSet("reading"), c.IsSet("settlement"), c.IsSet("dispute"), c.IsSet("withdrawal"), c.IsSet("command")} {
 		if given {
 			ways++
 		}
 	}
 	if ways != 1 {
-		return shell.Usage("give either a leaf, --reading, --settlement, --dispute or --withdrawal")
+		return shell.Usage("give either a leaf, --reading, --settlement, --dispute, --withdrawal or --command")
 	}
 	return nil
 }
@@ -161,14 +162,31 @@ func leafOf(ctx context.Context, c *cli.Context, node *client.Client) (uint64, e
 			return 0, fmt.Errorf("%q is not a withdrawal, but a %s", name, e.Kind)
 		}
 		return uint64(e.Receipt.Leaf), nil
+	case c.IsSet("command"):
+		return leafOfCommand(ctx, c, node)
 	}
 	return typedLeaf(c)
+}
+
+func leafOfCommand(ctx context.Context, c *cli.Context, node *client.Client) (uint64, error) {
+	id, err := shell.WholeID(c, api.KindCommand, c.String("command"))
+	if err != nil {
+		return 0, err
+	}
+	o, err := client.Read(ctx, node, api.GetOutcome.Of(id), nil)
+	if err != nil {
+		return 0, fmt.Errorf("requesting command %.12s: %w", id, err)
+	}
+	if len(o.Receipts) == 0 {
+		return 0, shell.WithAdvice(fmt.Errorf("command %.12s caused no receipt", id), "See tallyvault explain %.12s.", id)
+	}
+	return uint64(o.Receipts[len(o.Receipts)-1]), nil
 }
 
 func typedLeaf(c *cli.Context) (uint64, error) {
 	leaf, err := strconv.ParseUint(c.Args().First(), 10, 64)
 	if err != nil {
-		return 0, shell.Usage("%q is not a leaf number", c.Args().First())
+		return 0, shell.Usage("%q is not a leaf number; for the id of a command, use --command", c.Args().First())
 	}
 	return leaf, nil
 }
