@@ -2293,7 +2293,7 @@ def _time(text: str) -> int:
 
 
 def _parser() -> argparse.ArgumentParser:
-    parser = argparse.ArgumentParser(prog="tallyvault.py", description="Meter readings for a Tallyvault committee.",
+    parser = argparse.ArgumentParser(description="Meter readings for a Tallyvault committee.",
                                      epilog="Exit status: 0 done, 1 refused, 2 usage, 3 some readings are still open.")
     verbs = parser.add_subparsers(dest="verb", required=True, metavar="VERB")
 
