@@ -118,10 +118,10 @@ func (p profile) brackets(term func(genesis.Bracket) string) string {
 // spoken writes milliseconds in the largest unit that divides them.
 func spoken(ms uint64) string {
 	d := time.Duration(ms) * time.Millisecond
-	switch d {
-	case 0:
+	if d == 0 {
 		return "none"
-	case day:
+	}
+	if d == day {
 		return "1 day"
 	}
 	units := []string{"days", "h", "min", "s", "ms"}

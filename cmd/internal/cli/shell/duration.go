@@ -13,8 +13,8 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
 
-// AcceptDays replaces each flag for a duration by one that [words.ParseDuration] reads, whatever the
-// source of its value. [cli.Context.Duration] still returns the value.
+// AcceptDays replaces each flag for a duration by one that [words.ParseDuration] reads, from any
+// source. [cli.Context.Duration] still returns the value.
 func AcceptDays(flags []cli.Flag) {
 	for i, f := range flags {
 		if d, is := f.(*cli.DurationFlag); is {

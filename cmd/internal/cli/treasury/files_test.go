@@ -9,7 +9,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
 
-// The replacement of durations changes no other member, whatever people write into their texts.
+// The replacement of durations changes no other member, also if a text looks like one.
 func FuzzCountEpochs(f *testing.F) {
 	f.Add(`pay "timelock_epochs": "2d" soon`, "3d")
 	f.Add(`\`, "2 days")
