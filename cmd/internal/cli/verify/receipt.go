@@ -11,6 +11,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -178,7 +179,7 @@ func leafOfCommand(ctx context.Context, c *cli.Context, node *client.Client) (ui
 		return 0, fmt.Errorf("requesting command %.12s: %w", id, err)
 	}
 	if len(o.Receipts) == 0 {
-		return 0, shell.WithAdvice(fmt.Errorf("command %.12s caused no receipt", id), "See tallyvault explain %.12s.", id)
+		return 0, shell.WithAdvice(fmt.Errorf("command %.12s caused no receipt", id), "See tallyvault explain %s.", phrase.Quote(id[:12]))
 	}
 	return uint64(o.Receipts[len(o.Receipts)-1]), nil
 }
