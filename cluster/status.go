@@ -121,6 +121,11 @@ func (n *Node) ownStatus() Status {
 	s.Leader, s.Term = n.leader(), r.CurrentTerm()
 	s.LogIndex, s.CommitIndex = r.LastIndex(), r.CommitIndex()
 	s.Lag = s.CommitIndex - min(s.CommitIndex, s.AppliedIndex)
+	select {
+	case <-n.raftStopped: // a heartbeat during the shutdown can set the library's state back to follower
+		return s
+	default:
+	}
 	switch r.State() {
 	case raft.Leader:
 		s.Role = RoleLeader

@@ -55,3 +55,18 @@ func TestStopWithoutQuorum(t *testing.T) {
 		c.stop(at) // fails if that takes longer than patience
 	})
 }
+
+// A heartbeat that the library handles during its shutdown sets its state back to follower, for good.
+// The Raft of a running follower stands in for that.
+func TestStoppedNodeIsNoFollower(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCommitteeInMemory(t, 3).startAll()
+		leader := c.leader()
+		stopped, follower := c.members[(leader+1)%3].Node, c.members[(leader+2)%3].Node
+		c.stop((leader + 1) % 3)
+		stopped.raft.Store(follower.raft.Load())
+		if role := stopped.Status().Role; role != RoleStopped {
+			t.Errorf("a stopped node is %s", role)
+		}
+	})
+}
