@@ -44,6 +44,7 @@ var layers = [][]layer{
 	{
 		{path: "deploy/grafana", what: "the queries of the dashboards"},
 		{path: "deploy/examples", what: "the example files that the program prints"},
+		{path: "cmd/internal/table", what: "the reader of tables"},
 	},
 	{
 		{path: "cmd/internal/files/...", what: "the program's local files", siblings: true},

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	tables "github.com/tallyvault/tallyvault/cmd/internal/table"
 )
 
 // Part is one CSV file, or one of several in an archive. Its content is read more than once,
@@ -152,10 +153,10 @@ func (c *collector) summarize(t *table) {
 		}
 	}
 	s.Zone = cmp.Or(l.zone, c.zone, l.fixed)
-	s.Understood = intervals.Understood{Encoding: t.charset.name, Dates: c.order, Decimal: decimal}
-	for _, separator := range separators {
-		if separator.mark == t.separator {
-			s.Understood.Separator = separator.name
+	s.Understood = intervals.Understood{Encoding: t.charset.Name, Dates: c.order, Decimal: decimal}
+	for _, separator := range tables.Separators {
+		if separator.Mark == t.separator {
+			s.Understood.Separator = separator.Name
 		}
 	}
 }

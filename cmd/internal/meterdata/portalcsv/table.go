@@ -3,12 +3,12 @@ package portalcsv
 import (
 	"encoding/csv"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	tables "github.com/tallyvault/tallyvault/cmd/internal/table"
 )
 
 // cellKind is the form of a cell.
@@ -63,7 +63,7 @@ func (r record) isBlank() bool {
 // table is the part of a file that has a header and rows of data.
 type table struct {
 	part      Part
-	charset   charset
+	charset   tables.Charset
 	separator rune
 	header    []string
 	nameless  bool     // no row has the names of the columns
@@ -82,10 +82,15 @@ const (
 	sampleBytes   = 4 << 20
 )
 
-var separators = []struct {
-	mark rune
-	name string
-}{{',', "comma"}, {';', "semicolon"}, {'\t', "tab"}, {'|', "bar"}}
+// findCharset returns the encoding of a part.
+func findCharset(part Part) (tables.Charset, error) {
+	content, err := part.Open()
+	if err != nil {
+		return tables.Charset{}, err
+	}
+	defer content.Close() //nolint:errcheck // it was only read
+	return tables.FindCharset(io.LimitReader(content, intervals.MaxBytes))
+}
 
 // openTable finds the separator and the header of a part.
 func openTable(part Part) (table, error) {
@@ -97,16 +102,16 @@ func openTable(part Part) (table, error) {
 	var best []record
 	var bestErr error
 	most := -1
-	for _, s := range separators {
+	for _, s := range tables.Separators {
 		with := t
-		with.separator = s.mark
+		with.separator = s.Mark
 		sample, err := with.sample()
 		if errors.Is(err, csv.ErrBareQuote) {
 			with.lazy = true
 			sample, err = with.sample()
 		}
 		if score := typedCells(sample); score > most {
-			most, best, bestErr, t.separator, t.lazy = score, sample, err, s.mark, with.lazy
+			most, best, bestErr, t.separator, t.lazy = score, sample, err, s.Mark, with.lazy
 		}
 	}
 	if bestErr != nil {
@@ -164,41 +169,16 @@ func (t table) each(do func(record) error) error {
 
 // eachCounted is like each, but counts the content towards the limits of a builder.
 func (t table) eachCounted(b *intervals.Builder, do func(record) error) error {
-	text, content, err := openText(t.part, t.charset, b.LimitRecords)
+	content, err := t.part.Open()
 	if err != nil {
 		return err
 	}
 	defer content.Close() //nolint:errcheck // it was only read
-	records := csv.NewReader(text)
-	records.Comma = t.separator
-	records.FieldsPerRecord = -1
-	records.ReuseRecord = true
-	records.TrimLeadingSpace = t.separator != '\t'
-	records.LazyQuotes = t.lazy
-	for {
-		cells, err := records.Read()
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil {
-			return fmt.Errorf("reading the file: %w", err)
-		}
-		line, _ := records.FieldPos(0)
-		line = t.part.lineOf(line)
-		for i, cell := range cells {
-			cells[i] = formulaText(cell)
-		}
-		if err := do(record{line, t.join(cells)}); err != nil {
-			return err
-		}
+	text, err := t.charset.Text(content)
+	if err != nil {
+		return err
 	}
-}
-
-// formulaText returns the text of a formula such as ="0042", which keeps spreadsheets from
-// changing a number.
-func formulaText(cell string) string {
-	if len(cell) > 3 && strings.HasPrefix(cell, `="`) && strings.HasSuffix(cell, `"`) {
-		return cell[2 : len(cell)-1]
-	}
-	return cell
+	return tables.Dialect{Separator: t.separator, Lazy: t.lazy}.Each(b.LimitRecords(text), func(r tables.Row) error {
+		return do(record{t.part.lineOf(r.Line), t.join(r.Cells)})
+	})
 }

@@ -1,4 +1,4 @@
-package portalcsv
+package table
 
 import (
 	"bytes"
@@ -10,55 +10,47 @@ import (
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
-
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
-// charset is the encoding of a text, as the whole file shows it.
-type charset struct {
-	name     string
+// Charset is the encoding of a text, as the whole file shows it.
+type Charset struct {
+	Name     string
 	encoding encoding.Encoding // nil for UTF-8
 	mark     int               // length of the byte order mark
 }
 
 var charsets = []struct {
 	mark string
-	charset
+	Charset
 }{
-	{"\xef\xbb\xbf", charset{"UTF-8", nil, 3}},
-	{"\xff\xfe", charset{"UTF-16", unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM), 2}},
-	{"\xfe\xff", charset{"UTF-16", unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM), 2}},
+	{"\xef\xbb\xbf", Charset{"UTF-8", nil, 3}},
+	{"\xff\xfe", Charset{"UTF-16", unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM), 2}},
+	{"\xfe\xff", Charset{"UTF-16", unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM), 2}},
 	// Without a mark, every other byte of a UTF-16 file is still zero.
-	{"\x00", charset{"UTF-16", unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM), 0}},
+	{"\x00", Charset{"UTF-16", unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM), 0}},
 }
 
-// findCharset returns the encoding of a part: the one of its byte order mark, else UTF-8 if
+// FindCharset returns the encoding of a file: the one of its byte order mark, else UTF-8 if
 // the whole text is valid, else Windows-1252, which includes Latin-1.
-func findCharset(part Part) (charset, error) {
-	content, err := part.Open()
-	if err != nil {
-		return charset{}, err
-	}
-	defer content.Close() //nolint:errcheck // it was only read
-	limited := io.LimitReader(content, intervals.MaxBytes)
+func FindCharset(content io.Reader) (Charset, error) {
 	buffer := make([]byte, 64<<10)
-	n, err := io.ReadFull(limited, buffer)
+	n, err := io.ReadFull(content, buffer)
 	if err != nil && !errors.Is(err, io.ErrUnexpectedEOF) && !errors.Is(err, io.EOF) {
-		return charset{}, err
+		return Charset{}, err
 	}
 	for _, c := range charsets {
 		if bytes.HasPrefix(buffer[:n], []byte(c.mark)) {
-			return c.charset, nil
+			return c.Charset, nil
 		}
 	}
 	if n > 1 && buffer[1] == 0 {
-		return charset{"UTF-16", unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM), 0}, nil
+		return Charset{"UTF-16", unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM), 0}, nil
 	}
-	valid, err := isUTF8(io.MultiReader(bytes.NewReader(buffer[:n]), limited))
+	valid, err := isUTF8(io.MultiReader(bytes.NewReader(buffer[:n]), content))
 	if err != nil || valid {
-		return charset{name: "UTF-8"}, err
+		return Charset{Name: "UTF-8"}, err
 	}
-	return charset{name: "Windows-1252", encoding: charmap.Windows1252}, nil
+	return Charset{Name: "Windows-1252", encoding: charmap.Windows1252}, nil
 }
 
 // isUTF8 reports whether a whole text is valid UTF-8.
@@ -92,20 +84,29 @@ func isUTF8(text io.Reader) (bool, error) {
 	}
 }
 
-// openText opens a part as UTF-8 with line feeds. limit bounds what is read of it.
-func openText(part Part, c charset, limit func(io.Reader) *intervals.LimitedReader) (io.Reader, io.Closer, error) {
-	content, err := part.Open()
-	if err != nil {
-		return nil, nil, err
-	}
+// Text returns the content of a file as UTF-8 with line feeds.
+func (c Charset) Text(content io.Reader) (io.Reader, error) {
 	if _, err := io.CopyN(io.Discard, content, int64(c.mark)); err != nil {
-		return nil, nil, errors.Join(err, content.Close())
+		return nil, err
 	}
-	var text io.Reader = content
 	if c.encoding != nil {
-		text = transform.NewReader(text, c.encoding.NewDecoder())
+		content = transform.NewReader(content, c.encoding.NewDecoder())
 	}
-	return limit(&lineFeeds{input: text}), content, nil
+	return &lineFeeds{input: content}, nil
+}
+
+// Decode returns a file in memory as UTF-8 with line feeds.
+func Decode(file []byte) (string, error) {
+	c, err := FindCharset(bytes.NewReader(file))
+	if err != nil {
+		return "", err
+	}
+	text, err := c.Text(bytes.NewReader(file))
+	if err != nil {
+		return "", err
+	}
+	all, err := io.ReadAll(text)
+	return string(all), err
 }
 
 // lineFeeds converts the line ends of Windows and of old Macs to line feeds.
