@@ -23,6 +23,9 @@ const (
 	simPatience = 20
 )
 
+// simUsurpations is how many elections of a hostile member may each add the time for which a leader may be idle.
+const simUsurpations = 2
+
 // simSettled is how many timeouts a working leader ignores a single node whose term is ahead: settledAfter in raftguard.
 const simSettled = 20
 

@@ -30,7 +30,7 @@ func (w *simWorld) hostileMember() (end func()) {
 		return running
 	}
 	a := newAttacker(w.t, w.genesis, w.keys[i].node, w.net, i, w.pace.raft, others)
-	h := &simHostile{usurper: a.usurper(), rand: rand.New(rand.NewPCG(w.rand.Uint64(), 0))}
+	h := &simHostile{usurper: a.usurper(), world: w, rand: rand.New(rand.NewPCG(w.rand.Uint64(), 0))}
 	answer := h.answerAnything
 	a.answer.Store(&answer)
 	a.handleCalls("/", h.answerCall)
@@ -59,6 +59,7 @@ func (w *simWorld) hostileMember() (end func()) {
 // A simHostile draws its messages at random.
 type simHostile struct {
 	*usurper
+	world *simWorld
 
 	mu    sync.Mutex // answers are drawn by another goroutine
 	rand  *rand.Rand
@@ -102,8 +103,8 @@ func (h *simHostile) act() {
 		return
 	}
 	if h.draw(10) == 0 {
-		if h.learn(all[h.draw(len(all))]) == nil {
-			h.usurp()
+		if h.learn(all[h.draw(len(all))]) == nil && h.usurp() {
+			h.world.usurped.Add(1)
 		}
 		return
 	}

@@ -220,8 +220,13 @@ func (l *simLoad) send(random *rand.Rand, cmd *fsm.Command) (*fsm.Outcome, *fsm.
 
 // mustAccept requires that the connected majority accepts a command in time.
 func (l *simLoad) mustAccept(what string, cmd *fsm.Command) {
-	began, bound := time.Now(), simResume*l.w.pace.raft
-	for time.Since(began) < bound {
+	began, usurped := time.Now(), l.w.usurped.Load()
+	// A hostile member that wins an election leads until the others find it idle.
+	bound := func() time.Duration {
+		idle := Config{RaftTimeout: l.w.pace.raft, idleTick: l.w.pace.idle}.idleLimit()
+		return simResume*l.w.pace.raft + time.Duration(min(l.w.usurped.Load()-usurped, simUsurpations))*idle
+	}
+	for time.Since(began) < bound() {
 		for _, i := range l.w.majority() {
 			m := l.w.member(i)
 			if m == nil {
@@ -236,8 +241,8 @@ func (l *simLoad) mustAccept(what string, cmd *fsm.Command) {
 				l.w.errorf("%s: refused: %v", what, refusal)
 			}
 			if outcome != nil || refusal != nil {
-				if took := time.Since(began); took > bound {
-					l.w.errorf("%s: after %s, want %s", what, took, bound)
+				if took := time.Since(began); took > bound() {
+					l.w.errorf("%s: after %s, want %s", what, took, bound())
 				}
 				l.w.longestOutage = max(l.w.longestOutage, time.Since(began)/l.w.pace.raft)
 				return

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -94,7 +95,8 @@ type simWorld struct {
 	net        *simNet
 	rand       *rand.Rand // of the schedule; only the bubble's first goroutine uses it
 	nodes      []*simNode
-	hostile    []string // members that were hostile for a while
+	hostile    []string     // members that were hostile for a while
+	usurped    atomic.Int64 // elections that they have won
 	invariants *simInvariants
 	story      simStory
 	receipts   [][]byte // final ones that clients got in earlier eras
