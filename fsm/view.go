@@ -117,6 +117,11 @@ func (v *View) Ledger() *treasury.Ledger { return v.state.ledger }
 // Book returns the treasury's book.
 func (v *View) Book() *treasury.Book { return v.state.book }
 
+// DepositReferences yields the references of all deposits above after, in order and in their normal form.
+func (v *View) DepositReferences(after string, yield func(reference string) bool) {
+	v.state.references.Ascend(after+"\x00", func(reference string, _ struct{}) bool { return yield(reference) })
+}
+
 // Keys returns the key table.
 func (v *View) Keys() *Keys { return &Keys{v.state.keys} }
 

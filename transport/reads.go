@@ -111,8 +111,8 @@ func (srv *Server) treasuryReads(g group) {
 		"Where the treasury's money was over time: free, reserved, held or leaving",
 		"It begins with the first movement, or with the oldest that the state still knows. Withdrawals that their owner cancelled are left out.")
 	read(g, "deposits", api.GetDeposits, query.Deposits, rights.Restricted,
-		"The deposit with a reference, or an empty list",
-		"Each reference counts once. So this shows whether money that came in at the bank is recorded.")
+		"Deposits, by reference",
+		"Each reference counts once. So this shows whether money that came in at the bank is recorded: for an unknown reference, the list is empty.")
 	read(g, "disbursements", api.GetDisbursements, query.Disbursements, rights.OfVotes,
 		"Disbursements, newest proposal first",
 		"Of the finished ones, the list has those that ended last: 16,384 finalized ones and 4,096 others. It omits their text; the route of a single disbursement has it.")

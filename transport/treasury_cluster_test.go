@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -395,7 +396,7 @@ func decodeID(t *testing.T, text string) (id [32]byte, path string) {
 	return id, "/" + text
 }
 
-// deposits finds a deposit by its whole reference only.
+// deposits finds a deposit by its whole reference only, and lists all in pages.
 func (s *story) deposits(t *testing.T) {
 	for reference, want := range map[string]int{"treasury 1": 1, " Treasury  1": 1, "treasury": 0, "1": 0, "a/b": 0, "\u0456": 0} {
 		var found api.Deposits
@@ -407,6 +408,19 @@ func (s *story) deposits(t *testing.T) {
 			if d.Account != "treasury" || d.Amount != "10000" || d.Reference != "treasury 1" || d.At == 0 {
 				t.Errorf("%+v", d)
 			}
+		}
+	}
+	var all api.Deposits
+	s.get(t, "/v1/treasury/deposits", nil, &all)
+	if !slices.ContainsFunc(all.Deposits, func(d api.Deposit) bool { return d.Reference == "treasury 1" }) || all.Next != "" {
+		t.Errorf("all deposits: %+v", all)
+	}
+	query := url.Values{"limit": {"1"}}
+	for i, want := range all.Deposits {
+		var page api.Deposits
+		s.get(t, "/v1/treasury/deposits", query, &page)
+		if query.Set("after", page.Next); len(page.Deposits) != 1 || page.Deposits[0] != want || (page.Next == "") != (i == len(all.Deposits)-1) {
+			t.Errorf("page %d: %+v", i+1, page)
 		}
 	}
 }

@@ -114,6 +114,14 @@ func TestReferencesIncludeOwedPayouts(t *testing.T) {
 			t.Errorf("at most %d: %q", limit, got)
 		}
 	}
+	var later []string
+	m.b.ReferencesAfter("a 2", func(reference string, _ *Withdrawal) bool {
+		later = append(later, reference)
+		return true
+	})
+	if !slices.Equal(later, []string{"a 3", "a 4", "a 5", "b"}) {
+		t.Errorf("after the second: %q", later)
+	}
 }
 
 // A transfer to a payee failed, and its repetition is lost. Nobody can repeat it again.

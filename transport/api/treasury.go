@@ -333,10 +333,11 @@ type Deposit struct {
 	Reference string `json:"reference" doc:"as it was recorded"`
 }
 
-// Deposits has the deposit with a reference, or nothing.
+// Deposits has the deposit with a reference or nothing, or a page of all deposits, by reference.
 type Deposits struct {
 	Facts
 	Deposits []Deposit `json:"deposits"`
+	Next     string    `json:"next,omitempty" doc:"pass it as after= to get the next page; absent on the last page"`
 }
 
 // Withdrawals is a page of withdrawals, by id.

@@ -16,16 +16,36 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// depositsInput names a deposit.
+// depositsInput names a deposit, or selects a page of all.
 type depositsInput struct {
-	Input
-	Reference string `query:"reference" required:"true" minLength:"1" maxLength:"128" doc:"the whole reference, regardless of case and additional spaces"`
+	ListInput
+	Reference string `query:"reference" minLength:"1" maxLength:"128" doc:"only the deposit with this whole reference, regardless of case and additional spaces"`
 }
 
-// Deposits returns the deposit with a reference. The rules accept each reference once.
-func Deposits(s State, r rights.Reader, in *depositsInput) (api.Deposits, error) {
-	list, err := depositsNamed(s, r, in.Reference)
-	return api.Deposits{Facts: s.Facts(), Deposits: list}, err
+// receiptRows is what reading a receipt from the journal costs, in examined rows.
+const receiptRows = 8
+
+// Deposits answers [api.GetDeposits]. The rules accept each reference once.
+func Deposits(s State, r rights.Reader, in *depositsInput) (out api.Deposits, err error) {
+	out.Facts, out.Deposits = s.Facts(), []api.Deposit{}
+	if in.Reference != "" {
+		out.Deposits, err = depositsNamed(s, r, in.Reference)
+		return out, err
+	}
+	var page api.Page
+	var references []string
+	p := listOf(s, &page, &references, in.Limit)
+	s.DepositReferences(in.After, func(reference string) bool { return p.add(reference, reference) })
+	s.OweRows(receiptRows * len(references))
+	for _, reference := range references {
+		list, err := depositsNamed(s, r, reference)
+		if err != nil {
+			return out, err
+		}
+		out.Deposits = append(out.Deposits, list...)
+	}
+	out.Next = page.Next
+	return out, nil
 }
 
 func depositsNamed(s State, r rights.Reader, name string) ([]api.Deposit, error) {
@@ -140,14 +160,18 @@ func transferOf(s State, id treasury.ID) *api.BankTransfer {
 // payoutsInput selects a page of payments outside the cluster.
 type payoutsInput struct {
 	ListInput
-	Reference string `query:"reference" required:"true" minLength:"1" maxLength:"128" doc:"beginning of the references, regardless of case and spaces"`
+	Reference string `query:"reference" minLength:"1" maxLength:"128" doc:"only the references with this beginning, regardless of case and spaces"`
 }
 
 // Payouts answers [api.GetPayouts].
 func Payouts(s State, r rights.Reader, in *payoutsInput) (api.Payouts, error) {
 	var out api.Payouts
 	p := listOf(s, &out.Page, &out.Payouts, in.Limit)
-	s.Book().References(in.Reference, func(reference string, w *treasury.Withdrawal) bool {
+	walk, from := s.Book().References, in.Reference
+	if from == "" {
+		walk, from = s.Book().ReferencesAfter, in.After
+	}
+	walk(from, func(reference string, w *treasury.Withdrawal) bool {
 		if reference <= in.After || !r.ReadsAccount(w.Account) {
 			return p.skip()
 		}
