@@ -101,8 +101,26 @@ func noneAnswered(all []attempt, failed NodeErrors) error {
 	return fmt.Errorf("%w: %w", ErrUnavailable, failed.or(errors.New("no answer was readable")))
 }
 
-// requestAll makes a request to all nodes at the same time, once.
+// requestAll makes a request to all nodes at the same time. It waits and repeats it if every node that answers
+// limits the rate.
 func (c *Client) requestAll(ctx context.Context, r request) []attempt {
+	for round := 0; ; round++ {
+		all, limited, others, wait := c.requestEach(ctx, r), false, false, time.Duration(0)
+		for _, t := range all {
+			if p := t.answer.problem; t.err == nil && p != nil && p.Code == codeRateLimited {
+				limited, wait = true, max(wait, t.answer.retryAfter)
+			} else if t.err == nil {
+				others = true
+			}
+		}
+		if !limited || others || c.config.NoRetry || !pause(ctx, round, wait) {
+			return all
+		}
+	}
+}
+
+// requestEach makes a request to all nodes at the same time, once.
+func (c *Client) requestEach(ctx context.Context, r request) []attempt {
 	r.timeout = inboxTimeout
 	nodes := c.endpoints()
 	all := make([]attempt, len(nodes))

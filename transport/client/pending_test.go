@@ -146,3 +146,19 @@ func TestInboxWithWrongClock(t *testing.T) {
 		t.Errorf("%d commands of 3; failed: %v; %v", len(in.Commands), in.Failed, err)
 	}
 }
+
+func TestInboxWaitsForRateLimit(t *testing.T) {
+	var requests atomic.Int32
+	inbox := inboxWith(pendingOn(depositOf(t, 5, 1), 1))
+	limited := func(w http.ResponseWriter, r *http.Request) {
+		if requests.Add(1) > 2 {
+			inbox(w, r)
+			return
+		}
+		w.WriteHeader(http.StatusTooManyRequests)
+		fmt.Fprint(w, `{"code":"RateLimited","fields":{"retry_after_s":"0.01"}}`)
+	}
+	if in, err := clientOfAll(t, client.Config{}, limited, limited).Inbox(t.Context()); err != nil || len(in.Commands) != 1 || len(in.Failed) != 0 {
+		t.Errorf("%+v, %v", in, err)
+	}
+}

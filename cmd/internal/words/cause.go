@@ -19,6 +19,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -30,6 +31,7 @@ const (
 	nextNetwork = "Check the network of this machine, and firewalls on the way."
 	nextAgain   = "Run the same command again."
 	nextPath    = "Check the path."
+	nextRate    = "Run the same command again in a minute, or with a longer --timeout."
 )
 
 // reasons translates errors of the system and of libraries. The first row that matches
@@ -39,6 +41,7 @@ var reasons = []struct {
 	text, next string
 }{
 	{as[*api.OtherClusterError], "this node belongs to another cluster than the genesis", "Give --genesis the file of the cluster at that address, or use --api with another address."},
+	{limitsRate, "it limits the rate of requests from this key or address (RateLimited)", nextRate},
 	{is(http.ErrSchemeMismatch), "it speaks http and not https, so it is not the API of a node", nextAddress},
 	{asksForCertificate, "it is the port at which nodes talk to each other, not the API", nextAddress},
 	{as[tls.RecordHeaderError], "it does not speak TLS, so it is not the API of a node", nextAddress},
@@ -122,7 +125,15 @@ func Cause(err error) (text, next string) {
 		}
 		return true
 	})
+	if problem, ok := errors.AsType[client.NodeErrors](err); ok && slices.ContainsFunc(problem, func(n *client.NodeError) bool { return limitsRate(n) }) {
+		text, next = strings.Replace(text, client.ErrUnavailable.Error(), "the rate limit lasted longer than this command waits", 1), nextRate
+	}
 	return withoutParserWords(text), next
+}
+
+func limitsRate(err error) bool {
+	p, ok := errors.AsType[*api.Problem](err)
+	return ok && p.Code == string(fsm.RateLimited)
 }
 
 // visit calls f for an error and those that it wraps, until f returns true.

@@ -102,6 +102,10 @@ func TestCause(t *testing.T) {
 			fmt.Errorf("%w: %w", client.ErrUnavailable, client.NodeErrors{node("a", refused), node("b", getRefused), node("c", errors.New("busy"))}),
 			"no node answered: https://a, https://b: nothing listens at this address; https://c: busy", "node doctor",
 		},
+		"a rate limit": {
+			fmt.Errorf("%w: %w", client.ErrUnavailable, client.NodeErrors{node("a", &api.Problem{Code: "RateLimited"})}),
+			"the rate limit lasted longer than this command waits: https://a: it limits the rate", "in a minute",
+		},
 		"another cluster": {
 			client.NodeErrors{node("a", fmt.Errorf("not pinned: %w", &api.OtherClusterError{}))},
 			"https://a: this node belongs to another cluster than the genesis", "--genesis",
