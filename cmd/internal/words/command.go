@@ -57,6 +57,30 @@ func (d Describer) Command(e envelope.Envelope) (string, error) {
 	return b.String(), nil
 }
 
+// Commands describes several commands of one kind that differ only in what they do, one on each line. id is a
+// hash of all of them.
+func (d Describer) Commands(list []envelope.Envelope, id []byte) (string, error) {
+	c, err := command.Parse(list[0])
+	if err != nil {
+		return "", err
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s, %s\n", c.Name(), phrase.Count(uint64(len(list)), "command"))
+	for _, e := range list {
+		said, err := d.Effect(e)
+		if err != nil {
+			return "", err
+		}
+		fmt.Fprintf(&b, "  %s\n", strings.Join(said, " "))
+	}
+	d.place(&b, c)
+	for _, s := range list[0].Signatures {
+		fmt.Fprintf(&b, "  %s\n", d.signature(list[0], s))
+	}
+	fmt.Fprintf(&b, "  identity     %s (of all together; compare these digits on a second device)\n", ShortHash(id))
+	return b.String(), nil
+}
+
 // place describes the cluster, the order and the lifetime of a command.
 func (d Describer) place(b *strings.Builder, c *fsm.Command) {
 	var cluster [16]byte

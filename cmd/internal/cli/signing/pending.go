@@ -1,8 +1,6 @@
 package signing
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,7 +10,6 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
-	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -40,7 +37,8 @@ func commandApproveCommand() *cli.Command {
 		Usage:     "sign commands that wait for signatures",
 		ArgsUsage: "ID...",
 		Description: `Shows in plain words what each command does, asks for confirmation, and signs it. The last
-admin who is needed sees the outcome. The first digits of an id are enough.
+admin who is needed sees the outcome. The first digits of an id are enough. Commands that were
+posted together, such as the deposits of one file, take one question and have an id for all.
 
    tallyvault command approve 9f3a61c2be04 --key ben.key --genesis genesis.json
    tallyvault command approve --all --key ben.key --genesis genesis.json`,
@@ -109,6 +107,12 @@ func commandPending(c *cli.Context) error {
 		}
 		rows, text = append(rows, row), text+row.text(p, in)
 	}
+	for _, group := range batchesOf(in.Commands) {
+		if len(group) > 1 && in.MaySign && slices.ContainsFunc(group, func(p client.Pending) bool { return p.WaitsFor(in.Reader) }) {
+			text += fmt.Sprintf("%s to %s were posted together. Approve all %d with one question: tallyvault command approve %s\n",
+				ShortID(group[0].Command), ShortID(group[len(group)-1].Command), len(group), phrase.Quote(batchOf(group).id()))
+		}
+	}
 	switch {
 	case c.Bool("json"):
 		return shell.PrintJSON(c, rows)
@@ -157,122 +161,4 @@ func (r pendingRow) text(p client.Pending, in client.Inbox) string {
 
 func allFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "all", Usage: "one after the other, all commands that wait for your signature"}
-}
-
-// namedIn returns the commands that the arguments name by the first digits of their ids. With --all, it
-// returns those that wait for the reader.
-func namedIn(c *cli.Context, in client.Inbox) ([]client.Pending, error) {
-	if c.Bool("all") {
-		return slices.DeleteFunc(in.Commands, func(p client.Pending) bool { return !p.WaitsFor(in.Reader) }), nil
-	}
-	var named []client.Pending
-	for _, id := range c.Args().Slice() {
-		found := slices.DeleteFunc(slices.Clone(in.Commands), func(p client.Pending) bool {
-			return !strings.HasPrefix(p.Command.Identity().String(), strings.ToLower(id))
-		})
-		switch {
-		case len(found) == 0:
-			return nil, shell.WithAdvice(fmt.Errorf("no command %s waits for signatures", id), "It may have taken effect or expired: tallyvault explain %s. The others are in tallyvault command pending.", phrase.Quote(id))
-		case len(found) > 1:
-			var list []string
-			for _, p := range found {
-				list = append(list, fmt.Sprintf("%s (%s)", p.Command.Identity(), CommandName(p.Command)))
-			}
-			return nil, shell.WithAdvice(shell.Usage("%s is the beginning of %d ids: give more digits", id, len(found)), "Use one of these: %s.", strings.Join(list, ", "))
-		}
-		named = append(named, found[0])
-	}
-	return named, nil
-}
-
-// checkApprove checks the flags and arguments of approve.
-func checkApprove(c *cli.Context) error {
-	switch {
-	case !c.Bool("all"):
-		if err := shell.RequireArguments(c, 1, -1); err != nil {
-			return err
-		}
-	case c.NArg() > 0:
-		return shell.Usage("give --all or ids, not both")
-	case c.Bool("yes"):
-		return shell.Usage("--all does not work with --yes: read what you sign, or name the commands that you have read")
-	}
-	if c.IsSet("out") && (c.NArg() > 1 || c.Bool("all")) {
-		return shell.Usage("--out takes one command: give a single ID")
-	}
-	return shell.RequireFlags(c, "key", "genesis")
-}
-
-func commandApprove(c *cli.Context) error {
-	g, err := shell.ReadGenesis(c)
-	if err != nil {
-		return err
-	}
-	return eachNamed(c, func(_ context.Context, _ Inboxes, in client.Inbox, p client.Pending) error {
-		err := approve(c, g, in, p)
-		if c.Bool("all") && errors.Is(err, shell.ErrDeclined) {
-			shell.PrintMessage(c, "Left out %s.\n", ShortID(p.Command))
-			return nil
-		}
-		return err
-	})
-}
-
-// eachNamed calls f for each command that waits and that the arguments name, until it returns an error.
-func eachNamed(c *cli.Context, f func(context.Context, Inboxes, client.Inbox, client.Pending) error) error {
-	ctx, nodes, done, err := ConnectToInboxes(c)
-	if err != nil {
-		return err
-	}
-	defer done()
-	in, err := nodes.Inbox(ctx)
-	if err != nil {
-		return err
-	}
-	named, err := namedIn(c, in)
-	if err != nil {
-		return err
-	}
-	for _, p := range named {
-		if err := f(ctx, nodes, in, p); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func approve(c *cli.Context, g *genesis.Signed, in client.Inbox, p client.Pending) error {
-	e := p.Command
-	if !in.MaySign {
-		return shell.WithAdvice(fmt.Errorf("%s is not an admin, so the signature would not count", in.Reader), "Use the key of an admin.")
-	}
-	if p.DeclinedBy(in.Reader) {
-		return shell.WithAdvice(fmt.Errorf("you have declined %s %s, which is final", CommandName(e), ShortID(e)), "If you have changed your mind, post a new command with the same content.")
-	}
-	signed, err := hasSigned(c, e)
-	if err != nil {
-		return err
-	}
-	if signed {
-		shell.PrintMessage(c, "You have signed %s %s before.\n", CommandName(e), ShortID(e))
-	} else if e, err = ReviewAndSign(c, e, g); err != nil {
-		return err
-	}
-	if c.IsSet("out") {
-		if err := shell.WriteOutput(c, append(e.JSON(), '\n')); err != nil {
-			return err
-		}
-	}
-	return postOne(c, e)
-}
-
-func commandDecline(c *cli.Context) error {
-	return eachNamed(c, func(ctx context.Context, nodes Inboxes, _ client.Inbox, p client.Pending) error {
-		failed, err := nodes.Decline(ctx, p, c.String("reason"))
-		if err != nil {
-			return err
-		}
-		nodes.ReportFailed(c, failed)
-		return shell.Printf(c, "declined: %s %s\n", CommandName(p.Command), ShortID(p.Command))
-	})
 }

@@ -129,7 +129,8 @@ func postOne(c *cli.Context, e envelope.Envelope) error {
 		return err
 	}
 	defer done()
-	return nodes.post(ctx, c, e)
+	_, err = nodes.post(ctx, c, e)
+	return err
 }
 
 // waiting is the JSON output for a command that waits for more signatures.
@@ -142,16 +143,16 @@ type waiting struct {
 
 // post gives a signed command to the nodes. It prints how many admins must still approve it, or the
 // outcome if enough have.
-func (n Inboxes) post(ctx context.Context, c *cli.Context, e envelope.Envelope) error {
+func (n Inboxes) post(ctx context.Context, c *cli.Context, e envelope.Envelope) (waits bool, err error) {
 	posted, err := n.Post(ctx, e)
 	if err != nil {
-		return err
+		return false, err
 	}
 	if posted.Submitted {
-		return reportAndSave(ctx, c, n.Client, posted.Command, posted.Outcome, posted.Err)
+		return false, reportAndSave(ctx, c, n.Client, posted.Command, posted.Outcome, posted.Err)
 	}
 	n.ReportFailed(c, posted.Failed)
-	return shell.Print(c, waiting{e.Identity().String(), CommandName(e), posted.Missing, posted.Kept}, fmt.Sprintf("%s %s waits for %s, who can approve it: tallyvault command approve %s\n", CommandName(e), ShortID(e), moreAdmins(posted.Missing), phrase.Quote(ShortID(e))))
+	return true, shell.Print(c, waiting{e.Identity().String(), CommandName(e), posted.Missing, posted.Kept}, fmt.Sprintf("%s %s waits for %s, who can approve it: tallyvault command approve %s\n", CommandName(e), ShortID(e), moreAdmins(posted.Missing), phrase.Quote(ShortID(e))))
 }
 
 // ShortID returns the beginning of a command's id, by which people name it.

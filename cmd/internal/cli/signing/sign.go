@@ -116,18 +116,9 @@ func ReviewAndSign(c *cli.Context, e envelope.Envelope, g *genesis.Signed) (enve
 	if err := checkReferencesIn(c, e); err != nil {
 		return e, err
 	}
-	var keys []ed25519.PrivateKey
-	who := ""
-	for _, path := range c.StringSlice("key") {
-		key, err := shell.ReadKey(c, path)
-		if err != nil {
-			return e, err
-		}
-		keys = append(keys, key.Ed25519())
-		who += fmt.Sprintf("  you sign as  %s\n", words.Describer{Genesis: g}.Signer(envelope.KeyID(key.ID())))
-		if shell.IsSaved(c, "key") {
-			who += fmt.Sprintf("  key file     %s (saved by \"tallyvault use\")\n", path)
-		}
+	keys, who, err := signers(c, g)
+	if err != nil {
+		return e, err
 	}
 	signed, err := command.Sign(e, keys...)
 	if err != nil {
@@ -135,6 +126,22 @@ func ReviewAndSign(c *cli.Context, e envelope.Envelope, g *genesis.Signed) (enve
 	}
 	shell.PrintMessage(c, "%s%s", said, who)
 	return signed, shell.Confirm(c, "Sign this?")
+}
+
+// signers returns every --key, and lines that say whose they are.
+func signers(c *cli.Context, g *genesis.Signed) (keys []ed25519.PrivateKey, who string, err error) {
+	for _, path := range c.StringSlice("key") {
+		key, err := shell.ReadKey(c, path)
+		if err != nil {
+			return nil, "", err
+		}
+		keys = append(keys, key.Ed25519())
+		who += fmt.Sprintf("  you sign as  %s\n", words.Describer{Genesis: g}.Signer(envelope.KeyID(key.ID())))
+		if shell.IsSaved(c, "key") {
+			who += fmt.Sprintf("  key file     %s (saved by \"tallyvault use\")\n", path)
+		}
+	}
+	return keys, who, nil
 }
 
 // checkCluster rejects a command for another cluster than that of the genesis.

@@ -54,23 +54,26 @@ func CheckUnusedReferences(c *cli.Context, payout bool, references ...string) er
 	return err
 }
 
-// checkReferencesIn makes the same check for a command that somebody is about to sign or send.
-func checkReferencesIn(c *cli.Context, e envelope.Envelope) error {
-	parsed, err := command.Parse(e)
-	if err != nil {
-		return nil //nolint:nilerr // The cluster refuses it, with the reason.
-	}
-	switch b := parsed.Body().(type) {
-	case *fsm.Deposit:
-		if !c.IsSet("camt") { // the matcher of a bank's file has checked all its references
-			return CheckUnusedReferences(c, false, b.Reference)
+// checkReferencesIn makes the same check for commands that somebody is about to sign or send.
+func checkReferencesIn(c *cli.Context, list ...envelope.Envelope) error {
+	var deposits, payouts []string
+	for _, e := range list {
+		parsed, err := command.Parse(e)
+		if err != nil {
+			continue // the cluster refuses it, with the reason
 		}
-	case *fsm.Payout:
-		references := []string{b.Reference}
-		for _, p := range b.Payouts {
-			references = append(references, p.Reference)
+		switch b := parsed.Body().(type) {
+		case *fsm.Deposit:
+			deposits = append(deposits, b.Reference)
+		case *fsm.Payout:
+			payouts = append(payouts, b.Reference)
+			for _, p := range b.Payouts {
+				payouts = append(payouts, p.Reference)
+			}
 		}
-		return CheckUnusedReferences(c, true, references...)
 	}
-	return nil
+	if len(deposits)+len(payouts) == 0 {
+		return nil
+	}
+	return cmp.Or(CheckUnusedReferences(c, false, deposits...), CheckUnusedReferences(c, true, payouts...))
 }

@@ -1,0 +1,177 @@
+package signing
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cloudflare/circl/sign/ed25519"
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+// namedIn returns the commands that the arguments name by the first digits of their ids, or by the id of their
+// batch. With --all, it returns those that wait for the reader.
+func namedIn(c *cli.Context, in client.Inbox) ([]client.Pending, error) {
+	if c.Bool("all") {
+		return slices.DeleteFunc(in.Commands, func(p client.Pending) bool { return !p.WaitsFor(in.Reader) }), nil
+	}
+	var named []client.Pending
+	batches := batchesOf(in.Commands)
+	for _, id := range c.Args().Slice() {
+		if i := slices.IndexFunc(batches, func(group []client.Pending) bool { return len(group) > 1 && strings.EqualFold(id, batchOf(group).id()) }); i >= 0 {
+			// Those that the reader has declined stay out.
+			named = append(named, slices.DeleteFunc(slices.Clone(batches[i]), func(p client.Pending) bool { return p.DeclinedBy(in.Reader) })...)
+			continue
+		}
+		found := slices.DeleteFunc(slices.Clone(in.Commands), func(p client.Pending) bool {
+			return !strings.HasPrefix(p.Command.Identity().String(), strings.ToLower(id))
+		})
+		switch {
+		case len(found) == 0:
+			return nil, shell.WithAdvice(fmt.Errorf("no command %s waits for signatures", id), "It may have taken effect or expired: tallyvault explain %s. The others are in tallyvault command pending.", phrase.Quote(id))
+		case len(found) > 1:
+			var list []string
+			for _, p := range found {
+				list = append(list, fmt.Sprintf("%s (%s)", p.Command.Identity(), CommandName(p.Command)))
+			}
+			return nil, shell.WithAdvice(shell.Usage("%s is the beginning of %d ids: give more digits", id, len(found)), "Use one of these: %s.", strings.Join(list, ", "))
+		}
+		if !slices.ContainsFunc(named, func(p client.Pending) bool { return p.Command.Identity() == found[0].Command.Identity() }) {
+			named = append(named, found[0])
+		}
+	}
+	return named, nil
+}
+
+// checkApprove checks the flags and arguments of approve.
+func checkApprove(c *cli.Context) error {
+	switch {
+	case !c.Bool("all"):
+		if err := shell.RequireArguments(c, 1, -1); err != nil {
+			return err
+		}
+	case c.NArg() > 0:
+		return shell.Usage("give --all or ids, not both")
+	case c.Bool("yes"):
+		return shell.Usage("--all does not work with --yes: read what you sign, or name the commands that you have read")
+	}
+	if c.IsSet("out") && (c.NArg() > 1 || c.Bool("all")) {
+		return shell.Usage("--out takes one command: give a single ID")
+	}
+	return shell.RequireFlags(c, "key", "genesis")
+}
+
+func commandApprove(c *cli.Context) error {
+	g, err := shell.ReadGenesis(c)
+	if err != nil {
+		return err
+	}
+	return withNamed(c, func(_ context.Context, _ Inboxes, in client.Inbox, named []client.Pending) error {
+		for _, group := range batchesOf(named) {
+			err := approve(c, g, in, group)
+			if c.Bool("all") && errors.Is(err, shell.ErrDeclined) {
+				for _, p := range group {
+					shell.PrintMessage(c, "Left out %s.\n", ShortID(p.Command))
+				}
+			} else if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// withNamed calls f with the commands that wait and that the arguments name.
+func withNamed(c *cli.Context, f func(context.Context, Inboxes, client.Inbox, []client.Pending) error) error {
+	ctx, nodes, done, err := ConnectToInboxes(c)
+	if err != nil {
+		return err
+	}
+	defer done()
+	in, err := nodes.Inbox(ctx)
+	if err != nil {
+		return err
+	}
+	named, err := namedIn(c, in)
+	if err != nil {
+		return err
+	}
+	return f(ctx, nodes, in, named)
+}
+
+// approve signs the commands of one batch.
+func approve(c *cli.Context, g *genesis.Signed, in client.Inbox, group []client.Pending) error {
+	if !in.MaySign {
+		return shell.WithAdvice(fmt.Errorf("%s is not an admin, so the signature would not count", in.Reader), "Use the key of an admin.")
+	}
+	for _, p := range group {
+		if p.DeclinedBy(in.Reader) {
+			return shell.WithAdvice(fmt.Errorf("you have declined %s %s, which is final", CommandName(p.Command), ShortID(p.Command)), "If you have changed your mind, post a new command with the same content.")
+		}
+	}
+	e := group[0].Command
+	signed, err := hasSigned(c, e)
+	switch {
+	case err != nil:
+		return err
+	case len(group) > 1:
+		return approveBatch(c, g, batchOf(group), signed)
+	case signed:
+		shell.PrintMessage(c, "You have signed %s %s before.\n", CommandName(e), ShortID(e))
+	default:
+		if e, err = ReviewAndSign(c, e, g); err != nil {
+			return err
+		}
+	}
+	if c.IsSet("out") {
+		if err := shell.WriteOutput(c, append(e.JSON(), '\n')); err != nil {
+			return err
+		}
+	}
+	return postOne(c, e)
+}
+
+func approveBatch(c *cli.Context, g *genesis.Signed, b batch, signed bool) (err error) {
+	var keys []ed25519.PrivateKey
+	if c.IsSet("out") {
+		return shell.Usage("--out takes one command: give a single ID")
+	}
+	if signed {
+		shell.PrintMessage(c, "You have signed these %d commands before.\n", len(b))
+	} else if keys, err = b.review(c, g); err != nil {
+		return err
+	}
+	left, err := b.send(c, keys, true)
+	for i, e := range b {
+		if reason := left[i]; reason != "" {
+			shell.PrintMessage(c, "NOT approved: %s %s: %s\n", CommandName(e), ShortID(e), reason)
+		}
+	}
+	if err == nil && len(left) > 0 {
+		return shell.ExitStatus(shell.ExitRefused)
+	}
+	return err
+}
+
+func commandDecline(c *cli.Context) error {
+	return withNamed(c, func(ctx context.Context, nodes Inboxes, _ client.Inbox, named []client.Pending) error {
+		for _, p := range named {
+			failed, err := nodes.Decline(ctx, p, c.String("reason"))
+			if err != nil {
+				return err
+			}
+			nodes.ReportFailed(c, failed)
+			if err := shell.Printf(c, "declined: %s %s\n", CommandName(p.Command), ShortID(p.Command)); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}

@@ -1,0 +1,184 @@
+package signing
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/cloudflare/circl/sign/ed25519"
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
+	"github.com/tallyvault/tallyvault/transport/inbox"
+)
+
+// A batch is threshold commands of one kind that were made in the same millisecond, such as the deposits of
+// one file. Admins read and sign them with one question. Each takes effect by itself.
+type batch []envelope.Envelope
+
+// hash covers all commands, so that nobody can add one to a batch that an admin has read.
+func (b batch) hash() []byte {
+	ids := make([][]byte, len(b))
+	for i, e := range b {
+		id := e.Identity()
+		ids[i] = id[:]
+	}
+	slices.SortFunc(ids, bytes.Compare)
+	sum := sha256.Sum256(slices.Concat(append([][]byte{[]byte("tallyvault batch\n")}, ids...)...))
+	return sum[:]
+}
+
+// id names the batch as [ShortID] names a command.
+func (b batch) id() string { return fmt.Sprintf("%x", b.hash()[:6]) }
+
+// batchesOf groups waiting commands, in the order of the first of each group.
+func batchesOf(list []client.Pending) (groups [][]client.Pending) {
+	places := map[string]int{}
+	for _, p := range list {
+		key := p.Command.Identity().String()
+		if parsed, err := command.Parse(p.Command); err == nil && parsed.ThresholdHeader() != nil {
+			h := *parsed.ThresholdHeader()
+			h.Salt = [16]byte{}
+			key = fmt.Sprint(parsed.Name(), h, slices.Sorted(slices.Values(p.Signers)))
+		}
+		if _, known := places[key]; !known {
+			places[key], groups = len(groups), append(groups, nil)
+		}
+		groups[places[key]] = append(groups[places[key]], p)
+	}
+	return groups
+}
+
+func batchOf(group []client.Pending) (b batch) {
+	for _, p := range group {
+		b = append(b, p.Command)
+	}
+	return b
+}
+
+// RunBatch builds n threshold commands, and with --post or --submit signs and sends them after one question. With
+// --check it only explains them. A command that is refused does not stop the others: left has the reason for each
+// one that was neither accepted nor posted.
+func RunBatch(c *cli.Context, name string, n int, build func(i int, h fsm.ThresholdHeader) any) (left map[int]string, err error) {
+	headers, err := HeadersFor(c)
+	if err != nil || n == 0 {
+		return nil, err
+	}
+	b := make(batch, n)
+	for i := range b {
+		h, err := headers.Threshold()
+		if err != nil {
+			return nil, err
+		}
+		if b[i], err = Unsigned(name, build(i, h)); err != nil {
+			return nil, err
+		}
+	}
+	g, err := shell.ReadGenesis(c)
+	if err != nil {
+		return nil, err
+	}
+	if c.Bool("check") {
+		said, err := b.describe(c, g)
+		shell.PrintMessage(c, "%s", said)
+		return nil, err
+	}
+	keys, err := b.review(c, g)
+	if err != nil {
+		return nil, err
+	}
+	return b.send(c, keys, c.Bool("post"))
+}
+
+func (b batch) describe(c *cli.Context, g *genesis.Signed) (string, error) {
+	if len(b) == 1 {
+		return shell.Describer(c, g).Command(b[0])
+	}
+	return shell.Describer(c, g).Commands(b, b.hash())
+}
+
+// review explains the commands, asks for confirmation, and returns the keys that sign.
+func (b batch) review(c *cli.Context, g *genesis.Signed) ([]ed25519.PrivateKey, error) {
+	said, err := b.describe(c, g)
+	if err != nil {
+		return nil, err
+	}
+	if err := errors.Join(checkCluster(b[0], g), checkReferencesIn(c, b...)); err != nil {
+		return nil, err
+	}
+	keys, who, err := signers(c, g)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := command.Sign(b[0], keys...); err != nil {
+		return nil, err
+	}
+	shell.PrintMessage(c, "%s%s", said, who)
+	if len(b) == 1 {
+		return keys, shell.Confirm(c, "Sign this?")
+	}
+	return keys, shell.Confirm(c, fmt.Sprintf("Sign these %s?", phrase.Count(uint64(len(b)), "command")))
+}
+
+// send signs the commands, and posts or submits one after the other. Each has the whole --timeout, in which the
+// client waits for a rate limit to pass.
+func (b batch) send(c *cli.Context, keys []ed25519.PrivateKey, post bool) (left map[int]string, err error) {
+	_, nodes, done, err := ConnectToInboxes(c)
+	if err != nil {
+		return nil, err
+	}
+	defer done()
+	left = map[int]string{}
+	var waiting batch
+	for i, e := range b {
+		waits, err := nodes.signAndSend(c, e, keys, post)
+		refused, isRefused := errors.AsType[*client.Refused](err)
+		status, _ := errors.AsType[shell.ExitStatus](err)
+		if isRefused && refused.Fields["reason"] == fsm.ReasonInboxFull {
+			shell.PrintMessage(c, "A node keeps %d posted commands of an admin, so %d are not posted. Run this again after the approvals.\n", inbox.MaxCommands, len(b)-i)
+			for ; i < len(b); i++ {
+				left[i] = ""
+			}
+			break
+		}
+		switch {
+		case isRefused: // by the nodes that keep posted commands
+			left[i] = refused.Cause + " " + refused.Recovery
+		case status == shell.ExitRefused:
+			left[i] = "the cluster has refused it"
+		case err != nil:
+			return nil, err
+		case waits:
+			waiting = append(waiting, e)
+		}
+	}
+	if len(waiting) > 1 {
+		shell.PrintMessage(c, "Another admin approves all %d with one question: tallyvault command approve %s\n", len(waiting), phrase.Quote(waiting.id()))
+	}
+	return left, nil
+}
+
+// signAndSend prints the outcome of one command, and reports whether it waits for more admins.
+func (n Inboxes) signAndSend(c *cli.Context, e envelope.Envelope, keys []ed25519.PrivateKey, post bool) (waits bool, err error) {
+	if len(keys) > 0 {
+		if e, err = command.Sign(e, keys...); err != nil {
+			return false, err
+		}
+	}
+	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
+	defer cancel()
+	if post {
+		return n.post(ctx, c, e)
+	}
+	outcome, err := n.Submit(ctx, e)
+	return false, reportAndSave(ctx, c, n.Client, e, outcome, err)
+}
