@@ -23,7 +23,7 @@ var large = map[string]int{
 	"transport":                        40,
 	"transport/api":                    35,
 	"transport/explorer":               39,
-	"cmd/internal/meterdata/portalcsv": 49,
+	"cmd/internal/meterdata/portalcsv": 48,
 }
 
 func TestPackageSizes(t *testing.T) {

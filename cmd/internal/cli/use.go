@@ -51,7 +51,7 @@ import --dry-run do not use the saved genesis.`,
 			&cli.StringFlag{Name: "genesis", Usage: "genesis `FILE` of the cluster (forgets the saved key and URLs of another cluster)"},
 			&cli.StringFlag{Name: "key", Usage: "your private key `FILE`"},
 			&cli.StringSliceFlag{Name: "api", Usage: "`URL` of a node's API, repeatable (default: all nodes in the genesis)"},
-			treasury.AccountFlags()[0], treasury.AccountFlags()[1], treasury.AccountFlags()[2],
+			treasury.AccountFlags()[0], treasury.AccountFlags()[1], treasury.AccountFlags()[2], treasury.AccountFlags()[3],
 			&cli.BoolFlag{Name: "clear", Usage: "forget the saved values"},
 			shell.JSONFlag(),
 		},
@@ -106,12 +106,12 @@ func saveValues(c *cli.Context) error {
 	if c.IsSet("api") {
 		saved.API = c.StringSlice("api")
 	}
-	if c.IsSet("holder") || c.IsSet("iban") || c.IsSet("bic") {
+	if c.IsSet("holder") || c.IsSet("iban") || c.IsSet("bic") || c.IsSet("holder-address") {
 		account, err := treasury.PayingAccount(c)
 		if err != nil {
 			return err
 		}
-		saved.Holder, saved.IBAN, saved.BIC = account.Holder, account.IBAN, account.BIC
+		saved.Holder, saved.IBAN, saved.BIC, saved.Address = account.Holder, account.IBAN, account.BIC, c.String("holder-address")
 	}
 	return ownerAdvice("saving the values", settings.WriteSaved(saved))
 }

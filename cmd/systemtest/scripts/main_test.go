@@ -63,6 +63,7 @@ func TestScripts(t *testing.T) {
 		},
 		Setup: func(e *testscript.Env) error {
 			e.Values[processKey{}] = map[string]*process{}
+			e.Defer(func() { checkSchemas(t, e.WorkDir) })
 			e.Setenv("XDG_CONFIG_HOME", e.WorkDir+"/.config")
 			e.Setenv("HOME", e.WorkDir) // macOS has the configuration directory there
 			examples, err := filepath.Abs(repository + "/deploy/examples")

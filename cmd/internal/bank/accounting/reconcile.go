@@ -5,9 +5,9 @@ import (
 	"math/big"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/bankstatement"
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/matching"
 )
 
 // Difference is a movement without its transfer in the books of the period.
@@ -43,27 +43,22 @@ type Reconciliation struct {
 	// OnlyStatement and OnlyBooks are sums of the differences.
 	OnlyStatement string `json:"sum_only_in_statement"`
 	OnlyBooks     string `json:"sum_only_in_books"`
+
+	Unbooked []bankstatement.Unread `json:"not_booked,omitempty"`
+	Gaps     []string               `json:"balance_problems,omitempty"`
+	Notes    []string               `json:"notes,omitempty"`
+	Sums     []matching.Sum         `json:"outcomes"` // what recording the statement would do
 }
 
-// matching is the state of a comparison.
-type matching struct {
-	*Books
-	index     index
-	transfers []*Transfer
-	found     map[*Transfer]bool
-	back      map[*Transfer]bool // payouts that come back on this statement
-}
-
-// Reconcile compares a bank statement with the books.
-func (b *Books) Reconcile(s bankstatement.Statement) (Reconciliation, error) {
-	all := s.Movements
-	missing := s.Missing()
-	if s = s.Within(b.period.From, b.period.Until); len(s.Movements) == 0 && len(all) > 0 {
+// Reconcile compares a bank statement with the books. The accounts are those that can receive a deposit.
+func (b *Books) Reconcile(whole bankstatement.Statement, accounts []string) (Reconciliation, error) {
+	s, all := whole.Within(b.period.From, b.period.Until), whole.Movements
+	if len(s.Movements) == 0 && len(all) > 0 {
 		return Reconciliation{}, fmt.Errorf("the statement is of another time: its movements are from %s to %s", day(all[0].Date), day(all[len(all)-1].Date))
 	}
 	r := Reconciliation{
 		Movements: len(s.Movements), Perhaps: []Difference{}, Statement: []Difference{}, Books: []Transfer{}, Unread: append([]bankstatement.Unread{}, s.Unread...),
-		Missing: missing.String(), InBooks: Side{balanceOf(b.opening), balanceOf(b.closing)},
+		Missing: whole.Missing().String(), Unbooked: s.Unbooked, Gaps: s.Gaps, Notes: s.Notes, InBooks: Side{balanceOf(b.opening), balanceOf(b.closing)},
 	}
 	if len(s.Movements) > 0 {
 		r.First, r.Last = day(s.Movements[0].Date), day(s.Movements[len(s.Movements)-1].Date)
@@ -71,9 +66,13 @@ func (b *Books) Reconcile(s bankstatement.Statement) (Reconciliation, error) {
 	if s.Closing != nil {
 		r.AtBank = &Side{s.Opening.String(), s.Closing.String()}
 	}
-	m := &matching{Books: b, transfers: b.inOrder(), found: map[*Transfer]bool{}, back: map[*Transfer]bool{}}
-	m.index = indexOf(m.transfers)
-	m.compare(s.Movements, &r)
+	// Movements outside the period take part, since they can take one within it back.
+	ledger := matching.Ledger{Money: b.money, Now: timeOf(b.export.Now), Accounts: accounts, Records: b.Records(), Expected: b.has}
+	results := slices.DeleteFunc(matching.Match(whole, ledger), func(m *matching.Result) bool {
+		return m.Amount.Sign() == 0 || m.Date.Before(b.period.From) || b.period.ended(m.Date)
+	})
+	b.compare(results, b.inOrder(), ledger.Records, &r)
+	r.Sums = matching.SumsOf(results)
 	return r, nil
 }
 
@@ -84,88 +83,35 @@ func balanceOf(balances map[string]*big.Int) string {
 	return "0"
 }
 
-// compare first finds the movements with a transfer of the same reference and amount, and then explains
-// the others.
-func (m *matching) compare(movements []bankstatement.Movement, r *Reconciliation) {
-	onlyStatement, onlyBooks := new(big.Int), new(big.Int)
-	mentions := make([][]candidate, len(movements))
-	var others []int
-	for i, movement := range movements {
-		mentions[i] = m.mentioned(movement)
-		if !m.match(movement, mentions[i]) {
-			others = append(others, i)
-		}
-	}
-	r.Matched = len(movements) - len(others)
-	for _, i := range others {
-		movement := movements[i]
-		d := Difference{Date: day(movement.Date), Amount: movement.Amount.String(), Text: strings.Join(movement.Texts, ", ")}
-		var t *Transfer
-		if d.Reason, d.Next, t = m.explain(movement, mentions[i]); t != nil && m.has(t) {
-			r.Perhaps = append(r.Perhaps, d)
+// compare lists the movements and the transfers of the period that do not stand for each other.
+func (b *Books) compare(results []*matching.Result, transfers []*Transfer, records []*matching.Record, r *Reconciliation) {
+	onlyStatement, onlyBooks, found := new(big.Int), new(big.Int), map[*matching.Record]bool{}
+	for _, m := range results {
+		d := Difference{Date: day(m.Date), Amount: m.Amount.String(), Text: strings.Join(m.Texts, ", "), Reason: m.Reason, Next: m.Next}
+		outside := slices.IndexFunc(m.Records, func(record *matching.Record) bool { return !b.has(record) })
+		if len(m.Records) > 0 && outside < 0 {
+			for _, record := range m.Records {
+				found[record] = true
+			}
+			if m.Likely {
+				d.Next = m.Records[0].Lookup()
+				r.Perhaps = append(r.Perhaps, d)
+			} else {
+				r.Matched, m.Outcome = r.Matched+1, matching.Before
+			}
 			continue
 		}
-		onlyStatement.Add(onlyStatement, movement.Amount)
+		if outside >= 0 && m.Outcome == matching.Before && m.Records[outside].Booked() {
+			d.Reason = "it was recorded on " + day(m.Records[outside].At) + ", in another period"
+		}
+		onlyStatement.Add(onlyStatement, m.Amount)
 		r.Statement = append(r.Statement, d)
 	}
-	for _, t := range m.transfers {
-		if m.has(t) && !m.found[t] {
-			onlyBooks.Add(onlyBooks, t.minor)
-			r.Books = append(r.Books, *t)
+	for i, record := range records {
+		if b.has(record) && !found[record] {
+			onlyBooks.Add(onlyBooks, record.Amount)
+			r.Books = append(r.Books, *transfers[i])
 		}
 	}
 	r.OnlyStatement, r.OnlyBooks = onlyStatement.String(), onlyBooks.String()
-}
-
-// mentioned returns the transfers whose references a movement has. The record of a return has a reference
-// made from that of the transfer that came back.
-func (m *matching) mentioned(movement bankstatement.Movement) []candidate {
-	list := m.index.find(movement.Texts)
-	for _, c := range list {
-		if len(c.transfers) == 1 && movement.Amount.Sign() != c.sum.Sign() {
-			list = append(list, m.index.candidates[bare(returnOf(c.transfers[0]))]...)
-		}
-	}
-	return list
-}
-
-// match finds the transfer of a movement, and notes payouts that came back.
-func (m *matching) match(movement bankstatement.Movement, list []candidate) bool {
-	for _, c := range list {
-		open := !slices.ContainsFunc(c.transfers, func(t *Transfer) bool { return m.found[t] || !m.has(t) })
-		if open && c.sum.Cmp(movement.Amount) == 0 {
-			for _, t := range c.transfers {
-				m.found[t] = true
-			}
-			return true
-		}
-	}
-	for _, c := range list {
-		if isReturn(movement, c) {
-			for _, t := range c.transfers {
-				m.back[t] = true
-			}
-		}
-	}
-	return false
-}
-
-// isReturn reports whether a movement brings a payout back.
-func isReturn(movement bankstatement.Movement, c candidate) bool {
-	return c.sum.Sign() < 0 && new(big.Int).Neg(c.sum).Cmp(movement.Amount) == 0
-}
-
-// nearby is the time between the bank's day and that of the record, within which equal amounts are
-// probably the same money.
-const nearby = 45 * 24 * time.Hour
-
-// near returns the transfer with an amount that was recorded closest to a day, or nil.
-func (m *matching) near(at time.Time, amount *big.Int, possible func(*Transfer) bool) (closest *Transfer) {
-	distance := func(t *Transfer) time.Duration { return t.At.Sub(at).Abs() }
-	for _, t := range m.transfers {
-		if t.minor.Cmp(amount) == 0 && !m.found[t] && possible(t) && distance(t) <= nearby && (closest == nil || distance(t) < distance(closest)) {
-			closest = t
-		}
-	}
-	return closest
 }

@@ -2,26 +2,21 @@ package accounting
 
 import (
 	"math/big"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/bankstatement"
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/matching"
 )
 
 // reconcile compares books with rows of a day, a text and an amount.
 func reconcile(t *testing.T, b *Books, rows ...string) Reconciliation {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "statement.csv")
-	if err := os.WriteFile(path, []byte("Date;Text;Amount\n"+strings.Join(rows, "\n")), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	statement, err := bankstatement.Read(path, euros, bankstatement.Columns{})
+	statement, err := bankstatement.Parse([]byte("Date;Text;Amount\n"+strings.Join(rows, "\n")), bankstatement.Options{Money: euros})
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := b.Reconcile(statement)
+	r, err := b.Reconcile(statement, []string{"payer/city"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,15 +75,15 @@ func TestReconcile(t *testing.T) {
 	}
 	r := reconcile(t, b, "2026-10-31;another month;1,00",
 		"2026-11-01;bank 3;200,00", "2026-11-02;=WIRE,7;-3,00", "2026-11-02;=wire, 7;-3,00", "2026-11-05;bank 5 city;70,00",
-		"2026-11-06;bank 2;500,00", "2026-11-07;wire 8;-3,00", "2026-11-09;bank 6;1,00", "2026-11-10;City, thanks;99,00")
+		"2026-11-06;bank 2;500,00", "2026-11-07;wire 8;-3,00", "2026-11-09;bank 6;1,00", "2026-11-10;payer/city, thanks;99,00")
 	if r.Movements != 8 || r.Matched != 3 || len(r.Books) != 1 || r.Books[0].Reference != "bank 4" || r.InBooks != (Side{"150000", "179800"}) || r.First != "2026-11-01" {
 		t.Errorf("%+v", r)
 	}
 	want := `-300 the statement has this payout twice -> ask the bank
 7000 it was recorded on 2026-12-01, in another period
-50000 it was recorded on 2026-09-30, in another period
+50000 its text has the reference "bank 2", which was recorded on 2026-09-30 for treasury -> if it is other money: tallyvault deposit --account ACCOUNT --amount 500.00 --reference '2026-11-06 500.00' --post
 -300 money went out, and no payout has its reference: a fee of the bank, or a payment past the ledger
-9900 no deposit has its reference or amount -> tallyvault deposit --account ACCOUNT --amount 99.00 --reference REFERENCE --post`
+9900 no deposit has its reference or amount -> tallyvault deposit --account payer/city --amount 99.00 --reference '2026-11-10 99.00 payer/city' --post`
 	if got := inShort(r.Statement); got != want {
 		t.Errorf("differences\n%s\nwant\n%s", got, want)
 	}
@@ -112,12 +107,12 @@ func TestAdvice(t *testing.T) {
 		"sent without text":       {"sent", []string{"2026-11-10;Sun;-4.00"}, "-400 perhaps it is the payout \"wire 9\" to Sun, whose result is not recorded -> " + pay},
 		"another amount":          {"paid", []string{"2026-11-09;wire 9;-5.00"}, "-500 the books have another amount for \"wire 9\", -4.00 EUR -> tallyvault explain receipt/90"},
 		"chargeback":              {"paid", []string{"2026-11-09;RE-77;60.00", "2026-11-10;RE-77 chargeback;-60.00"}, "-6000 the bank took back the deposit \"RE-77\" of City -> see \"Correct a deposit\" in runbooks/accounting.md"},
-		"the same text again":     {"paid", []string{"2026-11-09;RE-77;60.00", "2026-11-10;RE-77;60.00"}, "6000 its reference and amount are recorded once, and the statement has them twice -> if it is another payment: tallyvault deposit --account ACCOUNT --amount 60.00 --reference REFERENCE --post"},
-		"the balance is no match": {"paid", []string{"2026-11-09;RE-77;6.00;60.00", "2026-11-10;x;0.01;60.01"}, "600 the books have another amount for \"RE-77\", 60.00 EUR -> tallyvault explain receipt/91\n1 no deposit has its reference or amount -> tallyvault deposit --account ACCOUNT --amount 0.01 --reference REFERENCE --post"},
+		"the same text again":     {"paid", []string{"2026-11-09;RE-77;60.00", "2026-11-10;RE-77;60.00"}, "6000 no deposit has its reference or amount, and its text names no account such as payer/city -> tallyvault deposit --account ACCOUNT --amount 60.00 --reference '2026-11-10 60.00' --post"},
+		"the balance is no match": {"paid", []string{"2026-11-09;RE-77;6.00;60.00", "2026-11-10;x;0.01;60.01"}, "600 the books have another amount for \"RE-77\", 60.00 EUR -> if it is other money: tallyvault deposit --account ACCOUNT --amount 6.00 --reference '2026-11-09 6.00' --post\n1 no deposit has its reference or amount, and its text names no account such as payer/city -> tallyvault deposit --account ACCOUNT --amount 0.01 --reference '2026-11-10 0.01' --post"},
 	} {
 		b := booksOf(t, "2026-11")
 		b.keep(&Transfer{Reference: "wire 9", State: test.state, Amount: "-400", At: b.period.From, Receipt: "90", Party: "Sun", account: "provider/sun", payout: id})
-		b.keep(&Transfer{Reference: "RE-77", State: cameIn, Amount: "6000", At: b.period.From, Receipt: "91", Party: "City"})
+		b.keep(&Transfer{Reference: "RE-77", State: matching.Deposited, Amount: "6000", At: b.period.From, Receipt: "91", Party: "City"})
 		if got := inShort(reconcile(t, b, test.rows...).Statement); got != test.want {
 			t.Errorf("%s:\n%s\nwant\n%s", name, got, test.want)
 		}
@@ -127,9 +122,9 @@ func TestAdvice(t *testing.T) {
 // TestOtherReference finds money that was recorded with another reference, so that nobody records it twice.
 func TestOtherReference(t *testing.T) {
 	b := booksOf(t, "2026-11")
-	b.keep(&Transfer{Reference: "B2026", State: cameIn, Amount: "77700", At: b.period.From, Receipt: "92", Party: "Brewery"})
+	b.keep(&Transfer{Reference: "B2026", State: matching.Deposited, Amount: "77700", At: b.period.From, Receipt: "92", Party: "Brewery"})
 	b.keep(&Transfer{Reference: "wire 9", State: "paid", Amount: "-400", At: b.period.From, Receipt: "93", payout: "a", account: "provider/sun"})
-	b.keep(&Transfer{Reference: "B2027", State: cameIn, Amount: "400", At: b.period.From, Receipt: "94", Party: "Sun"})
+	b.keep(&Transfer{Reference: "B2027", State: matching.Deposited, Amount: "400", At: b.period.From, Receipt: "94", Party: "Sun", account: "provider/sun"})
 	r := reconcile(t, b, "2026-11-20;RE-5 Brewery AG;777.00", "2026-11-21;RE-5 Brewery AG;777.00", "2026-11-22;wire 9;-4.00", "2026-11-23;wire 9 returned;4.00")
 	want := `77700 perhaps it is recorded: receipt 92 of 2026-11-01 has the same amount for Brewery, with the reference "B2026" -> tallyvault explain receipt/92
 400 perhaps it is recorded: receipt 94 of 2026-11-01 has the same amount for Sun, with the reference "B2027" -> tallyvault explain receipt/94`
@@ -150,26 +145,9 @@ func TestSums(t *testing.T) {
 	}
 }
 
-// TestReferencesInOrder requires the same result each time for a text with several references.
-func TestReferencesInOrder(t *testing.T) {
-	for range 20 {
-		b := booksOf(t, "2026-11")
-		for _, reference := range []string{"bank 21", "bank 22", "bank 23", "2", "x"} {
-			b.keep(&Transfer{Reference: reference, State: cameIn, Amount: map[string]string{"bank 22": "200"}[reference] + "0", At: b.period.From, Receipt: "95"})
-		}
-		if r := reconcile(t, b, "2026-11-10;bank21 bank 22 ba nk23 boxes 2026;20.00"); r.Matched != 1 {
-			t.Fatalf("%+v", r)
-		}
-		found := indexOf(b.inOrder()).find([]string{"bank21 bank 22 ba nk23 boxes 2026, bank 211"})
-		if len(found) != 3 || found[0].transfers[0].Reference != "bank 21" || found[2].transfers[0].Reference != "bank 23" {
-			t.Fatalf("found %d: %+v", len(found), found)
-		}
-	}
-}
-
 func TestOtherMonth(t *testing.T) {
 	day := booksOf(t, "2026-11").period.From.AddDate(0, 1, 0)
-	_, err := booksOf(t, "2026-11").Reconcile(bankstatement.Statement{Movements: []bankstatement.Movement{{Date: day, Amount: big.NewInt(5)}}})
+	_, err := booksOf(t, "2026-11").Reconcile(bankstatement.Statement{Movements: []bankstatement.Movement{{Date: day, Amount: big.NewInt(5)}}}, nil)
 	if err == nil || !strings.Contains(err.Error(), "from 2026-12-01 to 2026-12-01") {
 		t.Errorf("December's statement in November: %v", err)
 	}
@@ -191,13 +169,13 @@ func TestContinue(t *testing.T) {
 		{Reference: "bank 2", Party: "payer/city", Receipt: "8", Amount: "2000", At: period.From.AddDate(0, 0, 1)},
 		{Reference: "wire 1", Party: "provider/sun", Receipt: "9", Amount: "-500", At: period.From.AddDate(0, 0, 2)},
 	}, "migration 1f ")
-	r := reconcile(t, b, "2026-11-01;bank 1;50,00", "2026-11-02;bank 2;20,00", "2026-11-03;wire 1;-5,00", "2026-11-12;bank 3;1,00", "2026-11-13;bank 2;21,00")
-	if r.Matched != 3 || len(r.Books) != 0 || r.InBooks != (Side{"5000", "6600"}) {
+	r := reconcile(t, b, "2026-11-01;bank 1;50,00", "2026-11-02;bank 2;20,00", "2026-11-12;bank 3;1,00", "2026-11-13;Sun;-5,00")
+	if r.Matched != 2 || len(r.Books) != 0 || r.InBooks != (Side{"5000", "6600"}) {
 		t.Errorf("%+v", r)
 	}
 	want := `5000 it was recorded on 2026-10-29, in another period
-2100 the books have another amount for "bank 2", 20.00 EUR -> tallyvault receipt get --archive MIGRATION 8`
-	if got := inShort(r.Statement); got != want {
+-500 perhaps it is recorded: receipt 9 of 2026-11-03 has the same amount for provider/sun, with the reference "wire 1" -> tallyvault receipt get --archive MIGRATION 9`
+	if got := inShort(append(r.Statement, r.Perhaps...)); got != want {
 		t.Errorf("differences\n%s\nwant\n%s", got, want)
 	}
 }

@@ -6,132 +6,260 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"golang.org/x/text/currency"
 )
 
-// Titles of columns, in lower case.
+// columns says which column of a sheet means what. Below zero: there is none.
+type columns struct {
+	day, amount, out, side, balance, status, currency, account int
+	reference, order, party                                    int
+	fees                                                       []int
+	ignored                                                    map[int]bool
+}
+
+// Titles of columns, as fold returns them.
 var (
 	titleDay     = regexp.MustCompile(`date|datum|buchungstag|valuta|fecha|^data|^tag$`)
-	titleAmount  = regexp.MustCompile(`amount|betrag|umsatz|montant|importe|importo|bedrag|kwota|belopp|beløb|^value$|^wert$|^valor`)
-	titleOut     = regexp.MustCompile(`paid out|money out|withdraw|debit|débit|soll|ausgang|belastung|lastschrift|cargo|addebit|^dare|uitga|^af$|^out$`)
-	titleIn      = regexp.MustCompile(`paid in|money in|deposit|credit|crédit|haben|eingang|gutschrift|abono|accredit|^avere|^bij$|^in$`)
+	titleBooked  = regexp.MustCompile(`book|buchung|completed|post(ed|ing)|boekdatum|comptab|contab`)
+	titleAmount  = regexp.MustCompile(`amount|betrag|umsatz|montant|importe|importo|bedrag|kwota|belopp|beløb|^value$|^wert$|^valor|^summa$`)
+	titleOut     = regexp.MustCompile(`paid out|money out|withdraw|debit|débit|debet|soll|ausgang|belastung|lastschrift|cargo|addebit|^dare|uitga|^af$|^out$`)
+	titleIn      = regexp.MustCompile(`paid in|money in|deposit|credit|crédit|kredit|haben|eingang|gutschrift|abono|accredit|^avere|^bij$|^in$`)
 	titleBalance = regexp.MustCompile(`balance|saldo|solde|kontostand`)
+	titleFee     = regexp.MustCompile(`\bfees?\b|charges?\b|commis|comisi|gebühr|gebuehr|entgelt|spesen|provision|frais|kosten|\bspese\b`)
+	titleNet     = regexp.MustCompile(`^net(to)?\b`)
+	titleStatus  = regexp.MustCompile(`^(\pL+ ?)?(status|state)$|^(statut|état|estado|stato|zustand|stan)$`)
+	titleMoney   = regexp.MustCompile(`^(\pL+ )?(currency|ccy|curr\.?|devise|divisa|moneda|munt|muntsoort|valuta|valuuta|waluta)( code)?$|währung|waehrung|^whg\.?$`)
+	titleSent    = regexp.MustCompile(`orig|foreign|fremd|source|target|local|instructed|exchange|ursprung|counter`)
+	titleBank    = regexp.MustCompile(`^(bank'?s?|transaction|entry|booking|unique|archive|archiving|transferwise)[ -]?(id|ref\.?|reference|number|no\.?|code id)$|^id$|^fitid$|` +
+		`acctsvcrref|^(bank|buchungs|transaktions|umsatz)[ -]?(referenz|id|nummer|nr\.?)$|^transactie ?(referentie|id)$|^référence (bancaire|de l'opération)$`)
+	titleOrder = regexp.MustCompile(`end[ -]?to[ -]?end`)
+	titleParty = regexp.MustCompile(`^(name|naam|nom|payee|payer|beneficiary|counter ?party( name)?|partner ?name|empfänger|auftraggeber|beguenstigter.*|begünstigter.*)$`)
+	titleText  = regexp.MustCompile(`descri|text|detail|memo|narrat|refer|purpose|message|remark|note|zweck|libell|concepto|causale|omschrijving|mededeling|name|payee|payer`)
 	// exactAmount matches titles that mean nothing but the amount, such as "Betrag (EUR)".
 	exactAmount = regexp.MustCompile(`^(amount|betrag|umsatz|montant|importe|importo|bedrag|kwota|belopp|beløb)( ?\(.*\)| in eur| eur)?$`)
+	// titleCurrency matches the currency in such a title.
+	titleCurrency = regexp.MustCompile(`[ (\[/]([a-z]{3}|\p{Sc})[)\]]?$`)
 )
 
-// findColumns finds the columns with amounts and balances.
-func (t *table) findColumns(chosen Columns) (err error) {
-	if chosen.Amount != "" || chosen.Out != "" {
-		return t.choose(chosen)
+// Statuses of a row. Words such as "reversed" and "returned" are in neither: a second row may take the money back, or not.
+var (
+	statusBooked   = regexp.MustCompile(`^(umsatz )?(book|booked|completed?|posted|settled|executed|cleared|processed|success(ful)?|succeeded|done|ok|paid|gebucht|abgeschlossen|ausgeführt|exécutée?|comptabilisée?|terminé|geboekt|voltooid|verwerkt|eseguito|contabilizzato|completat[oa]|completad[oa])$`)
+	statusUnbooked = regexp.MustCompile(`^(umsatz )?(pdng|pending|reverted|declined|denied|rejected|failed|cancell?ed|void(ed)?|reserved|authori[sz]ed|scheduled|processing|on hold|vorgemerkt|ausstehend|abgelehnt|en attente|annulée?|refusée?|in behandeling|geweigerd|pendiente|in attesa)$`)
+)
+
+// findColumns finds what each column means. It returns a question if that is not clear.
+func (t *sheet) findColumns() error {
+	t.columns = columns{amount: -1, out: -1, side: -1, ignored: map[int]bool{}}
+	for _, title := range t.Ignore {
+		column, err := t.named(title)
+		if err != nil {
+			return err
+		}
+		t.ignored[column] = true
 	}
-	amounts := t.titled(titleAmount)
-	if exact := t.titled(exactAmount); len(exact) == 1 {
+	t.findDays()
+	numeric := t.numeric()
+	if err := t.findAmounts(numeric); err != nil {
+		return err
+	}
+	t.fees = slices.DeleteFunc(t.titled(titleFee, numeric), func(column int) bool { return column == t.amount || column == t.balance })
+	if slices.Contains(t.fees, t.out) {
+		t.out = -1
+	}
+	t.findPoint()
+	t.reference, t.order, t.party, t.account = t.one(titleBank), t.one(titleOrder), t.one(titleParty), t.one(ownAccount)
+	t.findCurrency()
+	if t.status = t.one(titleStatus); t.status < 0 {
+		t.status = t.having(func(word string) bool { return statusBooked.MatchString(word) || statusUnbooked.MatchString(word) })
+	}
+	return t.findSide()
+}
+
+// findAmounts finds the columns with amounts and balances.
+func (t *sheet) findAmounts(numeric []int) (err error) {
+	t.balance = append(t.titled(titleBalance, numeric), -1)[0]
+	if t.Amount != "" || t.Out != "" {
+		if t.Amount != "" {
+			t.amount, err = t.named(t.Amount)
+		}
+		if t.Out != "" && err == nil {
+			t.out, err = t.named(t.Out)
+		}
+		if t.balance == t.amount {
+			t.balance = -1
+		}
+		if t.Amount != "" || err != nil || !titleFee.MatchString(t.titles.Cell(t.out)) {
+			return err
+		}
+	}
+	isOther := func(column int) bool {
+		title := t.titles.Cell(column)
+		return column == t.balance || titleFee.MatchString(title) || titleBank.MatchString(title) || titleSent.MatchString(title)
+	}
+	amounts := slices.DeleteFunc(t.titled(titleAmount, numeric), isOther)
+	if exact := t.titled(exactAmount, numeric); len(exact) == 1 {
 		amounts = exact
 	}
-	if balances := t.titled(titleBalance); len(balances) > 0 {
-		t.balance = balances[0]
-	}
-	out, in := t.all(titleOut), t.all(titleIn) // also if no money went out in this month
+	// Such a column is empty if no money went out in this month.
+	out, in := slices.DeleteFunc(t.titled(titleOut, nil), t.hasNoAmounts(numeric)), slices.DeleteFunc(t.titled(titleIn, nil), t.hasNoAmounts(numeric))
 	switch {
-	case len(amounts) == 0 && len(out) == 1 && len(in) == 1 && out[0] != in[0]:
+	case len(out) == 1 && len(in) == 1 && out[0] != in[0] && !slices.ContainsFunc(amounts, func(column int) bool { return column != out[0] && column != in[0] }):
 		t.amount, t.out = in[0], out[0]
 		return nil
 	case len(amounts) == 0:
-		amounts = slices.DeleteFunc(t.numeric(), func(column int) bool { return column == t.balance })
+		amounts = slices.DeleteFunc(slices.Clone(numeric), isOther)
 	}
 	if len(amounts) > 1 {
-		amounts = t.explained(amounts)
+		amounts = t.explained(amounts, numeric)
 	}
-	if len(amounts) != 1 {
+	if len(amounts) != 1 || titleOut.MatchString(t.titles.Cell(amounts[0])) && !titleIn.MatchString(t.titles.Cell(amounts[0])) {
 		return fmt.Errorf("it is not clear which column has the amounts: name it with --amount-column, and one for money that went out with --out-column. There are %s", strings.Join(t.names(), ", "))
 	}
 	t.amount = amounts[0]
-	t.findSide()
 	return nil
 }
 
-// choose takes the columns that somebody named.
-func (t *table) choose(chosen Columns) error {
-	t.amount = -1
-	for _, c := range []struct {
-		title  string
-		column *int
-	}{{chosen.Amount, &t.amount}, {chosen.Out, &t.out}} {
-		if c.title == "" {
-			continue
-		}
-		if *c.column = slices.Index(t.names(), strings.ToLower(strings.TrimSpace(c.title))); *c.column < 0 {
-			return fmt.Errorf("there is no column %q. There are %s", c.title, strings.Join(t.names(), ", "))
+// hasNoAmounts returns a test for columns that have something else.
+func (t *sheet) hasNoAmounts(numeric []int) func(column int) bool {
+	return func(column int) bool { return !slices.Contains(numeric, column) && len(t.words(column)) > 0 }
+}
+
+// named returns the column that somebody has named.
+func (t *sheet) named(title string) (int, error) {
+	for column, name := range t.names() {
+		if fold(title) == name || fold(title) == fmt.Sprint(column+1) {
+			return column, nil
 		}
 	}
-	if balances := t.titled(titleBalance); len(balances) > 0 && balances[0] != t.amount {
-		t.balance = balances[0]
-	}
-	if t.out < 0 {
-		t.findSide()
-	}
-	return nil
+	return -1, fmt.Errorf("there is no column %q. There are %s", title, strings.Join(t.names(), ", "))
 }
 
 // names returns the titles of the columns, or their numbers.
-func (t *table) names() []string {
-	names := make([]string, t.width())
+func (t *sheet) names() []string {
+	names := make([]string, max(t.width, len(t.titles.Cells)))
 	for i := range names {
-		if names[i] = t.titles.cell(i); names[i] == "" {
-			names[i] = fmt.Sprint(i + 1)
-		}
+		names[i] = t.name(i)
 	}
 	return names
 }
 
-// all returns the columns with such a title.
-func (t *table) all(title *regexp.Regexp) (list []int) {
-	for column, text := range t.titles.cells {
-		if title.MatchString(text) {
+func (t *sheet) name(column int) string { return first(t.titles.Cell(column), fmt.Sprint(column+1)) }
+
+// titled returns the columns with such a title, among some or among all.
+func (t *sheet) titled(title *regexp.Regexp, among []int) (list []int) {
+	for column, text := range t.titles.Cells {
+		if title.MatchString(text) && !t.ignored[column] && (among == nil || slices.Contains(among, column)) {
 			list = append(list, column)
 		}
 	}
 	return list
 }
 
-// titled returns the columns with such a title that have amounts.
-func (t *table) titled(title *regexp.Regexp) []int {
-	amounts := t.numeric()
-	return slices.DeleteFunc(t.all(title), func(column int) bool { return !slices.Contains(amounts, column) })
+// one returns the first column with such a title, or -1.
+func (t *sheet) one(title *regexp.Regexp) int { return append(t.titled(title, nil), -1)[0] }
+
+// words returns the different cells of a column in the rows with a day, if they are few.
+func (t *sheet) words(column int) (list []string) {
+	const few = 12
+	for _, r := range t.rows {
+		if word := fold(r.Cell(column)); word != "" && !slices.Contains(list, word) && isData(r) {
+			if list = append(list, word); len(list) > few {
+				break
+			}
+		}
+	}
+	return list
+}
+
+// isFree reports whether a column has no meaning yet, and no title of a text that people write.
+func (t *sheet) isFree(column int) bool {
+	taken := []int{t.day, t.amount, t.out, t.balance, t.reference, t.order, t.party, t.account, t.currency}
+	return !t.ignored[column] && !slices.Contains(taken, column) && !titleText.MatchString(t.titles.Cell(column))
+}
+
+// having returns the first free column that has only such words, or -1.
+func (t *sheet) having(known func(word string) bool) int {
+	for column := range t.width {
+		if !t.isFree(column) {
+			continue
+		}
+		if list := t.words(column); len(list) > 0 && !slices.ContainsFunc(list, func(word string) bool { return !known(word) }) {
+			return column
+		}
+	}
+	return -1
+}
+
+// findCurrency finds the column with the currency of the amounts. Another one may have the currency that was sent.
+func (t *sheet) findCurrency() {
+	t.currency = -1
+	for _, column := range t.titled(titleMoney, nil) {
+		if !titleSent.MatchString(t.titles.Cell(column)) && !slices.ContainsFunc(t.words(column), isDay) && (t.currency < 0 || column == t.amount+1) {
+			t.currency = column
+		}
+	}
+	if t.currency < 0 {
+		t.currency = t.having(func(word string) bool {
+			return isCurrency(word) && t.titles.Cells == nil || usualCurrency.MatchString(word)
+		})
+	}
+	if titleSent.MatchString(t.titles.Cell(t.currency)) {
+		t.currency = -1
+	}
+}
+
+var usualCurrency = regexp.MustCompile(`^(eur|usd|gbp|chf|sek|nok|dkk|pln|czk|huf|cad|aud|jpy)$`)
+
+func isCurrency(word string) bool {
+	_, err := currency.ParseISO(word)
+	return err == nil || currencySigns[word] != nil
 }
 
 // numeric returns the columns that have amounts, apart from days.
-func (t *table) numeric() (list []int) {
-	for column := range t.width() {
+func (t *sheet) numeric() []int {
+	list := []int{}
+	for column := range t.width {
 		amounts, others := 0, 0
 		for _, r := range t.rows {
-			cell := r.cell(column)
-			if _, _, err := parseAmount(cell, t.money); err == nil && !isDay(cell, t.monthFirst) {
+			if cell := r.Cell(column); isAmount(cell) {
 				amounts++
 			} else if cell != "" {
 				others++
 			}
 		}
-		if column != t.day && amounts > 0 && (amounts >= others || t.titles.cells != nil) {
+		if column != t.day && !t.ignored[column] && amounts > 0 && (amounts >= others || t.titles.Cells != nil && !titleText.MatchString(t.titles.Cell(column))) {
 			list = append(list, column)
 		}
 	}
 	return list
 }
 
+// findPoint finds the character before the fraction, if all amounts that show it agree.
+func (t *sheet) findPoint() {
+	for _, r := range t.rows {
+		for _, column := range append([]int{t.amount, t.out, t.balance}, t.fees...) {
+			n, _ := splitAmount(r.Cell(column))
+			switch point := n.point(); {
+			case t.point == 0:
+				t.point = point
+			case point != 0 && point != t.point:
+				t.point = 0
+				return
+			}
+		}
+	}
+}
+
 // explained returns the columns of which another column is the balance. It sets that column.
-func (t *table) explained(columns []int) (list []int) {
-	balances := t.numeric()
+func (t *sheet) explained(columns, balances []int) (list []int) {
 	if t.balance >= 0 {
 		balances = []int{t.balance}
 	}
 	found := -1
 	for _, column := range columns {
 		for _, balance := range balances {
-			if column == balance {
-				continue
-			}
-			if up, down := t.steps(column, balance); max(up, down) > 0 && max(up, down) == len(t.rows)-1 {
+			if column != balance && (t.follows(column, balance, 0) || t.follows(column, balance, 1)) {
 				list, found = append(list, column), balance
 			}
 		}
@@ -143,40 +271,20 @@ func (t *table) explained(columns []int) (list []int) {
 	return columns
 }
 
-// steps counts the rows whose amount is the change of the balance, if the oldest row is the first one, and
-// if it is the last one. Signs do not count.
-func (t *table) steps(amount, balance int) (up, down int) {
+// follows reports whether the change of the balance between two rows is always the amount of the later one, or with
+// back = 1 that of the earlier one. Signs do not count.
+func (t *sheet) follows(amount, balance, back int) bool {
 	for i := 1; i < len(t.rows); i++ {
-		before, _, err := parseAmount(t.rows[i-1].cell(balance), t.money)
-		after, _, err2 := parseAmount(t.rows[i].cell(balance), t.money)
-		if err != nil || err2 != nil {
-			continue
-		}
-		change := new(big.Int).Sub(after, before)
-		if a, _, err := parseAmount(t.rows[i].cell(amount), t.money); err == nil && a.CmpAbs(change) == 0 {
-			up++
-		}
-		if a, _, err := parseAmount(t.rows[i-1].cell(amount), t.money); err == nil && a.CmpAbs(change) == 0 {
-			down++
+		before, after, a := t.number(t.rows[i-1].Cell(balance)), t.number(t.rows[i].Cell(balance)), t.number(t.rows[i-back].Cell(amount))
+		if before == nil || after == nil || a == nil || a.CmpAbs(new(big.Int).Sub(after, before)) != 0 {
+			return false
 		}
 	}
-	return up, down
+	return len(t.rows) > 1
 }
 
-// findSide finds a column that has nothing but words for the sign.
-func (t *table) findSide() {
-	for column := range t.width() {
-		words := 0
-		for _, r := range t.rows {
-			if _, known := sides[strings.ToUpper(r.cell(column))]; known {
-				words++
-			} else if r.cell(column) != "" {
-				words = -len(t.rows)
-			}
-		}
-		if words > 0 && column != t.day && column != t.amount {
-			t.side = column
-			return
-		}
-	}
+// number returns the amount in a cell, or nil.
+func (t *sheet) number(cell string) *big.Int {
+	minor, _, _ := parseAmount(cell, t.Money, t.point)
+	return minor
 }

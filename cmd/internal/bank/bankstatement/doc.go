@@ -1,5 +1,20 @@
-// Package bankstatement reads the movements on a statement that a bank offers for download: a CSV file,
-// or an ISO 20022 file such as camt.053.
+// Package bankstatement reads the files that a bank offers for download. Each becomes the same list of booked
+// movements of one account and currency.
+//
+// The formats are camt.052, camt.053 and camt.054 of ISO 20022 in all versions, MT940, CSV, and zip archives
+// of them. A report on a file of transfers (pain.002) adds the transfers that the bank has rejected.
+//
+// # Amounts
+//
+// The amount of an entry is the truth, because it is what changed the balance. A single transaction in it has that
+// amount, whatever its details say was sent. Several are movements of their own if they add up to it. Where a
+// file has balances, the movements must lead from one to the other; else [Statement.Check] refuses it.
+//
+// # Overlaps
+//
+// A notification and a statement can have the same movement, each with other references. Two movements are one if
+// they share a reference of the bank and their amounts and days agree, also as a sum and its parts. It keeps the
+// references of both.
 //
 // # Columns
 //
@@ -9,11 +24,24 @@
 // error that names them, and the caller has to choose. It never guesses which column is money.
 //
 // The sign can be in the amount (-5.00, 5.00-, (5.00), 5.00 DR), in the choice of two columns (paid out,
-// paid in), or in a column of its own (S and H, DBIT and CRDT). If it is nowhere, the balance shows it.
+// paid in), or in a column of its own (S and H, D and K). If it is nowhere, the balance shows it. Columns with a
+// status, a currency or a fee change what a row means.
 //
-// # Rows that cannot be read
+// Every row below the titles is a movement or a balance, or it is in [Statement.Unbooked] or [Statement.Unread] with
+// the reason. The only other rows are empty, repeat the titles, or have a total.
 //
-// Every row below the titles is a movement, or it is in [Statement.Unread] with the reason. The only other
-// rows are empty, repeat the titles, or have a total. A quotation mark without its partner spoils only
-// the row that has it.
+// # Files, in reading order
+//
+//	statement.go  what a file says
+//	read.go       which format a file has
+//	merge.go      one statement from several
+//	overlaps.go   the movements that they have in common
+//	camt.go       camt.052, camt.053 and camt.054
+//	status.go     pain.002
+//	mt940.go      MT940
+//	rows.go       the table in a CSV file
+//	columns.go    the meaning of its columns
+//	cells.go      amounts, currencies and days
+//	signs.go      whether money came in or went out
+//	table.go      its movements and balances
 package bankstatement

@@ -1,4 +1,4 @@
-package sepa
+package bankstatement
 
 import (
 	"archive/zip"
@@ -6,72 +6,199 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/big"
+	"path"
+	"regexp"
 	"strings"
+	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
 const (
-	maxXML   = 32 << 20 // bytes, of all files together
-	maxFiles = 1_000    // in an archive
+	maxFile     = 64 << 20 // bytes; in an archive, of all files together
+	maxFiles    = 1_000    // in an archive
+	maxBookings = 100_000
 )
 
-// Read reads the answers of a bank: an XML file, or a zip archive with several.
-func Read(path string) (Answer, error) {
-	file, err := smallfile.Read(path, maxXML)
-	if err != nil {
-		return Answer{}, err
-	}
-	read := readArchive
-	if !bytes.HasPrefix(file, []byte("PK")) {
-		read = func(file []byte) (Answer, error) { return ReadXML(bytes.NewReader(file)) }
-	}
-	answer, err := read(file)
-	if err != nil {
-		return Answer{}, fmt.Errorf("%s: %w", path, err)
-	}
-	return answer, nil
+// Options say whose statement is expected, and answer the questions that a CSV file can raise.
+type Options struct {
+	Money phrase.Money
+	// Account is the IBAN of the account, or the number by which the file names it. If it is empty, the file
+	// must have only one.
+	Account string
+
+	Amount string   // title of the column with all amounts, or only with money that came in
+	Out    string   // title of the column with money that went out
+	In     string   // the word that marks money that came in, in a column for the sign
+	Ignore []string // titles of columns that mean nothing
+	Dates  string   // DayFirst or MonthFirst
 }
 
-func readArchive(file []byte) (all Answer, err error) {
+// The orders of a date such as 03/04/26.
+const (
+	DayFirst   = "day-first"
+	MonthFirst = "month-first"
+)
+
+// page is one statement, report or notification as the bank wrote it. A file can have several.
+type page struct {
+	Statement // whose balances may be nil, each by itself
+
+	name        string
+	kind        string // its format, and for XML its element
+	account     string
+	from, until time.Time // days of its balances
+}
+
+// Read reads a file of a bank.
+func Read(path string, o Options) (Statement, error) {
+	file, err := smallfile.Read(path, maxFile)
+	if err != nil {
+		return Statement{}, fmt.Errorf("reading the statement: %w", err)
+	}
+	s, err := Parse(file, o)
+	if err != nil {
+		return Statement{}, fmt.Errorf("%s: %w", path, err)
+	}
+	return s, nil
+}
+
+// Parse reads the content of such a file.
+func Parse(file []byte, o Options) (Statement, error) {
+	read := readFile
+	if bytes.HasPrefix(file, []byte("PK\x03\x04")) || bytes.HasPrefix(file, []byte("PK\x05\x06")) {
+		read = readArchive
+	}
+	pages, err := read(file, o)
+	if err != nil {
+		return Statement{}, err
+	}
+	count := 0
+	for _, p := range pages {
+		count += len(p.Movements)
+	}
+	if count > maxBookings {
+		return Statement{}, errTooMany
+	}
+	return merge(pages, o)
+}
+
+var errTooMany = fmt.Errorf("it has more than %d transactions: download a shorter period", maxBookings)
+
+// wanted ends the refusal of a file in another format.
+const wanted = "download the statement as camt.053, camt.052, MT940 or CSV"
+
+// otherFormats are files that people take for a statement.
+var otherFormats = []struct {
+	name string
+	form *regexp.Regexp
+}{
+	{"an OFX or QFX file", regexp.MustCompile(`(?i)OFXHEADER|<OFX>`)},
+	{"a QIF file", regexp.MustCompile(`(?i)^!(type:|account)`)},
+	{"a BAI2 file", regexp.MustCompile(`^01,.*/\n02,`)},
+	{"a CODA file", regexp.MustCompile(`^00000\d{9}05[ D].{111}\n`)},
+	{"a PDF document", regexp.MustCompile(`^%PDF`)},
+	{"a JSON file", regexp.MustCompile(`^(\{\s*"|\[\s*\{)`)},
+	{"a web page", regexp.MustCompile(`(?i)^<(!doctype html|html|table)`)},
+	{"a spreadsheet", regexp.MustCompile(`^ÐÏ\x11à`)},
+}
+
+// readFile reads a file by its content, whatever its name is.
+func readFile(file []byte, o Options) ([]page, error) {
+	text, err := table.Decode(file)
+	if err != nil {
+		return nil, err
+	}
+	head := strings.TrimSpace(text)
+	head = head[:min(len(head), 1<<10)]
+	for _, f := range otherFormats {
+		if f.form.MatchString(head) {
+			return nil, fmt.Errorf("it is %s, which this program does not read: %s", f.name, wanted)
+		}
+	}
+	switch {
+	case strings.HasPrefix(head, "<"):
+		return readXML(text, o.Money)
+	case swiftMessage.MatchString(head):
+		return readMT940(text, o.Money)
+	}
+	p, err := readTable(text, o)
+	return []page{p}, err
+}
+
+func readArchive(file []byte, o Options) (all []page, err error) {
 	archive, err := zip.NewReader(bytes.NewReader(file), int64(len(file)))
 	if err != nil {
-		return Answer{}, fmt.Errorf("reading the archive: %w", err)
+		return nil, fmt.Errorf("the archive is damaged, download it again: %w", err)
 	}
 	if len(archive.File) > maxFiles {
-		return Answer{}, fmt.Errorf("the archive has more than %d files", maxFiles)
+		return nil, fmt.Errorf("the archive has more than %d files: download a shorter period", maxFiles)
 	}
-	left := int64(maxXML)
+	left := int64(maxFile)
 	for _, f := range archive.File {
-		if f.FileInfo().IsDir() {
+		switch {
+		case f.Name == "[Content_Types].xml" || f.Name == "mimetype" || strings.HasPrefix(f.Name, "xl/") || strings.HasPrefix(f.Name, "_rels/") || strings.HasPrefix(f.Name, "docProps/"):
+			return nil, errors.New("it is a spreadsheet: save it as CSV, or take the CSV file of the bank")
+		case f.FileInfo().IsDir() || strings.HasPrefix(f.Name, "__MACOSX/") || path.Base(f.Name) == ".DS_Store":
 			continue
 		}
-		if !strings.EqualFold(f.Name[max(len(f.Name)-4, 0):], ".xml") {
-			return Answer{}, fmt.Errorf("%s in the archive is no XML file: take it out", f.Name)
+		var pages []page
+		content, err := unpack(f, left)
+		if left -= int64(len(content)); err == nil {
+			pages, err = readFile(content, o)
 		}
-		one, used, err := readPacked(f, left)
 		if err != nil {
-			return Answer{}, fmt.Errorf("%s in the archive: %w", f.Name, err)
+			return nil, fmt.Errorf("%q in the archive: %w", f.Name, err)
 		}
-		all.Bookings, all.Balances, left = append(all.Bookings, one.Bookings...), append(all.Balances, one.Balances...), left-used
-		if len(all.Bookings) > maxBookings {
-			return Answer{}, fmt.Errorf("the archive has more than %d transactions", maxBookings)
+		for _, p := range pages {
+			p.name = fmt.Sprintf("%s in %q", p.name, f.Name)
+			all = append(all, p)
 		}
+	}
+	if len(all) == 0 {
+		return nil, errors.New("the archive has no statement: " + wanted)
 	}
 	return all, nil
 }
 
-// readPacked reads a file in an archive, of which only so many bytes may be unpacked.
-func readPacked(f *zip.File, most int64) (one Answer, used int64, err error) {
+// unpack returns a file in an archive, of which only so many bytes may be unpacked.
+func unpack(f *zip.File, most int64) ([]byte, error) {
 	packed, err := f.Open()
 	if err != nil {
-		return one, 0, err
+		return nil, err
 	}
 	defer packed.Close() //nolint:errcheck // it was only read
-	limited := &io.LimitedReader{R: packed, N: most + 1}
-	one, err = ReadXML(limited)
-	if limited.N <= 0 {
-		err = errors.New("the archive unpacks to more than 32 MiB")
+	content, err := io.ReadAll(io.LimitReader(packed, most+1))
+	if int64(len(content)) > most {
+		return nil, fmt.Errorf("the archive unpacks to more than %d MiB: download a shorter period", maxFile>>20)
 	}
-	return one, most + 1 - limited.N, err
+	return content, err
+}
+
+// leaveOut lists a row that is no movement.
+func (p *page) leaveOut(line int, cells []string, err error) {
+	u := Unread{Line: line, Cells: cells, Problem: err.Error(), Foreign: errors.As(err, new(otherCurrencyError))}
+	if errors.Is(err, errUnbooked) {
+		p.Unbooked = append(p.Unbooked, u)
+	} else {
+		p.Unread = append(p.Unread, u)
+	}
+}
+
+var errUnbooked = errors.New("the bank has not booked it")
+
+// takeBalance reads a balance of an XML file or of MT940, and returns nil for one that cannot be used.
+func (p *page) takeBalance(amount, currency string, debt bool, money phrase.Money) *big.Int {
+	minor, err := parseDecimal(amount, currency, money)
+	if err != nil {
+		p.Gaps = append(p.Gaps, fmt.Sprintf("the balance %.40q cannot be compared with the movements: %v", amount+" "+currency, err))
+		return nil
+	}
+	if debt {
+		minor.Neg(minor)
+	}
+	return minor
 }

@@ -1,207 +1,207 @@
 package bankstatement
 
 import (
-	"encoding/csv"
 	"errors"
 	"fmt"
-	"io"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
-	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
 )
 
-// row is a record of a CSV file.
-type row struct {
-	line  int
-	cells []string
+// isDay and isAmount report whether a cell could be a day or an amount.
+func isDay(cell string) bool {
+	_, dayFirst := parseDay(cell, false)
+	_, monthFirst := parseDay(cell, true)
+	return dayFirst || monthFirst
 }
 
-func (r row) cell(column int) string {
-	if column < 0 || column >= len(r.cells) {
-		return ""
-	}
-	return r.cells[column]
+func isAmount(cell string) bool {
+	_, ok := splitAmount(cell)
+	return ok && !isDay(cell)
 }
 
-// hasDay and hasAmount report whether a cell could be a day or an amount.
-func (r row) hasDay() bool {
-	return slices.ContainsFunc(r.cells, func(cell string) bool { return isDay(cell, false) || isDay(cell, true) })
+// isData reports whether a row could be a movement.
+func isData(r table.Row) bool {
+	return slices.ContainsFunc(r.Cells, isDay) && slices.ContainsFunc(r.Cells, isAmount)
 }
 
-func (r row) hasAmount(money phrase.Money) bool {
-	return slices.ContainsFunc(r.cells, func(cell string) bool {
-		_, _, err := parseAmount(cell, money)
-		return err == nil && !isDay(cell, false) && !isDay(cell, true)
-	})
-}
-
-func isDay(cell string, monthFirst bool) bool {
-	_, ok := parseDay(cell, monthFirst)
-	return ok
-}
-
-// split reads the rows of a CSV file. If a quotation mark has no partner, each line is a row: else the row
-// would swallow all lines up to the next mark.
-func split(text string, separator rune) []row {
-	if rows, err := records(text, separator, false, 0); err == nil {
-		return rows
-	}
-	var rows []row
-	for i, line := range strings.Split(strings.ReplaceAll(text, "\r\n", "\n"), "\n") {
-		list, err := records(line, separator, true, i)
-		if err != nil {
-			list = []row{{i + 1, []string{line}}}
-		}
-		rows = append(rows, list...)
-	}
-	return rows
-}
-
-func records(text string, separator rune, lazy bool, before int) (rows []row, err error) {
-	reader := csv.NewReader(strings.NewReader(text))
-	reader.Comma, reader.LazyQuotes, reader.FieldsPerRecord = separator, lazy, -1
-	for {
-		cells, err := reader.Read()
-		if errors.Is(err, io.EOF) {
-			return rows, nil
-		}
-		if err != nil {
-			return nil, fmt.Errorf("reading a row: %w", err)
-		}
-		line, _ := reader.FieldPos(0)
-		for i := range cells {
-			cells[i] = strings.TrimSpace(cells[i])
-		}
-		rows = append(rows, row{before + line, cells})
-	}
-}
-
-var errNoMovement = errors.New("no row has a date and an amount: want the CSV or camt.053 file of the bank")
+var errNoMovement = errors.New("no row has a date and an amount: " + wanted)
 
 // readTable reads a CSV file with the separator that gives the most rows with a day and an amount.
-func readTable(text string, money phrase.Money, chosen Columns) (Statement, error) {
-	var rows []row
-	most := 0
-	for _, separator := range ",;\t|" {
-		list, count := split(text, separator), 0
-		for _, r := range list {
-			if r.hasDay() && r.hasAmount(money) {
-				count++
-			}
+func readTable(text string, o Options) (page, error) {
+	rows, separator := table.Read(text, func(r table.Row) int {
+		switch {
+		case isTitles(r):
+			return 2 // a decimal comma separates the rows too, but not their titles
+		case isData(r):
+			return 1
 		}
-		if count > most {
-			rows, most = list, count
-		}
+		return 0
+	})
+	if len(rows) > 2*maxBookings {
+		return page{}, errTooMany
 	}
-	if most == 0 {
-		return Statement{}, errNoMovement
+	if !slices.ContainsFunc(rows, isData) {
+		return page{}, errNoMovement
 	}
-	t := newTable(rows, money)
-	if err := t.findColumns(chosen); err != nil {
-		return Statement{}, err
+	t := newSheet(rows, o)
+	t.commas = separator == ','
+	if err := t.findColumns(); err != nil {
+		return page{}, err
 	}
-	s := t.statement()
-	if len(s.Movements)+len(s.Unread) == 0 { // all amounts are 0
-		return Statement{}, errNoMovement
+	p, err := t.page()
+	if err == nil && len(p.Movements)+len(p.Unread)+len(p.Unbooked) == 0 && p.Closing == nil { // all amounts are 0
+		return page{}, errNoMovement
 	}
-	return s, nil
+	return p, err
 }
 
-// table is the part of a CSV file that has the movements.
-type table struct {
-	money      phrase.Money
-	above      []row // before the titles
-	titles     row   // in lower case; without cells if there are none
-	rows       []row
+// sheet is the part of a CSV file that has the movements.
+type sheet struct {
+	Options
+	above      []table.Row // before the titles
+	titles     table.Row   // in lower case; without cells if there are none
+	rows       []table.Row
+	width      int
+	commas     bool // they separate the cells
+	point      byte // before the fraction of an amount, or 0
 	monthFirst bool
+	undecided  bool // the days exist in both orders
 
-	// Columns. Below zero: there is none.
-	day, amount, out, side, balance int
+	columns
 }
 
-// newTable finds the titles and the column with the days.
-func newTable(rows []row, money phrase.Money) *table {
-	first := slices.IndexFunc(rows, func(r row) bool { return r.hasDay() && r.hasAmount(money) })
-	t := &table{money: money, out: -1, side: -1, balance: -1}
+// newSheet finds the titles: the last such row before the movements. Balances with their days may stand above it.
+func newSheet(rows []table.Row, o Options) *sheet {
+	t := &sheet{Options: o}
+	first := slices.IndexFunc(rows, isData)
 	begin := first
-	for begin > 0 && len(rows[begin-1].cells) == len(rows[first].cells) && len(filled(slices.Clone(rows[begin-1].cells)...)) > 1 {
+	for begin > 0 && len(rows[begin-1].Cells) == len(rows[first].Cells) && len(rows[begin-1].Filled()) > 1 {
 		begin--
 	}
-	for i := first - 1; i >= 0; i-- {
-		if isTitles(rows[i], money) {
-			t.titles.cells, t.titles.line = make([]string, len(rows[i].cells)), rows[i].line
-			for column, title := range rows[i].cells {
-				t.titles.cells[column] = strings.ToLower(title)
+	best := 0
+	for i, r := range rows[:min(len(rows), first+headLines)] {
+		if score := titleScore(r); score > best && (i < first || score > 1) {
+			t.titles, begin, best = table.Row{Line: r.Line}, i+1, score
+			for _, title := range r.Cells {
+				t.titles.Cells = append(t.titles.Cells, fold(title))
 			}
-			begin = i + 1
-			break
 		}
 	}
 	t.above, t.rows = rows[:begin], rows[begin:]
-	t.findDays()
+	for _, r := range t.rows {
+		t.width = max(t.width, len(r.Cells))
+	}
 	return t
 }
 
-func isTitles(r row, money phrase.Money) bool {
-	return !r.hasDay() && !r.hasAmount(money) && slices.ContainsFunc(r.cells, func(cell string) bool {
-		return slices.ContainsFunc([]*regexp.Regexp{titleDay, titleAmount, titleOut, titleIn}, func(title *regexp.Regexp) bool { return title.MatchString(strings.ToLower(cell)) })
-	})
+// headLines is how far below the first row with a day and an amount the titles can be.
+const headLines = 20
+
+// fold returns a title or a word as it is compared.
+func fold(text string) string {
+	return strings.Join(strings.Fields(strings.ReplaceAll(strings.ToLower(text), "_", " ")), " ")
 }
 
-// findDays chooses the column with the most days. The order of day and month is the one in which more of
-// them exist, and else the one with the shorter time between the first and the last.
-func (t *table) findDays() {
-	most, shortest := 0, time.Duration(0)
-	for column := range t.width() {
-		for _, monthFirst := range []bool{false, true} {
-			var days []time.Time
-			for _, r := range t.rows {
-				if day, ok := parseDay(r.cell(column), monthFirst); ok {
-					days = append(days, day)
-				}
-			}
-			if len(days) == 0 {
-				continue
-			}
-			span := slices.MaxFunc(days, time.Time.Compare).Sub(slices.MinFunc(days, time.Time.Compare))
-			if len(days) > most || len(days) == most && column == t.day && span < shortest {
-				t.day, t.monthFirst, most, shortest = column, monthFirst, len(days), span
-			}
+func isTitles(r table.Row) bool { return len(r.Cells) > 1 && titleScore(r) > 1 }
+
+// titleScore counts the cells of a row that look like titles of days and amounts.
+func titleScore(r table.Row) (score int) {
+	if slices.ContainsFunc(r.Cells, isDay) || slices.ContainsFunc(r.Cells, isAmount) {
+		return 0
+	}
+	for _, cell := range r.Cells {
+		if slices.ContainsFunc([]*regexp.Regexp{titleDay, titleAmount, titleOut, titleIn}, func(title *regexp.Regexp) bool { return title.MatchString(fold(cell)) }) {
+			score++
 		}
 	}
+	return score
 }
 
-func (t *table) width() (most int) {
-	for _, r := range t.rows {
-		most = max(most, len(r.cells))
-	}
-	return most
-}
-
-var ownAccount = regexp.MustCompile(`^(iban )?auftragskonto|^own (account|iban)|^rekening$|^account( number| no\.?| iban)?$`)
-
-// accounts returns the IBANs of the accounts that the file is about.
-func (t *table) accounts() (list []string) {
-	add := func(text string) {
-		if own, err := sepa.FindRecipient(text); err == nil && !slices.Contains(list, own.IBAN) {
-			list = append(list, own.IBAN)
-		}
-	}
-	for _, r := range t.above {
-		for _, cell := range r.cells {
-			add(cell)
-		}
-	}
-	for column, title := range t.titles.cells {
+// findDays chooses the column with the day of the booking, or else that with the most days.
+func (t *sheet) findDays() {
+	most := 0
+	for column := range t.width {
+		days := 0
 		for _, r := range t.rows {
-			if ownAccount.MatchString(title) {
-				add(r.cell(column))
+			if isDay(r.Cell(column)) {
+				days++
+			}
+		}
+		if days > 0 && titleBooked.MatchString(t.titles.Cell(column)) && !t.ignored[column] {
+			t.day = column
+			break
+		}
+		if days > most && !t.ignored[column] {
+			t.day, most = column, days
+		}
+	}
+	t.findOrder()
+}
+
+// findOrder chooses the order of day and month in which more of the days exist, and else the one with the shorter
+// time between the first and the last.
+func (t *sheet) findOrder() {
+	var days [2][]time.Time
+	slashes := false
+	for _, r := range t.rows {
+		for order := range days {
+			if day, ok := parseDay(r.Cell(t.day), order == 1); ok {
+				days[order], slashes = append(days[order], day), slashes || strings.Contains(r.Cell(t.day), "/")
 			}
 		}
 	}
-	return list
+	span := func(list []time.Time) time.Duration {
+		return slices.MaxFunc(list, time.Time.Compare).Sub(slices.MinFunc(list, time.Time.Compare))
+	}
+	switch {
+	case t.Dates != "":
+		t.monthFirst = t.Dates == MonthFirst
+	case len(days[0]) != len(days[1]):
+		t.monthFirst = len(days[1]) > len(days[0])
+	case slashes && !slices.Equal(days[0], days[1]): // nobody writes the month first with points
+		t.monthFirst, t.undecided = span(days[1]) < span(days[0]), true
+	}
+}
+
+// note returns how dates were read that can mean two things.
+func (t *sheet) note() string {
+	order, other := DayFirst, MonthFirst
+	if t.monthFirst {
+		order, other = other, order
+	}
+	return fmt.Sprintf("Its dates can be read in two ways, and are taken as %s. If that is wrong, add --dates %s.", order, other)
+}
+
+var (
+	ownAccount = regexp.MustCompile(`^(iban )?auftragskonto|^own (account|iban)|^rekening$|^iban/bban$|^account( number| no\.?| iban)?$`)
+	// ownCurrency matches the label of the account's currency, above the titles.
+	ownCurrency = regexp.MustCompile(`^(account )?(currency|währung|devise):?$`)
+)
+
+// accountOf returns the IBAN of the account that a row is about, or "".
+func (t *sheet) accountOf(r table.Row) string {
+	if own, err := sepa.FindRecipient(r.Cell(t.account)); err == nil {
+		return own.IBAN
+	}
+	return ""
+}
+
+// readHead returns the account and the currency that the rows above the titles name.
+func (t *sheet) readHead() (account, currency string) {
+	for _, r := range t.above {
+		for i, cell := range r.Cells {
+			if own, err := sepa.FindRecipient(cell); err == nil && account == "" {
+				account = own.IBAN
+			}
+			if ownCurrency.MatchString(fold(cell)) {
+				currency = r.Cell(i + 1)
+			}
+		}
+	}
+	return account, currency
 }

@@ -1,157 +1,118 @@
 package bankstatement
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"math/big"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
-	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 )
 
-// Statement has the movements on a bank account.
+// Statement has the booked movements on a bank account.
 type Statement struct {
-	Movements []Movement // the oldest first
-	Unread    []Unread
-	Accounts  []string // IBANs of the accounts that it is about, as far as it names them
+	Movements  []Movement // the oldest first
+	Rejections []Movement // transfers that the bank will not make; their amounts are zero
+	Unbooked   []Unread   // rows that moved no money, such as pending ones
+	Unread     []Unread
+	Gaps       []string // where the movements do not lead from one balance to the next
+	Notes      []string // what the reader should know of the file
 
 	// Opening and Closing are the balances before the first and after the last movement, in minor units.
-	// They are nil if the file has none.
+	// Both are nil if the file has none.
 	Opening, Closing *big.Int
 }
 
 // Movement is money that came in or went out.
 type Movement struct {
-	Date     time.Time
-	Amount   *big.Int // minor units, below zero for money that went out
-	Texts    []string // references, names and anything else that the bank writes
-	BankID   string   // the bank's own reference, if it is known which text that is
-	Returned bool     // the bank says that a transfer came back
+	Date   time.Time
+	Amount *big.Int // minor units, below zero for money that went out
+
+	References []string // the bank's own; the first one belongs to the transaction, if that has one
+	Sum        *Sum     // the entry of which it is a part, or nil
+	Order      string   // the reference of the one who pays (EndToEndId)
+	File       string   // the ID of the file of transfers, if the bank repeats it
+
+	Party string   // name of the other side
+	Text  string   // what the one who pays has written
+	Texts []string // all of these, and anything else that the bank writes
+
+	Reversal bool   // it takes an earlier movement back
+	Returned string // why it does, if the bank gives a reason
+	Batch    bool   // the bank says that it is the sum of several payments
+	Plain    bool   // an entry without transactions, so it may be such a sum
+	Problem  string // why its details cannot be used
 }
 
-// Unread is a row that may be a movement, but cannot be read.
+// Sum is an entry with several transactions.
+type Sum struct {
+	References []string
+	Amount     *big.Int
+}
+
+// SumReferences returns the references of the entry of which the movement is a part.
+func (m Movement) SumReferences() []string {
+	if m.Sum == nil {
+		return nil
+	}
+	return m.Sum.References
+}
+
+// Unread is a row that is not among the movements.
 type Unread struct {
-	Line    int      `json:"line"`
+	Line    int      `json:"line"` // or the number of an entry
 	Cells   []string `json:"cells"`
 	Problem string   `json:"problem"`
+	// Foreign is set if the row is understood: it is of another currency or account.
+	Foreign bool `json:"-"`
 }
 
-// Columns are the titles of columns in a CSV file that somebody has chosen.
-type Columns struct {
-	Amount string // of all amounts, or only of money that came in
-	Out    string // of money that went out, or ""
+// String returns the row on one line.
+func (u Unread) String() string {
+	return fmt.Sprintf("%d: %s: %s", u.Line, words.Line(strings.Join(u.Cells, " | ")), u.Problem)
 }
 
-// maxFile bounds the file of a bank, in bytes.
-const maxFile = 64 << 20
-
-// Read reads a statement of an account in this money.
-func Read(path string, money phrase.Money, columns Columns) (Statement, error) {
-	file, err := smallfile.Read(path, maxFile)
-	if err != nil {
-		return Statement{}, fmt.Errorf("reading the statement: %w", err)
-	}
-	archive := bytes.HasPrefix(file, []byte("PK"))
-	if kind := strings.ToLower(filepath.Ext(path)); archive && (kind == ".xlsx" || kind == ".ods") {
-		return Statement{}, errors.New("it is a spreadsheet: save it as CSV, or take the CSV file of the bank")
-	}
-	file = bytes.TrimPrefix(file, []byte("\ufeff"))
-	if archive || bytes.HasPrefix(bytes.TrimSpace(file), []byte("<")) {
-		answer, err := sepa.Read(path)
-		if err != nil {
-			return Statement{}, err
-		}
-		s := ofBookings(answer.Bookings, money)
-		s.takeBalances(answer.Balances, money)
-		return s, nil
-	}
-	if !utf8.Valid(file) { // the older encoding of Western European banks
-		var text strings.Builder
-		for _, b := range file {
-			text.WriteRune(rune(b))
-		}
-		file = []byte(text.String())
-	}
-	return readTable(string(file), money, columns)
-}
-
-// ofBookings returns the statement with these bookings. It leaves out those that can still change.
-func ofBookings(bookings []sepa.Booking, money phrase.Money) (s Statement) {
-	for i, b := range bookings {
-		if b.Account != "" && !slices.Contains(s.Accounts, b.Account) {
-			s.Accounts = append(s.Accounts, b.Account)
-		}
-		if b.Pending {
-			continue
-		}
-		m := Movement{Texts: filled(b.Party, b.Text, b.Reference, b.File, b.BankID, b.Returned), BankID: b.BankID, Returned: b.Returned != ""}
-		problem, err := "", error(nil)
-		if m.Amount, _, err = parseAmount(b.Amount, money); err != nil {
-			problem = err.Error()
-		} else if m.Date, err = time.Parse(time.DateOnly, b.Date); err != nil {
-			problem = "it has no date"
-		} else if b.Currency != money.Symbol {
-			problem = "the cluster keeps " + money.Symbol
-		}
-		if problem != "" {
-			s.Unread = append(s.Unread, Unread{i + 1, append(filled(b.Date, b.Amount, b.Currency), m.Texts...), problem})
-			continue
-		}
-		if !b.Credit {
-			m.Amount.Neg(m.Amount)
-		}
-		s.Movements = append(s.Movements, m)
-	}
-	slices.SortStableFunc(s.Movements, func(a, b Movement) int { return a.Date.Compare(b.Date) })
-	return s
-}
-
-// takeBalances takes the first and the last balance. Several accounts have no common one.
-func (s *Statement) takeBalances(balances []sepa.Balance, money phrase.Money) {
-	if len(s.Accounts) > 1 {
-		return
-	}
-	slices.SortStableFunc(balances, func(a, b sepa.Balance) int { return strings.Compare(a.Date, b.Date) })
-	for _, b := range balances {
-		amount, _, err := parseAmount(b.Amount, money)
-		if err != nil || b.Currency != money.Symbol {
-			continue
-		}
-		if b.Closing {
-			s.Closing = amount
-		} else if s.Opening == nil {
-			s.Opening = amount
+// Check returns why nothing may be recorded from the statement. A row that is missing or misread could take
+// another one back.
+func (s Statement) Check() error {
+	problems := slices.Clone(s.Gaps)
+	for _, u := range s.Unread {
+		if !u.Foreign {
+			problems = append(problems, "row "+u.String())
 		}
 	}
-}
-
-func filled(texts ...string) []string {
-	return slices.DeleteFunc(texts, func(text string) bool { return strings.TrimSpace(text) == "" })
+	const shown = 10
+	if n := len(problems); n > shown {
+		problems = append(problems[:shown], fmt.Sprintf("and %d more", n-shown))
+	}
+	if len(problems) == 0 {
+		return nil
+	}
+	return errors.New(strings.Join(problems, "\n  "))
 }
 
 // Total returns the sum of the movements.
-func (s Statement) Total() *big.Int {
-	total := new(big.Int)
-	for _, m := range s.Movements {
-		total.Add(total, m.Amount)
+func (s Statement) Total() *big.Int { return total(s.Movements) }
+
+func total(list []Movement) *big.Int {
+	sum := new(big.Int)
+	for _, m := range list {
+		sum.Add(sum, m.Amount)
 	}
-	return total
+	return sum
 }
 
 // Missing returns the part of the balance's change that no movement explains, or zero.
-func (s Statement) Missing() *big.Int {
-	if s.Opening == nil || s.Closing == nil {
+func (s Statement) Missing() *big.Int { return missing(s.Opening, s.Closing, s.Movements) }
+
+func missing(opening, closing *big.Int, list []Movement) *big.Int {
+	if opening == nil || closing == nil {
 		return new(big.Int)
 	}
-	change := new(big.Int).Sub(s.Closing, s.Opening)
-	return change.Sub(change, s.Total())
+	change := new(big.Int).Sub(closing, opening)
+	return change.Sub(change, total(list))
 }
 
 // Within returns the part of the statement from one day to the day before another. Either may be zero.
@@ -168,10 +129,37 @@ func (s Statement) Within(from, until time.Time) Statement {
 	}
 	part := s
 	part.Movements = s.Movements[begin:end]
-	if s.Opening != nil && s.Closing != nil {
-		later := Statement{Movements: s.Movements[end:]}
-		part.Closing = new(big.Int).Sub(s.Closing, later.Total())
+	if s.Closing != nil {
+		part.Closing = new(big.Int).Sub(s.Closing, total(s.Movements[end:]))
 		part.Opening = new(big.Int).Sub(part.Closing, part.Total())
 	}
 	return part
+}
+
+// filled returns the texts that are not empty, each once.
+func filled(texts ...string) (list []string) {
+	for _, text := range texts {
+		if text = strings.TrimSpace(text); text != "" && !slices.Contains(list, text) {
+			list = append(list, text)
+		}
+	}
+	return list
+}
+
+// first returns the first text that is not empty.
+func first(texts ...string) string {
+	for _, text := range texts {
+		if text = strings.TrimSpace(text); text != "" {
+			return text
+		}
+	}
+	return ""
+}
+
+// reference returns a reference, or "" for the words that banks write if there is none.
+func reference(text string) string {
+	if text = strings.TrimSpace(text); slices.Contains([]string{"NONREF", "NOTPROVIDED", "N/A", "-"}, strings.ToUpper(text)) {
+		return ""
+	}
+	return text
 }

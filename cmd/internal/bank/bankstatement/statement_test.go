@@ -2,8 +2,7 @@ package bankstatement
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -13,13 +12,11 @@ import (
 
 var euros = phrase.Money{Symbol: "EUR", Decimals: 2}
 
-func readText(t testing.TB, text string, columns Columns) (Statement, error) {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), "statement")
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
+func readText(text string, o Options) (Statement, error) {
+	if o.Money == (phrase.Money{}) {
+		o.Money = euros
 	}
-	return Read(path, euros, columns)
+	return Parse([]byte(text), o)
 }
 
 // inShort returns the days, amounts and balances of a statement.
@@ -31,6 +28,12 @@ func inShort(s Statement) string {
 	for _, u := range s.Unread {
 		parts = append(parts, fmt.Sprintf("line %d: %s", u.Line, u.Problem))
 	}
+	for _, u := range s.Unbooked {
+		parts = append(parts, fmt.Sprintf("line %d is not booked", u.Line))
+	}
+	if len(s.Gaps) > 0 {
+		parts = append(parts, "a gap")
+	}
 	if s.Closing != nil {
 		parts = append(parts, fmt.Sprintf("%v to %v", s.Opening, s.Closing))
 	}
@@ -41,31 +44,49 @@ func inShort(s Statement) string {
 func TestBanks(t *testing.T) {
 	const both, balances = "12-03 150000; 12-04 -750", "; 100000 to 249250"
 	for name, test := range map[string]struct{ text, want string }{
-		"two columns":          {"Account,12345\nOpening balance,1000.00\nDate,Details,Paid out,Paid in,Balance\n03/12/2026,\"BANK 1, City\",,\"1,500.00\",\"2,500.00\"\n04/12/2026,wire 12,7.50,,\"2,492.50\"\n", both + balances},
-		"German":               {"Buchungstag;Valuta;Verwendungszweck;Betrag;W\xe4hrung\n03.12.26;03.12.26;SVWZ+Bank 1;1.500,00;EUR\n04.12.26;05.12.26;wire 12;-7,50;EUR\n", both},
-		"a column for signs":   {"Datum;Text;Umsatz;S/H\n03.12.2026;Bank 1;1.500,00;H\n04.12.2026;wire 12;7,50;S\n", both},
-		"the newest first":     {"Date\tText\tAmount\tBalance\n2026-12-04\twire 12\t-7.50\t2492.50\n2026-12-03\tBank 1\t1500\t2500.00\n", both + balances},
-		"no titles":            {"2026-12-03,Bank 1,500,1500.00,2500.00\n2026-12-04,wire 12,800,-7.50,2492.50\n", both + balances},
-		"month first":          {"Date|Text|Amount\n12/03/2026|Bank 1|$1,500.00\n12/04/2026|wire 12|($7.50)\n", both},
-		"names of months":      {"Date,Text,Amount\n3-Dec-2026,Bank 1,1'500.00 CR\n\"4. Dez. 2026\",wire 12,7.50 DR\n", both},
-		"packed days":          {"Date,Text,Amount\n20261203,Bank 1,+1500.00\n20261204,wire 12,−7.50\n", both},
-		"more text and a sum":  {"Date,Text,Amount\n2026-12-03,Bank 1,1500.00\n,of the city,\n2026-12-04,wire 12,-€7.50\nTotal,,1492.50\n,Total,1492.50\n", both},
-		"the present balance":  {"Date,Text,Amount,Balance\n2026-12-03,Bank 1,1500.00,9.00\n2026-12-04,wire 12,-7.50,9.00\n2026-12-05,x,1.00,9.00\n", both + "; 12-05 100"},
-		"signs by the balance": {"Date,Text,Amount,Balance\n2026-12-02,x,1000.00,1000.00\n2026-12-03,Bank 1,1500.00,2500.00\n2026-12-04,wire 12,7.50,2492.50\n", both + "; line 2: no column shows whether this money came in or went out" + balances},
-		"foreign currency":     {"Date,Text,Amount\n2026-12-03,Bank 1,1500.00\n2026-12-04,wire 12,-7.50\n2026-12-04,wire 13,USD 7.50\n", both + "; line 4: it is in USD, and the cluster keeps EUR"},
-		"an open quote":        {"Date,Text,Amount\n2026-12-03,Bank 1,1500.00\n2026-12-03,\"x,5.00\n2026-12-04,wire 12,-7.50\n", both + "; line 3: its amount cannot be read"},
-		"unreadable rows":      {"Date,Text,Amount\n07. Dez,x,5.00\n2026-12-03,Bank 1,1500.00\n2026-12-04,y,five\n2026-12-04,wire 12,-7.50\n", both + "; line 2: its date cannot be read; line 4: its amount cannot be read"},
-		"camt.053": {`<?xml version="1.0" encoding="UTF-8"?><Document xmlns="urn:iso:std:iso:20022:tech:xsd:camt.053.001.02"><BkToCstmrStmt><Stmt>
-			<Acct><Id><IBAN>DE89370400440532013000</IBAN></Id></Acct>
-			<Bal><Tp><CdOrPrtry><Cd>OPBD</Cd></CdOrPrtry></Tp><Amt Ccy="EUR">1000.00</Amt><CdtDbtInd>CRDT</CdtDbtInd><Dt><Dt>2026-12-03</Dt></Dt></Bal>
-			<Bal><Tp><CdOrPrtry><Cd>CLBD</Cd></CdOrPrtry></Tp><Amt Ccy="EUR">2492.50</Amt><CdtDbtInd>CRDT</CdtDbtInd><Dt><Dt>2026-12-04</Dt></Dt></Bal>
-			<Bal><Tp><CdOrPrtry><Cd>CLAV</Cd></CdOrPrtry></Tp><Amt Ccy="EUR">9.00</Amt><CdtDbtInd>CRDT</CdtDbtInd><Dt><Dt>2026-12-05</Dt></Dt></Bal>
-			<Ntry><Amt Ccy="EUR">1500.00</Amt><CdtDbtInd>CRDT</CdtDbtInd><Sts>BOOK</Sts><BookgDt><Dt>2026-12-03</Dt></BookgDt></Ntry>
-			<Ntry><Amt Ccy="EUR">7.50</Amt><CdtDbtInd>DBIT</CdtDbtInd><Sts>BOOK</Sts><BookgDt><Dt>2026-12-04</Dt></BookgDt></Ntry>
-			<Ntry><Amt Ccy="EUR">8.50</Amt><CdtDbtInd>DBIT</CdtDbtInd><Sts>PDNG</Sts><BookgDt><Dt>2026-12-04</Dt></BookgDt></Ntry>
-			</Stmt></BkToCstmrStmt></Document>`, both + balances},
+		"two columns":                  {"Account,12345\nOpening balance,1000.00\nDate,Details,Paid out,Paid in,Balance\n03/12/2026,\"BANK 1, City\",,\"1,500.00\",\"2,500.00\"\n04/12/2026,wire 12,7.50,,\"2,492.50\"\n", both + balances},
+		"German":                       {"Buchungstag;Valuta;Verwendungszweck;Betrag;W\xe4hrung\n03.12.26;03.12.26;SVWZ+Bank 1;1.500,00;EUR\n04.12.26;05.12.26;wire 12;-7,50;EUR\n", both},
+		"a column for signs":           {"Datum;Text;Umsatz;S/H\n03.12.2026;Bank 1;1.500,00;H\n04.12.2026;wire 12;7,50;S\n", both},
+		"the newest first":             {"Date\tText\tAmount\tBalance\n2026-12-04\twire 12\t-7.50\t2492.50\n2026-12-03\tBank 1\t1500\t2500.00\n", both + balances},
+		"no titles":                    {"2026-12-03,Bank 1,500,1500.00,2500.00\n2026-12-04,wire 12,800,-7.50,2492.50\n", both + balances},
+		"month first":                  {"Date|Text|Amount\n12/03/2026|Bank 1|€1,500.00\n12/04/2026|wire 12|(€7.50)\n", both},
+		"names of months":              {"Date,Text,Amount\n3-Dec-2026,Bank 1,1'500.00 CR\n\"4. Dez. 2026\",wire 12,7.50 DR\n", both},
+		"packed days":                  {"Date,Text,Amount\n20261203,Bank 1,+1500.00\n20261204,wire 12,−7.50\n", both},
+		"more text and a sum":          {"Date,Text,Amount\n2026-12-03,Bank 1,1500.00\n,of the city,\n2026-12-04,wire 12,-€7.50\nTotal,,1492.50\n,Total,1492.50\n", both},
+		"the present balance":          {"Date,Text,Amount,Balance\n2026-12-03,Bank 1,1500.00,9.00\n2026-12-04,wire 12,-7.50,9.00\n2026-12-05,x,1.00,9.00\n", both + "; 12-05 100"},
+		"signs by the balance":         {"Date,Text,Amount,Balance\n2026-12-02,x,1000.00,1000.00\n2026-12-03,Bank 1,1500.00,2500.00\n2026-12-04,wire 12,7.50,2492.50\n", both + "; line 2: no column shows whether this money came in or went out" + balances},
+		"foreign currency":             {"Date,Text,Amount\n2026-12-03,Bank 1,1500.00\n2026-12-04,wire 12,-7.50\n2026-12-04,wire 13,USD 7.50\n", both + "; line 4: it is in USD, and the cluster keeps EUR"},
+		"an open quote":                {"Date,Text,Amount\n2026-12-03,Bank 1,1500.00\n2026-12-03,\"x,5.00\n2026-12-04,wire 12,-7.50\n", both + "; line 3: its amount cannot be read"},
+		"unreadable rows":              {"Date,Text,Amount\n07. Dez,x,5.00\n2026-12-03,Bank 1,1500.00\n2026-12-04,y,five\n2026-12-04,wire 12,-7.50\n", both + "; line 2: its date cannot be read; line 4: its amount cannot be read"},
+		"the euro sign of Windows":     {"Buchungsdatum;Text;Betrag\r\n03.12.2026;Bank 1;1.500,00 \x80\r\n04.12.2026;Geb\xfchr;-7,50 \x80\r\n", both},
+		"D and K":                      {"Date,Details,Amount,Currency,D/K\n2026-12-03,x,1500.00,EUR,K\n2026-12-04,y,7.50,EUR,D\n", both},
+		"Debet and Credit":             {"Datum;Omschrijving;Bedrag;Soort\n03-12-2026;x;1500,00;Credit\n04-12-2026;y;7,50;Debet\n", both},
+		"an unknown word for the sign": {"Date,Details,Amount,Kind\n2026-12-03,x,1500.00,C\n2026-12-04,y,7.50,D\n2026-12-04,y,1.00,RC\n", both + `; line 4: "RC" in the column "kind" does not say whether money came in or went out: name the word for money that came in with --in-word`},
+		"a minus and a word":           {"Date,Details,Amount,D/C\n2026-12-03,x,1500.00,C\n2026-12-04,y,-7.50,D\n", both},
+		"debits with a minus":          {"Date,Text,Debit,Credit\n2026-12-03,x,,1500.00\n2026-12-04,y,-7.50,\n", both},
+		"titles with the word amount":  {"Date,Text,Debit Amount,Credit Amount\n2026-12-04,y,7.50,\n", "12-04 -750"},
+		"a debit that is taken back":   {"Date,Text,Debit,Credit\n2026-12-03,x,,1500.00\n2026-12-04,y,7.50,\n2026-12-05,z,2.00,\n2026-12-06,z,-2.00,\n", both + "; 12-05 -200; 12-06 200"},
+		"a debit that may be":          {"Date,Text,Debit,Credit\n2026-12-04,y,-7.50,\n2026-12-05,z,-2.00,\n2026-12-06,z,2.00,\n", "12-04 -750; 12-05 -200; line 4: it is a debit without a minus, and most have one: it is not clear whether it takes one back"},
+		"a reverted row":               {"Started Date,Completed Date,Text,Amount,State,Balance\n2026-12-02,2026-12-03,x,1500.00,COMPLETED,2500.00\n2026-12-03,,y,80.00,REVERTED,\n2026-12-04,2026-12-04,z,-7.50,COMPLETED,2492.50\n", both + "; line 3 is not booked" + balances},
+		"a status without a title":     {"Buchungstag;Betrag;Info\n03.12.26;1500,00;Umsatz gebucht\n04.12.26;-7,50;Umsatz gebucht\n04.12.26;9,00;Umsatz vorgemerkt\n", both + "; line 4 is not booked"},
+		"an unknown status":            {"Date,Amount,Status\n2026-12-03,1500.00,Booked\n2026-12-04,-7.50,Held\n", `12-03 150000; line 3: "Held" does not say whether it is booked: if every row is, add --ignore-column "status"`},
+		"a column for currencies":      {"Date,Amount,Currency,Original currency\n2026-12-03,1500.00,EUR,CHF\n2026-12-04,-7.50,eur,\n2026-12-04,9.00,USD,USD\n", both + "; line 4: it is in USD, and the cluster keeps EUR"},
+		"a currency in the title":      {"Date,Text,Amount (USD)\n2026-12-03,x,9.00\n", "line 2: it is in USD, and the cluster keeps EUR"},
+		"a currency above it":          {"Currency,GBP\nDate,Text,Amount\n2026-12-03,x,9.00\n", "line 3: it is in GBP, and the cluster keeps EUR"},
+		"a dollar sign":                {"Date,Text,Amount\n2026-12-03,x,$9.00\n", "line 2: it is in $, and the cluster keeps EUR"},
+		"balances as rows":             {"Date,Text,Amount\n2026-12-01,Opening balance,1000.00\n2026-12-03,x,1500.00\n2026-12-04,y,-7.50\n2026-12-04,Closing balance,2492.50\n", both + balances},
+		"the closing one first":        {"Datum;Text;Betrag\n04.12.2026;Neuer Kontostand;2.492,50\n04.12.2026;y;-7,50\n03.12.2026;x;1.500,00\n03.12.2026;Anfangssaldo;1.000,00\n", both + balances},
+		"balances that differ":         {"Opening balance;1000,00\nDate;Text;Amount\n2026-12-03;x;1500,00\nClosing balance;;2492,50\n", "12-03 150000; a gap" + balances},
+		"fees on top":                  {"Date,Text,Amount,Fee,Balance\n2026-12-02,w,10.00,0.00,1010.00\n2026-12-03,x,1500.00,10.00,2500.00\n2026-12-04,y,-7.00,0.50,2492.50\n", "12-02 1000; 12-03 149000; 12-04 -700; 12-04 -50" + balances},
+		"fees that are included":       {"Date,Text,Amount,Fee,Balance\n2026-12-03,x,1500.00,0.00,2500.00\n2026-12-04,y,-7.50,0.50,2492.50\n", both + balances},
+		"three decimals":               {"Date,Text,Amount\n2026-12-03,x,1500.00\n2026-12-04,y,-7.500\n", both},
+		"thousands":                    {"Date;Text;Amount\n2026-12-03;x;1.500\n2026-12-04;y;-7,50\n", both},
+		"either of them":               {"Date;Text;Amount\n2026-12-03;x;1.500\n", "line 2: no other amount shows whether 1.500 has a fraction or thousands: take the file as the bank wrote it"},
+		"a comma that splits":          {"Date,Text,Amount\n2026-12-03,x,1500.00\n2026-12-04,y,-7,50\n", "12-03 150000; line 3: it has more cells than there are titles, so a comma may have split an amount: take the file as the bank wrote it"},
+		"equal payments":               {"Date,Text,Amount\n2026-12-03,x,5.00\n2026-12-03,x,5.00\n", "12-03 500; 12-03 500"},
+		"a row twice":                  {"Date,Text,Amount,Transaction ID\n2026-12-03,x,5.00,T1\n2026-12-03,x,5.00,T1\n2026-12-03,x,5.00,T2\n", "12-03 500; 12-03 500"},
 	} {
-		s, err := readText(t, test.text, Columns{})
+		s, err := readText(test.text, Options{})
 		if got := inShort(s); err != nil || got != test.want {
 			t.Errorf("%s: %s, %v\nwant %s", name, got, err, test.want)
 		}
@@ -75,27 +96,69 @@ func TestBanks(t *testing.T) {
 // TestColumns reads files in which only people know which column has the amounts.
 func TestColumns(t *testing.T) {
 	unclear := "Date,Text,Gross,Fee,Net\n2026-12-03,x,5.00,-1.00,4.00\n2026-12-04,x,7.00,-1.00,6.00\n"
-	if s, err := readText(t, unclear, Columns{}); err == nil || !strings.Contains(err.Error(), "--amount-column") || !strings.Contains(err.Error(), "gross, fee, net") {
+	if s, err := readText(unclear, Options{}); err == nil || !strings.Contains(err.Error(), "--amount-column") || !strings.Contains(err.Error(), "gross, fee, net") {
 		t.Errorf("%s, %v", inShort(s), err)
 	}
-	if s, err := readText(t, unclear, Columns{Amount: "Net"}); err != nil || inShort(s) != "12-03 400; 12-04 600" {
+	if s, err := readText(unclear, Options{Amount: "Net"}); err != nil || inShort(s) != "12-03 400; 12-04 600" {
 		t.Errorf("%s, %v", inShort(s), err)
 	}
-	if s, err := readText(t, unclear, Columns{Amount: "Gross", Out: "fee"}); err != nil || inShort(s) != "12-03 400; 12-04 600" {
+	if s, err := readText(unclear, Options{Amount: "Gross", Out: "fee"}); err != nil || inShort(s) != "12-03 400; 12-04 600" {
 		t.Errorf("%s, %v", inShort(s), err)
 	}
-	if _, err := readText(t, unclear, Columns{Amount: "Netto"}); err == nil {
+	if _, err := readText(unclear, Options{Amount: "Netto"}); err == nil {
 		t.Error("an unknown column was accepted")
 	}
-	if s, err := readText(t, "2026-12-03,x,500.00,5000.00\n", Columns{}); err == nil {
+	if s, err := readText("2026-12-03,x,500.00,5000.00\n", Options{}); err == nil {
 		t.Errorf("an amount was guessed: %s", inShort(s))
 	}
-	if s, err := readText(t, "2026-12-03,x,500.00,5000.00\n", Columns{Amount: "3"}); err != nil || inShort(s) != "12-03 50000" {
+	if s, err := readText("2026-12-03,x,500.00,5000.00\n", Options{Amount: "3"}); err != nil || inShort(s) != "12-03 50000" {
 		t.Errorf("%s, %v", inShort(s), err)
 	}
-	for _, bad := range []string{"", "Date,Amount\n", "<a><b></a>", "\x00\x01", "PK\x03\x04"} {
-		if s, err := readText(t, bad, Columns{}); err == nil {
-			t.Errorf("%q is read as %s", bad, inShort(s))
+}
+
+// A cell that may change the meaning of its row is a question, and the flag that it names answers it.
+func TestQuestions(t *testing.T) {
+	const fees, words = "Date,Text,Amount,Fee\n2026-12-03,x,5.00,1.00\n2026-12-04,y,-7.00,1.00\n", "Date,Text,Amount,Rodzaj\n2026-12-03,x,5.00,Uznanie\n2026-12-04,y,7.00,Obciążenie\n"
+	for _, test := range []struct {
+		text, question string
+		answer         Options
+		want           string
+	}{
+		{fees, `--out-column "fee"`, Options{Out: "Fee"}, "12-03 400; 12-04 -700; 12-04 -100"},
+		{fees, `--ignore-column "fee"`, Options{Ignore: []string{"4"}}, "12-03 500; 12-04 -700"},
+		{words, `"rodzaj" has the words uznanie and obciążenie`, Options{In: "UZNANIE"}, "12-03 500; 12-04 -700"},
+		{words, `--ignore-column "rodzaj"`, Options{Ignore: []string{"Rodzaj"}}, "12-03 500; 12-04 700"},
+		{"Date,Text,Debit\n2026-12-03,x,5.00\n", "--out-column", Options{Out: "debit"}, "12-03 -500"},
+	} {
+		if s, err := readText(test.text, Options{}); err == nil || !strings.Contains(err.Error(), test.question) {
+			t.Errorf("%q: %s, %v\nwant %s", test.text, inShort(s), err, test.question)
+		}
+		if s, err := readText(test.text, test.answer); err != nil || inShort(s) != test.want {
+			t.Errorf("%q with %+v: %s, %v\nwant %s", test.text, test.answer, inShort(s), err, test.want)
+		}
+	}
+}
+
+func TestOrderOfDates(t *testing.T) {
+	const text = "Date,Text,Amount\n03/12/2026,x,5.00\n"
+	if s, err := readText(text, Options{}); err != nil || inShort(s) != "12-03 500" || !strings.Contains(fmt.Sprint(s.Notes), "--dates month-first") {
+		t.Errorf("%s, %v, %v", inShort(s), s.Notes, err)
+	}
+	if s, err := readText(text, Options{Dates: MonthFirst}); err != nil || inShort(s) != "03-12 500" || s.Notes != nil {
+		t.Errorf("%s, %v, %v", inShort(s), s.Notes, err)
+	}
+}
+
+func TestOtherFormats(t *testing.T) {
+	for text, want := range map[string]string{
+		"": "no row has a date", "Date,Amount\n": "no row has a date", "\x00\x01": "no row has a date", "<a><b></a>": "damaged", "PK\x03\x04": "archive is damaged",
+		"OFXHEADER:100\nDATA:OFXSGML\n<OFX>": "OFX", `<?xml version="1.0"?><?OFX OFXHEADER="200"?><OFX/>`: "OFX", "!Type:Bank\nD03/12/2026\nT5.00\n": "QIF",
+		"%PDF-1.7": "PDF", `{"date":"2026-12-03","amount":5}`: "JSON", "\xd0\xcf\x11\xe0\xa1\xb1": "spreadsheet", "<!DOCTYPE html>": "web page",
+		"<Document><CstmrCdtTrfInitn/></Document>": "pain.001", "<Invoice/>": "no statement", zipOf(t, "xl/workbook.xml", ""): "spreadsheet",
+		zipOf(t, "a.pdf", "%PDF"): `"a.pdf" in the archive`, zipOf(t): "has no statement",
+	} {
+		if s, err := readText(text, Options{}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %s, %v\nwant %s", text, inShort(s), err, want)
 		}
 	}
 }
@@ -103,11 +166,11 @@ func TestColumns(t *testing.T) {
 func TestAmounts(t *testing.T) {
 	for cell, want := range map[string]string{
 		"1,500.00": "150000", "1.500,00": "150000", "1500": "150000", "-12.5": "-1250", "12,50-": "-1250", "EUR 7.05": "705", "1 500,00 €": "150000", "1'500.00": "150000",
-		"1,500": "150000", "0.05": "5", "-€5.00": "-500", "(5.00)": "-500", "−5.00": "-500", "5.00 DR": "-500", "300,00 H": "30000", "300,00 S": "-30000", "€ -5.00": "-500",
+		"1,500": "", "1,500,000": "150000000", ".50": "50", "0.500": "50", "1500.000": "150000", "0.05": "5", "-€5.00": "-500", "(5.00)": "-500", "−5.00": "-500", "5.00 DR": "-500", "300,00 H": "30000", "300,00 S": "-30000", "€ -5.00": "-500",
 		"2026-12-03": "", "DE02 1203 0000 0000 2020 51": "", "7 bolts": "", "1.234.56": "", "5.001,5": "500150", "1.005": "100500", "0.0555": "", "": "", "-": "",
 	} {
 		got := ""
-		if minor, _, err := parseAmount(cell, euros); err == nil {
+		if minor, _, err := parseAmount(cell, euros, 0); err == nil {
 			got = minor.String()
 		}
 		if got != want {
@@ -118,7 +181,7 @@ func TestAmounts(t *testing.T) {
 
 // TestWithin cuts December out of a statement, with its balances.
 func TestWithin(t *testing.T) {
-	s, err := readText(t, "Date,Text,Amount,Balance\n2026-11-30,a,1.00,11.00\n2026-12-01,b,2.00,13.00\n2026-12-31,c,-3.00,10.00\n2027-01-01,d,4.00,14.00\n", Columns{})
+	s, err := readText("Date,Text,Amount,Balance\n2026-11-30,a,1.00,11.00\n2026-12-01,b,2.00,13.00\n2026-12-31,c,-3.00,10.00\n2027-01-01,d,4.00,14.00\n", Options{})
 	if err != nil || s.Missing().Sign() != 0 {
 		t.Fatal(err, s.Missing())
 	}
@@ -136,26 +199,47 @@ func TestWithin(t *testing.T) {
 			t.Errorf("from %v until %v: %s, want %s", test.from, test.until, got, test.want)
 		}
 	}
-	if s, err = readText(t, "Date,Text,Amount,Balance\n2026-11-30,a,1.00,11.00\n2026-12-31,c,-3.00,10.00\n", Columns{}); err != nil || s.Missing().String() != "200" {
+	if s, err = readText("Date,Text,Amount,Balance\n2026-11-30,a,1.00,11.00\n2026-12-31,c,-3.00,10.00\n", Options{}); err != nil || s.Missing().String() != "200" {
 		t.Errorf("a lost row of 2.00 is not noticed: %v, %v", s.Missing(), err)
 	}
 }
 
 func TestAccounts(t *testing.T) {
-	s, err := readText(t, "Account;DE89 3704 0044 0532 0130 00\nDate;Text;IBAN;Amount\n2026-12-03;x;AT611904300234573201;5,00\n", Columns{})
-	if err != nil || strings.Join(s.Accounts, " ") != "DE89370400440532013000" {
-		t.Errorf("%v, %v", s.Accounts, err)
+	const own = "DE89370400440532013000"
+	text := "Account;DE89 3704 0044 0532 0130 00\nDate;Text;IBAN;Amount\n2026-12-03;x;AT611904300234573201;5,00\n"
+	if _, err := readText(text, Options{Account: own}); err != nil {
+		t.Error(err)
+	}
+	if _, err := readText(text, Options{Account: "AT611904300234573201"}); err == nil || !strings.Contains(err.Error(), "about the account "+own) {
+		t.Error(err)
+	}
+	for number, want := range map[string]bool{
+		"de89 3704 0044 0532 0130 00": true, "37040044/0532013000": true, "37040044/532013000EUR": true, "COBADEFF/" + own: true, own + "EUR": true, "0532013000": true,
+		"5550001234": false, "10010010/0532013000": false, "3000": false, "37040044": false, "AT611904300234573201": false, "/": false,
+	} {
+		if sameAccount(number, own) != want {
+			t.Errorf("%s is the same as %s: %v", number, own, !want)
+		}
+	}
+	if !sameAccount("555-000-1234", "5550001234") || sameAccount("5550001234", "0001234") {
+		t.Error("national numbers must be equal")
 	}
 }
 
-// FuzzRead requires that no row with a day and an amount gets lost.
+// FuzzRead requires that a statement which can be recorded has amounts for all its movements, in the order of their days.
 func FuzzRead(f *testing.F) {
 	f.Add("2026-12-03,x,5.00\n")
-	f.Add("Date;Text;Amount\n3.12.26;\"x;1.500,00\n")
+	f.Add("Date;Text;Amount;Fee;Balance;D/C\n3.12.26;\"x;1.500,00;1,00;9,00;D\n")
+	for _, name := range []string{"statement.xml", "statement.sta", "rejections.xml"} {
+		f.Add(sample(f, name))
+	}
 	f.Fuzz(func(t *testing.T, text string) {
-		s, err := readText(t, text, Columns{})
-		if err == nil && len(s.Movements)+len(s.Unread) == 0 {
-			t.Errorf("%q is empty, without an error", text)
+		s, err := readText(text, Options{})
+		if err != nil {
+			return
+		}
+		if !slices.IsSortedFunc(s.Movements, byDay) || slices.ContainsFunc(s.Movements, func(m Movement) bool { return m.Amount.Sign() == 0 }) || (s.Opening == nil) != (s.Closing == nil) {
+			t.Errorf("%q is read as %s", text, inShort(s))
 		}
 	})
 }

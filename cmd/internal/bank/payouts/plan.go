@@ -1,4 +1,4 @@
-// Package payouts plans the bank transfers of a committee and compares them with the answers of its bank.
+// Package payouts plans the bank transfers of a committee: as a file for its bank, or as a list.
 //
 // The transfers of one file are recorded by one command. Each has a reference that begins with the ID of
 // the file: TV-20261223-221530-3F9A-0001. The cluster accepts a reference once, and no second one while the
@@ -10,53 +10,15 @@ package payouts
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
-
-const idTime = "20060102-150405"
-
-var validID = regexp.MustCompile(`^TV-([0-9]{8}-[0-9]{6})-[0-9A-F]{4}$`)
-
-// NewID returns the ID of a file of transfers.
-func NewID(now time.Time, random uint16) string {
-	return fmt.Sprintf("TV-%s-%04X", now.UTC().Format(idTime), random)
-}
-
-// TimeOf returns the time of an ID.
-func TimeOf(id string) (at time.Time, err error) {
-	parts := validID.FindStringSubmatch(strings.ToUpper(id))
-	if parts != nil {
-		at, err = time.Parse(idTime, parts[1])
-	}
-	if parts == nil || err != nil {
-		return at, fmt.Errorf("%q is no file of transfers: want an ID such as TV-20261223-221530-3F9A", id)
-	}
-	return at, nil
-}
-
-// Reference returns the reference of a transfer, counted from 0.
-func Reference(id string, i int) string { return fmt.Sprintf("%s-%04d", id, i+1) }
-
-// FileOf returns the ID of the file to which a reference belongs, or "".
-func FileOf(reference string) string {
-	i := strings.LastIndexByte(reference, '-')
-	if i < 0 {
-		return ""
-	}
-	if _, err := TimeOf(reference[:i]); err != nil {
-		return ""
-	}
-	return strings.ToUpper(reference[:i])
-}
 
 // Transfer is a withdrawal that the committee pays by bank transfer.
 type Transfer struct {
@@ -72,6 +34,9 @@ type Bank struct {
 	Money phrase.Money
 	Own   string // IBAN of the committee, or ""
 	Retry bool   // also repeat transfers that failed
+	// ByHand plans a list from which people make the transfers, in any currency and to any kind of account.
+	ByHand    bool
+	NoAddress bool // the postal address of the committee is not known
 }
 
 // Plan returns the withdrawals that wait for a transfer, the oldest first, and apart from them those
@@ -103,7 +68,7 @@ func Plan(list []api.Withdrawal, bank Bank) (ready, apart []Transfer) {
 func (b Bank) NewTransfer(w api.Withdrawal) Transfer {
 	t := Transfer{Withdrawal: w}
 	to, err := sepa.FindRecipient(w.Payee)
-	if err != nil {
+	if err != nil && (!b.ByHand || isMistyped(w.Payee)) {
 		t.Problem = err.Error()
 		return t
 	}
@@ -115,14 +80,24 @@ func (b Bank) NewTransfer(w api.Withdrawal) Transfer {
 		t.Cents = sepa.MaxCents + 1
 	}
 	switch err := t.Order(Reference("", 0)).Check(); {
-	case !Euros(b.Money):
+	case !b.ByHand && !Euros(b.Money):
 		t.Problem = "SEPA transfers euros only"
-	case err != nil:
+	case !b.ByHand && err != nil:
 		t.Problem = err.Error()
-	case to.IBAN == b.Own:
+	case to.IBAN != "" && to.IBAN == b.Own:
 		t.Problem = "it is the bank account of the committee itself"
+	case !b.ByHand && b.NoAddress && sepa.NeedsAddress(b.Own, to.IBAN):
+		t.Problem = sepa.ErrNoAddress.Error()
 	}
 	return t
+}
+
+// isMistyped reports whether an address has an IBAN of SEPA that is wrong. Other numbers cannot be checked.
+func isMistyped(address string) bool {
+	return slices.ContainsFunc(treasury.IBANs(address), func(n treasury.IBAN) bool {
+		const shortest = 13 // of a part that is meant as an IBAN
+		return strings.Contains(n.Problem, "typing error") && len(n.Number) >= shortest
+	})
 }
 
 // Order returns the transfer as it is in a file for the bank.

@@ -15,7 +15,7 @@ import (
 
 // SavedFlags are the flags that "tallyvault use" saves. The genesis comes first:
 // the others belong to its cluster.
-var SavedFlags = []string{"genesis", "key", "api", "holder", "iban", "bic"}
+var SavedFlags = []string{"genesis", "key", "api", "holder", "iban", "bic", "holder-address"}
 
 // explicitOnly lists commands that do not take some of these flags from the saved
 // values. A saved value would do harm there.

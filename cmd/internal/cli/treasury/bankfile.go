@@ -40,9 +40,13 @@ func writeBankFileAgain(c *cli.Context) error {
 		return err
 	}
 	if len(list) == 0 {
-		return shell.WithAdvice(fmt.Errorf("no transfer of %s is recorded", id), "Perhaps the other admins have not approved it yet: tallyvault command pending")
+		return notRecorded(id)
 	}
 	return writeBankFile(ctx, c, node, from, id, list)
+}
+
+func notRecorded(id string) error {
+	return shell.WithAdvice(fmt.Errorf("no transfer of %s is recorded", id), "Perhaps the other admins have not approved it yet: tallyvault command pending")
 }
 
 // payoutsOfFile returns the recorded transfers of a file, as two nodes state them: a single one could put
@@ -107,19 +111,23 @@ func writeBankFile(ctx context.Context, c *cli.Context, node *client.Client, fro
 	if err != nil {
 		return err
 	}
-	summary, err := client.Read(ctx, node, api.GetTreasurySummary, nil)
-	if err != nil {
+	if err := warnOfPause(ctx, c, node); err != nil {
 		return err
-	}
-	if slices.Contains(summary.Paused, "all") {
-		shell.PrintMessage(c, "WARNING: all payments are paused, but a pause cannot stop the bank. Do not upload this file before you know the reason: tallyvault status\n")
 	}
 	if err := shell.WriteOutput(c, text); err != nil {
 		return err
 	}
-	shell.PrintMessage(c, "%s: %s, %s in all. Give the file to your bank once; it refuses a second one with this ID.\n",
+	shell.PrintMessage(c, "%s: %s, %s in all. Give the file to your bank only once: it may pay a second one too.\n",
 		id, phrase.Count(uint64(len(ready)), "transfer"), money.Amount(sumOf(ready)))
 	return left
+}
+
+func warnOfPause(ctx context.Context, c *cli.Context, node *client.Client) error {
+	summary, err := client.Read(ctx, node, api.GetTreasurySummary, nil)
+	if slices.Contains(summary.Paused, "all") {
+		shell.PrintMessage(c, "WARNING: all payments are paused, but a pause cannot stop the bank. Do not give it these transfers before you know the reason: tallyvault status\n")
+	}
+	return err
 }
 
 // textForRecipient returns the text on the recipient's bank statement: the invoice, or the cluster that pays.

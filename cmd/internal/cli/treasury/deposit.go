@@ -2,11 +2,13 @@ package treasury
 
 import (
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -21,26 +23,29 @@ once, so a payment entered twice is credited once.
    tallyvault deposit --account payer/grid --amount 1500.00 --reference "bank 2025-17" \
       --key ann.key --genesis genesis.json --post
 
-A file of the bank records all payments whose text names an account, such as payer/grid, with
-the bank's own references. You sign them one after the other. Everything else is listed, with
-the reason, and exit status 1. To look first, use --check.
+A statement of the bank records all payments whose text names an account, such as payer/grid,
+with the amounts that the bank booked. You sign them with one question. Whatever needs a decision
+is listed with the reason and the next step, and the exit status is 1. To look first, use --check.
 
-   tallyvault deposit --camt statement.xml --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
-		Flags: signing.ThresholdFlags(AccountFlags()[1],
+   tallyvault deposit --statement statement.xml --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
+		Flags: signing.ThresholdFlags(append([]cli.Flag{
 			&cli.StringFlag{Name: "account", Usage: "`ACCOUNT` that receives the money, such as payer/grid"},
 			shell.AmountToType("amount", "money received"),
 			&cli.StringFlag{Name: "reference", Usage: "`TEXT` that identifies the payment"},
-			&cli.StringFlag{Name: "camt", Usage: "`FILE` of the bank (camt.053 or camt.054) with the payments"},
-			signing.UsedReferencesFlag(),
-		),
-		Before: shell.NeedsUnless("camt", "account", "amount", "reference"),
+		}, statementFlags()...)...),
+		Before: func(c *cli.Context) error {
+			if c.IsSet("camt") {
+				return shell.Needs()(c)
+			}
+			return shell.NeedsUnless("statement", "account", "amount", "reference")(c)
+		},
 		Action: deposit,
 	}
 }
 
 func deposit(c *cli.Context) error {
-	if c.IsSet("camt") {
-		return depositAnswers(c)
+	if hasStatement(c) {
+		return depositStatement(c)
 	}
 	account := c.String("account")
 	if account != string(treasury.Treasury) && !strings.Contains(account, "/") {
@@ -61,4 +66,32 @@ func deposit(c *cli.Context) error {
 			ThresholdHeader: h, Account: account, Asset: treasury.Asset, Amount: amount, Reference: c.String("reference"),
 		}, nil
 	})
+}
+
+// recentDays is how far back a deposit that somebody types is compared.
+const recentDays = 14
+
+// warnOfSameDeposit names the deposits of the same amount that an account got in the last days. The same
+// money may have been recorded from a file of the bank, under another reference.
+func warnOfSameDeposit(c *cli.Context, account, reference string, amount fsm.Amount) error {
+	if !c.Bool("submit") && !c.Bool("post") {
+		return nil // nothing is sent yet
+	}
+	ctx, node, done, err := shell.Connect(c)
+	if err != nil {
+		return err
+	}
+	defer done()
+	list, err := readRecords(ctx, c, node, false)
+	if err != nil { // the command must be saved and sent in any case
+		cause, _ := words.Cause(err)
+		shell.PrintMessage(c, "Not compared with earlier deposits: %s.\n\n", cause)
+	}
+	for _, d := range list {
+		recent := d.At.After(time.Now().AddDate(0, 0, -recentDays))
+		if recent && d.Account == account && d.Amount.Cmp(amount.Big()) == 0 && normalReference(d.Reference) != normalReference(reference) {
+			shell.PrintMessage(c, "Is this the same money? %s has a deposit of the same amount since %s, with the reference %q.\n\n", account, words.Time(d.At.UnixMilli()), d.Reference)
+		}
+	}
+	return nil
 }

@@ -140,6 +140,9 @@ func readBooks(ctx context.Context, c *cli.Context, node *client.Client, period 
 	if err != nil {
 		return nil, err
 	}
+	if books.Complete() { // no money has moved, and there may be no checkpoint to wait for
+		return books, books.Finish()
+	}
 	filter := client.EventFilter{Kinds: slices.Concat(accounting.ReceiptKinds(), []string{api.EventCheckpoint})}
 	for event, err := range node.Follow(ctx, filter, 0) {
 		if err != nil {

@@ -146,8 +146,20 @@ func postPayouts(c *cli.Context) error {
 	if err := signing.RunThreshold(c, "payout", build); err != nil || !c.Bool("post") {
 		return err
 	}
-	shell.PrintMessage(c, "When it is approved, write the file for the bank: tallyvault treasury payouts --format sepa --again %s --out FILE\n", phrase.Quote(id))
+	what := "file for the bank"
+	if payouts.IsList(id) {
+		what = "list of the transfers"
+	}
+	shell.PrintMessage(c, "When it is approved, write the %s: %s\n", what, againCommand(id))
 	return nil
+}
+
+// againCommand returns the command that writes recorded transfers.
+func againCommand(id string) string {
+	if payouts.IsList(id) {
+		return "tallyvault treasury payouts --format csv --again " + phrase.Quote(id) + " --out FILE"
+	}
+	return "tallyvault treasury payouts --format sepa --again " + phrase.Quote(id) + " --out FILE"
 }
 
 // preparePayouts shows the transfers that are ready and returns the payload that records their references.
@@ -159,9 +171,9 @@ func preparePayouts(c *cli.Context) (build func(fsm.ThresholdHeader) (any, error
 	if err := addTexts(c, &p); err != nil {
 		return nil, "", err
 	}
-	if !payouts.Euros(p.money) {
+	if !payouts.Euros(p.money) && !p.bank.ByHand {
 		return nil, "", shell.WithAdvice(fmt.Errorf("the money of this cluster is written like %s, and a SEPA file needs euros with cents", p.money.Amount("1250")),
-			"If it is euros, name it once: tallyvault asset set --name Euro --symbol EUR --decimals 2")
+			"For a list of transfers in this money, use --format csv. If it is euros, name it once: tallyvault asset set --name Euro --symbol EUR --decimals 2")
 	}
 	for _, t := range p.Apart {
 		shell.PrintMessage(c, "Not in the file: %s to %+q: %s (withdrawal %s)\n", p.money.Amount(t.Withdrawal.Amount), t.Withdrawal.Payee, t.Problem, t.Withdrawal.ID)
@@ -169,11 +181,18 @@ func preparePayouts(c *cli.Context) (build func(fsm.ThresholdHeader) (any, error
 	if len(p.Ready) == 0 {
 		err := errors.New("no transfer is to be made")
 		if len(p.Files) > 0 && p.Files[0].ID != "" {
-			err = shell.WithAdvice(err, "To write the last file again: tallyvault treasury payouts --format sepa --again %s --out FILE", phrase.Quote(p.Files[0].ID))
+			err = shell.WithAdvice(err, "To write the last file again: %s", againCommand(p.Files[0].ID))
 		}
 		return nil, "", err
 	}
-	id = payouts.NewID(time.Now(), uint16(rand.Uint32()))
+	if id = payouts.NewID(time.Now(), uint16(rand.Uint32())); p.bank.ByHand {
+		id = payouts.NewListID(time.Now(), uint16(rand.Uint32()))
+	}
+	for _, t := range p.Ready {
+		if !p.bank.ByHand && t.To.LacksAddress(p.bank.Own) {
+			shell.PrintMessage(c, "%+q has no postal address. Some banks refuse a transfer across the border of the EEA without one.\n", t.Withdrawal.Payee)
+		}
+	}
 	rows, err := payoutRows(id, p.Ready)
 	if err != nil {
 		return nil, "", err
@@ -182,7 +201,7 @@ func preparePayouts(c *cli.Context) (build func(fsm.ThresholdHeader) (any, error
 		shell.PrintMessage(c, "One file has at most %s. Run the command again with another --out for the other %d.\n", phrase.Count(uint64(len(rows)), "transfer"), more)
 		p.Ready = p.Ready[:len(rows)]
 	}
-	shell.PrintMessage(c, "%s, %s in all, as %s:\n%s\n", phrase.Count(uint64(len(rows)), "transfer"), p.money.Amount(sumOf(p.Ready)), id, transferTable(p.money, p.Ready))
+	shell.PrintMessage(c, "%s, %s in all, as %s:\n%s\n", phrase.Count(uint64(len(rows)), "transfer"), p.money.Amount(sumOf(p.Ready)), id, p.table())
 	return func(h fsm.ThresholdHeader) (any, error) { return fsm.Payout{ThresholdHeader: h, Payouts: rows}, nil }, id, nil
 }
 
@@ -206,11 +225,9 @@ func addTexts(c *cli.Context, p *pendingPayouts) error {
 	return nil
 }
 
-// payoutRows returns the rows of a command that records transfers. One command may not have room for all. The
-// file for the bank is checked before anybody signs.
+// payoutRows returns the rows of a command that records transfers. One command may not have room for all.
 func payoutRows(id string, list []payouts.Transfer) ([]fsm.PayoutRow, error) {
 	var rows []fsm.PayoutRow
-	file := sepa.File{ID: id}
 	for i, t := range list {
 		withdrawal, err := envelope.ParseIdentity(t.Withdrawal.ID)
 		terms, err2 := payouts.Terms(t.Withdrawal)
@@ -218,8 +235,6 @@ func payoutRows(id string, list []payouts.Transfer) ([]fsm.PayoutRow, error) {
 			return nil, fmt.Errorf("the node describes a withdrawal wrongly: %w", err)
 		}
 		rows = append(rows, fsm.PayoutRow{Withdrawal: withdrawal, Reference: payouts.Reference(id, i), PaymentTerms: terms})
-		file.Transfers = append(file.Transfers, t.Order(payouts.Reference(id, i)))
 	}
-	_, err := file.XML()
-	return payouts.Fitting(rows), err
+	return payouts.Fitting(rows), nil
 }

@@ -1,6 +1,7 @@
 package treasury
 
 import (
+	"cmp"
 	"fmt"
 	"math/big"
 	"net/url"
@@ -12,7 +13,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/sheet"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -27,6 +27,7 @@ type pendingPayouts struct {
 	Files []payoutFile       `json:"files"` // without an answer of the bank
 
 	money phrase.Money
+	bank  payouts.Bank
 }
 
 // payoutFile has the recorded transfers of one file for the bank, or those that were made by hand.
@@ -55,15 +56,14 @@ func readPayouts(c *cli.Context) (pendingPayouts, error) {
 		return w.State == treasury.Requested.String() || w.State == treasury.Failed.String()
 	}
 	p.addFiles(slices.DeleteFunc(slices.Clone(list), waits))
-	bank := payouts.Bank{Money: p.money, Retry: c.Bool("retry")}
-	if c.IsSet("iban") {
-		own, err := sepa.FindRecipient(c.String("iban"))
-		if err != nil {
-			return p, shell.Usage("--iban: %v", err)
-		}
-		bank.Own = own.IBAN
+	p.bank = payouts.Bank{
+		Money: p.money, Retry: c.Bool("retry"), NoAddress: c.String("holder-address") == "",
+		ByHand: c.Bool("by-hand") || !payouts.Euros(p.money) && c.String("format") != formatSEPA,
 	}
-	p.Ready, p.Apart = payouts.Plan(slices.DeleteFunc(list, func(w api.Withdrawal) bool { return !waits(w) }), bank)
+	if p.bank.Own, err = ownIBAN(c); err != nil {
+		return p, err
+	}
+	p.Ready, p.Apart = payouts.Plan(slices.DeleteFunc(list, func(w api.Withdrawal) bool { return !waits(w) }), p.bank)
 	return p, nil
 }
 
@@ -99,24 +99,29 @@ func (p pendingPayouts) rows() [][]string {
 // text writes the lists for people.
 func (p pendingPayouts) text() string {
 	var b strings.Builder
-	if len(p.Ready) == 0 {
+	switch {
+	case len(p.Ready)+len(p.Apart) == 0:
 		b.WriteString("No transfer to make.\n")
-	} else {
+	case len(p.Ready) == 0:
+		fmt.Fprintf(&b, "%s to make, but none is ready.\n", phrase.Count(uint64(len(p.Apart)), "transfer"))
+	default:
 		fmt.Fprintf(&b, "%s to make, %s in all.\n", phrase.Count(uint64(len(p.Ready)), "transfer"), p.money.Amount(sumOf(p.Ready)))
-		b.WriteString(transferTable(p.money, p.Ready))
+		b.WriteString(p.table())
 	}
 	if len(p.Apart) > 0 {
-		fmt.Fprintf(&b, "\nNot in the file for the bank:\n")
+		fmt.Fprintf(&b, "\nNot in the %s:\n", p.what())
 		rows := [][]string{{"AMOUNT", "FROM", "ADDRESS", "WHY", "WITHDRAWAL"}}
 		for _, t := range p.Apart {
 			rows = append(rows, []string{p.money.Amount(t.Withdrawal.Amount), t.Withdrawal.Account, fmt.Sprintf("%+q", t.Withdrawal.Payee), t.Problem, t.Withdrawal.ID})
 		}
 		b.WriteString(words.Columns(rows))
 		b.WriteString("If the account is wrong, its owner cancels the withdrawal and requests another: tallyvault treasury cancel-withdrawal ID\n")
-		b.WriteString("Make other transfers by hand, under a reference that you record before: tallyvault treasury payout ID --reference TEXT\n")
+		if !p.bank.ByHand {
+			b.WriteString("Make other transfers by hand, under references that you record before: tallyvault treasury payouts --by-hand --post\n")
+		}
 	}
 	if len(p.Files) > 0 {
-		b.WriteString("\nRecorded before, and without an answer of the bank (tallyvault treasury record-payout --camt FILE):\n")
+		b.WriteString("\nRecorded before, and without an answer of the bank (tallyvault treasury record-payout --statement FILE):\n")
 		rows := [][]string{{"FILE", "TRANSFERS", "AMOUNT", "SINCE"}}
 		for _, f := range p.Files {
 			id := f.ID
@@ -130,10 +135,23 @@ func (p pendingPayouts) text() string {
 	return b.String()
 }
 
-func transferTable(money phrase.Money, list []payouts.Transfer) string {
+// what names the place of the transfers that are ready.
+func (p pendingPayouts) what() string {
+	if p.bank.ByHand {
+		return "list"
+	}
+	return "file for the bank"
+}
+
+// table shows the transfers that are ready. People pay to the address as it is, and a file to the IBAN in it.
+func (p pendingPayouts) table() string {
 	rows := [][]string{{"AMOUNT", "TO", "IBAN", "FROM"}}
-	for _, t := range list {
-		rows = append(rows, []string{money.Amount(t.Withdrawal.Amount), fmt.Sprintf("%q", t.To.Name), t.To.IBAN, t.Withdrawal.Account})
+	for _, t := range p.Ready {
+		to := t.To.Name
+		if p.bank.ByHand {
+			to = t.Withdrawal.Payee
+		}
+		rows = append(rows, []string{p.money.Amount(t.Withdrawal.Amount), fmt.Sprintf("%q", to), cmp.Or(t.To.IBAN, "-"), t.Withdrawal.Account})
 	}
 	return words.Columns(rows)
 }
@@ -141,7 +159,7 @@ func transferTable(money phrase.Money, list []payouts.Transfer) string {
 func sumOf(list []payouts.Transfer) string {
 	sum := new(big.Int)
 	for _, t := range list {
-		sum.Add(sum, new(big.Int).SetUint64(t.Cents))
+		sum.Add(sum, cmp.Or(minor(t.Withdrawal.Amount), new(big.Int)))
 	}
 	return sum.String()
 }

@@ -2,20 +2,17 @@ package treasury
 
 import (
 	"bytes"
-	"context"
-	"fmt"
-	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/sheet"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
-	"github.com/tallyvault/tallyvault/transport/api"
-	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 const formatSEPA = "sepa"
@@ -23,8 +20,9 @@ const formatSEPA = "sepa"
 func treasuryPayoutsCommand() *cli.Command {
 	flags := signing.ThresholdFlags(append([]cli.Flag{
 		&cli.StringFlag{Name: "format", Value: formatText, Usage: "output `FORMAT`: text, csv, or sepa for a file that the bank takes (pain.001)"},
-		&cli.StringFlag{Name: "again", Usage: "write the file with this `ID` again, such as TV-20261223-221530-3F9A"},
+		&cli.StringFlag{Name: "again", Usage: "write the file or list with this `ID` again, such as TV-20261223-221530-3F9A"},
 		&cli.BoolFlag{Name: "retry", Usage: "also repeat transfers that failed"},
+		&cli.BoolFlag{Name: "by-hand", Usage: "take transfers to any kind of account, for a list instead of a SEPA file (always so if the money is not euros)"},
 	}, AccountFlags()...)...)
 	return &cli.Command{
 		Name: "payouts", Usage: "list the bank transfers to make, and write them as a file for the bank",
@@ -44,7 +42,12 @@ seen. Save the account of the committee before, with "tallyvault use".
    tallyvault treasury payouts --format sepa --again TV-20261223-221530-3F9A --out 2026-12-24.xml
 
 If all keys are at hand, --submit with --format sepa, --out and a --key for each admin does all
-of this. If that is interrupted, run the same command again: it continues, and nothing is paid twice.`,
+of this. If that is interrupted, run the same command again: it continues, and nothing is paid twice.
+
+Outside SEPA, the same steps give a list from which you make the transfers, each with its reference.
+
+   tallyvault treasury payouts --by-hand --key ann.key --post
+   tallyvault treasury payouts --format csv --again TV2612233F9A --out 2026-12-24.csv`,
 		Flags:  append(slices.DeleteFunc(flags, func(f cli.Flag) bool { return f.Names()[0] == "out" }), shell.OutFlag("the list, or the file for the bank,")),
 		Action: treasuryPayouts,
 	}
@@ -56,6 +59,7 @@ func AccountFlags() []cli.Flag {
 		&cli.StringFlag{Name: "holder", Usage: "`NAME` of the holder of the committee's bank account"},
 		&cli.StringFlag{Name: "iban", Usage: "`IBAN` of the committee's bank account"},
 		&cli.StringFlag{Name: "bic", Usage: "`BIC` of its bank, if the bank wants one"},
+		&cli.StringFlag{Name: "holder-address", Usage: "postal `ADDRESS` of the holder, for transfers to or from countries such as CH and GB: \"Hauptstr. 12, 4020 Linz, AT\""},
 	}
 }
 
@@ -65,14 +69,20 @@ func treasuryPayouts(c *cli.Context) error {
 		return shell.Usage("--format %q: want text, csv or sepa", format)
 	}
 	switch bank := format == formatSEPA; {
+	case bank && (c.Bool("by-hand") || payouts.IsList(c.String("again"))):
+		return shell.Usage("transfers by hand are in a list, not in a file for the bank: use --format csv or text")
 	case c.Bool("post") || c.Bool("check") || c.Bool("dry-run"):
 		return postPayouts(c)
 	case c.IsSet("again") && bank:
 		return writeBankFileAgain(c)
 	case c.Bool("submit") && bank:
 		return payByFile(c)
-	case c.IsSet("again") || c.Bool("submit"):
-		return shell.Usage("--again and --submit write a file for the bank: add --format sepa")
+	case payouts.IsList(c.String("again")):
+		return writeList(c, strings.ToUpper(c.String("again")))
+	case c.IsSet("again"):
+		return shell.Usage("--again writes a file for the bank: add --format sepa. The ID of a list looks like TV2612233F9A")
+	case c.Bool("submit"):
+		return payByList(c)
 	case bank:
 		return shell.Usage("a file for the bank has only transfers whose references are recorded: add --submit and the keys of the admins, or --again with the ID of an earlier file")
 	}
@@ -81,11 +91,7 @@ func treasuryPayouts(c *cli.Context) error {
 		return err
 	}
 	if format == formatCSV {
-		var table bytes.Buffer
-		if err := sheet.Write(&table, p.rows()); err != nil {
-			return err
-		}
-		return shell.WriteOutput(c, table.Bytes())
+		return writeSheet(c, p.rows())
 	}
 	if c.Bool("json") {
 		return shell.PrintJSON(c, p)
@@ -93,13 +99,12 @@ func treasuryPayouts(c *cli.Context) error {
 	return shell.WriteOutput(c, []byte(words.Escape(p.text())))
 }
 
-// fetchRecorded returns the payouts whose references begin with a text.
-func fetchRecorded(ctx context.Context, node *client.Client, beginning string) ([]api.Payout, error) {
-	list, err := client.ReadAll(ctx, node, api.GetPayouts, url.Values{"reference": {beginning}})
-	if err != nil {
-		return nil, fmt.Errorf("requesting the payouts %s: %w", beginning, err)
+func writeSheet(c *cli.Context, rows [][]string) error {
+	var table bytes.Buffer
+	if err := sheet.Write(&table, rows); err != nil {
+		return err
 	}
-	return list, nil
+	return shell.WriteOutput(c, table.Bytes())
 }
 
 // PayingAccount returns the bank account of the committee.
@@ -108,7 +113,7 @@ func PayingAccount(c *cli.Context) (sepa.Account, error) {
 		return sepa.Account{}, shell.WithAdvice(shell.Usage("--holder and --iban must be given: the file names the bank account that pays"),
 			"Save them once: tallyvault use --holder NAME --iban IBAN")
 	}
-	a, err := sepa.NewAccount(c.String("holder"), c.String("iban"), c.String("bic"))
+	a, err := sepa.NewAccount(c.String("holder"), c.String("iban"), c.String("bic"), c.String("holder-address"))
 	if err != nil {
 		return a, shell.Usage("%v", err)
 	}
@@ -123,5 +128,7 @@ func warnOfAddress(c *cli.Context, address string) {
 	}
 	if err != nil && address != "" {
 		shell.PrintMessage(c, "CHECK THE ACCOUNT %+q: %v. No file for the bank can pay to it; somebody must make the transfer by hand.\n\n", address, err)
+	} else if r.LacksAddress("") {
+		shell.PrintMessage(c, "Some banks want a postal address for a transfer to %s. Write it behind the name: \"Alpen AG, Bahnhofstr. 1, 8001 Zuerich, IBAN\".\n\n", r.IBAN[:2])
 	}
 }

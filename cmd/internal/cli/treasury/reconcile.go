@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -11,8 +12,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/accounting"
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/bankstatement"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
@@ -20,7 +19,8 @@ import (
 func treasuryReconcileCommand() *cli.Command {
 	return &cli.Command{
 		Name: "reconcile", Usage: "compare a bank statement with the books", ArgsUsage: "STATEMENT",
-		Description: `STATEMENT is a file from the committee's bank: CSV, or camt.053, also several in a zip archive.
+		Description: `STATEMENT is a file from the committee's bank:
+` + bankFormats + `.
 Movements are found by the reference of the transfer and the amount. The others are listed
 with the reason and the next step: those that only the bank has, and those that only the books
 have. Nothing is changed.
@@ -28,13 +28,10 @@ have. Nothing is changed.
    tallyvault treasury reconcile statement.csv --month 2026-11 --key auditor.key --genesis genesis.json
 
 The column with the amounts is found by its title or by the balance. If that is not clear, name
-it. Rows that cannot be read are listed, and the exit status is 1.
+it. Rows that cannot be read and balances that do not add up are listed, and the exit status is 1.
 
    tallyvault treasury reconcile statement.csv --amount-column "Paid in" --out-column "Paid out"`,
-		Flags: append(append(shell.PeriodFlags(),
-			&cli.StringFlag{Name: "amount-column", Usage: "`TITLE` or number of the column with the amounts in a CSV file"},
-			&cli.StringFlag{Name: "out-column", Usage: "`TITLE` or number of the column for money that went out, if it has its own"},
-			AccountFlags()[1], signing.UsedReferencesFlag(), shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()), shell.ClusterFlags()...),
+		Flags:  slices.Concat(shell.PeriodFlags(), readingFlags(), []cli.Flag{shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()),
 		Action: treasuryReconcile,
 	}
 }
@@ -56,7 +53,14 @@ func treasuryReconcile(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	statement, err := readStatement(c, money)
+	statement, err := readStatement(c, c.Args().First(), money)
+	if err != nil {
+		return err
+	}
+	if len(statement.Rejections) > 0 && len(statement.Movements) == 0 {
+		return shell.WithAdvice(errors.New("this is a report on rejected transfers (pain.002), and has no movements"), "Record it: tallyvault treasury record-payout --statement %s --check", phrase.Quote(c.Args().First()))
+	}
+	accounts, err := depositAccounts(ctx, node)
 	if err != nil {
 		return err
 	}
@@ -67,42 +71,15 @@ func treasuryReconcile(c *cli.Context) error {
 	if err := continueOldBooks(c, books); err != nil {
 		return err
 	}
-	r, err := books.Reconcile(statement)
+	r, err := books.Reconcile(statement, accounts)
 	if err != nil {
 		return err
 	}
 	err = shell.Print(c, r, reconciliationWords(r, money))
-	if err == nil && (len(r.Unread) > 0 || r.Missing != "0") {
+	if err == nil && (len(r.Unread)+len(r.Gaps) > 0 || r.Missing != "0") {
 		return errUnread
 	}
 	return err
-}
-
-// readStatement reads the file that the command names.
-func readStatement(c *cli.Context, money phrase.Money) (bankstatement.Statement, error) {
-	path := c.Args().First()
-	statement, err := bankstatement.Read(path, money, bankstatement.Columns{Amount: c.String("amount-column"), Out: c.String("out-column")})
-	if err != nil {
-		return statement, err
-	}
-	return statement, checkAccounts(c, path, statement.Accounts)
-}
-
-// checkAccounts refuses a bank's file about another account than the committee's, if that is known.
-func checkAccounts(c *cli.Context, path string, accounts []string) error {
-	if !c.IsSet("iban") {
-		return nil
-	}
-	own, err := sepa.FindRecipient(c.String("iban"))
-	if err != nil {
-		return shell.Usage("--iban: %v", err)
-	}
-	for _, account := range accounts {
-		if account != own.IBAN {
-			return shell.WithAdvice(fmt.Errorf("%s is about the account %s, and yours is %s", path, account, own.IBAN), "If both belong to the committee, name the other one with --iban.")
-		}
-	}
-	return nil
 }
 
 func reconciliationWords(r accounting.Reconciliation, money phrase.Money) string {
@@ -112,11 +89,13 @@ func reconciliationWords(r accounting.Reconciliation, money phrase.Money) string
 		fmt.Fprintf(&b, ", from %s to %s", r.First, r.Last)
 	}
 	b.WriteString(".\n")
-	if len(r.Unread) > 0 {
-		fmt.Fprintf(&b, "\nNOT READ, %s:\n", phrase.Count(uint64(len(r.Unread)), "row"))
+	for _, note := range r.Notes {
+		b.WriteString(note + "\n")
 	}
-	for _, u := range r.Unread {
-		fmt.Fprintf(&b, "  %d: %s\n    %s\n", u.Line, words.Line(strings.Join(u.Cells, " | ")), u.Problem)
+	writeRows(&b, "NOT READ", r.Unread)
+	writeRows(&b, "Not booked", r.Unbooked)
+	for _, gap := range r.Gaps {
+		fmt.Fprintf(&b, "\nIn %s.\n", gap)
 	}
 	if r.Missing != "0" {
 		fmt.Fprintf(&b, "\nThe balance on the statement changes by %s more than its movements add up to. A row is missing or misread.\n", money.Amount(r.Missing))
@@ -130,8 +109,18 @@ func reconciliationWords(r accounting.Reconciliation, money phrase.Money) string
 		}
 		b.WriteString("\nOnly in the books:\n" + words.Columns(rows, 1))
 	}
+	b.WriteString("\n" + words.Columns(sumRows(r.Sums, money, "to record"), 1, 2, 3))
 	b.WriteString("\n" + balanceWords(r, money))
 	return b.String()
+}
+
+func writeRows(b *strings.Builder, title string, list []bankstatement.Unread) {
+	if len(list) > 0 {
+		fmt.Fprintf(b, "\n%s, %s:\n", title, phrase.Count(uint64(len(list)), "row"))
+	}
+	for _, u := range list {
+		fmt.Fprintf(b, "  %d: %s\n    %s\n", u.Line, words.Line(strings.Join(u.Cells, " | ")), words.Line(u.Problem))
+	}
 }
 
 func writeDifferences(b *strings.Builder, title string, list []accounting.Difference, money phrase.Money) {
@@ -148,11 +137,7 @@ func writeDifferences(b *strings.Builder, title string, list []accounting.Differ
 
 // balanceWords compares the balances. If the statement has none, it says with which it should end.
 func balanceWords(r accounting.Reconciliation, money phrase.Money) string {
-	number := func(text string) *big.Int {
-		n, _ := new(big.Int).SetString(text, 10)
-		return n
-	}
-	sum := func(plus, minus string) string { return new(big.Int).Sub(number(plus), number(minus)).String() }
+	sum := func(plus, minus string) string { return new(big.Int).Sub(minor(plus), minor(minus)).String() }
 	differences := sum(r.OnlyStatement, r.OnlyBooks)
 	if r.AtBank == nil {
 		expected := sum(r.InBooks.Closing, sum("0", differences))

@@ -1,6 +1,7 @@
 package treasury
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -8,42 +9,33 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/accounting"
-	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/matching"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/migrate"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// withUsedReferences adds the deposits from before a migration to those that the cluster knows.
-func withUsedReferences(c *cli.Context, known payouts.Deposits) (payouts.Deposits, error) {
+// withOldRecords replaces the deposits that carried the balances of a migration by the transfers from before it.
+func withOldRecords(c *cli.Context, list []*matching.Record) ([]*matching.Record, error) {
 	used, migrated, err := signing.UsedReferences(c)
 	if err != nil || !migrated {
-		return known, err
-	}
-	deposit := func(t migrate.Transfer) *payouts.Deposit {
-		return &payouts.Deposit{Account: t.Account, Amount: t.Amount.String(), Reference: t.Reference, At: time.UnixMilli(t.At)}
-	}
-	all, opening := known, migrate.OpeningPrefix(used.ID())
-	all.Named = func(reference string) (*payouts.Deposit, error) {
-		if t, found := used.Find(reference, false); found {
-			return deposit(t), nil
-		}
-		return known.Named(reference)
-	}
-	all.Since = func(account string, day time.Time) (list []payouts.Deposit, err error) {
-		for _, t := range used.Transfers {
-			if !t.Payout && t.Account == account && t.At >= day.UnixMilli() {
-				list = append(list, *deposit(t))
-			}
-		}
-		recent, err := known.Since(account, day)
-		for _, d := range recent {
-			if !strings.HasPrefix(d.Reference, opening) {
-				list = append(list, d)
-			}
-		}
 		return list, err
 	}
-	return all, nil
+	opening := migrate.OpeningPrefix(used.ID())
+	list = slices.DeleteFunc(list, func(r *matching.Record) bool {
+		return r.State == matching.Deposited && strings.HasPrefix(r.Reference, opening)
+	})
+	for _, t := range used.Transfers {
+		r := &matching.Record{
+			Reference: t.Reference, Account: t.Account, Party: t.Account, Amount: t.Amount.Big(), State: matching.Deposited, At: time.UnixMilli(t.At),
+			Receipt: strconv.FormatUint(t.Leaf, 10), Archived: true,
+		}
+		if t.Payout {
+			r.Amount, r.State = r.Amount.Neg(r.Amount), treasury.Paid.String()
+		}
+		list = append(list, r)
+	}
+	return list, nil
 }
 
 // continueOldBooks lets a comparison with the bank reach back before a migration.

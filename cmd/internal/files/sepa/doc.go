@@ -1,26 +1,15 @@
-// Package sepa writes credit transfers in euros for a bank, and reads the bank's answers.
+// Package sepa writes credit transfers in euros for a bank, as the XML message pain.001.001.09 of ISO 20022.
 //
-// Both are XML messages of ISO 20022: pain.001.001.09 for the transfers, which European banks take
-// since 2023, and camt.053 (statement) or camt.054 (notification) of any version for the answers.
 // The types have only the elements that are needed. A library with all of them would be many times
 // the size of this program's own code; the only one in Go with users was given up by its makers.
 //
-// # Transfers
-//
 // A [File] has one payment instruction with one transfer for each recipient, in the element order of
 // the standard's schema. Texts are reduced to the letters that every bank accepts: "Müller" becomes
-// "Mueller". Each transfer has a reference of at most 35 letters (EndToEndId), which banks pass on
-// unchanged. Equal values give equal bytes. A file that is written again on a later day has another day of
-// execution, since banks refuse one in the past; its ID is the same, so a bank takes it once.
+// "Mueller". Names are never cut, since banks compare them with the account. Each transfer has a reference of at
+// most 35 letters (EndToEndId), which banks pass on unchanged. Equal values give equal bytes. A file that is
+// written again on a later day has another day of execution, since banks refuse one in the past. Its ID is the
+// same, but not every bank notices that.
 //
-// # Answers
-//
-// [Read] returns the transactions of an answer, and the balances in a statement. A bank books a file of transfers one by one, with the
-// reference of each, or as one sum that only names the file. A transfer that comes back is a credit with
-// the reference of the transfer, and mostly with a reason such as AC04 (account closed).
-//
-// # Hostile input
-//
-// A document type, entities, elements that are nested more than 64 levels deep, more than 32 MiB of
-// XML and more than 100,000 transactions are refused, also in a zip archive.
+// If either account is outside the European Economic Area, as in Switzerland or the United Kingdom, the scheme
+// demands the postal address of the one who pays. The file then also has that of the recipient, if it is known.
 package sepa

@@ -19,6 +19,11 @@ var (
 	// bankCode matches a BIC with its name, which SEPA does not need.
 	bankCode = regexp.MustCompile(`(?i)\b(bic|swift)\b[ :.-]*[a-z0-9]{8}([a-z0-9]{3})?\b`)
 	iban     = regexp.MustCompile(`(?i)\biban\b`)
+	// postcode matches a British one, which can begin like an IBAN.
+	postcode = regexp.MustCompile(`^[A-Z]{2}\d\d ?\d[A-Z]{2}\b`)
+	// leftovers matches the signs that stood around an IBAN. A name keeps its own full stop and brackets.
+	leftovers = regexp.MustCompile(`^[ ,;:/.)-]+|(?: \.|[ ,;:/(-])+$|\([ ,;:.]*\)`)
+	bracketed = regexp.MustCompile(`^\(([^()]*)\)$`)
 )
 
 // maxOtherDigits bounds the digits beside the IBAN, such as those of a street. With more of them there
@@ -32,6 +37,9 @@ func FindRecipient(address string) (Recipient, error) {
 	var r Recipient
 	rest, at := "", 0
 	for _, n := range treasury.IBANs(address) {
+		if postcode.MatchString(address[n.From:]) {
+			continue
+		}
 		if n.Problem != "" {
 			return Recipient{}, errors.New(n.Problem)
 		}
@@ -60,5 +68,9 @@ func FindRecipient(address string) (Recipient, error) {
 // nameIn returns the name in an address without its IBAN.
 func nameIn(rest string) string {
 	rest = iban.ReplaceAllString(bankCode.ReplaceAllString(rest, " "), " ")
-	return strings.Trim(strings.Join(strings.Fields(rest), " "), " ,;:/()-.")
+	for before := ""; rest != before; {
+		before = rest
+		rest = bracketed.ReplaceAllString(leftovers.ReplaceAllString(strings.Join(strings.Fields(rest), " "), ""), "$1")
+	}
+	return rest
 }

@@ -22,8 +22,12 @@ func TestFindRecipient(t *testing.T) {
 		"Acme, Hauptstr. 12, 4020 Linz, AT61 1904 3002 3457 3201":                   "Acme, Hauptstr. 12, 4020 Linz|AT611904300234573201",
 		"US64 SVBK US6S 3300 9586 73":                                               "US is no country of SEPA",
 		"IBAN of sunny":                                                             "names no IBAN",
-		"cash":                                                                      "names no IBAN",
-		"":                                                                          "names no IBAN",
+		"Acme (Austria), AT61 1904 3002 3457 3201":                                  "Acme (Austria)|AT611904300234573201",
+		"Acme S.A. (IBAN: AT61 1904 3002 3457 3201).":                               "Acme S.A.|AT611904300234573201",
+		"AT61 1904 3002 3457 3201. (Re)Power S.A.":                                  "(Re)Power S.A.|AT611904300234573201",
+		"Acme, London SW19 2AB, GB29 NWBK 6016 1331 9268 19":                        "Acme, London SW19 2AB|GB29NWBK60161331926819",
+		"cash": "names no IBAN",
+		"":     "names no IBAN",
 	} {
 		got, err := FindRecipient(address)
 		text := got.Name + "|" + got.IBAN

@@ -1,6 +1,7 @@
 package sepa
 
 import (
+	"math"
 	"strings"
 	"unicode"
 
@@ -21,6 +22,9 @@ func spell(text string) string { return norm.NFD.String(spelled.Replace(norm.NFC
 func isForeign(text string) bool {
 	return strings.IndexFunc(spell(text), func(c rune) bool { return c > unicode.MaxASCII && unicode.IsLetter(c) }) >= 0
 }
+
+// spelledOut writes a name with the characters that every bank in SEPA accepts.
+func spelledOut(name string) string { return latin(name, math.MaxInt) }
 
 // latin writes a text with the characters that every bank in SEPA accepts, and shortens it.
 func latin(text string, most int) string {

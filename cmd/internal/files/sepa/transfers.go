@@ -23,27 +23,34 @@ const (
 
 // Account is the bank account that pays.
 type Account struct {
-	Holder string
-	IBAN   string
-	BIC    string // may be empty
+	Holder  string
+	IBAN    string
+	BIC     string   // may be empty
+	Address *Address // may be nil
 }
 
 var validBIC = regexp.MustCompile(`^[A-Z0-9]{4}[A-Z]{2}[A-Z0-9]{2}([A-Z0-9]{3})?$`)
 
 // NewAccount checks the data of an account that a person typed.
-func NewAccount(holder, iban, bic string) (Account, error) {
+func NewAccount(holder, iban, bic, address string) (Account, error) {
 	r, err := FindRecipient(iban)
 	if err != nil {
 		return Account{}, fmt.Errorf("the account %q: %w", iban, err)
 	}
-	a := Account{Holder: latin(holder, maxName), IBAN: r.IBAN, BIC: strings.ToUpper(strings.Join(strings.Fields(bic), ""))}
+	a := Account{Holder: spelledOut(holder), IBAN: r.IBAN, BIC: strings.ToUpper(strings.Join(strings.Fields(bic), ""))}
 	if a.Holder == "" || isForeign(holder) {
 		return a, errors.New("the holder of the account needs a name in Latin letters")
 	}
 	if a.BIC != "" && !validBIC.MatchString(a.BIC) {
 		return a, fmt.Errorf("%q is no BIC: want 8 or 11 letters and digits", bic)
 	}
-	return a, nil
+	if len(a.Holder) > maxName {
+		return a, fmt.Errorf("the holder's name has %d characters, and banks take %d: write it as the bank does", len(a.Holder), maxName)
+	}
+	if address != "" {
+		a.Address, err = parseAddress(address, a.IBAN)
+	}
+	return a, err
 }
 
 // Transfer is one credit transfer.
@@ -61,6 +68,8 @@ func (t Transfer) Check() error {
 		return errors.New("it has no IBAN")
 	case latin(t.To.Name, maxName) == "" || isForeign(t.To.Name):
 		return fmt.Errorf("banks need the name %q in Latin letters", t.To.Name)
+	case len(t.To.party(false).Name) > maxName:
+		return fmt.Errorf("the name has more than the %d characters that banks take", maxName)
 	case t.Cents == 0 || t.Cents > MaxCents:
 		return errors.New("one SEPA transfer has at least 0.01 and at most 999,999,999.99 EUR")
 	case t.Reference == "" || len(t.Reference) > MaxReference || latin(t.Reference, MaxReference) != t.Reference:
@@ -71,7 +80,7 @@ func (t Transfer) Check() error {
 
 // File is a file of transfers for the bank.
 type File struct {
-	ID        string // banks refuse a second file with the same one
+	ID        string
 	Made      time.Time
 	On        time.Time // day on which the bank pays: today or later
 	From      Account
@@ -100,7 +109,7 @@ type (
 		Sum       string           `xml:"CtrlSum"`
 		Level     string           `xml:"PmtTpInf>SvcLvl>Cd"`
 		On        string           `xml:"ReqdExctnDt>Dt"`
-		Holder    string           `xml:"Dbtr>Nm"`
+		Holder    party            `xml:"Dbtr"`
 		IBAN      string           `xml:"DbtrAcct>Id>IBAN"`
 		BIC       *string          `xml:"DbtrAgt>FinInstnId>BICFI"`
 		NoBIC     *string          `xml:"DbtrAgt>FinInstnId>Othr>Id"`
@@ -110,9 +119,13 @@ type (
 	creditTransfer struct {
 		Reference string  `xml:"PmtId>EndToEndId"`
 		Amount    euros   `xml:"Amt>InstdAmt"`
-		Name      string  `xml:"Cdtr>Nm"`
+		To        party   `xml:"Cdtr"`
 		IBAN      string  `xml:"CdtrAcct>Id>IBAN"`
 		Text      *string `xml:"RmtInf>Ustrd"`
+	}
+	party struct {
+		Name    string   `xml:"Nm"`
+		Address *Address `xml:"PstlAdr"`
 	}
 	euros struct {
 		Currency string `xml:"Ccy,attr"`
@@ -120,25 +133,34 @@ type (
 	}
 )
 
+// ErrNoAddress refuses a transfer for which the scheme demands the address of the one who pays.
+var ErrNoAddress = errors.New(`a transfer across the border of the EEA needs the postal address of the committee: add --holder-address "STREET, POSTCODE TOWN, COUNTRY"`)
+
 // XML returns the file as the bank wants it.
 func (f File) XML() ([]byte, error) {
 	if len(f.Transfers) == 0 {
 		return nil, errors.New("a file for the bank needs a transfer")
 	}
-	sum := uint64(0)
+	sum, holder := uint64(0), party{Name: f.From.Holder}
 	list := make([]creditTransfer, 0, len(f.Transfers))
 	for _, t := range f.Transfers {
 		if err := t.Check(); err != nil {
 			return nil, fmt.Errorf("the transfer %s: %w", t.Reference, err)
 		}
+		abroad := NeedsAddress(f.From.IBAN, t.To.IBAN)
+		if abroad {
+			if holder.Address = f.From.Address; holder.Address == nil {
+				return nil, fmt.Errorf("the transfer %s: %w", t.Reference, ErrNoAddress)
+			}
+		}
 		sum += t.Cents
 		list = append(list, creditTransfer{
-			Reference: t.Reference, Amount: euros{"EUR", decimal(t.Cents)}, Name: latin(t.To.Name, maxName), IBAN: t.To.IBAN, Text: optional(latin(t.Text, maxText)),
+			Reference: t.Reference, Amount: euros{"EUR", decimal(t.Cents)}, To: t.To.party(abroad), IBAN: t.To.IBAN, Text: optional(latin(t.Text, maxText)),
 		})
 	}
 	p := payment{
 		ID: f.ID, Method: "TRF", Count: len(list), Sum: decimal(sum), Level: "SEPA", On: f.On.Format(time.DateOnly),
-		Holder: f.From.Holder, IBAN: f.From.IBAN, BIC: optional(f.From.BIC), Charges: "SLEV", Transfers: list,
+		Holder: holder, IBAN: f.From.IBAN, BIC: optional(f.From.BIC), Charges: "SLEV", Transfers: list,
 	}
 	if p.BIC == nil {
 		p.NoBIC = optional("NOTPROVIDED")

@@ -2,7 +2,9 @@ package sepa
 
 import (
 	"bytes"
+	"errors"
 	"flag"
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -13,7 +15,7 @@ var update = flag.Bool("update", false, "write the expected files anew")
 
 func own(t *testing.T) Account {
 	t.Helper()
-	a, err := NewAccount("Solar Fund Süd e.V.", "DE89 3704 0044 0532 0130 00", "cobadeffxxx")
+	a, err := NewAccount("Solar Fund Süd e.V.", "DE89 3704 0044 0532 0130 00", "cobadeffxxx", "Königstr. 1, 70173 Stuttgart")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -26,6 +28,7 @@ func sample(t *testing.T) File {
 		Transfers: []Transfer{
 			{"TV-20261223-221530-0001", Recipient{"Sunny Meier", "AT611904300234573201"}, 8_705, "solar-fund: payout to provider/sunny"},
 			{"TV-20261223-221530-0002", Recipient{"Acme & Söhne", "NL91ABNA0417164300"}, 150_000, "Invoice 77\n(roof)"},
+			{"TV-20261223-221530-0003", Recipient{"Alpen S.A., Bahnhofstr. 1, 8001 Zürich", "CH9300762011623852957"}, 1, ""},
 		},
 	}
 }
@@ -64,6 +67,7 @@ func TestTransfersAreRefused(t *testing.T) {
 		"a huge amount":    func(t *Transfer) { t.Cents = MaxCents + 1 },
 		"no name":          func(t *Transfer) { t.To.Name = "?"[:0] },
 		"another script":   func(t *Transfer) { t.To.Name = "Ελλάδα ΑΕ 5" },
+		"a long name":      func(t *Transfer) { t.To.Name = strings.Repeat("ü", 36) },
 		"no account":       func(t *Transfer) { t.To.IBAN = "" },
 		"a long reference": func(t *Transfer) { t.Reference = strings.Repeat("1", MaxReference+1) },
 		"an odd reference": func(t *Transfer) { t.Reference = "é" },
@@ -77,9 +81,35 @@ func TestTransfersAreRefused(t *testing.T) {
 	if _, err := (File{}).XML(); err == nil {
 		t.Error("an empty file is written")
 	}
-	for _, wrong := range [][3]string{{"", "AT611904300234573201", ""}, {"Фонд 5", "AT611904300234573201", ""}, {"Fund", "AT61", ""}, {"Fund", "AT611904300234573201", "BANK"}} {
-		if _, err := NewAccount(wrong[0], wrong[1], wrong[2]); err == nil {
+	for _, wrong := range [][4]string{{strings.Repeat("a", 71), "AT611904300234573201"}, {"Fund", "AT611904300234573201", "", "Linz"}, {"Fund", "AT611904300234573201", "", "4020 Linz"}, {"", "AT611904300234573201", ""}, {"Фонд 5", "AT611904300234573201", ""}, {"Fund", "AT61", ""}, {"Fund", "AT611904300234573201", "BANK"}} {
+		if _, err := NewAccount(wrong[0], wrong[1], wrong[2], wrong[3]); err == nil {
 			t.Errorf("%q is accepted", wrong)
 		}
 	}
 }
+
+func TestAddresses(t *testing.T) {
+	long := strings.Repeat("a", 60)
+	for name, want := range map[string]string{
+		"Alpen AG":                   "Alpen AG <nil>",
+		"8001 Solar AG":              "8001 Solar AG <nil>",
+		"Acme, Inc., CH-8001 Zürich": "Acme, Inc. &{ CH-8001 Zuerich CH}",
+		"Acme Ltd, 1 High Street, London SW19 2AB": "Acme Ltd &{1 High Street SW19 2AB London CH}",
+		"Acme, Rue du Lac 3, Annecy, FR":           "Acme &{Rue du Lac 3  Annecy FR}",
+		"Acme, AG":                                 "Acme, AG <nil>",
+		long + ", Bahnhofstr. 1, 8001 Zürich":      long + " &{Bahnhofstr. 1 8001 Zuerich CH}",
+	} {
+		if p := (Recipient{name, "CH9300762011623852957"}).party(true); fmt.Sprint(p.Name, " ", p.Address) != want {
+			t.Errorf("%s: %s %v, want %s", name, p.Name, p.Address, want)
+		}
+	}
+	f := sample(t)
+	if f.From.Address = nil; !errors.Is(second(f.XML()), ErrNoAddress) {
+		t.Error("a transfer to Switzerland is written without the address of the one who pays")
+	}
+	if f.Transfers = f.Transfers[:2]; second(f.XML()) != nil {
+		t.Error("transfers within the EEA need an address")
+	}
+}
+
+func second(_ []byte, err error) error { return err }

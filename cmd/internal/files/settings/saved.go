@@ -28,9 +28,10 @@ type Saved struct {
 	Key         string   `json:"key,omitempty"`
 	API         []string `json:"api,omitempty"`
 	// The bank account of the committee, for files of transfers.
-	Holder string `json:"holder,omitempty"`
-	IBAN   string `json:"iban,omitempty"`
-	BIC    string `json:"bic,omitempty"`
+	Holder  string `json:"holder,omitempty"`
+	IBAN    string `json:"iban,omitempty"`
+	BIC     string `json:"bic,omitempty"`
+	Address string `json:"holder_address,omitempty"`
 }
 
 // check rejects values that WriteSaved cannot have written.
@@ -56,7 +57,7 @@ func (s Saved) Values(flag string) []string {
 	case flag == "api":
 		return s.API
 	}
-	if value := map[string]string{"holder": s.Holder, "iban": s.IBAN, "bic": s.BIC}[flag]; value != "" {
+	if value := map[string]string{"holder": s.Holder, "iban": s.IBAN, "bic": s.BIC, "holder-address": s.Address}[flag]; value != "" {
 		return []string{value}
 	}
 	return nil

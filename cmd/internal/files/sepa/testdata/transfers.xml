@@ -4,8 +4,8 @@
     <GrpHdr>
       <MsgId>TV-20261223-221530</MsgId>
       <CreDtTm>2026-12-23T22:15:30Z</CreDtTm>
-      <NbOfTxs>2</NbOfTxs>
-      <CtrlSum>1587.05</CtrlSum>
+      <NbOfTxs>3</NbOfTxs>
+      <CtrlSum>1587.06</CtrlSum>
       <InitgPty>
         <Nm>Solar Fund Sued e.V.</Nm>
       </InitgPty>
@@ -14,8 +14,8 @@
       <PmtInfId>TV-20261223-221530</PmtInfId>
       <PmtMtd>TRF</PmtMtd>
       <BtchBookg>false</BtchBookg>
-      <NbOfTxs>2</NbOfTxs>
-      <CtrlSum>1587.05</CtrlSum>
+      <NbOfTxs>3</NbOfTxs>
+      <CtrlSum>1587.06</CtrlSum>
       <PmtTpInf>
         <SvcLvl>
           <Cd>SEPA</Cd>
@@ -26,6 +26,12 @@
       </ReqdExctnDt>
       <Dbtr>
         <Nm>Solar Fund Sued e.V.</Nm>
+        <PstlAdr>
+          <StrtNm>Koenigstr. 1</StrtNm>
+          <PstCd>70173</PstCd>
+          <TwnNm>Stuttgart</TwnNm>
+          <Ctry>DE</Ctry>
+        </PstlAdr>
       </Dbtr>
       <DbtrAcct>
         <Id>
@@ -75,6 +81,28 @@
         <RmtInf>
           <Ustrd>Invoice 77 (roof)</Ustrd>
         </RmtInf>
+      </CdtTrfTxInf>
+      <CdtTrfTxInf>
+        <PmtId>
+          <EndToEndId>TV-20261223-221530-0003</EndToEndId>
+        </PmtId>
+        <Amt>
+          <InstdAmt Ccy="EUR">0.01</InstdAmt>
+        </Amt>
+        <Cdtr>
+          <Nm>Alpen S.A.</Nm>
+          <PstlAdr>
+            <StrtNm>Bahnhofstr. 1</StrtNm>
+            <PstCd>8001</PstCd>
+            <TwnNm>Zuerich</TwnNm>
+            <Ctry>CH</Ctry>
+          </PstlAdr>
+        </Cdtr>
+        <CdtrAcct>
+          <Id>
+            <IBAN>CH9300762011623852957</IBAN>
+          </Id>
+        </CdtrAcct>
       </CdtTrfTxInf>
     </PmtInf>
   </CstmrCdtTrfInitn>

@@ -1,0 +1,28 @@
+// Package matching compares the movements of a bank account with what the cluster has recorded. It is the one
+// place that decides what a movement is, for recording deposits and payouts and for reconciling the books.
+//
+// Each movement gets one [Outcome]. In doubt it needs a decision, and nothing is recorded for it: a deposit
+// cannot be deleted, and the result of a payout is final.
+//
+// # Deposits
+//
+// A deposit stores one reference and no day. That is the transaction's own reference where it has one. All
+// references of a movement are looked up, also "E1/2" for the second part of entry E1, which earlier releases stored.
+// Two more forms keep each payment apart:
+//
+//	STO-7 2026-12-21              the bank uses its reference for several payments
+//	2026-12-21 45.00 payer/city   it gives none
+//
+// Equal ones get " #2" and so on. Each deposit stands for one movement of a file, and only for one with its amount
+// and account that the bank booked before it was recorded.
+//
+// # Files, in reading order
+//
+//	matching.go   the steps, and what they return
+//	index.go      references in the texts of a bank
+//	deposits.go   money that came in
+//	spare.go      deposits that may be the same money under another reference
+//	accounts.go   the account that its text names
+//	reversals.go  movements that take others back
+//	payouts.go    transfers of the committee
+package matching

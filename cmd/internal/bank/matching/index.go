@@ -1,0 +1,97 @@
+package matching
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
+)
+
+// index finds references in the texts of a bank, always in the same order.
+type index struct {
+	records map[string][]*Record // by reference, in lower case and without spaces and dashes
+	files   map[string][]*Record // the payouts of a file of transfers, by its ID in that form
+	lengths []int                // of both, the longest first
+}
+
+func indexOf(records []*Record) index {
+	x := index{records: map[string][]*Record{}, files: map[string][]*Record{}}
+	add := func(to map[string][]*Record, name string, r *Record) {
+		if name = bare(name); name == "" {
+			return
+		}
+		if to[name] = append(to[name], r); !slices.Contains(x.lengths, len(name)) {
+			x.lengths = append(x.lengths, len(name))
+		}
+	}
+	for _, r := range records {
+		add(x.records, r.Reference, r)
+		add(x.files, payouts.FileOf(r.Reference), r)
+	}
+	slices.SortFunc(x.lengths, func(a, b int) int { return b - a })
+	return x
+}
+
+// find returns the records and the files that texts mention. Banks break long texts anywhere and drop dashes, so
+// neither count. But a reference ends between two digits only at one of them: "wire 12" does not mention "wire 1".
+func (x index) find(texts []string) (records []*Record, files [][]*Record) {
+	if len(x.lengths) == 0 {
+		return nil, nil
+	}
+	cells := make([]spaced, len(texts))
+	for i, text := range texts {
+		cells[i] = newSpaced(text)
+	}
+	for _, n := range x.lengths {
+		for _, cell := range cells {
+			for begin := 0; begin+n <= len(cell.text); begin++ {
+				if !cell.ends(begin, n) || !cell.ends(begin+n, n) {
+					continue
+				}
+				records = append(records, x.records[cell.text[begin:begin+n]]...)
+				if file := x.files[cell.text[begin:begin+n]]; file != nil {
+					files = append(files, file)
+				}
+			}
+		}
+	}
+	return records, files
+}
+
+// spaced is a text in lower case without its spaces and dashes.
+type spaced struct {
+	text string
+	gaps []bool // places where one was
+}
+
+func newSpaced(text string) spaced {
+	text = strings.ToLower(text)
+	s := spaced{gaps: make([]bool, len(text)+1)}
+	var b strings.Builder
+	for word := range strings.FieldsSeq(strings.ReplaceAll(text, "-", " ")) {
+		s.gaps[b.Len()] = true
+		b.WriteString(word)
+	}
+	s.text = b.String()
+	return s
+}
+
+// shortReference is the length up to which a reference must be a word of its own.
+const shortReference = 3
+
+// ends reports whether a reference of this length can begin or end at a place.
+func (s spaced) ends(at, length int) bool {
+	if at == 0 || at == len(s.text) || s.gaps[at] {
+		return true
+	}
+	before, after := s.text[at-1], s.text[at]
+	if length <= shortReference {
+		return !isWord(before) || !isWord(after)
+	}
+	return !isDigit(before) || !isDigit(after)
+}
+
+func isDigit(c byte) bool { return c >= '0' && c <= '9' }
+func isWord(c byte) bool  { return isDigit(c) || c >= 'a' && c <= 'z' || c >= 0x80 }
+
+func bare(text string) string { return newSpaced(text).text }

@@ -1,0 +1,240 @@
+package matching
+
+import (
+	"fmt"
+	"math/big"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/bankstatement"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// Deposited is the state of a record of money that came in.
+const Deposited = "deposited"
+
+// Record is a bank transfer that the cluster knows by its reference.
+type Record struct {
+	Reference string
+	Account   string    // in the ledger
+	Party     string    // its name for people
+	Amount    *big.Int  // minor units, below zero for a payout
+	State     string    // Deposited, or that of the payout
+	At        time.Time // when it got that state
+
+	Receipt  string // number of its leaf, if that is known
+	Archived bool   // the receipt is in the journal of the cluster before a migration
+	Waits    string // ID of the command, if the deposit still waits for signatures
+
+	Withdrawal, Payee string // of a payout
+	Repeated          string // the reference under which it was paid again after it failed
+}
+
+// Booked reports whether the record has moved money in the books.
+func (r *Record) Booked() bool { return r.State == Deposited || r.State == treasury.Paid.String() }
+
+// Ledger is what the cluster knows.
+type Ledger struct {
+	Money    phrase.Money
+	Now      time.Time
+	Accounts []string // that can receive a deposit
+	Records  []*Record
+	// Expected reports whether the statement should have a record, because both are of the same period. It may be nil.
+	Expected func(*Record) bool
+}
+
+// Outcome is what becomes of a movement.
+type Outcome int
+
+// The outcomes.
+const (
+	Now     Outcome = iota + 1 // it is to be recorded
+	Before                     // it is recorded, or that waits for signatures
+	Foreign                    // the ledger has nothing to do with it
+	Open                       // somebody must decide
+)
+
+// String returns the outcome in words.
+func (o Outcome) String() string {
+	return [...]string{Now: "recorded now", Before: "recorded before", Foreign: "not ours", Open: "needs a decision"}[o]
+}
+
+// Sum is the total of the movements with one outcome, in minor units.
+type Sum struct {
+	Outcome   string `json:"outcome"`
+	Movements int    `json:"movements"`
+	In        string `json:"came_in"`
+	Out       string `json:"went_out"` // zero or below
+}
+
+// SumsOf returns the totals of the four outcomes.
+func SumsOf(results []*Result) (sums []Sum) {
+	for outcome := Now; outcome <= Open; outcome++ {
+		count, totals := 0, map[int]*big.Int{credit: {}, debit: {}}
+		for _, r := range results {
+			if total := totals[r.Amount.Sign()]; r.Outcome == outcome && total != nil {
+				count++
+				total.Add(total, r.Amount)
+			}
+		}
+		sums = append(sums, Sum{outcome.String(), count, totals[credit].String(), totals[debit].String()})
+	}
+	return sums
+}
+
+// Result is a movement with its outcome.
+type Result struct {
+	bankstatement.Movement
+	Outcome      Outcome
+	Reason, Next string // Next is a command or an advice, or ""
+
+	// Records have its reference and amount, or with Likely only its amount. The parts of a sum can share one.
+	Records []*Record
+	Likely  bool
+
+	Income  bool    // it is money that came in, and no transfer that came back
+	Deposit *Record // to record, if the outcome is Now
+	Changes []Change
+
+	account  string  // that its text names
+	why      string  // why it names none
+	typed    *Record // a deposit with another amount whose reference is in its text
+	reverses *Result // the movement that it takes back
+	reversed *Result // the one that takes it back
+}
+
+// Change is the result of a payout that is to be recorded.
+type Change struct {
+	Payout *Record
+	State  treasury.WithdrawalState
+}
+
+// settle gives a movement its outcome.
+func (r *Result) settle(outcome Outcome, reason, next string) {
+	r.Outcome, r.Reason, r.Next = outcome, reason, next
+}
+
+// matcher is the state of a comparison.
+type matcher struct {
+	Ledger
+	results  []*Result
+	accounts accounts
+	taken    map[*Record]bool    // it stands for a movement
+	holders  map[*Record]*Result // the movement whose reference a deposit has
+
+	deposits, payouts []*Record            // the oldest first
+	byReference       map[string][]*Record // deposits, by family
+	byAmount          map[string][]*Record // deposits and payouts
+	corrections       map[string]*Record   // payouts that correct a deposit, by its reference
+	depositIndex      index
+	payoutIndex       index
+
+	lost bool // the bank has paid a transfer of this program that the cluster does not know
+}
+
+// Match returns a result for each movement of a statement, in its order, and then one for each rejection.
+func Match(s bankstatement.Statement, l Ledger) []*Result {
+	m := newMatcher(l)
+	for _, movement := range slices.Concat(s.Movements, s.Rejections) {
+		r := &Result{Movement: movement}
+		r.account, r.why = m.accounts.in(movement.Text)
+		r.Batch = r.Batch || r.account == "" && collective.MatchString(r.Text)
+		m.results = append(m.results, r)
+	}
+	m.findDeposits()
+	m.findPayouts()
+	m.findMentioned()
+	m.netReversals()
+	m.decideDeposits()
+	m.guessPayouts()
+	for _, r := range m.pending(debit) {
+		r.settle(Foreign, "money went out, and no payout has its reference: a fee of the bank, or a payment past the ledger", "")
+	}
+	return m.results
+}
+
+func newMatcher(l Ledger) *matcher {
+	m := &matcher{
+		Ledger: l, accounts: accountsOf(l.Accounts), taken: map[*Record]bool{}, holders: map[*Record]*Result{},
+		byReference: map[string][]*Record{}, byAmount: map[string][]*Record{}, corrections: map[string]*Record{},
+	}
+	for _, r := range slices.SortedStableFunc(slices.Values(l.Records), func(a, b *Record) int { return a.At.Compare(b.At) }) {
+		m.byAmount[r.Amount.String()] = append(m.byAmount[r.Amount.String()], r)
+		if r.State == Deposited {
+			m.deposits = append(m.deposits, r)
+			for _, family := range familiesOf(r.Reference) {
+				m.byReference[family] = append(m.byReference[family], r)
+			}
+			continue
+		}
+		m.payouts = append(m.payouts, r)
+		if corrected, is := strings.CutPrefix(normal(r.Reference), returnOf); is && r.Booked() {
+			m.corrections[corrected] = r
+		}
+	}
+	m.depositIndex, m.payoutIndex = indexOf(m.deposits), indexOf(m.payouts)
+	return m
+}
+
+// The signs of movements.
+const (
+	debit  = -1
+	credit = 1
+)
+
+// pending returns the movements with a sign that have no outcome yet.
+func (m *matcher) pending(sign int) (list []*Result) {
+	for _, r := range m.results {
+		if r.Outcome == 0 && r.Amount.Sign() == sign {
+			list = append(list, r)
+		}
+	}
+	return list
+}
+
+const (
+	// early is how long before the booking of the bank somebody can record a movement: the bank announces it,
+	// and the days of the cluster are those of UTC.
+	early = 3 * 24 * time.Hour
+	// nearby is the time between the bank's day and that of a record, within which equal amounts may be the same money.
+	nearby = 45 * 24 * time.Hour
+)
+
+// inTime reports whether a record can be about a movement, because it is not older.
+func inTime(record *Record, r *Result) bool { return !record.At.Before(r.Date.Add(-early)) }
+
+// returnOf begins the reference of a record that takes another one back. The cluster accepts it once.
+const returnOf = "return of "
+
+// normal returns a reference as the cluster compares it.
+func normal(reference string) string {
+	return strings.ToLower(strings.Join(strings.Fields(reference), " "))
+}
+
+func day(t time.Time) string { return t.UTC().Format(time.DateOnly) }
+
+func (m *matcher) amount(minor *big.Int) string { return m.Money.Amount(minor.String()) }
+
+// Lookup returns the command that shows a record.
+func (r *Record) Lookup() string {
+	switch {
+	case r.Waits != "":
+		return "tallyvault command pending"
+	case r.Archived:
+		return "tallyvault receipt get --archive MIGRATION " + phrase.Quote(r.Receipt)
+	case r.Receipt == "":
+		return "tallyvault explain " + phrase.Quote(r.Reference)
+	}
+	return "tallyvault explain receipt/" + phrase.Quote(r.Receipt)
+}
+
+// perhaps says that a record with another reference may be about a movement.
+func (r *Record) perhaps() string {
+	what := "receipt " + r.Receipt
+	if r.Receipt == "" {
+		what = "a record"
+	}
+	return fmt.Sprintf("perhaps it is recorded: %s of %s has the same amount for %s, with the reference %q", what, day(r.At), r.Party, r.Reference)
+}

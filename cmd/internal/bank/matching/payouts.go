@@ -1,0 +1,359 @@
+package matching
+
+import (
+	"cmp"
+	"fmt"
+	"math/big"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// is reports whether a payout has a state.
+func (r *Record) is(state treasury.WithdrawalState) bool { return r.State == state.String() }
+
+// underWay reports whether a payout waits for its result.
+func (r *Record) underWay() bool { return r.is(treasury.Sent) || r.is(treasury.Unknown) }
+
+// story is what a file says of one payout.
+type story struct {
+	payout    *Record
+	events    []*Result // debits, and credits that bring it back
+	rejection *Result
+	disturbed bool // a movement with its reference needs a decision
+}
+
+// findPayouts finds the movements and rejections that are about payouts, and concludes on each payout.
+func (m *matcher) findPayouts() {
+	stories, linked := map[*Record]*story{}, map[*Result]bool{}
+	of := func(p *Record) *story {
+		if stories[p] == nil {
+			stories[p], m.taken[p] = &story{payout: p}, true
+		}
+		return stories[p]
+	}
+	for _, r := range m.pending(0) {
+		for _, p := range m.rejected(r) {
+			if s := of(p); s.rejection == nil {
+				s.rejection = r
+			}
+		}
+	}
+	unpaid := func(p *Record) bool {
+		return !p.Booked() && !p.underWay() || stories[p] != nil && stories[p].rejection != nil
+	}
+	for _, r := range m.results {
+		if r.Outcome != 0 || r.Amount.Sign() == 0 {
+			continue
+		}
+		for _, p := range m.payoutsOf(r, unpaid) {
+			if s := of(p); r.Outcome == Open {
+				s.disturbed = true
+			} else {
+				s.events, linked[r] = append(s.events, r), true
+			}
+		}
+	}
+	for _, r := range m.pending(credit) {
+		if linked[r] {
+			continue
+		}
+		if p := m.guessReturn(r, stories); p != nil {
+			of(p).disturbed = true
+		}
+	}
+	var list []*story
+	for _, p := range m.payouts {
+		if s := stories[p]; s != nil {
+			list = append(list, s)
+			m.conclude(s)
+		}
+	}
+	for withheld := true; withheld; { // a sum can join several payouts
+		withheld = false
+		for _, s := range list {
+			withheld = s.withhold() || withheld
+		}
+	}
+	for _, r := range m.pending(0) {
+		r.settle(Before, "the report names each of its transfers", "")
+	}
+}
+
+// rejected returns the payouts that a rejection names.
+func (m *matcher) rejected(r *Result) []*Record {
+	list := m.payoutIndex.records[bare(r.Order)]
+	if r.Batch {
+		list = m.payoutIndex.files[bare(r.File)]
+	}
+	switch {
+	case len(list) > 0:
+	case payouts.Mentioned(r.Order+" "+r.File) != "":
+		r.settle(Open, "the bank has rejected a transfer of this program"+r.because()+", and no payout has its reference", "ask the bank which one it is")
+	default:
+		r.settle(Foreign, "the bank has rejected a transfer, and no payout has its reference", "")
+	}
+	return list
+}
+
+// payoutsOf returns the payouts that a movement names: one, or those of a file that the bank books as one sum. If
+// the amounts differ, the movement needs a decision.
+func (m *matcher) payoutsOf(r *Result, unpaid func(*Record) bool) []*Record {
+	named, files := m.payoutIndex.find(r.Texts)
+	if exact := m.payoutIndex.records[bare(r.Order)]; exact != nil {
+		named = exact
+	}
+	var candidates [][]*Record
+	for _, p := range named {
+		candidates = append(candidates, []*Record{p})
+	}
+	if len(named) == 0 || r.Batch {
+		for _, file := range files {
+			candidates = append(candidates, file, slices.DeleteFunc(slices.Clone(file), unpaid))
+		}
+	}
+	for _, list := range candidates {
+		if sumOf(list).CmpAbs(r.Amount) == 0 {
+			return list
+		}
+	}
+	own := payouts.Mentioned(strings.Join(r.Texts, " "))
+	switch {
+	case len(candidates) > 0 && (own != "" || r.Amount.Sign() == debit && len(candidates[0][0].Reference) > shortReference || r.Reversal && r.Amount.Sign() == credit):
+		list := candidates[0]
+		name := list[0].Reference
+		if len(list) > 1 {
+			name = payouts.FileOf(name)
+		}
+		r.settle(Open, fmt.Sprintf("the books have another amount for %q, %s", name, m.amount(sumOf(list))), list[0].Lookup())
+		return list
+	case own != "" && r.Amount.Sign() == credit:
+		r.settle(Open, "it may be the transfer "+own+" that came back, and the cluster has no record of that", "ask the bank; it is no deposit")
+	case own != "":
+		m.lost = true
+		r.settle(Open, "this program made the reference, but the cluster has no record of it",
+			"if it was lost in a recovery, record it before the pause ends: runbooks/recover-committee.md#compare-the-bank-statement")
+	}
+	return nil
+}
+
+// note gives a movement an outcome, unless another of its payouts gave it one that weighs more.
+func (r *Result) note(outcome Outcome, reason, next string) {
+	if weight := []Outcome{0, Foreign, Before, Now, Open}; slices.Index(weight, outcome) > slices.Index(weight, r.Outcome) {
+		r.settle(outcome, reason, next)
+	}
+}
+
+// conclude decides what to record of a payout. Debits and returns take turns, and the last one counts.
+func (m *matcher) conclude(s *story) {
+	p := s.payout
+	var paid, back *Result // the debit that stands or stood last, and the return after it
+	for _, r := range s.events {
+		switch {
+		case r.Amount.Sign() == credit && back != nil:
+			r.note(Open, "the statement has the return of this payout twice", "ask the bank")
+		case r.Amount.Sign() == credit:
+			back = r
+		case paid != nil && back == nil:
+			r.note(Open, "the statement has this payout twice", "ask the bank")
+		case paid == nil && back != nil && back.Date.Equal(r.Date) && (back.Returned != "" || !p.Booked()):
+			if paid = r; back.Returned == "" { // the order within a day is not certain, and only a reversal is booked again
+				r.note(Open, "the bank took a debit of this payout back, on the day of this one", "download a statement that begins before the first debit")
+			}
+		default:
+			if back != nil {
+				back.note(Foreign, "the bank took its debit back, and booked it again", "")
+			}
+			if paid != nil {
+				paid.note(Foreign, "the bank took this debit back, and booked it again", "")
+			}
+			paid, back = r, nil
+		}
+	}
+	if paid != nil {
+		paid.Records = append(paid.Records, p)
+	}
+	switch {
+	case s.rejection != nil && (paid == nil || back != nil):
+		m.concludeRejected(s.rejection, p)
+	case s.rejection != nil:
+		s.rejection.note(Open, "the bank has rejected the payout "+p.Reference+", and has debited it too", "ask the bank")
+	}
+	switch {
+	case back != nil:
+		m.concludeReturned(back, p)
+		outcome := Before
+		if p.underWay() {
+			outcome = back.Outcome
+		}
+		if paid != nil {
+			paid.note(outcome, "a payout that came back: see the movement with the return", "")
+		}
+	case paid != nil:
+		m.concludePaid(paid, p)
+	}
+}
+
+func (m *matcher) concludePaid(r *Result, p *Record) {
+	late := r.Date.After(p.At.Add(24 * time.Hour))
+	switch {
+	case p.underWay() && (r.Batch || r.Amount.CmpAbs(p.Amount) != 0):
+		r.change(p, treasury.Paid, "the results of its payouts are not recorded", fromFile)
+	case p.underWay():
+		r.change(p, treasury.Paid, "its result is not recorded", resultCommand(p, treasury.Paid))
+	case p.State == api.StateOwed:
+		r.note(Before, "recorded as lost, and "+p.Account+" owes it", "")
+	case p.Booked() && late:
+		r.note(Open, fmt.Sprintf("the payout %q was recorded as paid on %s, before this debit", p.Reference, day(p.At)), "ask the bank whether it paid twice")
+	case p.Booked():
+		r.note(Before, "recorded as paid before", "")
+	case p.Repeated != "" && !late:
+		r.note(Before, "recorded as failed, and paid again with the reference "+p.Repeated+": it must come back", "")
+	default:
+		r.note(Open, "a payout that is recorded as failed: it must come back", "download a statement that has its return, or ask the bank")
+	}
+}
+
+const fromFile = "tallyvault treasury record-payout --statement FILE --post"
+
+func (m *matcher) concludeReturned(r *Result, p *Record) {
+	next := resultCommand(p, treasury.Failed)
+	if r.Amount.CmpAbs(p.Amount) != 0 {
+		next = fromFile
+	}
+	switch {
+	case p.State == api.StateOwed:
+		r.note(Open, "the payout came back, but "+p.Account+" owes it", "delete that record: runbooks/recover-committee.md#a-lost-payout-is-owed")
+	case p.Booked():
+		if m.claim(r, returnOf+p.Reference, sameAmount); r.Income {
+			r.Income = false
+			return
+		}
+		if r.Amount.CmpAbs(p.Amount) != 0 {
+			r.note(Open, "a file of payouts came back after they were recorded as paid", "record a deposit for each of them")
+			return
+		}
+		m.cameBackLate(r, p)
+	case !p.underWay():
+		r.note(Before, "a payout that came back, recorded as failed", "")
+	case m.lost && p.is(treasury.Unknown):
+		r.note(Open, "the payout came back, but one of the transfers without a record may have repeated it", "record those first")
+	case !r.saysBack():
+		r.note(Open, "it has the reference and the amount of a payout, but the bank does not say that this is a return", next)
+	default:
+		r.change(p, treasury.Failed, "the payout came back"+r.because(), next)
+	}
+}
+
+// cameBackLate asks for a deposit of a payout that came back after it was recorded as paid, unless there may be one.
+func (m *matcher) cameBackLate(r *Result, p *Record) {
+	owner := p.Account
+	if treasury.AccountID(owner).IsPayee() {
+		owner = string(treasury.Treasury)
+	}
+	command := m.depositCommand(owner, r, returnOf+p.Reference)
+	for _, d := range m.byAmount[r.Amount.String()] {
+		if !m.taken[d] && d.Account == owner && !d.At.Before(p.At) {
+			m.taken[d], r.Records, r.Likely = true, []*Record{d}, true
+			r.note(Open, d.perhaps(), "if it is other money: "+command)
+			return
+		}
+	}
+	r.note(Open, "the payout came back"+r.because()+" after it was recorded as paid, so the money belongs to "+p.Party+" again", command)
+}
+
+func (m *matcher) concludeRejected(r *Result, p *Record) {
+	switch {
+	case !p.Booked() && !p.underWay():
+		r.note(Before, "a rejected payout, recorded as failed", "")
+	case r.Problem != "":
+		r.note(Open, r.Problem+r.because(), "ask the bank, or wait for the statement")
+	case p.Booked():
+		r.note(Open, "the bank has rejected the payout "+p.Reference+", which is recorded as paid", "ask the bank")
+	default:
+		r.change(p, treasury.Failed, "the bank has rejected it"+r.because(), fromFile)
+	}
+}
+
+// change notes a result that is to be recorded.
+func (r *Result) change(p *Record, state treasury.WithdrawalState, reason, next string) {
+	r.Changes = append(r.Changes, Change{p, state})
+	r.note(Now, reason, next)
+}
+
+// withhold keeps everything about a payout from being recorded while one of its movements needs a decision. It reports
+// whether that changes an outcome.
+func (s *story) withhold() (changed bool) {
+	all := slices.Clone(s.events)
+	if s.rejection != nil {
+		all = append(all, s.rejection)
+	}
+	if !s.disturbed && !slices.ContainsFunc(all, func(r *Result) bool { return r.Outcome == Open }) {
+		return false
+	}
+	for _, r := range all {
+		if r.Changes = nil; r.Outcome == Now {
+			r.settle(Open, fmt.Sprintf("another movement of the payout %q needs a decision first", s.payout.Reference), "")
+			changed = true
+		}
+	}
+	return changed
+}
+
+// near returns the payout with an amount that was recorded closest to the day of a movement, or nil.
+func (m *matcher) near(r *Result, amount *big.Int, possible func(*Record) bool) (closest *Record) {
+	list := since(m.byAmount[amount.String()], r.Date.Add(-nearby))
+	for _, p := range list[:min(len(list), compared)] {
+		if possible(p) && (closest == nil || p.At.Sub(r.Date).Abs() < closest.At.Sub(r.Date).Abs()) {
+			closest = p
+		}
+	}
+	return closest
+}
+
+// guessReturn finds a payout with the amount of a credit that came back without its reference. It can be one
+// that the file has: it went out before it came back.
+func (m *matcher) guessReturn(r *Result, stories map[*Record]*story) *Record {
+	if !r.saysBack() || r.account != "" && !r.Reversal {
+		return nil
+	}
+	p := m.near(r, new(big.Int).Neg(r.Amount), func(p *Record) bool {
+		s := stories[p]
+		return (p.Booked() || p.underWay()) && (s == nil || !s.disturbed && !slices.ContainsFunc(s.events, func(e *Result) bool { return e.Amount.Sign() == credit }))
+	})
+	switch {
+	case p == nil:
+		return nil
+	case p.Booked():
+		m.concludeReturned(r, p)
+	default:
+		r.settle(Open, "the payout came back"+r.because(), resultCommand(p, treasury.Failed))
+	}
+	r.Reason = fmt.Sprintf("perhaps it is the payout %q: %s", p.Reference, r.Reason)
+	return p
+}
+
+// guessPayouts finds payouts with the amount of a debit that lacks their reference.
+func (m *matcher) guessPayouts() {
+	for _, r := range m.pending(debit) {
+		if r.Reversal {
+			continue
+		}
+		if p := m.near(r, r.Amount, func(p *Record) bool { return !m.taken[p] && p.underWay() }); p != nil {
+			m.taken[p] = true
+			r.settle(Open, fmt.Sprintf("perhaps it is the payout %q to %s, whose result is not recorded", p.Reference, p.Party), resultCommand(p, treasury.Paid))
+		} else if p := m.near(r, r.Amount, func(p *Record) bool { return !m.taken[p] && p.Booked() }); p != nil {
+			m.taken[p], r.Records, r.Likely = true, []*Record{p}, true
+			r.settle(Foreign, p.perhaps(), p.Lookup())
+		}
+	}
+}
+
+func resultCommand(p *Record, state treasury.WithdrawalState) string {
+	return fmt.Sprintf("tallyvault treasury record-payout %s --reference %s --result %s --post", phrase.Quote(cmp.Or(p.Withdrawal, "WITHDRAWAL")), phrase.Quote(p.Reference), phrase.Quote(state.String()))
+}

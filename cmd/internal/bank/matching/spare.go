@@ -1,0 +1,97 @@
+package matching
+
+import (
+	"cmp"
+	"math/big"
+	"slices"
+	"time"
+)
+
+// spareDeposits are those that stand for no movement, the oldest first. They may be about one under another reference.
+type spareDeposits struct {
+	*matcher
+	byAccount map[string][]*Record // "" has all
+	equal     map[string][]*Record // by account and amount
+	days      map[*Record]time.Time
+}
+
+func (m *matcher) spare() spareDeposits {
+	s := spareDeposits{m, map[string][]*Record{}, map[string][]*Record{}, map[*Record]time.Time{}}
+	for _, d := range m.deposits {
+		if m.taken[d] {
+			continue
+		}
+		if part := derivedForm.FindStringSubmatch(normal(d.Reference)); part != nil {
+			s.days[d], _ = time.Parse(time.DateOnly, part[1])
+		}
+		for _, account := range []string{"", d.Account} {
+			s.byAccount[account] = append(s.byAccount[account], d)
+			s.equal[account+" "+d.Amount.String()] = append(s.equal[account+" "+d.Amount.String()], d)
+		}
+	}
+	return s
+}
+
+// since returns the end of a list, with the deposits that were recorded at a time or later.
+func since(list []*Record, from time.Time) []*Record {
+	i, _ := slices.BinarySearchFunc(list, from, func(d *Record, from time.Time) int { return cmp.Or(d.At.Compare(from), 1) })
+	return list[i:]
+}
+
+// like returns a deposit with the amount of a credit, or several in a row that add up to it. It prefers one that no
+// other credit is like. Nobody knows which of them it is about, so each needs a decision.
+func (s spareDeposits) like(r *Result) (found []*Record) {
+	if r.Date.Day() <= 12 && len(r.References) == 0 { // a file can have its day and month the other way round
+		swapped := time.Date(r.Date.Year(), time.Month(r.Date.Day()), int(r.Date.Month()), 0, 0, 0, 0, time.UTC)
+		for _, d := range s.byReference[normal(s.derived(r, swapped))] {
+			if !s.taken[d] {
+				return []*Record{d}
+			}
+		}
+	}
+	from, key := r.Date.Add(-early), r.account+" "+r.Amount.String()
+	if r.account == "" || s.Expected != nil {
+		from = r.Date.Add(-nearby)
+	}
+	seen := 0
+	for _, d := range since(s.equal[key], from) {
+		on, named := s.days[d]
+		if named && on.Sub(r.Date).Abs() > early || !named && !inTime(d, r) && r.account != "" && !s.Expected(d) {
+			continue
+		}
+		if found, seen = []*Record{d}, seen+1; !s.taken[d] || seen == compared {
+			break
+		}
+	}
+	if found == nil && (r.Batch || r.Plain || r.account == "") {
+		return s.run(r)
+	}
+	return found
+}
+
+// compared bounds the records that one movement is compared with by its amount alone.
+const compared = 1_000
+
+// run returns deposits in a row that add up to a credit. A notification has the parts of a sum with references of their own.
+func (s spareDeposits) run(r *Result) []*Record {
+	account := r.account
+	if r.Batch {
+		account = ""
+	}
+	list := since(s.byAccount[account], r.Date.Add(-early))
+	list = list[:min(len(list), compared)]
+	sum, begin := new(big.Int), 0
+	for end, d := range list {
+		if s.taken[d] {
+			sum, begin = sum.SetInt64(0), end+1
+			continue
+		}
+		for sum.Add(sum, d.Amount); sum.Cmp(r.Amount) > 0; begin++ {
+			sum.Sub(sum, list[begin].Amount)
+		}
+		if end > begin && sum.Cmp(r.Amount) == 0 {
+			return list[begin : end+1]
+		}
+	}
+	return nil
+}

@@ -1,0 +1,139 @@
+package treasury
+
+import (
+	"context"
+	"fmt"
+	"math/big"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/accounting"
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/matching"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// readLedger returns all bank transfers that the cluster knows. It takes a request for each thousand of them.
+func readLedger(ctx context.Context, c *cli.Context, nodes signing.Inboxes) (l matching.Ledger, err error) {
+	if l.Money, err = shell.ClusterMoney(ctx, c, nodes.Client); err != nil {
+		return l, err
+	}
+	if l.Accounts, err = depositAccounts(ctx, nodes.Client); err != nil {
+		return l, err
+	}
+	// A deposit that is approved meanwhile must be in one of the lists, so the waiting ones come first.
+	waiting, err := waitingDeposits(ctx, c, nodes)
+	if err != nil {
+		return l, err
+	}
+	if l.Records, err = readRecords(ctx, c, nodes.Client, true); err != nil {
+		return l, err
+	}
+	recorded := map[string]bool{}
+	for _, r := range l.Records {
+		if r.State == matching.Deposited {
+			recorded[normalReference(r.Reference)] = true
+		}
+	}
+	for _, r := range waiting {
+		if reference := normalReference(r.Reference); !recorded[reference] { // the cluster accepts it once
+			l.Records, recorded[reference] = append(l.Records, r), true
+		}
+	}
+	l.Now = nodes.Now()
+	return l, nil
+}
+
+func normalReference(reference string) string {
+	normal, _ := treasury.NormalizeReference(reference)
+	return normal
+}
+
+// depositAccounts returns the accounts that the text of a transfer can name.
+func depositAccounts(ctx context.Context, node *client.Client) (accounts []string, err error) {
+	keys, err := shell.FetchKeys(ctx, node, url.Values{})
+	for _, k := range keys {
+		if k.Role == genesis.RolePayer || k.Role == genesis.RoleProvider {
+			accounts = append(accounts, k.Role+"/"+k.Principal)
+		}
+	}
+	return accounts, err
+}
+
+// waitingDeposits returns the deposits that wait for signatures.
+func waitingDeposits(ctx context.Context, c *cli.Context, nodes signing.Inboxes) (list []*matching.Record, err error) {
+	in, err := nodes.Inbox(ctx)
+	if err != nil {
+		return nil, err
+	}
+	nodes.ReportFailed(c, in.Failed)
+	for _, p := range in.Commands {
+		parsed, err := command.Parse(p.Command)
+		if err != nil {
+			return nil, err
+		}
+		if d, ok := parsed.Body().(*fsm.Deposit); ok && len(p.Signers) > 0 {
+			list = append(list, &matching.Record{
+				Reference: d.Reference, Account: d.Account, Party: d.Account, Amount: d.Amount.Big(), State: matching.Deposited, At: p.Issued, Waits: signing.ShortID(p.Command),
+			})
+		}
+	}
+	return list, nil
+}
+
+// readRecords returns the deposits, and the payouts if they are wanted, also from before a migration.
+func readRecords(ctx context.Context, c *cli.Context, node *client.Client, withPayouts bool) (list []*matching.Record, err error) {
+	deposits, err := client.ReadAll(ctx, node, api.GetDeposits, nil)
+	var payouts []api.Payout
+	if err == nil && withPayouts {
+		payouts, err = client.ReadAll(ctx, node, api.GetPayouts, nil)
+	}
+	if client.IsCode(err, string(fsm.MalformedPayload)) { // a node of release dbe36273 has no such lists
+		return recordsOfBooks(ctx, c, node)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("requesting the recorded bank transfers: %w", err)
+	}
+	for _, d := range deposits {
+		list = append(list, &matching.Record{
+			Reference: d.Reference, Account: d.Account, Party: d.Account, Amount: minor(d.Amount), State: matching.Deposited, At: time.UnixMilli(d.At), Receipt: fmt.Sprint(uint64(d.Leaf)),
+		})
+	}
+	for _, p := range payouts {
+		w := p.Withdrawal
+		r := &matching.Record{Reference: w.Reference, Account: w.Account, Party: w.Account, Amount: minor("-" + w.Amount), State: w.State, At: time.UnixMilli(w.Changed.At), Withdrawal: w.ID, Payee: w.Payee}
+		if normalReference(w.Reference) != p.Reference {
+			r.Reference, r.State, r.Repeated = strings.ToUpper(p.Reference), treasury.Failed.String(), w.Reference
+		}
+		list = append(list, r)
+	}
+	if slices.ContainsFunc(list, func(r *matching.Record) bool { return r.Amount == nil }) {
+		return nil, shell.WithAdvice(fmt.Errorf("%w: a recorded transfer has no amount", client.ErrFalseAnswer), "Use another node: --api URL.")
+	}
+	return withOldRecords(c, list)
+}
+
+// minor returns the number in a text, or nil.
+func minor(text string) *big.Int {
+	n, _ := new(big.Int).SetString(text, 10)
+	return n
+}
+
+// recordsOfBooks returns the same from all receipts.
+func recordsOfBooks(ctx context.Context, c *cli.Context, node *client.Client) ([]*matching.Record, error) {
+	books, err := readBooks(ctx, c, node, accounting.Period{})
+	if err != nil {
+		return nil, err
+	}
+	return withOldRecords(c, books.Records())
+}

@@ -1,0 +1,246 @@
+package treasury
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+	"lukechampine.com/uint128"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/bankstatement"
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/matching"
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// recording is the file of a bank, compared with the cluster.
+type recording struct {
+	bankstatement.Statement
+	money   phrase.Money
+	results []*matching.Result
+}
+
+// matchStatement reads the file that --statement names. Its balances must add up, and every row must be understood.
+func matchStatement(c *cli.Context) (r recording, err error) {
+	if c.IsSet("statement") && c.IsSet("camt") {
+		return r, shell.Usage("give --statement or --camt, not both: put several files into one zip archive")
+	}
+	ctx, nodes, done, err := signing.ConnectToInboxes(c)
+	if err != nil {
+		return r, err
+	}
+	defer done()
+	if r.money, err = shell.ClusterMoney(ctx, c, nodes.Client); err != nil {
+		return r, err
+	}
+	path := c.String("statement") + c.String("camt")
+	if r.Statement, err = readStatement(c, path, r.money); err != nil {
+		return r, err
+	}
+	if err := r.Check(); err != nil {
+		return r, shell.WithAdvice(fmt.Errorf("nothing is recorded from %s:\n  %w", path, err),
+			"Download the file again, whole and unchanged, or in another format. If the bank wrote it so, ask the bank, and record single movements by hand.")
+	}
+	ledger, err := readLedger(ctx, c, nodes)
+	if err != nil {
+		return r, err
+	}
+	r.results = matching.Match(r.Statement, ledger)
+	return r, nil
+}
+
+// with returns the movements with an outcome.
+func (r recording) with(outcome matching.Outcome) []*matching.Result {
+	return slices.DeleteFunc(slices.Clone(r.results), func(m *matching.Result) bool { return m.Outcome != outcome })
+}
+
+// depositStatement records the money that came in according to the bank. Each deposit is a command of its own, so one
+// that is refused does not stop the others. The cluster accepts a reference once, so a file can be read again.
+func depositStatement(c *cli.Context) error {
+	for _, name := range []string{"account", "amount", "reference", "out", "dry-run"} {
+		if c.IsSet(name) {
+			return shell.Usage("--statement makes a command for each payment in the file, so --%s does not work with it", name)
+		}
+	}
+	if !c.Bool("submit") && !c.Bool("post") && !c.Bool("check") {
+		return shell.Usage("--statement sends a command for each deposit: add --post and your --key, or --submit and --key for every admin who signs. To look first, add --check")
+	}
+	r, err := matchStatement(c)
+	if err != nil {
+		return err
+	}
+	for _, m := range r.with(matching.Now) {
+		if m.Deposit == nil {
+			m.Outcome, m.Reason, m.Next = matching.Foreign, "it is about a payout, which treasury record-payout --statement records", ""
+		}
+	}
+	r.print(c)
+	list := r.with(matching.Now)
+	left, err := signing.RunBatch(c, "deposit", len(list), func(i int, h fsm.ThresholdHeader) any {
+		d := list[i].Deposit
+		return fsm.Deposit{ThresholdHeader: h, Account: d.Account, Asset: treasury.Asset, Amount: uint128.FromBig(minor(d.Amount.String())), Reference: d.Reference}
+	})
+	if err != nil {
+		return err
+	}
+	for i, m := range list {
+		if reason, is := left[i]; is {
+			if m.Outcome = matching.Open; reason != "" {
+				shell.PrintMessage(c, "NOT recorded: %s: %s\n", r.describe(m), reason)
+			}
+		}
+	}
+	return r.end(c)
+}
+
+// recordStatement records the results of payouts according to the bank.
+func recordStatement(c *cli.Context) error {
+	if c.IsSet("result") || c.IsSet("reference") {
+		return shell.Usage("--statement has the references and results itself")
+	}
+	r, err := matchStatement(c)
+	if err != nil {
+		return err
+	}
+	var all []fsm.PayoutResult
+	var movements []*matching.Result // of each result
+	for _, m := range r.results {
+		if m.Income && (m.Outcome == matching.Now || m.Outcome == matching.Open) {
+			m.Outcome, m.Reason, m.Next = matching.Foreign, "it is money that came in, for deposit --statement", ""
+		}
+		for _, change := range m.Changes {
+			p := change.Payout
+			id, err := envelope.ParseIdentity(p.Withdrawal)
+			terms, err2 := payouts.Terms(api.Withdrawal{ID: p.Withdrawal, Account: p.Account, Amount: strings.TrimPrefix(p.Amount.String(), "-"), Payee: p.Payee})
+			if err := errors.Join(err, err2); err != nil {
+				return fmt.Errorf("the node describes the payout %q wrongly: %w", p.Reference, err)
+			}
+			all, movements = append(all, fsm.PayoutResult{Withdrawal: id, Reference: p.Reference, Result: change.State.String(), PaymentTerms: terms}), append(movements, m)
+		}
+	}
+	results := payouts.Fitting(all)
+	for _, m := range movements[len(results):] {
+		m.Outcome, m.Reason, m.Next = matching.Open, "one command has no room for all its results", ""
+	}
+	r.print(c)
+	if more := len(all) - len(results); more > 0 {
+		shell.PrintMessage(c, "One command records %s. Run it again for the other %d.\n", phrase.Count(uint64(len(results)), "result"), more)
+	}
+	if len(results) == 0 {
+		shell.PrintMessage(c, "There is nothing to record.\n")
+	} else if err := signing.RunThreshold(c, "record_payout", func(h fsm.ThresholdHeader) (any, error) {
+		return fsm.RecordPayout{ThresholdHeader: h, Results: results}, nil
+	}); err != nil {
+		return err
+	}
+	return r.end(c)
+}
+
+// print lists everything in the file, and last what needs a decision.
+func (r recording) print(c *cli.Context) {
+	section := func(title string, lines []string) {
+		if len(lines) > 0 {
+			shell.PrintMessage(c, "%s (%s):\n  %s\n", title, phrase.Number(uint64(len(lines))), strings.Join(lines, "\n  "))
+		}
+	}
+	rows := func(list []bankstatement.Unread) (lines []string) {
+		for _, u := range list {
+			lines = append(lines, u.String())
+		}
+		return lines
+	}
+	movements := func(outcome matching.Outcome) (lines []string) {
+		for _, m := range r.with(outcome) {
+			lines = append(lines, r.line(m))
+		}
+		return lines
+	}
+	for _, note := range r.Notes {
+		shell.PrintMessage(c, "%s\n", note)
+	}
+	section("Not booked, so no movements", rows(r.Unbooked))
+	section("Recorded before", movements(matching.Before))
+	section("Not ours", movements(matching.Foreign))
+	section("To record", movements(matching.Now))
+	section("NOT recorded: another currency or account", rows(r.Unread))
+	section("NOT recorded: needs a decision", movements(matching.Open))
+}
+
+// describe returns a movement on one line. The bank's texts are quoted, since strangers write them.
+func (r recording) describe(m *matching.Result) string {
+	text, party := fmt.Sprintf("%s %s %s", m.Date.Format(time.DateOnly), r.money.Plain(m.Amount.String()), r.money.Symbol), " from %q"
+	if m.Amount.Sign() < 0 {
+		party = " to %q"
+	} else if m.Amount.Sign() == 0 {
+		text = "rejection"
+	}
+	for _, part := range []struct{ format, text string }{
+		{party, m.Party}, {", %q", m.Text}, {", order %q", m.Order}, {", file %q", m.File}, {", reference %q", append(slices.Clone(m.References), "")[0]},
+	} {
+		if part.text != "" {
+			text += fmt.Sprintf(part.format, part.text)
+		}
+	}
+	return text
+}
+
+// line returns a movement with what becomes of it.
+func (r recording) line(m *matching.Result) string {
+	text := r.describe(m) + ": " + words.Line(m.Reason)
+	switch {
+	case m.Outcome == matching.Now && m.Deposit != nil:
+		return r.describe(m) + ": for " + m.Deposit.Account
+	case m.Outcome == matching.Now && len(m.Changes) > 0:
+		text = r.describe(m)
+		for _, change := range m.Changes {
+			p := change.Payout
+			text += fmt.Sprintf("\n    %s, %s to %q: %s", strings.ToUpper(p.Reference), r.money.Amount(strings.TrimPrefix(p.Amount.String(), "-")), p.Payee, change.State)
+			if change.State == treasury.Failed {
+				text += ": " + words.Line(m.Reason)
+			}
+		}
+	case m.Outcome != matching.Now && m.Next != "":
+		text += "\n    next: " + words.Line(m.Next)
+	}
+	return text
+}
+
+// errUnrecorded ends a command that has left out a movement of the bank.
+var errUnrecorded = errors.New("not everything is recorded: see the list above")
+
+// end prints the sums of the four outcomes.
+func (r recording) end(c *cli.Context) error {
+	now := matching.Now.String()
+	switch {
+	case len(r.with(matching.Now)) == 0:
+	case c.Bool("check") || !c.Bool("submit") && !c.Bool("post"):
+		now += ", if it is sent"
+	case c.Bool("post"):
+		now += ", once it is approved"
+	}
+	shell.PrintMessage(c, "%s", words.Columns(sumRows(matching.SumsOf(r.results), r.money, now), 1, 2, 3))
+	if len(r.with(matching.Open))+len(r.Unread) > 0 {
+		return errUnrecorded
+	}
+	return nil
+}
+
+// sumRows returns a table of the sums, with a name for the first outcome.
+func sumRows(sums []matching.Sum, money phrase.Money, now string) [][]string {
+	rows := [][]string{{"", "movements", "came in", "went out"}}
+	for _, s := range sums {
+		rows = append(rows, []string{s.Outcome, phrase.Number(uint64(s.Movements)), money.Amount(s.In), money.Amount(s.Out)})
+	}
+	rows[1][0] = now
+	return rows
+}
