@@ -29,7 +29,7 @@ func isData(r table.Row) bool {
 	return slices.ContainsFunc(r.Cells, isDay) && slices.ContainsFunc(r.Cells, isAmount)
 }
 
-var errNoMovement = errors.New("no row has a date and an amount: " + wanted)
+var errNoMovement = errors.New("no row has a date and an amount, so it is empty, or a spreadsheet has changed them: " + wanted)
 
 // readTable reads a CSV file with the separator that gives the most rows with a day and an amount.
 func readTable(text string, o Options) (page, error) {
