@@ -107,6 +107,14 @@ func saveValues(c *cli.Context) error {
 		saved.API = c.StringSlice("api")
 	}
 	if c.IsSet("holder") || c.IsSet("iban") || c.IsSet("bic") || c.IsSet("holder-address") {
+		same := !c.IsSet("iban")
+		for _, name := range []string{"holder", "iban", "bic", "holder-address"} { // those of the same account stay
+			if kept := saved.Values(name); same && len(kept) > 0 && !c.IsSet(name) {
+				if err := c.Set(name, kept[0]); err != nil {
+					return err
+				}
+			}
+		}
 		account, err := treasury.PayingAccount(c)
 		if err != nil {
 			return err

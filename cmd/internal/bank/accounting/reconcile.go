@@ -83,7 +83,8 @@ func balanceOf(balances map[string]*big.Int) string {
 	return "0"
 }
 
-// compare lists the movements and the transfers of the period that do not stand for each other.
+// compare lists the movements and the transfers of the period that do not stand for each other. Each transfer has
+// the place of its record.
 func (b *Books) compare(results []*matching.Result, transfers []*Transfer, records []*matching.Record, r *Reconciliation) {
 	onlyStatement, onlyBooks, found := new(big.Int), new(big.Int), map[*matching.Record]bool{}
 	for _, m := range results {

@@ -251,6 +251,11 @@ func (e booking) movements(money phrase.Money) (list []Movement, err error) {
 	if len(parts) == 1 {
 		whole.References = own
 		whole.Plain = !slices.ContainsFunc(e.Details, func(d details) bool { return len(d.Transactions) > 0 })
+		for _, a := range []amount{parts[0].Amount, parts[0].Older, parts[0].Ordered} {
+			if sent, err := a.signed(e.Sign, money); err == nil && sent.Cmp(whole.Amount) != 0 {
+				whole.Sent = sent
+			}
+		}
 		return []Movement{parts[0].movement(e, whole)}, nil
 	}
 	amounts, sum := e.split(parts, whole.Amount, money), &Sum{own, whole.Amount}

@@ -8,49 +8,52 @@ import (
 	"strings"
 
 	"golang.org/x/text/currency"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
 )
 
 // columns says which column of a sheet means what. Below zero: there is none.
 type columns struct {
-	day, amount, out, side, balance, status, currency, account int
-	reference, order, party                                    int
-	fees                                                       []int
-	ignored                                                    map[int]bool
+	day, amount, out, side, balance, currency, account int
+	reference, order, party                            int
+	fees, statuses                                     []int
+	ignored                                            map[int]bool
+	wordsOf                                            map[int][]string // what words has found
 }
 
 // Titles of columns, as fold returns them.
 var (
-	titleDay     = regexp.MustCompile(`date|datum|buchungstag|valuta|fecha|^data|^tag$`)
+	titleDay     = regexp.MustCompile(`date|datum|buchungstag|valuta|fecha|^data|^tag$|^buchung$|päivä`)
 	titleBooked  = regexp.MustCompile(`book|buchung|completed|post(ed|ing)|boekdatum|comptab|contab`)
-	titleAmount  = regexp.MustCompile(`amount|betrag|umsatz|montant|importe|importo|bedrag|kwota|belopp|beløb|^value$|^wert$|^valor|^summa$`)
-	titleOut     = regexp.MustCompile(`paid out|money out|withdraw|debit|débit|debet|soll|ausgang|belastung|lastschrift|cargo|addebit|^dare|uitga|^af$|^out$`)
-	titleIn      = regexp.MustCompile(`paid in|money in|deposit|credit|crédit|kredit|haben|eingang|gutschrift|abono|accredit|^avere|^bij$|^in$`)
+	titleAmount  = regexp.MustCompile(`amount|betrag|umsatz|montant|importe|importo|bedrag|kwota|belopp|beløb|^value$|^wert$|^valor|^summa$|^määrä`)
+	titleOut     = regexp.MustCompile(`paid out|money out|withdraw|debit|débit|debet|soll|ausgang|belastung|lastschrift|cargo|addebit|^dare|uscit|uitga|^af$|^out$`)
+	titleIn      = regexp.MustCompile(`paid in|money in|deposit|credit|crédit|kredit|haben|eingang|gutschrift|abono|accredit|^avere|entrat|^bij$|^in$`)
 	titleBalance = regexp.MustCompile(`balance|saldo|solde|kontostand`)
 	titleFee     = regexp.MustCompile(`\bfees?\b|charges?\b|commis|comisi|gebühr|gebuehr|entgelt|spesen|provision|frais|kosten|\bspese\b`)
 	titleNet     = regexp.MustCompile(`^net(to)?\b`)
-	titleStatus  = regexp.MustCompile(`^(\pL+ ?)?(status|state)$|^(statut|état|estado|stato|zustand|stan)$`)
+	titleStatus  = regexp.MustCompile(`status|^(\pL+ )?state$|^(statut|état|estado|stato|zustand|stan)$`)
 	titleMoney   = regexp.MustCompile(`^(\pL+ )?(currency|ccy|curr\.?|devise|divisa|moneda|munt|muntsoort|valuta|valuuta|waluta)( code)?$|währung|waehrung|^whg\.?$`)
 	titleSent    = regexp.MustCompile(`orig|foreign|fremd|source|target|local|instructed|exchange|ursprung|counter`)
 	titleBank    = regexp.MustCompile(`^(bank'?s?|transaction|entry|booking|unique|archive|archiving|transferwise)[ -]?(id|ref\.?|reference|number|no\.?|code id)$|^id$|^fitid$|` +
 		`acctsvcrref|^(bank|buchungs|transaktions|umsatz)[ -]?(referenz|id|nummer|nr\.?)$|^transactie ?(referentie|id)$|^référence (bancaire|de l'opération)$`)
 	titleOrder = regexp.MustCompile(`end[ -]?to[ -]?end`)
 	titleParty = regexp.MustCompile(`^(name|naam|nom|payee|payer|beneficiary|counter ?party( name)?|partner ?name|empfänger|auftraggeber|beguenstigter.*|begünstigter.*)$`)
-	titleText  = regexp.MustCompile(`descri|text|detail|memo|narrat|refer|purpose|message|remark|note|zweck|libell|concepto|causale|omschrijving|mededeling|name|payee|payer`)
+	titleText  = regexp.MustCompile(`descri|text|detail|memo|narrat|refer|purpose|message|remark|note|zweck|libell|concepto|causale|omschrijving|mededeling|name|payee|payer|^nom\b|naam|contrepartie`)
 	// exactAmount matches titles that mean nothing but the amount, such as "Betrag (EUR)".
 	exactAmount = regexp.MustCompile(`^(amount|betrag|umsatz|montant|importe|importo|bedrag|kwota|belopp|beløb)( ?\(.*\)| in eur| eur)?$`)
-	// titleCurrency matches the currency in such a title.
-	titleCurrency = regexp.MustCompile(`[ (\[/]([a-z]{3}|\p{Sc})[)\]]?$`)
+	// titleCurrency matches what can be a currency in such a title.
+	titleCurrency = regexp.MustCompile(`\pL+|\p{Sc}`)
 )
 
 // Statuses of a row. Words such as "reversed" and "returned" are in neither: a second row may take the money back, or not.
 var (
-	statusBooked   = regexp.MustCompile(`^(umsatz )?(book|booked|completed?|posted|settled|executed|cleared|processed|success(ful)?|succeeded|done|ok|paid|gebucht|abgeschlossen|ausgeführt|exécutée?|comptabilisée?|terminé|geboekt|voltooid|verwerkt|eseguito|contabilizzato|completat[oa]|completad[oa])$`)
-	statusUnbooked = regexp.MustCompile(`^(umsatz )?(pdng|pending|reverted|declined|denied|rejected|failed|cancell?ed|void(ed)?|reserved|authori[sz]ed|scheduled|processing|on hold|vorgemerkt|ausstehend|abgelehnt|en attente|annulée?|refusée?|in behandeling|geweigerd|pendiente|in attesa)$`)
+	statusBooked   = regexp.MustCompile(`^(umsatz )?(book|booked|completed?|posted|settled|executed|cleared|processed|success(ful)?|succeeded|accepted|acceptée?|geaccepteerd|done|ok|paid|gebucht|abgeschlossen|ausgeführt|exécutée?|comptabilisée?|terminé|geboekt|voltooid|verwerkt|eseguito|contabilizzato|completat[oa]|completad[oa])$`)
+	statusUnbooked = regexp.MustCompile(`^(umsatz )?(pdng|pending|reverted|declined|denied|rejected|failed|cancell?ed|void(ed)?|reserved|authori[sz]ed|scheduled|processing|on hold|expired|vorgemerkt|offen|ausstehend|abgelehnt|en attente|annulée?|refusée?|in behandeling|geweigerd|pendiente|in attesa)$`)
 )
 
 // findColumns finds what each column means. It returns a question if that is not clear.
 func (t *sheet) findColumns() error {
-	t.columns = columns{amount: -1, out: -1, side: -1, ignored: map[int]bool{}}
+	t.columns = columns{amount: -1, out: -1, side: -1, ignored: map[int]bool{}, wordsOf: map[int][]string{}, currency: -1}
 	for _, title := range t.Ignore {
 		column, err := t.named(title)
 		if err != nil {
@@ -70,10 +73,18 @@ func (t *sheet) findColumns() error {
 	t.findPoint()
 	t.reference, t.order, t.party, t.account = t.one(titleBank), t.one(titleOrder), t.one(titleParty), t.one(ownAccount)
 	t.findCurrency()
-	if t.status = t.one(titleStatus); t.status < 0 {
-		t.status = t.having(func(word string) bool { return statusBooked.MatchString(word) || statusUnbooked.MatchString(word) })
+	for column := range t.width {
+		list := t.words(column)
+		allBooked := len(list) > 0 && !slices.ContainsFunc(list, func(word string) bool { return !t.isBooked(word) })
+		if slices.Contains(t.titled(titleStatus, nil), column) || t.isFree(column) && (allBooked || slices.ContainsFunc(list, statusUnbooked.MatchString)) {
+			t.statuses = append(t.statuses, column)
+		}
 	}
 	return t.findSide()
+}
+
+func (t *sheet) isBooked(word string) bool {
+	return statusBooked.MatchString(word) || slices.ContainsFunc(t.Booked, func(own string) bool { return fold(own) == word })
 }
 
 // findAmounts finds the columns with amounts and balances.
@@ -113,11 +124,27 @@ func (t *sheet) findAmounts(numeric []int) (err error) {
 	if len(amounts) > 1 {
 		amounts = t.explained(amounts, numeric)
 	}
-	if len(amounts) != 1 || titleOut.MatchString(t.titles.Cell(amounts[0])) && !titleIn.MatchString(t.titles.Cell(amounts[0])) {
+	if len(amounts) != 1 || t.mayGoOut(amounts[0]) {
 		return fmt.Errorf("it is not clear which column has the amounts: name it with --amount-column, and one for money that went out with --out-column. There are %s", strings.Join(t.names(), ", "))
 	}
 	t.amount = amounts[0]
 	return nil
+}
+
+// mayGoOut reports whether the only column with amounts could be one for money that went out.
+func (t *sheet) mayGoOut(column int) bool {
+	title := t.titles.Cell(column)
+	if titleOut.MatchString(title) || titleIn.MatchString(title) {
+		return !titleIn.MatchString(title)
+	}
+	return title != "" && !titleAmount.MatchString(title) && t.balance < 0 && !t.hasSigns(column)
+}
+
+func (t *sheet) hasSigns(column int) bool {
+	return slices.ContainsFunc(t.rows, func(r table.Row) bool {
+		n, _ := splitAmount(r.Cell(column))
+		return n.sign != ""
+	})
 }
 
 // hasNoAmounts returns a test for columns that have something else.
@@ -161,6 +188,9 @@ func (t *sheet) one(title *regexp.Regexp) int { return append(t.titled(title, ni
 
 // words returns the different cells of a column in the rows with a day, if they are few.
 func (t *sheet) words(column int) (list []string) {
+	if list, known := t.wordsOf[column]; known {
+		return list
+	}
 	const few = 12
 	for _, r := range t.rows {
 		if word := fold(r.Cell(column)); word != "" && !slices.Contains(list, word) && isData(r) {
@@ -169,13 +199,14 @@ func (t *sheet) words(column int) (list []string) {
 			}
 		}
 	}
+	t.wordsOf[column] = list
 	return list
 }
 
 // isFree reports whether a column has no meaning yet, and no title of a text that people write.
 func (t *sheet) isFree(column int) bool {
 	taken := []int{t.day, t.amount, t.out, t.balance, t.reference, t.order, t.party, t.account, t.currency}
-	return !t.ignored[column] && !slices.Contains(taken, column) && !titleText.MatchString(t.titles.Cell(column))
+	return !t.ignored[column] && !slices.Contains(taken, column) && !slices.Contains(t.statuses, column) && !titleText.MatchString(t.titles.Cell(column))
 }
 
 // having returns the first free column that has only such words, or -1.
@@ -199,21 +230,30 @@ func (t *sheet) findCurrency() {
 			t.currency = column
 		}
 	}
-	if t.currency < 0 {
-		t.currency = t.having(func(word string) bool {
-			return isCurrency(word) && t.titles.Cells == nil || usualCurrency.MatchString(word)
-		})
-	}
-	if titleSent.MatchString(t.titles.Cell(t.currency)) {
-		t.currency = -1
+	for column := range t.width {
+		if t.currency >= 0 || !t.isFree(column) || titleSent.MatchString(t.titles.Cell(column)) {
+			continue
+		}
+		list := t.words(column)
+		if len(list) > 0 && !slices.ContainsFunc(list, func(word string) bool { return !isCurrency(word) }) || slices.Contains(list, fold(t.Money.Symbol)) {
+			t.currency = column
+		}
 	}
 }
-
-var usualCurrency = regexp.MustCompile(`^(eur|usd|gbp|chf|sek|nok|dkk|pln|czk|huf|cad|aud|jpy)$`)
 
 func isCurrency(word string) bool {
 	_, err := currency.ParseISO(word)
 	return err == nil || currencySigns[word] != nil
+}
+
+// titleOfMoney returns the currency in the title of the amounts, or "".
+func (t *sheet) titleOfMoney() string {
+	for _, word := range titleCurrency.FindAllString(t.titles.Cell(t.amount), -1) {
+		if isCurrency(word) && word != "all" {
+			return word
+		}
+	}
+	return ""
 }
 
 // numeric returns the columns that have amounts, apart from days.
@@ -235,19 +275,27 @@ func (t *sheet) numeric() []int {
 	return list
 }
 
-// findPoint finds the character before the fraction, if all amounts that show it agree.
+// findPoint finds the character before the fraction, if all amounts that show it agree. A bank that writes 50 without
+// a fraction does not write 1.000 for 1.
 func (t *sheet) findPoint() {
+	points, whole, mark := map[byte]bool{}, false, byte(0)
 	for _, r := range t.rows {
 		for _, column := range append([]int{t.amount, t.out, t.balance}, t.fees...) {
-			n, _ := splitAmount(r.Cell(column))
-			switch point := n.point(); {
-			case t.point == 0:
-				t.point = point
-			case point != 0 && point != t.point:
-				t.point = 0
-				return
+			n, ok := splitAmount(r.Cell(column))
+			switch at := strings.LastIndexAny(n.digits, ".,"); {
+			case n.point() != 0:
+				t.point, points[n.point()] = n.point(), true
+			case at >= 0 && strings.HasSuffix(n.digits, "0"):
+				mark = n.digits[at]
+			case ok && at < 0:
+				whole = true
 			}
 		}
+	}
+	if len(points) > 1 {
+		t.point = 0
+	} else if len(points) == 0 && whole && mark != 0 {
+		t.point = '.' + ',' - mark
 	}
 }
 

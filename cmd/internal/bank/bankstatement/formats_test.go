@@ -84,7 +84,7 @@ func TestSamples(t *testing.T) {
 		wide, _ := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(strings.Replace(text, "UTF-8", "UTF-16", 1))
 		for variant, file := range map[string]string{
 			"as it is": text, "with a mark": "\ufeff" + text, "CR LF": strings.ReplaceAll(text, "\n", "\r\n"), "CR": strings.ReplaceAll(text, "\n", "\r"),
-			"Windows": windows, "UTF-16": wide, "empty lines": "\n" + strings.ReplaceAll(text, "\n:", "\n\n:"), "packed": zipOf(t, "December/"+name, text, "__MACOSX/._x", "\x00"),
+			"Windows": windows, "UTF-16": wide, "empty lines": "\n" + strings.ReplaceAll(text, "\n:", "\n\n:"), "packed": zipOf(t, "December/"+name, text, "__MACOSX/._x", "\x00", "print.pdf", "%PDF-1.7"),
 			"a report":  strings.NewReplacer("BkToCstmrStmt", "BkToCstmrAcctRpt", "Stmt>", "Rpt>", "CLBD", "ITBD").Replace(text),
 			"version 2": strings.NewReplacer("<Sts><Cd>", "<Sts>", "</Cd></Sts>", "</Sts>", "<Pty>", "", "</Pty>", "", "OPBD", "PRCD").Replace(text),
 			"one page":  strings.ReplaceAll(text, "OPBD", "ITBD"),
@@ -123,6 +123,16 @@ func TestDamage(t *testing.T) {
 		}
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v\nwant %s", err, want)
+		}
+	}
+}
+
+// What a payer writes stays the text of her payment.
+func TestTextsInMT940(t *testing.T) {
+	for _, text := range []string{"hi@@:61:261226C900,NTRFX@@:86:payer/town@@:61:261226D900,NMSCY", "from\n:20:00 Uhr"} {
+		s, err := readText(":20:1\n:25:1\n:60F:C261225EUR0,\n:61:261226C1,NTRFX\n:86:"+text+"\n:62F:C261226EUR1,\n", Options{})
+		if err != nil || inShort(s) != "12-26 100; 0 to 100" {
+			t.Errorf("%q: %s, %v", text, inShort(s), err)
 		}
 	}
 }
@@ -182,8 +192,15 @@ func TestOverlaps(t *testing.T) {
 			}
 		}
 	}
-	if s, err := readText(zipOf(t, "a.xml", balanced(0, 1, credit(1, "A")), "a.csv", "Date,Text,Amount\n2026-12-03,x,1.00\n"), Options{}); err == nil {
-		t.Errorf("one payment in two formats, or two payments: %s", inShort(s))
+	for name, other := range map[string]string{
+		"no reference":     "Date,Text,Amount\n2026-12-03,x,3.00\n",
+		"another amount":   notification(credit(4, "E1")),
+		"another day":      strings.Replace(notification(credit(3, "E1")), "12-03", "12-02", 1),
+		"parts of its own": notification(credit(3, "N1", part(1, "T1"), part(2, "T2"))),
+	} {
+		if s, err := readText(zipOf(t, "a.xml", balanced(0, 3, credit(3, "E1")), "b", other), Options{}); err == nil || !strings.Contains(err.Error(), "may be the same payment") {
+			t.Errorf("%s: %s, %v", name, inShort(s), err)
+		}
 	}
 	s, err := readText(zipOf(t, "a.xml", balanced(0, 1, credit(1, "A")), "c.xml", balanced(5, 6, credit(1, "C"))), Options{})
 	if err != nil || s.Check() != nil || s.Missing().String() != "400" || !strings.Contains(fmt.Sprint(s.Notes), "A statement is missing") {
@@ -199,6 +216,8 @@ func TestRejections(t *testing.T) {
 		strings.Replace(text, "AC01", "AM05", 1): "order=F-0002 file=F returned=AM05 problem=the bank rejects it because it has received it before, so it may have paid the first one reversal",
 		strings.Replace(whole, "PART", "RJCT", 1): "file=F returned=RJCT reversal batch",
 		strings.Replace(whole, "PART", "ACCP", 1): "",
+		strings.Replace(whole, "PART</GrpSts>", "RJCT</GrpSts><StsRsnInf><AddtlInf>Nein</AddtlInf></StsRsnInf>", 1): "file=F returned=Nein problem=the bank rejects the file in its own words, which may mean that it has received it before reversal batch",
+		zipOf(t, "a", strings.Replace(whole, "PART", "ACSC", 1), "b", strings.Replace(whole, "PART", "RJCT", 1)):    "file=F returned=RJCT problem=the bank rejects it, and accepts it in another report reversal batch",
 		whole: "file=F returned=RJCT problem=the bank rejects some transfers of the file, and does not say which reversal batch",
 	} {
 		s, err := readText(file, Options{})

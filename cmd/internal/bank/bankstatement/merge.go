@@ -41,6 +41,7 @@ func merge(pages []page, o Options) (s Statement, err error) {
 			s.Gaps = append(s.Gaps, p.name+": "+gap)
 		}
 	}
+	doubtRejections(s.Rejections, pages)
 	slices.SortStableFunc(pages, earlier)
 	m := merger{byKey: map[string][]*merged{}}
 	for i := range pages {

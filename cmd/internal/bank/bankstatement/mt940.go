@@ -16,6 +16,8 @@ import (
 var (
 	swiftMessage = regexp.MustCompile(`(?m)^[ \x01]*(\{.*\{4:)?:20:(?s:.*)^ *:25P?:`)
 	swiftTag     = regexp.MustCompile(`^[ \x01]*(?:\{.*\{4:)?:(\d\d[A-Z]?|NS):(.*)`)
+	// timeOfDay matches a line of a text that only looks like the first tag.
+	timeOfDay = regexp.MustCompile(`^:20:\d\d \pL`)
 	// swiftBalance matches sign, day, currency and amount.
 	swiftBalance = regexp.MustCompile(`^([CD])(\d{6})([A-Z]{3})(\d+,?\d*)$`)
 	// swiftEntry matches value date, booking date, sign, amount, kind, the references of the one who pays and of the
@@ -33,10 +35,13 @@ type field struct {
 func readMT940(text string, money phrase.Money) (pages []page, err error) {
 	var messages [][]field
 	number, open := 0, false
-	for line := range strings.Lines(strings.ReplaceAll(text, "@@", "\n")) {
+	for line := range strings.Lines(text) {
 		number++
 		line = strings.TrimSuffix(line, "\n")
 		tag := swiftTag.FindStringSubmatch(line)
+		if open && timeOfDay.MatchString(line) {
+			tag = nil // a text goes on
+		}
 		if tag != nil && (tag[1] == "20" || len(messages) == 0) {
 			messages = append(messages, nil)
 		}
@@ -148,7 +153,7 @@ func swiftMovement(entry, text, currency string, money phrase.Money) (m Movement
 	if part[3] == "D" || part[3] == "RC" {
 		m.Amount.Neg(m.Amount)
 	}
-	m.References = filled(reference(part[7]))
+	m.References, m.Plain = filled(reference(part[7])), true
 	kind := m.takeDetails(text)
 	if part[5][1:] == "RTI" {
 		m.Returned = cmp.Or(m.Returned, part[5][1:])

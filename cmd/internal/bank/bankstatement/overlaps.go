@@ -38,16 +38,14 @@ func keysOf(m Movement) (keys []string) {
 
 // add adds the movements of a page. Each is the copy of at most one movement of the pages before.
 func (m *merger) add(p *page) {
-	own := map[string]bool{}
+	own := map[string]map[string]bool{} // by amount, since the opposite amount came last
 	var touched []*merged
 	for _, movement := range p.Movements {
-		if len(movement.References) > 0 && !p.proven() {
-			whole := fmt.Sprint(movement.Date.Unix(), movement.Amount, movement.References, movement.Texts)
-			if own[whole] {
-				m.repeated++
-				continue
-			}
-			own[whole] = true
+		amount, whole := movement.Amount.String(), fmt.Sprint(movement.Date.Unix(), movement.References, movement.Texts)
+		delete(own, new(big.Int).Neg(movement.Amount).String()) // what follows its reversal is booked again
+		if own[amount][whole] && len(movement.References) > 0 && !p.proven() {
+			m.repeated++
+			continue
 		}
 		one := m.take(movement, p)
 		if one == nil {
@@ -55,8 +53,12 @@ func (m *merger) add(p *page) {
 			m.list = append(m.list, one)
 		} else {
 			m.repeated++
-			one.absorb(movement)
+			one.absorb(movement, p)
 		}
+		if own[amount] == nil {
+			own[amount] = map[string]bool{}
+		}
+		own[amount][whole] = true
 		one.pages, one.balanced = append(one.pages, p), one.balanced || p.Opening != nil || p.Closing != nil
 		touched = append(touched, one)
 	}
@@ -89,7 +91,11 @@ func (m *merger) take(movement Movement, p *page) *merged {
 func differ(a, b string) bool { return a != "" && b != "" && !strings.EqualFold(a, b) }
 
 // absorb adds what a copy says of a movement. The references of a transaction stay before those of its entry.
-func (m *merged) absorb(other Movement) {
+func (m *merged) absorb(other Movement, p *page) {
+	copies := m.Copies
+	if m.has(p.kind) {
+		copies++
+	}
 	if m.Plain && !other.Plain || m.Batch && !other.Batch {
 		m.Movement, other = other, m.Movement
 	}
@@ -97,7 +103,7 @@ func (m *merged) absorb(other Movement) {
 		m.References, other.References = other.References, m.References
 	}
 	m.References, m.Texts = filled(slices.Concat(m.References, other.References)...), filled(slices.Concat(m.Texts, other.Texts)...)
-	m.Sum = cmp.Or(m.Sum, other.Sum)
+	m.Sum, m.Sent, m.Copies = cmp.Or(m.Sum, other.Sum), cmp.Or(m.Sent, other.Sent), copies
 	m.Order, m.File, m.Party, m.Text = cmp.Or(m.Order, other.Order), cmp.Or(m.File, other.File), cmp.Or(m.Party, other.Party), cmp.Or(m.Text, other.Text)
 	m.Reversal, m.Returned = m.Reversal || other.Reversal, cmp.Or(m.Returned, other.Returned)
 }
@@ -137,24 +143,38 @@ func (m *merger) dissolveSums() {
 	}
 }
 
-// checkKinds refuses two movements with the same day and amount of which each is only in one kind of file. Each kind
-// has references and texts of its own, so they may be one payment.
+// has reports whether a kind of file has the movement.
+func (m *merged) has(kind string) bool {
+	return slices.ContainsFunc(m.pages, func(p *page) bool { return p.kind == kind })
+}
+
+// shift is by how many days two kinds of files can differ about one movement: its value date may not be that of its booking.
+const shift = 5 * 24 * time.Hour
+
+// checkKinds refuses two movements that may be one payment, of which each is only in one kind of file. They have the
+// same day and amount, or a reference in common.
 func (m *merger) checkKinds(money phrase.Money) error {
-	has := func(one *merged, kind string) bool {
-		return slices.ContainsFunc(one.pages, func(p *page) bool { return p.kind == kind })
-	}
-	equal := map[string][]*merged{} // by day and amount, the first of each kind and number of pages
-	for _, one := range m.list {
-		key, known := fmt.Sprint(one.Date.Unix(), one.Amount), one.dissolved
-		for _, other := range equal[key] {
-			if !one.dissolved && !has(one, other.pages[0].kind) && !has(other, one.pages[0].kind) && !differ(one.Order, other.Order) {
-				return fmt.Errorf("%s and %s both have %s on %s, and no reference shows whether that is one payment: take the files of one kind",
-					other.pages[0].name, one.pages[0].name, money.Amount(one.Amount.String()), one.Date.Format(time.DateOnly))
-			}
-			known = known || other.pages[0].kind == one.pages[0].kind && len(other.pages) == len(one.pages)
+	similar := map[string][]*merged{} // the latest of each kind and number of pages
+	list := slices.DeleteFunc(slices.Clone(m.list), func(one *merged) bool { return one.dissolved })
+	slices.SortStableFunc(list, func(a, b *merged) int { return byDay(a.Movement, b.Movement) })
+	for _, one := range list {
+		keys := []string{fmt.Sprint(one.Date.Unix(), one.Amount)}
+		if one.Sum != nil {
+			keys = append(keys, fmt.Sprint(one.Date.Unix(), one.Sum.Amount))
 		}
-		if !known {
-			equal[key] = append(equal[key], one)
+		for _, r := range slices.Concat(one.References, one.SumReferences()) {
+			keys = append(keys, fmt.Sprintf("%d r%s", one.Amount.Sign(), strings.ToLower(r)))
+		}
+		for _, key := range keys {
+			for _, other := range similar[key] {
+				if !one.has(other.pages[0].kind) && !other.has(one.pages[0].kind) && !differ(one.Order, other.Order) && one.Date.Sub(other.Date).Abs() <= shift {
+					return fmt.Errorf("%s has %s on %s, and %s has %s on %s, which may be the same payment: take the files of one kind",
+						other.pages[0].name, money.Amount(other.Amount.String()), other.Date.Format(time.DateOnly), one.pages[0].name, money.Amount(one.Amount.String()), one.Date.Format(time.DateOnly))
+				}
+			}
+			similar[key] = append(slices.DeleteFunc(similar[key], func(other *merged) bool {
+				return other.pages[0].kind == one.pages[0].kind && len(other.pages) == len(one.pages)
+			}), one)
 		}
 	}
 	return nil

@@ -33,6 +33,7 @@ type Options struct {
 	Amount string   // title of the column with all amounts, or only with money that came in
 	Out    string   // title of the column with money that went out
 	In     string   // the word that marks money that came in, in a column for the sign
+	Booked []string // further words for a booked row, in a column for the status
 	Ignore []string // titles of columns that mean nothing
 	Dates  string   // DayFirst or MonthFirst
 }
@@ -50,6 +51,7 @@ type page struct {
 	name        string
 	kind        string // its format, and for XML its element
 	account     string
+	accepted    []string  // files and transfers that a report accepts
 	from, until time.Time // days of its balances
 }
 
@@ -137,7 +139,7 @@ func readArchive(file []byte, o Options) (all []page, err error) {
 	if len(archive.File) > maxFiles {
 		return nil, fmt.Errorf("the archive has more than %d files: download a shorter period", maxFiles)
 	}
-	left := int64(maxFile)
+	left, notes := int64(maxFile), []string(nil)
 	for _, f := range archive.File {
 		switch {
 		case f.Name == "[Content_Types].xml" || f.Name == "mimetype" || strings.HasPrefix(f.Name, "xl/") || strings.HasPrefix(f.Name, "_rels/") || strings.HasPrefix(f.Name, "docProps/"):
@@ -147,7 +149,9 @@ func readArchive(file []byte, o Options) (all []page, err error) {
 		}
 		var pages []page
 		content, err := unpack(f, left)
-		if left -= int64(len(content)); err == nil {
+		if left -= int64(len(content)); bytes.HasPrefix(content, []byte("%PDF")) {
+			notes = append(notes, fmt.Sprintf("The PDF document %q in the archive is not read.", f.Name))
+		} else if err == nil {
 			pages, err = readFile(content, o)
 		}
 		if err != nil {
@@ -161,6 +165,7 @@ func readArchive(file []byte, o Options) (all []page, err error) {
 	if len(all) == 0 {
 		return nil, errors.New("the archive has no statement: " + wanted)
 	}
+	all[0].Notes = append(all[0].Notes, notes...)
 	return all, nil
 }
 

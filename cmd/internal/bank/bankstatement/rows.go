@@ -75,9 +75,17 @@ type sheet struct {
 	columns
 }
 
-// newSheet finds the titles: the last such row before the movements. Balances with their days may stand above it.
+// newSheet finds the titles: the row before the movements that has most of their words, and as many cells. Balances
+// with their days may stand above it.
 func newSheet(rows []table.Row, o Options) *sheet {
-	t := &sheet{Options: o}
+	t, widths, usual := &sheet{Options: o}, map[int]int{}, 0
+	for _, r := range rows {
+		if n := len(r.Cells); isData(r) {
+			if widths[n]++; widths[n] >= widths[usual] {
+				usual = n
+			}
+		}
+	}
 	first := slices.IndexFunc(rows, isData)
 	begin := first
 	for begin > 0 && len(rows[begin-1].Cells) == len(rows[first].Cells) && len(rows[begin-1].Filled()) > 1 {
@@ -85,7 +93,14 @@ func newSheet(rows []table.Row, o Options) *sheet {
 	}
 	best := 0
 	for i, r := range rows[:min(len(rows), first+headLines)] {
-		if score := titleScore(r); score > best && (i < first || score > 1) {
+		score := titleScore(r)
+		if score < 0 || i > first && score < 2 {
+			continue
+		}
+		if len(r.Cells) >= usual && len(r.Filled()) > usual/2 {
+			score += 2
+		}
+		if score > best {
 			t.titles, begin, best = table.Row{Line: r.Line}, i+1, score
 			for _, title := range r.Cells {
 				t.titles.Cells = append(t.titles.Cells, fold(title))
@@ -104,15 +119,15 @@ const headLines = 20
 
 // fold returns a title or a word as it is compared.
 func fold(text string) string {
-	return strings.Join(strings.Fields(strings.ReplaceAll(strings.ToLower(text), "_", " ")), " ")
+	return strings.Join(strings.Fields(strings.ReplaceAll(strings.ToLower(strings.TrimPrefix(text, "#")), "_", " ")), " ")
 }
 
 func isTitles(r table.Row) bool { return len(r.Cells) > 1 && titleScore(r) > 1 }
 
-// titleScore counts the cells of a row that look like titles of days and amounts.
+// titleScore counts the cells of a row that look like titles of days and amounts. It is below zero if one is either.
 func titleScore(r table.Row) (score int) {
 	if slices.ContainsFunc(r.Cells, isDay) || slices.ContainsFunc(r.Cells, isAmount) {
-		return 0
+		return -1
 	}
 	for _, cell := range r.Cells {
 		if slices.ContainsFunc([]*regexp.Regexp{titleDay, titleAmount, titleOut, titleIn}, func(title *regexp.Regexp) bool { return title.MatchString(fold(cell)) }) {
@@ -178,9 +193,9 @@ func (t *sheet) note() string {
 }
 
 var (
-	ownAccount = regexp.MustCompile(`^(iban )?auftragskonto|^own (account|iban)|^rekening$|^iban/bban$|^account( number| no\.?| iban)?$`)
-	// ownCurrency matches the label of the account's currency, above the titles.
-	ownCurrency = regexp.MustCompile(`^(account )?(currency|währung|devise):?$`)
+	ownAccount = regexp.MustCompile(`^(iban )?(auftragskonto|kontoinhaber)|^own (account|iban)|^rekening(nummer)?$|^numéro de compte$|^iban/bban$|^account( number| no\.?| iban)?$`)
+	// headCurrency matches a cell above the titles that may name the account's currency.
+	headCurrency = regexp.MustCompile(`(?:^|: *|\d )([A-Z]{3})$`)
 )
 
 // accountOf returns the IBAN of the account that a row is about, or "".
@@ -194,12 +209,12 @@ func (t *sheet) accountOf(r table.Row) string {
 // readHead returns the account and the currency that the rows above the titles name.
 func (t *sheet) readHead() (account, currency string) {
 	for _, r := range t.above {
-		for i, cell := range r.Cells {
+		for _, cell := range r.Cells {
 			if own, err := sepa.FindRecipient(cell); err == nil && account == "" {
 				account = own.IBAN
 			}
-			if ownCurrency.MatchString(fold(cell)) {
-				currency = r.Cell(i + 1)
+			if code := headCurrency.FindStringSubmatch(cell); code != nil && isCurrency(code[1]) && (currency == "" || checkCurrency(code[1], t.Money) == nil) {
+				currency = code[1]
 			}
 		}
 	}

@@ -7,8 +7,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/tallyvault/tallyvault/cmd/internal/table"
 )
 
 var (
@@ -17,6 +15,8 @@ var (
 	wordOut = regexp.MustCompile(`^(-|d|dr|db|dbit|debit|débit|debito|débito|debet|deebet|s|soll|debe|dare|af|out|outgoing|ausgang|belastung|lastschrift|withdrawal|wn)$`)
 	// titleSide matches the title of that column.
 	titleSide = regexp.MustCompile(`^([dcsh]|dr|cr)[ /-]?([dcksh]|cr|dr)$|(deb|soll|\baf\b).*(cred|kre|haben|bij)|(cred|haben).*(deb|soll)|cdtdbt|^sign$|direction|richtung|^sens$|^in ?/ ?out$`)
+	// titleKind matches that of a column which may have such words.
+	titleKind = regexp.MustCompile(`(typ|type|tipo|kind|soort|rodzaj|\bart|sart)$`)
 	// oneWord matches a cell that could be a word for the sign in any language.
 	oneWord = regexp.MustCompile(`^\pL{1,16}\.?$`)
 )
@@ -38,22 +38,20 @@ func (t *sheet) findSide() error {
 		in, known := t.cameIn(word)
 		return in || known && t.In == ""
 	}
-	signed := slices.ContainsFunc(t.rows, func(r table.Row) bool {
-		n, _ := splitAmount(r.Cell(t.amount))
-		return n.sign != ""
-	})
+	signed := t.hasSigns(t.amount)
 	if t.side = t.one(titleSide); t.side == t.amount || t.side < 0 {
 		t.side = t.having(known)
 	}
 	unclear := -1
 	for column := range t.width {
-		if t.side >= 0 || signed && t.In == "" || !t.isFree(column) || column == t.status {
+		if t.side >= 0 || signed && t.In == "" || !t.isFree(column) {
 			continue
 		}
 		switch list := t.words(column); {
 		case slices.ContainsFunc(list, known):
 			t.side = column
-		case len(list) == 2 && oneWord.MatchString(list[0]) && oneWord.MatchString(list[1]) && t.balance < 0:
+		case t.balance >= 0 || len(list) == 0:
+		case titleKind.MatchString(t.titles.Cell(column)) || len(list) > 1 && !slices.ContainsFunc(list, func(word string) bool { return !oneWord.MatchString(word) }):
 			unclear = column
 		}
 	}
@@ -62,8 +60,8 @@ func (t *sheet) findSide() error {
 	case t.In != "":
 		return fmt.Errorf("no column has the word %q: leave out --in-word, or check its spelling", t.In)
 	case unclear >= 0:
-		return fmt.Errorf("no amount has a sign, and the column %q has the words %s. If one of them marks money that came in, name it with --in-word. If all of it came in, add --ignore-column %q",
-			t.name(unclear), strings.Join(t.words(unclear), " and "), t.name(unclear))
+		return fmt.Errorf("no amount has a sign, and the column %q has %s. If one word marks money that came in, name it with --in-word. If all of it came in, add --ignore-column %q",
+			t.name(unclear), strings.Join(t.words(unclear), ", "), t.name(unclear))
 	}
 	return nil
 }

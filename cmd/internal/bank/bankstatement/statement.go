@@ -29,6 +29,7 @@ type Statement struct {
 type Movement struct {
 	Date   time.Time
 	Amount *big.Int // minor units, below zero for money that went out
+	Sent   *big.Int // the amount before charges, or nil
 
 	References []string // the bank's own; the first one belongs to the transaction, if that has one
 	Sum        *Sum     // the entry of which it is a part, or nil
@@ -42,7 +43,8 @@ type Movement struct {
 	Reversal bool   // it takes an earlier movement back
 	Returned string // why it does, if the bank gives a reason
 	Batch    bool   // the bank says that it is the sum of several payments
-	Plain    bool   // an entry without transactions, so it may be such a sum
+	Plain    bool   // the file has no transactions of it, so it may be such a sum
+	Copies   int    // how often files of one kind repeat it
 	Problem  string // why its details cannot be used
 }
 
@@ -51,6 +53,9 @@ type Sum struct {
 	References []string
 	Amount     *big.Int
 }
+
+// Reference returns the first of the bank's references, or "".
+func (m Movement) Reference() string { return first(m.References...) }
 
 // SumReferences returns the references of the entry of which the movement is a part.
 func (m Movement) SumReferences() []string {

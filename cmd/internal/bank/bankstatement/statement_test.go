@@ -69,7 +69,7 @@ func TestBanks(t *testing.T) {
 		"a debit that may be":          {"Date,Text,Debit,Credit\n2026-12-04,y,-7.50,\n2026-12-05,z,-2.00,\n2026-12-06,z,2.00,\n", "12-04 -750; 12-05 -200; line 4: it is a debit without a minus, and most have one: it is not clear whether it takes one back"},
 		"a reverted row":               {"Started Date,Completed Date,Text,Amount,State,Balance\n2026-12-02,2026-12-03,x,1500.00,COMPLETED,2500.00\n2026-12-03,,y,80.00,REVERTED,\n2026-12-04,2026-12-04,z,-7.50,COMPLETED,2492.50\n", both + "; line 3 is not booked" + balances},
 		"a status without a title":     {"Buchungstag;Betrag;Info\n03.12.26;1500,00;Umsatz gebucht\n04.12.26;-7,50;Umsatz gebucht\n04.12.26;9,00;Umsatz vorgemerkt\n", both + "; line 4 is not booked"},
-		"an unknown status":            {"Date,Amount,Status\n2026-12-03,1500.00,Booked\n2026-12-04,-7.50,Held\n", `12-03 150000; line 3: "Held" does not say whether it is booked: if every row is, add --ignore-column "status"`},
+		"an unknown status":            {"Date,Amount,Status\n2026-12-03,1500.00,Booked\n2026-12-04,-7.50,Held\n", `12-03 150000; line 3: "Held" in the column "status" does not say whether it is booked: if it is, add --booked-word "Held"`},
 		"a column for currencies":      {"Date,Amount,Currency,Original currency\n2026-12-03,1500.00,EUR,CHF\n2026-12-04,-7.50,eur,\n2026-12-04,9.00,USD,USD\n", both + "; line 4: it is in USD, and the cluster keeps EUR"},
 		"a currency in the title":      {"Date,Text,Amount (USD)\n2026-12-03,x,9.00\n", "line 2: it is in USD, and the cluster keeps EUR"},
 		"a currency above it":          {"Currency,GBP\nDate,Text,Amount\n2026-12-03,x,9.00\n", "line 3: it is in GBP, and the cluster keeps EUR"},
@@ -83,6 +83,21 @@ func TestBanks(t *testing.T) {
 		"thousands":                    {"Date;Text;Amount\n2026-12-03;x;1.500\n2026-12-04;y;-7,50\n", both},
 		"either of them":               {"Date;Text;Amount\n2026-12-03;x;1.500\n", "line 2: no other amount shows whether 1.500 has a fraction or thousands: take the file as the bank wrote it"},
 		"a comma that splits":          {"Date,Text,Amount\n2026-12-03,x,1500.00\n2026-12-04,y,-7,50\n", "12-03 150000; line 3: it has more cells than there are titles, so a comma may have split an amount: take the file as the bank wrote it"},
+		"a status among other words":   {"Date,Amount,Result\n2026-12-03,-1.00,REVERTED\n2026-12-04,2.00,ODD\n", `line 3: "ODD" in the column "result" does not say whether it is booked: if it is, add --booked-word "ODD"; line 2 is not booked`},
+		"two statuses":                 {"Date,Amount,Bank status,Payment status\n2026-12-03,1.00,OK,Reverted\n", "line 2 is not booked"},
+		"a missing status":             {"Date,Amount,Status\n2026-12-03,1.00,Booked\n2026-12-04,2.00,\n", `12-03 100; line 3: "" in the column "status" does not say whether it is booked: if it is, add --booked-word ""`},
+		"a status for a day":           {"Buchungstag;Valuta;Betrag\noffen;--;9,00\n03.12.26;03.12.26;1,00\n", "12-03 100; line 2 is not booked"},
+		"a heading for pending rows":   {"Vorgemerkte Umsätze\nDatum;Betrag\n04.12.26;9,00\nGebuchte Umsätze\nDatum;Betrag\n03.12.26;1,00\n", "12-03 100; line 3 is not booked"},
+		"a remark on them":             {"Vorgemerkte Umsätze sind nicht enthalten\nDatum;Betrag\n03.12.26;1,00\n", "12-03 100"},
+		"currencies under any title":   {"Date,Amount,Cur\n2026-12-03,1.00,EUR\n2026-12-04,2.00,RON\n", "12-03 100; line 3: it is in RON, and the cluster keeps EUR"},
+		"a currency first":             {"Date,USD Amount\n2026-12-03,1.00\n", "line 2: it is in USD, and the cluster keeps EUR"},
+		"one below its label":          {"#Waluta;\nPLN;\n#Data;#Opis;#Kwota\n2026-12-03;x;1,00\n", "line 4: it is in PLN, and the cluster keeps EUR"},
+		"one behind it":                {"Account currency: USD\nDate,Amount\n2026-12-03,1.00\n", "line 3: it is in USD, and the cluster keeps EUR"},
+		"a head with titles' words":    {"Umsatzanzeige;Datei erstellt am: 05.12.2026\nZeitraum;Dezember\nBuchung;Wertstellungsdatum;Text;Saldo;Betrag\n03.12.2026;03.12.2026;x;2.500,00;1.500,00\n04.12.2026;04.12.2026;y;2.492,50;-7,50\n", both + balances},
+		"unknown titles":               {"Kedy;Co;Kolko\n03.12.2026;x;1500,00\n04.12.2026;y;-7,50\n", both},
+		"whole amounts":                {"Datum;Betrag\n03.12.2026;1.000\n04.12.2026;-50\n", "12-03 100000; 12-04 -5000"},
+		"a payer's word for it":        {"Date,Text,Amount,Balance\n2026-12-03,Saldo 2026,1500.00,2500.00\n2026-12-04,y,-7.50,2492.50\n", both + balances},
+		"booked again":                 {"Date,Amount,ID\n2026-12-03,-1.00,B1\n2026-12-03,1.00,B1\n2026-12-03,-1.00,B1\n", "12-03 -100; 12-03 100; 12-03 -100"},
 		"equal payments":               {"Date,Text,Amount\n2026-12-03,x,5.00\n2026-12-03,x,5.00\n", "12-03 500; 12-03 500"},
 		"a row twice":                  {"Date,Text,Amount,Transaction ID\n2026-12-03,x,5.00,T1\n2026-12-03,x,5.00,T1\n2026-12-03,x,5.00,T2\n", "12-03 500; 12-03 500"},
 	} {
@@ -126,8 +141,11 @@ func TestQuestions(t *testing.T) {
 	}{
 		{fees, `--out-column "fee"`, Options{Out: "Fee"}, "12-03 400; 12-04 -700; 12-04 -100"},
 		{fees, `--ignore-column "fee"`, Options{Ignore: []string{"4"}}, "12-03 500; 12-04 -700"},
-		{words, `"rodzaj" has the words uznanie and obciążenie`, Options{In: "UZNANIE"}, "12-03 500; 12-04 -700"},
+		{words, `"rodzaj" has uznanie, obciążenie`, Options{In: "UZNANIE"}, "12-03 500; 12-04 -700"},
 		{words, `--ignore-column "rodzaj"`, Options{Ignore: []string{"Rodzaj"}}, "12-03 500; 12-04 700"},
+		{"Date,Text,Wyplaty,Wplaty\n2026-12-03,x,5.00,\n", "--out-column", Options{Out: "3", Amount: "4"}, "12-03 -500"},
+		{"Date,Amount,Type\n2026-12-03,5.00,Uttag\n", `"type" has uttag`, Options{Ignore: []string{"type"}}, "12-03 500"},
+		{"Date,Amount,Was\n2026-12-03,5.00,Einnahme\n2026-12-04,6.00,Ausgabe\n2026-12-04,1.00,Entgelt\n", "--in-word", Options{In: "Einnahme"}, "12-03 500; 12-04 -600; 12-04 -100"},
 		{"Date,Text,Debit\n2026-12-03,x,5.00\n", "--out-column", Options{Out: "debit"}, "12-03 -500"},
 	} {
 		if s, err := readText(test.text, Options{}); err == nil || !strings.Contains(err.Error(), test.question) {
@@ -136,6 +154,14 @@ func TestQuestions(t *testing.T) {
 		if s, err := readText(test.text, test.answer); err != nil || inShort(s) != test.want {
 			t.Errorf("%q with %+v: %s, %v\nwant %s", test.text, test.answer, inShort(s), err, test.want)
 		}
+	}
+}
+
+// A word for a booked row leaves the others as they are. Rows with balances are named.
+func TestBookedWord(t *testing.T) {
+	s, err := readText("Date,Text,Amount,Status\n2026-12-03,x,5.00,Fertig\n2026-12-04,y,7.00,Declined\n2026-12-04,Final balance,9.00,\n", Options{Booked: []string{"fertig"}})
+	if err != nil || inShort(s) != "12-03 500; line 3 is not booked; 400 to 900" || !strings.Contains(fmt.Sprint(s.Notes), "Line 4 is a balance") {
+		t.Errorf("%s, %v, %v", inShort(s), s.Notes, err)
 	}
 }
 
@@ -155,7 +181,7 @@ func TestOtherFormats(t *testing.T) {
 		"OFXHEADER:100\nDATA:OFXSGML\n<OFX>": "OFX", `<?xml version="1.0"?><?OFX OFXHEADER="200"?><OFX/>`: "OFX", "!Type:Bank\nD03/12/2026\nT5.00\n": "QIF",
 		"%PDF-1.7": "PDF", `{"date":"2026-12-03","amount":5}`: "JSON", "\xd0\xcf\x11\xe0\xa1\xb1": "spreadsheet", "<!DOCTYPE html>": "web page",
 		"<Document><CstmrCdtTrfInitn/></Document>": "pain.001", "<Invoice/>": "no statement", zipOf(t, "xl/workbook.xml", ""): "spreadsheet",
-		zipOf(t, "a.pdf", "%PDF"): `"a.pdf" in the archive`, zipOf(t): "has no statement",
+		zipOf(t, "a.ofx", "<OFX>"): `"a.ofx" in the archive`, zipOf(t): "has no statement",
 	} {
 		if s, err := readText(text, Options{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %s, %v\nwant %s", text, inShort(s), err, want)

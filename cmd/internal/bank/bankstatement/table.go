@@ -15,17 +15,19 @@ import (
 // entry is a row of a sheet: a movement, or a balance, whose amount is zero.
 type entry struct {
 	Movement
-	row     table.Row
-	signed  bool
-	debit   *big.Int   // as it is written, or nil
-	fees    []*big.Int // as they are written, for each such column
-	balance *big.Int   // after it, or nil
-	place   int        // of a balance: -1 before the movements of its day, 1 after them
+	row       table.Row
+	signed    bool
+	isBalance bool
+	debit     *big.Int   // as it is written, or nil
+	fees      []*big.Int // as they are written, for each such column
+	balance   *big.Int   // after it, or nil
+	place     int        // of a balance: -1 before the movements of its day, 1 after them
 }
 
 var (
 	// sumRow matches a row below the movements that has a total.
-	sumRow = regexp.MustCompile(`(?i)balance|saldo|solde|kontostand|total|summe`)
+	sumRow         = regexp.MustCompile(`(?i)balance|saldo|solde|kontostand|total|summe`)
+	pendingHeading = regexp.MustCompile(`^(pending|reserved|vorgemerkte?|nicht gebuchte|opérations à venir)( \pL+)?:?$`)
 	// balanceRow matches the whole text of a row with a balance, which may end with its day.
 	balanceRow = regexp.MustCompile(`^((opening|starting|start|beginning|initial|previous|old|anfangs|start|eröffnungs|alter|vorheriger|begin|ancien)|` +
 		`(closing|ending|end|final|new|schluss|abschluss|neuer|eind|nouveau)|daily|tages|tagesend|current)? ?(balance|saldo|solde|kontostand|bestand)` +
@@ -38,9 +40,7 @@ func (t *sheet) page() (p page, err error) {
 	p.kind, p.name = "CSV", "the table"
 	currency := ""
 	p.account, currency = t.readHead()
-	if named := titleCurrency.FindStringSubmatch(t.titles.Cell(t.amount)); named != nil && isCurrency(named[1]) {
-		currency = named[1]
-	}
+	currency = first(t.titleOfMoney(), currency)
 	if t.undecided {
 		p.Notes = []string{t.note()}
 	}
@@ -70,8 +70,12 @@ func (t *sheet) entries(p *page, currency string) (list []entry, err error) {
 	var read []entry
 	var count debits
 	continued := false // whether the row before is the last of them
-	for _, r := range t.rows {
-		if t.isOther(r) {
+	pending := false   // whether a heading says that the rows below it are
+	for i, r := range slices.Concat(t.above, t.rows) {
+		if cells := r.Filled(); len(cells) == 1 && r.Cell(0) != "" {
+			pending = pendingHeading.MatchString(fold(cells[0]))
+		}
+		if i < len(t.above) || t.isOther(r) {
 			continue
 		}
 		if r.Cell(t.day)+r.Cell(t.amount)+r.Cell(t.out) == "" && !slices.ContainsFunc(r.Cells, isDay) { // more text of the movement before
@@ -87,6 +91,11 @@ func (t *sheet) entries(p *page, currency string) (list []entry, err error) {
 			p.account = account
 		}
 		e, err := t.read(r, currency)
+		if pending {
+			err = fmt.Errorf("%w: it stands under a heading for such rows", errUnbooked)
+		} else if err == nil && e.isBalance {
+			p.Notes = append(p.Notes, fmt.Sprintf("Line %d is a balance, and no movement: %q.", r.Line, e.Text))
+		}
 		if continued = err == nil; !continued {
 			p.leaveOut(r.Line, r.Filled(), err)
 			continue
@@ -122,14 +131,14 @@ func (t *sheet) isOther(r table.Row) bool {
 
 // read reads a row with a day.
 func (t *sheet) read(r table.Row, currency string) (e entry, err error) {
-	e.row, e.Amount = r, new(big.Int)
-	switch word := fold(r.Cell(t.status)); {
-	case t.commas && t.titles.Cells != nil && len(table.Row{Cells: r.Cells[min(len(r.Cells), len(t.titles.Cells)):]}.Filled()) > 0:
+	e.row, e.Amount, e.Plain = r, new(big.Int), true
+	if t.commas && t.titles.Cells != nil && len(table.Row{Cells: r.Cells[min(len(r.Cells), len(t.titles.Cells)):]}.Filled()) > 0 {
 		return e, errors.New("it has more cells than there are titles, so a comma may have split an amount: take the file as the bank wrote it")
-	case statusUnbooked.MatchString(word):
-		return e, fmt.Errorf("%w: its status is %s", errUnbooked, r.Cell(t.status))
-	case word != "" && !statusBooked.MatchString(word):
-		return e, fmt.Errorf("%.40q does not say whether it is booked: if every row is, add --ignore-column %q", r.Cell(t.status), t.name(t.status))
+	}
+	for _, column := range append([]int{t.day}, t.statuses...) {
+		if statusUnbooked.MatchString(fold(r.Cell(column))) {
+			return e, fmt.Errorf("%w: its status is %s", errUnbooked, r.Cell(column))
+		}
 	}
 	if err := checkCurrency(first(r.Cell(t.currency), currency), t.Money); err != nil {
 		return e, err
@@ -142,9 +151,17 @@ func (t *sheet) read(r table.Row, currency string) (e entry, err error) {
 	if e.balance = t.number(r.Cell(t.balance)); e.balance == nil && isAmount(r.Cell(t.balance)) {
 		return e, errors.New("its balance cannot be read")
 	}
-	if place, is := placeOf(e.Text); is && (e.Party == "" || e.Party == e.Text) {
-		e.place = place
+	// A payer can write "balance" too. Her row has an amount beside the balance.
+	amount := t.number(r.Cell(t.amount) + r.Cell(t.out))
+	if place, is := placeOf(e.Text); is && (e.Party == "" || e.Party == e.Text) && (e.balance == nil || amount == nil || amount.Sign() == 0 || amount.CmpAbs(e.balance) == 0) {
+		e.place, e.isBalance = place, true
 		return e, t.readBalance(&e)
+	}
+	for _, column := range t.statuses {
+		// An empty status is the usual one, unless the column has a word for that.
+		if word := fold(r.Cell(column)); !t.isBooked(word) && (word != "" || slices.ContainsFunc(t.words(column), t.isBooked)) {
+			return e, fmt.Errorf("%.40q in the column %q does not say whether it is booked: if it is, add --booked-word %[1]q", r.Cell(column), t.name(column))
+		}
 	}
 	return e, t.readAmounts(&e)
 }
@@ -153,7 +170,7 @@ func (t *sheet) read(r table.Row, currency string) (e entry, err error) {
 func (t *sheet) readTexts(e *entry) {
 	var texts []string
 	for column, cell := range e.row.Cells {
-		if cell == "" || t.ignored[column] || slices.Contains([]int{t.day, t.amount, t.out, t.side, t.balance, t.status}, column) || slices.Contains(t.fees, column) {
+		if cell == "" || t.ignored[column] || slices.Contains([]int{t.day, t.amount, t.out, t.side, t.balance}, column) || slices.Contains(t.fees, column) || slices.Contains(t.statuses, column) {
 			continue
 		}
 		e.Texts = append(e.Texts, cell)
@@ -304,7 +321,7 @@ func (t *sheet) withFees(entries []entry) ([]entry, error) {
 			fee.Amount.Add(fee.Amount, written)
 		}
 		if net := new(big.Int).Add(e.Amount, fee.Amount); fee.Amount.Sign() == 0 || e.Amount.Sign() > 0 && net.Sign() > 0 && !e.Reversal {
-			e.Amount = net
+			e.Amount, e.Sent = net, e.Amount
 			charged = append(charged, e)
 			continue
 		}

@@ -1,7 +1,6 @@
 package matching
 
 import (
-	"cmp"
 	"fmt"
 	"math/big"
 	"regexp"
@@ -20,7 +19,7 @@ var (
 	// collective matches the words of banks for the sum of several payments.
 	collective = regexp.MustCompile(`(?i)\b(sammel|sammler|collective|batch|verzamel)`)
 	// derivedForm matches the reference of a payment for which the bank gives none.
-	derivedForm = regexp.MustCompile(`^(\d{4}-\d\d-\d\d) [\d.]+( (payer|provider)/\S+)?( #\d+)?$`)
+	derivedForm = regexp.MustCompile(`^(\d{4}-\d\d-\d\d) [\d.]+( treasury| (payer|provider)/\S+)?( #\d+)?$`)
 )
 
 // familiesOf returns the names under which a deposit is looked up: its reference without an ordinal, and for the part
@@ -55,7 +54,9 @@ func fits(d *Record, r *Result) bool {
 
 func sameAmount(d *Record, r *Result) bool { return d.Amount.Cmp(r.Amount) == 0 }
 
-func timely(d *Record, r *Result) bool { return fits(d, r) && inTime(d, r) }
+// timely also requires that the deposit was not recorded before the day before the booking. The bank gives its reference
+// when it books, so a later payment only has the same one.
+func timely(d *Record, r *Result) bool { return fits(d, r) && !d.At.Before(r.Date.AddDate(0, 0, -1)) }
 
 // findDeposits finds the credits whose references are recorded. Those with a day come first, since a
 // reference without one can stand for any payment that has it.
@@ -88,6 +89,7 @@ func (m *matcher) claimDated(r *Result) {
 	}
 	if len(usable(r)) == 0 {
 		m.claim(r, m.derived(r, r.Date), sameAmount)
+		m.claim(r, m.derived(r, r.Date)+" "+string(treasury.Treasury), sameAmount)
 	}
 }
 
@@ -97,14 +99,18 @@ func (m *matcher) claimPlain(r *Result) {
 	}
 }
 
-// claim lets a deposit of a family stand for a movement that has none yet.
-func (m *matcher) claim(r *Result, family string, possible func(*Record, *Result) bool) {
+// claim lets a deposit of a family stand for a movement that has none yet, and reports whether one does.
+func (m *matcher) claim(r *Result, family string, possible func(*Record, *Result) bool) bool {
+	if r.Outcome != 0 {
+		return false
+	}
 	for _, d := range m.byReference[normal(family)] {
-		if r.Outcome == 0 && !m.taken[d] && possible(d, r) {
+		if !m.taken[d] && possible(d, r) {
 			m.recorded(r, d)
-			return
+			return true
 		}
 	}
+	return false
 }
 
 // claimParts finds a sum whose parts are recorded.
@@ -160,7 +166,7 @@ func (m *matcher) findMentioned() {
 	}
 	for r, mentioned := range others { // somebody may have typed the amount before a charge
 		for _, d := range mentioned {
-			if !m.taken[d] && len(d.Reference) > shortReference && !differ(r.account, d.Account) && m.corrections[normal(d.Reference)] == nil && (inTime(d, r) || m.Expected != nil && m.Expected(d)) {
+			if !m.taken[d] && len(d.Reference) > shortReference && !differ(r.account, d.Account) && len(m.corrected(d)) == 0 && (inTime(d, r) || m.Expected != nil && m.Expected(d)) {
 				r.typed = d
 			}
 		}
@@ -178,138 +184,10 @@ func (m *matcher) used(r *Result) *Record {
 	}
 	for _, family := range append(families, r.SumReferences()...) {
 		for _, d := range m.byReference[normal(family)] {
-			if !m.taken[d] && m.corrections[normal(d.Reference)] == nil {
+			if !m.taken[d] && len(m.corrected(d)) == 0 {
 				return d
 			}
 		}
 	}
 	return nil
-}
-
-// decideDeposits decides on the credits that no record stands for. Those that were taken back come last, because
-// a deposit by hand is more likely about the one that stayed.
-func (m *matcher) decideDeposits() {
-	list := m.pending(credit)
-	spare, names, troubled := m.spare(), map[string]int{}, map[string]*Result{}
-	for _, r := range list {
-		if r.reversed == nil {
-			m.doubt(r, spare)
-		}
-	}
-	for _, r := range list {
-		if r.reversed != nil {
-			m.doubt(r, spare)
-			m.closePair(r.reversed)
-		}
-	}
-	for _, r := range m.results {
-		if r.Outcome == Open && len(r.References) > 0 && (r.Income || r.Reversal) {
-			troubled[normal(r.References[0])] = r
-		}
-	}
-	for _, r := range list {
-		if r.Income = true; r.reversed != nil {
-			continue
-		}
-		reference := m.newReference(r, names)
-		command := m.depositCommand(r.account, r, reference)
-		switch other := troubled[normal(append(slices.Clone(r.References), "")[0])]; {
-		case r.Outcome != 0 && r.Next == "" && r.Batch:
-			r.Next = fromNotification
-		case r.Outcome != 0 && r.Next == "":
-			r.Next = "if it is other money: " + command
-		case r.Outcome != 0:
-		case r.Batch:
-			r.settle(Open, cmp.Or(r.Problem, "it is the sum of several payments, and the file does not have them"), fromNotification)
-		case other != nil:
-			r.settle(Open, fmt.Sprintf("the movement of %s has the same reference, and needs a decision first", day(other.Date)), "if it is other money: "+command)
-		case r.Amount.BitLen() > 128:
-			r.settle(Open, "this is more than the ledger can hold", "ask the bank")
-		case r.account == "":
-			r.settle(Open, "no deposit has its reference or amount, and "+r.why, command)
-		default:
-			r.settle(Now, "no deposit has its reference or amount", command)
-			r.Deposit = &Record{Reference: reference, Account: r.account, Party: r.account, Amount: r.Amount, State: Deposited}
-		}
-	}
-}
-
-// doubt asks for a decision if a credit may be recorded, although no deposit stands for it.
-func (m *matcher) doubt(r *Result, spare spareDeposits) {
-	r.Income = true
-	switch d := m.used(r); {
-	case d == nil:
-	case d.Waits != "":
-		r.settle(Open, fmt.Sprintf("ANOTHER deposit with its reference waits for signatures, of %s for %s", m.amount(d.Amount), d.Account), "do not approve it: tallyvault command decline "+phrase.Quote(d.Waits))
-		return
-	case fits(d, r):
-		m.taken[d], r.Records = true, []*Record{d}
-		r.settle(Open, fmt.Sprintf("its reference %q was recorded on %s, before the bank booked this: the bank may use it again", d.Reference, day(d.At)), "")
-		return
-	default:
-		r.settle(Open, fmt.Sprintf("its reference %q was recorded with another amount or account, %s for %s: if that is wrong, %s", d.Reference, m.amount(d.Amount), d.Account, correctIt), "")
-		return
-	}
-	if d := r.typed; d != nil {
-		r.settle(Open, fmt.Sprintf("the books have another amount for %q, %s", d.Reference, m.amount(d.Amount)), "")
-		return
-	}
-	list := spare.like(r)
-	for _, reference := range r.References { // the deposit that stands for an equal payment may be about this one
-		for _, d := range m.byReference[normal(reference)] {
-			if twin := m.holders[d]; len(list) == 0 && twin != nil && timely(d, r) {
-				list = spare.like(twin)
-			}
-		}
-	}
-	if len(list) == 0 || m.taken[list[0]] && r.reversed != nil {
-		return
-	}
-	if !m.taken[list[0]] {
-		r.Records, r.Likely = list, true
-	}
-	for _, d := range list {
-		m.taken[d] = true
-	}
-	if r.settle(Open, list[0].perhaps(), ""); len(list) > 1 {
-		r.settle(Open, fmt.Sprintf("perhaps its parts are recorded: %d deposits from %q on add up to it", len(list), list[0].Reference), list[0].Lookup())
-	}
-}
-
-// Next steps that several reasons share.
-const (
-	correctIt        = `see "Correct a deposit" in runbooks/accounting.md`
-	fromNotification = "download the notification (camt.054) that lists its payments, and record that"
-)
-
-// newReference returns the reference under which a credit can be recorded. names counts those that are given out.
-func (m *matcher) newReference(r *Result, names map[string]int) string {
-	family := m.derived(r, r.Date)
-	if own := usable(r); len(own) > 0 {
-		// A deposit that is older than its payment would not be recognised without the day.
-		if family = own[0]; m.byReference[normal(family)] != nil || names[normal(family)] > 0 || r.Date.Add(-early).After(m.Now) {
-			family = dated(family, r)
-		}
-	}
-	key := normal(family)
-	if names[key] == 0 {
-		for _, d := range m.byReference[key] {
-			n := 1
-			_, _ = fmt.Sscanf(ordinal.FindString(d.Reference), " #%d", &n) // the first one has none
-			names[key] = max(names[key], n)
-		}
-	}
-	if names[key]++; names[key] > 1 {
-		return fmt.Sprintf("%s #%d", family, names[key])
-	}
-	return family
-}
-
-// ifOther returns the advice for a credit that may be recorded.
-func (m *matcher) ifOther(r *Result) string {
-	return "if it is other money: " + m.depositCommand(r.account, r, m.newReference(r, map[string]int{}))
-}
-
-func (m *matcher) depositCommand(account string, r *Result, reference string) string {
-	return fmt.Sprintf("tallyvault deposit --account %s --amount %s --reference %s --post", phrase.Quote(cmp.Or(account, "ACCOUNT")), phrase.Quote(m.Money.Plain(r.Amount.String())), phrase.Quote(reference))
 }

@@ -20,9 +20,11 @@
 //
 //	matching.go   the steps, and what they return
 //	index.go      references in the texts of a bank
-//	deposits.go   money that came in
+//	deposits.go   the deposit that stands for a credit
+//	credits.go    credits without one
 //	spare.go      deposits that may be the same money under another reference
 //	accounts.go   the account that its text names
 //	reversals.go  movements that take others back
 //	payouts.go    transfers of the committee
+//	guess.go      payouts that a movement without their reference may be
 package matching

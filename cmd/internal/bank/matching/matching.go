@@ -3,11 +3,13 @@ package matching
 import (
 	"fmt"
 	"math/big"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/bankstatement"
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -28,9 +30,13 @@ type Record struct {
 	Archived bool   // the receipt is in the journal of the cluster before a migration
 	Waits    string // ID of the command, if the deposit still waits for signatures
 
-	Withdrawal, Payee string // of a payout
-	Repeated          string // the reference under which it was paid again after it failed
+	Withdrawal, Payee string     // of a payout
+	Repeated          string     // the reference under which it was paid again after it failed
+	Proposals         []Proposal // for its result
 }
+
+// Proposal is the result of a payout in a command that waits for signatures.
+type Proposal struct{ Command, State string }
 
 // Booked reports whether the record has moved money in the books.
 func (r *Record) Booked() bool { return r.State == Deposited || r.State == treasury.Paid.String() }
@@ -98,11 +104,12 @@ type Result struct {
 	Deposit *Record // to record, if the outcome is Now
 	Changes []Change
 
-	account  string  // that its text names
-	why      string  // why it names none
-	typed    *Record // a deposit with another amount whose reference is in its text
-	reverses *Result // the movement that it takes back
-	reversed *Result // the one that takes it back
+	account  string   // that its text names
+	why      string   // why it names none
+	rest     *big.Int // what its amount differs from that of its payout, which has its result; or nil
+	typed    *Record  // a deposit with another amount whose reference is in its text
+	reverses *Result  // the movement that it takes back
+	reversed *Result  // the one that takes it back
 }
 
 // Change is the result of a payout that is to be recorded.
@@ -127,7 +134,7 @@ type matcher struct {
 	deposits, payouts []*Record            // the oldest first
 	byReference       map[string][]*Record // deposits, by family
 	byAmount          map[string][]*Record // deposits and payouts
-	corrections       map[string]*Record   // payouts that correct a deposit, by its reference
+	corrections       map[string][]*Record // payouts that correct a deposit, by its reference; also those under way
 	depositIndex      index
 	payoutIndex       index
 
@@ -158,7 +165,7 @@ func Match(s bankstatement.Statement, l Ledger) []*Result {
 func newMatcher(l Ledger) *matcher {
 	m := &matcher{
 		Ledger: l, accounts: accountsOf(l.Accounts), taken: map[*Record]bool{}, holders: map[*Record]*Result{},
-		byReference: map[string][]*Record{}, byAmount: map[string][]*Record{}, corrections: map[string]*Record{},
+		byReference: map[string][]*Record{}, byAmount: map[string][]*Record{}, corrections: map[string][]*Record{},
 	}
 	for _, r := range slices.SortedStableFunc(slices.Values(l.Records), func(a, b *Record) int { return a.At.Compare(b.At) }) {
 		m.byAmount[r.Amount.String()] = append(m.byAmount[r.Amount.String()], r)
@@ -170,8 +177,9 @@ func newMatcher(l Ledger) *matcher {
 			continue
 		}
 		m.payouts = append(m.payouts, r)
-		if corrected, is := strings.CutPrefix(normal(r.Reference), returnOf); is && r.Booked() {
-			m.corrections[corrected] = r
+		if corrected, is := strings.CutPrefix(normal(r.Reference), returnOf); is && (r.Booked() || r.underWay()) {
+			corrected = partOfCorrection.ReplaceAllString(corrected, "")
+			m.corrections[corrected] = append(m.corrections[corrected], r)
 		}
 	}
 	m.depositIndex, m.payoutIndex = indexOf(m.deposits), indexOf(m.payouts)
@@ -198,6 +206,8 @@ const (
 	// early is how long before the booking of the bank somebody can record a movement: the bank announces it,
 	// and the days of the cluster are those of UTC.
 	early = 3 * 24 * time.Hour
+	// shift is by how much two formats can differ about the day of a movement: one may have its value date.
+	shift = 5 * 24 * time.Hour
 	// nearby is the time between the bank's day and that of a record, within which equal amounts may be the same money.
 	nearby = 45 * 24 * time.Hour
 )
@@ -206,7 +216,15 @@ const (
 func inTime(record *Record, r *Result) bool { return !record.At.Before(r.Date.Add(-early)) }
 
 // returnOf begins the reference of a record that takes another one back. The cluster accepts it once.
-const returnOf = "return of "
+const returnOf = payouts.ReturnOf
+
+// partOfCorrection matches the end of the reference of a second part.
+var partOfCorrection = regexp.MustCompile(`, part \d+$`)
+
+// corrected returns the payouts that have corrected a deposit.
+func (m *matcher) corrected(d *Record) []*Record {
+	return slices.DeleteFunc(slices.Clone(m.corrections[normal(d.Reference)]), (*Record).underWay)
+}
 
 // normal returns a reference as the cluster compares it.
 func normal(reference string) string {

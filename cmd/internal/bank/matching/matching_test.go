@@ -30,6 +30,12 @@ func on(day int, amount int64, details ...string) movement {
 			m.File, m.Batch = value, true
 		case "back":
 			m.Reversal, m.Returned = true, value
+		case "sent":
+			m.Sent, _ = new(big.Int).SetString(value+"00", 10)
+		case "copies":
+			m.Copies = 1
+		case "plain":
+			m.Plain = true
 		case "problem":
 			m.Problem = value
 		default:
@@ -172,6 +178,15 @@ func TestDeposits(t *testing.T) {
 		"after parts of their own":    {records{deposit("T1", city, 10), deposit("T2", town, 20)}, moves{sum}, wants{"open: perhaps its parts are recorded"}},
 		"after one of its parts":      {records{deposit("E1/1", city, 10)}, moves{sum}, wants{"open: its reference \"E1/1\" was recorded with another amount or account, 10.00 EUR for payer/city: if that is wrong, see \"Correct a deposit\" in runbooks/accounting.md -> download"}},
 		"parts after their sum":       {records{deposit("E1", city, 30)}, partsOf("E1", on(23, 10, city), on(23, 20, city)), wants{"before:", "before:"}},
+		"a row after its parts":       {records{deposit("T1", city, 10), deposit("T2", city, 20)}, moves{on(23, 30, city, "ref=E1", "plain")}, wants{"open: perhaps its parts are recorded"}},
+		"parts after a typed sum":     {records{deposit("bank 19", city, 30)}, partsOf("E1", on(23, 10, city), on(23, 20, town)), wants{"open: as a part of its sum", "open: as a part of its sum"}},
+		"typed before a charge":       {records{deposit("bank 19", city, 2000)}, moves{on(23, 1985, city, "ref=E1", "sent=2000")}, wants{"open: before a charge"}},
+		"a value date":                {records{deposit("2026-12-18 5.00 payer/city", city, 5)}, moves{on(22, 5, city, "ref=B1")}, wants{"open: perhaps it is recorded"}},
+		"a reference two days later":  {records{deposit("STO", city, 5)}, moves{on(26, 5, city, "ref=STO")}, wants{"open: the bank may use it again"}},
+		"next summer":                 {nil, moves{on(200, 5, city, "ref=B1")}, wants{"open: in the future"}},
+		"the treasury's, by its day":  {records{deposit("2026-12-23 5.00 treasury", "treasury", 5)}, moves{on(23, 5, "gift")}, wants{"before:"}},
+		"one payer's parts":           {records{deposit("bank 19", city, 10)}, partsOf("E1", on(23, 10, city), on(23, 20, city)), wants{"open: perhaps", "open: same reference or sum"}},
+		"a row after two others":      {records{deposit("2026-12-22 10.00 payer/city", city, 10), deposit("2026-12-22 20.00 payer/city", city, 20)}, moves{on(23, 30, city, "plain")}, wants{"now:"}},
 		"a sum alone":                 {nil, moves{on(23, 30, city, "ref=E1", "file=")}, wants{"open: download the notification"}},
 		"the amount before a charge":  {records{deposit("E1", city, 1000)}, moves{on(23, 985, city, "ref=E1")}, wants{"open: another amount or account, 1,000.00 EUR"}},
 		"that was corrected":          {records{deposit("E1", city, 1000), payout("return of E1", "paid", 1000)}, moves{on(23, 985, city, "ref=E1")}, wants{`now: "E1 2026-12-23"`}},
@@ -203,27 +218,33 @@ func TestReversals(t *testing.T) {
 	first, back, again := on(22, 5, city, "ref=E1"), on(23, -5, city, "ref=E2", "back"), on(23, 5, city, "ref=E3")
 	bare := on(23, -5, "ref=E2", "back")
 	check(t, map[string]comparison{
-		"taken back":           {nil, moves{first, back}, wants{"foreign: took it back on 2026-12-23", "foreign:"}},
-		"and booked again":     {nil, moves{first, back, again}, wants{"foreign:", "foreign:", `now: "E3"`}},
-		"with one reference":   {nil, moves{first, on(22, -5, city, "ref=E1", "back"), on(23, 5, city, "ref=E1")}, wants{"foreign:", "foreign:", `now: "E1"`}},
-		"with none":            {nil, moves{on(23, 5, city), on(23, -5, "Storno payer/city"), on(23, 5, city)}, wants{"foreign:", "foreign:", "now:"}},
-		"of another payer":     {nil, moves{first, on(22, 5, town, "ref=X"), back}, wants{"foreign:", "now: payer/town", "foreign:"}},
-		"without details":      {nil, moves{first, bare}, wants{"foreign:", "foreign:"}},
-		"of one of two":        {nil, moves{first, on(22, 5, town, "ref=X"), bare}, wants{"open: may belong to the reversal", "open:", "open: does not say which"}},
-		"in part":              {nil, moves{first, on(23, -2, city, "back")}, wants{"open: may belong to the reversal", "open:"}},
-		"of a sum":             {nil, append(partsOf("E1", on(22, 2, city), on(22, 3, town)), bare), wants{"open:", "open:", "open:"}},
-		"of a deposit":         {records{deposit("E1", city, 5)}, moves{back}, wants{`open: took back the deposit "E1" of payer/city -> see "Correct a deposit"`}},
-		"in the same file":     {records{deposit("E1", city, 5)}, moves{first, back, again}, wants{"before:", `open: took back the deposit "E1"`, "open:"}},
-		"that was typed":       {records{deposit("bank 19", city, 5)}, moves{first, back}, wants{`open: "bank 19"`, `open: took back the deposit "bank 19"`}},
-		"that waits":           {records{with(deposit("E1", city, 5), func(r *Record) { r.Waits = "9f3a" })}, moves{back}, wants{"open: tallyvault command decline 9f3a"}},
-		"that is corrected":    {records{deposit("E1", city, 5), payout("return of E1", "paid", 5)}, moves{first, back, again}, wants{"before:", "before: corrected", "now:"}},
-		"on the next day":      {records{deposit("E1", city, 5), payout("return of E1", "paid", 5)}, moves{back}, wants{"before: corrected"}},
-		"corrected in part":    {records{deposit("bank 18", city, 5), payout("return of bank 18", "paid", 4)}, moves{on(23, -4, "BANK 18 returned")}, wants{"before: corrected"}},
-		"of nothing known":     {nil, moves{back}, wants{"open: neither in this file nor in the books"}},
-		"before its credit":    {nil, moves{back, again}, wants{"open:", "open:"}},
-		"of a fee":             {nil, moves{on(22, -5, "fee"), on(23, 5, "back")}, wants{"foreign:", "foreign: takes back the debit"}},
-		"of an unknown payout": {nil, moves{on(23, 5, city, "back=AC04")}, wants{"open: a transfer came back (AC04), and the bank does not say which one"}},
-		"no reversal":          {nil, moves{first, on(23, -5, "rent")}, wants{"now:", "foreign:"}},
+		"taken back":             {nil, moves{first, back}, wants{"foreign: took it back on 2026-12-23", "foreign:"}},
+		"and booked again":       {nil, moves{first, back, again}, wants{"foreign:", "foreign:", `now: "E3"`}},
+		"with one reference":     {nil, moves{first, on(22, -5, city, "ref=E1", "back"), on(23, 5, city, "ref=E1")}, wants{"foreign:", "foreign:", `now: "E1"`}},
+		"with none":              {nil, moves{on(23, 5, city), on(23, -5, "Storno payer/city"), on(23, 5, city)}, wants{"foreign:", "foreign:", "now:"}},
+		"of another payer":       {nil, moves{first, on(22, 5, town, "ref=X"), back}, wants{"foreign:", "now: payer/town", "foreign:"}},
+		"without details":        {nil, moves{first, bare}, wants{"foreign:", "foreign:"}},
+		"of one of two":          {nil, moves{first, on(22, 5, town, "ref=X"), bare}, wants{"open: may belong to the reversal", "open:", "open: does not say which"}},
+		"in part":                {nil, moves{first, on(23, -2, city, "back")}, wants{"open: may belong to the reversal", "open:"}},
+		"of a sum":               {nil, append(partsOf("E1", on(22, 2, city), on(22, 3, town)), bare), wants{"open:", "open:", "open:"}},
+		"of a deposit":           {records{deposit("E1", city, 5)}, moves{back}, wants{`open: took back the deposit "E1" of payer/city -> see "Correct a deposit"`}},
+		"in the same file":       {records{deposit("E1", city, 5)}, moves{first, back, again}, wants{"before:", `open: took back the deposit "E1"`, "open:"}},
+		"that was typed":         {records{deposit("bank 19", city, 5)}, moves{first, back}, wants{`open: "bank 19"`, `open: took back the deposit "bank 19"`}},
+		"that waits":             {records{with(deposit("E1", city, 5), func(r *Record) { r.Waits = "9f3a" })}, moves{back}, wants{"open: tallyvault command decline 9f3a"}},
+		"that is corrected":      {records{deposit("E1", city, 5), payout("return of E1", "paid", 5)}, moves{first, back, again}, wants{"before:", "before: corrected", "now:"}},
+		"on the next day":        {records{deposit("E1", city, 5), payout("return of E1", "paid", 5)}, moves{back}, wants{"before: corrected"}},
+		"corrected in part":      {records{deposit("bank 18", city, 5), payout("return of bank 18", "paid", 4)}, moves{on(23, -4, "BANK 18 returned")}, wants{"before: corrected"}},
+		"by its reference alone": {nil, moves{on(22, 5, city, "ref=T12345"), on(23, -5, "see above", "ref=T12345")}, wants{"foreign:", "foreign:"}},
+		"in other words":         {nil, moves{first, on(23, -5, "Korrektur")}, wants{"open:", "open:"}},
+		"with a fee":             {nil, moves{first, on(23, -6, "Chargeback payer/city")}, wants{"open: may belong to the reversal", "open:"}},
+		"of one of two copies":   {nil, moves{on(22, 5, city, "ref=E1", "copies"), back}, wants{"open: booked it again", "open:"}},
+		"half corrected":         {records{deposit("E1", city, 5), payout("return of E1", "paid", 3), payout("return of E1, part 2", "sent", 2)}, moves{back}, wants{"open: of which 3.00 EUR are corrected -> tallyvault treasury record-payout a48b --reference 'return of E1, part 2' --result paid"}},
+		"corrected in two parts": {records{deposit("E1", city, 5), payout("return of E1", "paid", 3), payout("return of E1, part 2", "paid", 2)}, moves{back}, wants{"before:"}},
+		"of nothing known":       {nil, moves{back}, wants{"open: neither in this file nor in the books"}},
+		"before its credit":      {nil, moves{back, again}, wants{"open:", "open:"}},
+		"of a fee":               {nil, moves{on(22, -5, "fee"), on(23, 5, "back")}, wants{"foreign:", "foreign: takes back the debit"}},
+		"of an unknown payout":   {nil, moves{on(23, 5, city, "back=AC04")}, wants{"open: a transfer came back (AC04), and the bank does not say which one"}},
+		"no reversal":            {nil, moves{first, on(23, -5, "rent")}, wants{"now:", "foreign:"}},
 	})
 }
 
@@ -235,34 +256,43 @@ func TestPayouts(t *testing.T) {
 	out, returned, reversal := on(24, -40, "order="+one, "ref=E1"), on(25, 40, "order="+one, "back=AC04"), on(24, 40, "order="+one, "back")
 	rejected := on(0, 0, "order="+one, "back=AC01")
 	check(t, map[string]comparison{
-		"paid":                    {in("sent"), moves{out}, wants{"now: " + one + " is paid;"}},
-		"in a text":               {records{payout("TV2612233F9A-0001", "sent", 40), payout("TV2612233F9A-0002", "sent", 40)}, moves{on(24, -40, "ACH tv2612233f9a0002 Acme")}, wants{"now: TV2612233F9A-0002 is paid;"}},
-		"came back":               {in("sent"), moves{out, returned}, wants{"now:", "now: is failed; the payout came back (AC04)"}},
-		"listed the other way":    {in("sent"), moves{on(24, 40, "order="+one, "back=AC04"), out}, wants{"now: is failed;", "now:"}},
-		"booked again":            {in("sent"), moves{out, reversal, out}, wants{"foreign:", "foreign:", "now: is paid;"}},
-		"again on the next day":   {in("sent"), moves{reversal, on(25, -40, "order="+one)}, wants{"foreign:", "now: is paid;"}},
-		"perhaps booked again":    {in("sent"), moves{reversal, out}, wants{"open:", "open:"}},
-		"debited twice":           {in("sent"), moves{out, out}, wants{"open: needs a decision first", "open: twice"}},
-		"another amount":          {in("sent"), moves{on(24, -42, "order="+one)}, wants{"open: another amount"}},
-		"back, less a fee":        {in("sent"), moves{out, on(25, 38, "order="+one, "back=AC04")}, wants{"open:", "open: another amount"}},
-		"back without a mark":     {in("sent"), moves{out, on(25, 40, "order="+one)}, wants{"open:", "open: does not say that this is a return"}},
-		"back without reference":  {in("sent"), moves{out, on(25, 40, "back=AC04")}, wants{"open:", "open: perhaps it is the payout"}},
-		"out without reference":   {in("sent"), moves{on(24, -40, "Sun")}, wants{"open: --result paid"}},
-		"a sum":                   {both(), moves{on(24, -100, "file="+file)}, wants{"now: " + one + " is paid; " + two + " is paid;"}},
-		"a sum and a return":      {both(), moves{on(24, -100, "file="+file), returned}, wants{"now: " + two + " is paid;", "now: " + one + " is failed;"}},
-		"a sum and a rejection":   {both(), moves{on(24, -60, "file="+file), rejected}, wants{"now: " + two + " is paid;", "now: " + one + " is failed;"}},
-		"a rejected file":         {both(), moves{on(0, 0, "file="+file, "back=AM04")}, wants{"now: " + one + " is failed; " + two + " is failed;"}},
-		"a file that came twice":  {both(), moves{on(0, 0, "file="+file, "back=DU01", "problem=it may have paid the first one")}, wants{"open: may have paid"}},
-		"rejected and debited":    {in("sent"), moves{out, rejected}, wants{"open:", "open: has debited it too"}},
-		"rejected after all":      {in("paid"), moves{rejected}, wants{"open: recorded as paid"}},
-		"paid long before":        {in("paid"), moves{on(28, -40, "order="+one)}, wants{"open: paid twice"}},
-		"back after it was paid":  {in("paid"), moves{out, returned}, wants{"before:", "open: --account provider/sun --amount 40.00 --reference 'return of " + one + "'"}},
-		"and deposited":           {append(in("paid"), deposit("return of "+one, "provider/sun", 40)), moves{out, returned}, wants{"before:", "before:"}},
-		"recorded as failed":      {in("failed"), moves{out}, wants{"open: it must come back"}},
-		"paid again":              {records{with(payout(one, "failed", 40), func(r *Record) { r.Repeated = "wire 9" })}, moves{out}, wants{"before: paid again with the reference wire 9"}},
-		"owed":                    {in("owed"), moves{out}, wants{"before: provider/sun owes it"}},
-		"lost in a recovery":      {in("unknown"), moves{returned, on(25, -40, "order=TV-20261225-080000-AAAA-0001")}, wants{"open: may have repeated it", "open: no record of it"}},
-		"a reference that begins": {records{payout("wire 7", "paid", 9)}, moves{on(24, -8, "wire 70")}, wants{"foreign:"}},
+		"paid":                         {in("sent"), moves{out}, wants{"now: " + one + " is paid;"}},
+		"in a text":                    {records{payout("TV2612233F9A-0001", "sent", 40), payout("TV2612233F9A-0002", "sent", 40)}, moves{on(24, -40, "ACH tv2612233f9a0002 Acme")}, wants{"now: TV2612233F9A-0002 is paid;"}},
+		"came back":                    {in("sent"), moves{out, returned}, wants{"now:", "now: is failed; the payout came back (AC04)"}},
+		"listed the other way":         {in("sent"), moves{on(24, 40, "order="+one, "back=AC04"), out}, wants{"now: is failed;", "now:"}},
+		"booked again":                 {in("sent"), moves{out, reversal, out}, wants{"foreign:", "foreign:", "now: is paid;"}},
+		"again on the next day":        {in("sent"), moves{reversal, on(25, -40, "order="+one)}, wants{"foreign:", "now: is paid;"}},
+		"perhaps booked again":         {in("sent"), moves{reversal, out}, wants{"open:", "open:"}},
+		"debited twice":                {in("sent"), moves{out, out}, wants{"open: needs a decision first", "open: twice"}},
+		"another amount":               {in("sent"), moves{on(24, -42, "order="+one)}, wants{"open: as a fee: tallyvault treasury record-payout a48b --reference " + one + " --result paid"}},
+		"back, less a fee":             {in("sent"), moves{out, on(25, 38, "order="+one, "back=AC04")}, wants{"open:", "open: another amount"}},
+		"paid with a fee":              {in("paid"), moves{on(24, -42, "order="+one)}, wants{"before: the other -2.00 EUR are a fee"}},
+		"failed with a fee":            {in("failed"), moves{out, on(25, 38, "order="+one, "back=AC04")}, wants{"before:", "before: the other -2.00 EUR are a fee"}},
+		"less a fee, no reference":     {in("sent"), moves{out, on(25, 38, "fund: payout of sun")}, wants{"open:", "open: perhaps it is the payout"}},
+		"a file without signs":         {in("sent"), moves{on(24, 40, one+" fund: payout of sun")}, wants{"open: does not say that this is a return"}},
+		"back by the bank's reference": {in("sent"), moves{out, on(24, 40, "see above", "ref=E1")}, wants{"open:", "open:"}},
+		"one of two copies back":       {in("sent"), moves{on(24, -40, "order="+one, "copies"), reversal}, wants{"open: booked it again", "open:"}},
+		"a sum without its name":       {both(), moves{on(24, -100, "collective")}, wants{"open: the sum of the payouts of " + file}},
+		"a result that waits":          {records{with(in("sent")[0], func(r *Record) { r.Proposals = []Proposal{{"9f3a", "paid"}} })}, moves{out}, wants{"before: approve 9f3a"}},
+		"another one":                  {records{with(in("sent")[0], func(r *Record) { r.Proposals = []Proposal{{"9f3a", "failed"}} })}, moves{out}, wants{"open: decline 9f3a"}},
+		"back without a mark":          {in("sent"), moves{out, on(25, 40, "order="+one)}, wants{"open:", "open: does not say that this is a return"}},
+		"back without reference":       {in("sent"), moves{out, on(25, 40, "back=AC04")}, wants{"open:", "open: perhaps it is the payout"}},
+		"out without reference":        {in("sent"), moves{on(24, -40, "Sun")}, wants{"open: --result paid"}},
+		"a sum":                        {both(), moves{on(24, -100, "file="+file)}, wants{"now: " + one + " is paid; " + two + " is paid;"}},
+		"a sum and a return":           {both(), moves{on(24, -100, "file="+file), returned}, wants{"now: " + two + " is paid;", "now: " + one + " is failed;"}},
+		"a sum and a rejection":        {both(), moves{on(24, -60, "file="+file), rejected}, wants{"now: " + two + " is paid;", "now: " + one + " is failed;"}},
+		"a rejected file":              {both(), moves{on(0, 0, "file="+file, "back=AM04")}, wants{"now: " + one + " is failed; " + two + " is failed;"}},
+		"a file that came twice":       {both(), moves{on(0, 0, "file="+file, "back=DU01", "problem=it may have paid the first one")}, wants{"open: may have paid"}},
+		"rejected and debited":         {in("sent"), moves{out, rejected}, wants{"open:", "open: has debited it too"}},
+		"rejected after all":           {in("paid"), moves{rejected}, wants{"open: recorded as paid"}},
+		"paid long before":             {in("paid"), moves{on(28, -40, "order="+one)}, wants{"open: paid twice"}},
+		"back after it was paid":       {in("paid"), moves{out, returned}, wants{"before:", "open: --account provider/sun --amount 40.00 --reference 'return of " + one + "'"}},
+		"and deposited":                {append(in("paid"), deposit("return of "+one, "provider/sun", 40)), moves{out, returned}, wants{"before:", "before:"}},
+		"recorded as failed":           {in("failed"), moves{out}, wants{"open: it must come back"}},
+		"paid again":                   {records{with(payout(one, "failed", 40), func(r *Record) { r.Repeated = "wire 9" })}, moves{out}, wants{"before: paid again with the reference wire 9"}},
+		"owed":                         {in("owed"), moves{out}, wants{"before: provider/sun owes it"}},
+		"lost in a recovery":           {in("unknown"), moves{returned, on(25, -40, "order=TV-20261225-080000-AAAA-0001")}, wants{"open: may have repeated it", "open: no record of it"}},
+		"a reference that begins":      {records{payout("wire 7", "paid", 9)}, moves{on(24, -8, "wire 70")}, wants{"foreign:"}},
 	})
 }
 
@@ -274,12 +304,16 @@ func TestReferencesInTexts(t *testing.T) {
 	}
 }
 
-// BenchmarkStatement reads and matches a file with 20,000 entries, of which none or all are recorded.
+// BenchmarkStatement reads and matches a file with 20,000 entries, of which none or all are recorded. A tenth are debits.
 func BenchmarkStatement(b *testing.B) {
 	for _, amounts := range []int64{1, 20_000} {
 		var list []entry
 		for i := range int64(20_000) {
-			list = append(list, entry{day: 1 + int(i/1000), reference: fmt.Sprintf("BK%08d", i), parts: []payment{{amount: 100 + i%amounts, text: fmt.Sprint("payer/city invoice ", i)}}})
+			p := payment{amount: 100 + i%amounts, text: fmt.Sprint("payer/city invoice ", i)}
+			if i%10 == 9 {
+				p.amount, p.text = -p.amount, fmt.Sprint("rent ", i)
+			}
+			list = append(list, entry{day: 1 + int(i/1000), reference: fmt.Sprintf("BK%08d", i), parts: []payment{p}})
 		}
 		file, l := []byte(camt(list, 1, 20, "053", true)), ledgerOf(nil)
 		for _, name := range []string{"new", "recorded"} {

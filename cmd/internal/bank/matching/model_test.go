@@ -176,8 +176,8 @@ func camt(all []entry, from, to int, kind string, details bool) string {
 
 // text returns what a format without details says of an entry.
 func (e entry) text() string {
-	if len(e.parts) > 1 {
-		return "collective credit"
+	if len(e.parts) > 1 && slices.ContainsFunc(e.parts, func(p payment) bool { return p.account != e.parts[0].account }) {
+		return "3 payments"
 	}
 	return e.parts[0].text + e.parts[0].order
 }
@@ -255,6 +255,11 @@ func TestModel(t *testing.T) {
 			}
 			return results
 		}
+		if typed := b.entries[b.IntN(len(b.entries))]; !b.late && len(typed.parts) > 1 && typed.text() != "3 payments" {
+			for i, p := range typed.parts { // somebody has typed the payments of a sum
+				l.Records = append(l.Records, with(deposit(fmt.Sprint("typed ", i), p.account, 0), func(r *Record) { r.Amount.SetInt64(p.amount) }))
+			}
+		}
 		var files []string
 		for range 5 {
 			files = append(files, b.file(t, false))
@@ -290,8 +295,15 @@ func listing(l Ledger, results []*Result) (text string) {
 // compare checks the ledger after a file. If a booking is taken back on a later day, a file without that day cannot show it.
 func (b *bank) compare(l Ledger, results []*Result) string {
 	left, references := map[string]int{}, map[string]bool{}
+	money := map[string]int64{}
 	for _, e := range b.entries {
+		if len(e.parts) > 1 && e.text() != "3 payments" { // it can be recorded as a whole
+			left[fmt.Sprint(e.parts[0].account, e.sum())]++
+		}
 		for _, p := range e.parts {
+			if p.amount > 0 || !b.late {
+				money[p.account] += p.amount
+			}
 			if key := fmt.Sprint(p.account, max(p.amount, -p.amount)); p.amount > 0 {
 				left[key]++
 			} else if !b.late {
@@ -301,10 +313,13 @@ func (b *bank) compare(l Ledger, results []*Result) string {
 	}
 	for _, r := range l.Records {
 		key := fmt.Sprint(r.Account, r.Amount)
+		if r.State == Deposited {
+			money[r.Account] -= r.Amount.Int64()
+		}
 		switch {
 		case references[normal(r.Reference)]:
 			return "the reference " + r.Reference + " is used twice"
-		case r.State == Deposited && left[key] == 0:
+		case r.State == Deposited && (left[key] == 0 || money[r.Account] < 0):
 			return "the bank never had the deposit " + r.Reference
 		case r.State != Deposited && !b.late && !r.underWay() && r.Booked() != b.arrived[r]:
 			return "the payout " + r.Reference + " is not " + r.State

@@ -30,7 +30,7 @@ type story struct {
 
 // findPayouts finds the movements and rejections that are about payouts, and concludes on each payout.
 func (m *matcher) findPayouts() {
-	stories, linked := map[*Record]*story{}, map[*Result]bool{}
+	stories, linked, debited := map[*Record]*story{}, map[*Result]bool{}, map[string][]*Record{}
 	of := func(p *Record) *story {
 		if stories[p] == nil {
 			stories[p], m.taken[p] = &story{payout: p}, true
@@ -51,7 +51,15 @@ func (m *matcher) findPayouts() {
 		if r.Outcome != 0 || r.Amount.Sign() == 0 {
 			continue
 		}
-		for _, p := range m.payoutsOf(r, unpaid) {
+		list := m.payoutsOf(r, unpaid)
+		for _, reference := range r.References { // a reversal may have nothing but the reference of its debit
+			if key := reference + " " + new(big.Int).Abs(r.Amount).String(); r.Amount.Sign() == debit {
+				debited[key] = list
+			} else if list == nil && r.Outcome == 0 && r.account == "" {
+				list = debited[key]
+			}
+		}
+		for _, p := range list {
 			if s := of(p); r.Outcome == Open {
 				s.disturbed = true
 			} else {
@@ -72,6 +80,11 @@ func (m *matcher) findPayouts() {
 		if s := stories[p]; s != nil {
 			list = append(list, s)
 			m.conclude(s)
+		}
+	}
+	for _, r := range m.results {
+		if r.rest != nil && r.Outcome == Before {
+			r.Reason += fmt.Sprintf(`; the other %s are a fee: see "The bank's fees" in runbooks/accounting.md`, m.amount(r.rest))
 		}
 	}
 	for withheld := true; withheld; { // a sum can join several payouts
@@ -125,13 +138,7 @@ func (m *matcher) payoutsOf(r *Result, unpaid func(*Record) bool) []*Record {
 	own := payouts.Mentioned(strings.Join(r.Texts, " "))
 	switch {
 	case len(candidates) > 0 && (own != "" || r.Amount.Sign() == debit && len(candidates[0][0].Reference) > shortReference || r.Reversal && r.Amount.Sign() == credit):
-		list := candidates[0]
-		name := list[0].Reference
-		if len(list) > 1 {
-			name = payouts.FileOf(name)
-		}
-		r.settle(Open, fmt.Sprintf("the books have another amount for %q, %s", name, m.amount(sumOf(list))), list[0].Lookup())
-		return list
+		return m.otherAmount(r, candidates[0])
 	case own != "" && r.Amount.Sign() == credit:
 		r.settle(Open, "it may be the transfer "+own+" that came back, and the cluster has no record of that", "ask the bank; it is no deposit")
 	case own != "":
@@ -140,6 +147,28 @@ func (m *matcher) payoutsOf(r *Result, unpaid func(*Record) bool) []*Record {
 			"if it was lost in a recovery, record it before the pause ends: runbooks/recover-committee.md#compare-the-bank-statement")
 	}
 	return nil
+}
+
+// otherAmount asks for a decision on a movement with the reference of payouts and another amount, unless the
+// admins have recorded its result. The rest is then a fee.
+func (m *matcher) otherAmount(r *Result, list []*Record) []*Record {
+	p, name, result := list[0], list[0].Reference, treasury.Paid
+	if len(list) > 1 {
+		name = payouts.FileOf(name)
+	}
+	if r.Amount.Sign() == credit {
+		result = treasury.Failed
+	}
+	rest := new(big.Int).Sub(r.Amount, new(big.Int).Mul(p.Amount, big.NewInt(int64(-r.Amount.Sign()))))
+	switch fee := len(list) == 1 && rest.Sign() < 0; {
+	case fee && p.is(result):
+		r.rest = rest
+	case fee && p.underWay():
+		r.settle(Open, fmt.Sprintf("the books have another amount for %q, %s", name, m.amount(p.Amount)), "if the bank took the difference as a fee: "+resultCommand(p, result))
+	default:
+		r.settle(Open, fmt.Sprintf("the books have another amount for %q, %s", name, m.amount(sumOf(list))), p.Lookup())
+	}
+	return list
 }
 
 // note gives a movement an outcome, unless another of its payouts gave it one that weighs more.
@@ -175,7 +204,10 @@ func (m *matcher) conclude(s *story) {
 			paid, back = r, nil
 		}
 	}
-	if paid != nil {
+	if paid != nil && back != nil && paid.Copies > back.Copies && back.Returned == "" && p.underWay() {
+		paid.note(Open, bookedAgain, oneStatement)
+	}
+	if paid != nil && paid.rest == nil {
 		paid.Records = append(paid.Records, p)
 	}
 	switch {
@@ -215,7 +247,7 @@ func (m *matcher) concludePaid(r *Result, p *Record) {
 	case p.Repeated != "" && !late:
 		r.note(Before, "recorded as failed, and paid again with the reference "+p.Repeated+": it must come back", "")
 	default:
-		r.note(Open, "a payout that is recorded as failed: it must come back", "download a statement that has its return, or ask the bank")
+		r.note(Open, "a payout that is recorded as failed: it must come back", "download a statement that has its return. If the bank has paid it, record a new reference and the result paid, and make no transfer")
 	}
 }
 
@@ -230,7 +262,7 @@ func (m *matcher) concludeReturned(r *Result, p *Record) {
 	case p.State == api.StateOwed:
 		r.note(Open, "the payout came back, but "+p.Account+" owes it", "delete that record: runbooks/recover-committee.md#a-lost-payout-is-owed")
 	case p.Booked():
-		if m.claim(r, returnOf+p.Reference, sameAmount); r.Income {
+		if m.claim(r, returnOf+p.Reference, sameAmount) {
 			r.Income = false
 			return
 		}
@@ -280,8 +312,17 @@ func (m *matcher) concludeRejected(r *Result, p *Record) {
 	}
 }
 
-// change notes a result that is to be recorded.
+// change notes a result that is to be recorded, unless a command with a result of that payout waits for signatures.
 func (r *Result) change(p *Record, state treasury.WithdrawalState, reason, next string) {
+	if i := slices.IndexFunc(p.Proposals, func(w Proposal) bool { return w.State != state.String() }); i >= 0 {
+		r.note(Open, fmt.Sprintf("the payout %q is %s, but ANOTHER result waits for signatures: %s", p.Reference, state, p.Proposals[i].State),
+			"its author takes it back: tallyvault command decline "+phrase.Quote(p.Proposals[i].Command))
+		return
+	}
+	if len(p.Proposals) > 0 {
+		r.note(Before, "its result waits for signatures", "tallyvault command approve "+phrase.Quote(p.Proposals[0].Command))
+		return
+	}
 	r.Changes = append(r.Changes, Change{p, state})
 	r.note(Now, reason, next)
 }
@@ -303,55 +344,6 @@ func (s *story) withhold() (changed bool) {
 		}
 	}
 	return changed
-}
-
-// near returns the payout with an amount that was recorded closest to the day of a movement, or nil.
-func (m *matcher) near(r *Result, amount *big.Int, possible func(*Record) bool) (closest *Record) {
-	list := since(m.byAmount[amount.String()], r.Date.Add(-nearby))
-	for _, p := range list[:min(len(list), compared)] {
-		if possible(p) && (closest == nil || p.At.Sub(r.Date).Abs() < closest.At.Sub(r.Date).Abs()) {
-			closest = p
-		}
-	}
-	return closest
-}
-
-// guessReturn finds a payout with the amount of a credit that came back without its reference. It can be one
-// that the file has: it went out before it came back.
-func (m *matcher) guessReturn(r *Result, stories map[*Record]*story) *Record {
-	if !r.saysBack() || r.account != "" && !r.Reversal {
-		return nil
-	}
-	p := m.near(r, new(big.Int).Neg(r.Amount), func(p *Record) bool {
-		s := stories[p]
-		return (p.Booked() || p.underWay()) && (s == nil || !s.disturbed && !slices.ContainsFunc(s.events, func(e *Result) bool { return e.Amount.Sign() == credit }))
-	})
-	switch {
-	case p == nil:
-		return nil
-	case p.Booked():
-		m.concludeReturned(r, p)
-	default:
-		r.settle(Open, "the payout came back"+r.because(), resultCommand(p, treasury.Failed))
-	}
-	r.Reason = fmt.Sprintf("perhaps it is the payout %q: %s", p.Reference, r.Reason)
-	return p
-}
-
-// guessPayouts finds payouts with the amount of a debit that lacks their reference.
-func (m *matcher) guessPayouts() {
-	for _, r := range m.pending(debit) {
-		if r.Reversal {
-			continue
-		}
-		if p := m.near(r, r.Amount, func(p *Record) bool { return !m.taken[p] && p.underWay() }); p != nil {
-			m.taken[p] = true
-			r.settle(Open, fmt.Sprintf("perhaps it is the payout %q to %s, whose result is not recorded", p.Reference, p.Party), resultCommand(p, treasury.Paid))
-		} else if p := m.near(r, r.Amount, func(p *Record) bool { return !m.taken[p] && p.Booked() }); p != nil {
-			m.taken[p], r.Records, r.Likely = true, []*Record{p}, true
-			r.settle(Foreign, p.perhaps(), p.Lookup())
-		}
-	}
 }
 
 func resultCommand(p *Record, state treasury.WithdrawalState) string {

@@ -8,10 +8,11 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
 // comesBack matches the words of banks for money that is taken back. A CSV file has nothing else to say so.
-var comesBack = regexp.MustCompile(`(?i)return|reject|refund|revers|recall|chargeback|retour|\br(ü|ue?)ck|unzustellbar|devolu|storno|annul|extourne|terugb|payout`)
+var comesBack = regexp.MustCompile(`(?i)return|reject|refund|revers|recall|chargeback|retour|\br(ü|ue?)ck|unzustellbar|devolu|storno|annul|extourne|terugb|korrektur|correction|fehlbuchung`)
 
 func (r *Result) saysBack() bool {
 	return r.Reversal || comesBack.MatchString(strings.Join(r.Texts, " "))
@@ -33,16 +34,16 @@ func same(a, b string) bool { return a != "" && strings.EqualFold(a, b) }
 
 func differ(a, b string) bool { return a != "" && b != "" && !strings.EqualFold(a, b) }
 
-// linkOf compares a reversal with a credit in the file.
-func linkOf(reversal, c *Result) link {
+// linkOf compares a reversal with a credit in the file. mentioned are the deposits that its texts name.
+func linkOf(reversal, c *Result, mentioned []*Record) link {
 	switch {
 	case differ(reversal.account, c.account):
 		return contradicted
 	case slices.ContainsFunc(c.References, func(own string) bool {
-		return slices.Contains(reversal.References, own) && reversal.Reversal || len(own) > shortReference && strings.Contains(reversal.Text, own)
+		return slices.Contains(reversal.References, own) && (reversal.Reversal || len(own) > shortReference || reversal.Date.Equal(c.Date)) || len(own) > shortReference && strings.Contains(reversal.Text, own)
 	}):
 		return byReference
-	case len(c.Records) == 1 && len(c.Records[0].Reference) > shortReference && strings.Contains(bare(reversal.Text), bare(c.Records[0].Reference)):
+	case len(c.Records) == 1 && len(c.Records[0].Reference) > shortReference && slices.Contains(mentioned, c.Records[0]):
 		return byReference
 	case same(reversal.Order, c.Order) || same(reversal.Text, c.Text) && !differ(reversal.Order, c.Order):
 		return byText
@@ -103,23 +104,21 @@ func (r *Result) because() string {
 
 // takeCreditBack finds the credit or the deposit that a debit takes back, and returns the other credits.
 func (m *matcher) takeCreditBack(r *Result, credits []*Result, held holds) []*Result {
-	if m.correctedInPart(r) {
+	mentioned, _ := m.depositIndex.find(r.Texts)
+	if m.correctedInPart(r, mentioned) {
 		return credits
 	}
 	marked := r.saysBack()
 	best, at, rivals := contradicted, -1, 0
-	for i, c := range slices.Backward(credits) {
-		switch l := linkOf(r, c); {
+	for i := len(credits) - 1; i >= max(0, len(credits)-compared) && best != byReference; i-- {
+		switch l := linkOf(r, credits[i], mentioned); {
 		case l > best:
 			best, at, rivals = l, i, 0
-		case l == best && l > contradicted && c.account != credits[at].account:
+		case l == best && l > contradicted && credits[i].account != credits[at].account:
 			rivals++
 		}
-		if best == byReference || best == byText && len(credits)-i > compared {
-			break
-		}
 	}
-	d, known := m.depositTakenBack(r)
+	d, known := m.depositTakenBack(r, mentioned)
 	switch sure := max(best, known); {
 	case sure < byAccount && !marked && r.account == "", sure == contradicted && !r.Reversal && r.account == "":
 		return credits // an ordinary debit
@@ -139,20 +138,16 @@ func (m *matcher) takeCreditBack(r *Result, credits []*Result, held holds) []*Re
 		r.settle(Open, "the bank took back a credit"+r.because()+", and does not say which one of this amount", "ask the bank. If it is recorded, "+correctIt)
 		held.earlier(r)
 	default:
-		r.settle(Open, "the bank took back a credit"+r.because()+" that is neither in this file nor in the books", "record nothing from the file that has that credit: download a statement with both")
+		r.settle(Open, "the bank took back a credit"+r.because()+" that is neither in this file nor in the books with this amount", "if it is recorded, "+correctIt+"; else download a statement that has both")
 		held.earlier(r)
 	}
 	return credits
 }
 
 // correctedInPart reports whether a debit takes back a part of a deposit that it names, and that is recorded.
-func (m *matcher) correctedInPart(r *Result) bool {
-	if len(m.corrections) == 0 {
-		return false
-	}
-	mentioned, _ := m.depositIndex.find(r.Texts)
+func (m *matcher) correctedInPart(r *Result, mentioned []*Record) bool {
 	for _, d := range mentioned {
-		if c := m.corrections[normal(d.Reference)]; c != nil && !m.taken[c] && sameAmount(c, r) && d.Amount.CmpAbs(r.Amount) != 0 {
+		if list := m.corrected(d); len(list) > 0 && !m.taken[list[0]] && sumOf(list).Cmp(r.Amount) == 0 && d.Amount.CmpAbs(r.Amount) != 0 {
 			m.depositReversed(r, d, holds{})
 			return true
 		}
@@ -183,17 +178,15 @@ func (m *matcher) handOver(c *Result) bool {
 }
 
 // depositTakenBack returns the deposit that fits a reversal best, among those that stand for no movement of the file.
-func (m *matcher) depositTakenBack(r *Result) (found *Record, best link) {
-	candidates := m.byAmount[new(big.Int).Neg(r.Amount).String()]
-	if len(candidates) == 0 {
-		return nil, contradicted
-	}
-	mentioned, _ := m.depositIndex.find(r.Texts)
-	corrected := false
-	for _, d := range slices.Backward(candidates[max(0, len(candidates)-compared):]) {
-		correction, l := m.corrections[normal(d.Reference)], byAmount
+func (m *matcher) depositTakenBack(r *Result, mentioned []*Record) (found *Record, best link) {
+	candidates, corrected := m.byAmount[new(big.Int).Neg(r.Amount).String()], false
+	for _, d := range slices.Concat(mentioned, candidates[max(0, len(candidates)-compared):]) {
+		if m.taken[d] || d.Amount.CmpAbs(r.Amount) != 0 || differ(r.account, d.Account) {
+			continue
+		}
+		correction, l := append(m.corrected(d), nil)[0], byAmount
 		switch {
-		case m.taken[d] || differ(r.account, d.Account) || correction != nil && !inTime(correction, r) && !slices.Contains(mentioned, d):
+		case correction != nil && !inTime(correction, r) && !slices.Contains(mentioned, d):
 			continue
 		case slices.Contains(mentioned, d) && (r.Reversal || len(d.Reference) > shortReference):
 			l = byReference
@@ -202,18 +195,27 @@ func (m *matcher) depositTakenBack(r *Result) (found *Record, best link) {
 		case d.At.Before(r.Date.Add(-nearby)):
 			continue
 		}
-		if l > best || l == best && correction != nil && !corrected {
+		if l > best || l == best && (correction != nil || !corrected) {
 			found, best, corrected = d, l, correction != nil
 		}
 	}
 	return found, best
 }
 
+// A movement that files have more often than its reversal is a copy, or was booked again with its reference.
+const (
+	bookedAgain  = "the files have it more often than its reversal, so the bank may have booked it again"
+	oneStatement = "download the statement (camt.053) of that day"
+)
+
 // closePair gives a reversal its outcome, once it is known whether its credit is recorded.
 func (m *matcher) closePair(r *Result) {
 	switch c := r.reverses; {
 	case len(c.Records) > 0:
 		m.depositReversed(r, c.Records[0], holds{})
+	case c.Outcome == 0 && c.Copies > r.Copies:
+		c.settle(Open, bookedAgain, oneStatement)
+		r.settle(Open, "it takes back the credit of "+day(c.Date)+", which needs a decision", "")
 	case c.Outcome == 0:
 		c.settle(Foreign, "the bank took it back on "+day(r.Date), "")
 		r.settle(Foreign, "it takes back the credit of "+day(c.Date)+", which is not recorded", "")
@@ -224,12 +226,24 @@ func (m *matcher) closePair(r *Result) {
 
 // depositReversed gives its outcome to the reversal of a deposit.
 func (m *matcher) depositReversed(r *Result, d *Record, held holds) {
-	if correction := m.corrections[normal(d.Reference)]; correction != nil && correction.Amount.Cmp(r.Amount) == 0 {
-		m.taken[correction], r.Records = true, []*Record{correction}
+	done := m.corrected(d)
+	if sumOf(done).Cmp(r.Amount) == 0 {
+		for _, correction := range done {
+			m.taken[correction] = true
+		}
+		r.Records = done
 		r.settle(Before, fmt.Sprintf("it takes back the deposit %q, which is corrected", d.Reference), "")
 		return
 	}
-	if r.settle(Open, fmt.Sprintf("the bank took back the deposit %q of %s", d.Reference, d.Party), correctIt); d.Waits != "" {
+	r.settle(Open, fmt.Sprintf("the bank took back the deposit %q of %s", d.Reference, d.Party), correctIt)
+	begun := m.corrections[normal(d.Reference)]
+	if len(done) > 0 {
+		r.Reason += ", of which " + m.amount(new(big.Int).Neg(sumOf(done))) + " are corrected"
+	}
+	if i := slices.IndexFunc(begun, (*Record).underWay); i >= 0 {
+		r.Next = resultCommand(begun[i], treasury.Paid)
+	}
+	if d.Waits != "" {
 		r.Next = "do not approve it: tallyvault command decline " + phrase.Quote(d.Waits)
 	}
 	held.again(r, d)
@@ -269,7 +283,7 @@ func (h holds) on(c *Result) *Result {
 	}
 	for _, key := range keys {
 		reversal := h[key]
-		if reversal != nil && !c.Date.After(reversal.Date) && !differ(reversal.account, c.account) && (c.Sum != nil || c.Amount.CmpAbs(reversal.Amount) >= 0) {
+		if reversal != nil && !c.Date.After(reversal.Date) && !differ(reversal.account, c.account) {
 			return reversal
 		}
 	}

@@ -49,24 +49,43 @@ func (s spareDeposits) like(r *Result) (found []*Record) {
 			}
 		}
 	}
-	from, key := r.Date.Add(-early), r.account+" "+r.Amount.String()
-	if r.account == "" || s.Expected != nil {
+	found = s.withAmount(r, r.account, r.Amount, r.account == "")
+	if found == nil && r.Sent != nil {
+		found = s.withAmount(r, r.account, r.Sent, false)
+	}
+	if found == nil && r.Sum != nil {
+		found = s.withAmount(r, "", r.Sum.Amount, false)
+	}
+	if found == nil && (r.Batch || r.Plain || r.account == "") {
+		return s.run(r)
+	}
+	return found
+}
+
+// withAmount returns a deposit of an account, or of any, that can be about a credit. With older, it may be older than that.
+func (s spareDeposits) withAmount(r *Result, account string, amount *big.Int, older bool) (found []*Record) {
+	from := r.Date.Add(-shift)
+	if older || s.Expected != nil {
 		from = r.Date.Add(-nearby)
 	}
 	seen := 0
-	for _, d := range since(s.equal[key], from) {
-		on, named := s.days[d]
-		if named && on.Sub(r.Date).Abs() > early || !named && !inTime(d, r) && r.account != "" && !s.Expected(d) {
+	for _, d := range since(s.equal[account+" "+amount.String()], from) {
+		if !s.possible(d, r, older) {
 			continue
 		}
 		if found, seen = []*Record{d}, seen+1; !s.taken[d] || seen == compared {
 			break
 		}
 	}
-	if found == nil && (r.Batch || r.Plain || r.account == "") {
-		return s.run(r)
-	}
 	return found
+}
+
+// possible reports whether the time of a deposit, or the day in its reference, fits a credit.
+func (s spareDeposits) possible(d *Record, r *Result, older bool) bool {
+	if on, named := s.days[d]; named {
+		return on.Sub(r.Date).Abs() <= shift
+	}
+	return older || inTime(d, r) || s.Expected != nil && s.Expected(d)
 }
 
 // compared bounds the records that one movement is compared with by its amount alone.
@@ -82,7 +101,8 @@ func (s spareDeposits) run(r *Result) []*Record {
 	list = list[:min(len(list), compared)]
 	sum, begin := new(big.Int), 0
 	for end, d := range list {
-		if s.taken[d] {
+		// Rows without references are no parts, unless the credit is known to be a sum.
+		if _, row := s.days[d]; row && account != "" || !s.possible(d, r, false) {
 			sum, begin = sum.SetInt64(0), end+1
 			continue
 		}

@@ -71,9 +71,9 @@ func TestPlanByHand(t *testing.T) {
 	list := []api.Withdrawal{
 		withdrawal(1, "requested", "340282366920938463463374607431768211455", "Acme Inc., routing 021000021, account 123456789", ""),
 		withdrawal(2, "requested", "5", "株式会社, TR33 0006 1005 1978 6457 8413 26", ""), withdrawal(3, "requested", "5", "Bob, London SE10 9NN, 20-00-00 55779911", ""),
-		withdrawal(4, "requested", "5", "AT62 1904 3002 3457 3201", ""), withdrawal(5, "failed", "5", "by post", "wire 1"),
+		withdrawal(4, "requested", "5", "AT62 1904 3002 3457 3201", ""), withdrawal(5, "failed", "5", "by post", "wire 1"), withdrawal(6, "requested", "5", "Return of B1", ""),
 	}
-	if ready, apart := Plan(list, Bank{Money: phrase.Money{Symbol: "JPY"}, ByHand: true}); len(ready) != 3 || len(apart) != 2 {
+	if ready, apart := Plan(list, Bank{Money: phrase.Money{Symbol: "JPY"}, ByHand: true}); len(ready) != 3 || len(apart) != 3 {
 		t.Errorf("%+v\n%+v", ready, apart)
 	}
 	id := NewListID(time.Date(2026, 12, 23, 22, 0, 0, 0, time.UTC), 0x3f9a)

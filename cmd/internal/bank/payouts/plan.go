@@ -20,6 +20,12 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
+// ReturnOf begins the address and the reference of a withdrawal that corrects a deposit. No transfer is made for it.
+const ReturnOf = "return of "
+
+// IsCorrection reports whether an address is that of such a withdrawal.
+func IsCorrection(address string) bool { return strings.HasPrefix(strings.ToLower(address), ReturnOf) }
+
 // Transfer is a withdrawal that the committee pays by bank transfer.
 type Transfer struct {
 	Withdrawal api.Withdrawal
@@ -47,6 +53,9 @@ func Plan(list []api.Withdrawal, bank Bank) (ready, apart []Transfer) {
 		if w.AccountOwes != "" {
 			t.Problem = fmt.Sprintf("its account owes %s for a payout that a recovery has lost", bank.Money.Amount(w.AccountOwes))
 		}
+		if IsCorrection(w.Payee) {
+			t.Problem = `it corrects a deposit, so make no transfer: see "Correct a deposit" in runbooks/accounting.md`
+		}
 		if t.Problem == "" && w.State == treasury.Failed.String() && w.Reference != "" && !bank.Retry {
 			t.Problem = fmt.Sprintf("the transfer %s failed: ask for another account, or repeat it with --retry", w.Reference)
 		}
@@ -68,7 +77,7 @@ func Plan(list []api.Withdrawal, bank Bank) (ready, apart []Transfer) {
 func (b Bank) NewTransfer(w api.Withdrawal) Transfer {
 	t := Transfer{Withdrawal: w}
 	to, err := sepa.FindRecipient(w.Payee)
-	if err != nil && (!b.ByHand || isMistyped(w.Payee)) {
+	if err != nil && (!b.ByHand || IsMistyped(w.Payee)) {
 		t.Problem = err.Error()
 		return t
 	}
@@ -92,8 +101,8 @@ func (b Bank) NewTransfer(w api.Withdrawal) Transfer {
 	return t
 }
 
-// isMistyped reports whether an address has an IBAN of SEPA that is wrong. Other numbers cannot be checked.
-func isMistyped(address string) bool {
+// IsMistyped reports whether an address has an IBAN of SEPA that is wrong. Other numbers cannot be checked.
+func IsMistyped(address string) bool {
 	return slices.ContainsFunc(treasury.IBANs(address), func(n treasury.IBAN) bool {
 		const shortest = 13 // of a part that is meant as an IBAN
 		return strings.Contains(n.Problem, "typing error") && len(n.Number) >= shortest

@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -43,11 +44,14 @@ func namedIn(c *cli.Context, in client.Inbox) ([]client.Pending, error) {
 			}
 			return nil, shell.WithAdvice(shell.Usage("%s is the beginning of %d ids: give more digits", id, len(found)), "Use one of these: %s.", strings.Join(list, ", "))
 		}
-		if !slices.ContainsFunc(named, func(p client.Pending) bool { return p.Command.Identity() == found[0].Command.Identity() }) {
-			named = append(named, found[0])
-		}
+		named = append(named, found[0])
 	}
-	return named, nil
+	seen := map[envelope.Identity]bool{}
+	return slices.DeleteFunc(named, func(p client.Pending) bool {
+		twice := seen[p.Command.Identity()]
+		seen[p.Command.Identity()] = true
+		return twice
+	}), nil
 }
 
 // checkApprove checks the flags and arguments of approve.

@@ -31,27 +31,69 @@ func readLedger(ctx context.Context, c *cli.Context, nodes signing.Inboxes) (l m
 	if l.Accounts, err = depositAccounts(ctx, nodes.Client); err != nil {
 		return l, err
 	}
-	// A deposit that is approved meanwhile must be in one of the lists, so the waiting ones come first.
-	waiting, err := waitingDeposits(ctx, c, nodes)
+	// A command that is approved meanwhile must be in one of the lists, so the waiting ones come first.
+	waiting, err := waitingCommands(ctx, c, nodes)
 	if err != nil {
 		return l, err
 	}
 	if l.Records, err = readRecords(ctx, c, nodes.Client, true); err != nil {
 		return l, err
 	}
-	recorded := map[string]bool{}
-	for _, r := range l.Records {
-		if r.State == matching.Deposited {
-			recorded[normalReference(r.Reference)] = true
-		}
-	}
-	for _, r := range waiting {
-		if reference := normalReference(r.Reference); !recorded[reference] { // the cluster accepts it once
-			l.Records, recorded[reference] = append(l.Records, r), true
-		}
-	}
-	l.Now = nodes.Now()
+	l.Records, l.Now = withWaiting(l.Records, waiting), nodes.Now()
 	return l, nil
+}
+
+// waitingCommand is one that an admin has posted, and that lacks signatures.
+type waitingCommand struct {
+	id     string
+	issued time.Time
+	body   any
+}
+
+func waitingCommands(ctx context.Context, c *cli.Context, nodes signing.Inboxes) (list []waitingCommand, err error) {
+	in, err := nodes.Inbox(ctx)
+	if err != nil {
+		return nil, err
+	}
+	nodes.ReportFailed(c, in.Failed)
+	for _, p := range in.Commands {
+		parsed, err := command.Parse(p.Command)
+		if err != nil {
+			return nil, err
+		}
+		if len(p.Signers) > 0 {
+			list = append(list, waitingCommand{signing.ShortID(p.Command), p.Issued, parsed.Body()})
+		}
+	}
+	return list, nil
+}
+
+// withWaiting adds the deposits and the results of payouts that wait for signatures.
+func withWaiting(records []*matching.Record, waiting []waitingCommand) []*matching.Record {
+	deposited, payouts := map[string]bool{}, map[string]*matching.Record{}
+	for _, r := range records {
+		if r.State == matching.Deposited {
+			deposited[normalReference(r.Reference)] = true
+		} else {
+			payouts[normalReference(r.Reference)] = r
+		}
+	}
+	for _, w := range waiting {
+		switch b := w.body.(type) {
+		case *fsm.Deposit:
+			if reference := normalReference(b.Reference); !deposited[reference] { // the cluster accepts it once
+				deposited[reference] = true
+				records = append(records, &matching.Record{Reference: b.Reference, Account: b.Account, Party: b.Account, Amount: b.Amount.Big(), State: matching.Deposited, At: w.issued, Waits: w.id})
+			}
+		case *fsm.RecordPayout:
+			for _, result := range append([]fsm.PayoutResult{{Reference: b.Reference, Result: b.Result}}, b.Results...) {
+				if p := payouts[normalReference(result.Reference)]; p != nil {
+					p.Proposals = append(p.Proposals, matching.Proposal{Command: w.id, State: result.Result})
+				}
+			}
+		}
+	}
+	return records
 }
 
 func normalReference(reference string) string {
@@ -68,27 +110,6 @@ func depositAccounts(ctx context.Context, node *client.Client) (accounts []strin
 		}
 	}
 	return accounts, err
-}
-
-// waitingDeposits returns the deposits that wait for signatures.
-func waitingDeposits(ctx context.Context, c *cli.Context, nodes signing.Inboxes) (list []*matching.Record, err error) {
-	in, err := nodes.Inbox(ctx)
-	if err != nil {
-		return nil, err
-	}
-	nodes.ReportFailed(c, in.Failed)
-	for _, p := range in.Commands {
-		parsed, err := command.Parse(p.Command)
-		if err != nil {
-			return nil, err
-		}
-		if d, ok := parsed.Body().(*fsm.Deposit); ok && len(p.Signers) > 0 {
-			list = append(list, &matching.Record{
-				Reference: d.Reference, Account: d.Account, Party: d.Account, Amount: d.Amount.Big(), State: matching.Deposited, At: p.Issued, Waits: signing.ShortID(p.Command),
-			})
-		}
-	}
-	return list, nil
 }
 
 // readRecords returns the deposits, and the payouts if they are wanted, also from before a migration.

@@ -34,6 +34,7 @@ func readingFlags() []cli.Flag {
 		&cli.StringFlag{Name: "out-column", Usage: "csv: `TITLE` or number of the column for money that went out, or for fees on top of the amounts"},
 		&cli.StringSliceFlag{Name: "ignore-column", Usage: "csv: `TITLE` or number of a column that means nothing, repeatable"},
 		&cli.StringFlag{Name: "in-word", Usage: "csv: the `WORD` that marks money that came in, if a column has the signs in words"},
+		&cli.StringSliceFlag{Name: "booked-word", Usage: "csv: a further `WORD` that marks a booked row in a column for the status, repeatable"},
 		&cli.StringFlag{Name: "dates", Usage: "csv: day-first or month-first, for dates such as 03/04/26 (default: detected)"},
 		AccountFlags()[1],
 		&cli.StringFlag{Name: "bank-account", Usage: "`NUMBER` of the committee's bank account as the file has it, if that is no IBAN"},
@@ -44,7 +45,8 @@ func readingFlags() []cli.Flag {
 // readStatement reads the file of a bank. It refuses that of another account than the committee's, if that is known.
 func readStatement(c *cli.Context, path string, money phrase.Money) (s bankstatement.Statement, err error) {
 	o := bankstatement.Options{
-		Money: money, Amount: c.String("amount-column"), Out: c.String("out-column"), Ignore: c.StringSlice("ignore-column"), In: c.String("in-word"), Dates: c.String("dates"),
+		Money: money, Amount: c.String("amount-column"), Out: c.String("out-column"), Ignore: c.StringSlice("ignore-column"),
+		In: c.String("in-word"), Booked: c.StringSlice("booked-word"), Dates: c.String("dates"),
 	}
 	if o.Dates != "" && o.Dates != bankstatement.DayFirst && o.Dates != bankstatement.MonthFirst {
 		return s, shell.Usage("--dates %q: want %s or %s", o.Dates, bankstatement.DayFirst, bankstatement.MonthFirst)

@@ -185,7 +185,7 @@ func (r recording) describe(m *matching.Result) string {
 		text = "rejection"
 	}
 	for _, part := range []struct{ format, text string }{
-		{party, m.Party}, {", %q", m.Text}, {", order %q", m.Order}, {", file %q", m.File}, {", reference %q", append(slices.Clone(m.References), "")[0]},
+		{party, m.Party}, {", %q", m.Text}, {", order %q", m.Order}, {", file %q", m.File}, {", reference %q", m.Reference()},
 	} {
 		if part.text != "" {
 			text += fmt.Sprintf(part.format, part.text)

@@ -1,11 +1,13 @@
 package treasury
 
 import (
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io/fs"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -171,6 +173,7 @@ func preparePayouts(c *cli.Context) (build func(fsm.ThresholdHeader) (any, error
 	if err := addTexts(c, &p); err != nil {
 		return nil, "", err
 	}
+	warnOfPosted(c, p.Ready)
 	if !payouts.Euros(p.money) && !p.bank.ByHand {
 		return nil, "", shell.WithAdvice(fmt.Errorf("the money of this cluster is written like %s, and a SEPA file needs euros with cents", p.money.Amount("1250")),
 			"For a list of transfers in this money, use --format csv. If it is euros, name it once: tallyvault asset set --name Euro --symbol EUR --decimals 2")
@@ -203,6 +206,26 @@ func preparePayouts(c *cli.Context) (build func(fsm.ThresholdHeader) (any, error
 	}
 	shell.PrintMessage(c, "%s, %s in all, as %s:\n%s\n", phrase.Count(uint64(len(rows)), "transfer"), p.money.Amount(sumOf(p.Ready)), id, p.table())
 	return func(h fsm.ThresholdHeader) (any, error) { return fsm.Payout{ThresholdHeader: h, Payouts: rows}, nil }, id, nil
+}
+
+// warnOfPosted names the posted commands with references for some of the same transfers. The cluster takes only one
+// of them. It says nothing if the reader may not see them.
+func warnOfPosted(c *cli.Context, ready []payouts.Transfer) {
+	ctx, nodes, done, err := signing.ConnectToInboxes(c)
+	if err != nil {
+		return
+	}
+	defer done()
+	waiting, _ := waitingCommands(ctx, c, nodes)
+	isReady := func(row fsm.PayoutRow) bool {
+		return slices.ContainsFunc(ready, func(t payouts.Transfer) bool { return t.Withdrawal.ID == hex.EncodeToString(row.Withdrawal[:]) })
+	}
+	for _, w := range waiting {
+		if b, is := w.body.(*fsm.Payout); is && slices.ContainsFunc(b.Payouts, isReady) {
+			shell.PrintMessage(c, "POSTED BEFORE: %s has some of these transfers, and waits for signatures. Only one command can record them: tallyvault command approve %s\n",
+				payouts.FileOf(b.Payouts[0].Reference), phrase.Quote(w.id))
+		}
+	}
 }
 
 // addTexts adds the texts for the recipients. A transfer without one is listed apart.

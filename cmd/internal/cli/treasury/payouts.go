@@ -126,9 +126,12 @@ func warnOfAddress(c *cli.Context, address string) {
 	if err == nil && r.Name != "" {
 		err = sepa.Transfer{Reference: "1", To: r, Cents: 1}.Check()
 	}
-	if err != nil && address != "" {
-		shell.PrintMessage(c, "CHECK THE ACCOUNT %+q: %v. No file for the bank can pay to it; somebody must make the transfer by hand.\n\n", address, err)
-	} else if r.LacksAddress("") {
+	money := shell.KnownMoney(c)
+	switch byHand := money.Symbol != "" && !payouts.Euros(money); {
+	case address == "" || payouts.IsCorrection(address) || byHand && !payouts.IsMistyped(address):
+	case err != nil:
+		shell.PrintMessage(c, "CHECK THE ACCOUNT %+q: %v. No SEPA file can pay to it.\n\n", address, err)
+	case r.LacksAddress(""):
 		shell.PrintMessage(c, "Some banks want a postal address for a transfer to %s. Write it behind the name: \"Alpen AG, Bahnhofstr. 1, 8001 Zuerich, IBAN\".\n\n", r.IBAN[:2])
 	}
 }
