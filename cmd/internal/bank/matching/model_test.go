@@ -14,7 +14,10 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/bankstatement"
 )
 
-var banks = flag.Uint64("banks", 400, "simulate so many banks")
+var (
+	banks     = flag.Uint64("banks", 400, "simulate so many banks")
+	firstBank = flag.Uint64("seed", 0, "begin with this one")
+)
 
 // A payment is a transaction of the model, in cents.
 type payment struct {
@@ -237,7 +240,7 @@ func (b *bank) file(t *testing.T, packed bool) string {
 // ledger never has more than the bank, and the whole statement names every difference.
 func TestModel(t *testing.T) {
 	recorded := 0
-	for seed := range *banks {
+	for seed := *firstBank; seed < *firstBank+*banks; seed++ {
 		b := newBank(seed)
 		l := ledgerOf(slices.Clone(b.payouts))
 		give := func(file string) []*Result {

@@ -17,8 +17,10 @@ type spareDeposits struct {
 
 func (m *matcher) spare() spareDeposits {
 	s := spareDeposits{m, map[string][]*Record{}, map[string][]*Record{}, map[*Record]time.Time{}}
+	isSpare := func(d *Record) bool { return m.holders[d] == nil }
 	for _, d := range m.deposits {
-		if m.taken[d] {
+		// If its movement is also recorded by its day, it is about another payment with that reference.
+		if r := m.holders[d]; r != nil && (len(r.References) == 0 || !slices.ContainsFunc(m.byReference[normal(m.derived(r, r.Date))], isSpare)) {
 			continue
 		}
 		if part := derivedForm.FindStringSubmatch(normal(d.Reference)); part != nil {
