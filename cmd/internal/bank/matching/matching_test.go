@@ -242,6 +242,7 @@ func TestReversals(t *testing.T) {
 		"half corrected":         {records{deposit("E1", city, 5), payout("return of E1", "paid", 3), payout("return of E1, part 2", "sent", 2)}, moves{back}, wants{"open: of which 3.00 EUR are corrected -> tallyvault treasury record-payout a48b --reference 'return of E1, part 2' --result paid"}},
 		"corrected in two parts": {records{deposit("E1", city, 5), payout("return of E1", "paid", 3), payout("return of E1, part 2", "paid", 2)}, moves{back}, wants{"before:"}},
 		"of one like a part":     {records{deposit("T1", city, 5), deposit("T2", city, 7)}, moves{back, on(24, 12, city, "ref=E9", "plain")}, wants{"open:", "open: perhaps its parts"}},
+		"perhaps of a part":      {nil, append(partsOf("E1", on(22, 5, "payer/city one"), on(22, 7, "payer/city two")), back), wants{"open:", "open:", "open: does not say which"}},
 		"of nothing known":       {nil, moves{back}, wants{"open: neither in this file nor in the books"}},
 		"before its credit":      {nil, moves{back, again}, wants{"open:", "open:"}},
 		"of a fee":               {nil, moves{on(22, -5, "fee"), on(23, 5, "back")}, wants{"foreign:", "foreign: takes back the debit"}},

@@ -119,13 +119,15 @@ func (m *matcher) takeCreditBack(r *Result, credits []*Result, held holds) []*Re
 		}
 	}
 	d, known := m.depositTakenBack(r, mentioned)
+	// Netting a part of a sum would record the other parts alone, so it takes more than an equal amount and account.
+	weak := best < byText && at >= 0 && credits[at].Sum != nil && credits[at].Outcome == 0
 	switch sure := max(best, known); {
 	case sure < byAccount && !marked && r.account == "", sure == contradicted && !r.Reversal && r.account == "":
 		return credits // an ordinary debit
 	case known > best && known >= byAccount:
 		m.taken[d] = true
 		m.depositReversed(r, d, held)
-	case best >= byAccount || best > contradicted && rivals == 0 && known == contradicted && (r.Reversal || best == byParty):
+	case !weak && (best >= byAccount || best > contradicted && rivals == 0 && known == contradicted && (r.Reversal || best == byParty)):
 		c := credits[at]
 		if c.reversed, r.reverses = r, c; c.Outcome != 0 && !m.handOver(c) {
 			m.closePair(r)
