@@ -21,6 +21,7 @@ const (
 	maxFile     = 64 << 20 // bytes; in an archive, of all files together
 	maxFiles    = 1_000    // in an archive
 	maxBookings = 100_000
+	maxColumns  = 256 // of a CSV file; the search for amounts compares each pair
 )
 
 // Options say whose statement is expected, and answer the questions that a CSV file can raise.

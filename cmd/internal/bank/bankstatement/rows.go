@@ -45,6 +45,9 @@ func readTable(text string, o Options) (page, error) {
 	if len(rows) > 2*maxBookings {
 		return page{}, errTooMany
 	}
+	if i := slices.IndexFunc(rows, func(r table.Row) bool { return len(r.Cells) > maxColumns }); i >= 0 {
+		return page{}, fmt.Errorf("line %d has more than %d columns, so it is no table of movements: %s", rows[i].Line, maxColumns, wanted)
+	}
 	if !slices.ContainsFunc(rows, isData) {
 		return page{}, errNoMovement
 	}
