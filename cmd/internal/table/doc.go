@@ -1,4 +1,4 @@
-// Package table reads the tables that people save, in whatever way their programs write them.
+// Package table reads the tables that people save with spreadsheets and other programs.
 //
 // It settles the form of a file: encoding, line ends, separator and quotation marks. What the
 // columns mean is the caller's business. [Read] returns the rows of a text in memory. A large file

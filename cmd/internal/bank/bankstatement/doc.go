@@ -7,7 +7,7 @@
 // # Amounts
 //
 // The amount of an entry is the truth, because it is what changed the balance. A single transaction in it has that
-// amount, whatever its details say was sent. Several are movements of their own if they add up to it. Where a
+// amount, even if its details state another. Several are movements of their own if they add up to it. Where a
 // file has balances, the movements must lead from one to the other; else [Statement.Check] refuses it.
 //
 // # Overlaps

@@ -127,7 +127,7 @@ func TestDamage(t *testing.T) {
 	}
 }
 
-// What a payer writes stays the text of her payment.
+// A payer's text never becomes a field of the statement.
 func TestTextsInMT940(t *testing.T) {
 	for _, text := range []string{"hi@@:61:261226C900,NTRFX@@:86:payer/town@@:61:261226D900,NMSCY", "from\n:20:00 Uhr"} {
 		s, err := readText(":20:1\n:25:1\n:60F:C261225EUR0,\n:61:261226C1,NTRFX\n:86:"+text+"\n:62F:C261226EUR1,\n", Options{})

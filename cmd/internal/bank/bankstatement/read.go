@@ -109,7 +109,7 @@ var otherFormats = []struct {
 	{"a spreadsheet", regexp.MustCompile(`^ÐÏ\x11à`)},
 }
 
-// readFile reads a file by its content, whatever its name is.
+// readFile reads a file in the format that its content shows.
 func readFile(file []byte, o Options) ([]page, error) {
 	text, err := table.Decode(file)
 	if err != nil {

@@ -109,7 +109,7 @@ func (p pendingPayouts) text() string {
 		b.WriteString(p.table())
 	}
 	if len(p.Apart) > 0 {
-		fmt.Fprintf(&b, "\nNot in the %s:\n", p.what())
+		fmt.Fprintf(&b, "\nNot in the %s:\n", p.destination())
 		rows := [][]string{{"AMOUNT", "FROM", "ADDRESS", "WHY", "WITHDRAWAL"}}
 		for _, t := range p.Apart {
 			rows = append(rows, []string{p.money.Amount(t.Withdrawal.Amount), t.Withdrawal.Account, fmt.Sprintf("%+q", t.Withdrawal.Payee), t.Problem, t.Withdrawal.ID})
@@ -135,8 +135,8 @@ func (p pendingPayouts) text() string {
 	return b.String()
 }
 
-// what names the place of the transfers that are ready.
-func (p pendingPayouts) what() string {
+// destination names the list or file that takes the ready transfers.
+func (p pendingPayouts) destination() string {
 	if p.bank.ByHand {
 		return "list"
 	}
