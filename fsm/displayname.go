@@ -43,8 +43,8 @@ func (a *apply) setDisplayName(b *SetDisplayName) ([]Field, *Refusal) {
 
 // checkDisplayName checks the name for an owner.
 func (s *state) checkDisplayName(owner, name string) *Refusal {
-	if genesis.CheckDisplayName(name) != nil {
-		return refuse(InvalidTarget, Field{"reason", "display_name"})
+	if refusal := checkNameForm(name); refusal != nil {
+		return refusal
 	}
 	other := genesis.OtherID(name, owner, func(id string) bool {
 		_, principal := s.principals.Get(id)
@@ -53,6 +53,13 @@ func (s *state) checkDisplayName(owner, name string) *Refusal {
 	})
 	if other != "" {
 		return refuse(InvalidTarget, Field{"reason", "name_of_another"}, Field{"id", other})
+	}
+	return nil
+}
+
+func checkNameForm(name string) *Refusal {
+	if genesis.CheckDisplayName(name) != nil {
+		return refuse(InvalidTarget, Field{"reason", "display_name"})
 	}
 	return nil
 }

@@ -378,7 +378,7 @@
 //
 //	machine, apply, execute    a machine, one entry, one command
 //	table, payload, command    the command table, payloads, frames and envelopes
-//	closedwords                members that accept only certain words, checked before signing
+//	form                       the checks that need no state, made before signing
 //	entry, replay              the entry codec; entries rebuilt from their leaves
 //	admit, approval, verify    checks before a rule, the signatures so far, signatures ahead of Apply
 //	refusal, reason            refusal codes, with more exact sentences for some reasons

@@ -7,8 +7,8 @@ func (a *apply) rotateKey(key *Key, b *RotateKey) ([]Field, *Refusal) {
 	if key.ending() {
 		return nil, refuse(InvalidTransition, Field{"key", key.ID.String()}, Field{"current", "ending"}, Field{"allowed", "none"})
 	}
-	if b.OverlapBlocks > maxOverlapBlocks {
-		return nil, refuse(LimitExceeded, Field{"limit", "overlap_blocks"}, number("max", maxOverlapBlocks))
+	if refusal := b.checkOverlap(); refusal != nil {
+		return nil, refusal
 	}
 	if p, _ := a.s.principals.Get(key.Principal); p.Keys >= MaxKeysEver {
 		return nil, refuse(LimitExceeded, Field{"limit", "keys_ever"}, number("max", MaxKeysEver))
@@ -22,6 +22,13 @@ func (a *apply) rotateKey(key *Key, b *RotateKey) ([]Field, *Refusal) {
 	until := a.s.clock.height + b.OverlapBlocks
 	a.s.endKey(key.ID, until)
 	return []Field{{"key", id.String()}, {"old_key", key.ID.String()}, number("old_key_until", until)}, nil
+}
+
+func (b *RotateKey) checkOverlap() *Refusal {
+	if b.OverlapBlocks > maxOverlapBlocks {
+		return refuse(LimitExceeded, Field{"limit", "overlap_blocks"}, number("max", maxOverlapBlocks))
+	}
+	return nil
 }
 
 // revokeKey immediately ends a key of the signer's principal: the signing key itself,

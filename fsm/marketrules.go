@@ -14,8 +14,8 @@ const MaxMetersPerCommand = 256
 
 // registerMeters registers either all of the meters or none.
 func (a *apply) registerMeters(b *RegisterMeters) ([]Field, *Refusal) {
-	if len(b.Meters) == 0 || len(b.Meters) > MaxMetersPerCommand {
-		return nil, refuse(LimitExceeded, Field{"limit", "meters_per_command"}, number("max", MaxMetersPerCommand))
+	if refusal := b.checkCount(); refusal != nil {
+		return nil, refusal
 	}
 	// Package oracle checks and adds one meter at a time, so they are added to a copy first.
 	trial := a.s.oracle.Copy()
@@ -26,18 +26,28 @@ func (a *apply) registerMeters(b *RegisterMeters) ([]Field, *Refusal) {
 		if p, known := a.s.principals.Get(row.Payer); !known || p.Role != genesis.RolePayer {
 			return nil, refuse(NotFound, Field{"kind", "payer"}, Field{"id", clip(row.Payer)})
 		}
-		refusal := trial.AddMeter(oracle.Meter{
-			ID: row.Meter, Market: b.Market, Provider: row.Provider, Payer: row.Payer,
-			Capacity: row.Capacity, IntervalMs: row.IntervalMs, Decimals: row.Decimals,
-			CountsFrom: cmp.Or(row.CountsFrom, a.s.clock.now),
-		})
-		if refusal != nil {
+		if refusal := trial.AddMeter(row.meter(b.Market, a.s.clock.now)); refusal != nil {
 			return nil, fromOracle(refusal)
 		}
 	}
 
 	a.s.oracle = trial
 	return []Field{{"market", b.Market}, number("meters", uint64(len(b.Meters)))}, nil
+}
+
+func (b *RegisterMeters) checkCount() *Refusal {
+	if len(b.Meters) == 0 || len(b.Meters) > MaxMetersPerCommand {
+		return refuse(LimitExceeded, Field{"limit", "meters_per_command"}, number("max", MaxMetersPerCommand))
+	}
+	return nil
+}
+
+// meter returns the meter that a row registers at a time.
+func (row MeterRow) meter(market string, now int64) oracle.Meter {
+	return oracle.Meter{
+		ID: row.Meter, Market: market, Provider: row.Provider, Payer: row.Payer,
+		Capacity: row.Capacity, IntervalMs: row.IntervalMs, Decimals: row.Decimals, CountsFrom: cmp.Or(row.CountsFrom, now),
+	}
 }
 
 // rebaseMeter sets a new base for a meter's register. A base in the future would make
@@ -69,8 +79,8 @@ func (a *apply) setOracleWeight(b *SetOracleWeight) ([]Field, *Refusal) {
 func (a *apply) setMarket(b *SetMarket) ([]Field, *Refusal) {
 	row := b.Market
 	facts := []Field{{"market", row.Market}, number("activation_epoch", b.ActivationEpoch)}
-	if least := a.s.genesis.MinDisputeWindow(); row.DisputeWindowBlocks < least {
-		return nil, refuse(LimitExceeded, Field{"limit", "dispute_window_blocks"}, number("min", least))
+	if refusal := b.checkWindow(a.s.genesis); refusal != nil {
+		return nil, refusal
 	}
 	if old, known := a.s.oracle.Market(row.Market); known {
 		if old.Asset != row.Asset {
@@ -86,6 +96,13 @@ func (a *apply) setMarket(b *SetMarket) ([]Field, *Refusal) {
 		return nil, fromOracle(refusal)
 	}
 	return []Field{{"market", row.Market}, number("activation_epoch", a.s.epoch())}, nil
+}
+
+func (b *SetMarket) checkWindow(g *genesis.Signed) *Refusal {
+	if least := g.MinDisputeWindow(); b.DisputeWindowBlocks < least {
+		return refuse(LimitExceeded, Field{"limit", "dispute_window_blocks"}, number("min", least))
+	}
+	return nil
 }
 
 // rollBackMarket undoes the newest change of a market, or one that is not valid yet.
@@ -109,22 +126,16 @@ const Deposited = "deposited"
 // deposit records money received from outside the cluster. A reference counts once for
 // ever, in whatever spelling, so a bank statement that is entered twice is credited once.
 func (a *apply) deposit(b *Deposit) ([]Field, *Refusal) {
-	if !genesis.PlainText(b.Reference, maxReference) {
-		return nil, refuse(MalformedPayload, Field{"field", "reference"}, Field{"reason", "out_of_range"})
+	if refusal := checkReference(b.Reference); refusal != nil {
+		return nil, refusal
 	}
-	reference, valid := treasury.NormalizeReference(b.Reference)
-	if !valid {
-		return nil, refuse(MalformedPayload, Field{"field", "reference"}, Field{"reason", treasury.ReasonCharacters})
-	}
+	reference, _ := treasury.NormalizeReference(b.Reference)
 	if _, used := a.s.references.Get(reference); used {
 		return nil, refuse(InvalidTransition, Field{"reference", b.Reference}, Field{"current", Deposited}, Field{"allowed", "none"})
 	}
 	target := treasury.AccountID(b.Account)
-	if target.IsExternal() {
-		return nil, refuse(InvalidTarget, Field{"reason", "external"}, Field{"account", clip(b.Account)})
-	}
-	if isHeld(target) {
-		return nil, refuse(InvalidTarget, Field{"reason", "held"}, Field{"account", clip(b.Account)})
+	if refusal := b.checkOwnAccount(); refusal != nil {
+		return nil, refusal
 	}
 	if _, open := a.s.ledger.Account(target); open && !target.Spendable() {
 		return nil, refuse(InvalidTarget, Field{"reason", "not_spendable"}, Field{"account", clip(b.Account)})
@@ -137,6 +148,27 @@ func (a *apply) deposit(b *Deposit) ([]Field, *Refusal) {
 	a.post(legs)
 	a.s.references.Set(reference, struct{}{})
 	return []Field{{"account", b.Account}, {"asset", b.Asset}, {"amount", b.Amount.String()}, {"reference", b.Reference}}, nil
+}
+
+func checkReference(reference string) *Refusal {
+	if !genesis.PlainText(reference, maxReference) {
+		return refuse(MalformedPayload, Field{"field", "reference"}, Field{"reason", "out_of_range"})
+	}
+	if _, valid := treasury.NormalizeReference(reference); !valid {
+		return refuse(MalformedPayload, Field{"field", "reference"}, Field{"reason", treasury.ReasonCharacters})
+	}
+	return nil
+}
+
+// checkOwnAccount refuses the accounts that only the rules use.
+func (b *Deposit) checkOwnAccount() *Refusal {
+	switch target := treasury.AccountID(b.Account); {
+	case target.IsExternal():
+		return refuse(InvalidTarget, Field{"reason", "external"}, Field{"account", clip(b.Account)})
+	case isHeld(target):
+		return refuse(InvalidTarget, Field{"reason", "held"}, Field{"account", clip(b.Account)})
+	}
+	return nil
 }
 
 // post moves money, tracks the transfers, and reports income to the treasury.

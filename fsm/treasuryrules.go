@@ -214,13 +214,20 @@ func (a *apply) setPayee(b *SetPayee) ([]Field, *Refusal) {
 }
 
 func (a *apply) setTreasury(b *SetTreasury) ([]Field, *Refusal) {
-	if least := a.s.genesis.MinTreasuryWindow(); b.Treasury.ShortestWindow() < least {
-		return nil, refuse(LimitExceeded, Field{"limit", "treasury_windows"}, number("min", least))
+	if refusal := b.checkWindow(a.s.genesis); refusal != nil {
+		return nil, refusal
 	}
 	if refusal := a.s.book.SetParams(treasuryParams(b.Treasury, a.s.genesis.EpochBlocks)); refusal != nil {
 		return nil, fromTreasury(refusal)
 	}
 	return []Field{number("brackets", uint64(len(b.Brackets))), number("grace_epochs", b.GraceEpochs)}, nil
+}
+
+func (b *SetTreasury) checkWindow(g *genesis.Signed) *Refusal {
+	if least := g.MinTreasuryWindow(); b.Treasury.ShortestWindow() < least {
+		return refuse(LimitExceeded, Field{"limit", "treasury_windows"}, number("min", least))
+	}
+	return nil
 }
 
 // ownAccount returns the account from which a principal may withdraw money.

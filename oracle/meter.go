@@ -153,7 +153,7 @@ func (s *State) AddMeter(m Meter) *Refusal {
 }
 
 func (s *State) checkMeter(m Meter) *Refusal {
-	if r := checkSpec(m); r != nil {
+	if r := m.Validate(); r != nil {
 		return r
 	}
 	if s.book(m.Market) == nil {
@@ -171,8 +171,8 @@ func (s *State) checkMeter(m Meter) *Refusal {
 	return nil
 }
 
-// checkSpec validates the meter's fields by themselves.
-func checkSpec(m Meter) *Refusal {
+// Validate checks the meter's fields by themselves.
+func (m Meter) Validate() *Refusal {
 	for _, id := range [...]struct{ field, value string }{
 		{"meter", m.ID}, {"market", m.Market}, {"provider", m.Provider}, {"payer", m.Payer},
 	} {

@@ -67,8 +67,8 @@ func (b Body) Content() [32]byte {
 	return sha256.Sum256(w.w.BytesOrPanic())
 }
 
-// validate does all checks that need only the body.
-func (b Body) validate() *Refusal {
+// Validate does all checks that need only the body.
+func (b Body) Validate() *Refusal {
 	for _, f := range [...]struct {
 		name        string
 		value       string

@@ -192,7 +192,7 @@ func (b *Book) loadDisbursement(c *coder) (string, error) {
 	if d.Status < Draft || d.Status > Expired {
 		return "", fmt.Errorf("status %d is unknown", d.Status)
 	}
-	if refused := d.Body.validate(); refused != nil && d.Status.Live() {
+	if refused := d.Body.Validate(); refused != nil && d.Status.Live() {
 		return "", refused
 	}
 	if !d.Body.Destination.isDestination() || d.Body.Amount.IsZero() || d.Body.Amount.Cmp(maxMoney) > 0 {

@@ -15,6 +15,17 @@ type Payee struct {
 	Address string // as registered
 }
 
+// Validate checks the name and the address by themselves. An empty address removes a payee.
+func (p Payee) Validate() *Refusal {
+	if !ValidID(p.Name) {
+		return malformed("payee", ReasonMalformedID)
+	}
+	if _, valid := normalizeAddress(p.Address); p.Address != "" && (!valid || len(p.Address) > MaxAddress) {
+		return malformed("address", ReasonCharacters)
+	}
+	return nil
+}
+
 // NormalizeReference returns the form in which references of bank transfers are
 // compared: without spaces at either end, with single spaces inside, in lower case.
 // It refuses characters beyond printable ASCII and the letters of Latin-1. So letters
@@ -57,17 +68,14 @@ func normalizeAddress(address string) (string, bool) {
 // removes it. An address belongs to one payee. It cannot change in an epoch in which
 // the payee was paid, since caps and four eyes add up the payments of that epoch.
 func (b *Book) SetPayee(c Clock, name, address string) *Refusal {
-	if !ValidID(name) {
-		return malformed("payee", ReasonMalformedID)
+	if refused := (Payee{name, address}).Validate(); refused != nil {
+		return refused
 	}
 	old, known := b.payees.Get(name)
 	if address == "" && !known {
 		return notFound(KindPayee, name)
 	}
-	normal, valid := normalizeAddress(address)
-	if address != "" && (!valid || len(address) > MaxAddress) {
-		return malformed("address", ReasonCharacters)
-	}
+	normal, _ := normalizeAddress(address)
 	if owner, taken := b.addresses.Get(normal); taken && owner != name {
 		return refuse(InvalidTarget, Field{"reason", ReasonAddressTaken}, Field{"payee", owner})
 	}

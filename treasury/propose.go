@@ -28,7 +28,7 @@ func (b *Book) Propose(c Clock, by string, id ID, body Body, source uint64) ([]E
 
 // checkBody checks whether the current rules allow a vote on the body.
 func (b *Book) checkBody(c Clock, body Body) *Refusal {
-	if refused := body.validate(); refused != nil {
+	if refused := body.Validate(); refused != nil {
 		return refused
 	}
 	if body.ScheduledEpoch > b.epoch(c)+maxAhead {

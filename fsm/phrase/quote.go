@@ -1,6 +1,7 @@
 package phrase
 
 import (
+	"fmt"
 	"regexp"
 	"strings"
 	"unicode"
@@ -30,4 +31,22 @@ func Quote(text string) string {
 // and tabs do not count.
 func Steers(c rune) bool {
 	return c != '\n' && c != '\t' && (unicode.IsControl(c) || unicode.Is(unicode.Bidi_Control, c) || c == utf8.RuneError)
+}
+
+// Escape makes text safe for a terminal. It writes control characters and marks that change the
+// direction of writing as escape sequences such as \u202e. Names in files and answers of nodes
+// are text from other people and could control the terminal.
+func Escape(text string) string {
+	if strings.IndexFunc(text, Steers) < 0 {
+		return text
+	}
+	var b strings.Builder
+	for _, r := range text {
+		if Steers(r) {
+			fmt.Fprintf(&b, "\\u%04x", r)
+		} else {
+			b.WriteRune(r)
+		}
+	}
+	return b.String()
 }

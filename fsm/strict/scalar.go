@@ -34,7 +34,7 @@ func notDecimal[T ~[]byte | ~string](s T) error {
 func ParseAmount(s string) (Amount, error) {
 	for i := range len(s) {
 		if s[i] < '0' || s[i] > '9' {
-			return Amount{}, fmt.Errorf("%.40q is not a decimal", s)
+			return Amount{}, fmt.Errorf(`%.40q is not a whole number of minor units: with cents, 400.00 is written "40000"`, s)
 		}
 	}
 	n, err := uint128.FromString(s)
