@@ -13,8 +13,8 @@ import (
 const maxFiles = 35
 
 // large are the packages above the limit or near it, with their number of files. The number rises only
-// for a new rule, page or noun of the API. That of portalcsv never does: a new portal is a file in its
-// directory formats.
+// for a new rule, page or noun of the API. That of portalcsv never does: a new portal is a file in
+// portals/formats.
 var large = map[string]int{
 	"cluster":                          81,
 	"fsm":                              60,
@@ -23,7 +23,7 @@ var large = map[string]int{
 	"transport":                        40,
 	"transport/api":                    35,
 	"transport/explorer":               39,
-	"cmd/internal/meterdata/portalcsv": 48,
+	"cmd/internal/meterdata/portalcsv": 46,
 }
 
 func TestPackageSizes(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"os"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
 )
 
 const (
@@ -34,10 +35,12 @@ type part struct {
 	name string // in the archive; empty for the given file
 	open func() (io.ReadCloser, error)
 	content
+	isSheet bool // of a workbook
 }
 
 // unpacker lists all files in an archive, also in archives within it.
 type unpacker struct {
+	sheets   []string // of workbooks, as the user has named them
 	parts    []part
 	unpacked int64    // bytes
 	copies   *os.File // of files that can only be read once from their archive
@@ -54,17 +57,20 @@ func (u *unpacker) close() error {
 
 // add examines a file. It lists the file, or the files in it if it is an archive.
 func (u *unpacker) add(name string, depth int, file *io.SectionReader) error {
-	return u.addPart(name, depth, func() (io.ReadCloser, error) {
-		return io.NopCloser(io.NewSectionReader(file, 0, file.Size())), nil
-	}, file)
+	return u.addPart(name, depth, opener(file), file)
+}
+
+func opener(file *io.SectionReader) func() (io.ReadCloser, error) {
+	return func() (io.ReadCloser, error) { return io.NopCloser(io.NewSectionReader(file, 0, file.Size())), nil }
 }
 
 // addPart examines a file like add. seekable is nil for a file that is packed.
 func (u *unpacker) addPart(name string, depth int, open func() (io.ReadCloser, error), seekable *io.SectionReader) error {
-	is, err := detectFile(open)
+	head, err := readHead(open)
 	if err != nil {
 		return err
 	}
+	is := detect(head)
 	if is.packed != "" && depth == maxPacking {
 		return fmt.Errorf("archives contain each other more than %d levels deep", maxPacking)
 	}
@@ -88,18 +94,14 @@ func (u *unpacker) addPart(name string, depth int, open func() (io.ReadCloser, e
 	return nil
 }
 
-// detectFile returns the content of a file by its beginning.
-func detectFile(open func() (io.ReadCloser, error)) (content, error) {
+// readHead returns the beginning of a file, which shows its content.
+func readHead(open func() (io.ReadCloser, error)) ([]byte, error) {
 	file, err := open()
 	if err != nil {
-		return content{}, err
+		return nil, err
 	}
 	defer file.Close() //nolint:errcheck // it was only read
-	head, err := io.ReadAll(io.LimitReader(file, headBytes))
-	if err != nil {
-		return content{}, err
-	}
-	return detect(head), nil
+	return io.ReadAll(io.LimitReader(file, table.HeadBytes))
 }
 
 // gunzip returns a function that opens the content of a gzip file.
@@ -159,11 +161,11 @@ func (u *unpacker) addZip(name string, depth int, file *io.SectionReader) error 
 	if err != nil {
 		return fmt.Errorf("reading the archive: %w", err)
 	}
-	for _, f := range archive.File {
-		if kind := documentParts[f.Name]; kind != "" {
-			u.parts = append(u.parts, part{name: name, content: content{name: kind}})
-			return nil
-		}
+	if kind := table.ArchiveKind(archive); kind == table.Excel {
+		return u.addWorkbook(name, file)
+	} else if kind != "" {
+		u.parts = append(u.parts, part{name: name, content: content{name: kind}})
+		return nil
 	}
 	for _, f := range archive.File {
 		const encrypted = 1 // of the flags
@@ -184,11 +186,6 @@ func (u *unpacker) addZip(name string, depth int, file *io.SectionReader) error 
 	return nil
 }
 
-// documentParts are files whose names show that a zip archive is a document.
-var documentParts = map[string]string{
-	"xl/workbook.xml": "a spreadsheet", "word/document.xml": "a text document", "META-INF/manifest.xml": "a spreadsheet or document",
-}
-
 // within returns the name of a file in an archive, which may be in another archive.
 func within(archive, name string) string {
 	if archive == "" {
@@ -205,19 +202,35 @@ func (u *unpacker) copy(open func() (io.ReadCloser, error)) (*io.SectionReader, 
 		return nil, err
 	}
 	defer file.Close() //nolint:errcheck // it was only read
+	return u.keep(func(to io.Writer) error {
+		_, err := io.Copy(to, file)
+		return err
+	})
+}
+
+// keep appends to the temporary file, and returns the new part of it.
+func (u *unpacker) keep(write func(io.Writer) error) (_ *io.SectionReader, err error) {
 	if u.copies == nil {
 		if u.copies, err = os.CreateTemp("", "tallyvault-import-"); err != nil {
 			return nil, err
 		}
 	}
-	size, err := io.Copy(u.copies, &countedReader{input: file, total: &u.unpacked})
-	if err != nil {
-		return nil, err
-	}
 	start := u.copied
-	u.copied += size
-	return io.NewSectionReader(u.copies, start, size), nil
+	err = write(u)
+	return io.NewSectionReader(u.copies, start, u.copied-start), err
 }
+
+// Write appends to the temporary file.
+func (u *unpacker) Write(p []byte) (int, error) {
+	if u.unpacked += int64(len(p)); u.unpacked > maxUnpacked {
+		return 0, errUnpacked
+	}
+	n, err := u.copies.Write(p)
+	u.copied += int64(n)
+	return n, err
+}
+
+var errUnpacked = fmt.Errorf("the archive unpacks to more than %d bytes: split it", int64(maxUnpacked))
 
 // countedReader fails after [maxUnpacked] bytes over all files.
 type countedReader struct {
@@ -228,7 +241,7 @@ type countedReader struct {
 func (r *countedReader) Read(p []byte) (int, error) {
 	n, err := r.input.Read(p)
 	if *r.total += int64(n); *r.total > maxUnpacked {
-		return 0, fmt.Errorf("the archive unpacks to more than %d bytes: split it", int64(maxUnpacked))
+		return 0, errUnpacked
 	}
 	return n, err
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
 )
 
 // chooseParts returns the files that hold readings, all in one format, and reports the others.
@@ -58,7 +59,7 @@ func (p part) check(wanted Format) error {
 		file = p.name + " in the archive"
 	}
 	switch {
-	case p.content.name == emptyFile:
+	case p.content.name == table.Empty:
 		return fmt.Errorf("%s is empty", file)
 	case p.format == "":
 		return fmt.Errorf("%s is %s%s", file, p.content.name, nextStep(p.content.name))
@@ -71,12 +72,12 @@ func (p part) check(wanted Format) error {
 // nextStep returns an advice for a file that cannot be read.
 func nextStep(what string) string {
 	switch {
-	case strings.Contains(what, "spreadsheet"):
-		return ": save the sheet with the readings as CSV"
+	case table.IsSpreadsheet(what):
+		return ": save the sheet with the readings as xlsx or CSV"
 	case strings.Contains(what, "packed") || strings.HasSuffix(what, " archive"):
 		return ": unpack it first"
 	}
-	return ": download the readings as CSV or XML"
+	return ": download the readings as CSV, xlsx or Green Button XML"
 }
 
 // isTable reports whether a text has readings. The name must do if dates only stand in a header.
@@ -91,9 +92,9 @@ func (p part) isNamedCSV() bool {
 // leaveOut reports a file that is not read. If it may hold readings, it counts as a problem.
 func (p part) leaveOut(b *intervals.Builder, chosen Format) error {
 	switch {
-	case strings.Contains(p.content.name, "spreadsheet"):
+	case table.IsSpreadsheet(p.content.name):
 		b.BeginPart(p.name)
-		return b.Skip(1, "", errors.New("spreadsheets are not read: save it as CSV if it holds readings"))
+		return b.Skip(1, "", errors.New("this kind of spreadsheet is not read: save it as xlsx or CSV if it holds readings"))
 	case p.format == CSV && chosen == CSV && p.table != noTable && p.isNamedCSV():
 		b.BeginPart(p.name)
 		return b.Skip(1, "", errors.New("no row has a date and a number: import the file alone if it holds readings"))

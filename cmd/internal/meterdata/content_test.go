@@ -150,7 +150,7 @@ func TestChoice(t *testing.T) {
 	}
 	for _, c := range []struct{ text, problem string }{
 		{zipOf(t, "a.csv", csv, "b.csv", "name,value\nx,5\n"), "b.csv, line 1: no row has a date and a number"},
-		{zipOf(t, "a.csv", csv, "b.xlsx", zipOf(t, "xl/workbook.xml", "")), "b.xlsx, line 1: spreadsheets are not read"},
+		{zipOf(t, "a.csv", csv, "b.ods", zipOf(t, "META-INF/manifest.xml", "")), "b.ods, line 1: this kind of spreadsheet is not read"},
 	} {
 		file, err := ReadFile(writeFile(t, c.text), Auto, intervals.Options{})
 		if err != nil || file.Summary.Skipped != 1 || !strings.HasPrefix(file.Summary.Errors[0].Error(), c.problem) {

@@ -2,16 +2,13 @@ package meterdata
 
 import (
 	"bytes"
-	"encoding/binary"
 	"encoding/xml"
 	"io"
 	"regexp"
 	"strings"
-	"unicode/utf16"
-)
 
-// headBytes is the length of the beginning that decides what a file contains.
-const headBytes = 64 << 10
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
+)
 
 // content is the result of detecting what a file contains.
 type content struct {
@@ -40,26 +37,6 @@ const (
 	isTable
 )
 
-// signatures are the first bytes of files that hold no readings, or none that can be read.
-var signatures = []struct{ magic, name string }{
-	{"%PDF-", "a PDF document"},
-	{"\x89PNG", "a picture"},
-	{"\xff\xd8\xff", "a picture"},
-	{"GIF8", "a picture"},
-	{"\x00\x00\x00\x01Bud1", "a folder's settings on macOS"},
-	{"\x00\x05\x16\x07", "file attributes of macOS"},
-	{"{\\rtf", "a text document"},
-	{"\xd0\xcf\x11\xe0", "a document or spreadsheet of an old Office version"},
-	{"7z\xbc\xaf\x27\x1c", "a 7z archive"},
-	{"Rar!", "a RAR archive"},
-	{"BZh", "a file packed with bzip2"},
-	{"\xfd7zXZ", "a file packed with xz"},
-	{"PK\x05\x06", "an empty archive"},
-	{"SQLite format 3", "a database"},
-}
-
-const emptyFile = "an empty file"
-
 // detect returns the content of a file by its beginning.
 func detect(head []byte) content {
 	const tarMagicAt = 257
@@ -71,18 +48,12 @@ func detect(head []byte) content {
 	case len(head) > tarMagicAt && bytes.HasPrefix(head[tarMagicAt:], []byte("ustar")):
 		return content{packed: packedTar}
 	}
-	for _, s := range signatures {
-		if bytes.HasPrefix(head, []byte(s.magic)) {
-			return content{name: s.name}
-		}
+	if kind := table.Kind(head); kind != "" {
+		return content{name: kind}
 	}
-	text, ok := decodeHead(head)
+	text := table.Decode(head)
 	switch trimmed := strings.TrimSpace(text); {
-	case !ok:
-		return content{name: "binary data"}
-	case trimmed == "":
-		return content{name: emptyFile}
-	case trimmed[0] == '<':
+	case strings.HasPrefix(trimmed, "<"):
 		return detectXML(trimmed)
 	case isNEM(trimmed):
 		return content{format: NEM12}
@@ -92,26 +63,7 @@ func detect(head []byte) content {
 	return content{format: CSV, table: findTable(text)}
 }
 
-// decodeHead converts the beginning of a text to UTF-8 if it is UTF-16 with a byte order mark.
-// ok is false for data that is no text.
-func decodeHead(head []byte) (text string, ok bool) {
-	var order binary.ByteOrder
-	switch {
-	case bytes.HasPrefix(head, []byte("\xff\xfe")):
-		order = binary.LittleEndian
-	case bytes.HasPrefix(head, []byte("\xfe\xff")):
-		order = binary.BigEndian
-	default:
-		return string(bytes.TrimPrefix(head, []byte("\xef\xbb\xbf"))), bytes.IndexByte(head, 0) < 0
-	}
-	var units []uint16
-	for at := 2; at+1 < len(head); at += 2 {
-		units = append(units, order.Uint16(head[at:]))
-	}
-	return string(utf16.Decode(units)), true
-}
-
-// detectXML distinguishes Green Button files from web pages and other XML by the root element.
+// detectXML distinguishes Green Button files from other XML by the root element.
 func detectXML(text string) content {
 	decoder := xml.NewDecoder(strings.NewReader(text))
 	decoder.Strict = false
@@ -128,8 +80,6 @@ func detectXML(text string) content {
 		switch name := strings.ToLower(root.Name.Local); name {
 		case "feed":
 			return content{format: GreenButton}
-		case "html", "head", "body", "div", "table", "title":
-			return content{name: "a web page"}
 		case "stylesheet", "transform":
 			return content{name: "a stylesheet"}
 		default:

@@ -7,15 +7,12 @@ import (
 	"os"
 	"strings"
 
-	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
-
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/dsmr"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/greenbutton"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/nem12"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/portalcsv"
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
 )
 
 // Format is the format of a file.
@@ -23,21 +20,23 @@ type Format string
 
 // The formats.
 const (
-	Auto        Format = "" // the content of the file decides
-	CSV         Format = "csv"
+	Auto        Format = ""      // the content of the file decides
+	CSV         Format = "csv"   // also the sheets of workbooks
 	NEM12       Format = "nem12" // also NEM13; the header of the file distinguishes them
 	GreenButton Format = "greenbutton"
 	DSMR        Format = "dsmr" // P1 telegrams of smart meters
 )
 
 // FormatNames lists the formats for help texts and errors.
-const FormatNames = "csv, nem12, greenbutton or dsmr"
+const FormatNames = "csv, xlsx, nem12, greenbutton or dsmr"
 
 // ParseFormat parses the name of a format.
 func ParseFormat(text string) (Format, error) {
 	switch f := Format(strings.ToLower(text)); f {
 	case Auto, CSV, NEM12, GreenButton, DSMR:
 		return f, nil
+	case "xlsx":
+		return CSV, nil
 	}
 	return "", fmt.Errorf("format %q is not known: want %s", text, FormatNames)
 }
@@ -69,7 +68,7 @@ func ReadFile(name string, f Format, o intervals.Options) (intervals.File, error
 
 // readContent reads all files with readings in a file, and returns their format.
 func readContent(b *intervals.Builder, file *io.SectionReader, f Format) (found Format, err error) {
-	var u unpacker
+	u := unpacker{sheets: b.Options().Sheets}
 	defer func() { err = errors.Join(err, u.close()) }()
 	if err := u.add("", 0, file); err != nil {
 		return f, err
@@ -81,19 +80,19 @@ func readContent(b *intervals.Builder, file *io.SectionReader, f Format) (found 
 	if parts[0].format == CSV {
 		return CSV, readCSV(b, parts)
 	}
-	log := dsmr.NewLog(b)
+	log, days := dsmr.NewLog(b), nem12.NewReader(b)
 	for _, p := range parts {
 		if len(parts) > 1 {
 			b.BeginPart(p.name)
 		}
-		if err := readPart(b, log, p); err != nil {
+		if err := readPart(b, log, days, p); err != nil {
 			if p.name != "" {
 				err = fmt.Errorf("%s in the archive: %w", p.name, err)
 			}
 			return p.format, err
 		}
 	}
-	return parts[0].format, log.Finish()
+	return parts[0].format, errors.Join(log.Finish(), days.Finish())
 }
 
 // checkRegular returns an error unless the name is that of a regular file. It runs before
@@ -138,24 +137,35 @@ func readCSV(b *intervals.Builder, parts []part) error {
 	if len(files) == 1 {
 		files[0].Name = ""
 	}
-	return portalcsv.Read(b, files)
+	err := portalcsv.Read(b, files)
+	if parts[0].isSheet {
+		u := &b.Summary().Understood
+		u.Encoding, u.Separator = "xlsx", ""
+	}
+	return err
 }
 
 // readPart reads one file with the reader of its format.
-func readPart(b *intervals.Builder, log *dsmr.Log, p part) error {
-	file, err := p.open()
+func readPart(b *intervals.Builder, log *dsmr.Log, days *nem12.Reader, p part) error {
+	text, err := table.OpenText(p.open)
+	if err != nil {
+		return err
+	}
+	open := text.Open
+	if p.format != NEM12 && text.Encoding == table.Windows1252 { // XML names its encoding, and a CRC covers bytes.
+		open = p.open
+	}
+	file, err := open()
 	if err != nil {
 		return err
 	}
 	defer file.Close() //nolint:errcheck // it was only read
-	// A text in UTF-16 is converted to UTF-8.
-	text := transform.NewReader(file, unicode.BOMOverride(encoding.Nop.NewDecoder()))
 	switch p.format {
 	case NEM12:
-		return nem12.Read(text, b)
+		return days.Read(file)
 	case GreenButton:
-		return greenbutton.Read(text, b)
+		return greenbutton.Read(file, b)
 	default:
-		return log.Read(b.Part(), text)
+		return log.Read(b.Part(), file)
 	}
 }

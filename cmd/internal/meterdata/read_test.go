@@ -51,13 +51,13 @@ func TestArchives(t *testing.T) {
 	if err != nil || file.Summary.Meters[0].KWh != "10" {
 		t.Errorf("one file: %v, %+v", err, file.Summary)
 	}
-	// The parts count as one file. If two of them have the same values, the first one counts.
+	// The parts count as one file. If two of them have a day and neither is later, the first one counts.
 	file, err = ReadFile(writeArchive(t, "in/", "", "in/a.csv", one, "__MACOSX/._a.csv", "x", "in/b.csv", nemDay("20240102", "5,x,5,5"), "in/c.csv", nemDay("20240102", "7,7,7,7")),
 		NEM12, intervals.Options{})
-	if err != nil || file.Summary.Meters[0].KWh != "32" || file.Summary.Skipped != 4 {
+	if err != nil || file.Summary.Meters[0].KWh != "25" || file.Summary.Skipped != 2 || file.Summary.Errors[1].Energy != "28 kWh" {
 		t.Errorf("three files: %v, %+v", err, file.Summary)
 	}
-	for i, want := range []string{`in/b.csv, line 3, meter "N1/E1": value "x"`, `in/c.csv, line 3, meter "N1/E1": duplicate value`} {
+	for i, want := range []string{`in/b.csv, line 3, meter "N1/E1": value "x"`, `in/c.csv, line 3, meter "N1/E1": duplicate day`} {
 		if got := file.Summary.Errors[i].Error(); !strings.HasPrefix(got, want) {
 			t.Errorf("error %d is %s", i, got)
 		}
@@ -92,8 +92,8 @@ func TestReadFileRefuses(t *testing.T) {
 		"a broken part":        {writeFile(t, string(data[:40])+"\xff\xff"+string(data[42:])), "a in the archive: "},
 		"another format":       {writeFile(t, "<feed/>"), "the file is greenbutton, not nem12: leave out --format"},
 		"only another format":  {writeArchive(t, "a.csv", "2024-01-01,1\n", "b", "<html>"), "the archive contains no readings in the format nem12, only a.csv (in the format csv), b (a web page)"},
-		"a packed page":        {writeArchive(t, "a.html", "<!DOCTYPE html>\n<html lang='en'>"), "a.html in the archive is a web page: download the readings as CSV or XML"},
-		"a spreadsheet":        {writeArchive(t, "[Content_Types].xml", "<a/>", "xl/workbook.xml", "<b/>"), "the file is a spreadsheet: save the sheet with the readings as CSV"},
+		"a packed page":        {writeArchive(t, "a.html", "<!DOCTYPE html>\n<html lang='en'>"), "a.html in the archive is a web page: download the readings as CSV, xlsx or Green Button XML"},
+		"a spreadsheet":        {writeArchive(t, "[Content_Types].xml", "<a/>", "xl/workbook.xml", "<b/>"), "the workbook is damaged"},
 		"a RAR archive":        {writeFile(t, "Rar!\x1a\x07"), "the file is a RAR archive: unpack it first"},
 		"an empty file":        {writeFile(t, " \n"), "the file is empty"},
 		"a password":           {writeFile(t, protected), "a in the archive is protected by a password: unpack it first"},

@@ -1,12 +1,16 @@
 package table
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/csv"
 	"errors"
 	"fmt"
 	"io"
 	"regexp"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 )
 
 // Row is one record of a file, with the number of its first line.
@@ -45,8 +49,40 @@ type Dialect struct {
 	Lazy      bool // quotation marks within cells are ordinary characters
 }
 
-// Each calls do for all rows of a text, until it returns an error. The cells are reused.
+// Each calls do for all rows of a text with line feeds, until it returns an error. The cells are reused.
 func (d Dialect) Each(text io.Reader, do func(Row) error) error {
+	// Lines without quotation marks are cut here, which is several times faster than the library.
+	var buffer bytes.Buffer
+	separator, row := string(d.Separator), Row{}
+	for {
+		if _, err := buffer.ReadFrom(io.LimitReader(text, HeadBytes)); err != nil {
+			return fmt.Errorf("reading the file: %w", err)
+		}
+		block := buffer.Bytes()
+		end := bytes.LastIndexByte(block, '\n') + 1
+		if end == 0 || bytes.IndexByte(block[:end], '"') >= 0 {
+			return d.eachQuoted(io.MultiReader(&buffer, text), row.Line, do)
+		}
+		for line := range strings.Lines(string(buffer.Next(end))) {
+			if row.Line++; line == "\n" {
+				continue
+			}
+			row.Cells = row.Cells[:0]
+			for cell := range strings.SplitSeq(line[:len(line)-1], separator) {
+				if cell != "" && (cell[0] <= ' ' || cell[0] >= utf8.RuneSelf) && d.Separator != '\t' {
+					cell = strings.TrimLeftFunc(cell, unicode.IsSpace)
+				}
+				row.Cells = append(row.Cells, cell)
+			}
+			if err := do(row); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// eachQuoted reads the rows that follow some lines.
+func (d Dialect) eachQuoted(text io.Reader, before int, do func(Row) error) error {
 	records := csv.NewReader(text)
 	records.Comma, records.LazyQuotes, records.TrimLeadingSpace = d.Separator, d.Lazy, d.Separator != '\t'
 	records.FieldsPerRecord, records.ReuseRecord = -1, true
@@ -55,6 +91,9 @@ func (d Dialect) Each(text io.Reader, do func(Row) error) error {
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
+		if wrong, is := errors.AsType[*csv.ParseError](err); is {
+			wrong.StartLine, wrong.Line = before+wrong.StartLine, before+wrong.Line
+		}
 		if err != nil {
 			return fmt.Errorf("reading the file: %w", err)
 		}
@@ -62,7 +101,7 @@ func (d Dialect) Each(text io.Reader, do func(Row) error) error {
 		for i, cell := range cells {
 			cells[i] = formulaText(cell)
 		}
-		if err := do(Row{line, cells}); err != nil {
+		if err := do(Row{before + line, cells}); err != nil {
 			return err
 		}
 	}
@@ -77,55 +116,82 @@ func formulaText(cell string) string {
 	return cell
 }
 
-// sampleBytes is the beginning of a text that shows its separator.
-const sampleBytes = 256 << 10
+// sampleRows and sampleBytes limit the beginning of a text that shows its separator and its titles.
+const (
+	sampleRows  = 500
+	sampleBytes = 4 << 20
+)
+
+// Sample returns the first rows of a text as [Read] does, and the dialect with which they have the highest score.
+func (t Text) Sample(score func(Row) int) (Dialect, []Row, error) {
+	content, err := t.Open()
+	if err != nil {
+		return Dialect{}, nil, err
+	}
+	defer content.Close() //nolint:errcheck // it was only read
+	head, err := io.ReadAll(io.LimitReader(content, sampleBytes+1))
+	d, rows, _ := bestDialect(string(head), score)
+	return d, rows, err
+}
+
+func bestDialect(text string, score func(Row) int) (d Dialect, sample []Row, most int) {
+	if len(text) > sampleBytes {
+		text = text[:cmp.Or(strings.LastIndexByte(text[:sampleBytes], '\n')+1, sampleBytes)]
+	}
+	for i, s := range Separators {
+		rows, lazy := split(text, s.Mark, sampleRows)
+		if total := sum(rows, score); total > most || i == 0 {
+			d, sample, most = Dialect{s.Mark, lazy}, rows, total
+		}
+	}
+	return d, sample, most
+}
+
+func sum(rows []Row, score func(Row) int) (total int) {
+	for _, r := range rows {
+		total += score(r)
+	}
+	return total
+}
 
 // separatorLine matches the first line with which a file tells Excel its separator.
 var separatorLine = regexp.MustCompile(`^"?sep=."?\n`)
 
-// Read returns the rows of a text that are not empty, without spaces around their cells. The separator is the one
-// with which the rows have the highest score. There are no rows if that is zero.
-func Read(text string, score func(Row) int) (rows []Row, separator rune) {
-	text = separatorLine.ReplaceAllString(text, "\n")
-	most := 0
-	for _, s := range Separators {
-		sum := 0
-		for _, r := range split(text[:min(len(text), sampleBytes)], s.Mark) {
-			sum += score(r)
-		}
-		if sum > most {
-			most, separator = sum, s.Mark
-		}
-	}
-	if most == 0 {
-		return nil, 0
-	}
-	return split(text, separator), separator
-}
+var errEnough = errors.New("enough rows")
 
-// split returns the rows of a text. If a quotation mark has no partner, each line is a row: else the row
-// would swallow all lines up to the next mark.
-func split(text string, separator rune) (rows []Row) {
+// split returns the rows of a text, or only the first ones if most is not 0. If a quotation mark has no partner, each
+// line is a row: else the row would swallow all lines up to the next mark. lazy reports such a mark within a cell.
+func split(text string, separator rune, most int) (rows []Row, lazy bool) {
+	if line := separatorLine.FindString(text); line != "" {
+		text = text[len(line)-1:]
+	}
 	before := 0
 	keep := func(r Row) error {
 		kept := Row{before + r.Line, make([]string, len(r.Cells))}
 		for i, cell := range r.Cells {
 			kept.Cells[i] = strings.TrimSpace(cell)
 		}
-		if len(kept.Filled()) > 0 {
-			rows = append(rows, kept)
+		if len(kept.Filled()) == 0 {
+			return nil
+		}
+		if rows = append(rows, kept); len(rows) == most {
+			return errEnough
 		}
 		return nil
 	}
-	if (Dialect{Separator: separator}).Each(strings.NewReader(text), keep) == nil {
-		return rows
+	strict := Dialect{Separator: separator}.Each(strings.NewReader(text), keep)
+	if strict == nil || errors.Is(strict, errEnough) {
+		return rows, false
 	}
 	rows = nil
 	for line := range strings.Lines(text) {
-		if (Dialect{separator, true}).Each(strings.NewReader(strings.TrimSuffix(line, "\n")), keep) != nil {
-			rows = append(rows, Row{before + 1, []string{line}})
+		err := Dialect{separator, true}.Each(strings.NewReader(strings.TrimSuffix(line, "\n")), keep)
+		if errors.Is(err, errEnough) {
+			break
 		}
-		before++
+		if before++; err != nil {
+			rows = append(rows, Row{before, []string{line}})
+		}
 	}
-	return rows
+	return rows, errors.Is(strict, csv.ErrBareQuote)
 }

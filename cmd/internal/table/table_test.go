@@ -2,11 +2,15 @@ package table
 
 import (
 	"fmt"
+	"io"
+	"strconv"
 	"strings"
 	"testing"
+	"testing/iotest"
 
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
+	"pgregory.net/rapid"
 )
 
 func TestDecode(t *testing.T) {
@@ -28,13 +32,67 @@ func TestDecode(t *testing.T) {
 		"UTF-16 without a mark": encode(unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM).NewEncoder()),
 		"the other byte first":  encode(unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM).NewEncoder()),
 	} {
-		if got, err := Decode([]byte(file)); got != want || err != nil {
-			t.Errorf("%s: %q, %v", name, got, err)
+		if got := Decode([]byte(file)); got != want {
+			t.Errorf("%s: %q", name, got)
 		}
 	}
 }
 
 func cells(r Row) int { return len(r.Cells) - 1 }
+
+// read returns the rows of a file, or the error.
+func read(file []byte) string {
+	rows, _, err := Read(file, cells)
+	if err != nil {
+		return err.Error()
+	}
+	var got []string
+	for _, r := range rows {
+		got = append(got, fmt.Sprintf("{%d %q}", r.Line, r.Cells))
+	}
+	return fmt.Sprint(got)
+}
+
+func TestKind(t *testing.T) {
+	for text, want := range map[string]string{
+		"{\n \"a\": 1}": "a JSON file", "\ufeff[{}]": "a JSON file", "[[1,2]]": "a JSON file", "[Time];[kWh]\n": "", " \r\n": Empty,
+		"<?xml version='1.0'?>\n<!DOCTYPE html>\n<html>": "a web page", "<feed>": "", "UNA:+.? 'UNB+UNOC": "an EDIFACT message, such as MSCONS",
+		"\x00\x00\x00\x18ftyp\x00\x00\x00\x00": "binary data", "t\x00;\x00k\x00W\x00h\x00": "", "%PDF-1.7": "a PDF document",
+	} {
+		if got := Kind([]byte(text)); got != want {
+			t.Errorf("%q is %q, want %q", text, got, want)
+		}
+	}
+}
+
+// TestEach compares the rows of long texts with those that the library reads alone.
+func TestEach(t *testing.T) {
+	letters := rapid.RuneFrom([]rune("a1 ;;;\t\n\n\u00a0ä\""))
+	rapid.Check(t, func(t *rapid.T) {
+		line := strings.ReplaceAll(rapid.StringOf(letters).Draw(t, "line"), `"`, "")
+		text := strings.Repeat(line, rapid.IntRange(0, 2*HeadBytes/(len(line)+1)).Draw(t, "times")) + rapid.StringOf(letters).Draw(t, "end")
+		d := Dialect{Separator: rapid.SampledFrom([]rune(";\t")).Draw(t, "separator")}
+		var got, want strings.Builder
+		to := func(out *strings.Builder) func(Row) error {
+			return func(r Row) error {
+				out.WriteString(strconv.Itoa(r.Line) + strings.Join(r.Cells, "|") + "\n")
+				return nil
+			}
+		}
+		a, b := d.Each(strings.NewReader(text), to(&got)), d.eachQuoted(strings.NewReader(text), 0, to(&want))
+		if got.String() != want.String() || fmt.Sprint(a) != fmt.Sprint(b) {
+			t.Fatalf("got %.200q, %v; want %.200q, %v", &got, a, &want, b)
+		}
+	})
+}
+
+// TestLineEndsAcrossReads has a carriage return at the end of one read and its line feed in the next.
+func TestLineEndsAcrossReads(t *testing.T) {
+	got, err := io.ReadAll(&lineFeeds{input: iotest.OneByteReader(strings.NewReader("a\r\n\r\nb\r\rc\n\n"))})
+	if string(got) != "a\n\nb\n\nc\n\n" || err != nil {
+		t.Errorf("%q, %v", got, err)
+	}
+}
 
 func TestRead(t *testing.T) {
 	for text, want := range map[string]string{
@@ -45,12 +103,7 @@ func TestRead(t *testing.T) {
 		"a,\"b,1\nc,d,2\n":                  `[{1 ["a" "b,1"]} {2 ["c" "d" "2"]}]`,
 		"one cell\n":                        `[]`,
 	} {
-		rows, _ := Read(text, cells)
-		var got []string
-		for _, r := range rows {
-			got = append(got, fmt.Sprintf("{%d %q}", r.Line, r.Cells))
-		}
-		if fmt.Sprint(got) != want {
+		if got := read([]byte(text)); got != want {
 			t.Errorf("%q: %s, want %s", text, got, want)
 		}
 	}
@@ -60,11 +113,7 @@ func TestRead(t *testing.T) {
 func FuzzRead(f *testing.F) {
 	f.Add([]byte("a;\"b\r\nc\";1\r\nd;e\"\n"))
 	f.Fuzz(func(t *testing.T, file []byte) {
-		text, err := Decode(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		rows, _ := Read(text, cells)
+		rows, _, _ := Read(file, cells)
 		for i := 1; i < len(rows); i++ {
 			if rows[i].Line <= rows[i-1].Line {
 				t.Errorf("line %d follows line %d", rows[i].Line, rows[i-1].Line)

@@ -12,45 +12,52 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// Charset is the encoding of a text, as the whole file shows it.
-type Charset struct {
-	Name     string
-	encoding encoding.Encoding // nil for UTF-8
+// Text is a file with text, which can be read several times.
+type Text struct {
+	Encoding string            // its name, as the whole file shows it
+	decoding encoding.Encoding // nil for UTF-8
 	mark     int               // length of the byte order mark
+	open     func() (io.ReadCloser, error)
 }
 
-var charsets = []struct {
-	mark string
-	Charset
-}{
-	{"\xef\xbb\xbf", Charset{"UTF-8", nil, 3}},
-	{"\xff\xfe", Charset{"UTF-16", unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM), 2}},
-	{"\xfe\xff", Charset{"UTF-16", unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM), 2}},
-	// Without a mark, every other byte of a UTF-16 file is still zero.
-	{"\x00", Charset{"UTF-16", unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM), 0}},
-}
+// Windows1252 is the encoding of a text that has no other. It includes Latin-1.
+const Windows1252 = "Windows-1252"
 
-// FindCharset returns the encoding of a file: the one of its byte order mark, else UTF-8 if
-// the whole text is valid, else Windows-1252, which includes Latin-1.
-func FindCharset(content io.Reader) (Charset, error) {
-	buffer := make([]byte, 64<<10)
-	n, err := io.ReadFull(content, buffer)
-	if err != nil && !errors.Is(err, io.ErrUnexpectedEOF) && !errors.Is(err, io.EOF) {
-		return Charset{}, err
+// maxExamined bytes show the encoding of a file.
+const maxExamined = 1 << 30
+
+// OpenText finds the encoding of a file: that of its byte order mark, else UTF-16 by its zeros, else UTF-8 if the
+// whole text is valid, else Windows-1252.
+func OpenText(open func() (io.ReadCloser, error)) (Text, error) {
+	content, err := open()
+	if err != nil {
+		return Text{}, err
 	}
-	for _, c := range charsets {
-		if bytes.HasPrefix(buffer[:n], []byte(c.mark)) {
-			return c.Charset, nil
+	defer content.Close() //nolint:errcheck // it was only read
+	head, err := io.ReadAll(io.LimitReader(content, HeadBytes))
+	if err != nil || bytes.HasPrefix(head, []byte(byteOrderMark)) {
+		return Text{"UTF-8", nil, len(byteOrderMark), open}, err
+	}
+	var zeros [2]int
+	for i, c := range head {
+		if c == 0 {
+			zeros[i%2]++
 		}
 	}
-	if n > 1 && buffer[1] == 0 {
-		return Charset{"UTF-16", unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM), 0}, nil
+	for i, order := range []unicode.Endianness{unicode.BigEndian, unicode.LittleEndian} {
+		t := Text{"UTF-16", unicode.UTF16(order, unicode.IgnoreBOM), 0, open}
+		if bytes.HasPrefix(head, []byte([]string{"\xfe\xff", "\xff\xfe"}[i])) {
+			t.mark = 2
+		}
+		// Without a mark, nearly every other byte is still zero, and hardly any of the others.
+		if t.mark > 0 || zeros[i] > len(head)/4 && zeros[1-i] <= len(head)/20 {
+			return t, nil
+		}
 	}
-	valid, err := isUTF8(io.MultiReader(bytes.NewReader(buffer[:n]), content))
-	if err != nil || valid {
-		return Charset{Name: "UTF-8"}, err
+	if valid, err := isUTF8(io.MultiReader(bytes.NewReader(head), io.LimitReader(content, maxExamined))); err != nil || valid {
+		return Text{Encoding: "UTF-8", open: open}, err
 	}
-	return Charset{Name: "Windows-1252", encoding: charmap.Windows1252}, nil
+	return Text{Windows1252, charmap.Windows1252, 0, open}, nil
 }
 
 // isUTF8 reports whether a whole text is valid UTF-8.
@@ -84,33 +91,33 @@ func isUTF8(text io.Reader) (bool, error) {
 	}
 }
 
-// Text returns the content of a file as UTF-8 with line feeds.
-func (c Charset) Text(content io.Reader) (io.Reader, error) {
-	if _, err := io.CopyN(io.Discard, content, int64(c.mark)); err != nil {
+// Open returns the content of the file as UTF-8 with line feeds.
+func (t Text) Open() (io.ReadCloser, error) {
+	file, err := t.open()
+	if err != nil {
 		return nil, err
 	}
-	if c.encoding != nil {
-		content = transform.NewReader(content, c.encoding.NewDecoder())
+	if _, err := io.CopyN(io.Discard, file, int64(t.mark)); err != nil {
+		return nil, errors.Join(err, file.Close())
 	}
-	return &lineFeeds{input: content}, nil
+	if t.decoding == nil {
+		return &lineFeeds{input: file, Closer: file}, nil
+	}
+	return &lineFeeds{input: transform.NewReader(file, t.decoding.NewDecoder()), Closer: file}, nil
 }
 
 // Decode returns a file in memory as UTF-8 with line feeds.
-func Decode(file []byte) (string, error) {
-	c, err := FindCharset(bytes.NewReader(file))
-	if err != nil {
-		return "", err
-	}
-	text, err := c.Text(bytes.NewReader(file))
-	if err != nil {
-		return "", err
-	}
-	all, err := io.ReadAll(text)
-	return string(all), err
+func Decode(file []byte) string {
+	// Reading memory does not fail, and the decoders replace what they cannot decode.
+	text, _ := OpenText(func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(file)), nil })
+	content, _ := text.Open()
+	all, _ := io.ReadAll(content)
+	return string(all)
 }
 
 // lineFeeds converts the line ends of Windows and of old Macs to line feeds.
 type lineFeeds struct {
+	io.Closer
 	input    io.Reader
 	returned bool // the last byte was a carriage return
 }
@@ -118,17 +125,16 @@ type lineFeeds struct {
 func (l *lineFeeds) Read(p []byte) (int, error) {
 	n, err := l.input.Read(p)
 	kept := 0
-	for _, c := range p[:n] {
-		if c == '\n' && l.returned {
-			l.returned = false
-			continue // The line feed for the carriage return is there.
+	for rest := p[:n]; len(rest) > 0; {
+		if l.returned && rest[0] == '\n' { // The line feed for the carriage return is there.
+			rest = rest[1:]
 		}
-		l.returned = c == '\r'
-		if l.returned {
-			c = '\n'
+		var line []byte
+		line, rest, l.returned = bytes.Cut(rest, []byte{'\r'})
+		if kept += copy(p[kept:], line); l.returned {
+			p[kept] = '\n'
+			kept++
 		}
-		p[kept] = c
-		kept++
 	}
 	return kept, err
 }

@@ -28,6 +28,8 @@ type Describer struct {
 	// Terminal adds durations to numbers of blocks and epochs. Brief leaves out the lane, the nonce and a
 	// time of issue that has passed. Without them, the text is that which programs read.
 	Terminal, Brief bool
+	// Verbose lists all meters of a batch instead of a summary.
+	Verbose bool
 }
 
 // ErrNoWords means that this program has no description for a command.
@@ -57,7 +59,7 @@ func (d Describer) Command(e envelope.Envelope) (string, error) {
 	return b.String(), nil
 }
 
-// Commands describes several commands of one kind that differ only in what they do, one on each line. id is a
+// Commands describes several commands of one kind that differ only in what they do. id is a
 // hash of all of them.
 func (d Describer) Commands(list []envelope.Envelope, id []byte) (string, error) {
 	c, err := command.Parse(list[0])
@@ -66,12 +68,12 @@ func (d Describer) Commands(list []envelope.Envelope, id []byte) (string, error)
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s, %s\n", c.Name(), phrase.Count(uint64(len(list)), "command"))
-	for _, e := range list {
-		said, err := d.Effect(e)
-		if err != nil {
-			return "", err
-		}
-		fmt.Fprintf(&b, "  %s\n", strings.Join(said, " "))
+	lines, err := d.effects(list)
+	if err != nil {
+		return "", err
+	}
+	for _, line := range lines {
+		fmt.Fprintf(&b, "  %s\n", line)
 	}
 	d.place(&b, c)
 	for _, s := range list[0].Signatures {
@@ -79,6 +81,30 @@ func (d Describer) Commands(list []envelope.Envelope, id []byte) (string, error)
 	}
 	fmt.Fprintf(&b, "  identity     %s (of all together; compare these digits on a second device)\n", ShortHash(id))
 	return b.String(), nil
+}
+
+// effects describes each of several commands in a line, and meters in a summary.
+func (d Describer) effects(list []envelope.Envelope) (lines []string, err error) {
+	var meters []*fsm.RegisterMeters
+	for _, e := range list {
+		c, err := command.Parse(e)
+		if err != nil {
+			return nil, err
+		}
+		said, err := d.Effect(e)
+		if err != nil {
+			return nil, err
+		}
+		if b, is := c.Body().(*fsm.RegisterMeters); is {
+			meters, lines = append(meters, b), append(lines, said...)
+		} else {
+			lines = append(lines, strings.Join(said, " "))
+		}
+	}
+	if len(meters) == len(list) && len(lines) > shownGroups && !d.Verbose {
+		return summarizeMeters(meters), nil
+	}
+	return lines, nil
 }
 
 // place describes the cluster, the order and the lifetime of a command.

@@ -47,26 +47,8 @@ func ShortHash(hash []byte) string {
 	return h[0:4] + " " + h[4:8] + " " + h[8:12] + " " + h[12:16]
 }
 
-// Escape makes text safe for a terminal. It writes control characters and marks that change the
-// direction of writing as escape sequences such as \u202e. Names in files and answers of nodes
-// are text from other people and could control the terminal.
-func Escape(text string) string {
-	if strings.IndexFunc(text, phrase.Steers) < 0 {
-		return text
-	}
-	var b strings.Builder
-	for _, r := range text {
-		if phrase.Steers(r) {
-			fmt.Fprintf(&b, "\\u%04x", r)
-		} else {
-			b.WriteRune(r)
-		}
-	}
-	return b.String()
-}
-
-// Line is like [Escape], for text that must stay on one line.
-func Line(text string) string { return Escape(strings.Join(strings.Fields(text), " ")) }
+// Line is like [phrase.Escape], for text that must stay on one line.
+func Line(text string) string { return phrase.Escape(strings.Join(strings.Fields(text), " ")) }
 
 // name returns an id unchanged and quotes any other text. Strings in a payload are free text
 // until the cluster checks them. Without quotes, one could complete the sentence around it or

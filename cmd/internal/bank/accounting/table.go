@@ -6,7 +6,7 @@ import (
 	"math/big"
 	"slices"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/bank/sheet"
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
 )
 
 // WriteTable writes one row for each posting, for a spreadsheet.
@@ -15,10 +15,10 @@ func (b *Books) WriteTable(out io.Writer) error {
 	for _, t := range b.entries() {
 		for _, p := range t.postings {
 			debit, credit := b.sides(p.amount)
-			rows = append(rows, []string{day(t.at), t.receipt, sheet.Text(t.about.party), sheet.Text(t.about.text), sheet.Text(t.about.reference), p.account, debit, credit, b.money.Symbol})
+			rows = append(rows, []string{day(t.at), t.receipt, t.about.party, t.about.text, t.about.reference, p.account, debit, credit, b.money.Symbol})
 		}
 	}
-	return sheet.Write(out, rows)
+	return table.Sheet{Rows: rows, Numbers: []string{"Debit", "Credit"}}.CSV(out)
 }
 
 // WriteBalances writes a trial balance: one row for each account, with the balances at both ends of
@@ -37,7 +37,7 @@ func (b *Books) WriteBalances(out io.Writer) error {
 		row[6], row[7] = b.sides(b.closing[account])
 		rows = append(rows, row)
 	}
-	return sheet.Write(out, rows)
+	return table.Sheet{Rows: rows, Numbers: rows[0][2:8]}.CSV(out)
 }
 
 // sides returns an amount as debit or as credit. Zero is empty on both sides.

@@ -8,7 +8,6 @@ import (
 	"io"
 	"math/big"
 	"path"
-	"regexp"
 	"strings"
 	"time"
 
@@ -72,7 +71,7 @@ func Read(path string, o Options) (Statement, error) {
 // Parse reads the content of such a file.
 func Parse(file []byte, o Options) (Statement, error) {
 	read := readFile
-	if bytes.HasPrefix(file, []byte("PK\x03\x04")) || bytes.HasPrefix(file, []byte("PK\x05\x06")) {
+	if table.KindOf(file) == table.Zip || bytes.HasPrefix(file, []byte("PK\x05\x06")) {
 		read = readArchive
 	}
 	pages, err := read(file, o)
@@ -94,41 +93,26 @@ var errTooMany = fmt.Errorf("it has more than %d transactions: download a shorte
 // wanted ends the refusal of a file in another format.
 const wanted = "download the statement as camt.053, camt.052, MT940 or CSV"
 
-// otherFormats are files that people take for a statement.
-var otherFormats = []struct {
-	name string
-	form *regexp.Regexp
-}{
-	{"an OFX or QFX file", regexp.MustCompile(`(?i)OFXHEADER|<OFX>`)},
-	{"a QIF file", regexp.MustCompile(`(?i)^!(type:|account)`)},
-	{"a BAI2 file", regexp.MustCompile(`^01,.*/\n02,`)},
-	{"a CODA file", regexp.MustCompile(`^00000\d{9}05[ D].{111}\n`)},
-	{"a PDF document", regexp.MustCompile(`^%PDF`)},
-	{"a JSON file", regexp.MustCompile(`^(\{\s*"|\[\s*\{)`)},
-	{"a web page", regexp.MustCompile(`(?i)^<(!doctype html|html|table)`)},
-	{"a spreadsheet", regexp.MustCompile(`^ÐÏ\x11à`)},
-}
-
 // readFile reads a file in the format that its content shows.
 func readFile(file []byte, o Options) ([]page, error) {
-	text, err := table.Decode(file)
-	if err != nil {
-		return nil, err
-	}
-	head := strings.TrimSpace(text)
-	head = head[:min(len(head), 1<<10)]
-	for _, f := range otherFormats {
-		if f.form.MatchString(head) {
-			return nil, fmt.Errorf("it is %s, which this program does not read: %s", f.name, wanted)
+	switch kind := table.KindOf(file); {
+	case kind == table.Empty:
+		return nil, errNoMovement
+	case table.IsSpreadsheet(kind), kind == table.Damaged:
+		return nil, table.KindError{Kind: kind}
+	case kind != "" && kind != table.Excel:
+		return nil, fmt.Errorf("%w: %s", table.KindError{Kind: kind}, wanted)
+	case kind == "":
+		text := table.Decode(file)
+		head := strings.TrimSpace(text)
+		if strings.HasPrefix(head, "<") {
+			return readXML(text, o.Money)
+		}
+		if swiftMessage.MatchString(head[:min(len(head), 1<<10)]) {
+			return readMT940(text, o.Money)
 		}
 	}
-	switch {
-	case strings.HasPrefix(head, "<"):
-		return readXML(text, o.Money)
-	case swiftMessage.MatchString(head):
-		return readMT940(text, o.Money)
-	}
-	p, err := readTable(text, o)
+	p, err := readTable(file, o)
 	return []page{p}, err
 }
 
@@ -142,10 +126,7 @@ func readArchive(file []byte, o Options) (all []page, err error) {
 	}
 	left, notes := int64(maxFile), []string(nil)
 	for _, f := range archive.File {
-		switch {
-		case f.Name == "[Content_Types].xml" || f.Name == "mimetype" || strings.HasPrefix(f.Name, "xl/") || strings.HasPrefix(f.Name, "_rels/") || strings.HasPrefix(f.Name, "docProps/"):
-			return nil, errors.New("it is a spreadsheet: save it as CSV, or take the CSV file of the bank")
-		case f.FileInfo().IsDir() || strings.HasPrefix(f.Name, "__MACOSX/") || path.Base(f.Name) == ".DS_Store":
+		if f.FileInfo().IsDir() || strings.HasPrefix(f.Name, "__MACOSX/") || path.Base(f.Name) == ".DS_Store" {
 			continue
 		}
 		var pages []page

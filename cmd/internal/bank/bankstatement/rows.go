@@ -31,9 +31,9 @@ func isData(r table.Row) bool {
 
 var errNoMovement = errors.New("no row has a date and an amount, so it is empty, or a spreadsheet has changed them: " + wanted)
 
-// readTable reads a CSV file with the separator that gives the most rows with a day and an amount.
-func readTable(text string, o Options) (page, error) {
-	rows, separator := table.Read(text, func(r table.Row) int {
+// readTable reads a CSV file or a workbook, with the separator that gives the most rows with a day and an amount.
+func readTable(file []byte, o Options) (page, error) {
+	rows, separator, err := table.Read(file, func(r table.Row) int {
 		switch {
 		case isTitles(r):
 			return 2 // a decimal comma separates the rows too, but not their titles
@@ -42,6 +42,9 @@ func readTable(text string, o Options) (page, error) {
 		}
 		return 0
 	})
+	if err != nil {
+		return page{}, err
+	}
 	if len(rows) > 2*maxBookings {
 		return page{}, errTooMany
 	}

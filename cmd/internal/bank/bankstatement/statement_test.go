@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
@@ -181,7 +182,7 @@ func TestOtherFormats(t *testing.T) {
 		"OFXHEADER:100\nDATA:OFXSGML\n<OFX>": "OFX", `<?xml version="1.0"?><?OFX OFXHEADER="200"?><OFX/>`: "OFX", "!Type:Bank\nD03/12/2026\nT5.00\n": "QIF",
 		"2026-12-03" + strings.Repeat(",1", maxColumns): "line 1 has more than 256 columns",
 		"%PDF-1.7": "PDF", `{"date":"2026-12-03","amount":5}`: "JSON", "\xd0\xcf\x11\xe0\xa1\xb1": "spreadsheet", "<!DOCTYPE html>": "web page",
-		"<Document><CstmrCdtTrfInitn/></Document>": "pain.001", "<Invoice/>": "no statement", zipOf(t, "xl/workbook.xml", ""): "spreadsheet",
+		"<Document><CstmrCdtTrfInitn/></Document>": "pain.001", "<Invoice/>": "no statement", zipOf(t, "META-INF/manifest.xml", ""): "spreadsheet",
 		zipOf(t, "a.ofx", "<OFX>"): `"a.ofx" in the archive`, zipOf(t): "has no statement",
 	} {
 		if s, err := readText(text, Options{}); err == nil || !strings.Contains(err.Error(), want) {
@@ -269,4 +270,17 @@ func FuzzRead(f *testing.F) {
 			t.Errorf("%q is read as %s", text, inShort(s))
 		}
 	})
+}
+
+func TestWorkbook(t *testing.T) {
+	var file strings.Builder
+	sheet := table.Sheet{Rows: [][]string{{"Date", "Text", "Amount"}, {"2026-12-03", "payer city", "1234.50"}, {"2026-12-04", "fee", "-5"}}, Numbers: []string{"Amount"}}
+	if err := sheet.Write(&file, "statement.xlsx"); err != nil {
+		t.Fatal(err)
+	}
+	for _, text := range []string{file.String(), zipOf(t, "statement.xlsx", file.String())} {
+		if s, err := readText(text, Options{}); err != nil || len(s.Movements) != 2 || s.Movements[0].Amount.Int64() != 123450 || s.Movements[1].Amount.Int64() != -500 {
+			t.Errorf("%s, %v", inShort(s), err)
+		}
+	}
 }

@@ -9,8 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/bank/sheet"
+	tables "github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
 // Text writes the statement for a terminal. The answer to the usual question comes last, where it stays
@@ -31,7 +32,7 @@ func Text(out io.Writer, d Data) error {
 		b.WriteString("\n" + note + "\n")
 	}
 	b.WriteString("\n" + d.Answer() + "\n")
-	_, err := io.WriteString(out, words.Escape(b.String()))
+	_, err := io.WriteString(out, phrase.Escape(b.String()))
 	return err
 }
 
@@ -44,11 +45,11 @@ func Table(out io.Writer, d Data) error {
 	for _, m := range d.Movements {
 		at := time.UnixMilli(m.At).UTC()
 		rows = append(rows, []string{
-			at.Format(time.DateOnly), at.Format(time.TimeOnly), m.Reason, sheet.Text(m.Text), d.Money.Plain(m.Amount), d.Money.Plain(m.Balance), sheet.Text(d.Money.Symbol),
-			sheet.Text(m.Other), sheet.Text(m.Meter), sheet.Text(m.Settlement), sheet.Text(m.Reference), fmt.Sprint(uint64(m.Leaf)),
+			at.Format(time.DateOnly), at.Format(time.TimeOnly), m.Reason, m.Text, d.Money.Plain(m.Amount), d.Money.Plain(m.Balance), d.Money.Symbol,
+			m.Other, m.Meter, m.Settlement, m.Reference, fmt.Sprint(uint64(m.Leaf)),
 		})
 	}
-	return sheet.Write(out, rows)
+	return tables.Sheet{Rows: rows, Numbers: []string{"Amount", "Balance"}}.CSV(out)
 }
 
 func readingsTable(out io.Writer, d Data) error {
@@ -56,11 +57,11 @@ func readingsTable(out io.Writer, d Data) error {
 	for _, r := range d.Readings {
 		register, receipt := d.provenRegister(r)
 		rows = append(rows, []string{
-			sheet.Text(fmt.Sprintf("%s/%d", r.Market, r.Number)), sheet.Text(r.Meter), time.UnixMilli(r.MeasuredAt).UTC().Format(time.DateTime),
-			strings.ReplaceAll(register, ",", ""), r.Status, sheet.Text(r.Cause), receipt,
+			fmt.Sprintf("%s/%d", r.Market, r.Number), r.Meter, time.UnixMilli(r.MeasuredAt).UTC().Format(time.DateTime),
+			strings.ReplaceAll(register, ",", ""), r.Status, r.Cause, receipt,
 		})
 	}
-	return sheet.Write(out, rows)
+	return tables.Sheet{Rows: rows, Numbers: []string{"Register"}}.CSV(out)
 }
 
 // The page is one file without scripts, fonts, pictures or network access, and people print it.

@@ -14,7 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/portalcsv"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/portals"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 )
 
@@ -48,7 +48,7 @@ func listFormats(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, f := range append(portalcsv.Formats(), own...) {
+	for _, f := range append(portals.Formats(), own...) {
 		list = append(list, listedFormat{f.Name, f.Portal, f.Zone})
 		rows = append(rows, []string{f.Name, f.Portal, cmp.Or(f.Zone, "-")})
 	}
@@ -56,12 +56,12 @@ func listFormats(c *cli.Context) error {
 }
 
 // savedFormats returns the formats that the user has saved.
-func savedFormats() ([]portalcsv.Format, error) {
+func savedFormats() ([]portals.Format, error) {
 	names, err := settings.FormatNames()
 	if err != nil {
 		return nil, fmt.Errorf("listing your formats: %w", err)
 	}
-	var list []portalcsv.Format
+	var list []portals.Format
 	for _, name := range names {
 		f, err := savedFormat(name)
 		if err != nil {
@@ -73,25 +73,25 @@ func savedFormats() ([]portalcsv.Format, error) {
 	return list, nil
 }
 
-func savedFormat(name string) (portalcsv.Format, error) {
+func savedFormat(name string) (portals.Format, error) {
 	text, err := settings.ReadFormat(name)
 	if err != nil {
-		return portalcsv.Format{}, err
+		return portals.Format{}, err
 	}
-	return portalcsv.ParseFormat(name, text)
+	return portals.ParseFormat(name, text)
 }
 
 // isShipped reports whether a name belongs to the program.
 func isShipped(name string) bool {
 	_, err := meterdata.ParseFormat(name)
-	return err == nil || slices.ContainsFunc(portalcsv.Formats(), func(f portalcsv.Format) bool { return f.Name == name })
+	return err == nil || slices.ContainsFunc(portals.Formats(), func(f portals.Format) bool { return f.Name == name })
 }
 
 // chooseFormat returns the format that a name stands for. A portal's name, or that of a saved
 // format, gives answers about CSV files, and leaves open whether the file is one.
 func chooseFormat(name string) (meterdata.Format, intervals.Options, error) {
 	name = strings.ToLower(name)
-	for _, f := range portalcsv.Formats() {
+	for _, f := range portals.Formats() {
 		if f.Name == name {
 			return meterdata.Auto, f.Answers(), nil
 		}
@@ -118,7 +118,7 @@ func saveFormat(c *cli.Context, o intervals.Options, s intervals.Summary) error 
 	case s.Format != string(meterdata.CSV):
 		return shell.Usage("--save-format is for csv files; %s files need no answers", s.Format)
 	}
-	path, err := settings.WriteFormat(name, portalcsv.NewFormat(name, o, s.Understood).String())
+	path, err := settings.WriteFormat(name, portals.NewFormat(name, o, s.Understood).String())
 	if err != nil {
 		return fmt.Errorf("saving the format: %w", err)
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"sort"
 	"time"
 
 	"github.com/schollz/progressbar/v3"
@@ -30,8 +31,8 @@ func Command(market string) *cli.Command {
 		Usage:     "submit the interval values in a file as meter readings",
 		ArgsUsage: "FILE",
 		Description: fmt.Sprintf(`Reads half-hourly, quarter-hourly or other interval values and sends one reading for the
-end of each interval. It reads csv, nem12 (AEMO's NEM12 and NEM13), greenbutton (ESPI) and
-dsmr (P1 telegrams), also packed with zip, gzip or tar; the content shows the format.
+end of each interval. It reads csv, xlsx, nem12 (AEMO's NEM12 and NEM13), greenbutton (ESPI)
+and dsmr (P1 telegrams), also packed with zip, gzip or tar; the content shows the format.
 Exports of portals are read as downloaded. Import prints how it understood the file, and the
 energy of one day: compare it with the portal. If the file leaves a question open, import
 stops and names the flag that answers it; --save-format keeps the answers for the next file.
@@ -52,8 +53,9 @@ sends nothing; with --genesis it also shows which readings the cluster already h
       --meter 10006414=roof-7 --key sunny.key --genesis genesis.json
 
 Import reports rows that it cannot use and continues; --strict stops at the first one.
-The exit status is 0 if the cluster has all readings, 1 if rows were not used or readings
-refused or not sent, and 3 if outcomes are unknown. You can always run the command again.`, market),
+The exit status is 0 if the cluster has all readings, 1 if rows were not used, readings
+refused or not sent, or rejected energy is left out, and 3 if outcomes are unknown.
+You can always run the command again.`, market),
 		Flags: append(append(append([]cli.Flag{
 			&cli.StringFlag{Name: "market", Value: market, Hidden: true, Usage: "`ID` of the market", EnvVars: shell.Env("READING_MARKET")},
 		}, FormatFlags()...),
@@ -61,7 +63,7 @@ refused or not sent, and 3 if outcomes are unknown. You can always run the comma
 			&cli.StringFlag{Name: "save-format", Usage: "csv: save the answers under a `NAME`, for --format NAME next time"},
 			&cli.BoolFlag{Name: "strict", Usage: "stop at the first row that cannot be used"},
 			&cli.BoolFlag{Name: "dry-run", Usage: "show what would be sent, and send nothing"},
-			&cli.StringFlag{Name: "meters-out", Usage: "with --dry-run: write a `FILE` for meter register --file, with --provider and --payer"},
+			&cli.StringFlag{Name: "meters-out", Usage: "with --dry-run: write a CSV or xlsx `FILE` for meter register --file, with --provider and --payer"},
 			&cli.StringFlag{Name: "provider", Usage: "with --meters-out: `NAME` of the provider, who submits the readings and is paid"},
 			&cli.StringFlag{Name: "payer", Usage: "with --meters-out: `NAME` of the payer"},
 			&cli.BoolFlag{Name: "rebase-time", Usage: "move all times by whole days to just before the founding of the cluster (profiles demo and trial only)"},
@@ -108,6 +110,11 @@ func importFile(c *cli.Context) error {
 	d, err := planImport(ctx, c, node, file, named)
 	if err != nil {
 		return err
+	}
+	for _, m := range d.Meters {
+		if m.Early != "" {
+			shell.PrintMessage(c, "warning: %s\n", m.Early)
+		}
 	}
 	if c.Bool("dry-run") {
 		return showPlan(c, d.imported)
@@ -178,7 +185,7 @@ func planImport(ctx context.Context, c *cli.Context, node *client.Client, file i
 		m, ok := d.meters[n.ID]
 		switch {
 		case !ok:
-			named[i].wrong = fmt.Sprintf("meter %s is not registered: tallyvault meter register --meter %s", n.ID, phrase.Quote(n.ID))
+			named[i].wrong = fmt.Sprintf("meter %s is not registered: tallyvault meter register --meter %s --market %s", n.ID, phrase.Quote(n.ID), phrase.Quote(market.Market))
 		case m.Market != d.market.Market:
 			named[i].wrong = fmt.Sprintf("meter %s belongs to market %s", n.ID, m.Market)
 		}
@@ -191,18 +198,30 @@ func planImport(ctx context.Context, c *cli.Context, node *client.Client, file i
 			return d, err
 		}
 		within.Every = 0
-		if 2*file.Summary.Interval.Milliseconds() < m.IntervalMs { // The file has a value every few seconds or minutes.
+		if 2*n.Series.Shortest() < m.IntervalMs { // The file has a value every few seconds or minutes.
 			within.Every = m.IntervalMs
 		}
 		plan, err := intake.NewPlan(n.Series, n.ID, decimals, intake.MarkOf(m), within)
 		if err != nil {
 			return d, err
 		}
+		named[i].early = earlyReadings(plan, m)
 		plans[n.ID] = plan
 		d.plans = append(d.plans, plan)
 	}
 	d.imported = newImported(file, named, plans)
 	return d, nil
+}
+
+// earlyReadings warns of readings that cannot be the first one of their meter, because it does not count yet.
+func earlyReadings(p intake.Plan, m api.Meter) string {
+	n := sort.Search(len(p.Readings), func(i int) bool { return p.Readings[i].MeasuredAt >= m.CountsFrom-m.IntervalMs })
+	if m.Base != nil || n == 0 {
+		return ""
+	}
+	energy := p.Readings[min(n, len(p.Readings)-1)].Register - p.Readings[0].Register
+	return fmt.Sprintf("meter %s counts from %s on. Its %s from before that are rejected, and their %s %s never paid, unless the oracles have observed its register themselves",
+		m.Meter, words.Time(m.CountsFrom), phrase.Count(uint64(n), "reading"), phrase.Decimal(energy, m.Decimals), m.Unit)
 }
 
 // send sends the planned readings and prints the result.
@@ -277,7 +296,7 @@ func (d importPlan) status(ended error) error {
 		return shell.WithAdvice(ended, "Run the same command again: it finds out what there is and sends the rest.")
 	case ended != nil:
 		return shell.WithAdvice(ended, "Accepted readings count. Run the same command again to send the rest.")
-	case d.sent.Refused > 0 || len(d.sent.Unsent) > 0 || len(d.wrong()) > 0 || d.Refused > 0, d.sent.Oracles != nil && d.sent.Oracles.AllRejected():
+	case d.sent.Refused > 0 || len(d.sent.Unsent) > 0 || len(d.wrong()) > 0 || d.Refused > 0, d.sent.Oracles != nil && d.sent.Oracles.LeavesEnergyOut():
 		return shell.ExitStatus(shell.ExitRefused)
 	}
 	return nil

@@ -3,6 +3,7 @@ package importer
 import (
 	"errors"
 	"fmt"
+	"runtime/debug"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -16,6 +17,7 @@ import (
 func FormatFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "format", Usage: "format of the file: " + meterdata.FormatNames + ", or one of energy formats (default: detected)"},
+		&cli.StringSliceFlag{Name: "worksheet", Usage: "xlsx: `NAME` of a sheet to read, repeatable; * and ? are wildcards. The flags for csv apply too (default: the one with readings)"},
 		&cli.StringFlag{Name: "layout", Usage: "csv: long (one value per row) or wide (one meter per column) (default: detected)"},
 		&cli.StringFlag{Name: "meter-column", Usage: "csv: column with the name of the meter, in a long file"},
 		&cli.StringFlag{Name: "time-column", Usage: "csv: column with the time of the interval"},
@@ -23,7 +25,7 @@ func FormatFlags() []cli.Flag {
 		&cli.StringFlag{Name: "export-column", Usage: "csv: column with the energy fed into the grid, in a long file; becomes a second meter"},
 		&cli.StringFlag{Name: "quality-column", Usage: "csv: column with the quality of each value, in a long file"},
 		&cli.StringFlag{Name: "meter-columns", Usage: "csv: columns with meters, in a wide file, separated by commas; * and ? are wildcards"},
-		&cli.StringFlag{Name: "tz", Usage: "csv: time zone of times without an offset, such as Europe/Berlin or +10:00"},
+		&cli.StringFlag{Name: "tz", Usage: "csv, dsmr: time zone of times without an offset, such as Europe/Berlin or +10:00"},
 		&cli.StringFlag{Name: "start", Usage: "csv: start of the first interval, such as 2022-01-01T00:00:00Z, if the file has no usable times"},
 		&cli.DurationFlag{Name: "interval", Usage: "csv: length of an interval, such as 30m or 1h (default: detected)"},
 		&cli.StringFlag{Name: "unit", Usage: "csv: unit of the values if the file names none: kwh, wh, mwh, or w and kw for average power"},
@@ -55,7 +57,10 @@ func ReadIntervals(c *cli.Context, path string, limit intervals.Limit) (interval
 	if err := checkCSVFlags(c, format); err != nil {
 		return intervals.File{}, err
 	}
+	// The values have no pointers, so frequent collections cost little, and halve the memory for a large file.
+	usual := debug.SetGCPercent(10)
 	file, err := meterdata.ReadFile(path, format, options)
+	debug.SetGCPercent(usual)
 	if err == nil && format == meterdata.Auto {
 		err = checkCSVFlags(c, meterdata.Format(file.Summary.Format))
 	}
@@ -76,6 +81,9 @@ const maxProblems = 20
 // PrintProblems lists the rows and channels of the file that could not be used.
 func PrintProblems(c *cli.Context, s intervals.Summary) {
 	for _, e := range s.Errors[:min(len(s.Errors), maxProblems)] {
+		if e.Energy != "" {
+			e.Reason = fmt.Errorf("%w (value: %s)", e.Reason, e.Energy)
+		}
 		shell.PrintMessage(c, "not used: %s\n", e)
 	}
 	if more := s.Skipped - maxProblems; more > 0 {
@@ -83,6 +91,21 @@ func PrintProblems(c *cli.Context, s intervals.Summary) {
 	}
 	for _, i := range s.Ignored[:min(len(s.Ignored), maxProblems)] {
 		shell.PrintMessage(c, "not energy: %s: %s (%d values)\n", i.Name, i.Reason, i.Values)
+	}
+	explained := map[string]bool{}
+	for _, i := range s.Ignored[:min(len(s.Ignored), maxProblems)] {
+		explained[i.Name] = true
+	}
+	var unread []string
+	for _, column := range s.Columns {
+		if column.Role == intervals.IgnoredRole && !explained[column.Name] {
+			unread = append(unread, column.Name)
+		}
+	}
+	if len(unread) > maxProblems {
+		shell.PrintMessage(c, "not read: the columns %.40q and %d more\n", unread[:maxProblems], len(unread)-maxProblems)
+	} else if len(unread) > 0 {
+		shell.PrintMessage(c, "not read: the columns %.40q\n", unread)
 	}
 	for _, note := range s.Notes[:min(len(s.Notes), maxProblems)] {
 		shell.PrintMessage(c, "note: %s\n", note)
@@ -97,7 +120,7 @@ func csvOptions(c *cli.Context, o *intervals.Options) error {
 	o.Interval, o.Unit = c.Duration("interval"), intervals.Unit(strings.ToLower(c.String("unit")))
 	o.Dates, o.Decimal = intervals.DateOrder(c.String("dates")), intervals.DecimalMark(c.String("decimal"))
 	o.Labels, o.Values, o.Negative = intervals.Labels(c.String("labels")), intervals.Kind(c.String("values")), intervals.Negative(c.String("negative"))
-	o.Meters = c.StringSlice("meter")
+	o.Meters, o.Sheets = c.StringSlice("meter"), c.StringSlice("worksheet")
 	if list := c.String("meter-columns"); list != "" {
 		o.MeterColumns = strings.Split(list, ",")
 	}

@@ -3,8 +3,9 @@ package importer
 import (
 	"bytes"
 	"cmp"
-	"encoding/csv"
 	"fmt"
+	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
@@ -24,23 +26,37 @@ func writeMeters(c *cli.Context, named []NamedSeries, file intervals.File) error
 	for _, m := range file.Summary.Meters {
 		told[m.ID] = m
 	}
-	var text bytes.Buffer
-	out := csv.NewWriter(&text)
-	_ = out.Write(MeterColumns) // a buffer returns no errors
+	var rows [][]string
+	from := file.Summary.To
 	for _, n := range named {
 		m := told[n.Series.ID]
 		interval := cmp.Or(file.Summary.Interval, time.Duration(m.To-m.From)*time.Millisecond)
-		_ = out.Write([]string{
-			n.ID, c.String("provider"), c.String("payer"), capacityFor(m.PeakW), interval.String(), strconv.Itoa(decimalsOf(m.KWh)),
-		})
+		rows = append(rows, []string{n.ID, c.String("provider"), c.String("payer"), capacityFor(m.PeakW), interval.String(), strconv.Itoa(decimalsOf(m.KWh))})
+		from = min(from, m.From)
 	}
-	out.Flush()
-	if err := shell.CreateFile(c.String("meters-out"), text.Bytes()); err != nil {
-		return err
+	path, part := c.String("meters-out"), 0
+	for some := range slices.Chunk(rows, MaxListedMeters) {
+		if part++; len(rows) > MaxListedMeters {
+			ending := filepath.Ext(c.String("meters-out"))
+			path = fmt.Sprintf("%s-%d%s", strings.TrimSuffix(c.String("meters-out"), ending), part, ending)
+		}
+		var text bytes.Buffer
+		sheet := table.Sheet{Rows: slices.Concat([][]string{MeterColumns}, some), Numbers: []string{"capacity", "decimals"}, Unmarked: true}
+		if err := sheet.Write(&text, path); err != nil {
+			return err
+		}
+		if err := shell.CreateFile(path, text.Bytes()); err != nil {
+			return err
+		}
+		shell.PrintMessage(c, "Wrote %s. Check the capacities, then run: tallyvault meter register --file %s --market %s --counts-from %s --key FILE --post\n",
+			path, phrase.Quote(path), phrase.Quote(c.String("market")), phrase.Quote(time.UnixMilli(from).UTC().Format(time.RFC3339)))
 	}
-	shell.PrintMessage(c, "Wrote %s. Check the capacities, then run: tallyvault meter register --file %s\n", c.String("meters-out"), phrase.Quote(c.String("meters-out")))
+	shell.PrintMessage(c, "With that --counts-from, all energy of this file is paid. Name a later time if the payer owes less: it cannot change afterwards.\n")
 	return nil
 }
+
+// MaxListedMeters limits a file for meter register. The nodes can keep all its commands for one admin.
+const MaxListedMeters = 10_000
 
 // leastCapacity is that of a small connection, in W. A file of a few hours or days shows less.
 const leastCapacity = 4000
@@ -61,5 +77,5 @@ func decimalsOf(kwh string) int {
 	return min(max(len(strings.TrimSuffix(fraction, "…")), intervals.DefaultDecimals), intervals.MaxDecimals)
 }
 
-// MeterColumns are the columns of a CSV file of meters, and the flags for a single one.
+// MeterColumns are the columns of a list of meters, and the flags for a single one.
 var MeterColumns = []string{"meter", "provider", "payer", "capacity", "interval", "decimals"}

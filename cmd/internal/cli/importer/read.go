@@ -26,6 +26,8 @@ type understood struct {
 	Day       string   `json:"day"`
 	Flows     []flow   `json:"flows"`
 
+	Columns []intervals.Column `json:"columns,omitempty"`
+
 	zone     *time.Location
 	interval time.Duration
 }
@@ -42,7 +44,7 @@ func understand(file intervals.File, named []NamedSeries) understood {
 	s := file.Summary
 	u := understood{
 		Format: s.Format, Encoding: s.Understood.Encoding, Separator: s.Understood.Separator, Decimal: string(s.Understood.Decimal),
-		Dates: string(s.Understood.Dates), Labels: string(s.Understood.Labels), Zone: s.Zone.String(), Day: s.Day.Date, zone: s.Zone, interval: s.Interval,
+		Dates: string(s.Understood.Dates), Labels: string(s.Understood.Labels), Zone: s.Zone.String(), Day: s.Day.Date, Columns: s.Columns, zone: s.Zone, interval: s.Interval,
 	}
 	for _, direction := range []intervals.Direction{intervals.Import, intervals.Export, intervals.Net, ""} {
 		sum, day, found := new(big.Rat), new(big.Rat), false
@@ -57,8 +59,12 @@ func understand(file intervals.File, named []NamedSeries) understood {
 			u.Flows = append(u.Flows, flow{string(direction), intervals.FormatExact(sum), intervals.FormatExact(day)})
 		}
 	}
+	selected := map[string]bool{}
+	for _, n := range named {
+		selected[n.Series.ID] = true
+	}
 	for _, m := range s.Meters {
-		if !slices.ContainsFunc(named, func(n NamedSeries) bool { return n.Series.ID == m.ID }) {
+		if !selected[m.ID] {
 			continue
 		}
 		if m.Unit != "" && !slices.Contains(u.Units, string(m.Unit)) {

@@ -23,6 +23,7 @@ type NamedSeries struct {
 	// decimals of the register and the reason why nothing can be sent, from the cluster
 	decimals uint8
 	wrong    string
+	early    string // a warning of readings from before the meter counts
 }
 
 // SelectedMeters returns the meters of the file that --meter or the format names, or all of them.
@@ -35,27 +36,23 @@ func SelectedMeters(file intervals.File) ([]NamedSeries, error) {
 		}
 		return list, nil
 	}
-	taken := map[string]bool{}
+	taken, places := map[string]bool{}, map[string]int{}
+	for i, s := range slices.Backward(file.Series) {
+		places[s.Name], places[s.ID] = i, i
+	}
 	for _, text := range wanted {
 		name, id, given := strings.Cut(text, "=")
-		found := false
-		for _, s := range file.Series {
-			if s.Name != name && s.ID != name {
-				continue
-			}
-			if !given {
-				id = s.ID
-			}
-			if taken[id] {
-				return nil, shell.Usage("--meter names the id %s twice", id)
-			}
-			taken[id], found = true, true
-			list = append(list, NamedSeries{ID: id, Series: s})
-			break
-		}
+		at, found := places[name]
 		if !found {
 			return nil, shell.Usage("--meter %s: the file has no such meter; --dry-run lists its meters", text)
 		}
+		if !given {
+			id = file.Series[at].ID
+		}
+		if taken[id] {
+			return nil, shell.Usage("--meter names the id %s twice", id)
+		}
+		taken[id], list = true, append(list, NamedSeries{ID: id, Series: file.Series[at]})
 	}
 	return list, nil
 }
@@ -82,6 +79,7 @@ type refusedRow struct {
 	Line   int    `json:"line"`
 	Meter  string `json:"meter,omitempty"`
 	Reason string `json:"reason"`
+	Energy string `json:"energy,omitempty"`
 }
 
 type ignoredValues struct {
@@ -109,6 +107,7 @@ type importedMeter struct {
 	Qualities map[string]int `json:"qualities,omitempty"`
 
 	Wrong  string       `json:"wrong,omitempty"`
+	Early  string       `json:"early,omitempty"`
 	Mark   *intake.Mark `json:"mark,omitempty"`
 	ToSend *int         `json:"to_send,omitempty"`
 	There  int          `json:"there,omitempty"`
@@ -142,7 +141,7 @@ func newImported(file intervals.File, named []NamedSeries, plans map[string]inta
 		Seconds: s.Interval.Seconds(), Missing: s.Empty, Refused: s.Skipped, Notes: s.Notes, Meters: []importedMeter{}, asked: plans != nil,
 	}
 	for _, e := range s.Errors {
-		out.Rows = append(out.Rows, refusedRow{File: e.File, Line: e.Line, Meter: e.Meter, Reason: e.Reason.Error()})
+		out.Rows = append(out.Rows, refusedRow{File: e.File, Line: e.Line, Meter: e.Meter, Reason: e.Reason.Error(), Energy: e.Energy})
 	}
 	for _, i := range s.Ignored {
 		out.Ignored = append(out.Ignored, ignoredValues{Channel: i.Name, Why: i.Reason, Values: i.Values})
@@ -170,7 +169,7 @@ func newImported(file intervals.File, named []NamedSeries, plans map[string]inta
 func meterOf(n NamedSeries, m intervals.MeterSummary) importedMeter {
 	out := importedMeter{
 		Meter: n.ID, Name: m.Name, Direction: string(m.Direction), Values: m.Rows, From: m.From, To: m.To, KWh: m.KWh, DayKWh: m.DayKWh, Unit: string(m.Unit), Kind: string(m.Kind),
-		PeakW: m.PeakW, Gaps: m.GapCount, Missing: m.Missing.Seconds(), Qualities: m.Qualities, Wrong: n.wrong, decimals: n.decimals,
+		PeakW: m.PeakW, Gaps: m.GapCount, Missing: m.Missing.Seconds(), Qualities: m.Qualities, Wrong: n.wrong, Early: n.early, decimals: n.decimals,
 	}
 	for _, g := range m.Gaps {
 		out.GapList = append(out.GapList, gap(g))
@@ -258,16 +257,17 @@ func (i imported) show(c *cli.Context) error {
 		}
 		rows = append(rows, row)
 	}
-	text := i.Read.text(len(i.Meters), i.From, i.To) + "\n" + words.Columns(rows) + i.totals()
+	var text strings.Builder
+	text.WriteString(i.Read.text(len(i.Meters), i.From, i.To) + "\n" + words.Columns(rows) + i.totals())
 	for _, m := range i.Meters {
 		for _, g := range m.GapList {
-			text += fmt.Sprintf("gap: %s has no values from %s to %s\n", m.Meter, words.Time(g.From), words.Time(g.To))
+			fmt.Fprintf(&text, "gap: %s has no values from %s to %s\n", m.Meter, words.Time(g.From), words.Time(g.To))
 		}
 	}
 	for _, w := range i.wrong() {
-		text += w + "\n"
+		text.WriteString(w + "\n")
 	}
-	return shell.Printf(c, "%s", text)
+	return shell.Printf(c, "%s", &text)
 }
 
 func missingTime(seconds float64) string {
@@ -363,9 +363,21 @@ func verdictText(v *intake.Verdict) string {
 	case v.AllRejected():
 		text = fmt.Sprintf("The oracles rejected all readings of this file: nothing of it is credited. Show them with: tallyvault reading list --meter %s\n", phrase.Quote(v.Meter))
 	case v.Rejected > 0:
-		text = fmt.Sprintf("The oracles rejected %d readings of this file; the next accepted reading of the meter includes their energy, unless the oracles exclude it.\nShow the reasons with: tallyvault reading list\n", v.Rejected)
+		text = fmt.Sprintf("The oracles rejected %d readings of this file. Show the reasons with: tallyvault reading list\n", v.Rejected)
 	case v.Open == 0 && v.Credited:
 		text = "The oracles accepted the readings of this file.\n"
+	}
+	for _, fate := range []struct {
+		readings int
+		text     string
+	}{
+		{v.Rejected - v.Early - v.Left, "a later reading includes their energy, unless the oracles exclude it"},
+		{v.Early, "they are from before their meter counts, so their energy is never paid"},
+		{v.Left, "no reading follows them. Import this file again before a later one, or a file of intervals leaves their energy out for good"},
+	} {
+		if fate.readings > 0 {
+			text += fmt.Sprintf("%d × rejected: %s.\n", fate.readings, fate.text)
+		}
 	}
 	if v.Rejected > 0 && v.Cause != "" {
 		text += fmt.Sprintf("rejected, for example: meter %s, measured %s: %s\n", v.Meter, words.Time(v.At), v.Cause)

@@ -124,7 +124,7 @@ func disputeText(money phrase.Money, d api.Dispute) string {
 	fmt.Fprintf(&b, "  Settlement %s/%d of meter %s: %s pays %s.\n", d.Market, d.Settlement, d.Meter, d.Payer, d.Provider)
 	fmt.Fprintf(&b, "  Disputed: %s units for %s. Bond: %s.\n", phrase.Decimal(uint64(d.Units), d.Decimals), money.Amount(d.Gross), money.Amount(d.Bond))
 	if d.Note != "" {
-		fmt.Fprintf(&b, "  %s says: %s\n", d.Opener, words.Escape(d.Note))
+		fmt.Fprintf(&b, "  %s says: %s\n", d.Opener, phrase.Escape(d.Note))
 	}
 	if d.Status != fsm.DisputeOpen {
 		fmt.Fprintf(&b, "  It was %s on %s by %s: %s units upheld, refund %s, fine %s.\n", d.Status, words.Time(d.EndedAt), d.EndedBy,
@@ -133,7 +133,7 @@ func disputeText(money phrase.Money, d api.Dispute) string {
 			fmt.Fprintf(&b, "  The other party got the bond of %s, since less than half of the units were upheld.\n", money.Amount(d.Bond))
 		}
 		if d.Decision != "" {
-			fmt.Fprintf(&b, "  The admins say: %s\n", words.Escape(d.Decision))
+			fmt.Fprintf(&b, "  The admins say: %s\n", phrase.Escape(d.Decision))
 		}
 	}
 	return b.String()

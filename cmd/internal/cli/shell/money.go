@@ -136,7 +136,7 @@ func amountColumns(c *cli.Context, rows [][]string) (right []int) {
 // Describer describes commands to the person who signs them. She may be offline: then the text has the
 // minor units if the genesis names no asset.
 func Describer(c *cli.Context, g *genesis.Signed) words.Describer {
-	d := words.Describer{Genesis: g, Now: time.Now(), Terminal: OnTerminal(c.App.ErrWriter), Brief: Brief(c, c.App.ErrWriter)}
+	d := words.Describer{Genesis: g, Now: time.Now(), Terminal: OnTerminal(c.App.ErrWriter), Brief: Brief(c, c.App.ErrWriter), Verbose: c.Bool("verbose")}
 	if namesAsset(g) {
 		return d
 	}

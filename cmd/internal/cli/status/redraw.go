@@ -12,7 +12,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
 // Escape sequences: move the cursor to the upper left corner, clear the rest of the line,
@@ -47,7 +47,7 @@ func (p *statusPoller) draw(out clusterStatus, first bool) error {
 			return err
 		}
 	}
-	return shell.WriteResult(p.c, frame(words.Escape(text+"\n"+footer), width, height))
+	return shell.WriteResult(p.c, frame(phrase.Escape(text+"\n"+footer), width, height))
 }
 
 func terminalSize(out any) (width, height int, err error) {

@@ -9,7 +9,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
-	"github.com/tallyvault/tallyvault/cmd/internal/bank/sheet"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
@@ -107,11 +106,11 @@ func printList(c *cli.Context, money phrase.Money, list []payouts.Transfer) erro
 	cells, lines := [][]string{{"Reference", "Amount", "Currency", "Pay to", "IBAN", "Text", "From", "Withdrawal"}}, [][]string{{"REFERENCE", "AMOUNT", "PAY TO", "TEXT"}}
 	for _, t := range list {
 		w := t.Withdrawal
-		cells = append(cells, []string{sheet.Text(w.Reference), money.Plain(w.Amount), sheet.Text(money.Symbol), sheet.Text(w.Payee), t.To.IBAN, sheet.Text(t.Text), w.Account, w.ID})
+		cells = append(cells, []string{w.Reference, money.Plain(w.Amount), money.Symbol, w.Payee, t.To.IBAN, t.Text, w.Account, w.ID})
 		lines = append(lines, []string{w.Reference, money.Amount(w.Amount), fmt.Sprintf("%q", w.Payee), fmt.Sprintf("%q", t.Text)})
 	}
 	if c.String("format") == formatCSV {
 		return writeSheet(c, cells)
 	}
-	return shell.WriteOutput(c, []byte(words.Escape(words.Columns(lines))))
+	return shell.WriteOutput(c, []byte(phrase.Escape(words.Columns(lines))))
 }

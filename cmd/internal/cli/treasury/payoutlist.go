@@ -11,7 +11,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
-	"github.com/tallyvault/tallyvault/cmd/internal/bank/sheet"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -89,8 +88,8 @@ func (p pendingPayouts) rows() [][]string {
 	for _, t := range slices.Concat(p.Ready, p.Apart) {
 		w := t.Withdrawal
 		rows = append(rows, []string{
-			words.Time(w.Requested.At)[:len("2006-01-02")], sheet.Text(t.To.Name), t.To.IBAN, p.money.Plain(w.Amount), p.money.Symbol,
-			w.Account, w.ID, t.Problem, sheet.Text(w.Payee),
+			words.Time(w.Requested.At)[:len("2006-01-02")], t.To.Name, t.To.IBAN, p.money.Plain(w.Amount), p.money.Symbol,
+			w.Account, w.ID, t.Problem, w.Payee,
 		})
 	}
 	return rows

@@ -8,11 +8,11 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
-	"github.com/tallyvault/tallyvault/cmd/internal/bank/sheet"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
 const formatSEPA = "sepa"
@@ -96,15 +96,15 @@ func treasuryPayouts(c *cli.Context) error {
 	if c.Bool("json") {
 		return shell.PrintJSON(c, p)
 	}
-	return shell.WriteOutput(c, []byte(words.Escape(p.text())))
+	return shell.WriteOutput(c, []byte(phrase.Escape(p.text())))
 }
 
 func writeSheet(c *cli.Context, rows [][]string) error {
-	var table bytes.Buffer
-	if err := sheet.Write(&table, rows); err != nil {
+	var text bytes.Buffer
+	if err := (table.Sheet{Rows: rows, Numbers: []string{"Amount"}}).CSV(&text); err != nil {
 		return err
 	}
-	return shell.WriteOutput(c, table.Bytes())
+	return shell.WriteOutput(c, text.Bytes())
 }
 
 // PayingAccount returns the bank account of the committee.

@@ -4,7 +4,7 @@
 //
 //	/KFM5KAIFA-METER                     start; make and model of the meter
 //
-//	0-0:1.0.0(161113205757W)             local time; W is winter time (UTC+1), S summer time
+//	0-0:1.0.0(161113205757W)             local time; W is winter time, S summer time
 //	0-0:96.1.1(4B384547303034303436)     id of the meter, mostly as hexadecimal ASCII
 //	1-0:1.8.1(001581.123*kWh)            register: energy from the grid, tariff 1
 //	1-0:1.8.2(001435.706*kWh)            the same, tariff 2
@@ -18,6 +18,8 @@
 // increase of the registers between two telegrams: all tariffs together, or the total of
 // 1.8.0 and 2.8.0 if the meter has one. Readings show the registers as they are. A meter without
 // exported energy has no second meter.
+//
+// Times are those of the zone in the options, and without one those of central Europe.
 //
 // Gas, water, heat and further meters on the M-Bus are left out and counted.
 //

@@ -57,25 +57,27 @@ func (t *telegram) readObject(text string) error {
 	return nil
 }
 
-// readTime reads a time such as 161113205757W. The last letter gives the offset to UTC.
+// readTime reads a time such as 161113205757W. The last letter says whether it is the winter or the summer time of
+// the zone. Nordic meters keep the winter time all year.
 func (t *telegram) readTime(text string) error {
-	local, zone := text[:max(0, len(text)-1)], winter
-	if strings.HasSuffix(text, "S") {
-		zone = summer
-	}
-	at, err := time.ParseInLocation("060102150405", local, zone)
+	at, err := time.Parse("060102150405", text[:max(0, len(text)-1)])
 	if err != nil || !strings.HasSuffix(text, "S") && !strings.HasSuffix(text, "W") {
 		return fmt.Errorf("time %.20q: want one such as 161113205757W", text)
 	}
 	if at.Year() < firstYear {
 		return fmt.Errorf("time %.20q: the clock of the meter was not set", text)
 	}
-	t.at = at
+	_, january := time.Date(at.Year(), time.January, 1, 0, 0, 0, 0, t.zone).Zone()
+	_, july := time.Date(at.Year(), time.July, 1, 0, 0, 0, 0, t.zone).Zone()
+	t.at = at.Add(-time.Duration(min(january, july)) * time.Second)
+	if strings.HasSuffix(text, "S") {
+		t.at = t.at.Add(-time.Hour)
+	}
 	return nil
 }
 
-// The zones of the last letter of a time.
-var winter, summer = time.FixedZone("UTC+1", 60*60), time.FixedZone("UTC+2", 2*60*60)
+// centralEurope is the zone of the meters unless the options name one.
+var centralEurope = time.FixedZone("UTC+1", 60*60)
 
 // firstYear is before the first smart meters. A meter without a time begins with the year 2000.
 const firstYear = 2006

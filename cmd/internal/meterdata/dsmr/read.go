@@ -3,6 +3,7 @@ package dsmr
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -31,7 +32,8 @@ type telegram struct {
 	model  string // from the first line
 	id     string
 	at     time.Time
-	sums   [2]totals // by direction
+	sums   [2]totals      // by direction
+	zone   *time.Location // of the meter's clock
 	others map[string]string
 	crc    checksums
 	err    error // of the first unusable line
@@ -63,7 +65,7 @@ func (l *Log) Read(part string, input io.Reader) error {
 func (l *Log) readLine(text []byte) error {
 	if len(text) > 0 && text[0] == '/' {
 		unfinished := l.telegram
-		l.telegram = &telegram{line: l.line, model: string(text[1:]), others: map[string]string{}}
+		l.telegram = &telegram{line: l.line, model: string(text[1:]), zone: cmp.Or(l.Options().TZ, centralEurope), others: map[string]string{}}
 		l.telegram.crc.addLine(text)
 		if unfinished != nil {
 			return l.Skip(unfinished.line, "", fmt.Errorf("the telegram is incomplete: another one begins in line %d", l.line))

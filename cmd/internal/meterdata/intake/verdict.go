@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -15,9 +16,11 @@ const MaxListed = 100
 
 // Verdict is the oracles' decision about the readings of a file.
 type Verdict struct {
-	// Rejected counts readings that credit nothing, up to 100 of each meter. The next
-	// accepted reading of the meter includes their energy.
+	// Rejected counts readings that credit nothing, up to 100 of each meter. A later reading that was accepted
+	// includes their energy, except for those that are Early or Left.
 	Rejected int    `json:"rejected"`
+	Early    int    `json:"early"`           // from before their meter counts: their energy is never paid
+	Left     int    `json:"left"`            // no reading follows them, so only another import of their intervals has their energy
 	Meter    string `json:"meter,omitempty"` // of one of them
 	At       int64  `json:"measured_at,omitempty"`
 	Cause    string `json:"cause,omitempty"`
@@ -27,6 +30,9 @@ type Verdict struct {
 
 // AllRejected reports whether the file has changed nothing, and will not.
 func (v Verdict) AllRejected() bool { return v.Rejected > 0 && v.Open == 0 && !v.Credited }
+
+// LeavesEnergyOut reports whether energy of the file is in no reading that counts or may count.
+func (v Verdict) LeavesEnergyOut() bool { return v.AllRejected() || v.Early+v.Left > 0 }
 
 // Span is the time that a file covers for one meter, in unix ms.
 type Span struct{ From, To int64 }
@@ -51,7 +57,7 @@ func AwaitVerdict(ctx context.Context, node *client.Client, market string, spans
 			v.Credited = v.Credited || m.Base != nil && m.Base.MeasuredAt > spans[id].From
 		}
 		if v.Open == 0 || time.Now().After(until) {
-			return v, v.addRejected(ctx, node, market, spans)
+			return v, v.addRejected(ctx, node, market, spans, meters)
 		}
 		select {
 		case <-ctx.Done():
@@ -62,7 +68,7 @@ func AwaitVerdict(ctx context.Context, node *client.Client, market string, spans
 }
 
 // addRejected counts the rejected readings within the spans.
-func (v *Verdict) addRejected(ctx context.Context, node *client.Client, market string, spans map[string]Span) error {
+func (v *Verdict) addRejected(ctx context.Context, node *client.Client, market string, spans map[string]Span, meters map[string]api.Meter) error {
 	queries := []url.Values{{"market": {market}, "limit": {"1000"}}}
 	if len(spans) <= fewMeters {
 		queries = nil
@@ -78,8 +84,7 @@ func (v *Verdict) addRejected(ctx context.Context, node *client.Client, market s
 			}
 			for _, r := range page.Readings {
 				if span, known := spans[r.Meter]; known && r.MeasuredAt >= span.From && r.MeasuredAt <= span.To {
-					v.Rejected++
-					v.Meter, v.At, v.Cause = r.Meter, r.MeasuredAt, r.Cause
+					v.add(r, meters[r.Meter])
 				}
 			}
 			if page.Next == "" {
@@ -89,4 +94,16 @@ func (v *Verdict) addRejected(ctx context.Context, node *client.Client, market s
 		}
 	}
 	return nil
+}
+
+// add counts a rejected reading.
+func (v *Verdict) add(r api.Reading, m api.Meter) {
+	v.Rejected++
+	v.Meter, v.At, v.Cause = r.Meter, r.MeasuredAt, r.Cause
+	switch newest := MarkOf(m); {
+	case r.Reason == string(oracle.Unobserved):
+		v.Early++
+	case newest == nil || newest.MeasuredAt < r.MeasuredAt:
+		v.Left++
+	}
 }

@@ -11,6 +11,9 @@ func (o *Options) Answer(with Options) {
 	if len(o.Meters) == 0 {
 		o.Meters = with.Meters
 	}
+	if len(o.Sheets) == 0 {
+		o.Sheets = with.Sheets
+	}
 	if o.Start.IsZero() {
 		o.TimeColumn = cmp.Or(o.TimeColumn, with.TimeColumn)
 	}

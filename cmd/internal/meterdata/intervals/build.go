@@ -89,8 +89,9 @@ func (b *Builder) buildSeries() ([]Series, error) {
 	var all []Series
 	for _, meter := range b.meters {
 		spans, err := placeValues(meter, b.options, func(v parsedValue, reason error) error {
-			return b.Skip(int(v.line), meter.name, reason)
+			return b.SkipEnergy(int(v.line), meter.name, meter.describe(v.number), reason)
 		})
+		meter.values, meter.starts = nil, nil // The spans have them now.
 		if err != nil {
 			return nil, err
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 )
@@ -34,7 +35,8 @@ type MeterBuilder struct {
 	unit           Unit
 	kind           Kind
 	power          bool            // values are average power, not energy
-	starts         map[int64]int32 // index in values by start, of values that have a length of their own
+	starts         map[int64]int32 // index in values by start, of values that have a length of their own; see find
+	latest         int64           // start
 	values         []parsedValue
 	qualities      []string          // the distinct quality words
 	qualityIndexes map[string]uint16 // index in qualities, by word
@@ -179,31 +181,63 @@ func (b *Builder) AddNumber(meter *MeterBuilder, v Value, number Decimal) error 
 		return b.Skip(v.Line, meter.name, fmt.Errorf("value %.40q: %w", v.Text, err))
 	}
 	if v.Length > 0 {
-		if i, known := meter.starts[v.Start]; known {
+		if i, known := meter.find(v.Start); known {
 			if same := meter.values[i]; same.number == number && same.length == v.Length {
 				b.CountRepeated(1)
 				return nil
 			}
-			return b.Skip(v.Line, meter.name, errors.New("duplicate value for this meter and time, with another energy"))
+			return b.SkipEnergy(v.Line, meter.name, meter.describe(number), errors.New("duplicate value for this meter and time, with another energy"))
 		}
-		if meter.starts == nil {
-			meter.starts = map[int64]int32{}
-		}
+	}
+	if meter.starts != nil && v.Length > 0 {
 		meter.starts[v.Start] = int32(len(meter.values))
 	}
 	if b.accepted == MaxRows || v.Line > math.MaxInt32 {
 		return fmt.Errorf("line %d: the file has more than %d values: split it", v.Line, MaxRows)
 	}
 	b.accepted++
+	meter.latest = max(meter.latest, v.Start)
 	meter.values = append(meter.values, parsedValue{
 		start: v.Start, length: v.Length, line: int32(v.Line), number: number, quality: meter.qualityIndex(v.Quality), continues: v.Continues,
 	})
 	return nil
 }
 
+// find returns the index of the value with a start and a length of its own. Most files are in order, and need no index.
+func (m *MeterBuilder) find(start int64) (int32, bool) {
+	if m.starts == nil && start <= m.latest {
+		m.starts = map[int64]int32{}
+		for i, v := range m.values {
+			if v.length > 0 {
+				m.starts[v.start] = int32(i)
+			}
+		}
+	}
+	i, known := m.starts[start]
+	return i, known
+}
+
+// Expect makes room for so many more values.
+func (m *MeterBuilder) Expect(values int) {
+	if m != nil {
+		m.values = slices.Grow(m.values, values)
+	}
+}
+
+// describe writes a value with its unit.
+func (m *MeterBuilder) describe(number Decimal) string {
+	if m.power {
+		return number.String() + " W"
+	}
+	return number.String() + " kWh"
+}
+
 // qualityIndex returns the index of a quality mark's word and adds new words. If a meter has
 // used all indexes, further words share the last one.
 func (m *MeterBuilder) qualityIndex(mark string) uint16 {
+	if index, known := m.qualityIndexes[mark]; known {
+		return index
+	}
 	word := QualityWord(mark)
 	if index, known := m.qualityIndexes[word]; known {
 		return index
@@ -252,7 +286,12 @@ func (b *Builder) Ignore(name, reason string, values int) error {
 // Skip counts an unusable row or value. With [Options.Strict] it returns the reason as an
 // error, which ends the reading.
 func (b *Builder) Skip(line int, meter string, reason error) error {
-	problem := LineError{File: b.part, Line: line, Meter: meter, Reason: reason}
+	return b.SkipEnergy(line, meter, "", reason)
+}
+
+// SkipEnergy is like [Builder.Skip], and names the energy that is left out, such as "0.4 kWh".
+func (b *Builder) SkipEnergy(line int, meter, energy string, reason error) error {
+	problem := LineError{File: b.part, Line: line, Meter: meter, Reason: reason, Energy: energy}
 	if b.options.Strict {
 		return problem
 	}

@@ -36,6 +36,9 @@ type Decimal struct {
 // ParseDecimal parses digits with an optional point and an optional exponent, such as 0.5,
 // 12, .5, 1e-07 or -1.66E-06. It returns the exact value or an error, and never rounds.
 func ParseDecimal(text string) (Decimal, error) {
+	if d, is := parsePlain(text); is {
+		return d, nil
+	}
 	text = strings.Trim(text, " \t")
 	if text == "" {
 		return Decimal{}, errEmpty
@@ -73,6 +76,37 @@ func ParseDecimal(text string) (Decimal, error) {
 		return Decimal{}, errNotExact
 	}
 	return Decimal{coefficient: coefficient, exponent: int8(exponent), negative: negative}, nil
+}
+
+// parsePlain quickly parses a short number that has only digits and a point.
+func parsePlain(text string) (d Decimal, ok bool) {
+	point := false
+	for i := range len(text) {
+		switch c := text[i]; {
+		case c >= '0' && c <= '9' && i < maxDigits:
+			d.coefficient, ok = d.coefficient*10+uint64(c-'0'), true
+			if point {
+				d.exponent--
+			}
+		case c == '.' && !point:
+			point = true
+		default:
+			return d, false
+		}
+	}
+	return d.trimmed(), ok
+}
+
+// trimmed returns the one form of a number, without zeros at the end of its coefficient.
+func (d Decimal) trimmed() Decimal {
+	if d.coefficient == 0 {
+		return Decimal{}
+	}
+	for d.coefficient%10 == 0 {
+		d.coefficient /= 10
+		d.exponent++
+	}
+	return d
 }
 
 func parseExponent(text string) (int, error) {
@@ -158,15 +192,7 @@ func (d Decimal) Minus(other Decimal) (Decimal, error) {
 
 // FromMicros returns a number of millionths.
 func FromMicros(micros int64) Decimal {
-	if micros == 0 {
-		return Decimal{}
-	}
-	d := Decimal{coefficient: uint64(max(micros, -micros)), exponent: -6, negative: micros < 0}
-	for d.coefficient%10 == 0 {
-		d.coefficient /= 10
-		d.exponent++
-	}
-	return d
+	return Decimal{coefficient: uint64(max(micros, -micros)), exponent: -6, negative: micros < 0}.trimmed()
 }
 
 // Micros returns the number in millionths, cut to a whole number and to the range of int64.
@@ -188,13 +214,6 @@ func (d Decimal) Micros() int64 {
 		return -int64(size)
 	}
 	return int64(size)
-}
-
-// scaled sets into to the size of the number times 10^-minExponent, which is always a whole
-// number.
-func (d Decimal) scaled(into *big.Int) {
-	into.SetUint64(d.coefficient)
-	into.Mul(into, powerOfTen(int(d.exponent)-minExponent))
 }
 
 // powersOfTen holds 10^0 to 10^(maxExponent-minExponent). They are read-only.

@@ -78,12 +78,7 @@ func FuzzDecimal(f *testing.F) {
 		if !known {
 			t.Fatalf("%q was parsed as %v, but is not a number", text, got)
 		}
-		scaled := new(big.Int)
-		got.scaled(scaled)
-		exact := new(big.Rat).SetFrac(scaled, powerOfTen(-minExponent))
-		if got.Sign() < 0 {
-			exact.Neg(exact)
-		}
+		exact, _ := new(big.Rat).SetString(got.String())
 		if again, err := ParseDecimal(got.String()); err != nil || again != got {
 			t.Errorf("%q is written %s and parsed again as %v, %v", text, got, again, err)
 		}

@@ -120,6 +120,9 @@ type Options struct {
 	// list selects every column of numbers except those of a calendar (calendarColumns).
 	MeterColumns []string
 
+	// Sheets name the sheets of a workbook, with the same wildcards.
+	Sheets []string
+
 	// Meters select meters of the file, as NAME or NAME=ID with the id in the cluster. A
 	// [File] keeps them for its user; readers return all meters.
 	Meters []string

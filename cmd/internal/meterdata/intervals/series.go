@@ -129,21 +129,21 @@ func (f *File) ShiftTime(ms int64) {
 	}
 }
 
+// Shortest returns the length of the shortest interval, in ms.
+func (s Series) Shortest() int64 {
+	return slices.MinFunc(s.spans, func(a, b span) int { return cmp.Compare(a.length, b.length) }).length
+}
+
 // KWh returns the exact sum of all values.
 func (s Series) KWh() *big.Rat { return s.KWhBetween(math.MinInt64, math.MaxInt64) }
 
 // KWhBetween returns the exact sum of the values whose intervals start within a time.
 func (s Series) KWhBetween(from, to int64) *big.Rat {
-	sum, term := newRegister(s.power, 0), new(big.Int)
+	sum := newRegister(s.power, 0)
 	for _, span := range s.spans {
-		if span.start < from || span.start >= to {
-			continue
+		if span.start >= from && span.start < to {
+			sum.count(span.number, span.length)
 		}
-		span.number.scaled(term)
-		if s.power {
-			term.Mul(term, big.NewInt(span.length))
-		}
-		sum.sum.Add(&sum.sum, term)
 	}
 	return new(big.Rat).SetFrac(&sum.sum, &sum.denominator)
 }

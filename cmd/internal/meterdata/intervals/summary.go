@@ -20,6 +20,8 @@ type Summary struct {
 	// Understood describes how a CSV file was read.
 	Understood Understood
 
+	Columns []Column // all of them
+
 	// Zone is the time zone of the file's days. Day is one day that is complete for most
 	// meters; people compare its energy with another source.
 	Zone *time.Location
@@ -40,6 +42,15 @@ type Summary struct {
 	// archive that was left out.
 	Notes []string
 }
+
+// Column is a column of a CSV file with its role: time, meter, energy, unit, quality or ignored.
+type Column struct {
+	Name string `json:"name"`
+	Role string `json:"role"`
+}
+
+// IgnoredRole is that of a column which is not read.
+const IgnoredRole = "ignored"
 
 // Understood is the result of all decisions about the form of a CSV file. It has the
 // words of [Options], so that the same answers can read the next file.
@@ -91,6 +102,7 @@ type LineError struct {
 	Line   int
 	Meter  string // as in the file; empty if the reason concerns the whole line
 	Reason error
+	Energy string // its values with their units, if they are known
 }
 
 func (e LineError) Error() string {

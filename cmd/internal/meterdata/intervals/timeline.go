@@ -116,3 +116,24 @@ func (s Steps) MostFrequent() (best int64) {
 	}
 	return best
 }
+
+// CalendarStep is a number of days or months between two local times, which differs in hours.
+type CalendarStep struct{ Months, Days int }
+
+// CalendarStepOf returns the calendar step of intervals of a day or more, given their length in ms.
+func CalendarStepOf(ms int64) (c CalendarStep, ok bool) {
+	step := time.Duration(ms) * time.Millisecond
+	days := int((step + 12*time.Hour) / (24 * time.Hour))
+	switch {
+	case step < 23*time.Hour:
+		return c, false
+	case days >= 28 && days <= 31:
+		return CalendarStep{Months: 1}, true
+	}
+	return CalendarStep{Days: days}, true
+}
+
+// Add returns the instant that is one step later or earlier.
+func (c CalendarStep) Add(ms int64, zone *time.Location, direction int) int64 {
+	return time.UnixMilli(ms).In(cmp.Or(zone, time.UTC)).AddDate(0, direction*c.Months, direction*c.Days).UnixMilli()
+}

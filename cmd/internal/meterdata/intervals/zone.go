@@ -65,9 +65,13 @@ func ParseTime(text string, zone *time.Location) (time.Time, error) {
 // Clock converts the times in the rows of one meter to instants and returns each instant
 // once.
 type Clock struct {
-	zone    *time.Location
-	used    map[int64]bool // instants returned so far, in unix ms
-	skipped map[int64]int  // rows seen for a local time that does not exist in the zone
+	zone   *time.Location
+	rising []int64        // instants returned so far that were later than all before them, in unix ms
+	used   map[int64]bool // the others
+	// Local times between these two, given as if they were UTC, exist once and have this offset.
+	from, until time.Time
+	offset      time.Duration
+	skipped     map[int64]int // rows seen for a local time that does not exist in the zone
 }
 
 // NewClock returns a clock for times in a zone. It may be nil if all times have a UTC offset.
@@ -100,7 +104,11 @@ func (c *Clock) Instant(at time.Time, local bool) (int64, error) {
 	if c.zone == nil {
 		return 0, ErrNoZone
 	}
+	if at.After(c.from) && at.Before(c.until) && c.use(at.Add(-c.offset).UnixMilli()) {
+		return at.Add(-c.offset).UnixMilli(), nil
+	}
 	candidates, moved := Instants(at, c.zone)
+	c.remember(moved.In(c.zone))
 	for _, candidate := range candidates {
 		if c.use(candidate.UnixMilli()) {
 			return candidate.UnixMilli(), nil
@@ -113,9 +121,38 @@ func (c *Clock) Instant(at time.Time, local bool) (int64, error) {
 	return 0, fmt.Errorf("duplicate row for this meter and local time in %s", c.zone)
 }
 
+// After returns the first instant after another one at which clocks show a local time, all in ms.
+func (c *Clock) After(instant, local int64) (int64, bool) {
+	at := time.UnixMilli(local).UTC()
+	if at.After(c.from) && at.Before(c.until) {
+		return local - c.offset.Milliseconds(), local-c.offset.Milliseconds() > instant
+	}
+	found, _ := Instants(at, c.zone)
+	for _, one := range found {
+		if one.UnixMilli() > instant {
+			return one.UnixMilli(), true
+		}
+	}
+	return 0, false
+}
+
+// remember keeps the offset of an instant, for the times that are far from a change of clocks.
+func (c *Clock) remember(at time.Time) {
+	_, seconds := at.Zone()
+	start, end := at.ZoneBounds()
+	if end.IsZero() {
+		end = at.AddDate(maxYear-minYear, 0, 0)
+	}
+	c.from, c.until, c.offset = start.Add(changeReach), end.Add(-changeReach), time.Duration(seconds)*time.Second
+}
+
 // use marks an instant as used and reports whether it was unused before.
 func (c *Clock) use(instant int64) bool {
-	if c.used[instant] {
+	if n := len(c.rising); n == 0 || instant > c.rising[n-1] {
+		c.rising = append(c.rising, instant)
+		return true
+	}
+	if _, known := slices.BinarySearch(c.rising, instant); known || c.used[instant] {
 		return false
 	}
 	c.used[instant] = true

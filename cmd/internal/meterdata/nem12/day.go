@@ -1,7 +1,6 @@
 package nem12
 
 import (
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"regexp"
@@ -15,11 +14,18 @@ import (
 // marketTime is UTC+10 without daylight saving.
 var marketTime = time.FixedZone("UTC+10", 10*60*60)
 
+// separator is in no field.
+const separator = "\n"
+
 // day is a 300 record with the 400 records read for it so far.
 type day struct {
+	channel   *channel
+	part      string // name of its file in an archive
 	line      int
 	start     time.Time
-	values    []string
+	updated   string // when this version was made, as 20040202120025; may be empty
+	values    string // joined by separator
+	count     int
 	quality   string   // of the whole day
 	varies    bool     // 400 records must give the quality
 	qualities []string // of each value, from 400 records; nil without any
@@ -36,7 +42,7 @@ func (f *file) readDay(fields []string) error {
 	case f.channel.err != nil:
 		return f.Skip(f.line, "", fmt.Errorf("it belongs to the 200 record in line %d, which was not used", f.channel.line))
 	}
-	f.day = &day{line: f.line}
+	f.day = &day{channel: f.channel, part: f.Part(), line: f.line}
 	f.day.err = f.day.parse(fields, f.channel.minutes)
 	return nil
 }
@@ -54,13 +60,16 @@ func (d *day) parse(fields []string, minutes int) error {
 	for found < len(rest) && !qualityMethod.MatchString(rest[found]) {
 		found++
 	}
+	d.values, d.count = strings.Join(rest[:found], separator), found
 	switch {
 	case found != want:
 		return fmt.Errorf("%d values, but a day with intervals of %d minutes has %d", found, minutes, want)
 	case found == len(rest):
 		return errors.New("no quality method after the values")
 	}
-	d.values = rest[:want]
+	if at := want + 3; at < len(rest) && dateTime.MatchString(rest[at]) {
+		d.updated = (rest[at] + "00")[:len("20040202120025")]
+	}
 	reason := ""
 	if len(rest) > want+1 {
 		reason = rest[want+1]
@@ -72,6 +81,9 @@ func (d *day) parse(fields []string, minutes int) error {
 
 // qualityMethod matches a quality flag, with the method of an estimate or substitute.
 var qualityMethod = regexp.MustCompile(`^([ANV]|[EFS][0-9]{0,2})$`)
+
+// dateTime matches a time with or without its seconds.
+var dateTime = regexp.MustCompile(`^[0-9]{12}([0-9]{2})?$`)
 
 // qualityOf returns the quality mark for a method and a reason, or "" if the value does not
 // exist (quality N).
@@ -115,8 +127,8 @@ func (d *day) addQuality(fields []string) error {
 	switch {
 	case err != nil || err2 != nil || from < 1 || to < from:
 		return fmt.Errorf("invalid range of intervals %.10q to %.10q", fields[1], fields[2])
-	case to > len(d.values):
-		return fmt.Errorf("it ends at interval %d, but the day has %d", to, len(d.values))
+	case to > d.count:
+		return fmt.Errorf("it ends at interval %d, but the day has %d", to, d.count)
 	case from != d.covered+1:
 		return fmt.Errorf("it begins at interval %d: want %d, the next one", from, d.covered+1)
 	case fields[3] == "V" || !qualityMethod.MatchString(fields[3]):
@@ -133,69 +145,24 @@ func (d *day) addQuality(fields []string) error {
 	return nil
 }
 
-// calendarDay identifies a day of a channel.
-type calendarDay struct {
-	channel  string
-	midnight int64 // unix ms
-}
-
-// readOnce identifies the first record of a day.
-type readOnce struct {
-	line   int
-	values [sha256.Size]byte // their hash
-}
-
-// addDay adds the values of the current day, once all its 400 records are read.
+// addDay keeps the current day, once all its 400 records are read.
 func (f *file) addDay() error {
 	d, c := f.day, f.channel
 	f.day = nil
 	if d == nil {
 		return nil
 	}
-	if d.err == nil && (d.varies || d.covered > 0) && d.covered != len(d.values) {
-		d.err = fmt.Errorf("the quality records (400) cover %d of the %d intervals", d.covered, len(d.values))
+	if d.err == nil && (d.varies || d.covered > 0) && d.covered != d.count {
+		d.err = fmt.Errorf("the quality records (400) cover %d of the %d intervals", d.covered, d.count)
 	}
 	if err := f.CountRecord(d.line); err != nil {
 		return err
 	}
-	if key := (calendarDay{c.name, d.start.UnixMilli()}); d.err == nil {
-		sum := sha256.Sum256([]byte(strings.Join(d.values, ",")))
-		switch first, known := f.days[key]; {
-		case !known:
-			f.days[key] = readOnce{d.line, sum}
-		case first.values == sum:
-			f.CountRepeated(len(d.values))
-			return nil
-		default:
-			d.err = fmt.Errorf("duplicate day: line %d has the same channel and date, with other values", first.line)
-		}
+	switch {
+	case d.err != nil:
+		return f.skipDay(d, d.err)
+	case c.notEnergy != "":
+		return f.Ignore(c.name, c.notEnergy, d.count)
 	}
-	if d.err != nil {
-		return f.Skip(d.line, c.name, d.err)
-	}
-	if c.notEnergy != "" {
-		return f.Ignore(c.name, c.notEnergy, len(d.values))
-	}
-	return f.addValues(d)
-}
-
-func (f *file) addValues(d *day) error {
-	length := int64(f.channel.minutes) * time.Minute.Milliseconds()
-	for i, text := range d.values {
-		quality := d.quality
-		if d.qualities != nil {
-			quality = d.qualities[i]
-		}
-		if quality == "" {
-			f.CountEmpty(1)
-			continue
-		}
-		if err := f.Add(f.channel.meter, intervals.Value{
-			Line: d.line, Start: d.start.UnixMilli() + int64(i)*length, Length: length,
-			Text: text, Exponent: f.channel.exponent, Quality: quality,
-		}); err != nil {
-			return err
-		}
-	}
-	return nil
+	return f.keep(d)
 }

@@ -36,6 +36,9 @@
 // quality varies; 400 records must then cover the day exactly once. Values of quality N do
 // not exist. They become a gap, even if the file has a number for them.
 //
+// A day may be in a file or archive several times. The version with the latest UpdateDateTime counts. If that
+// leaves it open, a forward estimate gives way to any other version.
+//
 // # Errors
 //
 // The whole file is rejected if its 100 record names neither NEM12 nor NEM13, or if it has no
@@ -46,7 +49,7 @@
 //   - a field is malformed, or its date is not between 1970 and 2200,
 //   - a day has another number of values than the interval length requires,
 //   - its 400 records leave a gap, overlap, or go beyond the day,
-//   - its channel already has that day with other values, or
+//   - its channel has that day with other values, and neither version is the later one, or
 //   - it belongs to a skipped record.
 //
 // Empty lines, empty fields at the end of a line, and missing optional fields are allowed.

@@ -36,6 +36,9 @@ type quantity struct {
 // readQuantity reads a 250 record and adds its value.
 func (f *file) readQuantity(fields []string) error {
 	q, err := parseQuantity(fields)
+	if err != nil && len(fields) > fieldUnit {
+		return f.SkipEnergy(f.line, "", fmt.Sprintf("%.20s %.10s", fields[fieldQuantity], fields[fieldUnit]), err)
+	}
 	if err != nil {
 		return f.Skip(f.line, "", err)
 	}

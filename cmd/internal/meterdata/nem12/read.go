@@ -2,7 +2,6 @@ package nem12
 
 import (
 	"bufio"
-	"bytes"
 	"encoding/csv"
 	"errors"
 	"fmt"
@@ -14,31 +13,40 @@ import (
 
 // file is the state of reading one file.
 type file struct {
-	*intervals.Builder
+	*Reader
 	line    int
 	version string   // from the 100 record; "" before it and after a 900 record
 	bare    bool     // the file has no 100 record
 	ended   int      // line of the last 900 record
 	channel *channel // of the last 200 record; nil before the first
 	day     *day     // of the last 300 record, until its 400 records are read
-	days    map[calendarDay]readOnce
 	// lastReads holds the newest register of each NEM13 meter, as written in the file.
 	lastReads map[string]string
 }
 
-// Read passes all values of a file to the builder.
-func Read(input io.Reader, b *intervals.Builder) error {
-	f := &file{Builder: b, days: map[calendarDay]readOnce{}, lastReads: map[string]string{}}
-	b.Summary().Zone = marketTime
-	lines := bufio.NewScanner(b.LimitLines(input))
+// Reader reads the files of a download. A day can be in several of them, so its values wait for [Reader.Finish].
+type Reader struct {
+	*intervals.Builder
+	days     []*day // in the order of their first versions
+	places   map[calendarDay]int
+	replaced int // days with several versions
+}
+
+// NewReader returns a reader that passes values to a builder.
+func NewReader(b *intervals.Builder) *Reader {
+	return &Reader{Builder: b, places: map[calendarDay]int{}}
+}
+
+// Read reads one file in UTF-8.
+func (r *Reader) Read(input io.Reader) error {
+	f := &file{Reader: r, lastReads: map[string]string{}}
+	r.Summary().Zone = marketTime
+	lines := bufio.NewScanner(r.LimitLines(input))
 	lines.Buffer(nil, intervals.MaxLineBytes+1)
 	for lines.Scan() {
 		f.line++
-		text := lines.Bytes()
-		if f.line == 1 {
-			text = bytes.TrimPrefix(text, []byte("\xef\xbb\xbf"))
-		}
-		fields, err := splitFields(string(text))
+		text := lines.Text()
+		fields, err := splitFields(text)
 		if err == nil && len(fields) == 0 {
 			continue
 		}
@@ -46,7 +54,7 @@ func Read(input io.Reader, b *intervals.Builder) error {
 		case err == nil:
 			err = f.readRecord(fields)
 		case f.version == "":
-			err = f.readRecord([]string{string(text)}) // It rejects the file, because this is no 100 record.
+			err = f.readRecord([]string{text}) // It rejects the file, because this is no 100 record.
 		default:
 			err = f.Skip(f.line, "", err)
 		}

@@ -1,6 +1,7 @@
 package nem12
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -23,7 +24,8 @@ func read(text string, strict bool) (intervals.File, error) {
 	if err != nil {
 		return intervals.File{}, err
 	}
-	if err := Read(strings.NewReader(text), b); err != nil {
+	r := NewReader(b)
+	if err := errors.Join(r.Read(strings.NewReader(text)), r.Finish()); err != nil {
 		return intervals.File{}, err
 	}
 	return b.Build()
@@ -63,8 +65,8 @@ func TestRead(t *testing.T) {
 			empty:  48,
 		},
 		{
-			name:   "upper and lower case, Windows lines, blanks, padding, a mark and quotes",
-			text:   "\xef\xbb\xbf" + strings.ReplaceAll(head+"\n"+"200,N1,E1,,E1,,,KWH,30,,,,,\n"+day300("20040201", 48, `A,,"a, b",`, " 1 ", `"2"`)+",,,\n\n900,,,\n\n", "\n", "\r\n"),
+			name:   "upper and lower case, Windows lines, blanks, padding and quotes",
+			text:   strings.ReplaceAll(head+"\n"+"200,N1,E1,,E1,,,KWH,30,,,,,\n"+day300("20040201", 48, `A,,"a, b",`, " 1 ", `"2"`)+",,,\n\n900,,,\n\n", "\n", "\r\n"),
 			meters: "n1-e1 import 48 3 map[actual:48]",
 		},
 		{

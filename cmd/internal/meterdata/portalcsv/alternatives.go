@@ -1,6 +1,7 @@
 package portalcsv
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -29,13 +30,10 @@ func (l label) isForeign() bool {
 	})
 }
 
-// hasSeries reports whether a name has the word of a tariff or phase.
-func (l label) hasSeries() bool { return l.contains(series) }
-
-// isSeries reports whether a word is a small number, a letter, or the name of a tariff or phase.
+// isSeries reports whether a word is a small number, a letter with any number, or the name of a tariff or phase.
 func isSeries(word string) bool {
 	letters := strings.TrimRight(word, "0123456789")
-	return len(word)-len(letters) < 4 && (len(letters) < 2 || isOneOf(letters, series))
+	return len(letters) == 1 || len(word)-len(letters) < 4 && (letters == "" || isOneOf(letters, series))
 }
 
 func isYear(word string) bool { return len(word) == 4 && word > "1990" && word < "2100" }
@@ -47,7 +45,7 @@ func (l label) quantity() string {
 		switch {
 		case isYear(word):
 			kept = append(kept, word)
-		case !isSeries(word) && !isOneOf(word, neutral) && units[word].kind == noUnit:
+		case !isSeries(word) && !isOneOf(word, neutral) && units[word].kind == noUnit && strings.Trim(word, "0123456789") != "":
 			kept = append(kept, strings.TrimRight(word, "0123456789"))
 		}
 	}
@@ -62,55 +60,69 @@ func (c *collector) checkAlternatives(groups []*group) error {
 	if o.ValueColumn != "" || len(o.MeterColumns) > 0 || o.ExportColumn != "" || len(groups) > 0 && c.layout.values[groups[0].column].length > 0 {
 		return nil
 	}
-	isKnown := func(g *group) bool { return c.flowOf(g) != "" && !c.labelOf(g).isForeign() }
+	known := map[string]*group{} // the first column of each flow; "" for the first of all
 	for _, g := range groups {
-		for _, other := range groups {
-			if other.column == g.column || !isKnown(other) {
-				continue
-			}
-			flow, same := c.flowOf(g), c.flowOf(g) == c.flowOf(other)
-			if flow == "" || same && !c.areParts(g, other) {
-				return c.askColumns(g, other, groups)
-			}
+		if g.flow != "" && !g.foreign {
+			known[g.flow], known[""] = cmp.Or(known[g.flow], g), cmp.Or(known[""], g)
+		}
+	}
+	for _, g := range groups {
+		other := known[g.flow]
+		if other != nil && other.column != g.column && (g.flow == "" || !areParts(g, other)) {
+			return c.askColumns(g, other, groups)
 		}
 	}
 	return nil
 }
 
-// areParts reports whether two columns of one flow are parts of it, by tariff or phase.
-func (c *collector) areParts(g, other *group) bool {
-	a, b := c.labelOf(g), c.labelOf(other)
-	return a.quantity() == b.quantity() || a.hasSeries() && b.hasSeries() && !a.isForeign() && !b.isForeign()
+// areParts reports whether two columns of one flow are parts of it, by tariff or phase. Those with the same
+// sum in intervals of different lengths are not.
+func areParts(g, other *group) bool {
+	if g.step != other.step && g.energy() > 0 && isNear(g.energy(), other.energy(), 20) {
+		return false
+	}
+	return g.quantity == other.quantity || g.label.contains(series) && other.label.contains(series) && !g.foreign && !other.foreign
 }
 
-// flowOf returns the flow of a column. Energy without any other word is that from the grid.
-func (c *collector) flowOf(g *group) string {
-	flow := c.layout.flow(c.layout.values[g.column])
-	if l := c.labelOf(g); flow == "" && !l.isForeign() && !(l.is(topicMeter) && !l.is(topicRegister)) {
-		return string(intervals.Import)
+// traits are the facts about the name of a column.
+type traits struct {
+	label          label
+	named, flow    string // the flow that it names; that, or import for energy without any other word
+	quantity       string
+	foreign, daily bool
+}
+
+func (c *collector) traitsOf(column int) traits {
+	v := c.layout.values[column]
+	l := c.layout.columns[v.index].label
+	t := traits{l, c.layout.flow(v), c.layout.flow(v), l.quantity(), l.isForeign(), l.is(topicDaily)}
+	if t.flow == "" && !t.foreign && (!l.is(topicMeter) || l.is(topicRegister)) {
+		t.flow = string(intervals.Import)
 	}
-	return flow
+	return t
 }
 
 // askColumns asks whether a column counts beside another one.
 func (c *collector) askColumns(unclear, known *group, groups []*group) error {
 	exported, answers, all := "", []string{}, []string{}
-	name := func(g *group) string { return c.layout.names[c.layout.values[g.column].index] }
 	for _, g := range groups {
-		all = append(all, name(g))
-		if c.flowOf(g) == string(intervals.Export) {
-			exported = " " + flag("export-column", name(g))
+		all = append(all, g.label.text)
+		if g.flow == string(intervals.Export) {
+			exported = " " + flag("export-column", g.label.text)
 		}
 	}
 	for _, g := range []*group{known, unclear} {
-		answer := flag("value-column", name(g))
-		if c.flowOf(g) == string(intervals.Import) {
+		answer := flag("value-column", g.label.text)
+		if g.flow == string(intervals.Import) {
 			answer += exported
 		}
 		answers = append(answers, answer)
 	}
+	if len(all) > mostNames {
+		all = []string{"NAME", "NAME"}
+	}
 	if len(c.layout.ids) == 0 {
 		answers = append(answers, flag("meter-columns", strings.Join(all, ","))+" (all of them)")
 	}
-	return &Question{fmt.Sprintf("the energy in %q may be a part of that in %q, or not from the meter", name(unclear), name(known)), answers}
+	return &Question{fmt.Sprintf("the energy in %q may be a part of that in %q, or not from the meter", unclear.label.text, known.label.text), answers}
 }

@@ -8,18 +8,12 @@ import (
 	"time"
 )
 
-// isClockDigits reports whether digits can be a time of day without a colon, such as 45 for 00:45,
-// 0100 or 013000.
-func isClockDigits(digits string) bool {
-	_, ok := clockOfDigits(digits)
-	return ok
-}
-
+// clockOfDigits reads a time of day without a colon, such as 45 for 00:45, 0100 or 013000.
 func clockOfDigits(digits string) (time.Duration, bool) {
-	number, err := strconv.Atoi(digits)
-	if err != nil || number < 0 || len(digits) > 6 {
+	if !isDigits(digits) || len(digits) > 6 {
 		return 0, false
 	}
+	number, _ := strconv.Atoi(digits) // it has digits only
 	if len(digits) <= 4 {
 		number *= 100
 	}

@@ -65,8 +65,11 @@ type collector struct {
 	lateMidnights bool
 	marks         []string // quality marks
 	byMark        map[string]uint16
-	known         map[string]category
-	typeUnits     map[string]unit // by the type of a row
+	words         memo[string]   // of the marks
+	times         memo[rowTimes] // by the cells that have them
+	key           []byte         // of times, reused
+	known         memo[category]
+	typeUnits     memo[unit] // by the type of a row
 	part          int
 	lastLine      int    // of the last row with data in this part
 	finest        extent // of the rows so far
@@ -84,8 +87,8 @@ type collector struct {
 }
 
 // read reads the rows of one part.
-func (c *collector) read(t *table, part, lastLine int) error {
-	c.part, c.lastLine, c.header, c.lazy = part, lastLine, t.header, t.lazy
+func (c *collector) read(t *table, part int) error {
+	c.part, c.lastLine, c.header, c.lazy = part, t.lastLine, t.header, t.Lazy
 	c.section, c.titles = c.sectionOf(t.header), nil
 	c.beginPart(t)
 	c.subtotals = make([]subtotal, len(c.layout.values))
@@ -112,13 +115,13 @@ func (c *collector) add(r record) error {
 		return err
 	}
 	if c.lazy && slices.ContainsFunc(r.cells, func(cell string) bool { return strings.Contains(cell, "\n") }) {
-		return c.b.Skip(r.line, id, errors.New("a cell has several lines: is a quote not closed?"))
+		return c.skip(r, id, errors.New("a cell has several lines: is a quote not closed?"))
 	}
 	if !c.hasFields(r.cells) {
-		return c.b.Skip(r.line, id, fmt.Errorf("%d fields, but the header has %d", len(r.cells), len(c.header)))
+		return c.skip(r, id, fmt.Errorf("%d fields, but the header has %d", len(r.cells), len(c.header)))
 	}
 	if id == "" && len(c.layout.ids) > 0 {
-		return c.b.Skip(r.line, "", errors.New("the row names no meter"))
+		return c.skip(r, "", errors.New("the row names no meter"))
 	}
 	if limit := c.b.Options().Limit; limit.RowsPerMeter > 0 || limit.Meters > 0 {
 		if _, known := c.rows[id]; !known && limit.Meters > 0 && len(c.rows) >= limit.Meters || limit.RowsPerMeter > 0 && c.rows[id] >= limit.RowsPerMeter {
@@ -132,6 +135,33 @@ func (c *collector) add(r record) error {
 		}
 	}
 	return nil
+}
+
+// skip reports a row that is not used, with the sum of its values.
+func (c *collector) skip(r record, id string, reason error) error {
+	sum, energy := int64(0), ""
+	for _, v := range c.layout.values {
+		text := strings.TrimSpace(cell(r.cells, v.index))
+		u, wrong := c.unitOf(r, v, text)
+		if number, err := c.numberOf(text, u); err == nil && wrong == nil && u.kind != otherUnit {
+			sum = saturated(sum, number.Abs().Micros())
+			energy = u.describe(intervals.FromMicros(sum))
+		}
+	}
+	return c.b.SkipEnergy(r.line, id, energy, reason)
+}
+
+// numberOf returns the number of a cell in kWh or W.
+func (c *collector) numberOf(text string, u unit) (intervals.Decimal, error) {
+	n, ok := splitNumeral(strings.TrimSpace(text))
+	if !ok {
+		return intervals.Decimal{}, errNumber
+	}
+	number, err := n.parse(c.mark)
+	if err != nil {
+		return number, err
+	}
+	return number.TimesTenTo(u.exponent)
 }
 
 // hasFields reports whether a row has all columns with a role, and nothing after the last
@@ -166,7 +196,7 @@ func (c *collector) noData(r record) (error, bool) {
 		return nil, true
 	}
 	if r.line > c.lastLine && numbers > 0 && r.count(textCell) == 0 {
-		return c.b.Skip(r.line, "", errNoRowTime), true
+		return c.skip(r, "", errNoRowTime), true
 	}
 	if numbers == 0 && r.count(textCell) > 1 && r.count(textCell) >= len(c.header)/2 {
 		return fmt.Errorf("line %d begins another table with the columns %s: split the file", r.line, quoteNames(r.cells)), true
@@ -221,12 +251,28 @@ func (c *collector) idOf(cells []string) string {
 	return id
 }
 
+type rowTimes struct {
+	start, end *place
+	text       string
+	err        error
+}
+
 // entryOf reads the time and the quality of a row. It returns no entry if the row was skipped.
 func (c *collector) entryOf(r record, id string) (e entry, err error) {
 	if r.line > math.MaxInt32 {
 		return e, fmt.Errorf("line %d: the file has too many lines: split it", r.line)
 	}
-	start, end, text, err := c.layout.timesOf(r.cells, c.order)
+	c.key = c.key[:0]
+	for _, i := range c.layout.allTimes {
+		c.key = append(append(c.key, cell(r.cells, i)...), 0)
+	}
+	t, known := c.times[string(c.key)]
+	if !known {
+		t.start, t.end, t.text, t.err = c.layout.timesOf(r.cells, c.order)
+		t.text = strings.Clone(t.text)
+		c.times.keep(string(c.key), t)
+	}
+	start, end, text, err := t.start, t.end, t.text, t.err
 	if question, is := errors.AsType[*Question](err); is {
 		return e, fmt.Errorf("line %d, time %.40q: %w", r.line, text, question)
 	}
@@ -236,7 +282,7 @@ func (c *collector) entryOf(r record, id string) (e entry, err error) {
 		}
 	}
 	if err != nil {
-		return e, c.b.Skip(r.line, id, fmt.Errorf("time %.40q: %w", text, err))
+		return e, c.skip(r, id, fmt.Errorf("time %.40q: %w", text, err))
 	}
 	e = entry{start: noTime, end: noTime, line: int32(r.line), part: uint16(c.part), row: hashRow(r.cells)}
 	if end != nil {
@@ -277,7 +323,7 @@ func zoneWith(offset int) *time.Location {
 
 // qualityOf returns the index of a quality mark. Above the limit, marks share the last index.
 func (c *collector) qualityOf(text string) uint16 {
-	mark := intervals.QualityWord(text)
+	mark := c.words.get(text, intervals.QualityWord)
 	if index, known := c.byMark[mark]; known {
 		return index
 	}
@@ -306,7 +352,7 @@ func (c *collector) addValue(r record, id string, column int, e entry) error {
 	}
 	u, err := c.unitOf(r, v, text)
 	if err != nil {
-		return c.b.Skip(r.line, name, err)
+		return c.b.SkipEnergy(r.line, name, fmt.Sprintf("%.40s", text), err)
 	}
 	if u.kind == otherUnit {
 		return c.b.Ignore(name, u.reason, 1)
@@ -315,14 +361,7 @@ func (c *collector) addValue(r record, id string, column int, e entry) error {
 	if reason := c.describe(category).reason; reason != "" {
 		return c.b.Ignore(strings.TrimSpace(id+" "+category), reason, 1)
 	}
-	n, ok := splitNumeral(text)
-	if !ok {
-		return c.b.Skip(r.line, name, fmt.Errorf("value %.40q: %w", text, errNumber))
-	}
-	number, err := n.parse(c.mark)
-	if err == nil {
-		number, err = number.TimesTenTo(u.exponent)
-	}
+	number, err := c.numberOf(text, u)
 	if err == nil && v.opening > 0 {
 		number, err = c.sinceOpening(r, v, u, number)
 	}
@@ -337,6 +376,7 @@ func (c *collector) addValue(r record, id string, column int, e entry) error {
 		c.subtotals[column].add(number)
 	}
 	if c.open {
+		n, _ := splitNumeral(text)
 		form, _, _ := n.form()
 		e.open = form == openForm
 	}

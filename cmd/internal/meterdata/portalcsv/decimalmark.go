@@ -26,7 +26,7 @@ const (
 
 // form returns the form of a number, its last mark, and the digits after that.
 func (n numeral) form() (form numberForm, mark int, after string) {
-	text, _, hasExponent := strings.Cut(strings.TrimLeft(n.digits, "+-"), "e")
+	text, _, hasExponent := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(n.digits, "+"), "-"), "e")
 	point, comma := strings.LastIndexByte(text, '.'), strings.LastIndexByte(text, ',')
 	if point < 0 && comma < 0 {
 		return wholeForm, pointMark, ""

@@ -11,12 +11,13 @@
 // Each step has one concern, and uses the results of those before it. The files of the
 // package follow the same order.
 //
-//	text, table, header    encoding, separator, and the header between other lines
+//	table, header          rows, and the header between other lines
 //	stacked, pivot         headers of several rows, and tables with times as columns
 //	groups                 files of an archive that have the same columns
 //	halves                 numbers that a comma has cut into two cells
 //	survey, stamp          facts about each column in all rows
 //	layout, times, values  the role of each column: times, meter, units, energy
+//	roles                  tables beside each other, and the report of all roles
 //	daycolumns             rows of whole days, with a column for each interval
 //	house, account         columns that repeat energy of the house, and the meter above the header
 //	words, units           names of columns in the common languages, and units
@@ -28,16 +29,15 @@
 //	yearorder, namedzone   the place of the year, and the zone that the file names
 //	read, decimalmark      the order of day and month, and the decimal mark
 //	collect                the values of each meter, in the order of the file
-//	section                directions that a header gives to the rows below it
 //	titles, openings       tables below each other, and readings at both ends of an interval
 //	timeline               instants, also on days when clocks change
 //	parts                  files of an archive, and rows of meters without a name
 //	rows, signs            rows that repeat others, and values below zero
 //	kinds, twice, totals   intervals or registers, and columns that repeat others
 //	alternatives           the question about columns that may count the same energy
-//	emitter, holds         intervals for the builder, and the time for which power lasts
+//	emitter, holds         intervals for the builder, and the time for which a value lasts
 //
-// formats and formatfile hold the answers for known portals, and those that users save.
+// Package portals has the answers for known portals, and those that users save.
 //
 // # Decisions
 //
@@ -62,12 +62,13 @@
 // such as 24:00, or the first and last rows of the file show otherwise.
 //
 // Average power lasts until the next value. If most values have the same distance, a longer one
-// is a gap, unless it occurs several times in a row.
+// is a gap, unless it occurs several times in a row. Energy follows such a change of step too, and bills
+// last from one to the next.
 //
 // # Promises
 //
 //   - Each row is used, is a known kind of note or total, or counts as a problem.
-//   - Columns that are left out are named with the reason.
+//   - Each column has a role or is named as ignored, one with numbers also with the reason.
 //   - Memory is bounded by the limits of package intervals. The content is read several times
 //     instead of being kept.
 package portalcsv

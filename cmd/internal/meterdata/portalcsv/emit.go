@@ -19,7 +19,8 @@ type group struct {
 	kind     intervals.Kind
 	restarts bool // registers that begin at zero every day
 	negative intervals.Negative
-	large    bool // most values belong to a large site, or the user has confirmed them
+	traits
+	large bool // most values belong to a large site, or the user has confirmed them
 }
 
 // reportIgnored names the columns that hold no energy of a meter.
@@ -40,7 +41,7 @@ func (c *collector) emit(parts []Part) error {
 	skip := func(s *stream) func(entry, error) error {
 		return func(e entry, reason error) error {
 			c.b.BeginPart(parts[e.part].Name)
-			return c.b.Skip(int(e.line), c.nameOf(s), reason)
+			return c.b.SkipEnergy(int(e.line), c.nameOf(s), s.unit.describe(e.number), reason)
 		}
 	}
 	if err := c.joinParts(parts); err != nil {
@@ -135,6 +136,8 @@ func (c *collector) labelsAtEnd(step int64) bool {
 		return false
 	case c.isNumbered():
 		return true
+	case step > 20*dayMs && c.finest != wholeMonth && l.columns[l.start].label.is(topicIssued) && l.columns[l.start].label.has("date"):
+		return true // A bill follows its period.
 	}
 	zone := l.clocks()
 	if zone == nil {
@@ -148,7 +151,8 @@ func (c *collector) labelsAtEnd(step int64) bool {
 	for _, s := range c.streams {
 		if n := len(s.entries); n > 1 && step < dayMs-hourMs {
 			// A file in UTC has whole days of its own, which begin at another time of the zone.
-			if s.entries[0].clock == 0 || clockOf(s.entries[0].label()) != step || clockOf(s.entries[n-1].label()) != 0 {
+			first := clockOf(s.entries[0].label())
+			if s.entries[0].clock == 0 || first != step && first != s.entries[1].label()-s.entries[0].label() || clockOf(s.entries[n-1].label()) != 0 {
 				return false
 			}
 			all++
@@ -224,7 +228,7 @@ func (c *collector) decide() (groups []*group, err error) {
 		k := key{s.column, s.unit.name}
 		g := byKey[k]
 		if g == nil {
-			g = &group{column: s.column, unit: s.unit}
+			g = &group{column: s.column, unit: s.unit, traits: c.traitsOf(s.column)}
 			byKey[k] = g
 			groups = append(groups, g)
 		}
@@ -261,24 +265,26 @@ func (c *collector) measure(groups []*group) {
 func (c *collector) decideKinds(groups []*group) error {
 	questions := make([]error, len(groups))
 	siblings := map[string]bool{}
-	name := func(g *group) string {
-		return c.layout.columns[c.layout.values[g.column].index].label.withoutDirection()
-	}
+	var rising *group
 	for i, g := range groups {
 		questions[i] = c.decideKind(g)
 		if g.kind == intervals.RegisterValue {
-			siblings[name(g)] = true
+			siblings[g.label.withoutDirection()] = true
+		}
+		if g.kind == intervals.RegisterValue || g.unit.kind != powerUnit && g.figures.falls == 0 && g.figures.rises >= fewRises {
+			rising = g
 		}
 	}
 	for i, g := range groups {
-		if g.kind != intervals.RegisterValue && g.unit.kind != powerUnit && siblings[name(g)] && g.figures.falls == 0 && c.b.Options().Values == "" {
+		switch f := g.figures; {
+		case g.kind == intervals.RegisterValue || g.unit.kind == powerUnit || f.falls > 0 || c.b.Options().Values != "":
+		case siblings[g.label.withoutDirection()]:
 			g.kind, questions[i] = intervals.RegisterValue, nil
-		}
-		if questions[i] != nil {
-			return questions[i]
+		case rising != nil && f.rises == 0 && f.positive > 0 && !isReadingOf(rising, g):
+			questions[i] = askKind("stand still beside a column that only rises", g.label.text)
 		}
 	}
-	return nil
+	return cmp.Or(questions...)
 }
 
 // directionOf returns the flow of a stream: that of its category, else that of its column.

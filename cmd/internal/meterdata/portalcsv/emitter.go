@@ -37,13 +37,13 @@ func (e *emitter) emit() error {
 	holds := e.holds(own)
 	for i, one := range e.stream.entries {
 		start, length := e.spanOf(one, own)
-		if holds != nil {
-			if length = holds[i]; length == 0 {
-				continue
-			}
-			if e.atEnd {
+		switch {
+		case holds != nil && holds[i] > 0:
+			if length = holds[i]; e.atEnd {
 				start = one.label() - length
 			}
+		case holds != nil && e.group.kind == intervals.AveragePower:
+			continue
 		}
 		if power := e.powerOf(one, cmp.Or(length, e.step)); power > mostSite && !e.group.large {
 			if err := e.skip(one, fmt.Errorf("value %s: it would be an average power of %d kW, unlike the others", one.number, power/1000)); err != nil {
@@ -88,7 +88,10 @@ func (e *emitter) powerOf(one entry, length int64) int64 {
 func (e *emitter) openMeters() (bool, error) {
 	name := e.c.nameOf(e.stream)
 	negative := e.group.negative == intervals.NegativeExport && slices.ContainsFunc(e.stream.entries, func(one entry) bool { return one.number.Sign() < 0 })
-	above, below := e.c.signsOf(e.stream, e.group.figures.positive > 0)
+	var above, below intervals.Direction
+	if negative {
+		above, below = e.c.signsOf(e.stream, e.group.figures.positive > 0)
+	}
 	var err error
 	switch {
 	case negative && e.group.figures.positive > 0:
@@ -126,12 +129,13 @@ func (e *emitter) open(name string, d intervals.Direction) (*intervals.MeterBuil
 		u = intervals.KWh
 	}
 	m.Describe(u, e.group.kind)
+	m.Expect(len(e.stream.entries))
 	return m, nil
 }
 
 // spanOf returns the start of an interval, and its length if it has one of its own.
 func (e *emitter) spanOf(one entry, own int64) (start, length int64) {
-	calendar, isCalendar := calendarStepOf(own)
+	calendar, isCalendar := intervals.CalendarStepOf(own)
 	zone := e.c.layout.clocks()
 	switch {
 	case one.start != noTime && one.end != noTime && one.end > one.start:
@@ -141,10 +145,10 @@ func (e *emitter) spanOf(one entry, own int64) (start, length int64) {
 		}
 		return one.start, length
 	case isCalendar && e.atEnd:
-		start = calendar.add(one.label(), zone, -1)
+		start = calendar.Add(one.label(), zone, -1)
 		return start, one.label() - start
 	case isCalendar:
-		return one.start, calendar.add(one.start, zone, 1) - one.start
+		return one.start, calendar.Add(one.start, zone, 1) - one.start
 	}
 	if own != e.step || e.c.several {
 		length = own

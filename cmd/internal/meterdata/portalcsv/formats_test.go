@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,13 +11,14 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/portals"
 )
 
 // TestFormats reads sample exports of portals. The files have the traits of real ones, with
 // invented values. The sums were computed from the values by another program, which also wrote
 // the files.
 func TestFormats(t *testing.T) {
-	tested := map[string]bool{}
+	formats, tested := portals.Formats(), map[string]bool{}
 	for _, c := range []struct{ file, format, zone, want string }{
 		{"datadis.csv", "datadis", "", "es0021000000000001aa import 35.998; es0021000000000001aa-export export 36.108"}, // with a day of 25 hours
 		{"enedis.csv", "enedis", "", "m-12345678901234  49.538"},
@@ -42,7 +42,7 @@ func TestFormats(t *testing.T) {
 		{"solaredge.csv", "solaredge", "America/Chicago", "export export 51.54475; import import 18.31975; system-production  67.74425"},
 	} {
 		tested[c.format] = true
-		f := formats[slices.IndexFunc(formats, func(f Format) bool { return f.Name == c.format })]
+		f := formats[slices.IndexFunc(formats, func(f portals.Format) bool { return f.Name == c.format })]
 		named, bare := f.Answers(), intervals.Options{TZ: mustZone(t, cmpZone(c.zone, f.Zone))}
 		if c.zone != "" {
 			named.TZ = bare.TZ
@@ -61,13 +61,8 @@ func TestFormats(t *testing.T) {
 		if _, err := time.LoadLocation(f.Zone); err != nil {
 			t.Error(err)
 		}
-		for _, pattern := range f.columns {
-			if _, err := path.Match(pattern, ""); err != nil || pattern != fold(pattern) {
-				t.Errorf("%s: column %q: %v", f.Name, pattern, err)
-			}
-		}
 	}
-	if !slices.IsSortedFunc(formats, func(a, b Format) int { return strings.Compare(a.Name, b.Name) }) {
+	if !slices.IsSortedFunc(formats, func(a, b portals.Format) int { return strings.Compare(a.Name, b.Name) }) {
 		t.Error("the formats are not sorted by name")
 	}
 }

@@ -125,19 +125,3 @@ func TestDamagedFiles(t *testing.T) {
 		}
 	}
 }
-
-func FuzzFormat(f *testing.F) {
-	for _, shipped := range Formats() {
-		f.Add(shipped.String())
-	}
-	f.Fuzz(func(t *testing.T, text string) {
-		format, err := ParseFormat("x", text)
-		if err != nil {
-			return
-		}
-		again, err := ParseFormat("x", format.String())
-		if err != nil || again.String() != format.String() {
-			t.Errorf("%q is written %q, which is read as %q (%v)", text, format.String(), again.String(), err)
-		}
-	})
-}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/portals"
 )
 
 // Read passes the values of all parts to the builder. Parts with the same columns count as one
@@ -79,4 +80,13 @@ func groupTables(parts []Part) (groups [][]*table, err error) {
 		groups[at] = append(groups[at], &t)
 	}
 	return groups, nil
+}
+
+// recognize returns the format of a known portal.
+func recognize(header []string) (portals.Format, bool) {
+	folded := make([]string, len(header))
+	for i, name := range header {
+		folded[i] = fold(name)
+	}
+	return portals.Recognize(folded)
 }

@@ -22,7 +22,7 @@ func (t *table) findHalves(data []record) bool {
 	if names == 0 || width == 0 {
 		return true
 	}
-	if t.separator == ',' {
+	if t.Separator == ',' {
 		t.halves = measured(t.header[:names], width-names)
 	}
 	if len(t.halves) == width-names && !slices.ContainsFunc(data, func(r record) bool {

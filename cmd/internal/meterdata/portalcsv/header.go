@@ -22,19 +22,12 @@ func (t *table) findHeader(sample []record) {
 	if first < len(sample) {
 		t.firstLine, width = sample[first].line, len(sample[first].cells)
 	}
-	above := sample[:first]
-	trim := func() {
-		for len(above) > 0 && above[len(above)-1].isBlank() {
-			above = above[:len(above)-1]
-		}
-	}
+	above := slices.DeleteFunc(slices.Clone(sample[:first]), record.isBlank)
 	var units []string
-	trim()
 	if len(above) > 1 && isUnitRow(above[len(above)-1]) {
 		units = above[len(above)-1].cells
 		t.forms = units
 		above = above[:len(above)-1]
-		trim()
 		above = stackHeader(above)
 	}
 	if len(above) > 0 && isHeader(above[len(above)-1], width) {
@@ -70,16 +63,16 @@ func (t *table) distinguish() {
 	if n := len(t.before); n > 0 && t.before[n-1].count(textCell) > 1 {
 		groups = t.before[n-1].cells
 	}
-	seen, group := map[string]int{}, ""
-	repeated := func(name string) bool {
-		return slices.Index(t.header, name) != len(t.header)-1-slices.Index(reversed(t.header), name)
+	all, seen, group := map[string]int{}, map[string]int{}, ""
+	for _, name := range t.header {
+		all[name]++
 	}
 	names := make([]string, len(t.header))
 	for i, name := range t.header {
 		if i < len(groups) && strings.TrimSpace(groups[i]) != "" {
 			group = strings.TrimSpace(groups[i])
 		}
-		if name != "" && group != "" && repeated(name) {
+		if name != "" && group != "" && all[name] > 1 {
 			name = group + " " + name
 		}
 		if seen[name]++; name != "" && seen[name] > 1 {
@@ -88,12 +81,6 @@ func (t *table) distinguish() {
 		names[i] = name
 	}
 	t.header = names
-}
-
-func reversed(list []string) []string {
-	list = slices.Clone(list)
-	slices.Reverse(list)
-	return list
 }
 
 // firstData returns the index of the first row with data, or -1. Most files have a time and a

@@ -10,12 +10,13 @@ import (
 // irregular. An inverter is off for longer.
 const mostHold = 6 * hourMs
 
-// holds returns how long each value of average power lasts, in ms. It returns nil if the values have
-// ends of their own, or all have the usual length. A value that only ends the one before it lasts 0.
+// holds returns how long each value lasts, in ms, if the distances between them show it. It returns nil if the values
+// have ends of their own, or all have the usual length. The length 0 is the usual one for energy, and none for
+// power: such a value only ends the one before it.
 func (e *emitter) holds(own int64) []int64 {
-	entries := e.stream.entries
-	_, isCalendar := calendarStepOf(own)
-	if e.group.kind != intervals.AveragePower || e.given || isCalendar || len(entries) < 3 || e.c.layout.hasEnds() {
+	entries, power := e.stream.entries, e.group.kind == intervals.AveragePower
+	_, isCalendar := intervals.CalendarStepOf(own)
+	if e.given || isCalendar && power || len(entries) < 3 || e.c.layout.hasEnds() {
 		return nil
 	}
 	distances := make([]int64, len(entries)-1)
@@ -26,26 +27,33 @@ func (e *emitter) holds(own int64) []int64 {
 			usual++
 		}
 	}
-	if usual == len(distances) {
+	if usual == len(distances) && !isCalendar {
 		return nil
 	}
-	regular := usual*4 >= len(distances)*3
+	regular, step, changes := usual*4 >= len(distances)*3 || !power, own, false
 	lengths := make([]int64, len(distances), len(entries))
 	for i, d := range distances {
-		lengths[i] = d
-		if d > own && !isNear(d, own, jitter) && (regular && !isStep(distances, i) || d > mostHold) {
-			lengths[i] = own // The values after it are missing.
+		if d > 0 && isStep(distances, i) && (d <= mostHold || !power) {
+			step, changes = d, changes || d != own
 		}
-		if until := entries[i].end; until != noTime && !e.atEnd {
-			lengths[i] = until - entries[i].start // see interrupt
+		_, uneven := intervals.CalendarStepOf(step) // as bills are
+		switch until := entries[i].end; {
+		case until != noTime && entries[i].start != noTime && !e.atEnd:
+			lengths[i] = until - entries[i].start // see interrupt and dropTotals
+		case d <= step, isNear(d, step, jitter), uneven && isNear(d, step, 4), !regular && d <= mostHold:
+			lengths[i] = d
+		case power || step != own:
+			lengths[i] = step // The values after it are missing.
 		}
 	}
+	if !power && (!changes && !isCalendar || slices.Contains(distances, 0)) {
+		return nil
+	}
 	// The value at the open end lasts as long as its neighbors, if these agree.
-	n := len(distances)
 	if e.atEnd {
 		return slices.Insert(lengths, 0, agreed(distances[0], distances[1]))
 	}
-	return append(lengths, agreed(distances[n-1], distances[n-2]))
+	return append(lengths, agreed(distances[len(distances)-1], distances[len(distances)-2]))
 }
 
 // hasEnds reports whether the rows have the start and the end of their interval.
@@ -70,7 +78,7 @@ func (c *collector) interrupt(r record, id string, column int, e entry) {
 const jitter = 10
 
 func agreed(a, b int64) int64 {
-	if isNear(a, b, 10*jitter) {
+	if _, isCalendar := intervals.CalendarStepOf(a); isNear(a, b, 10*jitter) && !isCalendar {
 		return a
 	}
 	return 0
@@ -80,10 +88,10 @@ func agreed(a, b int64) int64 {
 // changes from hours to quarter hours.
 func isStep(distances []int64, at int) bool {
 	first, last := at, at
-	for first > 0 && distances[first-1] == distances[at] {
+	for first > max(0, at-2) && distances[first-1] == distances[at] {
 		first--
 	}
-	for last+1 < len(distances) && distances[last+1] == distances[at] {
+	for last+1 < min(len(distances), at+3) && distances[last+1] == distances[at] {
 		last++
 	}
 	return last-first >= 2

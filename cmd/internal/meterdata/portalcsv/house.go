@@ -38,7 +38,7 @@ func has(list []candidate, d intervals.Direction) bool {
 // nameExport makes production the energy into the grid if the file has a net value beside it,
 // but no column of exported energy.
 func (l *layout) nameExport(list []candidate) {
-	at := slices.IndexFunc(list, func(c candidate) bool { return l.flow(c.valueColumn) == "production" })
+	at := slices.IndexFunc(list, func(c candidate) bool { return l.flow(c.valueColumn) == production })
 	if at >= 0 && has(list, intervals.Net) && !has(list, intervals.Export) {
 		list[at].direction = intervals.Export
 	}

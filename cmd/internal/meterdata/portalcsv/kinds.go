@@ -164,7 +164,7 @@ func (f figures) judgeRising(l label, asInterval int64, bothEnds bool) verdict {
 		return isRegister
 	case large && f.rises >= manyRises && asInterval > mostAverage && isHome(asRegister) && !bothEnds:
 		return isRegister
-	case bothEnds, steady, f.rises < fewRises && !large, l.is(topicUsage) && !large:
+	case bothEnds, steady, f.rises < fewRises && !large, l.is(topicUsage) && !large && f.rises < manyRises:
 		return isInterval
 	}
 	return isUnclear
@@ -208,10 +208,7 @@ func (c *collector) decideKind(g *group) error {
 		g.kind, g.restarts = intervals.RegisterValue, true
 		return g.checkUnit(l.name, watts(f.counted, f.span))
 	case isUnclear:
-		return &Question{
-			fmt.Sprintf("the values of %q never fall: they may be energy of intervals, or the readings of a register", l.name),
-			[]string{"--values interval", "--values register"},
-		}
+		return askKind("never fall", l.name)
 	default:
 	}
 	if power > mostSite {
@@ -221,6 +218,10 @@ func (c *collector) decideKind(g *group) error {
 		}
 	}
 	return g.checkUnit(l.name, high)
+}
+
+func askKind(fact, column string) error {
+	return &Question{fmt.Sprintf("the values of %q %s: they may be energy of intervals, or the readings of a register", column, fact), []string{"--values interval", "--values register"}}
 }
 
 // checkUnit returns a question if the file names no unit, and the power would be too much for a home

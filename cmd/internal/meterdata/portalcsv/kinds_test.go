@@ -39,7 +39,8 @@ func TestKindOfValues(t *testing.T) {
 		{"many readings of a new meter", "x", rising(12, 0.1, 20), "1.9"},
 		{"a home whose use hardly rises", "x", rising(0.1, 0.002, 8), "0.85"},
 		{"a few values that rise by chance", "x", "0.5 0.7 1.1", "2.3"},
-		{"usage that rises", "Usage", rising(0.5, 0.5, 12), "39"},
+		{"usage that rises", "Usage", rising(0.5, 0.5, 9), "22.5"},
+		{"usage that only rises, or a new register", "Usage", rising(0.5, 0.5, 12), ask},
 		{"the production of a morning, or a new register", "x", rising(0, 0.5, 12), ask},
 	} {
 		text := "time;" + c.header + " (kWh)\n"

@@ -2,6 +2,7 @@ package portalcsv
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -32,15 +33,18 @@ type layout struct {
 	periodFirst  int // 0 or 1
 	hourPart     hourPart
 	periodLength time.Duration
+	allTimes     []int // all columns with a part of a time
 
-	ids        []int  // together they name the meter
-	meter      string // its number above the header, if no column names it
-	categories []int  // they may distinguish several registers of a meter
-	unit       int
-	typed      int // its texts name units among other words
-	quality    int
-	values     []valueColumn
-	ignored    []ignoredColumn
+	ids          []int  // together they name the meter
+	meter        string // its number above the header, if no column names it
+	categories   []int  // they may distinguish several registers of a meter
+	units        []int  // their texts are units
+	strangeUnits int    // it is called Unit, and has none
+	typed        int    // its texts name units among other words
+	quality      int
+	values       []valueColumn
+	directions   map[intervals.Direction]int // of the values
+	ignored      []ignoredColumn
 
 	zone       *time.Location // of the file, if given
 	fixed      *time.Location // of the clocks in the file, if it names an offset
@@ -53,19 +57,26 @@ type ignoredColumn struct {
 	reason string
 }
 
-// findLayout assigns the roles by the given options, then by the names and contents of the
-// columns.
-func findLayout(columns []*column, t *table, o intervals.Options) (*layout, error) {
-	l := &layout{columns: columns, zone: o.TZ, nameless: t.nameless, unnamed: t.unnamed, start: none, startClock: none, end: none, endClock: none, period: none, hourPart: hourPart{column: none}, unit: none, typed: none, quality: none}
+func newLayout(columns []*column) *layout {
+	l := &layout{columns: columns, start: none, startClock: none, end: none, endClock: none, period: none, hourPart: hourPart{column: none}, typed: none, quality: none}
 	for _, c := range columns {
 		l.names = append(l.names, c.name)
 	}
+	return l
+}
+
+// findLayout assigns the roles by the given options, then by the names and contents of the
+// columns.
+func findLayout(columns []*column, t *table, o intervals.Options) (*layout, error) {
+	l := newLayout(columns)
+	l.zone, l.nameless, l.unnamed = o.TZ, t.nameless, t.unnamed
 	if err := checkOptions(o); err != nil {
 		return nil, err
 	}
 	if err := l.findTimes(o); err != nil {
 		return nil, err
 	}
+	l.allTimes = slices.DeleteFunc(slices.Concat(l.timeColumns(), l.calendar, []int{l.hourPart.column}), func(i int) bool { return i == none })
 	l.findZone(t.before)
 	if err := l.findKeys(o); err != nil {
 		return nil, err
@@ -117,7 +128,7 @@ func withoutUnit(name string) string {
 
 // isUsed reports whether a column has a role that excludes others.
 func (l *layout) isUsed(i int) bool {
-	return i == l.start || i == l.startClock || i == l.end || i == l.endClock || i == l.period || i == l.hourPart.column || i == l.unit || i == l.quality ||
+	return i == l.start || i == l.startClock || i == l.end || i == l.endClock || i == l.period || i == l.hourPart.column || slices.Contains(l.units, i) || i == l.quality ||
 		slices.Contains(l.calendar, i) || slices.Contains(l.ids, i) || slices.Contains(l.categories, i)
 }
 
@@ -145,30 +156,42 @@ func (l *layout) findKeys(o intervals.Options) (err error) {
 			continue
 		}
 		switch {
-		case l.unit == none && c.texts > 0 && c.hasUnits():
-			l.unit = i
-		case c.texts > 0 && !c.many && c.hasDirections(), c.texts > c.numbers && !c.many && len(c.values) > 1 && c.label.is(topicCategory) && !c.label.is(topicQuality):
+		case c.hasUnits():
+			l.units = append(l.units, i)
+		case c.texts > 0 && !c.many && c.hasDirections(), c.texts > c.numbers && !c.many && (len(c.values) > 1 || c.namesGas()) && c.label.is(topicCategory) && !c.label.is(topicQuality):
 			l.categories = append(l.categories, i)
 		case l.quality == none && c.label.is(topicQuality) && (c.texts > 0 || c.isWhole()) && headerUnit(c.name).kind == noUnit && !c.many:
 			l.quality = i
 		}
 	}
+	l.strangeUnits = slices.IndexFunc(l.columns, func(c *column) bool {
+		return c.isCalledUnit() && !c.hasUnits() && (len(l.ids) == 0 || c != l.columns[l.ids[0]])
+	})
 	l.typed = slices.IndexFunc(l.columns, (*column).namesUnits)
 	return nil
 }
 
-// hasUnits reports whether all texts of a column are units, and one of them is of energy or
-// power. The mark A for an actual value is no unit.
+// hasUnits reports whether a column has the units of values: its title says so and it has one, or all its texts are
+// units, and one of them is of energy, power or a volume. The mark A for an actual value is no unit.
 func (c *column) hasUnits() bool {
-	measures := false
+	known, measures := 0, false
 	for text := range c.values {
-		u := unitOf(text)
-		if u.kind == noUnit {
-			return false
+		if u := unitOf(text); u.kind != noUnit {
+			known, measures = known+1, measures || u.kind != otherUnit || u.reason == volume && len(text) > 1
 		}
-		measures = measures || u.kind != otherUnit
 	}
-	return measures && !c.many && c.numbers == 0
+	return c.numbers == 0 && known > 0 && (c.isCalledUnit() || measures && known == len(c.values))
+}
+
+// isCalledUnit reports whether a title is Unit, Unit 2 or Unit of measure, and not that of a number or a price.
+func (c *column) isCalledUnit() bool {
+	words := c.label.words
+	return c.label.find(topicUnit) == 0 && c.texts > c.numbers && (len(words) == 1 || words[1] == "of" || isSeries(words[1]))
+}
+
+// namesGas reports whether a type of rows is gas.
+func (c *column) namesGas() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Keys(c.values)), func(text string) bool { return newLabel(text).is(topicGas) })
 }
 
 // hasDirections reports whether the texts of a column distinguish directions, as in

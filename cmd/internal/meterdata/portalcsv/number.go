@@ -22,7 +22,7 @@ func isMissing(cell string) bool {
 	case 0:
 		return true
 	case 1, 2, 3, 4, 5, 7, 11:
-		return slices.Contains(missingMarks, fold(cell))
+		return (cell[len(cell)-1] < '0' || cell[len(cell)-1] > '9') && slices.Contains(missingMarks, fold(cell))
 	}
 	return false
 }
@@ -34,8 +34,8 @@ var missingMarks = []string{
 
 // splitNumeral separates a number from its unit.
 func splitNumeral(cell string) (numeral, bool) {
-	if plainDigits(cell) {
-		return numeral{digits: cell}, true
+	if n, is := plainNumeral(cell); is {
+		return n, true
 	}
 	text := fold(strings.TrimSpace(cell))
 	first := strings.IndexAny(text, "0123456789")
@@ -86,14 +86,21 @@ const maxNumeral = 64
 
 var unitsWithDigits = []string{"m3", "ft3"}
 
-// plainDigits reports whether a cell has only digits, one point and a sign.
-func plainDigits(cell string) bool {
+// plainNumeral recognizes the most usual numbers quickly.
+func plainNumeral(cell string) (numeral, bool) {
+	return numeral{digits: cell}, hasDigitsOnly(cell, '.') || hasDigitsOnly(cell, ',') && len(cell) <= maxNumeral
+}
+
+func isDigits(text string) bool { return hasDigitsOnly(text, '0') && text[0] != '-' }
+
+// hasDigitsOnly reports whether a cell has only digits, one decimal mark and a sign.
+func hasDigitsOnly(cell string, mark byte) bool {
 	digits, points := 0, 0
 	for i := range len(cell) {
 		switch c := cell[i]; {
 		case c >= '0' && c <= '9':
 			digits++
-		case c == '.':
+		case c == mark:
 			points++
 		case c != '-' || i > 0:
 			return false
@@ -122,7 +129,14 @@ func isNumeric(text string, at int) bool {
 // and apostrophes may separate thousands, but only in groups of three digits.
 func (n numeral) parse(mark intervals.DecimalMark) (intervals.Decimal, error) {
 	text := n.digits
-	if mark != intervals.DecimalComma && !strings.ContainsAny(text, ", '") {
+	if whole, fraction, is := strings.Cut(text, ","); is && isDigits(whole) && isDigits(fraction) {
+		if mark == intervals.DecimalComma {
+			return intervals.ParseDecimal(whole + "." + fraction)
+		} else if whole == "0" || len(fraction) != 3 {
+			return intervals.Decimal{}, errNumber
+		}
+	}
+	if mark != intervals.DecimalComma && (hasDigitsOnly(text, '.') || !strings.ContainsAny(text, ", '")) {
 		return intervals.ParseDecimal(text)
 	}
 	decimal, thousands := ".", ","

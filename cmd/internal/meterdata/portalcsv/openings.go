@@ -44,14 +44,7 @@ func (l label) without(list []term) string {
 // sinceOpening subtracts the reading at the start of an interval from that at its end.
 func (c *collector) sinceOpening(r record, v valueColumn, u unit, reading intervals.Decimal) (intervals.Decimal, error) {
 	text := strings.TrimSpace(cell(r.cells, v.opening-1))
-	n, ok := splitNumeral(text)
-	if !ok {
-		return reading, fmt.Errorf("opening reading %.40q: %w", text, errNumber)
-	}
-	opening, err := n.parse(c.mark)
-	if err == nil {
-		opening, err = opening.TimesTenTo(u.exponent)
-	}
+	opening, err := c.numberOf(text, u)
 	if err != nil {
 		return reading, fmt.Errorf("opening reading %.40q: %w", text, err)
 	}

@@ -1,9 +1,8 @@
 package portalcsv
 
 import (
-	"bytes"
+	"cmp"
 	"encoding/csv"
-	"errors"
 	"io"
 	"slices"
 )
@@ -57,13 +56,18 @@ func (p Part) lineOf(line int) int {
 
 // writeRows writes the table with one value per row.
 func (t *table) writeRows(header []string, to io.Writer) error {
-	var buffer bytes.Buffer
-	rows := csv.NewWriter(&buffer)
+	rows := csv.NewWriter(to)
+	var times, others []int
+	for i, name := range header {
+		if isDated(name) {
+			times = append(times, i)
+		} else {
+			others = append(others, i)
+		}
+	}
 	names := func(cells []string) (list []string) {
-		for i, name := range header {
-			if !isDated(name) {
-				list = append(list, cell(cells, i))
-			}
+		for _, i := range others {
+			list = append(list, cell(cells, i))
 		}
 		return list
 	}
@@ -71,21 +75,15 @@ func (t *table) writeRows(header []string, to io.Writer) error {
 	if len(columns) > 0 && slices.Contains([]string{"", "id", "name"}, fold(columns[0])) {
 		columns[0] = "meter"
 	}
-	_ = rows.Write(append(columns, "time", "value")) // a buffer returns no errors
+	_ = rows.Write(append(columns, "time", "value")) // Error returns it
 	err := t.each(func(r record) error {
-		if r.line < t.firstLine {
-			return nil
-		}
-		for i, name := range header {
-			if isDated(name) {
-				_ = rows.Write(append(names(r.cells), name, cell(r.cells, i)))
+		for _, i := range times {
+			if r.line >= t.firstLine {
+				_ = rows.Write(append(names(r.cells), header[i], cell(r.cells, i)))
 			}
 		}
-		rows.Flush()
-		_, err := buffer.WriteTo(to)
-		return err
+		return rows.Error()
 	})
 	rows.Flush()
-	_, writeErr := buffer.WriteTo(to)
-	return errors.Join(err, writeErr)
+	return cmp.Or(err, rows.Error())
 }

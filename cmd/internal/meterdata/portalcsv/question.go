@@ -18,11 +18,13 @@ func (q *Question) Error() string {
 	return fmt.Sprintf("%s: answer with %s", q.Problem, strings.Join(q.Answers, " or "))
 }
 
+// mostNames of columns are listed in a message.
+const mostNames = 12
+
 // quoteNames formats the names of columns for a message and shortens a long list.
 func quoteNames(names []string) string {
-	const most = 12
-	if len(names) > most {
-		return fmt.Sprintf("%.40q and %d more", names[:most], len(names)-most)
+	if len(names) > mostNames {
+		return fmt.Sprintf("%.40q and %d more", names[:mostNames], len(names)-mostNames)
 	}
 	return fmt.Sprintf("%.40q", names)
 }

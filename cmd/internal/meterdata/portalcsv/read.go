@@ -23,20 +23,25 @@ type Part struct {
 // readTables passes the values of tables with the same columns to the builder. They count as one
 // file. If there are several such files, their intervals may differ in length.
 func readTables(b *intervals.Builder, tables []*table, several bool) error {
-	lastLines := make([]int, len(tables))
-	parts := make([]Part, len(tables))
-	var columns []*column
-	for i, t := range tables {
-		var err error
-		parts[i] = t.part
-		if columns, lastLines[i], err = t.survey(columns); err != nil {
-			return inPart(t.part, err)
-		}
-	}
 	if f, known := recognize(tables[0].header); known {
-		b.Answer(f.answers)
+		b.Answer(f.Recognized())
 	}
 	o := b.Options()
+	all, err := survey(tables)
+	if err != nil {
+		return err
+	}
+	from, to, err := chooseTable(all, o)
+	if err != nil {
+		return err
+	}
+	columns := all[from:to]
+	var parts []Part
+	for _, t := range tables {
+		if parts = append(parts, t.part); len(columns) < len(all) {
+			t.only(from, to)
+		}
+	}
 	if !slices.ContainsFunc(columns, func(c *column) bool { return c.blank+c.numbers+c.moments+c.texts > 0 }) {
 		return errors.New("no value in the file: it has a header, but no rows")
 	}
@@ -46,18 +51,24 @@ func readTables(b *intervals.Builder, tables []*table, several bool) error {
 	}
 	c := &collector{
 		several: several,
-		b:       b, layout: l, byKey: map[streamKey]*stream{}, finest: severalDays, byMark: map[string]uint16{}, known: map[string]category{}, typeUnits: map[string]unit{}, rows: map[string]int{},
+		b:       b, layout: l, byKey: map[streamKey]*stream{}, finest: severalDays, byMark: map[string]uint16{}, rows: map[string]int{},
+		known: memo[category]{}, typeUnits: memo[unit]{}, words: memo[string]{}, times: memo[rowTimes]{},
 	}
 	if err := c.decideForms(tables[0]); err != nil {
 		return err
 	}
 	for i, t := range tables {
-		if err := c.read(t, i, lastLines[i]); err != nil {
+		if err := c.read(t, i); err != nil {
 			return inPart(t.part, err)
 		}
 	}
 	c.summarize(tables[0])
-	return c.emit(parts)
+	err = c.emit(parts)
+	for _, beside := range slices.Concat(all[:from], all[to:]) {
+		b.Summary().Columns = append(b.Summary().Columns, intervals.Column{Name: beside.name, Role: intervals.IgnoredRole})
+	}
+	b.Summary().Columns = append(b.Summary().Columns, l.roles(b.Summary().Ignored)...)
+	return err
 }
 
 func inPart(part Part, err error) error {
@@ -69,7 +80,7 @@ func inPart(part Part, err error) error {
 
 // decideForms decides the order of dates and the decimal mark, by the options or by all rows.
 func (c *collector) decideForms(t *table) error {
-	if err := c.decideMark(t.separator); err != nil {
+	if err := c.decideMark(t.Separator); err != nil {
 		return err
 	}
 	return c.decideDates(c.b.Options(), t.dateHint())
@@ -153,9 +164,9 @@ func (c *collector) summarize(t *table) {
 		}
 	}
 	s.Zone = cmp.Or(l.zone, c.zone, l.fixed)
-	s.Understood = intervals.Understood{Encoding: t.charset.Name, Dates: c.order, Decimal: decimal}
+	s.Understood = intervals.Understood{Encoding: t.text.Encoding, Dates: c.order, Decimal: decimal}
 	for _, separator := range tables.Separators {
-		if separator.Mark == t.separator {
+		if separator.Mark == t.Separator {
 			s.Understood.Separator = separator.Name
 		}
 	}

@@ -421,6 +421,7 @@ func TestSummary(t *testing.T) {
 	want := intervals.Summary{
 		Layout: intervals.Long, MeterColumn: "household", TimeColumn: "when", ValueColumns: []string{"import_kwh"},
 		Understood: intervals.Understood{Encoding: "UTF-8", Separator: "comma", Decimal: intervals.DecimalPoint, Labels: intervals.LabelStart},
+		Columns:    []intervals.Column{{Name: "household", Role: "meter"}, {Name: "when", Role: "time"}, {Name: "import_kwh", Role: "energy"}},
 		Zone:       time.UTC, Day: intervals.Day{Date: "2022-01-01", From: at(0, 0), To: at(24, 0)},
 		Interval: 30 * time.Minute,
 		From:     at(0, 0),

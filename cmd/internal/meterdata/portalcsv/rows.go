@@ -19,12 +19,7 @@ func (c *collector) describe(text string) category {
 	if text == "" {
 		return category{}
 	}
-	known, ok := c.known[text]
-	if !ok {
-		known = categoryOf(text)
-		c.known[strings.Clone(text)] = known
-	}
-	return known
+	return c.known.get(text, categoryOf)
 }
 
 func categoryOf(text string) category {

@@ -2,7 +2,6 @@ package portalcsv
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
@@ -53,7 +52,7 @@ func (c *collector) negativeOf(g *group, d intervals.Direction) (intervals.Negat
 
 // hasOther reports whether another column has the energy of a direction.
 func (c *collector) hasOther(v valueColumn, d intervals.Direction) bool {
-	return slices.ContainsFunc(c.layout.values, func(other valueColumn) bool { return other.index != v.index && other.direction == d })
+	return c.layout.directions[d] > 1 || c.layout.directions[d] == 1 && v.direction != d
 }
 
 // signsOf returns the directions of values above and below zero. Those below zero have the other

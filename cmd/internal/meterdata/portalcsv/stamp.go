@@ -20,6 +20,9 @@ const (
 
 // stampForm returns the form of time that a number can be.
 func stampForm(digits string) int {
+	if len(digits) < 5 || digits[1] == '.' || digits[1] == ',' {
+		return noStamp
+	}
 	digits = strings.Replace(digits, ",", ".", 1)
 	whole, _, _ := strings.Cut(digits, ".")
 	if strings.Trim(digits, "0123456789.") != "" {

@@ -30,6 +30,7 @@ type column struct {
 	order      dateEvidence
 	years      yearEvidence
 	last       moment
+	times      int64         // a hash of all moments
 	moved      bool          // not all moments are the same
 	latest     time.Duration // time of day; at least 24 hours if the last label of a day is 24:00
 
@@ -44,18 +45,27 @@ const (
 	maxColumns = intervals.MaxMeters
 )
 
-// survey reads all rows of a table and returns its columns and the line of the last row with
-// data. columns has those of the previous parts of an archive, which count together.
-func (t *table) survey(columns []*column) ([]*column, int, error) {
+// survey returns the columns of tables with the same header, which count together.
+func survey(tables []*table) (columns []*column, err error) {
+	for _, t := range tables {
+		if columns, err = t.survey(columns); err != nil {
+			return nil, inPart(t.part, err)
+		}
+	}
+	return columns, nil
+}
+
+// survey adds all rows of a table to the columns of those before it, and finds its last row with data.
+func (t *table) survey(columns []*column) ([]*column, error) {
 	if len(t.header) > maxColumns {
-		return nil, 0, fmt.Errorf("the file has more than %d columns", maxColumns)
+		return nil, fmt.Errorf("the file has more than %d columns", maxColumns)
 	}
 	if columns == nil {
 		for _, name := range t.header {
 			columns = append(columns, &column{name: name, label: newLabel(name), values: map[string]int{}, low: math.MaxInt64, high: math.MinInt64})
 		}
 	}
-	last := 0
+	parsed := memo[*content]{}
 	err := t.each(func(r record) error {
 		if r.line < t.firstLine {
 			return nil
@@ -65,7 +75,7 @@ func (t *table) survey(columns []*column) ([]*column, int, error) {
 			if i >= len(r.cells) {
 				break
 			}
-			switch c.add(r.cells[i]) {
+			switch c.add(r.cells[i], parsed) {
 			case momentCell:
 				moments++
 			case numberCell:
@@ -74,45 +84,46 @@ func (t *table) survey(columns []*column) ([]*column, int, error) {
 			}
 		}
 		if moments > 0 && numbers > 0 || numbers > 1 {
-			last = r.line
+			t.lastLine = r.line
 		}
 		return nil
 	})
-	return columns, last, err
+	return columns, err
 }
 
 // add counts one cell and returns its kind.
-func (c *column) add(cell string) cellKind {
+func (c *column) add(cell string, parsed memo[*content]) cellKind {
 	cell = strings.TrimSpace(cell)
 	if isMissing(cell) {
 		c.blank++
 		return blankCell
 	}
-	if !plainDigits(cell) {
-		if start, end, isSpan, ok := parseSpan(cell); ok {
-			c.addMoment(start)
-			if isSpan {
-				c.spans++
-				c.addMoment(end)
-				c.moments--
-			}
-			return momentCell
-		}
+	if n, is := plainNumeral(cell); is {
+		c.addNumber(n)
+		return numberCell
 	}
-	n, ok := splitNumeral(cell)
-	if !ok {
+	p := parsed.get(cell, parse)
+	switch p.kind {
+	case momentCell:
+		c.addMoment(p.start)
+		if p.isSpan {
+			c.spans++
+			c.addMoment(p.end)
+			c.moments--
+		}
+	case numberCell:
+		c.addNumber(p.number)
+	default:
 		c.texts++
 		c.distinct(cell)
-		return textCell
 	}
-	c.addNumber(n)
-	return numberCell
+	return p.kind
 }
 
 func (c *column) addMoment(m moment) {
 	c.moments++
 	c.moved = c.moved || c.moments > 1 && m != c.last
-	c.last = m
+	c.last, c.times = m, c.times*1_000_003+int64((m.year*13+m.month)*32+m.day)+int64(m.clock)
 	if m.hasDate {
 		c.withDate++
 		c.order.add(m)
@@ -137,7 +148,7 @@ func (c *column) addNumber(n numeral) {
 	} else {
 		c.affix = n.affix
 	}
-	if isClockDigits(n.digits) {
+	if _, is := clockOfDigits(n.digits); is {
 		c.clocks++
 	}
 	if isDayFraction(n.digits) {
@@ -149,7 +160,7 @@ func (c *column) addNumber(n numeral) {
 	if number, err := n.parse(intervals.DecimalPoint); err == nil {
 		c.low, c.high = min(c.low, number.Micros()), max(c.high, number.Micros())
 	}
-	if !c.many && !strings.ContainsAny(n.digits, ".,") {
+	if !c.many && !strings.Contains(n.digits, ".") && !strings.Contains(n.digits, ",") {
 		c.distinct(n.digits)
 	}
 }

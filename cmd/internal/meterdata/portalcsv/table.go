@@ -1,9 +1,8 @@
 package portalcsv
 
 import (
-	"encoding/csv"
+	"cmp"
 	"errors"
-	"io"
 	"slices"
 	"strings"
 
@@ -23,19 +22,51 @@ const (
 
 func kindOf(cell string) cellKind {
 	cell = strings.TrimSpace(cell)
-	switch {
-	case isMissing(cell):
+	if isMissing(cell) {
 		return blankCell
-	case plainDigits(cell):
+	}
+	if _, is := plainNumeral(cell); is {
 		return numberCell
 	}
-	if _, _, _, ok := parseSpan(cell); ok {
-		return momentCell
+	return parse(cell).kind
+}
+
+// content is a cell that is not blank.
+type content struct {
+	kind       cellKind
+	start, end moment
+	isSpan     bool
+	number     numeral
+}
+
+func parse(cell string) *content {
+	if start, end, isSpan, ok := parseSpan(cell); ok {
+		return &content{kind: momentCell, start: start, end: end, isSpan: isSpan}
 	}
-	if _, ok := splitNumeral(cell); ok {
-		return numberCell
+	if n, ok := splitNumeral(cell); ok {
+		return &content{kind: numberCell, number: n}
 	}
-	return textCell
+	return &content{kind: textCell}
+}
+
+// memo keeps the meaning of texts that many rows share, such as the times in a file with many meters.
+type memo[T any] map[string]T
+
+func (m memo[T]) get(text string, meaning func(string) T) T {
+	found, known := m[text]
+	if !known {
+		text = strings.Clone(text)
+		found = meaning(text)
+		m.keep(text, found)
+	}
+	return found
+}
+
+func (m memo[T]) keep(text string, meaning T) {
+	const most, longest = 1 << 16, 256
+	if len(m) < most && len(text) <= longest {
+		m[text] = meaning
+	}
 }
 
 // record is one record of a file with the number of its first line.
@@ -62,99 +93,44 @@ func (r record) isBlank() bool {
 
 // table is the part of a file that has a header and rows of data.
 type table struct {
-	part      Part
-	charset   tables.Charset
-	separator rune
-	header    []string
-	nameless  bool     // no row has the names of the columns
-	forms     []string // units and forms of dates, from the row below the header
-	before    []record // the records above the header
-	lazy      bool     // quotes within cells are ordinary characters
-	firstLine int      // of the data
-	halves    []int    // columns whose numbers have two cells, see findHalves
-	unnamed   bool     // there are numbers behind the last name of the header
-}
-
-const (
-	// sampleRecords and sampleBytes limit the beginning of a file in which the header must
-	// be.
-	sampleRecords = 500
-	sampleBytes   = 4 << 20
-)
-
-// findCharset returns the encoding of a part.
-func findCharset(part Part) (tables.Charset, error) {
-	content, err := part.Open()
-	if err != nil {
-		return tables.Charset{}, err
-	}
-	defer content.Close() //nolint:errcheck // it was only read
-	return tables.FindCharset(io.LimitReader(content, intervals.MaxBytes))
+	part Part
+	text tables.Text
+	tables.Dialect
+	header              []string
+	nameless            bool     // no row has the names of the columns
+	forms               []string // units and forms of dates, from the row below the header
+	before              []record // the records above the header
+	from, to            int      // its columns, if other tables stand beside it
+	firstLine, lastLine int      // of the data
+	halves              []int    // columns whose numbers have two cells, see findHalves
+	unnamed             bool     // there are numbers behind the last name of the header
 }
 
 // openTable finds the separator and the header of a part.
-func openTable(part Part) (table, error) {
-	t := table{part: part}
-	var err error
-	if t.charset, err = findCharset(part); err != nil {
+func openTable(part Part) (t table, err error) {
+	t.part = part
+	if t.text, err = tables.OpenText(part.Open); err != nil {
 		return t, err
 	}
-	var best []record
-	var bestErr error
-	most := -1
-	for _, s := range tables.Separators {
-		with := t
-		with.separator = s.Mark
-		sample, err := with.sample()
-		if errors.Is(err, csv.ErrBareQuote) {
-			with.lazy = true
-			sample, err = with.sample()
-		}
-		if score := typedCells(sample); score > most {
-			most, best, bestErr, t.separator, t.lazy = score, sample, err, s.Mark, with.lazy
-		}
+	var rows []tables.Row
+	if t.Dialect, rows, err = t.text.Sample(typedCells); err != nil || len(rows) == 0 {
+		return t, cmp.Or(err, errors.New("the file is empty: want a header line first"))
 	}
-	if bestErr != nil {
-		return t, bestErr
+	sample := make([]record, len(rows))
+	for i, r := range rows {
+		sample[i] = record{part.lineOf(r.Line), r.Cells}
 	}
-	if len(best) == 0 {
-		return t, errors.New("the file is empty: want a header line first")
-	}
-	t.findHeader(best)
+	t.findHeader(sample)
 	return t, nil
 }
 
 // typedCells counts cells with times and numbers. A wrong separator leaves them joined, or
 // cuts them into pieces. Times count double, because a decimal comma cuts one number into two.
-func typedCells(sample []record) int {
-	score := 0
-	for _, r := range sample {
-		if len(r.cells) > 1 {
-			score += 1 + 4*r.count(numberCell) + 8*r.count(momentCell)
-		}
+func typedCells(row tables.Row) int {
+	if r := (record{cells: row.Cells}); len(r.cells) > 1 {
+		return 1 + 4*r.count(numberCell) + 8*r.count(momentCell)
 	}
-	return score
-}
-
-var errEnough = errors.New("enough records")
-
-// sample reads the first records.
-func (t table) sample() (list []record, err error) {
-	size := 0
-	err = t.each(func(r record) error {
-		for _, cell := range r.cells {
-			size += len(cell)
-		}
-		list = append(list, record{r.line, slices.Clone(r.cells)})
-		if len(list) == sampleRecords || size > sampleBytes {
-			return errEnough
-		}
-		return nil
-	})
-	if errors.Is(err, errEnough) {
-		err = nil
-	}
-	return list, err
+	return 0
 }
 
 // each calls do for all records of the part, with limits on their length and on the whole
@@ -169,16 +145,12 @@ func (t table) each(do func(record) error) error {
 
 // eachCounted is like each, but counts the content towards the limits of a builder.
 func (t table) eachCounted(b *intervals.Builder, do func(record) error) error {
-	content, err := t.part.Open()
+	text, err := t.text.Open()
 	if err != nil {
 		return err
 	}
-	defer content.Close() //nolint:errcheck // it was only read
-	text, err := t.charset.Text(content)
-	if err != nil {
-		return err
-	}
-	return tables.Dialect{Separator: t.separator, Lazy: t.lazy}.Each(b.LimitRecords(text), func(r tables.Row) error {
-		return do(record{t.part.lineOf(r.Line), t.join(r.Cells)})
+	defer text.Close() //nolint:errcheck // it was only read
+	return t.Each(b.LimitRecords(text), func(r tables.Row) error {
+		return do(record{t.part.lineOf(r.Line), t.within(t.join(r.Cells))})
 	})
 }

@@ -3,8 +3,6 @@ package portalcsv
 import (
 	"cmp"
 	"fmt"
-	"hash/crc32"
-	"io"
 	"slices"
 	"time"
 
@@ -45,7 +43,10 @@ func (k clockwork) place(s *stream, skip func(entry, error) error) error {
 			local := *label
 			*label, err = clock.Instant(time.UnixMilli(local).UTC(), !e.exact)
 			if err == nil && label == &e.start && e.end != noTime && !e.exact {
-				e.end = k.endAfter(e.start, e.end)
+				var found bool
+				if e.end, found = clock.After(e.start, e.end); !found {
+					e.end = noTime
+				}
 			}
 		}
 		if err != nil {
@@ -75,12 +76,15 @@ const mostCopies = 4
 
 // hashRow identifies a row in files that overlap.
 func hashRow(cells []string) uint32 {
-	sum := crc32.NewIEEE()
+	const prime = 16777619 // of the hash FNV
+	sum := uint32(1)
 	for _, text := range cells {
-		_, _ = io.WriteString(sum, text) // a hash returns no errors
-		_, _ = sum.Write([]byte{0})
+		for i := range len(text) {
+			sum = (sum ^ uint32(text[i])) * prime
+		}
+		sum *= prime
 	}
-	return sum.Sum32()
+	return sum
 }
 
 // has reports whether a stream has an entry with the same time and number, from an equal row.
@@ -139,17 +143,6 @@ func (e entry) label() int64 {
 	return e.end
 }
 
-// endAfter returns the first instant after the start at which clocks show the end.
-func (k clockwork) endAfter(start, local int64) int64 {
-	found, _ := intervals.Instants(time.UnixMilli(local).UTC(), k.zone)
-	for _, instant := range found {
-		if instant.UnixMilli() > start {
-			return instant.UnixMilli()
-		}
-	}
-	return noTime
-}
-
 // elapsedDays returns the days on which clocks change and whose labels count the hours that
 // passed: up to 23 or 25, unlike the hours that clocks show.
 func (k clockwork) elapsedDays(s *stream) map[int64]bool {
@@ -188,12 +181,12 @@ func stepOf(streams []*stream) int64 {
 // there: 2026-01-31 is then the last day of the interval.
 func (k clockwork) closeDays(streams []*stream) {
 	next, all := 0, 0
-	day := calendarStep{days: 1}
+	day := intervals.CalendarStep{Days: 1}
 	for _, s := range streams {
 		for i := 1; i < len(s.entries); i++ {
 			if before := s.entries[i-1]; before.end != noTime {
 				all++
-				if day.add(before.end, k.zone, 1) == s.entries[i].start {
+				if day.Add(before.end, k.zone, 1) == s.entries[i].start {
 					next++
 				}
 			}
@@ -205,33 +198,10 @@ func (k clockwork) closeDays(streams []*stream) {
 	for _, s := range streams {
 		for i := range s.entries {
 			if e := &s.entries[i]; e.end != noTime {
-				e.end = day.add(e.end, k.zone, 1)
+				e.end = day.Add(e.end, k.zone, 1)
 			}
 		}
 	}
-}
-
-// calendarStep is a number of days or months between two local times, which differs in hours.
-type calendarStep struct{ months, days int }
-
-// calendarStepOf returns the calendar step of intervals of a day or more.
-func calendarStepOf(step int64) (c calendarStep, ok bool) {
-	days := int((step + dayMs/2) / dayMs)
-	switch {
-	case step < dayMs-hourMs:
-		return c, false
-	case days >= 28 && days <= 31:
-		return calendarStep{months: 1}, true
-	}
-	return calendarStep{days: days}, true
-}
-
-// add returns the instant that is one step later or earlier.
-func (c calendarStep) add(ms int64, zone *time.Location, direction int) int64 {
-	if zone == nil {
-		zone = time.UTC
-	}
-	return time.UnixMilli(ms).In(zone).AddDate(0, direction*c.months, direction*c.days).UnixMilli()
 }
 
 const hourMs = int64(time.Hour / time.Millisecond)

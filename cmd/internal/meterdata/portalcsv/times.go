@@ -40,6 +40,9 @@ func (l *layout) findTimes(o intervals.Options) error {
 	if l.start == none && l.end == none {
 		return fmt.Errorf("cannot recognize the time column in the header %s: name it with --time-column; for a file without times, set --start and --interval", quoteNames(l.names))
 	}
+	if i := max(l.start, l.end); l.columns[i].withDate > 0 && l.columns[i].moments > 3*l.columns[i].withDate {
+		return fmt.Errorf("in the column %q a date has a row of its own, as a heading for times of day: write the date before each time, or download another export", l.names[i])
+	}
 	if date := l.columns[max(l.start, l.end)]; (l.stamp <= stampDay || l.stamp == stampSheet && date.isWhole()) && date.withClock == 0 {
 		l.findClocks()
 	}
@@ -196,10 +199,24 @@ func (l *layout) timesOf(cells []string, order intervals.DateOrder) (start, end 
 	if start == nil || err != nil {
 		return start, end, strings.TrimSpace(cell(cells, date) + " " + cell(cells, l.endClock)), err
 	}
-	if l.end == none && end.at <= start.at {
-		end.at += dayMs // from 23:30 to 00:00
+	if l.end == none {
+		l.follow(start, end)
 	}
 	return start, end, text, nil
+}
+
+// follow moves an end without a date to the next day if it is not after its start, as from 23:30 to 00:00. When clocks
+// go back, 02:00 follows 02:45 on the same day.
+func (l *layout) follow(start, end *place) {
+	if end.at > start.at {
+		return
+	}
+	if zone := l.clocks(); zone != nil && !end.exact && start.at-end.at < hourMs {
+		if twice, _ := intervals.Instants(time.UnixMilli(end.at).UTC(), zone); len(twice) > 1 {
+			return
+		}
+	}
+	end.at += dayMs
 }
 
 const dayMs = int64(24 * time.Hour / time.Millisecond)
@@ -239,11 +256,10 @@ func (l *layout) read(cells []string, date, clock int, order intervals.DateOrder
 	}
 	if !second.hasDate {
 		second.year, second.month, second.day, second.swappable, second.shortYear = first.year, first.month, first.day, first.swappable, first.shortYear
-		if second.clock <= first.clock {
-			second.clock += 24 * time.Hour
-		}
 	}
-	until, err = second.place(order, l.zone)
+	if until, err = second.place(order, l.zone); err == nil && !second.hasDate {
+		l.follow(at, until)
+	}
 	return at, until, err
 }
 

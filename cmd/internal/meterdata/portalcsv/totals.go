@@ -49,15 +49,8 @@ func (c *collector) isSum(r record) bool {
 	}
 	found := false
 	for column, v := range c.layout.values {
-		n, ok := splitNumeral(strings.TrimSpace(cell(r.cells, v.index)))
-		if !ok {
-			continue
-		}
-		number, err := n.parse(c.mark)
+		number, err := c.numberOf(cell(r.cells, v.index), v.unit)
 		if err != nil {
-			continue
-		}
-		if number, err = number.TimesTenTo(v.unit.exponent); err != nil {
 			continue
 		}
 		s := c.subtotals[column]

@@ -9,23 +9,26 @@ import (
 // dropCopies leaves out columns that count energy which other columns have too: readings of the
 // meter beside the usage, the total of a day beside the lifetime total, and the sum of tariffs.
 func (c *collector) dropCopies(groups []*group) ([]*group, error) {
+	if o := c.b.Options(); o.ValueColumn != "" || len(o.MeterColumns) > 0 {
+		return groups, nil
+	}
 	for _, find := range []struct {
 		reason string
-		isCopy func(g *group, others []*group) bool
+		mayBe  func(g *group) bool // few columns may, so that a file with many is not compared pair by pair
+		isCopy func(g, other *group) bool
 	}{
-		{"average power; the rows of energy count", isPowerOf},
-		{"readings of the energy that another column has", c.isReadingOf},
-		{"the part of another register that belongs to the day", c.isDailyOf},
-		{"the sum of other columns", c.isSumOf},
-		{"the energy that another column has, measured at another place", c.isMeasuredTwice},
+		{"average power; the rows of energy count", func(g *group) bool { return g.unit.kind == powerUnit }, isPowerOf},
+		{"readings of the energy that another column has", (*group).isRegister, isReadingOf},
+		{"the part of another register that belongs to the day", func(g *group) bool { return g.isRegister() && g.daily }, isDailyOf},
+		{"the sum of other columns", func(g *group) bool { return g.label.is(topicTotal) && isSumOf(g, groups) }, func(_, _ *group) bool { return true }},
+		{"the energy that another column has, measured at another place", func(g *group) bool { return g.flow == production && !g.foreign && !g.isRegister() }, isMeasuredTwice},
 	} {
 		for i := 0; i < len(groups); i++ {
 			g := groups[i]
-			if c.b.Options().ValueColumn != "" || len(c.b.Options().MeterColumns) > 0 || !find.isCopy(g, slices.Delete(slices.Clone(groups), i, i+1)) {
+			if !find.mayBe(g) || !slices.ContainsFunc(groups, func(other *group) bool { return other != g && find.isCopy(g, other) }) {
 				continue
 			}
-			column := c.layout.values[g.column].index
-			if err := c.b.Ignore(c.layout.names[column], find.reason, g.figures.values); err != nil {
+			if err := c.b.Ignore(g.label.text, find.reason, g.figures.values); err != nil {
 				return nil, err
 			}
 			groups = slices.Delete(groups, i, i+1)
@@ -34,6 +37,8 @@ func (c *collector) dropCopies(groups []*group) ([]*group, error) {
 	}
 	return groups, nil
 }
+
+func (g *group) isRegister() bool { return g.kind == intervals.RegisterValue }
 
 // energy returns about how much a group counts, in millionths of a kWh.
 func (g *group) energy() int64 {
@@ -44,19 +49,15 @@ func (g *group) energy() int64 {
 }
 
 // isPowerOf reports whether other rows of the same meters have the energy of this power.
-func isPowerOf(g *group, others []*group) bool {
-	return g.unit.kind == powerUnit && slices.ContainsFunc(others, func(other *group) bool {
-		return other.unit.kind == energyUnit && other.column == g.column && !slices.ContainsFunc(g.streams, func(s *stream) bool {
-			return !slices.ContainsFunc(other.streams, func(same *stream) bool { return same.id == s.id && same.direction == s.direction })
-		})
+func isPowerOf(g, other *group) bool {
+	return other.unit.kind == energyUnit && other.column == g.column && !slices.ContainsFunc(g.streams, func(s *stream) bool {
+		return !slices.ContainsFunc(other.streams, func(same *stream) bool { return same.id == s.id && same.direction == s.direction })
 	})
 }
 
 // isReadingOf reports whether the steps of a register are the values of another column.
-func (c *collector) isReadingOf(g *group, others []*group) bool {
-	return g.kind == intervals.RegisterValue && slices.ContainsFunc(others, func(other *group) bool {
-		return other.kind == intervals.IntervalEnergy && len(other.streams) == len(g.streams) && (stepsAre(g, other, 0) || stepsAre(g, other, 1))
-	})
+func isReadingOf(g, other *group) bool {
+	return other.kind == intervals.IntervalEnergy && len(other.streams) == len(g.streams) && (stepsAre(g, other, 0) || stepsAre(g, other, 1))
 }
 
 // stepsAre reports whether nearly all steps of a register are the intervals that begin with them,
@@ -83,31 +84,15 @@ func stepsAre(register, other *group, offset int) bool {
 // tenWh is the usual resolution of a register in a file, in millionths of a kWh.
 const tenWh = 10_000
 
-func (c *collector) labelOf(g *group) label {
-	return c.layout.columns[c.layout.values[g.column].index].label
-}
-
 // isDailyOf reports whether a register of the day grows like another one of the same flow.
-func (c *collector) isDailyOf(g *group, others []*group) bool {
-	return g.kind == intervals.RegisterValue && c.labelOf(g).is(topicDaily) && slices.ContainsFunc(others, func(other *group) bool {
-		return other.kind == intervals.RegisterValue && !c.labelOf(other).is(topicDaily) && c.isSameFlow(g, other) &&
-			isNear(g.energy(), other.energy(), 50)
-	})
-}
-
-func (c *collector) isSameFlow(g, other *group) bool {
-	return c.layout.flow(c.layout.values[g.column]) == c.layout.flow(c.layout.values[other.column])
+func isDailyOf(g, other *group) bool {
+	return other.isRegister() && !other.daily && g.named == other.named && isNear(g.energy(), other.energy(), 50)
 }
 
 // isMeasuredTwice reports whether a column of production has almost the values of another one, as
 // the yield of an inverter and that of its modules.
-func (c *collector) isMeasuredTwice(g *group, others []*group) bool {
-	l := c.labelOf(g)
-	return c.flowOf(g) == "production" && !l.isForeign() && slices.ContainsFunc(others, func(other *group) bool {
-		o := c.labelOf(other)
-		return g.kind != intervals.RegisterValue && other.kind == g.kind && c.isSameFlow(g, other) && !o.isForeign() && l.quantity() != o.quantity() &&
-			g.energy() <= other.energy() && valuesAreNear(g, other)
-	})
+func isMeasuredTwice(g, other *group) bool {
+	return other.kind == g.kind && g.named == other.named && !other.foreign && g.quantity != other.quantity && g.energy() <= other.energy() && valuesAreNear(g, other)
 }
 
 func valuesAreNear(g, other *group) bool {
@@ -125,17 +110,15 @@ func valuesAreNear(g, other *group) bool {
 	return true
 }
 
-// isSumOf reports whether a column that is called a total is the sum of the others with the same
-// flow.
-func (c *collector) isSumOf(g *group, others []*group) bool {
-	sum, count := int64(0), 0
-	for _, other := range others {
-		if other.kind == g.kind && c.isSameFlow(g, other) {
+// isSumOf reports whether a column is the sum of the others with the same flow.
+func isSumOf(g *group, groups []*group) bool {
+	sum := int64(0)
+	for _, other := range groups {
+		if other != g && other.kind == g.kind && g.named == other.named {
 			sum = saturated(sum, other.energy())
-			count++
 		}
 	}
-	return count > 0 && c.labelOf(g).is(topicTotal) && g.energy() > 0 && isNear(sum, g.energy(), 1000)
+	return g.energy() > 0 && isNear(sum, g.energy(), 1000)
 }
 
 // isNear reports whether two numbers differ by no more than one part of many.

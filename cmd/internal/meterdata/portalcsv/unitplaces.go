@@ -14,6 +14,7 @@ import (
 func (l *layout) setUnit(v *valueColumn, o intervals.Options, above []unit, explicit bool) error {
 	given := units[string(o.Unit)]
 	hasOwn := v.unit.kind != noUnit && v.unit.kind != otherUnit
+	v.unitAt = l.unitColumn(v.index, hasOwn)
 	switch {
 	case o.Unit != "" && (!hasOwn || explicit):
 		v.unit = given
@@ -23,16 +24,39 @@ func (l *layout) setUnit(v *valueColumn, o intervals.Options, above []unit, expl
 			[]string{flag("unit", string(v.unit.name)), flag("value-column", l.names[v.index]) + " beside --unit"},
 		}
 	case hasOwn:
+	case l.strangeUnits != none:
+		name := l.names[l.strangeUnits]
+		return &Question{fmt.Sprintf("the column %q has no known unit", name), []string{"--unit kwh", "--unit wh", flag("meter-column", name)}}
 	case len(above) > 1:
 		return askUnit("the lines above the header name several units for the column %q", l.names[v.index])
 	case len(above) == 1:
 		v.unit, v.assumed = above[0], true
-	case l.typed == none && l.unit == none && l.columns[v.index].label.isPower():
+	case l.typed == none && v.unitAt == none && l.columns[v.index].label.isPower():
 		return askUnit("the column %q has power, but no unit", l.names[v.index])
 	default:
 		v.unit, v.assumed = unit{}, true
 	}
 	return nil
+}
+
+// unitColumn returns the column with the units of a column's values, or none. It is the next one behind the values, or
+// before them if the file begins that way. A column with units of other things alone must be just beside values
+// whose title has a unit.
+func (l *layout) unitColumn(values int, hasOwn bool) int {
+	if len(l.units) == 0 {
+		return none
+	}
+	at, _ := slices.BinarySearch(l.units, values)
+	if first := l.units[0]; first == 0 || !l.columns[first-1].hasNumbers() || l.isUsed(first-1) {
+		at--
+	}
+	found := l.units[min(max(at, 0), len(l.units)-1)]
+	for text := range l.columns[found].values {
+		if u := unitOf(text); u.kind != otherUnit || found == values+1 || !hasOwn && u.reason != money {
+			return found
+		}
+	}
+	return none
 }
 
 func askUnit(problem, column string) error {
@@ -93,8 +117,8 @@ func statedUnit(text string) unit {
 // can.
 func (c *column) namesUnits() bool {
 	for text := range c.values {
-		if statedUnit(text).kind != noUnit {
-			return c.texts > 0 && !c.hasMoments()
+		if c.texts > 0 && statedUnit(text).kind != noUnit {
+			return !c.hasMoments()
 		}
 	}
 	return false
@@ -102,8 +126,8 @@ func (c *column) namesUnits() bool {
 
 // unitOf returns the unit of one value: the one beside the number, in the row, or of the column.
 func (c *collector) unitOf(r record, v valueColumn, text string) (unit, error) {
-	if c.layout.unit != none {
-		if text := cell(r.cells, c.layout.unit); strings.TrimSpace(text) != "" {
+	if v.unitAt != none {
+		if text := cell(r.cells, v.unitAt); strings.TrimSpace(text) != "" {
 			u := unitOf(text)
 			if u.kind == noUnit {
 				return u, fmt.Errorf("unknown unit %.20q", text)
@@ -120,19 +144,9 @@ func (c *collector) unitOf(r record, v valueColumn, text string) (unit, error) {
 		}
 	}
 	if v.assumed && c.layout.typed != none {
-		if u := c.typeUnit(cell(r.cells, c.layout.typed)); u.kind != noUnit {
+		if u := c.typeUnits.get(cell(r.cells, c.layout.typed), statedUnit); u.kind != noUnit {
 			return u, nil
 		}
 	}
 	return v.unit, nil
-}
-
-// typeUnit returns the unit in the type of a row, which most rows share with others.
-func (c *collector) typeUnit(text string) unit {
-	u, known := c.typeUnits[text]
-	if !known {
-		u = statedUnit(text)
-		c.typeUnits[strings.Clone(text)] = u
-	}
-	return u
 }

@@ -25,9 +25,18 @@ type unit struct {
 	reason   string // why values in other units are not electricity
 }
 
+// describe writes a value that was converted to kWh or W.
+func (u unit) describe(number intervals.Decimal) string {
+	if u.kind == powerUnit {
+		return number.String() + " W"
+	}
+	return number.String() + " kWh"
+}
+
 // Reasons why values are not electricity.
 const (
 	money    = "money"
+	volume   = "a volume"
 	reactive = "reactive or apparent"
 )
 
@@ -46,7 +55,7 @@ var units = func() map[string]unit {
 	}
 	for reason, names := range map[string]string{
 		money:                   "€ $ £ eur euro euros usd gbp chf sek nok dkk pln czk huf aud nzd cad p pence penny ct ct. cent cents c$ kr zl kc ft",
-		"a volume":              "m3 ft3 ccf mcf l liter litre liters litres gal",
+		volume:                  "m3 nm3 sm3 ft3 ccf mcf l liter litre liters litres gal",
 		"gas or heat":           "therm therms btu mj gj j kj mmbtu",
 		"a temperature":         "°c °f c f k celsius fahrenheit",
 		"a percentage":          "% percent prozent",
@@ -96,6 +105,7 @@ var spelledOut = strings.NewReplacer(
 
 var (
 	splitUnit = regexp.MustCompile(`\b(?:([km])[ -]?)?w[ -]?h\b`)
+	ofEnergy  = regexp.MustCompile(`\b[km]?wh?\b`)
 	bracketed = regexp.MustCompile(`[(\[{]([^()\[\]{}]*)[)\]}]`)
 	// price matches amounts of money or emissions for each unit of energy.
 	price    = regexp.MustCompile(`(/| per | pro | je | par | por | al )k?m?wh\b`)
@@ -115,7 +125,7 @@ func headerUnit(name string) unit {
 	groups := bracketed.FindAllStringSubmatch(text, -1)
 	for i := len(groups) - 1; i >= 0; i-- {
 		inside := withoutIn(strings.TrimSpace(groups[i][1]))
-		if u := units[inside]; u.kind != noUnit {
+		if u := units[inside]; u.kind != noUnit && (u.kind != otherUnit || len(inside) > 1 || !ofEnergy.MatchString(text)) { // Wh (A) is a phase.
 			return u
 		}
 		if first, _, more := strings.Cut(inside, "/"); more && units[first].kind == energyUnit {

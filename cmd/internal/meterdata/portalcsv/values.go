@@ -18,6 +18,7 @@ type valueColumn struct {
 	direction intervals.Direction
 	suffix    string // for the name of the meter, if another column names it
 	opening   int    // the number of the column with the reading before, from 1; 0 if there is none
+	unitAt    int    // the column with the unit of each value, or none
 	assumed   bool   // its unit is that of the lines above the header, or kWh
 	// after is the start of the interval within the day, if each row has a whole day.
 	after  time.Duration
@@ -54,7 +55,10 @@ func (l *layout) findValues(o intervals.Options, above []unit) (err error) {
 			return err
 		}
 	}
-	l.values = chosen
+	l.values, l.directions = chosen, map[intervals.Direction]int{}
+	for _, v := range chosen {
+		l.directions[v.direction]++
+	}
 	l.nameValues(o)
 	return nil
 }
@@ -235,10 +239,12 @@ func (l *layout) dropUnknown(list []candidate) ([]candidate, error) {
 	return kept, nil
 }
 
+const production = "production"
+
 // flow is the quantity that a column counts, so that it is not imported twice.
 func (l *layout) flow(v valueColumn) string {
 	if v.direction == "" && l.columns[v.index].label.is(topicProduction) {
-		return "production"
+		return production
 	}
 	return string(v.direction)
 }

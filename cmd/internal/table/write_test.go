@@ -1,12 +1,14 @@
-package sheet
+package table
 
 import (
+	"bytes"
 	"encoding/csv"
 	"errors"
 	"io"
 	"strings"
 	"testing"
 
+	"github.com/xuri/excelize/v2"
 	"pgregory.net/rapid"
 )
 
@@ -15,7 +17,7 @@ func TestText(t *testing.T) {
 		"": "", "Müller & Co, 7": "Müller & Co, 7", "=1+1": "'=1+1", " \t=1+1": "'=1+1", "-5": "'-5", "＝1+1": "'＝1+1", "x;=1+1": "x,=1+1", "a\r\n=1+1\tb": "a =1+1 b",
 		";=1+1": ",=1+1", "\x00=1+1": `\u0000=1+1`,
 	} {
-		if got := Text(text); got != want {
+		if got := harmless(text); got != want {
 			t.Errorf("%q becomes %q, want %q", text, got, want)
 		}
 	}
@@ -28,7 +30,7 @@ func TestNoFormulas(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := rapid.StringOf(letters).Draw(t, "text")
 		var file strings.Builder
-		if err := Write(&file, [][]string{{"Date", "Text"}, {"2026-11-30", Text(text)}}); err != nil {
+		if err := (Sheet{Rows: [][]string{{"Date", "Text"}, {"2026-11-30", text}}}).CSV(&file); err != nil {
 			t.Fatal(err)
 		}
 		for _, separator := range ",;\t" {
@@ -50,4 +52,27 @@ func TestNoFormulas(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestWrite(t *testing.T) {
+	s := Sheet{Numbers: []string{"Amount"}, Rows: [][]string{{"Text", "Amount"}, {"=1+1", "-12.50"}, {"-5", "=A1"}, {"007", "12345678901234567.89"}}}
+	var text, book bytes.Buffer
+	if err := errors.Join(s.Write(&text, "a.csv"), s.Write(&book, "a.XLSX")); err != nil {
+		t.Fatal(err)
+	}
+	if want := byteOrderMark + "Text,Amount\n'=1+1,-12.50\n'-5,'=A1\n007,12345678901234567.89\n"; text.String() != want {
+		t.Errorf("got %q", &text)
+	}
+	if got, want := read(book.Bytes()), `[{1 ["Text" "Amount"]} {2 ["=1+1" "-12.5"]} {3 ["-5" "=A1"]} {4 ["007" "12345678901234567.89"]}]`; got != want {
+		t.Errorf("got %s", got)
+	}
+	file, err := excelize.OpenReader(&book)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, cell := range []string{"A2", "A3", "B3"} {
+		if formula, err := file.GetCellFormula("Sheet1", cell); formula != "" || err != nil {
+			t.Errorf("%s has the formula %q, %v", cell, formula, err)
+		}
+	}
 }

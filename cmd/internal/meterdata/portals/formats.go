@@ -1,4 +1,6 @@
-package portalcsv
+// Package portals has the answers about the exports of known portals, and those that users save. A new portal is a
+// file in the directory formats.
+package portals
 
 import (
 	"embed"
@@ -51,6 +53,9 @@ var formats = func() (list []Format) {
 	return list
 }()
 
+// Recognized returns the options for a file that has the columns of this format.
+func (f Format) Recognized() intervals.Options { return f.answers }
+
 // Answers returns the options for a file that the user says is in this format.
 func (f Format) Answers() intervals.Options {
 	answers := f.answers
@@ -60,12 +65,12 @@ func (f Format) Answers() intervals.Options {
 	return answers
 }
 
-// recognize returns the format whose columns a header has.
-func recognize(header []string) (Format, bool) {
+// Recognize returns the format whose columns a header has. Its names must be in lower case and without accents.
+func Recognize(header []string) (Format, bool) {
 	at := slices.IndexFunc(formats, func(f Format) bool {
 		return len(f.columns) > 0 && !slices.ContainsFunc(f.columns, func(pattern string) bool {
 			return !slices.ContainsFunc(header, func(name string) bool {
-				matches, _ := path.Match(pattern, fold(name)) // a test matches all patterns
+				matches, _ := path.Match(pattern, name) // a test matches all patterns
 				return matches
 			})
 		})

@@ -1,4 +1,4 @@
-package portalcsv
+package portals
 
 import (
 	"fmt"
@@ -23,13 +23,18 @@ func word[T ~string](name string, of func(*Format) *T) setting {
 	}}
 }
 
+// list returns a setting that may be repeated.
+func list(name string, of func(*Format) *[]string) setting {
+	return setting{name, func(f *Format) string { return strings.Join(*of(f), "\n") }, func(f *Format, value string) error {
+		*of(f) = append(*of(f), value)
+		return nil
+	}}
+}
+
 // settings are in the order in which a file has them.
 var settings = []setting{
 	word("portal", func(f *Format) *string { return &f.Portal }),
-	{"column", func(f *Format) string { return strings.Join(f.columns, "\n") }, func(f *Format, value string) error {
-		f.columns = append(f.columns, value)
-		return nil
-	}},
+	list("column", func(f *Format) *[]string { return &f.columns }),
 	{"tz", func(f *Format) string { return f.Zone }, func(f *Format, value string) error {
 		f.Zone = value
 		_, err := intervals.ParseZone(value)
@@ -45,10 +50,8 @@ var settings = []setting{
 		f.answers.MeterColumns = strings.Split(value, ",")
 		return nil
 	}},
-	{"meter", func(f *Format) string { return strings.Join(f.answers.Meters, "\n") }, func(f *Format, value string) error {
-		f.answers.Meters = append(f.answers.Meters, value)
-		return nil
-	}},
+	list("meter", func(f *Format) *[]string { return &f.answers.Meters }),
+	list("worksheet", func(f *Format) *[]string { return &f.answers.Sheets }),
 	{"interval", func(f *Format) string {
 		if f.answers.Interval == 0 {
 			return ""

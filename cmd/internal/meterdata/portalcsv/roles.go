@@ -1,0 +1,111 @@
+package portalcsv
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+)
+
+// roles returns the role of each column that has cells, so that none is passed over in silence.
+func (l *layout) roles(ignored []intervals.Ignored) (list []intervals.Column) {
+	roles := map[int]string{l.quality: "quality"}
+	for role, columns := range map[string][]int{
+		"time": l.allTimes, "meter": slices.Concat(l.ids, l.categories), "unit": l.units,
+	} {
+		for _, i := range columns {
+			roles[i] = role
+		}
+	}
+	dropped := map[string]bool{}
+	for _, i := range ignored {
+		dropped[i.Name] = true
+	}
+	for _, v := range l.values {
+		if !dropped[l.names[v.index]] {
+			roles[v.index], roles[v.opening-1] = "energy", "energy"
+		}
+		if v.assumed && roles[l.typed] == "" {
+			roles[l.typed] = "unit"
+		}
+	}
+	for i, c := range l.columns {
+		if c.numbers+c.moments+c.texts > 0 {
+			list = append(list, intervals.Column{Name: c.name, Role: cmp.Or(roles[i], intervals.IgnoredRole)})
+		}
+	}
+	return list
+}
+
+// mayHaveEnergy reports whether nothing speaks against energy in a column.
+func (c *column) mayHaveEnergy() bool {
+	return c.hasNumbers() && c.notEnergy(headerUnit(c.name)) == "" && !c.isIdentifier() && !slices.Contains(calendarNames, strings.ToLower(c.name))
+}
+
+// tableStarts returns the first column of each table, if several stand beside each other. One begins where other
+// times follow values. Columns before its times belong to it if the first table has them too.
+func tableStarts(columns []*column) []int {
+	starts, first, values := []int{0}, none, false
+	for i, c := range columns {
+		switch {
+		case !c.hasMoments() || c.withDate == 0:
+			values = values || first != none && c.mayHaveEnergy()
+		case first == none:
+			first = i
+		case values && c.times != columns[first].times && !c.label.is(topicIssued) && !c.label.isEnd() && !c.label.contains(closingWords):
+			before := 0
+			for before < first && strings.HasPrefix(columns[i-before-1].name, columns[first-before-1].name) {
+				before++
+			}
+			starts, values = append(starts, max(i-before, starts[len(starts)-1]+1)), false
+		}
+	}
+	return starts
+}
+
+// chooseTable returns the range of the columns that the options mean, if tables with times of their own stand beside
+// each other. They often have the same energy, for example by the quarter of an hour and by the day.
+func chooseTable(columns []*column, o intervals.Options) (from, to int, err error) {
+	l := newLayout(columns)
+	var named []valueColumn
+	if o.ValueColumn != "" || len(o.MeterColumns) > 0 {
+		o.ExportColumn = ""
+		named, _ = l.namedValues(o) // findLayout reports a wrong name
+	}
+	starts := append(tableStarts(columns), len(columns))
+	var answers []string
+	for n, start := range starts[:len(starts)-1] {
+		if at := slices.IndexFunc(columns[start:starts[n+1]], (*column).mayHaveEnergy); at >= 0 {
+			answers = append(answers, flag("value-column", columns[start+at].name))
+		}
+		if len(named) > 0 && named[0].index >= start {
+			from, to = start, starts[n+1]
+		}
+	}
+	timeAt, _ := l.find(o.TimeColumn, "time")
+	switch {
+	case len(answers) < 2, o.TimeColumn != "" && len(named) > 0 && (timeAt < from || timeAt >= to):
+		return 0, len(columns), nil
+	case len(named) == 0 || slices.ContainsFunc(named, func(v valueColumn) bool { return v.index < from || v.index >= to }):
+		return 0, 0, &Question{"tables with times of their own stand beside each other, and one import reads one of them", answers}
+	}
+	return from, to, nil
+}
+
+// only leaves out all columns but a range, also in those lines above the header that have cells there.
+func (t *table) only(from, to int) {
+	t.from, t.to, t.header = from, to, t.header[from:to]
+	for i, r := range t.before {
+		if within := (record{r.line, t.within(r.cells)}); !within.isBlank() {
+			t.before[i] = within
+		}
+	}
+}
+
+func (t *table) within(cells []string) []string {
+	if t.to == 0 {
+		return cells
+	}
+	return cells[min(t.from, len(cells)):min(t.to, len(cells))]
+}

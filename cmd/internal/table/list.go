@@ -1,0 +1,164 @@
+package table
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Column is a column that a list is known to have. Letter case, spaces, underscores and a remark in brackets make no
+// difference in its title.
+type Column struct {
+	Title    string
+	Also     []string // other titles for it
+	Optional bool
+}
+
+// List is the rows of a file below its titles.
+type List struct {
+	Rows    []Row    // with one cell for each of the known columns, in their order
+	Remarks []string // of the known columns, such as kW for "Capacity (kW)"
+	Ignored []string // titles of the other columns that have cells
+	// separator is between the cells of the file.
+	separator rune
+}
+
+// ReadList reads a text or workbook with known columns, in any order. Lines may stand above the titles. It leaves
+// out rows that repeat the titles or have none of the known cells.
+func ReadList(file []byte, columns []Column) (List, error) {
+	known := func(r Row) (count int) {
+		for _, c := range columns {
+			if slices.ContainsFunc(r.Cells, c.has) {
+				count++
+			}
+		}
+		return count
+	}
+	rows, separator, err := Read(file, func(r Row) int { return max(0, known(r)-1) })
+	if err != nil {
+		return List{}, err
+	}
+	first := 0
+	for i, r := range rows[:min(len(rows), sampleRows)] {
+		if known(r) > known(rows[first]) {
+			first = i
+		}
+	}
+	if len(rows) == 0 {
+		return List{}, fmt.Errorf("no line has the titles of the columns: want %s", required(columns))
+	}
+	titles, l := rows[first], List{separator: separator}
+	places, err := l.findColumns(titles, columns)
+	if err != nil {
+		return l, fmt.Errorf("line %d: %w", titles.Line, err)
+	}
+	used := make([]bool, len(titles.Cells))
+	for _, r := range rows[first+1:] {
+		if slices.Equal(r.Filled(), titles.Filled()) {
+			continue
+		}
+		if beyond := (Row{Cells: r.Cells[min(len(used), len(r.Cells)):]}); len(beyond.Filled()) > 0 && separator == ',' {
+			return l, fmt.Errorf("line %d has more cells than the titles: write decimals with a point, and put a text with a comma in quotation marks", r.Line)
+		}
+		row := Row{Line: r.Line}
+		for _, place := range places {
+			row.Cells = append(row.Cells, r.Cell(place))
+		}
+		if len(row.Filled()) > 0 {
+			l.Rows = append(l.Rows, row)
+		}
+		for i := range used {
+			used[i] = used[i] || r.Cell(i) != ""
+		}
+	}
+	for i, title := range titles.Cells {
+		if used[i] && !slices.Contains(places, i) {
+			l.Ignored = append(l.Ignored, title)
+		}
+	}
+	return l, nil
+}
+
+// findColumns returns the place of each column among the titles, or -1.
+func (l *List) findColumns(titles Row, columns []Column) (places []int, err error) {
+	for _, c := range columns {
+		at := slices.IndexFunc(titles.Cells, c.has)
+		switch {
+		case at < 0 && !c.Optional:
+			return nil, fmt.Errorf("no column has the title %q: want %s", c.Title, required(columns))
+		case at >= 0 && slices.ContainsFunc(titles.Cells[at+1:], c.has):
+			return nil, fmt.Errorf("two columns can be %q: rename or delete one of them", c.Title)
+		}
+		_, remark := splitTitle(titles.Cell(at))
+		places, l.Remarks = append(places, at), append(l.Remarks, remark)
+	}
+	return places, nil
+}
+
+func required(columns []Column) string {
+	var titles []string
+	for _, c := range columns {
+		if !c.Optional {
+			titles = append(titles, c.Title)
+		}
+	}
+	return strings.Join(titles, ", ")
+}
+
+func (c Column) has(title string) bool {
+	name, _ := splitTitle(title)
+	return name == c.Title || slices.Contains(c.Also, name)
+}
+
+// splitTitle returns the words of a title in lower case, and its remark.
+func splitTitle(title string) (name, remark string) {
+	if at := strings.IndexAny(title, "(["); at > 0 {
+		title, remark = title[:at], strings.Trim(title[at:], "()[]:* ")
+	}
+	return strings.Join(strings.FieldsFunc(strings.ToLower(title), func(r rune) bool { return strings.ContainsRune(" \u00a0\n_-:*#", r) }), " "), remark
+}
+
+var (
+	// withPoint and withComma match numbers by their decimal mark. The other one, spaces or apostrophes may separate
+	// thousands.
+	withPoint = regexp.MustCompile(`^\+?([0-9]+|[1-9][0-9]{0,2}([,'’ \x{a0}\x{202f}][0-9]{3})+)(\.[0-9]+)?$`)
+	withComma = regexp.MustCompile(`^\+?([0-9]+|[1-9][0-9]{0,2}([.'’ \x{a0}\x{202f}][0-9]{3})+)(,[0-9]+)?$`)
+
+	errMixed = errors.New("the column has decimal points and decimal commas: write all its numbers in one way")
+)
+
+// SettleNumbers rewrites the numbers of a column as 1234.5. The whole column shows its decimal mark. If it leaves
+// that open, as 1,250 does, only the usual mark of a file with this separator is accepted. Other cells stay as they are.
+func (l List) SettleNumbers(column int) error {
+	var point, comma bool
+	for _, r := range l.Rows {
+		asPoint, asComma := withPoint.MatchString(r.Cells[column]), withComma.MatchString(r.Cells[column])
+		if point, comma = point || asPoint && !asComma, comma || asComma && !asPoint; point && comma {
+			return fmt.Errorf("line %d: %w", r.Line, errMixed)
+		}
+	}
+	usual := map[rune]string{',': ".", ';': ","}[l.separator]
+	for _, r := range l.Rows {
+		cell, form, mark := r.Cells[column], withPoint, '.'
+		if comma || !point && usual == "," {
+			form, mark = withComma, ','
+		}
+		if !point && !comma && strings.ContainsAny(cell, ".,") && form.MatchString(cell) && (usual == "" || !strings.Contains(cell, usual)) {
+			return fmt.Errorf("line %d: %q may have decimals or thousands: leave out a separator of thousands, or add a 0 to the decimals", r.Line, cell)
+		}
+		if form.MatchString(cell) {
+			r.Cells[column] = strings.Map(func(c rune) rune {
+				switch {
+				case c == mark:
+					return '.'
+				case c < '0' || c > '9':
+					return -1
+				}
+				return c
+			}, cell)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,122 @@
+package table
+
+import (
+	"archive/zip"
+	"bytes"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+)
+
+// workbookOf returns a workbook with the XML of rows. The styles 1 to 7 have the formats of numberFormats.
+func workbookOf(t testing.TB, properties string, sheets ...string) []byte {
+	t.Helper()
+	const (
+		main          = ` xmlns="http://schemas.openxmlformats.org/spreadsheetml/2006/main"`
+		links         = "http://schemas.openxmlformats.org/officeDocument/2006/relationships"
+		numberFormats = `<numFmts><numFmt numFmtId="164" formatCode="[$-407]dd\.mm\.yy hh:mm;@"/><numFmt numFmtId="165" formatCode="[Red]#,##0.0 &quot;Wh&quot;"/><numFmt numFmtId="166" formatCode="00000"/></numFmts>
+			<cellXfs><xf numFmtId="0"/><xf numFmtId="14"/><xf numFmtId="20"/><xf numFmtId="164"/><xf numFmtId="165"/><xf numFmtId="166"/><xf numFmtId="1"/></cellXfs>`
+	)
+	parts := map[string]string{"xl/styles.xml": "<styleSheet" + main + ">" + numberFormats + "</styleSheet>", "xl/sharedStrings.xml": "<sst" + main + "><si><t>1.250</t></si></sst>"}
+	var names, targets string
+	for i, rows := range sheets {
+		names += fmt.Sprintf(`<sheet name="S%d" sheetId="%d" r:id="r%[1]d"/>`, i, i+1)
+		targets += fmt.Sprintf(`<Relationship Id="r%d" Type="%s/worksheet" Target="worksheets/sheet%[1]d.xml"/>`, i, links)
+		parts[fmt.Sprintf("xl/worksheets/sheet%d.xml", i)] = "<worksheet" + main + "><sheetData>" + rows + "</sheetData></worksheet>"
+	}
+	const relationships = `<Relationships xmlns="http://schemas.openxmlformats.org/package/2006/relationships">%s</Relationships>`
+	parts["xl/workbook.xml"] = "<workbook" + main + ` xmlns:r="` + links + `">` + properties + "<sheets>" + names + "</sheets></workbook>"
+	parts["xl/_rels/workbook.xml.rels"] = fmt.Sprintf(relationships, targets)
+	parts["_rels/.rels"] = fmt.Sprintf(relationships, `<Relationship Id="r" Type="`+links+`/officeDocument" Target="xl/workbook.xml"/>`)
+	var file bytes.Buffer
+	archive := zip.NewWriter(&file)
+	for name, text := range parts {
+		part, err := archive.Create(name)
+		if err == nil {
+			_, err = io.WriteString(part, text)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := archive.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return file.Bytes()
+}
+
+const firstCell = `<c t="inlineStr"><is><t>x</t></is></c>`
+
+func TestCellsOfWorkbooks(t *testing.T) {
+	for cell, want := range map[string]string{
+		`<c><v>0.30000000000000004</v></c>`:        "0.3",
+		`<c><v>1.234</v></c>`:                      "1.2340",
+		`<c t="s"><v>0</v></c>`:                    "1.250",
+		`<c><v>1E-7</v></c>`:                       "0.0000001",
+		`<c><v>123456789012345678</v></c>`:         "123456789012345678",
+		`<c s="6"><v>-0.45</v></c>`:                "-0.45",
+		`<c s="1"><v>46343</v></c>`:                "2026-11-17",
+		`<c s="1"><v>46343.25</v></c>`:             "2026-11-17 06:00:00",
+		`<c s="3"><v>46343</v></c>`:                "2026-11-17 00:00:00",
+		`<c s="3"><v>46343.04166666666</v></c>`:    "2026-11-17 01:00:00",
+		`<c s="2"><v>0.010416666666666666</v></c>`: "00:15:00",
+		`<c s="2"><v>1</v></c>`:                    "24:00:00",
+		`<c s="4"><v>1200.25</v></c>`:              "1200.25 Wh",
+		`<c s="5"><v>42</v></c>`:                   "00042",
+		`<c s="99"><v>42</v></c>`:                  "42",
+		`<c><f>A1*2</f><v>7</v></c>`:               "7",
+		`<c t="e"><v>#DIV/0!</v></c>`:              "#DIV/0!",
+		`<c s="1" t="inlineStr"><is><t>46343
+ a</t></is></c>`: "46343 a",
+	} {
+		if got := read(workbookOf(t, "", `<row r="3">`+firstCell+cell+"</row>")); got != fmt.Sprintf(`[{3 ["x" %q]}]`, want) {
+			t.Errorf("%s: %s, want %s", cell, got, want)
+		}
+	}
+}
+
+func TestWorkbooks(t *testing.T) {
+	row := func(n int, cell string) string { return fmt.Sprintf(`<row r="%d">%s%s</row>`, n, firstCell, cell) }
+	const one = `<c><v>1</v></c>`
+	for name, c := range map[string]struct {
+		file []byte
+		want string
+	}{
+		"days from 1904":             {workbookOf(t, `<workbookPr date1904="1"/>`, row(1, `<c s="1"><v>44881</v></c>`)), `[{1 ["x" "2026-11-17"]}]`},
+		"gaps and short rows":        {workbookOf(t, "", row(1, `<c r="C1" s="2"><v>0.5</v></c>`)+`<row r="2"/>`+row(5, "")+row(6, one)), `[{1 ["x" "" "12:00:00"]} {5 ["x" "" ""]} {6 ["x" "1" ""]}]`},
+		"a sheet of notes":           {workbookOf(t, "", row(1, ""), row(1, one), ""), `[{1 ["x" "1"]}]`},
+		"two tables":                 {workbookOf(t, "", row(1, one), row(1, one)), `the sheets ["S0" "S1"] all have such a table`},
+		"a formula without result":   {workbookOf(t, "", row(1, one)+row(2, `<c><f>B1</f><v></v></c>`)), "the formula in row 2, column 2 has no result"},
+		"XML that breaks":            {workbookOf(t, "", row(1, one)+row(2, `<c t="inlineStr"><is><t>a & b</t></is></c>`)+row(3, one)), "the workbook is damaged"},
+		"rows that are not in order": {workbookOf(t, "", row(2, one)+row(1, one)), "row 1 follows row 2"},
+		"a row beyond the last":      {workbookOf(t, "", row(1, one)+row(2_000_000, one)), "the workbook is damaged"},
+		"a download that broke off":  {workbookOf(t, "", row(1, one))[:400], "cut short"},
+	} {
+		if got := read(c.file); !strings.Contains(got, c.want) {
+			t.Errorf("%s: %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestLargeWorkbooksAreRefused(t *testing.T) {
+	for name, size := range map[string]uint64{"xl/worksheets/sheet1.xml": maxWorkbook + 1, "xl/media/a.png": maxInMemory + 1} {
+		archive := &zip.Reader{File: []*zip.File{{FileHeader: zip.FileHeader{Name: name, UncompressedSize64: size}}}}
+		if checkSize(archive, 0) == nil {
+			t.Errorf("%s may have %d bytes", name, size)
+		}
+	}
+}
+
+// FuzzSheet requires rows in the order of their lines.
+func FuzzSheet(f *testing.F) {
+	f.Add(`<row r="2">` + firstCell + `<c r="D2" s="3"><f>1</f><v>46343.5</v></c></row><row><c t="s"><v>0</v></c></row>`)
+	f.Fuzz(func(t *testing.T, sheet string) {
+		rows, _, _ := Read(workbookOf(t, "", sheet), cells)
+		for i := 1; i < len(rows); i++ {
+			if rows[i].Line <= rows[i-1].Line {
+				t.Errorf("line %d follows line %d", rows[i].Line, rows[i-1].Line)
+			}
+		}
+	})
+}
