@@ -27,7 +27,7 @@ func (srv *Server) pendingRoutes() {
 		OperationID: "post-pending", Method: http.MethodPost, Path: string(api.GetPending), Tags: []string{"commands"},
 		Summary: "Keep a command until enough admins have signed it",
 		Description: "For a threshold command with the signature of at least one admin, and for further signatures on it. Nothing is replicated: give it to every node, and submit the command yourself when no signature is missing. " +
-			"Signatures and decisions that do not count are left out. A decision not to sign a command is final for the admin who signed it. An admin can have 100 commands with 1 MiB on a node.\n\nOnly admins can do this.",
+			"Signatures and decisions that do not count are left out. A decision not to sign a command is final for the admin who signed it. An admin can have 100 commands with 4 MiB on a node.\n\nOnly admins can do this.",
 		RequestBody: &huma.RequestBody{Required: true, Content: srv.content("application/json", api.Posting{})},
 		Responses:   srv.responses(http.StatusOK, "the command as this node has it now", srv.content("application/json", api.PendingCommand{})),
 	}, srv.postPending)

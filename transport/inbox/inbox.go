@@ -19,7 +19,7 @@ import (
 // Limits for the commands that one admin has posted at this node.
 const (
 	MaxCommands = 100
-	MaxBytes    = 1 << 20
+	MaxBytes    = 4 << 20 // enough for a list of 10,000 meters
 )
 
 // Inbox keeps commands on the disk of one node. It is safe for concurrent use.

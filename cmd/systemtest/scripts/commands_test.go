@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -24,22 +25,23 @@ import (
 
 // commands are the commands that only scripts with nodes have.
 var commands = script.Commands{
-	"serve":     serveProcess,
-	"pages":     servePages,
-	"crash":     crash,
-	"killat":    killAt,
-	"ends":      ends,
-	"halt":      halt,
-	"hangup":    hangup,
-	"await":     await,
-	"leader":    leader,
-	"sum":       sum,
-	"fetch":     fetch,
-	"put":       put,
-	"logs":      logs,
-	"findlines": findLines,
-	"summaries": summaries,
-	"follow":    follow,
+	"serve":      serveProcess,
+	"pages":      servePages,
+	"crash":      crash,
+	"killat":     killAt,
+	"ends":       ends,
+	"halt":       halt,
+	"hangup":     hangup,
+	"await":      await,
+	"leader":     leader,
+	"sum":        sum,
+	"fetch":      fetch,
+	"put":        put,
+	"logs":       logs,
+	"findlines":  findLines,
+	"summaries":  summaries,
+	"follow":     follow,
+	"manyvalues": manyValues,
 }
 
 // bound ends a wait for a state that never comes. It must not measure the machine: a node needs seconds of
@@ -282,4 +284,18 @@ func put(ts *testscript.TestScript, neg bool, args []string) {
 	if response.StatusCode != http.StatusOK {
 		ts.Fatalf("%s answered %s", args[0], response.Status)
 	}
+}
+
+// manyvalues FILE METERS: writes 0.5 kWh of the hour before the last one, for the meters k0, k1 and so on.
+func manyValues(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 2 {
+		ts.Fatalf("usage: manyvalues FILE METERS")
+	}
+	meters, err := strconv.Atoi(args[1])
+	ts.Check(err)
+	text, end := []byte("meter,start,end,kwh\n"), time.Now().UTC().Truncate(time.Hour).Add(-time.Hour)
+	for m := range meters {
+		text = fmt.Appendf(text, "k%d,%s,%s,0.5\n", m, end.Add(-time.Hour).Format(time.RFC3339), end.Format(time.RFC3339))
+	}
+	ts.Check(os.WriteFile(ts.MkAbs(args[0]), text, 0o600))
 }

@@ -1,12 +1,8 @@
 package market
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/csv"
-	"errors"
 	"fmt"
-	"io"
 	"strconv"
 	"time"
 
@@ -15,7 +11,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -33,7 +28,7 @@ func meterRegisterCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "register",
 		Usage: "create the command that registers meters",
-		Description: `Describe one meter with flags, or up to 256 meters in a CSV file. The capacity is the most
+		Description: `Describe one meter with flags, or up to 10,000 in a CSV or xlsx file. The capacity is the most
 that the meter can count in an hour, in the unit of the market. The interval is the time
 between readings. With 3 decimals, the register counts steps of 0.001. The markets energy,
 storage, compute and ad have a usual interval and usual decimals, which a flag replaces.
@@ -46,11 +41,14 @@ storage, compute and ad have a usual interval and usual decimals, which a flag r
       meter,provider,payer,capacity,interval,decimals
       m-1,pv-1,grid,6.0,15m,3
 
+A long list becomes several commands, which take one question and have one id for all. Meters
+that are registered or posted with the same terms are left out, so you can give a list again.
+
 Units are paid from the registration on. To pay for a backlog from before, name the time of
 the first reading with --counts-from.` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(
 			shell.MarketFlag(),
-			&cli.StringFlag{Name: "file", Usage: "CSV `FILE` of meters"},
+			&cli.StringFlag{Name: "file", Usage: "CSV or xlsx `FILE` of meters"},
 			&cli.StringFlag{Name: "meter", Usage: "`ID` of the meter"},
 			&cli.StringFlag{Name: "provider", Usage: "`NAME` of the provider, who submits the readings and is paid"},
 			&cli.StringFlag{Name: "payer", Usage: "`NAME` of the payer"},
@@ -65,19 +63,17 @@ the first reading with --counts-from.` + signing.ThresholdHelp,
 }
 
 func meterRegister(c *cli.Context) error {
-	rows, err := meterRows(c)
-	if err != nil {
-		return err
-	}
 	from, err := countsFrom(c)
 	if err != nil {
 		return err
 	}
-	for i := range rows {
-		rows[i].CountsFrom = from
+	if c.IsSet("file") {
+		return registerFile(c, from)
 	}
+	row, err := singleMeter(c)
+	row.CountsFrom = from
 	return signing.RunThreshold(c, "register_meters", func(h fsm.ThresholdHeader) (any, error) {
-		return fsm.RegisterMeters{ThresholdHeader: h, Market: c.String("market"), Meters: rows}, nil
+		return fsm.RegisterMeters{ThresholdHeader: h, Market: c.String("market"), Meters: []fsm.MeterRow{row}}, err
 	})
 }
 
@@ -103,25 +99,6 @@ func countsFrom(c *cli.Context) (int64, error) {
 		return now.Add(-trialArchive).UnixMilli(), nil
 	}
 	return 0, nil
-}
-
-// maxMetersFile bounds the CSV file. The meters of one command take less.
-const maxMetersFile = 4 << 20
-
-func meterRows(c *cli.Context) ([]fsm.MeterRow, error) {
-	if c.IsSet("file") {
-		text, err := smallfile.Read(c.String("file"), maxMetersFile)
-		if err != nil {
-			return nil, fmt.Errorf("reading the meters: %w", err)
-		}
-		rows, err := readMeters(bytes.NewReader(bytes.TrimPrefix(text, []byte("\xef\xbb\xbf"))))
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", c.String("file"), err)
-		}
-		return rows, nil
-	}
-	row, err := singleMeter(c)
-	return []fsm.MeterRow{row}, err
 }
 
 func checkMeterFlags(c *cli.Context) error {
@@ -155,54 +132,6 @@ func singleMeter(c *cli.Context) (fsm.MeterRow, error) {
 		return row, shell.Usage("%v", err)
 	}
 	return row, nil
-}
-
-// readMeters reads a CSV file, with the columns in any order.
-func readMeters(in io.Reader) ([]fsm.MeterRow, error) {
-	reader := csv.NewReader(in)
-	head, err := reader.Read()
-	if err != nil {
-		return nil, fmt.Errorf("reading its first line: %w", err)
-	}
-	places := map[string]int{}
-	for i, name := range head {
-		places[name] = i
-	}
-	for _, name := range importer.MeterColumns {
-		if _, ok := places[name]; !ok || len(places) != len(importer.MeterColumns) {
-			return nil, fmt.Errorf("its first line must name the columns %v and no others", importer.MeterColumns)
-		}
-	}
-	var rows []fsm.MeterRow
-	for {
-		record, err := reader.Read()
-		if errors.Is(err, io.EOF) {
-			return rows, enoughMeters(len(rows))
-		}
-		if err != nil {
-			return nil, err
-		}
-		fields := make([]string, 0, len(importer.MeterColumns))
-		for _, name := range importer.MeterColumns {
-			fields = append(fields, record[places[name]])
-		}
-		row, err := meterRow(fields)
-		if err != nil {
-			line, _ := reader.FieldPos(0)
-			return nil, fmt.Errorf("line %d: %w", line, err)
-		}
-		rows = append(rows, row)
-	}
-}
-
-func enoughMeters(n int) error {
-	switch {
-	case n == 0:
-		return errors.New("it names no meters")
-	case n > fsm.MaxMetersPerCommand:
-		return fmt.Errorf("it names %d meters, but one command takes at most %d: split the file", n, fsm.MaxMetersPerCommand)
-	}
-	return nil
 }
 
 // meterRow parses the fields of one meter, in the order of importer.MeterColumns.

@@ -1,10 +1,14 @@
 package oracle
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
 	"slices"
+	"sort"
+	"strconv"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -13,6 +17,8 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -21,9 +27,10 @@ func oracleAttestCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "attest",
 		Usage: "review readings and vote on them by hand",
-		Description: `Shows the open readings from --from to --to, asks you, and sends one vote. It accepts
+		Description: `Shows the open readings from --from to --to, asks you, and sends your votes. It accepts
 all of them except those named by --reject. The vote contains a hash of the readings
-shown, so it cannot count for others.
+shown, so it cannot count for others. A long range becomes several commands, with one question
+and a summary; --verbose lists every reading.
 
    tallyvault oracle attest --market energy --from 7 --to 12 --reject 9 \
       --key oracle-a.key --genesis genesis.json
@@ -78,19 +85,59 @@ func oracleAttest(c *cli.Context) error {
 	if b.Exclusions, err = exclusions(c.StringSlice("exclude"), b, list, meters); err != nil {
 		return err
 	}
-	shell.PrintMessage(c, "%s\n", readingTable(list, meters))
-	e, err := confirmAttestation(ctx, c, node, key, b)
+	parts, err := splitVotes(b, list)
 	if err != nil {
 		return err
 	}
-	_, status, err := signing.SendNumbered(ctx, c, node, e, key)
-	return shell.StatusOr(status, err)
+	if len(parts) == 1 || c.Bool("verbose") {
+		shell.PrintMessage(c, "%s\n", readingTable(list, meters))
+	} else {
+		shell.PrintMessage(c, "%s\n", meterTable(list, meters))
+	}
+	if err := confirmVotes(c, node, key, parts, len(list)); err != nil {
+		return err
+	}
+	for i, part := range parts {
+		if err := sendVotes(c, node, key, part); err != nil {
+			if len(parts) > 1 {
+				shell.PrintMessage(c, "%d of %d commands were accepted. To go on, run this again with --from %d.\n", i, len(parts), part.Ranges[0].From)
+			}
+			return err
+		}
+	}
+	return nil
+}
+
+// splitVotes divides the votes on readings into parts that fit one command.
+func splitVotes(all fsm.Attest, list []api.Reading) (parts []fsm.Attest, err error) {
+	const mostExclusions = 256 // so that their bytes fit
+	for len(list) > 0 {
+		n, ranges := 1, 1
+		for ; n < min(len(list), oracle.MaxAttested); n++ {
+			if list[n].Number != list[n-1].Number+1 {
+				ranges++
+			}
+			if ranges > oracle.MaxRanges || len(all.Exclusions) > mostExclusions && all.Exclusions[mostExclusions].Number == uint64(list[n].Number) {
+				break
+			}
+		}
+		last := uint64(list[n-1].Number)
+		rejects, _ := slices.BinarySearch(all.Rejects, last+1)
+		exclusions := sort.Search(len(all.Exclusions), func(i int) bool { return all.Exclusions[i].Number > last })
+		part, err := attestation(all.Market, list[:n], all.Rejects[:rejects])
+		if err != nil {
+			return nil, err
+		}
+		part.Exclusions = all.Exclusions[:exclusions]
+		parts, list, all.Rejects, all.Exclusions = append(parts, part), list[n:], all.Rejects[rejects:], all.Exclusions[exclusions:]
+	}
+	return parts, nil
 }
 
 // attestation builds the votes on open readings, with one range for each run of
 // consecutive numbers.
 func attestation(market string, list []api.Reading, rejects []uint64) (fsm.Attest, error) {
-	b := fsm.Attest{Market: market, Rejects: slices.Sorted(slices.Values(rejects))}
+	b := fsm.Attest{Market: market, Rejects: slices.Compact(slices.Sorted(slices.Values(rejects)))}
 	if len(list) == 0 {
 		return b, fmt.Errorf("none of these readings of market %s is open", market)
 	}
@@ -119,8 +166,58 @@ func attestation(market string, list []api.Reading, rejects []uint64) (fsm.Attes
 	return b, nil
 }
 
-// confirmAttestation shows the votes and returns the unsigned command that casts them.
-func confirmAttestation(ctx context.Context, c *cli.Context, node *client.Client, key keyfile.Key, b fsm.Attest) (envelope.Envelope, error) {
+// confirmVotes shows the votes, and returns an error unless the person confirms them.
+func confirmVotes(c *cli.Context, node *client.Client, key keyfile.Key, parts []fsm.Attest, readings int) error {
+	g, err := shell.ReadGenesis(c)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
+	defer cancel()
+	var rejects, exclusions []string
+	for _, part := range parts {
+		for _, n := range part.Rejects {
+			rejects = append(rejects, strconv.FormatUint(n, 10))
+		}
+		for _, x := range part.Exclusions {
+			exclusions = append(exclusions, fmt.Sprintf("%d (%s register units, %q)", x.Number, phrase.Number(x.Total), x.Reason))
+		}
+		if wrong := fsm.CheckWords(&part); wrong != nil {
+			return shell.Usage("attest: %v", wrong)
+		}
+	}
+	if len(parts) == 1 {
+		e, err := unsignedVotes(ctx, c, node, key, parts[0])
+		if err != nil {
+			return err
+		}
+		said, err := shell.Describer(c, g).Command(e)
+		if err != nil {
+			return err
+		}
+		shell.PrintMessage(c, "%s", said)
+		return shell.Confirm(c, "Sign and send this?")
+	}
+	shell.PrintMessage(c, "attest, %d commands\n  Votes on %s of market %s in cluster %q: accepts %s.\n  Rejects: %s.\n  Excluded totals: %s.\n",
+		len(parts), phrase.Count(uint64(readings), "reading"), parts[0].Market, g.Name, phrase.Number(uint64(readings-len(rejects))),
+		cmp.Or(strings.Join(rejects, ", "), "none"), cmp.Or(strings.Join(exclusions, ", "), "none"))
+	return shell.Confirm(c, fmt.Sprintf("Sign and send these %d commands?", len(parts)))
+}
+
+// sendVotes sends one command, which has the whole --timeout.
+func sendVotes(c *cli.Context, node *client.Client, key keyfile.Key, b fsm.Attest) error {
+	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
+	defer cancel()
+	e, err := unsignedVotes(ctx, c, node, key, b)
+	if err != nil {
+		return err
+	}
+	_, status, err := signing.SendNumbered(ctx, c, node, e, key)
+	return shell.StatusOr(status, err)
+}
+
+// unsignedVotes returns the command that casts votes, with the next nonce.
+func unsignedVotes(ctx context.Context, c *cli.Context, node *client.Client, key keyfile.Key, b fsm.Attest) (envelope.Envelope, error) {
 	signer := envelope.KeyID(key.ID())
 	nonce, err := node.NextNonce(ctx, signer, c.String("lane"))
 	if err != nil {
@@ -131,18 +228,5 @@ func confirmAttestation(ctx context.Context, c *cli.Context, node *client.Client
 		return envelope.Envelope{}, err
 	}
 	b.Header = p.Single(c.String("lane"), nonce, &signer)
-	e, err := signing.Unsigned("attest", b)
-	if err != nil {
-		return e, err
-	}
-	g, err := shell.ReadGenesis(c)
-	if err != nil {
-		return e, err
-	}
-	said, err := shell.Describer(c, g).Command(e)
-	if err != nil {
-		return e, err
-	}
-	shell.PrintMessage(c, "%s", said)
-	return e, shell.Confirm(c, "Sign and send this?")
+	return signing.Unsigned("attest", b)
 }

@@ -5,11 +5,15 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"reflect"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
 // identityOf is the made-up identity of reading n.
@@ -60,4 +64,57 @@ func TestAttestationRefuses(t *testing.T) {
 func attestationError(list []api.Reading, rejects []uint64) error {
 	_, err := attestation("energy", list, rejects)
 	return err
+}
+
+// Each reading gets its vote in exactly one command, and each command keeps the limits.
+func TestSplitVotes(t *testing.T) {
+	for _, step := range []uint64{1, 2} { // without and with gaps between the numbers
+		all := fsm.Attest{Market: "energy"}
+		var list []api.Reading
+		for n := uint64(1); len(list) < 2500; n += step {
+			list = append(list, api.Reading{Number: api.Uint64(n), Identity: strings.Repeat("ab", 32)})
+			if n%3 == 0 {
+				all.Rejects = append(all.Rejects, n)
+			} else if n > 1500 {
+				all.Exclusions = append(all.Exclusions, fsm.Exclusion{Number: n, Total: 1 << 63, Reason: "night"})
+			}
+		}
+		parts, err := splitVotes(all, list)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var joined fsm.Attest
+		voted := 0
+		for _, p := range parts {
+			before := voted
+			for _, r := range p.Ranges {
+				for n := r.From; n <= r.To; n++ {
+					if n != uint64(list[voted].Number) {
+						t.Fatalf("a vote on %d instead of %d", n, list[voted].Number)
+					}
+					voted++
+				}
+			}
+			within := func(n uint64) bool { return n >= p.Ranges[0].From && n <= p.Ranges[len(p.Ranges)-1].To }
+			if _, err := command.Parse(command.Unsigned("attest", p)); err != nil || voted-before > oracle.MaxAttested || len(p.Ranges) > oracle.MaxRanges ||
+				slices.ContainsFunc(p.Exclusions, func(x fsm.Exclusion) bool { return !within(x.Number) }) {
+				t.Fatalf("%d readings in %d ranges: %v", voted-before, len(p.Ranges), err)
+			}
+			joined.Rejects, joined.Exclusions = append(joined.Rejects, p.Rejects...), append(joined.Exclusions, p.Exclusions...)
+		}
+		if voted != len(list) || !slices.Equal(joined.Rejects, all.Rejects) || !slices.Equal(joined.Exclusions, all.Exclusions) {
+			t.Errorf("%d votes, %d rejects, %d exclusions", voted, len(joined.Rejects), len(joined.Exclusions))
+		}
+	}
+}
+
+func TestSummaryShowsTheOddMeterFirst(t *testing.T) {
+	reading := func(meter string, hour int64, register api.Uint64) api.Reading {
+		return api.Reading{Meter: meter, MeasuredAt: hour * 3_600_000, Register: &register}
+	}
+	list := []api.Reading{reading("a", 1, 0), reading("a", 2, 5), reading("b", 1, 0), reading("b", 2, 9), reading("b", 3, 10), reading("c", 1, 5), reading("c", 2, 4)}
+	got := meterTable(list, map[string]api.Meter{"a": {Capacity: 10}, "b": {Capacity: 10}, "c": {Capacity: 10}})
+	if !regexp.MustCompile(`\nc +2 .* -1 +its register falls or jumps\nb +3 .* 10 +90 %\na +2 .* 5 +50 %\n`).MatchString(got) {
+		t.Error(got)
+	}
 }

@@ -78,17 +78,24 @@ func commandApprove(c *cli.Context) error {
 		return err
 	}
 	return withNamed(c, func(_ context.Context, _ Inboxes, in client.Inbox, named []client.Pending) error {
+		var status error
 		for _, group := range batchesOf(named) {
 			err := approve(c, g, in, group)
-			if c.Bool("all") && errors.Is(err, shell.ErrDeclined) {
+			doomed, isDoomed := errors.AsType[*Doomed](err)
+			switch {
+			case isDoomed:
+				id := ShortID(group[doomed.Command].Command)
+				shell.PrintMessage(c, "NOT approved: %s: %v\n  If it cannot be mended, decline it: tallyvault command decline %s --reason TEXT\n", id, doomed, phrase.Quote(id))
+				status = shell.ExitStatus(shell.ExitRefused)
+			case c.Bool("all") && errors.Is(err, shell.ErrDeclined):
 				for _, p := range group {
 					shell.PrintMessage(c, "Left out %s.\n", ShortID(p.Command))
 				}
-			} else if err != nil {
+			case err != nil:
 				return err
 			}
 		}
-		return nil
+		return status
 	})
 }
 
@@ -152,16 +159,7 @@ func approveBatch(c *cli.Context, g *genesis.Signed, b batch, signed bool) (err 
 	} else if keys, err = b.review(c, g); err != nil {
 		return err
 	}
-	left, err := b.send(c, keys, true)
-	for i, e := range b {
-		if reason := left[i]; reason != "" {
-			shell.PrintMessage(c, "NOT approved: %s %s: %s\n", CommandName(e), ShortID(e), reason)
-		}
-	}
-	if err == nil && len(left) > 0 {
-		return shell.ExitStatus(shell.ExitRefused)
-	}
-	return err
+	return b.sendAll(c, keys, true, "NOT approved")
 }
 
 func commandDecline(c *cli.Context) error {

@@ -6,7 +6,10 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/cloudflare/circl/sign/ed25519"
 	"github.com/urfave/cli/v2"
@@ -69,28 +72,12 @@ func batchOf(group []client.Pending) (b batch) {
 // --check it only explains them. A command that is refused does not stop the others: left has the reason for each
 // one that was neither accepted nor posted.
 func RunBatch(c *cli.Context, name string, n int, build func(i int, h fsm.ThresholdHeader) any) (left map[int]string, err error) {
-	headers, err := HeadersFor(c)
+	b, g, err := buildBatch(c, name, n, build)
 	if err != nil || n == 0 {
 		return nil, err
 	}
-	b := make(batch, n)
-	for i := range b {
-		h, err := headers.Threshold()
-		if err != nil {
-			return nil, err
-		}
-		if b[i], err = Unsigned(name, build(i, h)); err != nil {
-			return nil, err
-		}
-	}
-	g, err := shell.ReadGenesis(c)
-	if err != nil {
-		return nil, err
-	}
 	if c.Bool("check") {
-		said, err := b.describe(c, g)
-		shell.PrintMessage(c, "%s", said)
-		return nil, err
+		return nil, b.preview(c, g)
 	}
 	keys, err := b.review(c, g)
 	if err != nil {
@@ -99,7 +86,98 @@ func RunBatch(c *cli.Context, name string, n int, build func(i int, h fsm.Thresh
 	return b.send(c, keys, c.Bool("post"))
 }
 
+func buildBatch(c *cli.Context, name string, n int, build func(i int, h fsm.ThresholdHeader) any) (batch, *genesis.Signed, error) {
+	headers, err := HeadersFor(c)
+	if err != nil {
+		return nil, nil, err
+	}
+	b := make(batch, n)
+	for i := range b {
+		h, err := headers.Threshold()
+		if err != nil {
+			return nil, nil, err
+		}
+		if b[i], err = Unsigned(name, build(i, h)); err != nil {
+			return nil, nil, err
+		}
+	}
+	g, err := shell.ReadGenesis(c)
+	return b, g, err
+}
+
+// RunSeveral is like [RunThreshold] for work that may need several commands. Those take one question, and --out names
+// a file for each: meters-1.json, meters-2.json and so on for meters.json.
+func RunSeveral(c *cli.Context, name string, n int, build func(i int, h fsm.ThresholdHeader) any) error {
+	if n == 1 {
+		return RunThreshold(c, name, func(h fsm.ThresholdHeader) (any, error) { return build(0, h), nil })
+	}
+	if !c.Bool("check") && !sends(c) && !c.IsSet("out") {
+		return shell.Usage("this takes %d commands: add --post and your --key, or name their files with --out", n)
+	}
+	b, g, err := buildBatch(c, name, n, build)
+	if err != nil {
+		return err
+	}
+	var keys []ed25519.PrivateKey
+	if c.Bool("check") || c.Bool("dry-run") || !c.IsSet("key") {
+		err = b.preview(c, g)
+	} else {
+		keys, err = b.review(c, g)
+	}
+	if err == nil && c.IsSet("out") && !c.Bool("check") {
+		err = b.write(c, keys)
+	}
+	if err != nil || !sends(c) {
+		return err
+	}
+	return b.sendAll(c, keys, c.Bool("post"), "NOT done")
+}
+
+// write signs the commands with the keys, if there are any, and writes each to a file.
+func (b batch) write(c *cli.Context, keys []ed25519.PrivateKey) (err error) {
+	ending := filepath.Ext(c.String("out"))
+	path := func(i int) string {
+		return fmt.Sprintf("%s-%0*d%s", strings.TrimSuffix(c.String("out"), ending), len(strconv.Itoa(len(b))), i+1, ending)
+	}
+	for i, e := range b {
+		if len(keys) > 0 {
+			if e, err = command.Sign(e, keys...); err != nil {
+				return err
+			}
+		}
+		if err := shell.CreateFile(path(i), append(e.JSON(), '\n')); err != nil {
+			return err
+		}
+	}
+	shell.PrintMessage(c, "Wrote %d commands: %s to %s.\n", len(b), path(0), path(len(b)-1))
+	return nil
+}
+
+// sendAll sends the commands, and names those that failed.
+func (b batch) sendAll(c *cli.Context, keys []ed25519.PrivateKey, post bool, failed string) error {
+	left, err := b.send(c, keys, post)
+	for i, e := range b {
+		if reason := left[i]; reason != "" {
+			shell.PrintMessage(c, "%s: %s %s: %s\n", failed, CommandName(e), ShortID(e), reason)
+		}
+	}
+	if err == nil && len(left) > 0 {
+		return shell.ExitStatus(shell.ExitRefused)
+	}
+	return err
+}
+
+func (b batch) preview(c *cli.Context, g *genesis.Signed) error {
+	said, err := b.describe(c, g)
+	shell.PrintMessage(c, "%s", said)
+	return err
+}
+
+// describe checks the commands and explains them.
 func (b batch) describe(c *cli.Context, g *genesis.Signed) (string, error) {
+	if err := Precheck(c, g, b...); err != nil {
+		return "", err
+	}
 	if len(b) == 1 {
 		return shell.Describer(c, g).Command(b[0])
 	}

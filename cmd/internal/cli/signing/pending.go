@@ -10,6 +10,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -99,13 +100,23 @@ func commandPending(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	rows, text := []pendingRow{}, ""
+	const shownLines = 20 // of a command in a batch
+	rows, text, batched := []pendingRow{}, "", map[envelope.Identity]bool{}
+	for _, group := range batchesOf(in.Commands) {
+		for _, p := range group {
+			batched[p.Command.Identity()] = len(group) > 1
+		}
+	}
 	for _, p := range in.Commands {
 		row, err := pendingRowOf(p, describer)
 		if err != nil {
 			return err
 		}
-		rows, text = append(rows, row), text+row.text(p, in)
+		rows = append(rows, row)
+		if len(row.Does) > shownLines && !c.Bool("verbose") && batched[p.Command.Identity()] {
+			row.Does = []string{row.Does[0], "(--verbose lists them)"}
+		}
+		text += row.text(p, in)
 	}
 	for _, group := range batchesOf(in.Commands) {
 		if len(group) > 1 && in.MaySign && slices.ContainsFunc(group, func(p client.Pending) bool { return p.WaitsFor(in.Reader) }) {

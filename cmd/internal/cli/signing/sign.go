@@ -116,6 +116,9 @@ func ReviewAndSign(c *cli.Context, e envelope.Envelope, g *genesis.Signed) (enve
 	if err := checkReferencesIn(c, e); err != nil {
 		return e, err
 	}
+	if err := Precheck(c, g, e); err != nil {
+		return e, err
+	}
 	keys, who, err := signers(c, g)
 	if err != nil {
 		return e, err

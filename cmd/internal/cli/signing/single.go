@@ -73,6 +73,8 @@ func (s Single) Run(c *cli.Context) error {
 	if err := s.review(c, e, g); err != nil {
 		return err
 	}
+	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout")) // The time to read the command does not count.
+	defer cancel()
 	outcome, status, err := SendNumbered(ctx, c, node, e, key)
 	if err := shell.StatusOr(status, err); err != nil || s.Accepted == nil {
 		return err
@@ -84,6 +86,9 @@ func (s Single) Run(c *cli.Context) error {
 func (s Single) review(c *cli.Context, e envelope.Envelope, g *genesis.Signed) error {
 	said, err := shell.Describer(c, g).Command(e)
 	if err != nil {
+		return err
+	}
+	if err := Precheck(c, g, e); err != nil {
 		return err
 	}
 	shell.PrintMessage(c, "%s", said)

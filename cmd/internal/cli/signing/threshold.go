@@ -47,6 +47,9 @@ func preview(c *cli.Context, e envelope.Envelope, g *genesis.Signed) error {
 	if err != nil {
 		return err
 	}
+	if err := Precheck(c, g, e); err != nil {
+		return err
+	}
 	shell.PrintMessage(c, "%s", said)
 	if c.Bool("check") {
 		return nil
