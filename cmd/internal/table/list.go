@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -21,12 +22,13 @@ type List struct {
 	Rows    []Row    // with one cell for each of the known columns, in their order
 	Remarks []string // of the known columns, such as kW for "Capacity (kW)"
 	Ignored []string // titles of the other columns that have cells
+	Unread  []string // names of the other sheets that have cells
 	// separator is between the cells of the file.
 	separator rune
 }
 
 // ReadList reads a text or workbook with known columns, in any order. Lines may stand above the titles. It leaves
-// out rows that repeat the titles or have none of the known cells.
+// out rows that repeat the titles, have a total, or have none of the known cells.
 func ReadList(file []byte, columns []Column) (List, error) {
 	known := func(r Row) (count int) {
 		for _, c := range columns {
@@ -36,11 +38,11 @@ func ReadList(file []byte, columns []Column) (List, error) {
 		}
 		return count
 	}
-	rows, separator, err := Read(file, func(r Row) int { return max(0, known(r)-1) })
+	t, err := Read(file, func(r Row) int { return max(0, known(r)-1) })
 	if err != nil {
 		return List{}, err
 	}
-	first := 0
+	rows, separator, first := t.Rows, t.Separator, 0
 	for i, r := range rows[:min(len(rows), sampleRows)] {
 		if known(r) > known(rows[first]) {
 			first = i
@@ -49,14 +51,19 @@ func ReadList(file []byte, columns []Column) (List, error) {
 	if len(rows) == 0 {
 		return List{}, fmt.Errorf("no line has the titles of the columns: want %s", required(columns))
 	}
-	titles, l := rows[first], List{separator: separator}
+	titles, l := rows[first], List{Unread: t.Unread, separator: separator}
 	places, err := l.findColumns(titles, columns)
 	if err != nil {
 		return l, fmt.Errorf("line %d: %w", titles.Line, err)
 	}
+	for _, r := range rows[:first] {
+		if !slices.ContainsFunc(places, func(place int) bool { return place >= 0 && r.Cell(place) == "" }) && slices.ContainsFunc(r.Cells, withPoint.MatchString) {
+			return l, fmt.Errorf("line %d looks like a row of the list, but stands above its titles in line %d: move or delete it", r.Line, titles.Line)
+		}
+	}
 	used := make([]bool, len(titles.Cells))
 	for _, r := range rows[first+1:] {
-		if slices.Equal(r.Filled(), titles.Filled()) {
+		if slices.Equal(r.Filled(), titles.Filled()) || len(r.Filled()) < len(titles.Filled())-1 && total.MatchString(r.Filled()[0]) {
 			continue
 		}
 		if beyond := (Row{Cells: r.Cells[min(len(used), len(r.Cells)):]}); len(beyond.Filled()) > 0 && separator == ',' {
@@ -126,6 +133,9 @@ var (
 	withPoint = regexp.MustCompile(`^\+?([0-9]+|[1-9][0-9]{0,2}([,'’ \x{a0}\x{202f}][0-9]{3})+)(\.[0-9]+)?$`)
 	withComma = regexp.MustCompile(`^\+?([0-9]+|[1-9][0-9]{0,2}([.'’ \x{a0}\x{202f}][0-9]{3})+)(,[0-9]+)?$`)
 
+	power = regexp.MustCompile(`^[0-9]([.,][0-9]{1,14})?[eE][-+]?[0-9]{1,2}$`) // of ten
+	total = regexp.MustCompile(`(?i)^(totals?|sum|summe|gesamt|totaal):?$`)
+
 	errMixed = errors.New("the column has decimal points and decimal commas: write all its numbers in one way")
 )
 
@@ -141,6 +151,11 @@ func (l List) SettleNumbers(column int) error {
 	}
 	usual := map[rune]string{',': ".", ';': ","}[l.separator]
 	for _, r := range l.Rows {
+		if power.MatchString(r.Cells[column]) {
+			value, _ := strconv.ParseFloat(strings.Replace(r.Cells[column], ",", ".", 1), 64) // it is a number
+			r.Cells[column] = strconv.FormatFloat(value, 'f', -1, 64)
+			continue
+		}
 		cell, form, mark := r.Cells[column], withPoint, '.'
 		if comma || !point && usual == "," {
 			form, mark = withComma, ','

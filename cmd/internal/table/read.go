@@ -12,19 +12,28 @@ import (
 // maxText limits the text of a sheet that is read into memory.
 const maxText = 64 << 20
 
-// Read returns the rows of a text or workbook that are not empty, without spaces around their cells. The separator
-// is the one with which the first rows have the highest score. There are no rows if that is zero. Only one sheet of a
-// workbook may have a score.
-func Read(file []byte, score func(Row) int) (rows []Row, separator rune, err error) {
+// Table is the rows of a file that are not empty, without spaces around their cells.
+type Table struct {
+	Rows      []Row
+	Separator rune
+	Unread    []string // names of the other sheets that have cells
+}
+
+// Read reads a text or workbook. The separator is the one with which the first rows have the highest score. There are
+// no rows if that is zero. Only one sheet of a workbook may have a score.
+func Read(file []byte, score func(Row) int) (t Table, err error) {
 	switch kind := KindOf(file); kind {
 	case "":
-		rows, separator = readText(Decode(file), score)
-		return rows, separator, nil
+		text := Decode(file)
+		if d, _, most := bestDialect(text, score); most > 0 {
+			t.Rows, _ = split(text, d.Separator, 0)
+			t.Separator = d.Separator
+		}
+		return t, nil
 	case Excel:
-		rows, err = readSheet(file, score)
-		return rows, '\t', err
+		return readSheet(file, score)
 	default:
-		return nil, 0, KindError{kind}
+		return t, KindError{kind}
 	}
 }
 
@@ -41,34 +50,27 @@ func KindOf(file []byte) string {
 	return cmp.Or(ArchiveKind(archive), kind)
 }
 
-func readText(text string, score func(Row) int) ([]Row, rune) {
-	d, _, most := bestDialect(text, score)
-	if most == 0 {
-		return nil, 0
-	}
-	rows, _ := split(text, d.Separator, 0)
-	return rows, d.Separator
-}
-
 // readSheet returns the rows of the sheet that has a score.
-func readSheet(file []byte, score func(Row) int) (found []Row, err error) {
+func readSheet(file []byte, score func(Row) int) (found Table, err error) {
 	w, err := OpenWorkbook(bytes.NewReader(file), int64(len(file)))
 	if err != nil {
-		return nil, err
+		return Table{}, err
 	}
 	defer func() { err = errors.Join(err, w.Close()) }()
 	var names []string
 	for _, name := range w.Sheets() {
 		var text limitedText
 		if err := w.WriteText(name, &text); err != nil {
-			return nil, fmt.Errorf("sheet %q: %w", name, err)
+			return Table{}, fmt.Errorf("sheet %q: %w", name, err)
 		}
 		if rows, _ := split(text.text.String(), '\t', 0); sum(rows, score) > 0 {
-			found, names = rows, append(names, name)
+			found.Rows, found.Separator, names = rows, '\t', append(names, name)
+		} else if len(rows) > 0 {
+			found.Unread = append(found.Unread, name)
 		}
 	}
 	if len(names) > 1 {
-		return nil, fmt.Errorf("the sheets %q all have such a table: save the one that counts in a file of its own", names)
+		return Table{}, fmt.Errorf("the sheets %q all have such a table: save the one that counts in a file of its own", names)
 	}
 	return found, nil
 }

@@ -13,19 +13,16 @@ import (
 // styleReader follows the library through a sheet, for what that keeps to itself when it reads row by row: which
 // cells are numbers, their styles, and whether the XML is broken, where it just stops.
 type styleReader struct {
-	tokens  *xml.Decoder
-	row     int // whose numbers were read last
-	numbers []styled
-	ended   bool
-	taken   bool // the library has come to that row
+	tokens       *xml.Decoder
+	row          int // whose numbers were read last
+	numbers      []styled
+	uncalculated bool // see formats
+	ended        bool
+	taken        bool // the library has come to that row
 }
 
 // styled is a cell with a number.
 type styled struct{ column, style int }
-
-func newStyleReader(sheet io.Reader) *styleReader {
-	return &styleReader{tokens: xml.NewDecoder(sheet), taken: true}
-}
 
 // of returns the numbers of a row. Each call must ask for the next one.
 func (r *styleReader) of(row int) ([]styled, error) {
@@ -51,7 +48,7 @@ func (r *styleReader) end() error {
 // next reads one row.
 func (r *styleReader) next() error {
 	var cell xml.StartElement
-	column, formula, result, inValue := 0, false, false, false
+	column, formula, result, inValue := 0, false, "", false
 	for r.numbers = r.numbers[:0]; !r.ended; {
 		token, err := r.tokens.Token()
 		if r.ended = errors.Is(err, io.EOF); err != nil && !r.ended {
@@ -71,21 +68,23 @@ func (r *styleReader) next() error {
 				if err == nil && next <= column {
 					return damaged(fmt.Errorf("the cells of row %d are not in order", r.row))
 				}
-				cell, column, formula, result = t, max(next, column+1), false, false
+				cell, column, formula, result = t, max(next, column+1), false, ""
 			case "f":
 				formula = true
 			}
 		case xml.CharData:
-			result = result || inValue
+			if inValue {
+				result = string(t)
+			}
 		case xml.EndElement:
 			kind := attribute(cell, "t")
 			switch inValue = false; {
 			case t.Name.Local == "row":
 				return nil
 			case t.Name.Local != "c":
-			case formula && !result && kind != "str":
-				return fmt.Errorf("the formula in row %d, column %d has no result: open the workbook in a spreadsheet, and save it again", r.row, column)
-			case result && (kind == "" || kind == "n"):
+			case formula && (result == "" && kind != "str" || result == "0" && r.uncalculated):
+				return fmt.Errorf("the formula in row %d, column %d has no result: open the workbook in a spreadsheet, let it calculate, and save it again", r.row, column)
+			case result != "" && (kind == "" || kind == "n"):
 				style, _ := strconv.Atoi(attribute(cell, "s")) // without it, the cell has the first style
 				r.numbers = append(r.numbers, styled{column - 1, style})
 			}

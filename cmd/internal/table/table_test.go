@@ -42,7 +42,8 @@ func cells(r Row) int { return len(r.Cells) - 1 }
 
 // read returns the rows of a file, or the error.
 func read(file []byte) string {
-	rows, _, err := Read(file, cells)
+	table, err := Read(file, cells)
+	rows := table.Rows
 	if err != nil {
 		return err.Error()
 	}
@@ -113,7 +114,8 @@ func TestRead(t *testing.T) {
 func FuzzRead(f *testing.F) {
 	f.Add([]byte("a;\"b\r\nc\";1\r\nd;e\"\n"))
 	f.Fuzz(func(t *testing.T, file []byte) {
-		rows, _, _ := Read(file, cells)
+		table, _ := Read(file, cells)
+		rows := table.Rows
 		for i := 1; i < len(rows); i++ {
 			if rows[i].Line <= rows[i-1].Line {
 				t.Errorf("line %d follows line %d", rows[i].Line, rows[i-1].Line)

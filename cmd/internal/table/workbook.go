@@ -92,13 +92,22 @@ func (w *Workbook) WriteText(sheet string, out io.Writer) (err error) {
 	if err != nil || content == nil {
 		return err
 	}
+	merged, err := findMerged(content)
+	if err = errors.Join(err, content.Close()); err != nil {
+		return err
+	}
+	if content, err = w.open(sheet); err != nil {
+		return err
+	}
 	defer content.Close() //nolint:errcheck // it was only read
 	rows, err := w.file.Rows(sheet)
 	if err != nil {
 		return damaged(err)
 	}
 	defer rows.Close() //nolint:errcheck // it was only read
-	lines, styles := csv.NewWriter(out), newStyleReader(content)
+	styles := &styleReader{tokens: xml.NewDecoder(content), uncalculated: w.formats.uncalculated, taken: true}
+	// By column: the last line with a plain number, and how many such lines came after its last title.
+	lines, numeric, counts := csv.NewWriter(out), map[int]int{}, map[int]int{}
 	lines.Comma = '\t'
 	for line, width := 1, 0; rows.Next(); line++ {
 		cells, err := rows.Columns()
@@ -109,17 +118,30 @@ func (w *Workbook) WriteText(sheet string, out io.Writer) (err error) {
 		if err != nil {
 			return err
 		}
-		for i, cell := range cells {
-			cells[i] = strings.Join(strings.Fields(cell), " ")
-		}
-		for _, n := range numbers {
-			if n.column < len(cells) {
-				cells[n.column] = w.formats.text(cells[n.column], n.style)
-			}
-		}
 		if width = max(width, len(cells)); len(cells) > 0 {
 			cells = append(cells, make([]string, width-len(cells))...)
 		}
+		for _, n := range numbers {
+			if n.column < len(cells) {
+				if cells[n.column] = w.formats.text(cells[n.column], n.style); !w.formats.of(n.style).isTime() {
+					numeric[n.column] = line
+					counts[n.column]++
+				}
+			}
+		}
+		for i, cell := range cells {
+			if last := numeric[i]; last != line {
+				if cells[i] = strings.Join(strings.Fields(cell), " "); counts[i] > 0 {
+					cells[i] = amongNumbers(cells[i])
+				}
+				if cell != "" && strings.Trim(cell, "0123456789.,- ") != "" {
+					counts[i] = 0
+				}
+			}
+		}
+		merged.fill(line, cells, func(i int) bool {
+			return numeric[i] == line || plainNumber.MatchString(strings.Replace(cells[i], ",", ".", 1))
+		})
 		if err := lines.Write(cells); err != nil {
 			return err
 		}

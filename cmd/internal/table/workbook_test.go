@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// workbookOf returns a workbook with the XML of rows. The styles 1 to 7 have the formats of numberFormats.
+// workbookOf returns a workbook with the XML of rows. The styles 1 to 6 have the formats of numberFormats.
 func workbookOf(t testing.TB, properties string, sheets ...string) []byte {
 	t.Helper()
 	const (
@@ -53,6 +53,8 @@ func TestCellsOfWorkbooks(t *testing.T) {
 		`<c><v>0.30000000000000004</v></c>`:        "0.3",
 		`<c><v>1.234</v></c>`:                      "1.2340",
 		`<c t="s"><v>0</v></c>`:                    "1.250",
+		`<c><v>0.100000000000023</v></c>`:          "0.1",
+		`<c><v>20261222004170000000</v></c>`:       "2.026122200417E+19",
 		`<c><v>1E-7</v></c>`:                       "0.0000001",
 		`<c><v>123456789012345678</v></c>`:         "123456789012345678",
 		`<c s="6"><v>-0.45</v></c>`:                "-0.45",
@@ -76,18 +78,37 @@ func TestCellsOfWorkbooks(t *testing.T) {
 	}
 }
 
+func TestUnitsOfFormats(t *testing.T) {
+	for code, want := range map[string]string{
+		`#,##0.00\ [$USD]`: "1500 USD", `[$$-409]#,##0.00;[Red]\-[$$-409]#,##0.00`: "1500 $", `"MWh "0.000`: "1500 MWh", `0\ \k\W\h`: "1500 kWh", `0.0,"kWh"`: "1.5 kWh",
+		`_-* #,##0.00\ "€"_-;\-* #,##0.00\ "€"_-`: "1500 €", `£0`: "1500 £", `[$-407]#,##0.00_);\(0\)`: "1500", `\+0;"debit"0`: "1500", `0.00E+00`: "1500", `General`: "1500",
+	} {
+		if got := (formats{styles: []format{formatOf(164, code)}}).text("1500", 0); got != want {
+			t.Errorf("%s: %s, want %s", code, got, want)
+		}
+	}
+}
+
 func TestWorkbooks(t *testing.T) {
 	row := func(n int, cell string) string { return fmt.Sprintf(`<row r="%d">%s%s</row>`, n, firstCell, cell) }
+	text := func(s string) string { return `<c t="inlineStr"><is><t>` + s + `</t></is></c>` }
 	const one = `<c><v>1</v></c>`
 	for name, c := range map[string]struct {
 		file []byte
 		want string
 	}{
-		"days from 1904":             {workbookOf(t, `<workbookPr date1904="1"/>`, row(1, `<c s="1"><v>44881</v></c>`)), `[{1 ["x" "2026-11-17"]}]`},
-		"gaps and short rows":        {workbookOf(t, "", row(1, `<c r="C1" s="2"><v>0.5</v></c>`)+`<row r="2"/>`+row(5, "")+row(6, one)), `[{1 ["x" "" "12:00:00"]} {5 ["x" "" ""]} {6 ["x" "1" ""]}]`},
-		"a sheet of notes":           {workbookOf(t, "", row(1, ""), row(1, one), ""), `[{1 ["x" "1"]}]`},
-		"two tables":                 {workbookOf(t, "", row(1, one), row(1, one)), `the sheets ["S0" "S1"] all have such a table`},
-		"a formula without result":   {workbookOf(t, "", row(1, one)+row(2, `<c><f>B1</f><v></v></c>`)), "the formula in row 2, column 2 has no result"},
+		"days from 1904":                   {workbookOf(t, `<workbookPr date1904="1"/>`, row(1, `<c s="1"><v>44881</v></c>`)), `[{1 ["x" "2026-11-17"]}]`},
+		"gaps and short rows":              {workbookOf(t, "", row(1, `<c r="C1" s="2"><v>0.5</v></c>`)+`<row r="2"/>`+row(5, "")+row(6, one)), `[{1 ["x" "" "12:00:00"]} {5 ["x" "" ""]} {6 ["x" "1" ""]}]`},
+		"a sheet of notes":                 {workbookOf(t, "", row(1, ""), row(1, one), ""), `[{1 ["x" "1"]}]`},
+		"two tables":                       {workbookOf(t, "", row(1, one), row(1, one)), `the sheets ["S0" "S1"] all have such a table`},
+		"a formula without result":         {workbookOf(t, "", row(1, one)+row(2, `<c><f>B1</f><v></v></c>`)), "the formula in row 2, column 2 has no result"},
+		"a formula that nobody calculated": {workbookOf(t, `<calcPr fullCalcOnLoad="1"/>`, row(1, `<c><f>50+50</f><v>0</v></c>`)), "has no result"},
+		"texts among numbers":              {workbookOf(t, "", row(1, one)+row(2, text("12,5"))+row(3, text("1.250"))), `{2 ["x" "12.5"]} {3 ["x" "1.250 (as text)"]}`},
+		"texts below a title":              {workbookOf(t, "", row(1, one)+row(2, text("kWh"))+row(3, text("1,250"))), `{3 ["x" "1,250"]}`},
+		"merged cells": {
+			workbookOf(t, "", row(1, `<c s="1"><v>46343</v></c>`+one)+row(2, "")+row(3, "")+row(4, "")+`</sheetData><mergeCells><mergeCell ref="B1:B3"/><mergeCell ref="C1:C3"/></mergeCells><sheetData>`),
+			`{3 ["x" "2026-11-17" ""]} {4 ["x" "" ""]}`,
+		},
 		"XML that breaks":            {workbookOf(t, "", row(1, one)+row(2, `<c t="inlineStr"><is><t>a & b</t></is></c>`)+row(3, one)), "the workbook is damaged"},
 		"rows that are not in order": {workbookOf(t, "", row(2, one)+row(1, one)), "row 1 follows row 2"},
 		"a row beyond the last":      {workbookOf(t, "", row(1, one)+row(2_000_000, one)), "the workbook is damaged"},
@@ -112,7 +133,8 @@ func TestLargeWorkbooksAreRefused(t *testing.T) {
 func FuzzSheet(f *testing.F) {
 	f.Add(`<row r="2">` + firstCell + `<c r="D2" s="3"><f>1</f><v>46343.5</v></c></row><row><c t="s"><v>0</v></c></row>`)
 	f.Fuzz(func(t *testing.T, sheet string) {
-		rows, _, _ := Read(workbookOf(t, "", sheet), cells)
+		table, _ := Read(workbookOf(t, "", sheet), cells)
+		rows := table.Rows
 		for i := 1; i < len(rows); i++ {
 			if rows[i].Line <= rows[i-1].Line {
 				t.Errorf("line %d follows line %d", rows[i].Line, rows[i-1].Line)

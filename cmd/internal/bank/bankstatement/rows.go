@@ -29,11 +29,14 @@ func isData(r table.Row) bool {
 	return slices.ContainsFunc(r.Cells, isDay) && slices.ContainsFunc(r.Cells, isAmount)
 }
 
+// rounded matches a long number that a spreadsheet has written as a power of ten.
+var rounded = regexp.MustCompile(`^[1-9]([.,][0-9]+)?E\+[0-9]{2}$`)
+
 var errNoMovement = errors.New("no row has a date and an amount, so it is empty, or a spreadsheet has changed them: " + wanted)
 
 // readTable reads a CSV file or a workbook, with the separator that gives the most rows with a day and an amount.
 func readTable(file []byte, o Options) (page, error) {
-	rows, separator, err := table.Read(file, func(r table.Row) int {
+	all, err := table.Read(file, func(r table.Row) int {
 		switch {
 		case isTitles(r):
 			return 2 // a decimal comma separates the rows too, but not their titles
@@ -45,6 +48,7 @@ func readTable(file []byte, o Options) (page, error) {
 	if err != nil {
 		return page{}, err
 	}
+	rows := all.Rows
 	if len(rows) > 2*maxBookings {
 		return page{}, errTooMany
 	}
@@ -55,11 +59,17 @@ func readTable(file []byte, o Options) (page, error) {
 		return page{}, errNoMovement
 	}
 	t := newSheet(rows, o)
-	t.commas = separator == ','
+	t.commas = all.Separator == ','
 	if err := t.findColumns(); err != nil {
 		return page{}, err
 	}
+	if i := slices.IndexFunc(t.rows, func(r table.Row) bool { return rounded.MatchString(r.Cell(t.reference)) }); i >= 0 {
+		return page{}, fmt.Errorf("line %d: a spreadsheet has rounded the reference to %s, so two payments could pass for one: take the file as the bank wrote it", t.rows[i].Line, t.rows[i].Cell(t.reference))
+	}
 	p, err := t.page()
+	for _, name := range all.Unread {
+		p.Notes = append(p.Notes, fmt.Sprintf("The sheet %q is not read: check that it names your account and currency.", name))
+	}
 	if err == nil && len(p.Movements)+len(p.Unread)+len(p.Unbooked) == 0 && p.Closing == nil { // all amounts are 0
 		return page{}, errNoMovement
 	}
