@@ -35,7 +35,7 @@ type part struct {
 	name string // in the archive; empty for the given file
 	open func() (io.ReadCloser, error)
 	content
-	isSheet bool // of a workbook
+	sheet string // its name, if it is one of a workbook
 }
 
 // unpacker lists all files in an archive, also in archives within it.

@@ -132,13 +132,13 @@ func readUnchanged(file *os.File, read func(size int64) error) error {
 func readCSV(b *intervals.Builder, parts []part) error {
 	files := make([]portalcsv.Part, len(parts))
 	for i, p := range parts {
-		files[i] = portalcsv.Part{Name: p.name, Open: p.open}
+		files[i] = portalcsv.Part{Name: p.name, Title: p.sheet, Open: p.open}
 	}
 	if len(files) == 1 {
-		files[0].Name = ""
+		files[0].Name, files[0].Title = "", ""
 	}
 	err := portalcsv.Read(b, files)
-	if parts[0].isSheet {
+	if parts[0].sheet != "" {
 		u := &b.Summary().Understood
 		u.Encoding, u.Separator = "xlsx", ""
 	}

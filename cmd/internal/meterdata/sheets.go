@@ -21,10 +21,15 @@ func (u *unpacker) addWorkbook(name string, file *io.SectionReader) (err error) 
 		return err
 	}
 	defer func() { err = errors.Join(err, book.Close()) }()
+	for _, pattern := range u.sheets {
+		if !slices.ContainsFunc(book.Sheets(), func(sheet string) bool { return matches(pattern, sheet) }) {
+			return fmt.Errorf("--worksheet %.40q: the workbook has the sheets %.40q", pattern, book.Sheets())
+		}
+	}
 	var sheets []part
 	var answers []string
 	for _, sheet := range book.Sheets() {
-		p := part{name: within(name, sheet), content: content{name: "a sheet that --worksheet does not name"}, isSheet: true}
+		p := part{name: within(name, sheet), content: content{name: "a sheet that --worksheet does not name"}, sheet: sheet}
 		if len(u.sheets) == 0 || slices.ContainsFunc(u.sheets, func(pattern string) bool { return matches(pattern, sheet) }) {
 			if err := u.readSheet(&p, book, sheet); err != nil {
 				return fmt.Errorf("sheet %q: %w", sheet, err)
@@ -47,7 +52,7 @@ func (u *unpacker) addWorkbook(name string, file *io.SectionReader) (err error) 
 	case len(answers) == 0 && name == "":
 		return fmt.Errorf("no sheet has rows with a date and a number: name one of %.40q with --worksheet", book.Sheets())
 	case len(answers) > 1 && len(u.sheets) == 0:
-		return &portalcsv.Question{Problem: "several sheets have readings, maybe of the same energy", Answers: append(answers, "--worksheet '*' (all of them)")}
+		return &portalcsv.Question{Problem: "several sheets have readings, maybe of the same energy", Answers: append(answers, "--worksheet '*' (all of them, as parts of the same meters)")}
 	}
 	u.parts = append(u.parts, sheets...)
 	return nil
@@ -92,5 +97,5 @@ func hasReadings(text string) bool {
 		}
 		numbers += len(slices.DeleteFunc(cells, func(cell string) bool { return !plainNumber.MatchString(strings.TrimSpace(cell)) }))
 	}
-	return dated > 1 || numbers >= leastNumbers
+	return dated > 0 || numbers >= leastNumbers
 }

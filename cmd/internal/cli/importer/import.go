@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"sort"
 	"time"
 
 	"github.com/schollz/progressbar/v3"
@@ -59,9 +58,10 @@ You can always run the command again.`, market),
 		Flags: append(append(append([]cli.Flag{
 			&cli.StringFlag{Name: "market", Value: market, Hidden: true, Usage: "`ID` of the market", EnvVars: shell.Env("READING_MARKET")},
 		}, FormatFlags()...),
-			&cli.StringSliceFlag{Name: "meter", Usage: "`NAME[=ID]` of a meter in the file and its id in the cluster, repeatable (default: all meters)"},
+			&cli.StringSliceFlag{Name: "meter", Usage: "`NAME[=ID]` of a meter in the file and its id in the cluster, repeatable; '*' adds all others (default: all meters)"},
 			&cli.StringFlag{Name: "save-format", Usage: "csv: save the answers under a `NAME`, for --format NAME next time"},
 			&cli.BoolFlag{Name: "strict", Usage: "stop at the first row that cannot be used"},
+			&cli.BoolFlag{Name: "skip-rejected", Usage: "go on after rejected readings whose energy the file lacks; that energy is never paid"},
 			&cli.BoolFlag{Name: "dry-run", Usage: "show what would be sent, and send nothing"},
 			&cli.StringFlag{Name: "meters-out", Usage: "with --dry-run: write a CSV or xlsx `FILE` for meter register --file, with --provider and --payer"},
 			&cli.StringFlag{Name: "provider", Usage: "with --meters-out: `NAME` of the provider, who submits the readings and is paid"},
@@ -86,6 +86,9 @@ func importFile(c *cli.Context) error {
 	named, err := SelectedMeters(file)
 	if err != nil {
 		return err
+	}
+	if left := len(file.Series) - len(named); left > 0 {
+		shell.PrintMessage(c, "note: %s of the file left out, because --meter or the format names only others; --meter '*' adds them\n", phrase.Count(uint64(left), "meter"))
 	}
 	g, err := shell.OptionalGenesis(c)
 	if err != nil {
@@ -112,8 +115,8 @@ func importFile(c *cli.Context) error {
 		return err
 	}
 	for _, m := range d.Meters {
-		if m.Early != "" {
-			shell.PrintMessage(c, "warning: %s\n", m.Early)
+		for _, text := range m.Warnings {
+			shell.PrintMessage(c, "warning: %s\n", text)
 		}
 	}
 	if c.Bool("dry-run") {
@@ -180,7 +183,6 @@ func planImport(ctx context.Context, c *cli.Context, node *client.Client, file i
 		return d, err
 	}
 	within := intake.BoundsOf(d.market, time.Now())
-	plans := map[string]intake.Plan{}
 	for i, n := range named {
 		m, ok := d.meters[n.ID]
 		switch {
@@ -205,23 +207,20 @@ func planImport(ctx context.Context, c *cli.Context, node *client.Client, file i
 		if err != nil {
 			return d, err
 		}
-		named[i].early = earlyReadings(plan, m)
-		plans[n.ID] = plan
+		named[i].warnings = warnings(plan, m)
 		d.plans = append(d.plans, plan)
+	}
+	if !c.Bool("skip-rejected") {
+		if err := d.holdBack(ctx, node, named); err != nil {
+			return d, err
+		}
+	}
+	plans := map[string]intake.Plan{}
+	for _, p := range d.plans {
+		plans[p.Meter] = p
 	}
 	d.imported = newImported(file, named, plans)
 	return d, nil
-}
-
-// earlyReadings warns of readings that cannot be the first one of their meter, because it does not count yet.
-func earlyReadings(p intake.Plan, m api.Meter) string {
-	n := sort.Search(len(p.Readings), func(i int) bool { return p.Readings[i].MeasuredAt >= m.CountsFrom-m.IntervalMs })
-	if m.Base != nil || n == 0 {
-		return ""
-	}
-	energy := p.Readings[min(n, len(p.Readings)-1)].Register - p.Readings[0].Register
-	return fmt.Sprintf("meter %s counts from %s on. Its %s from before that are rejected, and their %s %s never paid, unless the oracles have observed its register themselves",
-		m.Meter, words.Time(m.CountsFrom), phrase.Count(uint64(n), "reading"), phrase.Decimal(energy, m.Decimals), m.Unit)
 }
 
 // send sends the planned readings and prints the result.
@@ -272,7 +271,7 @@ func (d importPlan) awaitVerdict(ctx context.Context, c *cli.Context, node *clie
 	spans := map[string]intake.Span{}
 	for _, m := range d.Meters {
 		if m.Wrong == "" {
-			spans[m.Meter] = intake.Span{From: m.From, To: m.To}
+			spans[m.Meter] = intake.Span{From: m.From, To: m.To, IsFirst: m.Mark == nil}
 		}
 	}
 	if len(spans) == 0 {

@@ -23,24 +23,21 @@ type NamedSeries struct {
 	// decimals of the register and the reason why nothing can be sent, from the cluster
 	decimals uint8
 	wrong    string
-	early    string // a warning of readings from before the meter counts
+	warnings []string
 }
 
 // SelectedMeters returns the meters of the file that --meter or the format names, or all of them.
 func SelectedMeters(file intervals.File) ([]NamedSeries, error) {
-	wanted := file.Meters
 	var list []NamedSeries
-	if len(wanted) == 0 {
-		for _, s := range file.Series {
-			list = append(list, NamedSeries{ID: s.ID, Series: s})
-		}
-		return list, nil
-	}
+	chosen := map[int]bool{}
 	taken, places := map[string]bool{}, map[string]int{}
 	for i, s := range slices.Backward(file.Series) {
 		places[s.Name], places[s.ID] = i, i
 	}
-	for _, text := range wanted {
+	for _, text := range file.Meters {
+		if text == "*" {
+			continue
+		}
 		name, id, given := strings.Cut(text, "=")
 		at, found := places[name]
 		if !found {
@@ -52,7 +49,18 @@ func SelectedMeters(file intervals.File) ([]NamedSeries, error) {
 		if taken[id] {
 			return nil, shell.Usage("--meter names the id %s twice", id)
 		}
-		taken[id], list = true, append(list, NamedSeries{ID: id, Series: file.Series[at]})
+		taken[id], chosen[at], list = true, true, append(list, NamedSeries{ID: id, Series: file.Series[at]})
+	}
+	if len(file.Meters) > 0 && !slices.Contains(file.Meters, "*") {
+		return list, nil
+	}
+	for i, s := range file.Series {
+		if !chosen[i] && taken[s.ID] {
+			return nil, shell.Usage("--meter gives the id %s, which another meter of the file has", s.ID)
+		}
+		if !chosen[i] {
+			list = append(list, NamedSeries{ID: s.ID, Series: s})
+		}
 	}
 	return list, nil
 }
@@ -106,14 +114,14 @@ type importedMeter struct {
 	GapList   []gap          `json:"gap_list,omitempty"`
 	Qualities map[string]int `json:"qualities,omitempty"`
 
-	Wrong  string       `json:"wrong,omitempty"`
-	Early  string       `json:"early,omitempty"`
-	Mark   *intake.Mark `json:"mark,omitempty"`
-	ToSend *int         `json:"to_send,omitempty"`
-	There  int          `json:"there,omitempty"`
-	TooOld int          `json:"too_old,omitempty"`
-	Future int          `json:"future,omitempty"`
-	Torn   *gap         `json:"torn,omitempty"`
+	Wrong    string       `json:"wrong,omitempty"`
+	Warnings []string     `json:"warnings,omitempty"`
+	Mark     *intake.Mark `json:"mark,omitempty"`
+	ToSend   *int         `json:"to_send,omitempty"`
+	There    int          `json:"there,omitempty"`
+	TooOld   int          `json:"too_old,omitempty"`
+	Future   int          `json:"future,omitempty"`
+	Torn     *gap         `json:"torn,omitempty"`
 
 	decimals uint8
 }
@@ -169,7 +177,7 @@ func newImported(file intervals.File, named []NamedSeries, plans map[string]inta
 func meterOf(n NamedSeries, m intervals.MeterSummary) importedMeter {
 	out := importedMeter{
 		Meter: n.ID, Name: m.Name, Direction: string(m.Direction), Values: m.Rows, From: m.From, To: m.To, KWh: m.KWh, DayKWh: m.DayKWh, Unit: string(m.Unit), Kind: string(m.Kind),
-		PeakW: m.PeakW, Gaps: m.GapCount, Missing: m.Missing.Seconds(), Qualities: m.Qualities, Wrong: n.wrong, Early: n.early, decimals: n.decimals,
+		PeakW: m.PeakW, Gaps: m.GapCount, Missing: m.Missing.Seconds(), Qualities: m.Qualities, Wrong: n.wrong, Warnings: n.warnings, decimals: n.decimals,
 	}
 	for _, g := range m.Gaps {
 		out.GapList = append(out.GapList, gap(g))
@@ -371,9 +379,9 @@ func verdictText(v *intake.Verdict) string {
 		readings int
 		text     string
 	}{
-		{v.Rejected - v.Early - v.Left, "a later reading includes their energy, unless the oracles exclude it"},
-		{v.Early, "they are from before their meter counts, so their energy is never paid"},
-		{v.Left, "no reading follows them. Import this file again before a later one, or a file of intervals leaves their energy out for good"},
+		{v.Rejected - v.Early - v.Left, "a later reading of the same import includes their energy, unless the oracles exclude it"},
+		{v.Early, "no reading of the meter counts before them, so the energy up to its first accepted one is never paid"},
+		{v.Left, "no reading follows them. Import this file again before a later one"},
 	} {
 		if fate.readings > 0 {
 			text += fmt.Sprintf("%d × rejected: %s.\n", fate.readings, fate.text)

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 func TestQualityText(t *testing.T) {
@@ -41,6 +43,33 @@ func TestImportCounts(t *testing.T) {
 	} {
 		if got := c.sent.counts(c.there); got != c.want {
 			t.Errorf("%+v: %s", c.sent, got)
+		}
+	}
+}
+
+func TestSelectedMeters(t *testing.T) {
+	file := intervals.File{Series: []intervals.Series{{ID: "a", Name: "A"}, {ID: "b", Name: "B"}}}
+	for flags, want := range map[string]string{"": "a b", "B=roof": "roof", "B=roof *": "roof a", "B=a *": "--meter gives the id a, which another meter of the file has"} {
+		file.Meters = strings.Fields(flags)
+		named, err := SelectedMeters(file)
+		var got []string
+		for _, n := range named {
+			got = append(got, n.ID)
+		}
+		if err != nil {
+			got = []string{err.Error()}
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%q: %q", flags, got)
+		}
+	}
+}
+
+func TestWarningOfTheCapacity(t *testing.T) {
+	for register, want := range map[uint64]int{1200: 0, 1201: 1} {
+		p := intake.Plan{Readings: []intake.Reading{{}, {Register: register, MeasuredAt: 3_600_000}}}
+		if got := warnings(p, api.Meter{Capacity: 1000}); len(got) != want {
+			t.Errorf("%d: %q", register, got)
 		}
 	}
 }

@@ -42,7 +42,7 @@ func readingListCommand() *cli.Command {
 			}
 			return []string{fmt.Sprintf("%s/%d", r.Market, r.Number), r.Meter, words.Time(r.MeasuredAt), r.Status, reason}
 		})
-	list.Description += "\n\nThe energy of a rejected reading is not lost: the next accepted reading of the meter covers it.\nWhile a reading is open, \"tallyvault explain tally/energy/17\" shows the votes."
+	list.Description += "\n\nThe next accepted reading of a meter covers the time of a rejected one, unless that was its first.\nWhile a reading is open, \"tallyvault explain tally/energy/17\" shows the votes."
 	return list
 }
 

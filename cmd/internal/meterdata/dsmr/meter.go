@@ -16,16 +16,20 @@ type meter struct {
 
 // sample holds the registers of a telegram, in 10^-6 kWh.
 type sample struct {
-	part string
-	line int
-	at   int64 // unix ms
-	sums [2]int64
+	part      string
+	line      int
+	at        int64 // unix ms
+	sums      [2]int64
+	registers int // that the sums are made of
 }
 
 // Finish passes the increases of all registers to the builder.
 func (l *Log) Finish() error {
 	for _, id := range l.order {
 		m := l.meters[id]
+		if err := l.dropIncomplete(m); err != nil {
+			return err
+		}
 		slices.SortStableFunc(m.samples, func(a, b sample) int { return cmp.Compare(a.at, b.at) })
 		// Of two telegrams with one time, the later one in the file counts.
 		slices.Reverse(m.samples)
@@ -48,6 +52,19 @@ func (l *Log) Finish() error {
 		}
 	}
 	return nil
+}
+
+// dropIncomplete reports the telegrams that lack a register. Their sum would be too low.
+func (l *Log) dropIncomplete(m *meter) (err error) {
+	most := slices.MaxFunc(m.samples, func(a, b sample) int { return cmp.Compare(a.registers, b.registers) }).registers
+	m.samples = slices.DeleteFunc(m.samples, func(s sample) bool {
+		if s.registers < most && err == nil {
+			l.BeginPart(s.part)
+			err = l.Skip(s.line, m.id, errors.New("the telegram lacks a register that others of its meter have"))
+		}
+		return s.registers < most
+	})
+	return err
 }
 
 // addRegister passes the increases of one register to the builder.

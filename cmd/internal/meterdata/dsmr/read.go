@@ -117,6 +117,6 @@ func (l *Log) addTelegram(t *telegram) error {
 		m = &meter{id: id}
 		l.meters[id], l.order = m, append(l.order, id)
 	}
-	m.samples = append(m.samples, sample{part: l.part, line: l.line, at: t.at.UnixMilli(), sums: [2]int64{t.sums[drawn].total(), t.sums[fed].total()}})
+	m.samples = append(m.samples, sample{part: l.part, line: l.line, at: t.at.UnixMilli(), registers: t.sums[drawn].count + t.sums[fed].count, sums: [2]int64{t.sums[drawn].total(), t.sums[fed].total()}})
 	return nil
 }

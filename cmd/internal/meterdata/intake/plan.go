@@ -57,6 +57,8 @@ type Plan struct {
 	// Straddling is an interval that begins before the mark and ends after it. It is left
 	// out.
 	Straddling *intervals.Gap
+	// Skipped is the time between the mark and a file that begins later, if no reading will have its energy.
+	Skipped *Span
 }
 
 // NewPlan selects the readings to send for a meter whose register counts 10^-decimals
@@ -82,6 +84,9 @@ func NewPlan(s intervals.Series, meter string, decimals int, mark *Mark, within 
 	case isRegister && continues(readings, *mark):
 		points = p.afterMark(readings, *mark)
 	default:
+		if begin := points[0].MeasuredAt; begin > mark.MeasuredAt {
+			p.Skipped = &Span{From: mark.MeasuredAt + 1, To: begin}
+		}
 		points = p.fromMark(points, *mark)
 	}
 	if len(points) == 0 {

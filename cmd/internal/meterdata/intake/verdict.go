@@ -19,7 +19,7 @@ type Verdict struct {
 	// Rejected counts readings that credit nothing, up to 100 of each meter. A later reading that was accepted
 	// includes their energy, except for those that are Early or Left.
 	Rejected int    `json:"rejected"`
-	Early    int    `json:"early"`           // from before their meter counts: their energy is never paid
+	Early    int    `json:"early"`           // each would have been its meter's first, so the energy before the first accepted one is never paid
 	Left     int    `json:"left"`            // no reading follows them, so only another import of their intervals has their energy
 	Meter    string `json:"meter,omitempty"` // of one of them
 	At       int64  `json:"measured_at,omitempty"`
@@ -35,7 +35,10 @@ func (v Verdict) AllRejected() bool { return v.Rejected > 0 && v.Open == 0 && !v
 func (v Verdict) LeavesEnergyOut() bool { return v.AllRejected() || v.Early+v.Left > 0 }
 
 // Span is the time that a file covers for one meter, in unix ms.
-type Span struct{ From, To int64 }
+type Span struct {
+	From, To int64
+	IsFirst  bool // the meter had no reading before
+}
 
 // AwaitVerdict waits until the oracles have decided about all readings of some meters, but no
 // longer than patience, and returns the decisions about those within the spans.
@@ -57,7 +60,8 @@ func AwaitVerdict(ctx context.Context, node *client.Client, market string, spans
 			v.Credited = v.Credited || m.Base != nil && m.Base.MeasuredAt > spans[id].From
 		}
 		if v.Open == 0 || time.Now().After(until) {
-			return v, v.addRejected(ctx, node, market, spans, meters)
+			err := EachRejected(ctx, node, market, spans, func(r api.Reading) { v.add(r, meters[r.Meter], spans[r.Meter]) })
+			return v, err
 		}
 		select {
 		case <-ctx.Done():
@@ -67,8 +71,8 @@ func AwaitVerdict(ctx context.Context, node *client.Client, market string, spans
 	}
 }
 
-// addRejected counts the rejected readings within the spans.
-func (v *Verdict) addRejected(ctx context.Context, node *client.Client, market string, spans map[string]Span, meters map[string]api.Meter) error {
+// EachRejected calls do for the rejected readings within the spans of some meters.
+func EachRejected(ctx context.Context, node *client.Client, market string, spans map[string]Span, do func(api.Reading)) error {
 	queries := []url.Values{{"market": {market}, "limit": {"1000"}}}
 	if len(spans) <= fewMeters {
 		queries = nil
@@ -84,7 +88,7 @@ func (v *Verdict) addRejected(ctx context.Context, node *client.Client, market s
 			}
 			for _, r := range page.Readings {
 				if span, known := spans[r.Meter]; known && r.MeasuredAt >= span.From && r.MeasuredAt <= span.To {
-					v.add(r, meters[r.Meter])
+					do(r)
 				}
 			}
 			if page.Next == "" {
@@ -97,11 +101,15 @@ func (v *Verdict) addRejected(ctx context.Context, node *client.Client, market s
 }
 
 // add counts a rejected reading.
-func (v *Verdict) add(r api.Reading, m api.Meter) {
+func (v *Verdict) add(r api.Reading, m api.Meter, file Span) {
+	baseline := r.MeasuredAt == file.From
+	if baseline && !file.IsFirst && (r.Register == nil || *r.Register > 0) {
+		return // It is the last reading of the file before.
+	}
 	v.Rejected++
 	v.Meter, v.At, v.Cause = r.Meter, r.MeasuredAt, r.Cause
 	switch newest := MarkOf(m); {
-	case r.Reason == string(oracle.Unobserved):
+	case r.Reason == string(oracle.Unobserved), baseline && newest != nil && newest.MeasuredAt > r.MeasuredAt:
 		v.Early++
 	case newest == nil || newest.MeasuredAt < r.MeasuredAt:
 		v.Left++

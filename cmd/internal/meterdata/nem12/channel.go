@@ -14,6 +14,7 @@ const minutesPerDay = 24 * 60
 // channel is the data stream that a 200 record describes.
 type channel struct {
 	name      string
+	serial    string // of the device
 	line      int
 	err       error  // why the channel and all its records are skipped
 	notEnergy string // why its values are ignored
@@ -46,7 +47,7 @@ func (c *channel) parse(fields []string) error {
 	case fields[1] == "" || fields[4] == "":
 		return errors.New("a 200 record without NMI or suffix")
 	}
-	c.name = fields[1] + "/" + fields[4]
+	c.name, c.serial = fields[1]+"/"+fields[4], fields[6]
 	if _, err := intervals.MeterID(c.name); err != nil {
 		return err
 	}

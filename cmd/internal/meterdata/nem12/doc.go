@@ -37,7 +37,8 @@
 // not exist. They become a gap, even if the file has a number for them.
 //
 // A day may be in a file or archive several times. The version with the latest UpdateDateTime counts. If that
-// leaves it open, a forward estimate gives way to any other version.
+// leaves it open, forward estimates and nulls give way to measured values; they never replace those. Days of two
+// devices are no versions of each other.
 //
 // # Errors
 //
@@ -49,7 +50,7 @@
 //   - a field is malformed, or its date is not between 1970 and 2200,
 //   - a day has another number of values than the interval length requires,
 //   - its 400 records leave a gap, overlap, or go beyond the day,
-//   - its channel has that day with other values, and neither version is the later one, or
+//   - its channel has that day with other values, and neither replaces the other, or
 //   - it belongs to a skipped record.
 //
 // Empty lines, empty fields at the end of a line, and missing optional fields are allowed.

@@ -31,7 +31,7 @@ func (r *Reader) keep(d *day) error {
 	case d.replaces(other) || other.replaces(d):
 		r.replaced++
 	default:
-		return r.skipDay(d, fmt.Errorf("duplicate day: %s has the same channel and date with other values, and neither is the later version",
+		return r.skipDay(d, fmt.Errorf("duplicate day: %s has the same channel and date with other values, and neither replaces the other",
 			strings.TrimSpace(fmt.Sprintf("%s line %d", other.part, other.line))))
 	}
 	if d.replaces(other) {
@@ -40,18 +40,21 @@ func (r *Reader) keep(d *day) error {
 	return nil
 }
 
-// replaces reports whether a version of a day is later than another one. If their times do not show it, any
-// version is later than a forward estimate.
+// replaces reports whether a day is a later version of another one. If their times do not show it, measured values are
+// later than forward estimates and nulls. Those never replace measured values, and another device has no versions.
 func (d *day) replaces(other *day) bool {
-	if d.updated != "" && other.updated != "" && d.updated != other.updated {
+	switch {
+	case d.channel.serial != other.channel.serial, d.isProvisional() && !other.isProvisional():
+		return false
+	case d.updated != "" && other.updated != "" && d.updated != other.updated:
 		return d.updated > other.updated
 	}
-	return other.isEstimate() && !d.isEstimate()
+	return other.isProvisional() && !d.isProvisional()
 }
 
-func (d *day) isEstimate() bool {
-	estimated := func(quality string) bool { return strings.HasPrefix(quality, "estimated") }
-	return estimated(d.quality) || slices.ContainsFunc(d.qualities, estimated)
+func (d *day) isProvisional() bool {
+	provisional := func(quality string) bool { return quality == "" || strings.HasPrefix(quality, "estimated") }
+	return provisional(d.quality) || slices.ContainsFunc(d.qualities, provisional)
 }
 
 // skipDay reports a day that is not used, with the sum of its values.

@@ -68,17 +68,19 @@ func (c *collector) checkAlternatives(groups []*group) error {
 	}
 	for _, g := range groups {
 		other := known[g.flow]
-		if other != nil && other.column != g.column && (g.flow == "" || !areParts(g, other)) {
+		if other != nil && other.column != g.column && (g.flow == "" || !c.areParts(g, other)) {
 			return c.askColumns(g, other, groups)
 		}
 	}
 	return nil
 }
 
-// areParts reports whether two columns of one flow are parts of it, by tariff or phase. Those with the same
-// sum in intervals of different lengths are not.
-func areParts(g, other *group) bool {
-	if g.step != other.step && g.energy() > 0 && isNear(g.energy(), other.energy(), 20) {
+// areParts reports whether two columns of one flow are parts of it, by tariff or phase. They are not if other times
+// stand between them, or if they have the same sum in other units or intervals.
+func (c *collector) areParts(g, other *group) bool {
+	a, b := c.layout.values[g.column].index, c.layout.values[other.column].index
+	if (g.step != other.step || g.unit != other.unit) && g.energy() > 0 && isNear(g.energy(), other.energy(), 20) ||
+		slices.ContainsFunc(c.layout.otherTimes, func(i int) bool { return i > min(a, b) && i < max(a, b) }) {
 		return false
 	}
 	return g.quantity == other.quantity || g.label.contains(series) && other.label.contains(series) && !g.foreign && !other.foreign

@@ -77,6 +77,7 @@ type collector struct {
 	section       string         // the title or direction of the rows below a header
 	titles        []record       // lines that may belong to the next header
 	firstTitle    string         // above the first header of this part
+	tabs          bool           // separate the cells
 	several       bool           // the builder gets values of other files too
 	lazy          bool           // quotes may be ordinary characters
 	rows          map[string]int // rows of each meter, for the limit
@@ -89,7 +90,8 @@ type collector struct {
 // read reads the rows of one part.
 func (c *collector) read(t *table, part int) error {
 	c.part, c.lastLine, c.header, c.lazy = part, t.lastLine, t.header, t.Lazy
-	c.section, c.titles = c.sectionOf(t.header), nil
+	c.section, c.titles = cmp.Or(c.sectionOf(t.header), string(newLabel(t.part.Title).direction())), nil
+	c.tabs = t.Separator == '\t'
 	c.beginPart(t)
 	c.subtotals = make([]subtotal, len(c.layout.values))
 	c.b.BeginPart(t.part.Name)
@@ -168,7 +170,7 @@ func (c *collector) numberOf(text string, u unit) (intervals.Decimal, error) {
 // column.
 func (c *collector) hasFields(cells []string) bool {
 	for _, text := range cells[min(len(cells), len(c.header)):] {
-		if strings.TrimSpace(text) != "" {
+		if strings.TrimSpace(text) != "" && (!c.tabs || kindOf(text) != textCell) { // No tab cuts a cell, so this is a remark.
 			return false
 		}
 	}

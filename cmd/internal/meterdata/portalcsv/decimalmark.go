@@ -1,6 +1,7 @@
 package portalcsv
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -145,9 +146,7 @@ func (c *collector) decideMark(separator rune) error {
 			m.whole, m.nothing = 0, 0 // 990 Wh says nothing about 1.002 kWh.
 		}
 		columns = append(columns, m)
-		if c.shown == "" {
-			c.shown = m.shown
-		}
+		c.shown = cmp.Or(c.shown, m.shown)
 	}
 	mark, decided := decimalMark(columns)
 	for _, m := range columns {
@@ -161,6 +160,8 @@ func (c *collector) decideMark(separator rune) error {
 	case given != "":
 		c.mark = given
 		return nil
+	case mark == "" && c.shown == "":
+		return &Question{"the values have decimal points and decimal commas", []string{"--decimal point", "--decimal comma (the others are then not used)"}}
 	case mark == "":
 		return c.askDecimal()
 	}

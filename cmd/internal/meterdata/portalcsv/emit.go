@@ -186,7 +186,7 @@ func (c *collector) mergeCategories() error {
 			}
 			continue
 		}
-		if slices.ContainsFunc(list, func(s *stream) bool { return len(list) > 1 && c.describe(s.category).direction == intervals.Export }) {
+		if slices.ContainsFunc(list, func(s *stream) bool { return len(list) > 1 && c.standsApart(s) }) {
 			for _, s := range list {
 				left[s] = true
 			}
@@ -197,6 +197,11 @@ func (c *collector) mergeCategories() error {
 	}
 	c.streams = slices.DeleteFunc(c.streams, func(s *stream) bool { return !left[s] })
 	return nil
+}
+
+// standsApart reports whether a category is no tariff: it is energy into the grid, or a title that names a meter.
+func (c *collector) standsApart(s *stream) bool {
+	return s.direction == intervals.Export || len(c.layout.categories) == 0 && newLabel(s.category).is(topicMeter)
 }
 
 // overlap reports whether streams have many values at the same times. A few are normal on the

@@ -40,7 +40,7 @@ func (e *emitter) holds(own int64) []int64 {
 		switch until := entries[i].end; {
 		case until != noTime && entries[i].start != noTime && !e.atEnd:
 			lengths[i] = until - entries[i].start // see interrupt and dropTotals
-		case d <= step, isNear(d, step, jitter), uneven && isNear(d, step, 4), !regular && d <= mostHold:
+		case d <= step, isNear(d, step, jitter), uneven && (isNear(d, step, 4) || e.atEnd && step > 20*dayMs), !regular && d <= mostHold:
 			lengths[i] = d
 		case power || step != own:
 			lengths[i] = step // The values after it are missing.

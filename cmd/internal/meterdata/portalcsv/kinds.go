@@ -135,7 +135,7 @@ func (f figures) judge(l label, asInterval int64, bothEnds, severalADay bool) ve
 	case f.falls == 0 && f.rises == 0 && (l.is(topicRegister) || asInterval > mostSite):
 		return isRegister
 	case f.falls == 0 && f.rises == 0:
-		return isInterval
+		return f.judgeStill(asInterval, bothEnds)
 	case f.falls == 0 && named:
 		return isRegister
 	case f.restartsDaily() && !bothEnds && severalADay && (f.falls > 0 || l.is(topicDaily)):
@@ -165,9 +165,20 @@ func (f figures) judgeRising(l label, asInterval int64, bothEnds bool) verdict {
 	case large && f.rises >= manyRises && asInterval > mostAverage && isHome(asRegister) && !bothEnds:
 		return isRegister
 	case bothEnds, steady, f.rises < fewRises && !large, l.is(topicUsage) && !large && f.rises < manyRises:
-		return isInterval
+		return f.judgeStill(asInterval, bothEnds)
 	}
 	return isUnclear
+}
+
+// judgeStill judges values that never fall, and would pass for energy of intervals. Many that hardly move may be a
+// register that stands still: if they move in a few steps, or are too large for a flat rate.
+func (f figures) judgeStill(asInterval int64, bothEnds bool) verdict {
+	const tenth = million / 10 // of a kWh
+	large := asInterval > mostHome || asInterval > mostAverage && f.lowest%tenth != 0
+	if f.values >= 2*manyRises && f.rises < f.values/2 && !bothEnds && (large || f.rises > 0 && f.lowest > 0) {
+		return isUnclear
+	}
+	return isInterval
 }
 
 // surelyLarge is the ratio of values to steps that no series of intervals has.

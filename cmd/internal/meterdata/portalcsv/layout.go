@@ -33,6 +33,7 @@ type layout struct {
 	periodFirst  int // 0 or 1
 	hourPart     hourPart
 	periodLength time.Duration
+	otherTimes   []int // that are not read
 	allTimes     []int // all columns with a part of a time
 
 	ids          []int  // together they name the meter
@@ -152,6 +153,9 @@ func (l *layout) findKeys(o intervals.Options) (err error) {
 		return fmt.Errorf("cannot recognize the meter column in the header %s: name it with --meter-column", quoteNames(l.names))
 	}
 	for i, c := range l.columns {
+		if c.hasMoments() && !l.isUsed(i) {
+			l.otherTimes = append(l.otherTimes, i)
+		}
 		if l.isUsed(i) || c.hasMoments() || o.ValueColumn == c.name || o.ExportColumn == c.name || c.texts+c.numbers == 0 {
 			continue
 		}
@@ -172,7 +176,7 @@ func (l *layout) findKeys(o intervals.Options) (err error) {
 }
 
 // hasUnits reports whether a column has the units of values: its title says so and it has one, or all its texts are
-// units, and one of them is of energy, power or a volume. The mark A for an actual value is no unit.
+// units, and one of them is of energy, power or a volume. The marks A and W of a quality are no units.
 func (c *column) hasUnits() bool {
 	known, measures := 0, false
 	for text := range c.values {
@@ -180,7 +184,7 @@ func (c *column) hasUnits() bool {
 			known, measures = known+1, measures || u.kind != otherUnit || u.reason == volume && len(text) > 1
 		}
 	}
-	return c.numbers == 0 && known > 0 && (c.isCalledUnit() || measures && known == len(c.values))
+	return c.numbers == 0 && known > 0 && (c.isCalledUnit() || measures && known == len(c.values) && !c.label.is(topicQuality))
 }
 
 // isCalledUnit reports whether a title is Unit, Unit 2 or Unit of measure, and not that of a number or a price.

@@ -25,7 +25,7 @@ func (c *collector) joinParts(parts []Part) error {
 	for _, key := range order {
 		list := together[key]
 		if key.id == "" && contradict(list) {
-			return fmt.Errorf("%s and %s in the archive have other values for the same times: import each file alone, and give its meter an id with %s",
+			return fmt.Errorf("%s and %s in the archive have other values for the same times: import each file or --worksheet alone, and give its meter an id with %s",
 				parts[list[0].part].Name, parts[list[1].part].Name, flag("meter", c.nameOf(list[0])+"=ID"))
 		}
 		c.streams = append(c.streams, joined(list))

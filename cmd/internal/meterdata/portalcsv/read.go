@@ -14,8 +14,9 @@ import (
 // Part is one CSV file, or one of several in an archive. Its content is read more than once,
 // because the whole file decides the meaning of each row.
 type Part struct {
-	Name string // within an archive; empty for a single file
-	Open func() (io.ReadCloser, error)
+	Name  string // within an archive; empty for a single file
+	Title string // of a sheet among several; it may name a direction
+	Open  func() (io.ReadCloser, error)
 	// Each line from firstLine on has become several, if the file had one column per interval.
 	firstLine, several int
 }

@@ -91,7 +91,7 @@ func (l *layout) dated(wanted func(*column) bool) int {
 func (l *layout) findStamps() {
 	for i, c := range l.columns {
 		form := c.stampForm()
-		if form == noStamp || !c.label.is(topicDate) && (form == stampDay || form == stampSheet || c.label.is(topicMeter)) {
+		if form == noStamp || !c.label.is(topicDate) && !c.isCalledEdge() && (form == stampDay || form == stampSheet || c.label.is(topicMeter)) {
 			continue
 		}
 		if c.label.isEnd() {
@@ -103,6 +103,11 @@ func (l *layout) findStamps() {
 		}
 		l.stamp = form
 	}
+}
+
+// isCalledEdge reports whether a title is only Start or End.
+func (c *column) isCalledEdge() bool {
+	return len(c.label.words) == 1 && (c.label.is(topicStart) || c.label.is(topicEnd))
 }
 
 // stampForm returns the form of time that all numbers of a column have.

@@ -2,6 +2,7 @@ package portalcsv
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,7 +16,11 @@ func (l *layout) setUnit(v *valueColumn, o intervals.Options, above []unit, expl
 	given := units[string(o.Unit)]
 	hasOwn := v.unit.kind != noUnit && v.unit.kind != otherUnit
 	v.unitAt = l.unitColumn(v.index, hasOwn)
-	switch {
+	switch beside := l.otherUnit(*v); {
+	case hasOwn && beside != "" && o.Unit == "":
+		return &Question{fmt.Sprintf("the title %q names another unit than %q beside its values", l.names[v.index], beside), []string{flag("unit", string(v.unit.name)), "another one"}}
+	case hasOwn && beside != "":
+		v.unit, v.unitAt = given, none
 	case o.Unit != "" && (!hasOwn || explicit):
 		v.unit = given
 	case o.Unit != "" && v.unit.name != given.name:
@@ -57,6 +62,23 @@ func (l *layout) unitColumn(values int, hasOwn bool) int {
 		}
 	}
 	return none
+}
+
+// otherUnit returns a unit in the cells of a column or beside them, if none there is that of its title.
+func (l *layout) otherUnit(v valueColumn) (found string) {
+	texts := []string{l.columns[v.index].affix}
+	if v.unitAt != none {
+		texts = slices.AppendSeq(texts, maps.Keys(l.columns[v.unitAt].values))
+	}
+	for _, text := range texts {
+		switch u := unitOf(text); {
+		case u == v.unit:
+			return ""
+		case u.kind != noUnit && (u.kind != otherUnit || text == texts[0]):
+			found = max(found, text)
+		}
+	}
+	return found
 }
 
 func askUnit(problem, column string) error {

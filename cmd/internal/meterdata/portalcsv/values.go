@@ -127,6 +127,9 @@ var calendarNames = []string{
 	"day_type", "weekday", "day_of_week", "dst", "daylight_savings_status", "holiday",
 }
 
+// factors are names for the ratio of a transformer.
+var factors = parseTerms(`-faktor factor facteur fattore multipli- -konstante constant- coefficient- ratio wandler- mnozn-`)
+
 // candidate is a column of numbers that may have values.
 type candidate struct {
 	valueColumn
@@ -142,6 +145,9 @@ func (l *layout) recognizeValues() ([]valueColumn, error) {
 		// In a file without any value, the names of the columns must do.
 		if l.isUsed(i) || c.hasMoments() || !c.hasNumbers() && (hasNumbers || c.texts > 0) || slices.Contains(calendarNames, strings.ToLower(c.name)) || c.isIdentifier() && l.hasNumbersBeside(i) {
 			continue
+		}
+		if c.label.contains(factors) && c.isWhole() && c.low > 0 && c.high > million {
+			return nil, &Question{fmt.Sprintf("the column %q has a factor such as %d, and the import multiplies nothing; if the values need it, multiply them in a spreadsheet, else name their column", c.name, c.high/million), []string{"--value-column NAME"}}
 		}
 		v := l.newValue(i)
 		reason := c.notEnergy(v.unit)
