@@ -14,7 +14,7 @@
 //
 // # Limits
 //
-// Each command counts for the admin who posted it at this node: 100 of them, with 1 MiB in total. Commands
+// Each command counts for the admin who posted it at this node: 100 of them, with 4 MiB in total. Commands
 // that everybody has taken back stay until they expire, so that a node that was down cannot revive them,
 // but they make room when it is needed. An admin adds at most one signature and one decision to a command.
 package inbox

@@ -101,7 +101,7 @@ func (d Describer) effects(list []envelope.Envelope) (lines []string, err error)
 			lines = append(lines, strings.Join(said, " "))
 		}
 	}
-	if len(meters) == len(list) && len(lines) > shownGroups && !d.Verbose {
+	if len(meters) == len(list) && len(lines) > fewLines && !d.Verbose {
 		return summarizeMeters(meters), nil
 	}
 	return lines, nil

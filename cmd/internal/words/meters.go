@@ -1,6 +1,7 @@
 package words
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,8 +11,8 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
-// shownGroups of meters are in a summary.
-const shownGroups = 20
+// fewLines about meters need no summary.
+const fewLines = 20
 
 // meterGroup is meters that differ only in their ids and capacities.
 type meterGroup struct {
@@ -33,25 +34,30 @@ func summarizeMeters(list []*fsm.RegisterMeters) []string {
 		}
 	}
 	lines := []string{fmt.Sprintf("Registers %s of market %s:", phrase.Count(uint64(all), "meter"), strings.Join(slices.Sorted(maps.Keys(markets)), " and "))}
-	for _, key := range order[:min(len(order), shownGroups)] {
+	for _, key := range order {
 		rows, m := groups[key], key.row
-		first, last, least, most := rows[0].Meter, rows[0].Meter, rows[0].Capacity, rows[0].Capacity
-		for _, r := range rows {
-			first, last, least, most = min(first, r.Meter), max(last, r.Meter), min(least, r.Capacity), max(most, r.Capacity)
+		byID := func(a, b fsm.MeterRow) int {
+			return cmp.Or(cmp.Compare(len(a.Meter), len(b.Meter)), cmp.Compare(a.Meter, b.Meter))
+		}
+		byCapacity := func(a, b fsm.MeterRow) int { return cmp.Compare(a.Capacity, b.Capacity) }
+		capacity := func(r fsm.MeterRow) string {
+			return phrase.Decimal(r.Capacity, r.Decimals) + " (" + name(r.Meter) + ")"
+		}
+		least, most := slices.MinFunc(rows, byCapacity), slices.MaxFunc(rows, byCapacity)
+		capacities := capacity(least) + " to " + capacity(most)
+		if least.Capacity == most.Capacity {
+			capacities = phrase.Decimal(most.Capacity, m.Decimals)
 		}
 		line := fmt.Sprintf("  %s, %s: %s is paid by %s; at most %s units per hour, with %d decimals; read every %s",
-			phrase.Count(uint64(len(rows)), "meter"), between(name(first), name(last)), name(m.Provider), name(m.Payer),
-			between(phrase.Decimal(least, m.Decimals), phrase.Decimal(most, m.Decimals)), m.Decimals, phrase.Duration(m.IntervalMs))
+			phrase.Count(uint64(len(rows)), "meter"), between(name(slices.MinFunc(rows, byID).Meter), name(slices.MaxFunc(rows, byID).Meter)), name(m.Provider), name(m.Payer),
+			capacities, m.Decimals, phrase.Duration(m.IntervalMs))
 		if len(markets) > 1 {
 			line += "; market " + name(key.market)
 		}
 		if m.CountsFrom != 0 {
 			line += "; units count from " + Time(m.CountsFrom) + " on"
 		}
-		lines, all = append(lines, line), all-len(rows)
-	}
-	if all > 0 {
-		lines = append(lines, fmt.Sprintf("  NOT shown: %s with other parties or terms.", phrase.Count(uint64(all), "meter")))
+		lines = append(lines, line)
 	}
 	return append(lines, "--verbose lists every meter.")
 }

@@ -286,14 +286,16 @@ func put(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// manyvalues FILE METERS: writes 0.5 kWh of the hour before the last one, for the meters k0, k1 and so on.
+// manyvalues FILE METERS HOURS: writes 0.5 kWh of an hour that ended so many hours ago, for the meters k0, k1 and so on.
 func manyValues(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) != 2 {
-		ts.Fatalf("usage: manyvalues FILE METERS")
+	if neg || len(args) != 3 {
+		ts.Fatalf("usage: manyvalues FILE METERS HOURS")
 	}
 	meters, err := strconv.Atoi(args[1])
 	ts.Check(err)
-	text, end := []byte("meter,start,end,kwh\n"), time.Now().UTC().Truncate(time.Hour).Add(-time.Hour)
+	ago, err := time.ParseDuration(args[2] + "h")
+	ts.Check(err)
+	text, end := []byte("meter,start,end,kwh\n"), time.Now().UTC().Truncate(time.Minute).Add(-ago)
 	for m := range meters {
 		text = fmt.Appendf(text, "k%d,%s,%s,0.5\n", m, end.Add(-time.Hour).Format(time.RFC3339), end.Format(time.RFC3339))
 	}

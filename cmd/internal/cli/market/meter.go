@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -146,7 +147,7 @@ func meterRow(fields []string) (row fsm.MeterRow, err error) {
 	}
 	capacity, err := words.ParseRegister(fields[3], uint8(decimals))
 	if err != nil {
-		return row, fmt.Errorf("capacity: %w", err)
+		return row, fmt.Errorf("capacity %s", strings.TrimPrefix(err.Error(), "register "))
 	}
 	return fsm.MeterRow{
 		Meter: fields[0], Provider: fields[1], Payer: fields[2],

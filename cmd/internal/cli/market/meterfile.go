@@ -1,6 +1,7 @@
 package market
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -23,10 +24,7 @@ import (
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
-const (
-	maxMetersFile = 16 << 20 // bytes
-	shownProblems = 20       // of one file
-)
+const maxMetersFile = 16 << 20 // bytes
 
 // listedMeter is a meter with its line in a file.
 type listedMeter struct {
@@ -41,13 +39,18 @@ const (
 	decimalsColumn
 	marketColumn
 	countsColumn
+	unitColumn
 )
 
-func meterColumns() (columns []table.Column) {
+// meterColumns returns the columns for a market that counts in a unit.
+func meterColumns(unit string) (columns []table.Column) {
 	for _, title := range importer.MeterColumns {
 		columns = append(columns, table.Column{Title: title, Also: []string{title + " id"}})
 	}
-	return append(columns, table.Column{Title: "market", Optional: true}, table.Column{Title: "counts from", Optional: true})
+	for _, name := range capacityUnits(unit) {
+		columns[capacityColumn].Also = append(columns[capacityColumn].Also, "capacity "+name, "capacity in "+name)
+	}
+	return append(columns, table.Column{Title: "market", Optional: true}, table.Column{Title: "counts from", Optional: true}, table.Column{Title: "unit", Optional: true})
 }
 
 // registerFile registers the meters of a file, with as many commands as they need.
@@ -61,20 +64,26 @@ func registerFile(c *cli.Context, from int64) error {
 	if err != nil {
 		return err
 	}
-	meters, ignored, err := readMeters(file, g, market, from)
+	meters, unread, err := readMeters(file, g, market, from)
 	if err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
-	if len(ignored) > 0 {
-		shell.PrintMessage(c, "not read: the columns %.40q\n", ignored)
+	for _, name := range importer.MeterColumns {
+		if c.IsSet(name) {
+			unread = append(unread, "--"+name+", because the file has its own")
+		}
 	}
-	if meters = withoutKnown(c, meters); len(meters) == 0 {
-		return nil
+	for _, text := range unread {
+		shell.PrintMessage(c, "not read: %s\n", text)
+	}
+	if meters, err = withoutKnown(c, meters, from); err != nil {
+		return fmt.Errorf("%s: %w", path, err)
 	}
 	parts := splitMeters(meters)
 	err = signing.RunSeveral(c, "register_meters", len(parts), func(i int, h fsm.ThresholdHeader) any { return registration(h, market, parts[i]) })
-	if d, is := errors.AsType[*signing.Doomed](err); is && d.Row > 0 {
-		return shell.WithAdvice(fmt.Errorf("%s: line %d: %s", path, parts[d.Command][d.Row-1].line, d.Reason), "Nothing was signed.")
+	if d, is := errors.AsType[*signing.Doomed](err); is {
+		reasons := d.List(func(r signing.Reason) string { return fmt.Sprint("line ", parts[r.Command][r.Row-1].line) })
+		return shell.WithAdvice(fmt.Errorf("%s: %s", path, reasons), "Nothing was signed.")
 	}
 	return err
 }
@@ -87,10 +96,10 @@ func registration(h fsm.ThresholdHeader, market string, meters []listedMeter) *f
 	return b
 }
 
-// readMeters reads a list of meters, and returns the titles of the columns that mean nothing. Its error names all
+// readMeters reads a list of meters, and names the columns and sheets that it has not read. Its error names all
 // rows that the cluster can never accept.
-func readMeters(file []byte, g *genesis.Signed, market string, from int64) (meters []listedMeter, ignored []string, err error) {
-	list, err := table.ReadList(file, meterColumns())
+func readMeters(file []byte, g *genesis.Signed, market string, from int64) (meters []listedMeter, unread []string, err error) {
+	list, err := table.ReadList(file, meterColumns(unitOf(g, market)))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -116,10 +125,16 @@ func readMeters(file []byte, g *genesis.Signed, market string, from int64) (mete
 		}
 		meters, lines[row.Meter] = append(meters, listedMeter{row, r.Line}), r.Line
 	}
-	if more := len(problems) - shownProblems; more > 0 {
-		problems = append(problems[:shownProblems], fmt.Errorf("and %d more lines", more))
+	if more := len(problems) - signing.ShownProblems; more > 0 {
+		problems = append(problems[:signing.ShownProblems], fmt.Errorf("and %d more lines", more))
 	}
-	return meters, list.Ignored, errors.Join(problems...)
+	if len(list.Ignored) > 0 {
+		unread = append(unread, fmt.Sprintf("the columns %.40q", list.Ignored))
+	}
+	if len(list.Unread) > 0 {
+		unread = append(unread, fmt.Sprintf("the sheets %.40q, which lack the titles", list.Unread))
+	}
+	return meters, unread, errors.Join(problems...)
 }
 
 func unitOf(g *genesis.Signed, market string) string {
@@ -129,19 +144,30 @@ func unitOf(g *genesis.Signed, market string) string {
 	return ""
 }
 
-// power matches the unit of a capacity of energy.
-var power = regexp.MustCompile(`(?i)\b[kmg]?(w|va)[hp]?\b`)
-
-// settleCapacities writes the capacities as plain numbers. They are in the unit of the market for each hour, such as
-// kW for kWh, and can never change. So another unit in the title is refused.
-func settleCapacities(list table.List, unit string) error {
-	own := strings.ToLower(strings.TrimSuffix(unit, "h"))
-	if named := power.FindString(list.Remarks[capacityColumn]); named != "" && unit != "" && !slices.Contains([]string{own, own + "h", own + "p"}, strings.ToLower(named)) {
-		return fmt.Errorf("the capacities are in %s, but the market counts %s: write them in %[2]s for each hour", named, unit)
+// capacityUnits returns the names for a market's unit in an hour, in lower case: kW or kWp for kWh.
+func capacityUnits(unit string) []string {
+	unit = strings.ToLower(unit)
+	names := []string{unit + "/h", unit + " per hour", unit}
+	if power, is := strings.CutSuffix(unit, "wh"); is {
+		names = append(names, power+"wp", power+"w")
 	}
+	return names
+}
+
+// settleCapacities writes the capacities as plain numbers. They can never change, so a unit other than that of the
+// market is refused. The unit is "" for a market that is younger than the genesis.
+func settleCapacities(list table.List, unit string) error {
+	names := capacityUnits(unit)
 	for _, r := range list.Rows {
-		if number, is := strings.CutSuffix(strings.ToLower(r.Cells[capacityColumn]), own); is && strings.HasSuffix(own, "w") {
-			r.Cells[capacityColumn] = strings.TrimSpace(number)
+		for _, named := range []string{list.Remarks[capacityColumn], r.Cells[unitColumn]} {
+			if named != "" && !slices.Contains(names, strings.TrimPrefix(strings.ToLower(named), "in ")) {
+				return fmt.Errorf("line %d: the capacity is in %.20q, but must be in %s for each hour: convert it, and delete the other unit", r.Line, named, cmp.Or(unit, "the unit of the market"))
+			}
+		}
+		for _, name := range names {
+			if number, is := strings.CutSuffix(strings.ToLower(r.Cells[capacityColumn]), name); is && unit != "" {
+				r.Cells[capacityColumn] = strings.TrimSpace(number)
+			}
 		}
 	}
 	return list.SettleNumbers(capacityColumn)
@@ -173,7 +199,7 @@ func listedRow(cells []string, intervalUnit, market string, from int64) (fsm.Met
 	if row.CountsFrom = from; err == nil && cells[countsColumn] != "" {
 		var at time.Time
 		if at, err = time.Parse(time.RFC3339, cells[countsColumn]); err != nil || at.After(time.Now()) {
-			return row, fmt.Errorf("counts from %.40q: want a past time with its zone, such as 2026-11-23T10:00:00Z", cells[countsColumn])
+			return row, fmt.Errorf("counts from %.40q: want a past time with its zone, as a text such as 2026-11-23T10:00:00Z", cells[countsColumn])
 		}
 		row.CountsFrom = at.UnixMilli()
 	}

@@ -19,17 +19,21 @@ func TestReadMeters(t *testing.T) {
 	g := &genesis.Signed{}
 	g.Markets = []genesis.Market{{Market: "energy", Unit: "kWh"}}
 	for text, want := range map[string]string{
-		"\ufeffMeter;Provider;Payer;Capacity;Interval;Decimals;Notes\r\nroof-7;sunny;city;6,5;15m;3;south\r\nbarn;sunny;town;12,25;15m;3;\r\n;;;;;;\r\n": "[{{roof-7 sunny city 6500 900000 3 7} 2} {{barn sunny town 12250 900000 3 7} 3}] [Notes]",
+		"\ufeffMeter;Provider;Payer;Capacity;Interval;Decimals;Notes\r\nroof-7;sunny;city;6,5;15m;3;south\r\nbarn;sunny;town;12,25;15m;3;\r\n;;;;;;\r\n": "[{{roof-7 sunny city 6500 900000 3 7} 2} {{barn sunny town 12250 900000 3 7} 3}] [the columns [\"Notes\"]]",
 		"Meter ID,provider,payer,Capacity (kWp),Interval (min),decimals\na,p,q,6.5 kW,15,3.0\nb,p,q,1,00:30:00,0\nc,p,q,1,1 hour,0\n":                    "[{{a p q 6500 900000 3 7} 2} {{b p q 1 1800000 0 7} 3} {{c p q 1 3600000 0 7} 4}]",
 		"counts_from,market," + titles + "1970-01-01T00:00:01Z,energy,a,p,q,1,1h,0\n,,b,p,q,1,1h,0\n":                                                    "[{{a p q 1 3600000 0 1000} 2} {{b p q 1 3600000 0 7} 3}]",
-		"market," + titles + "storage,a,p,q,1,1h,0\n":                         `line 2: the market is "storage", but --market is energy`,
-		"meter,provider,payer,capacity (W),interval,decimals\na,p,q,1,1h,0":   "the capacities are in W, but the market counts kWh",
-		titles + "a,p,q,1,1h,0\nBarn 2,p,q,1,1h,0\n":                          `line 3: meter "Barn 2": an id has up to 64 lower-case letters`,
-		titles + "a,p,q,0,1h,0\nb,p,,1,1h,0\nc,p,q,1,400d,0\n":                "line 2: capacity: it must be above 0\nline 3: the payer is missing\nline 4: interval: the time between readings is 1 ms to 366 days",
-		titles + "a,p,q,1,1h,0\na,p,q,2,1h,0\n":                               "line 3: meter a is in line 2 too",
-		titles + "a,p,q,1,15,0\n":                                             `line 2: interval "15": want a duration`,
-		titles:                                                                "it names no meters",
-		titles + strings.Repeat("a,p,q,1,1h,0\n", importer.MaxListedMeters+1): "it names 10001 meters, more than 10000",
+		"market," + titles + "storage,a,p,q,1,1h,0\n":                                     `line 2: the market is "storage", but --market is energy`,
+		"meter,provider,payer,capacity (W),interval,decimals\na,p,q,1,1h,0":               `line 2: the capacity is in "W", but must be in kWh for each hour`,
+		"meter,provider,payer,capacity (kWh/day),interval,decimals\na,p,q,1,1h,0":         `line 2: the capacity is in "kWh/day"`,
+		"unit," + titles + "kW,a,p,q,1,1h,0\nWatt,b,p,q,1,1h,0\n":                         `line 3: the capacity is in "Watt"`,
+		"meter,provider,payer,Capacity kW,interval,decimals\na,p,q,1,1h,0\nTotal,,,1,,\n": "[{{a p q 1 3600000 0 7} 2}]",
+		titles + "a,p,q,-1,1h,0\n":                                                        `line 2: capacity "-1": want digits`,
+		titles + "a,p,q,1,1h,0\nBarn 2,p,q,1,1h,0\n":                                      `line 3: meter "Barn 2": an id has up to 64 lower-case letters`,
+		titles + "a,p,q,0,1h,0\nb,p,,1,1h,0\nc,p,q,1,400d,0\n":                            "line 2: capacity: it must be above 0\nline 3: the payer is missing\nline 4: interval: the time between readings is 1 ms to 366 days",
+		titles + "a,p,q,1,1h,0\na,p,q,2,1h,0\n":                                           "line 3: meter a is in line 2 too",
+		titles + "a,p,q,1,15,0\n":                                                         `line 2: interval "15": want a duration`,
+		titles:                                                                            "it names no meters",
+		titles + strings.Repeat("a,p,q,1,1h,0\n", importer.MaxListedMeters+1):             "it names 10001 meters, more than 10000",
 	} {
 		meters, ignored, err := readMeters([]byte(text), g, "energy", 7)
 		got := fmt.Sprint(meters, ignored)

@@ -2,14 +2,15 @@ package market
 
 import (
 	"context"
+	"errors"
 	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -17,45 +18,44 @@ import (
 )
 
 // withoutKnown leaves out the meters that are registered or posted with the same terms. So a list can grow, and a run
-// that broke off can be repeated. If no node answers, all stay.
-func withoutKnown(c *cli.Context, meters []listedMeter) []listedMeter {
-	if !c.IsSet("key") || !c.Bool("post") && !c.Bool("submit") && !c.Bool("check") {
-		return meters
+// that broke off can be repeated. If no node answers, all stay. from is the time of the flags.
+func withoutKnown(c *cli.Context, meters []listedMeter, from int64) ([]listedMeter, error) {
+	if shell.ReadingKey(c) == "" || !c.Bool("post") && !c.Bool("submit") && !c.Bool("check") {
+		return meters, nil
 	}
 	node, err := shell.DialReader(c, client.Config{URLs: c.StringSlice("api"), NoRetry: true})
 	if err != nil {
-		return meters
+		return meters, nil //nolint:nilerr // the signature reports it
 	}
 	defer node.Close()
 	ctx, cancel := context.WithTimeout(c.Context, signing.Patience(c))
 	defer cancel()
-	meters = leaveOut(c, meters, registered(ctx, node, c.String("market"), meters), "registered already")
-	if c.Bool("submit") {
-		return meters
-	}
-	return leaveOut(c, meters, posted(ctx, node, c.String("market")), "posted already: tallyvault command pending")
-}
-
-// leaveOut removes the known meters. The time from which a meter counts is no part of its terms here, because a run
-// may take it from the clock.
-func leaveOut(c *cli.Context, meters []listedMeter, known map[string]fsm.MeterRow, why string) []listedMeter {
-	all := len(meters)
-	var late *fsm.MeterRow
-	meters = slices.DeleteFunc(meters, func(m listedMeter) bool {
-		other, wanted := known[m.Meter], m.CountsFrom
-		m.CountsFrom = other.CountsFrom
-		if other == m.MeterRow && wanted != 0 && (other.CountsFrom == 0 || wanted < other.CountsFrom) {
-			late = &other
+	// A time that comes from the clock is another one in each run.
+	byClock := !c.IsSet("counts-from") || strings.HasSuffix(c.String("counts-from"), " ago")
+	rest := slices.Clone(meters)
+	leaveOut := func(known map[string]fsm.MeterRow, why string) {
+		all := len(rest)
+		rest = slices.DeleteFunc(rest, func(m listedMeter) bool {
+			if byClock && m.CountsFrom == from {
+				m.CountsFrom = known[m.Meter].CountsFrom
+			}
+			return known[m.Meter] == m.MeterRow
+		})
+		if left := all - len(rest); left > 0 {
+			shell.PrintMessage(c, "Left out: %s of the file, %s\n", phrase.Count(uint64(left), "meter"), why)
 		}
-		return other == m.MeterRow
-	})
-	if left := all - len(meters); left > 0 {
-		shell.PrintMessage(c, "Left out: %s of the file, %s\n", phrase.Count(uint64(left), "meter"), why)
 	}
-	if late != nil && late.CountsFrom != 0 {
-		shell.PrintMessage(c, "warning: those keep the later time from which their units count, such as %s for %s\n", words.Time(late.CountsFrom), late.Meter)
+	leaveOut(registered(ctx, node, c.String("market"), meters), "registered already")
+	if !c.Bool("submit") {
+		leaveOut(posted(ctx, node, c.String("market")), "posted already: tallyvault command pending")
 	}
-	return meters
+	switch {
+	case len(rest) > 0:
+		return rest, nil
+	case c.Bool("json") && c.Bool("submit"): // A program gets the cluster's refusal.
+		return meters, nil
+	}
+	return nil, errors.New("it has no new meter")
 }
 
 func registered(ctx context.Context, node *client.Client, market string, meters []listedMeter) map[string]fsm.MeterRow {

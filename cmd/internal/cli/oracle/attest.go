@@ -85,6 +85,10 @@ func oracleAttest(c *cli.Context) error {
 	if b.Exclusions, err = exclusions(c.StringSlice("exclude"), b, list, meters); err != nil {
 		return err
 	}
+	if err := checkOwnVotes(ctx, node, key, b, list); err != nil {
+		return err
+	}
+	warnOfCredited(c, b, list, meters)
 	parts, err := splitVotes(b, list)
 	if err != nil {
 		return err
@@ -103,6 +107,25 @@ func oracleAttest(c *cli.Context) error {
 				shell.PrintMessage(c, "%d of %d commands were accepted. To go on, run this again with --from %d.\n", i, len(parts), part.Ranges[0].From)
 			}
 			return err
+		}
+	}
+	return nil
+}
+
+// checkOwnVotes refuses a vote that contradicts an earlier one of the same oracle. Only the first one counts, and the
+// second would be evidence against her.
+func checkOwnVotes(ctx context.Context, node *client.Client, key keyfile.Key, b fsm.Attest, list []api.Reading) error {
+	own, err := shell.KeyNamed(ctx, node, envelope.KeyID(key.ID()).String())
+	if err != nil {
+		return nil //nolint:nilerr // the cluster refuses an unknown key, and says why
+	}
+	for _, r := range list {
+		_, rejects := slices.BinarySearch(b.Rejects, uint64(r.Number))
+		for _, v := range r.Votes {
+			if v.Oracle == own.Principal && (v.Vote == "reject") != rejects {
+				return shell.WithAdvice(fmt.Errorf("you have voted to %s reading %d, and a vote is final", v.Vote, r.Number),
+					"Vote in the same way, or leave it out of the range. Nothing was signed.")
+			}
 		}
 	}
 	return nil

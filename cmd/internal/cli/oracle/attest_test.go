@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/urfave/cli/v2"
+
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -116,5 +118,18 @@ func TestSummaryShowsTheOddMeterFirst(t *testing.T) {
 	got := meterTable(list, map[string]api.Meter{"a": {Capacity: 10}, "b": {Capacity: 10}, "c": {Capacity: 10}})
 	if !regexp.MustCompile(`\nc +2 .* -1 +its register falls or jumps\nb +3 .* 10 +90 %\na +2 .* 5 +50 %\n`).MatchString(got) {
 		t.Error(got)
+	}
+}
+
+func TestWarningOfCreditedUnits(t *testing.T) {
+	register := api.Uint64(20_500)
+	list := []api.Reading{{Number: 7, Meter: "a", Register: &register, Base: &api.Base{Register: 20_000, Excluded: 100}}}
+	for total, want := range map[uint64]string{600: "", 19_000: "warning: reading 7 can exclude at most 0.600 in all."} {
+		var said strings.Builder
+		c := cli.NewContext(&cli.App{ErrWriter: &said}, nil, nil)
+		warnOfCredited(c, fsm.Attest{Exclusions: []fsm.Exclusion{{Number: 7, Total: total}}}, list, map[string]api.Meter{"a": {Decimals: 3}})
+		if !strings.HasPrefix(said.String(), want) || want == "" && said.Len() > 0 {
+			t.Errorf("%d: %q", total, &said)
+		}
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/urfave/cli/v2"
+
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -44,4 +46,18 @@ func exclusions(texts []string, b fsm.Attest, list []api.Reading, meters map[str
 	}
 	slices.SortFunc(all, func(a, b fsm.Exclusion) int { return cmp.Compare(a.Number, b.Number) })
 	return all, nil
+}
+
+// warnOfCredited says if a total has more new units than its reading adds. No total takes back units that were credited.
+func warnOfCredited(c *cli.Context, b fsm.Attest, list []api.Reading, meters map[string]api.Meter) {
+	for _, x := range b.Exclusions {
+		r := list[slices.IndexFunc(list, func(r api.Reading) bool { return uint64(r.Number) == x.Number })]
+		if r.Base == nil || r.Register == nil || *r.Register < r.Base.Register {
+			continue
+		}
+		if most := uint64(r.Base.Excluded + *r.Register - r.Base.Register); x.Total > most {
+			shell.PrintMessage(c, "warning: reading %d can exclude at most %s in all. The rest was credited before, and only a dispute takes it back.\n",
+				x.Number, phrase.Decimal(most, meters[r.Meter].Decimals))
+		}
+	}
 }

@@ -84,7 +84,7 @@ func commandApprove(c *cli.Context) error {
 			doomed, isDoomed := errors.AsType[*Doomed](err)
 			switch {
 			case isDoomed:
-				id := ShortID(group[doomed.Command].Command)
+				id := ShortID(group[doomed.Reasons[0].Command].Command)
 				shell.PrintMessage(c, "NOT approved: %s: %v\n  If it cannot be mended, decline it: tallyvault command decline %s --reason TEXT\n", id, doomed, phrase.Quote(id))
 				status = shell.ExitStatus(shell.ExitRefused)
 			case c.Bool("all") && errors.Is(err, shell.ErrDeclined):

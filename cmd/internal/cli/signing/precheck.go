@@ -2,8 +2,9 @@ package signing
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -13,69 +14,93 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
-	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
-// Doomed is the reason why the cluster would refuse a command that somebody is about to sign.
+// Doomed is the reasons why the cluster would refuse commands that somebody is about to sign.
 type Doomed struct {
+	Name    string // of the commands
+	Reasons []Reason
+}
+
+// Reason is one of them.
+type Reason struct {
 	Command int // its place among those that were checked together, from 0
 	Row     int // in its list, from 1; 0 if the reason is in no list
-	Reason  string
-
-	name    string
-	refusal *fsm.Refusal
+	Text    string
 }
 
 func (d *Doomed) Error() string {
-	row := ""
-	if d.Row > 0 {
-		row = fmt.Sprintf("row %d: ", d.Row)
-	}
-	return fmt.Sprintf("the cluster would refuse %s (%s): %s%s", d.name, d.refusal.Code, row, d.Reason)
+	return fmt.Sprintf("the cluster would refuse %s: %s", d.Name, d.List(func(r Reason) string { return fmt.Sprint("row ", r.Row) }))
 }
 
-// Precheck makes the checks of the cluster that a client can make, before a person reads or signs commands. g may be nil.
+// List writes the first reasons, each on a line. place names a row.
+func (d *Doomed) List(place func(Reason) string) string {
+	var lines []string
+	for _, r := range d.Reasons[:min(len(d.Reasons), ShownProblems)] {
+		if r.Row > 0 {
+			r.Text = place(r) + ": " + r.Text
+		}
+		lines = append(lines, r.Text)
+	}
+	if more := len(d.Reasons) - ShownProblems; more > 0 {
+		lines = append(lines, fmt.Sprintf("and %d more", more))
+	}
+	return strings.Join(lines, "\n")
+}
+
+// ShownProblems of one file or command are named.
+const ShownProblems = 20
+
+// Precheck makes the checks of the cluster that a client can make, before a person reads or signs commands of one
+// kind. g may be nil.
 func Precheck(c *cli.Context, g *genesis.Signed, list ...envelope.Envelope) error {
-	err := findDoomed(c, g, list)
-	d, is := errors.AsType[*Doomed](err)
-	if !is {
-		return err
-	}
-	if c.Bool("json") && sends(c) { // Programs get what the cluster would answer.
-		fields := map[string]string{}
-		for _, f := range d.refusal.Fields {
-			fields[f.Name] = f.Value
-		}
-		code := d.refusal.Code
-		outcome := api.Outcome{ID: list[d.Command].Identity().String(), Command: d.name, Code: string(code), Cause: d.Reason, Recovery: code.Recovery(), Fields: fields}
-		if err := printOutcome(c, submitResult{Outcome: outcome}); err != nil {
-			return err
-		}
-	}
-	return shell.WithAdvice(err, "Nothing was signed.")
-}
-
-func findDoomed(c *cli.Context, g *genesis.Signed, list []envelope.Envelope) error {
 	var parsed []*fsm.Command
-	for i, e := range list {
+	for _, e := range list {
 		one, err := command.Parse(e)
 		if err = cmp.Or(err, command.Check(e)); err != nil {
 			return err
 		}
-		if flaw := fsm.CheckForm(one.Body(), g); flaw != nil {
-			return &Doomed{i, flaw.Row, words.Flaw(flaw), one.Name(), flaw.Refusal}
-		}
 		parsed = append(parsed, one)
 	}
-	if g == nil {
+	single := parsed[0].Header() != nil
+	last := sends(c) && (single || c.Bool("submit") || g != nil && len(list[0].Signatures)+len(c.StringSlice("key")) >= int(g.AdminThreshold))
+	if last && c.Bool("json") { // Nobody waits in vain, and a program needs the cluster's own answer.
 		return nil
 	}
-	// A command that these signatures complete takes effect at once, so it cannot wait for another one.
-	last := parsed[0].Header() != nil || c.Bool("submit") || len(list[0].Signatures)+len(c.StringSlice("key")) >= int(g.AdminThreshold)
-	r := register{c: c, g: g, last: last && sends(c)}
-	defer r.close()
-	return r.check(parsed)
+	d := &Doomed{Name: parsed[0].Name()}
+	for i, one := range parsed {
+		if flaw := fsm.CheckForm(one.Body(), g); flaw != nil {
+			d.Reasons = append(d.Reasons, Reason{i, flaw.Row, words.Flaw(flaw)})
+		}
+	}
+	if len(d.Reasons) == 0 && g != nil {
+		r := register{c: c, g: g, last: last && !single}
+		d.Reasons = r.check(parsed)
+	}
+	switch {
+	case len(d.Reasons) > 0:
+		return shell.WithAdvice(d, "Nothing was signed.")
+	case single || last || g == nil || c.Bool("check") || c.Bool("dry-run"):
+		return nil
+	}
+	return checkAdmins(c, g)
+}
+
+// checkAdmins refuses a key in --key that the genesis gives to somebody who is no admin.
+func checkAdmins(c *cli.Context, g *genesis.Signed) error {
+	for _, path := range c.StringSlice("key") {
+		key, err := shell.ReadKey(c, path)
+		if err != nil {
+			return err
+		}
+		for _, p := range g.Principals {
+			if p.Role != genesis.RoleAdmin && slices.ContainsFunc(p.Keys(), func(k [32]byte) bool { return envelope.KeyIDOf(k[:]) == envelope.KeyID(key.ID()) }) {
+				return shell.WithAdvice(fmt.Errorf("%s is the key of %s %s, and only admins sign this command", path, p.Role, p.Principal), "Use the key of an admin.")
+			}
+		}
+	}
+	return nil
 }
 
 // sends reports whether the command goes to the nodes, and not only to a file or the screen.

@@ -94,26 +94,21 @@ func mentions(payload any) (list []mention) {
 type register struct {
 	c    *cli.Context
 	g    *genesis.Signed
-	last bool // the commands take effect now
+	last bool // these signatures complete the commands, so they cannot wait for another one
 
-	known  map[thing]bool
-	posted map[thing]string // the id of the command that registers it
-	node   *client.Client
-}
-
-func (r *register) close() {
-	if r.node != nil {
-		r.node.Close()
-	}
+	known   map[thing]bool
+	posted  map[thing]string // the id of another command that registers it
+	unasked string           // why only the genesis is known
+	node    *client.Client
 }
 
 func (r *register) add(role, principal string) {
 	r.known[thing{role, principal}], r.known[thing{kindPrincipal, principal}] = true, true
 }
 
-// check refuses commands that need an unknown thing or register a known one. It only warns if no node can say
-// so, or if the commands go to a file.
-func (r *register) check(list []*fsm.Command) error {
+// check returns the mentions for which the cluster would refuse commands. It only warns if that is not certain, or if
+// the commands go to a file.
+func (r *register) check(list []*fsm.Command) (reasons []Reason) {
 	r.known, r.posted = map[thing]bool{}, map[thing]string{}
 	for _, p := range r.g.Principals {
 		r.add(p.Role, p.Principal)
@@ -121,81 +116,81 @@ func (r *register) check(list []*fsm.Command) error {
 	for _, m := range r.g.Markets {
 		r.known[thing{kindMarket, m.Market}] = true
 	}
-	// The cluster itself answers the last signer about things that it has, and knows a command that is sent again.
-	counts := func(m mention) bool { return !m.isNew || !r.last }
-	open := map[thing]bool{}
-	for _, one := range list {
-		for _, m := range mentions(one.Body()) {
-			// The reader of a statement has compared its deposits with those of the cluster.
-			if counts(m) && !r.known[m.thing] && (m.kind != kindReference || len(list) == 1) && (!m.isNew || sends(r.c) || r.c.Bool("check")) {
-				open[m.thing] = m.isNew
-			}
-		}
-	}
-	unasked := r.ask(open)
-	warned := map[thing]bool{}
+	toFile := !sends(r.c) && !r.c.Bool("check")
+	// A shortcut that is sent at once gets the cluster's answer about things that exist: it may be a repetition.
+	checksNew := !toFile && (!r.last || !shell.HasFlag(r.c.Command, "submit"))
+	named, open := make([][]mention, len(list)), map[thing]bool{}
 	for i, one := range list {
-		for _, m := range mentions(one.Body()) {
-			if !counts(m) || r.known[m.thing] != m.isNew || warned[m.thing] {
-				continue
-			}
-			reason, refusal, certain := r.explain(m, unasked)
-			if certain && (sends(r.c) || r.c.Bool("check")) {
-				return &Doomed{i, m.row, reason, one.Name(), refusal}
-			}
-			if warned[m.thing] = true; len(warned) <= shownWarnings {
-				shell.PrintMessage(r.c, "warning: %s\n", reason)
+		// The reader of a statement has compared its deposits with those of the cluster.
+		named[i] = slices.DeleteFunc(mentions(one.Body()), func(m mention) bool { return m.isNew && (!checksNew || m.kind == kindReference && len(list) > 1) })
+		for _, m := range named[i] {
+			if !r.known[m.thing] {
+				open[m.thing] = true
 			}
 		}
 	}
-	if more := len(warned) - shownWarnings; more > 0 {
+	r.ask(open, list, toFile)
+	warned := map[thing]bool{}
+	for i := range list {
+		for _, m := range named[i] {
+			switch text, certain := r.explain(m); {
+			case certain && !toFile:
+				reasons = append(reasons, Reason{i, m.row, text})
+			case text != "" && !warned[m.thing]:
+				if warned[m.thing] = true; len(warned) <= ShownProblems {
+					shell.PrintMessage(r.c, "warning: %s\n", text)
+				}
+			}
+		}
+	}
+	if more := len(warned) - ShownProblems; more > 0 {
 		shell.PrintMessage(r.c, "warning: %d more of this kind\n", more)
 	}
-	return nil
+	return reasons
 }
 
-const shownWarnings = 10
-
-// explain says why a mention does not fit the register, and whether the cluster refuses it for certain.
-func (r *register) explain(m mention, unasked error) (reason string, refusal *fsm.Refusal, certain bool) {
-	name := fmt.Sprintf("%s %q", m.kind, m.id)
-	refusal = &fsm.Refusal{Code: fsm.NotFound, Fields: []fsm.Field{{Name: "kind", Value: m.kind}, {Name: "id", Value: m.id}}}
-	switch posted := r.posted[m.thing]; {
-	case m.isNew:
-		return name + " is registered already, and can be so only once", &fsm.Refusal{Code: fsm.InvalidTransition, Fields: refusal.Fields}, true
+// explain says why a mention does not fit the register, or returns "". certain says that the cluster refuses it.
+func (r *register) explain(m mention) (text string, certain bool) {
+	name, known, posted := fmt.Sprintf("%s %q", m.kind, m.id), r.known[m.thing], r.posted[m.thing]
+	switch {
+	case m.isNew && known:
+		return name + " is registered already, which cannot be changed or repeated", true
+	case m.isNew && posted != "":
+		return fmt.Sprintf("%s is also in the posted command %s, and only one can take effect: decline the other one", name, posted), false
+	case m.isNew, known:
+		return "", false
 	case m.kind != kindMarket && m.kind != kindMeter && r.known[thing{kindPrincipal, m.id}]:
-		return fmt.Sprintf("%q has another role than %s", m.id, m.kind), refusal, true
+		return fmt.Sprintf("%q has another role than %s", m.id, m.kind), true
 	case posted != "":
-		return fmt.Sprintf("%s is not registered yet, so this comes first: tallyvault command approve %s", name, phrase.Quote(posted)), refusal, r.last
-	case unasked != nil:
-		return fmt.Sprintf("%s is not in the genesis, and %v. The cluster refuses the command unless it was registered since", name, unasked), refusal, false
+		return fmt.Sprintf("%s is not registered yet, so this comes first: tallyvault command approve %s", name, phrase.Quote(posted)), r.last
+	case r.unasked != "":
+		return fmt.Sprintf("%s is not in the genesis, and %s. The cluster refuses the command unless it was registered since", name, r.unasked), false
 	}
-	return name + " is not registered: check the spelling, or register it first", refusal, true
+	return name + " is not registered: check the spelling, or register it first", true
 }
 
-// ask finds out which things exist, and which a posted command registers. It returns the reason if it cannot.
-func (r *register) ask(open map[thing]bool) (err error) {
+// ask finds out which things exist, and which a posted command registers. The saved key serves for that, unless the
+// commands go to a file.
+func (r *register) ask(open map[thing]bool, own []*fsm.Command, toFile bool) {
 	if len(open) == 0 {
-		return nil
+		return
 	}
-	if !r.c.IsSet("key") {
-		return errors.New("no node was asked")
+	if !r.c.IsSet("key") && (toFile || shell.ReadingKey(r.c) == "") {
+		r.unasked = "no node was asked"
+		return
 	}
 	ctx, cancel := context.WithTimeout(r.c.Context, Patience(r.c))
 	defer cancel()
+	var err error
 	if r.node, err = shell.DialReader(r.c, client.Config{URLs: r.c.StringSlice("api"), NoRetry: true}); err == nil {
+		defer r.node.Close()
 		err = r.read(ctx, open)
 	}
 	if err != nil {
-		return errors.New("no node told what it has")
+		r.unasked = "no node told what it has"
+	} else if slices.ContainsFunc(slices.Collect(maps.Keys(open)), func(t thing) bool { return !r.known[t] }) {
+		r.readPosted(ctx, own)
 	}
-	for t, isNew := range open {
-		if !isNew && !r.known[t] {
-			r.readPosted(ctx)
-			break
-		}
-	}
-	return nil
 }
 
 func (r *register) read(ctx context.Context, open map[thing]bool) error {
@@ -246,11 +241,11 @@ func (r *register) read(ctx context.Context, open map[thing]bool) error {
 }
 
 // readPosted finds the things that posted commands register. Only admins see them.
-func (r *register) readPosted(ctx context.Context) {
+func (r *register) readPosted(ctx context.Context, own []*fsm.Command) {
 	in, _ := r.node.Inbox(ctx) // without it, no command is posted
 	for _, p := range in.Commands {
 		parsed, err := command.Parse(p.Command)
-		if err != nil {
+		if err != nil || len(p.Signers) == 0 || slices.ContainsFunc(own, func(one *fsm.Command) bool { return one.Identity() == parsed.Identity() }) {
 			continue
 		}
 		id := ShortID(p.Command)
