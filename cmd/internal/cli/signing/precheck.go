@@ -28,6 +28,7 @@ type Reason struct {
 	Command int // its place among those that were checked together, from 0
 	Row     int // in its list, from 1; 0 if the reason is in no list
 	Text    string
+	refusal *fsm.Refusal
 }
 
 func (d *Doomed) Error() string {
@@ -71,7 +72,7 @@ func Precheck(c *cli.Context, g *genesis.Signed, list ...envelope.Envelope) erro
 	d := &Doomed{Name: parsed[0].Name()}
 	for i, one := range parsed {
 		if flaw := fsm.CheckForm(one.Body(), g); flaw != nil {
-			d.Reasons = append(d.Reasons, Reason{i, flaw.Row, words.Flaw(flaw)})
+			d.Reasons = append(d.Reasons, Reason{i, flaw.Row, words.Flaw(flaw), flaw.Refusal})
 		}
 	}
 	if len(d.Reasons) == 0 && g != nil {
@@ -80,11 +81,24 @@ func Precheck(c *cli.Context, g *genesis.Signed, list ...envelope.Envelope) erro
 	}
 	switch {
 	case len(d.Reasons) > 0:
+		if last { // Scripts read the outcome of a command that takes effect at once.
+			_ = shell.Printf(c, "%s", outcomeOf(c, d.Reasons[0].refusal)) // the error below says more
+		}
 		return shell.WithAdvice(d, "Nothing was signed.")
 	case single || last || g == nil || c.Bool("check") || c.Bool("dry-run"):
 		return nil
 	}
 	return checkAdmins(c, g)
+}
+
+// outcomeOf writes a refusal as if the cluster had given it.
+func outcomeOf(c *cli.Context, r *fsm.Refusal) string {
+	reason, _ := r.Reason()
+	fields := map[string]string{}
+	for _, f := range r.Fields {
+		fields[f.Name] = f.Value
+	}
+	return words.Refusal(shell.KnownMoney(c), string(r.Code), cmp.Or(reason.Cause, r.Code.Cause()), cmp.Or(reason.Recovery, r.Code.Recovery()), fields)
 }
 
 // checkAdmins refuses a key in --key that the genesis gives to somebody who is no admin.

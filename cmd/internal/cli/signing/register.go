@@ -19,6 +19,7 @@ import (
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
 // Kinds of things that the cluster registers, beside the roles of principals. None is ever removed.
@@ -35,17 +36,32 @@ type thing struct{ kind, id string }
 // mention is a thing in a command.
 type mention struct {
 	thing
-	row   int  // in the command's list, from 1
-	isNew bool // the command registers it
+	row     int    // in the command's list, from 1
+	isNew   bool   // the command registers it
+	later   bool   // the cluster accepts the command without it, and a payment waits
+	account string // of which it is the owner
+}
+
+// refusal returns the answer of the cluster if the mention does not fit.
+func (m mention) refusal() *fsm.Refusal {
+	switch {
+	case m.isNew:
+		return &fsm.Refusal{Code: fsm.InvalidTransition, Fields: []fsm.Field{{Name: m.kind, Value: m.id}}}
+	case m.account != "":
+		return &fsm.Refusal{Code: fsm.InvalidTarget, Fields: []fsm.Field{{Name: "reason", Value: treasury.ReasonUnknownAccount}, {Name: "account", Value: m.account}}}
+	}
+	return &fsm.Refusal{Code: fsm.NotFound, Fields: []fsm.Field{{Name: "kind", Value: m.kind}, {Name: "id", Value: m.id}}}
 }
 
 // mentions returns the things that a payload needs or registers.
 func mentions(payload any) (list []mention) {
-	needs := func(kind, id string, row int) { list = append(list, mention{thing{kind, id}, row, false}) }
-	adds := func(kind, id string, row int) { list = append(list, mention{thing{kind, id}, row, true}) }
-	account := func(id string) {
+	needs := func(kind, id string, row int) { list = append(list, mention{thing: thing{kind, id}, row: row}) }
+	adds := func(kind, id string, row int) {
+		list = append(list, mention{thing: thing{kind, id}, row: row, isNew: true})
+	}
+	account := func(id string, later bool) {
 		if role, owner, _ := strings.Cut(id, "/"); role == genesis.RolePayer || role == genesis.RoleProvider {
-			needs(role, owner, 0)
+			list = append(list, mention{thing: thing{role, owner}, later: later, account: id})
 		}
 	}
 	switch b := payload.(type) {
@@ -80,12 +96,12 @@ func mentions(payload any) (list []mention) {
 	case *fsm.Resolve:
 		needs(kindMarket, b.Market, 0)
 	case *fsm.Deposit:
-		account(b.Account)
+		account(b.Account, false)
 		adds(kindReference, b.Reference, 0)
 	case *fsm.Propose:
-		account(b.Destination)
+		account(b.Destination, true)
 	case *fsm.Amend:
-		account(b.Destination)
+		account(b.Destination, true)
 	}
 	return list
 }
@@ -134,8 +150,8 @@ func (r *register) check(list []*fsm.Command) (reasons []Reason) {
 	for i := range list {
 		for _, m := range named[i] {
 			switch text, certain := r.explain(m); {
-			case certain && !toFile:
-				reasons = append(reasons, Reason{i, m.row, text})
+			case certain && !toFile && !m.later:
+				reasons = append(reasons, Reason{i, m.row, text, m.refusal()})
 			case text != "" && !warned[m.thing]:
 				if warned[m.thing] = true; len(warned) <= ShownProblems {
 					shell.PrintMessage(r.c, "warning: %s\n", text)
@@ -164,7 +180,7 @@ func (r *register) explain(m mention) (text string, certain bool) {
 	case posted != "":
 		return fmt.Sprintf("%s is not registered yet, so this comes first: tallyvault command approve %s", name, phrase.Quote(posted)), r.last
 	case r.unasked != "":
-		return fmt.Sprintf("%s is not in the genesis, and %s. The cluster refuses the command unless it was registered since", name, r.unasked), false
+		return fmt.Sprintf("%s is not in the genesis, and %s. The command fails unless it was registered since", name, r.unasked), false
 	}
 	return name + " is not registered: check the spelling, or register it first", true
 }
