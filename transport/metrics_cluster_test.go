@@ -149,15 +149,26 @@ func (s *story) approved(t *testing.T, destination string, deps ...[32]byte) [32
 }
 
 // TestDamagedReceipt reads a receipt while one of its bytes on the first node's disk is wrong. It has a
-// committee of its own, because the node's auditor and indexes may read that byte too.
+// committee of its own, because the node's indexes may read that byte too. The node's auditor would end the
+// node if it did, so the damage waits until the auditor has left the leaf's block behind for good.
 func TestDamagedReceipt(t *testing.T) {
-	const number = 3
+	const (
+		number = 3
+		block  = 256 // leaves that the journal reads and checks together
+	)
 	c := start(t, nil)
 	c.World()
 	s := &story{threeNodes: c, web: insecure(t), figures: figures{registry: c.Nodes[0].Registry}}
 	_, document := s.do(t, http.MethodGet, c.Nodes[0].URL+"/openapi.json", "", nil)
 	s.answers = answersOf(t, document)
+	for i := 0; c.Nodes[0].Cluster.View().TreeSize() < block; i++ {
+		c.Threshold(&fsm.Deposit{Account: "payer/city", Asset: "BLOCK", Amount: fsm.Amount{Lo: 1}, Reference: fmt.Sprint("filling ", i)})
+	}
 	c.Until("the leaf being final", func() bool { return c.Nodes[0].Cluster.FinalSize() > number })
+	for range 2 { // the first audit may have begun with a shorter journal
+		s.figures.first = nil
+		s.awaitChange(t, "settlement_audit_balance_total")
+	}
 	leaf, err := s.Nodes[0].Cluster.Leaf(number)
 	if err != nil {
 		t.Fatal(err)
