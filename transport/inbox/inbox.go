@@ -19,7 +19,9 @@ import (
 // Limits for the commands that one admin has posted at this node.
 const (
 	MaxCommands = 100
-	MaxBytes    = 4 << 20 // enough for a list of 10,000 meters
+	RoomBytes   = 4 << 20 // enough for a list of 10,000 meters
+	// MaxBytes is what fits at a node of any release. This release keeps [RoomBytes].
+	MaxBytes = 1 << 20
 )
 
 // Inbox keeps commands on the disk of one node. It is safe for concurrent use.
@@ -160,12 +162,12 @@ func (b *Inbox) makeRoom(v *fsm.View, open []*item, added *item) *fsm.Refusal {
 			withdrawn = append(withdrawn, i)
 		}
 	}
-	for count > MaxCommands || bytes > MaxBytes {
+	for count > MaxCommands || bytes > RoomBytes {
 		if len(withdrawn) == 0 {
 			return &fsm.Refusal{Code: fsm.LimitExceeded, Fields: []fsm.Field{
 				{Name: "reason", Value: fsm.ReasonInboxFull},
 				{Name: "max", Value: strconv.Itoa(MaxCommands)},
-				{Name: "max_bytes", Value: strconv.Itoa(MaxBytes)},
+				{Name: "max_bytes", Value: strconv.Itoa(RoomBytes)},
 			}}
 		}
 		count, bytes = count-1, bytes-withdrawn[0].size()

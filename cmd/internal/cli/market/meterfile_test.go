@@ -62,7 +62,7 @@ func TestSplitMeters(t *testing.T) {
 		}
 		size += len(e.Payload) + 64*envelope.MaxSignatures
 	}
-	if !slices.Equal(slices.Concat(parts...), meters) || len(parts) > inbox.MaxCommands || size > inbox.MaxBytes {
+	if !slices.Equal(slices.Concat(parts...), meters) || len(parts) > inbox.MaxCommands || size > inbox.RoomBytes {
 		t.Errorf("%d commands with %d bytes", len(parts), size)
 	}
 }
