@@ -198,6 +198,7 @@ func (w *simWorld) start(i int) {
 	if err != nil {
 		w.t.Fatalf("%s: node %d cannot start: %v", w.now(), i, err)
 	}
+	node.replica.digests.Wait() // that of a recovered state, which reports to the host
 	node.replica.host = &recordingHost{replicaHost: node, w: w, node: i}
 	ctx, cancel := context.WithCancel(context.Background())
 	m := &member{Node: node, cancel: cancel, ended: make(chan error, 1)}
