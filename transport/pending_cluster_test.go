@@ -3,6 +3,7 @@ package transport_test
 import (
 	"crypto/rand"
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -254,6 +255,32 @@ func (c *threeNodes) inboxLimits(t *testing.T) {
 		}
 	}
 	c.post("carol", c.signedBy(bankDeposit("y"), time.Hour, "carol"), 1, 0)
+}
+
+// A node keeps more bytes of one admin's commands than older nodes do, and refuses those beyond its own limit.
+func TestInboxLimitsBytes(t *testing.T) {
+	c := start(t, nil)
+	carol, long, kept := c.Client("carol", 0), strings.Repeat("a", 64), 0
+	rows := make([]fsm.MeterRow, 200)
+	for i := range rows {
+		rows[i] = fsm.MeterRow{Meter: fmt.Sprintf("%064d", i), Provider: long, Payer: long, Capacity: 1, IntervalMs: 1_000, CountsFrom: 1}
+	}
+	for range inbox.MaxCommands {
+		e := c.signedBy(&fsm.RegisterMeters{Market: energy, Meters: rows}, time.Hour, "carol")
+		_, err := carol.Post(c.Context(), e)
+		if client.IsCode(err, string(fsm.LimitExceeded)) {
+			// The node counts the signatures too, which together are smaller than one such command.
+			if kept > inbox.RoomBytes || kept < inbox.RoomBytes-2*len(e.Payload) {
+				t.Errorf("refused after %d bytes, in commands of %d", kept, len(e.Payload))
+			}
+			return
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		kept += len(e.Payload)
+	}
+	t.Errorf("the node kept all %d bytes", kept)
 }
 
 // approvals checks the raw answers about commands that wait for signatures.
