@@ -198,7 +198,8 @@ func (w *simWorld) start(i int) {
 	if err != nil {
 		w.t.Fatalf("%s: node %d cannot start: %v", w.now(), i, err)
 	}
-	node.replica.digests.Wait() // that of a recovered state, which reports to the host
+	// After a recovery, New starts a goroutine that computes a digest and then reads the host.
+	node.replica.digests.Wait()
 	node.replica.host = &recordingHost{replicaHost: node, w: w, node: i}
 	ctx, cancel := context.WithCancel(context.Background())
 	m := &member{Node: node, cancel: cancel, ended: make(chan error, 1)}

@@ -20,7 +20,7 @@ import (
 const (
 	MaxCommands = 100
 	RoomBytes   = 4 << 20 // enough for a list of 10,000 meters
-	// MaxBytes is what fits at a node of any release. This release keeps [RoomBytes].
+	// MaxBytes is the limit of older nodes, so it is safe with all. This node enforces [RoomBytes].
 	MaxBytes = 1 << 20
 )
 
