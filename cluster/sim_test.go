@@ -178,9 +178,9 @@ func (w *simWorld) run(lasts time.Duration) {
 	if !w.t.Failed() {
 		w.checkAll(l)
 	}
-	w.summary = fmt.Sprintf("%s, %d entries, %d faults, %d recoveries, rules %d, %d readings, %d reads, %d settled, %d released, writes back after %d timeouts at most",
-		time.Since(began).Round(time.Second), len(w.invariants.entries), faults, len(w.genesis.Eras()), w.member(0).View().Rules(), len(l.acts), len(l.looks),
-		len(w.invariants.settled), w.invariants.released, w.longestOutage)
+	w.summary = fmt.Sprintf("%s, %s, %d faults, %d recoveries, rules %d, %d readings, %d reads, writes back after %d timeouts at most",
+		time.Since(began).Round(time.Second), w.invariants.summary(), faults, len(w.genesis.Eras()), w.member(0).View().Rules(), len(l.acts), len(l.looks),
+		w.longestOutage)
 }
 
 // round runs a healthy committee for a while, and then with faults.

@@ -100,7 +100,7 @@ func (w *simWorld) checkAnswers(l *simLoad) {
 			continue
 		}
 		answered := simPlace{act.outcome.Entry, act.outcome.Leaf}
-		if took := w.invariants.accepted[act.id]; took != answered {
+		if took := w.invariants.placeOf(act.id); took != answered {
 			w.errorf("reading %d on %s was answered as %+v and happened as %+v", act.nonce, act.lane, answered, took)
 		}
 		for i := range w.nodes {

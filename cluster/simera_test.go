@@ -126,6 +126,8 @@ func (s *simInvariants) replay(view *fsm.View, result *fsm.Result, kept map[fsm.
 
 // contains reports whether some entry has led to a state.
 func (s *simInvariants) contains(view *fsm.View) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	for _, e := range s.entries {
 		if e.root == view.Root() {
 			return true

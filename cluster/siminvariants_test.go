@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"fmt"
 	"math"
 	"math/bits"
 	"sync"
@@ -57,6 +58,20 @@ func newSimInvariants(w *simWorld) *simInvariants {
 		w: w, entries: map[uint64]simEntry{}, accepted: map[fsm.Identity]simPlace{}, nonces: map[simLane]uint64{},
 		oracles: map[fsm.KeyID]uint8{}, votes: map[uint64]uint8{}, settled: map[uint64]time.Time{},
 	}
+}
+
+// placeOf returns where a command took effect.
+func (s *simInvariants) placeOf(id fsm.Identity) simPlace {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.accepted[id]
+}
+
+// summary counts what has happened so far. Nodes apply ticks also when all clients have ended.
+func (s *simInvariants) summary() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return fmt.Sprintf("%d entries, %d settled, %d released", len(s.entries), len(s.settled), s.released)
 }
 
 // checkEntry runs on Raft's goroutine of a node, also for replayed entries. at is the time of
