@@ -60,6 +60,13 @@ func (f *forwardedCommands) accept() {
 	f.refused = leaderRefusals{}
 }
 
+// skip takes a time that has passed out of the duration of the refusals.
+func (f *forwardedCommands) skip(d time.Duration) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.refused.first, f.refused.last = f.refused.first.Add(d), f.refused.last.Add(d)
+}
+
 // refusedFor returns for how long a leader has refused all commands of this node.
 func (f *forwardedCommands) refusedFor(by leaderTerm) time.Duration {
 	f.mu.Lock()

@@ -59,12 +59,12 @@ func (n *Node) watchLeader(ctx context.Context) {
 	interval := dutyCheck * n.config.timeScale()
 	for n.members.awaitFaulty(ctx) && pause(ctx, interval) {
 		now, leader := time.Now(), n.leader()
-		passed := min(now.Sub(w.checked), 2*interval) // this process may have been paused
-		w.checked = now
+		follows := leader != "" && leader != n.self.Name
+		passed := w.advance(now, interval, follows, &n.forwards)
 		if now.Sub(blamed) > distrustFor*n.config.timeScale() {
 			n.alarms.clear(AlarmLeader)
 		}
-		if leader == "" || leader == n.self.Name {
+		if !follows {
 			continue
 		}
 		w.observe(leader, n.View(), n.finality.newest().Size, passed)
@@ -78,6 +78,18 @@ func (n *Node) watchLeader(ctx context.Context) {
 			w.leniency = 1
 		}
 	}
+}
+
+// advance returns how much of the time since the last check counts against a leader. The rest does not count for
+// its refusals either: this node had no leader then, or its process was paused.
+func (w *leaderWatch) advance(now time.Time, interval time.Duration, follows bool, forwards *forwardedCommands) (passed time.Duration) {
+	elapsed := now.Sub(w.checked)
+	if follows {
+		passed = min(elapsed, 2*interval)
+	}
+	forwards.skip(elapsed - passed)
+	w.checked = now
+	return passed
 }
 
 // observe adds the time since the last check.

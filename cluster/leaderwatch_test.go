@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"strings"
 	"sync/atomic"
+	"testing"
 	"time"
 )
 
@@ -47,4 +48,36 @@ func (c *ownCalls) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, errors.New("no answer")
 	}
 	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(bytes.NewReader(body)), Header: http.Header{}, Request: r}, nil
+}
+
+// After a partition, a delayed heartbeat can make a node follow its old leader again for a moment, in the same term.
+// The refusals before and after the partition must not add up to its whole length.
+func TestRefusalsCountOnlyWhileFollowing(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		step    time.Duration // between two checks in the hour between the refusals
+		follows bool
+		want    time.Duration
+	}{
+		{"following", time.Second, true, time.Hour + 10*time.Second},
+		{"without a leader", time.Second, false, 10 * time.Second},
+		{"in a paused process", time.Hour, true, 12 * time.Second},
+	} {
+		var f forwardedCommands
+		now, by := time.Unix(1_000, 0), leaderTerm{"node-a", 3}
+		w := leaderWatch{checked: now}
+		pass := func(whole, step time.Duration, follows bool) {
+			for range whole / step {
+				now = now.Add(step)
+				w.advance(now, time.Second, follows, &f)
+			}
+		}
+		f.refuse(by, false, 0, now)
+		pass(10*time.Second, time.Second, true)
+		pass(time.Hour, c.step, c.follows)
+		f.refuse(by, false, 0, now)
+		if got := f.refusedFor(by); got != c.want {
+			t.Errorf("%s: the leader has refused for %s, want %s", c.name, got, c.want)
+		}
+	}
 }
