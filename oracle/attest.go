@@ -69,7 +69,7 @@ func (s *State) CheckAttestation(oracle string, a Attestation) *Refusal {
 	if b == nil {
 		return notFound(KindMarket, a.Market)
 	}
-	if ref := a.check(b.lastNumber); ref != nil {
+	if ref := a.check(b.lastNumber, s.rules2); ref != nil {
 		return ref
 	}
 	if !b.mayVote(oracle, a.Ranges) {
@@ -85,7 +85,7 @@ func (s *State) CheckAttestation(oracle string, a Attestation) *Refusal {
 
 // check validates an attestation by itself. No number may be above last, the newest
 // one of the market.
-func (a Attestation) check(last uint64) *Refusal {
+func (a Attestation) check(last uint64, rules2 bool) *Refusal {
 	if len(a.Ranges) == 0 {
 		return malformed("ranges", ReasonEmpty)
 	}
@@ -105,12 +105,12 @@ func (a Attestation) check(last uint64) *Refusal {
 		}
 		before = r.To
 	}
-	return a.checkLists()
+	return a.checkLists(rules2)
 }
 
 // checkLists checks that rejects, values and exclusions ascend and lie in the ranges, and that
 // exclusions belong to accepted readings.
-func (a Attestation) checkLists() *Refusal {
+func (a Attestation) checkLists(rules2 bool) *Refusal {
 	if ref := inside(a.Ranges, "rejects", len(a.Rejects), func(i int) uint64 { return a.Rejects[i] }); ref != nil {
 		return ref
 	}
@@ -121,7 +121,7 @@ func (a Attestation) checkLists() *Refusal {
 		return ref
 	}
 	for _, x := range a.Exclusions {
-		if !ValidExclusionReason(x.Reason) {
+		if !validExclusionReason(x.Reason, rules2) {
 			return malformed("exclusions", ReasonUnsupported)
 		}
 		if _, rejected := slices.BinarySearch(a.Rejects, x.Number); rejected {

@@ -141,6 +141,10 @@ func (k *closing) remove(row liveRow, meter meterRow) meterRow {
 func (k *closing) closeAccepted(row liveRow) bool {
 	meter, _ := k.s.meters.Get(row.sub.meter.id)
 	e := k.b.mustElectorate(row.sub.electorate)
+	if reason := meter.spec.beyond(row.sub.register, row.sub.measuredAt); reason != "" {
+		k.closeUncredited(row, Closed{Status: Rejected, Reason: reason})
+		return true
+	}
 	if !meter.hasBase {
 		k.closeBaseline(meter, row, e)
 		return true
@@ -168,7 +172,7 @@ func (k *closing) closeAccepted(row liveRow) bool {
 
 // closeBaseline makes an accepted reading the first base of its meter, unless it is rejected.
 func (k *closing) closeBaseline(meter meterRow, row liveRow, e *Electorate) {
-	if reason := baselineRejection(k.b.row, row, e); reason != "" {
+	if reason := baselineRejection(k.b.row, meter.spec, row, e); reason != "" {
 		k.closeUncredited(row, Closed{Status: Rejected, Reason: reason})
 		return
 	}

@@ -1,6 +1,9 @@
 package oracle
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+)
 
 // CheckConsistency walks the whole state and returns the first contradiction
 // between its tables. It is meant for digests and the end of a load, not for every
@@ -36,7 +39,7 @@ func (s *State) CheckConsistency() error {
 		}
 		return wrong == nil
 	})
-	return wrong
+	return cmp.Or(wrong, s.checkUsed())
 }
 
 // spansOf counts the spans of each market by electorate.
@@ -125,4 +128,63 @@ func (b *book) checkRecords() error {
 		}
 	}
 	return nil
+}
+
+// checkDisputes checks that the settlements know their open disputes.
+func (b *book) checkDisputes() error {
+	type sum struct {
+		open      uint32
+		disputed  Part
+		reclaimed uint64
+	}
+	sums := map[uint64]sum{}
+	b.disputes.Scan(func(_ uint64, d *Dispute) bool {
+		at := sums[d.Settlement]
+		at.open++
+		if d.Reason == WronglyExcluded {
+			at.reclaimed += d.Part.Units
+		} else {
+			at.disputed = Part{at.disputed.Units + d.Part.Units, at.disputed.Gross.AddWrap(d.Part.Gross), at.disputed.Fee.AddWrap(d.Part.Fee)}
+		}
+		sums[d.Settlement] = at
+		return true
+	})
+	var wrong error
+	b.settlements.Scan(func(n uint64, set *Settlement) bool {
+		if at := sums[n]; at.open != set.Disputes || set.Disputed != at.disputed || at.reclaimed > set.Reclaimed {
+			wrong = fmt.Errorf("settlement %d does not agree with its %d disputes", n, at.open)
+		}
+		return wrong == nil
+	})
+	return wrong
+}
+
+// checkUsed checks that each agreement has used at least the money of its open spans and settlements, so that
+// no refund can make it negative.
+func (s *State) checkUsed() (wrong error) {
+	open := map[string]Amount{}
+	count := func(payer, provider string, t terms, gross Amount) {
+		key := pairKey(payer, provider)
+		if t.counts() {
+			open[key] = open[key].AddWrap(gross)
+		}
+		if a, ok := s.agreements.Get(key); t.agreed && (!ok || a.Used.Cmp(open[key]) < 0) {
+			wrong = fmt.Errorf("the agreement of %s and %s is missing, or has used less than its settlements", payer, provider)
+		}
+	}
+	s.meters.Scan(func(_ string, m meterRow) bool {
+		if m.span != nil && m.span.agreed {
+			count(m.spec.payer, m.spec.provider, m.span.terms, m.span.gross)
+		}
+		return wrong == nil
+	})
+	for _, b := range s.books {
+		b.settlements.Scan(func(_ uint64, set *Settlement) bool {
+			if set.Agreed {
+				count(set.Payer, set.Provider, set.terms(), set.Gross.Sub(set.Refunded.Gross))
+			}
+			return wrong == nil
+		})
+	}
+	return wrong
 }

@@ -85,7 +85,7 @@ func (s *State) PrepareDispute(c Clock, o Objection, others int) (Dispute, *Refu
 			return Dispute{}, ref
 		}
 		d.ProviderAgrees, d.PayerAgrees = true, true
-	} else if (d.ProviderAgrees || d.PayerAgrees) && !d.Rehearsal {
+	} else if (d.ProviderAgrees || d.PayerAgrees) && !d.Rehearsal && (!set.Agreed || d.Reason != WronglyExcluded) {
 		d.Bond = b.bond(set, d)
 	}
 	return d, nil
@@ -154,7 +154,7 @@ func (s *State) objectedPart(c Clock, set *Settlement, o Objection) (part Part, 
 		return part, malformed("reason", ReasonUnsupported)
 	case set.Restores != 0:
 		return part, conflict(ReasonRestored, name)
-	case set.Released || !set.unfunded() && c.Height >= set.ReleaseHeight:
+	case set.Released || !set.unfunded() && c.Height >= max(set.ReleaseHeight, s.book(set.Market).heldUntil(c)):
 		return part, conflict(ReasonReleased, name, Field{"release_height", u64(set.ReleaseHeight)})
 	case (o.Reason == WronglyExcluded) != (o.Owed > set.Delta) || o.Owed == set.Delta:
 		return part, refuse(MalformedPayload, Field{"field", "owed"}, Field{"reason", ReasonOutOfRange}, name, Field{"credited", u64(set.Delta)})

@@ -80,11 +80,17 @@ func (s *State) Resolve(c Clock, market string, v Verdict) []Effect {
 }
 
 // EndDispute dismisses a dispute that nobody has decided. It does nothing if the dispute has
-// ended.
+// ended. After a recovery it moves the end instead.
 func (s *State) EndDispute(c Clock, market string, number uint64) []Effect {
 	b, d := s.openDispute(market, number)
 	if d == nil {
 		return nil
+	}
+	if until := b.heldUntil(c); c.Height < until {
+		later := *d
+		later.Ends = until
+		b.disputes.Set(number, &later)
+		return []Effect{DueDispute{market, number, until}}
 	}
 	k := closing{s: s, b: b, c: c}
 	k.endDispute(d, Verdict{}, BySilence)
@@ -116,6 +122,9 @@ func (k *closing) endDispute(d *Dispute, v Verdict, how string) {
 		ended.Fine = fineFor(d, ended, set.UnitPrice)
 		set.Disputed, set.Refunded = set.Disputed.minus(d.Part), set.Refunded.plus(ended.Refund)
 		set.Suspended = false
+		if set.terms().counts() {
+			k.s.changeUsed(set.Payer, set.Provider, ended.Refund.Gross, Amount{})
+		}
 		if how == ByDecision {
 			set.FoundOwed += denied
 		}
@@ -165,14 +174,6 @@ func fineFor(d *Dispute, ended DisputeEnded, unitPrice uint64) Amount {
 	return greatest(greatest(share.Div64(2), ended.Refund.Fee), Amount{Lo: 1})
 }
 
-// refund is what a meter remembers of refunded units, in case that its register really shows them.
-type refund struct {
-	units     uint64
-	unitPrice uint64 // the lowest one of them
-	feeBps    uint32 // the highest one
-	rehearsal bool
-}
-
 // lowerBase lets the meter count the refunded units again, since registers are cumulative: units
 // that the meter really shows are credited with its next reading. A rebase since the settlement
 // has replaced the base, which then stays.
@@ -180,33 +181,7 @@ func (k *closing) lowerBase(set *Settlement, units uint64) {
 	if meter, _ := k.s.meters.Get(set.Meter); set.FromMeasuredAt < meter.rebasedAt {
 		return
 	}
-	meter := k.settleSpan(set.Meter)
-	if meter.refund.units == 0 {
-		meter.refund.unitPrice = set.UnitPrice
-	}
-	meter.refund.unitPrice, meter.refund.feeBps = min(meter.refund.unitPrice, set.UnitPrice), max(meter.refund.feeBps, set.FeeBps)
-	meter.refund.rehearsal = meter.refund.rehearsal || set.Rehearsal
-	meter.refund.units += units
-	meter.base.register -= units
-	k.s.meters.Set(set.Meter, meter)
-}
-
-// creditAgain settles the refunded units that an accepted reading shows, at the old terms at most. It
-// returns the meter with a base behind them. It cannot know which of the reading's units are
-// the refunded ones, so these are the first.
-func (k *closing) creditAgain(meter meterRow, row liveRow, to point, t terms) meterRow {
-	old, at := meter.refund, meter.base
-	meter.refund = refund{}
-	units := min(to.counted()-at.counted(), old.units)
-	if units == 0 {
-		return meter
-	}
-	t.unitPrice, t.feeBps = min(t.unitPrice, old.unitPrice), max(t.feeBps, old.feeBps)
-	t.rehearsal, t.batch = t.rehearsal || old.rehearsal, false
-	behind := point{register: at.register + units, excluded: at.excluded, measuredAt: row.sub.measuredAt}
-	meter = k.settle(k.extendSpan(meter, row, behind, excludedTotal{}, t))
-	meter.base.measuredAt = at.measuredAt
-	return meter
+	k.s.putBack(k.settleSpan(set.Meter), refund{units: units, unitPrice: set.UnitPrice, feeBps: set.FeeBps, rehearsal: set.Rehearsal})
 }
 
 // excludedSince returns the excluded units that the rules still remember for a settlement: the
@@ -220,7 +195,8 @@ func (m *meterRow) excludedSince(set *Settlement) *uint64 {
 }
 
 // restore makes a settlement for excluded units that count after all. It has the terms of the
-// original settlement, and no dispute window.
+// original settlement, and no dispute window. Units above the ceiling of its time wait; after a
+// rebase they are lost.
 func (k *closing) restore(original *Settlement, units uint64) {
 	meter := k.settleSpan(original.Meter)
 	left := meter.excludedSince(original)
@@ -228,6 +204,22 @@ func (k *closing) restore(original *Settlement, units uint64) {
 		return // oracles have credited them since
 	}
 	*left -= units
+	t := original.terms()
+	fit := k.s.fitting(meter, t, original.ToMeasuredAt, units)
+	if fit > 0 {
+		meter = k.settleRestored(meter, original, fit)
+	}
+	switch {
+	case fit == units:
+	case original.FromMeasuredAt < meter.rebasedAt:
+		k.cut(meter, original.Number, original.ToMeasuredAt, Cut{Lost: units - fit}, refund{})
+	default:
+		k.cut(meter, original.Number, original.ToMeasuredAt, Cut{}, t.waitingUnits(units-fit))
+	}
+}
+
+// settleRestored makes the settlement of restored units, and returns the updated row of the meter.
+func (k *closing) settleRestored(meter meterRow, original *Settlement, units uint64) meterRow {
 	set := *original
 	set.Number, set.Restores, set.Height, set.ReleaseHeight = k.b.lastSettlement+1, original.Number, k.c.Height, 0
 	set.FromRegister, set.ExcludedBefore, set.ExcludedAfter, set.Delta = set.ToRegister, units, 0, units
@@ -237,7 +229,11 @@ func (k *closing) restore(original *Settlement, units uint64) {
 	set.price()
 	meter.remainder, meter.feeRemainder = set.RemainderAfter, set.FeeRemainderAfter
 	k.s.meters.Set(set.Meter, meter)
+	if set.terms().counts() {
+		k.s.changeUsed(set.Payer, set.Provider, Amount{}, set.Gross)
+	}
 	k.addSettlement(&set, Settled{})
+	return meter
 }
 
 // settleSpan settles the open span of a meter, if it has one, and returns the meter's row. The span

@@ -35,6 +35,8 @@ const (
 	OverCapacity Reason = "over_capacity"
 	Deviation    Reason = "deviation"
 	Unobserved   Reason = "unobserved"
+	Retired      Reason = ReasonRetired
+	AboveHighest Reason = ReasonAboveHighest
 	// UnclearExclusion means that oracles stated different excluded totals, and that missing
 	// votes could have decided between them.
 	UnclearExclusion Reason = "exclusion"
@@ -58,10 +60,30 @@ type DueSettle struct {
 	Height uint64
 }
 
-// DueRelease schedules a call of Release at the height.
+// DueRelease schedules a call of ReleaseDue at the height.
 type DueRelease struct {
 	Market             string
 	Settlement, Height uint64
+}
+
+// DueDispute schedules another call of EndDispute at the height.
+type DueDispute struct {
+	Market         string
+	Number, Height uint64
+}
+
+// Cut reports units that a settlement leaves out because of an agreement. For restored units, the settlement is
+// the one that excluded them.
+type Cut struct {
+	Market                 string
+	Settlement             uint64
+	Meter, Provider, Payer string
+	Decimals               uint8
+	// Outside units lie outside the dates, and Lost ones were restored after a rebase. Neither are ever paid.
+	// Waiting units are credited with a later reading, as far as there is room then.
+	Outside, Lost, Waiting uint64
+	Used                   Amount
+	Ceiling                Ceiling
 }
 
 // Closed reports a reading that closed and credited nothing. Required and Actual
@@ -145,6 +167,8 @@ func (DueExpire) effect()     {}
 func (DueClose) effect()      {}
 func (DueSettle) effect()     {}
 func (DueRelease) effect()    {}
+func (DueDispute) effect()    {}
+func (Cut) effect()           {}
 func (Closed) effect()        {}
 func (Credited) effect()      {}
 func (Settled) effect()       {}
@@ -181,7 +205,8 @@ type Settlement struct {
 	FeeRemainderBefore, FeeRemainderAfter uint32
 	Gross, Fee, Net                       Amount
 
-	Rehearsal bool
+	// Agreed means that the price is that of an agreement, against whose ceiling the gross counts.
+	Rehearsal, Agreed bool
 
 	// Disputed is the part that open disputes concern, and Refunded the part that the payer got
 	// back. FoundOwed is the number of units that the admins found owed: nobody can dispute them

@@ -12,13 +12,25 @@ const (
 	ExcludedStep  = "step"
 	ExcludedNight = "night"
 	ExcludedDark  = "dark"
+
+	// A verifier's reasons, from rules 2 on.
+	ExcludedNotFound   = "not_found"
+	ExcludedNotWorking = "not_working"
+	ExcludedDuplicate  = "duplicate"
+	ExcludedIneligible = "ineligible"
+	ExcludedNoEvidence = "no_evidence"
+	ExcludedSample     = "sample"
 )
 
-// ValidExclusionReason reports whether an oracle can state the reason.
-func ValidExclusionReason(reason string) bool {
+// ValidExclusionReason reports whether an oracle can state the reason under the newest rules.
+func ValidExclusionReason(reason string) bool { return validExclusionReason(reason, true) }
+
+func validExclusionReason(reason string, rules2 bool) bool {
 	switch reason {
 	case ExcludedRate, ExcludedStep, ExcludedNight, ExcludedDark:
 		return true
+	case ExcludedNotFound, ExcludedNotWorking, ExcludedDuplicate, ExcludedIneligible, ExcludedNoEvidence, ExcludedSample:
+		return rules2
 	}
 	return false
 }

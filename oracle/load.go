@@ -5,22 +5,22 @@ import (
 	"errors"
 	"fmt"
 	"math/bits"
+	"slices"
 
-	"golang.org/x/crypto/cryptobyte"
+	"github.com/tallyvault/tallyvault/internal/row"
 )
 
 // Load reads one row that Image emitted, in the same order, into a state that began
 // empty. It returns an error and changes nothing if Image could not have emitted
 // that row there. CheckConsistency finds missing rows after the last one.
 func (s *State) Load(raw []byte) error {
-	r := &reader{rest: cryptobyte.String(raw)}
-	r.tag = r.u8()
-	if r.err != nil {
+	r := &coder{Coder: row.Read(raw)}
+	if r.U8(&r.tag); r.Err() != nil {
 		return errors.New("loading an oracle row: it is empty")
 	}
 	tables := [...]struct {
 		name string
-		load func(*State, *reader) error
+		load func(*State, *coder) error
 	}{
 		tagMarket:     {"market", loadMarket},
 		tagScheduled:  {"scheduled market", loadScheduled},
@@ -34,6 +34,7 @@ func (s *State) Load(raw []byte) error {
 		tagSpan:       {"span", loadSpan},
 		tagRecord:     {"oracle record", loadRecord},
 		tagDispute:    {"dispute", loadDispute},
+		tagAgreement:  {"agreement", loadAgreement},
 	}
 	if r.tag == 0 || int(r.tag) >= len(tables) {
 		return fmt.Errorf("loading an oracle row: unknown tag 0x%02x", r.tag)
@@ -47,8 +48,8 @@ func (s *State) Load(raw []byte) error {
 
 // finishRow ends the parsing of a row and checks that it may follow the previous
 // one. Tables order their rows by an id and either a number or a second id.
-func (s *State) finishRow(r *reader, id string, number uint64, second string) error {
-	if err := r.end(); err != nil {
+func (s *State) finishRow(r *coder, id string, number uint64, second string) error {
+	if err := r.End(); err != nil {
 		return err
 	}
 	key := append([]byte{r.tag}, id...)
@@ -61,8 +62,14 @@ func (s *State) finishRow(r *reader, id string, number uint64, second string) er
 	return nil
 }
 
+// marketID reads the market with which the rows of its tables begin.
+func (c *coder) marketID() (id string) {
+	c.id(&id)
+	return id
+}
+
 // finishMarketRow is finishRow for the tables of a market, which must exist.
-func (s *State) finishMarketRow(r *reader, market string, number uint64, second string) (*book, error) {
+func (s *State) finishMarketRow(r *coder, market string, number uint64, second string) (*book, error) {
 	if err := s.finishRow(r, market, number, second); err != nil {
 		return nil, err
 	}
@@ -73,72 +80,92 @@ func (s *State) finishMarketRow(r *reader, market string, number uint64, second 
 	return b, nil
 }
 
-func loadMarket(s *State, r *reader) error {
-	m := r.market(r.id())
-	newest, lastNumber, lastSettlement, lastDispute := r.u64(), r.u64(), r.u64(), r.u64()
-	since, liveSince, previous, prices := r.history(m.ID)
-	if err := s.finishRow(r, m.ID, 0, ""); err != nil {
+func loadMarket(s *State, r *coder) error {
+	b := newBook(Market{})
+	b.prices = nil
+	r.book(b)
+	if err := s.finishRow(r, b.row.ID, 0, ""); err != nil {
 		return err
 	}
-	if last := prices[len(prices)-1]; last.unitPrice != m.UnitPrice || last.feeBps != m.FeeBps || previous != nil && previous.Asset != m.Asset {
+	if len(b.prices) == 0 {
+		return errors.New("0 prices are kept")
+	}
+	var last priceSince
+	for i, p := range b.prices {
+		if i == 0 && p.since != 0 || i > 0 && (p.since <= last.since || p.unitPrice == last.unitPrice && p.feeBps == last.feeBps) {
+			return errors.New("prices are out of order")
+		}
+		last = p
+	}
+	if last.unitPrice != b.row.UnitPrice || last.feeBps != b.row.FeeBps || b.previous != nil && b.previous.Asset != b.row.Asset {
 		return errors.New("its history contradicts its row")
 	}
-	if refused := s.AddMarket(m); refused != nil {
+	if refused := s.AddMarket(b.row); refused != nil {
 		return refused
 	}
-	b := s.book(m.ID)
-	b.newest, b.lastNumber, b.lastSettlement, b.lastDispute = newest, lastNumber, lastSettlement, lastDispute
-	b.since, b.liveSince, b.previous, b.prices = since, liveSince, previous, prices
+	*s.book(b.row.ID) = *b
 	return nil
 }
 
-func loadScheduled(s *State, r *reader) error {
-	id, epoch := r.id(), r.u64()
-	m := r.market(id)
-	b, err := s.finishMarketRow(r, id, epoch, "")
+func loadScheduled(s *State, r *coder) error {
+	var next scheduled
+	id := r.marketID()
+	r.U64(&next.epoch)
+	r.market(&next.row, id)
+	b, err := s.finishMarketRow(r, id, next.epoch, "")
 	if err != nil {
 		return err
 	}
-	if m.Asset != b.row.Asset || len(b.scheduled) == MaxScheduled {
+	if next.row.Asset != b.row.Asset || len(b.scheduled) == MaxScheduled {
 		return errors.New("another asset, or too many scheduled rows")
 	}
-	b.scheduled = append(b.scheduled, scheduled{epoch, m})
+	b.scheduled = append(b.scheduled, next)
 	return nil
 }
 
-func loadWeight(s *State, r *reader) error {
-	market, oracle, weight := r.id(), r.id(), r.u64()
-	if _, err := s.finishMarketRow(r, market, 0, oracle); err != nil {
+func loadWeight(s *State, r *coder) error {
+	var m Member
+	market := r.marketID()
+	r.member(&m)
+	if _, err := s.finishMarketRow(r, market, 0, m.Oracle); err != nil {
 		return err
 	}
-	if weight == 0 {
+	if m.Weight == 0 {
 		return errors.New("weight is zero")
 	}
-	if refused := s.SetOracleWeight(market, oracle, weight); refused != nil {
+	if refused := s.SetOracleWeight(market, m.Oracle, m.Weight); refused != nil {
 		return refused
 	}
 	return nil
 }
 
-func loadElectorate(s *State, r *reader) error {
-	market, number, epoch, threshold := r.id(), r.u64(), r.u64(), r.u32()
-	members := r.members()
-	b, err := s.finishMarketRow(r, market, number, "")
+func loadElectorate(s *State, r *coder) error {
+	var e Electorate
+	market := r.marketID()
+	r.electorate(&e)
+	b, err := s.finishMarketRow(r, market, e.Number, "")
 	if err != nil {
 		return err
 	}
-	if number < 1 || number > b.newest {
-		return fmt.Errorf("number %d is not between 1 and %d", number, b.newest)
+	for i, m := range e.Members {
+		if m.Weight == 0 || m.Weight > MaxWeight-e.Total || i > 0 && m.Oracle <= e.Members[i-1].Oracle {
+			return fmt.Errorf("member %s is out of order, or its weight is out of range", m.Oracle)
+		}
+		e.Total += m.Weight
 	}
-	if threshold <= million/2 || threshold > million {
-		return fmt.Errorf("threshold %d is out of range", threshold)
+	if e.Number < 1 || e.Number > b.newest {
+		return fmt.Errorf("number %d is not between 1 and %d", e.Number, b.newest)
 	}
-	b.electorates.Set(number, electorateRow{Electorate: newElectorate(number, epoch, threshold, members)})
+	if e.ThresholdPpm <= million/2 || e.ThresholdPpm > million {
+		return fmt.Errorf("threshold %d is out of range", e.ThresholdPpm)
+	}
+	b.electorates.Set(e.Number, electorateRow{Electorate: newElectorate(e.Number, e.Epoch, e.ThresholdPpm, e.Members)})
 	return nil
 }
 
-func loadProvider(s *State, r *reader) error {
-	p := Provider{r.id(), r.bool(), r.reputation()}
+func loadProvider(s *State, r *coder) error {
+	var p Provider
+	r.provider(&p)
 	if err := s.finishRow(r, p.ID, 0, ""); err != nil {
 		return err
 	}
@@ -149,13 +176,12 @@ func loadProvider(s *State, r *reader) error {
 	return nil
 }
 
-func loadMeter(s *State, r *reader) error {
-	m := Meter{
-		ID: r.id(), Market: r.id(), Provider: r.id(), Payer: r.id(), Capacity: r.u64(), IntervalMs: r.i64(), CountsFrom: r.i64(), Decimals: r.u8(),
-	}
-	row := meterRow{spec: m.spec(), hasBase: r.bool(), base: r.point(), remainder: r.u64(), feeRemainder: r.u32(), uncredited: r.u64()}
-	row.rebasedAt, row.forgone = r.i64(), r.u64()
-	row.refund = refund{r.u64(), r.u64(), r.u32(), r.bool()}
+func loadMeter(s *State, r *coder) error {
+	row := meterRow{spec: new(meterSpec)}
+	r.meter(&row)
+	old := row.refund
+	row.refund = refund{}
+	m := row.meter()
 	if err := s.finishRow(r, m.ID, 0, ""); err != nil {
 		return err
 	}
@@ -168,26 +194,28 @@ func loadMeter(s *State, r *reader) error {
 	if !row.hasBase && (row.base != point{} || row.remainder != 0 || row.feeRemainder != 0 || row.rebasedAt != 0 || row.forgone != 0) {
 		return errors.New("without a base, its register, time and remainders must be zero")
 	}
-	if row.rebasedAt > row.base.measuredAt || (row.refund.units == 0 || !row.hasBase) && row.refund != (refund{}) || row.refund.feeBps > wholeBps {
+	if row.rebasedAt > row.base.measuredAt || (old.units == 0 || !row.hasBase) && old != (refund{}) || old.feeBps > wholeBps {
 		return errors.New("its rebase or its refund is out of range")
 	}
+	if m.Until != 0 && m.Until < row.base.measuredAt || row.fresh && (old.units != 0 || row.remainder != 0) || old.waiting && old.rehearsal {
+		return errors.New("its end, its freshness or its waiting units are impossible")
+	}
+	s.setRefund(&row, old)
 	s.meters.Set(m.ID, row)
 	return nil
 }
 
-func loadIdentities(s *State, r *reader) error {
-	market, first := r.id(), r.u64()
+func loadIdentities(s *State, r *coder) error {
 	var run chunk
-	n := uint64(r.u8())
-	for i := range min(n, chunkSize) {
-		run[i] = r.identity()
-	}
-	superseded := r.u64()
+	var first, superseded uint64
+	market, list := r.marketID(), run[:0]
+	r.identities(&first, &list, &superseded)
+	n := uint64(len(list))
 	b, err := s.finishMarketRow(r, market, first, "")
 	if err != nil {
 		return err
 	}
-	if n < 1 || n > chunkSize || first%chunkSize != 1 || first > b.lastNumber || n != min(chunkSize, b.lastNumber-first+1) {
+	if n < 1 || first%chunkSize != 1 || first > b.lastNumber || n != min(chunkSize, b.lastNumber-first+1) {
 		return fmt.Errorf("%d identities from number %d on do not form a chunk below %d", n, first, b.lastNumber)
 	}
 	if uint64(bits.Len64(superseded)) > n {
@@ -205,5 +233,46 @@ func loadIdentities(s *State, r *reader) error {
 		return nil
 	}
 	b.identities.full.Set(index, &run)
+	return nil
+}
+
+func loadRecord(s *State, r *coder) error {
+	var o OracleRecord
+	market := r.marketID()
+	r.record(&o)
+	b, err := s.finishMarketRow(r, market, 0, o.Oracle)
+	if err != nil {
+		return err
+	}
+	for _, v := range [...]uint64{o.InTime, o.Late, o.Outvoted, o.Silent, o.Equivocations, o.Highest} {
+		if v > b.lastNumber {
+			return errors.New("it counts more readings than the market has")
+		}
+	}
+	if o.Contradicted != 0 && o.Equivocations == 0 {
+		return errors.New("it has the height of an equivocation, but none is counted")
+	}
+	b.records.Set(o.Oracle, o)
+	return nil
+}
+
+func loadAgreement(s *State, r *coder) error {
+	var a Agreement
+	r.agreement(&a)
+	if err := s.finishRow(r, a.Payer, 0, a.Provider); err != nil {
+		return err
+	}
+	if refused := s.checkAgreement(a); refused != nil {
+		return refused
+	}
+	for i, c := range a.Ceilings {
+		if !c.Limited && !c.Amount.IsZero() || i == 0 && c.Since != 0 || i > 0 && (c.Since <= a.Ceilings[i-1].Since || c.bound().Cmp(a.Ceilings[i-1].bound()) >= 0) {
+			return errors.New("its ceilings are out of order")
+		}
+	}
+	if !slices.Equal(a.Lines, sortedLines(a.Lines)) || s.agreements.Len() == MaxAgreementRows {
+		return errors.New("its lines are out of order, or there are too many agreements")
+	}
+	s.agreements.Set(pairKey(a.Payer, a.Provider), a)
 	return nil
 }

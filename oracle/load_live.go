@@ -4,17 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"math/bits"
-
-	"lukechampine.com/uint128"
 )
 
-func loadReading(s *State, r *reader) error {
-	market, sub := r.id(), &submission{number: r.u64(), identity: r.identity()}
-	meterID := r.id()
-	sub.register, sub.measuredAt, sub.issuedAt = r.u64(), r.i64(), r.i64()
-	sub.acceptedAt, sub.acceptedHeight, sub.expires, sub.electorate = r.i64(), r.u64(), r.u64(), r.u64()
-	sub.quality = Quality{r.string(), r.string()}
-	row := liveRow{sub: sub, accept: r.u64(), reject: r.u64(), decided: r.bool(), details: r.voteDetails()}
+func loadReading(s *State, r *coder) error {
+	market, sub := r.marketID(), &submission{meter: new(meterSpec)}
+	row := liveRow{sub: sub}
+	r.reading(&row)
+	meterID := sub.meter.id
 	b, err := s.finishMarketRow(r, market, sub.number, "")
 	if err != nil {
 		return err
@@ -101,79 +97,6 @@ func (b *book) checkVotes(row liveRow) error {
 			return errors.New("an exclusion belongs to no accepting voter")
 		}
 		seen |= 1 << x.Member
-	}
-	return nil
-}
-
-func loadSettlement(s *State, r *reader) error {
-	set := r.settlement()
-	b, err := s.finishMarketRow(r, set.Market, set.Number, "")
-	if err != nil {
-		return err
-	}
-	if set.Number < 1 || set.Number > b.lastSettlement {
-		return fmt.Errorf("number %d is not between 1 and %d", set.Number, b.lastSettlement)
-	}
-	if set.FromNumber < 1 || set.FromNumber > set.ToNumber || set.ToNumber > b.lastNumber {
-		return fmt.Errorf("numbers %d to %d are not between 1 and %d", set.FromNumber, set.ToNumber, b.lastNumber)
-	}
-	if meter, ok := s.meters.Get(set.Meter); !ok || meter.spec.market != set.Market {
-		return fmt.Errorf("meter %s does not belong to the market", set.Meter)
-	}
-	if err := set.check(); err != nil {
-		return err
-	}
-	b.settlements.Set(set.Number, set)
-	return nil
-}
-
-// settlement parses the fields that imageSettlements wrote.
-func (r *reader) settlement() *Settlement {
-	set := &Settlement{Market: r.id(), Number: r.u64(), Meter: r.id(), Provider: r.id(), Payer: r.id(), Asset: r.string()}
-	set.Root = r.identity()
-	set.Count, set.FromNumber, set.ToNumber = r.u64(), r.u64(), r.u64()
-	set.FromRegister, set.ToRegister, set.Delta = r.u64(), r.u64(), r.u64()
-	set.ExcludedBefore, set.ExcludedAfter = r.u64(), r.u64()
-	set.FromMeasuredAt, set.ToMeasuredAt = r.i64(), r.i64()
-	set.UnitPrice, set.RemainderBefore, set.RemainderAfter = r.u64(), r.u64(), r.u64()
-	set.Height, set.ReleaseHeight = r.u64(), r.u64()
-	set.Gross, set.Fee, set.Net = r.amount(), r.amount(), r.amount()
-	set.Decimals, set.FeeBps = r.u8(), r.u32()
-	set.FeeRemainderBefore, set.FeeRemainderAfter, set.Rehearsal = r.u32(), r.u32(), r.bool()
-	set.Disputed, set.Refunded, set.FoundOwed, set.Reclaimed, set.Disputes = r.part(), r.part(), r.u64(), r.u64(), r.u32()
-	set.Agreements = r.u8()
-	set.Released, set.Suspended, set.Restores = r.bool(), r.bool(), r.u64()
-	return set
-}
-
-func (r *reader) amount() Amount {
-	hi, lo := r.u64(), r.u64()
-	return uint128.New(lo, hi)
-}
-
-// check recomputes the units and the money from the registers and the terms.
-func (set *Settlement) check() error {
-	if !validAsset(set.Asset) || set.Decimals > MaxDecimals || set.FeeBps > wholeBps || set.Count < 1 || set.Count > MaxSpan {
-		return errors.New("a term is out of range")
-	}
-	from := point{register: set.FromRegister, excluded: set.ExcludedBefore}
-	to := point{register: set.ToRegister, excluded: set.ExcludedAfter}
-	if from.excluded > from.register || to.excluded > to.register || from.counted() > to.counted() || set.Delta != to.counted()-from.counted() {
-		return errors.New("its registers do not add up")
-	}
-	if set.RemainderBefore >= powersOfTen[set.Decimals] || set.FeeRemainderBefore >= wholeBps {
-		return errors.New("a remainder is out of range")
-	}
-	again := *set
-	if again.price(); again != *set {
-		return errors.New("its money does not add up")
-	}
-	if whole := (Part{set.Delta, set.Gross, set.Fee}); !whole.contains(set.Disputed) || !whole.minus(set.Disputed).contains(set.Refunded) ||
-		set.FoundOwed > set.Rest().Units || set.Reclaimed > set.excluded() {
-		return errors.New("more of it is disputed or refunded than it has")
-	}
-	if set.Suspended && !set.unfunded() || (set.Suspended || set.Released) && set.Disputes == 0 || set.Restores >= set.Number {
-		return errors.New("its state is impossible")
 	}
 	return nil
 }

@@ -34,7 +34,7 @@ func TestLoadRefusals(t *testing.T) {
 		{6, num(2), num(3), "number 3 is not between 1 and 2"},
 		{6, num(2), num(0), "number 0 is not between"},
 		{6, "\x00\x0a\x12\x20\x03", "\x00\x07\xa1\x20\x03", "threshold 500000 is out of range"},
-		{6, "\x03\x08oracle00", "\x41\x08oracle00", "65 members exceed"},
+		{6, "\x03\x08oracle00", "\x41\x08oracle00", "a list of 65 exceeds"},
 		{6, "oracle01" + num(1), "oracle01" + num(0), "weight is out of range"},
 		{6, "oracle01", "oracle00", "out of order"},
 		{7, "\x04moon\x00", "\x04moon\x02", "neither true nor false"},

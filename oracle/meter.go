@@ -40,6 +40,11 @@ type Meter struct {
 	// CountsFrom is the time from which the meter's units count. A baseline from before it
 	// needs oracles that observed the register.
 	CountsFrom int64
+	// Until is the last time of measuring, and Highest the highest register, that the meter accepts. Zero means no limit.
+	Until   int64
+	Highest uint64
+	// Fresh means that [State.SetMeter] set the meter up, and that it has credited no reading since.
+	Fresh bool
 
 	// The base is the register of the last reading that was credited. The next one is
 	// measured from there. Only a closing reading and an explicit rebase change it.
@@ -50,9 +55,13 @@ type Meter struct {
 	// RebasedAt is the time of the baseline, or of the last rebase.
 	RebasedAt int64
 
-	// Refunded is the number of units by which disputes lowered the base since then. They
+	// Refunded is the number of units by which disputes and ceilings lowered the base since then. They
 	// are credited again if the next reading has them.
 	Refunded uint64
+	// Waiting equals Refunded if all of them wait for room below a ceiling, and is zero otherwise.
+	// WaitingGross is their price.
+	Waiting      uint64
+	WaitingGross Amount
 
 	// Excluded is the excluded total: the units of the base's register that do not count.
 	Excluded uint64
@@ -74,19 +83,20 @@ type Meter struct {
 	Uncredited uint64
 }
 
-// meterSpec is the part of a meter that is fixed at its registration. Copies of the
-// state and readings share it, and it never changes.
+// meterSpec is the part of a meter that admins set. Copies of the state and readings share it, so a
+// change replaces it.
 type meterSpec struct {
 	id, market, provider, payer string
-	capacity                    uint64
+	capacity, highest           uint64
 	intervalMs, countsFrom      int64
+	until                       int64
 	decimals                    uint8
 }
 
 func (m Meter) spec() *meterSpec {
 	return &meterSpec{
 		id: m.ID, market: m.Market, provider: m.Provider, payer: m.Payer,
-		capacity: m.Capacity, intervalMs: m.IntervalMs, countsFrom: m.CountsFrom, decimals: m.Decimals,
+		capacity: m.Capacity, intervalMs: m.IntervalMs, countsFrom: m.CountsFrom, decimals: m.Decimals, until: m.Until, highest: m.Highest,
 	}
 }
 
@@ -100,19 +110,26 @@ type meterRow struct {
 	uncredited   uint64
 	pending      uint32
 	hasBase      bool
+	fresh        bool
 
 	rebasedAt int64  // the time of the baseline, or of the last rebase
-	refund    refund // units by which disputes lowered the base
+	refund    refund // units by which disputes and ceilings lowered the base
 	forgone   uint64 // excluded units from before the last rebase that were not restored
 }
 
 func (r meterRow) meter() Meter {
-	return Meter{
+	m := Meter{
+		Until: r.spec.until, Highest: r.spec.highest, Fresh: r.fresh,
 		ID: r.spec.id, Market: r.spec.market, Provider: r.spec.provider, Payer: r.spec.payer,
 		Capacity: r.spec.capacity, IntervalMs: r.spec.intervalMs, Decimals: r.spec.decimals, CountsFrom: r.spec.countsFrom,
 		HasBase: r.hasBase, BaseRegister: r.base.register, BaseMeasuredAt: r.base.measuredAt, RebasedAt: r.rebasedAt, Refunded: r.refund.units, Excluded: r.base.excluded,
 		Remainder: r.remainder, FeeRemainder: r.feeRemainder, Span: r.span.shown(r.feeRemainder), Pending: r.pending, Uncredited: r.uncredited,
 	}
+	if r.refund.waiting {
+		m.Waiting = r.refund.units
+		m.WaitingGross, _ = gross(m.Waiting, r.refund.unitPrice, r.remainder, r.spec.decimals)
+	}
+	return m
 }
 
 // AddProvider registers a provider, active from now on.
@@ -153,6 +170,20 @@ func (s *State) AddMeter(m Meter) *Refusal {
 }
 
 func (s *State) checkMeter(m Meter) *Refusal {
+	if r := s.checkSpec(m); r != nil {
+		return r
+	}
+	if _, ok := s.meters.Get(m.ID); ok {
+		return alreadyRegistered("meter", m.ID)
+	}
+	if s.meters.Len() >= MaxMeters {
+		return limitExceeded(LimitMeters, MaxMeters)
+	}
+	return nil
+}
+
+// checkSpec checks the fields of a meter, and that its market and provider exist.
+func (s *State) checkSpec(m Meter) *Refusal {
 	if r := m.Validate(); r != nil {
 		return r
 	}
@@ -161,12 +192,6 @@ func (s *State) checkMeter(m Meter) *Refusal {
 	}
 	if _, ok := s.providers.Get(m.Provider); !ok {
 		return notFound(KindProvider, m.Provider)
-	}
-	if _, ok := s.meters.Get(m.ID); ok {
-		return alreadyRegistered("meter", m.ID)
-	}
-	if s.meters.Len() >= MaxMeters {
-		return limitExceeded(LimitMeters, MaxMeters)
 	}
 	return nil
 }
@@ -192,47 +217,8 @@ func (m Meter) Validate() *Refusal {
 	if m.CountsFrom < 0 || m.CountsFrom > maxUnixMs {
 		return malformed("counts_from", ReasonOutOfRange)
 	}
-	return nil
-}
-
-// RebaseMeter sets a meter's base after its register rolled over or the device was
-// exchanged. It settles the readings before, credits nothing and keeps the remainders. The
-// excluded total starts again at zero. It never moves the base back in time, so no time is
-// ever credited twice.
-func (s *State) RebaseMeter(c Clock, meter string, register uint64, measuredAt int64, reason string) ([]Effect, *Refusal) {
-	row, ok := s.meters.Get(meter)
-	if !ok {
-		return nil, notFound(KindMeter, meter)
-	}
-	if ref := checkRebase(row, measuredAt, reason); ref != nil {
-		return nil, ref
-	}
-	k := closing{s: s, b: s.book(row.spec.market), c: c}
-	if row.span != nil {
-		row = k.settle(row)
-	}
-	row.forgone += row.base.excluded
-	row.base, row.rebasedAt = point{register: register, measuredAt: measuredAt}, measuredAt
-	row.uncredited, row.refund = 0, refund{}
-	s.meters.Set(meter, row)
-	return k.effects, nil
-}
-
-func checkRebase(row meterRow, measuredAt int64, reason string) *Refusal {
-	if reason != RebaseRollover && reason != RebaseSwap {
-		return malformed("reason", ReasonUnsupported)
-	}
-	if !row.hasBase {
-		return refuse(InvalidTransition, Field{"current", "no_base"}, Field{"allowed", "base"})
-	}
-	if row.pending > 0 {
-		return conflict(ReasonPending, Field{"pending", u64(uint64(row.pending))})
-	}
-	if measuredAt < row.base.measuredAt {
-		return conflict(ReasonClosed, Field{"measured_at", i64(measuredAt)}, Field{"closed_until", i64(row.base.measuredAt)})
-	}
-	if measuredAt > maxUnixMs {
-		return malformed("measured_at", ReasonOutOfRange)
+	if m.Until < 0 || m.Until > maxUnixMs {
+		return malformed("until", ReasonOutOfRange)
 	}
 	return nil
 }

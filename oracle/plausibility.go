@@ -33,8 +33,7 @@ func rejection(m Market, meter meterRow, row liveRow, to point, e *Electorate) R
 // of the whole register would let an old meter start far too low and credit the difference
 // with the next reading. For the same reason, a baseline from before the meter's units count
 // needs oracles that observed the register themselves.
-func baselineRejection(m Market, row liveRow, e *Electorate) Reason {
-	meter := row.sub.meter
+func baselineRejection(m Market, meter *meterSpec, row liveRow, e *Electorate) Reason {
 	if row.sub.measuredAt < meter.countsFrom-meter.intervalMs && e.weigh(row.accept&row.observers()) < e.Required {
 		return Unobserved
 	}

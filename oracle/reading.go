@@ -75,7 +75,7 @@ type Reading struct {
 type submission struct {
 	number               uint64
 	identity             Identity
-	meter                *meterSpec
+	meter                *meterSpec // as it was: only its id and market may be read
 	register             uint64
 	measuredAt, issuedAt int64
 	acceptedAt           int64

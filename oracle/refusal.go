@@ -55,6 +55,12 @@ const (
 	ReasonRestored       = "restored"
 	ReasonFoundOwed      = "found_owed"
 	ReasonCredited       = "credited"
+	ReasonOverlap        = "overlap"
+	ReasonChangedSince   = "changed_since"
+	ReasonBackdated      = "backdated"
+	ReasonRetired        = "retired"
+	ReasonAboveHighest   = "above_highest"
+	ReasonMissing        = "missing"
 )
 
 // The values of the field "limit" of a LimitExceeded. The set is closed.
@@ -71,6 +77,8 @@ const (
 	LimitReadingsAttested = "readings_attested"
 	LimitOpenDisputes     = "open_disputes"
 	LimitAgreements       = "agreements_per_settlement"
+	LimitAgreementRows    = "agreements"
+	LimitLines            = "lines"
 )
 
 // The values of the field "kind" of a NotFound. The set is closed.

@@ -1,262 +1,214 @@
 package oracle
 
 import (
-	"errors"
 	"fmt"
 
-	"golang.org/x/crypto/cryptobyte"
+	"github.com/tallyvault/tallyvault/internal/row"
 )
 
-// addMarket and reader.market are a pair. The id is part of the row's key.
-func addMarket(w *cryptobyte.Builder, m Market) {
-	addString(w, m.Noun)
-	addString(w, m.Unit)
-	w.AddUint64(m.UnitPrice)
-	addString(w, m.Asset)
-	w.AddUint32(m.FeeBps)
-	w.AddUint64(uint64(m.SkewMs))
-	w.AddUint64(uint64(m.MaxReadingAgeMs))
-	w.AddUint64(uint64(m.MaxGapMs))
-	w.AddUint32(m.DeviationPpm)
-	w.AddUint32(m.QuorumThresholdPpm)
-	w.AddUint64(m.ExpiryBlocks)
-	w.AddUint64(m.DisputeWindowBlocks)
-	w.AddUint64(m.BatchIntervalBlocks)
-	w.AddUint64(m.DisputeBond)
-	w.AddUint32(m.DisputeEpochs)
-	w.AddUint32(m.SlashingRateBps)
-	w.AddUint32(m.MaxPendingPerMeter)
-	w.AddUint32(m.MaxLiveReadings)
-	addString(w, m.Mode)
-	addString(w, m.Stage)
+// coder describes each row of the image once, for writing and for reading. It checks single fields;
+// the loaders check how they fit together.
+type coder struct {
+	row.Coder
+	tag uint8
+	key string // of a reader: the row's position in the order of rows
 }
 
-func (r *reader) market(id string) Market {
-	m := Market{
-		ID: id, Noun: r.string(), Unit: r.string(), UnitPrice: r.u64(), Asset: r.string(), FeeBps: r.u32(),
-		SkewMs: r.i64(), MaxReadingAgeMs: r.i64(), MaxGapMs: r.i64(), DeviationPpm: r.u32(), QuorumThresholdPpm: r.u32(),
-		ExpiryBlocks: r.u64(), DisputeWindowBlocks: r.u64(), BatchIntervalBlocks: r.u64(),
-		DisputeBond: r.u64(), DisputeEpochs: r.u32(), SlashingRateBps: r.u32(), MaxPendingPerMeter: r.u32(), MaxLiveReadings: r.u32(),
-		Mode: r.string(), Stage: r.string(),
-	}
-	if refused := m.Validate(); refused != nil {
-		r.fail(fmt.Errorf("market row: %w", refused))
-	}
-	return m
-}
-
-// addHistory and reader.history are a pair: the changes of a market's row.
-func addHistory(w *cryptobyte.Builder, b *book) {
-	w.AddUint64(b.since)
-	w.AddUint64(uint64(b.liveSince))
-	addBool(w, b.previous != nil)
-	if b.previous != nil {
-		addMarket(w, *b.previous)
-	}
-	w.AddUint8(uint8(len(b.prices)))
-	for _, p := range b.prices {
-		w.AddUint64(uint64(p.since))
-		w.AddUint64(p.unitPrice)
-		w.AddUint32(p.feeBps)
-	}
-}
-
-func (r *reader) history(id string) (since uint64, liveSince int64, previous *Market, prices []priceSince) {
-	since, liveSince = r.u64(), r.i64()
-	if r.bool() {
-		m := r.market(id)
-		previous = &m
-	}
-	for i := range r.u8() {
-		p := priceSince{r.i64(), r.u64(), r.u32()}
-		if i == 0 && p.since != 0 || i > 0 && (p.since <= prices[i-1].since || p.unitPrice == prices[i-1].unitPrice && p.feeBps == prices[i-1].feeBps) {
-			r.fail(errors.New("prices are out of order"))
+func (c *coder) id(vs ...*string) {
+	for _, v := range vs {
+		if c.ShortText(v); c.Reading() && !ValidID(*v) {
+			c.Fail(fmt.Errorf("%q is not an id", *v))
 		}
-		prices = append(prices, p)
-	}
-	if len(prices) == 0 || len(prices) > MaxPrices {
-		r.fail(fmt.Errorf("%d prices are kept", len(prices)))
-	}
-	return since, liveSince, previous, prices
-}
-
-// addPoint and reader.point are a pair.
-func addPoint(w *cryptobyte.Builder, p point) {
-	w.AddUint64(p.register)
-	w.AddUint64(p.excluded)
-	w.AddUint64(uint64(p.measuredAt))
-}
-
-func (r *reader) point() point {
-	p := point{register: r.u64(), excluded: r.u64(), measuredAt: r.i64()}
-	if p.excluded > p.register || p.measuredAt < 0 || p.measuredAt > maxUnixMs {
-		r.fail(errors.New("a base is out of range"))
-	}
-	return p
-}
-
-// addPart and reader.part are a pair.
-func addPart(w *cryptobyte.Builder, p Part) {
-	for _, v := range [...]uint64{p.Units, p.Gross.Hi, p.Gross.Lo, p.Fee.Hi, p.Fee.Lo} {
-		w.AddUint64(v)
 	}
 }
 
-func (r *reader) part() Part { return Part{r.u64(), r.amount(), r.amount()} }
-
-// addVoteDetails and reader.voteDetails are a pair. Empty details and a nil pointer
-// mean the same and have one encoding.
-func addVoteDetails(w *cryptobyte.Builder, t *voteDetails) {
-	if t == nil {
-		t = &voteDetails{}
-	}
-	w.AddUint64(t.equivocal)
-	w.AddUint8(uint8(len(t.values)))
-	for _, v := range t.values {
-		w.AddUint8(v.Member)
-		w.AddUint64(v.Register)
-	}
-	w.AddUint8(uint8(len(t.exclusions)))
-	for _, x := range t.exclusions {
-		w.AddUint8(x.Member)
-		w.AddUint64(x.Total)
-		addString(w, x.Reason)
-	}
-}
-
-func (r *reader) voteDetails() *voteDetails {
-	t := &voteDetails{equivocal: r.u64()}
-	for range r.u8() {
-		t.values = append(t.values, Observed{r.u8(), r.u64()})
-	}
-	for range r.u8() {
-		t.exclusions = append(t.exclusions, StatedExclusion{r.u8(), r.u64(), r.exclusionReason()})
-	}
-	if t.equivocal == 0 && t.values == nil && t.exclusions == nil {
-		return nil
-	}
-	return t
-}
-
-func (r *reader) exclusionReason() string {
-	reason := r.string()
-	if !ValidExclusionReason(reason) {
-		r.fail(fmt.Errorf("%q is no reason for an exclusion", reason))
-	}
-	return reason
-}
-
-// members reads the members of an electorate. It requires ascending ids and weights
-// with a valid sum.
-func (r *reader) members() []Member {
-	var out []Member
-	var total uint64
-	n := r.u8()
-	if n > MaxOracles {
-		r.fail(fmt.Errorf("%d members exceed the limit of %d", n, MaxOracles))
-	}
-	for range min(n, MaxOracles) {
-		m := Member{r.id(), r.u64()}
-		if m.Weight == 0 || m.Weight > MaxWeight-total || len(out) > 0 && m.Oracle <= out[len(out)-1].Oracle {
-			r.fail(fmt.Errorf("member %s is out of order, or its weight is out of range", m.Oracle))
-			return nil
-		}
-		total += m.Weight
-		out = append(out, m)
-	}
-	return out
-}
-
-func addString(w *cryptobyte.Builder, s string) {
-	// A state has very many strings, and all of them are short.
-	w.AddUint8(uint8(len(s)))
-	w.AddBytes([]byte(s))
-}
-
-func addBool(w *cryptobyte.Builder, v bool) {
-	if v {
-		w.AddUint8(1)
+// market codes the parameters of a market. Its id is part of the row's key.
+func (c *coder) market(m *Market, id string) {
+	c.ShortText(&m.Noun, &m.Unit)
+	c.U64(&m.UnitPrice)
+	c.ShortText(&m.Asset)
+	c.U32(&m.FeeBps)
+	c.I64(&m.SkewMs, &m.MaxReadingAgeMs, &m.MaxGapMs)
+	c.U32(&m.DeviationPpm, &m.QuorumThresholdPpm)
+	c.U64(&m.ExpiryBlocks, &m.DisputeWindowBlocks, &m.BatchIntervalBlocks, &m.DisputeBond)
+	c.U32(&m.DisputeEpochs, &m.SlashingRateBps, &m.MaxPendingPerMeter, &m.MaxLiveReadings)
+	c.ShortText(&m.Mode, &m.Stage)
+	if !c.Reading() {
 		return
 	}
-	w.AddUint8(0)
-}
-
-// reader parses a row. It keeps the first error and reads zeros from then on, so
-// only the end of a row needs a check.
-type reader struct {
-	rest cryptobyte.String
-	tag  uint8
-	key  string // the row's position in the order of rows
-	err  error
-}
-
-var errShort = errors.New("the row is incomplete")
-
-func (r *reader) fail(err error) {
-	if r.err == nil {
-		r.err = err
+	m.ID = id
+	if refused := m.Validate(); refused != nil {
+		c.Fail(fmt.Errorf("market row: %w", refused))
 	}
 }
 
-// end returns the first error, or one if bytes are left.
-func (r *reader) end() error {
-	if r.err == nil && !r.rest.Empty() {
-		r.err = fmt.Errorf("the row has %d extra bytes", len(r.rest))
+// book codes a market with its counters and the changes of its row.
+func (c *coder) book(b *book) {
+	c.id(&b.row.ID)
+	c.market(&b.row, b.row.ID)
+	c.U64(&b.newest, &b.lastNumber, &b.lastSettlement, &b.lastDispute, &b.since)
+	c.I64(&b.liveSince)
+	changed := b.previous != nil
+	if c.Flag(&changed); changed && c.Reading() {
+		b.previous = new(Market)
 	}
-	return r.err
+	if changed {
+		c.market(b.previous, b.row.ID)
+	}
+	row.Each(&c.Coder, row.Short, &b.prices, MaxPrices, func(p *priceSince) { c.I64(&p.since); c.U64(&p.unitPrice); c.U32(&p.feeBps) })
 }
 
-func (r *reader) need(ok bool) {
-	if !ok {
-		r.fail(errShort)
+func (c *coder) member(m *Member) {
+	c.id(&m.Oracle)
+	c.U64(&m.Weight)
+}
+
+func (c *coder) electorate(e *Electorate) {
+	c.U64(&e.Number, &e.Epoch)
+	c.U32(&e.ThresholdPpm)
+	row.Each(&c.Coder, row.Short, &e.Members, MaxOracles, c.member)
+}
+
+func (c *coder) provider(p *Provider) {
+	c.id(&p.ID)
+	c.Flag(&p.Active)
+	c.U64(&p.Reputation.Epoch)
+	for _, n := range p.Reputation.counters() {
+		c.U64(&n.Successes, &n.Failures)
+		c.Require(n.Successes <= maxCount && n.Failures <= maxCount, "a counter is out of range")
 	}
 }
 
-func (r *reader) u8() (v uint8) {
-	r.need(r.rest.ReadUint8(&v))
-	return v
+func (c *coder) meter(m *meterRow) {
+	spec := m.spec
+	c.id(&spec.id, &spec.market, &spec.provider, &spec.payer)
+	c.U64(&spec.capacity)
+	c.I64(&spec.intervalMs, &spec.countsFrom)
+	c.U8(&spec.decimals)
+	c.Flag(&m.hasBase)
+	c.point(&m.base)
+	c.U64(&m.remainder)
+	c.U32(&m.feeRemainder)
+	c.U64(&m.uncredited)
+	c.I64(&m.rebasedAt)
+	c.U64(&m.forgone, &m.refund.units, &m.refund.unitPrice)
+	c.U32(&m.refund.feeBps)
+	c.Flag(&m.refund.rehearsal)
+	c.Tail(func() { c.I64(&spec.until); c.U64(&spec.highest); c.Flag(&m.fresh, &m.refund.waiting) })
 }
 
-func (r *reader) u16() (v uint16) {
-	r.need(r.rest.ReadUint16(&v))
-	return v
+func (c *coder) point(p *point) {
+	c.U64(&p.register, &p.excluded)
+	c.I64(&p.measuredAt)
+	c.Require(p.excluded <= p.register && p.measuredAt >= 0 && p.measuredAt <= maxUnixMs, "a base is out of range")
 }
 
-func (r *reader) u32() (v uint32) {
-	r.need(r.rest.ReadUint32(&v))
-	return v
+// identities codes a chunk from its first number on, with the mask of the superseded readings.
+func (c *coder) identities(first *uint64, run *[]Identity, superseded *uint64) {
+	c.U64(first)
+	row.Each(&c.Coder, row.Short, run, chunkSize, func(id *Identity) { c.Bytes(id[:]) })
+	c.U64(superseded)
 }
 
-func (r *reader) u64() (v uint64) {
-	r.need(r.rest.ReadUint64(&v))
-	return v
-}
-
-func (r *reader) i64() int64 { return int64(r.u64()) }
-
-func (r *reader) bool() bool {
-	v := r.u8()
-	if v > 1 {
-		r.fail(fmt.Errorf("%d is neither true nor false", v))
+// reading codes a live reading. Empty details and a nil pointer mean the same and have one encoding.
+func (c *coder) reading(l *liveRow) {
+	sub := l.sub
+	c.U64(&sub.number)
+	c.Bytes(sub.identity[:])
+	c.id(&sub.meter.id)
+	c.U64(&sub.register)
+	c.I64(&sub.measuredAt, &sub.issuedAt, &sub.acceptedAt)
+	c.U64(&sub.acceptedHeight, &sub.expires, &sub.electorate)
+	c.ShortText(&sub.quality.ClockSync, &sub.quality.MeterStatus)
+	c.U64(&l.accept, &l.reject)
+	c.Flag(&l.decided)
+	var d voteDetails
+	if l.details != nil {
+		d = *l.details
 	}
-	return v == 1
-}
-
-func (r *reader) string() string {
-	var raw cryptobyte.String
-	r.need(r.rest.ReadUint8LengthPrefixed(&raw))
-	return string(raw)
-}
-
-func (r *reader) id() string {
-	s := r.string()
-	if !ValidID(s) {
-		r.fail(fmt.Errorf("%q is not an id", s))
+	c.U64(&d.equivocal)
+	row.Each(&c.Coder, row.Short, &d.values, MaxOracles, func(v *Observed) { c.U8(&v.Member); c.U64(&v.Register) })
+	row.Each(&c.Coder, row.Short, &d.exclusions, MaxOracles, func(x *StatedExclusion) {
+		c.U8(&x.Member)
+		c.U64(&x.Total)
+		if c.ShortText(&x.Reason); !ValidExclusionReason(x.Reason) {
+			c.Fail(fmt.Errorf("%q is no reason for an exclusion", x.Reason))
+		}
+	})
+	if c.Reading() && (d.equivocal != 0 || d.values != nil || d.exclusions != nil) {
+		l.details = d.copied()
 	}
-	return s
 }
 
-func (r *reader) identity() (id Identity) {
-	r.need(r.rest.CopyBytes(id[:]))
-	return id
+func (c *coder) settlement(set *Settlement) {
+	c.id(&set.Market)
+	c.U64(&set.Number)
+	c.id(&set.Meter, &set.Provider, &set.Payer)
+	c.ShortText(&set.Asset)
+	c.Bytes(set.Root[:])
+	c.U64(&set.Count, &set.FromNumber, &set.ToNumber, &set.FromRegister, &set.ToRegister, &set.Delta, &set.ExcludedBefore, &set.ExcludedAfter)
+	c.I64(&set.FromMeasuredAt, &set.ToMeasuredAt)
+	c.U64(&set.UnitPrice, &set.RemainderBefore, &set.RemainderAfter, &set.Height, &set.ReleaseHeight)
+	c.Amount(&set.Gross, &set.Fee, &set.Net)
+	c.U8(&set.Decimals)
+	c.U32(&set.FeeBps, &set.FeeRemainderBefore, &set.FeeRemainderAfter)
+	c.Flag(&set.Rehearsal)
+	c.part(&set.Disputed)
+	c.part(&set.Refunded)
+	c.U64(&set.FoundOwed, &set.Reclaimed)
+	c.U32(&set.Disputes)
+	c.U8(&set.Agreements)
+	c.Flag(&set.Released, &set.Suspended)
+	c.U64(&set.Restores)
+	c.Tail(func() { c.Flag(&set.Agreed) })
+}
+
+func (c *coder) part(p *Part) {
+	c.U64(&p.Units)
+	c.Amount(&p.Gross, &p.Fee)
+}
+
+// span codes the span of a meter, with its readings in order of measuring.
+func (c *coder) span(meter *string, sp *span, readings *[]CreditedReading) {
+	c.id(meter)
+	c.U64(&sp.unitPrice)
+	c.U32(&sp.feeBps)
+	c.Flag(&sp.rehearsal)
+	c.U64(&sp.electorate)
+	c.point(&sp.from)
+	c.U64(&sp.settles)
+	row.Each(&c.Coder, row.Long, readings, MaxSpan, func(r *CreditedReading) {
+		c.U64(&r.Number)
+		c.Bytes(r.Identity[:])
+		c.U64(&r.Accepted, &r.Excluded, &r.ExcludedBy)
+		c.ShortText(&r.Reason)
+	})
+	c.Tail(func() { c.Flag(&sp.agreed) })
+}
+
+func (c *coder) record(o *OracleRecord) {
+	c.id(&o.Oracle)
+	c.U64(&o.InTime, &o.Late, &o.Outvoted, &o.Silent, &o.Equivocations, &o.Highest, &o.Contradicted)
+}
+
+func (c *coder) dispute(d *Dispute) {
+	c.id(&d.Market)
+	c.U64(&d.Number, &d.Settlement)
+	c.id(&d.Opener)
+	c.ShortText(&d.Reason)
+	c.part(&d.Part)
+	c.Amount(&d.Bond)
+	c.U32(&d.SlashingBps)
+	c.Flag(&d.ProviderAgrees, &d.PayerAgrees)
+	c.I64(&d.OpenedAt)
+	c.U64(&d.Opened, &d.Overdue, &d.Ends)
+}
+
+func (c *coder) agreement(a *Agreement) {
+	c.id(&a.Payer, &a.Provider)
+	c.U64(&a.Version)
+	c.Bytes(a.Document[:])
+	c.Amount(&a.Used)
+	row.Each(&c.Coder, row.Short, &a.Lines, MaxLines, func(l *Line) { c.id(&l.Market); c.I64(&l.From, &l.Until); c.Flag(&l.Priced); c.U64(&l.UnitPrice) })
+	row.Each(&c.Coder, row.Short, &a.Ceilings, MaxCeilings, func(l *Ceiling) { c.I64(&l.Since); c.Flag(&l.Limited); c.Amount(&l.Amount) })
 }

@@ -15,6 +15,8 @@ const RollbackEpochs = 24
 // ScheduleMarket replaces a market's row from a future epoch on. It also replaces a
 // row that is already scheduled for the same epoch: the last decision before the
 // epoch counts. The asset is fixed, since the meters' payers hold it.
+//
+// From rules 2 on, activation epoch 0 means from the beginning: see [State.HasCredited].
 func (s *State) ScheduleMarket(m Market, activationEpoch, epoch uint64) *Refusal {
 	if r := m.Validate(); r != nil {
 		return r
@@ -25,6 +27,9 @@ func (s *State) ScheduleMarket(m Market, activationEpoch, epoch uint64) *Refusal
 	}
 	if m.Asset != b.row.Asset {
 		return refuse(InvalidTransition, Field{"reason", ReasonFixed}, Field{"current", b.row.Asset}, Field{"allowed", b.row.Asset})
+	}
+	if activationEpoch == 0 && s.rules2 {
+		return b.replaceFromStart(m)
 	}
 	if activationEpoch <= epoch {
 		return refuse(InvalidTransition, Field{"reason", ReasonNotInTheFuture},
@@ -41,6 +46,24 @@ func (s *State) ScheduleMarket(m Market, activationEpoch, epoch uint64) *Refusal
 		rows = slices.Insert(rows, i, scheduled{activationEpoch, m})
 	}
 	b.scheduled = rows
+	return nil
+}
+
+// HasCredited reports whether a market has credited a reading. Until then its row can be replaced from the beginning.
+func (s *State) HasCredited(market string) bool {
+	b := s.book(market)
+	return b != nil && b.hasCredited()
+}
+
+func (b *book) hasCredited() bool { return b.lastSettlement > 0 || b.credited.Len() > 0 }
+
+// replaceFromStart replaces the row and its history, as if the market had begun with it. Scheduled rows stay.
+func (b *book) replaceFromStart(m Market) *Refusal {
+	if b.hasCredited() {
+		return refuse(InvalidTransition, Field{"reason", ReasonCredited}, Field{"market", m.ID})
+	}
+	b.row, b.since, b.previous, b.liveSince = m, 0, nil, 0
+	b.prices = []priceSince{{unitPrice: m.UnitPrice, feeBps: m.FeeBps}}
 	return nil
 }
 

@@ -19,7 +19,7 @@ func (k *closing) newSettlement(meter meterRow, readings []CreditedReading) *Set
 		FromMeasuredAt: sp.from.measuredAt, ToMeasuredAt: to.measuredAt,
 		UnitPrice: sp.unitPrice, Decimals: spec.decimals, FeeBps: sp.feeBps,
 		RemainderBefore: meter.remainder, FeeRemainderBefore: meter.feeRemainder,
-		Rehearsal: sp.rehearsal, Height: k.c.Height,
+		Rehearsal: sp.rehearsal, Agreed: sp.agreed, Height: k.c.Height,
 	}
 	set.FromNumber, set.ToNumber = readings[0].Number, readings[0].Number
 	for i := range readings {
@@ -27,6 +27,11 @@ func (k *closing) newSettlement(meter meterRow, readings []CreditedReading) *Set
 	}
 	set.price()
 	return set
+}
+
+// terms returns the terms of the settlement that decide on its money.
+func (set *Settlement) terms() terms {
+	return terms{unitPrice: set.UnitPrice, feeBps: set.FeeBps, rehearsal: set.Rehearsal, agreed: set.Agreed}
 }
 
 // price computes the money from the units and the terms.
@@ -93,6 +98,28 @@ func (s *State) StartDisputeWindow(market string, settlement uint64, c Clock) []
 	held.ReleaseHeight = b.releaseHeight(c, set)
 	b.settlements.Set(settlement, &held)
 	return []Effect{DueRelease{market, settlement, held.ReleaseHeight}}
+}
+
+// heldUntil returns the height before which no dispute window of the market ends, because of a recovery.
+func (b *book) heldUntil(c Clock) uint64 {
+	if c.Recovered == 0 {
+		return 0
+	}
+	return c.Recovered + b.row.DisputeWindowBlocks
+}
+
+// ReleaseDue is like [State.Release] for a settlement whose height is reached. After a recovery it moves that
+// height instead, except for restored units.
+func (s *State) ReleaseDue(c Clock, market string, settlement uint64) []Effect {
+	if b := s.book(market); b != nil && c.Height < b.heldUntil(c) {
+		if set, ok := b.settlements.Get(settlement); ok && !set.Released && set.Restores == 0 {
+			later := *set
+			later.ReleaseHeight = b.heldUntil(c)
+			b.settlements.Set(settlement, &later)
+			return []Effect{DueRelease{market, settlement, later.ReleaseHeight}}
+		}
+	}
+	return s.Release(market, settlement)
 }
 
 // Release ends the dispute window of a settlement. The settlement is dropped, unless a part of

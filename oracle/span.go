@@ -21,8 +21,12 @@ type terms struct {
 	feeBps     uint32
 	rehearsal  bool
 	batch      bool
+	agreed     bool
 	electorate uint64
 }
+
+// counts reports whether the money counts against the ceiling of an agreement.
+func (t terms) counts() bool { return t.agreed && !t.rehearsal }
 
 // span holds the credited readings of a meter that are not settled yet. Copies of the state
 // share it, so a change replaces it.
@@ -48,7 +52,7 @@ type Span struct {
 	Readings                   int
 	UnitPrice                  uint64
 	Gross, Net                 Amount // Net is without the fee
-	Rehearsal                  bool
+	Rehearsal, Agreed          bool
 	Settles                    uint64 // the height at which it is settled at the latest
 }
 
@@ -60,7 +64,7 @@ func (sp *span) shown(feeRemainder uint32) Span {
 	withheld, _ := fee(sp.gross, sp.feeBps, feeRemainder)
 	return Span{
 		FromRegister: sp.from.register, FromExcluded: sp.from.excluded, FromMeasuredAt: sp.from.measuredAt, Readings: sp.count,
-		UnitPrice: sp.unitPrice, Gross: sp.gross, Net: sp.gross.Sub(withheld), Rehearsal: sp.rehearsal, Settles: sp.settles,
+		UnitPrice: sp.unitPrice, Gross: sp.gross, Net: sp.gross.Sub(withheld), Rehearsal: sp.rehearsal, Agreed: sp.agreed, Settles: sp.settles,
 	}
 }
 
@@ -82,31 +86,6 @@ func (sp *span) owed() Amount {
 	return sp.gross
 }
 
-// credit closes an accepted reading whose units count: it joins the span of its meter. A span
-// with other terms, and one that is due, is settled before.
-func (k *closing) credit(meter meterRow, row liveRow, to point, x excludedTotal) {
-	t := k.b.terms(meter, row)
-	k.countCredited(&meter, row, to)
-	if meter.refund.units > 0 {
-		meter = k.creditAgain(meter, row, to, t)
-		if to.counted() == meter.base.counted() && x.reason == "" { // the settlement covers all of the reading
-			meter.base = to
-			k.remove(row, meter)
-			k.effects = append(k.effects, Credited{Reading: row.reading(), Settles: k.c.Height})
-			return
-		}
-	}
-	meter = k.extendSpan(meter, row, to, x, t)
-	meter = k.remove(row, meter)
-	reading := row.reading()
-	k.effects = append(k.effects, Credited{Reading: reading, Settles: meter.span.settles})
-	if !t.batch {
-		k.settleFor(meter, reading)
-		return
-	}
-	k.b.credited.Set(row.sub.number, meter.spec)
-}
-
 // extendSpan adds a reading to the span of its meter, whose base moves, and returns the meter's
 // row.
 func (k *closing) extendSpan(meter meterRow, row liveRow, to point, x excludedTotal, t terms) meterRow {
@@ -114,9 +93,10 @@ func (k *closing) extendSpan(meter meterRow, row liveRow, to point, x excludedTo
 		meter = k.settle(meter)
 	}
 	if meter.span == nil {
-		meter.span = &span{terms: t, from: meter.base, settles: k.c.Height + k.b.row.BatchIntervalBlocks}
+		meter.span = &span{terms: t, from: meter.base, settles: k.c.Height}
 		k.b.retainElectorate(t.electorate)
 		if t.batch {
+			meter.span.settles += k.b.row.BatchIntervalBlocks
 			k.effects = append(k.effects, DueSettle{meter.spec.id, meter.span.settles})
 		}
 	}
@@ -128,18 +108,11 @@ func (k *closing) extendSpan(meter meterRow, row liveRow, to point, x excludedTo
 	}
 	next.gross, _ = gross(to.counted()-next.from.counted(), t.unitPrice, meter.remainder, meter.spec.decimals)
 	k.s.changeOwed(meter.spec.payer, meter.span.owed(), next.owed())
+	if t.counts() {
+		k.s.changeUsed(meter.spec.payer, meter.spec.provider, meter.span.gross, next.gross)
+	}
 	meter.base, meter.span = to, &next
 	return meter
-}
-
-// terms returns the terms of a reading that closes now.
-func (b *book) terms(meter meterRow, row liveRow) terms {
-	price, fee := b.price(meter.base.measuredAt, row.sub.measuredAt)
-	return terms{
-		unitPrice: price, feeBps: fee,
-		// Units from a rehearsal are not paid afterwards.
-		rehearsal: b.row.Stage == StageRehearsal || meter.base.measuredAt < b.liveSince, batch: b.row.Mode == ModeBatch, electorate: row.sub.electorate,
-	}
 }
 
 // settle turns the span of a meter into a settlement, and returns the updated row of the

@@ -389,7 +389,7 @@ func TestLoadSpan(t *testing.T) {
 		{num(0b011) + num(300), num(0b001) + num(300), "reading 2 has no quorum"},
 		{num(300) + num(0b011), num(300) + num(0b111), "exclusion without a valid reason"},
 		{"\x04step", "\x04leap", "exclusion without a valid reason"},
-		{"\x00\x01" + num(2), "\x00\x00" + num(2), "extra bytes"},
+		{"\x00\x01" + num(2), "\x00\x00" + num(2), "a tail of zeros"},
 	} {
 		if n := bytes.Count(good, []byte(test.old)); n != 1 {
 			t.Fatalf("%q is %d times in %x", test.old, n, good)

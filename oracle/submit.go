@@ -73,7 +73,10 @@ func (s *State) admit(c Clock, provider string, r SubmitReading) (*book, meterRo
 	if meter.spec.market != r.Market {
 		return nil, meter, refuse(MeterMismatch, Field{"reason", ReasonOtherMarket}, Field{"meter", r.Meter}, Field{"market", meter.spec.market})
 	}
-	return b, meter, b.checkTimes(c, meter, r)
+	if ref := b.checkTimes(c, meter, r); ref != nil {
+		return nil, meter, ref
+	}
+	return b, meter, meter.spec.checkWithin(r.Register, r.MeasuredAt)
 }
 
 // source returns the market and the meter of a reading that passes CheckSource.
