@@ -4,8 +4,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"unicode/utf8"
-
-	"golang.org/x/crypto/cryptobyte"
 )
 
 // Limits of a disbursement's body.
@@ -62,9 +60,10 @@ const contentPrefix = "tallyvault disbursement v1\n"
 // hashed bytes.
 func (b Body) Content() [32]byte {
 	b.Terms = b.synced()
-	w := coder{w: cryptobyte.NewBuilder([]byte(contentPrefix))}
+	var w coder
+	w.Begin([]byte(contentPrefix)...)
 	w.body(&b)
-	return sha256.Sum256(w.w.BytesOrPanic())
+	return sha256.Sum256(w.Row())
 }
 
 // Validate does all checks that need only the body.

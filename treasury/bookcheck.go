@@ -74,6 +74,7 @@ func (b *Book) CheckConsistency(l *Ledger) error {
 	for _, f := range [...]struct{ figure, sum Amount }{
 		{b.stats.accrued, credits(l, Treasury)},
 		{b.stats.compensated, credits(l, Treasury)},
+		{b.stats.debited, credits(l, Treasury)},
 		{b.stats.executed, credits(l, TreasuryReserved)},
 		{b.spent.total, b.stats.executed},
 	} {

@@ -4,8 +4,9 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 
-	"golang.org/x/crypto/cryptobyte"
+	"github.com/tallyvault/tallyvault/internal/row"
 )
 
 // The tables of the book's image, in the order of their rows.
@@ -21,68 +22,74 @@ const (
 	tagFlow
 	tagPayee
 	tagOwed
+	tagPayoutAddress
+	tagBudget
 )
 
 // Image emits the whole book as rows: by table, and within a table by key. Two
 // books behave alike for ever exactly when their rows are equal. A row is only
 // valid during the call of emit. Load recomputes indexes, timers and sums.
 func (b *Book) Image(emit func(row []byte)) {
-	scratch := make([]byte, 0, 1<<10)
-	c := &coder{w: new(cryptobyte.Builder)}
+	c := new(coder)
 	row := func(tag uint8, fill func(c *coder)) bool {
-		*c.w = *cryptobyte.NewBuilder(scratch[:0])
-		c.w.AddUint8(tag)
+		c.Begin(tag)
 		fill(c)
-		scratch = c.w.BytesOrPanic()
-		emit(scratch)
+		emit(c.Row())
 		return true
 	}
 	row(tagScalars, func(c *coder) { c.scalars(b) })
 	b.rolls.Scan(func(_ uint64, r *roll) bool {
-		return row(tagRoll, func(c *coder) { c.u64(&r.number); c.houses(&r.houses) })
+		return row(tagRoll, func(c *coder) { c.U64(&r.number); c.houses(&r.houses) })
 	})
 	b.rows.Scan(func(_ uint64, d *Disbursement) bool {
 		return row(tagDisbursement, func(c *coder) { c.disbursement(d) })
 	})
 	b.votes.Scan(func(key string, approve bool) bool {
-		return row(tagVote, func(c *coder) { c.text(&key); c.flag(&approve) })
+		return row(tagVote, func(c *coder) { c.Text(&key); c.Flag(&approve) })
 	})
 	b.followUps.Scan(func(key string, e followUp) bool {
-		return row(tagFollowUp, func(c *coder) { c.text(&key); c.id(&e.id); c.u64(&e.cursor) })
+		return row(tagFollowUp, func(c *coder) { c.Text(&key); c.id(&e.id); c.U64(&e.cursor) })
 	})
 	b.spent.destinations.Scan(func(to AccountID, used Amount) bool {
-		return row(tagSpent, func(c *coder) { c.text((*string)(&to)); c.amount(&used) })
+		return row(tagSpent, func(c *coder) { c.Text((*string)(&to)); c.Amount(&used) })
 	})
 	b.withdrawals.Scan(func(_ string, w *Withdrawal) bool {
 		return row(tagWithdrawal, func(c *coder) { c.withdrawal(w) })
 	})
 	b.references.Scan(func(reference string, id ID) bool {
-		return row(tagReference, func(c *coder) { c.text(&reference); c.id(&id) })
+		return row(tagReference, func(c *coder) { c.Text(&reference); c.id(&id) })
 	})
 	b.history.Scan(func(_ uint64, f Flow) bool {
 		return row(tagFlow, func(c *coder) { c.flow(&f) })
 	})
 	b.payees.Scan(func(_ string, p Payee) bool {
-		return row(tagPayee, func(c *coder) { c.text(&p.Name); c.text(&p.Address) })
+		return row(tagPayee, func(c *coder) { c.Text(&p.Name); c.Text(&p.Address) })
 	})
 	b.owed.Scan(func(_ string, p LostPayout) bool {
 		return row(tagOwed, func(c *coder) { c.lostPayout(&p) })
 	})
+	b.payoutAddresses.Scan(func(account AccountID, address string) bool {
+		return row(tagPayoutAddress, func(c *coder) { c.Text((*string)(&account), &address) })
+	})
+	b.budgets.Scan(func(_ AccountID, g Budget) bool {
+		return row(tagBudget, func(c *coder) { c.budget(&g) })
+	})
 }
 
 func (c *coder) houses(list *[]House) {
-	each(c, list, MaxHouses, func(h *House) {
-		c.text(&h.Name)
-		each(c, &h.Members, MaxMembers, func(m *Member) { c.text(&m.Principal); c.u64(&m.Weight) })
+	row.Each(&c.Coder, row.Long, list, MaxHouses, func(h *House) {
+		c.Text(&h.Name)
+		row.Each(&c.Coder, row.Long, &h.Members, MaxMembers, func(m *Member) { c.Text(&m.Principal); c.U64(&m.Weight) })
 	})
 }
 
 func (c *coder) flow(f *Flow) {
-	c.u64(&f.Epoch)
-	c.amount(&f.Accrued, &f.Executed, &f.Compensated)
-	c.u64(&f.Executions)
-	c.i64(&f.At)
-	c.amount(&f.Current)
+	c.U64(&f.Epoch)
+	c.Amount(&f.Accrued, &f.Executed, &f.Compensated)
+	c.U64(&f.Executions)
+	c.I64(&f.At)
+	c.Amount(&f.Current)
+	c.Tail(func() { c.Amount(&f.Debited) })
 }
 
 func EmptyBook() *Book { return emptyBook() }
@@ -90,22 +97,22 @@ func EmptyBook() *Book { return emptyBook() }
 // Load reads one row that Image emitted, in the same order, into an empty book. It
 // returns an error if Image could not have emitted that row. CheckConsistency finds
 // contradictions between rows after the last one.
-func (b *Book) Load(row []byte) error {
-	if len(row) == 0 {
+func (b *Book) Load(raw []byte) error {
+	if len(raw) == 0 {
 		return errors.New("loading a treasury row: it is empty")
 	}
-	c := &coder{r: cryptobyte.String(row[1:])}
-	order, err := b.load(row[0], c)
+	c := &coder{row.Read(raw[1:])}
+	order, err := b.load(raw[0], c)
 	if err == nil {
-		err = c.end()
+		err = c.End()
 	}
-	if err == nil && string(row[:1])+order <= b.loaded {
+	if err == nil && string(raw[:1])+order <= b.loaded {
 		err = errors.New("it is out of order")
 	}
 	if err != nil {
-		return fmt.Errorf("loading a treasury row of tag 0x%02x: %w", row[0], err)
+		return fmt.Errorf("loading a treasury row of tag 0x%02x: %w", raw[0], err)
 	}
-	b.loaded = string(row[:1]) + order
+	b.loaded = string(raw[:1]) + order
 	return nil
 }
 
@@ -128,25 +135,25 @@ func (b *Book) load(tag byte, c *coder) (order string, err error) {
 		return b.loadDisbursement(c)
 	case tagVote:
 		var approve bool
-		c.text(&key)
-		c.flag(&approve)
+		c.Text(&key)
+		c.Flag(&approve)
 		b.votes.Set(key, approve)
 	case tagFollowUp:
 		var e followUp
-		c.text(&key)
+		c.Text(&key)
 		c.id(&e.id)
-		c.u64(&e.cursor)
+		c.U64(&e.cursor)
 		b.followUps.Set(key, e)
 	case tagSpent:
 		var used Amount
-		c.text(&key)
-		c.amount(&used)
+		c.Text(&key)
+		c.Amount(&used)
 		b.spent.destinations.Set(AccountID(key), used)
 	case tagWithdrawal:
 		return b.loadWithdrawal(c)
 	case tagReference:
 		var id ID
-		c.text(&key)
+		c.Text(&key)
 		c.id(&id)
 		b.references.Set(key, id)
 	case tagFlow:
@@ -158,6 +165,17 @@ func (b *Book) load(tag byte, c *coder) (order string, err error) {
 		return b.loadPayee(c)
 	case tagOwed:
 		return b.loadOwed(c)
+	case tagPayoutAddress:
+		var address string
+		c.Text(&key, &address)
+		c.Require(address != "" && b.SetPayoutAddress(AccountID(key), address) == nil, "the account or its address is invalid")
+	case tagBudget:
+		var g Budget
+		c.budget(&g)
+		c.Require(g.Validate() == nil && g.Epochs > 0 && b.budgets.Len() < MaxBudgets, "the budget is out of range")
+		c.Require(slices.IsSortedFunc(g.sums, func(a, b epochSum) int { return cmp.Or(cmp.Compare(a.epoch, b.epoch), -1) }), "its epochs are out of order")
+		b.budgets.Set(g.Destination, g)
+		key = string(g.Destination)
 	default:
 		return "", errors.New("unknown tag")
 	}
@@ -166,10 +184,10 @@ func (b *Book) load(tag byte, c *coder) (order string, err error) {
 
 func (b *Book) loadRoll(c *coder) (string, error) {
 	var r roll
-	c.u64(&r.number)
+	c.U64(&r.number)
 	c.houses(&r.houses)
-	if c.err != nil {
-		return "", c.err
+	if c.Err() != nil {
+		return "", c.Err()
 	}
 	for i, h := range r.houses {
 		if refused := h.Validate(); refused != nil {
@@ -186,8 +204,8 @@ func (b *Book) loadRoll(c *coder) (string, error) {
 func (b *Book) loadDisbursement(c *coder) (string, error) {
 	var d Disbursement
 	c.disbursement(&d)
-	if c.err != nil {
-		return "", c.err
+	if c.Err() != nil {
+		return "", c.Err()
 	}
 	if d.Status < Draft || d.Status > Expired {
 		return "", fmt.Errorf("status %d is unknown", d.Status)
@@ -213,8 +231,8 @@ func (b *Book) loadDisbursement(c *coder) (string, error) {
 
 func (b *Book) loadPayee(c *coder) (string, error) {
 	var p Payee
-	c.text(&p.Name)
-	c.text(&p.Address)
+	c.Text(&p.Name)
+	c.Text(&p.Address)
 	normal, valid := normalizeAddress(p.Address)
 	if _, taken := b.addresses.Get(normal); taken || !valid || !ValidID(p.Name) {
 		return "", fmt.Errorf("payee %q has an invalid name or address, or the address of another payee", p.Name)
@@ -226,10 +244,10 @@ func (b *Book) loadPayee(c *coder) (string, error) {
 func (b *Book) loadWithdrawal(c *coder) (string, error) {
 	var w Withdrawal
 	c.withdrawal(&w)
-	if c.err != nil {
-		return "", c.err
+	if c.Err() != nil {
+		return "", c.Err()
 	}
-	if w.State < Requested || w.State > Recalled || !w.Account.isDestination() || w.Amount.IsZero() || w.Amount.Cmp(maxMoney) > 0 {
+	if w.State < Requested || w.State > Recalled || !w.Account.isDestination() && w.Account != Treasury || w.Amount.IsZero() || w.Amount.Cmp(maxMoney) > 0 {
 		return "", fmt.Errorf("withdrawal %s has an invalid state, account or amount", w.ID)
 	}
 	if w.State == Recalled && w.Payouts == 0 {
@@ -248,14 +266,13 @@ func (b *Book) loadWithdrawal(c *coder) (string, error) {
 func (b *Book) loadOwed(c *coder) (string, error) {
 	var p LostPayout
 	c.lostPayout(&p)
-	if c.err != nil {
-		return "", c.err
+	if c.Err() != nil {
+		return "", c.Err()
 	}
 	_, refused := b.newReference(p.Reference)
 	if refused = cmp.Or(refused, p.validate()); refused != nil {
 		return "", refused
 	}
-	key := owedKey(p.Account, p.Reference)
-	b.owed.Set(key, p)
-	return key, nil
+	b.putOwed(p)
+	return owedKey(p.Account, p.Reference), nil
 }

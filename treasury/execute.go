@@ -30,7 +30,7 @@ func (r *operation) checkExecutable(d *Disbursement) Failure {
 	if cap := b.params.DestinationCap; exceeds(b.spent.to(epoch, d.Body.Destination).AddWrap(d.Body.Amount), cap) {
 		return Failure{Code: ExecutionFailed, Detail: DetailDestination, Subject: string(d.Body.Destination), Next: b.nextEpoch(r.c)}
 	}
-	return Failure{}
+	return b.checkBudgets(r.c, d.Body)
 }
 
 // nextEpoch returns the treasury height at which the next epoch begins, unless the
@@ -89,7 +89,7 @@ func (r *operation) tryExecute(d *Disbursement) {
 	next := *d
 	next.Failure = d.Failure.again(why, r.c)
 	next.Due = d.Grace
-	if why.Next == 0 && why.Detail != DetailFourEyes && why.Detail != DetailContent {
+	if why.Next == 0 && why.Detail != DetailFourEyes && why.Detail != DetailContent && why.Detail != DetailBudget {
 		next.Failure.Next = b.height + backoff(next.Failure.Attempts)
 	}
 	if next.Failure.Next != 0 {
@@ -108,6 +108,7 @@ func (r *operation) execute(d *Disbursement, by string) {
 	legs := executeLegs(d)
 	r.l.Post(legs)
 	b.spent.add(b.epoch(r.c), to, d.Body.Amount)
+	b.countInBudgets(b.epoch(r.c), to, d.Body.Amount)
 	b.flow(r.c, func(f *Flow) {
 		b.stats.executed = b.stats.executed.Add(d.Body.Amount)
 		f.Executed = f.Executed.Add(d.Body.Amount)
@@ -157,7 +158,7 @@ func (r *operation) finalize(d *Disbursement) {
 	w := &Withdrawal{ID: d.ID, Account: to, Amount: d.Body.Amount, Payee: d.Body.Payee}
 	r.addWithdrawal(w, "", nil)
 	// The bank may have paid it in the part that a recovery has lost.
-	if p, paid := r.b.findOwed(to, func(p LostPayout) bool { return p.Amount == w.Amount }); paid && r.l.Check(p.legs()[1:]) == nil {
+	if p, paid := r.b.owedLike(d.Body); paid && r.l.Check(p.legs()[1:]) == nil {
 		r.markPaid(w, p)
 	}
 }
@@ -281,14 +282,10 @@ func (b *Book) Rollback(l *Ledger, c Clock, by string, id ID, reason string) ([]
 
 	r := &operation{b: b, l: l, c: c}
 	l.Post(legs)
-	b.flow(c, func(f *Flow) {
-		b.stats.compensated = b.stats.compensated.Add(d.Body.Amount)
-		f.Compensated = f.Compensated.Add(d.Body.Amount)
-	})
+	b.compensate(c, d.Body.Amount)
 	next := *d
 	next.Status, next.Ending, next.Failure = RolledBack, EndCommittee, Failure{}
 	r.record(&next, ActRollback, by, legs, Field{"reason", reason})
 	b.addFollowUp(followUpCancel, &next)
-	b.startSweep()
 	return r.effects, nil
 }

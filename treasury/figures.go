@@ -7,6 +7,7 @@ const keptFlows = 4_096
 type Flow struct {
 	Epoch                          uint64
 	Accrued, Executed, Compensated Amount
+	Debited                        Amount
 	Executions                     uint64
 	// At is the time of the last movement, unix ms.
 	At int64
@@ -30,7 +31,7 @@ func (b *Book) flow(c Clock, change func(*Flow)) {
 // current returns the money that the treasury must have: everything received less
 // everything paid.
 func (b *Book) current() Amount {
-	return b.stats.accrued.SubWrap(b.stats.executed).AddWrap(b.stats.compensated)
+	return b.stats.accrued.SubWrap(b.stats.executed).AddWrap(b.stats.compensated).SubWrap(b.stats.debited)
 }
 
 // Accrue records money that the caller posted into the treasury's account: a
@@ -39,6 +40,15 @@ func (b *Book) Accrue(c Clock, amount Amount) {
 	b.flow(c, func(f *Flow) {
 		b.stats.accrued = b.stats.accrued.Add(amount)
 		f.Accrued = f.Accrued.Add(amount)
+	})
+	b.startSweep()
+}
+
+// compensate records money that came back from a disbursement, and offers it to others.
+func (b *Book) compensate(c Clock, amount Amount) {
+	b.flow(c, func(f *Flow) {
+		b.stats.compensated = b.stats.compensated.Add(amount)
+		f.Compensated = f.Compensated.Add(amount)
 	})
 	b.startSweep()
 }
@@ -67,13 +77,15 @@ func (b *Book) HistorySince() int64 {
 // Size returns the number of disbursements, withdrawals and epochs in the book.
 func (b *Book) Size() int { return b.rows.Len() + b.withdrawals.Len() + b.history.Len() }
 
-// Balance is the treasury's money: Initial + Accrued - Executed + Compensated =
+// Balance is the treasury's money: Initial + Accrued - Executed + Compensated - Debited =
 // Current, and Reserved + Free = Current. Held is with destinations and can still
-// be rolled back. Leaving is on its way out of the ledger.
+// be rolled back. Leaving is on its way out of the ledger. SetAside is what the treasury owes for lost
+// payouts and debits: disbursements reserve only free money beyond it.
 type Balance struct {
 	Initial, Accrued, Executed, Compensated Amount
 	Current, Reserved, Free                 Amount
 	Held, Leaving                           Amount
+	Debited, SetAside                       Amount
 }
 
 // Balance computes the figures.
@@ -82,7 +94,7 @@ func (b *Book) Balance() Balance {
 	return Balance{
 		Accrued: b.stats.accrued, Executed: b.stats.executed, Compensated: b.stats.compensated,
 		Current: current, Reserved: b.reserved, Free: current.SubWrap(b.reserved),
-		Held: b.amounts[Executed], Leaving: b.leaving,
+		Held: b.amounts[Executed], Leaving: b.leaving, Debited: b.stats.debited, SetAside: b.SetAside(),
 	}
 }
 

@@ -4,8 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"golang.org/x/crypto/cryptobyte"
-	"lukechampine.com/uint128"
+	"github.com/tallyvault/tallyvault/internal/row"
 )
 
 // tagAccount is the first byte of every account row.
@@ -14,16 +13,11 @@ const tagAccount = 0x01
 // Image emits the whole ledger as rows, in order of account id. Two ledgers are
 // equal exactly when their rows are. A row is only valid during the call of emit.
 func (l *Ledger) Image(emit func(row []byte)) {
-	scratch := make([]byte, 0, 256)
+	var c coder
 	l.accounts.Scan(func(_ AccountID, a Account) bool {
-		b := *cryptobyte.NewBuilder(scratch[:0])
-		b.AddUint8(tagAccount)
-		addString(&b, string(a.ID))
-		addString(&b, a.Asset)
-		addAmount(&b, a.Debits)
-		addAmount(&b, a.Credits)
-		scratch = b.BytesOrPanic()
-		emit(scratch)
+		c.Begin(tagAccount)
+		c.account(&a)
+		emit(c.Row())
 		return true
 	})
 }
@@ -31,24 +25,18 @@ func (l *Ledger) Image(emit func(row []byte)) {
 // Load reads one row that Image emitted, in the same order, into a ledger that
 // began empty. It returns an error and changes nothing if Image could not have
 // emitted that row there. CheckConservation compares the sums after the last row.
-func (l *Ledger) Load(row []byte) error {
-	s := cryptobyte.String(row)
-	var tag uint8
-	var id, asset string
-	var a Account
-	if !s.ReadUint8(&tag) {
+func (l *Ledger) Load(raw []byte) error {
+	if len(raw) == 0 {
 		return errors.New("loading a ledger row: it is empty")
 	}
-	if tag != tagAccount {
-		return fmt.Errorf("loading a ledger row: unknown tag 0x%02x", tag)
+	if raw[0] != tagAccount {
+		return fmt.Errorf("loading a ledger row: unknown tag 0x%02x", raw[0])
 	}
-	if !readString(&s, &id) || !readString(&s, &asset) || !readAmount(&s, &a.Debits) || !readAmount(&s, &a.Credits) {
-		return errors.New("loading an account row: it is incomplete")
+	var a Account
+	c := coder{row.Read(raw[1:])}
+	if c.account(&a); c.End() != nil {
+		return fmt.Errorf("loading an account row: %w", c.End())
 	}
-	if !s.Empty() {
-		return fmt.Errorf("loading an account row: it has %d extra bytes", len(s))
-	}
-	a.ID, a.Asset = AccountID(id), asset
 	if err := a.check(a.ID); err != nil {
 		return fmt.Errorf("loading an account row: %w", err)
 	}
@@ -60,31 +48,4 @@ func (l *Ledger) Load(row []byte) error {
 	}
 	l.accounts.Set(a.ID, a)
 	return nil
-}
-
-func addString(b *cryptobyte.Builder, s string) {
-	b.AddUint8LengthPrefixed(func(b *cryptobyte.Builder) { b.AddBytes([]byte(s)) })
-}
-
-func addAmount(b *cryptobyte.Builder, v Amount) {
-	b.AddUint64(v.Hi)
-	b.AddUint64(v.Lo)
-}
-
-func readString(s *cryptobyte.String, out *string) bool {
-	var raw cryptobyte.String
-	if !s.ReadUint8LengthPrefixed(&raw) {
-		return false
-	}
-	*out = string(raw)
-	return true
-}
-
-func readAmount(s *cryptobyte.String, out *Amount) bool {
-	var hi, lo uint64
-	if !s.ReadUint64(&hi) || !s.ReadUint64(&lo) {
-		return false
-	}
-	*out = uint128.New(lo, hi)
-	return true
 }

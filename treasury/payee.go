@@ -20,7 +20,12 @@ func (p Payee) Validate() *Refusal {
 	if !ValidID(p.Name) {
 		return malformed("payee", ReasonMalformedID)
 	}
-	if _, valid := normalizeAddress(p.Address); p.Address != "" && (!valid || len(p.Address) > MaxAddress) {
+	return ValidateAddress(p.Address)
+}
+
+// ValidateAddress checks a payment address that is to be registered. It accepts the empty one.
+func ValidateAddress(address string) *Refusal {
+	if _, valid := normalizeAddress(address); address != "" && (!valid || len(address) > MaxAddress) {
 		return malformed("address", ReasonCharacters)
 	}
 	return nil
@@ -62,6 +67,49 @@ func normalizeAddress(address string) (string, bool) {
 		normal = rest
 	}
 	return normal, normal != ""
+}
+
+// SameAddress reports whether two payment addresses name one recipient. Those that have no normal form are compared
+// letter by letter.
+func SameAddress(a, b string) bool {
+	first, valid := normalizeAddress(a)
+	second, _ := normalizeAddress(b)
+	return a == b || valid && first == second
+}
+
+// SetPayoutAddress registers the only address to which a payer or a provider is paid. An empty one removes it.
+// Two accounts may share an address.
+func (b *Book) SetPayoutAddress(account AccountID, address string) *Refusal {
+	if !account.isDestination() || account.IsPayee() {
+		return refuse(InvalidTarget, Field{"reason", ReasonMalformedAccount}, Field{"account", string(account)})
+	}
+	if address != "" {
+		if refused := ValidateAddress(address); refused != nil {
+			return refused
+		}
+		b.payoutAddresses.Set(account, address)
+	} else if _, known := b.payoutAddresses.Delete(account); !known {
+		return notFound(KindPayoutAddress, string(account))
+	}
+	return nil
+}
+
+// PayoutAddress returns the registered payment address of a payer, a provider or a payee, or "".
+func (b *Book) PayoutAddress(account AccountID) string {
+	if name, payee := strings.CutPrefix(string(account), payeePrefix); payee {
+		p, _ := b.payees.Get(name)
+		return p.Address
+	}
+	address, _ := b.payoutAddresses.Get(account)
+	return address
+}
+
+// checkPayoutAddress refuses another address than the one that a payer or a provider has registered.
+func (b *Book) checkPayoutAddress(account AccountID, address string) *Refusal {
+	if registered, has := b.payoutAddresses.Get(account); has && !SameAddress(address, registered) {
+		return refuse(InvalidTarget, Field{"reason", ReasonOtherAddress}, Field{"account", string(account)}, Field{"registered", registered})
+	}
+	return nil
 }
 
 // SetPayee registers a payee, or replaces its payment address. An empty address
@@ -119,8 +167,7 @@ func (b *Book) checkPayee(body Body) Failure {
 	if !known {
 		return Failure{Code: InvalidTarget, Detail: DetailNoPayee, Subject: string(body.Destination)}
 	}
-	stated, valid := normalizeAddress(body.Payee)
-	if registered, _ := normalizeAddress(p.Address); !valid || stated != registered {
+	if !SameAddress(body.Payee, p.Address) {
 		return Failure{Code: InvalidTarget, Detail: DetailOtherAddress, Subject: string(body.Destination)}
 	}
 	return Failure{}

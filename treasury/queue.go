@@ -20,7 +20,15 @@ func (r *operation) reserve(d *Disbursement) {
 	r.startTimelock(&next)
 }
 
-func (r *operation) canReserve(d *Disbursement) bool { return r.free().Cmp(d.Body.Amount) >= 0 }
+// canReserve reports whether the free money covers a disbursement and what the treasury has set aside. The bank may
+// have paid this very disbursement, so one owed payout like it does not count.
+func (r *operation) canReserve(d *Disbursement) bool {
+	need := r.b.SetAside()
+	if _, paid := r.b.owedLike(d.Body); !paid || !r.b.rules2 {
+		need = need.Add(d.Body.Amount)
+	}
+	return r.free().Cmp(need) >= 0
+}
 
 // free returns the treasury's money that is not reserved.
 func (r *operation) free() Amount {
@@ -82,8 +90,11 @@ func (b *Book) Queue(l *Ledger, c Clock, id ID) ([]Effect, *Refusal) {
 		return r.effects, nil
 	}
 	if d.lacksFunds() && !r.canReserve(d) {
-		return nil, refuse(InsufficientFunds, Field{"account", string(Treasury)},
-			Field{"balance", r.free().String()}, Field{"needed", d.Body.Amount.String()})
+		refused := refuse(InsufficientFunds, Field{"account", string(Treasury)}, Field{"balance", r.free().String()}, Field{"needed", d.Body.Amount.String()})
+		if owed := b.SetAside(); !owed.IsZero() {
+			refused.Fields = append(refused.Fields, Field{"owed", owed.String()})
+		}
+		return nil, refused
 	}
 
 	if d.lacksFunds() {

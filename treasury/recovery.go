@@ -27,7 +27,7 @@ func (b *Book) DoubtWithdrawals(c Clock, by string) []Effect {
 // MaxOwedPayouts bounds the lost payouts that wait for money.
 const MaxOwedPayouts = 4_096
 
-// A LostPayout is a payment outside whose withdrawal was lost in a recovery. While its account
+// A LostPayout is a payment outside whose withdrawal was lost in a recovery, or a debit. While its account
 // lacks the money, the book keeps it as owed.
 type LostPayout struct {
 	ID        ID // of the withdrawal that it becomes
@@ -47,7 +47,7 @@ func owedKey(account AccountID, reference string) string {
 
 func (p *LostPayout) validate() *Refusal {
 	switch {
-	case !p.Account.isDestination():
+	case !p.Account.isDestination() && p.Account != Treasury:
 		return malformed("account", ReasonUnsupported)
 	case p.Payee == "" || len(p.Payee) > MaxPayee:
 		return malformed("payee", ReasonOutOfRange)
@@ -67,7 +67,7 @@ func (p *LostPayout) legs() []Leg {
 // A failed withdrawal of the same amount was repeated in the lost part, and is paid now. The owner may also have
 // recalled others there, to get the money for this one. So her failed withdrawals are recalled if that covers it.
 func (b *Book) RecordLostPayout(l *Ledger, c Clock, p LostPayout) ([]Effect, *Refusal) {
-	if refused := b.checkLostPayout(l, &p); refused != nil {
+	if refused := b.checkLostPayout(l, &p, p.Account.isDestination()); refused != nil {
 		return nil, refused
 	}
 	r := &operation{b: b, l: l, c: c}
@@ -76,15 +76,8 @@ func (b *Book) RecordLostPayout(l *Ledger, c Clock, p LostPayout) ([]Effect, *Re
 		return r.effects, nil
 	}
 	failed, returned := b.failedUntilCovered(l, p.Account, p.legs())
-	covered := !p.Account.IsPayee() && l.Check(slices.Concat(returned, p.legs())) == nil
-	if !covered && b.owed.Len() >= MaxOwedPayouts {
-		return nil, limitExceeded(LimitOwedPayouts, MaxOwedPayouts)
-	}
-
-	if !covered {
-		p.Recorded = r.moment()
-		b.owed.Set(owedKey(p.Account, p.Reference), p)
-		return nil, nil
+	if p.Account.IsPayee() || l.Check(slices.Concat(returned, p.legs())) != nil {
+		return nil, r.owe(p)
 	}
 	for i, w := range failed {
 		r.recall(w, p.By, returned[i:i+1])
@@ -93,12 +86,77 @@ func (b *Book) RecordLostPayout(l *Ledger, c Clock, p LostPayout) ([]Effect, *Re
 	return r.effects, nil
 }
 
-func (b *Book) checkLostPayout(l *Ledger, p *LostPayout) *Refusal {
+// Debit books money that is gone from the account of the treasury, a payer or a provider. It is a lost payout that
+// matches and recalls no withdrawal. There are no effects if it is owed.
+//
+// A debit of the treasury replaces an owed payout of another account with its reference and amount, and returns it.
+func (b *Book) Debit(l *Ledger, c Clock, p LostPayout) (effects []Effect, replaced *LostPayout, refused *Refusal) {
+	trial := b
+	if old, owed := b.OwedPayout(p.Reference); owed && p.Account == Treasury && old.Account != Treasury && old.Amount == p.Amount {
+		replaced, trial = &old, b.Copy()
+		trial.deleteOwed(old)
+	}
+	if refused := trial.checkLostPayout(l, &p, p.Account.Spendable()); refused != nil {
+		return nil, nil, refused
+	}
+	if replaced != nil {
+		b.deleteOwed(*replaced)
+	}
+	r := &operation{b: b, l: l, c: c}
+	if l.Check(p.legs()) != nil {
+		return nil, replaced, r.owe(p) // there is room if a row was replaced
+	}
+	r.debit(p)
+	return r.effects, replaced, nil
+}
+
+// owe keeps a lost payout until its account has the money.
+func (r *operation) owe(p LostPayout) *Refusal {
+	if r.b.owed.Len() >= MaxOwedPayouts {
+		return limitExceeded(LimitOwedPayouts, MaxOwedPayouts)
+	}
+	p.Recorded = r.moment()
+	r.b.putOwed(p)
+	return nil
+}
+
+// ofTreasury reports whether the treasury must pay for an owed payout.
+func (p *LostPayout) ofTreasury() bool { return p.Account == Treasury || p.Account.IsPayee() }
+
+func (b *Book) putOwed(p LostPayout) {
+	if _, twice := b.owed.Set(owedKey(p.Account, p.Reference), p); !twice && p.ofTreasury() {
+		b.setAside = b.setAside.Add(p.Amount)
+	}
+}
+
+// deleteOwed deletes the row of a lost payout, if it has one, and offers what was set aside for it.
+func (b *Book) deleteOwed(p LostPayout) {
+	if old, owed := b.owed.Delete(owedKey(p.Account, p.Reference)); owed && old.ofTreasury() {
+		if b.setAside = b.setAside.Sub(old.Amount); b.rules2 {
+			b.startSweep()
+		}
+	}
+}
+
+// SetAside returns the sum of the treasury's owed debits and of the owed payouts to payees. It is zero under rules 1,
+// which let disbursements spend that money.
+func (b *Book) SetAside() Amount {
+	if !b.rules2 {
+		return Amount{}
+	}
+	return b.setAside
+}
+
+// checkLostPayout checks a lost payout or a debit. Supported tells whether its kind of account can have one.
+func (b *Book) checkLostPayout(l *Ledger, p *LostPayout, supported bool) *Refusal {
 	if _, refused := b.newReference(p.Reference); refused != nil {
 		return refused
 	}
 	if _, known := b.Withdrawal(p.ID); known {
 		return refuse(InvalidTransition, Field{"withdrawal", p.ID.String()}, Field{"current", "requested"}, Field{"allowed", "none"})
+	}
+	if !supported {
+		return malformed("account", ReasonUnsupported)
 	}
 	if refused := p.validate(); refused != nil {
 		return refused
@@ -113,10 +171,11 @@ func (b *Book) checkLostPayout(l *Ledger, p *LostPayout) *Refusal {
 	return nil
 }
 
-// failedLike returns a failed withdrawal with the account and the amount of a lost payout, or nil.
+// failedLike returns a failed withdrawal with the account and the amount of a lost payout, or nil. From rules 2 on it
+// must have its address too.
 func (b *Book) failedLike(p LostPayout) (found *Withdrawal) {
 	b.withdrawals.Scan(func(_ string, w *Withdrawal) bool {
-		if w.Account == p.Account && w.State == Failed && w.Amount == p.Amount {
+		if w.Account == p.Account && w.State == Failed && w.Amount == p.Amount && (!b.rules2 || SameAddress(w.Payee, p.Payee)) {
 			found = w
 		}
 		return found == nil
@@ -145,13 +204,19 @@ func (r *operation) debit(p LostPayout) {
 	w := &Withdrawal{ID: p.ID, Account: p.Account, Amount: p.Amount, Payee: p.Payee}
 	reserved := p.legs()[:1]
 	r.l.Post(reserved)
+	if p.Account == Treasury {
+		r.b.flow(r.c, func(f *Flow) {
+			r.b.stats.debited = r.b.stats.debited.Add(p.Amount)
+			f.Debited = f.Debited.Add(p.Amount)
+		})
+	}
 	r.addWithdrawal(w, p.By, reserved)
 	r.markPaid(w, p)
 }
 
 // markPaid records that a requested or failed withdrawal is the one that a lost payout has paid.
 func (r *operation) markPaid(w *Withdrawal, p LostPayout) {
-	r.b.owed.Delete(owedKey(p.Account, p.Reference))
+	r.b.deleteOwed(p)
 	normal, _ := NormalizeReference(p.Reference)
 	r.b.references.Set(normal, w.ID)
 	sent := *w
@@ -168,6 +233,23 @@ func (b *Book) OwedPayouts(yield func(LostPayout) bool) {
 	b.owed.Scan(func(_ string, p LostPayout) bool { return yield(p) })
 }
 
+// OwedPayout returns the owed payout with a reference, in any spelling.
+func (b *Book) OwedPayout(reference string) (found LostPayout, ok bool) {
+	normal, _ := NormalizeReference(reference)
+	b.owed.Scan(func(key string, p LostPayout) bool {
+		if ok = key[len(p.Account)+1:] == normal; ok {
+			found = p
+		}
+		return !ok
+	})
+	return found, ok
+}
+
+// owedLike returns an owed payout to the payee of a disbursement, with its amount.
+func (b *Book) owedLike(body Body) (LostPayout, bool) {
+	return b.findOwed(body.Destination, func(p LostPayout) bool { return p.Account.IsPayee() && p.Amount == body.Amount })
+}
+
 // findOwed returns the first owed payout of an account that matches.
 func (b *Book) findOwed(account AccountID, matches func(LostPayout) bool) (LostPayout, bool) {
 	if b.owed.Len() == 0 {
@@ -182,7 +264,7 @@ func (b *Book) findOwed(account AccountID, matches func(LostPayout) bool) (LostP
 	return LostPayout{}, false
 }
 
-// Collectable returns an owed payout that a payer's or a provider's balance covers now.
+// Collectable returns an owed payout that the balance of the treasury, a payer or a provider covers now.
 func (b *Book) Collectable(l *Ledger, account AccountID) (LostPayout, bool) {
 	return b.findOwed(account, func(p LostPayout) bool {
 		return !account.IsPayee() && b.withdrawals.Len() < MaxWithdrawals && l.Check(p.legs()) == nil
@@ -198,7 +280,7 @@ func (b *Book) Collect(l *Ledger, c Clock, account AccountID) []Effect {
 	return r.effects
 }
 
-// Owed returns the sum of the lost payouts that a payer or a provider owes. A payee owes nothing: the treasury pays for her.
+// Owed returns the sum of the lost payouts and debits that an account owes. A payee owes nothing: the treasury pays for her.
 func (b *Book) Owed(account AccountID) (sum Amount) {
 	b.findOwed(account, func(p LostPayout) bool {
 		if !account.IsPayee() {
@@ -219,10 +301,10 @@ func (b *Book) checkNotOwing(account AccountID) *Refusal {
 
 // DropOwedPayout deletes an owed payout that was a mistake, or that the committee gives up.
 func (b *Book) DropOwedPayout(account AccountID, amount Amount, reference string) *Refusal {
-	key := owedKey(account, reference)
-	if p, owed := b.owed.Get(key); !owed || p.Amount != amount {
+	p, owed := b.owed.Get(owedKey(account, reference))
+	if !owed || p.Amount != amount {
 		return notFound(KindOwedPayout, reference)
 	}
-	b.owed.Delete(key)
+	b.deleteOwed(p)
 	return nil
 }

@@ -50,6 +50,8 @@ const (
 	ReasonCharacters       = "characters"       // empty, or characters that cannot be compared safely
 	ReasonLostPayout       = "lost_payout"      // the account owes a payout that a recovery has lost
 	ReasonAddressTaken     = "address_of_payee" // the payment address belongs to another payee
+	ReasonOtherAddress     = DetailOtherAddress // the account has another payout address
+	ReasonNoAddress        = "no_address"       // the account has no payout address
 )
 
 // The values of the field "limit" of a LimitExceeded. The set is closed. The caps
@@ -70,15 +72,20 @@ const (
 	LimitWithdrawals     = "withdrawals"
 	LimitOpenWithdrawals = "open_withdrawals"
 	LimitOwedPayouts     = "owed_payouts"
+	LimitBudgets         = "budgets"
+	LimitBudgetEpochs    = "budget_epochs"
+	LimitRecalls         = "recalls"
 )
 
 // The values of the field "kind" of a NotFound. The set is closed.
 const (
-	KindHouse        = "house"
-	KindDisbursement = "disbursement"
-	KindWithdrawal   = "withdrawal"
-	KindPayee        = "payee"
-	KindOwedPayout   = "owed_payout"
+	KindHouse         = "house"
+	KindDisbursement  = "disbursement"
+	KindWithdrawal    = "withdrawal"
+	KindPayee         = "payee"
+	KindOwedPayout    = "owed_payout"
+	KindBudget        = "budget"
+	KindPayoutAddress = "payout_address"
 )
 
 // Field is one named fact of a refusal, with its value as a canonical string.

@@ -1,5 +1,10 @@
 package treasury
 
+import (
+	"cmp"
+	"slices"
+)
+
 // WithdrawalState is the state of a withdrawal.
 type WithdrawalState uint8
 
@@ -10,7 +15,7 @@ const (
 	Unknown                              // somebody checked the payment and could not find out the result
 	Failed                               // the payment did not arrive; another payout is allowed
 	Paid
-	Recalled // cancelled by its owner
+	Recalled // cancelled by its owner or by the committee
 
 	withdrawalStates = iota + 1
 )
@@ -63,7 +68,7 @@ func (b *Book) Withdraw(l *Ledger, c Clock, by string, id ID, account AccountID,
 	if b.withdrawals.Len() >= MaxWithdrawals {
 		return nil, limitExceeded(LimitWithdrawals, MaxWithdrawals)
 	}
-	if refused := b.checkNotOwing(account); refused != nil {
+	if refused := cmp.Or(b.checkNotOwing(account), b.checkPayoutAddress(account, payee)); refused != nil {
 		return nil, refused
 	}
 	legs := []Leg{{account, Leaving, amount}}
@@ -97,17 +102,21 @@ func (b *Book) putWithdrawal(w *Withdrawal) {
 	old, known := b.withdrawals.Get(key)
 	b.withdrawals.Set(key, w)
 	b.withdrawn = max(b.withdrawn, w.Sequence)
-	open, _ := b.openByOwner.Get(string(w.Account))
+	owner := string(w.Account)
+	if known {
+		owner = string(old.Account) // a recall gives a payee's withdrawal to the treasury
+	}
+	open, _ := b.openByOwner.Get(owner)
 	switch wasOpen := known && old.State.Open(); {
 	case w.State.Open() && !wasOpen:
-		b.openByOwner.Set(string(w.Account), open+1)
+		b.openByOwner.Set(owner, open+1)
 		b.leaving = b.leaving.Add(w.Amount)
 	case !w.State.Open() && wasOpen:
 		b.leaving = b.leaving.Sub(w.Amount)
 		if open > 1 {
-			b.openByOwner.Set(string(w.Account), open-1)
+			b.openByOwner.Set(owner, open-1)
 		} else {
-			b.openByOwner.Delete(string(w.Account))
+			b.openByOwner.Delete(owner)
 		}
 	}
 }
@@ -164,6 +173,54 @@ func (b *Book) Recall(l *Ledger, c Clock, by string, id ID, account AccountID) (
 	return r.effects, nil
 }
 
+// MaxRecalls bounds the withdrawals of one [Book.RecallAll].
+const MaxRecalls = 64
+
+// RecallAll does for the committee what [Book.Recall] does for an owner: for all withdrawals, or for none.
+// The money of a payee's withdrawal returns to the treasury.
+func (b *Book) RecallAll(l *Ledger, c Clock, by string, ids []ID) ([]Effect, *Refusal) {
+	if refused := ValidateRecalls(ids); refused != nil {
+		return nil, refused
+	}
+	list, legs := make([]Withdrawal, len(ids)), make([]Leg, len(ids))
+	for i, id := range ids {
+		w, refused := b.findWithdrawal(id)
+		if refused != nil {
+			return nil, refused
+		}
+		if refused := w.checkState(withdrawalSteps[w.State], Requested, Failed); refused != nil {
+			return nil, refused
+		}
+		if list[i] = *w; w.Account.IsPayee() {
+			list[i].Account = Treasury
+		}
+		legs[i] = Leg{Leaving, list[i].Account, w.Amount}
+	}
+	if refused := l.Check(legs); refused != nil {
+		return nil, refused
+	}
+	r := &operation{b: b, l: l, c: c}
+	for i := range list {
+		if r.recall(&list[i], by, legs[i:i+1]); list[i].Account == Treasury {
+			b.compensate(c, list[i].Amount)
+		}
+	}
+	return r.effects, nil
+}
+
+// ValidateRecalls checks the list of a [Book.RecallAll] by itself.
+func ValidateRecalls(ids []ID) *Refusal {
+	if len(ids) == 0 || len(ids) > MaxRecalls {
+		return limitExceeded(LimitRecalls, MaxRecalls)
+	}
+	for i, id := range ids {
+		if slices.Contains(ids[:i], id) {
+			return malformed("withdrawals", ReasonTwice)
+		}
+	}
+	return nil
+}
+
 // recall posts the checked legs that return the money of a withdrawal.
 func (r *operation) recall(w *Withdrawal, by string, legs []Leg) {
 	r.l.Post(legs)
@@ -189,7 +246,7 @@ func (b *Book) Payout(c Clock, by string, id ID, reference string) ([]Effect, *R
 	if b.paused.all {
 		return nil, b.refusePaused()
 	}
-	if refused := b.checkNotOwing(w.Account); refused != nil {
+	if refused := cmp.Or(b.checkNotOwing(w.Account), b.checkPayoutAddress(w.Account, w.Payee)); refused != nil {
 		return nil, refused
 	}
 	normal, refused := b.newReference(reference)
@@ -205,6 +262,25 @@ func (b *Book) Payout(c Clock, by string, id ID, reference string) ([]Effect, *R
 	return r.effects, nil
 }
 
+// PayOutAtOnce makes a withdrawal and its payout in one step, only to the registered address of a payer or a provider.
+func (b *Book) PayOutAtOnce(l *Ledger, c Clock, by string, id ID, account AccountID, amount Amount, payee, reference string) ([]Effect, *Refusal) {
+	if _, has := b.payoutAddresses.Get(account); !has {
+		return nil, refuse(InvalidTarget, Field{"reason", ReasonNoAddress}, Field{"account", string(account)})
+	}
+	if _, refused := b.newReference(reference); refused != nil {
+		return nil, refused
+	}
+	requested, refused := b.Withdraw(l, c, by, id, account, amount, payee)
+	if refused != nil {
+		return nil, refused
+	}
+	sent, refused := b.Payout(c, by, id, reference)
+	if refused != nil {
+		panic("treasury: a payout was checked and is refused: " + refused.Error())
+	}
+	return append(requested, sent...), nil
+}
+
 // newReference returns the normal form of a reference that no payment has used.
 func (b *Book) newReference(reference string) (string, *Refusal) {
 	normal, valid := NormalizeReference(reference)
@@ -217,10 +293,8 @@ func (b *Book) newReference(reference string) (string, *Refusal) {
 	if used, ok := b.references.Get(normal); ok {
 		return "", refuse(InvalidTransition, Field{"reference", reference}, Field{"current", "used"}, Field{"allowed", "none"}, Field{"withdrawal", used.String()})
 	}
-	for p := range b.OwedPayouts {
-		if owed, _ := NormalizeReference(p.Reference); owed == normal {
-			return "", refuse(InvalidTransition, Field{"reference", reference}, Field{"current", "owed"}, Field{"allowed", "none"})
-		}
+	if _, owed := b.OwedPayout(reference); owed {
+		return "", refuse(InvalidTransition, Field{"reference", reference}, Field{"current", "owed"}, Field{"allowed", "none"})
 	}
 	return normal, nil
 }
