@@ -151,10 +151,7 @@ func (s *state) admitThreshold(c *Command) ([]string, *Refusal) {
 			names = append(names, key.Principal)
 		}
 	}
-	if uint32(len(names)) < s.genesis.AdminThreshold {
-		return nil, refuse(Unauthorized, number("required", uint64(s.genesis.AdminThreshold)), number("actual", uint64(len(names))))
-	}
-	return names, nil
+	return names, s.checkSigners(len(names))
 }
 
 // checkOpen checks that a threshold command is for this cluster and era, is valid now, and was
@@ -169,6 +166,9 @@ func (s *state) checkOpen(c *Command) *Refusal {
 	}
 	if _, spent := s.spent.Get(string(c.id[:])); spent {
 		return refuse(NonceReplay, Field{"reason", "judged"})
+	}
+	if h.IssuedAt < s.admin.LoweredAt {
+		return refuse(Expired, Field{"reason", reasonThresholdChanged}, millis("issued_at", h.IssuedAt), millis("changed_at", s.admin.LoweredAt))
 	}
 	return nil
 }
@@ -221,7 +221,7 @@ func (s *state) checkRule(c *Command) *Refusal {
 		_, refusal := b.Body()
 		return refusal
 	case *Withdraw:
-		return b.checkText()
+		return checkPayee(b.Payee)
 	case *Dispute:
 		return checkDisputes(len(b.Disputes), b.Note)
 	case *Agree:
@@ -252,5 +252,9 @@ func checkReadingLane(lane, meter string) *Refusal {
 }
 
 func oracleClock(s *state) oracle.Clock {
-	return oracle.Clock{Now: s.clock.now, Height: s.clock.height, Epoch: s.epoch()}
+	c := oracle.Clock{Now: s.clock.now, Height: s.clock.height, Epoch: s.epoch(), Recovered: s.recovered}
+	if s.heldUntil > 0 && s.rules.number >= rules2 {
+		c.Recovered = max(c.Height, 1)
+	}
+	return c
 }

@@ -200,7 +200,9 @@ func (a *apply) receipt(kind string, body any) {
 	leaf := a.s.edge.Size()
 	a.leaf(encodeReceipt(body))
 	a.result.Receipts = append(a.result.Receipts, Receipt{Leaf: leaf, Kind: kind, Body: body, Refs: RefsOf(body)})
-	a.caused = append(a.caused, leaf)
+	if kind != KindNotice { // released clients read all receipts of an outcome
+		a.caused = append(a.caused, leaf)
+	}
 }
 
 // head returns the head of the receipt that will be the next leaf.

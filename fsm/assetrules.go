@@ -3,8 +3,6 @@ package fsm
 import (
 	"strconv"
 
-	"golang.org/x/crypto/cryptobyte"
-
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
 
@@ -38,14 +36,3 @@ func (s *state) money() genesis.Asset {
 
 // Money returns how people write amounts now.
 func (v *View) Money() genesis.Asset { return v.state.money() }
-
-func addAsset(b *cryptobyte.Builder, a genesis.Asset) {
-	addText(b, a.Name)
-	addText(b, a.Symbol)
-	b.AddUint8(a.Decimals)
-}
-
-func (s *state) readAsset(in *cryptobyte.String) bool {
-	a := &s.asset
-	return readText(in, &a.Name) && readText(in, &a.Symbol) && in.ReadUint8(&a.Decimals) && a.Validate() == nil
-}

@@ -184,6 +184,10 @@ func (c *Command) Work() int {
 		return 1 + int(min(units, most))
 	case *RegisterMeters:
 		return 1 + len(b.Meters)
+	case *SetMeters:
+		return 1 + len(b.Meters)
+	case *Recall:
+		return 1 + len(b.Withdrawals)
 	case *SubmitReadings:
 		return 1 + len(b.Readings)
 	case *Payout:
@@ -198,7 +202,7 @@ func (c *Command) Work() int {
 		return MaxOutsideWitnesses * keyWork
 	case *AddNodes:
 		return 2 * ResizeStep * keyWork
-	case *Queue:
+	case *Queue, *SetBudget, *SetAgreement, *Debit:
 		return graphWork
 	case *Propose, *Amend, *Execute, *SetHouse:
 		return bodyWork

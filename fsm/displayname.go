@@ -1,8 +1,6 @@
 package fsm
 
 import (
-	"golang.org/x/crypto/cryptobyte"
-
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
@@ -71,13 +69,6 @@ func (s *state) setDisplayName(kind, id, name string) {
 	} else {
 		s.displayNames.Set(key, name)
 	}
-}
-
-func (s *state) readDisplayName(in *cryptobyte.String) bool {
-	var key, name string
-	ok := readText(in, &key) && readText(in, &name)
-	s.displayNames.Set(key, name)
-	return ok && name != "" && genesis.CheckDisplayName(name) == nil
 }
 
 // DisplayName returns the display name of a principal, or "".

@@ -10,23 +10,24 @@ import (
 // of a reading is deleted when the reading closes, so that the queue is no longer than the
 // list of open readings. All other items stay until their height.
 const (
-	dueExpire     = 1 // a reading did not reach its quorum in time
-	dueClose      = 2 // a meter has more readings to close
-	dueRelease    = 3 // the dispute window of a settlement ends
-	dueFund       = 4 // a payer received money: pay its receivables
-	dueForget     = 5 // a key has ended: delete its lanes
-	dueSettle     = 6 // the credited readings of a meter are settled together
-	dueFine       = 7 // a provider received money: take what it owes for fines
-	dueDispute    = 8 // nobody decided a dispute in time
-	dueOwedPayout = 9 // an account has the money for a payout that a recovery lost
+	dueExpire     = 1  // a reading did not reach its quorum in time
+	dueClose      = 2  // a meter has more readings to close
+	dueRelease    = 3  // the dispute window of a settlement ends
+	dueFund       = 4  // a payer received money: pay its receivables
+	dueForget     = 5  // a key has ended: delete its lanes
+	dueSettle     = 6  // the credited readings of a meter are settled together
+	dueFine       = 7  // a provider received money: take what it owes for fines
+	dueDispute    = 8  // nobody decided a dispute in time
+	dueOwedPayout = 9  // an account has the money for a payout that a recovery lost
+	dueDelayed    = 10 // the admins' delay of a command is over
 
-	lastDueKind = dueOwedPayout
+	lastDueKind = dueDelayed
 )
 
 // dueItem is work that Apply does when a height is reached.
 type dueItem struct {
 	kind   uint8
-	id     string // a market, a meter, a principal, an account or a key, depending on the kind
+	id     string // a market, a meter, a principal, an account, a key or the object of a command, depending on the kind
 	number uint64 // of a reading, settlement or dispute in its market
 }
 
@@ -105,7 +106,7 @@ func (a *apply) processDue() {
 		case dueClose:
 			a.applyEffects(a.s.oracle.CloseMeter(oracleClock(a.s), item.id))
 		case dueRelease:
-			a.applyEffects(a.s.oracle.Release(item.id, item.number))
+			a.applyEffects(a.s.oracle.ReleaseDue(oracleClock(a.s), item.id, item.number))
 		case dueFund:
 			a.payReceivable(item.id)
 		case dueSettle:
@@ -118,6 +119,8 @@ func (a *apply) processDue() {
 			a.applyEffects(a.s.oracle.EndDispute(oracleClock(a.s), item.id, item.number))
 		case dueOwedPayout:
 			a.collectOwedPayout(treasury.AccountID(item.id))
+		case dueDelayed:
+			a.executeDelayed(item.id)
 		case dueForget:
 			a.s.forgetLanes(KeyID([]byte(item.id)))
 		default:

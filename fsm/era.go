@@ -61,6 +61,7 @@ func (m *Machine) BeginEra(e *genesis.SignedEra) (*Result, error) {
 	m.frozen, m.digest = nil, nil
 	a.renewAdmins(e.AdminKeys)
 	a.holdOutflows(e)
+	a.dropDelayed()
 	a.checkTreasury()
 	s.dirty = true
 	return a.finish(), nil
@@ -89,7 +90,7 @@ func (s *state) seatEra(e *genesis.SignedEra) {
 // renewAdmins gives admins their new keys and ends all old ones.
 func (a *apply) renewAdmins(keys []genesis.AdminKey) {
 	for _, admin := range keys {
-		for _, old := range a.s.liveKeysOf(admin.Principal) {
+		for _, old := range a.s.liveKeysOf(admin.Principal, genesis.RoleAdmin) {
 			a.s.endKey(old, a.s.clock.height)
 		}
 		for _, raw := range admin.Keys() {

@@ -28,8 +28,22 @@ func (a *apply) execute(c *Command) (result []Field, refusal *Refusal, consumed 
 	return result, refusal, true
 }
 
-// applyThreshold applies the rule of a threshold command and writes its receipt.
+// applyThreshold applies the rule of a threshold command and writes its receipt, unless the command must wait for
+// the admins' delay.
 func (a *apply) applyThreshold(c *Command, signers []string) ([]Field, *Refusal) {
+	object := c.delayedObject()
+	if object != "" && a.s.admin.DelayEpochs > 0 {
+		return a.delay(c, signers, object)
+	}
+	facts, refusal := a.executeThreshold(c, signers)
+	if refusal == nil && object != "" {
+		a.replaceDelayed(object, c)
+	}
+	return facts, refusal
+}
+
+// executeThreshold applies the rule of a threshold command now, and writes its receipt.
+func (a *apply) executeThreshold(c *Command, signers []string) ([]Field, *Refusal) {
 	facts, refusal := a.thresholdRule(c, signers)
 	if refusal != nil {
 		return nil, refusal
@@ -150,6 +164,29 @@ func (a *apply) thresholdRule(c *Command, signers []string) ([]Field, *Refusal) 
 		return a.setDisplayName(body)
 	case *RaiseRules:
 		return a.raiseRules(body)
+	}
+	return a.laterRule(c, signers)
+}
+
+// laterRule is the part of thresholdRule for the commands that came after rules 1.
+func (a *apply) laterRule(c *Command, signers []string) ([]Field, *Refusal) {
+	switch body := c.body.(type) {
+	case *SetAgreement:
+		return a.setAgreement(body)
+	case *SetMeters:
+		return a.setMeters(body)
+	case *SetAdminRules:
+		return a.setAdminRules(body)
+	case *RevokePrincipal:
+		return a.revokePrincipal(body)
+	case *SetAccount:
+		return a.setAccount(body)
+	case *Debit:
+		return a.debit(signers, body)
+	case *Recall:
+		return a.recall(signers, body)
+	case *SetBudget:
+		return a.setBudget(body)
 	}
 	if facts, refusal, known := a.nextRule(c.body); known {
 		return facts, refusal

@@ -32,10 +32,22 @@ func isAmount(f Field, fields []Field) bool {
 		return false
 	}
 	switch f.Name {
-	case "amount", "balance", "needed", "sum":
+	case "amount", "balance", "needed", "sum", "used", "ceiling":
 		return true
 	case "owed":
 		return slices.ContainsFunc(fields, func(other Field) bool { return other.Name == "balance" })
 	}
 	return false
+}
+
+// Fact returns a detail of the command by its name, or "".
+func (r *ThresholdReceipt) Fact(name string) string { return fieldNamed(r.Facts, name) }
+
+func fieldNamed(fields []Field, name string) string {
+	for _, f := range fields {
+		if f.Name == name {
+			return f.Value
+		}
+	}
+	return ""
 }

@@ -144,7 +144,7 @@ func checkRows(payload any) (int, *Refusal) {
 	}
 	switch b := payload.(type) {
 	case *RegisterMeters:
-		if refusal := b.checkCount(); refusal != nil {
+		if refusal := checkMeterCount(len(b.Meters)); refusal != nil {
 			return 0, refusal
 		}
 		return each(len(b.Meters), func(i int) *Refusal {
@@ -157,6 +157,13 @@ func checkRows(payload any) (int, *Refusal) {
 			}
 			return fromOracle(row.meter(b.Market, 0).Validate())
 		})
+	case *SetMeters:
+		if refusal := checkMeterCount(len(b.Meters)); refusal != nil {
+			return 0, refusal
+		}
+		return each(len(b.Meters), func(i int) *Refusal { return b.checkRow(i) })
+	case *Recall:
+		return 0, fromTreasury(treasury.ValidateRecalls(b.ids()))
 	case *Payout:
 		if len(b.Payouts) == 0 {
 			return 0, checkReference(b.Reference)
@@ -196,7 +203,11 @@ func checkTexts(payload any) *Refusal {
 		if b.Payee == "" {
 			return refuse(MalformedPayload, Field{"field", "payee"}, Field{"reason", "out_of_range"})
 		}
-		return cmp.Or(b.checkText(), checkAmount(b.Amount))
+		return cmp.Or(checkPayee(b.Payee), checkAmount(b.Amount))
+	case *SetAccount:
+		return fromTreasury(treasury.ValidateAddress(b.Address))
+	case *Debit:
+		return b.checkForm()
 	case *SetPayee:
 		return fromTreasury(treasury.Payee{Name: b.Payee, Address: b.Address}.Validate())
 	case *SetDisplayName:
@@ -228,6 +239,10 @@ func checkNumbers(payload any) *Refusal {
 		if b.Weight > oracle.MaxWeight {
 			return refuse(LimitExceeded, Field{"limit", oracle.LimitWeight}, number("max", oracle.MaxWeight))
 		}
+	case *SetAgreement:
+		return fromOracle(b.Agreement().Validate())
+	case *SetBudget:
+		return fromTreasury(b.budget().Validate())
 	case *SetHouse:
 		return fromTreasury(treasuryHouse(b.House).Validate())
 	case *SetAsset:
@@ -250,6 +265,8 @@ func checkAgainst(payload any, g *genesis.Signed) *Refusal {
 	switch b := payload.(type) {
 	case *SetMarket:
 		return b.checkWindow(g)
+	case *SetAdminRules:
+		return AdminRules{Threshold: b.Threshold, DelayEpochs: b.DelayEpochs}.check(g)
 	case *SetTreasury:
 		return cmp.Or(b.checkWindow(g), fromTreasury(treasuryParams(b.Treasury, g.EpochBlocks).Validate()))
 	case *RegisterPrincipal:

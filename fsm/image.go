@@ -3,10 +3,14 @@ package fsm
 import (
 	"crypto/sha256"
 	"encoding/binary"
+	"math/bits"
 
-	"golang.org/x/crypto/cryptobyte"
+	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/fsm/signature"
+	"github.com/tallyvault/tallyvault/internal/row"
 )
 
 // The state image is the state as a sequence of rows. A row is the tag of its table,
@@ -35,159 +39,151 @@ const (
 	rowRules
 	rowEra
 	rowWitnessing
+	rowAdminRules
+	rowDelayed
+	rowRecovered
 )
 
 // image calls emit with every row of the state. A row is only valid during the call.
 func (s *state) image(emit func(row []byte)) {
-	scratch := make([]byte, 0, 4<<10)
-	var builder cryptobyte.Builder // shared by all rows: there may be millions
-	row := func(tag uint8, fill func(b *cryptobyte.Builder)) {
-		builder = *cryptobyte.NewBuilder(scratch[:0])
-		builder.AddUint8(tag)
-		fill(&builder)
-		scratch = builder.BytesOrPanic()
-		emit(scratch)
+	c := new(coder)
+	// write emits a row. It returns true, so that a scan goes on.
+	write := func(tag uint8, fields func()) bool {
+		c.Begin(tag)
+		fields()
+		emit(c.Row())
+		return true
 	}
 	prefixed := func(tag uint8) func([]byte) {
-		return func(inner []byte) {
-			scratch = append(append(scratch[:0], tag), inner...)
-			emit(scratch)
-		}
+		return func(inner []byte) { write(tag, func() { c.Bytes(inner) }) }
 	}
-	row(rowScalars, s.addScalars)
-	row(rowRules, s.rules.add)
-	for _, c := range s.cuts {
-		row(rowCut, c.add)
+	write(rowScalars, func() { c.scalars(s) })
+	write(rowRules, func() { c.rules(&s.rules) })
+	for _, cut := range s.cuts {
+		write(rowCut, func() { c.cut(&cut) })
 	}
 	for _, reason := range s.alarms {
-		row(rowAlarm, func(b *cryptobyte.Builder) { addText(b, reason) })
+		write(rowAlarm, func() { c.Text(&reason) })
 	}
-	s.principals.Scan(func(_ string, p Principal) bool {
-		row(rowPrincipal, func(b *cryptobyte.Builder) { addText(b, p.Name); addText(b, p.Role); b.AddUint32(p.Keys) })
-		return true
+	s.principals.Scan(func(_ string, p Principal) bool { return write(rowPrincipal, func() { c.principal(&p) }) })
+	s.keys.Scan(func(_ string, k *Key) bool { return write(rowKey, func() { c.key(k) }) })
+	s.lanes.Scan(func(key string, nonce uint64) bool { return write(rowLane, func() { c.Text(&key); c.U64(&nonce) }) })
+	s.spent.Scan(func(id string, expires int64) bool { return write(rowSpent, func() { c.Text(&id); c.I64(&expires) }) })
+	s.references.Scan(func(key string, _ struct{}) bool { return write(rowReference, func() { c.Text(&key) }) })
+	s.due.Scan(func(key string, item dueItem) bool { return write(rowDue, func() { c.due(&key, &item) }) })
+	s.receivables.Scan(func(key string, r receivable) bool { return write(rowReceivable, func() { c.receivable(&key, &r) }) })
+	s.suspended.Scan(func(key string, away suspension) bool {
+		return write(rowSuspended, func() { c.suspension(&key, &away) })
 	})
-	s.keys.Scan(func(_ string, k *Key) bool { row(rowKey, k.add); return true })
-	s.lanes.Scan(func(key string, nonce uint64) bool {
-		row(rowLane, func(b *cryptobyte.Builder) { addText(b, key); b.AddUint64(nonce) })
-		return true
-	})
-	s.spent.Scan(func(id string, expires int64) bool {
-		row(rowSpent, func(b *cryptobyte.Builder) { addText(b, id); b.AddUint64(uint64(expires)) })
-		return true
-	})
-	s.references.Scan(func(reference string, _ struct{}) bool {
-		row(rowReference, func(b *cryptobyte.Builder) { addText(b, reference) })
-		return true
-	})
-	s.due.Scan(func(key string, item dueItem) bool {
-		row(rowDue, func(b *cryptobyte.Builder) { addText(b, key); item.add(b) })
-		return true
-	})
-	s.imageDebts(row)
+	s.losses.Scan(func(key string, lost Losses) bool { return write(rowLosses, func() { c.losses(&key, &lost) }) })
 	s.oracle.Image(prefixed(rowOracle))
 	s.ledger.Image(prefixed(rowLedger))
-	s.imageMembers(row)
+	s.imageMembers(c, write)
 	s.book.Image(prefixed(rowBook))
 	if s.asset != (genesis.Asset{}) {
-		row(rowAsset, func(b *cryptobyte.Builder) { addAsset(b, s.asset) })
+		write(rowAsset, func() { c.asset(&s.asset) })
 	}
-	s.displayNames.Scan(func(key, name string) bool {
-		row(rowDisplayName, func(b *cryptobyte.Builder) { addText(b, key); addText(b, name) })
-		return true
-	})
+	s.displayNames.Scan(func(key, name string) bool { return write(rowDisplayName, func() { c.Text(&key, &name) }) })
 	if s.witnessing.Since > 0 {
-		row(rowWitnessing, s.witnessing.add)
+		write(rowWitnessing, func() { c.witnessing(&s.witnessing) })
+	}
+	if s.admin != (AdminRules{}) {
+		write(rowAdminRules, func() { c.adminRules(&s.admin) })
+	}
+	s.delayed.Scan(func(_ string, d *Delayed) bool { return write(rowDelayed, func() { c.delayed(d) }) })
+	if s.recovered > 0 {
+		write(rowRecovered, func() { c.U64(&s.recovered) })
 	}
 }
 
-// imageMembers emits the committees of all eras. The row of an era follows the members and
-// changes of the era that it ended.
-func (s *state) imageMembers(row func(tag uint8, fill func(b *cryptobyte.Builder))) {
-	one := func(members []*member, changes []Change) {
-		for _, m := range members {
-			row(rowMember, m.add)
-		}
-		for _, c := range changes {
-			row(rowChange, c.add)
-		}
+// coder describes each row of the image once, for writing and for reading.
+type coder struct{ row.Coder }
+
+func (c *coder) scalars(s *state) {
+	size, hashes := s.edge.Size(), s.edge.Hashes()
+	c.U64(&s.number)
+	c.I64(&s.clock.now, &s.clock.median)
+	c.U64(&s.clock.tick, &s.clock.height, &s.clock.remainder, &s.cutCount, &s.digestAt.epoch, &s.digestAt.cut,
+		&s.commands, &s.dueSequence, &s.waiting, &s.heldUntil, &size)
+	if c.Reading() {
+		hashes = make([]tlog.Hash, bits.OnesCount64(size))
 	}
-	for i, p := range s.past {
-		one(p.members, p.Changes)
-		row(rowEra, func(b *cryptobyte.Builder) {
-			addText(b, string(s.genesis.Eras()[i].Envelope.JSON()))
-			b.AddUint64(p.cuts)
-		})
+	for i := range hashes {
+		c.Bytes(hashes[i][:])
 	}
-	one(s.members, s.changes)
+	if c.Reading() {
+		var err error
+		s.edge, err = proof.NewEdge(size, hashes)
+		c.Fail(err)
+	}
+	c.Flag(&s.dirty)
+	c.Bytes(s.chain[:])
+	c.Bytes(s.seed[:])
+	c.cut(&s.final)
 }
 
-// imageDebts emits what payers and providers owe.
-func (s *state) imageDebts(row func(tag uint8, fill func(b *cryptobyte.Builder))) {
-	s.receivables.Scan(func(key string, r receivable) bool {
-		row(rowReceivable, func(b *cryptobyte.Builder) { addText(b, key); addText(b, r.market); b.AddUint64(r.settlement) })
-		return true
-	})
-	s.suspended.Scan(func(key string, away suspension) bool {
-		row(rowSuspended, func(b *cryptobyte.Builder) {
-			addText(b, key)
-			addText(b, away.place)
-			b.AddUint64(away.reserved.Hi)
-			b.AddUint64(away.reserved.Lo)
-		})
-		return true
-	})
-	s.losses.Scan(func(provider string, lost Losses) bool {
-		row(rowLosses, func(b *cryptobyte.Builder) {
-			addText(b, provider)
-			for _, v := range [...]Amount{lost.Refunded, lost.Fined, lost.Owed} {
-				b.AddUint64(v.Hi)
-				b.AddUint64(v.Lo)
-			}
-		})
-		return true
-	})
+func (c *coder) rules(r *activeRules) {
+	c.U32(&r.number)
+	c.Text(&r.release)
+	c.U32(&r.next.Number)
+	c.Text(&r.next.Release)
+	c.U64(&r.next.FromHeight)
 }
 
-func (s *state) addScalars(b *cryptobyte.Builder) {
-	c := s.clock
-	for _, v := range []uint64{
-		s.number, uint64(c.now), uint64(c.median), c.tick, c.height, c.remainder, s.cutCount,
-		s.digestAt.epoch, s.digestAt.cut, s.commands, s.dueSequence, s.waiting, s.heldUntil, s.edge.Size(),
-	} {
-		b.AddUint64(v)
+func (c *coder) cut(cut *Cut) {
+	c.U64(&cut.Number, &cut.Size)
+	c.Bytes(cut.Root[:])
+}
+
+func (c *coder) principal(p *Principal) {
+	c.Text(&p.Name, &p.Role)
+	c.U32(&p.Keys)
+}
+
+func (c *coder) key(k *Key) {
+	var raw [32]byte
+	if !c.Reading() {
+		raw = k.Public()
 	}
-	for _, h := range s.edge.Hashes() {
-		b.AddBytes(h[:])
+	c.Bytes(raw[:])
+	c.Text(&k.Principal, &k.Role)
+	c.U64(&k.From, &k.Until)
+	row.Each(&c.Coder, row.Short, &k.Scopes, MaxScopes, func(scope *string) { c.Text(scope) })
+	if !c.Reading() {
+		return
 	}
-	b.AddUint8(flag(s.dirty))
-	b.AddBytes(s.chain[:])
-	b.AddBytes(s.seed[:])
-	s.final.add(b)
-}
-
-func (c Cut) add(b *cryptobyte.Builder) {
-	b.AddUint64(c.Number)
-	b.AddUint64(c.Size)
-	b.AddBytes(c.Root[:])
-}
-
-func (k *Key) add(b *cryptobyte.Builder) {
-	raw := k.Public()
-	b.AddBytes(raw[:])
-	addText(b, k.Principal)
-	addText(b, k.Role)
-	b.AddUint64(k.From)
-	b.AddUint64(k.Until)
-	b.AddUint8(uint8(len(k.Scopes)))
-	for _, scope := range k.Scopes {
-		addText(b, scope)
+	var err error
+	if k.public, err = signature.CheckPublicKey(raw); err == nil {
+		k.ID = keyIDOf(k.public)
 	}
+	c.Fail(err)
 }
 
-func (d dueItem) add(b *cryptobyte.Builder) {
-	b.AddUint8(d.kind)
-	addText(b, d.id)
-	b.AddUint64(d.number)
+func (c *coder) due(key *string, d *dueItem) {
+	c.Text(key)
+	c.U8(&d.kind)
+	c.Text(&d.id)
+	c.U64(&d.number)
+}
+
+func (c *coder) receivable(key *string, r *receivable) {
+	c.Text(key, &r.market)
+	c.U64(&r.settlement)
+}
+
+func (c *coder) suspension(key *string, away *suspension) {
+	c.Text(key, &away.place)
+	c.Amount(&away.reserved)
+}
+
+func (c *coder) losses(provider *string, lost *Losses) {
+	c.Text(provider)
+	c.Amount(&lost.Refunded, &lost.Fined, &lost.Owed)
+}
+
+func (c *coder) asset(a *genesis.Asset) {
+	c.Text(&a.Name, &a.Symbol)
+	c.U8(&a.Decimals)
 }
 
 // digest returns SHA-256 over the rows of the image, each behind its length.

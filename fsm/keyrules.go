@@ -67,7 +67,7 @@ func (s *state) checkEnd(key *Key) *Refusal {
 	if refusal := s.checkLive(key); refusal != nil {
 		return refusal
 	}
-	if key.Has(scopeThreshold) && s.adminsWithout(key.ID) < int(s.genesis.AdminThreshold) {
+	if key.Has(scopeThreshold) && len(s.adminsWithout(key.ID)) < s.threshold() {
 		return refuse(InvalidTransition, Field{"key", key.ID.String()}, Field{"current", "last_admins"}, Field{"allowed", "register_key"})
 	}
 	return nil
@@ -156,4 +156,28 @@ func (a *apply) revokePrincipalKey(b *RevokePrincipalKey) ([]Field, *Refusal) {
 
 	a.s.endKey(key.ID, a.s.clock.height)
 	return []Field{{"principal", key.Principal}, {"key", key.ID.String()}, number("until", a.s.clock.height)}, nil
+}
+
+// RevokePrincipal ends all keys of a principal.
+type RevokePrincipal struct {
+	ThresholdHeader `doc:"Immediately ends all keys of a principal, also those that it makes while the command collects signatures. register_key readmits it."`
+	Principal       string `json:"principal" form:"id"`
+}
+
+func (a *apply) revokePrincipal(b *RevokePrincipal) ([]Field, *Refusal) {
+	p, known := a.s.principals.Get(b.Principal)
+	if !known {
+		return nil, refuse(NotFound, Field{"kind", "principal"}, Field{"id", clip(b.Principal)})
+	}
+	keys, admins := a.s.liveKeysOf(p.Name, p.Role), a.s.adminsWithout(KeyID{})
+	switch {
+	case len(keys) == 0:
+		return nil, refuse(InvalidTransition, Field{"principal", p.Name}, Field{"current", "revoked"}, Field{"allowed", "register_key"})
+	case contains(admins, p.Name) && len(admins) <= a.s.threshold():
+		return nil, refuse(InvalidTransition, Field{"reason", reasonLastAdmins}, Field{"principal", p.Name}, number("required", uint64(a.s.threshold())))
+	}
+	for _, id := range keys {
+		a.s.endKey(id, a.s.clock.height)
+	}
+	return []Field{{"principal", p.Name}, {"role", p.Role}, number("keys", uint64(len(keys))), number("until", a.s.clock.height)}, nil
 }

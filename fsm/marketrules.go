@@ -9,12 +9,12 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// MaxMetersPerCommand bounds register_meters, so that its work units fit an entry.
+// MaxMetersPerCommand bounds register_meters and set_meters, so that their work units fit an entry.
 const MaxMetersPerCommand = 256
 
 // registerMeters registers either all of the meters or none.
 func (a *apply) registerMeters(b *RegisterMeters) ([]Field, *Refusal) {
-	if refusal := b.checkCount(); refusal != nil {
+	if refusal := checkMeterCount(len(b.Meters)); refusal != nil {
 		return nil, refusal
 	}
 	// Package oracle checks and adds one meter at a time, so they are added to a copy first.
@@ -23,8 +23,8 @@ func (a *apply) registerMeters(b *RegisterMeters) ([]Field, *Refusal) {
 		if row.CountsFrom > a.s.clock.now {
 			return nil, refuse(MalformedPayload, Field{"field", "counts_from"}, Field{"reason", "out_of_range"})
 		}
-		if p, known := a.s.principals.Get(row.Payer); !known || p.Role != genesis.RolePayer {
-			return nil, refuse(NotFound, Field{"kind", "payer"}, Field{"id", clip(row.Payer)})
+		if refusal := a.s.checkRole(row.Payer, genesis.RolePayer); refusal != nil {
+			return nil, refusal
 		}
 		if refusal := trial.AddMeter(row.meter(b.Market, a.s.clock.now)); refusal != nil {
 			return nil, fromOracle(refusal)
@@ -35,8 +35,8 @@ func (a *apply) registerMeters(b *RegisterMeters) ([]Field, *Refusal) {
 	return []Field{{"market", b.Market}, number("meters", uint64(len(b.Meters)))}, nil
 }
 
-func (b *RegisterMeters) checkCount() *Refusal {
-	if len(b.Meters) == 0 || len(b.Meters) > MaxMetersPerCommand {
+func checkMeterCount(n int) *Refusal {
+	if n == 0 || n > MaxMetersPerCommand {
 		return refuse(LimitExceeded, Field{"limit", "meters_per_command"}, number("max", MaxMetersPerCommand))
 	}
 	return nil
@@ -65,8 +65,8 @@ func (a *apply) rebaseMeter(b *RebaseMeter) ([]Field, *Refusal) {
 }
 
 func (a *apply) setOracleWeight(b *SetOracleWeight) ([]Field, *Refusal) {
-	if p, known := a.s.principals.Get(b.Oracle); !known || p.Role != genesis.RoleOracle {
-		return nil, refuse(NotFound, Field{"kind", "oracle"}, Field{"id", clip(b.Oracle)})
+	if refusal := a.s.checkRole(b.Oracle, genesis.RoleOracle); refusal != nil {
+		return nil, refusal
 	}
 	if refusal := a.s.oracle.SetOracleWeight(b.OracleWeight.Market, b.Oracle, b.Weight); refusal != nil {
 		return nil, fromOracle(refusal)

@@ -3,73 +3,64 @@ package fsm
 import (
 	"fmt"
 
-	"golang.org/x/crypto/cryptobyte"
-
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 )
 
-// add encodes a member's row of the state image. The seat is not written: it is the
-// position of the row. The same holds for the number of a Change.
-func (m Member) add(b *cryptobyte.Builder) {
-	addText(b, m.Name)
-	for _, key := range [][32]byte{m.NodeKey, m.CosignerKey, m.SealingKey, m.RecoveryKey} {
-		b.AddBytes(key[:])
+// imageMembers writes the committees of all eras. The row of an era follows the members and
+// changes of the era that it ended.
+func (s *state) imageMembers(c *coder, write func(tag uint8, fields func()) bool) {
+	one := func(members []*member, changes []Change) {
+		for _, m := range members {
+			write(rowMember, func() { c.member(&m.Member) })
+		}
+		for _, change := range changes {
+			write(rowChange, func() { c.change(&change) })
+		}
 	}
-	addText(b, m.PeerAddress)
-	addText(b, m.APIAddress)
-	b.AddUint64(m.From)
-	b.AddUint64(m.Until)
-	b.AddUint8(flag(m.Seen))
-	b.AddUint8(flag(m.SealedLogKey != nil))
-	if m.SealedLogKey != nil {
-		addText(b, string(m.SealedLogKey.Enc))
-		addText(b, string(m.SealedLogKey.Ciphertext))
+	for i, p := range s.past {
+		one(p.members, p.Changes)
+		write(rowEra, func() { c.Text(new(string(s.genesis.Eras()[i].Envelope.JSON()))); c.U64(&p.cuts) })
 	}
+	one(s.members, s.changes)
 }
 
-func (m *Member) read(in *cryptobyte.String) bool {
-	var seen, sealed uint8
-	ok := readText(in, &m.Name) && in.CopyBytes(m.NodeKey[:]) && in.CopyBytes(m.CosignerKey[:]) && in.CopyBytes(m.SealingKey[:]) && in.CopyBytes(m.RecoveryKey[:]) &&
-		readText(in, &m.PeerAddress) && readText(in, &m.APIAddress) && in.ReadUint64(&m.From) && in.ReadUint64(&m.Until) &&
-		in.ReadUint8(&seen) && seen <= 1 && in.ReadUint8(&sealed) && sealed <= 1
-	m.Seen = seen == 1
-	if !ok || sealed == 0 {
-		return ok
+// member codes a member. The seat is not written: it is the position of the row. The same holds for
+// the number of a Change.
+func (c *coder) member(m *Member) {
+	c.Text(&m.Name)
+	for _, key := range [...]*[32]byte{&m.NodeKey, &m.CosignerKey, &m.SealingKey, &m.RecoveryKey} {
+		c.Bytes(key[:])
 	}
-	var enc, ciphertext string
-	ok = readText(in, &enc) && readText(in, &ciphertext)
-	m.SealedLogKey = &genesis.SealedKey{Node: m.Name, Enc: []byte(enc), Ciphertext: []byte(ciphertext)}
-	return ok && m.SealedLogKey.WellFormed()
+	c.Text(&m.PeerAddress, &m.APIAddress)
+	c.U64(&m.From, &m.Until)
+	sealed := m.SealedLogKey != nil
+	if c.Flag(&m.Seen, &sealed); !sealed {
+		return
+	}
+	if c.Reading() {
+		m.SealedLogKey = &genesis.SealedKey{Node: m.Name}
+	}
+	c.Blob(&m.SealedLogKey.Enc, &m.SealedLogKey.Ciphertext)
+	c.Require(m.SealedLogKey.WellFormed(), "the sealed log key is malformed")
 }
 
-func (c Change) add(b *cryptobyte.Builder) {
-	addText(b, string(c.Old))
-	addText(b, string(c.New))
-	b.AddUint32(c.Faulty)
-	addText(b, c.Standing)
-	b.AddUint64(c.Decided)
-	b.AddUint64(c.Ended)
-	c.Cut.add(b)
-	b.AddUint64(c.Header)
-}
-
-func (c *Change) read(in *cryptobyte.String) bool {
-	var leaving, joining string
-	ok := readText(in, &leaving) && readText(in, &joining) && in.ReadUint32(&c.Faulty) && readText(in, &c.Standing) &&
-		in.ReadUint64(&c.Decided) && in.ReadUint64(&c.Ended) && c.Cut.read(in) && in.ReadUint64(&c.Header)
-	c.Old, c.New = []uint8(leaving), []uint8(joining)
-	return ok
+func (c *coder) change(change *Change) {
+	c.Blob(&change.Old, &change.New)
+	c.U32(&change.Faulty)
+	c.Text(&change.Standing)
+	c.U64(&change.Decided, &change.Ended)
+	c.cut(&change.Cut)
+	c.U64(&change.Header)
 }
 
 // loadEra reads the row of an era. The members and changes before it are those of the era
 // that it ended.
-func (s *state) loadEra(in *cryptobyte.String) error {
+func (s *state) loadEra(c *coder) error {
 	var file string
 	var cuts uint64
-	if !readText(in, &file) || !in.ReadUint64(&cuts) {
-		return errImage
-	}
+	c.Text(&file)
+	c.U64(&cuts)
 	e, err := genesis.ParseEraText([]byte(file))
 	if err != nil {
 		return err

@@ -3,12 +3,12 @@ package fsm
 import (
 	"crypto/sha256"
 	"errors"
-
-	"golang.org/x/crypto/cryptobyte"
+	"math"
 
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/signature"
 	"github.com/tallyvault/tallyvault/fsm/strict"
+	"github.com/tallyvault/tallyvault/internal/row"
 )
 
 // Outcome is the result of one logged command.
@@ -40,106 +40,47 @@ func (o *Outcome) Link(previous [32]byte) [32]byte {
 	return sha256.Sum256(bound.appendRecord(previous[:]))
 }
 
-func addFields(b *cryptobyte.Builder, fields []Field) {
-	b.AddUint16(uint16(len(fields)))
-	for _, f := range fields {
-		addText(b, f.Name)
-		addText(b, f.Value)
-	}
-}
-
-func addText(b *cryptobyte.Builder, s string) {
-	b.AddUint16(uint16(len(s)))
-	b.AddBytes([]byte(s))
-}
-
-func readText(s *cryptobyte.String, out *string) bool {
-	var text cryptobyte.String
-	if !s.ReadUint16LengthPrefixed(&text) {
-		return false
-	}
-	*out = string(text)
-	return true
-}
-
-func readFields(s *cryptobyte.String) ([]Field, bool) {
-	var n uint16
-	if !s.ReadUint16(&n) {
-		return nil, false
-	}
-	var fields []Field
-	for range n {
-		var f Field
-		if !readText(s, &f.Name) || !readText(s, &f.Value) {
-			return nil, false
-		}
-		fields = append(fields, f)
-	}
-	return fields, true
-}
-
 // Record encodes the outcome for the sequence of outcomes beside the journal.
 func (o *Outcome) Record() []byte { return o.appendRecord(nil) }
 
 func (o *Outcome) appendRecord(before []byte) []byte {
-	b := cryptobyte.NewBuilder(append(make([]byte, 0, 192), before...))
-	b.AddBytes(o.ID[:])
-	b.AddUint16(uint16(o.Type))
-	for _, v := range []uint64{o.Ordinal, o.Entry, o.Leaf, o.Height, uint64(o.At)} {
-		b.AddUint64(v)
-	}
-	b.AddUint8(flag(o.Unconsumed))
-	if o.Refusal == nil {
-		b.AddUint16(0)
-		addFields(b, o.Result)
-	} else {
-		n, _ := o.Refusal.Code.row()
-		b.AddUint16(uint16(n))
-		addFields(b, o.Refusal.Fields)
-	}
-	b.AddUint16(uint16(len(o.Receipts)))
-	for _, leaf := range o.Receipts {
-		b.AddUint64(leaf)
-	}
-	return b.BytesOrPanic()
+	c := coder{row.Write(append(make([]byte, 0, 192), before...))}
+	c.outcome(o)
+	return c.Row()
 }
 
 var errOutcome = errors.New("outcome record is damaged")
 
 // ParseOutcome decodes a record.
 func ParseOutcome(record []byte) (*Outcome, error) {
-	s := cryptobyte.String(record)
-	var o Outcome
-	var tag, code, receipts uint16
-	var at uint64
-	var unconsumed uint8
-	ok := s.CopyBytes(o.ID[:]) && s.ReadUint16(&tag) &&
-		s.ReadUint64(&o.Ordinal) && s.ReadUint64(&o.Entry) && s.ReadUint64(&o.Leaf) &&
-		s.ReadUint64(&o.Height) && s.ReadUint64(&at) && s.ReadUint8(&unconsumed) && s.ReadUint16(&code)
-	if !ok || unconsumed > 1 || int(code) > len(codeTable) {
+	o, c := new(Outcome), coder{row.Read(record)}
+	if c.outcome(o); c.End() != nil {
 		return nil, errOutcome
 	}
-	o.Type, o.At, o.Unconsumed = Type(tag), int64(at), unconsumed == 1
-	fields, ok := readFields(&s)
-	if !ok || !s.ReadUint16(&receipts) {
-		return nil, errOutcome
+	return o, nil
+}
+
+func (c *coder) outcome(o *Outcome) {
+	code, fields := 0, &o.Result
+	if o.Refusal != nil {
+		code, _ = o.Refusal.Code.row()
 	}
-	if code == 0 {
-		o.Result = fields
-	} else {
-		o.Refusal = &Refusal{Code: codeTable[code-1].code, Fields: fields}
-	}
-	for range receipts {
-		var leaf uint64
-		if !s.ReadUint64(&leaf) {
-			return nil, errOutcome
+	c.Bytes(o.ID[:])
+	tag := c.Len(row.Long, int(o.Type))
+	c.U64(&o.Ordinal, &o.Entry, &o.Leaf, &o.Height)
+	c.I64(&o.At)
+	c.Flag(&o.Unconsumed)
+	if code = c.Len(row.Long, code); c.Reading() {
+		o.Type = Type(tag)
+		if c.Require(code <= len(codeTable), "unknown code"); code > 0 && c.Err() == nil {
+			o.Refusal = &Refusal{Code: codeTable[code-1].code}
 		}
-		o.Receipts = append(o.Receipts, leaf)
 	}
-	if !s.Empty() {
-		return nil, errOutcome
+	if o.Refusal != nil {
+		fields = &o.Refusal.Fields
 	}
-	return &o, nil
+	row.Each(&c.Coder, row.Long, fields, math.MaxUint16, func(f *Field) { c.Text(&f.Name, &f.Value) })
+	row.Each(&c.Coder, row.Long, &o.Receipts, math.MaxUint16, func(leaf *uint64) { c.U64(leaf) })
 }
 
 // outcomeJSON is the form of an outcome in the API.

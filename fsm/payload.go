@@ -84,7 +84,7 @@ type ObservedValue struct {
 type Exclusion struct {
 	Number uint64 `json:"number" doc:"reading number"`
 	Total  uint64 `json:"total" doc:"all register units of the meter that do not count, from its last rebase on"`
-	Reason string `json:"reason" doc:"the physical limit that the meter exceeded" enum:"rate,step,night,dark"`
+	Reason string `json:"reason" doc:"the physical limit that the meter exceeded; from rules 2 on also the finding of a verifier" enum:"rate,step,night,dark,not_found,not_working,duplicate,ineligible,no_evidence,sample"`
 }
 
 // Settle settles the credited readings of a meter before their time.
@@ -174,7 +174,7 @@ type SetOracleWeight struct {
 type SetMarket struct {
 	ThresholdHeader `doc:"Adds a market, or replaces the row of an existing one from an epoch on."`
 	genesis.Market
-	ActivationEpoch uint64 `json:"activation_epoch" doc:"first epoch in which the row applies"`
+	ActivationEpoch uint64 `json:"activation_epoch" doc:"first epoch in which the row applies; from rules 2 on, 0 replaces the row from the beginning while the market has credited nothing"`
 }
 
 // RollbackMarket undoes a change of a market's row.
@@ -309,8 +309,8 @@ type Execute struct {
 
 // Veto ends a disbursement that has not been executed yet.
 type Veto struct {
-	Header       `doc:"Ends a disbursement that has not been executed yet."`
-	Disbursement [32]byte `json:"disbursement"`
+	Header       `doc:"Ends a disbursement that has not been executed yet, or a threshold command that waits for the admins' delay."`
+	Disbursement [32]byte `json:"disbursement" doc:"or the identity of the waiting command"`
 	Reason       string   `json:"reason" doc:"one line, at most 256 bytes"`
 }
 
@@ -373,7 +373,7 @@ type PaymentTerms struct {
 
 // Payout records the references of the bank transfers that pay withdrawals: one, or a list of them.
 type Payout struct {
-	ThresholdHeader `doc:"Records the references of the payments that the committee makes outside the cluster for withdrawals: either one withdrawal with its reference, or a list."`
+	ThresholdHeader `doc:"Records the references of the payments that the committee makes outside the cluster for withdrawals: either one withdrawal with its reference, or a list. From rules 2 on, a payment with terms and without a withdrawal makes the withdrawal itself, only to a registered account."`
 	Withdrawal      [32]byte `json:"withdrawal,optional"`
 	Reference       string   `json:"reference,optional" doc:"identifies the payment outside the cluster; can be used only once, whatever its upper and lower case and spaces are. ASCII and the letters of Latin-1"`
 	PaymentTerms

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"crypto/sha256"
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -12,6 +13,9 @@ func (a *apply) payout(signers []string, b *Payout) ([]Field, *Refusal) {
 	one := func(row PayoutRow) ([]treasury.Effect, *Refusal) {
 		if !genesis.PlainText(row.Reference, treasury.MaxReference) {
 			return nil, refuse(MalformedPayload, Field{"field", "reference"}, Field{"reason", "out_of_range"})
+		}
+		if row.IsUnrequested() && a.s.rules.number >= rules2 {
+			return a.payOutAtOnce(signers, row)
 		}
 		if refusal := a.s.checkTerms(row.Withdrawal, row.PaymentTerms); refusal != nil {
 			return nil, refusal
@@ -26,6 +30,33 @@ func (a *apply) payout(signers []string, b *Payout) ([]Field, *Refusal) {
 		return nil, refusal
 	}
 	return a.eachPayment(len(b.Payouts), func(i int) ([]treasury.Effect, *Refusal) { return one(b.Payouts[i]) })
+}
+
+// IsUnrequested reports whether a payment makes its withdrawal itself: it has terms, but no id.
+func (r PayoutRow) IsUnrequested() bool {
+	return r.Withdrawal == [32]byte{} && r.PaymentTerms != PaymentTerms{}
+}
+
+// PayoutID returns the id of the withdrawal that a payout without a request makes.
+func PayoutID(reference string) Identity { return Identity(derivedID("payout ", reference)) }
+
+// DebitID returns the id of the withdrawal that a debit makes.
+func DebitID(reference string) Identity { return Identity(derivedID("debit ", reference)) }
+
+func derivedID(kind, reference string) treasury.ID {
+	normal, _ := treasury.NormalizeReference(reference) // the book refuses an invalid one
+	return sha256.Sum256([]byte(kind + normal))
+}
+
+// payOutAtOnce pays a payer or a provider without her request. All checks of withdraw apply.
+func (a *apply) payOutAtOnce(signers []string, row PayoutRow) ([]treasury.Effect, *Refusal) {
+	account := treasury.AccountID(row.Account)
+	if refusal := cmp.Or(checkPayee(row.Payee), a.s.checkOwed(account, row.Amount)); refusal != nil {
+		return nil, refusal
+	}
+	id := treasury.ID(PayoutID(row.Reference))
+	effects, refused := a.s.book.PayOutAtOnce(a.s.ledger, treasuryClock(a.s), joinNames(signers), id, account, row.Amount, row.Payee, row.Reference)
+	return effects, fromTreasury(refused)
 }
 
 // recordPayout records the results of bank transfers.
@@ -71,24 +102,42 @@ func (a *apply) recordLostPayout(signers []string, row PayoutResult) ([]treasury
 	case a.s.checkHold() != nil:
 		return nil, a.s.checkHold()
 	case row.Result == treasury.Failed.String():
+		owed, _ := a.s.book.OwedPayout(clip(row.Reference))
 		if refused := a.s.book.DropOwedPayout(account, row.Amount, clip(row.Reference)); refused != nil {
 			return nil, fromTreasury(refused)
 		}
-		a.s.resumePayer(account)
+		a.recordDropped(owed, signers)
 		return nil, nil
 	case a.s.heldUntil == 0:
 		return nil, refuse(InvalidTransition, Field{"current", "no_recovery"}, Field{"allowed", "none"})
 	case row.Result != treasury.Paid.String():
 		return nil, refuse(MalformedPayload, Field{"field", "result"}, Field{"reason", "unsupported"})
-	case !genesis.PlainLines(row.Payee, treasury.MaxPayee):
-		return nil, refuse(MalformedPayload, Field{"field", "payee"}, Field{"reason", "out_of_range"})
+	case checkPayee(row.Payee) != nil:
+		return nil, checkPayee(row.Payee)
 	}
-	reference, _ := treasury.NormalizeReference(row.Reference) // the book refuses an invalid one
-	effects, refused := a.s.book.RecordLostPayout(a.s.ledger, treasuryClock(a.s), treasury.LostPayout{
-		ID: sha256.Sum256([]byte("lost withdrawal " + reference)), Account: account, Amount: row.Amount, Payee: row.Payee,
+	lost := treasury.LostPayout{
+		ID: derivedID("lost withdrawal ", row.Reference), Account: account, Amount: row.Amount, Payee: row.Payee,
 		Reference: clip(row.Reference), By: joinNames(signers),
-	})
+	}
+	effects, refused := a.s.book.RecordLostPayout(a.s.ledger, treasuryClock(a.s), lost)
+	if refused == nil && len(effects) == 0 {
+		a.owedNotice(NoticeOwed, lost)
+	}
 	return effects, fromTreasury(refused)
+}
+
+// recordDropped records that an account no longer owes a payout, so that it can pay its other debts.
+func (a *apply) recordDropped(p treasury.LostPayout, signers []string) {
+	p.By = joinNames(signers)
+	a.owedNotice(NoticeDropped, p)
+	a.s.resumePayer(p.Account)
+}
+
+func (a *apply) owedNotice(event string, p treasury.LostPayout) {
+	if a.s.rules.number >= rules2 {
+		a.notice(event, Field{"account", string(p.Account)}, Field{"amount", p.Amount.String()}, Field{"reference", p.Reference},
+			Field{"payee", p.Payee}, Field{"by", p.By})
+	}
 }
 
 // resumeOwedPayouts schedules a debit if an account has the money for a lost payout that it owes.

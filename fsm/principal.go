@@ -41,6 +41,14 @@ func (s *state) checkPrincipal(name, role string) *Refusal {
 	return fromTreasury(s.ledger.CheckOpen(defaultAsset, accountsOf(name, role)...))
 }
 
+// checkRole checks that a principal exists and has a role.
+func (s *state) checkRole(name, role string) *Refusal {
+	if p, known := s.principals.Get(name); !known || p.Role != role {
+		return refuse(NotFound, Field{"kind", role}, Field{"id", clip(name)})
+	}
+	return nil
+}
+
 // accountsOf returns the accounts that a principal of the role needs.
 func accountsOf(name, role string) []treasury.AccountID {
 	switch role {

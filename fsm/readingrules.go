@@ -78,6 +78,10 @@ func (a *apply) applyEffects(effects []oracle.Effect) {
 			a.s.schedule(f.Height, dueItem{kind: dueRelease, id: f.Market, number: f.Settlement})
 		case oracle.DueSettle:
 			a.s.schedule(f.Height, dueItem{kind: dueSettle, id: f.Meter})
+		case oracle.DueDispute:
+			a.s.schedule(f.Height, dueItem{kind: dueDispute, id: f.Market, number: f.Number})
+		case oracle.Cut:
+			a.recordCutUnits(f)
 		case oracle.Closed:
 			a.recordClosed(f)
 		case oracle.Credited:

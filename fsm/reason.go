@@ -21,8 +21,11 @@ const (
 // ReasonNotWitnessed explains why a node does not serve a receipt yet. Apply never uses it.
 const ReasonNotWitnessed = "not_witnessed"
 
-// reasonOtherTerms refuses a payment whose terms are not those of its withdrawal.
-const reasonOtherTerms = "other_terms"
+const (
+	reasonOtherTerms       = "other_terms" // the terms of a payment are not those of its withdrawal
+	reasonThresholdChanged = "threshold_changed"
+	reasonLastAdmins       = "last_admins"
+)
 
 // reasonTable lists the reasons with sentences of their own. The API, the command line and the
 // generated documentation use it.
@@ -45,8 +48,17 @@ var reasonTable = map[Code][]Reason{
 		{oracle.ReasonCredited, "Oracles have credited the excluded units since.", "See the newest settlements of the meter: tallyvault explain METER."},
 		{oracle.ReasonRestored, "The settlement is the result of a dispute, which is decided.", "No further step is possible."},
 		{oracle.ReasonExpired, "Nobody submitted such a reading in time.", "No units are lost: the next reading covers them."},
+		{oracle.ReasonRetired, "The meter is retired, and the reading was measured after that.", "Submit a reading of its last moment (until), and later ones for its successor: tallyvault explain METER."},
+		{oracle.ReasonAboveHighest, "The register is above the highest one that the meter may show.", "Check the register. The admins can raise the limit: tallyvault meter set METER --highest."},
+	},
+	Expired: {
+		{reasonThresholdChanged, "The admins have lowered the threshold since the command was written.", "Write and sign the command again."},
 	},
 	InvalidTransition: {
+		{oracle.ReasonChangedSince, "The agreement has changed since the command was written.", "Read it again (tallyvault agreement show), then write and sign the change again."},
+		{oracle.ReasonBackdated, "The amendment would lower a price or end a line in the past, and the agreement is in use.", "Let the change begin now or later. Correct an overpayment by a dispute with the reason not_owed."},
+		{oracle.ReasonCredited, "The market has credited readings, so its row cannot be replaced from the start.", "Change it from a later epoch on, without --from-start."},
+		{reasonLastAdmins, "Fewer admins than the threshold would be able to sign.", "Register another admin first, or lower the threshold: tallyvault admin rules."},
 		{oracle.ReasonNotNewest, "Only the newest change of a market can be rolled back, and those that are not valid yet.", "Name the newest one, or set the parameters with tallyvault market set."},
 		{oracle.ReasonWindowOver, "The change is too old to be rolled back.", "Set the parameters with tallyvault market set."},
 		{oracle.ReasonNotInTheFuture, "The activation epoch has begun already.", "Sign the change again for a later epoch, which leaves enough time for all signatures."},
@@ -56,7 +68,7 @@ var reasonTable = map[Code][]Reason{
 		{reasonChangePending, "Another change of the committee is not in effect yet.", "Wait for it, or cancel it: tallyvault node cancel-change."},
 		{reasonCommitteeSize, "A committee has 3, 5 or 7 nodes.", "To exchange a node, use tallyvault node replace."},
 		{reasonTooManyFaulty, "So many nodes must not lie in a committee of that size.", "State a lower number with --faulty: 0 for three nodes, at most 1 for five and 2 for seven."},
-		{oracle.ReasonFixed, "The asset of a market cannot change.", "Keep the asset: all markets use the money of the cluster."},
+		{oracle.ReasonFixed, "This cannot change: the asset of a market, or the market, parties, digits and start of a meter that has counted.", "Keep the asset. Give such a meter a successor: tallyvault meter move."},
 	},
 	NotFound: {
 		{ReasonNotWitnessed, "The record is final, but too few outside witnesses have cosigned it yet.", "Nothing is lost: try again later. tallyvault witness list shows which witness is missing."},
@@ -74,6 +86,8 @@ var reasonTable = map[Code][]Reason{
 		{treasury.ReasonZeroAmount, "The amount is zero.", "State an amount above zero."},
 		{treasury.ReasonAmount, "The amount is zero, or more than the ledger can hold.", "State an amount above zero."},
 		{treasury.ReasonSameAccount, "The money would return to the account from which it comes.", "Name another account."},
+		{treasury.ReasonOtherAddress, "Another payment address is registered for this recipient.", "State the registered address. Only the admins can change it: tallyvault account set, or tallyvault treasury set-payee."},
+		{treasury.ReasonNoAddress, "A payout without a request goes only to a registered account, and this owner has none.", "Register it (tallyvault account set), or let the owner withdraw the money."},
 		{treasury.ReasonAddressTaken, "The payment address belongs to another payee.", "Pay that payee, or compare the address with the invoice."},
 		{"external", "The account stands for the world outside the cluster.", "Name the account that gets the money: treasury, payer/NAME or provider/NAME."},
 		{"held", "The cluster itself keeps this account: its money waits for the end of dispute windows.", "Name the account without /held."},
@@ -86,7 +100,7 @@ var reasonTable = map[Code][]Reason{
 	InsufficientFunds: {
 		{"receivables", "The payer owes settlements, and cannot withdraw money before they are paid.", "Deposit what is missing: tallyvault explain PAYER shows how much."},
 		{"fines", "The provider owes fines for false readings.", "Withdraw at most the balance without the amount owed."},
-		{treasury.ReasonLostPayout, "The bank has paid the owner money that the account lacks since a recovery.", "Wait until the account has that amount, or deposit it: it is then debited. Cancelled withdrawals count too."},
+		{treasury.ReasonLostPayout, "The account owes a debit, or a payout that a recovery has lost.", "Wait until the account has that amount, or deposit it: it is then debited. Cancelled withdrawals count too."},
 		{"bond", "The bond of a dispute is higher than the balance.", "Deposit the difference, or dispute fewer settlements."},
 		{"open_readings", "A part of the money is owed for readings that are not settled yet.", "Withdraw at most the balance without the amount owed."},
 	},

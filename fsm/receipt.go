@@ -34,6 +34,7 @@ const (
 	KindDispute      = "dispute"
 	KindFine         = "fine"
 	KindRules        = "rules"
+	KindNotice       = "notice"
 )
 
 // Receipt is a journal leaf that states an effect of the rules.
@@ -73,6 +74,8 @@ const (
 	RefRejected = 'x'
 	// RefProvider finds the suspensions and readmissions of a provider.
 	RefProvider = 'v'
+	// RefSubject finds notices, and the receipts of the commands of rules 2, by the keys of [Subject].
+	RefSubject = 'n'
 )
 
 // NumberKey returns the key of a numbered object of a market.
@@ -102,7 +105,7 @@ type SettledReading struct {
 	Accepted   uint64   `json:"accepted" doc:"bit mask of the oracles that accepted it: 1 is the first of the receipt's oracles, 2 the second, 4 the third"`
 	Excluded   uint64   `json:"excluded,optional" doc:"the meter's excluded total from this reading on, if oracles changed it"`
 	ExcludedBy uint64   `json:"excluded_by,optional" doc:"bit mask of the oracles that stated this total or a higher one"`
-	Reason     string   `json:"reason,optional" doc:"why oracles changed the excluded total: rate, step, night or dark"`
+	Reason     string   `json:"reason,optional" doc:"why oracles changed the excluded total: a reason of attest, such as rate"`
 }
 
 // SettlementReceipt states a settlement for attested units. Its status is "held" (the
@@ -249,6 +252,7 @@ var receiptTable = []receiptRow{
 	{KindDispute, disputeCodec, func() any { return new(DisputeReceipt) }},
 	{KindFine, fineCodec, func() any { return new(FineReceipt) }},
 	{KindRules, rulesCodec, func() any { return new(RulesReceipt) }},
+	{KindNotice, noticeCodec, func() any { return new(NoticeReceipt) }},
 }
 
 // encodeReceipt encodes the body of a receipt as its leaf.
@@ -280,6 +284,8 @@ func encodeReceipt(body any) []byte {
 		return fineCodec.Append(nil, b)
 	case *RulesReceipt:
 		return rulesCodec.Append(nil, b)
+	case *NoticeReceipt:
+		return noticeCodec.Append(nil, b)
 	}
 	panic("fsm: a receipt of no known kind")
 }

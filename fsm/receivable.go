@@ -30,11 +30,15 @@ func (s *state) checkDebt(provider, meter string) *Refusal {
 
 // checkOwed refuses a withdrawal that would leave a payer without the money for readings that
 // are credited and not settled yet, or a provider without the money for its fines.
-func (s *state) checkOwed(key *Key, account treasury.AccountID, amount Amount) *Refusal {
-	owed, reason := s.oracle.Owed(key.Principal), "open_readings"
-	if key.Role == genesis.RoleProvider {
-		lost, _ := s.losses.Get(key.Principal)
+// A payer must first pay all settlements that it owes.
+func (s *state) checkOwed(account treasury.AccountID, amount Amount) *Refusal {
+	role, owner, _ := strings.Cut(string(account), "/")
+	owed, reason := s.oracle.Owed(owner), "open_readings"
+	if role == genesis.RoleProvider {
+		lost, _ := s.losses.Get(owner)
 		owed, reason = lost.Owed, "fines"
+	} else if s.hasReceivables(owner) {
+		return refuse(InsufficientFunds, Field{"account", string(account)}, Field{"reason", "receivables"})
 	}
 	if owed.IsZero() {
 		return nil

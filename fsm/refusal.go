@@ -147,14 +147,7 @@ func (r *Refusal) Error() string {
 }
 
 // Field returns the value of a named fact, or "".
-func (r *Refusal) Field(name string) string {
-	for _, f := range r.Fields {
-		if f.Name == name {
-			return f.Value
-		}
-	}
-	return ""
-}
+func (r *Refusal) Field(name string) string { return fieldNamed(r.Fields, name) }
 
 func refuse(code Code, fields ...Field) *Refusal { return &Refusal{Code: code, Fields: fields} }
 

@@ -121,7 +121,12 @@ func RefsOf(body any) []Ref {
 		return []Ref{{RefDisbursement, b.Disbursement.String()}}
 	case *WithdrawalReceipt:
 		return append(referenceIn(b.Reference), Ref{RefWithdrawal, b.Withdrawal.String()})
+	case *NoticeReceipt:
+		return subjectsIn(b.Facts)
 	case *ThresholdReceipt:
+		if _, t, _ := NewPayload(b.Command); rulesOf(t).Number >= rules2 {
+			return subjectsIn(b.Facts)
+		}
 		changesMarket := b.Command == TypeSetMarket.String() || b.Command == TypeRollbackMarket.String()
 		for _, f := range b.Facts {
 			switch {

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"golang.org/x/crypto/cryptobyte"
-
 	"github.com/tallyvault/tallyvault/fsm/strict"
 )
 
@@ -23,7 +21,16 @@ type RulesVersion struct {
 // defines the content of a number: new commands are in its row, and each changed behaviour is a
 // constant beside the table, which the changed code compares with state.rules. Everything else
 // belongs to the first row. A released row is frozen, and rules 1 are released: see deploy/journals.
-var rulesTable = append([]RulesVersion{{Number: 1, Release: "v1.0.0"}}, nextRules...)
+var rulesTable = append([]RulesVersion{
+	{Number: 1, Release: "v1.0.0"},
+	{Number: rules2, Release: "v1.1.0", commands: []Type{
+		TypeSetAgreement, TypeSetMeters, TypeSetAdminRules, TypeRevokePrincipal, TypeSetAccount, TypeDebit, TypeRecall, TypeSetBudget,
+	}},
+}, nextRules...)
+
+// rules2 also bring payouts without a request, notices of owed payouts, dispute windows that wait for a recovery,
+// and the changes behind UseRules of packages oracle and treasury.
+const rules2 = 2
 
 // OldestRules returns the oldest rules that this program knows.
 func OldestRules() RulesVersion { return rulesTable[0] }
@@ -188,7 +195,14 @@ func (a *apply) activateRules() {
 		return
 	}
 	a.receipt(KindRules, &RulesReceipt{ReceiptHead: a.head(KindRules), Rules: next.Number, Release: next.Release, Nodes: know})
-	a.s.rules = activeRules{number: next.Number, release: next.Release}
+	a.s.useRules(activeRules{number: next.Number, release: next.Release})
+}
+
+// useRules makes the state and its parts follow rules.
+func (s *state) useRules(r activeRules) {
+	s.rules = r
+	s.oracle.UseRules(r.number)
+	s.book.UseRules(r.number)
 }
 
 // RulesReceipt states that the entries after this one follow other rules.
@@ -200,19 +214,6 @@ type RulesReceipt struct {
 }
 
 var rulesCodec = strict.Compile(RulesReceipt{})
-
-func (r activeRules) add(b *cryptobyte.Builder) {
-	b.AddUint32(r.number)
-	addText(b, r.release)
-	b.AddUint32(r.next.Number)
-	addText(b, r.next.Release)
-	b.AddUint64(r.next.FromHeight)
-}
-
-func (r *activeRules) read(in *cryptobyte.String) bool {
-	return in.ReadUint32(&r.number) && readText(in, &r.release) &&
-		in.ReadUint32(&r.next.Number) && readText(in, &r.next.Release) && in.ReadUint64(&r.next.FromHeight)
-}
 
 // consistentRules checks that a decision led to the state's rules.
 func (s *state) consistentRules() error {

@@ -57,6 +57,15 @@ const (
 	TypeAddNodes           Type = 123
 	TypeRemoveNodes        Type = 124
 	TypeSetWitnesses       Type = 125
+
+	TypeSetAgreement    Type = 126
+	TypeSetMeters       Type = 127
+	TypeSetAdminRules   Type = 128
+	TypeRevokePrincipal Type = 129
+	TypeSetAccount      Type = 130
+	TypeDebit           Type = 131
+	TypeRecall          Type = 132
+	TypeSetBudget       Type = 133
 )
 
 const (
@@ -151,6 +160,14 @@ var commandTable = append([]commandRow{
 	newRow[AddNodes](TypeAddNodes, "add_nodes", scopeThreshold, longPayload),
 	newRow[RemoveNodes](TypeRemoveNodes, "remove_nodes", scopeThreshold, shortPayload),
 	newRow[SetWitnesses](TypeSetWitnesses, "set_witnesses", scopeThreshold, longPayload),
+	newRow[SetAgreement](TypeSetAgreement, "set_agreement", scopeThreshold, longPayload),
+	newRow[SetMeters](TypeSetMeters, "set_meters", scopeThreshold, longPayload),
+	newRow[SetAdminRules](TypeSetAdminRules, "set_admin_rules", scopeThreshold, shortPayload),
+	newRow[RevokePrincipal](TypeRevokePrincipal, "revoke_principal", scopeThreshold, shortPayload),
+	newRow[SetAccount](TypeSetAccount, "set_account", scopeThreshold, textPayload),
+	newRow[Debit](TypeDebit, "debit", scopeThreshold, textPayload),
+	newRow[Recall](TypeRecall, "recall", scopeThreshold, longPayload),
+	newRow[SetBudget](TypeSetBudget, "set_budget", scopeThreshold, shortPayload),
 }, nextCommands...)
 
 func newRow[T any](tag Type, name, scope string, maxPayload int) commandRow {

@@ -1,6 +1,9 @@
 package fsm
 
-import "github.com/tallyvault/tallyvault/fsm/strict"
+import (
+	"github.com/tallyvault/tallyvault/fsm/strict"
+	"github.com/tallyvault/tallyvault/internal/sentence"
+)
 
 // DisbursementReceipt states one step of a disbursement: the state after it, the cause,
 // and the transfers.
@@ -65,3 +68,9 @@ var (
 	withdrawalCodec   = strict.Compile(WithdrawalReceipt{})
 	pauseCodec        = strict.Compile(PauseReceipt{})
 )
+
+// StepText says what happened in the step.
+func (r *DisbursementReceipt) StepText() string { return sentence.Steps[r.Action].String() }
+
+// StepText says what happened in the step.
+func (r *WithdrawalReceipt) StepText() string { return sentence.Steps[r.Action].String() }

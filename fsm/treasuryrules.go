@@ -148,6 +148,10 @@ func (a *apply) veto(key *Key, b *Veto) ([]Field, *Refusal) {
 	if refusal := checkReason(b.Reason); refusal != nil {
 		return nil, refusal
 	}
+	if d, waits := a.s.delayedNamed(b.Disbursement); waits {
+		a.endDelayed(d, NoticeVetoed, Field{"by", key.Principal}, Field{"reason", b.Reason})
+		return []Field{{"identity", d.Command.id.String()}, {"status", NoticeVetoed}}, nil
+	}
 	return a.finishOperation(a.s.book.Veto(a.s.ledger, treasuryClock(a.s), key.Principal, b.Disbursement, b.Reason))
 }
 
@@ -186,7 +190,7 @@ func (a *apply) unpause(b *Unpause) ([]Field, *Refusal) {
 		return nil, fromTreasury(refusal)
 	}
 	if b.Scope == treasury.ScopeAll {
-		a.s.heldUntil = 0
+		a.s.recovered, a.s.heldUntil = oracleClock(a.s).Recovered, 0
 	}
 	return []Field{{"scope", b.Scope}, number("treasury_height", a.s.book.Height())}, nil
 }
@@ -228,46 +232,4 @@ func (b *SetTreasury) checkWindow(g *genesis.Signed) *Refusal {
 		return refuse(LimitExceeded, Field{"limit", "treasury_windows"}, number("min", least))
 	}
 	return nil
-}
-
-// ownAccount returns the account from which a principal may withdraw money.
-func ownAccount(key *Key) (treasury.AccountID, bool) {
-	switch key.Role {
-	case genesis.RoleProvider:
-		return treasury.Provider(key.Principal), true
-	case genesis.RolePayer:
-		return treasury.Payer(key.Principal), true
-	}
-	return "", false
-}
-
-func (b *Withdraw) checkText() *Refusal {
-	if !genesis.PlainLines(b.Payee, treasury.MaxPayee) {
-		return refuse(MalformedPayload, Field{"field", "payee"}, Field{"reason", "out_of_range"})
-	}
-	return nil
-}
-
-// withdraw requests a payment of a provider's or a payer's own money. A payer must
-// first pay all settlements that it owes.
-func (a *apply) withdraw(c *Command, key *Key, b *Withdraw) ([]Field, *Refusal) {
-	account, owns := ownAccount(key)
-	if !owns {
-		return nil, refuse(Unauthorized, Field{"key", key.ID.String()}, Field{"role", key.Role}, Field{"scope", scopeWithdraw})
-	}
-	if refusal := b.checkText(); refusal != nil {
-		return nil, refusal
-	}
-	if key.Role == genesis.RolePayer && a.s.hasReceivables(key.Principal) {
-		return nil, refuse(InsufficientFunds, Field{"account", string(account)}, Field{"reason", "receivables"})
-	}
-	if refusal := a.s.checkOwed(key, account, b.Amount); refusal != nil {
-		return nil, refusal
-	}
-	return a.finishOperation(a.s.book.Withdraw(a.s.ledger, treasuryClock(a.s), key.Principal, treasury.ID(c.id), account, b.Amount, b.Payee))
-}
-
-func (a *apply) cancelWithdrawal(key *Key, b *CancelWithdrawal) ([]Field, *Refusal) {
-	account, _ := ownAccount(key)
-	return a.finishOperation(a.s.book.Recall(a.s.ledger, treasuryClock(a.s), key.Principal, b.Withdrawal, account))
 }

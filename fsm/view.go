@@ -146,7 +146,7 @@ func (v *View) Principals(after string, yield func(Principal) bool) {
 }
 
 // LiveKeys returns the number of keys with which a principal can sign now.
-func (v *View) LiveKeys(principal, role string) int { return v.state.liveKeys(principal, role) }
+func (v *View) LiveKeys(principal, role string) int { return len(v.state.liveKeysOf(principal, role)) }
 
 // Lane returns the last nonce of a key's lane, or 0 if the lane was never used.
 func (v *View) Lane(id KeyID, lane string) uint64 {

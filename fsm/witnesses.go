@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strings"
 
-	"golang.org/x/crypto/cryptobyte"
-
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/fsm/signature"
 )
@@ -83,24 +81,21 @@ func (s *state) areOutside(witnesses []proof.Witness) bool {
 	return true
 }
 
-func (w Witnessing) add(b *cryptobyte.Builder) {
-	b.AddUint64(w.Since)
-	b.AddUint32(uint32(w.Required))
-	for _, witness := range w.Witnesses {
-		addText(b, witness.VKey())
-		addText(b, witness.URL)
-	}
-}
-
-func (w *Witnessing) read(in *cryptobyte.String) bool {
-	var decided SetWitnesses
-	ok := in.ReadUint64(&w.Since) && in.ReadUint32(&decided.Required)
-	for ok && !in.Empty() {
+func (c *coder) witnessing(w *Witnessing) {
+	decided := SetWitnesses{Required: uint32(w.Required)}
+	c.U64(&w.Since)
+	c.U32(&decided.Required)
+	for i := 0; c.More(i < len(w.Witnesses)); i++ {
 		var named NamedWitness
-		ok = readText(in, &named.Key) && readText(in, &named.URL)
+		if !c.Reading() {
+			named = NamedWitness{w.Witnesses[i].VKey(), w.Witnesses[i].URL}
+		}
+		c.Text(&named.Key, &named.URL)
 		decided.Witnesses = append(decided.Witnesses, named)
 	}
-	var err error
-	w.Outside, err = decided.Outside()
-	return ok && err == nil && w.Since > 0
+	if c.Reading() {
+		var err error
+		w.Outside, err = decided.Outside()
+		c.Fail(err)
+	}
 }
