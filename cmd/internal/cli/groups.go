@@ -15,8 +15,8 @@ var nounGroups = []group{
 	{"GETTING STARTED", "demo use key status explain open help completion version"},
 	{"PROVIDERS AND PAYERS", "energy storage compute ad reading settle settlements statement dispute"},
 	{"ORACLES", "oracle"},
-	{"ADMINS: MEMBERS AND MARKETS", "provider payer admin auditor rename meter market governor"},
-	{"ADMINS: MONEY", "deposit treasury gov accounts asset"},
+	{"ADMINS: MEMBERS AND MARKETS", "provider payer admin auditor rename agreement meter market governor"},
+	{"ADMINS: MONEY", "deposit treasury gov accounts account asset"},
 	{"ADMINS: SIGNING TOGETHER", "command sign submit"},
 	{"OPERATORS", "node genesis serve readiness watch backup recover rules witness migrate bench"},
 	{"AUDITORS AND PROGRAMS", "receipt policy evidence audit mirror token"},
@@ -27,8 +27,8 @@ var treasuryGroups = []group{
 	{"FOLLOWING A PAYMENT", "list status show timeline"},
 	{"PROVIDERS AND PAYERS", "withdraw cancel-withdrawal withdrawals"},
 	{"ADMINS: STOPPING PAYMENTS", "veto rollback pause unpause"},
-	{"ADMINS: BANK TRANSFERS", "payouts payout record-payout"},
-	{"ADMINS: RULES AND RECIPIENTS", "rules set-rules set-house payees set-payee"},
+	{"ADMINS: BANK TRANSFERS", "payouts payout record-payout recall debit"},
+	{"ADMINS: RULES AND RECIPIENTS", "rules set-rules set-house budget payees set-payee"},
 	{"ACCOUNTANTS AND AUDITORS", "balance summary export reconcile"},
 }
 
@@ -50,7 +50,9 @@ func groupedHelp(commands []*cli.Command, groups []group) string {
 	for _, g := range groups {
 		fmt.Fprintf(&list, "\n%s\n", g.title)
 		for name := range strings.FieldsSeq(g.commands) {
-			fmt.Fprintf(&list, "   %-*s  %s\n", width, name, commandNamed(commands, name).Usage)
+			if c := commandNamed(commands, name); c != nil {
+				fmt.Fprintf(&list, "   %-*s  %s\n", width, name, c.Usage)
+			}
 		}
 	}
 	return `NAME:
