@@ -47,8 +47,9 @@ func parseEventFilter(params map[string]string) (eventFilter, error) {
 // maxFilterBytes is longer than any name.
 const maxFilterBytes = 64
 
+// wants reports whether the filter selects a kind. It must name notices, which released clients cannot parse.
 func (f eventFilter) wants(kind string) bool {
-	return len(f.kinds) == 0 || slices.Contains(f.kinds, kind)
+	return len(f.kinds) == 0 && kind != fsm.KindNotice || slices.Contains(f.kinds, kind)
 }
 
 // wantsCommand reports whether a command of this type can give an event that the filter selects. Most
@@ -158,6 +159,9 @@ func (srv *Server) receiptSubject(f eventFilter, body any) (subject, error) {
 		}
 		about.meter = settlement.Meter
 		return about, nil
+	case *fsm.NoticeReceipt:
+		market, _, _ := strings.Cut(b.Fact("settlement"), "/")
+		return subject{market, b.Fact("meter"), b.Fact("provider")}, nil
 	case *fsm.ThresholdReceipt:
 		return subject{market: b.Fact("market"), meter: b.Fact("meter")}, nil
 	}

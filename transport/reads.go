@@ -73,6 +73,9 @@ func (srv *Server) readingReads(g group) {
 
 func (srv *Server) moneyReads(g group) {
 	read(g, "accounts", api.GetAccounts, query.Accounts, rights.OfMoney, "The ledger's accounts, by name")
+	read(g, "agreements", api.GetAgreements, query.Agreements, rights.OfAgreements, "Agreements with their used, remaining and waiting amounts, by payer and provider")
+	read(g, "agreement", api.GetAgreement, query.Agreement, rights.OfAgreements, "One agreement",
+		"/v1/receipts?about=agreement PAYER/PROVIDER lists its amendments and cuts.")
 	read(g, "disputes", api.GetDisputes, query.Disputes, rights.OfMeters,
 		"The open disputes of a market, by number, or those that have ended, the newest first",
 		"Every page of ended disputes reads their receipts and draws on the address's budget accordingly.")
@@ -118,11 +121,14 @@ func (srv *Server) treasuryReads(g group) {
 		"Of the finished ones, the list has those that ended last: 16,384 finalized ones and 4,096 others. It omits their text; the route of a single disbursement has it.")
 	read(g, "disbursement", api.GetDisbursement, query.Disbursement, rights.OfVotes, "One disbursement: its status, what it is waiting for, and who can act")
 	read(g, "treasury-history", api.GetTreasuryHistory, query.TreasuryHistory, rights.OfVotes, "Money moved in each epoch, newest first")
+	read(g, "owed-payouts", api.GetOwedPayouts, query.OwedPayouts, rights.OfMoney,
+		"Lost payouts and debits for which an account lacked the money, by id",
+		"Each is debited as soon as its account has the money.")
 	read(g, "payees", api.GetPayees, query.Payees, rights.Restricted, "Recipients outside the cluster with their payment addresses, by name")
 	read(g, "payouts", api.GetPayouts, query.Payouts, rights.Restricted,
 		"Payments outside the cluster, by reference",
 		"Also those that failed. A withdrawal that was paid again has several of them.")
-	read(g, "treasury-rules", api.GetTreasuryRules, query.TreasuryRules, rights.OfVotes, "The current rules and houses (groups of voters) of the treasury")
+	read(g, "treasury-rules", api.GetTreasuryRules, query.TreasuryRules, rights.OfVotes, "The current rules, budgets and houses (groups of voters) of the treasury")
 	read(g, "treasury-summary", api.GetTreasurySummary, query.TreasurySummary, rights.OfVotes, "Number of disbursements by status, balance, and health of the executor")
 	read(g, "treasury-timeline", api.GetTreasuryTimeline, query.TreasuryTimeline, rights.OfVotes, "The history of a disbursement as a list of receipts")
 	read(g, "withdrawals", api.GetWithdrawals, query.Withdrawals, rights.OfMoney,
@@ -154,6 +160,7 @@ func (srv *Server) explainReads(g group) {
 }
 
 func (srv *Server) keyReads(g group) {
+	read(g, "admin-rules", api.GetAdminRules, query.AdminRules, rights.AnyKey, "The threshold and the delay of the admins, and the commands that wait for it")
 	read(g, "keys", api.GetKeys, query.Keys, rights.OfMoney, "The registered keys by id, including ended ones")
 	read(g, "lanes", api.GetLanes, query.Lanes, rights.OfMoney, "The lanes that a key has used, each with its last nonce")
 	readLocal(g, "reader", api.GetReader, srv.readerRights, rights.PublicParts.Described("Everybody. The answer is about the caller."),

@@ -60,6 +60,7 @@ type Outcome struct {
 	At       int64             `json:"at" doc:"replicated time at which the command was applied, unix ms"`
 	Leaf     Uint64            `json:"leaf" doc:"journal leaf of the command"`
 	Receipts []Uint64          `json:"receipts" doc:"journal leaves of the receipts that the command caused"`
+	Notices  []Uint64          `json:"notices,omitempty" doc:"for a command that had to wait for the admins' delay (result waits_until): journal leaves of the notices of its wait and of how that ended"`
 	Final    bool              `json:"final" doc:"whether a checkpoint cosigned by the committee covers the outcome"`
 }
 

@@ -18,7 +18,7 @@ const (
 func EventKinds() []string {
 	return []string{
 		EventAccepted, EventClosed, EventRejected, EventOutcome, "settlement", "release", "dispute", "fine", "threshold", "evidence",
-		"disbursement", "withdrawal", "pause", "cut", "policy", "rules", EventUndecodable, EventCheckpoint,
+		"disbursement", "withdrawal", "pause", "cut", "policy", "rules", "notice", EventUndecodable, EventCheckpoint,
 	}
 }
 

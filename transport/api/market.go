@@ -50,6 +50,7 @@ func (m MarketRow) Parameters() genesis.Market {
 type Market struct {
 	MarketRow
 	LastReading Uint64            `json:"last_reading" doc:"number of the newest reading"`
+	Uncredited  bool              `json:"uncredited,omitempty" doc:"it has credited no reading yet, so under rules 2 its parameters can still be set from the start"`
 	Scheduled   []ScheduledMarket `json:"scheduled" doc:"parameters for later epochs, in order of epoch"`
 	Previous    *PreviousMarket   `json:"previous,omitempty" doc:"the parameters before the newest change, as long as that can be rolled back"`
 	Oracles     []OracleWeight    `json:"oracles" doc:"weights for the next electorate"`
@@ -151,6 +152,11 @@ type Meter struct {
 	Decimals            uint8  `json:"decimals" doc:"a register unit is 10^-decimals of the market's unit"`
 	Unit                string `json:"unit" doc:"unit of the market" example:"kWh"`
 	CountsFrom          int64  `json:"counts_from" doc:"unix ms from which the meter's units count"`
+	Until               int64  `json:"until,omitempty" doc:"unix ms at which it is retired; readings that are measured later are refused"`
+	Highest             Uint64 `json:"highest,omitempty" doc:"readings with a higher register are refused"`
+	Fresh               bool   `json:"fresh,omitempty" doc:"set_meters set it up, and it has credited no reading since; so all its terms can still change"`
+	Waiting             Uint64 `json:"waiting,omitempty" doc:"register units that wait for room below the ceiling of an agreement; they are the refunded units of its base"`
+	WaitingGross        string `json:"waiting_gross,omitempty" doc:"their price in minor units"`
 	Base                *Base  `json:"base,omitempty" doc:"absent until the first reading is closed"`
 	Span                *Span  `json:"span,omitempty" doc:"credited readings that wait for their settlement"`
 	Remainder           Uint64 `json:"remainder" doc:"amount owed that is less than one minor unit, in 10^-decimals minor units"`
@@ -174,7 +180,7 @@ type Base struct {
 	Register   Uint64 `json:"register"`
 	MeasuredAt int64  `json:"measured_at"`
 	Excluded   Uint64 `json:"excluded" doc:"excluded total: units of the register that do not count"`
-	Refunded   Uint64 `json:"refunded,omitempty" doc:"units by which disputes lowered the register of the base since its measurement; the next reading may exceed the meter's capacity by as many"`
+	Refunded   Uint64 `json:"refunded,omitempty" doc:"units by which disputes and ceilings lowered the register of the base since its measurement; the next reading may exceed the meter's capacity by as many"`
 }
 
 // Span is the credited readings of a meter that are not settled yet.
@@ -216,7 +222,7 @@ type Reading struct {
 	SettlesHeight  *Uint64  `json:"settles_height,omitempty" doc:"a credited reading is settled at this height at the latest"`
 	AcceptedBy     []string `json:"accepted_by,omitempty" doc:"the oracles that accepted a settled reading"`
 	Excluded       Uint64   `json:"excluded,omitempty" doc:"the meter's excluded total from this reading on, if oracles changed it"`
-	ExcludedFor    string   `json:"excluded_for,omitempty" doc:"why oracles changed it: rate, step, night or dark"`
+	ExcludedFor    string   `json:"excluded_for,omitempty" doc:"why oracles changed it: a reason of attest, such as rate"`
 
 	Command  string `json:"command,omitempty" doc:"identity of the command that submitted it; absent in lists of open readings without signed=true"`
 	Position int    `json:"position,omitempty" doc:"place in a submit_readings, from 0"`

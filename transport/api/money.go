@@ -32,6 +32,9 @@ type Settlement struct {
 	Disputes       uint32    `json:"disputes,omitempty" doc:"number of open disputes"`
 	Restores       Uint64    `json:"restores,omitempty" doc:"the settlement that excluded these units, before a dispute was upheld"`
 	Receipts       []Receipt `json:"receipts,omitempty" doc:"journal leaves about the settlement"`
+	Notices        []Receipt `json:"notices,omitempty" doc:"notices about it; only in the answer about a single settlement"`
+	Agreed         bool      `json:"agreed,omitempty" doc:"an agreement gave it its price; absent once it is released"`
+	Cut            *Cut      `json:"cut,omitempty" doc:"the units that an agreement took out of it"`
 
 	Covers []CoveredReadings `json:"covers,omitempty" doc:"its readings in order of measuring; only in the answer about a single settlement"`
 }
@@ -41,7 +44,7 @@ type CoveredReadings struct {
 	Numbers     []Uint64 `json:"numbers"`
 	AcceptedBy  []string `json:"accepted_by" doc:"the oracles that accepted them"`
 	Excluded    Uint64   `json:"excluded,omitempty" doc:"the meter's excluded total from the first of these readings on, if oracles changed it"`
-	ExcludedFor string   `json:"excluded_for,omitempty" doc:"why oracles changed it: rate, step, night or dark"`
+	ExcludedFor string   `json:"excluded_for,omitempty" doc:"why oracles changed it: a reason of attest, such as rate"`
 }
 
 // Settlements is a list of unreleased settlements.
@@ -58,14 +61,16 @@ type OneSettlement struct {
 
 // Account is a ledger account.
 type Account struct {
-	Account     string `json:"account"`
-	DisplayName string `json:"display_name,omitempty" doc:"name of its owner for people" example:"Green Credit Union"`
-	Asset       string `json:"asset"`
-	Debits      string `json:"debits" doc:"all amounts that ever left the account, in minor units"`
-	Credits     string `json:"credits" doc:"all amounts that ever entered the account, in minor units"`
-	Balance     string `json:"balance" doc:"credits minus debits; only external accounts can be negative"`
-	External    bool   `json:"external,omitempty"`
-	Owed        string `json:"owed,omitempty" doc:"money that cannot be withdrawn: of a payer, the price of credited readings that are not settled yet; of a provider, its unpaid fines"`
+	Account       string `json:"account"`
+	DisplayName   string `json:"display_name,omitempty" doc:"name of its owner for people" example:"Green Credit Union"`
+	Asset         string `json:"asset"`
+	Debits        string `json:"debits" doc:"all amounts that ever left the account, in minor units"`
+	Credits       string `json:"credits" doc:"all amounts that ever entered the account, in minor units"`
+	Balance       string `json:"balance" doc:"credits minus debits; only external accounts can be negative"`
+	External      bool   `json:"external,omitempty"`
+	Owed          string `json:"owed,omitempty" doc:"money that cannot be withdrawn: of a payer, the price of credited readings that are not settled yet; of a provider, its unpaid fines"`
+	OwedPayouts   string `json:"owed_payouts,omitempty" doc:"sum of the lost payouts and debits for which the account lacked the money; /v1/treasury/owed lists them"`
+	PayoutAddress string `json:"payout_address,omitempty" doc:"the registered account of its owner: the only payment address to which it is paid"`
 }
 
 // Accounts is a list of accounts.

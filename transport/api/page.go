@@ -13,6 +13,7 @@ type Paged[T any] interface {
 }
 
 func (p Accounts) Items() ([]Account, string)                 { return p.Accounts, p.Next }
+func (p Agreements) Items() ([]Agreement, string)             { return p.Agreements, p.Next }
 func (p Disputes) Items() ([]Dispute, string)                 { return p.Disputes, p.Next }
 func (p Keys) Items() ([]Key, string)                         { return p.Keys, p.Next }
 func (p Lanes) Items() ([]Lane, string)                       { return p.Lanes, p.Next }

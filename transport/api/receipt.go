@@ -1,5 +1,10 @@
 package api
 
+import (
+	"cmp"
+	"slices"
+)
+
 // Happening says for people what a receipt states. Headline and detail also make a sentence without the amount.
 type Happening struct {
 	Sentence string `json:"sentence" doc:"what happened" example:"Sunny Roofs earned money for 24.8 kWh from meter roof-1, paid by Harbour: 2.95 EUR."`
@@ -21,4 +26,12 @@ type ListedReceipt struct {
 type Receipts struct {
 	Page
 	Receipts []ListedReceipt `json:"receipts"`
+	Notices  []ListedReceipt `json:"notices,omitempty" doc:"the notices among the same leaves; they count towards the limit"`
+}
+
+// All returns the receipts and the notices, the newest first.
+func (p Receipts) All() []ListedReceipt {
+	all := slices.Concat(p.Receipts, p.Notices)
+	slices.SortFunc(all, func(a, b ListedReceipt) int { return cmp.Compare(b.Leaf, a.Leaf) })
+	return all
 }

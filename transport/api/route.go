@@ -52,6 +52,8 @@ const (
 	GetRejectedReadings Route[RejectedReadings] = "/v1/readings/rejected"
 	GetReading          Route[OneReading]       = "/v1/readings/{market}/{number}"
 
+	GetAgreements        Route[Agreements]        = "/v1/agreements"
+	GetAgreement         Route[OneAgreement]      = "/v1/agreements/{payer}/{provider}"
 	GetAccounts          Route[Accounts]          = "/v1/accounts"
 	GetDisputes          Route[Disputes]          = "/v1/disputes"
 	GetDispute           Route[OneDispute]        = "/v1/disputes/{market}/{number}"
@@ -73,6 +75,7 @@ const (
 	GetDisbursement     Route[OneDisbursement] = "/v1/treasury/disbursements/{id}"
 	GetTreasuryExport   Route[TreasuryExport]  = "/v1/treasury/export"
 	GetTreasuryHistory  Route[TreasuryHistory] = "/v1/treasury/history"
+	GetOwedPayouts      Route[Withdrawals]     = "/v1/treasury/owed"
 	GetPayees           Route[Payees]          = "/v1/treasury/payees"
 	GetPayouts          Route[Payouts]         = "/v1/treasury/payouts"
 	GetTreasuryRules    Route[TreasuryRules]   = "/v1/treasury/rules"
@@ -93,9 +96,10 @@ const (
 	GetExplain Route[Explanation] = "/v1/explain/{id}"
 	GetNames   Route[Names]       = "/v1/names"
 
-	GetKeys   Route[Keys]   = "/v1/keys"
-	GetLanes  Route[Lanes]  = "/v1/lanes"
-	GetReader Route[Reader] = "/v1/reader"
+	GetAdminRules Route[AdminRules] = "/v1/admin-rules"
+	GetKeys       Route[Keys]       = "/v1/keys"
+	GetLanes      Route[Lanes]      = "/v1/lanes"
+	GetReader     Route[Reader]     = "/v1/reader"
 
 	GetConditions Route[Conditions] = "/v1/conditions"
 	GetDigest     Route[Digest]     = "/v1/digest"

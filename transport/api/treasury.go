@@ -150,14 +150,16 @@ type Timeline struct {
 	Events       []TreasuryEvent `json:"events" doc:"receipts in order"`
 }
 
-// TreasuryMoney is the treasury's balance: initial + accrued - executed + compensated =
+// TreasuryMoney is the treasury's balance: initial + accrued - executed + compensated - debited =
 // current, and reserved + free = current.
 type TreasuryMoney struct {
 	Asset       string `json:"asset"`
 	Initial     string `json:"initial"`
 	Accrued     string `json:"accrued" doc:"all deposits, fees and fines received"`
 	Executed    string `json:"executed" doc:"all amounts paid out"`
-	Compensated string `json:"compensated" doc:"all amounts returned by rollbacks"`
+	Compensated string `json:"compensated" doc:"all amounts returned by rollbacks and by recalls of payees' withdrawals"`
+	Debited     string `json:"debited,omitempty" doc:"all debits of the treasury, such as bank fees and reversed deposits"`
+	SetAside    string `json:"set_aside,omitempty" doc:"owed debits of the treasury and owed payouts to payees; disbursements reserve only free money beyond it"`
 	Current     string `json:"current"`
 	Reserved    string `json:"reserved" doc:"reserved for queued and timelocked disbursements"`
 	Free        string `json:"free"`
@@ -190,6 +192,7 @@ type TreasuryFlow struct {
 	Accrued     string `json:"accrued"`
 	Executed    string `json:"executed"`
 	Compensated string `json:"compensated"`
+	Debited     string `json:"debited,omitempty"`
 	Executions  Uint64 `json:"executions"`
 	Current     string `json:"current" doc:"balance at the end of the epoch"`
 	At          int64  `json:"at" doc:"time of the last movement in the epoch, unix ms"`
@@ -278,7 +281,7 @@ type TreasurySummary struct {
 // Withdrawal is money that is leaving the cluster.
 type Withdrawal struct {
 	ID          string `json:"id" doc:"identity of the command that requested it, or id of the disbursement to a payee outside the cluster"`
-	State       string `json:"state" enum:"requested,sent,unknown,failed,paid,recalled,owed" doc:"owed occurs only in a list of payouts: the bank has paid, a recovery has lost the withdrawal, and the account lacks the money"`
+	State       string `json:"state" enum:"requested,sent,unknown,failed,paid,recalled,owed" doc:"owed occurs only in the lists of payouts and of owed payouts: the money is gone from the bank, and the account lacks it"`
 	Account     string `json:"account"`
 	DisplayName string `json:"display_name,omitempty" doc:"name of its owner for people"`
 	Asset       string `json:"asset"`
@@ -286,6 +289,10 @@ type Withdrawal struct {
 	Payee       string `json:"payee"`
 	Reference   string `json:"reference,omitempty" doc:"reference of the latest payment outside the cluster"`
 	Payouts     uint32 `json:"payouts"`
+	Debit       bool   `json:"debit,omitempty" doc:"it books money that is gone or never came; payee is its note"`
+	NotSent     bool   `json:"not_sent,omitempty" doc:"it failed in a recovery without a payment; its owner may have cancelled it in the lost part"`
+	Registered  string `json:"registered,omitempty" doc:"the registered account of the owner of an open withdrawal; a payout to any other is refused"`
+	NewAddress  bool   `json:"new_address,omitempty" doc:"the withdrawal is open, and its owner has never been paid to this address"`
 	AccountOwes string `json:"account_owes,omitempty" doc:"sum of the lost payouts that the account owes; until they are debited, an open withdrawal cannot be paid"`
 	Requested   Moment `json:"requested"`
 	Changed     Moment `json:"changed"`
@@ -388,4 +395,15 @@ type TreasuryRules struct {
 	FourEyesAbove  string            `json:"four_eyes_above,omitempty"`
 	Brackets       []TreasuryBracket `json:"brackets"`
 	Houses         []House           `json:"houses"`
+	Budgets        []Budget          `json:"budgets,omitempty" doc:"first the one for all destinations"`
+}
+
+// Budget caps what the treasury executes in any so many consecutive epochs.
+type Budget struct {
+	Destination string `json:"destination,omitempty" doc:"account; absent if the budget covers all destinations"`
+	Amount      string `json:"amount"`
+	Epochs      Uint64 `json:"epochs"`
+	PeriodMs    int64  `json:"period_ms" doc:"the same as a time, while the cluster runs"`
+	Spent       string `json:"spent" doc:"executed in the period that ends with the current epoch"`
+	Remaining   string `json:"remaining"`
 }

@@ -105,7 +105,7 @@ func (i *item) standing(v *fsm.View) standing {
 	e := api.EnvelopeOf(i.command.Envelope())
 	s := standing{api.PendingCommand{
 		ID: i.command.Identity().String(), PayloadType: e.PayloadType, Payload: e.Payload,
-		Signed: []api.Approval{}, Declined: []api.Decline{}, Required: v.Genesis().AdminThreshold,
+		Signed: []api.Approval{}, Declined: []api.Decline{}, Required: v.AdminRules().Threshold,
 	}}
 	merged := api.Merge(i.additions(v))
 	for _, d := range merged.Declined {

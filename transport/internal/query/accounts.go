@@ -21,6 +21,14 @@ func (s State) Amount(minor string) string { return s.Money().Phrase().Amount(mi
 // Sum is like money, without the symbol. It follows an amount that has one.
 func (s State) Sum(minor string) string { return s.Money().Phrase().Number(minor) }
 
+// unlessZero writes an amount for a member that is absent if it is zero.
+func unlessZero(v treasury.Amount) string {
+	if v.IsZero() {
+		return ""
+	}
+	return v.String()
+}
+
 // Accounts answers [api.GetAccounts].
 func Accounts(s State, r rights.Reader, in *ListInput) (api.Accounts, error) {
 	var out api.Accounts
@@ -50,7 +58,7 @@ func AccountOf(s State, a treasury.Account) api.Account {
 	}
 	out := api.Account{
 		Account: string(a.ID), DisplayName: s.ownerName(string(a.ID)), Asset: a.Asset, Debits: a.Debits.String(), Credits: a.Credits.String(),
-		Balance: text, External: a.ID.IsExternal(),
+		Balance: text, External: a.ID.IsExternal(), OwedPayouts: unlessZero(s.Book().Owed(a.ID)), PayoutAddress: s.Book().PayoutAddress(a.ID),
 	}
 	if payer, is := strings.CutPrefix(string(a.ID), string(treasury.Payer(""))); is {
 		out.Owed = s.Oracle().Owed(payer).String()

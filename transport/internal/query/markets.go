@@ -20,7 +20,7 @@ func Markets(s State, _ rights.Reader, in *ListInput) (api.Markets, error) {
 func marketOf(s State, m oracle.Market) api.Market {
 	state := s.Oracle()
 	out := api.Market{
-		MarketRow: rowOf(m), LastReading: api.Uint64(state.LastNumber(m.ID)),
+		MarketRow: rowOf(m), LastReading: api.Uint64(state.LastNumber(m.ID)), Uncredited: !state.HasCredited(m.ID),
 		Scheduled: []api.ScheduledMarket{}, Oracles: []api.OracleWeight{},
 	}
 	state.Scheduled(m.ID, func(epoch uint64, next oracle.Market) bool {

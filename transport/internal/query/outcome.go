@@ -59,6 +59,10 @@ func refusedOf(list []fsm.RefusedElements) (out []api.RefusedReadings) {
 // payment twice reads what it was recorded as.
 func WholeOutcome(s State, o *fsm.Outcome) api.Outcome {
 	out := OutcomeOf(o, s.Node.FinalSize())
+	if out.Result["waits_until"] != "" {
+		leaves, _ := s.Node.Refs(fsm.RefSubject, fsm.Subject("identity", out.ID)) // the outcome is whole without them
+		out.Notices = api.Uint64s(leaves)
+	}
 	if o.Refusal == nil || o.Type != fsm.TypeDeposit || o.Refusal.Field("current") != fsm.Deposited {
 		return out
 	}

@@ -1,6 +1,8 @@
 package query
 
 import (
+	"cmp"
+	"iter"
 	"slices"
 	"strings"
 
@@ -16,6 +18,7 @@ const maxLeavesSearched = 4_096
 type receiptsInput struct {
 	Input
 	Kind   string `query:"kind" maxLength:"160" doc:"only receipts of this kind, or of several separated by commas; without it, all but cuts"`
+	About  string `query:"about" maxLength:"200" doc:"only notices and receipts of commands of rules 2 with this fact: its name, a space and its value. The names are agreement (PAYER/PROVIDER), settlement (MARKET/NUMBER), meter, principal, account, reference and identity"`
 	Before uint64 `query:"before" doc:"next from the previous page; absent for the first page"`
 	Limit  int    `query:"limit" minimum:"1" maximum:"200" default:"50" doc:"maximum number of receipts in the answer"`
 }
@@ -45,37 +48,57 @@ func ReceiptList(s State, r rights.Reader, in *receiptsInput) (api.Receipts, err
 	if err != nil {
 		return out, err
 	}
-	leaf := s.TreeSize()
-	if in.Before > 0 {
-		leaf = min(leaf, in.Before)
+	leaves, err := in.leaves(s)
+	if err != nil {
+		return out, err
 	}
-	first, last := leaf, leaf-min(leaf, maxLeavesSearched)
-	defer func() { s.OweRows(int(first-leaf)/RowsPerText + RowsPerText*len(out.Receipts)) }()
-	for ; leaf > last && len(out.Receipts) < in.Limit; leaf-- {
-		text, err := s.Node.Leaf(leaf - 1)
-		if err != nil {
+	examined := 0
+	defer func() { s.OweRows(examined/RowsPerText + RowsPerText*len(out.All())) }()
+	for leaf := range leaves {
+		if examined == maxLeavesSearched || len(out.Receipts)+len(out.Notices) == in.Limit {
+			out.Next = Decimal(leaf + 1)
+			break
+		}
+		examined++
+		if err := listReceipt(s, r, kinds, leaf, &out); err != nil {
 			return out, err
 		}
-		if len(text) == 0 || text[0] != fsm.LeafReceipt || !slices.Contains(kinds, fsm.ReceiptKind(text)) {
-			continue
-		}
-		kind, body, err := fsm.ParseReceipt(text)
-		if err != nil {
-			return out, err
-		}
-		readable, err := r.ReadsReceipt(s.Node, s.View, body)
-		if err != nil {
-			return out, err
-		}
-		if !readable {
-			continue
-		}
-		out.Receipts = append(out.Receipts, api.ListedReceipt{
-			Leaf: api.Uint64(leaf - 1), Kind: kind, Final: leaf <= s.FinalSize, At: ReceiptTime(text), Happening: s.Happened(r, body),
-		})
-	}
-	if leaf > 0 {
-		out.Next = Decimal(leaf)
 	}
 	return out, nil
+}
+
+// leaves returns the leaves to examine, the newest first.
+func (in *receiptsInput) leaves(s State) (iter.Seq[uint64], error) {
+	end := min(s.TreeSize(), cmp.Or(in.Before, s.TreeSize()))
+	if name, value, _ := strings.Cut(in.About, " "); in.About != "" {
+		leaves, err := leavesAbout(s, fsm.RefSubject, fsm.Subject(name, value))
+		slices.Reverse(leaves)
+		return slices.Values(slices.DeleteFunc(slices.Compact(leaves), func(leaf uint64) bool { return leaf >= end })), err
+	}
+	return func(yield func(uint64) bool) {
+		for end > 0 && yield(end-1) {
+			end--
+		}
+	}, nil
+}
+
+// listReceipt adds a leaf to a page if it is a receipt of one of the kinds, and the reader may read it.
+func listReceipt(s State, r rights.Reader, kinds []string, leaf uint64, out *api.Receipts) error {
+	text, err := s.Node.Leaf(leaf)
+	if err != nil || len(text) == 0 || text[0] != fsm.LeafReceipt || !slices.Contains(kinds, fsm.ReceiptKind(text)) {
+		return err
+	}
+	kind, body, err := fsm.ParseReceipt(text)
+	if err != nil {
+		return err
+	}
+	if readable, err := r.ReadsReceipt(s.Node, s.View, body); err != nil || !readable {
+		return err
+	}
+	list := &out.Receipts
+	if kind == fsm.KindNotice {
+		list = &out.Notices
+	}
+	*list = append(*list, api.ListedReceipt{Leaf: api.Uint64(leaf), Kind: kind, Final: leaf < s.FinalSize, At: ReceiptTime(text), Happening: s.Happened(r, body)})
+	return nil
 }

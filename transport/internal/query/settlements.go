@@ -1,6 +1,8 @@
 package query
 
 import (
+	"cmp"
+
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -30,6 +32,15 @@ func Settlements(s State, r rights.Reader, in *settlementsInput) (api.Settlement
 		return p.add(Decimal(set.Number), settlementOf(set))
 	})
 	s.OweRows(p.skipped)
+	for i, set := range out.Settlements {
+		if !set.Agreed {
+			continue
+		}
+		var err error
+		if out.Settlements[i].Cut, _, err = CutOf(s, set.Market, uint64(set.Number)); err != nil {
+			return out, err
+		}
+	}
 	return out, nil
 }
 
@@ -42,7 +53,7 @@ func settlementOf(set oracle.Settlement) api.Settlement {
 		FromRegister: new(api.Uint64(set.FromRegister)), ToRegister: new(api.Uint64(set.ToRegister)), Delta: new(api.Uint64(set.Delta)),
 		FromMeasuredAt: set.FromMeasuredAt, ToMeasuredAt: set.ToMeasuredAt, UnitPrice: new(api.Uint64(set.UnitPrice)),
 		Gross: set.Gross.String(), Fee: set.Fee.String(), Net: set.Net.String(), Rehearsal: set.Rehearsal, Height: new(api.Uint64(set.Height)),
-		Disputes: set.Disputes, Restores: api.Uint64(set.Restores),
+		Disputes: set.Disputes, Restores: api.Uint64(set.Restores), Agreed: set.Agreed,
 	}
 	if set.Disputed.Units > 0 {
 		out.Disputed = set.Disputed.Gross.String()
@@ -100,12 +111,11 @@ func Settlement(s State, reader rights.Reader, in *NumberedInput) (api.OneSettle
 	if live, open := s.Oracle().Settlement(in.Market, in.number()); open {
 		now := settlementOf(live)
 		out.Disputed, out.Disputes, out.ToRelease = now.Disputed, now.Disputes, now.ToRelease
+		out.Agreed, out.ReleaseHeight = now.Agreed, cmp.Or(now.ReleaseHeight, out.ReleaseHeight) // a recovery moves it
 	}
-	if !refunded.IsZero() {
-		out.Refunded = refunded.String()
-	}
-	out.Final = receipts[len(receipts)-1].Shown.Final
-	return out, nil
+	out.Refunded, out.Final = unlessZero(refunded), receipts[len(receipts)-1].Shown.Final
+	out.Cut, out.Notices, err = CutOf(s, in.Market, in.number())
+	return out, err
 }
 
 // coveredBy groups the readings that a settlement's first receipt lists.

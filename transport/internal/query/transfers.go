@@ -112,6 +112,52 @@ func Withdrawals(s State, r rights.Reader, in *withdrawalsInput) (api.Withdrawal
 		slices.SortStableFunc(out.Withdrawals, func(a, b api.Withdrawal) int { return cmp.Compare(b.Requested.At, a.Requested.At) })
 		out.Withdrawals = out.Withdrawals[:min(len(out.Withdrawals), in.Limit)]
 	}
+	MarkNewAddresses(s, out.Withdrawals)
+	return out, nil
+}
+
+// MarkNewAddresses marks the open withdrawals whose owners have never been paid to their addresses. If there is an
+// open one, it examines all withdrawals.
+func MarkNewAddresses(s State, list []api.Withdrawal) {
+	open := map[treasury.AccountID][]*api.Withdrawal{}
+	for i, w := range list {
+		if w.State != treasury.Paid.String() && w.State != treasury.Recalled.String() {
+			list[i].NewAddress = true
+			open[treasury.AccountID(w.Account)] = append(open[treasury.AccountID(w.Account)], &list[i])
+		}
+	}
+	examined := 0
+	s.Book().Withdrawals(treasury.ID{}, func(old *treasury.Withdrawal) bool {
+		if examined++; old.State == treasury.Paid && len(open[old.Account]) > 0 && !isDebit(old) {
+			open[old.Account] = slices.DeleteFunc(open[old.Account], func(w *api.Withdrawal) bool {
+				w.NewAddress = !treasury.SameAddress(w.Payee, old.Payee)
+				return !w.NewAddress
+			})
+		}
+		return len(open) > 0
+	})
+	s.OweRows(examined)
+}
+
+func isDebit(w *treasury.Withdrawal) bool { return w.ID == treasury.ID(fsm.DebitID(w.Reference)) }
+
+// OwedPayouts answers [api.GetOwedPayouts].
+func OwedPayouts(s State, r rights.Reader, in *ListInput) (api.Withdrawals, error) {
+	var out api.Withdrawals
+	var all []treasury.LostPayout
+	s.Book().OwedPayouts(func(p treasury.LostPayout) bool {
+		all = append(all, p)
+		return true
+	})
+	s.OweRows(len(all))
+	slices.SortFunc(all, func(a, b treasury.LostPayout) int { return slices.Compare(a.ID[:], b.ID[:]) })
+	page := listOf(s, &out.Page, &out.Withdrawals, in.Limit)
+	for _, p := range all {
+		if id := p.ID.String(); id > in.After && r.ReadsAccount(p.Account) && page.take(id) {
+			w := treasury.Withdrawal{ID: p.ID, Account: p.Account, Amount: p.Amount, Payee: p.Payee, Reference: p.Reference, Requested: p.Recorded, Changed: p.Recorded}
+			out.Withdrawals = append(out.Withdrawals, WithdrawalOf(s, &w))
+		}
+	}
 	return out, nil
 }
 
@@ -138,11 +184,12 @@ func withdrawalStates(list string) (states []treasury.WithdrawalState, err error
 // WithdrawalOf describes a withdrawal.
 func WithdrawalOf(s State, w *treasury.Withdrawal) api.Withdrawal {
 	out := api.Withdrawal{
-		ID: w.ID.String(), State: w.State.String(), Account: string(w.Account), DisplayName: s.ownerName(string(w.Account)), Asset: treasury.Asset, Amount: w.Amount.String(), Payee: w.Payee,
+		ID: w.ID.String(), State: cmp.Or(w.State.String(), api.StateOwed), Account: string(w.Account), DisplayName: s.ownerName(string(w.Account)), Asset: treasury.Asset, Amount: w.Amount.String(), Payee: w.Payee,
 		Reference: w.Reference, Payouts: w.Payouts, Requested: *momentOf(w.Requested), Changed: *momentOf(w.Changed),
+		Debit: isDebit(w), NotSent: w.State == treasury.Failed && w.Payouts == 0,
 	}
-	if owed := s.Book().Owed(w.Account); w.State.Open() && !owed.IsZero() {
-		out.AccountOwes = owed.String()
+	if w.State.Open() {
+		out.AccountOwes, out.Registered = unlessZero(s.Book().Owed(w.Account)), s.Book().PayoutAddress(w.Account)
 	}
 	return out
 }
@@ -175,9 +222,7 @@ func Payouts(s State, r rights.Reader, in *payoutsInput) (api.Payouts, error) {
 		if reference <= in.After || !r.ReadsAccount(w.Account) {
 			return p.skip()
 		}
-		row := api.Payout{Reference: reference, Withdrawal: WithdrawalOf(s, w)}
-		row.Withdrawal.State = cmp.Or(row.Withdrawal.State, api.StateOwed)
-		return p.add(reference, row)
+		return p.add(reference, api.Payout{Reference: reference, Withdrawal: WithdrawalOf(s, w)})
 	})
 	s.OweRows(p.skipped)
 	return out, nil

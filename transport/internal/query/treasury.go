@@ -20,7 +20,7 @@ func moneyOf(s State) api.TreasuryMoney {
 	return api.TreasuryMoney{
 		Asset: treasury.Asset, Initial: b.Initial.String(), Accrued: b.Accrued.String(), Executed: b.Executed.String(),
 		Compensated: b.Compensated.String(), Current: b.Current.String(), Reserved: b.Reserved.String(), Free: b.Free.String(),
-		Held: b.Held.String(), Leaving: b.Leaving.String(), Disputes: disputedMoney(s),
+		Held: b.Held.String(), Leaving: b.Leaving.String(), Disputes: disputedMoney(s), Debited: unlessZero(b.Debited), SetAside: unlessZero(b.SetAside),
 	}
 }
 
@@ -44,7 +44,7 @@ func TreasuryHistory(s State, _ rights.Reader, in *historyInput) (api.TreasuryHi
 func flowOf(f treasury.Flow) api.TreasuryFlow {
 	return api.TreasuryFlow{
 		Epoch: api.Uint64(f.Epoch), Accrued: f.Accrued.String(), Executed: f.Executed.String(), Compensated: f.Compensated.String(),
-		Executions: api.Uint64(f.Executions), Current: f.Current.String(), At: f.At,
+		Executions: api.Uint64(f.Executions), Current: f.Current.String(), At: f.At, Debited: unlessZero(f.Debited),
 	}
 }
 
@@ -103,15 +103,9 @@ func executorOf(s State) api.Executor {
 // TreasuryRules answers [api.GetTreasuryRules].
 func TreasuryRules(s State, _ rights.Reader, _ *Input) (api.TreasuryRules, error) {
 	p := s.Book().Params()
-	limit := func(v treasury.Amount) string {
-		if v.IsZero() {
-			return ""
-		}
-		return v.String()
-	}
 	out := api.TreasuryRules{
-		Facts: s.Facts(), EpochBlocks: api.Uint64(p.EpochBlocks), GraceEpochs: api.Uint64(p.GraceEpochs), EpochCap: limit(p.EpochCap),
-		DestinationCap: limit(p.DestinationCap), FourEyesAbove: limit(p.FourEyesAbove), Brackets: []api.TreasuryBracket{}, Houses: []api.House{},
+		Facts: s.Facts(), EpochBlocks: api.Uint64(p.EpochBlocks), GraceEpochs: api.Uint64(p.GraceEpochs), EpochCap: unlessZero(p.EpochCap),
+		DestinationCap: unlessZero(p.DestinationCap), FourEyesAbove: unlessZero(p.FourEyesAbove), Brackets: []api.TreasuryBracket{}, Houses: []api.House{},
 	}
 	for _, b := range p.Brackets {
 		out.Brackets = append(out.Brackets, api.TreasuryBracket{FromAmount: b.From.String(), Terms: termsOf(b.Terms)})
@@ -123,5 +117,16 @@ func TreasuryRules(s State, _ rights.Reader, _ *Input) (api.TreasuryRules, error
 		}
 		out.Houses = append(out.Houses, house)
 	}
+	s.Book().Budgets(func(g treasury.Budget) bool {
+		spent, remaining := g.Spent(s.Epoch()), treasury.Amount{}
+		if spent.Cmp(g.Amount) < 0 { // the admins may have lowered it
+			remaining = g.Amount.Sub(spent)
+		}
+		out.Budgets = append(out.Budgets, api.Budget{
+			Destination: string(g.Destination), Amount: g.Amount.String(), Epochs: api.Uint64(g.Epochs), PeriodMs: s.BlocksMs(g.Epochs * p.EpochBlocks),
+			Spent: spent.String(), Remaining: remaining.String(),
+		})
+		return true
+	})
 	return out, nil
 }

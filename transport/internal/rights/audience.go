@@ -29,11 +29,12 @@ func (a Audience) Described(readers string) Access { return Access{a, readers} }
 
 // The kinds of access that several routes share.
 var (
-	Restricted = FullReaders.Described("Admins and auditors.")
-	OfVotes    = Voters.Described("Admins and auditors, and the members of the treasury's houses.")
-	OfMeters   = KeyHolders.Described("Providers and payers read what concerns their own meters, oracles the markets in which they have weight, admins and auditors everything.")
-	OfMoney    = KeyHolders.Described("Providers and payers read their own, admins and auditors everything.")
-	AnyKey     = KeyHolders.Described("Every registered key.")
-	OfReceipts = PublicParts.Described("Cuts and changes of the committee are public. " + OfMeters.Readers + " A command can be read by its signer. A leaf that the caller may not read gives the answer for a leaf that does not exist.")
-	Public     = Everybody.Described("")
+	Restricted   = FullReaders.Described("Admins and auditors.")
+	OfVotes      = Voters.Described("Admins and auditors, and the members of the treasury's houses.")
+	OfMeters     = KeyHolders.Described("Providers and payers read what concerns their own meters, oracles the markets in which they have weight, admins and auditors everything.")
+	OfMoney      = KeyHolders.Described("Providers and payers read their own, admins and auditors everything.")
+	OfAgreements = KeyHolders.Described("The two parties, an oracle of all its markets, admins and auditors.")
+	AnyKey       = KeyHolders.Described("Every registered key.")
+	OfReceipts   = PublicParts.Described("Cuts and changes of the committee are public. " + OfMeters.Readers + " A command can be read by its signer. A leaf that the caller may not read gives the answer for a leaf that does not exist.")
+	Public       = Everybody.Described("")
 )

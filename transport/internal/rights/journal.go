@@ -3,6 +3,7 @@ package rights
 import (
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -48,6 +49,8 @@ func (r Reader) ReadsReceipt(node Node, v *fsm.View, body any) (bool, error) {
 		return r.ReadsAccount(treasury.AccountID(b.Account)), nil
 	case *fsm.DisbursementReceipt, *fsm.PauseReceipt:
 		return r.ReadsTreasury(v), nil
+	case *fsm.NoticeReceipt:
+		return r.readsFacts(v, b.Facts), nil
 	case *fsm.ThresholdReceipt:
 		// Every key reads the parameters of markets, and so their changes.
 		return changesMarket(b) && !r.IsNobody() || r.readsFacts(v, b.Facts), nil
@@ -55,12 +58,16 @@ func (r Reader) ReadsReceipt(node Node, v *fsm.View, body any) (bool, error) {
 	return false, nil
 }
 
-// readsFacts reports whether the facts of a threshold command concern the reader's own
-// account or meter, such as a deposit or a rebase, or the reader as a provider.
+// readsFacts reports whether the facts of a threshold command or a notice concern the reader's own
+// account, meters or agreement, such as a deposit or a rebase, or the reader as a provider.
 func (r Reader) readsFacts(v *fsm.View, facts []fsm.Field) bool {
 	own := false
 	for _, f := range facts {
 		switch f.Name {
+		case "agreement":
+			payer, provider, _ := strings.Cut(f.Value, "/")
+			a, _ := v.Oracle().Agreement(payer, provider)
+			return r.ReadsAgreement(v, a)
 		case "account":
 			own = r.ReadsAccount(treasury.AccountID(f.Value))
 		case "meter":

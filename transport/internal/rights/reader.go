@@ -57,6 +57,24 @@ func (r Reader) ReadsMeter(v *fsm.View, meter string) bool {
 	return r.All || known && r.ReadsDeal(v, m.Market, m.Provider, m.Payer)
 }
 
+// ReadsAgreement reports whether the reader may read an agreement. An oracle of all its markets may, since it
+// verifies the readings and sees its prices in the settlements.
+func (r Reader) ReadsAgreement(v *fsm.View, a oracle.Agreement) bool {
+	return r.Is(a.Payer) || r.Is(a.Provider) || len(a.Lines) > 0 && !slices.ContainsFunc(a.Lines, func(l oracle.Line) bool { return !r.ReadsMarket(v, l.Market) })
+}
+
+// ReadsDelayed reports whether the reader may read a command that waits for the admins' delay. The delay gives notice,
+// so those whom the command concerns may.
+func (r Reader) ReadsDelayed(v *fsm.View, c *fsm.Command) bool {
+	switch b := c.Body().(type) {
+	case *fsm.SetAccount:
+		return r.Is(b.Principal)
+	case *fsm.Debit:
+		return r.ReadsAccount(treasury.AccountID(b.Account))
+	}
+	return r.ReadsTreasury(v)
+}
+
 // OwnAccounts returns the accounts that the reader may read without reading everything.
 func (r Reader) OwnAccounts() []treasury.AccountID {
 	switch r.Role {

@@ -1,0 +1,68 @@
+package query
+
+import (
+	"strings"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/rights"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
+)
+
+// agreementsInput filters the list of agreements.
+type agreementsInput struct {
+	ListInput
+	Payer    string `query:"payer" maxLength:"64" doc:"only agreements of this payer"`
+	Provider string `query:"provider" maxLength:"64" doc:"only agreements of this provider"`
+}
+
+// Agreements answers [api.GetAgreements].
+func Agreements(s State, r rights.Reader, in *agreementsInput) (api.Agreements, error) {
+	var out api.Agreements
+	p := listOf(s, &out.Page, &out.Agreements, in.Limit)
+	payer, provider, _ := strings.Cut(in.After, "/")
+	s.Oracle().Agreements(payer, provider, func(a oracle.Agreement) bool {
+		if in.Payer != "" && a.Payer != in.Payer || in.Provider != "" && a.Provider != in.Provider || !r.ReadsAgreement(s.View, a) {
+			return p.skip()
+		}
+		return p.add(a.Payer+"/"+a.Provider, agreementOf(s, a))
+	})
+	s.OweRows(p.skipped)
+	return out, nil
+}
+
+// agreementInput names an agreement.
+type agreementInput struct {
+	Input
+	Payer    string `path:"payer" maxLength:"64"`
+	Provider string `path:"provider" maxLength:"64"`
+}
+
+// Agreement answers [api.GetAgreement].
+func Agreement(s State, r rights.Reader, in *agreementInput) (api.OneAgreement, error) {
+	a, known := s.Oracle().Agreement(in.Payer, in.Provider)
+	if !known || !r.ReadsAgreement(s.View, a) {
+		return api.OneAgreement{}, Missing("agreement", in.Payer+"/"+in.Provider)
+	}
+	return api.OneAgreement{Facts: s.Facts(), Agreement: agreementOf(s, a)}, nil
+}
+
+func agreementOf(s State, a oracle.Agreement) api.Agreement {
+	out := waiting.Agreement(s.View, a)
+	s.OweRows(int(out.WaitingMeters))
+	return out
+}
+
+// CutOf returns the units that an agreement took out of a settlement, with the notice. Both are nil if it took none.
+func CutOf(s State, market string, settlement uint64) (*api.Cut, []api.Receipt, error) {
+	f, err := newestReceipt(s, fsm.RefSubject, fsm.Subject("settlement", fsm.NumberKey(market, settlement)))
+	b, found := f.Body.(*fsm.NoticeReceipt)
+	if !found {
+		return nil, nil, err
+	}
+	units := func(name string) api.Uint64 { return api.Uint64(ParseNumber(b.Fact(name))) }
+	return &api.Cut{
+		Decimals: uint8(units("decimals")), Outside: units("outside"), Waiting: units("waiting"), Lost: units("lost"), Used: b.Fact("used"), Ceiling: b.Fact("ceiling"),
+	}, []api.Receipt{f.Shown}, nil
+}
