@@ -1,50 +1,148 @@
 package words
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
+	"regexp"
+	"strconv"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
 )
 
-// power returns n if one unit is 10^n times another one: 3 for kWh and Wh.
-func power(unit, other string) (n int, ok bool) {
-	if unit == other {
-		return 0, true
-	}
-	if strings.HasSuffix(unit, "2") || strings.HasSuffix(unit, "3") {
-		return 0, false // a km3 is 10^9 m3
-	}
-	for _, p := range phrase.Prefixes {
-		for _, q := range phrase.Prefixes {
-			base, hasP := strings.CutPrefix(unit, p.Letter)
-			same, hasQ := strings.CutPrefix(other, q.Letter)
-			if hasP && hasQ && strings.TrimSpace(base) == strings.TrimSpace(same) {
-				return p.Power - q.Power, true
-			}
-		}
-	}
-	return 0, false
-}
+var (
+	// typedNumber matches a number that people type, and the unit after it. cellNumber matches one in a sheet.
+	typedNumber = regexp.MustCompile(`^([0-9]+(?:\.[0-9]+)?)\s*([\pL\p{Sc}/].*)?$`)
+	cellNumber  = regexp.MustCompile(`^([+0-9](?:[0-9.,'’ \x{a0}\x{202f}]*[0-9])?(?:[eE][-+]?[0-9]+)?)[\s\x{a0}\x{202f}]*([\pL\p{Sc}/].*)?$`)
+
+	// divisor matches the end of a price or a rate, such as "/kWh" or "per hour".
+	divisor = regexp.MustCompile(`(?i)\s*(?:/|\bper\b)\s*(.*)$`)
+	hourly  = regexp.MustCompile(`(?i)\s*(/|\bper\b)\s*(h|hour)$`)
+	watts   = regexp.MustCompile(`^(.?[wW])[pP]?$|^(.?B)$`) // and bytes: an hour of them is a Wh or a Bh
+
+	errNumber = errors.New("want digits with at most one decimal point, like 1234.5")
+)
 
 // SplitQuantity separates a number from the unit after it, if there is one.
-func SplitQuantity(text string) (number, unit string) {
-	rest := strings.TrimLeft(text, "0123456789.")
-	if len(rest) == len(text) {
-		return text, ""
+func SplitQuantity(text string) (number, typed string) {
+	if m := typedNumber.FindStringSubmatch(text); m != nil {
+		return m[1], strings.TrimSpace(m[2])
 	}
-	return text[:len(text)-len(rest)], strings.TrimSpace(rest)
+	return text, ""
 }
 
-// ParseQuantity reads a number of some unit as register units. marketUnit is the unit of the
-// meter's market, to which the decimals refer. So "24 TBh" is 0.024 PBh.
-func ParseQuantity(number, unit, marketUnit string, decimals uint8) (uint64, error) {
-	n, ok := power(unit, marketUnit)
-	if !ok {
-		return 0, fmt.Errorf("the market counts %s, not %s", name(marketUnit), name(unit))
+// sizeOf returns n if a typed unit is 10^n times the unit of a market. No unit means that of the market.
+func sizeOf(typed, market string) (int, error) {
+	n, ok := unit.Power(cmp.Or(typed, market), market)
+	switch {
+	case ok:
+		return n, nil
+	case market == "":
+		return 0, errors.New("the unit of the market is unknown without a node: give --api and a key that may read, or a bare number of the market's unit")
+	case strings.HasPrefix(strings.ToLower(typed), "mw") && typed[0] == 'm':
+		return 0, fmt.Errorf("the market counts %s, not %s: a small m means milli, so write MWh or MW for mega", name(market), name(typed))
 	}
-	if n += int(decimals); n < 0 {
-		return 0, fmt.Errorf("the steps of this meter are larger than 1 %s: give the value in %s", name(unit), name(marketUnit))
+	return 0, fmt.Errorf("the market counts %s, not %s", name(market), name(typed))
+}
+
+// ParseQuantity reads a quantity such as "12.5kWh" as register units of a meter. market is the unit of its
+// market, which a bare number has too. It refuses a value that the register cannot hold exactly.
+func ParseQuantity(text, market string, decimals uint8) (uint64, error) {
+	number, typed := SplitQuantity(text)
+	return registerUnits(text, number, typed, market, decimals)
+}
+
+// ParseCapacity is like [ParseQuantity] for the most that a meter counts in an hour: "5kW", "5 kWp" and "5 kWh/h" are the same.
+func ParseCapacity(text, market string, decimals uint8) (uint64, error) {
+	number, typed := SplitQuantity(text)
+	if _, err := sizeOf(typed, market); err != nil {
+		typed = hourly.ReplaceAllString(watts.ReplaceAllString(typed, "${1}${2}h"), "")
 	}
-	return ParseRegister(number, uint8(n))
+	return registerUnits(text, number, typed, market, decimals)
+}
+
+func registerUnits(text, number, typed, market string, decimals uint8) (uint64, error) {
+	n, err := sizeOf(typed, market)
+	if !typedNumber.MatchString(number) {
+		err = errNumber
+	}
+	if err != nil {
+		return 0, fmt.Errorf("%.64q: %w", text, err)
+	}
+	steps := unit.Shift(number, n+int(decimals))
+	if strings.Contains(steps, ".") {
+		return 0, fmt.Errorf("%.64q has more than the %d decimals of its meter, which counts steps of %s", text, decimals, unit.Quantity(1, decimals, market))
+	}
+	units, err := strconv.ParseUint(steps, 10, 64)
+	if err != nil {
+		return 0, fmt.Errorf("%.64q does not fit 64 bits in units of 10^-%d", text, decimals)
+	}
+	return units, nil
+}
+
+// ParsePrice reads a price such as "0.0812/kWh" or "81.20 EUR per MWh" as minor units for one unit of a market, which
+// a bare number is for too. Zero is a price. It refuses one that the market cannot hold exactly.
+func ParsePrice(text string, money phrase.Money, market string) (uint64, error) {
+	number, rest := SplitQuantity(text)
+	var typed string
+	if m := divisor.FindStringSubmatch(rest); m != nil && m[1] != "" {
+		rest, typed = strings.TrimSuffix(rest, m[0]), m[1]
+	}
+	if !typedNumber.MatchString(number) || rest != "" && !strings.EqualFold(rest, money.Symbol) {
+		return 0, fmt.Errorf("%.64q: want an amount in digits without commas, of %s, such as %s or %[3]s/%s", text,
+			cmp.Or(money.Symbol, "minor units"), money.Plain("25"), phrase.Escape(cmp.Or(market, unit.KWh)))
+	}
+	n, err := sizeOf(typed, market)
+	if err != nil {
+		return 0, fmt.Errorf("%.64q: %w", text, err)
+	}
+	minor := unit.Shift(number, int(money.Decimals)-n)
+	if strings.Contains(minor, ".") {
+		return 0, fmt.Errorf("%s has more than %s behind the point as a price for one %s%s", phrase.Escape(text),
+			phrase.Count(uint64(money.Decimals), "digit"), name(cmp.Or(market, "unit")), largerMarket(minor, money, market))
+	}
+	price, err := strconv.ParseUint(minor, 10, 64)
+	if err != nil {
+		return 0, fmt.Errorf("%.64q: this is too much for a market", text)
+	}
+	return price, nil
+}
+
+// largerMarket returns the way to a market that holds a price with a fraction of a minor unit.
+func largerMarket(minor string, money phrase.Money, market string) string {
+	for _, larger := range []string{"MWh", "GWh"} {
+		if n, ok := unit.Power(larger, market); ok && !strings.Contains(unit.Shift(minor, n), ".") {
+			return fmt.Sprintf(". A market in %[1]s holds it as %[2]s. Add one, and register the meters there or move them:\n"+
+				"  tallyvault market set --market %[3]s --noun meter --unit %[1]s --unit-price %[2]s\n  tallyvault meter move --meter METER --to-market %[3]s",
+				larger, money.Plain(unit.Shift(minor, n)), strings.ToLower(larger))
+		}
+	}
+	return ": round it, or add a market with a larger unit"
+}
+
+// SettleQuantities rewrites a column of quantities or prices as people type them, such as "1234.5 kWh". A cell without a
+// unit gets that of the title, as in "Price (EUR/kWh)".
+func SettleQuantities(list table.List, column int) error {
+	title := strings.TrimPrefix(list.Remarks[column], "in ")
+	units := make([]string, len(list.Rows))
+	for i, r := range list.Rows {
+		m := cellNumber.FindStringSubmatch(r.Cells[column])
+		if m == nil {
+			continue
+		}
+		switch r.Cells[column], units[i] = m[1], m[2]; {
+		case strings.HasPrefix(title, m[2]):
+			units[i] = title
+		case !divisor.MatchString(m[2]):
+			units[i] += " " + divisor.FindString(title)
+		}
+	}
+	err := list.SettleNumbers(column)
+	for i, r := range list.Rows {
+		r.Cells[column] = strings.TrimSpace(r.Cells[column] + " " + units[i])
+	}
+	return err
 }

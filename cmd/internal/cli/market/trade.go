@@ -186,19 +186,19 @@ func register64(ctx context.Context, c *cli.Context, node *client.Client) (uint6
 	if meter.Market != c.String("market") {
 		return 0, fmt.Errorf("meter %s belongs to market %s: tallyvault %s submit-reading", meter.Meter, meter.Market, phrase.Quote(meter.Market))
 	}
-	number, unit := words.SplitQuantity(c.String("register"))
-	var n uint64
-	if unit == "" {
-		n, err = words.ParseRegister(number, meter.Decimals)
-	} else {
-		market, _, failed := intake.Market(ctx, node, meter.Market)
-		if failed != nil {
-			return 0, failed
+	return TypedQuantity(ctx, node, "--register", c.String("register"), meter.Market, meter.Decimals)
+}
+
+// TypedQuantity reads the value of a flag as register units of a meter. Only a value with a unit takes a request.
+func TypedQuantity(ctx context.Context, node *client.Client, flag, text, market string, decimals uint8) (n uint64, err error) {
+	var m api.Market
+	if _, typed := words.SplitQuantity(text); typed != "" {
+		if m, _, err = intake.Market(ctx, node, market); err != nil {
+			return 0, err
 		}
-		n, err = words.ParseQuantity(number, unit, market.Unit, meter.Decimals)
 	}
-	if err != nil {
-		return 0, shell.Usage("--register: %v", err)
+	if n, err = words.ParseQuantity(text, m.Unit, decimals); err != nil {
+		return 0, shell.Usage("%s: %v", flag, err)
 	}
 	return n, nil
 }

@@ -1,0 +1,115 @@
+// Package unit converts between the sizes of a market's unit, such as kWh and MWh, and writes
+// quantities and prices. All arithmetic is exact.
+package unit
+
+import (
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+)
+
+// KWh is the size in which people think of energy.
+const KWh = "kWh"
+
+// energy matches the sizes of a watt-hour whose letter case leaves no doubt. A small m means milli.
+var energy = regexp.MustCompile(`^([kKMgGtT]?)[wW][hH]$`)
+
+// spelled returns the usual spelling of a unit of energy, and any other unit unchanged.
+func spelled(unit string) string {
+	if m := energy.FindStringSubmatch(unit); m != nil {
+		return strings.Replace(strings.ToUpper(m[1]), "K", "k", 1) + "Wh"
+	}
+	return unit
+}
+
+// Power returns n if a unit is 10^n times the unit of a market: 3 for MWh in a market of kWh.
+func Power(unit, market string) (n int, ok bool) {
+	if market == "mwh" { // an admin chose this name, and nobody trades milliwatt-hours
+		market = "MWh"
+	}
+	unit, market = spelled(unit), spelled(market)
+	if unit == market || unit == strings.ToLower(market) && (market == "MWh" || market[0] != 'M') {
+		return 0, true
+	}
+	if strings.HasSuffix(unit, "2") || strings.HasSuffix(unit, "3") {
+		return 0, false // a km3 is 10^9 m3
+	}
+	for _, p := range phrase.Prefixes {
+		for _, q := range phrase.Prefixes {
+			base, hasP := strings.CutPrefix(unit, p.Letter)
+			same, hasQ := strings.CutPrefix(market, q.Letter)
+			if hasP && hasQ && base != "" && strings.TrimSpace(base) == strings.TrimSpace(same) {
+				return p.Power - q.Power, true
+			}
+		}
+	}
+	return 0, false
+}
+
+// Shift multiplies a number of digits with at most one point by 10^n. The result has no zeros at the end of its decimals.
+func Shift(number string, n int) string {
+	whole, part, _ := strings.Cut(number, ".")
+	zeros := strings.Repeat("0", max(n, -n))
+	digits, point := zeros+whole+part+zeros, len(zeros)+len(whole)+n
+	whole, part = strings.TrimLeft(digits[:point], "0"), strings.TrimRight(digits[point:], "0")
+	if whole == "" {
+		whole = "0"
+	}
+	return strings.TrimSuffix(whole+"."+part, ".")
+}
+
+// Plain writes register units as a number of the market's unit that can be typed again: 1500 with 3 decimals is 1.5.
+func Plain(n uint64, decimals uint8) string { return Shift(strconv.FormatUint(n, 10), -int(decimals)) }
+
+// InKWh writes a number of a market's unit in kWh, such as "1,250.5 kWh" for 1.2505 MWh. It returns "" unless the
+// unit is a larger size of energy. The number may have commas.
+func InKWh(number, market string) string {
+	n, ok := Power(KWh, market)
+	if !ok || n >= 0 {
+		return ""
+	}
+	return grouped(Shift(strings.ReplaceAll(number, ",", ""), -n)) + " " + KWh
+}
+
+func grouped(number string) string {
+	whole, part, _ := strings.Cut(number, ".")
+	return strings.TrimSuffix(phrase.Group(whole)+"."+part, ".")
+}
+
+// Quantity writes register units exactly: "12.500 kWh", or "0.012500 MWh (12.5 kWh)". The unit is "" if it is unknown.
+func Quantity(n uint64, decimals uint8, market string) string {
+	if market == "" {
+		market = "units"
+	}
+	return phrase.Decimal(n, decimals) + " " + phrase.Escape(market) + Beside(InKWh(Plain(n, decimals), market))
+}
+
+// PerKWh writes the price of a market's unit for a kWh, such as "0.0812 EUR per kWh" for 8120 minor units. It returns ""
+// unless the unit is a larger size of energy.
+func PerKWh(money phrase.Money, minor uint64, market string) string {
+	n, ok := Power(KWh, market)
+	if !ok || n >= 0 {
+		return ""
+	}
+	if money.Symbol == "" {
+		money = phrase.Money{Symbol: "minor units"}
+	}
+	whole, part, _ := strings.Cut(Shift(strconv.FormatUint(minor, 10), n-int(money.Decimals)), ".")
+	part += strings.Repeat("0", max(0, int(money.Decimals)-len(part)))
+	return grouped(whole+"."+part) + " " + money.Symbol + " per " + KWh
+}
+
+// Price writes the price of a market's unit: "0.25 EUR per kWh", or "81.20 EUR per MWh (0.0812 EUR per kWh)".
+func Price(money phrase.Money, minor uint64, market string) string {
+	return money.Amount(strconv.FormatUint(minor, 10)) + " per " + phrase.Escape(market) + Beside(PerKWh(money, minor, market))
+}
+
+// Beside returns a text in brackets after a space, or "" for none.
+func Beside(text string) string {
+	if text == "" {
+		return ""
+	}
+	return " (" + text + ")"
+}
