@@ -6,9 +6,7 @@ import (
 	"fmt"
 	"math/big"
 	"regexp"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
@@ -139,61 +137,4 @@ func parseAmount(cell string, money phrase.Money, point byte) (minor *big.Int, s
 		minor.Neg(minor)
 	}
 	return minor, n.sign != "", nil
-}
-
-var (
-	dayNumbers = regexp.MustCompile(`^(\d{1,4})[-./ ]+(\d{1,2})[-./ ]+(\d{1,4})(?:[ T,].*)?$`)
-	dayPacked  = regexp.MustCompile(`^((?:19|20)\d\d)(\d{2})(\d{2})$`)
-	dayName    = regexp.MustCompile(`^(\d{1,2})[-. /]*(\pL{3,})[-. /]*(\d{2,4})(?:[ T,].*)?$`)
-	nameDay    = regexp.MustCompile(`^(\pL{3,})[-. ]*(\d{1,2})[-., ]+(\d{4})$`)
-)
-
-// months are the beginnings of the months' names in English, German, French, Spanish, Italian and Dutch.
-var months = []string{"jan jän ene gen", "feb fév", "mar mär mrt maa", "apr avr abr", "may mai mag mei", "jun juin giu", "jul juil lug", "aug aoû ago", "sep set", "oct okt ott", "nov", "dec dez déc dic"}
-
-// parseDay reads a day as banks write it. Numbers as in 7/12/2026 need the order.
-func parseDay(cell string, monthFirst bool) (time.Time, bool) {
-	if cell = strings.TrimSpace(cell); len(cell) < 6 || len(cell) > 40 {
-		return time.Time{}, false
-	}
-	if p := dayPacked.FindStringSubmatch(cell); p != nil {
-		return dayOf(p[1], p[2], p[3])
-	}
-	if p := dayNumbers.FindStringSubmatch(cell); p != nil {
-		switch {
-		case len(p[1]) == 4:
-			return dayOf(p[1], p[2], p[3])
-		case monthFirst:
-			return dayOf(p[3], p[1], p[2])
-		}
-		return dayOf(p[3], p[2], p[1])
-	}
-	if p := dayName.FindStringSubmatch(cell); p != nil {
-		return dayOf(p[3], monthOf(p[2]), p[1])
-	}
-	if p := nameDay.FindStringSubmatch(cell); p != nil {
-		return dayOf(p[3], monthOf(p[1]), p[2])
-	}
-	return time.Time{}, false
-}
-
-// monthOf returns the number of a month.
-func monthOf(name string) string {
-	name = strings.ToLower(name)
-	for i, beginnings := range months {
-		for _, beginning := range strings.Fields(beginnings) {
-			if strings.HasPrefix(name, beginning) {
-				return strconv.Itoa(i + 1)
-			}
-		}
-	}
-	return "0"
-}
-
-func dayOf(year, month, day string) (time.Time, bool) {
-	if len(year) == 2 {
-		year = "20" + year
-	}
-	at, err := time.Parse("2006-1-2", year+"-"+strings.TrimPrefix(month, "0")+"-"+strings.TrimPrefix(day, "0"))
-	return at, err == nil
 }

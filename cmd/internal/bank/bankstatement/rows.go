@@ -14,8 +14,8 @@ import (
 
 // isDay and isAmount report whether a cell could be a day or an amount.
 func isDay(cell string) bool {
-	_, dayFirst := parseDay(cell, false)
-	_, monthFirst := parseDay(cell, true)
+	_, dayFirst := table.ParseDay(cell, false)
+	_, monthFirst := table.ParseDay(cell, true)
 	return dayFirst || monthFirst
 }
 
@@ -181,7 +181,7 @@ func (t *sheet) findOrder() {
 	slashes := false
 	for _, r := range t.rows {
 		for order := range days {
-			if day, ok := parseDay(r.Cell(t.day), order == 1); ok {
+			if day, ok := table.ParseDay(r.Cell(t.day), order == 1); ok {
 				days[order], slashes = append(days[order], day), slashes || strings.Contains(r.Cell(t.day), "/")
 			}
 		}

@@ -144,7 +144,7 @@ func (t *sheet) read(r table.Row, currency string) (e entry, err error) {
 		return e, err
 	}
 	known := false
-	if e.Date, known = parseDay(r.Cell(t.day), t.monthFirst); !known {
+	if e.Date, known = table.ParseDay(r.Cell(t.day), t.monthFirst); !known {
 		return e, errNoDate
 	}
 	t.readTexts(&e)
