@@ -40,7 +40,7 @@ func (e *Economy) serve(index *statements.Reader, view *fsm.View, first uint64, 
 		if err = failed; err != nil {
 			return false
 		}
-		expected, s := expectedOf(base, m.IntervalMs, from, until), e.Services[m.Provider]
+		expected, s := expectedOf(base, m, from, until), e.Services[m.Provider]
 		s.Expected += uint64(expected) * governor.Million / uint64(m.IntervalMs)
 		s.Delivered += uint64(min(covered, expected)) * governor.Million / uint64(m.IntervalMs)
 		e.Services[m.Provider] = s
@@ -64,9 +64,15 @@ func (e *Economy) serve(index *statements.Reader, view *fsm.View, first uint64, 
 }
 
 // expectedOf returns the part of a time in which readings are expected from a meter, in ms. It counts from its first
-// reading on, or from the exchange of the device.
-func expectedOf(b statements.Base, intervalMs, from, until int64) int64 {
-	if b.Since == 0 || TakenAway(intervalMs, until-b.Newest) {
+// reading on, or from the exchange of the device. It ends when the meter is retired, or has reached its highest register.
+func expectedOf(b statements.Base, m oracle.Meter, from, until int64) int64 {
+	if m.Until != 0 {
+		until = min(until, m.Until)
+	}
+	if m.Highest != 0 && m.BaseRegister >= m.Highest {
+		until = min(until, m.BaseMeasuredAt)
+	}
+	if b.Since == 0 || TakenAway(m.IntervalMs, until-b.Newest) {
 		return 0
 	}
 	return max(until-max(from, b.Since), 0)

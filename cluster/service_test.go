@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/tallyvault/tallyvault/cluster/statements"
+	"github.com/tallyvault/tallyvault/oracle"
 )
 
 func TestExpectedReadings(t *testing.T) {
@@ -20,7 +21,28 @@ func TestExpectedReadings(t *testing.T) {
 		"new since two hours": {statements.Base{Since: until - 2*hour, Newest: until}, 2 * hour},
 		"new in this epoch":   {statements.Base{Since: until + 1, Newest: until + 1}, 0},
 	} {
-		if got := expectedOf(c.base, 30*minute, until-24*hour, until); got != c.want {
+		if got := expectedOf(c.base, oracle.Meter{IntervalMs: 30 * minute}, until-24*hour, until); got != c.want {
+			t.Errorf("%s: %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+// Nobody expects readings that the rules would refuse, or that can credit nothing.
+func TestExpectedReadingsOfEndedMeter(t *testing.T) {
+	const hour, until = 60 * 60_000, 1_000 * 60 * 60_000
+	for name, c := range map[string]struct {
+		meter oracle.Meter
+		want  int64
+	}{
+		"retired today":          {oracle.Meter{Until: until - 4*hour}, 20 * hour},
+		"retired last week":      {oracle.Meter{Until: until - 168*hour}, 0},
+		"retired tomorrow":       {oracle.Meter{Until: until + 24*hour}, 24 * hour},
+		"below its highest":      {oracle.Meter{Highest: 9, BaseRegister: 8, BaseMeasuredAt: until - 30*hour}, 24 * hour},
+		"a connection, paid":     {oracle.Meter{Highest: 1, BaseRegister: 1, BaseMeasuredAt: until - 30*hour}, 0},
+		"at its highest at noon": {oracle.Meter{Highest: 9, BaseRegister: 9, BaseMeasuredAt: until - 12*hour}, 12 * hour},
+	} {
+		c.meter.IntervalMs = hour
+		if got := expectedOf(statements.Base{Since: 5, Newest: until - 200*hour}, c.meter, until-24*hour, until); got != c.want {
 			t.Errorf("%s: %d, want %d", name, got, c.want)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/statements"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
 const (
@@ -132,6 +133,10 @@ func (k *statementKeeper) write(ctx context.Context, view *fsm.View, wanted bool
 		Meter: func(id string) oracle.Meter {
 			m, _ := view.Oracle().Meter(id)
 			return m
+		},
+		IsDebit: func(id fsm.Identity) bool {
+			w, known := view.Book().Withdrawal(treasury.ID(id))
+			return known && id == fsm.DebitID(w.Reference)
 		},
 	}
 	err = k.index.Write(facts, func(w *statements.Writer, at statements.Position) (statements.Position, error) {

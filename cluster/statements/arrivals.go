@@ -100,23 +100,17 @@ func (w *Writer) arrivalsOf(provider string, epoch uint64) (*Arrivals, error) {
 	if err != nil {
 		return nil, err
 	}
-	key := rowKey(a.id, uint32(epoch))
-	if known := w.arrivals[string(key)]; known != nil {
-		return known, nil
-	}
-	sum := &Arrivals{late: map[uint64]uint64{}}
-	if value := w.tx.Bucket(bucketArrivals).Get(key); value != nil {
-		if err := sum.add(key, value); err != nil {
-			return nil, err
-		}
-	}
-	w.arrivals[string(key)] = sum
-	return sum, nil
+	return kept(w, w.arrivals, bucketArrivals, rowKey(a.id, uint32(epoch)), newArrivals, func(key, value []byte) (Arrivals, error) {
+		sum := newArrivals()
+		return sum, sum.add(key, value)
+	})
 }
+
+func newArrivals() Arrivals { return Arrivals{late: map[uint64]uint64{}} }
 
 // Arrivals returns the sums of a provider from one epoch up to, but not including, another.
 func (r *Reader) Arrivals(provider string, first, end uint64) (Arrivals, error) {
-	out := Arrivals{late: map[uint64]uint64{}}
+	out := newArrivals()
 	id, err := r.account(string(treasury.Provider(provider)))
 	if err != nil || id == 0 {
 		return out, err

@@ -15,7 +15,7 @@ type change struct {
 }
 
 // changesOf returns the changes that transfers make to providers and payers, in order.
-func changesOf(body any, legs []fsm.ReceiptLeg) []*change {
+func (f Facts) changesOf(body any, legs []fsm.ReceiptLeg) []*change {
 	var list []*change
 	add := func(name string, reason Reason, amount *big.Int) {
 		account, held := strings.CutSuffix(name, "/held")
@@ -41,15 +41,15 @@ func changesOf(body any, legs []fsm.ReceiptLeg) []*change {
 		if l.Amount.IsZero() {
 			continue
 		}
-		reason, amount := reasonOf(body, l), l.Amount.Big()
+		reason, amount := f.reasonOf(body, l), l.Amount.Big()
 		add(l.To, reason, amount)
 		add(l.From, reason, new(big.Int).Neg(amount))
 	}
 	return list
 }
 
-func reasonOf(body any, l fsm.ReceiptLeg) Reason {
-	switch body.(type) {
+func (f Facts) reasonOf(body any, l fsm.ReceiptLeg) Reason {
+	switch r := body.(type) {
 	case *fsm.SettlementReceipt, *fsm.ReleaseReceipt:
 		return Settlement
 	case *fsm.DisputeReceipt:
@@ -62,6 +62,9 @@ func reasonOf(body any, l fsm.ReceiptLeg) Reason {
 	case *fsm.DisbursementReceipt:
 		return Disbursement
 	case *fsm.WithdrawalReceipt:
+		if f.IsDebit != nil && f.IsDebit(r.Withdrawal) {
+			return Debit
+		}
 		return Withdrawal
 	}
 	return Deposit

@@ -8,7 +8,8 @@
 // available money. To her they are one balance, of which a part is held. So a release is no
 // movement, and a settlement is her income on the day on which the payer paid it. All transfers of a
 // receipt for one [Reason] are one movement. [audit.Transfers] derives them from the receipt, as for
-// the books that check the ledger.
+// the books that check the ledger. A debit or a lost payout that is owed becomes a movement on the day on
+// which the account pays it. Until then, and for the units that an agreement cuts, there are only notices.
 //
 // # The file
 //
@@ -21,7 +22,7 @@
 //	accounts   name                           number of the account
 //	days       account, day                   balance and held part at its end, sums by reason
 //	movements  account, day, leaf, reason     amount, balance after it
-//	meters     account, month, meter          settlements, units, amount, refunds
+//	meters     account, month, meter          settlements, units, amount, refunds, cut units
 //	markets    market or meter, day           settlements, rejected readings, units, price
 //	epochs     market, epoch                  settled intervals, price, fees, used capacity
 //	           0, epoch                       its beginning
@@ -30,6 +31,7 @@
 //	arrivals   provider, epoch                how late readings came
 //	services   meter, 0                       its base, the times that its newest readings cover, by epoch
 //	readings   provider or meter, day, leaf   nothing: the leaf closed readings of it
+//	notices    account, day, leaf             nothing: the leaf is a notice about the account
 //
 // Days and months are in UTC. Days without a change have no row. Every value ends with a checksum of
 // its row, and a reader checks that each balance follows from the one before. So damage

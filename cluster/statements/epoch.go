@@ -1,6 +1,8 @@
 package statements
 
 import (
+	"math/big"
+
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/oracle"
 )
@@ -27,7 +29,14 @@ func (w *Writer) addToEpoch(body any) error {
 		if len(r.Readings.List) == 0 { // not the first receipt of the settlement
 			return nil
 		}
+		s, err := w.service(r.Meter)
+		if err != nil {
+			return err
+		}
 		sum := settledBy(r, w.facts.Meter(r.Meter))
+		if r.ToMeasuredAt == s.base.Newest { // the reading has credited waiting units before, and its time counts once
+			sum.Intervals, sum.Possible = new(big.Int), new(big.Int)
+		}
 		if err := w.changeEpoch(r.Market, r.ReceiptHead, sum); err != nil {
 			return err
 		}
@@ -51,19 +60,12 @@ func (w *Writer) changeEpoch(market string, at fsm.ReceiptHead, sum Settled) err
 	if err != nil {
 		return err
 	}
-	key := rowKey(a.id, uint32(at.Height/w.facts.EpochBlocks))
-	e := w.epochs[string(key)]
-	if e == nil {
-		known := NewEpochSum(uint64(periodOf(key)))
-		if value := w.tx.Bucket(bucketEpochs).Get(key); value != nil {
-			if known, err = decodeEpoch(key, value); err != nil {
-				return err
-			}
-		}
-		e, w.epochs[string(key)] = &known, &known
+	epoch := at.Height / w.facts.EpochBlocks
+	e, err := kept(w, w.epochs, bucketEpochs, rowKey(a.id, uint32(epoch)), func() EpochSum { return NewEpochSum(epoch) }, decodeEpoch)
+	if err == nil {
+		e.Add(sum)
 	}
-	e.Add(sum)
-	return nil
+	return err
 }
 
 // Epochs returns the sums of a market for the epochs from first to last, also of those in which nothing was
@@ -99,6 +101,9 @@ func (r *Reader) periods(bucket []byte, market string, first, last uint32, use f
 // Facts are needed for the index and are not in the journal.
 type Facts struct {
 	EpochBlocks, BlockMs, AllowanceMs uint64
-	Meter                             func(id string) oracle.Meter // parts that never change
-	Since                             int64                        // nobody reads the hours of measurements before that time, unix ms
+	// Meter returns a meter as it is now. A receipt counts with the capacity and interval at the time of its indexing.
+	Meter func(id string) oracle.Meter
+	// IsDebit reports whether a debit made a withdrawal; its first receipt does not show that. It may be nil.
+	IsDebit func(withdrawal fsm.Identity) bool
+	Since   int64 // nobody reads the hours of measurements before that time, unix ms
 }

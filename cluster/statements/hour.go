@@ -28,7 +28,7 @@ func (w *Writer) changeHours(market string, from, to int64, epoch uint64, sum Se
 	first := max(HourOf(from), last-min(last, mostHours-1))
 	given, parts := NewSettled(), int64(last-first)+1
 	for i := range parts {
-		known, err := w.hour(order.AppendUint32(rowKey(a.id, uint32(first)+uint32(i)), uint32(epoch)))
+		known, err := kept(w, w.hours, bucketHours, order.AppendUint32(rowKey(a.id, uint32(first)+uint32(i)), uint32(epoch)), NewSettled, decodeHour)
 		if err != nil {
 			return err
 		}
@@ -43,20 +43,10 @@ func (w *Writer) changeHours(market string, from, to int64, epoch uint64, sum Se
 	return nil
 }
 
-// hour returns the sums in a row.
-func (w *Writer) hour(key []byte) (*Settled, error) {
-	if known := w.hours[string(key)]; known != nil {
-		return known, nil
-	}
-	sum := NewSettled()
-	if value := w.tx.Bucket(bucketHours).Get(key); value != nil {
-		d := checked(key, value)
-		if sum = d.settled(); d.err != nil {
-			return nil, d.err
-		}
-	}
-	w.hours[string(key)] = &sum
-	return &sum, nil
+func decodeHour(key, value []byte) (Settled, error) {
+	d := checked(key, value)
+	sum := d.settled()
+	return sum, d.err
 }
 
 // Hours returns the sums of the measurements in a market in each hour from first to last. It leaves out those that were

@@ -43,6 +43,7 @@ var (
 	bucketHours     = []byte("hours")
 	bucketArrivals  = []byte("arrivals")
 	bucketServices  = []byte("services")
+	bucketNotices   = []byte("notices")
 )
 
 // A DamagedError reports that the file has unreadable or wrong content. [Index.Reset] makes a new one.
@@ -128,6 +129,10 @@ func (x *Index) claim(tx *bbolt.Tx) error {
 	}
 	if file.Size() < tx.Size() {
 		return damaged("%d of %d bytes are there", file.Size(), tx.Size())
+	}
+	// Only rules 2 write notices. So a file of a release that does not know them lacks this bucket, but no row.
+	if _, err := tx.CreateBucketIfNotExists(bucketNotices); err != nil {
+		return fmt.Errorf("open the index of statements: %w", err)
 	}
 	want := fmt.Sprintf("%s%d of %s", formatPrefix, formatVersion, x.owner)
 	if state := tx.Bucket(bucketState); state != nil {

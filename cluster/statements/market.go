@@ -63,33 +63,18 @@ func (w *Writer) addToMarket(day Day, body any) error {
 // changeDays changes the sums of a market and of a meter on a day.
 func (w *Writer) changeDays(market, meter string, day Day, change func(*MarketDay)) error {
 	for _, name := range []string{marketAccount(market), meterAccount(meter)} {
-		m, err := w.marketDay(name, day)
+		a, err := w.account(name)
+		if err != nil {
+			return err
+		}
+		empty := func() MarketDay { return MarketDay{Day: day, Units: new(big.Int), Gross: new(big.Int)} }
+		m, err := kept(w, w.markets, bucketMarkets, rowKey(a.id, uint32(day)), empty, decodeMarket)
 		if err != nil {
 			return err
 		}
 		change(m)
 	}
 	return nil
-}
-
-// marketDay returns the sums of a market or meter on a day.
-func (w *Writer) marketDay(name string, day Day) (*MarketDay, error) {
-	a, err := w.account(name)
-	if err != nil {
-		return nil, err
-	}
-	key := rowKey(a.id, uint32(day))
-	if m := w.markets[string(key)]; m != nil {
-		return m, nil
-	}
-	m := MarketDay{Day: day, Units: new(big.Int), Gross: new(big.Int)}
-	if value := w.tx.Bucket(bucketMarkets).Get(key); value != nil {
-		if m, err = decodeMarket(key, value); err != nil {
-			return nil, err
-		}
-	}
-	w.markets[string(key)] = &m
-	return &m, nil
 }
 
 // MarketDays calls yield for the days from first to last on which something was settled or rejected in a market.

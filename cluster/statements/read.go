@@ -171,11 +171,21 @@ func decodeMovement(key, value []byte) (Movement, error) {
 // Readings calls yield for the receipts that closed readings of a provider, from first to last and
 // behind a place, until it returns false.
 func (r *Reader) Readings(account string, first, last Day, after Place, yield func(Place) bool) error {
+	return r.listed(bucketReadings, account, first, last, after, yield)
+}
+
+// Notices is [Reader.Readings] for the notices of an account: cuts by its agreements, and payouts or debits that it
+// began to owe or that were dropped.
+func (r *Reader) Notices(account string, first, last Day, after Place, yield func(Place) bool) error {
+	return r.listed(bucketNotices, account, first, last, after, yield)
+}
+
+func (r *Reader) listed(bucket []byte, account string, first, last Day, after Place, yield func(Place) bool) error {
 	id, err := r.account(account)
 	if err != nil || id == 0 {
 		return err
 	}
-	return scanUntil(r.tx.Bucket(bucketReadings), id, firstKey(id, first, after), last, func(key, value []byte) (bool, error) {
+	return scanUntil(r.tx.Bucket(bucket), id, firstKey(id, first, after), last, func(key, value []byte) (bool, error) {
 		d := checked(key, value)
 		return d.err == nil && yield(placeOf(key)), d.err
 	})
@@ -217,7 +227,7 @@ func placeKey(account uint32, day Day, leaf uint64, reason Reason) []byte {
 	return append(order.AppendUint64(rowKey(account, uint32(day)), leaf), byte(reason))
 }
 
-// Meters calls yield for the meters of an account with settlements or refunds in a month, by name,
+// Meters calls yield for the meters of an account with settlements, refunds or cuts in a month, by name,
 // until it returns false.
 func (r *Reader) Meters(account string, month Month, after string, yield func(MeterSum) bool) error {
 	id, err := r.account(account)

@@ -27,7 +27,7 @@ type service struct {
 
 // A Base is the part of a meter's state by which readings are expected from it.
 type Base struct {
-	Since  int64 // time of the baseline, or of the last exchange of the device, unix ms; 0 before the baseline
+	Since  int64 // time of the baseline or start, or of the last exchange of the device, unix ms; 0 before the first reading
 	Newest int64 // last measurement that was settled, or the baseline
 }
 
@@ -88,10 +88,11 @@ func (w *Writer) addToService(body any) error {
 			meter, change = r.Meter, func(Base) Base { return Base{r.MeasuredAt, r.MeasuredAt} }
 		}
 	case *fsm.SettlementReceipt:
-		meter, change = r.Meter, func(b Base) Base { return Base{b.Since, max(b.Newest, r.ToMeasuredAt)} }
+		// A meter that was registered with a start has no baseline.
+		meter, change = r.Meter, func(b Base) Base { return Base{cmp.Or(b.Since, r.FromMeasuredAt), max(b.Newest, r.ToMeasuredAt)} }
 	case *fsm.ThresholdReceipt:
-		if i := slices.IndexFunc(r.Facts, func(f fsm.Field) bool { return f.Name == "meter" }); i >= 0 && r.Command == fsm.TypeRebaseMeter.String() {
-			meter, change = r.Facts[i].Value, func(Base) Base { return Base{r.At, r.At} }
+		if r.Command == fsm.TypeRebaseMeter.String() {
+			meter, change = r.Fact("meter"), func(Base) Base { return Base{r.At, r.At} }
 		}
 	}
 	if meter == "" {

@@ -60,7 +60,7 @@ func story() []any {
 
 var facts = Facts{EpochBlocks: 10, BlockMs: 1_000, AllowanceMs: 10_000, Meter: func(string) oracle.Meter {
 	return oracle.Meter{Provider: "sunny", Capacity: 100, IntervalMs: 30 * 60 * 1_000}
-}}
+}, IsDebit: func(id fsm.Identity) bool { return id == debitID }}
 
 func index(t testing.TB) *Index {
 	t.Helper()

@@ -18,10 +18,12 @@ const (
 	Fine                           // after a dispute
 	Withdrawal                     // requested, or recalled
 	Disbursement                   // a payment from the treasury, or its rollback
+	Debit                          // money that is gone from the bank, or never came
 )
 
 var reasonNames = [...]string{
 	Deposit: "deposit", Settlement: "settlement", Refund: "refund", Bond: "bond", Fine: "fine", Withdrawal: "withdrawal", Disbursement: "disbursement",
+	Debit: "debit",
 }
 
 // String returns the name of a reason in answers.
@@ -110,14 +112,30 @@ type MeterSum struct {
 	Units       *big.Int // register units that were settled
 	Amount      *big.Int // below zero for a payer
 	Refunds     *big.Int // after disputes: below zero for a provider
+
+	// Register units that an agreement cut. Outside ones lie outside its dates. Lost ones were restored after a rebase,
+	// and did not fit its ceiling. Waiting ones waited for room after the meter's last settlement of the month.
+	Outside, Lost, Waiting *big.Int
 }
 
+func newMeterSum(meter string) MeterSum {
+	return MeterSum{meter, 0, new(big.Int), new(big.Int), new(big.Int), new(big.Int), new(big.Int), new(big.Int)}
+}
+
+// encode writes the cut units only if there are any. So the rows under rules 1 are those of the first release.
 func (m *MeterSum) encode() []byte {
-	return appendInt(appendInt(appendInt(binary.AppendUvarint(nil, m.Settlements), m.Units), m.Amount), m.Refunds)
+	out := appendInt(appendInt(appendInt(binary.AppendUvarint(nil, m.Settlements), m.Units), m.Amount), m.Refunds)
+	if m.Outside.Sign()+m.Lost.Sign()+m.Waiting.Sign() == 0 {
+		return out
+	}
+	return appendInt(appendInt(appendInt(out, m.Outside), m.Lost), m.Waiting)
 }
 
 func decodeMeter(key, value []byte) (MeterSum, error) {
-	d := checked(key, value)
-	out := MeterSum{Meter: string(key[8:]), Settlements: d.uint(), Units: d.int(), Amount: d.int(), Refunds: d.int()}
+	d, out := checked(key, value), newMeterSum(string(key[8:]))
+	out.Settlements, out.Units, out.Amount, out.Refunds = d.uint(), d.int(), d.int(), d.int()
+	if len(d.rest) > 0 {
+		out.Outside, out.Lost, out.Waiting = d.int(), d.int(), d.int()
+	}
 	return out, d.err
 }

@@ -103,23 +103,47 @@ func (w *Writer) add(leaf uint64, body any) error {
 		return err
 	}
 	day := DayOf(body.(interface{ Head() fsm.ReceiptHead }).Head().At)
-	for _, owner := range w.closedReadings(body) {
-		a, err := w.account(owner)
-		if err != nil {
-			return err
-		}
-		w.put(bucketReadings, order.AppendUint64(rowKey(a.id, uint32(day)), leaf), nil)
-	}
-	if err := errors.Join(w.addToMarket(day, body), w.addToEpoch(body), w.addToService(body)); err != nil {
+	if err := errors.Join(
+		w.list(bucketReadings, w.closedReadings(body), day, leaf), w.list(bucketNotices, concerned(body), day, leaf),
+		w.addToMarket(day, body), w.addToEpoch(body), w.addToService(body),
+	); err != nil {
 		return err
 	}
-	changes := changesOf(body, legs)
+	changes := w.facts.changesOf(body, legs)
 	for _, c := range changes {
 		if err := w.change(leaf, day, c); err != nil {
 			return err
 		}
 	}
 	return w.addToMeter(day, body, changes)
+}
+
+// list adds a leaf to the lists of some accounts in a bucket.
+func (w *Writer) list(bucket []byte, accounts []string, day Day, leaf uint64) error {
+	for _, name := range accounts {
+		a, err := w.account(name)
+		if err != nil {
+			return err
+		}
+		w.put(bucket, order.AppendUint64(rowKey(a.id, uint32(day)), leaf), nil)
+	}
+	return nil
+}
+
+// concerned returns the accounts whose statements show a notice.
+func concerned(body any) []string {
+	r, ok := body.(*fsm.NoticeReceipt)
+	switch {
+	case ok && r.Event == fsm.NoticeCut:
+		return parties(r.Fact("provider"), r.Fact("payer"))
+	case ok && (r.Event == fsm.NoticeOwed || r.Event == fsm.NoticeDropped):
+		return []string{r.Fact("account")}
+	}
+	return nil
+}
+
+func parties(provider, payer string) []string {
+	return []string{string(treasury.Provider(provider)), string(treasury.Payer(payer))}
 }
 
 // closedReadings returns the names of the provider and the meter whose readings a receipt closed.
@@ -193,59 +217,19 @@ func (w *Writer) account(name string) (*account, error) {
 	return a, nil
 }
 
-// addToMeter adds a settlement or a refund to the sums of its meter. A settlement can be of units that
-// cost less than a minor unit, and then changes no account.
-func (w *Writer) addToMeter(day Day, body any, changes []*change) error {
-	switch r := body.(type) {
-	case *fsm.SettlementReceipt:
-		if r.Status != fsm.StatusHeld {
-			return nil
-		}
-		for _, name := range []treasury.AccountID{treasury.Provider(r.Provider), treasury.Payer(r.Payer)} {
-			sum, err := w.meter(string(name), day, r.Meter)
-			if err != nil {
-				return err
-			}
-			sum.Settlements++
-			sum.Units.Add(sum.Units, new(big.Int).SetUint64(r.Delta))
-			for _, c := range changes {
-				if c.account == string(name) {
-					sum.Amount.Add(sum.Amount, &c.total)
-				}
-			}
-		}
-	case *fsm.DisputeReceipt:
-		for _, c := range changes {
-			if c.reason != Refund {
-				continue
-			}
-			sum, err := w.meter(c.account, day, r.Meter)
-			if err != nil {
-				return err
-			}
-			sum.Refunds.Add(sum.Refunds, &c.total)
-		}
+// kept returns the sums in a row of a bucket. It reads the row once, and keeps the sums for flush. empty returns the
+// sums of a new row.
+func kept[T any](w *Writer, sums map[string]*T, bucket, key []byte, empty func() T, decode func(key, value []byte) (T, error)) (_ *T, err error) {
+	if known := sums[string(key)]; known != nil {
+		return known, nil
 	}
-	return nil
-}
-
-// meter returns the sums of a meter for an account in the month of a day.
-func (w *Writer) meter(name string, day Day, meter string) (*MeterSum, error) {
-	a, err := w.account(name)
-	if err != nil {
-		return nil, err
-	}
-	key := rowKey(a.id, uint32(day.Month()), []byte(meter)...)
-	if sum := w.months[string(key)]; sum != nil {
-		return sum, nil
-	}
-	sum := MeterSum{Units: new(big.Int), Amount: new(big.Int), Refunds: new(big.Int)}
-	if value := w.tx.Bucket(bucketMeters).Get(key); value != nil {
-		if sum, err = decodeMeter(key, value); err != nil {
+	sum := empty()
+	if value := w.tx.Bucket(bucket).Get(key); value != nil {
+		if sum, err = decode(key, value); err != nil {
 			return nil, err
 		}
 	}
-	w.months[string(key)] = &sum
+	sums[string(key)] = &sum
 	return &sum, nil
 }
 
