@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"cmp"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -67,7 +68,7 @@ type Debit struct {
 }
 
 func (b *Debit) checkForm() *Refusal {
-	if !treasury.AccountID(b.Account).Spendable() {
+	if _, owner, owned := strings.Cut(b.Account, "/"); !treasury.AccountID(b.Account).Spendable() || owned && !treasury.ValidID(owner) {
 		return refuse(InvalidTarget, Field{"reason", "not_spendable"}, Field{"account", clip(b.Account)})
 	}
 	if !genesis.PlainText(b.Note, maxReason) {

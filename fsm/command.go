@@ -185,7 +185,7 @@ func (c *Command) Work() int {
 	case *RegisterMeters:
 		return 1 + len(b.Meters)
 	case *SetMeters:
-		return 1 + len(b.Meters)
+		return 1 + min(len(b.Meters), MaxMetersPerCommand) // a frame holds more short rows than an entry has units
 	case *Recall:
 		return 1 + len(b.Withdrawals)
 	case *SubmitReadings:

@@ -166,12 +166,12 @@ func checkRows(payload any) (int, *Refusal) {
 		return 0, fromTreasury(treasury.ValidateRecalls(b.ids()))
 	case *Payout:
 		if len(b.Payouts) == 0 {
-			return 0, checkReference(b.Reference)
+			return 0, PayoutRow{b.Withdrawal, b.Reference, b.PaymentTerms}.checkForm()
 		}
 		if refusal := checkList("payouts", len(b.Payouts), PayoutResult{b.Withdrawal, b.Reference, "", b.PaymentTerms}); refusal != nil {
 			return 0, refusal
 		}
-		return each(len(b.Payouts), func(i int) *Refusal { return checkReference(b.Payouts[i].Reference) })
+		return each(len(b.Payouts), func(i int) *Refusal { return b.Payouts[i].checkForm() })
 	case *RecordPayout:
 		if len(b.Results) > 0 {
 			return 0, checkList("results", len(b.Results), PayoutResult{b.Withdrawal, b.Reference, b.Result, b.PaymentTerms})
@@ -200,10 +200,7 @@ func checkTexts(payload any) *Refusal {
 	case *Deposit:
 		return cmp.Or(checkReference(b.Reference), b.checkTarget())
 	case *Withdraw:
-		if b.Payee == "" {
-			return refuse(MalformedPayload, Field{"field", "payee"}, Field{"reason", "out_of_range"})
-		}
-		return cmp.Or(checkPayee(b.Payee), checkAmount(b.Amount))
+		return checkWithdrawal(b.Payee, b.Amount)
 	case *SetAccount:
 		return fromTreasury(treasury.ValidateAddress(b.Address))
 	case *Debit:
@@ -274,6 +271,20 @@ func checkAgainst(payload any, g *genesis.Signed) *Refusal {
 		return refusal
 	}
 	return nil
+}
+
+func (r PayoutRow) checkForm() *Refusal {
+	if r.IsUnrequested() {
+		return cmp.Or(checkReference(r.Reference), checkWithdrawal(r.Payee, r.Amount))
+	}
+	return checkReference(r.Reference)
+}
+
+func checkWithdrawal(payee string, amount Amount) *Refusal {
+	if payee == "" {
+		return refuse(MalformedPayload, Field{"field", "payee"}, Field{"reason", "out_of_range"})
+	}
+	return cmp.Or(checkPayee(payee), checkAmount(amount))
 }
 
 func checkAmount(amount Amount) *Refusal {

@@ -50,7 +50,7 @@ func derivedID(kind, reference string) treasury.ID {
 
 // payOutAtOnce pays a payer or a provider without her request. All checks of withdraw apply.
 func (a *apply) payOutAtOnce(signers []string, row PayoutRow) ([]treasury.Effect, *Refusal) {
-	account := treasury.AccountID(row.Account)
+	account := treasury.AccountID(clip(row.Account))
 	if refusal := cmp.Or(checkPayee(row.Payee), a.s.checkOwed(account, row.Amount)); refusal != nil {
 		return nil, refusal
 	}

@@ -132,7 +132,7 @@ type Refusal struct {
 	Fields []Field
 }
 
-// Error returns the code and the facts in one line.
+// Error returns the code and the facts in one line. The notice lapsed contains it, so its form is part of the rules.
 func (r *Refusal) Error() string {
 	var b strings.Builder
 	b.WriteString(string(r.Code))

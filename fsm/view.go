@@ -95,6 +95,16 @@ func (v *View) DueNow() bool { return v.state.dueNow() }
 // NextDue returns the height of the next due item, if there is one.
 func (v *View) NextDue() (uint64, bool) { return v.state.nextDue() }
 
+// WindowEnd returns the earliest height at which a dispute window of a market ends that is due at a height. After a
+// recovery it can be later.
+func (v *View) WindowEnd(market string, due uint64) uint64 {
+	if c := oracleClock(v.state); c.Recovered > 0 {
+		m, _ := v.state.oracle.Market(market)
+		return max(due, c.Recovered+m.DisputeWindowBlocks)
+	}
+	return due
+}
+
 // Commands returns the number of all commands applied so far.
 func (v *View) Commands() uint64 { return v.state.commands }
 

@@ -50,7 +50,7 @@ const (
 	ReasonCharacters       = "characters"       // empty, or characters that cannot be compared safely
 	ReasonLostPayout       = "lost_payout"      // the account owes a payout that a recovery has lost
 	ReasonAddressTaken     = "address_of_payee" // the payment address belongs to another payee
-	ReasonOtherAddress     = DetailOtherAddress // the account has another payout address
+	ReasonOtherAddress     = "other_address"    // the account has another payout address
 	ReasonNoAddress        = "no_address"       // the account has no payout address
 )
 
