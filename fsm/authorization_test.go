@@ -56,6 +56,15 @@ var authorized = map[string][]string{
 	"set_asset":            {"admin"},
 	"set_display_name":     {"admin"},
 	"raise_rules":          {"admin"},
+	"set_agreement":        {"admin"},
+	"set_meters":           {"admin"},
+	"set_admin_rules":      {"admin"},
+	"revoke_principal":     {"admin"},
+	"set_account":          {"admin"},
+	"debit":                {"admin"},
+	"recall":               {"admin"},
+	"set_budget":           {"admin"},
+	"note":                 {"admin"}, // only with the tag nextrules
 }
 
 // A credential is a signer in a condition in which a command may or may not be admitted.
@@ -88,6 +97,7 @@ func actor(role string) string {
 // leader logs it nevertheless, it consumes nothing.
 func TestAuthorization(t *testing.T) {
 	r := world(t)
+	r.activate(NewestRules().Number)
 	roles := []string{"admin", "auditor", "oracle", "payer", "provider"}
 	r.retireFormerKeys(roles)
 	for _, with := range credentials {

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"crypto/rand"
+	"slices"
 	"testing"
 
 	"github.com/cloudflare/circl/sign/ed25519"
@@ -51,7 +52,9 @@ func FuzzPayload(f *testing.F) {
 // busy returns a rig with objects of every kind in every state.
 func busy(t testing.TB) *rig {
 	r := world(t)
+	r.activate(rules2)
 	r.busyTreasury()
+	r.must(r.threshold(&SetAccount{Principal: "city", Address: cityIBAN}), r.threshold(&SetBudget{Amount: amount(1 << 50), Epochs: 3}))
 	r.must(r.sign("sunny", r.reading("m-1", 1_000, r.now-4*hour)), r.sign("windy", r.reading("m-2", 0, r.now-4*hour)))
 	r.must(r.sign("oracle-a", r.attestation(1, 2)), r.sign("oracle-b", r.attestation(1, 2)))
 	r.must(r.sign("sunny", r.reading("m-1", 2_000, r.now-3*hour)), r.sign("windy", r.reading("m-2", 9_000, r.now-3*hour)))
@@ -78,7 +81,7 @@ func (r *rig) oneOfEach() []*Command {
 	superseding.Supersedes = (*[32]byte)(&pending)
 	vote := r.attestation(3, 6, 5)
 	vote.Values = []ObservedValue{{6, 4_000}}
-	return append(r.oneOfEachTreasury(), []*Command{
+	return slices.Concat(r.oneOfEachTreasury(), r.oneOfEachOfRules2(), []*Command{
 		r.sign("sunny", r.reading("m-1", 5_000, r.now)), r.sign("sunny", superseding),
 		r.sign("sunny", &SubmitReadings{Market: "energy", Readings: []ReadingRow{
 			{Meter: "m-1", Register: 3_100, MeasuredAt: r.now - 2*hour, Supersedes: (*[32]byte)(&pending)},
@@ -96,7 +99,7 @@ func (r *rig) oneOfEach() []*Command {
 		r.threshold(&SetMarket{Market: row, ActivationEpoch: 3}), r.threshold(&SetMarket{Market: later, ActivationEpoch: 3}),
 		r.threshold(&Deposit{Account: "payer/village", Asset: "BLOCK", Amount: amount(1 << 40), Reference: "bank 2"}),
 		r.threshold(r.replacement("node-c", newNode("node-e", 2))), r.threshold(&CancelReplacement{Node: "node-d"}),
-	}...)
+	})
 }
 
 func TestOneOfEachIsAccepted(t *testing.T) {

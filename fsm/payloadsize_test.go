@@ -20,6 +20,7 @@ var longest = map[string]string{
 	"reason":  strings.Repeat("\x01", 256), "reference": strings.Repeat("\x01", maxReference), "address": strings.Repeat("\x01", 128),
 	"payee": strings.Repeat("\x01", 512), "name": strings.Repeat("\x01", 64), "display_name": strings.Repeat("\x01", 64), "symbol": strings.Repeat("A", 12),
 	"nodes": strings.Repeat("a", 64), "release": strings.Repeat("a", maxRelease),
+	"note": strings.Repeat("\x01", maxReason), "text": strings.Repeat("\x01", maxQuoted), "destination": "provider/" + strings.Repeat("a", 64),
 }
 
 // fill sets every member to its longest value.

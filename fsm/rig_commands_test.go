@@ -70,7 +70,7 @@ func (r *rig) thresholdAs(body any, change func(*rig, *[16]byte, *string, *int64
 	r.t.Helper()
 	h := (&Command{body: body}).ThresholdHeader()
 	r.salt++
-	h.Cluster, h.Era, h.Salt, h.IssuedAt, h.ExpiresAt = r.genesis.Cluster, r.m.View().Era(), [16]byte{r.salt}, r.now, r.now+3_600_000
+	h.Cluster, h.Era, h.Salt, h.IssuedAt, h.ExpiresAt = r.genesis.Cluster, r.m.View().Era(), [16]byte{byte(r.salt), byte(r.salt >> 8)}, r.now, r.now+3_600_000
 	if change != nil {
 		change(r, &h.Cluster, &h.Era, &h.IssuedAt, &h.ExpiresAt)
 	}

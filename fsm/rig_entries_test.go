@@ -98,6 +98,16 @@ func (r *rig) pass(blocks int) {
 	}
 }
 
+// activate raises the rules step by step, until a number is active.
+func (r *rig) activate(number uint32) {
+	r.t.Helper()
+	for r.m.View().Rules() < number {
+		next, _ := RulesNumbered(r.m.View().Rules() + 1)
+		r.must(r.threshold(&RaiseRules{Rules: next.Number, Release: next.Release}))
+		r.tick()
+	}
+}
+
 func (r *rig) balance(id string) uint64 {
 	r.t.Helper()
 	account, ok := r.m.state.ledger.Account(accountID(id))

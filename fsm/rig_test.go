@@ -23,7 +23,7 @@ type rig struct {
 	people        map[string]ed25519.PrivateKey
 	roles         map[string]string
 	nonces        map[string]uint64
-	salt          byte
+	salt          uint16
 	now           int64
 	log           [][]byte // every entry as replicated
 	last          *Result

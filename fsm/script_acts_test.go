@@ -10,7 +10,7 @@ import (
 
 // world starts a script with three nodes, three admins with a threshold of two, three
 // oracles of equal weight, the providers sunny and windy, and the payers city and
-// village. The first tick is over. The arguments change the market row.
+// village. The first tick is over. The arguments change the market row and the treasury, and activate rules.
 func (s *script) world(c *call) {
 	s.saved, s.owner = map[string]*Command{}, map[string]string{}
 	s.ids, s.contents = map[string][32]byte{}, map[[32]byte][32]byte{}
@@ -30,6 +30,7 @@ func (s *script) world(c *call) {
 		}
 	})
 	s.r.tick()
+	s.r.activate(uint32(c.number("rules", 1)))
 }
 
 // command returns a signed command, or nil if the verb is not one.
@@ -45,6 +46,9 @@ func (s *script) command(c *call) *Command {
 	}
 	if save != "" {
 		s.saved[save] = command
+		if command.ThresholdHeader() != nil {
+			s.ids[save] = command.Identity()
+		}
 	}
 	return command
 }
@@ -72,7 +76,7 @@ func (s *script) singleCommand(c *call, by string) *Command {
 		}
 		for _, x := range c.list("exclude", "") {
 			number, total, _ := strings.Cut(x, ":")
-			b.Exclusions = append(b.Exclusions, Exclusion{s.parse(number), s.parse(total), "step"})
+			b.Exclusions = append(b.Exclusions, Exclusion{s.parse(number), s.parse(total), c.text("reason", "step")})
 		}
 		return r.sign(by, b)
 	case "settle":
@@ -262,6 +266,17 @@ func (s *script) do(c *call) {
 			s.entry(&Entry{ClockStatements: r.clockStatements(), Cut: c.has("cut"), Cosigned: r.cosigned()})
 		}
 		c.text("cut", "")
+	case "skip": // like pass, but it prints only entries with receipts
+		for range c.number("blocks", 1) {
+			r.now += int64(r.genesis.BlockMs)
+			printed := s.out.String()
+			if s.entry(&Entry{ClockStatements: r.clockStatements()}); len(r.last.Receipts) == 0 {
+				s.out.Reset()
+				s.out.WriteString(printed)
+			}
+		}
+	case "recover":
+		s.recover(c)
 	case "wait": // time passes without an entry
 		r.now += c.millis("for", 0)
 	case "tick": // clocks are those of the nodes, leader is that of the leader
@@ -317,10 +332,6 @@ func (s *script) seats(c *call) (seats []int) {
 // entry applies an entry and prints its effects. A node must be able to restart after it.
 func (s *script) entry(e *Entry) {
 	s.result(s.r.apply(e))
-	if err := s.r.m.CheckRules(); err != nil {
-		s.printf("this program stops: %v", err)
-		return
-	}
 	if v := s.r.m.View(); restore(s.t, s.r, v).View().Digest() != v.Digest() {
 		s.t.Errorf("the state after entry %d is another one after a restart", v.Number())
 	}

@@ -31,7 +31,11 @@ func (s *script) result(r *Result) {
 		s.printf("  %s: %s", o.Type, s.outcome(o))
 	}
 	for _, receipt := range r.Receipts {
-		s.printf("  receipt %s", receiptLine(receipt.Body))
+		if n, is := receipt.Body.(*NoticeReceipt); is {
+			s.printf("  notice %s", s.withFacts(n.Event, n.Facts))
+		} else {
+			s.printf("  receipt %s", receiptLine(receipt.Body))
+		}
 	}
 	if r.DueLeft {
 		s.printf("  more is due")
@@ -46,11 +50,12 @@ func (s *script) outcome(o Outcome) string {
 			word += ", nothing consumed"
 		}
 	}
+	return s.withFacts(word, slices.DeleteFunc(slices.Clone(fields), func(f Field) bool { return o.Type == TypeAttest && f.Value == "0" }))
+}
+
+func (s *script) withFacts(word string, fields []Field) string {
 	var facts []string
 	for _, f := range fields {
-		if o.Type == TypeAttest && f.Value == "0" {
-			continue
-		}
 		facts = append(facts, f.Name+" "+s.named(f))
 	}
 	if len(facts) == 0 {
@@ -65,6 +70,12 @@ func (s *script) named(f Field) string {
 		if keyIDFor(key).String() == f.Value {
 			return name
 		}
+	}
+	if f.Name == "line" {
+		var from, until int64
+		var market, price string
+		_, _ = fmt.Sscan(f.Value, &market, &from, &until, &price)
+		return fmt.Sprintf("%s from %s until %s at %s", market, at(from), s.named(millis("", until)), price)
 	}
 	var ms int64
 	if n, _ := fmt.Sscan(f.Value, &ms); n == 1 && ms > rigStart/2 {
@@ -152,6 +163,7 @@ func receiptLine(body any) string {
 // show prints parts of the state.
 func (s *script) show(c *call) {
 	st := s.r.m.state
+	defer s.showRules2(c)
 	for _, what := range []string{"alarms", "names", "balances", "disputes", "disbursements", "treasury", "withdrawals", "clock", "cuts", "due", "keys", "members", "meters", "readings", "receivables", "records", "settlements"} {
 		if !c.has(what) {
 			continue
@@ -221,7 +233,7 @@ func (s *script) balance(a treasury.Account) bool {
 
 func (s *script) due() {
 	s.r.m.state.due.Scan(func(key string, d dueItem) bool {
-		what := []string{"", "expire reading", "close meter", "release settlement", "fund payer", "forget key", "settle meter", "collect fines of", "end dispute"}[d.kind]
+		what := []string{"", "expire reading", "close meter", "release settlement", "fund payer", "forget key", "settle meter", "collect fines of", "end dispute", "debit", "end the delay of"}[d.kind]
 		object := d.id
 		if d.number > 0 {
 			object += fmt.Sprint("/", d.number)
@@ -282,6 +294,12 @@ func (s *script) meter(m oracle.Meter) bool {
 	base := "no base"
 	if m.HasBase {
 		base = fmt.Sprintf("base %d at %s, remainder %d", m.BaseRegister, at(m.BaseMeasuredAt), m.Remainder)
+	}
+	if m.Waiting > 0 {
+		base += fmt.Sprintf(", %d units wait", m.Waiting)
+	}
+	if m.Fresh {
+		base += ", fresh"
 	}
 	s.printf("%s of %s, paid by %s: %s, %d pending", m.ID, m.Provider, m.Payer, base, m.Pending)
 	return true

@@ -182,7 +182,9 @@ func (s *script) run(block []string) string {
 		if c.verb == "world" {
 			s.world(c)
 		} else if command := s.command(c); command != nil {
-			commands = append(commands, command)
+			if c.text("sent", "yes") == "yes" { // otherwise it is only saved
+				commands = append(commands, command)
+			}
 		} else {
 			flush()
 			s.do(c)

@@ -76,11 +76,22 @@ func (s *script) treasuryThreshold(c *call) any {
 	case "set-payee":
 		return &SetPayee{Payee: c.text("payee", "acme"), Address: c.text("address", "")}
 	case "payout":
-		return &Payout{Withdrawal: s.id(c.text("id", "")), Reference: c.text("ref", "")}
+		id, terms := s.payment(c)
+		return &Payout{Withdrawal: id, Reference: c.text("ref", ""), PaymentTerms: terms}
 	case "record-payout":
-		return &RecordPayout{Withdrawal: s.id(c.text("id", "")), Reference: c.text("ref", ""), Result: c.text("result", "")}
+		id, terms := s.payment(c)
+		return &RecordPayout{Withdrawal: id, Reference: c.text("ref", ""), Result: c.text("result", ""), PaymentTerms: terms}
 	}
-	return nil
+	return s.rules2Threshold(c)
+}
+
+// payment returns the id of a withdrawal, or the terms of a payment without one.
+func (s *script) payment(c *call) ([32]byte, PaymentTerms) {
+	if c.has("id") {
+		return s.id(c.text("id", "")), PaymentTerms{}
+	}
+	s.ids[c.args["ref"]] = PayoutID(c.args["ref"])
+	return [32]byte{}, PaymentTerms{c.text("account", ""), amount(c.number("amount", 0)), c.text("payee", "IBAN")}
 }
 
 func (s *script) disbursement(c *call) DisbursementBody {
@@ -175,8 +186,15 @@ func (s *script) disbursements() {
 
 func (s *script) treasury() {
 	b := s.r.m.state.book.Balance()
-	s.printf("accrued %v - executed %v + compensated %v = current %v; reserved %v, free %v, held %v, leaving %v",
-		b.Accrued, b.Executed, b.Compensated, b.Current, b.Reserved, b.Free, b.Held, b.Leaving)
+	debited := ""
+	if !b.Debited.IsZero() {
+		debited = fmt.Sprint(" - debited ", b.Debited)
+	}
+	s.printf("accrued %v - executed %v + compensated %v%s = current %v; reserved %v, free %v, held %v, leaving %v",
+		b.Accrued, b.Executed, b.Compensated, debited, b.Current, b.Reserved, b.Free, b.Held, b.Leaving)
+	if !b.SetAside.IsZero() {
+		s.printf("set aside %v", b.SetAside)
+	}
 	s.printf("treasury height %d, paused %v", s.r.m.state.book.Height(), s.r.m.state.book.PausedScopes())
 }
 
