@@ -151,7 +151,7 @@ func (c *Client) requestEach(ctx context.Context, r request) []attempt {
 type merged struct {
 	command   envelope.Envelope // without signatures
 	additions map[claim]*claimed
-	required  int
+	required  []int // as each node states it
 }
 
 // A claim is the statement of a node that an addition is by an admin.
@@ -185,7 +185,7 @@ func (m merger) add(node int, p api.PendingCommand) {
 		one.command.Signatures = nil
 		m[id] = one
 	}
-	one.required = max(one.required, int(p.Required))
+	one.required = append(one.required, int(p.Required))
 	for i, s := range e.Signatures {
 		if api.VerifySignature(e, s, p.Signed[i].PublicKey) == nil {
 			one.count(node, api.Addition{Admin: p.Signed[i].Principal, Signature: s})
@@ -225,12 +225,10 @@ func (c *Client) pendingOf(m *merged) (p Pending, open bool) {
 		return p, false // add has parsed it
 	}
 	h := parsed.ThresholdHeader()
-	p = Pending{Command: m.command, Required: m.required, Issued: time.UnixMilli(h.IssuedAt), Expires: time.UnixMilli(h.ExpiresAt)}
-	if c.config.Genesis != nil {
-		p.Required = int(c.config.Genesis.AdminThreshold)
-		if h.Cluster != c.config.Genesis.Cluster {
-			return p, false
-		}
+	slices.Sort(m.required) // the median, so that a minority of nodes cannot change it
+	p = Pending{Command: m.command, Required: m.required[len(m.required)/2], Issued: time.UnixMilli(h.IssuedAt), Expires: time.UnixMilli(h.ExpiresAt)}
+	if c.config.Genesis != nil && h.Cluster != c.config.Genesis.Cluster {
+		return p, false
 	}
 	all := make([]api.Addition, 0, len(m.additions))
 	for _, a := range m.additions {

@@ -162,3 +162,18 @@ func TestInboxWaitsForRateLimit(t *testing.T) {
 		t.Errorf("%+v, %v", in, err)
 	}
 }
+
+// The admins can change the threshold of the genesis, so it comes from the nodes. One of three cannot change it.
+func TestInboxTakesTheThresholdOfMostNodes(t *testing.T) {
+	stating := func(required uint32) http.HandlerFunc {
+		p := pendingOn(depositOf(t, 5, 1), 1)
+		p.Required = required
+		return inboxWith(p)
+	}
+	for _, lie := range []uint32{1, 64} {
+		in, err := clientOfAll(t, client.Config{}, stating(lie), stating(3), stating(3)).Inbox(t.Context())
+		if err != nil || len(in.Commands) != 1 || in.Commands[0].Required != 3 {
+			t.Errorf("%+v, %v", in, err)
+		}
+	}
+}
