@@ -35,6 +35,7 @@ var secrets = map[string][]string{
 	meterB:          {"windy", "town", "oracle-a"},
 	"2222888":       {"windy", "town", "oracle-a"},
 	"IBAN-OF-WINDY": {"windy"},
+	"FEE-OF-WINDY":  {"windy"},
 	"SEAL-OF-WINDY": {"windy", "town", "oracle-a"}, // why the admins suspended the provider
 	"payer/town":    {"windy", "town", "oracle-a"},
 	"bank-town":     {"town"},
@@ -129,6 +130,7 @@ func TestWhoMayRead(t *testing.T) {
 	s.dispute(t, "windy", "town", meterB) // an open dispute keeps its settlement in the lists
 	number := s.dispute(t, "windy", "town", meterB)
 	s.accepted(t, "windy", "3", &fsm.Agree{Market: energy, Disputes: []uint64{number}}) // with a fine
+	s.privateRules2(t)
 	s.Threshold(&fsm.SetProvider{Provider: "windy", Reason: "SEAL-OF-WINDY"})
 	t.Run("routes", func(t *testing.T) { s.routesByRole(t, commands, paid) })
 	t.Run("leaves", s.leavesByRole)
@@ -186,6 +188,8 @@ func (s *story) routesByRole(t *testing.T, commands map[string]string, paid stri
 		"disputes": {"/v1/disputes?market=energy", "/v1/disputes?market=energy&limit=1", "/v1/disputes?market=energy&ended=true"}, "dispute": {"/v1/disputes/energy/1", "/v1/disputes/energy/2"},
 		"settled-readings": {"/v1/settlements/energy/1/readings", "/v1/settlements/energy/2/readings", "/v1/settlements/energy/3/readings"},
 		"accounts":         {"/v1/accounts", "/v1/accounts?limit=1"}, "provider-position": both("/v1/providers/%s/position", "sunny", "windy"),
+		"agreements": {"/v1/agreements", "/v1/agreements?limit=1", "/v1/agreements?payer=town"}, "agreement": both("/v1/agreements/%s", "city/sunny", "town/windy"),
+		"admin-rules": {"/v1/admin-rules"}, "owed-payouts": {"/v1/treasury/owed", "/v1/treasury/owed?limit=1"},
 		"payers":           {"/v1/payers", "/v1/payers?limit=1", "/v1/payers?soonest=true"},
 		"payer-position":   both("/v1/payers/%s/position", "city", "town"),
 		"statement":        append(both("/v1/statements/%s", "sunny", "windy"), both("/v1/statements/%s", "city", "town")...),
@@ -198,7 +202,7 @@ func (s *story) routesByRole(t *testing.T, commands map[string]string, paid stri
 		"keys":  append(both("/v1/keys?key=%s", key("sunny"), key("windy")), "/v1/keys", "/v1/keys?limit=1"),
 		"lanes": both("/v1/lanes?key=%s", key("sunny"), key("windy")),
 		"nodes": {"/v1/nodes"}, "conditions": {"/v1/conditions"}, "node-report": {"/v1/node-report"}, "status": {"/v1/status"}, "reader": {"/v1/reader"}, "digest": {"/v1/digest"},
-		"receipt-list": {"/v1/receipts", "/v1/receipts?kind=reading,settlement&limit=1"}, "receipt": nil, "receipt-proof": nil, "events": nil, // leavesByRole and eventsByRole
+		"receipt-list": {"/v1/receipts", "/v1/receipts?kind=reading,settlement&limit=1", "/v1/receipts?about=account+provider/windy"}, "receipt": nil, "receipt-proof": nil, "events": nil, // leavesByRole and eventsByRole
 		"checkpoint": {"/checkpoint"}, "final-checkpoint": {"/v1/checkpoint"}, "witnesses": {"/v1/witnesses"},
 		"policy": {"/v1/policy", "/v1/policy?format=text"}, "genesis": {"/v1/genesis"}, "asset": {"/v1/asset"},
 		"tile":  {"/tile/0/000.p/9", "/tile/entries/000.p/9"},
@@ -389,6 +393,7 @@ func (s *story) receiptsByRole(t *testing.T, settlements [3]api.OneSettlement) {
 		fsm.KindDispute:      {&fsm.DisputeReceipt{Market: energy, Meter: meterB, Provider: "windy", Payer: "town"}, market},
 		fsm.KindFine:         {&fsm.FineReceipt{Provider: "windy"}, []string{"windy"}},
 		fsm.KindThreshold:    {&fsm.ThresholdReceipt{Command: "deposit", Facts: []fsm.Field{{Name: "account", Value: "payer/town"}}}, []string{"town"}},
+		fsm.KindNotice:       {&fsm.NoticeReceipt{Event: fsm.NoticeCut, Facts: []fsm.Field{{Name: "agreement", Value: "town/windy"}}}, market},
 		fsm.KindWithdrawal:   {&fsm.WithdrawalReceipt{Account: "provider/windy"}, []string{"windy"}},
 		fsm.KindDisbursement: {&fsm.DisbursementReceipt{Destination: "provider/windy"}, nil},
 		fsm.KindPause:        {&fsm.PauseReceipt{By: "bob"}, nil},

@@ -46,6 +46,7 @@ func TestSystemThreeNodes(t *testing.T) {
 	t.Run("who may hear events", s.eventAccess)
 	t.Run("disputes", s.disputes)
 	t.Run("pages", s.pages)
+	t.Run("rules 2", s.rules2)
 	t.Run("metrics", s.metrics)
 	t.Run("troubles", s.troubles)
 	t.Run("log", s.commandLog)

@@ -61,8 +61,12 @@ func CutOf(s State, market string, settlement uint64) (*api.Cut, []api.Receipt, 
 	if !found {
 		return nil, nil, err
 	}
+	return cutIn(b), []api.Receipt{f.Shown}, nil
+}
+
+func cutIn(b *fsm.NoticeReceipt) *api.Cut {
 	units := func(name string) api.Uint64 { return api.Uint64(ParseNumber(b.Fact(name))) }
 	return &api.Cut{
 		Decimals: uint8(units("decimals")), Outside: units("outside"), Waiting: units("waiting"), Lost: units("lost"), Used: b.Fact("used"), Ceiling: b.Fact("ceiling"),
-	}, []api.Receipt{f.Shown}, nil
+	}
 }

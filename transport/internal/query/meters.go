@@ -124,13 +124,15 @@ func addDetails(ctx context.Context, s State, list []api.Meter) error {
 		if err != nil {
 			return err
 		}
-		list[i].Closed = closedLast(s, f)
+		if list[i].Closed, err = closedLast(s, f); err != nil {
+			return err
+		}
 	}
 	return nil
 }
 
 // closedLast returns the newest reading that a receipt closed.
-func closedLast(s State, f Found) *api.ClosedReading {
+func closedLast(s State, f Found) (*api.ClosedReading, error) {
 	out := &api.ClosedReading{Paid: paidBy(s, f.Body)}
 	switch b := f.Body.(type) {
 	case *fsm.ReadingReceipt:
@@ -139,9 +141,14 @@ func closedLast(s State, f Found) *api.ClosedReading {
 		out.Reading = api.Reading{Market: b.Market, Number: api.Uint64(b.Readings.List[len(b.Readings.List)-1].Number)}
 		describeSettled(&out.Reading, b)
 		out.Register, out.MeasuredAt = new(api.Uint64(b.ToRegister)), b.ToMeasuredAt
+		if cut, _, err := CutOf(s, b.Market, b.Settlement); err != nil {
+			return nil, err
+		} else if cut != nil {
+			*out.Register += cut.Outside + cut.Waiting + cut.Lost
+		}
 	}
 	out.Receipt = f.withoutBody()
-	return out
+	return out, nil
 }
 
 // MeterOf describes a meter.

@@ -141,6 +141,8 @@ func WordingOf(r *fsm.Refusal) (cause, recovery string) {
 			return "This reference belongs to another payment.", "Use a new reference."
 		case fields["current"] == "last_admins":
 			return "Without this key, fewer admins would be left than decisions take.", "First give its owner another key with tallyvault key register, or register another admin."
+		case fields["current"] == "revoked" && fields["principal"] != "":
+			return "All keys of this person have ended already.", "No further step is needed. tallyvault key register readmits the person."
 		case fields["allowed"] == "register_key":
 			return "Somebody of this name is registered already.", "To give the same person another key, use tallyvault key register."
 		case fields["current"] == "ending":

@@ -57,6 +57,8 @@ func (s State) event(r rights.Reader, body any) api.Happening {
 		return s.withdrawalStep(b)
 	case *fsm.ThresholdReceipt:
 		return s.decided(b)
+	case *fsm.NoticeReceipt:
+		return s.noticed(b)
 	case *fsm.EvidenceReceipt:
 		return api.Happening{Headline: "Oracle " + s.name(b.Oracle) + " contradicted itself", Detail: "on reading " + fsm.NumberKey(b.Market, b.Number)}
 	case *fsm.PauseReceipt:
@@ -170,13 +172,25 @@ var transferVerbs = map[string]string{
 	"paid": "TO was paid by bank transfer", "failed": "The bank transfer to TO failed", "unknown": "Nobody knows yet whether the bank transfer to TO arrived",
 }
 
+// adminVerbs replace them where admins acted for the owner.
+var adminVerbs = map[string]string{"withdraw": "BY began a payout to TO", "recall": "BY recalled a payout, and its money returned to TO"}
+
+// debitVerbs replace them in the three receipts of a debit.
+var debitVerbs = map[string]string{"withdraw": "BY began a debit of TO", "payout": "BY ordered a debit of TO", "paid": "TO was debited"}
+
 func (s State) withdrawalStep(b *fsm.WithdrawalReceipt) api.Happening {
-	to := s.owner(b.Account)
-	words := transferVerbs[b.Action]
-	if b.Action == "withdraw" && b.By == "" { // the end of a payment to a recipient outside the cluster
+	words, payee := transferVerbs[b.Action], "(account "+b.Payee
+	_, owner, _ := strings.Cut(b.Account, "/")
+	switch w, known := s.Book().Withdrawal(treasury.ID(b.Withdrawal)); {
+	case known && isDebit(w):
+		words, payee = debitVerbs[b.Action], "("+b.Payee
+	case b.Action == "withdraw" && b.By == "": // the end of a payment to a recipient outside the cluster
 		words = "A bank transfer to TO is due"
+	case b.By != "" && b.By != owner:
+		words = cmp.Or(adminVerbs[b.Action], words)
 	}
-	h := api.Happening{Headline: upper(strings.NewReplacer("TO", to, "BY", cmp.Or(s.names(strings.Split(b.By, ",")...), "somebody")).Replace(words)), Amount: b.Amount.String(), Detail: "(account " + b.Payee}
+	names := strings.NewReplacer("TO", s.owner(b.Account), "BY", cmp.Or(s.names(strings.Split(b.By, ",")...), "somebody"))
+	h := api.Happening{Headline: upper(names.Replace(words)), Amount: b.Amount.String(), Detail: payee}
 	if b.Reference != "" {
 		h.Detail += ", reference " + b.Reference
 	}
@@ -212,6 +226,14 @@ var decisions = map[fsm.Type]string{
 	fsm.TypeSetAsset:           "set the currency|to {name}, written {symbol}",
 	fsm.TypeSetDisplayName:     "set the name|of {id}: {display_name}",
 	fsm.TypeRaiseRules:         "decided|to follow rules {rules}",
+	fsm.TypeSetAgreement:       "set the agreement|of {payer} and {provider}, version {version}",
+	fsm.TypeSetMeters:          "set up or changed meters|such as {meter}: {meters}",
+	fsm.TypeSetAdminRules:      "set the threshold|to {threshold}, and the delay to {delay_epochs} epochs",
+	fsm.TypeRevokePrincipal:    "revoked all keys|of {principal}",
+	fsm.TypeSetAccount:         "set the bank account|of {account}: {address}",
+	fsm.TypeDebit:              "recorded a debit|of {account} with reference {reference}: {note}",
+	fsm.TypeRecall:             "recalled withdrawals|for their owners",
+	fsm.TypeSetBudget:          "set the budget|for payments to {destination}: {amount} in {epochs} epochs",
 }
 
 // decided describes a command that several admins signed.
@@ -227,8 +249,14 @@ func (s State) decided(b *fsm.ThresholdReceipt) api.Happening {
 	for _, f := range b.Facts {
 		value := f.Value
 		switch f.Name {
-		case "principal", "provider", "oracle":
+		case "principal", "provider", "payer", "oracle":
 			value = s.name(value)
+		case "account":
+			value = s.owner(value)
+		case "address":
+			value = cmp.Or(value, "none")
+		case "amount":
+			value = s.Amount(value)
 		case "disbursement":
 			value = s.titleOf(value)
 		}

@@ -26,6 +26,15 @@ func said(s State, r rights.Reader, body any) string {
 	return strings.TrimSpace(h.Headline + " " + h.Detail)
 }
 
+// notice returns a notice with facts, given as names and values.
+func notice(event string, facts ...string) *fsm.NoticeReceipt {
+	b := &fsm.NoticeReceipt{Event: event}
+	for i := 0; i < len(facts); i += 2 {
+		b.Facts = append(b.Facts, fsm.Field{Name: facts[i], Value: facts[i+1]})
+	}
+	return b
+}
+
 // Each kind of receipt has a sentence that people can read without the amount.
 func TestReceiptsInWords(t *testing.T) {
 	s, ten := stateForWords(t), fsm.Amount{Lo: 1_000}
@@ -53,6 +62,11 @@ func TestReceiptsInWords(t *testing.T) {
 		{fsm.KindPause, &fsm.PauseReceipt{By: "ann", Reason: "a false invoice"}, "ann paused payments and gave the reason: a false invoice"},
 		{fsm.KindCut, &fsm.CutReceipt{Size: 1_000}, "The committee signed the journal up to leaf 1,000"},
 		{fsm.KindRules, &fsm.RulesReceipt{Rules: 2}, "The committee follows new rules with number 2"},
+		{fsm.KindNotice, notice("cut", "settlement", "energy/3", "meter", "roof-1", "decimals", "3", "outside", "1500", "waiting", "20"), "An agreement cut settlement energy/3 of meter roof-1: 1.50 kWh outside its dates and 0.020 kWh waiting for room below its ceiling"},
+		{fsm.KindNotice, notice("waiting", "command", "debit", "signers", "ann,ben", "waits_until", "9"), "ann and ben signed debit and it waits for their delay until height 9"},
+		{fsm.KindNotice, notice("owed", "account", "treasury", "reference", "7"), "The treasury owes money that is gone from the bank, with reference 7"},
+		{fsm.KindNotice, notice("of later rules"), "A notice of the event of later rules"},
+		{fsm.KindWithdrawal, &fsm.WithdrawalReceipt{Action: "recall", By: "ann,ben", Account: "treasury", Payee: "GB29", Amount: ten}, "ann and ben recalled a payout, and its money returned to the treasury (account GB29)"},
 		{fsm.KindPolicy, &fsm.PolicyReceipt{}, "The committee changed"},
 		{fsm.KindDisbursement, step("propose"), "ann, ben and cleo proposed a payment to sunny for “Roof”"},
 		{fsm.KindDisbursement, step("finalize"), "sunny was paid for “Roof”"},

@@ -123,4 +123,6 @@ var rejectionText = map[oracle.Reason]string{
 	oracle.OverCapacity: "more units than the meter can count in that time; compare the value with the meter's display",
 	oracle.Deviation:    "too far from the values that the oracles observed; compare it with the meter's display",
 	oracle.Unobserved:   "measured before its meter's units count, and not enough oracles observed the register; a later reading will count",
+	oracle.Retired:      "measured after its meter was retired; submit it for the meter's successor",
+	oracle.AboveHighest: "the counter is above the highest one that the admins allow for the meter; compare it with the meter's display",
 }

@@ -57,9 +57,7 @@ func (l *submissions) of(market string, number uint64) (Submission, error) {
 func (b Submission) Describe(r *api.Reading) {
 	r.Identity, r.Command = b.Reading.Identity.String(), b.Command.Identity().String()
 	r.Position, r.Text = b.Reading.Position, string(b.Reading.Text)
-	if r.Register == nil { // a credited reading, or one of several in a settlement
-		r.Register, r.MeasuredAt = new(api.Uint64(b.Reading.Register)), b.Reading.MeasuredAt
-	}
+	r.Register, r.MeasuredAt = new(api.Uint64(b.Reading.Register)), b.Reading.MeasuredAt // an agreement can end its settlement below
 }
 
 // FindSubmission adds to a single reading where it was submitted, and returns the command. While

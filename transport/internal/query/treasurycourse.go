@@ -114,7 +114,7 @@ func changesOf(s State) (list []change, since int64) {
 	list = append(incomeOf(s, list), list...)
 	s.Book().Withdrawals(treasury.ID{}, func(w *treasury.Withdrawal) bool {
 		list = append(list, change{at: w.Requested.At, levels: levels{leaving: *w.Amount.Big()}})
-		if w.State == treasury.Paid {
+		if !w.State.Open() {
 			list = append(list, change{at: w.Changed.At, levels: levels{leaving: *negative(w.Amount)}})
 		}
 		return true
@@ -145,22 +145,27 @@ func paymentChanges(d *treasury.Disbursement) (list []change) {
 	return list
 }
 
-// incomeOf returns what came in, by epoch. The state knows the last movement of an epoch only. So income
+// incomeOf returns what came in or was debited, by epoch. The state knows the last movement of an epoch only. So income
 // counts from the first payment of its epoch on, which it may have made possible.
 func incomeOf(s State, payments []change) (list []change) {
+	var flows []treasury.Flow
 	s.Book().History(0, func(f treasury.Flow) bool {
-		if !f.Accrued.IsZero() {
-			list = append(list, change{at: f.At, levels: levels{free: *f.Accrued.Big()}})
-		}
+		flows = append(flows, f)
 		return true
 	})
-	slices.Reverse(list)
-	before := int64(0)
-	for i := range list {
-		next, _ := slices.BinarySearchFunc(payments, before+1, func(c change, at int64) int { return cmp.Compare(c.at, at) })
-		before = list[i].at
-		if next < len(payments) {
-			list[i].at = min(list[i].at, payments[next].at)
+	for _, f := range slices.Backward(flows) {
+		c, recalled := change{at: f.At}, f.Compensated.Big()
+		for ; len(payments) > 0 && payments[0].at <= f.At; payments = payments[1:] {
+			c.at = min(c.at, payments[0].at)
+			if p := payments[0]; p.step == api.MoneyReturned {
+				recalled.Add(recalled, &p.held) // a rollback has a change of its own
+			}
+		}
+		if recalled.Sign() < 0 { // the state has forgotten the epoch of that rollback
+			recalled.SetInt64(0)
+		}
+		if c.free.Add(recalled, f.Accrued.Big()).Sub(&c.free, f.Debited.Big()); c.free.Sign() != 0 {
+			list = append(list, c)
 		}
 	}
 	return list
