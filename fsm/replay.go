@@ -124,22 +124,28 @@ func RefsOf(body any) []Ref {
 	case *NoticeReceipt:
 		return subjectsIn(b.Facts)
 	case *ThresholdReceipt:
-		if _, t, _ := NewPayload(b.Command); rulesOf(t).Number >= rules2 {
-			return subjectsIn(b.Facts)
-		}
-		changesMarket := b.Command == TypeSetMarket.String() || b.Command == TypeRollbackMarket.String()
-		for _, f := range b.Facts {
-			switch {
-			case f.Name == "reference":
-				return referenceIn(f.Value)
-			case f.Name == "market" && changesMarket:
-				return []Ref{{RefMarket, f.Value}}
-			case f.Name == "provider" && b.Command == TypeSetProvider.String():
-				return []Ref{{RefProvider, f.Value}}
-			}
-		}
+		return append(b.refs(), Ref{RefSubject, Subject("command", b.Command)})
 	case *PauseReceipt:
 		return []Ref{{RefPause, b.Scope}}
+	}
+	return nil
+}
+
+// refs returns the objects that the facts of a threshold command name.
+func (r *ThresholdReceipt) refs() []Ref {
+	if _, t, _ := NewPayload(r.Command); rulesOf(t).Number >= rules2 {
+		return subjectsIn(r.Facts)
+	}
+	changesMarket := r.Command == TypeSetMarket.String() || r.Command == TypeRollbackMarket.String()
+	for _, f := range r.Facts {
+		switch {
+		case f.Name == "reference":
+			return referenceIn(f.Value)
+		case f.Name == "market" && changesMarket:
+			return []Ref{{RefMarket, f.Value}}
+		case f.Name == "provider" && r.Command == TypeSetProvider.String():
+			return []Ref{{RefProvider, f.Value}}
+		}
 	}
 	return nil
 }
