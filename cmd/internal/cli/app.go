@@ -53,14 +53,14 @@ digits of an id are enough.
 Exit status: 0 success, 1 refused or failed, 2 wrong usage, 3 outcome unknown.`,
 		Flags:  []cli.Flag{shell.ConfigFlag(), cli.HelpFlag}, // the library omits --help if there is a command help
 		Reader: stdin, Writer: stdout, ErrWriter: stderr,
-		HideVersion: true, HideHelpCommand: true,
+		HideVersion: true, HideHelpCommand: true, Metadata: signing.Metadata(market.Compare),
 		ExitErrHandler: func(*cli.Context, error) {}, // report does it
 		Commands: []*cli.Command{
 			useCommand(), keys.Command(), node.Command(), node.GenesisCommand(), node.ServeCommand(),
 			keys.PrincipalCommand("provider"), keys.PrincipalCommand("payer"), oracle.Command(),
 			keys.PrincipalCommand("admin"), keys.PrincipalCommand("auditor"), keys.RenameCommand(),
 			market.MeterCommand(), market.ReadingCommand(), market.Command(), market.GovernorCommand(), market.SettleCommand(), market.AssetCommand(), treasury.DepositCommand(), treasury.Command(), treasury.GovCommand(),
-			signing.CommandCommand(), signing.SignCommand(market.Compare), signing.SubmitCommand(),
+			signing.CommandCommand(), signing.SignCommand(), signing.SubmitCommand(),
 			status.Command(), status.ReadinessCommand(), status.OpenCommand(), status.WatchCommand(), status.ExplainCommand(), treasury.StatementCommand(), treasury.AccountsCommand(), market.SettlementsCommand(), market.DisputeCommand(), keys.TokenCommand(),
 			verify.ReceiptCommand(), verify.EvidenceCommand(), verify.PolicyCommand(), committee.WitnessCommand(), verify.MirrorCommand(), verify.AuditCommand(), node.BackupCommand(), node.RecoverCommand(), committee.RulesCommand(), migrate.Command(),
 			demo.Command(), demo.BenchCommand(), versionCommand(), helpCommand(), completionCommand(), completeCommand(), manCommand(),

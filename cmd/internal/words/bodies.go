@@ -29,11 +29,10 @@ func (d Describer) describe(body any) ([]string, error) {
 	case *fsm.Resolve:
 		return resolve(b), nil
 	}
-	if lines := d.describeKeys(body); lines != nil {
-		return lines, nil
-	}
-	if lines := d.describeMarkets(body); lines != nil {
-		return lines, nil
+	for _, describe := range []func(any) []string{d.describeKeys, d.describeMarkets, d.describeTerms} {
+		if lines := describe(body); lines != nil {
+			return lines, nil
+		}
 	}
 	return d.describeTreasury(body)
 }

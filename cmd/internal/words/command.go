@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
@@ -30,6 +31,11 @@ type Describer struct {
 	Terminal, Brief bool
 	// Verbose lists all meters of a batch instead of a summary.
 	Verbose bool
+	// Threshold is the number of admins who must sign, Units has the unit of each market, and Waiting the commands
+	// that wait for the admins' delay. A node has stated them, or they are empty.
+	Threshold uint32
+	Units     map[string]string
+	Waiting   []api.WaitingCommand
 }
 
 // ErrNoWords means that this program has no description for a command.
@@ -50,10 +56,7 @@ func (d Describer) Command(e envelope.Envelope) (string, error) {
 	for _, line := range said {
 		fmt.Fprintf(&b, "  %s\n", line)
 	}
-	d.place(&b, c)
-	for _, s := range e.Signatures {
-		fmt.Fprintf(&b, "  %s\n", d.signature(e, s))
-	}
+	d.place(&b, c, e)
 	id := c.Identity()
 	fmt.Fprintf(&b, "  identity     %s (compare these digits on a second device)\n", ShortHash(id[:]))
 	return b.String(), nil
@@ -75,10 +78,7 @@ func (d Describer) Commands(list []envelope.Envelope, id []byte) (string, error)
 	for _, line := range lines {
 		fmt.Fprintf(&b, "  %s\n", line)
 	}
-	d.place(&b, c)
-	for _, s := range list[0].Signatures {
-		fmt.Fprintf(&b, "  %s\n", d.signature(list[0], s))
-	}
+	d.place(&b, c, list...)
 	fmt.Fprintf(&b, "  identity     %s (of all together; compare these digits on a second device)\n", ShortHash(id))
 	return b.String(), nil
 }
@@ -97,6 +97,8 @@ func (d Describer) effects(list []envelope.Envelope) (lines []string, err error)
 		}
 		if b, is := c.Body().(*fsm.RegisterMeters); is {
 			meters, lines = append(meters, b), append(lines, said...)
+		} else if c.Type == fsm.TypeSetAgreement {
+			lines = append(lines, said...)
 		} else {
 			lines = append(lines, strings.Join(said, " "))
 		}
@@ -107,8 +109,9 @@ func (d Describer) effects(list []envelope.Envelope) (lines []string, err error)
 	return lines, nil
 }
 
-// place describes the cluster, the order and the lifetime of a command.
-func (d Describer) place(b *strings.Builder, c *fsm.Command) {
+// place describes the consequences of commands, and the cluster, order, lifetime and signers of the first one, which is c.
+func (d Describer) place(b *strings.Builder, c *fsm.Command, list ...envelope.Envelope) {
+	b.WriteString(notes(list))
 	var cluster [16]byte
 	var era, order string
 	var issued, expires int64
@@ -126,8 +129,10 @@ func (d Describer) place(b *strings.Builder, c *fsm.Command) {
 		h := c.ThresholdHeader()
 		cluster, era, issued, expires = h.Cluster, h.Era, h.IssuedAt, h.ExpiresAt
 		order = "  order        applied once, when enough admins have signed"
-		if d.knows(cluster) {
-			order += fmt.Sprintf(" (%d are needed)", d.Genesis.AdminThreshold)
+		if d.Threshold > 0 {
+			order += fmt.Sprintf(" (%d are needed)", d.Threshold)
+		} else if d.knows(cluster) {
+			order += fmt.Sprintf(" (%d are needed by the genesis)", d.Genesis.AdminThreshold)
 		}
 		order += "\n"
 	}
@@ -145,6 +150,9 @@ func (d Describer) place(b *strings.Builder, c *fsm.Command) {
 		fmt.Fprintf(b, "  issued       %s\n", Time(issued))
 	}
 	fmt.Fprintf(b, "  valid until  %s (%s)\n", Time(expires), d.until(expires))
+	for _, s := range list[0].Signatures {
+		fmt.Fprintf(b, "  %s\n", d.signature(list[0], s))
+	}
 }
 
 func (d Describer) knows(cluster [16]byte) bool {

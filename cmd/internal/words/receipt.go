@@ -90,14 +90,12 @@ func (d Describer) states(body any) []string {
 	case *fsm.ReadingReceipt:
 		return reading(b)
 	case *fsm.ThresholdReceipt:
-		about := slices.Clone(b.Facts)
-		for i, f := range about {
-			about[i].Value = name(f.Value)
-		}
 		return []string{
-			fmt.Sprintf("%s was executed: %s.", b.Command, fsm.Facts(d.money(), about)),
+			fmt.Sprintf("%s was executed: %s.", b.Command, d.quotedFacts(b.Facts)),
 			fmt.Sprintf("Signed by %s. Identity %s.", strings.Join(names(b.Signers), ", "), b.Identity),
 		}
+	case *fsm.NoticeReceipt:
+		return d.notice(b)
 	case *fsm.EvidenceReceipt:
 		return []string{
 			fmt.Sprintf("Oracle %s contradicted itself about reading %d of market %s: %+q, then %+q.", b.Oracle, b.Number, b.Market, b.First, b.Second),

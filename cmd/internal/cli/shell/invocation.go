@@ -20,6 +20,7 @@ type invocation struct {
 	saved   []string
 	money   *phrase.Money // as a node answered
 	id      string        // the whole id of the first argument
+	noted   map[any]bool
 }
 
 type invocationKey struct{}
@@ -27,8 +28,11 @@ type invocationKey struct{}
 // Begin gives a command its state.
 func Begin(c *cli.Context) {
 	c.Context = context.WithValue(c.Context, invocationKey{}, &invocation{
-		genesis: map[string]*genesis.Signed{}, keys: map[string]keyfile.Key{},
+		genesis: map[string]*genesis.Signed{}, keys: map[string]keyfile.Key{}, noted: map[any]bool{},
 	})
 }
 
 func stateOf(c *cli.Context) *invocation { return c.Context.Value(invocationKey{}).(*invocation) }
+
+// Noted returns a set in which the steps of one command leave notes for later steps.
+func Noted(c *cli.Context) map[any]bool { return stateOf(c).noted }

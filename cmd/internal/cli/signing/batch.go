@@ -2,6 +2,7 @@ package signing
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -168,29 +169,18 @@ func (b batch) sendAll(c *cli.Context, keys []ed25519.PrivateKey, post bool, fai
 }
 
 func (b batch) preview(c *cli.Context, g *genesis.Signed) error {
-	said, err := b.describe(c, g)
+	said, err := b.explain(c, g)
 	shell.PrintMessage(c, "%s", said)
 	return err
 }
 
-// describe checks the commands and explains them.
-func (b batch) describe(c *cli.Context, g *genesis.Signed) (string, error) {
-	if err := Precheck(c, g, b...); err != nil {
-		return "", err
-	}
-	if len(b) == 1 {
-		return shell.Describer(c, g).Command(b[0])
-	}
-	return shell.Describer(c, g).Commands(b, b.hash())
-}
-
 // review explains the commands, asks for confirmation, and returns the keys that sign.
 func (b batch) review(c *cli.Context, g *genesis.Signed) ([]ed25519.PrivateKey, error) {
-	said, err := b.describe(c, g)
-	if err != nil {
+	if err := cmp.Or(checkCluster(b[0], g), checkReferencesIn(c, b...)); err != nil {
 		return nil, err
 	}
-	if err := errors.Join(checkCluster(b[0], g), checkReferencesIn(c, b...)); err != nil {
+	said, err := b.explain(c, g)
+	if err != nil {
 		return nil, err
 	}
 	keys, who, err := signers(c, g)

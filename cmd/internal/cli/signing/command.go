@@ -33,7 +33,7 @@ a shortcut, such as "tallyvault meter register". This works for all of them:
    tallyvault sign draft.json --key pv-1.key --genesis genesis.json --out signed.json
    tallyvault submit signed.json --genesis genesis.json`,
 		Subcommands: []*cli.Command{
-			commandPendingCommand(), commandApproveCommand(), commandDeclineCommand(), commandPostCommand(),
+			commandPendingCommand(), commandShowCommand(), commandApproveCommand(), commandDeclineCommand(), commandVetoCommand(), commandPostCommand(),
 			commandListCommand(), commandTemplateCommand(),
 		},
 	}

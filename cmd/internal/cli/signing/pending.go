@@ -1,6 +1,7 @@
 package signing
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -23,7 +24,7 @@ func commandPendingCommand() *cli.Command {
 		Description: `Reads all nodes and merges what they have. Admins and auditors see the list. The text comes
 from the bytes that are signed, not from a node. A command can have all signatures and still
 wait, because two admins approved it at the same time on different nodes. Any admin can then
-submit it with approve.
+submit it with approve. The text also lists the commands that wait for the admins' delay.
 
    tallyvault command pending --key ben.key --genesis genesis.json`,
 		Flags:  append([]cli.Flag{shell.KeyFlag("an admin or an auditor"), shell.JSONFlag()}, shell.ClusterFlags()...),
@@ -124,13 +125,14 @@ func commandPending(c *cli.Context) error {
 				ShortID(group[0].Command), ShortID(group[len(group)-1].Command), len(group), phrase.Quote(batchOf(group).id()))
 		}
 	}
-	switch {
-	case c.Bool("json"):
+	if c.Bool("json") {
 		return shell.PrintJSON(c, rows)
-	case len(rows) == 0:
-		return shell.Printf(c, "No command waits for signatures.\n")
 	}
-	return shell.Printf(c, "%s", text)
+	admins, err := ReadAdminRules(ctx, nodes.Client)
+	if err != nil {
+		shell.PrintMessage(c, "The commands that wait for the admins' delay could not be read: %s\n", words.Reason(err))
+	}
+	return shell.Printf(c, "%s%s", cmp.Or(text, "No command waits for signatures.\n"), describer.WaitingList(admins.Waiting))
 }
 
 func pendingRowOf(p client.Pending, describer words.Describer) (pendingRow, error) {
@@ -156,11 +158,7 @@ func (r pendingRow) text(p client.Pending, in client.Inbox) string {
 	for _, line := range r.Does {
 		b.WriteString("  " + words.Wrap(line, 110, "    "))
 	}
-	standing := "waits for " + moreAdmins(r.Missing)
-	if r.Missing == 0 {
-		standing = "has all signatures"
-	}
-	fmt.Fprintf(&b, "  Signed by %s; %s. Expires in %s.\n", strings.Join(r.Signed, ", "), standing, phrase.Duration(time.Until(p.Expires).Milliseconds()))
+	fmt.Fprintf(&b, "  %s\n", standingOf(p))
 	for _, d := range r.Declined {
 		fmt.Fprintf(&b, "  Declined by %s: %q\n", d.Principal, d.Reason)
 	}
@@ -172,4 +170,13 @@ func (r pendingRow) text(p client.Pending, in client.Inbox) string {
 
 func allFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "all", Usage: "one after the other, all commands that wait for your signature"}
+}
+
+// standingOf describes the signatures of a command, and the time that is left for the others.
+func standingOf(p client.Pending) string {
+	standing := "waits for " + moreAdmins(p.Missing())
+	if p.Missing() == 0 {
+		standing = "has all signatures"
+	}
+	return fmt.Sprintf("Signed by %s; %s. Expires in %s.", strings.Join(p.Signers, ", "), standing, phrase.Duration(time.Until(p.Expires).Milliseconds()))
 }

@@ -2,6 +2,7 @@ package signing
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,7 +15,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
-	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
 // Doomed is the reasons why the cluster would refuse commands that somebody is about to sign.
@@ -53,19 +53,11 @@ func (d *Doomed) List(place func(Reason) string) string {
 // ShownProblems of one file or command are named.
 const ShownProblems = 20
 
-// Precheck makes the checks of the cluster that a client can make, before a person reads or signs commands of one
-// kind. g may be nil.
-func Precheck(c *cli.Context, g *genesis.Signed, list ...envelope.Envelope) error {
-	var parsed []*fsm.Command
-	for _, e := range list {
-		one, err := command.Parse(e)
-		if err = cmp.Or(err, command.Check(e)); err != nil {
-			return err
-		}
-		parsed = append(parsed, one)
-	}
+// precheck makes the checks of the cluster that a client can make. The commands have so many signatures already.
+func (r *review) precheck(ctx context.Context, signatures int) error {
+	c, g, parsed := r.c, r.g, r.list
 	single := parsed[0].Header() != nil
-	last := sends(c) && (single || c.Bool("submit") || g != nil && len(list[0].Signatures)+len(c.StringSlice("key")) >= int(g.AdminThreshold))
+	last := sends(c) && (single || c.Bool("submit") || g != nil && signatures+len(c.StringSlice("key")) >= int(cmp.Or(r.admins.Threshold, g.AdminThreshold)))
 	if last && c.Bool("json") { // Nobody waits in vain, and a program needs the cluster's own answer.
 		return nil
 	}
@@ -76,8 +68,7 @@ func Precheck(c *cli.Context, g *genesis.Signed, list ...envelope.Envelope) erro
 		}
 	}
 	if len(d.Reasons) == 0 && g != nil {
-		r := register{c: c, g: g, last: last && !single}
-		d.Reasons = r.check(parsed)
+		d.Reasons = (&register{review: *r, last: last && !single}).check(ctx)
 	}
 	switch {
 	case len(d.Reasons) > 0:

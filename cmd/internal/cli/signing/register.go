@@ -9,8 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/urfave/cli/v2"
-
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -54,68 +52,105 @@ func (m mention) refusal() *fsm.Refusal {
 }
 
 // mentions returns the things that a payload needs or registers.
-func mentions(payload any) (list []mention) {
-	needs := func(kind, id string, row int) { list = append(list, mention{thing: thing{kind, id}, row: row}) }
-	adds := func(kind, id string, row int) {
-		list = append(list, mention{thing: thing{kind, id}, row: row, isNew: true})
+func mentions(payload any) []mention {
+	var list mentionList
+	list.addMarkets(payload)
+	list.addParties(payload)
+	return list
+}
+
+type mentionList []mention
+
+func (l *mentionList) needs(kind, id string, row int) {
+	*l = append(*l, mention{thing: thing{kind, id}, row: row})
+}
+
+func (l *mentionList) adds(kind, id string, row int) {
+	*l = append(*l, mention{thing: thing{kind, id}, row: row, isNew: true})
+}
+
+func (l *mentionList) account(id string, later bool) {
+	if role, owner, _ := strings.Cut(id, "/"); role == genesis.RolePayer || role == genesis.RoleProvider {
+		*l = append(*l, mention{thing: thing{role, owner}, later: later, account: id})
 	}
-	account := func(id string, later bool) {
-		if role, owner, _ := strings.Cut(id, "/"); role == genesis.RolePayer || role == genesis.RoleProvider {
-			list = append(list, mention{thing: thing{role, owner}, later: later, account: id})
-		}
-	}
+}
+
+// addMarkets adds the mentions of a payload about markets and meters.
+func (l *mentionList) addMarkets(payload any) {
 	switch b := payload.(type) {
 	case *fsm.RegisterMeters:
-		needs(kindMarket, b.Market, 0)
+		l.needs(kindMarket, b.Market, 0)
 		for i, m := range b.Meters {
-			needs(genesis.RoleProvider, m.Provider, i+1)
-			needs(genesis.RolePayer, m.Payer, i+1)
-			adds(kindMeter, m.Meter, i+1)
+			l.needs(genesis.RoleProvider, m.Provider, i+1)
+			l.needs(genesis.RolePayer, m.Payer, i+1)
+			l.adds(kindMeter, m.Meter, i+1)
+		}
+	case *fsm.SetMeters:
+		for i, m := range b.Meters {
+			for j, id := range []*string{m.Market, m.Provider, m.Payer} {
+				if id != nil {
+					l.needs([]string{kindMarket, genesis.RoleProvider, genesis.RolePayer}[j], *id, i+1)
+				}
+			}
+		}
+	case *fsm.SetAgreement:
+		l.needs(genesis.RolePayer, b.Payer, 0)
+		l.needs(genesis.RoleProvider, b.Provider, 0)
+		for i, line := range b.Lines {
+			l.needs(kindMarket, line.Market, i+1)
 		}
 	case *fsm.RebaseMeter:
-		needs(kindMeter, b.Meter, 0)
+		l.needs(kindMeter, b.Meter, 0)
+	case *fsm.SetOracleWeight:
+		l.needs(kindMarket, b.OracleWeight.Market, 0)
+		l.needs(genesis.RoleOracle, b.Oracle, 0)
+	case *fsm.RollbackMarket:
+		l.needs(kindMarket, b.Market, 0)
+	case *fsm.Resolve:
+		l.needs(kindMarket, b.Market, 0)
+	}
+}
+
+// addParties adds the mentions of a payload about principals and their money.
+func (l *mentionList) addParties(payload any) {
+	switch b := payload.(type) {
 	case *fsm.RegisterPrincipal:
-		adds(kindPrincipal, b.Principal, 0)
+		l.adds(kindPrincipal, b.Principal, 0)
 	case *fsm.RegisterKey:
-		needs(kindPrincipal, b.Principal, 0)
+		l.needs(kindPrincipal, b.Principal, 0)
+	case *fsm.RevokePrincipal:
+		l.needs(kindPrincipal, b.Principal, 0)
+	case *fsm.SetAccount:
+		l.needs(kindPrincipal, b.Principal, 0)
 	case *fsm.SetDisplayName:
 		if b.Kind == fsm.NamedPrincipal {
-			needs(kindPrincipal, b.ID, 0)
+			l.needs(kindPrincipal, b.ID, 0)
 		}
 	case *fsm.SetHouse:
 		for i, m := range b.Members {
-			needs(kindPrincipal, m.Principal, i+1)
+			l.needs(kindPrincipal, m.Principal, i+1)
 		}
-	case *fsm.SetOracleWeight:
-		needs(kindMarket, b.OracleWeight.Market, 0)
-		needs(genesis.RoleOracle, b.Oracle, 0)
 	case *fsm.SetProvider:
-		needs(genesis.RoleProvider, b.Provider, 0)
-	case *fsm.RollbackMarket:
-		needs(kindMarket, b.Market, 0)
-	case *fsm.Resolve:
-		needs(kindMarket, b.Market, 0)
+		l.needs(genesis.RoleProvider, b.Provider, 0)
 	case *fsm.Deposit:
-		account(b.Account, false)
-		adds(kindReference, b.Reference, 0)
+		l.account(b.Account, false)
+		l.adds(kindReference, b.Reference, 0)
+	case *fsm.Debit:
+		l.account(b.Account, false)
 	case *fsm.Propose:
-		account(b.Destination, true)
+		l.account(b.Destination, true)
 	case *fsm.Amend:
-		account(b.Destination, true)
+		l.account(b.Destination, true)
 	}
-	return list
 }
 
 // register knows what the cluster has registered. It asks a node only about things that the genesis lacks.
 type register struct {
-	c    *cli.Context
-	g    *genesis.Signed
+	review
 	last bool // these signatures complete the commands, so they cannot wait for another one
 
-	known   map[thing]bool
-	posted  map[thing]string // the id of another command that registers it
-	unasked string           // why only the genesis is known
-	node    *client.Client
+	known  map[thing]bool
+	posted map[thing]string // the id of another command that registers it
 }
 
 func (r *register) add(role, principal string) {
@@ -124,7 +159,8 @@ func (r *register) add(role, principal string) {
 
 // check returns the mentions for which the cluster would refuse commands. It only warns if that is not certain, or if
 // the commands go to a file.
-func (r *register) check(list []*fsm.Command) (reasons []Reason) {
+func (r *register) check(ctx context.Context) (reasons []Reason) {
+	list := r.list
 	r.known, r.posted = map[thing]bool{}, map[thing]string{}
 	for _, p := range r.g.Principals {
 		r.add(p.Role, p.Principal)
@@ -132,7 +168,7 @@ func (r *register) check(list []*fsm.Command) (reasons []Reason) {
 	for _, m := range r.g.Markets {
 		r.known[thing{kindMarket, m.Market}] = true
 	}
-	toFile := !sends(r.c) && !r.c.Bool("check")
+	toFile := toFile(r.c)
 	// A shortcut that is sent at once gets the cluster's answer about things that exist: it may be a repetition.
 	checksNew := !toFile && (!r.last || !shell.HasFlag(r.c.Command, "submit"))
 	named, open := make([][]mention, len(list)), map[thing]bool{}
@@ -145,7 +181,7 @@ func (r *register) check(list []*fsm.Command) (reasons []Reason) {
 			}
 		}
 	}
-	r.ask(open, list, toFile)
+	r.ask(ctx, open)
 	warned := map[thing]bool{}
 	for i := range list {
 		for _, m := range named[i] {
@@ -162,6 +198,11 @@ func (r *register) check(list []*fsm.Command) (reasons []Reason) {
 	if more := len(warned) - ShownProblems; more > 0 {
 		shell.PrintMessage(r.c, "warning: %d more of this kind\n", more)
 	}
+	for _, one := range list { // later commands of the same run may name these principals
+		if b, is := one.Body().(*fsm.RegisterPrincipal); is {
+			shell.Noted(r.c)[thing{b.Role, b.Principal}], shell.Noted(r.c)[thing{kindPrincipal, b.Principal}] = true, true
+		}
+	}
 	return reasons
 }
 
@@ -173,7 +214,7 @@ func (r *register) explain(m mention) (text string, certain bool) {
 		return name + " is registered already, which cannot be changed or repeated", true
 	case m.isNew && posted != "":
 		return fmt.Sprintf("%s is also in the posted command %s, and only one can take effect: decline the other one", name, posted), false
-	case m.isNew, known:
+	case m.isNew, known, shell.Noted(r.c)[m.thing]:
 		return "", false
 	case m.kind != kindMarket && m.kind != kindMeter && r.known[thing{kindPrincipal, m.id}]:
 		return fmt.Sprintf("%q has another role than %s", m.id, m.kind), true
@@ -185,27 +226,15 @@ func (r *register) explain(m mention) (text string, certain bool) {
 	return name + " is not registered: check the spelling, or register it first", true
 }
 
-// ask finds out which things exist, and which a posted command registers. The saved key serves for that, unless the
-// commands go to a file.
-func (r *register) ask(open map[thing]bool, own []*fsm.Command, toFile bool) {
-	if len(open) == 0 {
+// ask finds out which things exist, and which a posted command registers.
+func (r *register) ask(ctx context.Context, open map[thing]bool) {
+	if len(open) == 0 || r.node == nil {
 		return
 	}
-	if !r.c.IsSet("key") && (toFile || shell.ReadingKey(r.c) == "") {
-		r.unasked = "no node was asked"
-		return
-	}
-	ctx, cancel := context.WithTimeout(r.c.Context, Patience(r.c))
-	defer cancel()
-	var err error
-	if r.node, err = shell.DialReader(r.c, client.Config{URLs: r.c.StringSlice("api"), NoRetry: true}); err == nil {
-		defer r.node.Close()
-		err = r.read(ctx, open)
-	}
-	if err != nil {
+	if err := r.read(ctx, open); err != nil {
 		r.unasked = "no node told what it has"
 	} else if slices.ContainsFunc(slices.Collect(maps.Keys(open)), func(t thing) bool { return !r.known[t] }) {
-		r.readPosted(ctx, own)
+		r.readPosted(ctx)
 	}
 }
 
@@ -257,11 +286,11 @@ func (r *register) read(ctx context.Context, open map[thing]bool) error {
 }
 
 // readPosted finds the things that posted commands register. Only admins see them.
-func (r *register) readPosted(ctx context.Context, own []*fsm.Command) {
+func (r *register) readPosted(ctx context.Context) {
 	in, _ := r.node.Inbox(ctx) // without it, no command is posted
 	for _, p := range in.Commands {
 		parsed, err := command.Parse(p.Command)
-		if err != nil || len(p.Signers) == 0 || slices.ContainsFunc(own, func(one *fsm.Command) bool { return one.Identity() == parsed.Identity() }) {
+		if err != nil || len(p.Signers) == 0 || slices.ContainsFunc(r.list, func(one *fsm.Command) bool { return one.Identity() == parsed.Identity() }) {
 			continue
 		}
 		id := ShortID(p.Command)

@@ -23,8 +23,8 @@ import (
 // indentation of a draft adds to that.
 const maxCommandFile = 512 << 10
 
-// SignCommand returns "tallyvault sign". compare shows what a command would change in the cluster.
-func SignCommand(compare func(*cli.Context, envelope.Envelope)) *cli.Command {
+// SignCommand returns "tallyvault sign".
+func SignCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "sign",
 		Usage:     "review a command and sign it",
@@ -45,7 +45,7 @@ standard output or --out. With --submit it is sent, so the last signer needs one
 			shell.YesFlag(), shell.OutFlag("the signed command"), postFlag(), submitFlag(), shell.JSONFlag(), WaitFinalFlag(), UsedReferencesFlag(),
 		}, slices.DeleteFunc(shell.ClusterFlags(), func(f cli.Flag) bool { return f.Names()[0] == "genesis" })...),
 		Before: shell.Needs("key"),
-		Action: func(c *cli.Context) error { return sign(c, compare) },
+		Action: sign,
 	}
 }
 
@@ -53,7 +53,7 @@ func KeysFlag(whose string) cli.Flag {
 	return &cli.StringSliceFlag{Name: "key", Usage: "private key `FILE` of " + whose + ", repeatable"}
 }
 
-func sign(c *cli.Context, compare func(*cli.Context, envelope.Envelope)) error {
+func sign(c *cli.Context) error {
 	g, err := shell.OptionalGenesis(c)
 	if err != nil {
 		return err
@@ -62,7 +62,6 @@ func sign(c *cli.Context, compare func(*cli.Context, envelope.Envelope)) error {
 	if err != nil {
 		return err
 	}
-	compare(c, e)
 	if e, err = ReviewAndSign(c, e, g); err != nil {
 		return err
 	}
@@ -106,29 +105,11 @@ func ReadCommand(c *cli.Context, path string) (envelope.Envelope, error) {
 
 // ReviewAndSign explains a command, asks for confirmation, and signs it with every --key.
 func ReviewAndSign(c *cli.Context, e envelope.Envelope, g *genesis.Signed) (envelope.Envelope, error) {
-	said, err := shell.Describer(c, g).Command(e)
+	keys, err := batch{e}.review(c, g)
 	if err != nil {
 		return e, err
 	}
-	if err := checkCluster(e, g); err != nil {
-		return e, err
-	}
-	if err := checkReferencesIn(c, e); err != nil {
-		return e, err
-	}
-	if err := Precheck(c, g, e); err != nil {
-		return e, err
-	}
-	keys, who, err := signers(c, g)
-	if err != nil {
-		return e, err
-	}
-	signed, err := command.Sign(e, keys...)
-	if err != nil {
-		return e, err
-	}
-	shell.PrintMessage(c, "%s%s", said, who)
-	return signed, shell.Confirm(c, "Sign this?")
+	return command.Sign(e, keys...)
 }
 
 // signers returns every --key, and lines that say whose they are.

@@ -84,14 +84,9 @@ func (s Single) Run(c *cli.Context) error {
 
 // review shows a command in words, and returns an error unless the person confirms it.
 func (s Single) review(c *cli.Context, e envelope.Envelope, g *genesis.Signed) error {
-	said, err := shell.Describer(c, g).Command(e)
-	if err != nil {
+	if err := (batch{e}).preview(c, g); err != nil {
 		return err
 	}
-	if err := Precheck(c, g, e); err != nil {
-		return err
-	}
-	shell.PrintMessage(c, "%s", said)
 	if err := shell.Confirm(c, "Sign and send this?"); err != nil || s.Confirmed == nil {
 		return err
 	}

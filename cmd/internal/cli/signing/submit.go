@@ -169,6 +169,8 @@ func printOutcome(c *cli.Context, s submitResult) error {
 		}
 		return shell.Printf(c, "%s\n", line)
 	}
+	g, _ := shell.OptionalGenesis(c) // without it, the wait has no time
+	waits := words.Describer{Genesis: g}.Delay(s.Outcome)
 	switch {
 	case s.Unknown:
 		return shell.Printf(c, "the outcome of %s is not known: %s\n  Send the same file again: it takes effect at most once.\n", s.ID, s.Error)
@@ -179,9 +181,9 @@ func printOutcome(c *cli.Context, s submitResult) error {
 		}
 		return shell.Printf(c, "%s  refused before it was logged%s\n", words.Refusal(shell.KnownMoney(c), s.Code, s.Cause, s.Recovery, s.Fields), proof)
 	case shell.Brief(c, c.App.Writer):
-		return shell.Printf(c, "%s", words.BriefOutcome(shell.KnownMoney(c), s.Outcome))
+		return shell.Printf(c, "%s", words.BriefOutcome(shell.KnownMoney(c), s.Outcome)+waits)
 	}
-	return shell.Printf(c, "%s", words.Outcome(shell.KnownMoney(c), s.Outcome))
+	return shell.Printf(c, "%s", words.Outcome(shell.KnownMoney(c), s.Outcome)+waits)
 }
 
 func CommandName(e envelope.Envelope) string {

@@ -43,16 +43,8 @@ func previewFlags() []cli.Flag {
 
 // preview explains a command and, without --check, writes it unsigned.
 func preview(c *cli.Context, e envelope.Envelope, g *genesis.Signed) error {
-	said, err := shell.Describer(c, g).Command(e)
-	if err != nil {
+	if err := (batch{e}).preview(c, g); err != nil || c.Bool("check") {
 		return err
-	}
-	if err := Precheck(c, g, e); err != nil {
-		return err
-	}
-	shell.PrintMessage(c, "%s", said)
-	if c.Bool("check") {
-		return nil
 	}
 	return shell.WriteOutput(c, append(e.JSON(), '\n'))
 }

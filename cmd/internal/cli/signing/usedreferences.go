@@ -65,6 +65,8 @@ func checkReferencesIn(c *cli.Context, list ...envelope.Envelope) error {
 		switch b := parsed.Body().(type) {
 		case *fsm.Deposit:
 			deposits = append(deposits, b.Reference)
+		case *fsm.Debit:
+			payouts = append(payouts, b.Reference)
 		case *fsm.Payout:
 			payouts = append(payouts, b.Reference)
 			for _, p := range b.Payouts {

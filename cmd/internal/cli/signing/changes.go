@@ -1,0 +1,155 @@
+package signing
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
+	"github.com/tallyvault/tallyvault/transport/client/receipt"
+)
+
+// object is something that a command replaces. The receipts of its changes have all of these facts.
+type object []fsm.Field
+
+// objectsOf returns the objects that a payload replaces.
+func objectsOf(body any) (list []object) {
+	named := func(fact, value string) object { return object{{Name: fact, Value: value}} }
+	switch b := body.(type) {
+	case *fsm.SetTreasury, *fsm.SetAdminRules:
+		return []object{nil}
+	case *fsm.SetAgreement:
+		return []object{named("agreement", b.Payer+"/"+b.Provider)}
+	case *fsm.SetMarket:
+		return []object{named("market", b.Market.Market)}
+	case *fsm.SetHouse:
+		return []object{named("house", b.House.House)}
+	case *fsm.SetPayee:
+		return []object{named("payee", b.Payee)}
+	case *fsm.SetBudget:
+		return []object{named("destination", cmp.Or(b.Destination, "all"))}
+	case *fsm.SetAccount:
+		return []object{named("account", "provider/"+b.Principal), named("account", "payer/"+b.Principal)}
+	case *fsm.SetOracleWeight:
+		return []object{append(named("market", b.OracleWeight.Market), named("oracle", b.Oracle)...)}
+	case *fsm.SetMeters:
+		for _, m := range b.Meters {
+			list = append(list, named("meter", m.Meter))
+		}
+	}
+	return list
+}
+
+// replaces reports whether one of the commands replaces the object that has these facts.
+func (r *review) replaces(facts []fsm.Field) bool {
+	return slices.ContainsFunc(r.list, func(one *fsm.Command) bool {
+		return slices.ContainsFunc(objectsOf(one.Body()), func(o object) bool {
+			return !slices.ContainsFunc(o, func(f fsm.Field) bool { return !slices.Contains(facts, f) })
+		})
+	})
+}
+
+// changes describes the values that the commands replace, later changes that they would undo, and their delay.
+func (r *review) changes(ctx context.Context) string {
+	if objectsOf(r.list[0].Body()) == nil {
+		return r.delay()
+	}
+	if r.node == nil {
+		return "  NOT COMPARED with the values in force, because " + r.unasked + ". It may undo a later change: check all values yourself.\n"
+	}
+	table, err := r.table(ctx)
+	since, failed := r.changedSince(ctx)
+	if err = cmp.Or(err, failed); err != nil {
+		since += "  NOT COMPARED in full with the values in force: " + words.Reason(err) + ". Check all values yourself.\n"
+	}
+	return table + since + r.delay()
+}
+
+// table lists the values before and after. It leaves out new objects, of which the description has all values.
+func (r *review) table(ctx context.Context) (string, error) {
+	before, err := r.inForce(ctx)
+	if before == nil || err != nil {
+		return "", err
+	}
+	rows, known := [][]string{{"  changes", "before", "after"}}, false
+	for _, one := range r.list {
+		old := r.words.Values(before(one.Body()))
+		if len(old) == 0 && len(r.list) > 1 {
+			continue
+		}
+		known = true
+		for _, row := range words.Changes(old, r.words.Values(one.Body())) {
+			if b, is := one.Body().(*fsm.SetAgreement); is && len(r.list) > 1 {
+				row[0] = b.Payer + "/" + b.Provider + ": " + row[0]
+			}
+			rows = append(rows, append([]string{"    " + row[0]}, row[1:]...))
+		}
+	}
+	switch {
+	case !known:
+		return "", nil
+	case len(rows) == 1:
+		return "  This changes nothing: these values are in force already.\n", nil
+	}
+	return words.Columns(rows), nil
+}
+
+// changedSince warns of each change of the objects that took effect after the commands were issued.
+func (r *review) changedSince(ctx context.Context) (text string, err error) {
+	names, issued := []string{r.list[0].Name()}, r.list[0].ThresholdHeader().IssuedAt
+	if r.list[0].Type == fsm.TypeSetMarket {
+		names = append(names, fsm.TypeRollbackMarket.String())
+	}
+	for _, name := range names {
+		page, err := client.Read(ctx, r.node, api.GetReceiptList, url.Values{"kind": {fsm.KindThreshold}, "about": {"command " + name}, "limit": {"200"}})
+		if err != nil {
+			return text, err
+		}
+		later := slices.DeleteFunc(page.Receipts, func(l api.ListedReceipt) bool { return l.At < issued })
+		for _, l := range later {
+			one, err := client.Read(ctx, r.node, api.GetReceipt.Of(l.Leaf), nil)
+			if err != nil {
+				return text, err
+			}
+			content, err := receipt.Parse(one.Body)
+			if err != nil {
+				return text, err
+			}
+			if b, is := content.Body.(*fsm.ThresholdReceipt); is && b.Command == name && r.replaces(b.Facts) {
+				text += fmt.Sprintf("  CAUTION: CHANGED SINCE this command was issued, by %s %.12s of %s on %s. This command may undo that.\n",
+					name, b.Identity, phrase.List(b.Signers, "and"), words.Time(b.At-b.At%1000))
+			}
+		}
+		if len(later) == 200 {
+			return text, fmt.Errorf("more than 200 commands %s took effect since this one was issued", name)
+		}
+	}
+	return text, nil
+}
+
+// delay describes the wait of the commands, and names the waiting ones that they replace.
+func (r *review) delay() string {
+	if !r.list[0].IsDelayed() || slices.ContainsFunc(r.admins.Waiting, func(w api.WaitingCommand) bool { return w.ID == r.list[0].Identity().String() }) {
+		return ""
+	}
+	var b strings.Builder
+	if r.admins.DelayEpochs > 0 {
+		fmt.Fprintf(&b, "  After the last signature it waits for %s. Any admin can veto it meanwhile.\n", r.words.Count(uint64(r.admins.DelayEpochs), "epoch"))
+	}
+	for _, w := range r.admins.Waiting {
+		e, _ := w.Unsigned() // a wrong payload is no command
+		old, err := command.Parse(e)
+		if err == nil && old.Type == r.list[0].Type && slices.ContainsFunc(objectsOf(old.Body()), func(o object) bool { return r.replaces(o) }) {
+			fmt.Fprintf(&b, "  CAUTION: it replaces the waiting command %s, which then never takes effect: tallyvault command show %[1]s\n", ShortID(e))
+		}
+	}
+	return b.String()
+}

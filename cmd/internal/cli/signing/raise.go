@@ -1,0 +1,94 @@
+package signing
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+)
+
+// errRaised means that the person has signed the activation of rules 2, so the review begins again.
+var errRaised = errors.New("the activation was signed")
+
+// needsRules2 reports whether a cluster with rules 1 refuses one of the commands.
+func (r *review) needsRules2(ctx context.Context) bool {
+	return slices.ContainsFunc(r.list, func(one *fsm.Command) bool {
+		if b, is := one.Body().(*fsm.SetMarket); is && b.ActivationEpoch == 0 {
+			_, exists, _ := intake.Market(ctx, r.node, b.Market.Market) // without an answer, the cluster decides
+			return exists
+		}
+		return words.NeedsRules2(one.Body())
+	})
+}
+
+// checkRules stops commands that need rules 2 while the committee follows rules 1. It only warns if nobody signs now.
+func (r *review) checkRules(ctx context.Context) error {
+	if r.node == nil || !r.needsRules2(ctx) {
+		return nil
+	}
+	s, err := r.settledStatus(ctx)
+	if err != nil || s.Rules.Active > 1 {
+		return nil //nolint:nilerr // without an answer, the cluster decides
+	}
+	stop := fmt.Errorf("%s needs rules 2, and the committee follows rules 1", r.list[0].Name())
+	first, noted := "The admins activate them: tallyvault rules raise --key FILE --post", shell.Noted(r.c)
+	switch {
+	case s.Rules.Next != nil:
+		first = fmt.Sprintf("They become active at height %s or later: tallyvault rules show", phrase.Number(uint64(s.Rules.Next.FromHeight)))
+	case s.Rules.Known < 2 || slices.ContainsFunc(s.Peers, func(p api.Peer) bool { return p.KnownRules < 2 }):
+		first = "Not every node is known to have them. Upgrade the nodes (tallyvault rules show), and activate the rules: tallyvault rules raise"
+	case noted[errRaised]:
+		first = "The other admins must approve the activation first: tallyvault command pending"
+	case sends(r.c) && !r.c.Bool("yes") && shell.OnTerminal(r.c.App.ErrWriter):
+		noted[errRaised] = true
+		return r.offerRaise(stop, s.Rules.NextRelease)
+	}
+	if r.c.IsSet("key") && !r.c.Bool("check") && !r.c.Bool("dry-run") {
+		return shell.WithAdvice(stop, "%s\nThen run this command again. It was not signed.", first)
+	}
+	if !noted[first] {
+		noted[first] = true
+		shell.PrintMessage(r.c, "warning: %v. %s\n", stop, first)
+	}
+	return nil
+}
+
+// settledStatus reads the status. It waits for an activation that is due, which takes a tick.
+func (r *review) settledStatus(ctx context.Context) (api.Status, error) {
+	for {
+		s, err := r.node.Status(ctx)
+		if err != nil || s.Rules.Next == nil || s.Rules.Next.FromHeight > s.Height {
+			return s, err
+		}
+		if deadline, _ := ctx.Deadline(); time.Until(deadline) < time.Second {
+			return s, nil
+		}
+		time.Sleep(200 * time.Millisecond)
+	}
+}
+
+// offerRaise lets the person sign and post the activation. --yes never does that, since it cannot be undone.
+func (r *review) offerRaise(stop error, release string) error {
+	shell.PrintMessage(r.c, "%v. Their activation comes first.\n", stop)
+	e, g, err := BuildThreshold(r.c, "raise_rules", func(h fsm.ThresholdHeader) (any, error) {
+		return fsm.RaiseRules{ThresholdHeader: h, Rules: 2, Release: release}, nil
+	})
+	if err == nil {
+		e, err = ReviewAndSign(r.c, e, g)
+	}
+	if err == nil {
+		err = postOne(r.c, e)
+	}
+	if err != nil {
+		return err
+	}
+	return errRaised
+}

@@ -1,0 +1,120 @@
+package signing
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
+)
+
+// review has the commands that a person is about to read, and the state of the cluster as far as a node has told it.
+type review struct {
+	c     *cli.Context
+	g     *genesis.Signed // may be nil
+	list  []*fsm.Command  // of one kind
+	words words.Describer
+
+	node    *client.Client
+	unasked string         // why node is nil
+	admins  api.AdminRules // zero if the node is of a release with only rules 1
+}
+
+func reviewOf(c *cli.Context, g *genesis.Signed, b batch) (*review, error) {
+	r := &review{c: c, g: g, words: shell.Describer(c, g)}
+	for _, e := range b {
+		one, err := command.Parse(e)
+		if err = cmp.Or(err, command.Check(e)); err != nil {
+			return nil, err
+		}
+		r.list = append(r.list, one)
+	}
+	return r, nil
+}
+
+// explain checks the commands, and returns the text that every signer reads.
+func (b batch) explain(c *cli.Context, g *genesis.Signed) (string, error) {
+	r, err := reviewOf(c, g, b)
+	if err != nil {
+		return "", err
+	}
+	ctx, cancel := context.WithTimeout(c.Context, Patience(c))
+	defer cancel()
+	defer r.connect(ctx)()
+	if err = r.checkRules(ctx); errors.Is(err, errRaised) {
+		return b.explain(c, g)
+	}
+	if err == nil {
+		err = r.precheck(ctx, len(b[0].Signatures))
+	}
+	if err != nil {
+		return "", err
+	}
+	return r.describe(ctx, b)
+}
+
+// describe returns the effect of the commands, and the values that they replace.
+func (r *review) describe(ctx context.Context, b batch) (string, error) {
+	changes := r.changes(ctx)
+	if compare, has := r.c.App.Metadata[compareKey].(Compare); has {
+		for _, e := range b {
+			compare(r.c, e)
+		}
+	}
+	if len(b) == 1 {
+		said, err := r.words.Command(b[0])
+		return said + changes, err
+	}
+	said, err := r.words.Commands(b, b.hash())
+	return said + changes, err
+}
+
+// Compare prints what a command would change in a market or in meters. It ignores other commands.
+type Compare func(*cli.Context, envelope.Envelope)
+
+const compareKey = "compare"
+
+// Metadata returns the metadata of a program in which every signer sees the output of compare.
+func Metadata(compare Compare) map[string]any { return map[string]any{compareKey: compare} }
+
+// connect reads the rules of the admins. The saved key serves for that, unless the commands go to a file. A signer
+// may be offline, so no request is repeated.
+func (r *review) connect(ctx context.Context) (done func()) {
+	r.unasked, done = "no node was asked", func() {}
+	_, veto := r.list[0].Body().(*fsm.Veto)
+	if r.g == nil || !r.c.IsSet("key") && (toFile(r.c) || shell.ReadingKey(r.c) == "") ||
+		r.list[0].Header() != nil && !veto && len(mentions(r.list[0].Body())) == 0 {
+		return done
+	}
+	r.unasked = "no node told what it has"
+	node, err := shell.DialReader(r.c, client.Config{URLs: r.c.StringSlice("api"), NoRetry: true})
+	if err != nil {
+		return done
+	}
+	if r.admins, err = ReadAdminRules(ctx, node); err == nil {
+		r.node, r.unasked, r.words.Threshold, r.words.Waiting = node, "", r.admins.Threshold, r.admins.Waiting
+	}
+	return func() { node.Close() }
+}
+
+// ReadAdminRules reads the threshold, the delay and the waiting commands. They are zero if the node is of a release
+// with only rules 1.
+func ReadAdminRules(ctx context.Context, node *client.Client) (api.AdminRules, error) {
+	rules, err := client.Read(ctx, node, api.GetAdminRules, nil)
+	if client.IsCode(err, string(fsm.NotFound)) {
+		return api.AdminRules{}, nil
+	}
+	return rules, err
+}
+
+// toFile reports whether the commands are only written.
+func toFile(c *cli.Context) bool { return !sends(c) && !c.Bool("check") }

@@ -1,0 +1,100 @@
+package signing
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+func commandShowCommand() *cli.Command {
+	return &cli.Command{
+		Name: "show", Usage: "explain a command that waits for signatures or for the admins' delay", ArgsUsage: "ID",
+		Description: `Shows what approve shows, with the values before and after, and signs nothing.
+
+   tallyvault command show 9f3a61c2be04 --key ben.key --genesis genesis.json`,
+		Flags:  append([]cli.Flag{shell.KeyFlag("an admin or an auditor")}, shell.ClusterFlags()...),
+		Before: shell.Needs("key", "genesis"),
+		Action: shell.Connected(commandShow),
+	}
+}
+
+func commandShow(ctx context.Context, c *cli.Context, node *client.Client) error {
+	g, err := shell.ReadGenesis(c)
+	if err != nil {
+		return err
+	}
+	show := func(b batch, standing string) error {
+		r, err := reviewOf(c, g, b)
+		if err != nil {
+			return err
+		}
+		defer r.connect(ctx)()
+		said, err := r.describe(ctx, b)
+		if err != nil {
+			return err
+		}
+		return shell.Printf(c, "%s  %s\n", said, standing)
+	}
+	if w, found, err := WaitingNamed(ctx, node, c.Args().First()); err != nil {
+		return err
+	} else if found {
+		e, _ := w.Unsigned() // WaitingNamed has checked it
+		return show(batch{e}, words.Waits(w))
+	}
+	return withNamed(c, func(_ context.Context, _ Inboxes, _ client.Inbox, named []client.Pending) error {
+		if len(named) == 0 {
+			return fmt.Errorf("you have declined all commands of %s: tallyvault command pending lists them", c.Args().First())
+		}
+		return show(batchOf(named), standingOf(named[0]))
+	})
+}
+
+func commandVetoCommand() *cli.Command {
+	return &cli.Command{
+		Name: "veto", Usage: "stop a command that waits for the admins' delay", ArgsUsage: "ID",
+		Description: `One admin is enough. The command never takes effect; the others can sign a new one, which waits
+anew. The first digits of the id are enough. "tallyvault admin rules" lists the waiting commands.
+
+   tallyvault command veto 9f3a61c2be04 --reason "not our IBAN" --key ben.key --genesis genesis.json`,
+		Flags:  append([]cli.Flag{shell.ReasonFlag()}, SingleFlags()...),
+		Before: shell.Needs("reason"),
+		Action: func(c *cli.Context) error {
+			return Single{Name: "veto", Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
+				w, found, err := WaitingNamed(ctx, node, c.Args().First())
+				if err == nil && !found {
+					err = shell.WithAdvice(fmt.Errorf("no command %s waits for the admins' delay", c.Args().First()),
+						"It may have ended: tallyvault explain %s. One that lacks signatures is stopped by tallyvault command decline.", phrase.Quote(c.Args().First()))
+				}
+				e, _ := w.Unsigned() // WaitingNamed has checked it
+				return fsm.Veto{Header: h, Disbursement: e.Identity(), Reason: c.String("reason")}, err
+			}}.Run(c)
+		},
+	}
+}
+
+// WaitingNamed finds the command that waits for the admins' delay and whose id begins with the digits.
+func WaitingNamed(ctx context.Context, node *client.Client, typed string) (w api.WaitingCommand, found bool, err error) {
+	rules, err := ReadAdminRules(ctx, node)
+	digits := shell.IDDigits(api.KindCommand, typed)
+	list := slices.DeleteFunc(rules.Waiting, func(w api.WaitingCommand) bool { return digits == "" || !strings.HasPrefix(w.ID, digits) })
+	switch {
+	case err != nil || len(list) == 0:
+		return w, false, err
+	case len(list) > 1:
+		return w, false, shell.Usage("%s is the beginning of %d ids: give more digits", typed, len(list))
+	}
+	if e, err := list[0].Unsigned(); err != nil || e.Identity().String() != list[0].ID {
+		return w, false, fmt.Errorf("%w: the text of the waiting command %s has another id", client.ErrFalseAnswer, typed)
+	}
+	return list[0], true, nil
+}

@@ -1,0 +1,166 @@
+package words
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client/command"
+)
+
+// Delayed lists the changes that wait for the admins' delay.
+const Delayed = "changes of the treasury's rules, of the admins' rules, of accounts and of budgets, and debits"
+
+// describeTerms describes commands about the admins and about the terms of parties, and returns nil for others.
+func (d Describer) describeTerms(body any) []string {
+	switch b := body.(type) {
+	case *fsm.SetAgreement:
+		lines := []string{fmt.Sprintf("Sets the whole agreement of payer %s and provider %s, as version %d:", name(b.Payer), name(b.Provider), b.Version)}
+		for _, v := range d.Values(b) {
+			lines = append(lines, "  "+v.Name+": "+v.Text)
+		}
+		return lines
+	case *fsm.SetAdminRules:
+		delay := "There is no delay: every command takes effect with its last signature."
+		if b.DelayEpochs > 0 {
+			delay = fmt.Sprintf("These wait for %s, and any admin can veto them meanwhile: %s.", d.Count(b.DelayEpochs, "epoch"), Delayed)
+		}
+		return []string{fmt.Sprintf("Sets the threshold: %s must sign each decision.", phrase.Count(uint64(b.Threshold), "admin")), delay}
+	case *fsm.RevokePrincipal:
+		return []string{
+			fmt.Sprintf("Revokes all keys of %s at once, also those on paper and those that are made until then.", name(b.Principal)),
+			"Records and balances stay. The admins can give a new key: tallyvault key register.",
+		}
+	case *fsm.SetAccount:
+		if b.Address == "" {
+			return []string{fmt.Sprintf("Removes the registered account of %s: a withdrawal can then go to ANY address.", name(b.Principal))}
+		}
+		return []string{fmt.Sprintf("Registers %+q as the only payment address of %s.", b.Address, name(b.Principal)), paidTo(b.Address)}
+	case *fsm.Veto:
+		for _, w := range d.Waiting {
+			if e, err := w.Unsigned(); err == nil && e.Identity() == b.Disbursement {
+				first := fmt.Sprintf("Stops the waiting command %x, so that this never takes effect:", b.Disbursement)
+				return append(append([]string{first}, d.waitingEffect(w)...), fmt.Sprintf("Reason: %+q.", b.Reason))
+			}
+		}
+	}
+	return nil
+}
+
+// waitingEffect describes the effect of a waiting command in indented lines.
+func (d Describer) waitingEffect(w api.WaitingCommand) []string {
+	e, _ := w.Unsigned() // a wrong payload is no command
+	d.Waiting = nil
+	lines, err := d.Effect(e)
+	if err != nil {
+		lines = []string{"This program cannot explain it: install a newer release."}
+	}
+	for i := range lines {
+		lines[i] = "  " + lines[i]
+	}
+	return lines
+}
+
+// WaitingList describes the commands that wait for the admins' delay, after an empty line.
+func (d Describer) WaitingList(list []api.WaitingCommand) string {
+	if len(list) == 0 {
+		return ""
+	}
+	text := "\nWaiting for the admins' delay:\n"
+	for _, w := range list {
+		text += fmt.Sprintf("%.12s  %s\n%s\n  %s\n", w.ID, name(w.Command), strings.Join(d.waitingEffect(w), "\n"), Waits(w))
+	}
+	return text
+}
+
+// Waits describes the signers and the end of a waiting command.
+func Waits(w api.WaitingCommand) string {
+	return fmt.Sprintf("Signed by %s. It takes effect at height %s, about %s. %s", strings.Join(names(w.Signers), ", "),
+		phrase.Number(uint64(w.DueHeight)), Time(w.DueAt-w.DueAt%1000), howToVeto(w.ID))
+}
+
+func howToVeto(id string) string {
+	return "Any admin can stop it: tallyvault command veto " + phrase.Quote(fmt.Sprintf("%.12s", id)) + " --reason TEXT"
+}
+
+// Delay describes the wait of an accepted command for the admins' delay, or returns "" if it had none.
+func (d Describer) Delay(o api.Outcome) string {
+	due, err := strconv.ParseUint(o.Result["waits_until"], 10, 64)
+	if err != nil {
+		return ""
+	}
+	if len(o.Notices) > 1 {
+		return fmt.Sprintf("  It had to wait for the admins' delay, and that has ended: tallyvault explain %s\n", phrase.Quote(o.ID))
+	}
+	until := "height " + phrase.Number(due)
+	if d.Genesis != nil {
+		at := o.At + Length(&d.Genesis.Genesis, due-uint64(o.Height), "block").Milliseconds()
+		until += ", about " + Time(at-at%1000)
+	}
+	return fmt.Sprintf("  NOT IN EFFECT YET: it waits for the admins' delay until %s.\n  %s\n", until, howToVeto(o.ID))
+}
+
+// NeedsRules2 reports whether a payload is refused under rules 1, whatever the state is.
+func NeedsRules2(body any) bool {
+	switch b := body.(type) {
+	case *fsm.SetAgreement, *fsm.SetMeters, *fsm.SetAdminRules, *fsm.RevokePrincipal, *fsm.SetAccount, *fsm.Debit, *fsm.Recall, *fsm.SetBudget:
+		return true
+	case *fsm.Payout:
+		return fsm.PayoutRow{Withdrawal: b.Withdrawal, PaymentTerms: b.PaymentTerms}.IsUnrequested() || slices.ContainsFunc(b.Payouts, fsm.PayoutRow.IsUnrequested)
+	}
+	return false
+}
+
+// notes describes the consequences of commands, each only once.
+func notes(list []envelope.Envelope) (text string) {
+	for _, e := range list {
+		c, err := command.Parse(e)
+		if err != nil {
+			continue // it has no description either
+		}
+		for _, line := range consequences(c.Body()) {
+			if !strings.Contains(text, line) {
+				text += "  " + line + "\n"
+			}
+		}
+	}
+	return text
+}
+
+// consequences describes what follows from a command, also for programs of a release that has only rules 1.
+func consequences(body any) (lines []string) {
+	add := func(applies bool, line string) {
+		if applies {
+			lines = append(lines, line)
+		}
+	}
+	switch b := body.(type) {
+	case *fsm.RaiseRules:
+		add(b.Release != "", "Older programs cannot replay the journal then. Their gateways and verifiers of receipts go on working.")
+	case *fsm.Payout:
+		add(NeedsRules2(b), "Older Go programs cannot collect the walk of a payout without a request, but can verify one.")
+		return lines
+	case *fsm.SetAgreement:
+		add(true, "Once a market's first line has begun, units outside its lines are never paid. Units above the ceiling wait.")
+		add(true, "Older programs can see a settlement with fewer units than its reading shows. Its amounts are right.")
+	case *fsm.SetAdminRules:
+		add(true, "If the threshold falls, all commands that were issued before must be written again.")
+		add(true, "Older Go programs show the threshold of the genesis for pending commands.")
+		add(b.DelayEpochs > 0, "Older programs report treasury set-rules as accepted, although it takes effect later.")
+	case *fsm.SetAccount:
+		add(b.Address != "", "Confirm an address with its owner, by another way than the one on which it came.")
+		add(b.Address != "", "Withdrawals to another address are refused then, also those of older programs.")
+	case *fsm.SetMeters:
+		add(slices.ContainsFunc(b.Meters, func(m fsm.MeterChange) bool {
+			return m.Until != nil && *m.Until != 0 || m.Highest != nil && *m.Highest != 0
+		}),
+			"Older gateways get SettlementConflict for a reading beyond the end or the highest register, and take that as final.")
+	}
+	add(NeedsRules2(body), "Older Go programs leave this command out of the pending ones. They read its receipt.")
+	return lines
+}

@@ -1,0 +1,70 @@
+package words
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"lukechampine.com/uint128"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+)
+
+// notice describes an event that moves no money. It lists all facts, since later rules may add some.
+func (d Describer) notice(b *fsm.NoticeReceipt) []string {
+	command := fmt.Sprintf("The command %s, %s,", name(b.Fact("command")), name(fmt.Sprintf("%.12s", b.Fact("identity"))))
+	debt := fmt.Sprintf("%s under the reference %+q", d.factAmount(b.Fact("amount")), b.Fact("reference"))
+	text, known := map[string]string{
+		fsm.NoticeCut:      d.cutUnits(b),
+		fsm.NoticeWaiting:  fmt.Sprintf("%s has its signatures and waits until height %s. Any admin can veto it.", command, phrase.Number(numberIn(b, "waits_until"))),
+		fsm.NoticeVetoed:   command + " was vetoed and never takes effect.",
+		fsm.NoticeReplaced: command + " was replaced by a newer one and never takes effect.",
+		fsm.NoticeLapsed:   command + " has lapsed and never takes effect.",
+		fsm.NoticeExecuted: command + " has waited for the delay and taken effect.",
+		fsm.NoticeOwed:     fmt.Sprintf("Account %s owes %s. It is debited as soon as it has the money.", name(b.Fact("account")), debt),
+		fsm.NoticeDropped:  fmt.Sprintf("Account %s no longer owes %s.", name(b.Fact("account")), debt),
+	}[b.Event]
+	if !known {
+		text = fmt.Sprintf("The event %s is NOT UNDERSTOOD by this program: install a newer release to have it explained.", name(b.Event))
+	}
+	return []string{text, "Facts: " + d.quotedFacts(b.Facts) + "."}
+}
+
+// cutUnits describes the units that an agreement keeps out of a settlement.
+func (d Describer) cutUnits(b *fsm.NoticeReceipt) string {
+	var parts []string
+	for _, part := range [][2]string{{"outside", "lie outside its dates and are never paid"}, {"waiting", "wait above its ceiling"}, {"lost", "are lost above its ceiling"}} {
+		if n := numberIn(b, part[0]); n > 0 {
+			parts = append(parts, phrase.Decimal(n, uint8(numberIn(b, "decimals")))+" units "+part[1])
+		}
+	}
+	text := fmt.Sprintf("Agreement %s cuts settlement %s: %s. It has used %s", name(b.Fact("agreement")), name(b.Fact("settlement")), phrase.List(parts, "and"), d.factAmount(b.Fact("used")))
+	if b.Fact("ceiling") != "" {
+		text += " of " + d.factAmount(b.Fact("ceiling"))
+	}
+	return text + "."
+}
+
+// numberIn returns a fact that is a number, or 0.
+func numberIn(b *fsm.NoticeReceipt, fact string) uint64 {
+	n, _ := strconv.ParseUint(b.Fact(fact), 10, 64) // the list of facts shows any other text
+	return n
+}
+
+func (d Describer) factAmount(minor string) string {
+	a, err := uint128.FromString(minor)
+	if err != nil {
+		return name(minor)
+	}
+	return d.Amount(a)
+}
+
+// quotedFacts lists the facts of a receipt, with quotes around free text.
+func (d Describer) quotedFacts(facts []fsm.Field) string {
+	facts = slices.Clone(facts)
+	for i, f := range facts {
+		facts[i].Value = name(f.Value)
+	}
+	return fsm.Facts(d.money(), facts)
+}
