@@ -20,7 +20,10 @@ type layer struct {
 
 // layers are all layers, the lowest first.
 var layers = [][]layer{
-	{{path: "internal/sorted", what: "the sorted map of the state"}},
+	{
+		{path: "internal/sorted", what: "the sorted map of the state"},
+		{path: "internal/row", what: "the coder of the state's rows"},
+	},
 	{
 		{path: "oracle", what: "the rules of readings"},
 		{path: "treasury", what: "the rules of money"},
@@ -32,6 +35,7 @@ var layers = [][]layer{
 	{{path: "fsm", what: "the state machine"}},
 	{
 		{path: "internal/format", what: "the versions of local files"},
+		{path: "internal/unit", what: "conversions between units"},
 		{path: "internal/e62c18a4", what: "the frozen types of an older release"},
 	},
 	{{path: "cluster/...", what: "parts of the node", siblings: true}},
@@ -64,6 +68,7 @@ var layers = [][]layer{
 	{{path: "cmd/internal/cli/verify", what: "the commands of auditors"}},
 	{{path: "cmd/internal/cli/keys", what: "the commands of keys"}},
 	{{path: "cmd/internal/cli/treasury", what: "the commands of money"}},
+	{{path: "cmd/internal/cli/agreement", what: "the commands of agreements and accounts"}},
 	{{path: "cmd/internal/cli/status", what: "the commands that observe"}},
 	{{path: "cmd/internal/cli/committee", what: "the changes of the committee"}},
 	{{path: "cmd/internal/cli/migrate", what: "the migration"}},
@@ -112,7 +117,7 @@ var confined = map[string]struct{ tree, reason string }{
 
 // isPure reports whether a package is below cluster.
 func isPure(pkg string) bool {
-	for _, name := range []string{"internal/sorted", "internal/lenient", "internal/sentence", "oracle", "treasury", "fsm"} {
+	for _, name := range []string{"internal/sorted", "internal/row", "internal/lenient", "internal/sentence", "oracle", "treasury", "fsm"} {
 		if pkg == name || strings.HasPrefix(pkg, name+"/") {
 			return true
 		}

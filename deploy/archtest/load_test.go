@@ -144,7 +144,7 @@ type listed struct {
 // data.
 var pureBuild = sync.OnceValues(func() ([]listed, error) {
 	command := exec.Command("go", "list", "-export", "-deps", "-json=ImportPath,Dir,Export,GoFiles,DepOnly",
-		"./internal/sorted", "./internal/sentence", "./oracle/...", "./treasury/...", "./fsm/...", "maps", "slices", "reflect", "math")
+		"./internal/sorted", "./internal/row", "./internal/sentence", "./oracle/...", "./treasury/...", "./fsm/...", "maps", "slices", "reflect", "math")
 	command.Dir = root
 	var problems bytes.Buffer
 	command.Stderr = &problems
