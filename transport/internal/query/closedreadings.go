@@ -73,7 +73,7 @@ func paidBy(s State, body any) *api.ReadingMoney {
 	if b.Status == fsm.StatusRehearsal {
 		out.Status = b.Status
 	} else if live, open := s.Oracle().Settlement(b.Market, b.Settlement); open {
-		out.Status = settlementOf(live).Status
+		out.Status = settlementOf(s, live).Status
 	}
 	return out
 }

@@ -100,7 +100,7 @@ func disputeOf(s State, d oracle.Dispute) api.Dispute {
 		Market: d.Market, Number: api.Uint64(d.Number), Status: fsm.DisputeOpen, Settlement: api.Uint64(d.Settlement),
 		Meter: d.Meter, Provider: d.Provider, Payer: d.Payer, Opener: d.Opener, Reason: d.Reason, Units: api.Uint64(d.Part.Units), Decimals: m.Decimals,
 		Asset: treasury.Asset, Gross: d.Part.Gross.String(), Fee: d.Part.Fee.String(), Bond: d.Bond.String(), Agreed: []string{},
-		OpenedAt: d.OpenedAt, Overdue: api.Uint64(d.Overdue), Ends: api.Uint64(d.Ends),
+		OpenedAt: d.OpenedAt, Overdue: api.Uint64(d.Overdue), Ends: api.Uint64(s.WindowEnd(d.Market, d.Ends)),
 	}
 	if d.ProviderAgrees {
 		out.Agreed = append(out.Agreed, d.Provider)

@@ -63,7 +63,7 @@ func PositionOf(s State, p oracle.Provider, after Cursor, limit int) (api.Positi
 			sum.add(set)
 			behind := m.ID > after.market || m.ID == after.market && set.Number > after.number
 			if behind && out.Next == "" && limit > 0 {
-				lines.add(fsm.NumberKey(m.ID, set.Number), settlementOf(set))
+				lines.add(fsm.NumberKey(m.ID, set.Number), settlementOf(s, set))
 			}
 			return true
 		})
@@ -137,6 +137,7 @@ func (m *marketSum) add(set oracle.Settlement) {
 		m.settlements++
 		return
 	}
+	set.ReleaseHeight = m.releaseHeight(set)
 	m.held.Add(&m.held, net)
 	m.settlements++
 	if m.next == 0 || set.ReleaseHeight < m.next {

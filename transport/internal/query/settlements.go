@@ -29,7 +29,7 @@ func Settlements(s State, r rights.Reader, in *settlementsInput) (api.Settlement
 		if !whole && !r.Is(set.Provider) && !r.Is(set.Payer) {
 			return p.skip()
 		}
-		return p.add(Decimal(set.Number), settlementOf(set))
+		return p.add(Decimal(set.Number), settlementOf(s, set))
 	})
 	s.OweRows(p.skipped)
 	for i, set := range out.Settlements {
@@ -44,7 +44,15 @@ func Settlements(s State, r rights.Reader, in *settlementsInput) (api.Settlement
 	return out, nil
 }
 
-func settlementOf(set oracle.Settlement) api.Settlement {
+// releaseHeight returns the earliest height at which held money is released. A recovery moves it, except for restored units.
+func (s State) releaseHeight(set oracle.Settlement) uint64 {
+	if set.Restores != 0 {
+		return set.ReleaseHeight
+	}
+	return s.WindowEnd(set.Market, set.ReleaseHeight)
+}
+
+func settlementOf(s State, set oracle.Settlement) api.Settlement {
 	out := api.Settlement{
 		Market: set.Market, Number: api.Uint64(set.Number), Status: fsm.StatusHeld,
 		Meter: set.Meter, Provider: set.Provider, Payer: set.Payer, Asset: set.Asset,
@@ -72,7 +80,7 @@ func settlementOf(set oracle.Settlement) api.Settlement {
 	case set.ReleaseHeight == 0:
 		out.Status = fsm.StatusReceivable
 	default:
-		out.ReleaseHeight = new(api.Uint64(set.ReleaseHeight))
+		out.ReleaseHeight = new(api.Uint64(s.releaseHeight(set)))
 	}
 	return out
 }
@@ -109,9 +117,9 @@ func Settlement(s State, reader rights.Reader, in *NumberedInput) (api.OneSettle
 		out.Receipts = append(out.Receipts, r.Shown)
 	}
 	if live, open := s.Oracle().Settlement(in.Market, in.number()); open {
-		now := settlementOf(live)
+		now := settlementOf(s, live)
 		out.Disputed, out.Disputes, out.ToRelease = now.Disputed, now.Disputes, now.ToRelease
-		out.Agreed, out.ReleaseHeight = now.Agreed, cmp.Or(now.ReleaseHeight, out.ReleaseHeight) // a recovery moves it
+		out.Agreed, out.ReleaseHeight = now.Agreed, cmp.Or(now.ReleaseHeight, out.ReleaseHeight)
 	}
 	out.Refunded, out.Final = unlessZero(refunded), receipts[len(receipts)-1].Shown.Final
 	out.Cut, out.Notices, err = CutOf(s, in.Market, in.number())
