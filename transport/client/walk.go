@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -113,14 +114,10 @@ func (c *Client) walkWithdrawal(ctx context.Context, w *receipt.Walk, leaf uint6
 		return nil, fmt.Errorf("the withdrawal is from %s, and only accounts of providers are paid for readings", b.Account)
 	}
 	if b.Step > 1 {
-		request, err := c.Outcome(ctx, b.Withdrawal)
-		if err != nil {
-			return nil, fmt.Errorf("requesting the outcome of withdrawal %s: %w", b.Withdrawal, err)
+		var err error
+		if leaf, err = c.requestOf(ctx, b.Withdrawal); err != nil {
+			return nil, fmt.Errorf("requesting the first receipt of withdrawal %s: %w", b.Withdrawal, err)
 		}
-		if len(request.Receipts) == 0 {
-			return nil, fmt.Errorf("%w: withdrawal %s has no receipt", ErrFalseAnswer, b.Withdrawal)
-		}
-		leaf = uint64(request.Receipts[0])
 		file, err := c.Receipt(ctx, leaf)
 		if err != nil {
 			return nil, err
@@ -139,6 +136,23 @@ func (c *Client) walkWithdrawal(ctx context.Context, w *receipt.Walk, leaf uint6
 			return found, nil
 		}
 	}
+}
+
+// requestOf returns the leaf of a withdrawal's first receipt. A debit and a payout without a request have no command
+// with their id.
+func (c *Client) requestOf(ctx context.Context, withdrawal fsm.Identity) (uint64, error) {
+	request, err := c.Outcome(ctx, withdrawal)
+	if len(request.Receipts) > 0 {
+		return uint64(request.Receipts[0]), err
+	}
+	if err != nil && !IsCode(err, codeNotFound) {
+		return 0, err
+	}
+	steps, err := Read(ctx, c, api.GetReceiptList, url.Values{"kind": {fsm.KindWithdrawal}, "about": {"withdrawal " + withdrawal.String()}, "limit": {"200"}})
+	if len(steps.Receipts) == 0 || steps.Next != "" {
+		return 0, cmp.Or(err, errors.New("the node does not list it"))
+	}
+	return uint64(steps.Receipts[len(steps.Receipts)-1].Leaf), nil
 }
 
 // earning is an amount that a provider got of a settlement.
@@ -216,7 +230,7 @@ func (c *Client) settledPart(ctx context.Context, key string) (settledPart, erro
 	if set.Restores != 0 {
 		part.restores = fsm.NumberKey(set.Market, uint64(set.Restores))
 	}
-	for i, r := range set.Receipts {
+	for i, r := range append(set.Receipts, set.Notices...) {
 		if i > 0 && r.Kind == fsm.KindSettlement { // the payer lacked money at first
 			continue
 		}

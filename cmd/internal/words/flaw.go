@@ -30,6 +30,7 @@ var rules = map[string]string{
 	"payee":                     fmt.Sprintf("a payment address has 1 to %d bytes, and no control characters", treasury.MaxPayee),
 	"reason":                    "a reason is " + oneLine + ", of 1 to 256 bytes",
 	"note":                      "a note is " + oneLine + ", of at most 256 bytes",
+	"threshold":                 "from 1 to the number of admins must sign",
 	"capacity":                  "it must be above 0",
 	"interval_ms":               "the time between readings is 1 ms to 366 days",
 	"counts_from":               "it must be after 1970, and not after the last signature",

@@ -112,7 +112,7 @@ func (d Describer) states(body any) []string {
 	case *fsm.DisbursementReceipt:
 		return d.disbursementStep(b)
 	case *fsm.WithdrawalReceipt:
-		return d.withdrawalStep(b)
+		return append(d.withdrawalStep(b), origin(b)...)
 	case *fsm.DisputeReceipt:
 		return d.disputeStep(b)
 	case *fsm.FineReceipt:
@@ -121,6 +121,17 @@ func (d Describer) states(body any) []string {
 		return []string{fmt.Sprintf("%s stopped all payments of scope %s: %s.", b.By, b.Scope, name(b.Reason))}
 	}
 	panic(fmt.Sprintf("words: no words for receipt %T", body))
+}
+
+// origin describes a withdrawal that its owner has not requested. Its id follows from its reference.
+func origin(b *fsm.WithdrawalReceipt) []string {
+	switch b.Withdrawal {
+	case fsm.DebitID(b.Reference):
+		return []string{"It is a debit: the admins have booked money that was gone or never came. Its payee is their note."}
+	case fsm.PayoutID(b.Reference):
+		return []string{"The admins made it without a request, to the registered account of its owner."}
+	}
+	return nil
 }
 
 func (d Describer) settlement(b *fsm.SettlementReceipt) []string {

@@ -13,7 +13,7 @@ import (
 func (d Describer) Walk(w receipt.Walked) string {
 	var b strings.Builder
 	if r := w.Withdrawal; r != nil {
-		fmt.Fprintf(&b, "%s\n", strings.Join(d.withdrawalStep(r), "\n"))
+		fmt.Fprintf(&b, "%s\n", strings.Join(d.states(r), "\n"))
 		paid := uint64(0)
 		for _, s := range w.Settlements {
 			if !s.Paid.IsZero() {
@@ -34,6 +34,9 @@ func (d Describer) Walk(w receipt.Walked) string {
 		lines := append(d.owed(s.SettlementReceipt, where), carried(s.SettlementReceipt))
 		for _, p := range s.Disputes {
 			lines = append(lines, d.walkedDispute(p.Body.(*fsm.DisputeReceipt)))
+		}
+		for _, p := range s.Notices {
+			lines = append(lines, d.notice(p.Body.(*fsm.NoticeReceipt))[0])
 		}
 		fmt.Fprintf(&b, "\n%s\n", strings.Join(lines, "\n  "))
 		for i, r := range s.Evidence {

@@ -21,8 +21,8 @@ const WalkFormat = "tallyvault walk v1"
 // client's method Walk collects it, and [Verifier.VerifyWalk] verifies it.
 type Walk struct {
 	Format string `json:"format"`
-	// Receipts are receipt files: of each settlement the first receipt, its release and its disputes,
-	// and up to two of a withdrawal.
+	// Receipts are receipt files: of each settlement the first receipt, its release, its disputes and
+	// its notices, and up to two of a withdrawal.
 	Receipts []string `json:"receipts"`
 	// Commands submitted the readings.
 	Commands []api.SignedCommand `json:"commands"`
@@ -54,6 +54,7 @@ type WalkedSettlement struct {
 	Release  *fsm.ReleaseReceipt // nil if the walk has no receipt of it
 	Released Proven
 	Disputes []Proven        // receipts of its disputes, with a body of type *fsm.DisputeReceipt
+	Notices  []Proven        // about units that an agreement kept out of it, with a body of type *fsm.NoticeReceipt
 	Evidence []WalkedReading // one for each element of Readings.List; none for restored units
 	// Paid is what the provider got before the withdrawal was requested: with the release, and at the
 	// end of disputes after it. It is zero without a withdrawal.
@@ -76,6 +77,7 @@ type links struct {
 	settlements []WalkedSettlement
 	releases    map[string]Proven   // by fsm.NumberKey
 	disputes    map[string][]Proven // by fsm.NumberKey of their settlement
+	notices     map[string][]Proven // likewise
 	readings    map[fsm.Identity]submitted
 	requested   Proven // the withdrawal's first receipt
 	newest      *fsm.WithdrawalReceipt
@@ -95,7 +97,7 @@ func (v *Verifier) VerifyWalk(file []byte) (Walked, error) {
 	if err != nil {
 		return Walked{}, err
 	}
-	l := links{releases: map[string]Proven{}, disputes: map[string][]Proven{}, readings: map[fsm.Identity]submitted{}}
+	l := links{releases: map[string]Proven{}, disputes: map[string][]Proven{}, notices: map[string][]Proven{}, readings: map[fsm.Identity]submitted{}}
 	var unknown []Proven
 	for i, text := range w.Receipts {
 		p, err := v.Verify([]byte(text))
@@ -165,6 +167,8 @@ func (l *links) addReceipt(p Proven) error {
 	case *fsm.DisputeReceipt:
 		key := fsm.NumberKey(b.Market, b.Settlement)
 		l.disputes[key] = append(l.disputes[key], p)
+	case *fsm.NoticeReceipt:
+		l.notices[b.Fact("settlement")] = append(l.notices[b.Fact("settlement")], p)
 	case *fsm.WithdrawalReceipt:
 		if l.newest != nil && l.newest.Withdrawal != b.Withdrawal {
 			return errors.New("it belongs to a second withdrawal")

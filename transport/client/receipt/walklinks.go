@@ -17,7 +17,8 @@ func (l *links) follow() (Walked, error) {
 	for i := range l.settlements {
 		s := &l.settlements[i]
 		key := fsm.NumberKey(s.Market, s.Settlement)
-		s.Disputes = l.disputes[key]
+		s.Disputes, s.Notices = l.disputes[key], l.notices[key]
+		delete(l.notices, key)
 		delete(l.disputes, key)
 	}
 	for i := range l.settlements {
@@ -28,6 +29,9 @@ func (l *links) follow() (Walked, error) {
 	}
 	if len(l.releases)+len(l.disputes) > 0 {
 		return Walked{}, errors.New("the walk has a release or a dispute without its settlement")
+	}
+	if len(l.notices) > 0 {
+		return Walked{}, errors.New("the walk has a notice that is about none of its settlements")
 	}
 	out := Walked{Settlements: l.settlements, Withdrawal: l.newest}
 	if l.newest == nil {
@@ -89,8 +93,8 @@ func (l *links) followSettlement(s *WalkedSettlement) error {
 		before, register = r.MeasuredAt, r.Register
 		s.Evidence = append(s.Evidence, r)
 	}
-	// Units that were refunded and credited again have a settlement of their own, which ends below the
-	// register of its reading.
+	// A settlement ends below the register of its reading if it credits refunded units again, or if an agreement
+	// has cut it.
 	if before != s.ToMeasuredAt || register < s.ToRegister {
 		return fmt.Errorf("it counts up to register %d at %s, but its last reading is %d at %s", s.ToRegister, moment(s.ToMeasuredAt), register, moment(before))
 	}

@@ -48,7 +48,8 @@ func rulesRaiseCommand() *cli.Command {
 		Name: "raise", Usage: "create the command that activates the next rules",
 		Description: `The rules become active as soon as enough nodes know them, and not before --in is over. Nodes
 with an older release stop then, until they are upgraded. The activation cannot be undone.
-Before it, "tallyvault rules keep" withdraws the decision.
+Before it, "tallyvault rules keep" withdraws the decision. A new cluster begins with rules 1,
+so its admins run this once, without --in.
 
    tallyvault rules raise --in 1h --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(&cli.DurationFlag{Name: "in", Usage: "`TIME` that remains to upgrade the other nodes, such as 24h"}),

@@ -16,8 +16,12 @@ import (
 func PrincipalCommand(role string) *cli.Command {
 	noun := &cli.Command{
 		Name:        role,
-		Usage:       fmt.Sprintf("register and list %ss", role),
-		Subcommands: []*cli.Command{RegisterCommand(role), PartyListCommand(role)},
+		Usage:       fmt.Sprintf("register, list and remove %ss", role),
+		Subcommands: []*cli.Command{RegisterCommand(role), PartyListCommand(role), RemoveCommand(role)},
+	}
+	if role == genesis.RoleAdmin {
+		noun.Usage += ", and set their threshold and delay"
+		noun.Subcommands = append(noun.Subcommands, adminRulesCommand())
 	}
 	if role == genesis.RoleProvider {
 		noun.Usage += ", and show how reliable they are"
@@ -35,6 +39,10 @@ func article(role string) string {
 }
 
 func RegisterCommand(role string) *cli.Command {
+	flags := []cli.Flag{shell.DisplayNameFlag("the " + role + ", instead of the one in FILE")}
+	if role == genesis.RoleProvider {
+		flags = append(flags, gatewayFlag())
+	}
 	return &cli.Command{
 		Name:      "register",
 		Usage:     fmt.Sprintf("create the command that registers %s and its key", article(role)),
@@ -43,7 +51,7 @@ func RegisterCommand(role string) *cli.Command {
 machine. Compare the key id with the owner before you sign.
 
    tallyvault %s register public-key.json --key ann.key --genesis genesis.json --post`, role) + signing.ThresholdHelp,
-		Flags:  signing.ThresholdFlags(shell.DisplayNameFlag("the " + role + ", instead of the one in FILE")),
+		Flags:  signing.ThresholdFlags(flags...),
 		Action: func(c *cli.Context) error { return register(c, role) },
 	}
 }
@@ -60,6 +68,18 @@ func register(c *cli.Context, role string) error {
 		s.DisplayName = c.String("display-name")
 	}
 	return signing.RunThreshold(c, "register_principal", func(h fsm.ThresholdHeader) (any, error) {
-		return fsm.RegisterPrincipal{ThresholdHeader: h, Principal: s.Principal, Role: s.Role, DisplayName: s.DisplayName, PublicKey: s.PublicKey, Proof: s.Proof}, s.For(h.Cluster)
+		return fsm.RegisterPrincipal{ThresholdHeader: h, Principal: s.Principal, Role: s.Role, DisplayName: s.DisplayName, Scopes: scopesOf(c), PublicKey: s.PublicKey, Proof: s.Proof}, s.For(h.Cluster)
 	})
+}
+
+func gatewayFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "gateway", Usage: "the key of a provider may only submit readings: it cannot withdraw money or give it up in a dispute"}
+}
+
+// scopesOf returns the rights of a new key, or nil for all of its role.
+func scopesOf(c *cli.Context) []string {
+	if c.Bool("gateway") {
+		return []string{"submit_reading"}
+	}
+	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/files/publickey"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -121,15 +122,17 @@ func findKey(ctx context.Context, c *cli.Context, node *client.Client, text stri
 func keyRegisterCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "register",
-		Usage:     "create the command that gives somebody another key, because she has lost hers",
+		Usage:     "create the command that gives somebody another key: for a gateway, or for a lost one",
 		ArgsUsage: "FILE",
 		Description: `FILE is the public key file that "tallyvault key new --genesis" wrote on the owner's
 machine, under the same name and role as before. Compare the key id with the owner before
-you sign. --replaces ends the old key with the same command.
+you sign. --replaces ends the old key with the same command. A device that only sends
+readings should get a key of its own, with --gateway.
 
+   tallyvault key register roof-1.json --gateway --key ann.key --genesis genesis.json --post
    tallyvault key register pv-1-new.json --replaces pv-1 \
       --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
-		Flags:  signing.ThresholdFlags(&cli.StringFlag{Name: "replaces", Usage: "`KEY` that ends at once: its id, a file with its public half, or its owner's name"}),
+		Flags:  signing.ThresholdFlags(gatewayFlag(), &cli.StringFlag{Name: "replaces", Usage: "`KEY` that ends at once: its id, a file with its public half, or its owner's name"}),
 		Action: keyRegister,
 	}
 }
@@ -139,6 +142,9 @@ func keyRegister(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	if c.Bool("gateway") && s.Role != genesis.RoleProvider {
+		return shell.Usage("--gateway: %s is the key of %s, and only providers submit readings", c.Args().First(), article(s.Role))
+	}
 	var replaced *[16]byte
 	if c.IsSet("replaces") {
 		if replaced, err = replacedKey(c, s.Principal); err != nil {
@@ -146,7 +152,7 @@ func keyRegister(c *cli.Context) error {
 		}
 	}
 	return signing.RunThreshold(c, "register_key", func(h fsm.ThresholdHeader) (any, error) {
-		return fsm.RegisterKey{ThresholdHeader: h, Principal: s.Principal, PublicKey: s.PublicKey, Proof: s.Proof, Replaces: replaced}, s.For(h.Cluster)
+		return fsm.RegisterKey{ThresholdHeader: h, Principal: s.Principal, Scopes: scopesOf(c), PublicKey: s.PublicKey, Proof: s.Proof, Replaces: replaced}, s.For(h.Cluster)
 	})
 }
 

@@ -93,7 +93,7 @@ func genesisCreate(c *cli.Context) error {
 	if err != nil {
 		return fmt.Errorf("assembling the genesis: %w", err)
 	}
-	shell.PrintMessage(c, "%s%s\nNext: every operator runs tallyvault genesis verify and tallyvault genesis sign.\n", s.Summary(), founding.Advice(s))
+	shell.PrintMessage(c, "%s%s\nNext: every operator runs tallyvault genesis verify and tallyvault genesis sign.\n%s", s.Summary(), founding.Advice(s), founding.LastSteps(s))
 	return shell.WriteOutput(c, append(s.Envelope.JSON(), '\n'))
 }
 

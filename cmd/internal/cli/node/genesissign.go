@@ -75,6 +75,9 @@ func genesisSign(c *cli.Context) error {
 	if err == nil {
 		i, _ := s.NodeIndex(key.Public)
 		shell.PrintMessage(c, "Signed by %s; still missing: %s.\n", s.Nodes[i].Name, listOrNone(signed.MissingSigners()))
+		if len(signed.MissingSigners()) == 0 {
+			shell.PrintMessage(c, "%s", founding.LastSteps(s))
+		}
 	}
 	return err
 }
@@ -133,5 +136,8 @@ func genesisMerge(c *cli.Context) error {
 		return fmt.Errorf("%s: %w", paths[part], err)
 	}
 	shell.PrintMessage(c, "Merged genesis %s; still missing: %s.\n", merged.ShortHash(), listOrNone(merged.MissingSigners()))
+	if len(merged.MissingSigners()) == 0 {
+		shell.PrintMessage(c, "%s", founding.LastSteps(merged))
+	}
 	return shell.WriteOutput(c, append(merged.Envelope.JSON(), '\n'))
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
 // Doomed is the reasons why the cluster would refuse commands that somebody is about to sign.
@@ -68,7 +69,7 @@ func (r *review) precheck(ctx context.Context, signatures int) error {
 		}
 	}
 	if len(d.Reasons) == 0 && g != nil {
-		d.Reasons = (&register{review: *r, last: last && !single}).check(ctx)
+		d.Reasons = append((&register{review: *r, last: last && !single}).check(ctx), r.tooFewAdmins()...)
 	}
 	switch {
 	case len(d.Reasons) > 0:
@@ -80,6 +81,29 @@ func (r *review) precheck(ctx context.Context, signatures int) error {
 		return nil
 	}
 	return checkAdmins(c, g)
+}
+
+// tooFewAdmins returns the reason against a command after which the admins could not reach their threshold.
+func (r *review) tooFewAdmins() []Reason {
+	admins, threshold := r.admins.Admins, int(r.admins.Threshold)
+	refusal := &fsm.Refusal{Code: fsm.InvalidTransition, Fields: []fsm.Field{{Name: "reason", Value: "last_admins"}}}
+	switch b := r.list[0].Body().(type) {
+	case *fsm.RevokePrincipal:
+		admins = slices.DeleteFunc(slices.Clone(admins), func(name string) bool { return name == b.Principal })
+	case *fsm.SetAdminRules:
+		threshold, refusal = int(b.Threshold), &fsm.Refusal{Code: fsm.LimitExceeded, Fields: []fsm.Field{{Name: "limit", Value: "threshold"}}}
+	default:
+		return nil
+	}
+	switch {
+	case len(r.admins.Admins) == 0, len(admins) > threshold: // the first: no node has named them
+	case len(admins) < threshold:
+		text := "%s could sign, and the threshold would be %d: first register another admin, or choose a lower threshold with tallyvault admin rules"
+		return []Reason{{Text: fmt.Sprintf(text, phrase.Count(uint64(len(admins)), "admin"), threshold), refusal: refusal}}
+	default:
+		shell.PrintMessage(r.c, "warning: every admin is then needed for each decision, so nobody can decide while one is away or has lost her key\n")
+	}
+	return nil
 }
 
 // outcomeOf writes a refusal as if the cluster had given it.

@@ -29,7 +29,8 @@ func ReadinessCommand() *cli.Command {
 		Name:  "readiness",
 		Usage: "answer whether the cluster can go live, with the reasons",
 		Description: `Queries every node, and judges each row of runbooks/MAINNET_READINESS_CHECKLIST.md. The answer
-comes first, then the rows: red ones, those that cannot be judged, and green ones.
+comes first, then the rows: red ones, those that cannot be judged, and green ones. Advice on
+old rules, a missing delay and providers without an account follows, and changes no row.
 It takes the key of an admin or an auditor.
 
 One row executes a node's whole journal again, which takes as long as "tallyvault audit".

@@ -3,6 +3,7 @@ package verify
 import (
 	"context"
 	"fmt"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -19,8 +21,8 @@ import (
 func ReceiptCommand() *cli.Command {
 	return &cli.Command{
 		Name:        "receipt",
-		Usage:       "download receipts and verify them offline",
-		Subcommands: []*cli.Command{receiptGetCommand(), receiptVerifyCommand()},
+		Usage:       "list and download receipts, and verify them offline",
+		Subcommands: []*cli.Command{receiptGetCommand(), receiptListCommand(), receiptVerifyCommand()},
 	}
 }
 
@@ -51,7 +53,7 @@ accepted them. tallyvault receipt verify --walk checks it offline.
 			&cli.Uint64Flag{Name: "settlement", Usage: "`NUMBER` of a settlement, instead of a leaf"},
 			&cli.Uint64Flag{Name: "dispute", Usage: "`NUMBER` of a dispute, instead of a leaf"},
 			&cli.StringFlag{Name: "withdrawal", Usage: "`ID` of a withdrawal, its first digits or the reference of its bank transfer, instead of a leaf"},
-			&cli.StringFlag{Name: "command", Usage: "`ID` of a command or its first digits, instead of a leaf: the last receipt that it caused"},
+			&cli.StringFlag{Name: "command", Usage: "`ID` of a command or its first digits, instead of a leaf: the last receipt or notice that it caused"},
 			&cli.BoolFlag{Name: "walk", Usage: "save the evidence back to the readings"},
 			&cli.BoolFlag{Name: "whole", Usage: "with --walk: add signed commands that also show readings of other meters"},
 			&cli.StringFlag{Name: "archive", Usage: "`DIR` of a migration, or of a stopped node of release e62c18a4"},
@@ -60,6 +62,28 @@ accepted them. tallyvault receipt verify --walk checks it offline.
 		Before: shell.NeedsAnd(checkOneReceipt),
 		Action: receiptGet,
 	}
+}
+
+func receiptListCommand() *cli.Command {
+	return shell.ListCommand("list", "the newest receipts and notices", `tallyvault receipt list --about "agreement grant/sola"`,
+		[]cli.Flag{
+			&cli.StringFlag{Name: "about", Usage: "only those about a `THING`: agreement, meter, account, principal, reference, identity, withdrawal or command, a space and its name"},
+			&cli.StringFlag{Name: "kind", Usage: "only those of this `KIND`, such as notice, threshold or withdrawal"},
+			&cli.IntFlag{Name: "limit", Value: 50, Usage: "`NUMBER` of rows, at most 200"},
+			&cli.Uint64Flag{Name: "before", Usage: "only those before this `LEAF`"},
+		},
+		func(ctx context.Context, c *cli.Context, node *client.Client) ([]api.ListedReceipt, error) {
+			query := url.Values{"about": {c.String("about")}, "kind": {c.String("kind")}, "limit": {c.String("limit")}, "before": {c.String("before")}}
+			page, err := client.Read(ctx, node, api.GetReceiptList, query)
+			if page.Next != "" {
+				shell.PrintMessage(c, "There may be older ones: add --before %s.\n", page.Next)
+			}
+			return append([]api.ListedReceipt{}, page.All()...), err
+		},
+		[]string{"leaf", "time", "kind", "what happened"},
+		func(r api.ListedReceipt) []string {
+			return []string{shell.Number(r.Leaf), words.Time(r.At - r.At%1000), r.Kind, words.Line(r.Sentence)}
+		})
 }
 
 func checkOneReceipt(c *cli.Context) error {
@@ -177,6 +201,9 @@ func leafOfCommand(ctx context.Context, c *cli.Context, node *client.Client) (ui
 	o, err := client.Read(ctx, node, api.GetOutcome.Of(id), nil)
 	if err != nil {
 		return 0, fmt.Errorf("requesting command %.12s: %w", id, err)
+	}
+	if len(o.Notices) > 0 { // it had to wait for the admins' delay
+		return uint64(o.Notices[len(o.Notices)-1]), nil
 	}
 	if len(o.Receipts) == 0 {
 		return 0, shell.WithAdvice(fmt.Errorf("command %.12s caused no receipt", id), "See tallyvault explain %s.", phrase.Quote(id[:12]))

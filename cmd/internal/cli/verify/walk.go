@@ -75,6 +75,7 @@ type walkedSettlement struct {
 	Receipt  json.RawMessage   `json:"receipt"`
 	Release  json.RawMessage   `json:"release,omitempty"`
 	Disputes []json.RawMessage `json:"disputes,omitempty"`
+	Notices  []json.RawMessage `json:"notices,omitempty"`
 	Readings []walkedReading   `json:"readings"`
 }
 
@@ -129,6 +130,9 @@ func reportOf(basis *receipt.Verifier, w receipt.Walked, wrong error) walkReport
 		shown := walkedSettlement{Leaf: s.Proven.Leaf, Receipt: s.Proven.Text, Release: s.Released.Text, Readings: []walkedReading{}}
 		for _, p := range s.Disputes {
 			shown.Disputes = append(shown.Disputes, p.Text)
+		}
+		for _, p := range s.Notices {
+			shown.Notices = append(shown.Notices, p.Text)
 		}
 		for i, r := range s.Evidence {
 			shown.Readings = append(shown.Readings, walkedReadingOf(s.SettlementReceipt, i, r))

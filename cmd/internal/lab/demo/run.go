@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
 	"github.com/tallyvault/tallyvault/transport/agent"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -88,6 +89,9 @@ func (c *committee) run(ctx context.Context, config Config, meters []*meter, s *
 	}
 	admin, err := c.client(admins[0])
 	if err != nil {
+		return err
+	}
+	if err := trial.ActivateRules(started, admin, c.submitAsAdmins); err != nil {
 		return err
 	}
 	if err := c.announce(config); err != nil {

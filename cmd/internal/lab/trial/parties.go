@@ -91,7 +91,8 @@ func (c *Committee) SubmitAsAdmins(ctx context.Context, api *client.Client, payl
 	return err
 }
 
-// SignAsAdmins signs a threshold command with as many admins as the threshold requires.
+// SignAsAdmins signs a threshold command with the two admins that a committee founded here requires. The admins of
+// another one may have changed their threshold, so there all keys sign.
 func (c *Committee) SignAsAdmins(payload any) (envelope.Envelope, error) {
 	var salt [16]byte
 	if _, err := rand.Read(salt[:]); err != nil {
@@ -102,7 +103,11 @@ func (c *Committee) SignAsAdmins(payload any) (envelope.Envelope, error) {
 	if err != nil {
 		return e, err
 	}
-	for _, key := range c.Admins[1:c.Genesis.AdminThreshold] {
+	signers := c.Admins[:min(len(c.Admins), envelope.MaxSignatures)]
+	if len(c.Seats) > 0 {
+		signers = c.Admins[:c.Genesis.AdminThreshold]
+	}
+	for _, key := range signers[1:] {
 		if e, err = command.Sign(e, key); err != nil {
 			return e, err
 		}

@@ -3,6 +3,7 @@ package founding
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -14,6 +15,23 @@ import (
 // the weights of the oracles.
 func Advice(s *genesis.Signed) string {
 	return adviceOnFaulty(s) + adviceOnAdmins(s) + adviceOnOracles(s)
+}
+
+// LastSteps names the decisions that a genesis cannot hold, because released programs must be able to read it.
+func LastSteps(s *genesis.Signed) string {
+	// A delay is at least as long as the shortest timelock of a payment, so that nobody can shorten that unseen.
+	epochs := uint64(1)
+	if s.Treasury != nil && len(s.Treasury.Brackets) > 0 {
+		epochs = max(epochs, s.Treasury.Brackets[0].TimelockEpochs)
+	}
+	epoch := max(words.Length(&s.Genesis, 1, "epoch"), time.Millisecond)
+	delay := time.Duration(min(epochs, uint64(fsm.MaxDelayMs*time.Millisecond/epoch))) * epoch
+	return fmt.Sprintf(`When all nodes run (tallyvault serve), the admins end the founding. One posts each command, the others approve it:
+  tallyvault rules raise --key FILE --post
+    activates rules 2: agreements, registered accounts, budgets and corrections.
+  tallyvault admin rules --delay %s --key FILE --post
+    is optional: changes of rules, accounts and budgets, and debits, then wait so long, and any admin can veto them.
+`, words.Duration(delay))
 }
 
 // adviceOnOracles shows how many oracles of each market may be silent. The genesis has passed

@@ -20,7 +20,8 @@ type Result struct {
 	Nodes   string   `json:"nodes"`   // how many answer
 	Red     int      `json:"red"`
 	Grey    int      `json:"grey"`
-	Rows    []Judged `json:"rows"` // red ones first, then grey ones
+	Rows    []Judged `json:"rows"`             // red ones first, then grey ones
+	Advice  []string `json:"advice,omitempty"` // it changes no row
 }
 
 // Judged is a row with its result.
@@ -39,7 +40,7 @@ type Judged struct {
 func Judge(s *Snapshot) Result {
 	out := Result{
 		Cluster: s.Genesis.Name, At: s.At.UTC().Format(time.RFC3339),
-		Nodes: fmt.Sprintf("%d of %d nodes answer", s.answering(), s.committee()),
+		Nodes: fmt.Sprintf("%d of %d nodes answer", s.answering(), s.committee()), Advice: advice(s),
 	}
 	url, prometheus := "", "http://HOST:PORT"
 	if s.Dashboards.URL != "" {
@@ -113,6 +114,9 @@ func (r Result) Text() string {
 	}
 	if len(calm) > 1 {
 		b.WriteString("\n" + words.Columns(calm))
+	}
+	for _, line := range r.Advice {
+		b.WriteString("\n" + words.Wrap("Advice: "+line, width, "    "))
 	}
 	b.WriteString("\nrunbooks/MAINNET_READINESS_CHECKLIST.md explains every row.\n")
 	return b.String()

@@ -78,6 +78,8 @@ type Node struct {
 	Proof      Answer[*uint64] // the leaf of the newest final receipt, which this program has verified; nil if it shows none
 	Cosigned   Answer[uint64]  // the size in the newest checkpoint, which this program has verified
 	Report     Answer[api.NodeReport]
+	Admins     Answer[api.AdminRules]
+	Accounts   Answer[[]api.Account]
 }
 
 // Answer is the answer to one read, or why there is none.
@@ -125,6 +127,8 @@ func (n *Node) read(ctx context.Context, verifier *receipt.Verifier) {
 	n.Markets = n.markets(ctx)
 	n.Governor = get(ctx, n, api.GetGovernor)
 	n.Services = pages(ctx, n, api.GetProviderService, "after", api.ProviderServices.Items)
+	n.Admins = get(ctx, n, api.GetAdminRules)
+	n.Accounts = pages(ctx, n, api.GetAccounts, "after", api.Accounts.Items, "limit", "1000")
 }
 
 // prove verifies the proof of the newest final receipt that the node shows. So the node has made at least one,

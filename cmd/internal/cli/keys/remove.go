@@ -1,0 +1,194 @@
+package keys
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+// RemoveCommand ends all keys of a principal of a role, and its votes.
+func RemoveCommand(role string) *cli.Command {
+	more := map[string]string{
+		genesis.RoleAdmin:    "A further command takes her out of each house of the treasury. Enough admins must remain.",
+		genesis.RoleOracle:   "Further commands take it out of each house of the treasury, and set its weights to 0.",
+		genesis.RoleProvider: "Its money stays its own, and the admins can pay it to its registered account.",
+		genesis.RolePayer:    "Its money stays its own, and still pays for readings until its meters are retired.",
+		genesis.RoleAuditor:  "Backups and monitoring that use one of these keys need another one.",
+	}[role]
+	return &cli.Command{
+		Name: "remove", Usage: fmt.Sprintf("create the commands that end all keys of %s", article(role)), ArgsUsage: "NAME",
+		Description: fmt.Sprintf(`Ends all keys at once, also those on paper and those that are made while the admins sign.
+%s
+The name and its records stay, and "tallyvault key register" readmits it. If a part of the work
+is left, run the same command again.
+
+   tallyvault %s remove NAME --key ann.key --genesis genesis.json --post`, more, role) + signing.ThresholdHelp,
+		Flags:  signing.ThresholdFlags(),
+		Before: shell.Needs("genesis"),
+		Action: func(c *cli.Context) error {
+			r := removal{name: strings.TrimPrefix(c.Args().First(), role+"/"), role: role}
+			if err := shell.Connected(r.plan)(c); err != nil {
+				return err
+			}
+			return r.run(c)
+		},
+	}
+}
+
+// removal has the commands that remove a principal.
+type removal struct {
+	name, role string
+	hasKeys    bool
+	houses     []genesis.House        // without the principal
+	weights    []genesis.OracleWeight // all zero
+}
+
+// plan finds the commands, and describes what stays behind.
+func (r *removal) plan(ctx context.Context, c *cli.Context, node *client.Client) error {
+	keys, err := shell.FetchKeys(ctx, node, url.Values{"principal": {r.name}})
+	switch {
+	case err != nil:
+		return fmt.Errorf("requesting the keys of %s: %w", r.name, err)
+	case len(keys) == 0:
+		return shell.WithAdvice(fmt.Errorf("this key finds no %s %q", r.role, r.name), "Check the name: tallyvault %s list.", r.role)
+	case keys[0].Role != r.role:
+		return shell.Usage("%s is %s: tallyvault %s remove %s", r.name, article(keys[0].Role), keys[0].Role, phrase.Quote(r.name))
+	}
+	r.hasKeys = slices.ContainsFunc(keys, func(k api.Key) bool { return k.Live })
+	for _, path := range c.StringSlice("key") {
+		key, err := shell.ReadKey(c, path)
+		if err != nil {
+			return err
+		}
+		// The later commands would lose this signature.
+		if slices.ContainsFunc(keys, func(k api.Key) bool { return k.Key == envelope.KeyID(key.ID()).String() }) {
+			return shell.Usage("%s is a key of %s: the admins who stay must sign the removal", path, r.name)
+		}
+	}
+	switch r.role {
+	case genesis.RoleAdmin:
+		return r.planHouses(ctx, c, node)
+	case genesis.RoleOracle:
+		return errors.Join(r.planHouses(ctx, c, node), r.planWeights(ctx, c, node))
+	case genesis.RoleProvider, genesis.RolePayer:
+		return r.describeMoney(ctx, c, node)
+	}
+	return nil
+}
+
+func (r *removal) planHouses(ctx context.Context, c *cli.Context, node *client.Client) error {
+	rules, err := client.Read(ctx, node, api.GetTreasuryRules, nil)
+	for _, h := range rules.Houses {
+		house := signing.HouseOf(h)
+		house.Members = slices.DeleteFunc(house.Members, func(m genesis.Member) bool { return m.Principal == r.name })
+		needed := slices.ContainsFunc(rules.Brackets, func(b api.TreasuryBracket) bool {
+			return slices.ContainsFunc(b.Quorum, func(q api.HouseFloor) bool { return q.House == h.House })
+		})
+		switch {
+		case len(house.Members) == len(h.Members):
+			continue
+		case len(house.Members) == 0 && needed:
+			return shell.WithAdvice(fmt.Errorf("%s is the only member of the house %s, whose approval payments need", r.name, h.House),
+				"Name a successor first: tallyvault treasury set-house --house %s --member NAME=1. To end a key at once: tallyvault key revoke.", phrase.Quote(h.House))
+		}
+		r.houses = append(r.houses, house)
+		shell.PrintMessage(c, "%s leaves the house %s. Votes that are open keep the old house, and lack this vote.\n", r.name, h.House)
+	}
+	return err
+}
+
+func (r *removal) planWeights(ctx context.Context, c *cli.Context, node *client.Client) error {
+	markets, err := shell.FetchMarkets(ctx, node)
+	for _, m := range markets {
+		if !slices.ContainsFunc(m.Oracles, func(o api.OracleWeight) bool { return o.Oracle == r.name }) {
+			continue
+		}
+		if r.weights = append(r.weights, genesis.OracleWeight{Market: m.Market, Oracle: r.name}); len(m.Oracles) == 1 {
+			shell.PrintMessage(c, "warning: market %s has no other oracle, and takes no readings until it gets one\n", m.Market)
+		}
+	}
+	if len(r.weights) > 0 {
+		shell.PrintMessage(c, "Until the next epoch, %s counts as a silent oracle. Readings that expire for that lose no units.\n", r.name)
+	}
+	return err
+}
+
+// describeMoney describes the money and the meters that a provider or a payer leaves behind.
+func (r *removal) describeMoney(ctx context.Context, c *cli.Context, node *client.Client) error {
+	accounts, err := shell.FetchAccounts(ctx, node)
+	meters, failed := client.ReadAll(ctx, node, api.GetMeters, nil)
+	money, unknown := shell.ClusterMoney(ctx, c, node)
+	if err = cmp.Or(err, failed, unknown); err != nil {
+		return err
+	}
+	id, byID := r.role+"/"+r.name, map[string]api.Account{}
+	for _, a := range accounts {
+		byID[a.Account] = a
+	}
+	pay := "It has no registered account. The admins can pay it out once it has one: tallyvault account set"
+	if address := byID[id].PayoutAddress; address != "" {
+		pay = fmt.Sprintf("The admins can pay it to %+q without a request: tallyvault treasury payout", address)
+	}
+	shell.PrintMessage(c, "The money of %s stays its own: %s available, %s held.\n%s\nIts open withdrawals can still be paid, or cancelled: tallyvault treasury recall\n",
+		r.name, money.Amount(cmp.Or(byID[id].Balance, "0")), money.Amount(cmp.Or(byID[id+"/held"].Balance, "0")), pay)
+	meters = slices.DeleteFunc(meters, func(m api.Meter) bool { return m.Until != 0 || m.Provider != r.name && m.Payer != r.name })
+	if len(meters) > 0 {
+		shell.PrintMessage(c, "It has %s without an end, whose accepted readings are still paid: tallyvault meter retire\n", phrase.Count(uint64(len(meters)), "meter"))
+	}
+	return nil
+}
+
+// run signs the commands. The revocation is the first, since the cluster may refuse it. With --out, the others get
+// files of their own.
+func (r *removal) run(c *cli.Context) error {
+	steps := []struct {
+		name  string
+		n     int
+		build func(i int, h fsm.ThresholdHeader) any
+	}{
+		{"revoke_principal", 1, func(_ int, h fsm.ThresholdHeader) any {
+			return fsm.RevokePrincipal{ThresholdHeader: h, Principal: r.name}
+		}},
+		{"set_house", len(r.houses), func(i int, h fsm.ThresholdHeader) any { return fsm.SetHouse{ThresholdHeader: h, House: r.houses[i]} }},
+		{"set_oracle_weight", len(r.weights), func(i int, h fsm.ThresholdHeader) any {
+			return fsm.SetOracleWeight{ThresholdHeader: h, OracleWeight: r.weights[i]}
+		}},
+	}
+	out, votes := c.String("out"), len(r.houses)+len(r.weights)
+	switch {
+	case !r.hasKeys && votes == 0:
+		return shell.WithAdvice(fmt.Errorf("%s %s is removed already", r.role, r.name), "tallyvault key register gives it a new key.")
+	case votes > 0 && out == "" && !c.Bool("check") && !c.Bool("post") && !c.Bool("submit"):
+		return shell.Usage("this takes several commands: add --post and your --key, or name their files with --out")
+	case !r.hasKeys:
+		steps = steps[1:]
+	}
+	for _, step := range steps {
+		if step.n == 0 {
+			continue
+		}
+		if ending := filepath.Ext(out); out != "" && out != "-" && step.name != "revoke_principal" {
+			_ = c.Set("out", strings.TrimSuffix(out, ending)+"-"+step.name+ending) // the flag exists
+		}
+		if err := signing.RunSeveral(c, step.name, step.n, step.build); err != nil {
+			return err
+		}
+	}
+	return nil
+}

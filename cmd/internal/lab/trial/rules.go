@@ -1,0 +1,32 @@
+package trial
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+// ActivateRules activates the newest rules that the nodes know, as the admins of a new cluster do, and waits for them.
+// submit signs a threshold command and submits it.
+func ActivateRules(ctx context.Context, api *client.Client, submit func(context.Context, *client.Client, any) error) error {
+	for raised := uint32(0); ; {
+		s, err := api.Status(ctx)
+		if err != nil || s.Rules.Active >= s.Rules.Known {
+			return err
+		}
+		if s.Rules.Next == nil && raised <= s.Rules.Active {
+			raised = s.Rules.Active + 1
+			if err := submit(ctx, api, &fsm.RaiseRules{Rules: raised, Release: s.Rules.NextRelease}); err != nil {
+				return fmt.Errorf("activating rules %d: %w", raised, err)
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return fmt.Errorf("waiting for rules %d: %w", s.Rules.Active+1, ctx.Err())
+		case <-time.After(50 * time.Millisecond):
+		}
+	}
+}

@@ -1,0 +1,48 @@
+package readiness
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+)
+
+// shownProviders bounds a list of names in an advice.
+const shownProviders = 10
+
+// advice names protections that the admins have not chosen. It changes no row. One node can hide a gap, so the
+// answer of any node counts.
+func advice(s *Snapshot) (list []string) {
+	var old, noDelay bool
+	var without []string
+	for _, n := range s.Nodes {
+		if n.Silent != "" {
+			continue
+		}
+		old = old || n.Status.Rules.Active < max(n.Status.Rules.Known, 2)
+		noDelay = noDelay || n.Status.Rules.Active < 2 || n.Admins.Err == nil && n.Admins.Value.DelayEpochs == 0
+		for _, a := range n.Accounts.Value {
+			if name, is := strings.CutPrefix(a.Account, "provider/"); is && !strings.Contains(name, "/") && a.PayoutAddress == "" {
+				without = append(without, name)
+			}
+		}
+	}
+	if old {
+		list = append(list, "The committee follows old rules. Agreements, registered accounts, budgets and the delay need rules 2. Next: tallyvault rules show (runbooks/upgrade.md)")
+	}
+	if noDelay {
+		list = append(list, "The admins have no delay, so a change of the treasury's rules or of an account takes effect before anybody can veto it. "+
+			"Next: tallyvault admin rules --delay 2d (runbooks/treasury-rules.md)")
+	}
+	if slices.Sort(without); len(without) > 0 {
+		without = slices.Compact(without)
+		n := uint64(len(without))
+		if n > shownProviders {
+			without = append(without[:shownProviders], "others")
+		}
+		list = append(list, fmt.Sprintf("%s %s no registered account, so a stolen key can withdraw to any address: %s. Next: tallyvault account set (runbooks/agreements.md)",
+			phrase.Count(n, "provider"), phrase.Verb(n, "has", "have"), phrase.List(without, "and")))
+	}
+	return list
+}
