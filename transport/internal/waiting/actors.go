@@ -1,4 +1,4 @@
-// Package waiting has the people who can end a wait, and the words for waiting payments. A node writes them into
+// Package waiting has the people who can end a wait, and the words for payments, units and commands that wait. A node writes them into
 // conditions and explanations. The pages select by the same names and rules, and search no text for them.
 package waiting
 
@@ -22,11 +22,12 @@ const (
 	OwnerAndAdmins   = "its owner, and the admins, who register another key"
 	PayerAndAdmins   = "the payer, and the admins, who record deposits"
 	VotersAndAdmins  = "the voters, and the admins"
+	AdminsOrProvider = "the admins, who raise the ceiling, and the provider"
 )
 
 // ForAdmins reports whether the admins are among an actor.
 func ForAdmins(actor string) bool {
-	return slices.Contains([]string{Admins, UnsignedAdmins, AdminsOrAuditor, AdminsOrProposer, OracleAndAdmins, OwnerAndAdmins, PayerAndAdmins, VotersAndAdmins}, actor)
+	return slices.Contains([]string{Admins, UnsignedAdmins, AdminsOrAuditor, AdminsOrProposer, OracleAndAdmins, OwnerAndAdmins, PayerAndAdmins, VotersAndAdmins, AdminsOrProvider}, actor)
 }
 
 // ForOperators reports whether an actor runs machines.

@@ -84,16 +84,26 @@ func ceilingWarning(v *fsm.View, a oracle.Agreement, shown api.Agreement) []api.
 
 // fits reports whether the ceiling has room for a waiting unit, so that the next reading of its meter credits it.
 func fits(v *fsm.View, a oracle.Agreement) (room bool) {
-	remaining := a.Remaining(a.Ceiling())
 	v.Oracle().WaitingMeters(a.Payer, a.Provider, func(m oracle.Meter) bool {
-		room = remaining.Cmp(m.WaitingGross.Div64(m.Waiting)) > 0
+		room = Fits(a, m)
 		return !room
 	})
 	return room
 }
 
+// Fits reports whether the ceiling has room for one of the waiting units of a meter.
+func Fits(a oracle.Agreement, m oracle.Meter) bool {
+	return a.Remaining(a.Ceiling()).Cmp(m.WaitingGross.Div64(m.Waiting)) > 0
+}
+
+// IsRetired reports whether the end of a meter has come.
+func IsRetired(m oracle.Meter, now int64) bool { return m.Until != 0 && m.Until <= now }
+
+// IsComplete reports whether a meter has shown its highest register, as a connection does with its only unit.
+func IsComplete(m oracle.Meter) bool { return m.Highest != 0 && m.BaseRegister+m.Refunded >= m.Highest }
+
 func endWarning(now, begins, ends int64) []api.AgreementWarning {
-	when := time.UnixMilli(ends).UTC().Format("2006-01-02 15:04 UTC")
+	when := Date(ends)
 	switch {
 	case ends == 0 || ends-now > min(endNear.Milliseconds(), (ends-begins)/5):
 		return nil

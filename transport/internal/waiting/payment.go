@@ -3,6 +3,7 @@ package waiting
 import (
 	"slices"
 
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -23,6 +24,21 @@ var words = map[string]sentence.Clauses{
 	treasury.WaitWindow:       {First: "it is paid, and the money is held", Joint: "; ", Rest: "enough admins together can still take it back"},
 	treasury.WaitExecutor:     {First: "it is due", Joint: "; ", Rest: "the cluster processes it with one of the next ticks"},
 	treasury.WaitUnpause:      {First: "the treasury is paused", Joint: "; ", Rest: "its windows are suspended until enough admins together unpause it"},
+}
+
+// Clauses returns the words of a payment that waits for a budget, for another retry, or for money that is set aside, with
+// their figures. All other payments get those of [Words].
+func Clauses(v *fsm.View, d *treasury.Disbursement, reason string) sentence.Clauses {
+	out := words[reason]
+	switch {
+	case reason == treasury.WaitRetry && ForBudget(d):
+		out.Rest = BudgetClause(v, d)
+	case reason == treasury.WaitRetry:
+		out.Rest = sentence.Unfinished(d.Failure.Remedy().Recovery)
+	case reason == treasury.WaitFunds && !v.Book().SetAside().IsZero():
+		out.Rest = v.Money().Phrase().Amount(v.Book().SetAside().String()) + " are set aside for owed payouts and debits, and " + out.Rest
+	}
+	return out
 }
 
 // Actors returns the principals who can end the wait of a payment now. admins returns a new list of the admins to consider.
