@@ -20,11 +20,20 @@ type AdminRules struct {
 type WaitingCommand struct {
 	ID          string   `json:"id" doc:"identity of the command; a veto names it"`
 	Command     string   `json:"command" example:"set_account"`
+	Account     string   `json:"account,omitempty" doc:"the account that a set_account or a debit concerns"`
 	PayloadType string   `json:"payload_type"`
 	Payload     string   `json:"payload" doc:"base64 of the payload"`
 	Signers     []string `json:"signers"`
 	DueHeight   Uint64   `json:"due_height" doc:"height at which it takes effect, unless an admin vetoes it"`
 	DueAt       int64    `json:"due_at" doc:"earliest time of that height, unix ms"`
+	Changes     []Change `json:"changes" doc:"the values that it would change now"`
+}
+
+// Change is a value before and after a command, as text for people.
+type Change struct {
+	Name   string `json:"name" example:"the threshold"`
+	Before string `json:"before" example:"2 admins"`
+	After  string `json:"after" example:"3 admins"`
 }
 
 // Unsigned returns the command without its signatures.

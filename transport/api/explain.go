@@ -19,6 +19,7 @@ const (
 	KindNode         = "node"
 	KindReceipt      = "receipt"
 	KindDispute      = "dispute"
+	KindAgreement    = "agreement"
 )
 
 // Reasons why an object is waiting.
@@ -33,6 +34,8 @@ const (
 	WaitPayout      = "payout"
 	WaitDispute     = "dispute"
 	WaitReadmission = "readmission"
+	WaitCeiling     = "ceiling"
+	WaitDelay       = "delay"
 )
 
 // Explanation states the status of one object, what it is waiting for, and who can act on
@@ -40,7 +43,7 @@ const (
 type Explanation struct {
 	Facts
 	Object   string   `json:"object" doc:"the object's full name, e.g. reading/energy/17"`
-	Kind     string   `json:"kind" enum:"command,reading,tally,settlement,meter,provider,disbursement,withdrawal,account,payer,admin,oracle,auditor,key,node,receipt,dispute" doc:"kind of object; new kinds may be added"`
+	Kind     string   `json:"kind" enum:"command,reading,tally,settlement,meter,provider,disbursement,withdrawal,account,payer,admin,oracle,auditor,key,node,receipt,dispute,agreement" doc:"kind of object; new kinds may be added"`
 	Status   string   `json:"status" doc:"status of the object in one word"`
 	Sentence string   `json:"sentence" doc:"the whole explanation as text"`
 	Height   Uint64   `json:"height" doc:"current replicated height, in which windows are measured"`
@@ -63,11 +66,12 @@ type Explanation struct {
 	Keys         []Key         `json:"keys,omitempty" doc:"a key, or the keys of a principal"`
 	Receipt      *Receipt      `json:"receipt,omitempty"`
 	Dispute      *Dispute      `json:"dispute,omitempty"`
+	Agreement    *Agreement    `json:"agreement,omitempty"`
 }
 
 // Wait is one thing that an object is waiting for.
 type Wait struct {
-	For      string   `json:"for" enum:"quorum,earlier_reading,reading,settlement,funds,dispute_window,finality,opening,votes,dependencies,timelock,confirmation,retry,rollback_window,executor,unpause,payout,dispute,readmission" doc:"reason for the wait; new reasons may be added"`
+	For      string   `json:"for" enum:"quorum,earlier_reading,reading,settlement,funds,dispute_window,finality,opening,votes,dependencies,timelock,confirmation,retry,rollback_window,executor,unpause,payout,dispute,readmission,ceiling,delay" doc:"reason for the wait; new reasons may be added"`
 	Sentence string   `json:"sentence"`
 	Who      []string `json:"who" doc:"who can end the wait, as role/name; empty if it ends only with time"`
 	Do       string   `json:"do,omitempty" doc:"the action that ends the wait"`
@@ -101,7 +105,7 @@ type TallyRow struct {
 	Vote        string  `json:"vote" enum:"accept,reject,missing"`
 	Observed    *Uint64 `json:"observed,omitempty" doc:"the register value that the oracle observed"`
 	Excluded    *Uint64 `json:"excluded,omitempty" doc:"the excluded total of the meter that the oracle stated"`
-	ExcludedFor string  `json:"excluded_for,omitempty" doc:"why: rate, step, night or dark"`
+	ExcludedFor string  `json:"excluded_for,omitempty" doc:"why: a reason of attest, such as rate"`
 	Silent      string  `json:"silent,omitempty" doc:"why the oracle cannot vote now, if it cannot"`
 	Twice       bool    `json:"twice,omitempty" doc:"whether the oracle sent contradicting votes; the first one counts, and the evidence is in the journal"`
 }

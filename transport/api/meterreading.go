@@ -14,6 +14,7 @@ type ReadingMoney struct {
 	Units      string `json:"units" doc:"in the unit of the market" example:"24.8"`
 	Gross      string `json:"gross" doc:"price with the fee, minor units"`
 	Net        string `json:"net" doc:"for the provider, minor units"`
+	Cut        *Cut   `json:"cut,omitempty" doc:"the units that an agreement took out of it"`
 }
 
 // MeterReadings is a page of the closed readings of a meter.

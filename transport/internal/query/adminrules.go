@@ -6,6 +6,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
 
 // AdminRules answers [api.GetAdminRules].
@@ -31,5 +32,6 @@ func waitingCommandOf(s State, d fsm.Delayed) api.WaitingCommand {
 	return api.WaitingCommand{
 		ID: d.Command.Identity().String(), Command: d.Command.Name(), PayloadType: d.Command.Type.PayloadType(), Payload: base64.StdEncoding.EncodeToString(d.Command.Payload),
 		Signers: d.Signers, DueHeight: api.Uint64(d.Due), DueAt: s.at(d.Due),
+		Account: string(waiting.AccountOf(s.View, d)), Changes: waiting.Changes(s.View, d),
 	}
 }

@@ -46,11 +46,12 @@ func MeterReadings(ctx context.Context, s State, r rights.Reader, in *meterReadi
 	if err != nil {
 		return out, err
 	}
-	last, err := closedAt(s, places, in.Limit, func(f Found, closed []api.Reading) {
-		paid := paidBy(s, f.Body)
+	last, err := closedAt(s, places, in.Limit, func(f Found, closed []api.Reading) error {
+		paid, err := paidBy(s, f.Body)
 		for _, one := range slices.Backward(closed) {
 			out.Readings = append(out.Readings, api.ClosedReading{Reading: one, Paid: paid})
 		}
+		return err
 	})
 	if last != nil {
 		out.Next = fmt.Sprintf("%d.%d", last.Day, last.Leaf)
@@ -61,12 +62,12 @@ func MeterReadings(ctx context.Context, s State, r rights.Reader, in *meterReadi
 }
 
 // paidBy returns the money of the settlement that a receipt states, or nil if it states none.
-func paidBy(s State, body any) *api.ReadingMoney {
+func paidBy(s State, body any) (out *api.ReadingMoney, err error) {
 	b, settled := body.(*fsm.SettlementReceipt)
 	if !settled {
-		return nil
+		return nil, nil
 	}
-	out := &api.ReadingMoney{
+	out = &api.ReadingMoney{
 		Settlement: api.Uint64(b.Settlement), Status: statusReleased, Readings: api.Uint64(b.Readings.Count),
 		Units: decimalUnits(fsm.Amount{Lo: b.Delta}.Big(), b.Decimals), Gross: b.Gross.String(), Net: b.Net.String(),
 	}
@@ -75,7 +76,8 @@ func paidBy(s State, body any) *api.ReadingMoney {
 	} else if live, open := s.Oracle().Settlement(b.Market, b.Settlement); open {
 		out.Status = settlementOf(s, live).Status
 	}
-	return out
+	out.Cut, _, err = CutOf(s, b.Market, b.Settlement)
+	return out, err
 }
 
 // StatementReadings lists the closed readings of a provider, by the receipts that closed them.
@@ -99,7 +101,10 @@ func StatementReadings(ctx context.Context, s State, r rights.Reader, in *Period
 	if err != nil {
 		return out, err
 	}
-	last, err := closedAt(s, places, in.Limit, func(_ Found, closed []api.Reading) { out.Readings = append(out.Readings, closed...) })
+	last, err := closedAt(s, places, in.Limit, func(_ Found, closed []api.Reading) error {
+		out.Readings = append(out.Readings, closed...)
+		return nil
+	})
 	if last != nil {
 		out.Next = placeText(*last)
 	}
@@ -108,7 +113,7 @@ func StatementReadings(ctx context.Context, s State, r rights.Reader, in *Period
 
 // closedAt yields the receipts at the places with the readings that they closed, until the page has limit
 // readings. If another page follows, it returns the last place of this one.
-func closedAt(s State, places []statements.Place, limit int, yield func(Found, []api.Reading)) (last *statements.Place, err error) {
+func closedAt(s State, places []statements.Place, limit int, yield func(Found, []api.Reading) error) (last *statements.Place, err error) {
 	all, count := newSubmissions(s), 0
 	defer func() { s.OweParsed(all.bytes) }()
 	for i, place := range places {
@@ -121,10 +126,12 @@ func closedAt(s State, places []statements.Place, limit int, yield func(Found, [
 			return nil, err
 		}
 		closed, err := closedBy(f, all)
+		if err == nil {
+			err = yield(f, closed)
+		}
 		if err != nil {
 			return nil, err
 		}
-		yield(f, closed)
 		count += len(closed)
 	}
 	s.OweRows(RowsPerText * count)

@@ -304,12 +304,9 @@ func (s State) canVote(missing []string) string {
 
 // WaitClause describes what a disbursement is waiting for. missing are those who can still vote.
 func WaitClause(s State, d *treasury.Disbursement, reason string, missing []string) string {
-	words := waiting.Words(reason)
-	switch reason {
-	case treasury.WaitVotes:
+	words := waiting.Clauses(s.View, d, reason)
+	if reason == treasury.WaitVotes {
 		words.Rest = s.canVote(missing)
-	case treasury.WaitRetry:
-		words.Rest = sentence.Unfinished(d.Failure.Remedy().Recovery)
 	}
 	return words.String()
 }

@@ -133,7 +133,8 @@ func addDetails(ctx context.Context, s State, list []api.Meter) error {
 
 // closedLast returns the newest reading that a receipt closed.
 func closedLast(s State, f Found) (*api.ClosedReading, error) {
-	out := &api.ClosedReading{Paid: paidBy(s, f.Body)}
+	paid, err := paidBy(s, f.Body)
+	out := &api.ClosedReading{Paid: paid}
 	switch b := f.Body.(type) {
 	case *fsm.ReadingReceipt:
 		out.Reading = closedWithout(b)
@@ -141,14 +142,12 @@ func closedLast(s State, f Found) (*api.ClosedReading, error) {
 		out.Reading = api.Reading{Market: b.Market, Number: api.Uint64(b.Readings.List[len(b.Readings.List)-1].Number)}
 		describeSettled(&out.Reading, b)
 		out.Register, out.MeasuredAt = new(api.Uint64(b.ToRegister)), b.ToMeasuredAt
-		if cut, _, err := CutOf(s, b.Market, b.Settlement); err != nil {
-			return nil, err
-		} else if cut != nil {
+		if cut := paid.Cut; cut != nil {
 			*out.Register += cut.Outside + cut.Waiting + cut.Lost
 		}
 	}
 	out.Receipt = f.withoutBody()
-	return out, nil
+	return out, err
 }
 
 // MeterOf describes a meter.
