@@ -31,7 +31,7 @@ func (srv *Server) readConditions(_ context.Context, r rights.Reader, in *condit
 		if in.Market != "" && f.Records.Market != in.Market && f.Object != in.Market {
 			continue
 		}
-		if !f.Records.IsPublic() && !r.ReadsDeal(s.View, f.Records.Market, f.Records.Provider, f.Records.Payer) {
+		if !readsFinding(r, s, f.Finding) {
 			continue
 		}
 		if count[f.Name]++; count[f.Name] > maxObjects {
@@ -54,6 +54,17 @@ func (srv *Server) readConditions(_ context.Context, r rights.Reader, in *condit
 		}
 	}
 	return out, nil
+}
+
+// readsFinding reports whether the reader may read the records that a finding shows.
+func readsFinding(r rights.Reader, s query.State, f conditions.Finding) bool {
+	switch {
+	case f.Delayed != nil:
+		return r.ReadsDelayed(s.View, f.Delayed)
+	case f.Account != "":
+		return r.ReadsAccount(f.Account)
+	}
+	return f.Records.IsPublic() || r.ReadsDeal(s.View, f.Records.Market, f.Records.Provider, f.Records.Payer)
 }
 
 // sight is what this node knows now.

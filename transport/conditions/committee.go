@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/sentence"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
 
 const (
@@ -275,7 +276,7 @@ func (s *Sight) endingCertificate() []Finding {
 	if s.CertificateEnds == 0 || left > CertificateNotice {
 		return nil
 	}
-	return []Finding{{Object: s.Node, Sentence: fmt.Sprintf("The TLS certificate of %s ends on %s.", s.Node, dateOf(s.CertificateEnds))}}
+	return []Finding{{Object: s.Node, Sentence: fmt.Sprintf("The TLS certificate of %s ends on %s.", s.Node, waiting.Date(s.CertificateEnds))}}
 }
 
 // oldBackup looks at the newest backup that any node knows. Without one, the age of the cluster counts.
@@ -296,8 +297,6 @@ func (s *Sight) oldBackup() []Finding {
 	return []Finding{{Object: Committee, Since: since, Sentence: fmt.Sprintf(sentence, phrase.Duration(age))}}
 }
 
-func dateOf(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04 UTC") }
-
 // endingKeys finds the principals whose last key ends soon.
 func (s *Sight) endingKeys() []Finding {
 	notice := uint64(keyNotice.Milliseconds()) / uint64(s.Genesis().BlockMs)
@@ -307,7 +306,7 @@ func (s *Sight) endingKeys() []Finding {
 			continue
 		}
 		found = append(found, Finding{
-			Object: principal, Sentence: fmt.Sprintf("The last key of %s ends on %s.", principal, dateOf(s.timeOf(until))), Records: Records{Provider: principal},
+			Object: principal, Sentence: fmt.Sprintf("The last key of %s ends on %s.", principal, waiting.Date(s.timeOf(until))), Records: Records{Provider: principal},
 		})
 	}
 	return sorted(found)

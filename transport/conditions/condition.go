@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
 // Row is one kind of trouble.
@@ -72,8 +73,10 @@ type Finding struct {
 	More []string
 	// Advice replaces that of the row, if others can act.
 	Advice *Advice
-	// Records are those that the finding shows. The zero value is public.
+	// Records, Account or Delayed names the records that the finding shows. Without them it is public.
 	Records Records
+	Account treasury.AccountID
+	Delayed *fsm.Command // a command that waits for the admins' delay
 }
 
 // Advice is the next step for somebody.

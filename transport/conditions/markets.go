@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
 
 const (
@@ -116,7 +117,7 @@ func (s *Sight) metersNotCounting() []Finding {
 	}
 	found := s.eachMeter(func(m oracle.Meter) (Finding, bool) {
 		lost := s.memory.meter(m, s.Now(), first).lost
-		if m.Uncredited < fruitless && lost == 0 || s.missingReadings(m) >= missing {
+		if m.Uncredited < fruitless && lost == 0 || s.hasEnded(m) || s.missingReadings(m) >= missing {
 			return Finding{}, false
 		}
 		if m.Uncredited < fruitless {
@@ -159,11 +160,16 @@ func (f *Finding) addFall(m oracle.Meter, unit string, last api.Reading) {
 func (s *Sight) silentMeters() []Finding {
 	return s.eachMeter(func(m oracle.Meter) (Finding, bool) {
 		last := s.lastSent(m)
-		if !m.HasBase || s.missingReadings(m) < missing || cluster.TakenAway(m.IntervalMs, s.Now()-last) {
+		if !m.HasBase || s.hasEnded(m) || s.missingReadings(m) < missing || cluster.TakenAway(m.IntervalMs, s.Now()-last) {
 			return Finding{}, false
 		}
-		return Finding{Since: last, Sentence: fmt.Sprintf("Meter %s has sent nothing since %s, and should every %s.", m.ID, dateOf(last), phrase.Duration(m.IntervalMs))}, true
+		return Finding{Since: last, Sentence: fmt.Sprintf("Meter %s has sent nothing since %s, and should every %s.", m.ID, waiting.Date(last), phrase.Duration(m.IntervalMs))}, true
 	})
+}
+
+// hasEnded reports whether nobody expects further readings of a meter.
+func (s *Sight) hasEnded(m oracle.Meter) bool {
+	return waiting.IsRetired(m, s.Now()) || waiting.IsComplete(m)
 }
 
 // lastSent returns when a meter last sent a reading, whether or not it counted.

@@ -6,22 +6,21 @@ import (
 	"math"
 	"math/big"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
 const (
 	// minCovered is the part of the dispute window, a quarter, over which a payer's rate is measured at least.
-	minCovered    = 4
-	payoutWait    = 2 * day
-	maxOwedListed = 20
-	maxListed     = 1_000 // disbursements of one status that a check looks at
+	minCovered = 4
+	payoutWait = 2 * day
+	maxListed  = 1_000 // disbursements of one status that a check looks at
 )
 
 // emptyPayers finds the payers who owe settlements. A dispute about a small part of one does not hide that
@@ -43,7 +42,9 @@ func (s *Sight) emptyPayers() []Finding {
 		if count > 0 {
 			since = s.since(first.Height)
 		}
-		count += uint64(s.CountSuspended(payer, maxListed))
+		if count += uint64(s.CountSuspended(payer, maxListed)); count > 0 { // owed payouts and debits come first
+			due.Add(due, s.Book().Owed(treasury.Payer(payer)).Big())
+		}
 		if due.Cmp(balance) <= 0 {
 			return
 		}
@@ -199,8 +200,12 @@ func (s *Sight) unfundedTreasury() []Finding {
 	if count == 0 {
 		return nil
 	}
-	return []Finding{{Object: treasuryObject, Since: since, Sentence: "Approved payments wait, because the treasury has too little money.", Detail: fmt.Sprintf(
-		"%s for money, %s in all; %s are free.", counted(count, "approved payment", "waits", "wait"), s.money(short), s.money(s.Book().Balance().Free.Big()))}}
+	balance := s.Book().Balance()
+	detail := fmt.Sprintf("%s for money, %s in all; %s are free.", counted(count, "approved payment", "waits", "wait"), s.money(short), s.money(balance.Free.Big()))
+	if !balance.SetAside.IsZero() {
+		detail += fmt.Sprintf(" The first %s are set aside for owed payouts and debits.", s.money(balance.SetAside.Big()))
+	}
+	return []Finding{{Object: treasuryObject, Since: since, Sentence: "Approved payments wait, because the treasury has too little money.", Detail: detail}}
 }
 
 // overduePayments finds approved disbursements that are due and fail for a reason that time alone does
@@ -209,11 +214,22 @@ func (s *Sight) overduePayments() []Finding {
 	var found []Finding
 	for _, d := range s.listed(treasury.Timelocked) {
 		remedy := d.Failure.Remedy()
-		if s.Book().Paused() || remedy.Actor == "" || remedy.Actor == "nobody" {
+		if s.Book().Paused() || waiting.ForBudget(d) || remedy.Actor == "" || remedy.Actor == "nobody" {
 			continue
 		}
 		found = append(found, Finding{Object: d.ID.String(), Since: d.Failure.First, Sentence: "An approved payment is due and cannot be made.", Detail: fmt.Sprintf(
 			"The payment %+q is due and cannot be made. %s", d.Body.Title, remedy.Recovery)})
+	}
+	return found
+}
+
+// paymentsOverBudget finds approved disbursements that are due and do not fit a budget.
+func (s *Sight) paymentsOverBudget() (found []Finding) {
+	for _, d := range s.listed(treasury.Timelocked) {
+		if waiting.ForBudget(d) && !s.Book().Paused() {
+			found = append(found, Finding{Object: d.ID.String(), Since: d.Failure.First, Sentence: "An approved payment waits for a budget.", Detail: fmt.Sprintf(
+				"The payment %+q of %s waits: %s.", d.Body.Title, s.money(d.Body.Amount.Big()), waiting.BudgetClause(s.View, d))})
+		}
 	}
 	return found
 }
@@ -261,25 +277,43 @@ func (s *Sight) unrecordedPayouts() []Finding {
 	return []Finding{{Object: treasuryObject, Since: since, Sentence: counted(count, "payout", "has", "have") + " no result: look at the bank statement and record it."}}
 }
 
-// owedPayouts finds the lost payouts that wait for money.
-func (s *Sight) owedPayouts() []Finding {
-	var count uint64
-	var listed []string
-	since := int64(math.MaxInt64)
-	for p := range s.Book().OwedPayouts {
-		count, since = count+1, min(since, p.Recorded.At)
-		if len(listed) < maxOwedListed {
-			listed = append(listed, fmt.Sprintf("%s owes %s (reference %+q)", p.Account, s.money(p.Amount.Big()), p.Reference))
+// unsentWithdrawals finds the withdrawals that a recovery has left: they were open, and the bank has not paid them.
+func (s *Sight) unsentWithdrawals() (found []Finding) {
+	s.Book().Withdrawals(treasury.ID{}, func(w *treasury.Withdrawal) bool {
+		if !waiting.IsNotSent(w) {
+			return true
 		}
-	}
-	if count == 0 {
+		found = append(found, Finding{Object: w.ID.String(), Since: w.Changed.At, Account: w.Account, Sentence: fmt.Sprintf(
+			"The withdrawal of %s from %s was not sent before a recovery, and may have been cancelled in the part that was lost.", s.money(w.Amount.Big()), w.Account)})
+		return len(found) < maxListed
+	})
+	return found
+}
+
+// owedPayouts finds the lost payouts and debits that wait for money. Everybody reads how many there are. The voters read those
+// that the treasury must pay, and a provider or a payer her own.
+func (s *Sight) owedPayouts() (found []Finding) {
+	all := slices.SortedStableFunc(s.Book().OwedPayouts, func(a, b treasury.LostPayout) int { return cmp.Compare(a.Recorded.At, b.Recorded.At) })
+	if len(all) == 0 {
 		return nil
 	}
-	if count > maxOwedListed {
-		listed = append(listed, "and others")
+	byDebtor := map[treasury.AccountID][]treasury.LostPayout{}
+	for _, p := range all {
+		debtor := p.Account
+		if debtor.IsPayee() {
+			debtor = treasury.Treasury
+		}
+		byDebtor[debtor] = append(byDebtor[debtor], p)
 	}
-	sentence := counted(count, "lost payout", "is", "are") + " owed"
-	return []Finding{{Object: treasuryObject, Since: since, Sentence: sentence + ".", Detail: sentence + ": " + strings.Join(listed, ", ") + "."}}
+	total := Finding{Object: treasuryObject, Since: all[0].Recorded.At, Sentence: counted(uint64(len(all)), "lost payout", "or debit is", "or debits are") + " owed."}
+	for debtor, list := range byDebtor {
+		if text := waiting.OwedText(s.View, list); debtor == treasury.Treasury {
+			total.Detail = total.Sentence + " The treasury must cover these: " + text + "."
+		} else {
+			found = append(found, Finding{Object: string(debtor), Since: list[0].Recorded.At, Account: debtor, Sentence: "The account " + text + ". No money leaves it until that is covered."})
+		}
+	}
+	return append([]Finding{total}, sorted(found)...)
 }
 
 // invoicesTwice finds payments under way with the same recipient, amount and text as an earlier one that

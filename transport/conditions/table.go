@@ -11,9 +11,10 @@ import (
 )
 
 const (
-	statusCommand  = "tallyvault status"
-	witnessCommand = "tallyvault witness list"
-	doctorCommand  = "tallyvault node doctor --dir DIR"
+	statusCommand    = "tallyvault status"
+	witnessCommand   = "tallyvault witness list"
+	agreementCommand = "tallyvault explain agreement/OBJECT"
+	doctorCommand    = "tallyvault node doctor --dir DIR"
 
 	// Placeholder stands for the object in a row's command.
 	Placeholder = "OBJECT"
@@ -45,12 +46,18 @@ var table = slices.Concat([]Row{
 	{api.MeterNotCounting, api.Warning, "Do my readings count?", "the last three readings of the meter credited nothing, or oracles excluded units of the last one", waiting.Provider, "tallyvault reading list --meter OBJECT", "energy-stalled.md#a-meter-sends-and-nothing-counts", (*Sight).metersNotCounting, walk},
 	{api.MeterSilent, api.Warning, "Do all meters send?", "four readings in a row are missing", waiting.Provider, "tallyvault explain OBJECT", "energy-stalled.md#a-meter-is-silent", (*Sight).silentMeters, walk},
 	{"payer_low", api.Warning, "How long does the money last?", "at the present rate, the payer's money ends within one dispute window", waiting.Payer, "tallyvault explain OBJECT", "payer-without-money.md", (*Sight).poorPayers, walk},
+	{"agreement_near_ceiling", api.Warning, "Does an agreement have room?", "80 % of the ceiling of a running agreement are used", admins, agreementCommand, "alarms.md#an-agreement-nears-its-ceiling-or-its-end", (*Sight).fullAgreements, walk},
+	{"agreement_ending", api.Warning, "Does an agreement end soon?", "an agreement ends within 30 days, and is in the last fifth of its time", admins, agreementCommand, "alarms.md#an-agreement-nears-its-ceiling-or-its-end", (*Sight).endingAgreements, walk},
+	{"units_waiting", api.Warning, "Are all delivered units paid?", "units did not fit below the ceiling of an agreement, and wait", waiting.AdminsOrProvider, agreementCommand, "alarms.md#units-wait-above-a-ceiling", (*Sight).waitingUnits, walk},
+	{"command_waiting", api.Warning, "Do all admins know what will change?", "a command of the admins waits for their delay, and can still be vetoed", admins, "tallyvault explain OBJECT", "alarms.md#a-command-waits-for-the-delay", (*Sight).waitingCommands, quick},
 	{"treasury_without_money", api.Warning, "Can the treasury pay?", "an approved disbursement waits for money", admins, "tallyvault treasury balance", "treasury.md#it-is-stuck", (*Sight).unfundedTreasury, quick},
 	{"disbursement_overdue", api.Warning, "Was a payment made?", "an approved payment is due, and cannot be made until somebody acts", waiting.AdminsOrProposer, "tallyvault treasury status OBJECT", "treasury.md#a-payment-is-overdue", (*Sight).overduePayments, quick},
+	{"budget_exhausted", api.Warning, "Do payments fit their budgets?", "an approved payment is due, and does not fit a budget", admins, "tallyvault explain OBJECT", "alarms.md#a-payment-waits-for-a-budget", (*Sight).paymentsOverBudget, quick},
 	{"vote_lapsing", api.Warning, "Does a vote need me?", "three quarters of the vote's time are over, and a quorum is missing", waiting.Voters, "tallyvault treasury list --status voting", "treasury.md#a-vote-is-about-to-lapse", (*Sight).lapsingVotes, quick},
 	{"invoice_twice", api.Warning, "Is an invoice paid twice?", "two payments under way have the same recipient, amount and text", waiting.VotersAndAdmins, "tallyvault treasury status OBJECT", "treasury.md#an-invoice-may-be-paid-twice", (*Sight).invoicesTwice, walk},
 	{"payout_unrecorded", api.Warning, "Did the bank pay?", "a payout was sent two days ago, and its result is not recorded", admins, "tallyvault treasury payouts", "treasury.md#a-payout-has-no-result", (*Sight).unrecordedPayouts, quick},
-	{"payout_owed", api.Warning, "Do the books agree with the bank?", "the bank made a payout that a recovery has lost, and its account lacks the money", admins, statusCommand, "recover-committee.md#a-lost-payout-is-owed", (*Sight).owedPayouts, quick},
+	{"payout_not_sent", api.Warning, "Is a withdrawal left from a recovery?", "a withdrawal was open at a recovery, and is neither paid nor recalled", admins, "tallyvault treasury payouts", "alarms.md#a-withdrawal-was-not-sent", (*Sight).unsentWithdrawals, quick},
+	{"payout_owed", api.Warning, "Do the books agree with the bank?", "an account lacks the money for a debit, or for a payout that a recovery has lost", admins, statusCommand, "recover-committee.md#a-lost-payout-is-owed", (*Sight).owedPayouts, quick},
 	{"dispute_overdue", api.Warning, "Are disputes decided?", "a dispute is open for longer than the market's dispute_epochs", admins, "tallyvault dispute list", "disputes.md", (*Sight).overdueDisputes, walk},
 	{"disk_low", api.Warning, "Can the nodes write?", "less than 15 % of a node's disk is free", operator, "df -h DIR", "disk.md", (*Sight).lowDisk, quick},
 	{"clock_off", api.Warning, "Are the clocks right?", "a node's clock and the committee's time differ by more than 5 s", operator, "timedatectl", "clock.md", (*Sight).wrongClocks, quick},
