@@ -126,7 +126,7 @@ func (s *waitingStory) names(t *testing.T) {
 		{"tally/energy/7", "NotFound", "kind reading"},
 		{"settlement/energy", "MalformedPayload", "must be MARKET/NUMBER"},
 		{"settlement/energy/x", "MalformedPayload", "must be MARKET/NUMBER"},
-		{"planet/mars", "MalformedPayload", "unknown kind of object \"planet\"; the kinds are account, admin, auditor, command"},
+		{"planet/mars", "MalformedPayload", "unknown kind of object \"planet\"; the kinds are account, admin, agreement, auditor, command"},
 		{"command/12", "MalformedPayload", "field id"},
 		{strings.Repeat("ab", 32), "NotFound", "sending the same bytes again is safe"},
 		{"windy", "MalformedPayload", "use meter/windy or provider/windy"},
@@ -210,7 +210,7 @@ func (s *waitingStory) settlements(t *testing.T) {
 	s.explained(t, fmt.Sprintf("receipt/%d", set.Receipts[0].Leaf), "settlement", `2,475 BLOCK net from city to sunny.*`+unpaid)
 	e := s.explained(t, "settlement/energy/1", "receivable", `^Settlement energy/1 of meter-a, 2,475 BLOCK net to sunny and 25 fee, is receivable: payer city lacks 2,500 BLOCK; a deposit to payer/city, signed by 2 admins, resolves this`)
 	w := e.Waits[0]
-	if w.For != api.WaitFunds || w.Need != "2500" || w.Have != "0" || w.Short != "2500" || w.Unit != "BLOCK" || fmt.Sprint(w.Who) != "[admin/alice admin/bob admin/carol]" || w.Until != nil {
+	if w.For != api.WaitFunds || w.Need != "2500" || w.Have != "0" || w.Short != "2500" || w.Unit != "BLOCK" || fmt.Sprint(w.Who) != "[admin/alice admin/bob admin/carol payer/city]" || w.Until != nil {
 		t.Errorf("%+v", w)
 	}
 	s.explained(t, "settlement/energy/2", "receivable", `lacks 4,500 BLOCK, which includes 1 settlement before this one`)

@@ -33,6 +33,7 @@ func explainAccount(s state, r rights.Reader, name string) (api.Explanation, err
 		out.Sentence += "; the money becomes available to the provider when the dispute windows of its settlements end"
 		out.Related = []string{api.KindProvider + "/" + strings.TrimSuffix(owner, "/held")}
 	}
+	addAccount(s, &out, a.ID)
 	return out, nil
 }
 
@@ -56,12 +57,14 @@ func explainPayer(s state, r rights.Reader, name string) (api.Explanation, error
 	if disputed := query.DisputedFrom(s.State, name); disputed.Sign() > 0 {
 		out.Sentence += fmt.Sprintf("; of what it paid, %s are disputed and held until the disputes end", s.Sum(disputed.String()))
 	}
-	if settlements > 0 && owed.Cmp(have) > 0 {
-		w := depositWait(s, name, account.Asset, owed, have)
-		w.Sentence = fmt.Sprintf("lacks %s for %s; %s, resolves this", s.Sum(w.Short), phrase.Count(settlements, "settlement"), s.deposit(name))
+	if owed.Add(owed, s.Book().Owed(id).Big()); settlements > 0 && owed.Cmp(have) > 0 {
+		w := depositWait(s, id, owed, have)
+		w.Sentence = fmt.Sprintf("lacks %s for %s; %s, resolves this", s.Sum(w.Short), phrase.Count(settlements, "settlement"), s.deposit(id))
 		out.Status, out.Waits = "short", []api.Wait{w}
 		out.Sentence += " and " + w.Sentence
 	}
+	addAccount(s, &out, id)
+	addAgreements(s, &out, func(a oracle.Agreement) bool { return a.Payer == name })
 	return out, nil
 }
 

@@ -49,7 +49,15 @@ func explainClosed(s state, reader rights.Reader, market string, number uint64) 
 	case oracle.Decreasing:
 		suggestExchange(&out, closed.Meter)
 	case oracle.OverCapacity:
-		out.Sentence += ". If the meter is registered with too low a capacity, the admins register the device under a new name: tallyvault meter register"
+		remedy := "register the device under a new name: tallyvault meter register"
+		if s.hasRules2() {
+			remedy = "raise it: " + meterSet(closed.Meter, "--capacity UNITS")
+		}
+		out.Sentence += ". If the meter is registered with too low a capacity, the admins " + remedy
+	case oracle.Retired:
+		out.Sentence += ". If the meter was retired too early, the admins move its end: " + meterSet(closed.Meter, "--until TIME")
+	case oracle.AboveHighest:
+		out.Sentence += ". If the limit is too low, the admins raise it: " + meterSet(closed.Meter, "--highest REGISTER")
 	case oracle.Unobserved:
 		out.Sentence += fmt.Sprintf(". The first accepted reading measured after %s becomes the baseline", query.TimeText(meter.CountsFrom))
 	default:
@@ -74,6 +82,13 @@ var exclusionReasons = map[string]string{
 	oracle.ExcludedStep:  "the register jumped",
 	oracle.ExcludedNight: "the register rose at night",
 	oracle.ExcludedDark:  "the register rose without sun",
+
+	oracle.ExcludedNotFound:   "the installation was not at its place",
+	oracle.ExcludedNotWorking: "the installation did not work",
+	oracle.ExcludedDuplicate:  "the units were claimed twice",
+	oracle.ExcludedIneligible: "the units are not eligible",
+	oracle.ExcludedNoEvidence: "there is no evidence for the units",
+	oracle.ExcludedSample:     "a sample of the claimed units had faults",
 }
 
 // exclusionText describes the units that do not count from a reading on, if oracles changed them

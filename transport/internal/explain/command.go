@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
@@ -25,8 +26,7 @@ func explainCommand(s state, r rights.Reader, name string) (api.Explanation, err
 		return api.Explanation{}, err
 	}
 	if o == nil || o.Leaf >= s.TreeSize() {
-		return api.Explanation{}, query.Problem(fsm.NotFound, fsm.Field{Name: "kind", Value: api.KindCommand}, fsm.Field{Name: "id", Value: name},
-			fsm.Field{Name: "reason", Value: "no command with this identity has been logged so far; if it was refused before it was logged, or if its outcome is unknown, sending the same bytes again is safe"})
+		return explainUnsigned(s, r, name)
 	}
 	shown := query.WholeOutcome(s.State, o)
 	out := api.Explanation{Status: "accepted", Outcome: &shown}
@@ -41,6 +41,11 @@ func explainCommand(s state, r rights.Reader, name string) (api.Explanation, err
 	out.Sentence = about + " was accepted"
 	if o.Type == fsm.TypeSubmitReadings {
 		return explainReadings(s, out, o)
+	}
+	if shown.Result["waits_until"] != "" {
+		awaitFinality(s, &out, query.OutcomeEnd(o)-1, o.At)
+		err = addDelay(s, &out, name)
+		return out, err
 	}
 	created, inner, err := explainCreated(s, r, o, shown.Result)
 	if err != nil {
@@ -97,7 +102,7 @@ func explainReadings(s state, out api.Explanation, o *fsm.Outcome) (api.Explanat
 	return out, nil
 }
 
-// explainCreated explains the reading, disbursement or withdrawal that a command created. It
+// explainCreated explains the reading, disbursement, withdrawal or debit that a command created. It
 // returns an empty name if the command created none of them.
 func explainCreated(s state, r rights.Reader, o *fsm.Outcome, result map[string]string) (name string, inner api.Explanation, err error) {
 	if o.Type == fsm.TypeSubmitReading {
@@ -112,6 +117,13 @@ func explainCreated(s state, r rights.Reader, o *fsm.Outcome, result map[string]
 	if o.Type == fsm.TypeWithdraw {
 		inner, err = explainWithdrawal(s, r, o.ID.String())
 		return api.KindWithdrawal + "/" + o.ID.String(), inner, err
+	}
+	if o.Type == fsm.TypeDebit {
+		inner, err = explainWithdrawal(s, r, result["withdrawal"])
+		if no, dropped := errors.AsType[*api.Problem](err); dropped && no.Code == string(fsm.NotFound) {
+			return "", inner, nil // it was owed, and the admins have deleted it
+		}
+		return api.KindWithdrawal + "/" + result["withdrawal"], inner, err
 	}
 	return "", inner, nil
 }

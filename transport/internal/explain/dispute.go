@@ -55,7 +55,7 @@ const disputesRunbook = "runbooks/disputes.md"
 
 // decisionWait returns who can end a dispute, and until when.
 func decisionWait(s state, d oracle.Dispute) api.Wait {
-	w := s.until(api.Wait{For: api.WaitDispute, Who: adminsOf(s), Do: "decide it: tallyvault dispute resolve"}, d.Ends, "it is dismissed, and the bond is returned")
+	w := s.until(api.Wait{For: api.WaitDispute, Who: adminsOf(s), Do: "decide it: tallyvault dispute resolve"}, s.WindowEnd(d.Market, d.Ends), "it is dismissed, and the bond is returned")
 	var missing []string
 	if !d.ProviderAgrees {
 		missing, w.Who = append(missing, s.Called(d.Provider)), append(w.Who, genesis.RoleProvider+"/"+d.Provider)
@@ -70,6 +70,6 @@ func decisionWait(s state, d oracle.Dispute) api.Wait {
 		w.Then = fmt.Sprintf("a decision is due by height %d (%s); after that, %s", d.Overdue, s.inBlocks(d.Overdue), w.Then)
 	}
 	w.Sentence = fmt.Sprintf("is %s, and waits for %s to agree or for %s to decide; without that, it is dismissed in %s",
-		standing, strings.Join(missing, " and "), phrase.Count(uint64(s.Genesis().AdminThreshold), "admin"), phrase.About(s.BlocksMs(d.Ends-min(d.Ends, s.Height()))))
+		standing, strings.Join(missing, " and "), s.enoughAdmins(), phrase.About(*w.AboutMs))
 	return w
 }

@@ -29,6 +29,9 @@ type state struct {
 	node Node
 }
 
+// hasRules2 reports whether the cluster accepts the commands of rules 2, such as recall and set_meters.
+func (s state) hasRules2() bool { return s.Rules() >= 2 }
+
 // An explainer explains one kind of object: what it is waiting for and who can act. A new
 // kind needs a function and a row in explainers.
 // An object that the reader may not read does not exist for that reader.
@@ -42,6 +45,7 @@ var explainers = map[string]explainer{
 	api.KindDispute:    explainDispute,
 	api.KindMeter:      explainMeter,
 	api.KindProvider:   explainProvider,
+	api.KindAgreement:  explainAgreement,
 
 	api.KindDisbursement: explainDisbursement,
 	api.KindWithdrawal:   explainWithdrawal,

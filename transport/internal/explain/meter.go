@@ -2,13 +2,16 @@ package explain
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
 
 func explainMeter(s state, r rights.Reader, name string) (api.Explanation, error) {
@@ -22,16 +25,45 @@ func explainMeter(s state, r rights.Reader, name string) (api.Explanation, error
 	if m.Span.Readings > 0 {
 		out.Waits = append(out.Waits, spanWait(s, m))
 	}
-	if head, open := headOf(s, m); open {
+	switch head, open := headOf(s, m); {
+	case open:
 		explainHead(s, m, head, &out)
-	} else {
+	case waiting.IsRetired(m, s.Now()):
+		out.Status = "retired"
+		out.Sentence += " and is retired" + unsettled(s, m)
+	case waiting.IsComplete(m):
+		out.Status = "complete"
+		out.Sentence += " and has reached its highest register" + unsettled(s, m)
+	default:
 		awaitReading(s, m, &out)
 	}
+	out.Sentence += limitsText(s, m)
+	addWaitingUnits(s, &out, m)
 	if number, owed := oldestReceivable(s, m); owed {
 		err := addMoney(s, r, &out, m.Market, number)
 		return out, err
 	}
 	return out, nil
+}
+
+// limitsText describes the readings that a meter refuses because of its end or its highest register.
+func limitsText(s state, m oracle.Meter) string {
+	var limits []string
+	if m.Until != 0 {
+		limits = append(limits, "that are measured after "+query.TimeText(m.Until))
+	}
+	if m.Highest != 0 {
+		limits = append(limits, "with a register above "+unitsOf(s, m, m.Highest))
+	}
+	if len(limits) == 0 {
+		return ""
+	}
+	return ". It accepts no readings " + strings.Join(limits, " or ") + "; the admins can change that with tallyvault meter set"
+}
+
+// meterSet returns the command that changes a meter.
+func meterSet(meter, flags string) string {
+	return "tallyvault meter set --meter " + phrase.Quote(meter) + " " + flags + " --post"
 }
 
 // oldestReceivable returns the first settlement of a meter that its payer could not pay yet.
@@ -93,7 +125,7 @@ func unsettled(s state, m oracle.Meter) string {
 
 // unitsOf writes register units of a meter in the unit of its market.
 func unitsOf(s state, m oracle.Meter, n uint64) string {
-	return phrase.Decimal(n, m.Decimals) + " " + query.UnitOf(s.State, m.Market)
+	return unit.Quantity(n, m.Decimals, query.UnitOf(s.State, m.Market))
 }
 
 // explainHead completes the explanation of a meter with open readings, of which head was measured

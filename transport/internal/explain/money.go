@@ -51,7 +51,8 @@ func explainSettlement(s state, r rights.Reader, name string) (api.Explanation, 
 	}
 	last := set.Receipts[len(set.Receipts)-1]
 	awaitFinality(s, &out, uint64(last.Leaf), query.ReceiptTime(last.Body))
-	return out, nil
+	err = addCut(s, r, &out, market, number, set.Meter)
+	return out, err
 }
 
 // addMoney adds to an explanation that leads to a settlement what the settlement's money waits for, if
@@ -95,16 +96,7 @@ func settlementWait(s state, r rights.Reader, set oracle.Settlement) (api.Wait, 
 		return w, nil
 	}
 	if set.ReleaseHeight > 0 {
-		w := s.until(api.Wait{For: api.WaitWindow, Who: []string{}}, set.ReleaseHeight, "its amounts become available, and a receipt is written")
-		w.Sentence = fmt.Sprintf("is held until its dispute window ends at height %d (%s); no action is needed", set.ReleaseHeight, s.inBlocks(set.ReleaseHeight))
-		if set.Rehearsal {
-			w.Then = "it ends, and a receipt is written; no money moves"
-			w.Sentence = fmt.Sprintf("is a rehearsal that ends at height %d (%s): all steps run, but no money moves", set.ReleaseHeight, s.inBlocks(set.ReleaseHeight))
-		}
-		if set.Disputes > 0 {
-			w.Sentence += fmt.Sprintf("; %s of it are disputed", s.Amount(set.Disputed.Gross.String()))
-		}
-		return w, nil
+		return windowWait(s, set), nil
 	}
 	// fundsWait walks over the settlements that the same payer owed earlier. There are at
 	// most as many as open settlements.
@@ -116,15 +108,43 @@ func settlementWait(s state, r rights.Reader, set oracle.Settlement) (api.Wait, 
 	if !r.ReadsAccount(treasury.Payer(set.Payer)) && w.Do != "" {
 		// The amounts would show the payer's balance and what it owes to others.
 		w.Need, w.Have, w.Short, w.Unit = "", "", "", ""
-		w.Sentence = fmt.Sprintf("is receivable: payer %s lacks money; %s, resolves this", s.Called(set.Payer), s.deposit(set.Payer))
+		w.Sentence = fmt.Sprintf("is receivable: payer %s lacks money; %s, resolves this", s.Called(set.Payer), s.deposit(treasury.Payer(set.Payer)))
 	}
 	return w, nil
 }
 
+// windowWait returns the wait of a held settlement. After a recovery it ends later than the receipt states.
+func windowWait(s state, set oracle.Settlement) api.Wait {
+	release := set.ReleaseHeight
+	if set.Restores == 0 {
+		release = s.WindowEnd(set.Market, release)
+	}
+	w := s.until(api.Wait{For: api.WaitWindow, Who: []string{}}, release, "its amounts become available, and a receipt is written")
+	ends := fmt.Sprintf("ends at height %d (%s)", release, s.inBlocks(release))
+	switch {
+	case set.Rehearsal:
+		w.Then = "it ends, and a receipt is written; no money moves"
+		w.Sentence = "is a rehearsal that " + ends + ": all steps run, but no money moves"
+	case set.Restores == 0 && s.RecoveryPaused() && s.WindowEnd(set.Market, 0) > 0:
+		w.Who, w.Do = adminsOf(s), "end the pause of the recovery: "+query.RecoveryRunbook
+		w.Sentence = "is held until one dispute window after the pause of the recovery; if the admins end the pause now, that window " + ends
+	case release > set.ReleaseHeight:
+		w.Sentence = "is held for one more dispute window because of a recovery; that window " + ends + ", and no action is needed"
+	default:
+		w.Sentence = "is held until its dispute window " + ends + "; no action is needed"
+	}
+	if set.Disputes > 0 {
+		w.Sentence += fmt.Sprintf("; %s of it are disputed", s.Amount(set.Disputed.Gross.String()))
+	}
+	return w
+}
+
 // fundsWait returns how much money the payer lacks. Receivables are paid in order and in
-// full, so the sum includes those before this one.
+// full, so the sum includes those before this one, and the payouts and debits that the payer owes.
 func fundsWait(s state, set oracle.Settlement) api.Wait {
-	need := s.Reserved(set.Payer).Big() // receivables are in no account, so their sum can exceed 128 bits
+	account := treasury.Payer(set.Payer)
+	owed := s.Book().Owed(account)
+	need := s.Reserved(set.Payer).Add(owed).Big() // receivables are in no account, so their sum can exceed 128 bits
 	before := uint64(0)
 	s.Receivables(set.Payer, func(market string, number uint64) bool {
 		other, _ := s.Oracle().Settlement(market, number)
@@ -135,10 +155,9 @@ func fundsWait(s state, set oracle.Settlement) api.Wait {
 		before++
 		return true
 	})
-	account := treasury.Payer(set.Payer)
 	row, _ := s.Ledger().Account(account)
 	have, _ := row.Balance()
-	w := depositWait(s, set.Payer, set.Asset, need, have.Big())
+	w := depositWait(s, account, need, have.Big())
 	if w.Short == "0" {
 		w.Who, w.Do = []string{}, ""
 		w.Sentence = fmt.Sprintf("is receivable: %s now has enough money, and the next log entries pay %s", account, phrase.Count(before+1, "settlement"))
@@ -148,23 +167,32 @@ func fundsWait(s state, set oracle.Settlement) api.Wait {
 	if before > 0 {
 		w.Sentence += fmt.Sprintf(", which includes %s before this one", phrase.Count(before, "settlement"))
 	}
-	w.Sentence += "; " + s.deposit(set.Payer) + ", resolves this"
+	if !owed.IsZero() {
+		w.Sentence += ", since it also owes " + s.Amount(owed.String()) + " for payouts or debits"
+	}
+	w.Sentence += "; " + s.deposit(account) + ", resolves this"
 	return w
 }
 
-// depositWait returns the wait for money that a payer lacks, without its sentence.
-func depositWait(s state, payer, asset string, need, have *big.Int) api.Wait {
-	w := api.Wait{For: api.WaitFunds, Who: adminsOf(s), Do: "record " + s.deposit(payer), Unit: asset, Need: need.String(), Have: have.String(), Short: "0"}
+// depositWait returns the wait for money that an account lacks, without its sentence.
+func depositWait(s state, id treasury.AccountID, need, have *big.Int) api.Wait {
+	w := api.Wait{For: api.WaitFunds, Who: adminsOf(s), Do: "record " + s.deposit(id), Unit: treasury.Asset, Need: need.String(), Have: have.String(), Short: "0"}
+	if id != treasury.Treasury {
+		w.Who = append(w.Who, string(id)) // the owner transfers the money, and the admins record it
+	}
 	if need.Cmp(have) > 0 {
 		w.Short = new(big.Int).Sub(need, have).String()
 	}
 	return w
 }
 
-// deposit names the command that gives a payer money.
-func (s state) deposit(payer string) string {
-	return fmt.Sprintf("a deposit to %s, signed by %d admins", treasury.Payer(payer), s.Genesis().AdminThreshold)
+// deposit names the command that gives an account money.
+func (s state) deposit(id treasury.AccountID) string {
+	return fmt.Sprintf("a deposit to %s, signed by %s", id, s.enoughAdmins())
 }
+
+// enoughAdmins writes the threshold that is in force: "2 admins".
+func (s state) enoughAdmins() string { return phrase.Count(uint64(s.AdminRules().Threshold), "admin") }
 
 // maxNamed limits how many principals an explanation lists.
 const maxNamed = 64
@@ -216,8 +244,9 @@ func explainProvider(s state, r rights.Reader, name string) (api.Explanation, er
 	}
 	for _, m := range position.Markets {
 		if m.NextRelease != nil {
-			w := s.until(api.Wait{For: api.WaitWindow, Who: []string{}, Unit: position.Asset, Have: m.Held}, uint64(*m.NextRelease), "the first of the provider's held settlements in this market is released")
-			w.Sentence = fmt.Sprintf("market %s: %s held, the first part until height %d (%s)", m.Market, s.Sum(m.Held), *m.NextRelease, s.inBlocks(uint64(*m.NextRelease)))
+			release := s.WindowEnd(m.Market, uint64(*m.NextRelease))
+			w := s.until(api.Wait{For: api.WaitWindow, Who: []string{}, Unit: position.Asset, Have: m.Held}, release, "the first of the provider's held settlements in this market is released")
+			w.Sentence = fmt.Sprintf("market %s: %s held, the first part until height %d (%s)", m.Market, s.Sum(m.Held), release, s.inBlocks(release))
 			out.Waits = append(out.Waits, w)
 		}
 	}
@@ -227,6 +256,8 @@ func explainProvider(s state, r rights.Reader, name string) (api.Explanation, er
 	if s.LiveKeys(name, genesis.RoleProvider) == 0 {
 		out.Sentence += "; it has no active key and cannot send readings until the admins register one"
 	}
+	addAccount(s, &out, treasury.Provider(name))
+	addAgreements(s, &out, func(a oracle.Agreement) bool { return a.Provider == name })
 	return out, err
 }
 
@@ -235,7 +266,7 @@ func explainProvider(s state, r rights.Reader, name string) (api.Explanation, er
 func explainSuspension(s state, provider string, out *api.Explanation) error {
 	w := api.Wait{
 		For: api.WaitReadmission, Who: adminsOf(s),
-		Do: fmt.Sprintf("readmit it, signed by %d admins: tallyvault provider readmit %s", s.Genesis().AdminThreshold, phrase.Quote(provider)),
+		Do: fmt.Sprintf("readmit it, signed by %s: tallyvault provider readmit %s", s.enoughAdmins(), phrase.Quote(provider)),
 	}
 	w.Sentence = "its new readings are refused until the admins " + w.Do
 	change, err := query.LastProviderChange(s.State, provider)

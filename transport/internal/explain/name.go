@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
@@ -38,9 +39,13 @@ func objectNamed(s state, r rights.Reader, id string) (object, error) {
 	if _, isMarket := s.Oracle().Market(kind); isMarket && numberedShape.MatchString(id) {
 		return object{api.KindReading, id}, nil
 	}
+	if a, agreed := s.Oracle().Agreement(kind, name); agreed && explainers[kind] == nil && r.ReadsAgreement(s.View, a) {
+		return object{api.KindAgreement, id}, nil
+	}
 	if hasKind && explainers[kind] != nil {
 		return completed(s, r, object{kind, name})
 	}
+	p, _ := s.Principal(kind)
 	found, err := candidates(s, r, id)
 	switch {
 	case err != nil:
@@ -51,6 +56,8 @@ func objectNamed(s state, r rights.Reader, id string) (object, error) {
 		return object{}, ambiguous(id, found)
 	case numberedShape.MatchString(id):
 		return object{}, query.Missing(oracle.KindMarket, kind)
+	case hasKind && p.Role == genesis.RolePayer && r.Is(kind):
+		return object{api.KindAgreement, id}, nil
 	case hasKind && !strings.Contains(kind, " "):
 		return object{}, unknownKind(kind)
 	case identityShape.MatchString(id):
@@ -231,6 +238,11 @@ func withPrefix(s state, r rights.Reader, digits string) ([]object, error) {
 			return true
 		})
 	}
+	for _, d := range s.Delayed() { // it may be older than the commands that are searched
+		if id := d.Command.Identity().String(); strings.HasPrefix(id, digits) && r.ReadsDelayed(s.View, d.Command) {
+			add(api.KindCommand, id)
+		}
+	}
 	if identityShape.MatchString(digits) {
 		return found, nil // a command would have been found by its whole id
 	}
@@ -314,10 +326,30 @@ func withReference(s state, r rights.Reader, text string) ([]object, error) {
 			found = append(found, o)
 		}
 	}
-	if len(found) > 0 || !r.ReadsTreasury(s.View) {
-		return found, nil
+	unbooked, err := notBooked(s, r, reference)
+	if unbooked != nil && !slices.ContainsFunc(found, func(o object) bool { return o.kind == api.KindWithdrawal }) {
+		found = append(found, *unbooked)
+	}
+	if err != nil || len(found) > 0 || !r.ReadsTreasury(s.View) {
+		return found, err
 	}
 	return disbursementsAbout(s, reference)
+}
+
+// notBooked returns the payout or debit with a reference that has moved no money: it is owed, was dropped, or had to
+// wait for the admins' delay. It returns nil if there is none.
+func notBooked(s state, r rights.Reader, reference string) (*object, error) {
+	if p, owed := s.Book().OwedPayout(reference); owed && r.ReadsAccount(p.Account) {
+		return &object{api.KindWithdrawal, p.ID.String()}, nil
+	}
+	n, leaf, err := lastNotice(s, "reference", reference)
+	switch {
+	case n == nil || !r.ReadsAccount(treasury.AccountID(n.Fact("account"))):
+		return nil, err
+	case n.Fact("identity") != "":
+		return &object{api.KindCommand, n.Fact("identity")}, nil
+	}
+	return &object{api.KindReceipt, query.Decimal(leaf)}, nil
 }
 
 // searchedDisbursements limits the search through the texts of disbursements.

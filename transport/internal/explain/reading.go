@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
@@ -36,7 +37,7 @@ func explainReading(s state, reader rights.Reader, name string) (api.Explanation
 		return out, err
 	}
 	if b, settled := query.BodyOf(out.Reading.Receipt).(*fsm.SettlementReceipt); settled {
-		err = addMoney(s, reader, &out, b.Market, b.Settlement)
+		err = errors.Join(addMoney(s, reader, &out, b.Market, b.Settlement), addCut(s, reader, &out, b.Market, b.Settlement, b.Meter))
 	}
 	return out, err
 }

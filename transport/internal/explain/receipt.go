@@ -3,6 +3,7 @@ package explain
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cluster"
@@ -18,6 +19,9 @@ var kindsOfRefs = map[byte]string{
 	fsm.RefReading: api.KindReading, fsm.RefSettlement: api.KindSettlement,
 	fsm.RefDispute: api.KindDispute, fsm.RefDisbursement: api.KindDisbursement, fsm.RefWithdrawal: api.KindWithdrawal,
 }
+
+// kindsOfFacts are the kinds of objects that the facts of notices name.
+var kindsOfFacts = map[string]string{"agreement": api.KindAgreement, "settlement": api.KindSettlement, "identity": api.KindCommand}
 
 // explainReceipt describes the receipt at a leaf of the journal.
 func explainReceipt(s state, r rights.Reader, name string) (api.Explanation, error) {
@@ -50,8 +54,15 @@ func explainReceipt(s state, r rights.Reader, name string) (api.Explanation, err
 	}
 	out.Sentence = fmt.Sprintf("Receipt %s of %s %s", name, query.TimeText(at), receiptText(s, body))
 	awaitFinality(s, &out, leaf, at)
-	if b, settled := body.(*fsm.SettlementReceipt); settled {
-		err = addMoney(s, r, &out, b.Market, b.Settlement)
+	switch b := body.(type) {
+	case *fsm.SettlementReceipt:
+		err = errors.Join(addMoney(s, r, &out, b.Market, b.Settlement), addCut(s, r, &out, b.Market, b.Settlement, b.Meter))
+	case *fsm.NoticeReceipt:
+		for _, f := range b.Facts {
+			if kind := kindsOfFacts[f.Name]; kind != "" {
+				out.Related = append(out.Related, kind+"/"+f.Value)
+			}
+		}
 	}
 	return out, err
 }
@@ -81,6 +92,8 @@ func receiptText(s state, body any) string {
 		return fmt.Sprintf("states a step of a withdrawal of %s from %s: %s", s.Amount(b.Amount.String()), b.Account, b.StepText())
 	case *fsm.ThresholdReceipt:
 		return fmt.Sprintf("states the command %s, signed by %s: %s", b.Command, strings.Join(b.Signers, ", "), fsm.Facts(s.Money().Phrase(), b.Facts))
+	case *fsm.NoticeReceipt:
+		return fmt.Sprintf("is the notice %s, which moves no money: %s", b.Event, fsm.Facts(s.Money().Phrase(), b.Facts))
 	case *fsm.EvidenceReceipt:
 		return fmt.Sprintf("states that oracle %s signed two different verdicts on reading %s", b.Oracle, fsm.NumberKey(b.Market, b.Number))
 	case *fsm.PauseReceipt:
@@ -93,4 +106,15 @@ func receiptText(s state, body any) string {
 		return "states a change of the committee"
 	}
 	return "has an unknown kind"
+}
+
+// lastNotice returns the newest notice that has a fact, and its leaf. It returns nil if there is none.
+func lastNotice(s state, fact, value string) (*fsm.NoticeReceipt, uint64, error) {
+	found, err := query.ReceiptsAbout(s.State, fsm.RefSubject, fsm.Subject(fact, value))
+	for _, f := range slices.Backward(found) {
+		if n, is := f.Body.(*fsm.NoticeReceipt); is {
+			return n, uint64(f.Shown.Leaf), nil
+		}
+	}
+	return nil, 0, err
 }

@@ -1,13 +1,11 @@
 package explain
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
-	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
@@ -83,12 +81,8 @@ func addPayout(s state, r rights.Reader, out *api.Explanation, name string) {
 		return
 	}
 	out.Related = append(out.Related, api.KindWithdrawal+"/"+name)
-	wait, waits := payoutWait(s, r, name, w.State.String(), w.Reference)
-	out.Sentence += ". The money " + wait.Sentence
-	if waits {
-		out.Waits = append(out.Waits, wait)
-		out.Sentence += "; next: " + wait.Do
-	}
+	out.Sentence += ". The money "
+	addTransfer(s, r, out, w)
 }
 
 // disbursementWait converts what a disbursement is waiting for.
@@ -99,10 +93,16 @@ func disbursementWait(s state, d *treasury.Disbursement, shown api.Disbursement)
 		out.Object = api.KindDisbursement + "/" + w.On[0].String()
 	}
 	if w.For == treasury.WaitFunds {
-		free := s.Book().Balance().Free
-		out.Unit, out.Need, out.Have, out.Short = treasury.Asset, d.Body.Amount.String(), free.String(), "0"
-		if free.Cmp(d.Body.Amount) < 0 {
-			out.Short = d.Body.Amount.Sub(free).String()
+		need, free := waiting.Needed(s.View, d), s.Book().Balance().Free
+		out.Unit, out.Need, out.Have, out.Short = treasury.Asset, need.String(), free.String(), "0"
+		if free.Cmp(need) < 0 {
+			out.Short = need.Sub(free).String()
+		}
+	}
+	if w.For == treasury.WaitRetry && waiting.ForBudget(d) {
+		out.Do = "raise the budget: tallyvault treasury budget set --amount AMOUNT --period PERIOD --post"
+		if d.Failure.Subject != "" {
+			out.Do += " --destination " + d.Failure.Subject
 		}
 	}
 	if w.For == treasury.WaitVotes {
@@ -123,87 +123,6 @@ func addVotes(w *api.Wait, tallies []treasury.Tally) {
 			w.Unit, w.Have, w.Need, w.Short = "weight", query.Decimal(t.Approve), query.Decimal(t.Required()), query.Decimal(t.Required()-t.Approve)
 		}
 	}
-}
-
-// explainWithdrawal explains how far the bank transfer of a withdrawal has come.
-func explainWithdrawal(s state, r rights.Reader, name string) (api.Explanation, error) {
-	receipts, err := query.ReceiptsAbout(s.State, fsm.RefWithdrawal, name)
-	if err != nil {
-		return api.Explanation{}, err
-	}
-	if len(receipts) == 0 {
-		return api.Explanation{}, query.Missing(api.KindWithdrawal, name)
-	}
-	last := receipts[len(receipts)-1]
-	w, ok := last.Body.(*fsm.WithdrawalReceipt)
-	if !ok {
-		return api.Explanation{}, errors.New("the index points to a receipt of another kind")
-	}
-	if !r.ReadsAccount(treasury.AccountID(w.Account)) {
-		return api.Explanation{}, query.Missing(api.KindWithdrawal, name)
-	}
-	out := api.Explanation{
-		Status: w.State, Related: []string{api.KindAccount + "/" + w.Account}, Runbook: treasuryRunbook, Receipt: &last.Shown,
-		Sentence: fmt.Sprintf("Withdrawal %s of %s from %s to %+q ", name, s.Amount(w.Amount.String()), w.Account, w.Payee),
-	}
-	var id treasury.ID
-	if envelope.ParseHex(id[:], name) == nil {
-		if row, known := s.Book().Withdrawal(id); known {
-			shown := query.WithdrawalOf(s.State, row)
-			out.Withdrawal = &shown
-		}
-	}
-	wait, waits := payoutWait(s, r, name, w.State, w.Reference)
-	out.Sentence += wait.Sentence
-	if waits {
-		out.Waits = []api.Wait{wait}
-		out.Sentence += "; next: " + wait.Do
-	}
-	awaitFinality(s, &out, uint64(last.Shown.Leaf), w.At)
-	return out, nil
-}
-
-// payoutWait describes the state of a bank transfer, and reports whether it needs an admin.
-func payoutWait(s state, r rights.Reader, name, state, reference string) (w api.Wait, waits bool) {
-	w.Sentence = withdrawalText(state, reference)
-	do := payoutStep(name, state, reference)
-	if state == treasury.Unknown.String() && reference == "" {
-		w.Sentence, do = "was open at a recovery, so the record of its payment may be lost", "compare the bank statement: "+query.RecoveryRunbook
-	}
-	if do == "" {
-		return w, false
-	}
-	w.For, w.Who, w.Do = api.WaitPayout, adminsOf(s), do
-	if s.Book().Paused() {
-		w.Sentence += "; " + query.PausesClause(query.Pauses(s.State, r))
-	}
-	return w, true
-}
-
-// payoutStep returns the command that brings a withdrawal on, or "" if it has ended.
-func payoutStep(id, state, reference string) string {
-	switch state {
-	case treasury.Requested.String(), treasury.Failed.String():
-		return "tallyvault treasury payout " + phrase.Quote(id) + " --reference TEXT"
-	case treasury.Sent.String(), treasury.Unknown.String():
-		return "tallyvault treasury record-payout " + phrase.Quote(id) + " --reference " + phrase.Quote(reference) + " --result paid"
-	}
-	return ""
-}
-
-func withdrawalText(state, reference string) string {
-	if state == treasury.Failed.String() && reference == "" { // it was never sent, as the admins have found after a recovery
-		state = treasury.Requested.String()
-	}
-	reference = fmt.Sprintf("%+q", reference)
-	return map[string]string{
-		treasury.Requested.String(): "waits for the admins to record a reference and make the bank transfer under it",
-		treasury.Failed.String():    "waits for another bank transfer: the one with reference " + reference + " did not arrive",
-		treasury.Sent.String():      "was sent with reference " + reference + "; the admins must record whether it arrived",
-		treasury.Unknown.String():   "was sent with reference " + reference + ", but nobody knows yet whether it arrived",
-		treasury.Paid.String():      "is paid, with reference " + reference,
-		treasury.Recalled.String():  "was cancelled by its owner, who has the money back",
-	}[state]
 }
 
 // addSameInvoice warns in the explanation of a disbursement that its invoice may be paid twice.
