@@ -14,6 +14,7 @@ import (
 type Column struct {
 	Title    string
 	Also     []string // other titles for it
+	Units    []string // remarks that need no brackets, as in "Capacity in kW"
 	Optional bool
 }
 
@@ -98,7 +99,7 @@ func (l *List) findColumns(titles Row, columns []Column) (places []int, err erro
 		case at >= 0 && slices.ContainsFunc(titles.Cells[at+1:], c.has):
 			return nil, fmt.Errorf("two columns can be %q: rename or delete one of them", c.Title)
 		}
-		_, remark := splitTitle(titles.Cell(at))
+		remark, _ := c.remarkIn(titles.Cell(at))
 		places, l.Remarks = append(places, at), append(l.Remarks, remark)
 	}
 	return places, nil
@@ -115,8 +116,20 @@ func required(columns []Column) string {
 }
 
 func (c Column) has(title string) bool {
-	name, _ := splitTitle(title)
-	return name == c.Title || slices.Contains(c.Also, name)
+	_, has := c.remarkIn(title)
+	return has
+}
+
+// remarkIn returns the remark of a title, if that is one of the column.
+func (c Column) remarkIn(title string) (remark string, has bool) {
+	name, remark := splitTitle(title)
+	for _, unit := range c.Units {
+		lower := strings.ToLower(unit)
+		if end := len(title) - len(unit); (name == c.Title+" "+lower || name == c.Title+" in "+lower) && end > 0 && strings.EqualFold(title[end:], unit) {
+			return title[end:], true
+		}
+	}
+	return remark, name == c.Title || slices.Contains(c.Also, name)
 }
 
 // splitTitle returns the words of a title in lower case, and its remark.

@@ -8,6 +8,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
 )
 
 // describe returns the description of a command. There is a case for every command, here or below.
@@ -76,6 +77,8 @@ func (d Describer) describeMarkets(body any) []string {
 	switch b := body.(type) {
 	case *fsm.RegisterMeters:
 		return registerMeters(b)
+	case *fsm.SetMeters:
+		return d.setMeters(b.Meters)
 	case *fsm.RebaseMeter:
 		return []string{
 			fmt.Sprintf("Restarts the register of meter %s at %s register units, measured %s.", name(b.Meter), phrase.Number(b.Register), Time(b.MeasuredAt)),
@@ -84,10 +87,11 @@ func (d Describer) describeMarkets(body any) []string {
 	case *fsm.SetOracleWeight:
 		return setOracleWeight(b)
 	case *fsm.SetMarket:
-		return append([]string{
-			fmt.Sprintf("Sets all parameters of market %s. They apply from epoch %s, or at once for a new market.",
-				name(b.Market.Market), phrase.Number(b.ActivationEpoch)),
-		}, d.Market(b.Market)...)
+		from := fmt.Sprintf("They apply from epoch %s, or at once for a new market.", phrase.Number(b.ActivationEpoch))
+		if b.ActivationEpoch == 0 {
+			from = "They apply from the start: to a new market, or to one that has credited no reading."
+		}
+		return append([]string{fmt.Sprintf("Sets all parameters of market %s. %s", name(b.Market.Market), from)}, d.Market(b.Market)...)
 	case *fsm.RollbackMarket:
 		return []string{
 			fmt.Sprintf("Undoes the change of market %s that applies from epoch %s on.", name(b.Market), phrase.Number(b.ActivationEpoch)),
@@ -277,8 +281,8 @@ func (d Describer) Market(m genesis.Market) []string {
 		settled = "One settlement covers a meter's readings of " + d.Count(m.BatchIntervalBlocks, "block")
 	}
 	return []string{
-		fmt.Sprintf("Price: %s per %s (read from a %s), including a fee of %s.",
-			d.amountOf(m.Asset, fsm.Amount{Lo: m.UnitPrice}), name(m.Unit), name(m.Noun), phrase.Percent(uint64(m.FeeBps)*100)),
+		fmt.Sprintf("Price: %s per %s%s (read from a %s), including a fee of %s.",
+			d.amountOf(m.Asset, fsm.Amount{Lo: m.UnitPrice}), name(m.Unit), unit.Beside(unit.PerKWh(d.money(), m.UnitPrice, m.Unit)), name(m.Noun), phrase.Percent(uint64(m.FeeBps)*100)),
 		fmt.Sprintf("Quorum: %s of the oracle weight within %s. A reading may differ by %s from the median of the oracles.",
 			phrase.Percent(uint64(m.QuorumThresholdPpm)), d.Count(m.ExpiryBlocks, "block"), phrase.Percent(uint64(m.DeviationPpm))),
 		fmt.Sprintf("Times: clock error up to %s, age of a reading up to %s, dispute window %s.",

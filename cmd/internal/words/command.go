@@ -86,6 +86,7 @@ func (d Describer) Commands(list []envelope.Envelope, id []byte) (string, error)
 // effects describes each of several commands in a line, and meters in a summary.
 func (d Describer) effects(list []envelope.Envelope) (lines []string, err error) {
 	var meters []*fsm.RegisterMeters
+	var changes []fsm.MeterChange
 	for _, e := range list {
 		c, err := command.Parse(e)
 		if err != nil {
@@ -95,13 +96,19 @@ func (d Describer) effects(list []envelope.Envelope) (lines []string, err error)
 		if err != nil {
 			return nil, err
 		}
-		if b, is := c.Body().(*fsm.RegisterMeters); is {
+		switch b := c.Body().(type) {
+		case *fsm.RegisterMeters:
 			meters, lines = append(meters, b), append(lines, said...)
-		} else if c.Type == fsm.TypeSetAgreement {
+		case *fsm.SetMeters:
+			changes = append(changes, b.Meters...)
+		case *fsm.SetAgreement:
 			lines = append(lines, said...)
-		} else {
+		default:
 			lines = append(lines, strings.Join(said, " "))
 		}
+	}
+	if len(changes) > 0 {
+		return append(lines, d.setMeters(changes)...), nil
 	}
 	if len(meters) == len(list) && len(lines) > fewLines && !d.Verbose {
 		return summarizeMeters(meters), nil

@@ -100,6 +100,13 @@ var examples = map[string]example{
 		fsm.RebaseMeter{ThresholdHeader: threshold, Meter: "m-1", Register: 12, MeasuredAt: 1_760_000_000_000, Reason: "swap"},
 		[]string{"Restarts the register of meter m-1 at 12 register units", `"swap"`, "never paid"},
 	},
+	"set_meters": {
+		fsm.SetMeters{ThresholdHeader: threshold, Meters: []fsm.MeterChange{
+			{Meter: "m-1", Until: new(int64(1_760_000_000_000)), Highest: new(uint64(0)), Capacity: new(uint64(6000))},
+			{Meter: "m-2", Payer: new("grid"), Decimals: new(uint8(3)), Start: new(uint64(12_500))},
+		}},
+		[]string{"m-1: capacity 6,000 register units per hour; until 2025-10-09 08:53:20 UTC; highest none", "m-2: payer grid; decimals 3; start 12.500 units"},
+	},
 	"set_oracle_weight": {
 		fsm.SetOracleWeight{ThresholdHeader: threshold, OracleWeight: genesis.OracleWeight{Market: "energy", Oracle: "oracle-a", Weight: 0}},
 		[]string{"Oracle oracle-a has no vote in market energy"},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
 )
 
 // fewLines about meters need no summary.
@@ -36,9 +37,7 @@ func summarizeMeters(list []*fsm.RegisterMeters) []string {
 	lines := []string{fmt.Sprintf("Registers %s of market %s:", phrase.Count(uint64(all), "meter"), strings.Join(slices.Sorted(maps.Keys(markets)), " and "))}
 	for _, key := range order {
 		rows, m := groups[key], key.row
-		byID := func(a, b fsm.MeterRow) int {
-			return cmp.Or(cmp.Compare(len(a.Meter), len(b.Meter)), cmp.Compare(a.Meter, b.Meter))
-		}
+		byMeter := func(a, b fsm.MeterRow) int { return byID(a.Meter, b.Meter) }
 		byCapacity := func(a, b fsm.MeterRow) int { return cmp.Compare(a.Capacity, b.Capacity) }
 		capacity := func(r fsm.MeterRow) string {
 			return phrase.Decimal(r.Capacity, r.Decimals) + " (" + name(r.Meter) + ")"
@@ -49,7 +48,7 @@ func summarizeMeters(list []*fsm.RegisterMeters) []string {
 			capacities = phrase.Decimal(most.Capacity, m.Decimals)
 		}
 		line := fmt.Sprintf("  %s, %s: %s is paid by %s; at most %s units per hour, with %d decimals; read every %s",
-			phrase.Count(uint64(len(rows)), "meter"), between(name(slices.MinFunc(rows, byID).Meter), name(slices.MaxFunc(rows, byID).Meter)), name(m.Provider), name(m.Payer),
+			phrase.Count(uint64(len(rows)), "meter"), Between(name(slices.MinFunc(rows, byMeter).Meter), name(slices.MaxFunc(rows, byMeter).Meter)), name(m.Provider), name(m.Payer),
 			capacities, m.Decimals, phrase.Duration(m.IntervalMs))
 		if len(markets) > 1 {
 			line += "; market " + name(key.market)
@@ -62,9 +61,112 @@ func summarizeMeters(list []*fsm.RegisterMeters) []string {
 	return append(lines, "--verbose lists every meter.")
 }
 
-func between(first, last string) string {
+// Between writes a range, or its only value.
+func Between(first, last string) string {
 	if first == last {
 		return first
 	}
 	return first + " to " + last
+}
+
+// GroupMeters returns the meters that have the same key, in the order of the first of each group.
+func GroupMeters[Meter any, Key comparable](meters []Meter, keyOf func(Meter) Key) (groups [][]Meter) {
+	places := map[Key]int{}
+	for _, m := range meters {
+		key := keyOf(m)
+		if _, known := places[key]; !known {
+			places[key], groups = len(groups), append(groups, nil)
+		}
+		groups[places[key]] = append(groups[places[key]], m)
+	}
+	return groups
+}
+
+func byID(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b)) }
+
+// MeterTerms returns all terms of a meter whose market counts in a unit, which may be unknown. Those that a
+// change leaves out have no value.
+func MeterTerms(ch fsm.MeterChange, counted string) []fsm.Field {
+	quantity := func(n uint64) string {
+		if ch.Decimals == nil {
+			return phrase.Number(n) + " register units"
+		}
+		return unit.Quantity(n, *ch.Decimals, counted)
+	}
+	return []fsm.Field{
+		meterTerm("market", ch.Market, name), meterTerm("provider", ch.Provider, name), meterTerm("payer", ch.Payer, name),
+		meterTerm("decimals", ch.Decimals, func(n uint8) string { return fmt.Sprint(n) }),
+		meterTerm("capacity", ch.Capacity, func(n uint64) string { return quantity(n) + " per hour" }), meterTerm("interval", ch.IntervalMs, phrase.Duration),
+		meterTerm("counts from", ch.CountsFrom, Time), meterTerm("start", ch.Start, quantity),
+		meterTerm("until", ch.Until, orNone(Time)), meterTerm("highest", ch.Highest, orNone(quantity)),
+	}
+}
+
+func meterTerm[T any](title string, value *T, write func(T) string) fsm.Field {
+	if value == nil {
+		return fsm.Field{Name: title}
+	}
+	return fsm.Field{Name: title, Value: write(*value)}
+}
+
+func orNone[T int64 | uint64](write func(T) string) func(T) string {
+	return func(n T) string {
+		if n == 0 {
+			return "none"
+		}
+		return write(n)
+	}
+}
+
+// setMeters describes changes of meters. In a long list, those that differ only in quantities and times share a line.
+func (d Describer) setMeters(rows []fsm.MeterChange) []string {
+	lines := []string{fmt.Sprintf("Sets terms of %s, and registers unknown ids. Other terms stay:", phrase.Count(uint64(len(rows)), "meter"))}
+	summarized := len(rows) > fewLines && !d.Verbose
+	for _, group := range GroupMeters(rows, func(ch fsm.MeterChange) string {
+		if !summarized {
+			return ch.Meter
+		}
+		return fmt.Sprint(MeterTerms(ch, "")[:4], ch.Capacity == nil, ch.IntervalMs == nil, ch.CountsFrom == nil, ch.Start == nil, ch.Until == nil, ch.Highest == nil)
+	}) {
+		lines = append(lines, "  "+rangeOfTerms(group))
+	}
+	if slices.ContainsFunc(rows, func(ch fsm.MeterChange) bool { return ch.Until != nil && *ch.Until != 0 }) {
+		lines = append(lines, "Readings that are measured after a meter's until are refused.")
+	}
+	if summarized {
+		lines = append(lines, "--verbose lists every meter.")
+	}
+	return lines
+}
+
+// rangeOfTerms names changes that state the same terms, with the least and the greatest value of each.
+func rangeOfTerms(group []fsm.MeterChange) string {
+	least, most := group[0], group[0]
+	for _, ch := range group[1:] {
+		least.Meter, most.Meter = slices.MinFunc([]string{least.Meter, ch.Meter}, byID), slices.MaxFunc([]string{most.Meter, ch.Meter}, byID)
+		widen(&least.Capacity, &most.Capacity, ch.Capacity)
+		widen(&least.IntervalMs, &most.IntervalMs, ch.IntervalMs)
+		widen(&least.CountsFrom, &most.CountsFrom, ch.CountsFrom)
+		widen(&least.Start, &most.Start, ch.Start)
+		widen(&least.Until, &most.Until, ch.Until)
+		widen(&least.Highest, &most.Highest, ch.Highest)
+	}
+	var terms []string
+	greatest := MeterTerms(most, "")
+	for i, term := range MeterTerms(least, "") {
+		if term.Value != "" {
+			terms = append(terms, term.Name+" "+Between(term.Value, greatest[i].Value))
+		}
+	}
+	line := Between(name(least.Meter), name(most.Meter)) + ": " + cmp.Or(strings.Join(terms, "; "), "no change")
+	if len(group) > 1 {
+		return phrase.Count(uint64(len(group)), "meter") + ", " + line
+	}
+	return line
+}
+
+func widen[T cmp.Ordered](least, most **T, value *T) {
+	if value != nil {
+		*least, *most = new(min(**least, *value)), new(max(**most, *value))
+	}
 }

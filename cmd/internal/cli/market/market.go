@@ -3,6 +3,7 @@
 package market
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -30,6 +31,10 @@ func marketSetCommand() *cli.Command {
 difference before you sign. The change applies from the next epoch that leaves enough time
 for the signatures, or as --activation-in or --activation-epoch says.
 
+Until a market has credited its first reading, --from-start sets its parameters at once, and
+also for readings that were measured before. A price is for one unit of the market, unless you
+name another size, such as 0.0812/kWh in a market of MWh.
+
 An id that the cluster does not have adds a market, which opens at once. Then give the
 oracles their weights (tallyvault oracle weight) and register meters.
 
@@ -41,6 +46,7 @@ oracles their weights (tallyvault oracle weight) and register meters.
 			shell.MarketFlag(),
 			&cli.Uint64Flag{Name: "activation-epoch", Usage: "epoch from which the new values apply (default: one of the next)"},
 			&cli.DurationFlag{Name: "activation-in", Usage: "instead of --activation-epoch: the first epoch that begins after this `DURATION`, such as 14d"},
+			&cli.BoolFlag{Name: "from-start", Usage: "instead of --activation-epoch: for all readings, while the market has credited none"},
 		}, RowFlags()...)...),
 		Before: shell.NeedsAnd(checkActivation, "genesis"),
 		Action: marketSet,
@@ -50,6 +56,9 @@ oracles their weights (tallyvault oracle weight) and register meters.
 func checkActivation(c *cli.Context) error {
 	if c.IsSet("activation-in") && c.IsSet("activation-epoch") {
 		return shell.Usage("give --activation-in or --activation-epoch, not both")
+	}
+	if c.Bool("from-start") && (c.IsSet("activation-in") || c.IsSet("activation-epoch")) {
+		return shell.Usage("--from-start applies at once, so it takes no --activation-in or --activation-epoch")
 	}
 	return nil
 }
@@ -75,7 +84,6 @@ func nextRow(c *cli.Context) (row genesis.Market, epoch uint64, err error) {
 	if err != nil {
 		return row, 0, err
 	}
-	m.words.Terminal = shell.OnTerminal(c.App.ErrWriter) // the changes are part of the text before signing
 	money, err := shell.ClusterMoney(ctx, c, node)
 	if err != nil {
 		return row, 0, err
@@ -89,22 +97,39 @@ func nextRow(c *cli.Context) (row genesis.Market, epoch uint64, err error) {
 		}
 		return row, 0, err
 	}
-	epoch = c.Uint64("activation-epoch")
-	if !c.IsSet("activation-epoch") {
-		epoch = m.epochAfter(timeToSign(c, m.genesis))
-	} else if epoch <= uint64(m.status.Epoch) {
-		return row, 0, shell.Usage("--activation-epoch %d: this epoch has begun already; the current one is %d", epoch, uint64(m.status.Epoch))
+	if epoch, err = m.activation(c); err != nil {
+		return row, 0, err
 	}
 	row = m.rowAt(epoch)
 	if err := ApplyRowFlags(c, money, &row, &m.genesis.Genesis); err != nil {
 		return row, 0, err
 	}
-	changes := m.changes(row, epoch)
-	if changes == "" {
+	if m.changes(row, epoch) == "" {
 		return row, 0, shell.Usage("nothing changes: market %s has these parameters already", row.Market)
 	}
-	shell.PrintMessage(c, "%s\n", changes)
+	if epoch > 0 && m.Uncredited {
+		shell.PrintMessage(c, "Market %s has credited no reading yet. This change holds only from epoch %d on; to set it for all readings, give --from-start.\n\n", row.Market, epoch)
+	}
 	return row, epoch, nil
+}
+
+// activation returns the epoch from which a change of an existing market applies, or 0 for from the start.
+func (m marketState) activation(c *cli.Context) (uint64, error) {
+	switch epoch := c.Uint64("activation-epoch"); {
+	case c.Bool("from-start") && m.status.Rules.Known < 2:
+		return 0, shell.WithAdvice(errors.New("--from-start needs rules 2, which the release of this node lacks"), "tallyvault rules show names the nodes to upgrade.")
+	case c.Bool("from-start") && !m.Uncredited:
+		return 0, shell.WithAdvice(fmt.Errorf("--from-start: market %s has credited readings, which keep their price", m.Market.Market),
+			"Leave it out to change the market for later readings.")
+	case c.Bool("from-start"):
+		return 0, nil
+	case !c.IsSet("activation-epoch"):
+		return m.epochAfter(timeToSign(c, m.genesis)), nil
+	case epoch <= uint64(m.status.Epoch):
+		return 0, shell.Usage("--activation-epoch %d: this epoch has begun already; the current one is %d", epoch, uint64(m.status.Epoch))
+	default:
+		return epoch, nil
+	}
 }
 
 // timeToSign is the time that a change of a market leaves for its signatures. With all keys at

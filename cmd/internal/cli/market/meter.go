@@ -2,9 +2,9 @@ package market
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
-	"strconv"
-	"strings"
+	"slices"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -19,9 +20,11 @@ import (
 
 func MeterCommand() *cli.Command {
 	return &cli.Command{
-		Name:        "meter",
-		Usage:       "register and list meters, and exchange their devices",
-		Subcommands: []*cli.Command{meterRegisterCommand(), meterListCommand(), meterExchangeCommand()},
+		Name:  "meter",
+		Usage: "register, show, change, move and retire meters, and exchange their devices",
+		Subcommands: []*cli.Command{
+			meterRegisterCommand(), meterListCommand(), meterShowCommand(), meterSetCommand(), meterMoveCommand(), meterRetireCommand(), meterExchangeCommand(),
+		},
 	}
 }
 
@@ -30,9 +33,10 @@ func meterRegisterCommand() *cli.Command {
 		Name:  "register",
 		Usage: "create the command that registers meters",
 		Description: `Describe one meter with flags, or up to 10,000 in a CSV or xlsx file. The capacity is the most
-that the meter can count in an hour, in the unit of the market. The interval is the time
-between readings. With 3 decimals, the register counts steps of 0.001. The markets energy,
-storage, compute and ad have a usual interval and usual decimals, which a flag replaces.
+that the meter can count in an hour: a number in the unit of the market, or with its own, such
+as 6kW. The interval is the time between readings. With 3 decimals, the register counts steps
+of 0.001. The markets energy, storage, compute and ad have a usual interval and usual decimals,
+which a flag replaces. In a market of MWh you must give the decimals: 6 for a meter that counts Wh.
 
    tallyvault meter register --meter m-1 --provider pv-1 --payer grid \
       --capacity 6.0 --interval 15m --decimals 3 --key ann.key --genesis genesis.json --post
@@ -47,110 +51,150 @@ that are registered or posted with the same terms are left out, so you can give 
 
 Units are paid from the registration on. To pay for a backlog from before, name the time of
 the first reading with --counts-from.` + signing.ThresholdHelp,
-		Flags: signing.ThresholdFlags(
-			shell.MarketFlag(),
-			&cli.StringFlag{Name: "file", Usage: "CSV or xlsx `FILE` of meters"},
-			&cli.StringFlag{Name: "meter", Usage: "`ID` of the meter"},
-			&cli.StringFlag{Name: "provider", Usage: "`NAME` of the provider, who submits the readings and is paid"},
-			&cli.StringFlag{Name: "payer", Usage: "`NAME` of the payer"},
-			&cli.StringFlag{Name: "capacity", Usage: "most that the meter can count in an hour, in the unit of the market"},
-			&cli.StringFlag{Name: "interval", Usage: "time between readings, such as 15m (default: the usual one)"},
-			&cli.StringFlag{Name: "decimals", Usage: "decimals of the register (default: the usual ones, or 3)"},
-			&cli.StringFlag{Name: "counts-from", Usage: "from when on the meter's units are paid: 2026-11-23T10:00:00Z, or \"10d ago\" (default: now; in trials, a year ago)"},
-		),
+		Flags: signing.ThresholdFlags(append([]cli.Flag{
+			shell.MarketFlag(), meterFileFlag(), &cli.StringFlag{Name: "meter", Usage: "`ID` of the meter"},
+		}, termFlags()...)...),
 		Before: shell.NeedsAnd(checkMeterFlags),
 		Action: meterRegister,
 	}
 }
 
+func meterFileFlag() cli.Flag {
+	return &cli.StringFlag{Name: "file", Usage: "CSV or xlsx `FILE` of meters"}
+}
+
+// termFlags describe a new meter.
+func termFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "provider", Usage: "`NAME` of the provider, who submits the readings and is paid"},
+		&cli.StringFlag{Name: "payer", Usage: "`NAME` of the payer"},
+		&cli.StringFlag{Name: "capacity", Usage: "most that the meter can count in an hour, in the unit of the market or such as 5kW"},
+		&cli.StringFlag{Name: "interval", Usage: "time between readings, such as 15m (default: the usual one)"},
+		&cli.StringFlag{Name: "decimals", Usage: "decimals of the register (default: the usual ones of the market, if it has any)"},
+		&cli.StringFlag{Name: "counts-from", Usage: "from when on the meter's units are paid: 2026-11-23T10:00:00Z, or \"10d ago\" (default: now; in trials, a year ago)"},
+	}
+}
+
+func checkMeterFlags(c *cli.Context) error {
+	switch {
+	case c.IsSet("file"):
+		return nil
+	case usualInterval(c.String("market")) == "":
+		return shell.RequireFlags(c, "meter", "provider", "payer", "capacity", "interval")
+	}
+	return shell.RequireFlags(c, "meter", "provider", "payer", "capacity")
+}
+
 func meterRegister(c *cli.Context) error {
+	market := c.String("market")
 	from, err := countsFrom(c)
 	if err != nil {
 		return err
 	}
-	if c.IsSet("file") {
-		return registerFile(c, from)
+	counted, err := unitOf(c, market)
+	if err != nil {
+		return err
 	}
-	row, err := singleMeter(c)
-	row.CountsFrom = from
-	return signing.RunThreshold(c, "register_meters", func(h fsm.ThresholdHeader) (any, error) {
-		return fsm.RegisterMeters{ThresholdHeader: h, Market: c.String("market"), Meters: []fsm.MeterRow{row}}, err
+	list, err := metersToRegister(c, market, counted)
+	if err != nil {
+		return err
+	}
+	rows, err := list.registrations(market, counted, from)
+	if err != nil {
+		if list.path == "" {
+			err = shell.Usage("%v", err)
+		}
+		return err
+	}
+	if list.path != "" {
+		if rows, err = withoutKnown(c, rows, from); err != nil {
+			return list.named(err)
+		}
+	}
+	parts := splitMeters("register_meters", rows, func(part []fsm.MeterRow) any { return &fsm.RegisterMeters{Meters: part} })
+	return list.send(c, "register_meters", len(parts), func(i int, h fsm.ThresholdHeader) any {
+		return &fsm.RegisterMeters{ThresholdHeader: h, Market: market, Meters: parts[i]}
+	}, func(i, row int) string { return parts[i][row].Meter })
+}
+
+func registerColumns(counted string) []table.Column {
+	return meterColumns(len(importer.MeterColumns), counted, slices.Concat(importer.MeterColumns, []string{"market", "counts from", "unit"})...)
+}
+
+// metersToRegister returns the meters of the file, or the one of the flags.
+func metersToRegister(c *cli.Context, market, counted string) (l meterList, err error) {
+	cells := map[string]string{}
+	for _, name := range importer.MeterColumns {
+		if cells[name] = c.String(name); c.IsSet(name) && c.IsSet("file") {
+			shell.PrintMessage(c, "not read: --%s, because the file has its own\n", name)
+		}
+	}
+	if c.IsSet("file") {
+		return readMeterFile(c, c.String("file"), registerColumns(counted))
+	}
+	if cells["interval"] = cmp.Or(cells["interval"], usualInterval(market)); cells["decimals"] == "" {
+		if cells["decimals"], err = usualDecimals(market, counted, "3"); err != nil {
+			return l, shell.Usage("--decimals: %v", err)
+		}
+	}
+	return meterList{rows: []listedMeter{{cells: cells}}}, nil
+}
+
+// registrations reads meters of one market. Their units count from a time, unless they have their own.
+func (l meterList) registrations(market, counted string, from int64) (rows []fsm.MeterRow, err error) {
+	calendar := l.calendar(words.Calendar{Now: time.Now()})
+	err = l.each(func(r listedMeter) error {
+		if err := r.require(importer.MeterColumns...); err != nil {
+			return err
+		}
+		if other := r.cells["market"]; other != "" && other != market {
+			return fmt.Errorf("the market is %.64q, but --market is %s: a file has the meters of one market", other, market)
+		}
+		ch, err := parseTerms(r.cells, counted, calendar)
+		if err == nil {
+			rows = append(rows, fsm.MeterRow{
+				Meter: ch.Meter, Provider: *ch.Provider, Payer: *ch.Payer, Capacity: *ch.Capacity, IntervalMs: *ch.IntervalMs, Decimals: *ch.Decimals,
+				CountsFrom: *cmp.Or(ch.CountsFrom, &from),
+			})
+		}
+		return err
 	})
+	return rows, err
+}
+
+// calendar returns a calendar that has seen all dates of the list.
+func (l meterList) calendar(c words.Calendar) *words.Calendar {
+	for _, r := range l.rows {
+		c.Observe(r.cells["counts from"])
+		c.Observe(r.cells["until"])
+	}
+	return &c
+}
+
+func (r listedMeter) require(titles ...string) error {
+	if at := slices.IndexFunc(titles, func(title string) bool { return r.cells[title] == "" }); at >= 0 {
+		return errors.New("the " + titles[at] + " is missing")
+	}
+	return nil
 }
 
 // trialArchive is how old the readings may be that people import into a trial.
 const trialArchive = 366 * 24 * time.Hour
 
-// countsFrom returns the time from which the meters' units count, in unix ms, or 0 for the
-// time of the registration. Clusters for trials accept archives.
+// countsFrom returns the time from which the meters' units count, in unix ms, or 0 for the time of the registration.
 func countsFrom(c *cli.Context) (int64, error) {
-	now := time.Now()
-	if c.IsSet("counts-from") {
-		at, err := pastTime("counts-from", c.String("counts-from"), now)
-		if err != nil {
-			return 0, err
-		}
-		return at.UnixMilli(), nil
+	if !c.IsSet("counts-from") {
+		return usualCountsFrom(c)
 	}
+	at, err := pastTime("counts-from", c.String("counts-from"), time.Now())
+	return at.UnixMilli(), err
+}
+
+// usualCountsFrom is countsFrom without the flag. Clusters for trials accept archives.
+func usualCountsFrom(c *cli.Context) (int64, error) {
 	g, err := shell.ReadGenesis(c)
-	if err != nil {
+	if err != nil || g.Profile != genesis.ProfileTrial && g.Profile != genesis.ProfileDemo {
 		return 0, err
 	}
-	if g.Profile == genesis.ProfileTrial || g.Profile == genesis.ProfileDemo {
-		return now.Add(-trialArchive).UnixMilli(), nil
-	}
-	return 0, nil
-}
-
-func checkMeterFlags(c *cli.Context) error {
-	if c.IsSet("file") {
-		return nil
-	}
-	_, err := singleMeter(c)
-	return err
-}
-
-// singleMeter returns the meter that the flags describe. Its market's preset has the usual
-// interval and decimals.
-func singleMeter(c *cli.Context) (fsm.MeterRow, error) {
-	usual := map[string]string{"decimals": "3"}
-	if preset, ok := genesis.PresetMarket(c.String("market")); ok {
-		usual["decimals"] = strconv.Itoa(int(preset.Decimals))
-		usual["interval"] = (time.Duration(preset.IntervalMs) * time.Millisecond).String()
-	}
-	var fields, required []string
-	for _, name := range importer.MeterColumns {
-		fields = append(fields, cmp.Or(c.String(name), usual[name]))
-		if usual[name] == "" {
-			required = append(required, name)
-		}
-	}
-	if err := shell.RequireFlags(c, required...); err != nil {
-		return fsm.MeterRow{}, err
-	}
-	row, err := meterRow(fields)
-	if err != nil {
-		return row, shell.Usage("%v", err)
-	}
-	return row, nil
-}
-
-// meterRow parses the fields of one meter, in the order of importer.MeterColumns.
-func meterRow(fields []string) (row fsm.MeterRow, err error) {
-	decimals, err := strconv.ParseUint(fields[5], 10, 8)
-	if err != nil || decimals > 9 {
-		return row, fmt.Errorf("decimals %q: want 0 to 9", fields[5])
-	}
-	interval, err := words.ParseDuration(fields[4])
-	if err != nil || interval < time.Millisecond {
-		return row, fmt.Errorf("interval %q: want a duration such as 15m or 1h", fields[4])
-	}
-	capacity, err := words.ParseRegister(fields[3], uint8(decimals))
-	if err != nil {
-		return row, fmt.Errorf("capacity %s", strings.TrimPrefix(err.Error(), "register "))
-	}
-	return fsm.MeterRow{
-		Meter: fields[0], Provider: fields[1], Payer: fields[2],
-		Capacity: capacity, IntervalMs: interval.Milliseconds(), Decimals: uint8(decimals),
-	}, nil
+	return time.Now().Add(-trialArchive).UnixMilli(), nil
 }

@@ -32,7 +32,7 @@ runbooks/meter-exchange.md has all steps.
 With --reason rollover it does the same for a register that began again at zero.` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(
 			&cli.StringFlag{Name: "meter", Usage: "`ID` of the meter"},
-			&cli.StringFlag{Name: "register", Usage: "first value of the new register, in the unit of the market"},
+			&cli.StringFlag{Name: "register", Usage: "first value of the new register, in the unit of the market or such as 0.2kWh"},
 			&cli.StringFlag{Name: "measured-at", Usage: "when it had this value: 2026-11-23T10:00:00Z, or \"1h ago\" (default: now)"},
 			&cli.StringFlag{Name: "reason", Value: oracle.RebaseSwap, Usage: "`swap|rollover`: another device, or the same one after its highest value"},
 		),
@@ -68,9 +68,9 @@ func newBase(c *cli.Context, node *client.Client, m api.Meter) (fsm.RebaseMeter,
 		return b, shell.WithAdvice(fmt.Errorf("meter %s still has %s", m.Meter, phrase.Count(uint64(m.Pending), "open reading")),
 			"Wait until the oracles have closed them: tallyvault explain meter/%s.", phrase.Quote(m.Meter))
 	}
-	register, err := words.ParseRegister(c.String("register"), m.Decimals)
+	register, err := words.ParseQuantity(c.String("register"), m.Unit, m.Decimals)
 	if err != nil {
-		return b, shell.Usage("--%v", err)
+		return b, shell.Usage("--register %v", err)
 	}
 	at := node.Now()
 	if c.IsSet("measured-at") {
@@ -81,13 +81,9 @@ func newBase(c *cli.Context, node *client.Client, m api.Meter) (fsm.RebaseMeter,
 	if last := time.UnixMilli(m.Base.MeasuredAt); at.Before(last) {
 		return b, shell.Usage("--measured-at %s is before the last settled reading of the meter, which was measured %s", words.Time(at.UnixMilli()), words.Time(m.Base.MeasuredAt))
 	}
-	b.Register, b.MeasuredAt = register, at.UnixMilli()
-	if m.Span != nil {
-		shell.PrintMessage(c, "%s of the old device will be settled first.\n", phrase.Count(uint64(m.Span.Readings), "credited reading"))
+	if m.Until != 0 && at.UnixMilli() > m.Until {
+		return b, shell.WithAdvice(fmt.Errorf("meter %s is retired since %s", m.Meter, words.Time(m.Until)), "tallyvault meter show %s has its terms.", phrase.Quote(m.Meter))
 	}
-	shell.PrintMessage(c, `Old device: settled up to %s, measured %s. What it counted later is never paid.
-New device: paid from %s on, measured %s.
-
-`, phrase.Decimal(uint64(m.Base.Register), m.Decimals), words.Time(m.Base.MeasuredAt), phrase.Decimal(register, m.Decimals), words.Time(b.MeasuredAt))
+	b.Register, b.MeasuredAt = register, at.UnixMilli()
 	return b, nil
 }

@@ -12,43 +12,79 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
-// withoutKnown leaves out the meters that are registered or posted with the same terms. So a list can grow, and a run
-// that broke off can be repeated. If no node answers, all stay. from is the time of the flags.
-func withoutKnown(c *cli.Context, meters []listedMeter, from int64) ([]listedMeter, error) {
-	if shell.ReadingKey(c) == "" || !c.Bool("post") && !c.Bool("submit") && !c.Bool("check") {
-		return meters, nil
+// askOnce reads from a node without retries, for a signer who may be offline.
+func askOnce(c *cli.Context, read func(context.Context, *client.Client) error) error {
+	if shell.ReadingKey(c) == "" {
+		return errors.New("no key that may read was given")
 	}
 	node, err := shell.DialReader(c, client.Config{URLs: c.StringSlice("api"), NoRetry: true})
 	if err != nil {
-		return meters, nil //nolint:nilerr // the signature reports it
+		return err
 	}
 	defer node.Close()
 	ctx, cancel := context.WithTimeout(c.Context, signing.Patience(c))
 	defer cancel()
+	return read(ctx, node)
+}
+
+// unitOf returns the unit of a market: as the nodes state it, or else as the genesis does. It is "" if neither has the market.
+func unitOf(c *cli.Context, market string) (counted string, err error) {
+	g, err := shell.ReadGenesis(c)
+	if err != nil {
+		return "", err
+	}
+	if at := slices.IndexFunc(g.Markets, func(m genesis.Market) bool { return m.Market == market }); at >= 0 {
+		counted = g.Markets[at].Unit
+	}
+	err = askOnce(c, func(ctx context.Context, node *client.Client) error {
+		m, known, err := intake.Market(ctx, node, market)
+		if known {
+			counted = m.Unit
+		}
+		return err
+	})
+	if errors.Is(err, client.ErrFalseAnswer) {
+		return "", err
+	}
+	return counted, nil
+}
+
+// withoutKnown leaves out the meters that are registered or posted with the same terms. So a list can grow, and a run
+// that broke off can be repeated. If no node answers, all stay. from is the time of the flags.
+func withoutKnown(c *cli.Context, meters []fsm.MeterRow, from int64) ([]fsm.MeterRow, error) {
+	if !c.Bool("post") && !c.Bool("submit") && !c.Bool("check") {
+		return meters, nil
+	}
 	// A time that comes from the clock is another one in each run.
 	byClock := !c.IsSet("counts-from") || strings.HasSuffix(c.String("counts-from"), " ago")
 	rest := slices.Clone(meters)
-	leaveOut := func(known map[string]fsm.MeterRow, why string) {
-		all := len(rest)
-		rest = slices.DeleteFunc(rest, func(m listedMeter) bool {
+	without := func(known map[string]fsm.MeterRow, why string) {
+		rest = leaveOut(c, rest, " of the file, "+why, func(m fsm.MeterRow) bool {
 			if byClock && m.CountsFrom == from {
 				m.CountsFrom = known[m.Meter].CountsFrom
 			}
-			return known[m.Meter] == m.MeterRow
+			return known[m.Meter] == m
 		})
-		if left := all - len(rest); left > 0 {
-			shell.PrintMessage(c, "Left out: %s of the file, %s\n", phrase.Count(uint64(left), "meter"), why)
+	}
+	_ = askOnce(c, func(ctx context.Context, node *client.Client) error { // the signature reports a failure
+		without(registered(ctx, node, c.String("market"), meters), "registered already")
+		rows := map[string]fsm.MeterRow{}
+		for _, b := range posted[fsm.RegisterMeters](ctx, c, node) {
+			for _, row := range b.Meters {
+				if b.Market == c.String("market") {
+					rows[row.Meter] = row
+				}
+			}
 		}
-	}
-	leaveOut(registered(ctx, node, c.String("market"), meters), "registered already")
-	if !c.Bool("submit") {
-		leaveOut(posted(ctx, node, c.String("market")), "posted already: tallyvault command pending")
-	}
+		without(rows, postedAlready)
+		return nil
+	})
 	switch {
 	case len(rest) > 0:
 		return rest, nil
@@ -58,7 +94,18 @@ func withoutKnown(c *cli.Context, meters []listedMeter, from int64) ([]listedMet
 	return nil, errors.New("it has no new meter")
 }
 
-func registered(ctx context.Context, node *client.Client, market string, meters []listedMeter) map[string]fsm.MeterRow {
+const postedAlready = "posted already: tallyvault command pending"
+
+// leaveOut deletes meters from a list, and prints how many and why.
+func leaveOut[Meter any](c *cli.Context, list []Meter, why string, needless func(Meter) bool) []Meter {
+	rest := slices.DeleteFunc(list, needless)
+	if left := len(list) - len(rest); left > 0 {
+		shell.PrintMessage(c, "Left out: %s%s\n", phrase.Count(uint64(left), "meter"), why)
+	}
+	return rest
+}
+
+func registered(ctx context.Context, node *client.Client, market string, meters []fsm.MeterRow) map[string]fsm.MeterRow {
 	ids, rows := make([]string, len(meters)), map[string]fsm.MeterRow{}
 	for i, m := range meters {
 		ids[i] = m.Meter
@@ -72,18 +119,30 @@ func registered(ctx context.Context, node *client.Client, market string, meters 
 	return rows
 }
 
-func posted(ctx context.Context, node *client.Client, market string) map[string]fsm.MeterRow {
-	rows := map[string]fsm.MeterRow{}
+// posted returns the bodies of one kind that wait for approval. With --submit they do not count.
+func posted[Body any](ctx context.Context, c *cli.Context, node *client.Client) (list []*Body) {
+	if c.Bool("submit") {
+		return nil
+	}
 	in, _ := node.Inbox(ctx) // without it, no command is posted
 	for _, p := range in.Commands {
 		parsed, err := command.Parse(p.Command)
 		if err != nil || len(p.Signers) == 0 {
 			continue
 		}
-		if b, is := parsed.Body().(*fsm.RegisterMeters); is && b.Market == market {
-			for _, row := range b.Meters {
-				rows[row.Meter] = row
-			}
+		if b, is := parsed.Body().(*Body); is {
+			list = append(list, b)
+		}
+	}
+	return list
+}
+
+// postedChanges returns the changes of meters that wait for approval.
+func postedChanges(ctx context.Context, c *cli.Context, node *client.Client) map[string]fsm.MeterChange {
+	rows := map[string]fsm.MeterChange{}
+	for _, b := range posted[fsm.SetMeters](ctx, c, node) {
+		for _, row := range b.Meters {
+			rows[row.Meter] = row
 		}
 	}
 	return rows

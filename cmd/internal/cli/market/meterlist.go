@@ -1,14 +1,17 @@
 package market
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -19,16 +22,91 @@ func meterListCommand() *cli.Command {
 		func(ctx context.Context, c *cli.Context, node *client.Client) ([]api.Meter, error) {
 			return shell.FetchMeters(ctx, node, c.String("market"))
 		},
-		[]string{"meter", "provider", "payer", "counted up to", "measured", "excluded", "pending", "to settle", "cost"},
+		[]string{"meter", "provider", "payer", "counted up to", "measured", "excluded", "pending", "to settle", "cost", "remarks"},
 		func(money phrase.Money, m api.Meter) []string {
 			row := []string{m.Meter, phrase.Called(m.ProviderDisplayName, m.Provider), phrase.Called(m.PayerDisplayName, m.Payer), "-", "-", "-", fmt.Sprint(m.Pending), "0", money.Amount("0")}
 			if m.Base != nil {
-				row[3], row[4] = phrase.Decimal(uint64(m.Base.Register), m.Decimals), words.Time(m.Base.MeasuredAt)
-				row[5] = phrase.Decimal(uint64(m.Base.Excluded), m.Decimals)
+				row[3], row[4], row[5] = registerText(m, m.Base.Register), words.Time(m.Base.MeasuredAt), registerText(m, m.Base.Excluded)
 			}
 			if m.Span != nil {
 				row[7], row[8] = fmt.Sprint(m.Span.Readings), money.Amount(m.Span.Gross)
 			}
-			return row
+			var said []string
+			for _, remark := range remarks(money, m) {
+				said = append(said, remark[0]+" "+remark[1])
+			}
+			if m.Fresh {
+				said = append(said, "fresh")
+			}
+			return append(row, strings.Join(said, "; "))
 		})
+}
+
+// registerText writes register units in a table: as a bare number, unless people think in another size of the unit.
+func registerText(m api.Meter, n api.Uint64) string {
+	if unit.InKWh("0", m.Unit) == "" {
+		return phrase.Decimal(uint64(n), m.Decimals)
+	}
+	return quantityOf(m, n)
+}
+
+func quantityOf(m api.Meter, n api.Uint64) string {
+	return unit.Quantity(uint64(n), m.Decimals, m.Unit)
+}
+
+// remarks returns the names and values of the limits and waiting units that a meter has.
+func remarks(money phrase.Money, m api.Meter) (list [][]string) {
+	if m.Until != 0 {
+		list = append(list, []string{"until", words.Time(m.Until)})
+	}
+	if m.Highest != 0 {
+		list = append(list, []string{"highest", quantityOf(m, m.Highest)})
+	}
+	if m.Waiting != 0 {
+		list = append(list, []string{"waiting", quantityOf(m, m.Waiting) + " for " + money.Amount(cmp.Or(m.WaitingGross, "0"))})
+	}
+	return list
+}
+
+func meterShowCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "show",
+		Usage:     "show the terms and the register of a meter",
+		ArgsUsage: "METER",
+		Description: `"tallyvault explain meter/roof-1" says what it waits for.
+
+   tallyvault meter show roof-1 --key sunny.key --genesis genesis.json`,
+		Flags: append([]cli.Flag{shell.ReaderKeyFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
+		Action: shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) error {
+			m, err := meterNamed(ctx, node, c.Args().First())
+			if err != nil {
+				return err
+			}
+			money, err := shell.ClusterMoney(ctx, c, node)
+			if err != nil {
+				return err
+			}
+			return shell.Print(c, m, meterText(money, m))
+		}),
+	}
+}
+
+func meterText(money phrase.Money, m api.Meter) string {
+	rows := [][]string{
+		{"meter", m.Meter}, {"market", m.Market}, {"provider", phrase.Called(m.ProviderDisplayName, m.Provider)}, {"payer", phrase.Called(m.PayerDisplayName, m.Payer)},
+		{"capacity", quantityOf(m, m.Capacity) + " an hour"}, {"interval", phrase.Duration(m.IntervalMs)},
+		{"decimals", fmt.Sprintf("%d, steps of %s", m.Decimals, quantityOf(m, 1))}, {"counts from", words.Time(m.CountsFrom)},
+	}
+	if m.Base != nil {
+		rows = append(rows, []string{"counted up to", quantityOf(m, m.Base.Register) + ", measured " + words.Time(m.Base.MeasuredAt)},
+			[]string{"excluded", quantityOf(m, m.Base.Excluded)})
+	}
+	rows = append(append(rows, remarks(money, m)...), []string{"open readings", fmt.Sprint(m.Pending)})
+	if m.Span != nil {
+		rows = append(rows, []string{"to settle", phrase.Count(uint64(m.Span.Readings), "reading") + " for " + money.Amount(m.Span.Gross)})
+	}
+	if !isFixed(m) {
+		rows = append(rows, []string{"fresh", "it has credited no reading, so all its terms can change"})
+	}
+	return words.Columns(rows)
 }

@@ -47,11 +47,9 @@ func marketRollback(c *cli.Context) error {
 		return shell.WithAdvice(fmt.Errorf("the newest change of market %s is undone already: the parameters from before it return with epoch %d", m.Market.Market, change),
 			"To keep the change after all, cancel the undoing: --activation-epoch %d.", change)
 	}
-	text := m.rollback(change)
-	if text == "" {
+	if m.rollback(change) == "" {
 		return shell.Usage("--activation-epoch %d: the changes of market %s that can be rolled back apply from epoch %s", change, m.Market.Market, epochs(undoable))
 	}
-	shell.PrintMessage(c, "%s\n", text)
 	return signing.RunThreshold(c, "rollback_market", func(h fsm.ThresholdHeader) (any, error) {
 		return fsm.RollbackMarket{ThresholdHeader: h, Market: m.Market.Market, ActivationEpoch: change}, nil
 	})

@@ -8,9 +8,11 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
@@ -19,7 +21,7 @@ func RowFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "noun", Usage: "kind of device that is read, such as meter"},
 		&cli.StringFlag{Name: "unit", Usage: "unit that it counts, such as kWh"},
-		shell.AmountToType("unit-price", "price of one unit"),
+		&cli.StringFlag{Name: "unit-price", Usage: "price of one unit, an `AMOUNT` such as 12.50, or of another size, such as 0.0812/kWh"},
 		&cli.UintFlag{Name: "fee-bps", Usage: "fee for the treasury, in hundredths of a percent"},
 		&cli.DurationFlag{Name: "skew", Usage: "maximum error of a signer's clock"},
 		&cli.DurationFlag{Name: "max-reading-age", Usage: "maximum age of a reading"},
@@ -49,6 +51,9 @@ func ApplyRowFlags(c *cli.Context, money phrase.Money, m *genesis.Market, g *gen
 	if err := shell.SetCounts(c, g, "expiry-blocks", "dispute-window-blocks", "dispute-epochs", "batch-interval-blocks"); err != nil {
 		return err
 	}
+	if size, _ := unit.Power(c.String("unit"), m.Unit); size != 0 && !c.IsSet("unit-price") {
+		return shell.Usage("--unit %s needs --unit-price: the price so far is for one %s", c.String("unit"), m.Unit)
+	}
 	for name, into := range map[string]*string{"noun": &m.Noun, "unit": &m.Unit, "stage": &m.Stage, "mode": &m.Mode} {
 		if c.IsSet(name) {
 			*into = c.String(name)
@@ -75,10 +80,8 @@ func ApplyRowFlags(c *cli.Context, money phrase.Money, m *genesis.Market, g *gen
 			*into = c.Duration(name).Milliseconds()
 		}
 	}
-	for name, into := range map[string]*uint64{"unit-price": &m.UnitPrice, "dispute-bond": &m.DisputeBond} {
-		if err := applyPrice(c, money, name, into); err != nil {
-			return err
-		}
+	if err := applyAmounts(c, money, m); err != nil {
+		return err
 	}
 	if err := completeMode(c, m, g.BlocksPerDay()); err != nil {
 		return err
@@ -92,20 +95,23 @@ func ApplyRowFlags(c *cli.Context, money phrase.Money, m *genesis.Market, g *gen
 	return shell.WithAdvice(shell.Usage("--%s: the cluster refuses this value: %s", flag, refusal.Field("reason")), "docs/limits.md has the bounds.")
 }
 
-// applyPrice changes an amount of a market, which may be 0, if its flag is set.
-func applyPrice(c *cli.Context, money phrase.Money, name string, into *uint64) error {
-	switch {
-	case !c.IsSet(name):
-		return nil
-	case c.String(name) == "0":
-		*into = 0
+// applyAmounts changes the price and the bond of a market, which may be 0, if their flags are set.
+func applyAmounts(c *cli.Context, money phrase.Money, m *genesis.Market) (err error) {
+	if c.IsSet("unit-price") {
+		if m.UnitPrice, err = words.ParsePrice(c.String("unit-price"), money, m.Unit); err != nil {
+			return shell.Usage("--unit-price: %v", err)
+		}
+	}
+	if !c.IsSet("dispute-bond") {
 		return nil
 	}
-	amount, err := shell.AmountFlag(c, money, name)
-	if err == nil && amount.Hi != 0 {
-		err = shell.Usage("--%s %s: this is too much for a market", name, c.String(name))
+	var bond fsm.Amount
+	if c.String("dispute-bond") != "0" {
+		bond, err = shell.AmountFlag(c, money, "dispute-bond")
 	}
-	*into = amount.Lo
+	if m.DisputeBond = bond.Lo; err == nil && bond.Hi != 0 {
+		err = shell.Usage("--dispute-bond %s: this is too much for a market", c.String("dispute-bond"))
+	}
 	return err
 }
 

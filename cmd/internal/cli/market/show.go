@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -35,7 +36,7 @@ func marketListCommand() *cli.Command {
 				undo = fmt.Sprintf("epoch %d", m.Previous.RollbackUntil)
 			}
 			return []string{
-				m.Market, m.Unit, money.Amount(shell.Number(m.UnitPrice)), phrase.Percent(uint64(m.FeeBps) * 100),
+				m.Market, m.Unit, money.Amount(shell.Number(m.UnitPrice)) + unit.Beside(unit.PerKWh(money, uint64(m.UnitPrice), m.Unit)), phrase.Percent(uint64(m.FeeBps) * 100),
 				phrase.Percent(uint64(m.QuorumThresholdPpm)), silentOracles(m.MarketRow.Parameters(), m.Oracles), settledWhen(reader, m.MarketRow), m.Stage,
 				fmt.Sprint(uint64(m.LastReading)), planned, undo,
 			}
@@ -104,6 +105,9 @@ func (m marketState) text() string {
 		fmt.Fprintf(&b, "  %s\n", line)
 	}
 	fmt.Fprintf(&b, "  Oracles that may be silent: %s.\n", silentOracles(m.MarketRow.Parameters(), m.Oracles))
+	if m.Uncredited {
+		b.WriteString("  It has credited no reading yet, so market set --from-start can still set these for all readings.\n")
+	}
 	before := m.MarketRow.Parameters()
 	for _, next := range m.Scheduled {
 		epoch := uint64(next.ActivationEpoch)
@@ -170,6 +174,8 @@ func changeText(reader words.Describer, change api.MarketChange) string {
 	switch {
 	case change.Before == nil:
 		what = "added the market"
+	case change.ActivationEpoch == 0 && change.UndoneEpoch == nil:
+		what = "set it from the start"
 	case change.UndoneEpoch != nil && *change.UndoneEpoch == change.ActivationEpoch:
 		what = fmt.Sprintf("cancelled the change planned for epoch %d", *change.UndoneEpoch)
 	case change.UndoneEpoch != nil:

@@ -1,7 +1,6 @@
 package market
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -13,11 +12,10 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
-	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
 // marketState is a market as the cluster has it, with the time in which epochs are counted.
@@ -76,15 +74,27 @@ func (m marketState) startOf(epoch uint64) string {
 	return words.Time(at - at%1000)
 }
 
-// changes describes what a new row changes from an epoch on, or returns "" if that is nothing.
+// changes describes what a new row changes from an epoch on, or returns "" if that is nothing. Epoch 0 means from the start.
 // It warns if a row for a later epoch, which was decided before, takes the change back.
 func (m marketState) changes(row genesis.Market, epoch uint64) string {
-	if len(m.words.MarketChanges(m.rowAt(epoch), row)) == 0 {
+	before := m.rowAt(epoch)
+	if len(m.words.MarketChanges(before, row)) == 0 && (epoch > 0 || !m.Uncredited) {
 		return ""
 	}
 	var b strings.Builder
 	b.WriteString(m.difference(row, epoch))
-	fmt.Fprintf(&b, "Epoch %d begins at about %s. All admins must have signed before.\n", epoch, m.startOf(epoch))
+	switch {
+	case epoch > 0:
+		fmt.Fprintf(&b, "Epoch %d begins at about %s. All admins must have signed before.\n", epoch, m.startOf(epoch))
+	case m.Uncredited:
+		b.WriteString("This holds for all readings, also for earlier ones. All admins must have signed before the first one is credited.\n")
+	default:
+		b.WriteString("The cluster will refuse this command: the market exists, and can no longer be set from the start.\n")
+	}
+	if before.Unit != row.Unit {
+		fmt.Fprintf(&b, "CAUTION: meters keep their registers and decimals, so what counted as 1 %s then counts as 1 %s. To convert them, add a market and use tallyvault meter move.\n",
+			phrase.Escape(before.Unit), phrase.Escape(row.Unit))
+	}
 	for _, next := range m.Scheduled {
 		if uint64(next.ActivationEpoch) <= epoch {
 			continue
@@ -97,55 +107,12 @@ func (m marketState) changes(row genesis.Market, epoch uint64) string {
 
 // difference lists the parameters that a new row changes from an epoch on.
 func (m marketState) difference(row genesis.Market, epoch uint64) string {
-	before := m.rowAt(epoch)
-	list := append([][]string{{"parameter", "before", fmt.Sprintf("from epoch %d", epoch)}}, m.words.MarketChanges(before, row)...)
+	before, from := m.rowAt(epoch), fmt.Sprintf("from epoch %d", epoch)
+	if epoch == 0 {
+		from = "from the start"
+	}
+	list := append([][]string{{"parameter", "before", from}}, m.words.MarketChanges(before, row)...)
 	return shell.Table(append(list, []string{"oracles that may be silent", silentOracles(before, m.Oracles), silentOracles(row, m.Oracles)}))
-}
-
-// Compare shows an admin who signs a file what it changes in a market. The file has all
-// parameters, and a changed one is hard to find among them.
-func Compare(c *cli.Context, e envelope.Envelope) {
-	parsed, err := command.Parse(e)
-	if err != nil || !c.IsSet("genesis") {
-		return
-	}
-	var id, none string
-	var changes func(marketState) string
-	switch b := parsed.Body().(type) {
-	case *fsm.SetMarket:
-		id, none = b.Market.Market, "This command changes nothing: the market has these parameters already.\n"
-		changes = func(m marketState) string { return m.changes(b.Market, b.ActivationEpoch) }
-	case *fsm.RollbackMarket:
-		id, none = b.Market, "The cluster will refuse this command: this change can no longer be rolled back.\n"
-		changes = func(m marketState) string { return m.rollback(b.ActivationEpoch) }
-	default:
-		return
-	}
-	m, err := readMarketOnce(c, id)
-	switch {
-	case err != nil:
-		shell.PrintMessage(c, "The parameters in force could not be read from the cluster. Compare all of them yourself.\n\n")
-	case m.exists:
-		shell.PrintMessage(c, "%s\n", cmp.Or(changes(m), none))
-	}
-}
-
-// readMarketOnce reads a market without retries, for the text before signing.
-func readMarketOnce(c *cli.Context, id string) (marketState, error) {
-	key, err := shell.ReadKey(c, shell.ReadingKey(c))
-	if err != nil {
-		return marketState{}, err
-	}
-	node, err := shell.DialWith(c, client.Config{URLs: c.StringSlice("api"), NoRetry: true}, &key)
-	if err != nil {
-		return marketState{}, err
-	}
-	defer node.Close()
-	ctx, cancel := context.WithTimeout(c.Context, shell.TimeToCompare)
-	defer cancel()
-	m, err := readMarket(ctx, c, node, id)
-	m.words.Terminal = shell.OnTerminal(c.App.ErrWriter)
-	return m, err
 }
 
 // silentOracles shows how many oracles of a market may be silent: "1 of 3".

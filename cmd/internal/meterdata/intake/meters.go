@@ -5,18 +5,19 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
-	"strings"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 // Meters reads the rows of these meters. Unregistered meters are missing in the result.
 func Meters(ctx context.Context, node *client.Client, ids []string) (map[string]api.Meter, error) {
-	if len(ids) > fewMeters {
+	if ids = slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return !oracle.ValidID(id) }); len(ids) > fewMeters {
 		return listMeters(ctx, node, ids)
 	}
 	var mu sync.Mutex
@@ -105,16 +106,12 @@ func justBefore(id string) string { return id[:len(id)-1] }
 
 // Decimals returns the decimals of a kWh in a meter's register, given the unit of its
 // market.
-func Decimals(unit string, decimals uint8) (int, error) {
-	switch strings.ToLower(unit) {
-	case "wh":
-		return int(decimals) + 3, nil
-	case "kwh":
-		return int(decimals), nil
-	case "mwh":
-		return int(decimals) - 3, nil
+func Decimals(counted string, decimals uint8) (int, error) {
+	size, ok := unit.Power(unit.KWh, counted)
+	if !ok {
+		return 0, fmt.Errorf("the market counts %s, but a file of interval values has energy", counted)
 	}
-	return 0, fmt.Errorf("the market counts %s, but a file of interval values has energy", unit)
+	return int(decimals) + size, nil
 }
 
 // MarkOf returns the mark of a meter.

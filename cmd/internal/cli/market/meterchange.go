@@ -1,0 +1,207 @@
+package market
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+// meterState is the meters of a list as the cluster has them.
+type meterState struct {
+	meters   map[string]api.Meter
+	market   func(id string) (api.Market, error)
+	calendar *words.Calendar
+}
+
+func readMeterState(c *cli.Context, node *client.Client, l meterList, zone *time.Location) (s meterState, err error) {
+	markets := map[string]api.Market{}
+	s.market = func(id string) (m api.Market, err error) {
+		m, asked := markets[id]
+		if !asked {
+			ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
+			defer cancel()
+			m, _, err = intake.Market(ctx, node, id)
+		}
+		if markets[id] = m; err == nil && m.Market == "" {
+			err = fmt.Errorf("the cluster has no market %.64q; tallyvault market list shows all", id)
+		}
+		return m, err
+	}
+	s.meters, err = readMetersNamed(c, node, l.ids())
+	s.calendar = l.calendar(words.Calendar{Zone: zone, Now: node.Now()})
+	return s, err
+}
+
+// readMetersNamed reads the meters that exist among some ids.
+func readMetersNamed(c *cli.Context, node *client.Client, ids []string) (map[string]api.Meter, error) {
+	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
+	defer cancel()
+	return intake.Meters(ctx, node, ids)
+}
+
+// meter returns a listed meter that must exist.
+func (s meterState) meter(r listedMeter) (api.Meter, error) {
+	m, known := s.meters[r.cells["meter"]]
+	if !known {
+		return m, fmt.Errorf("the cluster has no meter %.64q; tallyvault meter list shows the registered ones", r.cells["meter"])
+	}
+	return m, nil
+}
+
+// differences returns a row for each meter, with the terms that it lacks. A list may be given again after its meters have
+// credited readings, when the cluster no longer shows their starts. It counts these.
+func (s meterState) differences(l meterList, market string) (rows []fsm.MeterChange, unreadStarts uint64, err error) {
+	err = l.each(func(r listedMeter) error {
+		m, known := s.meters[r.cells["meter"]]
+		if l.path != "" && r.cells["start"] != "" && isFixed(m) {
+			r.cells["start"], unreadStarts = "", unreadStarts+1
+		}
+		if !known {
+			r.cells["market"] = cmp.Or(r.cells["market"], market)
+		}
+		ch, err := s.terms(r, m)
+		switch {
+		case err != nil && l.path == "":
+			return shell.Usage("%v", err)
+		case err != nil:
+			return err
+		case known:
+			ch = withoutEqual(ch, m)
+		}
+		rows = append(rows, ch)
+		return refusalOf(ch, m)
+	})
+	return rows, unreadStarts, err
+}
+
+// terms reads the cells of a meter, which is empty if it is new.
+func (s meterState) terms(r listedMeter, m api.Meter) (ch fsm.MeterChange, err error) {
+	if m.Meter == "" {
+		r.cells["interval"] = cmp.Or(r.cells["interval"], usualInterval(r.cells["market"]))
+		if err := r.require("meter"); err != nil {
+			return ch, err
+		}
+		if err := r.require("market", "provider", "payer", "capacity", "interval"); err != nil {
+			return ch, fmt.Errorf("meter %.64q is not registered, and %w", r.cells["meter"], err)
+		}
+	}
+	market, err := s.market(cmp.Or(r.cells["market"], m.Market))
+	switch {
+	case err != nil, r.cells["decimals"] != "":
+	case m.Meter == "":
+		r.cells["decimals"], err = usualDecimals(market.Market, market.Unit, "")
+	default:
+		r.cells["decimals"], err = sameSteps(m, market.Unit)
+	}
+	if err != nil {
+		return ch, err
+	}
+	if ch, err = parseTerms(r.cells, market.Unit, s.calendar); err != nil || m.Meter == "" {
+		return ch, err
+	}
+	return ch, carryOver(&ch, m, market.Unit)
+}
+
+// carryOver states the quantities of a meter that a change leaves out. They are register units, so they would mean
+// something else in another market or with other decimals.
+func carryOver(ch *fsm.MeterChange, m api.Meter, counted string) error {
+	for _, q := range []struct {
+		name string
+		into **uint64
+		old  *uint64
+	}{{"capacity", &ch.Capacity, new(uint64(m.Capacity))}, {"highest", &ch.Highest, new(uint64(m.Highest))}, {"start", &ch.Start, startOf(m)}} {
+		switch {
+		case *q.into != nil || q.old == nil:
+		case *q.old == 0:
+			*q.into = q.old
+		default:
+			n, err := words.ParseQuantity(carried(m, api.Uint64(*q.old), counted), counted, *ch.Decimals)
+			if err != nil {
+				return fmt.Errorf("meter %s cannot keep its %s %w", m.Meter, q.name, err)
+			}
+			*q.into = &n
+		}
+	}
+	return nil
+}
+
+// startOf returns the start of a meter that has credited nothing, or nil if it has none.
+func startOf(m api.Meter) *uint64 {
+	if !m.Fresh || m.Base == nil || m.Base.MeasuredAt != m.CountsFrom {
+		return nil
+	}
+	return new(uint64(m.Base.Register))
+}
+
+// isFixed reports whether the first six terms of a meter can no longer change.
+func isFixed(m api.Meter) bool { return m.Base != nil && !m.Fresh }
+
+// withoutEqual takes the terms out of a change that the meter has already. The start stays if the base is reset.
+func withoutEqual(ch fsm.MeterChange, m api.Meter) fsm.MeterChange {
+	out := fsm.MeterChange{
+		Meter: ch.Meter, Market: unless(ch.Market, m.Market), Provider: unless(ch.Provider, m.Provider), Payer: unless(ch.Payer, m.Payer),
+		Decimals: unless(ch.Decimals, m.Decimals), CountsFrom: unless(ch.CountsFrom, m.CountsFrom), Capacity: unless(ch.Capacity, uint64(m.Capacity)),
+		IntervalMs: unless(ch.IntervalMs, m.IntervalMs), Until: unless(ch.Until, m.Until), Highest: unless(ch.Highest, uint64(m.Highest)),
+	}
+	if old := startOf(m); resets(out) || old == nil || unless(ch.Start, *old) != nil {
+		out.Start = ch.Start
+	}
+	return out
+}
+
+func unless[T comparable](stated *T, old T) *T {
+	if stated == nil || *stated == old {
+		return nil
+	}
+	return stated
+}
+
+// resets reports whether a change without equal terms resets the base of its meter.
+func resets(ch fsm.MeterChange) bool {
+	return cmp.Or(ch.Market, ch.Provider, ch.Payer) != nil || ch.Decimals != nil || ch.CountsFrom != nil || ch.Start != nil
+}
+
+// refusalOf returns why a change without equal terms cannot or must not apply to a meter, which is empty if it is new.
+func refusalOf(ch fsm.MeterChange, m api.Meter) error {
+	var base api.Base
+	switch id := phrase.Quote(ch.Meter); {
+	case resets(ch) && isFixed(m):
+		return fmt.Errorf("meter %s has a reading that counts, so its market, parties, decimals, start and counts from are fixed. "+
+			"Give it a successor (tallyvault meter move --meter %[1]s), or a new register (tallyvault meter exchange --meter %[1]s)", id)
+	case resets(ch) && m.Pending > 0:
+		return fmt.Errorf("meter %s still has %s. Wait until the oracles have closed them: tallyvault explain meter/%[1]s", id, phrase.Count(uint64(m.Pending), "open reading"))
+	case ch.Until != nil && m.Base != nil && m.Until == movedEnd(m):
+		return fmt.Errorf("meter %s was moved, and with another end it would be paid for the units of its successor", ch.Meter)
+	case ch.Start != nil:
+		base = api.Base{Register: api.Uint64(*ch.Start), MeasuredAt: *cmp.Or(ch.CountsFrom, &m.CountsFrom)}
+	case !resets(ch) && m.Base != nil:
+		base = *m.Base
+	}
+	if until := *cmp.Or(ch.Until, &m.Until); until != 0 && until < base.MeasuredAt {
+		return fmt.Errorf("meter %s counts up to %s already, so it cannot end at %s: name a later time", ch.Meter, words.Time(base.MeasuredAt), words.Time(until))
+	}
+	if highest := *cmp.Or(ch.Highest, new(uint64(m.Highest))); highest != 0 && highest < uint64(base.Register) && cmp.Or(ch.Highest, ch.Start) != nil {
+		return fmt.Errorf("the register of meter %s is above the highest one, so no reading could count; to end the meter: tallyvault meter retire", ch.Meter)
+	}
+	return nil
+}
+
+// endOf returns the time at which a meter is retired if none is given. Its newest reading still counts, and an earlier end stays.
+func endOf(m api.Meter, now time.Time) int64 {
+	end := now.UnixMilli()
+	if newest := intake.MarkOf(m); newest != nil {
+		end = max(end, newest.MeasuredAt)
+	}
+	return min(end, cmp.Or(m.Until, end))
+}

@@ -1,0 +1,169 @@
+package market
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+// meterComparison compares changes with the meters and markets of the cluster.
+type meterComparison struct {
+	meters  map[string]api.Meter
+	units   map[string]string // of the markets
+	money   phrase.Money
+	verbose bool
+}
+
+func readComparison(ctx context.Context, c *cli.Context, node *client.Client, rows []fsm.MeterChange) (k meterComparison, err error) {
+	k = meterComparison{units: map[string]string{}, verbose: c.Bool("verbose")}
+	if k.money, err = shell.ClusterMoney(ctx, c, node); err != nil {
+		return k, err
+	}
+	markets, err := shell.FetchMarkets(ctx, node)
+	if err != nil {
+		return k, err
+	}
+	for _, m := range markets {
+		k.units[m.Market] = m.Unit
+	}
+	var ids []string
+	for _, ch := range rows {
+		ids = append(ids, ch.Meter)
+	}
+	k.meters, err = intake.Meters(ctx, node, ids)
+	return k, err
+}
+
+// text lists the terms of known meters before and after, the sizes of new ones, and what a signer must heed.
+func (k meterComparison) text(rows []fsm.MeterChange) string {
+	var table [][]string
+	var cautions []string
+	added := map[string][]fsm.MeterChange{}
+	for _, ch := range rows {
+		m, known := k.meters[ch.Meter]
+		if known {
+			ch = withoutEqual(ch, m)
+			table, cautions = append(table, k.changedTerms(ch, m)...), append(cautions, k.cautions(ch, m)...)
+		} else if ch.Market != nil && ch.Capacity != nil && ch.Decimals != nil {
+			added[*ch.Market] = append(added[*ch.Market], ch)
+		}
+	}
+	var b strings.Builder
+	if len(table) > 0 {
+		lines := strings.SplitAfter(words.Columns(append([][]string{{"meter", "term", "before", "after"}}, table...)), "\n")
+		b.WriteString(k.shortened(lines[:len(lines)-1]))
+	}
+	for _, market := range slices.Sorted(maps.Keys(added)) {
+		b.WriteString(sizesInKWh(added[market], k.units[market]))
+	}
+	return b.String() + k.shortened(cautions)
+}
+
+func (k meterComparison) shortened(lines []string) string {
+	if more := len(lines) - signing.ShownProblems; more > 0 && !k.verbose {
+		return strings.Join(lines[:signing.ShownProblems], "") + fmt.Sprintf("and %d more; --verbose lists all\n", more)
+	}
+	return strings.Join(lines, "")
+}
+
+// changedTerms returns a row for each term of a meter that changes.
+func (k meterComparison) changedTerms(ch fsm.MeterChange, m api.Meter) (rows [][]string) {
+	before := fsm.MeterChange{
+		Market: &m.Market, Provider: &m.Provider, Payer: &m.Payer, Decimals: &m.Decimals, CountsFrom: &m.CountsFrom, Start: startOf(m),
+		Capacity: new(uint64(m.Capacity)), IntervalMs: &m.IntervalMs, Until: &m.Until, Highest: new(uint64(m.Highest)),
+	}
+	after := fsm.MeterChange{
+		Market: cmp.Or(ch.Market, before.Market), Provider: cmp.Or(ch.Provider, before.Provider), Payer: cmp.Or(ch.Payer, before.Payer),
+		Decimals: cmp.Or(ch.Decimals, before.Decimals), CountsFrom: cmp.Or(ch.CountsFrom, before.CountsFrom), Start: ch.Start,
+		Capacity: cmp.Or(ch.Capacity, before.Capacity), IntervalMs: cmp.Or(ch.IntervalMs, before.IntervalMs),
+		Until: cmp.Or(ch.Until, before.Until), Highest: cmp.Or(ch.Highest, before.Highest),
+	}
+	if !resets(ch) {
+		after.Start = before.Start
+	}
+	old := words.MeterTerms(before, m.Unit)
+	for i, term := range words.MeterTerms(after, k.units[*after.Market]) {
+		if term != old[i] {
+			rows = append(rows, []string{m.Meter, term.Name, cmp.Or(old[i].Value, none), cmp.Or(term.Value, none)})
+		}
+	}
+	return rows
+}
+
+// cautions names what a change without equal terms loses, or why it fails.
+func (k meterComparison) cautions(ch fsm.MeterChange, m api.Meter) (lines []string) {
+	add := func(format string, args ...any) {
+		lines = append(lines, "CAUTION: "+fmt.Sprintf(format, args...)+".\n")
+	}
+	if err := refusalOf(ch, m); err != nil {
+		add("%v", err)
+		return lines
+	}
+	if resets(ch) && ch.Start == nil && m.Base != nil {
+		add("meter %s loses its base of %s. Its next reading becomes the baseline, and credits nothing", m.Meter, quantityOf(m, m.Base.Register))
+	}
+	if ch.Until == nil || *ch.Until == 0 {
+		return lines
+	}
+	if m.Waiting > 0 {
+		add("meter %s has %s. They are never paid, unless a reading that is measured by its end credits them", m.Meter, k.waiting(m))
+	}
+	switch open := phrase.Count(uint64(m.Pending), "open reading"); {
+	case m.Newest != nil && m.Newest.MeasuredAt > *ch.Until:
+		add("meter %s has %s, the newest measured %s. Those after its end will be rejected", m.Meter, open, words.Time(m.Newest.MeasuredAt))
+	case m.Pending > 0:
+		add("meter %s has %s from before its end, which can still be paid", m.Meter, open)
+	}
+	return lines
+}
+
+func (k meterComparison) waiting(m api.Meter) string {
+	return quantityOf(m, m.Waiting) + " for " + k.money.Amount(m.WaitingGross) + " that wait for room below a ceiling"
+}
+
+// rebase describes the register of a meter before and after a rebase.
+func (k meterComparison) rebase(b *fsm.RebaseMeter) (text string) {
+	m := k.meters[b.Meter]
+	if m.Base == nil {
+		return ""
+	}
+	if m.Span != nil {
+		text = phrase.Count(uint64(m.Span.Readings), "credited reading") + " of the old device will be settled first.\n"
+	}
+	text += fmt.Sprintf("Old device: settled up to %s, measured %s. What it counted later is never paid.\nNew device: paid from %s on, measured %s.\n",
+		registerText(m, m.Base.Register), words.Time(m.Base.MeasuredAt), registerText(m, api.Uint64(b.Register)), words.Time(b.MeasuredAt))
+	if m.Waiting > 0 {
+		text += fmt.Sprintf("CAUTION: meter %s has %s. A rebase drops them, so they are never paid.\n", m.Meter, k.waiting(m))
+	}
+	return text
+}
+
+// sizesInKWh states the capacities and steps of new meters in kWh, if their market has a larger unit.
+func sizesInKWh(added []fsm.MeterChange, counted string) string {
+	if unit.InKWh("0", counted) == "" {
+		return ""
+	}
+	var b strings.Builder
+	for _, group := range words.GroupMeters(added, func(ch fsm.MeterChange) uint8 { return *ch.Decimals }) {
+		byCapacity := func(a, b fsm.MeterChange) int { return cmp.Compare(*a.Capacity, *b.Capacity) }
+		size := func(n uint64) string { return unit.Quantity(n, *group[0].Decimals, counted) }
+		fmt.Fprintf(&b, "%s in steps of %s, with a capacity of %s an hour.\n", phrase.Count(uint64(len(group)), "new meter"), size(1),
+			words.Between(size(*slices.MinFunc(group, byCapacity).Capacity), size(*slices.MaxFunc(group, byCapacity).Capacity)))
+	}
+	return b.String()
+}

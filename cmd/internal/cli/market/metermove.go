@@ -1,0 +1,166 @@
+package market
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+func meterMoveCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "move",
+		Usage: "retire meters, and register successors in another market or with other parties",
+		Description: `A move takes two commands. The first retires the meter. When its readings are closed, the second
+registers the successor, which starts at the last register and its time. So every unit is paid
+once. In a market of another unit the register is converted, and counts the same steps.
+
+   tallyvault meter move --meter roof-1 --to-payer town --successor roof-1b --key ann.key --genesis genesis.json --post
+   tallyvault meter move --file meters.csv --to-market mwh --key ann.key --genesis genesis.json --post
+
+With --post, run the same command again after the first approval. You can always run it again: it
+goes on where it stopped. A file has the column "meter", and may have columns for the flags
+successor, to market, to provider, to payer and until. Afterwards the gateway must send under
+the id of the successor.` + signing.ThresholdHelp,
+		Flags: meterListFlags(
+			&cli.StringFlag{Name: "to-market", Usage: "`ID` of the successor's market"},
+			&cli.StringFlag{Name: "to-provider", Usage: "`NAME` of the successor's provider"},
+			&cli.StringFlag{Name: "to-payer", Usage: "`NAME` of the successor's payer"},
+			&cli.StringFlag{Name: "successor", Usage: "`ID` of the successor (default: the old one, a dot, and the new market or party, such as roof-1.mwh)"},
+			&cli.StringFlag{Name: "decimals", Usage: "decimals of the successor (default: those for the same steps)"},
+			untilFlag(" (default: now; for a meter that still sends, after the time to sign)"),
+			&cli.DurationFlag{Name: "wait", Value: time.Minute, Usage: "how long to wait until the readings are closed"},
+		),
+		Before: shell.NeedsAnd(checkNamedMeters, "genesis"),
+		Action: withoutTimeout(meterMove),
+	}
+}
+
+func meterMove(c *cli.Context, node *client.Client) error {
+	l, s, err := namedMeters(c, node, "meter", "successor", "to market", "to provider", "to payer", "until")
+	if err != nil {
+		return err
+	}
+	moves, err := s.moves(c, node, l)
+	if err != nil {
+		return err
+	}
+	if moves = leaveOut(c, moves, ", moved already", func(m move) bool { return m.done }); len(moves) == 0 {
+		return nil
+	}
+	if err := checkSuccessors(c, node, moves); err != nil {
+		return err
+	}
+	if open := slices.DeleteFunc(slices.Clone(moves), func(m move) bool { return m.old.Until == m.until }); len(open) > 0 {
+		shell.PrintMessage(c, "Step 1 of 2: the retirement.\n")
+		if err := l.sendMoves(c, node, open, move.retirement); err != nil {
+			return err
+		}
+	}
+	if s.meters, err = awaitClosed(c, node, l, moves); err != nil || s.meters == nil {
+		return err
+	}
+	if moves, err = s.moves(c, node, l); err != nil {
+		return err
+	}
+	shell.PrintMessage(c, "Step 2 of 2: a successor gets every unit after the last credited reading. Gateways must then send under its id.\n")
+	return l.sendMoves(c, node, slices.DeleteFunc(moves, func(m move) bool { return m.done }), move.succession)
+}
+
+// sendMoves signs and sends one step of the moves for which it is not posted yet.
+func (l meterList) sendMoves(c *cli.Context, node *client.Client, moves []move, step func(move) []fsm.MeterChange) error {
+	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
+	defer cancel()
+	waiting := postedChanges(ctx, c, node)
+	var rows []fsm.MeterChange
+	for _, m := range leaveOut(c, moves, ", "+postedAlready, func(m move) bool { return waiting[m.old.Meter].Until != nil }) {
+		rows = append(rows, step(m)...)
+	}
+	return l.sendChanges(c, rows)
+}
+
+// awaitClosed waits until the meters have ended and their readings are closed, and returns the meters of the list as they
+// are then. It returns none if a retirement still needs signatures.
+func awaitClosed(c *cli.Context, node *client.Client, l meterList, moves []move) (map[string]api.Meter, error) {
+	for limit := node.Now().Add(c.Duration("wait")); ; {
+		now := node.Now()
+		meters, err := readMetersNamed(c, node, l.ids())
+		if err != nil {
+			return nil, err
+		}
+		var open error
+		for _, m := range moves {
+			switch old := meters[m.old.Meter]; {
+			case old.Until != m.until:
+				shell.PrintMessage(c, "The move is not finished. When the retirement has taken effect, run the same command again for step 2.\n")
+				return nil, nil
+			case old.Until > limit.UnixMilli():
+				return nil, shell.WithAdvice(fmt.Errorf("meter %s accepts readings until %s", old.Meter, words.Time(old.Until)), "Run the same command again after that time, for step 2.")
+			case old.Until > now.UnixMilli() || old.Pending > 0:
+				open = fmt.Errorf("meter %s is retired, and still has %s", old.Meter, phrase.Count(uint64(old.Pending), "open reading"))
+			}
+		}
+		if open == nil {
+			return meters, nil
+		}
+		if now.After(limit) {
+			return nil, shell.WithAdvice(open, "When the oracles have closed them, run the same command again for step 2.")
+		}
+		select {
+		case <-c.Context.Done():
+			return nil, c.Context.Err()
+		case <-time.After(time.Second):
+		}
+	}
+}
+
+// checkSuccessors finds out before the retirement whether the parties exist. It warns of what would stop or change payments.
+func checkSuccessors(c *cli.Context, node *client.Client, moves []move) error {
+	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
+	defer cancel()
+	keys, err := client.ReadAll(ctx, node, api.GetKeys, nil)
+	if err != nil {
+		return fmt.Errorf("requesting the providers and payers: %w", err)
+	}
+	roles, agreed := map[string]string{}, map[[3]string]bool{}
+	for _, k := range keys {
+		roles[k.Principal] = k.Role
+	}
+	agreements, _ := client.ReadAll(ctx, node, api.GetAgreements, nil) // an older node has none
+	for _, a := range agreements {
+		for _, line := range a.Lines {
+			agreed[[3]string{a.Payer, a.Provider, line.Market}] = true
+		}
+	}
+	var warnings []string
+	for _, m := range moves {
+		payer, provider, market := *m.successor.Payer, *m.successor.Provider, *m.successor.Market
+		for role, id := range map[string]string{genesis.RolePayer: payer, genesis.RoleProvider: provider} {
+			if roles[id] != role {
+				return shell.WithAdvice(fmt.Errorf("%s %q is not registered: check the spelling, or register it first", role, id), "Nothing was signed.")
+			}
+		}
+		if agreed[[3]string{m.old.Payer, m.old.Provider, m.old.Market}] && !agreed[[3]string{payer, provider, market}] {
+			warnings = append(warnings, fmt.Sprintf("%s/%s has no agreement for market %s, so successors are paid at the market's price, without a ceiling", payer, provider, market))
+		}
+		if m.unattended {
+			warnings = append(warnings, fmt.Sprintf("no oracle has a weight in market %s, so it refuses readings: tallyvault oracle weight --market %[1]s", market))
+		}
+	}
+	slices.Sort(warnings)
+	for _, text := range slices.Compact(warnings) {
+		shell.PrintMessage(c, "warning: %s\n", text)
+	}
+	return nil
+}

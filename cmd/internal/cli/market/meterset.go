@@ -1,0 +1,210 @@
+package market
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"reflect"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+// setTitles are the columns of a sheet for meter set. All but the first and the last are flags too.
+var setTitles = []string{"meter", "market", "provider", "payer", "capacity", "interval", "decimals", "counts from", "start", "until", "highest", "unit"}
+
+func meterSetCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "set",
+		Usage: "create the command that changes meters, and registers unknown ones",
+		Description: `Name meters with --meter, or up to 10,000 in a CSV or xlsx file whose titles are those of the
+flags. The flags fill its empty cells. A term that is not given stays, and meters that have
+these terms already are left out. A number is in the unit of the market, unless it has its own.
+
+Capacity, interval, until and highest can always change. The other terms are fixed once the
+meter has credited a reading; then "tallyvault meter move" gives it a successor.
+
+   tallyvault meter set --meter roof-1 --meter roof-2 --capacity 12kW --key ann.key --genesis genesis.json --post
+   tallyvault meter set --meter roof-3 --provider sunny --payer city --capacity 5kW \
+      --start 1200.5kWh --counts-from 2026-11-01 --key ann.key --genesis genesis.json --post
+   tallyvault meter set --file meters.csv --key ann.key --genesis genesis.json --post
+
+With --start, the first reading is paid from this register on. Without it, that reading is the
+baseline. A meter with --start 0 --highest 1 --decimals 0 is paid once.` + signing.ThresholdHelp,
+		Flags: meterListFlags(append(termFlags(),
+			&cli.StringFlag{Name: "market", Usage: "`ID` of the market (default for a new meter: energy)"},
+			&cli.StringFlag{Name: "start", Usage: "register at --counts-from, such as 1200.5kWh"},
+			&cli.StringFlag{Name: "highest", Usage: "highest register that is accepted, or none"},
+			untilFlag(", or none"),
+		)...),
+		Before: shell.NeedsAnd(checkNamedMeters, "genesis"),
+		Action: withoutTimeout(meterSet),
+	}
+}
+
+func meterRetireCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "retire",
+		Usage: "create the command that retires meters",
+		Description: `Readings that are measured after --until are refused. Earlier ones are still accepted and paid.
+Units that wait below a ceiling need a reading, so they are never paid afterwards.
+
+   tallyvault meter retire --meter roof-1 --key ann.key --genesis genesis.json --post
+   tallyvault meter retire --file meters.csv --until 2036-12-31 --key ann.key --genesis genesis.json --post
+
+The cluster refuses a time before the meter's last credited reading. If the meter still sends,
+name a time by which all admins have signed. To undo a retirement: meter set --until none.` + signing.ThresholdHelp,
+		Flags:  meterListFlags(untilFlag(" (default: now)")),
+		Before: shell.NeedsAnd(checkNamedMeters, "genesis"),
+		Action: withoutTimeout(meterRetire),
+	}
+}
+
+func meterListFlags(own ...cli.Flag) []cli.Flag {
+	own = append([]cli.Flag{&cli.StringSliceFlag{Name: "meter", Usage: "`ID` of a meter, repeatable"}, meterFileFlag()}, own...)
+	return signing.ThresholdFlags(append(own, &cli.StringFlag{Name: "tz", Value: "UTC", Usage: "time `ZONE` of days, such as Africa/Nairobi or +03:00"})...)
+}
+
+func untilFlag(more string) cli.Flag {
+	return &cli.StringFlag{Name: "until", Usage: "last day or `TIME` of measuring, such as 2026-12-31 or 2026-12-31T18:00:00Z" + more}
+}
+
+func checkNamedMeters(c *cli.Context) error {
+	if c.IsSet("meter") == c.IsSet("file") {
+		return shell.Usage("give either --meter or --file")
+	}
+	return nil
+}
+
+// withoutTimeout is [shell.Connected] for work that goes on after a question. Each of its steps has the whole --timeout.
+func withoutTimeout(work func(*cli.Context, *client.Client) error) cli.ActionFunc {
+	return shell.Connected(func(_ context.Context, c *cli.Context, node *client.Client) error { return work(c, node) })
+}
+
+// namedMeters returns the meters of --meter or --file with these columns, and what the cluster knows of them. Flags fill empty cells.
+func namedMeters(c *cli.Context, node *client.Client, titles ...string) (l meterList, s meterState, err error) {
+	zone, err := intervals.ParseZone(c.String("tz"))
+	if err != nil {
+		return l, s, shell.Usage("--tz: %v", err)
+	}
+	for _, id := range c.StringSlice("meter") {
+		l.rows = append(l.rows, listedMeter{cells: map[string]string{"meter": id}})
+	}
+	if c.IsSet("file") {
+		if l, err = readMeterFile(c, c.String("file"), meterColumns(1, "kWh", titles...)); err != nil {
+			return l, s, err
+		}
+	}
+	for _, r := range l.rows {
+		for _, title := range titles[1:] {
+			r.cells[title] = cmp.Or(r.cells[title], c.String(strings.ReplaceAll(title, " ", "-")))
+		}
+	}
+	s, err = readMeterState(c, node, l, zone)
+	return l, s, err
+}
+
+func meterSet(c *cli.Context, node *client.Client) error {
+	l, s, err := namedMeters(c, node, setTitles...)
+	if err != nil {
+		return err
+	}
+	rows, err := s.changes(c, node, l, "energy")
+	if err != nil {
+		return err
+	}
+	return l.sendChanges(c, rows)
+}
+
+func meterRetire(c *cli.Context, node *client.Client) error {
+	l, s, err := namedMeters(c, node, "meter", "until")
+	if err != nil {
+		return err
+	}
+	err = l.each(func(r listedMeter) error {
+		m, err := s.meter(r)
+		if strings.EqualFold(r.cells["until"], none) {
+			return fmt.Errorf("a retirement needs a time; to undo one: tallyvault meter set --meter %s --until none", phrase.Quote(m.Meter))
+		}
+		if r.cells["until"] == "" {
+			r.cells["until"] = time.UnixMilli(endOf(m, s.calendar.Now)).UTC().Format(time.RFC3339Nano)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	rows, err := s.changes(c, node, l, "")
+	if err != nil {
+		return err
+	}
+	return l.sendChanges(c, rows)
+}
+
+// MeterCommands reads a sheet as meter set does, and returns the commands without their headers. market is that of new
+// meters for which the sheet names none, and zone that of its days. The parties need not be registered yet.
+func MeterCommands(c *cli.Context, node *client.Client, path, market string, zone *time.Location) ([]*fsm.SetMeters, error) {
+	l, err := readMeterFile(c, path, meterColumns(1, "kWh", setTitles...))
+	if err != nil {
+		return nil, err
+	}
+	s, err := readMeterState(c, node, l, zone)
+	if err != nil {
+		return nil, err
+	}
+	rows, err := s.changes(c, node, l, market)
+	return splitChanges(rows), err
+}
+
+// changes returns the rows that give the meters their listed terms, without those that are posted. market is that of new meters.
+func (s meterState) changes(c *cli.Context, node *client.Client, l meterList, market string) ([]fsm.MeterChange, error) {
+	rows, unreadStarts, err := s.differences(l, market)
+	if err != nil {
+		return nil, err
+	}
+	if unreadStarts > 0 {
+		shell.PrintMessage(c, "not read: the start of %s, which is fixed since a reading was credited\n", phrase.Count(unreadStarts, "meter"))
+	}
+	rows = leaveOut(c, rows, " with these terms already", func(ch fsm.MeterChange) bool { return ch == fsm.MeterChange{Meter: ch.Meter} })
+	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
+	defer cancel()
+	waiting := postedChanges(ctx, c, node)
+	rows = leaveOut(c, rows, ", "+postedAlready, func(ch fsm.MeterChange) bool {
+		ch.CountsFrom = cmp.Or(ch.CountsFrom, waiting[ch.Meter].CountsFrom) // the usual one comes from the clock
+		return reflect.DeepEqual(ch, waiting[ch.Meter])
+	})
+	from, err := usualCountsFrom(c)
+	for i, ch := range rows {
+		if _, known := s.meters[ch.Meter]; !known && ch.Start == nil && ch.CountsFrom == nil && from != 0 {
+			rows[i].CountsFrom = &from
+		}
+	}
+	return rows, err
+}
+
+func splitChanges(rows []fsm.MeterChange) (list []*fsm.SetMeters) {
+	for _, part := range splitMeters("set_meters", rows, func(part []fsm.MeterChange) any { return &fsm.SetMeters{Meters: part} }) {
+		list = append(list, &fsm.SetMeters{Meters: part})
+	}
+	return list
+}
+
+// sendChanges signs and sends changes of the meters in the list.
+func (l meterList) sendChanges(c *cli.Context, rows []fsm.MeterChange) error {
+	parts := splitChanges(rows)
+	if len(parts) == 0 {
+		shell.PrintMessage(c, "Nothing to sign.\n")
+		return nil
+	}
+	return l.send(c, "set_meters", len(parts), func(i int, h fsm.ThresholdHeader) any {
+		return &fsm.SetMeters{ThresholdHeader: h, Meters: parts[i].Meters}
+	}, func(i, row int) string { return parts[i].Meters[row].Meter })
+}
