@@ -53,13 +53,13 @@ func (a *auditor) run(ctx context.Context) {
 // compare reads the journal up to a state and compares the books with its ledger.
 func (a *auditor) compare(ctx context.Context, view *fsm.View) error {
 	if a.books == nil {
-		a.books = audit.NewBooks()
+		a.books = audit.NewJournalBooks(view.Genesis())
 	}
 	if err := a.readTo(ctx, view.TreeSize(), a.addLeaf); err != nil {
 		return err
 	}
 	began := time.Now()
-	if err := a.books.CheckLedger(view.Ledger()); err != nil {
+	if err := a.books.CheckState(view); err != nil {
 		return fmt.Errorf("compare the books with the ledger at %d leaves: %w", a.read, err)
 	}
 	pause(ctx, time.Since(began)*(a.share-1))

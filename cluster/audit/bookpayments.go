@@ -59,7 +59,7 @@ func expected(r *fsm.DisbursementReceipt, reserved bool) transfers {
 	case "execute":
 		return transfers{{"treasury/reserved", held}}
 	case "finalize":
-		if len(r.Destination) > 6 && r.Destination[:6] == "payee/" {
+		if isPayee(r.Destination) {
 			return transfers{{held, r.Destination}, {r.Destination, "leaving"}}
 		}
 		return transfers{{held, r.Destination}}
@@ -78,14 +78,21 @@ func expected(r *fsm.DisbursementReceipt, reserved bool) transfers {
 func (b *Books) withdrawal(r *fsm.WithdrawalReceipt) error {
 	p := b.withdrawals[r.Withdrawal]
 	if p == nil {
-		p = &payment{amount: r.Amount}
+		p = &payment{amount: r.Amount, account: r.Account}
 		b.Withdrawals++
 	}
 	if r.Step != p.step+1 || p.amount != r.Amount {
 		return fmt.Errorf("withdrawal %s: step %d of %v follows step %d of %v", r.Withdrawal, r.Step, r.Amount, p.step, p.amount)
 	}
+	if r.Action == "recall" && isPayee(p.account) { // the money of a payee returns to the treasury
+		p.account = "treasury"
+	}
 	var want transfers
 	switch {
+	case r.Account != p.account:
+		return fmt.Errorf("withdrawal %s, %s names the account %s, want %s", r.Withdrawal, r.Action, r.Account, p.account)
+	case r.Action == "recall" && p.status != "requested" && p.status != "failed":
+		return fmt.Errorf("withdrawal %s is recalled in the state %q", r.Withdrawal, p.status)
 	case r.Action == "withdraw" && r.By != "":
 		want = transfers{{r.Account, "leaving"}}
 	case r.Action == "recall":

@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"fmt"
 	"math/big"
 	"strings"
@@ -16,12 +17,13 @@ import (
 // nodes.
 type Books struct {
 	balances      map[string]*big.Int
-	settlements   map[string]heldAmounts       // by settlement, until its release
-	settled       map[string]map[uint64]uint64 // by market: a bitmap of the settlements that were ever held
+	settlements   map[string]heldAmounts // by settlement, until its release
+	settled       settlementSet          // those that were ever held
 	disbursements map[fsm.Identity]*payment
 	withdrawals   map[fsm.Identity]*payment
 	disputes      map[string]disputedAmounts // by dispute, until its end
 	fines         map[string]*big.Int        // by provider: what it owes
+	terms         *terms                     // nil unless the books receive every receipt
 
 	// OnTransfer, unless nil, is called for every transfer, in the order of the
 	// receipts.
@@ -38,6 +40,7 @@ type Books struct {
 type payment struct {
 	step     uint64
 	status   string
+	account  string // of a withdrawal
 	amount   fsm.Amount
 	reserved bool
 }
@@ -48,10 +51,10 @@ type heldAmounts struct {
 	net, fee fsm.Amount
 }
 
-// NewBooks returns the books of a cluster without receipts.
+// NewBooks returns the books of a cluster without receipts. They need only the kinds of receipts that can move money.
 func NewBooks() *Books {
 	return &Books{
-		balances: map[string]*big.Int{}, settlements: map[string]heldAmounts{}, settled: map[string]map[uint64]uint64{},
+		balances: map[string]*big.Int{}, settlements: map[string]heldAmounts{}, settled: settlementSet{},
 		disbursements: map[fsm.Identity]*payment{}, withdrawals: map[fsm.Identity]*payment{},
 		disputes: map[string]disputedAmounts{}, fines: map[string]*big.Int{},
 	}
@@ -62,7 +65,7 @@ func NewBooks() *Books {
 func (b *Books) Record(body any) error {
 	legs, err := Transfers(body)
 	if err == nil {
-		err = b.check(body, legs)
+		err = cmp.Or(b.check(body, legs), b.terms.record(body))
 	}
 	for i := 0; i < len(legs) && err == nil; i++ {
 		err = b.move(legs[i].From, legs[i].To, legs[i].Amount)
@@ -157,14 +160,10 @@ func (b *Books) settlement(r *fsm.SettlementReceipt, legs []fsm.ReceiptLeg) erro
 	if r.Status != fsm.StatusHeld {
 		return nil
 	}
-	if b.settled[r.Market] == nil {
-		b.settled[r.Market] = map[uint64]uint64{}
-	}
-	word, bit := r.Settlement/64, uint64(1)<<(r.Settlement%64)
-	if b.settled[r.Market][word]&bit != 0 {
+	if b.settled.has(r.Market, r.Settlement) {
 		return fmt.Errorf("settlement %s is held twice", key)
 	}
-	b.settled[r.Market][word] |= bit
+	b.settled.add(r.Market, r.Settlement)
 	b.settlements[key] = heldAmounts{r.Provider, legs[0].Amount, legs[1].Amount}
 	b.Settlements++
 	return nil

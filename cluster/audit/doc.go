@@ -27,6 +27,25 @@
 //     that none is held or released twice; the steps and transfers of each disbursement and
 //     withdrawal, including reservations and rollbacks; and that only external accounts have
 //     a negative balance.
+//   - The books also agree with the state about the rows of rules 2, and no receipt breaks one.
+//
+// # Rules 2
+//
+//   - Agreements: versions, ceilings, and the used amount in the state and in each notice of a cut. No
+//     settlement lifts it above a ceiling that can hold for its time.
+//   - Budgets: amounts, periods and what is spent. No execution exceeds one.
+//   - Payout accounts: no request and no payout goes elsewhere, and a payout without a request has one.
+//     Only the comparison of two addresses is that of package treasury.
+//   - Debits, recalls and payouts: each has the receipt of its command, and each reference counts once. The
+//     treasury's sums debited and compensated follow from them.
+//   - Owed payouts: each is paid or dropped once, with its account and amount. No disbursement reserves
+//     the money that is set aside for them.
+//
+// Receipts leave two things open. Rules 1 write none for an owed payout, so the books accept such rows if the
+// journal can have them. And in mode batch, readings count against a ceiling before their receipt. The books take these open
+// spans from the state. They cannot know whether a meter's first settlement after an agreement began is an agreed
+// one, so the used amount may lie between two sums. A market counts as one in mode batch once set_market has
+// changed it, because that receipt does not state the mode.
 //
 // # Result
 //

@@ -44,7 +44,7 @@ func newAudit(c Config) (*audit, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &audit{config: c, machine: machine, books: NewBooks()}
+	a := &audit{config: c, machine: machine, books: NewJournalBooks(c.Genesis)}
 	a.keys.Store(machine.Keys())
 	if c.Checkpoint != nil {
 		a.checkNote(c.Checkpoint)
@@ -260,7 +260,7 @@ func (a *audit) summarize() {
 	r.Conserved = v.Conserved() == nil
 	r.Books = *a.books
 	if r.FirstMismatch == nil {
-		if err := a.books.CheckLedger(v.Ledger()); err != nil {
+		if err := a.books.CheckState(v); err != nil {
 			_ = a.mismatch(r.Leaves, nil, nil, "at the end the ledger disagrees with the receipts: %v", err)
 		}
 	}

@@ -58,13 +58,9 @@ func thresholdTransfers(r *fsm.ThresholdReceipt) ([]fsm.ReceiptLeg, error) {
 	if r.Command != fsm.TypeDeposit.String() {
 		return nil, nil
 	}
-	facts := map[string]string{}
-	for _, f := range r.Facts {
-		facts[f.Name] = f.Value
-	}
-	v, ok := new(big.Int).SetString(facts["amount"], 10)
+	v, ok := new(big.Int).SetString(r.Fact("amount"), 10)
 	if !ok || v.Sign() <= 0 || v.BitLen() > 128 {
-		return nil, fmt.Errorf("deposit %s has the invalid amount %q", r.Identity, facts["amount"])
+		return nil, fmt.Errorf("deposit %s has the invalid amount %q", r.Identity, r.Fact("amount"))
 	}
-	return []fsm.ReceiptLeg{{From: "external/" + facts["asset"], To: facts["account"], Amount: uint128.FromBig(v)}}, nil
+	return []fsm.ReceiptLeg{{From: "external/" + r.Fact("asset"), To: r.Fact("account"), Amount: uint128.FromBig(v)}}, nil
 }

@@ -1,0 +1,252 @@
+package audit
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"math/big"
+	"slices"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/oracle"
+)
+
+// An agreementBook follows the used amounts of agreements.
+//
+// No receipt states whether a settlement is agreed: that follows from the lines at the time when its readings closed.
+// In mode batch they close before the receipt. So the first settlement of a meter is doubtful if the beginning of the
+// lines has changed in between.
+type agreementBook struct {
+	rows           map[pair]*agreement
+	realTime       map[string]bool // markets that are known never to have had mode batch
+	sure, doubtful settlementSet
+}
+
+type pair struct{ payer, provider string }
+
+func (p pair) String() string { return "agreement " + p.payer + "/" + p.provider }
+
+type agreement struct {
+	versions       []ceiling
+	markets        map[string]*beginning // that ever had a line
+	sure, doubtful big.Int               // gross less refunds
+}
+
+// A ceiling is that of one version.
+type ceiling struct {
+	since  int64
+	amount *big.Int // nil for none
+}
+
+// A beginning is the time after which the readings of a market are agreed.
+type beginning struct {
+	from, earliest int64           // now, and in any version
+	settled        map[string]bool // meters with a settlement since from changed
+}
+
+func newAgreementBook(g *genesis.Signed) agreementBook {
+	b := agreementBook{map[pair]*agreement{}, map[string]bool{}, settlementSet{}, settlementSet{}}
+	for _, m := range g.Markets {
+		b.realTime[m.Market] = m.Mode == oracle.ModeRealTime
+	}
+	return b
+}
+
+func (b agreementBook) record(body any) error {
+	switch r := body.(type) {
+	case *fsm.ThresholdReceipt:
+		switch r.Command {
+		case fsm.TypeSetMarket.String(): // its receipt does not state the mode
+			delete(b.realTime, r.Fact("market"))
+		case fsm.TypeSetAgreement.String():
+			return b.amend(r)
+		}
+	case *fsm.SettlementReceipt:
+		if a := b.rows[pair{r.Payer, r.Provider}]; a != nil && r.Status != fsm.StatusRehearsal {
+			return b.settlement(a, r)
+		}
+	case *fsm.DisputeReceipt:
+		if used := b.sumOf(b.rows[pair{r.Payer, r.Provider}], r.Market, r.Settlement); used != nil && used.Sub(used, r.Refund.Big()).Sign() < 0 {
+			return fmt.Errorf("%v: more is refunded than it has used", pair{r.Payer, r.Provider})
+		}
+	case *fsm.NoticeReceipt:
+		if r.Event == fsm.NoticeCut {
+			return b.cut(r)
+		}
+	}
+	return nil
+}
+
+// amend records a version of an agreement.
+func (b agreementBook) amend(r *fsm.ThresholdReceipt) (err error) {
+	p, next := pair{r.Fact("payer"), r.Fact("provider")}, ceiling{since: r.At}
+	a := cmp.Or(b.rows[p], &agreement{markets: map[string]*beginning{}})
+	if want := fmt.Sprint(len(a.versions) + 1); r.Fact("version") != want {
+		return fmt.Errorf("%v has version %q, want %s", p, r.Fact("version"), want)
+	}
+	if r.Fact("ceiling") != "" {
+		if next.amount, err = numberIn(r, "ceiling"); err != nil {
+			return err
+		}
+	}
+	b.rows[p], a.versions = a, append(a.versions, next)
+	first := map[string]int64{}
+	for market := range a.markets {
+		first[market] = math.MaxInt64
+	}
+	for _, f := range r.Facts {
+		if f.Name != "line" {
+			continue
+		}
+		market, from := "", int64(0)
+		if _, err := fmt.Sscan(f.Value, &market, &from); err != nil {
+			return fmt.Errorf("%v has the line %q", p, f.Value)
+		}
+		if known, ok := first[market]; !ok || from < known {
+			first[market] = from
+		}
+	}
+	for market, from := range first {
+		if old := cmp.Or(a.markets[market], &beginning{from: -1, earliest: from}); old.from != from {
+			a.markets[market] = &beginning{from, min(from, old.earliest), map[string]bool{}}
+		}
+	}
+	return nil
+}
+
+// settlement adds the first receipt of a settlement to the used amount, and checks the ceiling.
+func (b agreementBook) settlement(a *agreement, r *fsm.SettlementReceipt) error {
+	begins := a.markets[r.Market]
+	switch {
+	case begins == nil || b.sumOf(a, r.Market, r.Settlement) != nil:
+		return nil
+	case r.Restores != 0: // it has the terms of the original
+		for _, set := range []settlementSet{b.sure, b.doubtful} {
+			if set.has(r.Market, r.Restores) {
+				set.add(r.Market, r.Settlement)
+			}
+		}
+	case len(r.Readings.List) == 0: // not the first receipt
+		return nil
+	case !b.realTime[r.Market] && !begins.settled[r.Meter]:
+		if begins.settled[r.Meter] = true; begins.earliest < r.ToMeasuredAt {
+			b.doubtful.add(r.Market, r.Settlement)
+		}
+	case begins.from < r.ToMeasuredAt:
+		b.sure.add(r.Market, r.Settlement)
+	}
+	used := b.sumOf(a, r.Market, r.Settlement)
+	if used == nil || r.Gross.IsZero() {
+		return nil
+	}
+	used.Add(used, r.Gross.Big())
+	measured := r.ToMeasuredAt
+	if !b.realTime[r.Market] { // since its readings closed, earlier ones may have used a higher ceiling
+		measured = 0
+	}
+	if most := a.highest(measured); most != nil && a.sure.Cmp(most) > 0 {
+		return fmt.Errorf("settlement %s lifts %v to %v, above its ceiling of %v", fsm.NumberKey(r.Market, r.Settlement), pair{r.Payer, r.Provider}, &a.sure, most)
+	}
+	return nil
+}
+
+// sumOf returns the sum in which a settlement counts, or nil.
+func (b agreementBook) sumOf(a *agreement, market string, settlement uint64) *big.Int {
+	switch {
+	case a == nil:
+	case b.sure.has(market, settlement):
+		return &a.sure
+	case b.doubtful.has(market, settlement):
+		return &a.doubtful
+	}
+	return nil
+}
+
+// highest returns the highest ceiling that can hold for a time of measuring, or nil for none. It is that of the
+// version of this time, or of a later one. After many versions the rules keep the first ceiling for longer.
+func (a *agreement) highest(measuredAt int64) (most *big.Int) {
+	for _, c := range slices.Backward(a.versions) {
+		if c.amount == nil {
+			return nil
+		}
+		if most == nil || c.amount.Cmp(most) > 0 {
+			most = c.amount
+		}
+		if c.since < measuredAt && len(a.versions) <= oracle.MaxCeilings {
+			break
+		}
+	}
+	return most
+}
+
+// batched reports whether an agreement can have open spans, which have no receipt yet.
+func (b agreementBook) batched(a *agreement) bool {
+	for market := range a.markets {
+		if !b.realTime[market] {
+			return true
+		}
+	}
+	return false
+}
+
+// cut checks the used amount that a notice states.
+func (b agreementBook) cut(r *fsm.NoticeReceipt) error {
+	p := pair{r.Fact("payer"), r.Fact("provider")}
+	used, err := numberIn(r, "used")
+	switch a := b.rows[p]; {
+	case err != nil:
+		return err
+	case a == nil:
+		return fmt.Errorf("%v cuts units, and does not exist", p)
+	case used.Cmp(&a.sure) < 0 || used.Cmp(&a.sure) > 0 && !b.batched(a):
+		return fmt.Errorf("%v has used %v, but its settlements add up to %v", p, used, &a.sure)
+	}
+	return nil
+}
+
+// compare compares each agreement of a state with the books. The gross of open spans comes from the state.
+func (b agreementBook) compare(s *oracle.State) (err error) {
+	open, count := b.openSpans(s), 0
+	s.Agreements("", "", func(has oracle.Agreement) bool {
+		p := pair{has.Payer, has.Provider}
+		count++
+		if err = cmp.Or(b.rows[p], new(agreement)).compare(has, open[p]); err != nil {
+			err = fmt.Errorf("%v: %w", p, err)
+		}
+		return err == nil
+	})
+	return cmp.Or(err, differ("the number of agreements", count, len(b.rows)))
+}
+
+func (b agreementBook) openSpans(s *oracle.State) map[pair]fsm.Amount {
+	open := map[pair]fsm.Amount{}
+	for _, a := range b.rows {
+		if b.batched(a) {
+			s.Meters("", func(m oracle.Meter) bool {
+				if p := (pair{m.Payer, m.Provider}); m.Span.Agreed && !m.Span.Rehearsal {
+					open[p] = open[p].AddWrap(m.Span.Gross)
+				}
+				return true
+			})
+			break
+		}
+	}
+	return open
+}
+
+func (a *agreement) compare(has oracle.Agreement, open fsm.Amount) error {
+	if err := differ("its version", has.Version, len(a.versions)); err != nil {
+		return err
+	}
+	var limit *big.Int
+	if c := has.Ceiling(); c.Limited {
+		limit = c.Amount.Big()
+	}
+	least := new(big.Int).Add(&a.sure, open.Big())
+	most := new(big.Int).Add(least, &a.doubtful)
+	if used := has.Used.Big(); used.Cmp(least) < 0 || used.Cmp(most) > 0 {
+		return fmt.Errorf("it has used %v, but its settlements and open spans add up to at least %v and at most %v", used, least, most)
+	}
+	return differ("its ceiling", limit, a.versions[len(a.versions)-1].amount)
+}
