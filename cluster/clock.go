@@ -37,6 +37,7 @@ const (
 // nodes.
 type committeeClock struct {
 	self  string
+	rules uint32 // the newest that this program knows
 	key   ed25519.PrivateKey
 	calls *peerClient
 	clock func() time.Time
@@ -45,7 +46,7 @@ type committeeClock struct {
 
 // signOwn signs this node's clock reading for a tick.
 func (c *committeeClock) signOwn(view *fsm.View, tick uint64) fsm.ClockStatement {
-	s := fsm.ClockStatement{At: c.clock().UnixMilli(), Rules: fsm.NewestRules().Number}
+	s := fsm.ClockStatement{At: c.clock().UnixMilli(), Rules: c.rules}
 	message := fsm.ClockStatementMessage(view.Cluster(), view.Era(), tick, s.At, s.Rules)
 	copy(s.Sig[:], ed25519.Sign(c.key, message))
 	return s

@@ -21,6 +21,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/raftguard"
 	"github.com/tallyvault/tallyvault/cluster/ratelimit"
 	"github.com/tallyvault/tallyvault/cluster/witness"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/format"
 )
@@ -172,7 +173,7 @@ func (n *Node) open(logKey ed25519.PrivateKey) error {
 	}
 	n.calls = newPeerClient(n.port)
 	n.clocks = &committeeClock{
-		self: n.self.Name, key: n.config.NodeKey, calls: n.calls, clock: n.config.Clock, alive: n.monitor.alive,
+		self: n.self.Name, rules: fsm.NewestRules().Number, key: n.config.NodeKey, calls: n.calls, clock: n.config.Clock, alive: n.monitor.alive,
 	}
 	return n.config.Registry.Register(nodeCollector{n})
 }

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
 
 var (
@@ -62,7 +64,8 @@ var simTurns = []struct {
 }
 
 // TestSimulation runs committees of three and five nodes with all supported faults: nodes
-// crash, networks are cut, clocks are wrong, and clients go on. Each committee has
+// crash, networks are cut, clocks are wrong, and clients go on. Most nodes begin with a release
+// without rules 2, which become active at a random moment. Each committee has
 // simulated time of its own, real log stores and journals, and a network in memory. The
 // seed determines the faults, but not the order of goroutines or the random choices of
 // the nodes.
@@ -88,10 +91,11 @@ func TestSimulation(t *testing.T) {
 }
 
 // TestSimulationOfEras runs short histories in which the rare events are frequent: most disks are
-// lost, and with the tag nextrules the next rules become active.
+// lost, and newer rules become active. The tag nextrules adds a second activation.
 func TestSimulationOfEras(t *testing.T) {
 	skipIfShort(t)
-	committees := []*simCommittee{newSimCommittee(t, 3), newSimCommittee(t, 5)}
+	short := func(g *genesis.Genesis) { g.EpochBlocks = 60 } // so that the admins' delay fits a history at the usual pace
+	committees := []*simCommittee{newSimCommittee(t, 3, short), newSimCommittee(t, 5, short), newSimCommittee(t, 3), newSimCommittee(t, 5)}
 	first := firstSeed()
 	for k := range uint64(*simHistories) {
 		seed, pace := first+k, simUsual
@@ -100,7 +104,7 @@ func TestSimulationOfEras(t *testing.T) {
 		}
 		pace.rare, pace.rounds, pace.fault, pace.each = 1, 2, 8*pace.raft, 6*pace.raft
 		pace.threshold, pace.trailing, pace.interval = 16, 8, pace.fault
-		simulate(t, committees[seed%2], pace, seed, 0)
+		simulate(t, committees[seed%4], pace, seed, 0)
 	}
 }
 
@@ -159,6 +163,7 @@ func simulate(t *testing.T, c *simCommittee, pace simPace, seed uint64, lasts ti
 // checks everything.
 func (w *simWorld) run(lasts time.Duration) {
 	defer w.end()
+	w.installOldRelease()
 	for i := range w.nodes {
 		w.start(i)
 	}
@@ -181,6 +186,9 @@ func (w *simWorld) run(lasts time.Duration) {
 	w.summary = fmt.Sprintf("%s, %s, %d faults, %d recoveries, rules %d, %d readings, %d reads, writes back after %d timeouts at most",
 		time.Since(began).Round(time.Second), w.invariants.summary(), faults, len(w.genesis.Eras()), w.member(0).View().Rules(), len(l.acts), len(l.looks),
 		w.longestOutage)
+	if !w.t.Failed() {
+		w.checkJournal(w.randomNode())
+	}
 }
 
 // round runs a healthy committee for a while, and then with faults.

@@ -56,7 +56,7 @@ type simLane struct {
 func newSimInvariants(w *simWorld) *simInvariants {
 	return &simInvariants{
 		w: w, entries: map[uint64]simEntry{}, accepted: map[fsm.Identity]simPlace{}, nonces: map[simLane]uint64{},
-		oracles: map[fsm.KeyID]uint8{}, votes: map[uint64]uint8{}, settled: map[uint64]time.Time{},
+		oracles: map[fsm.KeyID]uint8{}, votes: map[uint64]uint8{}, settled: map[uint64]time.Time{}, rules: simRules{reached: simReached{}},
 	}
 }
 
@@ -71,7 +71,8 @@ func (s *simInvariants) placeOf(id fsm.Identity) simPlace {
 func (s *simInvariants) summary() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return fmt.Sprintf("%d entries, %d settled, %d released", len(s.entries), len(s.settled), s.released)
+	return fmt.Sprintf("%d entries, %d settled, %d released, %d cut, %d delayed",
+		len(s.entries), len(s.settled), s.released, s.rules.reached["notice cut"], s.rules.reached["notice waiting"])
 }
 
 // checkEntry runs on Raft's goroutine of a node, also for replayed entries. at is the time of

@@ -19,12 +19,15 @@ import (
 // simMeters is the number of meters in a simulated cluster, each with a lane of its own.
 const simMeters = 4
 
+// simStepsEach is the number of commands of the admins in the time between two readings of a meter.
+const simStepsEach = 6
+
 // simSkew is the least age at which the state machine may refuse a reading, minus some
 // time by which the committee's clock may be ahead.
 const simSkew = 4 * time.Minute
 
 // A simLoad simulates the clients of a cluster: meters that send readings, oracles that
-// attest, and readers. They use any node, and try others until they know the outcome of
+// attest, admins, and readers. They use any node, and try others until they know the outcome of
 // each command.
 type simLoad struct {
 	w   *simWorld
@@ -114,9 +117,7 @@ func (l *simLoad) startClients() {
 	for range 2 {
 		begin(l.w.pace.each/2, l.readLane)
 	}
-	if simHasNextRules() {
-		begin(l.w.pace.each/2, l.sendNote)
-	}
+	begin(l.w.pace.each/simStepsEach, l.administer())
 }
 
 // abort ends all clients at once. The outcomes of their pending commands stay unknown.

@@ -47,7 +47,7 @@ func simNodeKeys(number int) nodeKeys {
 	return nodeKeys{node: simKey(name), cosigner: simKey(name + " cosigner"), sealing: sha256.Sum256([]byte(name))}
 }
 
-func newSimCommittee(t testing.TB, nodes int) *simCommittee {
+func newSimCommittee(t testing.TB, nodes int, change ...func(*genesis.Genesis)) *simCommittee {
 	g, err := genesis.Preset(genesis.ProfileCustom)
 	if err != nil {
 		t.Fatal(err)
@@ -60,6 +60,9 @@ func newSimCommittee(t testing.TB, nodes int) *simCommittee {
 	// Three nodes settle in batches, five settle each reading.
 	if g.Markets[0].BatchIntervalBlocks = simWindow; nodes != 3 {
 		g.Markets[0].Mode, g.Markets[0].BatchIntervalBlocks = oracle.ModeRealTime, 0
+	}
+	for _, f := range change {
+		f(&g)
 	}
 	c := &simCommittee{}
 	for i := range nodes {
@@ -110,6 +113,7 @@ type simWorld struct {
 // A simNode is a machine: the parts that remain when its process ends.
 type simNode struct {
 	clock simClock
+	old   bool // its release knows only rules 1
 
 	mu      sync.Mutex
 	running *member // nil while the process is down
@@ -201,6 +205,9 @@ func (w *simWorld) start(i int) {
 	// After a recovery, New starts a goroutine that computes a digest and then reads the host.
 	node.replica.digests.Wait()
 	node.replica.host = &recordingHost{replicaHost: node, w: w, node: i}
+	if w.nodes[i].old {
+		node.clocks.rules, node.replica.host = 1, &oldHost{node.replica.host, node.replica}
+	}
 	ctx, cancel := context.WithCancel(context.Background())
 	m := &member{Node: node, cancel: cancel, ended: make(chan error, 1)}
 	go func() {
@@ -223,6 +230,19 @@ type recordingHost struct {
 func (h *recordingHost) entryApplied(a *appliedEntry) {
 	h.w.invariants.checkEntry(h.node, a, time.Now())
 	h.replicaHost.entryApplied(a)
+}
+
+// oldHost ends a node after the entry that activates rules 2, as a release without them does.
+type oldHost struct {
+	replicaHost
+	replica *replica
+}
+
+func (h *oldHost) entryApplied(a *appliedEntry) {
+	if h.replicaHost.entryApplied(a); a.view.Rules() > 1 {
+		h.replica.failed.Store(true)
+		h.fail(errSimRelease)
+	}
 }
 
 // stop ends a node in good order.
