@@ -15,8 +15,9 @@ type coder struct {
 }
 
 func (c *coder) id(vs ...*string) {
+	c.ShortText(vs...)
 	for _, v := range vs {
-		if c.ShortText(v); c.Reading() && !ValidID(*v) {
+		if c.Reading() && !ValidID(*v) {
 			c.Fail(fmt.Errorf("%q is not an id", *v))
 		}
 	}

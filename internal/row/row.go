@@ -8,6 +8,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	"lukechampine.com/uint128"
 )
@@ -60,8 +61,16 @@ func (c *Coder) End() error {
 	return c.err
 }
 
-// take returns the next bytes of a reader, or zeros.
-func (c *Coder) take(n int) []byte {
+// next returns the next bytes of the row, which a writer fills. After an error, a reader gets zeros.
+func (c *Coder) next(n int) []byte {
+	if !c.reading {
+		start := len(c.bytes)
+		if cap(c.bytes)-start < n {
+			c.bytes = slices.Grow(c.bytes, n)
+		}
+		c.bytes = c.bytes[:start+n]
+		return c.bytes[start:]
+	}
 	if c.Require(len(c.bytes) >= n, "the row is incomplete"); c.err != nil {
 		return make([]byte, n)
 	}
@@ -73,7 +82,7 @@ func (c *Coder) take(n int) []byte {
 // Bytes codes bytes of a fixed length.
 func (c *Coder) Bytes(v []byte) {
 	if c.reading {
-		copy(v, c.take(len(v)))
+		copy(v, c.next(len(v)))
 	} else {
 		c.bytes = append(c.bytes, v...)
 	}
@@ -82,7 +91,7 @@ func (c *Coder) Bytes(v []byte) {
 // U8 codes one byte.
 func (c *Coder) U8(v *uint8) {
 	if c.reading {
-		*v = c.take(1)[0]
+		*v = c.next(1)[0]
 	} else {
 		c.bytes = append(c.bytes, *v)
 	}
@@ -92,20 +101,21 @@ func (c *Coder) U8(v *uint8) {
 func (c *Coder) U32(vs ...*uint32) {
 	for _, v := range vs {
 		if c.reading {
-			*v = binary.BigEndian.Uint32(c.take(4))
+			*v = binary.BigEndian.Uint32(c.next(4))
 		} else {
 			c.bytes = binary.BigEndian.AppendUint32(c.bytes, *v)
 		}
 	}
 }
 
-// U64 codes numbers of eight bytes.
+// U64 codes numbers of eight bytes. They are most of an image, so it takes the bytes for all of them at once.
 func (c *Coder) U64(vs ...*uint64) {
-	for _, v := range vs {
+	bytes := c.next(8 * len(vs))
+	for i, v := range vs {
 		if c.reading {
-			*v = binary.BigEndian.Uint64(c.take(8))
+			*v = binary.BigEndian.Uint64(bytes[8*i:])
 		} else {
-			c.bytes = binary.BigEndian.AppendUint64(c.bytes, *v)
+			binary.BigEndian.PutUint64(bytes[8*i:], *v)
 		}
 	}
 }
@@ -113,17 +123,23 @@ func (c *Coder) U64(vs ...*uint64) {
 // I64 codes signed numbers of eight bytes.
 func (c *Coder) I64(vs ...*int64) {
 	for _, v := range vs {
-		n := uint64(*v)
-		if c.U64(&n); c.reading {
-			*v = int64(n)
+		if c.reading {
+			*v = int64(binary.BigEndian.Uint64(c.next(8)))
+		} else {
+			c.bytes = binary.BigEndian.AppendUint64(c.bytes, uint64(*v))
 		}
 	}
 }
 
 // Amount codes numbers of 16 bytes.
 func (c *Coder) Amount(vs ...*uint128.Uint128) {
-	for _, v := range vs {
-		c.U64(&v.Hi, &v.Lo)
+	bytes := c.next(16 * len(vs))
+	for i, v := range vs {
+		if c.reading {
+			*v = uint128.FromBytesBE(bytes[16*i:])
+		} else {
+			v.PutBytesBE(bytes[16*i:])
+		}
 	}
 }
 
@@ -173,11 +189,15 @@ func (c *Coder) ShortText(vs ...*string) { c.text(Short, vs) }
 
 func (c *Coder) text(w Width, vs []*string) {
 	for _, v := range vs {
-		if n := c.Len(w, len(*v)); c.reading {
-			*v = string(c.take(n))
-		} else {
-			c.bytes = append(c.bytes, *v...)
+		if c.reading {
+			*v = string(c.next(c.Len(w, 0)))
+			continue
 		}
+		if w == Long {
+			c.bytes = append(c.bytes, uint8(len(*v)>>8))
+		}
+		c.bytes = append(c.bytes, uint8(len(*v)))
+		c.bytes = append(c.bytes, *v...)
 	}
 }
 
