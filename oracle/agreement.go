@@ -45,6 +45,10 @@ func (c Ceiling) bound() Amount {
 	return c.Amount
 }
 
+func (c Ceiling) outOfRange() bool {
+	return c.Amount.Cmp(maxCeiling) > 0 || !c.Limited && !c.Amount.IsZero()
+}
+
 // Agreement holds the prices, dates and ceiling that a payer and a provider have agreed on. Copies
 // of the state share its slices, and callers must not change them.
 type Agreement struct {
@@ -99,7 +103,7 @@ func (a Agreement) Validate() *Refusal {
 		return malformed("version", ReasonOutOfRange)
 	case len(a.Lines) == 0 || len(a.Lines) > MaxLines:
 		return limitExceeded(LimitLines, MaxLines)
-	case len(a.Ceilings) == 0 || slices.ContainsFunc(a.Ceilings, func(c Ceiling) bool { return c.Amount.Cmp(maxCeiling) > 0 }):
+	case len(a.Ceilings) == 0 || slices.ContainsFunc(a.Ceilings, Ceiling.outOfRange):
 		return malformed("ceiling", ReasonOutOfRange)
 	}
 	lines := sortedLines(a.Lines)

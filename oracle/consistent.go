@@ -3,6 +3,8 @@ package oracle
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 )
 
 // CheckConsistency walks the whole state and returns the first contradiction
@@ -159,32 +161,33 @@ func (b *book) checkDisputes() error {
 	return wrong
 }
 
-// checkUsed checks that each agreement has used at least the money of its open spans and settlements, so that
-// no refund can make it negative.
-func (s *State) checkUsed() (wrong error) {
-	open := map[string]Amount{}
-	count := func(payer, provider string, t terms, gross Amount) {
-		key := pairKey(payer, provider)
-		if t.counts() {
-			open[key] = open[key].AddWrap(gross)
+// checkUsed checks that all agreed money and all waiting units have an agreement. It must have used at least the
+// money of its open spans and settlements, so that no refund can make it negative.
+func (s *State) checkUsed() error {
+	open := map[[2]string]Amount{}
+	count := func(payer, provider string, t terms, gross Amount) bool {
+		if t.rehearsal {
+			gross = Amount{}
 		}
-		if a, ok := s.agreements.Get(key); t.agreed && (!ok || a.Used.Cmp(open[key]) < 0) {
-			wrong = fmt.Errorf("the agreement of %s and %s is missing, or has used less than its settlements", payer, provider)
-		}
+		pair := [2]string{payer, provider}
+		open[pair] = open[pair].AddWrap(gross)
+		return true
 	}
 	s.meters.Scan(func(_ string, m meterRow) bool {
-		if m.span != nil && m.span.agreed {
-			count(m.spec.payer, m.spec.provider, m.span.terms, m.span.gross)
+		if m.refund.waiting {
+			count(m.spec.payer, m.spec.provider, terms{}, Amount{})
 		}
-		return wrong == nil
+		return m.span == nil || !m.span.agreed || count(m.spec.payer, m.spec.provider, m.span.terms, m.span.gross)
 	})
 	for _, b := range s.books {
 		b.settlements.Scan(func(_ uint64, set *Settlement) bool {
-			if set.Agreed {
-				count(set.Payer, set.Provider, set.terms(), set.Gross.Sub(set.Refunded.Gross))
-			}
-			return wrong == nil
+			return !set.Agreed || count(set.Payer, set.Provider, set.terms(), set.Gross.Sub(set.Refunded.Gross))
 		})
 	}
-	return wrong
+	for _, pair := range slices.SortedFunc(maps.Keys(open), func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }) {
+		if a, ok := s.Agreement(pair[0], pair[1]); !ok || a.Used.Cmp(open[pair]) < 0 {
+			return fmt.Errorf("the agreement of %s and %s is missing, or has used less than its settlements", pair[0], pair[1])
+		}
+	}
+	return nil
 }

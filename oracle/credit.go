@@ -81,7 +81,7 @@ func (k *closing) credit(meter meterRow, row liveRow, to point, x excludedTotal)
 	}
 	cut := units < grown || left.units > 0
 	reading := row.reading()
-	if old.units > 0 && grown == 0 && x.reason == "" && (meter.base.counted() > before || !t.agreed) {
+	if old.units > 0 && grown == 0 && x.reason == "" && (meter.base.counted() > before || !t.agreed && !cut) {
 		// The settlement of the units that were credited again covers all of the reading.
 		meter.base = to
 		meter = k.remove(row, meter)
@@ -125,11 +125,11 @@ func (k *closing) creditAgain(meter meterRow, row liveRow, to point, t terms) (m
 	old, at := meter.refund, meter.base
 	k.s.setRefund(&meter, refund{})
 	shown := min(to.counted()-at.counted(), old.units)
-	if old.waiting && t.rehearsal && t.agreed { // a rehearsal would use them up without money
-		return meter, terms{unitPrice: old.unitPrice, feeBps: old.feeBps}.waitingUnits(shown)
-	}
 	if old.waiting {
-		t.unitPrice, t.feeBps = old.unitPrice, old.feeBps
+		// They stay under the ceiling, also if an amendment has removed the lines of their market.
+		if t.agreed, t.unitPrice, t.feeBps = true, old.unitPrice, old.feeBps; t.rehearsal {
+			return meter, t.waitingUnits(shown) // a rehearsal would use them up without money
+		}
 	}
 	t.unitPrice, t.feeBps = min(t.unitPrice, old.unitPrice), max(t.feeBps, old.feeBps)
 	t.rehearsal, t.batch = t.rehearsal || old.rehearsal, false

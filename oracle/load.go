@@ -266,7 +266,7 @@ func loadAgreement(s *State, r *coder) error {
 		return refused
 	}
 	for i, c := range a.Ceilings {
-		if !c.Limited && !c.Amount.IsZero() || i == 0 && c.Since != 0 || i > 0 && (c.Since <= a.Ceilings[i-1].Since || c.bound().Cmp(a.Ceilings[i-1].bound()) >= 0) {
+		if i == 0 && c.Since != 0 || i > 0 && (c.Since <= a.Ceilings[i-1].Since || c.bound().Cmp(a.Ceilings[i-1].bound()) >= 0) {
 			return errors.New("its ceilings are out of order")
 		}
 	}

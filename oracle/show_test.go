@@ -31,6 +31,12 @@ func show(e Effect) string {
 	case Settled:
 		set := f.Settlement
 		return fmt.Sprintf("settled %d delta %d gross %v fee %v net %v", set.ToNumber, set.Delta, set.Gross, set.Fee, set.Net)
+	case Cut:
+		return fmt.Sprintf("cut %d outside %d lost %d waiting %d used %v", f.Settlement, f.Outside, f.Lost, f.Waiting, f.Used)
+	case DueDispute:
+		return fmt.Sprintf("due-dispute %d at %d", f.Number, f.Height)
+	case DisputeEnded:
+		return fmt.Sprintf("dispute %d ended by %s", f.Dispute.Number, f.How)
 	case Released:
 		return fmt.Sprintf("released %d", f.Settlement.Number)
 	case Equivocated:
