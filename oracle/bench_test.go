@@ -165,3 +165,56 @@ func identityFast(n uint64) Identity {
 	id[31] = 1
 	return id
 }
+
+// BenchmarkSettle submits and settles readings of 10,000 meters of 100 pairs, without and with agreements. One
+// operation is one reading. As in a node, the state is copied after each call of 250.
+func BenchmarkSettle(b *testing.B) {
+	for _, agreed := range []bool{false, true} {
+		b.Run(fmt.Sprint("agreements=", agreed), func(b *testing.B) {
+			const perCall = 250
+			names, s := fleet(10_000), world(b, energy(), 1)
+			for i, name := range names {
+				m := meterNamed(name)
+				m.Payer = fmt.Sprint("grid", i%100)
+				allowed(b, s.AddMeter(m))
+				if a := agreement(1, 1<<60, Line{Market: "energy", Priced: true, UnitPrice: 25}); agreed && i < 100 {
+					a.Payer = m.Payer
+					allowed(b, s.SetAgreement(at(0), a))
+				}
+			}
+			var view *State
+			settle := func(i int) {
+				round := i / len(names)
+				c := at(quarter * int64(round))
+				if _, _, ref := s.Submit(c, "sun", reading(c, names[i%len(names)], 1_000*uint64(round)), identityFast(uint64(i))); ref != nil {
+					b.Fatal(ref)
+				}
+				if n := uint64(i + 1); n%perCall == 0 {
+					attest(b, s, c, oracleNamed(0), n-perCall+1, n)
+					view = s.Copy()
+				}
+			}
+			for i := range names {
+				settle(i)
+			}
+			b.ReportAllocs()
+			for i := len(names); b.Loop(); i++ {
+				settle(i)
+			}
+			runtime.KeepAlive(view)
+		})
+	}
+}
+
+// BenchmarkImage writes the rows of 20,000 meters, 50,000 pending readings and 50,000 settlements, as a digest does.
+func BenchmarkImage(b *testing.B) {
+	s := backlog(b, 120_000)
+	for n := uint64(1); n < 70_000; n += 1_000 {
+		attest(b, s, at(6*quarter), oracleNamed(0), n, n+999)
+		attest(b, s, at(6*quarter), oracleNamed(1), n, n+999)
+	}
+	b.ReportAllocs()
+	for b.Loop() {
+		s.Image(func([]byte) {})
+	}
+}

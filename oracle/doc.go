@@ -8,6 +8,9 @@
 // [Effect] values in order: receipts to write, amounts to move, calls to make at
 // a later height.
 //
+// Rules 2 add agreements, changes of meters, the first price, and longer dispute windows after a recovery. The
+// caller offers these only once they are active. [State.UseRules] switches the calls that rules 1 have too.
+//
 // # Terms
 //
 //	height          replicated time, counted in blocks
@@ -34,6 +37,10 @@
 //	dispute window  the heights during which a settlement's amounts stay held
 //	dispute         the claim that a settlement credits too many units, or too few
 //	bond            money that a payer or provider deposits with a dispute
+//	agreement       the prices, dates and ceiling of one payer and one provider
+//	line            the part of an agreement about one market and one period
+//	ceiling         the most that a payer pays under an agreement
+//	waiting units   units above the ceiling, which a later reading can credit
 //
 // A reading is submitted, collects votes until it reaches its quorum, and closes
 // behind the earlier readings of its meter. Its units then count, and are settled at once
@@ -50,10 +57,25 @@
 // [State.RollBackMarket] cancels a scheduled row. It also brings back the row before
 // the newest one, for 24 epochs; what closed meanwhile stays as it is.
 //
-// A meter belongs to one market, one provider and one payer. Only two things
-// move its base: closing a reading, and [State.RebaseMeter] after a rollover of
-// the register or an exchange of the device. A rebase settles the meter's span, credits
-// nothing and sets the excluded total to zero.
+// Under rules 2, activation epoch 0 sets the first price: the row applies at once, as if the market had begun
+// with it. Scheduled rows stay. Once the market has credited a reading, that is refused (InvalidTransition credited).
+//
+// A meter belongs to one market, one provider and one payer. Its base moves when a reading closes, and with
+// [State.RebaseMeter] after a rollover of the register or an exchange of the device. A rebase settles the
+// meter's span, credits nothing, drops waiting units and sets the excluded total to zero.
+//
+// [State.SetMeter] registers a meter or changes it. A start makes a register the base at counts_from, so no baseline
+// is needed. Capacity, interval, until and highest can always change. A change of any other member resets the base:
+// to the start if the change states one, and otherwise to none. The meter is then fresh until it credits a reading.
+//
+//	a new meter has market, parties,
+//	  decimals, capacity and interval   MalformedPayload    missing
+//	counts_from <= now                  MalformedPayload    out_of_range
+//	a reset: fresh, or without a base   InvalidTransition   fixed
+//	a reset: no live reading            SettlementConflict  pending_readings
+//	until >= base's measured_at         SettlementConflict  closed
+//
+// Until retires a meter, and highest limits its register. A connection is a meter with start 0 and highest 1.
 //
 // # Submitting
 //
@@ -69,6 +91,8 @@
 //	measured_at <= min(issued_at, now) + skew
 //	                                    TimestampSkew       also measured_at
 //	measured_at >= now - max age        SettlementConflict  too_old
+//	measured_at <= the meter's until    SettlementConflict  retired
+//	register <= the meter's highest     SettlementConflict  above_highest
 //	(meter, measured_at) is free        SettlementConflict  duplicate
 //	  or supersedes names its reading   NotFound, SettlementConflict  decided
 //	half an interval from the base and
@@ -150,6 +174,7 @@
 // A closing reading is checked against the base, which is final by then. Here delta is the
 // growth of register - excluded total.
 //
+//	beyond the meter's until or highest rejected, retired or above_highest
 //	no base                             baseline: credits nothing
 //	register < base - excluded total    rejected, decreasing
 //	delta > 1.2 x capacity x elapsed    rejected, over_capacity; elapsed is at most max_gap
@@ -193,13 +218,16 @@
 // When the register falls, the meter's own total falls by as much. The rules exclude
 // nothing by themselves.
 //
+// The reasons are rate, step, night and dark. Rules 2 add those of a verifier: not_found, not_working,
+// duplicate, ineligible, no_evidence and sample.
+//
 // # Settling
 //
 // A reading that closes and is not rejected joins its meter's span. In mode real_time the
 // span is settled in the same call. In mode batch it is settled batch_interval_blocks after
 // its first reading ([DueSettle]), or when somebody calls [State.Settle].
 //
-// A span has one price, fee, stage, mode and electorate, and at most [MaxSpan] readings. If
+// A span has one price, fee, stage, mode and electorate, and at most [MaxSpan] readings. All are agreed, or none. If
 // the next reading does not fit, if it closes at or after the span's height, or before a
 // rebase, the span is settled first. So the order in which due items are processed changes
 // no amount.
@@ -227,7 +255,11 @@
 // The dispute window of a [Settlement] starts when the caller reports that the
 // amounts are held ([State.StartDisputeWindow]). A settlement that moves no
 // money, with gross zero or in stage rehearsal, starts it at once.
-// [State.Release] ends the window and drops the settlement.
+// [State.ReleaseDue] ends the window and drops the settlement.
+//
+// After a recovery, no window ends and no dispute ends by silence until one dispute window has passed since the end
+// of the pause ([Clock.Recovered]). Settlements can be disputed until then. An item that is due earlier moves: during
+// the pause by one window, afterwards to the end of that window. Restored units are not held.
 //
 // [State.Settle] can name a time that the settlement must cover:
 //
@@ -235,6 +267,54 @@
 //	it is covered by a settlement       SettlementConflict  already_settled, settled_until
 //	it is live                          SettlementConflict  not_due, height of its expiry
 //	nobody can submit it any more       SettlementConflict  expired
+//
+// # Agreements
+//
+// [State.SetAgreement] replaces the [Agreement] of a payer and a provider, and keeps its used amount.
+//
+//	1 to 64 lines                       LimitExceeded       lines
+//	lines of a market do not overlap    MalformedPayload    overlap
+//	provider and markets exist          NotFound
+//	the version is one above the row's  InvalidTransition   changed_since
+//	room for a new pair                 LimitExceeded       agreements
+//	if the used amount is above zero,
+//	  no instant up to now gets cheaper InvalidTransition   backdated
+//
+// A line covers the time after from, up to and including until. Its instants have its price, or the market's if it
+// has none. Instants before a market's first line have the market's price, and all others price zero.
+//
+// If the used amount is above zero, a lower ceiling holds only for readings that are measured later. A new ceiling
+// also lifts earlier ones that are lower. A row keeps [MaxCeilings]; beyond that the two oldest become the higher one.
+//
+// A reading is agreed if a line for its market begins before its measurement. It closes in these steps:
+//
+//  1. Units by which the base fell come first. Waiting units keep their price, and others get at most the reading's.
+//  2. The reading's price is the lowest one above zero since the base, or zero. The fee is the market's.
+//  3. If only a share of that time has a price above zero, that share of the new units counts, rounded down. The
+//     others lie outside the dates and are never paid.
+//  4. Each of the two parts is cut to the most units whose gross fits below the ceiling. The others wait.
+//
+// A reading that is cut does not join a span. Its settlement ends below its register, and the effect [Cut] follows.
+// The base moves to the reading and falls by the waiting units, which keep the lowest of their prices. The next
+// accepted reading credits them as far as they fit: also after the last line, or if an amendment has removed the lines.
+// They are no debt, and oracles can still exclude them.
+//
+//	no money        The settlement is a debt, and counts as used.
+//	refund          It lowers the used amount, also if the payer has not paid yet.
+//	false reading   Waiting units count as refunded ones from then on: the highest units are the most doubtful.
+//	                The base does not fall by units outside the dates, so the meter may need a rebase.
+//	restored units  They are cut at the ceiling of their time. The others wait; after a rebase they are lost.
+//	bond            A dispute about the excluded units of an agreed settlement takes none.
+//	rehearsal       Prices and dates apply. The ceiling does not, the used amount stays, and waiting units keep waiting.
+//
+// So the used amount is the gross of all agreed settlements and open spans, minus refunds. No reading lifts it above
+// its ceiling, and no unit is paid twice. After a reading outside a rehearsal, units wait only if no further one fits.
+//
+// For example, a line pays 20 per kWh from 0:00 to 3:00, with a ceiling of 100. The base at 0:00 is zero.
+//
+//	2:00  Register 4,000 Wh: gross 80.
+//	4:00  Register 8,000. Half of the time has a price, so 2,000 count. 1,049 fit: gross 20, remainder 980. 951 wait.
+//	6:00  The ceiling is 200 now, and the register still 8,000. The 951 are credited: gross 20.
 //
 // # Reputation
 //
@@ -372,19 +452,22 @@
 //	                          submits its backlog in portions
 //	readings of a settlement  240, so that its receipt can list them
 //	identities for ranges     the newest 262,144 numbers, for late attestations
+//	agreements                65,536, each with 64 lines and a ceiling of at most 2^80
 //
 // # Files, in reading order
 //
 //	state.go market.go schedule.go prices.go       the state; markets and their changes
 //	meter.go reading.go moments.go identities.go   meters, and readings with their indexes
+//	meterchange.go                                 changes, retirement and rebase of meters
 //	submit.go                                      new readings
 //	electorate.go attest.go vote.go                who votes, and how a vote is counted
 //	close.go plausibility.go exclusion.go          the decision on a reading
+//	agreement.go credit.go                         agreements, and the units that a reading credits
 //	span.go settle.go settlement.go                credited readings, and the amounts owed
 //	dispute*.go part.go                            disputes about settlements
 //	reputation.go record.go                        how reliable providers and oracles were
 //	effect.go refusal.go query.go                  results of calls, and reads
-//	image.go row.go recordrows.go load*.go consistent.go   the state as rows
+//	image.go row.go load*.go consistent.go         the state as rows
 //	deprecated.go                                  names of earlier releases
 //
 // # Image
@@ -393,6 +476,7 @@
 // [State.Load] is its strict inverse, and [State.CheckConsistency] checks a
 // loaded state as a whole. Each row begins with the tag of its table: 1 market,
 // 2 scheduled row, 3 weight, 4 electorate, 5 provider, 6 meter, 7 identities,
-// 8 reading, 9 settlement, 10 span, 11 record of an oracle. Integers are big-endian; strings follow one byte with
-// their length.
+// 8 reading, 9 settlement, 10 span, 11 record of an oracle, 12 dispute, 13 agreement. Integers are big-endian; strings
+// follow one byte with their length. The fields that rules 2 add to a row are its tail, which is written only if it is
+// not zero. So a state of rules 1 keeps its digest.
 package oracle

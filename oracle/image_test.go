@@ -78,6 +78,14 @@ func describeState(s *State) string {
 		})
 		return true
 	})
+	s.Agreements("", "", func(a Agreement) bool {
+		line(a)
+		s.WaitingMeters(a.Payer, a.Provider, func(m Meter) bool {
+			line(m.ID)
+			return true
+		})
+		return true
+	})
 	return b.String()
 }
 
@@ -192,5 +200,18 @@ func TestImageSeesEverything(t *testing.T) {
 			t.Errorf("%s looks like %s", name, other)
 		}
 		seen[rows(s)] = name
+	}
+}
+
+// A digest visits every row, so a row must not allocate.
+func TestImageAllocations(t *testing.T) {
+	s := world(t, energy(), 1, fleet(1_000)...)
+	for i := range 3_000 {
+		take(t, s, at(quarter*int64(i/1_000)), fmt.Sprintf("site-%06d.main", i%1_000), uint64(i))
+	}
+	attest(t, s, at(hourMs), oracleNamed(0), 1, 1_000)
+	attest(t, s, at(hourMs), oracleNamed(0), 1_001, 2_000)
+	if n := testing.AllocsPerRun(1, func() { s.Image(func([]byte) {}) }); n > 100 {
+		t.Errorf("an image of 1,000 meters, readings and settlements allocates %v times", n)
 	}
 }

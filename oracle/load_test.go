@@ -179,23 +179,25 @@ func TestConsistentFindsDamage(t *testing.T) {
 	}
 }
 
-// FuzzLoad replaces one row of an image by arbitrary bytes. A state that passes the
+// FuzzLoad replaces one row of an image of rules 1 or 2 by arbitrary bytes. A state that passes the
 // final check must emit the same rows again, byte for byte and in order, and must
 // be usable without a panic.
 func FuzzLoad(f *testing.F) {
-	good := image(populated(f))
-	for i, row := range good {
-		f.Add(uint8(i), row)
+	images := [][][]byte{image(populated(f)), image(populatedByRules2(f))}
+	for i, good := range images {
+		for j, row := range good {
+			f.Add(uint8(128*i+j), row)
+		}
 	}
 	// A market whose fee contradicts its history: a refused row must leave nothing behind.
-	contradictory := bytes.Clone(good[0])
+	contradictory := bytes.Clone(images[0][0])
 	contradictory[len(contradictory)-1]++
 	f.Add(uint8(0), contradictory)
 	f.Fuzz(func(t *testing.T, place uint8, row []byte) {
-		s := NewState()
+		s, good := NewState(), images[place/128]
 		var taken strings.Builder
 		for i, other := range good {
-			if i == int(place)%len(good) {
+			if i == int(place%128)%len(good) {
 				other = row
 			}
 			if s.Load(other) == nil {

@@ -47,7 +47,7 @@ type Meter struct {
 	Fresh bool
 
 	// The base is the register of the last reading that was credited. The next one is
-	// measured from there. Only a closing reading and an explicit rebase change it.
+	// measured from there. Refunded and waiting units lower it.
 	HasBase        bool
 	BaseRegister   uint64
 	BaseMeasuredAt int64

@@ -54,6 +54,7 @@ func TestRegistrationLimits(t *testing.T) {
 		s.meters.Set(fmt.Sprintf("roof%08d", s.meters.Len()), meterRow{spec: spec})
 	}
 	refused(t, s.AddMeter(meterNamed("late")), "LimitExceeded limit=meters max=1048576")
+	refused(t, s.SetMeter(at(0), connection("late")), "LimitExceeded limit=meters max=1048576")
 }
 
 func TestRebaseMeter(t *testing.T) {
