@@ -75,6 +75,24 @@ var examples = map[string]example{
 		fsm.Resolve{ThresholdHeader: threshold, Market: "energy", Resolutions: []fsm.Resolution{{Dispute: 5}, {Dispute: 6, Upheld: 2_500}}},
 		[]string{"Decides 2 disputes of market energy", "Dispute 5 is dismissed", "Dispute 6: the opener is right about 2,500 register units"},
 	},
+	"set_agreement": {
+		fsm.SetAgreement{ThresholdHeader: threshold, Payer: "grant", Provider: "sola", Version: 2, Ceiling: &fsm.Amount{Lo: 50_000}, Document: earlier, Lines: []fsm.AgreementLine{
+			{Market: "energy", From: 1_760_000_000_000, Until: 1_760_000_000_000 + hour, UnitPrice: new(uint64(12))}, {Market: "storage", From: 1_760_000_000_000},
+		}},
+		[]string{
+			"payer grant and provider sola, as version 2", "energy after 2025-10-09 08:53:20 UTC: 0.12 EUR", "per unit of the market, until 2025-10-09 09:53:20 UTC",
+			"the market's price, without an end", "ceiling: 500.00 EUR", "contract: SHA-256 5e00", "leave this command out of the pending ones",
+		},
+	},
+	"set_admin_rules": {
+		fsm.SetAdminRules{ThresholdHeader: threshold, Threshold: 3, DelayEpochs: 48},
+		[]string{"3 admins must sign", "wait for 48 epochs", "although it takes effect later"},
+	},
+	"revoke_principal": {fsm.RevokePrincipal{ThresholdHeader: threshold, Principal: "cleo"}, []string{"Revokes all keys of cleo at once"}},
+	"set_account": {
+		fsm.SetAccount{ThresholdHeader: threshold, Principal: "sola", Address: "Sola, AT61 1904 3002 3457 3201"},
+		[]string{"the only payment address of sola", "AT611904300234573201"},
+	},
 	"rollback_market": {
 		fsm.RollbackMarket{ThresholdHeader: threshold, Market: "energy", ActivationEpoch: 17},
 		[]string{"Undoes the change of market energy that applies from epoch 17 on", "return with the next epoch"},

@@ -1,6 +1,7 @@
 package words
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -64,7 +65,25 @@ func (d Describer) factAmount(minor string) string {
 func (d Describer) quotedFacts(facts []fsm.Field) string {
 	facts = slices.Clone(facts)
 	for i, f := range facts {
-		facts[i].Value = name(f.Value)
+		if facts[i].Value = name(f.Value); f.Name == "line" {
+			facts[i].Value = cmp.Or(d.agreedLine(f.Value), facts[i].Value)
+		}
 	}
 	return fsm.Facts(d.money(), facts)
+}
+
+// agreedLine describes a line of an agreement as a receipt states it, or returns "" for other text.
+func (d Describer) agreedLine(fact string) string {
+	var l fsm.AgreementLine
+	var price string
+	if _, err := fmt.Sscan(fact, &l.Market, &l.From, &l.Until, &price); err != nil {
+		return ""
+	}
+	if n, err := strconv.ParseUint(price, 10, 64); err == nil {
+		l.UnitPrice = &n
+	} else if price != "market" {
+		return ""
+	}
+	v := d.agreementValues(&fsm.SetAgreement{Lines: []fsm.AgreementLine{l}})[0]
+	return v.Name + " (" + v.Text + ")"
 }

@@ -108,6 +108,9 @@ func facts(money phrase.Money, fields map[string]string) string {
 	list := make([]fsm.Field, 0, len(fields))
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		value := fields[name]
+		if name == "line" { // an outcome has only the last line of an agreement
+			continue
+		}
 		if at, err := strconv.ParseInt(value, 10, 64); err == nil && moments[name] {
 			value = Time(at)
 		}

@@ -46,7 +46,7 @@ func TestLeavesOfOlderRelease(t *testing.T) {
 func TestLeavesOfNewerRelease(t *testing.T) {
 	head := func(kind string) fsm.ReceiptHead { return fsm.ReceiptHead{Kind: kind, Entry: 4} }
 	for leaf, want := range map[string]string{
-		string(strict.Encode(head("notice"))): `NOT UNDERSTOOD by this program: kind = "notice"`,
+		string(strict.Encode(head("gift"))): `NOT UNDERSTOOD by this program: kind = "gift"`,
 		string(strict.Encode(fsm.SettlementReceipt{ReceiptHead: head(fsm.KindSettlement), Status: "escrowed"})): ": status escrowed.",
 		"\x02\x03\xe7\x01": "a signed command of type 999",
 	} {

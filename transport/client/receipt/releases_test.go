@@ -108,7 +108,7 @@ func TestLeavesOfANewerRelease(t *testing.T) {
 	for leaf, want := range map[string]string{
 		string(with(release, `"tax":{"rate":7},"Net":"\u202e"`)):                                                  `release *fsm.ReleaseReceipt [tax = {"rate":7} Net = "\u202e"]`,
 		string(with(release, "\"a\\nb\":\"\u202e\"")):                                                             `release *fsm.ReleaseReceipt ["a\nb" = "\"\u202e\""]`,
-		string(with(head("notice"), `"event":"x"`)):                                                               `notice <nil> [kind = "notice" event = "x"]`,
+		string(with(head("gift"), `"event":"x"`)):                                                                 `gift <nil> [kind = "gift" event = "x"]`,
 		string(strict.Encode(fsm.PauseReceipt{ReceiptHead: fsm.ReceiptHead{Kind: fsm.KindPause}, Scope: "bank"})): `pause *fsm.PauseReceipt [scope = "bank"]`,
 		"\x02\x03\xe7\x01": `unknown command <nil> [type = 999]`,
 	} {
@@ -122,7 +122,7 @@ func TestLeavesOfANewerRelease(t *testing.T) {
 	}
 	for _, leaf := range [][]byte{
 		with(release, `"tax":1,"net":"5"`), with(release, `"tax":1,"rehearsal":"no"`), with(head("release"), `"tax":1`),
-		head(KindCommand), head("a\nb"), []byte(`{"kind":"notice"}`), append([]byte("{ "), release[1:]...),
+		head(KindCommand), head("a\nb"), []byte(`{"kind":"gift"}`), append([]byte("{ "), release[1:]...),
 	} {
 		_, err := v.Verify(c.receipt(t, leaf, 2))
 		wantPart(t, err, proof.PartLeaf)
@@ -133,9 +133,9 @@ func TestWalkOfOtherReleases(t *testing.T) {
 	c := newCluster(t)
 	v, p := must(TrustPolicy(c.genesis.Policy().Format(), "policy")), newPayout(t, c)
 	p.leaves = func(p *payout) [][]byte {
-		return [][]byte{with(strict.Encode(p.settlement), `"tax":"1"`), strict.Encode(p.release), strict.Encode(fsm.ReceiptHead{Kind: "notice"})}
+		return [][]byte{with(strict.Encode(p.settlement), `"tax":"1"`), strict.Encode(p.release), strict.Encode(fsm.ReceiptHead{Kind: "gift"})}
 	}
-	if w, err := v.VerifyWalk(p.file(t, c, nil)); err != nil || len(w.Unknown) != 2 || w.Unknown[0].Unknown[0].Path != "tax" || w.Unknown[1].Kind != "notice" {
+	if w, err := v.VerifyWalk(p.file(t, c, nil)); err != nil || len(w.Unknown) != 2 || w.Unknown[0].Unknown[0].Path != "tax" || w.Unknown[1].Kind != "gift" {
 		t.Errorf("%+v, %v", w.Unknown, err)
 	}
 	file := must(json.Marshal(Walk{Format: WalkFormat, Receipts: []string{string(older("reading-2.tlog-proof"))}}))

@@ -224,3 +224,22 @@ func TestFalseWalks(t *testing.T) {
 		}
 	}
 }
+
+func TestNoticeMustBeAboutASettlementOfTheWalk(t *testing.T) {
+	c := newCluster(t)
+	v, err := TrustGenesis(c.genesis, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for settlement, fits := range map[string]bool{"energy/1": true, "energy/2": false} {
+		p := newPayout(t, c)
+		p.leaves = func(p *payout) [][]byte {
+			notice := fsm.NoticeReceipt{ReceiptHead: fsm.ReceiptHead{Kind: fsm.KindNotice}, Event: fsm.NoticeCut, Facts: []fsm.Field{{Name: "settlement", Value: settlement}}}
+			return [][]byte{strict.Encode(p.settlement), strict.Encode(notice)}
+		}
+		w, err := v.VerifyWalk(p.file(t, c, nil))
+		if (err == nil) != fits || fits && (len(w.Settlements[0].Notices) != 1 || w.Settlements[0].Notices[0].Body.(*fsm.NoticeReceipt).Event != fsm.NoticeCut) {
+			t.Errorf("%s: %v, %+v", settlement, err, w.Settlements)
+		}
+	}
+}

@@ -73,7 +73,8 @@ func (r *review) changes(ctx context.Context) string {
 	return table + since + r.delay()
 }
 
-// table lists the values before and after. It leaves out new objects, of which the description has all values.
+// table lists the values before and after. It leaves out a new agreement, and the new objects of a batch: the
+// description has all of their values.
 func (r *review) table(ctx context.Context) (string, error) {
 	before, err := r.inForce(ctx)
 	if before == nil || err != nil {
@@ -82,7 +83,7 @@ func (r *review) table(ctx context.Context) (string, error) {
 	rows, known := [][]string{{"  changes", "before", "after"}}, false
 	for _, one := range r.list {
 		old := r.words.Values(before(one.Body()))
-		if len(old) == 0 && len(r.list) > 1 {
+		if len(old) == 0 && (len(r.list) > 1 || one.Type == fsm.TypeSetAgreement) {
 			continue
 		}
 		known = true

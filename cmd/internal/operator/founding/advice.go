@@ -19,11 +19,8 @@ func Advice(s *genesis.Signed) string {
 
 // LastSteps names the decisions that a genesis cannot hold, because released programs must be able to read it.
 func LastSteps(s *genesis.Signed) string {
-	// A delay is at least as long as the shortest timelock of a payment, so that nobody can shorten that unseen.
-	epochs := uint64(1)
-	if s.Treasury != nil && len(s.Treasury.Brackets) > 0 {
-		epochs = max(epochs, s.Treasury.Brackets[0].TimelockEpochs)
-	}
+	// The proposed delay is the timelock of the smallest payments, so that nobody can shorten that unseen.
+	epochs := max(1, s.TreasuryRules().Brackets[0].TimelockEpochs)
 	epoch := max(words.Length(&s.Genesis, 1, "epoch"), time.Millisecond)
 	delay := time.Duration(min(epochs, uint64(fsm.MaxDelayMs*time.Millisecond/epoch))) * epoch
 	return fmt.Sprintf(`When all nodes run (tallyvault serve), the admins end the founding. One posts each command, the others approve it:

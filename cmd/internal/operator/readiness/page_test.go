@@ -26,6 +26,9 @@ dashboards work. Name both:
 
 One row executes a whole journal again. That takes as long as ` + "`tallyvault audit`" + `; ` + "`--skip-replay`" + ` leaves it out.
 
+Advice follows the rows. It changes no colour and no exit status, and names three gaps: [old rules](upgrade.md#rules-2), no
+[delay](treasury-rules.md#set-a-delay) of the admins, and providers without a [registered account](agreements.md).
+
 A single node can lie. So figures that all nodes share need the answers of a majority, and the worst answer counts. The members of the committee
 are those that its signatures prove.
 `

@@ -280,3 +280,21 @@ func TestNothingAnswers(t *testing.T) {
 		t.Errorf("%s", r.Text())
 	}
 }
+
+func TestAdviceChangesNoRow(t *testing.T) {
+	s := good()
+	s.Nodes[1].Accounts.Value = []api.Account{
+		{Account: "payer/city"}, {Account: "provider/sola", PayoutAddress: "x"}, {Account: "provider/sola/held"}, {Account: "provider/sunny"},
+	}
+	r := Judge(s)
+	if !r.Ready || len(r.Advice) != 3 || !strings.HasPrefix(r.Advice[2], "1 provider has no registered account, so a stolen key can withdraw to any address: sunny.") {
+		t.Errorf("%s %q", r.Summary, r.Advice)
+	}
+	s = good()
+	for i := range s.Nodes {
+		s.Nodes[i].Status.Rules, s.Nodes[i].Admins.Value.DelayEpochs = api.Rules{Active: 2, Known: 2}, 24
+	}
+	if r := Judge(s); len(r.Advice) > 0 {
+		t.Errorf("%q", r.Advice)
+	}
+}
