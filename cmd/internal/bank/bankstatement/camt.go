@@ -76,6 +76,7 @@ type (
 		DebtorNow   string   `xml:"RltdPties>Dbtr>Pty>Nm"`
 		Creditor    string   `xml:"RltdPties>Cdtr>Nm"`
 		CreditorNow string   `xml:"RltdPties>Cdtr>Pty>Nm"`
+		IBAN        string   `xml:"RltdPties>CdtrAcct>Id>IBAN"`
 		Text        []string `xml:"RmtInf>Ustrd"`
 		Invoice     []string `xml:"RmtInf>Strd>CdtrRefInf>Ref"`
 		Remark      []string `xml:"RmtInf>Strd>AddtlRmtInf"`
@@ -316,7 +317,7 @@ func (a amount) signed(sign string, money phrase.Money) (*big.Int, error) {
 // movement adds what a transaction says to a movement that has the day, the amount and the references of its entry.
 func (t transaction) movement(e booking, m Movement) Movement {
 	m.References = filled(append([]string{reference(t.Reference)}, m.References...)...)
-	m.Order, m.File, m.Batch = reference(t.Order), reference(t.File), t.batch
+	m.Order, m.File, m.Batch, m.IBAN = reference(t.Order), reference(t.File), t.batch, onlyIBAN(t.IBAN)
 	m.Text = first(strings.Join(slices.Concat(t.Text, t.Invoice, t.Remark), " "), t.BankText, e.Text)
 	m.Returned = strings.Join(filled(append([]string{first(t.Reason, t.OwnReason)}, t.Explanation...)...), " ")
 	if kind := first(t.Kind, e.Kind); slices.Contains(returnKinds, kind) {

@@ -187,6 +187,8 @@ func (m *Movement) takeDetails(text string) (kind string) {
 				kind = value
 			case key[0] == '2' || key >= "60" && key <= "63":
 				purpose = append(purpose, value)
+			case key == "31" || key == "38":
+				m.IBAN = cmp.Or(m.IBAN, onlyIBAN(value))
 			case key == "32" || key == "33":
 				name = append(name, value)
 			}
@@ -217,6 +219,9 @@ func (m *Movement) takeKeywords(text string, keyword *regexp.Regexp) {
 			m.Text = strings.TrimLeft(strings.TrimPrefix(value, "USTD"), "/")
 		case "NAME":
 			m.Party = value
+		case "IBAN", "CNTP":
+			number, _, _ := strings.Cut(value, "/")
+			m.IBAN = onlyIBAN(number)
 		case "RTRN":
 			m.Returned = value
 		}

@@ -105,7 +105,7 @@ func (m *merged) absorb(other Movement, p *page) {
 	m.References, m.Texts = filled(slices.Concat(m.References, other.References)...), filled(slices.Concat(m.Texts, other.Texts)...)
 	m.Sum, m.Sent, m.Copies = cmp.Or(m.Sum, other.Sum), cmp.Or(m.Sent, other.Sent), copies
 	m.Order, m.File, m.Party, m.Text = cmp.Or(m.Order, other.Order), cmp.Or(m.File, other.File), cmp.Or(m.Party, other.Party), cmp.Or(m.Text, other.Text)
-	m.Reversal, m.Returned = m.Reversal || other.Reversal, cmp.Or(m.Returned, other.Returned)
+	m.Reversal, m.Returned, m.IBAN = m.Reversal || other.Reversal, cmp.Or(m.Returned, other.Returned), cmp.Or(m.IBAN, other.IBAN)
 }
 
 // dissolveSums drops each sum whose parts are on other pages, with its reference.

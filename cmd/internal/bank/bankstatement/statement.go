@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 )
 
@@ -37,6 +38,7 @@ type Movement struct {
 	File       string   // the ID of the file of transfers, if the bank repeats it
 
 	Party string   // name of the other side
+	IBAN  string   // of the account to which a debit went, or ""
 	Text  string   // what the one who pays has written
 	Texts []string // all of these, and anything else that the bank writes
 
@@ -149,6 +151,14 @@ func filled(texts ...string) (list []string) {
 		}
 	}
 	return list
+}
+
+// onlyIBAN returns the IBAN that is the whole of a text, or "".
+func onlyIBAN(text string) string {
+	if to, err := sepa.FindRecipient(text); err == nil && to.Name == "" {
+		return to.IBAN
+	}
+	return ""
 }
 
 // first returns the first text that is not empty.

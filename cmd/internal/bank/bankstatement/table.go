@@ -168,7 +168,7 @@ func (t *sheet) read(r table.Row, currency string) (e entry, err error) {
 
 // readTexts reads the cells that have no amount, day or word with a meaning.
 func (t *sheet) readTexts(e *entry) {
-	var texts []string
+	var texts, ibans []string
 	for column, cell := range e.row.Cells {
 		if cell == "" || t.ignored[column] || slices.Contains([]int{t.day, t.amount, t.out, t.side, t.balance}, column) || slices.Contains(t.fees, column) || slices.Contains(t.statuses, column) {
 			continue
@@ -177,6 +177,12 @@ func (t *sheet) readTexts(e *entry) {
 		if column != t.reference && column != t.account && column != t.currency && (column != t.party || strings.Contains(cell, "/")) && !isDay(cell) {
 			texts = append(texts, cell)
 		}
+		if iban := onlyIBAN(cell); column != t.account && iban != t.Account {
+			ibans = filled(append(ibans, iban)...)
+		}
+	}
+	if len(ibans) == 1 {
+		e.IBAN = ibans[0]
 	}
 	e.References, e.Order, e.Party = filled(reference(e.row.Cell(t.reference))), reference(e.row.Cell(t.order)), e.row.Cell(t.party)
 	e.Text = first(strings.Join(texts, ", "), e.Party)

@@ -6,6 +6,7 @@ import (
 	"math/big"
 	"slices"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
@@ -31,7 +32,7 @@ func (m *matcher) decideDeposits() {
 			continue
 		}
 		reference := m.newReference(r, names)
-		command := m.depositCommand(r.account, r, reference)
+		command := m.depositCommand(r.account, r.Amount, reference)
 		switch other := troubled(r); {
 		case r.Outcome != 0 && r.Next == "" && r.Batch:
 			r.Next = fromNotification
@@ -89,6 +90,10 @@ func (m *matcher) doubt(r *Result, spare spareDeposits) {
 	case d.Waits != "":
 		r.settle(Open, fmt.Sprintf("ANOTHER deposit with its reference waits for signatures, of %s for %s", m.amount(d.Amount), d.Account), "do not approve it: tallyvault command decline "+phrase.Quote(d.Waits))
 		return
+	case m.isReversed(d):
+		r.settle(Open, fmt.Sprintf("its deposit %q, of %s for %s, was reversed, and the right one is not recorded", d.Reference, m.amount(d.Amount), d.Account),
+			m.depositCommand(r.account, r.Amount, payouts.CorrectionOf+d.Reference))
+		return
 	case fits(d, r):
 		m.taken[d], r.Records = true, []*Record{d}
 		r.settle(Open, fmt.Sprintf("its reference %q was recorded on %s, before the bank booked this: the bank may use it again", d.Reference, day(d.At)), "")
@@ -137,7 +142,11 @@ const (
 // newReference returns the reference under which a credit can be recorded. names counts those that are given out.
 func (m *matcher) newReference(r *Result, names map[string]int) string {
 	family := m.derived(r, r.Date)
-	if own := usable(r); len(own) > 0 {
+	own := usable(r.References)
+	if len(own) == 0 && len(r.References) > 0 {
+		own = usable([]string{payouts.Encode(r.References[0])})
+	}
+	if len(own) > 0 {
 		// A deposit that is older than its payment would not be recognised without the day.
 		if family = own[0]; m.byReference[normal(family)] != nil || names[normal(family)] > 0 || r.Date.AddDate(0, 0, -1).After(m.Now) {
 			family = dated(family, r)
@@ -147,7 +156,7 @@ func (m *matcher) newReference(r *Result, names map[string]int) string {
 	if names[key] == 0 {
 		for _, d := range m.byReference[key] {
 			n := 1
-			_, _ = fmt.Sscanf(ordinal.FindString(d.Reference), " #%d", &n) // the first one has none
+			_, _ = fmt.Sscanf(ordinal.FindString(d.name()), " #%d", &n) // the first one has none
 			names[key] = max(names[key], n)
 		}
 	}
@@ -159,9 +168,9 @@ func (m *matcher) newReference(r *Result, names map[string]int) string {
 
 // ifOther returns the advice for a credit that may be recorded.
 func (m *matcher) ifOther(r *Result) string {
-	return "if it is other money: " + m.depositCommand(r.account, r, m.newReference(r, map[string]int{}))
+	return "if it is other money: " + m.depositCommand(r.account, r.Amount, m.newReference(r, map[string]int{}))
 }
 
-func (m *matcher) depositCommand(account string, r *Result, reference string) string {
-	return fmt.Sprintf("tallyvault deposit --account %s --amount %s --reference %s --post", phrase.Quote(cmp.Or(account, "ACCOUNT")), phrase.Quote(m.Money.Plain(r.Amount.String())), phrase.Quote(reference))
+func (m *matcher) depositCommand(account string, amount *big.Int, reference string) string {
+	return fmt.Sprintf("tallyvault deposit --account %s --amount %s --reference %s --post", phrase.Quote(cmp.Or(account, "ACCOUNT")), phrase.Quote(m.unsigned(amount)), phrase.Quote(payouts.Encode(reference)))
 }

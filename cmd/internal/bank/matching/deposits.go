@@ -39,17 +39,18 @@ func (m *matcher) derived(r *Result, on time.Time) string {
 
 func dated(reference string, r *Result) string { return reference + " " + day(r.Date) }
 
-// usable returns the references of a movement that a deposit can have, also with a day and an ordinal.
-func usable(r *Result) []string {
-	return slices.DeleteFunc(slices.Clone(r.References), func(reference string) bool {
+// usable returns the references that a deposit can have as they are, also with a day and an ordinal.
+func usable(references []string) []string {
+	return slices.DeleteFunc(slices.Clone(references), func(reference string) bool {
 		_, valid := treasury.NormalizeReference(reference)
 		return !valid || !genesis.PlainText(reference, treasury.MaxReference-len(" 2026-12-21 #100000"))
 	})
 }
 
-// fits reports whether a deposit is for the amount and the account of a movement.
+// fits reports whether a deposit is for the amount and the account of a movement. In a correction, the admins have
+// decided on the account.
 func fits(d *Record, r *Result) bool {
-	return sameAmount(d, r) && (r.account == "" || r.account == d.Account)
+	return sameAmount(d, r) && (r.account == "" || r.account == d.Account || d.corrects != "")
 }
 
 func sameAmount(d *Record, r *Result) bool { return d.Amount.Cmp(r.Amount) == 0 }
@@ -87,7 +88,7 @@ func (m *matcher) claimDated(r *Result) {
 	for _, reference := range r.References {
 		m.claim(r, dated(reference, r), fits)
 	}
-	if len(usable(r)) == 0 {
+	if len(usable(r.References)) == 0 {
 		m.claim(r, m.derived(r, r.Date), sameAmount)
 		m.claim(r, m.derived(r, r.Date)+" "+string(treasury.Treasury), sameAmount)
 	}
@@ -139,6 +140,9 @@ func (m *matcher) recorded(r *Result, deposits ...*Record) {
 		r.Reason = fmt.Sprintf("recorded before, as its %d parts", len(deposits))
 	}
 	for _, d := range deposits {
+		if len(deposits) == 1 && m.isReversed(d) {
+			r.Reason += ", and reversed"
+		}
 		if m.taken[d], m.holders[d] = true, r; d.Waits != "" {
 			r.settle(Before, "waits for signatures", "tallyvault command approve "+phrase.Quote(d.Waits))
 		}
@@ -173,7 +177,8 @@ func (m *matcher) findMentioned() {
 	}
 }
 
-// used returns a deposit that has a reference of a movement, but stands for no movement of the file.
+// used returns a deposit that has a reference of a movement, but stands for no movement of the file. One that
+// its owner has paid back under rules 1 does not count, since the right deposit got no reference of its own then.
 func (m *matcher) used(r *Result) *Record {
 	var families []string
 	for _, reference := range r.References {
@@ -184,7 +189,7 @@ func (m *matcher) used(r *Result) *Record {
 	}
 	for _, family := range append(families, r.SumReferences()...) {
 		for _, d := range m.byReference[normal(family)] {
-			if !m.taken[d] && len(m.corrected(d)) == 0 {
+			if done := m.corrected(d); !m.taken[d] && (len(done) == 0 || done[0].isDebit() && inTime(d, r)) {
 				return d
 			}
 		}

@@ -33,7 +33,7 @@ func (m *matcher) guessReturn(r *Result, stories map[*Record]*story) *Record {
 		s := stories[p]
 		return s == nil || !s.disturbed && !slices.ContainsFunc(s.events, func(e *Result) bool { return e.Amount.Sign() == credit })
 	}
-	p := m.near(r, new(big.Int).Neg(r.Amount), func(p *Record) bool { return (p.Booked() || p.underWay()) && out(p) })
+	p := m.near(r, new(big.Int).Neg(r.Amount), func(p *Record) bool { return (p.Booked() || p.underWay()) && !p.isDebit() && out(p) })
 	if p == nil { // the banks may have kept a fee, of up to a quarter
 		most := new(big.Int).Add(r.Amount, new(big.Int).Div(r.Amount, big.NewInt(3)))
 		for _, other := range m.payouts[max(0, len(m.payouts)-compared):] {
@@ -71,7 +71,7 @@ func (m *matcher) guessPayouts() {
 		} else if p := m.near(r, r.Amount, func(p *Record) bool { return !m.taken[p] && p.underWay() }); p != nil {
 			m.taken[p] = true
 			r.settle(Open, fmt.Sprintf("perhaps it is the payout %q to %s, whose result is not recorded", p.Reference, p.Party), resultCommand(p, treasury.Paid))
-		} else if p := m.near(r, r.Amount, func(p *Record) bool { return !m.taken[p] && p.Booked() }); p != nil {
+		} else if p := m.near(r, r.Amount, func(p *Record) bool { return !m.taken[p] && p.Booked() && !p.ofOtherDay(r) }); p != nil {
 			m.taken[p], r.Records, r.Likely = true, []*Record{p}, true
 			r.settle(Foreign, p.perhaps(), p.Lookup())
 		}

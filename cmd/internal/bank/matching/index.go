@@ -1,6 +1,7 @@
 package matching
 
 import (
+	"net/url"
 	"slices"
 	"strings"
 
@@ -25,7 +26,10 @@ func indexOf(records []*Record) index {
 		}
 	}
 	for _, r := range records {
-		add(x.records, r.Reference, r)
+		add(x.records, r.name(), r)
+		if typed, err := url.PathUnescape(r.name()); err == nil && typed != r.name() { // it is in another alphabet
+			add(x.records, typed, r)
+		}
 		add(x.files, payouts.FileOf(r.Reference), r)
 	}
 	slices.SortFunc(x.lengths, func(a, b int) int { return b - a })

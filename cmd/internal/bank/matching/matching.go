@@ -3,14 +3,13 @@ package matching
 import (
 	"fmt"
 	"math/big"
-	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/bankstatement"
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -33,6 +32,14 @@ type Record struct {
 	Withdrawal, Payee string     // of a payout
 	Repeated          string     // the reference under which it was paid again after it failed
 	Proposals         []Proposal // for its result
+
+	corrects string // the reference of the reversed deposit that it replaces
+}
+
+// RecordOf returns the record of a withdrawal. Its amount is nil if that is no number.
+func RecordOf(w api.Withdrawal) *Record {
+	amount, _ := new(big.Int).SetString("-"+w.Amount, 10)
+	return &Record{Reference: w.Reference, Account: w.Account, Party: w.Account, Amount: amount, State: w.State, At: time.UnixMilli(w.Changed.At), Withdrawal: w.ID, Payee: w.Payee}
 }
 
 // Proposal is the result of a payout in a command that waits for signatures.
@@ -41,12 +48,21 @@ type Proposal struct{ Command, State string }
 // Booked reports whether the record has moved money in the books.
 func (r *Record) Booked() bool { return r.State == Deposited || r.State == treasury.Paid.String() }
 
+func (r *Record) isOwed() bool { return r.State == api.StateOwed }
+
 // Ledger is what the cluster knows.
 type Ledger struct {
 	Money    phrase.Money
 	Now      time.Time
 	Accounts []string // that can receive a deposit
 	Records  []*Record
+	// Addresses are the registered ones, by account. Unsent are the withdrawals that were open at a recovery and have
+	// no reference. Proposed are the results that wait for signatures, by their normal references.
+	Addresses map[string]string
+	Unsent    []*Record
+	Proposed  map[string][]Proposal
+	// RecordLost also records the lost payouts whose accounts are clear.
+	RecordLost bool
 	// Expected reports whether the statement should have a record, because both are of the same period. It may be nil.
 	Expected func(*Record) bool
 }
@@ -103,13 +119,17 @@ type Result struct {
 	Income  bool    // it is money that came in, and no transfer that came back
 	Deposit *Record // to record, if the outcome is Now
 	Changes []Change
+	Lost    bool // [Ledger.RecordLost] would record it
 
-	account  string   // that its text names
-	why      string   // why it names none
-	rest     *big.Int // what its amount differs from that of its payout, which has its result; or nil
-	typed    *Record  // a deposit with another amount whose reference is in its text
-	reverses *Result  // the movement that it takes back
-	reversed *Result  // the one that takes it back
+	lost         string   // its reference, if this program made it and no record has it
+	feeReference string   // for a debit that records it
+	withRest     *Record  // the payout from which its amount differs
+	account      string   // that its text names
+	why          string   // why it names none
+	rest         *big.Int // what its amount differs from that of its payout, which has its result; or nil
+	typed        *Record  // a deposit with another amount whose reference is in its text
+	reverses     *Result  // the movement that it takes back
+	reversed     *Result  // the one that takes it back
 }
 
 // Change is the result of a payout that is to be recorded.
@@ -131,14 +151,15 @@ type matcher struct {
 	taken    map[*Record]bool    // it stands for a movement
 	holders  map[*Record]*Result // the movement whose reference a deposit has
 
-	deposits, payouts []*Record            // the oldest first
-	byReference       map[string][]*Record // deposits, by family
-	byAmount          map[string][]*Record // deposits and payouts
-	corrections       map[string][]*Record // payouts that correct a deposit, by its reference; also those under way
+	deposits, payouts []*Record                  // the oldest first
+	byReference       map[string][]*Record       // deposits, by family
+	byAmount          map[string][]*Record       // deposits and payouts
+	corrections       map[string][]*Record       // payouts that take a deposit back, by their reference without a part
+	named             map[int]map[string]*Record // by sign and reference
+	owners            map[string][]string        // accounts, by the IBAN to which they are paid
+	fees              map[string]int             // how many references of each family are given out
 	depositIndex      index
 	payoutIndex       index
-
-	lost bool // the bank has paid a transfer of this program that the cluster does not know
 }
 
 // Match returns a result for each movement of a statement, in its order, and then one for each rejection.
@@ -152,12 +173,14 @@ func Match(s bankstatement.Statement, l Ledger) []*Result {
 	}
 	m.findDeposits()
 	m.findPayouts()
+	m.findLost()
 	m.findMentioned()
 	m.netReversals()
 	m.decideDeposits()
+	m.findFees()
 	m.guessPayouts()
 	for _, r := range m.pending(debit) {
-		r.settle(Foreign, "money went out, and no payout has its reference: a fee of the bank, or a payment past the ledger", "")
+		m.proposeDebit(r)
 	}
 	return m.results
 }
@@ -166,20 +189,30 @@ func newMatcher(l Ledger) *matcher {
 	m := &matcher{
 		Ledger: l, accounts: accountsOf(l.Accounts), taken: map[*Record]bool{}, holders: map[*Record]*Result{},
 		byReference: map[string][]*Record{}, byAmount: map[string][]*Record{}, corrections: map[string][]*Record{},
+		named: map[int]map[string]*Record{credit: {}, debit: {}, 0: {}}, owners: map[string][]string{}, fees: map[string]int{},
 	}
-	for _, r := range slices.SortedStableFunc(slices.Values(l.Records), func(a, b *Record) int { return a.At.Compare(b.At) }) {
+	for account, address := range l.Addresses {
+		m.addOwner(account, address)
+	}
+	all := slices.SortedStableFunc(slices.Values(l.Records), func(a, b *Record) int { return a.At.Compare(b.At) })
+	for _, r := range all {
+		reference := normal(r.Reference)
+		if m.named[r.Amount.Sign()][reference] = r; r.State != Deposited && payouts.IsCorrection(reference) && (r.Booked() || r.underWay() || r.isOwed()) {
+			whole := partOfCorrection.ReplaceAllString(reference, "")
+			m.corrections[whole] = append(m.corrections[whole], r)
+		}
+	}
+	for _, r := range m.withoutReplaced(all) {
 		m.byAmount[r.Amount.String()] = append(m.byAmount[r.Amount.String()], r)
-		if r.State == Deposited {
-			m.deposits = append(m.deposits, r)
-			for _, family := range familiesOf(r.Reference) {
-				m.byReference[family] = append(m.byReference[family], r)
+		if r.State != Deposited {
+			if m.payouts = append(m.payouts, r); !r.isDebit() && !payouts.IsCorrection(r.Payee) {
+				m.addOwner(r.Account, r.Payee)
 			}
 			continue
 		}
-		m.payouts = append(m.payouts, r)
-		if corrected, is := strings.CutPrefix(normal(r.Reference), returnOf); is && (r.Booked() || r.underWay()) {
-			corrected = partOfCorrection.ReplaceAllString(corrected, "")
-			m.corrections[corrected] = append(m.corrections[corrected], r)
+		m.deposits = append(m.deposits, r)
+		for _, family := range familiesOf(r.name()) {
+			m.byReference[family] = append(m.byReference[family], r)
 		}
 	}
 	m.depositIndex, m.payoutIndex = indexOf(m.deposits), indexOf(m.payouts)
@@ -218,18 +251,7 @@ func inTime(record *Record, r *Result) bool { return !record.At.Before(r.Date.Ad
 // returnOf begins the reference of a record that takes another one back. The cluster accepts it once.
 const returnOf = payouts.ReturnOf
 
-// partOfCorrection matches the end of the reference of a second part.
-var partOfCorrection = regexp.MustCompile(`, part \d+$`)
-
-// corrected returns the payouts that have corrected a deposit.
-func (m *matcher) corrected(d *Record) []*Record {
-	return slices.DeleteFunc(slices.Clone(m.corrections[normal(d.Reference)]), (*Record).underWay)
-}
-
-// normal returns a reference as the cluster compares it.
-func normal(reference string) string {
-	return strings.ToLower(strings.Join(strings.Fields(reference), " "))
-}
+func normal(reference string) string { return payouts.Normal(reference) }
 
 func day(t time.Time) string { return t.UTC().Format(time.DateOnly) }
 

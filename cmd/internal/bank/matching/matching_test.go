@@ -32,6 +32,10 @@ func on(day int, amount int64, details ...string) movement {
 			m.Reversal, m.Returned = true, value
 		case "sent":
 			m.Sent, _ = new(big.Int).SetString(value+"00", 10)
+		case "iban":
+			m.IBAN = value
+		case "party":
+			m.Party = value
 		case "copies":
 			m.Copies = 1
 		case "plain":
@@ -199,7 +203,9 @@ func TestDeposits(t *testing.T) {
 		"one reference three times":   {nil, moves{on(1, 5, city, "ref=STO"), on(23, 5, city, "ref=STO"), on(23, 5, city, "ref=STO")}, wants{`now: "STO"`, `now: "STO 2026-12-23"`, `now: "STO 2026-12-23 #2"`}},
 		"a day to come":               {nil, moves{on(31, 5, city, "ref=B1")}, wants{`now: "B1 2026-12-31"`}},
 		"no reference":                {nil, moves{on(23, 5, city), on(23, 5, city)}, wants{`now: "2026-12-23 5.00 payer/city"`, `now: "2026-12-23 5.00 payer/city #2"`}},
-		"one that cannot be stored":   {nil, moves{on(23, 5, city, "ref=№1")}, wants{`now: "2026-12-23 5.00 payer/city"`}},
+		"one in another alphabet":     {nil, moves{on(23, 5, city, "ref=№1")}, wants{`now: "%E2%84%961"`}},
+		"that an older release read":  {records{deposit("2026-12-23 5.00 payer/city", city, 5)}, moves{on(23, 5, city, "ref=№1")}, wants{"before:"}},
+		"that a text has":             {records{deposit("%D1%81%D1%87%D1%91%D1%82 7", city, 5)}, moves{on(23, 5, "СЧЁТ 7")}, wants{"before:"}},
 		"none, a week later":          {records{deposit("2026-12-16 5.00 payer/city", city, 5)}, moves{on(23, 5, city)}, wants{"now:"}},
 		"one in another format":       {records{deposit("2026-12-22 5.00 payer/city", city, 5)}, moves{on(23, 5, city, "ref=B1")}, wants{"open: perhaps it is recorded"}},
 		"day and month swapped":       {records{deposit("2026-03-12 5.00 payer/city", city, 5)}, moves{on(3, 5, city)}, wants{"open: perhaps it is recorded"}},
@@ -228,7 +234,7 @@ func TestReversals(t *testing.T) {
 		"of one of two":          {nil, moves{first, on(22, 5, town, "ref=X"), bare}, wants{"open: may belong to the reversal", "open:", "open: does not say which"}},
 		"in part":                {nil, moves{first, on(23, -2, city, "back")}, wants{"open: may belong to the reversal", "open:"}},
 		"of a sum":               {nil, append(partsOf("E1", on(22, 2, city), on(22, 3, town)), bare), wants{"open:", "open:", "open:"}},
-		"of a deposit":           {records{deposit("E1", city, 5)}, moves{back}, wants{`open: took back the deposit "E1" of payer/city -> see "Correct a deposit"`}},
+		"of a deposit":           {records{deposit("E1", city, 5)}, moves{back}, wants{`open: took back the deposit "E1" of payer/city -> tallyvault deposit reverse E1 --post`}},
 		"in the same file":       {records{deposit("E1", city, 5)}, moves{first, back, again}, wants{"before:", `open: took back the deposit "E1"`, "open:"}},
 		"that was typed":         {records{deposit("bank 19", city, 5)}, moves{first, back}, wants{`open: "bank 19"`, `open: took back the deposit "bank 19"`}},
 		"that waits":             {records{with(deposit("E1", city, 5), func(r *Record) { r.Waits = "9f3a" })}, moves{back}, wants{"open: tallyvault command decline 9f3a"}},

@@ -10,7 +10,6 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -82,11 +81,6 @@ func (m *matcher) findPayouts() {
 			m.conclude(s)
 		}
 	}
-	for _, r := range m.results {
-		if r.rest != nil && r.Outcome == Before {
-			r.Reason += fmt.Sprintf(`; the other %s are a fee: see "The bank's fees" in runbooks/accounting.md`, m.amount(r.rest))
-		}
-	}
 	for withheld := true; withheld; { // a sum can join several payouts
 		withheld = false
 		for _, s := range list {
@@ -107,6 +101,7 @@ func (m *matcher) rejected(r *Result) []*Record {
 	switch {
 	case len(list) > 0:
 	case payouts.Mentioned(r.Order+" "+r.File) != "":
+		r.lost = strings.ToUpper(payouts.Mentioned(r.Order))
 		r.settle(Open, "the bank has rejected a transfer of this program"+r.because()+", and no payout has its reference", "ask the bank which one it is")
 	default:
 		r.settle(Foreign, "the bank has rejected a transfer, and no payout has its reference", "")
@@ -125,7 +120,8 @@ func (m *matcher) payoutsOf(r *Result, unpaid func(*Record) bool) []*Record {
 	for _, p := range named {
 		candidates = append(candidates, []*Record{p})
 	}
-	if len(named) == 0 || r.Batch {
+	own := strings.ToUpper(payouts.Mentioned(r.Order + " " + strings.Join(r.Texts, " ")))
+	if r.Batch || len(named) == 0 && payouts.FileOf(own) == "" { // a lost transfer is not the sum of the others in its file
 		for _, file := range files {
 			candidates = append(candidates, file, slices.DeleteFunc(slices.Clone(file), unpaid))
 		}
@@ -135,16 +131,15 @@ func (m *matcher) payoutsOf(r *Result, unpaid func(*Record) bool) []*Record {
 			return list
 		}
 	}
-	own := payouts.Mentioned(strings.Join(r.Texts, " "))
 	switch {
 	case len(candidates) > 0 && (own != "" || r.Amount.Sign() == debit && len(candidates[0][0].Reference) > shortReference || r.Reversal && r.Amount.Sign() == credit):
 		return m.otherAmount(r, candidates[0])
 	case own != "" && r.Amount.Sign() == credit:
+		r.lost = own
 		r.settle(Open, "it may be the transfer "+own+" that came back, and the cluster has no record of that", "ask the bank; it is no deposit")
 	case own != "":
-		m.lost = true
-		r.settle(Open, "this program made the reference, but the cluster has no record of it",
-			"if it was lost in a recovery, record it before the pause ends: runbooks/recover-committee.md#compare-the-bank-statement")
+		r.lost = own
+		r.settle(Open, noRecord, "")
 	}
 	return nil
 }
@@ -162,7 +157,7 @@ func (m *matcher) otherAmount(r *Result, list []*Record) []*Record {
 	rest := new(big.Int).Sub(r.Amount, new(big.Int).Mul(p.Amount, big.NewInt(int64(-r.Amount.Sign()))))
 	switch fee := len(list) == 1 && rest.Sign() < 0; {
 	case fee && p.is(result):
-		r.rest = rest
+		r.rest, r.withRest = rest, p
 	case fee && p.underWay():
 		r.settle(Open, fmt.Sprintf("the books have another amount for %q, %s", name, m.amount(p.Amount)), "if the bank took the difference as a fee: "+resultCommand(p, result))
 	default:
@@ -207,6 +202,9 @@ func (m *matcher) conclude(s *story) {
 	if paid != nil && back != nil && paid.Copies > back.Copies && back.Returned == "" && p.underWay() {
 		paid.note(Open, bookedAgain, oneStatement)
 	}
+	if paid != nil && back == nil && !m.checkRecipient(paid, p) {
+		return
+	}
 	if paid != nil && paid.rest == nil {
 		paid.Records = append(paid.Records, p)
 	}
@@ -238,8 +236,10 @@ func (m *matcher) concludePaid(r *Result, p *Record) {
 		r.change(p, treasury.Paid, "the results of its payouts are not recorded", fromFile)
 	case p.underWay():
 		r.change(p, treasury.Paid, "its result is not recorded", resultCommand(p, treasury.Paid))
-	case p.State == api.StateOwed:
-		r.note(Before, "recorded as lost, and "+p.Account+" owes it", "")
+	case p.isOwed() && p.isDebit():
+		r.note(Before, "recorded as a debit"+owedBy(p), "")
+	case p.isOwed():
+		r.note(Before, "recorded as lost"+owedBy(p), "")
 	case p.Booked() && late:
 		r.note(Open, fmt.Sprintf("the payout %q was recorded as paid on %s, before this debit", p.Reference, day(p.At)), "ask the bank whether it paid twice")
 	case p.Booked():
@@ -259,8 +259,8 @@ func (m *matcher) concludeReturned(r *Result, p *Record) {
 		next = fromFile
 	}
 	switch {
-	case p.State == api.StateOwed:
-		r.note(Open, "the payout came back, but "+p.Account+" owes it", "delete that record: runbooks/recover-committee.md#a-lost-payout-is-owed")
+	case p.isOwed():
+		r.note(Open, "the payout came back, but "+p.Account+" owes it", "delete that record: "+m.lostCommand(p, treasury.Failed))
 	case p.Booked():
 		if m.claim(r, returnOf+p.Reference, sameAmount) {
 			r.Income = false
@@ -273,8 +273,8 @@ func (m *matcher) concludeReturned(r *Result, p *Record) {
 		m.cameBackLate(r, p)
 	case !p.underWay():
 		r.note(Before, "a payout that came back, recorded as failed", "")
-	case m.lost && p.is(treasury.Unknown):
-		r.note(Open, "the payout came back, but one of the transfers without a record may have repeated it", "record those first")
+	case p.is(treasury.Unknown) && !m.RecordLost && slices.ContainsFunc(m.results, func(other *Result) bool { return other.lost != "" && other.Amount.Cmp(p.Amount) == 0 }):
+		r.note(Open, "the payout came back, but one of the transfers without a record may have repeated it", "record this, and then that one: "+next)
 	case !r.saysBack():
 		r.note(Open, "it has the reference and the amount of a payout, but the bank does not say that this is a return", next)
 	default:
@@ -284,11 +284,8 @@ func (m *matcher) concludeReturned(r *Result, p *Record) {
 
 // cameBackLate asks for a deposit of a payout that came back after it was recorded as paid, unless there may be one.
 func (m *matcher) cameBackLate(r *Result, p *Record) {
-	owner := p.Account
-	if treasury.AccountID(owner).IsPayee() {
-		owner = string(treasury.Treasury)
-	}
-	command := m.depositCommand(owner, r, returnOf+p.Reference)
+	owner := holderOf(p.Account)
+	command := m.depositCommand(owner, r.Amount, returnOf+p.Reference)
 	for _, d := range m.byAmount[r.Amount.String()] {
 		if !m.taken[d] && d.Account == owner && !d.At.Before(p.At) {
 			m.taken[d], r.Records, r.Likely = true, []*Record{d}, true

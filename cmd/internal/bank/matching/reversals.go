@@ -234,13 +234,13 @@ func (m *matcher) depositReversed(r *Result, d *Record, held holds) {
 			m.taken[correction] = true
 		}
 		r.Records = done
-		r.settle(Before, fmt.Sprintf("it takes back the deposit %q, which is corrected", d.Reference), "")
+		r.settle(Before, fmt.Sprintf("it takes back the deposit %q, which is corrected%s", d.Reference, owedBy(done[0])), "")
 		return
 	}
-	r.settle(Open, fmt.Sprintf("the bank took back the deposit %q of %s", d.Reference, d.Party), correctIt)
-	begun := m.corrections[normal(d.Reference)]
+	r.settle(Open, fmt.Sprintf("the bank took back the deposit %q of %s", d.Reference, d.Party), reverseCommand(d))
+	begun := m.begun(d)
 	if len(done) > 0 {
-		r.Reason += ", of which " + m.amount(new(big.Int).Neg(sumOf(done))) + " are corrected"
+		r.Reason, r.Next = r.Reason+", of which "+m.amount(new(big.Int).Neg(sumOf(done)))+" are corrected", correctIt
 	}
 	if i := slices.IndexFunc(begun, (*Record).underWay); i >= 0 {
 		r.Next = resultCommand(begun[i], treasury.Paid)

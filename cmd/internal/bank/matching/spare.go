@@ -23,7 +23,7 @@ func (m *matcher) spare() spareDeposits {
 		if r := m.holders[d]; r != nil && (len(r.References) == 0 || !slices.ContainsFunc(m.byReference[normal(m.derived(r, r.Date))], isSpare)) {
 			continue
 		}
-		if part := derivedForm.FindStringSubmatch(normal(d.Reference)); part != nil {
+		if part := derivedForm.FindStringSubmatch(normal(d.name())); part != nil {
 			s.days[d], _ = time.Parse(time.DateOnly, part[1])
 		}
 		for _, account := range []string{"", d.Account} {

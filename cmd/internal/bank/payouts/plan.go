@@ -20,12 +20,6 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// ReturnOf begins the address and the reference of a withdrawal that corrects a deposit. No transfer is made for it.
-const ReturnOf = "return of "
-
-// IsCorrection reports whether an address is that of such a withdrawal.
-func IsCorrection(address string) bool { return strings.HasPrefix(strings.ToLower(address), ReturnOf) }
-
 // Transfer is a withdrawal that the committee pays by bank transfer.
 type Transfer struct {
 	Withdrawal api.Withdrawal
@@ -39,7 +33,7 @@ type Transfer struct {
 type Bank struct {
 	Money phrase.Money
 	Own   string // IBAN of the committee, or ""
-	Retry bool   // also repeat transfers that failed
+	Retry bool   // also repeat transfers that failed, and make those that were not sent before a recovery
 	// ByHand plans a list from which people make the transfers, in any currency and to any kind of account.
 	ByHand    bool
 	NoAddress bool // the postal address of the committee is not known
@@ -50,13 +44,17 @@ type Bank struct {
 func Plan(list []api.Withdrawal, bank Bank) (ready, apart []Transfer) {
 	for _, w := range list {
 		t := bank.NewTransfer(w)
-		if w.AccountOwes != "" {
-			t.Problem = fmt.Sprintf("its account owes %s for a payout that a recovery has lost", bank.Money.Amount(w.AccountOwes))
-		}
-		if IsCorrection(w.Payee) {
+		switch {
+		case IsCorrection(w.Payee):
 			t.Problem = `it corrects a deposit, so make no transfer: see "Correct a deposit" in runbooks/accounting.md`
-		}
-		if t.Problem == "" && w.State == treasury.Failed.String() && w.Reference != "" && !bank.Retry {
+		case w.AccountOwes != "":
+			t.Problem = fmt.Sprintf("its account owes %s for a debit, or for a payout that a recovery has lost", bank.Money.Amount(w.AccountOwes))
+		case w.Registered != "" && !treasury.AccountID(w.Account).IsPayee() && !treasury.SameAddress(w.Payee, w.Registered):
+			t.Problem = fmt.Sprintf("the admins have registered another account, %+q", w.Registered)
+		case t.Problem != "" || w.State != treasury.Failed.String() || bank.Retry:
+		case NotSent(w):
+			t.Problem = "not sent: it was open at a recovery, and may have been cancelled in the lost part. Recall it, or ask its owner and use --retry"
+		default:
 			t.Problem = fmt.Sprintf("the transfer %s failed: ask for another account, or repeat it with --retry", w.Reference)
 		}
 		if t.Problem == "" {
@@ -72,6 +70,9 @@ func Plan(list []api.Withdrawal, bank Bank) (ready, apart []Transfer) {
 	}
 	return ready, apart
 }
+
+// NotSent reports whether a withdrawal has failed in a recovery, without any transfer.
+func NotSent(w api.Withdrawal) bool { return w.State == treasury.Failed.String() && w.Reference == "" }
 
 // NewTransfer reads the recipient of a withdrawal.
 func (b Bank) NewTransfer(w api.Withdrawal) Transfer {
