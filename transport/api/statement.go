@@ -4,19 +4,20 @@ package api
 // opening balance with all movements, and the opening balance of the next period.
 type Statement struct {
 	Page
-	Account     string           `json:"account" doc:"the provider or payer"`
-	DisplayName string           `json:"display_name,omitempty" doc:"name for people, beside the id" example:"Green Credit Union"`
-	Role        string           `json:"role" enum:"provider,payer"`
-	Asset       string           `json:"asset"`
-	From        string           `json:"from" doc:"first day, in UTC" example:"2026-11-01"`
-	Until       string           `json:"until" doc:"the day after the last one, in UTC" example:"2026-12-01"`
-	Now         int64            `json:"now" doc:"current replicated time, unix ms"`
-	Opening     StatementBalance `json:"opening" doc:"at the beginning of the first day"`
-	Closing     StatementBalance `json:"closing" doc:"at the end of the last day, or now"`
-	Sums        []StatementSum   `json:"sums" doc:"of the whole period, by reason"`
-	Months      []StatementPart  `json:"months,omitempty" doc:"months with movements; only on the first page"`
-	Days        []StatementPart  `json:"days,omitempty" doc:"days with movements; only on the first page"`
-	Movements   []Movement       `json:"movements" doc:"in order; only these are paged"`
+	Account     string            `json:"account" doc:"the provider or payer"`
+	DisplayName string            `json:"display_name,omitempty" doc:"name for people, beside the id" example:"Green Credit Union"`
+	Role        string            `json:"role" enum:"provider,payer"`
+	Asset       string            `json:"asset"`
+	From        string            `json:"from" doc:"first day, in UTC" example:"2026-11-01"`
+	Until       string            `json:"until" doc:"the day after the last one, in UTC" example:"2026-12-01"`
+	Now         int64             `json:"now" doc:"current replicated time, unix ms"`
+	Opening     StatementBalance  `json:"opening" doc:"at the beginning of the first day"`
+	Closing     StatementBalance  `json:"closing" doc:"at the end of the last day, or now"`
+	Sums        []StatementSum    `json:"sums" doc:"of the whole period, by reason"`
+	Months      []StatementPart   `json:"months,omitempty" doc:"months with movements; only on the first page"`
+	Days        []StatementPart   `json:"days,omitempty" doc:"days with movements; only on the first page"`
+	Movements   []Movement        `json:"movements" doc:"in order; only these are paged"`
+	Notices     []StatementNotice `json:"notices,omitempty" doc:"in order; only with list=notices, which pages them instead of the movements"`
 
 	// Only GET /v1/providers/{provider}/statement, a deprecated name of the position, fills the fields below.
 
@@ -44,7 +45,7 @@ type StatementBalance struct {
 
 // StatementSum adds up the movements for one reason.
 type StatementSum struct {
-	Reason    string `json:"reason" enum:"deposit,settlement,refund,bond,fine,withdrawal,disbursement"`
+	Reason    string `json:"reason" enum:"deposit,settlement,refund,bond,fine,withdrawal,disbursement,debit"`
 	Movements Uint64 `json:"movements" doc:"how many there are"`
 	In        string `json:"in" doc:"minor units that came in"`
 	Out       string `json:"out" doc:"minor units that went out"`
@@ -62,7 +63,7 @@ type Movement struct {
 	Leaf       Uint64 `json:"leaf" doc:"its receipt: /v1/receipts/{leaf}"`
 	Final      bool   `json:"final" doc:"whether a proof of the receipt exists"`
 	At         int64  `json:"at" doc:"replicated time, unix ms"`
-	Reason     string `json:"reason" enum:"deposit,settlement,refund,bond,fine,withdrawal,disbursement"`
+	Reason     string `json:"reason" enum:"deposit,settlement,refund,bond,fine,withdrawal,disbursement,debit"`
 	Amount     string `json:"amount" doc:"minor units; below zero if the money left the account"`
 	Balance    string `json:"balance" doc:"after the movement"`
 	Text       string `json:"text" doc:"the cause in words"`
@@ -70,6 +71,17 @@ type Movement struct {
 	Meter      string `json:"meter,omitempty"`
 	Settlement string `json:"settlement,omitempty" example:"energy/12"`
 	Reference  string `json:"reference,omitempty" doc:"of the bank transfer"`
+}
+
+// StatementNotice is an event of an account that moved no money.
+type StatementNotice struct {
+	Leaf       Uint64 `json:"leaf" doc:"its receipt: /v1/receipts/{leaf}"`
+	At         int64  `json:"at" doc:"replicated time, unix ms"`
+	Event      string `json:"event" doc:"cut: an agreement took units out of a settlement. owed: the account lacked the money for a debit or a lost payout. dropped: it no longer owes that"`
+	Text       string `json:"text" doc:"the event in words"`
+	Meter      string `json:"meter,omitempty"`
+	Settlement string `json:"settlement,omitempty" example:"energy/12"`
+	Reference  string `json:"reference,omitempty" doc:"of the debit or the payout"`
 }
 
 // StatementMeters has the money of a provider or payer in one month, by meter.
@@ -89,6 +101,9 @@ type StatementMeter struct {
 	Unit        string `json:"unit" example:"kWh"`
 	Amount      string `json:"amount" doc:"minor units, without refunds; below zero for a payer"`
 	Refunds     string `json:"refunds" doc:"minor units after disputes; below zero for a provider"`
+	Outside     string `json:"outside,omitempty" doc:"units outside the dates of the agreement, which are never paid"`
+	Waiting     string `json:"waiting,omitempty" doc:"units above the ceiling of the agreement, which waited after the last settlement of the month"`
+	Lost        string `json:"lost,omitempty" doc:"restored units above the ceiling that could not wait, because the meter was rebased"`
 }
 
 // StatementReadings lists the closed readings of a provider.

@@ -26,7 +26,8 @@ type PeriodInput struct {
 // statementInput can select the movements for one reason.
 type statementInput struct {
 	PeriodInput
-	Reason string `query:"reason" enum:"deposit,settlement,refund,bond,fine,withdrawal,disbursement" doc:"only movements for this reason; the sums are those of all"`
+	Reason string `query:"reason" enum:"deposit,settlement,refund,bond,fine,withdrawal,disbursement,debit" doc:"only movements for this reason; the sums are those of all"`
+	List   string `query:"list" enum:"movements,notices" doc:"the rows of the pages; default: movements"`
 }
 
 // period is a valid PeriodInput.
@@ -93,9 +94,10 @@ func Statement(ctx context.Context, s State, r rights.Reader, in *statementInput
 		From: p.first.Time().Format(time.DateOnly), Until: (p.last + 1).Time().Format(time.DateOnly), Now: s.Now(),
 	}
 	var found []statements.Movement
+	var notices []statements.Place
 	skipped := 0
 	out.Facts, err = readStatements(ctx, s, func(index *statements.Reader) error {
-		found, out.Next = nil, ""
+		found, notices, out.Next = nil, nil, ""
 		opening, err := index.Opening(p.account(), p.first)
 		if err != nil {
 			return err
@@ -105,6 +107,16 @@ func Statement(ctx context.Context, s State, r rights.Reader, in *statementInput
 			return err
 		}
 		sums.show(&out, in.After == "")
+		if in.List == "notices" {
+			return index.Notices(p.account(), p.first, p.last, p.after, func(at statements.Place) bool {
+				if len(notices) == in.Limit {
+					out.Next = placeText(notices[in.Limit-1])
+					return false
+				}
+				notices = append(notices, at)
+				return true
+			})
+		}
 		return index.Movements(p.account(), p.first, p.last, p.after, func(m statements.Movement) bool {
 			if in.Reason != "" && m.Reason.String() != in.Reason {
 				skipped++
@@ -121,9 +133,27 @@ func Statement(ctx context.Context, s State, r rights.Reader, in *statementInput
 	if err != nil {
 		return out, err
 	}
-	s.OweRows(len(out.Days) + skipped + RowsPerText*len(found))
-	out.Movements, err = movementsOf(s, p.role, found)
+	s.OweRows(len(out.Days) + skipped + RowsPerText*(len(found)+len(notices)))
+	if out.Notices, err = noticesOf(s, r, notices); err == nil {
+		out.Movements, err = movementsOf(s, p.role, found)
+	}
 	return out, err
+}
+
+// noticesOf describes the notices of an account from their receipts.
+func noticesOf(s State, r rights.Reader, found []statements.Place) (list []api.StatementNotice, err error) {
+	for _, at := range found {
+		f, err := receiptAt(s, at.Leaf)
+		if err != nil {
+			return nil, err
+		}
+		if b, is := f.Body.(*fsm.NoticeReceipt); is {
+			list = append(list, api.StatementNotice{
+				Leaf: f.Shown.Leaf, At: b.At, Event: b.Event, Text: s.Happened(r, b).Sentence, Meter: b.Fact("meter"), Settlement: b.Fact("settlement"), Reference: b.Fact("reference"),
+			})
+		}
+	}
+	return list, nil
 }
 
 // periodSums adds up the days of a period.
@@ -214,9 +244,15 @@ func StatementMeters(ctx context.Context, s State, r rights.Reader, in *monthInp
 func meterSumOf(s State, m statements.MeterSum) api.StatementMeter {
 	meter, _ := s.Oracle().Meter(m.Meter)
 	market, _ := s.Oracle().Market(meter.Market)
+	cut := func(units *big.Int) string {
+		if units.Sign() == 0 {
+			return ""
+		}
+		return decimalUnits(units, meter.Decimals)
+	}
 	return api.StatementMeter{
 		Meter: m.Meter, Market: meter.Market, Settlements: api.Uint64(m.Settlements), Units: decimalUnits(m.Units, meter.Decimals), Unit: market.Unit,
-		Amount: m.Amount.String(), Refunds: m.Refunds.String(),
+		Amount: m.Amount.String(), Refunds: m.Refunds.String(), Outside: cut(m.Outside), Waiting: cut(m.Waiting), Lost: cut(m.Lost),
 	}
 }
 
@@ -271,9 +307,21 @@ func describeMovement(s State, role string, m statements.Movement, body any, out
 			out.Text = "recalled before the bank transfer to " + b.Payee
 		} else if w, known := s.Book().Withdrawal(treasury.ID(b.Withdrawal)); known {
 			out.Reference = w.Reference
-			out.Text = "to " + b.Payee + transferText[w.State]
+			out.Text = withdrawalMovement(w)
 		}
 	}
+}
+
+func withdrawalMovement(w *treasury.Withdrawal) string {
+	switch {
+	case isDebit(w):
+		return "debited by the admins: " + w.Payee
+	case w.State == treasury.Failed && w.Payouts == 0:
+		return "to " + w.Payee + "; not sent, because it was open at a recovery"
+	case w.ID == treasury.ID(fsm.PayoutID(w.Reference)):
+		return "without a request, to the registered account " + w.Payee + transferText[w.State]
+	}
+	return "to " + w.Payee + transferText[w.State]
 }
 
 // transferText says whether money that was withdrawn has arrived at the bank.

@@ -144,21 +144,26 @@ func isDebit(w *treasury.Withdrawal) bool { return w.ID == treasury.ID(fsm.Debit
 // OwedPayouts answers [api.GetOwedPayouts].
 func OwedPayouts(s State, r rights.Reader, in *ListInput) (api.Withdrawals, error) {
 	var out api.Withdrawals
-	var all []treasury.LostPayout
-	s.Book().OwedPayouts(func(p treasury.LostPayout) bool {
-		all = append(all, p)
-		return true
-	})
+	all := owedPayouts(s)
 	s.OweRows(len(all))
-	slices.SortFunc(all, func(a, b treasury.LostPayout) int { return slices.Compare(a.ID[:], b.ID[:]) })
+	slices.SortFunc(all, func(a, b api.Withdrawal) int { return cmp.Compare(a.ID, b.ID) })
 	page := listOf(s, &out.Page, &out.Withdrawals, in.Limit)
-	for _, p := range all {
-		if id := p.ID.String(); id > in.After && r.ReadsAccount(p.Account) && page.take(id) {
-			w := treasury.Withdrawal{ID: p.ID, Account: p.Account, Amount: p.Amount, Payee: p.Payee, Reference: p.Reference, Requested: p.Recorded, Changed: p.Recorded}
-			out.Withdrawals = append(out.Withdrawals, WithdrawalOf(s, &w))
+	for _, w := range all {
+		if w.ID > in.After && r.ReadsAccount(treasury.AccountID(w.Account)) && !page.add(w.ID, w) {
+			break
 		}
 	}
 	return out, nil
+}
+
+// owedPayouts describes the withdrawals that the owed payouts and debits will become, by account.
+func owedPayouts(s State) (list []api.Withdrawal) {
+	s.Book().OwedPayouts(func(p treasury.LostPayout) bool {
+		w := treasury.Withdrawal{ID: p.ID, Account: p.Account, Amount: p.Amount, Payee: p.Payee, Reference: p.Reference, Requested: p.Recorded, Changed: p.Recorded}
+		list = append(list, WithdrawalOf(s, &w))
+		return true
+	})
+	return list
 }
 
 // withdrawalStates parses a list of states. An unknown one would give an empty list, which reads as if

@@ -60,7 +60,7 @@ func exportHead(s State) api.TreasuryExport {
 	return api.TreasuryExport{
 		Format: api.ExportFormat, Cluster: s.Genesis().ClusterID(), Era: s.Era(), Index: api.Uint64(s.Number()), Leaves: api.Uint64(s.TreeSize()),
 		Height: api.Uint64(s.Height()), TreasuryHeight: api.Uint64(s.Book().Height()), Now: s.Now(),
-		Paused: append([]string{}, s.Book().PausedScopes()...), Money: moneyOf(s),
+		Paused: append([]string{}, s.Book().PausedScopes()...), Money: moneyOf(s), Owed: owedPayouts(s),
 		Accounts: []api.Account{}, Disbursements: []api.ExportedDisbursement{}, Withdrawals: []api.Withdrawal{}, Epochs: []api.TreasuryFlow{},
 	}
 }

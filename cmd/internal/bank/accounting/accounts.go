@@ -1,8 +1,11 @@
 package accounting
 
 import (
+	"cmp"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -14,6 +17,7 @@ const (
 	fees          = "income:fees"
 	fines         = "income:fines"
 	expenses      = "expenses"
+	debits        = expenses + ":debits"
 )
 
 // groups explains the accounts, by the beginning of their names.
@@ -56,18 +60,43 @@ func accountOf(id string) string {
 }
 
 // reasonOf returns the account that explains a transfer between the treasury and another account
-// of the ledger. The destination is that of a disbursement, or empty.
-func reasonOf(other, destination string) string {
+// of the ledger, in a receipt.
+func (b *Books) reasonOf(other string, receipt any) string {
+	switch r := receipt.(type) {
+	case *fsm.DisbursementReceipt:
+		return expenseOf(r.Destination)
+	case *fsm.WithdrawalReceipt:
+		return cmp.Or(b.reasons[r.Withdrawal], debits)
+	}
 	switch {
-	case destination != "":
-		group, name, _ := strings.Cut(destination, "/")
-		return expenses + ":" + group + "s:" + name
 	case treasury.AccountID(other).IsExternal():
 		return contributions
 	case treasury.AccountID(other) == treasury.TreasuryHeld:
 		return fees
 	}
 	return fines
+}
+
+func expenseOf(destination string) string {
+	group, name, _ := strings.Cut(destination, "/")
+	return expenses + ":" + group + "s:" + name
+}
+
+// noteReason keeps the account that a later recall or reversal takes an amount out of again. Their receipts name only
+// the treasury.
+func (b *Books) noteReason(receipt any) {
+	switch r := receipt.(type) {
+	case *fsm.WithdrawalReceipt:
+		if r.State == treasury.Paid.String() {
+			delete(b.reasons, r.Withdrawal)
+		} else if treasury.AccountID(r.Account).IsPayee() {
+			b.reasons[r.Withdrawal] = expenseOf(r.Account)
+		}
+	case *fsm.ThresholdReceipt:
+		if r.Command == fsm.TypeDeposit.String() && r.Fact("account") == string(treasury.Treasury) {
+			b.reasons[fsm.DebitID(payouts.Encode(payouts.ReturnOf+r.Fact("reference")))] = contributions
+		}
+	}
 }
 
 // temporary reports whether an account begins each period with zero.

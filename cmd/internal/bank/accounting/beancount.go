@@ -46,8 +46,7 @@ func (b *Books) WriteBeancount(out io.Writer) error {
 	for _, account := range accounts {
 		fmt.Fprintf(&text, "%s balance %s  %s %s\n", next, beancountName(account), b.number(b.closing[account]), currency)
 	}
-	_, err := out.Write(text.Bytes())
-	return err
+	return b.writeWithOwed(out, &text)
 }
 
 // beancountName returns the name of an account in Beancount. Its parts begin with a capital letter

@@ -37,9 +37,11 @@ type Books struct {
 	opening, closing map[string]*big.Int
 	turnover         map[string]*sums
 	transactions     []transaction
+	owed             []transaction // without postings, if the period has not ended
 
-	references map[string]*Transfer // bank transfers by reference
-	names      map[string]string    // display names by account of the ledger
+	references map[string]*Transfer    // bank transfers by reference
+	names      map[string]string       // display names by account of the ledger
+	reasons    map[fsm.Identity]string // accounts of the books, by the withdrawal that would take an amount out again
 
 	unknown string // describes the first receipt that this program does not fully understand
 }
@@ -71,6 +73,7 @@ func New(e api.TreasuryExport, money phrase.Money, period Period) (*Books, error
 	b := &Books{
 		export: e, money: money, period: period, ledger: audit.NewBooks(), sums: map[string]*sums{}, moved: new(big.Int), total: new(big.Int),
 		opening: map[string]*big.Int{}, closing: map[string]*big.Int{}, turnover: map[string]*sums{}, references: map[string]*Transfer{}, names: map[string]string{},
+		reasons: map[fsm.Identity]string{},
 	}
 	b.ledger.OnTransfer = func(from, to string, amount *big.Int) { b.transfers = append(b.transfers, transfer{from, to, amount}) }
 	if err := period.CheckBegun(timeOf(e.Now)); err != nil {
@@ -86,6 +89,11 @@ func New(e api.TreasuryExport, money phrase.Money, period Period) (*Books, error
 		}
 		b.total.Add(b.total, credits)
 		b.names[a.Account] = a.DisplayName
+	}
+	for _, w := range e.Owed {
+		if err := b.noteOwed(w); err != nil {
+			return nil, err
+		}
 	}
 	return b, nil
 }
@@ -114,9 +122,15 @@ func (b *Books) Add(leaf uint64, text []byte) error {
 	}
 	number, at := strconv.FormatUint(leaf, 10), timeOf(content.Head.At)
 	b.note(number, at, body)
-	if len(b.transfers) > 0 {
-		b.post(transaction{receipt: number, at: at, about: b.describe(body), postings: b.postings(body)})
+	b.noteReason(body)
+	if len(b.transfers) == 0 {
+		return nil
 	}
+	t := transaction{receipt: number, at: at, about: b.describe(body), postings: b.postings(body)}
+	if w, is := body.(*fsm.WithdrawalReceipt); is && isDebit(w) && len(b.transactions) > 0 && !b.period.ended(at) {
+		b.transactions[len(b.transactions)-1].about = t.about // the first step of a debit lacks the reference that shows what it is
+	}
+	b.post(t)
 	return nil
 }
 
@@ -161,10 +175,6 @@ func add(balances map[string]*big.Int, p posting) {
 
 // postings converts the transfers of a receipt, with one posting for each account.
 func (b *Books) postings(body any) []posting {
-	destination := ""
-	if d, ok := body.(*fsm.DisbursementReceipt); ok {
-		destination = d.Destination
-	}
 	var list []posting
 	change := func(account string, amount *big.Int) {
 		i := slices.IndexFunc(list, func(p posting) bool { return p.account == account })
@@ -180,9 +190,9 @@ func (b *Books) postings(body any) []posting {
 		debit, credit := "", ""
 		switch {
 		case t.from == string(treasury.Treasury):
-			debit, credit = reasonOf(t.to, destination), accountOf(t.to)
+			debit, credit = b.reasonOf(t.to, body), accountOf(t.to)
 		case t.to == string(treasury.Treasury):
-			debit, credit = accountOf(t.from), reasonOf(t.from, destination)
+			debit, credit = accountOf(t.from), b.reasonOf(t.from, body)
 		default:
 			debit, credit = accountOf(t.from), accountOf(t.to)
 		}

@@ -34,6 +34,9 @@ func describe(receipt any) description {
 	case *fsm.DisbursementReceipt:
 		return description{r.Destination, fmt.Sprintf("payment %q: %s", r.Title, r.StepText()), ""}
 	case *fsm.WithdrawalReceipt:
+		if isDebit(r) {
+			return description{r.Account, "debit (" + r.Payee + ")", r.Reference}
+		}
 		return description{r.Account, r.StepText() + " (" + r.Payee + ")", r.Reference}
 	case *fsm.DisputeReceipt:
 		party := treasury.Payer(r.Payer)
@@ -45,6 +48,10 @@ func describe(receipt any) description {
 		return description{string(treasury.Provider(r.Provider)), "fine", ""}
 	}
 	panic(fmt.Sprintf("accounting: %T moves money, but has no description", receipt))
+}
+
+func isDebit(r *fsm.WithdrawalReceipt) bool {
+	return r.Reference != "" && r.Withdrawal == fsm.DebitID(r.Reference)
 }
 
 // ownerOf returns the name in an account such as payer/city.

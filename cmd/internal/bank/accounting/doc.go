@@ -18,9 +18,13 @@
 //	income:fines            treasury                   fines that providers paid
 //	expenses                treasury                   payments from the treasury, by recipient, from the
 //	                                                   day on which they are approved
+//	expenses:debits         treasury                   fees of the bank and other losses
 //
 // So every account of the ledger has an account in the books with the same balance, except the
 // treasury, which is the rest: assets minus liabilities.
+//
+// A reversed deposit of the treasury leaves equity:contributions again, and a recalled payment its expense. Payouts and
+// debits that are owed have moved nothing yet. The file of the present period names them at its end.
 //
 // Every receipt that moved money is a transaction, with the number of its journal leaf. Package
 // audit derives the transfers from the receipts, independently of the totals in the state machine.

@@ -32,6 +32,14 @@ func (b *Books) WriteJournal(out io.Writer) error {
 			fmt.Fprintf(&text, "    %s  %s = %s\n", account, b.amount(new(big.Int)), b.amount(b.closing[account]))
 		}
 	}
+	return b.writeWithOwed(out, &text)
+}
+
+// writeWithOwed ends a journal with a comment for each payout or debit that is owed.
+func (b *Books) writeWithOwed(out io.Writer, text *bytes.Buffer) error {
+	for _, t := range b.owed {
+		fmt.Fprintf(text, "\n; %s %s\n", day(t.at), t.about.line())
+	}
 	_, err := out.Write(text.Bytes())
 	return err
 }

@@ -50,8 +50,8 @@ type Reconciliation struct {
 	Sums     []matching.Sum         `json:"outcomes"` // what recording the statement would do
 }
 
-// Reconcile compares a bank statement with the books. The accounts are those that can receive a deposit.
-func (b *Books) Reconcile(whole bankstatement.Statement, accounts []string) (Reconciliation, error) {
+// Reconcile compares a bank statement with the books. The ledger has only the accounts and their addresses yet.
+func (b *Books) Reconcile(whole bankstatement.Statement, ledger matching.Ledger) (Reconciliation, error) {
 	s, all := whole.Within(b.period.From, b.period.Until), whole.Movements
 	if len(s.Movements) == 0 && len(all) > 0 {
 		return Reconciliation{}, fmt.Errorf("the statement is of another time: its movements are from %s to %s", day(all[0].Date), day(all[len(all)-1].Date))
@@ -67,7 +67,7 @@ func (b *Books) Reconcile(whole bankstatement.Statement, accounts []string) (Rec
 		r.AtBank = &Side{s.Opening.String(), s.Closing.String()}
 	}
 	// Movements outside the period take part, since they can take one within it back.
-	ledger := matching.Ledger{Money: b.money, Now: timeOf(b.export.Now), Accounts: accounts, Records: b.Records(), Expected: b.has}
+	ledger.Money, ledger.Now, ledger.Records, ledger.Expected = b.money, timeOf(b.export.Now), b.Records(), b.has
 	results := slices.DeleteFunc(matching.Match(whole, ledger), func(m *matching.Result) bool {
 		return m.Amount.Sign() == 0 || m.Date.Before(b.period.From) || b.period.ended(m.Date)
 	})
@@ -108,8 +108,10 @@ func (b *Books) compare(results []*matching.Result, transfers []*Transfer, recor
 		onlyStatement.Add(onlyStatement, m.Amount)
 		r.Statement = append(r.Statement, d)
 	}
+	left := slices.DeleteFunc(slices.Clone(records), func(record *matching.Record) bool { return !b.has(record) || found[record] })
+	reversed := matching.Cancelling(left)
 	for i, record := range records {
-		if b.has(record) && !found[record] {
+		if b.has(record) && !found[record] && !reversed[record] {
 			onlyBooks.Add(onlyBooks, record.Amount)
 			r.Books = append(r.Books, *transfers[i])
 		}

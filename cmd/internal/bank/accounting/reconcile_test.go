@@ -16,7 +16,7 @@ func reconcile(t *testing.T, b *Books, rows ...string) Reconciliation {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := b.Reconcile(statement, []string{"payer/city"})
+	r, err := b.Reconcile(statement, matching.Ledger{Accounts: []string{"payer/city"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,7 +82,7 @@ func TestReconcile(t *testing.T) {
 	want := `-300 the statement has this payout twice -> ask the bank
 7000 it was recorded on 2026-12-01, in another period
 50000 its text has the reference "bank 2", which was recorded on 2026-09-30 for treasury -> if it is other money: tallyvault deposit --account ACCOUNT --amount 500.00 --reference '2026-11-06 500.00' --post
--300 money went out, and no payout has its reference: a fee of the bank, or a payment past the ledger
+-300 money went out, and no payout has its reference: a fee of the bank, or a payment past the ledger -> tallyvault treasury debit --account treasury --amount 3.00 --reference 'debit 2026-11-07 3.00' --note 'fee of the bank' --post
 9900 no deposit has its reference or amount -> tallyvault deposit --account payer/city --amount 99.00 --reference '2026-11-10 99.00 payer/city' --post`
 	if got := inShort(r.Statement); got != want {
 		t.Errorf("differences\n%s\nwant\n%s", got, want)
@@ -147,7 +147,7 @@ func TestSums(t *testing.T) {
 
 func TestOtherMonth(t *testing.T) {
 	day := booksOf(t, "2026-11").period.From.AddDate(0, 1, 0)
-	_, err := booksOf(t, "2026-11").Reconcile(bankstatement.Statement{Movements: []bankstatement.Movement{{Date: day, Amount: big.NewInt(5)}}}, nil)
+	_, err := booksOf(t, "2026-11").Reconcile(bankstatement.Statement{Movements: []bankstatement.Movement{{Date: day, Amount: big.NewInt(5)}}}, matching.Ledger{})
 	if err == nil || !strings.Contains(err.Error(), "from 2026-12-01 to 2026-12-01") {
 		t.Errorf("December's statement in November: %v", err)
 	}

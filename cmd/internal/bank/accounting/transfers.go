@@ -2,6 +2,7 @@ package accounting
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"math/big"
 	"slices"
@@ -10,7 +11,10 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/matching"
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -52,9 +56,25 @@ func (b *Books) note(leaf string, at time.Time, receipt any) {
 	b.keep(t)
 }
 
+// noteOwed keeps a payout or a debit that has left the bank, and that no receipt has booked yet.
+func (b *Books) noteOwed(w api.Withdrawal) error {
+	t := &Transfer{
+		Reference: w.Reference, Party: phrase.Called(w.DisplayName, ownerOf(w.Account)), State: api.StateOwed, Amount: "-" + w.Amount, At: timeOf(w.Changed.At),
+		payout: w.ID, payee: w.Payee, account: w.Account,
+	}
+	if b.keep(t); t.minor == nil {
+		return fmt.Errorf("the owed payout %q: the amount %q is not a number", w.Reference, w.Amount)
+	}
+	if !b.period.ended(timeOf(b.export.Now)) {
+		text := fmt.Sprintf("not booked yet: %s owes %s that have left the bank (%s)", w.Account, b.money.Amount(w.Amount), w.Payee)
+		b.owed = append(b.owed, transaction{at: t.At, about: description{t.Party, text, w.Reference}})
+	}
+	return nil
+}
+
 func (b *Books) keep(t *Transfer) {
 	t.minor, _ = new(big.Int).SetString(t.Amount, 10)
-	b.references[t.payout+" "+strings.ToLower(strings.Join(strings.Fields(t.Reference), " "))] = t
+	b.references[t.payout+" "+payouts.Normal(t.Reference)] = t
 }
 
 // Continue prepares the books of a migrated cluster for [Books.Reconcile]. The bank has never seen the deposits

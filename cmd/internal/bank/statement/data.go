@@ -13,11 +13,13 @@ import (
 // Data is the content of a statement.
 type Data struct {
 	api.Statement
-	Meters   []api.StatementMeter `json:"meters,omitempty"`   // only of whole months
-	Readings []api.Reading        `json:"readings,omitempty"` // of a provider, on request
-	Provider *api.Position        `json:"provider_now,omitempty"`
-	Payer    *api.PayerPosition   `json:"payer_now,omitempty"`
-	Waiting  []api.Withdrawal     `json:"withdrawals_now,omitempty"` // that have not arrived
+	Meters     []api.StatementMeter `json:"meters,omitempty"`   // only of whole months
+	Readings   []api.Reading        `json:"readings,omitempty"` // of a provider, on request
+	Provider   *api.Position        `json:"provider_now,omitempty"`
+	Payer      *api.PayerPosition   `json:"payer_now,omitempty"`
+	Waiting    []api.Withdrawal     `json:"withdrawals_now,omitempty"` // that have not arrived
+	Owed       []api.Withdrawal     `json:"owed_now,omitempty"`        // debits and lost payouts for which the money was lacking
+	Agreements []api.Agreement      `json:"agreements_now,omitempty"`
 
 	Money    phrase.Money     `json:"-"`
 	Decimals map[string]uint8 `json:"-"` // of the registers, by meter
@@ -101,7 +103,7 @@ func number(text string) *big.Int {
 
 var reasons = map[string]string{
 	"deposit": "deposits", "settlement": "settlements", "refund": "refunds after disputes", "bond": "bonds of disputes",
-	"fine": "fines", "withdrawal": "withdrawals", "disbursement": "payments from the treasury",
+	"fine": "fines", "debit": "debits by the admins", "withdrawal": "withdrawals", "disbursement": "payments from the treasury",
 }
 
 // reasonOf returns a reason in words.
@@ -131,7 +133,10 @@ type table struct {
 // tables returns the parts of a statement that have rows.
 func (d Data) tables() []table {
 	var shown []table
-	for _, t := range []table{d.summary(), d.movements(), d.parts("By month", d.Months), d.parts("By day", d.Days), d.meters(), d.readings(), d.now(), d.waiting(), d.due()} {
+	for _, t := range []table{
+		d.summary(), d.movements(), d.notices(), d.parts("By month", d.Months), d.parts("By day", d.Days), d.meters(), d.cuts(), d.readings(),
+		d.agreements(), d.now(), d.waiting(), d.due(),
+	} {
 		if len(t.Rows) > 0 && !(t.Title == "By month" && len(t.Rows) == 1) {
 			shown = append(shown, t)
 		}

@@ -41,6 +41,9 @@ func (d Data) now() table {
 		unless0("owed", d.Payer.Receivable, fmt.Sprintf("for %s for which the balance does not suffice; make a deposit", phrase.Count(uint64(d.Payer.Settlements), "settlement")))
 		unless0("disputed", d.Payer.Disputed, "paid for units that open disputes concern")
 	}
+	for _, w := range d.Owed {
+		add("owed to the committee", w.Amount, fmt.Sprintf("for %q, reference %q; it is debited as soon as the account has that much, and nothing can be withdrawn before", w.Payee, w.Reference))
+	}
 	return t
 }
 
@@ -69,9 +72,11 @@ func (d Data) waiting() table {
 		}[w.State]
 		switch {
 		case w.AccountOwes != "":
-			state = "waits, because the account owes " + d.Money.Amount(w.AccountOwes) + " for a payout that a recovery has lost"
+			state = "waits, because the account owes " + d.Money.Amount(w.AccountOwes) + " for a debit, or for a payout that a recovery has lost"
 		case w.Reference == "" && w.State == treasury.Unknown.String():
 			state = "was open at a recovery; the committee compares the statement of its bank"
+		case w.Reference == "" && w.State == treasury.Failed.String():
+			state = "not sent, because it was open at a recovery. If you still want the money, take it back and withdraw it again: tallyvault treasury cancel-withdrawal " + phrase.Quote(w.ID)
 		case w.Reference == "":
 			state = "waits until the committee makes the bank transfer"
 		}
@@ -101,6 +106,11 @@ func (d Data) due() table {
 func (d Data) notes() (notes []string) {
 	if len(d.Movements) == 0 {
 		notes = append(notes, d.Empty())
+	}
+	for _, a := range d.Agreements {
+		for _, w := range a.Warnings {
+			notes = append(notes, "Agreement "+a.Name()+": "+w.Sentence)
+		}
 	}
 	if d.Provider == nil {
 		return notes

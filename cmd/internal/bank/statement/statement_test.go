@@ -3,6 +3,7 @@ package statement
 import (
 	"bytes"
 	"encoding/csv"
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -98,5 +99,32 @@ func TestPage(t *testing.T) {
 		if strings.Contains(text, never) {
 			t.Errorf("the page has %q", never)
 		}
+	}
+}
+
+func TestAgreementsCutsAndDebtsAreShown(t *testing.T) {
+	d := november()
+	d.Agreements = []api.Agreement{{
+		Payer: "grant", Provider: "sunny", Ceiling: "50000", Used: "49990", Remaining: "10", Waiting: "1250",
+		Warnings: []api.AgreementWarning{{Sentence: "The ceiling is reached."}},
+	}}
+	d.Meters = []api.StatementMeter{{Meter: "roof", Unit: "MWh", Outside: "0.5", Waiting: "1.25"}, {Meter: "shed", Unit: "MWh"}}
+	d.Notices = []api.StatementNotice{{Leaf: 44, At: d.Movements[2].At, Event: "cut", Text: "<b>cut</b>", Meter: "roof"}}
+	d.Owed = []api.Withdrawal{{Amount: "27000", Payee: "typed twice", Reference: "return of B4"}}
+	var text, sheet, page bytes.Buffer
+	if err := errors.Join(Text(&text, d), Table(&sheet, d), Page(&page, d, time.Now())); err != nil {
+		t.Fatal(err)
+	}
+	said := strings.Join(strings.Fields(text.String()), " ")
+	for _, want := range []string{
+		"grant/sunny 500.00 499.90 0.10 12.50 never", "roof 0.5 MWh (500 kWh) 1.25 MWh (1,250 kWh) - Agreements", "2026-11-04 cut 44",
+		`owed to the committee 270.00 for "typed twice", reference "return of B4"`, "Agreement grant/sunny: The ceiling is reached.",
+	} {
+		if !strings.Contains(said, want) {
+			t.Errorf("the text lacks %q:\n%s", want, text.String())
+		}
+	}
+	if !strings.Contains(sheet.String(), "cut,<b>cut</b>,,,EUR,,roof,,,44") || !strings.Contains(page.String(), "&lt;b&gt;cut") || !strings.Contains(page.String(), "499.90") {
+		t.Errorf("sheet and page:\n%s\n%s", sheet.String(), page.String())
 	}
 }

@@ -36,7 +36,7 @@ func Text(out io.Writer, d Data) error {
 	return err
 }
 
-// Table writes one row for each movement. With readings, it writes one row for each of these instead.
+// Table writes one row for each movement, and then one without an amount for each notice. With readings, it writes one row for each of these instead.
 func Table(out io.Writer, d Data) error {
 	if d.Readings != nil {
 		return readingsTable(out, d)
@@ -48,6 +48,10 @@ func Table(out io.Writer, d Data) error {
 			at.Format(time.DateOnly), at.Format(time.TimeOnly), m.Reason, m.Text, d.Money.Plain(m.Amount), d.Money.Plain(m.Balance), d.Money.Symbol,
 			m.Other, m.Meter, m.Settlement, m.Reference, fmt.Sprint(uint64(m.Leaf)),
 		})
+	}
+	for _, n := range d.Notices {
+		at := time.UnixMilli(n.At).UTC()
+		rows = append(rows, []string{at.Format(time.DateOnly), at.Format(time.TimeOnly), n.Event, n.Text, "", "", d.Money.Symbol, "", n.Meter, n.Settlement, n.Reference, fmt.Sprint(uint64(n.Leaf))})
 	}
 	return tables.Sheet{Rows: rows, Numbers: []string{"Amount", "Balance"}}.CSV(out)
 }
