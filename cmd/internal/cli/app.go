@@ -21,6 +21,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/status"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/treasury"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/verify"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
 )
 
 // NewApp builds the command line. It needs the arguments only to see whether they begin
@@ -53,7 +54,7 @@ digits of an id are enough.
 Exit status: 0 success, 1 refused or failed, 2 wrong usage, 3 outcome unknown.`,
 		Flags:  []cli.Flag{shell.ConfigFlag(), cli.HelpFlag}, // the library omits --help if there is a command help
 		Reader: stdin, Writer: stdout, ErrWriter: stderr,
-		HideVersion: true, HideHelpCommand: true, Metadata: signing.Metadata(market.Compare),
+		HideVersion: true, HideHelpCommand: true, Metadata: signing.Metadata(func(c *cli.Context, e envelope.Envelope) { market.Compare(c, e); treasury.Compare(c, e) }),
 		ExitErrHandler: func(*cli.Context, error) {}, // report does it
 		Commands: []*cli.Command{
 			useCommand(), keys.Command(), node.Command(), node.GenesisCommand(), node.ServeCommand(),

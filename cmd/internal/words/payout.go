@@ -12,16 +12,26 @@ import (
 // noTerms warns of a command in which an admin could hide a payment: it names withdrawals only by their ids.
 const noTerms = "CAREFUL: the command does not say how much is paid to whom. Before you sign it, see each withdrawal: tallyvault explain ID."
 
-func (d Describer) payouts(b *fsm.Payout) []string {
-	rows := b.Payouts
-	if len(rows) == 0 {
-		rows = []fsm.PayoutRow{{Withdrawal: b.Withdrawal, Reference: b.Reference, PaymentTerms: b.PaymentTerms}}
+// PayoutRows returns the payments of a command, which has a list of them or one.
+func PayoutRows(b *fsm.Payout) []fsm.PayoutRow {
+	if len(b.Payouts) == 0 {
+		return []fsm.PayoutRow{{Withdrawal: b.Withdrawal, Reference: b.Reference, PaymentTerms: b.PaymentTerms}}
 	}
+	return b.Payouts
+}
+
+func (d Describer) payouts(b *fsm.Payout) []string {
 	var list []string
 	var terms []fsm.PaymentTerms
-	for _, r := range rows {
-		terms = append(terms, r.PaymentTerms)
-		list = append(list, fmt.Sprintf("  %s, with the reference %+q (withdrawal %x)", d.terms(r.PaymentTerms), r.Reference, r.Withdrawal))
+	for _, r := range PayoutRows(b) {
+		which := fmt.Sprintf("withdrawal %x", r.Withdrawal)
+		if terms = append(terms, r.PaymentTerms); r.IsUnrequested() {
+			which = "WITHOUT A REQUEST of its owner, so the cluster accepts only her registered account"
+		}
+		list = append(list, fmt.Sprintf("  %s, with the reference %+q (%s)", d.terms(r.PaymentTerms), r.Reference, which))
+		if r.Payee != "" {
+			list = append(list, "    "+bankGets(r.Payee))
+		}
 	}
 	return append(d.sum("Records that the committee makes", terms, "A reference can be used once only."), list...)
 }
@@ -80,6 +90,25 @@ func (d Describer) sum(does string, terms []fsm.PaymentTerms, notes ...string) [
 		return append([]string{fmt.Sprintf("%s %s.", does, transfers), noTerms}, notes...)
 	}
 	return append([]string{fmt.Sprintf("%s %s, %s in all.", does, transfers, d.Amount(sum))}, notes...)
+}
+
+func (d Describer) debit(b *fsm.Debit) []string {
+	return []string{
+		fmt.Sprintf("DEBITS %s from %s, with the reference %+q: %+q.", d.Amount(b.Amount), name(b.Account), b.Reference, b.Note),
+		"This books money that is gone from the bank or never came. Nobody is paid, and the owner does not sign.",
+		"An account that lacks the money owes it. The reference can be used once only.",
+	}
+}
+
+func recall(b *fsm.Recall) []string {
+	lines := []string{
+		fmt.Sprintf("Takes back %s, all or none. Nothing is transferred for them any more.", phrase.Count(uint64(len(b.Withdrawals)), "withdrawal")),
+		"The money returns to the owner's account, and that of a payee to the treasury.",
+	}
+	for _, id := range b.Withdrawals {
+		lines = append(lines, fmt.Sprintf("  withdrawal %x", id))
+	}
+	return lines
 }
 
 // terms describes who gets how much. The cluster refuses the command if the withdrawal has other terms.

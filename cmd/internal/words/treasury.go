@@ -74,8 +74,29 @@ func (d Describer) describeTreasuryThreshold(body any) ([]string, error) {
 		return d.payouts(b), nil
 	case *fsm.RecordPayout:
 		return d.payoutResults(b), nil
+	case *fsm.Debit:
+		return d.debit(b), nil
+	case *fsm.Recall:
+		return recall(b), nil
+	case *fsm.SetBudget:
+		return d.budget(b), nil
 	}
 	return nil, ErrNoWords
+}
+
+func (d Describer) budget(b *fsm.SetBudget) []string {
+	to := "all destinations together"
+	if b.Destination != "" {
+		to = name(b.Destination)
+	}
+	if b.Epochs == 0 {
+		return []string{fmt.Sprintf("REMOVES the budget for %s, with all that it has counted.", to)}
+	}
+	d.Terminal = true // nobody decides on a period by its epochs alone
+	return []string{
+		fmt.Sprintf("Limits the disbursements to %s: at most %s in any %s.", to, d.Amount(b.Amount), d.Count(b.Epochs, "epoch")),
+		"A payment that does not fit waits until it does, or expires. A rollback frees nothing.",
+	}
 }
 
 func about(verb string, id [32]byte) string { return fmt.Sprintf("%s disbursement %x", verb, id) }
@@ -207,6 +228,9 @@ func (d Describer) disbursementStep(b *fsm.DisbursementReceipt) []string {
 
 func (d Describer) withdrawalStep(b *fsm.WithdrawalReceipt) []string {
 	line := fmt.Sprintf("Withdrawal %s of %s from %s to %+q: it is %s", b.Withdrawal, d.Amount(b.Amount), b.Account, b.Payee, b.State)
+	if b.Reference != "" && b.Withdrawal == fsm.DebitID(b.Reference) {
+		line = fmt.Sprintf("Debit %s of %s from %s for %+q: it is %s", b.Withdrawal, d.Amount(b.Amount), b.Account, b.Payee, b.State)
+	}
 	if b.Reference != "" {
 		line += fmt.Sprintf(", under the reference %+q", b.Reference)
 	}

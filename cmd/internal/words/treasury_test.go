@@ -49,6 +49,15 @@ var treasuryExamples = map[string]example{
 		Brackets: []genesis.Bracket{{Quorum: []genesis.Quorum{{House: "operators", Ppm: 600_000}}, VoteWindowEpochs: 72, TimelockEpochs: 48, RollbackWindowEpochs: 24}},
 	}}, []string{"Grace period: 9 epochs", "Limit per epoch: 700.00 EUR", "From 0.00 EUR (0 minor units): at least 60 % of house operators; vote 72 epochs, timelock 48 epochs, rollback 24 epochs"}},
 	"set_payee": {fsm.SetPayee{ThresholdHeader: threshold, Payee: "acme", Address: "Acme, AT61 1904 3002 3457 3201"}, []string{"Registers payee/acme", `"Acme, AT61 1904 3002 3457 3201"`, "go to the IBAN AT611904300234573201.", "can belong to no other payee"}},
+	"debit": {
+		fsm.Debit{ThresholdHeader: threshold, Account: "payer/city", Amount: uint128.From64(490), Reference: "return of B4", Note: "typed twice"},
+		[]string{`DEBITS 4.90 EUR (490 minor units) from payer/city, with the reference "return of B4": "typed twice"`, "the owner does not sign", "owes it"},
+	},
+	"recall": {fsm.Recall{ThresholdHeader: threshold, Withdrawals: [][32]byte{earlier, {0x77}}}, []string{"Takes back 2 withdrawals, all or none", "withdrawal 5e00", "withdrawal 7700"}},
+	"set_budget": {
+		fsm.SetBudget{ThresholdHeader: threshold, Destination: "payee/acme", Amount: uint128.From64(500_000), Epochs: 720},
+		[]string{"Limits the disbursements to payee/acme: at most 5,000.00 EUR (500,000 minor units) in any 720 epochs"},
+	},
 	"payout": {
 		fsm.Payout{ThresholdHeader: threshold, Withdrawal: earlier, Reference: "wire 1", PaymentTerms: toSun},
 		[]string{"makes 1 bank transfer, 50.00 EUR", `50.00 EUR (5,000 minor units) from provider/sun to "Sun, IBAN 8", with the reference "wire 1" (withdrawal 5e00`, "once only"},
@@ -113,7 +122,7 @@ func TestPayoutListsInWords(t *testing.T) {
 	}{
 		"payout": {
 			fsm.Payout{ThresholdHeader: threshold, Payouts: []fsm.PayoutRow{{Withdrawal: earlier, Reference: "TV-1", PaymentTerms: toSun}, {Reference: "TV-2", PaymentTerms: toSun}}},
-			[]string{"makes 2 bank transfers, 100.00 EUR", `"Sun, IBAN 8", with the reference "TV-1" (withdrawal 5e00`, `"TV-2" (withdrawal 0000`},
+			[]string{"makes 2 bank transfers, 100.00 EUR", `"Sun, IBAN 8", with the reference "TV-1" (withdrawal 5e00`, `"TV-2" (WITHOUT A REQUEST`},
 		},
 		"record_payout": {
 			fsm.RecordPayout{ThresholdHeader: threshold, Results: []fsm.PayoutResult{

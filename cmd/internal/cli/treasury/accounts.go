@@ -13,12 +13,18 @@ import (
 )
 
 func AccountsCommand() *cli.Command {
-	return shell.MoneyListCommand("accounts", "the accounts of the ledger", "tallyvault accounts", nil,
+	command := shell.MoneyListCommand("accounts", "the accounts of the ledger", "tallyvault accounts", nil,
 		func(ctx context.Context, _ *cli.Context, node *client.Client) ([]api.Account, error) {
 			return shell.FetchAccounts(ctx, node)
 		},
 		[]string{"account", "balance", "came in", "went out", "purpose"},
 		func(money phrase.Money, a api.Account) []string {
-			return []string{phrase.Called(a.DisplayName, a.Account), money.Amount(a.Balance), money.Amount(a.Credits), money.Amount(a.Debits), treasury.AccountID(a.Account).Purpose()}
+			purpose := treasury.AccountID(a.Account).Purpose()
+			if a.OwedPayouts != "" {
+				purpose += "; OWES " + money.Amount(a.OwedPayouts) + " for debits or lost payouts"
+			}
+			return []string{phrase.Called(a.DisplayName, a.Account), money.Amount(a.Balance), money.Amount(a.Credits), money.Amount(a.Debits), purpose}
 		})
+	command.Description += "\n\nThe bank accounts to which providers and payers are paid:\n\n   tallyvault account list"
+	return command
 }

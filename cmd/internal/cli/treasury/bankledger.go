@@ -1,6 +1,7 @@
 package treasury
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/big"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/accounting"
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/matching"
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -28,9 +30,6 @@ func readLedger(ctx context.Context, c *cli.Context, nodes signing.Inboxes) (l m
 	if l.Money, err = shell.ClusterMoney(ctx, c, nodes.Client); err != nil {
 		return l, err
 	}
-	if l.Accounts, err = depositAccounts(ctx, nodes.Client); err != nil {
-		return l, err
-	}
 	// A command that is approved meanwhile must be in one of the lists, so the waiting ones come first.
 	waiting, err := waitingCommands(ctx, c, nodes)
 	if err != nil {
@@ -39,8 +38,36 @@ func readLedger(ctx context.Context, c *cli.Context, nodes signing.Inboxes) (l m
 	if l.Records, err = readRecords(ctx, c, nodes.Client, true); err != nil {
 		return l, err
 	}
-	l.Records, l.Now = withWaiting(l.Records, waiting), nodes.Now()
-	return l, nil
+	addWaiting(&l, waiting)
+	l.Now = nodes.Now()
+	return l, addOwners(ctx, nodes.Client, &l)
+}
+
+// addOwners adds what tells whose money a transfer without a record is: the accounts that a text can name, the
+// registered addresses, and the withdrawals that were open at a recovery.
+func addOwners(ctx context.Context, node *client.Client, l *matching.Ledger) error {
+	accounts, err := shell.FetchAccounts(ctx, node)
+	payees, err2 := fetchPayees(ctx, node)
+	open, err3 := client.ReadAll(ctx, node, api.GetWithdrawals, url.Values{"state": {treasury.Unknown.String()}})
+	keys, err4 := shell.FetchKeys(ctx, node, url.Values{})
+	for _, k := range keys {
+		if k.Role == genesis.RolePayer || k.Role == genesis.RoleProvider {
+			l.Accounts = append(l.Accounts, k.Role+"/"+k.Principal)
+		}
+	}
+	l.Addresses = map[string]string{}
+	for _, a := range accounts {
+		l.Addresses[a.Account] = a.PayoutAddress
+	}
+	for _, p := range payees {
+		l.Addresses[p.Account] = p.Address
+	}
+	for _, w := range open {
+		if r := matching.RecordOf(w); w.Reference == "" && r.Amount != nil {
+			l.Unsent = append(l.Unsent, r)
+		}
+	}
+	return cmp.Or(err, err2, err3, err4)
 }
 
 // waitingCommand is one that an admin has posted, and that lacks signatures.
@@ -68,56 +95,40 @@ func waitingCommands(ctx context.Context, c *cli.Context, nodes signing.Inboxes)
 	return list, nil
 }
 
-// withWaiting adds the deposits and the results of payouts that wait for signatures.
-func withWaiting(records []*matching.Record, waiting []waitingCommand) []*matching.Record {
-	deposited, payouts := map[string]bool{}, map[string]*matching.Record{}
-	for _, r := range records {
+// addWaiting adds the deposits and the results of payouts that wait for signatures.
+func addWaiting(l *matching.Ledger, waiting []waitingCommand) {
+	deposited := map[string]bool{}
+	for _, r := range l.Records {
 		if r.State == matching.Deposited {
-			deposited[normalReference(r.Reference)] = true
-		} else {
-			payouts[normalReference(r.Reference)] = r
+			deposited[payouts.Normal(r.Reference)] = true
 		}
 	}
+	l.Proposed = map[string][]matching.Proposal{}
 	for _, w := range waiting {
 		switch b := w.body.(type) {
 		case *fsm.Deposit:
-			if reference := normalReference(b.Reference); !deposited[reference] { // the cluster accepts it once
+			if reference := payouts.Normal(b.Reference); !deposited[reference] { // the cluster accepts it once
 				deposited[reference] = true
-				records = append(records, &matching.Record{Reference: b.Reference, Account: b.Account, Party: b.Account, Amount: b.Amount.Big(), State: matching.Deposited, At: w.issued, Waits: w.id})
+				l.Records = append(l.Records, &matching.Record{Reference: b.Reference, Account: b.Account, Party: b.Account, Amount: b.Amount.Big(), State: matching.Deposited, At: w.issued, Waits: w.id})
 			}
 		case *fsm.RecordPayout:
 			for _, result := range append([]fsm.PayoutResult{{Reference: b.Reference, Result: b.Result}}, b.Results...) {
-				if p := payouts[normalReference(result.Reference)]; p != nil {
-					p.Proposals = append(p.Proposals, matching.Proposal{Command: w.id, State: result.Result})
-				}
+				reference := payouts.Normal(result.Reference)
+				l.Proposed[reference] = append(l.Proposed[reference], matching.Proposal{Command: w.id, State: result.Result})
 			}
 		}
 	}
-	return records
-}
-
-func normalReference(reference string) string {
-	normal, _ := treasury.NormalizeReference(reference)
-	return normal
-}
-
-// depositAccounts returns the accounts that the text of a transfer can name.
-func depositAccounts(ctx context.Context, node *client.Client) (accounts []string, err error) {
-	keys, err := shell.FetchKeys(ctx, node, url.Values{})
-	for _, k := range keys {
-		if k.Role == genesis.RolePayer || k.Role == genesis.RoleProvider {
-			accounts = append(accounts, k.Role+"/"+k.Principal)
-		}
+	for _, r := range l.Records {
+		r.Proposals = l.Proposed[payouts.Normal(r.Reference)]
 	}
-	return accounts, err
 }
 
 // readRecords returns the deposits, and the payouts if they are wanted, also from before a migration.
 func readRecords(ctx context.Context, c *cli.Context, node *client.Client, withPayouts bool) (list []*matching.Record, err error) {
 	deposits, err := client.ReadAll(ctx, node, api.GetDeposits, nil)
-	var payouts []api.Payout
+	var paid []api.Payout
 	if err == nil && withPayouts {
-		payouts, err = client.ReadAll(ctx, node, api.GetPayouts, nil)
+		paid, err = client.ReadAll(ctx, node, api.GetPayouts, nil)
 	}
 	if client.IsCode(err, string(fsm.MalformedPayload)) { // a node of release dbe36273 has no such lists
 		return recordsOfBooks(ctx, c, node)
@@ -130,10 +141,10 @@ func readRecords(ctx context.Context, c *cli.Context, node *client.Client, withP
 			Reference: d.Reference, Account: d.Account, Party: d.Account, Amount: minor(d.Amount), State: matching.Deposited, At: time.UnixMilli(d.At), Receipt: fmt.Sprint(uint64(d.Leaf)),
 		})
 	}
-	for _, p := range payouts {
+	for _, p := range paid {
 		w := p.Withdrawal
-		r := &matching.Record{Reference: w.Reference, Account: w.Account, Party: w.Account, Amount: minor("-" + w.Amount), State: w.State, At: time.UnixMilli(w.Changed.At), Withdrawal: w.ID, Payee: w.Payee}
-		if normalReference(w.Reference) != p.Reference {
+		r := matching.RecordOf(w)
+		if payouts.Normal(w.Reference) != p.Reference {
 			r.Reference, r.State, r.Repeated = strings.ToUpper(p.Reference), treasury.Failed.String(), w.Reference
 		}
 		list = append(list, r)

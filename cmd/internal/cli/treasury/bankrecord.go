@@ -55,6 +55,7 @@ func matchStatement(c *cli.Context) (r recording, err error) {
 	if err != nil {
 		return r, err
 	}
+	ledger.RecordLost = c.Bool("all-lost")
 	r.results = matching.Match(r.Statement, ledger)
 	return r, nil
 }
@@ -67,10 +68,8 @@ func (r recording) with(outcome matching.Outcome) []*matching.Result {
 // depositStatement records the money that came in according to the bank. Each deposit is a command of its own, so one
 // that is refused does not stop the others. The cluster accepts a reference once, so a file can be read again.
 func depositStatement(c *cli.Context) error {
-	for _, name := range []string{"account", "amount", "reference", "out", "dry-run"} {
-		if c.IsSet(name) {
-			return shell.Usage("--statement makes a command for each payment in the file, so --%s does not work with it", name)
-		}
+	if err := refuseFlags(c, "--statement makes a command for each payment in the file", "account", "amount", "reference", "out", "dry-run"); err != nil {
+		return err
 	}
 	if !c.Bool("submit") && !c.Bool("post") && !c.Bool("check") {
 		return shell.Usage("--statement sends a command for each deposit: add --post and your --key, or --submit and --key for every admin who signs. To look first, add --check")
@@ -112,21 +111,9 @@ func recordStatement(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	var all []fsm.PayoutResult
-	var movements []*matching.Result // of each result
-	for _, m := range r.results {
-		if m.Income && (m.Outcome == matching.Now || m.Outcome == matching.Open) {
-			m.Outcome, m.Reason, m.Next = matching.Foreign, "it is money that came in, for deposit --statement", ""
-		}
-		for _, change := range m.Changes {
-			p := change.Payout
-			id, err := envelope.ParseIdentity(p.Withdrawal)
-			terms, err2 := payouts.Terms(api.Withdrawal{ID: p.Withdrawal, Account: p.Account, Amount: strings.TrimPrefix(p.Amount.String(), "-"), Payee: p.Payee})
-			if err := errors.Join(err, err2); err != nil {
-				return fmt.Errorf("the node describes the payout %q wrongly: %w", p.Reference, err)
-			}
-			all, movements = append(all, fsm.PayoutResult{Withdrawal: id, Reference: p.Reference, Result: change.State.String(), PaymentTerms: terms}), append(movements, m)
-		}
+	all, movements, err := r.payoutResults()
+	if err != nil {
+		return err
 	}
 	results := payouts.Fitting(all)
 	for _, m := range movements[len(results):] {
@@ -136,6 +123,9 @@ func recordStatement(c *cli.Context) error {
 	if more := len(all) - len(results); more > 0 {
 		shell.PrintMessage(c, "One command records %s. Run it again for the other %d.\n", phrase.Count(uint64(len(results)), "result"), more)
 	}
+	if lost := slices.DeleteFunc(r.with(matching.Open), func(m *matching.Result) bool { return !m.Lost }); len(lost) > 0 {
+		shell.PrintMessage(c, "In the pause after a recovery, the same command with --all-lost also records %s above.\n", phrase.Count(uint64(len(lost)), "lost payout"))
+	}
 	if len(results) == 0 {
 		shell.PrintMessage(c, "There is nothing to record.\n")
 	} else if err := signing.RunThreshold(c, "record_payout", func(h fsm.ThresholdHeader) (any, error) {
@@ -144,6 +134,31 @@ func recordStatement(c *cli.Context) error {
 		return err
 	}
 	return r.end(c)
+}
+
+// payoutResults returns the results to record, and the movement of each. Lost payouts come last, since they may pay
+// a withdrawal whose earlier transfer has failed.
+func (r recording) payoutResults() (all []fsm.PayoutResult, movements []*matching.Result, err error) {
+	known := 0
+	for _, m := range r.results {
+		if m.Income && (m.Outcome == matching.Now || m.Outcome == matching.Open) {
+			m.Outcome, m.Reason, m.Next = matching.Foreign, "it is money that came in, for deposit --statement", ""
+		}
+		for _, change := range m.Changes {
+			p, at := change.Payout, len(all)
+			result := fsm.PayoutResult{Reference: p.Reference, Result: change.State.String()}
+			result.PaymentTerms, err = payouts.Terms(api.Withdrawal{ID: p.Withdrawal, Account: p.Account, Amount: strings.TrimPrefix(p.Amount.String(), "-"), Payee: p.Payee})
+			if err == nil && p.Withdrawal != "" {
+				result.Withdrawal, err = envelope.ParseIdentity(p.Withdrawal)
+				at, known = known, known+1
+			}
+			if err != nil {
+				return nil, nil, fmt.Errorf("the node describes the payout %q wrongly: %w", p.Reference, err)
+			}
+			all, movements = slices.Insert(all, at, result), slices.Insert(movements, at, m)
+		}
+	}
+	return all, movements, nil
 }
 
 // print lists everything in the file, and last what needs a decision.
@@ -210,9 +225,14 @@ func (r recording) line(m *matching.Result) string {
 			}
 		}
 	case m.Outcome != matching.Now && m.Next != "":
-		text += "\n    next: " + words.Line(m.Next)
+		text += "\n" + nextWords(m.Next)
 	}
 	return text
+}
+
+// nextWords writes the next step, which may have several commands, each on a line.
+func nextWords(next string) string {
+	return "    next: " + phrase.Escape(strings.ReplaceAll(next, "\n", "\n          "))
 }
 
 // errUnrecorded ends a command that has left out a movement of the bank.

@@ -1,11 +1,12 @@
 package treasury
 
 import (
-	"strings"
+	"cmp"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
@@ -15,8 +16,7 @@ import (
 
 func DepositCommand() *cli.Command {
 	return &cli.Command{
-		Name:  "deposit",
-		Usage: "create the command that records money received from outside the cluster",
+		Name: "deposit", Usage: "record money received from outside the cluster, or reverse a wrong deposit", ArgsUsage: "[reverse] [REFERENCE]",
 		Description: `The reference is that of the bank for the payment, not that of the payer. Each one counts
 once, so a payment entered twice is credited once.
 
@@ -27,43 +27,61 @@ A statement of the bank records all payments whose text names an account, such a
 with the amounts that the bank booked. You sign them with one question. Whatever needs a decision
 is listed with the reason and the next step, and the exit status is 1. To look first, use --check.
 
-   tallyvault deposit --statement statement.xml --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
+   tallyvault deposit --statement statement.xml --key ann.key --genesis genesis.json --post
+
+"deposit reverse" debits what a deposit has credited. It compares --account and --amount with the
+receipt, and prints the reference for the right deposit. No statement credits the old one again.
+
+   tallyvault deposit reverse "bank 2025-17" --account payer/grid --amount 1500.00 --key ann.key --post` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(append([]cli.Flag{
 			&cli.StringFlag{Name: "account", Usage: "`ACCOUNT` that receives the money, such as payer/grid"},
 			shell.AmountToType("amount", "money received"),
 			&cli.StringFlag{Name: "reference", Usage: "`TEXT` that identifies the payment"},
+			&cli.StringFlag{Name: "note", Usage: "with reverse: `TEXT` that says why, for the books and the owner's statement"},
 		}, statementFlags()...)...),
-		Before: func(c *cli.Context) error {
-			if c.IsSet("camt") {
-				return shell.Needs()(c)
-			}
-			return shell.NeedsUnless("statement", "account", "amount", "reference")(c)
-		},
+		Before: checkDeposit,
 		Action: deposit,
 	}
 }
 
+func checkDeposit(c *cli.Context) error {
+	switch first := c.Args().First(); {
+	case first == "reverse" && (c.Args().Get(1) == "") == (c.String("reference") == ""):
+		return shell.Usage("name the deposit to reverse once, by its reference: tallyvault deposit reverse REFERENCE")
+	case first == "reverse":
+		return cmp.Or(shell.Needs()(c), refuseFlags(c, "reverse takes back one deposit", "statement", "camt"))
+	case c.NArg() > 0:
+		return shell.Usage("%s takes no arguments other than reverse REFERENCE, found %q", c.Command.HelpName, first)
+	case hasStatement(c):
+		return nil
+	}
+	return shell.RequireFlags(c, "account", "amount", "reference")
+}
+
 func deposit(c *cli.Context) error {
+	if c.NArg() > 0 {
+		return reverseDeposit(c)
+	}
 	if hasStatement(c) {
 		return depositStatement(c)
 	}
-	account := c.String("account")
-	if account != string(treasury.Treasury) && !strings.Contains(account, "/") {
-		return shell.WithAdvice(shell.Usage("--account %s: want treasury, payer/NAME or provider/NAME", account), "Did you mean payer/%s or provider/%s?", account, account)
+	if err := checkAccount(c); err != nil {
+		return err
 	}
+	account, reference := c.String("account"), typedReference(c)
 	amount, err := shell.TypedAmount(c, "amount")
 	if err != nil {
 		return err
 	}
-	if err := signing.CheckUnusedReferences(c, false, c.String("reference")); err != nil {
+	if err := signing.CheckUnusedReferences(c, false, reference); err != nil {
 		return err
 	}
-	if err := warnOfSameDeposit(c, c.String("account"), c.String("reference"), amount); err != nil {
+	if err := warnOfSameDeposit(c, account, reference, amount); err != nil {
 		return err
 	}
 	return signing.RunThreshold(c, "deposit", func(h fsm.ThresholdHeader) (any, error) {
 		return fsm.Deposit{
-			ThresholdHeader: h, Account: account, Asset: treasury.Asset, Amount: amount, Reference: c.String("reference"),
+			ThresholdHeader: h, Account: account, Asset: treasury.Asset, Amount: amount, Reference: reference,
 		}, nil
 	})
 }
@@ -89,7 +107,7 @@ func warnOfSameDeposit(c *cli.Context, account, reference string, amount fsm.Amo
 	}
 	for _, d := range list {
 		recent := d.At.After(time.Now().AddDate(0, 0, -recentDays))
-		if recent && d.Account == account && d.Amount.Cmp(amount.Big()) == 0 && normalReference(d.Reference) != normalReference(reference) {
+		if recent && d.Account == account && d.Amount.Cmp(amount.Big()) == 0 && payouts.Normal(d.Reference) != payouts.Normal(reference) {
 			shell.PrintMessage(c, "Is this the same money? %s has a deposit of the same amount since %s, with the reference %q.\n\n", account, words.Time(d.At.UnixMilli()), d.Reference)
 		}
 	}

@@ -78,7 +78,7 @@ func writeList(c *cli.Context, id string) error {
 	}
 	var list []payouts.Transfer
 	for _, p := range recorded {
-		if p.Withdrawal.State != treasury.Sent.String() || normalReference(p.Withdrawal.Reference) != p.Reference {
+		if p.Withdrawal.State != treasury.Sent.String() || payouts.Normal(p.Withdrawal.Reference) != p.Reference {
 			shell.PrintMessage(c, "Not in the list: %s, which is %s now.\n", strings.ToUpper(p.Reference), p.Withdrawal.State)
 			continue
 		}

@@ -84,12 +84,12 @@ func (p *pendingPayouts) addFiles(list []api.Withdrawal) {
 }
 
 func (p pendingPayouts) rows() [][]string {
-	rows := [][]string{{"Requested", "Name", "IBAN", "Amount", "Currency", "From", "Withdrawal", "Problem", "Address"}}
+	rows := [][]string{{"Requested", "Name", "IBAN", "Amount", "Currency", "From", "Withdrawal", "Problem", "Address", "New address"}}
 	for _, t := range slices.Concat(p.Ready, p.Apart) {
 		w := t.Withdrawal
 		rows = append(rows, []string{
 			words.Time(w.Requested.At)[:len("2006-01-02")], t.To.Name, t.To.IBAN, p.money.Plain(w.Amount), p.money.Symbol,
-			w.Account, w.ID, t.Problem, w.Payee,
+			w.Account, w.ID, t.Problem, w.Payee, shell.YesNo(w.NewAddress),
 		})
 	}
 	return rows
@@ -115,6 +115,7 @@ func (p pendingPayouts) text() string {
 		}
 		b.WriteString(words.Columns(rows))
 		b.WriteString("If the account is wrong, its owner cancels the withdrawal and requests another: tallyvault treasury cancel-withdrawal ID\n")
+		b.WriteString("The admins can take it back for her: tallyvault treasury recall ID, or --not-sent for all that a recovery left\n")
 		if !p.bank.ByHand {
 			b.WriteString("Make other transfers by hand, under references that you record before: tallyvault treasury payouts --by-hand --post\n")
 		}
@@ -144,15 +145,26 @@ func (p pendingPayouts) destination() string {
 
 // table shows the transfers that are ready. People pay to the address as it is, and a file to the IBAN in it.
 func (p pendingPayouts) table() string {
-	rows := [][]string{{"AMOUNT", "TO", "IBAN", "FROM"}}
+	rows := [][]string{{"AMOUNT", "TO", "IBAN", "FROM", ""}}
 	for _, t := range p.Ready {
 		to := t.To.Name
 		if p.bank.ByHand {
 			to = t.Withdrawal.Payee
 		}
-		rows = append(rows, []string{p.money.Amount(t.Withdrawal.Amount), fmt.Sprintf("%q", to), cmp.Or(t.To.IBAN, "-"), t.Withdrawal.Account})
+		rows = append(rows, []string{p.money.Amount(t.Withdrawal.Amount), fmt.Sprintf("%q", to), cmp.Or(t.To.IBAN, "-"), t.Withdrawal.Account, newMark(t.Withdrawal)})
 	}
 	return words.Columns(rows)
+}
+
+// newMark warns of an account to which its owner has never been paid.
+func newMark(w api.Withdrawal) string {
+	switch {
+	case !w.NewAddress:
+		return ""
+	case w.Registered != "" && treasury.SameAddress(w.Payee, w.Registered):
+		return "NEW: the first transfer to its registered account"
+	}
+	return "NEW for this owner, and not registered: ask her before you pay"
 }
 
 func sumOf(list []payouts.Transfer) string {

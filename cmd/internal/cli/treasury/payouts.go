@@ -21,13 +21,14 @@ func treasuryPayoutsCommand() *cli.Command {
 	flags := signing.ThresholdFlags(append([]cli.Flag{
 		&cli.StringFlag{Name: "format", Value: formatText, Usage: "output `FORMAT`: text, csv, or sepa for a file that the bank takes (pain.001)"},
 		&cli.StringFlag{Name: "again", Usage: "write the file or list with this `ID` again, such as TV-20261223-221530-3F9A"},
-		&cli.BoolFlag{Name: "retry", Usage: "also repeat transfers that failed"},
+		&cli.BoolFlag{Name: "retry", Usage: "also repeat transfers that failed, and make those that a recovery left as not sent"},
 		&cli.BoolFlag{Name: "by-hand", Usage: "take transfers to any kind of account, for a list instead of a SEPA file (always so if the money is not euros)"},
 	}, AccountFlags()...)...)
 	return &cli.Command{
 		Name: "payouts", Usage: "list the bank transfers to make, and write them as a file for the bank",
 		Description: `Lists the withdrawals and the payments to payees that wait for a bank transfer. Those
-without a valid IBAN are listed apart, with the reason.
+without a valid IBAN, and those that failed or were not sent before a recovery, are listed apart
+with the reason. NEW marks an account to which its owner has never been paid.
 
    tallyvault treasury payouts
    tallyvault treasury payouts --format csv --out 2026-12-24.csv
@@ -120,8 +121,8 @@ func PayingAccount(c *cli.Context) (sepa.Account, error) {
 	return a, nil
 }
 
-// warnOfAddress prints why no file for the bank can pay to an address, while its owner can still correct it.
-func warnOfAddress(c *cli.Context, address string) {
+// WarnOfAddress prints why no file for the bank can pay to an address, while its owner can still correct it.
+func WarnOfAddress(c *cli.Context, address string) {
 	r, err := sepa.FindRecipient(address)
 	if err == nil && r.Name != "" {
 		err = sepa.Transfer{Reference: "1", To: r, Cents: 1}.Check()

@@ -1,6 +1,7 @@
 package treasury
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -51,7 +53,7 @@ func treasuryReads() []*cli.Command {
 		shell.MoneyListCommand("withdrawals", "withdrawals", "tallyvault treasury withdrawals", nil, listWithdrawals,
 			[]string{"WITHDRAWAL", "STATE", "AMOUNT", "FROM", "TO", "REFERENCE"},
 			func(money phrase.Money, w api.Withdrawal) []string {
-				return []string{w.ID, w.State, money.Amount(w.Amount), w.Account, fmt.Sprintf("%+q", w.Payee), fmt.Sprintf("%+q", w.Reference)}
+				return []string{w.ID, withdrawalState(w), money.Amount(w.Amount), w.Account, fmt.Sprintf("%+q", w.Payee), fmt.Sprintf("%+q", w.Reference)}
 			}),
 		shell.ListCommand("payees", "recipients outside the cluster", "tallyvault treasury payees", nil,
 			func(ctx context.Context, _ *cli.Context, node *client.Client) ([]api.Payee, error) {
@@ -59,6 +61,26 @@ func treasuryReads() []*cli.Command {
 			},
 			[]string{"ACCOUNT", "ADDRESS"}, func(p api.Payee) []string { return []string{p.Account, fmt.Sprintf("%+q", p.Address)} }),
 	}
+}
+
+// withdrawalState returns the state of a withdrawal for people.
+func withdrawalState(w api.Withdrawal) string {
+	switch {
+	case payouts.NotSent(w):
+		return "not sent"
+	case w.Debit && w.State == treasury.Paid.String():
+		return "debited"
+	}
+	return w.State
+}
+
+// fetchNewer reads a list that came with rules 2. A node of an older release lacks it, and has none of its rows.
+func fetchNewer[P api.Paged[T], T any](ctx context.Context, node *client.Client, route api.Route[P], query url.Values) ([]T, error) {
+	list, err := client.ReadAll(ctx, node, route, query)
+	if client.IsCode(err, string(fsm.NotFound)) {
+		return nil, nil
+	}
+	return list, err
 }
 
 func fetchPayees(ctx context.Context, node *client.Client) ([]api.Payee, error) {
@@ -96,8 +118,7 @@ func listFilters() []cli.Flag {
 }
 
 func listDisbursements(ctx context.Context, c *cli.Context, node *client.Client) ([]api.Disbursement, error) {
-	list := []api.Disbursement{}
-	query := url.Values{"limit": {"200"}}
+	query := url.Values{}
 	for _, f := range listFilters() {
 		if name := f.Names()[0]; c.IsSet(name) {
 			query.Set(strings.ReplaceAll(name, "-", "_"), c.String(name))
@@ -123,6 +144,13 @@ func listDisbursements(ctx context.Context, c *cli.Context, node *client.Client)
 		}
 		query.Set(name, strconv.FormatInt(at.UnixMilli(), 10))
 	}
+	return readDisbursements(ctx, node, query)
+}
+
+// readDisbursements reads all pages of a list, the newest first.
+func readDisbursements(ctx context.Context, node *client.Client, query url.Values) ([]api.Disbursement, error) {
+	list := []api.Disbursement{}
+	query.Set("limit", "200")
 	for {
 		page, err := client.Read(ctx, node, api.GetDisbursements, query)
 		if err != nil {
@@ -137,7 +165,9 @@ func listDisbursements(ctx context.Context, c *cli.Context, node *client.Client)
 }
 
 func listWithdrawals(ctx context.Context, _ *cli.Context, node *client.Client) ([]api.Withdrawal, error) {
-	return client.ReadAll(ctx, node, api.GetWithdrawals, nil)
+	list, err := client.ReadAll(ctx, node, api.GetWithdrawals, nil)
+	owed, err2 := fetchNewer(ctx, node, api.GetOwedPayouts, nil)
+	return append(list, owed...), cmp.Or(err, err2)
 }
 
 // disbursementStatus prints in its first line what the disbursement is waiting for and who
@@ -277,21 +307,39 @@ func treasuryBalance(ctx context.Context, c *cli.Context, node *client.Client) e
 	if err != nil {
 		return err
 	}
-	return shell.Printf(c, "%s", words.Columns([][]string{
+	owed, err := fetchNewer(ctx, node, api.GetOwedPayouts, nil)
+	if err != nil {
+		return err
+	}
+	return shell.Printf(c, "%s%s", words.Columns([][]string{
 		{"initial", money.Amount(b.Initial), ""},
 		{"accrued", money.Amount(b.Accrued), "all deposits, fees and fines so far"},
 		{"executed", money.Amount(b.Executed), "all payments so far"},
-		{"compensated", money.Amount(b.Compensated), "all payments taken back"},
-		{"current", money.Amount(b.Current), "initial + accrued - executed + compensated"},
+		{"compensated", money.Amount(b.Compensated), "all payments taken back or recalled"},
+		{"debited", money.Amount(cmp.Or(b.Debited, "0")), "all fees of the bank, reversed deposits and other losses"},
+		{"current", money.Amount(b.Current), "initial + accrued - executed + compensated - debited"},
 		{"reserved", money.Amount(b.Reserved), "for approved payments"},
 		{"free", money.Amount(b.Free), "current - reserved"},
+		{"set aside", money.Amount(cmp.Or(b.SetAside, "0")), "owed by the treasury; payments reserve only the free money beyond it"},
 		{"held", money.Amount(b.Held), "paid, but can still be taken back"},
 		{"leaving", money.Amount(b.Leaving), "withdrawals not paid out yet"},
 		{"bonds", money.Amount(b.Disputes.Bonds), "deposits of those who dispute settlements"},
 		{"disputed", money.Amount(b.Disputes.Disputed), "held until disputes of settlements end"},
 		{"refunded", money.Amount(b.Disputes.Refunded), "all earnings that went back to payers"},
 		{"fined", money.Amount(b.Disputes.Fined), "all fines of providers, of which " + money.Amount(b.Disputes.FinesOwed) + " are not paid yet"},
-	}, 1))
+	}, 1), owedWords(owed, money))
+}
+
+// owedWords lists the payouts and debits for which accounts lack the money.
+func owedWords(list []api.Withdrawal, money phrase.Money) string {
+	if len(list) == 0 {
+		return ""
+	}
+	rows := [][]string{{"  ACCOUNT", "AMOUNT", "SINCE", "REFERENCE", "FOR"}}
+	for _, w := range list {
+		rows = append(rows, []string{"  " + w.Account, money.Amount(w.Amount), words.Time(w.Changed.At), fmt.Sprintf("%+q", w.Reference), fmt.Sprintf("%+q", w.Payee)})
+	}
+	return "\nOwed: gone from the bank, and still in the books until the account has the money.\n" + words.Columns(rows, 1)
 }
 
 // checkedBody returns the proposal that a node shows and its hash. It fails if the node

@@ -11,6 +11,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/accounting"
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/bankstatement"
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/matching"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -60,8 +61,8 @@ func treasuryReconcile(c *cli.Context) error {
 	if len(statement.Rejections) > 0 && len(statement.Movements) == 0 {
 		return shell.WithAdvice(errors.New("this is a report on rejected transfers (pain.002), and has no movements"), "Record it: tallyvault treasury record-payout --statement %s --check", phrase.Quote(c.Args().First()))
 	}
-	accounts, err := depositAccounts(ctx, node)
-	if err != nil {
+	var owners matching.Ledger
+	if err := addOwners(ctx, node, &owners); err != nil {
 		return err
 	}
 	books, err := readBooks(ctx, c, node, period)
@@ -71,7 +72,7 @@ func treasuryReconcile(c *cli.Context) error {
 	if err := continueOldBooks(c, books); err != nil {
 		return err
 	}
-	r, err := books.Reconcile(statement, accounts)
+	r, err := books.Reconcile(statement, owners)
 	if err != nil {
 		return err
 	}
@@ -130,7 +131,7 @@ func writeDifferences(b *strings.Builder, title string, list []accounting.Differ
 	for _, d := range list {
 		fmt.Fprintf(b, "  %s  %s  %s\n    %s\n", d.Date, money.Amount(d.Amount), words.Line(d.Text), words.Line(d.Reason))
 		if d.Next != "" {
-			fmt.Fprintf(b, "    next: %s\n", d.Next)
+			b.WriteString(nextWords(d.Next) + "\n")
 		}
 	}
 }

@@ -2,18 +2,15 @@ package treasury
 
 import (
 	"cmp"
-	"fmt"
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/transport/api"
 )
 
-func recordPayoutCommand(reference cli.Flag) *cli.Command {
+func recordPayoutCommand() *cli.Command {
 	return &cli.Command{
 		Name: "record-payout", Usage: "record the results of bank transfers", ArgsUsage: "[ID]",
 		Description: `Reads a statement of the bank, or its report on rejected transfers (pain.002). It finds the
@@ -26,9 +23,13 @@ Without --statement, it records the result of one transfer:
 
    tallyvault treasury record-payout ID --reference "wire 7" --result paid --key ann.key --post
 
-During the pause after a recovery, --lost records a transfer whose withdrawal was lost. It
-debits the account, so that its owner cannot withdraw the same money again. An account that
-lacks the money owes it; the same command with --result failed takes that back:
+After a recovery, the list has the whole command for each transfer whose record was lost.
+During the pause, --all-lost records all of them whose account the statement names:
+
+   tallyvault treasury record-payout --statement statement.xml --all-lost --key ann.key --post
+
+--lost records one. It debits the account, so that its owner cannot withdraw the same money again.
+An account that lacks the money owes it; the same command with --result failed takes that back:
 
    tallyvault treasury record-payout --lost payer/city --amount 12.50 --payee "City, AT61 1904 3002 3457 3201" \
       --reference "wire 9" --key ann.key --post` + signing.ThresholdHelp,
@@ -36,7 +37,8 @@ lacks the money owes it; the same command with --result failed takes that back:
 			&cli.StringFlag{Name: "lost", Usage: "`ACCOUNT` whose withdrawal was paid and then lost in a recovery"},
 			shell.AmountToType("amount", "with --lost: money that the bank paid"),
 			&cli.StringFlag{Name: "payee", Usage: "with --lost: the recipient on the bank statement, as `TEXT`"},
-			reference, &cli.StringFlag{Name: "result", Usage: "`RESULT` of the transfer: paid, failed, or unknown (which blocks a second attempt)"},
+			&cli.BoolFlag{Name: "all-lost", Usage: "with --statement, in the pause after a recovery: also record the transfers whose records were lost"},
+			referenceFlag(), &cli.StringFlag{Name: "result", Usage: "`RESULT` of the transfer: paid, failed, or unknown (which blocks a second attempt)"},
 		}, statementFlags()...)...),
 		Before: checkRecordPayout,
 		Action: recordPayout,
@@ -47,6 +49,8 @@ func checkRecordPayout(c *cli.Context) error {
 	switch {
 	case c.IsSet("lost") && (c.NArg() > 0 || hasStatement(c)):
 		return shell.Usage("--lost records one transfer that has no ID: give neither an ID nor --statement")
+	case c.Bool("all-lost") && !hasStatement(c):
+		return shell.Usage("--all-lost needs --statement, which has the transfers")
 	case c.IsSet("lost"):
 		return shell.RequireFlags(c, "amount", "payee", "reference")
 	case c.IsSet("amount") || c.IsSet("payee"):
@@ -67,16 +71,12 @@ func recordPayout(c *cli.Context) error {
 	if hasStatement(c) {
 		return recordStatement(c)
 	}
-	id, err := shell.IDArgument(c, api.KindWithdrawal)
-	if err != nil {
-		return err
-	}
-	terms, err := termsOf(c, id)
+	id, terms, err := requestedPayout(c)
 	if err != nil {
 		return err
 	}
 	return signing.RunThreshold(c, "record_payout", func(h fsm.ThresholdHeader) (any, error) {
-		return fsm.RecordPayout{ThresholdHeader: h, Withdrawal: id, Reference: c.String("reference"), Result: c.String("result"), PaymentTerms: terms}, nil
+		return fsm.RecordPayout{ThresholdHeader: h, Withdrawal: id, Reference: typedReference(c), Result: c.String("result"), PaymentTerms: terms}, nil
 	})
 }
 
@@ -88,23 +88,6 @@ func recordLostPayout(c *cli.Context) error {
 	}
 	terms := fsm.PaymentTerms{Account: c.String("lost"), Amount: amount, Payee: c.String("payee")}
 	return signing.RunThreshold(c, "record_payout", func(h fsm.ThresholdHeader) (any, error) {
-		return fsm.RecordPayout{ThresholdHeader: h, Reference: c.String("reference"), Result: cmp.Or(c.String("result"), "paid"), PaymentTerms: terms}, nil
+		return fsm.RecordPayout{ThresholdHeader: h, Reference: typedReference(c), Result: cmp.Or(c.String("result"), "paid"), PaymentTerms: terms}, nil
 	})
-}
-
-// termsOf reads the terms of a withdrawal, so that the other admins find them in the command.
-func termsOf(c *cli.Context, id [32]byte) (fsm.PaymentTerms, error) {
-	ctx, node, done, err := shell.Connect(c)
-	if err != nil {
-		return fsm.PaymentTerms{}, err
-	}
-	defer done()
-	e, err := node.Explain(ctx, fmt.Sprintf("%s/%x", api.KindWithdrawal, id))
-	if err != nil {
-		return fsm.PaymentTerms{}, err
-	}
-	if e.Withdrawal == nil {
-		return fsm.PaymentTerms{}, fmt.Errorf("withdrawal %x was cancelled by its owner", id)
-	}
-	return payouts.Terms(*e.Withdrawal)
 }

@@ -33,7 +33,9 @@ the houses that existed when they started.
 		{
 			Name: "set-rules", Usage: "replace the treasury's rules: deadlines, limits, confirmations and brackets", ArgsUsage: "FILE",
 			Description: `FILE is JSON, as "tallyvault treasury example rules" prints it; "-" reads standard input.
-Open disbursements keep the rules under which they were opened.
+Open disbursements keep the rules under which they were opened. The new rules take effect with the
+last signature, or after the admins' delay if they have one: "tallyvault admin rules" shows it, and
+any admin can veto the change until then.
 ` + durationsHelp + `
 
    tallyvault treasury set-rules rules.json --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
@@ -56,7 +58,7 @@ and dashes make no difference. Without --address the payee is removed.
 
 func setPayee(c *cli.Context) error {
 	name := strings.TrimPrefix(c.Args().First(), "payee/")
-	warnOfAddress(c, c.String("address"))
+	WarnOfAddress(c, c.String("address"))
 	return signing.RunThreshold(c, "set_payee", func(h fsm.ThresholdHeader) (any, error) {
 		return fsm.SetPayee{ThresholdHeader: h, Payee: name, Address: c.String("address")}, nil
 	})

@@ -2,6 +2,7 @@ package treasury
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -27,8 +28,9 @@ func StatementCommand() *cli.Command {
 		Usage:     "show how the money of a provider or payer changed in a month",
 		ArgsUsage: "[ACCOUNT]",
 		Description: `Shows the opening balance, every movement with its reason and receipt, the closing balance,
-and sums by day, month and meter. For the present month, it also shows where the money is
-now. ACCOUNT is the name of a provider or payer (default: the owner of your key), and the
+sums by day, month and meter, and the agreements with the units that they cut. For the present
+month, it also shows where the money is now, and what the account owes.
+ACCOUNT is the name of a provider or payer (default: the owner of your key), and the
 month is the present one without --month, --from and --until. Days begin at midnight UTC.
 
    tallyvault statement --month 2026-11 --key sunny.key --genesis genesis.json
@@ -137,7 +139,26 @@ func fetchStatement(ctx context.Context, c *cli.Context, node *client.Client, pe
 			return d, err
 		}
 	}
-	return d, fetchNow(ctx, node, &d)
+	return d, cmp.Or(fetchNow(ctx, node, &d), fetchNotices(ctx, node, periodQuery(period), &d))
+}
+
+// fetchNotices adds the agreements as they are now, and the notices of the period. Rules 1 have neither.
+func fetchNotices(ctx context.Context, node *client.Client, query url.Values, d *statement.Data) error {
+	status, err := node.Status(ctx)
+	if err != nil || status.Rules.Active < 2 {
+		return err
+	}
+	if d.Agreements, err = client.ReadAll(ctx, node, api.GetAgreements, url.Values{d.Role: {d.Account}}); err != nil {
+		return err
+	}
+	query.Set("list", "notices")
+	for query.Set("limit", "1000"); ; {
+		page, err := client.Read(ctx, node, api.GetStatement.Of(d.Account), query)
+		if d.Notices = append(d.Notices, page.Notices...); err != nil || page.Next == "" {
+			return err
+		}
+		query.Set("after", page.Next)
+	}
 }
 
 // periodQuery returns the parameters of a period. Without any, it is the present month.
@@ -217,10 +238,12 @@ func fetchNow(ctx context.Context, node *client.Client, d *statement.Data) error
 	}
 	account := d.Role + "/" + d.Account
 	waiting, err := client.ReadAll(ctx, node, api.GetWithdrawals, url.Values{"state": {"requested,sent,unknown,failed"}})
-	if err != nil {
+	owed, err2 := fetchNewer(ctx, node, api.GetOwedPayouts, nil)
+	if err := cmp.Or(err, err2); err != nil {
 		return err
 	}
-	d.Waiting = slices.DeleteFunc(waiting, func(w api.Withdrawal) bool { return w.Account != account }) // admins read those of all
+	ofOthers := func(w api.Withdrawal) bool { return w.Account != account } // admins read those of all
+	d.Waiting, d.Owed = slices.DeleteFunc(waiting, ofOthers), slices.DeleteFunc(owed, ofOthers)
 	if d.Role == genesis.RolePayer {
 		position, err := client.Read(ctx, node, api.GetPayerPosition.Of(d.Account), nil)
 		d.Payer = &position

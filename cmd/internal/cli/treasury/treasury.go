@@ -13,10 +13,12 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/fsm/strict"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
 func Command() *cli.Command {
@@ -34,24 +36,23 @@ does the rest by itself.
    tallyvault treasury status ID --key ben.key --genesis genesis.json`,
 		Subcommands: append([]*cli.Command{
 			treasuryExampleCommand(), treasurySubmitCommand(), treasuryAmendCommand(),
-			treasuryStep("open", "start the vote on your draft", func(h fsm.Header, id [32]byte, _ *cli.Context) (any, error) {
-				return fsm.Open{Header: h, Disbursement: id}, nil
-			}),
-			treasuryStep("cancel", "cancel your draft", func(h fsm.Header, id [32]byte, _ *cli.Context) (any, error) {
-				return fsm.Cancel{Header: h, Disbursement: id}, nil
-			}),
+			treasuryStep("open", "start the vote on your draft", func(h fsm.Header, id [32]byte, _ *cli.Context) any {
+				return fsm.Open{Header: h, Disbursement: id}
+			}, treasury.Draft),
+			treasuryStep("cancel", "cancel your draft", func(h fsm.Header, id [32]byte, _ *cli.Context) any {
+				return fsm.Cancel{Header: h, Disbursement: id}
+			}, treasury.Draft),
 			treasuryVoteCommand(),
-			treasuryStep("queue", "count the votes now and start the timelock if possible (the cluster does this by itself)", func(h fsm.Header, id [32]byte, _ *cli.Context) (any, error) {
-				return fsm.Queue{Header: h, Disbursement: id}, nil
+			treasuryStep("queue", "count the votes now and start the timelock if possible (the cluster does this by itself)", func(h fsm.Header, id [32]byte, _ *cli.Context) any {
+				return fsm.Queue{Header: h, Disbursement: id}
+			}, treasury.Voting),
+			treasuryStep("execute", "pay now if possible, or confirm a payment that needs two people", func(h fsm.Header, id [32]byte, _ *cli.Context) any {
+				return fsm.Execute{Header: h, Disbursement: id}
 			}),
-			treasuryStep("execute", "pay now if possible, or confirm a payment that needs two people", func(h fsm.Header, id [32]byte, _ *cli.Context) (any, error) {
-				return fsm.Execute{Header: h, Disbursement: id}, nil
-			}),
-			treasuryStep("veto", "stop a disbursement that has not been paid yet", func(h fsm.Header, id [32]byte, c *cli.Context) (any, error) {
-				return fsm.Veto{Header: h, Disbursement: id, Reason: c.String("reason")}, nil
-			}, shell.ReasonFlag()),
-			treasuryPauseCommand(), treasuryWithdrawCommand(), treasuryCancelWithdrawalCommand(),
-		}, slices.Concat(treasuryThresholdCommands(), treasuryRuleCommands(), treasuryReads())...),
+			treasuryVetoCommand(), treasuryPauseCommand(), treasuryWithdrawCommand(), treasuryCancelWithdrawalCommand(),
+			treasuryRollbackCommand(), treasuryUnpauseCommand(), treasuryPayoutCommand(), recordPayoutCommand(), treasuryPayoutsCommand(),
+			treasuryRecallCommand(), treasuryDebitCommand(), treasuryBudgetCommand(),
+		}, slices.Concat(treasuryRuleCommands(), treasuryReads())...),
 	}
 }
 
@@ -81,10 +82,20 @@ account to "payee". Before the payment, the admins register both: tallyvault tre
 The output shows the id of the disbursement. "tallyvault treasury example" prints complete proposals.
 ` + durationsHelp + `
 
-   tallyvault treasury submit payment.json --key ann.key --genesis genesis.json`,
-		Flags: signing.SingleFlags(),
+   tallyvault treasury submit payment.json --key ann.key --genesis genesis.json
+
+--every makes a series of disbursements, each scheduled for its day. In a month that lacks the day,
+it is the last one. After an interruption, the same command proposes those that are missing.
+With --series, open, vote, cancel and veto take them together.
+
+   tallyvault treasury submit rent.json --every month --times 12 --first 2027-01-31 --key ann.key`,
+		Flags:  append(seriesFlags(), signing.SingleFlags()...),
+		Before: shell.NeedsAnd(checkSeries),
 		Action: func(c *cli.Context) error {
 			return withDisbursement(c, 1, func(b fsm.DisbursementBody) error {
+				if c.IsSet("every") {
+					return submitSeries(c, b)
+				}
 				return signing.Single{Name: "propose", Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
 					err := errors.Join(warnOfUnknownPayee(ctx, c, node, b.Destination), warnOfSameInvoice(ctx, c, node, b, ""))
 					return fsm.Propose{Header: h, DisbursementBody: b}, err
@@ -143,25 +154,68 @@ func withDisbursement(c *cli.Context, n int, use func(fsm.DisbursementBody) erro
 	return use(b)
 }
 
-// treasuryStep returns a command with one signature that changes one disbursement. Its own flags are required.
-func treasuryStep(name, what string, build func(h fsm.Header, id [32]byte, c *cli.Context) (any, error), own ...cli.Flag) *cli.Command {
-	example, needed := name+" ID", []string{}
-	for _, f := range own {
-		example, needed = example+" --"+f.Names()[0]+" TEXT", append(needed, f.Names()[0])
+// treasuryStep returns a command with one signature that changes disbursements. With statuses it has --series, which
+// takes the payments that have one of them.
+func treasuryStep(name, what string, build func(h fsm.Header, id [32]byte, c *cli.Context) any, statuses ...treasury.Status) *cli.Command {
+	flags := signing.SingleFlags()
+	if len(statuses) > 0 {
+		flags = append([]cli.Flag{seriesFlag()}, flags...)
 	}
 	return &cli.Command{
-		Name: name, Usage: what, ArgsUsage: "ID",
-		Description: "ID is the id of the disbursement, as shown by tallyvault treasury list, or its first digits.\n\n   tallyvault treasury " + example + " --key ann.key --genesis genesis.json",
-		Flags:       append(own, signing.SingleFlags()...),
-		Before:      shell.Needs(needed...),
+		Name: name, Usage: what, ArgsUsage: "ID", Flags: flags,
+		Description: "ID is the id of the disbursement, as shown by tallyvault treasury list, or its first digits.\n\n   tallyvault treasury " + name + " ID --key ann.key --genesis genesis.json",
 		Action: func(c *cli.Context) error {
-			id, err := shell.IDArgument(c, api.KindDisbursement)
+			ids, err := disbursementIDs(c, func(_ context.Context, _ *client.Client, d api.Disbursement) (bool, error) {
+				is := slices.ContainsFunc(statuses, func(s treasury.Status) bool { return s.String() == d.Status })
+				if is {
+					shell.PrintMessage(c, "%s: %+q\n", d.ID, d.Title)
+				}
+				return is, nil
+			})
+			var steps []step
+			for _, text := range ids {
+				id, wrong := envelope.ParseIdentity(text)
+				steps, err = append(steps, func(h fsm.Header) any { return build(h, id, c) }), errors.Join(err, wrong)
+			}
 			if err != nil {
 				return err
 			}
-			return signing.RunSingle(c, name, func(h fsm.Header) (any, error) { return build(h, id, c) })
+			return runSteps(c, name, steps)
 		},
 	}
+}
+
+// treasuryVetoCommand also takes the identity of a command that waits for the admins' delay.
+func treasuryVetoCommand() *cli.Command {
+	veto := func(h fsm.Header, id [32]byte, c *cli.Context) any {
+		return fsm.Veto{Header: h, Disbursement: id, Reason: c.String("reason")}
+	}
+	command := treasuryStep("veto", "stop a disbursement that has not been paid yet, or a command that waits for the delay", veto,
+		treasury.Draft, treasury.Voting, treasury.Queued, treasury.Timelocked)
+	command.Description = `ID is the id of a disbursement, or of a command that "tallyvault admin rules" lists as waiting.
+Its first digits are enough. --series ends all recurring payments that are not made yet.
+
+   tallyvault treasury veto ID --reason TEXT --key ann.key --genesis genesis.json`
+	command.Flags, command.Before = append([]cli.Flag{shell.ReasonFlag()}, command.Flags...), shell.Needs("reason")
+	ofDisbursement := command.Action
+	command.Action = func(c *cli.Context) error {
+		var w api.WaitingCommand
+		waits := false
+		if shell.IDDigits(api.KindCommand, c.Args().First()) != "" {
+			if err := shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) (err error) {
+				w, waits, err = signing.WaitingNamed(ctx, node, c.Args().First())
+				return err
+			})(c); err != nil {
+				return err
+			}
+		}
+		if !waits {
+			return ofDisbursement(c)
+		}
+		e, _ := w.Unsigned() // WaitingNamed has checked it
+		return runSteps(c, "veto", []step{func(h fsm.Header) any { return veto(h, e.Identity(), c) }})
+	}
+	return command
 }
 
 func treasuryPauseCommand() *cli.Command {
@@ -183,88 +237,33 @@ func scopeFlag() cli.Flag {
 	return &cli.StringFlag{Name: "scope", Value: "treasury", Usage: "payments to stop or resume: `treasury|all`"}
 }
 
-func treasuryWithdrawCommand() *cli.Command {
+func treasuryUnpauseCommand() *cli.Command {
 	return &cli.Command{
-		Name: "withdraw", Usage: "request a payout from your account",
-		Description: `For providers and payers. The cluster reserves the amount at once. Then the admins
-record a reference, make the bank transfer under it, and record the result. The output shows the id of the withdrawal.
-
-   tallyvault treasury withdraw --amount 12.50 --payee "Sunny Meier, AT61 1904 3002 3457 3201" --key sunny.key --genesis genesis.json`,
-		Flags: append([]cli.Flag{
-			shell.AmountToType("amount", "money to pay out"),
-			&cli.StringFlag{Name: "payee", Usage: "bank details or another `TEXT` that names the recipient"},
-		}, signing.SingleFlags()...),
-		Before: shell.Needs("amount", "payee"),
+		Name: "unpause", Usage: "resume payments",
+		Description: "   tallyvault treasury unpause --scope treasury --key ann.key --genesis genesis.json --post" + signing.ThresholdHelp,
+		Flags:       signing.ThresholdFlags(scopeFlag()),
 		Action: func(c *cli.Context) error {
-			amount, err := shell.TypedAmount(c, "amount")
-			if err != nil {
-				return err
-			}
-			warnOfAddress(c, c.String("payee"))
-			return signing.RunSingle(c, "withdraw", func(h fsm.Header) (any, error) {
-				return fsm.Withdraw{Header: h, Amount: amount, Payee: c.String("payee")}, nil
+			return signing.RunThreshold(c, "unpause", func(h fsm.ThresholdHeader) (any, error) {
+				return fsm.Unpause{ThresholdHeader: h, Scope: c.String("scope")}, nil
 			})
 		},
 	}
 }
 
-func treasuryCancelWithdrawalCommand() *cli.Command {
+func treasuryRollbackCommand() *cli.Command {
 	return &cli.Command{
-		Name: "cancel-withdrawal", Usage: "take back a payout that you requested", ArgsUsage: "ID",
-		Description: `For the owner of the account, for example after a wrong IBAN. The money returns to the account
-at once. This works until the admins have recorded the bank transfer, and again after one that
-failed. "tallyvault treasury withdrawals" shows the ID.
-
-   tallyvault treasury cancel-withdrawal ID --key sunny.key --genesis genesis.json`,
-		Flags: signing.SingleFlags(),
+		Name: "rollback", Usage: "take back a payment during its rollback window", ArgsUsage: "ID",
+		Description: `   tallyvault treasury rollback ID --reason "wrong account" --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
+		Flags:       signing.ThresholdFlags(shell.ReasonFlag()),
+		Before:      shell.Needs("reason"),
 		Action: func(c *cli.Context) error {
-			id, err := shell.IDArgument(c, api.KindWithdrawal)
+			id, err := shell.IDArgument(c, api.KindDisbursement)
 			if err != nil {
 				return err
 			}
-			return signing.RunSingle(c, "cancel_withdrawal", func(h fsm.Header) (any, error) { return fsm.CancelWithdrawal{Header: h, Withdrawal: id}, nil })
-		},
-	}
-}
-
-// treasuryThresholdCommands are the treasury commands that several admins sign.
-func treasuryThresholdCommands() []*cli.Command {
-	about := func(name, what, example, kind string, flags []cli.Flag, build func(c *cli.Context, h fsm.ThresholdHeader, id [32]byte) (any, error), needed ...string) *cli.Command {
-		command := &cli.Command{
-			Name: name, Usage: what, Description: "   tallyvault treasury " + name + " " + example + " --key ann.key --genesis genesis.json --post" + signing.ThresholdHelp,
-			Flags:  signing.ThresholdFlags(flags...),
-			Before: shell.Needs(needed...),
-			Action: func(c *cli.Context) error {
-				var id [32]byte
-				if kind != "" {
-					var err error
-					if id, err = shell.IDArgument(c, kind); err != nil {
-						return err
-					}
-				}
-				return signing.RunThreshold(c, strings.ReplaceAll(name, "-", "_"), func(h fsm.ThresholdHeader) (any, error) { return build(c, h, id) })
-			},
-		}
-		if kind != "" {
-			command.ArgsUsage = "ID"
-		}
-		return command
-	}
-	reference := &cli.StringFlag{Name: "reference", Usage: "`TEXT` that identifies the bank transfer; each reference can be used once"}
-	return []*cli.Command{
-		about("rollback", "take back a payment during its rollback window", `ID --reason "wrong account"`, api.KindDisbursement, []cli.Flag{shell.ReasonFlag()},
-			func(c *cli.Context, h fsm.ThresholdHeader, id [32]byte) (any, error) {
+			return signing.RunThreshold(c, "rollback", func(h fsm.ThresholdHeader) (any, error) {
 				return fsm.Rollback{ThresholdHeader: h, Disbursement: id, Reason: c.String("reason")}, nil
-			}, "reason"),
-		about("unpause", "resume payments", "--scope treasury", "", []cli.Flag{scopeFlag()},
-			func(c *cli.Context, h fsm.ThresholdHeader, _ [32]byte) (any, error) {
-				return fsm.Unpause{ThresholdHeader: h, Scope: c.String("scope")}, nil
-			}),
-		about("payout", "record the reference of a bank transfer that pays a withdrawal, before you make it", `ID --reference "wire 7"`, api.KindWithdrawal, []cli.Flag{reference},
-			func(c *cli.Context, h fsm.ThresholdHeader, id [32]byte) (any, error) {
-				terms, err := termsOf(c, id)
-				return fsm.Payout{ThresholdHeader: h, Withdrawal: id, Reference: c.String("reference"), PaymentTerms: terms}, err
-			}, "reference"),
-		recordPayoutCommand(reference), treasuryPayoutsCommand(),
+			})
+		},
 	}
 }

@@ -1,26 +1,31 @@
 package treasury
 
 import (
+	"cmp"
 	"context"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
 func treasuryVoteCommand() *cli.Command {
 	return &cli.Command{
-		Name: "vote", Usage: "vote on a disbursement (a vote cannot be changed)", ArgsUsage: "ID",
+		Name: "vote", Usage: "vote on a disbursement (a vote cannot be changed)", ArgsUsage: "ID...",
 		Description: `Shows the disbursement and asks you. The vote contains a hash of what you see, so it does
-not count for another text or amount.
+not count for another text or amount. Several IDs, or recurring payments with --series, take one question.
 
-   tallyvault treasury vote ID --verdict approve --key ben.key --genesis genesis.json`,
+   tallyvault treasury vote ID --verdict approve --key ben.key --genesis genesis.json
+   tallyvault treasury vote ID --series --verdict approve --key ben.key --genesis genesis.json`,
 		Flags: append([]cli.Flag{
-			&cli.StringFlag{Name: "verdict", Usage: "your vote: `approve|reject`"},
+			&cli.StringFlag{Name: "verdict", Usage: "your vote: `approve|reject`"}, seriesFlag(),
 		}, signing.SingleFlags()...),
 		Before: shell.NeedsAnd(checkVerdict),
 		Action: treasuryVote,
@@ -37,25 +42,53 @@ func checkVerdict(c *cli.Context) error {
 // treasuryVote shows the disbursement before it asks for confirmation. It computes the
 // signed hash from the text shown, so a node cannot show one thing and have another signed.
 func treasuryVote(c *cli.Context) error {
-	id, err := shell.IDArgument(c, api.KindDisbursement)
+	if err := shell.RequireFlags(c, "key", "genesis"); err != nil {
+		return err
+	}
+	ids, err := disbursementIDs(c, func(ctx context.Context, node *client.Client, d api.Disbursement) (bool, error) {
+		if d.Status != treasury.Voting.String() {
+			return false, nil
+		}
+		voter, err := shell.KeyOwner(ctx, c, node)
+		one, err2 := client.Read(ctx, node, api.GetDisbursement.Of(d.ID), nil)
+		return !slices.ContainsFunc(one.Ballots, func(b api.Ballot) bool { return b.Principal == voter.Principal }), cmp.Or(err, err2)
+	})
 	if err != nil {
 		return err
 	}
-	return signing.Single{Name: "vote", Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
-		d, err := client.Read(ctx, node, api.GetDisbursement.Of(shell.ArgumentID(c)), nil)
-		if err != nil {
-			return nil, err
+	steps := make([]step, len(ids))
+	if err := shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) (err error) {
+		for i := 0; i < len(ids) && err == nil; i++ {
+			steps[i], err = showVote(ctx, c, node, ids[i])
 		}
-		b, content, err := checkedBody(d.Disbursement)
-		if err != nil {
-			return nil, err
-		}
-		g, err := shell.ReadGenesis(c)
-		if err != nil {
-			return nil, err
-		}
-		shell.PrintMessage(c, "%s\n", shell.Describer(c, g).Disbursement(b))
-		printSameInvoice(c, d.SameInvoice)
-		return fsm.Vote{Header: h, Disbursement: id, Content: content, Verdict: c.String("verdict")}, nil
-	}}.Run(c)
+		return err
+	})(c); err != nil {
+		return err
+	}
+	return runSteps(c, "vote", steps)
+}
+
+// showVote prints a disbursement, and returns the vote on exactly that content.
+func showVote(ctx context.Context, c *cli.Context, node *client.Client, name string) (step, error) {
+	id, err := envelope.ParseIdentity(name)
+	if err != nil {
+		return nil, err
+	}
+	d, err := client.Read(ctx, node, api.GetDisbursement.Of(name), nil)
+	if err != nil {
+		return nil, err
+	}
+	b, content, err := checkedBody(d.Disbursement)
+	if err != nil {
+		return nil, err
+	}
+	g, err := shell.ReadGenesis(c)
+	if err != nil {
+		return nil, err
+	}
+	shell.PrintMessage(c, "%s\n", shell.Describer(c, g).Disbursement(b))
+	printSameInvoice(c, d.SameInvoice)
+	return func(h fsm.Header) any {
+		return fsm.Vote{Header: h, Disbursement: id, Content: content, Verdict: c.String("verdict")}
+	}, nil
 }

@@ -1,0 +1,97 @@
+package treasury
+
+import (
+	"cmp"
+	"context"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+func treasuryBudgetCommand() *cli.Command {
+	destination := func() cli.Flag {
+		return &cli.StringFlag{Name: "destination", Usage: "`ACCOUNT` such as payee/acme (default: all destinations together)"}
+	}
+	return &cli.Command{
+		Name: "budget", Usage: "list, set or remove the limits of what the treasury pays in a period",
+		Description: `A budget caps the disbursements that are executed in any period of its length: to one
+destination, or to all together. A payment that does not fit waits until it does, or expires.
+
+   tallyvault treasury budget list --key auditor.key --genesis genesis.json`,
+		Subcommands: []*cli.Command{
+			shell.MoneyListCommand("list", "budgets", "tallyvault treasury budget list", nil,
+				func(ctx context.Context, _ *cli.Context, node *client.Client) ([]api.Budget, error) {
+					rules, err := client.Read(ctx, node, api.GetTreasuryRules, nil)
+					return append([]api.Budget{}, rules.Budgets...), err
+				},
+				[]string{"DESTINATION", "BUDGET", "IN ANY", "SPENT", "REMAINING"},
+				func(money phrase.Money, b api.Budget) []string {
+					return []string{cmp.Or(b.Destination, "all"), money.Amount(b.Amount), words.Duration(time.Duration(b.PeriodMs) * time.Millisecond), money.Amount(b.Spent), money.Amount(b.Remaining)}
+				}),
+			{
+				Name: "set", Usage: "create or change a budget",
+				Description: `A new budget counts the payments from now on. A changed one keeps what it has counted.
+
+   tallyvault treasury budget set --amount 20000.00 --period 30d --key ann.key --genesis genesis.json --post
+   tallyvault treasury budget set --destination payee/acme --amount 5000.00 --period 365d --key ann.key --post` + signing.ThresholdHelp,
+				Flags: signing.ThresholdFlags(destination(), shell.AmountToType("amount", "the most that is paid in the period"),
+					&cli.Uint64Flag{Name: "epochs", Usage: "length of the period, a `NUMBER` of epochs"}, shell.InsteadOf("epochs", "30d")),
+				Before: func(c *cli.Context) error {
+					if !c.IsSet("epochs") {
+						return shell.Needs("amount", "period")(c)
+					}
+					return shell.Needs("amount")(c)
+				},
+				Action: setBudget,
+			},
+			{
+				Name: "remove", Usage: "remove a budget, and forget what it has counted",
+				Description: "   tallyvault treasury budget remove --destination payee/acme --key ann.key --genesis genesis.json --post" + signing.ThresholdHelp,
+				Flags:       signing.ThresholdFlags(destination()),
+				Action:      func(c *cli.Context) error { return runBudget(c, fsm.Amount{}, 0) },
+			},
+		},
+	}
+}
+
+func setBudget(c *cli.Context) error {
+	g, err := shell.NeededGenesis(c)
+	if err != nil {
+		return err
+	}
+	if err := shell.SetCounts(c, g, "epochs"); err != nil {
+		return err
+	}
+	epochs := c.Uint64("epochs")
+	if epochs == 0 || epochs > treasury.MaxBudgetEpochs {
+		return shell.WithAdvice(shell.Usage("--%s: want %s to %s, which are 1 to %s epochs", shell.Typed(c, "epochs"), words.Duration(words.Length(g, 1, "epoch")),
+			words.Duration(words.Length(g, treasury.MaxBudgetEpochs, "epoch")), phrase.Number(treasury.MaxBudgetEpochs)), "To end a budget: tallyvault treasury budget remove")
+	}
+	amount, err := shell.TypedAmount(c, "amount")
+	if err != nil {
+		return err
+	}
+	return runBudget(c, amount, epochs)
+}
+
+func runBudget(c *cli.Context, amount fsm.Amount, epochs uint64) error {
+	to := c.String("destination")
+	if to == "all" { // as the list shows it
+		to = ""
+	} else if c.IsSet("destination") && !strings.Contains(to, "/") {
+		return shell.Usage("--destination %q: want payee/NAME, provider/NAME or payer/NAME. Without it, the budget covers all", to)
+	}
+	return signing.RunThreshold(c, "set_budget", func(h fsm.ThresholdHeader) (any, error) {
+		return fsm.SetBudget{ThresholdHeader: h, Destination: to, Amount: amount, Epochs: epochs}, nil
+	})
+}

@@ -1,0 +1,137 @@
+package treasury
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"fmt"
+	"net/url"
+	"slices"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// Compare prints to a signer what only the books can tell about a payout, a recall or a debit. It ignores other commands.
+func Compare(c *cli.Context, e envelope.Envelope) {
+	parsed, err := command.Parse(e)
+	if err != nil || !slices.Contains([]fsm.Type{fsm.TypePayout, fsm.TypeRecall, fsm.TypeDebit}, parsed.Type) || shell.ReadingKey(c) == "" {
+		return
+	}
+	ctx, cancel := context.WithTimeout(c.Context, signing.Patience(c))
+	defer cancel()
+	k := comparison{c: c}
+	if k.node, err = shell.DialReader(c, client.Config{URLs: c.StringSlice("api"), NoRetry: true}); err == nil {
+		defer k.node.Close()
+		err = k.run(ctx, parsed.Body())
+	}
+	if err != nil {
+		shell.PrintMessage(c, "NOT COMPARED with the books: %s. Check the accounts yourself.\n", words.Reason(err))
+	}
+}
+
+// comparison compares a command with the books.
+type comparison struct {
+	c     *cli.Context
+	node  *client.Client
+	money phrase.Money
+}
+
+func (k comparison) run(ctx context.Context, body any) (err error) {
+	if k.money, err = shell.ClusterMoney(ctx, k.c, k.node); err != nil {
+		return err
+	}
+	if b, is := body.(*fsm.Debit); is {
+		return k.debit(ctx, b)
+	}
+	list, err := client.ReadAll(ctx, k.node, api.GetWithdrawals, url.Values{"state": {"requested,failed"}})
+	if err != nil {
+		return err
+	}
+	open := map[string]api.Withdrawal{}
+	for _, w := range list {
+		open[w.ID] = w
+	}
+	if b, is := body.(*fsm.Recall); is {
+		k.recall(b, open)
+		return nil
+	}
+	for _, row := range words.PayoutRows(body.(*fsm.Payout)) {
+		w := open[hex.EncodeToString(row.Withdrawal[:])]
+		if row.IsUnrequested() {
+			if w, err = k.unrequested(ctx, row.PaymentTerms); err != nil {
+				return err
+			}
+		}
+		if w.NewAddress {
+			shell.PrintMessage(k.c, "%s: %s.\n", k.describe(w), newMark(w))
+		}
+		if payouts.NotSent(w) {
+			shell.PrintMessage(k.c, "%s: NOT SENT before a recovery. Its owner may have cancelled it in the lost part: ask her before you pay.\n", k.describe(w))
+		}
+	}
+	return nil
+}
+
+func (k comparison) describe(w api.Withdrawal) string {
+	return fmt.Sprintf("%s from %s to %+q", k.money.Amount(w.Amount), w.Account, w.Payee)
+}
+
+// unrequested returns the withdrawal that a payout without a request makes.
+func (k comparison) unrequested(ctx context.Context, t fsm.PaymentTerms) (api.Withdrawal, error) {
+	earlier, err := client.Read(ctx, k.node, api.GetWithdrawals, url.Values{"account": {t.Account}, "state": {treasury.Paid.String()}, "limit": {"1000"}})
+	known := slices.ContainsFunc(earlier.Withdrawals, func(w api.Withdrawal) bool { return !w.Debit && treasury.SameAddress(w.Payee, t.Payee) })
+	return api.Withdrawal{Account: t.Account, Amount: t.Amount.String(), Payee: t.Payee, Registered: t.Payee, NewAddress: !known}, err
+}
+
+func (k comparison) recall(b *fsm.Recall, open map[string]api.Withdrawal) {
+	for _, id := range b.Withdrawals {
+		if w, is := open[hex.EncodeToString(id[:])]; is {
+			shell.PrintMessage(k.c, "Withdrawal %.12s is %s: %s.\n", w.ID, withdrawalState(w), k.describe(w))
+		} else {
+			shell.PrintMessage(k.c, "CAUTION: withdrawal %x is neither requested nor failed, so the cluster refuses the whole command.\n", id)
+		}
+	}
+}
+
+// debit prints the balance of the account, and the deposit that a reversal names.
+func (k comparison) debit(ctx context.Context, b *fsm.Debit) error {
+	a, err := accountNamed(ctx, k.node, b.Account)
+	switch balance := minor(a.Balance); {
+	case err != nil:
+		return err
+	case balance == nil:
+		shell.PrintMessage(k.c, "CAUTION: the ledger has no account %+q.\n", b.Account)
+	case balance.Cmp(b.Amount.Big()) < 0:
+		shell.PrintMessage(k.c, "%s has only %s, so it OWES the whole amount until it has that much.\n", a.Account, k.money.Amount(a.Balance))
+	default:
+		shell.PrintMessage(k.c, "%s has %s before, and %s after.\n", a.Account, k.money.Amount(a.Balance), k.money.Amount(balance.Sub(balance, b.Amount.Big()).String()))
+	}
+	if !payouts.IsCorrection(b.Reference) {
+		return nil
+	}
+	found, err := client.Read(ctx, k.node, api.GetDeposits, url.Values{"reference": {cmp.Or(b.Reference[len(payouts.ReturnOf):], "-")}})
+	for _, d := range found.Deposits {
+		verdict := "It reverses this deposit"
+		if d.Account != b.Account || d.Amount != b.Amount.String() {
+			verdict = "CAUTION: it has ANOTHER account or amount than the deposit that it names"
+		}
+		shell.PrintMessage(k.c, "%s: %s.\n", verdict, depositWords(d, k.money))
+	}
+	return err
+}
+
+func depositWords(d api.Deposit, money phrase.Money) string {
+	return fmt.Sprintf("receipt %d of %s has %s for %s, with the reference %q", d.Leaf, words.Time(d.At), money.Amount(d.Amount), d.Account, d.Reference)
+}

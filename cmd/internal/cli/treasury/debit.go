@@ -1,0 +1,162 @@
+package treasury
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/fsm/strict"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+func treasuryDebitCommand() *cli.Command {
+	return &cli.Command{
+		Name: "debit", Usage: "book money that is gone from the bank account, such as a fee of the bank",
+		Description: `Takes the amount from an account without any transfer. An account that lacks the money owes
+it, and is debited as soon as it has it. "treasury reconcile" prints this command for each fee on a
+statement. For a wrong deposit use "deposit reverse".
+
+   tallyvault treasury debit --account treasury --amount 4.90 --reference "debit 2026-12-31 4.90" \
+      --note "fee of the bank" --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
+		Flags: signing.ThresholdFlags(
+			&cli.StringFlag{Name: "account", Value: string(treasury.Treasury), Usage: "`ACCOUNT` that bears it: treasury, payer/NAME or provider/NAME"},
+			shell.AmountToType("amount", "money that is gone"), referenceFlag(),
+			&cli.StringFlag{Name: "note", Usage: "`TEXT` that says why, for the books and the owner's statement"},
+		),
+		Before: shell.Needs("amount", "reference", "note"),
+		Action: func(c *cli.Context) error {
+			amount, err := shell.TypedAmount(c, "amount")
+			if err = cmp.Or(checkAccount(c), err); err != nil {
+				return err
+			}
+			return runDebit(c, fsm.Debit{Account: c.String("account"), Amount: amount, Reference: typedReference(c), Note: c.String("note")})
+		},
+	}
+}
+
+// checkAccount checks the form of --account.
+func checkAccount(c *cli.Context) error {
+	if account := c.String("account"); account != string(treasury.Treasury) && !strings.Contains(account, "/") {
+		return shell.WithAdvice(shell.Usage("--account %s: want treasury, payer/NAME or provider/NAME", account), "Did you mean payer/%s or provider/%s?", account, account)
+	}
+	return nil
+}
+
+func referenceFlag() cli.Flag {
+	return &cli.StringFlag{Name: "reference", Usage: "`TEXT` that identifies the bank transfer; each reference can be used once"}
+}
+
+// typedReference returns --reference in the form that the cluster accepts.
+func typedReference(c *cli.Context) string {
+	reference := payouts.Encode(c.String("reference"))
+	if reference != c.String("reference") && reference != "" {
+		shell.PrintMessage(c, "The cluster stores this reference as %q.\n\n", reference)
+	}
+	return reference
+}
+
+// runDebit compares a debit with the books if it is to be sent, and signs it.
+func runDebit(c *cli.Context, b fsm.Debit) error {
+	if c.Bool("submit") || c.Bool("post") {
+		if err := shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) error {
+			return checkDebit(ctx, c, node, b)
+		})(c); err != nil {
+			return err
+		}
+	}
+	return signing.RunThreshold(c, "debit", func(h fsm.ThresholdHeader) (any, error) {
+		b.ThresholdHeader = h
+		return b, nil
+	})
+}
+
+// checkDebit refuses a reference that is used, unless the treasury takes over the payout that is owed under it.
+func checkDebit(ctx context.Context, c *cli.Context, node *client.Client, b fsm.Debit) error {
+	money, err := shell.ClusterMoney(ctx, c, node)
+	if err != nil {
+		return err
+	}
+	reference := payouts.Normal(b.Reference)
+	used, err := client.Read(ctx, node, api.GetPayouts, url.Values{"reference": {cmp.Or(reference, "-")}, "limit": {"1"}})
+	if err != nil {
+		return fmt.Errorf("looking up the reference: %w", err)
+	}
+	if len(used.Payouts) > 0 && used.Payouts[0].Reference == reference {
+		w := used.Payouts[0].Withdrawal
+		if w.State != api.StateOwed || b.Account != string(treasury.Treasury) || w.Account == b.Account || w.Amount != b.Amount.String() {
+			return shell.WithAdvice(fmt.Errorf("the reference %q is used: %s from %s, %s since %s", b.Reference, money.Amount(w.Amount), w.Account, w.State, words.Time(w.Changed.At)),
+				"Nothing was signed. If this is other money, give it a reference of its own.")
+		}
+		shell.PrintMessage(c, "%s owes this amount under this reference. The treasury bears the loss instead.\n\n", w.Account)
+	}
+	return nil
+}
+
+// accountNamed returns the account with an id or with that of its owner. It is empty if the reader has none such.
+func accountNamed(ctx context.Context, node *client.Client, name string) (api.Account, error) {
+	list, err := shell.FetchAccounts(ctx, node)
+	if i := slices.IndexFunc(list, func(a api.Account) bool {
+		return a.Account == name || a.Account == string(treasury.Payer(name)) || a.Account == string(treasury.Provider(name))
+	}); i >= 0 {
+		return list[i], nil
+	}
+	return api.Account{}, err
+}
+
+// reverseDeposit debits the account and the amount that the receipt of a deposit has.
+func reverseDeposit(c *cli.Context) error {
+	d, money, err := findDeposit(c, cmp.Or(c.Args().Get(1), c.String("reference")))
+	if err != nil {
+		return err
+	}
+	amount, err := strict.ParseAmount(d.Amount)
+	stated := amount
+	if err == nil && c.IsSet("amount") {
+		stated, err = shell.AmountFlag(c, money, "amount")
+	}
+	if err != nil {
+		return err
+	}
+	back := payouts.Encode(payouts.ReturnOf + d.Reference)
+	if stated != amount || c.IsSet("account") && c.String("account") != d.Account {
+		return shell.WithAdvice(fmt.Errorf("this is another deposit than you describe: %s", depositWords(d, money)),
+			"Give the account and the amount that were recorded, not the right ones. If the bank took back only a part: tallyvault treasury debit --account %s --amount PART --reference %s --note TEXT",
+			phrase.Quote(d.Account), phrase.Quote(back))
+	}
+	if err := runDebit(c, fsm.Debit{Account: d.Account, Amount: amount, Reference: back, Note: cmp.Or(c.String("note"), "reversal of the deposit "+d.Reference)}); err != nil {
+		return err
+	}
+	shell.PrintMessage(c, "If the bank has the money, record it rightly once the reversal has taken effect: tallyvault deposit --account ACCOUNT --amount AMOUNT --reference %s --post\n",
+		phrase.Quote(payouts.Encode(payouts.CorrectionOf+d.Reference)))
+	return nil
+}
+
+func findDeposit(c *cli.Context, reference string) (d api.Deposit, money phrase.Money, err error) {
+	ctx, node, done, err := shell.Connect(c)
+	if err != nil {
+		return d, money, err
+	}
+	defer done()
+	found, err := client.Read(ctx, node, api.GetDeposits, url.Values{"reference": {payouts.Encode(reference)}})
+	if err != nil {
+		return d, money, fmt.Errorf("looking up the deposit %q: %w", reference, err)
+	}
+	if len(found.Deposits) == 0 || payouts.Normal(found.Deposits[0].Reference) != payouts.Normal(reference) {
+		return d, money, shell.WithAdvice(fmt.Errorf("no deposit has the reference %q", reference), "The statement of the account shows its references: tallyvault statement NAME")
+	}
+	money, err = shell.ClusterMoney(ctx, c, node)
+	return found.Deposits[0], money, err
+}

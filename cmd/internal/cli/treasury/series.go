@@ -1,0 +1,256 @@
+package treasury
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+// Limits of a series. The cluster refuses a payment that is scheduled for more epochs ahead.
+const (
+	maxTimes = 120
+	maxAhead = 1_000_000
+)
+
+// intervals are the values of --every, in months and days.
+var intervals = map[string][2]int{"day": {0, 1}, "week": {0, 7}, "month": {1, 0}, "quarter": {3, 0}, "year": {12, 0}}
+
+// A series is recurring payments. The cluster knows only its disbursements, so their titles hold all that belongs to
+// it: "Rent (3 of 12, every month from 2027-01-31)".
+type series struct {
+	title, every string
+	times        int
+	first        time.Time
+}
+
+var titleOfPart = regexp.MustCompile(`^(.*) \((\d+) of (\d+), every (\w+) from (\d{4}-\d\d-\d\d)\)$`)
+
+// seriesOf returns the series of a disbursement with a title and its place in it, from 1. The place is 0 if it has none.
+func seriesOf(title string) (s series, n int) {
+	part := titleOfPart.FindStringSubmatch(title)
+	if part == nil {
+		return s, 0
+	}
+	s.title, s.every = part[1], part[4]
+	n, _ = strconv.Atoi(part[2])
+	s.times, _ = strconv.Atoi(part[3])
+	s.first, _ = time.Parse(time.DateOnly, part[5])
+	return s, n
+}
+
+// day returns the day of a payment, counted from 1. In a month that is too short, it is the last one.
+func (s series) day(n int) time.Time {
+	step := intervals[s.every]
+	month := time.Date(s.first.Year(), s.first.Month()+time.Month((n-1)*step[0]), 1, 0, 0, 0, 0, time.UTC)
+	return month.AddDate(0, 0, min(s.first.Day(), month.AddDate(0, 1, -1).Day())-1+(n-1)*step[1])
+}
+
+// part returns the proposal of a payment. Its memo has the day, so that the recipient can tell the transfers apart.
+func (s series) part(b fsm.DisbursementBody, n int, epoch uint64) fsm.DisbursementBody {
+	b.Title = fmt.Sprintf("%s (%d of %d, every %s from %s)", s.title, n, s.times, s.every, s.first.Format(time.DateOnly))
+	if b.ScheduledEpoch = epoch; b.Memo != "" {
+		b.Memo += ", " + s.day(n).Format(time.DateOnly)
+	}
+	return b
+}
+
+// epochFrom returns the first epoch that begins at a time or later, or 0 if the time has come.
+func epochFrom(at time.Time, now api.Status, epochBlocks uint64) uint64 {
+	ms := at.UnixMilli() - now.Now
+	if ms <= 0 {
+		return 0
+	}
+	return (uint64(now.Height) + uint64((ms+now.BlockMs-1)/now.BlockMs) + epochBlocks - 1) / epochBlocks
+}
+
+func seriesFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "every", Usage: "repeat the payment every `day|week|month|quarter|year`"},
+		&cli.IntFlag{Name: "times", Usage: "with --every: `NUMBER` of payments"},
+		&cli.StringFlag{Name: "first", Usage: "with --every: `DAY` of the first payment, in UTC (default: today)"},
+	}
+}
+
+func checkSeries(c *cli.Context) error {
+	switch _, known := intervals[c.String("every")]; {
+	case !c.IsSet("every") && !c.IsSet("times") && !c.IsSet("first"):
+		return nil
+	case !known:
+		return shell.Usage("--every %q: want day, week, month, quarter or year", c.String("every"))
+	case c.Int("times") < 2 || c.Int("times") > maxTimes:
+		return shell.Usage("--times: want the number of payments, from 2 to %d", maxTimes)
+	}
+	return nil
+}
+
+// submitSeries proposes the payments of a series that the cluster lacks, so it can be repeated after an interruption.
+func submitSeries(c *cli.Context, b fsm.DisbursementBody) error {
+	if b.ScheduledEpoch != 0 {
+		return shell.Usage("the proposal has a scheduled_epoch, but --every schedules each payment: remove it, and give --first DAY")
+	}
+	var steps []step
+	err := shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) (err error) {
+		steps, err = planSeries(ctx, c, node, b)
+		return cmp.Or(err, warnOfUnknownPayee(ctx, c, node, b.Destination))
+	})(c)
+	if err == nil {
+		err = runSteps(c, "propose", steps)
+	}
+	if err == nil && len(steps) > 0 && !c.Bool("check") && !c.Bool("dry-run") {
+		shell.PrintMessage(c, "Start all votes with the id of any of them: tallyvault treasury open ID --series\n")
+	}
+	return err
+}
+
+// planSeries prints all payments of a series, and returns the proposals that are still to be made.
+func planSeries(ctx context.Context, c *cli.Context, node *client.Client, b fsm.DisbursementBody) (steps []step, err error) {
+	g, err := shell.ReadGenesis(c)
+	if err != nil {
+		return nil, err
+	}
+	like, err := paymentsLike(ctx, node, b.Destination, b.Amount.String())
+	now, err2 := node.Status(ctx)
+	if err := cmp.Or(err, err2); err != nil {
+		return nil, err
+	}
+	s, err := typedSeries(c, b.Title, like, time.UnixMilli(now.Now).UTC())
+	if err != nil {
+		return nil, err
+	}
+	rows := [][]string{{"PAYMENT", "NOT BEFORE", "NOW"}}
+	for n := 1; n <= s.times; n++ {
+		part, state := s.part(b, n, epochFrom(s.day(n), now, g.EpochBlocks)), "to be proposed"
+		if _, refusal := part.Content(); refusal != nil {
+			return nil, shell.Usage("the cluster would refuse payment %d, whose title gets its number and whose memo gets its day: %v", n, refusal)
+		}
+		if part.ScheduledEpoch > uint64(now.Epoch)+maxAhead {
+			return nil, shell.Usage("payment %d is too far ahead: this cluster schedules for at most %s", n, words.Duration(words.Length(&g.Genesis, maxAhead, "epoch")))
+		}
+		if i := slices.IndexFunc(like, func(d api.Disbursement) bool { return d.Title == part.Title }); i >= 0 {
+			state = like[i].Status + " as " + like[i].ID
+		} else {
+			steps = append(steps, func(h fsm.Header) any { return fsm.Propose{Header: h, DisbursementBody: part} })
+		}
+		rows = append(rows, []string{strconv.Itoa(n), s.day(n).Format(time.DateOnly), state})
+	}
+	each := shell.Describer(c, g)
+	shell.PrintMessage(c, "%d payments of %s, %s in all. Each reserves its money when it is approved, and can be vetoed until its day.\n%s\n",
+		s.times, each.Amount(b.Amount), each.Amount(b.Amount.MulWrap64(uint64(s.times))), words.Columns(rows))
+	if len(steps) == 0 {
+		shell.PrintMessage(c, "All of them were proposed before. For another series, give another --first day or title.\n")
+	}
+	return steps, nil
+}
+
+// typedSeries returns the series that the flags describe. Without --first it continues the newest one like it, since a
+// repetition on the next day must not begin another.
+func typedSeries(c *cli.Context, title string, like []api.Disbursement, now time.Time) (series, error) {
+	const day = 24 * time.Hour
+	s := series{title, c.String("every"), c.Int("times"), now.Truncate(day)}
+	if c.IsSet("first") {
+		ms, err := (&words.Calendar{Now: now}).Begin(c.String("first"))
+		if err != nil {
+			return s, shell.Usage("--first: %v", err)
+		}
+		s.first = time.UnixMilli(ms).UTC().Truncate(day)
+	}
+	for _, d := range like {
+		if old, _ := seriesOf(d.Title); old.title == s.title && old.every == s.every && old.times == s.times && (!c.IsSet("first") || old.first.Equal(s.first)) {
+			return old, nil
+		}
+	}
+	if s.first.Before(now.Truncate(day)) {
+		return s, shell.Usage("--first %s has passed: want today or a later day, and propose earlier payments singly", s.first.Format(time.DateOnly))
+	}
+	return s, nil
+}
+
+// paymentsLike returns the disbursements of an amount to a destination, the newest first.
+func paymentsLike(ctx context.Context, node *client.Client, destination, amount string) ([]api.Disbursement, error) {
+	return readDisbursements(ctx, node, url.Values{"destination": {destination}, "min_amount": {amount}, "max_amount": {amount}})
+}
+
+func seriesFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "series", Usage: "all recurring payments that were submitted together with this one"}
+}
+
+// disbursementIDs returns the ids in the arguments. With --series it returns those of their series that pass a test.
+func disbursementIDs(c *cli.Context, takes func(context.Context, *client.Client, api.Disbursement) (bool, error)) (ids []string, err error) {
+	named, err := wholeIDs(c, api.KindDisbursement)
+	if err != nil || !c.Bool("series") {
+		return named, err
+	}
+	if len(named) > 1 {
+		return nil, shell.Usage("--series takes one ID, of any of its payments")
+	}
+	err = shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) error {
+		one, err := client.Read(ctx, node, api.GetDisbursement.Of(named[0]), nil)
+		if err != nil {
+			return err
+		}
+		s, n := seriesOf(one.Title)
+		if n == 0 {
+			return shell.WithAdvice(fmt.Errorf("%+q is no recurring payment", one.Title), "Leave out --series.")
+		}
+		like, err := paymentsLike(ctx, node, one.Destination, one.Amount)
+		for _, d := range slices.Backward(like) {
+			if other, _ := seriesOf(d.Title); other != s || d.Proposer != one.Proposer {
+				continue
+			}
+			is, wrong := takes(ctx, node, d)
+			if err = errors.Join(err, wrong); is {
+				ids = append(ids, d.ID)
+			} else {
+				shell.PrintMessage(c, "Left out: %+q (%s).\n", d.Title, d.Status)
+			}
+		}
+		return err
+	})(c)
+	if err == nil && len(ids) == 0 {
+		shell.PrintMessage(c, "No payment of the series is left for this step.\n")
+	}
+	return ids, err
+}
+
+// A step makes the payload of a command with one signature.
+type step func(fsm.Header) any
+
+// runSteps signs and sends commands of one kind after one question. The caller has shown them all. It stops at the
+// first one that fails.
+func runSteps(c *cli.Context, name string, steps []step) error {
+	if len(steps) > 1 {
+		if err := refuseFlags(c, "this takes several commands", "out", "dry-run"); err != nil {
+			return err
+		}
+		shell.PrintMessage(c, "The first of %s follows. Your answer counts for all of them.\n", phrase.Count(uint64(len(steps)), "command"))
+	}
+	for i, build := range steps {
+		err := signing.Single{
+			Name: name, Confirmed: func() error { return c.Set("yes", "true") },
+			Build: func(_ context.Context, _ *client.Client, h fsm.Header) (any, error) { return build(h), nil },
+		}.Run(c)
+		if err != nil && i > 0 {
+			shell.PrintMessage(c, "%d of %d commands are done.\n", i, len(steps))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
