@@ -95,14 +95,18 @@ func (h *busyHistory) apply(reached simReached, commands ...*fsm.Command) {
 // read sends a reading, which two oracles accept. Now and then they exclude some of its units.
 func (h *busyHistory) read() []*fsm.Command {
 	i := h.random.IntN(simMeters)
-	h.registers[i] += h.random.Uint64N(130)
+	return h.readRegister(i, h.registers[i]+h.random.Uint64N(130), h.random.IntN(6) == 0)
+}
+
+func (h *busyHistory) readRegister(i int, register uint64, exclude bool) []*fsm.Command {
+	h.registers[i] = register
 	meter, _ := h.view.Oracle().Meter(fmt.Sprint("m-", i))
 	reading := h.sign("submit_reading", &fsm.SubmitReading{
 		Market: "energy", Meter: meter.ID, Register: h.registers[i], MeasuredAt: h.now, Quality: fsm.Quality{ClockSync: "ok", MeterStatus: "ok"},
 	}, "sunny")
 	number, id := h.view.Oracle().LastNumber("energy")+1, reading.Identity()
 	vote := fsm.Attest{Market: "energy", Ranges: []fsm.AttestedRange{{From: number, To: number, Hash: sha256.Sum256(id[:])}}}
-	if h.random.IntN(6) == 0 && meter.HasBase {
+	if exclude && meter.HasBase {
 		vote.Exclusions = []fsm.Exclusion{{Number: number, Total: meter.Excluded + 30, Reason: "rate"}}
 	}
 	return []*fsm.Command{reading, h.sign("attest", &vote, "oracle-a"), h.sign("attest", &vote, "oracle-b")}
@@ -147,10 +151,14 @@ func (h *busyHistory) disburse() (commands []*fsm.Command) {
 	if h.random.IntN(2) == 0 {
 		body.Destination, body.Payee = "payee/acme", simAddresses[0]
 	}
+	return append(commands, h.approve(body)...)
+}
+
+func (h *busyHistory) approve(body fsm.DisbursementBody) []*fsm.Command {
 	content, _ := body.Content()
 	proposal := h.sign("propose", &fsm.Propose{DisbursementBody: body}, "alice")
 	vote := fsm.Vote{Disbursement: proposal.Identity(), Content: content, Verdict: fsm.VerdictApprove}
-	return append(commands, proposal, h.sign("open", &fsm.Open{Disbursement: proposal.Identity()}, "alice"), h.sign("vote", &vote, "alice"), h.sign("vote", &vote, "bob"))
+	return []*fsm.Command{proposal, h.sign("open", &fsm.Open{Disbursement: proposal.Identity()}, "alice"), h.sign("vote", &vote, "alice"), h.sign("vote", &vote, "bob")}
 }
 
 func (h *busyHistory) payRequest() (commands []*fsm.Command) {

@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"slices"
+
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/tallyvault/tallyvault/cluster/metrics"
@@ -16,6 +18,13 @@ func describe(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc(name, help, labels, nil)
 }
 
+// A gaugeSink receives the gauges of a scrape.
+type gaugeSink chan<- prometheus.Metric
+
+func (out gaugeSink) gauge(d *prometheus.Desc, value float64, labels ...string) {
+	out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
+}
+
 // nodeGauges are the gauges of this node.
 var nodeGauges = []struct {
 	desc  *prometheus.Desc
@@ -23,6 +32,8 @@ var nodeGauges = []struct {
 }{
 	{describe("tallyvault_applied_entry", "Number of the last applied entry."), func(_ *Node, s Status) float64 { return float64(s.Entry) }},
 	{describe("tallyvault_height", "Replicated height."), func(_ *Node, s Status) float64 { return float64(s.Height) }},
+	{describe("tallyvault_rules", "Number of the active rules."), func(_ *Node, s Status) float64 { return float64(s.Rules) }},
+	{describe("tallyvault_known_rules", "Number of the newest rules that the program of this node knows."), func(_ *Node, s Status) float64 { return float64(s.KnownRules) }},
 	{describe("tallyvault_tree_size", "Leaves applied here."), func(_ *Node, s Status) float64 { return float64(s.TreeSize) }},
 	{describe("tallyvault_final_size", "Leaves under the newest published checkpoint."), func(_ *Node, s Status) float64 { return float64(s.FinalSize) }},
 	{describe("tallyvault_final_lag_leaves", "Leaves that wait to be final; 0 while the newest ones only record the time."), func(n *Node, s Status) float64 {
@@ -66,6 +77,16 @@ var (
 	descCount    = describe("economics_epoch_tx_count", "Settlements paid in the current epoch.")
 	descVolume   = describe("economics_epoch_tx_volume_block", "Gross amount of the settlements paid in the current epoch, minor units.")
 	descInflow   = describe("economics_epoch_treasury_inflow_block", "Fees that the treasury received in the current epoch, minor units.")
+
+	descAgreements = describe("energy_agreements", "Agreements of payers and providers, also those that have ended.")
+	descOwedCount  = describe("treasury_owed_payouts", "Lost payouts and debits for which their account lacks the money.")
+	descOwed       = describe("treasury_owed_amount", "Sum of the owed payouts and debits of all accounts.")
+	descSetAside   = describe("treasury_set_aside_amount", "Owed by the treasury itself. Disbursements reserve only the money beyond it.")
+	descDebited    = describe("treasury_debited_amount", "Sum of all debits that the treasury has paid.")
+	descAdmins     = describe("tallyvault_admins", "Admins who can sign threshold commands with a key whose end is not set.")
+	descThreshold  = describe("tallyvault_admin_threshold", "Admins who must sign a threshold command.")
+	descDelay      = describe("tallyvault_admin_delay_seconds", "The admins' delay; 0 for none.")
+	descDelayed    = describe("tallyvault_admin_waiting_commands", "Accepted commands that wait for the admins' delay.")
 )
 
 func oneIf(yes bool) float64 {
@@ -80,39 +101,42 @@ func (c nodeCollector) Describe(out chan<- *prometheus.Desc) {
 	for _, g := range nodeGauges {
 		out <- g.desc
 	}
-	for _, d := range []*prometheus.Desc{descProviders, descScore, descConfidence, descCredits, descDisputes, descOracles, descDepth, descTreasury, descBacklog, descOverdue, descCount, descVolume, descInflow, descUtilization, descMargin} {
+	for _, d := range slices.Concat(agreementGauges, budgetGauges, []*prometheus.Desc{
+		descProviders, descScore, descConfidence, descCredits, descDisputes, descOracles, descDepth, descTreasury, descBacklog, descOverdue, descCount, descVolume, descInflow, descUtilization, descMargin,
+		descAgreements, descOwedCount, descOwed, descSetAside, descDebited, descAdmins, descThreshold, descDelay, descDelayed,
+	}) {
 		out <- d
 	}
 }
 
 // Collect implements prometheus.Collector.
-func (c nodeCollector) Collect(out chan<- prometheus.Metric) {
-	status := c.node.ownStatus()
+func (c nodeCollector) Collect(to chan<- prometheus.Metric) {
+	status, out := c.node.ownStatus(), gaugeSink(to)
 	for _, g := range nodeGauges {
-		out <- prometheus.MustNewConstMetric(g.desc, prometheus.GaugeValue, g.value(c.node, status))
+		out.gauge(g.desc, g.value(c.node, status))
 	}
 	view := c.node.View()
 	collectMarkets(view, c.node.config.NameProviders, out)
 	collectTreasury(view, out)
+	collectAgreements(view.Oracle(), view.Now(), c.node.config.NameProviders, out)
+	collectBudgets(view.Book(), view.Epoch(), c.node.config.NameProviders, out)
+	collectAdmins(view, out)
 	c.node.economy.collect(out)
 	if totals, known := c.node.epochTotals.at(view.Epoch()); known {
-		out <- prometheus.MustNewConstMetric(descCount, prometheus.GaugeValue, float64(totals.count))
-		out <- prometheus.MustNewConstMetric(descVolume, prometheus.GaugeValue, metrics.Float(totals.volume))
-		out <- prometheus.MustNewConstMetric(descInflow, prometheus.GaugeValue, metrics.Float(totals.fees))
+		out.gauge(descCount, float64(totals.count))
+		out.gauge(descVolume, metrics.Float(totals.volume))
+		out.gauge(descInflow, metrics.Float(totals.fees))
 	}
 }
 
-func collectMarkets(v *fsm.View, names bool, out chan<- prometheus.Metric) {
-	gauge := func(d *prometheus.Desc, value float64, labels ...string) {
-		out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
-	}
+func collectMarkets(v *fsm.View, names bool, out gaugeSink) {
 	collectProviders(func(yield func(oracle.Provider) bool) { v.Oracle().Providers("", yield) }, v.Epoch(), names, out)
 	v.Oracle().Markets(func(m oracle.Market) bool {
 		f := FiguresOf(v, m.ID)
-		gauge(descCredits, float64(f.PendingCredits), m.ID)
-		gauge(descDisputes, float64(f.OpenDisputes), m.ID)
-		gauge(descDepth, float64(f.OpenReadings), m.ID)
-		gauge(descOracles, float64(f.Oracles), m.ID)
+		out.gauge(descCredits, float64(f.PendingCredits), m.ID)
+		out.gauge(descDisputes, float64(f.OpenDisputes), m.ID)
+		out.gauge(descDepth, float64(f.OpenReadings), m.ID)
+		out.gauge(descOracles, float64(f.Oracles), m.ID)
 		return true
 	})
 }
@@ -132,17 +156,31 @@ func FiguresOf(v *fsm.View, market string) MarketFigures {
 	return MarketFigures{readings, credits, v.Oracle().CountDisputes(market), len(electorate.Members)}
 }
 
-func collectTreasury(v *fsm.View, out chan<- prometheus.Metric) {
-	gauge := func(d *prometheus.Desc, value float64, labels ...string) {
-		out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
-	}
+func collectTreasury(v *fsm.View, out gaugeSink) {
 	account, _ := v.Ledger().Account(treasury.Treasury) // which comes with the first money
 	balance, _ := account.Balance()
-	gauge(descTreasury, metrics.Float(balance), treasury.Asset)
+	out.gauge(descTreasury, metrics.Float(balance), treasury.Asset)
 	for _, s := range treasury.Statuses() {
 		if n, _ := v.Book().Count(s); s.Live() {
-			gauge(descBacklog, float64(n), s.String())
+			out.gauge(descBacklog, float64(n), s.String())
 		}
 	}
-	gauge(descOverdue, float64(v.Book().Health().Overdue))
+	out.gauge(descOverdue, float64(v.Book().Health().Overdue))
+	count, owed := 0.0, 0.0
+	v.Book().OwedPayouts(func(p treasury.LostPayout) bool {
+		count, owed = count+1, owed+metrics.Float(p.Amount)
+		return true
+	})
+	out.gauge(descOwedCount, count)
+	out.gauge(descOwed, owed)
+	out.gauge(descSetAside, metrics.Float(v.Book().SetAside()))
+	out.gauge(descDebited, metrics.Float(v.Book().Balance().Debited))
+}
+
+func collectAdmins(v *fsm.View, out gaugeSink) {
+	rules, g := v.AdminRules(), v.Genesis()
+	out.gauge(descAdmins, float64(len(v.Admins())))
+	out.gauge(descThreshold, float64(rules.Threshold))
+	out.gauge(descDelay, float64(rules.DelayEpochs*g.EpochBlocks*uint64(g.BlockMs))/1_000)
+	out.gauge(descDelayed, float64(len(v.Delayed())))
 }

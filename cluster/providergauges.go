@@ -3,8 +3,6 @@ package cluster
 import (
 	"iter"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/tallyvault/tallyvault/cluster/metrics"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/oracle"
@@ -20,13 +18,10 @@ var (
 // replicated state, so a restart changes none of them. With names, the first
 // [metrics.MaxProviders] by name have their own label, on every node the same ones. The others
 // share one, which shows the provider with the most evidence against it.
-func collectProviders(providers iter.Seq[oracle.Provider], epoch uint64, names bool, out chan<- prometheus.Metric) {
-	gauge := func(d *prometheus.Desc, value float64, label string) {
-		out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, label)
-	}
+func collectProviders(providers iter.Seq[oracle.Provider], epoch uint64, names bool, out gaugeSink) {
 	export := func(label string, r oracle.Reputation) {
-		gauge(descScore, float64(r.Score())/1e6, label)
-		gauge(descConfidence, float64(r.Confidence())/1e6, label)
+		out.gauge(descScore, float64(r.Score())/1e6, label)
+		out.gauge(descConfidence, float64(r.Confidence())/1e6, label)
 	}
 	count := map[bool]int{}
 	var worst *oracle.Reputation
@@ -34,7 +29,7 @@ func collectProviders(providers iter.Seq[oracle.Provider], epoch uint64, names b
 		count[p.Active]++
 		r := p.Reputation.At(epoch)
 		switch {
-		case names && count[true]+count[false] <= metrics.MaxProviders:
+		case names && count[true]+count[false] <= metrics.MaxProviders && p.ID != metrics.Other: // a repeated series fails the whole scrape
 			export(p.ID, r)
 		case worst == nil || evidence(r) < evidence(*worst):
 			worst = &r
@@ -43,8 +38,8 @@ func collectProviders(providers iter.Seq[oracle.Provider], epoch uint64, names b
 	if worst != nil {
 		export(metrics.Other, *worst)
 	}
-	gauge(descProviders, float64(count[true]), fsm.ProviderActive)
-	gauge(descProviders, float64(count[false]), fsm.ProviderSuspended)
+	out.gauge(descProviders, float64(count[true]), fsm.ProviderActive)
+	out.gauge(descProviders, float64(count[false]), fsm.ProviderSuspended)
 }
 
 // evidence is below zero if a provider fails more often than it succeeds, and lower with more

@@ -22,7 +22,8 @@ func TestProviderGauges(t *testing.T) {
 		providers[i] = oracle.Provider{ID: fmt.Sprintf("p%04d", i), Active: i > 0}
 	}
 	providers[0].Reputation, providers[metrics.MaxProviders+1].Reputation = bad(1), bad(20)
-	for names, want := range map[bool]int{true: metrics.MaxProviders + 1, false: 1} {
+	providers[1].ID = metrics.Other // which shares the label of that name
+	for names, want := range map[bool]int{true: metrics.MaxProviders, false: 1} {
 		registry := prometheus.NewRegistry()
 		registry.MustRegister(providerCollector(func(out chan<- prometheus.Metric) { collectProviders(slices.Values(providers), 0, names, out) }))
 		families, err := registry.Gather()

@@ -17,6 +17,8 @@ page from a running committee, and fails if a metric is missing here or there. `
 - **Counters** begin at 0 when a node starts, with every value that their labels can have. Use ` + "`increase()`" + `. Entries that a node replays or catches up with do not count.
 - **Gauges** of the committee come from its state and its receipts, so a restart changes none.
 - The label ` + "`provider`" + ` is ` + "`other`" + ` unless the node runs with ` + "`--provider-metrics`" + `. Some names begin with energy although the metric covers all markets.
+- **Agreements and budgets** follow the same flag. With it, the first 256 agreements by payer and provider, and all budgets, have their own labels, and whoever
+  can scrape the node reads their amounts. All others share the label ` + "`other`" + `.
 
 [observability_map.md](../runbooks/observability_map.md) leads from a question to its metric.
 `
@@ -45,6 +47,7 @@ var units = []struct{ end, unit string }{
 	{"_bytes", "bytes"},
 	{"_bytes_total", "bytes"},
 	{"_ms", "milliseconds"},
+	{"_amount", "minor units"},
 	{"_block", "minor units"},
 	{"treasury_balance", "minor units"},
 	{"kwh_traded_total", "unit of the market"},

@@ -16,6 +16,7 @@ var refusals = []fsm.Code{
 // rejections are the reasons for which a reading is rejected after it was accepted.
 var rejections = []string{
 	quorumFailed, string(oracle.Outvoted), string(oracle.Decreasing), string(oracle.OverCapacity), string(oracle.Deviation), string(oracle.Unobserved),
+	string(oracle.Retired), string(oracle.AboveHighest),
 }
 
 // Reasons why a receipt cannot be proven: the leaf or a hash above it is damaged.

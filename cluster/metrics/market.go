@@ -3,6 +3,7 @@ package metrics
 import (
 	"math"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -193,6 +194,10 @@ func marketOf(body any) string {
 	case *fsm.FineReceipt:
 		if !b.Imposed.IsZero() { // a payment can be for several fines
 			return b.Market
+		}
+	case *fsm.NoticeReceipt:
+		if market, _, cut := strings.Cut(b.Fact("settlement"), "/"); cut {
+			return market
 		}
 	}
 	return noMarket

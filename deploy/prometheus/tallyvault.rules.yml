@@ -182,6 +182,42 @@ groups:
           who_can_act: "the payer"
           next_step: "tallyvault status"
           runbook: "runbooks/payer-without-money.md"
+      - alert: AgreementNearCeiling
+        expr: "max by (condition) (tallyvault_condition{condition=\"agreement_near_ceiling\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Does an agreement have room? 80 % of the ceiling of a running agreement are used."
+          who_can_act: "the admins"
+          next_step: "tallyvault status"
+          runbook: "runbooks/alarms.md#an-agreement-nears-its-ceiling-or-its-end"
+      - alert: AgreementEnding
+        expr: "max by (condition) (tallyvault_condition{condition=\"agreement_ending\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Does an agreement end soon? An agreement ends within 30 days, and is in the last fifth of its time."
+          who_can_act: "the admins"
+          next_step: "tallyvault status"
+          runbook: "runbooks/alarms.md#an-agreement-nears-its-ceiling-or-its-end"
+      - alert: UnitsWaiting
+        expr: "max by (condition) (tallyvault_condition{condition=\"units_waiting\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Are all delivered units paid? Units did not fit below the ceiling of an agreement, and wait."
+          who_can_act: "the admins, who raise the ceiling, and the provider"
+          next_step: "tallyvault status"
+          runbook: "runbooks/alarms.md#units-wait-above-a-ceiling"
+      - alert: CommandWaiting
+        expr: "max by (condition) (tallyvault_condition{condition=\"command_waiting\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Do all admins know what will change? A command of the admins waits for their delay, and can still be vetoed."
+          who_can_act: "the admins"
+          next_step: "tallyvault status"
+          runbook: "runbooks/alarms.md#a-command-waits-for-the-delay"
       - alert: TreasuryWithoutMoney
         expr: "max by (condition) (tallyvault_condition{condition=\"treasury_without_money\"}) > 0"
         keep_firing_for: 1m
@@ -200,6 +236,15 @@ groups:
           who_can_act: "the admins, or its proposer"
           next_step: "tallyvault status"
           runbook: "runbooks/treasury.md#a-payment-is-overdue"
+      - alert: BudgetExhausted
+        expr: "max by (condition) (tallyvault_condition{condition=\"budget_exhausted\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Do payments fit their budgets? An approved payment is due, and does not fit a budget."
+          who_can_act: "the admins"
+          next_step: "tallyvault status"
+          runbook: "runbooks/alarms.md#a-payment-waits-for-a-budget"
       - alert: VoteLapsing
         expr: "max by (condition) (tallyvault_condition{condition=\"vote_lapsing\"}) > 0"
         keep_firing_for: 1m
@@ -227,12 +272,21 @@ groups:
           who_can_act: "the admins"
           next_step: "tallyvault treasury payouts"
           runbook: "runbooks/treasury.md#a-payout-has-no-result"
+      - alert: PayoutNotSent
+        expr: "max by (condition) (tallyvault_condition{condition=\"payout_not_sent\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Is a withdrawal left from a recovery? A withdrawal was open at a recovery, and is neither paid nor recalled."
+          who_can_act: "the admins"
+          next_step: "tallyvault treasury payouts"
+          runbook: "runbooks/alarms.md#a-withdrawal-was-not-sent"
       - alert: PayoutOwed
         expr: "max by (condition) (tallyvault_condition{condition=\"payout_owed\"}) > 0"
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Do the books agree with the bank? The bank made a payout that a recovery has lost, and its account lacks the money."
+          summary: "Do the books agree with the bank? An account lacks the money for a debit, or for a payout that a recovery has lost."
           who_can_act: "the admins"
           next_step: "tallyvault status"
           runbook: "runbooks/recover-committee.md#a-lost-payout-is-owed"

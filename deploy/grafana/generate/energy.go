@@ -5,6 +5,8 @@ import (
 )
 
 func energy() *dashboard.DashboardBuilder {
+	byPair := func(figure string) string { return "max by (payer, provider) (energy_agreement_" + figure + ")" }
+	none := map[string]dashboard.ValueMappingResult{"0": {Text: new("none")}}
 	return withMarkets(newDashboard("energy and other markets", "For providers, oracles and admins: do readings count, and who keeps them from it?",
 		panel{
 			question: "Are readings accepted?", at: dashboard.GridPos{X: 0, Y: top, W: 12, H: 8},
@@ -51,5 +53,18 @@ func energy() *dashboard.DashboardBuilder {
 			runbook: "refusals.md", without: "No command was refused before the log.",
 			queries: []query{{expr: "round(sum by (code) (increase(tallyvault_door_refusals_total[$__range]))) > 0"}},
 		}.table("Commands", true, column{field: "code", title: "Code"}, column{field: "A", title: "Commands", width: 110}),
+		panel{
+			question: "Which agreements near their ceiling or end?", at: dashboard.GridPos{X: 0, Y: top + 23, W: 24, H: 8},
+			reading: "Amounts are in minor units. Units above a ceiling wait, and those after the end are never paid. Without names, other has the sums, " +
+				"the highest share and the next end.",
+			runbook: "alarms.md#an-agreement-nears-its-ceiling-or-its-end",
+			queries: []query{
+				{expr: byPair("used_ratio")}, {expr: byPair("used_amount")}, {expr: byPair("ceiling_amount")}, {expr: byPair("waiting_amount")},
+				{expr: "1000 * " + byPair("end_timestamp_seconds")},
+			},
+		}.table("Share", true, column{field: "payer", title: "Payer"}, column{field: "provider", title: "Provider"},
+			column{field: "A", title: "Share", unit: share, limits: []limit{{0.8, orange}, {1, red}}}, column{field: "B", title: "Used", unit: whole},
+			column{field: "C", title: "Ceiling", unit: whole, texts: none}, column{field: "D", title: "Waiting", unit: whole, limits: []limit{{1, orange}}},
+			column{field: "E", title: "Ends", unit: fromNow, texts: none}),
 	))
 }

@@ -40,6 +40,30 @@ func treasury() *dashboard.DashboardBuilder {
 			reading: "Failed attempts to execute a payment in this period, by reason. A payment without money is tried again until it expires.",
 			runbook: "treasury.md#it-is-stuck", queries: []query{{expr: inPeriod("treasury_execution_errors_total", "reason")}},
 		}.table("Attempts", true, column{field: "reason", title: "Reason"}, column{field: "A", title: "Attempts", limits: []limit{{1, orange}}}),
-		misconduct(dashboard.GridPos{X: 0, Y: top + 16, W: 24, H: 8}),
+		panel{
+			question: "How much of each budget is spent?", at: dashboard.GridPos{X: 0, Y: top + 16, W: 8, H: 8},
+			reading: "The spent share in the present period of each budget. A payment that does not fit waits. Without names, other is the fullest budget for one destination.",
+			runbook: "alarms.md#a-payment-waits-for-a-budget", unit: share, limits: []limit{{1, red}},
+			queries: []query{{"max by (destination) (treasury_budget_spent_ratio)", "{{destination}}"}},
+		}.graph(),
+		panel{
+			question: "What is owed, and what was debited?", at: dashboard.GridPos{X: 8, Y: top + 16, W: 8, H: 8},
+			reading: "Lost payouts and debits that wait for money, the part that the treasury sets aside, and all debits that it has paid, in minor units.",
+			runbook: "recover-committee.md#a-lost-payout-is-owed", unit: whole,
+			queries: []query{{"max(treasury_owed_amount)", "owed"}, {"max(treasury_set_aside_amount)", "set aside"}, {"max(treasury_debited_amount)", "debited"}},
+		}.graph(),
+		panel{
+			question: "What must the admins sign and wait for?", at: dashboard.GridPos{X: 16, Y: top + 16, W: 8, H: 8},
+			reading: "Any admin can veto a command that waits for the delay. Rules 1 have no delay, and keep the threshold of the genesis.",
+			runbook: "alarms.md#a-command-waits-for-the-delay", unit: number,
+			queries: []query{
+				{"max(tallyvault_admin_waiting_commands)", "commands wait"},
+				{"max(tallyvault_admin_delay_seconds) / 3600", "hours of delay"},
+				{"max(tallyvault_admin_threshold)", "must sign"},
+				{"max(tallyvault_admins)", "admins"},
+				{"max(tallyvault_rules)", "rules"},
+			},
+		}.figure(),
+		misconduct(dashboard.GridPos{X: 0, Y: top + 24, W: 24, H: 8}),
 	)
 }

@@ -1,0 +1,107 @@
+package cluster
+
+import (
+	"cmp"
+	"math"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/tallyvault/tallyvault/cluster/metrics"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// Gauges of the limits that admins set: agreements and budgets. They are in the order of [usage.export].
+var (
+	agreementGauges = []*prometheus.Desc{
+		describe("energy_agreement_used_amount", "Gross that is settled or credited under an agreement, less refunds. For other, the sum.", "payer", "provider"),
+		describe("energy_agreement_ceiling_amount", "Ceiling of an agreement; 0 without one. For other, the sum.", "payer", "provider"),
+		describe("energy_agreement_used_ratio", "Used share of the ceiling; 0 without one. For other, the highest.", "payer", "provider"),
+		describe("energy_agreement_waiting_amount", "Price of the units that wait for room below the ceiling. For other, the sum.", "payer", "provider"),
+		describe("energy_agreement_end_timestamp_seconds", "End of an agreement's last line; 0 without one. For other, the next end that is to come.", "payer", "provider"),
+	}
+	budgetGauges = []*prometheus.Desc{
+		describe("treasury_budget_spent_amount", "Executed in the present period of a budget. The destination all is the budget for all. For other, the sum.", "destination"),
+		describe("treasury_budget_amount", "The most that a budget allows in its period; 0 without one. For other, the sum.", "destination"),
+		describe("treasury_budget_spent_ratio", "Spent share of a budget; 0 without one. For other, the highest.", "destination"),
+	}
+)
+
+// usage has the figures of one limit, or of those that share a label.
+type usage struct {
+	used, limit, ratio, waiting float64
+	ends                        int64 // unix ms
+}
+
+// usageOf returns the figures of a limit. One of zero is used up.
+func usageOf(used, limit fsm.Amount) usage {
+	u := usage{used: metrics.Float(used), limit: metrics.Float(limit), ratio: 1}
+	if u.limit > 0 {
+		u.ratio = u.used / u.limit
+	}
+	return u
+}
+
+func (u *usage) add(more usage, now int64) {
+	u.used, u.limit, u.waiting, u.ratio = u.used+more.used, u.limit+more.limit, u.waiting+more.waiting, max(u.ratio, more.ratio)
+	if more.ends > now {
+		u.ends = min(cmp.Or(u.ends, more.ends), more.ends)
+	}
+}
+
+func (u usage) export(gauges []*prometheus.Desc, out gaugeSink, labels ...string) {
+	values := [...]float64{u.used, u.limit, u.ratio, u.waiting, float64(u.ends) / 1_000}
+	for i, d := range gauges {
+		out.gauge(d, values[i], labels...)
+	}
+}
+
+// collectAgreements exports the agreements. With names, the first [metrics.MaxProviders] have their own labels, on
+// every node the same ones. The others share one.
+func collectAgreements(s *oracle.State, now int64, names bool, out gaugeSink) {
+	var others usage
+	count := 0
+	s.Agreements("", "", func(a oracle.Agreement) bool {
+		u := usageOf(a.Used, a.Ceiling().Amount)
+		if !a.Ceiling().Limited {
+			u.ratio = 0
+		}
+		for _, l := range a.Lines {
+			u.ends = max(u.ends, cmp.Or(l.Until, math.MaxInt64))
+		}
+		if u.ends == math.MaxInt64 {
+			u.ends = 0
+		}
+		s.WaitingMeters(a.Payer, a.Provider, func(m oracle.Meter) bool {
+			u.waiting += metrics.Float(m.WaitingGross)
+			return true
+		})
+		if count++; names && count <= metrics.MaxProviders {
+			u.export(agreementGauges, out, a.Payer, a.Provider)
+		} else {
+			others.add(u, now)
+		}
+		return true
+	})
+	others.export(agreementGauges, out, metrics.Other, metrics.Other)
+	out.gauge(descAgreements, float64(count))
+}
+
+// collectBudgets exports the budgets. Without names, those for single destinations share a label.
+func collectBudgets(book *treasury.Book, epoch uint64, names bool, out gaugeSink) {
+	var all, others usage
+	book.Budgets(func(g treasury.Budget) bool {
+		switch u := usageOf(g.Spent(epoch), g.Amount); {
+		case g.Destination == "":
+			all = u
+		case names:
+			u.export(budgetGauges, out, string(g.Destination))
+		default:
+			others.add(u, 0)
+		}
+		return true
+	})
+	all.export(budgetGauges, out, "all")
+	others.export(budgetGauges, out, metrics.Other)
+}
