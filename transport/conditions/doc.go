@@ -10,7 +10,7 @@
 // own: with very many records it is less frequent, and does not delay the others.
 //
 // A finding states whose records it shows. Without a key, readers get only the findings about the
-// committee.
+// committee. Those about an agreement, an account or a waiting command reach only the people who may read it.
 //
 // To add a condition, write its check, a row in the table, and a section in the runbook that the
 // row names.

@@ -6,6 +6,7 @@ import (
 	"math"
 	"math/big"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
@@ -307,11 +308,16 @@ func (s *Sight) owedPayouts() (found []Finding) {
 	}
 	total := Finding{Object: treasuryObject, Since: all[0].Recorded.At, Sentence: counted(uint64(len(all)), "lost payout", "or debit is", "or debits are") + " owed."}
 	for debtor, list := range byDebtor {
-		if text := waiting.OwedText(s.View, list); debtor == treasury.Treasury {
+		text := waiting.OwedText(s.View, list)
+		if debtor == treasury.Treasury {
 			total.Detail = total.Sentence + " The treasury must cover these: " + text + "."
-		} else {
-			found = append(found, Finding{Object: string(debtor), Since: list[0].Recorded.At, Account: debtor, Sentence: "The account " + text + ". No money leaves it until that is covered."})
+			continue
 		}
+		f := Finding{Object: string(debtor), Since: list[0].Recorded.At, Account: debtor, Sentence: "The account " + text + ". No money leaves it until that is covered."}
+		if strings.HasPrefix(f.Object, string(treasury.Payer(""))) {
+			f.Advice = &Advice{waiting.PayerAndAdmins, "tallyvault explain " + f.Object, "recover-committee.md#a-lost-payout-is-owed"}
+		}
+		found = append(found, f)
 	}
 	return append([]Finding{total}, sorted(found)...)
 }
