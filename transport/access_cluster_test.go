@@ -197,7 +197,8 @@ func (s *story) routesByRole(t *testing.T, commands map[string]string, paid stri
 		"explain": slices.Concat(both("/v1/explain/%s", "sunny", "windy"), both("/v1/explain/meter/%s", meterA, meterB), both("/v1/explain/%s", commands["sunny"], commands["windy"]),
 			numbers("/v1/explain"), numbers("/v1/explain/tally"), numbers("/v1/explain/settlement"), []string{"/v1/explain/disbursement/" + paid},
 			both("/v1/explain/payer/%s", "city", "town"), both("/v1/explain/%s", "bank-city", "bank-town"), both("/v1/explain/%.12s", commands["sunny"], commands["windy"]),
-			both("/v1/explain/provider/%s/held", "sunny", "windy"), both("/v1/explain/key/%s", key("sunny"), key("windy")), s.explainLeaves()),
+			both("/v1/explain/provider/%s/held", "sunny", "windy"), both("/v1/explain/key/%s", key("sunny"), key("windy")), s.explainLeaves(),
+			both("/v1/explain/%s", "city/sunny", "town/windy"), both("/v1/explain/agreement/%s", "city/sunny", "town/windy"), s.explainDelayed()),
 		"reputation": both("/v1/providers/%s/reputation", "sunny", "windy"), "oracle-record": both("/v1/oracles/%s/record", "oracle-a", "oracle-h"),
 		"keys":  append(both("/v1/keys?key=%s", key("sunny"), key("windy")), "/v1/keys", "/v1/keys?limit=1"),
 		"lanes": both("/v1/lanes?key=%s", key("sunny"), key("windy")),
@@ -265,6 +266,15 @@ func (s *story) routesByRole(t *testing.T, commands map[string]string, paid stri
 	if string(other) != strings.ReplaceAll(string(none), unknown, commands["windy"]) {
 		t.Errorf("another's command: %s\nan unknown one: %s", other, none)
 	}
+}
+
+// explainDelayed returns requests for the explanation of each waiting command, and of an owed debit.
+func (s *story) explainDelayed() []string {
+	paths := []string{"/v1/explain/fee%201"}
+	for _, d := range s.Nodes[0].Cluster.View().Delayed() {
+		paths = append(paths, "/v1/explain/"+d.Command.Identity().String(), "/v1/explain/"+d.Command.Identity().String()[:12])
+	}
+	return paths
 }
 
 // explainLeaves returns requests for the explanation of each leaf of the journal.

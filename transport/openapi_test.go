@@ -98,7 +98,8 @@ func TestOpenAPISetsAreComplete(t *testing.T) {
 	}
 	events := append([]string{api.EventAccepted, api.EventClosed, api.EventRejected, api.EventOutcome, api.EventUndecodable, api.EventCheckpoint}, receipts...)
 	waits := append(slices.Collect(maps.Keys(query.WaitSentences)), treasury.WaitRetry,
-		api.WaitQuorum, api.WaitSettlement, api.WaitEarlier, api.WaitReading, api.WaitFunds, api.WaitWindow, api.WaitFinality, api.WaitPayout, api.WaitDispute, api.WaitReadmission)
+		api.WaitQuorum, api.WaitSettlement, api.WaitEarlier, api.WaitReading, api.WaitFunds, api.WaitWindow, api.WaitFinality, api.WaitPayout, api.WaitDispute, api.WaitReadmission,
+		api.WaitCeiling, api.WaitDelay)
 	schemas := unconnected().api.OpenAPI().Components.Schemas.Map()
 	documented := func(name, member string) (values []string) {
 		for _, v := range schemas[name].Properties[member].Enum {

@@ -17,6 +17,7 @@ import (
 // names another household.
 func (s *story) pagesByRole(t *testing.T, paid, withdrawal string) {
 	paths := []string{"/treasury", "/payments", "/payments/" + paid, "/markets", "/markets/energy", "/markets/heat", "/providers", "/payers", "/journal", "/nodes", "/check", "/policies"}
+	paths = append(paths, "/agreements", "/agreements/city/sunny", "/agreements/town/windy", "/journal?kind=notice")
 	for _, name := range []string{"sunny", "windy", "city", "town", meterA, meterB, "bank-town", "IBAN-OF-WINDY", withdrawal, "oracle-a", "energy/2"} {
 		paths = append(paths, "/providers/"+name, "/payers/"+name, "/find?"+url.Values{"q": {name}}.Encode())
 	}

@@ -13,17 +13,22 @@ type concern struct {
 	Objects []string
 	Others  []api.Condition // whose sentences say something else than the first one
 	Link    string          // the page of the object, or ""
+	Warning string          // a sentence that its reader must not miss, or ""
 	Until   int64           // when it ends without anybody, or 0
 }
 
-// Concerns joins the conditions of one kind, so that three full disks take one row.
+// commandWaiting is the condition of a command that waits for the admins' delay.
+const commandWaiting = "command_waiting"
+
+// Concerns joins the conditions of one kind, so that three full disks take one row. Each waiting command keeps its own, or
+// a harmless one could hide the others.
 func (f frame) Concerns(list []api.Condition) (out []concern) {
 	rows := map[string]int{}
 	for _, c := range list {
 		i, known := rows[c.Condition]
-		if !known {
+		if !known || c.Condition == commandWaiting {
 			rows[c.Condition] = len(out)
-			out = append(out, concern{Condition: c, Objects: []string{c.Object}})
+			out = append(out, concern{Condition: c, Objects: []string{c.Object}, Link: f.pageOf(c)})
 			continue
 		}
 		row := &out[i]
@@ -42,6 +47,21 @@ func (f frame) Concerns(list []api.Condition) (out []concern) {
 		}
 	}
 	return out
+}
+
+// pageOf returns the page with the details of a condition, or "".
+func (f frame) pageOf(c api.Condition) string {
+	switch c.Condition {
+	case "agreement_near_ceiling", "agreement_ending", "units_waiting":
+		if strings.Contains(c.Object, "/") { // otherwise it only counts further ones
+			return f.object(api.KindAgreement, c.Object)
+		}
+	case commandWaiting:
+		if f.Reader.Treasury {
+			return f.Link("/treasury#delayed")
+		}
+	}
+	return ""
 }
 
 // alike reports whether two conditions differ only in their objects, and name them.

@@ -47,11 +47,11 @@ func (f frame) delivered(days api.MarketDays) *delivery {
 			out.Day = "today until now"
 		}
 	}
-	out.Units, out.Worth = phrase.Quantity(shown.Units, days.Unit), f.Amount(shown.Gross)
+	out.Units, out.Worth = f.Measured(shown.Units, days.Unit), f.Amount(shown.Gross)
 	if len(days.Days) < 2 {
 		return &out // one bar says less than its figure
 	}
-	out.Whole = &delivery{Units: phrase.Quantity(unitsOf(days.Days), days.Unit), Worth: f.Amount(worth)}
+	out.Whole = &delivery{Units: f.Measured(unitsOf(days.Days), days.Unit), Worth: f.Amount(worth)}
 	out.Chart, out.Prices = f.dayCharts(days.Unit, byDay)
 	return &out
 }

@@ -11,6 +11,8 @@
 // for its place in the page, also in charts. The tests draw all pages from invented answers that try to break
 // out. A page links only to what its reader may open; [api.Reader] has the rights.
 //
+// A node of an older release lacks some routes. The pages leave those parts out.
+//
 // Every read accepts the state of the answering node, so no page waits for a leader. While too few nodes run, each
 // page says from when its figures are.
 //

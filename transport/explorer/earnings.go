@@ -10,10 +10,10 @@ import (
 // earnings shows where the money of a provider is.
 type earnings struct {
 	frame
-	Position    api.Position
-	Withdrawals []api.Withdrawal // the newest first
-	Leaving     string           // the sum of those that are not paid yet
-	Disputes    []api.Dispute    // open ones
+	Position api.Position
+	Owes     string        // for lost payouts and debits
+	Leaving  string        // the sum of the withdrawals that are not paid yet
+	Disputes []api.Dispute // open ones
 }
 
 // due is money that becomes available.
@@ -26,6 +26,7 @@ type due struct {
 func (v *visit) earnings(f frame, provider string) earnings {
 	out := earnings{frame: f}
 	out.Position = read(v, api.GetProviderPosition.Of(provider), stale("limit", "1"))
+	out.Owes = v.account(api.KindProvider, provider).OwedPayouts
 	out.readDisputes(v)
 	out.readWithdrawals(v)
 	return out
@@ -42,14 +43,9 @@ func (e *earnings) readDisputes(v *visit) {
 	}
 }
 
-// readWithdrawals reads the newest payments to the provider's bank, and adds up those that have not arrived.
+// readWithdrawals adds up the payments to the provider's bank that have not arrived.
 func (e *earnings) readWithdrawals(v *visit) {
 	account := api.KindProvider + "/" + e.Position.Provider
-	newest := part(v, api.GetWithdrawals, stale("account", account, "limit", "5"))
-	if newest == nil {
-		return
-	}
-	e.Withdrawals = newest.Withdrawals
 	if leaving := part(v, api.GetWithdrawals, stale("account", account, "state", openTransfers(), "limit", "1000")); leaving != nil {
 		for _, w := range leaving.Withdrawals {
 			e.Leaving = total(e.Leaving, w.Amount)
@@ -95,7 +91,15 @@ func (e earnings) Due() (list []due) {
 func (e earnings) Paid() string { return difference(e.Position.Totals.PaidOut, e.Leaving) }
 
 // Available reports whether there is money to withdraw.
-func (e earnings) Available() bool { return e.Position.Totals.Available != "0" }
+func (e earnings) Available() bool { return e.Position.Totals.Available != "0" && !e.Some(e.Owes) }
+
+// Unavailable says why there is none.
+func (e earnings) Unavailable() string {
+	if e.Some(e.Owes) {
+		return "Nothing can be paid out while " + e.Amount(e.Owes) + " are owed."
+	}
+	return "Nothing can be paid out yet."
+}
 
 // Withdraw is the command that asks for all available money.
 func (e earnings) Withdraw() []string {

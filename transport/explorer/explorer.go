@@ -86,6 +86,8 @@ var pages = []struct {
 	{"/providers/{provider}", "provider", providerPage},
 	{"/payers", "payers", payersPage},
 	{"/payers/{payer}", "payer", payerPage},
+	{"/agreements", "agreements", agreementsPage},
+	{"/agreements/{payer}/{provider}", "agreement", agreementPage},
 	{"/journal", "journal", journalPage},
 	{"/journal/{leaf}", "receipt", receiptPage},
 	{"/check", "check", checkPage},

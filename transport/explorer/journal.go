@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"net/url"
 
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -23,6 +24,7 @@ var journalFilters = []filter{
 	{"Readings that earned nothing", "reading"},
 	{"Decisions of the admins", "threshold,policy"},
 	{"Disputes", "dispute,evidence"},
+	{"Cuts, delays and owed money", fsm.KindNotice},
 }
 
 func journalPage(v *visit) any {
@@ -47,10 +49,13 @@ const searches = 6
 func (v *visit) receipts(kinds, before string, limit int) (list []api.ListedReceipt, next string) {
 	reads := 0
 	for next = before; ; {
-		page := read(v, api.GetReceiptList, stale("kind", kinds, "before", next, "limit", decimal(limit)))
+		page, err := try(v, api.GetReceiptList, stale("kind", kinds, "before", next, "limit", decimal(limit)))
+		if kinds != fsm.KindNotice || !refusedWith(err, http.StatusNotFound) { // an older release has no notices
+			v.fail(err)
+		}
 		reads++
-		if next = page.Next; len(page.Receipts) > 0 || next == "" || reads == searches {
-			return page.Receipts, next
+		if list, next = page.All(), page.Next; len(list) > 0 || next == "" || reads == searches {
+			return list, next
 		}
 	}
 }

@@ -2,8 +2,10 @@ package explorer
 
 import (
 	"strconv"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -41,9 +43,18 @@ func (m marketsView) Progress(market string) *api.MarketSummary {
 	return nil
 }
 
-// Price writes the price of one unit.
-func (f frame) Price(m api.MarketRow) string {
-	return f.Amount(decimal(m.UnitPrice)) + " per " + phrase.UnitName(m.Unit)
+// Price writes the price of one unit of a market, and beside that of a MWh the price of a kWh.
+func (f frame) Price(minor api.Uint64, of string) string {
+	return f.Amount(decimal(minor)) + " per " + phrase.UnitName(of) + unit.Beside(unit.PerKWh(f.money, uint64(minor), of))
+}
+
+// Measured writes a quantity of a market with as many digits as people compare, and beside MWh the kWh.
+func (f frame) Measured(units, of string) string {
+	text := phrase.Quantity(units, of)
+	if power, energy := unit.Power(unit.KWh, of); energy && power < 0 && !strings.HasSuffix(text, unit.KWh) {
+		text += unit.Beside(phrase.Quantity(unit.Shift(strings.ReplaceAll(units, ",", ""), -power), unit.KWh))
+	}
+	return text
 }
 
 // Percent writes a number of hundredths of a percent.
@@ -52,8 +63,48 @@ func (f frame) Percent(bps uint32) string {
 }
 
 // Units writes register units of a meter in the unit of its market.
-func (f frame) Units(n api.Uint64, decimals uint8, unit string) string {
-	return phrase.Quantity(phrase.Decimal(uint64(n), decimals), unit)
+func (f frame) Units(n api.Uint64, decimals uint8, of string) string {
+	return f.Measured(phrase.Decimal(uint64(n), decimals), of)
 }
 
 func decimal[N ~int | ~uint64](n N) string { return strconv.FormatInt(int64(n), 10) }
+
+// steadiness shows whether the figures of a market, or of all markets, are steady from week to week.
+type steadiness struct{ api.GovernorSeries }
+
+// Class and Word are for the template "state".
+func (s steadiness) Class() string {
+	switch s.State {
+	case "steady":
+		return "ok"
+	case "unsteady":
+		return "wait"
+	}
+	return "soft"
+}
+
+func (s steadiness) Word() string {
+	switch s.State {
+	case "steady":
+		return "steady"
+	case "unsteady":
+		return "not steady"
+	}
+	return "not known yet"
+}
+
+// steadiness reads the judgements of one market, or of all, by name. The one of all together has no name.
+func (v *visit) steadiness(market string) map[string]steadiness {
+	out := map[string]steadiness{}
+	g := part(v, api.GetGovernor, stale("market", market), notComputed)
+	if g == nil {
+		return out
+	}
+	if g.Economy != nil {
+		out[""] = steadiness{*g.Economy}
+	}
+	for _, m := range g.Markets {
+		out[m.Market] = steadiness{m.GovernorSeries}
+	}
+	return out
+}

@@ -67,6 +67,7 @@ type meterView struct {
 	frame
 	Meter      meterRow
 	Market     api.MarketRow
+	Agreement  api.Agreement // of its parties, with only the lines of its market
 	Delivered  *delivery
 	Conditions []api.Condition
 	Open       []readingRow // the newest first; only on the first page
@@ -121,7 +122,7 @@ func (f frame) closed(page api.MeterReadings) []readingRow {
 		if r.Paid != nil {
 			row.Why = ""
 			if !said[r.Paid.Settlement] {
-				row.Amount, row.Why = f.settled(*r.Paid), phrase.Quantity(r.Paid.Units, page.Unit)
+				row.Amount, row.Why = f.settled(*r.Paid), f.Measured(r.Paid.Units, page.Unit)+f.cut(r.Paid.Cut, page.Unit)
 				if r.Paid.Readings > 1 {
 					row.Why += " with " + phrase.Count(uint64(r.Paid.Readings)-1, "reading") + " before it"
 				}
@@ -137,7 +138,7 @@ func (f frame) closed(page api.MeterReadings) []readingRow {
 	return out
 }
 
-// readPresent reads the open readings of the meter, its market, and what needs somebody.
+// readPresent reads the open readings of the meter, its market and agreement, and what needs somebody.
 func (m *meterView) readPresent(v *visit) {
 	open := read(v, api.GetReadings, stale("market", m.Meter.Market, "meter", m.Meter.Meter.Meter, "limit", "20"))
 	for i := len(open.Readings) - 1; i >= 0; i-- {
@@ -150,5 +151,7 @@ func (m *meterView) readPresent(v *visit) {
 	}
 	market, _ := marketIn(read(v, api.GetMarkets, stale()), m.Meter.Market)
 	m.Market = market.MarketRow
+	m.Agreement = newer(v, api.GetAgreement.Of(m.Meter.Payer, m.Meter.Provider), stale()).Agreement
+	m.Agreement.Lines = slices.DeleteFunc(m.Agreement.Lines, func(l api.AgreementLine) bool { return l.Market != m.Meter.Market })
 	m.Conditions = slices.DeleteFunc(read(v, api.GetConditions, nil).Conditions, func(c api.Condition) bool { return c.Object != m.Meter.Meter.Meter })
 }

@@ -3,6 +3,7 @@ package explorer
 import (
 	"html/template"
 	"net/url"
+	"slices"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/sentence"
@@ -80,6 +81,15 @@ func (m *meterRow) describe(f frame) {
 		m.show(f, &m.Newest.Register, m.Newest.MeasuredAt, fate{Word: "Being checked", Why: phrase.Count(uint64(m.Pending), "reading") + " on which the oracles vote"})
 	}
 	switch {
+	case m.Until != 0 && m.Until <= f.now.UnixMilli() && m.Pending == 0:
+		m.fate = fate{Word: "Retired", Why: "It accepts no later readings."}
+		if m.Waiting > 0 {
+			m.Why += " So " + m.waiting(f) + " above the ceiling cannot be credited."
+		}
+	case m.Waiting > 0:
+		m.fate = fate{"Units wait", "wait", m.waiting(f) + " did not fit below the ceiling of the agreement."}
+	case m.Highest != 0 && m.Base != nil && m.Base.Register+m.Base.Refunded >= m.Highest:
+		m.fate = fate{"Complete", "ok", "It has reached its highest register."}
 	case m.Condition == api.MeterSilent:
 		m.fate = fate{"Silent", "wait", "It should send every " + phrase.Duration(m.IntervalMs) + "."}
 	case m.Condition != api.MeterNotCounting:
@@ -88,6 +98,11 @@ func (m *meterRow) describe(f frame) {
 	default:
 		m.fate = fate{"Counts in part", "no", "The oracles excluded units of its last reading."}
 	}
+}
+
+// waiting writes the units that wait for room below a ceiling, with their price.
+func (m *meterRow) waiting(f frame) string {
+	return f.Units(m.Waiting, m.Decimals, m.Unit) + " for " + f.Amount(m.WaitingGross)
 }
 
 func (m *meterRow) show(f frame, register *api.Uint64, at int64, what fate) {
@@ -100,6 +115,8 @@ func (m *meterRow) show(f frame, register *api.Uint64, at int64, what fate) {
 // fate says what became of a closed reading.
 func (f frame) fate(r api.ClosedReading, unit string) fate {
 	switch {
+	case r.Paid != nil && r.Paid.Cut != nil:
+		return fate{"Cut by the agreement", "wait", f.paid(*r.Paid, unit) + f.cut(r.Paid.Cut, unit)}
 	case r.Paid != nil:
 		return fate{"Counted", "ok", f.paid(*r.Paid, unit)}
 	case r.Status == "baseline":
@@ -120,7 +137,7 @@ func (f frame) settled(p api.ReadingMoney) string {
 
 // paid says what a settlement earned or cost.
 func (f frame) paid(p api.ReadingMoney, unit string) string {
-	text := phrase.Quantity(p.Units, unit) + ", " + f.settled(p)
+	text := f.Measured(p.Units, unit) + ", " + f.settled(p)
 	if p.Readings > 1 {
 		text += " for " + phrase.Count(uint64(p.Readings), "reading")
 	}
@@ -131,4 +148,27 @@ func (f frame) paid(p api.ReadingMoney, unit string) string {
 		return text + ", in a rehearsal: no money moves"
 	}
 	return text
+}
+
+// cut continues a text about a settlement with the units that an agreement took out of it.
+func (f frame) cut(c *api.Cut, unit string) (text string) {
+	for _, part := range cutParts(c) {
+		text += "; " + f.Units(part.units, c.Decimals, unit) + " " + part.words
+	}
+	return text
+}
+
+// cutPart is some of the units that a settlement leaves out.
+type cutPart struct {
+	units api.Uint64
+	words string
+}
+
+func cutParts(c *api.Cut) []cutPart {
+	if c == nil {
+		return nil
+	}
+	return slices.DeleteFunc([]cutPart{
+		{c.Outside, "outside the dates, never paid"}, {c.Waiting, "above the ceiling, left to wait"}, {c.Lost, "above the ceiling, lost"},
+	}, func(p cutPart) bool { return p.units == 0 })
 }

@@ -18,6 +18,7 @@ type nowView struct {
 	Mine, Others []concern // what waits for the reader, and for others
 	Earnings     *earnings // if the reader is a provider
 	Payer        *api.PayerPosition
+	payerOwes    string // for lost payouts and debits
 	committee
 	Balance     *api.TreasuryBalance
 	Chart       template.HTML
@@ -71,7 +72,7 @@ func (n *nowView) readOwn(v *visit) {
 		return
 	}
 	own := read(v, api.GetPayerPosition.Of(n.Reader.Principal), stale())
-	n.Payer = &own
+	n.Payer, n.payerOwes = &own, v.account(api.KindPayer, n.Reader.Principal).OwedPayouts
 }
 
 // readMoney reads the treasury's part of the page.
@@ -145,7 +146,7 @@ func (n nowView) Verdict() string {
 	case n.Earnings != nil && n.Earnings.Available():
 		return n.Amount(n.Earnings.Position.Totals.Available) + " can be paid out now."
 	case n.Earnings != nil:
-		return "Nothing can be paid out yet."
+		return n.Earnings.Unavailable()
 	case n.Payer != nil:
 		return n.Amount(n.Payer.Balance) + " are left."
 	case len(n.Mine) > 0:
@@ -162,7 +163,7 @@ func (n nowView) Lead() string {
 	case len(n.Urgent) > 0:
 		return "Each has its next command. What is recorded already is not lost."
 	case n.Payer != nil:
-		return n.lasting(*n.Payer) + " " + n.waits()
+		return n.lasting(*n.Payer, n.payerOwes) + " " + n.waits()
 	case n.Earnings != nil:
 		return n.waits()
 	}
@@ -193,6 +194,3 @@ func (n nowView) ending() string {
 	first := n.Payers[0]
 	return "The money of " + cmp.Or(first.DisplayName, first.Payer) + " lasts for only " + n.Lasts(first.LastsMs) + ". "
 }
-
-// Measured writes a quantity of a market with as many digits as people compare.
-func (f frame) Measured(units, unit string) string { return phrase.Quantity(units, unit) }

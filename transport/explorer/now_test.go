@@ -70,14 +70,15 @@ func TestFirstPageOfAnAdmin(t *testing.T) {
 	text := firstPage(t, api.Reader{Principal: "ann", Role: "admin", Everything: true, Treasury: true}, answers{
 		"/v1/conditions": someTrouble(), "/v1/nodes": api.Nodes{}, "/v1/treasury/balance": api.TreasuryBalance{}, "/v1/treasury/course": api.TreasuryCourse{},
 		"/v1/treasury/disbursements": api.Disbursements{Disbursements: []api.Disbursement{vote("Roof", "ann", "ben"), vote("Cables", "ben")}},
-		"/v1/treasury/withdrawals":   api.Withdrawals{Withdrawals: []api.Withdrawal{{ID: "1", State: "requested", Account: "provider/sunny", Amount: "900"}, {ID: "2", State: "sent", Account: "payee/acme", Amount: "100"}}},
+		"/v1/treasury/withdrawals":   api.Withdrawals{Withdrawals: []api.Withdrawal{{ID: "1", State: "requested", Account: "provider/sunny", Amount: "900", Payee: "Stranger, GB29", NewAddress: true}, {ID: "2", State: "sent", Account: "payee/acme", Amount: "100", Payee: "Acme, AT61"}}},
 		"/v1/markets":                api.Markets{Markets: []api.Market{{MarketRow: api.MarketRow{Market: "energy"}}}},
 		"/v1/energy/summary":         api.EnergySummary{Markets: []api.MarketSummary{{Market: "energy", OpenDisputes: 1}}},
 		"/v1/disputes":               api.Disputes{Disputes: []api.Dispute{{Market: "energy", Number: 1, Opener: "city", Gross: "458", Meter: "roof"}}},
 		"/v1/payers":                 api.Payers{Payers: []api.Payer{{Payer: "city", DisplayName: "City of Harbour", Balance: "5", Receivable: "0", LastsMs: &lasts}}},
 	})
 	contains(t, text, "4 things wait for you. The money of City of Harbour lasts for only 13 h. 4 things wait for others.",
-		"Decide the dispute of city about 4.58 EUR for meter roof", "Transfer 9.00 EUR to sunny", "Record whether 1.00 EUR arrived at acme", "Vote on “Roof”, 5.00 EUR to acme",
+		"Decide the dispute of city about 4.58 EUR for meter roof", "Transfer 9.00 EUR to “Stranger, GB29” for sunny The account is new: its owner has never been paid there",
+		"Record whether 1.00 EUR arrived at “Acme, AT61” for acme", "Vote on “Roof”, 5.00 EUR to acme",
 		"Waiting for others Vote on “Cables”, 5.00 EUR to acme Ben can still vote.")
 }
 

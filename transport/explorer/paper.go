@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"html/template"
 	"net/http"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -105,7 +106,8 @@ func sourceHash(text string) string {
 	return "'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
 }
 
-// knownOf returns the unit and the names that belong to the receipt of a settlement. Other receipts have none.
+// knownOf returns the unit and the names that belong to the receipt of a settlement, and the unit of a cut. Other
+// receipts have none.
 func (v *visit) knownOf(leaf string) Known {
 	r := read(v, api.GetReceipt.Of(leaf), nil)
 	if len(r.Body) == 0 {
@@ -113,8 +115,12 @@ func (v *visit) knownOf(leaf string) Known {
 	}
 	content, err := receipt.Parse(r.Body)
 	v.fail(err)
-	if s, settled := content.Body.(*fsm.SettlementReceipt); settled {
-		return Known{Unit: v.unit(s.Market), Names: v.namesOf(s.Meter)}
+	switch b := content.Body.(type) {
+	case *fsm.SettlementReceipt:
+		return Known{Unit: v.unit(b.Market), Names: v.namesOf(b.Meter)}
+	case *fsm.NoticeReceipt:
+		market, _, _ := strings.Cut(b.Fact("settlement"), "/")
+		return Known{Unit: v.unit(market)}
 	}
 	return Known{}
 }

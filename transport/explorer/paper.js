@@ -15,6 +15,8 @@ const showReceipt = (() => {
     return `${group(padded.slice(0, -decimals))}.${padded.slice(-decimals)}`;
   };
   const units = (digits, decimals) => point(digits, decimals).replace(/(\.\d*?)0+$/, '$1').replace(/\.$/, '');
+  // quantity writes register units, and beside MWh the kWh.
+  const quantity = (digits, decimals, unit) => `${units(digits, decimals)} ${unit ?? 'units'}${unit === 'MWh' ? ` (${units(String(BigInt(digits) * 1000n), decimals)} kWh)` : ''}`;
   const words = (name) => name.replaceAll('_', ' ');
   const local = new Intl.DateTimeFormat('en-GB', { dateStyle: 'long', timeStyle: 'short' });
   const time = (ms) => `${local.format(Number(ms))} (${new Date(Number(ms)).toISOString().slice(0, 16).replace('T', ' ')} UTC)`;
@@ -49,21 +51,33 @@ const showReceipt = (() => {
   // signed id stands beside each name.
   const settlement = (b, money, known, called) => ({
     title: { held: `${money(b.net)} to ${called(b.provider)}`, receivable: `${called(b.payer)} owes ${called(b.provider)} ${money(b.net)}` }[b.status] ?? 'A rehearsal: no money moved',
-    lead: `For ${units(b.delta, b.decimals)} ${known.unit ?? 'units'} from meter ${b.meter}.`,
+    lead: `For ${quantity(b.delta, b.decimals, known.unit)} from meter ${b.meter}.`,
     parts: [
       element('section', [element('h2', 'What was paid for what'), sums([
-        [`${units(b.delta, b.decimals)} ${known.unit ?? 'units'}`, `at ${money(b.unit_price)} ${known.unit ? `per ${known.unit}` : 'each'}`, money(b.gross)],
+        [quantity(b.delta, b.decimals, known.unit), `at ${money(b.unit_price)} ${known.unit ? `per ${known.unit}` : 'each'}`, money(b.gross)],
         ['Fee of the committee', `${b.fee_bps / 100} %`, `−${money(b.fee)}`],
         [`For ${called(b.provider)}`, '', money(b.net)],
       ])]),
       element('section', [element('h2', 'Details'), facts([
         ['Paid by', called(b.payer)], ['Market', b.market], ['Recorded', time(b.at)],
-        ['Meter before', `${units(b.from_register, b.decimals)} ${known.unit ?? ''}, ${time(b.from_measured_at)}`],
-        ['Meter after', `${units(b.to_register, b.decimals)} ${known.unit ?? ''}, ${time(b.to_measured_at)}`],
+        ['Counted from', `${units(b.from_register, b.decimals)} ${known.unit ?? ''}, ${time(b.from_measured_at)}`],
+        ['Counted up to', `${units(b.to_register, b.decimals)} ${known.unit ?? ''}, ${time(b.to_measured_at)}`],
         ['Confirmed by', b.oracles.join(', ')],
       ]), ...(known.unit ? [element('p', `The nodes signed all numbers and the ids in brackets. The names and the unit are from the page on which this receipt was saved.`, 'soft then')] : [])]),
     ],
   });
+
+  // notices have a title and a sentence for each event. f has the facts as people read them.
+  const notices = {
+    cut: (f) => [`An agreement cut settlement ${f.settlement}`, `Of meter ${f.meter}, ${f.outside} lie outside its dates, and ${f.waiting} wait for room below its ceiling.`],
+    waiting: (f) => [`A decision of the admins waits: ${words(f.command)}`, `Any admin can stop it until height ${f.waits_until}.`],
+    vetoed: (f) => [`A decision of the admins was stopped: ${words(f.command)}`, `${f.by} gave the reason: ${f.reason}`],
+    replaced: (f) => [`A decision of the admins was replaced: ${words(f.command)}`, 'It has no effect.'],
+    lapsed: (f) => [`A decision of the admins lapsed: ${words(f.command)}`, 'It has no effect.'],
+    executed: (f) => [`A decision of the admins took effect: ${words(f.command)}`, 'Its delay had passed.'],
+    owed: (f) => [`${f.account} owes ${f.amount}`, `The money is gone from the bank, with reference ${f.reference}.`],
+    dropped: (f) => [`${f.account} no longer owes ${f.amount}`, `The admins deleted the debt with reference ${f.reference}.`],
+  };
 
   // Other kinds: a title, a sentence, and all facts of the receipt.
   const others = {
@@ -72,21 +86,32 @@ const showReceipt = (() => {
     withdrawal: (b, money) => [`${money(b.amount)} to ${b.payee}`, `From ${b.account}. With this step the transfer became: ${words(b.state)}.`],
     reading: (b) => [`A reading of ${b.meter}: ${words(b.status)}`, b.reason ? `Reason: ${words(b.reason)}.` : ''],
     threshold: (b) => [`Decision of the admins: ${words(b.command)}`, `Signed by ${b.signers.join(' and ')}.`],
+    notice: (b, _, stated) => notices[b.event]?.(Object.fromEntries(stated)),
   };
-  const amounts = new Set(['net', 'gross', 'fee', 'amount', 'refund', 'fine', 'bond', 'imposed', 'paid', 'owed']);
+  const amounts = new Set(['net', 'gross', 'fee', 'amount', 'refund', 'fine', 'bond', 'imposed', 'paid', 'owed', 'used', 'ceiling']);
   const internal = new Set(['kind', 'salt', 'entry', 'height', 'treasury_height', 'step', 'asset', 'facts']);
   const readable = (name, value, money) => {
     if (amounts.has(name)) return money(value);
     if (name === 'at' || name.endsWith('_at')) return time(value);
     return typeof value === 'object' ? JSON.stringify(value) : words(String(value));
   };
+  // statedIn returns the facts of a decision or a notice as people read them.
+  const statedIn = (b, money, known) => (b.facts ?? []).map(({ name, value }) => {
+    if (name === 'line') {
+      const [market, from, until, price] = value.split(' ');
+      return [name, `${market} at ${price === 'market' ? "the market's price" : `${money(price)} per unit`}, from ${time(from)}${until === '0' ? '' : ` until ${time(until)}`}`];
+    }
+    if (b.event === 'cut' && ['outside', 'waiting', 'lost'].includes(name)) return [name, quantity(value, Number(b.facts.find((f) => f.name === 'decimals').value), known.unit)];
+    return [name, amounts.has(name) && /^\d+$/.test(value) ? money(value) : value];
+  });
   const describe = (r, money, known) => {
     const called = (id) => (known.names?.[id] ? `${known.names[id]} (${id})` : id);
     if (!r.body) return { title: `Entry ${r.leaf} of the journal`, lead: 'It is a command or the header of a log entry, and no receipt.', parts: [] };
     if (r.body.kind === 'settlement') return settlement(r.body, money, known, called);
-    const [title, lead] = others[r.body.kind]?.(r.body, money) ?? [`Receipt ${r.leaf}: ${words(r.body.kind)}`, ''];
+    const stated = statedIn(r.body, money, known);
+    const [title, lead] = others[r.body.kind]?.(r.body, money, stated) ?? [`Receipt ${r.leaf}: ${words(r.body.kind)}`, ''];
     const rows = Object.entries(r.body).filter(([name, value]) => !internal.has(name) && value !== null).map(([name, value]) => [words(name), readable(name, value, money)]);
-    for (const fact of r.body.facts ?? []) rows.push([words(fact.name), fact.value]);
+    for (const [name, value] of stated) rows.push([words(name), value]);
     return { title, lead, parts: [element('section', [element('h2', 'What it states'), facts(rows)])] };
   };
 

@@ -12,6 +12,7 @@ import (
 type payerView struct {
 	frame
 	Position api.PayerPosition
+	Deals    deals
 	Months   []month // the newest first
 	Chart    template.HTML
 	Deposits []api.Movement // the newest first
@@ -31,6 +32,7 @@ func payerPage(v *visit) any {
 	name := v.request.PathValue("payer")
 	out := payerView{frame: v.frame("Payers", name)}
 	out.Position = read(v, api.GetPayerPosition.Of(name), stale())
+	out.Deals = v.deals(out.frame, api.KindPayer, name)
 	statement := v.statement(name)
 	out.Title = cmp.Or(statement.DisplayName, name)
 	out.Months = months(statement, func(m *month, s api.StatementSum) {
@@ -86,10 +88,15 @@ func (p *payerView) readMeters(v *visit) {
 }
 
 // Lead says how long the money lasts.
-func (p payerView) Lead() string { return p.lasting(p.Position) }
+func (p payerView) Lead() string { return p.lasting(p.Position, p.Deals.Owes) }
 
-func (f frame) lasting(p api.PayerPosition) string {
+// lasting says how long the money of a payer lasts, who may owe payouts or debits.
+func (f frame) lasting(p api.PayerPosition, owes string) string {
 	switch {
+	case f.Some(owes) && f.Some(p.Receivable):
+		return "The account owes " + f.Amount(owes) + " for payouts or debits, and providers wait for " + f.Amount(p.Receivable) + "."
+	case f.Some(owes):
+		return "The account owes " + f.Amount(owes) + " for payouts or debits. Only money beyond that pays providers."
 	case f.Some(p.Receivable):
 		return "The account is empty, and providers wait for " + f.Amount(p.Receivable) + "."
 	case p.LastsMs == nil:

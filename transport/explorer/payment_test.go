@@ -110,7 +110,7 @@ func TestVotersOfAChangedHouse(t *testing.T) {
 func TestReceiptsOfANewerRelease(t *testing.T) {
 	a, grown, notice := paymentAnswers(), stepReceipt(1, 1, "propose", "ann"), stepReceipt(2, 2, "", "")
 	grown.Body = []byte(strings.TrimSuffix(string(grown.Body), "}") + `,"tax":7}`)
-	notice.Body = strict.Encode(fsm.ReceiptHead{Kind: "notice", Entry: 2})
+	notice.Body = strict.Encode(fsm.ReceiptHead{Kind: "levy", Entry: 2})
 	a["/v1/treasury/timeline"] = api.Timeline{Events: []api.TreasuryEvent{grown, notice}}
 	text, err := paymentFile(t, a)
 	if err != nil {
@@ -118,7 +118,7 @@ func TestReceiptsOfANewerRelease(t *testing.T) {
 	}
 	contains(t, text, "Proposed as a draft by Ann Berg", notUnderstood+": tax = 7", "A step of a newer release")
 	a["/v1/explain/receipt/5"] = api.Explanation{}
-	for want, e := range map[string]api.TreasuryEvent{"tax = 7": grown, "kind = &#34;notice": notice} {
+	for want, e := range map[string]api.TreasuryEvent{"tax = 7": grown, "kind = &#34;levy": notice} {
 		a["/v1/receipts/5"] = api.OneReceipt{Receipt: e.Receipt}
 		contains(t, a.page(t, "/journal/5"), notUnderstood, want)
 	}

@@ -87,13 +87,13 @@ var paymentStates = map[treasury.Status]state{
 var transferStates = map[string]state{
 	treasury.Requested.String(): {"To be transferred", "wait"}, treasury.Failed.String(): {"To be transferred again", "wait"},
 	treasury.Sent.String(): {"Sent; has it arrived?", "wait"}, treasury.Unknown.String(): {"Sent; has it arrived?", "wait"},
-	treasury.Paid.String(): {"Paid", "ok"}, treasury.Recalled.String(): {Word: "Taken back"},
+	treasury.Paid.String(): {"Paid", "ok"}, treasury.Recalled.String(): {Word: "Taken back"}, api.StateOwed: {"Owed", "no"},
 }
 
 // State says where a payment is. A status of a newer release is its own word.
 func (f frame) State(d api.Disbursement) state {
 	if d.Transfer != nil {
-		return f.TransferState(d.Transfer.State)
+		return transferState(d.Transfer.State, d.Transfer.Reference)
 	}
 	if s, known := treasury.ParseStatus(d.Status); known {
 		return paymentStates[s]
@@ -109,8 +109,18 @@ func (f frame) OpenVotes(d api.Disbursement) []api.HouseTally {
 	return d.Tallies
 }
 
-// TransferState says where the money of a bank transfer is.
-func (f frame) TransferState(name string) state {
+// TransferState says where the money of a withdrawal or a debit is.
+func (f frame) TransferState(w api.Withdrawal) state {
+	if w.Debit && w.State == treasury.Paid.String() {
+		return state{Word: "Debited"}
+	}
+	return transferState(w.State, w.Reference)
+}
+
+func transferState(name, reference string) state {
+	if name == treasury.Failed.String() && reference == "" { // a recovery has left it
+		return state{"Not sent", "wait"}
+	}
 	return cmp.Or(transferStates[name], state{Word: label(name)})
 }
 

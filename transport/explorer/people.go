@@ -8,6 +8,7 @@ import (
 	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
 // know remembers the names of those who vote, for answers that have only their ids.
@@ -61,7 +62,7 @@ func linesOf(c sentence.Clauses) twoLines {
 // WaitLines says what a payment waits for.
 func (f frame) WaitLines(w *api.DisbursementWait) twoLines {
 	words := waiting.Words(w.For)
-	if words.Rest == "" { // only the node's sentence has the names of voters, a remedy, or a reason of a newer release
+	if words.Rest == "" || w.For == treasury.WaitFunds && w.Sentence != "" { // only the node's sentence has voters, a remedy, figures, or a reason of a newer release
 		words = sentence.Parse(w.Sentence)
 	}
 	return linesOf(words)
@@ -97,6 +98,12 @@ func needSomebody(n int) string {
 
 // Who lists the names of the principals that can act.
 func (f frame) Who(ids []string) string { return f.people(ids, "or") }
+
+// Together lists the names of principals who act together.
+func (f frame) Together(ids []string) string { return f.people(ids, "and") }
+
+// Label writes the name of a command for people.
+func (f frame) Label(name string) string { return label(name) }
 
 // Capital begins a sentence with a text.
 func (f frame) Capital(text string) string { return sentence.Capital(text) }

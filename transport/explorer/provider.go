@@ -13,6 +13,7 @@ import (
 type providerView struct {
 	earnings
 	ID         string
+	Deals      deals
 	Meters     meterList
 	MoreMeters string      // address of the page with the next ones
 	Idle       []api.Meter // some of those that earn nothing
@@ -26,11 +27,13 @@ type month struct {
 	Amount            string // earned from readings by a provider, or spent by a payer
 	Out               string // withdrawn by a provider, or paid in by a payer
 	Granted           string // paid to a provider by the treasury
+	Debited           string
 }
 
 func providerPage(v *visit) any {
 	name := v.request.PathValue("provider")
 	out := providerView{ID: name, earnings: v.earnings(v.frame("Providers", name), name)}
+	out.Deals = v.deals(out.frame, api.KindProvider, name)
 	out.Meters, out.MoreMeters = v.metersOf(out.frame, api.KindProvider, name)
 	out.Idle = read(v, api.GetMeters, stale("provider", name, "idle", "true", "limit", "5")).Meters
 	statement := v.statement(name)
@@ -59,6 +62,11 @@ func (p providerView) Granted() bool {
 	return slices.ContainsFunc(p.Months, func(m month) bool { return p.Some(m.Granted) })
 }
 
+// Debited reports whether one of the months has a debit.
+func (f frame) Debited(list []month) bool {
+	return slices.ContainsFunc(list, func(m month) bool { return f.Some(m.Debited) })
+}
+
 // statement reads the last twelve months of a provider or payer.
 func (v *visit) statement(account string) api.Statement {
 	now := v.pages.config.Clock().UTC()
@@ -76,7 +84,9 @@ func months(s api.Statement, add func(*month, api.StatementSum)) []month {
 		}
 		m := month{Name: first.Format("January 2006"), From: first.Format(time.DateOnly), Until: first.AddDate(0, 1, 0).Format(time.DateOnly), Amount: "0", Out: "0", Granted: "0"}
 		for _, sum := range s.Months[i].Sums {
-			add(&m, sum)
+			if add(&m, sum); sum.Reason == "debit" {
+				m.Debited = total(m.Debited, difference(sum.Out, sum.In))
+			}
 		}
 		out = append(out, m)
 	}

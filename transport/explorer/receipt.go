@@ -1,16 +1,21 @@
 package explorer
 
 import (
+	"cmp"
 	"encoding/json"
+	"fmt"
 	"html/template"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/sentence"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
 
 type receiptView struct {
@@ -38,7 +43,9 @@ func receiptPage(v *visit) any {
 	leaf := v.request.PathValue("leaf")
 	out := receiptView{frame: v.frame("Journal", "Receipt "+leaf), Leaf: leaf}
 	out.Receipt = read(v, api.GetReceipt.Of(leaf), nil)
-	out.Why = read(v, explainName.Of(api.KindReceipt, leaf), stale())
+	if why := part(v, explainName.Of(api.KindReceipt, leaf), stale()); why != nil { // public receipts need no key, explanations do
+		out.Why = *why
+	}
 	if len(out.Receipt.Body) == 0 { // such as the header of a log entry
 		out.Title = "Leaf " + leaf
 		return out
@@ -49,11 +56,15 @@ func receiptPage(v *visit) any {
 		return nil
 	}
 	out.At = content.Head.At
-	if s, settled := content.Body.(*fsm.SettlementReceipt); settled {
-		out.names = v.namesOf(s.Meter)
-		out.Sum, out.Facts = out.settlement(s, v.unit(s.Market))
-	} else if content.Body != nil {
-		out.Facts, out.Moved = out.facts(reflect.ValueOf(content.Body).Elem())
+	switch b := content.Body.(type) {
+	case nil:
+	case *fsm.SettlementReceipt:
+		out.names = v.namesOf(b.Meter)
+		out.Sum, out.Facts = out.settlement(b, v.unit(b.Market), newer(v, api.GetSettlement.Of(b.Market, b.Settlement), stale()).Cut)
+	case *fsm.NoticeReceipt:
+		out.Facts = out.notice(v, b)
+	default:
+		out.Facts, out.Moved = out.facts(reflect.ValueOf(b).Elem())
 	}
 	for _, u := range content.Unknown {
 		out.Facts = append(out.Facts, fact{Name: notUnderstood, Value: u.String()})
@@ -96,10 +107,10 @@ func (v *visit) unit(market string) string {
 }
 
 // settlement lists how the amount was computed, its payer and its provider.
-func (f frame) settlement(s *fsm.SettlementReceipt, unit string) ([]sumLine, []fact) {
-	exact := func(n uint64) string { return phrase.Decimal(n, s.Decimals) + " " + unit }
+func (f frame) settlement(s *fsm.SettlementReceipt, of string, cut *api.Cut) ([]sumLine, []fact) {
+	exact := func(n uint64) string { return unit.Quantity(n, s.Decimals, of) }
 	sum := []sumLine{
-		{"Delivered", exact(s.Delta) + " at " + f.Amount(decimal(s.UnitPrice)) + " per " + phrase.UnitName(unit), f.Amount(s.Gross.String())},
+		{"Delivered", exact(s.Delta) + " at " + f.Price(api.Uint64(s.UnitPrice), cmp.Or(of, "unit")), f.Amount(s.Gross.String())},
 		{"Fee of the treasury", f.Percent(s.FeeBps), f.Amount("-" + s.Fee.String())},
 		{"For " + f.Person(s.Provider), "", f.Amount(s.Net.String())},
 	}
@@ -107,15 +118,33 @@ func (f frame) settlement(s *fsm.SettlementReceipt, unit string) ([]sumLine, []f
 		{Name: "Provider", Value: f.Person(s.Provider), Link: f.Party(api.KindProvider, s.Provider).Link},
 		{Name: "Payer", Value: f.Person(s.Payer), Link: f.Party(api.KindPayer, s.Payer).Link},
 		{Name: "Meter", Value: s.Meter, Link: f.object(api.KindMeter, s.Meter)},
-		{Name: "It showed", Value: exact(s.FromRegister) + ",", Time: f.Time(s.FromMeasuredAt)},
-		{Name: "and then", Value: exact(s.ToRegister) + ",", Time: f.Time(s.ToMeasuredAt)},
+		{Name: "Counted from", Value: exact(s.FromRegister) + ",", Time: f.Time(s.FromMeasuredAt)},
+		{Name: "up to", Value: exact(s.ToRegister) + ",", Time: f.Time(s.ToMeasuredAt)},
 		{Name: "Readings", Value: phrase.Number(s.Readings.Count)},
 		{Name: "Rules", Value: "of market " + s.Market, Link: f.Link("/markets/" + s.Market)},
+	}
+	for _, part := range cutParts(cut) {
+		facts = append(facts, fact{Name: "Cut by the agreement", Value: exact(uint64(part.units)) + " " + part.words})
 	}
 	if len(s.Oracles) > 0 {
 		facts = append(facts, fact{Name: "Checked by", Value: strings.Join(s.Oracles, ", ") + "; weight " + phrase.Number(s.Required) + " had to accept each reading"})
 	}
 	return sum, facts
+}
+
+// notice lists the facts of a notice. Those of a cut are register units.
+func (f frame) notice(v *visit, n *fsm.NoticeReceipt) (facts []fact) {
+	market, _, _ := strings.Cut(n.Fact("settlement"), "/")
+	for _, detail := range n.Facts {
+		row := f.fact(detail.Name, detail.Value)
+		if n.Event == fsm.NoticeCut && slices.Contains([]string{"outside", "waiting", "lost"}, detail.Name) {
+			row.Value = unit.Quantity(integer(detail.Value).Uint64(), uint8(integer(n.Fact("decimals")).Uint64()), v.unit(market))
+		}
+		if !unimportant[detail.Name] {
+			facts = append(facts, row)
+		}
+	}
+	return facts
 }
 
 // unimportant are members of receipts that matter to programs only. The whole receipt is below on the page.
@@ -173,8 +202,29 @@ func (f frame) fact(name, value string) fact {
 		out.Link = f.Link("/markets/" + value)
 	case "account", "destination":
 		out.Link = f.Account(value)
-	case "amount":
+	case "amount", "used", "ceiling":
 		out.Value = f.Amount(value)
+	case api.KindAgreement:
+		out.Link = f.object(name, value)
+	case "line":
+		out.Value = f.line(value)
 	}
 	return out
+}
+
+// line writes a line of an agreement, which its receipt states as "market from until price".
+func (f frame) line(stated string) string {
+	var market, price string
+	var from, until int64
+	if _, err := fmt.Sscan(stated, &market, &from, &until, &price); err != nil {
+		return stated
+	}
+	text := market + " at " + f.Amount(price) + " per unit"
+	if price == "market" {
+		text = market + " at the market's price"
+	}
+	if text += ", from " + waiting.Date(from); until != 0 {
+		text += " until " + waiting.Date(until)
+	}
+	return text
 }

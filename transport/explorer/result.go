@@ -67,7 +67,7 @@ func (r *result) explained(f frame, e api.Explanation) {
 	r.Word = strings.ReplaceAll(e.Status, "_", " ")
 	switch {
 	case e.Withdrawal != nil:
-		state := f.TransferState(e.Withdrawal.State)
+		state := f.TransferState(*e.Withdrawal)
 		r.Name, r.Note, r.Word, r.Class, r.At, r.Amount = e.Withdrawal.Payee, "Bank transfer", state.Word, state.Class, e.Withdrawal.Changed.At, e.Withdrawal.Amount
 	case e.Dispute != nil:
 		r.At, r.Amount = e.Dispute.OpenedAt, e.Dispute.Gross

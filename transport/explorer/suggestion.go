@@ -13,7 +13,7 @@ type suggestion struct {
 // not among them, and nothing that a shell expands.
 var known = func() *regexp.Regexp {
 	const (
-		flag = `--(dir|genesis|help|journal|market|measured-at|meter|post|principal|reference|register|result|scope|stage|status)`
+		flag = `--(dir|genesis|help|journal|market|measured-at|meter|post|principal|reference|register|result|retry|scope|stage|status)`
 		word = `([A-Za-z0-9_./:=@%+,]|'[^'\pC-][^'\pC]*')([A-Za-z0-9_./:=@%+,-]|\\'|'[^'\pC]*')*` // never a flag, also not behind a quote
 	)
 	return regexp.MustCompile(`^(timedatectl|(tallyvault|df -h|openssl x509 -enddate -noout -in)( (` + flag + `|` + word + `))+)$`)

@@ -3,6 +3,7 @@ package explorer
 import (
 	"cmp"
 	"html/template"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,14 +15,16 @@ import (
 
 type treasuryView struct {
 	frame
-	Balance     api.TreasuryBalance
-	Summary     api.TreasurySummary
-	Chart       template.HTML
-	Waiting     []waitingGroup
-	Withdrawals []api.Withdrawal
-	Transfers   bool // there are more withdrawals
-	Rules       api.TreasuryRules
-	Months      []flowMonth // the newest first
+	Balance      api.TreasuryBalance
+	Summary      api.TreasurySummary
+	Chart        template.HTML
+	Waiting      []waitingGroup
+	Withdrawals  []api.Withdrawal
+	Transfers    bool // there are more withdrawals
+	Rules        api.TreasuryRules
+	Admins       api.AdminRules // without a threshold if the node is of an older release
+	Owed, Debits []api.Withdrawal
+	Months       []flowMonth // the newest first
 }
 
 // waitingGroup is the payments that wait for the same thing.
@@ -77,6 +80,12 @@ func treasuryPage(v *visit) any {
 	if withdrawals := part(v, api.GetWithdrawals, stale("state", openTransfers(), "limit", "200")); withdrawals != nil {
 		out.Withdrawals, out.Transfers = withdrawals.Withdrawals, withdrawals.Next != ""
 	}
+	out.Admins = newer(v, api.GetAdminRules, stale())
+	out.Owed = newer(v, api.GetOwedPayouts, stale("limit", "50")).Withdrawals
+	if out.Some(out.Balance.Debited) {
+		newest := newer(v, api.GetWithdrawals, stale("account", string(treasury.Treasury), "limit", "10")).Withdrawals
+		out.Debits = slices.DeleteFunc(newest, func(w api.Withdrawal) bool { return !w.Debit })
+	}
 	return out
 }
 
@@ -117,6 +126,7 @@ type flowMonth struct {
 	Name           string
 	From           int64 // the oldest movement that the state still knows, if the month began before it
 	In, Paid, Back string
+	Debited        string
 	Left           string // at its end
 }
 
@@ -138,6 +148,7 @@ func (v *visit) flowMonths(everIn string) (out []flowMonth) {
 			}
 			m := &out[len(out)-1]
 			m.In, m.Paid, m.Back = total(m.In, e.Accrued), total(m.Paid, e.Executed), total(m.Back, e.Compensated)
+			m.Debited = total(m.Debited, e.Debited)
 		}
 		if before = history.Next; before == "" {
 			break
@@ -149,11 +160,19 @@ func (v *visit) flowMonths(everIn string) (out []flowMonth) {
 	return out
 }
 
+// Spendable returns the free money that is not set aside.
+func (f frame) Spendable(m api.TreasuryMoney) string {
+	if left := difference(m.Free, m.SetAside); integer(left).Sign() > 0 {
+		return left
+	}
+	return "0"
+}
+
 // Lead says where the money is that is not free.
 func (t treasuryView) Lead() string {
 	b, parts := t.Balance, []string(nil)
 	for _, p := range []struct{ amount, words string }{
-		{b.Reserved, "reserved for approved payments"}, {b.Held, "paid but can still be taken back"}, {b.Leaving, "on their way to a bank"},
+		{b.SetAside, "set aside for owed payouts and debits"}, {b.Reserved, "reserved for approved payments"}, {b.Held, "paid but can still be taken back"}, {b.Leaving, "on their way to a bank"},
 	} {
 		if t.Some(p.amount) {
 			parts = append(parts, t.Amount(p.amount)+" are "+p.words)

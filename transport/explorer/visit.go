@@ -72,6 +72,11 @@ func part[T any](v *visit, route api.Route[T], query url.Values, absent ...int) 
 // notComputed is the status of figures that a node cannot compute yet. After its start, that can take minutes.
 const notComputed = http.StatusServiceUnavailable
 
+// newer is like part, for a route that the nodes of older releases lack. It returns the zero value then.
+func newer[T any](v *visit, route api.Route[T], query url.Values) (out T) {
+	return *cmp.Or(part(v, route, query, http.StatusNotFound), &out)
+}
+
 // try is like read, but leaves the error to the caller.
 func try[T any](v *visit, route api.Route[T], query url.Values) (T, error) {
 	var out, none T

@@ -13,7 +13,7 @@ import (
 )
 
 // named are conditions about votes, bank transfers and disputes, which the first page lists one by one.
-var named = []string{"vote_lapsing", "payout_unrecorded", "dispute_overdue"}
+var named = []string{"vote_lapsing", "payout_unrecorded", "payout_not_sent", "dispute_overdue"}
 
 // shownPayments bounds the payments in the overview.
 const shownPayments = 6
@@ -74,12 +74,17 @@ func (n *nowView) readTransfers(v *visit) {
 		return
 	}
 	for _, w := range list.Withdrawals {
-		_, owner, _ := strings.Cut(w.Account, "/")
-		owner = cmp.Or(w.DisplayName, owner)
-		c := concern{Link: n.object(api.KindWithdrawal, w.ID)}
-		c.Sentence, c.Actor, c.Since = "Transfer "+n.Amount(w.Amount)+" to "+owner, waiting.Admins, w.Changed.At
-		if w.State == "sent" || w.State == "unknown" {
-			c.Sentence = "Record whether " + n.Amount(w.Amount) + " arrived at " + owner
+		c := concern{Link: n.object(api.KindWithdrawal, w.ID), Warning: n.Doubt(w)}
+		c.Actor, c.Since = waiting.Admins, w.Changed.At
+		// The bank gets the address, which can name somebody else than the owner of the money.
+		amount, to := n.Amount(w.Amount), "“"+w.Payee+"” for "+n.Owner(w)
+		switch {
+		case w.State == "sent" || w.State == "unknown":
+			c.Sentence = "Record whether " + amount + " arrived at " + to
+		case w.NotSent:
+			c.Sentence = "Recall or pay " + amount + " to " + to + ", which were not sent before a recovery"
+		default:
+			c.Sentence = "Transfer " + amount + " to " + to
 		}
 		n.add(n.isAdmin(), c)
 	}
@@ -101,7 +106,7 @@ func (n *nowView) addConditions(list []api.Condition) {
 		own := c.Who != "" && c.Who == n.Reader.Principal
 		switch {
 		case n.Reader.Everything && slices.Contains(named, c.Condition):
-		case n.personal() && !own && c.Market == "" && c.Condition != "paused":
+		case n.personal() && !own && !n.concernsParty(c):
 		case own || c.Who == "" && n.isAdmin() && waiting.ForAdmins(c.Actor):
 			c.Who, c.WhoName, c.Actor = "", "", ""
 			mine = append(mine, c)
@@ -113,10 +118,16 @@ func (n *nowView) addConditions(list []api.Condition) {
 	n.Mine, n.Others = append(n.Mine, n.Concerns(mine)...), append(n.Others, n.Concerns(others)...)
 }
 
-// rank puts money that ends soon first, and the machines last.
+// concernsParty reports whether a condition matters to the provider or payer who reads, although others must act. Nodes send
+// her only her own agreements, commands and withdrawals.
+func (n *nowView) concernsParty(c api.Condition) bool {
+	return c.Market != "" || strings.Contains(c.Object, "/") || slices.Contains([]string{"paused", commandWaiting, "payout_not_sent"}, c.Condition)
+}
+
+// rank puts waiting commands and money that ends soon first, and the machines last.
 func rank(c api.Condition) int {
 	switch {
-	case c.Condition == "payer_low":
+	case c.Condition == "payer_low" || c.Condition == commandWaiting:
 		return 0
 	case waiting.ForOperators(c.Actor):
 		return 2

@@ -69,7 +69,7 @@ func lines(text string) []string {
 // objectPages are the kinds of objects that have pages of their own.
 var objectPages = map[string]string{
 	api.KindDisbursement: "/payments/", api.KindProvider: "/providers/", api.KindPayer: "/payers/", api.KindReceipt: "/journal/", api.KindMeter: "/meters/",
-	api.KindDispute: "/disputes/", oracle.KindMarket: "/markets/",
+	api.KindDispute: "/disputes/", oracle.KindMarket: "/markets/", api.KindAgreement: "/agreements/",
 }
 
 // object returns the page of an object that answers name, such as node-a, energy/17 or disbursement/ID.
