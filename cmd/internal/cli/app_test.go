@@ -59,9 +59,9 @@ func TestOneNameIsOneKindOfSetting(t *testing.T) {
 	// The exceptions: --key is a list in commands that several people sign, --meter is a list
 	// for files with many meters, --house is a list of members in a genesis, and --interval and
 	// --decimals are also columns of a CSV file. --from and --to are readings of a vote or days of the
-	// books, and --readings is a number in a benchmark. --node and --journal are lists where a committee
+	// books, and --readings and --meters are numbers in a benchmark. --node and --journal are lists where a committee
 	// is founded or recovered.
-	apart := []string{"key", "meter", "house", "interval", "decimals", "from", "to", "readings", "node", "journal"}
+	apart := []string{"key", "meter", "house", "interval", "decimals", "from", "to", "readings", "node", "journal", "meters"}
 	leaves(testApp("energy", "submit-reading").Commands, "tallyvault", func(name string, c *cli.Command) {
 		for _, f := range c.Flags {
 			flag := f.Names()[0]
@@ -121,6 +121,10 @@ func TestMarketsAreNouns(t *testing.T) {
 	for line, want := range map[string]string{
 		"water submit-reading":           "water",
 		"--config C heat submit-reading": "heat",
+		"agreement import":               "agreement",
+		"agreement --help":               "",
+		"account set":                    "",
+		"explain import":                 "",
 		"water --help":                   "water",
 		"energy submit-reading":          "", // a command like any other
 		"water":                          "",
@@ -133,6 +137,53 @@ func TestMarketsAreNouns(t *testing.T) {
 		id, ok := marketNoun(testApp(), args)
 		if got := map[bool]string{true: id}[ok]; got != want {
 			t.Errorf("%q: market %q, want %q", line, got, want)
+		}
+	}
+}
+
+// A market can be older than a command of its name. This covers every command that is added from now on.
+func TestNewCommandsLeaveMarketsTheirVerbs(t *testing.T) {
+	run := func(line string) string {
+		var said strings.Builder
+		Run(strings.Fields("tallyvault "+line), strings.NewReader(""), &said, &said)
+		return said.String()
+	}
+	app, ids := testApp(), []string{"biogas", "claim"}
+	for _, noun := range app.Commands {
+		if marketVerbs(noun.Name) != nil {
+			ids = append(ids, noun.Name)
+		}
+	}
+	if !slices.Contains(ids, "agreement") || !slices.Contains(ids, "account") || len(strings.Fields(firstNouns)) != 53 {
+		t.Fatalf("firstNouns must never change; the later nouns are %s", ids)
+	}
+	for _, id := range ids {
+		noun := cmp.Or(app.Command(id), &cli.Command{})
+		for _, verb := range []string{"submit-reading", "import", "formats"} {
+			if noun.Command(verb) != nil {
+				t.Errorf("%s %s hides the verb of a market", id, verb)
+			}
+			for _, line := range []string{id + " " + verb + " --help", "help " + id + " " + verb} {
+				if said := run(line); !strings.Contains(said, "NAME:\n   tallyvault "+id+" "+verb+" - ") {
+					t.Errorf("%s: %s", line, said)
+				}
+			}
+		}
+		if said := run(id + " submit-reading --register 1"); !strings.Contains(said, "--meter and --key and --genesis must be given") {
+			t.Errorf("%s submit-reading: %s", id, said)
+		}
+		if said := run(id + " submit-raeding"); !strings.Contains(said, "tallyvault "+id+" submit-reading") {
+			t.Errorf("%s submit-raeding: %s", id, said)
+		}
+		for typed, want := range map[string]string{"imp": "import", "submit-reading --register-": "--register-units"} {
+			if got := candidates(app, strings.Fields(id+" "+typed)); !slices.Equal(got, []string{want}) {
+				t.Errorf("%s %s is completed to %s", id, typed, got)
+			}
+		}
+	}
+	for line, want := range map[string]string{"agreement --help": "ceiling", "agrement --help": "tallyvault agreement", "agreement sett": "tallyvault agreement set"} {
+		if said := run(line); !strings.Contains(said, want) || strings.Contains(said, "submit-reading") {
+			t.Errorf("%s: %s", line, said)
 		}
 	}
 }

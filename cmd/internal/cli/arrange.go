@@ -83,8 +83,22 @@ func isSlip(typed, command string) bool {
 	return typed[0] == command[0] && (typed[len(typed)-1] == command[len(command)-1] || strings.HasPrefix(command, typed))
 }
 
-// marketNoun returns the market id that the command line begins with, if it is not a preset
-// one. Markets are rows of the cluster's state, so this program has no list of all ids.
+// firstNouns are the commands of the first release. They have never stood for a market of their name, except for the
+// preset ones. The list never grows: a market can be older than any later command, and keeps its verbs.
+const firstNouns = `accounts ad admin asset audit auditor backup bench command complete completion compute demo deposit dispute energy
+	evidence explain genesis gov governor help key man market meter mirror node open oracle payer policy provider readiness reading
+	receipt recover rename rules serve settle settlements sign statement status storage submit token treasury use version watch witness`
+
+// marketVerbs returns the verbs that a first word has as the id of a market that is not a preset one. Markets are rows
+// of the cluster's state, so this program has no list of all ids.
+func marketVerbs(word string) []*cli.Command {
+	if !oracle.ValidID(word) || slices.Contains(strings.Fields(firstNouns), word) {
+		return nil
+	}
+	return market.TradeCommand(word).Subcommands
+}
+
+// marketNoun returns the id of such a market if the command line begins with it.
 func marketNoun(app *cli.App, args []string) (id string, ok bool) {
 	if len(args) == 0 {
 		return "", false
@@ -93,11 +107,20 @@ func marketNoun(app *cli.App, args []string) (id string, ok bool) {
 	for len(rest) > 0 && isFlag(rest[0]) {
 		rest = rest[min(wordsOfFlag(app.Flags, rest), len(rest)):]
 	}
-	if len(rest) < 2 || commandNamed(app.Commands, rest[0]) != nil || !oracle.ValidID(rest[0]) {
+	if len(rest) < 2 || marketVerbs(rest[0]) == nil {
 		return "", false
 	}
-	isVerb := commandNamed(market.TradeCommand(rest[0]).Subcommands, rest[1]) != nil
+	isVerb := commandNamed(marketVerbs(rest[0]), rest[1]) != nil
 	wantsHelp := rest[1] == "--help" || rest[1] == "-h"
-	isMisspelt := slices.ContainsFunc(words.Similar(rest[0], namesOf(app.Commands)), func(name string) bool { return isSlip(rest[0], name) })
-	return rest[0], isVerb || wantsHelp && !isMisspelt
+	meansCommand := slices.ContainsFunc(words.Similar(rest[0], namesOf(app.Commands)), func(name string) bool { return isSlip(rest[0], name) })
+	return rest[0], isVerb || wantsHelp && !meansCommand
+}
+
+// addMarket adds the noun of a market. A command of the same name gets the market's verbs instead.
+func addMarket(app *cli.App, id string) {
+	if noun := app.Command(id); noun != nil {
+		noun.Subcommands = append(noun.Subcommands, marketVerbs(id)...)
+		return
+	}
+	app.Commands = append(app.Commands, market.TradeCommand(id))
 }

@@ -6,9 +6,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/cli/market"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/oracle"
 )
 
 // completionScripts pass the words typed so far to "tallyvault complete" and offer its
@@ -92,8 +90,11 @@ func candidates(app *cli.App, words []string) []string {
 			continue
 		}
 		command := commandNamed(commands, rest[0])
-		if command == nil && atNoun && oracle.ValidID(rest[0]) {
-			command = market.TradeCommand(rest[0])
+		// A command with a market's name shows the market's verbs once one of them is begun.
+		verb := slices.Concat(rest, []string{last})[1]
+		begun := func(c *cli.Command) bool { return len(verb) > 1 && strings.HasPrefix(c.Name, verb) }
+		if verbs := marketVerbs(rest[0]); atNoun && verbs != nil && (command == nil || slices.ContainsFunc(verbs, begun) && !slices.ContainsFunc(command.Subcommands, begun)) {
+			command = &cli.Command{Name: rest[0], Subcommands: verbs}
 			addSharedFlags(command, command.Name)
 		}
 		commands = nil // no verb follows an argument

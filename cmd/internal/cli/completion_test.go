@@ -12,7 +12,7 @@ func TestCandidates(t *testing.T) {
 		"me":                                "meter",
 		"explain --tim":                     "--timeout",
 		"node ":                             "",
-		"meter re":                          "register",
+		"meter reg":                         "register",
 		"meter register --ca":               "--capacity",
 		"status --w":                        "--watch",
 		"status --key ":                     "",

@@ -12,7 +12,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
-	"github.com/tallyvault/tallyvault/oracle"
 )
 
 const helpName = "help"
@@ -76,11 +75,16 @@ func unknownCommand(app *cli.App, group string, commands []*cli.Command, typed [
 	if len(wrong.Meant) == 0 && group == app.Name {
 		wrong.Meant = otherOrder(app, typed)
 	}
+	// The line may also begin with the id of a market and a misspelt verb.
+	if line := append(strings.Fields(group)[1:], typed...); len(wrong.Meant) == 0 && len(line) > 1 {
+		for _, verb := range words.Similar(line[1], namesOf(marketVerbs(line[0]))) {
+			wrong.Meant = append(wrong.Meant, app.Name+" "+line[0]+" "+verb)
+		}
+	}
 	return wrong
 }
 
-// otherOrder returns the commands for a line that begins with a verb, or with the id of a
-// market and a misspelt verb.
+// otherOrder returns the commands for a line that begins with a verb.
 func otherOrder(app *cli.App, typed []string) []string {
 	var meant []string
 	for _, noun := range app.Commands {
@@ -95,14 +99,8 @@ func otherOrder(app *cli.App, typed []string) []string {
 			meant = append(meant, name)
 		}
 	}
-	market := market.TradeCommand("MARKET")
-	if verb := commandNamed(market.Subcommands, typed[0]); verb != nil {
+	if verb := commandNamed(market.TradeCommand("MARKET").Subcommands, typed[0]); verb != nil {
 		meant = append(meant, app.Name+" MARKET "+verb.Name)
-	}
-	if len(typed) > 1 && oracle.ValidID(typed[0]) {
-		for _, verb := range words.Similar(typed[1], namesOf(market.Subcommands)) {
-			meant = append(meant, app.Name+" "+typed[0]+" "+verb)
-		}
 	}
 	return meant
 }

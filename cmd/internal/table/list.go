@@ -21,6 +21,7 @@ type Column struct {
 // List is the rows of a file below its titles.
 type List struct {
 	Rows    []Row    // with one cell for each of the known columns, in their order
+	Titles  []string // of the known columns as the file has them; "" for one that it lacks
 	Remarks []string // of the known columns, such as kW for "Capacity (kW)"
 	Ignored []string // titles of the other columns that have cells
 	Unread  []string // names of the other sheets that have cells
@@ -100,7 +101,7 @@ func (l *List) findColumns(titles Row, columns []Column) (places []int, err erro
 			return nil, fmt.Errorf("two columns can be %q: rename or delete one of them", c.Title)
 		}
 		remark, _ := c.remarkIn(titles.Cell(at))
-		places, l.Remarks = append(places, at), append(l.Remarks, remark)
+		places, l.Titles, l.Remarks = append(places, at), append(l.Titles, titles.Cell(at)), append(l.Remarks, remark)
 	}
 	return places, nil
 }

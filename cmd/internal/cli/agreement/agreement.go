@@ -1,0 +1,204 @@
+// Package agreement has the nouns agreement and account: the terms between a payer and a provider, and the
+// bank accounts to which they are paid.
+//
+// Flags and the lines of a sheet both become rows. A plan compares the rows with the cluster, and collects
+// problems and commands. The admins see the commands only if no row has a problem.
+package agreement
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+// Command returns the noun agreement.
+func Command() *cli.Command {
+	return &cli.Command{
+		Name:        "agreement",
+		Usage:       "set and show the prices, dates and ceiling between a payer and a provider",
+		Description: "Without an agreement a payer pays the market's price, without an end or a limit.\nSee runbooks/agreements.md.",
+		Subcommands: []*cli.Command{setCommand(), showCommand(), listCommand()},
+	}
+}
+
+func listCommand() *cli.Command {
+	return shell.MoneyListCommand("list", "the agreements", "tallyvault agreement list --payer grant",
+		[]cli.Flag{
+			&cli.StringFlag{Name: "payer", Usage: "only those of the payer with this `NAME`"},
+			&cli.StringFlag{Name: "provider", Usage: "only those of the provider with this `NAME`"},
+		},
+		func(ctx context.Context, c *cli.Context, node *client.Client) ([]api.Agreement, error) {
+			return fetchAgreements(ctx, node, url.Values{"payer": {c.String("payer")}, "provider": {c.String("provider")}})
+		},
+		[]string{"agreement", "ceiling", "used", "remaining", "waiting", "until", "warnings"},
+		func(money phrase.Money, a api.Agreement) []string {
+			var warnings []string
+			for _, w := range a.Warnings {
+				warnings = append(warnings, strings.ReplaceAll(w.Kind, "_", " "))
+			}
+			return []string{
+				phrase.Called(a.ProviderDisplayName, a.Name()), limit(money, a.Ceiling), money.Amount(a.Used), limit(money, a.Remaining),
+				money.Amount(a.Waiting), lastDay(a.Ends), cmp.Or(strings.Join(warnings, ", "), "-"),
+			}
+		})
+}
+
+// fetchAgreements returns no agreements for a node whose release lacks them.
+func fetchAgreements(ctx context.Context, node *client.Client, query url.Values) ([]api.Agreement, error) {
+	list, err := client.ReadAll(ctx, node, api.GetAgreements, query)
+	if client.IsCode(err, string(fsm.NotFound)) {
+		return []api.Agreement{}, nil
+	}
+	return list, err
+}
+
+func showCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "show",
+		Usage:     "show the lines of an agreement, and how much of its ceiling is used",
+		ArgsUsage: "PAYER/PROVIDER",
+		Description: `Used is what the payer has paid or owes. Units above the ceiling wait: they are no debt, and
+the next reading of their meter credits them once there is room. Both parties may read this.
+
+   tallyvault agreement show grant/sola --key sola.key --genesis genesis.json`,
+		Flags: append([]cli.Flag{shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
+		Before: shell.NeedsAnd(func(c *cli.Context) error {
+			_, _, err := pairOf(c.Args().First())
+			return err
+		}),
+		Action: shell.Connected(show),
+	}
+}
+
+// pairOf splits the name of an agreement.
+func pairOf(name string) (payer, provider string, err error) {
+	payer, provider, _ = strings.Cut(name, "/")
+	if !oracle.ValidID(payer) || !oracle.ValidID(provider) {
+		err = shell.Usage("%q: want PAYER/PROVIDER, such as grant/sola; \"tallyvault agreement list\" has the names", name)
+	}
+	return payer, provider, err
+}
+
+func show(ctx context.Context, c *cli.Context, node *client.Client) error {
+	payer, provider, _ := pairOf(c.Args().First())
+	a, err := client.Read(ctx, node, api.GetAgreement.Of(payer, provider), nil)
+	switch {
+	case client.IsCode(err, string(fsm.NotFound)):
+		return shell.WithAdvice(fmt.Errorf("there is no agreement %s/%s that this key may read", payer, provider), "The payer comes first. See all: tallyvault agreement list")
+	case err != nil:
+		return err
+	case c.Bool("json"):
+		return shell.PrintJSON(c, a)
+	}
+	money, err := shell.ClusterMoney(ctx, c, node)
+	if err != nil {
+		return err
+	}
+	markets, err := shell.FetchMarkets(ctx, node)
+	if err != nil {
+		return err
+	}
+	meters, err := client.ReadAll(ctx, node, api.GetMeters, url.Values{"payer": {payer}, "provider": {provider}})
+	if err != nil {
+		return err
+	}
+	text := fmt.Sprintf("Agreement %s, version %d: %s pays %s\n\n%s\n%s", a.Name(), a.Version, phrase.Called(a.PayerDisplayName, payer),
+		phrase.Called(a.ProviderDisplayName, provider), linesTable(money, a.Lines, markets), amountsTable(money, a.Agreement))
+	for _, w := range a.Warnings {
+		text += "\nwarning: " + w.Sentence + "\n"
+	}
+	return shell.Printf(c, "%s%s", text, meterNotes(a.Agreement, meters))
+}
+
+func linesTable(money phrase.Money, lines []api.AgreementLine, markets []api.Market) string {
+	prices := map[string]api.Uint64{}
+	for _, m := range markets {
+		prices[m.Market] = m.UnitPrice
+	}
+	rows := [][]string{{"market", "from", "until", "price"}}
+	for _, l := range lines {
+		price := unit.Price(money, uint64(*cmp.Or(l.UnitPrice, new(prices[l.Market]))), l.Unit)
+		if l.UnitPrice == nil {
+			price = "the market's, now " + price
+		}
+		rows = append(rows, []string{l.Market, dayOrTime(l.From, 0), lastDay(l.Until), price})
+	}
+	return words.Columns(rows) + "Days are in UTC, and the last one is included.\n"
+}
+
+func amountsTable(money phrase.Money, a api.Agreement) string {
+	rows := [][]string{{"ceiling", limit(money, a.Ceiling)}}
+	for _, e := range a.Earlier {
+		rows = append(rows, []string{"", limit(money, e.Ceiling), "for readings that were measured up to " + words.Time(e.Until)})
+	}
+	rows = append(rows, []string{"used", money.Amount(a.Used)}, []string{"remaining", limit(money, a.Remaining)}, []string{"waiting", money.Amount(a.Waiting)})
+	text := words.Columns(rows, 1)
+	if a.Document != "" {
+		text += "\nSHA-256 of the contract: " + a.Document + "\n"
+	}
+	return text
+}
+
+// meterNotes lists the meters with waiting units, and names the markets in which meters of the pair have no line.
+func meterNotes(a api.Agreement, meters []api.Meter) (text string) {
+	rows, covered := [][]string{{"meter", "waiting units"}}, map[string]bool{}
+	for _, l := range a.Lines {
+		covered[l.Market] = true
+	}
+	for _, m := range meters {
+		if m.Payer != a.Payer || m.Provider != a.Provider {
+			continue
+		}
+		if m.Waiting > 0 {
+			rows = append(rows, []string{m.Meter, unit.Quantity(uint64(m.Waiting), m.Decimals, m.Unit)})
+		}
+		if !covered[m.Market] && m.Until == 0 {
+			text, covered[m.Market] = text+"\nwarning: "+uncovered(a.Name(), m.Market)+"\n", true
+		}
+	}
+	if len(rows) > 1 {
+		text += "\n" + words.Columns(rows)
+	}
+	return text
+}
+
+func uncovered(pair, market string) string {
+	return fmt.Sprintf("%s has no line for market %s, so its meters there get the market's price, without an end or a ceiling.", pair, market)
+}
+
+func limit(money phrase.Money, amount string) string {
+	if amount == "" {
+		return "no limit"
+	}
+	return money.Amount(amount)
+}
+
+// lastDay writes the end of a line as people type it.
+func lastDay(until int64) string {
+	if until == 0 {
+		return "no end"
+	}
+	return dayOrTime(until, -1)
+}
+
+// dayOrTime writes a midnight in UTC as the day that begins then, moved by some days.
+func dayOrTime(ms int64, days int) string {
+	if ms%(24*time.Hour).Milliseconds() != 0 {
+		return words.Time(ms)
+	}
+	return time.UnixMilli(ms).UTC().AddDate(0, 0, days).Format(time.DateOnly)
+}

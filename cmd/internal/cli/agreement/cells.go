@@ -1,0 +1,157 @@
+package agreement
+
+import (
+	"crypto/sha256"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"lukechampine.com/uint128"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/oracle"
+)
+
+// none is the word that removes an end, a ceiling, a document or an account.
+const none = "none"
+
+// line parses the cells of a line. Empty ones give zero.
+func (p *plan) line(d *draft, r row) line {
+	l := line{fsm.AgreementLine{Market: r.cells[marketCell], From: p.instant(d, r, fromCell), Until: p.instant(d, r, untilCell)}, r}
+	m, known := p.markets[l.Market]
+	if !known && (p.node != nil || !oracle.ValidID(l.Market)) {
+		p.problem(r, marketCell, "there is no such market%s", hint(l.Market, slices.Sorted(maps.Keys(p.markets)), "tallyvault market list"))
+	} else if r.has(priceCell) && !r.is(priceCell, "market") {
+		l.UnitPrice = new(p.price(r, m.Unit))
+	}
+	return l
+}
+
+// hint returns the names that a person probably meant, or else another next step.
+func hint(typed string, known []string, otherwise string) string {
+	if similar := words.Similar(typed, known); similar != nil {
+		return "; did you mean " + phrase.List(similar, "or") + "?"
+	}
+	return ": " + otherwise
+}
+
+// price parses a price, with the unit of the row if it has one.
+func (p *plan) price(r row, marketUnit string) uint64 {
+	text := r.cells[priceCell]
+	price, err := words.ParsePrice(text, p.money, marketUnit)
+	if per := r.cells[unitCell]; per != "" {
+		if !strings.Contains(per, "/") && !strings.Contains(per, "per ") {
+			per = "/" + per
+		}
+		number, own := words.SplitQuantity(text)
+		alone, hasUnit := price, strings.Contains(own, "/") || strings.Contains(own, "per ")
+		if err == nil || !hasUnit && (own == "" || strings.EqualFold(own, p.money.Symbol)) {
+			price, err = words.ParsePrice(number+" "+per, p.money, marketUnit)
+		}
+		if err == nil && hasUnit && alone != price {
+			p.problem(r, unitCell, "the price %q has another unit", text)
+		}
+	}
+	if err != nil {
+		p.problem(row{r.line, nil}, priceCell, "%v", err)
+	}
+	p.checkTerms(r, priceCell, fsm.SetAgreement{Lines: []fsm.AgreementLine{{Market: "m", UnitPrice: &price}}})
+	return price
+}
+
+// checkTerms notes a value that is beyond the limits of the rules.
+func (p *plan) checkTerms(r row, cell int, b fsm.SetAgreement) {
+	if b.Payer, b.Provider, b.Version = "p", "p", 1; b.Agreement().Validate() != nil {
+		p.problem(r, cell, "this is more than an agreement can hold")
+	}
+}
+
+// instant parses the start or the end of a line.
+func (p *plan) instant(d *draft, r row, cell int) int64 {
+	read := p.calendar.Begin
+	if cell == untilCell {
+		read = p.calendar.End
+	}
+	switch {
+	case !r.has(cell), cell == untilCell && (r.is(cell, none) || r.is(cell, "no end")):
+		return 0
+	case r.is(cell, "now") && d.inUse:
+		return p.afterSignatures()
+	}
+	at, err := read(r.cells[cell])
+	if err != nil {
+		p.problem(r, cell, "%v", err)
+	}
+	return at
+}
+
+// afterSignatures returns the earliest time that is certain not to be past when a command takes effect: its expiry.
+// It shortens the usual lifetime of a week.
+func (p *plan) afterSignatures() int64 {
+	if !p.c.IsSet("valid-for") {
+		life := "1h"
+		if p.c.Bool("submit") {
+			life = "10m"
+		}
+		_ = p.c.Set("valid-for", life) // it is a duration
+	}
+	at := p.calendar.Now.Add(p.c.Duration("valid-for") + time.Second).Truncate(time.Second).UnixMilli()
+	p.warn("The agreement is in use and cannot be backdated, so \"now\" is %s. All admins must sign until then; --valid-for changes that.", words.Time(at))
+	return at
+}
+
+func (p *plan) ceiling(r row) *fsm.Amount {
+	if r.is(ceilingCell, none) || r.is(ceilingCell, "no limit") {
+		return nil
+	}
+	number, symbol := words.SplitQuantity(r.cells[ceilingCell])
+	minor, err := p.money.Parse(number)
+	switch {
+	case symbol != "" && !strings.EqualFold(symbol, p.money.Symbol):
+		p.problem(r, ceilingCell, "want an amount of %s, or none", p.money.Symbol)
+	case strings.HasPrefix(number, "0") && strings.Trim(number, "0.") == "": // all further units wait
+		return new(fsm.Amount)
+	case err != nil:
+		p.problem(row{r.line, nil}, ceilingCell, "%v", err)
+	default:
+		amount, err := uint128.FromString(minor)
+		if err != nil {
+			amount = uint128.Max
+		}
+		p.checkTerms(r, ceilingCell, fsm.SetAgreement{Lines: []fsm.AgreementLine{{Market: "m"}}, Ceiling: &amount})
+		return &amount
+	}
+	return nil
+}
+
+// document returns the hash of a contract.
+func (p *plan) document(r row) (sum [32]byte) {
+	if r.is(documentCell, none) || envelope.ParseHex(sum[:], strings.ToLower(r.cells[documentCell])) == nil {
+		return sum
+	}
+	hash := sha256.New()
+	file, err := os.Open(p.path(r, documentCell))
+	if err == nil {
+		defer file.Close()
+		_, err = io.Copy(hash, file)
+	}
+	if err != nil {
+		p.problem(r, documentCell, "want the file of the contract, or its SHA-256: %v", err)
+	}
+	return [32]byte(hash.Sum(nil))
+}
+
+// path returns the file that a cell names. Those of a sheet lie beside it.
+func (p *plan) path(r row, cell int) string {
+	if path := r.cells[cell]; filepath.IsAbs(path) || path == flagRow(p.c).cells[cell] {
+		return path
+	}
+	return filepath.Join(filepath.Dir(p.sheet), r.cells[cell])
+}

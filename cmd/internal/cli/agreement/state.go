@@ -1,0 +1,127 @@
+package agreement
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/url"
+	"slices"
+
+	"lukechampine.com/uint128"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
+)
+
+// state is the part of a cluster with which rows are compared.
+type state struct {
+	node    *client.Client // nil if only the genesis is known
+	cluster [16]byte
+
+	roles      map[string]string // by principal
+	coming     map[string]string // the roles that planned or posted commands give
+	owners     map[string]string // by key id
+	markets    map[string]api.MarketRow
+	agreements map[string]fsm.SetAgreement // by name, each with its next version
+	inUse      map[string]bool
+	accounts   map[string]account // by principal
+	posted     map[string]bool    // payloads that wait for signatures, without their headers
+}
+
+func stateOf(g *genesis.Signed) state {
+	s := state{
+		cluster: g.Cluster, roles: map[string]string{}, coming: map[string]string{}, owners: map[string]string{}, markets: map[string]api.MarketRow{},
+		agreements: map[string]fsm.SetAgreement{}, inUse: map[string]bool{}, accounts: map[string]account{}, posted: map[string]bool{},
+	}
+	for _, p := range g.Principals {
+		s.roles[p.Principal], s.owners[envelope.KeyIDOf(p.PublicKey[:]).String()] = p.Role, p.Principal
+	}
+	for _, m := range g.Markets {
+		s.markets[m.Market] = api.MarketRow{Unit: m.Unit, UnitPrice: api.Uint64(m.UnitPrice)}
+	}
+	return s
+}
+
+// read adds the present state. With posted, it also notes the commands that wait for signatures.
+func (s *state) read(ctx context.Context, node *client.Client, posted bool) error {
+	keys, err := shell.FetchKeys(ctx, node, url.Values{"consistency": {"linearizable"}})
+	if err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(keys, func(k api.Key) bool { return k.Role == genesis.RoleAdmin }) {
+		return errors.New("only the key of an admin or an auditor can read all parties")
+	}
+	markets, noMarkets := shell.FetchMarkets(ctx, node)
+	accounts, noAccounts := fetchAccounts(ctx, nil, node)
+	agreements, noAgreements := fetchAgreements(ctx, node, nil)
+	if err := cmp.Or(noMarkets, noAccounts, noAgreements); err != nil {
+		return err
+	}
+	for _, k := range keys {
+		s.roles[k.Principal], s.owners[k.Key] = k.Role, k.Principal
+	}
+	for _, m := range markets {
+		s.markets[m.Market] = m.MarketRow
+	}
+	for _, a := range accounts {
+		s.accounts[a.Principal] = a
+	}
+	for _, a := range agreements {
+		if s.agreements[a.Name()], err = nextVersion(a); err != nil {
+			return err
+		}
+		s.inUse[a.Name()] = a.Used != "0"
+	}
+	if s.node = node; posted {
+		s.readPosted(ctx)
+	}
+	return nil
+}
+
+// nextVersion returns the amendment that changes nothing.
+func nextVersion(a api.Agreement) (b fsm.SetAgreement, err error) {
+	b = fsm.SetAgreement{Payer: a.Payer, Provider: a.Provider, Version: uint64(a.Version) + 1}
+	for _, l := range a.Lines {
+		b.Lines = append(b.Lines, fsm.AgreementLine{Market: l.Market, From: l.From, Until: l.Until, UnitPrice: (*uint64)(l.UnitPrice)})
+	}
+	if a.Ceiling != "" {
+		b.Ceiling = new(fsm.Amount)
+		*b.Ceiling, err = uint128.FromString(a.Ceiling)
+	}
+	if a.Document != "" {
+		err = errors.Join(err, envelope.ParseHex(b.Document[:], a.Document))
+	}
+	return b, err
+}
+
+func (s *state) readPosted(ctx context.Context) {
+	in, _ := s.node.Inbox(ctx) // without it, no command is posted
+	for _, p := range in.Commands {
+		parsed, err := command.Parse(p.Command)
+		if err != nil || len(p.Signers) == 0 || parsed.ThresholdHeader() == nil {
+			continue
+		}
+		*parsed.ThresholdHeader() = fsm.ThresholdHeader{}
+		s.posted[encode(parsed.Body())] = true
+		if b, is := parsed.Body().(*fsm.RegisterPrincipal); is {
+			s.coming[b.Principal] = b.Role
+		}
+	}
+}
+
+// pastPrices returns the prices that a market has had, or was to get. Without an answer it returns none.
+func (s *state) pastPrices(ctx context.Context, market string) (prices []uint64) {
+	if s.node == nil {
+		return nil
+	}
+	changes, _ := client.ReadAll(ctx, s.node, api.GetMarketHistory.Of(market), nil)
+	for _, c := range changes {
+		prices = append(prices, uint64(c.After.UnitPrice), uint64(cmp.Or(c.Before, &c.After).UnitPrice))
+	}
+	return prices
+}
