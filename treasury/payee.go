@@ -1,6 +1,9 @@
 package treasury
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Limits of payees. An address is at most MaxAddress bytes long.
 const (
@@ -77,6 +80,16 @@ func SameAddress(a, b string) bool {
 	return a == b || valid && first == second
 }
 
+// IsRegisteredAddress reports whether a withdrawal may state an address if its owner has registered one. The name beside
+// an IBAN may differ, but cannot bring other digits: somebody who pays by hand could take them for the account.
+func IsRegisteredAddress(stated, registered string) bool {
+	digits := func(text string) string {
+		return string(slices.DeleteFunc([]byte(text), func(c byte) bool { return !isDigit(c) }))
+	}
+	normal, _ := normalizeAddress(registered)
+	return SameAddress(stated, registered) && (digits(stated) == digits(registered) || digits(stated) == digits(normal))
+}
+
 // SetPayoutAddress registers the only address to which a payer or a provider is paid. An empty one removes it.
 // Two accounts may share an address.
 func (b *Book) SetPayoutAddress(account AccountID, address string) *Refusal {
@@ -106,7 +119,7 @@ func (b *Book) PayoutAddress(account AccountID) string {
 
 // checkPayoutAddress refuses another address than the one that a payer or a provider has registered.
 func (b *Book) checkPayoutAddress(account AccountID, address string) *Refusal {
-	if registered, has := b.payoutAddresses.Get(account); has && !SameAddress(address, registered) {
+	if registered, has := b.payoutAddresses.Get(account); has && !IsRegisteredAddress(address, registered) {
 		return refuse(InvalidTarget, Field{"reason", ReasonOtherAddress}, Field{"account", string(account)}, Field{"registered", registered})
 	}
 	return nil

@@ -162,3 +162,23 @@ func TestReferenceSpellings(t *testing.T) {
 	}
 	m.checkInvariants()
 }
+
+// A stolen key cannot put its own account beside the registered IBAN.
+func TestWithdrawalToRegisteredAddress(t *testing.T) {
+	const iban = "DE02 1203 0000 0000 2020 51"
+	m := found(t, 0)
+	m.earn(10)
+	m.refused(m.b.SetPayoutAddress(Provider("sun"), "Sun 24 Ltd, "+iban), "accepted")
+	for address, want := range map[string]bool{
+		"Sun 24 Ltd, " + iban: true, "SUN24 " + iban: true, "Sun Roofs, iban de02120300000000202051": true, iban: true,
+		"Sun 24 Ltd, DE89 3704 0044 0532 0130 00":                false,
+		"was " + iban + ", now DE89 3704 0044 0532 0130 00":      false,
+		"TR33 0006 1005 1978 6457 8413 26, reference " + iban:    false,
+		"account 12345678, routing 021000021, reference " + iban: false,
+	} {
+		_, r := m.b.Withdraw(m.l, m.c, "sun", idOf(address), Provider("sun"), units(1), address)
+		if (r == nil) != want {
+			t.Errorf("%s: %v", address, r)
+		}
+	}
+}
