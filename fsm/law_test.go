@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
 // A random history of valid and invalid commands keeps every law: the accounts of each
@@ -56,7 +57,7 @@ func TestRandomHistories(t *testing.T) {
 // anyCommand draws one command, or nil for a tick.
 func (r *rig) anyCommand(t *rapid.T, sent []*Command) *Command {
 	last := r.m.state.oracle.LastNumber("energy")
-	kinds := []string{"tick", "reading", "reading", "reading", "attest", "attest", "resend", "deposit", "weight", "treasury", "treasury", "treasury"}
+	kinds := []string{"tick", "reading", "reading", "reading", "attest", "attest", "resend", "deposit", "weight", "treasury", "treasury", "treasury", "rules 2", "rules 2"}
 	switch rapid.SampledFrom(kinds).Draw(t, "kind") {
 	case "reading":
 		meter := rapid.SampledFrom([]string{"m-1", "m-2"}).Draw(t, "meter")
@@ -90,11 +91,32 @@ func (r *rig) anyCommand(t *rapid.T, sent []*Command) *Command {
 		})
 	case "treasury":
 		return r.anyTreasury(t)
+	case "rules 2":
+		return r.anyOfRules2(t)
 	case "weight":
 		weight := rapid.Uint64Range(1, 20).Draw(t, "weight")
 		return r.threshold(&SetOracleWeight{OracleWeight: genesis.OracleWeight{Market: "energy", Oracle: "oracle-b", Weight: weight}})
 	}
 	return nil
+}
+
+// anyOfRules2 draws a command of rules 2, or asks for their activation. Agreements have no end and no ceiling here, so all
+// units count; TestRules2AgreeWithTwins has the others.
+func (r *rig) anyOfRules2(t *rapid.T) *Command {
+	if r.m.View().Rules() < rules2 {
+		return r.threshold(&RaiseRules{Rules: rules2, Release: "v1.1.0"})
+	}
+	n := rapid.Uint64Range(0, 3).Draw(t, "number")
+	return r.threshold(rapid.SampledFrom([]any{
+		&SetAgreement{Payer: "city", Provider: "sunny", Version: n, Lines: []AgreementLine{{Market: "energy", From: 1, UnitPrice: new(10 + n)}}},
+		&SetMeters{Meters: []MeterChange{{Meter: "m-1", Highest: new(10_000 * n)}, {Meter: "m-2", Until: new(r.now - int64(n)*hour)}}},
+		&SetAdminRules{Threshold: uint32(n), DelayEpochs: 1},
+		&RevokePrincipal{Principal: []string{"carol", "bob", "windy", "oracle-c"}[n]},
+		&SetAccount{Principal: "sunny", Address: []string{"", "IBAN", "iban", "AT61"}[n]},
+		&Debit{Account: []string{"treasury", "payer/city", "payer/village", "provider/sunny"}[n], Amount: amount(100), Reference: fmt.Sprint("wire ", r.salt), Note: "a fee"},
+		&Recall{Withdrawals: [][32]byte{r.findWithdrawal(treasury.Requested)}},
+		&SetBudget{Amount: amount(500), Epochs: n},
+	}).Draw(t, "command"))
 }
 
 // checkCredits adds up the settlements of every meter from the journal.

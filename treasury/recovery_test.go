@@ -141,3 +141,18 @@ func TestLostPayoutRepeatedAFailedOne(t *testing.T) {
 	m.holds(map[AccountID]uint64{Leaving: 0, Treasury: 930})
 	m.checkInvariants()
 }
+
+// At the limit of owed payouts, a debit that the treasury cannot pay still replaces one.
+func TestDebitAtTheLimitOfOwedPayouts(t *testing.T) {
+	m := found(t, 0)
+	m.b.UseRules(2)
+	for i := range MaxOwedPayouts {
+		m.b.putOwed(lostPayout(Provider("sun"), 2, fmt.Sprint(i)))
+	}
+	_, _, r := m.b.Debit(m.l, m.c, lostPayout(Treasury, 2, "one more"))
+	m.refused(r, "LimitExceeded owed_payouts")
+	effects, replaced, r := m.b.Debit(m.l, m.c, lostPayout(Treasury, 2, "7"))
+	if r != nil || len(effects) > 0 || replaced.Account != Provider("sun") || m.b.SetAside() != units(2) {
+		t.Errorf("%v, effects %v, replaced %+v, %v set aside", r, effects, replaced, m.b.SetAside())
+	}
+}
