@@ -94,9 +94,17 @@
 //	123  add_nodes             threshold   threshold       admins
 //	124  remove_nodes          threshold   threshold       admins
 //	125  set_witnesses         threshold   threshold       admins
+//	126  set_agreement         threshold   threshold       admins, from rules 2 on
+//	127  set_meters            threshold   threshold       admins, from rules 2 on
+//	128  set_admin_rules       threshold   threshold       admins, from rules 2 on
+//	129  revoke_principal      threshold   threshold       admins, from rules 2 on
+//	130  set_account           threshold   threshold       admins, from rules 2 on
+//	131  debit                 threshold   threshold       admins, from rules 2 on
+//	132  recall                threshold   threshold       admins, from rules 2 on
+//	133  set_budget            threshold   threshold       admins, from rules 2 on
 //
 // The table is append-only. A threshold command needs the signatures of several
-// admins; genesis fixes how many. The payload type of a command is
+// admins; genesis or set_admin_rules says how many. The payload type of a command is
 // application/vnd.tallyvault.<name>.v1+json. The payload is one strict JSON object
 // (package strict): the members of the header, then those of the body.
 //
@@ -117,6 +125,35 @@
 // A node that does not know the active number applies no further entry. It stops with an
 // error that names the release it needs, and continues on the same data with that release.
 //
+// # Rules 2
+//
+// Rules 2 add the commands 126 to 133, whose lists count whole or not at all. Package oracle has the
+// rules of agreements and meters, and package treasury those of accounts, debits, recalls and budgets.
+// Three older commands accept more: set_market with epoch 0, attest with six more reasons of
+// exclusions, and payout with terms and without a withdrawal ([PayoutID]).
+//
+// Released programs parse receipts strictly, so no older receipt has a new member, and money moves only
+// with the older kinds. New facts are in the receipt notice: an event and an open list of facts. A notice
+// is in no outcome; [RefSubject] finds it. The activation converts nothing. New tables start empty, and a
+// new field of an older row is written only if it is not zero.
+//
+//	cut       a settlement leaves out units because of an agreement
+//	owed      an account lacks the money for a lost payout or a debit
+//	dropped   such a record was deleted, or a debit of the treasury replaced it
+//	waiting   a command waits for the admins' delay; one of the next four ends that
+//	vetoed    an admin sent a veto with its identity
+//	replaced  a newer command about the same object was accepted
+//	lapsed    too few of its signers can still sign, its rule refuses it now, or a new era began
+//	executed  it took effect; its threshold receipt comes just before
+//
+// set_admin_rules replaces the threshold and the delay, also for later eras. When the threshold falls,
+// commands that were issued before are refused (Expired, threshold_changed). With a delay, set_treasury,
+// set_admin_rules, set_account, debit and set_budget are checked and then wait, also during a pause.
+// Their outcome is accepted, with the height waits_until. The object of a debit is its reference.
+//
+// revoke_principal ends all keys of a principal, unless fewer admins than the threshold would remain
+// (InvalidTransition, last_admins). register_key readmits it.
+//
 // # Order of checks
 //
 // A command is checked in this order, and the first check that fails decides the
@@ -128,7 +165,7 @@
 //     single-signature command: the key has the command's scope.
 //  3. For a single-signature command: the key has the lane, and the nonce is above the
 //     lane's last one by at most 2^20. For a threshold command: it was not decided
-//     before, and enough distinct admins signed it.
+//     before, the threshold has not fallen since it was issued, and enough distinct admins signed it.
 //  4. The command's own rule accepts it.
 //
 // Steps 1 to 3 consume nothing. After step 3 the nonce, or the identity of the
@@ -259,6 +296,8 @@
 //     without a withdrawal records such a payment, and debits the owner's account. If that lacks
 //     the money, the payment is owed: the account pays nothing else until it is debited, or until
 //     record_payout with the result failed deletes the record.
+//   - From rules 2 on, waiting commands lapse, since a veto may be lost. No dispute window ends
+//     until one window has passed since the end of the pause ([View.WindowEnd]).
 //   - The first cut freezes the state, so that later nodes can begin with it.
 //
 // Recovery keys of a majority must sign the file: of the seats at the last final checkpoint,
@@ -320,7 +359,8 @@
 //   - A payload has a maximum length, because JSON allows any white space: 1 KiB, or
 //     4 KiB if it has a short text such as a reason, an address or a reference. Only
 //     commands with lists or long texts (submit_readings, attest, propose, amend,
-//     register_meters, set_house, set_treasury, payout, record_payout, add_nodes and set_witnesses) may fill a frame of 60 KiB. A longer payload is
+//     register_meters, set_house, set_treasury, payout, record_payout, add_nodes, set_witnesses,
+//     set_agreement, set_meters and recall) may fill a frame of 60 KiB. A longer payload is
 //     malformed, and so is one above 4 KiB with more than three quarters of white space.
 //
 // # Snapshots
@@ -389,14 +429,16 @@
 //	disputerules, fines        disputes: bonds, refunds, and fines of providers; disputepayload, disputereceipt
 //	settlementrules            settlements: their money, receipts and releases; settlementsums checks receipts
 //	marketrules                markets, meters, oracle weights and deposits
-//	keys, keyrules, principal  keys and principals, with displayname and providerrules
+//	keys, keyrules, principal  keys and principals, with providerrules
+//	agreementrules             agreements and changes of meters
+//	adminrules                 the threshold, and commands that wait for the delay
 //	members, changes           seats, and changes of the committee, with changerules
 //	witnesses                  the witnesses outside the committee
 //	era                        new nodes continue after a recovery
 //	assetrules, displayname    how people write the money, and the names of members for people
 //	rules, nextrules*          rules by number, and how the committee activates the next ones
-//	treasuryrules              commands of the treasury, with payoutrules and treasuryeffects
-//	outcome, receipt           results of commands and effects, with treasuryreceipt, steptext and facts
+//	treasuryrules              commands of the treasury, with accountrules, payoutrules and treasuryeffects
+//	outcome, receipt           results of commands and effects, with treasuryreceipt, notice and facts
 //	seed                       the secret from which receipts get their salts
 //	state, view                the state, and the state for reading
 //	image, load, snapshot      the state as rows, with memberimage and consistent

@@ -31,6 +31,8 @@
 //	withdrawal       money on its way out of the ledger
 //	payee            a registered recipient outside, with one payment address
 //	reference        the text that identifies a bank transfer
+//	debit            the booking of money that is gone from the bank, or never came
+//	budget           a cap on the executions in any so many consecutive epochs
 //
 // # Accounts
 //
@@ -234,6 +236,8 @@
 //	ExecutionFailed     destination_cap   timelock over: the destination's cap of      retried in the next epoch         nobody
 //	                                      the epoch is used up
 //	ExecutionFailed     above_cap         timelock over: a cap is below the amount     retried, then expired             admins: set_treasury or veto
+//	ExecutionFailed     budget            timelock over: it does not fit a budget      retried in the first epoch in     nobody if that is within
+//	                                                                                   which it fits, or expired         grace; admins: set_budget
 //	ExecutionFailed     four_eyes         timelock over: confirmations are missing     executed with the second one, or  two admins: execute
 //	                                                                                   in the next epoch (see Controls)
 //	ExecutionFailed     content           timelock over: the stored body is not the    expired                           admins: veto, compare digests
@@ -270,7 +274,7 @@
 // These equations hold at every height, and [Book.CheckBalances] verifies them
 // after every Apply:
 //
-//	initial + accrued - executed + compensated = current = treasury + treasury/reserved
+//	initial + accrued - executed + compensated - debited = current = treasury + treasury/reserved
 //	reserved + free = current
 //	leaving = the amounts of all withdrawals that are neither paid nor recalled
 //
@@ -287,7 +291,7 @@
 //	    ^                                      | \-- unknown --> unknown -- paid, failed
 //	    | payout, with another reference       v
 //	    +------------------------------------ failed
-//	requested, failed -- recalled by its owner --> recalled
+//	requested, failed -- recalled by its owner or the committee --> recalled
 //
 // A reference names one payment outside and can never be used again, regardless of case
 // and spaces ([NormalizeReference]). While the result of a payment is unknown, the
@@ -299,6 +303,25 @@
 // If the account lacks the money, the payment is owed. A payer or a provider can then neither withdraw
 // nor be paid out until [Book.Collect] has debited her. A payment to a payee is always owed: the next
 // disbursement of that amount to that payee is paid as soon as it is finalized.
+//
+// # Rules 2
+//
+// Package fsm calls the next four operations only under rules 2.
+//
+//   - [Book.SetPayoutAddress] registers the only address of a payer or a provider. Withdrawals and
+//     payouts to another one are refused (InvalidTarget, other_address; see [IsRegisteredAddress]).
+//     [Book.PayOutAtOnce] pays a registered address without a request (otherwise no_address).
+//   - [Book.RecallAll] recalls withdrawals for their owners. That of a payee becomes the treasury's,
+//     and its amount counts as compensated.
+//   - [Book.Debit] books a withdrawal from request to paid, or as owed. Unlike a lost payout it matches
+//     and recalls no withdrawal, and can be the treasury's. Such a debit replaces an owed payout with
+//     its reference and amount.
+//   - [Book.SetBudget] sets a budget for one destination or for all. It counts from its creation on,
+//     also through changes, and a rollback frees nothing. A change retries waiting payments at once.
+//
+// [Book.UseRules] changes two older rules. The treasury sets aside its owed debits and the owed
+// payouts to payees: a disbursement reserves only money beyond that sum, less one owed payout with its
+// own destination and amount. And a lost payout pays a failed withdrawal only if both have the same address.
 //
 // # Example: a disbursement
 //
@@ -332,8 +355,8 @@
 // big-endian. [Ledger.Load] is its strict inverse.
 //
 // [Book.Image] writes the scalars, rolls (houses as they were at one time),
-// disbursements, votes, follow-ups, spent caps, withdrawals, references, flows and
-// payees.
+// disbursements, votes, follow-ups, spent caps, withdrawals, references, flows, payees,
+// owed payouts, payout addresses and budgets. Debited sums are written only if they are not zero.
 //
 // A content is SHA-256 over the line "tallyvault disbursement v1" and the body in
 // the encoding of a row. Texts follow two bytes with their length, lists two bytes
