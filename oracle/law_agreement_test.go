@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-var histories = flag.Int("histories", 120, "number of seeds of TestAgreementTwin")
+var histories = flag.Int("histories", 150, "number of seeds of TestAgreementTwin")
 
 // history makes the same random calls on three sides: a state, a state that is loaded from its image after
 // every call, and the slow twin. Its time begins at zero and has few milliseconds, so the twin can visit all.
@@ -41,6 +41,9 @@ func (h *history) fail(format string, args ...any) {
 	h.t.Helper()
 	h.t.Fatalf("seed %d, after\n%s\n\n%s", h.seed, strings.Join(h.log, "\n"), fmt.Sprintf(format, args...))
 }
+
+// Fatal lets the helpers of other tests report the seed.
+func (h *history) Fatal(args ...any) { h.fail("%s", fmt.Sprint(args...)) }
 
 func newHistory(t *testing.T, seed uint64, reached map[string]int) *history {
 	h := &history{t: t, seed: seed, r: rand.New(rand.NewPCG(seed, 0)), s: NewState(), amendments: map[string]int{}, slow: &slow{
@@ -89,7 +92,7 @@ func (h *history) someMeter(id string) Meter {
 }
 
 func (h *history) restore() {
-	h.restored = reload(h.t, cmp.Or(h.restored, h.s))
+	h.restored = reload(h, cmp.Or(h.restored, h.s))
 	h.restored.UseRules(2)
 }
 
@@ -149,7 +152,9 @@ func (h *history) step() {
 	case n < 50:
 		h.vote(m)
 	case n < 59:
-		h.amendSome(pick(h, "fund", "fund", "fund", "grid"))
+		for range pick(h, 1, 1, 2) { // sometimes two in one millisecond
+			h.amendSome(pick(h, "fund", "fund", "fund", "grid"))
+		}
 	case n < 74:
 		h.dispute(pick(h, goods...))
 	case n < 82:
@@ -187,8 +192,8 @@ func (h *history) submit(m *slowMeter) {
 	if r.at = h.c.Now; h.oneIn(2) {
 		r.at -= h.r.Int64N(h.c.Now - last.at)
 	}
-	if h.oneIn(12) {
-		r.register -= min(r.register, h.r.Uint64N(40))
+	if h.oneIn(12) || len(m.back) > 0 && m.excluded > 0 && h.oneIn(3) {
+		r.register = last.register - min(last.register, h.r.Uint64N(20))
 	}
 	_, ref := h.call(fmt.Sprintf("submit %+v of %s", r, m.ID), func(s *State) ([]Effect, *Refusal) {
 		claim := SubmitReading{Market: m.Market, Meter: m.ID, Register: r.register, MeasuredAt: r.at, IssuedAt: h.c.Now}
@@ -208,8 +213,8 @@ func (h *history) vote(m *slowMeter) {
 	r, before := m.live[0], h.agreement(m.Payer)
 	a := Attestation{Market: m.Market, Ranges: []Range{{r.number, r.number, RangeHash([]Identity{identity(r.number)})}}}
 	var stated *uint64
-	if h.oneIn(4) {
-		stated = new(pick(h, 0, m.excluded+1, m.excluded+9, m.excluded+40))
+	if h.oneIn(4) || r.register < m.register && h.oneIn(2) {
+		stated = new(pick(h, 0, 0, m.excluded+1, m.excluded+9, m.excluded+40))
 		a.Exclusions = []Exclusion{{r.number, *stated, pick(h, ExcludedStep, ExcludedNotFound, ExcludedSample)}}
 	}
 	fx, ref := h.call(fmt.Sprint("accept ", r.number, " of ", m.ID, a.Exclusions), func(s *State) ([]Effect, *Refusal) {
