@@ -60,6 +60,7 @@ The exit status is 1 if readings were lost or refused.`,
 			&cli.IntFlag{Name: "meters", Value: 10_000, Usage: "number of meters"},
 			&cli.DurationFlag{Name: "for", Value: 15 * time.Second, Usage: "duration of each phase"},
 			&cli.DurationFlag{Name: "settle-every", Usage: "settle a meter's readings of this time together, as in mode batch (default: each by itself)"},
+			&cli.BoolFlag{Name: "agreements", Usage: "activate rules 2, and put all meters under an agreement with a ceiling"},
 			&cli.StringFlag{Name: "profiles", Usage: "`DIR` for CPU and memory profiles of the nodes and of this process"},
 			&cli.IntFlag{Name: "pending", Usage: "continue the first phase until this number of readings is open, instead of --for"},
 			&cli.IntFlag{Name: "leaves", Usage: "settle readings until the journal has this number of leaves, then repeat the first phase"},
@@ -81,7 +82,7 @@ func checkBench(c *cli.Context) error {
 	if len(c.StringSlice("target")) == 0 {
 		return shell.RequireFlags(c, "dir")
 	}
-	for _, flag := range []string{"dir", "nodes", "pending", "leaves", "hold", "settle-every", "failovers"} {
+	for _, flag := range []string{"dir", "nodes", "pending", "leaves", "hold", "settle-every", "failovers", "agreements"} {
 		if c.IsSet(flag) {
 			return shell.Usage("--%s cannot be combined with --target", flag)
 		}
@@ -93,7 +94,7 @@ func runBench(c *cli.Context) error {
 	config := bench.Config{
 		Dir: c.String("dir"), Nodes: c.Int("nodes"), Batch: c.Int("batch"), PerSignature: c.Int("per-signature"), Clients: c.Int("clients"),
 		Meters: c.Int("meters"), For: c.Duration("for"), Profiles: c.String("profiles"), SettleEvery: c.Duration("settle-every"),
-		Pending: c.Int("pending"), Leaves: c.Int("leaves"), Hold: c.Bool("hold"), Failovers: c.Int("failovers"),
+		Pending: c.Int("pending"), Leaves: c.Int("leaves"), Hold: c.Bool("hold"), Failovers: c.Int("failovers"), Agreements: c.Bool("agreements"),
 		Version: format.Release(), Progress: benchProgress(c),
 	}
 	if targets := c.StringSlice("target"); len(targets) > 0 {

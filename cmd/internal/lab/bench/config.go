@@ -35,6 +35,8 @@ type Config struct {
 	// SettleEvery, if set, is the time whose readings of a meter are settled together, as
 	// markets in mode batch do. Otherwise each reading is settled by itself.
 	SettleEvery time.Duration
+	// Agreements activates the newest rules, and puts all meters under an agreement with a ceiling.
+	Agreements bool
 
 	// Target lists API URLs of a running cluster. If set, the bench founds none of its
 	// own.
@@ -141,14 +143,14 @@ func (c *Config) validate() error {
 }
 
 func (c *Config) checkTarget() error {
-	if c.Pending > 0 || c.Leaves > 0 || c.Failovers > 0 {
-		return errors.New("pending readings, leaves and failovers are not for a running cluster")
+	if c.Pending > 0 || c.Leaves > 0 || c.Failovers > 0 || c.Agreements {
+		return errors.New("pending readings, leaves, failovers and agreements are not for a running cluster")
 	}
 	if c.Genesis == nil {
 		return errors.New("a running cluster requires its genesis")
 	}
-	if need := int(c.Genesis.AdminThreshold); len(c.Admins) < need {
-		return fmt.Errorf("%d admin keys were given, the cluster's threshold is %d", len(c.Admins), need)
+	if len(c.Admins) == 0 {
+		return errors.New("a running cluster requires the keys of its admins")
 	}
 	if c.Market == "" {
 		return errors.New("a running cluster requires the id of a market")

@@ -42,7 +42,8 @@ func TestConfig(t *testing.T) {
 		{"target without keys", func(c *Config) {
 			c.Target, c.Market = []string{"https://a"}, "energy"
 			c.Genesis = &genesis.Signed{Genesis: genesis.Genesis{AdminThreshold: 2}}
-		}, 0, "0 admin keys"},
+		}, 0, "requires the keys of its admins"},
+		{"target with agreements", func(c *Config) { c.Target, c.Agreements = []string{"https://a"}, true }, 0, "not for a running cluster"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			config := good()

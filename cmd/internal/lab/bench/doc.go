@@ -25,6 +25,8 @@
 //
 //   - SettleEvery settles a meter's readings of some time together. The clock stops when all
 //     readings are closed, and the processor time includes their settlements.
+//   - Agreements activates the newest rules, and gives the provider and the payer an agreement
+//     with a ceiling. Without it the cluster keeps rules 1.
 //   - Failovers replaces both phases. It kills the leader repeatedly, and measures the time until
 //     another node acknowledges a reading.
 //   - VsEtcd stores the same bytes in an etcd cluster, in turns with phase ingest. The

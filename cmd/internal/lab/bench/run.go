@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
+	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
@@ -88,14 +89,7 @@ func measure(ctx context.Context, c Config, on *cluster, fail context.CancelCaus
 	// Requests go to the leader directly, which orders them in any case.
 	sender.at.Store(int64(leader))
 
-	if !on.ownsNodes() { // checked before anything is registered there
-		if _, err := marketOf(ctx, watchers[leader], c.Market); err != nil {
-			return err
-		}
-	}
-	setup, cancel := context.WithTimeout(ctx, registration)
-	defer cancel()
-	who, err := on.RegisterParties(setup, watchers[leader], "bench")
+	who, err := on.setUp(ctx, watchers[leader], c)
 	if err != nil {
 		return err
 	}
@@ -115,6 +109,13 @@ func measure(ctx context.Context, c Config, on *cluster, fail context.CancelCaus
 	}
 	if err := base.settle(ctx, s); err != nil {
 		return fmt.Errorf("phase settle: %w", err)
+	}
+	if c.Agreements {
+		a, err := client.Read(ctx, watchers[leader], api.GetAgreement.Of(who.Payer, who.Provider), nil)
+		if err != nil {
+			return fmt.Errorf("reading the agreement: %w", err)
+		}
+		s.AgreementUsed = a.Used
 	}
 	if c.Leaves == 0 {
 		return nil

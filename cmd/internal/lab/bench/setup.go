@@ -1,11 +1,14 @@
 package bench
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -19,8 +22,46 @@ const (
 	registration = 5 * time.Minute
 )
 
+// ceiling is that of the agreement. The rules check it for every reading, and no run reaches it.
+const ceiling = 1 << 60
+
+// setUp registers the provider and the payer, with their agreement if the run has one.
+func (s *cluster) setUp(ctx context.Context, node *client.Client, c Config) (p trial.Parties, err error) {
+	ctx, cancel := context.WithTimeout(ctx, registration)
+	defer cancel()
+	if !s.ownsNodes() {
+		err = s.checkTarget(ctx, node, c.Market)
+	} else if c.Agreements {
+		err = trial.ActivateRules(ctx, node, s.SubmitAsAdmins)
+	}
+	if err != nil {
+		return p, err
+	}
+	if p, err = s.RegisterParties(ctx, node, "bench"); err != nil || !c.Agreements {
+		return p, err
+	}
+	return p, s.SubmitAsAdmins(ctx, node, &fsm.SetAgreement{
+		Payer: p.Payer, Provider: p.Provider, Version: 1, Ceiling: &fsm.Amount{Lo: ceiling},
+		Lines: []fsm.AgreementLine{{Market: ingestMarket}, {Market: settleMarket}},
+	})
+}
+
+// checkTarget checks the market and the number of keys before anything is registered in a running cluster. A
+// release with only rules 1 lacks the route for the threshold, and has that of the genesis.
+func (s *cluster) checkTarget(ctx context.Context, node *client.Client, market string) error {
+	rules, err := client.Read(ctx, node, api.GetAdminRules, nil)
+	if err != nil && !client.IsCode(err, string(fsm.NotFound)) {
+		return fmt.Errorf("reading the admins' threshold: %w", err)
+	}
+	if need := cmp.Or(rules.Threshold, s.Genesis.AdminThreshold); len(s.Admins) < int(need) {
+		return fmt.Errorf("%d admin keys were given, the cluster's threshold is %d", len(s.Admins), need)
+	}
+	_, err = marketOf(ctx, node, market)
+	return err
+}
+
 // registerMeters registers a fleet's meters.
-func (s *cluster) registerMeters(ctx context.Context, api *client.Client, p trial.Parties, f *fleet) error {
+func (s *cluster) registerMeters(ctx context.Context, node *client.Client, p trial.Parties, f *fleet) error {
 	var meters []fsm.MeterRow
 	for _, id := range f.ids {
 		meters = append(meters, fsm.MeterRow{
@@ -28,5 +69,5 @@ func (s *cluster) registerMeters(ctx context.Context, api *client.Client, p tria
 			IntervalMs: interval.Milliseconds(), Decimals: decimals, CountsFrom: f.since.UnixMilli(),
 		})
 	}
-	return s.RegisterMeters(ctx, api, f.market, meters)
+	return s.RegisterMeters(ctx, node, f.market, meters)
 }

@@ -40,6 +40,9 @@ type Summary struct {
 	SettledCPU       []NodeCPU `json:"settled_cpu_per_node,omitempty"`
 	SettledDriverCPU float64   `json:"settled_driver_cpu_us,omitempty"`
 
+	// AgreementUsed is the amount that the readings used of their agreement, in minor units.
+	AgreementUsed string `json:"agreement_used,omitempty"`
+
 	// FailoverMs is how long each loss of the leader delayed the next reading.
 	FailoverMs []float64 `json:"failover_ms,omitempty"`
 
@@ -127,6 +130,9 @@ func (s Summary) WriteText(out io.Writer) {
 			say("  %s%s: %.0f µs of processor time for each", n.Node, roleOf(n.Leader), n.CPUUs)
 		}
 		say("  this program, with the oracles' agents: %.0f µs for each", s.SettledDriverCPU)
+	}
+	if s.AgreementUsed != "" {
+		say("  all under an agreement, of which they used %s minor units", s.AgreementUsed)
 	}
 	if s.BytesPerRead > 0 {
 		say("  %.0f bytes on disk per reading", s.BytesPerRead)
