@@ -15,6 +15,8 @@ const oneLine = "one line without control characters or invisible marks"
 // rules says what the cluster accepts: by the member and the reason of a refusal, else by its reason, else by its member.
 var rules = map[string]string{
 	oracle.ReasonMalformedID:    "an id has up to 64 lower-case letters a to z, digits, dots, underscores and hyphens, and begins with a letter",
+	oracle.ReasonOverlap:        "two lines of one market cover the same time; let one end where the other begins",
+	oracle.ReasonMissing:        "a new meter needs it",
 	treasury.ReasonCharacters:   "only the characters of ASCII and the letters of Latin-1 are allowed, such as ä and é, but not ł or €",
 	treasury.ReasonNotAscending: "the list must be in ascending order, with nothing twice",
 	treasury.ReasonTwice:        "it is in the list twice",

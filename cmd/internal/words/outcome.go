@@ -108,7 +108,7 @@ func facts(money phrase.Money, fields map[string]string) string {
 	list := make([]fsm.Field, 0, len(fields))
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		value := fields[name]
-		if name == "line" { // an outcome has only the last line of an agreement
+		if name == "line" || name == "meter" && fields["meters"] != "" { // an outcome has only the last of a list
 			continue
 		}
 		if at, err := strconv.ParseInt(value, 10, 64); err == nil && moments[name] {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -125,12 +126,18 @@ func amountColumns(c *cli.Context, rows [][]string) (right []int) {
 	if money == nil || len(rows) < 2 {
 		return nil
 	}
-	for i, cell := range rows[1] {
-		if strings.HasSuffix(cell, " "+money.Symbol) {
+	for i := range rows[0] {
+		if slices.ContainsFunc(rows[1:], func(row []string) bool { return i < len(row) && isAmount(row[i], *money) }) {
 			right = append(right, i)
 		}
 	}
 	return right
+}
+
+// isAmount reports whether a cell has an amount and nothing else.
+func isAmount(cell string, money phrase.Money) bool {
+	number, has := strings.CutSuffix(cell, " "+money.Symbol)
+	return has && strings.Trim(number, "0123456789,.-+") == ""
 }
 
 // Describer describes commands to the person who signs them. She may be offline: then the text has the

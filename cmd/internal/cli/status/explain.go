@@ -7,6 +7,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -25,6 +26,7 @@ func ExplainCommand() *cli.Command {
    settlement/energy/3    settlement 3 and its money
    tally/energy/17        the votes on reading 17
    roof-1, sunny, city    a meter, provider, payer, oracle, admin or node
+   agreement/city/sunny   the agreement of a payer and a provider
    provider/sunny/held    an account of the ledger
    9c56, 9c56ab12...      a command, payment, withdrawal or key, by the first digits of its id
    receipt/42             the receipt at leaf 42 of the journal
@@ -56,6 +58,11 @@ func explain(c *cli.Context) error {
 	}
 	defer done()
 	e, err := node.Explain(ctx, id)
+	if encoded := payouts.Encode(id); err != nil && encoded != id { // the books have a reference of another alphabet in this form
+		if found, failed := node.Explain(ctx, encoded); failed == nil {
+			e, err = found, nil
+		}
+	}
 	if err != nil {
 		return err
 	}
