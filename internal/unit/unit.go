@@ -86,6 +86,14 @@ func Quantity(n uint64, decimals uint8, market string) string {
 	return phrase.Decimal(n, decimals) + " " + phrase.Escape(market) + Beside(InKWh(Plain(n, decimals), market))
 }
 
+// Cell writes register units in a table: as a bare number, unless people think in another size of the unit.
+func Cell(n uint64, decimals uint8, market string) string {
+	if InKWh("0", market) == "" {
+		return phrase.Decimal(n, decimals)
+	}
+	return Quantity(n, decimals, market)
+}
+
 // PerKWh writes the price of a market's unit for a kWh, such as "0.0812 EUR per kWh" for 8120 minor units. It returns ""
 // unless the unit is a larger size of energy.
 func PerKWh(money phrase.Money, minor uint64, market string) string {

@@ -83,7 +83,7 @@ func New(c Config) (*Agent, error) {
 func (a *Agent) now() time.Time { return a.config.Client.Now() }
 
 // Run attests until ctx ends. It logs and retries problems with nodes. An error
-// means a problem on this machine, or a key that does not belong to an oracle.
+// means a problem on this machine, a key that does not belong to an oracle, or a policy that needs newer rules.
 func (a *Agent) Run(ctx context.Context) error {
 	a.config.Client.BeginAnywhere()
 	if err := a.references.Load(ctx); err != nil {
@@ -95,6 +95,9 @@ func (a *Agent) Run(ctx context.Context) error {
 	}
 	if owner.Role != genesis.RoleOracle {
 		return fmt.Errorf("starting the oracle agent: key %s belongs to %s %s, which cannot attest; use the key of an oracle", owner.Key, owner.Role, owner.Principal)
+	}
+	if err := a.checkRules(ctx); err != nil {
+		return err
 	}
 	a.oracle = owner.Principal
 	var past []Decision
@@ -151,6 +154,23 @@ func (a *Agent) fetchOwner(ctx context.Context) (owner api.Key) {
 	return owner
 }
 
+// checkRules refuses a policy with reasons that the committee does not accept yet. It would refuse each attestation as a whole.
+func (a *Agent) checkRules(ctx context.Context) error {
+	at := slices.IndexFunc(a.config.Policy.Rules, func(r Rule) bool { return r.Exclude != "" })
+	if at < 0 {
+		return nil
+	}
+	var status api.Status
+	a.retry(ctx, "the rules of the committee", func() (err error) {
+		status, err = a.config.Client.Status(ctx)
+		return err
+	})
+	if status.Rules.Active >= 2 || ctx.Err() != nil {
+		return nil //nolint:nilerr // the caller ended it
+	}
+	return fmt.Errorf("starting the oracle agent: exclude in rule %d needs rules 2, and the committee follows rules 1; the admins activate them with tallyvault rules raise", at+1)
+}
+
 // retry repeats a request until it succeeds or ctx ends.
 func (a *Agent) retry(ctx context.Context, what string, request func() error) {
 	for ctx.Err() == nil {
@@ -187,6 +207,7 @@ type marketVoter struct {
 	ahead      *pageAhead        // the page after the one in progress; nil if it was not requested
 	dispute    error             // set by vote if a vote depends on such a base
 	unlogged   []Decision        // decisions that are not on disk yet
+	factsAt    time.Time         // when facts was last emptied
 	facts      map[string]*Facts // by meter; nil for an unregistered one
 	row        api.MarketRow     // the market's parameters
 	rowAt      time.Time         // when they were requested

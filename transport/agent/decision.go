@@ -31,7 +31,7 @@ type Decision struct {
 
 	Base     *api.Base  `json:"base,omitempty" doc:"base of the meter, if it differs from earlier"`
 	Excluded api.Uint64 `json:"excluded,omitempty" doc:"units of the register that do not count"`
-	Cause    string     `json:"cause,omitempty" enum:"rate,step,night,dark" doc:"limit that the newest of these units exceeded"`
+	Cause    string     `json:"cause,omitempty" enum:"rate,step,night,dark,not_found,not_working,duplicate,ineligible,no_evidence,sample" doc:"limit that the newest of these units exceeded, or the finding in exclude"`
 	Jump     api.Uint64 `json:"jump,omitempty" doc:"units that this reading added to them"`
 	Stated   bool       `json:"stated,omitempty" doc:"whether the vote states them"`
 	Doubtful bool       `json:"doubtful,omitempty" doc:"whether the register may be false; the next reading decides"`

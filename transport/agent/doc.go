@@ -120,19 +120,28 @@
 // The physical limits leave room for one step of the register and for the error of
 // the clock that the market allows. This room is the same for one reading and for
 // the last six together. A rate counts for the market's longest gap at most, and for
-// a meter without six movements only for a day, or two of its intervals. So a meter
-// cannot claim the energy of a year with its second reading.
+// a meter without six movements only for a day, two of its intervals, or twice its longest
+// movement. So a meter cannot claim the energy of a year with its second reading. The time
+// since a start that the admins stated counts in full.
+//
+// The admins can change a meter's capacity. The agent reads it again before it votes on a reading
+// above it, and every ten minutes. It does not exclude a jump that the new capacity allows.
+//
+// A rule with exclude states a verifier's finding, such as not_working. The agent accepts the
+// readings of its meters, and excludes all their new units for that reason.
 //
 // A register below one that the agent accepted is rejected once. If the next one
 // confirms it, the accepted one was false, and the committee may have rejected it.
 // Only the base is a firm lower limit.
 //
-// # Refunded units
+// # Refunded and waiting units
 //
-// After a dispute about a false reading the committee lowers the meter's base. The next register may
+// The committee lowers a meter's base after a dispute about a false reading, and by units that wait
+// for room below the ceiling of an agreement. The next register may
 // have the refunded units again or not, and both are plausible. So they are left out of all limits and
 // of the history until the base moves on, and a register may fall by as many without a rejection. If
 // that register jumps beyond a limit nevertheless, the refunded units are excluded with the jump.
+// A reading that repeats the register claims them again, so it is no standstill and no outlier.
 //
 // # Runs
 //

@@ -6,6 +6,7 @@ import (
 	"iter"
 	"math"
 	"math/bits"
+	"slices"
 )
 
 // recent is the number of earlier registers with which the physical limits compare a reading,
@@ -70,7 +71,9 @@ func (s *evaluation) measure() energy {
 	switch doubt := s.doubt(); {
 	case s.Value < last.Value:
 		e = s.fallen(last, doubt)
-	case doubt != nil && doubt.cause != "" && s.Value >= doubt.Value && s.unusual(doubt):
+	case s.limits.Exclude != "":
+		e = energy{total: last.total + s.Value - last.Value, cause: s.limits.Exclude, jump: s.Value - last.Value}
+	case doubt != nil && doubt.cause != "" && s.Value >= doubt.Value && s.unusual(doubt) && !s.cleared(last, doubt):
 		e = s.confirm(last, doubt)
 	default:
 		e = s.grown(last)
@@ -118,6 +121,14 @@ func (s *evaluation) unusual(doubt *pastReading) bool {
 		quiet = quiet || !p.doubtful && p.interval > 0 && s.atNight(p.MeasuredAt-p.interval, p.MeasuredAt)
 	}
 	return quiet
+}
+
+// cleared reports whether a register that rose too fast is plausible now, since the admins have raised the
+// meter's capacity or corrected its start.
+func (s *evaluation) cleared(last, doubt *pastReading) bool {
+	then := *s
+	then.Register = doubt.Register
+	return doubt.cause == causeRate && doubt.Value >= last.Value && then.grown(last).exceeded == nil
 }
 
 // atNight reports whether a limit for the night applies to a period.
@@ -236,5 +247,8 @@ func (m movement) compare(other movement) int {
 
 // describeJump explains an excluded jump.
 func (e energy) describeJump() string {
+	if slices.Contains(Findings(), e.cause) {
+		return fmt.Sprintf("the rule excludes the meter (%s); %d new units do not count, %d in all", e.cause, e.jump, e.total)
+	}
 	return fmt.Sprintf("the register keeps a jump that exceeded a limit (%s); %d units of it do not count, %d in all", e.cause, e.jump, e.total)
 }

@@ -11,7 +11,7 @@ type Reading struct {
 	AcceptedAt   int64     // time of its acceptance in unix ms; 0 if unknown
 	Base         *Register // the meter's base; nil if there is none or it is unknown
 	BaseExcluded uint64    // the meter's excluded total at its base
-	BaseRefunded uint64    // units by which disputes lowered the base
+	BaseRefunded uint64    // units by which disputes or a ceiling lowered the base
 	Facts        Facts
 	Unknown      bool // the node's list of meters lacks the meter
 }
@@ -180,6 +180,10 @@ func (s *evaluation) decide() Verdict {
 		return Verdict{Vote: Accept, Reason: FirstRegister, Explanation: "the meter's first register is within its limits"}
 	case s.Value < s.earlier.Value && s.limits.AllowDecrease:
 		return Verdict{Vote: Accept, Reason: Plausible, Explanation: "the register decreased, which the rule allows"}
+	case s.limits.Exclude != "":
+		return Verdict{Vote: Accept, Reason: Plausible, Explanation: "the register has no new units"}
+	case s.claimsAgain() && s.held() == nil:
+		return Verdict{Vote: Accept, Reason: Plausible, Explanation: "the register is repeated, for units that wait or were refunded"}
 	}
 	for _, limit := range []func(*evaluation) *Verdict{(*evaluation).held, (*evaluation).standstill, (*evaluation).repeats, (*evaluation).outlier} {
 		if v := limit(s); v != nil {
@@ -187,6 +191,12 @@ func (s *evaluation) decide() Verdict {
 		}
 	}
 	return s.compareReference()
+}
+
+// claimsAgain reports whether the reading repeats the register of a base that was lowered. A provider does that to claim
+// units that waited for room below a ceiling, also when the meter has stopped.
+func (s *evaluation) claimsAgain() bool {
+	return s.base != nil && s.base.refunded > 0 && s.Value == s.base.shown()
 }
 
 // physical returns the verdict of the physical limits.

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -17,27 +18,35 @@ import (
 // Facts are what the committee registered about a meter and its market. Zero means unknown.
 type Facts struct {
 	Capacity   uint64 // most register units in an hour
-	Unit       uint64 // register units in one unit of the market
+	Unit       uint64 // register units in one unit of the market, or in a kWh if that is less
 	IntervalMs int64  // expected time between two readings
 	SkewMs     int64  // greatest error of the clock
 	MaxGapMs   int64  // longest time between two readings for which the capacity counts
+	StartedAt  int64  // time of the start that the admins stated, while that is the base
 }
 
 // FactsOf returns the facts about a meter of a market.
 func FactsOf(market api.MarketRow, m api.Meter) Facts {
-	unit := uint64(1)
-	for range m.Decimals {
-		unit *= 10
+	f := Facts{Capacity: uint64(m.Capacity), Unit: 1, IntervalMs: m.IntervalMs, SkewMs: market.SkewMs, MaxGapMs: market.MaxGapMs}
+	size, _ := unit.Power(unit.KWh, market.Unit)
+	for range int(m.Decimals) + min(size, 0) {
+		f.Unit *= 10
 	}
-	return Facts{Capacity: uint64(m.Capacity), Unit: unit, IntervalMs: m.IntervalMs, SkewMs: market.SkewMs, MaxGapMs: market.MaxGapMs}
+	if m.Fresh && m.Base != nil && m.Base.MeasuredAt == m.CountsFrom {
+		f.StartedAt = m.CountsFrom
+	}
+	return f
 }
 
 // maxRowAge is the greatest age of the market's parameters when the agent votes. They can change with
 // each epoch, and oracles that use different ones state different excluded totals.
 const maxRowAge = 10 * time.Second
 
-// fetchFacts requests the market's parameters if they are old, and the registration of the page's
-// meters if it is unknown. A registration never changes. A single node could change a vote with
+// maxFactsAge is the greatest age of a meter's terms, which the admins can change too.
+const maxFactsAge = 10 * time.Minute
+
+// fetchFacts requests the market's parameters if they are old, and the terms of the page's meters if
+// they are unknown or old, or could exclude units. A single node could change a vote with
 // wrong facts, so two nodes must agree on them. With one URL, that node is trusted. The facts of
 // unregistered meters are nil.
 func (w *marketVoter) fetchFacts(ctx context.Context, page []api.Reading) error {
@@ -47,17 +56,52 @@ func (w *marketVoter) fetchFacts(ctx context.Context, page []api.Reading) error 
 		}
 		w.rowAt = now
 	}
-	missing := map[string]bool{}
-	for _, r := range page {
-		if w.facts[r.Meter] == nil {
-			missing[r.Meter] = true
-		}
+	if now := time.Now(); now.Sub(w.factsAt) >= maxFactsAge {
+		clear(w.facts)
+		w.factsAt = now
 	}
+	missing := w.uncertainMeters(page)
 	store := func(id string, facts *Facts) { w.facts[id] = facts }
 	if err := requestTwice(ctx, slices.Sorted(maps.Keys(missing)), w.metersFrom, store); err != nil {
 		return fmt.Errorf("requesting the registration of meters: %w", err)
 	}
 	return nil
+}
+
+// uncertainMeters returns the meters without facts, and those with a reading above their capacity as it was last read.
+// The admins may have raised it since, and excluded units are lost.
+func (w *marketVoter) uncertainMeters(page []api.Reading) map[string]bool {
+	uncertain, newest := map[string]bool{}, map[string]Register{}
+	for _, r := range page {
+		facts := w.facts[r.Meter]
+		if facts == nil || r.Register == nil {
+			uncertain[r.Meter] = true
+			continue
+		}
+		now := Register{uint64(*r.Register), r.MeasuredAt}
+		before, known := newest[r.Meter]
+		if !known {
+			before, known = w.evaluator.registerBefore(r)
+		}
+		if known && aboveRate(distance(now.Value, before.Value), facts.Capacity, min(max(now.MeasuredAt-before.MeasuredAt, 0), dayMs)) {
+			uncertain[r.Meter] = true
+		}
+		newest[r.Meter] = now
+	}
+	return uncertain
+}
+
+// registerBefore returns the last register before a reading that is not doubtful, or else its base.
+func (e *Evaluator) registerBefore(r api.Reading) (before Register, known bool) {
+	if r.Base != nil {
+		before, known = Register{uint64(r.Base.Register + r.Base.Refunded), r.Base.MeasuredAt}, true
+	}
+	if t := e.histories[r.Market+"/"+r.Meter]; t != nil {
+		if p := t.before(r.MeasuredAt); p != nil && p.MeasuredAt > before.MeasuredAt {
+			return p.Register, true
+		}
+	}
+	return before, known
 }
 
 // useRow applies the market's parameters to all meters.

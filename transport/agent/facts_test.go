@@ -15,12 +15,12 @@ import (
 // started after the change.
 func TestFactsFollowTheMarket(t *testing.T) {
 	row := api.MarketRow{Market: "energy", SkewMs: 1000, MaxGapMs: dayMs}
-	meters := 0
+	meters, capacity := 0, api.Uint64(5000)
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var answer any = api.Markets{Markets: []api.Market{{MarketRow: row}}}
 		if r.URL.Path == "/v1/meters" {
 			meters++
-			answer = api.Meters{Meters: []api.Meter{{Meter: "m", Market: "energy", Capacity: 5000}}}
+			answer = api.Meters{Meters: []api.Meter{{Meter: "m", Market: "energy", Capacity: capacity}}}
 		}
 		_ = json.NewEncoder(w).Encode(answer)
 	}))
@@ -34,7 +34,7 @@ func TestFactsFollowTheMarket(t *testing.T) {
 	t.Cleanup(c.Close)
 	w := voterWith(10)
 	w.agent.config.Client, w.facts = c, map[string]*Facts{}
-	page := []api.Reading{reading(1, 1010, 100)}
+	page := []api.Reading{reading(1, 1010, quarter)}
 	fetch := func(want Facts) {
 		t.Helper()
 		if err := w.fetchFacts(t.Context(), page); err != nil {
@@ -54,4 +54,11 @@ func TestFactsFollowTheMarket(t *testing.T) {
 	if meters != 1 {
 		t.Errorf("%d requests for meters, want 1", meters)
 	}
+	// A raised capacity is read before it matters, and a lowered one after some time.
+	capacity, want.Capacity, page = 9000, 9000, []api.Reading{reading(1, 3000, quarter)}
+	fetch(want)
+	capacity = 8500
+	fetch(want)
+	w.factsAt, want.Capacity = w.factsAt.Add(-maxFactsAge), 8500
+	fetch(want)
 }

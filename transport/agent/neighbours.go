@@ -57,7 +57,7 @@ func (n *neighbours) add(c Reading) {
 		i, _ := slices.BinarySearch(n.ids, c.Meter)
 		n.ids = slices.Insert(n.ids, i, c.Meter)
 		if c.Base != nil {
-			rows = append(rows, *c.Base)
+			rows = append(rows, Register{c.Base.Value + c.BaseRefunded, c.Base.MeasuredAt})
 		}
 	}
 	i, found := slices.BinarySearchFunc(rows, c.MeasuredAt, byTime)

@@ -6,6 +6,7 @@ import (
 	"math/bits"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/oracle"
 )
 
 // The reason codes with which an attestation excludes units.
@@ -15,6 +16,11 @@ const (
 	causeNight = "night"
 	causeDark  = "dark"
 )
+
+// Findings returns the reasons for which a verifier excludes units. The committee accepts them from rules 2 on.
+func Findings() []string {
+	return []string{oracle.ExcludedNotFound, oracle.ExcludedNotWorking, oracle.ExcludedDuplicate, oracle.ExcludedIneligible, oracle.ExcludedNoEvidence, oracle.ExcludedSample}
+}
 
 // exclusionCauses has the physical limits. All others only reject.
 var exclusionCauses = map[Reason]string{AboveRate: causeRate, AboveStep: causeStep, AtNight: causeNight, InTheDark: causeDark}
@@ -107,20 +113,25 @@ func (s *evaluation) ratePerHour() uint64 {
 }
 
 // longestGap is the longest time between two readings for which a rate counts. Nothing is known
-// about the use of a new meter, so it cannot claim the energy of many days at once.
+// about the use of a new meter, so it cannot claim the energy of many days at once,
+// unless the admins stated its start or it has been read so rarely before.
 func (s *evaluation) longestGap() int64 {
 	gap := int64(math.MaxInt64 / maxRun)
 	if s.Facts.MaxGapMs > 0 {
 		gap = s.Facts.MaxGapMs
 	}
-	if len(s.moved) < recent {
-		gap = min(gap, max(dayMs, 2*s.Facts.IntervalMs))
+	if len(s.moved) >= recent || s.Facts.StartedAt != 0 && s.base != nil && s.base.MeasuredAt == s.Facts.StartedAt {
+		return gap
 	}
-	return gap
+	usual := s.Facts.IntervalMs
+	for _, m := range s.moved {
+		usual = max(usual, m.interval)
+	}
+	return min(gap, max(dayMs, 2*usual))
 }
 
 // resolution is the step of the register: the greatest power of ten that divides its recent
-// values, and at most one unit of the market.
+// values, and at most [Facts.Unit].
 func (s *evaluation) resolution() uint64 {
 	step := max(s.Facts.Unit, 1)
 	divide := func(value uint64) {

@@ -44,7 +44,7 @@ const (
 func Reasons() []ReasonMeaning {
 	return []ReasonMeaning{
 		{Plausible, "", "within all limits of the rule"},
-		{Excluded, "", "the register keeps a jump that was rejected before; the jump does not count"},
+		{Excluded, "", "the register keeps a jump that was rejected before, or the rule has exclude; these units do not count"},
 		{FirstRegister, "", "the meter's first register, within min_register and max_register; there is no earlier one to compare it with"},
 		{NoRule, "", "no rule matches; the policy's default decides"},
 		{UnknownMeter, "", "the node's list of meters lacks the meter"},
@@ -75,7 +75,7 @@ type Verdict struct {
 	Explanation string // the same as a sentence
 
 	Excluded uint64 // the meter's excluded total with this reading
-	Cause    string // reason code of its newest exclusion: rate, step, night or dark
+	Cause    string // reason code of its newest exclusion: rate, step, night, dark or one of [Findings]
 	Jump     uint64 // units that this reading adds to the total
 	Stated   bool   // the vote states the total
 	Doubtful bool   // the register may be false; the next reading shows whether it stays

@@ -22,7 +22,7 @@ func (s *evaluation) describe() pastReading {
 	}
 	p.interval = s.MeasuredAt - from.MeasuredAt
 	p.added = s.counted - min(s.counted, from.counted())
-	if p.added > from.refunded { // otherwise the register has fallen back
+	if p.added >= from.refunded { // otherwise the register has fallen back
 		p.added -= from.refunded
 	}
 	if last == nil {

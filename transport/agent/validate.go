@@ -79,6 +79,7 @@ func (r Rule) inspect(in *validation, at jsontext.Pointer) {
 		in.require(*r.MinRegister <= *r.MaxRegister, at+"/min_register", "%d is above max_register %d", *r.MinRegister, *r.MaxRegister)
 	}
 	in.require(r.MaxStaleness >= 0, at+"/max_staleness", "a duration must not be negative")
+	in.require(r.Exclude == "" || slices.Contains(Findings(), r.Exclude), at+"/exclude", "expected one of %s, found %q", strings.Join(Findings(), ", "), r.Exclude)
 	if s := r.Site; s != nil {
 		in.require(s.Latitude >= -90 && s.Latitude <= 90, at+"/site/latitude", "expected -90 to 90 degrees, found %v", s.Latitude)
 		in.require(s.Longitude >= -180 && s.Longitude <= 180, at+"/site/longitude", "expected -180 to 180 degrees, found %v", s.Longitude)

@@ -26,6 +26,9 @@ func dispute(b *fsm.Dispute) []string {
 	}
 	lines = append(lines, "Only the difference is disputed and stays held. A provider or payer deposits a bond for each settlement:",
 		"1 % of the disputed price, and at least the dispute_bond of the market (tallyvault market show).")
+	if b.Reason == oracle.WronglyExcluded {
+		lines = append(lines, "A settlement with the price of an agreement takes no bond for this reason.")
+	}
 	return withNote(lines, b.Note)
 }
 

@@ -1,7 +1,6 @@
 package words
 
 import (
-	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -9,27 +8,6 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
-
-var errRegister = errors.New("want digits with at most one decimal point, like 1234.5")
-
-// ParseRegister reads a decimal number of whole units as register units. More
-// digits than the meter has are refused unless they are zeros: rounding a
-// register is not for this program to decide.
-func ParseRegister(text string, decimals uint8) (uint64, error) {
-	whole, fraction, _ := strings.Cut(text, ".")
-	if whole == "" || strings.Trim(whole+fraction, "0123456789") != "" || strings.HasSuffix(text, ".") {
-		return 0, fmt.Errorf("register %q: %w", text, errRegister)
-	}
-	kept := strings.TrimRight(fraction, "0")
-	if len(kept) > int(decimals) {
-		return 0, fmt.Errorf("register %q has more than the %d decimals of its meter", text, decimals)
-	}
-	n, err := strconv.ParseUint(whole+kept+strings.Repeat("0", int(decimals)-len(kept)), 10, 64)
-	if err != nil {
-		return 0, fmt.Errorf("register %q does not fit 64 bits in units of 10^-%d", text, decimals)
-	}
-	return n, nil
-}
 
 // Time writes unix milliseconds in UTC.
 func Time(ms int64) string {

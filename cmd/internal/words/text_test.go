@@ -24,7 +24,7 @@ func TestRegister(t *testing.T) {
 		{"18446744073.709551615", 9, 1<<64 - 1, "18,446,744,073.709551615"},
 	}
 	for _, test := range tests {
-		got, err := ParseRegister(test.text, test.decimals)
+		got, err := ParseQuantity(test.text, "kWh", test.decimals)
 		if err != nil || got != test.units {
 			t.Errorf("%s with %d decimals: %d, %v; want %d", test.text, test.decimals, got, err, test.units)
 		}
@@ -33,7 +33,7 @@ func TestRegister(t *testing.T) {
 		}
 	}
 	for _, bad := range []string{"", ".", ".5", "5.", "1,5", "1.2.3", "-1", "+1", "1e3", " 1", "0.0001", "18446744073709551616"} {
-		if n, err := ParseRegister(bad, 3); err == nil {
+		if n, err := ParseQuantity(bad, "kWh", 3); err == nil {
 			t.Errorf("%q was read as %d", bad, n)
 		}
 	}
@@ -49,7 +49,7 @@ func TestRegisterRoundTrip(t *testing.T) {
 				text += string(r)
 			}
 		}
-		if got, err := ParseRegister(text, decimals); err != nil || got != units {
+		if got, err := ParseQuantity(text, "kWh", decimals); err != nil || got != units {
 			t.Fatalf("%d became %s became %d, %v", units, text, got, err)
 		}
 	})

@@ -194,7 +194,7 @@ func planImport(ctx context.Context, c *cli.Context, node *client.Client, file i
 		if named[i].wrong != "" {
 			continue
 		}
-		named[i].decimals = m.Decimals
+		named[i].meter = m
 		decimals, err := intake.Decimals(d.market.Unit, m.Decimals)
 		if err != nil {
 			return d, err
@@ -207,6 +207,7 @@ func planImport(ctx context.Context, c *cli.Context, node *client.Client, file i
 		if err != nil {
 			return d, err
 		}
+		named[i].leftOut = cutAtLimits(&plan, m)
 		named[i].warnings = warnings(plan, m)
 		d.plans = append(d.plans, plan)
 	}

@@ -16,12 +16,29 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
 )
 
 // writeMeters writes a file for meter register, so that no one has to type the meters of a
 // large file. The capacity is twice the highest power in the file, but no less than
 // a small connection has; people should check it.
 func writeMeters(c *cli.Context, named []NamedSeries, file intervals.File) error {
+	counted, err := UnitOf(c, c.String("market"))
+	if err != nil {
+		return err
+	}
+	if counted == "" && c.String("market") == "energy" {
+		counted = unit.KWh
+	}
+	size, isEnergy := unit.Power(unit.KWh, counted)
+	if !isEnergy {
+		return shell.WithAdvice(fmt.Errorf("--meters-out: market %s is not known to count energy", c.String("market")),
+			"The decimals depend on its unit: give --genesis, and --key for a market that was added later.")
+	}
+	titles := slices.Clone(MeterColumns)
+	if size != 0 || !c.IsSet("genesis") {
+		titles[slices.Index(titles, "capacity")] = "capacity (kW)"
+	}
 	told := map[string]intervals.MeterSummary{}
 	for _, m := range file.Summary.Meters {
 		told[m.ID] = m
@@ -31,7 +48,8 @@ func writeMeters(c *cli.Context, named []NamedSeries, file intervals.File) error
 	for _, n := range named {
 		m := told[n.Series.ID]
 		interval := cmp.Or(file.Summary.Interval, time.Duration(m.To-m.From)*time.Millisecond)
-		rows = append(rows, []string{n.ID, c.String("provider"), c.String("payer"), capacityFor(m.PeakW), interval.String(), strconv.Itoa(decimalsOf(m.KWh))})
+		decimals := min(decimalsOf(m.KWh)-size, intervals.MaxDecimals)
+		rows = append(rows, []string{n.ID, c.String("provider"), c.String("payer"), capacityFor(m.PeakW), interval.String(), strconv.Itoa(decimals)})
 		from = min(from, m.From)
 	}
 	path, part := c.String("meters-out"), 0
@@ -41,7 +59,7 @@ func writeMeters(c *cli.Context, named []NamedSeries, file intervals.File) error
 			path = fmt.Sprintf("%s-%d%s", strings.TrimSuffix(c.String("meters-out"), ending), part, ending)
 		}
 		var text bytes.Buffer
-		sheet := table.Sheet{Rows: slices.Concat([][]string{MeterColumns}, some), Numbers: []string{"capacity", "decimals"}, Unmarked: true}
+		sheet := table.Sheet{Rows: slices.Concat([][]string{titles}, some), Numbers: []string{"capacity", "capacity (kW)", "decimals"}, Unmarked: true}
 		if err := sheet.Write(&text, path); err != nil {
 			return err
 		}
@@ -51,7 +69,7 @@ func writeMeters(c *cli.Context, named []NamedSeries, file intervals.File) error
 		shell.PrintMessage(c, "Wrote %s. Check the capacities, then run: tallyvault meter register --file %s --market %s --counts-from %s --key FILE --post\n",
 			path, phrase.Quote(path), phrase.Quote(c.String("market")), phrase.Quote(time.UnixMilli(from).UTC().Format(time.RFC3339)))
 	}
-	shell.PrintMessage(c, "With that --counts-from, all energy of this file is paid. Name a later time if the payer owes less: it cannot change afterwards.\n")
+	shell.PrintMessage(c, "With that --counts-from, all energy of this file is paid. Name a later time if the payer owes less: it is fixed once a reading is credited.\n")
 	return nil
 }
 

@@ -14,15 +14,18 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 // NamedSeries is a meter of the file with its id in the cluster.
 type NamedSeries struct {
 	ID     string
 	Series intervals.Series
-	// decimals of the register and the reason why nothing can be sent, from the cluster
-	decimals uint8
+	// from the cluster: the meter, the reason why nothing can be sent, and the reasons why a part is not
+	meter    api.Meter
 	wrong    string
+	leftOut  []string
 	warnings []string
 }
 
@@ -116,6 +119,7 @@ type importedMeter struct {
 
 	Wrong    string       `json:"wrong,omitempty"`
 	Warnings []string     `json:"warnings,omitempty"`
+	LeftOut  []string     `json:"left_out,omitempty"`
 	Mark     *intake.Mark `json:"mark,omitempty"`
 	ToSend   *int         `json:"to_send,omitempty"`
 	There    int          `json:"there,omitempty"`
@@ -123,7 +127,7 @@ type importedMeter struct {
 	Future   int          `json:"future,omitempty"`
 	Torn     *gap         `json:"torn,omitempty"`
 
-	decimals uint8
+	meter api.Meter
 }
 
 type gap struct {
@@ -177,7 +181,7 @@ func newImported(file intervals.File, named []NamedSeries, plans map[string]inta
 func meterOf(n NamedSeries, m intervals.MeterSummary) importedMeter {
 	out := importedMeter{
 		Meter: n.ID, Name: m.Name, Direction: string(m.Direction), Values: m.Rows, From: m.From, To: m.To, KWh: m.KWh, DayKWh: m.DayKWh, Unit: string(m.Unit), Kind: string(m.Kind),
-		PeakW: m.PeakW, Gaps: m.GapCount, Missing: m.Missing.Seconds(), Qualities: m.Qualities, Wrong: n.wrong, Warnings: n.warnings, decimals: n.decimals,
+		PeakW: m.PeakW, Gaps: m.GapCount, Missing: m.Missing.Seconds(), Qualities: m.Qualities, Wrong: n.wrong, Warnings: n.warnings, LeftOut: n.leftOut, meter: n.meter,
 	}
 	for _, g := range m.Gaps {
 		out.GapList = append(out.GapList, gap(g))
@@ -212,6 +216,7 @@ func (i imported) wrong() []string {
 		if m.Wrong != "" {
 			list = append(list, m.Wrong)
 		}
+		list = append(list, m.LeftOut...)
 		if m.Future > 0 {
 			list = append(list, fmt.Sprintf("meter %s: %d intervals end in the future and are not sent; is the time zone right?", m.Meter, m.Future))
 		}
@@ -256,7 +261,7 @@ func (i imported) show(c *cli.Context) error {
 		if i.asked {
 			mark, toSend := "-", "-"
 			if m.Mark != nil {
-				mark = phrase.Decimal(m.Mark.Register, m.decimals) + " at " + words.Time(m.Mark.MeasuredAt)
+				mark = unit.Cell(m.Mark.Register, m.meter.Decimals, m.meter.Unit) + " at " + words.Time(m.Mark.MeasuredAt)
 			}
 			if m.ToSend != nil {
 				toSend = fmt.Sprint(*m.ToSend)

@@ -8,25 +8,60 @@ import (
 	"sort"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
+
+// cutAtLimits takes the readings out of a plan that the meter no longer accepts. It names these, and intervals before its start.
+func cutAtLimits(p *intake.Plan, m api.Meter) (leftOut []string) {
+	if p.Covered > 0 && intake.AtStart(m) {
+		leftOut = append(leftOut, fmt.Sprintf("meter %s starts at %s, so %s from before that %s not sent", m.Meter, words.Time(m.CountsFrom),
+			phrase.Count(uint64(p.Covered), "interval"), phrase.Verb(uint64(p.Covered), "is", "are")))
+		p.Covered = 0
+	}
+	retired := func(r intake.Reading) bool { return m.Until != 0 && r.MeasuredAt > m.Until }
+	n := slices.IndexFunc(p.Readings, func(r intake.Reading) bool { return retired(r) || m.Highest != 0 && r.Register > uint64(m.Highest) })
+	if n < 0 {
+		return leftOut
+	}
+	from := p.Readings[max(n-1, 0)].Register
+	if n == 0 && p.Mark != nil {
+		from = p.Mark.Register
+	}
+	lost := fmt.Sprintf("%s with %s", phrase.Count(uint64(len(p.Readings)-n), "reading"), unit.Quantity(p.Readings[len(p.Readings)-1].Register-from, m.Decimals, m.Unit))
+	why := fmt.Sprintf("meter %s may show at most %s. Not sent: %s. The admins can raise the limit: tallyvault meter set --meter %s --highest REGISTER",
+		m.Meter, unit.Quantity(uint64(m.Highest), m.Decimals, m.Unit), lost, phrase.Quote(m.Meter))
+	if retired(p.Readings[n]) {
+		why = fmt.Sprintf("meter %s is retired since %s. Not sent: %s. If it was moved, import the file for its successor, with --meter %s",
+			m.Meter, words.Time(m.Until), lost, phrase.Quote(p.Name+"=SUCCESSOR"))
+	}
+	p.Readings = p.Readings[:n]
+	return append(leftOut, why)
+}
 
 // warnings names the readings of a plan that the cluster will reject.
 func warnings(p intake.Plan, m api.Meter) (list []string) {
 	if n := sort.Search(len(p.Readings), func(i int) bool { return p.Readings[i].MeasuredAt >= m.CountsFrom-m.IntervalMs }); m.Base == nil && n > 0 {
 		energy := p.Readings[min(n, len(p.Readings)-1)].Register - p.Readings[0].Register
-		list = append(list, fmt.Sprintf("meter %s counts from %s on. Its %s from before that will be rejected, and %s %s never paid, unless the oracles have observed its register themselves",
-			m.Meter, words.Time(m.CountsFrom), phrase.Count(uint64(n), "reading"), phrase.Decimal(energy, m.Decimals), m.Unit))
+		list = append(list, fmt.Sprintf("meter %s counts from %s on. Its %s from before that will be rejected, and %s never paid, unless the oracles have observed its register themselves",
+			m.Meter, words.Time(m.CountsFrom), phrase.Count(uint64(n), "reading"), unit.Quantity(energy, m.Decimals, m.Unit)))
+	}
+	if p.Skipped != nil && intake.AtStart(m) {
+		list = append(list, fmt.Sprintf("meter %s starts at %s, and the file at %s. The energy between them is not in its readings", m.Meter, words.Time(m.CountsFrom), words.Time(p.Skipped.To)))
+	}
+	if size, _ := unit.Power(unit.KWh, m.Unit); size < 0 && int(m.Decimals)+size < intervals.DefaultDecimals {
+		list = append(list, fmt.Sprintf("meter %s counts steps of %s, so less than that at the end of the file is not counted", m.Meter, unit.Quantity(1, m.Decimals, m.Unit)))
 	}
 	for i := 1; i < len(p.Readings); i++ {
 		const tolerated = 3_600_000 * 10 / 12 // ms in which a meter may count the capacity of an hour
 		before, r := p.Readings[i-1], p.Readings[i]
 		if times(r.Register-before.Register, tolerated).Cmp(times(uint64(m.Capacity), r.MeasuredAt-before.MeasuredAt)) > 0 {
-			return append(list, fmt.Sprintf("meter %s counts more than its capacity of %s %s an hour, first at %s. Such readings will be rejected: is the unit of the file right?",
-				m.Meter, phrase.Decimal(uint64(m.Capacity), m.Decimals), m.Unit, words.Time(r.MeasuredAt)))
+			return append(list, fmt.Sprintf("meter %s counts more than its capacity of %s an hour, first at %s. Such readings will be rejected: is the unit of the file right?",
+				m.Meter, unit.Quantity(uint64(m.Capacity), m.Decimals, m.Unit), words.Time(r.MeasuredAt)))
 		}
 	}
 	return list

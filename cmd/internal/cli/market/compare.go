@@ -6,6 +6,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -25,7 +26,7 @@ func Compare(c *cli.Context, e envelope.Envelope) {
 		return
 	}
 	var text string
-	err = askOnce(c, func(ctx context.Context, node *client.Client) (err error) {
+	err = importer.AskOnce(c, func(ctx context.Context, node *client.Client) (err error) {
 		text, err = compare(ctx, node)
 		return err
 	})

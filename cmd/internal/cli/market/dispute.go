@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +15,8 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -54,16 +57,17 @@ func numberedNames(c *cli.Context, what string) (market string, numbers []uint64
 }
 
 func disputeListCommand() *cli.Command {
+	var units map[string]string
 	return shell.MoneyListCommand("list", "disputes: the open ones, or those that have ended", "tallyvault dispute list --market energy",
 		[]cli.Flag{&cli.StringFlag{Name: "market", Usage: "only those of the market with this `ID`"}, &cli.BoolFlag{Name: "ended", Usage: "those that have ended, the newest first"}},
 		func(ctx context.Context, c *cli.Context, node *client.Client) ([]api.Dispute, error) {
-			if c.IsSet("market") {
+			var err error
+			if units, err = marketUnits(ctx, node); err == nil && c.IsSet("market") {
 				return shell.FetchDisputes(ctx, node, c.String("market"), c.Bool("ended"))
 			}
-			markets, err := shell.FetchMarkets(ctx, node)
 			list := []api.Dispute{}
-			for _, m := range markets {
-				more, failed := shell.FetchDisputes(ctx, node, m.Market, c.Bool("ended"))
+			for _, market := range slices.Sorted(maps.Keys(units)) {
+				more, failed := shell.FetchDisputes(ctx, node, market, c.Bool("ended"))
 				list, err = append(list, more...), errors.Join(err, failed)
 			}
 			return list, err
@@ -73,7 +77,7 @@ func disputeListCommand() *cli.Command {
 			others := slices.DeleteFunc(d.Agreed, func(party string) bool { return party == d.Opener })
 			return []string{
 				fmt.Sprintf("%s/%d", d.Market, d.Number), fmt.Sprintf("%s/%d", d.Market, d.Settlement), d.Meter, d.Opener,
-				phrase.Decimal(uint64(d.Units), d.Decimals), money.Amount(d.Gross), d.Status, strings.Join(others, ", "), fmt.Sprint(uint64(d.Ends)),
+				unit.Cell(uint64(d.Units), d.Decimals, units[d.Market]), money.Amount(d.Gross), d.Status, strings.Join(others, ", "), fmt.Sprint(uint64(d.Ends)),
 			}
 		})
 }
@@ -114,21 +118,28 @@ func disputeShow(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return shell.Printf(c, "%s\n%s", disputeText(money, *e.Dispute), shell.Explanation(money, e))
+	units, err := marketUnits(ctx, node)
+	if err != nil {
+		return err
+	}
+	return shell.Printf(c, "%s\n%s", disputeText(money, *e.Dispute, units[market]), shell.Explanation(money, e))
 }
 
 // disputeText describes a dispute for those who decide it.
-func disputeText(money phrase.Money, d api.Dispute) string {
+func disputeText(money phrase.Money, d api.Dispute, counted string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Dispute %s/%d, opened by %s on %s: %s.\n", d.Market, d.Number, d.Opener, words.Time(d.OpenedAt), words.DisputeReason(d.Reason))
 	fmt.Fprintf(&b, "  Settlement %s/%d of meter %s: %s pays %s.\n", d.Market, d.Settlement, d.Meter, d.Payer, d.Provider)
-	fmt.Fprintf(&b, "  Disputed: %s units for %s. Bond: %s.\n", phrase.Decimal(uint64(d.Units), d.Decimals), money.Amount(d.Gross), money.Amount(d.Bond))
+	fmt.Fprintf(&b, "  Disputed: %s for %s. Bond: %s.\n", unitsText(uint64(d.Units), d.Decimals, counted), money.Amount(d.Gross), money.Amount(d.Bond))
+	if d.Reason == oracle.WronglyExcluded && d.Bond == "0" && d.Opener == d.Provider {
+		b.WriteString("  A claim of excluded units needs no bond under an agreement. If it is upheld, units above the ceiling wait.\n")
+	}
 	if d.Note != "" {
 		fmt.Fprintf(&b, "  %s says: %s\n", d.Opener, phrase.Escape(d.Note))
 	}
 	if d.Status != fsm.DisputeOpen {
-		fmt.Fprintf(&b, "  It was %s on %s by %s: %s units upheld, refund %s, fine %s.\n", d.Status, words.Time(d.EndedAt), d.EndedBy,
-			phrase.Decimal(uint64(d.Upheld), d.Decimals), money.Amount(d.Refund), money.Amount(d.Fine))
+		fmt.Fprintf(&b, "  It was %s on %s by %s: %s upheld, refund %s, fine %s.\n", d.Status, words.Time(d.EndedAt), d.EndedBy,
+			unitsText(uint64(d.Upheld), d.Decimals, counted), money.Amount(d.Refund), money.Amount(d.Fine))
 		if d.BondLost {
 			fmt.Fprintf(&b, "  The other party got the bond of %s, since less than half of the units were upheld.\n", money.Amount(d.Bond))
 		}

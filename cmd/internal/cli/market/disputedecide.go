@@ -7,7 +7,6 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -50,7 +49,7 @@ opener's bond goes to the other party.
 		Flags: signing.ThresholdFlags(
 			&cli.BoolFlag{Name: "uphold", Usage: "the opener is right"},
 			&cli.BoolFlag{Name: "dismiss", Usage: "the opener is wrong"},
-			&cli.StringFlag{Name: "upheld", Usage: "disputed `UNITS` about which the opener is right, such as 12.5 (only for a single dispute)"},
+			&cli.StringFlag{Name: "upheld", Usage: "disputed `UNITS` about which the opener is right, such as 12.5 or 12.5kWh (only for a single dispute)"},
 			&cli.StringFlag{Name: "reason", Usage: "correct the opener's reason: false_reading or not_owed"},
 			&cli.StringFlag{Name: "note", Usage: "one line about the reasons; it is public to the parties"},
 		),
@@ -90,8 +89,8 @@ func disputeResolve(c *cli.Context) error {
 		case c.Bool("uphold"):
 			upheld = uint64(d.Units)
 		case c.IsSet("upheld"):
-			if upheld, err = words.ParseRegister(c.String("upheld"), d.Decimals); err != nil {
-				return shell.Usage("--upheld: %v", err)
+			if upheld, err = typedQuantity(ctx, node, "--upheld", c.String("upheld"), market, d.Decimals); err != nil {
+				return err
 			}
 		}
 		b.Resolutions = append(b.Resolutions, fsm.Resolution{Dispute: uint64(d.Number), Upheld: upheld, Reason: c.String("reason")})
@@ -119,13 +118,17 @@ func showDisputes(ctx context.Context, c *cli.Context, node *client.Client, mark
 	if err != nil {
 		return nil, err
 	}
+	units, err := marketUnits(ctx, node)
+	if err != nil {
+		return nil, err
+	}
 	var list []api.Dispute
 	for _, n := range numbers {
 		d, err := shell.OneDispute(ctx, node, market, n)
 		if err != nil {
 			return nil, err
 		}
-		shell.PrintMessage(c, "%s\n", disputeText(money, d))
+		shell.PrintMessage(c, "%s\n", disputeText(money, d, units[market]))
 		list = append(list, d)
 	}
 	return list, nil

@@ -3,7 +3,6 @@ package market
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -11,7 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -38,7 +37,7 @@ Revoke the key before.
 
    tallyvault dispute open --signed-by 9c56... --since '2h ago' --key ann.key --genesis genesis.json`,
 		Flags: append([]cli.Flag{
-			&cli.StringFlag{Name: "owed", Usage: "`UNITS` that are owed for the settlement, a number in the unit of the market such as 12.5 (default: 0; with --reason excluded, all)"},
+			&cli.StringFlag{Name: "owed", Usage: "`UNITS` that are owed for the settlement, a number in the unit of the market such as 12.5, or 12.5kWh (default: 0; with --reason excluded, all)"},
 			&cli.StringFlag{Name: "reason", Value: oracle.FalseReading, Usage: "false_reading, not_owed or excluded"},
 			&cli.StringFlag{Name: "note", Usage: "one line for those who decide"},
 			&cli.StringFlag{Name: "signed-by", Usage: "dispute all settlements with readings that the key with this `ID` signed"},
@@ -101,19 +100,25 @@ func owedFor(ctx context.Context, c *cli.Context, node *client.Client, market st
 		owed = credited + uint64(max(set.ExcludedAfter, set.ExcludedBefore)-set.ExcludedBefore)
 	}
 	if c.IsSet("owed") {
-		if owed, err = words.ParseRegister(c.String("owed"), meter.Decimals); err != nil {
-			return 0, shell.Usage("--owed: %v", strings.TrimPrefix(err.Error(), "register "))
+		if owed, err = words.ParseQuantity(c.String("owed"), meter.Unit, meter.Decimals); err != nil {
+			return 0, shell.Usage("--owed: %v", err)
 		}
 	}
 	if c.String("reason") != oracle.WronglyExcluded && owed >= credited {
-		return 0, shell.Usage("the settlement credits %s units, and you find %s owed: want fewer, or --reason excluded", phrase.Decimal(credited, meter.Decimals), phrase.Decimal(owed, meter.Decimals))
+		return 0, shell.Usage("the settlement credits %s, and you find %s owed: want fewer, or --reason excluded", unitsText(credited, meter.Decimals, meter.Unit), unit.Cell(owed, meter.Decimals, meter.Unit))
 	}
 	money, err := shell.ClusterMoney(ctx, c, node)
 	if err != nil {
 		return 0, err
 	}
-	shell.PrintMessage(c, "Settlement %s/%d of meter %s credits %s units for %s. You find %s units owed.\n",
-		market, number, set.Meter, phrase.Decimal(credited, meter.Decimals), money.Amount(set.Gross), phrase.Decimal(owed, meter.Decimals))
+	shell.PrintMessage(c, "Settlement %s/%d of meter %s credits %s for %s. You find %s owed.\n",
+		market, number, set.Meter, unitsText(credited, meter.Decimals, meter.Unit), money.Amount(set.Gross), unitsText(owed, meter.Decimals, meter.Unit))
+	if set.Cut != nil {
+		shell.PrintMessage(c, "It is %s. No dispute brings these units back.\n", cutText(set.Cut, meter.Unit))
+	}
+	if set.Agreed && c.String("reason") == oracle.WronglyExcluded {
+		shell.PrintMessage(c, "It has the price of an agreement, so this dispute needs no bond.\n")
+	}
 	return owed, nil
 }
 

@@ -91,7 +91,7 @@ func meterRegister(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	counted, err := unitOf(c, market)
+	counted, err := importer.UnitOf(c, market)
 	if err != nil {
 		return err
 	}

@@ -30,16 +30,12 @@ type meterComparison struct {
 }
 
 func readComparison(ctx context.Context, c *cli.Context, node *client.Client, rows []fsm.MeterChange) (k meterComparison, err error) {
-	k = meterComparison{units: map[string]string{}, verbose: c.Bool("verbose")}
+	k.verbose = c.Bool("verbose")
 	if k.money, err = shell.ClusterMoney(ctx, c, node); err != nil {
 		return k, err
 	}
-	markets, err := shell.FetchMarkets(ctx, node)
-	if err != nil {
+	if k.units, err = marketUnits(ctx, node); err != nil {
 		return k, err
-	}
-	for _, m := range markets {
-		k.units[m.Market] = m.Unit
 	}
 	var ids []string
 	for _, ch := range rows {

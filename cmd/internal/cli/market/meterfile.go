@@ -111,7 +111,7 @@ func (l meterList) each(read func(listedMeter) error) error {
 		id, err := r.cells["meter"], read(r)
 		if first, twice := lines[id]; err == nil && twice {
 			if err = fmt.Errorf("meter %s is in line %d too", id, first); first == 0 {
-				err = shell.Usage("--meter %s is given twice", id)
+				err = shell.Usage("meter %s is named twice", id)
 			}
 		}
 		if lines[id] = r.line; err != nil && r.line > 0 {

@@ -8,52 +8,14 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
-
-// askOnce reads from a node without retries, for a signer who may be offline.
-func askOnce(c *cli.Context, read func(context.Context, *client.Client) error) error {
-	if shell.ReadingKey(c) == "" {
-		return errors.New("no key that may read was given")
-	}
-	node, err := shell.DialReader(c, client.Config{URLs: c.StringSlice("api"), NoRetry: true})
-	if err != nil {
-		return err
-	}
-	defer node.Close()
-	ctx, cancel := context.WithTimeout(c.Context, signing.Patience(c))
-	defer cancel()
-	return read(ctx, node)
-}
-
-// unitOf returns the unit of a market: as the nodes state it, or else as the genesis does. It is "" if neither has the market.
-func unitOf(c *cli.Context, market string) (counted string, err error) {
-	g, err := shell.ReadGenesis(c)
-	if err != nil {
-		return "", err
-	}
-	if at := slices.IndexFunc(g.Markets, func(m genesis.Market) bool { return m.Market == market }); at >= 0 {
-		counted = g.Markets[at].Unit
-	}
-	err = askOnce(c, func(ctx context.Context, node *client.Client) error {
-		m, known, err := intake.Market(ctx, node, market)
-		if known {
-			counted = m.Unit
-		}
-		return err
-	})
-	if errors.Is(err, client.ErrFalseAnswer) {
-		return "", err
-	}
-	return counted, nil
-}
 
 // withoutKnown leaves out the meters that are registered or posted with the same terms. So a list can grow, and a run
 // that broke off can be repeated. If no node answers, all stay. from is the time of the flags.
@@ -72,7 +34,7 @@ func withoutKnown(c *cli.Context, meters []fsm.MeterRow, from int64) ([]fsm.Mete
 			return known[m.Meter] == m
 		})
 	}
-	_ = askOnce(c, func(ctx context.Context, node *client.Client) error { // the signature reports a failure
+	_ = importer.AskOnce(c, func(ctx context.Context, node *client.Client) error { // the signature reports a failure
 		without(registered(ctx, node, c.String("market"), meters), "registered already")
 		rows := map[string]fsm.MeterRow{}
 		for _, b := range posted[fsm.RegisterMeters](ctx, c, node) {

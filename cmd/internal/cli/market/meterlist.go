@@ -42,13 +42,7 @@ func meterListCommand() *cli.Command {
 		})
 }
 
-// registerText writes register units in a table: as a bare number, unless people think in another size of the unit.
-func registerText(m api.Meter, n api.Uint64) string {
-	if unit.InKWh("0", m.Unit) == "" {
-		return phrase.Decimal(uint64(n), m.Decimals)
-	}
-	return quantityOf(m, n)
-}
+func registerText(m api.Meter, n api.Uint64) string { return unit.Cell(uint64(n), m.Decimals, m.Unit) }
 
 func quantityOf(m api.Meter, n api.Uint64) string {
 	return unit.Quantity(uint64(n), m.Decimals, m.Unit)

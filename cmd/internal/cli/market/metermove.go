@@ -20,8 +20,9 @@ import (
 
 func meterMoveCommand() *cli.Command {
 	return &cli.Command{
-		Name:  "move",
-		Usage: "retire meters, and register successors in another market or with other parties",
+		Name:      "move",
+		ArgsUsage: "[METER...]",
+		Usage:     "retire meters, and register successors in another market or with other parties",
 		Description: `A move takes two commands. The first retires the meter. When its readings are closed, the second
 registers the successor, which starts at the last register and its time. So every unit is paid
 once. In a market of another unit the register is converted, and counts the same steps.

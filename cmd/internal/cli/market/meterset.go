@@ -23,9 +23,10 @@ var setTitles = []string{"meter", "market", "provider", "payer", "capacity", "in
 
 func meterSetCommand() *cli.Command {
 	return &cli.Command{
-		Name:  "set",
-		Usage: "create the command that changes meters, and registers unknown ones",
-		Description: `Name meters with --meter, or up to 10,000 in a CSV or xlsx file whose titles are those of the
+		Name:      "set",
+		ArgsUsage: "[METER...]",
+		Usage:     "create the command that changes meters, and registers unknown ones",
+		Description: `Name the meters, or list up to 10,000 in a CSV or xlsx file whose titles are those of the
 flags. The flags fill its empty cells. A term that is not given stays, and meters that have
 these terms already are left out. A number is in the unit of the market, unless it has its own.
 
@@ -52,8 +53,9 @@ baseline. A meter with --start 0 --highest 1 --decimals 0 is paid once.` + signi
 
 func meterRetireCommand() *cli.Command {
 	return &cli.Command{
-		Name:  "retire",
-		Usage: "create the command that retires meters",
+		Name:      "retire",
+		ArgsUsage: "[METER...]",
+		Usage:     "create the command that retires meters",
 		Description: `Readings that are measured after --until are refused. Earlier ones are still accepted and paid.
 Units that wait below a ceiling need a reading, so they are never paid afterwards.
 
@@ -69,7 +71,7 @@ name a time by which all admins have signed. To undo a retirement: meter set --u
 }
 
 func meterListFlags(own ...cli.Flag) []cli.Flag {
-	own = append([]cli.Flag{&cli.StringSliceFlag{Name: "meter", Usage: "`ID` of a meter, repeatable"}, meterFileFlag()}, own...)
+	own = append([]cli.Flag{&cli.StringSliceFlag{Name: "meter", Usage: "`ID` of a meter, repeatable; the same as an argument"}, meterFileFlag()}, own...)
 	return signing.ThresholdFlags(append(own, &cli.StringFlag{Name: "tz", Value: "UTC", Usage: "time `ZONE` of days, such as Africa/Nairobi or +03:00"})...)
 }
 
@@ -78,8 +80,8 @@ func untilFlag(more string) cli.Flag {
 }
 
 func checkNamedMeters(c *cli.Context) error {
-	if c.IsSet("meter") == c.IsSet("file") {
-		return shell.Usage("give either --meter or --file")
+	if (c.IsSet("meter") || c.NArg() > 0) == c.IsSet("file") {
+		return shell.Usage("name the meters, or give --file, but not both")
 	}
 	return nil
 }
@@ -95,7 +97,7 @@ func namedMeters(c *cli.Context, node *client.Client, titles ...string) (l meter
 	if err != nil {
 		return l, s, shell.Usage("--tz: %v", err)
 	}
-	for _, id := range c.StringSlice("meter") {
+	for _, id := range append(c.Args().Slice(), c.StringSlice("meter")...) {
 		l.rows = append(l.rows, listedMeter{cells: map[string]string{"meter": id}})
 	}
 	if c.IsSet("file") {

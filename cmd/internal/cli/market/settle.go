@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -77,23 +79,27 @@ func meterNamed(ctx context.Context, node *client.Client, id string) (api.Meter,
 }
 
 func SettlementsCommand() *cli.Command {
+	var units map[string]string
 	return shell.MoneyListCommand("settlements", "the settlements of a market that are not released yet", "tallyvault settlements --market energy",
 		[]cli.Flag{shell.MarketFlag()},
-		func(ctx context.Context, c *cli.Context, node *client.Client) ([]api.Settlement, error) {
-			query := url.Values{"market": {c.String("market")}}
-			return client.ReadAll(ctx, node, api.GetSettlements, query)
+		func(ctx context.Context, c *cli.Context, node *client.Client) (list []api.Settlement, err error) {
+			list, err = client.ReadAll(ctx, node, api.GetSettlements, url.Values{"market": {c.String("market")}})
+			if err == nil {
+				units, err = marketUnits(ctx, node)
+			}
+			return list, err
 		},
 		[]string{"number", "meter", "provider", "payer", "register units", "gross", "fee", "net", "status", "until height"},
 		func(money phrase.Money, s api.Settlement) []string {
 			return []string{
 				fmt.Sprint(uint64(s.Number)), s.Meter, s.Provider, s.Payer, shell.OptionalNumber(s.Delta),
-				money.Amount(s.Gross), money.Amount(s.Fee), money.Amount(s.Net), settlementStatus(money, s), shell.OptionalNumber(s.ReleaseHeight),
+				money.Amount(s.Gross), money.Amount(s.Fee), money.Amount(s.Net), settlementStatus(money, s, units[s.Market]), shell.OptionalNumber(s.ReleaseHeight),
 			}
 		})
 }
 
-// settlementStatus is the status of a settlement, with the parts that are disputed or were refunded.
-func settlementStatus(money phrase.Money, s api.Settlement) string {
+// settlementStatus is the status of a settlement, with the parts that are disputed, were refunded or were cut.
+func settlementStatus(money phrase.Money, s api.Settlement, counted string) string {
 	status := s.Status
 	if s.Disputed != "" {
 		status += ", " + money.Amount(s.Disputed) + " disputed"
@@ -101,5 +107,40 @@ func settlementStatus(money phrase.Money, s api.Settlement) string {
 	if s.Refunded != "" {
 		status += ", " + money.Amount(s.Refunded) + " refunded"
 	}
+	switch {
+	case s.Cut != nil:
+		status += ", " + cutText(s.Cut, counted)
+	case s.Agreed:
+		status += ", agreed"
+	}
 	return status
+}
+
+// cutText names the units that an agreement took out of a settlement.
+func cutText(cut *api.Cut, counted string) string {
+	var parts []string
+	for i, n := range []api.Uint64{cut.Outside, cut.Waiting, cut.Lost} {
+		if n > 0 {
+			parts = append(parts, unit.Quantity(uint64(n), cut.Decimals, counted)+[]string{" outside its dates", " above its ceiling, which wait", " lost after a rebase"}[i])
+		}
+	}
+	return "cut by the agreement: " + strings.Join(parts, "; ")
+}
+
+// unitsText writes register units in a sentence: "12.500 units", or in a market of MWh with their unit and in kWh.
+func unitsText(n uint64, decimals uint8, counted string) string {
+	if unit.InKWh("0", counted) == "" {
+		counted = ""
+	}
+	return unit.Quantity(n, decimals, counted)
+}
+
+// marketUnits returns the unit of each market.
+func marketUnits(ctx context.Context, node *client.Client) (map[string]string, error) {
+	markets, err := shell.FetchMarkets(ctx, node)
+	units := map[string]string{}
+	for _, m := range markets {
+		units[m.Market] = m.Unit
+	}
+	return units, err
 }

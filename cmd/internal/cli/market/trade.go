@@ -1,7 +1,9 @@
 package market
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"strconv"
 	"strings"
@@ -186,11 +188,11 @@ func register64(ctx context.Context, c *cli.Context, node *client.Client) (uint6
 	if meter.Market != c.String("market") {
 		return 0, fmt.Errorf("meter %s belongs to market %s: tallyvault %s submit-reading", meter.Meter, meter.Market, phrase.Quote(meter.Market))
 	}
-	return TypedQuantity(ctx, node, "--register", c.String("register"), meter.Market, meter.Decimals)
+	return typedQuantity(ctx, node, "--register", c.String("register"), meter.Market, meter.Decimals)
 }
 
-// TypedQuantity reads the value of a flag as register units of a meter. Only a value with a unit takes a request.
-func TypedQuantity(ctx context.Context, node *client.Client, flag, text, market string, decimals uint8) (n uint64, err error) {
+// typedQuantity reads the value of a flag as register units of a meter. Only a value with a unit takes a request.
+func typedQuantity(ctx context.Context, node *client.Client, flag, text, market string, decimals uint8) (n uint64, err error) {
 	var m api.Market
 	if _, typed := words.SplitQuantity(text); typed != "" {
 		if m, _, err = intake.Market(ctx, node, market); err != nil {
@@ -216,7 +218,7 @@ func waitForReading(ctx context.Context, c *cli.Context, node *client.Client, nu
 		}
 		open := r.Status == "pending" || r.Status == "accepted"
 		if !open || !c.Bool("wait-closed") {
-			return printReading(c, r, open)
+			return cmp.Or(printReading(c, r, open), printCut(ctx, c, node, r.Reading))
 		}
 		select {
 		case <-ctx.Done():
@@ -227,6 +229,20 @@ func waitForReading(ctx context.Context, c *cli.Context, node *client.Client, nu
 		case <-time.After(betweenLooks):
 		}
 	}
+}
+
+// printCut says if an agreement took units out of the settlement of a reading.
+func printCut(ctx context.Context, c *cli.Context, node *client.Client, r api.Reading) error {
+	var body struct{ Settlement api.Uint64 }
+	if r.Receipt == nil || c.Bool("json") || json.Unmarshal(r.Receipt.Body, &body) != nil || body.Settlement == 0 {
+		return nil //nolint:nilerr // no settlement closed it
+	}
+	set, err := oneSettlement(ctx, node, r.Market, uint64(body.Settlement))
+	if err != nil || set.Cut == nil {
+		return err
+	}
+	units, err := marketUnits(ctx, node)
+	return cmp.Or(err, shell.Printf(c, "Its settlement %s/%d is %s.\n", r.Market, set.Number, cutText(set.Cut, units[r.Market])))
 }
 
 func printReading(c *cli.Context, r api.OneReading, open bool) error {

@@ -33,7 +33,9 @@ and a summary; --verbose lists every reading.
 Registers are cumulative, so a rejected jump comes back with the next reading. Accept that
 one and exclude the jump: --exclude states all units on the meter's register that do not
 count, those of earlier votes included, and why: rate, step, night or dark. They are never
-paid if enough oracles agree.
+paid if enough oracles agree. Under rules 2 a verifier can also state not_found, not_working,
+duplicate, ineligible, no_evidence or sample. The total is in the unit of the market, or has
+its own, such as 18.5kWh.
 
    tallyvault oracle attest --market energy --from 10 --to 10 --exclude 10:18.5:step \
       --key oracle-a.key --genesis genesis.json`,
@@ -80,7 +82,7 @@ func oracleAttest(c *cli.Context) error {
 	if b.Exclusions, err = exclusions(c.StringSlice("exclude"), b, list, meters); err != nil {
 		return err
 	}
-	if err := checkOwnVotes(ctx, node, key, b, list); err != nil {
+	if err := cmp.Or(checkFindings(ctx, node, b.Exclusions), checkOwnVotes(ctx, node, key, b, list)); err != nil {
 		return err
 	}
 	warnOfCredited(c, b, list, meters)

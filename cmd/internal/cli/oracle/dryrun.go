@@ -16,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/agent"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -29,7 +30,7 @@ func dryRunFlags() []cli.Flag {
 		&cli.StringFlag{Name: "input", Usage: "with --dry-run: check a `FILE` of interval values instead"},
 		&cli.StringFlag{Name: "market", Usage: "with --input: market whose rules apply (default: that of the policy, if it has only one)"},
 		&cli.StringSliceFlag{Name: "meter", Usage: "with --input: `NAME[=ID]` of a meter in the file and its id in the policy, repeatable (default: all meters)"},
-		&cli.IntFlag{Name: "decimals", Value: 3, Usage: "with --input: decimals of the registers"},
+		&cli.IntFlag{Name: "decimals", Value: 3, Usage: "with --input: decimals of the registers; without --genesis, of a kWh (default: those for Wh)"},
 		shell.JSONFlag(),
 	}, importer.FormatFlags()...)
 }
@@ -74,7 +75,17 @@ func dryRunFile(c *cli.Context, policy agent.Policy, run *agent.DryRun) error {
 	if err != nil {
 		return err
 	}
-	past, err := fileReadings(named, file.Summary.Meters, market, c.Int("decimals"))
+	decimals := c.Int("decimals")
+	if c.IsSet("decimals") {
+		counted, err := importer.UnitOf(c, market)
+		if err != nil {
+			return err
+		}
+		size, _ := unit.Power(unit.KWh, counted)
+		decimals += size
+		shell.PrintMessage(c, "The registers and the limits count steps of %s kWh.\n", unit.Shift("1", -max(min(decimals, 20), -20)))
+	}
+	past, err := fileReadings(named, file.Summary.Meters, market, decimals)
 	if err != nil {
 		return err
 	}

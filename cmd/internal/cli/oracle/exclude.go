@@ -2,6 +2,8 @@ package oracle
 
 import (
 	"cmp"
+	"context"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,12 +13,13 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/agent"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 // exclusions parses the values of --exclude, each NUMBER:TOTAL:REASON, for the accepted readings
-// of an attestation. The total is in the unit of the market, as the display of a meter shows it.
+// of an attestation. The total is in the unit of the market, unless it has its own.
 func exclusions(texts []string, b fsm.Attest, list []api.Reading, meters map[string]api.Meter) ([]fsm.Exclusion, error) {
 	var all []fsm.Exclusion
 	for _, text := range texts {
@@ -35,17 +38,31 @@ func exclusions(texts []string, b fsm.Attest, list []api.Reading, meters map[str
 			return nil, shell.Usage("--exclude %s: reading %d has a total already", text, number)
 		}
 		meter := meters[list[i].Meter]
-		total, err := words.ParseRegister(parts[1], meter.Decimals)
+		total, err := words.ParseQuantity(parts[1], meter.Unit, meter.Decimals)
 		if err != nil {
 			return nil, shell.Usage("--exclude %s: %v", text, err)
 		}
 		if register := list[i].Register; register != nil && total > uint64(*register) {
-			return nil, shell.Usage("--exclude %s: the register of meter %s has only %s", text, meter.Meter, phrase.Decimal(uint64(*register), meter.Decimals))
+			return nil, shell.Usage("--exclude %s: the register of meter %s has only %s", text, meter.Meter, shown(meter, *register))
 		}
 		all = append(all, fsm.Exclusion{Number: number, Total: total, Reason: parts[2]})
 	}
 	slices.SortFunc(all, func(a, b fsm.Exclusion) int { return cmp.Compare(a.Number, b.Number) })
 	return all, nil
+}
+
+// checkFindings refuses a verifier's reason while the committee follows rules 1.
+func checkFindings(ctx context.Context, node *client.Client, list []fsm.Exclusion) error {
+	at := slices.IndexFunc(list, func(x fsm.Exclusion) bool { return slices.Contains(agent.Findings(), x.Reason) })
+	if at < 0 {
+		return nil
+	}
+	status, err := node.Status(ctx)
+	if err != nil || status.Rules.Active >= 2 {
+		return err
+	}
+	return shell.WithAdvice(fmt.Errorf("--exclude: the reason %s needs rules 2, and the committee follows rules 1", list[at].Reason),
+		"Give rate, step, night or dark, or ask the admins to activate the rules: tallyvault rules raise. Nothing was signed.")
 }
 
 // warnOfCredited says if a total has more new units than its reading adds. No total takes back units that were credited.
@@ -55,9 +72,9 @@ func warnOfCredited(c *cli.Context, b fsm.Attest, list []api.Reading, meters map
 		if r.Base == nil || r.Register == nil || *r.Register < r.Base.Register {
 			continue
 		}
-		if most := uint64(r.Base.Excluded + *r.Register - r.Base.Register); x.Total > most {
+		if most := r.Base.Excluded + *r.Register - r.Base.Register; x.Total > uint64(most) {
 			shell.PrintMessage(c, "warning: reading %d can exclude at most %s in all. The rest was credited before, and only a dispute takes it back.\n",
-				x.Number, phrase.Decimal(most, meters[r.Meter].Decimals))
+				x.Number, shown(meters[r.Meter], most))
 		}
 	}
 }

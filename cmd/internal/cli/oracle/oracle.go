@@ -18,7 +18,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
-	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -132,10 +132,13 @@ func readingTable(list []api.Reading, meters map[string]api.Meter) string {
 	for _, r := range list {
 		row := []string{fmt.Sprint(uint64(r.Number)), r.Meter, "", "", "", words.Time(r.MeasuredAt), r.Status, "", "", ""}
 		if r.Register != nil {
-			row[2] = phrase.Decimal(uint64(*r.Register), meters[r.Meter].Decimals)
+			row[2] = shown(meters[r.Meter], *r.Register)
 			if r.Base != nil {
-				row[3] = increase(uint64(r.Base.Register), uint64(*r.Register), meters[r.Meter].Decimals)
-				row[4] = phrase.Decimal(uint64(r.Base.Excluded), meters[r.Meter].Decimals)
+				row[3] = increase(meters[r.Meter], r.Base.Register, *r.Register)
+				row[4] = shown(meters[r.Meter], r.Base.Excluded)
+				if m := meters[r.Meter]; m.Waiting > 0 {
+					row[3] += ", of which " + shown(m, m.Waiting) + " waited"
+				}
 			}
 		}
 		if r.Tally != nil {
@@ -148,9 +151,11 @@ func readingTable(list []api.Reading, meters map[string]api.Meter) string {
 
 // increase returns the difference of two registers. It is negative if the register went
 // back.
-func increase(from, to uint64, decimals uint8) string {
+func increase(m api.Meter, from, to api.Uint64) string {
 	if to < from {
-		return "-" + phrase.Decimal(from-to, decimals)
+		return "-" + shown(m, from-to)
 	}
-	return phrase.Decimal(to-from, decimals)
+	return shown(m, to-from)
 }
+
+func shown(m api.Meter, n api.Uint64) string { return unit.Cell(uint64(n), m.Decimals, m.Unit) }

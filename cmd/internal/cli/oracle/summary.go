@@ -28,6 +28,9 @@ func meterTable(list []api.Reading, meters map[string]api.Meter) string {
 		s, before := byMeter[r.Meter], r.Base
 		if s == nil {
 			s = &summary{first: r}
+			if before != nil { // waiting units are no growth
+				before = &api.Base{Register: before.Register + meters[r.Meter].Waiting, MeasuredAt: before.MeasuredAt}
+			}
 		} else if s.last.Register != nil {
 			before = &api.Base{Register: *s.last.Register, MeasuredAt: s.last.MeasuredAt}
 		}
@@ -45,7 +48,7 @@ func meterTable(list []api.Reading, meters map[string]api.Meter) string {
 			if s.first.Base != nil {
 				from = &s.first.Base.Register
 			}
-			grown = increase(uint64(*from), uint64(*s.last.Register), meters[id].Decimals)
+			grown = increase(meters[id], *from, *s.last.Register)
 		}
 		if s.load < 100 {
 			load = fmt.Sprintf("%.0f %%", 100*s.load)

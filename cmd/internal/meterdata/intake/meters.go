@@ -114,14 +114,18 @@ func Decimals(counted string, decimals uint8) (int, error) {
 	return int(decimals) + size, nil
 }
 
-// MarkOf returns the mark of a meter.
+// MarkOf returns the mark of a meter. Units that wait below a ceiling have lowered its base, but not its register.
 func MarkOf(m api.Meter) *Mark {
-	mark := m.Newest
-	if mark == nil {
-		mark = m.Base
+	switch {
+	case m.Newest != nil:
+		return &Mark{Register: uint64(m.Newest.Register), MeasuredAt: m.Newest.MeasuredAt}
+	case m.Base != nil:
+		return &Mark{Register: uint64(m.Base.Register + m.Waiting), MeasuredAt: m.Base.MeasuredAt}
 	}
-	if mark == nil {
-		return nil
-	}
-	return &Mark{Register: uint64(mark.Register), MeasuredAt: mark.MeasuredAt}
+	return nil
+}
+
+// AtStart reports whether a meter has no register but the start that the admins stated.
+func AtStart(m api.Meter) bool {
+	return m.Fresh && m.Base != nil && m.Base.MeasuredAt == m.CountsFrom && m.Newest == nil
 }
