@@ -59,7 +59,12 @@ func marketChange(s State, plan *marketPlan, r Found) (api.MarketChange, error) 
 	out := api.MarketChange{Command: b.Command, Identity: b.Identity.String(), At: b.At, Signers: b.Signers, Receipt: r.Shown}
 	switch c := command.Body().(type) {
 	case *fsm.SetMarket:
-		out.Before, out.After = plan.at(epoch), rowOf(fsm.OracleMarket(c.Market))
+		replaced := epoch
+		if epoch == 0 { // A change from the start replaces all that have applied so far.
+			replaced = b.Height / s.Genesis().EpochBlocks
+		}
+		out.Before, out.After = plan.at(replaced), rowOf(fsm.OracleMarket(c.Market))
+		*plan = slices.Delete(*plan, plan.behind(epoch), plan.behind(replaced))
 		plan.set(epoch, out.After)
 	case *fsm.RollbackMarket:
 		out.UndoneEpoch = new(api.Uint64(c.ActivationEpoch))
