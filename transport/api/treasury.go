@@ -273,6 +273,8 @@ type TreasurySummary struct {
 	Waiting        []WaitCount   `json:"waiting" doc:"all unfinished disbursements, by what they wait for"`
 	Current        string        `json:"current"`
 	Free           string        `json:"free"`
+	SetAside       string        `json:"set_aside,omitempty" doc:"owed by the treasury; disbursements reserve only free money beyond it"`
+	Debited        string        `json:"debited,omitempty" doc:"all debits of the treasury"`
 	Disputes       DisputedMoney `json:"disputes"`
 	LastChange     *TreasuryFlow `json:"last_change,omitempty" doc:"the newest epoch in which money moved"`
 	Executor       Executor      `json:"executor"`
@@ -316,7 +318,7 @@ type Pause struct {
 type BankTransfer struct {
 	State     string `json:"state" enum:"requested,sent,unknown,failed,paid,recalled" doc:"requested: it is still to be made"`
 	Reference string `json:"reference,omitempty"`
-	At        int64  `json:"at" doc:"when it reached this state, unix ms"`
+	At        int64  `json:"at" doc:"when it reached this state, unix ms; 0 if it was recalled before any transfer"`
 }
 
 // Payout is one payment outside the cluster.

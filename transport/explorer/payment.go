@@ -61,7 +61,9 @@ func (p paymentView) Lead() string {
 	if w := p.Transfer(); w != nil {
 		return "It is final. The money " + w.Sentence + "."
 	}
-	if t := d.Transfer; t != nil {
+	if t := d.Transfer; t != nil && t.State == treasury.Recalled.String() {
+		return "It was not paid. The admins have recalled it, and the money is back in the treasury."
+	} else if t != nil {
 		return "The bank transfer with the reference " + t.Reference + " arrived."
 	}
 	if d.Waits == nil {

@@ -218,7 +218,7 @@ func disbursementOf(s State, d *treasury.Disbursement) api.Disbursement {
 		ID: d.ID.String(), Sequence: api.Uint64(d.Sequence), Status: d.Status.String(), Proposer: d.Proposer, Asset: treasury.Asset, Content: treasury.ID(d.Content).String(),
 		Reserved: d.Reserved, Confirmed: d.Confirmed, Proposed: momentOf(d.Proposed), Opened: momentOf(d.Opened), Queued: momentOf(d.Queued),
 		Timelocked: momentOf(d.Timelocked), Executed: momentOf(d.Executed), Ended: momentOf(d.Ended), Ending: d.Ending, Result: endingWords[d.Ending], Due: s.due(d.Due),
-		Failure: failureOf(s, d.Failure), Transfer: transferOf(s, d.ID), Next: []string{},
+		Failure: failureOf(s, d.Failure), Transfer: transferOf(s, d.ID, d.Status.String(), string(d.Body.Destination)), Next: []string{},
 	}
 	addBody(&out, d.Body)
 	out.DestinationName, out.ProposerName = s.ownerName(out.Destination), s.DisplayName(d.Proposer)

@@ -200,9 +200,12 @@ func WithdrawalOf(s State, w *treasury.Withdrawal) api.Withdrawal {
 }
 
 // transferOf returns the bank transfer that pays a disbursement to a recipient outside the cluster,
-// or nil if there is none yet.
-func transferOf(s State, id treasury.ID) *api.BankTransfer {
+// or nil if there is none yet. A recall deletes a withdrawal that never had a transfer.
+func transferOf(s State, id treasury.ID, status, destination string) *api.BankTransfer {
 	w, known := s.Book().Withdrawal(id)
+	if !known && status == treasury.Finalized.String() && treasury.AccountID(destination).IsPayee() {
+		return &api.BankTransfer{State: treasury.Recalled.String()}
+	}
 	if !known {
 		return nil
 	}

@@ -53,7 +53,8 @@ func TreasurySummary(s State, r rights.Reader, _ *Input) (api.TreasurySummary, e
 	book, balance := s.Book(), s.Book().Balance()
 	out := api.TreasurySummary{
 		Facts: s.Facts(), TreasuryHeight: api.Uint64(book.Height()), Paused: append([]string{}, book.PausedScopes()...), Pauses: Pauses(s, r),
-		Current: balance.Current.String(), Free: balance.Free.String(), Disputes: disputedMoney(s), Executor: executorOf(s),
+		Current: balance.Current.String(), Free: balance.Free.String(), SetAside: unlessZero(balance.SetAside), Debited: unlessZero(balance.Debited),
+		Disputes: disputedMoney(s), Executor: executorOf(s),
 	}
 	for _, status := range treasury.Statuses() {
 		n, amount := book.Count(status)
