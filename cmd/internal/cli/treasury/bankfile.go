@@ -67,11 +67,31 @@ func payoutsOfFile(ctx context.Context, c *cli.Context, node *client.Client, id 
 		return nil, shell.WithAdvice(fmt.Errorf("no second node confirms the bank accounts in %s: %w", id, err),
 			"Run the same command again when another node answers. If you trust %s alone, name only its address with --api.", first)
 	}
-	if !slices.Equal(list.Payouts, again.Payouts) {
+	if !slices.EqualFunc(list.Payouts, again.Payouts, sameTransfer) {
 		return nil, fmt.Errorf("%w: %s and %s state different transfers of %s; no file was written. If a result was recorded just now, run the same command again. Otherwise leave out the wrong node with --api",
 			client.ErrFalseAnswer, first, second, id)
 	}
 	return list.Payouts, nil
+}
+
+// sameTransfer compares all that goes into a file. Nodes of different releases state different further members.
+func sameTransfer(a, b api.Payout) bool {
+	terms := func(p api.Payout) [8]string {
+		w := p.Withdrawal
+		return [...]string{p.Reference, w.ID, w.State, w.Account, w.DisplayName, w.Amount, w.Payee, w.Reference}
+	}
+	return terms(a) == terms(b)
+}
+
+// printNew names the transfers of a file or list whose owners have never been paid to their accounts.
+func printNew(ctx context.Context, c *cli.Context, node *client.Client, money phrase.Money, list []payouts.Transfer) error {
+	sent, err := client.ReadAll(ctx, node, api.GetWithdrawals, url.Values{"state": {treasury.Sent.String()}})
+	for _, w := range sent {
+		if w.NewAddress && slices.ContainsFunc(list, func(t payouts.Transfer) bool { return t.Withdrawal.ID == w.ID }) {
+			shell.PrintMessage(c, "%s: %s.\n", transferWords(w, money), newMark(w))
+		}
+	}
+	return err
 }
 
 // errLeftOut ends a command that has written a file without some recorded transfers.
@@ -111,7 +131,10 @@ func writeBankFile(ctx context.Context, c *cli.Context, node *client.Client, fro
 	if err != nil {
 		return err
 	}
-	if err := warnOfPause(ctx, c, node); err != nil {
+	if c.IsSet("again") { // another person than the signers may give it to the bank
+		shell.PrintMessage(c, "%s", pendingPayouts{Ready: ready, money: money}.table())
+	}
+	if err := errors.Join(printNew(ctx, c, node, money, ready), warnOfPause(ctx, c, node)); err != nil {
 		return err
 	}
 	if err := shell.WriteOutput(c, text); err != nil {

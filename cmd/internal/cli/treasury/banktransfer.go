@@ -14,10 +14,11 @@ func transferClause(t api.BankTransfer) string {
 	if t.Reference == "" && t.State == treasury.Unknown.String() {
 		return "was open at a recovery, so the record of its bank transfer may be lost"
 	}
-	if t.Reference == "" { // also if it was recorded as failed after a recovery
-		t.State = treasury.Requested.String()
+	if t.Reference == "" && t.State == treasury.Failed.String() {
+		return "is not paid: it was open at a recovery, and was not sent (tallyvault treasury payouts --retry)"
 	}
 	return map[string]string{
+		treasury.Recalled.String():  "is not paid: the admins have recalled it, and the money is back in the treasury",
 		treasury.Requested.String(): "is not paid yet: the bank transfer is still to be made (tallyvault treasury payouts)",
 		treasury.Sent.String():      "is not paid yet: its bank transfer is recorded since " + at + ", with the reference " + reference + ", and has no result",
 		treasury.Unknown.String():   "has a bank transfer with the reference " + reference + ", and nobody knows whether it arrived",
@@ -29,5 +30,5 @@ func transferClause(t api.BankTransfer) string {
 // transferWaits are the entries of a list for the states of a bank transfer.
 var transferWaits = map[string]string{
 	treasury.Requested.String(): "bank transfer", treasury.Sent.String(): "the bank's answer", treasury.Unknown.String(): "the bank's answer",
-	treasury.Failed.String(): "another bank transfer", treasury.Paid.String(): "-",
+	treasury.Failed.String(): "another bank transfer", treasury.Paid.String(): "-", treasury.Recalled.String(): "-",
 }

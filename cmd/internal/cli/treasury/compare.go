@@ -23,10 +23,10 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// Compare prints to a signer what only the books can tell about a payout, a recall or a debit. It ignores other commands.
+// Compare prints to a signer what only the books can tell about a payout, a recall, a debit or a budget.
 func Compare(c *cli.Context, e envelope.Envelope) {
 	parsed, err := command.Parse(e)
-	if err != nil || !slices.Contains([]fsm.Type{fsm.TypePayout, fsm.TypeRecall, fsm.TypeDebit}, parsed.Type) || shell.ReadingKey(c) == "" {
+	if err != nil || !slices.Contains([]fsm.Type{fsm.TypePayout, fsm.TypeRecall, fsm.TypeDebit, fsm.TypeSetBudget}, parsed.Type) || shell.ReadingKey(c) == "" {
 		return
 	}
 	ctx, cancel := context.WithTimeout(c.Context, signing.Patience(c))
@@ -52,8 +52,11 @@ func (k comparison) run(ctx context.Context, body any) (err error) {
 	if k.money, err = shell.ClusterMoney(ctx, k.c, k.node); err != nil {
 		return err
 	}
-	if b, is := body.(*fsm.Debit); is {
+	switch b := body.(type) {
+	case *fsm.Debit:
 		return k.debit(ctx, b)
+	case *fsm.SetBudget:
+		return k.budget(ctx, b)
 	}
 	list, err := client.ReadAll(ctx, k.node, api.GetWithdrawals, url.Values{"state": {"requested,failed"}})
 	if err != nil {
@@ -75,17 +78,17 @@ func (k comparison) run(ctx context.Context, body any) (err error) {
 			}
 		}
 		if w.NewAddress {
-			shell.PrintMessage(k.c, "%s: %s.\n", k.describe(w), newMark(w))
+			shell.PrintMessage(k.c, "%s: %s.\n", transferWords(w, k.money), newMark(w))
 		}
 		if payouts.NotSent(w) {
-			shell.PrintMessage(k.c, "%s: NOT SENT before a recovery. Its owner may have cancelled it in the lost part: ask her before you pay.\n", k.describe(w))
+			shell.PrintMessage(k.c, "%s: NOT SENT before a recovery. Its owner may have cancelled it in the lost part: ask her before you pay.\n", transferWords(w, k.money))
 		}
 	}
 	return nil
 }
 
-func (k comparison) describe(w api.Withdrawal) string {
-	return fmt.Sprintf("%s from %s to %+q", k.money.Amount(w.Amount), w.Account, w.Payee)
+func transferWords(w api.Withdrawal, money phrase.Money) string {
+	return fmt.Sprintf("%s from %s to %+q", money.Amount(w.Amount), w.Account, w.Payee)
 }
 
 // unrequested returns the withdrawal that a payout without a request makes.
@@ -98,11 +101,24 @@ func (k comparison) unrequested(ctx context.Context, t fsm.PaymentTerms) (api.Wi
 func (k comparison) recall(b *fsm.Recall, open map[string]api.Withdrawal) {
 	for _, id := range b.Withdrawals {
 		if w, is := open[hex.EncodeToString(id[:])]; is {
-			shell.PrintMessage(k.c, "Withdrawal %.12s is %s: %s.\n", w.ID, withdrawalState(w), k.describe(w))
+			shell.PrintMessage(k.c, "Withdrawal %.12s is %s: %s.\n", w.ID, withdrawalState(w), transferWords(w, k.money))
 		} else {
 			shell.PrintMessage(k.c, "CAUTION: withdrawal %x is neither requested nor failed, so the cluster refuses the whole command.\n", id)
 		}
 	}
+}
+
+// budget warns of a destination that may be misspelt: the cluster accepts it, and the budget then limits nothing.
+func (k comparison) budget(ctx context.Context, b *fsm.SetBudget) error {
+	if b.Destination == "" || b.Epochs == 0 {
+		return nil
+	}
+	a, err := accountNamed(ctx, k.node, b.Destination)
+	payees, err2 := fetchPayees(ctx, k.node)
+	if err = cmp.Or(err, err2); err == nil && a.Account == "" && !slices.ContainsFunc(payees, func(p api.Payee) bool { return p.Account == b.Destination }) {
+		shell.PrintMessage(k.c, "CAUTION: %+q is not registered, so this budget limits no payment yet. Check the spelling.\n", b.Destination)
+	}
+	return err
 }
 
 // debit prints the balance of the account, and the deposit that a reversal names.

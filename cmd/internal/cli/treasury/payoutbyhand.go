@@ -91,7 +91,7 @@ func writeList(c *cli.Context, id string) error {
 	if len(list) == 0 {
 		return errors.New("the bank has answered for every transfer of " + id)
 	}
-	if err := errors.Join(warnOfPause(ctx, c, node), printList(c, money, list)); err != nil {
+	if err := errors.Join(printNew(ctx, c, node, money, list), warnOfPause(ctx, c, node), printList(c, money, list)); err != nil {
 		return err
 	}
 	shell.PrintMessage(c, "%s: %s, %s in all. Make each once, and begin its text with its reference: the statement confirms it by that.\n",

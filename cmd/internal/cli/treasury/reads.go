@@ -45,8 +45,8 @@ func treasuryReads() []*cli.Command {
 				if d.Transfer != nil {
 					waits = transferWaits[d.Transfer.State]
 				}
-				if d.Transfer != nil && d.Transfer.State == treasury.Paid.String() {
-					status += ", paid"
+				if waits == "-" && d.Transfer != nil { // paid or recalled
+					status += ", " + d.Transfer.State
 				}
 				return []string{d.ID, status, money.Amount(d.Amount), phrase.Called(d.DestinationName, d.Destination), fmt.Sprintf("%+q", d.Title), waits}
 			}),
