@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -137,6 +138,38 @@ func TestSimulationOfNodeAhead(t *testing.T) {
 	})
 }
 
+// The admins raise the rules while too few nodes know them. They become active in the middle of the upgrade, and the
+// remaining nodes catch up across the activation.
+func TestSimulationOfUpgrade(t *testing.T) {
+	skipIfShort(t)
+	t.Parallel()
+	seed := firstSeed()
+	c, dir := newSimCommittee(t, 3+2*int(seed%2), func(g *genesis.Genesis) { g.EpochBlocks = 60 }), simDir(t)
+	pace := simUsual
+	pace.fault, pace.each, pace.threshold, pace.trailing, pace.interval = 8*pace.raft, 6*pace.raft, 16, 8, 8*pace.raft
+	synctest.Test(t, func(t *testing.T) {
+		t.Logf("seed %d", seed)
+		w := newSimWorld(t, c, dir, pace, seed)
+		defer w.end()
+		w.installOldRelease()
+		for i := range w.nodes {
+			w.start(i)
+		}
+		l := newSimLoad(w)
+		defer l.abort()
+		l.begin()
+		l.mustAccept("the rules are raised", l.raise(0))
+		if w.sleep(pace.fault); w.invariants.activeRules() != 1 {
+			t.Errorf("rules 2 are active, and the nodes %v do not know them", w.oldNodes())
+		}
+		w.conclude(l)
+		if !strings.Contains(w.story.String(), "rules 2 are active, without the nodes") {
+			t.Error("no node has missed the activation")
+		}
+		w.checkJournal(w.randomNode())
+	})
+}
+
 func firstSeed() uint64 {
 	if *simSeed != 0 {
 		return *simSeed
@@ -178,16 +211,21 @@ func (w *simWorld) run(lasts time.Duration) {
 		faults++
 		w.round(l)
 	}
-	w.finishRules(l)
-	l.finish(simPatience * w.pace.raft)
-	if !w.t.Failed() {
-		w.checkAll(l)
-	}
+	w.conclude(l)
 	w.summary = fmt.Sprintf("%s, %s, %d faults, %d recoveries, rules %d, %d readings, %d reads, writes back after %d timeouts at most",
 		time.Since(began).Round(time.Second), w.invariants.summary(), faults, len(w.genesis.Eras()), w.member(0).View().Rules(), len(l.acts), len(l.looks),
 		w.longestOutage)
 	if !w.t.Failed() {
 		w.checkJournal(w.randomNode())
+	}
+}
+
+// conclude runs a healthy committee until it has used the newest rules, ends the load, and checks the promises.
+func (w *simWorld) conclude(l *simLoad) {
+	w.finishRules(l)
+	l.finish(simPatience * w.pace.raft)
+	if !w.t.Failed() {
+		w.checkAll(l)
 	}
 }
 

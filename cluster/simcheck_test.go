@@ -1,12 +1,16 @@
 package cluster
 
 import (
+	"context"
 	"fmt"
 	"math"
 	"slices"
 	"time"
 
 	"github.com/anishathalye/porcupine"
+
+	"github.com/tallyvault/tallyvault/cluster/statements"
+	"github.com/tallyvault/tallyvault/fsm"
 )
 
 // checkAll checks the promises of the committee once all faults have ended and all
@@ -16,6 +20,7 @@ func (w *simWorld) checkAll(l *simLoad) {
 	w.checkAnswers(l)
 	w.checkFinality(l)
 	w.checkOrder(l)
+	w.checkIndexes()
 	for i := range w.nodes {
 		m := w.member(i)
 		if err := m.View().Conserved(); err != nil {
@@ -148,6 +153,41 @@ func (w *simWorld) checkFinality(l *simLoad) {
 				w.errorf("node %d: the receipt of leaf %d: %v", i, leaf, err)
 			}
 		}
+	}
+}
+
+// checkIndexes requires that each node finds the receipts of rules 2, whether it applied their entries or fetched
+// them. Ticks may still add some.
+func (w *simWorld) checkIndexes() {
+	for i := range w.nodes {
+		m := w.member(i)
+		w.within(fmt.Sprintf("the indexes of node %d are complete", i), func() error {
+			var cuts, debits int
+			err := m.Statements(context.Background(), m.View().Number(), func(r *statements.Reader) error {
+				cuts, debits = 0, 0
+				today := statements.DayOf(m.View().Now())
+				if err := r.Days("payer/city", 0, today, func(d statements.DaySum) {
+					if at := slices.IndexFunc(d.Sums, func(s statements.Sum) bool { return s.Reason == statements.Debit }); at >= 0 {
+						debits += int(d.Sums[at].Movements)
+					}
+				}); err != nil {
+					return err
+				}
+				return r.Notices("payer/city", 0, today, statements.Place{}, func(statements.Place) bool {
+					cuts++
+					return true
+				})
+			})
+			if err != nil {
+				return err
+			}
+			leaves, err := m.Refs(fsm.RefSubject, fsm.Subject("agreement", "city/sunny"))
+			s := w.invariants.reachedSoFar()
+			if got, want := [...]int{cuts, debits, len(leaves)}, [...]int{s["notice cut"], s["debit of payer"], s["notice cut"] + s["set_agreement"]}; got != want {
+				return fmt.Errorf("cuts, debits and receipts of the agreement: %v, want %v", got, want)
+			}
+			return err
+		})
 	}
 }
 

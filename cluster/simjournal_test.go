@@ -36,6 +36,9 @@ func (s simReached) count(body any) {
 		if r.Action == "payout" && r.Withdrawal == fsm.PayoutID(r.Reference) {
 			s["payout without a request"]++
 		}
+		if r.Action == "payout" && r.Withdrawal == fsm.DebitID(r.Reference) && r.Account == "payer/city" {
+			s["debit of payer"]++
+		}
 		s[r.Action+" of "+strings.Split(r.Account, "/")[0]]++
 	case *fsm.DisbursementReceipt:
 		s[r.Action]++

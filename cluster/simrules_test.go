@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -197,14 +198,18 @@ func (s *simInvariants) activeRules() uint32 {
 	return 1 + s.rules.activated
 }
 
-// missing returns the goals that the entries so far have not reached.
-func (s *simInvariants) missing() []string {
+func (s *simInvariants) reachedSoFar() simReached {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	return maps.Clone(s.rules.reached)
+}
+
+// missing returns the goals that the entries so far have not reached.
+func (s *simInvariants) missing() []string {
 	if fsm.NewestRules().Number > 2 {
-		return s.rules.reached.missing(append([]string{"note"}, simGoals...))
+		return s.reachedSoFar().missing(append([]string{"note"}, simGoals...))
 	}
-	return s.rules.reached.missing(simGoals)
+	return s.reachedSoFar().missing(simGoals)
 }
 
 // checkRules requires that each activation follows its raise, at its height, and with the statements of k
