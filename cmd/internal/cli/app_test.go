@@ -60,8 +60,8 @@ func TestOneNameIsOneKindOfSetting(t *testing.T) {
 	// for files with many meters, --house is a list of members in a genesis, and --interval and
 	// --decimals are also columns of a CSV file. --from and --to are readings of a vote or days of the
 	// books, and --readings and --meters are numbers in a benchmark. --node and --journal are lists where a committee
-	// is founded or recovered.
-	apart := []string{"key", "meter", "house", "interval", "decimals", "from", "to", "readings", "node", "journal", "meters"}
+	// is founded or recovered. --every is also the period of a recurring payment, such as month.
+	apart := []string{"key", "meter", "house", "interval", "decimals", "from", "to", "readings", "node", "journal", "meters", "every"}
 	leaves(testApp("energy", "submit-reading").Commands, "tallyvault", func(name string, c *cli.Command) {
 		for _, f := range c.Flags {
 			flag := f.Names()[0]

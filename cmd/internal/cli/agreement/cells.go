@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -42,22 +43,22 @@ func hint(typed string, known []string, otherwise string) string {
 	return ": " + otherwise
 }
 
-// price parses a price, with the unit of the row if it has one.
+// perUnit matches a text that says for which unit a price is.
+var perUnit = regexp.MustCompile(`(?i)/|\bper\b`)
+
+// price parses a price. The cell and the column "unit" may both name its unit, and must then agree.
 func (p *plan) price(r row, marketUnit string) uint64 {
-	text := r.cells[priceCell]
+	text, per := r.cells[priceCell], r.cells[unitCell]
+	if per != "" && !perUnit.MatchString(per) {
+		per = "/" + per
+	}
+	number, own := words.SplitQuantity(text)
+	if per != "" && (own == "" || strings.EqualFold(own, p.money.Symbol)) {
+		text = number + " " + per
+	}
 	price, err := words.ParsePrice(text, p.money, marketUnit)
-	if per := r.cells[unitCell]; per != "" {
-		if !strings.Contains(per, "/") && !strings.Contains(per, "per ") {
-			per = "/" + per
-		}
-		number, own := words.SplitQuantity(text)
-		alone, hasUnit := price, strings.Contains(own, "/") || strings.Contains(own, "per ")
-		if err == nil || !hasUnit && (own == "" || strings.EqualFold(own, p.money.Symbol)) {
-			price, err = words.ParsePrice(number+" "+per, p.money, marketUnit)
-		}
-		if err == nil && hasUnit && alone != price {
-			p.problem(r, unitCell, "the price %q has another unit", text)
-		}
+	if same, other := words.ParsePrice(number+" "+per, p.money, marketUnit); per != "" && err == nil && (other != nil || same != price) {
+		p.problem(r, unitCell, "the price %q has another unit", text)
 	}
 	if err != nil {
 		p.problem(row{r.line, nil}, priceCell, "%v", err)

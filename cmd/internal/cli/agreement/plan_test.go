@@ -100,7 +100,7 @@ func TestFlagsAmendOnlyWhatTheyName(t *testing.T) {
 		{"", false, "--market energy --from now", "~pays that of market energy, now 0.25 USD per kWh.\nenergy 2026-12-27 11:00:00 UTC..no end market"},
 		{"", false, "--market energy --price 0.12", "~--from: it must be given"},
 		{"", false, "--ceiling 5", "~--market: it must be given"},
-		{one, true, "--ceiling 0", "energy 2026-11-01..2027-10-31 12, ceiling 0"},
+		{one, true, "--ceiling 0", "~has used 48.00 USD, which leaves no room below its ceiling: all further units wait.\nenergy 2026-11-01..2027-10-31 12, ceiling 0"},
 		{one, true, "--ceiling 1,500", "~--ceiling: "},
 		{one, true, "--ceiling 5EUR", "~want an amount of USD"},
 		{one, true, "--ceiling 99999999999999999999999999", "~more than an agreement can hold"},
@@ -139,7 +139,9 @@ func TestFlagsAmendOnlyWhatTheyName(t *testing.T) {
 		if test.before != "" {
 			f.set("", test.before)
 		}
-		f.inUse["grant/sola"] = test.inUse
+		if test.inUse {
+			f.used["grant/sola"] = fsm.Amount{Lo: 4800}
+		}
 		if got := f.set(test.flags, ""); !matches(got, test.want) {
 			t.Errorf("%s:\n got %s\nwant %s", test.flags, got, test.want)
 		}
@@ -158,6 +160,7 @@ func TestSheetsAsPeopleWriteThem(t *testing.T) {
 		"Grants\r\n\r\nCompany;Market;Start;End;Price (USD/kWh);Ceiling USD\r\nsola;mwh;01.11.2026;31.10.2027;0,0812;50.000,00\r\n",
 		"provider,market,from,until,Price per kWh,cap\nsola,mwh,11/1/2026,10/31/2027,0.0812,\"50,000.00 USD\"\n",
 		"provider,market,from,until,price,unit,ceiling\nsola,mwh,1 Nov 2026,2027-10,0.0812,kWh,50000\n",
+		"provider,market,from,until,price ($/kWh),ceiling ($)\nsola,mwh,2026-11,2027-10,$0.0812,\"USD 50,000.00\"\n",
 		"provider,market,from,until,Price in USD/kWh,ceiling\nsola,mwh,2026-11,2027-10,0.0812,50000\n",
 		"provider,market,from,until,Price per kWh (USD),ceiling\nsola,mwh,2026-11,2027-10,0.0812,50000\n",
 		"provider,market,from,until,price,unit,ceiling\nsola,mwh,1 Nov 2026,2027-10,0.0812 USD,USD/kWh,50000\n",
@@ -174,14 +177,16 @@ func TestSheetsWithMistakes(t *testing.T) {
 		head + "sola,energy,2026-11-01,2026-11-30,0.12,5,\nsola,energy,2026-12-01,,0.10,5.00,\n": "energy 2026-11-01..2026-11-30 12, energy 2026-12-01..no end 10, ceiling 500",
 		head + "sola,energy,2026-12-01,,0.10,,\nsola,energy,2026-11-01,2026-12-01,0.12,,\n":      `~line 2, column from: "2026-12-01": the period from 2026-12-01 overlaps the one from 2026-11-01 until 2026-12-01 in line 3`,
 		head + "sola,energy,2026-11-01,,0.12,5,\nsola,mwh,2026-11-01,,80,none,\n":                `~line 3, column ceiling: "none": it contradicts "5" in line 2`,
-		head + "sola,energy,,,0.12,,\n":                                   "~line 2, column from: it is empty",
-		head + "sola,energy,2026-11-01,,,,\n":                             "~grant/sola has no price in line 2",
-		head + "grant,energy,2026-11-01,,0.12,,\n":                        `~line 2, column provider: "grant": it has the role payer`,
-		head + "Sola,energy,2026-11-01,,0.12,,\n":                         "~did you mean sola?",
-		head + "sola,mwh,2026-11-01,,0.12/kWh,,MWh\n":                     `~line 2, column unit: "MWh": the price "0.12 /kWh" has another unit`,
-		head + "sola,energy,2026-11-01,,0.12 EUR,,kWh\n":                  "~line 2, column price: ",
-		head + strings.Repeat("sola,energy,2026-11-01,,0.12,,\n", 65):     "~the agreement would have 65 lines",
-		head + strings.Repeat("sola,energy,2026-11-01,,0.12,,\n", 10_001): "~it has 10001 rows",
+		head + "sola,energy,2026-11-01,,€0.12,,\n":                                               "~line 2, column price: ",
+		head + "sola,energy,2026-11-01,,$,,\n":                                                   "~line 2, column price: ",
+		head + "sola,energy,,,0.12,,\n":                                                          "~line 2, column from: it is empty",
+		head + "sola,energy,2026-11-01,,,,\n":                                                    "~grant/sola has no price in line 2",
+		head + "grant,energy,2026-11-01,,0.12,,\n":                                               `~line 2, column provider: "grant": it has the role payer`,
+		head + "Sola,energy,2026-11-01,,0.12,,\n":                                                "~did you mean sola?",
+		head + "sola,mwh,2026-11-01,,0.12/kWh,,MWh\n":                                            `~line 2, column unit: "MWh": the price "0.12 /kWh" has another unit`,
+		head + "sola,energy,2026-11-01,,0.12 EUR,,kWh\n":                                         "~line 2, column price: ",
+		head + strings.Repeat("sola,energy,2026-11-01,,0.12,,\n", 65):                            "~the agreement would have 65 lines",
+		head + strings.Repeat("sola,energy,2026-11-01,,0.12,,\n", 10_001):                        "~it has 10001 rows",
 		head: "~it has 0 rows",
 		"provider,market,from,price,total ceiling\nsola,energy,2026-11-01,0.12,5\n": `~the column "total ceiling" is not read`,
 		"provider,market,from,tariff\nsola,energy,2026-11-01,0.12\n":                `~no column has the title "price"`,

@@ -112,7 +112,7 @@ func (p *plan) parseSheet(file []byte, required []int) (rows []row, err error) {
 	case n == 0 || n > maxRows:
 		return nil, fmt.Errorf("it has %d rows below its titles, but needs 1 to %d", n, maxRows)
 	}
-	if err := errors.Join(p.reportUnread(list), settleAmounts(list)); err != nil {
+	if err := errors.Join(p.reportUnread(list), settleAmounts(list, p.money.Symbol)); err != nil {
 		return nil, err
 	}
 	for _, listed := range list.Rows {
@@ -149,12 +149,17 @@ func (p *plan) reportUnread(list table.List) error {
 	return nil
 }
 
-// settleAmounts rewrites prices and ceilings as people type them into flags.
-func settleAmounts(list table.List) error {
+// settleAmounts rewrites prices and ceilings as people type them into flags. Spreadsheets add the asset's sign.
+func settleAmounts(list table.List, asset string) error {
+	sign := map[string]string{"USD": "$", "EUR": "€", "GBP": "£"}[asset]
 	if m := perEnergy.FindStringSubmatch(list.Titles[priceCell]); m != nil && !strings.HasSuffix(list.Remarks[priceCell], m[1]) {
 		list.Remarks[priceCell] += "/" + m[1]
 	}
 	for _, cell := range []int{priceCell, ceilingCell} {
+		for _, r := range list.Rows {
+			r.Cells[cell] = cmp.Or(strings.TrimSpace(strings.TrimPrefix(strings.Trim(r.Cells[cell], sign), asset)), r.Cells[cell])
+		}
+		list.Remarks[cell] = strings.Replace(list.Remarks[cell], sign, "", 1)
 		if err := words.SettleQuantities(list, cell); err != nil {
 			return fmt.Errorf("column %s, %w", titles[cell][0], err)
 		}

@@ -131,6 +131,9 @@ func (p *plan) addAgreement(ctx context.Context, rows []row) {
 		p.unchanged[agreementStep]++
 		return
 	}
+	if used := p.used[d.name()]; d.Ceiling != nil && d.Ceiling.Cmp(used) <= 0 {
+		p.warn("%s has used %s, which leaves no room below its ceiling: all further units wait.", d.name(), p.money.Amount(used.String()))
+	}
 	p.payloads[agreementStep] = append(p.payloads[agreementStep], &d.SetAgreement)
 }
 
@@ -156,7 +159,7 @@ func (p *plan) draftOf(payer, provider string) *draft {
 		old = fsm.SetAgreement{Payer: payer, Provider: provider, Version: 1}
 	}
 	d := &draft{SetAgreement: old, old: old}
-	d.inUse = p.inUse[d.name()]
+	d.inUse = !p.used[d.name()].IsZero()
 	for _, l := range old.Lines {
 		d.lines = append(d.lines, line{AgreementLine: l})
 	}

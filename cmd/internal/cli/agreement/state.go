@@ -28,7 +28,7 @@ type state struct {
 	owners     map[string]string // by key id
 	markets    map[string]api.MarketRow
 	agreements map[string]fsm.SetAgreement // by name, each with its next version
-	inUse      map[string]bool
+	used       map[string]fsm.Amount
 	accounts   map[string]account // by principal
 	posted     map[string]bool    // payloads that wait for signatures, without their headers
 }
@@ -36,7 +36,7 @@ type state struct {
 func stateOf(g *genesis.Signed) state {
 	s := state{
 		cluster: g.Cluster, roles: map[string]string{}, coming: map[string]string{}, owners: map[string]string{}, markets: map[string]api.MarketRow{},
-		agreements: map[string]fsm.SetAgreement{}, inUse: map[string]bool{}, accounts: map[string]account{}, posted: map[string]bool{},
+		agreements: map[string]fsm.SetAgreement{}, used: map[string]fsm.Amount{}, accounts: map[string]account{}, posted: map[string]bool{},
 	}
 	for _, p := range g.Principals {
 		s.roles[p.Principal], s.owners[envelope.KeyIDOf(p.PublicKey[:]).String()] = p.Role, p.Principal
@@ -75,7 +75,9 @@ func (s *state) read(ctx context.Context, node *client.Client, posted bool) erro
 		if s.agreements[a.Name()], err = nextVersion(a); err != nil {
 			return err
 		}
-		s.inUse[a.Name()] = a.Used != "0"
+		if s.used[a.Name()], err = uint128.FromString(a.Used); err != nil {
+			return err
+		}
 	}
 	if s.node = node; posted {
 		s.readPosted(ctx)
