@@ -2,9 +2,12 @@ package accounting
 
 import (
 	"encoding/csv"
+	"io"
 	"math/big"
 	"strings"
 	"testing"
+
+	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 const october = `
@@ -118,6 +121,28 @@ func TestTables(t *testing.T) {
 		rows := rowsOf(t, pair.text)
 		if debit, credit := sum(rows, pair.debit), sum(rows, pair.credit); debit.Cmp(credit) != 0 || debit.Sign() == 0 {
 			t.Errorf("columns %d and %d have %v and %v:\n%s", pair.debit, pair.credit, debit, credit, pair.text)
+		}
+	}
+}
+
+// Owed money is named in the files of the present period only, so that the file of a past month never changes.
+func TestOwedMoneyIsNamed(t *testing.T) {
+	for month, want := range map[string]int{"2026-12": 1, "2026-11": 0} {
+		period, _ := Month(month)
+		e := exportOf(t, "2026-12-24", autumn()...)
+		e.Owed = []api.Withdrawal{{Account: "payer/city", Amount: "27000", Payee: "City\n2026-12-01 x", Reference: "wire 9", Changed: api.Moment{At: head("", "2026-11-20").At}}}
+		b, err := New(e, euros, period)
+		if err == nil {
+			err = addAll(b, autumn()...)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i, write := range []func(io.Writer) error{b.WriteJournal, b.WriteBeancount, b.WriteTable, b.WriteBalances} {
+			var out strings.Builder
+			if err := write(&out); err != nil || strings.Count(out.String(), "payer/city owes 270.00 EUR") != want || i < 2 && strings.Contains(out.String(), "\n2026-12-01 x") {
+				t.Errorf("%s, format %d: %v\n%s", month, i, err, out.String())
+			}
 		}
 	}
 }

@@ -106,7 +106,7 @@ func TestAdvice(t *testing.T) {
 		"returned without text":   {"sent", []string{"2026-11-10;payout to provider/sun;4.00"}, "400 perhaps it is the payout \"wire 9\": the payout came back -> " + fail},
 		"sent without text":       {"sent", []string{"2026-11-10;Sun;-4.00"}, "-400 perhaps it is the payout \"wire 9\" to Sun, whose result is not recorded -> " + pay},
 		"another amount":          {"paid", []string{"2026-11-09;wire 9;-3.00"}, "-300 the books have another amount for \"wire 9\", -4.00 EUR -> tallyvault explain receipt/90"},
-		"chargeback":              {"paid", []string{"2026-11-09;RE-77;60.00", "2026-11-10;RE-77 chargeback;-60.00"}, "-6000 the bank took back the deposit \"RE-77\" of City -> see \"Correct a deposit\" in runbooks/accounting.md"},
+		"chargeback":              {"paid", []string{"2026-11-09;RE-77;60.00", "2026-11-10;RE-77 chargeback;-60.00"}, "-6000 the bank took back the deposit \"RE-77\" of City -> tallyvault deposit reverse RE-77 --post"},
 		"the same text again":     {"paid", []string{"2026-11-09;RE-77;60.00", "2026-11-10;RE-77;60.00"}, "6000 no deposit has its reference or amount, and its text names no account such as payer/city -> tallyvault deposit --account ACCOUNT --amount 60.00 --reference '2026-11-10 60.00' --post"},
 		"the balance is no match": {"paid", []string{"2026-11-09;RE-77;6.00;60.00", "2026-11-10;x;0.01;60.01"}, "600 the books have another amount for \"RE-77\", 60.00 EUR -> if it is other money: tallyvault deposit --account ACCOUNT --amount 6.00 --reference '2026-11-09 6.00' --post\n1 no deposit has its reference or amount, and its text names no account such as payer/city -> tallyvault deposit --account ACCOUNT --amount 0.01 --reference '2026-11-10 0.01' --post"},
 	} {

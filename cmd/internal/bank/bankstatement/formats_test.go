@@ -258,3 +258,25 @@ func TestPublicStatements(t *testing.T) {
 		}
 	}
 }
+
+func TestTheIBANOfARecipientIsRead(t *testing.T) {
+	const own, city = "DE89370400440532013000", "AT611904300234573201"
+	mt940 := func(details string) string {
+		return ":20:1\n:25:" + own + "\n:28C:1\n:60F:C261222EUR100,00\n:61:2612231223D30,00NTRFNONREF\n:86:" + details + "\n:62F:C261223EUR70,00\n-"
+	}
+	for name, test := range map[string]struct{ file, want string }{
+		"camt": {`<Document xmlns="urn:iso:std:iso:20022:tech:xsd:camt.053.001.08"><BkToCstmrStmt><Stmt><Ntry><Amt Ccy="EUR">30.00</Amt><CdtDbtInd>DBIT</CdtDbtInd>
+			<Sts><Cd>BOOK</Cd></Sts><BookgDt><Dt>2026-12-23</Dt></BookgDt><NtryDtls><TxDtls><RltdPties><DbtrAcct><Id><IBAN>` + own + `</IBAN></Id></DbtrAcct>
+			<CdtrAcct><Id><IBAN>` + city + `</IBAN></Id></CdtrAcct></RltdPties></TxDtls></NtryDtls></Ntry></Stmt></BkToCstmrStmt></Document>`, city},
+		"German MT940":           {mt940("116?00SEPA?20SVWZ+payout?31" + city + "?32City"), city},
+		"Dutch MT940":            {mt940("/EREF/wire 7//CNTP/" + city + "/BKAUATWW/City///"), city},
+		"CSV":                    {"Date;From;To;Amount\n2026-12-23;" + own + ";AT61 1904 3002 3457 3201;-30.00", city},
+		"CSV with only our own":  {"Date;From;Text;Amount\n2026-12-23;" + own + ";fee;-30.00", ""},
+		"CSV with one in a text": {"Date;Text;Amount\n2026-12-23;instead of " + city + ";-30.00", ""},
+	} {
+		s, err := Parse([]byte(test.file), Options{Money: phrase.Money{Symbol: "EUR", Decimals: 2}, Account: own})
+		if err != nil || len(s.Movements) != 1 || s.Movements[0].IBAN != test.want {
+			t.Errorf("%s: %+v, %v", name, s, err)
+		}
+	}
+}

@@ -45,7 +45,7 @@ destination, or to all together. A payment that does not fit waits until it does
    tallyvault treasury budget set --amount 20000.00 --period 30d --key ann.key --genesis genesis.json --post
    tallyvault treasury budget set --destination payee/acme --amount 5000.00 --period 365d --key ann.key --post` + signing.ThresholdHelp,
 				Flags: signing.ThresholdFlags(destination(), shell.AmountToType("amount", "the most that is paid in the period"),
-					&cli.Uint64Flag{Name: "epochs", Usage: "length of the period, a `NUMBER` of epochs"}, shell.InsteadOf("epochs", "30d")),
+					&cli.IntFlag{Name: "epochs", Usage: "length of the period, a `NUMBER` of epochs"}, shell.InsteadOf("epochs", "30d")),
 				Before: func(c *cli.Context) error {
 					if !c.IsSet("epochs") {
 						return shell.Needs("amount", "period")(c)
@@ -72,8 +72,8 @@ func setBudget(c *cli.Context) error {
 	if err := shell.SetCounts(c, g, "epochs"); err != nil {
 		return err
 	}
-	epochs := c.Uint64("epochs")
-	if epochs == 0 || epochs > treasury.MaxBudgetEpochs {
+	epochs := c.Int("epochs")
+	if epochs < 1 || epochs > treasury.MaxBudgetEpochs {
 		return shell.WithAdvice(shell.Usage("--%s: want %s to %s, which are 1 to %s epochs", shell.Typed(c, "epochs"), words.Duration(words.Length(g, 1, "epoch")),
 			words.Duration(words.Length(g, treasury.MaxBudgetEpochs, "epoch")), phrase.Number(treasury.MaxBudgetEpochs)), "To end a budget: tallyvault treasury budget remove")
 	}
@@ -81,7 +81,7 @@ func setBudget(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return runBudget(c, amount, epochs)
+	return runBudget(c, amount, uint64(epochs))
 }
 
 func runBudget(c *cli.Context, amount fsm.Amount, epochs uint64) error {

@@ -88,8 +88,9 @@ func seriesFlags() []cli.Flag {
 }
 
 func checkSeries(c *cli.Context) error {
+	_, noDuration := words.ParseDuration(c.String("every")) // a variable or a file may set one for status --every
 	switch _, known := intervals[c.String("every")]; {
-	case !c.IsSet("every") && !c.IsSet("times") && !c.IsSet("first"):
+	case (!c.IsSet("every") || noDuration == nil) && !c.IsSet("times") && !c.IsSet("first"):
 		return nil
 	case !known:
 		return shell.Usage("--every %q: want day, week, month, quarter or year", c.String("every"))

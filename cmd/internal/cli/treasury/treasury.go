@@ -93,7 +93,7 @@ With --series, open, vote, cancel and veto take them together.
 		Before: shell.NeedsAnd(checkSeries),
 		Action: func(c *cli.Context) error {
 			return withDisbursement(c, 1, func(b fsm.DisbursementBody) error {
-				if c.IsSet("every") {
+				if c.IsSet("times") {
 					return submitSeries(c, b)
 				}
 				return signing.Single{Name: "propose", Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {

@@ -60,7 +60,7 @@ func withdrawalAddress(ctx context.Context, c *cli.Context, node *client.Client)
 		return "", fmt.Errorf("looking up your registered account: %w", err)
 	case a.PayoutAddress == "" && !c.IsSet("payee"):
 		return "", shell.Usage("--payee must be given, since the admins have registered no account for %s", owner.Principal)
-	case a.PayoutAddress != "" && typed != "" && !treasury.SameAddress(typed, a.PayoutAddress):
+	case a.PayoutAddress != "" && typed != "" && !treasury.IsRegisteredAddress(typed, a.PayoutAddress):
 		return "", shell.WithAdvice(fmt.Errorf("%s is paid only to its registered account %+q, and not to %+q", a.Account, a.PayoutAddress, typed),
 			"Nothing was signed. Leave out --payee, or ask the admins to register the other one: tallyvault account set %s", phrase.Quote(owner.Principal))
 	}
