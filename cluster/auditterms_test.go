@@ -32,6 +32,7 @@ func newBusyHistory(t *testing.T, seed uint64, steps int, reached simReached) *b
 	c := newSimCommittee(t, 3, func(g *genesis.Genesis) {
 		m := &g.Markets[0]
 		g.Profile, g.EpochBlocks, m.DisputeWindowBlocks, m.BatchIntervalBlocks, m.DisputeBond = genesis.ProfileDemo, 30, 120, 60, 1
+		m.UnitPrice = 100 // as in the agreement, so that its lines can be removed
 		if seed%2 == 0 {
 			m.Mode, m.BatchIntervalBlocks = oracle.ModeRealTime, 0
 		}
@@ -47,7 +48,7 @@ func newBusyHistory(t *testing.T, seed uint64, steps int, reached simReached) *b
 		meters.Meters = append(meters.Meters, fsm.MeterRow{Meter: fmt.Sprint("m-", i), Provider: "sunny", Payer: "city", Capacity: 1_000_000, IntervalMs: 1, Decimals: 3})
 	}
 	h.apply(reached, h.sign("register_meters", meters), h.sign("set_payee", &fsm.SetPayee{Payee: "acme", Address: simAddresses[0]}))
-	own := []func() []*fsm.Command{h.read, h.read, h.read, h.deposit, h.dispute, h.resolve, h.disburse, h.payRequest, h.rebase}
+	own := []func() []*fsm.Command{h.read, h.read, h.read, h.deposit, h.dispute, h.resolve, h.disburse, h.payRequest, h.rebase, h.postpone}
 	for step := range steps {
 		var commands []*fsm.Command
 		switch {
@@ -175,7 +176,7 @@ func (h *busyHistory) rebase() (commands []*fsm.Command) {
 	return commands
 }
 
-// changeMode schedules another mode and stage, and lets the agreement begin at another time if the rules allow it.
+// changeMode schedules another mode and stage.
 func (h *busyHistory) changeMode() []*fsm.Command {
 	row := h.committee.genesis.Markets[0]
 	if h.random.IntN(2) == 0 {
@@ -184,10 +185,18 @@ func (h *busyHistory) changeMode() []*fsm.Command {
 	if h.random.IntN(4) == 0 {
 		row.Stage = oracle.StageRehearsal
 	}
-	old, _ := h.view.Oracle().Agreement("city", "sunny")
-	later := &fsm.SetAgreement{Payer: "city", Provider: "sunny", Version: old.Version + 1, Lines: []fsm.AgreementLine{{Market: "energy", From: h.now + h.gapMs}}}
-	row.UnitPrice = 100
-	return []*fsm.Command{h.sign("set_market", &fsm.SetMarket{Market: row, ActivationEpoch: h.view.Epoch() + 2}), h.sign("set_agreement", later)}
+	return []*fsm.Command{h.sign("set_market", &fsm.SetMarket{Market: row, ActivationEpoch: h.view.Epoch() + 2})}
+}
+
+// postpone lets the agreement begin later, now and then. Readings before that are not agreed, but waiting units are.
+func (h *busyHistory) postpone() (commands []*fsm.Command) {
+	if old, _ := h.view.Oracle().Agreement("city", "sunny"); h.random.IntN(10) == 0 {
+		commands = append(commands, h.sign("set_agreement", &fsm.SetAgreement{
+			Payer: "city", Provider: "sunny", Version: old.Version + 1, Ceiling: new(old.Used.Add(h.amount(40))),
+			Lines: []fsm.AgreementLine{{Market: "energy", From: h.now + 2*h.gapMs}},
+		}))
+	}
+	return commands
 }
 
 // The second ledger agrees with the state after every entry of honest histories.
@@ -264,7 +273,7 @@ func TestBooksFindForgeriesOfRules2(t *testing.T) {
 		{"another amount of a debit", forgeFact("debit", "amount", "99999"), "no such amount has left or is owed"},
 		{"nothing owed", forgeFact(fsm.NoticeOwed, "", ""), "no such amount has left or is owed"},
 		{"more dropped", forgeFact(fsm.NoticeDropped, "amount", "99999"), "which is not owed"},
-		{"nothing dropped", forgeFact(fsm.NoticeDropped, "", ""), "of treasury, which is not owed"},
+		{"nothing dropped", forgeFact(fsm.NoticeDropped, "", ""), "are set aside"},
 		{"one reference", forgeStep("payout", func(r *fsm.WithdrawalReceipt) bool {
 			requested := r.Withdrawal != fsm.DebitID(r.Reference)
 			if requested {

@@ -41,6 +41,7 @@
 //	witnessing.go                            cosignatures of outside witnesses
 //	reads.go scan.go status.go               reads, readiness
 //	gauges.go providergauges.go              metrics of the state,
+//	limitgauges.go                           of its agreements and budgets,
 //	epochtotals.go                           and of the receipts of an epoch
 //	economy.go service.go                    figures of whole epochs: markets, and providers
 //	consensus.go raftsetup.go raftlog.go     Raft: opening, settings, log,

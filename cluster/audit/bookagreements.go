@@ -16,7 +16,7 @@ import (
 //
 // No receipt states whether a settlement is agreed: that follows from the lines at the time when its readings closed.
 // In mode batch they close before the receipt. So the first settlement of a meter is doubtful if the beginning of the
-// lines has changed in between.
+// lines has changed in between. So is the next one of a meter with waiting units, if the lines no longer cover it.
 type agreementBook struct {
 	rows           map[pair]*agreement
 	realTime       map[string]bool // markets that are known never to have had mode batch
@@ -30,6 +30,7 @@ func (p pair) String() string { return "agreement " + p.payer + "/" + p.provider
 type agreement struct {
 	versions       []ceiling
 	markets        map[string]*beginning // that ever had a line
+	waiting        map[string]bool       // meters whose next settlement may credit waiting units
 	sure, doubtful big.Int               // gross less refunds
 }
 
@@ -81,7 +82,7 @@ func (b agreementBook) record(body any) error {
 // amend records a version of an agreement.
 func (b agreementBook) amend(r *fsm.ThresholdReceipt) (err error) {
 	p, next := pair{r.Fact("payer"), r.Fact("provider")}, ceiling{since: r.At}
-	a := cmp.Or(b.rows[p], &agreement{markets: map[string]*beginning{}})
+	a := cmp.Or(b.rows[p], &agreement{markets: map[string]*beginning{}, waiting: map[string]bool{}})
 	if want := fmt.Sprint(len(a.versions) + 1); r.Fact("version") != want {
 		return fmt.Errorf("%v has version %q, want %s", p, r.Fact("version"), want)
 	}
@@ -127,20 +128,16 @@ func (b agreementBook) settlement(a *agreement, r *fsm.SettlementReceipt) error 
 				set.add(r.Market, r.Settlement)
 			}
 		}
-	case len(r.Readings.List) == 0: // not the first receipt
-		return nil
-	case !b.realTime[r.Market] && !begins.settled[r.Meter]:
-		if begins.settled[r.Meter] = true; begins.earliest < r.ToMeasuredAt {
-			b.doubtful.add(r.Market, r.Settlement)
-		}
-	case begins.from < r.ToMeasuredAt:
-		b.sure.add(r.Market, r.Settlement)
+	case len(r.Readings.List) > 0: // the first receipt
+		b.classify(a, begins, r)
 	}
 	used := b.sumOf(a, r.Market, r.Settlement)
-	if used == nil || r.Gross.IsZero() {
+	if used != nil {
+		used.Add(used, r.Gross.Big())
+	}
+	if used != &a.sure || r.Gross.IsZero() {
 		return nil
 	}
-	used.Add(used, r.Gross.Big())
 	measured := r.ToMeasuredAt
 	if !b.realTime[r.Market] { // since its readings closed, earlier ones may have used a higher ceiling
 		measured = 0
@@ -149,6 +146,20 @@ func (b agreementBook) settlement(a *agreement, r *fsm.SettlementReceipt) error 
 		return fmt.Errorf("settlement %s lifts %v to %v, above its ceiling of %v", fsm.NumberKey(r.Market, r.Settlement), pair{r.Payer, r.Provider}, &a.sure, most)
 	}
 	return nil
+}
+
+// classify records whether a settlement of readings is agreed.
+func (b agreementBook) classify(a *agreement, begins *beginning, r *fsm.SettlementReceipt) {
+	mayBeOlder := !b.realTime[r.Market] && !begins.settled[r.Meter]
+	switch {
+	case !mayBeOlder && begins.from < r.ToMeasuredAt:
+		b.sure.add(r.Market, r.Settlement)
+	case (mayBeOlder || a.waiting[r.Meter]) && begins.earliest < r.ToMeasuredAt:
+		b.doubtful.add(r.Market, r.Settlement)
+	}
+	if delete(a.waiting, r.Meter); mayBeOlder {
+		begins.settled[r.Meter] = true
+	}
 }
 
 // sumOf returns the sum in which a settlement counts, or nil.
@@ -199,8 +210,10 @@ func (b agreementBook) cut(r *fsm.NoticeReceipt) error {
 		return err
 	case a == nil:
 		return fmt.Errorf("%v cuts units, and does not exist", p)
-	case used.Cmp(&a.sure) < 0 || used.Cmp(&a.sure) > 0 && !b.batched(a):
+	case used.Cmp(&a.sure) < 0 || used.Cmp(new(big.Int).Add(&a.sure, &a.doubtful)) > 0 && !b.batched(a):
 		return fmt.Errorf("%v has used %v, but its settlements add up to %v", p, used, &a.sure)
+	case r.Fact("waiting") != "0":
+		a.waiting[r.Fact("meter")] = true
 	}
 	return nil
 }

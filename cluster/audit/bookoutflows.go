@@ -154,7 +154,7 @@ func (b *outflowBook) checkAddress(r *fsm.WithdrawalReceipt) error {
 	switch registered := b.addresses[r.Account]; {
 	case registered == "" && madeBy(fsm.TypePayout, r):
 		return fmt.Errorf("withdrawal %s has no request, and %s has no payout account", r.Withdrawal, r.Account)
-	case registered != "" && !treasury.SameAddress(registered, r.Payee):
+	case registered != "" && !treasury.IsRegisteredAddress(r.Payee, registered):
 		return fmt.Errorf("withdrawal %s goes to %q, but %s has the payout account %q", r.Withdrawal, r.Payee, r.Account, registered)
 	}
 	return nil

@@ -41,11 +41,14 @@
 //   - Owed payouts: each is paid or dropped once, with its account and amount. No disbursement reserves
 //     the money that is set aside for them.
 //
-// Receipts leave two things open. Rules 1 write none for an owed payout, so the books accept such rows if the
-// journal can have them. And in mode batch, readings count against a ceiling before their receipt. The books take these open
-// spans from the state. They cannot know whether a meter's first settlement after an agreement began is an agreed
-// one, so the used amount may lie between two sums. A market counts as one in mode batch once set_market has
-// changed it, because that receipt does not state the mode.
+// Receipts leave three things open:
+//
+//   - Rules 1 write none for an owed payout. The books accept such rows if the journal can have them.
+//   - In mode batch, readings count against a ceiling before their receipt. The books take these open spans from
+//     the state. The receipt of set_market does not state the mode, so its market counts as one in mode batch.
+//   - No receipt states whether a settlement is agreed. That is in doubt for a meter's first one in mode batch after
+//     the beginning of the lines has changed, and for waiting units whose lines are gone. The used amount may then
+//     lie between two sums.
 //
 // # Result
 //

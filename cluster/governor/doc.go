@@ -13,4 +13,7 @@
 // The governor only advises. In an epoch, it reads the earlier settlements, and the replicated times at which the epochs
 // began. So all nodes give equal answers at any time, and no rule of the state depends on them. Admins decide: they set
 // the stage of a market.
+//
+// A settlement counts with the capacity and interval that its meter has when the node indexes it. So after admins have
+// changed those, a node that makes its index again can show other figures for the time before.
 package governor
