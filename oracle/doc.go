@@ -308,7 +308,7 @@
 //	rehearsal       Prices and dates apply. The ceiling does not, the used amount stays, and waiting units keep waiting.
 //
 // So the used amount is the gross of all agreed settlements and open spans, minus refunds. No reading lifts it above
-// its ceiling, and no unit is paid twice. After a reading outside a rehearsal, units wait only if no further one fits.
+// its ceiling, and no unit is paid twice. After an agreed reading outside a rehearsal, units wait only if no further one fits.
 //
 // For example, a line pays 20 per kWh from 0:00 to 3:00, with a ceiling of 100. The base at 0:00 is zero.
 //

@@ -231,7 +231,9 @@ func (h *history) vote(m *slowMeter) {
 	if used > max(before.Used.Lo, ceiling) {
 		h.fail("the reading lifted the used amount from %v to %d, above %d", before.Used, used, ceiling)
 	}
-	if row, _ := h.s.meters.Get(m.ID); row.refund.waiting && !terms.rehearsal && (row.remainder+row.refund.unitPrice)/m.scale() <= ceiling-min(ceiling, used) {
+	// The settlement of any other reading changes the rounding remainder after the cut, without using the ceiling.
+	counts := terms.agreed && !terms.rehearsal
+	if row, _ := h.s.meters.Get(m.ID); row.refund.waiting && counts && (row.remainder+row.refund.unitPrice)/m.scale() <= ceiling-min(ceiling, used) {
 		h.fail("units wait although one more fits: %+v with %d of %d used", row, used, ceiling)
 	}
 	for _, e := range fx { // verifiers of rules 1 refuse a settlement that counts beyond its last reading

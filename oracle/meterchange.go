@@ -35,8 +35,11 @@ func (ch MeterChange) applyTo(m *Meter) (resets string) {
 		changed bool
 	}{
 		{"start", ch.Start != nil && (!m.HasBase || m.BaseRegister != *ch.Start || m.BaseMeasuredAt != m.CountsFrom)},
-		{"counts_from", set(&m.CountsFrom, ch.CountsFrom)}, {"decimals", set(&m.Decimals, ch.Decimals)},
-		{"payer", set(&m.Payer, ch.Payer)}, {"provider", set(&m.Provider, ch.Provider)}, {"market", set(&m.Market, ch.Market)},
+		{"counts_from", set(&m.CountsFrom, ch.CountsFrom)},
+		{"decimals", set(&m.Decimals, ch.Decimals)},
+		{"payer", set(&m.Payer, ch.Payer)},
+		{"provider", set(&m.Provider, ch.Provider)},
+		{"market", set(&m.Market, ch.Market)},
 	} {
 		if f.changed {
 			resets = f.name
@@ -58,8 +61,12 @@ func (ch MeterChange) checkComplete() *Refusal {
 		name   string
 		absent bool
 	}{
-		{"market", ch.Market == nil}, {"provider", ch.Provider == nil}, {"payer", ch.Payer == nil},
-		{"decimals", ch.Decimals == nil}, {"capacity", ch.Capacity == nil}, {"interval_ms", ch.IntervalMs == nil},
+		{"market", ch.Market == nil},
+		{"provider", ch.Provider == nil},
+		{"payer", ch.Payer == nil},
+		{"decimals", ch.Decimals == nil},
+		{"capacity", ch.Capacity == nil},
+		{"interval_ms", ch.IntervalMs == nil},
 	} {
 		if f.absent {
 			return malformed(f.name, ReasonMissing)
