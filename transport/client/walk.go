@@ -34,6 +34,16 @@ const (
 // meters to every reader of the walk. So the walk contains only the text of the readings concerned,
 // unless whole is set.
 func (c *Client) Walk(ctx context.Context, leaf uint64, whole bool) (receipt.Walk, error) {
+	return c.walk(ctx, leaf, whole, false)
+}
+
+// WalkWithNotices is like [Client.Walk], and adds the notices that say why an agreement has cut a settlement.
+// Verifiers that know only rules 1 may refuse such a walk.
+func (c *Client) WalkWithNotices(ctx context.Context, leaf uint64, whole bool) (receipt.Walk, error) {
+	return c.walk(ctx, leaf, whole, true)
+}
+
+func (c *Client) walk(ctx context.Context, leaf uint64, whole, notices bool) (receipt.Walk, error) {
 	w := receipt.Walk{Format: receipt.WalkFormat, Receipts: []string{}, Commands: []api.SignedCommand{}, Readings: []receipt.ReadingText{}}
 	file, body, err := c.openReceipt(ctx, leaf)
 	if err != nil {
@@ -53,7 +63,7 @@ func (c *Client) Walk(ctx context.Context, leaf uint64, whole bool) (receipt.Wal
 	default:
 		return w, fmt.Errorf("a walk begins with a settlement, a release or a withdrawal, but leaf %d is none of them", leaf)
 	}
-	parts, err := c.settledParts(ctx, settlements)
+	parts, err := c.settledParts(ctx, settlements, notices)
 	if err != nil {
 		return w, err
 	}
@@ -62,13 +72,13 @@ func (c *Client) Walk(ctx context.Context, leaf uint64, whole bool) (receipt.Wal
 
 // settledParts collects the evidence of settlements. For restored units that includes the settlement
 // from which they had been excluded, since it has the readings.
-func (c *Client) settledParts(ctx context.Context, settlements []string) ([]settledPart, error) {
+func (c *Client) settledParts(ctx context.Context, settlements []string, notices bool) ([]settledPart, error) {
 	parts := make([]settledPart, len(settlements))
 	group, inner := errgroup.WithContext(ctx)
 	group.SetLimit(walksAhead)
 	for i, key := range settlements {
 		group.Go(func() (err error) {
-			if parts[i], err = c.settledPart(inner, key); err != nil {
+			if parts[i], err = c.settledPart(inner, key, notices); err != nil {
 				return fmt.Errorf("settlement %s: %w", key, err)
 			}
 			return nil
@@ -81,7 +91,7 @@ func (c *Client) settledParts(ctx context.Context, settlements []string) ([]sett
 		if p.restores == "" || slices.Contains(settlements, p.restores) {
 			continue
 		}
-		original, err := c.settledPart(ctx, p.restores)
+		original, err := c.settledPart(ctx, p.restores, notices)
 		if err != nil {
 			return nil, fmt.Errorf("settlement %s: %w", p.restores, err)
 		}
@@ -220,7 +230,7 @@ type settledPart struct {
 	commands []api.SignedCommand
 }
 
-func (c *Client) settledPart(ctx context.Context, key string) (settledPart, error) {
+func (c *Client) settledPart(ctx context.Context, key string, notices bool) (settledPart, error) {
 	market, number, _ := strings.Cut(key, "/")
 	set, err := Read(ctx, c, api.GetSettlement.Of(market, number), nil)
 	if err != nil {
@@ -230,7 +240,10 @@ func (c *Client) settledPart(ctx context.Context, key string) (settledPart, erro
 	if set.Restores != 0 {
 		part.restores = fsm.NumberKey(set.Market, uint64(set.Restores))
 	}
-	for i, r := range append(set.Receipts, set.Notices...) {
+	if notices {
+		set.Receipts = append(set.Receipts, set.Notices...)
+	}
+	for i, r := range set.Receipts {
 		if i > 0 && r.Kind == fsm.KindSettlement { // the payer lacked money at first
 			continue
 		}

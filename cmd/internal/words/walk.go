@@ -35,6 +35,10 @@ func (d Describer) Walk(w receipt.Walked) string {
 		for _, p := range s.Disputes {
 			lines = append(lines, d.walkedDispute(p.Body.(*fsm.DisputeReceipt)))
 		}
+		if n := len(s.Evidence); n > 0 && s.Evidence[n-1].Register > s.ToRegister && len(s.Notices) == 0 {
+			lines = append(lines, fmt.Sprintf("It ends %s units below its reading. Another settlement has them, or an agreement has cut them (receipt get --walk --notices).",
+				phrase.Decimal(s.Evidence[n-1].Register-s.ToRegister, s.Decimals)))
+		}
 		for _, p := range s.Notices {
 			lines = append(lines, d.notice(p.Body.(*fsm.NoticeReceipt))[0])
 		}

@@ -22,7 +22,7 @@ const WalkFormat = "tallyvault walk v1"
 type Walk struct {
 	Format string `json:"format"`
 	// Receipts are receipt files: of each settlement the first receipt, its release, its disputes and
-	// its notices, and up to two of a withdrawal.
+	// on request its notices, and up to two of a withdrawal.
 	Receipts []string `json:"receipts"`
 	// Commands submitted the readings.
 	Commands []api.SignedCommand `json:"commands"`

@@ -68,7 +68,7 @@ func (r *review) changes(ctx context.Context) string {
 	table, err := r.table(ctx)
 	since, failed := r.changedSince(ctx)
 	if err = cmp.Or(err, failed); err != nil {
-		since += "  NOT COMPARED in full with the values in force: " + words.Reason(err) + ". Check all values yourself.\n"
+		since += "  NOT COMPARED in full with the values in force, so check them yourself: " + words.Reason(err) + "\n"
 	}
 	return table + since + r.delay()
 }
@@ -105,6 +105,9 @@ func (r *review) table(ctx context.Context) (string, error) {
 
 // changedSince warns of each change of the objects that took effect after the commands were issued.
 func (r *review) changedSince(ctx context.Context) (text string, err error) {
+	if r.admins.Threshold == 0 {
+		return "  The release of this node cannot tell whether the object has changed since the command was issued.\n", nil
+	}
 	names, issued := []string{r.list[0].Name()}, r.list[0].ThresholdHeader().IssuedAt
 	if r.list[0].Type == fsm.TypeSetMarket {
 		names = append(names, fsm.TypeRollbackMarket.String())

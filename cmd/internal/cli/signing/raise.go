@@ -52,7 +52,7 @@ func (r *review) checkRules(ctx context.Context) error {
 		return r.offerRaise(stop, s.Rules.NextRelease)
 	}
 	if r.c.IsSet("key") && !r.c.Bool("check") && !r.c.Bool("dry-run") {
-		return shell.WithAdvice(stop, "%s\nThen run this command again. It was not signed.", first)
+		return shell.WithAdvice(stop, "Nothing of it was signed. Run it again once they are active. %s", first)
 	}
 	if !noted[first] {
 		noted[first] = true

@@ -56,6 +56,7 @@ accepted them. tallyvault receipt verify --walk checks it offline.
 			&cli.StringFlag{Name: "command", Usage: "`ID` of a command or its first digits, instead of a leaf: the last receipt or notice that it caused"},
 			&cli.BoolFlag{Name: "walk", Usage: "save the evidence back to the readings"},
 			&cli.BoolFlag{Name: "whole", Usage: "with --walk: add signed commands that also show readings of other meters"},
+			&cli.BoolFlag{Name: "notices", Usage: "with --walk: add why agreements have cut settlements; older verifiers refuse such a file"},
 			&cli.StringFlag{Name: "archive", Usage: "`DIR` of a migration, or of a stopped node of release e62c18a4"},
 			shell.MarketFlag(), shell.OutFlag("the receipt"), shell.ReaderKeyFlag(),
 		}, shell.ClusterFlags()...),
@@ -73,7 +74,12 @@ func receiptListCommand() *cli.Command {
 			&cli.Uint64Flag{Name: "before", Usage: "only those before this `LEAF`"},
 		},
 		func(ctx context.Context, c *cli.Context, node *client.Client) ([]api.ListedReceipt, error) {
-			query := url.Values{"about": {c.String("about")}, "kind": {c.String("kind")}, "limit": {c.String("limit")}, "before": {c.String("before")}}
+			query := url.Values{"limit": {c.String("limit")}}
+			for _, filter := range []string{"about", "kind", "before"} {
+				if c.IsSet(filter) {
+					query.Set(filter, c.String(filter))
+				}
+			}
 			page, err := client.Read(ctx, node, api.GetReceiptList, query)
 			if page.Next != "" {
 				shell.PrintMessage(c, "There may be older ones: add --before %s.\n", page.Next)

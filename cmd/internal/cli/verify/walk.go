@@ -23,7 +23,11 @@ const maxWalk = 256 << 20
 
 // getWalk downloads the evidence from a receipt back to the readings.
 func getWalk(ctx context.Context, c *cli.Context, node *client.Client, leaf uint64) error {
-	w, err := node.Walk(ctx, leaf, c.Bool("whole"))
+	walk := node.Walk
+	if c.Bool("notices") {
+		walk = node.WalkWithNotices
+	}
+	w, err := walk(ctx, leaf, c.Bool("whole"))
 	if err != nil {
 		return fmt.Errorf("following the receipt at leaf %d: %w", leaf, err)
 	}
