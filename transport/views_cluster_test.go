@@ -142,6 +142,8 @@ func TestViewsOfAnAgreement(t *testing.T) {
 	v.explain("city", "city/sunny", api.CeilingNear, "city pays sunny for energy at 100 BLOCK per kWh from", "800 BLOCK of the ceiling of 1,000 are used, and 200 remain")
 	v.explain("sunny", "sunny", "active", "Agreement city/sunny: Only 200 BLOCK")
 	v.hidden("town", "city/sunny")
+	_, none := v.as(t, "sunny", "/v1/explain/town/sunny")
+	expectText(t, "a pair without an agreement", decode[api.Problem](t, none).Fields["kind"], api.KindAgreement)
 	v.page("sunny", "/", "Waiting for others", "Agreement city/sunny: Only 200 BLOCK")
 
 	v.deliver(t, "sunny", meterA, 12_500, base.Add(2*time.Hour))
@@ -154,7 +156,7 @@ func TestViewsOfAnAgreement(t *testing.T) {
 	receipt := v.explain("city", "energy/3", "settled", cut...).Reading.Receipt.Leaf
 	v.explain("city", "settlement/energy/1", "held", "not: cut")
 	for who, path := range map[string]string{"sunny": "/providers/sunny", "city": "/payers/city", "ada": "/agreements"} {
-		v.page(who, path, "city pays sunny The ceiling of 1,000 BLOCK is reached", "energy: 100 BLOCK per kWh", "1,000 BLOCK of 1,000 BLOCK 0 BLOCK 250 BLOCK wait")
+		v.page(who, path, "city pays sunny energy: 100 BLOCK per kWh", "The ceiling of 1,000 BLOCK is reached", "1,000 BLOCK of 1,000 BLOCK 0 BLOCK 250 BLOCK wait")
 	}
 	v.page("town", "/agreements", "There is no agreement that you may see")
 	v.page("city", "/find?q=city/sunny", "Used 1,000 BLOCK Ceiling 1,000 BLOCK Remaining 0 BLOCK Waiting 250 BLOCK", "Units wait on 1 meter", "An agreement cut settlement energy/2", "Version 1")
@@ -320,7 +322,7 @@ func TestViewsOfTheTreasury(t *testing.T) {
 	short := v.explain("ada", "disbursement/"+v.approved(10), "queued", "5,000 BLOCK are set aside for owed payouts and debits").Waits[0]
 	expectText(t, "the missing money", []string{short.Need, short.Have, short.Short}, "[5010 349 4661]")
 	v.condition("treasury_without_money", everybody, "The first 5,000 BLOCK are set aside")
-	v.page("carol", "/treasury", "0 BLOCK are free. 5,000 BLOCK are set aside", "large fee debit of the treasury, reference fee 2 5,000 BLOCK Owed",
+	v.page("carol", "/treasury", "0 BLOCK can be spent. 5,000 BLOCK are set aside", "large fee debit of the treasury, reference fee 2 5,000 BLOCK Owed",
 		"bank fee debit of the treasury, reference fee 1 20 BLOCK Debited", "All recipients 200 BLOCK of 300 BLOCK were paid in the last", "100 BLOCK remain")
 }
 

@@ -21,7 +21,7 @@ const perKind = 4
 
 var (
 	references = regexp.MustCompile(`<a [^>]*href="([^"]+)"`)
-	objects    = regexp.MustCompile(`^/(markets|providers|payers|payments|journal|papers|proofs|meters)/.+`)
+	objects    = regexp.MustCompile(`^/(markets|providers|payers|payments|journal|papers|proofs|meters|agreements)/.+`)
 	values     = regexp.MustCompile(`=[^&]*`)
 )
 

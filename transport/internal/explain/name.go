@@ -45,7 +45,6 @@ func objectNamed(s state, r rights.Reader, id string) (object, error) {
 	if hasKind && explainers[kind] != nil {
 		return completed(s, r, object{kind, name})
 	}
-	p, _ := s.Principal(kind)
 	found, err := candidates(s, r, id)
 	switch {
 	case err != nil:
@@ -56,7 +55,7 @@ func objectNamed(s state, r rights.Reader, id string) (object, error) {
 		return object{}, ambiguous(id, found)
 	case numberedShape.MatchString(id):
 		return object{}, query.Missing(oracle.KindMarket, kind)
-	case hasKind && p.Role == genesis.RolePayer && r.Is(kind):
+	case hasKind && (isParty(s, r, kind, genesis.RolePayer) || isParty(s, r, name, genesis.RoleProvider)):
 		return object{api.KindAgreement, id}, nil
 	case hasKind && !strings.Contains(kind, " "):
 		return object{}, unknownKind(kind)
@@ -64,6 +63,13 @@ func objectNamed(s state, r rights.Reader, id string) (object, error) {
 		return object{api.KindCommand, id}, nil
 	}
 	return object{}, query.Missing("object", id)
+}
+
+// isParty reports whether a name is that of a payer or a provider whom the reader may know. PAYER/PROVIDER then
+// means an agreement, also if there is none.
+func isParty(s state, r rights.Reader, name, role string) bool {
+	p, _ := s.Principal(name)
+	return p.Role == role && r.Is(name)
 }
 
 // completed adds what a name of a known kind lacks: the market of a number, and the end of a
