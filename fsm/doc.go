@@ -136,21 +136,15 @@
 // with the older kinds. New facts are in the receipt notice: an event and an open list of facts. A notice
 // is in no outcome; [RefSubject] finds it. The activation converts nothing. New tables start empty, and a
 // new field of an older row is written only if it is not zero.
-//
-//	cut       a settlement leaves out units because of an agreement
-//	owed      an account lacks the money for a lost payout or a debit
-//	dropped   such a record was deleted, or a debit of the treasury replaced it
-//	waiting   a command waits for the admins' delay; one of the next four ends that
-//	vetoed    an admin sent a veto with its identity
-//	replaced  a newer command about the same object was accepted
-//	lapsed    too few of its signers can still sign, its rule refuses it now, or a new era began
-//	executed  it took effect; its threshold receipt comes just before
+// The event cut states the units that a settlement leaves out because of an agreement. The events owed and
+// dropped begin and end a debit or lost payout that its account cannot pay. The others are about the delay.
 //
 // set_admin_rules replaces the threshold and the delay, also for later eras. When the threshold falls,
 // commands that were issued before are refused (Expired, threshold_changed). With a delay, set_treasury,
 // set_admin_rules, set_account, debit and set_budget are checked and then wait, also during a pause.
-// Their outcome is accepted, with the height waits_until. The object of a debit is its reference.
-//
+// Their outcome is accepted, with the height waits_until. The notice waiting is followed by executed, by
+// vetoed (a veto names the identity), by replaced (a newer command has the same object; that of a debit is
+// its reference), or by lapsed (too few signers can still sign, the rule refuses it now, or an era began).
 // revoke_principal ends all keys of a principal, unless fewer admins than the threshold would remain
 // (InvalidTransition, last_admins). register_key readmits it.
 //
@@ -430,8 +424,7 @@
 //	settlementrules            settlements: their money, receipts and releases; settlementsums checks receipts
 //	marketrules                markets, meters, oracle weights and deposits
 //	keys, keyrules, principal  keys and principals, with providerrules
-//	agreementrules             agreements and changes of meters
-//	adminrules                 the threshold, and commands that wait for the delay
+//	adminrules, agreementrules the threshold and the delay; agreements and changes of meters
 //	members, changes           seats, and changes of the committee, with changerules
 //	witnesses                  the witnesses outside the committee
 //	era                        new nodes continue after a recovery

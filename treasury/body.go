@@ -15,8 +15,8 @@ const (
 	MaxDeps     = 100
 	MaxExpected = 64
 	maxExpected = 128 // bytes of one account name
-	// maxAhead bounds the scheduled epoch, counted from the current one.
-	maxAhead = 1_000_000
+	// MaxAhead bounds the scheduled epoch, counted from the current one.
+	MaxAhead = 1_000_000
 )
 
 // ID identifies a disbursement or a withdrawal: the identity of the command that

@@ -31,8 +31,8 @@ func (b *Book) checkBody(c Clock, body Body) *Refusal {
 	if refused := body.Validate(); refused != nil {
 		return refused
 	}
-	if body.ScheduledEpoch > b.epoch(c)+maxAhead {
-		return refuse(LimitExceeded, Field{"limit", LimitSchedule}, Field{"max", u64(b.epoch(c) + maxAhead)})
+	if body.ScheduledEpoch > b.epoch(c)+MaxAhead {
+		return refuse(LimitExceeded, Field{"limit", LimitSchedule}, Field{"max", u64(b.epoch(c) + MaxAhead)})
 	}
 	if exceeds(body.Amount, b.params.EpochCap) {
 		return refuse(LimitExceeded, Field{"limit", DetailEpochCap}, Field{"max", b.params.EpochCap.String()})
