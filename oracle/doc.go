@@ -456,8 +456,8 @@
 //
 // # Files, in reading order
 //
-//	state.go market.go schedule.go prices.go       the state; markets and their changes
-//	meter.go reading.go moments.go identities.go   meters, and readings with their indexes
+//	state.go market.go schedule.go                 the state; markets and their changes
+//	meter.go reading.go identities.go              meters, and readings with their indexes
 //	meterchange.go                                 changes, retirement and rebase of meters
 //	submit.go                                      new readings
 //	electorate.go attest.go vote.go                who votes, and how a vote is counted
