@@ -40,7 +40,8 @@ func ReadList(file []byte, columns []Column) (List, error) {
 		}
 		return count
 	}
-	t, err := Read(file, func(r Row) int { return max(0, known(r)-1) })
+	chance := min(1, strings.Count(required(columns), ",")) // One title may be there by chance, unless the list needs no more.
+	t, err := Read(file, func(r Row) int { return max(0, known(r)-chance) })
 	if err != nil {
 		return List{}, err
 	}

@@ -58,6 +58,8 @@ func TestMeterSheet(t *testing.T) {
 		{"meter,market,provider,payer,capacity,interval\nnew,water,p,q,5,1h", "line 2: the decimals are missing"},
 		{"meter,capacity\nusde,5", `line 2: meter "usde" is not registered, and the provider is missing`},
 		{"meter,capacity\n,5", "line 2: the meter is missing"},
+		{"meter\nused\nfresh\n", "meter:used;meter:fresh;"},
+		{"Meter ID;Notes\nused;south\n", "meter:used;"},
 		{"meter,market\nused,gas", "line 2: no market gas"},
 		{"meter,provider,capacity,interval,start,counts from\nfresh,p,5000 W,00:15,1.2005 MWh,2026-11-01", "meter:fresh;"},
 		{"meter,capacity,start\nused,6,1200.5", "meter:used,capacity:6000;"},
@@ -160,7 +162,7 @@ func TestMeterComparison(t *testing.T) {
 	got := strings.Join(strings.Fields(k.text([]fsm.MeterChange{
 		{Meter: "waits", Until: &december}, {Meter: "busy", Until: &november}, {Meter: "used", Payer: new("r")},
 		{Meter: "fresh", Market: new("mwh")}, // written by another program, which has converted nothing
-		{Meter: "new", Market: new("mwh"), Decimals: new(uint8(3)), Capacity: new(uint64(5000))},
+		{Meter: "new", Market: new("mwh"), Decimals: new(uint8(3)), Capacity: new(uint64(5000)), Start: new(uint64(1)), Highest: new(uint64(1))},
 	})+k.rebase(&fsm.RebaseMeter{Meter: "waits", Register: 200, MeasuredAt: december})), " ")
 	for _, want := range []string{
 		"waits until none 2026-12-01 00:00:00 UTC",
@@ -170,6 +172,7 @@ func TestMeterComparison(t *testing.T) {
 		"CAUTION: meter busy has 2 open readings, the newest measured 2026-12-01 00:00:00 UTC. Those after its end will be rejected.",
 		"CAUTION: meter used has a reading that counts",
 		"CAUTION: meter fresh loses its base of 1,200.500 kWh.",
+		"CAUTION: meter new starts at its highest register",
 		"New device: paid from 0.200 on", "A rebase drops them",
 	} {
 		if !strings.Contains(got, want) {

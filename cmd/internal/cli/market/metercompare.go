@@ -54,10 +54,11 @@ func (k meterComparison) text(rows []fsm.MeterChange) string {
 		m, known := k.meters[ch.Meter]
 		if known {
 			ch = withoutEqual(ch, m)
-			table, cautions = append(table, k.changedTerms(ch, m)...), append(cautions, k.cautions(ch, m)...)
+			table = append(table, k.changedTerms(ch, m)...)
 		} else if ch.Market != nil && ch.Capacity != nil && ch.Decimals != nil {
 			added[*ch.Market] = append(added[*ch.Market], ch)
 		}
+		cautions = append(cautions, k.cautions(ch, m)...)
 	}
 	var b strings.Builder
 	if len(table) > 0 {
@@ -112,6 +113,9 @@ func (k meterComparison) cautions(ch fsm.MeterChange, m api.Meter) (lines []stri
 	}
 	if resets(ch) && ch.Start == nil && m.Base != nil {
 		add("meter %s loses its base of %s. Its next reading becomes the baseline, and credits nothing", m.Meter, quantityOf(m, m.Base.Register))
+	}
+	if ch.Start != nil && *ch.Start > 0 && *ch.Start == *cmp.Or(ch.Highest, new(uint64(m.Highest))) {
+		add("meter %s starts at its highest register, so no unit of it can count", ch.Meter)
 	}
 	if ch.Until == nil || *ch.Until == 0 {
 		return lines

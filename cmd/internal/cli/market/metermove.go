@@ -41,7 +41,7 @@ the id of the successor.` + signing.ThresholdHelp,
 			&cli.StringFlag{Name: "successor", Usage: "`ID` of the successor (default: the old one, a dot, and the new market or party, such as roof-1.mwh)"},
 			&cli.StringFlag{Name: "decimals", Usage: "decimals of the successor (default: those for the same steps)"},
 			untilFlag(" (default: now; for a meter that still sends, after the time to sign)"),
-			&cli.DurationFlag{Name: "wait", Value: time.Minute, Usage: "how long to wait until the readings are closed"},
+			&cli.DurationFlag{Name: "wait-for", Value: time.Minute, Usage: "how long to wait until the readings are closed"},
 		),
 		Before: shell.NeedsAnd(checkNamedMeters, "genesis"),
 		Action: withoutTimeout(meterMove),
@@ -94,7 +94,7 @@ func (l meterList) sendMoves(c *cli.Context, node *client.Client, moves []move, 
 // awaitClosed waits until the meters have ended and their readings are closed, and returns the meters of the list as they
 // are then. It returns none if a retirement still needs signatures.
 func awaitClosed(c *cli.Context, node *client.Client, l meterList, moves []move) (map[string]api.Meter, error) {
-	for limit := node.Now().Add(c.Duration("wait")); ; {
+	for limit := node.Now().Add(c.Duration("wait-for")); ; {
 		now := node.Now()
 		meters, err := readMetersNamed(c, node, l.ids())
 		if err != nil {
