@@ -59,7 +59,10 @@ func energy() *dashboard.DashboardBuilder {
 				"the highest share and the next end.",
 			runbook: "alarms.md#an-agreement-nears-its-ceiling-or-its-end",
 			queries: []query{
-				{expr: byPair("used_ratio")}, {expr: byPair("used_amount")}, {expr: byPair("ceiling_amount")}, {expr: byPair("waiting_amount")},
+				{expr: byPair("used_ratio")},
+				{expr: byPair("used_amount")},
+				{expr: byPair("ceiling_amount")},
+				{expr: byPair("waiting_amount")},
 				{expr: "1000 * " + byPair("end_timestamp_seconds")},
 			},
 		}.table("Share", true, column{field: "payer", title: "Payer"}, column{field: "provider", title: "Provider"},
