@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 )
 
 // CheckConsistency walks the whole state and returns the first contradiction
@@ -164,12 +165,12 @@ func (b *book) checkDisputes() error {
 // checkUsed checks that all agreed money and all waiting units have an agreement. It must have used at least the
 // money of its open spans and settlements, so that no refund can make it negative.
 func (s *State) checkUsed() error {
-	open := map[[2]string]Amount{}
+	open := map[string]Amount{}
 	count := func(payer, provider string, t terms, gross Amount) bool {
 		if t.rehearsal {
 			gross = Amount{}
 		}
-		pair := [2]string{payer, provider}
+		pair := pairKey(payer, provider)
 		open[pair] = open[pair].AddWrap(gross)
 		return true
 	}
@@ -184,9 +185,9 @@ func (s *State) checkUsed() error {
 			return !set.Agreed || count(set.Payer, set.Provider, set.terms(), set.Gross.Sub(set.Refunded.Gross))
 		})
 	}
-	for _, pair := range slices.SortedFunc(maps.Keys(open), func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }) {
-		if a, ok := s.Agreement(pair[0], pair[1]); !ok || a.Used.Cmp(open[pair]) < 0 {
-			return fmt.Errorf("the agreement of %s and %s is missing, or has used less than its settlements", pair[0], pair[1])
+	for _, pair := range slices.Sorted(maps.Keys(open)) {
+		if a, ok := s.agreements.Get(pair); !ok || a.Used.Cmp(open[pair]) < 0 {
+			return fmt.Errorf("the agreement of %s is missing, or has used less than its settlements", strings.Replace(pair, "\x00", " and ", 1))
 		}
 	}
 	return nil

@@ -316,53 +316,10 @@
 //	4:00  Register 8,000. Half of the time has a price, so 2,000 count. 1,049 fit: gross 20, remainder 980. 951 wait.
 //	6:00  The ceiling is 200 now, and the register still 8,000. The 951 are credited: gross 20.
 //
-// # Reputation
+// # Reputation and records
 //
-// Each provider has a [Reputation]: four counters of successes and failures. It informs people.
-// No rule reads it, since a faultless new provider would otherwise be suspended after a few hours
-// offline.
-//
-//	counter   weight  success                              failure
-//	delivery  35 %    a credited reading                   an expected reading that nobody submitted
-//	meter     25 %    credited, and nothing excluded       rejected, partly excluded, or found false in a dispute
-//	latency   25 %    submitted within two intervals       submitted later
-//	capacity  15 %    growth within the meter's capacity   growth beyond it, also within the tolerance
-//
-// Only credited readings count, except for rejections, which count for the meter, and with reason
-// over_capacity also for the capacity. A baseline counts for nothing. A reading without its quorum
-// does not count either: that is the oracles' failure. Before each credited reading, one reading is
-// expected for every interval since the base. Each reading that closed without credit covers one of
-// them, once. Of the others, at most [MaxMissed] count as failures.
-//
-// Counters are in millionths of an event. All of a provider's counters are halved in each epoch whose
-// number is a multiple of 168: once a week, if an epoch is an hour. That is computed when somebody
-// touches or reads them ([Reputation.At]).
-//
-//	mean       = (s + 1) / (s + f + 2)             for each counter
-//	score      = the weighted sum of the four means
-//	confidence = n / (n + 20)                      for n events in all counters
-//
-// All results are in millionths, rounded down. With 8 successes and 1 failure in delivery, 6 and 2 of
-// the meter, and 8 and 0 in the other two, the means are 9/11, 7/10, 9/10 and 9/10. The score is
-// 0.35 x 0.818181 + 0.25 x 0.7 + 0.25 x 0.9 + 0.15 x 0.9 = 0.821363, and the confidence 33/53 = 0.622641.
-//
-// # Records of oracles
-//
-// Each member of a market's electorate has an [OracleRecord]. When the votes decide a reading, or its
-// expiry does, the reading counts for every member of its electorate in one of these ways:
-//
-//	in time   it voted before the decision, and agrees with it or there was no quorum
-//	outvoted  it voted before the decision and disagrees
-//	silent    it has not voted
-//	late      it was silent and voted after the decision
-//
-// A late vote is no fault: the reading did not need it. A superseded reading does not count. A vote is
-// late only if its number is above all those on which the oracle has voted, so nobody can improve the
-// record by voting late twice. While a reading that has its quorum waits for votes on its excluded units,
-// a first vote counts as in time or outvoted.
-//
-// The height of the newest equivocation stays in the record until the admins set the oracle's weight
-// again. The new weight can be the old one.
+// Each provider has a [Reputation], and each member of a market's electorate an [OracleRecord]. They inform
+// people, and no rule reads them. The two types specify what they count.
 //
 // # Disputes
 //
@@ -456,7 +413,7 @@
 //
 // # Files, in reading order
 //
-//	state.go market.go schedule.go                 the state; markets and their changes
+//	state.go market.go schedule.go prices.go       the state; markets and their changes
 //	meter.go reading.go identities.go              meters, and readings with their indexes
 //	meterchange.go                                 changes, retirement and rebase of meters
 //	submit.go                                      new readings

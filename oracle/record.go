@@ -1,7 +1,20 @@
 package oracle
 
-// OracleRecord counts an oracle's votes in a market. Each decided reading counts once for each
-// member of its electorate: in time, late, outvoted or silent.
+// OracleRecord counts an oracle's votes in a market. When the votes decide a reading, or its
+// expiry does, the reading counts for every member of its electorate in one of these ways:
+//
+//	in time   it voted before the decision, and agrees with it or there was no quorum
+//	outvoted  it voted before the decision and disagrees
+//	silent    it has not voted
+//	late      it was silent and voted after the decision
+//
+// A late vote is no fault: the reading did not need it. A superseded reading does not count. A vote is
+// late only if its number is above all those on which the oracle has voted, so nobody can improve the
+// record by voting late twice. While a reading that has its quorum waits for votes on its excluded units,
+// a first vote counts as in time or outvoted.
+//
+// The height of the newest equivocation stays in the record until the admins set the oracle's weight
+// again. The new weight can be the old one.
 type OracleRecord struct {
 	Oracle string
 

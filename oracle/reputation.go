@@ -38,7 +38,32 @@ type Counter struct {
 	Successes, Failures uint64
 }
 
-// Reputation is the record of a provider. No rule reads it.
+// Reputation is the record of a provider: four counters of successes and failures. No rule reads it, since a
+// faultless new provider would otherwise be suspended after a few hours offline.
+//
+//	counter   weight  success                              failure
+//	delivery  35 %    a credited reading                   an expected reading that nobody submitted
+//	meter     25 %    credited, and nothing excluded       rejected, partly excluded, or found false in a dispute
+//	latency   25 %    submitted within two intervals       submitted later
+//	capacity  15 %    growth within the meter's capacity   growth beyond it, also within the tolerance
+//
+// Only credited readings count, except for rejections, which count for the meter, and with reason
+// over_capacity also for the capacity. A baseline counts for nothing. A reading without its quorum
+// does not count either: that is the oracles' failure. Before each credited reading, one reading is
+// expected for every interval since the base. Each reading that closed without credit covers one of
+// them, once. Of the others, at most [MaxMissed] count as failures.
+//
+// Counters are in millionths of an event. All of a provider's counters are halved in each epoch whose
+// number is a multiple of 168: once a week, if an epoch is an hour. That is computed when somebody
+// touches or reads them ([Reputation.At]).
+//
+//	mean       = (s + 1) / (s + f + 2)             for each counter
+//	score      = the weighted sum of the four means
+//	confidence = n / (n + 20)                      for n events in all counters
+//
+// All results are in millionths, rounded down. With 8 successes and 1 failure in delivery, 6 and 2 of
+// the meter, and 8 and 0 in the other two, the means are 9/11, 7/10, 9/10 and 9/10. The score is
+// 0.35 x 0.818181 + 0.25 x 0.7 + 0.25 x 0.9 + 0.15 x 0.9 = 0.821363, and the confidence 33/53 = 0.622641.
 type Reputation struct {
 	Delivery, Meter, Latency, Capacity Counter
 
