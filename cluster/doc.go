@@ -40,8 +40,7 @@
 //	finality.go collect.go policychain.go    cosignatures and checkpoints
 //	witnessing.go                            cosignatures of outside witnesses
 //	reads.go scan.go status.go               reads, readiness
-//	gauges.go providergauges.go              metrics of the state,
-//	limitgauges.go                           of its agreements and budgets,
+//	gauges.go namedgauges.go                 metrics of the state,
 //	epochtotals.go                           and of the receipts of an epoch
 //	economy.go service.go                    figures of whole epochs: markets, and providers
 //	consensus.go raftsetup.go raftlog.go     Raft: opening, settings, log,
