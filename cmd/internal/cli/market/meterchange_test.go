@@ -60,6 +60,8 @@ func TestMeterSheet(t *testing.T) {
 		{"meter,capacity\n,5", "line 2: the meter is missing"},
 		{"meter\nused\nfresh\n", "meter:used;meter:fresh;"},
 		{"Meter ID;Notes\nused;south\n", "meter:used;"},
+		{"meter,Start value\nfresh,5", `the column "Start value" is not read: call it "start"`},
+		{"meter,capacity,capacity factor\nused,6,0.2", "meter:used,capacity:6000;"},
 		{"meter,market\nused,gas", "line 2: no market gas"},
 		{"meter,provider,capacity,interval,start,counts from\nfresh,p,5000 W,00:15,1.2005 MWh,2026-11-01", "meter:fresh;"},
 		{"meter,capacity,start\nused,6,1200.5", "meter:used,capacity:6000;"},

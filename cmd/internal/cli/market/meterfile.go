@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -78,6 +79,9 @@ func readMeters(file []byte, columns []table.Column) (l meterList, err error) {
 		if column.Units != nil || column.Title == "interval" && list.Remarks[i] != "" {
 			err = cmp.Or(err, words.SettleQuantities(list, i))
 		}
+		if column.Optional && (column.Units != nil || column.Title == "until") {
+			err = cmp.Or(err, checkSimilar(list, i, column.Title))
+		}
 	}
 	for _, r := range list.Rows {
 		row := listedMeter{map[string]string{}, r.Line}
@@ -93,6 +97,15 @@ func readMeters(file []byte, columns []table.Column) (l meterList, err error) {
 		l.unread = append(l.unread, fmt.Sprintf("the sheets %.40q, which lack the titles", list.Unread))
 	}
 	return l, err
+}
+
+// checkSimilar refuses a list whose column is empty, while one with a similar title is not read. Its limits or units would be left out.
+func checkSimilar(list table.List, column int, title string) error {
+	at := slices.IndexFunc(list.Ignored, func(other string) bool { return strings.HasPrefix(strings.ToLower(other), title) })
+	if at < 0 || slices.ContainsFunc(list.Rows, func(r table.Row) bool { return r.Cells[column] != "" }) {
+		return nil
+	}
+	return fmt.Errorf("the column %.40q is not read: call it %q, with any unit in brackets, or give it a title that begins otherwise", list.Ignored[at], title)
 }
 
 // ids returns the ids of the meters.

@@ -32,7 +32,7 @@ once. In a market of another unit the register is converted, and counts the same
 
 With --post, run the same command again after the first approval. You can always run it again: it
 goes on where it stopped. A file has the column "meter", and may have columns for the flags
-successor, to market, to provider, to payer and until. Afterwards the gateway must send under
+successor, to market, to provider and to payer. Afterwards the gateway must send under
 the id of the successor.` + signing.ThresholdHelp,
 		Flags: meterListFlags(
 			&cli.StringFlag{Name: "to-market", Usage: "`ID` of the successor's market"},
@@ -49,7 +49,7 @@ the id of the successor.` + signing.ThresholdHelp,
 }
 
 func meterMove(c *cli.Context, node *client.Client) error {
-	l, s, err := namedMeters(c, node, "meter", "successor", "to market", "to provider", "to payer", "until")
+	l, s, err := namedMeters(c, node, "meter", "successor", "to market", "to provider", "to payer")
 	if err != nil {
 		return err
 	}
@@ -154,6 +154,9 @@ func checkSuccessors(c *cli.Context, node *client.Client, moves []move) error {
 		}
 		if agreed[[3]string{m.old.Payer, m.old.Provider, m.old.Market}] && !agreed[[3]string{payer, provider, market}] {
 			warnings = append(warnings, fmt.Sprintf("%s/%s has no agreement for market %s, so successors are paid at the market's price, without a ceiling", payer, provider, market))
+		}
+		if m.old.Until > m.until {
+			warnings = append(warnings, fmt.Sprintf("the end at %s does not move along: give it to the successor with tallyvault meter retire", words.Time(m.old.Until)))
 		}
 		if m.unattended {
 			warnings = append(warnings, fmt.Sprintf("no oracle has a weight in market %s, so it refuses readings: tallyvault oracle weight --market %[1]s", market))

@@ -60,7 +60,7 @@ func (s meterState) moves(c *cli.Context, node *client.Client, l meterList) (mov
 		toSign = 0
 	}
 	err = l.each(func(r listedMeter) error {
-		r.cells["decimals"] = c.String("decimals")
+		r.cells["decimals"], r.cells["until"] = c.String("decimals"), c.String("until")
 		id := r.cells["successor"]
 		m, err := s.move(r, taken[id], toSign)
 		if err == nil && planned[id] {
