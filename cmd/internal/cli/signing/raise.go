@@ -71,7 +71,11 @@ func (r *review) settledStatus(ctx context.Context) (api.Status, error) {
 		if deadline, _ := ctx.Deadline(); time.Until(deadline) < time.Second {
 			return s, nil
 		}
-		time.Sleep(200 * time.Millisecond)
+		select {
+		case <-ctx.Done():
+			return s, nil
+		case <-time.After(200 * time.Millisecond):
+		}
 	}
 }
 
