@@ -46,7 +46,7 @@ func FlagsFirst(app *cli.App, args []string) []string {
 		n := wordsOfFlag(flags, rest)
 		out, rest = append(out, rest[:n]...), rest[n:]
 	}
-	if len(arguments) == 0 {
+	if len(arguments) == 0 || out[len(out)-1] == "--help" { // the library would look for help on the argument
 		return out
 	}
 	return append(append(out, "--"), arguments...)
