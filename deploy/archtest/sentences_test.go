@@ -27,7 +27,8 @@ var sentenceReaders = map[string]string{
 	"explorer.alike":         "the API has no other sign that two conditions differ only in their objects; it prints nothing of the result",
 	"explorer.Waits":         "the API has no other sign that an explanation repeats a wait; it prints nothing of the result",
 	"readiness.reasonOf":     "the refusal comes from a node",
-	"query.WaitClause":       "package treasury exports its remedies as sentences",
+	"explain.warningClause":  "the API has the warnings of an agreement as sentences",
+	"waiting.Clauses":        "package treasury exports its remedies as sentences",
 	"query.WithValues":       "package fsm exports the causes of refusals as sentences",
 	"explain.explainCommand": "package fsm exports the recoveries of refusals as sentences",
 }

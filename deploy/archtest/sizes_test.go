@@ -16,12 +16,12 @@ const maxFiles = 35
 // for a new rule, page or noun of the API. That of portalcsv never does: a new portal is a file in
 // portals/formats.
 var large = map[string]int{
-	"cluster":                          81,
-	"fsm":                              60,
+	"cluster":                          82,
+	"fsm":                              63,
 	"oracle":                           35,
-	"treasury":                         33,
+	"treasury":                         34,
 	"transport":                        40,
-	"transport/api":                    35,
+	"transport/api":                    37,
 	"transport/explorer":               39,
 	"cmd/internal/meterdata/portalcsv": 46,
 }

@@ -315,7 +315,7 @@ func (s *Sight) owedPayouts() (found []Finding) {
 		}
 		f := Finding{Object: string(debtor), Since: list[0].Recorded.At, Account: debtor, Sentence: "The account " + text + ". No money leaves it until that is covered."}
 		if strings.HasPrefix(f.Object, string(treasury.Payer(""))) {
-			f.Advice = &Advice{waiting.PayerAndAdmins, "tallyvault explain " + f.Object, "recover-committee.md#a-lost-payout-is-owed"}
+			f.Advice = &Advice{waiting.PayerAndAdmins, "tallyvault explain " + phrase.Quote(f.Object), "recover-committee.md#a-lost-payout-is-owed"}
 		}
 		found = append(found, f)
 	}

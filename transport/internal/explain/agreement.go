@@ -31,7 +31,7 @@ func explainAgreement(s state, r rights.Reader, name string) (api.Explanation, e
 		Sentence: fmt.Sprintf("Agreement %s, version %d: %s pays %s for %s. %s", name, a.Version, s.Called(payer), s.Called(provider), linesText(s, shown.Lines), usedText(s, shown)),
 	}
 	for _, w := range shown.Warnings {
-		out.Status, out.Sentence = w.Kind, out.Sentence+". "+sentence.Unfinished(w.Sentence)
+		out.Status, out.Sentence = w.Kind, out.Sentence+". "+warningClause(w)
 	}
 	s.Oracle().WaitingMeters(payer, provider, func(m oracle.Meter) bool {
 		out.Related = append(out.Related, api.KindMeter+"/"+m.ID)
@@ -85,7 +85,7 @@ func addAgreements(s state, out *api.Explanation, own func(oracle.Agreement) boo
 		named, examined = named+1, examined+int(shown.WaitingMeters)
 		out.Related = append(out.Related, api.KindAgreement+"/"+shown.Name())
 		for _, w := range shown.Warnings {
-			out.Sentence += ". Agreement " + shown.Name() + ": " + sentence.Unfinished(w.Sentence)
+			out.Sentence += ". Agreement " + shown.Name() + ": " + warningClause(w)
 		}
 		return named < maxNamed
 	})
@@ -151,3 +151,5 @@ func addCut(s state, r rights.Reader, out *api.Explanation, market string, numbe
 	}
 	return nil
 }
+
+func warningClause(w api.AgreementWarning) string { return sentence.Unfinished(w.Sentence) }

@@ -96,12 +96,12 @@ func transferWarnings(s state, w *api.Withdrawal) (text string) {
 // transferStep describes the state of a bank transfer, and returns the step that brings it on, or "" if it has ended.
 func transferStep(s state, w *treasury.Withdrawal) (text, do string) {
 	const notSent = "was not sent: it was open at a recovery, and may have been cancelled in the part that was lost"
-	reference := fmt.Sprintf("%+q", w.Reference)
-	pay := "tallyvault treasury payout " + w.ID.String() + " --reference TEXT"
-	record := "tallyvault treasury record-payout " + w.ID.String() + " --reference " + phrase.Quote(w.Reference) + " --result paid"
+	id, reference := phrase.Quote(w.ID.String()), fmt.Sprintf("%+q", w.Reference)
+	pay := "tallyvault treasury payout " + id + " --reference TEXT"
+	record := "tallyvault treasury record-payout " + id + " --reference " + phrase.Quote(w.Reference) + " --result paid"
 	switch {
 	case waiting.IsNotSent(w) && s.hasRules2() && !w.Account.IsPayee():
-		return notSent + "; after a recall its owner has the money back and can ask again", "tallyvault treasury recall " + w.ID.String() + " --post"
+		return notSent + "; after a recall its owner has the money back and can ask again", "tallyvault treasury recall " + id + " --post"
 	case waiting.IsNotSent(w):
 		return notSent + "; ask its recipient before it is paid", "tallyvault treasury payouts --retry"
 	case w.State == treasury.Requested:

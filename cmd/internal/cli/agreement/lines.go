@@ -9,6 +9,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -54,7 +55,7 @@ func (p *plan) amendMarket(d *draft, r row) {
 	at := slices.IndexFunc(own, func(l line) bool { return l.From == typed.From })
 	switch {
 	case p.c.Bool("remove-line") && at < 0:
-		p.problem(r, fromCell, "no line of market %s begins then: tallyvault agreement show %s", typed.Market, d.name())
+		p.problem(r, fromCell, "no line of market %s begins then: tallyvault agreement show %s", typed.Market, phrase.Quote(d.name()))
 	case p.c.Bool("remove-line"):
 		own = slices.Delete(own, at, at+1)
 	case at >= 0:

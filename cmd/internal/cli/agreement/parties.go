@@ -75,7 +75,7 @@ func (p *plan) checkRole(name string, wanted ...string) error {
 			known = append(known, other)
 		}
 	}
-	next := "register it first, with \"tallyvault " + wanted[0] + " register\""
+	next := "register it first, with \"tallyvault " + phrase.Quote(wanted[0]) + " register\""
 	if p.sheet != "" && slices.Equal(wanted, []string{genesis.RoleProvider}) {
 		next = "name its public key file in the column \"key file\" of the agreements"
 	}

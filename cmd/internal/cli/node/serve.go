@@ -93,7 +93,7 @@ func serveFlags() []cli.Flag {
 		&cli.StringFlag{Name: "api-listen", Usage: "`ADDRESS` to listen on for the API (default: the same rule)"},
 		&cli.StringFlag{Name: "ops-addr", Value: shell.OpsDefault, Usage: "`ADDRESS` for health checks, metrics and profiles; empty for none"},
 		shell.OpsHostFlag(),
-		&cli.BoolFlag{Name: "provider-metrics", Usage: "name providers in the metrics (default: all are \"other\")"},
+		&cli.BoolFlag{Name: "provider-metrics", Usage: "name providers, agreements and budgets in the metrics, with their amounts (default: all are \"other\")"},
 		&cli.StringFlag{Name: "tls-cert", Usage: "PEM `FILE` with the certificate of the API (default: self-signed; clients verify it with the node key)"},
 		&cli.StringFlag{Name: "tls-key", Usage: "PEM `FILE` with the private key of that certificate"},
 		&cli.Float64Flag{Name: "checks-per-second", Usage: "work for one client address, as signature checks per second (default 5000); all addresses that have not proven a key share a fifth"},

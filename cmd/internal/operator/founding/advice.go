@@ -8,6 +8,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
 // Advice explains the choices in a genesis that decide which accidents the committee
@@ -28,7 +29,7 @@ func LastSteps(s *genesis.Signed) string {
     activates rules 2: agreements, registered accounts, budgets and corrections.
   tallyvault admin rules --delay %s --key FILE --post
     is optional: changes of rules, accounts and budgets, and debits, then wait so long, and any admin can veto them.
-`, words.Duration(delay))
+`, phrase.Quote(words.Duration(delay)))
 }
 
 // adviceOnOracles shows how many oracles of each market may be silent. The genesis has passed
