@@ -4,6 +4,7 @@ package faults
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -36,22 +37,14 @@ func overloadMeter(l *lookout) {
 	l.cleared("meter_not_counting")
 }
 
-// enlargePlant registers a meter again, with more capacity. All of its energy must count.
+// enlargePlant raises the capacity of a meter.
 func enlargePlant(l *lookout) {
 	l.t.Helper()
 	l.follow("energy-stalled.md", "A capacity is too small", asWritten)
-	l.awaitDecisions()
-	var meters []struct {
-		Meter string
-		Base  struct{ Register string }
+	var meters []struct{ Meter, Capacity string }
+	if l.read(&meters, "tallyvault meter list --json"); !slices.Contains(meters, struct{ Meter, Capacity string }{"roof-1", "12000"}) {
+		l.t.Errorf("the capacity of roof-1 is not 12 kW: %+v", meters)
 	}
-	l.read(&meters, "tallyvault meter list --json")
-	for _, m := range meters {
-		if m.Meter == "roof-1b" && m.Base.Register == "1290400" {
-			return
-		}
-	}
-	l.t.Errorf("the energy of the larger plant does not count: %+v", meters)
 }
 
 // awaitDecisions waits until no reading is open.

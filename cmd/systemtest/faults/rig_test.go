@@ -123,7 +123,18 @@ func newRigOf(t *testing.T, size int, dir func(dir string, node int) string, on 
 		n.start()
 	}
 	r.ready()
+	r.activateRules()
 	return r
+}
+
+// activateRules ends the founding, as the admins of a new cluster do.
+func (r *rig) activateRules() {
+	r.t.Helper()
+	ctx, cancel := context.WithTimeout(context.Background(), readyWithin)
+	defer cancel()
+	if err := trial.ActivateRules(ctx, r.watchers[0], r.committee.SubmitAsAdmins); err != nil {
+		r.t.Fatal(err)
+	}
 }
 
 func (r *rig) cleanUp() {
