@@ -12,9 +12,10 @@ var added = flag.String("add", "", "commit of a release to add to the guards, as
 
 // The scripts' nodes listen on the 19 ports after each of these.
 const (
-	worldPorts  = 25100
-	erasPorts   = 25120
-	clientPorts = 25140
+	worldPorts   = 25100
+	erasPorts    = 25120
+	clientPorts  = 25140
+	upgradePorts = 25160
 )
 
 // TestAddRelease writes the files that a release lacks, with its own program and sources. It replaces no

@@ -123,10 +123,15 @@ type process struct {
 
 func (w *world) start(line []string) *process {
 	w.t.Helper()
+	return w.startCommand(w.command(line))
+}
+
+func (w *world) startCommand(cmd *exec.Cmd) *process {
+	w.t.Helper()
 	log, err := os.Create(filepath.Join(w.t.TempDir(), "log"))
 	must(w.t, err)
 	defer log.Close()
-	p := &process{cmd: w.command(line), log: log.Name(), ended: make(chan struct{})}
+	p := &process{cmd: cmd, log: log.Name(), ended: make(chan struct{})}
 	p.cmd.Stdout, p.cmd.Stderr = log, log
 	must(w.t, p.cmd.Start())
 	go func() {
