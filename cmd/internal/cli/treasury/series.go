@@ -20,13 +20,11 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// Limits of a series. The cluster refuses a payment that is scheduled for more epochs ahead.
-const (
-	maxTimes = 120
-	maxAhead = 1_000_000
-)
+// maxTimes bounds the payments of a series.
+const maxTimes = 120
 
 // intervals are the values of --every, in months and days.
 var intervals = map[string][2]int{"day": {0, 1}, "week": {0, 7}, "month": {1, 0}, "quarter": {3, 0}, "year": {12, 0}}
@@ -140,8 +138,8 @@ func planSeries(ctx context.Context, c *cli.Context, node *client.Client, b fsm.
 		if _, refusal := part.Content(); refusal != nil {
 			return nil, shell.Usage("the cluster would refuse payment %d, whose title gets its number and whose memo gets its day: %v", n, refusal)
 		}
-		if part.ScheduledEpoch > uint64(now.Epoch)+maxAhead {
-			return nil, shell.Usage("payment %d is too far ahead: this cluster schedules for at most %s", n, words.Duration(words.Length(&g.Genesis, maxAhead, "epoch")))
+		if part.ScheduledEpoch > uint64(now.Epoch)+treasury.MaxAhead {
+			return nil, shell.Usage("payment %d is too far ahead: this cluster schedules for at most %s", n, words.Duration(words.Length(&g.Genesis, treasury.MaxAhead, "epoch")))
 		}
 		if i := slices.IndexFunc(like, func(d api.Disbursement) bool { return d.Title == part.Title }); i >= 0 {
 			state = like[i].Status + " as " + like[i].ID
