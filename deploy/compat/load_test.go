@@ -120,9 +120,13 @@ type measurement struct {
 
 // stages returns the stage of each measurement, as the gateway knows it.
 func (g *gateway) stages() map[measurement]string {
-	text := g.process.output()
+	text, outbox := g.process.output(), g.outbox
+	if g.language == "node" { // a running gateway has locked it
+		outbox += ".copy"
+		write(g.t, g.path(outbox), read(g.t, g.path(g.outbox)))
+	}
 	if g.language != "go" {
-		text = g.run(g.library(g.language, "show", "--json", "--outbox", g.outbox))
+		text = g.run(g.library(g.language, "show", "--json", "--outbox", outbox))
 	}
 	stages := map[measurement]string{}
 	for _, line := range lines(text) {
