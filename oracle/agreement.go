@@ -277,11 +277,3 @@ func (s *State) Agreement(payer, provider string) (Agreement, bool) {
 func (s *State) Agreements(afterPayer, afterProvider string, yield func(Agreement) bool) {
 	s.agreements.Ascend(pairKey(afterPayer, afterProvider)+"\x00", func(_ string, a Agreement) bool { return yield(a) })
 }
-
-// PriceAfter returns the price that an agreement gives the instants of a market just after a time.
-func (s *State) PriceAfter(a Agreement, market string, at int64) (price uint64) {
-	if b := s.book(market); b != nil {
-		price, _ = b.priceAfter(a.linesOf(market), at)
-	}
-	return price
-}

@@ -310,7 +310,8 @@ func (h *history) amendSome(payer string) {
 		}
 		for _, market := range goods {
 			want, _ := h.markets[market].priceOf(after.Lines, t)
-			if is := h.s.PriceAfter(after, market, t-1); is != want || past && is < h.s.PriceAfter(before, market, t-1) {
+			was, _ := h.s.book(market).priceAfter(before.linesOf(market), t-1)
+			if is, _ := h.s.book(market).priceAfter(after.linesOf(market), t-1); is != want || past && is < was {
 				h.fail("at %d the price of %s is %d, want %d; the lines were %v", t, market, is, want, before.Lines)
 			}
 		}

@@ -90,6 +90,12 @@ func IsRegisteredAddress(stated, registered string) bool {
 	return SameAddress(stated, registered) && (digits(stated) == digits(registered) || digits(stated) == digits(normal))
 }
 
+// IsPaidTo reports whether a payment to the account may state an address, given the registered one. That to a payee
+// can have the number of an invoice beside it, since people have voted on its text.
+func (id AccountID) IsPaidTo(stated, registered string) bool {
+	return IsRegisteredAddress(stated, registered) || id.IsPayee() && SameAddress(stated, registered)
+}
+
 // SetPayoutAddress registers the only address to which a payer or a provider is paid. An empty one removes it.
 // Two accounts may share an address.
 func (b *Book) SetPayoutAddress(account AccountID, address string) *Refusal {

@@ -130,7 +130,7 @@ func MarkNewAddresses(s State, list []api.Withdrawal) {
 	s.Book().Withdrawals(treasury.ID{}, func(old *treasury.Withdrawal) bool {
 		if examined++; old.State == treasury.Paid && len(open[old.Account]) > 0 && !isDebit(old) {
 			open[old.Account] = slices.DeleteFunc(open[old.Account], func(w *api.Withdrawal) bool {
-				w.NewAddress = !treasury.IsRegisteredAddress(w.Payee, old.Payee)
+				w.NewAddress = !old.Account.IsPaidTo(w.Payee, old.Payee)
 				return !w.NewAddress
 			})
 		}

@@ -17,7 +17,7 @@ func IsNotSent(w *treasury.Withdrawal) bool { return w.State == treasury.Failed 
 // AddressWarning returns a clause about the address of an open withdrawal that an admin should doubt, or "".
 func AddressWarning(w api.Withdrawal) string {
 	switch {
-	case w.Registered != "" && !treasury.IsRegisteredAddress(w.Payee, w.Registered):
+	case w.Registered != "" && !treasury.AccountID(w.Account).IsPaidTo(w.Payee, w.Registered):
 		return fmt.Sprintf("the registered account is another one: %+q", w.Registered)
 	case w.NewAddress && w.Registered != "":
 		return "the account is registered, but new: it has never been paid"
