@@ -51,8 +51,10 @@ func stated(ch fsm.MeterChange) string {
 
 func TestMeterSheet(t *testing.T) {
 	for _, test := range [][2]string{
-		{"meter;market;provider;payer;Capacity kW;interval;decimals;start (kWh);counts from;until;highest\nnew;mwh;p;q;0,35;1h;6;12,5;01.11.2026;30.11.2026;2 MWh",
-			"meter:new,market:mwh,provider:p,payer:q,decimals:6,counts_from:1793491200000,start:12500,capacity:350,interval_ms:3600000,until:1796083200000,highest:2000000;"},
+		{
+			"meter;market;provider;payer;Capacity kW;interval;decimals;start (kWh);counts from;until;highest\nnew;mwh;p;q;0,35;1h;6;12,5;01.11.2026;30.11.2026;2 MWh",
+			"meter:new,market:mwh,provider:p,payer:q,decimals:6,counts_from:1793491200000,start:12500,capacity:350,interval_ms:3600000,until:1796083200000,highest:2000000;",
+		},
 		{"meter,provider,payer,capacity\nnew,p,q,5", "meter:new,market:energy,provider:p,payer:q,decimals:3,capacity:5000,interval_ms:1800000;"},
 		{"meter,market,provider,payer,capacity,interval\nnew,mwh,p,q,5kW,1h", "line 2: the decimals are missing, and market mwh counts MWh: a meter that counts Wh has 6 there"},
 		{"meter,market,provider,payer,capacity,interval\nnew,water,p,q,5,1h", "line 2: the decimals are missing"},
@@ -114,10 +116,16 @@ func TestSuccessor(t *testing.T) {
 		cells       map[string]string
 		there, want string
 	}{
-		{map[string]string{"meter": "used", "to market": "mwh"}, "",
-			"meter:used,until:1796083200001;meter:next,market:mwh,provider:p,payer:q,decimals:6,counts_from:1796083200000,start:1500250" + rest},
-		{map[string]string{"meter": "waits", "to payer": "r"}, "",
-			"meter:waits,until:1796083200001;meter:next,market:energy,provider:p,payer:r,decimals:3,counts_from:1796083200000,start:1501000" + rest},
+		{
+			map[string]string{"meter": "used", "to market": "mwh"},
+			"",
+			"meter:used,until:1796083200001;meter:next,market:mwh,provider:p,payer:q,decimals:6,counts_from:1796083200000,start:1500250" + rest,
+		},
+		{
+			map[string]string{"meter": "waits", "to payer": "r"},
+			"",
+			"meter:waits,until:1796083200001;meter:next,market:energy,provider:p,payer:r,decimals:3,counts_from:1796083200000,start:1501000" + rest,
+		},
 		{map[string]string{"meter": "retired", "to market": "wh"}, "", "decimals:0,counts_from:1796083200000,start:1500250" + rest},
 		{map[string]string{"meter": "used", "to market": "mwh", "decimals": "5"}, "", "decimals:5,counts_from:1796083200000,start:150025,capacity:500,"},
 		{map[string]string{"meter": "used", "to market": "mwh", "decimals": "3"}, "", `start "1500.25 kWh" has more than the 3 decimals`},
@@ -162,7 +170,9 @@ func TestPairsStayTogether(t *testing.T) {
 func TestMeterComparison(t *testing.T) {
 	k := meterComparison{meters: testMeters().meters, units: testUnits, money: phrase.Money{Symbol: "EUR", Decimals: 2}}
 	got := strings.Join(strings.Fields(k.text([]fsm.MeterChange{
-		{Meter: "waits", Until: &december}, {Meter: "busy", Until: &november}, {Meter: "used", Payer: new("r")},
+		{Meter: "waits", Until: &december},
+		{Meter: "busy", Until: &november},
+		{Meter: "used", Payer: new("r")},
 		{Meter: "fresh", Market: new("mwh")}, // written by another program, which has converted nothing
 		{Meter: "new", Market: new("mwh"), Decimals: new(uint8(3)), Capacity: new(uint64(5000)), Start: new(uint64(1)), Highest: new(uint64(1))},
 	})+k.rebase(&fsm.RebaseMeter{Meter: "waits", Register: 200, MeasuredAt: december})), " ")

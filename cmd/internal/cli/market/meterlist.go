@@ -87,9 +87,14 @@ func meterShowCommand() *cli.Command {
 
 func meterText(money phrase.Money, m api.Meter) string {
 	rows := [][]string{
-		{"meter", m.Meter}, {"market", m.Market}, {"provider", phrase.Called(m.ProviderDisplayName, m.Provider)}, {"payer", phrase.Called(m.PayerDisplayName, m.Payer)},
-		{"capacity", quantityOf(m, m.Capacity) + " an hour"}, {"interval", phrase.Duration(m.IntervalMs)},
-		{"decimals", fmt.Sprintf("%d, steps of %s", m.Decimals, quantityOf(m, 1))}, {"counts from", words.Time(m.CountsFrom)},
+		{"meter", m.Meter},
+		{"market", m.Market},
+		{"provider", phrase.Called(m.ProviderDisplayName, m.Provider)},
+		{"payer", phrase.Called(m.PayerDisplayName, m.Payer)},
+		{"capacity", quantityOf(m, m.Capacity) + " an hour"},
+		{"interval", phrase.Duration(m.IntervalMs)},
+		{"decimals", fmt.Sprintf("%d, steps of %s", m.Decimals, quantityOf(m, 1))},
+		{"counts from", words.Time(m.CountsFrom)},
 	}
 	if m.Base != nil {
 		rows = append(rows, []string{"counted up to", quantityOf(m, m.Base.Register) + ", measured " + words.Time(m.Base.MeasuredAt)},
