@@ -144,6 +144,15 @@ func TestAgreementInAnswers(t *testing.T) {
 	expectText(t, "with room", standing(), "1000 8000 250 1 end_near")
 	s.deliver(t, "sunny", meterA, 12_500, base.Add(4*time.Hour))
 	expectText(t, "after the next reading", standing(), "1250 7750 0 0 end_near")
+
+	// The successor of a moved meter starts above its waiting units.
+	last := s.deliver(t, "sunny", meterA, 100_000, base.Add(5*time.Hour))
+	expectText(t, "above the new ceiling", standing(), "9000 0 1000 1 ceiling_reached end_near")
+	s.Threshold(&fsm.SetMeters{Meters: []fsm.MeterChange{{Meter: meterA, Until: new(last.MeasuredAt + 1)}}})
+	expectText(t, "after a move", standing(), "9000 0 0 0 ceiling_reached end_near")
+	if said := readAs[api.Explanation](t, s, "sunny", "/v1/explain/meter/"+meterA); !strings.Contains(said.Sentence, "never paid") || len(said.Waits) > 0 {
+		t.Errorf("%+v", said)
+	}
 }
 
 func TestCorrectionsInAnswers(t *testing.T) {

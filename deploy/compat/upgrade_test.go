@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -106,8 +107,10 @@ func (w *world) useAgreements(l *load) {
 
 // useCorrections uses the other commands of rules 2, also with a delay.
 func (w *world) useCorrections() {
-	var requested []struct{ ID string }
-	w.ask("treasury withdrawals --state requested", &requested)
+	type withdrawal struct{ ID, State string }
+	var requested []withdrawal
+	w.ask("treasury withdrawals", &requested)
+	requested = slices.DeleteFunc(requested, func(w withdrawal) bool { return w.State != "requested" })
 	for _, line := range []string{
 		"treasury recall " + requested[0].ID,
 		"account set gate-go Go,GB29NWBK60161331926819",

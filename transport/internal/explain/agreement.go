@@ -114,6 +114,10 @@ func addWaitingUnits(s state, out *api.Explanation, m oracle.Meter) {
 	if m.Waiting == 0 {
 		return
 	}
+	if waiting.IsMoved(m) {
+		out.Sentence += ". Meter " + m.ID + " was moved, so its " + unitsOf(s, m, m.Waiting) + " above the ceiling are never paid"
+		return
+	}
 	w := roomWait(s, m)
 	w.Object = api.KindAgreement + "/" + m.Payer + "/" + m.Provider
 	w.Sentence = fmt.Sprintf("has %s for %s that did not fit below the ceiling of its agreement; they %s", unitsOf(s, m, m.Waiting), s.Amount(m.WaitingGross.String()), w.Sentence)

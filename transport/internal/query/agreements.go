@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
@@ -54,19 +55,23 @@ func agreementOf(s State, a oracle.Agreement) api.Agreement {
 	return out
 }
 
-// CutOf returns the units that an agreement took out of a settlement, with the notice. Both are nil if it took none.
-func CutOf(s State, market string, settlement uint64) (*api.Cut, []api.Receipt, error) {
-	f, err := newestReceipt(s, fsm.RefSubject, fsm.Subject("settlement", fsm.NumberKey(market, settlement)))
-	b, found := f.Body.(*fsm.NoticeReceipt)
-	if !found {
-		return nil, nil, err
+// CutOf returns the units that an agreement took out of a settlement, with the notices. Both are nil if it took none.
+// Units that a dispute restores can be cut later, and are added.
+func CutOf(s State, market string, settlement uint64) (cut *api.Cut, notices []api.Receipt, err error) {
+	found, err := ReceiptsAbout(s, fsm.RefSubject, fsm.Subject("settlement", fsm.NumberKey(market, settlement)))
+	for _, f := range found {
+		if b, is := f.Body.(*fsm.NoticeReceipt); is {
+			cut, notices = cutIn(b, cmp.Or(cut, new(api.Cut))), append(notices, f.Shown)
+		}
 	}
-	return cutIn(b), []api.Receipt{f.Shown}, nil
+	return cut, notices, err
 }
 
-func cutIn(b *fsm.NoticeReceipt) *api.Cut {
+// cutIn returns the cut that a notice states, with the units of an earlier one.
+func cutIn(b *fsm.NoticeReceipt, earlier *api.Cut) *api.Cut {
 	units := func(name string) api.Uint64 { return api.Uint64(ParseNumber(b.Fact(name))) }
 	return &api.Cut{
-		Decimals: uint8(units("decimals")), Outside: units("outside"), Waiting: units("waiting"), Lost: units("lost"), Used: b.Fact("used"), Ceiling: b.Fact("ceiling"),
+		Outside: earlier.Outside + units("outside"), Waiting: earlier.Waiting + units("waiting"), Lost: earlier.Lost + units("lost"),
+		Decimals: uint8(units("decimals")), Used: b.Fact("used"), Ceiling: b.Fact("ceiling"),
 	}
 }

@@ -142,8 +142,9 @@ func closedLast(s State, f Found) (*api.ClosedReading, error) {
 		out.Reading = api.Reading{Market: b.Market, Number: api.Uint64(b.Readings.List[len(b.Readings.List)-1].Number)}
 		describeSettled(&out.Reading, b)
 		out.Register, out.MeasuredAt = new(api.Uint64(b.ToRegister)), b.ToMeasuredAt
-		if cut := paid.Cut; cut != nil {
-			*out.Register += cut.Outside + cut.Waiting + cut.Lost
+		if paid.Cut != nil { // the settlement ends below the register
+			_, err = FindSubmission(s, &out.Reading)
+			out.Text = ""
 		}
 	}
 	out.Receipt = f.withoutBody()

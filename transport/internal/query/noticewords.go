@@ -40,7 +40,7 @@ func (s State) cutUnits(b *fsm.NoticeReceipt) string {
 		{"outside", "outside its dates"}, {"waiting", "waiting for room below its ceiling"}, {"lost", "lost above its ceiling"},
 	} {
 		if units := ParseNumber(b.Fact(part.fact)); units > 0 {
-			parts = append(parts, phrase.Quantity(phrase.Decimal(units, cutIn(b).Decimals), UnitOf(s, market))+" "+part.words)
+			parts = append(parts, phrase.Quantity(phrase.Decimal(units, uint8(ParseNumber(b.Fact("decimals")))), UnitOf(s, market))+" "+part.words)
 		}
 	}
 	return phrase.List(parts, "and")

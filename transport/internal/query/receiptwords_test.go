@@ -8,6 +8,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
@@ -130,4 +131,13 @@ func TestSentencesWithoutSomeParts(t *testing.T) {
 func actions(receipt any) []string {
 	field, _ := reflect.TypeOf(receipt).FieldByName("Action")
 	return strings.Split(field.Tag.Get("enum"), ",")
+}
+
+// A dispute can restore units of a cut settlement, and the ceiling can cut those too.
+func TestCutsOfOneSettlementAddUp(t *testing.T) {
+	own := cutIn(notice("cut", "decimals", "3", "outside", "5", "waiting", "7", "used", "10"), new(api.Cut))
+	got := cutIn(notice("cut", "decimals", "3", "outside", "0", "waiting", "2", "used", "11"), own)
+	if want := (api.Cut{Decimals: 3, Outside: 5, Waiting: 9, Used: "11"}); *got != want {
+		t.Errorf("%+v, want %+v", got, want)
+	}
 }

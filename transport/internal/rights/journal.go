@@ -50,7 +50,8 @@ func (r Reader) ReadsReceipt(node Node, v *fsm.View, body any) (bool, error) {
 	case *fsm.DisbursementReceipt, *fsm.PauseReceipt:
 		return r.ReadsTreasury(v), nil
 	case *fsm.NoticeReceipt:
-		return r.readsFacts(v, b.Facts), nil
+		// A cut explains a settlement, so all readers of that may read it.
+		return b.Event == fsm.NoticeCut && r.ReadsMeter(v, b.Fact("meter")) || r.readsFacts(v, b.Facts), nil
 	case *fsm.ThresholdReceipt:
 		// Every key reads the parameters of markets, and so their changes.
 		return changesMarket(b) && !r.IsNobody() || r.readsFacts(v, b.Facts), nil

@@ -49,8 +49,9 @@ func Agreement(v *fsm.View, a oracle.Agreement) api.Agreement {
 	}
 	var waiting fsm.Amount
 	v.Oracle().WaitingMeters(a.Payer, a.Provider, func(m oracle.Meter) bool {
-		waiting = waiting.Add(m.WaitingGross)
-		out.WaitingMeters++
+		if !IsMoved(m) {
+			waiting, out.WaitingMeters = waiting.Add(m.WaitingGross), out.WaitingMeters+1
+		}
 		return true
 	})
 	out.Waiting = waiting.String()
@@ -98,6 +99,10 @@ func Fits(a oracle.Agreement, m oracle.Meter) bool {
 
 // IsRetired reports whether the end of a meter has come.
 func IsRetired(m oracle.Meter, now int64) bool { return m.Until != 0 && m.Until <= now }
+
+// IsMoved reports whether a meter has a successor: "meter move" ends it one millisecond after its base. The successor
+// starts above its waiting units, so they are never paid.
+func IsMoved(m oracle.Meter) bool { return m.HasBase && m.Until == m.BaseMeasuredAt+1 }
 
 // IsComplete reports whether a meter has shown its highest register, as a connection does with its only unit.
 func IsComplete(m oracle.Meter) bool { return m.Highest != 0 && m.BaseRegister+m.Refunded >= m.Highest }
