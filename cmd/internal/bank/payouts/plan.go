@@ -49,7 +49,7 @@ func Plan(list []api.Withdrawal, bank Bank) (ready, apart []Transfer) {
 			t.Problem = `it corrects a deposit, so make no transfer: see "Correct a deposit" in runbooks/accounting.md`
 		case w.AccountOwes != "":
 			t.Problem = fmt.Sprintf("its account owes %s for a debit, or for a payout that a recovery has lost", bank.Money.Amount(w.AccountOwes))
-		case w.Registered != "" && !treasury.AccountID(w.Account).IsPayee() && !treasury.IsRegisteredAddress(w.Payee, w.Registered):
+		case w.Registered != "" && !treasury.AccountID(w.Account).IsPaidTo(w.Payee, w.Registered):
 			t.Problem = fmt.Sprintf("the admins have registered another account, %+q", w.Registered)
 		case t.Problem != "" || w.State != treasury.Failed.String() || bank.Retry:
 		case NotSent(w):

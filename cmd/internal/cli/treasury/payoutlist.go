@@ -161,7 +161,7 @@ func newMark(w api.Withdrawal) string {
 	switch {
 	case !w.NewAddress:
 		return ""
-	case w.Registered != "" && treasury.IsRegisteredAddress(w.Payee, w.Registered):
+	case w.Registered != "" && treasury.AccountID(w.Account).IsPaidTo(w.Payee, w.Registered):
 		return "NEW: the first transfer to its registered account"
 	}
 	return "NEW for this owner, and not registered: ask her before you pay"
