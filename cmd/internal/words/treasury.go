@@ -8,6 +8,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -15,9 +16,9 @@ import (
 func (d Describer) describeTreasury(body any) ([]string, error) {
 	switch b := body.(type) {
 	case *fsm.Propose:
-		return append([]string{"Proposes a disbursement, as a draft:"}, d.disbursement(b.DisbursementBody)...), nil
+		return append([]string{"Proposes a disbursement, as a draft:"}, d.disbursement(b.DisbursementBody, "")...), nil
 	case *fsm.Amend:
-		return append([]string{about("Replaces the whole draft of", b.Disbursement) + " by:"}, d.disbursement(b.DisbursementBody)...), nil
+		return append([]string{about("Replaces the whole draft of", b.Disbursement) + " by:"}, d.disbursement(b.DisbursementBody, "")...), nil
 	case *fsm.Open:
 		return []string{about("Opens the vote on", b.Disbursement) + ". After that the draft cannot be changed, and the voters and weights are fixed."}, nil
 	case *fsm.Cancel:
@@ -111,14 +112,19 @@ func scopeWords(verb, scope string) string {
 	return verb + " scope " + name(scope) + ", which does not exist."
 }
 
-// Disbursement describes a disbursement to those who vote on it.
-func (d Describer) Disbursement(b fsm.DisbursementBody) string {
+// Disbursement describes a disbursement to those who vote on it. The node's clock gives a scheduled epoch its day.
+func (d Describer) Disbursement(b fsm.DisbursementBody, now api.Status) string {
 	d.Money.Unproven = true
-	return "The disbursement, as the node shows it:\n" + strings.Join(d.disbursement(b), "\n")
+	day := ""
+	if d.Genesis != nil && b.ScheduledEpoch > uint64(now.Epoch) && now.BlockMs > 0 {
+		at := now.Now + int64(b.ScheduledEpoch*d.Genesis.EpochBlocks-uint64(now.Height))*now.BlockMs
+		day = Time(at-at%1000) + ", the beginning of "
+	}
+	return "The disbursement, as the node shows it:\n" + strings.Join(d.disbursement(b, day), "\n")
 }
 
-// disbursement describes the whole proposal.
-func (d Describer) disbursement(b fsm.DisbursementBody) []string {
+// disbursement describes the whole proposal. day, which may be empty, stands before its scheduled epoch.
+func (d Describer) disbursement(b fsm.DisbursementBody, day string) []string {
 	lines := []string{
 		fmt.Sprintf("  %s to %s: %+q", d.Amount(b.Amount), name(b.Destination), b.Title),
 	}
@@ -134,7 +140,7 @@ func (d Describer) disbursement(b fsm.DisbursementBody) []string {
 		lines = append(lines, fmt.Sprintf("  Only after disbursement %x is final.", dep))
 	}
 	if b.ScheduledEpoch > 0 {
-		lines = append(lines, fmt.Sprintf("  Not before epoch %s.", phrase.Number(b.ScheduledEpoch)))
+		lines = append(lines, fmt.Sprintf("  Not before %sepoch %s.", day, phrase.Number(b.ScheduledEpoch)))
 	}
 	for _, e := range b.ExpectedReceipts {
 		lines = append(lines, fmt.Sprintf("  Expects a receipt of %s for %+q.", d.Amount(e.Amount), e.Account))

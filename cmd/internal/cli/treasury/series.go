@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"regexp"
 	"slices"
@@ -66,6 +67,22 @@ func (s series) part(b fsm.DisbursementBody, n int, epoch uint64) fsm.Disburseme
 		b.Memo += ", " + s.day(n).Format(time.DateOnly)
 	}
 	return b
+}
+
+// stands reports whether a payment is made, or can still be made.
+func stands(d api.Disbursement) bool {
+	return (d.Ended == nil || d.Status == treasury.Finalized.String()) && (d.Transfer == nil || d.Transfer.State != treasury.Recalled.String())
+}
+
+// liveAmong returns, by their days, the standing payments of all series with this title, whoever has proposed them.
+func (s series) liveAmong(like []api.Disbursement) map[time.Time]api.Disbursement {
+	days := map[time.Time]api.Disbursement{}
+	for _, d := range like {
+		if other, n := seriesOf(d.Title); n > 0 && other.title == s.title && stands(d) {
+			days[other.day(n)] = d
+		}
+	}
+	return days
 }
 
 // epochFrom returns the first epoch that begins at a time or later, or 0 if the time has come.
@@ -132,7 +149,7 @@ func planSeries(ctx context.Context, c *cli.Context, node *client.Client, b fsm.
 	if err != nil {
 		return nil, err
 	}
-	rows := [][]string{{"PAYMENT", "NOT BEFORE", "NOW"}}
+	rows, live := [][]string{{"PAYMENT", "NOT BEFORE", "NOW"}}, s.liveAmong(like)
 	for n := 1; n <= s.times; n++ {
 		part, state := s.part(b, n, epochFrom(s.day(n), now, g.EpochBlocks)), "to be proposed"
 		if _, refusal := part.Content(); refusal != nil {
@@ -141,8 +158,9 @@ func planSeries(ctx context.Context, c *cli.Context, node *client.Client, b fsm.
 		if part.ScheduledEpoch > uint64(now.Epoch)+treasury.MaxAhead {
 			return nil, shell.Usage("payment %d is too far ahead: this cluster schedules for at most %s", n, words.Duration(words.Length(&g.Genesis, treasury.MaxAhead, "epoch")))
 		}
-		if i := slices.IndexFunc(like, func(d api.Disbursement) bool { return d.Title == part.Title }); i >= 0 {
-			state = like[i].Status + " as " + like[i].ID
+		if d, has := live[s.day(n)]; has {
+			state = fmt.Sprintf("%s as %s, by %s", d.Status, d.ID, d.Proposer)
+			delete(live, s.day(n))
 		} else {
 			steps = append(steps, func(h fsm.Header) any { return fsm.Propose{Header: h, DisbursementBody: part} })
 		}
@@ -151,14 +169,19 @@ func planSeries(ctx context.Context, c *cli.Context, node *client.Client, b fsm.
 	each := shell.Describer(c, g)
 	shell.PrintMessage(c, "%d payments of %s, %s in all. Each reserves its money when it is approved, and can be vetoed until its day.\n%s\n",
 		s.times, each.Amount(b.Amount), each.Amount(b.Amount.MulWrap64(uint64(s.times))), words.Columns(rows))
+	for _, day := range slices.SortedFunc(maps.Keys(live), time.Time.Compare) {
+		if !day.Before(s.first) && day.Before(s.day(s.times+1)) {
+			shell.PrintMessage(c, "CAUTION: is this paid twice? %+q (%s) pays the same on %s.\n", live[day].Title, live[day].Status, day.Format(time.DateOnly))
+		}
+	}
 	if len(steps) == 0 {
-		shell.PrintMessage(c, "All of them were proposed before. For another series, give another --first day or title.\n")
+		shell.PrintMessage(c, "All of them were proposed before. To extend the series, raise --times. To correct it, first cancel or veto it with --series.\n")
 	}
 	return steps, nil
 }
 
-// typedSeries returns the series that the flags describe. Without --first it continues the newest one like it, since a
-// repetition on the next day must not begin another.
+// typedSeries returns the series that the flags describe. Without --first it continues the newest standing one like it,
+// since a repetition on the next day, or with more --times, must not begin another.
 func typedSeries(c *cli.Context, title string, like []api.Disbursement, now time.Time) (series, error) {
 	const day = 24 * time.Hour
 	s := series{title, c.String("every"), c.Int("times"), now.Truncate(day)}
@@ -170,8 +193,9 @@ func typedSeries(c *cli.Context, title string, like []api.Disbursement, now time
 		s.first = time.UnixMilli(ms).UTC().Truncate(day)
 	}
 	for _, d := range like {
-		if old, _ := seriesOf(d.Title); old.title == s.title && old.every == s.every && old.times == s.times && (!c.IsSet("first") || old.first.Equal(s.first)) {
-			return old, nil
+		if old, _ := seriesOf(d.Title); old.title == s.title && old.every == s.every && stands(d) && (!c.IsSet("first") || old.first.Equal(s.first)) {
+			s.first = old.first
+			return s, nil
 		}
 	}
 	if s.first.Before(now.Truncate(day)) {
@@ -186,7 +210,7 @@ func paymentsLike(ctx context.Context, node *client.Client, destination, amount 
 }
 
 func seriesFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "series", Usage: "all recurring payments that were submitted together with this one"}
+	return &cli.BoolFlag{Name: "series", Usage: "all recurring payments of the series of this one"}
 }
 
 // disbursementIDs returns the ids in the arguments. With --series it returns those of their series that pass a test.
@@ -209,14 +233,17 @@ func disbursementIDs(c *cli.Context, takes func(context.Context, *client.Client,
 		}
 		like, err := paymentsLike(ctx, node, one.Destination, one.Amount)
 		for _, d := range slices.Backward(like) {
-			if other, _ := seriesOf(d.Title); other != s || d.Proposer != one.Proposer {
-				continue
+			if other, _ := seriesOf(d.Title); other.title != s.title || other.every != s.every || !other.first.Equal(s.first) {
+				continue // an extension differs only in its number of payments
 			}
-			is, wrong := takes(ctx, node, d)
+			is, wrong := false, error(nil)
+			if d.Proposer == one.Proposer {
+				is, wrong = takes(ctx, node, d)
+			}
 			if err = errors.Join(err, wrong); is {
 				ids = append(ids, d.ID)
 			} else {
-				shell.PrintMessage(c, "Left out: %+q (%s).\n", d.Title, d.Status)
+				shell.PrintMessage(c, "Left out: %+q (%s, by %s).\n", d.Title, d.Status, d.Proposer)
 			}
 		}
 		return err

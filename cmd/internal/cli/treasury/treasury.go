@@ -85,7 +85,8 @@ The output shows the id of the disbursement. "tallyvault treasury example" print
    tallyvault treasury submit payment.json --key ann.key --genesis genesis.json
 
 --every makes a series of disbursements, each scheduled for its day. In a month that lacks the day,
-it is the last one. After an interruption, the same command proposes those that are missing.
+it is the last one. It proposes only the days that have no open or paid payment with this title,
+recipient and amount. So repeat it after an interruption, or with more --times to extend the series.
 With --series, open, vote, cancel and veto take them together.
 
    tallyvault treasury submit rent.json --every month --times 12 --first 2027-01-31 --key ann.key`,
@@ -187,11 +188,9 @@ func treasuryStep(name, what string, build func(h fsm.Header, id [32]byte, c *cl
 
 // treasuryVetoCommand also takes the identity of a command that waits for the admins' delay.
 func treasuryVetoCommand() *cli.Command {
-	veto := func(h fsm.Header, id [32]byte, c *cli.Context) any {
+	command := treasuryStep("veto", "stop a disbursement that has not been paid yet, or a command that waits for the delay", func(h fsm.Header, id [32]byte, c *cli.Context) any {
 		return fsm.Veto{Header: h, Disbursement: id, Reason: c.String("reason")}
-	}
-	command := treasuryStep("veto", "stop a disbursement that has not been paid yet, or a command that waits for the delay", veto,
-		treasury.Draft, treasury.Voting, treasury.Queued, treasury.Timelocked)
+	}, treasury.Draft, treasury.Voting, treasury.Queued, treasury.Timelocked)
 	command.Description = `ID is the id of a disbursement, or of a command that "tallyvault admin rules" lists as waiting.
 Its first digits are enough. --series ends all recurring payments that are not made yet.
 
@@ -199,21 +198,20 @@ Its first digits are enough. --series ends all recurring payments that are not m
 	command.Flags, command.Before = append([]cli.Flag{shell.ReasonFlag()}, command.Flags...), shell.Needs("reason")
 	ofDisbursement := command.Action
 	command.Action = func(c *cli.Context) error {
-		var w api.WaitingCommand
-		waits := false
-		if shell.IDDigits(api.KindCommand, c.Args().First()) != "" {
-			if err := shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) (err error) {
-				w, waits, err = signing.WaitingNamed(ctx, node, c.Args().First())
-				return err
-			})(c); err != nil {
-				return err
+		action := ofDisbursement
+		if shell.IDDigits(api.KindCommand, c.Args().First()) == "" {
+			return action(c)
+		}
+		if err := shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) error {
+			_, waits, err := signing.WaitingNamed(ctx, node, c.Args().First())
+			if waits {
+				action = c.App.Command("command").Command("veto").Action
 			}
+			return err
+		})(c); err != nil {
+			return err
 		}
-		if !waits {
-			return ofDisbursement(c)
-		}
-		e, _ := w.Unsigned() // WaitingNamed has checked it
-		return runSteps(c, "veto", []step{func(h fsm.Header) any { return veto(h, e.Identity(), c) }})
+		return action(c)
 	}
 	return command
 }

@@ -83,10 +83,11 @@ func showVote(ctx context.Context, c *cli.Context, node *client.Client, name str
 		return nil, err
 	}
 	g, err := shell.ReadGenesis(c)
-	if err != nil {
+	now, err2 := node.Status(ctx)
+	if err := cmp.Or(err, err2); err != nil {
 		return nil, err
 	}
-	shell.PrintMessage(c, "%s\n", shell.Describer(c, g).Disbursement(b))
+	shell.PrintMessage(c, "%s\n", shell.Describer(c, g).Disbursement(b, now))
 	printSameInvoice(c, d.SameInvoice)
 	return func(h fsm.Header) any {
 		return fsm.Vote{Header: h, Disbursement: id, Content: content, Verdict: c.String("verdict")}
