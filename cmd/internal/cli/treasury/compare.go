@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -29,13 +30,15 @@ func Compare(c *cli.Context, e envelope.Envelope) {
 	if err != nil || !slices.Contains([]fsm.Type{fsm.TypePayout, fsm.TypeRecall, fsm.TypeDebit, fsm.TypeSetBudget}, parsed.Type) || shell.ReadingKey(c) == "" {
 		return
 	}
-	ctx, cancel := context.WithTimeout(c.Context, signing.Patience(c))
-	defer cancel()
-	k := comparison{c: c}
-	if k.node, err = shell.DialReader(c, client.Config{URLs: c.StringSlice("api"), NoRetry: true}); err == nil {
-		defer k.node.Close()
-		err = k.run(ctx, parsed.Body())
-	}
+	err = withBooks(c, false, func(ctx context.Context, k comparison) error {
+		k.own = e.Identity().String()
+		err := k.obstacle(ctx, parsed.Body())
+		if o, is := errors.AsType[*obstacle](err); is {
+			shell.PrintMessage(c, "CAUTION: %s. %s\n", o.cause, o.next)
+			err = nil
+		}
+		return cmp.Or(k.run(ctx, parsed.Body()), err)
+	})
 	if err != nil {
 		shell.PrintMessage(c, "NOT COMPARED with the books: %s. Check the accounts yourself.\n", words.Reason(err))
 	}
@@ -46,25 +49,44 @@ type comparison struct {
 	c     *cli.Context
 	node  *client.Client
 	money phrase.Money
+	own   string // the id of the command, once it has one
 }
 
-func (k comparison) run(ctx context.Context, body any) (err error) {
-	if k.money, err = shell.ClusterMoney(ctx, k.c, k.node); err != nil {
+// withBooks calls f with a connection. A signer may be offline, so requests are repeated only if that is asked for.
+func withBooks(c *cli.Context, retry bool, f func(context.Context, comparison) error) (err error) {
+	ctx, cancel := context.WithTimeout(c.Context, signing.Patience(c))
+	defer cancel()
+	k := comparison{c: c}
+	if k.node, err = shell.DialReader(c, client.Config{URLs: c.StringSlice("api"), NoRetry: !retry}); err != nil {
 		return err
 	}
+	defer k.node.Close()
+	if k.money, err = shell.ClusterMoney(ctx, c, k.node); err != nil {
+		return err
+	}
+	return f(ctx, k)
+}
+
+// open returns the withdrawals that can be paid or recalled, by their ids.
+func (k comparison) open(ctx context.Context) (map[string]api.Withdrawal, error) {
+	list, err := client.ReadAll(ctx, k.node, api.GetWithdrawals, url.Values{"state": {"requested,failed"}})
+	open := map[string]api.Withdrawal{}
+	for _, w := range list {
+		open[w.ID] = w
+	}
+	return open, err
+}
+
+func (k comparison) run(ctx context.Context, body any) error {
 	switch b := body.(type) {
 	case *fsm.Debit:
 		return k.debit(ctx, b)
 	case *fsm.SetBudget:
 		return k.budget(ctx, b)
 	}
-	list, err := client.ReadAll(ctx, k.node, api.GetWithdrawals, url.Values{"state": {"requested,failed"}})
+	open, err := k.open(ctx)
 	if err != nil {
 		return err
-	}
-	open := map[string]api.Withdrawal{}
-	for _, w := range list {
-		open[w.ID] = w
 	}
 	if b, is := body.(*fsm.Recall); is {
 		k.recall(b, open)
@@ -94,7 +116,7 @@ func transferWords(w api.Withdrawal, money phrase.Money) string {
 // unrequested returns the withdrawal that a payout without a request makes.
 func (k comparison) unrequested(ctx context.Context, t fsm.PaymentTerms) (api.Withdrawal, error) {
 	earlier, err := client.Read(ctx, k.node, api.GetWithdrawals, url.Values{"account": {t.Account}, "state": {treasury.Paid.String()}, "limit": {"1000"}})
-	known := slices.ContainsFunc(earlier.Withdrawals, func(w api.Withdrawal) bool { return !w.Debit && treasury.IsRegisteredAddress(t.Payee, w.Payee) })
+	known := slices.ContainsFunc(earlier.Withdrawals, func(w api.Withdrawal) bool { return !w.Debit && treasury.AccountID(w.Account).IsPaidTo(t.Payee, w.Payee) })
 	return api.Withdrawal{Account: t.Account, Amount: t.Amount.String(), Payee: t.Payee, Registered: t.Payee, NewAddress: !known}, err
 }
 
@@ -102,8 +124,6 @@ func (k comparison) recall(b *fsm.Recall, open map[string]api.Withdrawal) {
 	for _, id := range b.Withdrawals {
 		if w, is := open[hex.EncodeToString(id[:])]; is {
 			shell.PrintMessage(k.c, "Withdrawal %.12s is %s: %s.\n", w.ID, withdrawalState(w), transferWords(w, k.money))
-		} else {
-			shell.PrintMessage(k.c, "CAUTION: withdrawal %x is neither requested nor failed, so the cluster refuses the whole command.\n", id)
 		}
 	}
 }

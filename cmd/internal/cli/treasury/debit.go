@@ -13,7 +13,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/fsm/strict"
@@ -27,7 +26,8 @@ func treasuryDebitCommand() *cli.Command {
 		Name: "debit", Usage: "book money that is gone from the bank account, such as a fee of the bank",
 		Description: `Takes the amount from an account without any transfer. An account that lacks the money owes
 it, and is debited as soon as it has it. "treasury reconcile" prints this command for each fee on a
-statement. For a wrong deposit use "deposit reverse".
+statement. For a wrong deposit use "deposit reverse". A reference that is used, or that a posted or
+waiting command has, is refused before you sign.
 
    tallyvault treasury debit --account treasury --amount 4.90 --reference "debit 2026-12-31 4.90" \
       --note "fee of the bank" --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
@@ -68,41 +68,15 @@ func typedReference(c *cli.Context) string {
 	return reference
 }
 
-// runDebit compares a debit with the books if it is to be sent, and signs it.
+// runDebit signs a debit, unless the books speak against it.
 func runDebit(c *cli.Context, b fsm.Debit) error {
-	if c.Bool("submit") || c.Bool("post") {
-		if err := shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) error {
-			return checkDebit(ctx, c, node, b)
-		})(c); err != nil {
-			return err
-		}
+	if err := refuseObstacle(c, &b); err != nil {
+		return err
 	}
 	return signing.RunThreshold(c, "debit", func(h fsm.ThresholdHeader) (any, error) {
 		b.ThresholdHeader = h
 		return b, nil
 	})
-}
-
-// checkDebit refuses a reference that is used, unless the treasury takes over the payout that is owed under it.
-func checkDebit(ctx context.Context, c *cli.Context, node *client.Client, b fsm.Debit) error {
-	money, err := shell.ClusterMoney(ctx, c, node)
-	if err != nil {
-		return err
-	}
-	reference := payouts.Normal(b.Reference)
-	used, err := client.Read(ctx, node, api.GetPayouts, url.Values{"reference": {cmp.Or(reference, "-")}, "limit": {"1"}})
-	if err != nil {
-		return fmt.Errorf("looking up the reference: %w", err)
-	}
-	if len(used.Payouts) > 0 && used.Payouts[0].Reference == reference {
-		w := used.Payouts[0].Withdrawal
-		if w.State != api.StateOwed || b.Account != string(treasury.Treasury) || w.Account == b.Account || w.Amount != b.Amount.String() {
-			return shell.WithAdvice(fmt.Errorf("the reference %q is used: %s from %s, %s since %s", b.Reference, money.Amount(w.Amount), w.Account, w.State, words.Time(w.Changed.At)),
-				"Nothing was signed. If this is other money, give it a reference of its own.")
-		}
-		shell.PrintMessage(c, "%s owes this amount under this reference. The treasury bears the loss instead.\n\n", w.Account)
-	}
-	return nil
 }
 
 // accountNamed returns the account with an id or with that of its owner. It is empty if the reader has none such.

@@ -60,7 +60,7 @@ func withdrawalAddress(ctx context.Context, c *cli.Context, node *client.Client)
 		return "", fmt.Errorf("looking up your registered account: %w", err)
 	case a.PayoutAddress == "" && !c.IsSet("payee"):
 		return "", shell.Usage("--payee must be given, since the admins have registered no account for %s", owner.Principal)
-	case a.PayoutAddress != "" && typed != "" && !treasury.IsRegisteredAddress(typed, a.PayoutAddress):
+	case a.PayoutAddress != "" && typed != "" && !treasury.AccountID(a.Account).IsPaidTo(typed, a.PayoutAddress):
 		return "", shell.WithAdvice(fmt.Errorf("%s is paid only to its registered account %+q, and not to %+q", a.Account, a.PayoutAddress, typed),
 			"Nothing was signed. Leave out --payee, or ask the admins to register the other one: tallyvault account set %s", phrase.Quote(owner.Principal))
 	}
@@ -118,8 +118,15 @@ account. So a company needs no key that can withdraw.
 			if err != nil {
 				return err
 			}
+			b := fsm.Payout{Withdrawal: id, Reference: typedReference(c), PaymentTerms: terms}
+			if c.IsSet("to") {
+				if err := refuseObstacle(c, &b); err != nil {
+					return err
+				}
+			}
 			return signing.RunThreshold(c, "payout", func(h fsm.ThresholdHeader) (any, error) {
-				return fsm.Payout{ThresholdHeader: h, Withdrawal: id, Reference: typedReference(c), PaymentTerms: terms}, nil
+				b.ThresholdHeader = h
+				return b, nil
 			})
 		},
 	}
@@ -179,8 +186,6 @@ func unrequestedPayout(c *cli.Context) (none [32]byte, terms fsm.PaymentTerms, e
 			return shell.WithAdvice(fmt.Errorf("--to %s: no provider or payer has this name", c.String("to")), "See tallyvault accounts. A payee is paid by a vote: tallyvault treasury submit")
 		case a.PayoutAddress == "":
 			return shell.WithAdvice(fmt.Errorf("%s has no registered account, so only its owner can request a payout", a.Account), "Register one: tallyvault account set --help")
-		case cmp.Or(minor(a.Balance), amount.Big()).Cmp(amount.Big()) < 0:
-			return shell.WithAdvice(fmt.Errorf("%s has only %s", a.Account, money.Amount(a.Balance)), "Earnings are held until their dispute windows end: tallyvault statement %s", phrase.Quote(a.Account))
 		}
 		return nil
 	})(c)
@@ -212,8 +217,8 @@ have cancelled them in the lost part, and ask again if they still want the money
 
 func recall(c *cli.Context) error {
 	names, err := wholeIDs(c, api.KindWithdrawal)
-	if err != nil {
-		return err
+	if err != nil { // a node does not complete the id of what is owed
+		return cmp.Or(refuseObstacle(c, typedIDs(c.Args().Slice())), err)
 	}
 	if c.Bool("not-sent") {
 		err = shell.Connected(func(ctx context.Context, _ *cli.Context, node *client.Client) error {
@@ -237,6 +242,9 @@ func recall(c *cli.Context) error {
 	if len(ids) == 0 {
 		shell.PrintMessage(c, "No withdrawal of a provider or payer is left as not sent.\n")
 		return nil
+	}
+	if err := refuseObstacle(c, &fsm.Recall{Withdrawals: ids}); err != nil {
+		return err
 	}
 	parts := slices.Collect(slices.Chunk(ids, treasury.MaxRecalls))
 	return signing.RunSeveral(c, "recall", len(parts), func(i int, h fsm.ThresholdHeader) any { return fsm.Recall{ThresholdHeader: h, Withdrawals: parts[i]} })
