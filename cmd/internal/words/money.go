@@ -1,6 +1,10 @@
 package words
 
 import (
+	"fmt"
+	"regexp"
+	"strings"
+
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -27,4 +31,23 @@ func (d Describer) amountOf(asset string, a fsm.Amount) string {
 		return phrase.Group(a.String()) + " minor units of " + name(asset)
 	}
 	return d.Amount(a)
+}
+
+// thousands matches a number whose point many countries read as a separator of thousands.
+var thousands = regexp.MustCompile(`^[1-9][0-9]{0,2}\.[0-9]{3}$`)
+
+// CheckThousands refuses a typed amount such as 50.000, unless the money has that many digits behind the point.
+func CheckThousands(number string, money phrase.Money) error {
+	if money.Decimals >= 3 || !thousands.MatchString(number) {
+		return nil
+	}
+	return fmt.Errorf("%s may have decimals or thousands: write %s, or %[1]s0", number, strings.Replace(number, ".", "", 1))
+}
+
+// ParseAmount returns the minor units of a typed amount. It refuses one that may have thousands.
+func ParseAmount(text string, money phrase.Money) (minor string, err error) {
+	if minor, err = money.Parse(text); err != nil {
+		return "", err
+	}
+	return minor, CheckThousands(text, money)
 }

@@ -84,7 +84,7 @@ func registerUnits(text, number, typed, market string, decimals uint8) (uint64, 
 }
 
 // ParsePrice reads a price such as "0.0812/kWh" or "81.20 EUR per MWh" as minor units for one unit of a market, which
-// a bare number is for too. Zero is a price. It refuses one that the market cannot hold exactly.
+// a bare number is for too. Zero is a price. It refuses one that the market cannot hold exactly, or that may have thousands.
 func ParsePrice(text string, money phrase.Money, market string) (uint64, error) {
 	number, rest := SplitQuantity(text)
 	var typed string
@@ -108,15 +108,16 @@ func ParsePrice(text string, money phrase.Money, market string) (uint64, error) 
 	if err != nil {
 		return 0, fmt.Errorf("%.64q: this is too much for a market", text)
 	}
-	return price, nil
+	return price, CheckThousands(number, money)
 }
 
 // largerMarket returns the way to a market that holds a price with a fraction of a minor unit.
 func largerMarket(minor string, money phrase.Money, market string) string {
 	for _, larger := range []string{"MWh", "GWh"} {
 		if n, ok := unit.Power(larger, market); ok && !strings.Contains(unit.Shift(minor, n), ".") {
-			return fmt.Sprintf(". A market in %[1]s holds it as %[2]s. Add one, and register the meters there or move them:\n"+
-				"  tallyvault market set --market %[3]s --noun meter --unit %[1]s --unit-price %[2]s\n  tallyvault meter move --meter METER --to-market %[3]s",
+			return fmt.Sprintf(". A market in %[1]s holds it as %[2]s. If tallyvault market list shows none, add one:\n"+
+				"  tallyvault market set --market %[3]s --noun meter --unit %[1]s --unit-price %[2]s\n"+
+				"Register the meters in that market, or move them:\n  tallyvault meter move --meter METER --to-market MARKET",
 				larger, money.Plain(unit.Shift(minor, n)), strings.ToLower(larger))
 		}
 	}
@@ -142,6 +143,9 @@ func SettleQuantities(list table.List, column int) error {
 	}
 	err := list.SettleNumbers(column)
 	for i, r := range list.Rows {
+		if thousands.MatchString(r.Cells[column]) { // the sheet has shown that these are decimals
+			r.Cells[column] += "0"
+		}
 		r.Cells[column] = strings.TrimSpace(r.Cells[column] + " " + units[i])
 	}
 	return err

@@ -120,6 +120,8 @@ func TestParsePrice(t *testing.T) {
 		{"0,08", "kWh", 2, "want an amount"},
 		{"-1", "kWh", 2, "want an amount"},
 		{"", "kWh", 2, "want an amount"},
+		{"1.200", "kWh", 2, "write 1200, or 1.2000"}, {"1.205/kWh", "MWh", 2, "decimals or thousands"}, {"1.2050/kWh", "MWh", 2, "120500"},
+		{"1.200", "kWh", 3, "1200"}, {"0.120", "kWh", 2, "12"}, {"0.0812", "kWh", 2, "If tallyvault market list shows none, add one"},
 		{"184467440737095517", "kWh", 2, "too much"},
 	} {
 		got, err := ParsePrice(test.text, phrase.Money{Symbol: "EUR", Decimals: test.decimals}, test.market)
@@ -133,6 +135,7 @@ func TestSettleQuantities(t *testing.T) {
 		"id;x (in kWh)\na;12,5\nb;3 MWh\nc;\n":                       "12.5 kWh|3 MWh||",
 		"id,x (EUR/kWh)\na,0.0812\nb,0.09 EUR\nc,80/MWh\nd,8.1E-2\n": "0.0812 EUR/kWh|0.09 EUR/kWh|80 /MWh|0.081 EUR/kWh|",
 		"id,x (per kWh)\na,0.0812\nb,0.09 EUR\n":                     "0.0812 per kWh|0.09 EUR per kWh|",
+		"id;x\na;1,200\nb;0,95\n":                                    "1.2000|0.95|",
 		"id,x\na,\"1,250 kWh\"\n":                                    "may have decimals or thousands",
 	} {
 		list, err := table.ReadList([]byte(text), []table.Column{{Title: "id"}, {Title: "x"}})

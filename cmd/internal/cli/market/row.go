@@ -98,7 +98,7 @@ func ApplyRowFlags(c *cli.Context, money phrase.Money, m *genesis.Market, g *gen
 // applyAmounts changes the price and the bond of a market, which may be 0, if their flags are set.
 func applyAmounts(c *cli.Context, money phrase.Money, m *genesis.Market) (err error) {
 	if c.IsSet("unit-price") {
-		if m.UnitPrice, err = words.ParsePrice(c.String("unit-price"), money, m.Unit); err != nil {
+		if m.UnitPrice, err = words.ParsePrice(shell.AmountText(c, money, "unit-price"), money, m.Unit); err != nil {
 			return shell.Usage("--unit-price: %v", err)
 		}
 	}

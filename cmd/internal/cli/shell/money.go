@@ -108,7 +108,7 @@ func TypedAmount(c *cli.Context, name string) (fsm.Amount, error) {
 
 // AmountFlag is TypedAmount for a command that knows already how the cluster writes amounts.
 func AmountFlag(c *cli.Context, money phrase.Money, name string) (fsm.Amount, error) {
-	minor, err := money.Parse(c.String(name))
+	minor, err := words.ParseAmount(AmountText(c, money, name), money)
 	if err != nil {
 		return fsm.Amount{}, Usage("--%s: %v", name, err)
 	}
@@ -117,6 +117,19 @@ func AmountFlag(c *cli.Context, money phrase.Money, name string) (fsm.Amount, er
 		return amount, Usage("--%s %s: this is more than the ledger can hold", name, c.String(name))
 	}
 	return amount, nil
+}
+
+// AmountText returns the text of a flag for an amount. The flags of release dbe36273 read 1.200 as 1.20, so they
+// get a warning and a text that leaves no doubt. In newer flags, the parser refuses such an amount.
+func AmountText(c *cli.Context, money phrase.Money, name string) string {
+	text := c.String(name)
+	isNew := name == "amount" && !slices.Contains([]string{"deposit", "withdraw", "record-payout"}, c.Command.Name)
+	minor, err := money.Parse(text)
+	if err != nil || isNew || words.CheckThousands(text, money) == nil {
+		return text
+	}
+	PrintMessage(c, "warning: --%s %s is read as %s. Write thousands without a point.\n", name, text, money.Amount(minor))
+	return text + "0"
 }
 
 // amountColumns returns the columns of a table that hold amounts. They are easier to compare if they are
