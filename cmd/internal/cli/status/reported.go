@@ -2,6 +2,7 @@ package status
 
 import (
 	"regexp"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -11,13 +12,24 @@ import (
 // plainObject matches an object that can be part of a command.
 var plainObject = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._/-]*$`)
 
-// reported returns the conditions that a node reports, with the actor, command and runbook that this
-// program knows for them. A node may lie: its texts get no control characters and no further lines, which
+// ownAdvice has the commands with which a finding replaces the advice of its row, by their runbooks.
+var ownAdvice = map[string]string{
+	"recover-committee.md#compare-the-bank-statement": "tallyvault treasury withdrawals",
+	"recover-committee.md#a-lost-payout-is-owed":      "tallyvault explain OBJECT",
+	"meter-exchange.md":                               "tallyvault meter exchange --meter OBJECT --register FIRST_VALUE --measured-at TIME --post",
+}
+
+// reported returns the conditions that a node reports, each with a command and a runbook that this
+// program knows. A node may lie: its texts get no control characters and no further lines, which
 // could become headers of a mail, and only a plain object gets into a command that people copy.
 func reported(list []api.Condition) []api.Condition {
 	out := make([]api.Condition, 0, len(list))
 	for _, c := range list {
-		row := rowOf(c)
+		row, runbook := rowOf(c), strings.TrimPrefix(c.Runbook, "runbooks/")
+		own := conditions.Row{Name: row.Name, Severity: row.Severity, Actor: words.Line(c.Actor), Command: ownAdvice[runbook], Runbook: runbook}
+		if own.Command != "" && own.About(c.Object, 0, "").Command == c.Command {
+			row = own
+		}
 		if !plainObject.MatchString(c.Object) {
 			row.Command = "tallyvault status"
 		}
