@@ -17,9 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
-	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
 // AccountCommand returns the noun account.
@@ -111,6 +109,9 @@ func (p *plan) addAccount(r row) {
 		p.problem(row{r.line, nil}, accountCell, "%s", words.Flaw(flaw))
 	case payouts.IsMistyped(b.Address):
 		p.problem(r, accountCell, "the IBAN has a typing error: compare it with a letter of the bank")
+	case old.Waiting != nil && b.Address == old.Address && b.Address != old.Waiting.Address:
+		p.problem(r, accountCell, "this is in force, but the account of %s becomes: %s. One admin can stop that: tallyvault command veto %s --reason TEXT",
+			b.Principal, old.change(), phrase.Quote(fmt.Sprintf("%.12s", old.Waiting.Command)))
 	case p.node != nil && b.Address == old.Address, old.Waiting != nil && b.Address == old.Waiting.Address: // the delay would begin anew
 		if p.unchanged[accountStep]++; old.Waiting != nil {
 			p.warn("Unless an admin vetoes it, the account of %s becomes: %s", b.Principal, old.change())
@@ -150,17 +151,14 @@ func fetchAccounts(ctx context.Context, _ *cli.Context, node *client.Client) ([]
 	if err != nil {
 		return nil, err
 	}
-	rules, err := client.Read(ctx, node, api.GetAdminRules, nil)
-	if err != nil && !client.IsCode(err, string(fsm.NotFound)) { // an older release has no delay
+	rules, err := signing.ReadAdminRules(ctx, node)
+	if err != nil {
 		return nil, err
 	}
 	changes := map[string]*change{}
-	for _, w := range rules.Waiting {
-		e, _ := w.Unsigned() // Parse refuses the rest
-		if parsed, err := command.Parse(e); err == nil {
-			if b, is := parsed.Body().(*fsm.SetAccount); is {
-				changes[b.Principal] = &change{b.Address, w.ID, w.DueAt}
-			}
+	for i, parsed := range signing.Waiting(rules) {
+		if b, is := parsed.Body().(*fsm.SetAccount); is {
+			changes[b.Principal] = &change{b.Address, rules.Waiting[i].ID, rules.Waiting[i].DueAt}
 		}
 	}
 	list := []account{}

@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
@@ -30,7 +31,7 @@ func (p *plan) line(d *draft, r row) line {
 	if !known && (p.node != nil || !oracle.ValidID(l.Market)) {
 		p.problem(r, marketCell, "there is no such market%s", hint(l.Market, slices.Sorted(maps.Keys(p.markets)), "tallyvault market list"))
 	} else if r.has(priceCell) && !r.is(priceCell, "market") {
-		l.UnitPrice = new(p.price(r, m.Unit))
+		l.UnitPrice = new(p.price(r, m.Unit, uint64(m.UnitPrice)))
 	}
 	return l
 }
@@ -47,7 +48,8 @@ func hint(typed string, known []string, otherwise string) string {
 var perUnit = regexp.MustCompile(`(?i)/|\bper\b`)
 
 // price parses a price. The cell and the column "unit" may both name its unit, and must then agree.
-func (p *plan) price(r row, marketUnit string) uint64 {
+// Without a unit, a price that is far from the market's was probably meant for another one.
+func (p *plan) price(r row, marketUnit string, ofMarket uint64) uint64 {
 	text, per := r.cells[priceCell], r.cells[unitCell]
 	if per != "" && !perUnit.MatchString(per) {
 		per = "/" + per
@@ -62,6 +64,9 @@ func (p *plan) price(r row, marketUnit string) uint64 {
 	}
 	if err != nil {
 		p.problem(row{r.line, nil}, priceCell, "%v", err)
+	} else if low := min(price, ofMarket); low > 0 && max(price, ofMarket)/low >= 100 && !perUnit.MatchString(text) {
+		p.warn("The price %s%s is read as %s, but market %s pays %s. If it is for another unit, write that behind it, after a slash.",
+			text, r.where(), unit.Price(p.money, price, marketUnit), r.cells[marketCell], unit.Price(p.money, ofMarket, marketUnit))
 	}
 	p.checkTerms(r, priceCell, fsm.SetAgreement{Lines: []fsm.AgreementLine{{Market: "m", UnitPrice: &price}}})
 	return price

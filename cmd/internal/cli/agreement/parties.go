@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/keys"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/market"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/publickey"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -50,7 +51,10 @@ func (p *plan) register(r row, rows []row) error {
 	}
 	p.owners[s.KeyID().String()] = s.Principal
 	p.payloads[companyStep] = append(p.payloads[companyStep],
-		&fsm.RegisterPrincipal{Principal: s.Principal, Role: s.Role, DisplayName: s.DisplayName, PublicKey: s.PublicKey, Proof: s.Proof})
+		&fsm.RegisterPrincipal{Principal: s.Principal, Role: s.Role, DisplayName: s.DisplayName, Scopes: keys.ScopesOf(p.c), PublicKey: s.PublicKey, Proof: s.Proof})
+	if p.delayed && !p.c.Bool("gateway") && slices.ContainsFunc(rows, func(r row) bool { return r.has(accountCell) }) {
+		p.warn("The new keys can withdraw to any account while the accounts wait for the admins' delay. With --gateway they can only submit readings.")
+	}
 	return s.For(p.cluster)
 }
 

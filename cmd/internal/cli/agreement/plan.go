@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -151,54 +150,30 @@ func (p *plan) refusal() error {
 // encode returns a payload in a form that can be compared.
 func encode(payload any) string { return string(strict.Encode(payload)) }
 
-// remainingSteps leaves out the commands that are posted, and returns the steps that have others.
-func (p *plan) remainingSteps() (remaining []int) {
+// sign has the commands signed that are not posted yet, with one question for each step.
+func (p *plan) sign() error {
+	var remaining []signing.Step
 	for i, step := range steps {
 		if p.unchanged[i] > 0 {
 			shell.PrintMessage(p.c, "Left out: %s, unchanged\n", phrase.Count(p.unchanged[i], step.noun))
 		}
-		all := len(p.payloads[i])
-		if p.payloads[i] = slices.DeleteFunc(p.payloads[i], func(b any) bool { return p.posted[encode(b)] }); len(p.payloads[i]) < all {
-			shell.PrintMessage(p.c, "Left out: %s, posted already: tallyvault command pending\n", phrase.Count(uint64(all-len(p.payloads[i])), step.noun))
+		payloads := slices.DeleteFunc(p.payloads[i], func(b any) bool { return p.posted[encode(b)] })
+		if posted := len(p.payloads[i]) - len(payloads); posted > 0 {
+			shell.PrintMessage(p.c, "Left out: %s, posted already: tallyvault command pending\n", phrase.Count(uint64(posted), step.noun))
 		}
-		if len(p.payloads[i]) > 0 {
-			remaining = append(remaining, i)
+		if len(payloads) > 0 {
+			remaining = append(remaining, signing.Step{Command: step.command, Title: step.file, N: len(payloads), Build: func(at int, h fsm.ThresholdHeader) any {
+				payload := reflect.ValueOf(payloads[at]).Elem()
+				payload.FieldByName("ThresholdHeader").Set(reflect.ValueOf(h))
+				return payload.Interface()
+			}})
 		}
 	}
-	return remaining
-}
-
-// sign has the commands signed, with one question for each step. It stops at the first step that fails.
-func (p *plan) sign() error {
-	c, remaining, out := p.c, p.remainingSteps(), p.c.String("out")
 	if len(p.warnings) > 0 {
-		shell.PrintMessage(c, "%s\n", firstOf(p.warnings))
+		shell.PrintMessage(p.c, "%s\n", firstOf(p.warnings))
 	}
-	switch {
-	case len(remaining) == 0:
-		shell.PrintMessage(c, "There is nothing to sign.\n")
-		return nil
-	case len(remaining) > 1 && out == "" && !sends(c) && !c.Bool("check"):
-		return shell.Usage("this takes several commands: add --post and your --key, or name their files with --out")
+	if len(remaining) == 0 {
+		shell.PrintMessage(p.c, "There is nothing to sign.\n")
 	}
-	for n, i := range remaining {
-		if len(remaining) > 1 {
-			shell.PrintMessage(c, "\nStep %d of %d: the %s\n", n+1, len(remaining), steps[i].file)
-		}
-		if ending := filepath.Ext(out); len(remaining) > 1 && out != "" {
-			_ = c.Set("out", fmt.Sprintf("%s-%d-%s%s", strings.TrimSuffix(out, ending), n+1, steps[i].file, ending)) // it takes any text
-		}
-		err := signing.RunSeveral(c, steps[i].command, len(p.payloads[i]), func(at int, h fsm.ThresholdHeader) any {
-			payload := reflect.ValueOf(p.payloads[i][at]).Elem()
-			payload.FieldByName("ThresholdHeader").Set(reflect.ValueOf(h))
-			return payload.Interface()
-		})
-		if err != nil {
-			return err
-		}
-	}
-	if len(remaining) > 1 && !c.Bool("submit") && !c.Bool("check") {
-		shell.PrintMessage(c, "\nThe steps must take effect in this order.\n")
-	}
-	return nil
+	return signing.RunSteps(p.c, remaining)
 }

@@ -188,8 +188,16 @@ func TestSheetsWithMistakes(t *testing.T) {
 		head + strings.Repeat("sola,energy,2026-11-01,,0.12,,\n", 65):                            "~the agreement would have 65 lines",
 		head + strings.Repeat("sola,energy,2026-11-01,,0.12,,\n", 10_001):                        "~it has 10001 rows",
 		head: "~it has 0 rows",
-		"provider,market,from,price,total ceiling\nsola,energy,2026-11-01,0.12,5\n": `~the column "total ceiling" is not read`,
-		"provider,market,from,tariff\nsola,energy,2026-11-01,0.12\n":                `~no column has the title "price"`,
+		"provider,market,from,price,Currency\nsola,energy,2026-11-01,0.12,EUR\n":                           `~line 2, column currency: "EUR": this cluster pays in USD`,
+		"provider,market,from,price,currency\nsola,energy,2026-11-01,0.12,usd\nsola,mwh,2026-11-01,80,$\n": "energy 2026-11-01..no end 12, mwh 2026-11-01..no end 8000",
+		"provider,market,from,price,curency\nsola,energy,2026-11-01,0.12,EUR\n":                            `~rename it to "currency"`,
+		"provider,market,from,price,Cieling (USD)\nsola,energy,2026-11-01,0.12,5\n":                        `~rename it to "ceiling"`,
+		"provider,market,from,price,end_dtae\nsola,energy,2026-11-01,0.12,2027-01\n":                       `~rename it to "until"`,
+		"provider,market,from,price,uint\nsola,mwh,2026-11-01,0.12,kWh\n":                                  `~rename it to "unit"`,
+		"provider,market,from,price,IBNA\nsola,mwh,2026-11-01,80,DE89\n":                                   `~rename it to "account"`,
+		"provider,market,from,price,No,community,notes\nsola,energy,2026-11-01,0.12,1,a,b\n":               "energy 2026-11-01..no end 12",
+		"provider,market,from,price,total ceiling\nsola,energy,2026-11-01,0.12,5\n":                        `~the column "total ceiling" is not read`,
+		"provider,market,from,tariff\nsola,energy,2026-11-01,0.12\n":                                       `~no column has the title "price"`,
 	} {
 		if got := newFund(t).set("", sheet); !matches(got, want) {
 			t.Errorf("%.200q:\n got %s\nwant %s", sheet, got, want)
@@ -203,6 +211,22 @@ func TestASheetReplacesLinesAndKeepsTheCeiling(t *testing.T) {
 	want := "warning: " + uncovered("grant/sola", "mwh") + "\nenergy 2026-11-01..no end 12, ceiling 500"
 	if got := f.set("", "provider,market,from,price,ceiling\nsola,energy,2026-11,0.12,\n"); got != want {
 		t.Errorf("got %s\nwant %s", got, want)
+	}
+}
+
+func TestABarePriceFarFromTheMarket(t *testing.T) {
+	for flags, want := range map[string]string{
+		"--market mwh --price 0.12":     "~The price 0.12 is read as 0.12 USD per MWh",
+		"--market energy --price 120":   "~is read as 120.00 USD per kWh, but market energy pays 0.25 USD per kWh",
+		"--market mwh --price 0.12/MWh": "mwh 2026-11-01..no end 12",
+		"--market mwh --price 20":       "mwh 2026-11-01..no end 2000",
+		"--market mwh --price 0":        "mwh 2026-11-01..no end 0",
+	} {
+		f := newFund(t)
+		f.markets["mwh"] = api.MarketRow{Unit: "MWh", UnitPrice: 8120}
+		if got := f.set("--from 2026-11 "+flags, ""); !matches(got, want) {
+			t.Errorf("%s:\n got %s\nwant %s", flags, got, want)
+		}
 	}
 }
 

@@ -36,6 +36,7 @@ const (
 	keyCell
 	accountCell
 	nameCell
+	currencyCell
 )
 
 // titles has the title of each cell's column, and then other titles for it.
@@ -52,7 +53,11 @@ var titles = [][]string{
 	keyCell:      {"key file", "key", "public key", "public key file"},
 	accountCell:  {"account", "bank account", "iban"},
 	nameCell:     {"display name", "name", "company name", "provider name"},
+	currencyCell: {"currency", "currency code", "ccy", "asset"},
 }
+
+// signs has the signs that spreadsheets write for assets.
+var signs = map[string]string{"USD": "$", "EUR": "€", "GBP": "£"}
 
 // perEnergy matches the unit in a title such as "Price per kWh".
 var perEnergy = regexp.MustCompile(`(?i)^[^([]*(?:/|per[ _-])([km]wh)`)
@@ -129,14 +134,23 @@ func (p *plan) parseSheet(file []byte, required []int) (rows []row, err error) {
 	return rows, nil
 }
 
-// reportUnread names the columns and sheets that are not read. It refuses a column that may be a ceiling or an end
-// with another title, because the agreement would have none.
+// mayMean reports whether an unknown title may be meant for the column of a cell. Swapped letters count for all columns.
+// Other likenesses count where a missing column would cost money.
+func mayMean(title string, cell int) bool {
+	name, _, _ := strings.Cut(strings.NewReplacer("[", "(", "_", " ", "-", " ").Replace(strings.ToLower(title)), "(")
+	name = strings.TrimSpace(name)
+	letters := func(text string) string { return string(slices.Sorted(slices.Values([]byte(text)))) }
+	costly := cell == untilCell || cell == ceilingCell || cell == currencyCell
+	return slices.ContainsFunc(titles[cell], func(known string) bool { return letters(known) == letters(name) }) ||
+		costly && (strings.Contains(strings.ToLower(title), titles[cell][0]) || words.Similar(name, titles[cell][:1]) != nil)
+}
+
+// reportUnread names the columns and sheets that are not read. It refuses a column that may be a missing one.
 func (p *plan) reportUnread(list table.List) error {
 	for _, title := range list.Ignored {
-		for _, cell := range []int{untilCell, ceilingCell} {
-			name := titles[cell][0]
-			if list.Titles[cell] == "" && (strings.Contains(strings.ToLower(title), name) || words.Similar(title, []string{name}) != nil) {
-				return fmt.Errorf("the column %.40q is not read: rename it to %q, or to a title that is unlike that", title, name)
+		for cell, names := range titles {
+			if list.Titles[cell] == "" && mayMean(title, cell) {
+				return fmt.Errorf("the column %.40q is not read: rename it to %q, or to a title that is unlike that", title, names[0])
 			}
 		}
 	}
@@ -151,7 +165,7 @@ func (p *plan) reportUnread(list table.List) error {
 
 // settleAmounts rewrites prices and ceilings as people type them into flags. Spreadsheets add the asset's sign.
 func settleAmounts(list table.List, asset string) error {
-	sign := map[string]string{"USD": "$", "EUR": "€", "GBP": "£"}[asset]
+	sign := signs[asset]
 	if m := perEnergy.FindStringSubmatch(list.Titles[priceCell]); m != nil && !strings.HasSuffix(list.Remarks[priceCell], m[1]) {
 		list.Remarks[priceCell] += "/" + m[1]
 	}

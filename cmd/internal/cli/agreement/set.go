@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/keys"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -33,6 +34,7 @@ time for signatures: in 10 minutes with --submit, else in an hour, or after --va
 
 SHEET is a CSV or xlsx file with one row for each line. Its rows replace all lines of their pair.
 Flags fill empty cells. With a public key file and an account, it also registers the company.
+Its key can withdraw money, unless you give --gateway.
 All rows are checked first. Rows that change nothing are left out, so you can give it again.
 
    tallyvault agreement set agreements.csv --meters meters.csv --key ann.key --post
@@ -54,6 +56,7 @@ Days are in UTC unless you give --tz. The day in "until" is included.` + signing
 			&cli.BoolFlag{Name: "remove-line", Usage: "remove the line that begins at --from"},
 			&cli.StringFlag{Name: "tz", Usage: "time `ZONE` of days and times, such as Africa/Nairobi or +03:00 (default: UTC)"},
 			&cli.StringFlag{Name: "meters", Usage: "CSV or xlsx `FILE` of meters to register or change, as for \"meter set\""},
+			keys.GatewayFlag(),
 		),
 		Before: shell.NeedsAnd(checkSetFlags),
 		Action: planned(func(ctx context.Context, p *plan) error {
@@ -71,6 +74,8 @@ func checkSetFlags(c *cli.Context) error {
 		return shell.Usage("--remove-line needs --from, and takes no --until, --price or sheet")
 	case c.Args().Present():
 		return nil
+	case c.Bool("gateway"):
+		return shell.Usage("--gateway is for the key files of a sheet")
 	case !slices.ContainsFunc([]string{"from", "until", "price", "ceiling", "document"}, c.IsSet):
 		return shell.Usage("give a sheet, or --payer and --provider with the terms: --from, --until, --price, --ceiling or --document")
 	}
@@ -89,6 +94,9 @@ func (p *plan) addAgreements(ctx context.Context) error {
 	for _, r := range rows {
 		p.calendar.Observe(r.cells[fromCell])
 		p.calendar.Observe(r.cells[untilCell])
+		if r.has(currencyCell) && !r.is(currencyCell, p.money.Symbol) && !r.is(currencyCell, signs[p.money.Symbol]) {
+			p.problem(r, currencyCell, "this cluster pays in %s, and converts nothing", cmp.Or(p.money.Symbol, "minor units"))
+		}
 	}
 	for _, company := range groupRows(rows, providerCell) {
 		p.addCompany(company)

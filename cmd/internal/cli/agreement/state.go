@@ -10,18 +10,19 @@ import (
 	"lukechampine.com/uint128"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
-	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
 // state is the part of a cluster with which rows are compared.
 type state struct {
 	node    *client.Client // nil if only the genesis is known
 	cluster [16]byte
+	delayed bool // the admins have a delay
 
 	roles      map[string]string // by principal
 	coming     map[string]string // the roles that planned or posted commands give
@@ -59,9 +60,11 @@ func (s *state) read(ctx context.Context, node *client.Client, posted bool) erro
 	markets, noMarkets := shell.FetchMarkets(ctx, node)
 	accounts, noAccounts := fetchAccounts(ctx, nil, node)
 	agreements, noAgreements := fetchAgreements(ctx, node, nil)
-	if err := cmp.Or(noMarkets, noAccounts, noAgreements); err != nil {
+	rules, noRules := signing.ReadAdminRules(ctx, node)
+	if err := cmp.Or(noMarkets, noAccounts, noAgreements, noRules); err != nil {
 		return err
 	}
+	s.delayed = rules.DelayEpochs > 0
 	for _, k := range keys {
 		s.roles[k.Principal], s.owners[k.Key] = k.Role, k.Principal
 	}
@@ -72,7 +75,7 @@ func (s *state) read(ctx context.Context, node *client.Client, posted bool) erro
 		s.accounts[a.Principal] = a
 	}
 	for _, a := range agreements {
-		if s.agreements[a.Name()], err = nextVersion(a); err != nil {
+		if s.agreements[a.Name()], err = signing.NextVersion(a); err != nil {
 			return err
 		}
 		if s.used[a.Name()], err = uint128.FromString(a.Used); err != nil {
@@ -85,29 +88,8 @@ func (s *state) read(ctx context.Context, node *client.Client, posted bool) erro
 	return nil
 }
 
-// nextVersion returns the amendment that changes nothing.
-func nextVersion(a api.Agreement) (b fsm.SetAgreement, err error) {
-	b = fsm.SetAgreement{Payer: a.Payer, Provider: a.Provider, Version: uint64(a.Version) + 1}
-	for _, l := range a.Lines {
-		b.Lines = append(b.Lines, fsm.AgreementLine{Market: l.Market, From: l.From, Until: l.Until, UnitPrice: (*uint64)(l.UnitPrice)})
-	}
-	if a.Ceiling != "" {
-		b.Ceiling = new(fsm.Amount)
-		*b.Ceiling, err = uint128.FromString(a.Ceiling)
-	}
-	if a.Document != "" {
-		err = errors.Join(err, envelope.ParseHex(b.Document[:], a.Document))
-	}
-	return b, err
-}
-
 func (s *state) readPosted(ctx context.Context) {
-	in, _ := s.node.Inbox(ctx) // without it, no command is posted
-	for _, p := range in.Commands {
-		parsed, err := command.Parse(p.Command)
-		if err != nil || len(p.Signers) == 0 || parsed.ThresholdHeader() == nil {
-			continue
-		}
+	for _, parsed := range signing.Posted(ctx, s.node) {
 		*parsed.ThresholdHeader() = fsm.ThresholdHeader{}
 		s.posted[encode(parsed.Body())] = true
 		if b, is := parsed.Body().(*fsm.RegisterPrincipal); is {

@@ -41,7 +41,7 @@ func article(role string) string {
 func RegisterCommand(role string) *cli.Command {
 	flags := []cli.Flag{shell.DisplayNameFlag("the " + role + ", instead of the one in FILE")}
 	if role == genesis.RoleProvider {
-		flags = append(flags, gatewayFlag())
+		flags = append(flags, GatewayFlag())
 	}
 	return &cli.Command{
 		Name:      "register",
@@ -68,16 +68,17 @@ func register(c *cli.Context, role string) error {
 		s.DisplayName = c.String("display-name")
 	}
 	return signing.RunThreshold(c, "register_principal", func(h fsm.ThresholdHeader) (any, error) {
-		return fsm.RegisterPrincipal{ThresholdHeader: h, Principal: s.Principal, Role: s.Role, DisplayName: s.DisplayName, Scopes: scopesOf(c), PublicKey: s.PublicKey, Proof: s.Proof}, s.For(h.Cluster)
+		return fsm.RegisterPrincipal{ThresholdHeader: h, Principal: s.Principal, Role: s.Role, DisplayName: s.DisplayName, Scopes: ScopesOf(c), PublicKey: s.PublicKey, Proof: s.Proof}, s.For(h.Cluster)
 	})
 }
 
-func gatewayFlag() cli.Flag {
+// GatewayFlag limits the rights of a new key.
+func GatewayFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "gateway", Usage: "the key of a provider may only submit readings: it cannot withdraw money or give it up in a dispute"}
 }
 
-// scopesOf returns the rights of a new key, or nil for all of its role.
-func scopesOf(c *cli.Context) []string {
+// ScopesOf returns the rights of a new key, or nil for all of its role.
+func ScopesOf(c *cli.Context) []string {
 	if c.Bool("gateway") {
 		return []string{"submit_reading"}
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -25,7 +24,7 @@ import (
 // RemoveCommand ends all keys of a principal of a role, and its votes.
 func RemoveCommand(role string) *cli.Command {
 	more := map[string]string{
-		genesis.RoleAdmin:    "A further command takes her out of each house of the treasury. Enough admins must remain.",
+		genesis.RoleAdmin:    "A further command takes her out of each house of the treasury. Enough admins must remain.\nAnother removal or a change of her houses that is posted must be decided first.",
 		genesis.RoleOracle:   "Further commands take it out of each house of the treasury, and set its weights to 0.",
 		genesis.RoleProvider: "Its money stays its own, and the admins can pay it to its registered account.",
 		genesis.RolePayer:    "Its money stays its own, and still pays for readings until its meters are retired.",
@@ -53,10 +52,10 @@ is left, run the same command again.
 
 // removal has the commands that remove a principal.
 type removal struct {
-	name, role string
-	hasKeys    bool
-	houses     []genesis.House        // without the principal
-	weights    []genesis.OracleWeight // all zero
+	name, role  string
+	revocations int                    // 1 if a key is valid
+	houses      []genesis.House        // without the principal
+	weights     []genesis.OracleWeight // all zero
 }
 
 // plan finds the commands, and describes what stays behind.
@@ -70,7 +69,9 @@ func (r *removal) plan(ctx context.Context, c *cli.Context, node *client.Client)
 	case keys[0].Role != r.role:
 		return shell.Usage("%s is %s: tallyvault %s remove %s", r.name, article(keys[0].Role), keys[0].Role, phrase.Quote(r.name))
 	}
-	r.hasKeys = slices.ContainsFunc(keys, func(k api.Key) bool { return k.Live })
+	if slices.ContainsFunc(keys, func(k api.Key) bool { return k.Live }) {
+		r.revocations = 1
+	}
 	for _, path := range c.StringSlice("key") {
 		key, err := shell.ReadKey(c, path)
 		if err != nil {
@@ -109,6 +110,30 @@ func (r *removal) planHouses(ctx context.Context, c *cli.Context, node *client.C
 		}
 		r.houses = append(r.houses, house)
 		shell.PrintMessage(c, "%s leaves the house %s. Votes that are open keep the old house, and lack this vote.\n", r.name, h.House)
+	}
+	return cmp.Or(err, r.checkPosted(ctx, node))
+}
+
+// checkPosted refuses while a posted command removes an admin or changes one of the houses. Each set_house names all
+// members, so the later one would undo the other. The leaver's own commands cannot hold up her removal.
+func (r *removal) checkPosted(ctx context.Context, node *client.Client) error {
+	rules, err := signing.ReadAdminRules(ctx, node)
+	for p, parsed := range signing.Posted(ctx, node) {
+		var effect string
+		switch b := parsed.Body().(type) {
+		case *fsm.RevokePrincipal:
+			if r.role == genesis.RoleAdmin && slices.Contains(rules.Admins, b.Principal) {
+				effect = "removes the admin " + b.Principal
+			}
+		case *fsm.SetHouse:
+			if slices.ContainsFunc(r.houses, func(h genesis.House) bool { return h.House == b.House.House }) {
+				effect = "changes the house " + b.House.House
+			}
+		}
+		if id := signing.ShortID(p.Command); effect != "" && !slices.Equal(p.Signers, []string{r.name}) {
+			return shell.WithAdvice(fmt.Errorf("the posted command %s %s, and must be decided first", id, effect),
+				"Nothing was signed. Have it approved, or declined by its signers: tallyvault command show %s. To end a key at once: tallyvault key revoke.", phrase.Quote(id))
+		}
 	}
 	return err
 }
@@ -154,41 +179,20 @@ func (r *removal) describeMoney(ctx context.Context, c *cli.Context, node *clien
 	return nil
 }
 
-// run signs the commands. The revocation is the first, since the cluster may refuse it. With --out, the others get
-// files of their own.
+// run signs the commands. The revocation is the first, since the cluster may refuse it.
 func (r *removal) run(c *cli.Context) error {
-	steps := []struct {
-		name  string
-		n     int
-		build func(i int, h fsm.ThresholdHeader) any
-	}{
-		{"revoke_principal", 1, func(_ int, h fsm.ThresholdHeader) any {
+	if r.revocations+len(r.houses)+len(r.weights) == 0 {
+		return shell.WithAdvice(fmt.Errorf("%s %s is removed already", r.role, r.name), "tallyvault key register gives it a new key.")
+	}
+	return signing.RunSteps(c, []signing.Step{
+		{Command: "revoke_principal", Title: "keys", N: r.revocations, Build: func(_ int, h fsm.ThresholdHeader) any {
 			return fsm.RevokePrincipal{ThresholdHeader: h, Principal: r.name}
 		}},
-		{"set_house", len(r.houses), func(i int, h fsm.ThresholdHeader) any { return fsm.SetHouse{ThresholdHeader: h, House: r.houses[i]} }},
-		{"set_oracle_weight", len(r.weights), func(i int, h fsm.ThresholdHeader) any {
+		{Command: "set_house", Title: "houses", N: len(r.houses), Build: func(i int, h fsm.ThresholdHeader) any {
+			return fsm.SetHouse{ThresholdHeader: h, House: r.houses[i]}
+		}},
+		{Command: "set_oracle_weight", Title: "weights", N: len(r.weights), Build: func(i int, h fsm.ThresholdHeader) any {
 			return fsm.SetOracleWeight{ThresholdHeader: h, OracleWeight: r.weights[i]}
 		}},
-	}
-	out, votes := c.String("out"), len(r.houses)+len(r.weights)
-	switch {
-	case !r.hasKeys && votes == 0:
-		return shell.WithAdvice(fmt.Errorf("%s %s is removed already", r.role, r.name), "tallyvault key register gives it a new key.")
-	case votes > 0 && out == "" && !c.Bool("check") && !c.Bool("post") && !c.Bool("submit"):
-		return shell.Usage("this takes several commands: add --post and your --key, or name their files with --out")
-	case !r.hasKeys:
-		steps = steps[1:]
-	}
-	for _, step := range steps {
-		if step.n == 0 {
-			continue
-		}
-		if ending := filepath.Ext(out); out != "" && out != "-" && step.name != "revoke_principal" {
-			_ = c.Set("out", strings.TrimSuffix(out, ending)+"-"+step.name+ending) // the flag exists
-		}
-		if err := signing.RunSeveral(c, step.name, step.n, step.build); err != nil {
-			return err
-		}
-	}
-	return nil
+	})
 }

@@ -132,7 +132,7 @@ readings should get a key of its own, with --gateway.
    tallyvault key register roof-1.json --gateway --key ann.key --genesis genesis.json --post
    tallyvault key register pv-1-new.json --replaces pv-1 \
       --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
-		Flags:  signing.ThresholdFlags(gatewayFlag(), &cli.StringFlag{Name: "replaces", Usage: "`KEY` that ends at once: its id, a file with its public half, or its owner's name"}),
+		Flags:  signing.ThresholdFlags(GatewayFlag(), &cli.StringFlag{Name: "replaces", Usage: "`KEY` that ends at once: its id, a file with its public half, or its owner's name"}),
 		Action: keyRegister,
 	}
 }
@@ -152,7 +152,7 @@ func keyRegister(c *cli.Context) error {
 		}
 	}
 	return signing.RunThreshold(c, "register_key", func(h fsm.ThresholdHeader) (any, error) {
-		return fsm.RegisterKey{ThresholdHeader: h, Principal: s.Principal, Scopes: scopesOf(c), PublicKey: s.PublicKey, Proof: s.Proof, Replaces: replaced}, s.For(h.Cluster)
+		return fsm.RegisterKey{ThresholdHeader: h, Principal: s.Principal, Scopes: ScopesOf(c), PublicKey: s.PublicKey, Proof: s.Proof, Replaces: replaced}, s.For(h.Cluster)
 	})
 }
 

@@ -134,6 +134,38 @@ func RunSeveral(c *cli.Context, name string, n int, build func(i int, h fsm.Thre
 	return b.sendAll(c, keys, c.Bool("post"), "NOT done")
 }
 
+// A Step is the commands of one kind in a work that needs several kinds.
+type Step struct {
+	Command, Title string
+	N              int
+	Build          func(i int, h fsm.ThresholdHeader) any
+}
+
+// RunSteps calls [RunSeveral] for each step that has commands, until one fails. With several steps, --out names files
+// for each: set-1-accounts.json and set-2-meters.json for set.json.
+func RunSteps(c *cli.Context, steps []Step) error {
+	steps = slices.DeleteFunc(steps, func(s Step) bool { return s.N == 0 })
+	out, several := c.String("out"), len(steps) > 1
+	if several && out == "" && toFile(c) {
+		return shell.Usage("this takes several commands: add --post and your --key, or name their files with --out")
+	}
+	for n, s := range steps {
+		if several {
+			shell.PrintMessage(c, "\nStep %d of %d: the %s\n", n+1, len(steps), s.Title)
+		}
+		if ending := filepath.Ext(out); several && out != "" && out != "-" {
+			_ = c.Set("out", fmt.Sprintf("%s-%d-%s%s", strings.TrimSuffix(out, ending), n+1, s.Title, ending)) // it takes any text
+		}
+		if err := RunSeveral(c, s.Command, s.N, s.Build); err != nil {
+			return err
+		}
+	}
+	if several && !c.Bool("submit") && !c.Bool("check") {
+		shell.PrintMessage(c, "\nThe steps must take effect in this order.\n")
+	}
+	return nil
+}
+
 // write signs the commands with the keys, if there are any, and writes each to a file.
 func (b batch) write(c *cli.Context, keys []ed25519.PrivateKey) (err error) {
 	ending := filepath.Ext(c.String("out"))

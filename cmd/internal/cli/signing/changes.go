@@ -13,7 +13,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
-	"github.com/tallyvault/tallyvault/transport/client/command"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
 )
 
@@ -70,7 +69,7 @@ func (r *review) changes(ctx context.Context) string {
 	if err = cmp.Or(err, failed); err != nil {
 		since += "  NOT COMPARED in full with the values in force, so check them yourself: " + words.Reason(err) + "\n"
 	}
-	return table + since + r.delay()
+	return table + r.cautions + since + r.delay()
 }
 
 // table lists the values before and after. It leaves out a new agreement, and the new objects of a batch: the
@@ -148,11 +147,9 @@ func (r *review) delay() string {
 	if r.admins.DelayEpochs > 0 {
 		fmt.Fprintf(&b, "  After the last signature it waits for %s. Any admin can veto it meanwhile.\n", r.words.Count(uint64(r.admins.DelayEpochs), "epoch"))
 	}
-	for _, w := range r.admins.Waiting {
-		e, _ := w.Unsigned() // a wrong payload is no command
-		old, err := command.Parse(e)
-		if err == nil && old.Type == r.list[0].Type && slices.ContainsFunc(objectsOf(old.Body()), func(o object) bool { return r.replaces(o) }) {
-			fmt.Fprintf(&b, "  CAUTION: it replaces the waiting command %s, which then never takes effect: tallyvault command show %[1]s\n", ShortID(e))
+	for _, old := range Waiting(r.admins) {
+		if old.Type == r.list[0].Type && slices.ContainsFunc(objectsOf(old.Body()), func(o object) bool { return r.replaces(o) }) {
+			fmt.Fprintf(&b, "  CAUTION: it replaces the waiting command %.12s, which then never takes effect: tallyvault command show %.12[1]s\n", old.Identity())
 		}
 	}
 	return b.String()

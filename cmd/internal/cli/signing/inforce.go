@@ -58,19 +58,25 @@ func (r *review) readTerms(ctx context.Context, all map[string]any) error {
 	}
 	agreements, err := client.ReadAll(ctx, r.node, api.GetAgreements, nil)
 	for _, a := range agreements {
-		b := &fsm.SetAgreement{Payer: a.Payer, Provider: a.Provider}
-		if a.Ceiling != "" {
-			b.Ceiling = new(amountIn(a.Ceiling, &err))
-		}
-		if a.Document != "" {
-			err = errors.Join(err, envelope.ParseHex(b.Document[:], a.Document))
-		}
-		for _, l := range a.Lines {
-			b.Lines = append(b.Lines, fsm.AgreementLine{Market: l.Market, From: l.From, Until: l.Until, UnitPrice: (*uint64)(l.UnitPrice)})
-		}
-		all[keyOf(b)] = b
+		b, failed := NextVersion(a)
+		all[keyOf(&b)], err = &b, errors.Join(err, failed)
 	}
 	return err
+}
+
+// NextVersion returns the amendment that changes nothing in an agreement.
+func NextVersion(a api.Agreement) (b fsm.SetAgreement, err error) {
+	b = fsm.SetAgreement{Payer: a.Payer, Provider: a.Provider, Version: uint64(a.Version) + 1}
+	for _, l := range a.Lines {
+		b.Lines = append(b.Lines, fsm.AgreementLine{Market: l.Market, From: l.From, Until: l.Until, UnitPrice: (*uint64)(l.UnitPrice)})
+	}
+	if a.Ceiling != "" {
+		b.Ceiling = new(amountIn(a.Ceiling, &err))
+	}
+	if a.Document != "" {
+		err = errors.Join(err, envelope.ParseHex(b.Document[:], a.Document))
+	}
+	return b, err
 }
 
 // readAddresses reads the payment addresses of payees, or those of providers and payers.
@@ -90,6 +96,7 @@ func (r *review) readAddresses(ctx context.Context, all map[string]any) error {
 			all[keyOf(b)] = b
 		}
 	}
+	r.cautions = r.sharedAccounts(all)
 	return err
 }
 
@@ -118,6 +125,13 @@ func (r *review) readTreasury(ctx context.Context, all map[string]any) error {
 	for _, budget := range rules.Budgets {
 		b := &fsm.SetBudget{Destination: budget.Destination, Amount: amountIn(budget.Amount, &err), Epochs: uint64(budget.Epochs)}
 		all[keyOf(b)] = b
+	}
+	if err == nil && r.list[0].Type == fsm.TypeSetHouse {
+		var keys []api.Key
+		keys, err = shell.FetchKeys(ctx, r.node, nil)
+		for _, one := range r.list {
+			r.cautions += keylessVoters(one.Body().(*fsm.SetHouse).House, keys, t.Brackets)
+		}
 	}
 	return err
 }

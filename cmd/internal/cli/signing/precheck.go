@@ -109,6 +109,9 @@ func (r *review) tooFewAdmins() []Reason {
 // outcomeOf writes a refusal as if the cluster had given it.
 func outcomeOf(c *cli.Context, r *fsm.Refusal) string {
 	reason, _ := r.Reason()
+	if r.Code == fsm.MalformedPayload { // The cluster's advice is for a command that was signed.
+		reason.Recovery = cmp.Or(reason.Recovery, "Correct the named value.")
+	}
 	fields := map[string]string{}
 	for _, f := range r.Fields {
 		fields[f.Name] = f.Value

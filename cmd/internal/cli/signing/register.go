@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"maps"
 	"net/url"
 	"slices"
@@ -285,12 +286,22 @@ func (r *register) read(ctx context.Context, open map[thing]bool) error {
 	return errors.Join(errs[:]...)
 }
 
-// readPosted finds the things that posted commands register. Only admins see them.
+// Posted returns the threshold commands that wait for more signatures. Only admins see them, so a failure gives none.
+func Posted(ctx context.Context, node *client.Client) iter.Seq2[client.Pending, *fsm.Command] {
+	in, _ := node.Inbox(ctx)
+	return func(yield func(client.Pending, *fsm.Command) bool) {
+		for _, p := range in.Commands {
+			if parsed, err := command.Parse(p.Command); err == nil && len(p.Signers) > 0 && parsed.ThresholdHeader() != nil && !yield(p, parsed) {
+				return
+			}
+		}
+	}
+}
+
+// readPosted finds the things that posted commands register.
 func (r *register) readPosted(ctx context.Context) {
-	in, _ := r.node.Inbox(ctx) // without it, no command is posted
-	for _, p := range in.Commands {
-		parsed, err := command.Parse(p.Command)
-		if err != nil || len(p.Signers) == 0 || slices.ContainsFunc(r.list, func(one *fsm.Command) bool { return one.Identity() == parsed.Identity() }) {
+	for p, parsed := range Posted(ctx, r.node) {
+		if slices.ContainsFunc(r.list, func(one *fsm.Command) bool { return one.Identity() == parsed.Identity() }) {
 			continue
 		}
 		id := ShortID(p.Command)

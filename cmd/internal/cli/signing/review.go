@@ -27,6 +27,8 @@ type review struct {
 	node    *client.Client
 	unasked string         // why node is nil
 	admins  api.AdminRules // zero if the node is of a release with only rules 1
+
+	cautions string // found while the values in force were read
 }
 
 func reviewOf(c *cli.Context, g *genesis.Signed, b batch) (*review, error) {

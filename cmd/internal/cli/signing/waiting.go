@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
 func commandShowCommand() *cli.Command {
@@ -80,6 +81,18 @@ anew. The first digits of the id are enough. "tallyvault admin rules" lists the 
 			}}.Run(c)
 		},
 	}
+}
+
+// Waiting returns the commands that wait for the admins' delay, by their places in rules.Waiting.
+func Waiting(rules api.AdminRules) map[int]*fsm.Command {
+	list := map[int]*fsm.Command{}
+	for i, w := range rules.Waiting {
+		e, _ := w.Unsigned() // Parse refuses the rest
+		if parsed, err := command.Parse(e); err == nil {
+			list[i] = parsed
+		}
+	}
+	return list
 }
 
 // WaitingNamed finds the command that waits for the admins' delay and whose id begins with the digits.
