@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/unit"
 )
@@ -121,14 +122,19 @@ func orNone[T int64 | uint64](write func(T) string) func(T) string {
 // setMeters describes changes of meters. In a long list, those that differ only in quantities and times share a line.
 func (d Describer) setMeters(rows []fsm.MeterChange) []string {
 	lines := []string{fmt.Sprintf("Sets terms of %s, and registers unknown ids. Other terms stay:", phrase.Count(uint64(len(rows)), "meter"))}
-	summarized := len(rows) > fewLines && !d.Verbose
+	summarized, fromGenesis := len(rows) > fewLines && !d.Verbose, false
 	for _, group := range GroupMeters(rows, func(ch fsm.MeterChange) string {
 		if !summarized {
 			return ch.Meter
 		}
 		return fmt.Sprint(MeterTerms(ch, "")[:4], ch.Capacity == nil, ch.IntervalMs == nil, ch.CountsFrom == nil, ch.Start == nil, ch.Until == nil, ch.Highest == nil)
 	}) {
-		lines = append(lines, "  "+rangeOfTerms(group))
+		counted := d.unitOf(group[0].Market)
+		lines = append(lines, "  "+rangeOfTerms(group, counted))
+		fromGenesis = fromGenesis || counted != "" && d.Units == nil
+	}
+	if fromGenesis {
+		lines = append(lines, "These are the units in the genesis.")
 	}
 	if slices.ContainsFunc(rows, func(ch fsm.MeterChange) bool { return ch.Until != nil && *ch.Until != 0 }) {
 		lines = append(lines, "Readings that are measured after a meter's until are refused.")
@@ -139,8 +145,21 @@ func (d Describer) setMeters(rows []fsm.MeterChange) []string {
 	return lines
 }
 
+// unitOf returns the unit of a market as a node has stated it, or else as the genesis does. It is "" if it is unknown.
+func (d Describer) unitOf(market *string) string {
+	if market == nil {
+		return ""
+	}
+	if d.Units == nil && d.Genesis != nil {
+		if at := slices.IndexFunc(d.Genesis.Markets, func(m genesis.Market) bool { return m.Market == *market }); at >= 0 {
+			return d.Genesis.Markets[at].Unit
+		}
+	}
+	return d.Units[*market]
+}
+
 // rangeOfTerms names changes that state the same terms, with the least and the greatest value of each.
-func rangeOfTerms(group []fsm.MeterChange) string {
+func rangeOfTerms(group []fsm.MeterChange, counted string) string {
 	least, most := group[0], group[0]
 	for _, ch := range group[1:] {
 		least.Meter, most.Meter = slices.MinFunc([]string{least.Meter, ch.Meter}, byID), slices.MaxFunc([]string{most.Meter, ch.Meter}, byID)
@@ -152,8 +171,8 @@ func rangeOfTerms(group []fsm.MeterChange) string {
 		widen(&least.Highest, &most.Highest, ch.Highest)
 	}
 	var terms []string
-	greatest := MeterTerms(most, "")
-	for i, term := range MeterTerms(least, "") {
+	greatest := MeterTerms(most, counted)
+	for i, term := range MeterTerms(least, counted) {
 		if term.Value != "" {
 			terms = append(terms, term.Name+" "+Between(term.Value, greatest[i].Value))
 		}

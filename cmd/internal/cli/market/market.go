@@ -3,8 +3,10 @@
 package market
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -13,6 +15,9 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 func Command() *cli.Command {
@@ -32,8 +37,9 @@ difference before you sign. The change applies from the next epoch that leaves e
 for the signatures, or as --activation-in or --activation-epoch says.
 
 Until a market has credited its first reading, --from-start sets its parameters at once, and
-also for readings that were measured before. A price is for one unit of the market, unless you
-name another size, such as 0.0812/kWh in a market of MWh.
+the price also for readings that were measured before. A new quorum still waits for the next
+epoch. A price is for one unit of the market, unless you name another size, such as 0.0812/kWh
+in a market of MWh. A market that has meters cannot get a unit of another size.
 
 An id that the cluster does not have adds a market, which opens at once. Then give the
 oracles their weights (tallyvault oracle weight) and register meters.
@@ -46,7 +52,7 @@ oracles their weights (tallyvault oracle weight) and register meters.
 			shell.MarketFlag(),
 			&cli.Uint64Flag{Name: "activation-epoch", Usage: "epoch from which the new values apply (default: one of the next)"},
 			&cli.DurationFlag{Name: "activation-in", Usage: "instead of --activation-epoch: the first epoch that begins after this `DURATION`, such as 14d"},
-			&cli.BoolFlag{Name: "from-start", Usage: "instead of --activation-epoch: for all readings, while the market has credited none"},
+			&cli.BoolFlag{Name: "from-start", Usage: "instead of --activation-epoch: at once, with the price for all readings, while the market has credited none"},
 		}, RowFlags()...)...),
 		Before: shell.NeedsAnd(checkActivation, "genesis"),
 		Action: marketSet,
@@ -101,6 +107,11 @@ func nextRow(c *cli.Context) (row genesis.Market, epoch uint64, err error) {
 		return row, 0, err
 	}
 	row = m.rowAt(epoch)
+	if next := c.String("unit"); isOtherSize(next, row.Unit) && isOtherSize(next, m.Unit) {
+		if err := checkNoMeters(ctx, node, row, next); err != nil {
+			return row, 0, err
+		}
+	}
 	if err := ApplyRowFlags(c, money, &row, &m.genesis.Genesis); err != nil {
 		return row, 0, err
 	}
@@ -111,6 +122,19 @@ func nextRow(c *cli.Context) (row genesis.Market, epoch uint64, err error) {
 		shell.PrintMessage(c, "Market %s has credited no reading yet. This change holds only from epoch %d on; to set it for all readings, give --from-start.\n\n", row.Market, epoch)
 	}
 	return row, epoch, nil
+}
+
+// checkNoMeters refuses another size of the unit for a market with meters. They would keep their decimals, and be paid a multiple.
+func checkNoMeters(ctx context.Context, node *client.Client, row genesis.Market, next string) error {
+	meters, err := client.ReadAll(ctx, node, api.GetMeters, url.Values{"market": {row.Market}})
+	if err != nil || len(meters) == 0 {
+		return err
+	}
+	return shell.WithAdvice(fmt.Errorf("--unit %s: market %s has %s, and each %s of a register would be paid as one %[1]s",
+		phrase.Escape(next), row.Market, phrase.Count(uint64(len(meters)), "meter"), phrase.Escape(row.Unit)),
+		"Move the meters to a market with that unit. The first command adds one:\n"+
+			"  tallyvault market set --market MARKET --noun %s --unit %s --unit-price PRICE\n  tallyvault meter move --meter METER --to-market MARKET",
+		phrase.Quote(row.Noun), phrase.Quote(next))
 }
 
 // activation returns the epoch from which a change of an existing market applies, or 0 for from the start.

@@ -92,15 +92,19 @@ func (s meterState) terms(r listedMeter, m api.Meter) (ch fsm.MeterChange, err e
 		if err := r.require("meter"); err != nil {
 			return ch, err
 		}
-		if err := r.require("market", "provider", "payer", "capacity", "interval"); err != nil {
-			return ch, fmt.Errorf("meter %.64q is not registered, and %w", r.cells["meter"], err)
+		for _, title := range []string{"market", "provider", "payer", "capacity", "interval"} {
+			if err := r.require(title); err != nil {
+				return ch, fmt.Errorf("meter %.64q is not registered, and %w: give --%s", r.cells["meter"], err, title)
+			}
 		}
 	}
 	market, err := s.market(cmp.Or(r.cells["market"], m.Market))
 	switch {
 	case err != nil, r.cells["decimals"] != "":
 	case m.Meter == "":
-		r.cells["decimals"], err = usualDecimals(market.Market, market.Unit, "")
+		if r.cells["decimals"], err = usualDecimals(market.Market, market.Unit, ""); err != nil {
+			err = fmt.Errorf("%w; give --decimals", err)
+		}
 	default:
 		r.cells["decimals"], err = sameSteps(m, market.Unit)
 	}

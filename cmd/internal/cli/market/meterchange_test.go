@@ -3,6 +3,7 @@ package market
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -63,6 +64,15 @@ func TestMeterSheet(t *testing.T) {
 		{"meter\nused\nfresh\n", "meter:used;meter:fresh;"},
 		{"Meter ID;Notes\nused;south\n", "meter:used;"},
 		{"meter,Start value\nfresh,5", `the column "Start value" is not read: call it "start"`},
+		{"meter,strat\nfresh,5", `the column "strat" is not read: call it "start"`},
+		{"meter,Hihgest (kWh)\nfresh,5", `call it "highest"`},
+		{"meter,capcaity kW\nfresh,5", `call it "capacity"`},
+		{"meter,pyaer\nfresh,r", `call it "payer"`},
+		{"meter,counts_form\nfresh,2026-01-01", `call it "counts from"`},
+		{"meter,Last day\nfresh,2036-01-01", `call it "until"`},
+		{"meter,to payer\nfresh,r", `this verb does not take the column "to payer"`},
+		{"meter,name,site,status,owner,address,installed,ID,serial\nused,a,b,c,d,e,2020-01-01,f,g", "meter:used;"},
+		{"meter,market,provider,payer,capacity\nnew,water,p,q,5", "the interval is missing: give --interval"},
 		{"meter,capacity,capacity factor\nused,6,0.2", "meter:used,capacity:6000;"},
 		{"meter,market\nused,gas", "line 2: no market gas"},
 		{"meter,provider,capacity,interval,start,counts from\nfresh,p,5000 W,00:15,1.2005 MWh,2026-11-01", "meter:fresh;"},
@@ -95,6 +105,35 @@ func TestMeterSheet(t *testing.T) {
 		}
 		if err = cmp.Or(err, failed); err != nil && !strings.Contains(err.Error(), test[1]) || err == nil && got != test[1] {
 			t.Errorf("%q: %s %v, want %s", test[0], got, err, test[1])
+		}
+	}
+}
+
+func TestSheetToEnd(t *testing.T) {
+	retire := []string{"meter", "until"}
+	for _, test := range []struct {
+		titles      []string
+		sheet, want string
+	}{
+		{moveTitles, "meter,until\nused,2036-12-31", `this verb does not take the column "until"`},
+		{moveTitles, "meter,Start kWh\nused,5", `this verb does not take the column "Start kWh"`},
+		{moveTitles, "meter,to pyaer\nused,r", `call it "to payer"`},
+		{moveTitles, "meter,payer\nused,r", "line 2: meter used does not have the payer r"},
+		{moveTitles, "meter;when\nused;31.12.2036\nfresh;", `the columns ["when"] have dates`},
+		{moveTitles, "meter,provider,payer,capacity (W),interval,decimals,notes\nused,p,q,5000,15m,3,south", "<nil>"},
+		{retire, "meter,end\nused,2036-12-31", `the column "end" is not read: call it "until"`},
+		{retire, "meter,last day\nused,2036-12-31", `call it "until"`},
+		{retire, "meter,untli\nused,2036-12-31", `call it "until"`},
+		{retire, "meter,bis\nused,2036-12", `the columns ["bis"] have dates`},
+		{retire, "meter,capacity\nused,6", "does not have the capacity 6"},
+		{retire, "meter,until,installed\nused,2036-12-31,2020-01-01", "<nil>"},
+	} {
+		l, err := readMeters([]byte(test.sheet), meterColumns(1, "kWh", slices.Concat(test.titles, registeredTitles)...))
+		if err == nil {
+			err = testMeters().checkEnding(l)
+		}
+		if !strings.Contains(fmt.Sprint(err), test.want) {
+			t.Errorf("%q: %v, want %s", test.sheet, err, test.want)
 		}
 	}
 }
@@ -179,7 +218,7 @@ func TestMeterComparison(t *testing.T) {
 	for _, want := range []string{
 		"waits until none 2026-12-01 00:00:00 UTC",
 		"fresh capacity 5.000 kWh per hour 5.000 MWh (5,000 kWh) per hour",
-		"1 new meter in steps of 0.001 MWh (1 kWh), with a capacity of 5.000 MWh (5,000 kWh) an hour.",
+		"1 new meter in steps of 0.001 MWh (1 kWh), with a capacity of 5.000 MWh (5,000 kWh) an hour; start 0.001 MWh (1 kWh); highest 0.001 MWh (1 kWh).",
 		"CAUTION: meter waits has 0.750 kWh for 0.19 EUR that wait for room below a ceiling. They are never paid",
 		"CAUTION: meter busy has 2 open readings, the newest measured 2026-12-01 00:00:00 UTC. Those after its end will be rejected.",
 		"CAUTION: meter used has a reading that counts",

@@ -66,7 +66,7 @@ func (k meterComparison) text(rows []fsm.MeterChange) string {
 		b.WriteString(k.shortened(lines[:len(lines)-1]))
 	}
 	for _, market := range slices.Sorted(maps.Keys(added)) {
-		b.WriteString(sizesInKWh(added[market], k.units[market]))
+		b.WriteString(sizesOf(added[market], k.units[market]))
 	}
 	return b.String() + k.shortened(cautions)
 }
@@ -153,17 +153,28 @@ func (k meterComparison) rebase(b *fsm.RebaseMeter) (text string) {
 	return text
 }
 
-// sizesInKWh states the capacities and steps of new meters in kWh, if their market has a larger unit.
-func sizesInKWh(added []fsm.MeterChange, counted string) string {
-	if unit.InKWh("0", counted) == "" {
+// sizesOf states the steps and quantities of new meters in the unit that their market has now. Rows of meter register have no
+// ids here, and get a text only if that unit is larger than a kWh.
+func sizesOf(added []fsm.MeterChange, counted string) string {
+	if counted == "" || added[0].Meter == "" && unit.InKWh("0", counted) == "" {
 		return ""
 	}
 	var b strings.Builder
 	for _, group := range words.GroupMeters(added, func(ch fsm.MeterChange) uint8 { return *ch.Decimals }) {
-		byCapacity := func(a, b fsm.MeterChange) int { return cmp.Compare(*a.Capacity, *b.Capacity) }
 		size := func(n uint64) string { return unit.Quantity(n, *group[0].Decimals, counted) }
-		fmt.Fprintf(&b, "%s in steps of %s, with a capacity of %s an hour.\n", phrase.Count(uint64(len(group)), "new meter"), size(1),
-			words.Between(size(*slices.MinFunc(group, byCapacity).Capacity), size(*slices.MaxFunc(group, byCapacity).Capacity)))
+		fmt.Fprintf(&b, "%s in steps of %s", phrase.Count(uint64(len(group)), "new meter"), size(1))
+		for i, format := range []string{", with a capacity of %s an hour", "; start %s", "; highest %s"} {
+			var values []uint64
+			for _, ch := range group {
+				if n := []*uint64{ch.Capacity, ch.Start, unless(ch.Highest, 0)}[i]; n != nil {
+					values = append(values, *n)
+				}
+			}
+			if len(values) > 0 {
+				fmt.Fprintf(&b, format, words.Between(size(slices.Min(values)), size(slices.Max(values))))
+			}
+		}
+		b.WriteString(".\n")
 	}
 	return b.String()
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -28,6 +27,7 @@ type meterList struct {
 	path   string // empty for flags
 	rows   []listedMeter
 	unread []string // columns, sheets and flags
+	dated  []string // unread columns that have dates
 }
 
 // listedMeter is the texts about one meter, by the titles of their columns. An empty one states nothing.
@@ -66,7 +66,7 @@ func readMeterFile(c *cli.Context, path string, columns []table.Column) (meterLi
 }
 
 func readMeters(file []byte, columns []table.Column) (l meterList, err error) {
-	list, err := table.ReadList(file, columns)
+	list, err := table.ReadList(file, withOtherTerms(columns))
 	switch n := len(list.Rows); {
 	case err != nil:
 		return l, err
@@ -79,10 +79,9 @@ func readMeters(file []byte, columns []table.Column) (l meterList, err error) {
 		if column.Units != nil || column.Title == "interval" && list.Remarks[i] != "" {
 			err = cmp.Or(err, words.SettleQuantities(list, i))
 		}
-		if column.Optional && (column.Units != nil || column.Title == "until") {
-			err = cmp.Or(err, checkSimilar(list, i, column.Title))
-		}
 	}
+	err = cmp.Or(err, checkUnread(list, columns))
+	l.dated = datedColumns(file, list)
 	for _, r := range list.Rows {
 		row := listedMeter{map[string]string{}, r.Line}
 		for i, column := range columns {
@@ -97,15 +96,6 @@ func readMeters(file []byte, columns []table.Column) (l meterList, err error) {
 		l.unread = append(l.unread, fmt.Sprintf("the sheets %.40q, which lack the titles", list.Unread))
 	}
 	return l, err
-}
-
-// checkSimilar refuses a list whose column is empty, while one with a similar title is not read. Its limits or units would be left out.
-func checkSimilar(list table.List, column int, title string) error {
-	at := slices.IndexFunc(list.Ignored, func(other string) bool { return strings.HasPrefix(strings.ToLower(other), title) })
-	if at < 0 || slices.ContainsFunc(list.Rows, func(r table.Row) bool { return r.Cells[column] != "" }) {
-		return nil
-	}
-	return fmt.Errorf("the column %.40q is not read: call it %q, with any unit in brackets, or give it a title that begins otherwise", list.Ignored[at], title)
 }
 
 // ids returns the ids of the meters.

@@ -26,6 +26,7 @@ func TestReadMeters(t *testing.T) {
 		"meter,provider,payer,capacity (kWh/day),interval,decimals\na,p,q,1,1h,0":                     `line 2: capacity "1 kWh/day": the market counts kWh, not kWh/day`,
 		"unit," + titles + "kW,a,p,q,1,1h,0\nWatt,b,p,q,1,1h,0\n":                                     `line 3: capacity "1 Watt": the market counts kWh, not Watt`,
 		"meter,provider,payer,Capacity kW,interval,decimals\na,p,q,1,1h,0\nTotal,,,1,,\n":             "[{a p q 1 3600000 0 7}]",
+		"until," + titles + "2036-12-31,a,p,q,1,1h,0\n":                                               `this verb does not take the column "until"`,
 		titles + "a,p,q,-1,1h,0\n":                                                                    `line 2: capacity "-1": want digits`,
 		titles + "a,p,q,1,1h,0\nBarn 2,p,q,1,1h,0\n":                                                  `line 3: meter "Barn 2": an id has up to 64 lower-case letters`,
 		titles + "a,p,q,0,1h,0\nb,p,,1,1h,0\nc,p,q,1,400d,0\n":                                        "line 2: capacity: it must be above 0\nline 3: the payer is missing\nline 4: interval: the time between readings is 1 ms to 366 days",

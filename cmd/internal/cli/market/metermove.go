@@ -32,8 +32,8 @@ once. In a market of another unit the register is converted, and counts the same
 
 With --post, run the same command again after the first approval. You can always run it again: it
 goes on where it stopped. A file has the column "meter", and may have columns for the flags
-successor, to market, to provider and to payer. Afterwards the gateway must send under
-the id of the successor.` + signing.ThresholdHelp,
+successor, to market, to provider and to payer. A meter with units that wait below a ceiling moves
+only with --drop-waiting. Afterwards the gateway must send under the id of the successor.` + signing.ThresholdHelp,
 		Flags: meterListFlags(
 			&cli.StringFlag{Name: "to-market", Usage: "`ID` of the successor's market"},
 			&cli.StringFlag{Name: "to-provider", Usage: "`NAME` of the successor's provider"},
@@ -41,6 +41,7 @@ the id of the successor.` + signing.ThresholdHelp,
 			&cli.StringFlag{Name: "successor", Usage: "`ID` of the successor (default: the old one, a dot, and the new market or party, such as roof-1.mwh)"},
 			&cli.StringFlag{Name: "decimals", Usage: "decimals of the successor (default: those for the same steps)"},
 			untilFlag(" (default: now; for a meter that still sends, after the time to sign)"),
+			&cli.BoolFlag{Name: "drop-waiting", Usage: "give up the units that wait below a ceiling; they are never paid"},
 			&cli.DurationFlag{Name: "wait-for", Value: time.Minute, Usage: "how long to wait until the readings are closed"},
 		),
 		Before: shell.NeedsAnd(checkNamedMeters, "genesis"),
@@ -49,7 +50,7 @@ the id of the successor.` + signing.ThresholdHelp,
 }
 
 func meterMove(c *cli.Context, node *client.Client) error {
-	l, s, err := namedMeters(c, node, "meter", "successor", "to market", "to provider", "to payer")
+	l, s, err := metersToEnd(c, node, moveTitles...)
 	if err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 
@@ -31,7 +32,8 @@ flags. The flags fill its empty cells. A term that is not given stays, and meter
 these terms already are left out. A number is in the unit of the market, unless it has its own.
 
 Capacity, interval, until and highest can always change. The other terms are fixed once the
-meter has credited a reading; then "tallyvault meter move" gives it a successor.
+meter has credited a reading, or with the baseline if "meter register" added it. Then
+"tallyvault meter move" gives it a successor.
 
    tallyvault meter set --meter roof-1 --meter roof-2 --capacity 12kW --key ann.key --genesis genesis.json --post
    tallyvault meter set --meter roof-3 --provider sunny --payer city --capacity 5kW \
@@ -92,7 +94,8 @@ func withoutTimeout(work func(*cli.Context, *client.Client) error) cli.ActionFun
 }
 
 // namedMeters returns the meters of --meter or --file with these columns, and what the cluster knows of them. Flags fill empty cells.
-func namedMeters(c *cli.Context, node *client.Client, titles ...string) (l meterList, s meterState, err error) {
+// The file may also have the columns in others.
+func namedMeters(c *cli.Context, node *client.Client, titles []string, others ...string) (l meterList, s meterState, err error) {
 	zone, err := intervals.ParseZone(c.String("tz"))
 	if err != nil {
 		return l, s, shell.Usage("--tz: %v", err)
@@ -101,7 +104,7 @@ func namedMeters(c *cli.Context, node *client.Client, titles ...string) (l meter
 		l.rows = append(l.rows, listedMeter{cells: map[string]string{"meter": id}})
 	}
 	if c.IsSet("file") {
-		if l, err = readMeterFile(c, c.String("file"), meterColumns(1, "kWh", titles...)); err != nil {
+		if l, err = readMeterFile(c, c.String("file"), meterColumns(1, "kWh", slices.Concat(titles, others)...)); err != nil {
 			return l, s, err
 		}
 	}
@@ -114,8 +117,20 @@ func namedMeters(c *cli.Context, node *client.Client, titles ...string) (l meter
 	return l, s, err
 }
 
+// metersToEnd is [namedMeters] for retire and move, which accept the list that registered the meters.
+func metersToEnd(c *cli.Context, node *client.Client, titles ...string) (meterList, meterState, error) {
+	l, s, err := namedMeters(c, node, titles, registeredTitles...)
+	if err != nil {
+		return l, s, err
+	}
+	if c.IsSet("until") {
+		l.dated = nil
+	}
+	return l, s, s.checkEnding(l)
+}
+
 func meterSet(c *cli.Context, node *client.Client) error {
-	l, s, err := namedMeters(c, node, setTitles...)
+	l, s, err := namedMeters(c, node, setTitles)
 	if err != nil {
 		return err
 	}
@@ -127,7 +142,7 @@ func meterSet(c *cli.Context, node *client.Client) error {
 }
 
 func meterRetire(c *cli.Context, node *client.Client) error {
-	l, s, err := namedMeters(c, node, "meter", "until")
+	l, s, err := metersToEnd(c, node, "meter", "until")
 	if err != nil {
 		return err
 	}
@@ -173,7 +188,7 @@ func (s meterState) changes(c *cli.Context, node *client.Client, l meterList, ma
 		return nil, err
 	}
 	if unreadStarts > 0 {
-		shell.PrintMessage(c, "not read: the start of %s, which is fixed since a reading was credited\n", phrase.Count(unreadStarts, "meter"))
+		shell.PrintMessage(c, "not read: the start of %s, which is fixed since a reading counts\n", phrase.Count(unreadStarts, "meter"))
 	}
 	rows = leaveOut(c, rows, " with these terms already", func(ch fsm.MeterChange) bool { return ch == fsm.MeterChange{Meter: ch.Meter} })
 	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))

@@ -66,6 +66,10 @@ func (s meterState) moves(c *cli.Context, node *client.Client, l meterList) (mov
 		if err == nil && planned[id] {
 			err = fmt.Errorf("two meters cannot have the successor %s", id)
 		}
+		if err == nil && m.old.Waiting > 0 && !c.Bool("drop-waiting") {
+			err = fmt.Errorf("meter %s has %s that wait below a ceiling, and are never paid after a move. Raise the ceiling and let a reading claim them, "+
+				"or give them up with --drop-waiting", m.old.Meter, quantityOf(m.old, m.old.Waiting))
+		}
 		moves, planned[id] = append(moves, m), true
 		return err
 	})

@@ -51,7 +51,7 @@ func ApplyRowFlags(c *cli.Context, money phrase.Money, m *genesis.Market, g *gen
 	if err := shell.SetCounts(c, g, "expiry-blocks", "dispute-window-blocks", "dispute-epochs", "batch-interval-blocks"); err != nil {
 		return err
 	}
-	if size, _ := unit.Power(c.String("unit"), m.Unit); size != 0 && !c.IsSet("unit-price") {
+	if isOtherSize(c.String("unit"), m.Unit) && !c.IsSet("unit-price") {
 		return shell.Usage("--unit %s needs --unit-price: the price so far is for one %s", c.String("unit"), m.Unit)
 	}
 	for name, into := range map[string]*string{"noun": &m.Noun, "unit": &m.Unit, "stage": &m.Stage, "mode": &m.Mode} {
@@ -93,6 +93,16 @@ func ApplyRowFlags(c *cli.Context, money phrase.Money, m *genesis.Market, g *gen
 	field := refusal.Field("field")
 	flag := shell.Typed(c, cmp.Or(rowFlagOf[field], strings.ReplaceAll(field, "_", "-")))
 	return shell.WithAdvice(shell.Usage("--%s: the cluster refuses this value: %s", flag, refusal.Field("reason")), "docs/limits.md has the bounds.")
+}
+
+// isOtherSize reports whether two units are different sizes of one. [unit.Power] accepts more spellings in its second argument.
+func isOtherSize(a, b string) bool {
+	if a == "" || b == "" {
+		return false
+	}
+	up, _ := unit.Power(a, b)
+	down, _ := unit.Power(b, a)
+	return up != 0 || down != 0
 }
 
 // applyAmounts changes the price and the bond of a market, which may be 0, if their flags are set.

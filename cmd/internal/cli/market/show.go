@@ -106,7 +106,7 @@ func (m marketState) text() string {
 	}
 	fmt.Fprintf(&b, "  Oracles that may be silent: %s.\n", silentOracles(m.MarketRow.Parameters(), m.Oracles))
 	if m.Uncredited {
-		b.WriteString("  It has credited no reading yet, so market set --from-start can still set these for all readings.\n")
+		b.WriteString("  It has credited no reading yet, so market set --from-start can still set the price and the fee for all readings.\n")
 	}
 	before := m.MarketRow.Parameters()
 	for _, next := range m.Scheduled {

@@ -87,7 +87,8 @@ func (m marketState) changes(row genesis.Market, epoch uint64) string {
 	case epoch > 0:
 		fmt.Fprintf(&b, "Epoch %d begins at about %s. All admins must have signed before.\n", epoch, m.startOf(epoch))
 	case m.Uncredited:
-		b.WriteString("This holds for all readings, also for earlier ones. All admins must have signed before the first one is credited.\n")
+		b.WriteString("The price and the fee hold for all readings, also for earlier ones. All admins must have signed before the first one is credited.\n" +
+			"A new quorum holds only for readings that arrive from the next epoch on. Open readings keep their electorate.\n")
 	default:
 		b.WriteString("The cluster will refuse this command: the market exists, and can no longer be set from the start.\n")
 	}

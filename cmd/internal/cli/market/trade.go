@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 	"time"
@@ -21,6 +22,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -155,7 +157,7 @@ func buildReading(ctx context.Context, c *cli.Context, node *client.Client, key 
 		b.Supersedes = (*[32]byte)(&id)
 	}
 	var err error
-	if b.Register, err = register64(ctx, c, node); err != nil {
+	if b.Register, err = register64(ctx, c, node, b.MeasuredAt); err != nil {
 		return envelope.Envelope{}, err
 	}
 	lane := c.String("lane")
@@ -177,7 +179,7 @@ func buildReading(ctx context.Context, c *cli.Context, node *client.Client, key 
 
 // register64 returns the register value in the meter's smallest steps. To convert a decimal
 // number, it reads the number of decimals from the cluster.
-func register64(ctx context.Context, c *cli.Context, node *client.Client) (uint64, error) {
+func register64(ctx context.Context, c *cli.Context, node *client.Client, at int64) (uint64, error) {
 	if c.IsSet("register-units") {
 		return c.Uint64("register-units"), nil
 	}
@@ -188,7 +190,28 @@ func register64(ctx context.Context, c *cli.Context, node *client.Client) (uint6
 	if meter.Market != c.String("market") {
 		return 0, fmt.Errorf("meter %s belongs to market %s: tallyvault %s submit-reading", meter.Meter, meter.Market, phrase.Quote(meter.Market))
 	}
-	return typedQuantity(ctx, node, "--register", c.String("register"), meter.Market, meter.Decimals)
+	text := c.String("register")
+	n, err := typedQuantity(ctx, node, "--register", text, meter.Market, meter.Decimals)
+	asKWh, unfit := words.ParseQuantity(text+" "+unit.KWh, meter.Unit, meter.Decimals) // this fails if the text has a unit
+	if err != nil || unfit != nil || asKWh >= n || !isWithinCapacity(meter, asKWh, at, math.MaxInt64) {
+		return n, err
+	}
+	if m, _, err := intake.Market(ctx, node, meter.Market); err == nil && !isWithinCapacity(meter, n, at, m.MaxGapMs) {
+		shell.PrintMessage(c, "warning: --register %s is sent as %s, which is far over the capacity of meter %s. If you meant kWh, send it again as %[1]skWh.\n",
+			text, quantityOf(meter, api.Uint64(n)), meter.Meter)
+	}
+	return n, nil
+}
+
+// isWithinCapacity reports whether a meter can have counted from its newest register to another one by some time.
+func isWithinCapacity(m api.Meter, register uint64, at, maxGapMs int64) bool {
+	const tolerance = 1.2
+	mark := intake.MarkOf(m)
+	if mark == nil || register < mark.Register {
+		return false
+	}
+	hours := float64(min(max(at-mark.MeasuredAt, m.IntervalMs), maxGapMs)) / float64(time.Hour.Milliseconds())
+	return float64(register-mark.Register) <= tolerance*float64(m.Capacity)*hours
 }
 
 // typedQuantity reads the value of a flag as register units of a meter. Only a value with a unit takes a request.

@@ -123,7 +123,7 @@ func AmountFlag(c *cli.Context, money phrase.Money, name string) (fsm.Amount, er
 // get a warning and a text that leaves no doubt. In newer flags, the parser refuses such an amount.
 func AmountText(c *cli.Context, money phrase.Money, name string) string {
 	text := c.String(name)
-	isNew := name == "amount" && !slices.Contains([]string{"deposit", "withdraw", "record-payout"}, c.Command.Name)
+	isNew := name == "amount" && (!slices.Contains([]string{"deposit", "withdraw", "record-payout"}, c.Command.Name) || c.Args().First() == "reverse")
 	minor, err := money.Parse(text)
 	if err != nil || isNew || words.CheckThousands(text, money) == nil {
 		return text
