@@ -16,7 +16,9 @@ func (d Data) agreements() table {
 		if a.Ceiling != "" {
 			row[1], row[3] = d.Money.Number(a.Ceiling), d.Money.Number(a.Remaining)
 		}
-		if a.Ends != 0 {
+		if a.Ends != 0 && a.Ends%(24*time.Hour).Milliseconds() == 0 { // the last day, as people type it
+			row[5] = time.UnixMilli(a.Ends - 1).UTC().Format(time.DateOnly)
+		} else if a.Ends != 0 {
 			row[5] = words.Time(a.Ends)
 		}
 		t.Rows = append(t.Rows, row)

@@ -107,7 +107,7 @@ func TestAgreementsCutsAndDebtsAreShown(t *testing.T) {
 	d.Agreements = []api.Agreement{{
 		Payer: "grant", Provider: "sunny", Ceiling: "50000", Used: "49990", Remaining: "10", Waiting: "1250",
 		Warnings: []api.AgreementWarning{{Sentence: "The ceiling is reached."}},
-	}}
+	}, {Payer: "city", Provider: "sunny", Used: "0", Waiting: "0", Ends: 1_827_619_200_000}}
 	d.Meters = []api.StatementMeter{{Meter: "roof", Unit: "MWh", Outside: "0.5", Waiting: "1.25"}, {Meter: "shed", Unit: "MWh"}}
 	d.Notices = []api.StatementNotice{{Leaf: 44, At: d.Movements[2].At, Event: "cut", Text: "<b>cut</b>", Meter: "roof"}}
 	d.Owed = []api.Withdrawal{{Amount: "27000", Payee: "typed twice", Reference: "return of B4"}}
@@ -117,7 +117,7 @@ func TestAgreementsCutsAndDebtsAreShown(t *testing.T) {
 	}
 	said := strings.Join(strings.Fields(text.String()), " ")
 	for _, want := range []string{
-		"grant/sunny 500.00 499.90 0.10 12.50 never", "roof 0.5 MWh (500 kWh) 1.25 MWh (1,250 kWh) - Agreements", "2026-11-04 cut 44",
+		"grant/sunny 500.00 499.90 0.10 12.50 never", "city/sunny none 0.00 - 0.00 2027-11-30", "roof 0.5 MWh (500 kWh) 1.25 MWh (1,250 kWh) - Agreements", "2026-11-04 cut 44",
 		`owed to the committee 270.00 for "typed twice", reference "return of B4"`, "Agreement grant/sunny: The ceiling is reached.",
 	} {
 		if !strings.Contains(said, want) {

@@ -3,6 +3,8 @@ package treasury
 import (
 	"cmp"
 	"context"
+	"math/big"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,11 +31,7 @@ destination, or to all together. A payment that does not fit waits until it does
 
    tallyvault treasury budget list --key auditor.key --genesis genesis.json`,
 		Subcommands: []*cli.Command{
-			shell.MoneyListCommand("list", "budgets", "tallyvault treasury budget list", nil,
-				func(ctx context.Context, _ *cli.Context, node *client.Client) ([]api.Budget, error) {
-					rules, err := client.Read(ctx, node, api.GetTreasuryRules, nil)
-					return append([]api.Budget{}, rules.Budgets...), err
-				},
+			shell.MoneyListCommand("list", "budgets", "tallyvault treasury budget list", nil, fetchBudgets,
 				[]string{"DESTINATION", "BUDGET", "IN ANY", "SPENT", "REMAINING"},
 				func(money phrase.Money, b api.Budget) []string {
 					return []string{cmp.Or(b.Destination, "all"), money.Amount(b.Amount), words.Duration(time.Duration(b.PeriodMs) * time.Millisecond), money.Amount(b.Spent), money.Amount(b.Remaining)}
@@ -64,6 +62,41 @@ destination, or to all together. A payment that does not fit waits until it does
 	}
 }
 
+// fetchBudgets returns the budgets in force, and prints the changes that wait for the admins' delay.
+func fetchBudgets(ctx context.Context, c *cli.Context, node *client.Client) ([]api.Budget, error) {
+	rules, err := client.Read(ctx, node, api.GetTreasuryRules, nil)
+	admins, err2 := signing.ReadAdminRules(ctx, node)
+	d, err3 := shell.DescriberFrom(ctx, c, node)
+	if list := slices.DeleteFunc(admins.Waiting, func(w api.WaitingCommand) bool { return w.Command != fsm.TypeSetBudget.String() }); len(list) > 0 {
+		shell.PrintMessage(c, "%s\n", d.WaitingList(list))
+	}
+	return append([]api.Budget{}, rules.Budgets...), cmp.Or(err, err2, err3)
+}
+
+// warnOfLimits prints why so many payments of a proposal would expire: a budget, or for a series the free money.
+func warnOfLimits(ctx context.Context, c *cli.Context, node *client.Client, b fsm.DisbursementBody, times int) {
+	rules, err := client.Read(ctx, node, api.GetTreasuryRules, nil)
+	money, err2 := shell.ClusterMoney(ctx, c, node)
+	if cmp.Or(err, err2) != nil {
+		return // a proposer need not have the right to read them
+	}
+	for _, budget := range rules.Budgets {
+		if most := minor(budget.Amount); cmp.Or(budget.Destination, b.Destination) == b.Destination && most != nil && most.Cmp(b.Amount.Big()) < 0 {
+			shell.PrintMessage(c, "warning: the payment exceeds the whole budget of %s for %s. It expires unless the admins raise that: tallyvault treasury budget set\n",
+				money.Amount(budget.Amount), cmp.Or(budget.Destination, "all destinations"))
+		}
+	}
+	if times < 2 {
+		return
+	}
+	balance, err := client.Read(ctx, node, api.GetTreasuryBalance, nil)
+	sum, free := b.Amount.MulWrap64(uint64(times)), minor(balance.Free)
+	if err == nil && free != nil && free.Sub(free, cmp.Or(minor(balance.SetAside), new(big.Int))).Cmp(sum.Big()) < 0 {
+		shell.PrintMessage(c, "warning: the payments need %s, and only %s are free. Those that cannot reserve their money after the vote expire after the grace period.\n",
+			money.Amount(sum.String()), money.Amount(free.String()))
+	}
+}
+
 func setBudget(c *cli.Context) error {
 	g, err := shell.NeededGenesis(c)
 	if err != nil {
@@ -74,8 +107,12 @@ func setBudget(c *cli.Context) error {
 	}
 	epochs := c.Int("epochs")
 	if epochs < 1 || epochs > treasury.MaxBudgetEpochs {
-		return shell.WithAdvice(shell.Usage("--%s: want %s to %s, which are 1 to %s epochs", shell.Typed(c, "epochs"), words.Duration(words.Length(g, 1, "epoch")),
-			words.Duration(words.Length(g, treasury.MaxBudgetEpochs, "epoch")), phrase.Number(treasury.MaxBudgetEpochs)), "To end a budget: tallyvault treasury budget remove")
+		next := "A budget counts in epochs, so their length in the genesis bounds its period. Choose a shorter one, with a smaller amount."
+		if epochs < 1 {
+			next = "To end a budget: tallyvault treasury budget remove"
+		}
+		return shell.WithAdvice(shell.Usage("--%s: want %s to %s, which are 1 to %s epochs of this cluster", shell.Typed(c, "epochs"), words.Duration(words.Length(g, 1, "epoch")),
+			words.Duration(words.Length(g, treasury.MaxBudgetEpochs, "epoch")), phrase.Number(treasury.MaxBudgetEpochs)), "%s", next)
 	}
 	amount, err := shell.TypedAmount(c, "amount")
 	if err != nil {

@@ -116,7 +116,9 @@ func transferWords(w api.Withdrawal, money phrase.Money) string {
 // unrequested returns the withdrawal that a payout without a request makes.
 func (k comparison) unrequested(ctx context.Context, t fsm.PaymentTerms) (api.Withdrawal, error) {
 	earlier, err := client.Read(ctx, k.node, api.GetWithdrawals, url.Values{"account": {t.Account}, "state": {treasury.Paid.String()}, "limit": {"1000"}})
-	known := slices.ContainsFunc(earlier.Withdrawals, func(w api.Withdrawal) bool { return !w.Debit && treasury.AccountID(w.Account).IsPaidTo(t.Payee, w.Payee) })
+	known := slices.ContainsFunc(earlier.Withdrawals, func(w api.Withdrawal) bool {
+		return !w.Debit && treasury.AccountID(w.Account).IsPaidTo(t.Payee, w.Payee)
+	})
 	return api.Withdrawal{Account: t.Account, Amount: t.Amount.String(), Payee: t.Payee, Registered: t.Payee, NewAddress: !known}, err
 }
 

@@ -89,6 +89,13 @@ func spendingOf(body any) []fsm.PayoutRow {
 	return nil
 }
 
+func spendingIn(e envelope.Envelope) []fsm.PayoutRow {
+	if parsed, err := command.Parse(e); err == nil {
+		return spendingOf(parsed.Body())
+	}
+	return nil
+}
+
 // usedReference looks for the reference in the books. The treasury may take over the payout that is owed under it.
 func (k comparison) usedReference(ctx context.Context, row fsm.PayoutRow) error {
 	reference := payouts.Normal(row.Reference)
@@ -112,12 +119,8 @@ func (k comparison) usedReference(ctx context.Context, row fsm.PayoutRow) error 
 // takenReference looks for the reference in the other commands that wait for the delay or for signatures.
 func (k comparison) takenReference(ctx context.Context, reference string) error {
 	in := func(e envelope.Envelope, cause, next string) error {
-		parsed, err := command.Parse(e)
-		if err != nil || e.Identity().String() == k.own {
-			return nil //nolint:nilerr // What is no command has no reference.
-		}
-		for _, row := range spendingOf(parsed.Body()) {
-			if id := signing.ShortID(e); payouts.Normal(row.Reference) == payouts.Normal(reference) {
+		for _, row := range spendingIn(e) {
+			if id := signing.ShortID(e); e.Identity().String() != k.own && payouts.Normal(row.Reference) == payouts.Normal(reference) {
 				terms := fmt.Sprintf(": %s from %+q, with the reference %+q", k.money.Amount(row.Amount.String()), row.Account, row.Reference)
 				return &obstacle{fmt.Sprintf(cause, id) + terms, fmt.Sprintf(next, phrase.Quote(id))}
 			}

@@ -1,6 +1,7 @@
 package treasury
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math/big"
@@ -13,8 +14,10 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/bankstatement"
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/matching"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 func treasuryReconcileCommand() *cli.Command {
@@ -62,7 +65,8 @@ func treasuryReconcile(c *cli.Context) error {
 		return shell.WithAdvice(errors.New("this is a report on rejected transfers (pain.002), and has no movements"), "Record it: tallyvault treasury record-payout --statement %s --check", phrase.Quote(c.Args().First()))
 	}
 	var owners matching.Ledger
-	if err := addOwners(ctx, node, &owners); err != nil {
+	admins, err := signing.ReadAdminRules(ctx, node)
+	if err := cmp.Or(err, addOwners(ctx, node, &owners)); err != nil {
 		return err
 	}
 	books, err := readBooks(ctx, c, node, period)
@@ -76,11 +80,26 @@ func treasuryReconcile(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	markWaitingDebits(r.Statement, admins.Waiting)
 	err = shell.Print(c, r, reconciliationWords(r, money))
 	if err == nil && (len(r.Unread)+len(r.Gaps) > 0 || r.Missing != "0") {
 		return errUnread
 	}
 	return err
+}
+
+// markWaitingDebits replaces the advice to sign a debit that waits for the admins' delay already.
+func markWaitingDebits(list []accounting.Difference, waiting []api.WaitingCommand) {
+	for _, w := range waiting {
+		e, _ := w.Unsigned() // a wrong payload is no command
+		for _, row := range spendingIn(e) {
+			for i := range list {
+				if strings.Contains(list[i].Next, " --reference "+phrase.Quote(row.Reference)+" --note ") {
+					list[i].Next = "its debit waits for the admins' delay: tallyvault command show " + phrase.Quote(signing.ShortID(e))
+				}
+			}
+		}
+	}
 }
 
 func reconciliationWords(r accounting.Reconciliation, money phrase.Money) string {

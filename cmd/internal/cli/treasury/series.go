@@ -122,7 +122,9 @@ func submitSeries(c *cli.Context, b fsm.DisbursementBody) error {
 	}
 	var steps []step
 	err := shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) (err error) {
-		steps, err = planSeries(ctx, c, node, b)
+		if steps, err = planSeries(ctx, c, node, b); len(steps) > 0 {
+			warnOfLimits(ctx, c, node, b, len(steps))
+		}
 		return cmp.Or(err, warnOfUnknownPayee(ctx, c, node, b.Destination))
 	})(c)
 	if err == nil {

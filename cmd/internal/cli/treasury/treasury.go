@@ -98,6 +98,7 @@ With --series, open, vote, cancel and veto take them together.
 					return submitSeries(c, b)
 				}
 				return signing.Single{Name: "propose", Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
+					warnOfLimits(ctx, c, node, b, 1)
 					err := errors.Join(warnOfUnknownPayee(ctx, c, node, b.Destination), warnOfSameInvoice(ctx, c, node, b, ""))
 					return fsm.Propose{Header: h, DisbursementBody: b}, err
 				}}.Run(c)
