@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -49,4 +50,21 @@ func UnitOf(c *cli.Context, market string) (counted string, err error) {
 		return "", err
 	}
 	return counted, nil
+}
+
+// NameOtherMarkets explains an empty list of the usual market, if other markets have had readings.
+func NameOtherMarkets(ctx context.Context, c *cli.Context, node *client.Client) {
+	if c.IsSet("market") {
+		return
+	}
+	markets, _ := shell.FetchMarkets(ctx, node) // the list is right without this note
+	var others []string
+	for _, m := range markets {
+		if m.Market != c.String("market") && m.LastReading > 0 {
+			others = append(others, phrase.Quote(m.Market))
+		}
+	}
+	if len(others) > 0 {
+		shell.PrintMessage(c, "This list is of market %s. For another one, give --market %s.\n", c.String("market"), phrase.List(others, "or"))
+	}
 }

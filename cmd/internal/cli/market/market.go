@@ -101,6 +101,9 @@ func nextRow(c *cli.Context) (row genesis.Market, epoch uint64, err error) {
 		if row, err = NewRow(c, m.genesis.Profile, c.String("market")); err == nil {
 			err = ApplyRowFlags(c, money, &row, &m.genesis.Genesis)
 		}
+		if err == nil {
+			shell.PrintMessage(c, "A new market has no oracle, and refuses readings until one has a weight: tallyvault oracle weight --market %s\n\n", phrase.Quote(row.Market))
+		}
 		return row, 0, err
 	}
 	if epoch, err = m.activation(c); err != nil {
@@ -133,7 +136,8 @@ func checkNoMeters(ctx context.Context, node *client.Client, row genesis.Market,
 	return shell.WithAdvice(fmt.Errorf("--unit %s: market %s has %s, and each %s of a register would be paid as one %[1]s",
 		phrase.Escape(next), row.Market, phrase.Count(uint64(len(meters)), "meter"), phrase.Escape(row.Unit)),
 		"Move the meters to a market with that unit. The first command adds one:\n"+
-			"  tallyvault market set --market MARKET --noun %s --unit %s --unit-price PRICE\n  tallyvault meter move --meter METER --to-market MARKET",
+			"  tallyvault market set --market MARKET --noun %s --unit %s --unit-price PRICE\n"+
+			"  tallyvault oracle weight --market MARKET --oracle ORACLE --weight 1\n  tallyvault meter move --meter METER --to-market MARKET",
 		phrase.Quote(row.Noun), phrase.Quote(next))
 }
 

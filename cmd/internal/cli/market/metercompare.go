@@ -50,8 +50,13 @@ func (k meterComparison) text(rows []fsm.MeterChange) string {
 	var table [][]string
 	var cautions []string
 	added := map[string][]fsm.MeterChange{}
-	for _, ch := range rows {
+	for i, ch := range rows {
 		m, known := k.meters[ch.Meter]
+		if m.Base != nil && ch.Until != nil && *ch.Until == movedEnd(m) && i+1 < len(rows) { // the next row is its successor
+			if gap := handoverGap(m, rows[i+1], m.Until); gap != "" {
+				cautions = append(cautions, "CAUTION: "+gap+".\n")
+			}
+		}
 		if known {
 			ch = withoutEqual(ch, m)
 			table = append(table, k.changedTerms(ch, m)...)

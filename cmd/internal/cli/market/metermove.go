@@ -42,6 +42,7 @@ only with --drop-waiting. Afterwards the gateway must send under the id of the s
 			&cli.StringFlag{Name: "decimals", Usage: "decimals of the successor (default: those for the same steps)"},
 			untilFlag(" (default: now; for a meter that still sends, after the time to sign)"),
 			&cli.BoolFlag{Name: "drop-waiting", Usage: "give up the units that wait below a ceiling; they are never paid"},
+			&cli.BoolFlag{Name: "no-handover", Usage: "change a party without a reading near the end; the new one gets all units since the last reading"},
 			&cli.DurationFlag{Name: "wait-for", Value: time.Minute, Usage: "how long to wait until the readings are closed"},
 		),
 		Before: shell.NeedsAnd(checkNamedMeters, "genesis"),

@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -66,14 +67,34 @@ func (s meterState) moves(c *cli.Context, node *client.Client, l meterList) (mov
 		if err == nil && planned[id] {
 			err = fmt.Errorf("two meters cannot have the successor %s", id)
 		}
-		if err == nil && m.old.Waiting > 0 && !c.Bool("drop-waiting") {
-			err = fmt.Errorf("meter %s has %s that wait below a ceiling, and are never paid after a move. Raise the ceiling and let a reading claim them, "+
-				"or give them up with --drop-waiting", m.old.Meter, quantityOf(m.old, m.old.Waiting))
+		if err == nil && !m.done {
+			err = m.checkLosses(c, s.calendar.Now.UnixMilli())
 		}
 		moves, planned[id] = append(moves, m), true
 		return err
 	})
 	return moves, err
+}
+
+// checkLosses refuses a move that takes units from the old parties, unless a flag allows it. Before its end, a meter can still send.
+func (m move) checkLosses(c *cli.Context, now int64) error {
+	if m.old.Waiting > 0 && !c.Bool("drop-waiting") {
+		return fmt.Errorf("meter %s has %s that wait below a ceiling, and are never paid after a move. Raise the ceiling and let a reading claim them, "+
+			"or give them up with --drop-waiting", m.old.Meter, quantityOf(m.old, m.old.Waiting))
+	}
+	if gap := handoverGap(m.old, m.successor, m.until); gap != "" && m.until <= now && !c.Bool("no-handover") {
+		return fmt.Errorf("%s. Send a reading of its end first, or give --no-handover", gap)
+	}
+	return nil
+}
+
+// handoverGap describes the units that pass to other parties because a meter has no reading near its end, or returns "".
+func handoverGap(old api.Meter, successor fsm.MeterChange, until int64) string {
+	last := intake.MarkOf(old).MeasuredAt
+	if until-last <= old.IntervalMs || cmp.Or(unless(successor.Provider, old.Provider), unless(successor.Payer, old.Payer)) == nil {
+		return ""
+	}
+	return fmt.Sprintf("meter %s ends at %s, but was last read at %s, so all units in between go to the parties of its successor", old.Meter, words.Time(until), words.Time(last))
 }
 
 // move plans one move. there is the meter with the id of the successor, or empty. toSign is the time that signatures take.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
@@ -86,6 +87,9 @@ func SettlementsCommand() *cli.Command {
 			list, err = client.ReadAll(ctx, node, api.GetSettlements, url.Values{"market": {c.String("market")}})
 			if err == nil {
 				units, err = marketUnits(ctx, node)
+			}
+			if err == nil && len(list) == 0 {
+				importer.NameOtherMarkets(ctx, c, node)
 			}
 			return list, err
 		},

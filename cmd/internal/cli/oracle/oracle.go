@@ -11,6 +11,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/keys"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
@@ -77,6 +78,9 @@ func oracleReadingsCommand() *cli.Command {
 			meters, err := metersOfReadings(ctx, node, list)
 			if err != nil {
 				return err
+			}
+			if len(list) == 0 {
+				importer.NameOtherMarkets(ctx, c, node)
 			}
 			return shell.Printf(c, "%s", readingTable(list, meters))
 		}),
