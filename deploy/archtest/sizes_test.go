@@ -16,7 +16,7 @@ const maxFiles = 35
 // for a new rule, page or noun of the API. That of portalcsv never does: a new portal is a file in
 // portals/formats.
 var large = map[string]int{
-	"cluster":                          82,
+	"cluster":                          81,
 	"fsm":                              63,
 	"oracle":                           35,
 	"treasury":                         34,

@@ -76,12 +76,13 @@ func (g *gateway) begin() {
 }
 
 func (l *load) feed(stop <-chan struct{}) {
-	for at := time.Now(); ; at = at.Add(time.Second) {
+	for {
 		select {
 		case <-stop:
 			return
-		case <-time.After(time.Until(at)):
+		case <-time.After(time.Second):
 		}
+		at := time.Now()
 		for _, g := range l.gateways {
 			if err := g.measure(l.rounds.Load()*step, at); err != nil {
 				l.t.Errorf("the gateway in %s: %v\n%s", g.language, err, g.process.output())

@@ -43,7 +43,7 @@ func TestEventsOfANewerRelease(t *testing.T) {
 	c := clientOfAll(t, client.Config{}, func(w http.ResponseWriter, _ *http.Request) {
 		for i, data := range []string{
 			`{"kind":"release","leaf":"1","tax":{"rate":7}}`,
-			`{"kind":"notice","leaf":"2","reason":{"text":"x"},"receipt":{"kind":"notice"}}`,
+			`{"kind":"bulletin","leaf":"2","reason":{"text":"x"},"receipt":{"kind":"bulletin"}}`,
 			`{"kind":"witnessed","leaf":"3","checkpoint":{"size":"900"}}`,
 			`{"kind":"checkpoint","leaf":"4","checkpoint":{"size":"5","age":1}}`,
 			`{"kind":"release","leaf":"5","market":7}`, // ends the stream
@@ -59,7 +59,7 @@ func TestEventsOfANewerRelease(t *testing.T) {
 		}
 	}
 	// The node begins every stream with the first event.
-	want := `release 1  false <nil>|notice 2 {"kind":"notice"} false <nil>|witnessed 3  false <nil>|checkpoint 4  true <nil>|release 1  false <nil>`
+	want := `release 1  false <nil>|bulletin 2 {"kind":"bulletin"} false <nil>|witnessed 3  false <nil>|checkpoint 4  true <nil>|release 1  false <nil>`
 	if strings.Join(got, "|") != want {
 		t.Errorf("got %q", got)
 	}
