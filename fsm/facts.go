@@ -25,8 +25,8 @@ func Facts(money phrase.Money, fields []Field) string {
 	return strings.Join(list, ", ")
 }
 
-// isAmount reports whether a fact is an amount of money. What is owed is money beside a balance, and units
-// of a meter elsewhere.
+// isAmount reports whether a fact is an amount of money. What is owed is money beside a balance or for a lost
+// payout, and units of a meter elsewhere.
 func isAmount(f Field, fields []Field) bool {
 	if f.Value == "" || strings.Trim(f.Value, "0123456789") != "" {
 		return false
@@ -35,7 +35,7 @@ func isAmount(f Field, fields []Field) bool {
 	case "amount", "balance", "needed", "sum", "used", "ceiling":
 		return true
 	case "owed":
-		return slices.ContainsFunc(fields, func(other Field) bool { return other.Name == "balance" })
+		return slices.ContainsFunc(fields, func(other Field) bool { return other.Name == "balance" || other.Value == treasury.ReasonLostPayout })
 	}
 	return false
 }

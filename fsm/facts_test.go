@@ -20,6 +20,7 @@ func TestFactsForPeople(t *testing.T) {
 		{euro, []Field{{"balance", "41"}, {"needed", "9999900"}}, "balance 0.41 EUR, needed 99,999.00 EUR"},
 		{euro, []Field{{"balance", "41"}, {"owed", "50"}}, "balance 0.41 EUR, owed 0.50 EUR"},
 		{euro, []Field{{"reason", "found_owed"}, {"owed", "50"}}, "reason found_owed, owed 50"},
+		{euro, []Field{{"reason", "lost_payout"}, {"owed", "50"}}, "reason lost_payout, owed 0.50 EUR"},
 		{euro, []Field{{"asset", "GOLD"}, {"sum", "x"}}, "asset GOLD, sum x"},
 		{phrase.Money{}, []Field{{"balance", "4100"}}, "balance 4,100 minor units"},
 		{euro, nil, ""},

@@ -313,6 +313,11 @@ func TestViewsOfTheTreasury(t *testing.T) {
 	}
 	v.explain("ada", "disbursement/"+ids[1], "timelocked", "the budget for all recipients is 300 BLOCK in", "and 200 BLOCK of it are spent; the payment fits on")
 	v.explain("ada", "disbursement/"+ids[2], "timelocked", "the payment expires on", "unless the admins raise the budget")
+	for i, fits := range map[int]bool{1: true, 2: false} {
+		if d := readAs[api.OneDisbursement](t, v.story, "ada", "/v1/treasury/disbursements/"+ids[i]); (d.Earliest != nil) != fits {
+			t.Errorf("the earliest dates of a payment of %s: %+v", d.Amount, d.Earliest)
+		}
+	}
 	v.condition("budget_exhausted", everybody, `The payment "Roof" of 150 BLOCK waits: the budget for all recipients`)
 	v.condition("disbursement_overdue", "")
 	v.page("sunny", "/", "not: Roof")

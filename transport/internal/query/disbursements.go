@@ -136,7 +136,8 @@ func Disbursement(s State, _ rights.Reader, in *idInput) (api.OneDisbursement, e
 // addLiveParts adds the parts of an answer that exist while the book has the disbursement.
 func (s State) addLiveParts(out *api.OneDisbursement, d *treasury.Disbursement) {
 	out.Ballots = ballotsOf(s, d)
-	if at, ok := s.Book().Earliest(treasury.Clock{Now: s.Now(), Height: s.Height()}, d); ok {
+	neverFits := waiting.ForBudget(d) && (d.Failure.Next == 0 || d.Failure.Next > d.Grace)
+	if at, ok := s.Book().Earliest(treasury.Clock{Now: s.Now(), Height: s.Height()}, d); ok && !neverFits {
 		out.Earliest = &api.Dates{Executed: s.dueAt(at.Executed), Finalized: s.dueAt(at.Finalized)}
 	}
 	s.Book().Dependents(d.ID, func(dependent *treasury.Disbursement) bool {

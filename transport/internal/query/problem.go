@@ -138,7 +138,7 @@ func WordingOf(r *fsm.Refusal) (cause, recovery string) {
 			return "A deposit with this reference is recorded already.",
 				"If this is another payment, take the bank's own reference, which no other line of the statement has."
 		case fields["current"] == "used":
-			return "This reference belongs to another payment.", "Use a new reference."
+			return "A payment with this reference is recorded already.", "If this is another payment, use a new reference. tallyvault explain REFERENCE shows the first one."
 		case fields["current"] == "last_admins":
 			return "Without this key, fewer admins would be left than decisions take.", "First give its owner another key with tallyvault key register, or register another admin."
 		case fields["current"] == "revoked" && fields["principal"] != "":
