@@ -59,11 +59,12 @@ func (p *phase) measureSettling(ctx context.Context, s *Summary) error {
 		return err
 	}
 	s.Lost += max(missing, 0)
+	// The first node has shown that all readings are closed. The leader can apply an entry later than a follower.
 	if p.config.SettleEvery > 0 {
-		rejected, failed := countRejected(ctx, p.watchers[p.leader], settleMarket)
+		rejected, failed := countRejected(ctx, p.watchers[0], settleMarket)
 		s.Settled, err = t.accepted-rejected, failed
 	} else {
-		s.Settled, err = countSettlements(ctx, p.watchers[p.leader], settleMarket, int(p.sent.Load()))
+		s.Settled, err = countSettlements(ctx, p.watchers[0], settleMarket, int(p.sent.Load()))
 	}
 	if err != nil {
 		return err
