@@ -118,7 +118,7 @@ func (p *plan) ceiling(r row) *fsm.Amount {
 		return nil
 	}
 	number, symbol := words.SplitQuantity(r.cells[ceilingCell])
-	minor, err := p.money.Parse(number)
+	minor, err := words.ParseAmount(number, p.money)
 	switch {
 	case symbol != "" && !strings.EqualFold(symbol, p.money.Symbol):
 		p.problem(r, ceilingCell, "want an amount of %s, or none", p.money.Symbol)

@@ -24,6 +24,8 @@ func (r *review) inForce(ctx context.Context) (before func(body any) any, err er
 		all[""] = &fsm.SetAdminRules{Threshold: r.admins.Threshold, DelayEpochs: uint64(r.admins.DelayEpochs)}
 	case fsm.TypeSetAgreement, fsm.TypeSetOracleWeight:
 		err = r.readTerms(ctx, all)
+	case fsm.TypeSetMeters: // only for the units
+		return nil, r.readTerms(ctx, all)
 	case fsm.TypeSetAccount, fsm.TypeSetPayee:
 		err = r.readAddresses(ctx, all)
 	case fsm.TypeSetTreasury, fsm.TypeSetHouse, fsm.TypeSetBudget:
