@@ -29,6 +29,7 @@ type load struct {
 	gateways []*gateway
 	agents   []*process
 	rounds   atomic.Int64 // each meter has had so many measurements
+	feeding  sync.Mutex   // held during a round
 	end      func()
 }
 
@@ -52,12 +53,12 @@ func startLoad(w *world) *load {
 	for _, g := range l.gateways {
 		g.begin()
 	}
-	var feeding sync.WaitGroup
+	var feeder sync.WaitGroup
 	stop := make(chan struct{})
-	feeding.Go(func() { l.feed(stop) })
+	feeder.Go(func() { l.feed(stop) })
 	l.end = sync.OnceFunc(func() {
 		close(stop)
-		feeding.Wait()
+		feeder.Wait()
 	})
 	w.t.Cleanup(l.end)
 	return l
@@ -82,15 +83,34 @@ func (l *load) feed(stop <-chan struct{}) {
 			return
 		case <-time.After(time.Second):
 		}
-		at := time.Now()
-		for _, g := range l.gateways {
-			if err := g.measure(l.rounds.Load()*step, at); err != nil {
-				l.t.Errorf("the gateway in %s: %v\n%s", g.language, err, g.process.output())
-				return
-			}
+		if err := l.round(); err != nil {
+			l.t.Error(err)
+			return
 		}
-		l.rounds.Add(1)
 	}
+}
+
+// round gives each meter one measurement.
+func (l *load) round() error {
+	l.feeding.Lock()
+	defer l.feeding.Unlock()
+	at := time.Now()
+	for _, g := range l.gateways {
+		if err := g.measure(l.rounds.Load()*step, at); err != nil {
+			return fmt.Errorf("the gateway in %s: %w\n%s", g.language, err, g.process.output())
+		}
+	}
+	l.rounds.Add(1)
+	return nil
+}
+
+// between calls a function with a time that lies strictly between two measurements. The second one follows the call.
+func (l *load) between(call func(at time.Time)) {
+	l.feeding.Lock()
+	defer l.feeding.Unlock()
+	at := time.Now().Truncate(time.Second).Add(time.Second)
+	call(at)
+	<-time.After(time.Until(at.Add(time.Second)))
 }
 
 // measure gives the gateway one measurement of each meter.
@@ -179,7 +199,7 @@ func (l *load) finish() {
 	l.end()
 	for _, g := range l.gateways {
 		g.awaitCount(l.rounds.Load()*metersOfGateway, "baseline closed paid released refused rejected")
-		l.stop(g.process)
+		must(l.t, g.process.cmd.Process.Kill()) // an outbox needs no orderly end
 	}
 	l.stop(l.agents...)
 }

@@ -49,8 +49,8 @@ func TestUpgradeUnderLoad(t *testing.T) {
 	}
 	load.finish()
 	w.awaitOutput(`"digests_equal": true`, "status --digests --json")
-	w.run(w.tv("mirror copy"))
-	cut := load.checkSums(w.path("copy"))
+	w.run(w.tv("backup save backup"))
+	cut := load.checkSums(w.path("backup/journal"))
 	old.verifySettlements(cut)
 	w.stop(running...)
 	for _, node := range nodes {
@@ -87,9 +87,11 @@ func (w *world) useAgreements(l *load) {
 		amend(g, "--market energy --from 2020-01-01 --until 2020-12-31 --price 1.00 --ceiling 0.50")
 	}
 	l.awaitProgress()
-	for _, g := range l.gateways {
-		amend(g, "--until none")
-	}
+	l.between(func(at time.Time) {
+		for _, g := range l.gateways {
+			amend(g, "--price 1.00 --from "+at.Format(time.RFC3339))
+		}
+	})
 	for _, g := range l.gateways {
 		show := "agreement show --json city/" + g.provider
 		w.awaitOutput("Units for", show)
@@ -160,7 +162,7 @@ func (l *load) checkSums(dir string) map[string]string {
 		}
 	}
 	if len(cut) != 2*len(l.gateways) {
-		l.t.Errorf("each gateway should have met a ceiling and an end: %v", cut)
+		l.t.Errorf("each gateway should have met a ceiling and the start of a line: %v", cut)
 	}
 	return cut
 }
