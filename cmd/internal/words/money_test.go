@@ -40,8 +40,14 @@ func TestParseAmount(t *testing.T) {
 		decimals uint8
 		want     string
 	}{
-		{"50.000", 2, "50.000 may have decimals or thousands: write 50000, or 50.0000"}, {"50.000", 0, "50.000 may have"}, {"1.205", 2, "1.205 has more than 2 digits"},
-		{"50.0000", 2, "5000;"}, {"50.00", 2, "5000;"}, {"50.000", 3, "50000;"}, {"0.500", 2, "50;"}, {"1250.000", 2, "125000;"},
+		{"50.000", 2, "50.000 may have decimals or thousands: write 50000, or 50.0000"},
+		{"50.000", 0, "50.000 may have"},
+		{"1.205", 2, "1.205 has more than 2 digits"},
+		{"50.0000", 2, "5000;"},
+		{"50.00", 2, "5000;"},
+		{"50.000", 3, "50000;"},
+		{"0.500", 2, "50;"},
+		{"1250.000", 2, "125000;"},
 	} {
 		got, err := ParseAmount(test.text, phrase.Money{Symbol: "EUR", Decimals: test.decimals})
 		if got += ";"; err != nil {

@@ -120,8 +120,12 @@ func TestParsePrice(t *testing.T) {
 		{"0,08", "kWh", 2, "want an amount"},
 		{"-1", "kWh", 2, "want an amount"},
 		{"", "kWh", 2, "want an amount"},
-		{"1.200", "kWh", 2, "write 1200, or 1.2000"}, {"1.205/kWh", "MWh", 2, "decimals or thousands"}, {"1.2050/kWh", "MWh", 2, "120500"},
-		{"1.200", "kWh", 3, "1200"}, {"0.120", "kWh", 2, "12"}, {"0.0812", "kWh", 2, "If tallyvault market list shows none, add one"},
+		{"1.200", "kWh", 2, "write 1200, or 1.2000"},
+		{"1.205/kWh", "MWh", 2, "decimals or thousands"},
+		{"1.2050/kWh", "MWh", 2, "120500"},
+		{"1.200", "kWh", 3, "1200"},
+		{"0.120", "kWh", 2, "12"},
+		{"0.0812", "kWh", 2, "If tallyvault market list shows none, add one"},
 		{"184467440737095517", "kWh", 2, "too much"},
 	} {
 		got, err := ParsePrice(test.text, phrase.Money{Symbol: "EUR", Decimals: test.decimals}, test.market)

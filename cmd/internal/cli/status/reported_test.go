@@ -30,10 +30,14 @@ func TestReportedConditions(t *testing.T) {
 }
 
 func TestAFindingKeepsItsOwnAdvice(t *testing.T) {
-	owed := api.Condition{Condition: "payout_owed", Severity: api.Warning, Object: "payer/city", Actor: "the payer and the admins",
-		Command: "tallyvault explain payer/city", Runbook: "runbooks/recover-committee.md#a-lost-payout-is-owed"}
-	fell := api.Condition{Condition: "meter_silent", Severity: api.Warning, Object: "roof-1", Actor: "the admins",
-		Command: "tallyvault meter exchange --meter roof-1 --register FIRST_VALUE --measured-at TIME --post", Runbook: "runbooks/meter-exchange.md"}
+	owed := api.Condition{
+		Condition: "payout_owed", Severity: api.Warning, Object: "payer/city", Actor: "the payer and the admins",
+		Command: "tallyvault explain payer/city", Runbook: "runbooks/recover-committee.md#a-lost-payout-is-owed",
+	}
+	fell := api.Condition{
+		Condition: "meter_silent", Severity: api.Warning, Object: "roof-1", Actor: "the admins",
+		Command: "tallyvault meter exchange --meter roof-1 --register FIRST_VALUE --measured-at TIME --post", Runbook: "runbooks/meter-exchange.md",
+	}
 	for _, c := range []api.Condition{owed, fell} {
 		if got := reported([]api.Condition{c})[0]; got.Actor != c.Actor || got.Command != c.Command || got.Runbook != c.Runbook {
 			t.Errorf("got %+v, want %+v", got, c)
