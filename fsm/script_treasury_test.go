@@ -90,7 +90,7 @@ func (s *script) payment(c *call) ([32]byte, PaymentTerms) {
 	if c.has("id") {
 		return s.id(c.text("id", "")), PaymentTerms{}
 	}
-	s.ids[c.args["ref"]] = PayoutID(c.args["ref"])
+	s.ids[strings.ToLower(c.args["ref"])] = PayoutID(c.args["ref"])
 	return [32]byte{}, PaymentTerms{c.text("account", ""), amount(c.number("amount", 0)), c.text("payee", "IBAN")}
 }
 

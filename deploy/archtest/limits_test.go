@@ -37,7 +37,7 @@ var internalLimits = []internalGroup{
 		ratelimit.maxBuckets statements.mostHours statements.mostParts statements.mostSpans witness.longestPause witness.maxAttempts
 		fsm.maxDropped fsm.maxLanesForgotten oracle.MaxCascade treasury.MaxLegs treasury.maxBackoff treasury.maxRecalled
 		transport.maxAddresses transport.maxEventBytes transport.maxPreallocated transport.maxProven transport.maxScanned transport.maxViolators
-		agent.longestPause agent.longestRefusal agent.maxFactsAge agent.maxParts agent.maxRebuilds agent.maxRemembered agent.maxRowAge client.longestPause
+		agent.longestPause agent.longestRefusal agent.maxParts agent.maxRebuilds agent.maxRemembered agent.maxRowAge client.longestPause
 		client.mostDoublings outbox.longestPause outbox.maxIdle outbox.maxUnsavedLeaves intake.maxRebuilds migrate.maxPosted`},
 	{"how much a screen, a message or a log line shows, and thresholds of warnings", `
 		cmd/internal/words/... cmd/internal/operator/doctor/... cmd/internal/operator/readiness/... transport/conditions/... transport/explorer/...
