@@ -37,16 +37,6 @@ func NeedsAnd(check cli.BeforeFunc, flags ...string) cli.BeforeFunc {
 	}
 }
 
-// NeedsUnless is [Needs] for flags that the flag other replaces.
-func NeedsUnless(other string, flags ...string) cli.BeforeFunc {
-	return func(c *cli.Context) error {
-		if c.IsSet(other) {
-			return Needs()(c)
-		}
-		return Needs(flags...)(c)
-	}
-}
-
 // OwnChecks is the Before of a command that takes any arguments, or checks them itself.
 func OwnChecks(*cli.Context) error { return nil }
 
