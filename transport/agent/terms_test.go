@@ -69,7 +69,7 @@ func TestMonthsAfterAStartCount(t *testing.T) {
 	}
 }
 
-// The room for a coarse register is a kWh, whatever the market counts.
+// The room for a coarse register is a kWh in every unit of the market.
 func TestRoomIsNoMWh(t *testing.T) {
 	for unit, decimals := range map[string]uint8{"kWh": 3, "MWh": 6, "GWh": 9} {
 		facts := FactsOf(api.MarketRow{Unit: unit}, api.Meter{Decimals: decimals})

@@ -105,7 +105,7 @@ func (d Describer) Delay(o api.Outcome) string {
 	return fmt.Sprintf("  NOT IN EFFECT YET: it waits for the admins' delay until %s.\n  %s\n", until, howToVeto(o.ID))
 }
 
-// NeedsRules2 reports whether a payload is refused under rules 1, whatever the state is.
+// NeedsRules2 reports whether a payload is refused under rules 1 in every state.
 func NeedsRules2(body any) bool {
 	switch b := body.(type) {
 	case *fsm.SetAgreement, *fsm.SetMeters, *fsm.SetAdminRules, *fsm.RevokePrincipal, *fsm.SetAccount, *fsm.Debit, *fsm.Recall, *fsm.SetBudget:

@@ -64,7 +64,7 @@ func (r Reader) ReadsAgreement(v *fsm.View, a oracle.Agreement) bool {
 }
 
 // ReadsDelayed reports whether the reader may read a command that waits for the admins' delay. The delay gives notice,
-// so those whom the command concerns may.
+// so the affected owners and voters may.
 func (r Reader) ReadsDelayed(v *fsm.View, c *fsm.Command) bool {
 	switch b := c.Body().(type) {
 	case *fsm.SetAccount:

@@ -52,7 +52,7 @@ type comparison struct {
 	own   string // the id of the command, once it has one
 }
 
-// withBooks calls f with a connection. A signer may be offline, so requests are repeated only if that is asked for.
+// withBooks calls f with a connection. A signer may be offline, so it retries requests only on demand.
 func withBooks(c *cli.Context, retry bool, f func(context.Context, comparison) error) (err error) {
 	ctx, cancel := context.WithTimeout(c.Context, signing.Patience(c))
 	defer cancel()

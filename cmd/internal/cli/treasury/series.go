@@ -74,7 +74,7 @@ func stands(d api.Disbursement) bool {
 	return (d.Ended == nil || d.Status == treasury.Finalized.String()) && (d.Transfer == nil || d.Transfer.State != treasury.Recalled.String())
 }
 
-// liveAmong returns, by their days, the standing payments of all series with this title, whoever has proposed them.
+// liveAmong returns, by their days, the standing payments of all series with this title, from any proposer.
 func (s series) liveAmong(like []api.Disbursement) map[time.Time]api.Disbursement {
 	days := map[time.Time]api.Disbursement{}
 	for _, d := range like {
