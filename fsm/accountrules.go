@@ -24,8 +24,8 @@ func checkPayee(address string) *Refusal {
 	return nil
 }
 
-// withdraw requests a payment of a provider's or a payer's own money.
-func (a *apply) withdraw(c *Command, key *Key, b *Withdraw) ([]Field, *Refusal) {
+// apply requests a payment of a provider's or a payer's own money.
+func (b *Withdraw) apply(a *apply, c *Command, key *Key) ([]Field, *Refusal) {
 	account := a.s.accountOf(key.Principal)
 	if account == "" {
 		return nil, refuse(Unauthorized, Field{"key", key.ID.String()}, Field{"role", key.Role}, Field{"scope", scopeWithdraw})
@@ -36,7 +36,7 @@ func (a *apply) withdraw(c *Command, key *Key, b *Withdraw) ([]Field, *Refusal) 
 	return a.finishOperation(a.s.book.Withdraw(a.s.ledger, treasuryClock(a.s), key.Principal, treasury.ID(c.id), account, b.Amount, b.Payee))
 }
 
-func (a *apply) cancelWithdrawal(key *Key, b *CancelWithdrawal) ([]Field, *Refusal) {
+func (b *CancelWithdrawal) apply(a *apply, _ *Command, key *Key) ([]Field, *Refusal) {
 	return a.finishOperation(a.s.book.Recall(a.s.ledger, treasuryClock(a.s), key.Principal, b.Withdrawal, a.s.accountOf(key.Principal)))
 }
 
@@ -47,7 +47,7 @@ type SetAccount struct {
 	Address         string `json:"address,optional" doc:"name and IBAN, or another address: ASCII and the letters of Latin-1, at most 128 bytes"`
 }
 
-func (a *apply) setAccount(b *SetAccount) ([]Field, *Refusal) {
+func (b *SetAccount) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	account := a.s.accountOf(b.Principal)
 	if account == "" {
 		return nil, refuse(NotFound, Field{"kind", "provider or payer"}, Field{"id", clip(b.Principal)})
@@ -77,7 +77,7 @@ func (b *Debit) checkForm() *Refusal {
 	return cmp.Or(checkReference(b.Reference), checkAmount(b.Amount))
 }
 
-func (a *apply) debit(signers []string, b *Debit) ([]Field, *Refusal) {
+func (b *Debit) apply(a *apply, signers []string) ([]Field, *Refusal) {
 	if refusal := cmp.Or(b.checkForm(), a.s.checkHold()); refusal != nil {
 		return nil, refusal
 	}
@@ -114,7 +114,7 @@ func (b *Recall) ids() (ids []treasury.ID) {
 	return ids
 }
 
-func (a *apply) recall(signers []string, b *Recall) (facts []Field, _ *Refusal) {
+func (b *Recall) apply(a *apply, signers []string) (facts []Field, _ *Refusal) {
 	effects, refused := a.s.book.RecallAll(a.s.ledger, treasuryClock(a.s), joinNames(signers), b.ids())
 	if refused != nil {
 		return nil, fromTreasury(refused)
@@ -138,7 +138,7 @@ func (b *SetBudget) budget() treasury.Budget {
 	return treasury.Budget{Destination: treasury.AccountID(b.Destination), Amount: b.Amount, Epochs: b.Epochs}
 }
 
-func (a *apply) setBudget(b *SetBudget) ([]Field, *Refusal) {
+func (b *SetBudget) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	if refused := a.s.book.SetBudget(b.budget()); refused != nil {
 		return nil, fromTreasury(refused)
 	}

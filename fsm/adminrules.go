@@ -70,7 +70,7 @@ func (s *state) checkSigners(n int) *Refusal {
 	return nil
 }
 
-func (a *apply) setAdminRules(b *SetAdminRules) ([]Field, *Refusal) {
+func (b *SetAdminRules) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	next := AdminRules{b.Threshold, b.DelayEpochs, a.s.admin.LoweredAt}
 	if refusal := next.check(a.s.genesis); refusal != nil {
 		return nil, refusal
@@ -113,7 +113,7 @@ func (c *Command) IsDelayed() bool { return c.delayedObject() != "" }
 // delay checks a command on a copy of the state, and lets it wait. Its outcome has the terms from that trial.
 func (a *apply) delay(c *Command, signers []string, object string) ([]Field, *Refusal) {
 	trial := &apply{m: a.m, s: a.s.copy(), result: new(Result)}
-	facts, refusal := trial.thresholdRule(c, signers)
+	facts, refusal := c.body.(thresholdRule).apply(trial, signers)
 	if refusal != nil {
 		return nil, refusal
 	}

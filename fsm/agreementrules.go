@@ -42,9 +42,9 @@ func (b *SetAgreement) Agreement() oracle.Agreement {
 	return a
 }
 
-// setAgreement states each line in its receipt as "market from until unit_price", with 0 for no end and "market" for
+// apply states each line in its receipt as "market from until unit_price", with 0 for no end and "market" for
 // the market's price.
-func (a *apply) setAgreement(b *SetAgreement) ([]Field, *Refusal) {
+func (b *SetAgreement) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	if refusal := a.s.checkRole(b.Payer, genesis.RolePayer); refusal != nil {
 		return nil, refusal
 	}
@@ -122,8 +122,8 @@ func (b *SetMeters) checkRow(i int) *Refusal {
 	return fromOracle(b.Meters[i].Change().Validate())
 }
 
-// setMeters names the meters in its receipt. Their terms would not fit a record, and are in the command.
-func (a *apply) setMeters(b *SetMeters) ([]Field, *Refusal) {
+// apply names the meters in its receipt. Their terms would not fit a record, and are in the command.
+func (b *SetMeters) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	if refusal := checkMeterCount(len(b.Meters)); refusal != nil {
 		return nil, refusal
 	}

@@ -12,7 +12,7 @@ type SetAsset struct {
 	Asset           genesis.Asset `json:"asset"`
 }
 
-func (a *apply) setAsset(b *SetAsset) ([]Field, *Refusal) {
+func (b *SetAsset) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	if b.Asset.Validate() != nil {
 		return nil, refuse(InvalidTarget, Field{"reason", "money"})
 	}

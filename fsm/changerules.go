@@ -20,8 +20,8 @@ const (
 	reasonChangePending = "change_pending"
 )
 
-// replaceNode seats a new node in the place of an active one.
-func (a *apply) replaceNode(b *ReplaceNode) ([]Field, *Refusal) {
+// apply seats a new node in the place of an active one.
+func (b *ReplaceNode) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	old, refusal := a.s.activeNamed(b.Old)
 	if refusal != nil {
 		return nil, refusal
@@ -43,8 +43,8 @@ func (a *apply) replaceNode(b *ReplaceNode) ([]Field, *Refusal) {
 	return []Field{{"old", old.Name}, {"new", joining[0].Name}, number("seat", uint64(change.New[0])), number("change", change.Number)}, nil
 }
 
-// addNodes seats two more nodes.
-func (a *apply) addNodes(b *AddNodes) ([]Field, *Refusal) {
+// apply seats two more nodes.
+func (b *AddNodes) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	change, refusal := a.s.checkResize(len(b.Nodes), ResizeStep, b.Faulty)
 	if refusal != nil {
 		return nil, refusal
@@ -58,8 +58,8 @@ func (a *apply) addNodes(b *AddNodes) ([]Field, *Refusal) {
 	return append([]Field{{"new", a.s.namesOf(change.New)}}, a.s.resizeFacts(change)...), nil
 }
 
-// removeNodes decides that two active nodes leave.
-func (a *apply) removeNodes(b *RemoveNodes) ([]Field, *Refusal) {
+// apply decides that two active nodes leave.
+func (b *RemoveNodes) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	change, refusal := a.s.checkResize(len(b.Nodes), -ResizeStep, b.Faulty)
 	if refusal != nil {
 		return nil, refusal
@@ -89,8 +89,8 @@ func (s *state) resizeFacts(c Change) []Field {
 	}
 }
 
-// cancelReplacement cancels the pending change. b.Node must be a joining node, or one that is being removed.
-func (a *apply) cancelReplacement(b *CancelReplacement) ([]Field, *Refusal) {
+// apply cancels the pending change. b.Node must be a joining node, or one that is being removed.
+func (b *CancelReplacement) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	m, known := a.s.memberNamed(b.Node)
 	if !known {
 		return nil, refuse(NotFound, Field{"kind", "node"}, Field{"id", clip(b.Node)})

@@ -19,7 +19,7 @@ type SetDisplayName struct {
 	DisplayName     string `json:"display_name" doc:"at most 64 bytes: letters of one script, digits, single spaces and . , & ' -; without the id of another; empty to show only the id"`
 }
 
-func (a *apply) setDisplayName(b *SetDisplayName) ([]Field, *Refusal) {
+func (b *SetDisplayName) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	known := false
 	switch b.Kind {
 	case NamedPrincipal:

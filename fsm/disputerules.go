@@ -11,9 +11,9 @@ import (
 // MaxDisputesPerCommand bounds the disputes that one command opens, agrees to or decides.
 const MaxDisputesPerCommand = 64
 
-// dispute opens disputes of several settlements: either all or none. The provider and the payer
+// apply opens disputes of several settlements: either all or none. The provider and the payer
 // of each settlement, the oracles of its market and admins may do so.
-func (a *apply) dispute(key *Key, b *Dispute) ([]Field, *Refusal) {
+func (b *Dispute) apply(a *apply, _ *Command, key *Key) ([]Field, *Refusal) {
 	if refusal := checkDisputes(len(b.Disputes), b.Note); refusal != nil {
 		return nil, refusal
 	}
@@ -103,8 +103,8 @@ func bondLegs(d oracle.Dispute) []treasury.Leg {
 	return []treasury.Leg{{From: partyAccount(d, d.Opener == d.Provider), To: treasury.Bonds, Amount: d.Bond}}
 }
 
-// agree records that the signer agrees with the openers of disputes: either with all or none.
-func (a *apply) agree(key *Key, b *Agree) ([]Field, *Refusal) {
+// apply records that the signer agrees with the openers of disputes: either with all or none.
+func (b *Agree) apply(a *apply, _ *Command, key *Key) ([]Field, *Refusal) {
 	if refusal := checkDisputes(len(b.Disputes), ""); refusal != nil {
 		return nil, refusal
 	}
@@ -123,8 +123,8 @@ func (a *apply) agree(key *Key, b *Agree) ([]Field, *Refusal) {
 	return []Field{{"market", b.Market}, number("disputes", uint64(len(b.Disputes)))}, nil
 }
 
-// resolve decides disputes: either all or none.
-func (a *apply) resolve(b *Resolve) ([]Field, *Refusal) {
+// apply decides disputes: either all or none.
+func (b *Resolve) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	if refusal := checkDisputes(len(b.Resolutions), b.Note); refusal != nil {
 		return nil, refusal
 	}

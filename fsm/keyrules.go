@@ -1,9 +1,9 @@
 package fsm
 
-// rotateKey gives the signer's principal a new key and ends the signing key after an
+// apply gives the signer's principal a new key and ends the signing key after an
 // overlap. A key whose end is set cannot make another one, so a stolen key cannot
 // extend its own life.
-func (a *apply) rotateKey(key *Key, b *RotateKey) ([]Field, *Refusal) {
+func (b *RotateKey) apply(a *apply, _ *Command, key *Key) ([]Field, *Refusal) {
 	if key.ending() {
 		return nil, refuse(InvalidTransition, Field{"key", key.ID.String()}, Field{"current", "ending"}, Field{"allowed", "none"})
 	}
@@ -31,9 +31,9 @@ func (b *RotateKey) checkOverlap() *Refusal {
 	return nil
 }
 
-// revokeKey immediately ends a key of the signer's principal: the signing key itself,
+// apply immediately ends a key of the signer's principal: the signing key itself,
 // or one that has no scope beyond those of the signing key.
-func (a *apply) revokeKey(signer *Key, b *RevokeKey) ([]Field, *Refusal) {
+func (b *RevokeKey) apply(a *apply, _ *Command, signer *Key) ([]Field, *Refusal) {
 	// The answer is the same for unknown keys, or any key could find out which exist.
 	key, refusal := a.s.keyNamed(KeyID(b.Key))
 	if refusal != nil || key.Principal != signer.Principal {
@@ -80,7 +80,7 @@ func (s *state) checkLive(key *Key) *Refusal {
 	return nil
 }
 
-func (a *apply) registerPrincipal(b *RegisterPrincipal) ([]Field, *Refusal) {
+func (b *RegisterPrincipal) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	if refusal := a.s.checkPrincipal(b.Principal, b.Role); refusal != nil {
 		return nil, refusal
 	}
@@ -102,8 +102,8 @@ func (a *apply) registerPrincipal(b *RegisterPrincipal) ([]Field, *Refusal) {
 	return []Field{{"principal", b.Principal}, {"role", b.Role}, {"key", id.String()}}, nil
 }
 
-// registerKey gives a principal another key. A key that it replaces ends immediately.
-func (a *apply) registerKey(b *RegisterKey) ([]Field, *Refusal) {
+// apply gives a principal another key. A key that it replaces ends immediately.
+func (b *RegisterKey) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	p, known := a.s.principals.Get(b.Principal)
 	if !known {
 		return nil, refuse(NotFound, Field{"kind", "principal"}, Field{"id", clip(b.Principal)})
@@ -144,8 +144,8 @@ func (s *state) checkReplaced(id KeyID, principal string, scopes []string) *Refu
 	return s.checkEnd(key)
 }
 
-// revokePrincipalKey immediately ends a key of any principal.
-func (a *apply) revokePrincipalKey(b *RevokePrincipalKey) ([]Field, *Refusal) {
+// apply immediately ends a key of any principal.
+func (b *RevokePrincipalKey) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	key, refusal := a.s.keyNamed(KeyID(b.Key))
 	if refusal != nil {
 		return nil, refusal
@@ -164,7 +164,7 @@ type RevokePrincipal struct {
 	Principal       string `json:"principal" form:"id"`
 }
 
-func (a *apply) revokePrincipal(b *RevokePrincipal) ([]Field, *Refusal) {
+func (b *RevokePrincipal) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	p, known := a.s.principals.Get(b.Principal)
 	if !known {
 		return nil, refuse(NotFound, Field{"kind", "principal"}, Field{"id", clip(b.Principal)})

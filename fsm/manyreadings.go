@@ -95,9 +95,9 @@ func ReadingIdentity(command Identity, position int, text []byte) Identity {
 	return sha256.Sum256(append(b, text...))
 }
 
-// submitReadings submits each reading by itself. Only a wrong time of signing refuses all
+// apply submits each reading by itself. Only a wrong time of signing refuses all
 // of them. That uses the nonce too, so the author can continue with the next one.
-func (a *apply) submitReadings(c *Command, key *Key, b *SubmitReadings) ([]Field, *Refusal) {
+func (b *SubmitReadings) apply(a *apply, c *Command, key *Key) ([]Field, *Refusal) {
 	if refusal := a.s.checkIssuedAt(b); refusal != nil {
 		return nil, refusal
 	}

@@ -12,8 +12,8 @@ import (
 // MaxMetersPerCommand bounds register_meters and set_meters, so that their work units fit an entry.
 const MaxMetersPerCommand = 256
 
-// registerMeters registers either all of the meters or none.
-func (a *apply) registerMeters(b *RegisterMeters) ([]Field, *Refusal) {
+// apply registers either all of the meters or none.
+func (b *RegisterMeters) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	if refusal := checkMeterCount(len(b.Meters)); refusal != nil {
 		return nil, refusal
 	}
@@ -50,9 +50,9 @@ func (row MeterRow) meter(market string, now int64) oracle.Meter {
 	}
 }
 
-// rebaseMeter sets a new base for a meter's register. A base in the future would make
+// apply sets a new base for a meter's register. A base in the future would make
 // the meter refuse every reading until then.
-func (a *apply) rebaseMeter(b *RebaseMeter) ([]Field, *Refusal) {
+func (b *RebaseMeter) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	if b.MeasuredAt > a.s.clock.now+maxAheadMs {
 		return nil, refuse(TimestampSkew, millis("now", a.s.clock.now), millis("measured_at", b.MeasuredAt))
 	}
@@ -64,7 +64,7 @@ func (a *apply) rebaseMeter(b *RebaseMeter) ([]Field, *Refusal) {
 	return []Field{{"meter", b.Meter}, number("register", b.Register), {"reason", b.Reason}}, nil
 }
 
-func (a *apply) setOracleWeight(b *SetOracleWeight) ([]Field, *Refusal) {
+func (b *SetOracleWeight) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	if refusal := a.s.checkRole(b.Oracle, genesis.RoleOracle); refusal != nil {
 		return nil, refusal
 	}
@@ -74,9 +74,9 @@ func (a *apply) setOracleWeight(b *SetOracleWeight) ([]Field, *Refusal) {
 	return []Field{{"market", b.OracleWeight.Market}, {"oracle", b.Oracle}, number("weight", b.Weight)}, nil
 }
 
-// setMarket adds a new market at once. For an existing market it replaces the row from
+// apply adds a new market at once. For an existing market it replaces the row from
 // the activation epoch on.
-func (a *apply) setMarket(b *SetMarket) ([]Field, *Refusal) {
+func (b *SetMarket) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	row := b.Market
 	facts := []Field{{"market", row.Market}, number("activation_epoch", b.ActivationEpoch)}
 	if refusal := b.checkWindow(a.s.genesis); refusal != nil {
@@ -105,8 +105,8 @@ func (b *SetMarket) checkWindow(g *genesis.Signed) *Refusal {
 	return nil
 }
 
-// rollBackMarket undoes the newest change of a market, or one that is not valid yet.
-func (a *apply) rollBackMarket(b *RollbackMarket) ([]Field, *Refusal) {
+// apply undoes the newest change of a market, or one that is not valid yet.
+func (b *RollbackMarket) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	epoch, refusal := a.s.oracle.RollBackMarket(b.Market, b.ActivationEpoch, a.s.epoch())
 	if refusal != nil {
 		return nil, fromOracle(refusal)
@@ -123,9 +123,9 @@ const maxReference = 128
 // Deposited is the state of a reference that a deposit has used, in the refusal of a second one.
 const Deposited = "deposited"
 
-// deposit records money received from outside the cluster. A reference counts once for
+// apply records money received from outside the cluster. A reference counts once for
 // ever, in whatever spelling, so a bank statement that is entered twice is credited once.
-func (a *apply) deposit(b *Deposit) ([]Field, *Refusal) {
+func (b *Deposit) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	if refusal := checkReference(b.Reference); refusal != nil {
 		return nil, refusal
 	}

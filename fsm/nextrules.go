@@ -17,10 +17,6 @@ type Note struct {
 	Text            string `json:"text"`
 }
 
-func (a *apply) nextRule(body any) ([]Field, *Refusal, bool) {
-	b, ok := body.(*Note)
-	if !ok {
-		return nil, nil, false
-	}
-	return []Field{{"text", clip(b.Text)}}, nil, true
+func (b *Note) apply(*apply, []string) ([]Field, *Refusal) {
+	return []Field{{"text", clip(b.Text)}}, nil
 }

@@ -7,5 +7,3 @@ var (
 	nextRules    []RulesVersion
 	nextCommands []commandRow
 )
-
-func (a *apply) nextRule(any) ([]Field, *Refusal, bool) { return nil, nil, false }

@@ -8,8 +8,8 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// payout records the references of bank transfers, before anybody makes them.
-func (a *apply) payout(signers []string, b *Payout) ([]Field, *Refusal) {
+// apply records the references of bank transfers, before anybody makes them.
+func (b *Payout) apply(a *apply, signers []string) ([]Field, *Refusal) {
 	one := func(row PayoutRow) ([]treasury.Effect, *Refusal) {
 		if !genesis.PlainText(row.Reference, treasury.MaxReference) {
 			return nil, refuse(MalformedPayload, Field{"field", "reference"}, Field{"reason", "out_of_range"})
@@ -59,8 +59,8 @@ func (a *apply) payOutAtOnce(signers []string, row PayoutRow) ([]treasury.Effect
 	return effects, fromTreasury(refused)
 }
 
-// recordPayout records the results of bank transfers.
-func (a *apply) recordPayout(signers []string, b *RecordPayout) ([]Field, *Refusal) {
+// apply records the results of bank transfers.
+func (b *RecordPayout) apply(a *apply, signers []string) ([]Field, *Refusal) {
 	results := map[string]treasury.WithdrawalState{"paid": treasury.Paid, "failed": treasury.Failed, "unknown": treasury.Unknown}
 	one := func(row PayoutResult) ([]treasury.Effect, *Refusal) {
 		result, known := results[row.Result]

@@ -21,9 +21,9 @@ func providerState(active bool) string {
 	return ProviderSuspended
 }
 
-// setProvider suspends or readmits a provider. Its receipt is the place where the provider finds
+// apply suspends or readmits a provider. Its receipt is the place where the provider finds
 // the reason.
-func (a *apply) setProvider(b *SetProvider) ([]Field, *Refusal) {
+func (b *SetProvider) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	if refusal := checkReason(b.Reason); refusal != nil {
 		return nil, refusal
 	}

@@ -6,7 +6,7 @@ import (
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
-func (a *apply) submitReading(c *Command, key *Key, b *SubmitReading) ([]Field, *Refusal) {
+func (b *SubmitReading) apply(a *apply, c *Command, key *Key) ([]Field, *Refusal) {
 	if refusal := checkReadingLane(b.Lane, b.Meter); refusal != nil {
 		return nil, refusal
 	}
@@ -53,7 +53,7 @@ func (b *Attest) attestation() oracle.Attestation {
 	return attestation
 }
 
-func (a *apply) attest(key *Key, b *Attest) ([]Field, *Refusal) {
+func (b *Attest) apply(a *apply, _ *Command, key *Key) ([]Field, *Refusal) {
 	r, effects, refusal := a.s.oracle.Attest(oracleClock(a.s), key.Principal, b.attestation())
 	if refusal != nil {
 		return nil, fromOracle(refusal)

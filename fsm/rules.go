@@ -160,7 +160,7 @@ func validRelease(name string) bool {
 	})
 }
 
-func (a *apply) raiseRules(b *RaiseRules) ([]Field, *Refusal) {
+func (b *RaiseRules) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	r := &a.s.rules
 	active, next := uint64(r.number), uint64(r.next.Number)
 	if b.Rules == r.number && next != 0 {

@@ -8,9 +8,9 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// settle settles the credited readings of a meter before their time. Its provider, its payer,
+// apply settles the credited readings of a meter before their time. Its provider, its payer,
 // the oracles of its market and admins can ask for that.
-func (a *apply) settle(key *Key, b *Settle) ([]Field, *Refusal) {
+func (b *Settle) apply(a *apply, _ *Command, key *Key) ([]Field, *Refusal) {
 	m, known := a.s.oracle.Meter(b.Meter)
 	if !known || !a.s.isParty(key, m) {
 		// The answer is the same for unknown meters, or any key could find out which exist.

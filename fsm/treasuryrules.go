@@ -96,7 +96,7 @@ func treasuryHouse(h genesis.House) treasury.House {
 	return out
 }
 
-func (a *apply) propose(c *Command, key *Key, b *Propose) ([]Field, *Refusal) {
+func (b *Propose) apply(a *apply, c *Command, key *Key) ([]Field, *Refusal) {
 	body, refusal := b.Body()
 	if refusal != nil {
 		return nil, refusal
@@ -104,7 +104,7 @@ func (a *apply) propose(c *Command, key *Key, b *Propose) ([]Field, *Refusal) {
 	return a.finishOperation(a.s.book.Propose(treasuryClock(a.s), key.Principal, treasury.ID(c.id), body, a.source))
 }
 
-func (a *apply) amend(key *Key, b *Amend) ([]Field, *Refusal) {
+func (b *Amend) apply(a *apply, _ *Command, key *Key) ([]Field, *Refusal) {
 	body, refusal := b.Body()
 	if refusal != nil {
 		return nil, refusal
@@ -112,39 +112,32 @@ func (a *apply) amend(key *Key, b *Amend) ([]Field, *Refusal) {
 	return a.finishOperation(a.s.book.Amend(treasuryClock(a.s), key.Principal, b.Disbursement, body, a.source))
 }
 
-func (a *apply) open(key *Key, b *Open) ([]Field, *Refusal) {
+func (b *Open) apply(a *apply, _ *Command, key *Key) ([]Field, *Refusal) {
 	return a.finishOperation(a.s.book.Open(treasuryClock(a.s), key.Principal, b.Disbursement))
 }
 
-func (a *apply) cancel(key *Key, b *Cancel) ([]Field, *Refusal) {
+func (b *Cancel) apply(a *apply, _ *Command, key *Key) ([]Field, *Refusal) {
 	return a.finishOperation(a.s.book.Cancel(treasuryClock(a.s), key.Principal, b.Disbursement))
 }
 
-func (b *Vote) checkText() *Refusal {
+func (b *Vote) apply(a *apply, _ *Command, key *Key) ([]Field, *Refusal) {
 	if b.Verdict != VerdictApprove && b.Verdict != VerdictReject {
-		return refuse(MalformedPayload, Field{"field", "verdict"}, Field{"reason", "unsupported"})
-	}
-	return nil
-}
-
-func (a *apply) vote(key *Key, b *Vote) ([]Field, *Refusal) {
-	if refusal := b.checkText(); refusal != nil {
-		return nil, refusal
+		return nil, refuse(MalformedPayload, Field{"field", "verdict"}, Field{"reason", "unsupported"})
 	}
 	return a.finishOperation(a.s.book.Vote(treasuryClock(a.s), key.Principal, b.Disbursement, b.Content, b.Verdict == VerdictApprove))
 }
 
-func (a *apply) queue(b *Queue) ([]Field, *Refusal) {
+func (b *Queue) apply(a *apply, _ *Command, _ *Key) ([]Field, *Refusal) {
 	effects, refused := a.s.book.Queue(a.s.ledger, treasuryClock(a.s), b.Disbursement)
 	return a.finishAttempt(b.Disbursement, effects, refused)
 }
 
-func (a *apply) executeNow(key *Key, b *Execute) ([]Field, *Refusal) {
+func (b *Execute) apply(a *apply, _ *Command, key *Key) ([]Field, *Refusal) {
 	effects, refused := a.s.book.Execute(a.s.ledger, treasuryClock(a.s), key.Principal, b.Disbursement)
 	return a.finishAttempt(b.Disbursement, effects, refused)
 }
 
-func (a *apply) veto(key *Key, b *Veto) ([]Field, *Refusal) {
+func (b *Veto) apply(a *apply, _ *Command, key *Key) ([]Field, *Refusal) {
 	if refusal := checkReason(b.Reason); refusal != nil {
 		return nil, refusal
 	}
@@ -155,8 +148,8 @@ func (a *apply) veto(key *Key, b *Veto) ([]Field, *Refusal) {
 	return a.finishOperation(a.s.book.Veto(a.s.ledger, treasuryClock(a.s), key.Principal, b.Disbursement, b.Reason))
 }
 
-// rollback reverses an executed disbursement.
-func (a *apply) rollback(signers []string, b *Rollback) ([]Field, *Refusal) {
+// apply reverses an executed disbursement.
+func (b *Rollback) apply(a *apply, signers []string) ([]Field, *Refusal) {
 	if refusal := checkReason(b.Reason); refusal != nil {
 		return nil, refusal
 	}
@@ -166,7 +159,7 @@ func (a *apply) rollback(signers []string, b *Rollback) ([]Field, *Refusal) {
 // joinNames joins the names of the signers of one command.
 func joinNames(signers []string) string { return strings.Join(signers, ",") }
 
-func (a *apply) pause(c *Command, key *Key, b *Pause) ([]Field, *Refusal) {
+func (b *Pause) apply(a *apply, c *Command, key *Key) ([]Field, *Refusal) {
 	if refusal := checkReason(b.Reason); refusal != nil {
 		return nil, refusal
 	}
@@ -179,7 +172,7 @@ func (a *apply) pause(c *Command, key *Key, b *Pause) ([]Field, *Refusal) {
 	return []Field{{"scope", b.Scope}, number("treasury_height", a.s.book.Height())}, nil
 }
 
-func (a *apply) unpause(b *Unpause) ([]Field, *Refusal) {
+func (b *Unpause) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	if len(a.s.alarms) > 0 {
 		return nil, refuse(Paused, Field{"scope", treasury.ScopeAll}, Field{"alarm", a.s.alarms[0]})
 	}
@@ -195,7 +188,7 @@ func (a *apply) unpause(b *Unpause) ([]Field, *Refusal) {
 	return []Field{{"scope", b.Scope}, number("treasury_height", a.s.book.Height())}, nil
 }
 
-func (a *apply) setHouse(b *SetHouse) ([]Field, *Refusal) {
+func (b *SetHouse) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	voter, ok := b.House.CheckVoters(func(principal string) string {
 		p, _ := a.s.principals.Get(principal)
 		return p.Role
@@ -209,15 +202,15 @@ func (a *apply) setHouse(b *SetHouse) ([]Field, *Refusal) {
 	return []Field{{"house", b.House.House}, number("members", uint64(len(b.Members)))}, nil
 }
 
-// setPayee registers a payee. The receipt has its payment address as it was written.
-func (a *apply) setPayee(b *SetPayee) ([]Field, *Refusal) {
+// apply registers a payee. The receipt has its payment address as it was written.
+func (b *SetPayee) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	if refusal := a.s.book.SetPayee(treasuryClock(a.s), b.Payee, b.Address); refusal != nil {
 		return nil, fromTreasury(refusal)
 	}
 	return []Field{{"payee", b.Payee}, {"address", b.Address}}, nil
 }
 
-func (a *apply) setTreasury(b *SetTreasury) ([]Field, *Refusal) {
+func (b *SetTreasury) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	if refusal := b.checkWindow(a.s.genesis); refusal != nil {
 		return nil, refusal
 	}

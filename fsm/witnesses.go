@@ -61,7 +61,7 @@ type Witnessing struct {
 // Witnessing returns the outside witnesses. No rule of the state depends on their cosignatures.
 func (v *View) Witnessing() Witnessing { return v.state.witnessing }
 
-func (a *apply) setWitnesses(b *SetWitnesses) ([]Field, *Refusal) {
+func (b *SetWitnesses) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	outside, err := b.Outside()
 	if err != nil || !a.s.areOutside(outside.Witnesses) {
 		return nil, refuse(InvalidTarget, Field{"reason", reasonWitnesses})
