@@ -3,15 +3,12 @@ package fsm
 import (
 	"crypto/sha256"
 	"encoding/binary"
-	"errors"
 
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/treasury"
 )
-
-var errReceiptKind = errors.New("leaf is not a receipt of a known kind")
 
 // Result is everything that applying one entry produced. The caller acts on it: it
 // writes the leaves, answers clients, cosigns cuts and updates metrics.

@@ -1,9 +1,6 @@
 package fsm
 
-import (
-	"github.com/tallyvault/tallyvault/fsm/strict"
-	"github.com/tallyvault/tallyvault/oracle"
-)
+import "github.com/tallyvault/tallyvault/oracle"
 
 // DisputeReceipt states a step of a dispute, with the transfers that it caused.
 type DisputeReceipt struct {
@@ -54,11 +51,6 @@ type FineReceipt struct {
 	Paid        Amount `json:"paid,optional" doc:"moved from the provider to the treasury"`
 	Owed        Amount `json:"owed" doc:"what the provider still owes for all fines"`
 }
-
-var (
-	disputeCodec = strict.Compile(DisputeReceipt{})
-	fineCodec    = strict.Compile(FineReceipt{})
-)
 
 // DisputeClaim describes the reason of a dispute, or returns "" for an unknown one.
 func DisputeClaim(reason string) string {

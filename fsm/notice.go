@@ -1,9 +1,6 @@
 package fsm
 
-import (
-	"github.com/tallyvault/tallyvault/fsm/strict"
-	"github.com/tallyvault/tallyvault/treasury"
-)
+import "github.com/tallyvault/tallyvault/treasury"
 
 // NoticeReceipt states an event that moves no money. Its facts are an open list, so it never needs another member.
 type NoticeReceipt struct {
@@ -25,8 +22,6 @@ const (
 	NoticeOwed    = "owed" // an account lacks the money for a lost payout or a debit
 	NoticeDropped = "dropped"
 )
-
-var noticeCodec = strict.Compile(NoticeReceipt{})
 
 // Fact returns a detail of the event by its name, or "".
 func (r *NoticeReceipt) Fact(name string) string { return fieldNamed(r.Facts, name) }

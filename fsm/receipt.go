@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"errors"
+	"reflect"
 	"strconv"
 
 	"golang.org/x/mod/sumdb/tlog"
@@ -220,75 +222,48 @@ type CutDigest struct {
 	Value [32]byte `json:"value"`
 }
 
-var (
-	settlementCodec = strict.Compile(SettlementReceipt{})
-	releaseCodec    = strict.Compile(ReleaseReceipt{})
-	readingCodec    = strict.Compile(ReadingReceipt{})
-	thresholdCodec  = strict.Compile(ThresholdReceipt{})
-	evidenceCodec   = strict.Compile(EvidenceReceipt{})
-	cutCodec        = strict.Compile(CutReceipt{})
-	policyCodec     = strict.Compile(PolicyReceipt{})
-)
-
 // receiptRow describes one kind of receipt.
 type receiptRow struct {
 	kind  string
+	room  int          // bytes that are allocated at once for its leaf
+	body  reflect.Type // a pointer to the receipt's type
 	codec *strict.Codec
 	empty func() any // a pointer to a zero receipt
 }
 
-// receiptTable is the only list of receipt kinds. encodeReceipt has a case for each.
+// receiptTable is the only list of receipt kinds.
 var receiptTable = []receiptRow{
-	{KindSettlement, settlementCodec, func() any { return new(SettlementReceipt) }},
-	{KindRelease, releaseCodec, func() any { return new(ReleaseReceipt) }},
-	{KindReading, readingCodec, func() any { return new(ReadingReceipt) }},
-	{KindThreshold, thresholdCodec, func() any { return new(ThresholdReceipt) }},
-	{KindEvidence, evidenceCodec, func() any { return new(EvidenceReceipt) }},
-	{KindCut, cutCodec, func() any { return new(CutReceipt) }},
-	{KindPolicy, policyCodec, func() any { return new(PolicyReceipt) }},
-	{KindDisbursement, disbursementCodec, func() any { return new(DisbursementReceipt) }},
-	{KindWithdrawal, withdrawalCodec, func() any { return new(WithdrawalReceipt) }},
-	{KindPause, pauseCodec, func() any { return new(PauseReceipt) }},
-	{KindDispute, disputeCodec, func() any { return new(DisputeReceipt) }},
-	{KindFine, fineCodec, func() any { return new(FineReceipt) }},
-	{KindRules, rulesCodec, func() any { return new(RulesReceipt) }},
-	{KindNotice, noticeCodec, func() any { return new(NoticeReceipt) }},
+	newReceiptRow[SettlementReceipt](KindSettlement, 1_280),
+	newReceiptRow[ReleaseReceipt](KindRelease, 0),
+	newReceiptRow[ReadingReceipt](KindReading, 0),
+	newReceiptRow[ThresholdReceipt](KindThreshold, 0),
+	newReceiptRow[EvidenceReceipt](KindEvidence, 0),
+	newReceiptRow[CutReceipt](KindCut, 0),
+	newReceiptRow[PolicyReceipt](KindPolicy, 0),
+	newReceiptRow[DisbursementReceipt](KindDisbursement, 1_024),
+	newReceiptRow[WithdrawalReceipt](KindWithdrawal, 0),
+	newReceiptRow[PauseReceipt](KindPause, 0),
+	newReceiptRow[DisputeReceipt](KindDispute, 1_024),
+	newReceiptRow[FineReceipt](KindFine, 0),
+	newReceiptRow[RulesReceipt](KindRules, 0),
+	newReceiptRow[NoticeReceipt](KindNotice, 0),
+}
+
+func newReceiptRow[T any](kind string, room int) receiptRow {
+	return receiptRow{kind, room, reflect.TypeFor[*T](), strict.Compile(new(T)), func() any { return new(T) }}
 }
 
 // encodeReceipt encodes the body of a receipt as its leaf.
 func encodeReceipt(body any) []byte {
-	switch b := body.(type) {
-	case *SettlementReceipt:
-		return settlementCodec.Append(make([]byte, 0, 1_280), b)
-	case *ReleaseReceipt:
-		return releaseCodec.Append(nil, b)
-	case *ReadingReceipt:
-		return readingCodec.Append(nil, b)
-	case *ThresholdReceipt:
-		return thresholdCodec.Append(nil, b)
-	case *EvidenceReceipt:
-		return evidenceCodec.Append(nil, b)
-	case *CutReceipt:
-		return cutCodec.Append(nil, b)
-	case *PolicyReceipt:
-		return policyCodec.Append(nil, b)
-	case *DisbursementReceipt:
-		return disbursementCodec.Append(make([]byte, 0, 1_024), b)
-	case *WithdrawalReceipt:
-		return withdrawalCodec.Append(nil, b)
-	case *PauseReceipt:
-		return pauseCodec.Append(nil, b)
-	case *DisputeReceipt:
-		return disputeCodec.Append(make([]byte, 0, 1_024), b)
-	case *FineReceipt:
-		return fineCodec.Append(nil, b)
-	case *RulesReceipt:
-		return rulesCodec.Append(nil, b)
-	case *NoticeReceipt:
-		return noticeCodec.Append(nil, b)
+	for i := range receiptTable {
+		if r := &receiptTable[i]; r.body == reflect.TypeOf(body) {
+			return r.codec.Append(make([]byte, 0, r.room), body)
+		}
 	}
 	panic("fsm: a receipt of no known kind")
 }
+
+var errReceiptKind = errors.New("leaf is not a receipt of a known kind")
 
 // ParseReceipt decodes a receipt leaf. The body is a pointer to one of the receipt
 // types.

@@ -3,8 +3,6 @@ package fsm
 import (
 	"fmt"
 	"slices"
-
-	"github.com/tallyvault/tallyvault/fsm/strict"
 )
 
 // RulesVersion is a set of rules for verification, parsing and transitions, known by its
@@ -212,8 +210,6 @@ type RulesReceipt struct {
 	Release     string `json:"release" doc:"the first release that knows these rules"`
 	Nodes       uint32 `json:"nodes" doc:"active nodes that stated in the same entry that they know them"`
 }
-
-var rulesCodec = strict.Compile(RulesReceipt{})
 
 // consistentRules checks that a decision led to the state's rules.
 func (s *state) consistentRules() error {

@@ -1,9 +1,6 @@
 package fsm
 
-import (
-	"github.com/tallyvault/tallyvault/fsm/strict"
-	"github.com/tallyvault/tallyvault/internal/sentence"
-)
+import "github.com/tallyvault/tallyvault/internal/sentence"
 
 // DisbursementReceipt states one step of a disbursement: the state after it, the cause,
 // and the transfers.
@@ -62,12 +59,6 @@ type PauseReceipt struct {
 	Reason         string   `json:"reason"`
 	TreasuryHeight uint64   `json:"treasury_height" doc:"treasury height at the pause; it does not advance until the pause ends"`
 }
-
-var (
-	disbursementCodec = strict.Compile(DisbursementReceipt{})
-	withdrawalCodec   = strict.Compile(WithdrawalReceipt{})
-	pauseCodec        = strict.Compile(PauseReceipt{})
-)
 
 // StepText says what happened in the step.
 func (r *DisbursementReceipt) StepText() string { return sentence.Steps[r.Action].String() }
