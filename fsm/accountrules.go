@@ -19,7 +19,7 @@ func (s *state) accountOf(principal string) treasury.AccountID {
 
 func checkPayee(address string) *Refusal {
 	if !genesis.PlainLines(address, treasury.MaxPayee) {
-		return refuse(MalformedPayload, Field{"field", "payee"}, Field{"reason", "out_of_range"})
+		return outOfRange("payee")
 	}
 	return nil
 }
@@ -50,7 +50,7 @@ type SetAccount struct {
 func (b *SetAccount) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	account := a.s.accountOf(b.Principal)
 	if account == "" {
-		return nil, refuse(NotFound, Field{"kind", "provider or payer"}, Field{"id", clip(b.Principal)})
+		return nil, notFound("provider or payer", b.Principal)
 	}
 	if refused := a.s.book.SetPayoutAddress(account, b.Address); refused != nil {
 		return nil, fromTreasury(refused)
@@ -72,7 +72,7 @@ func (b *Debit) checkForm() *Refusal {
 		return refuse(InvalidTarget, Field{"reason", "not_spendable"}, Field{"account", clip(b.Account)})
 	}
 	if !genesis.PlainText(b.Note, maxReason) {
-		return refuse(MalformedPayload, Field{"field", "note"}, Field{"reason", "out_of_range"})
+		return outOfRange("note")
 	}
 	return cmp.Or(checkReference(b.Reference), checkAmount(b.Amount))
 }
@@ -107,23 +107,18 @@ type Recall struct {
 	Withdrawals     [][32]byte `json:"withdrawals" doc:"1 to 64"`
 }
 
-func (b *Recall) ids() (ids []treasury.ID) {
-	for _, id := range b.Withdrawals {
-		ids = append(ids, id)
-	}
-	return ids
+func treasuryIDs(ids [][32]byte) []treasury.ID {
+	return mapped(ids, func(id [32]byte) treasury.ID { return id })
 }
 
-func (b *Recall) apply(a *apply, signers []string) (facts []Field, _ *Refusal) {
-	effects, refused := a.s.book.RecallAll(a.s.ledger, treasuryClock(a.s), joinNames(signers), b.ids())
+func (b *Recall) apply(a *apply, signers []string) ([]Field, *Refusal) {
+	ids := treasuryIDs(b.Withdrawals)
+	effects, refused := a.s.book.RecallAll(a.s.ledger, treasuryClock(a.s), joinNames(signers), ids)
 	if refused != nil {
 		return nil, fromTreasury(refused)
 	}
 	a.recordTreasury(effects)
-	for _, id := range b.ids() {
-		facts = append(facts, Field{"withdrawal", id.String()})
-	}
-	return facts, nil
+	return mapped(ids, func(id treasury.ID) Field { return Field{"withdrawal", id.String()} }), nil
 }
 
 // SetBudget caps what the treasury executes in a period.

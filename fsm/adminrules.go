@@ -42,10 +42,10 @@ func (c *coder) adminRules(r *AdminRules) {
 // check checks the limits that hold in every state.
 func (r AdminRules) check(g *genesis.Signed) *Refusal {
 	if r.Threshold < 1 || r.Threshold > envelope.MaxSignatures {
-		return refuse(MalformedPayload, Field{"field", "threshold"}, Field{"reason", "out_of_range"})
+		return outOfRange("threshold")
 	}
 	if most := MaxDelayMs / uint64(g.BlockMs) / g.EpochBlocks; r.DelayEpochs > most {
-		return refuse(LimitExceeded, Field{"limit", "delay_epochs"}, number("max", most))
+		return limitExceeded("delay_epochs", most)
 	}
 	return nil
 }
@@ -76,7 +76,7 @@ func (b *SetAdminRules) apply(a *apply, _ []string) ([]Field, *Refusal) {
 		return nil, refusal
 	}
 	if admins := len(a.s.adminsWithout(KeyID{})); int(b.Threshold) > admins {
-		return nil, refuse(LimitExceeded, Field{"limit", "threshold"}, number("max", uint64(admins)))
+		return nil, limitExceeded("threshold", uint64(admins))
 	}
 	if int(b.Threshold) < a.s.threshold() {
 		next.LoweredAt = a.s.clock.now
@@ -118,7 +118,7 @@ func (a *apply) delay(c *Command, signers []string, object string) ([]Field, *Re
 		return nil, refusal
 	}
 	if _, replaces := a.s.delayed.Get(object); !replaces && a.s.delayed.Len() >= MaxDelayed {
-		return nil, refuse(LimitExceeded, Field{"limit", "waiting_commands"}, number("max", MaxDelayed))
+		return nil, limitExceeded("waiting_commands", MaxDelayed)
 	}
 	a.replaceDelayed(object, c)
 	// The payload is copied, because it is a part of the whole entry.
@@ -167,7 +167,7 @@ func (a *apply) executeDelayed(object string) {
 		return
 	}
 	admins := a.s.adminsWithout(KeyID{})
-	signers := slices.DeleteFunc(slices.Clone(d.Signers), func(name string) bool { return !contains(admins, name) })
+	signers := slices.DeleteFunc(slices.Clone(d.Signers), func(name string) bool { return !slices.Contains(admins, name) })
 	refusal := a.s.checkSigners(len(signers))
 	if refusal == nil {
 		_, refusal = a.executeThreshold(d.Command, signers)

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -89,7 +90,7 @@ func (s *state) checkLane(key *Key, lane string) *Refusal {
 	}
 	n, err := strconv.ParseUint(lane, 10, 8)
 	if err != nil || n >= NumberedLanes || strconv.FormatUint(n, 10) != lane {
-		return refuse(NotFound, Field{"kind", "lane"}, Field{"id", clip(lane)})
+		return notFound("lane", lane)
 	}
 	return nil
 }
@@ -147,7 +148,7 @@ func (s *state) admitThreshold(c *Command) ([]string, *Refusal) {
 		if refusal := c.checkScope(key); refusal != nil {
 			return nil, refusal
 		}
-		if !contains(names, key.Principal) {
+		if !slices.Contains(names, key.Principal) {
 			names = append(names, key.Principal)
 		}
 	}

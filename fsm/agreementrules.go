@@ -117,7 +117,7 @@ func (r MeterChange) Change() oracle.MeterChange {
 // checkRow checks one row as far as that needs no state.
 func (b *SetMeters) checkRow(i int) *Refusal {
 	if slices.ContainsFunc(b.Meters[:i], func(other MeterChange) bool { return other.Meter == b.Meters[i].Meter }) {
-		return refuse(MalformedPayload, Field{"field", "meter"}, Field{"reason", treasury.ReasonTwice})
+		return malformedField("meter", treasury.ReasonTwice)
 	}
 	return fromOracle(b.Meters[i].Change().Validate())
 }

@@ -70,7 +70,7 @@ func (b *RemoveNodes) apply(a *apply, _ []string) ([]Field, *Refusal) {
 			return nil, refusal
 		}
 		if slices.Contains(change.Old, old.Seat) {
-			return nil, refuse(MalformedPayload, Field{"field", "nodes"}, Field{"reason", "out_of_range"})
+			return nil, outOfRange("nodes")
 		}
 		change.Old = append(change.Old, old.Seat)
 	}
@@ -93,7 +93,7 @@ func (s *state) resizeFacts(c Change) []Field {
 func (b *CancelReplacement) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	m, known := a.s.memberNamed(b.Node)
 	if !known {
-		return nil, refuse(NotFound, Field{"kind", "node"}, Field{"id", clip(b.Node)})
+		return nil, notFound("node", b.Node)
 	}
 	pending := a.s.pending()
 	leaves := pending != nil && pending.Resizes() && slices.Contains(pending.Old, m.Seat)
@@ -109,7 +109,7 @@ func (b *CancelReplacement) apply(a *apply, _ []string) ([]Field, *Refusal) {
 func (s *state) activeNamed(name string) (*member, *Refusal) {
 	m, known := s.memberNamed(name)
 	if !known {
-		return nil, refuse(NotFound, Field{"kind", "node"}, Field{"id", clip(name)})
+		return nil, notFound("node", name)
 	}
 	if m.Standing() != Active {
 		return nil, refuse(InvalidTransition, Field{"node", m.Name}, Field{"current", m.Standing()}, Field{"allowed", Active})
@@ -127,7 +127,7 @@ func (s *state) refusePending() *Refusal {
 // the change with its f, which stays as it is unless the command has another one.
 func (s *state) checkResize(listed, step int, faulty *uint32) (Change, *Refusal) {
 	if listed != ResizeStep {
-		return Change{}, refuse(MalformedPayload, Field{"field", "nodes"}, Field{"reason", "out_of_range"})
+		return Change{}, outOfRange("nodes")
 	}
 	if s.pending() != nil {
 		return Change{}, s.refusePending()
@@ -145,7 +145,7 @@ func (s *state) checkResize(listed, step int, faulty *uint32) (Change, *Refusal)
 			number("nodes", uint64(n)), number("faulty", uint64(change.Faulty)), number("max", uint64(most)))
 	}
 	if s.changeCount() >= MaxSeats {
-		return Change{}, refuse(LimitExceeded, Field{"limit", "changes"}, number("max", MaxSeats))
+		return Change{}, limitExceeded("changes", MaxSeats)
 	}
 	return change, nil
 }
@@ -162,7 +162,7 @@ func (s *state) changeCount() int {
 // checkNewcomers checks the nodes that a change lets join, and returns their rows.
 func (s *state) checkNewcomers(c Change, newcomers []Newcomer) ([]Member, *Refusal) {
 	if s.seats()+len(newcomers) > MaxSeats {
-		return nil, refuse(LimitExceeded, Field{"limit", "seats"}, number("max", MaxSeats))
+		return nil, limitExceeded("seats", MaxSeats)
 	}
 	var joining []Member
 	for _, b := range newcomers {
@@ -171,16 +171,16 @@ func (s *state) checkNewcomers(c Change, newcomers []Newcomer) ([]Member, *Refus
 			return nil, refuse(SignatureInvalid, Field{"field", "node"}, Field{"reason", "not_possessed"})
 		}
 		if err != nil {
-			return nil, refuse(MalformedPayload, Field{"field", "node"}, Field{"reason", "out_of_range"})
+			return nil, outOfRange("node")
 		}
 		if field := s.usedField(n, s.committeeAfter(c), joining); field != "" {
 			return nil, refuse(InvalidTransition, Field{"node", n.Name}, Field{"field", field}, Field{"current", "used"}, Field{"allowed", "new"})
 		}
 		if s.genesis.PolicyOf([]genesis.Node{n}, 0).Validate() != nil {
-			return nil, refuse(MalformedPayload, Field{"field", "node"}, Field{"reason", "unsupported"})
+			return nil, malformedField("node", "unsupported")
 		}
 		if b.SealedLogKey.Node != n.Name || !b.SealedLogKey.WellFormed() {
-			return nil, refuse(MalformedPayload, Field{"field", "sealed_log_key"}, Field{"reason", "out_of_range"})
+			return nil, outOfRange("sealed_log_key")
 		}
 		joining = append(joining, Member{Node: n, From: NoEnd, Until: NoEnd, SealedLogKey: &b.SealedLogKey})
 	}

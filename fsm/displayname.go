@@ -27,10 +27,10 @@ func (b *SetDisplayName) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	case NamedNode:
 		_, known = a.s.memberNamed(b.ID)
 	default:
-		return nil, refuse(MalformedPayload, Field{"field", "kind"}, Field{"reason", "unsupported"})
+		return nil, malformedField("kind", "unsupported")
 	}
 	if !known {
-		return nil, refuse(NotFound, Field{"kind", b.Kind}, Field{"id", clip(b.ID)})
+		return nil, notFound(b.Kind, b.ID)
 	}
 	if refusal := a.s.checkDisplayName(b.ID, b.DisplayName); refusal != nil {
 		return nil, refusal

@@ -20,7 +20,7 @@ func (b *Dispute) apply(a *apply, _ *Command, key *Key) ([]Field, *Refusal) {
 	prepared, bonds := make([]oracle.Dispute, 0, len(b.Disputes)), []treasury.Leg(nil)
 	for i, row := range b.Disputes {
 		if i > 0 && row.Settlement <= b.Disputes[i-1].Settlement {
-			return nil, refuse(MalformedPayload, Field{"field", "disputes"}, Field{"reason", oracle.ReasonNotAscending})
+			return nil, malformedField("disputes", oracle.ReasonNotAscending)
 		}
 		d, refusal := a.s.prepareDispute(key, b, row, i)
 		if refusal != nil {
@@ -47,10 +47,10 @@ func (b *Dispute) apply(a *apply, _ *Command, key *Key) ([]Field, *Refusal) {
 // checkDisputes checks the number of disputes in a command and its note.
 func checkDisputes(n int, note string) *Refusal {
 	if note != "" && !genesis.PlainText(note, maxReason) {
-		return refuse(MalformedPayload, Field{"field", "note"}, Field{"reason", "out_of_range"})
+		return outOfRange("note")
 	}
 	if n < 1 || n > MaxDisputesPerCommand {
-		return refuse(LimitExceeded, Field{"limit", "disputes_per_command"}, number("max", MaxDisputesPerCommand))
+		return limitExceeded("disputes_per_command", MaxDisputesPerCommand)
 	}
 	return nil
 }
@@ -77,9 +77,7 @@ func (a *apply) recordOpened(d oracle.Dispute, note string) {
 		a.s.schedule(d.Ends, dueItem{kind: dueDispute, id: d.Market, number: d.Number})
 	}
 	legs := bondLegs(d)
-	if len(legs) > 0 {
-		a.post(legs)
-	}
+	a.post(legs)
 	if set, _ := a.s.oracle.Settlement(d.Market, d.Settlement); set.Suspended {
 		a.s.schedule(a.s.clock.height, dueItem{kind: dueFund, id: d.Payer}) // the next settlement may be paid now
 	}
@@ -110,7 +108,7 @@ func (b *Agree) apply(a *apply, _ *Command, key *Key) ([]Field, *Refusal) {
 	}
 	for i, n := range b.Disputes {
 		if i > 0 && n <= b.Disputes[i-1] {
-			return nil, refuse(MalformedPayload, Field{"field", "disputes"}, Field{"reason", oracle.ReasonNotAscending})
+			return nil, malformedField("disputes", oracle.ReasonNotAscending)
 		}
 		if refusal := a.s.oracle.CheckAgree(key.Principal, b.Market, n); refusal != nil {
 			return nil, fromOracle(refusal)
@@ -130,7 +128,7 @@ func (b *Resolve) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	}
 	for i, r := range b.Resolutions {
 		if i > 0 && r.Dispute <= b.Resolutions[i-1].Dispute {
-			return nil, refuse(MalformedPayload, Field{"field", "resolutions"}, Field{"reason", oracle.ReasonNotAscending})
+			return nil, malformedField("resolutions", oracle.ReasonNotAscending)
 		}
 		if refusal := a.s.oracle.CheckVerdict(b.Market, oracle.Verdict{Number: r.Dispute, Upheld: r.Upheld, Reason: r.Reason}); refusal != nil {
 			return nil, fromOracle(refusal)
@@ -147,18 +145,12 @@ func (b *Resolve) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	return facts, nil
 }
 
-func (a *apply) recordAgreed(f oracle.DisputeAgreed) {
-	a.receipt(KindDispute, a.disputeReceipt(f.Dispute, DisputeAgreed, f.By))
-}
-
 // endDispute moves the money of a dispute that has ended, writes its receipt, and imposes the
 // fine.
 func (a *apply) endDispute(f oracle.DisputeEnded) {
 	d := f.Dispute
 	legs := endLegs(f)
-	if len(legs) > 0 {
-		a.post(legs)
-	}
+	a.post(legs)
 	if !f.Funded {
 		a.s.resumeReceivable(d)
 	} else if refund := f.Refund.Net(); !refund.IsZero() && !d.Rehearsal {
@@ -247,9 +239,7 @@ func (s *state) canPay(set oracle.Settlement) bool {
 	if reserved = reserved.Add(s.book.Owed(treasury.Payer(set.Payer))); reserved.IsZero() {
 		return true
 	}
-	account, _ := s.ledger.Account(treasury.Payer(set.Payer))
-	balance, _ := account.Balance()
-	left := balance.Sub(set.Rest().Gross) // the ledger has checked that it is enough
+	left := s.balance(treasury.Payer(set.Payer)).Sub(set.Rest().Gross) // the ledger has checked that it is enough
 	return left.Cmp(reserved) >= 0
 }
 

@@ -98,7 +98,9 @@ const readingsPerItem = 16
 // readings counts as several items, because its receipt lists them. The leader sends ticks
 // until none is left.
 func (a *apply) processDue() {
-	for left := MaxDueItems - a.processTreasuryDue(); left > 0 && a.s.queueDue(); left-- {
+	effects, used := a.s.book.Tick(a.s.ledger, treasuryClock(a.s), maxTreasuryItems)
+	a.recordTreasury(effects)
+	for left := MaxDueItems - used; left > 0 && a.s.queueDue(); left-- {
 		_, item, _ := a.s.due.PopMin()
 		switch item.kind {
 		case dueExpire:

@@ -37,8 +37,7 @@ func (s *state) resumeFines(id treasury.AccountID) {
 // collectFines takes what a provider owes from its free money, as far as there is enough.
 func (a *apply) collectFines(provider string) {
 	lost, _ := a.s.losses.Get(provider)
-	account, _ := a.s.ledger.Account(treasury.Provider(provider))
-	balance, _ := account.Balance()
+	balance := a.s.balance(treasury.Provider(provider))
 	if lost.Owed.IsZero() || balance.IsZero() {
 		return
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -21,22 +22,13 @@ type UnsupportedWord struct {
 // Error names the member and the words that it accepts.
 func (u *UnsupportedWord) Error() string {
 	if u.Word == "" {
-		return fmt.Sprintf("%s is empty: it must be %s", u.Member, oneOf(u.Allowed))
+		return fmt.Sprintf("%s is empty: it must be %s", u.Member, phrase.List(u.Allowed, "or"))
 	}
-	return fmt.Sprintf("%s %.100q is not supported: it must be %s", u.Member, u.Word, oneOf(u.Allowed))
+	return fmt.Sprintf("%s %.100q is not supported: it must be %s", u.Member, u.Word, phrase.List(u.Allowed, "or"))
 }
 
 func (u *UnsupportedWord) refusal() *Refusal {
-	return refuse(MalformedPayload, Field{"field", u.Member}, Field{"reason", "unsupported"}, Field{"allowed", oneOf(u.Allowed)})
-}
-
-// oneOf lists words: "a, b or c".
-func oneOf(words []string) string {
-	last := len(words) - 1
-	if last < 1 {
-		return strings.Join(words, "")
-	}
-	return strings.Join(words[:last], ", ") + " or " + words[last]
+	return refuse(MalformedPayload, Field{"field", u.Member}, Field{"reason", "unsupported"}, Field{"allowed", phrase.List(u.Allowed, "or")})
 }
 
 // CheckWords checks the members of a payload that accept only the words of a closed list,
@@ -54,7 +46,7 @@ func CheckWords(payload any) *UnsupportedWord {
 	// The tag has the scopes of all roles.
 	allowed := append([]string{ScopeRead}, roleScopes(b.Role)...)
 	for _, scope := range b.Scopes {
-		if !contains(allowed, scope) {
+		if !slices.Contains(allowed, scope) {
 			return &UnsupportedWord{Member: "scopes", Word: scope, Allowed: allowed}
 		}
 	}
@@ -68,7 +60,7 @@ func checkWords(v reflect.Value) (wrong *UnsupportedWord) {
 			return
 		}
 		member, option, _ := strings.Cut(tag.Get("json"), ",")
-		if allowed := strings.Split(list, ","); !contains(allowed, text) && (text != "" || !strings.HasPrefix(option, "optional")) {
+		if allowed := strings.Split(list, ","); !slices.Contains(allowed, text) && (text != "" || !strings.HasPrefix(option, "optional")) {
 			wrong = &UnsupportedWord{Member: member, Word: text, Allowed: allowed}
 		}
 	})
@@ -110,7 +102,7 @@ func CheckForm(payload any, g *genesis.Signed) (flaw *Flaw) {
 	v := reflect.ValueOf(payload)
 	eachText(v, "", 0, func(text string, tag reflect.StructTag, row int) {
 		if member, _, _ := strings.Cut(tag.Get("json"), ","); flaw == nil && tag.Get("form") == "id" && !oracle.ValidID(text) {
-			flaw = &Flaw{refuse(MalformedPayload, Field{"field", member}, Field{"reason", oracle.ReasonMalformedID}), row, text}
+			flaw = &Flaw{malformedField(member, oracle.ReasonMalformedID), row, text}
 		}
 	})
 	if wrong := CheckWords(payload); flaw == nil && wrong != nil {
@@ -151,9 +143,9 @@ func checkRows(payload any) (int, *Refusal) {
 			row := b.Meters[i]
 			switch {
 			case slices.ContainsFunc(b.Meters[:i], func(other MeterRow) bool { return other.Meter == row.Meter }):
-				return refuse(MalformedPayload, Field{"field", "meter"}, Field{"reason", treasury.ReasonTwice})
+				return malformedField("meter", treasury.ReasonTwice)
 			case b.ExpiresAt > 0 && row.CountsFrom > b.ExpiresAt:
-				return refuse(MalformedPayload, Field{"field", "counts_from"}, Field{"reason", "out_of_range"})
+				return outOfRange("counts_from")
 			}
 			return fromOracle(row.meter(b.Market, 0).Validate())
 		})
@@ -161,9 +153,9 @@ func checkRows(payload any) (int, *Refusal) {
 		if refusal := checkMeterCount(len(b.Meters)); refusal != nil {
 			return 0, refusal
 		}
-		return each(len(b.Meters), func(i int) *Refusal { return b.checkRow(i) })
+		return each(len(b.Meters), b.checkRow)
 	case *Recall:
-		return 0, fromTreasury(treasury.ValidateRecalls(b.ids()))
+		return 0, fromTreasury(treasury.ValidateRecalls(treasuryIDs(b.Withdrawals)))
 	case *Payout:
 		if len(b.Payouts) == 0 {
 			return 0, PayoutRow{b.Withdrawal, b.Reference, b.PaymentTerms}.checkForm()
@@ -214,7 +206,7 @@ func checkTexts(payload any) *Refusal {
 		return cmp.Or(refusal, checkNameForm(b.DisplayName))
 	case *RaiseRules:
 		if b.Release != "" && !validRelease(b.Release) {
-			return refuse(MalformedPayload, Field{"field", "release"}, Field{"reason", "out_of_range"})
+			return outOfRange("release")
 		}
 	}
 	return nil
@@ -234,7 +226,7 @@ func checkNumbers(payload any) *Refusal {
 		return refusal
 	case *SetOracleWeight:
 		if b.Weight > oracle.MaxWeight {
-			return refuse(LimitExceeded, Field{"limit", oracle.LimitWeight}, number("max", oracle.MaxWeight))
+			return limitExceeded(oracle.LimitWeight, oracle.MaxWeight)
 		}
 	case *SetAgreement:
 		return fromOracle(b.Agreement().Validate())
@@ -282,7 +274,7 @@ func (r PayoutRow) checkForm() *Refusal {
 
 func checkWithdrawal(payee string, amount Amount) *Refusal {
 	if payee == "" {
-		return refuse(MalformedPayload, Field{"field", "payee"}, Field{"reason", "out_of_range"})
+		return outOfRange("payee")
 	}
 	return cmp.Or(checkPayee(payee), checkAmount(amount))
 }
@@ -303,8 +295,8 @@ func (b *Deposit) checkTarget() *Refusal {
 		return b.checkOwnAccount()
 	case !target.Spendable() || owned && !oracle.ValidID(owner):
 		return refuse(InvalidTarget, Field{"reason", treasury.ReasonUnknownAccount}, Field{"account", clip(b.Account)})
-	case b.Asset != defaultAsset:
-		return refuse(InvalidTarget, Field{"reason", "asset"}, Field{"asset", defaultAsset})
+	case b.Asset != treasury.Asset:
+		return refuse(InvalidTarget, Field{"reason", "asset"}, Field{"asset", treasury.Asset})
 	}
 	return checkAmount(b.Amount)
 }

@@ -1,5 +1,7 @@
 package fsm
 
+import "slices"
+
 // apply gives the signer's principal a new key and ends the signing key after an
 // overlap. A key whose end is set cannot make another one, so a stolen key cannot
 // extend its own life.
@@ -11,7 +13,7 @@ func (b *RotateKey) apply(a *apply, _ *Command, key *Key) ([]Field, *Refusal) {
 		return nil, refusal
 	}
 	if p, _ := a.s.principals.Get(key.Principal); p.Keys >= MaxKeysEver {
-		return nil, refuse(LimitExceeded, Field{"limit", "keys_ever"}, number("max", MaxKeysEver))
+		return nil, limitExceeded("keys_ever", MaxKeysEver)
 	}
 	public, refusal := a.s.checkKey(key.Principal, key.Role, b.PublicKey, &b.Proof)
 	if refusal != nil {
@@ -26,7 +28,7 @@ func (b *RotateKey) apply(a *apply, _ *Command, key *Key) ([]Field, *Refusal) {
 
 func (b *RotateKey) checkOverlap() *Refusal {
 	if b.OverlapBlocks > maxOverlapBlocks {
-		return refuse(LimitExceeded, Field{"limit", "overlap_blocks"}, number("max", maxOverlapBlocks))
+		return limitExceeded("overlap_blocks", maxOverlapBlocks)
 	}
 	return nil
 }
@@ -56,7 +58,7 @@ func (b *RevokeKey) apply(a *apply, _ *Command, signer *Key) ([]Field, *Refusal)
 func (s *state) keyNamed(id KeyID) (*Key, *Refusal) {
 	key, known := s.keys.Get(string(id[:]))
 	if !known {
-		return nil, refuse(NotFound, Field{"kind", "key"}, Field{"id", id.String()})
+		return nil, notFound("key", id.String())
 	}
 	return key, nil
 }
@@ -106,7 +108,7 @@ func (b *RegisterPrincipal) apply(a *apply, _ []string) ([]Field, *Refusal) {
 func (b *RegisterKey) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	p, known := a.s.principals.Get(b.Principal)
 	if !known {
-		return nil, refuse(NotFound, Field{"kind", "principal"}, Field{"id", clip(b.Principal)})
+		return nil, notFound("principal", b.Principal)
 	}
 	scopes, refusal := checkScopes(p.Role, b.Scopes)
 	if refusal != nil {
@@ -136,9 +138,9 @@ func (b *RegisterKey) apply(a *apply, _ []string) ([]Field, *Refusal) {
 func (s *state) checkReplaced(id KeyID, principal string, scopes []string) *Refusal {
 	key, refusal := s.keyNamed(id)
 	if refusal != nil || key.Principal != principal {
-		return refuse(NotFound, Field{"kind", "key"}, Field{"id", id.String()})
+		return notFound("key", id.String())
 	}
-	if contains(scopes, scopeThreshold) {
+	if slices.Contains(scopes, scopeThreshold) {
 		return s.checkLive(key)
 	}
 	return s.checkEnd(key)
@@ -167,13 +169,13 @@ type RevokePrincipal struct {
 func (b *RevokePrincipal) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	p, known := a.s.principals.Get(b.Principal)
 	if !known {
-		return nil, refuse(NotFound, Field{"kind", "principal"}, Field{"id", clip(b.Principal)})
+		return nil, notFound("principal", b.Principal)
 	}
 	keys, admins := a.s.liveKeysOf(p.Name, p.Role), a.s.adminsWithout(KeyID{})
 	switch {
 	case len(keys) == 0:
 		return nil, refuse(InvalidTransition, Field{"principal", p.Name}, Field{"current", "revoked"}, Field{"allowed", "register_key"})
-	case contains(admins, p.Name) && len(admins) <= a.s.threshold():
+	case slices.Contains(admins, p.Name) && len(admins) <= a.s.threshold():
 		return nil, refuse(InvalidTransition, Field{"reason", reasonLastAdmins}, Field{"principal", p.Name}, number("required", uint64(a.s.threshold())))
 	}
 	for _, id := range keys {

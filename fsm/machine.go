@@ -25,7 +25,7 @@ type Machine struct {
 // later era. The machine then begins with the genesis all the same, and trusts the files of
 // its eras.
 func New(founding *genesis.Signed) (*Machine, error) {
-	m := empty(founding)
+	m := &Machine{state: newState(founding)}
 	s, g := m.state, founding.Founding()
 	for _, n := range g.Nodes {
 		if err := s.seat(Member{Node: n, Until: NoEnd}); err != nil {
@@ -67,10 +67,7 @@ func New(founding *genesis.Signed) (*Machine, error) {
 
 // openTreasury creates the treasury's book and its accounts.
 func (s *state) openTreasury() error {
-	var houses []treasury.House
-	for _, h := range s.genesis.TreasuryHouses() {
-		houses = append(houses, treasuryHouse(h))
-	}
+	houses := mapped(s.genesis.TreasuryHouses(), treasuryHouse)
 	book, refusal := treasury.NewBook(treasuryParams(s.genesis.TreasuryRules(), s.genesis.EpochBlocks), houses)
 	if refusal != nil {
 		return refusal
@@ -87,13 +84,10 @@ var treasuryAccounts = []treasury.AccountID{
 	treasury.External(treasury.Asset), treasury.Treasury, treasury.TreasuryReserved, treasury.Leaving, treasury.Bonds,
 }
 
-// empty returns a machine without rows.
-func empty(g *genesis.Signed) *Machine { return &Machine{state: newState(g)} }
-
 // addMarket adds a market and the accounts that every market of its asset needs.
 func (s *state) addMarket(row genesis.Market) error {
-	if row.Asset != defaultAsset {
-		return fmt.Errorf("asset %s: payers and providers hold %s", row.Asset, defaultAsset)
+	if row.Asset != treasury.Asset {
+		return fmt.Errorf("asset %s: payers and providers hold %s", row.Asset, treasury.Asset)
 	}
 	accounts := []treasury.AccountID{treasury.External(row.Asset), treasury.Treasury, treasury.TreasuryHeld}
 	if refusal := s.ledger.CheckOpen(row.Asset, accounts...); refusal != nil {

@@ -21,7 +21,7 @@ func (b *RegisterMeters) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	trial := a.s.oracle.Copy()
 	for _, row := range b.Meters {
 		if row.CountsFrom > a.s.clock.now {
-			return nil, refuse(MalformedPayload, Field{"field", "counts_from"}, Field{"reason", "out_of_range"})
+			return nil, outOfRange("counts_from")
 		}
 		if refusal := a.s.checkRole(row.Payer, genesis.RolePayer); refusal != nil {
 			return nil, refusal
@@ -37,7 +37,7 @@ func (b *RegisterMeters) apply(a *apply, _ []string) ([]Field, *Refusal) {
 
 func checkMeterCount(n int) *Refusal {
 	if n == 0 || n > MaxMetersPerCommand {
-		return refuse(LimitExceeded, Field{"limit", "meters_per_command"}, number("max", MaxMetersPerCommand))
+		return limitExceeded("meters_per_command", MaxMetersPerCommand)
 	}
 	return nil
 }
@@ -89,8 +89,8 @@ func (b *SetMarket) apply(a *apply, _ []string) ([]Field, *Refusal) {
 		refusal := a.s.oracle.ScheduleMarket(OracleMarket(row), b.ActivationEpoch, a.s.epoch())
 		return facts, fromOracle(refusal)
 	}
-	if row.Asset != defaultAsset {
-		return nil, refuse(InvalidTarget, Field{"reason", "asset"}, Field{"asset", defaultAsset})
+	if row.Asset != treasury.Asset {
+		return nil, refuse(InvalidTarget, Field{"reason", "asset"}, Field{"asset", treasury.Asset})
 	}
 	if refusal := a.s.oracle.AddMarket(OracleMarket(row)); refusal != nil {
 		return nil, fromOracle(refusal)
@@ -152,10 +152,10 @@ func (b *Deposit) apply(a *apply, _ []string) ([]Field, *Refusal) {
 
 func checkReference(reference string) *Refusal {
 	if !genesis.PlainText(reference, maxReference) {
-		return refuse(MalformedPayload, Field{"field", "reference"}, Field{"reason", "out_of_range"})
+		return outOfRange("reference")
 	}
 	if _, valid := treasury.NormalizeReference(reference); !valid {
-		return refuse(MalformedPayload, Field{"field", "reference"}, Field{"reason", treasury.ReasonCharacters})
+		return malformedField("reference", treasury.ReasonCharacters)
 	}
 	return nil
 }

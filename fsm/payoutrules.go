@@ -12,7 +12,7 @@ import (
 func (b *Payout) apply(a *apply, signers []string) ([]Field, *Refusal) {
 	one := func(row PayoutRow) ([]treasury.Effect, *Refusal) {
 		if !genesis.PlainText(row.Reference, treasury.MaxReference) {
-			return nil, refuse(MalformedPayload, Field{"field", "reference"}, Field{"reason", "out_of_range"})
+			return nil, outOfRange("reference")
 		}
 		if row.IsUnrequested() && a.s.rules.number >= rules2 {
 			return a.payOutAtOnce(signers, row)
@@ -65,7 +65,7 @@ func (b *RecordPayout) apply(a *apply, signers []string) ([]Field, *Refusal) {
 	one := func(row PayoutResult) ([]treasury.Effect, *Refusal) {
 		result, known := results[row.Result]
 		if !known {
-			return nil, refuse(MalformedPayload, Field{"field", "result"}, Field{"reason", "unsupported"})
+			return nil, malformedField("result", "unsupported")
 		}
 		if row.IsLost() {
 			return a.recordLostPayout(signers, row)
@@ -111,7 +111,7 @@ func (a *apply) recordLostPayout(signers []string, row PayoutResult) ([]treasury
 	case a.s.heldUntil == 0:
 		return nil, refuse(InvalidTransition, Field{"current", "no_recovery"}, Field{"allowed", "none"})
 	case row.Result != treasury.Paid.String():
-		return nil, refuse(MalformedPayload, Field{"field", "result"}, Field{"reason", "unsupported"})
+		return nil, malformedField("result", "unsupported")
 	case checkPayee(row.Payee) != nil:
 		return nil, checkPayee(row.Payee)
 	}
@@ -156,10 +156,10 @@ func (a *apply) collectOwedPayout(id treasury.AccountID) {
 // checkList refuses a list that is too long, or that comes with the members for one payment.
 func checkList(field string, n int, one PayoutResult) *Refusal {
 	if n > MaxPayouts {
-		return refuse(LimitExceeded, Field{"limit", field}, number("max", MaxPayouts))
+		return limitExceeded(field, MaxPayouts)
 	}
 	if one != (PayoutResult{}) {
-		return refuse(MalformedPayload, Field{"field", field}, Field{"reason", "one_and_list"})
+		return malformedField(field, "one_and_list")
 	}
 	return nil
 }

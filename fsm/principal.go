@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"slices"
+
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -21,30 +23,27 @@ type Principal struct {
 	Keys uint32
 }
 
-// defaultAsset is the asset of payers' and providers' accounts.
-const defaultAsset = treasury.Asset
-
 // checkPrincipal checks that a principal may be added.
 func (s *state) checkPrincipal(name, role string) *Refusal {
 	if !oracle.ValidID(name) {
-		return refuse(MalformedPayload, Field{"field", "principal"}, Field{"reason", "malformed_id"})
+		return malformedField("principal", "malformed_id")
 	}
 	if !genesis.ValidRole(role) {
-		return refuse(MalformedPayload, Field{"field", "role"}, Field{"reason", "unsupported"})
+		return malformedField("role", "unsupported")
 	}
 	if _, known := s.principals.Get(name); known {
 		return refuse(InvalidTransition, Field{"principal", name}, Field{"current", "registered"}, Field{"allowed", "register_key"})
 	}
 	if s.principals.Len() >= MaxPrincipals {
-		return refuse(LimitExceeded, Field{"limit", "principals"}, number("max", MaxPrincipals))
+		return limitExceeded("principals", MaxPrincipals)
 	}
-	return fromTreasury(s.ledger.CheckOpen(defaultAsset, accountsOf(name, role)...))
+	return fromTreasury(s.ledger.CheckOpen(treasury.Asset, accountsOf(name, role)...))
 }
 
 // checkRole checks that a principal exists and has a role.
 func (s *state) checkRole(name, role string) *Refusal {
 	if p, known := s.principals.Get(name); !known || p.Role != role {
-		return refuse(NotFound, Field{"kind", role}, Field{"id", clip(name)})
+		return notFound(role, name)
 	}
 	return nil
 }
@@ -64,7 +63,7 @@ func accountsOf(name, role string) []treasury.AccountID {
 func (s *state) addPrincipal(name, role string) {
 	s.principals.Set(name, Principal{Name: name, Role: role})
 	for _, id := range accountsOf(name, role) {
-		s.ledger.Open(id, defaultAsset)
+		s.ledger.Open(id, treasury.Asset)
 	}
 	if role != genesis.RoleProvider {
 		return
@@ -82,26 +81,17 @@ func checkScopes(role string, scopes []string) ([]string, *Refusal) {
 		return powers, nil
 	}
 	if len(scopes) > MaxScopes {
-		return nil, refuse(LimitExceeded, Field{"limit", "scopes"}, number("max", MaxScopes))
+		return nil, limitExceeded("scopes", MaxScopes)
 	}
 	var granted []string
 	for _, scope := range scopes {
 		if scope == ScopeRead {
 			continue
 		}
-		if !contains(powers, scope) || contains(granted, scope) {
-			return nil, refuse(MalformedPayload, Field{"field", "scopes"}, Field{"reason", "unsupported"})
+		if !slices.Contains(powers, scope) || slices.Contains(granted, scope) {
+			return nil, malformedField("scopes", "unsupported")
 		}
 		granted = append(granted, scope)
 	}
 	return granted, nil
-}
-
-func contains(list []string, s string) bool {
-	for _, v := range list {
-		if v == s {
-			return true
-		}
-	}
-	return false
 }

@@ -29,7 +29,7 @@ func (b *SetProvider) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	}
 	p, known := a.s.oracle.Provider(b.Provider)
 	if !known {
-		return nil, refuse(NotFound, Field{"kind", "provider"}, Field{"id", clip(b.Provider)})
+		return nil, notFound("provider", b.Provider)
 	}
 	if p.Active == b.Active {
 		return nil, refuse(InvalidTransition, Field{"provider", p.ID},

@@ -40,17 +40,12 @@ func (b *SubmitReading) reading() oracle.SubmitReading {
 
 // attestation converts a payload to the form of package oracle.
 func (b *Attest) attestation() oracle.Attestation {
-	attestation := oracle.Attestation{Market: b.Market, Rejects: b.Rejects}
-	for _, r := range b.Ranges {
-		attestation.Ranges = append(attestation.Ranges, oracle.Range(r))
+	return oracle.Attestation{
+		Market: b.Market, Rejects: b.Rejects,
+		Ranges:     mapped(b.Ranges, func(r AttestedRange) oracle.Range { return oracle.Range(r) }),
+		Values:     mapped(b.Values, func(v ObservedValue) oracle.Value { return oracle.Value(v) }),
+		Exclusions: mapped(b.Exclusions, func(x Exclusion) oracle.Exclusion { return oracle.Exclusion(x) }),
 	}
-	for _, v := range b.Values {
-		attestation.Values = append(attestation.Values, oracle.Value(v))
-	}
-	for _, x := range b.Exclusions {
-		attestation.Exclusions = append(attestation.Exclusions, oracle.Exclusion(x))
-	}
-	return attestation
 }
 
 func (b *Attest) apply(a *apply, _ *Command, key *Key) ([]Field, *Refusal) {
@@ -92,7 +87,7 @@ func (a *apply) applyEffects(effects []oracle.Effect) {
 		case oracle.Released:
 			a.releaseSettlement(f.Settlement)
 		case oracle.DisputeAgreed:
-			a.recordAgreed(f)
+			a.receipt(KindDispute, a.disputeReceipt(f.Dispute, DisputeAgreed, f.By))
 		case oracle.DisputeEnded:
 			a.endDispute(f)
 		case oracle.Equivocated:

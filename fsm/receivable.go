@@ -43,8 +43,7 @@ func (s *state) checkOwed(account treasury.AccountID, amount Amount) *Refusal {
 	if owed.IsZero() {
 		return nil
 	}
-	a, _ := s.ledger.Account(account)
-	balance, _ := a.Balance()
+	balance := s.balance(account)
 	if balance.Cmp(amount) < 0 || balance.Sub(amount).Cmp(owed) >= 0 {
 		return nil // the treasury refuses an amount above the balance
 	}

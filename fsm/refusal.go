@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -84,13 +85,7 @@ var codeTable = []codeRow{
 }
 
 // Codes returns all codes in table order.
-func Codes() []Code {
-	codes := make([]Code, 0, len(codeTable))
-	for _, r := range codeTable {
-		codes = append(codes, r.code)
-	}
-	return codes
-}
+func Codes() []Code { return mapped(codeTable, func(r codeRow) Code { return r.code }) }
 
 func (c Code) row() (number int, r codeRow) {
 	for i, r := range codeTable {
@@ -103,12 +98,7 @@ func (c Code) row() (number int, r codeRow) {
 
 // Known reports whether the code is in the table.
 func (c Code) Known() bool {
-	for _, r := range codeTable {
-		if r.code == c {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(codeTable, func(r codeRow) bool { return r.code == c })
 }
 
 // Cause returns one sentence about the reason of the refusal.
@@ -151,6 +141,21 @@ func (r *Refusal) Field(name string) string { return fieldNamed(r.Fields, name) 
 
 func refuse(code Code, fields ...Field) *Refusal { return &Refusal{Code: code, Fields: fields} }
 
+// malformedField refuses the value of one member of a payload.
+func malformedField(field, reason string) *Refusal {
+	return refuse(MalformedPayload, Field{"field", field}, Field{"reason", reason})
+}
+
+func outOfRange(field string) *Refusal { return malformedField(field, "out_of_range") }
+
+func notFound(kind, id string) *Refusal {
+	return refuse(NotFound, Field{"kind", kind}, Field{"id", clip(id)})
+}
+
+func limitExceeded(limit string, most uint64) *Refusal {
+	return refuse(LimitExceeded, Field{"limit", limit}, number("max", most))
+}
+
 func number(name string, v uint64) Field { return Field{name, strconv.FormatUint(v, 10)} }
 
 func millis(name string, v int64) Field { return Field{name, strconv.FormatInt(v, 10)} }
@@ -166,22 +171,14 @@ func fromOracle(r *oracle.Refusal) *Refusal {
 	if r == nil {
 		return nil
 	}
-	out := &Refusal{Code: Code(r.Code)}
-	for _, f := range r.Fields {
-		out.Fields = append(out.Fields, Field{f.Name, clip(f.Value)})
-	}
-	return out
+	return &Refusal{Code(r.Code), mapped(r.Fields, func(f oracle.Field) Field { return Field{f.Name, clip(f.Value)} })}
 }
 
 func fromTreasury(r *treasury.Refusal) *Refusal {
 	if r == nil {
 		return nil
 	}
-	out := &Refusal{Code: Code(r.Code)}
-	for _, f := range r.Fields {
-		out.Fields = append(out.Fields, Field{f.Name, clip(f.Value)})
-	}
-	return out
+	return &Refusal{Code(r.Code), mapped(r.Fields, func(f treasury.Field) Field { return Field{f.Name, clip(f.Value)} })}
 }
 
 // clip shortens a string for an outcome, at the end of a character. The string may be

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -57,19 +58,13 @@ func RefusedEntryReason(leaf []byte) string {
 	if len(leaf) != refusedLeafLen || leaf[0] != LeafUndecodable {
 		return "unknown"
 	}
-	switch leaf[1] {
-	case entryUndecodable:
-		return "it does not decode"
-	case entryTooLarge:
-		return "it is larger than allowed"
-	case entryWrongNumber:
-		return "it has the wrong number"
-	case entryBadStatements:
-		return "its clock statements are invalid"
-	case entryBadCosignatures:
-		return "its cosignatures are invalid"
-	}
-	return "unknown"
+	return cmp.Or(map[byte]string{
+		entryUndecodable:     "it does not decode",
+		entryTooLarge:        "it is larger than allowed",
+		entryWrongNumber:     "it has the wrong number",
+		entryBadStatements:   "its clock statements are invalid",
+		entryBadCosignatures: "its cosignatures are invalid",
+	}[leaf[1]], "unknown")
 }
 
 // refusedLeafLen is the length of the leaf that a refused entry leaves behind.

@@ -169,7 +169,7 @@ func (b *RaiseRules) apply(a *apply, _ []string) ([]Field, *Refusal) {
 		return nil, refuse(InvalidTransition, number("rules", uint64(b.Rules)), number("current", active), number("allowed", active+1))
 	}
 	if !validRelease(b.Release) {
-		return nil, refuse(MalformedPayload, Field{"field", "release"}, Field{"reason", "out_of_range"})
+		return nil, outOfRange("release")
 	}
 
 	r.next = Raise{b.Rules, b.Release, b.FromHeight}

@@ -32,12 +32,7 @@ func (s *state) isParty(key *Key, m oracle.Meter) bool {
 	case genesis.RolePayer:
 		return m.Payer == key.Principal
 	case genesis.RoleOracle:
-		for _, w := range s.oracle.Weights(m.Market) {
-			if w.Oracle == key.Principal {
-				return true
-			}
-		}
-		return false
+		return slices.ContainsFunc(s.oracle.Weights(m.Market), func(w oracle.Member) bool { return w.Oracle == key.Principal })
 	}
 	return key.Role == genesis.RoleAdmin
 }
@@ -51,18 +46,17 @@ type citation struct {
 }
 
 func citedReadings(f oracle.Settled) citation {
-	c := citation{required: f.Required}
-	for _, r := range f.Readings {
-		c.readings = append(c.readings, SettledReading{
-			Number: r.Number, Identity: Identity(r.Identity), Accepted: r.Accepted,
-			Excluded: r.Excluded, ExcludedBy: r.ExcludedBy, Reason: r.Reason,
-		})
+	return citation{
+		readings: mapped(f.Readings, func(r oracle.CreditedReading) SettledReading {
+			return SettledReading{
+				Number: r.Number, Identity: Identity(r.Identity), Accepted: r.Accepted,
+				Excluded: r.Excluded, ExcludedBy: r.ExcludedBy, Reason: r.Reason,
+			}
+		}),
+		oracles:  mapped(f.Oracles, func(o oracle.Member) string { return o.Oracle }),
+		weights:  mapped(f.Oracles, func(o oracle.Member) uint64 { return o.Weight }),
+		required: f.Required,
 	}
-	c.oracles, c.weights = slices.Grow(c.oracles, len(f.Oracles)), slices.Grow(c.weights, len(f.Oracles))
-	for _, o := range f.Oracles {
-		c.oracles, c.weights = append(c.oracles, o.Oracle), append(c.weights, o.Weight)
-	}
-	return c
 }
 
 // chargeSettlement moves the money of a new settlement to held accounts. If the payer
@@ -100,13 +94,7 @@ func holdLegs(set oracle.Settlement) []treasury.Leg {
 }
 
 func nonZero(legs ...treasury.Leg) []treasury.Leg {
-	kept := legs[:0]
-	for _, l := range legs {
-		if !l.Amount.IsZero() {
-			kept = append(kept, l)
-		}
-	}
-	return kept
+	return slices.DeleteFunc(legs, func(l treasury.Leg) bool { return l.Amount.IsZero() })
 }
 
 func (a *apply) settlementReceipt(set oracle.Settlement, status string, cited citation) {
@@ -130,13 +118,10 @@ func (a *apply) settlementReceipt(set oracle.Settlement, status string, cited ci
 func (a *apply) releaseSettlement(set oracle.Settlement) {
 	rest := set.Rest()
 	if !set.Rehearsal {
-		legs := nonZero(
+		a.post(nonZero(
 			treasury.Leg{From: treasury.ProviderHeld(set.Provider), To: treasury.Provider(set.Provider), Amount: rest.Net()},
 			treasury.Leg{From: treasury.TreasuryHeld, To: treasury.Treasury, Amount: rest.Fee},
-		)
-		if len(legs) > 0 {
-			a.post(legs)
-		}
+		))
 	}
 	a.receipt(KindRelease, &ReleaseReceipt{
 		ReceiptHead: a.head(KindRelease), Market: set.Market, Settlement: set.Number, Provider: set.Provider,

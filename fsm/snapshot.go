@@ -95,7 +95,7 @@ func loadSnapshot(g *genesis.Signed, r io.Reader) (*Machine, snapshotHeader, err
 	if err != nil {
 		return nil, h, err
 	}
-	m := empty(g)
+	m := &Machine{state: newState(g)}
 	digest, err := m.state.readRows(in)
 	if err != nil {
 		return nil, h, fmt.Errorf("snapshot of entry %d: %w", h.Entry, err)

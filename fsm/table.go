@@ -205,11 +205,7 @@ func (t Type) String() string {
 
 // CommandNames returns the names of all commands in table order.
 func CommandNames() []string {
-	names := make([]string, 0, len(commandTable))
-	for _, s := range commandTable {
-		names = append(names, s.name)
-	}
-	return names
+	return mapped(commandTable, func(s commandRow) string { return s.name })
 }
 
 // PayloadType returns the DSSE payload type of the command.
@@ -261,14 +257,9 @@ type CommandSpec struct {
 
 // CommandSpecs describes all commands in table order.
 func CommandSpecs() []CommandSpec {
-	all := make([]CommandSpec, 0, len(commandTable))
-	for _, s := range commandTable {
-		all = append(all, CommandSpec{
-			Name: s.name, PayloadType: s.payloadType, Scope: s.scope, Threshold: s.threshold,
-			Shape: s.codec.Shape(), New: s.empty,
-		})
-	}
-	return all
+	return mapped(commandTable, func(s commandRow) CommandSpec {
+		return CommandSpec{Name: s.name, PayloadType: s.payloadType, Scope: s.scope, Threshold: s.threshold, Shape: s.codec.Shape(), New: s.empty}
+	})
 }
 
 // ReceiptSpec describes a kind of receipt. Its tags are the same as those of a payload.
@@ -280,9 +271,5 @@ type ReceiptSpec struct {
 
 // ReceiptSpecs describes all kinds of receipts in table order.
 func ReceiptSpecs() []ReceiptSpec {
-	all := make([]ReceiptSpec, 0, len(receiptTable))
-	for _, r := range receiptTable {
-		all = append(all, ReceiptSpec{Kind: r.kind, Shape: r.codec.Shape(), New: r.empty})
-	}
-	return all
+	return mapped(receiptTable, func(r receiptRow) ReceiptSpec { return ReceiptSpec{r.kind, r.codec.Shape(), r.empty} })
 }

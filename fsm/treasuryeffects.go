@@ -66,16 +66,13 @@ func (a *apply) trackTransfers(legs []treasury.Leg) {
 }
 
 func (a *apply) stepReceipt(f treasury.DisbursementStep) *DisbursementReceipt {
-	r := &DisbursementReceipt{
+	return &DisbursementReceipt{
 		ReceiptHead: a.head(KindDisbursement), Disbursement: Identity(f.ID), Step: f.Number, Action: string(f.Action),
 		From: f.From.String(), Status: f.Status.String(), By: f.By, Proposer: f.Proposer, Title: f.Body.Title, Content: f.Content,
 		Destination: string(f.Body.Destination), Asset: treasury.Asset, Amount: f.Body.Amount,
-		TreasuryHeight: a.s.book.Height(), Due: f.Due, Ending: f.Ending, Legs: receiptLegs(f.Legs), Facts: receiptFacts(f.Facts),
+		TreasuryHeight: a.s.book.Height(), Due: f.Due, Error: string(f.Failure.Code), Ending: f.Ending, Legs: receiptLegs(f.Legs),
+		Facts: mapped(f.Facts, func(fact treasury.Field) Field { return Field(fact) }),
 	}
-	if f.Failure.Code != "" {
-		r.Error = string(f.Failure.Code)
-	}
-	return r
 }
 
 func (a *apply) movedReceipt(f treasury.WithdrawalStep) *WithdrawalReceipt {
@@ -86,25 +83,8 @@ func (a *apply) movedReceipt(f treasury.WithdrawalStep) *WithdrawalReceipt {
 	}
 }
 
-func receiptLegs(legs []treasury.Leg) (out []ReceiptLeg) {
-	for _, l := range legs {
-		out = append(out, ReceiptLeg{string(l.From), string(l.To), l.Amount})
-	}
-	return out
-}
-
-func receiptFacts(facts []treasury.Field) (out []Field) {
-	for _, f := range facts {
-		out = append(out, Field(f))
-	}
-	return out
-}
-
-// processTreasuryDue processes the treasury's due items and returns their number.
-func (a *apply) processTreasuryDue() int {
-	effects, used := a.s.book.Tick(a.s.ledger, treasuryClock(a.s), maxTreasuryItems)
-	a.recordTreasury(effects)
-	return used
+func receiptLegs(legs []treasury.Leg) []ReceiptLeg {
+	return mapped(legs, func(l treasury.Leg) ReceiptLeg { return ReceiptLeg{string(l.From), string(l.To), l.Amount} })
 }
 
 // checkTreasury checks after every Apply that the treasury's book agrees with the

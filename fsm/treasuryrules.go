@@ -16,7 +16,7 @@ func treasuryClock(s *state) treasury.Clock {
 
 func checkReason(reason string) *Refusal {
 	if !genesis.PlainText(reason, maxReason) {
-		return refuse(MalformedPayload, Field{"field", "reason"}, Field{"reason", "out_of_range"})
+		return outOfRange("reason")
 	}
 	return nil
 }
@@ -34,22 +34,19 @@ func (b *DisbursementBody) Body() (treasury.Body, *Refusal) {
 		{"payee", genesis.PlainLines(b.Payee, treasury.MaxPayee)},
 	} {
 		if !text.plain {
-			return treasury.Body{}, refuse(MalformedPayload, Field{"field", text.name}, Field{"reason", "out_of_range"})
+			return treasury.Body{}, outOfRange(text.name)
 		}
 	}
 	out := treasury.Body{
 		Title: b.Title, Summary: b.Summary, Destination: treasury.AccountID(b.Destination), Payee: b.Payee,
-		Amount: b.Amount, Memo: b.Memo, ScheduledEpoch: b.ScheduledEpoch,
+		Amount: b.Amount, Memo: b.Memo, Deps: treasuryIDs(b.Deps), ScheduledEpoch: b.ScheduledEpoch,
 		Terms: treasury.Terms{
 			Quorums: treasuryQuorums(b.Quorum), VoteEpochs: b.VoteWindowEpochs, TimelockEpochs: b.TimelockEpochs, RollbackEpochs: b.RollbackWindowEpochs,
 		},
 	}
-	for _, dep := range b.Deps {
-		out.Deps = append(out.Deps, treasury.ID(dep))
-	}
 	for _, e := range b.ExpectedReceipts {
 		if !genesis.PlainText(e.Account, maxReference) {
-			return out, refuse(MalformedPayload, Field{"field", "expected_receipts"}, Field{"reason", "out_of_range"})
+			return out, outOfRange("expected_receipts")
 		}
 		out.Expected = append(out.Expected, treasury.ExpectedReceipt(e))
 	}
@@ -66,11 +63,8 @@ func (b *DisbursementBody) Content() ([32]byte, *Refusal) {
 }
 
 // treasuryQuorums converts quorums to the form of package treasury.
-func treasuryQuorums(in []genesis.Quorum) (out []treasury.Quorum) {
-	for _, f := range in {
-		out = append(out, treasury.Quorum(f))
-	}
-	return out
+func treasuryQuorums(in []genesis.Quorum) []treasury.Quorum {
+	return mapped(in, func(q genesis.Quorum) treasury.Quorum { return treasury.Quorum(q) })
 }
 
 // treasuryParams converts the rules of a payload or genesis to the form of package
@@ -89,11 +83,7 @@ func treasuryParams(t genesis.Treasury, epochBlocks uint64) treasury.Params {
 }
 
 func treasuryHouse(h genesis.House) treasury.House {
-	out := treasury.House{Name: h.House}
-	for _, m := range h.Members {
-		out.Members = append(out.Members, treasury.Member(m))
-	}
-	return out
+	return treasury.House{Name: h.House, Members: mapped(h.Members, func(m genesis.Member) treasury.Member { return treasury.Member(m) })}
 }
 
 func (b *Propose) apply(a *apply, c *Command, key *Key) ([]Field, *Refusal) {
@@ -122,7 +112,7 @@ func (b *Cancel) apply(a *apply, _ *Command, key *Key) ([]Field, *Refusal) {
 
 func (b *Vote) apply(a *apply, _ *Command, key *Key) ([]Field, *Refusal) {
 	if b.Verdict != VerdictApprove && b.Verdict != VerdictReject {
-		return nil, refuse(MalformedPayload, Field{"field", "verdict"}, Field{"reason", "unsupported"})
+		return nil, malformedField("verdict", "unsupported")
 	}
 	return a.finishOperation(a.s.book.Vote(treasuryClock(a.s), key.Principal, b.Disbursement, b.Content, b.Verdict == VerdictApprove))
 }
@@ -194,7 +184,7 @@ func (b *SetHouse) apply(a *apply, _ []string) ([]Field, *Refusal) {
 		return p.Role
 	})
 	if !ok {
-		return nil, refuse(NotFound, Field{"kind", "voter"}, Field{"id", clip(voter)})
+		return nil, notFound("voter", voter)
 	}
 	if refusal := a.s.book.SetHouse(treasuryHouse(b.House)); refusal != nil {
 		return nil, fromTreasury(refusal)
