@@ -161,7 +161,7 @@ func (s *state) changeCount() int {
 
 // checkNewcomers checks the nodes that a change lets join, and returns their rows.
 func (s *state) checkNewcomers(c Change, newcomers []Newcomer) ([]Member, *Refusal) {
-	if s.seats()+len(newcomers) > MaxSeats {
+	if len(s.allMembers())+len(newcomers) > MaxSeats {
 		return nil, limitExceeded("seats", MaxSeats)
 	}
 	var joining []Member
@@ -191,10 +191,8 @@ func (s *state) checkNewcomers(c Change, newcomers []Newcomer) ([]Member, *Refus
 // had its name and keys, so that old signatures stay attributable. Its addresses must not be
 // those of a node that stays, and it shares nothing with a node that joins beside it.
 func (s *state) usedField(n genesis.Node, staying, beside []Member) string {
-	for m := range s.eachMember {
-		if m.Name == n.Name {
-			return "name"
-		}
+	if slices.ContainsFunc(s.allMembers(), func(m *member) bool { return m.Name == n.Name }) {
+		return "name"
 	}
 	for _, m := range slices.Concat(staying, beside) {
 		switch {
@@ -220,15 +218,9 @@ func (s *state) usedField(n genesis.Node, staying, beside []Member) string {
 
 // keyUsed reports whether a member or principal has or ever had the key, or an outside witness has it.
 func (s *state) keyUsed(raw [32]byte) bool {
-	if slices.ContainsFunc(s.witnessing.Witnesses, func(w proof.Witness) bool { return w.Key == raw }) {
-		return true
-	}
-	for m := range s.eachMember {
-		if raw == m.SealingKey {
-			return true
-		}
-	}
 	id := envelope.KeyIDOf(raw[:])
 	_, registered := s.keys.Get(string(id[:]))
-	return registered || s.isNodeKey(raw)
+	return registered || s.isNodeKey(raw) ||
+		slices.ContainsFunc(s.allMembers(), func(m *member) bool { return m.SealingKey == raw }) ||
+		slices.ContainsFunc(s.witnessing.Witnesses, func(w proof.Witness) bool { return w.Key == raw })
 }

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
@@ -172,15 +171,7 @@ func (s *state) activeCount() int {
 }
 
 // committee returns the active members in order of seat.
-func (s *state) committee() []Member {
-	var active []Member
-	for _, m := range s.members {
-		if m.Standing() == Active {
-			active = append(active, m.Member)
-		}
-	}
-	return active
-}
+func (s *state) committee() []Member { return s.committeeAfter(Change{}) }
 
 // committeeAfter returns the active members as they will be when the change is in
 // effect.
@@ -195,20 +186,16 @@ func (s *state) committeeAfter(c Change) []Member {
 }
 
 func nodesOf(members []Member) []genesis.Node {
-	nodes := make([]genesis.Node, len(members))
-	for i, m := range members {
-		nodes[i] = m.Node
-	}
-	return nodes
+	return mapped(members, func(m Member) genesis.Node { return m.Node })
+}
+
+func policyNodes(members []Member) []proof.PolicyNode {
+	return mapped(members, func(m Member) proof.PolicyNode { return m.InPolicy(m.Seat) })
 }
 
 // namesOf returns the names of seats, separated by commas.
 func (s *state) namesOf(seats []uint8) string {
-	names := make([]string, len(seats))
-	for i, seat := range seats {
-		names[i] = s.members[seat].Name
-	}
-	return strings.Join(names, ",")
+	return joinNames(mapped(seats, func(seat uint8) string { return s.members[seat].Name }))
 }
 
 // NamesOf returns the names of seats that exist, separated by commas.
@@ -222,13 +209,10 @@ func (a *apply) policyReceipt(c Change, committee []Member, faulty uint32) {
 	body := &PolicyReceipt{
 		ReceiptHead: a.head(KindPolicy), Change: c.Number, Standing: c.Standing,
 		Old: s.namesOf(c.Old), New: s.namesOf(c.New), Decided: c.Decided,
-		Previous: s.policyAt(c.Decided).Hash(), Policy: policy.Hash(), Cosigners: uint32(policy.K),
+		Previous: s.policyAt(c.Decided).Hash(), Policy: policy.Hash(), Cosigners: uint32(policy.K), Nodes: policyNodes(committee),
 	}
 	if c.Standing == proof.PolicyEffective {
 		body.Transition = &proof.Transition{Cut: c.Cut.Number, Size: c.Cut.Size, Root: c.Cut.Root}
-	}
-	for _, m := range committee {
-		body.Nodes = append(body.Nodes, m.InPolicy(m.Seat))
 	}
 	a.receipt(KindPolicy, body)
 }

@@ -134,15 +134,6 @@ func (a *apply) holdOutflows(e *genesis.SignedEra) {
 	})
 }
 
-// replayEra repeats BeginEra, given its first leaf.
-func (m *Machine) replayEra(leaf []byte) (*Result, error) {
-	e, err := genesis.ParseEraText(leaf[1:])
-	if err != nil {
-		return nil, err
-	}
-	return m.BeginEra(e)
-}
-
 // eraAt returns the founding, the members and the changes of the era that has a size.
 func (s *state) eraAt(size uint64) (*genesis.Signed, []*member, []Change) {
 	for _, p := range s.past {
@@ -153,29 +144,12 @@ func (s *state) eraAt(size uint64) (*genesis.Signed, []*member, []Change) {
 	return s.genesis, s.members, s.changes
 }
 
-// seats returns the number of seats that the cluster has used in all eras.
-func (s *state) seats() int {
-	n := len(s.members)
+// allMembers returns the members of all eras. Each has used one seat.
+func (s *state) allMembers() (all []*member) {
 	for _, p := range s.past {
-		n += len(p.members)
+		all = append(all, p.members...)
 	}
-	return n
-}
-
-// eachMember yields the members of all eras.
-func (s *state) eachMember(yield func(*member) bool) {
-	for _, p := range s.past {
-		for _, m := range p.members {
-			if !yield(m) {
-				return
-			}
-		}
-	}
-	for _, m := range s.members {
-		if !yield(m) {
-			return
-		}
-	}
+	return append(all, s.members...)
 }
 
 // EraFault is the stable name of the reason why an era cannot begin.
@@ -275,32 +249,23 @@ func (s *state) checkRecovery(e *genesis.SignedEra) error {
 	}
 	last, _ := proof.ReadCheckpoint([]byte(e.Checkpoint)) // checkLastCheckpoint has read it
 	for _, size := range []uint64{last.Size, e.Start.Size} {
-		if err := proof.CheckRecovery(s.nodesAt(size), e.RecoverySigners); err != nil {
+		_, members, _ := s.eraAt(size)
+		counting := slices.DeleteFunc(rowsOf(members), func(m Member) bool { return !m.CountsAt(size) })
+		if err := proof.CheckRecovery(policyNodes(counting), e.RecoverySigners); err != nil {
 			return &EraError{EraOtherRecovery, err}
 		}
 	}
 	return nil
 }
 
-// nodesAt returns the nodes that count at a size.
-func (s *state) nodesAt(size uint64) (nodes []proof.PolicyNode) {
-	_, members, _ := s.eraAt(size)
-	for _, m := range members {
-		if m.CountsAt(size) {
-			nodes = append(nodes, m.InPolicy(m.Seat))
-		}
-	}
-	return nodes
-}
-
 // checkEraNodes checks that all names and keys of the new nodes are new.
 func (s *state) checkEraNodes(e *genesis.SignedEra) error {
-	for m := range s.eachMember {
+	for _, m := range s.allMembers() {
 		if slices.ContainsFunc(e.Nodes, func(n genesis.Node) bool { return n.Name == m.Name }) {
 			return refuseEra(EraUsedNode, "the name %s was used by an earlier node", m.Name)
 		}
 	}
-	if seats := s.seats() + len(e.Nodes); seats > MaxSeats {
+	if seats := len(s.allMembers()) + len(e.Nodes); seats > MaxSeats {
 		return refuseEra(EraNoSeats, "with its nodes the cluster would have had %d seats, more than %d", seats, MaxSeats)
 	}
 	if s.keyUsed(e.LogKey) {

@@ -204,7 +204,7 @@ func (r eraRecord) checkChange(c Change, leaf uint64, last bool) error {
 // consistentNames checks that no two members share a name or a key.
 func (s *state) consistentNames() error {
 	seen := map[string]bool{}
-	for m := range s.eachMember {
+	for _, m := range s.allMembers() {
 		for _, mark := range []string{m.Name, string(m.NodeKey[:]), string(m.CosignerKey[:]), string(m.SealingKey[:]), string(m.RecoveryKey[:])} {
 			if seen[mark] {
 				return fmt.Errorf("member %s has the name or a key of another", m.Name)

@@ -136,11 +136,7 @@ func (v *View) MemberNamed(name string) (Member, bool) {
 func (v *View) Members() []Member { return rowsOf(v.state.members) }
 
 func rowsOf(members []*member) []Member {
-	rows := make([]Member, len(members))
-	for i, m := range members {
-		rows[i] = m.Member
-	}
-	return rows
+	return mapped(members, func(m *member) Member { return m.Member })
 }
 
 // MembersChanged reports whether the members or their changes may differ from those of an

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -74,7 +75,11 @@ const refusedLeafLen = 1 + 1 + 4 + 32
 // entry was refused. It returns an error if that cannot have happened in this state.
 func (m *Machine) ReplayLeaf(leaf []byte) (*Result, error) {
 	if len(leaf) > 0 && leaf[0] == LeafEra {
-		return m.replayEra(leaf)
+		e, err := genesis.ParseEraText(leaf[1:])
+		if err != nil {
+			return nil, err
+		}
+		return m.BeginEra(e)
 	}
 	if len(leaf) != refusedLeafLen || leaf[0] != LeafUndecodable {
 		return nil, errors.New("the leaf does not come from a refused entry")

@@ -146,8 +146,8 @@ func (b *Rollback) apply(a *apply, signers []string) ([]Field, *Refusal) {
 	return a.finishOperation(a.s.book.Rollback(a.s.ledger, treasuryClock(a.s), joinNames(signers), b.Disbursement, b.Reason))
 }
 
-// joinNames joins the names of the signers of one command.
-func joinNames(signers []string) string { return strings.Join(signers, ",") }
+// joinNames joins the names of signers or nodes for a receipt.
+func joinNames(names []string) string { return strings.Join(names, ",") }
 
 func (b *Pause) apply(a *apply, c *Command, key *Key) ([]Field, *Refusal) {
 	if refusal := checkReason(b.Reason); refusal != nil {

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm/proof"
@@ -63,7 +64,7 @@ func (v *View) Witnessing() Witnessing { return v.state.witnessing }
 
 func (b *SetWitnesses) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	outside, err := b.Outside()
-	if err != nil || !a.s.areOutside(outside.Witnesses) {
+	if err != nil || slices.ContainsFunc(outside.Witnesses, a.s.isInside) {
 		return nil, refuse(InvalidTarget, Field{"reason", reasonWitnesses})
 	}
 
@@ -71,14 +72,9 @@ func (b *SetWitnesses) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	return []Field{number("witnesses", uint64(len(outside.Witnesses))), number("required", uint64(outside.Required))}, nil
 }
 
-// areOutside reports whether no witness has the key or the name of a node.
-func (s *state) areOutside(witnesses []proof.Witness) bool {
-	for _, w := range witnesses {
-		if s.isNodeKey(w.Key) || strings.HasPrefix(w.KeyName, s.genesis.ClusterID()) {
-			return false
-		}
-	}
-	return true
+// isInside reports whether a witness has the key or the name of a node.
+func (s *state) isInside(w proof.Witness) bool {
+	return s.isNodeKey(w.Key) || strings.HasPrefix(w.KeyName, s.genesis.ClusterID())
 }
 
 func (c *coder) witnessing(w *Witnessing) {
