@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
@@ -70,10 +71,7 @@ func (r ReadingRow) before(next ReadingRow) bool {
 // reading converts the reading at a position to the form of package oracle.
 func (b *SubmitReadings) reading(position int) oracle.SubmitReading {
 	r := b.Readings[position]
-	quality := b.Quality
-	if r.Quality != nil {
-		quality = *r.Quality
-	}
+	quality := *cmp.Or(r.Quality, &b.Quality)
 	return oracle.SubmitReading{
 		Market: b.Market, Meter: r.Meter, Register: r.Register, MeasuredAt: r.MeasuredAt, IssuedAt: b.IssuedAt,
 		Quality: oracle.Quality(quality), Supersedes: (*oracle.Identity)(r.Supersedes),
@@ -101,16 +99,21 @@ func (b *SubmitReadings) apply(a *apply, c *Command, key *Key) ([]Field, *Refusa
 	if refusal := a.s.checkIssuedAt(b); refusal != nil {
 		return nil, refusal
 	}
-	var result readingsResult
+	var first []Field
+	var refused listResult
 	texts := b.texts(c)
 	if len(texts) != len(b.Readings) {
 		panic(fmt.Sprintf("fsm: command %s has %d readings and %d texts", c.id, len(b.Readings), len(texts)))
 	}
 	for i, text := range texts {
 		n, refusal := a.acceptReading(key.Principal, b.reading(i), ReadingIdentity(c.id, i, text))
-		result.add(i, NumberKey(b.Market, n), refusal)
+		if refusal != nil {
+			refused.add(i, refusal)
+		} else if first == nil {
+			first = []Field{{fieldFirst, NumberKey(b.Market, n)}}
+		}
 	}
-	return result.fields(), nil
+	return append(first, refused.fields()...), nil
 }
 
 // checkIssuedAt checks the time of signing, which all readings share. An unknown market is
@@ -132,9 +135,7 @@ func (s *state) checkSources(provider string, b *SubmitReadings) *Refusal {
 		if refusal == nil {
 			return nil
 		}
-		if first == nil {
-			first = refusal
-		}
+		first = cmp.Or(first, refusal)
 	}
 	return first
 }

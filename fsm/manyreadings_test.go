@@ -117,13 +117,13 @@ func TestReadingIdentity(t *testing.T) {
 // The journal takes no record above 64 KiB, and one that is longer would stop every node.
 // Even if every reading were refused for another reason, half of that would be enough.
 func TestLargestOutcomeOfManyReadings(t *testing.T) {
-	var result readingsResult
+	var result listResult
 	for i := range MaxReadings {
 		reason := fmt.Sprintf("%03d%s", i, strings.Repeat("x", 29))
-		result.add(i, "", refuse(SettlementConflict, Field{"reason", reason}))
+		result.add(i, refuse(SettlementConflict, Field{"reason", reason}))
 	}
-	result.first = NumberKey(strings.Repeat("m", 64), 1<<64-1)
-	o := Outcome{Type: TypeSubmitReadings, Result: result.fields(), Receipts: make([]uint64, MaxReadings)}
+	first := []Field{{fieldFirst, NumberKey(strings.Repeat("m", 64), 1<<64-1)}}
+	o := Outcome{Type: TypeSubmitReadings, Result: append(first, result.fields()...), Receipts: make([]uint64, MaxReadings)}
 	record := o.Record()
 	t.Logf("%d bytes", len(record))
 	if len(record) > 40_000 {

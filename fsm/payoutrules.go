@@ -197,9 +197,7 @@ func (a *apply) eachPayment(n int, one func(i int) ([]treasury.Effect, *Refusal)
 	for i := range n {
 		effects, refusal := one(i)
 		if refusal != nil {
-			if first == nil {
-				first = refusal
-			}
+			first = cmp.Or(first, refusal)
 			refused.add(i, refusal)
 			continue
 		}

@@ -13,18 +13,10 @@ import (
 // "<market>/<number>". The others follow without gaps.
 const fieldFirst = "first"
 
-// readingsResult collects the results of the readings of one command.
-type readingsResult struct {
-	first string
-	listResult
-}
-
 // listResult collects the refusals of a command with a list. Each kind of refusal becomes one
 // field, "<code> <reason>", and its value lists the positions, "0-3,7". So no outcome exceeds
 // 64 KiB, the longest record of the journal.
-type listResult struct {
-	refused []RefusedElements
-}
+type listResult []RefusedElements
 
 // RefusedElements are the elements of a command's list that were refused for one reason.
 type RefusedElements struct {
@@ -33,25 +25,15 @@ type RefusedElements struct {
 	Positions []int  // in the command, from 0, ascending
 }
 
-func (r *readingsResult) add(position int, key string, refusal *Refusal) {
-	if refusal == nil {
-		if r.first == "" {
-			r.first = key
-		}
-		return
-	}
-	r.listResult.add(position, refusal)
-}
-
 func (r *listResult) add(position int, refusal *Refusal) {
 	reason := reasonOf(refusal)
-	for i := range r.refused {
-		if k := &r.refused[i]; k.Code == refusal.Code && k.Reason == reason {
+	for i := range *r {
+		if k := &(*r)[i]; k.Code == refusal.Code && k.Reason == reason {
 			k.Positions = append(k.Positions, position)
 			return
 		}
 	}
-	r.refused = append(r.refused, RefusedElements{refusal.Code, reason, []int{position}})
+	*r = append(*r, RefusedElements{refusal.Code, reason, []int{position}})
 }
 
 // reasonOf returns the fact that distinguishes refusals with the same code. It is a word of
@@ -68,19 +50,10 @@ func reasonOf(r *Refusal) string {
 	return ""
 }
 
-func (r *readingsResult) fields() []Field {
-	var fields []Field
-	if r.first != "" {
-		fields = append(fields, Field{fieldFirst, r.first})
-	}
-	return append(fields, r.listResult.fields()...)
-}
-
-func (r *listResult) fields() (fields []Field) {
-	for _, k := range r.refused {
-		fields = append(fields, Field{strings.TrimSuffix(string(k.Code)+" "+k.Reason, " "), formatPositions(k.Positions)})
-	}
-	return fields
+func (r *listResult) fields() []Field {
+	return mapped(*r, func(k RefusedElements) Field {
+		return Field{strings.TrimSuffix(string(k.Code)+" "+k.Reason, " "), formatPositions(k.Positions)}
+	})
 }
 
 // formatPositions writes ascending positions as runs: "0-3,7".
