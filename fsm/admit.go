@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -37,7 +38,7 @@ func (s *state) verifySigners(c *Command) ([]*Key, *Refusal) {
 		}
 		keys[i] = key
 	}
-	if signer := c.namedSigner(); signer != nil && *signer != c.KeyIDs[0] {
+	if h := c.Header(); h != nil && h.Signer != nil && *h.Signer != c.KeyIDs[0] {
 		return nil, refuse(SignatureInvalid, Field{"key", c.KeyIDs[0].String()}, Field{"reason", "other_signer"})
 	}
 	for i := range keys {
@@ -177,10 +178,7 @@ func (s *state) checkOpen(c *Command) *Refusal {
 // check makes all checks that consume nothing. The leader runs them before it logs a
 // command.
 func (s *state) check(c *Command) *Refusal {
-	if c.refused != nil {
-		return c.refused
-	}
-	if refusal := s.checkCommandRules(c); refusal != nil {
+	if refusal := cmp.Or(c.refused, s.checkCommandRules(c)); refusal != nil {
 		return refusal
 	}
 	if c.Header() != nil {
@@ -223,16 +221,9 @@ func (s *state) checkRule(c *Command) *Refusal {
 		return refusal
 	case *Withdraw:
 		return checkPayee(b.Payee)
-	case *Dispute:
-		return checkDisputes(len(b.Disputes), b.Note)
-	case *Agree:
-		return checkDisputes(len(b.Disputes), "")
-	case *Resolve:
-		return checkDisputes(len(b.Resolutions), b.Note)
-	case *Veto:
-		return checkReason(b.Reason)
-	case *Pause:
-		return checkReason(b.Reason)
+	case *Dispute, *Agree, *Resolve, *Veto, *Pause:
+		_, refusal := checkRows(b)
+		return cmp.Or(refusal, checkTexts(b))
 	}
 	return nil
 }

@@ -1,5 +1,7 @@
 package fsm
 
+import "cmp"
+
 // An Approval is the value of one signature on a threshold command.
 type Approval struct {
 	Principal string   // that signed, if the signature counts
@@ -15,10 +17,7 @@ func (v *View) Approvals(c *Command) ([]Approval, *Refusal) {
 	case c.ThresholdHeader() == nil:
 		return nil, refuse(InvalidTransition, Field{"reason", ReasonOneSignature}, Field{"command", c.Name()})
 	}
-	if refusal := v.state.checkOpen(c); refusal != nil {
-		return nil, refusal
-	}
-	if refusal := v.state.checkRule(c); refusal != nil {
+	if refusal := cmp.Or(v.state.checkOpen(c), v.state.checkRule(c)); refusal != nil {
 		return nil, refusal
 	}
 	approvals := make([]Approval, len(c.Sigs))

@@ -64,30 +64,28 @@ func (c *Command) parse(s *commandRow, p *strict.Parser) {
 	c.pae = envelope.PAE(s.payloadType, c.Payload)
 	c.id = sha256.Sum256(c.pae)
 	c.checks = make([]sigCheck, len(c.Sigs))
-	if !s.threshold && len(c.Sigs) != 1 {
-		c.refused = malformed(fmt.Errorf("%s takes exactly one signature, not %d", s.name, len(c.Sigs)))
-		return
+	if body, err := c.decode(s, p); err != nil {
+		c.refused = malformed(err)
+	} else {
+		c.body = body
 	}
-	if len(c.Payload) > s.maxPayload {
-		c.refused = malformed(fmt.Errorf("the payload has %d bytes, and %s takes at most %d", len(c.Payload), s.name, s.maxPayload))
-		return
-	}
-	if isPadded(c.Payload) {
-		c.refused = malformed(errors.New("more than three quarters of the payload are white space: send it without indentation"))
-		return
+}
+
+func (c *Command) decode(s *commandRow, p *strict.Parser) (any, error) {
+	switch {
+	case !s.threshold && len(c.Sigs) != 1:
+		return nil, fmt.Errorf("%s takes exactly one signature, not %d", s.name, len(c.Sigs))
+	case len(c.Payload) > s.maxPayload:
+		return nil, fmt.Errorf("the payload has %d bytes, and %s takes at most %d", len(c.Payload), s.name, s.maxPayload)
+	case isPadded(c.Payload):
+		return nil, errors.New("more than three quarters of the payload are white space: send it without indentation")
 	}
 	body := s.empty()
-	if err := s.codec.DecodeWith(p, c.Payload, body); err != nil {
-		c.refused = malformed(err)
-		return
+	err := s.codec.DecodeWith(p, c.Payload, body)
+	if b, ok := body.(*SubmitReadings); ok && err == nil {
+		err = b.checkForm()
 	}
-	if b, ok := body.(*SubmitReadings); ok {
-		if err := b.checkForm(); err != nil {
-			c.refused = malformed(err)
-			return
-		}
-	}
-	c.body = body
+	return body, err
 }
 
 // isPadded reports whether more than three quarters of a long payload are white space.
@@ -129,14 +127,6 @@ func (c *Command) Malformed() *Refusal { return c.refused }
 func (c *Command) Header() *Header {
 	if p, ok := c.body.(interface{ single() *Header }); ok {
 		return p.single()
-	}
-	return nil
-}
-
-// namedSigner returns the key id that the payload names as its signer, or nil.
-func (c *Command) namedSigner() *KeyID {
-	if h := c.Header(); h != nil {
-		return (*KeyID)(h.Signer)
 	}
 	return nil
 }

@@ -47,7 +47,7 @@ func (a *apply) recordCut(cut Cut, before *View) {
 		ReceiptHead: a.head(KindCut), Cut: cut.Number, Size: cut.Size, Root: cut.Root, OutcomeChain: s.seed.mac(s.chain[:]),
 	}
 	if s.owesDigest(cut.Number) {
-		body.Digest = &CutDigest{Cut: s.digestAt.cut, Value: a.m.owedDigest()}
+		body.Digest = &CutDigest{Cut: s.digestAt.cut, Value: owedDigest(a.m.frozen, a.m.digest)}
 		s.digestAt.cut = 0
 		a.m.frozen, a.m.digest = nil, nil
 	}
@@ -61,11 +61,11 @@ func (a *apply) recordCut(cut Cut, before *View) {
 
 // owedDigest returns the digest of the frozen state. It computes the digest if nobody
 // supplied it.
-func (m *Machine) owedDigest() [32]byte {
-	if m.digest != nil {
-		return *m.digest
+func owedDigest(frozen *View, supplied *[32]byte) [32]byte {
+	if supplied != nil {
+		return *supplied
 	}
-	return m.frozen.Digest()
+	return frozen.Digest()
 }
 
 // cutNumbered finds one of the newest cuts.

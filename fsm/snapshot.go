@@ -5,8 +5,8 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
+	"errors"
 	"fmt"
-	"hash"
 	"io"
 	"strings"
 
@@ -50,26 +50,18 @@ func (v *View) WriteSnapshot(w io.Writer, digest [32]byte) error {
 		Cut: s.cutCount, Size: s.edge.Size(), Digest: digest,
 	}
 	if s.digestAt.cut != 0 {
-		owed := v.owedDigest()
-		h.Owed = &owed
+		h.Owed = new(owedDigest(v.frozen, v.digest))
 	}
 	out := bufio.NewWriterSize(w, 1<<16)
-	if _, err := out.WriteString(snapshotMagic); err != nil {
-		return err
-	}
-	if err := WriteBlock(out, strict.Encode(h)); err != nil {
-		return err
-	}
-	var failed error
-	s.image(func(row []byte) {
-		if failed == nil {
-			failed = WriteBlock(out, row)
+	_, err := out.WriteString(snapshotMagic)
+	write := func(block []byte) {
+		if err == nil {
+			err = WriteBlock(out, block)
 		}
-	})
-	if failed != nil {
-		return failed
 	}
-	if err := WriteBlock(out, nil); err != nil {
+	write(strict.Encode(h))
+	s.image(write)
+	if write(nil); err != nil {
 		return err
 	}
 	return out.Flush()
@@ -79,42 +71,31 @@ func (v *View) WriteSnapshot(w io.Writer, digest [32]byte) error {
 // computed. A snapshot that gives an error must not be used; the error states the
 // reason.
 func ReadSnapshot(g *genesis.Signed, r io.Reader) (*Machine, [32]byte, error) {
-	m, h, err := loadSnapshot(g, r)
+	in := bufio.NewReaderSize(r, 1<<16)
+	h, err := readSnapshotHeader(in, g)
 	if err != nil {
 		return nil, [32]byte{}, err
+	}
+	m := &Machine{state: newState(g), digest: h.Owed}
+	if err := m.state.load(in, h); err != nil {
+		return nil, [32]byte{}, fmt.Errorf("snapshot of entry %d: %w", h.Entry, err)
 	}
 	return m, h.Digest, nil
 }
 
-func loadSnapshot(g *genesis.Signed, r io.Reader) (*Machine, snapshotHeader, error) {
-	in := bufio.NewReaderSize(r, 1<<16)
-	if err := ReadMagic(in, snapshotMagic); err != nil {
-		return nil, snapshotHeader{}, err
+// load reads the rows of a snapshot into an empty state, and checks them against the header and each other.
+func (s *state) load(in *bufio.Reader, h snapshotHeader) error {
+	switch digest, err := s.readRows(in); {
+	case err != nil:
+		return err
+	case digest != h.Digest:
+		return fmt.Errorf("rows have digest %x, header says %x", digest, h.Digest)
+	case s.digest() != h.Digest:
+		return errors.New("rows are out of order or duplicate")
+	case h.Era != s.era() || h.Rules != s.rules.number || h.Release != s.rules.release || s.number != h.Entry || s.edge.Size() != h.Size || s.cutCount != h.Cut || (s.digestAt.cut != 0) != (h.Owed != nil):
+		return errors.New("header and rows disagree")
 	}
-	h, err := readSnapshotHeader(in, g)
-	if err != nil {
-		return nil, h, err
-	}
-	m := &Machine{state: newState(g)}
-	digest, err := m.state.readRows(in)
-	if err != nil {
-		return nil, h, fmt.Errorf("snapshot of entry %d: %w", h.Entry, err)
-	}
-	if digest != h.Digest {
-		return nil, h, fmt.Errorf("snapshot of entry %d: rows have digest %x, header says %x", h.Entry, digest, h.Digest)
-	}
-	s := m.state
-	if s.digest() != h.Digest {
-		return nil, h, fmt.Errorf("snapshot of entry %d: rows are out of order or duplicate", h.Entry)
-	}
-	if h.Era != s.era() || h.Rules != s.rules.number || h.Release != s.rules.release || s.number != h.Entry || s.edge.Size() != h.Size || s.cutCount != h.Cut || (s.digestAt.cut != 0) != (h.Owed != nil) {
-		return nil, h, fmt.Errorf("snapshot of entry %d: header and rows disagree", h.Entry)
-	}
-	if err := s.consistent(); err != nil {
-		return nil, h, fmt.Errorf("snapshot of entry %d: %w", h.Entry, err)
-	}
-	m.digest = h.Owed
-	return m, h, nil
+	return s.consistent()
 }
 
 // OtherVersionError reports a file in a format that this program does not read. Such a file
@@ -144,11 +125,14 @@ func ReadMagic(in *bufio.Reader, want string) error {
 
 func readSnapshotHeader(in *bufio.Reader, g *genesis.Signed) (snapshotHeader, error) {
 	var h snapshotHeader
-	block, err := ReadBlock(in, maxSnapshotHeader)
-	if err != nil {
-		return h, fmt.Errorf("snapshot header: %w", err)
+	if err := ReadMagic(in, snapshotMagic); err != nil {
+		return h, err
 	}
-	if err := strict.Decode(block, &h); err != nil {
+	block, err := ReadBlock(in, maxSnapshotHeader)
+	if err == nil {
+		err = strict.Decode(block, &h)
+	}
+	if err != nil {
 		return h, fmt.Errorf("snapshot header: %w", err)
 	}
 	if err := KnowsRules(h.Rules, h.Release); err != nil {
@@ -162,7 +146,7 @@ func readSnapshotHeader(in *bufio.Reader, g *genesis.Signed) (snapshotHeader, er
 
 // readRows loads rows up to the zero length and returns their digest.
 func (s *state) readRows(in *bufio.Reader) ([32]byte, error) {
-	var h hash.Hash = sha256.New()
+	h := sha256.New()
 	for {
 		row, err := ReadBlock(in, maxSnapshotRow)
 		if err != nil {

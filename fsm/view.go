@@ -202,11 +202,3 @@ func (v *View) CheckScope(c *Command) *Refusal {
 // CheckRule makes some checks of the command's own rule, so that a leader need not log
 // commands that are certain to be refused. Check must have accepted the command.
 func (v *View) CheckRule(c *Command) *Refusal { return v.state.checkRule(c) }
-
-// owedDigest returns the digest of the frozen state, for the header of a snapshot.
-func (v *View) owedDigest() [32]byte {
-	if v.digest != nil {
-		return *v.digest
-	}
-	return v.frozen.Digest()
-}
