@@ -196,10 +196,9 @@ func (s *state) delayedNamed(id Identity) (found *Delayed, ok bool) {
 
 // Delayed returns the commands that wait for the admins' delay, in order of their due heights.
 func (v *View) Delayed() (list []Delayed) {
-	v.state.delayed.Scan(func(_ string, d *Delayed) bool {
+	for _, d := range v.state.delayed.Scan {
 		list = append(list, *d)
-		return true
-	})
+	}
 	slices.SortStableFunc(list, func(a, b Delayed) int { return cmp.Compare(a.Due, b.Due) })
 	return list
 }

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -13,10 +14,7 @@ import (
 // that no history leads to. Apply can continue from an accepted state without
 // panicking.
 func (s *state) consistent() error {
-	if err := s.oracle.CheckConsistency(); err != nil {
-		return err
-	}
-	if err := s.ledger.CheckConservation(); err != nil {
+	if err := cmp.Or(s.oracle.CheckConsistency(), s.ledger.CheckConservation()); err != nil {
 		return err
 	}
 	if err := s.book.CheckConsistency(s.ledger); err != nil {
@@ -58,22 +56,18 @@ func (s *state) consistentCuts() error {
 // consistentPeople checks that every key has an owner and every principal its accounts.
 func (s *state) consistentPeople() error {
 	owned := map[string]uint32{}
-	var wrong error
-	s.keys.Scan(func(_ string, k *Key) bool {
+	for _, k := range s.keys.Scan {
 		owned[k.Principal]++
 		if p, known := s.principals.Get(k.Principal); !known || p.Role != k.Role {
-			wrong = fmt.Errorf("key %s is nobody's", k.ID)
+			return fmt.Errorf("key %s is nobody's", k.ID)
 		}
-		return wrong == nil
-	})
-	if wrong != nil {
-		return wrong
 	}
 	for _, id := range treasuryAccounts {
 		if a, open := s.ledger.Account(id); !open || a.Asset != treasury.Asset {
 			return fmt.Errorf("the treasury has no account %s", id)
 		}
 	}
+	var wrong error
 	s.principals.Scan(func(name string, p Principal) bool {
 		if p.Keys != owned[name] {
 			wrong = fmt.Errorf("principal %s had %d keys, and %d are known", name, p.Keys, owned[name])
@@ -92,10 +86,9 @@ func (s *state) consistentPeople() error {
 // money.
 func (s *state) consistentDebts() error {
 	waiting := map[receivable]bool{}
-	s.receivables.Scan(func(_ string, r receivable) bool {
+	for _, r := range s.receivables.Scan {
 		waiting[r] = true
-		return true
-	})
+	}
 	count := 0
 	var wrong error
 	s.eachSettlement(func(set oracle.Settlement) {
@@ -121,23 +114,15 @@ func (s *state) consistentDebts() error {
 }
 
 func (s *state) eachDispute(yield func(oracle.Dispute)) {
-	s.oracle.Markets(func(m oracle.Market) bool {
-		s.oracle.Disputes(m.ID, 0, func(d oracle.Dispute) bool {
-			yield(d)
-			return true
-		})
-		return true
-	})
+	for m := range s.oracle.Markets {
+		s.oracle.Disputes(m.ID, 0, func(d oracle.Dispute) bool { yield(d); return true })
+	}
 }
 
 func (s *state) eachSettlement(yield func(oracle.Settlement)) {
-	s.oracle.Markets(func(m oracle.Market) bool {
-		s.oracle.Settlements(m.ID, 0, func(set oracle.Settlement) bool {
-			yield(set)
-			return true
-		})
-		return true
-	})
+	for m := range s.oracle.Markets {
+		s.oracle.Settlements(m.ID, 0, func(set oracle.Settlement) bool { yield(set); return true })
+	}
 }
 
 // consistentHeld checks that held accounts hold exactly the amounts that wait for
@@ -185,50 +170,42 @@ func (s *state) consistentDue() error {
 		return err
 	}
 	released, settled, ending := map[receivable]bool{}, map[string]bool{}, map[receivable]bool{}
-	s.due.Scan(func(key string, item dueItem) bool {
+	for key, item := range s.due.Scan {
+		at, height := receivable{item.id, item.number}, dueHeight(key)
 		switch item.kind {
 		case dueExpire:
 			expiries--
 		case dueRelease:
-			at := receivable{item.id, item.number}
-			if set, known := s.oracle.Settlement(item.id, item.number); !known || set.Released || set.ReleaseHeight != dueHeight(key) || released[at] {
-				err = fmt.Errorf("settlement %s/%d is not to be released at height %d, or twice", item.id, item.number, dueHeight(key))
+			if set, known := s.oracle.Settlement(item.id, item.number); !known || set.Released || set.ReleaseHeight != height || released[at] {
+				return fmt.Errorf("settlement %s/%d is not to be released at height %d, or twice", item.id, item.number, height)
 			}
 			released[at] = true
 		case dueSettle:
 			m, known := s.oracle.Meter(item.id)
 			if !known {
-				err = fmt.Errorf("readings of meter %s are to be settled, which does not exist", item.id)
+				return fmt.Errorf("readings of meter %s are to be settled, which does not exist", item.id)
 			}
-			settled[item.id] = settled[item.id] || m.Span.Settles == dueHeight(key)
+			settled[item.id] = settled[item.id] || m.Span.Settles == height
 		case dueDispute:
-			d, open := s.oracle.Dispute(item.id, item.number)
-			if open && d.Ends != dueHeight(key) {
-				err = fmt.Errorf("dispute %s/%d does not end at height %d", item.id, item.number, dueHeight(key))
+			if d, open := s.oracle.Dispute(item.id, item.number); open && d.Ends != height {
+				return fmt.Errorf("dispute %s/%d does not end at height %d", item.id, item.number, height)
 			}
-			ending[receivable{item.id, item.number}] = true
+			ending[at] = true
 		case dueForget:
-			if k, known := s.keys.Get(item.id); !known || k.Until > dueHeight(key) {
-				err = fmt.Errorf("key %x is to be forgotten and does not end", item.id)
+			if k, known := s.keys.Get(item.id); !known || k.Until > height {
+				return fmt.Errorf("key %x is to be forgotten and does not end", item.id)
 			}
 		}
-		return err == nil
-	})
-	if err == nil && expiries != 0 {
-		err = fmt.Errorf("%d readings expire that are not open", -expiries)
 	}
-	if err != nil {
-		return err
+	if expiries != 0 {
+		return fmt.Errorf("%d readings expire that are not open", -expiries)
 	}
 	s.eachDispute(func(d oracle.Dispute) {
 		if !ending[receivable{d.Market, d.Number}] {
 			err = fmt.Errorf("dispute %s/%d never ends", d.Market, d.Number)
 		}
 	})
-	if err != nil {
-		return err
-	}
-	return s.allScheduled(settled, released)
+	return cmp.Or(err, s.allScheduled(settled, released))
 }
 
 // allScheduled checks that all credited readings will be settled, and all held settlements

@@ -59,9 +59,8 @@ func (v *View) Losses(provider string) Losses {
 
 // AllLosses returns what disputes have cost all providers together.
 func (v *View) AllLosses() (sum Losses) {
-	v.state.losses.Scan(func(_ string, lost Losses) bool {
+	for _, lost := range v.state.losses.Scan {
 		sum.Refunded, sum.Fined, sum.Owed = sum.Refunded.Add(lost.Refunded), sum.Fined.Add(lost.Fined), sum.Owed.Add(lost.Owed)
-		return true
-	})
+	}
 	return sum
 }
