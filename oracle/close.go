@@ -34,10 +34,7 @@ func (k *closing) finish() []Effect {
 // units the votes left open. It does nothing if the reading is closed, or has its quorum and
 // waits for an earlier one.
 func (s *State) Expire(c Clock, market string, number uint64) []Effect {
-	b := s.book(market)
-	if b == nil {
-		return nil
-	}
+	b := s.bookOrEmpty(market)
 	row, ok := b.live.Get(number)
 	if !ok {
 		return nil

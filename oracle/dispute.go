@@ -230,27 +230,11 @@ func (s *State) Dispute(market string, number uint64) (Dispute, bool) {
 
 // Disputes yields the open disputes of a market with numbers above after.
 func (s *State) Disputes(market string, after uint64, yield func(Dispute) bool) {
-	b := s.book(market)
-	if b == nil {
-		return
-	}
-	b.disputes.Ascend(after, func(n uint64, d *Dispute) bool { return n == after || yield(*d) })
+	s.bookOrEmpty(market).disputes.Ascend(after, func(n uint64, d *Dispute) bool { return n == after || yield(*d) })
 }
 
 // CountDisputes returns the number of open disputes of a market.
-func (s *State) CountDisputes(market string) int {
-	b := s.book(market)
-	if b == nil {
-		return 0
-	}
-	return b.disputes.Len()
-}
+func (s *State) CountDisputes(market string) int { return s.bookOrEmpty(market).disputes.Len() }
 
 // LastDispute returns the newest number of a dispute in a market.
-func (s *State) LastDispute(market string) uint64 {
-	b := s.book(market)
-	if b == nil {
-		return 0
-	}
-	return b.lastDispute
-}
+func (s *State) LastDispute(market string) uint64 { return s.bookOrEmpty(market).lastDispute }

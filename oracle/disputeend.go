@@ -98,10 +98,7 @@ func (s *State) EndDispute(c Clock, market string, number uint64) []Effect {
 }
 
 func (s *State) openDispute(market string, number uint64) (*book, *Dispute) {
-	b := s.book(market)
-	if b == nil {
-		return nil, nil
-	}
+	b := s.bookOrEmpty(market)
 	d, _ := b.disputes.Get(number)
 	return b, d
 }

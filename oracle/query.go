@@ -25,11 +25,7 @@ func (s *State) CountMarkets() int { return len(s.books) }
 
 // Scheduled yields a market's rows for later epochs.
 func (s *State) Scheduled(market string, yield func(epoch uint64, m Market) bool) {
-	b := s.book(market)
-	if b == nil {
-		return
-	}
-	for _, next := range b.scheduled {
+	for _, next := range s.bookOrEmpty(market).scheduled {
 		if !yield(next.epoch, next.row) {
 			return
 		}
@@ -77,11 +73,7 @@ func (s *State) CountMeters() int { return s.meters.Len() }
 
 // Reading returns a live reading.
 func (s *State) Reading(market string, number uint64) (Reading, bool) {
-	b := s.book(market)
-	if b == nil {
-		return Reading{}, false
-	}
-	row, ok := b.live.Get(number)
+	row, ok := s.bookOrEmpty(market).live.Get(number)
 	if !ok {
 		return Reading{}, false
 	}
@@ -90,11 +82,7 @@ func (s *State) Reading(market string, number uint64) (Reading, bool) {
 
 // LiveReadings yields the live readings of a market with numbers above after.
 func (s *State) LiveReadings(market string, after uint64, yield func(Reading) bool) {
-	b := s.book(market)
-	if b == nil {
-		return
-	}
-	b.live.Ascend(after, func(n uint64, row liveRow) bool {
+	s.bookOrEmpty(market).live.Ascend(after, func(n uint64, row liveRow) bool {
 		return n == after || yield(row.reading())
 	})
 }
@@ -123,22 +111,10 @@ func (s *State) NewestReadingOfMeter(meter string) (newest Reading, ok bool) {
 }
 
 // LastNumber returns the newest reading number of a market.
-func (s *State) LastNumber(market string) uint64 {
-	b := s.book(market)
-	if b == nil {
-		return 0
-	}
-	return b.lastNumber
-}
+func (s *State) LastNumber(market string) uint64 { return s.bookOrEmpty(market).lastNumber }
 
 // LastSettlement returns the newest settlement number of a market.
-func (s *State) LastSettlement(market string) uint64 {
-	b := s.book(market)
-	if b == nil {
-		return 0
-	}
-	return b.lastSettlement
-}
+func (s *State) LastSettlement(market string) uint64 { return s.bookOrEmpty(market).lastSettlement }
 
 // Identity returns the identity of a reading number, as long as ranges may include
 // that number.
@@ -156,11 +132,7 @@ func (s *State) Identity(market string, number uint64) (Identity, bool) {
 
 // CreditedReading returns a credited reading that waits for its settlement, and its meter.
 func (s *State) CreditedReading(market string, number uint64) (r CreditedReading, m Meter, ok bool) {
-	b := s.book(market)
-	if b == nil {
-		return r, m, false
-	}
-	spec, ok := b.credited.Get(number)
+	spec, ok := s.bookOrEmpty(market).credited.Get(number)
 	if !ok {
 		return r, m, false
 	}
@@ -181,11 +153,7 @@ func (s *State) Owed(payer string) Amount {
 
 // Settlement returns a settlement that is not released yet.
 func (s *State) Settlement(market string, number uint64) (Settlement, bool) {
-	b := s.book(market)
-	if b == nil {
-		return Settlement{}, false
-	}
-	set, ok := b.settlements.Get(number)
+	set, ok := s.bookOrEmpty(market).settlements.Get(number)
 	if !ok {
 		return Settlement{}, false
 	}
@@ -203,40 +171,26 @@ func (s *State) CountOpen() (readings, settlements int) {
 
 // CountOpenIn is like CountOpen, for one market.
 func (s *State) CountOpenIn(market string) (readings, settlements int) {
-	b := s.book(market)
-	if b == nil {
-		return 0, 0
-	}
+	b := s.bookOrEmpty(market)
 	return b.live.Len(), b.settlements.Len()
 }
 
 // Settlements yields a market's settlements that are not released, with numbers
 // above after.
 func (s *State) Settlements(market string, after uint64, yield func(Settlement) bool) {
-	b := s.book(market)
-	if b == nil {
-		return
-	}
-	b.settlements.Ascend(after, func(n uint64, set *Settlement) bool {
+	s.bookOrEmpty(market).settlements.Ascend(after, func(n uint64, set *Settlement) bool {
 		return n == after || yield(*set)
 	})
 }
 
 // Weights returns the oracles of a market for its next electorate, in order of id.
 func (s *State) Weights(market string) []Member {
-	b := s.book(market)
-	if b == nil {
-		return nil
-	}
-	return append([]Member(nil), b.weights...)
+	return append([]Member(nil), s.bookOrEmpty(market).weights...)
 }
 
 // Electorate returns a kept electorate. Number 0 means the newest.
 func (s *State) Electorate(market string, number uint64) (Electorate, bool) {
-	b := s.book(market)
-	if b == nil {
-		return Electorate{}, false
-	}
+	b := s.bookOrEmpty(market)
 	if number == 0 {
 		number = b.newest
 	}
@@ -252,11 +206,7 @@ func (s *State) Electorate(market string, number uint64) (Electorate, bool) {
 // Tally returns the weights of a live reading: accepting, rejecting, in all, and
 // required. All are zero if the electorate is not kept.
 func (s *State) Tally(r Reading) (accept, reject, total, required uint64) {
-	b := s.book(r.Market)
-	if b == nil {
-		return 0, 0, 0, 0
-	}
-	row, ok := b.electorates.Get(r.Electorate)
+	row, ok := s.bookOrEmpty(r.Market).electorates.Get(r.Electorate)
 	if !ok {
 		return 0, 0, 0, 0
 	}

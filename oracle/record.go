@@ -139,11 +139,7 @@ func (b *book) reviewRecord(oracle string) {
 
 // OracleRecord returns the record of an oracle in a market.
 func (s *State) OracleRecord(market, oracle string) (OracleRecord, bool) {
-	b := s.book(market)
-	if b == nil {
-		return OracleRecord{}, false
-	}
-	return b.records.Get(oracle)
+	return s.bookOrEmpty(market).records.Get(oracle)
 }
 
 // highestVoted returns the number above which a vote of the oracle can be late.

@@ -50,10 +50,7 @@ func (s *State) ScheduleMarket(m Market, activationEpoch, epoch uint64) *Refusal
 }
 
 // HasCredited reports whether a market has credited a reading. Until then its row can be replaced from the beginning.
-func (s *State) HasCredited(market string) bool {
-	b := s.book(market)
-	return b != nil && b.hasCredited()
-}
+func (s *State) HasCredited(market string) bool { return s.bookOrEmpty(market).hasCredited() }
 
 func (b *book) hasCredited() bool { return b.lastSettlement > 0 || b.credited.Len() > 0 }
 

@@ -86,10 +86,7 @@ func (b *book) releaseHeight(c Clock, set *Settlement) uint64 {
 // StartDisputeWindow starts the dispute window of a settlement. The caller calls it
 // once the amounts are held. It does nothing if the window has started already.
 func (s *State) StartDisputeWindow(market string, settlement uint64, c Clock) []Effect {
-	b := s.book(market)
-	if b == nil {
-		return nil
-	}
+	b := s.bookOrEmpty(market)
 	set, ok := b.settlements.Get(settlement)
 	if !ok || set.ReleaseHeight != 0 {
 		return nil
@@ -125,10 +122,7 @@ func (s *State) ReleaseDue(c Clock, market string, settlement uint64) []Effect {
 // Release ends the dispute window of a settlement. The settlement is dropped, unless a part of
 // it is still disputed. It does nothing if the settlement was released before.
 func (s *State) Release(market string, settlement uint64) []Effect {
-	b := s.book(market)
-	if b == nil {
-		return nil
-	}
+	b := s.bookOrEmpty(market)
 	set, ok := b.settlements.Get(settlement)
 	if !ok || set.Released {
 		return nil
