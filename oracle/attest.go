@@ -52,7 +52,8 @@ func (s *State) Attest(c Clock, oracle string, a Attestation) (AttestResult, []E
 
 	// All checks are done; the state changes from here on.
 	v := voting{closing: closing{s: s, b: b, c: c}, oracle: oracle, rejects: a.Rejects, values: a.Values, exclusions: a.Exclusions}
-	v.own.highest = b.highestVoted(oracle)
+	record, _ := b.records.Get(oracle)
+	v.own.highest = record.Highest
 	for _, r := range a.Ranges {
 		for n := r.From; n <= r.To; n++ {
 			v.count(n)

@@ -1,6 +1,9 @@
 package oracle
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // MaxCascade bounds how many waiting readings one call closes in addition to those
 // that its votes decide. A DueClose makes the caller continue with CloseMeter.
@@ -14,7 +17,7 @@ type closing struct {
 	c         Clock
 	effects   []Effect
 	cascaded  int
-	postponed []string // meters that still have an accepted reading at the head
+	postponed []string // meters that still have an accepted reading at the head, which a later call must close
 	events    []providerEvents
 	votes     voteCounts
 }
@@ -91,7 +94,9 @@ func (k *closing) advance(meter string) {
 			return
 		}
 		if k.cascaded == MaxCascade {
-			k.postpone(meter)
+			if !slices.Contains(k.postponed, meter) {
+				k.postponed = append(k.postponed, meter)
+			}
 			return
 		}
 		if !k.closeAccepted(row) {
@@ -99,16 +104,6 @@ func (k *closing) advance(meter string) {
 		}
 		k.cascaded++
 	}
-}
-
-// postpone records a meter whose remaining readings a later call must close.
-func (k *closing) postpone(meter string) {
-	for _, m := range k.postponed {
-		if m == meter {
-			return
-		}
-	}
-	k.postponed = append(k.postponed, meter)
 }
 
 // closeUncredited closes a reading that credits nothing and leaves the base as it

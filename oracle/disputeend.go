@@ -1,5 +1,7 @@
 package oracle
 
+import "cmp"
+
 // The ways in which a dispute ends. The set is closed.
 const (
 	ByAgreement = "agreement" // provider and payer agree with the opener
@@ -71,9 +73,7 @@ func (s *State) CheckVerdict(market string, v Verdict) *Refusal {
 func (s *State) Resolve(c Clock, market string, v Verdict) []Effect {
 	b, d := s.openDispute(market, v.Number)
 	decided := *d
-	if v.Reason != "" {
-		decided.Reason = v.Reason
-	}
+	decided.Reason = cmp.Or(v.Reason, d.Reason)
 	k := closing{s: s, b: b, c: c}
 	k.endDispute(&decided, v, ByDecision)
 	return k.finish()

@@ -9,12 +9,13 @@ import (
 
 const hourMs = 3_600_000
 
+// toleratedTenths is the share of its capacity that a meter may register: 1.2.
+const toleratedTenths = 12
+
 // rejection returns the reason why an accepted reading credits nothing, or "" if the reading
 // stands. The row is the first of its meter, so the base is final; to is the next one.
 func rejection(m Market, meter meterRow, row liveRow, to point, e *Electorate) Reason {
-	elapsed := min(to.measuredAt-meter.base.measuredAt, m.MaxGapMs)
-	growth := to.counted() - meter.base.counted()
-	if overCapacity(growth-min(growth, meter.refund.units), meter.spec.capacity, elapsed) {
+	if meter.exceedsCapacity(to, m.MaxGapMs, toleratedTenths) {
 		return OverCapacity
 	}
 	median := medianObserved(row, e)
@@ -44,16 +45,14 @@ func baselineRejection(m Market, meter *meterSpec, row liveRow, e *Electorate) R
 	return ""
 }
 
-// overCapacity reports whether delta > 1.2 x capacity per hour x elapsed.
-func overCapacity(delta, capacity uint64, elapsedMs int64) bool {
-	return exceeds(delta, capacity, elapsedMs, 12)
-}
-
-// exceeds reports whether delta > tenths / 10 x capacity per hour x elapsed. Both
-// sides are multiplied by ten and by an hour, so that all factors are integers.
-func exceeds(delta, capacity uint64, elapsedMs int64, tenths uint64) bool {
-	credited := uint128.From64(delta).Mul64(hourMs * 10)
-	possible := uint128.From64(capacity).Mul64(uint64(elapsedMs)).Mul64(tenths)
+// exceedsCapacity reports whether the growth from the base to a point, without refunded units, is above
+// tenths / 10 x capacity per hour x elapsed. Both sides are multiplied by ten and by an hour, so that all
+// factors are integers.
+func (m *meterRow) exceedsCapacity(to point, maxGapMs int64, tenths uint64) bool {
+	elapsedMs := min(to.measuredAt-m.base.measuredAt, maxGapMs)
+	growth := to.counted() - m.base.counted()
+	credited := uint128.From64(growth - min(growth, m.refund.units)).Mul64(hourMs * 10)
+	possible := uint128.From64(m.spec.capacity).Mul64(uint64(elapsedMs)).Mul64(tenths)
 	return credited.Cmp(possible) > 0
 }
 
@@ -64,12 +63,7 @@ func deviates(m Market, claim, median uint64, quantity uint128.Uint128, scale ui
 	return distance.Cmp(quantity.Mul64(uint64(m.DeviationPpm))) > 0
 }
 
-func absDiff(a, b uint64) uint64 {
-	if a < b {
-		return b - a
-	}
-	return a - b
-}
+func absDiff(a, b uint64) uint64 { return max(a, b) - min(a, b) }
 
 // weighed is a register with the weight of the oracles that observed it.
 type weighed struct{ register, weight uint64 }

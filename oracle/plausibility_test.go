@@ -22,7 +22,8 @@ func TestOverCapacity(t *testing.T) {
 			delta = edge.Uint64() + rapid.Uint64Range(0, 1).Draw(t, "above")
 		}
 		want := new(big.Rat).SetInt(wide(delta)).Cmp(most) > 0
-		if got := overCapacity(delta, capacity, elapsed); got != want {
+		meter := meterRow{spec: &meterSpec{capacity: capacity}}
+		if got := meter.exceedsCapacity(point{register: delta, measuredAt: elapsed}, elapsed, toleratedTenths); got != want {
 			t.Fatalf("%d of at most %v: %v", delta, most.FloatString(3), got)
 		}
 	})

@@ -1,5 +1,7 @@
 package oracle
 
+import "cmp"
+
 // The queries below change nothing. Their results share no data with the state.
 
 // Market returns the valid row of a market.
@@ -191,10 +193,7 @@ func (s *State) Weights(market string) []Member {
 // Electorate returns a kept electorate. Number 0 means the newest.
 func (s *State) Electorate(market string, number uint64) (Electorate, bool) {
 	b := s.bookOrEmpty(market)
-	if number == 0 {
-		number = b.newest
-	}
-	row, ok := b.electorates.Get(number)
+	row, ok := b.electorates.Get(cmp.Or(number, b.newest))
 	if !ok {
 		return Electorate{}, false
 	}

@@ -122,17 +122,23 @@ func (r liveRow) reading() Reading {
 	return out
 }
 
-// observed returns the register that a member observed, if its vote had one.
-func (r liveRow) observed(member int) (uint64, bool) {
+// verdictOf returns the vote of a member that has voted, without the reason of an exclusion.
+func (r liveRow) verdictOf(member int) verdict {
+	out := verdict{accept: r.accept&(1<<member) != 0}
 	if r.details == nil {
-		return 0, false
+		return out
 	}
 	for _, v := range r.details.values {
 		if int(v.Member) == member {
-			return v.Register, true
+			out.observed, out.register = true, v.Register
 		}
 	}
-	return 0, false
+	for _, x := range r.details.exclusions {
+		if int(x.Member) == member {
+			out.excludes, out.exclusion.Total = true, x.Total
+		}
+	}
+	return out
 }
 
 // observers is the mask of the members that observed the register themselves.
@@ -143,19 +149,6 @@ func (r liveRow) observers() (mask uint64) {
 		}
 	}
 	return mask
-}
-
-// exclusion returns the excluded total that a member stated, if its vote had one.
-func (r liveRow) exclusion(member int) (uint64, bool) {
-	if r.details == nil {
-		return 0, false
-	}
-	for _, x := range r.details.exclusions {
-		if int(x.Member) == member {
-			return x.Total, true
-		}
-	}
-	return 0, false
 }
 
 // tallied reports whether no further vote counts: the reading has its quorum, and no oracle

@@ -141,9 +141,3 @@ func (b *book) reviewRecord(oracle string) {
 func (s *State) OracleRecord(market, oracle string) (OracleRecord, bool) {
 	return s.bookOrEmpty(market).records.Get(oracle)
 }
-
-// highestVoted returns the number above which a vote of the oracle can be late.
-func (b *book) highestVoted(oracle string) uint64 {
-	record, _ := b.records.Get(oracle)
-	return record.Highest
-}

@@ -163,9 +163,7 @@ func (k *closing) countCredited(meter *meterRow, row liveRow, to point) {
 	events.Delivery.Failures += meter.missed(to.measuredAt) * eventUnit
 	events.Meter.count(to.excluded <= meter.base.own(to.register))
 	events.Latency.count(row.sub.acceptedAt-to.measuredAt <= 2*meter.spec.intervalMs)
-	elapsed := min(to.measuredAt-meter.base.measuredAt, k.b.row.MaxGapMs)
-	growth := to.counted() - meter.base.counted()
-	events.Capacity.count(!exceeds(growth-min(growth, meter.refund.units), meter.spec.capacity, elapsed, 10))
+	events.Capacity.count(!meter.exceedsCapacity(to, k.b.row.MaxGapMs, 10))
 }
 
 // countUncredited counts a reading that closes without credit. A missing quorum is the

@@ -1,9 +1,6 @@
 package oracle
 
-import (
-	"slices"
-	"strconv"
-)
+import "slices"
 
 // voting counts one attestation. It consumes rejects, values and exclusions from the front
 // while the numbers ascend.
@@ -39,10 +36,10 @@ func (v verdict) String() string {
 		word = "accept"
 	}
 	if v.observed {
-		word += ":" + strconv.FormatUint(v.register, 10)
+		word += ":" + u64(v.register)
 	}
 	if v.excludes {
-		word += " excluded:" + strconv.FormatUint(v.exclusion.Total, 10)
+		word += " excluded:" + u64(v.exclusion.Total)
 	}
 	return word
 }
@@ -129,14 +126,13 @@ func (v *voting) findMember(number uint64) bool {
 // contradiction is recorded once per reading and oracle, so that repeating it
 // cannot fill the journal.
 func (v *voting) repeated(row liveRow, given verdict) {
-	first := verdict{accept: row.accept&(1<<v.member) != 0}
-	first.register, first.observed = row.observed(v.member)
-	first.exclusion.Total, first.excludes = row.exclusion(v.member)
+	first := row.verdictOf(v.member)
 	if !first.contradicts(given) || row.equivocated(v.member) {
 		v.result.Repeated++
 		return
 	}
-	row.details = row.details.withEquivocation(v.member)
+	row.details = row.details.copied()
+	row.details.equivocal |= 1 << v.member
 	v.b.live.Set(row.sub.number, row)
 	v.result.Equivocations++
 	v.own.equivocations++
@@ -163,12 +159,5 @@ func (d *voteDetails) withObserved(o Observed) *voteDetails {
 func (d *voteDetails) withExclusion(x StatedExclusion) *voteDetails {
 	out := d.copied()
 	out.exclusions = append(slices.Clip(out.exclusions), x)
-	return out
-}
-
-// withEquivocation returns a copy of the details with a member's equivocation.
-func (d *voteDetails) withEquivocation(member int) *voteDetails {
-	out := d.copied()
-	out.equivocal |= 1 << member
 	return out
 }
