@@ -20,29 +20,22 @@ func (s *State) CheckConsistency() error {
 			return fmt.Errorf("market %s: %w", b.row.ID, err)
 		}
 		live += b.live.Len()
-		var wrong error
-		b.live.Scan(func(number uint64, row liveRow) bool {
+		for number, row := range b.live.Scan {
 			pending[row.sub.meter.id]++
 			if n, ok := s.moments.Get(momentKey(row.sub.meter.id, row.sub.measuredAt)); !ok || n != number {
-				wrong = fmt.Errorf("market %s: reading %d is missing in the index of times", b.row.ID, number)
+				return fmt.Errorf("market %s: reading %d is missing in the index of times", b.row.ID, number)
 			}
-			return wrong == nil
-		})
-		if wrong != nil {
-			return wrong
 		}
 	}
 	if s.moments.Len() != live {
 		return fmt.Errorf("the index of times has %d entries for %d live readings", s.moments.Len(), live)
 	}
-	var wrong error
-	s.meters.Scan(func(id string, m meterRow) bool {
+	for id, m := range s.meters.Scan {
 		if m.pending != pending[id] {
-			wrong = fmt.Errorf("meter %s counts %d pending readings and has %d", id, m.pending, pending[id])
+			return fmt.Errorf("meter %s counts %d pending readings and has %d", id, m.pending, pending[id])
 		}
-		return wrong == nil
-	})
-	return cmp.Or(wrong, s.checkUsed())
+	}
+	return s.checkUsed()
 }
 
 // spansOf counts the spans of each market by electorate.
@@ -51,41 +44,27 @@ func (s *State) spansOf() map[*book]map[uint64]uint64 {
 	for _, b := range s.books {
 		spans[b] = map[uint64]uint64{}
 	}
-	s.meters.Scan(func(_ string, m meterRow) bool {
+	for _, m := range s.meters.Scan {
 		if m.span != nil {
 			spans[s.book(m.spec.market)][m.span.electorate]++
 		}
-		return true
-	})
+	}
 	return spans
 }
 
 // checkConsistency checks one market by itself. The argument counts the spans of each
 // electorate, and becomes the count of all its users.
 func (b *book) checkConsistency(users map[uint64]uint64) error {
-	var wrong error
-	b.live.Scan(func(number uint64, row liveRow) bool {
+	for number, row := range b.live.Scan {
 		users[row.sub.electorate]++
 		if number != row.sub.number || number > b.lastNumber {
-			wrong = fmt.Errorf("reading %d is stored under number %d of %d", row.sub.number, number, b.lastNumber)
-		} else if wrong = b.checkVotes(row); wrong != nil {
-			wrong = fmt.Errorf("reading %d: %w", number, wrong)
+			return fmt.Errorf("reading %d is stored under number %d of %d", row.sub.number, number, b.lastNumber)
 		}
-		return wrong == nil
-	})
-	if wrong != nil {
-		return wrong
+		if err := b.checkVotes(row); err != nil {
+			return fmt.Errorf("reading %d: %w", number, err)
+		}
 	}
-	if err := b.checkElectorates(users); err != nil {
-		return err
-	}
-	if err := b.checkRecords(); err != nil {
-		return err
-	}
-	if err := b.checkDisputes(); err != nil {
-		return err
-	}
-	return b.identities.checkComplete(b.lastNumber)
+	return cmp.Or(b.checkElectorates(users), b.checkRecords(), b.checkDisputes(), b.identities.checkComplete(b.lastNumber))
 }
 
 // checkElectorates checks that exactly the needed electorates are kept. The
@@ -94,14 +73,12 @@ func (b *book) checkElectorates(users map[uint64]uint64) error {
 	if _, ok := b.electorates.Get(b.newest); !ok && b.newest != 0 {
 		return fmt.Errorf("the newest electorate %d is missing", b.newest)
 	}
-	var wrong error
-	b.electorates.Scan(func(number uint64, e electorateRow) bool {
+	for number, e := range b.electorates.Scan {
 		if e.users != users[number] || e.users == 0 && number != b.newest {
-			wrong = fmt.Errorf("electorate %d counts %d users and has %d", number, e.users, users[number])
+			return fmt.Errorf("electorate %d counts %d users and has %d", number, e.users, users[number])
 		}
-		return wrong == nil
-	})
-	return wrong
+	}
+	return nil
 }
 
 // checkComplete checks that every identity of the window is present. A zero value
@@ -141,7 +118,7 @@ func (b *book) checkDisputes() error {
 		reclaimed uint64
 	}
 	sums := map[uint64]sum{}
-	b.disputes.Scan(func(_ uint64, d *Dispute) bool {
+	for _, d := range b.disputes.Scan {
 		at := sums[d.Settlement]
 		at.open++
 		if d.Reason == WronglyExcluded {
@@ -150,16 +127,13 @@ func (b *book) checkDisputes() error {
 			at.disputed = Part{at.disputed.Units + d.Part.Units, at.disputed.Gross.AddWrap(d.Part.Gross), at.disputed.Fee.AddWrap(d.Part.Fee)}
 		}
 		sums[d.Settlement] = at
-		return true
-	})
-	var wrong error
-	b.settlements.Scan(func(n uint64, set *Settlement) bool {
+	}
+	for n, set := range b.settlements.Scan {
 		if at := sums[n]; at.open != set.Disputes || set.Disputed != at.disputed || at.reclaimed > set.Reclaimed {
-			wrong = fmt.Errorf("settlement %d does not agree with its %d disputes", n, at.open)
+			return fmt.Errorf("settlement %d does not agree with its %d disputes", n, at.open)
 		}
-		return wrong == nil
-	})
-	return wrong
+	}
+	return nil
 }
 
 // checkUsed checks that all agreed money and all waiting units have an agreement. It must have used at least the
