@@ -6,19 +6,14 @@ import "fmt"
 // equations and the money that is leaving. Its cost does not depend on the number
 // of rows.
 func (b *Book) CheckBalances(l *Ledger) error {
-	balance := func(id AccountID) Amount {
-		a, _ := l.Account(id)
-		v, _ := a.Balance()
-		return v
-	}
-	want, free, reserved := b.Balance(), balance(Treasury), balance(TreasuryReserved)
+	want, free, reserved := b.Balance(), l.balance(Treasury), l.balance(TreasuryReserved)
 	if free.AddWrap(reserved) != want.Current {
 		return fmt.Errorf("the treasury's accounts hold %v, but its movements add up to %v", free.AddWrap(reserved), want.Current)
 	}
 	if reserved != want.Reserved {
 		return fmt.Errorf("account %s holds %v, but the reservations add up to %v", TreasuryReserved, reserved, want.Reserved)
 	}
-	if leaving := balance(Leaving); leaving != want.Leaving {
+	if leaving := l.balance(Leaving); leaving != want.Leaving {
 		return fmt.Errorf("account %s holds %v, but the withdrawals add up to %v", Leaving, leaving, want.Leaving)
 	}
 	return nil
@@ -60,13 +55,10 @@ func (b *Book) CheckConsistency(l *Ledger) error {
 	if err := b.checkVotes(); err != nil {
 		return err
 	}
-	var wrong error
-	b.rows.Scan(func(_ uint64, d *Disbursement) bool {
-		wrong = b.checkRow(l, d)
-		return wrong == nil
-	})
-	if wrong != nil {
-		return wrong
+	for _, d := range b.rows.Scan {
+		if err := b.checkRow(l, d); err != nil {
+			return err
+		}
 	}
 	if err := b.checkRest(); err != nil {
 		return err
@@ -121,53 +113,47 @@ func (b *Book) checkRow(l *Ledger, d *Disbursement) error {
 // checkVotes counts the open votes again and compares the tallies.
 func (b *Book) checkVotes() error {
 	counted := map[ID][]Tally{}
-	var wrong error
-	b.votes.Scan(func(key string, approve bool) bool {
+	for key, approve := range b.votes.Scan {
 		if len(key) < len(ID{}) {
-			wrong = fmt.Errorf("a vote names no disbursement")
-			return false
+			return fmt.Errorf("a vote names no disbursement")
 		}
 		id := ID([]byte(key[:len(ID{})]))
 		d, known := b.Get(id)
 		if !known || d.Status != Voting {
-			wrong = fmt.Errorf("a vote names disbursement %s, which has no open vote", id)
-			return false
+			return fmt.Errorf("a vote names disbursement %s, which has no open vote", id)
 		}
 		if _, rolled := b.rolls.Get(d.roll); !rolled {
-			wrong = fmt.Errorf("disbursement %s has no roll", id)
-			return false
+			return fmt.Errorf("disbursement %s has no roll", id)
 		}
 		blank := *d
 		if blank.Tallies = counted[id]; blank.Tallies == nil {
 			blank.Tallies = uncounted(d.Tallies)
 		}
 		counted[id], _ = b.withVote(&blank, key[len(ID{}):], approve)
-		return true
-	})
-	if wrong != nil {
-		return wrong
 	}
-	b.rows.Scan(func(_ uint64, d *Disbursement) bool {
+	for _, d := range b.rows.Scan {
 		if d.Status != Voting {
-			return true
+			continue
 		}
 		r, rolled := b.rolls.Get(d.roll)
 		want := counted[d.ID]
 		if want == nil {
 			want = uncounted(d.Tallies)
 		}
+		var wrong error
 		for i, t := range d.Tallies {
 			if !rolled || t != want[i] {
-				wrong = fmt.Errorf("disbursement %s has the tally %v, which differs from the votes of house %s", d.ID, t, t.House)
-				break
+				return fmt.Errorf("disbursement %s has the tally %v, which differs from the votes of house %s", d.ID, t, t.House)
 			}
 			if h, _ := r.house(t.House); h.Total() != t.Total {
 				wrong = fmt.Errorf("disbursement %s has the weight %d for house %s, which differs from the roll", d.ID, t.Total, t.House)
 			}
 		}
-		return wrong == nil
-	})
-	return wrong
+		if wrong != nil {
+			return wrong
+		}
+	}
+	return nil
 }
 
 func uncounted(tallies []Tally) []Tally {
@@ -181,46 +167,35 @@ func uncounted(tallies []Tally) []Tally {
 // checkRest checks follow-ups, caps and references against the rows that they refer
 // to.
 func (b *Book) checkRest() error {
-	var wrong error
-	b.followUps.Scan(func(key string, e followUp) bool {
+	for key, e := range b.followUps.Scan {
 		d, known := b.Get(e.id)
 		if !known || key != statusKey(Status(key[0]), d.Sequence) || key[0] != followUpCancel && key[0] != followUpWake {
-			wrong = fmt.Errorf("a follow-up names no disbursement")
-		} else if ended := d.Status == Finalized; ended != (key[0] == followUpWake) || d.Status.Live() {
-			wrong = fmt.Errorf("a follow-up names disbursement %s, which is %s", d.ID, d.Status)
+			return fmt.Errorf("a follow-up names no disbursement")
 		}
-		return wrong == nil
-	})
+		if ended := d.Status == Finalized; ended != (key[0] == followUpWake) || d.Status.Live() {
+			return fmt.Errorf("a follow-up names disbursement %s, which is %s", d.ID, d.Status)
+		}
+	}
 	var sum Amount
-	b.spent.destinations.Scan(func(_ AccountID, used Amount) bool {
+	for _, used := range b.spent.destinations.Scan {
 		sum = sum.AddWrap(used)
-		return true
-	})
-	if wrong == nil && sum != b.spent.total {
-		wrong = fmt.Errorf("%[2]v was executed in epoch %[1]d, but %[3]v by destination", b.spent.epoch, b.spent.total, sum)
 	}
-	if wrong != nil {
-		return wrong
+	if sum != b.spent.total {
+		return fmt.Errorf("%[2]v was executed in epoch %[1]d, but %[3]v by destination", b.spent.epoch, b.spent.total, sum)
 	}
-	b.references.Scan(func(reference string, id ID) bool {
+	for reference, id := range b.references.Scan {
 		if normal, _ := NormalizeReference(reference); normal != reference {
-			wrong = fmt.Errorf("reference %q is not in its normal form", reference)
-			return false
+			return fmt.Errorf("reference %q is not in its normal form", reference)
 		}
 		if w, known := b.Withdrawal(id); !known || w.Payouts == 0 {
-			wrong = fmt.Errorf("reference %q belongs to no payout", reference)
+			return fmt.Errorf("reference %q belongs to no payout", reference)
 		}
-		return wrong == nil
-	})
-	if wrong != nil {
-		return wrong
 	}
-	b.withdrawals.Scan(func(_ string, w *Withdrawal) bool {
+	for _, w := range b.withdrawals.Scan {
 		normal, _ := NormalizeReference(w.Reference)
 		if at, used := b.references.Get(normal); w.Reference != "" && (!used || at != w.ID) {
-			wrong = fmt.Errorf("the reference of withdrawal %s belongs to another one", w.ID)
+			return fmt.Errorf("the reference of withdrawal %s belongs to another one", w.ID)
 		}
-		return wrong == nil
-	})
-	return wrong
+	}
+	return nil
 }

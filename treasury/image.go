@@ -14,12 +14,11 @@ const tagAccount = 0x01
 // equal exactly when their rows are. A row is only valid during the call of emit.
 func (l *Ledger) Image(emit func(row []byte)) {
 	var c coder
-	l.accounts.Scan(func(_ AccountID, a Account) bool {
+	for _, a := range l.accounts.Scan {
 		c.Begin(tagAccount)
 		c.account(&a)
 		emit(c.Row())
-		return true
-	})
+	}
 }
 
 // Load reads one row that Image emitted, in the same order, into a ledger that

@@ -1,6 +1,10 @@
 package treasury
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
 
 // Total is the sum over all accounts of one asset.
 type Total struct {
@@ -24,36 +28,25 @@ func (s *Sum) add(v Amount) {
 
 // Totals adds up all accounts by asset, in order of asset. It walks the whole
 // ledger: a cached sum would agree with itself and prove nothing.
-func (l *Ledger) Totals() []Total {
-	var totals []Total
-	l.accounts.Scan(func(_ AccountID, a Account) bool {
-		i := 0
-		for i < len(totals) && totals[i].Asset < a.Asset {
-			i++
+func (l *Ledger) Totals() (totals []Total) {
+	for _, a := range l.accounts.Scan {
+		i, known := slices.BinarySearchFunc(totals, a.Asset, func(t Total, asset string) int { return strings.Compare(t.Asset, asset) })
+		if !known {
+			totals = slices.Insert(totals, i, Total{Asset: a.Asset})
 		}
-		if i == len(totals) || totals[i].Asset != a.Asset {
-			totals = append(totals, Total{})
-			copy(totals[i+1:], totals[i:])
-			totals[i] = Total{Asset: a.Asset}
-		}
-		t := &totals[i]
-		t.Debits.add(a.Debits)
-		t.Credits.add(a.Credits)
-		return true
-	})
+		totals[i].Debits.add(a.Debits)
+		totals[i].Credits.add(a.Credits)
+	}
 	return totals
 }
 
 // CheckConservation walks the whole ledger. It returns the first invalid account,
 // or an asset whose debits and credits differ.
 func (l *Ledger) CheckConservation() error {
-	var wrong error
-	l.accounts.Scan(func(id AccountID, a Account) bool {
-		wrong = a.check(id)
-		return wrong == nil
-	})
-	if wrong != nil {
-		return wrong
+	for id, a := range l.accounts.Scan {
+		if err := a.check(id); err != nil {
+			return err
+		}
 	}
 	for _, t := range l.Totals() {
 		if t.Debits != t.Credits {

@@ -31,11 +31,7 @@ func (r *operation) canReserve(d *Disbursement) bool {
 }
 
 // free returns the treasury's money that is not reserved.
-func (r *operation) free() Amount {
-	a, _ := r.l.Account(Treasury)
-	free, _ := a.Balance()
-	return free
-}
+func (r *operation) free() Amount { return r.l.balance(Treasury) }
 
 // startTimelock starts the timelock of a queued disbursement once its amount is
 // reserved and every dependency is finalized.

@@ -9,12 +9,11 @@ import (
 // have been lost.
 func (b *Book) DoubtWithdrawals(c Clock, by string) []Effect {
 	var open []*Withdrawal
-	b.withdrawals.Scan(func(_ string, w *Withdrawal) bool {
+	for _, w := range b.withdrawals.Scan {
 		if w.State.Open() && w.State != Unknown {
 			open = append(open, w)
 		}
-		return true
-	})
+	}
 	r := &operation{b: b, c: c}
 	for _, w := range open {
 		next := *w
