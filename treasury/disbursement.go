@@ -1,6 +1,9 @@
 package treasury
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Status is the state of a disbursement.
 type Status uint8
@@ -35,12 +38,8 @@ func Statuses() []Status {
 
 // ParseStatus parses a status's name.
 func ParseStatus(name string) (Status, bool) {
-	for s, n := range statusNames {
-		if n == name && n != "" {
-			return Status(s), true
-		}
-	}
-	return 0, false
+	s := max(slices.Index(statusNames[:], name), 0)
+	return Status(s), s > 0
 }
 
 // Live reports whether the disbursement can still change its status.
@@ -118,13 +117,8 @@ const (
 	EndCommittee = "committee" // rolled back by the threshold
 )
 
-// checkStatus refuses a step that the status does not allow.
-func (d *Disbursement) checkStatus(statuses ...Status) *Refusal {
-	for _, s := range statuses {
-		if d.Status == s {
-			return nil
-		}
-	}
+// refuseStatus refuses a step that the status does not allow.
+func (d *Disbursement) refuseStatus() *Refusal {
 	return refuse(InvalidTransition, Field{"disbursement", d.ID.String()}, Field{"current", d.Status.String()}, Field{"allowed", d.Status.allowedNext()})
 }
 

@@ -197,11 +197,8 @@ func (r *operation) dependenciesOpened(d *Disbursement) bool {
 // where four eyes are needed. It does nothing if the disbursement is executed
 // already, so a repeated request is harmless and pays nothing.
 func (b *Book) Execute(l *Ledger, c Clock, by string, id ID) ([]Effect, *Refusal) {
-	d, refused := b.find(id)
+	d, refused := b.find(id, Timelocked, Executed)
 	if refused != nil {
-		return nil, refused
-	}
-	if refused := d.checkStatus(Timelocked, Executed); refused != nil {
 		return nil, refused
 	}
 	if d.Status == Executed {
@@ -265,11 +262,8 @@ func (r *operation) checkConfirmation(d *Disbursement, by string) (bool, *Refusa
 // treasury. The money is still there, so this cannot fail for lack of funds. It is
 // allowed during a pause.
 func (b *Book) Rollback(l *Ledger, c Clock, by string, id ID, reason string) ([]Effect, *Refusal) {
-	d, refused := b.find(id)
+	d, refused := b.find(id, Executed)
 	if refused != nil {
-		return nil, refused
-	}
-	if refused := d.checkStatus(Executed); refused != nil {
 		return nil, refused
 	}
 	if b.height >= d.Window {

@@ -50,11 +50,8 @@ func (b *Book) checkBody(c Clock, body Body) *Refusal {
 // amend it.
 func (b *Book) Amend(c Clock, by string, id ID, body Body, source uint64) ([]Effect, *Refusal) {
 	body.Terms = body.synced()
-	d, refused := b.findOwn(by, id)
+	d, refused := b.findDraft(by, id)
 	if refused != nil {
-		return nil, refused
-	}
-	if refused := d.checkStatus(Draft); refused != nil {
 		return nil, refused
 	}
 	if b.height >= d.Due {
@@ -71,23 +68,19 @@ func (b *Book) Amend(c Clock, by string, id ID, body Body, source uint64) ([]Eff
 	return r.effects, nil
 }
 
-// findOwn returns a disbursement if the principal proposed it.
-func (b *Book) findOwn(by string, id ID) (*Disbursement, *Refusal) {
-	d, refused := b.find(id)
-	if refused == nil && d.Proposer != by {
-		refused = refuse(Unauthorized, Field{"reason", ReasonNotProposer}, Field{"proposer", d.Proposer})
+// findDraft returns a draft if the principal proposed it.
+func (b *Book) findDraft(by string, id ID) (*Disbursement, *Refusal) {
+	if d, known := b.Get(id); known && d.Proposer != by {
+		return nil, refuse(Unauthorized, Field{"reason", ReasonNotProposer}, Field{"proposer", d.Proposer})
 	}
-	return d, refused
+	return b.find(id, Draft)
 }
 
 // Open starts the vote with the current weights and the current rules of the
 // bracket. If the bracket became stricter since the proposal, its terms apply.
 func (b *Book) Open(c Clock, by string, id ID) ([]Effect, *Refusal) {
-	d, refused := b.findOwn(by, id)
+	d, refused := b.findDraft(by, id)
 	if refused != nil {
-		return nil, refused
-	}
-	if refused := d.checkStatus(Draft); refused != nil {
 		return nil, refused
 	}
 	if b.Paused() {
@@ -146,11 +139,8 @@ func (b *Book) endedDependency(d *Disbursement) *Disbursement {
 
 // Cancel ends a draft at its proposer's request.
 func (b *Book) Cancel(c Clock, by string, id ID) ([]Effect, *Refusal) {
-	d, refused := b.findOwn(by, id)
+	d, refused := b.findDraft(by, id)
 	if refused != nil {
-		return nil, refused
-	}
-	if refused := d.checkStatus(Draft); refused != nil {
 		return nil, refused
 	}
 
@@ -161,11 +151,8 @@ func (b *Book) Cancel(c Clock, by string, id ID) ([]Effect, *Refusal) {
 
 // Veto cancels a disbursement that is not executed yet.
 func (b *Book) Veto(l *Ledger, c Clock, by string, id ID, reason string) ([]Effect, *Refusal) {
-	d, refused := b.find(id)
+	d, refused := b.find(id, Draft, Voting, Queued, Timelocked)
 	if refused != nil {
-		return nil, refused
-	}
-	if refused := d.checkStatus(Draft, Voting, Queued, Timelocked); refused != nil {
 		return nil, refused
 	}
 

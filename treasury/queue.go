@@ -66,11 +66,8 @@ func (b *Book) unfinalized(d *Disbursement) *ID {
 // Queue advances one disbursement without waiting for the next Tick: it counts an ended
 // vote, reserves the amount and starts the timelock. Repeating it is harmless.
 func (b *Book) Queue(l *Ledger, c Clock, id ID) ([]Effect, *Refusal) {
-	d, refused := b.find(id)
+	d, refused := b.find(id, Voting, Queued, Timelocked)
 	if refused != nil {
-		return nil, refused
-	}
-	if refused := d.checkStatus(Voting, Queued, Timelocked); refused != nil {
 		return nil, refused
 	}
 	if b.Paused() {

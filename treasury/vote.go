@@ -5,11 +5,8 @@ import "slices"
 // Vote counts a principal's one vote, which is final. It counts in every house that
 // the terms name and that had the principal as a member at the opening.
 func (b *Book) Vote(c Clock, by string, id ID, content [32]byte, approve bool) ([]Effect, *Refusal) {
-	d, refused := b.find(id)
+	d, refused := b.find(id, Voting)
 	if refused != nil {
-		return nil, refused
-	}
-	if refused := d.checkStatus(Voting); refused != nil {
 		return nil, refused
 	}
 	if content != d.Content {

@@ -124,20 +124,19 @@ func (b *Book) putWithdrawal(w *Withdrawal) {
 // Withdrawal returns a withdrawal, which the caller must not change.
 func (b *Book) Withdrawal(id ID) (*Withdrawal, bool) { return b.withdrawals.Get(string(id[:])) }
 
-func (b *Book) findWithdrawal(id ID) (*Withdrawal, *Refusal) {
+// findWithdrawal returns a withdrawal if it is in one of the states.
+func (b *Book) findWithdrawal(id ID, states ...WithdrawalState) (*Withdrawal, *Refusal) {
 	w, ok := b.Withdrawal(id)
 	if !ok {
 		return nil, notFound(KindWithdrawal, id.String())
 	}
+	if !slices.Contains(states, w.State) {
+		return nil, w.refuseState(withdrawalSteps[w.State])
+	}
 	return w, nil
 }
 
-func (w *Withdrawal) checkState(steps string, states ...WithdrawalState) *Refusal {
-	for _, s := range states {
-		if w.State == s {
-			return nil
-		}
-	}
+func (w *Withdrawal) refuseState(steps string) *Refusal {
 	return refuse(InvalidTransition, Field{"withdrawal", w.ID.String()}, Field{"current", w.State.String()}, Field{"allowed", steps})
 }
 
@@ -156,11 +155,11 @@ var withdrawalSteps = [withdrawalStates]string{
 // without anybody else, so that must leave nothing behind. The receipts stay.
 func (b *Book) Recall(l *Ledger, c Clock, by string, id ID, account AccountID) ([]Effect, *Refusal) {
 	// The answer for another owner's withdrawal is the one for an unknown id.
-	w, refused := b.findWithdrawal(id)
-	if refused != nil || w.Account != account {
+	if w, known := b.Withdrawal(id); known && w.Account != account {
 		return nil, notFound(KindWithdrawal, id.String())
 	}
-	if refused := w.checkState(withdrawalSteps[w.State], Requested, Failed); refused != nil {
+	w, refused := b.findWithdrawal(id, Requested, Failed)
+	if refused != nil {
 		return nil, refused
 	}
 	legs := []Leg{{Leaving, w.Account, w.Amount}}
@@ -184,11 +183,8 @@ func (b *Book) RecallAll(l *Ledger, c Clock, by string, ids []ID) ([]Effect, *Re
 	}
 	list, legs := make([]Withdrawal, len(ids)), make([]Leg, len(ids))
 	for i, id := range ids {
-		w, refused := b.findWithdrawal(id)
+		w, refused := b.findWithdrawal(id, Requested, Failed)
 		if refused != nil {
-			return nil, refused
-		}
-		if refused := w.checkState(withdrawalSteps[w.State], Requested, Failed); refused != nil {
 			return nil, refused
 		}
 		if list[i] = *w; w.Account.IsPayee() {
@@ -236,11 +232,8 @@ func (r *operation) recall(w *Withdrawal, by string, legs []Leg) {
 // A reference can never be used again, in whatever spelling, so nothing is paid twice
 // by mistake.
 func (b *Book) Payout(c Clock, by string, id ID, reference string) ([]Effect, *Refusal) {
-	w, refused := b.findWithdrawal(id)
+	w, refused := b.findWithdrawal(id, Requested, Failed)
 	if refused != nil {
-		return nil, refused
-	}
-	if refused := w.checkState(withdrawalSteps[w.State], Requested, Failed); refused != nil {
 		return nil, refused
 	}
 	if b.paused.all {
@@ -304,11 +297,8 @@ func (b *Book) newReference(reference string) (string, *Refusal) {
 // itself may be lost, see [Book.DoubtWithdrawals]; the reference is then the one that the
 // bank statement has.
 func (b *Book) RecordPayout(l *Ledger, c Clock, by string, id ID, reference string, result WithdrawalState) ([]Effect, *Refusal) {
-	w, refused := b.findWithdrawal(id)
+	w, refused := b.findWithdrawal(id, Sent, Unknown)
 	if refused != nil {
-		return nil, refused
-	}
-	if refused := w.checkState(withdrawalSteps[w.State], Sent, Unknown); refused != nil {
 		return nil, refused
 	}
 	stated, _ := NormalizeReference(reference)
@@ -320,7 +310,7 @@ func (b *Book) RecordPayout(l *Ledger, c Clock, by string, id ID, reference stri
 		return nil, malformed("result", ReasonUnsupported)
 	}
 	if result == w.State {
-		return nil, w.checkState("paid,failed")
+		return nil, w.refuseState("paid,failed")
 	}
 	var legs []Leg
 	if result == Paid {
