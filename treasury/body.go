@@ -1,6 +1,7 @@
 package treasury
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"unicode/utf8"
@@ -91,13 +92,7 @@ func (b Body) Validate() *Refusal {
 	if b.Amount.IsZero() || b.Amount.Cmp(maxMoney) > 0 {
 		return refuse(InvalidTarget, Field{"reason", ReasonAmount}, Field{"account", string(b.Destination)})
 	}
-	if r := b.validateDeps(); r != nil {
-		return r
-	}
-	if r := b.validateExpected(); r != nil {
-		return r
-	}
-	return b.Terms.validate("terms")
+	return cmp.Or(b.validateDeps(), b.validateExpected(), b.Terms.validate("terms"))
 }
 
 func (b Body) validateDeps() *Refusal {
@@ -120,10 +115,7 @@ func (b Body) validateExpected() *Refusal {
 	}
 	var sum Amount
 	for _, e := range b.Expected {
-		if e.Account == "" || len(e.Account) > maxExpected || !utf8.ValidString(e.Account) || e.Amount.IsZero() {
-			return malformed("expected_receipts", ReasonOutOfRange)
-		}
-		if !fits(sum, e.Amount) {
+		if e.Account == "" || len(e.Account) > maxExpected || !utf8.ValidString(e.Account) || e.Amount.IsZero() || !fits(sum, e.Amount) {
 			return malformed("expected_receipts", ReasonOutOfRange)
 		}
 		sum = sum.Add(e.Amount)

@@ -92,8 +92,6 @@ func (c *coder) flow(f *Flow) {
 	c.Tail(func() { c.Amount(&f.Debited) })
 }
 
-func EmptyBook() *Book { return emptyBook() }
-
 // Load reads one row that Image emitted, in the same order, into an empty book. It
 // returns an error if Image could not have emitted that row. CheckConsistency finds
 // contradictions between rows after the last one.

@@ -1,5 +1,7 @@
 package treasury
 
+import "slices"
+
 // checkExecutable returns the failure that prevents the execution of a timelocked
 // disbursement after its timelock, or the zero Failure.
 func (r *operation) checkExecutable(d *Disbursement) Failure {
@@ -247,10 +249,8 @@ func (r *operation) checkConfirmation(d *Disbursement, by string) (bool, *Refusa
 	if by == d.Proposer {
 		reason = ReasonProposer
 	}
-	for _, c := range d.Confirmed {
-		if c == by {
-			reason = ReasonConfirmed
-		}
+	if slices.Contains(d.Confirmed, by) {
+		reason = ReasonConfirmed
 	}
 	if reason != "" {
 		return false, refuse(Unauthorized, Field{"reason", reason}, Field{"required", "2"}, Field{"actual", u64(uint64(len(d.Confirmed)))})

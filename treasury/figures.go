@@ -1,5 +1,7 @@
 package treasury
 
+import "cmp"
+
 // keptFlows is the number of epochs with movements that the history keeps.
 const keptFlows = 4_096
 
@@ -56,9 +58,7 @@ func (b *Book) compensate(c Clock, amount Amount) {
 // History yields the epochs with movements below an epoch, the newest first. Before
 // 0 means all epochs.
 func (b *Book) History(before uint64, yield func(Flow) bool) {
-	if before == 0 {
-		before = 1<<64 - 1
-	}
+	before = cmp.Or(before, 1<<64-1)
 	b.history.Descend(before, func(epoch uint64, f Flow) bool {
 		return epoch >= before || yield(f)
 	})

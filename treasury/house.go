@@ -120,12 +120,7 @@ func (b *Book) SetHouse(h House) *Refusal {
 
 // needs reports whether a bracket demands a quorum of a house.
 func (p Params) needs(house string) bool {
-	for _, b := range p.Brackets {
-		if b.quorumOf(house) > 0 {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(p.Brackets, func(b Bracket) bool { return b.quorumOf(house) > 0 })
 }
 
 // dropRoll deletes a roll that is not the newest and has no open votes.

@@ -1,6 +1,7 @@
 package treasury
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"strings"
 	"unicode"
@@ -11,10 +12,7 @@ import (
 // the memo, or the title of a payment without one. Only its letters and digits count, without upper
 // and lower case. No rule uses it: the same invoice may be right.
 func (b Body) Invoice() [sha256.Size]byte {
-	text := plainText(b.Memo)
-	if text == "" {
-		text = plainText(b.Title)
-	}
+	text := cmp.Or(plainText(b.Memo), plainText(b.Title))
 	return sha256.Sum256([]byte(string(b.Destination) + "\n" + b.Amount.String() + "\n" + text))
 }
 

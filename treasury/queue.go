@@ -1,5 +1,7 @@
 package treasury
 
+import "slices"
+
 // reserve tries to reserve the amount of a queued disbursement. Without enough free
 // money the disbursement waits, and smaller ones may overtake it.
 func (r *operation) reserve(d *Disbursement) {
@@ -36,7 +38,7 @@ func (r *operation) free() Amount { return r.l.balance(Treasury) }
 // startTimelock starts the timelock of a queued disbursement once its amount is
 // reserved and every dependency is finalized.
 func (r *operation) startTimelock(d *Disbursement) {
-	if !d.Reserved || r.unfinalized(d) != nil {
+	if !d.Reserved || !r.dependenciesFinalized(d) {
 		return
 	}
 	b := r.b
@@ -48,19 +50,15 @@ func (r *operation) startTimelock(d *Disbursement) {
 	r.record(&next, ActTimelock, "", nil, Field{"executable", u64(next.Executable)})
 }
 
-// unfinalized returns the first dependency that is not finalized, or nil.
-func (r *operation) unfinalized(d *Disbursement) *ID {
+// dependenciesFinalized reports whether every dependency is finalized.
+func (r *operation) dependenciesFinalized(d *Disbursement) bool {
 	r.extraWork += len(d.Body.Deps)
-	return r.b.unfinalized(d)
+	return !slices.ContainsFunc(d.Body.Deps, r.b.unfinalized)
 }
 
-func (b *Book) unfinalized(d *Disbursement) *ID {
-	for i, id := range d.Body.Deps {
-		if dep, known := b.Get(id); !known || dep.Status != Finalized {
-			return &d.Body.Deps[i]
-		}
-	}
-	return nil
+func (b *Book) unfinalized(id ID) bool {
+	d, known := b.Get(id)
+	return !known || d.Status != Finalized
 }
 
 // Queue advances one disbursement without waiting for the next Tick: it counts an ended

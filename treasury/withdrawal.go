@@ -98,26 +98,20 @@ func (r *operation) recordWithdrawal(w *Withdrawal, action Action, by string, le
 
 // putWithdrawal stores a withdrawal and updates the indexes.
 func (b *Book) putWithdrawal(w *Withdrawal) {
-	key := string(w.ID[:])
-	old, known := b.withdrawals.Get(key)
-	b.withdrawals.Set(key, w)
+	old, known := b.withdrawals.Set(string(w.ID[:]), w)
 	b.withdrawn = max(b.withdrawn, w.Sequence)
 	owner := string(w.Account)
 	if known {
 		owner = string(old.Account) // a recall gives a payee's withdrawal to the treasury
 	}
-	open, _ := b.openByOwner.Get(owner)
 	switch wasOpen := known && old.State.Open(); {
 	case w.State.Open() && !wasOpen:
+		open, _ := b.openByOwner.Get(owner)
 		b.openByOwner.Set(owner, open+1)
 		b.leaving = b.leaving.Add(w.Amount)
 	case !w.State.Open() && wasOpen:
 		b.leaving = b.leaving.Sub(w.Amount)
-		if open > 1 {
-			b.openByOwner.Set(owner, open-1)
-		} else {
-			b.openByOwner.Delete(owner)
-		}
+		countDown(b.openByOwner, owner)
 	}
 }
 
