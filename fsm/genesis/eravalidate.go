@@ -99,17 +99,10 @@ func (s *SignedEra) validateKeys() error {
 				return fmt.Errorf("admin %s: %w", k.Principal, err)
 			}
 		}
-		if err := k.checkProofs(s.Cluster); err != nil {
+		admin := Principal{Principal: k.Principal, Role: RoleAdmin, PublicKey: k.PublicKey, Proof: k.Proof, PaperKey: k.PaperKey}
+		if err := admin.checkProofs(s.Cluster); err != nil {
 			return fmt.Errorf("admin %s: %w", k.Principal, err)
 		}
 	}
 	return nil
-}
-
-func (k AdminKey) checkProofs(cluster [16]byte) error {
-	possession := Possession{Cluster: cluster, Principal: k.Principal, Role: RoleAdmin, Key: k.PublicKey}
-	if err := possession.Check(&k.Proof); err != nil || k.PaperKey == (PaperKey{}) {
-		return err
-	}
-	return k.PaperKey.Check(possession)
 }

@@ -75,10 +75,11 @@ func ParseNode(data []byte) (Node, error) {
 	if err != nil {
 		return n, err
 	}
-	for what, raw := range n.signers() {
-		if err := checkSigned(e, raw); err != nil {
-			return n, fmt.Errorf("node file of %s: %s key: %w", n.Name, what, err)
-		}
+	if err := checkSigned(e, n.NodeKey); err != nil {
+		return n, fmt.Errorf("node file of %s: node key: %w", n.Name, err)
+	}
+	if err := checkSigned(e, n.CosignerKey); err != nil {
+		return n, fmt.Errorf("node file of %s: cosigner key: %w", n.Name, err)
 	}
 	return n, nil
 }
@@ -150,15 +151,6 @@ func decodeNode(payload []byte) (Node, error) {
 		return n, fmt.Errorf("node file: %w", err)
 	}
 	return n, nil
-}
-
-// signers yields the two keys that must have signed, the node key first.
-func (n Node) signers() func(yield func(string, [32]byte) bool) {
-	return func(yield func(string, [32]byte) bool) {
-		if yield("node", n.NodeKey) {
-			yield("cosigner", n.CosignerKey)
-		}
-	}
 }
 
 // checkSigned checks that the envelope has a valid signature by the key.

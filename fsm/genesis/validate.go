@@ -30,11 +30,7 @@ const (
 
 // ValidRole reports whether s names a role.
 func ValidRole(s string) bool {
-	switch s {
-	case RoleAdmin, RoleOracle, RoleProvider, RolePayer, RoleAuditor:
-		return true
-	}
-	return false
+	return slices.Contains([]string{RoleAdmin, RoleOracle, RoleProvider, RolePayer, RoleAuditor}, s)
 }
 
 // DefaultFaulty returns the largest f that a committee of n tolerates: floor((n-1)/3).
@@ -204,7 +200,7 @@ func (g *Genesis) validatePrincipals() error {
 			}
 			keys[key] = true
 		}
-		if err := p.checkProofs(); err != nil {
+		if err := p.checkProofs([16]byte{}); err != nil {
 			return fmt.Errorf("principal %s: %w", p.Principal, err)
 		}
 		names[p.Principal] = true
@@ -241,8 +237,8 @@ func (g *Genesis) checkOtherIDs() error {
 	return nil
 }
 
-func (p Principal) checkProofs() error {
-	possession := Possession{Principal: p.Principal, Role: p.Role, Key: p.PublicKey}
+func (p Principal) checkProofs(cluster [16]byte) error {
+	possession := Possession{Cluster: cluster, Principal: p.Principal, Role: p.Role, Key: p.PublicKey}
 	if err := possession.Check(&p.Proof); err != nil || p.PaperKey == (PaperKey{}) {
 		return err
 	}

@@ -108,15 +108,7 @@ func Group(digits string) string {
 // Decimal writes a number of units of 10^-decimals each, such as the register of a
 // meter, in whole units: 1500250 with 3 decimals is "1,500.250".
 func Decimal(n uint64, decimals uint8) string {
-	digits := strconv.FormatUint(n, 10)
-	if decimals == 0 {
-		return Group(digits)
-	}
-	if short := int(decimals) + 1 - len(digits); short > 0 {
-		digits = strings.Repeat("0", short) + digits
-	}
-	point := len(digits) - int(decimals)
-	return Group(digits[:point]) + "." + digits[point:]
+	return Money{Decimals: decimals}.Number(strconv.FormatUint(n, 10))
 }
 
 // Percent writes parts per million without loss: 12500 is "1.25 %".

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"golang.org/x/mod/sumdb/note"
@@ -124,12 +125,7 @@ func ReadCheckpoint(signed []byte) (Checkpoint, error) {
 // count applies the policy to verified signatures.
 func (t PolicyFile) count(origin string, sigs []note.Signature) ([]string, error) {
 	has := func(name string, hash uint32) bool {
-		for _, s := range sigs {
-			if s.Name == name && s.Hash == hash {
-				return true
-			}
-		}
-		return false
+		return slices.ContainsFunc(sigs, func(s note.Signature) bool { return s.Name == name && s.Hash == hash })
 	}
 	if l, named := t.log(origin); named && !has(origin, keyHash(origin, algEd25519, l.Key)) {
 		return nil, refuse(PartSignature, "the log %q has not signed", origin)

@@ -249,10 +249,5 @@ func (c *Coder) Tail(fields func()) {
 }
 
 func allZero(bytes []byte) bool {
-	for _, b := range bytes {
-		if b != 0 {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(bytes, func(b byte) bool { return b != 0 })
 }
