@@ -414,16 +414,16 @@
 //	table, payload, command    the command table, payloads, frames and envelopes
 //	form                       the checks that need no state, made before signing
 //	entry, replay              the entry codec; entries rebuilt from their leaves
-//	admit, approval, verify    checks before a rule, the signatures so far, signatures ahead of Apply
+//	admit, verify              checks before a rule, the signatures so far, signatures ahead of Apply
 //	refusal, reason            refusal codes, with more exact sentences for some reasons
 //	clock, due, cut            replicated time, work that is due at a height, cuts and digests
 //	readingrules, receivable   effects of package oracle, and payers without money
 //	manyreadings               many readings under one signature; readingsresult has their results
 //	silence                    how many oracles of a market may be silent; no rule needs it
-//	disputerules, fines        disputes: bonds, refunds, and fines of providers; disputepayload, disputereceipt
+//	disputerules, fines        disputes: bonds, refunds, and fines of providers, with disputereceipt
 //	settlementrules            settlements: their money, receipts and releases; settlementsums checks receipts
 //	marketrules                markets, meters, oracle weights and deposits
-//	keys, keyrules, principal  keys and principals, with providerrules
+//	keys, keyrules, principal  keys, principals, and the suspension of providers
 //	adminrules, agreementrules the threshold and the delay; agreements and changes of meters
 //	members, changes           seats, and changes of the committee, with changerules
 //	witnesses                  the witnesses outside the committee

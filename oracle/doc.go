@@ -420,7 +420,7 @@
 //	electorate.go attest.go vote.go                who votes, and how a vote is counted
 //	close.go plausibility.go exclusion.go          the decision on a reading
 //	agreement.go credit.go                         agreements, and the units that a reading credits
-//	span.go settle.go settlement.go                credited readings, and the amounts owed
+//	span.go settlement.go                          credited readings, and the amounts owed
 //	dispute*.go part.go                            disputes about settlements
 //	reputation.go record.go                        how reliable providers and oracles were
 //	effect.go refusal.go query.go                  results of calls, and reads

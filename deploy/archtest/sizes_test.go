@@ -17,9 +17,9 @@ const maxFiles = 35
 // portals/formats.
 var large = map[string]int{
 	"cluster":                          81,
-	"fsm":                              63,
-	"oracle":                           35,
-	"treasury":                         34,
+	"fsm":                              60,
+	"oracle":                           34,
+	"treasury":                         33,
 	"transport":                        40,
 	"transport/api":                    37,
 	"transport/explorer":               39,
