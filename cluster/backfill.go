@@ -40,16 +40,11 @@ type backfill struct {
 func (b *backfill) run(ctx context.Context) {
 	for {
 		changed := b.replica.gapChanged.next()
-		target := b.replica.gapTarget()
-		if target == nil {
-			select {
-			case <-ctx.Done():
+		if target := b.replica.gapTarget(); target == nil {
+			if !await(ctx, changed) {
 				return
-			case <-changed:
-				continue
 			}
-		}
-		if !b.fill(ctx, target) && !pause(ctx, backfillPause) {
+		} else if !b.fill(ctx, target) && !pause(ctx, backfillPause) {
 			return
 		}
 	}

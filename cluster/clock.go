@@ -150,9 +150,7 @@ func (c *clockCollection) run() ([]fsm.ClockStatement, error) {
 			break
 		}
 		if more == nil && !c.all && len(c.statements) >= majority && c.agree() {
-			timer := time.NewTimer(extraStatementDelay)
-			defer timer.Stop()
-			more = timer.C
+			more = time.After(extraStatementDelay)
 		}
 		select {
 		case r := <-c.replies:

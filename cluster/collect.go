@@ -54,11 +54,7 @@ func (c *cosignatureCollector) run(ctx context.Context) {
 	f := c.finality
 	var wait sync.WaitGroup
 	defer wait.Wait()
-	wait.Add(1)
-	go func() {
-		defer wait.Done()
-		f.members.runPerPeer(ctx, c.push)
-	}()
+	wait.Go(func() { f.members.runPerPeer(ctx, c.push) })
 	for {
 		applied := f.cutApplied.next()
 		view := f.replica.view.Load()
@@ -69,10 +65,8 @@ func (c *cosignatureCollector) run(ctx context.Context) {
 			}
 			continue
 		}
-		select {
-		case <-ctx.Done():
+		if !await(ctx, applied) {
 			return
-		case <-applied:
 		}
 	}
 }
@@ -158,9 +152,7 @@ func (c *cosignatureCollector) collect(ctx context.Context, cut fsm.Cut) bool {
 		}
 		if len(t.agreeing) == t.policy.K && t.published == 0 {
 			c.publish(t)
-			timer := time.NewTimer(patience)
-			defer timer.Stop()
-			more = timer.C
+			more = time.After(patience)
 		}
 	}
 	return c.publish(t)

@@ -64,9 +64,7 @@ func (t *epochTotals) run(ctx context.Context) {
 			}
 			failing = false
 		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
+		if !await(ctx, changed) {
 			return
 		}
 	}

@@ -144,10 +144,8 @@ func (f *finality) awaitCosignature(ctx context.Context, size uint64) (ownCosign
 		if newest.checkpoint.Size > size {
 			return newest, nil
 		}
-		select {
-		case <-ctx.Done():
+		if !await(ctx, signed) {
 			return ownCosignature{}, ctx.Err()
-		case <-signed:
 		}
 	}
 }

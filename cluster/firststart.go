@@ -232,12 +232,10 @@ func (n *Node) decideStart(ctx context.Context, q startQuestion) (startAnswer, e
 
 // commitBarrier waits until an entry is committed and applied.
 func (l *leadership) commitBarrier(ctx context.Context) error {
-	settled := make(chan error, 1)
-	go func() { settled <- l.awaitFuture(l.raft.Barrier(0)) }()
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
-	case err := <-settled:
+	case err := <-spawn(func() error { return l.awaitFuture(l.raft.Barrier(0)) }):
 		return err
 	}
 }

@@ -19,11 +19,7 @@ func (n *Node) forward(ctx context.Context, leader string, commands []*fsm.Comma
 	answers := make([][]Answer, len(parts))
 	var wait sync.WaitGroup
 	for i, part := range parts {
-		wait.Add(1)
-		go func() {
-			defer wait.Done()
-			answers[i] = n.forwardPart(ctx, leader, part)
-		}()
+		wait.Go(func() { answers[i] = n.forwardPart(ctx, leader, part) })
 	}
 	wait.Wait()
 	all := make([]Answer, 0, len(commands))

@@ -192,12 +192,8 @@ func (n *Node) watchForwards(ctx context.Context) {
 	var last time.Time
 	for {
 		added := n.forwards.added.next()
-		if n.forwards.len() == 0 && last.IsZero() {
-			select {
-			case <-ctx.Done():
-				return
-			case <-added:
-			}
+		if n.forwards.len() == 0 && last.IsZero() && !await(ctx, added) {
+			return
 		}
 		if !pause(ctx, forwardCheckInterval) {
 			return

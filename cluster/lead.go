@@ -17,12 +17,7 @@ func (n *Node) runRaft(ctx context.Context, run *raftRun) {
 			defer close(ended)
 			n.leadWhenElected(leading, run)
 		}()
-		reopen := false
-		select {
-		case <-ctx.Done():
-		case <-run.conflict:
-			reopen = true
-		}
+		reopen := await(ctx, run.conflict)
 		stop()
 		if !reopen {
 			<-ended
@@ -54,10 +49,8 @@ func (n *Node) leadWhenElected(ctx context.Context, run *raftRun) {
 				return
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if !await(ctx, run.notify) {
 			return
-		case <-run.notify:
 		}
 	}
 }
@@ -69,8 +62,7 @@ func (n *Node) leadOneTerm(ctx context.Context, run *raftRun) {
 	defer l.stop(nil)
 	n.leadership.Store(l)
 	defer n.leadership.Store(nil)
-	result := make(chan error, 1)
-	go func() { result <- l.run() }()
+	result := spawn(l.run)
 	for {
 		select {
 		case leads := <-run.notify:

@@ -74,19 +74,9 @@ func (l *leadership) run() error {
 	}
 	l.proposed.Store(l.replica.view.Load().Number())
 	var wait sync.WaitGroup
-	wait.Add(3)
-	go func() {
-		defer wait.Done()
-		l.collector.run(ctx)
-	}()
-	go func() {
-		defer wait.Done()
-		l.reconcile(ctx)
-	}()
-	go func() {
-		defer wait.Done()
-		l.runTicks(ctx)
-	}()
+	wait.Go(func() { l.collector.run(ctx) })
+	wait.Go(func() { l.reconcile(ctx) })
+	wait.Go(func() { l.runTicks(ctx) })
 	l.propose(ctx)
 	l.accepting.Store(false)
 	for _, item := range l.queue.close() {
@@ -156,8 +146,7 @@ func (l *leadership) proposeEntry(e *fsm.Entry, items []queuedCommand, t *tick) 
 	l.replica.ownEntries.put(l.term, data[termLen:], e)
 	l.proposed.Store(e.Number)
 	future := l.raft.Apply(data, 0)
-	l.proposals.Add(1)
-	go l.awaitOutcome(future, items, t)
+	l.proposals.Go(func() { l.awaitOutcome(future, items, t) })
 }
 
 // markCut marks the entry as a cut if one is needed and the last is at least a second
@@ -191,7 +180,6 @@ func completesChange(view *fsm.View, e *fsm.Entry, c *fsm.Cosigned) bool {
 // awaitOutcome waits for a proposed entry. If it is applied, its callers have been
 // answered by then; otherwise awaitOutcome answers them.
 func (l *leadership) awaitOutcome(future raft.ApplyFuture, items []queuedCommand, t *tick) {
-	defer l.proposals.Done()
 	err := l.awaitApplied(future)
 	if t != nil {
 		t.applied <- err
@@ -233,10 +221,8 @@ func (l *leadership) awaitApplied(future raft.ApplyFuture) error {
 // before applying it, the future never completes and its goroutine remains; the process
 // is ending then.
 func (l *leadership) awaitFuture(future raft.Future) error {
-	done := make(chan error, 1)
-	go func() { done <- future.Error() }()
 	select {
-	case err := <-done:
+	case err := <-spawn(future.Error):
 		return err
 	case <-l.raftStopped:
 		return raft.ErrRaftShutdown

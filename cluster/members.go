@@ -267,17 +267,7 @@ func (l *memberList) changePending() bool {
 
 // awaitFaulty waits until members may lie, and reports whether ctx is still active.
 func (l *memberList) awaitFaulty(ctx context.Context) bool {
-	for {
-		changed := l.changed.next()
-		if l.faulty() > 0 {
-			return true
-		}
-		select {
-		case <-ctx.Done():
-			return false
-		case <-changed:
-		}
-	}
+	return l.changed.until(ctx, func() bool { return l.faulty() > 0 })
 }
 
 // runPerPeer runs f for every peer, for as long as it is a peer, until ctx ends.
@@ -285,11 +275,6 @@ func (l *memberList) runPerPeer(ctx context.Context, f func(ctx context.Context,
 	var wait sync.WaitGroup
 	defer wait.Wait()
 	cancels := map[string]context.CancelFunc{}
-	defer func() {
-		for _, cancel := range cancels {
-			cancel()
-		}
-	}()
 	for {
 		changed := l.changed.next()
 		peers := l.peers()
@@ -305,16 +290,10 @@ func (l *memberList) runPerPeer(ctx context.Context, f func(ctx context.Context,
 			}
 			peerCtx, cancel := context.WithCancel(ctx)
 			cancels[name] = cancel
-			wait.Add(1)
-			go func() {
-				defer wait.Done()
-				f(peerCtx, name)
-			}()
+			wait.Go(func() { f(peerCtx, name) })
 		}
-		select {
-		case <-ctx.Done():
+		if !await(ctx, changed) {
 			return
-		case <-changed:
 		}
 	}
 }

@@ -268,12 +268,7 @@ func (n *Node) closeStores() error {
 func (n *Node) Close() error { return n.closeStores() }
 
 // fail ends the node with the first fatal error.
-func (n *Node) fail(err error) {
-	select {
-	case n.failed <- err:
-	default:
-	}
-}
+func (n *Node) fail(err error) { offer(n.failed, err) }
 
 // Name returns this node's name in the committee.
 func (n *Node) Name() string { return n.self.Name }

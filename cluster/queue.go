@@ -102,16 +102,8 @@ func (q *queue) put(item queuedCommand) error {
 	q.arrivals++
 	q.count++
 	q.bytes += size
-	q.signal()
+	offer(q.wake, struct{}{})
 	return nil
-}
-
-// signal wakes the proposer. The caller holds the lock.
-func (q *queue) signal() {
-	select {
-	case q.wake <- struct{}{}:
-	default:
-	}
 }
 
 // take removes the next commands, as many as fit into one entry.
@@ -131,7 +123,7 @@ func (q *queue) take() []queuedCommand {
 		taken = append(taken, q.pop(b))
 	}
 	if q.count > 0 {
-		q.signal()
+		offer(q.wake, struct{}{})
 	}
 	return taken
 }

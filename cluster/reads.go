@@ -341,8 +341,7 @@ func (l *leadership) readIndex(ctx context.Context, linearizable bool) (uint64, 
 		return l.replica.view.Load().Number(), nil
 	}
 	entry := l.proposed.Load()
-	verified := make(chan error, 1)
-	go func() { verified <- l.awaitFuture(l.raft.VerifyLeader()) }()
+	verified := spawn(func() error { return l.awaitFuture(l.raft.VerifyLeader()) })
 	select {
 	case <-ctx.Done():
 		return 0, ctx.Err()

@@ -107,10 +107,8 @@ func (l *leadership) reconcile(ctx context.Context) {
 			}
 			continue
 		}
-		select {
-		case <-ctx.Done():
+		if !await(ctx, changed) {
 			return
-		case <-changed:
 		}
 	}
 }

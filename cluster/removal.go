@@ -89,9 +89,7 @@ func (n *Node) followConfiguration(ctx context.Context) {
 		removed := removalFrom(n.View().Members(), n.self.Name)
 		if removed != nil && leave == nil {
 			n.config.Logger.Info("this node is leaving the committee", "replaced_by", removed.By, "leaf", removed.Size-1)
-			timer := time.NewTimer(removalTimeout)
-			defer timer.Stop()
-			leave = timer.C
+			leave = time.After(removalTimeout)
 		}
 		if removed != nil && !serves(configuration, n.self.Name) {
 			n.endAsRemoved(removed)
@@ -165,9 +163,7 @@ func (n *Node) awaitLeaderless(ctx context.Context) bool {
 		changed := n.consensus.leaderChanged.next()
 		var timeout <-chan time.Time
 		if n.leader() == "" {
-			timer := time.NewTimer(leaderlessLimit)
-			defer timer.Stop()
-			timeout = timer.C
+			timeout = time.After(leaderlessLimit)
 		}
 		select {
 		case <-ctx.Done():

@@ -206,12 +206,10 @@ func (r *replica) apply(l *raft.Log, d decoded) any {
 func (r *replica) startDigest(frozen *fsm.View) {
 	owed := make(chan [32]byte, 1)
 	r.pendingDigest = owed
-	r.digests.Add(1)
-	go func() {
-		defer r.digests.Done()
+	r.digests.Go(func() {
 		owed <- frozen.Digest()
 		r.host.ledgerAudited(frozen.Conserved())
-	}()
+	})
 }
 
 // writeJournal writes an entry's leaves and outcomes. The caller holds the lock.

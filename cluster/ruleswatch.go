@@ -11,18 +11,13 @@ import (
 // with the old program, may never get that far: the leader then has only snapshots of the new
 // rules. It believes more than f members, so that no liar can stop it.
 func (n *Node) watchRules(ctx context.Context) {
-	for {
-		answered := n.monitor.changed.next()
-		if err := unknownRules(n.monitor.list(n.members.peers()), n.members.faulty()+1); err != nil {
+	n.monitor.changed.until(ctx, func() bool {
+		err := unknownRules(n.monitor.list(n.members.peers()), n.members.faulty()+1)
+		if err != nil {
 			n.fail(err)
-			return
 		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-answered:
-		}
-	}
+		return err != nil
+	})
 }
 
 // unknownRules returns an error if so many peers follow rules that this program does not know.

@@ -43,8 +43,7 @@ const (
 // When Run returns a [*HungDiskError], goroutines of the node are still waiting for its
 // disk, so the process must end.
 func (n *Node) Run(ctx context.Context) error {
-	ended := make(chan error, 1)
-	go func() { ended <- n.run(ctx) }()
+	ended := spawn(func() error { return n.run(ctx) })
 	look := time.NewTicker(n.disk.every)
 	defer look.Stop()
 	for {
@@ -69,19 +68,16 @@ func (n *Node) run(ctx context.Context) error {
 	var wait sync.WaitGroup
 	go n.watchSpace(running) // nothing waits for it, because it hangs with the disk
 	server := n.peerServer()
-	wait.Add(2)
-	go func() {
-		defer wait.Done()
+	wait.Go(func() {
 		if err := n.port.Run(); err != nil {
 			n.fail(err)
 		}
-	}()
-	go func() {
-		defer wait.Done()
+	})
+	wait.Go(func() {
 		if err := server.Serve(n.port.Calls()); err != nil && !errors.Is(err, http.ErrServerClosed) && !errors.Is(err, net.ErrClosed) {
 			n.fail(fmt.Errorf("serve peers: %w", err))
 		}
-	}()
+	})
 	run, err := n.startRaft(ctx)
 	if run != nil {
 		n.raft.Store(run.raft)
@@ -111,8 +107,7 @@ func (n *Node) run(ctx context.Context) error {
 func (n *Node) startRaft(ctx context.Context) (*raftRun, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	allowed := make(chan error, 1)
-	go func() { allowed <- n.awaitStart(ctx) }()
+	allowed := spawn(func() error { return n.awaitStart(ctx) })
 	select {
 	case err := <-allowed:
 		if ctx.Err() != nil {
@@ -134,12 +129,10 @@ func (n *Node) startRaft(ctx context.Context) (*raftRun, error) {
 // returns nil, and shutdown stops Raft once it is open.
 func (n *Node) openRaft(ctx context.Context) (*raftRun, error) {
 	var run *raftRun
-	opened := make(chan error, 1)
-	go func() {
-		var err error
+	opened := spawn(func() (err error) {
 		run, err = n.consensus.open()
-		opened <- err
-	}()
+		return err
+	})
 	select {
 	case err := <-opened:
 		return run, err
@@ -150,13 +143,7 @@ func (n *Node) openRaft(ctx context.Context) (*raftRun, error) {
 
 // background starts the goroutines that run beside Raft.
 func (n *Node) background(ctx context.Context, wait *sync.WaitGroup, run *raftRun) {
-	begin := func(f func(context.Context)) {
-		wait.Add(1)
-		go func() {
-			defer wait.Done()
-			f(ctx)
-		}()
-	}
+	begin := func(f func(context.Context)) { wait.Go(func() { f(ctx) }) }
 	begin(func(ctx context.Context) { n.runRaft(ctx, run) })
 	begin(n.confirmDirectory)
 	begin(n.finality.run)
@@ -186,20 +173,9 @@ func (n *Node) background(ctx context.Context, wait *sync.WaitGroup, run *raftRu
 // transferLeadership waits for pending commands and then gives the leadership to another
 // node, so that the cluster does not have to wait for an election timeout.
 func (n *Node) transferLeadership() {
-	deadline := time.NewTimer(drainFor)
-	defer deadline.Stop()
-	for {
-		landed := n.pending.empty.next()
-		if n.pending.len() == 0 {
-			break
-		}
-		select {
-		case <-landed:
-			continue
-		case <-deadline.C:
-		}
-		break
-	}
+	draining, cancel := context.WithTimeout(context.Background(), drainFor)
+	defer cancel()
+	n.pending.empty.until(draining, func() bool { return n.pending.len() == 0 })
 	l := n.leadership.Load()
 	if l == nil {
 		return
@@ -227,14 +203,10 @@ func passLeadership(r *raft.Raft) error {
 // within returns the result of f, or an error after the limit. f then continues in its
 // goroutine.
 func within(limit time.Duration, step string, f func() error) error {
-	ended := make(chan error, 1)
-	go func() { ended <- f() }()
-	timer := time.NewTimer(limit)
-	defer timer.Stop()
 	select {
-	case err := <-ended:
+	case err := <-spawn(f):
 		return err
-	case <-timer.C:
+	case <-time.After(limit):
 		return fmt.Errorf("%s has not ended within %s", step, limit)
 	}
 }

@@ -32,14 +32,43 @@ func (s *signal) fire() {
 	}
 }
 
-// pause waits for d and reports whether ctx is still active.
-func pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
+// until waits until a condition holds, and returns false if ctx ends first.
+func (s *signal) until(ctx context.Context, holds func() bool) bool {
+	for {
+		changed := s.next()
+		if holds() {
+			return true
+		}
+		if !await(ctx, changed) {
+			return false
+		}
+	}
+}
+
+// await waits for a channel, and returns false if ctx ends first.
+func await[T any](ctx context.Context, ch <-chan T) bool {
 	select {
 	case <-ctx.Done():
 		return false
-	case <-timer.C:
+	case <-ch:
 		return true
+	}
+}
+
+// pause waits for d and reports whether ctx is still active.
+func pause(ctx context.Context, d time.Duration) bool { return await(ctx, time.After(d)) }
+
+// spawn runs f in a goroutine, which ends even if nobody receives its result.
+func spawn(f func() error) <-chan error {
+	result := make(chan error, 1)
+	go func() { result <- f() }()
+	return result
+}
+
+// offer sends a value unless one is waiting already.
+func offer[T any](to chan<- T, value T) {
+	select {
+	case to <- value:
+	default:
 	}
 }

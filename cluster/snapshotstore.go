@@ -256,10 +256,7 @@ func (m stateMachine) Restore(source io.ReadCloser) error {
 	m.index.Store(opened.index)
 	m.places.restart(place{opened.index, opened.term, m.view.Load().TreeSize()})
 	if m.snapshots.log.diverged.Load() {
-		select {
-		case m.snapshots.conflict <- struct{}{}:
-		default:
-		}
+		offer(m.snapshots.conflict, struct{}{})
 	}
 	return nil
 }

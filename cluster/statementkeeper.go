@@ -164,8 +164,7 @@ func (k *statementKeeper) write(ctx context.Context, view *fsm.View, wanted bool
 // why there is none, if that was too short.
 func (n *Node) Statements(ctx context.Context, entry uint64, read func(*statements.Reader) error) error {
 	k := n.statements
-	limit := time.NewTimer(statementsWait)
-	defer limit.Stop()
+	limit := time.After(statementsWait)
 	for {
 		moved := k.moved.next()
 		at, err := k.index.Position()
@@ -185,19 +184,11 @@ func (n *Node) Statements(ctx context.Context, entry uint64, read func(*statemen
 		case <-moved:
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-limit.C:
+		case <-limit:
 			if reason := k.failure.Load(); reason != nil {
 				return unavailable("the node cannot write its index of statements: " + *reason)
 			}
 			return unavailable(fmt.Sprintf("the node is still reading its journal for statements, %d of %d leaves", at.Leaves, n.View().TreeSize()))
 		}
-	}
-}
-
-// offer sends a value unless one is waiting already.
-func offer[T any](to chan<- T, value T) {
-	select {
-	case to <- value:
-	default:
 	}
 }

@@ -31,15 +31,13 @@ func (l *leadership) runTicks(ctx context.Context) {
 		moved := l.replica.viewChanged.next()
 		view := l.replica.view.Load()
 		if wait := l.untilTick(view, last); wait > 0 {
-			timer := time.NewTimer(wait)
 			select {
 			case <-ctx.Done():
 			case <-moved:
 			case <-l.tickNow:
 				last = time.Time{}
-			case <-timer.C:
+			case <-time.After(wait):
 			}
-			timer.Stop()
 			if ctx.Err() != nil {
 				return
 			}
@@ -77,10 +75,7 @@ func (l *leadership) timeIsStale() bool {
 // has clock statements of the committee like every other.
 func (n *Node) Tick() {
 	if l := n.leadership.Load(); l != nil {
-		select {
-		case l.tickNow <- struct{}{}:
-		default: // one waits already
-		}
+		offer(l.tickNow, struct{}{})
 	}
 }
 
@@ -153,23 +148,16 @@ const cutEvery = 500 * time.Millisecond
 func (l *cutLimiter) delay() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.delayLocked()
+	return max(cutEvery-time.Since(l.last), 0)
 }
 
 // allow reports whether a cut may be made now, and counts it.
 func (l *cutLimiter) allow() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.delayLocked() > 0 {
+	if time.Since(l.last) < cutEvery {
 		return false
 	}
 	l.last = time.Now()
 	return true
-}
-
-func (l *cutLimiter) delayLocked() time.Duration {
-	if l.last.IsZero() {
-		return 0
-	}
-	return max(cutEvery-time.Since(l.last), 0)
 }

@@ -39,11 +39,7 @@ func (v verifier) verify(keys *fsm.Keys, commands []*fsm.Command) {
 	for len(commands) > size {
 		batch := commands[:size]
 		commands = commands[size:]
-		wait.Add(1)
-		go func() {
-			defer wait.Done()
-			v.verifyBatch(keys, batch)
-		}()
+		wait.Go(func() { v.verifyBatch(keys, batch) })
 	}
 	v.verifyBatch(keys, commands)
 	wait.Wait()
@@ -114,11 +110,9 @@ func (v verifier) verifyShared(keys *fsm.Keys, commands []*fsm.Command) {
 		<-batch.verified
 		return
 	}
-	moment := time.NewTimer(sharingDelay)
-	defer moment.Stop()
 	select {
 	case <-batch.full:
-	case <-moment.C:
+	case <-time.After(sharingDelay):
 		v.shared.close(batch)
 	}
 	v.verifyBatch(batch.keys, batch.commands)

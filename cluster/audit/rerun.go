@@ -172,11 +172,7 @@ func (a *audit) replay(e *entry) (*fsm.Result, error) {
 	if result.Frozen != nil {
 		owed := make(chan [32]byte, 1)
 		a.owed = owed
-		a.digests.Add(1)
-		go func() {
-			defer a.digests.Done()
-			owed <- result.Frozen.Digest()
-		}()
+		a.digests.Go(func() { owed <- result.Frozen.Digest() })
 	}
 	if len(e.parsed.Commands) > 0 {
 		a.keys.Store(a.machine.Keys())

@@ -143,7 +143,7 @@ func (p *Port) Run() error {
 			if isTemporary(err) {
 				// Out of file descriptors, for example: handshakes that end free some.
 				p.log.Warn("accept on the peer port: retrying", "error", err)
-				pause()
+				<-time.After(50 * time.Millisecond)
 				continue
 			}
 			return fmt.Errorf("accept on the peer port: %w", err)
@@ -156,8 +156,7 @@ func (p *Port) Run() error {
 		p.mu.Lock()
 		p.handshaking = append(p.handshaking, secured)
 		p.mu.Unlock()
-		p.running.Add(1)
-		go p.admit(secured)
+		p.running.Go(func() { p.admit(secured) })
 	}
 }
 
@@ -218,13 +217,6 @@ func (p *Port) endHandshake(conn *tls.Conn) bool {
 	return true
 }
 
-// pause gives running handshakes a moment to free resources.
-func pause() {
-	timer := time.NewTimer(50 * time.Millisecond)
-	defer timer.Stop()
-	<-timer.C
-}
-
 func isTemporary(err error) bool {
 	var t interface{ Temporary() bool }
 	return errors.As(err, &t) && t.Temporary()
@@ -233,7 +225,6 @@ func isTemporary(err error) bool {
 // admit completes one handshake and delivers the connection to the listener of its
 // protocol.
 func (p *Port) admit(conn *tls.Conn) {
-	defer p.running.Done()
 	defer func() { <-p.slots }()
 	ctx, cancel := context.WithTimeout(context.Background(), HandshakeTimeout)
 	defer cancel()
