@@ -92,24 +92,21 @@ func (b *backfill) finish(m *missingRecords) error {
 
 // fetch writes the missing records to the staging files.
 func (b *backfill) fetch(ctx context.Context, peer string, m *missingRecords) error {
-	if err := b.fetchRange(ctx, peer, b.calls.leaves, m.firstLeaf, m.target.TreeSize(), m.addLeaf); err != nil {
+	if err := b.fetchRange(ctx, peer, pathLeaves, m.firstLeaf, m.target.TreeSize(), m.addLeaf); err != nil {
 		return fmt.Errorf("fetch leaves: %w", err)
 	}
-	if err := b.fetchRange(ctx, peer, b.calls.outcomes, m.firstOutcome, m.target.Commands(), m.addOutcome); err != nil {
+	if err := b.fetchRange(ctx, peer, pathOutcomes, m.firstOutcome, m.target.Commands(), m.addOutcome); err != nil {
 		return fmt.Errorf("fetch outcomes: %w", err)
 	}
 	return nil
 }
 
-// A rangeCall requests records from a peer and returns the number after the last one.
-type rangeCall func(ctx context.Context, peer string, from, to uint64, fn func([]byte) error) (uint64, error)
-
 // fetchRange makes as many calls as the records need.
-func (b *backfill) fetchRange(ctx context.Context, peer string, call rangeCall, from, to uint64, take func([]byte) error) error {
+func (b *backfill) fetchRange(ctx context.Context, peer, path string, from, to uint64, take func([]byte) error) error {
 	for at := from; at < to; {
 		bytes := 0
 		asking, cancel := context.WithTimeout(ctx, b.answerTimeout)
-		next, err := call(asking, peer, at, to, func(record []byte) error {
+		next, err := b.calls.records(asking, peer, path, at, to, func(record []byte) error {
 			bytes += len(record)
 			return take(record)
 		})

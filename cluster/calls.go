@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/mod/sumdb/tlog"
@@ -146,17 +147,8 @@ func (c *peerClient) submit(ctx context.Context, member string, commands []*fsm.
 	return answers, nil
 }
 
-// leaves calls fn for each leaf in [from, to) that the peer has and that fits into one
+// records calls fn for each leaf or outcome record in [from, to) that the peer has and that fits into one
 // answer. It returns the number after the last one.
-func (c *peerClient) leaves(ctx context.Context, member string, from, to uint64, fn func(leaf []byte) error) (uint64, error) {
-	return c.records(ctx, member, pathLeaves, from, to, fn)
-}
-
-// outcomes does the same for outcome records.
-func (c *peerClient) outcomes(ctx context.Context, member string, from, to uint64, fn func(record []byte) error) (uint64, error) {
-	return c.records(ctx, member, pathOutcomes, from, to, fn)
-}
-
 func (c *peerClient) records(ctx context.Context, member, path string, from, to uint64, fn func([]byte) error) (uint64, error) {
 	query := url.Values{"from": {number(from)}, "to": {number(to)}}
 	response, err := c.do(ctx, member, http.MethodGet, path, query, nil)
@@ -178,6 +170,29 @@ func (c *peerClient) records(ctx context.Context, member, path string, from, to 
 		}
 	}
 	return to, nil
+}
+
+// A peerReply is a peer's answer, or the error of the request.
+type peerReply[A any] struct {
+	peer   string
+	answer A
+	err    error
+}
+
+// callAll calls all peers at once, and waits for them until the timeout.
+func callAll[A any](ctx context.Context, timeout time.Duration, peers []string, call func(ctx context.Context, peer string) (A, error)) []peerReply[A] {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	replies := make([]peerReply[A], len(peers))
+	var calls sync.WaitGroup
+	for i, peer := range peers {
+		calls.Go(func() {
+			answer, err := call(ctx, peer)
+			replies[i] = peerReply[A]{peer, answer, err}
+		})
+	}
+	calls.Wait()
+	return replies
 }
 
 func number(n uint64) string { return strconv.FormatUint(n, 10) }

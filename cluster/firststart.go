@@ -5,11 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net/http"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
@@ -51,31 +49,6 @@ func (e *EmptiedDirError) Error() string {
 const replaceAdvice = "replace it by a new node with a new name and new keys " +
 	"(the committee's threshold command replace_node, see runbooks/replace-node.md); the others go on without it if enough of them run"
 
-// A firstStart decides whether a node of genesis with an empty log may take part. It may
-// only if it has made no promise that it could have forgotten:
-//
-//   - if all other nodes of genesis answer that they have never taken part in an
-//     election: then there was no election that this node could have forgotten; or
-//   - if the leader commits an entry without this node and then finds no signature of
-//     this node in the log. Enough nodes without this one now hold every entry that it
-//     may have acknowledged.
-//
-// If the log contains one of its signatures, its disk was emptied, and it must not start.
-// In all other cases it waits and reports for which peers. An emptied node that reaches
-// only a node that was never started waits too.
-//
-// A peer may lie. So the second permission, and the refusal, take the answers of several
-// peers (see matchingAnswers), each from its own log. A false answer at the foundation of a
-// cluster only delays it: the waiting nodes name the peer.
-type firstStart struct {
-	self       string
-	faulty     int // f
-	peers      []string
-	calls      *peerClient
-	waitingFor *atomic.Pointer[string] // the condition it waits for, for the node's status
-	log        *slog.Logger
-}
-
 // A startQuestion asks whether a node with an empty log has taken part before.
 type startQuestion struct {
 	Node string `json:"node"`
@@ -93,23 +66,43 @@ type startAnswer struct {
 	Entry uint64 `json:"entry,string,omitempty"`
 }
 
-// await returns nil once the node may take part, an *EmptiedDirError if it must not, and
+// awaitFirstStart decides whether a node of genesis with an empty log may take part. It may
+// only if it has made no promise that it could have forgotten:
+//
+//   - if all other nodes of genesis answer that they have never taken part in an
+//     election: then there was no election that this node could have forgotten; or
+//   - if the leader commits an entry without this node and then finds no signature of
+//     this node in the log. Enough nodes without this one now hold every entry that it
+//     may have acknowledged.
+//
+// If the log contains one of its signatures, its disk was emptied, and it must not start.
+// In all other cases it waits and reports for which peers. An emptied node that reaches
+// only a node that was never started waits too.
+//
+// A peer may lie. So the second permission, and the refusal, take the answers of several
+// peers (see matchingAnswers), each from its own log. A false answer at the foundation of a
+// cluster only delays it: the waiting nodes name the peer.
+//
+// It returns nil once the node may take part, an *EmptiedDirError if it must not, and
 // the context's error if that ends first.
-func (f *firstStart) await(ctx context.Context) error {
+func (n *Node) awaitFirstStart(ctx context.Context) error {
+	ask := func(ctx context.Context, peer string) (startAnswer, error) {
+		return n.calls.start(ctx, peer, startQuestion{n.self.Name})
+	}
 	var lastLogged string
 	var loggedAt time.Time
 	for {
-		allowed, waiting, err := f.decide(f.queryPeers(ctx))
+		allowed, waiting, err := n.countStartAnswers(callAll(ctx, startTimeout, n.members.peers(), ask))
 		if allowed || err != nil {
-			f.waitingFor.Store(nil)
+			n.waitingFor.Store(nil)
 			return err
 		}
 		text := "for permission to start, from " + strings.Join(waiting, ", ")
-		f.waitingFor.Store(&text)
+		n.waitingFor.Store(&text)
 		if text != lastLogged || time.Since(loggedAt) > startReminder {
-			f.log.Info("this node has an empty data directory and waits for permission to take part: "+
+			n.config.Logger.Info("this node has an empty data directory and waits for permission to take part: "+
 				"all nodes of genesis must answer that they are new, or several must confirm that this node never took part",
-				"node", f.self, "waits_for", waiting)
+				"node", n.self.Name, "waits_for", waiting)
 			lastLogged, loggedAt = text, time.Now()
 		}
 		if !pause(ctx, startPause) {
@@ -118,33 +111,8 @@ func (f *firstStart) await(ctx context.Context) error {
 	}
 }
 
-// A startReply is a peer's answer, or the error of the request.
-type startReply struct {
-	peer   string
-	answer startAnswer
-	err    error
-}
-
-// queryPeers sends the question to all peers once.
-func (f *firstStart) queryPeers(ctx context.Context) []startReply {
-	ctx, cancel := context.WithTimeout(ctx, startTimeout)
-	defer cancel()
-	replies := make(chan startReply, len(f.peers))
-	for _, peer := range f.peers {
-		go func() {
-			a, err := f.calls.start(ctx, peer, startQuestion{f.self})
-			replies <- startReply{peer, a, err}
-		}()
-	}
-	out := make([]startReply, len(f.peers))
-	for i := range out {
-		out[i] = <-replies
-	}
-	return out
-}
-
-// decide counts the answers of one round. If they decide nothing, it returns the reasons.
-func (f *firstStart) decide(replies []startReply) (allowed bool, waiting []string, err error) {
+// countStartAnswers counts the answers of one round. If they decide nothing, it returns the reasons.
+func (n *Node) countStartAnswers(replies []peerReply[startAnswer]) (allowed bool, waiting []string, err error) {
 	var seen []string
 	unseen, unused := 0, 0
 	for _, r := range replies {
@@ -165,14 +133,15 @@ func (f *firstStart) decide(replies []startReply) (allowed bool, waiting []strin
 	}
 	slices.Sort(seen)
 	slices.Sort(waiting)
-	needed := matchingAnswers(f.faulty, len(f.peers))
+	faulty := n.members.faulty()
+	needed := matchingAnswers(faulty, len(replies))
 	switch {
-	case unused == len(f.peers):
+	case unused == len(replies):
 		return true, nil, nil
 	case len(seen) >= needed:
-		return false, nil, &EmptiedDirError{f.self, strings.Join(seen, " and ")}
+		return false, nil, &EmptiedDirError{n.self.Name, strings.Join(seen, " and ")}
 	}
-	return unseen >= needed && len(seen) <= f.faulty, waiting, nil
+	return unseen >= needed && len(seen) <= faulty, waiting, nil
 }
 
 // matchingAnswers returns how many of its peers must give the same answer before a node without a state believes it.
@@ -263,8 +232,5 @@ func (n *Node) awaitStart(ctx context.Context) error {
 	if n.config.Join != nil {
 		return n.fetchMembers(ctx)
 	}
-	f := &firstStart{
-		self: n.self.Name, faulty: n.members.faulty(), peers: n.members.peers(), calls: n.calls, waitingFor: &n.waitingFor, log: n.config.Logger,
-	}
-	return f.await(ctx)
+	return n.awaitFirstStart(ctx)
 }

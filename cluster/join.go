@@ -27,18 +27,18 @@ func (n *Node) fetchMembers(ctx context.Context) error {
 		var lists []membersFile
 		var refused []string
 		replies := n.requestMembers(ctx)
-		for peer, answer := range replies {
-			m, known := answer.memberNamed(n.self.Name)
+		for _, r := range replies {
+			m, known := memberNamed(r.answer.Members, n.self.Name)
 			switch {
-			case answer.err != nil:
-				refused = append(refused, peer+" (does not accept the connection)")
+			case r.err != nil:
+				refused = append(refused, r.peer+" (does not accept the connection)")
 			case !known || m.NodeKey != n.self.NodeKey:
-				refused = append(refused, peer+" (has not applied the command yet)")
+				refused = append(refused, r.peer+" (has not applied the command yet)")
 			case m.Standing() == fsm.Retired:
-				refused = append(refused, peer+" (reports that its joining was cancelled)")
+				refused = append(refused, r.peer+" (reports that its joining was cancelled)")
 			default:
-				lists = append(lists, answer.file)
-				refused = append(refused, peer+" (admits it, but not enough others have the same member list)")
+				lists = append(lists, r.answer)
+				refused = append(refused, r.peer+" (admits it, but not enough others have the same member list)")
 			}
 		}
 		if agreed, ok := agreedList(lists, matchingAnswers(n.members.faulty(), len(replies))); ok {
@@ -86,40 +86,7 @@ func sameChange(a, b fsm.Change) bool {
 	return a.Standing == b.Standing && a.Ended == b.Ended && a.Faulty == b.Faulty && slices.Equal(a.Old, b.Old) && slices.Equal(a.New, b.New)
 }
 
-// A membersReply is a peer's member list, or the error of the request.
-type membersReply struct {
-	file membersFile
-	err  error
-}
-
-func (r membersReply) memberNamed(name string) (fsm.Member, bool) {
-	i := slices.IndexFunc(r.file.Members, func(m fsm.Member) bool { return m.Name == name })
-	if i < 0 {
-		return fsm.Member{}, false
-	}
-	return r.file.Members[i], true
-}
-
 // requestMembers requests the member list from all peers at once.
-func (n *Node) requestMembers(ctx context.Context) map[string]membersReply {
-	ctx, cancel := context.WithTimeout(ctx, membersTimeout)
-	defer cancel()
-	type reply struct {
-		peer string
-		membersReply
-	}
-	peers := n.members.peers()
-	replies := make(chan reply, len(peers))
-	for _, peer := range peers {
-		go func() {
-			file, err := n.calls.members(ctx, peer)
-			replies <- reply{peer, membersReply{file, err}}
-		}()
-	}
-	out := map[string]membersReply{}
-	for range peers {
-		r := <-replies
-		out[r.peer] = r.membersReply
-	}
-	return out
+func (n *Node) requestMembers(ctx context.Context) []peerReply[membersFile] {
+	return callAll(ctx, membersTimeout, n.members.peers(), n.calls.members)
 }

@@ -194,15 +194,11 @@ func (l *memberList) file() membersFile {
 }
 
 // all returns all members there ever were, by seat.
-func (l *memberList) all() []fsm.Member {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.members
-}
+func (l *memberList) all() []fsm.Member { return l.file().Members }
 
-// member returns the member of that name.
-func (l *memberList) member(name string) (fsm.Member, bool) {
-	for _, m := range l.all() {
+// memberNamed returns the member of that name.
+func memberNamed(members []fsm.Member, name string) (fsm.Member, bool) {
+	for _, m := range members {
 		if m.Name == name {
 			return m, true
 		}
@@ -213,36 +209,24 @@ func (l *memberList) member(name string) (fsm.Member, bool) {
 // hasSigned reports whether the log contains a signature of the node. Once true, it stays
 // true.
 func (l *memberList) hasSigned(name string) bool {
-	m, known := l.member(name)
+	m, known := memberNamed(l.all(), name)
 	return known && m.Seen
 }
 
 // isActive reports whether a node is an active member, so that its vote and clock count.
 func (l *memberList) isActive(name string) bool {
-	m, known := l.member(name)
+	m, known := memberNamed(l.all(), name)
 	return known && m.Standing() == fsm.Active
 }
 
 // cosigners returns the members whose cosignatures count at a journal size, by seat.
 func (l *memberList) cosigners(size uint64) []fsm.Member {
-	var out []fsm.Member
-	for _, m := range l.all() {
-		if m.CountsAt(size) {
-			out = append(out, m)
-		}
-	}
-	return out
+	return slices.DeleteFunc(slices.Clone(l.all()), func(m fsm.Member) bool { return !m.CountsAt(size) })
 }
 
 // joining returns the joining members, by seat.
 func (l *memberList) joining() []fsm.Member {
-	var out []fsm.Member
-	for _, m := range l.all() {
-		if m.Standing() == fsm.Joining {
-			out = append(out, m)
-		}
-	}
-	return out
+	return slices.DeleteFunc(slices.Clone(l.all()), func(m fsm.Member) bool { return m.Standing() != fsm.Joining })
 }
 
 // policyAt returns the policy that verifies a checkpoint of that size.

@@ -124,7 +124,7 @@ func TestToldMembersGiveWay(t *testing.T) {
 		}
 		for range 2 {
 			for _, m := range after.Members() {
-				if got, _ := r.member(m.Name); got.NodeKey != m.NodeKey || got.CosignerKey != m.CosignerKey {
+				if got, _ := memberNamed(r.all(), m.Name); got.NodeKey != m.NodeKey || got.CosignerKey != m.CosignerKey {
 					t.Errorf("%s still has the key from the peer's list", m.Name)
 				}
 			}

@@ -63,7 +63,7 @@ func Retire(dir string, e *genesis.SignedEra) error {
 	if err != nil {
 		return fmt.Errorf("stop the old node: %w", err)
 	}
-	return dataDir(dir).saveRemoval(&RemovedError{Node: old.Name, Size: e.Start.Size, Era: e.ID()})
+	return writeStamped(dataDir(dir).removed(), &RemovedError{Node: old.Name, Size: e.Start.Size, Era: e.ID()})
 }
 
 // readOwner reads the owner of a directory that no newer release has written.

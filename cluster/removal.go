@@ -71,10 +71,6 @@ func (d dataDir) checkNotRemoved(node string) error {
 	return removed
 }
 
-func (d dataDir) saveRemoval(removed *RemovedError) error {
-	return writeStamped(d.removed(), removed)
-}
-
 // followConfiguration keeps the member list in step with Raft's configuration. It ends
 // this node once its own state, under the cosignatures of k nodes, shows that it was
 // replaced.
@@ -108,7 +104,7 @@ func (n *Node) followConfiguration(ctx context.Context) {
 }
 
 func (n *Node) endAsRemoved(removed *RemovedError) {
-	if err := n.dir.saveRemoval(removed); err != nil {
+	if err := writeStamped(n.dir.removed(), removed); err != nil {
 		n.fail(err)
 		return
 	}
@@ -119,39 +115,39 @@ func serves(c raft.Configuration, name string) bool {
 	return slices.ContainsFunc(c.Servers, func(s raft.Server) bool { return string(s.ID) == name })
 }
 
-// removalFrom returns how a node left the committee, or nil if it did not.
+// removalFrom returns how a node left the committee, or nil if it did not. A change retires the old node at the
+// size at which the new one begins to count.
 func removalFrom(members []fsm.Member, name string) *RemovedError {
-	a := membersReply{file: membersFile{Members: members}}
-	if m, known := a.memberNamed(name); known && m.Standing() == fsm.Retired {
-		return a.removal(m)
+	old, known := memberNamed(members, name)
+	if !known || old.Standing() != fsm.Retired {
+		return nil
 	}
-	return nil
+	removed := &RemovedError{Node: old.Name, Size: old.Until}
+	for _, m := range members {
+		if m.From == old.Until && m.Seat != old.Seat {
+			removed.By = m.Name
+		}
+	}
+	removed.Shrunk = removed.By == "" && old.From != fsm.NoEnd
+	return removed
 }
 
 // watchRemoval detects that this node was replaced while it was away. Its peers no longer
 // speak Raft with it, so its own log never shows the replacement. It accepts the word of
 // k members of the last committee it knew, and of no fewer.
 func (n *Node) watchRemoval(ctx context.Context) {
-	for {
-		if !n.awaitLeaderless(ctx) {
-			return
-		}
+	for n.awaitLeaderless(ctx) {
 		votes := map[string]int{}
-		var removed *RemovedError
-		for peer, answer := range n.requestMembers(ctx) {
-			m, known := answer.memberNamed(n.self.Name)
-			if answer.err != nil || !known || m.Standing() != fsm.Retired || !n.members.isActive(peer) {
+		for _, r := range n.requestMembers(ctx) {
+			removed := removalFrom(r.answer.Members, n.self.Name)
+			if r.err != nil || removed == nil || !n.members.isActive(r.peer) {
 				continue
 			}
-			found := answer.removal(m)
-			by := fmt.Sprintf("%s at %d", found.By, found.Size)
+			by := fmt.Sprintf("%s at %d", removed.By, removed.Size)
 			if votes[by]++; votes[by] >= n.electorate().Needed {
-				removed = found
+				n.endAsRemoved(removed)
+				return
 			}
-		}
-		if removed != nil {
-			n.endAsRemoved(removed)
-			return
 		}
 	}
 }
@@ -173,17 +169,4 @@ func (n *Node) awaitLeaderless(ctx context.Context) bool {
 		case <-changed:
 		}
 	}
-}
-
-// removal finds the node that took a member's seat. A change retires the old node at the
-// size at which the new one begins to count.
-func (r membersReply) removal(old fsm.Member) *RemovedError {
-	removed := &RemovedError{Node: old.Name, Size: old.Until}
-	for _, m := range r.file.Members {
-		if m.From == old.Until && m.Seat != old.Seat {
-			removed.By = m.Name
-		}
-	}
-	removed.Shrunk = removed.By == "" && old.From != fsm.NoEnd
-	return removed
 }

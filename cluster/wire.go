@@ -129,24 +129,25 @@ func encodeAnswer(a Answer) (answerKind, []byte, error) {
 func readAnswers(r io.Reader, commands []*fsm.Command) ([]Answer, error) {
 	answers := make([]Answer, len(commands))
 	for i, c := range commands {
-		var kind [1]byte
-		if _, err := io.ReadFull(r, kind[:]); err != nil {
-			return nil, fmt.Errorf("read answer %d: %w", i+1, err)
-		}
-		content, err := readRecord(r)
-		if err != nil {
-			return nil, fmt.Errorf("read answer %d: %w", i+1, err)
-		}
-		if answers[i], err = decodeAnswer(c.Identity(), kind[0], content); err != nil {
+		var err error
+		if answers[i], err = readAnswer(r, c.Identity()); err != nil {
 			return nil, fmt.Errorf("read answer %d: %w", i+1, err)
 		}
 	}
 	return answers, nil
 }
 
-func decodeAnswer(id fsm.Identity, kind answerKind, content []byte) (Answer, error) {
+func readAnswer(r io.Reader, id fsm.Identity) (Answer, error) {
 	a := Answer{ID: id}
-	switch kind {
+	var kind [1]byte
+	if _, err := io.ReadFull(r, kind[:]); err != nil {
+		return a, err
+	}
+	content, err := readRecord(r)
+	if err != nil {
+		return a, err
+	}
+	switch kind[0] {
 	case answerOutcome:
 		o, err := fsm.ParseOutcome(content)
 		if err != nil {
@@ -180,7 +181,7 @@ func decodeAnswer(id fsm.Identity, kind answerKind, content []byte) (Answer, err
 	case answerUnknown:
 		a.Err = &UnknownOutcome{ID: id}
 	default:
-		return a, fmt.Errorf("unknown kind of answer %d", kind)
+		return a, fmt.Errorf("unknown kind of answer %d", kind[0])
 	}
 	return a, nil
 }
