@@ -144,7 +144,7 @@ func (n *Node) proveBase(base snapshot.Base, under cosign.FinalCheckpoint) (chai
 	}
 	evidence = under.Note
 	if base.Leaf != 0 {
-		if evidence, err = n.proveLeaf(base.Leaf, under.Size, under.Note); err != nil {
+		if evidence, err = n.prover(n.View()).ProveLeaf(base.Leaf, under.Size, under.Note); err != nil {
 			return nil, nil, err
 		}
 	}

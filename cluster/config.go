@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -124,33 +125,21 @@ func (c Config) withDefaults() (Config, error) {
 	if c.Clock == nil {
 		c.Clock = time.Now
 	}
-	if c.RaftTimeout == 0 {
-		c.RaftTimeout = defaultRaftTimeout
-	}
+	c.RaftTimeout = cmp.Or(c.RaftTimeout, defaultRaftTimeout)
 	if c.RaftTimeout < minRaftTimeout || c.RaftTimeout > maxRaftTimeout {
 		return c, fmt.Errorf("raft timeout %s: it must be between %s and %s", c.RaftTimeout, minRaftTimeout, maxRaftTimeout)
 	}
-	if c.idleTick == 0 {
-		c.idleTick = defaultIdleTick
-	}
-	if c.liarFor == 0 {
-		c.liarFor = defaultLiarFor
-	}
-	if c.DiskTimeout == 0 {
-		c.DiskTimeout = defaultDiskTimeout
-	}
+	c.idleTick = cmp.Or(c.idleTick, defaultIdleTick)
+	c.liarFor = cmp.Or(c.liarFor, defaultLiarFor)
+	c.DiskTimeout = cmp.Or(c.DiskTimeout, defaultDiskTimeout)
 	if c.DiskTimeout < minDiskTimeout || c.DiskTimeout > maxDiskTimeout {
 		return c, fmt.Errorf("disk timeout %s: it must be between %s and %s", c.DiskTimeout, minDiskTimeout, maxDiskTimeout)
 	}
 	if c.SnapshotInterval < 0 {
 		return c, errors.New("the snapshot interval is negative")
 	}
-	if c.SnapshotInterval == 0 {
-		c.SnapshotInterval = defaultSnapshotInterval
-	}
-	if c.SnapshotThreshold == 0 {
-		c.SnapshotThreshold = defaultSnapshotThreshold
-	}
+	c.SnapshotInterval = cmp.Or(c.SnapshotInterval, defaultSnapshotInterval)
+	c.SnapshotThreshold = cmp.Or(c.SnapshotThreshold, defaultSnapshotThreshold)
 	return c, nil
 }
 

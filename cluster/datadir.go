@@ -73,7 +73,10 @@ func (d dataDir) claim(g *genesis.Signed, era, node string) error {
 	want := owner{Cluster: g.ClusterID(), Era: era, Node: node}
 	data, err := os.ReadFile(d.identity())
 	if errors.Is(err, fs.ErrNotExist) {
-		return d.create(want, g.Origin())
+		if err := d.checkUnused(); err != nil {
+			return err
+		}
+		return d.write(want, g.Origin())
 	}
 	if err != nil {
 		return fmt.Errorf("read the data directory's owner: %w", err)
@@ -96,15 +99,6 @@ func (d dataDir) claim(g *genesis.Signed, era, node string) error {
 	return fmt.Errorf("%w (according to %s). Start the node with its own directory; if this is its own, that file is damaged: %s", wrong, d.identity(), replaceAdvice)
 }
 
-// create writes the owner last, so that a crash before that leaves a directory that
-// counts as empty.
-func (d dataDir) create(o owner, origin string) error {
-	if err := d.checkUnused(); err != nil {
-		return err
-	}
-	return d.write(o, origin)
-}
-
 // checkUnused returns an error if the directory has data of a node, but no owner.
 func (d dataDir) checkUnused() error {
 	for _, path := range []string{d.raftLog(), d.journal(), d.checkpoint()} {
@@ -115,15 +109,17 @@ func (d dataDir) checkUnused() error {
 	return nil
 }
 
-// write creates the other files, and last the one with the owner.
+// write creates the files of a node. It writes the owner last, so that a crash before that leaves a directory that
+// counts as empty.
 func (d dataDir) write(o owner, origin string) error {
-	if err := os.MkdirAll(d.raft(), 0o700); err != nil {
-		return fmt.Errorf("create the data directory: %w", err)
+	err := os.MkdirAll(d.raft(), 0o700)
+	if err == nil {
+		err = cosign.CreateSignerFile(d.signed(), origin)
 	}
-	if err := cosign.CreateSignerFile(d.signed(), origin); err != nil {
-		return fmt.Errorf("create the data directory: %w", err)
+	if err == nil {
+		err = logstore.Create(d.raftLog())
 	}
-	if err := logstore.Create(d.raftLog()); err != nil {
+	if err != nil {
 		return fmt.Errorf("create the data directory: %w", err)
 	}
 	return writeStamped(d.identity(), o)

@@ -38,7 +38,6 @@ type HungDiskError struct {
 	What string
 }
 
-// Error implements error.
 func (e *HungDiskError) Error() string {
 	return fmt.Sprintf("the disk of %s hangs: the operation %q has not returned for %s; this node disconnected from its peers, so that another can lead, and ends. "+
 		"Check the disk and the kernel's messages, then start the node again with the same directory: no acknowledged command is lost. "+

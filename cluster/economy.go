@@ -3,18 +3,15 @@ package cluster
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"slices"
 	"sync/atomic"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/sync/singleflight"
 
 	"github.com/tallyvault/tallyvault/cluster/governor"
 	"github.com/tallyvault/tallyvault/cluster/statements"
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/oracle"
 )
 
 const (
@@ -49,7 +46,6 @@ type Economy struct {
 // economy keeps the newest Economy.
 type economy struct {
 	node    *Node
-	log     *slog.Logger
 	newest  atomic.Pointer[Economy] // nil until the index of statements was read
 	reading singleflight.Group      // of the index
 }
@@ -57,7 +53,7 @@ type economy struct {
 func (e *economy) run(ctx context.Context) {
 	for pause(ctx, economyEvery*e.node.config.timeScale()) {
 		if _, err := e.node.Economy(ctx, e.node.View()); err != nil && ctx.Err() == nil {
-			e.log.Debug("the figures of the last epoch are not known yet", "error", err)
+			e.node.config.Logger.Debug("the figures of the last epoch are not known yet", "error", err)
 		}
 	}
 }
@@ -153,32 +149,31 @@ func figuresOf(index *statements.Reader, view *fsm.View, epochs [2]uint64, hours
 	if len(all.Epochs) == 0 || len(all.Hours) == 0 {
 		return markets, governor.Figures{}, nil
 	}
-	view.Oracle().Markets(func(m oracle.Market) bool {
+	for m := range view.Oracle().Markets {
 		var f governor.Figures
 		if f.Epochs, err = index.Epochs(m.ID, epochs[0], epochs[1]-1); err != nil {
-			return false
+			return nil, all, err
 		}
 		if f.Hours, err = index.Hours(m.ID, hours[0], hours[1]-1, epochs[1]); err != nil {
-			return false
+			return nil, all, err
 		}
 		markets[m.ID] = f
 		all.Add(f)
-		return true
-	})
-	return markets, all, err
+	}
+	return markets, all, nil
 }
 
 // collect exports the figures of the last whole epoch with a settlement. A market that settles once a day has none
 // in most epochs.
-func (e *economy) collect(out chan<- prometheus.Metric) {
+func (e *economy) collect(out gaugeSink) {
 	newest := e.newest.Load()
 	if newest == nil {
 		return
 	}
 	for market, judgements := range newest.markets {
 		if last, known := governor.LastSettled(judgements); known {
-			out <- prometheus.MustNewConstMetric(descUtilization, prometheus.GaugeValue, float64(last.Utilization.Int64()), market)
-			out <- prometheus.MustNewConstMetric(descMargin, prometheus.GaugeValue, float64(last.Margin.Int64()), market)
+			out.gauge(descUtilization, float64(last.Utilization.Int64()), market)
+			out.gauge(descMargin, float64(last.Margin.Int64()), market)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -22,11 +23,7 @@ func (n *Node) forward(ctx context.Context, leader string, commands []*fsm.Comma
 		wait.Go(func() { answers[i] = n.forwardPart(ctx, leader, part) })
 	}
 	wait.Wait()
-	all := make([]Answer, 0, len(commands))
-	for _, part := range answers {
-		all = append(all, part...)
-	}
-	return all
+	return slices.Concat(answers...)
 }
 
 func splitCalls(commands []*fsm.Command) [][]*fsm.Command {

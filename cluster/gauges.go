@@ -131,14 +131,13 @@ func (c nodeCollector) Collect(to chan<- prometheus.Metric) {
 
 func collectMarkets(v *fsm.View, names bool, out gaugeSink) {
 	collectProviders(func(yield func(oracle.Provider) bool) { v.Oracle().Providers("", yield) }, v.Epoch(), names, out)
-	v.Oracle().Markets(func(m oracle.Market) bool {
+	for m := range v.Oracle().Markets {
 		f := FiguresOf(v, m.ID)
 		out.gauge(descCredits, float64(f.PendingCredits), m.ID)
 		out.gauge(descDisputes, float64(f.OpenDisputes), m.ID)
 		out.gauge(descDepth, float64(f.OpenReadings), m.ID)
 		out.gauge(descOracles, float64(f.Oracles), m.ID)
-		return true
-	})
+	}
 }
 
 // MarketFigures count what is in progress in a market. The gauges and the API show them.
@@ -167,10 +166,9 @@ func collectTreasury(v *fsm.View, out gaugeSink) {
 	}
 	out.gauge(descOverdue, float64(v.Book().Health().Overdue))
 	count, owed := 0.0, 0.0
-	v.Book().OwedPayouts(func(p treasury.LostPayout) bool {
+	for p := range v.Book().OwedPayouts {
 		count, owed = count+1, owed+metrics.Float(p.Amount)
-		return true
-	})
+	}
 	out.gauge(descOwedCount, count)
 	out.gauge(descOwed, owed)
 	out.gauge(descSetAside, metrics.Float(v.Book().SetAside()))

@@ -10,6 +10,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/tallyvault/tallyvault/cluster/diskspace"
@@ -176,10 +177,8 @@ func (o *incomingSnapshots) archive(s *incomingSnapshot, why error) (path string
 	}
 	digest := hex.EncodeToString(sum.Sum(nil))
 	path = filepath.Join(o.dir, fmt.Sprintf("%d-%d-%s", s.term, s.index, digest[:16]))
-	for _, k := range kept {
-		if k == path+".json" {
-			return path, nil
-		}
+	if slices.Contains(kept, path+".json") {
+		return path, nil
 	}
 	if len(kept) >= maxRefused {
 		return "", nil

@@ -158,11 +158,7 @@ func (m *missingRecords) firstWithoutOutcome() (uint64, error) {
 	if m.firstOutcome == 0 {
 		return 0, nil
 	}
-	record, err := m.journal.Outcome(m.firstOutcome - 1)
-	if err != nil {
-		return 0, err
-	}
-	o, err := fsm.ParseOutcome(record)
+	o, err := readOutcome(m.journal, m.firstOutcome-1)
 	if err != nil {
 		return 0, err
 	}

@@ -134,7 +134,7 @@ func collectAgreements(s *oracle.State, now int64, names bool, out gaugeSink) {
 // collectBudgets exports the budgets. Without names, those for single destinations share a label.
 func collectBudgets(book *treasury.Book, epoch uint64, names bool, out gaugeSink) {
 	var all, others usage
-	book.Budgets(func(g treasury.Budget) bool {
+	for g := range book.Budgets {
 		switch u := usageOf(g.Spent(epoch), g.Amount); {
 		case g.Destination == "":
 			all = u
@@ -143,8 +143,7 @@ func collectBudgets(book *treasury.Book, epoch uint64, names bool, out gaugeSink
 		default:
 			others.add(u, 0)
 		}
-		return true
-	})
+	}
 	all.export(budgetGauges, out, "all")
 	others.export(budgetGauges, out, metrics.Other)
 }

@@ -159,10 +159,7 @@ func (d dataDir) writeStart(j *journal.Journal, view *fsm.View, base snapshot.Ba
 // checkBegun refuses a node of a later era that has no data. It would begin with the genesis. A joining node gets its state
 // from the others.
 func (d dataDir) checkBegun(g *genesis.Signed, joins bool) error {
-	if len(g.Eras()) == 0 || joins {
-		return nil
-	}
-	if _, err := os.Stat(d.identity()); errors.Is(err, fs.ErrNotExist) {
+	if len(g.Eras()) > 0 && !joins && !Begun(string(d)) {
 		return fmt.Errorf("%s has no data yet, and its era continues a journal: start the node once with the recovery and its start "+
 			"(tallyvault serve --recovery FILE --recovery-start DIR)", d)
 	}

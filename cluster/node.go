@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -99,10 +100,10 @@ func New(c Config) (*Node, error) {
 		return nil, err
 	}
 	if err := n.open(logKey); err != nil {
-		return nil, errors.Join(err, n.closeStores())
+		return nil, errors.Join(err, n.Close())
 	}
 	if err := format.StampDir(c.Dir, cosign.WriteFile); err != nil {
-		return nil, errors.Join(err, n.closeStores())
+		return nil, errors.Join(err, n.Close())
 	}
 	return n, nil
 }
@@ -154,7 +155,7 @@ func (n *Node) open(logKey ed25519.PrivateKey) error {
 	if err := n.openStatements(); err != nil {
 		return err
 	}
-	n.economy = &economy{node: n, log: n.config.Logger}
+	n.economy = &economy{node: n}
 	if err := n.openFinality(logKey); err != nil {
 		return err
 	}
@@ -225,12 +226,8 @@ func (n *Node) openFinality(logKey ed25519.PrivateKey) error {
 func (n *Node) openPort() error {
 	listener := n.config.PeerListener
 	if listener == nil {
-		address := n.config.PeerAddress
-		if address == "" {
-			address = n.self.PeerAddress
-		}
 		var err error
-		if listener, err = net.Listen("tcp", address); err != nil {
+		if listener, err = net.Listen("tcp", cmp.Or(n.config.PeerAddress, n.self.PeerAddress)); err != nil {
 			return fmt.Errorf("listen for peers: %w", err)
 		}
 	}
@@ -246,8 +243,8 @@ func (n *Node) openPort() error {
 	return nil
 }
 
-// closeStores closes the peer port, the journal and Raft's log.
-func (n *Node) closeStores() error {
+// Close releases a node that was never run: it closes the peer port, the journal and Raft's log. Run does so itself.
+func (n *Node) Close() error {
 	var errs []error
 	if n.port != nil {
 		n.port.Close()
@@ -263,9 +260,6 @@ func (n *Node) closeStores() error {
 	}
 	return errors.Join(errs...)
 }
-
-// Close releases a node that was never run.
-func (n *Node) Close() error { return n.closeStores() }
 
 // fail ends the node with the first fatal error.
 func (n *Node) fail(err error) { offer(n.failed, err) }

@@ -28,7 +28,6 @@ type Unavailable struct {
 	RetryAfter time.Duration
 }
 
-// Error implements error.
 func (u *Unavailable) Error() string {
 	return fmt.Sprintf("unavailable: %s (try again in %s)", u.Reason, u.RetryAfter)
 }
@@ -37,7 +36,6 @@ func (u *Unavailable) Error() string {
 // command again is always safe and returns the outcome.
 type UnknownOutcome struct{ ID fsm.Identity }
 
-// Error implements error.
 func (u *UnknownOutcome) Error() string {
 	return "the outcome of command " + u.ID.String() + " is not known yet; send the same command again to get it"
 }

@@ -44,8 +44,3 @@ func (n *Node) savePolicyChain() error {
 func (n *Node) prover(view *fsm.View) *policychain.Prover {
 	return &policychain.Prover{View: view, Journal: n.journal, Leaf: n.Leaf, LogKey: n.finality.logKey}
 }
-
-// proveLeaf returns the proof file of a leaf under a given note.
-func (n *Node) proveLeaf(i, size uint64, note []byte) ([]byte, error) {
-	return n.prover(n.View()).ProveLeaf(i, size, note)
-}

@@ -63,7 +63,7 @@ func (n *Node) raftTerm() uint64 {
 	if run := n.consensus.current.Load(); run != nil {
 		return run.raft.CurrentTerm()
 	}
-	term, _ := n.raftStore.GetUint64([]byte("CurrentTerm")) // a new node has none
+	term, _ := n.raftStore.GetUint64(raftTerm) // a new node has none
 	return term
 }
 

@@ -234,7 +234,7 @@ func (n *Node) shutdown(server *http.Server, cancel context.CancelFunc, wait *sy
 		n.calls.client.CloseIdleConnections()
 		wait.Wait()
 		n.replica.digests.Wait()
-		return errors.Join(n.savePolicyChain(), n.closeStores())
+		return errors.Join(n.savePolicyChain(), n.Close())
 	})
 }
 

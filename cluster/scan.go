@@ -28,13 +28,18 @@ type ScannedLeaf struct {
 	ordinal uint64
 }
 
+// readOutcome reads an outcome that must be in the journal.
+func readOutcome(j *journal.Journal, ordinal uint64) (*fsm.Outcome, error) {
+	record, err := j.Outcome(ordinal)
+	if err != nil {
+		return nil, err
+	}
+	return fsm.ParseOutcome(record)
+}
+
 // Outcome returns the outcome of the command in this leaf.
 func (s ScannedLeaf) Outcome() (*fsm.Outcome, error) {
-	record, err := s.journal.Outcome(s.ordinal)
-	if err != nil {
-		return nil, fmt.Errorf("outcome of the command in leaf %d: %w", s.Leaf, err)
-	}
-	o, err := fsm.ParseOutcome(record)
+	o, err := readOutcome(s.journal, s.ordinal)
 	if err != nil {
 		return nil, fmt.Errorf("outcome of the command in leaf %d: %w", s.Leaf, err)
 	}
@@ -61,15 +66,9 @@ func (n *Node) ScanLimit() uint64 {
 func (n *Node) Scan(from uint64) (*Scan, error) {
 	var failed error
 	ordinal := sort.Search(int(n.journal.OutcomeCount()), func(i int) bool {
-		record, err := n.journal.Outcome(uint64(i))
-		if err == nil {
-			var o *fsm.Outcome
-			if o, err = fsm.ParseOutcome(record); err == nil {
-				return o.Leaf >= from
-			}
-		}
+		o, err := readOutcome(n.journal, uint64(i))
 		failed = errors.Join(failed, err)
-		return true
+		return err != nil || o.Leaf >= from
 	})
 	if failed != nil {
 		return nil, fmt.Errorf("find the outcomes from leaf %d on: %w", from, failed)

@@ -103,7 +103,7 @@ func (n *Node) ownStatus() Status {
 		Node: n.self.Name, Version: n.config.Version, Role: RoleStopped, Entry: v.Number(), Height: v.Height(), Now: v.Now(),
 		Rules: v.Rules(), Release: v.Release(), KnownRules: fsm.NewestRules().Number, TreeSize: v.TreeSize(), FinalSize: n.FinalSize(), ReceiptsReady: n.replica.journalComplete(),
 		AppliedIndex: n.replica.index.Load(), Alarms: slices.Clone(v.Alarms()), LocalAlarms: n.alarms.list(), Suspects: n.alarms.suspects(),
-		ClockErrorMs: n.ClockError().Milliseconds(), BackupAt: n.backupAt.Load(),
+		ClockErrorMs: n.ClockError().Milliseconds(), BackupAt: n.backupAt.Load(), LastTickMs: -1,
 	}
 	next, _ := fsm.RulesNumbered(v.Rules() + 1)
 	s.NextRelease = next.Release
@@ -111,8 +111,6 @@ func (n *Node) ownStatus() Status {
 	s.DiskFree, s.DiskTotal = space.Free, space.Total
 	if last := n.lastTick.Load(); last != 0 {
 		s.LastTickMs = time.Since(time.Unix(0, last)).Milliseconds()
-	} else {
-		s.LastTickMs = -1
 	}
 	r := n.raft.Load()
 	if r == nil {
@@ -141,7 +139,6 @@ func (n *Node) ownStatus() Status {
 // NotReady lists the reasons why clients should not use a node now.
 type NotReady struct{ Reasons []string }
 
-// Error implements error.
 func (e *NotReady) Error() string { return "not ready: " + strings.Join(e.Reasons, "; ") }
 
 // Ready returns nil if clients can use this node, and a *NotReady otherwise. A ready node

@@ -61,24 +61,13 @@ func (n *Node) Submit(ctx context.Context, commands []*fsm.Command) ([]Answer, e
 			return answers, nil
 		}
 		if waited > leaderTimeout || n.draining.Load() {
-			open = onlyMaybeLogged(maybeLogged, open)
+			// For commands that were certainly not logged, "unavailable" is the final answer by now.
+			open = slices.DeleteFunc(open, func(i int) bool { return !maybeLogged[i] })
 		}
 		if len(open) == 0 || !pause(ctx, submitRetryPause) {
 			return answers, nil
 		}
 	}
-}
-
-// onlyMaybeLogged keeps the commands that may have been logged. For the others
-// "unavailable" is the final answer by now.
-func onlyMaybeLogged(maybeLogged []bool, open []int) []int {
-	var kept []int
-	for _, i := range open {
-		if maybeLogged[i] {
-			kept = append(kept, i)
-		}
-	}
-	return kept
 }
 
 // CountRefused counts a command that a client sent to this node and that the leader or the committee
@@ -255,11 +244,10 @@ func (n *Node) answerRefused(c *fsm.Command, refusal *fsm.Refusal) Answer {
 	default:
 	}
 	o, err := n.outcomeOf(c)
-	if errors.Is(err, ErrIncomplete) {
-		return Answer{ID: a.ID, Err: &UnknownOutcome{ID: a.ID}}
-	}
 	if err != nil {
-		n.fail(err)
+		if !errors.Is(err, ErrIncomplete) {
+			n.fail(err)
+		}
 		return Answer{ID: a.ID, Err: &UnknownOutcome{ID: a.ID}}
 	}
 	if o != nil {

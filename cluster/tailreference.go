@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -108,8 +109,7 @@ type leafReader struct {
 	journal   *journal.Journal
 	next, end uint64
 	atEnd     bool // the buffer contains, or contained, the empty block at the end
-	buffer    []byte
-	at        int // position in the buffer
+	buffer    bytes.Buffer
 }
 
 // leavesAtOnce is how many leaves are read together: one block of a sealed segment.
@@ -133,7 +133,7 @@ const blockHead = 4
 
 // Read implements io.Reader.
 func (r *leafReader) Read(b []byte) (int, error) {
-	if r.at == len(r.buffer) {
+	if r.buffer.Len() == 0 {
 		if r.atEnd {
 			return 0, io.EOF
 		}
@@ -141,31 +141,20 @@ func (r *leafReader) Read(b []byte) (int, error) {
 			return 0, err
 		}
 	}
-	n := copy(b, r.buffer[r.at:])
-	r.at += n
-	return n, nil
+	return r.buffer.Read(b)
 }
 
 // fillBuffer reads the next leaves, or the end, into the buffer.
 func (r *leafReader) fillBuffer() error {
-	into := appender(r.buffer[:0])
+	r.buffer.Reset()
 	to := min(r.end, (r.next/leavesAtOnce+1)*leavesAtOnce)
-	err := r.journal.Leaves(r.next, to, func(_ uint64, leaf []byte) error { return fsm.WriteBlock(&into, leaf) })
+	err := r.journal.Leaves(r.next, to, func(_ uint64, leaf []byte) error { return fsm.WriteBlock(&r.buffer, leaf) })
 	if r.next = to; err == nil && r.next == r.end {
 		r.atEnd = true
-		err = fsm.WriteBlock(&into, nil)
+		err = fsm.WriteBlock(&r.buffer, nil)
 	}
-	r.buffer, r.at = into, 0
 	if err != nil {
 		return errors.Join(errors.New("read the leaves of a snapshot's tail"), err)
 	}
 	return nil
-}
-
-// An appender is a byte slice that implements io.Writer.
-type appender []byte
-
-func (a *appender) Write(b []byte) (int, error) {
-	*a = append(*a, b...)
-	return len(b), nil
 }

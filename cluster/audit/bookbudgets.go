@@ -70,10 +70,9 @@ func (g *budget) spent(last uint64) *big.Int {
 func (b budgetBook) compare(book *treasury.Book, epoch uint64) error {
 	const form = "%v of %v in %d epochs"
 	has, want := map[string]string{}, map[string]string{}
-	book.Budgets(func(g treasury.Budget) bool {
+	for g := range book.Budgets {
 		has[cmp.Or(string(g.Destination), allDestinations)] = fmt.Sprintf(form, g.Spent(epoch), g.Amount, g.Epochs)
-		return true
-	})
+	}
 	for destination, g := range b.rows {
 		want[destination] = fmt.Sprintf(form, g.spent(epoch), g.amount, g.epochs)
 	}

@@ -46,7 +46,7 @@ func (m *Market) begin(s *oracle.State) {
 	}
 	m.beginMarket(noMarket)
 	m.beginReasons(Other)
-	s.Markets(func(market oracle.Market) bool {
+	for market := range s.Markets {
 		m.beginMarket(market.ID)
 		m.beginReasons(market.ID)
 		for _, state := range disputeStates {
@@ -59,8 +59,7 @@ func (m *Market) begin(s *oracle.State) {
 		if !m.names {
 			m.beginProvider(market.ID, Other)
 		}
-		return true
-	})
+	}
 }
 
 func (m *Market) beginMarket(market string) {

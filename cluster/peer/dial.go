@@ -23,7 +23,6 @@ type UnreachableError struct {
 	Err    error
 }
 
-// Error implements error.
 func (e *UnreachableError) Error() string { return "reach " + e.Member + ": " + e.Err.Error() }
 
 // Unwrap returns the cause.

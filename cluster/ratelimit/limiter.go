@@ -41,7 +41,6 @@ type Exceeded struct {
 	Wait      time.Duration `json:"wait"`
 }
 
-// Error implements error.
 func (e *Exceeded) Error() string {
 	return fmt.Sprintf("%s: more than %d %s a minute (try again in %s)", e.Subject, e.PerMinute, e.Method, e.Wait)
 }
