@@ -34,7 +34,6 @@
 //	admission.go queue.go                    rate limits, and the order of waiting commands
 //	verify.go                                signatures in batches
 //	lead.go leadership.go logentry.go        elections; numbering and proposing entries
-//	stepdown.go                              handing over the lead
 //	tick.go clock.go                         ticks, cuts, the time of the committee
 //	replica.go record.go applied.go          Apply, the journal, and the announcement
 //	finality.go collect.go policychain.go    cosignatures and checkpoints
@@ -56,16 +55,15 @@
 //	firststart.go join.go removal.go         new, joining and replaced nodes,
 //	oldcopy.go                               and old copies of a directory
 //	survivor.go newera.go oldera.go          recovery by new nodes, in a new era
-//	erajoin.go                               nodes that join after a recovery
-//	wire.go calls.go serve.go callrate.go    calls between nodes
+//	wire.go calls.go serve.go                calls between nodes
 //	peermonitor.go forwardwatch.go           checks on peers and on the leader,
 //	leaderwatch.go uselesscommands.go        on the leader's other work,
 //	ruleswatch.go                            on the committee's rules,
-//	diskwatch.go space.go refusedentry.go    on the disk, and on the entries of leaders
+//	diskwatch.go refusedentry.go             on the disk, and on the entries of leaders
 //	auditor.go leaffollower.go alarms.go     on the ledger, by reading the journal; alarms
 //	statementkeeper.go arrivals.go           sums and movements for statements
 //	lastbackup.go                            the time of the last backup
-//	signal.go                                waiting for changes
+//	signal.go                                waiting for changes and results
 //	deprecated.go                            names of earlier releases
 //
 // # From a command to its outcome
