@@ -48,11 +48,8 @@ func (h *hashFile) read(indexes []int64) ([]tlog.Hash, error) {
 		for n < len(places) && (indexes[places[n]]-indexes[places[n-1]])*tlog.HashSize <= maxGap {
 			n++
 		}
-		size := int(indexes[places[n-1]]-first+1) * tlog.HashSize
-		if cap(buf) < size {
-			buf = make([]byte, size)
-		}
-		if _, err := h.file.ReadAt(buf[:size], first*tlog.HashSize); err != nil {
+		buf = sized(buf, int(indexes[places[n-1]]-first+1)*tlog.HashSize)
+		if _, err := h.file.ReadAt(buf, first*tlog.HashSize); err != nil {
 			if errors.Is(err, os.ErrClosed) {
 				return nil, ErrClosed
 			}

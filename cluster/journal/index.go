@@ -118,6 +118,14 @@ func sliceRows(rows []row) func() (row, bool, error) {
 	}
 }
 
+// writeRows writes rows in any order to a new file of level 0.
+func (ix *index) writeRows(rows []row, suffix string) (*run, error) {
+	number := ix.takeNumber()
+	path, name := ix.paths(number, suffix)
+	rows = sortedRows(rows)
+	return writeRun(path, name, number, 0, uint64(len(rows)), sliceRows(rows))
+}
+
 // writeNext writes the oldest waiting generation as a run. It reports false if none
 // waits.
 func (ix *index) writeNext() (bool, error) {
@@ -130,10 +138,7 @@ func (ix *index) writeNext() (bool, error) {
 	if oldest == nil {
 		return false, nil
 	}
-	number := ix.takeNumber()
-	path, name := ix.paths(number, runSuffix)
-	rows := sortedRows(oldest.rows)
-	r, err := writeRun(path, name, number, 0, uint64(len(rows)), sliceRows(rows))
+	r, err := ix.writeRows(oldest.rows, runSuffix)
 	if err != nil {
 		return true, err
 	}
@@ -170,13 +175,7 @@ func (ix *index) mergeNext() (bool, error) {
 	}
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
-	rest := []*run{merged}
-	for _, r := range ix.runs {
-		if !slices.Contains(parts, r) {
-			rest = append(rest, r)
-		}
-	}
-	ix.runs = rest
+	ix.runs = slices.DeleteFunc(append([]*run{merged}, ix.runs...), func(r *run) bool { return slices.Contains(parts, r) })
 	ix.retired = append(ix.retired, parts...)
 	return true, nil
 }
@@ -207,21 +206,27 @@ func (ix *index) close() error {
 	return errors.Join(errs...)
 }
 
+// openMarked opens a file that the mark names.
+func (ix *index) openMarked(number uint64, suffix string) (*run, error) {
+	path, name := ix.paths(number, suffix)
+	r, err := openRun(path, name, number)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, &DamagedError{File: name, Problem: "the file is missing", Err: err}
+	}
+	return r, err
+}
+
 // load opens the files that the mark names.
 func (ix *index) load(m mark) error {
 	for _, mr := range m.runs {
-		path, name := ix.paths(mr.number, runSuffix)
-		r, err := openRun(path, name, mr.number)
-		if errors.Is(err, fs.ErrNotExist) {
-			return &DamagedError{File: name, Problem: "the file is missing", Err: err}
-		}
+		r, err := ix.openMarked(mr.number, runSuffix)
 		if err != nil {
 			return err
 		}
 		ix.runs = append(ix.runs, r)
 		ix.next = max(ix.next, mr.number+1)
 		if r.sum != mr.sum {
-			return &DamagedError{File: name, Problem: "the mark names another run"}
+			return &DamagedError{File: r.name, Problem: "the mark names another run"}
 		}
 	}
 	if m.generation == "" {
@@ -237,16 +242,12 @@ func (ix *index) loadGeneration(file string) error {
 	if !ok {
 		return &DamagedError{File: markName, Problem: "the name of the generation file is invalid"}
 	}
-	path, name := ix.paths(number, genSuffix)
-	r, err := openRun(path, name, number)
-	if errors.Is(err, fs.ErrNotExist) {
-		return &DamagedError{File: name, Problem: "the file is missing", Err: err}
-	}
+	r, err := ix.openMarked(number, genSuffix)
 	if err != nil {
 		return err
 	}
 	defer r.file.Close()
-	for it := newRunReader(r); ; {
+	for it := (&runReader{run: r}); ; {
 		row, ok, err := it.read()
 		if err != nil {
 			return err

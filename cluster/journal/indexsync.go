@@ -3,6 +3,7 @@ package journal
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 )
 
@@ -36,17 +37,14 @@ func (ix *index) persist(c indexCapture, m *mark) (removable []*run, err error) 
 	if ix.saved.of != c.current || ix.saved.rows != len(c.rows) {
 		saved := savedGeneration{of: c.current, rows: len(c.rows)}
 		if len(c.rows) > 0 {
-			number := ix.takeNumber()
-			path, name := ix.paths(number, genSuffix)
-			rows := sortedRows(c.rows)
-			r, err := writeRun(path, name, number, 0, uint64(len(rows)), sliceRows(rows))
+			r, err := ix.writeRows(c.rows, genSuffix)
 			if err != nil {
 				return nil, err
 			}
 			if err := r.file.Close(); err != nil {
 				return nil, err
 			}
-			saved.name = numbered(number, genSuffix)
+			saved.name = numbered(r.number, genSuffix)
 		}
 		ix.saved = saved
 	}
@@ -88,9 +86,7 @@ func (ix *index) remove(runs []*run, generation string) error {
 		}
 	}
 	if generation != "" {
-		number, _ := parseNumbered(generation, genSuffix)
-		path, _ := ix.paths(number, genSuffix)
-		if err := os.Remove(path); err != nil {
+		if err := os.Remove(filepath.Join(ix.dir, generation)); err != nil {
 			return err
 		}
 	}

@@ -273,7 +273,12 @@ func (j *Journal) sync(begin func(step string)) error {
 
 // Close syncs the journal, unless a write failed before, and closes all files. It waits
 // for background work that has begun; the next Open starts the rest.
-func (j *Journal) Close() error {
+func (j *Journal) Close() error { return j.close(!j.readOnly) }
+
+// Discard closes the journal without a sync. The next Open removes everything that was written since the last one.
+func (j *Journal) Discard() error { return j.close(false) }
+
+func (j *Journal) close(withSync bool) error {
 	j.syncing.Lock()
 	defer j.syncing.Unlock()
 	if j.closed {
@@ -281,25 +286,13 @@ func (j *Journal) Close() error {
 	}
 	j.closed = true
 	var err error
-	if !j.readOnly {
+	if withSync {
 		if err = j.failure.get(); err == nil {
 			err = j.sync(func(string) {})
 		}
-		j.halt(ErrClosed)
 	}
-	return errors.Join(err, j.release())
-}
-
-// Discard closes the journal without a sync. The next Open removes everything that was written since the last one.
-func (j *Journal) Discard() error {
-	j.syncing.Lock()
-	defer j.syncing.Unlock()
-	if j.closed {
-		return nil
-	}
-	j.closed = true
 	j.halt(ErrClosed)
-	return j.release()
+	return errors.Join(err, j.release())
 }
 
 // release stops the workers and closes all files without a sync.

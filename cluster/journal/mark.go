@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -35,12 +36,8 @@ type markRun struct {
 
 func (m mark) format() []byte {
 	var b strings.Builder
-	generation := m.generation
-	if generation == "" {
-		generation = "-"
-	}
 	fmt.Fprintf(&b, "%s\nleaves %d\noutcomes %d\nroot %s\ngeneration %s\n",
-		markHeader, m.leaves, m.outcomes, m.root, generation)
+		markHeader, m.leaves, m.outcomes, m.root, cmp.Or(m.generation, "-"))
 	for _, r := range m.runs {
 		fmt.Fprintf(&b, "run %d %08x\n", r.number, r.sum)
 	}

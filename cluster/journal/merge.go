@@ -22,7 +22,7 @@ type mergeHead struct {
 func newMerger(runs []*run, stopped chan struct{}) (*merger, error) {
 	m := &merger{stopped: stopped}
 	for _, r := range runs {
-		from := newRunReader(r)
+		from := &runReader{run: r}
 		first, ok, err := from.read()
 		if err != nil {
 			return nil, err

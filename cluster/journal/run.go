@@ -177,10 +177,7 @@ func (r *run) load() error {
 // readBlocks reads and checks the blocks [b, b+n). It reuses the memory of buf, which
 // may be nil.
 func (r *run) readBlocks(buf []byte, b, n uint32) ([]byte, error) {
-	if buf = buf[:0]; cap(buf) < int(n)*runBlockSize {
-		buf = make([]byte, int(n)*runBlockSize)
-	}
-	buf = buf[:int(n)*runBlockSize]
+	buf = sized(buf, int(n)*runBlockSize)
 	if _, err := r.file.ReadAt(buf, runHeaderSize+int64(b)*runBlockSize); err != nil {
 		return nil, r.damaged(b, "the block cannot be read", err)
 	}
@@ -241,7 +238,7 @@ func (r *run) damaged(b uint32, what string, cause error) error {
 
 // verify reads every block, and checks that the rows are sorted and in the filter.
 func (r *run) verify() error {
-	it := newRunReader(r)
+	it := &runReader{run: r}
 	var last row
 	for i := uint64(0); ; i++ {
 		next, ok, err := it.read()
@@ -258,46 +255,23 @@ func (r *run) verify() error {
 // A runReader iterates over the rows of a run in order.
 type runReader struct {
 	run  *run
-	next uint32 // the block after those in buf
-	buf  []byte // blocks that are not used up, the current one first
-	all  []byte // the memory of buf
-	at   int    // next row in the current block
-	rows int    // number of rows in the current block
+	next uint64 // number of the next row
+	buf  []byte // the blocks that were read last
 }
 
 // runReadAhead is the number of blocks that a runReader reads at once.
 const runReadAhead = 64
 
-func newRunReader(r *run) *runReader { return &runReader{run: r} }
-
-func (it *runReader) read() (row, bool, error) {
-	if it.at == it.rows {
-		if more, err := it.advance(); !more || err != nil {
+func (it *runReader) read() (_ row, ok bool, err error) {
+	b, at := uint32(it.next/runBlockRows), int(it.next%runBlockRows)
+	if it.next == it.run.rows || b == it.run.blocks {
+		return row{}, false, nil
+	}
+	if at == 0 && b%runReadAhead == 0 {
+		if it.buf, err = it.run.readBlocks(it.buf, b, min(runReadAhead, it.run.blocks-b)); err != nil {
 			return row{}, false, err
 		}
 	}
-	it.at++
-	return rowAt(it.buf, it.at-1), true, nil
-}
-
-// advance moves to the next block. It reports false if there is none.
-func (it *runReader) advance() (bool, error) {
-	if len(it.buf) > 0 {
-		it.buf = it.buf[runBlockSize:]
-	}
-	if len(it.buf) == 0 {
-		n := min(runReadAhead, it.run.blocks-it.next)
-		if n == 0 {
-			return false, nil
-		}
-		var err error
-		if it.all, err = it.run.readBlocks(it.all, it.next, n); err != nil {
-			return false, err
-		}
-		it.buf = it.all
-		it.next += n
-	}
-	current := it.next - uint32(len(it.buf)/runBlockSize)
-	it.at, it.rows = 0, it.run.rowsIn(current)
-	return true, nil
+	it.next++
+	return rowAt(it.buf[b%runReadAhead*runBlockSize:], at), true, nil
 }

@@ -21,23 +21,20 @@ type segment struct {
 }
 
 // read returns block b of the segment, up to the record limit (counted from the
-// segment's first record). It also reports whether the block is sealed, and therefore
-// complete and worth caching.
-func (s *segment) read(b int, limit uint64, lay layout) (block, bool, error) {
+// segment's first record).
+func (s *segment) read(b int, limit uint64, lay layout) (block, error) {
 	s.mu.RLock()
 	if s.plain != nil {
 		defer s.mu.RUnlock()
 		lo := uint64(b) * lay.block
-		got, err := s.plain.read(block{}, int(lo), int(min(lo+lay.block, limit)))
-		return got, false, err
+		return s.plain.read(block{}, int(lo), int(min(lo+lay.block, limit)))
 	}
 	file := s.sealed
 	s.mu.RUnlock()
 	if file == nil {
-		return block{}, false, ErrClosed
+		return block{}, ErrClosed
 	}
-	got, err := file.read(block{}, b)
-	return got, true, err
+	return file.read(block{}, b)
 }
 
 // record returns record i of the segment if the segment is plain, so that no

@@ -127,15 +127,12 @@ func (q *sequence) record(i uint64) ([]byte, error) {
 	id := blockID{q.kind, i / q.lay.block}
 	b, ok := q.cache.get(id)
 	if !ok {
-		var sealed bool
+		// A segment never becomes plain again, so the block is complete.
 		var err error
-		b, sealed, err = s.read(int(i%q.lay.segment/q.lay.block), q.lay.segment, q.lay)
-		if err != nil {
+		if b, err = s.read(int(i%q.lay.segment/q.lay.block), q.lay.segment, q.lay); err != nil {
 			return nil, err
 		}
-		if sealed {
-			q.cache.put(id, b)
-		}
+		q.cache.put(id, b)
 	}
 	return b.record(int(i % q.lay.block)), nil
 }
@@ -150,7 +147,7 @@ func (q *sequence) each(from, to uint64, fn func(i uint64, record []byte) error)
 	for i := from; i < to; {
 		inSegment := i % q.lay.segment
 		limit := min(to-(i-inSegment), q.lay.segment)
-		b, _, err := q.at(i).read(int(inSegment/q.lay.block), limit, q.lay)
+		b, err := q.at(i).read(int(inSegment/q.lay.block), limit, q.lay)
 		if err != nil {
 			return err
 		}

@@ -98,7 +98,6 @@ func (q *segmentQueue) report(segment, leaves uint64, err error) {
 // these leaves.
 func (j *Journal) verifySegment(from, to uint64) (tlog.Hash, error) {
 	lay := j.leaves.lay
-	top := bits.TrailingZeros64(lay.segment) // level of the segment's root
 	var edge proof.Edge
 	var made []tlog.Hash
 	var places []int64
@@ -129,10 +128,7 @@ func (j *Journal) verifySegment(from, to uint64) (tlog.Hash, error) {
 	if err != nil {
 		return tlog.Hash{}, fmt.Errorf("verify leaves from %d: %w", from, err)
 	}
-	if to-from == 1<<top {
-		return edge.Root(), nil
-	}
-	return tlog.Hash{}, nil
+	return edge.Root(), nil
 }
 
 // disagrees returns an error for a stored hash that the leaves do not lead to. It names
