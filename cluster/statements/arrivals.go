@@ -100,7 +100,7 @@ func (w *Writer) arrivalsOf(provider string, epoch uint64) (*Arrivals, error) {
 	if err != nil {
 		return nil, err
 	}
-	return kept(w, w.arrivals, bucketArrivals, rowKey(a.id, uint32(epoch)), newArrivals, func(key, value []byte) (Arrivals, error) {
+	return kept(w, bucketArrivals, rowKey(a.id, uint32(epoch)), newArrivals, func(key, value []byte) (Arrivals, error) {
 		sum := newArrivals()
 		return sum, sum.add(key, value)
 	})

@@ -16,12 +16,6 @@ type EpochSum struct {
 // NewEpochSum returns the sum of an epoch in which nothing was settled.
 func NewEpochSum(epoch uint64) EpochSum { return EpochSum{Epoch: epoch, Settled: NewSettled()} }
 
-func decodeEpoch(key, value []byte) (EpochSum, error) {
-	d := checked(key, value)
-	out := EpochSum{Epoch: uint64(periodOf(key)), Settled: d.settled()}
-	return out, d.err
-}
-
 // addToEpoch adds a receipt to the epoch of its market, and to the hours of its measurements.
 func (w *Writer) addToEpoch(body any) error {
 	switch r := body.(type) {
@@ -60,8 +54,7 @@ func (w *Writer) changeEpoch(market string, at fsm.ReceiptHead, sum Settled) err
 	if err != nil {
 		return err
 	}
-	epoch := at.Height / w.facts.EpochBlocks
-	e, err := kept(w, w.epochs, bucketEpochs, rowKey(a.id, uint32(epoch)), func() EpochSum { return NewEpochSum(epoch) }, decodeEpoch)
+	e, err := kept(w, bucketEpochs, rowKey(a.id, uint32(at.Height/w.facts.EpochBlocks)), NewSettled, decodeSettled)
 	if err == nil {
 		e.Add(sum)
 	}
@@ -75,25 +68,22 @@ func (r *Reader) Epochs(market string, first, last uint64) ([]EpochSum, error) {
 	for epoch := first; epoch <= last; epoch++ {
 		out = append(out, NewEpochSum(epoch))
 	}
-	return out, r.periods(bucketEpochs, market, uint32(first), uint32(last), func(key, value []byte) error {
-		e, err := decodeEpoch(key, value)
+	return out, r.periods(bucketEpochs, marketAccount(market), uint32(first), uint32(last), func(key, value []byte) error {
+		sum, err := decodeSettled(key, value)
 		if err == nil {
-			out[e.Epoch-first] = e
+			out[uint64(periodOf(key))-first].Settled = sum
 		}
 		return err
 	})
 }
 
-// periods calls use for the rows of a market from the first to the last epoch or hour.
-func (r *Reader) periods(bucket []byte, market string, first, last uint32, use func(key, value []byte) error) error {
-	id, err := r.account(marketAccount(market))
+// periods calls use for the rows of an account from the first to the last epoch, day or hour.
+func (r *Reader) periods(bucket []byte, account string, first, last uint32, use func(key, value []byte) error) error {
+	id, err := r.account(account)
 	if err != nil || id == 0 {
 		return err
 	}
-	return scan(r.tx.Bucket(bucket), rowKey(id, first), order.AppendUint32(nil, id), func(key, value []byte) (bool, error) {
-		if periodOf(key) > last {
-			return false, nil
-		}
+	return scanUntil(r.tx.Bucket(bucket), id, rowKey(id, first), Day(last), func(key, value []byte) (bool, error) {
 		return true, use(key, value)
 	})
 }

@@ -28,7 +28,7 @@ func (w *Writer) changeHours(market string, from, to int64, epoch uint64, sum Se
 	first := max(HourOf(from), last-min(last, mostHours-1))
 	given, parts := NewSettled(), int64(last-first)+1
 	for i := range parts {
-		known, err := kept(w, w.hours, bucketHours, order.AppendUint32(rowKey(a.id, uint32(first)+uint32(i)), uint32(epoch)), NewSettled, decodeHour)
+		known, err := kept(w, bucketHours, order.AppendUint32(rowKey(a.id, uint32(first)+uint32(i)), uint32(epoch)), NewSettled, decodeSettled)
 		if err != nil {
 			return err
 		}
@@ -43,12 +43,6 @@ func (w *Writer) changeHours(market string, from, to int64, epoch uint64, sum Se
 	return nil
 }
 
-func decodeHour(key, value []byte) (Settled, error) {
-	d := checked(key, value)
-	sum := d.settled()
-	return sum, d.err
-}
-
 // Hours returns the sums of the measurements in a market in each hour from first to last. It leaves out those that were
 // settled in the epoch or later.
 func (r *Reader) Hours(market string, first, last Hour, epoch uint64) ([]Settled, error) {
@@ -56,12 +50,12 @@ func (r *Reader) Hours(market string, first, last Hour, epoch uint64) ([]Settled
 	for range cap(out) {
 		out = append(out, NewSettled())
 	}
-	return out, r.periods(bucketHours, market, uint32(first), uint32(last), func(key, value []byte) error {
+	return out, r.periods(bucketHours, marketAccount(market), uint32(first), uint32(last), func(key, value []byte) error {
 		if uint64(order.Uint32(key[8:])) >= epoch {
 			return nil
 		}
-		d := checked(key, value)
-		out[Hour(periodOf(key))-first].Add(d.settled())
-		return d.err
+		sum, err := decodeSettled(key, value)
+		out[Hour(periodOf(key))-first].Add(sum)
+		return err
 	})
 }

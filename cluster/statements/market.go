@@ -68,7 +68,7 @@ func (w *Writer) changeDays(market, meter string, day Day, change func(*MarketDa
 			return err
 		}
 		empty := func() MarketDay { return MarketDay{Day: day, Units: new(big.Int), Gross: new(big.Int)} }
-		m, err := kept(w, w.markets, bucketMarkets, rowKey(a.id, uint32(day)), empty, decodeMarket)
+		m, err := kept(w, bucketMarkets, rowKey(a.id, uint32(day)), empty, decodeMarket)
 		if err != nil {
 			return err
 		}
@@ -88,15 +88,11 @@ func (r *Reader) MeterDays(meter string, first, last Day, yield func(MarketDay))
 }
 
 func (r *Reader) days(name string, first, last Day, yield func(MarketDay)) error {
-	id, err := r.account(name)
-	if err != nil || id == 0 {
-		return err
-	}
-	return scanUntil(r.tx.Bucket(bucketMarkets), id, rowKey(id, uint32(first)), last, func(key, value []byte) (bool, error) {
+	return r.periods(bucketMarkets, name, uint32(first), uint32(last), func(key, value []byte) error {
 		day, err := decodeMarket(key, value)
 		if err == nil {
 			yield(day)
 		}
-		return true, err
+		return err
 	})
 }

@@ -66,7 +66,7 @@ func (w *Writer) addCut(day Day, r *fsm.NoticeReceipt) error {
 func (w *Writer) clearWaiting(day Day, r *fsm.SettlementReceipt) error {
 	for _, name := range parties(r.Provider, r.Payer) {
 		key, err := w.meterKey(name, day, r.Meter)
-		if err == nil && (w.months[string(key)] != nil || w.tx.Bucket(bucketMeters).Get(key) != nil) {
+		if err == nil && (w.sums[rowID{string(bucketMeters), string(key)}] != nil || w.tx.Bucket(bucketMeters).Get(key) != nil) {
 			err = w.changeMeter([]string{name}, day, r.Meter, func(_ string, sum *MeterSum) { sum.Waiting.SetInt64(0) })
 		}
 		if err != nil {
@@ -83,7 +83,7 @@ func (w *Writer) changeMeter(accounts []string, day Day, meter string, change fu
 		if err != nil {
 			return err
 		}
-		sum, err := kept(w, w.months, bucketMeters, key, func() MeterSum { return newMeterSum(meter) }, decodeMeter)
+		sum, err := kept(w, bucketMeters, key, func() MeterSum { return newMeterSum(meter) }, decodeMeter)
 		if err != nil {
 			return err
 		}

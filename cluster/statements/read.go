@@ -28,7 +28,7 @@ func (r *Reader) account(name string) (uint32, error) {
 func (r *Reader) Opening(account string, day Day) (Balance, error) {
 	id, err := r.account(account)
 	if err != nil || id == 0 {
-		return Balance{Total: new(big.Int), Held: new(big.Int)}, err
+		return newBalance(), err
 	}
 	return r.balance(id, day)
 }
@@ -36,22 +36,25 @@ func (r *Reader) Opening(account string, day Day) (Balance, error) {
 // balance returns the balance at the beginning of a day. The newest day before it and the newest movement
 // must agree, so that missing rows are noticed.
 func (r *Reader) balance(account uint32, day Day) (Balance, error) {
-	last, found, err := lastDay(r.tx.Bucket(bucketDays), account, day)
+	last, err := lastDay(r.tx.Bucket(bucketDays), account, day)
 	if err != nil {
 		return Balance{}, err
 	}
-	if !found {
-		last.Closing = Balance{Total: new(big.Int), Held: new(big.Int)}
-	}
-	moved := new(big.Int)
-	if key, value := before(r.tx.Bucket(bucketMovements), account, rowKey(account, uint32(day))); key != nil {
-		m, err := decodeMovement(key, value)
-		if err != nil {
-			return Balance{}, err
-		}
-		moved = m.Balance
+	moved, err := r.movedBefore(account, rowKey(account, uint32(day)))
+	if err != nil {
+		return Balance{}, err
 	}
 	return last.Closing, last.Closing.leads(moved)
+}
+
+// movedBefore returns the balance after the last movement of an account before a key.
+func (r *Reader) movedBefore(account uint32, limit []byte) (*big.Int, error) {
+	key, value := before(r.tx.Bucket(bucketMovements), account, limit)
+	if key == nil {
+		return new(big.Int), nil
+	}
+	m, err := decodeMovement(key, value)
+	return m.Balance, err
 }
 
 // leads returns an error unless movements lead to the balance.
@@ -62,14 +65,13 @@ func (b Balance) leads(to *big.Int) error {
 	return nil
 }
 
-// lastDay returns the last row of an account before a day.
-func lastDay(days *bbolt.Bucket, account uint32, day Day) (last DaySum, found bool, err error) {
+// lastDay returns the last row of an account before a day, or an empty one.
+func lastDay(days *bbolt.Bucket, account uint32, day Day) (DaySum, error) {
 	key, value := before(days, account, rowKey(account, uint32(day)))
 	if key == nil {
-		return DaySum{}, false, nil
+		return DaySum{Closing: newBalance()}, nil
 	}
-	last, err = decodeDay(key, value)
-	return last, true, err
+	return decodeDay(key, value)
 }
 
 // Days calls yield for the days from first to last on which the money of an account changed.
@@ -136,13 +138,9 @@ func (r *Reader) Movements(account string, first, last Day, after Place, yield f
 		return err
 	}
 	from := firstKey(id, first, after)
-	balance := new(big.Int)
-	if key, value := before(r.tx.Bucket(bucketMovements), id, from); key != nil {
-		m, err := decodeMovement(key, value)
-		if err != nil {
-			return err
-		}
-		balance = m.Balance
+	balance, err := r.movedBefore(id, from)
+	if err != nil {
+		return err
 	}
 	whole := true
 	err = scanUntil(r.tx.Bucket(bucketMovements), id, from, last, func(key, value []byte) (bool, error) {

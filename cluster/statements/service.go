@@ -5,6 +5,8 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"go.etcd.io/bbolt"
+
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/oracle"
 )
@@ -114,11 +116,9 @@ func (w *Writer) service(meter string) (*service, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, key := &service{}, rowKey(a.id, 0)
-	if value := w.tx.Bucket(bucketServices).Get(key); value != nil {
-		if s, err = decodeService(key, value); err != nil {
-			return nil, err
-		}
+	s, err := readService(w.tx, a.id)
+	if err != nil {
+		return nil, err
 	}
 	w.services[meter] = s
 	return s, nil
@@ -142,7 +142,13 @@ func (s *service) encode() []byte {
 	return out
 }
 
-func decodeService(key, value []byte) (*service, error) {
+// readService returns the row of a meter's account, or an empty one.
+func readService(tx *bbolt.Tx, account uint32) (*service, error) {
+	key := rowKey(account, 0)
+	value := tx.Bucket(bucketServices).Get(key)
+	if value == nil {
+		return &service{}, nil
+	}
 	d := checked(key, value)
 	s := &service{epoch: d.uint()}
 	for _, n := range []*int64{&s.base.Since, &s.base.Newest, &s.older.Since, &s.older.Newest} {
@@ -168,12 +174,7 @@ func (r *Reader) Service(meter string, first, epoch uint64) (base Base, covered 
 	if err != nil || id == 0 {
 		return Base{}, 0, err
 	}
-	key := rowKey(id, 0)
-	value := r.tx.Bucket(bucketServices).Get(key)
-	if value == nil {
-		return Base{}, 0, nil
-	}
-	s, err := decodeService(key, value)
+	s, err := readService(r.tx, id)
 	if err != nil {
 		return Base{}, 0, err
 	}

@@ -55,15 +55,17 @@ func (s *Settled) first(i, n int64) Settled {
 	return out
 }
 
-func (s *Settled) appendTo(out []byte) []byte {
+func (s *Settled) encode() (out []byte) {
 	for _, n := range s.all() {
 		out = appendInt(out, n)
 	}
 	return out
 }
 
-func (d *decoder) settled() Settled {
-	return Settled{d.int(), d.int(), d.int(), d.int(), d.int(), d.int()}
+func decodeSettled(key, value []byte) (Settled, error) {
+	d := checked(key, value)
+	sum := Settled{d.int(), d.int(), d.int(), d.int(), d.int(), d.int()}
+	return sum, d.err
 }
 
 // settledBy returns the sums of one settlement.

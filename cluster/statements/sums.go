@@ -40,6 +40,8 @@ type Balance struct {
 	Held  *big.Int // part of Total that is held until dispute windows end
 }
 
+func newBalance() Balance { return Balance{Total: new(big.Int), Held: new(big.Int)} }
+
 // A Sum adds up the movements for one reason.
 type Sum struct {
 	Reason    Reason

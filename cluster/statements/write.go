@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"math/big"
 	"slices"
 
 	"go.etcd.io/bbolt"
@@ -34,9 +33,8 @@ func (x *Index) Write(facts Facts, f func(*Writer, Position) (Position, error)) 
 				return err
 			}
 			w := &Writer{
-				tx: tx, facts: facts, time: time, accounts: map[string]*account{}, months: map[string]*MeterSum{}, markets: map[string]*MarketDay{}, epochs: map[string]*EpochSum{},
-				hours: map[string]*Settled{}, arrivals: map[string]*Arrivals{},
-				services: map[string]*service{}, rows: map[string][]row{},
+				tx: tx, facts: facts, time: time,
+				accounts: map[string]*account{}, sums: map[rowID]encoder{}, services: map[string]*service{}, rows: map[string][]row{},
 			}
 			if at, err = f(w, at); err != nil {
 				return err
@@ -56,16 +54,22 @@ type Writer struct {
 	facts    Facts
 	time     fsm.JournalTime // after the entry of the last leaf
 	accounts map[string]*account
-	months   map[string]*MeterSum // by key, as the next five
-	markets  map[string]*MarketDay
-	epochs   map[string]*EpochSum
-	hours    map[string]*Settled
-	arrivals map[string]*Arrivals
+	sums     map[rowID]encoder
 	services map[string]*service // by meter
 	rows     map[string][]row    // by bucket; they wait until flush
 }
 
 type row struct{ key, value []byte }
+
+type rowID struct{ bucket, key string }
+
+// An encoder is the value of a row with sums.
+type encoder interface{ encode() []byte }
+
+type pointerTo[T any] interface {
+	*T
+	encoder
+}
 
 // An account has the newest day of a provider or payer.
 type account struct {
@@ -197,7 +201,7 @@ func (w *Writer) account(name string) (*account, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &account{id: id, DaySum: DaySum{Closing: Balance{Total: new(big.Int), Held: new(big.Int)}}}
+	a := &account{id: id, DaySum: DaySum{Closing: newBalance()}}
 	if id == 0 {
 		accounts := w.tx.Bucket(bucketAccounts)
 		next, err := accounts.NextSequence()
@@ -208,10 +212,8 @@ func (w *Writer) account(name string) (*account, error) {
 		if err := put(accounts, []byte(name), binary.AppendUvarint(nil, next)); err != nil {
 			return nil, err
 		}
-	} else if last, found, err := lastDay(w.tx.Bucket(bucketDays), id, maxDay); err != nil {
+	} else if a.DaySum, err = lastDay(w.tx.Bucket(bucketDays), id, maxDay); err != nil {
 		return nil, err
-	} else if found {
-		a.DaySum = last
 	}
 	w.accounts[name] = a
 	return a, nil
@@ -219,9 +221,9 @@ func (w *Writer) account(name string) (*account, error) {
 
 // kept returns the sums in a row of a bucket. It reads the row once, and keeps the sums for flush. empty returns the
 // sums of a new row.
-func kept[T any](w *Writer, sums map[string]*T, bucket, key []byte, empty func() T, decode func(key, value []byte) (T, error)) (_ *T, err error) {
-	if known := sums[string(key)]; known != nil {
-		return known, nil
+func kept[T any, P pointerTo[T]](w *Writer, bucket, key []byte, empty func() T, decode func(key, value []byte) (T, error)) (_ P, err error) {
+	if known := w.sums[rowID{string(bucket), string(key)}]; known != nil {
+		return known.(P), nil
 	}
 	sum := empty()
 	if value := w.tx.Bucket(bucket).Get(key); value != nil {
@@ -229,7 +231,7 @@ func kept[T any](w *Writer, sums map[string]*T, bucket, key []byte, empty func()
 			return nil, err
 		}
 	}
-	sums[string(key)] = &sum
+	w.sums[rowID{string(bucket), string(key)}] = P(&sum)
 	return &sum, nil
 }
 
@@ -249,20 +251,8 @@ func (w *Writer) flush() error {
 	for _, a := range w.accounts {
 		w.store(a)
 	}
-	for key, sum := range w.months {
-		w.put(bucketMeters, []byte(key), sum.encode())
-	}
-	for key, sum := range w.markets {
-		w.put(bucketMarkets, []byte(key), sum.encode())
-	}
-	for key, sum := range w.epochs {
-		w.put(bucketEpochs, []byte(key), sum.appendTo(nil))
-	}
-	for key, sum := range w.hours {
-		w.put(bucketHours, []byte(key), sum.appendTo(nil))
-	}
-	for key, sum := range w.arrivals {
-		w.put(bucketArrivals, []byte(key), sum.encode())
+	for id, sum := range w.sums {
+		w.put([]byte(id.bucket), []byte(id.key), sum.encode())
 	}
 	for meter, s := range w.services {
 		w.put(bucketServices, rowKey(w.accounts[meterAccount(meter)].id, 0), s.encode())
