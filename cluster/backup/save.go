@@ -77,7 +77,7 @@ func (e *DamagedError) Unwrap() error { return e.Err }
 
 // Open opens the directory of a backup for writing, and creates it if it is absent or empty.
 func Open(dir string, g *genesis.Signed) (*Dir, error) {
-	if err := claim(dir, g); err != nil {
+	if err := Claim(dir, g); err != nil {
 		return nil, err
 	}
 	j, err := journal.Open(filepath.Join(dir, journalName))
@@ -98,8 +98,8 @@ func explain(dir string, err error) error {
 	return fmt.Errorf("backup in %s: %w", dir, err)
 }
 
-// claim makes a directory a backup of this cluster, or checks that it is one.
-func claim(dir string, g *genesis.Signed) error {
+// Claim makes an empty directory that of a backup, or checks that it is one of this cluster.
+func Claim(dir string, g *genesis.Signed) error {
 	if err := claimGenesis(dir, g); err != nil {
 		return err
 	}

@@ -118,9 +118,6 @@ func Complete(dir string, g *genesis.Signed, chain, note []byte) error {
 	return writeProof(dir, chain, note)
 }
 
-// Claim makes an empty directory that of a backup, or checks that it is one of this cluster.
-func Claim(dir string, g *genesis.Signed) error { return claim(dir, g) }
-
 // signedAt returns the earliest time in the cosignatures of a verified note. Anybody can add a line with a later one.
 func signedAt(note []byte) time.Time {
 	earliest := uint64(math.MaxInt64)

@@ -174,7 +174,9 @@ func (m *Market) receipt(r fsm.Receipt, before *fsm.View) {
 	case *fsm.DisputeReceipt:
 		m.disputes.WithLabelValues(b.Market, b.Status).Inc()
 	case *fsm.FineReceipt:
-		m.fined(b)
+		if !b.Imposed.IsZero() { // a new fine, not its payment
+			m.fines.WithLabelValues(b.Market, m.provider(b.Provider)).Inc()
+		}
 	}
 }
 
@@ -268,10 +270,3 @@ func Float(a fsm.Amount) float64 { return float64(a.Hi)*math.Pow(2, 64) + float6
 
 // disputeStates are the values of the label state.
 var disputeStates = []string{fsm.DisputeOpen, fsm.DisputeAgreed, fsm.DisputeUpheld, fsm.DisputeDismissed}
-
-// fined counts a new fine, not its payment.
-func (m *Market) fined(b *fsm.FineReceipt) {
-	if !b.Imposed.IsZero() {
-		m.fines.WithLabelValues(b.Market, m.provider(b.Provider)).Inc()
-	}
-}

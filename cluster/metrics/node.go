@@ -23,9 +23,7 @@ type Node struct {
 // peer can be refused, and peers the members that may send messages now.
 func NewNode(registry prometheus.Registerer, reasons, peers []string) (*Node, error) {
 	n := &Node{
-		refused: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "tallyvault_peer_refused_total", Help: "Connections refused on the peer port, by reason.",
-		}, []string{"reason"}),
+		refused: counter("tallyvault_peer_refused_total", "Connections refused on the peer port, by reason.", "reason"),
 		messages: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "tallyvault_raft_refused_total", Help: "Messages of another member that this node did not pass to Raft. No honest program sends those with misconduct=\"true\".",
 		}, []string{"node", "misconduct"}),

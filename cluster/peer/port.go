@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
 	"slices"
 	"sync"
@@ -70,7 +71,6 @@ type Config struct {
 // See the package documentation.
 type Port struct {
 	cluster     [16]byte
-	self        string
 	certificate tls.Certificate
 	members     atomic.Pointer[[]Member]
 	listener    net.Listener
@@ -103,7 +103,7 @@ func New(c Config) (*Port, error) {
 		return nil, err
 	}
 	p := &Port{
-		cluster: c.Cluster, self: c.Self, certificate: cert,
+		cluster: c.Cluster, certificate: cert,
 		listener: c.Listener, dialAddress: c.Dial, refused: c.OnRefused, log: c.Logger,
 		raft: newQueue(c.Self), calls: newQueue(c.Self),
 		open: map[*Conn]struct{}{}, dialled: map[*outgoing]struct{}{}, unanswered: map[string]*atomic.Int64{},
@@ -334,11 +334,7 @@ func (p *Port) Disconnect(name string) {
 func (p *Port) connections() []*Conn {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	list := make([]*Conn, 0, len(p.open))
-	for c := range p.open {
-		list = append(list, c)
-	}
-	return list
+	return slices.Collect(maps.Keys(p.open))
 }
 
 // Close stops listening and ends every connection. It ends the dialled ones first,
