@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"sync"
@@ -99,10 +100,7 @@ func (c *consensus) openLocked() (*raftRun, error) {
 	}
 	run.raft, err = raft.NewRaft(config, machine, logs, c.log, store, transport)
 	if err != nil {
-		if store.restoreErr != nil {
-			err = store.restoreErr
-		}
-		return nil, errors.Join(fmt.Errorf("start Raft: %w", err), closeTransport(transport))
+		return nil, errors.Join(fmt.Errorf("start Raft: %w", cmp.Or(store.restoreErr, err)), closeTransport(transport))
 	}
 	c.watchLeader(run.raft)
 	c.current.Store(run)

@@ -16,10 +16,7 @@ type lastBackup struct {
 // openLastBackup reads when a backup was last reported. The file only feeds a warning, so a damaged one counts as missing.
 func (n *Node) openLastBackup() error {
 	data, err := os.ReadFile(n.dir.lastBackup())
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("read the time of the last backup: %w", err)
 	}
 	var last lastBackup

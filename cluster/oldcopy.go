@@ -52,10 +52,7 @@ type newestSignatures struct {
 func openNewestSignatures(path string) (*newestSignatures, error) {
 	s := &newestSignatures{path: path, of: map[string]cosignatureAnswer{}}
 	data, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return s, nil
-	}
-	if err != nil {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("read the newest signatures of the members: %w", err)
 	}
 	var members map[string]json.RawMessage
@@ -125,9 +122,7 @@ func (n *Node) confirmDirectory(ctx context.Context) {
 			if err == nil {
 				if err := n.checkSigned(peer, a); err != nil {
 					n.fail(err)
-					return
-				}
-				if n.raftHeld.confirm(peer) {
+				} else if n.raftHeld.confirm(peer) {
 					n.waitingFor.Store(nil)
 				}
 				return

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -115,10 +116,7 @@ func (n *Node) findNewerEra(ctx context.Context) *genesis.SignedEra {
 		}
 	}
 	calls.Wait()
-	if i := slices.IndexFunc(found, func(e *genesis.SignedEra) bool { return e != nil }); i >= 0 {
-		return found[i]
-	}
-	return nil
+	return cmp.Or(found...)
 }
 
 // successorIn returns the era that a chain proves to follow g's, or nil.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sort"
 	"strings"
 	"time"
@@ -157,13 +158,8 @@ func (n *Node) Refs(kind byte, key string) ([]uint64, error) {
 	if err != nil {
 		return nil, fmt.Errorf("look up the receipts of %c %s: %w", kind, key, err)
 	}
-	size := n.journal.Size()
-	for i, leaf := range leaves {
-		if leaf >= size {
-			return leaves[:i], nil
-		}
-	}
-	return leaves, nil
+	written, _ := slices.BinarySearch(leaves, n.journal.Size())
+	return leaves[:written], nil
 }
 
 // Leaf returns a leaf of the journal, final or not. The caller must not change it.

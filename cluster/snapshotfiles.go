@@ -93,10 +93,7 @@ func (s *snapshotFiles) recordNewest(id string) {
 // List implements raft.SnapshotStore.
 func (s *snapshotFiles) List() ([]*raft.SnapshotMeta, error) {
 	kept, err := s.FileSnapshotStore.List()
-	if len(kept) > 1 {
-		kept = kept[:1]
-	}
-	return kept, err
+	return kept[:min(len(kept), 1)], err
 }
 
 // checkDescriptions checks that every snapshot has a valid description.

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -248,11 +249,7 @@ type survivorHost struct{ failure error }
 
 var _ replicaHost = (*survivorHost)(nil)
 
-func (h *survivorHost) fail(err error) {
-	if h.failure == nil {
-		h.failure = err
-	}
-}
+func (h *survivorHost) fail(err error)                         { h.failure = cmp.Or(h.failure, err) }
 func (*survivorHost) entryApplied(*appliedEntry)               {}
 func (*survivorHost) ledgerAudited(error)                      {} // the audit of the new nodes checks the ledger
 func (*survivorHost) membersChanged(*fsm.View) error           { return nil }
