@@ -60,10 +60,7 @@ func (d Describer) waitingEffect(w api.WaitingCommand) []string {
 	if err != nil {
 		lines = []string{"This program cannot explain it: install a newer release."}
 	}
-	for i := range lines {
-		lines[i] = "  " + lines[i]
-	}
-	return lines
+	return Each(lines, func(line string) string { return "  " + line })
 }
 
 // WaitingList describes the commands that wait for the admins' delay, after an empty line.

@@ -11,31 +11,50 @@ import (
 	"github.com/tallyvault/tallyvault/internal/unit"
 )
 
-// describe returns the description of a command. There is a case for every command, here or below.
+// describe returns the description of a command. One of the functions below has a case for every command.
 func (d Describer) describe(body any) ([]string, error) {
 	d.Money.Unproven = true
-	switch b := body.(type) {
-	case *fsm.SubmitReading:
-		return submitReading(b), nil
-	case *fsm.SubmitReadings:
-		return submitReadings(b), nil
-	case *fsm.Attest:
-		return attest(b), nil
-	case *fsm.Settle:
-		return settle(b), nil
-	case *fsm.Dispute:
-		return dispute(b), nil
-	case *fsm.Agree:
-		return agree(b), nil
-	case *fsm.Resolve:
-		return resolve(b), nil
-	}
-	for _, describe := range []func(any) []string{d.describeKeys, d.describeMarkets, d.describeTerms} {
+	for _, describe := range []func(any) []string{describeReadings, d.describeKeys, d.describeMarkets, d.describeTerms, d.describeTreasury, d.describeTreasuryThreshold} {
 		if lines := describe(body); lines != nil {
 			return lines, nil
 		}
 	}
-	return d.describeTreasury(body)
+	return nil, ErrNoWords
+}
+
+// describeReadings describes commands about readings and their disputes, and returns nil for others.
+func describeReadings(body any) []string {
+	switch b := body.(type) {
+	case *fsm.SubmitReading:
+		lines := []string{
+			fmt.Sprintf("States that meter %s of market %s showed %s register units on %s.", name(b.Meter), name(b.Market), phrase.Number(b.Register), Time(b.MeasuredAt)),
+			fmt.Sprintf("Reported by the meter: clock %+q, status %+q.", b.Quality.ClockSync, b.Quality.MeterStatus),
+		}
+		if b.Supersedes != nil {
+			lines = append(lines, fmt.Sprintf("Replaces the pending reading of command %x.", *b.Supersedes))
+		}
+		return lines
+	case *fsm.SubmitReadings:
+		return submitReadings(b)
+	case *fsm.Attest:
+		return attest(b)
+	case *fsm.Settle:
+		lines := []string{fmt.Sprintf("Settles the credited readings of meter %s now, and not at the end of their interval.", name(b.Meter))}
+		if b.MeasuredAt != 0 {
+			lines = append(lines, fmt.Sprintf("The reading of %s must be one of them.", Time(b.MeasuredAt)))
+		}
+		return lines
+	case *fsm.Dispute:
+		return dispute(b)
+	case *fsm.Agree:
+		return []string{
+			fmt.Sprintf("Agrees with the openers of disputes %s of market %s.", numbers(b.Disputes, maxNumbers), name(b.Market)),
+			"Once provider and payer both agree, a dispute is upheld: its amount moves at once. This cannot be undone.",
+		}
+	case *fsm.Resolve:
+		return resolve(b)
+	}
+	return nil
 }
 
 // describeKeys describes commands about principals, keys and nodes, and returns nil for others.
@@ -49,9 +68,17 @@ func (d Describer) describeKeys(body any) []string {
 	case *fsm.RevokeKey:
 		return []string{fmt.Sprintf("Revokes the signer's own key %s at once. This cannot be undone.", envelope.KeyID(b.Key))}
 	case *fsm.RegisterPrincipal:
-		return registerPrincipal(b)
+		lines := []string{fmt.Sprintf("Registers %s as %s, with key %s.", name(b.Principal), name(b.Role), keyID(b.PublicKey))}
+		if b.DisplayName != "" {
+			lines = append(lines, fmt.Sprintf("People read the name %+q beside it. Check that it is really theirs.", b.DisplayName))
+		}
+		return append(lines, scopes(b.Scopes))
 	case *fsm.RegisterKey:
-		return registerKey(b)
+		lines := []string{fmt.Sprintf("Gives %s another key, %s.", name(b.Principal), keyID(b.PublicKey)), scopes(b.Scopes)}
+		if b.Replaces != nil {
+			lines = append(lines, fmt.Sprintf("Revokes key %s at once. This cannot be undone.", envelope.KeyID(*b.Replaces)))
+		}
+		return lines
 	case *fsm.RevokePrincipalKey:
 		return []string{fmt.Sprintf("Revokes key %s at once. This cannot be undone.", envelope.KeyID(b.Key))}
 	case *fsm.SetDisplayName:
@@ -61,11 +88,16 @@ func (d Describer) describeKeys(body any) []string {
 	case *fsm.AddNodes:
 		return addNodes(b)
 	case *fsm.RemoveNodes:
-		return removeNodes(b)
+		return []string{
+			fmt.Sprintf("Removes the nodes %s from the committee. They cannot return.", strings.Join(names(b.Nodes), " and ")),
+			faultyAfter(b.Faulty), resizeEffect,
+		}
 	case *fsm.ReplaceNode:
-		return replaceNode(b)
+		lines := []string{fmt.Sprintf("Replaces node %s by a new node. The old one cannot return.", name(b.Old))}
+		return append(append(lines, newcomer(b.Newcomers()[0])...),
+			"It takes effect once the new node has caught up and enough nodes of both committees have cosigned the same checkpoint.")
 	case *fsm.CancelReplacement:
-		return cancelReplacement(b)
+		return []string{fmt.Sprintf("Cancels the change in which node %s joins or leaves: the committee remains as it is. Names and keys of joining nodes cannot be used again.", name(b.Node))}
 	case *fsm.RaiseRules:
 		return raiseRules(b)
 	}
@@ -85,7 +117,11 @@ func (d Describer) describeMarkets(body any) []string {
 			fmt.Sprintf("Reason: %+q. The difference between the old and the new register is never paid.", b.Reason),
 		}
 	case *fsm.SetOracleWeight:
-		return setOracleWeight(b)
+		w := b.OracleWeight
+		if w.Weight == 0 {
+			return []string{fmt.Sprintf("Oracle %s has no vote in market %s, from the next epoch on.", name(w.Oracle), name(w.Market))}
+		}
+		return []string{fmt.Sprintf("Gives oracle %s the weight %s in market %s, from the next epoch on.", name(w.Oracle), phrase.Number(w.Weight), name(w.Market))}
 	case *fsm.SetMarket:
 		from := fmt.Sprintf("They apply from epoch %s, or at once for a new market.", phrase.Number(b.ActivationEpoch))
 		if b.ActivationEpoch == 0 {
@@ -105,28 +141,13 @@ func (d Describer) describeMarkets(body any) []string {
 			fmt.Sprintf("The reference %+q can be used once only.", b.Reference),
 		}
 	case *fsm.SetAsset:
-		return setAsset(b)
+		example := b.Asset.Phrase().Number("1250")
+		return []string{
+			fmt.Sprintf("Calls the money of the cluster %+q and writes %s behind amounts.", b.Asset.Name, name(b.Asset.Symbol)),
+			fmt.Sprintf("An amount of 1,250 minor units is written %s. The number of digits behind the point can never change again.", example),
+		}
 	}
 	return nil
-}
-
-func setAsset(b *fsm.SetAsset) []string {
-	example := b.Asset.Phrase().Number("1250")
-	return []string{
-		fmt.Sprintf("Calls the money of the cluster %+q and writes %s behind amounts.", b.Asset.Name, name(b.Asset.Symbol)),
-		fmt.Sprintf("An amount of 1,250 minor units is written %s. The number of digits behind the point can never change again.", example),
-	}
-}
-
-func submitReading(b *fsm.SubmitReading) []string {
-	lines := []string{
-		fmt.Sprintf("States that meter %s of market %s showed %s register units on %s.", name(b.Meter), name(b.Market), phrase.Number(b.Register), Time(b.MeasuredAt)),
-		fmt.Sprintf("Reported by the meter: clock %+q, status %+q.", b.Quality.ClockSync, b.Quality.MeterStatus),
-	}
-	if b.Supersedes != nil {
-		lines = append(lines, fmt.Sprintf("Replaces the pending reading of command %x.", *b.Supersedes))
-	}
-	return lines
 }
 
 // submitReadings describes the readings of each meter by the first and the last one.
@@ -171,7 +192,7 @@ func attest(b *fsm.Attest) []string {
 		"Readings " + strings.Join(spans, ", ") + ". In brackets: the hash of these readings.",
 	}
 	if len(b.Rejects) > 0 {
-		lines = append(lines, "Rejects "+numbers(b.Rejects)+".")
+		lines = append(lines, "Rejects "+numbers(b.Rejects, maxNumbers)+".")
 	}
 	if len(b.Values) > 0 {
 		values := make([]string, 0, len(b.Values))
@@ -182,15 +203,6 @@ func attest(b *fsm.Attest) []string {
 	}
 	for _, x := range b.Exclusions {
 		lines = append(lines, fmt.Sprintf("With reading %d, %s register units of its meter do not count in all (%s).", x.Number, phrase.Number(x.Total), name(x.Reason)))
-	}
-	return lines
-}
-
-// settle describes a settlement before its time.
-func settle(b *fsm.Settle) []string {
-	lines := []string{fmt.Sprintf("Settles the credited readings of meter %s now, and not at the end of their interval.", name(b.Meter))}
-	if b.MeasuredAt != 0 {
-		lines = append(lines, fmt.Sprintf("The reading of %s must be one of them.", Time(b.MeasuredAt)))
 	}
 	return lines
 }
@@ -208,14 +220,6 @@ func setProvider(b *fsm.SetProvider) []string {
 		"Readings that are accepted already are decided and settled.",
 		fmt.Sprintf("Reason: %+q.", b.Reason),
 	}
-}
-
-func registerPrincipal(b *fsm.RegisterPrincipal) []string {
-	lines := []string{fmt.Sprintf("Registers %s as %s, with key %s.", name(b.Principal), name(b.Role), keyID(b.PublicKey))}
-	if b.DisplayName != "" {
-		lines = append(lines, fmt.Sprintf("People read the name %+q beside it. Check that it is really theirs.", b.DisplayName))
-	}
-	return append(lines, scopes(b.Scopes))
 }
 
 func setDisplayName(b *fsm.SetDisplayName) string {
@@ -239,14 +243,6 @@ func raiseRules(b *fsm.RaiseRules) []string {
 	}
 }
 
-func registerKey(b *fsm.RegisterKey) []string {
-	lines := []string{fmt.Sprintf("Gives %s another key, %s.", name(b.Principal), keyID(b.PublicKey)), scopes(b.Scopes)}
-	if b.Replaces != nil {
-		lines = append(lines, fmt.Sprintf("Revokes key %s at once. This cannot be undone.", envelope.KeyID(*b.Replaces)))
-	}
-	return lines
-}
-
 func scopes(list []string) string {
 	if len(list) == 0 {
 		return "The key has all rights of its role."
@@ -264,14 +260,6 @@ func registerMeters(b *fsm.RegisterMeters) []string {
 		}
 	}
 	return lines
-}
-
-func setOracleWeight(b *fsm.SetOracleWeight) []string {
-	w := b.OracleWeight
-	if w.Weight == 0 {
-		return []string{fmt.Sprintf("Oracle %s has no vote in market %s, from the next epoch on.", name(w.Oracle), name(w.Market))}
-	}
-	return []string{fmt.Sprintf("Gives oracle %s the weight %s in market %s, from the next epoch on.", name(w.Oracle), phrase.Number(w.Weight), name(w.Market))}
 }
 
 // Market describes all parameters of a market.
@@ -293,21 +281,6 @@ func (d Describer) Market(m genesis.Market) []string {
 		fmt.Sprintf("Limits: %s pending readings per meter, %s in total. Stage %s.",
 			phrase.Number(uint64(m.MaxPendingPerMeter)), phrase.Number(uint64(m.MaxLiveReadings)), name(m.Stage)),
 	}
-}
-
-// maxNumbers bounds a list for people.
-const maxNumbers = 20
-
-func numbers(list []uint64) string {
-	var said []string
-	for i, n := range list {
-		if i == maxNumbers {
-			said = append(said, fmt.Sprintf("and %d more", len(list)-i))
-			break
-		}
-		said = append(said, fmt.Sprint(n))
-	}
-	return strings.Join(said, ", ")
 }
 
 func keyID(public [32]byte) envelope.KeyID { return envelope.KeyIDOf(public[:]) }

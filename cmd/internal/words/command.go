@@ -51,15 +51,8 @@ func (d Describer) Command(e envelope.Envelope) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	var b strings.Builder
-	fmt.Fprintf(&b, "%s\n", c.Name())
-	for _, line := range said {
-		fmt.Fprintf(&b, "  %s\n", line)
-	}
-	d.place(&b, c, e)
 	id := c.Identity()
-	fmt.Fprintf(&b, "  identity     %s (compare these digits on a second device)\n", ShortHash(id[:]))
-	return b.String(), nil
+	return d.whole(c.Name(), said, c, e) + fmt.Sprintf("  identity     %s (compare these digits on a second device)\n", ShortHash(id[:])), nil
 }
 
 // Commands describes several commands of one kind that differ only in what they do. id is a
@@ -69,18 +62,12 @@ func (d Describer) Commands(list []envelope.Envelope, id []byte) (string, error)
 	if err != nil {
 		return "", err
 	}
-	var b strings.Builder
-	fmt.Fprintf(&b, "%s, %s\n", c.Name(), phrase.Count(uint64(len(list)), "command"))
-	lines, err := d.effects(list)
+	said, err := d.effects(list)
 	if err != nil {
 		return "", err
 	}
-	for _, line := range lines {
-		fmt.Fprintf(&b, "  %s\n", line)
-	}
-	d.place(&b, c, list...)
-	fmt.Fprintf(&b, "  identity     %s (of all together; compare these digits on a second device)\n", ShortHash(id))
-	return b.String(), nil
+	text := d.whole(c.Name()+", "+phrase.Count(uint64(len(list)), "command"), said, c, list...)
+	return text + fmt.Sprintf("  identity     %s (of all together; compare these digits on a second device)\n", ShortHash(id)), nil
 }
 
 // effects describes each of several commands in a line, and meters in a summary.
@@ -116,14 +103,16 @@ func (d Describer) effects(list []envelope.Envelope) (lines []string, err error)
 	return lines, nil
 }
 
-// place describes the consequences of commands, and the cluster, order, lifetime and signers of the first one, which is c.
-func (d Describer) place(b *strings.Builder, c *fsm.Command, list ...envelope.Envelope) {
-	b.WriteString(notes(list))
-	var cluster [16]byte
+// whole writes the effects of commands below a title. It adds their consequences, and the cluster, order, lifetime and
+// signers of the first one, which is c.
+func (d Describer) whole(title string, effects []string, c *fsm.Command, list ...envelope.Envelope) string {
+	b := new(strings.Builder)
+	b.WriteString(strings.Join(append([]string{title}, effects...), "\n  ") + "\n" + notes(list))
+	cluster := command.ClusterOf(c)
 	var era, order string
 	var issued, expires int64
 	if h := c.Header(); h != nil {
-		cluster, era, issued, expires = h.Cluster, h.Era, h.IssuedAt, h.ExpiresAt
+		era, issued, expires = h.Era, h.IssuedAt, h.ExpiresAt
 		order = fmt.Sprintf("  order        lane %s, nonce %d; takes one signature", name(h.Lane), h.Nonce)
 		if d.Brief {
 			order = "  takes        one signature"
@@ -131,17 +120,15 @@ func (d Describer) place(b *strings.Builder, c *fsm.Command, list ...envelope.En
 		if h.Signer != nil {
 			order += ", by " + d.Signer(envelope.KeyID(*h.Signer))
 		}
-		order += "\n"
 	} else {
 		h := c.ThresholdHeader()
-		cluster, era, issued, expires = h.Cluster, h.Era, h.IssuedAt, h.ExpiresAt
+		era, issued, expires = h.Era, h.IssuedAt, h.ExpiresAt
 		order = "  order        applied once, when enough admins have signed"
 		if d.Threshold > 0 {
 			order += fmt.Sprintf(" (%d are needed)", d.Threshold)
 		} else if d.knows(cluster) {
 			order += fmt.Sprintf(" (%d are needed by the genesis)", d.Genesis.AdminThreshold)
 		}
-		order += "\n"
 	}
 	called := ""
 	if d.knows(cluster) {
@@ -150,9 +137,7 @@ func (d Describer) place(b *strings.Builder, c *fsm.Command, list ...envelope.En
 		called = "NOT that of the given genesis, "
 	}
 	number, _, _ := strings.Cut(era, "-")
-	number = name(number)
-	fmt.Fprintf(b, "  cluster      %sid %x, era %s\n", called, cluster, number)
-	b.WriteString(order)
+	fmt.Fprintf(b, "  cluster      %sid %x, era %s\n%s\n", called, cluster, name(number), order)
 	if !d.Brief || issued > d.Now.UnixMilli() {
 		fmt.Fprintf(b, "  issued       %s\n", Time(issued))
 	}
@@ -160,6 +145,7 @@ func (d Describer) place(b *strings.Builder, c *fsm.Command, list ...envelope.En
 	for _, s := range list[0].Signatures {
 		fmt.Fprintf(b, "  %s\n", d.signature(list[0], s))
 	}
+	return b.String()
 }
 
 func (d Describer) knows(cluster [16]byte) bool {

@@ -9,13 +9,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/proof"
 )
 
-// replaceNode describes the replacement of a node.
-func replaceNode(b *fsm.ReplaceNode) []string {
-	lines := []string{fmt.Sprintf("Replaces node %s by a new node. The old one cannot return.", name(b.Old))}
-	return append(append(lines, newcomer(b.Newcomers()[0])...),
-		"It takes effect once the new node has caught up and enough nodes of both committees have cosigned the same checkpoint.")
-}
-
 // resizeEffect is the last sentence about a change of the committee's size.
 const resizeEffect = "It takes effect once all nodes of the new committee, and enough of the old one, have cosigned the same checkpoint."
 
@@ -25,13 +18,6 @@ func addNodes(b *fsm.AddNodes) []string {
 		lines = append(lines, newcomer(n)...)
 	}
 	return append(lines, faultyAfter(b.Faulty), resizeEffect)
-}
-
-func removeNodes(b *fsm.RemoveNodes) []string {
-	return []string{
-		fmt.Sprintf("Removes the nodes %s from the committee. They cannot return.", strings.Join(names(b.Nodes), " and ")),
-		faultyAfter(b.Faulty), resizeEffect,
-	}
 }
 
 // faultyAfter describes the f of a committee with another size.
@@ -66,10 +52,6 @@ func newcomer(b fsm.Newcomer) []string {
 		fmt.Sprintf("  peers at     %s", n.PeerAddress),
 		fmt.Sprintf("  API at       %s", n.APIAddress),
 		fmt.Sprintf("Gives it the journal's log key, encrypted for %s.", name(b.SealedLogKey.Node)))
-}
-
-func cancelReplacement(b *fsm.CancelReplacement) []string {
-	return []string{fmt.Sprintf("Cancels the change in which node %s joins or leaves: the committee remains as it is. Names and keys of joining nodes cannot be used again.", name(b.Node))}
 }
 
 func setWitnesses(b *fsm.SetWitnesses) []string {

@@ -14,16 +14,12 @@ func DisputeReason(reason string) string { return cmp.Or(fsm.DisputeClaim(reason
 
 func dispute(b *fsm.Dispute) []string {
 	lines := []string{fmt.Sprintf("Disputes %s of market %s: %s.", phrase.Count(uint64(len(b.Disputes)), "settlement"), name(b.Market), DisputeReason(b.Reason))}
-	for i, d := range b.Disputes {
-		if i == maxNumbers {
-			lines = append(lines, fmt.Sprintf("and %d more", len(b.Disputes)-i))
-			break
-		}
-		lines = append(lines, fmt.Sprintf("Settlement %d: only %s register units are owed.", d.Settlement, phrase.Number(d.Owed)))
+	lines = append(lines, firstOf(b.Disputes, maxNumbers, func(d fsm.DisputedSettlement) string {
 		if b.Reason == oracle.WronglyExcluded {
-			lines[len(lines)-1] = fmt.Sprintf("Settlement %d: %s register units are owed, with the excluded ones.", d.Settlement, phrase.Number(d.Owed))
+			return fmt.Sprintf("Settlement %d: %s register units are owed, with the excluded ones.", d.Settlement, phrase.Number(d.Owed))
 		}
-	}
+		return fmt.Sprintf("Settlement %d: only %s register units are owed.", d.Settlement, phrase.Number(d.Owed))
+	})...)
 	lines = append(lines, "Only the difference is disputed and stays held. A provider or payer deposits a bond for each settlement:",
 		"1 % of the disputed price, and at least the dispute_bond of the market (tallyvault market show).")
 	if b.Reason == oracle.WronglyExcluded {
@@ -37,13 +33,6 @@ func withNote(lines []string, note string) []string {
 		return lines
 	}
 	return append(lines, fmt.Sprintf("Note: %+q.", note))
-}
-
-func agree(b *fsm.Agree) []string {
-	return []string{
-		fmt.Sprintf("Agrees with the openers of disputes %s of market %s.", numbers(b.Disputes), name(b.Market)),
-		"Once provider and payer both agree, a dispute is upheld: its amount moves at once. This cannot be undone.",
-	}
 }
 
 func resolve(b *fsm.Resolve) []string {
@@ -73,10 +62,7 @@ func (d Describer) disputeStep(b *fsm.DisputeReceipt) []string {
 	if b.BondLost {
 		lines = append(lines, fmt.Sprintf("The bond of %s went to the other party.", d.Amount(b.Bond)))
 	}
-	for _, l := range b.Legs {
-		lines = append(lines, fmt.Sprintf("Moved %s from %s to %s.", d.Amount(l.Amount), l.From, l.To))
-	}
-	return withNote(lines, b.Note)
+	return withNote(append(lines, d.transfers(b.Legs)...), b.Note)
 }
 
 func disputeEvent(b *fsm.DisputeReceipt) string {
@@ -88,13 +74,4 @@ func disputeEvent(b *fsm.DisputeReceipt) string {
 	}
 	how := map[string]string{oracle.ByAgreement: "provider and payer agreed", oracle.ByDecision: "the admins decided", oracle.BySilence: "nobody decided in time"}[b.By]
 	return b.Status + ", because " + how
-}
-
-func (d Describer) fine(b *fsm.FineReceipt) []string {
-	said := fmt.Sprintf("Provider %s paid %s for its fines.", b.Provider, d.Amount(b.Paid))
-	if !b.Imposed.IsZero() {
-		said = fmt.Sprintf("Provider %s is fined %s after dispute %d of market %s.",
-			b.Provider, d.Amount(b.Imposed), b.Dispute, b.Market)
-	}
-	return []string{said, fmt.Sprintf("It owes %s now.", d.Amount(b.Owed))}
 }

@@ -70,19 +70,6 @@ func Between(first, last string) string {
 	return first + " to " + last
 }
 
-// GroupMeters returns the meters that have the same key, in the order of the first of each group.
-func GroupMeters[Meter any, Key comparable](meters []Meter, keyOf func(Meter) Key) (groups [][]Meter) {
-	places := map[Key]int{}
-	for _, m := range meters {
-		key := keyOf(m)
-		if _, known := places[key]; !known {
-			places[key], groups = len(groups), append(groups, nil)
-		}
-		groups[places[key]] = append(groups[places[key]], m)
-	}
-	return groups
-}
-
 func byID(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b)) }
 
 // MeterTerms returns all terms of a meter whose market counts in a unit, which may be unknown. Those that a
@@ -123,7 +110,7 @@ func orNone[T int64 | uint64](write func(T) string) func(T) string {
 func (d Describer) setMeters(rows []fsm.MeterChange) []string {
 	lines := []string{fmt.Sprintf("Sets terms of %s, and registers unknown ids. Other terms stay:", phrase.Count(uint64(len(rows)), "meter"))}
 	summarized, fromGenesis := len(rows) > fewLines && !d.Verbose, false
-	for _, group := range GroupMeters(rows, func(ch fsm.MeterChange) string {
+	for _, group := range GroupBy(rows, func(ch fsm.MeterChange) string {
 		if !summarized {
 			return ch.Meter
 		}

@@ -29,19 +29,18 @@ func BriefOutcome(money phrase.Money, o api.Outcome) string {
 
 // result describes what a command did, or why it was refused.
 func result(money phrase.Money, o api.Outcome) string {
-	var b strings.Builder
-	if o.Accepted {
-		fmt.Fprintf(&b, "accepted: %s\n", o.Command)
-		if len(o.Result) > 0 {
-			fmt.Fprintf(&b, "  %s\n", facts(money, o.Result))
-		}
-		for _, r := range o.Refused {
-			fmt.Fprintf(&b, "  but %s refused with %s: %s %s\n", refusedPositions(o.Command, r.Positions), strings.TrimSpace(r.Code+" "+r.Reason), r.Cause, r.Recovery)
-		}
-	} else {
-		b.WriteString(Refusal(money, o.Code, o.Cause, o.Recovery, o.Fields))
+	if !o.Accepted {
+		return Refusal(money, o.Code, o.Cause, o.Recovery, o.Fields)
 	}
-	if next := followUps[o.Command]; o.Accepted && next != "" {
+	var b strings.Builder
+	fmt.Fprintf(&b, "accepted: %s\n", o.Command)
+	if len(o.Result) > 0 {
+		fmt.Fprintf(&b, "  %s\n", facts(money, o.Result))
+	}
+	for _, r := range o.Refused {
+		fmt.Fprintf(&b, "  but %s refused with %s: %s %s\n", refusedPositions(o.Command, r.Positions), strings.TrimSpace(r.Code+" "+r.Reason), r.Cause, r.Recovery)
+	}
+	if next := followUps[o.Command]; next != "" {
 		fmt.Fprintf(&b, "  %s\n", next)
 	}
 	return b.String()
@@ -53,14 +52,7 @@ func Outcome(money phrase.Money, o api.Outcome) string {
 	b.WriteString(result(money, o))
 	fmt.Fprintf(&b, "  in log entry %d at height %d, %s; journal leaf %d\n", o.Entry, o.Height, Time(o.At), o.Leaf)
 	if len(o.Receipts) > 0 {
-		leaves := make([]string, 0, len(o.Receipts))
-		for _, leaf := range o.Receipts[:min(len(o.Receipts), maxPositions)] {
-			leaves = append(leaves, fmt.Sprint(uint64(leaf)))
-		}
-		if more := len(o.Receipts) - len(leaves); more > 0 {
-			leaves = append(leaves, fmt.Sprintf("and %d more", more))
-		}
-		fmt.Fprintf(&b, "  receipts at %s (tallyvault receipt get)\n", strings.Join(leaves, ", "))
+		fmt.Fprintf(&b, "  receipts at %s (tallyvault receipt get)\n", numbers(o.Receipts, maxPositions))
 	}
 	if o.Final {
 		b.WriteString("  final: covered by a checkpoint that the committee has cosigned\n")
@@ -80,10 +72,7 @@ func refusedPositions(command string, positions []int) string {
 	if command == "submit_readings" {
 		noun = "reading"
 	}
-	var list []string
-	for _, i := range positions[:min(len(positions), maxPositions)] {
-		list = append(list, strconv.Itoa(i+1))
-	}
+	list := Each(positions[:min(len(positions), maxPositions)], func(i int) string { return strconv.Itoa(i + 1) })
 	text := strings.Join(list, ", ")
 	if more := len(positions) - len(list); more > 0 {
 		text += fmt.Sprintf(" and %d more", more)

@@ -92,14 +92,6 @@ func (d Describer) sum(does string, terms []fsm.PaymentTerms, notes ...string) [
 	return append([]string{fmt.Sprintf("%s %s, %s in all.", does, transfers, d.Amount(sum))}, notes...)
 }
 
-func (d Describer) debit(b *fsm.Debit) []string {
-	return []string{
-		fmt.Sprintf("DEBITS %s from %s, with the reference %+q: %+q.", d.Amount(b.Amount), name(b.Account), b.Reference, b.Note),
-		"This books money that is gone from the bank or never came. Nobody is paid, and the owner does not sign.",
-		"An account that lacks the money owes it. The reference can be used once only.",
-	}
-}
-
 func recall(b *fsm.Recall) []string {
 	lines := []string{
 		fmt.Sprintf("Takes back %s, all or none. Nothing is transferred for them any more.", phrase.Count(uint64(len(b.Withdrawals)), "withdrawal")),

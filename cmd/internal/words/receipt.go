@@ -86,7 +86,11 @@ func (d Describer) states(body any) []string {
 	case *fsm.SettlementReceipt:
 		return d.settlement(b)
 	case *fsm.ReleaseReceipt:
-		return d.release(b)
+		if b.Rehearsal {
+			return []string{fmt.Sprintf("Settlement %d of market %s, a rehearsal, is closed. No money moved.", b.Settlement, b.Market)}
+		}
+		return []string{fmt.Sprintf("Settlement %d of market %s is past its dispute window: %s are available to provider %s, %s went to the treasury as fee.",
+			b.Settlement, b.Market, d.Amount(b.Net), b.Provider, d.Amount(b.Fee))}
 	case *fsm.ReadingReceipt:
 		return reading(b)
 	case *fsm.ThresholdReceipt:
@@ -116,7 +120,12 @@ func (d Describer) states(body any) []string {
 	case *fsm.DisputeReceipt:
 		return d.disputeStep(b)
 	case *fsm.FineReceipt:
-		return d.fine(b)
+		said := fmt.Sprintf("Provider %s paid %s for its fines.", b.Provider, d.Amount(b.Paid))
+		if !b.Imposed.IsZero() {
+			said = fmt.Sprintf("Provider %s is fined %s after dispute %d of market %s.",
+				b.Provider, d.Amount(b.Imposed), b.Dispute, b.Market)
+		}
+		return []string{said, fmt.Sprintf("It owes %s now.", d.Amount(b.Owed))}
 	case *fsm.PauseReceipt:
 		return []string{fmt.Sprintf("%s stopped all payments of scope %s: %s.", b.By, b.Scope, name(b.Reason))}
 	}
@@ -192,14 +201,6 @@ func excluded(b *fsm.SettlementReceipt, r fsm.SettledReading) string {
 		return ""
 	}
 	return fmt.Sprintf(" From it on, %s units do not count (%s).", phrase.Decimal(r.Excluded, b.Decimals), r.Reason)
-}
-
-func (d Describer) release(b *fsm.ReleaseReceipt) []string {
-	if b.Rehearsal {
-		return []string{fmt.Sprintf("Settlement %d of market %s, a rehearsal, is closed. No money moved.", b.Settlement, b.Market)}
-	}
-	return []string{fmt.Sprintf("Settlement %d of market %s is past its dispute window: %s are available to provider %s, %s went to the treasury as fee.",
-		b.Settlement, b.Market, d.Amount(b.Net), b.Provider, d.Amount(b.Fee))}
 }
 
 func reading(b *fsm.ReadingReceipt) []string {

@@ -2,7 +2,6 @@ package words
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
@@ -12,17 +11,17 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// describeTreasury describes the treasury commands with one signature.
-func (d Describer) describeTreasury(body any) ([]string, error) {
+// describeTreasury describes the treasury commands with one signature, and returns nil for others.
+func (d Describer) describeTreasury(body any) []string {
 	switch b := body.(type) {
 	case *fsm.Propose:
-		return append([]string{"Proposes a disbursement, as a draft:"}, d.disbursement(b.DisbursementBody, "")...), nil
+		return append([]string{"Proposes a disbursement, as a draft:"}, d.disbursement(b.DisbursementBody, "")...)
 	case *fsm.Amend:
-		return append([]string{about("Replaces the whole draft of", b.Disbursement) + " by:"}, d.disbursement(b.DisbursementBody, "")...), nil
+		return append([]string{about("Replaces the whole draft of", b.Disbursement) + " by:"}, d.disbursement(b.DisbursementBody, "")...)
 	case *fsm.Open:
-		return []string{about("Opens the vote on", b.Disbursement) + ". After that the draft cannot be changed, and the voters and weights are fixed."}, nil
+		return []string{about("Opens the vote on", b.Disbursement) + ". After that the draft cannot be changed, and the voters and weights are fixed."}
 	case *fsm.Cancel:
-		return []string{about("Cancels the draft of", b.Disbursement) + ". This cannot be undone."}, nil
+		return []string{about("Cancels the draft of", b.Disbursement) + ". This cannot be undone."}
 	case *fsm.Vote:
 		verb := map[string]string{fsm.VerdictApprove: "Votes FOR", fsm.VerdictReject: "Votes AGAINST"}[b.Verdict]
 		if verb == "" {
@@ -31,58 +30,62 @@ func (d Describer) describeTreasury(body any) ([]string, error) {
 		return []string{
 			about(verb, b.Disbursement) + ". The vote is final.",
 			fmt.Sprintf("It counts only for the text and amount with the hash %x.", b.Content),
-		}, nil
+		}
 	case *fsm.Queue:
-		return []string{about("Counts the votes now and, if possible, starts the timelock of", b.Disbursement) + ". No deadline is skipped."}, nil
+		return []string{about("Counts the votes now and, if possible, starts the timelock of", b.Disbursement) + ". No deadline is skipped."}
 	case *fsm.Execute:
-		return []string{about("Pays now, if possible,", b.Disbursement) + ", and confirms it if two people must confirm. No deadline is skipped."}, nil
+		return []string{about("Pays now, if possible,", b.Disbursement) + ", and confirms it if two people must confirm. No deadline is skipped."}
 	case *fsm.Veto:
-		return []string{about("Stops", b.Disbursement) + " before it is paid. This cannot be undone.", fmt.Sprintf("Reason: %+q.", b.Reason)}, nil
+		return []string{about("Stops", b.Disbursement) + " before it is paid. This cannot be undone.", fmt.Sprintf("Reason: %+q.", b.Reason)}
 	case *fsm.Pause:
-		return []string{scopeWords("Stops", b.Scope), fmt.Sprintf("Reason: %+q. Resuming takes the signatures of several admins.", b.Reason)}, nil
+		return []string{scopeWords("Stops", b.Scope), fmt.Sprintf("Reason: %+q. Resuming takes the signatures of several admins.", b.Reason)}
 	case *fsm.Withdraw:
-		return []string{fmt.Sprintf("Requests a payout of %s from the signer's account to %+q. They are reserved from now on.", d.Amount(b.Amount), b.Payee), paidTo(b.Payee)}, nil
+		return []string{fmt.Sprintf("Requests a payout of %s from the signer's account to %+q. They are reserved from now on.", d.Amount(b.Amount), b.Payee), paidTo(b.Payee)}
 	case *fsm.CancelWithdrawal:
-		return []string{fmt.Sprintf("Cancels withdrawal %x, unless its payout has started.", b.Withdrawal)}, nil
+		return []string{fmt.Sprintf("Cancels withdrawal %x, unless its payout has started.", b.Withdrawal)}
 	}
-	return d.describeTreasuryThreshold(body)
+	return nil
 }
 
-// describeTreasuryThreshold describes the treasury commands that several admins sign.
-func (d Describer) describeTreasuryThreshold(body any) ([]string, error) {
+// describeTreasuryThreshold describes the treasury commands that several admins sign, and returns nil for others.
+func (d Describer) describeTreasuryThreshold(body any) []string {
 	switch b := body.(type) {
 	case *fsm.Rollback:
 		return []string{
 			about("Takes back", b.Disbursement) + ", which was executed: the amount returns from the destination to the treasury.",
 			fmt.Sprintf("Disbursements that depend on it are cancelled. Reason: %+q.", b.Reason),
-		}, nil
+		}
 	case *fsm.Unpause:
-		return []string{scopeWords("Resumes", b.Scope), "After a recovery, compare the bank statement first: a transfer whose record was lost could be made twice."}, nil
+		return []string{scopeWords("Resumes", b.Scope), "After a recovery, compare the bank statement first: a transfer whose record was lost could be made twice."}
 	case *fsm.SetHouse:
-		return house(b.House), nil
+		return house(b.House)
 	case *fsm.SetTreasury:
-		return append([]string{"Replaces all rules of the treasury. Open disbursements keep their terms."}, d.Treasury(b.Treasury)...), nil
+		return append([]string{"Replaces all rules of the treasury. Open disbursements keep their terms."}, d.Treasury(b.Treasury)...)
 	case *fsm.SetPayee:
 		if b.Address == "" {
-			return []string{fmt.Sprintf("Removes payee/%s. Payments to it wait until it is registered again.", name(b.Payee))}, nil
+			return []string{fmt.Sprintf("Removes payee/%s. Payments to it wait until it is registered again.", name(b.Payee))}
 		}
 		return []string{
 			fmt.Sprintf("Registers payee/%s with the payment address %+q.", name(b.Payee), b.Address),
 			paidTo(b.Address),
 			"The address can belong to no other payee. Compare it with the invoice: limits count the payments to each payee.",
-		}, nil
+		}
 	case *fsm.Payout:
-		return d.payouts(b), nil
+		return d.payouts(b)
 	case *fsm.RecordPayout:
-		return d.payoutResults(b), nil
+		return d.payoutResults(b)
 	case *fsm.Debit:
-		return d.debit(b), nil
+		return []string{
+			fmt.Sprintf("DEBITS %s from %s, with the reference %+q: %+q.", d.Amount(b.Amount), name(b.Account), b.Reference, b.Note),
+			"This books money that is gone from the bank or never came. Nobody is paid, and the owner does not sign.",
+			"An account that lacks the money owes it. The reference can be used once only.",
+		}
 	case *fsm.Recall:
-		return recall(b), nil
+		return recall(b)
 	case *fsm.SetBudget:
-		return d.budget(b), nil
+		return d.budget(b)
 	}
-	return nil, ErrNoWords
+	return nil
 }
 
 func (d Describer) budget(b *fsm.SetBudget) []string {
@@ -165,10 +168,7 @@ func (d Describer) voteTerms(quorum []genesis.Quorum, vote, timelock, rollback u
 
 // shares describes the votes that each house must give.
 func shares(quorum []genesis.Quorum) string {
-	houses := make([]string, 0, len(quorum))
-	for _, f := range quorum {
-		houses = append(houses, phrase.Percent(uint64(f.Ppm))+" of house "+name(f.House))
-	}
+	houses := Each(quorum, func(q genesis.Quorum) string { return phrase.Percent(uint64(q.Ppm)) + " of house " + name(q.House) })
 	return "at least " + strings.Join(houses, " and ")
 }
 
@@ -223,11 +223,7 @@ func (d Describer) disbursementStep(b *fsm.DisbursementReceipt) []string {
 		lines = append(lines, "It carries the error "+b.Error+".")
 	}
 	if len(b.Facts) > 0 {
-		facts := slices.Clone(b.Facts)
-		for i, f := range facts {
-			facts[i].Value = name(f.Value)
-		}
-		lines = append(lines, fsm.Facts(d.money(), facts)+".")
+		lines = append(lines, d.quotedFacts(b.Facts)+".")
 	}
 	return append(lines, d.transfers(b.Legs)...)
 }
@@ -247,9 +243,7 @@ func (d Describer) withdrawalStep(b *fsm.WithdrawalReceipt) []string {
 }
 
 func (d Describer) transfers(legs []fsm.ReceiptLeg) []string {
-	lines := make([]string, 0, len(legs))
-	for _, l := range legs {
-		lines = append(lines, fmt.Sprintf("Moved %s from %s to %s.", d.Amount(l.Amount), l.From, l.To))
-	}
-	return lines
+	return Each(legs, func(l fsm.ReceiptLeg) string {
+		return fmt.Sprintf("Moved %s from %s to %s.", d.Amount(l.Amount), l.From, l.To)
+	})
 }

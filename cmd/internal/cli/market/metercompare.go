@@ -165,7 +165,7 @@ func sizesOf(added []fsm.MeterChange, counted string) string {
 		return ""
 	}
 	var b strings.Builder
-	for _, group := range words.GroupMeters(added, func(ch fsm.MeterChange) uint8 { return *ch.Decimals }) {
+	for _, group := range words.GroupBy(added, func(ch fsm.MeterChange) uint8 { return *ch.Decimals }) {
 		size := func(n uint64) string { return unit.Quantity(n, *group[0].Decimals, counted) }
 		fmt.Fprintf(&b, "%s in steps of %s", phrase.Count(uint64(len(group)), "new meter"), size(1))
 		for i, format := range []string{", with a capacity of %s an hour", "; start %s", "; highest %s"} {
