@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -109,9 +110,7 @@ func settingNames(commands []*cli.Command) map[string]bool {
 				names[name] = true
 			}
 		}
-		for name := range settingNames(c.Subcommands) {
-			names[name] = true
-		}
+		maps.Copy(names, settingNames(c.Subcommands))
 	}
 	return names
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -13,16 +14,11 @@ import (
 
 // Dial returns a client for the cluster that ClusterFlags select. key may be nil.
 func Dial(c *cli.Context, key *keyfile.Key) (*client.Client, error) {
-	return dialURLs(c, c.StringSlice("api"), key)
+	return DialWith(c, client.Config{URLs: c.StringSlice("api")}, key)
 }
 
-// dialURLs returns a client for these nodes of the cluster. Without URLs it uses all nodes.
-func dialURLs(c *cli.Context, urls []string, key *keyfile.Key) (*client.Client, error) {
-	return DialWith(c, client.Config{URLs: urls}, key)
-}
-
+// DialWith is [Dial] with settings. Without URLs in them, it uses all nodes.
 func DialWith(c *cli.Context, config client.Config, key *keyfile.Key) (*client.Client, error) {
-	urls := config.URLs
 	if c.IsSet("genesis") {
 		g, err := ReadGenesis(c)
 		if err != nil {
@@ -32,7 +28,7 @@ func DialWith(c *cli.Context, config client.Config, key *keyfile.Key) (*client.C
 			return nil, err
 		}
 		config.Genesis = g
-		if len(urls) == 0 {
+		if len(config.URLs) == 0 {
 			config.URLs = APIAddresses(g)
 		}
 	}
@@ -61,11 +57,7 @@ func NoNodeError() error {
 
 // APIAddresses returns the API URLs of all nodes in a genesis.
 func APIAddresses(g *genesis.Signed) []string {
-	var urls []string
-	for _, n := range g.Nodes {
-		urls = append(urls, n.APIAddress)
-	}
-	return urls
+	return words.Each(g.Nodes, func(n genesis.Node) string { return n.APIAddress })
 }
 
 // Online is the work of a command that has connected to the cluster.
@@ -79,6 +71,20 @@ func Connected(work Online) cli.ActionFunc {
 			return err
 		}
 		defer done()
+		return work(ctx, c, node)
+	}
+}
+
+// Anonymously is [Connected] for work that needs no key, so it asks for no passphrase.
+func Anonymously(work Online) cli.ActionFunc {
+	return func(c *cli.Context) error {
+		node, err := Dial(c, nil)
+		if err != nil {
+			return err
+		}
+		defer node.Close()
+		ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
+		defer cancel()
 		return work(ctx, c, node)
 	}
 }

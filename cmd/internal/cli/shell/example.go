@@ -6,6 +6,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/deploy/examples"
 )
 
@@ -14,10 +15,7 @@ type Example struct{ Name, File string }
 
 // ExampleCommand returns the verb that prints one of these files, by default the first.
 func ExampleCommand(usage, description string, files ...Example) *cli.Command {
-	var names []string
-	for _, f := range files {
-		names = append(names, f.Name)
-	}
+	names := words.Each(files, func(f Example) string { return f.Name })
 	return &cli.Command{
 		Name: "example", Usage: usage, Description: description, ArgsUsage: "[" + strings.Join(names, "|") + "]",
 		Flags: []cli.Flag{OutFlag("the example")},

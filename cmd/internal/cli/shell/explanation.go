@@ -97,10 +97,7 @@ func tallyTable(sheet api.TallySheet) string {
 func covered(set api.Settlement) string {
 	var b strings.Builder
 	for _, group := range set.Covers {
-		numbers := make([]string, 0, len(group.Numbers))
-		for _, n := range group.Numbers {
-			numbers = append(numbers, fmt.Sprint(uint64(n)))
-		}
+		numbers := words.Each(group.Numbers, Number)
 		text := fmt.Sprintf("%s of %s, accepted by %s: %s", phrase.Count(uint64(len(numbers)), "reading"), set.Market, strings.Join(group.AcceptedBy, ", "), strings.Join(numbers, ", "))
 		if group.ExcludedFor != "" {
 			text += fmt.Sprintf(" (from here on, %s register units do not count: %s)", phrase.Number(uint64(group.Excluded)), group.ExcludedFor)

@@ -55,6 +55,11 @@ func ClusterFlags() []cli.Flag {
 	}
 }
 
+// ReadFlags are the flags of a command that only reads the committee's state.
+func ReadFlags(own ...cli.Flag) []cli.Flag {
+	return slices.Concat(own, []cli.Flag{ReaderKeyFlag(), StaleFlag(), JSONFlag()}, ClusterFlags())
+}
+
 func DisplayNameFlag(whose string) cli.Flag {
 	return &cli.StringFlag{Name: "display-name", Usage: "`NAME` of " + whose + " for people, such as \"Green Credit Union\""}
 }

@@ -16,23 +16,20 @@ type fetcher[T any] func(ctx context.Context, c *cli.Context, node *client.Clien
 
 // ListCommand returns a command that prints a list which nodes serve in pages.
 func ListCommand[T any](name, what, example string, flags []cli.Flag, fetch fetcher[T], head []string, row func(T) []string) *cli.Command {
-	return listWith(name, what, example, flags, fetch, head, func(context.Context, *cli.Context, *client.Client) (func(T) []string, error) { return row, nil })
+	return listWith(name, what, example, flags, fetch, head, false, func(_ phrase.Money, item T) []string { return row(item) })
 }
 
 // MoneyListCommand is ListCommand for rows with amounts.
 func MoneyListCommand[T any](name, what, example string, flags []cli.Flag, fetch fetcher[T], head []string, row func(phrase.Money, T) []string) *cli.Command {
-	return listWith(name, what, example, flags, fetch, head, func(ctx context.Context, c *cli.Context, node *client.Client) (func(T) []string, error) {
-		money, err := ClusterMoney(ctx, c, node)
-		return func(item T) []string { return row(money, item) }, err
-	})
+	return listWith(name, what, example, flags, fetch, head, true, row)
 }
 
-func listWith[T any](name, what, example string, flags []cli.Flag, fetch fetcher[T], head []string, rowFor func(context.Context, *cli.Context, *client.Client) (func(T) []string, error)) *cli.Command {
+func listWith[T any](name, what, example string, flags []cli.Flag, fetch fetcher[T], head []string, hasAmounts bool, row func(phrase.Money, T) []string) *cli.Command {
 	return &cli.Command{
 		Name:        name,
 		Usage:       "list " + what,
 		Description: fmt.Sprintf("Lists %s with their current state.\n\n   %s --key auditor.key --genesis genesis.json", what, example),
-		Flags:       append(append(flags, ReaderKeyFlag(), StaleFlag(), JSONFlag()), ClusterFlags()...),
+		Flags:       ReadFlags(flags...),
 		Action: Connected(func(ctx context.Context, c *cli.Context, node *client.Client) error {
 			list, err := fetch(ctx, c, node)
 			if err != nil {
@@ -41,14 +38,13 @@ func listWith[T any](name, what, example string, flags []cli.Flag, fetch fetcher
 			if c.Bool("json") {
 				return PrintJSON(c, list)
 			}
-			row, err := rowFor(ctx, c, node)
-			if err != nil {
-				return err
+			var money phrase.Money
+			if hasAmounts {
+				if money, err = ClusterMoney(ctx, c, node); err != nil {
+					return err
+				}
 			}
-			rows := [][]string{head}
-			for _, item := range list {
-				rows = append(rows, row(item))
-			}
+			rows := append([][]string{head}, words.Each(list, func(item T) []string { return row(money, item) })...)
 			return Printf(c, "%s", words.Columns(rows, amountColumns(c, rows)...))
 		}),
 	}

@@ -57,8 +57,7 @@ func FetchAccounts(ctx context.Context, node *client.Client) ([]api.Account, err
 }
 
 func FetchMeters(ctx context.Context, node *client.Client, market string) ([]api.Meter, error) {
-	query := url.Values{"market": {market}}
-	return client.ReadAll(ctx, node, api.GetMeters, query)
+	return client.ReadAll(ctx, node, api.GetMeters, url.Values{"market": {market}})
 }
 
 func FetchMarkets(ctx context.Context, node *client.Client) ([]api.Market, error) {

@@ -74,7 +74,7 @@ func namesAsset(g *genesis.Signed) bool { return g != nil && g.Asset != (genesis
 
 // TypedMoney returns how to read amounts that a person typed. It asks a node only if the genesis names
 // no asset.
-func TypedMoney(c *cli.Context) (phrase.Money, error) {
+func TypedMoney(c *cli.Context) (money phrase.Money, err error) {
 	g, err := OptionalGenesis(c)
 	if err != nil {
 		return phrase.Money{}, err
@@ -82,14 +82,11 @@ func TypedMoney(c *cli.Context) (phrase.Money, error) {
 	if namesAsset(g) {
 		return g.Money().Phrase(), nil
 	}
-	node, err := Dial(c, nil)
-	if err != nil {
-		return phrase.Money{}, err
-	}
-	defer node.Close()
-	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
-	defer cancel()
-	return ClusterMoney(ctx, c, node)
+	err = Anonymously(func(ctx context.Context, c *cli.Context, node *client.Client) (err error) {
+		money, err = ClusterMoney(ctx, c, node)
+		return err
+	})(c)
+	return money, err
 }
 
 // AmountToType is a flag for an amount as people write it.

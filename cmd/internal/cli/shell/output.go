@@ -42,7 +42,13 @@ func Printf(c *cli.Context, format string, args ...any) error {
 
 // WriteResult writes a result that may contain escape sequences for the terminal.
 func WriteResult(c *cli.Context, text string) error {
-	if _, err := io.WriteString(c.App.Writer, text); err != nil {
+	_, err := io.WriteString(c.App.Writer, text)
+	return notWritten(err)
+}
+
+// notWritten names the operation in an error of writing a result, and returns nil for none.
+func notWritten(err error) error {
+	if err != nil {
 		return fmt.Errorf("writing the result: %w", err)
 	}
 	return nil
@@ -53,10 +59,7 @@ func PrintJSON(c *cli.Context, v any) error {
 	encoder := json.NewEncoder(c.App.Writer)
 	encoder.SetIndent("", "  ")
 	encoder.SetEscapeHTML(false)
-	if err := encoder.Encode(v); err != nil {
-		return fmt.Errorf("writing the result: %w", err)
-	}
-	return nil
+	return notWritten(encoder.Encode(v))
 }
 
 // WriteOutput writes a result to the file named by --out, else to standard output. It does
@@ -69,10 +72,8 @@ func WriteOutput(c *cli.Context, data []byte) error {
 func WriteOutputFrom(c *cli.Context, data io.Reader) error {
 	path := c.String("out")
 	if path == "" || path == "-" {
-		if _, err := io.Copy(c.App.Writer, data); err != nil {
-			return fmt.Errorf("writing the result: %w", err)
-		}
-		return nil
+		_, err := io.Copy(c.App.Writer, data)
+		return notWritten(err)
 	}
 	if err := createFileFrom(path, data); err != nil {
 		return err
@@ -91,10 +92,7 @@ func createFileFrom(path string, data io.Reader) error {
 	if errors.Is(err, os.ErrExist) {
 		return WithAdvice(fmt.Errorf("%s exists already and is not overwritten", path), "Name another file, or remove that one.")
 	}
-	if err != nil {
-		return fmt.Errorf("writing the result: %w", err)
-	}
-	return nil
+	return notWritten(err)
 }
 
 // OptionalNumber writes a number, or a dash if there is none.

@@ -5,14 +5,13 @@ import (
 
 	"github.com/schollz/progressbar/v3"
 	"github.com/urfave/cli/v2"
-	"golang.org/x/term"
 )
 
 // progress draws a progress bar if standard error is a terminal.
 type progress struct{ bar *progressbar.ProgressBar }
 
 func NewProgress(c *cli.Context) *progress {
-	if c.App.ErrWriter != os.Stderr || !term.IsTerminal(int(os.Stderr.Fd())) {
+	if c.App.ErrWriter != os.Stderr || !OnTerminal(os.Stderr) {
 		return &progress{}
 	}
 	return &progress{progressbar.NewOptions64(-1,

@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"cmp"
 	"encoding/hex"
 	"fmt"
 	"os"
@@ -10,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/internal/format"
 )
 
@@ -39,12 +41,7 @@ func IsSaved(c *cli.Context, flag string) bool {
 
 // applySaved fills in flags from the saved values that nothing else has set.
 func applySaved(c *cli.Context) error {
-	var open []string
-	for _, name := range SavedFlags {
-		if TakesSaved(c, name) && !c.IsSet(name) {
-			open = append(open, name)
-		}
-	}
+	open := slices.DeleteFunc(slices.Clone(SavedFlags), func(name string) bool { return !TakesSaved(c, name) || c.IsSet(name) })
 	if len(open) == 0 {
 		return nil
 	}
@@ -93,8 +90,7 @@ func TakesSaved(c *cli.Context, name string) bool {
 // ReadingKey returns the file of the key that signs requests to read, or "". Commands that
 // several admins sign do not sign with the saved key, but they read with it.
 func ReadingKey(c *cli.Context) string {
-	i := slices.IndexFunc(c.Command.Flags, func(f cli.Flag) bool { return f.Names()[0] == "key" })
-	if path := firstKey(c); path != "" || i < 0 || TakesSaved(c, "key") {
+	if path := firstKey(c); path != "" || !HasFlag(c.Command, "key") || TakesSaved(c, "key") {
 		return path
 	}
 	saved, err := settings.ReadSaved()
@@ -138,19 +134,13 @@ func IsSavedGenesis(c *cli.Context, saved settings.Saved, path string) bool {
 
 // savedWords lists what a command took from the saved values, for its errors.
 func savedWords(c *cli.Context) string {
-	var list []string
-	for _, name := range stateOf(c).saved {
+	return strings.Join(words.Each(stateOf(c).saved, func(name string) string {
+		all := strings.Join(c.StringSlice(name), " ")
 		if name == "api" {
-			list = append(list, "nodes "+strings.Join(c.StringSlice("api"), " "))
-			continue
+			return "nodes " + all
 		}
-		value := c.String(name)
-		if value == "" {
-			value = strings.Join(c.StringSlice(name), " ")
-		}
-		list = append(list, fmt.Sprintf("%s %s", name, value))
-	}
-	return strings.Join(list, ", ")
+		return name + " " + cmp.Or(c.String(name), all)
+	}), ", ")
 }
 
 func DamagedFile(err error) error {
