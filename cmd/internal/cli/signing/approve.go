@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -38,10 +39,9 @@ func namedIn(c *cli.Context, in client.Inbox) ([]client.Pending, error) {
 		case len(found) == 0:
 			return nil, shell.WithAdvice(fmt.Errorf("no command %s waits for signatures", id), "It may have taken effect or expired: tallyvault explain %s. The others are in tallyvault command pending.", phrase.Quote(id))
 		case len(found) > 1:
-			var list []string
-			for _, p := range found {
-				list = append(list, fmt.Sprintf("%s (%s)", p.Command.Identity(), CommandName(p.Command)))
-			}
+			list := words.Each(found, func(p client.Pending) string {
+				return fmt.Sprintf("%s (%s)", p.Command.Identity(), CommandName(p.Command))
+			})
 			return nil, shell.WithAdvice(shell.Usage("%s is the beginning of %d ids: give more digits", id, len(found)), "Use one of these: %s.", strings.Join(list, ", "))
 		}
 		named = append(named, found[0])

@@ -16,6 +16,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -31,11 +32,7 @@ type batch []envelope.Envelope
 
 // hash covers all commands, so that nobody can add one to a batch that an admin has read.
 func (b batch) hash() []byte {
-	ids := make([][]byte, len(b))
-	for i, e := range b {
-		id := e.Identity()
-		ids[i] = id[:]
-	}
+	ids := words.Each(b, func(e envelope.Envelope) []byte { return new(e.Identity())[:] })
 	slices.SortFunc(ids, bytes.Compare)
 	sum := sha256.Sum256(slices.Concat(append([][]byte{[]byte("tallyvault batch\n")}, ids...)...))
 	return sum[:]
@@ -45,35 +42,27 @@ func (b batch) hash() []byte {
 func (b batch) id() string { return fmt.Sprintf("%x", b.hash()[:6]) }
 
 // batchesOf groups waiting commands, in the order of the first of each group.
-func batchesOf(list []client.Pending) (groups [][]client.Pending) {
-	places := map[string]int{}
-	for _, p := range list {
-		key := p.Command.Identity().String()
-		if parsed, err := command.Parse(p.Command); err == nil && parsed.ThresholdHeader() != nil {
-			h := *parsed.ThresholdHeader()
-			h.Salt = [16]byte{}
-			key = fmt.Sprint(parsed.Name(), h, slices.Sorted(slices.Values(p.Signers)))
+func batchesOf(list []client.Pending) [][]client.Pending {
+	return words.GroupBy(list, func(p client.Pending) string {
+		parsed, err := command.Parse(p.Command)
+		if err != nil || parsed.ThresholdHeader() == nil {
+			return p.Command.Identity().String()
 		}
-		if _, known := places[key]; !known {
-			places[key], groups = len(groups), append(groups, nil)
-		}
-		groups[places[key]] = append(groups[places[key]], p)
-	}
-	return groups
+		h := *parsed.ThresholdHeader()
+		h.Salt = [16]byte{}
+		return fmt.Sprint(parsed.Name(), h, slices.Sorted(slices.Values(p.Signers)))
+	})
 }
 
-func batchOf(group []client.Pending) (b batch) {
-	for _, p := range group {
-		b = append(b, p.Command)
-	}
-	return b
+func batchOf(group []client.Pending) batch {
+	return words.Each(group, func(p client.Pending) envelope.Envelope { return p.Command })
 }
 
 // RunBatch builds n threshold commands, and with --post or --submit signs and sends them after one question. With
 // --check it only explains them. A command that is refused does not stop the others: left has the reason for each
 // one that was neither accepted nor posted.
 func RunBatch(c *cli.Context, name string, n int, build func(i int, h fsm.ThresholdHeader) any) (left map[int]string, err error) {
-	b, g, err := buildBatch(c, name, n, build)
+	b, g, err := buildBatch(c, name, n, func(i int, h fsm.ThresholdHeader) (any, error) { return build(i, h), nil })
 	if err != nil || n == 0 {
 		return nil, err
 	}
@@ -87,7 +76,8 @@ func RunBatch(c *cli.Context, name string, n int, build func(i int, h fsm.Thresh
 	return b.send(c, keys, c.Bool("post"))
 }
 
-func buildBatch(c *cli.Context, name string, n int, build func(i int, h fsm.ThresholdHeader) any) (batch, *genesis.Signed, error) {
+// buildBatch builds n unsigned threshold commands with the same time.
+func buildBatch(c *cli.Context, name string, n int, build func(i int, h fsm.ThresholdHeader) (any, error)) (batch, *genesis.Signed, error) {
 	headers, err := HeadersFor(c)
 	if err != nil {
 		return nil, nil, err
@@ -98,7 +88,11 @@ func buildBatch(c *cli.Context, name string, n int, build func(i int, h fsm.Thre
 		if err != nil {
 			return nil, nil, err
 		}
-		if b[i], err = Unsigned(name, build(i, h)); err != nil {
+		payload, err := build(i, h)
+		if err != nil {
+			return nil, nil, err
+		}
+		if b[i], err = Unsigned(name, payload); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -115,7 +109,7 @@ func RunSeveral(c *cli.Context, name string, n int, build func(i int, h fsm.Thre
 	if !c.Bool("check") && !sends(c) && !c.IsSet("out") {
 		return shell.Usage("this takes %d commands: add --post and your --key, or name their files with --out", n)
 	}
-	b, g, err := buildBatch(c, name, n, build)
+	b, g, err := buildBatch(c, name, n, func(i int, h fsm.ThresholdHeader) (any, error) { return build(i, h), nil })
 	if err != nil {
 		return err
 	}

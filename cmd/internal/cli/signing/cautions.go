@@ -47,12 +47,12 @@ func keylessVoters(h genesis.House, keys []api.Key, brackets []genesis.Bracket) 
 }
 
 // sharedAccounts warns of each new account that somebody else has or is about to get. inForce has the registered ones.
-func (r *review) sharedAccounts(inForce map[string]any) (text string) {
+func (r *review) sharedAccounts(inForce []any) (text string) {
 	account := func(b *fsm.SetAccount) string {
 		to, _ := sepa.FindRecipient(b.Address) // other addresses count as they are written
 		return cmp.Or(to.IBAN, b.Address)
 	}
-	bodies, owners := slices.Collect(maps.Values(inForce)), map[string][]string{}
+	bodies, owners := slices.Clone(inForce), map[string][]string{}
 	for _, one := range slices.AppendSeq(slices.Clone(r.list), maps.Values(Waiting(r.admins))) {
 		bodies = append(bodies, one.Body())
 	}

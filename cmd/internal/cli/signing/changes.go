@@ -75,13 +75,17 @@ func (r *review) changes(ctx context.Context) string {
 // table lists the values before and after. It leaves out a new agreement, and the new objects of a batch: the
 // description has all of their values.
 func (r *review) table(ctx context.Context) (string, error) {
-	before, err := r.inForce(ctx)
-	if before == nil || err != nil {
+	all, compared, err := r.inForce(ctx)
+	if !compared || err != nil {
 		return "", err
+	}
+	before := map[string]any{}
+	for _, body := range all {
+		before[keyOf(body)] = body
 	}
 	rows, known := [][]string{{"  changes", "before", "after"}}, false
 	for _, one := range r.list {
-		old := r.words.Values(before(one.Body()))
+		old := r.words.Values(before[keyOf(one.Body())])
 		if len(old) == 0 && (len(r.list) > 1 || one.Type == fsm.TypeSetAgreement) {
 			continue
 		}

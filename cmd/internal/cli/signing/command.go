@@ -1,7 +1,6 @@
 package signing
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -112,21 +111,12 @@ func commandTemplate(c *cli.Context) error {
 	if len(optional) > 0 {
 		shell.PrintMessage(c, "Optional members of the payload: %s.\n", strings.Join(optional, ", "))
 	}
-	for _, line := range closedLists(c.Args().First()) {
-		shell.PrintMessage(c, "%s\n", line)
-	}
-	return shell.WriteOutput(c, text)
-}
-
-// closedLists describes the members of a command's payload that accept only certain words.
-func closedLists(name string) []string {
 	specs := fsm.CommandSpecs()
-	i := slices.IndexFunc(specs, func(s fsm.CommandSpec) bool { return s.Name == name })
-	var lines []string
+	i := slices.IndexFunc(specs, func(s fsm.CommandSpec) bool { return s.Name == c.Args().First() })
 	for _, m := range specs[i].Shape.Members {
-		if allowed, closed := m.Tag.Lookup("enum"); closed {
-			lines = append(lines, fmt.Sprintf("Words for %s: %s.", m.Name, strings.ReplaceAll(allowed, ",", ", ")))
+		if allowed, closed := m.Tag.Lookup("enum"); closed { // the member accepts only certain words
+			shell.PrintMessage(c, "Words for %s: %s.\n", m.Name, strings.ReplaceAll(allowed, ",", ", "))
 		}
 	}
-	return lines
+	return shell.WriteOutput(c, text)
 }

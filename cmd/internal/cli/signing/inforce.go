@@ -15,25 +15,22 @@ import (
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
-// inForce reads the objects that the commands replace. before returns, for a payload, the one that would set the
-// values in force, or nil for a new object. before is nil for markets and meters, which have a [Compare].
-func (r *review) inForce(ctx context.Context) (before func(body any) any, err error) {
-	all := map[string]any{}
+// inForce returns payloads that would set the values in force, for the kinds of objects that the commands replace.
+// compared is false for markets and meters, which have a [Compare].
+func (r *review) inForce(ctx context.Context) (all []any, compared bool, err error) {
 	switch r.list[0].Type {
 	case fsm.TypeSetAdminRules:
-		all[""] = &fsm.SetAdminRules{Threshold: r.admins.Threshold, DelayEpochs: uint64(r.admins.DelayEpochs)}
-	case fsm.TypeSetAgreement, fsm.TypeSetOracleWeight:
-		err = r.readTerms(ctx, all)
-	case fsm.TypeSetMeters: // only for the units
-		return nil, r.readTerms(ctx, all)
+		all = []any{&fsm.SetAdminRules{Threshold: r.admins.Threshold, DelayEpochs: uint64(r.admins.DelayEpochs)}}
+	case fsm.TypeSetAgreement, fsm.TypeSetOracleWeight, fsm.TypeSetMeters: // meters only for the units
+		all, err = r.readTerms(ctx)
 	case fsm.TypeSetAccount, fsm.TypeSetPayee:
-		err = r.readAddresses(ctx, all)
+		all, err = r.readAddresses(ctx)
 	case fsm.TypeSetTreasury, fsm.TypeSetHouse, fsm.TypeSetBudget:
-		err = r.readTreasury(ctx, all)
+		all, err = r.readTreasury(ctx)
 	default:
-		return nil, nil
+		return nil, false, nil
 	}
-	return func(body any) any { return all[keyOf(body)] }, err
+	return all, r.list[0].Type != fsm.TypeSetMeters, err
 }
 
 // keyOf names the object of a payload that replaces only one.
@@ -45,25 +42,24 @@ func keyOf(body any) (key string) {
 }
 
 // readTerms reads the oracles' weights or the agreements. It also gives the words the units of the markets.
-func (r *review) readTerms(ctx context.Context, all map[string]any) error {
+func (r *review) readTerms(ctx context.Context) (all []any, err error) {
 	markets, err := shell.FetchMarkets(ctx, r.node)
 	r.words.Units = map[string]string{}
 	for _, m := range markets {
 		r.words.Units[m.Market] = m.Unit
 		for _, o := range m.Oracles {
-			b := &fsm.SetOracleWeight{OracleWeight: genesis.OracleWeight{Market: m.Market, Oracle: o.Oracle, Weight: uint64(o.Weight)}}
-			all[keyOf(b)] = b
+			all = append(all, &fsm.SetOracleWeight{OracleWeight: genesis.OracleWeight{Market: m.Market, Oracle: o.Oracle, Weight: uint64(o.Weight)}})
 		}
 	}
 	if err != nil || r.list[0].Type != fsm.TypeSetAgreement {
-		return err
+		return all, err
 	}
 	agreements, err := client.ReadAll(ctx, r.node, api.GetAgreements, nil)
 	for _, a := range agreements {
 		b, failed := NextVersion(a)
-		all[keyOf(&b)], err = &b, errors.Join(err, failed)
+		all, err = append(all, &b), errors.Join(err, failed)
 	}
-	return err
+	return all, err
 }
 
 // NextVersion returns the amendment that changes nothing in an agreement.
@@ -82,28 +78,26 @@ func NextVersion(a api.Agreement) (b fsm.SetAgreement, err error) {
 }
 
 // readAddresses reads the payment addresses of payees, or those of providers and payers.
-func (r *review) readAddresses(ctx context.Context, all map[string]any) error {
+func (r *review) readAddresses(ctx context.Context) (all []any, err error) {
 	if r.list[0].Type == fsm.TypeSetPayee {
 		payees, err := client.ReadAll(ctx, r.node, api.GetPayees, nil)
 		for _, p := range payees {
-			b := &fsm.SetPayee{Payee: p.Payee, Address: p.Address}
-			all[keyOf(b)] = b
+			all = append(all, &fsm.SetPayee{Payee: p.Payee, Address: p.Address})
 		}
-		return err
+		return all, err
 	}
 	accounts, err := shell.FetchAccounts(ctx, r.node)
 	for _, a := range accounts {
 		if _, owner, _ := strings.Cut(a.Account, "/"); a.PayoutAddress != "" {
-			b := &fsm.SetAccount{Principal: owner, Address: a.PayoutAddress}
-			all[keyOf(b)] = b
+			all = append(all, &fsm.SetAccount{Principal: owner, Address: a.PayoutAddress})
 		}
 	}
 	r.cautions = r.sharedAccounts(all)
-	return err
+	return all, err
 }
 
 // readTreasury reads the treasury's rules, houses and budgets.
-func (r *review) readTreasury(ctx context.Context, all map[string]any) error {
+func (r *review) readTreasury(ctx context.Context) (all []any, err error) {
 	rules, err := client.Read(ctx, r.node, api.GetTreasuryRules, nil)
 	t := genesis.Treasury{
 		GraceEpochs: uint64(rules.GraceEpochs), EpochCap: amountIn(rules.EpochCap, &err), DestinationCap: amountIn(rules.DestinationCap, &err),
@@ -119,14 +113,12 @@ func (r *review) readTreasury(ctx context.Context, all map[string]any) error {
 		}
 		t.Brackets = append(t.Brackets, bracket)
 	}
-	all[""] = &fsm.SetTreasury{Treasury: t}
+	all = append(all, &fsm.SetTreasury{Treasury: t})
 	for _, h := range rules.Houses {
-		b := &fsm.SetHouse{House: HouseOf(h)}
-		all[keyOf(b)] = b
+		all = append(all, &fsm.SetHouse{House: HouseOf(h)})
 	}
 	for _, budget := range rules.Budgets {
-		b := &fsm.SetBudget{Destination: budget.Destination, Amount: amountIn(budget.Amount, &err), Epochs: uint64(budget.Epochs)}
-		all[keyOf(b)] = b
+		all = append(all, &fsm.SetBudget{Destination: budget.Destination, Amount: amountIn(budget.Amount, &err), Epochs: uint64(budget.Epochs)})
 	}
 	if err == nil && r.list[0].Type == fsm.TypeSetHouse {
 		var keys []api.Key
@@ -135,7 +127,7 @@ func (r *review) readTreasury(ctx context.Context, all map[string]any) error {
 			r.cautions += keylessVoters(one.Body().(*fsm.SetHouse).House, keys, t.Brackets)
 		}
 	}
-	return err
+	return all, err
 }
 
 // HouseOf converts a house from the form of the API to that of a command.

@@ -44,7 +44,10 @@ posted together, such as the deposits of one file, take one question and have an
 
    tallyvault command approve 9f3a61c2be04 --key ben.key --genesis genesis.json
    tallyvault command approve --all --key ben.key --genesis genesis.json`,
-		Flags:  append([]cli.Flag{KeysFlag("an admin"), allFlag(), shell.YesFlag(), shell.OutFlag("the command with all signatures so far"), shell.JSONFlag(), WaitFinalFlag(), UsedReferencesFlag()}, shell.ClusterFlags()...),
+		Flags: append([]cli.Flag{
+			KeysFlag("an admin"), &cli.BoolFlag{Name: "all", Usage: "one after the other, all commands that wait for your signature"},
+			shell.YesFlag(), shell.OutFlag("the command with all signatures so far"), shell.JSONFlag(), WaitFinalFlag(), UsedReferencesFlag(),
+		}, shell.ClusterFlags()...),
 		Before: checkApprove,
 		Action: commandApprove,
 	}
@@ -102,10 +105,14 @@ func commandPending(c *cli.Context) error {
 		return err
 	}
 	const shownLines = 20 // of a command in a batch
-	rows, text, batched := []pendingRow{}, "", map[envelope.Identity]bool{}
+	rows, text, together, batched := []pendingRow{}, "", "", map[envelope.Identity]bool{}
 	for _, group := range batchesOf(in.Commands) {
 		for _, p := range group {
 			batched[p.Command.Identity()] = len(group) > 1
+		}
+		if len(group) > 1 && in.MaySign && slices.ContainsFunc(group, func(p client.Pending) bool { return p.WaitsFor(in.Reader) }) {
+			together += fmt.Sprintf("%s to %s were posted together. Approve all %d with one question: tallyvault command approve %s\n",
+				ShortID(group[0].Command), ShortID(group[len(group)-1].Command), len(group), phrase.Quote(batchOf(group).id()))
 		}
 	}
 	for _, p := range in.Commands {
@@ -119,12 +126,6 @@ func commandPending(c *cli.Context) error {
 		}
 		text += row.text(p, in)
 	}
-	for _, group := range batchesOf(in.Commands) {
-		if len(group) > 1 && in.MaySign && slices.ContainsFunc(group, func(p client.Pending) bool { return p.WaitsFor(in.Reader) }) {
-			text += fmt.Sprintf("%s to %s were posted together. Approve all %d with one question: tallyvault command approve %s\n",
-				ShortID(group[0].Command), ShortID(group[len(group)-1].Command), len(group), phrase.Quote(batchOf(group).id()))
-		}
-	}
 	if c.Bool("json") {
 		return shell.PrintJSON(c, rows)
 	}
@@ -132,7 +133,7 @@ func commandPending(c *cli.Context) error {
 	if err != nil {
 		shell.PrintMessage(c, "The commands that wait for the admins' delay could not be read: %s\n", words.Reason(err))
 	}
-	return shell.Printf(c, "%s%s", cmp.Or(text, "No command waits for signatures.\n"), describer.WaitingList(admins.Waiting))
+	return shell.Printf(c, "%s%s", cmp.Or(text+together, "No command waits for signatures.\n"), describer.WaitingList(admins.Waiting))
 }
 
 func pendingRowOf(p client.Pending, describer words.Describer) (pendingRow, error) {
@@ -166,10 +167,6 @@ func (r pendingRow) text(p client.Pending, in client.Inbox) string {
 		fmt.Fprintf(&b, "  Next: tallyvault command approve %s\n", phrase.Quote(id))
 	}
 	return b.String()
-}
-
-func allFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "all", Usage: "one after the other, all commands that wait for your signature"}
 }
 
 // standingOf describes the signatures of a command, and the time that is left for the others.

@@ -247,15 +247,11 @@ func (r *register) read(ctx context.Context, open map[thing]bool) error {
 		}
 		ids[t.kind] = append(ids[t.kind], t.id)
 	}
-	fresh := func(more url.Values) url.Values {
-		query := url.Values{"consistency": {"linearizable"}}
-		maps.Copy(query, more)
-		return query
-	}
+	fresh := url.Values{"consistency": {"linearizable"}}
 	var errs [4]error
 	if ids[kindPrincipal] != nil {
 		var keys []api.Key
-		keys, errs[0] = client.ReadAll(ctx, r.node, api.GetKeys, fresh(nil))
+		keys, errs[0] = client.ReadAll(ctx, r.node, api.GetKeys, fresh)
 		for _, k := range keys {
 			r.add(k.Role, k.Principal)
 		}
@@ -266,7 +262,7 @@ func (r *register) read(ctx context.Context, open map[thing]bool) error {
 	}
 	if ids[kindMarket] != nil {
 		var markets []api.Market
-		markets, errs[1] = client.ReadAll(ctx, r.node, api.GetMarkets, fresh(nil))
+		markets, errs[1] = client.ReadAll(ctx, r.node, api.GetMarkets, fresh)
 		for _, m := range markets {
 			r.known[thing{kindMarket, m.Market}] = true
 		}

@@ -3,6 +3,7 @@
 package signing
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/e62c18a4"
+	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
@@ -84,7 +86,10 @@ func writeOrSend(c *cli.Context, e envelope.Envelope) error {
 	if c.Bool("post") {
 		return postOne(c, e)
 	}
-	return sendOne(c, e)
+	return shell.Anonymously(func(ctx context.Context, c *cli.Context, node *client.Client) error { // the command is signed itself
+		outcome, err := node.Submit(ctx, e)
+		return reportAndSave(ctx, c, node, e, outcome, err)
+	})(c)
 }
 
 // ReadCommand reads a command, signed or not, from a file or from standard input.

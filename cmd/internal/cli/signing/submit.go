@@ -2,6 +2,7 @@ package signing
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -58,10 +59,7 @@ func submit(c *cli.Context) error {
 		return err
 	}
 	for i, e := range list {
-		if err := checkCluster(e, g); err != nil {
-			return fmt.Errorf("%s: %w", c.Args().Get(i), err)
-		}
-		if err := checkReferencesIn(c, e); err != nil {
+		if err := cmp.Or(checkCluster(e, g), checkReferencesIn(c, e)); err != nil {
 			return fmt.Errorf("%s: %w", c.Args().Get(i), err)
 		}
 	}
@@ -72,16 +70,14 @@ func submit(c *cli.Context) error {
 	defer done()
 	worst := shell.ExitStatus(shell.ExitDone)
 	for _, e := range list {
-		_, status, err := send(ctx, c, node, e)
+		outcome, err := node.Submit(ctx, e)
+		_, status, err := ReportSent(ctx, c, node, e, outcome, err)
 		if err != nil {
 			return err
 		}
 		worst = max(worst, status)
 	}
-	if worst != shell.ExitDone {
-		return worst
-	}
-	return nil
+	return shell.StatusOr(worst, nil)
 }
 
 // submitResult is the JSON output for one submitted command.
@@ -91,13 +87,6 @@ type submitResult struct {
 	Logged  bool   `json:"logged"`
 	Unknown bool   `json:"unknown,omitempty"`
 	Error   string `json:"error,omitempty"`
-}
-
-// send submits one command and prints its outcome. The status covers refused commands and
-// unknown outcomes. After an error, nothing more should be sent.
-func send(ctx context.Context, c *cli.Context, node *client.Client, e envelope.Envelope) (api.Outcome, shell.ExitStatus, error) {
-	outcome, err := node.Submit(ctx, e)
-	return ReportSent(ctx, c, node, e, outcome, err)
 }
 
 // SendNumbered signs a command with one signature, sends it and prints its outcome. If another
@@ -121,13 +110,12 @@ func SendNumbered(ctx context.Context, c *cli.Context, node *client.Client, unsi
 		return outcome, shell.ExitRefused, err
 	}
 	outcome, status, err := ReportSent(ctx, c, node, e, outcome, err)
-	if status == shell.ExitUnknown && !c.IsSet("out") {
-		saveUnresolved(c, e)
-	}
+	saveUnresolved(c, e, status)
 	return outcome, status, err
 }
 
-// ReportSent prints the outcome of a command that was sent.
+// ReportSent prints the outcome of a command that was sent. The status covers refused commands and
+// unknown outcomes. After an error, nothing more should be sent.
 func ReportSent(ctx context.Context, c *cli.Context, node *client.Client, e envelope.Envelope, outcome api.Outcome, err error) (api.Outcome, shell.ExitStatus, error) {
 	if c.Bool("wait-final") && outcome.ID != "" && !outcome.Final {
 		awaited, waiting := node.AwaitCheckpoint(ctx, outcome)
@@ -189,14 +177,17 @@ func printOutcome(c *cli.Context, s submitResult) error {
 func CommandName(e envelope.Envelope) string {
 	parsed, err := command.Parse(e)
 	if err != nil {
-		return "unknown" // send gets only commands that were parsed before
+		return "unknown" // commands are parsed before they are sent
 	}
 	return parsed.Name()
 }
 
-// saveUnresolved saves a command with an unknown outcome, so that the person can send the
+// saveUnresolved saves a command with an unknown outcome, unless --out has. The person can then send the
 // same bytes again.
-func saveUnresolved(c *cli.Context, e envelope.Envelope) {
+func saveUnresolved(c *cli.Context, e envelope.Envelope, status shell.ExitStatus) {
+	if status != shell.ExitUnknown || c.IsSet("out") {
+		return
+	}
 	path := fmt.Sprintf("%s-%s.json", CommandName(e), e.Identity().String()[:16])
 	if err := shell.CreateFile(path, append(e.JSON(), '\n')); err != nil {
 		shell.PrintMessage(c, "The signed command could not be saved (%v). It is:\n%s\n", err, e.JSON())
@@ -209,8 +200,6 @@ func saveUnresolved(c *cli.Context, e envelope.Envelope) {
 // saved the command, it does.
 func reportAndSave(ctx context.Context, c *cli.Context, node *client.Client, e envelope.Envelope, outcome api.Outcome, err error) error {
 	_, status, err := ReportSent(ctx, c, node, e, outcome, err)
-	if status == shell.ExitUnknown && !c.IsSet("out") {
-		saveUnresolved(c, e)
-	}
+	saveUnresolved(c, e, status)
 	return shell.StatusOr(status, err)
 }

@@ -1,7 +1,7 @@
 package signing
 
 import (
-	"context"
+	"reflect"
 
 	"github.com/urfave/cli/v2"
 
@@ -64,25 +64,21 @@ func RunThreshold(c *cli.Context, name string, build func(h fsm.ThresholdHeader)
 	return writeOrSend(c, e)
 }
 
+// Decide is [RunThreshold] for a payload that lacks only its header. payload is a pointer.
+func Decide(c *cli.Context, name string, payload any) error {
+	return RunThreshold(c, name, func(h fsm.ThresholdHeader) (any, error) {
+		reflect.ValueOf(payload).Elem().FieldByName("ThresholdHeader").Set(reflect.ValueOf(h))
+		return payload, nil
+	})
+}
+
 // BuildThreshold builds an unsigned threshold command.
 func BuildThreshold(c *cli.Context, name string, build func(h fsm.ThresholdHeader) (any, error)) (e envelope.Envelope, g *genesis.Signed, err error) {
-	p, err := HeadersFor(c)
+	b, g, err := buildBatch(c, name, 1, func(_ int, h fsm.ThresholdHeader) (any, error) { return build(h) })
 	if err != nil {
 		return e, nil, err
 	}
-	header, err := p.Threshold()
-	if err != nil {
-		return e, nil, err
-	}
-	payload, err := build(header)
-	if err != nil {
-		return e, nil, err
-	}
-	if e, err = Unsigned(name, payload); err != nil {
-		return e, nil, err
-	}
-	g, err = shell.ReadGenesis(c)
-	return e, g, err
+	return b[0], g, nil
 }
 
 // CheckSending checks the flags that send a command after signing. It runs before every command with --post.
@@ -96,17 +92,4 @@ func CheckSending(c *cli.Context) error {
 		return shell.Usage("--post needs --key: only a signed command can be posted")
 	}
 	return nil
-}
-
-// sendOne submits one command. That takes no token: the command is signed itself.
-func sendOne(c *cli.Context, e envelope.Envelope) error {
-	node, err := shell.Dial(c, nil)
-	if err != nil {
-		return err
-	}
-	defer node.Close()
-	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
-	defer cancel()
-	outcome, err := node.Submit(ctx, e)
-	return reportAndSave(ctx, c, node, e, outcome, err)
 }
