@@ -50,9 +50,7 @@ func nodeReplace(c *cli.Context) error {
 	if n.SealedLogKey.Node == c.String("old") {
 		return shell.Usage("%s is the file of %s itself: a replacement has a new name and new keys", c.Args().First(), c.String("old"))
 	}
-	return signing.RunThreshold(c, "replace_node", func(h fsm.ThresholdHeader) (any, error) {
-		return fsm.ReplaceNode{ThresholdHeader: h, Old: c.String("old"), Node: n.Node, SealedLogKey: n.SealedLogKey}, nil
-	})
+	return signing.Decide(c, "replace_node", &fsm.ReplaceNode{Old: c.String("old"), Node: n.Node, SealedLogKey: n.SealedLogKey})
 }
 
 // readNewcomers reads the node files in the arguments, and encrypts the log key for each node. The
@@ -107,13 +105,9 @@ is. Names and keys of joining nodes cannot be used again. This works until the c
 effect.
 
    tallyvault node cancel-change node-d --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
-		Flags:  signing.ThresholdFlags(),
-		Action: nodeCancel,
+		Flags: signing.ThresholdFlags(),
+		Action: func(c *cli.Context) error {
+			return signing.Decide(c, "cancel_replacement", &fsm.CancelReplacement{Node: c.Args().First()})
+		},
 	}
-}
-
-func nodeCancel(c *cli.Context) error {
-	return signing.RunThreshold(c, "cancel_replacement", func(h fsm.ThresholdHeader) (any, error) {
-		return fsm.CancelReplacement{ThresholdHeader: h, Node: c.Args().First()}, nil
-	})
 }

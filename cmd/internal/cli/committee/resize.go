@@ -1,6 +1,8 @@
 package committee
 
 import (
+	"cmp"
+
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/market"
@@ -52,16 +54,9 @@ Start both nodes with the signed command: tallyvault serve --join.` + resizeHelp
 			&cli.StringFlag{Name: "dir", Usage: "directory `DIR` of a current node on this machine, which may be running"},
 			faultyFlag(),
 		),
-		Before: checkNodeAdd,
+		Before: func(c *cli.Context) error { return cmp.Or(requireTwoNodes(c), shell.RequireFlags(c, "dir", "genesis")) },
 		Action: nodeAdd,
 	}
-}
-
-func checkNodeAdd(c *cli.Context) error {
-	if err := requireTwoNodes(c); err != nil {
-		return err
-	}
-	return shell.RequireFlags(c, "dir", "genesis")
 }
 
 func nodeAdd(c *cli.Context) error {
@@ -69,9 +64,7 @@ func nodeAdd(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return signing.RunThreshold(c, "add_nodes", func(h fsm.ThresholdHeader) (any, error) {
-		return fsm.AddNodes{ThresholdHeader: h, Nodes: newcomers, Faulty: faultyAfter(c)}, nil
-	})
+	return signing.Decide(c, "add_nodes", &fsm.AddNodes{Nodes: newcomers, Faulty: faultyAfter(c)})
 }
 
 func NodeRemoveCommand() *cli.Command {
@@ -84,14 +77,10 @@ func NodeRemoveCommand() *cli.Command {
    tallyvault node remove node-d node-e --faulty 0 --key ann.key --genesis genesis.json --post` + resizeHelp + signing.ThresholdHelp,
 		Flags:  signing.ThresholdFlags(faultyFlag()),
 		Before: requireTwoNodes,
-		Action: nodeRemove,
+		Action: func(c *cli.Context) error {
+			return signing.Decide(c, "remove_nodes", &fsm.RemoveNodes{Nodes: c.Args().Slice(), Faulty: faultyAfter(c)})
+		},
 	}
-}
-
-func nodeRemove(c *cli.Context) error {
-	return signing.RunThreshold(c, "remove_nodes", func(h fsm.ThresholdHeader) (any, error) {
-		return fsm.RemoveNodes{ThresholdHeader: h, Nodes: c.Args().Slice(), Faulty: faultyAfter(c)}, nil
-	})
 }
 
 func requireTwoNodes(c *cli.Context) error {

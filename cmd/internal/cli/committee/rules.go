@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -33,13 +32,7 @@ func rulesShowCommand() *cli.Command {
 		Name: "show", Usage: "show the active rules, and which nodes know the next ones",
 		Description: "   tallyvault rules show --key ann.key --genesis genesis.json",
 		Flags:       append([]cli.Flag{shell.ReaderKeyFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
-		Action: shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) error {
-			r, err := readCommitteeRules(ctx, node)
-			if err != nil {
-				return err
-			}
-			return shell.Print(c, r, r.String())
-		}),
+		Action:      withRules(func(c *cli.Context, r committeeRules) error { return shell.Print(c, r, r.String()) }),
 	}
 }
 
@@ -52,17 +45,8 @@ Before it, "tallyvault rules keep" withdraws the decision. A new cluster begins 
 so its admins run this once, without --in.
 
    tallyvault rules raise --in 1h --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
-		Flags: signing.ThresholdFlags(&cli.DurationFlag{Name: "in", Usage: "`TIME` that remains to upgrade the other nodes, such as 24h"}),
-		Action: func(c *cli.Context) error {
-			next, err := nextRules(c)
-			if err != nil {
-				return err
-			}
-			return signing.RunThreshold(c, "raise_rules", func(h fsm.ThresholdHeader) (any, error) {
-				next.ThresholdHeader = h
-				return next, nil
-			})
-		},
+		Flags:  signing.ThresholdFlags(&cli.DurationFlag{Name: "in", Usage: "`TIME` that remains to upgrade the other nodes, such as 24h"}),
+		Action: withRules(raiseRules),
 	}
 }
 
@@ -71,43 +55,28 @@ func rulesKeepCommand() *cli.Command {
 		Name: "keep", Usage: "create the command that withdraws an activation before it happens",
 		Description: "   tallyvault rules keep --key ann.key --genesis genesis.json --post" + signing.ThresholdHelp,
 		Flags:       signing.ThresholdFlags(),
-		Action: shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) error {
-			r, err := readCommitteeRules(ctx, node)
-			if err != nil {
-				return err
-			}
+		Action: withRules(func(c *cli.Context, r committeeRules) error {
 			if r.Next == nil {
 				return fmt.Errorf("no activation is decided: the committee follows rules %d", r.Active)
 			}
-			return signing.RunThreshold(c, "raise_rules", func(h fsm.ThresholdHeader) (any, error) {
-				return fsm.RaiseRules{ThresholdHeader: h, Rules: r.Active}, nil
-			})
+			return signing.Decide(c, "raise_rules", &fsm.RaiseRules{Rules: r.Active})
 		}),
 	}
 }
 
-// nextRules returns the command for the rules after the active ones.
-func nextRules(c *cli.Context) (next fsm.RaiseRules, err error) {
-	ctx, node, done, err := shell.Connect(c)
-	if err != nil {
-		return next, err
-	}
-	defer done()
-	r, err := readCommitteeRules(ctx, node)
-	if err != nil {
-		return next, err
-	}
+// raiseRules makes the command for the rules after the active ones.
+func raiseRules(c *cli.Context, r committeeRules) error {
 	if r.release == "" {
-		return next, fmt.Errorf("no running node knows rules %d: first install a release that does", r.Active+1)
+		return fmt.Errorf("no running node knows rules %d: first install a release that does", r.Active+1)
 	}
 	if behind := r.behind(); len(behind) > 0 {
 		shell.PrintMessage(c, "These nodes do not know rules %d and will stop: %s.\n", r.Active+1, strings.Join(behind, ", "))
 	}
-	next = fsm.RaiseRules{Rules: r.Active + 1, Release: r.release}
+	next := fsm.RaiseRules{Rules: r.Active + 1, Release: r.release}
 	if wait := c.Duration("in"); wait > 0 {
 		next.FromHeight = r.height + uint64(wait/(time.Duration(r.blockMs)*time.Millisecond)) + 1
 	}
-	return next, nil
+	return signing.Decide(c, "raise_rules", &next)
 }
 
 // committeeRules are the rules of the committee, and those that its nodes know.
@@ -129,11 +98,18 @@ type nodeRules struct {
 	Running bool   `json:"running"`
 }
 
-func readCommitteeRules(ctx context.Context, node *client.Client) (committeeRules, error) {
-	s, err := node.Status(ctx)
-	if err != nil {
-		return committeeRules{}, fmt.Errorf("requesting the rules: %w", err)
-	}
+// withRules returns an action that reads the rules of the committee, and then does the work.
+func withRules(work func(*cli.Context, committeeRules) error) cli.ActionFunc {
+	return shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) error {
+		s, err := node.Status(ctx)
+		if err != nil {
+			return fmt.Errorf("requesting the rules: %w", err)
+		}
+		return work(c, rulesIn(s))
+	})
+}
+
+func rulesIn(s api.Status) committeeRules {
 	r := committeeRules{
 		Active: s.Rules.Active, Next: s.Rules.Next, Needed: s.CosignersNeeded, release: s.Rules.NextRelease, height: uint64(s.Height), blockMs: s.BlockMs,
 		Nodes: []nodeRules{{s.Node, s.Version, s.Rules.Known, true}},
@@ -145,7 +121,7 @@ func readCommitteeRules(ctx context.Context, node *client.Client) (committeeRule
 		}
 	}
 	slices.SortFunc(r.Nodes, func(a, b nodeRules) int { return strings.Compare(a.Node, b.Node) })
-	return r, nil
+	return r
 }
 
 // behind returns the nodes that do not know the rules after the active ones.
@@ -160,17 +136,15 @@ func (r committeeRules) behind() (names []string) {
 
 func (r committeeRules) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "The committee follows rules %d.\n\n", r.Active)
-	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	_, _ = fmt.Fprintln(table, "node\trelease\tknows rules up to")
+	rows := [][]string{{"node", "release", "knows rules up to"}}
 	for _, n := range r.Nodes {
-		state := ""
+		known := fmt.Sprint(n.Known)
 		if !n.Running {
-			state = " (silent)"
+			known += " (silent)"
 		}
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%d%s\n", n.Node, n.Release, n.Known, state)
+		rows = append(rows, []string{n.Node, n.Release, known})
 	}
-	_ = table.Flush() // a builder never fails
+	fmt.Fprintf(&b, "The committee follows rules %d.\n\n%s", r.Active, shell.Table(rows))
 	know := len(r.Nodes) - len(r.behind())
 	switch {
 	case r.Next != nil:

@@ -119,8 +119,5 @@ func setAdminRules(c *cli.Context) error {
 	} else if err != nil {
 		return err
 	}
-	return signing.RunThreshold(c, "set_admin_rules", func(h fsm.ThresholdHeader) (any, error) {
-		b.ThresholdHeader = h
-		return b, nil
-	})
+	return signing.Decide(c, "set_admin_rules", &b)
 }

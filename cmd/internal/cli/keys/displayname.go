@@ -28,9 +28,7 @@ changes. Without --display-name, people read only the id. A node is named as nod
 			if node, is := strings.CutPrefix(id, "node/"); is {
 				kind, id = fsm.NamedNode, node
 			}
-			return signing.RunThreshold(c, "set_display_name", func(h fsm.ThresholdHeader) (any, error) {
-				return fsm.SetDisplayName{ThresholdHeader: h, Kind: kind, ID: id, DisplayName: c.String("display-name")}, nil
-			})
+			return signing.Decide(c, "set_display_name", &fsm.SetDisplayName{Kind: kind, ID: id, DisplayName: c.String("display-name")})
 		},
 	}
 }

@@ -164,14 +164,11 @@ func keyShow(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if c.Bool("json") {
-		return shell.PrintJSON(c, k)
-	}
 	text := fmt.Sprintf("key id      %s\npublic key  %s\nkind        %s\n", k.KeyID, k.PublicKey, k.Kind)
 	if k.Principal != "" {
 		text += fmt.Sprintf("principal   %s (%s)\nproof for   %s\n", k.Principal, k.Role, provenFor(k.Cluster))
 	}
-	return shell.Printf(c, "%s", text)
+	return shell.Print(c, k, text)
 }
 
 func provenFor(cluster string) string {

@@ -51,10 +51,10 @@ func PartyListCommand(role string) *cli.Command {
 	return shell.MoneyListCommand("list", "the registered "+role+"s", "tallyvault "+role+" list", nil,
 		func(ctx context.Context, _ *cli.Context, node *client.Client) ([]party, error) {
 			return fetchParties(ctx, node, role)
-		}, head, func(money phrase.Money, p party) []string { return p.row(money) })
+		}, head, partyRow)
 }
 
-func (p party) row(money phrase.Money) []string {
+func partyRow(money phrase.Money, p party) []string {
 	row := []string{phrase.Called(p.DisplayName, p.Name), fmt.Sprint(len(p.Keys))}
 	balance := func(id treasury.AccountID) string { return money.Amount(p.Accounts[string(id)]) }
 	switch p.Role {
@@ -64,10 +64,7 @@ func (p party) row(money phrase.Money) []string {
 	case genesis.RolePayer:
 		return append(row, fmt.Sprint(len(p.Meters)), balance(treasury.Payer(p.Name)), money.Amount(cmp.Or(p.Owed, "0")), money.Amount(p.Disputed))
 	case genesis.RoleOracle:
-		var weights []string
-		for _, market := range slices.Sorted(maps.Keys(p.Weights)) {
-			weights = append(weights, market+" "+p.Weights[market])
-		}
+		weights := words.Each(slices.Sorted(maps.Keys(p.Weights)), func(market string) string { return market + " " + p.Weights[market] })
 		return append(row, cmp.Or(strings.Join(weights, ", "), "-"))
 	}
 	return append(row, cmp.Or(strings.Join(p.Keys, " "), "-"))

@@ -26,18 +26,8 @@ events count half as much. --explain shows the counters and the arithmetic. With
 it is the reputation of your key's owner.
 
    tallyvault provider reputation sunny --explain --key auditor.key --genesis genesis.json`,
-		Flags: append([]cli.Flag{
-			&cli.BoolFlag{Name: "explain", Usage: "show the counters and the arithmetic"},
-			shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag(),
-		}, shell.ClusterFlags()...),
-		Action: func(c *cli.Context) error {
-			return showRecord(c, (*client.Client).Reputation, func(r api.Reputation) string {
-				if c.Bool("explain") {
-					return reputationWords(r) + reputationArithmetic(r)
-				}
-				return reputationWords(r)
-			})
-		},
+		Flags:  shell.ReadFlags(&cli.BoolFlag{Name: "explain", Usage: "show the counters and the arithmetic"}),
+		Action: showRecord((*client.Client).Reputation, reputationWords),
 	}
 }
 
@@ -50,34 +40,31 @@ func OracleRecordCommand() *cli.Command {
 enough others had voted before. Without ORACLE, it is the record of your key's owner.
 
    tallyvault oracle record olga --key auditor.key --genesis genesis.json`,
-		Flags:  append([]cli.Flag{shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
-		Action: func(c *cli.Context) error { return showRecord(c, (*client.Client).OracleRecord, recordWords) },
+		Flags:  shell.ReadFlags(),
+		Action: showRecord((*client.Client).OracleRecord, recordWords),
 	}
 }
 
-// showRecord prints a record of the principal in the first argument, or of the key's owner.
-func showRecord[T any](c *cli.Context, fetch func(*client.Client, context.Context, string) (T, error), text func(T) string) error {
-	ctx, node, done, err := shell.Connect(c)
-	if err != nil {
-		return err
-	}
-	defer done()
-	name := c.Args().First()
-	if name == "" {
-		owner, err := shell.KeyOwner(ctx, c, node)
+// showRecord returns an action that prints a record of the principal in the first argument, or of the key's owner.
+func showRecord[T any](fetch func(*client.Client, context.Context, string) (T, error), text func(*cli.Context, T) string) cli.ActionFunc {
+	return shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) error {
+		name := c.Args().First()
+		if name == "" {
+			owner, err := shell.KeyOwner(ctx, c, node)
+			if err != nil {
+				return err
+			}
+			name = owner.Principal
+		}
+		record, err := fetch(node, ctx, name)
 		if err != nil {
 			return err
 		}
-		name = owner.Principal
-	}
-	record, err := fetch(node, ctx, name)
-	if err != nil {
-		return err
-	}
-	return shell.Print(c, record, text(record))
+		return shell.Print(c, record, text(c, record))
+	})
 }
 
-func reputationWords(r api.Reputation) string {
+func reputationWords(c *cli.Context, r api.Reputation) string {
 	text := fmt.Sprintf("Provider %s in epoch %d: score %s, confidence %s\n",
 		r.Provider, r.Epoch, shell.RoundPercent(r.ScorePpm), shell.RoundPercent(r.ConfidencePpm))
 	if r.Change != nil {
@@ -86,6 +73,9 @@ func reputationWords(r api.Reputation) string {
 			did = "Readmitted"
 		}
 		text += fmt.Sprintf("%s by %s on %s: %+q\n", did, strings.Join(r.Change.Signers, " and "), words.Time(r.Change.At), r.Change.Reason)
+	}
+	if c.Bool("explain") {
+		text += reputationArithmetic(r)
 	}
 	return text
 }
@@ -111,7 +101,7 @@ All counters are halved every %d epochs, a week with the profile production.
 `, phrase.Decimal(uint64(r.ScorePpm), 6), phrase.Decimal(events, 6), phrase.Decimal(uint64(r.ConfidencePpm), 6), oracle.HalfLife)
 }
 
-func recordWords(r api.OracleRecord) string {
+func recordWords(_ *cli.Context, r api.OracleRecord) string {
 	rows := [][]string{{"market", "decided", "= in time", "+ late", "+ outvoted", "+ silent", "contradictions"}}
 	for _, m := range r.Markets {
 		row := []string{m.Market}

@@ -3,6 +3,7 @@ package market
 import (
 	"cmp"
 	"context"
+	"fmt"
 
 	"github.com/urfave/cli/v2"
 
@@ -29,16 +30,7 @@ func assetShowCommand() *cli.Command {
 		Name: "show", Usage: "show the name, the symbol and the digits behind the point",
 		Description: "   tallyvault asset show --genesis genesis.json",
 		Flags:       append([]cli.Flag{shell.JSONFlag()}, shell.ClusterFlags()...),
-		Action: func(c *cli.Context) error {
-			node, err := shell.Dial(c, nil)
-			if err != nil {
-				return err
-			}
-			defer node.Close()
-			ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
-			defer cancel()
-			return showAsset(ctx, c, node)
-		},
+		Action:      shell.Anonymously(showAsset),
 	}
 }
 
@@ -47,11 +39,8 @@ func showAsset(ctx context.Context, c *cli.Context, node *client.Client) error {
 	if err != nil {
 		return err
 	}
-	if c.Bool("json") {
-		return shell.PrintJSON(c, a)
-	}
 	money := genesis.Asset{Name: a.Name, Symbol: a.Symbol, Decimals: a.Decimals}.Phrase()
-	return shell.Printf(c, "%s: an amount of 1,250 minor units is written %s.\n", a.Name, money.Amount("1250"))
+	return shell.Print(c, a, fmt.Sprintf("%s: an amount of 1,250 minor units is written %s.\n", a.Name, money.Amount("1250")))
 }
 
 func assetSetCommand() *cli.Command {
@@ -69,9 +58,7 @@ the point can be set once. Before you sign, amounts keep the symbol that the gen
 			if err != nil {
 				return err
 			}
-			return signing.RunThreshold(c, "set_asset", func(h fsm.ThresholdHeader) (any, error) {
-				return fsm.SetAsset{ThresholdHeader: h, Asset: asset}, nil
-			})
+			return signing.Decide(c, "set_asset", &fsm.SetAsset{Asset: asset})
 		},
 	}
 }

@@ -88,7 +88,7 @@ func disputeShowCommand() *cli.Command {
 		Usage:       "show a dispute: the claim, who can act and until when",
 		ArgsUsage:   "DISPUTE",
 		Description: "   tallyvault dispute show energy/5 --key city.key --genesis genesis.json",
-		Flags:       append([]cli.Flag{shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
+		Flags:       shell.ReadFlags(),
 		Action:      disputeShow,
 	}
 }

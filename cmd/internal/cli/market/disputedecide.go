@@ -23,7 +23,7 @@ excluded units are paid. The fine for a false reading is only half then.
    tallyvault dispute agree energy/5 --key sunny.key --genesis genesis.json`,
 		Flags: signing.SingleFlags(),
 		Action: func(c *cli.Context) error {
-			market, numbers, err := disputesNamed(c)
+			market, numbers, err := numberedNames(c, api.KindDispute)
 			if err != nil {
 				return err
 			}
@@ -66,7 +66,7 @@ func checkDecision(c *cli.Context) error {
 }
 
 func disputeResolve(c *cli.Context) error {
-	market, numbers, err := disputesNamed(c)
+	market, numbers, err := numberedNames(c, api.KindDispute)
 	if err != nil {
 		return err
 	}
@@ -95,10 +95,7 @@ func disputeResolve(c *cli.Context) error {
 		}
 		b.Resolutions = append(b.Resolutions, fsm.Resolution{Dispute: uint64(d.Number), Upheld: upheld, Reason: c.String("reason")})
 	}
-	return signing.RunThreshold(c, "resolve", func(h fsm.ThresholdHeader) (any, error) {
-		b.ThresholdHeader = h
-		return b, nil
-	})
+	return signing.Decide(c, "resolve", &b)
 }
 
 func btoi(b bool) int {
@@ -106,10 +103,6 @@ func btoi(b bool) int {
 		return 1
 	}
 	return 0
-}
-
-func disputesNamed(c *cli.Context) (market string, numbers []uint64, err error) {
-	return numberedNames(c, api.KindDispute)
 }
 
 // showDisputes reads disputes and shows them to the person who signs.

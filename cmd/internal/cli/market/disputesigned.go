@@ -8,12 +8,12 @@ import (
 	"math/big"
 	"net/url"
 	"slices"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -87,29 +87,22 @@ func (t theft) dispute(ctx context.Context, c *cli.Context, node *client.Client)
 type theft struct {
 	key      envelope.KeyID
 	provider string
-	since    time.Time
+	since    int64 // unix ms
 }
 
 func theftOf(ctx context.Context, c *cli.Context, node *client.Client, key envelope.KeyID) (t theft, err error) {
-	t.key = key
-	if c.IsSet("since") {
-		if t.since, err = pastTime("since", c.String("since"), node.Now()); err != nil {
-			return t, err
-		}
+	if t.since, err = timeIn(c, "since", node.Now(), 0); err != nil {
+		return t, err
 	}
-	t.provider, err = ownerOf(ctx, node, key)
-	return t, err
-}
-
-func ownerOf(ctx context.Context, node *client.Client, id envelope.KeyID) (string, error) {
-	keys, err := client.Read(ctx, node, api.GetKeys, url.Values{"key": {id.String()}})
+	keys, err := client.Read(ctx, node, api.GetKeys, url.Values{"key": {key.String()}})
 	if err != nil {
-		return "", fmt.Errorf("requesting key %s: %w", id, err)
+		return t, fmt.Errorf("requesting key %s: %w", key, err)
 	}
 	if len(keys.Keys) == 0 {
-		return "", fmt.Errorf("the cluster does not know key %s", id)
+		return t, fmt.Errorf("the cluster does not know key %s", key)
 	}
-	return keys.Keys[0].Principal, nil
+	t.key, t.provider = key, keys.Keys[0].Principal
+	return t, nil
 }
 
 // settleMeters settles the credited readings of the provider's meters, and returns the number of its
@@ -149,10 +142,7 @@ func disputeInParts(c *cli.Context, found []api.Settlement) (left []api.Settleme
 }
 
 func disputeTogether(c *cli.Context, part []api.Settlement) (left []api.Settlement) {
-	numbers := make([]uint64, len(part))
-	for i, set := range part {
-		numbers[i] = uint64(set.Number)
-	}
+	numbers := words.Each(part, func(set api.Settlement) uint64 { return uint64(set.Number) })
 	slices.Sort(numbers)
 	switch err := openDisputes(c, part[0].Market, numbers); {
 	case err == nil:
@@ -199,7 +189,7 @@ func (t theft) settlements(ctx context.Context, node *client.Client) (found, lat
 			return nil, nil, fmt.Errorf("reading the settlement in leaf %d: %w", e.Leaf, err)
 		}
 		b, is := content.Body.(*fsm.SettlementReceipt)
-		if !is || b.At < t.since.UnixMilli() || seen[fsm.NumberKey(b.Market, b.Settlement)] {
+		if !is || b.At < t.since || seen[fsm.NumberKey(b.Market, b.Settlement)] {
 			continue
 		}
 		seen[fsm.NumberKey(b.Market, b.Settlement)] = true
@@ -242,7 +232,7 @@ func (t theft) stolen(ctx context.Context, node *client.Client, b *fsm.Settlemen
 				continue
 			}
 			command, refusal := fsm.FromEnvelope(e)
-			signed[e.Identity().String()] = refusal == nil && command.Header() != nil && command.Header().IssuedAt >= t.since.UnixMilli()
+			signed[e.Identity().String()] = refusal == nil && command.Header() != nil && command.Header().IssuedAt >= t.since
 		}
 		if slices.ContainsFunc(page.Readings, func(r api.Reading) bool { return signed[r.Command] }) {
 			return oneSettlement(ctx, node, b.Market, b.Settlement)

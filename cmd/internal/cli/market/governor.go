@@ -1,6 +1,7 @@
 package market
 
 import (
+	"context"
 	"fmt"
 	"net/url"
 	"strconv"
@@ -25,17 +26,15 @@ func GovernorCommand() *cli.Command {
 			{
 				Name: "status", Usage: "show whether each market is steady, why, and what to do next",
 				Description: "   tallyvault governor status --key auditor.key --genesis genesis.json",
-				Flags:       append([]cli.Flag{shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
+				Flags:       shell.ReadFlags(),
 				Before:      shell.OwnChecks, // releases ignore arguments here
-				Action: func(c *cli.Context) error {
-					return showGovernor(c, url.Values{}, governorStatus)
-				},
+				Action:      showGovernor(url.Values{}, governorStatus),
 			},
 			{
 				Name: "history", Usage: "show the figures of a market, or of all together, epoch by epoch",
 				ArgsUsage:   "[MARKET]",
 				Description: "   tallyvault governor history energy --key auditor.key --genesis genesis.json",
-				Flags:       append([]cli.Flag{&cli.IntFlag{Name: "epochs", Value: 24, Usage: "how many of the newest epochs, at most 1000"}, shell.InsteadOf("epochs", "7d"), shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
+				Flags:       shell.ReadFlags(&cli.IntFlag{Name: "epochs", Value: 24, Usage: "how many of the newest epochs, at most 1000"}, shell.InsteadOf("epochs", "7d")),
 				Action:      showHistory,
 			},
 		},
@@ -55,28 +54,25 @@ func showHistory(c *cli.Context) error {
 			return shell.Usage("--period has %d epochs: want 1 to 1000, at most %s", n, words.Duration(words.Length(g, 1000, "epoch")))
 		}
 	}
-	return showGovernor(c, url.Values{"market": {c.Args().First()}, "limit": {strconv.Itoa(c.Int("epochs"))}}, governorHistory)
+	return showGovernor(url.Values{"market": {c.Args().First()}, "limit": {strconv.Itoa(c.Int("epochs"))}}, governorHistory)(c)
 }
 
-// showGovernor prints the answer of GET /v1/governor.
-func showGovernor(c *cli.Context, query url.Values, text func(api.Governor, phrase.Money) string) error {
-	ctx, node, done, err := shell.Connect(c)
-	if err != nil {
-		return err
-	}
-	defer done()
-	answer, err := client.Read(ctx, node, api.GetGovernor, query)
-	if err != nil {
-		return err
-	}
-	if c.Bool("json") {
-		return shell.PrintJSON(c, answer)
-	}
-	money, err := shell.ClusterMoney(ctx, c, node)
-	if err != nil {
-		return err
-	}
-	return shell.Printf(c, "%s", text(answer, money))
+// showGovernor returns an action that prints the answer of GET /v1/governor.
+func showGovernor(query url.Values, text func(api.Governor, phrase.Money) string) cli.ActionFunc {
+	return shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) error {
+		answer, err := client.Read(ctx, node, api.GetGovernor, query)
+		if err != nil {
+			return err
+		}
+		if c.Bool("json") {
+			return shell.PrintJSON(c, answer)
+		}
+		money, err := shell.ClusterMoney(ctx, c, node)
+		if err != nil {
+			return err
+		}
+		return shell.Printf(c, "%s", text(answer, money))
+	})
 }
 
 func governorStatus(g api.Governor, _ phrase.Money) string {

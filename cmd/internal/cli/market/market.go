@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -16,7 +15,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -55,7 +53,7 @@ oracles their weights (tallyvault oracle weight) and register meters.
 			&cli.BoolFlag{Name: "from-start", Usage: "instead of --activation-epoch: at once, with the price for all readings, while the market has credited none"},
 		}, RowFlags()...)...),
 		Before: shell.NeedsAnd(checkActivation, "genesis"),
-		Action: marketSet,
+		Action: shell.Connected(marketSet),
 	}
 }
 
@@ -69,28 +67,17 @@ func checkActivation(c *cli.Context) error {
 	return nil
 }
 
-func marketSet(c *cli.Context) error {
-	row, epoch, err := nextRow(c)
+func marketSet(ctx context.Context, c *cli.Context, node *client.Client) error {
+	row, epoch, err := nextRow(ctx, c, node)
 	if err != nil {
 		return err
 	}
-	return signing.RunThreshold(c, "set_market", func(h fsm.ThresholdHeader) (any, error) {
-		return fsm.SetMarket{ThresholdHeader: h, Market: row, ActivationEpoch: epoch}, nil
-	})
+	return signing.Decide(c, "set_market", &fsm.SetMarket{Market: row, ActivationEpoch: epoch})
 }
 
 // nextRow returns the parameters that the flags request, and the epoch from which they apply.
-func nextRow(c *cli.Context) (row genesis.Market, epoch uint64, err error) {
-	ctx, node, done, err := shell.Connect(c)
-	if err != nil {
-		return row, 0, err
-	}
-	defer done()
+func nextRow(ctx context.Context, c *cli.Context, node *client.Client) (row genesis.Market, epoch uint64, err error) {
 	m, err := readMarket(ctx, c, node, c.String("market"))
-	if err != nil {
-		return row, 0, err
-	}
-	money, err := shell.ClusterMoney(ctx, c, node)
 	if err != nil {
 		return row, 0, err
 	}
@@ -99,7 +86,7 @@ func nextRow(c *cli.Context) (row genesis.Market, epoch uint64, err error) {
 	}
 	if !m.exists {
 		if row, err = NewRow(c, m.genesis.Profile, c.String("market")); err == nil {
-			err = ApplyRowFlags(c, money, &row, &m.genesis.Genesis)
+			err = ApplyRowFlags(c, m.words.Money, &row, &m.genesis.Genesis)
 		}
 		if err == nil {
 			shell.PrintMessage(c, "A new market has no oracle, and refuses readings until one has a weight: tallyvault oracle weight --market %s\n\n", phrase.Quote(row.Market))
@@ -115,7 +102,7 @@ func nextRow(c *cli.Context) (row genesis.Market, epoch uint64, err error) {
 			return row, 0, err
 		}
 	}
-	if err := ApplyRowFlags(c, money, &row, &m.genesis.Genesis); err != nil {
+	if err := ApplyRowFlags(c, m.words.Money, &row, &m.genesis.Genesis); err != nil {
 		return row, 0, err
 	}
 	if m.changes(row, epoch) == "" {
@@ -129,7 +116,7 @@ func nextRow(c *cli.Context) (row genesis.Market, epoch uint64, err error) {
 
 // checkNoMeters refuses another size of the unit for a market with meters. They would keep their decimals, and be paid a multiple.
 func checkNoMeters(ctx context.Context, node *client.Client, row genesis.Market, next string) error {
-	meters, err := client.ReadAll(ctx, node, api.GetMeters, url.Values{"market": {row.Market}})
+	meters, err := shell.FetchMeters(ctx, node, row.Market)
 	if err != nil || len(meters) == 0 {
 		return err
 	}

@@ -186,8 +186,7 @@ func countsFrom(c *cli.Context) (int64, error) {
 	if !c.IsSet("counts-from") {
 		return usualCountsFrom(c)
 	}
-	at, err := pastTime("counts-from", c.String("counts-from"), time.Now())
-	return at.UnixMilli(), err
+	return timeIn(c, "counts-from", time.Now(), 0)
 }
 
 // usualCountsFrom is countsFrom without the flag. Clusters for trials accept archives.

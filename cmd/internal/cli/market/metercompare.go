@@ -37,11 +37,7 @@ func readComparison(ctx context.Context, c *cli.Context, node *client.Client, ro
 	if k.units, err = marketUnits(ctx, node); err != nil {
 		return k, err
 	}
-	var ids []string
-	for _, ch := range rows {
-		ids = append(ids, ch.Meter)
-	}
-	k.meters, err = intake.Meters(ctx, node, ids)
+	k.meters, err = intake.Meters(ctx, node, words.Each(rows, func(ch fsm.MeterChange) string { return ch.Meter }))
 	return k, err
 }
 

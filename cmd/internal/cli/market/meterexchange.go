@@ -3,7 +3,6 @@ package market
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -50,10 +49,7 @@ func meterExchange(ctx context.Context, c *cli.Context, node *client.Client) err
 	if err != nil {
 		return err
 	}
-	return signing.RunThreshold(c, "rebase_meter", func(h fsm.ThresholdHeader) (any, error) {
-		b.ThresholdHeader = h
-		return b, nil
-	})
+	return signing.Decide(c, "rebase_meter", &b)
 }
 
 // newBase returns the new base of a meter's register. It refuses what the cluster would refuse
@@ -72,18 +68,16 @@ func newBase(c *cli.Context, node *client.Client, m api.Meter) (fsm.RebaseMeter,
 	if err != nil {
 		return b, shell.Usage("--register %v", err)
 	}
-	at := node.Now()
-	if c.IsSet("measured-at") {
-		if at, err = pastTime("measured-at", c.String("measured-at"), at); err != nil {
-			return b, err
-		}
+	at, err := timeIn(c, "measured-at", node.Now(), node.Now().UnixMilli())
+	if err != nil {
+		return b, err
 	}
-	if last := time.UnixMilli(m.Base.MeasuredAt); at.Before(last) {
-		return b, shell.Usage("--measured-at %s is before the last settled reading of the meter, which was measured %s", words.Time(at.UnixMilli()), words.Time(m.Base.MeasuredAt))
+	if at < m.Base.MeasuredAt {
+		return b, shell.Usage("--measured-at %s is before the last settled reading of the meter, which was measured %s", words.Time(at), words.Time(m.Base.MeasuredAt))
 	}
-	if m.Until != 0 && at.UnixMilli() > m.Until {
+	if m.Until != 0 && at > m.Until {
 		return b, shell.WithAdvice(fmt.Errorf("meter %s is retired since %s", m.Meter, words.Time(m.Until)), "tallyvault meter show %s has its terms.", phrase.Quote(m.Meter))
 	}
-	b.Register, b.MeasuredAt = register, at.UnixMilli()
+	b.Register, b.MeasuredAt = register, at
 	return b, nil
 }

@@ -99,11 +99,8 @@ func readMeters(file []byte, columns []table.Column) (l meterList, err error) {
 }
 
 // ids returns the ids of the meters.
-func (l meterList) ids() (ids []string) {
-	for _, r := range l.rows {
-		ids = append(ids, r.cells["meter"])
-	}
-	return ids
+func (l meterList) ids() []string {
+	return words.Each(l.rows, func(r listedMeter) string { return r.cells["meter"] })
 }
 
 // each calls read for every meter. Its error names all that are wrong.

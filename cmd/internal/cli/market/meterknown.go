@@ -10,11 +10,12 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/client"
-	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
 // withoutKnown leaves out the meters that are registered or posted with the same terms. So a list can grow, and a run
@@ -68,10 +69,7 @@ func leaveOut[Meter any](c *cli.Context, list []Meter, why string, needless func
 }
 
 func registered(ctx context.Context, node *client.Client, market string, meters []fsm.MeterRow) map[string]fsm.MeterRow {
-	ids, rows := make([]string, len(meters)), map[string]fsm.MeterRow{}
-	for i, m := range meters {
-		ids[i] = m.Meter
-	}
+	ids, rows := words.Each(meters, func(m fsm.MeterRow) string { return m.Meter }), map[string]fsm.MeterRow{}
 	there, _ := intake.Meters(ctx, node, ids) // the cluster refuses a meter that it has
 	for id, m := range there {
 		if m.Market == market {
@@ -86,12 +84,7 @@ func posted[Body any](ctx context.Context, c *cli.Context, node *client.Client) 
 	if c.Bool("submit") {
 		return nil
 	}
-	in, _ := node.Inbox(ctx) // without it, no command is posted
-	for _, p := range in.Commands {
-		parsed, err := command.Parse(p.Command)
-		if err != nil || len(p.Signers) == 0 {
-			continue
-		}
+	for _, parsed := range signing.Posted(ctx, node) {
 		if b, is := parsed.Body().(*Body); is {
 			list = append(list, b)
 		}
@@ -100,7 +93,9 @@ func posted[Body any](ctx context.Context, c *cli.Context, node *client.Client) 
 }
 
 // postedChanges returns the changes of meters that wait for approval.
-func postedChanges(ctx context.Context, c *cli.Context, node *client.Client) map[string]fsm.MeterChange {
+func postedChanges(c *cli.Context, node *client.Client) map[string]fsm.MeterChange {
+	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
+	defer cancel()
 	rows := map[string]fsm.MeterChange{}
 	for _, b := range posted[fsm.SetMeters](ctx, c, node) {
 		for _, row := range b.Meters {

@@ -31,10 +31,7 @@ func meterListCommand() *cli.Command {
 			if m.Span != nil {
 				row[7], row[8] = fmt.Sprint(m.Span.Readings), money.Amount(m.Span.Gross)
 			}
-			var said []string
-			for _, remark := range remarks(money, m) {
-				said = append(said, remark[0]+" "+remark[1])
-			}
+			said := words.Each(remarks(money, m), func(remark []string) string { return strings.Join(remark, " ") })
 			if m.Fresh {
 				said = append(said, "fresh")
 			}

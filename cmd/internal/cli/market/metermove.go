@@ -83,9 +83,7 @@ func meterMove(c *cli.Context, node *client.Client) error {
 
 // sendMoves signs and sends one step of the moves for which it is not posted yet.
 func (l meterList) sendMoves(c *cli.Context, node *client.Client, moves []move, step func(move) []fsm.MeterChange) error {
-	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
-	defer cancel()
-	waiting := postedChanges(ctx, c, node)
+	waiting := postedChanges(c, node)
 	var rows []fsm.MeterChange
 	for _, m := range leaveOut(c, moves, ", "+postedAlready, func(m move) bool { return waiting[m.old.Meter].Until != nil }) {
 		rows = append(rows, step(m)...)

@@ -196,9 +196,7 @@ func (s meterState) changes(c *cli.Context, node *client.Client, l meterList, ma
 			rows[i].Market, rows[i].Decimals = cmp.Or(ch.Market, &m.Market), cmp.Or(ch.Decimals, &m.Decimals)
 		}
 	}
-	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
-	defer cancel()
-	waiting := postedChanges(ctx, c, node)
+	waiting := postedChanges(c, node)
 	rows = leaveOut(c, rows, ", "+postedAlready, func(ch fsm.MeterChange) bool {
 		ch.CountsFrom = cmp.Or(ch.CountsFrom, waiting[ch.Meter].CountsFrom) // the usual one comes from the clock
 		return reflect.DeepEqual(ch, waiting[ch.Meter])

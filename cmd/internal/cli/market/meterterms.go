@@ -62,7 +62,7 @@ func parseTerms(cells map[string]string, counted string, calendar *words.Calenda
 	if digit == nil {
 		return fsm.MeterChange{}, fmt.Errorf("decimals %.20q: want 0 to %d", cells["decimals"], oracle.MaxDecimals)
 	}
-	p := termParser{cells: cells, counted: counted, decimals: digit[1][0] - '0', calendar: calendar}
+	p := termParser{cells: cells, counted: counted, decimals: digit[1][0] - '0'}
 	ch := fsm.MeterChange{
 		Meter: cells["meter"], Market: p.text("market"), Provider: p.text("provider"), Payer: p.text("payer"), Decimals: &p.decimals,
 		IntervalMs: p.interval(), Capacity: p.quantity("capacity", words.ParseCapacity),
@@ -83,7 +83,6 @@ type termParser struct {
 	cells    map[string]string
 	counted  string
 	decimals uint8
-	calendar *words.Calendar
 	err      error
 }
 

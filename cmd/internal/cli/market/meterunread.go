@@ -63,12 +63,7 @@ func datedColumns(file []byte, list table.List) (dated []string) {
 	isTitles := func(r table.Row) bool {
 		return slices.Contains(r.Cells, list.Titles[0]) && slices.Contains(r.Cells, list.Ignored[0])
 	}
-	t, _ := table.Read(file, func(r table.Row) int { // it was read before
-		if isTitles(r) {
-			return 1
-		}
-		return 0
-	})
+	t, _ := table.Read(file, func(r table.Row) int { return btoi(isTitles(r)) }) // it was read before
 	at := slices.IndexFunc(t.Rows, isTitles)
 	if at < 0 {
 		return nil

@@ -1,6 +1,7 @@
 package market
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
@@ -8,8 +9,10 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 func marketRollbackCommand() *cli.Command {
@@ -26,12 +29,12 @@ it is. You see the difference before you sign.
 			&cli.Uint64Flag{Name: "activation-epoch", Usage: "epoch from which the change applies (default: that of the newest one)"},
 		),
 		Before: shell.Needs("genesis"),
-		Action: marketRollback,
+		Action: shell.Connected(marketRollback),
 	}
 }
 
-func marketRollback(c *cli.Context) error {
-	m, err := namedMarket(c)
+func marketRollback(ctx context.Context, c *cli.Context, node *client.Client) error {
+	m, err := namedMarket(ctx, c, node)
 	if err != nil {
 		return err
 	}
@@ -48,11 +51,10 @@ func marketRollback(c *cli.Context) error {
 			"To keep the change after all, cancel the undoing: --activation-epoch %d.", change)
 	}
 	if m.rollback(change) == "" {
-		return shell.Usage("--activation-epoch %d: the changes of market %s that can be rolled back apply from epoch %s", change, m.Market.Market, epochs(undoable))
+		epochs := strings.Join(words.Each(undoable, func(epoch uint64) string { return fmt.Sprint(epoch) }), " or ")
+		return shell.Usage("--activation-epoch %d: the changes of market %s that can be rolled back apply from epoch %s", change, m.Market.Market, epochs)
 	}
-	return signing.RunThreshold(c, "rollback_market", func(h fsm.ThresholdHeader) (any, error) {
-		return fsm.RollbackMarket{ThresholdHeader: h, Market: m.Market.Market, ActivationEpoch: change}, nil
-	})
+	return signing.Decide(c, "rollback_market", &fsm.RollbackMarket{Market: m.Market.Market, ActivationEpoch: change})
 }
 
 // undone reports whether the newest planned change brings back the parameters from before the
@@ -72,14 +74,6 @@ func (m marketState) undoable() []uint64 {
 		list = append(list, uint64(next.ActivationEpoch))
 	}
 	return list
-}
-
-func epochs(list []uint64) string {
-	var texts []string
-	for _, epoch := range list {
-		texts = append(texts, fmt.Sprint(epoch))
-	}
-	return strings.Join(texts, " or ")
 }
 
 // rollback describes the effect of undoing a change, or returns "" if that is not possible.

@@ -54,32 +54,18 @@ func ApplyRowFlags(c *cli.Context, money phrase.Money, m *genesis.Market, g *gen
 	if isOtherSize(c.String("unit"), m.Unit) && !c.IsSet("unit-price") {
 		return shell.Usage("--unit %s needs --unit-price: the price so far is for one %s", c.String("unit"), m.Unit)
 	}
-	for name, into := range map[string]*string{"noun": &m.Noun, "unit": &m.Unit, "stage": &m.Stage, "mode": &m.Mode} {
-		if c.IsSet(name) {
-			*into = c.String(name)
-		}
-	}
-	for name, into := range map[string]*uint64{
+	setGiven(c, c.String, map[string]*string{"noun": &m.Noun, "unit": &m.Unit, "stage": &m.Stage, "mode": &m.Mode})
+	setGiven(c, c.Uint64, map[string]*uint64{
 		"expiry-blocks": &m.ExpiryBlocks, "dispute-window-blocks": &m.DisputeWindowBlocks, "batch-interval-blocks": &m.BatchIntervalBlocks,
-	} {
-		if c.IsSet(name) {
-			*into = c.Uint64(name)
-		}
-	}
-	for name, into := range map[string]*uint32{
+	})
+	setGiven(c, func(flag string) uint32 { return ClampUint32(c.Uint(flag)) }, map[string]*uint32{
 		"fee-bps": &m.FeeBps, "deviation-ppm": &m.DeviationPpm, "quorum-ppm": &m.QuorumThresholdPpm,
 		"dispute-epochs": &m.DisputeEpochs, "slashing-rate-bps": &m.SlashingRateBps,
 		"max-pending-per-meter": &m.MaxPendingPerMeter, "max-live-readings": &m.MaxLiveReadings,
-	} {
-		if c.IsSet(name) {
-			*into = ClampUint32(c.Uint(name))
-		}
-	}
-	for name, into := range map[string]*int64{"skew": &m.SkewMs, "max-reading-age": &m.MaxReadingAgeMs, "max-gap": &m.MaxGapMs} {
-		if c.IsSet(name) {
-			*into = c.Duration(name).Milliseconds()
-		}
-	}
+	})
+	setGiven(c, func(flag string) int64 { return c.Duration(flag).Milliseconds() }, map[string]*int64{
+		"skew": &m.SkewMs, "max-reading-age": &m.MaxReadingAgeMs, "max-gap": &m.MaxGapMs,
+	})
 	if err := applyAmounts(c, money, m); err != nil {
 		return err
 	}
@@ -93,6 +79,15 @@ func ApplyRowFlags(c *cli.Context, money phrase.Money, m *genesis.Market, g *gen
 	field := refusal.Field("field")
 	flag := shell.Typed(c, cmp.Or(rowFlagOf[field], strings.ReplaceAll(field, "_", "-")))
 	return shell.WithAdvice(shell.Usage("--%s: the cluster refuses this value: %s", flag, refusal.Field("reason")), "docs/limits.md has the bounds.")
+}
+
+// setGiven reads each flag that is set into its parameter.
+func setGiven[T any](c *cli.Context, read func(flag string) T, parameters map[string]*T) {
+	for flag, into := range parameters {
+		if c.IsSet(flag) {
+			*into = read(flag)
+		}
+	}
 }
 
 // isOtherSize reports whether two units are different sizes of one. [unit.Power] accepts more spellings in its second argument.

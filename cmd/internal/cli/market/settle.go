@@ -42,13 +42,9 @@ With --measured-at it is refused unless the settlement covers the reading of tha
 func settle(c *cli.Context) error {
 	id := c.Args().First()
 	return signing.Single{Name: "settle", Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
-		b := fsm.Settle{Header: h, Meter: id}
-		if c.IsSet("measured-at") {
-			at, err := pastTime("measured-at", c.String("measured-at"), node.Now())
-			if err != nil {
-				return nil, err
-			}
-			b.MeasuredAt = at.UnixMilli()
+		at, err := timeIn(c, "measured-at", node.Now(), 0)
+		if err != nil {
+			return nil, err
 		}
 		meter, err := meterNamed(ctx, node, id)
 		if err != nil {
@@ -62,7 +58,7 @@ func settle(c *cli.Context) error {
 			shell.PrintMessage(c, "Meter %s has %s since %s that cost %s so far.\n\n", id,
 				phrase.Count(uint64(meter.Span.Readings), "credited reading"), words.Time(meter.Span.FromMeasuredAt), money.Amount(meter.Span.Gross))
 		}
-		return b, nil
+		return fsm.Settle{Header: h, Meter: id, MeasuredAt: at}, nil
 	}}.Run(c)
 }
 

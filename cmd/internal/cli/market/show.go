@@ -57,7 +57,7 @@ func marketSummaryCommand() *cli.Command {
 		Description: `Counts open readings, pending credits, disputes, oracles and providers.
 
    tallyvault market summary --key auditor.key --genesis genesis.json`,
-		Flags:  append([]cli.Flag{shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
+		Flags:  shell.ReadFlags(),
 		Action: shell.Connected(shell.ShowAnswer(api.GetEnergySummary)),
 	}
 }
@@ -70,25 +70,20 @@ func marketShowCommand() *cli.Command {
 		Description: `Also shows until when the newest change can be rolled back.
 
    tallyvault market show energy --key auditor.key --genesis genesis.json`,
-		Flags:  append([]cli.Flag{shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
+		Flags:  shell.ReadFlags(),
 		Before: shell.Needs("genesis"),
-		Action: func(c *cli.Context) error {
-			m, err := namedMarket(c)
+		Action: shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) error {
+			m, err := namedMarket(ctx, c, node)
 			if err != nil {
 				return err
 			}
 			return shell.Print(c, m.Market, m.text())
-		},
+		}),
 	}
 }
 
 // namedMarket reads the market that the first argument names.
-func namedMarket(c *cli.Context) (marketState, error) {
-	ctx, node, done, err := shell.Connect(c)
-	if err != nil {
-		return marketState{}, err
-	}
-	defer done()
+func namedMarket(ctx context.Context, c *cli.Context, node *client.Client) (marketState, error) {
 	id := c.Args().First()
 	m, err := readMarket(ctx, c, node, id)
 	if err == nil && !m.exists {
@@ -139,7 +134,7 @@ func marketHistoryCommand() *cli.Command {
 		Description: `Each change has a receipt. The command "tallyvault receipt get LEAF" fetches it with its proof.
 
    tallyvault market history energy --key auditor.key --genesis genesis.json`,
-		Flags:  append([]cli.Flag{shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
+		Flags:  shell.ReadFlags(),
 		Action: shell.Connected(marketHistory),
 	}
 }
@@ -160,12 +155,8 @@ func marketHistory(ctx context.Context, c *cli.Context, node *client.Client) err
 	if err != nil {
 		return err
 	}
-	for _, change := range changes {
-		if err := shell.Printf(c, "%s\n", changeText(reader, change)); err != nil {
-			return err
-		}
-	}
-	return nil
+	texts := words.Each(changes, func(change api.MarketChange) string { return changeText(reader, change) + "\n" })
+	return shell.Printf(c, "%s", strings.Join(texts, ""))
 }
 
 // changeText describes a change of a market: its time, signers, first epoch and parameters.

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
-	"strconv"
 	"strings"
 	"time"
 
@@ -30,11 +29,7 @@ import (
 
 // PresetNouns are the nouns of the markets that a new cluster has.
 func PresetNouns() []*cli.Command {
-	var list []*cli.Command
-	for _, m := range genesis.MarketPresets() {
-		list = append(list, TradeCommand(m.Market.Market))
-	}
-	return list
+	return words.Each(genesis.MarketPresets(), func(m genesis.MarketPreset) *cli.Command { return TradeCommand(m.Market.Market) })
 }
 
 // TradeCommand is the noun of a market, whose id is its name. The help names the device and the
@@ -132,46 +127,47 @@ func pastTime(flag, text string, now time.Time) (time.Time, error) {
 	return time.Time{}, shell.Usage("--%s %q: give a time with its zone, such as 2025-10-09T12:15:00Z, or a span such as \"1h ago\"", flag, text)
 }
 
+// timeIn returns the time in a flag in unix ms, or usual if the flag is not set.
+func timeIn(c *cli.Context, flag string, now time.Time, usual int64) (int64, error) {
+	if !c.IsSet(flag) {
+		return usual, nil
+	}
+	at, err := pastTime(flag, c.String(flag), now)
+	return at.UnixMilli(), err
+}
+
 // buildReading returns the unsigned command that submits a reading.
-func buildReading(ctx context.Context, c *cli.Context, node *client.Client, key keyfile.Key) (envelope.Envelope, error) {
+func buildReading(ctx context.Context, c *cli.Context, node *client.Client, key keyfile.Key) (e envelope.Envelope, err error) {
 	b := fsm.SubmitReading{
-		Market: c.String("market"), Meter: c.String("meter"), MeasuredAt: time.Now().UnixMilli(),
+		Market: c.String("market"), Meter: c.String("meter"),
 		Quality: fsm.Quality{ClockSync: c.String("clock-sync"), MeterStatus: c.String("meter-status")},
 	}
-	if c.IsSet("measured-at") {
-		at, err := pastTime("measured-at", c.String("measured-at"), time.Now())
-		if err != nil {
-			return envelope.Envelope{}, err
-		}
-		b.MeasuredAt = at.UnixMilli()
+	if b.MeasuredAt, err = timeIn(c, "measured-at", time.Now(), time.Now().UnixMilli()); err != nil {
+		return e, err
 	}
 	if c.IsSet("supersedes") {
 		whole, err := shell.WholeID(c, api.KindCommand, c.String("supersedes"))
 		if err != nil {
-			return envelope.Envelope{}, err
+			return e, err
 		}
 		id, err := envelope.ParseIdentity(whole)
 		if err != nil {
-			return envelope.Envelope{}, err
+			return e, err
 		}
 		b.Supersedes = (*[32]byte)(&id)
 	}
-	var err error
 	if b.Register, err = register64(ctx, c, node, b.MeasuredAt); err != nil {
-		return envelope.Envelope{}, err
+		return e, err
 	}
-	lane := c.String("lane")
-	if lane == "" {
-		lane = "m/" + b.Meter
-	}
+	lane := cmp.Or(c.String("lane"), command.MeterLane(b.Meter))
 	signer := envelope.KeyID(key.ID())
 	nonce, err := node.NextNonce(ctx, signer, lane)
 	if err != nil {
-		return envelope.Envelope{}, fmt.Errorf("requesting the next nonce of lane %s: %w", lane, err)
+		return e, fmt.Errorf("requesting the next nonce of lane %s: %w", lane, err)
 	}
 	p, err := signing.HeadersFor(c)
 	if err != nil {
-		return envelope.Envelope{}, err
+		return e, err
 	}
 	b.Header = p.Single(lane, nonce, &signer)
 	return command.Unsigned("submit_reading", b), nil
@@ -269,22 +265,17 @@ func printCut(ctx context.Context, c *cli.Context, node *client.Client, r api.Re
 }
 
 func printReading(c *cli.Context, r api.OneReading, open bool) error {
-	var err error
-	if c.Bool("json") {
-		err = shell.PrintJSON(c, r)
-	} else {
-		text := fmt.Sprintf("reading %d of market %s: %s", r.Number, r.Market, r.Status)
-		if r.Reason != "" {
-			text += " (" + r.Reason + ")"
-		}
-		if open && r.Tally != nil {
-			text += fmt.Sprintf("; accepted by weight %d of the required %d", r.Tally.Accept, r.Tally.Required)
-		}
-		if r.Receipt != nil {
-			text += "; receipt at leaf " + strconv.FormatUint(uint64(r.Receipt.Leaf), 10)
-		}
-		err = shell.Printf(c, "%s\n", text)
+	text := fmt.Sprintf("reading %d of market %s: %s", r.Number, r.Market, r.Status)
+	if r.Reason != "" {
+		text += " (" + r.Reason + ")"
 	}
+	if open && r.Tally != nil {
+		text += fmt.Sprintf("; accepted by weight %d of the required %d", r.Tally.Accept, r.Tally.Required)
+	}
+	if r.Receipt != nil {
+		text += "; receipt at leaf " + shell.Number(r.Receipt.Leaf)
+	}
+	err := shell.Print(c, r, text+"\n")
 	if err == nil && (r.Status == "rejected" || r.Status == "quorum_failed") {
 		return shell.ExitStatus(shell.ExitRefused)
 	}
