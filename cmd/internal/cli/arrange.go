@@ -20,31 +20,23 @@ func FlagsFirst(app *cli.App, args []string) []string {
 	}
 	out, rest := args[:1:1], args[1:]
 	flags, commands := app.Flags, app.Commands
-	for len(rest) > 0 && len(commands) > 0 {
-		if isFlag(rest[0]) {
-			n := wordsOfFlag(flags, rest)
-			out, rest = append(out, rest[:n]...), rest[n:]
-			continue
-		}
-		command := commandNamed(commands, rest[0])
-		if command == nil {
-			return append(out, rest...)
-		}
-		out, rest = append(out, rest[0]), rest[1:]
-		flags, commands = command.Flags, command.Subcommands
-	}
 	var arguments []string
 	for len(rest) > 0 {
-		if rest[0] == "--" {
-			arguments = append(arguments, rest[1:]...)
-			break
+		n := 1
+		switch command := commandNamed(commands, rest[0]); {
+		case rest[0] == "--" && len(commands) == 0:
+			arguments, n = append(arguments, rest[1:]...), len(rest)
+		case isFlag(rest[0]):
+			n = wordsOfFlag(flags, rest)
+			out = append(out, rest[:n]...)
+		case len(commands) == 0:
+			arguments = append(arguments, rest[0])
+		case command == nil:
+			return append(out, rest...)
+		default:
+			out, flags, commands = append(out, rest[0]), command.Flags, command.Subcommands
 		}
-		if !isFlag(rest[0]) {
-			arguments, rest = append(arguments, rest[0]), rest[1:]
-			continue
-		}
-		n := wordsOfFlag(flags, rest)
-		out, rest = append(out, rest[:n]...), rest[n:]
+		rest = rest[n:]
 	}
 	if len(arguments) == 0 || out[len(out)-1] == "--help" { // the library would look for help on the argument
 		return out

@@ -7,6 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 )
 
 // completionScripts pass the words typed so far to "tallyvault complete" and offer its
@@ -63,12 +64,8 @@ func completeCommand() *cli.Command {
 		Description: "Called by the scripts that \"tallyvault completion\" prints.\n\n   tallyvault complete -- meter re",
 		Before:      shell.OwnChecks,
 		Action: func(c *cli.Context) error {
-			for _, word := range candidates(c.App, c.Args().Slice()) {
-				if err := shell.Printf(c, "%s\n", word); err != nil {
-					return err
-				}
-			}
-			return nil
+			lines := words.Each(candidates(c.App, c.Args().Slice()), func(word string) string { return word + "\n" })
+			return shell.Printf(c, "%s", strings.Join(lines, ""))
 		},
 	}
 }
@@ -103,18 +100,9 @@ func candidates(app *cli.App, words []string) []string {
 		}
 		atNoun, rest = false, rest[1:]
 	}
-	var found []string
+	found := namesOf(commands)
 	if strings.HasPrefix(last, "-") {
-		for _, f := range visibleFlags(flags) {
-			found = append(found, "--"+f.Names()[0])
-		}
-		found = append(found, "--help")
-	} else {
-		for _, c := range commands {
-			if !c.Hidden {
-				found = append(found, c.Name)
-			}
-		}
+		found = dashed(append(flagNames(flags), "help"))
 	}
 	found = slices.DeleteFunc(found, func(s string) bool { return !strings.HasPrefix(s, last) })
 	slices.Sort(found)

@@ -115,6 +115,15 @@ func namesOf(commands []*cli.Command) []string {
 	return names
 }
 
+// flagNames returns the names of the flags that the help shows.
+func flagNames(flags []cli.Flag) []string {
+	return words.Each(visibleFlags(flags), func(f cli.Flag) string { return f.Names()[0] })
+}
+
+func dashed(names []string) []string {
+	return words.Each(names, func(name string) string { return "--" + name })
+}
+
 // Forms of the library's errors for invalid flags.
 var (
 	unknownFlag  = regexp.MustCompile(`^flag provided but not defined: -(.*)$`)
@@ -127,13 +136,7 @@ func wrongUsage(c *cli.Context, err error, _ bool) error {
 	wrong := &shell.UsageError{Message: err.Error(), Command: c.Command.HelpName}
 	if found := unknownFlag.FindStringSubmatch(wrong.Message); found != nil {
 		wrong.Message = "there is no flag --" + found[1]
-		var known []string
-		for _, f := range visibleFlags(c.Command.Flags) {
-			known = append(known, f.Names()[0])
-		}
-		for _, name := range words.Similar(found[1], known) {
-			wrong.Meant = append(wrong.Meant, "--"+name)
-		}
+		wrong.Meant = dashed(words.Similar(found[1], flagNames(c.Command.Flags)))
 	} else if found := missingValue.FindStringSubmatch(wrong.Message); found != nil {
 		wrong.Message = "--" + found[1] + " needs a value"
 	} else if found := invalidValue.FindStringSubmatch(wrong.Message); found != nil {
