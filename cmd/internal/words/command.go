@@ -198,3 +198,17 @@ func (d Describer) owner(id envelope.KeyID) (genesis.Principal, ed25519.PublicKe
 	}
 	return genesis.Principal{}, nil
 }
+
+// Effect describes only what a command does, in sentences. Before anybody signs, show
+// [Describer.Command].
+func (d Describer) Effect(e envelope.Envelope) ([]string, error) {
+	c, err := command.Parse(e)
+	if err != nil {
+		return nil, err
+	}
+	said, err := d.describe(c.Body())
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", c.Name(), err)
+	}
+	return said, nil
+}

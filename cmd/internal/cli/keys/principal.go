@@ -2,6 +2,7 @@ package keys
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -83,4 +84,58 @@ func ScopesOf(c *cli.Context) []string {
 		return []string{"submit_reading"}
 	}
 	return nil
+}
+
+func RenameCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "rename",
+		Usage:     "create the command that changes the name which people read beside an id",
+		ArgsUsage: "ID",
+		Description: `Lists, texts and statements show "Green Credit Union (green)". Only the admins can change
+that name, since a name that its owner chooses could imitate another one. The id never
+changes. Without --display-name, people read only the id. A node is named as node/NAME.
+
+   tallyvault rename green --display-name "Green Credit Union" \
+      --key ann.key --genesis genesis.json --post
+   tallyvault rename node/node-a --display-name "City Utility" --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
+		Flags: signing.ThresholdFlags(shell.DisplayNameFlag("the principal or node")),
+		Action: func(c *cli.Context) error {
+			kind, id := fsm.NamedPrincipal, c.Args().First()
+			if node, is := strings.CutPrefix(id, "node/"); is {
+				kind, id = fsm.NamedNode, node
+			}
+			return signing.Decide(c, "set_display_name", &fsm.SetDisplayName{Kind: kind, ID: id, DisplayName: c.String("display-name")})
+		},
+	}
+}
+
+func providerSuspendCommand() *cli.Command {
+	return setProviderCommand("suspend", false, "create the command that suspends a provider",
+		`New readings of a suspended provider are refused. Those that are accepted already are decided
+and settled, and the provider can withdraw its money. The provider sees the reason.
+
+   tallyvault provider suspend sunny --reason "meter roof-1 was opened" \
+      --key ann.key --genesis genesis.json --post`)
+}
+
+func providerReadmitCommand() *cli.Command {
+	return setProviderCommand("readmit", true, "create the command that readmits a suspended provider",
+		`The provider's readings are accepted again. The next reading of each meter also credits the
+units counted since the suspension. If they must not count, rebase the meter before:
+tallyvault meter exchange --help.
+
+   tallyvault provider readmit sunny --reason "the meter has a new seal" \
+      --key ann.key --genesis genesis.json --post`)
+}
+
+func setProviderCommand(verb string, active bool, usage, description string) *cli.Command {
+	return &cli.Command{
+		Name: verb, Usage: usage, ArgsUsage: "NAME", Description: description + signing.ThresholdHelp,
+		Flags:  signing.ThresholdFlags(shell.ReasonFlag()),
+		Before: shell.Needs("reason"),
+		Action: func(c *cli.Context) error {
+			name := strings.TrimPrefix(c.Args().First(), "provider/")
+			return signing.Decide(c, "set_provider", &fsm.SetProvider{Provider: name, Active: active, Reason: c.String("reason")})
+		},
+	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/accounting"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 )
 
@@ -70,4 +71,45 @@ func MarketFlag() cli.Flag {
 
 func ReasonFlag() cli.Flag {
 	return &cli.StringFlag{Name: "reason", Usage: "reason, one line of `TEXT` that everyone can read"}
+}
+
+// OpsDefault is the default address of the operator's listener. It accepts connections
+// from this machine only, because it speaks plain HTTP.
+const OpsDefault = "127.0.0.1:9401"
+
+func OpsHostFlag() cli.Flag {
+	return &cli.StringSliceFlag{Name: "ops-host", Usage: "further host `NAME` by which monitoring reaches --ops-addr, repeatable"}
+}
+
+// OpsHosts returns the names of this machine that the settings contain.
+func OpsHosts(c *cli.Context) []string {
+	return append(c.StringSlice("ops-host"), c.String("ops-addr"))
+}
+
+// PeriodFlags choose days in UTC.
+func PeriodFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "month", Usage: "only this `MONTH`, such as 2026-11"},
+		&cli.StringFlag{Name: "from", Usage: "from this `DAY` on, such as 2026-11-01"},
+		&cli.StringFlag{Name: "until", Usage: "up to the day before this `DAY`, such as 2026-12-01"},
+	}
+}
+
+// PeriodOf returns the period that the flags choose, or the whole time without them.
+func PeriodOf(c *cli.Context) (accounting.Period, error) {
+	if c.IsSet("month") {
+		if c.IsSet("from") || c.IsSet("until") {
+			return accounting.Period{}, Usage("--month excludes --from and --until")
+		}
+		p, err := accounting.Month(c.String("month"))
+		if err != nil {
+			return p, Usage("--month %v", err)
+		}
+		return p, nil
+	}
+	p, err := accounting.Days(c.String("from"), c.String("until"))
+	if err != nil {
+		return p, Usage("--from and --until: %v", err)
+	}
+	return p, nil
 }
