@@ -35,10 +35,11 @@ var groups = []struct{ name, meaning string }{
 	{expenses, "payments from the treasury, by recipient, from their approval on"},
 }
 
-// accountOf returns the account in the books for an account of the ledger other than the
-// treasury.
-func accountOf(id string) string {
+// accountOf returns the account in the books for one side of a transfer in the ledger.
+func (b *Books) accountOf(id, other string, receipt any) string {
 	switch treasury.AccountID(id) {
+	case treasury.Treasury:
+		return b.reasonOf(other, receipt)
 	case treasury.TreasuryHeld:
 		return "liabilities:held:fees"
 	case treasury.TreasuryReserved:

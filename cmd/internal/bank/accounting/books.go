@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cluster/audit"
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/matching"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -39,9 +40,9 @@ type Books struct {
 	transactions     []transaction
 	owed             []transaction // without postings, if the period has not ended
 
-	references map[string]*Transfer    // bank transfers by reference
-	names      map[string]string       // display names by account of the ledger
-	reasons    map[fsm.Identity]string // accounts of the books, by the withdrawal that would take an amount out again
+	references map[string]matching.Record // bank transfers by reference
+	names      map[string]string          // display names by account of the ledger
+	reasons    map[fsm.Identity]string    // accounts of the books, by the withdrawal that would take an amount out again
 
 	unknown string // describes the first receipt that this program does not fully understand
 }
@@ -72,7 +73,7 @@ type posting struct {
 func New(e api.TreasuryExport, money phrase.Money, period Period) (*Books, error) {
 	b := &Books{
 		export: e, money: money, period: period, ledger: audit.NewBooks(), sums: map[string]*sums{}, moved: new(big.Int), total: new(big.Int),
-		opening: map[string]*big.Int{}, closing: map[string]*big.Int{}, turnover: map[string]*sums{}, references: map[string]*Transfer{}, names: map[string]string{},
+		opening: map[string]*big.Int{}, closing: map[string]*big.Int{}, turnover: map[string]*sums{}, references: map[string]matching.Record{}, names: map[string]string{},
 		reasons: map[fsm.Identity]string{},
 	}
 	b.ledger.OnTransfer = func(from, to string, amount *big.Int) { b.transfers = append(b.transfers, transfer{from, to, amount}) }
@@ -187,17 +188,8 @@ func (b *Books) postings(body any) []posting {
 		b.moved.Add(b.moved, t.amount)
 		sumsOf(b.sums, t.from).post(t.amount)
 		sumsOf(b.sums, t.to).post(new(big.Int).Neg(t.amount))
-		debit, credit := "", ""
-		switch {
-		case t.from == string(treasury.Treasury):
-			debit, credit = b.reasonOf(t.to, body), accountOf(t.to)
-		case t.to == string(treasury.Treasury):
-			debit, credit = accountOf(t.from), b.reasonOf(t.from, body)
-		default:
-			debit, credit = accountOf(t.from), accountOf(t.to)
-		}
-		change(debit, t.amount)
-		change(credit, new(big.Int).Neg(t.amount))
+		change(b.accountOf(t.from, t.to, body), t.amount)
+		change(b.accountOf(t.to, t.from, body), new(big.Int).Neg(t.amount))
 	}
 	return slices.DeleteFunc(list, func(p posting) bool { return p.amount.Sign() == 0 })
 }

@@ -5,6 +5,7 @@ import (
 	"math/big"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/bankstatement"
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/matching"
@@ -17,6 +18,18 @@ type Difference struct {
 	Text   string `json:"text"`
 	Reason string `json:"reason"`
 	Next   string `json:"next,omitempty"`
+}
+
+// A Transfer is a bank transfer that the cluster knows by its reference.
+type Transfer struct {
+	Reference string    `json:"reference"`
+	Party     string    `json:"party"`
+	State     string    `json:"state"` // deposited, or the state of the payout
+	Receipt   string    `json:"receipt"`
+	Amount    string    `json:"amount"` // minor units, below zero for a payout
+	At        time.Time `json:"at"`
+	// Archived is set if the receipt is in the journal of the cluster before a migration.
+	Archived bool `json:"archived,omitempty"`
 }
 
 // Side has the balances of the bank accounts in minor units, according to the bank or to the books.
@@ -71,7 +84,7 @@ func (b *Books) Reconcile(whole bankstatement.Statement, ledger matching.Ledger)
 	results := slices.DeleteFunc(matching.Match(whole, ledger), func(m *matching.Result) bool {
 		return m.Amount.Sign() == 0 || m.Date.Before(b.period.From) || b.period.ended(m.Date)
 	})
-	b.compare(results, b.inOrder(), ledger.Records, &r)
+	b.compare(results, ledger.Records, &r)
 	r.Sums = matching.SumsOf(results)
 	return r, nil
 }
@@ -83,9 +96,8 @@ func balanceOf(balances map[string]*big.Int) string {
 	return "0"
 }
 
-// compare lists the movements and the transfers of the period that do not stand for each other. Each transfer has
-// the place of its record.
-func (b *Books) compare(results []*matching.Result, transfers []*Transfer, records []*matching.Record, r *Reconciliation) {
+// compare lists the movements and the transfers of the period that do not stand for each other.
+func (b *Books) compare(results []*matching.Result, records []*matching.Record, r *Reconciliation) {
 	onlyStatement, onlyBooks, found := new(big.Int), new(big.Int), map[*matching.Record]bool{}
 	for _, m := range results {
 		d := Difference{Date: day(m.Date), Amount: m.Amount.String(), Text: strings.Join(m.Texts, ", "), Reason: m.Reason, Next: m.Next}
@@ -110,10 +122,10 @@ func (b *Books) compare(results []*matching.Result, transfers []*Transfer, recor
 	}
 	left := slices.DeleteFunc(slices.Clone(records), func(record *matching.Record) bool { return !b.has(record) || found[record] })
 	reversed := matching.Cancelling(left)
-	for i, record := range records {
-		if b.has(record) && !found[record] && !reversed[record] {
+	for _, record := range left {
+		if !reversed[record] {
 			onlyBooks.Add(onlyBooks, record.Amount)
-			r.Books = append(r.Books, *transfers[i])
+			r.Books = append(r.Books, Transfer{record.Reference, record.Party, record.State, record.Receipt, record.Amount.String(), record.At, record.Archived})
 		}
 	}
 	r.OnlyStatement, r.OnlyBooks = onlyStatement.String(), onlyBooks.String()

@@ -39,7 +39,7 @@ func checkSums(t *testing.T, r Reconciliation) {
 		statement.Add(statement, number(d.Amount))
 	}
 	for _, transfer := range r.Books {
-		books.Add(books, transfer.minor)
+		books.Add(books, number(transfer.Amount))
 	}
 	if statement.String() != r.OnlyStatement || books.String() != r.OnlyBooks {
 		t.Errorf("the differences add up to %v and %v, not %s and %s", statement, books, r.OnlyStatement, r.OnlyBooks)
@@ -111,8 +111,8 @@ func TestAdvice(t *testing.T) {
 		"the balance is no match": {"paid", []string{"2026-11-09;RE-77;6.00;60.00", "2026-11-10;x;0.01;60.01"}, "600 the books have another amount for \"RE-77\", 60.00 EUR -> if it is other money: tallyvault deposit --account ACCOUNT --amount 6.00 --reference '2026-11-09 6.00' --post\n1 no deposit has its reference or amount, and its text names no account such as payer/city -> tallyvault deposit --account ACCOUNT --amount 0.01 --reference '2026-11-10 0.01' --post"},
 	} {
 		b := booksOf(t, "2026-11")
-		b.keep(&Transfer{Reference: "wire 9", State: test.state, Amount: "-400", At: b.period.From, Receipt: "90", Party: "Sun", account: "provider/sun", payout: id})
-		b.keep(&Transfer{Reference: "RE-77", State: matching.Deposited, Amount: "6000", At: b.period.From, Receipt: "91", Party: "City"})
+		b.keep(matching.Record{Reference: "wire 9", State: test.state, Amount: big.NewInt(-400), At: b.period.From, Receipt: "90", Party: "Sun", Account: "provider/sun", Withdrawal: id})
+		b.keep(matching.Record{Reference: "RE-77", State: matching.Deposited, Amount: big.NewInt(6000), At: b.period.From, Receipt: "91", Party: "City"})
 		if got := inShort(reconcile(t, b, test.rows...).Statement); got != test.want {
 			t.Errorf("%s:\n%s\nwant\n%s", name, got, test.want)
 		}
@@ -122,9 +122,9 @@ func TestAdvice(t *testing.T) {
 // TestOtherReference finds money that was recorded with another reference, so that nobody records it twice.
 func TestOtherReference(t *testing.T) {
 	b := booksOf(t, "2026-11")
-	b.keep(&Transfer{Reference: "B2026", State: matching.Deposited, Amount: "77700", At: b.period.From, Receipt: "92", Party: "Brewery"})
-	b.keep(&Transfer{Reference: "wire 9", State: "paid", Amount: "-400", At: b.period.From, Receipt: "93", payout: "a", account: "provider/sun"})
-	b.keep(&Transfer{Reference: "B2027", State: matching.Deposited, Amount: "400", At: b.period.From, Receipt: "94", Party: "Sun", account: "provider/sun"})
+	b.keep(matching.Record{Reference: "B2026", State: matching.Deposited, Amount: big.NewInt(77700), At: b.period.From, Receipt: "92", Party: "Brewery"})
+	b.keep(matching.Record{Reference: "wire 9", State: "paid", Amount: big.NewInt(-400), At: b.period.From, Receipt: "93", Withdrawal: "a", Account: "provider/sun"})
+	b.keep(matching.Record{Reference: "B2027", State: matching.Deposited, Amount: big.NewInt(400), At: b.period.From, Receipt: "94", Party: "Sun", Account: "provider/sun"})
 	r := reconcile(t, b, "2026-11-20;RE-5 Brewery AG;777.00", "2026-11-21;RE-5 Brewery AG;777.00", "2026-11-22;wire 9;-4.00", "2026-11-23;wire 9 returned;4.00")
 	want := `77700 perhaps it is recorded: receipt 92 of 2026-11-01 has the same amount for Brewery, with the reference "B2026" -> tallyvault explain receipt/92
 400 perhaps it is recorded: receipt 94 of 2026-11-01 has the same amount for Sun, with the reference "B2027" -> tallyvault explain receipt/94`
@@ -137,7 +137,7 @@ func TestOtherReference(t *testing.T) {
 func TestSums(t *testing.T) {
 	b := booksOf(t, "2026-11")
 	for i, reference := range []string{"TV-20261110-080000-3F9A-0001", "TV-20261110-080000-3F9A-0002"} {
-		b.keep(&Transfer{Reference: reference, State: "paid", Amount: []string{"-300", "-1250"}[i], At: b.period.From, payout: "p"})
+		b.keep(matching.Record{Reference: reference, State: "paid", Amount: big.NewInt([]int64{-300, -1250}[i]), At: b.period.From, Withdrawal: "p"})
 	}
 	r := reconcile(t, b, "2026-11-10;TV-20261110-080000-3F9A 2 payments;-15.50", "2026-11-11;TV-20261110-080000-3F9A-0002;-12.50")
 	if r.Matched != 1 || len(r.Statement) != 1 || r.Statement[0].Reason != "the statement has this payout twice" || len(r.Books) != 1 {
@@ -164,10 +164,10 @@ func TestContinue(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.Continue([]Transfer{
-		{Reference: "bank 1", Party: "payer/city", Receipt: "7", Amount: "5000", At: period.From.AddDate(0, 0, -3)},
-		{Reference: "bank 2", Party: "payer/city", Receipt: "8", Amount: "2000", At: period.From.AddDate(0, 0, 1)},
-		{Reference: "wire 1", Party: "provider/sun", Receipt: "9", Amount: "-500", At: period.From.AddDate(0, 0, 2)},
+	b.Continue([]*matching.Record{
+		{Reference: "bank 1", Account: "payer/city", Party: "payer/city", Receipt: "7", Amount: big.NewInt(5000), State: matching.Deposited, Archived: true, At: period.From.AddDate(0, 0, -3)},
+		{Reference: "bank 2", Account: "payer/city", Party: "payer/city", Receipt: "8", Amount: big.NewInt(2000), State: matching.Deposited, Archived: true, At: period.From.AddDate(0, 0, 1)},
+		{Reference: "wire 1", Account: "provider/sun", Party: "provider/sun", Receipt: "9", Amount: big.NewInt(-500), State: "paid", Archived: true, At: period.From.AddDate(0, 0, 2)},
 	}, "migration 1f ")
 	r := reconcile(t, b, "2026-11-01;bank 1;50,00", "2026-11-02;bank 2;20,00", "2026-11-12;bank 3;1,00", "2026-11-13;Sun;-5,00")
 	if r.Matched != 2 || len(r.Books) != 0 || r.InBooks != (Side{"5000", "6600"}) {

@@ -7,6 +7,7 @@ import (
 	"math/big"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/operator/migrate"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -168,4 +170,32 @@ func recordsOfBooks(ctx context.Context, c *cli.Context, node *client.Client) ([
 		return nil, err
 	}
 	return withOldRecords(c, books.Records())
+}
+
+// withOldRecords replaces the deposits that carried the balances of a migration by the transfers from before it.
+func withOldRecords(c *cli.Context, list []*matching.Record) ([]*matching.Record, error) {
+	used, migrated, err := signing.UsedReferences(c)
+	if err != nil || !migrated {
+		return list, err
+	}
+	opening := migrate.OpeningPrefix(used.ID())
+	list = slices.DeleteFunc(list, func(r *matching.Record) bool {
+		return r.State == matching.Deposited && strings.HasPrefix(r.Reference, opening)
+	})
+	return append(list, oldRecords(used)...), nil
+}
+
+// oldRecords returns the transfers from before a migration.
+func oldRecords(used migrate.References) (list []*matching.Record) {
+	for _, t := range used.Transfers {
+		r := &matching.Record{
+			Reference: t.Reference, Account: t.Account, Party: t.Account, Amount: t.Amount.Big(), State: matching.Deposited, At: time.UnixMilli(t.At).UTC(),
+			Receipt: strconv.FormatUint(t.Leaf, 10), Archived: true,
+		}
+		if t.Payout {
+			r.Amount, r.State = r.Amount.Neg(r.Amount), treasury.Paid.String()
+		}
+		list = append(list, r)
+	}
+	return list
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/matching"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/operator/migrate"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -73,8 +74,10 @@ func treasuryReconcile(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := continueOldBooks(c, books); err != nil {
+	if used, migrated, err := signing.UsedReferences(c); err != nil {
 		return err
+	} else if migrated { // the comparison reaches back before the migration
+		books.Continue(oldRecords(used), migrate.OpeningPrefix(used.ID()))
 	}
 	r, err := books.Reconcile(statement, owners)
 	if err != nil {
