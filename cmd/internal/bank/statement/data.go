@@ -1,12 +1,17 @@
+// Package statement writes the account statement of a provider or payer: as text for a terminal, as a
+// table for a spreadsheet, and as a page for printing.
 package statement
 
 import (
+	"cmp"
 	"fmt"
 	"math/big"
+	"slices"
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -84,34 +89,16 @@ func (d Data) Answer() string {
 // change returns what came in without what went out.
 func change(s api.StatementSum) *big.Int { return new(big.Int).Sub(number(s.In), number(s.Out)) }
 
-func changes(sums []api.StatementSum) *big.Int {
-	sum := new(big.Int)
-	for _, s := range sums {
-		sum.Add(sum, change(s))
-	}
-	return sum
-}
-
 // number parses an amount that a node wrote. Another text becomes zero.
 func number(text string) *big.Int {
-	n, ok := new(big.Int).SetString(text, 10)
-	if !ok {
-		return new(big.Int)
-	}
-	return n
+	n, _ := new(big.Int).SetString(text, 10)
+	return cmp.Or(n, new(big.Int))
 }
 
+// reasons has the reasons of movements in words.
 var reasons = map[string]string{
 	"deposit": "deposits", "settlement": "settlements", "refund": "refunds after disputes", "bond": "bonds of disputes",
 	"fine": "fines", "debit": "debits by the admins", "withdrawal": "withdrawals", "disbursement": "payments from the treasury",
-}
-
-// reasonOf returns a reason in words.
-func reasonOf(name string) string {
-	if words := reasons[name]; words != "" {
-		return words
-	}
-	return name
 }
 
 // signed writes an amount with its sign, also above zero.
@@ -132,16 +119,10 @@ type table struct {
 
 // tables returns the parts of a statement that have rows.
 func (d Data) tables() []table {
-	var shown []table
-	for _, t := range []table{
+	return slices.DeleteFunc([]table{
 		d.summary(), d.movements(), d.notices(), d.parts("By month", d.Months), d.parts("By day", d.Days), d.meters(), d.cuts(), d.readings(),
 		d.agreements(), d.now(), d.waiting(), d.due(),
-	} {
-		if len(t.Rows) > 0 && !(t.Title == "By month" && len(t.Rows) == 1) {
-			shown = append(shown, t)
-		}
-	}
-	return shown
+	}, func(t table) bool { return len(t.Rows) == 0 || t.Title == "By month" && len(t.Rows) == 1 })
 }
 
 // summary leads from the opening to the closing balance by reason.
@@ -149,7 +130,7 @@ func (d Data) summary() table {
 	t := table{Title: "Balance", Head: []string{"", "movements", d.Money.Symbol, ""}, Sums: []int{1, 2}}
 	t.Rows = append(t.Rows, []string{"opening balance " + d.From, "", d.Money.Number(d.Opening.Total), d.held(d.Opening)})
 	for _, s := range d.Sums {
-		t.Rows = append(t.Rows, []string{"  " + reasonOf(s.Reason), phrase.Number(uint64(s.Movements)), d.signed(change(s)), ""})
+		t.Rows = append(t.Rows, []string{"  " + cmp.Or(reasons[s.Reason], s.Reason), phrase.Number(uint64(s.Movements)), d.signed(change(s)), ""})
 	}
 	closing := "closing balance " + date(d.Until).AddDate(0, 0, -1).Format(time.DateOnly)
 	if d.Current() {
@@ -182,13 +163,12 @@ func (d Data) movements() table {
 func (d Data) parts(title string, parts []api.StatementPart) table {
 	t := table{Title: title, Head: []string{"", "change", "balance", "settlements", "other"}, Sums: []int{1, 2, 3, 4}}
 	for _, p := range parts {
-		settled := new(big.Int)
+		all, settled := new(big.Int), new(big.Int)
 		for _, s := range p.Sums {
-			if s.Reason == "settlement" {
+			if all.Add(all, change(s)); s.Reason == "settlement" {
 				settled = change(s)
 			}
 		}
-		all := changes(p.Sums)
 		t.Rows = append(t.Rows, []string{p.Period, d.signed(all), d.Money.Number(p.Closing.Total), d.signed(settled), d.signed(new(big.Int).Sub(all, settled))})
 	}
 	return t
@@ -223,4 +203,31 @@ func (d Data) provenRegister(r api.Reading) (register, receipt string) {
 		receipt = fmt.Sprint(uint64(r.Receipt.Leaf))
 	}
 	return register, receipt
+}
+
+// cuts shows the units of a month that agreements have taken out of the settlements.
+func (d Data) cuts() table {
+	t := table{Title: "Cut by agreements", Head: []string{"meter", "outside the dates", "waiting above the ceiling", "lost in a rebase"}, Sums: []int{1, 2, 3}}
+	for _, m := range d.Meters {
+		row := []string{m.Meter}
+		for _, units := range []string{m.Outside, m.Waiting, m.Lost} {
+			if units == "" {
+				row = append(row, "-")
+			} else {
+				row = append(row, units+" "+m.Unit+unit.Beside(unit.InKWh(units, m.Unit)))
+			}
+		}
+		if m.Outside+m.Waiting+m.Lost != "" {
+			t.Rows = append(t.Rows, row)
+		}
+	}
+	return t
+}
+
+func (d Data) notices() table {
+	t := table{Title: "Notices, which moved no money", Head: []string{"date", "event", "receipt", "details"}, Sums: []int{2}}
+	for _, n := range d.Notices {
+		t.Rows = append(t.Rows, []string{time.UnixMilli(n.At).UTC().Format(time.DateOnly), n.Event, fmt.Sprint(uint64(n.Leaf)), n.Text})
+	}
+	return t
 }

@@ -11,6 +11,24 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
+// agreements shows how much of each agreement is used at present.
+func (d Data) agreements() table {
+	t := table{Title: "Agreements now", Head: []string{"agreement", "ceiling", "used", "remaining", "waiting", "ends"}, Sums: []int{1, 2, 3, 4}}
+	for _, a := range d.Agreements {
+		row := []string{a.Name(), "none", d.Money.Number(a.Used), "-", d.Money.Number(a.Waiting), "never"}
+		if a.Ceiling != "" {
+			row[1], row[3] = d.Money.Number(a.Ceiling), d.Money.Number(a.Remaining)
+		}
+		if a.Ends != 0 && a.Ends%(24*time.Hour).Milliseconds() == 0 { // the last day, as people type it
+			row[5] = time.UnixMilli(a.Ends - 1).UTC().Format(time.DateOnly)
+		} else if a.Ends != 0 {
+			row[5] = words.Time(a.Ends)
+		}
+		t.Rows = append(t.Rows, row)
+	}
+	return t
+}
+
 // now shows where the money is at present, if the period has not ended yet.
 func (d Data) now() table {
 	t := table{Title: "Now", Head: []string{"", d.Money.Symbol, ""}, Sums: []int{1}}

@@ -78,44 +78,19 @@ var (
 	page = template.Must(template.Must(template.New("style").Parse(style)).New("page").Parse(pageText))
 )
 
-// shown is the input of the page's template.
-type shown struct {
-	Data
-	Basis, Answer, Made string
-	Tables              []shownTable
-	Notes               []string
-}
-
-type shownTable struct {
-	Title string
-	Head  []shownCell
-	Rows  [][]shownCell
-}
-
-type shownCell struct {
-	Text string
-	Sum  bool
-}
-
 // Page writes the statement for printing.
 func Page(out io.Writer, d Data, made time.Time) error {
-	s := shown{Data: d, Basis: d.basis(), Answer: d.Answer(), Made: words.Time(made.UnixMilli() / 1000 * 1000), Notes: d.notes()}
-	for _, t := range d.tables() {
-		part := shownTable{Title: t.Title, Head: cells(t, t.Head)}
-		for _, row := range t.Rows {
-			part.Rows = append(part.Rows, cells(t, row))
-		}
-		s.Tables = append(s.Tables, part)
-	}
-	if err := page.Execute(out, s); err != nil {
+	shown := struct {
+		Data
+		Basis, Made string
+		Tables      []table
+		Notes       []string
+	}{d, d.basis(), words.Time(made.UnixMilli() / 1000 * 1000), d.tables(), d.notes()}
+	if err := page.Execute(out, shown); err != nil {
 		return fmt.Errorf("write the page: %w", err)
 	}
 	return nil
 }
 
-func cells(t table, row []string) (list []shownCell) {
-	for i, text := range row {
-		list = append(list, shownCell{text, slices.Contains(t.Sums, i)})
-	}
-	return list
-}
+// IsSum reports to the page's template whether a column has amounts.
+func (t table) IsSum(column int) bool { return slices.Contains(t.Sums, column) }
