@@ -75,8 +75,7 @@ func (t *sheet) findColumns() error {
 	t.findCurrency()
 	for column := range t.width {
 		list := t.words(column)
-		allBooked := len(list) > 0 && !slices.ContainsFunc(list, func(word string) bool { return !t.isBooked(word) })
-		if slices.Contains(t.titled(titleStatus, nil), column) || t.isFree(column) && (allBooked || slices.ContainsFunc(list, statusUnbooked.MatchString)) {
+		if slices.Contains(t.titled(titleStatus, nil), column) || t.isFree(column) && (only(list, t.isBooked) || slices.ContainsFunc(list, statusUnbooked.MatchString)) {
 			t.statuses = append(t.statuses, column)
 		}
 	}
@@ -112,8 +111,9 @@ func (t *sheet) findAmounts(numeric []int) (err error) {
 	if exact := t.titled(exactAmount, numeric); len(exact) == 1 {
 		amounts = exact
 	}
+	hasText := func(column int) bool { return !slices.Contains(numeric, column) && len(t.words(column)) > 0 }
 	// Such a column is empty if no money went out in this month.
-	out, in := slices.DeleteFunc(t.titled(titleOut, nil), t.hasNoAmounts(numeric)), slices.DeleteFunc(t.titled(titleIn, nil), t.hasNoAmounts(numeric))
+	out, in := slices.DeleteFunc(t.titled(titleOut, nil), hasText), slices.DeleteFunc(t.titled(titleIn, nil), hasText)
 	switch {
 	case len(out) == 1 && len(in) == 1 && out[0] != in[0] && !slices.ContainsFunc(amounts, func(column int) bool { return column != out[0] && column != in[0] }):
 		t.amount, t.out = in[0], out[0]
@@ -145,11 +145,6 @@ func (t *sheet) hasSigns(column int) bool {
 		n, _ := splitAmount(r.Cell(column))
 		return n.sign != ""
 	})
-}
-
-// hasNoAmounts returns a test for columns that have something else.
-func (t *sheet) hasNoAmounts(numeric []int) func(column int) bool {
-	return func(column int) bool { return !slices.Contains(numeric, column) && len(t.words(column)) > 0 }
 }
 
 // named returns the column that somebody has named.
@@ -203,6 +198,11 @@ func (t *sheet) words(column int) (list []string) {
 	return list
 }
 
+// only reports whether a list has words, and all of them pass a test.
+func only(list []string, test func(word string) bool) bool {
+	return len(list) > 0 && !slices.ContainsFunc(list, func(word string) bool { return !test(word) })
+}
+
 // isFree reports whether a column has no meaning yet, and no title of a text that people write.
 func (t *sheet) isFree(column int) bool {
 	taken := []int{t.day, t.amount, t.out, t.balance, t.reference, t.order, t.party, t.account, t.currency}
@@ -212,10 +212,7 @@ func (t *sheet) isFree(column int) bool {
 // having returns the first free column that has only such words, or -1.
 func (t *sheet) having(known func(word string) bool) int {
 	for column := range t.width {
-		if !t.isFree(column) {
-			continue
-		}
-		if list := t.words(column); len(list) > 0 && !slices.ContainsFunc(list, func(word string) bool { return !known(word) }) {
+		if t.isFree(column) && only(t.words(column), known) {
 			return column
 		}
 	}
@@ -224,7 +221,6 @@ func (t *sheet) having(known func(word string) bool) int {
 
 // findCurrency finds the column with the currency of the amounts. Another one may have the currency that was sent.
 func (t *sheet) findCurrency() {
-	t.currency = -1
 	for _, column := range t.titled(titleMoney, nil) {
 		if !titleSent.MatchString(t.titles.Cell(column)) && !slices.ContainsFunc(t.words(column), isDay) && (t.currency < 0 || column == t.amount+1) {
 			t.currency = column
@@ -235,7 +231,7 @@ func (t *sheet) findCurrency() {
 			continue
 		}
 		list := t.words(column)
-		if len(list) > 0 && !slices.ContainsFunc(list, func(word string) bool { return !isCurrency(word) }) || slices.Contains(list, fold(t.Money.Symbol)) {
+		if only(list, isCurrency) || slices.Contains(list, fold(t.Money.Symbol)) {
 			t.currency = column
 		}
 	}

@@ -1,6 +1,7 @@
 package bankstatement
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -199,36 +200,23 @@ func (t *sheet) findOrder() {
 	}
 }
 
-// note returns how dates were read that can mean two things.
-func (t *sheet) note() string {
-	order, other := DayFirst, MonthFirst
-	if t.monthFirst {
-		order, other = other, order
-	}
-	return fmt.Sprintf("Its dates can be read in two ways, and are taken as %s. If that is wrong, add --dates %s.", order, other)
-}
-
 var (
 	ownAccount = regexp.MustCompile(`^(iban )?(auftragskonto|kontoinhaber)|^own (account|iban)|^rekening(nummer)?$|^numéro de compte$|^iban/bban$|^account( number| no\.?| iban)?$`)
 	// headCurrency matches a cell above the titles that may name the account's currency.
 	headCurrency = regexp.MustCompile(`(?:^|: *|\d )([A-Z]{3})$`)
 )
 
-// accountOf returns the IBAN of the account that a row is about, or "".
-func (t *sheet) accountOf(r table.Row) string {
-	if own, err := sepa.FindRecipient(r.Cell(t.account)); err == nil {
-		return own.IBAN
-	}
-	return ""
+// ibanIn returns the one IBAN in a cell, or "".
+func ibanIn(cell string) string {
+	own, _ := sepa.FindRecipient(cell) // most cells have none
+	return own.IBAN
 }
 
 // readHead returns the account and the currency that the rows above the titles name.
 func (t *sheet) readHead() (account, currency string) {
 	for _, r := range t.above {
 		for _, cell := range r.Cells {
-			if own, err := sepa.FindRecipient(cell); err == nil && account == "" {
-				account = own.IBAN
-			}
+			account = cmp.Or(account, ibanIn(cell))
 			if code := headCurrency.FindStringSubmatch(cell); code != nil && isCurrency(code[1]) && (currency == "" || checkCurrency(code[1], t.Money) == nil) {
 				currency = code[1]
 			}

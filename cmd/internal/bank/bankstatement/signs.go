@@ -51,7 +51,7 @@ func (t *sheet) findSide() error {
 		case slices.ContainsFunc(list, known):
 			t.side = column
 		case t.balance >= 0 || len(list) == 0:
-		case titleKind.MatchString(t.titles.Cell(column)) || len(list) > 1 && !slices.ContainsFunc(list, func(word string) bool { return !oneWord.MatchString(word) }):
+		case titleKind.MatchString(t.titles.Cell(column)) || len(list) > 1 && only(list, oneWord.MatchString):
 			unclear = column
 		}
 	}

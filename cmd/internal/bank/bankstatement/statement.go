@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/big"
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
@@ -112,27 +113,22 @@ func total(list []Movement) *big.Int {
 }
 
 // Missing returns the part of the balance's change that no movement explains, or zero.
-func (s Statement) Missing() *big.Int { return missing(s.Opening, s.Closing, s.Movements) }
-
-func missing(opening, closing *big.Int, list []Movement) *big.Int {
-	if opening == nil || closing == nil {
+func (s Statement) Missing() *big.Int {
+	if s.Opening == nil || s.Closing == nil {
 		return new(big.Int)
 	}
-	change := new(big.Int).Sub(closing, opening)
-	return change.Sub(change, total(list))
+	change := new(big.Int).Sub(s.Closing, s.Opening)
+	return change.Sub(change, s.Total())
 }
 
 // Within returns the part of the statement from one day to the day before another. Either may be zero.
 func (s Statement) Within(from, until time.Time) Statement {
-	begin := slices.IndexFunc(s.Movements, func(m Movement) bool { return !m.Date.Before(from) })
-	if begin < 0 {
-		begin = len(s.Movements)
+	before := func(day time.Time) int {
+		return sort.Search(len(s.Movements), func(i int) bool { return !s.Movements[i].Date.Before(day) })
 	}
-	end := len(s.Movements)
+	begin, end := before(from), len(s.Movements)
 	if !until.IsZero() {
-		if i := slices.IndexFunc(s.Movements, func(m Movement) bool { return !m.Date.Before(until) }); i >= 0 {
-			end = max(i, begin)
-		}
+		end = max(before(until), begin)
 	}
 	part := s
 	part.Movements = s.Movements[begin:end]

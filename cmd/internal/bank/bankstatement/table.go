@@ -42,7 +42,11 @@ func (t *sheet) page() (p page, err error) {
 	p.account, currency = t.readHead()
 	currency = first(t.titleOfMoney(), currency)
 	if t.undecided {
-		p.Notes = []string{t.note()}
+		order, other := DayFirst, MonthFirst
+		if t.monthFirst {
+			order, other = other, order
+		}
+		p.Notes = []string{fmt.Sprintf("Its dates can be read in two ways, and are taken as %s. If that is wrong, add --dates %s.", order, other)}
 	}
 	entries, err := t.entries(&p, currency)
 	if err != nil || len(entries) == 0 {
@@ -84,7 +88,7 @@ func (t *sheet) entries(p *page, currency string) (list []entry, err error) {
 			}
 			continue
 		}
-		if account := t.accountOf(r); account != "" && p.account != account {
+		if account := ibanIn(r.Cell(t.account)); account != "" && p.account != account {
 			if p.account != "" {
 				return nil, &OtherAccountError{Accounts: []string{p.account, account}}
 			}
