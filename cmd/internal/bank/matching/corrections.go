@@ -63,10 +63,6 @@ func Cancelling(list []*Record) map[*Record]bool {
 	return found
 }
 
-func reverseCommand(d *Record) string {
-	return "tallyvault deposit reverse " + phrase.Quote(d.Reference) + " --post"
-}
-
 func (m *matcher) debitCommand(account string, amount *big.Int, reference, note string) string {
 	return fmt.Sprintf("tallyvault treasury debit --account %s --amount %s --reference %s --note %s --post",
 		phrase.Quote(account), phrase.Quote(m.unsigned(amount)), phrase.Quote(payouts.Encode(reference)), phrase.Quote(note))

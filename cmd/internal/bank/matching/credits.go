@@ -86,26 +86,25 @@ func (m *matcher) troubled() func(*Result) *Result {
 func (m *matcher) doubt(r *Result, spare spareDeposits) {
 	r.Income = true
 	switch d := m.used(r); {
+	case d == nil && r.typed == nil:
+		m.doubtByAmount(r, spare)
 	case d == nil:
+		r.settle(Open, fmt.Sprintf("the books have another amount for %q, %s", r.typed.Reference, m.amount(r.typed.Amount)), "")
 	case d.Waits != "":
 		r.settle(Open, fmt.Sprintf("ANOTHER deposit with its reference waits for signatures, of %s for %s", m.amount(d.Amount), d.Account), "do not approve it: tallyvault command decline "+phrase.Quote(d.Waits))
-		return
 	case m.isReversed(d):
 		r.settle(Open, fmt.Sprintf("its deposit %q, of %s for %s, was reversed, and the right one is not recorded", d.Reference, m.amount(d.Amount), d.Account),
 			m.depositCommand(r.account, r.Amount, payouts.CorrectionOf+d.Reference))
-		return
 	case fits(d, r):
 		m.taken[d], r.Records = true, []*Record{d}
 		r.settle(Open, fmt.Sprintf("its reference %q was recorded on %s, before the bank booked this: the bank may use it again", d.Reference, day(d.At)), "")
-		return
 	default:
 		r.settle(Open, fmt.Sprintf("its reference %q was recorded with another amount or account, %s for %s: if that is wrong, %s", d.Reference, m.amount(d.Amount), d.Account, correctIt), "")
-		return
 	}
-	if d := r.typed; d != nil {
-		r.settle(Open, fmt.Sprintf("the books have another amount for %q, %s", d.Reference, m.amount(d.Amount)), "")
-		return
-	}
+}
+
+// doubtByAmount does so if deposits with other references have its amount.
+func (m *matcher) doubtByAmount(r *Result, spare spareDeposits) {
 	list := spare.like(r)
 	for _, reference := range r.References { // the deposit that stands for an equal payment may be about this one
 		for _, d := range m.byReference[normal(reference)] {

@@ -237,7 +237,7 @@ func (m *matcher) depositReversed(r *Result, d *Record, held holds) {
 		r.settle(Before, fmt.Sprintf("it takes back the deposit %q, which is corrected%s", d.Reference, owedBy(done[0])), "")
 		return
 	}
-	r.settle(Open, fmt.Sprintf("the bank took back the deposit %q of %s", d.Reference, d.Party), reverseCommand(d))
+	r.settle(Open, fmt.Sprintf("the bank took back the deposit %q of %s", d.Reference, d.Party), "tallyvault deposit reverse "+phrase.Quote(d.Reference)+" --post")
 	begun := m.begun(d)
 	if len(done) > 0 {
 		r.Reason, r.Next = r.Reason+", of which "+m.amount(new(big.Int).Neg(sumOf(done)))+" are corrected", correctIt
