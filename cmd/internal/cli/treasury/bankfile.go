@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -30,23 +31,22 @@ func writeBankFileAgain(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	ctx, node, done, err := shell.Connect(c)
-	if err != nil {
-		return err
-	}
-	defer done()
-	list, err := payoutsOfFile(ctx, c, node, id)
-	if err != nil {
-		return err
-	}
-	if len(list) == 0 {
-		return notRecorded(id)
-	}
-	return writeBankFile(ctx, c, node, from, id, list)
+	return shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) error {
+		list, err := recordedPayouts(ctx, c, node, id)
+		if err != nil {
+			return err
+		}
+		return writeBankFile(ctx, c, node, from, id, list)
+	})(c)
 }
 
-func notRecorded(id string) error {
-	return shell.WithAdvice(fmt.Errorf("no transfer of %s is recorded", id), "Perhaps the other admins have not approved it yet: tallyvault command pending")
+// recordedPayouts is like payoutsOfFile, but refuses an ID without transfers.
+func recordedPayouts(ctx context.Context, c *cli.Context, node *client.Client, id string) ([]api.Payout, error) {
+	list, err := payoutsOfFile(ctx, c, node, id)
+	if err == nil && len(list) == 0 {
+		err = shell.WithAdvice(fmt.Errorf("no transfer of %s is recorded", id), "Perhaps the other admins have not approved it yet: tallyvault command pending")
+	}
+	return list, err
 }
 
 // payoutsOfFile returns the recorded transfers of a file, as two nodes state them: a single one could put
@@ -174,4 +174,58 @@ func textForRecipient(ctx context.Context, c *cli.Context, node *client.Client, 
 		return d.Memo, nil
 	}
 	return d.Title, nil
+}
+
+// writeList writes the recorded transfers of a list that have no result yet.
+func writeList(c *cli.Context, id string) error {
+	ctx, node, done, err := shell.Connect(c)
+	if err != nil {
+		return err
+	}
+	defer done()
+	money, err := shell.ClusterMoney(ctx, c, node)
+	if err != nil {
+		return err
+	}
+	recorded, err := recordedPayouts(ctx, c, node, id)
+	if err != nil {
+		return err
+	}
+	var list []payouts.Transfer
+	for _, p := range recorded {
+		if p.Withdrawal.State != treasury.Sent.String() || payouts.Normal(p.Withdrawal.Reference) != p.Reference {
+			shell.PrintMessage(c, "Not in the list: %s, which is %s now.\n", strings.ToUpper(p.Reference), p.Withdrawal.State)
+			continue
+		}
+		t := payouts.Bank{Money: money, ByHand: true}.NewTransfer(p.Withdrawal)
+		if t.Text, err = textForRecipient(ctx, c, node, p.Withdrawal); err != nil {
+			return err
+		}
+		list = append(list, t)
+	}
+	if len(list) == 0 {
+		return errors.New("the bank has answered for every transfer of " + id)
+	}
+	if err := errors.Join(printNew(ctx, c, node, money, list), warnOfPause(ctx, c, node), printList(c, money, list)); err != nil {
+		return err
+	}
+	shell.PrintMessage(c, "%s: %s, %s in all. Make each once, and begin its text with its reference: the statement confirms it by that.\n",
+		id, phrase.Count(uint64(len(list)), "transfer"), money.Amount(sumOf(list)))
+	return nil
+}
+
+func printList(c *cli.Context, money phrase.Money, list []payouts.Transfer) error {
+	if c.Bool("json") && c.String("format") != formatCSV {
+		return shell.PrintJSON(c, list)
+	}
+	cells, lines := [][]string{{"Reference", "Amount", "Currency", "Pay to", "IBAN", "Text", "From", "Withdrawal"}}, [][]string{{"REFERENCE", "AMOUNT", "PAY TO", "TEXT"}}
+	for _, t := range list {
+		w := t.Withdrawal
+		cells = append(cells, []string{w.Reference, money.Plain(w.Amount), money.Symbol, w.Payee, t.To.IBAN, t.Text, w.Account, w.ID})
+		lines = append(lines, []string{w.Reference, money.Amount(w.Amount), fmt.Sprintf("%q", w.Payee), fmt.Sprintf("%q", t.Text)})
+	}
+	if c.String("format") == formatCSV {
+		return writeSheet(c, cells)
+	}
+	return shell.WriteOutput(c, []byte(phrase.Escape(words.Columns(lines))))
 }

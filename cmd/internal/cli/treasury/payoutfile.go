@@ -1,6 +1,7 @@
 package treasury
 
 import (
+	"context"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -20,6 +21,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
@@ -50,7 +52,9 @@ func payByFile(c *cli.Context) error {
 		if written, err := isWritten(c, out); written || err != nil {
 			return err
 		}
-		e, id, err = newPayouts(c, saved)
+		if e, id, err = signPayouts(c); err == nil {
+			err = shell.CreateFile(saved, append(e.JSON(), '\n'))
+		}
 	}
 	if err != nil {
 		return err
@@ -123,20 +127,52 @@ func isWritten(c *cli.Context, out string) (bool, error) {
 	return true, nil
 }
 
-// newPayouts signs the command for all transfers that are ready, and saves it.
-func newPayouts(c *cli.Context, saved string) (e envelope.Envelope, id string, err error) {
+// payByList records the references of transfers outside SEPA, and then writes their list.
+func payByList(c *cli.Context) error {
+	p, err := readPayouts(c)
+	if err != nil {
+		return err
+	}
+	out := c.String("out")
+	switch _, err := os.Lstat(out); {
+	case !p.bank.ByHand:
+		return shell.Usage("--submit writes a file for the bank: add --format sepa, or --by-hand for a list")
+	case c.String("format") == formatCSV && (out == "" || out == "-"):
+		return shell.Usage("--out must name the file for the list")
+	case err == nil:
+		return shell.WithAdvice(fmt.Errorf("%s exists already and is not overwritten", out), "Name another file, or remove that one.")
+	}
+	e, id, err := signPayouts(c)
+	if err != nil {
+		return err
+	}
+	ctx, node, done, err := shell.Connect(c)
+	if err != nil {
+		return err
+	}
+	defer done()
+	outcome, err := node.Submit(ctx, e)
+	_, status, err := signing.ReportSent(ctx, c, node, e, outcome, err)
+	if err == nil && (status == shell.ExitDone || len(outcome.Refused) > 0) {
+		err = writeList(c, id)
+	}
+	if err != nil || status == shell.ExitUnknown {
+		shell.PrintMessage(c, "If the references are recorded, this writes the list: %s\n", againCommand(id))
+	}
+	return shell.StatusOr(status, err)
+}
+
+// signPayouts signs the command for all transfers that are ready.
+func signPayouts(c *cli.Context) (e envelope.Envelope, id string, err error) {
 	build, id, err := preparePayouts(c)
 	if err != nil {
 		return e, id, err
 	}
 	e, g, err := signing.BuildThreshold(c, "payout", build)
-	if err != nil {
-		return e, id, err
+	if err == nil {
+		e, err = signing.ReviewAndSign(c, e, g)
 	}
-	if e, err = signing.ReviewAndSign(c, e, g); err != nil {
-		return e, id, err
-	}
-	return e, id, shell.CreateFile(saved, append(e.JSON(), '\n'))
+	return e, id, err
 }
 
 // postPayouts lets the other admins approve the references.
@@ -170,7 +206,7 @@ func preparePayouts(c *cli.Context) (build func(fsm.ThresholdHeader) (any, error
 	if err != nil {
 		return nil, "", err
 	}
-	if err := addTexts(c, &p); err != nil {
+	if err := shell.Connected(p.addTexts)(c); err != nil {
 		return nil, "", err
 	}
 	warnOfPosted(c, p.Ready)
@@ -229,15 +265,11 @@ func warnOfPosted(c *cli.Context, ready []payouts.Transfer) {
 }
 
 // addTexts adds the texts for the recipients. A transfer without one is listed apart.
-func addTexts(c *cli.Context, p *pendingPayouts) error {
-	ctx, node, done, err := shell.Connect(c)
-	if err != nil {
-		return err
-	}
-	defer done()
+func (p *pendingPayouts) addTexts(ctx context.Context, c *cli.Context, node *client.Client) error {
 	ready := p.Ready
 	p.Ready = nil
 	for _, t := range ready {
+		var err error
 		if t.Text, err = textForRecipient(ctx, c, node, t.Withdrawal); err != nil {
 			t.Problem = err.Error()
 			p.Apart = append(p.Apart, t)

@@ -37,8 +37,7 @@ type payoutFile struct {
 	Since     int64  `json:"since"`
 }
 
-func readPayouts(c *cli.Context) (pendingPayouts, error) {
-	var p pendingPayouts
+func readPayouts(c *cli.Context) (p pendingPayouts, err error) {
 	ctx, node, done, err := shell.Connect(c)
 	if err != nil {
 		return p, err
@@ -76,9 +75,8 @@ func (p *pendingPayouts) addFiles(list []api.Withdrawal) {
 			i, sums[id] = len(p.Files), new(big.Int)
 			p.Files = append(p.Files, payoutFile{ID: id, Since: w.Changed.At})
 		}
-		amount, _ := new(big.Int).SetString(w.Amount, 10)
 		f := &p.Files[i]
-		f.Transfers, f.Amount, f.Since = f.Transfers+1, sums[id].Add(sums[id], amount).String(), min(f.Since, w.Changed.At)
+		f.Transfers, f.Amount, f.Since = f.Transfers+1, sums[id].Add(sums[id], minor(w.Amount)).String(), min(f.Since, w.Changed.At)
 	}
 	slices.SortFunc(p.Files, func(a, b payoutFile) int { return strings.Compare(b.ID, a.ID) })
 }
@@ -108,7 +106,11 @@ func (p pendingPayouts) text() string {
 		b.WriteString(p.table())
 	}
 	if len(p.Apart) > 0 {
-		fmt.Fprintf(&b, "\nNot in the %s:\n", p.destination())
+		destination := "file for the bank"
+		if p.bank.ByHand {
+			destination = "list"
+		}
+		fmt.Fprintf(&b, "\nNot in the %s:\n", destination)
 		rows := [][]string{{"AMOUNT", "FROM", "ADDRESS", "WHY", "WITHDRAWAL"}}
 		for _, t := range p.Apart {
 			rows = append(rows, []string{p.money.Amount(t.Withdrawal.Amount), t.Withdrawal.Account, fmt.Sprintf("%+q", t.Withdrawal.Payee), t.Problem, t.Withdrawal.ID})
@@ -124,23 +126,11 @@ func (p pendingPayouts) text() string {
 		b.WriteString("\nRecorded before, and without an answer of the bank (tallyvault treasury record-payout --statement FILE):\n")
 		rows := [][]string{{"FILE", "TRANSFERS", "AMOUNT", "SINCE"}}
 		for _, f := range p.Files {
-			id := f.ID
-			if id == "" {
-				id = "by hand"
-			}
-			rows = append(rows, []string{id, fmt.Sprint(f.Transfers), p.money.Amount(f.Amount), words.Time(f.Since)})
+			rows = append(rows, []string{cmp.Or(f.ID, "by hand"), fmt.Sprint(f.Transfers), p.money.Amount(f.Amount), words.Time(f.Since)})
 		}
 		b.WriteString(words.Columns(rows))
 	}
 	return b.String()
-}
-
-// destination names the list or file that takes the ready transfers.
-func (p pendingPayouts) destination() string {
-	if p.bank.ByHand {
-		return "list"
-	}
-	return "file for the bank"
 }
 
 // table shows the transfers that are ready. People pay to the address as it is, and a file to the IBAN in it.
