@@ -44,13 +44,36 @@ entry. /v1/schemas/TreasuryExport documents the fields.
 	}
 }
 
-// The formats of exports and timelines.
+// The values of --format.
 const (
+	formatText      = "text"
 	formatJSON      = "json"
+	formatHTML      = "html"
 	formatHledger   = "hledger"
 	formatBeancount = "beancount"
 	formatCSV       = "csv"
+	formatSEPA      = "sepa"
 )
+
+// formatOf returns --format, for which --json can stand.
+func formatOf(c *cli.Context) (string, error) {
+	switch format := c.String("format"); {
+	case !c.Bool("json"):
+		return format, nil
+	case c.IsSet("format") && format != formatJSON:
+		return "", shell.Usage("--json and --format %s exclude each other", format)
+	}
+	return formatJSON, nil
+}
+
+// writeWhole writes the output only once it is complete.
+func writeWhole(c *cli.Context, write func(io.Writer) error) error {
+	var out bytes.Buffer
+	if err := write(&out); err != nil {
+		return err
+	}
+	return shell.WriteOutput(c, out.Bytes())
+}
 
 func treasuryExport(c *cli.Context) error {
 	write, err := bookWriter(c)
@@ -81,11 +104,7 @@ func treasuryExport(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	var out bytes.Buffer
-	if err := write(books, &out); err != nil {
-		return err
-	}
-	return shell.WriteOutput(c, out.Bytes())
+	return writeWhole(c, func(out io.Writer) error { return write(books, out) })
 }
 
 // OpenExport returns the exact answer of the API. The caller must close it.
@@ -95,12 +114,9 @@ func OpenExport(ctx context.Context, node *client.Client, query url.Values) (io.
 
 // bookWriter returns the function that writes the chosen format, or nil for JSON.
 func bookWriter(c *cli.Context) (func(*accounting.Books, io.Writer) error, error) {
-	format := c.String("format")
-	if c.Bool("json") {
-		if c.IsSet("format") && format != formatJSON {
-			return nil, shell.Usage("--json and --format %s exclude each other", format)
-		}
-		format = formatJSON
+	format, err := formatOf(c)
+	if err != nil {
+		return nil, err
 	}
 	if c.Bool("balances") && format != formatCSV {
 		return nil, shell.Usage("--balances is for --format csv")

@@ -1,7 +1,6 @@
 package treasury
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 
@@ -14,8 +13,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
-
-const formatSEPA = "sepa"
 
 func treasuryPayoutsCommand() *cli.Command {
 	flags := signing.ThresholdFlags(append([]cli.Flag{
@@ -101,11 +98,7 @@ func treasuryPayouts(c *cli.Context) error {
 }
 
 func writeSheet(c *cli.Context, rows [][]string) error {
-	var text bytes.Buffer
-	if err := (table.Sheet{Rows: rows, Numbers: []string{"Amount"}}).CSV(&text); err != nil {
-		return err
-	}
-	return shell.WriteOutput(c, text.Bytes())
+	return writeWhole(c, table.Sheet{Rows: rows, Numbers: []string{"Amount"}}.CSV)
 }
 
 // PayingAccount returns the bank account of the committee.

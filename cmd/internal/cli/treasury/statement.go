@@ -1,7 +1,6 @@
 package treasury
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -49,12 +48,9 @@ one credits nothing; the CSV then has the readings only.`,
 }
 
 func showStatement(c *cli.Context) error {
-	format := c.String("format")
-	if c.Bool("json") {
-		if c.IsSet("format") && format != formatJSON {
-			return shell.Usage("--json and --format %s exclude each other", format)
-		}
-		format = formatJSON
+	format, err := formatOf(c)
+	if err != nil {
+		return err
 	}
 	write, known := map[string]func(io.Writer, statement.Data) error{
 		formatText: statement.Text, formatCSV: statement.Table, formatJSON: statementJSON,
@@ -79,11 +75,7 @@ func showStatement(c *cli.Context) error {
 	if format == formatCSV && len(data.Movements) == 0 && data.Readings == nil {
 		shell.PrintMessage(c, "%s\n", data.Empty())
 	}
-	var out bytes.Buffer
-	if err := write(&out, data); err != nil {
-		return err
-	}
-	return shell.WriteOutput(c, out.Bytes())
+	return writeWhole(c, func(out io.Writer) error { return write(out, data) })
 }
 
 func statementJSON(out io.Writer, d statement.Data) error {
@@ -96,11 +88,7 @@ func statementJSON(out io.Writer, d statement.Data) error {
 // statementAccount returns the account in the first argument, or the owner of the key.
 func statementAccount(ctx context.Context, c *cli.Context, node *client.Client) (string, error) {
 	if name := c.Args().First(); name != "" {
-		_, principal, long := strings.Cut(name, "/") // as other commands name it: payer/city
-		if long {
-			return principal, nil
-		}
-		return name, nil
+		return name[strings.IndexByte(name, '/')+1:], nil // other commands name it payer/city
 	}
 	owner, err := shell.KeyOwner(ctx, c, node)
 	if err == nil && owner.Role != genesis.RoleProvider && owner.Role != genesis.RolePayer {
@@ -216,11 +204,8 @@ func fetchMovements(ctx context.Context, node *client.Client, name string, query
 // fetchMeterSums reads the sums of a single whole month by meter.
 func fetchMeterSums(ctx context.Context, node *client.Client, name string, s api.Statement) ([]api.StatementMeter, error) {
 	from, err := time.Parse(time.DateOnly, s.From)
-	if err != nil {
-		return nil, fmt.Errorf("read the period of the statement: %w", err)
-	}
-	until, err := time.Parse(time.DateOnly, s.Until)
-	if err != nil {
+	until, err2 := time.Parse(time.DateOnly, s.Until)
+	if err := cmp.Or(err, err2); err != nil {
 		return nil, fmt.Errorf("read the period of the statement: %w", err)
 	}
 	end := from.AddDate(0, 1, 0)

@@ -15,11 +15,6 @@ import (
 	"github.com/tallyvault/tallyvault/transport/explorer"
 )
 
-const (
-	formatText = "text"
-	formatHTML = "html"
-)
-
 func treasuryTimelineCommand() *cli.Command {
 	return &cli.Command{
 		Name: "timeline", Usage: "show the history of a disbursement with all its receipts", ArgsUsage: "ID",
@@ -40,12 +35,9 @@ func treasuryTimeline(c *cli.Context) error {
 	if _, err := shell.IDArgument(c, api.KindDisbursement); err != nil {
 		return err
 	}
-	format := c.String("format")
-	if c.Bool("json") {
-		if c.IsSet("format") && format != formatJSON {
-			return shell.Usage("--json and --format %s exclude each other", format)
-		}
-		format = formatJSON
+	format, err := formatOf(c)
+	if err != nil {
+		return err
 	}
 	draw, known := map[string]func(context.Context, *cli.Context, *client.Client) ([]byte, error){
 		formatText: timelineText, formatJSON: timelineJSON, formatHTML: timelinePage,
@@ -53,16 +45,13 @@ func treasuryTimeline(c *cli.Context) error {
 	if !known {
 		return shell.Usage("--format %q: want text, json or html", format)
 	}
-	ctx, node, done, err := shell.Connect(c)
-	if err != nil {
-		return err
-	}
-	defer done()
-	text, err := draw(ctx, c, node)
-	if err != nil {
-		return err
-	}
-	return shell.WriteOutput(c, text)
+	return shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) error {
+		text, err := draw(ctx, c, node)
+		if err != nil {
+			return err
+		}
+		return shell.WriteOutput(c, text)
+	})(c)
 }
 
 func timelineQuery(c *cli.Context) url.Values {
