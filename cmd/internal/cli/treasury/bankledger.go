@@ -133,7 +133,11 @@ func readRecords(ctx context.Context, c *cli.Context, node *client.Client, withP
 		paid, err = client.ReadAll(ctx, node, api.GetPayouts, nil)
 	}
 	if client.IsCode(err, string(fsm.MalformedPayload)) { // a node of release dbe36273 has no such lists
-		return recordsOfBooks(ctx, c, node)
+		books, err := readBooks(ctx, c, node, accounting.Period{})
+		if err != nil {
+			return nil, err
+		}
+		return withOldRecords(c, books.Records())
 	}
 	if err != nil {
 		return nil, fmt.Errorf("requesting the recorded bank transfers: %w", err)
@@ -161,15 +165,6 @@ func readRecords(ctx context.Context, c *cli.Context, node *client.Client, withP
 func minor(text string) *big.Int {
 	n, _ := new(big.Int).SetString(text, 10)
 	return n
-}
-
-// recordsOfBooks returns the same from all receipts.
-func recordsOfBooks(ctx context.Context, c *cli.Context, node *client.Client) ([]*matching.Record, error) {
-	books, err := readBooks(ctx, c, node, accounting.Period{})
-	if err != nil {
-		return nil, err
-	}
-	return withOldRecords(c, books.Records())
 }
 
 // withOldRecords replaces the deposits that carried the balances of a migration by the transfers from before it.

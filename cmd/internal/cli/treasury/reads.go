@@ -3,7 +3,6 @@ package treasury
 import (
 	"cmp"
 	"context"
-	"encoding/hex"
 	"fmt"
 	"net/url"
 	"strconv"
@@ -16,9 +15,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/fsm/strict"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -120,29 +117,25 @@ func listFilters() []cli.Flag {
 func listDisbursements(ctx context.Context, c *cli.Context, node *client.Client) ([]api.Disbursement, error) {
 	query := url.Values{}
 	for _, f := range listFilters() {
-		if name := f.Names()[0]; c.IsSet(name) {
-			query.Set(strings.ReplaceAll(name, "-", "_"), c.String(name))
-		}
-	}
-	for _, name := range []string{"min-amount", "max-amount"} {
-		if !c.IsSet(name) {
+		name := f.Names()[0]
+		value := c.String(name)
+		switch {
+		case !c.IsSet(name):
 			continue
+		case name == "min-amount" || name == "max-amount":
+			amount, err := shell.TypedAmount(c, name)
+			if err != nil {
+				return nil, err
+			}
+			value = amount.String()
+		case name == "since" || name == "until":
+			at, err := time.Parse(time.RFC3339Nano, value)
+			if err != nil {
+				return nil, shell.Usage("--%s %q: want a time with its zone, such as 2025-10-09T12:15:00Z", name, value)
+			}
+			value = strconv.FormatInt(at.UnixMilli(), 10)
 		}
-		amount, err := shell.TypedAmount(c, name)
-		if err != nil {
-			return nil, err
-		}
-		query.Set(strings.ReplaceAll(name, "-", "_"), amount.String())
-	}
-	for _, name := range []string{"since", "until"} {
-		if !query.Has(name) {
-			continue
-		}
-		at, err := time.Parse(time.RFC3339Nano, query.Get(name))
-		if err != nil {
-			return nil, shell.Usage("--%s %q: want a time with its zone, such as 2025-10-09T12:15:00Z", name, query.Get(name))
-		}
-		query.Set(name, strconv.FormatInt(at.UnixMilli(), 10))
+		query.Set(strings.ReplaceAll(name, "-", "_"), value)
 	}
 	return readDisbursements(ctx, node, query)
 }
@@ -168,131 +161,6 @@ func listWithdrawals(ctx context.Context, _ *cli.Context, node *client.Client) (
 	list, err := client.ReadAll(ctx, node, api.GetWithdrawals, nil)
 	owed, err2 := fetchNewer(ctx, node, api.GetOwedPayouts, nil)
 	return append(list, owed...), cmp.Or(err, err2)
-}
-
-// disbursementStatus prints in its first line what the disbursement is waiting for and who
-// can act.
-func disbursementStatus(ctx context.Context, c *cli.Context, node *client.Client) error {
-	d, err := client.Read(ctx, node, api.GetDisbursement.Of(shell.ArgumentID(c)), nil)
-	if err != nil {
-		return err
-	}
-	if c.Bool("json") {
-		return shell.PrintJSON(c, d)
-	}
-	if err := nameActors(ctx, node, &d.Disbursement); err != nil {
-		return err
-	}
-	money, err := shell.ClusterMoney(ctx, c, node)
-	if err != nil {
-		return err
-	}
-	lines := []string{statusSentence(d.Disbursement) + datesAhead(d)}
-	lines = append(lines, fmt.Sprintf("  %s to %s: %+q, proposed by %s", money.Amount(d.Amount), phrase.Called(d.DestinationName, d.Destination), d.Title, d.Proposer))
-	for _, t := range d.Tallies {
-		lines = append(lines, fmt.Sprintf("  house %s: %d for, %d against, of %d; %d are needed", t.House, uint64(t.Approve), uint64(t.Reject), uint64(t.Weight), uint64(t.Required)))
-	}
-	if f := d.Failure; f != nil {
-		lines = append(lines, fmt.Sprintf("  %s (%s), %s since %s, the last one at %s; %s must act: %s", f.Code, f.Detail,
-			phrase.Count(uint64(f.Attempts), "attempt"), words.Time(f.First), words.Time(f.Last), f.Who, f.Recovery))
-	}
-	for _, line := range sameInvoice(d.SameInvoice) {
-		lines = append(lines, "  "+line)
-	}
-	chain, err := dependencyLines(ctx, node, d.Disbursement)
-	if err != nil {
-		return err
-	}
-	return shell.Printf(c, "%s\n", strings.Join(append(lines, chain...), "\n"))
-}
-
-// nameActors replaces the role that can act on a disbursement by the names of those who
-// can, as explain shows them.
-func nameActors(ctx context.Context, node *client.Client, d *api.Disbursement) error {
-	if d.Waits == nil || d.Waits.Who == actorNobody {
-		return nil
-	}
-	e, err := node.Explain(ctx, api.KindDisbursement+"/"+d.ID)
-	if err != nil {
-		return err
-	}
-	for _, w := range e.Waits { // the disbursement may have moved on since it was read
-		if w.For == d.Waits.For && len(w.Who) > 0 {
-			d.Waits.Who = strings.Join(w.Who, ", ")
-		}
-	}
-	return nil
-}
-
-// actorNobody is the actor of a wait that ends without anybody's action.
-const actorNobody = "nobody"
-
-func statusSentence(d api.Disbursement) string {
-	if d.Transfer != nil {
-		return d.Status + ": It " + transferClause(*d.Transfer) + "."
-	}
-	if d.Waits == nil {
-		return fmt.Sprintf("%s: %s. This is final.", d.Status, d.Result)
-	}
-	said := fmt.Sprintf("%s: %s ", d.Status, d.Waits.Sentence)
-	if d.Waits.Who == actorNobody {
-		said += "Nobody needs to act"
-	} else {
-		said += "Who can act: " + d.Waits.Who
-	}
-	if u := d.Waits.Until; u != nil && u.At > 0 {
-		next := "the next automatic step is at %s at the earliest"
-		switch d.Waits.For {
-		case treasury.WaitOpening, treasury.WaitFunds, treasury.WaitDependencies:
-			next = "otherwise it expires at %s"
-		case treasury.WaitVotes:
-			next = "the vote ends at %s"
-		}
-		said += "; " + fmt.Sprintf(next, words.Time(u.At))
-	}
-	return said + "."
-}
-
-// datesAhead returns the earliest dates of payment and finality, given all dependencies.
-func datesAhead(d api.OneDisbursement) string {
-	switch at := d.Earliest; {
-	case at == nil || at.Finalized.At == 0:
-		return ""
-	case d.Executed != nil:
-		return fmt.Sprintf(" Final at %s at the earliest.", words.Time(at.Finalized.At))
-	default:
-		return fmt.Sprintf(" Earliest payment at %s, final at %s, after everything it depends on.", words.Time(at.Executed.At), words.Time(at.Finalized.At))
-	}
-}
-
-// maxChain bounds the number of dependencies that treasury status reads.
-const maxChain = 100
-
-// dependencyLines describes the disbursements that this one waits for, directly or not.
-func dependencyLines(ctx context.Context, node *client.Client, d api.Disbursement) (lines []string, err error) {
-	if d.Waits == nil {
-		return nil, nil
-	}
-	seen := map[string]bool{}
-	for todo := d.Waits.On; len(todo) > 0 && len(seen) < maxChain; todo = todo[1:] {
-		id := todo[0]
-		if seen[id] {
-			continue
-		}
-		seen[id] = true
-		dep, err := client.Read(ctx, node, api.GetDisbursement.Of(id), nil)
-		if client.IsCode(err, string(fsm.NotFound)) {
-			lines = append(lines, "  waits for "+id+", which has not been proposed")
-			continue
-		} else if err != nil {
-			return nil, err
-		}
-		lines = append(lines, fmt.Sprintf("  waits for %s, %+q, %s", id, dep.Title, statusSentence(dep.Disbursement)))
-		if dep.Waits != nil {
-			todo = append(todo, dep.Waits.On...)
-		}
-	}
-	return lines, nil
 }
 
 func treasuryBalance(ctx context.Context, c *cli.Context, node *client.Client) error {
@@ -342,37 +210,19 @@ func owedWords(list []api.Withdrawal, money phrase.Money) string {
 	return "\nOwed: gone from the bank, and still in the books until the account has the money.\n" + words.Columns(rows, 1)
 }
 
-// checkedBody returns the proposal that a node shows and its hash. It fails if the node
-// reports another hash.
-func checkedBody(d api.Disbursement) (b fsm.DisbursementBody, content [32]byte, err error) {
-	if b.Amount, err = strict.ParseAmount(d.Amount); err != nil {
-		return b, content, err
-	}
-	b.Title, b.Summary, b.Destination, b.Payee, b.Memo, b.ScheduledEpoch = d.Title, d.Summary, d.Destination, d.Payee, d.Memo, uint64(d.ScheduledEpoch)
-	for _, dep := range d.Deps {
-		var id [32]byte
-		if n, err := hex.Decode(id[:], []byte(dep)); err != nil || n != len(id) {
-			return b, content, fmt.Errorf("the node names the dependency %q, which is not an id", dep)
-		}
-		b.Deps = append(b.Deps, id)
-	}
-	for _, e := range d.ExpectedReceipts {
-		amount, err := strict.ParseAmount(e.Amount)
-		if err != nil {
-			return b, content, err
-		}
-		b.ExpectedReceipts = append(b.ExpectedReceipts, fsm.ExpectedReceipt{Account: e.Account, Amount: amount})
-	}
-	for _, f := range d.Asked.Quorum {
-		b.Quorum = append(b.Quorum, genesis.Quorum(f))
-	}
-	b.VoteWindowEpochs, b.TimelockEpochs, b.RollbackWindowEpochs = uint64(d.Asked.VoteWindowEpochs), uint64(d.Asked.TimelockEpochs), uint64(d.Asked.RollbackWindowEpochs)
-	content, refusal := b.Content()
-	if refusal != nil {
-		return b, content, refusal
-	}
-	if hex.EncodeToString(content[:]) != d.Content {
-		return b, content, fmt.Errorf("the node reports the content hash %s, but the content shown has %x: do not vote, and use another node (--api)", d.Content, content)
-	}
-	return b, content, nil
+func AccountsCommand() *cli.Command {
+	command := shell.MoneyListCommand("accounts", "the accounts of the ledger", "tallyvault accounts", nil,
+		func(ctx context.Context, _ *cli.Context, node *client.Client) ([]api.Account, error) {
+			return shell.FetchAccounts(ctx, node)
+		},
+		[]string{"account", "balance", "came in", "went out", "purpose"},
+		func(money phrase.Money, a api.Account) []string {
+			purpose := treasury.AccountID(a.Account).Purpose()
+			if a.OwedPayouts != "" {
+				purpose += "; OWES " + money.Amount(a.OwedPayouts) + " for debits or lost payouts"
+			}
+			return []string{phrase.Called(a.DisplayName, a.Account), money.Amount(a.Balance), money.Amount(a.Credits), money.Amount(a.Debits), purpose}
+		})
+	command.Description += "\n\nThe bank accounts to which providers and payers are paid:\n\n   tallyvault account list"
+	return command
 }

@@ -64,30 +64,22 @@ func checkRecordPayout(c *cli.Context) error {
 	return shell.RequireFlags(c, "reference", "result")
 }
 
-func recordPayout(c *cli.Context) error {
-	if c.IsSet("lost") {
-		return recordLostPayout(c)
-	}
-	if hasStatement(c) {
+func recordPayout(c *cli.Context) (err error) {
+	b := fsm.RecordPayout{Result: c.String("result")}
+	switch {
+	case c.IsSet("lost"): // a recovery has lost its withdrawal
+		b.Account, b.Payee, b.Result = c.String("lost"), c.String("payee"), cmp.Or(b.Result, "paid")
+		b.Amount, err = shell.TypedAmount(c, "amount")
+	case hasStatement(c):
 		return recordStatement(c)
+	default:
+		b.Withdrawal, b.PaymentTerms, err = requestedPayout(c)
 	}
-	id, terms, err := requestedPayout(c)
 	if err != nil {
 		return err
 	}
 	return signing.RunThreshold(c, "record_payout", func(h fsm.ThresholdHeader) (any, error) {
-		return fsm.RecordPayout{ThresholdHeader: h, Withdrawal: id, Reference: typedReference(c), Result: c.String("result"), PaymentTerms: terms}, nil
-	})
-}
-
-// recordLostPayout records a transfer whose withdrawal was lost in a recovery.
-func recordLostPayout(c *cli.Context) error {
-	amount, err := shell.TypedAmount(c, "amount")
-	if err != nil {
-		return err
-	}
-	terms := fsm.PaymentTerms{Account: c.String("lost"), Amount: amount, Payee: c.String("payee")}
-	return signing.RunThreshold(c, "record_payout", func(h fsm.ThresholdHeader) (any, error) {
-		return fsm.RecordPayout{ThresholdHeader: h, Reference: typedReference(c), Result: cmp.Or(c.String("result"), "paid"), PaymentTerms: terms}, nil
+		b.ThresholdHeader, b.Reference = h, typedReference(c)
+		return b, nil
 	})
 }

@@ -146,24 +146,17 @@ func requestedPayout(c *cli.Context) (id [32]byte, terms fsm.PaymentTerms, err e
 		return id, terms, err
 	}
 	err = shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) error {
-		w, err := readWithdrawal(ctx, node, shell.ArgumentID(c))
-		if err == nil {
-			terms, err = payouts.Terms(w)
+		e, err := node.Explain(ctx, api.KindWithdrawal+"/"+shell.ArgumentID(c))
+		if err != nil {
+			return err
 		}
+		if e.Withdrawal == nil {
+			return fmt.Errorf("withdrawal %s was cancelled by its owner, or recalled", shell.ArgumentID(c))
+		}
+		terms, err = payouts.Terms(*e.Withdrawal)
 		return err
 	})(c)
 	return id, terms, err
-}
-
-func readWithdrawal(ctx context.Context, node *client.Client, id string) (api.Withdrawal, error) {
-	e, err := node.Explain(ctx, api.KindWithdrawal+"/"+id)
-	if err == nil && e.Withdrawal == nil {
-		err = fmt.Errorf("withdrawal %s was cancelled by its owner, or recalled", id)
-	}
-	if err != nil {
-		return api.Withdrawal{}, err
-	}
-	return *e.Withdrawal, nil
 }
 
 // unrequestedPayout returns the terms of a payout to the registered account of --to.

@@ -1,0 +1,226 @@
+package treasury
+
+import (
+	"context"
+	"encoding/hex"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// disbursementStatus prints in its first line what the disbursement is waiting for and who
+// can act.
+func disbursementStatus(ctx context.Context, c *cli.Context, node *client.Client) error {
+	d, err := client.Read(ctx, node, api.GetDisbursement.Of(shell.ArgumentID(c)), nil)
+	if err != nil {
+		return err
+	}
+	if c.Bool("json") {
+		return shell.PrintJSON(c, d)
+	}
+	if err := nameActors(ctx, node, &d.Disbursement); err != nil {
+		return err
+	}
+	money, err := shell.ClusterMoney(ctx, c, node)
+	if err != nil {
+		return err
+	}
+	lines := []string{statusSentence(d.Disbursement) + datesAhead(d)}
+	lines = append(lines, fmt.Sprintf("  %s to %s: %+q, proposed by %s", money.Amount(d.Amount), phrase.Called(d.DestinationName, d.Destination), d.Title, d.Proposer))
+	for _, t := range d.Tallies {
+		lines = append(lines, fmt.Sprintf("  house %s: %d for, %d against, of %d; %d are needed", t.House, uint64(t.Approve), uint64(t.Reject), uint64(t.Weight), uint64(t.Required)))
+	}
+	if f := d.Failure; f != nil {
+		lines = append(lines, fmt.Sprintf("  %s (%s), %s since %s, the last one at %s; %s must act: %s", f.Code, f.Detail,
+			phrase.Count(uint64(f.Attempts), "attempt"), words.Time(f.First), words.Time(f.Last), f.Who, f.Recovery))
+	}
+	for _, line := range sameInvoice(d.SameInvoice) {
+		lines = append(lines, "  "+line)
+	}
+	chain, err := dependencyLines(ctx, node, d.Disbursement)
+	if err != nil {
+		return err
+	}
+	return shell.Printf(c, "%s\n", strings.Join(append(lines, chain...), "\n"))
+}
+
+// nameActors replaces the role that can act on a disbursement by the names of those who
+// can, as explain shows them.
+func nameActors(ctx context.Context, node *client.Client, d *api.Disbursement) error {
+	if d.Waits == nil || d.Waits.Who == actorNobody {
+		return nil
+	}
+	e, err := node.Explain(ctx, api.KindDisbursement+"/"+d.ID)
+	if err != nil {
+		return err
+	}
+	for _, w := range e.Waits { // the disbursement may have moved on since it was read
+		if w.For == d.Waits.For && len(w.Who) > 0 {
+			d.Waits.Who = strings.Join(w.Who, ", ")
+		}
+	}
+	return nil
+}
+
+// actorNobody is the actor of a wait that ends without anybody's action.
+const actorNobody = "nobody"
+
+func statusSentence(d api.Disbursement) string {
+	if d.Transfer != nil {
+		return d.Status + ": It " + transferClause(*d.Transfer) + "."
+	}
+	if d.Waits == nil {
+		return fmt.Sprintf("%s: %s. This is final.", d.Status, d.Result)
+	}
+	said := fmt.Sprintf("%s: %s ", d.Status, d.Waits.Sentence)
+	if d.Waits.Who == actorNobody {
+		said += "Nobody needs to act"
+	} else {
+		said += "Who can act: " + d.Waits.Who
+	}
+	if u := d.Waits.Until; u != nil && u.At > 0 {
+		next := "the next automatic step is at %s at the earliest"
+		switch d.Waits.For {
+		case treasury.WaitOpening, treasury.WaitFunds, treasury.WaitDependencies:
+			next = "otherwise it expires at %s"
+		case treasury.WaitVotes:
+			next = "the vote ends at %s"
+		}
+		said += "; " + fmt.Sprintf(next, words.Time(u.At))
+	}
+	return said + "."
+}
+
+// datesAhead returns the earliest dates of payment and finality, given all dependencies.
+func datesAhead(d api.OneDisbursement) string {
+	switch at := d.Earliest; {
+	case at == nil || at.Finalized.At == 0:
+		return ""
+	case d.Executed != nil:
+		return fmt.Sprintf(" Final at %s at the earliest.", words.Time(at.Finalized.At))
+	default:
+		return fmt.Sprintf(" Earliest payment at %s, final at %s, after everything it depends on.", words.Time(at.Executed.At), words.Time(at.Finalized.At))
+	}
+}
+
+// maxChain bounds the number of dependencies that treasury status reads.
+const maxChain = 100
+
+// dependencyLines describes the disbursements that this one waits for, directly or not.
+func dependencyLines(ctx context.Context, node *client.Client, d api.Disbursement) (lines []string, err error) {
+	if d.Waits == nil {
+		return nil, nil
+	}
+	seen := map[string]bool{}
+	for todo := d.Waits.On; len(todo) > 0 && len(seen) < maxChain; todo = todo[1:] {
+		id := todo[0]
+		if seen[id] {
+			continue
+		}
+		seen[id] = true
+		dep, err := client.Read(ctx, node, api.GetDisbursement.Of(id), nil)
+		if client.IsCode(err, string(fsm.NotFound)) {
+			lines = append(lines, "  waits for "+id+", which has not been proposed")
+			continue
+		} else if err != nil {
+			return nil, err
+		}
+		lines = append(lines, fmt.Sprintf("  waits for %s, %+q, %s", id, dep.Title, statusSentence(dep.Disbursement)))
+		if dep.Waits != nil {
+			todo = append(todo, dep.Waits.On...)
+		}
+	}
+	return lines, nil
+}
+
+// sameInvoice returns one line for each payment of the same invoice as a disbursement.
+func sameInvoice(payments []api.Disbursement) (lines []string) {
+	for _, d := range payments {
+		lines = append(lines, fmt.Sprintf("Is this invoice paid twice? Disbursement %s, %+q, has the same recipient, amount and text. It %s.", d.ID, d.Title, howFar(d)))
+	}
+	return lines
+}
+
+// printSameInvoice prints the other payments of an invoice before somebody signs.
+func printSameInvoice(c *cli.Context, payments []api.Disbursement) {
+	if lines := sameInvoice(payments); len(lines) > 0 {
+		shell.PrintMessage(c, "%s\n\n", strings.Join(lines, "\n"))
+	}
+}
+
+// warnOfSameInvoice looks for payments of the invoice of a proposal, which no node has yet, and prints
+// them. id is the draft that it replaces, or "".
+func warnOfSameInvoice(ctx context.Context, c *cli.Context, node *client.Client, b fsm.DisbursementBody, id string) error {
+	body, refusal := b.Body()
+	if refusal != nil {
+		return nil //nolint:nilerr // The cluster refuses it.
+	}
+	invoice, like := body.Invoice(), body.InvoiceFilter()
+	statuses := make([]string, len(like.Statuses))
+	for i, s := range like.Statuses {
+		statuses[i] = s.String()
+	}
+	page, err := client.Read(ctx, node, api.GetDisbursements, url.Values{
+		"destination": {string(like.Destination)}, "min_amount": {like.MinAmount.String()}, "max_amount": {like.MaxAmount.String()},
+		"invoice": {hex.EncodeToString(invoice[:])}, "status": {strings.Join(statuses, ",")}, "limit": {"200"},
+	})
+	if err != nil {
+		return fmt.Errorf("looking for payments of the same invoice: %w", err)
+	}
+	printSameInvoice(c, slices.DeleteFunc(page.Disbursements, func(d api.Disbursement) bool { return d.ID == id }))
+	return nil
+}
+
+// howFar describes how far a payment has come, and since when.
+func howFar(d api.Disbursement) string {
+	if d.Transfer != nil {
+		return transferClause(*d.Transfer)
+	}
+	for _, step := range []struct {
+		at   *api.Moment
+		text string
+	}{
+		{d.Ended, "was made on %s"}, {d.Executed, "was executed on %s"}, {d.Queued, "was approved on %s"}, {d.Opened, "is in its vote since %s"}, {d.Proposed, "is a draft since %s"},
+	} {
+		if step.at != nil {
+			return fmt.Sprintf(step.text, words.Time(step.at.At))
+		}
+	}
+	return "is " + d.Status
+}
+
+// transferClause describes the bank transfer to a recipient outside the cluster. It begins with a verb.
+func transferClause(t api.BankTransfer) string {
+	at, reference := words.Time(t.At), fmt.Sprintf("%+q", t.Reference)
+	if t.Reference == "" && t.State == treasury.Unknown.String() {
+		return "was open at a recovery, so the record of its bank transfer may be lost"
+	}
+	if t.Reference == "" && t.State == treasury.Failed.String() {
+		return "is not paid: it was open at a recovery, and was not sent (tallyvault treasury payouts --retry)"
+	}
+	return map[string]string{
+		treasury.Recalled.String():  "is not paid: the admins have recalled it, and the money is back in the treasury",
+		treasury.Requested.String(): "is not paid yet: the bank transfer is still to be made (tallyvault treasury payouts)",
+		treasury.Sent.String():      "is not paid yet: its bank transfer is recorded since " + at + ", with the reference " + reference + ", and has no result",
+		treasury.Unknown.String():   "has a bank transfer with the reference " + reference + ", and nobody knows whether it arrived",
+		treasury.Failed.String():    "is not paid: the bank transfer with the reference " + reference + " failed on " + at + ". It must be made again",
+		treasury.Paid.String():      "was paid on " + at + " by bank transfer, with the reference " + reference,
+	}[t.State]
+}
+
+// transferWaits are the entries of a list for the states of a bank transfer.
+var transferWaits = map[string]string{
+	treasury.Requested.String(): "bank transfer", treasury.Sent.String(): "the bank's answer", treasury.Unknown.String(): "the bank's answer",
+	treasury.Failed.String(): "another bank transfer", treasury.Paid.String(): "-", treasury.Recalled.String(): "-",
+}
