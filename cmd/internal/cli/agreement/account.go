@@ -91,9 +91,7 @@ func ownerOf(c *cli.Context) string {
 func (p *plan) addAccounts(rows []row) {
 	for _, own := range groupRows(rows, providerCell) {
 		r, _ := p.commonCell(own, accountCell)
-		if err := p.checkRole(r.cells[providerCell], genesis.RoleProvider, genesis.RolePayer); err != nil {
-			p.problem(r, providerCell, "%v", err)
-		}
+		p.checkParty(r, providerCell, genesis.RoleProvider, genesis.RolePayer)
 		p.addAccount(r)
 	}
 }

@@ -17,14 +17,6 @@ import (
 
 func endOf(l fsm.AgreementLine) int64 { return cmp.Or(l.Until, math.MaxInt64) }
 
-// replaceLines gives a draft the lines of a sheet.
-func (p *plan) replaceLines(d *draft, rows []row) {
-	d.lines = nil
-	for _, r := range rows {
-		d.lines = append(d.lines, p.line(d, r))
-	}
-}
-
 // amend changes the lines of a draft as the flags say. An end alone holds for all its markets.
 func (p *plan) amend(d *draft, r row) {
 	var markets []string

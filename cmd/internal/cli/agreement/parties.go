@@ -58,9 +58,9 @@ func (p *plan) register(r row, rows []row) error {
 	return s.For(p.cluster)
 }
 
-// checkParty notes a problem unless the payer or the provider of a row exists.
-func (p *plan) checkParty(r row, cell int) {
-	if err := p.checkRole(r.cells[cell], titles[cell][0]); err != nil {
+// checkParty notes a problem unless the principal in a cell has one of some roles.
+func (p *plan) checkParty(r row, cell int, roles ...string) {
+	if err := p.checkRole(r.cells[cell], roles...); err != nil {
 		p.problem(r, cell, "%v", err)
 	}
 }

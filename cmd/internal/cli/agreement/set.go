@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
 
 func setCommand() *cli.Command {
@@ -110,8 +111,8 @@ func (p *plan) addAgreements(ctx context.Context) error {
 // addAgreement plans the agreement that the rows of one pair describe, unless the cluster has it already.
 func (p *plan) addAgreement(ctx context.Context, rows []row) {
 	first, before := rows[0], len(p.problems)
-	p.checkParty(first, payerCell)
-	p.checkParty(first, providerCell)
+	p.checkParty(first, payerCell, genesis.RolePayer)
+	p.checkParty(first, providerCell, genesis.RoleProvider)
 	d := p.draftOf(first.cells[payerCell], first.cells[providerCell])
 	if r, given := p.commonCell(rows, ceilingCell); given {
 		d.Ceiling = p.ceiling(r)
@@ -122,7 +123,10 @@ func (p *plan) addAgreement(ctx context.Context, rows []row) {
 	if first.line == 0 {
 		p.amend(d, first)
 	} else {
-		p.replaceLines(d, rows)
+		d.lines = nil // the rows of a sheet replace them
+		for _, r := range rows {
+			d.lines = append(d.lines, p.line(d, r))
+		}
 	}
 	if len(p.problems) > before {
 		return
