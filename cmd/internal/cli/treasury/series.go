@@ -74,15 +74,36 @@ func stands(d api.Disbursement) bool {
 	return (d.Ended == nil || d.Status == treasury.Finalized.String()) && (d.Transfer == nil || d.Transfer.State != treasury.Recalled.String())
 }
 
-// liveAmong returns, by their days, the standing payments of all series with this title, from any proposer.
-func (s series) liveAmong(like []api.Disbursement) map[time.Time]api.Disbursement {
+// isVetoed reports whether an admin has stopped a payment.
+func isVetoed(d api.Disbursement) bool { return d.Ending == treasury.EndVeto }
+
+// byDay returns, by their days, the payments that pass a test, of all series with this title and from any proposer.
+func (s series) byDay(like []api.Disbursement, test func(api.Disbursement) bool) map[time.Time]api.Disbursement {
 	days := map[time.Time]api.Disbursement{}
 	for _, d := range like {
-		if other, n := seriesOf(d.Title); n > 0 && other.title == s.title && stands(d) {
+		if other, n := seriesOf(d.Title); n > 0 && other.title == s.title && test(d) {
 			days[other.day(n)] = d
 		}
 	}
 	return days
+}
+
+// heldBack returns the vetoed payments by their days, without those that --vetoed names.
+func (s series) heldBack(like []api.Disbursement, named []string) (map[time.Time]api.Disbursement, error) {
+	vetoed := s.byDay(like, isVetoed)
+	for _, text := range named {
+		found := false
+		for n := 1; n <= s.times; n++ {
+			if text == "all" || text == s.day(n).Format(time.DateOnly) {
+				delete(vetoed, s.day(n))
+				found = true
+			}
+		}
+		if !found {
+			return nil, shell.Usage("--vetoed %q: want all, or a day of this series such as %s", text, s.first.Format(time.DateOnly))
+		}
+	}
+	return vetoed, nil
 }
 
 // epochFrom returns the first epoch that begins at a time or later, or 0 if the time has come.
@@ -99,13 +120,14 @@ func seriesFlags() []cli.Flag {
 		&cli.StringFlag{Name: "every", Usage: "repeat the payment every `day|week|month|quarter|year`"},
 		&cli.IntFlag{Name: "times", Usage: "with --every: `NUMBER` of payments"},
 		&cli.StringFlag{Name: "first", Usage: "with --every: `DAY` of the first payment, in UTC (default: today)"},
+		&cli.StringSliceFlag{Name: "vetoed", Usage: "with --every: propose the payment of this `DAY` again although it was vetoed, or all; repeatable"},
 	}
 }
 
 func checkSeries(c *cli.Context) error {
 	_, noDuration := words.ParseDuration(c.String("every")) // a variable or a file may set one for status --every
 	switch _, known := intervals[c.String("every")]; {
-	case (!c.IsSet("every") || noDuration == nil) && !c.IsSet("times") && !c.IsSet("first"):
+	case (!c.IsSet("every") || noDuration == nil) && !slices.ContainsFunc([]string{"times", "first", "vetoed"}, c.IsSet):
 		return nil
 	case !known:
 		return shell.Usage("--every %q: want day, week, month, quarter or year", c.String("every"))
@@ -151,7 +173,11 @@ func planSeries(ctx context.Context, c *cli.Context, node *client.Client, b fsm.
 	if err != nil {
 		return nil, err
 	}
-	rows, live := [][]string{{"PAYMENT", "NOT BEFORE", "NOW"}}, s.liveAmong(like)
+	vetoed, err := s.heldBack(like, c.StringSlice("vetoed"))
+	if err != nil {
+		return nil, err
+	}
+	rows, live, left := [][]string{{"PAYMENT", "NOT BEFORE", "NOW"}}, s.byDay(like, stands), []string(nil)
 	for n := 1; n <= s.times; n++ {
 		part, state := s.part(b, n, epochFrom(s.day(n), now, g.EpochBlocks)), "to be proposed"
 		if _, refusal := part.Content(); refusal != nil {
@@ -163,6 +189,8 @@ func planSeries(ctx context.Context, c *cli.Context, node *client.Client, b fsm.
 		if d, has := live[s.day(n)]; has {
 			state = fmt.Sprintf("%s as %s, by %s", d.Status, d.ID, d.Proposer)
 			delete(live, s.day(n))
+		} else if d, has := vetoed[s.day(n)]; has {
+			state, left = "vetoed as "+d.ID, append(left, s.day(n).Format(time.DateOnly))
 		} else {
 			steps = append(steps, func(h fsm.Header) any { return fsm.Propose{Header: h, DisbursementBody: part} })
 		}
@@ -176,14 +204,17 @@ func planSeries(ctx context.Context, c *cli.Context, node *client.Client, b fsm.
 			shell.PrintMessage(c, "CAUTION: is this paid twice? %+q (%s) pays the same on %s.\n", live[day].Title, live[day].Status, day.Format(time.DateOnly))
 		}
 	}
-	if len(steps) == 0 {
+	if len(left) > 0 {
+		shell.PrintMessage(c, "NOT proposed again after a veto: %s. To propose a day on purpose, add --vetoed %s, or --vetoed all for each of them.\n", phrase.List(left, "and"), left[0])
+	} else if len(steps) == 0 {
 		shell.PrintMessage(c, "All of them were proposed before. To extend the series, raise --times. To correct it, first cancel or veto it with --series.\n")
 	}
 	return steps, nil
 }
 
 // typedSeries returns the series that the flags describe. Without --first it continues the newest standing one like it,
-// since a repetition on the next day, or with more --times, must not begin another.
+// since a repetition on the next day, or with more --times, must not begin another. Nor must it begin a vetoed series
+// anew on other days, as long as a vetoed day is still to come.
 func typedSeries(c *cli.Context, title string, like []api.Disbursement, now time.Time) (series, error) {
 	const day = 24 * time.Hour
 	s := series{title, c.String("every"), c.Int("times"), now.Truncate(day)}
@@ -194,10 +225,16 @@ func typedSeries(c *cli.Context, title string, like []api.Disbursement, now time
 		}
 		s.first = time.UnixMilli(ms).UTC().Truncate(day)
 	}
-	for _, d := range like {
-		if old, _ := seriesOf(d.Title); old.title == s.title && old.every == s.every && stands(d) && (!c.IsSet("first") || old.first.Equal(s.first)) {
-			s.first = old.first
-			return s, nil
+	vetoedAhead := func(d api.Disbursement) bool {
+		old, n := seriesOf(d.Title)
+		return isVetoed(d) && !old.day(n).Before(now.Truncate(day))
+	}
+	for _, continues := range []func(api.Disbursement) bool{stands, vetoedAhead} {
+		for _, d := range like {
+			if old, _ := seriesOf(d.Title); old.title == s.title && old.every == s.every && continues(d) && (!c.IsSet("first") || old.first.Equal(s.first)) {
+				s.first = old.first
+				return s, nil
+			}
 		}
 	}
 	if s.first.Before(now.Truncate(day)) {

@@ -87,6 +87,7 @@ The output shows the id of the disbursement. "tallyvault treasury example" print
 --every makes a series of disbursements, each scheduled for its day. In a month that lacks the day,
 it is the last one. It proposes only the days that have no open or paid payment with this title,
 recipient and amount. So repeat it after an interruption, or with more --times to extend the series.
+It leaves out and names a day that was vetoed, unless you give --vetoed with that day.
 With --series, open, vote, cancel and veto take them together.
 
    tallyvault treasury submit rent.json --every month --times 12 --first 2027-01-31 --key ann.key`,
