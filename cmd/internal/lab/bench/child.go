@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -30,7 +31,7 @@ type child struct {
 	killed  atomic.Bool   // on purpose
 	ended   chan struct{} // closed when the process has ended
 	err     error         // its result
-	life    usage         // resources that it used in all, known when it has ended
+	lifeCPU float64       // seconds of processor time that it used in all, known when it has ended
 }
 
 // start runs all nodes. If a node ends while ctx lasts, start calls fail with the reason,
@@ -52,7 +53,9 @@ func (s *cluster) startNode(ctx context.Context, c Config, n *child, fail contex
 	cmd := exec.Command(c.Program, "serve", "--dir", n.dir, "--genesis", s.File, "--ops-addr", n.ops, "--rate-limit", "off",
 		"--checks-per-second", strconv.Itoa(checksPerSecond), "--connections-per-address", strconv.Itoa(2*MaxClients))
 	cmd.Args[0] = "tallyvault"
-	cmd.Env, cmd.Stdout, cmd.Stderr = withoutSettings(os.Environ()), log, log
+	// A node would take the settings of this process for its own.
+	cmd.Env = slices.DeleteFunc(os.Environ(), func(entry string) bool { return strings.HasPrefix(entry, "TALLYVAULT_") })
+	cmd.Stdout, cmd.Stderr = log, log
 	n.killed.Store(false)
 	err = n.run(cmd, func() {
 		if ctx.Err() == nil && !n.killed.Load() {
@@ -63,17 +66,6 @@ func (s *cluster) startNode(ctx context.Context, c Config, n *child, fail contex
 		return fmt.Errorf("starting %s: %w", n.name, err)
 	}
 	return nil
-}
-
-// withoutSettings removes this process's settings, which nodes would take for theirs.
-func withoutSettings(environ []string) []string {
-	var kept []string
-	for _, entry := range environ {
-		if !strings.HasPrefix(entry, "TALLYVAULT_") {
-			kept = append(kept, entry)
-		}
-	}
-	return kept
 }
 
 // run starts the process and waits for it on one thread; see detachedProcess.
@@ -90,7 +82,7 @@ func (n *child) run(cmd *exec.Cmd, gone func()) error {
 		n.process = cmd.Process
 		started <- nil
 		n.err = cmd.Wait()
-		n.life.cpuSeconds = (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds()
+		n.lifeCPU = (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds()
 		close(n.ended)
 		gone()
 	}()
@@ -125,4 +117,14 @@ func (n *child) stop() error {
 	err := n.process.Kill()
 	<-n.ended
 	return errors.Join(fmt.Errorf("%s did not stop within %v and was killed", n.name, stopWithin), err)
+}
+
+// kill ends a node's process at once, as a crash does.
+func (n *child) kill() error {
+	n.killed.Store(true)
+	if err := n.process.Kill(); err != nil {
+		return fmt.Errorf("killing %s: %w", n.name, err)
+	}
+	<-n.ended
+	return nil
 }

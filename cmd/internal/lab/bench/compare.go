@@ -54,7 +54,7 @@ type comparison struct {
 	turns   []Turn
 }
 
-// repeatAsPuts puts the bytes of the requests that the readings' clients have just sent, each
+// turn puts the bytes of the requests that the readings' clients have just sent, each
 // client its own.
 func (c *comparison) turn(ctx context.Context, sent [][]request) error {
 	began := time.Now()

@@ -107,6 +107,7 @@ func (c *Config) validate() error {
 		c.Clients = DefaultClients(c.Batch)
 	}
 	c.PerSignature = max(c.PerSignature, 1)
+	target := len(c.Target) > 0
 	switch {
 	case c.Nodes != 3 && c.Nodes != 5 && c.Nodes != MaxNodes:
 		return fmt.Errorf("%d nodes: must be 3, 5 or 7", c.Nodes)
@@ -132,29 +133,18 @@ func (c *Config) validate() error {
 		return fmt.Errorf("settling every %v: must be %v to %v", c.SettleEvery, time.Second, MaxFor)
 	case c.SettleEvery > 0 && c.Leaves > 0:
 		return errors.New("to lengthen the journal, each reading must be settled by itself")
-	case len(c.Target) > 0:
-		return c.checkTarget()
-	case c.Dir == "":
+	case target && (c.Pending > 0 || c.Leaves > 0 || c.Failovers > 0 || c.Agreements):
+		return errors.New("pending readings, leaves, failovers and agreements are not for a running cluster")
+	case target && c.Genesis == nil:
+		return errors.New("a running cluster requires its genesis")
+	case target && len(c.Admins) == 0:
+		return errors.New("a running cluster requires the keys of its admins")
+	case target && c.Market == "":
+		return errors.New("a running cluster requires the id of a market")
+	case !target && c.Dir == "":
 		return errors.New("no directory was given")
 	}
 	// A meter's readings must arrive in order, so each meter belongs to one client.
-	c.Clients = min(c.Clients, c.Meters)
-	return nil
-}
-
-func (c *Config) checkTarget() error {
-	if c.Pending > 0 || c.Leaves > 0 || c.Failovers > 0 || c.Agreements {
-		return errors.New("pending readings, leaves, failovers and agreements are not for a running cluster")
-	}
-	if c.Genesis == nil {
-		return errors.New("a running cluster requires its genesis")
-	}
-	if len(c.Admins) == 0 {
-		return errors.New("a running cluster requires the keys of its admins")
-	}
-	if c.Market == "" {
-		return errors.New("a running cluster requires the id of a market")
-	}
 	c.Clients = min(c.Clients, c.Meters)
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/tallyvault/tallyvault/cluster/diskspace"
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
 )
 
 // fileSystem returns the name of a path's file system, and an error if it is in memory.
@@ -29,14 +30,7 @@ func prepareDir(dir string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("directory %s: %w", dir, err)
 	}
-	entries, err := os.ReadDir(dir)
-	if err != nil {
-		return "", err
-	}
-	if len(entries) > 0 {
-		return "", fmt.Errorf("directory %s is not empty (it has %s): choose another with --dir", dir, entries[0].Name())
-	}
-	return name, nil
+	return name, trial.CheckEmpty(dir)
 }
 
 // sizeOf adds up the files below a directory. A file that disappears meanwhile, as nodes

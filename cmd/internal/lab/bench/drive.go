@@ -99,9 +99,7 @@ func (d *drive) client(ctx context.Context, requests []request) (*counts, error)
 		if v.accepted > 0 && (!d.single || i%singleSampling == 0) {
 			t.samples = append(t.samples, sample{answered, v.leaf})
 		}
-		if d.onAccepted != nil {
-			d.onAccepted(v.accepted)
-		}
+		d.onAccepted(v.accepted)
 		if v.open > 0 {
 			// Later readings on these lanes would only be refused.
 			return t, fmt.Errorf("%d readings have no outcome after %v: %w", v.open, decidedWithin, err)

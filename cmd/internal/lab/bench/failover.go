@@ -10,10 +10,11 @@ import (
 
 // failovers kills the leader with signal 9 several times. It measures how long it takes until another node acknowledges
 // the next reading.
-func (r rig) failovers(ctx context.Context, c Config, fail context.CancelCauseFunc, s *Summary) error {
+func (r rig) failovers(ctx context.Context, fail context.CancelCauseFunc) error {
+	c, s := r.config, r.summary
 	r.config.Meters, r.config.Batch = 1, 1
-	p := r.newIngestPhase("f")
-	if _, err := p.register(ctx, s); err != nil {
+	p := r.newIngestPhase("f", "")
+	if err := p.register(ctx); err != nil {
 		return err
 	}
 	readings, err := p.fleet.signShare(ctx, r.signer, 0, 1, c.Failovers, 1)
@@ -42,16 +43,6 @@ func (r rig) failovers(ctx context.Context, c Config, fail context.CancelCauseFu
 			return err
 		}
 	}
-	return nil
-}
-
-// kill ends a node's process at once, as a crash does.
-func (n *child) kill() error {
-	n.killed.Store(true)
-	if err := n.process.Kill(); err != nil {
-		return fmt.Errorf("killing %s: %w", n.name, err)
-	}
-	<-n.ended
 	return nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -28,15 +29,9 @@ type finality struct {
 // watch records every new size until ctx ends. If the node does not answer for a while,
 // the next answer counts for the whole gap.
 func (f *finality) watch(ctx context.Context, api *client.Client) {
-	tick := time.NewTicker(pollFinal)
-	defer tick.Stop()
-	for ctx.Err() == nil {
+	for range trial.Ticks(ctx, pollFinal) {
 		if status, err := api.Status(ctx); err == nil {
 			f.record(time.Now(), uint64(status.FinalSize))
-		}
-		select {
-		case <-ctx.Done():
-		case <-tick.C:
 		}
 	}
 }

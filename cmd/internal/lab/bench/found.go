@@ -63,21 +63,12 @@ func (s *cluster) ownsNodes() bool { return len(s.nodes) > 0 }
 
 // poll calls done repeatedly until it returns true or ctx ends. Then the error names the
 // condition that was still missing.
-func poll(ctx context.Context, every time.Duration, done func() (bool, error)) error {
-	tick := time.NewTicker(every)
-	defer tick.Stop()
-	for {
-		ok, missing := done()
-		if ok {
+func poll(ctx context.Context, every time.Duration, done func() (bool, error)) (missing error) {
+	for range trial.Ticks(ctx, every) {
+		var ok bool
+		if ok, missing = done(); ok {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
-			if missing != nil {
-				return fmt.Errorf("%w: %w", context.Cause(ctx), missing)
-			}
-			return context.Cause(ctx)
-		case <-tick.C:
-		}
 	}
+	return fmt.Errorf("%w: %w", context.Cause(ctx), missing)
 }

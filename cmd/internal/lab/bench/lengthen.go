@@ -21,12 +21,12 @@ const emptiedWithin = 15 * time.Minute
 // lengthen settles readings until the journal has the configured length. Unless the state
 // is to be held, it then becomes as small again as before the first phase. Otherwise the
 // cost of a long journal could not be told from that of a large state.
-func (p *phase) lengthen(ctx context.Context, s *Summary) error {
+func (p *phase) lengthen(ctx context.Context) error {
 	if p.config.Hold {
-		return p.withAgents(ctx, []string{settleMarket}, func() error { return p.grow(ctx, s) })
+		return p.withAgents(ctx, []string{settleMarket}, func() error { return p.grow(ctx) })
 	}
 	return p.withAgents(ctx, []string{ingestMarket, settleMarket}, func() error {
-		if err := p.grow(ctx, s); err != nil {
+		if err := p.grow(ctx); err != nil {
 			return err
 		}
 		return p.awaitEmpty(ctx)
@@ -35,7 +35,7 @@ func (p *phase) lengthen(ctx context.Context, s *Summary) error {
 
 // grow settles readings until the journal is long enough. A settled reading makes two
 // leaves, itself and the receipt, and a third when it is released.
-func (p *phase) grow(ctx context.Context, s *Summary) error {
+func (p *phase) grow(ctx context.Context) error {
 	each := 3
 	if p.config.Hold {
 		each = 2
@@ -46,7 +46,6 @@ func (p *phase) grow(ctx context.Context, s *Summary) error {
 			return err
 		}
 		t, err := p.signAndSend(ctx, MaxFor, min(window, (p.config.Leaves-int(leaves))/each+1))
-		s.addFailures(t)
 		if err != nil {
 			return err
 		}
@@ -79,17 +78,11 @@ func (p *phase) isEmpty(ctx context.Context, market string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	held, err := hasHeldSettlements(ctx, p.watchers[p.leader], market)
+	page, err := client.Read(ctx, p.watchers[p.leader], api.GetSettlements, url.Values{"market": {market}, "limit": {"1"}})
 	if err != nil {
 		return false, err
 	}
-	open := uint64(row.LastReading) - closed
+	open, held := uint64(row.LastReading)-closed, len(page.Settlements) > 0 // a released settlement is not listed
 	p.config.Progress.Show(fmt.Sprintf("%s: %d readings open, settlements held: %v", market, open, held))
 	return open == 0 && !held, fmt.Errorf("market %s has %d readings open, settlements held: %v", market, open, held)
-}
-
-// hasHeldSettlements reports whether a market has settlements that are not released.
-func hasHeldSettlements(ctx context.Context, c *client.Client, market string) (bool, error) {
-	page, err := client.Read(ctx, c, api.GetSettlements, url.Values{"market": {market}, "limit": {"1"}})
-	return len(page.Settlements) > 0, err
 }

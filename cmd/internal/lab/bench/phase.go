@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
+	"runtime"
 	"sync/atomic"
 	"time"
 
@@ -28,6 +30,7 @@ const (
 // rig is the equipment of every phase.
 type rig struct {
 	config   Config
+	summary  *Summary // receives the figures
 	cluster  *cluster
 	parties  trial.Parties
 	signer   command.Signer // the provider's
@@ -45,26 +48,46 @@ type phase struct {
 	held       int // readings of earlier phases that the market holds open
 	pending    int // run until so many are open; 0 runs for the configured time
 	row        api.Market
-	profiles   string      // directory for profiles of the next window; empty for none
+	profiles   string      // directory for profiles; empty for none
 	comparison *comparison // gets the same bytes after each window; nil for none
 
 	sent    atomic.Int64 // accepted so far, with baselines
 	spans   spans
 	closed  atomic.Int64
 	elapsed time.Duration // of the clock
-	last    time.Duration // of the clock, before the last window
 	used    []usage       // by the nodes while the clock ran
 	driver  float64       // processor time of this process while it ran
 }
 
+// newPhase returns a phase for new meters in a market. perCore estimates the readings a second. Its profiles lie
+// in a folder below the configured directory.
+func (r rig) newPhase(market, mark, folder string, perCore int) *phase {
+	p := &phase{rig: r, fleet: newFleet(market, mark, r.parties, r.config.Meters), estimate: perCore * runtime.NumCPU()}
+	p.fleet.perSignature = r.config.PerSignature
+	if r.config.Profiles != "" && r.cluster.ownsNodes() {
+		p.profiles = filepath.Join(r.config.Profiles, folder)
+	}
+	return p
+}
+
 // sendBaselines sends the first reading of each meter, outside the clock.
-func (p *phase) sendBaselines(ctx context.Context) (*counts, error) {
+func (p *phase) sendBaselines(ctx context.Context) error {
 	requests, err := p.fleet.sign(ctx, p.signer, min(p.config.Clients, 16), 128, 0)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	d := drive{sender: p.sender, onAccepted: p.count}
+	_, err = p.send(ctx, drive{}, requests)
+	return err
+}
+
+// send sends requests, and waits until every node has applied them. It adds refused, repeated and lost
+// readings to the summary.
+func (p *phase) send(ctx context.Context, d drive, requests [][]request) (*counts, error) {
+	d.sender, d.onAccepted = p.sender, p.count
 	t, err := d.run(ctx, requests)
+	addTo(p.summary.Refused, t.refused)
+	addTo(p.summary.Resent, t.resent)
+	p.summary.Lost += t.lost
 	if err != nil {
 		return t, err
 	}
@@ -98,23 +121,34 @@ func (p *phase) done() int64 {
 func (p *phase) run(ctx context.Context) (*counts, error) {
 	sum := newCounts()
 	p.used = make([]usage, len(p.cluster.nodes))
-	for {
-		left, want := p.next()
-		if want <= 0 {
-			return sum, nil
-		}
+	for left, want := p.next(); want > 0; left, want = p.next() {
+		before := p.elapsed
 		t, err := p.signAndSend(ctx, left, want)
-		sum.add(t)
-		if err != nil || t.accepted == 0 {
-			return sum, err
+		if err != nil {
+			return nil, err
 		}
-		if p.comparison == nil {
-			continue
+		if sum.add(t); t.accepted == 0 {
+			break
 		}
-		if err := p.repeatAsPuts(ctx, t); err != nil {
-			return sum, err
+		if p.comparison != nil {
+			if err := p.comparison.turn(ctx, t.sent); err != nil {
+				return nil, err
+			}
+			turn := &p.comparison.turns[len(p.comparison.turns)-1]
+			turn.Readings, turn.ReadingsPerS = t.accepted, float64(t.accepted)/(p.elapsed-before).Seconds()
 		}
 	}
+	return sum, p.countMissing(ctx)
+}
+
+// countMissing counts the readings as lost that were accepted but are not in the state. Only a cluster of the
+// bench's own can be checked, because nobody else sends readings there.
+func (p *phase) countMissing(ctx context.Context) error {
+	now, err := marketOf(ctx, p.watchers[0], p.fleet.market)
+	if err == nil && p.cluster.ownsNodes() {
+		p.summary.Lost += max(int(p.sent.Load())-int(now.LastReading-p.row.LastReading), 0)
+	}
+	return err
 }
 
 // next returns the time limit and the number of readings of the next window; no readings
@@ -141,48 +175,28 @@ func (p *phase) next() (left time.Duration, want int) {
 	return left, want
 }
 
-// signAndSend signs readings and sends them.
+// signAndSend signs readings and sends them. The clock runs from then until every node has applied them.
 func (p *phase) signAndSend(ctx context.Context, left time.Duration, want int) (*counts, error) {
 	p.config.Progress.Show(fmt.Sprintf("%s: signing %d readings", p.fleet.market, want))
 	requests, err := p.fleet.sign(ctx, p.signer, p.config.Clients, p.config.Batch, want)
 	if err != nil {
-		return newCounts(), err
+		return nil, err
 	}
-	return p.measure(ctx, requests, left)
-}
-
-// repeatAsPuts stores the bytes of the last window in etcd.
-func (p *phase) repeatAsPuts(ctx context.Context, t *counts) error {
-	took := p.elapsed - p.last
-	if err := p.comparison.turn(ctx, t.sent); err != nil {
-		return err
-	}
-	last := &p.comparison.turns[len(p.comparison.turns)-1]
-	last.Readings, last.ReadingsPerS = t.accepted, float64(t.accepted)/took.Seconds()
-	return nil
-}
-
-// measure sends signed readings. The clock runs until every node has applied them.
-func (p *phase) measure(ctx context.Context, requests [][]request, left time.Duration) (*counts, error) {
 	profiled, err := p.profile(ctx, left)
 	if err != nil {
-		return newCounts(), err
+		return nil, err
 	}
 	before, driver := p.usage(), ownCPUSeconds()
 	began := time.Now()
 	p.spans.start()
-	d := drive{sender: p.sender, single: p.config.Batch == 1, until: began.Add(left), onAccepted: p.count}
+	d := drive{single: p.config.Batch == 1, until: began.Add(left)}
 	if p.open > 0 {
-		d.gate = p.gate
+		d.gate = func(ctx context.Context) error { return p.awaitOpen(ctx, p.open-1) }
 	}
-	t, err := d.run(ctx, requests)
-	if err == nil {
-		err = p.awaitApplied(ctx, t.entry)
-	}
+	t, err := p.send(ctx, d, requests)
 	if err == nil && p.open > 0 {
-		err = p.awaitClosed(ctx)
+		err = p.awaitOpen(ctx, 0)
 	}
-	p.last = p.elapsed
 	p.elapsed = p.spans.stop()
 	if err == nil && p.open > 0 && p.config.SettleEvery > 0 {
 		err = p.awaitSettled(ctx)
@@ -193,17 +207,6 @@ func (p *phase) measure(ctx context.Context, requests [][]request, left time.Dur
 		p.used[i] = now
 	}
 	return t, errors.Join(err, profiled())
-}
-
-// usage returns the resources of all nodes so far; zero where the system cannot tell.
-func (p *phase) usage() []usage {
-	out := make([]usage, len(p.cluster.nodes))
-	for i, n := range p.cluster.nodes {
-		if u, err := usageOf(n.process.Pid); err == nil {
-			out[i] = u
-		}
-	}
-	return out
 }
 
 // awaitApplied waits until every node has applied an entry.
@@ -225,11 +228,6 @@ func (p *phase) awaitApplied(ctx context.Context, entry uint64) error {
 	return nil
 }
 
-// marketRow reads the market's row from a node.
-func (p *phase) marketRow(ctx context.Context) (api.Market, error) {
-	return marketOf(ctx, p.watchers[0], p.fleet.market)
-}
-
 func marketOf(ctx context.Context, node *client.Client, market string) (api.Market, error) {
 	list, err := client.Read(ctx, node, api.GetMarkets, nil)
 	if err != nil {
@@ -247,22 +245,16 @@ func marketOf(ctx context.Context, node *client.Client, market string) (api.Mark
 
 // show updates the line of figures until ctx ends.
 func (p *phase) show(ctx context.Context) {
-	tick := time.NewTicker(250 * time.Millisecond)
-	defer tick.Stop()
-	for last := p.done(); ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			now := p.done()
-			line := fmt.Sprintf("%s: %d readings answered, %d/s", p.fleet.market, now, 4*(now-last))
-			if p.open > 0 {
-				line = fmt.Sprintf("%s: %d readings closed, %d/s, %d open", p.fleet.market, now, 4*(now-last), p.sent.Load()-now)
-			}
-			if now > last {
-				p.config.Progress.Show(line)
-			}
-			last = now
+	last := p.done()
+	for range trial.Ticks(ctx, 250*time.Millisecond) {
+		now := p.done()
+		line := fmt.Sprintf("%s: %d readings answered, %d/s", p.fleet.market, now, 4*(now-last))
+		if p.open > 0 {
+			line = fmt.Sprintf("%s: %d readings closed, %d/s, %d open", p.fleet.market, now, 4*(now-last), p.sent.Load()-now)
 		}
+		if now > last {
+			p.config.Progress.Show(line)
+		}
+		last = now
 	}
 }

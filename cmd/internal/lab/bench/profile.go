@@ -17,12 +17,12 @@ import (
 // maxProfile is the longest processor profile that a node records.
 const maxProfile = 2 * time.Minute
 
-// profile starts processor profiles of this process and the nodes for the next window,
+// profile starts processor profiles of this process and the nodes for the first window,
 // without the time spent on signing before it. The caller calls end when the window has
 // ended.
 func (p *phase) profile(ctx context.Context, length time.Duration) (end func() error, err error) {
 	dir := p.profiles
-	if p.profiles = ""; dir == "" || !p.cluster.ownsNodes() {
+	if dir == "" || p.elapsed > 0 {
 		return func() error { return nil }, nil
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -77,12 +77,12 @@ func fetch(ctx context.Context, url, path string) error {
 
 // writeHeapProfiles writes each node's heap profile, as of its last garbage collection,
 // beside the processor profiles.
-func (p *phase) writeHeapProfiles(ctx context.Context, below string) error {
-	if p.config.Profiles == "" || !p.cluster.ownsNodes() {
+func (p *phase) writeHeapProfiles(ctx context.Context) error {
+	if p.profiles == "" {
 		return nil
 	}
 	for _, n := range p.cluster.nodes {
-		err := fetch(ctx, fmt.Sprintf("http://%s/debug/pprof/heap", n.ops), filepath.Join(p.config.Profiles, below, n.name+".heap.pprof"))
+		err := fetch(ctx, fmt.Sprintf("http://%s/debug/pprof/heap", n.ops), filepath.Join(p.profiles, n.name+".heap.pprof"))
 		if err != nil {
 			return fmt.Errorf("heap profile of %s: %w", n.name, err)
 		}

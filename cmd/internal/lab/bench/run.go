@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
-	"syscall"
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
@@ -53,18 +52,12 @@ func Run(ctx context.Context, c Config) (s Summary, err error) {
 	}
 	fail(context.Canceled) // nodes that end from here on were stopped
 	err = errors.Join(err, own.stop())
-	own.addLifetimeUsage(s.NodeUsage)
-	return s, err
-}
-
-// addLifetimeUsage fills in the resources of a node's whole life where the system does
-// not report on a running process.
-func (s *cluster) addLifetimeUsage(nodes []Node) {
-	for i := range nodes {
-		if nodes[i].RSS == 0 {
-			nodes[i].CPUSeconds, nodes[i].RSS = s.nodes[i].life.cpuSeconds, s.nodes[i].life.rss
+	for i, n := range s.NodeUsage {
+		if n.RSS == 0 { // the system does not report on a running process
+			s.NodeUsage[i].CPUSeconds = own.nodes[i].lifeCPU
 		}
 	}
+	return s, err
 }
 
 // measure runs the phases on a cluster that is starting or running. If one of the bench's own nodes ends, fail is
@@ -94,20 +87,19 @@ func measure(ctx context.Context, c Config, on *cluster, fail context.CancelCaus
 		return err
 	}
 	base := rig{
-		config: c, cluster: on, parties: who, sender: sender, watchers: watchers, leader: leader,
+		config: c, summary: s, cluster: on, parties: who, sender: sender, watchers: watchers, leader: leader,
 		signer: command.Signer{Key: who.Key, Cluster: on.Genesis.Cluster},
 	}
 	if c.Failovers > 0 {
-		return base.failovers(ctx, c, fail, s)
+		return base.failovers(ctx, fail)
 	}
-	held, err := base.ingest(ctx, s)
-	if err != nil {
+	if err := base.ingest(ctx); err != nil {
 		return fmt.Errorf("phase ingest: %w", err)
 	}
 	if !on.ownsNodes() {
 		return nil
 	}
-	if err := base.settle(ctx, s); err != nil {
+	if err := base.settle(ctx); err != nil {
 		return fmt.Errorf("phase settle: %w", err)
 	}
 	if c.Agreements {
@@ -120,7 +112,7 @@ func measure(ctx context.Context, c Config, on *cluster, fail context.CancelCaus
 	if c.Leaves == 0 {
 		return nil
 	}
-	if err := base.ingestAgain(ctx, s, held); err != nil {
+	if err := base.ingestAgain(ctx); err != nil {
 		return fmt.Errorf("phase ingest, repeated: %w", err)
 	}
 	return nil
@@ -150,13 +142,4 @@ func (s *cluster) ready(ctx context.Context, watchers []*client.Client) (leader 
 		}
 	}
 	return leader, nil
-}
-
-// ownCPUSeconds returns the processor time of this process so far.
-func ownCPUSeconds() float64 {
-	var r syscall.Rusage
-	if syscall.Getrusage(syscall.RUSAGE_SELF, &r) != nil {
-		return 0
-	}
-	return float64(r.Utime.Nano()+r.Stime.Nano()) / float64(time.Second)
 }

@@ -4,13 +4,12 @@ import (
 	"context"
 	"fmt"
 	"net/url"
-	"path/filepath"
-	"runtime"
 	"strconv"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
 	"github.com/tallyvault/tallyvault/transport/agent"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -23,50 +22,37 @@ const maxOpen = 20_000
 const pollClosed = 20 * time.Millisecond
 
 // settle measures readings that three agents attest.
-func (r rig) settle(ctx context.Context, s *Summary) error {
-	p := &phase{
-		rig: r, fleet: newFleet(settleMarket, "s", r.parties, r.config.Meters),
-		estimate: settledPerCore * runtime.NumCPU(), open: max(maxOpen, 2*r.config.Meters),
-	}
-	p.fleet.perSignature = r.config.PerSignature
-	if r.config.Profiles != "" {
-		p.profiles = filepath.Join(r.config.Profiles, "settle")
-	}
-	err := p.withAgents(ctx, []string{settleMarket}, func() error { return p.measureSettling(ctx, s) })
+func (r rig) settle(ctx context.Context) error {
+	p := r.newPhase(settleMarket, "s", "settle", settledPerCore)
+	p.open = max(maxOpen, 2*r.config.Meters)
+	err := p.withAgents(ctx, []string{settleMarket}, func() error { return p.measureSettling(ctx, r.summary) })
 	if err == nil && r.config.Leaves > 0 {
-		err = p.lengthen(ctx, s)
+		err = p.lengthen(ctx)
 	}
-	s.SettledSpans = p.spans.list()
+	r.summary.SettledSpans = p.spans.list()
 	return err
 }
 
 // measureSettling measures while the agents run.
 func (p *phase) measureSettling(ctx context.Context, s *Summary) error {
-	_, err := p.register(ctx, s)
-	if err == nil {
-		err = p.awaitClosed(ctx)
+	if err := p.register(ctx); err != nil {
+		return err
 	}
-	if err != nil {
+	if err := p.awaitOpen(ctx, 0); err != nil {
 		return err
 	}
 	t, err := p.run(ctx)
-	s.addFailures(t)
 	if err != nil {
 		return err
 	}
-	missing, err := p.missing(ctx)
-	if err != nil {
-		return err
-	}
-	s.Lost += max(missing, 0)
 	// The first node has shown that all readings are closed. The leader can apply an entry later than a follower.
 	if p.config.SettleEvery > 0 {
-		rejected, failed := countRejected(ctx, p.watchers[0], settleMarket)
-		s.Settled, err = t.accepted-rejected, failed
-	} else {
-		s.Settled, err = countSettlements(ctx, p.watchers[0], settleMarket, int(p.sent.Load()))
-	}
-	if err != nil {
+		rejected, err := client.ReadAll(ctx, p.watchers[0], api.GetRejectedReadings, url.Values{"market": {settleMarket}})
+		if err != nil {
+			return fmt.Errorf("counting rejected readings: %w", err)
+		}
+		s.Settled = t.accepted - len(rejected)
+	} else if s.Settled, err = countSettlements(ctx, p.watchers[0], settleMarket, int(p.sent.Load())); err != nil {
 		return err
 	}
 	if s.Settled != t.accepted {
@@ -110,9 +96,7 @@ func (s *cluster) runAgents(ctx context.Context, group *errgroup.Group, markets 
 		if err != nil {
 			return err
 		}
-		oracle, err := agent.New(agent.Config{
-			Client: api, Key: key, Cluster: s.Genesis.Cluster, Policy: policy,
-		})
+		oracle, err := agent.New(agent.Config{Client: api, Key: key, Cluster: s.Genesis.Cluster, Policy: policy})
 		if err != nil {
 			return err
 		}
@@ -126,15 +110,9 @@ func (s *cluster) runAgents(ctx context.Context, group *errgroup.Group, markets 
 
 // followClosed updates the number of closed readings until ctx ends.
 func (p *phase) followClosed(ctx context.Context) {
-	tick := time.NewTicker(pollClosed)
-	defer tick.Stop()
-	for ctx.Err() == nil {
+	for range trial.Ticks(ctx, pollClosed) {
 		if n, err := closedUpTo(ctx, p.watchers[0], p.fleet.market); err == nil {
 			p.countClosed(int64(n))
-		}
-		select {
-		case <-ctx.Done():
-		case <-tick.C:
 		}
 	}
 }
@@ -152,23 +130,13 @@ func closedUpTo(ctx context.Context, c *client.Client, market string) (uint64, e
 	return uint64(page.Readings[0].Number) - 1, nil
 }
 
-// gate delays a client while too many readings are open.
-func (p *phase) gate(ctx context.Context) error {
+// awaitOpen waits until at most so many of the readings sent are open.
+func (p *phase) awaitOpen(ctx context.Context, most int) error {
 	ctx, cancel := context.WithTimeout(ctx, appliedWithin)
 	defer cancel()
 	return poll(ctx, pollClosed, func() (bool, error) {
 		open := p.sent.Load() - p.closed.Load()
-		return open < int64(p.open), fmt.Errorf("the oracles leave %d readings open", open)
-	})
-}
-
-// awaitClosed waits until every reading sent is closed.
-func (p *phase) awaitClosed(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, appliedWithin)
-	defer cancel()
-	return poll(ctx, pollClosed, func() (bool, error) {
-		open := p.sent.Load() - p.closed.Load()
-		return open <= 0, fmt.Errorf("the oracles leave %d readings open", open)
+		return open <= int64(most), fmt.Errorf("the oracles leave %d readings open", open)
 	})
 }
 
@@ -194,21 +162,6 @@ func (p *phase) awaitSettled(ctx context.Context) error {
 			query.Set("after", page.Next)
 		}
 	})
-}
-
-// countRejected counts the readings of a market that credited nothing.
-func countRejected(ctx context.Context, c *client.Client, market string) (n int, err error) {
-	query := url.Values{"market": {market}}
-	for {
-		page, err := client.Read(ctx, c, api.GetRejectedReadings, query)
-		if err != nil {
-			return 0, fmt.Errorf("counting rejected readings: %w", err)
-		}
-		if n += len(page.Readings); page.Next == "" {
-			return n, nil
-		}
-		query.Set("after", page.Next)
-	}
 }
 
 // countSettlements counts the settlements of a market by a binary search, since their

@@ -60,14 +60,24 @@ func (s *cluster) checkTarget(ctx context.Context, node *client.Client, market s
 	return err
 }
 
-// registerMeters registers a fleet's meters.
-func (s *cluster) registerMeters(ctx context.Context, node *client.Client, p trial.Parties, f *fleet) error {
+// register registers the fleet's meters, reads the market's row and sends the baselines.
+func (p *phase) register(ctx context.Context) (err error) {
+	f := p.fleet
+	p.config.Progress.Printf("registering %d meters in market %s", len(f.ids), f.market)
 	var meters []fsm.MeterRow
 	for _, id := range f.ids {
 		meters = append(meters, fsm.MeterRow{
-			Meter: id, Provider: p.Provider, Payer: p.Payer, Capacity: capacity,
+			Meter: id, Provider: p.parties.Provider, Payer: p.parties.Payer, Capacity: capacity,
 			IntervalMs: interval.Milliseconds(), Decimals: decimals, CountsFrom: f.since.UnixMilli(),
 		})
 	}
-	return s.RegisterMeters(ctx, node, f.market, meters)
+	setup, cancel := context.WithTimeout(ctx, registration)
+	defer cancel()
+	if err := p.cluster.RegisterMeters(setup, p.watchers[p.leader], f.market, meters); err != nil {
+		return err
+	}
+	if p.row, err = marketOf(ctx, p.watchers[0], f.market); err != nil {
+		return err
+	}
+	return p.sendBaselines(ctx)
 }

@@ -15,12 +15,8 @@ type Summary struct {
 	Clients int `json:"clients"`
 	Meters  int `json:"meters"`
 
-	// Phase ingest. Seconds is the time on its clock.
-	Seconds        float64 `json:"seconds"`
-	Readings       int     `json:"readings"`
-	ReadingsPerS   float64 `json:"readings_per_s"`
-	P50Ms          float64 `json:"p50_ms"`
-	P99Ms          float64 `json:"p99_ms"`
+	// Phase ingest.
+	Rate
 	FinalP50Ms     float64 `json:"final_p50_ms"`
 	FinalP99Ms     float64 `json:"final_p99_ms"`
 	FinalSamples   int     `json:"final_samples"`
@@ -63,17 +59,22 @@ type Summary struct {
 	FileSystem string  `json:"filesystem,omitempty"`
 }
 
+// Rate is the speed of phase ingest.
+type Rate struct {
+	Seconds      float64 `json:"seconds"` // on its clock
+	Readings     int     `json:"readings"`
+	ReadingsPerS float64 `json:"readings_per_s"`
+	P50Ms        float64 `json:"p50_ms"`
+	P99Ms        float64 `json:"p99_ms"`
+}
+
 // Again is the repetition of phase ingest with a long journal.
 type Again struct {
-	JournalLeaves uint64  `json:"journal_leaves"` // at its beginning
-	Seconds       float64 `json:"seconds"`
-	Readings      int     `json:"readings"`
-	ReadingsPerS  float64 `json:"readings_per_s"`
-	P50Ms         float64 `json:"p50_ms"`
-	P99Ms         float64 `json:"p99_ms"`
-	Spans         []Span  `json:"spans"`
-	DriverCPU     float64 `json:"driver_cpu_seconds"`
-	NodeUsage     []Node  `json:"per_node"`
+	JournalLeaves uint64 `json:"journal_leaves"` // at its beginning
+	Rate
+	Spans     []Span  `json:"spans"`
+	DriverCPU float64 `json:"driver_cpu_seconds"`
+	NodeUsage []Node  `json:"per_node"`
 }
 
 // NodeCPU is the processor time that one node used for each reading.

@@ -28,12 +28,16 @@ func (c *committee) announce(config Config) error {
 		targets = append(targets, target{Targets: []string{address}, Labels: map[string]string{"instance": m.name}})
 	}
 	if config.Stay {
-		config.Progress.Printf("look at them: tallyvault status --key %s --genesis %s",
-			phrase.Quote(filepath.Join(c.dir, "keys", admins[0]+".key")), phrase.Quote(filepath.Join(c.dir, "genesis.json")))
+		config.Progress.Printf("look at them: tallyvault status %s", c.adminFlags())
 	}
 	text, err := json.Marshal(targets)
 	if err != nil {
 		return err
 	}
 	return smallfile.Create(filepath.Join(c.dir, targetsFile), bytes.NewReader(text))
+}
+
+// adminFlags returns the flags with which a command acts for the first admin.
+func (c *committee) adminFlags() string {
+	return "--key " + phrase.Quote(filepath.Join(c.dir, "keys", admins[0]+".key")) + " --genesis " + phrase.Quote(c.File)
 }

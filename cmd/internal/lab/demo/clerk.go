@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
 // clerkLane is the lane of the commands that people sign alone.
@@ -15,14 +17,25 @@ const clerkLane = "3"
 // clerk signs commands for people and submits them. No other clerk signs for the same people.
 type clerk struct {
 	*committee
-	api    *client.Client
-	nonces map[string]uint64
-	report func(string, ...any)
+	api      *client.Client
+	nonces   map[string]uint64
+	report   func(string, ...any)
+	payments map[string][32]byte // the newest disbursement with each title
 }
 
 func (c *committee) newClerk(say func(string, ...any)) (*clerk, error) {
 	api, err := c.client(admins[0])
-	return &clerk{c, api, map[string]uint64{}, say}, err
+	return &clerk{c, api, map[string]uint64{}, say, map[string][32]byte{}}, err
+}
+
+// asAdmins submits a threshold command, signed by two of the three admins.
+func (t *clerk) asAdmins(ctx context.Context, command any) error {
+	return t.SubmitAsAdmins(ctx, t.api, command)
+}
+
+// deposit records money that has come into an account.
+func (t *clerk) deposit(ctx context.Context, account treasury.AccountID, amount uint64, reference string) error {
+	return t.asAdmins(ctx, trial.Deposit(string(account), amount, reference))
 }
 
 func (t *clerk) send(ctx context.Context, who string, command any) error {

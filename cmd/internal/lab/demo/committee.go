@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
 	"github.com/cloudflare/circl/sign/ed25519"
@@ -18,8 +19,11 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
 // member is one node with its keys, its listeners and, once it runs, its API server.
@@ -36,30 +40,21 @@ type member struct {
 
 // committee is the running cluster and the keys of all its principals.
 type committee struct {
-	dir     string
-	genesis *genesis.Signed
-	members []*member
-	keys    map[string]keyfile.Key // by principal
-	clock   clock
+	trial.Committee // has the keys of the two admins who sign
+	dir             string
+	members         []*member
+	keys            map[string]keyfile.Key // by principal
+	clock           clock
 
 	group *errgroup.Group
 	stop  context.CancelFunc
 }
 
-// Principals of the genesis, and the nodes. Threshold commands register providers and
-// payers later.
-var (
-	admins    = []string{"admin-ann", "admin-ben", "admin-cem"}
-	oracles   = []string{"oracle-a", "oracle-b", "oracle-c"}
-	nodeNames = []string{"node-a", "node-b", "node-c"}
-)
-
-const threshold = 2
-
 // newCommittee makes the keys and the genesis of three nodes on free ports.
 func newCommittee(config Config) (*committee, error) {
 	dir := config.Dir
 	c := &committee{dir: dir, keys: map[string]keyfile.Key{}}
+	c.File, c.Clock = filepath.Join(dir, "genesis.json"), c.clock.now // by another clock, the pins of a past would have expired
 	if config.Days > 0 {
 		c.clock.standAt(time.Now().Add(-config.past()))
 	}
@@ -67,14 +62,14 @@ func newCommittee(config Config) (*committee, error) {
 	if err != nil {
 		return nil, err
 	}
-	g.Name, g.CreatedAt, g.AdminThreshold = clusterName, c.clock.now().UnixMilli(), threshold
+	g.Name, g.CreatedAt, g.AdminThreshold = clusterName, c.clock.now().UnixMilli(), trial.Threshold
 	g.Asset = genesis.Asset{Name: "Euro", Symbol: "EUR", Decimals: 2}
 	for _, name := range nodeNames {
 		m, err := newMember(dir, name)
 		if err != nil {
 			return nil, err
 		}
-		c.members = append(c.members, m)
+		c.members, c.URLs = append(c.members, m), append(c.URLs, m.url())
 		g.Nodes = append(g.Nodes, m.genesisNode())
 	}
 	for _, name := range admins {
@@ -90,29 +85,27 @@ func newCommittee(config Config) (*committee, error) {
 			g.OracleWeights = append(g.OracleWeights, genesis.OracleWeight{Market: m.Market, Oracle: name, Weight: 1})
 		}
 	}
-	if c.genesis, err = genesis.Assemble(rand.Reader, g); err != nil {
+	c.Admins = []ed25519.PrivateKey{c.key(admins[0]), c.key(admins[1])}
+	if c.Genesis, err = genesis.Assemble(rand.Reader, g); err != nil {
 		return nil, err
 	}
 	for _, m := range c.members {
-		if err := c.genesis.Sign(m.node.Ed25519()); err != nil {
+		if err := c.Genesis.Sign(m.node.Ed25519()); err != nil {
 			return nil, err
 		}
 	}
-	return c, os.WriteFile(filepath.Join(dir, "genesis.json"), c.genesis.Envelope.JSON(), 0o644)
+	return c, os.WriteFile(c.File, c.Genesis.Envelope.JSON(), 0o644)
 }
 
 func newMember(dir, name string) (*member, error) {
 	m := &member{name: name, dir: filepath.Join(dir, name)}
-	if err := os.MkdirAll(filepath.Join(m.dir, "keys"), 0o700); err != nil {
-		return nil, err
-	}
 	var err error
 	for _, k := range []struct {
 		file string
 		kind keyfile.Kind
 		key  *keyfile.Key
 	}{{"node", keyfile.Ed25519, &m.node}, {"cosigner", keyfile.Ed25519, &m.cosigner}, {"sealing", keyfile.X25519, &m.sealing}, {"recovery", keyfile.Ed25519, &m.recovery}} {
-		if *k.key, err = newKey(k.kind, filepath.Join(m.dir, "keys", k.file+".key")); err != nil {
+		if *k.key, err = newKey(k.kind, m.dir, k.file); err != nil {
 			return nil, err
 		}
 	}
@@ -124,12 +117,16 @@ func newMember(dir, name string) (*member, error) {
 	return m, nil
 }
 
-func newKey(kind keyfile.Kind, path string) (keyfile.Key, error) {
+// newKey generates a key, and writes its file into the folder keys of a directory.
+func newKey(kind keyfile.Kind, dir, name string) (keyfile.Key, error) {
 	key, err := keyfile.Generate(kind, rand.Reader)
+	if err == nil {
+		err = os.MkdirAll(filepath.Join(dir, "keys"), 0o700)
+	}
 	if err != nil {
 		return key, err
 	}
-	return key, keyfile.Write(path, key, "")
+	return key, keyfile.Write(filepath.Join(dir, "keys", name+".key"), key, "")
 }
 
 func (m *member) genesisNode() genesis.Node {
@@ -156,23 +153,20 @@ func (c *committee) addPrincipal(g *genesis.Genesis, name, role string) error {
 }
 
 func (c *committee) newPrincipalKey(name string) (keyfile.Key, error) {
-	keys := filepath.Join(c.dir, "keys")
-	if err := os.MkdirAll(keys, 0o700); err != nil {
-		return keyfile.Key{}, err
-	}
-	key, err := newKey(keyfile.Ed25519, filepath.Join(keys, name+".key"))
+	key, err := newKey(keyfile.Ed25519, c.dir, name)
 	c.keys[name] = key
 	return key, err
 }
 
 func (c *committee) key(name string) ed25519.PrivateKey { return c.keys[name].Ed25519() }
 
-func (c *committee) urls() []string {
-	var urls []string
-	for _, m := range c.members {
-		urls = append(urls, m.url())
-	}
-	return urls
+func (c *committee) signer(name string) command.Signer {
+	return command.Signer{Key: c.key(name), Cluster: c.Genesis.Cluster}
+}
+
+// client returns a client of all nodes that acts for a principal.
+func (c *committee) client(who string) (*client.Client, error) {
+	return c.Client(c.key(who), c.URLs...)
 }
 
 // start opens and runs every node and its API.
@@ -201,7 +195,7 @@ func (c *committee) open(m *member, version string) (err error) {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	m.cluster, err = cluster.New(cluster.Config{
-		Dir: m.dir, Genesis: c.genesis, NodeKey: m.node.Ed25519(), CosignerKey: m.cosigner.Ed25519(),
+		Dir: m.dir, Genesis: c.Genesis, NodeKey: m.node.Ed25519(), CosignerKey: m.cosigner.Ed25519(),
 		SealingKey: m.sealing.Seed, PeerListener: m.peer, Version: version, Logger: logger, Registry: registry,
 		Clock: c.clock.now,
 	})
@@ -209,7 +203,7 @@ func (c *committee) open(m *member, version string) (err error) {
 		return err
 	}
 	m.server, err = transport.New(transport.Config{
-		Node: m.cluster, Genesis: c.genesis, NodeKey: m.node.Ed25519(), Dir: m.dir,
+		Node: m.cluster, Genesis: c.Genesis, NodeKey: m.node.Ed25519(), Dir: m.dir,
 		Version: version, Logger: logger, Registry: registry,
 	})
 	m.operator = transport.OpsServer{Ready: m.cluster.Ready, Gatherer: registry, Logger: logger, Level: level}
@@ -243,18 +237,27 @@ func (c *committee) awaitReady(ctx context.Context) error {
 
 // poll calls done repeatedly until it returns true or ctx ends. Then the error names the
 // condition that was still missing.
-func poll(ctx context.Context, done func() (bool, error)) error {
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		ok, missing := done()
-		if ok {
+func poll(ctx context.Context, done func() (bool, error)) (missing error) {
+	for range trial.Ticks(ctx, 20*time.Millisecond) {
+		var ok bool
+		if ok, missing = done(); ok {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
-			return errors.Join(ctx.Err(), missing)
-		case <-tick.C:
-		}
 	}
+	return errors.Join(ctx.Err(), missing)
 }
+
+// clock is the clock of all nodes and people of the demo. It shows the present, unless it stands at a moment of
+// the past. A clock that stands makes a past of equal steps, however slow the machine is.
+type clock struct{ stands atomic.Int64 } // unix ms; 0 in the present
+
+func (c *clock) now() time.Time {
+	if at := c.stands.Load(); at != 0 {
+		return time.UnixMilli(at)
+	}
+	return time.Now()
+}
+
+func (c *clock) standAt(moment time.Time) { c.stands.Store(moment.UnixMilli()) }
+
+func (c *clock) showPresent() { c.stands.Store(0) }

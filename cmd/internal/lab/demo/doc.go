@@ -15,8 +15,8 @@
 //	           down, one vetoed, one rolled back
 //	disputes   a payer is right, another one is not, and a provider replaces its key
 //	mischief   forged, replayed, foreign and late readings, all refused
-//	past     a cluster that stays can begin with a past: pastmeters, pastmoney, pasttreasury
-//	         and pastrules make its parts, and pastevents lists what people do once
+//	past       a cluster that stays can begin with a past: pastmeters, pastmoney and
+//	           pastrules make its parts, and pastevents lists what people do once
 //	evidence   every receipt as a proof file, verified by a child process that
 //	           has files and no network
 //	finish     equal state digests, and an audit of the journal from genesis

@@ -1,102 +1,46 @@
 package demo
 
 import (
+	"bytes"
+	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
-
-	"lukechampine.com/uint128"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 )
 
-// receiptCounts counts the receipts in the journal.
-type receiptCounts struct {
-	receipts, settlements, releases, baselines, rejected, unsettled int
-	amount                                                          fsm.Amount
-	settled                                                         map[settlement]bool
-	markets                                                         map[string]*Market
-	disputes                                                        Disputes
-}
-
-type settlement struct {
-	market string
-	number uint64
-}
-
-// add counts one receipt. A settlement that waited for funds has two receipts.
-func (t *receiptCounts) add(body any) {
-	t.receipts++
-	switch b := body.(type) {
-	case *fsm.SettlementReceipt:
-		if id := (settlement{b.Market, b.Settlement}); !t.settled[id] {
-			t.settled[id] = true
-			t.settlements++
-			t.amount = t.amount.Add(b.Gross)
-			t.markets[b.Market].add(b)
-		}
-	case *fsm.ReleaseReceipt:
-		t.releases++
-	case *fsm.DisputeReceipt:
-		switch b.Status {
-		case fsm.DisputeUpheld:
-			t.disputes.Upheld++
-		case fsm.DisputeDismissed:
-			t.disputes.Dismissed++
-		}
-	case *fsm.ReadingReceipt:
-		switch b.Status {
-		case "baseline":
-			t.baselines++
-		case "rejected":
-			t.rejected++
-		case "quorum_failed":
-			t.unsettled++
-		}
-	}
-}
-
-// evidence is a directory of proof files and what they prove.
-type evidence struct {
-	receiptCounts
-	policy, dir string
-	size        uint64
-	cosigners   []string
-}
+// Names of the evidence in the demo's directory.
+const (
+	policyFile  = "policy"
+	receiptsDir = "receipts"
+)
 
 // writeProofs writes a proof file for every receipt under the newest checkpoint of a
-// node, and the policy that verifies them.
-func (c *committee) writeProofs(ctx context.Context, from *member) (*evidence, error) {
-	e := &evidence{
-		receiptCounts: receiptCounts{settled: map[settlement]bool{}, amount: uint128.Zero, markets: map[string]*Market{}},
-		policy:        filepath.Join(c.dir, "policy"), dir: filepath.Join(c.dir, "receipts"),
+// node, and the policy that verifies them. It counts the receipts in the summary.
+func (c *committee) writeProofs(ctx context.Context, from *member, s *Summary) error {
+	if err := os.MkdirAll(filepath.Join(c.dir, receiptsDir), 0o755); err != nil {
+		return err
 	}
-	for _, m := range c.genesis.Markets {
-		e.markets[m.Market] = &Market{}
-	}
-	if err := os.MkdirAll(e.dir, 0o755); err != nil {
-		return nil, err
-	}
-	policy := c.genesis.Policy()
+	policy := c.Genesis.Policy()
 	note := from.cluster.Checkpoint()
 	checkpoint, cosigners, err := proof.VerifyCheckpoint(policy, note)
 	if err != nil {
-		return nil, fmt.Errorf("the final checkpoint of %s: %w", from.name, err)
+		return fmt.Errorf("the final checkpoint of %s: %w", from.name, err)
 	}
-	e.size, e.cosigners = checkpoint.Size, cosigners
-	for _, f := range []struct {
-		name string
-		data []byte
-	}{{"policy", policy.Format()}, {"checkpoint", note}} {
-		if err := os.WriteFile(filepath.Join(c.dir, f.name), f.data, 0o644); err != nil {
-			return nil, err
-		}
+	s.Checkpoint = Checkpoint{Size: checkpoint.Size, CosignedBy: cosigners}
+	write := func(name string, data []byte) error { return os.WriteFile(filepath.Join(c.dir, name), data, 0o644) }
+	if err := cmp.Or(write(policyFile, policy.Format()), write("checkpoint", note)); err != nil {
+		return err
 	}
 	journal := from.cluster.Journal()
 	shown := map[string]bool{}
-	err = journal.Leaves(0, e.size, func(i uint64, leaf []byte) error {
+	return journal.Leaves(0, checkpoint.Size, func(i uint64, leaf []byte) error {
 		if leaf[0] != fsm.LeafReceipt {
 			return ctx.Err()
 		}
@@ -104,20 +48,58 @@ func (c *committee) writeProofs(ctx context.Context, from *member) (*evidence, e
 		if err != nil {
 			return fmt.Errorf("leaf %d: %w", i, err)
 		}
-		path, err := journal.ProveRecord(e.size, i)
+		path, err := journal.ProveRecord(checkpoint.Size, i)
 		if err != nil {
 			return fmt.Errorf("leaf %d: %w", i, err)
 		}
-		e.add(body)
+		s.count(body)
 		file := proof.FormatProof(leaf, i, path, note)
 		if !shown[kind] { // one of each kind in the main directory, for people
 			shown[kind] = true
-			name := filepath.Join(c.dir, fmt.Sprintf("%s-%d.tlog-proof", kind, i))
-			if err := os.WriteFile(name, file, 0o644); err != nil {
+			if err := write(fmt.Sprintf("%s-%d.tlog-proof", kind, i), file); err != nil {
 				return err
 			}
 		}
-		return os.WriteFile(filepath.Join(e.dir, fmt.Sprintf("%08d.tlog-proof", i)), file, 0o644)
+		return write(filepath.Join(receiptsDir, fmt.Sprintf("%08d.tlog-proof", i)), file)
 	})
-	return e, err
+}
+
+// VerifyInChild verifies proof files in a child process of the same program. The child
+// gets an empty environment and, where the system allows it, a network namespace without
+// any interface, so that it has files and nothing else.
+func VerifyInChild(policy, dir string) (int, error) {
+	self, err := os.Executable()
+	if err != nil {
+		return 0, fmt.Errorf("finding this program: %w", err)
+	}
+	args := []string{"receipt", "verify", "--json", "--policy", policy, dir}
+	out, err := runChild(self, args, true)
+	if err != nil && strings.Contains(err.Error(), "operation not permitted") {
+		out, err = runChild(self, args, false)
+	}
+	if err != nil {
+		return 0, fmt.Errorf("verifying receipts offline: %w", err)
+	}
+	var report struct {
+		Verified int `json:"verified"`
+	}
+	if err := json.Unmarshal(out, &report); err != nil {
+		return 0, fmt.Errorf("reading the verifier's report: %w", err)
+	}
+	return report.Verified, nil
+}
+
+func runChild(program string, args []string, isolated bool) ([]byte, error) {
+	cmd := exec.Command(program, args...)
+	cmd.Env = []string{}
+	if isolated {
+		cmd.SysProcAttr = withoutNetwork()
+	}
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		return nil, fmt.Errorf("%w\n%s", err, stderr.String())
+	}
+	return out, nil
 }

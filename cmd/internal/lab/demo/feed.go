@@ -30,22 +30,20 @@ func (c *counts) record(err error) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.submitted++
-	var refusal *client.Refused
-	switch {
-	case err == nil:
-		c.accepted++
-	case errors.As(err, &refusal):
+	if refusal, ok := errors.AsType[*client.Refused](err); ok {
 		c.refused[refusal.Code]++
-	default:
-		return err
+		return nil
 	}
-	return nil
+	if err == nil {
+		c.accepted++
+	}
+	return err
 }
 
-func (c *counts) now() (submitted, accepted, refused int) {
+func (c *counts) now() (submitted, accepted int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.submitted, c.accepted, c.submitted - c.accepted
+	return c.submitted, c.accepted
 }
 
 // sendReadings submits the readings of one provider's meters, one round after the other,

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/tallyvault/tallyvault/cluster/audit"
+	"github.com/tallyvault/tallyvault/fsm"
 )
 
 // awaitClosed waits until every reading is settled, rejected, or expired without a
@@ -64,29 +65,31 @@ func (c *committee) awaitFinal(ctx context.Context, s *Summary) error {
 }
 
 // verifyReceipts writes the evidence and has a child process verify it.
-func (c *committee) verifyReceipts(ctx context.Context, config Config, s *Summary) error {
-	e, err := c.writeProofs(ctx, c.members[0])
-	if err != nil {
+func (c *committee) verifyReceipts(ctx context.Context, config Config, s *Summary) (err error) {
+	s.Markets = map[string]*Market{}
+	for _, m := range c.Genesis.Markets {
+		s.Markets[m.Market] = &Market{counted: map[uint64]bool{}}
+	}
+	if err := c.writeProofs(ctx, c.members[0], s); err != nil {
 		return err
 	}
-	s.Settlements, s.Settled, s.Releases, s.Receipts = e.settlements, e.amount.String(), e.releases, e.receipts
-	s.Readings.Settled, s.Readings.Baselines = e.settlements, e.baselines
-	s.Readings.Rejected, s.Readings.Unsettled = e.rejected, e.unsettled
-	s.Markets = e.markets
-	for _, m := range c.genesis.Markets {
-		s.Markets[m.Market].complete(m, c.members[0].cluster.View().Oracle().LastNumber(m.Market))
+	view := c.members[0].cluster.View()
+	var gross fsm.Amount
+	for _, row := range c.Genesis.Markets {
+		m := s.Markets[row.Market]
+		m.complete(row, view.Oracle().LastNumber(row.Market))
+		s.Settlements, gross = s.Settlements+m.Settled, gross.Add(m.gross)
 	}
-	s.Checkpoint = Checkpoint{Size: e.size, CosignedBy: e.cosigners}
-	s.Disputes, s.Disbursements = e.disputes, c.disbursements()
-	s.Conservation = c.members[0].cluster.View().Conserved() == nil
-	config.Progress.Printf("%d receipts are under checkpoint %d, cosigned by %v; a child process verifies them", e.receipts, e.size, e.cosigners)
-	s.ReceiptsVerifiedOffline, err = config.Verify(e.policy, e.dir)
+	s.Readings.Settled, s.Settled = s.Settlements, gross.String()
+	s.Disbursements, s.Conservation = c.disbursements(), view.Conserved() == nil
+	config.Progress.Printf("%d receipts are under checkpoint %d, cosigned by %v; a child process verifies them", s.Receipts, s.Checkpoint.Size, s.Checkpoint.CosignedBy)
+	s.ReceiptsVerifiedOffline, err = config.Verify(filepath.Join(c.dir, policyFile), filepath.Join(c.dir, receiptsDir))
 	return err
 }
 
 // audit replays the journal from genesis while the nodes are stopped.
 func (c *committee) audit(ctx context.Context, s *Summary) error {
-	report, err := audit.Run(ctx, audit.Config{Genesis: c.genesis, Dir: filepath.Join(c.dir, nodeNames[0], "journal")})
+	report, err := audit.Run(ctx, audit.Config{Genesis: c.Genesis, Dir: filepath.Join(c.dir, nodeNames[0], "journal")})
 	if err != nil {
 		return err
 	}

@@ -37,24 +37,26 @@ var loads = []load{
 	},
 }
 
-// loadMeters generates the meters of all loads. Their newest reading is from the last hour.
-func (c Config) loadMeters(now time.Time) []*meter {
+// loadMeters generates the meters of all loads. Their newest reading is from the hour before end.
+// rounds returns the number of readings of a meter with this interval, without its baseline.
+func (c Config) loadMeters(end time.Time, rounds func(every time.Duration) int) []*meter {
 	var out []*meter
 	for _, l := range loads {
 		for n := range metersOfLoad {
-			out = append(out, l.meter(rand.New(rand.NewPCG(c.Seed, l.capacity+uint64(n))), n+1, now, c.rounds()))
+			m := newMeter(l.market, "", l.provider, l.payer, l.capacity)
+			m.id = fmt.Sprintf("%s-%d", m.preset.Noun, n+1)
+			every := time.Duration(m.preset.IntervalMs) * time.Millisecond
+			l.measure(m, rand.New(rand.NewPCG(c.Seed, l.capacity+uint64(n))), end, every, rounds(every))
+			out = append(out, m)
 		}
 	}
 	return out
 }
 
-// meter generates one meter. It uses 30 to 70 % of its capacity in the busiest hour, and each
+// measure generates the readings of a meter. It uses 30 to 70 % of its capacity in the busiest hour, and each
 // interval differs by up to 5 %.
-func (l load) meter(random *rand.Rand, number int, now time.Time, rounds int) *meter {
-	m := newMeter(l.market, "", l.provider, l.payer, l.capacity)
-	m.id = fmt.Sprintf("%s-%d", m.preset.Noun, number)
-	every := time.Duration(m.preset.IntervalMs) * time.Millisecond
-	at := now.UTC().Truncate(every).Add(-time.Duration(rounds) * every)
+func (l load) measure(m *meter, random *rand.Rand, end time.Time, every time.Duration, rounds int) {
+	at := end.UTC().Truncate(every).Add(-time.Duration(rounds) * every)
 	register := random.Uint64N(1_000) * l.capacity
 	busiest := 30 + random.Uint64N(41)
 	for range rounds + 1 {
@@ -63,7 +65,6 @@ func (l load) meter(random *rand.Rand, number int, now time.Time, rounds int) *m
 		register += l.capacity * millionths / 1_000_000 * uint64(m.preset.IntervalMs) / 3_600_000
 		at = at.Add(every)
 	}
-	return m
 }
 
 // newMeter returns a meter without readings.

@@ -29,24 +29,6 @@ type meter struct {
 
 func (m *meter) market() string { return m.preset.Market.Market }
 
-// The providers and payers. The first two of each trade energy.
-const (
-	energy      = "energy"
-	gridCoop    = "grid-coop"
-	sunCoop     = "sun-coop"
-	cloudCoop   = "cloud-coop"
-	townPaper   = "town-paper"
-	cityUtility = "city-utility"
-	greenFund   = "green-fund"
-	university  = "university"
-	brewery     = "brewery"
-)
-
-var (
-	providers = []string{gridCoop, sunCoop, cloudCoop, townPaper}
-	payers    = []string{cityUtility, greenFund, university, brewery}
-)
-
 // latitudeMilli is where the generated homes are: 48 degrees north, with times in UTC.
 const latitudeMilli = 48_000
 
@@ -62,7 +44,7 @@ func (c Config) allMeters(now time.Time) ([]*meter, error) {
 		return c.metersWithPast(now)
 	}
 	meters, err := c.meters(now)
-	return append(c.loadMeters(now), meters...), err
+	return append(c.loadMeters(now, func(time.Duration) int { return c.rounds() }), meters...), err
 }
 
 // meters takes the readings of the market energy from the input file or generates them.
@@ -70,16 +52,17 @@ func (c Config) meters(now time.Time) ([]*meter, error) {
 	if c.Input != nil {
 		return c.fileMeters(now)
 	}
-	end := now.UTC().Truncate(interval)
-	all, err := households.Generate(c.Seed, households.Config{
-		Households: c.Households, PV: c.PV, Start: end.Add(-time.Duration(c.rounds()) * interval), Interval: interval,
-		Count: c.rounds(), LatitudeMilli: latitudeMilli,
+	out, series, err := c.energyMeters(now.UTC().Truncate(interval).Add(-time.Duration(c.rounds())*interval), c.rounds())
+	addImplausible(out, series)
+	return out, err
+}
+
+// energyMeters generates households and PV plants with so many intervals. It returns their meters and their data.
+func (c Config) energyMeters(start time.Time, count int) (out []*meter, series []households.Series, err error) {
+	series, err = households.Generate(c.Seed, households.Config{
+		Households: c.Households, PV: c.PV, Start: start, Interval: interval, Count: count, LatitudeMilli: latitudeMilli,
 	})
-	if err != nil {
-		return nil, err
-	}
-	var out []*meter
-	for _, s := range all {
+	for _, s := range series {
 		m := newMeter(energy, s.Meter, gridCoop, cityUtility, s.CapacityW)
 		m.points = s.Points
 		if s.Kind == households.PV {
@@ -87,8 +70,7 @@ func (c Config) meters(now time.Time) ([]*meter, error) {
 		}
 		out = append(out, m)
 	}
-	addImplausible(out, all)
-	return out, nil
+	return out, series, err
 }
 
 // implausibleAfter is the largest number of true readings before an implausible one, if every
@@ -99,9 +81,6 @@ const implausibleAfter = 25
 func addImplausible(meters []*meter, all []households.Series) {
 	lied := map[households.Kind]bool{}
 	for i, s := range all {
-		if lied[s.Kind] {
-			continue
-		}
 		n := len(s.Points)
 		for k := 0; k < n && !lied[s.Kind]; k++ {
 			at := (min(n/3, implausibleAfter) + k) % n // the first possible one after these, else before
@@ -181,18 +160,10 @@ func (c Config) fileMeters(now time.Time) ([]*meter, error) {
 	for i, m := range out {
 		m.points = m.points[max(0, len(m.points)-c.rounds()-1):]
 		if i == 0 && len(m.points) > 4 {
-			m.replaceReading(overload(m))
+			lie, _ := households.Series{CapacityW: m.capacity, Points: m.points}.Overload(len(m.points) / 2) // it has this interval
+			m.replaceReading(lie)
 			m.keepJump()
 		}
 	}
 	return out, nil
-}
-
-// overload returns a reading that is forty times the meter's capacity.
-func overload(m *meter) households.ImplausibleReading {
-	i := len(m.points) / 2
-	before, point := m.points[i-1], m.points[i]
-	honest := point.Register
-	point.Register = before.Register + 40*m.capacity*uint64(point.MeasuredAt-before.MeasuredAt)/3_600_000
-	return households.ImplausibleReading{Point: point, TrueRegister: honest, Reason: "a meter measures forty times its capacity"}
 }

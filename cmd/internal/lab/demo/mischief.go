@@ -40,8 +40,7 @@ func (c *committee) mischief(ctx context.Context, api *client.Client, meters []*
 			return nil, fmt.Errorf("%s: %w", a.name, fatal)
 		}
 		got := Mischief{Attempt: a.name, Want: string(a.want), Got: "accepted"}
-		var refusal *client.Refused
-		if errors.As(err, &refusal) {
+		if refusal, ok := errors.AsType[*client.Refused](err); ok {
 			got.Got = refusal.Code
 			say("refused: %s: %s", a.name, refusal.Code)
 		}
@@ -80,33 +79,29 @@ func (c *committee) attempts(own, foreign *meter) []attempt {
 	}
 	return []attempt{
 		{"a reading with a forged signature", fsm.SignatureInvalid, func() (envelope.Envelope, error) {
-			e, err := c.falseReading(own, own.provider, 1, time.Now())
+			e, err := c.falseReading(own, own.provider, mischiefLane, 1, time.Now())
 			if err == nil {
 				e.Signatures[0].Sig[7] ^= 0x40
 			}
 			return e, err
 		}},
 		{"another reading under a used nonce", fsm.NonceReplay, func() (envelope.Envelope, error) {
-			reading := &fsm.SubmitReading{
-				Market: own.market(), Meter: own.id, Register: own.points[0].Register + 1, MeasuredAt: time.Now().UnixMilli(),
-				Quality: fsm.Quality{ClockSync: "ntp", MeterStatus: "ok"},
-			}
-			return c.signer(own.provider).Build(reading, "m/"+own.id, 1, time.Now(), time.Hour)
+			return c.falseReading(own, own.provider, "m/"+own.id, 1, time.Now())
 		}},
 		{"a reading of another provider's meter", fsm.MeterMismatch, func() (envelope.Envelope, error) {
-			return c.falseReading(foreign, other, 1, time.Now())
+			return c.falseReading(foreign, other, mischiefLane, 1, time.Now())
 		}},
 		{"a reading signed by a clock that is an hour behind", fsm.TimestampSkew, func() (envelope.Envelope, error) {
-			return c.falseReading(own, own.provider, 2, time.Now().Add(-time.Hour+time.Minute))
+			return c.falseReading(own, own.provider, mischiefLane, 2, time.Now().Add(-time.Hour+time.Minute))
 		}},
 	}
 }
 
-// falseReading signs a reading on the cheat's lane.
-func (c *committee) falseReading(m *meter, signer string, nonce uint64, now time.Time) (envelope.Envelope, error) {
+// falseReading signs a reading that the meter has not measured.
+func (c *committee) falseReading(m *meter, signer, lane string, nonce uint64, now time.Time) (envelope.Envelope, error) {
 	reading := &fsm.SubmitReading{
 		Market: m.market(), Meter: m.id, Register: m.points[0].Register + 1, MeasuredAt: now.UnixMilli(),
 		Quality: fsm.Quality{ClockSync: "ntp", MeterStatus: "ok"},
 	}
-	return c.signer(signer).Build(reading, mischiefLane, nonce, now, time.Hour)
+	return c.signer(signer).Build(reading, lane, nonce, now, time.Hour)
 }

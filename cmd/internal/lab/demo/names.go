@@ -3,6 +3,32 @@ package demo
 // clusterName is the name of the cluster.
 const clusterName = "Green Valley"
 
+// Principals of the genesis, and the nodes. Threshold commands register providers and
+// payers later.
+var (
+	admins    = []string{"admin-ann", "admin-ben", "admin-cem"}
+	oracles   = []string{"oracle-a", "oracle-b", "oracle-c"}
+	nodeNames = []string{"node-a", "node-b", "node-c"}
+)
+
+// The providers and payers. The first two of each trade energy.
+const (
+	energy      = "energy"
+	gridCoop    = "grid-coop"
+	sunCoop     = "sun-coop"
+	cloudCoop   = "cloud-coop"
+	townPaper   = "town-paper"
+	cityUtility = "city-utility"
+	greenFund   = "green-fund"
+	university  = "university"
+	brewery     = "brewery"
+)
+
+var (
+	providers = []string{gridCoop, sunCoop, cloudCoop, townPaper}
+	payers    = []string{cityUtility, greenFund, university, brewery}
+)
+
 // displayNames are the invented names that people read beside the ids of principals and nodes.
 var displayNames = map[string]string{
 	"node-a": "Green Credit Union", "node-b": "Valley Town Hall", "node-c": "Solar Club",

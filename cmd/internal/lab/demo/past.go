@@ -4,13 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"time"
 
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
-	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 // Rhythm of a past. Each step is one jump of the clock. A jump counts as 15 heights of one second, because an
@@ -30,9 +28,7 @@ type past struct {
 	plan    []*event  // the oldest first
 	seen    *counts
 	rows    []genesis.Market // as the admins have set them last
-
-	turn     int                 // of the oracles
-	payments map[string][32]byte // disbursements by title
+	turn    int              // of the oracles
 }
 
 // event is something that people do once.
@@ -48,28 +44,21 @@ var errNotYet = errors.New("not possible yet")
 func (c Config) past() time.Duration { return time.Duration(c.Days) * 24 * time.Hour }
 
 // runWithPast makes the past of the committee, and then keeps it under a light load.
-func (c *committee) runWithPast(ctx context.Context, config Config, api *client.Client, meters []*meter) error {
-	t, err := c.newClerk(config.Progress.Printf)
-	if err != nil {
-		return err
-	}
-	defer t.api.Close()
-	now := c.clock.now()
-	p := &past{
-		clerk: t, meters: meters, began: now, present: now.Add(config.past()), seen: newCounts(), rows: slices.Clone(c.genesis.Markets), payments: map[string][32]byte{},
-	}
+func (t *clerk) runWithPast(ctx context.Context, config Config, meters []*meter) error {
+	now := t.clock.now()
+	p := &past{clerk: t, meters: meters, began: now, present: now.Add(config.past()), seen: newCounts(), rows: slices.Clone(t.Genesis.Markets)}
 	p.plan = p.events()
-	if err := c.registerPeople(ctx, api); err != nil {
+	if err := t.registerPeople(ctx); err != nil {
 		return err
 	}
-	if err := c.registerMeters(ctx, api, meters); err != nil {
+	if err := t.registerMeters(ctx, meters); err != nil {
 		return err
 	}
 	if err := p.run(ctx, config); err != nil {
-		return fmt.Errorf("on %s: %w", c.clock.now().UTC().Format(time.DateOnly), err)
+		return fmt.Errorf("on %s: %w", t.clock.now().UTC().Format(time.DateOnly), err)
 	}
-	config.Progress.Printf("%d days have passed, and it is now. Look at them:", config.Days)
-	config.Progress.Printf("  tallyvault open --key %s --genesis %s", phrase.Quote(filepath.Join(c.dir, "keys", admins[0]+".key")), phrase.Quote(filepath.Join(c.dir, "genesis.json")))
+	t.report("%d days have passed, and it is now. Look at them:", config.Days)
+	t.report("  tallyvault open %s", t.adminFlags())
 	return p.goOn(ctx, config)
 }
 
@@ -98,7 +87,7 @@ func (p *past) run(ctx context.Context, config Config) error {
 			}
 		}
 		if n%stepsPerDay == 0 {
-			submitted, _, _ := p.seen.now()
+			submitted, _ := p.seen.now()
 			config.Progress.Show(fmt.Sprintf("%s: %d readings so far", at.Format("2 January 2006"), submitted))
 		}
 	}
@@ -113,7 +102,7 @@ func (p *past) alignDays(ctx context.Context) (time.Time, error) {
 	}
 	const stepHeights = heightsPerDay / stepsPerDay
 	for {
-		missing := (2*heightsPerDay - 2*stepHeights - p.leader().cluster.View().Height()%heightsPerDay) % heightsPerDay
+		missing := (2*heightsPerDay - 2*stepHeights - p.view().Height()%heightsPerDay) % heightsPerDay
 		if missing == 0 {
 			return first, nil
 		}
@@ -155,15 +144,15 @@ func (c *committee) leader() *member {
 			best = m
 		}
 	}
-	if name := best.cluster.Status().Leader; name != "" {
-		for _, m := range c.members {
-			if m.name == name {
-				return m
-			}
-		}
+	leader := best.cluster.Status().Leader
+	if i := slices.IndexFunc(c.members, func(m *member) bool { return m.name == leader }); i >= 0 {
+		return c.members[i]
 	}
 	return best
 }
+
+// view returns the state of the leader.
+func (c *committee) view() *fsm.View { return c.leader().cluster.View() }
 
 // work lets people do what is due.
 func (p *past) work(ctx context.Context, at time.Time) error {
@@ -201,15 +190,12 @@ func (p *past) goOn(ctx context.Context, config Config) error {
 		return err
 	}
 	go p.showProgress(ctx, config.Progress, p.seen)
-	agents.Go(func() error {
-		p.sendLive(ctx, config.Progress.Printf)
-		return nil
-	})
+	p.sendLive(ctx)
 	return agents.Wait()
 }
 
 // sendLive submits the readings of those whose turn it is, once a minute until ctx ends.
-func (p *past) sendLive(ctx context.Context, say func(string, ...any)) {
+func (p *past) sendLive(ctx context.Context) {
 	const turns = int(liveEvery / time.Minute)
 	for minute := 0; ctx.Err() == nil; minute++ {
 		var turn []*meter
@@ -219,7 +205,7 @@ func (p *past) sendLive(ctx context.Context, say func(string, ...any)) {
 			}
 		}
 		if _, err := p.read(ctx, turn, time.Now()); err != nil && ctx.Err() == nil {
-			say("readings: %v", err) // a laptop may sleep
+			p.report("readings: %v", err) // a laptop may sleep
 		}
 		_ = sleep(ctx, time.Minute)
 	}

@@ -5,16 +5,13 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	mathrand "math/rand/v2"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/lab/households"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
-	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
@@ -30,29 +27,12 @@ const (
 func (c Config) metersWithPast(now time.Time) ([]*meter, error) {
 	start := now.Add(-c.past()).UTC().Truncate(24 * time.Hour).Add(-24 * time.Hour)
 	end := now.Add(MaxFor + 24*time.Hour)
-	var out []*meter
-	for _, l := range loads {
-		for n := range metersOfLoad {
-			preset, _ := genesis.PresetMarket(l.market)
-			every := time.Duration(preset.IntervalMs) * time.Millisecond
-			random := mathrand.New(mathrand.NewPCG(c.Seed, l.capacity+uint64(n)))
-			out = append(out, l.meter(random, n+1, end, int(end.Sub(start)/every)))
-		}
-	}
-	all, err := households.Generate(c.Seed, households.Config{
-		Households: c.Households, PV: c.PV, Start: start, Interval: interval, Count: int(end.Sub(start) / interval), LatitudeMilli: latitudeMilli,
-	})
+	rounds := func(every time.Duration) int { return int(end.Sub(start) / every) }
+	homes, _, err := c.energyMeters(start, rounds(interval))
 	if err != nil {
 		return nil, err
 	}
-	for _, s := range all {
-		m := newMeter(energy, s.Meter, gridCoop, cityUtility, s.CapacityW)
-		m.points = s.Points
-		if s.Kind == households.PV {
-			m.provider, m.payer = sunCoop, greenFund
-		}
-		out = append(out, m)
-	}
+	out := append(c.loadMeters(end, rounds), homes...)
 	for _, m := range out {
 		m.preset.IntervalMs = stepEvery.Milliseconds()
 	}
@@ -84,12 +64,12 @@ func (m *meter) shown(at int64) uint64 {
 
 // readAll submits a reading of every meter, and lets the oracles accept them.
 func (p *past) readAll(ctx context.Context, at time.Time) error {
-	before := p.leader().cluster.View().Oracle()
+	before := p.view().Oracle()
 	markets, err := p.read(ctx, p.meters, at)
 	if err != nil {
 		return err
 	}
-	state := p.leader().cluster.View().Oracle()
+	state := p.view().Oracle()
 	var votes []envelope.Envelope
 	for _, market := range markets {
 		var ids []oracle.Identity
@@ -134,9 +114,7 @@ func (p *past) read(ctx context.Context, meters []*meter, at time.Time) (markets
 	for _, who := range order {
 		list := lists[who]
 		slices.SortFunc(list.Readings, func(a, b fsm.ReadingRow) int { return strings.Compare(a.Meter, b.Meter) })
-		if _, err := rand.Read(list.Salt[:]); err != nil {
-			return nil, err
-		}
+		_, _ = rand.Read(list.Salt[:]) // never fails
 		e, err := p.sign(who.provider, list)
 		if err != nil {
 			return nil, err
@@ -152,7 +130,7 @@ func (p *past) read(ctx context.Context, meters []*meter, at time.Time) (markets
 func (p *past) submitAll(ctx context.Context, batch []envelope.Envelope) error {
 	var failed []error
 	for i, r := range p.api.SubmitBatch(ctx, batch) {
-		if err := p.seen.record(r.Err); err != nil || r.Err != nil {
+		if p.seen.record(r.Err) != nil || r.Err != nil {
 			failed = append(failed, fmt.Errorf("command %d of %d: %w", i+1, len(batch), r.Err))
 		}
 	}

@@ -29,17 +29,14 @@ func (p *past) payIn(ctx context.Context, at time.Time) error {
 			hours = min(hours, int(p.present.Add(lowFor).Sub(at).Hours()))
 		}
 		has, daily := p.balance(treasury.Payer(payer)), p.dailyCost(payer, at)
-		has -= min(has, p.leader().cluster.View().Oracle().Owed(payer).Lo)
+		has -= min(has, p.view().Oracle().Owed(payer).Lo)
 		if has >= daily*uint64(min(hours, 8*24))/32 {
 			continue
 		}
 		const round = 10_00
 		amount := (daily*uint64(hours)/24 - has + round) / round * round
-		deposit := &fsm.Deposit{
-			Account: string(treasury.Payer(payer)), Asset: treasury.Asset, Amount: fsm.Amount{Lo: amount},
-			Reference: fmt.Sprintf("%s, transfer of %s", displayNames[payer], at.Format("2 January 2006")),
-		}
-		if err := p.submitAsAdmins(ctx, p.api, deposit); err != nil {
+		reference := fmt.Sprintf("%s, transfer of %s", displayNames[payer], at.Format("2 January 2006"))
+		if err := p.deposit(ctx, treasury.Payer(payer), amount, reference); err != nil {
 			return fmt.Errorf("depositing money for %s: %w", payer, err)
 		}
 	}
@@ -62,7 +59,7 @@ func (p *past) dailyCost(payer string, at time.Time) (sum uint64) {
 }
 
 func (p *past) balance(of treasury.AccountID) uint64 {
-	account, _ := p.leader().cluster.View().Ledger().Account(of)
+	account, _ := p.view().Ledger().Account(of)
 	balance, _ := account.Balance()
 	return balance.Lo
 }
@@ -88,7 +85,7 @@ func (p *past) withdraw(ctx context.Context, at time.Time) error {
 func (p *past) payOut(ctx context.Context, at time.Time) error {
 	var sent fsm.Payout
 	var paid fsm.RecordPayout
-	p.leader().cluster.View().Book().Withdrawals(treasury.ID{}, func(w *treasury.Withdrawal) bool {
+	p.view().Book().Withdrawals(treasury.ID{}, func(w *treasury.Withdrawal) bool {
 		terms := fsm.PaymentTerms{Account: string(w.Account), Amount: w.Amount, Payee: w.Payee}
 		waited := at.Sub(time.UnixMilli(w.Changed.At))
 		switch {
@@ -101,12 +98,12 @@ func (p *past) payOut(ctx context.Context, at time.Time) error {
 		return true
 	})
 	if len(paid.Results) > 0 {
-		if err := p.submitAsAdmins(ctx, p.api, &paid); err != nil {
+		if err := p.asAdmins(ctx, &paid); err != nil {
 			return err
 		}
 	}
 	if len(sent.Payouts) == 0 || slices.Contains([]time.Weekday{time.Saturday, time.Sunday}, at.Weekday()) {
 		return nil
 	}
-	return p.submitAsAdmins(ctx, p.api, &sent)
+	return p.asAdmins(ctx, &sent)
 }

@@ -44,10 +44,10 @@ func treasuryRules(day uint64) genesis.Treasury {
 
 // lengthenWindows gives the windows their length in real days, shortly before the clock shows the present.
 func (p *past) lengthenWindows(ctx context.Context) error {
-	if err := p.submitAsAdmins(ctx, p.api, &fsm.SetTreasury{Treasury: treasuryRules(epochsOfRealDay)}); err != nil {
+	if err := p.asAdmins(ctx, &fsm.SetTreasury{Treasury: treasuryRules(epochsOfRealDay)}); err != nil {
 		return err
 	}
-	for _, m := range p.genesis.Markets {
+	for _, m := range p.Genesis.Markets {
 		err := p.changeMarket(ctx, m.Market, func(row *genesis.Market) {
 			row.DisputeWindowBlocks, row.DisputeEpochs = heightsOfRealDay, 3*epochsOfRealDay
 		})
@@ -62,7 +62,7 @@ func (p *past) lengthenWindows(ctx context.Context) error {
 func (p *past) changeMarket(ctx context.Context, market string, change func(*genesis.Market)) error {
 	row := p.row(market)
 	change(row)
-	return p.submitAsAdmins(ctx, p.api, &fsm.SetMarket{Market: *row, ActivationEpoch: p.leader().cluster.View().Epoch() + 1})
+	return p.asAdmins(ctx, &fsm.SetMarket{Market: *row, ActivationEpoch: p.view().Epoch() + 1})
 }
 
 // row returns the parameters of a market as the admins have set them last.

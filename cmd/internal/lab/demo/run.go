@@ -13,7 +13,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
 	"github.com/tallyvault/tallyvault/transport/agent"
 	"github.com/tallyvault/tallyvault/transport/api"
-	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 // Time limits of the steps before and after the readings. A healthy cluster needs a
@@ -30,7 +29,10 @@ func Run(ctx context.Context, c Config) (Summary, error) {
 	if err := c.check(); err != nil {
 		return Summary{}, err
 	}
-	if err := emptyDir(c.Dir); err != nil {
+	if err := os.MkdirAll(c.Dir, 0o755); err != nil {
+		return Summary{}, err
+	}
+	if err := trial.CheckEmpty(c.Dir); err != nil {
 		return Summary{}, err
 	}
 	meters, err := c.allMeters(began)
@@ -41,11 +43,11 @@ func Run(ctx context.Context, c Config) (Summary, error) {
 	if err != nil {
 		return Summary{}, err
 	}
-	c.Progress.Printf("cluster %s: short hash %s", team.genesis.ClusterID(), team.genesis.ShortHash())
+	c.Progress.Printf("cluster %s: short hash %s", team.Genesis.ClusterID(), team.Genesis.ShortHash())
 	if err := team.start(ctx, c.Version); err != nil {
 		return Summary{}, err
 	}
-	s := Summary{Nodes: len(team.members), Cluster: team.genesis.ClusterID(), Meters: len(meters), Dir: c.Dir, money: team.genesis.Money().Phrase()}
+	s := Summary{Nodes: len(team.members), Cluster: team.Genesis.ClusterID(), Meters: len(meters), Dir: c.Dir, money: team.Genesis.Money().Phrase()}
 	err = team.run(ctx, c, meters, &s)
 	stopped := team.stopNodes()
 	if c.Stay && (err == nil || ctx.Err() != nil) {
@@ -65,21 +67,6 @@ func Run(ctx context.Context, c Config) (Summary, error) {
 	return s, nil
 }
 
-// emptyDir makes the directory, or checks that it is empty.
-func emptyDir(dir string) error {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return err
-	}
-	entries, err := os.ReadDir(dir)
-	if err != nil {
-		return err
-	}
-	if len(entries) > 0 {
-		return fmt.Errorf("directory %s is not empty (it has %s): choose another with --dir", dir, entries[0].Name())
-	}
-	return nil
-}
-
 // run does everything that needs running nodes.
 func (c *committee) run(ctx context.Context, config Config, meters []*meter, s *Summary) error {
 	started, cancel := context.WithTimeout(ctx, startWithin)
@@ -87,23 +74,24 @@ func (c *committee) run(ctx context.Context, config Config, meters []*meter, s *
 	if err := c.awaitReady(started); err != nil {
 		return err
 	}
-	admin, err := c.client(admins[0])
+	admin, err := c.newClerk(config.Progress.Printf)
 	if err != nil {
 		return err
 	}
-	if err := trial.ActivateRules(started, admin, c.submitAsAdmins); err != nil {
+	defer admin.api.Close()
+	if err := trial.ActivateRules(started, admin.api, c.SubmitAsAdmins); err != nil {
 		return err
 	}
 	if err := c.announce(config); err != nil {
 		return err
 	}
 	if config.Days > 0 {
-		return c.runWithPast(ctx, config, admin, meters)
+		return admin.runWithPast(ctx, config, meters)
 	}
-	if err := c.setup(started, admin, meters); err != nil {
+	if err := admin.setup(started, meters); err != nil {
 		return err
 	}
-	config.Progress.Printf("%d meters of %d markets are registered; they send readings for %v", len(meters), len(c.genesis.Markets), config.For)
+	config.Progress.Printf("%d meters of %d markets are registered; they send readings for %v", len(meters), len(c.Genesis.Markets), config.For)
 	seen := newCounts()
 	if err := c.runMarket(ctx, config, meters, seen, s); err != nil {
 		return err
@@ -119,12 +107,6 @@ func (c *committee) run(ctx context.Context, config Config, meters []*meter, s *
 	}
 	s.Readings.Submitted, s.Readings.Accepted, s.Readings.Refused = seen.submitted, seen.accepted, seen.refused
 	return c.verifyReceipts(settled, config, s)
-}
-
-// client returns a client of all nodes that acts for a principal. It has the clock of the nodes: by another
-// clock, their pins of the past would have expired.
-func (c *committee) client(who string) (*client.Client, error) {
-	return client.Dial(client.Config{URLs: c.urls(), Genesis: c.genesis, Key: c.key(who), Clock: c.clock.now})
 }
 
 // runMarket runs the oracle agents, the providers, the treasury, the disputes and the cheat side
@@ -186,7 +168,7 @@ func (c *committee) startAgents(ctx context.Context, meters []*meter) (*errgroup
 			return nil, nil, err
 		}
 		oracle, err := agent.New(agent.Config{
-			Client: api, Key: c.key(name), Cluster: c.genesis.Cluster, Policy: policyFor(meters), Logger: c.agentLog(name),
+			Client: api, Key: c.key(name), Cluster: c.Genesis.Cluster, Policy: policyFor(meters), Logger: c.agentLog(name),
 		})
 		if err != nil {
 			return nil, nil, err
@@ -230,21 +212,14 @@ func policyFor(meters []*meter) agent.Policy {
 
 // showProgress shows the figures until ctx ends.
 func (c *committee) showProgress(ctx context.Context, p Progress, seen *counts) {
-	tick := time.NewTicker(250 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			status, view := c.members[0].cluster.Status(), c.members[0].cluster.View()
-			submitted, accepted, refused := seen.now()
-			settled := uint64(0)
-			for _, m := range c.genesis.Markets {
-				settled += view.Oracle().LastSettlement(m.Market)
-			}
-			p.Show(fmt.Sprintf("readings: %d sent, %d accepted, %d refused · settled %d · height %d · journal %d leaves, %d final · leader %s",
-				submitted, accepted, refused, settled, status.Height, status.TreeSize, status.FinalSize, status.Leader))
+	for sleep(ctx, 250*time.Millisecond) == nil {
+		status, view := c.members[0].cluster.Status(), c.members[0].cluster.View()
+		submitted, accepted := seen.now()
+		settled := uint64(0)
+		for _, m := range c.Genesis.Markets {
+			settled += view.Oracle().LastSettlement(m.Market)
 		}
+		p.Show(fmt.Sprintf("readings: %d sent, %d accepted, %d refused · settled %d · height %d · journal %d leaves, %d final · leader %s",
+			submitted, accepted, submitted-accepted, settled, status.Height, status.TreeSize, status.FinalSize, status.Leader))
 	}
 }

@@ -77,10 +77,15 @@ type Market struct {
 	excluded uint64 // likewise
 	decimals uint8
 	gross    fsm.Amount
+	counted  map[uint64]bool // settlements by number
 }
 
 // add counts a settlement. All meters of a market have the same decimals in the demo.
 func (m *Market) add(s *fsm.SettlementReceipt) {
+	if m.counted[s.Settlement] { // one that waited for funds has two receipts
+		return
+	}
+	m.counted[s.Settlement] = true
 	m.Settled++
 	m.steps, m.decimals, m.gross = m.steps+s.Delta, s.Decimals, m.gross.Add(s.Gross)
 	m.excluded += s.ExcludedAfter - s.ExcludedBefore // a total can fall, but never below 0
@@ -104,6 +109,33 @@ type Mischief struct {
 	Attempt string `json:"attempt"`
 	Want    string `json:"want"`
 	Got     string `json:"got"`
+}
+
+// count counts one receipt.
+func (s *Summary) count(body any) {
+	s.Receipts++
+	switch b := body.(type) {
+	case *fsm.SettlementReceipt:
+		s.Markets[b.Market].add(b)
+	case *fsm.ReleaseReceipt:
+		s.Releases++
+	case *fsm.DisputeReceipt:
+		switch b.Status {
+		case fsm.DisputeUpheld:
+			s.Disputes.Upheld++
+		case fsm.DisputeDismissed:
+			s.Disputes.Dismissed++
+		}
+	case *fsm.ReadingReceipt:
+		switch b.Status {
+		case "baseline":
+			s.Readings.Baselines++
+		case "rejected":
+			s.Readings.Rejected++
+		case "quorum_failed":
+			s.Readings.Unsettled++
+		}
+	}
 }
 
 // Clean reports whether the demo kept all its promises.
@@ -149,10 +181,8 @@ func (s Summary) WriteText(out io.Writer, program string) {
 	say("  Money conserved: %s. State digests equal: %s. Audit from genesis clean: %s.",
 		yes(s.Conservation), yes(s.StateDigestsEqual), yes(s.AuditClean))
 	say("\nFor a closer look (no node is running any more; all of this works offline):")
-	files, err := filepath.Glob(filepath.Join(s.Dir, "settlement-*.tlog-proof"))
-	if err == nil && len(files) > 0 {
-		slices.Sort(files)
-		say("  %s receipt verify --policy %s %s", program, filepath.Join(s.Dir, "policy"), files[0])
+	if files, err := filepath.Glob(filepath.Join(s.Dir, "settlement-*.tlog-proof")); err == nil && len(files) > 0 {
+		say("  %s receipt verify --policy %s %s", program, filepath.Join(s.Dir, policyFile), slices.Min(files))
 	}
 	say("  %s audit --genesis %s --journal %s", program, filepath.Join(s.Dir, "genesis.json"), filepath.Join(s.Dir, nodeNames[0], "journal"))
 	say("  %s genesis verify %s", program, filepath.Join(s.Dir, "genesis.json"))

@@ -24,8 +24,7 @@ func (c *committee) treasury(ctx context.Context, config Config) error {
 		return err
 	}
 	defer t.api.Close()
-	deposit := &fsm.Deposit{Account: string(treasury.Treasury), Asset: treasury.Asset, Amount: fsm.Amount{Lo: treasuryFunds}, Reference: "the treasury's opening balance"}
-	if err := t.submitAsAdmins(ctx, t.api, deposit); err != nil {
+	if err := t.deposit(ctx, treasury.Treasury, treasuryFunds, "the treasury's opening balance"); err != nil {
 		return fmt.Errorf("depositing money in the treasury: %w", err)
 	}
 	until := time.Now().Add(config.For)
@@ -48,92 +47,103 @@ func (c *committee) treasury(ctx context.Context, config Config) error {
 	}
 }
 
+// planned is a payment of the treasury as people propose it and vote on it.
+type planned struct {
+	ago         float64 // days before the present, in a past
+	title, memo string
+	to          string // a provider or a payee
+	amount      uint64
+	votes       string // of the admins in order: y or n; empty leaves a draft
+	after       string // title of the payment that must be final first
+	rollback    uint64 // length of the rollback window in epochs, if it is not that of the rules
+	stop        string // reason of a veto
+}
+
+// The titles of the decisions.
+const (
+	inverter = "an inverter for the school"
+	mounting = "mounting the inverter, once it is paid"
+	office   = "a larger office"
+	paint    = "golden paint"
+	mistake  = "the same inverter, paid again by mistake"
+)
+
 // decide makes five decisions. One payment depends on another, a vote fails, a payment is vetoed,
-// and one is rolled back.
+// and one is rolled back. Two of three votes decide.
 func (t *clerk) decide(ctx context.Context) error {
-	inverter, err := t.proposeAndVote(ctx, "an inverter for the school", 500, fsm.VerdictApprove)
-	if err != nil {
-		return err
-	}
-	mounting, err := t.proposeAndVote(ctx, "mounting the inverter, once it is paid", 120, fsm.VerdictApprove, inverter)
-	if err != nil {
-		return err
-	}
-	office, err := t.proposeAndVote(ctx, "a larger office", 900, fsm.VerdictReject)
-	if err != nil {
-		return err
-	}
-	paint, err := t.propose(ctx, "golden paint", 300)
-	if err == nil {
-		err = t.send(ctx, admins[2], &fsm.Veto{Disbursement: paint, Reason: "we have paint"})
-	}
-	if err != nil {
-		return err
-	}
-	mistake, err := t.proposeAndVote(ctx, "the same inverter, paid again by mistake", 501, fsm.VerdictApprove)
-	if err != nil {
-		return err
+	for _, plan := range []planned{
+		{title: inverter, to: gridCoop, amount: 500, votes: "yy"},
+		{title: mounting, to: gridCoop, amount: 120, votes: "yy", after: inverter},
+		{title: office, to: gridCoop, amount: 900, votes: "nn"},
+		{title: paint, to: gridCoop, amount: 300, stop: "we have paint"},
+		{title: mistake, to: gridCoop, amount: 501, votes: "yy"},
+	} {
+		if err := t.propose(ctx, admins[0], plan); err != nil {
+			return err
+		}
 	}
 	if err := t.await(ctx, mistake, treasury.Executed); err != nil {
 		return err
 	}
-	if err := t.submitAsAdmins(ctx, t.api, &fsm.Rollback{Disbursement: mistake, Reason: "it was paid already"}); err != nil {
+	if err := t.asAdmins(ctx, &fsm.Rollback{Disbursement: t.payments[mistake], Reason: "it was paid already"}); err != nil {
 		return fmt.Errorf("rolling back: %w", err)
 	}
 	for _, end := range []struct {
-		id     [32]byte
+		title  string
 		status treasury.Status
 	}{{office, treasury.Rejected}, {paint, treasury.Cancelled}, {mistake, treasury.RolledBack}, {inverter, treasury.Finalized}, {mounting, treasury.Finalized}} {
-		if err := t.await(ctx, end.id, end.status); err != nil {
+		if err := t.await(ctx, end.title, end.status); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// propose proposes a disbursement to a provider.
-func (t *clerk) propose(ctx context.Context, title string, amount uint64, deps ...[32]byte) (id [32]byte, err error) {
-	id, _, err = t.submit(ctx, admins[0], &fsm.Propose{DisbursementBody: payment(title, amount, deps)})
-	return id, err
-}
-
-func payment(title string, amount uint64, deps [][32]byte) fsm.DisbursementBody {
-	return fsm.DisbursementBody{Title: title, Destination: string(treasury.Provider(gridCoop)), Amount: fsm.Amount{Lo: amount}, Deps: deps}
-}
-
-// proposeAndVote proposes a disbursement, opens the vote, and casts two of three votes,
-// which decide it.
-func (t *clerk) proposeAndVote(ctx context.Context, title string, amount uint64, verdict string, deps ...[32]byte) (id [32]byte, err error) {
-	if id, err = t.propose(ctx, title, amount, deps...); err != nil {
-		return id, err
+// propose proposes a payment and votes on it.
+func (t *clerk) propose(ctx context.Context, proposer string, plan planned) error {
+	body := fsm.DisbursementBody{
+		Title: plan.title, Memo: plan.memo, Amount: fsm.Amount{Lo: plan.amount}, RollbackWindowEpochs: plan.rollback,
+		Destination: string(treasury.Provider(plan.to)), Payee: payees[plan.to],
 	}
-	if err := t.send(ctx, admins[0], &fsm.Open{Disbursement: id}); err != nil {
-		return id, err
+	if body.Payee != "" {
+		body.Destination = string(treasury.PayeeAccount(plan.to))
 	}
-	body := payment(title, amount, deps)
+	if plan.after != "" {
+		body.Deps = [][32]byte{t.payments[plan.after]}
+	}
+	id, _, err := t.submit(ctx, proposer, &fsm.Propose{DisbursementBody: body})
+	t.payments[plan.title] = id
+	if err == nil && plan.votes != "" {
+		err = t.send(ctx, proposer, &fsm.Open{Disbursement: id})
+	}
+	if err != nil {
+		return err
+	}
 	content, refusal := body.Content()
 	if refusal != nil {
-		return id, refusal
+		return refusal
 	}
-	for _, who := range admins[:2] {
-		if err := t.send(ctx, who, &fsm.Vote{Disbursement: id, Content: content, Verdict: verdict}); err != nil {
-			return id, err
+	for i, v := range plan.votes {
+		verdict := map[rune]string{'y': fsm.VerdictApprove, 'n': fsm.VerdictReject}[v]
+		if err := t.send(ctx, admins[i], &fsm.Vote{Disbursement: id, Content: content, Verdict: verdict}); err != nil {
+			return err
 		}
 	}
-	return id, nil
+	if plan.stop != "" {
+		return t.send(ctx, admins[2], &fsm.Veto{Disbursement: id, Reason: plan.stop})
+	}
+	return nil
 }
 
 // await waits until a disbursement has this status.
-func (t *clerk) await(ctx context.Context, id [32]byte, status treasury.Status) error {
+func (t *clerk) await(ctx context.Context, title string, status treasury.Status) error {
 	ctx, cancel := context.WithTimeout(ctx, settleWithin)
 	defer cancel()
-	var title string
 	err := poll(ctx, func() (bool, error) {
-		d, known := t.members[0].cluster.View().Book().Get(id)
+		d, known := t.members[0].cluster.View().Book().Get(t.payments[title])
 		if !known {
 			return false, errors.New("the disbursement is not there yet")
 		}
-		title = d.Body.Title
 		return d.Status == status, fmt.Errorf("%q is %s, not %s", title, d.Status, status)
 	})
 	if err == nil {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"time"
 
 	"github.com/cloudflare/circl/sign/ed25519"
@@ -52,6 +53,8 @@ type Committee struct {
 	Admins  []ed25519.PrivateKey
 	Oracles []ed25519.PrivateKey
 	Seats   []Seat
+	// Clock is the clock of the nodes. Nil means that of this machine.
+	Clock func() time.Time
 }
 
 // NewCommittee makes the keys, the nodes' directories and the signed genesis file.
@@ -135,6 +138,15 @@ func (c *Committee) sign(g genesis.Genesis) error {
 	return os.WriteFile(c.File, append(signed.Envelope.JSON(), '\n'), 0o644)
 }
 
+// CheckEmpty returns an error unless the directory for a new committee is empty.
+func CheckEmpty(dir string) error {
+	entries, err := os.ReadDir(dir)
+	if err == nil && len(entries) > 0 {
+		return fmt.Errorf("directory %s is not empty (it has %s): choose another with --dir", dir, entries[0].Name())
+	}
+	return err
+}
+
 // LoopbackAddresses returns the addresses of nodes that start later on this machine.
 func LoopbackAddresses(nodes int) ([]NodeAddresses, error) {
 	free, err := FreeAddresses(3 * nodes)
@@ -142,8 +154,8 @@ func LoopbackAddresses(nodes int) ([]NodeAddresses, error) {
 		return nil, err
 	}
 	var all []NodeAddresses
-	for i := range nodes {
-		all = append(all, NodeAddresses{Peer: free[3*i], API: free[3*i+1], Ops: free[3*i+2]})
+	for three := range slices.Chunk(free, 3) {
+		all = append(all, NodeAddresses{Peer: three[0], API: three[1], Ops: three[2]})
 	}
 	return all, nil
 }
@@ -173,7 +185,7 @@ func FreeAddresses(n int) ([]string, error) {
 
 // Client returns a client of the nodes at these URLs that acts for the owner of key.
 func (c *Committee) Client(key ed25519.PrivateKey, urls ...string) (*client.Client, error) {
-	return client.Dial(client.Config{URLs: urls, Genesis: c.Genesis, Key: key})
+	return client.Dial(client.Config{URLs: urls, Genesis: c.Genesis, Key: key, Clock: c.Clock})
 }
 
 // NodeClients returns one client for each node, in the order of the URLs.

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cloudflare/circl/sign/ed25519"
@@ -34,9 +35,7 @@ type Parties struct {
 // RegisterParties registers a provider and a payer, and deposits the payer's money.
 func (c *Committee) RegisterParties(ctx context.Context, api *client.Client, name string) (Parties, error) {
 	var random [4]byte
-	if _, err := rand.Read(random[:]); err != nil {
-		return Parties{}, err
-	}
+	_, _ = rand.Read(random[:]) // never fails
 	p := Parties{Suffix: hex.EncodeToString(random[:])}
 	p.Provider, p.Payer = name+"-provider-"+p.Suffix, name+"-payer-"+p.Suffix
 	var err error
@@ -72,9 +71,8 @@ func Deposit(account string, amount uint64, reference string) *fsm.Deposit {
 func (c *Committee) RegisterMeters(ctx context.Context, api *client.Client, market string, meters []fsm.MeterRow) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(concurrent)
-	for start := 0; start < len(meters); start += fsm.MaxMetersPerCommand {
-		command := &fsm.RegisterMeters{Market: market, Meters: meters[start:min(start+fsm.MaxMetersPerCommand, len(meters))]}
-		group.Go(func() error { return c.SubmitAsAdmins(ctx, api, command) })
+	for part := range slices.Chunk(meters, fsm.MaxMetersPerCommand) {
+		group.Go(func() error { return c.SubmitAsAdmins(ctx, api, &fsm.RegisterMeters{Market: market, Meters: part}) })
 	}
 	if err := group.Wait(); err != nil {
 		return fmt.Errorf("registering meters: %w", err)
@@ -95,11 +93,13 @@ func (c *Committee) SubmitAsAdmins(ctx context.Context, api *client.Client, payl
 // another one may have changed their threshold, so there all keys sign.
 func (c *Committee) SignAsAdmins(payload any) (envelope.Envelope, error) {
 	var salt [16]byte
-	if _, err := rand.Read(salt[:]); err != nil {
-		return envelope.Envelope{}, err
+	_, _ = rand.Read(salt[:]) // never fails
+	now := time.Now
+	if c.Clock != nil {
+		now = c.Clock
 	}
 	first := command.Signer{Key: c.Admins[0], Cluster: c.Genesis.Cluster}
-	e, err := first.BuildThreshold(payload, salt, time.Now(), time.Hour)
+	e, err := first.BuildThreshold(payload, salt, now(), time.Hour)
 	if err != nil {
 		return e, err
 	}
@@ -107,10 +107,5 @@ func (c *Committee) SignAsAdmins(payload any) (envelope.Envelope, error) {
 	if len(c.Seats) > 0 {
 		signers = c.Admins[:c.Genesis.AdminThreshold]
 	}
-	for _, key := range signers[1:] {
-		if e, err = command.Sign(e, key); err != nil {
-			return e, err
-		}
-	}
-	return e, nil
+	return command.Sign(e, signers[1:]...)
 }
