@@ -70,10 +70,9 @@ func Examine(ctx context.Context, c Config) *Report {
 	if g == nil {
 		return r
 	}
-	e := &examination{Report: r, config: c, dir: dir, genesis: g, cluster: g.Cluster}
-	e.self, e.named = g.NodeNamed(r.Node)
-	if !e.named {
-		e.self = dir.Statement
+	e := &examination{Report: r, config: c, dir: dir, genesis: g, cluster: g.Cluster, self: dir.Statement}
+	if self, named := g.NodeNamed(r.Node); named {
+		e.self = self
 	}
 	e.own(ctx)
 	e.directory()
@@ -130,7 +129,6 @@ type examination struct {
 	genesis *genesis.Signed
 	cluster [16]byte
 	self    genesis.Node
-	named   bool // by genesis
 	members []api.Node
 	started time.Time // start of the running node, if a key may read it
 }
@@ -154,10 +152,10 @@ func (e *examination) directory() {
 // own checks the node's own ports.
 func (e *examination) own(ctx context.Context) {
 	seen, err := visit(ctx, e.self.APIAddress)
-	if err == nil && seen.name == e.self.Name {
+	if err == nil && seen.this().Node == e.self.Name {
 		e.Running = true
 		e.members = seen.nodes.Nodes
-		e.ok("api port", "%s answers as %s", e.self.APIAddress, seen.name)
+		e.ok("api port", "%s answers as %s", e.self.APIAddress, seen.this().Node)
 		e.certificate(e.self.Name, seen)
 		e.status(ctx, api.Node{Node: e.self.Name, APIAddress: e.self.APIAddress})
 	} else if cluster.InUse(e.dir.Path) {

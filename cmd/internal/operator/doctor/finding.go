@@ -35,13 +35,12 @@ type Report struct {
 
 // Worst returns the worst state in the report.
 func (r *Report) Worst() State {
-	worst := OK
-	for _, f := range r.Findings {
-		if f.State == Fail || f.State == Warn && worst == OK {
-			worst = f.State
+	for _, s := range []State{Fail, Warn} {
+		if r.Count(s) > 0 {
+			return s
 		}
 	}
-	return worst
+	return OK
 }
 
 // Count returns the number of findings with a state.

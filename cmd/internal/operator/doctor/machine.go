@@ -69,19 +69,16 @@ func (r *Report) permissions(dir string) {
 		{filepath.Join(dir, "keys", "sealing.key"), 0o077, Fail, "600"},
 	} {
 		info, err := os.Stat(p.path)
-		if errors.Is(err, fs.ErrPermission) {
-			continue // see files
-		}
-		if err != nil {
+		switch {
+		case errors.Is(err, fs.ErrPermission): // see files
+		case err != nil:
 			r.bad(Fail, "permissions", replaceIt, "%v", err)
-			continue
-		}
-		if info.Mode().Perm()&p.loose != 0 {
+		case info.Mode().Perm()&p.loose != 0:
 			r.bad(p.grave, "permissions", fmt.Sprintf("chmod %s %s; if other people use this machine, assume that they have read the keys", p.expected, phrase.Quote(p.path)),
 				"%s has mode %04o: others can use it", p.path, info.Mode().Perm())
-			continue
+		default:
+			r.ok("permissions", "%s has mode %04o", p.path, info.Mode().Perm())
 		}
-		r.ok("permissions", "%s has mode %04o", p.path, info.Mode().Perm())
 	}
 }
 

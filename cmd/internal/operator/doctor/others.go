@@ -35,7 +35,6 @@ const seenBy = "seen by "
 
 // visitor is the public information from a node's API.
 type visitor struct {
-	name        string
 	nodes       api.Nodes
 	certificate *x509.Certificate
 	date        time.Time // date header of the answer, in whole seconds
@@ -71,24 +70,23 @@ func visit(ctx context.Context, url string) (visitor, error) {
 	if v.date, err = http.ParseTime(response.Header.Get("Date")); err != nil {
 		return v, fmt.Errorf("%s sends no valid date: %w", url, err)
 	}
-	for _, n := range v.nodes.Nodes {
-		if n.This {
-			v.name = n.Node
-		}
-	}
 	return v, nil
 }
 
-// certificate checks a node's certificate against the pins, which its node key has signed.
-func (e *examination) certificate(name string, v visitor) {
-	check := "certificate of " + name
-	var row api.Node
+// this returns the row of the node that has answered.
+func (v visitor) this() (row api.Node) {
 	for _, n := range v.nodes.Nodes {
 		if n.This {
 			row = n
 		}
 	}
-	statement, err := envelope.Parse(row.Pins)
+	return row
+}
+
+// certificate checks a node's certificate against the pins, which its node key has signed.
+func (e *examination) certificate(name string, v visitor) {
+	check := "certificate of " + name
+	statement, err := envelope.Parse(v.this().Pins)
 	var pins api.Pins
 	if err == nil {
 		pins, err = api.VerifyPins(statement, e.cluster, e.keyOf, time.Now())
@@ -145,8 +143,8 @@ func (e *examination) other(ctx context.Context, m api.Node) {
 		e.bad(Fail, "api of "+m.Node, "ask its operator whether the node is running; if it is, check DNS, routes and firewalls between the two nodes", "%s cannot be reached: %s", m.APIAddress, why(err, m.APIAddress))
 		return
 	}
-	if v.name != m.Node {
-		e.bad(Fail, "api of "+m.Node, "check DNS, routes and proxies between the two nodes", "%s answers as %q", m.APIAddress, v.name)
+	if v.this().Node != m.Node {
+		e.bad(Fail, "api of "+m.Node, "check DNS, routes and proxies between the two nodes", "%s answers as %q", m.APIAddress, v.this().Node)
 		return
 	}
 	e.ok("api of "+m.Node, "%s answers", m.APIAddress)

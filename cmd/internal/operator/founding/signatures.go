@@ -43,12 +43,12 @@ func Signatures(s *genesis.Signed) ([]Signature, error) {
 		verdict := Missing
 		if sig, ok := found[n.KeyID()]; ok {
 			delete(found, n.KeyID())
-			good, err := verifies(s, n, sig)
+			key, err := signature.CheckPublicKey(n.NodeKey)
 			if err != nil {
-				return nil, err
+				return nil, fmt.Errorf("key of node %s: %w", n.Name, err)
 			}
 			verdict = Wrong
-			if good {
+			if key.Verify(s.Envelope.PAE(), &sig.Sig) {
 				verdict = Good
 			}
 		}
@@ -58,14 +58,6 @@ func Signatures(s *genesis.Signed) ([]Signature, error) {
 		return nil, fmt.Errorf("the genesis has a signature by key %s, which belongs to none of its nodes", id)
 	}
 	return list, nil
-}
-
-func verifies(s *genesis.Signed, n genesis.Node, sig envelope.Signature) (bool, error) {
-	key, err := signature.CheckPublicKey(n.NodeKey)
-	if err != nil {
-		return false, fmt.Errorf("key of node %s: %w", n.Name, err)
-	}
-	return key.Verify(s.Envelope.PAE(), &sig.Sig), nil
 }
 
 // ErrSigned means that the key has already signed this genesis.

@@ -97,8 +97,8 @@ func saveArchive(ctx context.Context, path string, node reader, s Source) (_ *Ar
 	if err != nil {
 		return nil, err
 	}
-	var chain json.RawMessage
-	if err := node.get(ctx, "/v1/policy", nil, &chain); err != nil {
+	chain, err := get(ctx, node, api.Route[json.RawMessage](api.GetPolicy), nil)
+	if err != nil {
 		return nil, err
 	}
 	a := &Archive{Genesis: s.Genesis}

@@ -81,7 +81,7 @@ func setAge(market string, ms int64) string {
 
 // submit signs the old registers of a provider's meters, unless they wait for the oracles already.
 func (s *survey) submit(ctx context.Context, by *signer, market genesis.Market, due map[string]Meter) (progress bool, err error) {
-	open, err := by.node.openReadings(ctx, url.Values{"market": {market.Market}})
+	open, err := list(ctx, by.node, api.GetReadings, url.Values{"market": {market.Market}})
 	if err != nil {
 		return false, err
 	}

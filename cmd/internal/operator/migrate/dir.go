@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -149,8 +148,3 @@ func readFile[T any](path string, content *T) error {
 }
 
 func hashOf[T any](content T) [32]byte { return sha256.Sum256(strict.Encode(content)) }
-
-// isTemporary reports whether a file is a remnant of a write that was killed, or of a file manager.
-func isTemporary(name string) bool {
-	return strings.Contains(name, ".new-") || strings.HasPrefix(name, ".")
-}

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cloudflare/circl/sign/ed25519"
@@ -44,8 +45,8 @@ func (d *Dir) proofs() (proofs, error) {
 		return nil, err
 	}
 	for _, e := range entries {
-		if isTemporary(e.Name()) {
-			continue
+		if strings.Contains(e.Name(), ".new-") || strings.HasPrefix(e.Name(), ".") {
+			continue // a remnant of a write that was killed, or of a file manager
 		}
 		f, err := publickey.ReadFile(filepath.Join(d.Path, ProofsName, e.Name()))
 		if err != nil {
@@ -161,9 +162,6 @@ func (d *Dir) plan(c Choices, now time.Time) (p founding.Plan, err error) {
 	if err != nil {
 		return p, err
 	}
-	isFounder := func(name string) bool {
-		return slices.ContainsFunc(founders, func(p genesis.Principal) bool { return p.Principal == name })
-	}
 	old, s := d.Old, &d.State
 	p = founding.Plan{Name: clusterName(old.Name, d.ID()), Nodes: c.Nodes, Principals: founders, AdminThreshold: old.AdminThreshold, Faulty: c.Faulty}
 	if p.Faulty == nil && len(c.Nodes) == len(old.Nodes) {
@@ -175,17 +173,21 @@ func (d *Dir) plan(c Choices, now time.Time) (p founding.Plan, err error) {
 		ShortTreasuryWindows: old.ShortTreasuryWindows, PublicRecords: c.PublicRecords,
 	}
 	for _, w := range s.Weights {
-		if isFounder(w.Oracle) && hasMarket(p.Preset.Markets, w.Market) {
+		if hasPrincipal(founders, w.Oracle) && hasMarket(p.Preset.Markets, w.Market) {
 			p.OracleWeights = append(p.OracleWeights, w)
 		}
 	}
 	for _, h := range s.Houses {
-		h.Members = slices.DeleteFunc(slices.Clone(h.Members), func(m genesis.Member) bool { return !isFounder(m.Principal) })
+		h.Members = slices.DeleteFunc(slices.Clone(h.Members), func(m genesis.Member) bool { return !hasPrincipal(founders, m.Principal) })
 		if len(h.Members) > 0 {
 			p.Preset.Houses = append(p.Preset.Houses, h)
 		}
 	}
 	return p, nil
+}
+
+func hasPrincipal(all []genesis.Principal, name string) bool {
+	return slices.ContainsFunc(all, func(p genesis.Principal) bool { return p.Principal == name })
 }
 
 func hasMarket(markets []genesis.Market, id string) bool {

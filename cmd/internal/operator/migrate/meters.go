@@ -19,12 +19,12 @@ const metersPerCommand = 128
 
 // meters compares the chosen old meters with those that the filter selects, and returns the unregistered ones.
 func (s *survey) meters(ctx context.Context, filter url.Values, chosen func(Meter) bool) (missing []Meter, err error) {
-	list, err := s.node.meters(ctx, filter)
+	found, err := list(ctx, s.node, api.GetMeters, filter)
 	if err != nil {
 		return nil, err
 	}
 	registered := map[string]api.Meter{}
-	for _, m := range list {
+	for _, m := range found {
 		registered[m.Meter] = m
 	}
 	for _, old := range s.dir.State.Meters {
@@ -91,8 +91,8 @@ func (s *survey) wrongBaseline(m Meter, first uint64) string {
 // baseline returns the first register of a meter.
 func (s *survey) baseline(ctx context.Context, meter string) (uint64, error) {
 	for query := (url.Values{"limit": {"200"}}); ; {
-		var page api.MeterReadings
-		if err := s.node.get(ctx, "/v1/meters/"+url.PathEscape(meter)+"/readings", query, &page); err != nil {
+		page, err := get(ctx, s.node, api.GetMeterReadings.Of(meter), query)
+		if err != nil {
 			return 0, err
 		}
 		for _, r := range page.Readings {

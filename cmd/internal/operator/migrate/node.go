@@ -42,50 +42,32 @@ func addressesOf(g *genesis.Signed) (urls []string) {
 	return urls
 }
 
-func (r reader) get(ctx context.Context, path string, query url.Values, out any) error {
+// get reads one document.
+func get[T any](ctx context.Context, r reader, route api.Route[T], query url.Values) (T, error) {
 	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
-	if err := r.Get(ctx, path, query, out); err != nil {
-		return fmt.Errorf("requesting %s: %w", path, err)
+	answer, err := client.Read(ctx, r.Client, route, query)
+	if err != nil {
+		err = fmt.Errorf("requesting %s: %w", route, err)
 	}
-	return nil
+	return answer, err
 }
 
 // list returns the items on all pages of a list.
-func list[P, T any](ctx context.Context, r reader, path string, filter url.Values, items func(P) ([]T, string)) (all []T, err error) {
+func list[P api.Paged[T], T any](ctx context.Context, r reader, route api.Route[P], filter url.Values) (all []T, err error) {
 	query := url.Values{"limit": {"1000"}}
 	maps.Copy(query, filter)
 	for {
-		var page P
-		if err := r.get(ctx, path, query, &page); err != nil {
+		page, err := get(ctx, r, route, query)
+		if err != nil {
 			return nil, err
 		}
-		got, next := items(page)
+		got, next := page.Items()
 		if all = append(all, got...); next == "" {
 			return all, nil
 		}
 		query.Set("after", next)
 	}
-}
-
-func (r reader) keys(ctx context.Context) ([]api.Key, error) {
-	return list(ctx, r, "/v1/keys", nil, func(p api.Keys) ([]api.Key, string) { return p.Keys, p.Next })
-}
-
-func (r reader) markets(ctx context.Context) ([]api.Market, error) {
-	return list(ctx, r, "/v1/markets", nil, func(p api.Markets) ([]api.Market, string) { return p.Markets, p.Next })
-}
-
-func (r reader) meters(ctx context.Context, filter url.Values) ([]api.Meter, error) {
-	return list(ctx, r, "/v1/meters", filter, func(p api.Meters) ([]api.Meter, string) { return p.Meters, p.Next })
-}
-
-func (r reader) accounts(ctx context.Context) ([]api.Account, error) {
-	return list(ctx, r, "/v1/accounts", nil, func(p api.Accounts) ([]api.Account, string) { return p.Accounts, p.Next })
-}
-
-func (r reader) openReadings(ctx context.Context, filter url.Values) ([]api.Reading, error) {
-	return list(ctx, r, "/v1/readings", filter, func(p api.Readings) ([]api.Reading, string) { return p.Readings, p.Next })
 }
 
 // pause waits for a time, or until the context ends.

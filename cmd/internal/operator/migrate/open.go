@@ -21,14 +21,14 @@ type Item struct {
 func openItems(ctx context.Context, node reader, a answers) (open []Item, err error) {
 	for _, m := range a.markets {
 		filter := url.Values{"market": {m.Market}}
-		readings, err := node.openReadings(ctx, filter)
+		readings, err := list(ctx, node, api.GetReadings, filter)
 		if err != nil {
 			return nil, err
 		}
 		for _, r := range readings {
 			open = append(open, Item{"reading", fmt.Sprintf("%s/%d of meter %s", m.Market, r.Number, r.Meter), "the oracles vote on it, or it expires"})
 		}
-		settlements, err := list(ctx, node, "/v1/settlements", filter, func(p api.Settlements) ([]api.Settlement, string) { return p.Settlements, p.Next })
+		settlements, err := list(ctx, node, api.GetSettlements, filter)
 		if err != nil {
 			return nil, err
 		}

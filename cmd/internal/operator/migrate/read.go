@@ -87,22 +87,23 @@ func committeeOf(old *e62c18a4.Signed) *genesis.Signed {
 }
 
 func request(ctx context.Context, node reader) (a answers, err error) {
-	if err = node.get(ctx, "/v1/status", nil, &a.status); err != nil {
+	if a.status, err = get(ctx, node, api.GetStatus, nil); err != nil {
 		return a, fmt.Errorf("the old cluster must run, with the program of %s: %w", e62c18a4.Name, err)
 	}
-	if a.keys, err = node.keys(ctx); err != nil {
+	if a.keys, err = list(ctx, node, api.GetKeys, nil); err != nil {
 		return a, err
 	}
-	if a.markets, err = node.markets(ctx); err != nil {
+	if a.markets, err = list(ctx, node, api.GetMarkets, nil); err != nil {
 		return a, err
 	}
-	if a.meters, err = node.meters(ctx, nil); err != nil {
+	if a.meters, err = list(ctx, node, api.GetMeters, nil); err != nil {
 		return a, err
 	}
-	if err = node.get(ctx, "/v1/treasury/rules", nil, &a.rules); err != nil {
+	if a.rules, err = get(ctx, node, api.GetTreasuryRules, nil); err != nil {
 		return a, err
 	}
-	return a, node.get(ctx, "/v1/treasury/export", nil, &a.export)
+	a.export, err = get(ctx, node, api.GetTreasuryExport, nil)
+	return a, err
 }
 
 // awaitFinal waits until a checkpoint covers all that the cluster has decided.
@@ -110,8 +111,7 @@ func awaitFinal(ctx context.Context, node reader) error {
 	ctx, cancel := context.WithTimeout(ctx, node.timeout)
 	defer cancel()
 	for {
-		var facts api.Facts
-		if err := node.get(ctx, "/v1/treasury/balance", nil, &facts); err != nil || facts.Final {
+		if facts, err := get(ctx, node, api.Route[api.Facts](api.GetTreasuryBalance), nil); err != nil || facts.Final {
 			return err
 		}
 		if err := pause(ctx, time.Second/2); err != nil {

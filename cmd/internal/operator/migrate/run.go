@@ -71,16 +71,16 @@ func (r *Run) Close() {
 }
 
 // Check compares the whole new cluster with the state. The first key must be an admin's or an auditor's.
-func (r *Run) Check(ctx context.Context) (Report, error) {
+func (r *Run) Check(ctx context.Context) (_ Report, err error) {
 	first := r.signers[0]
-	if err := first.node.get(ctx, "/v1/reader", nil, &first.who); err != nil {
+	if first.who, err = get(ctx, first.node, api.GetReader, nil); err != nil {
 		return Report{}, err
 	}
 	if !first.who.Everything {
 		return Report{}, fmt.Errorf("%s %s may not read all balances: give the key of an admin or an auditor. tallyvault migrate apply shows your own part", first.who.Role, first.who.Principal)
 	}
 	s := r.newSurvey(first)
-	err := s.all(ctx)
+	err = s.all(ctx)
 	return s.result(), err
 }
 
@@ -203,16 +203,16 @@ func (r *Run) identify(ctx context.Context) (unregistered []Item, err error) {
 }
 
 // isKnown reports whether the new cluster accepts a key, and then sets its owner.
-func (r *Run) isKnown(ctx context.Context, s *signer) (bool, error) {
+func (r *Run) isKnown(ctx context.Context, s *signer) (_ bool, err error) {
 	if admin := r.readerOfAll(); admin != nil { // nodes count the request of an unknown key as a violation
-		err := admin.node.get(ctx, "/v1/keys", url.Values{"key": {s.KeyID().String()}}, new(api.Keys))
+		_, err := get(ctx, admin.node, api.GetKeys, url.Values{"key": {s.KeyID().String()}})
 		if client.IsCode(err, string(fsm.NotFound)) {
 			return false, nil
 		} else if err != nil {
 			return false, err
 		}
 	}
-	err := s.node.get(ctx, "/v1/reader", nil, &s.who)
+	s.who, err = get(ctx, s.node, api.GetReader, nil)
 	if refused, ok := errors.AsType[*client.Refused](err); ok && refused.Fields["token"] != "" {
 		return false, nil
 	}

@@ -105,7 +105,7 @@ func (s *survey) all(ctx context.Context) error {
 }
 
 func (s *survey) people(ctx context.Context) error {
-	keys, err := s.node.keys(ctx)
+	keys, err := list(ctx, s.node, api.GetKeys, nil)
 	if err != nil {
 		return err
 	}
@@ -151,7 +151,7 @@ const afterPeople = "the admins run migrate apply, which first registers people"
 
 // balances compares each old balance with the deposit that carries it.
 func (s *survey) balances(ctx context.Context, ready bool) error {
-	accounts, err := s.node.accounts(ctx)
+	accounts, err := list(ctx, s.node, api.GetAccounts, nil)
 	if err != nil {
 		return err
 	}
@@ -185,8 +185,8 @@ func (s *survey) balance(ctx context.Context, b Balance, ready bool) (carried bo
 	}
 	d, known := s.deposits[reference]
 	if !known {
-		var found api.Deposits
-		if err := s.node.get(ctx, "/v1/treasury/deposits", url.Values{"reference": {reference}}, &found); err != nil {
+		found, err := get(ctx, s.node, api.GetDeposits, url.Values{"reference": {reference}})
+		if err != nil {
 			return false, err
 		}
 		if known = len(found.Deposits) > 0; known {

@@ -17,7 +17,7 @@ import (
 // votes surveys the markets, weights and seats that the genesis could not have. It never undoes a decision
 // that the admins have made in the new cluster.
 func (s *survey) votes(ctx context.Context) error {
-	markets, err := s.node.markets(ctx)
+	markets, err := list(ctx, s.node, api.GetMarkets, nil)
 	if err != nil {
 		return err
 	}
@@ -29,8 +29,8 @@ func (s *survey) votes(ctx context.Context) error {
 			return err
 		}
 	}
-	var rules api.TreasuryRules
-	if err := s.node.get(ctx, "/v1/treasury/rules", nil, &rules); err != nil {
+	rules, err := get(ctx, s.node, api.GetTreasuryRules, nil)
+	if err != nil {
 		return err
 	}
 	for _, old := range s.dir.State.Houses {
@@ -47,8 +47,7 @@ func (s *survey) votes(ctx context.Context) error {
 
 // isLate reports whether a principal was registered after the genesis.
 func (s *survey) isLate(principal string) bool {
-	founders := s.genesis.Founding().Principals
-	return s.roles[principal] != "" && !slices.ContainsFunc(founders, func(p genesis.Principal) bool { return p.Principal == principal })
+	return s.roles[principal] != "" && !hasPrincipal(s.genesis.Founding().Principals, principal)
 }
 
 func (s *survey) market(ctx context.Context, old genesis.Market, now api.Market) error {
@@ -105,13 +104,13 @@ func (s *survey) house(ctx context.Context, old, house genesis.House) error {
 // decidedSince reports whether the admins have made a matching decision since they registered a principal.
 func (s *survey) decidedSince(ctx context.Context, principal string, matches func(*fsm.ThresholdReceipt) bool) (bool, error) {
 	for query := (url.Values{"kind": {fsm.KindThreshold}}); ; {
-		var page api.Receipts
-		if err := s.node.get(ctx, "/v1/receipts", query, &page); err != nil {
+		page, err := get(ctx, s.node, api.GetReceiptList, query)
+		if err != nil {
 			return false, err
 		}
 		for _, listed := range page.Receipts {
-			var one api.OneReceipt
-			if err := s.node.get(ctx, fmt.Sprint("/v1/receipts/", uint64(listed.Leaf)), nil, &one); err != nil {
+			one, err := get(ctx, s.node, api.GetReceipt.Of(uint64(listed.Leaf)), nil)
+			if err != nil {
 				return false, err
 			}
 			content, err := receipt.Parse(one.Body)

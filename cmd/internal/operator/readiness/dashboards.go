@@ -49,9 +49,8 @@ func QueryDashboards(ctx context.Context, base string) Dashboards {
 			values, err := QueryPrometheus(ctx, base, q.Expr)
 			mu.Lock()
 			defer mu.Unlock()
-			var refused *queryError
-			switch {
-			case errors.As(err, &refused):
+			switch refused, is := errors.AsType[*queryError](err); {
+			case is:
 				out.Failed = append(out.Failed, q.Panel+" ("+refused.text+")")
 			case err != nil:
 				out.Why = words.Reason(err)

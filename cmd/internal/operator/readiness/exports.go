@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -175,13 +176,9 @@ func exportsEqual(s *Snapshot) Verdict {
 		return green(figure, "")
 	}
 	slices.SortStableFunc(order, func(a, b string) int { return len(by[b]) - len(by[a]) })
-	v := red(figure, "They differ:")
-	for i, sum := range order {
-		end := ";"
-		if i == len(order)-1 {
-			end = "."
-		}
-		v = v.withReason(phrase.List(by[sum], "and") + " " + phrase.Verb(uint64(len(by[sum])), "has", "have") + " " + sum[:8] + end)
+	var groups []string
+	for _, sum := range order {
+		groups = append(groups, phrase.List(by[sum], "and")+" "+phrase.Verb(uint64(len(by[sum])), "has", "have")+" "+sum[:8])
 	}
-	return v
+	return red(figure, "They differ: "+strings.Join(groups, "; ")+".")
 }

@@ -1,6 +1,7 @@
 package readiness
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/url"
@@ -170,10 +171,8 @@ func (n *Node) markets(ctx context.Context) Answer[[]Market] {
 		meters := get(ctx, n, api.GetMeters, "market", m.Market, "limit", "1")
 		days := get(ctx, n, api.GetMarketDays.Of(m.Market), "days", "2")
 		disputes := pages(ctx, n, api.GetDisputes, "after", api.Disputes.Items, "market", m.Market)
-		for _, err := range []error{meters.Err, days.Err, disputes.Err} {
-			if err != nil {
-				return Answer[[]Market]{Err: err}
-			}
+		if err := cmp.Or(meters.Err, days.Err, disputes.Err); err != nil {
+			return Answer[[]Market]{Err: err}
 		}
 		row.Meters, row.Disputes = len(meters.Value.Meters) > 0, disputes.Value
 		for _, d := range days.Value.Days {
@@ -214,7 +213,7 @@ func pages[P, T any](ctx context.Context, n *Node, route api.Route[P], next stri
 		if out.Value = append(out.Value, list...); more == "" {
 			return out
 		}
-		from = append(parameters[:len(parameters):len(parameters)], next, more)
+		from = append(slices.Clip(parameters), next, more)
 	}
 	return Answer[[]T]{Err: fmt.Errorf("its list %s does not end", route)}
 }
