@@ -5,6 +5,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"golang.org/x/sys/unix"
 )
 
 // Files in a node's directory, by their use. The node replaces most small files as a whole,
@@ -16,6 +18,13 @@ var (
 	}
 	writtenDirs  = []string{".", "evidence", "refused"}
 	writtenTrees = []string{"raft", "journal"}
+)
+
+// Rights to a directory: to list it, to change it, and to use the files in it.
+const (
+	canRead  = unix.R_OK
+	canWrite = unix.W_OK
+	canEnter = unix.X_OK
 )
 
 // A check collects what a user cannot use.

@@ -8,13 +8,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Rights to a directory: to list it, to change it, and to use the files in it.
-const (
-	canRead  = unix.R_OK
-	canWrite = unix.W_OK
-	canEnter = unix.X_OK
-)
-
 // hasRights returns an error if the current user lacks one of the rights.
 func hasRights(path string, rights uint32) error {
 	return unix.Faccessat(unix.AT_FDCWD, path, rights, unix.AT_EACCESS)

@@ -2,6 +2,7 @@ package keyfile
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -39,16 +40,9 @@ func encrypt(content []byte, passphrase string, factor int) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := plain.Write(content); err != nil {
-		return nil, err
-	}
-	if err := plain.Close(); err != nil {
-		return nil, err
-	}
-	if err := armored.Close(); err != nil {
-		return nil, err
-	}
-	return sealed.Bytes(), nil
+	_, err = plain.Write(content)
+	err = cmp.Or(err, plain.Close(), armored.Close())
+	return sealed.Bytes(), err
 }
 
 func decrypt(content []byte, passphrase string) ([]byte, error) {

@@ -1,6 +1,7 @@
 package keyfile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -26,7 +27,7 @@ func write(path string, key Key, passphrase string, factor int) error {
 		}
 		content = sealed
 	}
-	if err := create(path, content, 0o600); err != nil {
+	if err := create(path, content); err != nil {
 		return fmt.Errorf("writing the key file %s: %w", path, err)
 	}
 	return nil
@@ -35,16 +36,8 @@ func write(path string, key Key, passphrase string, factor int) error {
 // WriteSheet creates a file with a key and a text for people, readable only by its owner. It
 // never overwrites a file.
 func WriteSheet(path, text string) error {
-	if err := create(path, []byte(text), 0o600); err != nil {
+	if err := create(path, []byte(text)); err != nil {
 		return fmt.Errorf("writing %s: %w", path, err)
-	}
-	return nil
-}
-
-// WritePublic creates a public key file, readable by everyone. It never overwrites a file.
-func WritePublic(path string, public Public) error {
-	if err := create(path, []byte(public.Text(nameOf(path))), 0o644); err != nil {
-		return fmt.Errorf("writing the public key file %s: %w", path, err)
 	}
 	return nil
 }
@@ -98,10 +91,10 @@ func ReadPublic(path string) (Public, error) {
 	return public, nil
 }
 
-// create writes a new file and syncs it and its directory. After an error it removes the
-// file. After a crash the file may be incomplete, which [Read] detects.
-func create(path string, content []byte, mode os.FileMode) error {
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
+// create writes a new file for its owner only, and syncs it and its directory. After an error
+// it removes the file. After a crash the file may be incomplete, which [Read] detects.
+func create(path string, content []byte) error {
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, os.ErrExist) {
 		return fmt.Errorf("the file exists already and is never overwritten: %w", err)
 	}
@@ -112,25 +105,13 @@ func create(path string, content []byte, mode os.FileMode) error {
 	if err == nil {
 		err = file.Sync()
 	}
-	if closeErr := file.Close(); err == nil {
-		err = closeErr
-	}
-	if err == nil {
-		err = syncDirectory(filepath.Dir(path))
+	if err = cmp.Or(err, file.Close()); err == nil {
+		err = smallfile.SyncDirectory(filepath.Dir(path))
 	}
 	if err != nil {
 		return errors.Join(err, os.Remove(path))
 	}
 	return nil
-}
-
-func syncDirectory(path string) error {
-	directory, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	err = directory.Sync()
-	return errors.Join(err, directory.Close())
 }
 
 // nameOf returns the name for the comment in a key file.

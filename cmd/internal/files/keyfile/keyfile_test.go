@@ -148,8 +148,8 @@ func TestNeverOverwrites(t *testing.T) {
 	if err := Write(path, newKey(t, Ed25519), ""); !errors.Is(err, fs.ErrExist) {
 		t.Errorf("writing a second time: %v, want an error that the file exists", err)
 	}
-	if err := WritePublic(path, first.PublicHalf()); !errors.Is(err, fs.ErrExist) {
-		t.Errorf("writing the public half over the key: %v, want an error that the file exists", err)
+	if err := WriteSheet(path, "a sheet"); !errors.Is(err, fs.ErrExist) {
+		t.Errorf("writing a sheet over the key: %v, want an error that the file exists", err)
 	}
 	if got, err := Read(path, nil); err != nil || got != first {
 		t.Errorf("the first key is gone: %v", err)
@@ -268,7 +268,7 @@ func TestPublicFile(t *testing.T) {
 	directory := t.TempDir()
 	path := filepath.Join(directory, "alice.pub")
 	public := newKey(t, X25519).PublicHalf()
-	if err := WritePublic(path, public); err != nil {
+	if err := os.WriteFile(path, []byte(public.Text("alice")), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	got, err := ReadPublic(path)

@@ -95,14 +95,6 @@ func (d *Dir) takeJoin(path string, data []byte) error {
 	return fmt.Errorf("%s admits node %s, which is not the node in %s", path, strings.Join(names, " and node "), d.Path)
 }
 
-// joins checks that the command is for the cluster of the genesis.
-func (d *Dir) joins(g *genesis.Signed) error {
-	if d.Join.Cluster != g.Cluster {
-		return fmt.Errorf("the command in %s is for cluster %x, but the genesis is of cluster %s", d.Path, d.Join.Cluster, g.ClusterID())
-	}
-	return nil
-}
-
 // LogKey decrypts the journal's log key with this node's sealing key.
 func (d *Dir) LogKey(g *genesis.Signed) (ed25519.PrivateKey, error) {
 	if d.Join != nil {

@@ -209,8 +209,8 @@ func (d *Dir) member(g *genesis.Signed) error {
 	i, ok := g.NodeIndex(d.Node.Public)
 	switch {
 	case !ok && d.Join != nil:
-		if err := d.joins(g); err != nil {
-			return err
+		if d.Join.Cluster != g.Cluster {
+			return fmt.Errorf("the command in %s is for cluster %x, but the genesis is of cluster %s", d.Path, d.Join.Cluster, g.ClusterID())
 		}
 	case !ok:
 		return fmt.Errorf("the genesis of cluster %s does not name the key of this node (%s, key id %s): it is for other nodes",

@@ -47,13 +47,7 @@ func WriteFormat(name, text string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if err := cmp.Or(checkHome(path), format.Prefixed(formatPrefix, format.First)(path)); err != nil {
-		return "", err
-	}
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return "", err
-	}
-	return path, smallfile.Replace(path, strings.NewReader(format.Header(formatPrefix, format.First)+text), 0o600)
+	return path, replace(path, format.Prefixed(formatPrefix, format.First), []byte(format.Header(formatPrefix, format.First)+text))
 }
 
 // FormatNames returns the names of all saved formats.

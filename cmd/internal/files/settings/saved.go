@@ -49,15 +49,11 @@ func (s Saved) check() error {
 
 // Values returns the saved values of a flag.
 func (s Saved) Values(flag string) []string {
-	switch {
-	case flag == "genesis" && s.Genesis != "":
-		return []string{s.Genesis}
-	case flag == "key" && s.Key != "":
-		return []string{s.Key}
-	case flag == "api":
+	if flag == "api" {
 		return s.API
 	}
-	if value := map[string]string{"holder": s.Holder, "iban": s.IBAN, "bic": s.BIC, "holder-address": s.Address}[flag]; value != "" {
+	single := map[string]string{"genesis": s.Genesis, "key": s.Key, "holder": s.Holder, "iban": s.IBAN, "bic": s.BIC, "holder-address": s.Address}
+	if value := single[flag]; value != "" {
 		return []string{value}
 	}
 	return nil
@@ -143,14 +139,19 @@ func WriteSaved(s Saved) error {
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(checkHome(path), format.JSON(format.First)(path)); err != nil {
+	text, err := format.MarshalJSON(format.First, s)
+	if err != nil {
+		return err
+	}
+	return replace(path, format.JSON(format.First), text)
+}
+
+// replace writes a file of the configuration directory, unless the check finds that a newer release wrote it.
+func replace(path string, check format.Check, text []byte) error {
+	if err := cmp.Or(checkHome(path), check(path)); err != nil {
 		return err
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return err
-	}
-	text, err := format.MarshalJSON(format.First, s)
-	if err != nil {
 		return err
 	}
 	return smallfile.Replace(path, bytes.NewReader(text), 0o600)

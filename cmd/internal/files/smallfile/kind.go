@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/internal/format"
@@ -46,13 +47,7 @@ func Kind(content []byte) string {
 		return kindOfPayload(payload)
 	}
 	for _, m := range members {
-		found := 0
-		for _, name := range m.names {
-			if object[name] != nil {
-				found++
-			}
-		}
-		if found == len(m.names) {
+		if !slices.ContainsFunc(m.names, func(name string) bool { return object[name] == nil }) {
 			return m.kind
 		}
 	}

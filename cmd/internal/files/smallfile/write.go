@@ -1,6 +1,7 @@
 package smallfile
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -54,10 +55,7 @@ func write(path string, content io.Reader, mode fs.FileMode, give func(temporary
 	if err == nil {
 		err = file.Sync()
 	}
-	if closing := file.Close(); err == nil {
-		err = closing
-	}
-	if err == nil {
+	if err = cmp.Or(err, file.Close()); err == nil {
 		err = give(temporary)
 	}
 	if removing := os.Remove(temporary); err == nil && !errors.Is(removing, fs.ErrNotExist) {
@@ -66,10 +64,11 @@ func write(path string, content io.Reader, mode fs.FileMode, give func(temporary
 	if err != nil {
 		return err
 	}
-	return syncDirectory(filepath.Dir(path))
+	return SyncDirectory(filepath.Dir(path))
 }
 
-func syncDirectory(path string) error {
+// SyncDirectory puts the names in a directory on disk.
+func SyncDirectory(path string) error {
 	directory, err := os.Open(path)
 	if err != nil {
 		return err
