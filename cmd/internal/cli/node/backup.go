@@ -228,7 +228,9 @@ func backupVerify(c *cli.Context) error {
 	}
 	clean := true
 	if c.Bool("full") {
-		report, err := auditBackup(c, dir, r.Genesis)
+		progress := shell.NewProgress(c)
+		report, err := audit.Run(c.Context, audit.Config{Genesis: r.Genesis, Dir: backup.Journal(dir), Progress: progress.Show})
+		progress.End()
 		if err != nil {
 			return err
 		}
@@ -236,11 +238,10 @@ func backupVerify(c *cli.Context) error {
 		out.Audit, clean = &summary, report.Clean()
 		text += verify.AuditWords(words.Describer{Genesis: r.Genesis}, report, false)
 	}
-	err = shell.Print(c, out, text)
-	if err == nil && !clean {
-		return shell.ExitStatus(shell.ExitRefused)
+	if err := shell.Print(c, out, text); err != nil || clean {
+		return err
 	}
-	return err
+	return shell.ExitStatus(shell.ExitRefused)
 }
 
 // checkOwner compares the genesis of a backup with the one that the person trusts.
@@ -257,10 +258,4 @@ func checkOwner(c *cli.Context, dir string) error {
 		return fmt.Errorf("the backup in %s %w", dir, err)
 	}
 	return nil
-}
-
-func auditBackup(c *cli.Context, dir string, g *genesis.Signed) (audit.Report, error) {
-	progress := shell.NewProgress(c)
-	defer progress.End()
-	return audit.Run(c.Context, audit.Config{Genesis: g, Dir: backup.Journal(dir), Progress: progress.Show})
 }

@@ -58,11 +58,8 @@ func nodeDoctor(c *cli.Context) error {
 		return err
 	}
 	config := doctor.Config{
-		Dir: c.String("dir"), Ask: shell.Passphrases(c).Ask, Version: format.Release(),
+		Dir: c.String("dir"), Reads: readByNode(c), Ask: shell.Passphrases(c).Ask, Version: format.Release(),
 		PeerListen: c.String("peer-listen"), APIListen: c.String("api-listen"), OpsListen: opsListen(c), MovedPeers: moved,
-	}
-	for _, name := range readByNode {
-		config.Reads = append(config.Reads, c.String(name))
 	}
 	if config.User, err = nodeUser(c); err != nil {
 		return err
@@ -114,8 +111,10 @@ func startCommand(c *cli.Context) string {
 	}
 }
 
-// readByNode are flags of serve with files that the node only reads.
-var readByNode = []string{"genesis", "tls-cert", "tls-key"}
+// readByNode returns the files in the flags of serve that the node only reads.
+func readByNode(c *cli.Context) []string {
+	return []string{c.String("genesis"), c.String("tls-cert"), c.String("tls-key")}
+}
 
 // nodeUser returns the user that runs the node. Without a directory the report says so.
 func nodeUser(c *cli.Context) (access.User, error) {

@@ -116,8 +116,7 @@ func foundingPlan(c *cli.Context) (p founding.Plan, err error) {
 		return p, err
 	}
 	if c.IsSet("faulty") {
-		f := market.ClampUint32(c.Uint("faulty"))
-		p.Faulty = &f
+		p.Faulty = new(market.ClampUint32(c.Uint("faulty")))
 	}
 	for _, path := range c.StringSlice("node") {
 		n, err := nodedir.ReadNodeFile(path)

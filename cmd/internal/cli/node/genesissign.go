@@ -2,6 +2,7 @@ package node
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -82,12 +83,7 @@ func genesisSign(c *cli.Context) error {
 	return err
 }
 
-func listOrNone(names []string) string {
-	if len(names) == 0 {
-		return "nobody"
-	}
-	return strings.Join(names, ", ")
-}
+func listOrNone(names []string) string { return cmp.Or(strings.Join(names, ", "), "nobody") }
 
 func checkDirOrKey(c *cli.Context) error {
 	if c.IsSet("dir") == c.IsSet("key") {
@@ -101,6 +97,11 @@ func nodeSigningKey(c *cli.Context) (keyfile.Key, error) {
 	if c.IsSet("key") {
 		return shell.ReadKey(c, c.String("key"))
 	}
+	return nodeKey(c)
+}
+
+// nodeKey returns the key of the node in --dir.
+func nodeKey(c *cli.Context) (keyfile.Key, error) {
 	dir, err := nodedir.Open(c.String("dir"), shell.Passphrases(c).Ask)
 	if err != nil {
 		return keyfile.Key{}, err

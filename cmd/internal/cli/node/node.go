@@ -140,12 +140,9 @@ func nodeShow(c *cli.Context) error {
 	if err != nil {
 		return fmt.Errorf("reading a node file: %w", err)
 	}
-	if c.Bool("json") {
-		return shell.PrintJSON(c, map[string]string{
-			"name": n.Name, "key_id": n.KeyID().String(), "node_key": hex.EncodeToString(n.NodeKey[:]),
-			"cosigner_key": hex.EncodeToString(n.CosignerKey[:]), "sealing_key": hex.EncodeToString(n.SealingKey[:]),
-			"recovery_key": hex.EncodeToString(n.RecoveryKey[:]), "peer_address": n.PeerAddress, "api_address": n.APIAddress,
-		})
-	}
-	return shell.Printf(c, "%s", aboutNode(n))
+	return shell.Print(c, map[string]string{
+		"name": n.Name, "key_id": n.KeyID().String(), "node_key": hex.EncodeToString(n.NodeKey[:]),
+		"cosigner_key": hex.EncodeToString(n.CosignerKey[:]), "sealing_key": hex.EncodeToString(n.SealingKey[:]),
+		"recovery_key": hex.EncodeToString(n.RecoveryKey[:]), "peer_address": n.PeerAddress, "api_address": n.APIAddress,
+	}, aboutNode(n))
 }

@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cloudflare/circl/sign/ed25519"
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cluster"
@@ -64,9 +63,9 @@ func recoverRetire(c *cli.Context) error {
 }
 
 // seatOf returns the old node whose recovery key this is, or "".
-func seatOf(e *genesis.SignedEra, key ed25519.PrivateKey) string {
+func seatOf(e *genesis.SignedEra, key [32]byte) string {
 	for _, s := range e.RecoverySigners {
-		if s.RecoveryKey == [32]byte(key[ed25519.SeedSize:]) {
+		if s.RecoveryKey == key {
 			return s.Node
 		}
 	}

@@ -8,14 +8,13 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/cloudflare/circl/sign/ed25519"
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/recoverysheet"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -74,7 +73,7 @@ func recoverSign(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	seat := seatOf(e, key)
+	seat := seatOf(e, key.Public)
 	if err := checkOldNodes(c, e, view, seat); err != nil {
 		return err
 	}
@@ -82,7 +81,7 @@ func recoverSign(c *cli.Context) error {
 	if err := shell.Confirm(c, fmt.Sprintf("Do the others have the short hash %s too, and do you agree with everything above?", e.ShortHash())); err != nil {
 		return err
 	}
-	if err := e.Sign(key); err != nil {
+	if err := e.Sign(key.Ed25519()); err != nil {
 		return err
 	}
 	// The old node is stopped first: a signature must never be on its way while it can still run.
@@ -112,23 +111,11 @@ func checkSigner(c *cli.Context) error {
 }
 
 // eraKey returns the key of the new node in --dir, or the one on the recovery sheet.
-func eraKey(c *cli.Context) (ed25519.PrivateKey, error) {
+func eraKey(c *cli.Context) (keyfile.Key, error) {
 	if c.IsSet("dir") {
-		dir, err := nodedir.Open(c.String("dir"), shell.Passphrases(c).Ask)
-		if err != nil {
-			return nil, err
-		}
-		return dir.Node.Ed25519(), nil
+		return nodeKey(c)
 	}
-	text, err := smallfile.Read(c.String("sheet"), maxSheet)
-	if err != nil {
-		return nil, fmt.Errorf("reading the recovery sheet: %w", err)
-	}
-	key, err := recoverysheet.Parse(string(text))
-	if err != nil {
-		return nil, shell.WithAdvice(fmt.Errorf("reading the recovery sheet %s: %w", c.String("sheet"), err), "Compare the file with the paper, letter by letter.")
-	}
-	return key.Ed25519(), nil
+	return readSheet(c.String("sheet"))
 }
 
 // check applies the start again, compares its end with the era, and returns the state there.
@@ -169,11 +156,6 @@ func (s *startDir) includesNode(old string) error {
 	if err != nil {
 		return err
 	}
-	return s.includes(known)
-}
-
-// includes checks that the start has the leaves under a checkpoint.
-func (s *startDir) includes(known proof.Checkpoint) error {
 	j, err := journal.OpenReadOnly(s.Journal)
 	if err != nil {
 		return err

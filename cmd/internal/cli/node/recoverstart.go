@@ -147,8 +147,7 @@ func openOldNode(c *cli.Context, dir string, g *genesis.Signed) (*nodedir.Dir, *
 // done removes the copies.
 func bestSurvivor(dirs []string, into string) (best *cluster.Survivor, from string, done func() error, err error) {
 	var ends []func() error
-	done = func() error {
-		var failed error
+	done = func() (failed error) {
 		for _, end := range ends {
 			failed = errors.Join(failed, end())
 		}

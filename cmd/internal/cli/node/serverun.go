@@ -64,12 +64,10 @@ func (s *nodeProcess) run(ctx context.Context) error {
 // servers may wait for the disk themselves, so this has a time limit.
 func (s *nodeProcess) leave(hung error, ended <-chan error) error {
 	s.log.Error("the node ends", "error", hung)
-	timer := time.NewTimer(hungDiskTimeout)
-	defer timer.Stop()
 	select {
 	case err := <-ended:
 		return err
-	case <-timer.C:
+	case <-time.After(hungDiskTimeout):
 		return hung
 	}
 }

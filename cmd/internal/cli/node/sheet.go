@@ -50,14 +50,23 @@ finds typing errors, and says whether the key belongs to the node:
 	}
 }
 
-func nodeSheet(c *cli.Context) error {
-	text, err := smallfile.Read(c.Args().First(), maxSheet)
+// readSheet returns the key on a recovery sheet that was typed into a file.
+func readSheet(path string) (keyfile.Key, error) {
+	text, err := smallfile.Read(path, maxSheet)
 	if err != nil {
-		return fmt.Errorf("reading the recovery sheet: %w", err)
+		return keyfile.Key{}, fmt.Errorf("reading the recovery sheet: %w", err)
 	}
 	key, err := recoverysheet.Parse(string(text))
 	if err != nil {
-		return shell.WithAdvice(fmt.Errorf("reading the recovery sheet %s: %w", c.Args().First(), err), "Compare the file with the paper, letter by letter.")
+		return key, shell.WithAdvice(fmt.Errorf("reading the recovery sheet %s: %w", path, err), "Compare the file with the paper, letter by letter.")
+	}
+	return key, nil
+}
+
+func nodeSheet(c *cli.Context) error {
+	key, err := readSheet(c.Args().First())
+	if err != nil {
+		return err
 	}
 	n, err := ownerOfSheet(c, key)
 	if err != nil {

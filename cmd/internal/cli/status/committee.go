@@ -34,14 +34,8 @@ type committeeStatus struct {
 func committeeOf(nodes []*nodeStatus) committeeStatus {
 	out := committeeStatus{Conditions: []api.Condition{}, Worries: []string{}}
 	heard := map[string]bool{}
-	for _, n := range nodes {
-		if n.Status == nil {
-			continue
-		}
+	for _, n := range answering(nodes) {
 		out.Answering++
-		if out.newest == nil || n.Status.Index > out.newest.Index {
-			out.newest = n.Status
-		}
 		heard[n.Status.Node] = true
 		for _, p := range n.Status.Peers {
 			if p.Reached {
@@ -49,14 +43,16 @@ func committeeOf(nodes []*nodeStatus) committeeStatus {
 			}
 		}
 	}
-	if out.newest == nil {
+	if out.Answering == 0 {
 		out.Conditions = append(out.Conditions, noAnswer(nodes))
 		for _, n := range nodes {
 			out.Worries = append(out.Worries, fmt.Sprintf("%s does not answer: %s", n.label(), n.Error))
 		}
 		return out
 	}
-	for _, m := range membersOf(nodes) {
+	newest := newestOf(nodes)
+	out.newest = newest.Status
+	for _, m := range newest.members {
 		switch {
 		case m.Standing != "active":
 		case heard[m.Node]:
@@ -112,18 +108,15 @@ func refusalOf(nodes []*nodeStatus) *client.Refused {
 	return nil
 }
 
-// membersOf returns the committee according to the node with the highest log entry.
-func membersOf(nodes []*nodeStatus) []api.Node {
-	var best *nodeStatus
+// newestOf returns the node with the highest log entry, or an empty answer if none answers.
+func newestOf(nodes []*nodeStatus) *nodeStatus {
+	best := &nodeStatus{}
 	for _, n := range nodes {
-		if n.Status != nil && (best == nil || n.Status.Index > best.Status.Index) {
+		if n.Status != nil && (best.Status == nil || n.Status.Index > best.Status.Index) {
 			best = n
 		}
 	}
-	if best == nil {
-		return nil
-	}
-	return best.members
+	return best
 }
 
 // ledgerAlarm reports whether a node has the replicated alarm during which no node cosigns.
@@ -146,7 +139,7 @@ func (s committeeStatus) worries(nodes []*nodeStatus) []string {
 		}
 		add(!n.Status.Ready, "%s is not ready: %s", n.Status.Node, strings.Join(n.Status.Reasons, "; "))
 		behind := s.newest.Index - n.Status.Index
-		add(uint64(behind) > lagTolerance, "%s is %s log entries behind", n.Status.Node, phrase.Group(shell.Number(behind)))
+		add(uint64(behind) > lagTolerance, "%s is %s log entries behind", n.Status.Node, phrase.Number(uint64(behind)))
 		add(n.clockOff() > clockTolerance && !s.has(n.Status.Node, "clock_off"), "The clock of %s differs from this machine's by %s: one of them is wrong", n.Status.Node, phrase.Duration(n.clockOff().Milliseconds()))
 	}
 	return list

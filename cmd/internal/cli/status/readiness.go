@@ -123,10 +123,7 @@ func mayJudge(c *cli.Context, nodes []*nodeStatus) error {
 	defer cancel()
 	var limited atomic.Int32
 	var entitled atomic.Bool
-	each(nodes, func(n *nodeStatus) {
-		if n.Status == nil {
-			return
-		}
+	each(answering(nodes), func(n *nodeStatus) {
 		if reader, err := client.Read(ctx, n.node, api.GetReader, nil); err == nil && reader.Everything {
 			entitled.Store(true)
 		} else if err == nil {

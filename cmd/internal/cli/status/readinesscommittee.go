@@ -43,10 +43,7 @@ func newestCommittee(ctx context.Context, g *genesis.Signed, nodes []*nodeStatus
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
 	var mu sync.Mutex
-	each(nodes, func(n *nodeStatus) {
-		if n.Status == nil {
-			return
-		}
+	each(answering(nodes), func(n *nodeStatus) {
 		shown, err := n.node.Verifier(ctx)
 		mu.Lock()
 		defer mu.Unlock()

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -21,15 +22,10 @@ const (
 
 // retired reports whether a node of the genesis has been replaced.
 func retired(nodes []*nodeStatus, n *nodeStatus) bool {
-	return slices.ContainsFunc(membersOf(nodes), func(m api.Node) bool { return m.APIAddress == n.URL && m.Standing == "retired" })
+	return slices.ContainsFunc(newestOf(nodes).members, func(m api.Node) bool { return m.APIAddress == n.URL && m.Standing == "retired" })
 }
 
-func (n *nodeStatus) label() string {
-	if n.Node != "" {
-		return n.Node
-	}
-	return n.URL
-}
+func (n *nodeStatus) label() string { return cmp.Or(n.Node, n.URL) }
 
 // clockOff returns the minimum difference between the clocks, given the measuring error.
 func (n *nodeStatus) clockOff() time.Duration {
@@ -61,7 +57,7 @@ func (s clusterStatus) screen(now time.Time) string {
 	}
 	if st := s.newest; st != nil {
 		fmt.Fprintf(&b, "cluster   %s, era %s, height %s, epoch %s, as of %s\n", st.Cluster, eraNumber(st.Era),
-			phrase.Group(shell.Number(st.Height)), phrase.Group(shell.Number(st.Epoch)), words.Time(st.Now-st.Now%1000))
+			phrase.Number(uint64(st.Height)), phrase.Number(uint64(st.Epoch)), words.Time(st.Now-st.Now%1000))
 		fmt.Fprintf(&b, "commits   %s: %d of %d nodes are running, %d are needed\n", shell.YesNo(s.Commits), s.Alive, s.Committee, s.CosignersNeeded)
 		fmt.Fprintf(&b, "finalises %s: %s\n", shell.YesNo(s.Finalises), finalityText(s.committeeStatus, now))
 		fmt.Fprintf(&b, "reserve   %s\n\n", conditions.Reserve(s.Committee, s.Alive, s.CosignersNeeded))
@@ -102,8 +98,8 @@ func (s clusterStatus) row(n *nodeStatus) []string {
 		return []string{n.label(), "no answer"}
 	}
 	row := []string{
-		phrase.Called(st.DisplayName, st.Node), st.Role, shell.YesNo(st.Ready), phrase.Group(shell.Number(st.Index)), phrase.Group(shell.Number(max(s.newest.Index-st.Index, st.Lag))),
-		phrase.Group(shell.Number(st.TreeSize)), phrase.Group(shell.Number(st.FinalSize)), "-", "-", "-", st.Version,
+		phrase.Called(st.DisplayName, st.Node), st.Role, shell.YesNo(st.Ready), phrase.Number(uint64(st.Index)), phrase.Number(uint64(max(s.newest.Index-st.Index, st.Lag))),
+		phrase.Number(uint64(st.TreeSize)), phrase.Number(uint64(st.FinalSize)), "-", "-", "-", st.Version,
 	}
 	if n.ClockMs != nil {
 		row[7] = fmt.Sprintf("%+d ±%d ms", *n.ClockMs, n.ClockOffMs)
@@ -129,7 +125,7 @@ func finalityText(s committeeStatus, now time.Time) string {
 	if st.FinalSize == 0 {
 		return fmt.Sprintf("no checkpoint yet; %d of %d nodes must cosign one", s.CosignersNeeded, s.Committee)
 	}
-	text := fmt.Sprintf("%s of %s leaves, cosigned by %d of %d nodes, %d are needed", phrase.Group(shell.Number(st.FinalSize)), phrase.Group(shell.Number(st.TreeSize)),
+	text := fmt.Sprintf("%s of %s leaves, cosigned by %d of %d nodes, %d are needed", phrase.Number(uint64(st.FinalSize)), phrase.Number(uint64(st.TreeSize)),
 		len(st.Cosigners), s.Committee, s.CosignersNeeded)
 	if st.CheckpointAt > 0 {
 		age := max(now.Sub(time.UnixMilli(st.CheckpointAt)), 0)

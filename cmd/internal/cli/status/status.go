@@ -5,8 +5,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -93,8 +93,15 @@ func status(c *cli.Context) error {
 	if r := refusalOf(poller.nodes); r != nil && out.Answering == 0 && !c.Bool("json") {
 		return r
 	}
-	err = shell.Print(c, out, out.screen(time.Now()))
-	return statusOf(c, out, err)
+	switch err := shell.Print(c, out, out.screen(time.Now())); {
+	case err != nil:
+		return err
+	case out.DigestsEqual != nil && !*out.DigestsEqual:
+		return errors.New("the states of the nodes differ after the same log entry: one of them must be rebuilt from its peers")
+	case out.Answering == 0 || c.Bool("digests") && out.DigestsEqual == nil:
+		return shell.ExitStatus(shell.ExitRefused)
+	}
+	return nil
 }
 
 // statusPoller queries the nodes of a cluster, once or repeatedly.
@@ -229,18 +236,6 @@ func (p *statusPoller) newMembers() []*nodeStatus {
 	return found
 }
 
-func statusOf(c *cli.Context, s clusterStatus, err error) error {
-	switch {
-	case err != nil:
-		return err
-	case s.DigestsEqual != nil && !*s.DigestsEqual:
-		return fmt.Errorf("the states of the nodes differ after the same log entry: one of them must be rebuilt from its peers")
-	case s.Answering == 0 || c.Bool("digests") && s.DigestsEqual == nil:
-		return shell.ExitStatus(shell.ExitRefused)
-	}
-	return nil
-}
-
 // newPoller returns a poller with a client for every node.
 func newPoller(c *cli.Context) (*statusPoller, error) {
 	key, err := shell.OptionalKey(c)
@@ -275,6 +270,11 @@ func newPoller(c *cli.Context) (*statusPoller, error) {
 	return &statusPoller{c: c, key: key, nodes: nodes}, nil
 }
 
+// answering returns the nodes that have answered.
+func answering(nodes []*nodeStatus) []*nodeStatus {
+	return slices.DeleteFunc(slices.Clone(nodes), func(n *nodeStatus) bool { return n.Status == nil })
+}
+
 // each calls f for all nodes in parallel.
 func each(nodes []*nodeStatus, f func(*nodeStatus)) {
 	var running sync.WaitGroup
@@ -290,12 +290,7 @@ const digestRounds = 20
 // compareDigests reads the state digests of the nodes that answer, until all are of the same
 // log entry. It returns nil if they cannot be compared.
 func compareDigests(ctx context.Context, nodes []*nodeStatus) *bool {
-	var up []*nodeStatus
-	for _, n := range nodes {
-		if n.Status != nil {
-			up = append(up, n)
-		}
-	}
+	up := answering(nodes)
 	if len(up) < 2 {
 		return nil
 	}
