@@ -10,11 +10,11 @@ import (
 )
 
 // series are words that number the parts of a flow, which count together: tariffs and phases.
-var series = parseTerms(`ht nt hp hc t controlled general super tarif- tariff- rate peak offpeak off on shoulder day night high low normal tag nacht hochtarif- niedertarif- dag nat laag hoog daluren piek dal
+var series = topicOf(`ht nt hp hc t controlled general super tarif- tariff- rate peak offpeak off on shoulder day night high low normal tag nacht hochtarif- niedertarif- dag nat laag hoog daluren piek dal
 	heures pleines creuses punta llano valle fascia phase- fase- zone period periode p f l r s channel kanal tagstrom- nachtstrom- hiver ete haute basse saison`)
 
 // neutral words say nothing about the origin or the use of energy.
-var neutral = parseTerms(`from to the in into of and per for by on at with my our your total- sum all aus von vom im in ins dem das der die des und fur zum zur mein- de la le les el los las du des en a al au van het een naar uit
+var neutral = topicOf(`from to the in into of and per for by on at with my our your total- sum all aus von vom im in ins dem das der die des und fur zum zur mein- de la le les el los las du des en a al au van het een naar uit
 	fra til av fran och i z ze do od przed po bilans- godzin- active activ- activa attiv- actief aktiv- wirk- czynn- act aktywn- main- mains ac gross brutto hour- hourly quarter- daily real actual gemessen- measured wolumen- energii elektrycznej
 	sieci siec red rede rete reseau nettet natet net nett da na della dalla rete id no nr raw value- s`)
 
@@ -22,9 +22,9 @@ var neutral = parseTerms(`from to the in into of and per for by on at with my ou
 // room or a device, or change the meaning of the others.
 func (l label) isForeign() bool {
 	return slices.ContainsFunc(l.words, func(word string) bool {
-		known := isSeries(word) || isYear(word) || isOneOf(word, neutral) || units[word].kind != noUnit
+		known := isSeries(word) || isYear(word) || neutral.has(word) || units[word].kind != noUnit
 		for _, t := range []topic{topicImport, topicExport, topicDelivery, topicProduction, topicEnergy, topicRegister, topicNet, topicMeter, topicTotal, topicDaily, topicUnit} {
-			known = known || isOneOf(word, terms[t])
+			known = known || t.has(word)
 		}
 		return !known
 	})
@@ -33,7 +33,7 @@ func (l label) isForeign() bool {
 // isSeries reports whether a word is a small number, a letter with any number, or the name of a tariff or phase.
 func isSeries(word string) bool {
 	letters := strings.TrimRight(word, "0123456789")
-	return len(letters) == 1 || len(word)-len(letters) < 4 && (letters == "" || isOneOf(letters, series))
+	return len(letters) == 1 || len(word)-len(letters) < 4 && (letters == "" || series.has(letters))
 }
 
 func isYear(word string) bool { return len(word) == 4 && word > "1990" && word < "2100" }
@@ -45,7 +45,7 @@ func (l label) quantity() string {
 		switch {
 		case isYear(word):
 			kept = append(kept, word)
-		case !isSeries(word) && !isOneOf(word, neutral) && units[word].kind == noUnit && strings.Trim(word, "0123456789") != "":
+		case !isSeries(word) && !neutral.has(word) && units[word].kind == noUnit && strings.Trim(word, "0123456789") != "":
 			kept = append(kept, strings.TrimRight(word, "0123456789"))
 		}
 	}
@@ -83,7 +83,7 @@ func (c *collector) areParts(g, other *group) bool {
 		slices.ContainsFunc(c.layout.otherTimes, func(i int) bool { return i > min(a, b) && i < max(a, b) }) {
 		return false
 	}
-	return g.quantity == other.quantity || g.label.contains(series) && other.label.contains(series) && !g.foreign && !other.foreign
+	return g.quantity == other.quantity || g.label.is(series) && other.label.is(series) && !g.foreign && !other.foreign
 }
 
 // traits are the facts about the name of a column.

@@ -6,7 +6,7 @@ import "strings"
 // column has too.
 type aside struct {
 	reason string
-	words  []term
+	words  topic
 }
 
 const (
@@ -15,17 +15,17 @@ const (
 )
 
 // averages are words for comparisons of energy. The average of power is energy.
-var averages = parseTerms(`average- avg durchschnitt- mittelwert- moyenne- media gemiddeld- gjennomsnitt- gennemsnit-`)
+var averages = topicOf(`average- avg durchschnitt- mittelwert- moyenne- media gemiddeld- gjennomsnitt- gennemsnit-`)
 
 var asides = []aside{
-	{battery, parseTerms(`batter- batterij- akku- accu akumulator- bateri- speicher- powerwall- discharg- charged entlad- beladung- rozladowan- ladowani-`)},
-	{"heat", parseTerms(`heat fernwarme- warme warmemenge- warmte fjernvarme- fjarrvarme- chaleur- teleriscald- cieplo- ciepla kaukolampo- steam`)},
-	{comparison, parseTerms(`forecast- prognos- -prognose predict- previs- prevu- pronostic- expected erwartet- budget- target- ziel- objectif- objetivo- obiettivo- planned geplant- baseline-
+	{battery, topicOf(`batter- batterij- akku- accu akumulator- bateri- speicher- powerwall- discharg- charged entlad- beladung- rozladowan- ladowani-`)},
+	{"heat", topicOf(`heat fernwarme- warme warmemenge- warmte fjernvarme- fjarrvarme- chaleur- teleriscald- cieplo- ciepla kaukolampo- steam`)},
+	{comparison, topicOf(`forecast- prognos- -prognose predict- previs- prevu- pronostic- expected erwartet- budget- target- ziel- objectif- objetivo- obiettivo- planned geplant- baseline-
 		benchmark- neighbo- nachbar- voisin- vecin- vicin- buren similar efficient vorjahr- vorjahres- nominal- nenn- installed installiert-`)},
-	{"a limit", parseTerms(`limit- -limit -grenze -grenzwert abregel- threshold- grenswaarde- limite`)},
-	{"a part of another column", parseTerms(`davon thereof waarvan dont restnetz- restbezug- anteil- ideell- eigendeckung- energiegemeinschaft- community-`)},
-	{"losses", parseTerms(`loss losses verlust- -verlust -verluste perte- perdid- perdit- verlies- straty`)},
-	{"avoided or saved", parseTerms(`avoided saved saving- gespart- vermieden- einspar-`)},
+	{"a limit", topicOf(`limit- -limit -grenze -grenzwert abregel- threshold- grenswaarde- limite`)},
+	{"a part of another column", topicOf(`davon thereof waarvan dont restnetz- restbezug- anteil- ideell- eigendeckung- energiegemeinschaft- community-`)},
+	{"losses", topicOf(`loss losses verlust- -verlust -verluste perte- perdid- perdit- verlies- straty`)},
+	{"avoided or saved", topicOf(`avoided saved saving- gespart- vermieden- einspar-`)},
 }
 
 // asideReason returns the reason why the energy with this name is not imported, or "".
@@ -35,14 +35,12 @@ func (l label) asideReason() string {
 		return "another year"
 	}
 	for _, one := range asides {
-		if l.contains(one.words) && !(one.reason == "heat" && l.isHeatPump()) {
+		if l.is(one.words) && !(one.reason == "heat" && l.is(pumps)) {
 			return one.reason
 		}
 	}
 	return ""
 }
 
-// isHeatPump reports whether a name is that of a heat pump, which uses electricity.
-func (l label) isHeatPump() bool {
-	return l.contains(parseTerms(`pump- pomp-`))
-}
+// pumps are words for a heat pump, which uses electricity.
+var pumps = topicOf(`pump- pomp-`)

@@ -190,7 +190,7 @@ func (c *column) hasUnits() bool {
 // isCalledUnit reports whether a title is Unit, Unit 2 or Unit of measure, and not that of a number or a price.
 func (c *column) isCalledUnit() bool {
 	words := c.label.words
-	return c.label.find(topicUnit) == 0 && c.texts > c.numbers && (len(words) == 1 || words[1] == "of" || isSeries(words[1]))
+	return len(words) > 0 && topicUnit.has(words[0]) && c.texts > c.numbers && (len(words) == 1 || words[1] == "of" || isSeries(words[1]))
 }
 
 // namesGas reports whether a type of rows is gas.

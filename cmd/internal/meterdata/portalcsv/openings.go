@@ -10,8 +10,8 @@ import (
 
 // The words for the readings of a register at both ends of an interval.
 var (
-	openingWords = parseTerms(`opening start- anfang- begin- previous prior old alt alter initial ancien anterior precedent- vorig-`)
-	closingWords = parseTerms(`closing end- ende final current new neu neuer latest actual nouveau attuale huidig-`)
+	openingWords = topicOf(`opening start- anfang- begin- previous prior old alt alter initial ancien anterior precedent- vorig-`)
+	closingWords = topicOf(`closing end- ende final current new neu neuer latest actual nouveau attuale huidig-`)
 )
 
 // pairReadings finds a column with the reading at the start of each interval beside one with that
@@ -22,7 +22,7 @@ func (l *layout) pairReadings(list []candidate) []candidate {
 	}
 	for i := range list {
 		opening, closing := l.columns[list[i].index], l.columns[list[1-i].index]
-		if opening.label.without(openingWords) != closing.label.without(closingWords) || !opening.label.contains(openingWords) || !closing.label.contains(closingWords) {
+		if opening.label.without(openingWords) != closing.label.without(closingWords) || !opening.label.is(openingWords) || !closing.label.is(closingWords) {
 			continue
 		}
 		if opening.low > closing.low || opening.high > closing.high {
@@ -37,8 +37,8 @@ func (l *layout) pairReadings(list []candidate) []candidate {
 }
 
 // without returns the words of a label except some.
-func (l label) without(list []term) string {
-	return strings.Join(slices.DeleteFunc(slices.Clone(l.words), func(word string) bool { return isOneOf(word, list) }), " ")
+func (l label) without(t topic) string {
+	return strings.Join(slices.DeleteFunc(slices.Clone(l.words), t.has), " ")
 }
 
 // sinceOpening subtracts the reading at the start of an interval from that at its end.

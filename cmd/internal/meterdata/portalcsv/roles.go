@@ -53,7 +53,7 @@ func tableStarts(columns []*column) []int {
 			values = values || first != none && c.mayHaveEnergy()
 		case first == none:
 			first = i
-		case values && c.times != columns[first].times && !c.label.is(topicIssued) && !c.label.isEnd() && !c.label.contains(closingWords):
+		case values && c.times != columns[first].times && !c.label.is(topicIssued) && !c.label.isEnd() && !c.label.is(closingWords):
 			before := 0
 			for before < first && strings.HasPrefix(columns[i-before-1].name, columns[first-before-1].name) {
 				before++

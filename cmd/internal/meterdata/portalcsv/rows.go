@@ -30,7 +30,7 @@ func categoryOf(text string) category {
 		out.reason = u.reason
 	case l.is(topicGas):
 		out.reason = "gas"
-	case l.is(topicCost) && !l.contains(series): // The low rate is a tariff.
+	case l.is(topicCost) && !l.is(series): // The low rate is a tariff.
 		out.reason = money
 	case out.direction == "" && l.is(topicOther) && !l.is(topicProduction) && !l.is(topicEnergy):
 		out.reason = "not energy"

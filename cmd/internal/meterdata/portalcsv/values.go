@@ -128,7 +128,7 @@ var calendarNames = []string{
 }
 
 // factors are names for the ratio of a transformer.
-var factors = parseTerms(`-faktor factor facteur fattore multipli- -konstante constant- coefficient- ratio wandler- mnozn-`)
+var factors = topicOf(`-faktor factor facteur fattore multipli- -konstante constant- coefficient- ratio wandler- mnozn-`)
 
 // candidate is a column of numbers that may have values.
 type candidate struct {
@@ -146,7 +146,7 @@ func (l *layout) recognizeValues() ([]valueColumn, error) {
 		if l.isUsed(i) || c.hasMoments() || !c.hasNumbers() && (hasNumbers || c.texts > 0) || slices.Contains(calendarNames, strings.ToLower(c.name)) || c.isIdentifier() && l.hasNumbersBeside(i) {
 			continue
 		}
-		if c.label.contains(factors) && c.isWhole() && c.low > 0 && c.high > million {
+		if c.label.is(factors) && c.isWhole() && c.low > 0 && c.high > million {
 			return nil, &Question{fmt.Sprintf("the column %q has a factor such as %d, and the import multiplies nothing; if the values need it, multiply them in a spreadsheet, else name their column", c.name, c.high/million), []string{"--value-column NAME"}}
 		}
 		v := l.newValue(i)
@@ -206,7 +206,7 @@ func (c *column) notEnergy(u unit) string {
 	case u.kind == noUnit && l.is(topicOther):
 		return "not energy"
 	}
-	if u.kind == energyUnit && c.label.contains(averages) {
+	if u.kind == energyUnit && c.label.is(averages) {
 		return comparison
 	}
 	return c.label.asideReason()

@@ -5,88 +5,54 @@ import (
 	"strings"
 )
 
-// topic is a subject that the name of a column or the text of a cell can have.
-type topic int
+// topic is a subject that the name of a column or the text of a cell can have, given by its words.
+type topic []term
 
-const (
-	topicStart topic = iota
-	topicEnd
-	topicDate
-	topicHour
-	topicMeter
-	topicCategory
-	topicQuality
-	topicUnit
-	topicCost
-	topicGas
-	topicOther // neither energy nor a part of the row's identity
-	topicPeak
-	topicRegister
-	topicNet
-	topicExport
-	topicDelivery
-	topicProduction
-	topicImport
-	topicEnergy
-	topicTotal
-	topicDaily
-	topicIssued
-	topicPower
-	topicUsage
-	topicCount
+// The topics have their words in the common languages of portals, folded. A word
+// with a hyphen at one end may continue there; all others are whole words.
+var (
+	topicStart = topicOf(`start- from von ab begin- beginn- debut- du desde inicio- da dal inizio- van vanaf od fra- opening`)
+	topicEnd   = topicOf(`end ends ende ending endtime enddate endzeit enddatum to until till bis fin fine hasta al tot einde- do til slut- thru through closing`)
+	topicDate  = topicOf(`date- datum- fecha- data dato when timestamp- unix- epoch- time- zeit- tid- tiempo- horodat- heure- ora ts day tag jour dia dag giorno measured_at measured reading_datetime
+		interval_start period-`)
+	topicHour = topicOf(`hour- hora- stunde- heure- ora ore uur std he period- settlement interval- intervall- periodo- quarter- viertelstunde- time-
+		tijd- tid timme- time godzina- uhrzeit- zeit klok- sp`)
+	topicMeter = topicOf(`meter- zahler- zaehler- zahlpunkt- zaehlpunkt- messstelle- messlokation- marktlokation- malo melo nmi esiid mpan mprn ean- cups prm pdl pod gsrn
+		serial- seriennummer- device- gerat- geraet- site- household- customer- kunde- lclid entity- sensor- compteur- contador- contatore- contract-
+		vertrag- installation- anlage- plant- inverter- wechselrichter- aansluit- maler- malepunkt- mittauspiste- kayttopaik- wohnung- raum room- apartment- flat logement- vivienda- lokal- matare- licznik- account- point- punkt- property- building- nr`)
+	topicCategory = topicOf(`register- type- typ direction- richtung- energierichtung- channel- kanal- flow- obis- kennzahl- description- omschrijving- beschreibung- bezeichnung-
+		grandeur- sparte- medium commodity- fuel- energietrager- fluide- measure- messgrosse- variable- parameter- stream- field tipo- sens art name- metric- series- grootheid- tariff- tarif- status`)
+	topicQuality = topicOf(`quality- qualitat- qualitaet- qualite- calidad- qualita- kwaliteit- status- statut- estado- stato ersatzwert- estimat- flag- validat- validier- validit-
+		plausib- metodo- obtencion- metodoobtencion nature- kennzeichen- herkunft- actual- readtype source`)
+	topicUnit = topicOf(`unit units uom einheit- unite unidad- unita eenheid- enhet- enhed- jednostka-`)
+	topicCost = topicOf(`-cost- termino -price- -preis- -kosten- prix- cout- coste- precio- importe costo- -prezzo- -prijs- betrag- montant- pris- bill- -rate charges amount- bedrag- revenue- savings- credit- spend- earning- erlos- vergutung- rechnung- facture- belopp- kwota- cena-`)
+	topicGas  = topicOf(`gas gaz -erdgas- gasverbrauch- gasusage- gasconsumption-`)
+	// topicOther is neither energy nor a part of the row's identity.
+	topicOther = topicOf(`temp temp- -temperatur- humidity- feuchte- soc soe battery_level ladezustand- autark- autarq- selfsufficiency voltage- spannung- tension- voltaje- current currently- instant- momentan- actueel- ampere- stromstarke- courant- corriente-
+		freq- frequenz- factor cosphi co2- carbon- emission- -irradi- -einstrahlung- radiation- wind- wasser- water- eau agua- -reactive- -blind- -reaktiv- apparent- scheinleistung- speed- count- days tage`)
+	topicPeak       = topicOf(`max max- maximum- peak- spitze- hochst- hoechst- pico- punta- min minimum- contracted- subscribed-`)
+	topicRegister   = topicOf(`register- registers meterreading- meterstand- zahlerstand- zaehlerstand- -stand index- indice cumul- kumul- lifetime- counter- lectura- lettura- avlasning- aflasning- odczyt- stan totalizer- totaliser- accumulat- akkumul- etotal gesamtertrag-`)
+	topicNet        = topicOf(`net nett netto- neto- differenz- difference- ecart diferencia- differenza- verschil roznica- zbilans- netusage netenergy saldo- balance- solde- bilan- bilanz-`)
+	topicExport     = topicOf(`ruckliefer- ylijaama- eingespeis- ret -export- -einspeis- feedin- feed injec- injet- -inject- inyec- inyect- innmat- refoul- terug- retour- return- surplus- -exceden- -vertid- -immess- cedut- -uberschuss- -ueberschuss- inmatning- sold reverse received oddan- eksport- esport- exporte- fed`)
+	topicDelivery   = topicOf(`lieferung- geliefert- levering- leverans- leveret levert livraison livree dodavk-`)
+	topicProduction = topicOf(`-produc- -produk- -produz- -generat- prodott- tuotanto- vyrob- -generac- generad- gerada- solar- -solar pv photovolt- fotovolt- yield- -ertrag- -erzeug- opwek- opgewek- harvest- inverter- wechselrichter- zonne-`)
+	topicImport     = topicOf(`-import- house entnahme- entnommen- odber- kulutus- odebran- -consum- consom- conso usage- use used -verbrauch- -bezug- soutir- prelev- prelievo- afname- verbruik- forbrug- forbruk- uttag- pobor- pobran- zuzycie- purchas- bought load- last- delivered- geleverd- demand-
+		household- home grid- netz- supply- strom-`)
+	topicEnergy = topicOf(`energy- -energi- energie- -energie- electric- elektr- electri- elettric- strom- kwh wh mwh power- leistung- puissance- potencia- potenza- vermogen- effekt- watt- value- wert- valeur- valor- valore- waarde- varde- vaerdi- verdi- wartosc- reading- menge- volume- quantity- quantit- cantidad-`)
+	topicIssued = topicOf(`revision- creat- updat- modif- issue- print- process- invoice- due bill- erstellt- rechnungs- facture- factur- import-`)
+	topicDaily  = topicOf(`today- daily- tages- heute- eday day jour- dia diario- giornalier- dag- vandaag- etoday`)
+	topicPower  = topicOf(`leistung- -leistung puissance- potencia- potenza- vermogen- effekt effekten moc`)
+	topicUsage  = topicOf(`usage use used consum- import- export- purchas- bought sold`)
+	topicTotal  = topicOf(`total- merged- combined- sum summe somme suma somma gesamt- totaal- subtotal- average- avg mittelwert- durchschnitt- moyenne- media gemiddelde- min max minimum maximum count anzahl zwischensumme- i.alt razem`)
 )
 
-// vocabulary has the words for each topic in the common languages of portals, folded. A word
-// with a hyphen at one end may continue there; all others are whole words.
-var vocabulary = [topicCount]string{
-	topicStart: `start- from von ab begin- beginn- debut- du desde inicio- da dal inizio- van vanaf od fra- opening`,
-	topicEnd:   `end ends ende ending endtime enddate endzeit enddatum to until till bis fin fine hasta al tot einde- do til slut- thru through closing`,
-	topicDate: `date- datum- fecha- data dato when timestamp- unix- epoch- time- zeit- tid- tiempo- horodat- heure- ora ts day tag jour dia dag giorno measured_at measured reading_datetime
-		interval_start period-`,
-	topicHour: `hour- hora- stunde- heure- ora ore uur std he period- settlement interval- intervall- periodo- quarter- viertelstunde- time-
-		tijd- tid timme- time godzina- uhrzeit- zeit klok- sp`,
-	topicMeter: `meter- zahler- zaehler- zahlpunkt- zaehlpunkt- messstelle- messlokation- marktlokation- malo melo nmi esiid mpan mprn ean- cups prm pdl pod gsrn
-		serial- seriennummer- device- gerat- geraet- site- household- customer- kunde- lclid entity- sensor- compteur- contador- contatore- contract-
-		vertrag- installation- anlage- plant- inverter- wechselrichter- aansluit- maler- malepunkt- mittauspiste- kayttopaik- wohnung- raum room- apartment- flat logement- vivienda- lokal- matare- licznik- account- point- punkt- property- building- nr`,
-	topicCategory: `register- type- typ direction- richtung- energierichtung- channel- kanal- flow- obis- kennzahl- description- omschrijving- beschreibung- bezeichnung-
-		grandeur- sparte- medium commodity- fuel- energietrager- fluide- measure- messgrosse- variable- parameter- stream- field tipo- sens art name- metric- series- grootheid- tariff- tarif- status`,
-	topicQuality: `quality- qualitat- qualitaet- qualite- calidad- qualita- kwaliteit- status- statut- estado- stato ersatzwert- estimat- flag- validat- validier- validit-
-		plausib- metodo- obtencion- metodoobtencion nature- kennzeichen- herkunft- actual- readtype source`,
-	topicUnit: `unit units uom einheit- unite unidad- unita eenheid- enhet- enhed- jednostka-`,
-	topicCost: `-cost- termino -price- -preis- -kosten- prix- cout- coste- precio- importe costo- -prezzo- -prijs- betrag- montant- pris- bill- -rate charges amount- bedrag- revenue- savings- credit- spend- earning- erlos- vergutung- rechnung- facture- belopp- kwota- cena-`,
-	topicGas:  `gas gaz -erdgas- gasverbrauch- gasusage- gasconsumption-`,
-	topicOther: `temp temp- -temperatur- humidity- feuchte- soc soe battery_level ladezustand- autark- autarq- selfsufficiency voltage- spannung- tension- voltaje- current currently- instant- momentan- actueel- ampere- stromstarke- courant- corriente-
-		freq- frequenz- factor cosphi co2- carbon- emission- -irradi- -einstrahlung- radiation- wind- wasser- water- eau agua- -reactive- -blind- -reaktiv- apparent- scheinleistung- speed- count- days tage`,
-	topicPeak:       `max max- maximum- peak- spitze- hochst- hoechst- pico- punta- min minimum- contracted- subscribed-`,
-	topicRegister:   `register- registers meterreading- meterstand- zahlerstand- zaehlerstand- -stand index- indice cumul- kumul- lifetime- counter- lectura- lettura- avlasning- aflasning- odczyt- stan totalizer- totaliser- accumulat- akkumul- etotal gesamtertrag-`,
-	topicNet:        `net nett netto- neto- differenz- difference- ecart diferencia- differenza- verschil roznica- zbilans- netusage netenergy saldo- balance- solde- bilan- bilanz-`,
-	topicExport:     `ruckliefer- ylijaama- eingespeis- ret -export- -einspeis- feedin- feed injec- injet- -inject- inyec- inyect- innmat- refoul- terug- retour- return- surplus- -exceden- -vertid- -immess- cedut- -uberschuss- -ueberschuss- inmatning- sold reverse received oddan- eksport- esport- exporte- fed`,
-	topicDelivery:   `lieferung- geliefert- levering- leverans- leveret levert livraison livree dodavk-`,
-	topicProduction: `-produc- -produk- -produz- -generat- prodott- tuotanto- vyrob- -generac- generad- gerada- solar- -solar pv photovolt- fotovolt- yield- -ertrag- -erzeug- opwek- opgewek- harvest- inverter- wechselrichter- zonne-`,
-	topicImport: `-import- house entnahme- entnommen- odber- kulutus- odebran- -consum- consom- conso usage- use used -verbrauch- -bezug- soutir- prelev- prelievo- afname- verbruik- forbrug- forbruk- uttag- pobor- pobran- zuzycie- purchas- bought load- last- delivered- geleverd- demand-
-		household- home grid- netz- supply- strom-`,
-	topicEnergy: `energy- -energi- energie- -energie- electric- elektr- electri- elettric- strom- kwh wh mwh power- leistung- puissance- potencia- potenza- vermogen- effekt- watt- value- wert- valeur- valor- valore- waarde- varde- vaerdi- verdi- wartosc- reading- menge- volume- quantity- quantit- cantidad-`,
-	topicIssued: `revision- creat- updat- modif- issue- print- process- invoice- due bill- erstellt- rechnungs- facture- factur- import-`,
-	topicDaily:  `today- daily- tages- heute- eday day jour- dia diario- giornalier- dag- vandaag- etoday`,
-	topicPower:  `leistung- -leistung puissance- potencia- potenza- vermogen- effekt effekten moc`,
-	topicUsage:  `usage use used consum- import- export- purchas- bought sold`,
-	topicTotal:  `total- merged- combined- sum summe somme suma somma gesamt- totaal- subtotal- average- avg mittelwert- durchschnitt- moyenne- media gemiddelde- min max minimum maximum count anzahl zwischensumme- i.alt razem`,
-}
-
-// term is one word of the vocabulary.
+// term is one word of a topic.
 type term struct {
 	text        string
 	open, close bool // other letters may stand before or after it
 }
 
-var terms = func() (list [topicCount][]term) {
-	for t, words := range vocabulary {
-		list[t] = parseTerms(words)
-	}
-	return list
-}()
-
-func parseTerms(words string) (list []term) {
+func topicOf(words string) (list topic) {
 	for _, word := range strings.Fields(words) {
 		list = append(list, term{strings.Trim(word, "-"), strings.HasPrefix(word, "-"), strings.HasSuffix(word, "-")})
 	}
@@ -114,20 +80,10 @@ func newLabel(name string) label {
 }
 
 // is reports whether a word of the label belongs to a topic.
-func (l label) is(t topic) bool { return l.find(t) >= 0 }
+func (l label) is(t topic) bool { return slices.ContainsFunc(l.words, t.has) }
 
-// find returns the position of the first word that belongs to a topic, or -1.
-func (l label) find(t topic) int {
-	return slices.IndexFunc(l.words, func(word string) bool { return isOneOf(word, terms[t]) })
-}
-
-// contains reports whether a word of the label is one of the terms.
-func (l label) contains(list []term) bool {
-	return slices.ContainsFunc(l.words, func(word string) bool { return isOneOf(word, list) })
-}
-
-func isOneOf(word string, list []term) bool {
-	return slices.ContainsFunc(list, func(one term) bool { return one.matches(word) })
+func (t topic) has(word string) bool {
+	return slices.ContainsFunc(t, func(one term) bool { return one.matches(word) })
 }
 
 func (t term) matches(word string) bool {
@@ -157,8 +113,7 @@ func (l label) has(words ...string) bool {
 func (l label) withoutDirection() string {
 	var kept []string
 	for _, word := range l.words {
-		one := label{words: []string{word}}
-		if !one.is(topicImport) && !one.is(topicExport) && !one.is(topicProduction) && strings.Trim(word, "0123456789") != "" {
+		if !topicImport.has(word) && !topicExport.has(word) && !topicProduction.has(word) && strings.Trim(word, "0123456789") != "" {
 			kept = append(kept, strings.TrimRight(word, "0123456789"))
 		}
 	}
