@@ -27,11 +27,11 @@ func isDayFraction(digits string) bool {
 	return digits == "0" || strings.HasPrefix(digits, "0.") || strings.HasPrefix(digits, "0,")
 }
 
-// clockOfFraction returns the time of day for a part of a day. Times in files have whole seconds.
-func clockOfFraction(digits string) time.Duration {
-	digits = (strings.TrimLeft(digits[1:], ".,") + "0000000000")[:10]
-	part, _ := strconv.ParseInt(digits, 10, 64) // it has digits only
-	return time.Duration((part*86_400+5_000_000_000)/10_000_000_000) * time.Second
+// clockOfFraction returns the time of day for the decimals of a day. They are never exact; times in
+// files have whole seconds.
+func clockOfFraction(decimals string) (time.Duration, bool) {
+	part, err := strconv.ParseInt((decimals + "0000000000")[:10], 10, 64)
+	return time.Duration((part*86_400+5_000_000_000)/10_000_000_000) * time.Second, err == nil
 }
 
 // isHour reports whether a name is that of a time of day. Names such as "Peak hours usage" and
@@ -53,7 +53,8 @@ func parseClock(text string) (start, end moment, isSpan, ok bool) {
 		return moment{hasTime: true, clock: clock}, end, false, true
 	}
 	if isDayFraction(text) && strings.Trim(text[1:], "0123456789") == text[1:2] {
-		return moment{hasTime: true, clock: clockOfFraction(text)}, end, false, true
+		clock, _ := clockOfFraction(strings.TrimLeft(text[1:], ".,")) // it has digits only
+		return moment{hasTime: true, clock: clock}, end, false, true
 	}
 	start, end, isSpan, ok = parseSpan(text)
 	return start, end, isSpan, ok && start.hasTime

@@ -1,6 +1,7 @@
 package portalcsv
 
 import (
+	"cmp"
 	"strings"
 	"unicode"
 
@@ -10,23 +11,17 @@ import (
 // fold converts a text to lower case without accents, so that Énergie and ENERGIE are one
 // word. It converts special spaces and signs to the usual ones.
 func fold(text string) string {
-	if isPlain(text) {
-		return text
-	}
 	if isASCII(text) {
 		return strings.ReplaceAll(strings.ToLower(text), "\t", " ")
 	}
 	var out strings.Builder
 	for _, r := range norm.NFKD.String(strings.ToLower(text)) {
-		switch {
-		case unicode.Is(unicode.Mn, r):
+		switch plain, known := foldedRunes[r]; {
+		case known:
+			out.WriteString(plain)
 		case unicode.IsSpace(r):
 			out.WriteByte(' ')
-		default:
-			if plain, known := foldedRunes[r]; known {
-				out.WriteString(plain)
-				continue
-			}
+		case !unicode.Is(unicode.Mn, r):
 			out.WriteRune(r)
 		}
 	}
@@ -35,16 +30,6 @@ func fold(text string) string {
 
 var foldedRunes = map[rune]string{
 	'ß': "ss", 'ø': "o", 'ł': "l", 'æ': "ae", 'đ': "d", 'ı': "i", 'œ': "oe", '−': "-", '–': "-", '—': "-", '’': "'", '´': "'", '`': "'",
-}
-
-// isPlain reports whether folding would change nothing.
-func isPlain(text string) bool {
-	for i := range len(text) {
-		if c := text[i]; c >= 0x80 || c >= 'A' && c <= 'Z' || c == '\t' {
-			return false
-		}
-	}
-	return true
 }
 
 func isASCII(text string) bool {
@@ -75,15 +60,7 @@ var months = map[string]int{
 
 // monthOf returns the month with a name or an abbreviation, or 0.
 func monthOf(word string) int {
-	if len(word) > 4 {
-		if month := months[word[:4]]; month > 0 {
-			return month
-		}
-	}
-	if month := months[word]; month > 0 || len(word) < 3 {
-		return month
-	}
-	return months[word[:3]]
+	return cmp.Or(months[word[:min(len(word), 4)]], months[word[:min(len(word), 3)]])
 }
 
 // weekdays has the first two letters of the names of weekdays in the common languages.

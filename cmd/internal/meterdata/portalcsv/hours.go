@@ -1,6 +1,7 @@
 package portalcsv
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"strconv"
@@ -20,9 +21,7 @@ func separated(text string) string {
 	if parts == nil {
 		return text
 	}
-	if parts[6] == "" {
-		parts[6] = "00"
-	}
+	parts[6] = cmp.Or(parts[6], "00")
 	return strings.Join(parts[1:4], "-") + " " + strings.Join(parts[4:7], ":") + parts[7]
 }
 

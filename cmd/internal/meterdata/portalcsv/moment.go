@@ -35,8 +35,13 @@ func (m moment) date(order intervals.DateOrder) (time.Time, bool) {
 	return at, at.Day() == day && int(at.Month()) == month
 }
 
-// scanner reads a cell from left to right.
+// scanner reads a cell from left to right. A step that fails may have removed a part of the text,
+// so a caller that goes on afterwards gives it a copy.
 type scanner struct{ rest string }
+
+func isDigit(r rune) bool { return r >= '0' && r <= '9' }
+
+func (s *scanner) atLetter() bool { return s.rest != "" && s.rest[0] >= 'a' && s.rest[0] <= 'z' }
 
 func (s *scanner) skip(set string) { s.rest = strings.TrimLeft(s.rest, set) }
 
@@ -90,17 +95,12 @@ func parseSpan(text string) (start, end moment, isSpan, ok bool) {
 // scanMoment parses a moment at the start of a text and returns the rest.
 func scanMoment(text string) (m moment, rest string, ok bool) {
 	text = strings.TrimSpace(text)
-	if text == "" || len(text) > maxMoment {
+	if len(text) > maxMoment || !strings.ContainsFunc(text, isDigit) {
 		return m, "", false
 	}
-	if c := text[0]; c < '0' || c > '9' {
-		if !strings.ContainsAny(text, "0123456789") {
-			return m, "", false
-		}
-	}
 	s := scanner{separated(fold(text))}
-	m.hasDate = s.date(&m)
-	if m.hasDate {
+	if ahead := s; ahead.date(&m) {
+		m.hasDate, s = true, ahead
 		if s.rest == "." || strings.HasPrefix(s.rest, ". ") { // 2026.11.01. 00:15, as in Hungary
 			s.rest = s.rest[1:]
 		}
@@ -110,8 +110,7 @@ func scanMoment(text string) (m moment, rest string, ok bool) {
 			return m, "", true
 		}
 		if !s.timeOfDay(&m, true) {
-			s.rest = strings.TrimLeft(before, " ")
-			return m, s.rest, true
+			return m, strings.TrimLeft(before, " "), true
 		}
 	} else if !s.timeOfDay(&m, false) {
 		return m, "", false
@@ -146,30 +145,20 @@ func isRemark(rest string) bool {
 // maxMoment is more than any date with a time of day needs.
 const maxMoment = 80
 
-// date parses a date, after an optional weekday. It removes nothing if there is none.
+// date parses a date, after an optional weekday.
 func (s *scanner) date(m *moment) bool {
-	before := s.rest
-	for range 2 { // a weekday, and a month
-		if s.rest == "" || s.rest[0] < 'a' || s.rest[0] > 'z' {
-			break
-		}
-		start := s.rest
+	for words := 0; words < 2 && s.atLetter(); words++ { // a weekday, and a month
 		word := s.word()
 		s.skip(". ,")
-		if month := monthOf(word); month > 0 && s.afterMonth(m, month) {
+		if month, ahead := monthOf(word), *s; month > 0 && ahead.afterMonth(m, month) {
+			*s = ahead
 			return true
 		}
-		s.rest = strings.TrimLeft(start[len(word):], "., ")
 		if len(word) < 2 || !isWeekday(word) || s.rest == "" {
-			s.rest = before
 			return false
 		}
 	}
-	if s.numericDate(m) {
-		return true
-	}
-	s.rest = before
-	return false
+	return s.numericDate(m)
 }
 
 // afterMonth parses the rest of a date that begins with the name of its month.
@@ -201,7 +190,7 @@ func (s *scanner) numericDate(m *moment) bool {
 	separator := s.take("-", "/", ".", " ")
 	s.skip(" ")
 	s.take(links...)
-	if s.rest != "" && s.rest[0] >= 'a' && s.rest[0] <= 'z' && digits <= 2 {
+	if s.atLetter() && digits <= 2 {
 		month := monthOf(s.word())
 		s.skip(" .,-/")
 		s.take(links...)
@@ -246,10 +235,8 @@ func fullYear(year, digits int) int {
 
 // timeOfDay parses a time. Only after a date may a point separate hours and minutes.
 func (s *scanner) timeOfDay(m *moment, afterDate bool) bool {
-	before := s.rest
 	hour, digits := s.number()
 	if digits == 0 || digits > 2 {
-		s.rest = before
 		return false
 	}
 	minute, second, fraction := 0, 0, time.Duration(0)
@@ -260,13 +247,10 @@ func (s *scanner) timeOfDay(m *moment, afterDate bool) bool {
 	if separator != "" {
 		var count int
 		if minute, count = s.number(); count != 2 && (separator != "h" || count != 0) {
-			s.rest = before
 			return false
 		}
-		if s.rest != "" && s.rest[0] == separator[0] && separator != "h" {
-			s.rest = s.rest[1:]
+		if separator != "h" && s.take(separator) != "" {
 			if second, count = s.number(); count != 2 {
-				s.rest = before
 				return false
 			}
 			fraction = s.fraction()
@@ -274,7 +258,6 @@ func (s *scanner) timeOfDay(m *moment, afterDate bool) bool {
 	}
 	half := s.half()
 	if separator == "" && half == "" || minute > 59 || second > 60 || hour > 25 || half != "" && (hour > 12 || hour == 0 && half == "pm") {
-		s.rest = before
 		return false
 	}
 	switch {
@@ -311,7 +294,7 @@ func (s *scanner) half() string {
 		if trimmed.take(form.text) == "" {
 			continue
 		}
-		if trimmed.rest != "" && trimmed.rest[0] >= 'a' && trimmed.rest[0] <= 'z' {
+		if trimmed.atLetter() {
 			return ""
 		}
 		s.rest = trimmed.rest
@@ -322,41 +305,30 @@ func (s *scanner) half() string {
 
 // zone parses a UTC offset or the abbreviation of a zone.
 func (s *scanner) zone(m *moment) {
-	before := s.rest
-	s.skip(" ")
-	word := s.word()
-	switch {
-	case word == "z" || word == "utc" || word == "gmt":
-		m.hasOffset = true
-	case word != "" && (len(word) < 3 || len(word) > 5 || !isZone(word)):
-		s.rest = before
-		return
-	case word != "":
-		m.zone = word
-		return
-	}
-	// Between two times of day, a hyphen separates the ends of an interval.
-	if !m.hasDate || s.rest == "" || s.rest[0] != '+' && s.rest[0] != '-' {
-		if word == "" {
-			s.rest = before
+	ahead := scanner{strings.TrimLeft(s.rest, " ")}
+	switch word := ahead.word(); word {
+	case "":
+	case "z", "utc", "gmt":
+		m.hasOffset, *s = true, ahead
+	default:
+		if isZone(word) {
+			m.zone, *s = word, ahead
 		}
 		return
 	}
-	if offset, ok := s.offset(); ok {
-		m.offset, m.hasOffset = offset, true
-		return
-	}
-	if word == "" {
-		s.rest = before
+	// Between two times of day, a hyphen separates the ends of an interval.
+	if offset, ok := ahead.offset(); ok && m.hasDate {
+		m.offset, m.hasOffset, *s = offset, true, ahead
 	}
 }
 
 func (s *scanner) offset() (seconds int, ok bool) {
-	before, sign := s.rest, 1
-	if s.rest[0] == '-' {
+	sign := 1
+	if s.take("-") != "" {
 		sign = -1
+	} else if s.take("+") == "" {
+		return 0, false
 	}
-	s.rest = s.rest[1:]
 	hours, digits := s.number()
 	minutes := 0
 	if digits == 4 {
@@ -368,7 +340,6 @@ func (s *scanner) offset() (seconds int, ok bool) {
 		}
 	}
 	if digits != 4 && digits != 2 && digits != 1 || hours > 14 || minutes > 59 {
-		s.rest = before
 		return 0, false
 	}
 	return sign * (hours*3600 + minutes*60), true

@@ -59,15 +59,8 @@ func parseStamp(cell string, form int) (moment, bool) {
 	case stampDay:
 		return parseDigits(whole)
 	case stampSheet:
-		fraction = (fraction + "0000000000")[:10]
-		part, err := strconv.ParseInt(fraction, 10, 64)
-		if err != nil {
-			return moment{}, false
-		}
-		at := time.Date(1899, 12, 30+int(number), 0, 0, 0, 0, time.UTC)
-		// A fraction of a day is never exact; times in files have whole seconds.
-		seconds := (part*86_400 + 5_000_000_000) / 10_000_000_000
-		return momentAt(at.Add(time.Duration(seconds)*time.Second), false), true
+		clock, ok := clockOfFraction(fraction)
+		return momentAt(time.Date(1899, 12, 30+int(number), 0, 0, 0, 0, time.UTC).Add(clock), false), ok
 	case stampSeconds:
 		number *= 1000
 	case stampMicros:
