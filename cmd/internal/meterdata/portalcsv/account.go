@@ -1,6 +1,7 @@
 package portalcsv
 
 import (
+	"cmp"
 	"regexp"
 	"strings"
 )
@@ -27,13 +28,10 @@ func meterAbove(before []record) (number string) {
 				case l.has("account"):
 					account = text
 				case number == "":
-					number = strings.Clone(text)
+					number = text
 				}
 			}
 		}
 	}
-	if number == "" {
-		return strings.Clone(account)
-	}
-	return number
+	return strings.Clone(cmp.Or(number, account))
 }

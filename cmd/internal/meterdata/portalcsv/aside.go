@@ -1,7 +1,5 @@
 package portalcsv
 
-import "strings"
-
 // aside is a kind of energy or power that the meter at the grid does not count, or that another
 // column has too.
 type aside struct {
@@ -30,8 +28,7 @@ var asides = []aside{
 
 // asideReason returns the reason why the energy with this name is not imported, or "".
 func (l label) asideReason() string {
-	words := strings.Join(l.words, " ")
-	if strings.Contains(words, "last year") || strings.Contains(words, "previous year") {
+	if l.mentions("last year", "previous year") {
 		return "another year"
 	}
 	for _, one := range asides {

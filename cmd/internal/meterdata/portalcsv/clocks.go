@@ -150,7 +150,7 @@ func (l *layout) findCalendar() {
 		}
 	}
 	if found[0] != none && found[1] != none && l.columns[found[0]].hasNumbers() {
-		l.calendar = slices.DeleteFunc(found, func(i int) bool { return i == none })
+		l.calendar = present(found...)
 		l.start = found[0]
 	}
 }

@@ -70,16 +70,13 @@ type collector struct {
 	key           []byte         // of times, reused
 	known         memo[category]
 	typeUnits     memo[unit] // by the type of a row
-	part          int
-	lastLine      int    // of the last row with data in this part
-	finest        extent // of the rows so far
-	header        []string
+	parts         []Part
+	part          int            // index of the one that is read
+	table         *table         // of that part
+	finest        extent         // of the rows so far
 	section       string         // the title or direction of the rows below a header
 	titles        []record       // lines that may belong to the next header
-	firstTitle    string         // above the first header of this part
-	tabs          bool           // separate the cells
 	several       bool           // the builder gets values of other files too
-	lazy          bool           // quotes may be ordinary characters
 	rows          map[string]int // rows of each meter, for the limit
 	zone          *time.Location // of the first time with an offset
 	positions     int            // rows of a file without times
@@ -89,13 +86,12 @@ type collector struct {
 
 // read reads the rows of one part.
 func (c *collector) read(t *table, part int) error {
-	c.part, c.lastLine, c.header, c.lazy = part, t.lastLine, t.header, t.Lazy
+	c.part, c.table = part, t
 	c.section, c.titles = cmp.Or(c.sectionOf(t.header), string(newLabel(t.part.Title).direction())), nil
-	c.tabs = t.Separator == '\t'
-	c.beginPart(t)
+	c.layout.takeMeter(t.before)
 	c.subtotals = make([]subtotal, len(c.layout.values))
 	c.b.BeginPart(t.part.Name)
-	return t.eachCounted(c.b, func(r record) error {
+	return t.each(c.b, func(r record) error {
 		if r.line < t.firstLine || r.isBlank() {
 			return nil
 		}
@@ -116,11 +112,11 @@ func (c *collector) add(r record) error {
 	if err := c.skipTitles(); err != nil {
 		return err
 	}
-	if c.lazy && slices.ContainsFunc(r.cells, func(cell string) bool { return strings.Contains(cell, "\n") }) {
+	if c.table.Lazy && slices.ContainsFunc(r.cells, func(cell string) bool { return strings.Contains(cell, "\n") }) {
 		return c.skip(r, id, errors.New("a cell has several lines: is a quote not closed?"))
 	}
 	if !c.hasFields(r.cells) {
-		return c.skip(r, id, fmt.Errorf("%d fields, but the header has %d", len(r.cells), len(c.header)))
+		return c.skip(r, id, fmt.Errorf("%d fields, but the header has %d", len(r.cells), len(c.table.header)))
 	}
 	if id == "" && len(c.layout.ids) > 0 {
 		return c.skip(r, "", errors.New("the row names no meter"))
@@ -169,8 +165,8 @@ func (c *collector) numberOf(text string, u unit) (intervals.Decimal, error) {
 // hasFields reports whether a row has all columns with a role, and nothing after the last
 // column.
 func (c *collector) hasFields(cells []string) bool {
-	for _, text := range cells[min(len(cells), len(c.header)):] {
-		if strings.TrimSpace(text) != "" && (!c.tabs || kindOf(text) != textCell) { // No tab cuts a cell, so this is a remark.
+	for _, text := range cells[min(len(cells), len(c.table.header)):] {
+		if strings.TrimSpace(text) != "" && (c.table.Separator != '\t' || kindOf(text) != textCell) { // No tab cuts a cell, so this is a remark.
 			return false
 		}
 	}
@@ -179,13 +175,13 @@ func (c *collector) hasFields(cells []string) bool {
 
 // noData recognizes rows that are no data: the header again, totals, and notes below the data.
 func (c *collector) noData(r record) (error, bool) {
-	if len(r.cells) >= len(c.header) && r.count(textCell) > 1 {
+	if len(r.cells) >= len(c.table.header) && r.count(textCell) > 1 {
 		same := true
-		for i, name := range c.header {
+		for i, name := range c.table.header {
 			same = same && strings.HasPrefix(name, strings.TrimSpace(r.cells[i]))
 		}
 		if same {
-			c.section = c.sectionOf(c.header)
+			c.section = c.sectionOf(c.table.header)
 			return c.beginTable(), true
 		}
 	}
@@ -194,13 +190,13 @@ func (c *collector) noData(r record) (error, bool) {
 		return nil, true
 	}
 	numbers := r.count(numberCell)
-	if c.isTotal(r) || numbers > 0 && c.isSum(r) || r.line > c.lastLine && numbers == 0 && !c.isCut(r) {
+	if c.isTotal(r) || numbers > 0 && c.isSum(r) || r.line > c.table.lastLine && numbers == 0 && !c.isCut(r) {
 		return nil, true
 	}
-	if r.line > c.lastLine && numbers > 0 && r.count(textCell) == 0 {
+	if r.line > c.table.lastLine && numbers > 0 && r.count(textCell) == 0 {
 		return c.skip(r, "", errNoRowTime), true
 	}
-	if numbers == 0 && r.count(textCell) > 1 && r.count(textCell) >= len(c.header)/2 {
+	if numbers == 0 && r.count(textCell) > 1 && r.count(textCell) >= len(c.table.header)/2 {
 		return fmt.Errorf("line %d begins another table with the columns %s: split the file", r.line, quoteNames(r.cells)), true
 	}
 	if isTitle(r) && !c.isCut(r) {
@@ -212,10 +208,7 @@ func (c *collector) noData(r record) (error, bool) {
 
 // timeText returns the cell that has the time in rows of data.
 func (c *collector) timeText(r record) string {
-	if c.layout.start == none && c.layout.end != none {
-		return strings.TrimSpace(cell(r.cells, c.layout.end))
-	}
-	return strings.TrimSpace(cell(r.cells, c.layout.start))
+	return strings.TrimSpace(cell(r.cells, c.layout.labelColumn()))
 }
 
 // isTotal reports whether a row has a word such as total instead of a time, or as its first text
@@ -426,9 +419,17 @@ func (c *collector) streamOf(key streamKey, u unit) (*stream, error) {
 	return s, nil
 }
 
+// labelColumn returns the column with the start of each interval, else that with its end, or none.
+func (l *layout) labelColumn() int {
+	if l.start == none {
+		return l.end
+	}
+	return l.start
+}
+
 // timeColumns returns the columns that each row needs for its time.
 func (l *layout) timeColumns() []int {
-	return slices.DeleteFunc([]int{l.start, l.startClock, l.period, l.end, l.endClock}, func(i int) bool { return i == none })
+	return present(l.start, l.startClock, l.period, l.end, l.endClock)
 }
 
 // lastUsed returns the highest index of a column that each row must have.

@@ -3,6 +3,7 @@ package portalcsv
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
@@ -189,18 +190,11 @@ func (c *collector) settleOpen(groups []*group) error {
 	case asFraction && !asThousands, c.likely && asFraction == asThousands:
 		return c.scaleOpen(groups, -3)
 	case asThousands && !asFraction && !c.likely:
-		c.mark = decimalMarks[1-indexOfMark(c.mark)]
+		c.mark = decimalMarks[1-slices.Index(decimalMarks[:], c.mark)]
 		c.b.Summary().Understood.Decimal = c.mark
 		return nil
 	}
 	return c.askDecimal()
-}
-
-func indexOfMark(mark intervals.DecimalMark) int {
-	if mark == intervals.DecimalComma {
-		return commaMark
-	}
-	return pointMark
 }
 
 // scaleOpen multiplies the open numbers by a power of ten.

@@ -23,28 +23,20 @@ type group struct {
 	large bool // most values belong to a large site, or the user has confirmed them
 }
 
-// reportIgnored names the columns that hold no energy of a meter.
-func (c *collector) reportIgnored() error {
+// skipEntry reports a value that is not used.
+func (c *collector) skipEntry(s *stream, e entry, reason error) error {
+	c.b.BeginPart(c.parts[e.part].Name)
+	return c.b.SkipEnergy(int(e.line), c.nameOf(s), s.unit.describe(e.number), reason)
+}
+
+// emit decides the kind of each column's values and passes them to the builder.
+func (c *collector) emit() error {
 	for _, i := range c.layout.ignored {
 		if err := c.b.Ignore(c.layout.names[i.index], i.reason, c.layout.columns[i.index].numbers); err != nil {
 			return err
 		}
 	}
-	return nil
-}
-
-// emit decides the kind of each column's values and passes them to the builder.
-func (c *collector) emit(parts []Part) error {
-	if err := c.reportIgnored(); err != nil {
-		return err
-	}
-	skip := func(s *stream) func(entry, error) error {
-		return func(e entry, reason error) error {
-			c.b.BeginPart(parts[e.part].Name)
-			return c.b.SkipEnergy(int(e.line), c.nameOf(s), s.unit.describe(e.number), reason)
-		}
-	}
-	if err := c.joinParts(parts); err != nil {
+	if err := c.joinParts(); err != nil {
 		return err
 	}
 	if err := c.mergeCategories(); err != nil {
@@ -53,30 +45,8 @@ func (c *collector) emit(parts []Part) error {
 	if err := c.checkKeys(); err != nil {
 		return err
 	}
-	clocks := clockwork{repeated: c.b.CountRepeated, zone: c.layout.clocks(), numbered: c.isNumbered()}
-	if c.layout.period != none {
-		clocks.length = c.layout.periodLength.Milliseconds()
-	} else if len(c.layout.values) > 0 {
-		clocks.length = c.layout.values[0].length.Milliseconds()
-	}
-	for _, s := range c.streams {
-		if err := dropTotals(s, skip(s)); err != nil {
-			return err
-		}
-		if parts[0].several > 0 {
-			s.sortDays()
-		}
-		if c.layout.end == none && c.layout.endClock == none && lateMidnights(s) {
-			clocks.numbered, c.lateMidnights = true, true
-		}
-	}
-	for _, s := range c.streams {
-		if err := clocks.place(s, skip(s)); err != nil {
-			return err
-		}
-	}
-	if l := c.layout; l.start != none && l.end != none && l.columns[l.start].withClock+l.columns[l.end].withClock == 0 && l.startClock == none {
-		clocks.closeDays(c.streams)
+	if err := c.placeAll(); err != nil {
+		return err
 	}
 	groups, err := c.decide()
 	if err != nil {
@@ -98,7 +68,7 @@ func (c *collector) emit(parts []Part) error {
 	}
 	for _, g := range groups {
 		for _, s := range g.streams {
-			e := emitter{c: c, group: g, stream: s, skip: skip(s), step: step, given: given, atEnd: atEnd, parts: parts}
+			e := emitter{c: c, group: g, stream: s, step: step, given: given, atEnd: atEnd}
 			if err := e.emit(); err != nil {
 				return err
 			}
@@ -111,15 +81,15 @@ func (c *collector) emit(parts []Part) error {
 // isNumbered reports whether labels such as 24:00 or numbers stand for the intervals of a day.
 func (c *collector) isNumbered() bool {
 	l := c.layout
-	if c.lateMidnights || l.period != none || len(l.values) > 0 && l.values[0].length > 0 {
-		return true
+	return c.lateMidnights || l.numberedLength() > 0 || slices.ContainsFunc(l.timeColumns(), func(i int) bool { return l.columns[i].latest >= 24*time.Hour })
+}
+
+// numberedLength returns the length of intervals that have a number or a column within their day, or 0.
+func (l *layout) numberedLength() time.Duration {
+	if l.period != none || len(l.values) == 0 {
+		return l.periodLength
 	}
-	for _, i := range []int{l.start, l.startClock, l.end, l.endClock} {
-		if i != none && l.columns[i].latest >= 24*time.Hour {
-			return true
-		}
-	}
-	return false
+	return l.values[0].length
 }
 
 // labelsAtEnd reports whether times without an end of their own stand at the end of their
@@ -132,17 +102,14 @@ func (c *collector) labelsAtEnd(step int64) bool {
 		return o.Labels == intervals.LabelEnd
 	case l.start == none && l.end != none:
 		return true
-	case l.period != none || len(l.values) > 0 && l.values[0].length > 0 || l.isPositional():
+	case l.numberedLength() > 0 || l.isPositional():
 		return false
 	case c.isNumbered():
 		return true
 	case step > 20*dayMs && c.finest != wholeMonth && l.columns[l.start].label.is(topicIssued) && l.columns[l.start].label.has("date"):
 		return true // A bill follows its period.
 	}
-	zone := l.clocks()
-	if zone == nil {
-		zone = time.UTC
-	}
+	zone := cmp.Or(l.clocks(), time.UTC)
 	clockOf := func(ms int64) int64 {
 		at := time.UnixMilli(ms).In(zone)
 		return int64(at.Hour())*hourMs + int64(at.Minute())*60_000 + int64(at.Second())*1000
@@ -163,37 +130,21 @@ func (c *collector) labelsAtEnd(step int64) bool {
 
 // mergeCategories joins the streams of a meter whose categories never have values at the same
 // time. Such categories are tariffs, not registers.
-func (c *collector) mergeCategories() error {
-	type place struct {
-		id     string
-		column int
-		unit   intervals.Unit
-	}
-	together := map[place][]*stream{}
-	for _, s := range c.streams {
-		key := place{s.id, s.column, s.unit.name}
-		together[key] = append(together[key], s)
-	}
+func (c *collector) mergeCategories() (err error) {
 	left := map[*stream]bool{}
-	for _, list := range together {
-		if len(list) > 1 && overlap(list) {
-			kept, err := c.dropRepeated(list)
-			if err != nil {
+	for _, list := range groupBy(c.streams, func(s *stream) [3]any { return [3]any{s.id, s.column, s.unit.name} }) {
+		switch {
+		case len(list) > 1 && overlap(list):
+			if list, err = c.dropRepeated(list); err != nil {
 				return err
 			}
-			for _, s := range kept {
-				left[s] = true
-			}
-			continue
+		case len(list) == 1 || !slices.ContainsFunc(list, c.standsApart):
+			list[0].category = ""
+			list = []*stream{joined(list)}
 		}
-		if slices.ContainsFunc(list, func(s *stream) bool { return len(list) > 1 && c.standsApart(s) }) {
-			for _, s := range list {
-				left[s] = true
-			}
-			continue
+		for _, s := range list {
+			left[s] = true
 		}
-		list[0].category = ""
-		left[joined(list)] = true
 	}
 	c.streams = slices.DeleteFunc(c.streams, func(s *stream) bool { return !left[s] })
 	return nil
@@ -224,20 +175,9 @@ func overlap(list []*stream) bool {
 // decide groups the streams and decides the kind of each group. Columns of one file mostly have
 // the same kind, so a register that did not move follows the others.
 func (c *collector) decide() (groups []*group, err error) {
-	type key struct {
-		column int
-		unit   intervals.Unit
-	}
-	byKey := map[key]*group{}
-	for _, s := range c.streams {
-		k := key{s.column, s.unit.name}
-		g := byKey[k]
-		if g == nil {
-			g = &group{column: s.column, unit: s.unit, traits: c.traitsOf(s.column)}
-			byKey[k] = g
-			groups = append(groups, g)
-		}
-		g.streams = append(g.streams, s)
+	for _, list := range groupBy(c.streams, func(s *stream) [2]any { return [2]any{s.column, s.unit.name} }) {
+		s := list[0]
+		groups = append(groups, &group{column: s.column, unit: s.unit, streams: list, traits: c.traitsOf(s.column)})
 	}
 	c.measure(groups)
 	if err := c.settleOpen(groups); err != nil {
@@ -259,7 +199,7 @@ func (c *collector) measure(groups []*group) {
 	for _, g := range groups {
 		g.figures = figures{}
 		for _, s := range g.streams {
-			g.figures.add(s, c.layout.clocks())
+			g.figures.add(s, cmp.Or(c.layout.clocks(), time.UTC))
 		}
 		g.step = cmp.Or(stepOf(g.streams), c.b.Options().Interval.Milliseconds())
 	}

@@ -14,13 +14,11 @@ type emitter struct {
 	c      *collector
 	group  *group
 	stream *stream
-	skip   func(entry, error) error
 	step   int64 // the most frequent distance between two times of the file
 	given  bool  // the options have this distance
 	atEnd  bool  // times stand at the end of their interval
-	parts  []Part
 
-	meter, reverse *intervals.MeterBuilder // reverse counts negative values
+	meter, reverse *intervals.MeterBuilder // reverse counts negative values; the builder ignores a nil one
 }
 
 func (e *emitter) emit() error {
@@ -46,7 +44,7 @@ func (e *emitter) emit() error {
 			continue
 		}
 		if power := e.powerOf(one, cmp.Or(length, e.step)); power > mostSite && !e.group.large {
-			if err := e.skip(one, fmt.Errorf("value %s: it would be an average power of %d kW, unlike the others", one.number, power/1000)); err != nil {
+			if err := e.c.skipEntry(e.stream, one, fmt.Errorf("value %s: it would be an average power of %d kW, unlike the others", one.number, power/1000)); err != nil {
 				return err
 			}
 			continue
@@ -112,7 +110,7 @@ func (e *emitter) openMeters() (bool, error) {
 		return err == nil, err
 	}
 	for _, one := range e.stream.entries {
-		if err := e.skip(one, err); err != nil {
+		if err := e.c.skipEntry(e.stream, one, err); err != nil {
 			return false, err
 		}
 	}
@@ -124,11 +122,7 @@ func (e *emitter) open(name string, d intervals.Direction) (*intervals.MeterBuil
 	if err != nil {
 		return nil, err
 	}
-	u := e.group.unit.name
-	if u == "" {
-		u = intervals.KWh
-	}
-	m.Describe(u, e.group.kind)
+	m.Describe(cmp.Or(e.group.unit.name, intervals.KWh), e.group.kind)
 	m.Expect(len(e.stream.entries))
 	return m, nil
 }
@@ -166,27 +160,22 @@ func (e *emitter) add(one entry, start, length int64, number intervals.Decimal) 
 	if number.Sign() < 0 {
 		forward, backward = backward, number.Abs()
 	}
-	e.c.b.BeginPart(e.parts[one.part].Name)
+	e.c.b.BeginPart(e.c.parts[one.part].Name)
 	v := intervals.Value{Line: int(one.line), Start: start, Length: length}
 	if len(e.c.marks) > 0 {
 		v.Quality = e.c.marks[one.quality]
 	}
-	if e.meter != nil {
-		if err := e.c.b.AddNumber(e.meter, v, forward); err != nil {
-			return err
-		}
+	if err := e.c.b.AddNumber(e.meter, v, forward); err != nil {
+		return err
 	}
-	if e.reverse != nil {
-		return e.c.b.AddNumber(e.reverse, v, backward)
-	}
-	return nil
+	return e.c.b.AddNumber(e.reverse, v, backward)
 }
 
 // emitRegister adds the differences between the readings of a register.
 func (e *emitter) emitRegister() error {
 	entries := e.stream.entries
 	if len(entries) == 1 {
-		return e.skip(entries[0], errors.New("the only reading of a register: energy is the difference of two"))
+		return e.c.skipEntry(e.stream, entries[0], errors.New("the only reading of a register: energy is the difference of two"))
 	}
 	readings := intervals.Readings{
 		Count: len(entries), Restarts: e.group.restarts, Confirmed: e.group.large,
@@ -195,7 +184,7 @@ func (e *emitter) emitRegister() error {
 	unbroken, err := readings.Increases(func(one intervals.Increase) error {
 		before, after := entries[one.From], entries[one.To]
 		if one.Err != nil {
-			return e.skip(after, one.Err)
+			return e.c.skipEntry(e.stream, after, one.Err)
 		}
 		return e.add(after, before.label(), after.label()-before.label(), one.Energy)
 	})

@@ -30,11 +30,12 @@ func Read(b *intervals.Builder, parts []Part) error {
 		}
 	}
 	for i, tables := range groups {
-		switch err := failed[i]; {
+		err := failed[i]
+		switch _, isOther := errors.AsType[*noEnergy](err); {
 		case err == nil:
 		case len(failed) == len(groups):
 			return err
-		case isNoEnergy(err):
+		case isOther:
 			b.Note("%s was left out: %v", tables[0].part.Name, err)
 		default:
 			b.BeginPart(tables[0].part.Name)
@@ -57,18 +58,12 @@ func suggestZone(err error, header []string) error {
 // noEnergy is the question of a table whose columns are all something else than energy.
 type noEnergy struct{ *Question }
 
-func isNoEnergy(err error) bool {
-	_, is := errors.AsType[*noEnergy](err)
-	return is
-}
-
 // groupTables opens all parts and groups those with the same columns.
 func groupTables(parts []Part) (groups [][]*table, err error) {
 	for _, part := range parts {
 		t, err := openTable(part)
 		if err == nil && t.isPivoted() {
-			pivoted := t
-			t, err = openTable(pivoted.unpivot())
+			t, err = openTable(t.unpivot())
 		}
 		if err != nil {
 			return nil, inPart(part, err)
@@ -77,7 +72,7 @@ func groupTables(parts []Part) (groups [][]*table, err error) {
 		if at < 0 {
 			groups, at = append(groups, nil), len(groups)
 		}
-		groups[at] = append(groups[at], &t)
+		groups[at] = append(groups[at], t)
 	}
 	return groups, nil
 }

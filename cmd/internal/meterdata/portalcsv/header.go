@@ -1,6 +1,7 @@
 package portalcsv
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -23,12 +24,9 @@ func (t *table) findHeader(sample []record) {
 		t.firstLine, width = sample[first].line, len(sample[first].cells)
 	}
 	above := slices.DeleteFunc(slices.Clone(sample[:first]), record.isBlank)
-	var units []string
 	if len(above) > 1 && isUnitRow(above[len(above)-1]) {
-		units = above[len(above)-1].cells
-		t.forms = units
-		above = above[:len(above)-1]
-		above = stackHeader(above)
+		t.forms = above[len(above)-1].cells
+		above = stackHeader(above[:len(above)-1])
 	}
 	if len(above) > 0 && isHeader(above[len(above)-1], width) {
 		t.header = slices.Clone(above[len(above)-1].cells)
@@ -42,8 +40,8 @@ func (t *table) findHeader(sample []record) {
 	t.header = append(t.header, make([]string, max(0, width-len(t.header)))...)
 	for i, name := range t.header {
 		name = strings.TrimSpace(norm.NFC.String(wideBrackets.Replace(name)))
-		if i < len(units) && strings.TrimSpace(units[i]) != "" && headerUnit(name).kind == noUnit {
-			name = strings.TrimSpace(name + " (" + strings.Trim(strings.TrimSpace(units[i]), "[]()") + ")")
+		if form := strings.TrimSpace(cell(t.forms, i)); form != "" && headerUnit(name).kind == noUnit {
+			name = strings.TrimSpace(name + " (" + strings.Trim(form, "[]()") + ")")
 		}
 		if t.nameless {
 			name = fmt.Sprintf("column %d", i+1)
@@ -67,20 +65,16 @@ func (t *table) distinguish() {
 	for _, name := range t.header {
 		all[name]++
 	}
-	names := make([]string, len(t.header))
 	for i, name := range t.header {
-		if i < len(groups) && strings.TrimSpace(groups[i]) != "" {
-			group = strings.TrimSpace(groups[i])
-		}
+		group = cmp.Or(strings.TrimSpace(cell(groups, i)), group)
 		if name != "" && group != "" && all[name] > 1 {
 			name = group + " " + name
 		}
 		if seen[name]++; name != "" && seen[name] > 1 {
 			name = fmt.Sprintf("%s %d", name, seen[name])
 		}
-		names[i] = name
+		t.header[i] = name
 	}
-	t.header = names
 }
 
 // firstData returns the index of the first row with data, or -1. Most files have a time and a
@@ -145,7 +139,7 @@ func firstMoment(r record) int {
 // as those of the next row. It is for files whose times are numbers, or that have none.
 func firstNumbers(sample []record) int {
 	for i, r := range sample {
-		if i > 0 && r.count(numberCell) > 0 && countDated(sample[i-1].cells) >= leastTimes {
+		if i > 0 && r.count(numberCell) > 0 && countFunc(sample[i-1].cells, isDated) >= leastTimes {
 			return i // The row above names the time of each column.
 		}
 		if r.count(numberCell) == 0 || i == 0 && len(sample) > 1 && !sameKinds(r, sample[1]) {
@@ -159,26 +153,15 @@ func firstNumbers(sample []record) int {
 }
 
 func sameKinds(a, b record) bool {
-	if len(a.cells) != len(b.cells) {
-		return false
-	}
-	for i := range a.cells {
-		kind, other := kindOf(a.cells[i]), kindOf(b.cells[i])
-		if kind != other && kind != blankCell && other != blankCell {
-			return false
-		}
-	}
-	return true
+	return slices.EqualFunc(a.cells, b.cells, func(x, y string) bool {
+		kind, other := kindOf(x), kindOf(y)
+		return kind == other || kind == blankCell || other == blankCell
+	})
 }
 
 // isHeader reports whether a row can name the columns of a table. A title has one cell.
 func isHeader(r record, width int) bool {
-	filled := 0
-	for _, cell := range r.cells {
-		if strings.TrimSpace(cell) != "" {
-			filled++
-		}
-	}
+	filled := countFunc(r.cells, func(cell string) bool { return strings.TrimSpace(cell) != "" })
 	return filled > 1 || filled == 1 && width < 2 || width == 0
 }
 
@@ -191,7 +174,7 @@ func isUnitRow(r record) bool {
 		case text == "":
 		case unitOf(text).kind != noUnit:
 			found = true
-		case !strings.Contains(text, "yy") && !strings.Contains(text, "jj") && !strings.Contains(text, "hh:mm") && !strings.Contains(text, "aa") && text != "time" && text != "date" && text != "-":
+		case !hasPart(text, "yy", "jj", "hh:mm", "aa") && text != "time" && text != "date" && text != "-":
 			return false
 		}
 	}

@@ -2,7 +2,6 @@ package portalcsv
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
@@ -11,14 +10,9 @@ import (
 // meter at the grid, and production includes it.
 var selfUse = []string{"self consum", "selfconsum", "self use", "eigenverbrauch", "eigenversorgung", "direkt verbraucht", "direktverbrauch", "autocons", "zelfverbruik"}
 
-func (l label) isSelfUse() bool {
-	text := strings.Join(l.words, " ")
-	return slices.ContainsFunc(selfUse, func(part string) bool { return strings.Contains(text, part) })
-}
-
 // nameDelivery decides who delivers: the grid if another column has exported energy, and the
 // customer if another column has imported energy.
-func (l *layout) nameDelivery(list []candidate) {
+func (l *layout) nameDelivery(list []valueColumn) {
 	imported, exported := has(list, intervals.Import), has(list, intervals.Export)
 	for i, c := range list {
 		if c.direction != "" || imported == exported || !l.columns[c.index].label.is(topicDelivery) {
@@ -31,14 +25,14 @@ func (l *layout) nameDelivery(list []candidate) {
 	}
 }
 
-func has(list []candidate, d intervals.Direction) bool {
-	return slices.ContainsFunc(list, func(c candidate) bool { return c.direction == d })
+func has(list []valueColumn, d intervals.Direction) bool {
+	return slices.ContainsFunc(list, func(c valueColumn) bool { return c.direction == d })
 }
 
 // nameExport makes production the energy into the grid if the file has a net value beside it,
 // but no column of exported energy.
-func (l *layout) nameExport(list []candidate) {
-	at := slices.IndexFunc(list, func(c candidate) bool { return l.flow(c.valueColumn) == production })
+func (l *layout) nameExport(list []valueColumn) {
+	at := slices.IndexFunc(list, func(c valueColumn) bool { return l.flow(c) == production })
 	if at >= 0 && has(list, intervals.Net) && !has(list, intervals.Export) {
 		list[at].direction = intervals.Export
 	}
@@ -49,19 +43,14 @@ var fromGrid = []string{"import", "bezug", "bezogen", "purchas", "netz", "prelev
 
 // dropHouse leaves out the consumption of the house if the energy from the grid has a column of
 // its own. It contains produced energy too.
-func (l *layout) dropHouse(list []candidate) []candidate {
-	isGrid := func(c candidate) bool {
-		text := strings.Join(l.columns[c.index].label.words, " ")
-		return c.direction == intervals.Import && slices.ContainsFunc(fromGrid, func(part string) bool { return strings.Contains(text, part) })
+func (l *layout) dropHouse(list []valueColumn) []valueColumn {
+	isGrid := func(v valueColumn) bool {
+		return v.direction == intervals.Import && l.columns[v.index].label.mentions(fromGrid...)
 	}
 	if !slices.ContainsFunc(list, isGrid) {
 		return list
 	}
-	return slices.DeleteFunc(list, func(c candidate) bool {
-		house := c.direction == intervals.Import && !isGrid(c) && !l.columns[c.index].label.isForeign()
-		if house {
-			l.ignored = append(l.ignored, ignoredColumn{c.index, "the consumption of the house; the energy from the grid has a column of its own"})
-		}
-		return house
+	return l.drop(list, "the consumption of the house; the energy from the grid has a column of its own", func(v valueColumn) bool {
+		return v.direction == intervals.Import && !isGrid(v) && !l.columns[v.index].label.isForeign()
 	})
 }

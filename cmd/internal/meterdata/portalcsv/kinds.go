@@ -26,9 +26,6 @@ type figures struct {
 }
 
 func (f *figures) add(s *stream, zone *time.Location) {
-	if zone == nil {
-		zone = time.UTC
-	}
 	for i, e := range s.entries {
 		value := e.number.Micros()
 		f.values++
@@ -92,7 +89,7 @@ func watts(micros, ms int64) int64 {
 		return 0
 	}
 	if micros > math.MaxInt64/perMicro {
-		return saturated(micros/ms*perMicro, 0)
+		return micros / ms * perMicro
 	}
 	return micros * perMicro / ms
 }
@@ -211,12 +208,9 @@ func (c *collector) decideKind(g *group) error {
 	if v.opening > 0 {
 		return g.checkUnit(l.name, high)
 	}
-	switch f.judge(l.label, power, bothEnds, g.step < dayMs/2) {
-	case isRegister:
-		g.kind = intervals.RegisterValue
-		return g.checkUnit(l.name, watts(f.counted, f.span))
-	case isDailyRegister:
-		g.kind, g.restarts = intervals.RegisterValue, true
+	switch found := f.judge(l.label, power, bothEnds, g.step < dayMs/2); found {
+	case isRegister, isDailyRegister:
+		g.kind, g.restarts = intervals.RegisterValue, found == isDailyRegister
 		return g.checkUnit(l.name, watts(f.counted, f.span))
 	case isUnclear:
 		return askKind("never fall", l.name)

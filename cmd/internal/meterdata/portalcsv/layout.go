@@ -13,6 +13,11 @@ import (
 // none marks a role that no column has.
 const none = -1
 
+// present returns the columns without those that are none.
+func present(columns ...int) []int {
+	return slices.DeleteFunc(columns, func(i int) bool { return i == none })
+}
+
 // layout assigns a role to the columns of a table.
 type layout struct {
 	columns []*column
@@ -77,7 +82,7 @@ func findLayout(columns []*column, t *table, o intervals.Options) (*layout, erro
 	if err := l.findTimes(o); err != nil {
 		return nil, err
 	}
-	l.allTimes = slices.DeleteFunc(slices.Concat(l.timeColumns(), l.calendar, []int{l.hourPart.column}), func(i int) bool { return i == none })
+	l.allTimes = slices.Concat(l.timeColumns(), l.calendar, present(l.hourPart.column))
 	l.findZone(t.before)
 	if err := l.findKeys(o); err != nil {
 		return nil, err

@@ -3,7 +3,6 @@ package portalcsv
 import (
 	"cmp"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 )
@@ -26,8 +25,7 @@ var utcOffset = regexp.MustCompile(`(?:^|[^a-z])(?:utc|gmt)[ ]*([+-][0-9:]+)?([^
 // the given zone.
 func fixedZone(text string, zone *time.Location) *time.Location {
 	text = fold(text)
-	has := func(part string) bool { return strings.Contains(text, part) }
-	if zone != nil && slices.ContainsFunc(unchanged, has) && (winterName(text) != "" || slices.ContainsFunc(aboutTimes, has)) {
+	if zone != nil && hasPart(text, unchanged...) && (winterName(text) != "" || hasPart(text, aboutTimes...)) {
 		winter, _ := offsetsOf(zone)
 		return zoneWith(winter)
 	}
@@ -64,10 +62,8 @@ func (l *layout) findZone(before []record) {
 	if l.start == none {
 		columns = []int{l.end, l.endClock}
 	}
-	for _, i := range columns {
-		if i != none {
-			texts = append(texts, l.names[i])
-		}
+	for _, i := range present(columns...) {
+		texts = append(texts, l.names[i])
 	}
 	for _, r := range before {
 		if text := strings.Join(r.cells, " "); r.count(momentCell) == 0 && !clockTime.MatchString(text) {

@@ -16,7 +16,7 @@ var (
 
 // pairReadings finds a column with the reading at the start of each interval beside one with that
 // at its end. The energy is their difference.
-func (l *layout) pairReadings(list []candidate) []candidate {
+func (l *layout) pairReadings(list []valueColumn) []valueColumn {
 	if len(list) != 2 {
 		return list
 	}
@@ -31,7 +31,7 @@ func (l *layout) pairReadings(list []candidate) []candidate {
 		l.ignored = append(l.ignored, ignoredColumn{list[i].index, "the reading at the start, which was subtracted from that at the end"})
 		pair := list[1-i]
 		pair.opening = list[i].index + 1
-		return []candidate{pair}
+		return []valueColumn{pair}
 	}
 	return list
 }

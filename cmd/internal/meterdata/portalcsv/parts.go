@@ -8,29 +8,35 @@ import (
 
 // joinParts joins the streams that each file of an archive begins. It returns an error if files
 // without a name for the meter have other values for the same times: they are of several meters.
-func (c *collector) joinParts(parts []Part) error {
-	if len(parts) < 2 {
+func (c *collector) joinParts() error {
+	if len(c.parts) < 2 {
 		return nil
 	}
-	var order []streamKey
-	together := map[streamKey][]*stream{}
-	for _, s := range c.streams {
-		key := streamKey{id: s.id, category: s.category, column: s.column, power: s.unit.kind == powerUnit}
-		if together[key] == nil {
-			order = append(order, key)
-		}
-		together[key] = append(together[key], s)
-	}
+	together := groupBy(c.streams, func(s *stream) streamKey {
+		return streamKey{id: s.id, category: s.category, column: s.column, power: s.unit.kind == powerUnit}
+	})
 	c.streams = nil
-	for _, key := range order {
-		list := together[key]
-		if key.id == "" && contradict(list) {
+	for _, list := range together {
+		if list[0].id == "" && contradict(list) {
 			return fmt.Errorf("%s and %s in the archive have other values for the same times: import each file or --worksheet alone, and give its meter an id with %s",
-				parts[list[0].part].Name, parts[list[1].part].Name, flag("meter", c.nameOf(list[0])+"=ID"))
+				c.parts[list[0].part].Name, c.parts[list[1].part].Name, flag("meter", c.nameOf(list[0])+"=ID"))
 		}
 		c.streams = append(c.streams, joined(list))
 	}
 	return nil
+}
+
+// groupBy returns the items with the same key together, in the order of the list.
+func groupBy[T any, K comparable](list []T, key func(T) K) (groups [][]T) {
+	places := map[K]int{}
+	for _, item := range list {
+		k := key(item)
+		if _, known := places[k]; !known {
+			places[k], groups = len(groups), append(groups, nil)
+		}
+		groups[places[k]] = append(groups[places[k]], item)
+	}
+	return groups
 }
 
 // contradict reports whether most values of streams for the same times differ.

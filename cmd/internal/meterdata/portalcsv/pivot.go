@@ -5,6 +5,8 @@ import (
 	"encoding/csv"
 	"io"
 	"slices"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
 // leastTimes is the number of columns with dates as names that shows a table with one row per
@@ -13,18 +15,8 @@ const leastTimes = 2
 
 // isPivoted reports whether the names of columns are the times of the values.
 func (t *table) isPivoted() bool {
-	times := countDated(t.header)
+	times := countFunc(t.header, isDated)
 	return times >= leastTimes && times*2 >= len(t.header)
-}
-
-// countDated returns the number of cells with a date.
-func countDated(cells []string) (count int) {
-	for _, text := range cells {
-		if isDated(text) {
-			count++
-		}
-	}
-	return count
 }
 
 func isDated(name string) bool {
@@ -34,10 +26,9 @@ func isDated(name string) bool {
 
 // unpivot returns a part with one value per row: the other columns, the time, and the value.
 func (t *table) unpivot() Part {
-	header := t.header
-	return Part{Name: t.part.Name, firstLine: t.firstLine, several: countDated(header), Open: func() (io.ReadCloser, error) {
+	return Part{Name: t.part.Name, firstLine: t.firstLine, several: countFunc(t.header, isDated), Open: func() (io.ReadCloser, error) {
 		reader, writer := io.Pipe()
-		go func() { writer.CloseWithError(t.writeRows(header, writer)) }()
+		go func() { writer.CloseWithError(t.writeRows(writer)) }()
 		return reader, nil
 	}}
 }
@@ -55,10 +46,10 @@ func (p Part) lineOf(line int) int {
 }
 
 // writeRows writes the table with one value per row.
-func (t *table) writeRows(header []string, to io.Writer) error {
+func (t *table) writeRows(to io.Writer) error {
 	rows := csv.NewWriter(to)
 	var times, others []int
-	for i, name := range header {
+	for i, name := range t.header {
 		if isDated(name) {
 			times = append(times, i)
 		} else {
@@ -71,15 +62,15 @@ func (t *table) writeRows(header []string, to io.Writer) error {
 		}
 		return list
 	}
-	columns := names(header)
+	columns := names(t.header)
 	if len(columns) > 0 && slices.Contains([]string{"", "id", "name"}, fold(columns[0])) {
 		columns[0] = "meter"
 	}
 	_ = rows.Write(append(columns, "time", "value")) // Error returns it
-	err := t.each(func(r record) error {
+	err := t.each(new(intervals.Builder), func(r record) error {
 		for _, i := range times {
 			if r.line >= t.firstLine {
-				_ = rows.Write(append(names(r.cells), header[i], cell(r.cells, i)))
+				_ = rows.Write(append(names(r.cells), t.header[i], cell(r.cells, i)))
 			}
 		}
 		return rows.Error()

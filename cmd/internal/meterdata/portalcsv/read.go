@@ -51,11 +51,14 @@ func readTables(b *intervals.Builder, tables []*table, several bool) error {
 		return err
 	}
 	c := &collector{
-		several: several,
-		b:       b, layout: l, byKey: map[streamKey]*stream{}, finest: severalDays, byMark: map[string]uint16{}, rows: map[string]int{},
+		b: b, layout: l, parts: parts, several: several,
+		byKey: map[streamKey]*stream{}, finest: severalDays, byMark: map[string]uint16{}, rows: map[string]int{},
 		known: memo[category]{}, typeUnits: memo[unit]{}, words: memo[string]{}, times: memo[rowTimes]{},
 	}
-	if err := c.decideForms(tables[0]); err != nil {
+	if err := c.decideMark(tables[0].Separator); err != nil {
+		return err
+	}
+	if err := c.decideDates(o, tables[0].dateHint()); err != nil {
 		return err
 	}
 	for i, t := range tables {
@@ -64,7 +67,7 @@ func readTables(b *intervals.Builder, tables []*table, several bool) error {
 		}
 	}
 	c.summarize(tables[0])
-	err = c.emit(parts)
+	err = c.emit()
 	for _, beside := range slices.Concat(all[:from], all[to:]) {
 		b.Summary().Columns = append(b.Summary().Columns, intervals.Column{Name: beside.name, Role: intervals.IgnoredRole})
 	}
@@ -77,14 +80,6 @@ func inPart(part Part, err error) error {
 		return err
 	}
 	return fmt.Errorf("%s in the archive: %w", part.Name, err)
-}
-
-// decideForms decides the order of dates and the decimal mark, by the options or by all rows.
-func (c *collector) decideForms(t *table) error {
-	if err := c.decideMark(t.Separator); err != nil {
-		return err
-	}
-	return c.decideDates(c.b.Options(), t.dateHint())
 }
 
 // decideDates decides the order of day and month for all columns of dates together.
@@ -101,16 +96,16 @@ func (c *collector) decideDates(o intervals.Options, hint intervals.DateOrder) e
 	}
 	l := c.layout
 	var order intervals.DateOrder
-	for _, i := range []int{l.start, l.end} {
-		if i != none && hint == "" && l.columns[i].order.firstBig != l.columns[i].order.secondBig {
+	for _, i := range present(l.start, l.end) {
+		if hint == "" && l.columns[i].order.firstBig != l.columns[i].order.secondBig {
 			hint, _ = l.columns[i].order.decide(false) // One column shows the order of the other.
 		}
 	}
-	for _, i := range []int{l.start, l.end} {
-		if i == none || l.columns[i].order.swappable == 0 {
+	for _, i := range present(l.start, l.end) {
+		e := l.columns[i].order
+		if e.swappable == 0 {
 			continue
 		}
-		e := l.columns[i].order
 		if e.firstBig > 0 && e.secondBig > 0 {
 			return fmt.Errorf("the column %q mixes day/month and month/day: some dates have the day first, others the month; export the file again without opening it in a spreadsheet", l.names[i])
 		}
@@ -138,9 +133,7 @@ func (c *collector) decideDates(o intervals.Options, hint intervals.DateOrder) e
 
 // hasHours reports whether the rows have times of day, so that several rows belong to one date.
 func (l *layout) hasHours() bool {
-	return l.period != none || slices.ContainsFunc([]int{l.start, l.end, l.startClock, l.endClock}, func(i int) bool {
-		return i != none && l.columns[i].withClock > 0
-	})
+	return l.period != none || slices.ContainsFunc(l.timeColumns(), func(i int) bool { return l.columns[i].withClock > 0 })
 }
 
 // summarize records how the file was understood.
@@ -153,10 +146,8 @@ func (c *collector) summarize(t *table) {
 	if len(l.ids) > 0 {
 		s.Layout, s.MeterColumn = intervals.Long, l.names[l.ids[0]]
 	}
-	if l.start != none {
-		s.TimeColumn = l.names[l.start]
-	} else if l.end != none {
-		s.TimeColumn = l.names[l.end]
+	if i := l.labelColumn(); i != none {
+		s.TimeColumn = l.names[i]
 	}
 	for _, v := range l.values {
 		s.ValueColumns = append(s.ValueColumns, l.names[v.index])

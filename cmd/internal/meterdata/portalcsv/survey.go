@@ -66,15 +66,12 @@ func (t *table) survey(columns []*column) ([]*column, error) {
 		}
 	}
 	parsed := memo[*content]{}
-	err := t.each(func(r record) error {
+	err := t.each(new(intervals.Builder), func(r record) error {
 		if r.line < t.firstLine {
 			return nil
 		}
 		moments, numbers := 0, 0
-		for i, c := range columns {
-			if i >= len(r.cells) {
-				break
-			}
+		for i, c := range columns[:min(len(columns), len(r.cells))] {
 			switch c.add(r.cells[i], parsed) {
 			case momentCell:
 				moments++
@@ -178,11 +175,6 @@ func (c *column) distinct(text string) {
 
 // isWhole reports whether all numbers are whole.
 func (c *column) isWhole() bool { return c.numbers == c.marks.whole }
-
-// isConstant reports whether all cells with a value have the same one.
-func (c *column) isConstant() bool {
-	return !c.many && len(c.values) <= 1 && c.moments == 0 && c.low >= c.high
-}
 
 // hasMoments reports whether the column has dates or times.
 func (c *column) hasMoments() bool { return c.moments > c.texts+c.numbers }

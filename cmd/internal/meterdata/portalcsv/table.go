@@ -77,13 +77,16 @@ type record struct {
 
 // count returns the number of cells of a kind.
 func (r record) count(kind cellKind) int {
-	n := 0
-	for _, cell := range r.cells {
-		if kindOf(cell) == kind {
-			n++
+	return countFunc(r.cells, func(cell string) bool { return kindOf(cell) == kind })
+}
+
+func countFunc(cells []string, is func(string) bool) (count int) {
+	for _, cell := range cells {
+		if is(cell) {
+			count++
 		}
 	}
-	return n
+	return count
 }
 
 // isBlank reports whether no cell has a value.
@@ -107,8 +110,8 @@ type table struct {
 }
 
 // openTable finds the separator and the header of a part.
-func openTable(part Part) (t table, err error) {
-	t.part = part
+func openTable(part Part) (t *table, err error) {
+	t = &table{part: part}
 	if t.text, err = tables.OpenText(part.Open); err != nil {
 		return t, err
 	}
@@ -133,18 +136,9 @@ func typedCells(row tables.Row) int {
 	return 0
 }
 
-// each calls do for all records of the part, with limits on their length and on the whole
-// content. The cells are reused.
-func (t table) each(do func(record) error) error {
-	counter, err := intervals.NewBuilder(intervals.Options{})
-	if err != nil {
-		return err
-	}
-	return t.eachCounted(counter, do)
-}
-
-// eachCounted is like each, but counts the content towards the limits of a builder.
-func (t table) eachCounted(b *intervals.Builder, do func(record) error) error {
+// each calls do for all records of the part. Their length and the whole content count towards the
+// limits of a builder. The cells are reused.
+func (t *table) each(b *intervals.Builder, do func(record) error) error {
 	text, err := t.text.Open()
 	if err != nil {
 		return err

@@ -9,21 +9,36 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
-// clockwork converts the local times of all streams to instants.
-type clockwork struct {
-	zone *time.Location
-	// numbered marks labels that can count the elapsed intervals of a day: hours up to 24 or
-	// 25, and numbers instead of times.
-	numbered bool
-	length   int64 // of an interval whose label is a number
-	repeated func(values int)
+// placeAll drops the totals of all streams, and converts their local times to instants.
+func (c *collector) placeAll() error {
+	l := c.layout
+	for _, s := range c.streams {
+		if err := c.dropTotals(s); err != nil {
+			return err
+		}
+		if c.parts[0].several > 0 {
+			s.sortDays()
+		}
+		if l.end == none && l.endClock == none && lateMidnights(s) {
+			c.lateMidnights = true
+		}
+	}
+	for _, s := range c.streams {
+		if err := c.place(s); err != nil {
+			return err
+		}
+	}
+	if l.start != none && l.end != none && l.columns[l.start].withClock+l.columns[l.end].withClock == 0 && l.startClock == none {
+		closeDays(c.streams, l.clocks())
+	}
+	return nil
 }
 
-// place converts the times of a stream, in the order of the file, and sorts its entries. skip
-// receives entries whose time another entry has.
-func (k clockwork) place(s *stream, skip func(entry, error) error) error {
-	clock := intervals.NewClock(k.zone)
-	long := k.elapsedDays(s)
+// place converts the times of a stream, in the order of the file, and sorts its entries. It skips
+// entries whose time another entry has.
+func (c *collector) place(s *stream) error {
+	zone := c.layout.clocks()
+	clock, long := intervals.NewClock(zone), c.elapsedDays(s, zone)
 	kept := s.entries[:0]
 	var again []entry // their times were used
 	var reasons []error
@@ -37,11 +52,10 @@ func (k clockwork) place(s *stream, skip func(entry, error) error) error {
 		switch {
 		case !e.exact && long[midnight]:
 			year, month, day := time.UnixMilli(midnight).UTC().Date()
-			instant := time.Date(year, month, day, 0, 0, 0, 0, k.zone).UnixMilli() + int64(e.clock)
+			instant := time.Date(year, month, day, 0, 0, 0, 0, zone).UnixMilli() + int64(e.clock)
 			*label, err = clock.Instant(time.UnixMilli(instant).UTC(), false)
 		default:
-			local := *label
-			*label, err = clock.Instant(time.UnixMilli(local).UTC(), !e.exact)
+			*label, err = clock.Instant(time.UnixMilli(*label).UTC(), !e.exact)
 			if err == nil && label == &e.start && e.end != noTime && !e.exact {
 				var found bool
 				if e.end, found = clock.After(e.start, e.end); !found {
@@ -62,9 +76,9 @@ func (k clockwork) place(s *stream, skip func(entry, error) error) error {
 	for i, e := range again {
 		// Overlapping downloads have some rows again. If nearly all rows have the time of another,
 		// the times are not those of the values.
-		if len(again) <= mostCopies*len(s.entries) && k.has(s, e) {
-			k.repeated(1)
-		} else if err := skip(e, reasons[i]); err != nil {
+		if len(again) <= mostCopies*len(s.entries) && s.has(e, zone) {
+			c.b.CountRepeated(1)
+		} else if err := c.skipEntry(s, e, reasons[i]); err != nil {
 			return err
 		}
 	}
@@ -90,10 +104,10 @@ func hashRow(cells []string) uint32 {
 // has reports whether a stream has an entry with the same time and number, from an equal row.
 // Downloads often overlap. But if the rows differ, the reader may not have recognized the column
 // that names the meter.
-func (k clockwork) has(s *stream, e entry) bool {
+func (s *stream) has(e entry, zone *time.Location) bool {
 	times := []time.Time{time.UnixMilli(e.label())}
-	if !e.exact && k.zone != nil {
-		times, _ = intervals.Instants(times[0].UTC(), k.zone)
+	if !e.exact && zone != nil {
+		times, _ = intervals.Instants(times[0].UTC(), zone)
 	}
 	return slices.ContainsFunc(times, func(at time.Time) bool {
 		i, found := slices.BinarySearchFunc(s.entries, at.UnixMilli(), func(other entry, ms int64) int { return cmp.Compare(other.label(), ms) })
@@ -145,20 +159,20 @@ func (e entry) label() int64 {
 
 // elapsedDays returns the days on which clocks change and whose labels count the hours that
 // passed: up to 23 or 25, unlike the hours that clocks show.
-func (k clockwork) elapsedDays(s *stream) map[int64]bool {
-	if !k.numbered || k.zone == nil {
+func (c *collector) elapsedDays(s *stream, zone *time.Location) map[int64]bool {
+	if !c.isNumbered() || zone == nil {
 		return nil
 	}
 	last := map[int64]int64{}
 	for _, e := range s.entries {
 		if midnight := e.label() - int64(e.clock); !e.exact && (e.start == noTime || e.end == noTime) {
-			last[midnight] = max(last[midnight], int64(e.clock)+k.length)
+			last[midnight] = max(last[midnight], int64(e.clock)+c.layout.numberedLength().Milliseconds())
 		}
 	}
 	elapsed := map[int64]bool{}
 	for midnight, end := range last {
 		year, month, day := time.UnixMilli(midnight).UTC().Date()
-		length := time.Date(year, month, day+1, 0, 0, 0, 0, k.zone).Sub(time.Date(year, month, day, 0, 0, 0, 0, k.zone)).Milliseconds()
+		length := time.Date(year, month, day+1, 0, 0, 0, 0, zone).Sub(time.Date(year, month, day, 0, 0, 0, 0, zone)).Milliseconds()
 		if length != dayMs && length == end {
 			elapsed[midnight] = true
 		}
@@ -179,14 +193,14 @@ func stepOf(streams []*stream) int64 {
 
 // closeDays moves the ends of intervals to the start of the next day, if each next interval begins
 // there: 2026-01-31 is then the last day of the interval.
-func (k clockwork) closeDays(streams []*stream) {
+func closeDays(streams []*stream, zone *time.Location) {
 	next, all := 0, 0
 	day := intervals.CalendarStep{Days: 1}
 	for _, s := range streams {
 		for i := 1; i < len(s.entries); i++ {
 			if before := s.entries[i-1]; before.end != noTime {
 				all++
-				if day.Add(before.end, k.zone, 1) == s.entries[i].start {
+				if day.Add(before.end, zone, 1) == s.entries[i].start {
 					next++
 				}
 			}
@@ -198,7 +212,7 @@ func (k clockwork) closeDays(streams []*stream) {
 	for _, s := range streams {
 		for i := range s.entries {
 			if e := &s.entries[i]; e.end != noTime {
-				e.end = day.Add(e.end, k.zone, 1)
+				e.end = day.Add(e.end, zone, 1)
 			}
 		}
 	}

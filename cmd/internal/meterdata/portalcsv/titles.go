@@ -6,32 +6,27 @@ import (
 )
 
 // isTitle reports whether a row has one text, such as the title of the table below it.
-func isTitle(r record) bool {
-	filled := 0
-	for _, text := range r.cells {
-		if !isMissing(strings.TrimSpace(text)) {
-			filled++
-		}
-	}
-	return filled == 1 && r.count(textCell) == 1
-}
+func isTitle(r record) bool { return r.count(textCell) == 1 && r.count(blankCell) == len(r.cells)-1 }
 
 // titleOf returns the text of the last title.
 func titleOf(before []record) string {
-	for i := len(before) - 1; i >= 0; i-- {
-		if isTitle(before[i]) {
-			return strings.TrimSpace(strings.Join(before[i].cells, ""))
+	for _, r := range slices.Backward(before) {
+		if isTitle(r) {
+			return strings.TrimSpace(strings.Join(r.cells, ""))
 		}
 	}
 	return ""
 }
 
-// beginPart reads the lines above the first header of a part. Each part may have its own meter.
-func (c *collector) beginPart(t *table) {
-	c.firstTitle = titleOf(t.before)
-	if number := meterAbove(t.before); number != "" && c.layout.meter != "" {
-		c.layout.meter = number
+// takeMeter reports whether the lines above a header name the meter of the rows below it. Each part
+// or table may have its own.
+func (l *layout) takeMeter(before []record) bool {
+	number := meterAbove(before)
+	if number == "" || l.meter == "" {
+		return false
 	}
+	l.meter = number
+	return true
 }
 
 // beginTable reads the lines above a header that the file repeats. Some portals write a table for
@@ -40,48 +35,43 @@ func (c *collector) beginPart(t *table) {
 func (c *collector) beginTable() error {
 	titles := c.titles
 	c.titles = nil
-	if len(titles) == 0 || c.section != "" {
-		return nil
-	}
-	if number := meterAbove(titles); number != "" && c.layout.meter != "" {
-		c.layout.meter = number
+	if len(titles) == 0 || c.section != "" || c.layout.takeMeter(titles) {
 		return nil
 	}
 	c.section = titleOf(titles)
-	return c.nameFirstTable()
+	return c.nameFirstTable(titleOf(c.table.before))
 }
 
 // nameFirstTable gives the first title to the values so far.
-func (c *collector) nameFirstTable() error {
-	meaning := c.describe(c.firstTitle)
+func (c *collector) nameFirstTable(title string) error {
+	meaning := c.describe(title)
 	for key, s := range c.byKey {
-		if key.category != "" || key.part != c.part || c.firstTitle == "" {
+		if key.category != "" || key.part != c.part || title == "" {
 			continue
 		}
 		delete(c.byKey, key)
 		if meaning.reason != "" {
 			c.streams = slices.DeleteFunc(c.streams, func(other *stream) bool { return other == s })
-			if err := c.b.Ignore(c.firstTitle, meaning.reason, len(s.entries)); err != nil {
+			if err := c.b.Ignore(title, meaning.reason, len(s.entries)); err != nil {
 				return err
 			}
 			continue
 		}
-		key.category = c.firstTitle
+		key.category = title
 		c.byKey[key] = s
-		s.category, s.direction = c.firstTitle, meaning.direction
+		s.category, s.direction = title, meaning.direction
 	}
 	return nil
 }
 
 // skipTitles counts lines without a header below them as problems.
 func (c *collector) skipTitles() error {
-	titles := c.titles
-	c.titles = nil
-	for _, r := range titles {
+	for _, r := range c.titles {
 		if err := c.b.Skip(r.line, "", errMoment); err != nil {
 			return err
 		}
 	}
+	c.titles = nil
 	return nil
 }
 
@@ -90,10 +80,10 @@ func (c *collector) skipTitles() error {
 // Their headers differ in the name of the time: "Energy Delivered time period".
 func (c *collector) sectionOf(cells []string) string {
 	times := max(c.layout.start, c.layout.end)
-	if times == none || len(cells) < len(c.header) {
+	if times == none || len(cells) < len(c.table.header) {
 		return ""
 	}
-	for i, name := range c.header {
+	for i, name := range c.table.header {
 		if i != times && !strings.HasPrefix(name, strings.TrimSpace(cells[i])) {
 			return ""
 		}

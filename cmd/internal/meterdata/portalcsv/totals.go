@@ -54,7 +54,7 @@ func (c *collector) isSum(r record) bool {
 			continue
 		}
 		s := c.subtotals[column]
-		found = found || s.rows > 1 && isRounded(s.since, number.Micros()) || r.line > c.lastLine && isRounded(s.all, number.Micros())
+		found = found || s.rows > 1 && isRounded(s.since, number.Micros()) || r.line > c.table.lastLine && isRounded(s.all, number.Micros())
 	}
 	if found {
 		for i := range c.subtotals {
@@ -69,17 +69,10 @@ var period = regexp.MustCompile(`^(?:[0-9]{1,2}[./])?20[0-9]{2}(?:[-/ ]?[QWqw][0
 
 // hasBrokenTime reports whether a row has digits in the place of its time that name no period.
 func (c *collector) hasBrokenTime(r record) bool {
-	broken := false
-	for _, i := range c.layout.timeColumns() {
+	return !c.layout.isPositional() && !slices.ContainsFunc(c.layout.timeColumns(), func(i int) bool {
 		text := strings.TrimSpace(cell(r.cells, i))
-		switch {
-		case text == "" || text[0] < '0' || text[0] > '9' || period.MatchString(text):
-			return false
-		default:
-			broken = true
-		}
-	}
-	return broken
+		return text == "" || text[0] < '0' || text[0] > '9' || period.MatchString(text)
+	})
 }
 
 // isRounded reports whether a number is a sum, but for rounding.
@@ -95,7 +88,7 @@ var (
 
 // dropTotals removes the rows for a whole day, month or longer that have the sum of other rows. If
 // the file has no other rows for that time, they are values of their own.
-func dropTotals(s *stream, skip func(entry, error) error) error {
+func (c *collector) dropTotals(s *stream) error {
 	finest := severalDays
 	for _, e := range s.entries {
 		finest = min(finest, e.extent)
@@ -109,7 +102,7 @@ func dropTotals(s *stream, skip func(entry, error) error) error {
 		if e.extent > finest {
 			total, err := parts.judge(&e)
 			if err != nil {
-				err = skip(e, err)
+				err = c.skipEntry(s, e, err)
 			}
 			if err != nil {
 				return err

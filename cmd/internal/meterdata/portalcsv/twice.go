@@ -96,18 +96,10 @@ func isMeasuredTwice(g, other *group) bool {
 }
 
 func valuesAreNear(g, other *group) bool {
-	if len(g.streams) != len(other.streams) {
-		return false
-	}
-	for i, s := range g.streams {
-		values := other.streams[i].entries
-		for j := range s.entries {
-			if j >= len(values) || !isNear(s.entries[j].number.Micros(), values[j].number.Micros(), 10) {
-				return false
-			}
-		}
-	}
-	return true
+	near := func(a, b entry) bool { return isNear(a.number.Micros(), b.number.Micros(), 10) }
+	return slices.EqualFunc(g.streams, other.streams, func(a, b *stream) bool {
+		return len(a.entries) <= len(b.entries) && slices.EqualFunc(a.entries, b.entries[:len(a.entries)], near)
+	})
 }
 
 // isSumOf reports whether a column is the sum of the others with the same flow.

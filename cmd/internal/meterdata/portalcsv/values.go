@@ -19,6 +19,7 @@ type valueColumn struct {
 	suffix    string // for the name of the meter, if another column names it
 	opening   int    // the number of the column with the reading before, from 1; 0 if there is none
 	unitAt    int    // the column with the unit of each value, or none
+	known     bool   // its unit or name is one of energy
 	assumed   bool   // its unit is that of the lines above the header, or kWh
 	// after is the start of the interval within the day, if each row has a whole day.
 	after  time.Duration
@@ -59,7 +60,7 @@ func (l *layout) findValues(o intervals.Options, above []unit) (err error) {
 	for _, v := range chosen {
 		l.directions[v.direction]++
 	}
-	l.nameValues(o)
+	l.nameValues()
 	return nil
 }
 
@@ -130,16 +131,10 @@ var calendarNames = []string{
 // factors are names for the ratio of a transformer.
 var factors = topicOf(`-faktor factor facteur fattore multipli- -konstante constant- coefficient- ratio wandler- mnozn-`)
 
-// candidate is a column of numbers that may have values.
-type candidate struct {
-	valueColumn
-	known bool // its name is one of energy
-}
-
 // recognizeValues selects the columns of energy. If some have a unit of energy or a usual name,
 // the others are something else.
 func (l *layout) recognizeValues() ([]valueColumn, error) {
-	var list []candidate
+	var list []valueColumn
 	hasNumbers := l.hasNumbersBeside(none)
 	for i, c := range l.columns {
 		// In a file without any value, the names of the columns must do.
@@ -158,11 +153,11 @@ func (l *layout) recognizeValues() ([]valueColumn, error) {
 			l.ignored = append(l.ignored, ignoredColumn{i, reason})
 			continue
 		}
-		known := v.unit.kind != noUnit || v.direction != "" || c.label.is(topicProduction) || c.label.is(topicDelivery) || c.label.is(topicRegister) || c.label.is(topicEnergy)
-		list = append(list, candidate{v, known})
+		v.known = v.unit.kind != noUnit || v.direction != "" || c.label.is(topicProduction) || c.label.is(topicDelivery) || c.label.is(topicRegister) || c.label.is(topicEnergy)
+		list = append(list, v)
 	}
 	if l.nameless {
-		list = slices.DeleteFunc(list, func(c candidate) bool { return l.columns[c.index].isConstant() && l.columns[c.index].isWhole() })
+		list = slices.DeleteFunc(list, l.isOneNumber)
 		if len(list) != 1 {
 			return nil, &Question{"the file has no names of columns, and several have numbers", []string{"--value-column 'column 1'", "another number"}}
 		}
@@ -176,18 +171,13 @@ func (l *layout) recognizeValues() ([]valueColumn, error) {
 	list = l.dropPower(list)
 	list = l.dropNet(list)
 	list = l.dropHouse(list)
-	values := make([]valueColumn, len(list))
-	for i, c := range list {
-		values[i] = c.valueColumn
-	}
-	if len(values) == 0 {
-		names := l.names
+	if len(list) == 0 {
 		if len(l.ignored) > 0 {
 			return nil, &noEnergy{&Question{fmt.Sprintf("no column of energy: %q is %s", l.names[l.ignored[0].index], l.ignored[0].reason), []string{"--value-column NAME"}}}
 		}
-		return nil, fmt.Errorf("no column of numbers in the header %s: name the column with --value-column, or those of several meters with --meter-columns", quoteNames(names))
+		return nil, fmt.Errorf("no column of numbers in the header %s: name the column with --value-column, or those of several meters with --meter-columns", quoteNames(l.names))
 	}
-	return values, nil
+	return list, nil
 }
 
 // notEnergy returns the reason why a column of numbers has no energy.
@@ -199,7 +189,7 @@ func (c *column) notEnergy(u unit) string {
 		return money
 	case l.is(topicGas) || l.has("extra", "device"): // the second meter on the port of a smart meter
 		return "gas"
-	case l.isSelfUse():
+	case l.mentions(selfUse...):
 		return "energy used where it was produced"
 	case u.kind == powerUnit && l.is(topicPeak):
 		return "a highest or lowest power, not an average"
@@ -218,19 +208,24 @@ func (c *column) isIdentifier() bool {
 	return c.numbers > 0 && c.isWhole() && c.low/million >= least
 }
 
+// isOneNumber reports whether all cells with a value have the same whole number.
+func (l *layout) isOneNumber(v valueColumn) bool {
+	c := l.columns[v.index]
+	return !c.many && len(c.values) <= 1 && c.moments == 0 && c.low >= c.high && c.isWhole()
+}
+
 // dropUnknown leaves out columns without a unit of energy or a usual name, if others have one.
 // Where no column has a unit, an unknown column with fractions may be energy: the reader asks.
-func (l *layout) dropUnknown(list []candidate) ([]candidate, error) {
-	known := slices.ContainsFunc(list, func(c candidate) bool { return c.known })
-	withUnit := slices.ContainsFunc(list, func(c candidate) bool { return c.unit.kind != noUnit })
+func (l *layout) dropUnknown(list []valueColumn) ([]valueColumn, error) {
+	known := slices.ContainsFunc(list, func(c valueColumn) bool { return c.known })
+	withUnit := slices.ContainsFunc(list, func(c valueColumn) bool { return c.unit.kind != noUnit })
 	if !known { // A constant number may be that of a product or contract.
-		constant := func(c candidate) bool { return l.columns[c.index].isConstant() && l.columns[c.index].isWhole() }
-		if slices.ContainsFunc(list, func(c candidate) bool { return !constant(c) }) {
-			list = slices.DeleteFunc(list, constant)
+		if slices.ContainsFunc(list, func(c valueColumn) bool { return !l.isOneNumber(c) }) {
+			list = slices.DeleteFunc(list, l.isOneNumber)
 		}
 		return list, nil
 	}
-	var kept []candidate
+	var kept []valueColumn
 	for _, c := range list {
 		column := l.columns[c.index]
 		switch {
@@ -255,45 +250,45 @@ func (l *layout) flow(v valueColumn) string {
 	return string(v.direction)
 }
 
+// drop returns the columns without some, which it reports as ignored.
+func (l *layout) drop(list []valueColumn, reason string, is func(valueColumn) bool) (kept []valueColumn) {
+	for _, v := range list {
+		if is(v) {
+			l.ignored = append(l.ignored, ignoredColumn{v.index, reason})
+		} else {
+			kept = append(kept, v)
+		}
+	}
+	return kept
+}
+
 // dropPower leaves out the average power of a flow that has a column of energy too.
-func (l *layout) dropPower(list []candidate) []candidate {
-	return slices.DeleteFunc(slices.Clone(list), func(c candidate) bool {
-		if c.unit.kind != powerUnit {
-			return false
-		}
-		counted := slices.ContainsFunc(list, func(other candidate) bool {
-			return other.unit.kind != powerUnit && (l.flow(c.valueColumn) == "" || l.flow(other.valueColumn) == "" || l.flow(other.valueColumn) == l.flow(c.valueColumn))
+func (l *layout) dropPower(list []valueColumn) []valueColumn {
+	return l.drop(list, "average power; the column of energy counts", func(v valueColumn) bool {
+		return v.unit.kind == powerUnit && slices.ContainsFunc(list, func(other valueColumn) bool {
+			return other.unit.kind != powerUnit && (l.flow(v) == "" || l.flow(other) == "" || l.flow(other) == l.flow(v))
 		})
-		if counted {
-			l.ignored = append(l.ignored, ignoredColumn{c.index, "average power; the column of energy counts"})
-		}
-		return counted
 	})
 }
 
 // dropNet leaves out a net column if import and export have columns of their own.
-func (l *layout) dropNet(list []candidate) []candidate {
+func (l *layout) dropNet(list []valueColumn) []valueColumn {
 	l.nameExport(list)
 	if !has(list, intervals.Import) || !has(list, intervals.Export) {
 		return list
 	}
-	return slices.DeleteFunc(list, func(c candidate) bool {
-		if c.direction == intervals.Net {
-			l.ignored = append(l.ignored, ignoredColumn{c.index, "the difference of import and export"})
-		}
-		return c.direction == intervals.Net
-	})
+	return l.drop(list, "the difference of import and export", func(v valueColumn) bool { return v.direction == intervals.Net })
 }
 
 // nameValues sets the suffixes of meters in files that name the meter in each row: none for the
 // first column, -export for energy fed into the grid, and the name of the column for others.
-func (l *layout) nameValues(o intervals.Options) {
+func (l *layout) nameValues() {
 	plain, exported := false, false
 	for i := range l.values {
 		v := &l.values[i]
 		switch {
 		case v.direction == intervals.Export && !exported && len(l.values) > 1:
-			v.suffix, exported = exportSuffix, true
+			v.suffix, exported = "-export", true
 		case !plain:
 			plain = true
 		default:
@@ -301,6 +296,3 @@ func (l *layout) nameValues(o intervals.Options) {
 		}
 	}
 }
-
-// exportSuffix is appended to a meter's name for the meter of its exported energy.
-const exportSuffix = "-export"

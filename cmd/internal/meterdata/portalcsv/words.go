@@ -79,6 +79,9 @@ func newLabel(name string) label {
 	return label{text: name, words: splitWords(text)}
 }
 
+// mentions reports whether the words, with spaces between them, contain one of the parts.
+func (l label) mentions(parts ...string) bool { return hasPart(strings.Join(l.words, " "), parts...) }
+
 // is reports whether a word of the label belongs to a topic.
 func (l label) is(t topic) bool { return slices.ContainsFunc(l.words, t.has) }
 
@@ -118,4 +121,9 @@ func (l label) withoutDirection() string {
 		}
 	}
 	return strings.Join(kept, " ")
+}
+
+// hasPart reports whether a text contains one of the parts.
+func hasPart(text string, parts ...string) bool {
+	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(text, part) })
 }

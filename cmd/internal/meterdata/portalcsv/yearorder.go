@@ -66,11 +66,11 @@ func (e yearEvidence) decide(hasHours bool) (yearFirst, decided bool) {
 
 // hasYearFirst decides whether short dates begin with the year.
 func (c *collector) hasYearFirst(given, hint intervals.DateOrder) (bool, error) {
-	for _, i := range []int{c.layout.start, c.layout.end} {
-		if i == none || c.layout.columns[i].years.dates == 0 {
+	for _, i := range present(c.layout.start, c.layout.end) {
+		column := c.layout.columns[i]
+		if column.years.dates == 0 {
 			continue
 		}
-		column := c.layout.columns[i]
 		first, decided := column.years.decide(c.layout.hasHours())
 		switch {
 		case given != "":
