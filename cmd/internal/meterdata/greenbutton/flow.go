@@ -12,13 +12,7 @@ type flowAt struct {
 	direction intervals.Direction
 }
 
-// direction returns the direction of a reading; "" if it is unknown.
-func (m *meterReading) direction() intervals.Direction {
-	if m.typ == nil {
-		return ""
-	}
-	return m.typ.direction
-}
+func (m *meterReading) place() flowAt { return flowAt{m.point(), m.typ.direction} }
 
 // reverse returns the reading of reverse flow at the usage point of m, or nil.
 func (f *feed) reverse(m *meterReading) *meterReading {
@@ -75,20 +69,16 @@ func (m *meterReading) countSigns() (positive, negative int) {
 // addValue adds a value to the meter of its direction.
 func (f *feed) addValue(to flows, v value, energy intervals.Value) error {
 	text, minus := strings.CutPrefix(strings.TrimSpace(v.Value), "-")
+	energy.Text = text
 	switch {
-	case to.negative == nil && (minus == to.opposite || text == ""):
-		energy.Text = text
-		return f.Add(to.positive, energy)
-	case to.negative == nil:
+	case to.negative == nil && minus != to.opposite && text != "":
 		energy.Text = "-" + text // The builder accepts only a zero.
-		return f.Add(to.positive, energy)
-	case minus:
+	case to.negative != nil && minus:
 		to.positive, to.negative = to.negative, to.positive
 	}
-	energy.Text = text
 	if err := f.Add(to.positive, energy); err != nil || text == "" {
 		return err
 	}
 	energy.Text = "0"
-	return f.Add(to.negative, energy)
+	return f.Add(to.negative, energy) // The builder ignores a nil meter.
 }

@@ -31,7 +31,7 @@ type feed struct {
 	readings []*meterReading
 	above    *readingType             // the last one so far
 	energy   map[flowAt]*meterReading // the first reading of energy per interval
-	blocks   []block
+	blocks   []*block
 	values   int
 }
 
@@ -49,7 +49,7 @@ func Read(input io.Reader, b *intervals.Builder) error {
 		return err
 	}
 	if err := f.readEntries(); err != nil {
-		return err
+		return describeXMLError(err)
 	}
 	return f.addBlocks()
 }
@@ -116,30 +116,34 @@ func (f *feed) line() int {
 	return line
 }
 
-// readEntries reads all entries up to the end of the feed.
-func (f *feed) readEntries() error {
-	for entries := 0; ; {
+// eachChild calls read at the start of each element within the current one. read must consume it.
+func (f *feed) eachChild(read func(*xml.StartElement) error) error {
+	for {
 		token, err := f.decoder.Token()
-		if err != nil {
-			return describeXMLError(err)
-		}
 		switch element := token.(type) {
 		case xml.StartElement:
-			if element.Name.Local != "entry" {
-				err = f.decoder.Skip()
-				break
-			}
-			if entries++; entries > maxEntries {
-				return fmt.Errorf("line %d: the feed has more than %d entries: split it", f.line(), maxEntries)
-			}
-			err = f.readEntry()
+			err = read(&element)
 		case xml.EndElement:
 			return nil
 		}
 		if err != nil {
-			return describeXMLError(err)
+			return err
 		}
 	}
+}
+
+// readEntries reads all entries up to the end of the feed.
+func (f *feed) readEntries() error {
+	entries := 0
+	return f.eachChild(func(element *xml.StartElement) error {
+		if element.Name.Local != "entry" {
+			return f.decoder.Skip()
+		}
+		if entries++; entries > maxEntries {
+			return fmt.Errorf("line %d: the feed has more than %d entries: split it", f.line(), maxEntries)
+		}
+		return f.readEntry()
+	})
 }
 
 func describeXMLError(err error) error {
@@ -157,96 +161,60 @@ func (f *feed) readEntry() error {
 	line := f.line()
 	var links []link
 	var content any
-	for {
-		token, err := f.decoder.Token()
-		if err != nil {
-			return err
-		}
-		switch element := token.(type) {
-		case xml.StartElement:
-			switch element.Name.Local {
-			case "link":
-				var l link
-				err = f.decoder.DecodeElement(&l, &element)
-				if links = append(links, l); len(links) > maxLinks {
-					return fmt.Errorf("line %d: the entry has more than %d links", f.line(), maxLinks)
-				}
-			case "content":
-				content, err = f.readContent()
-			default:
-				err = f.decoder.Skip()
+	err := f.eachChild(func(element *xml.StartElement) (err error) {
+		switch element.Name.Local {
+		case "link":
+			var l link
+			err = f.decoder.DecodeElement(&l, element)
+			if links = append(links, l); len(links) > maxLinks {
+				return fmt.Errorf("line %d: the entry has more than %d links", f.line(), maxLinks)
 			}
-		case xml.EndElement:
-			return f.addResource(line, links, content)
+		case "content":
+			content, err = f.readContent()
+		default:
+			err = f.decoder.Skip()
 		}
-		if err != nil {
-			return err
-		}
+		return err
+	})
+	if err != nil {
+		return err
 	}
+	return f.addResource(line, links, content)
 }
 
 // readContent reads the content of an entry and returns the resource in it: a *block, a
 // *readingType, a *meterReading, a *usagePoint, or nil for any other content.
 func (f *feed) readContent() (content any, err error) {
-	for {
-		token, err := f.decoder.Token()
-		if err != nil {
-			return nil, err
+	err = f.eachChild(func(element *xml.StartElement) error {
+		switch element.Name.Local {
+		case "IntervalBlock":
+			b := &block{line: f.line()}
+			content = b
+			return f.readBlock(b)
+		case "ReadingType":
+			content = &readingType{line: f.line()}
+			return f.decoder.DecodeElement(content, element)
+		case "UsagePoint":
+			content = &usagePoint{}
+			return f.decoder.DecodeElement(content, element)
+		case "MeterReading":
+			content = &meterReading{line: f.line()}
 		}
-		switch element := token.(type) {
-		case xml.StartElement:
-			switch element.Name.Local {
-			case "IntervalBlock":
-				content, err = f.readBlock()
-			case "ReadingType":
-				t := &readingType{line: f.line()}
-				err = f.decoder.DecodeElement(t, &element)
-				content = t
-			case "UsagePoint":
-				point := &usagePoint{}
-				err = f.decoder.DecodeElement(point, &element)
-				content = point
-			case "MeterReading":
-				content = &meterReading{line: f.line()}
-				err = f.decoder.Skip()
-			default:
-				err = f.decoder.Skip()
-			}
-			if err != nil {
-				return nil, err
-			}
-		case xml.EndElement:
-			return content, nil
-		}
-	}
+		return f.decoder.Skip()
+	})
+	return content, err
 }
 
 // readBlock reads the values of a block one by one, to record the line of each.
-func (f *feed) readBlock() (*block, error) {
-	b := &block{line: f.line()}
-	for {
-		token, err := f.decoder.Token()
-		if err != nil {
-			return nil, err
+func (f *feed) readBlock(b *block) error {
+	return f.eachChild(func(element *xml.StartElement) error {
+		if element.Name.Local != "IntervalReading" {
+			return f.decoder.Skip()
 		}
-		switch element := token.(type) {
-		case xml.StartElement:
-			if element.Name.Local != "IntervalReading" {
-				if err := f.decoder.Skip(); err != nil {
-					return nil, err
-				}
-				continue
-			}
-			if f.values++; f.values > intervals.MaxRows {
-				return nil, fmt.Errorf("line %d: the file has more than %d values: split it", f.line(), intervals.MaxRows)
-			}
-			v := value{line: f.line()}
-			if err := f.decoder.DecodeElement(&v.intervalReading, &element); err != nil {
-				return nil, err
-			}
-			b.values = append(b.values, v)
-		case xml.EndElement:
-			return b, nil
+		if f.values++; f.values > intervals.MaxRows {
+			return fmt.Errorf("line %d: the file has more than %d values: split it", f.line(), intervals.MaxRows)
 		}
-	}
+		b.values = append(b.values, value{line: f.line()})
+		return f.decoder.DecodeElement(&b.values[len(b.values)-1], element)
+	})
 }

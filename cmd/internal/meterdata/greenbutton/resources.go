@@ -36,7 +36,6 @@ type readingType struct {
 	Commodity string `xml:"commodity"`
 	Kind      string `xml:"kind"`
 	line      int
-	self      string
 	register  bool // the values are registers, not energy per interval
 	exponent  int  // a value in kWh is the number x 10^exponent
 	direction intervals.Direction
@@ -195,22 +194,17 @@ type block struct {
 	values   []value
 }
 
-// links returns the links by which a reading may refer to the block.
-func (b block) links() []string {
-	list := []string{b.up, b.self}
+// collection returns the path of all blocks of the reading, as the self link shows it, or "".
+func (b block) collection() string {
 	if at := strings.LastIndex(b.self, blockPath+"/"); at >= 0 {
-		list = append(list, b.self[:at]+blockPath)
+		return b.self[:at] + blockPath
 	}
-	return list
+	return ""
 }
 
 // value is an IntervalReading with its line in the file.
 type value struct {
-	line int
-	intervalReading
-}
-
-type intervalReading struct {
+	line     int
 	Value    string   `xml:"value"`
 	Start    string   `xml:"timePeriod>start"`
 	Duration string   `xml:"timePeriod>duration"`
@@ -225,11 +219,11 @@ var qualityWords = map[string]string{
 }
 
 // quality returns the word for the last quality code.
-func (r intervalReading) quality() string {
-	if len(r.Quality) == 0 {
+func (v value) quality() string {
+	if len(v.Quality) == 0 {
 		return ""
 	}
-	code := strings.TrimSpace(r.Quality[len(r.Quality)-1])
+	code := strings.TrimSpace(v.Quality[len(v.Quality)-1])
 	if word := qualityWords[code]; word != "" {
 		return word
 	}

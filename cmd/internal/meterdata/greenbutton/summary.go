@@ -23,12 +23,12 @@ const maxResolutions = 8
 func (f *feed) mergeSummaries() error {
 	places := map[flowAt][]*meterReading{}
 	for _, m := range f.readings {
-		if place := (flowAt{m.point(), m.direction()}); len(m.blocks) > 0 && place.point != "" && f.notEnergy(m) == "" {
+		if place := m.place(); place.point != "" && f.notEnergy(m) == "" {
 			places[place] = append(places[place], m)
 		}
 	}
 	for _, m := range f.readings {
-		list := places[flowAt{m.point(), m.direction()}]
+		list := places[m.place()]
 		if len(list) < 2 || len(list) > maxResolutions || list[0] != m {
 			continue
 		}
@@ -129,5 +129,5 @@ func (f *feed) merge(short, long *meterReading, known []period) error {
 	}
 	short.blocks = append(short.blocks, long.blocks...)
 	long.blocks = nil
-	return f.Ignore(long.name(long.direction()), "the same energy as "+short.name(short.direction())+", in longer intervals", left)
+	return f.Ignore(long.name(long.typ.direction), "the same energy as "+short.name(short.typ.direction)+", in longer intervals", left)
 }

@@ -1,8 +1,10 @@
 package greenbutton
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -27,7 +29,7 @@ func (f *feed) addResource(line int, links []link, content any) error {
 	switch resource := content.(type) {
 	case *block:
 		resource.self, resource.up, resource.above = self, up, f.above
-		f.blocks = append(f.blocks, *resource)
+		f.blocks = append(f.blocks, resource)
 	case *meterReading:
 		resource.self, resource.related = self, related
 		f.readings = append(f.readings, resource)
@@ -37,7 +39,7 @@ func (f *feed) addResource(line int, links []link, content any) error {
 		if err := resource.decodeCodes(); err != nil {
 			return f.Skip(resource.line, "", err)
 		}
-		resource.self, f.above = self, resource
+		f.above = resource
 		if f.types[self] != nil && self != "" {
 			return f.Skip(line, "", fmt.Errorf("duplicate ReadingType %.80q", self))
 		}
@@ -64,16 +66,10 @@ func (f *feed) addBlocks() error {
 			}
 		}
 	}
-	for i := range f.blocks {
-		b := &f.blocks[i]
-		var m *meterReading
-		for _, path := range b.links() {
-			if path != "" && m == nil {
-				m = byLink[path]
-			}
-		}
+	delete(byLink, "") // A missing link refers to nothing.
+	for _, b := range f.blocks {
 		var err error
-		switch {
+		switch m := cmp.Or(byLink[b.up], byLink[b.self], byLink[b.collection()]); {
 		case m == nil:
 			err = f.Skip(b.line, "", errors.New("no MeterReading in the feed refers to this IntervalBlock"))
 		case m.typ == nil:
@@ -86,9 +82,11 @@ func (f *feed) addBlocks() error {
 			return err
 		}
 	}
+	// From here on, each reading has a type.
+	f.readings = slices.DeleteFunc(f.readings, func(m *meterReading) bool { return len(m.blocks) == 0 })
 	for _, m := range f.readings {
-		if place := (flowAt{m.point(), m.direction()}); len(m.blocks) > 0 && m.typ.notEnergy == "" && f.energy[place] == nil {
-			f.energy[place] = m
+		if m.typ.notEnergy == "" && f.energy[m.place()] == nil {
+			f.energy[m.place()] = m
 		}
 	}
 	if err := f.mergeSummaries(); err != nil {
@@ -109,19 +107,19 @@ func (f *feed) addBlocks() error {
 func (f *feed) linkByOrder() {
 	const self = "MeterReading/energy"
 	byType := map[readingType]*meterReading{}
-	for i := range f.blocks {
-		t := f.blocks[i].above
+	for _, b := range f.blocks {
+		t := b.above
 		if t == nil {
 			continue
 		}
 		kind := *t
-		kind.line, kind.self = 0, "" // Some feeds repeat the type before each block.
+		kind.line = 0 // Some feeds repeat the type before each block.
 		if byType[kind] == nil {
 			path := fmt.Sprintf("%s/%d", self, len(f.readings))
 			byType[kind] = &meterReading{line: t.line, self: self, typ: t, related: []string{path}}
 			f.readings = append(f.readings, byType[kind])
 		}
-		f.blocks[i].self, f.blocks[i].up = byType[kind].related[0], ""
+		b.self, b.up = byType[kind].related[0], ""
 	}
 }
 
@@ -133,7 +131,7 @@ func (f *feed) addReading(m *meterReading) error {
 		for _, b := range m.blocks {
 			values += len(b.values)
 		}
-		if m.typ.register && f.energy[flowAt{m.point(), m.direction()}] == nil {
+		if m.typ.register && f.energy[m.place()] == nil {
 			return f.Skip(m.blocks[0].line, name, errors.New("its values are registers, and the file has no energy per interval for them: download interval data"))
 		}
 		return f.Ignore(name, reason, values)
@@ -189,10 +187,7 @@ func (v value) period(t *readingType) (start, length int64, err error) {
 	if err != nil || seconds < 0 || seconds > lastSecond {
 		return 0, 0, fmt.Errorf("start %.30q: want Unix seconds", v.Start)
 	}
-	text := strings.TrimSpace(v.Duration)
-	if text == "" {
-		text = strings.TrimSpace(t.Length)
-	}
+	text := cmp.Or(strings.TrimSpace(v.Duration), strings.TrimSpace(t.Length))
 	duration, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || duration <= 0 || duration > int64(maxLength/time.Second) {
 		return 0, 0, fmt.Errorf("duration %.30q: want seconds, at most 400 days", text)
