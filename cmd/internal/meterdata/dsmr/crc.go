@@ -8,16 +8,13 @@ import (
 
 // checksums are the CRCs of a telegram up to its end mark. The standard prescribes CRC-16/ARC;
 // some meters send CRC-16/X-25.
-type checksums struct {
-	arc, x25 uint16
-	begun    bool
-}
+type checksums struct{ arc, x25 uint16 }
+
+// x25Mask is the first value of CRC-16/X-25, and inverts its last one.
+const x25Mask = 0xffff
 
 // addLine adds a line with the line break that the meter sent. Logs may have stored another one.
 func (c *checksums) addLine(text []byte) {
-	if !c.begun {
-		c.begun, c.x25 = true, 0xffff
-	}
 	c.add(text)
 	c.add([]byte("\r\n"))
 }
@@ -51,7 +48,7 @@ func (c *checksums) check(text string) error {
 		return errors.New("the telegram does not end with ! and a CRC")
 	}
 	c.add([]byte("!"))
-	if uint16(want) != c.arc && uint16(want) != c.x25^0xffff {
+	if uint16(want) != c.arc && uint16(want) != c.x25^x25Mask {
 		return fmt.Errorf("the telegram is damaged: its CRC is %04X, but %04X was computed", want, c.arc)
 	}
 	return nil

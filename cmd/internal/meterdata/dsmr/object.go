@@ -1,6 +1,7 @@
 package dsmr
 
 import (
+	"cmp"
 	"encoding/hex"
 	"fmt"
 	"regexp"
@@ -22,8 +23,6 @@ type totals struct {
 	count   int
 }
 
-func (t totals) found() bool { return t.count > 0 }
-
 // total returns the register over all tariffs. Some meters have a total that always stays 0.
 func (t totals) total() int64 { return max(t.all, t.tariffs) }
 
@@ -44,9 +43,7 @@ func (t *telegram) readObject(text string) error {
 	case medium == "0" && code == "1.0.0":
 		return t.readTime(values[0])
 	case medium == "0" && channel == "0" && (code == "96.1.1" || code == "96.1.0" || code == "42.0.0"):
-		if t.id == "" {
-			t.id = decodeID(values[0])
-		}
+		t.id = cmp.Or(t.id, decodeID(values[0]))
 	case medium == "0" && channel != "0" && strings.HasPrefix(code, "24.") && len(values) > 1:
 		t.readOther(channel, values[len(values)-1])
 	case medium == "1" && strings.HasPrefix(code, "1.8."):
@@ -108,11 +105,8 @@ func (t *telegram) readRegister(direction int, code, value string) error {
 	exponent, known := map[string]int{"wh": -3, "kwh": 0, "mwh": 3}[strings.ToLower(strings.TrimSpace(unit))]
 	whole, fraction, _ := strings.Cut(number, ".")
 	zeros := 6 + exponent - len(fraction)
-	if !known || zeros < 0 {
-		return fmt.Errorf("register %s: %.30q is not a number of kWh", code, value)
-	}
-	energy, err := strconv.ParseUint(whole+fraction+strings.Repeat("0", zeros), 10, 62)
-	if err != nil {
+	energy, err := strconv.ParseUint(whole+fraction+strings.Repeat("0", max(0, zeros)), 10, 62)
+	if !known || zeros < 0 || err != nil {
 		return fmt.Errorf("register %s: %.30q is not a number of kWh", code, value)
 	}
 	sum := &t.sums[direction]

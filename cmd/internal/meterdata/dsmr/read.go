@@ -65,7 +65,7 @@ func (l *Log) Read(part string, input io.Reader) error {
 func (l *Log) readLine(text []byte) error {
 	if len(text) > 0 && text[0] == '/' {
 		unfinished := l.telegram
-		l.telegram = &telegram{line: l.line, model: string(text[1:]), zone: cmp.Or(l.Options().TZ, centralEurope), others: map[string]string{}}
+		l.telegram = &telegram{line: l.line, model: string(text[1:]), zone: cmp.Or(l.Options().TZ, centralEurope), others: map[string]string{}, crc: checksums{x25: x25Mask}}
 		l.telegram.crc.addLine(text)
 		if unfinished != nil {
 			return l.Skip(unfinished.line, "", fmt.Errorf("the telegram is incomplete: another one begins in line %d", l.line))
@@ -95,10 +95,11 @@ func (l *Log) addTelegram(t *telegram) error {
 	if err := l.CountRecord(t.line); err != nil {
 		return err
 	}
+	registers := t.sums[drawn].count + t.sums[fed].count
 	switch {
 	case t.err != nil:
 		return l.Skip(t.line, "", t.err)
-	case !t.sums[drawn].found() && !t.sums[fed].found():
+	case registers == 0:
 		return l.Skip(t.line, "", errors.New("the telegram has no register of energy (1.8 or 2.8)"))
 	case t.at.IsZero():
 		return l.Skip(t.line, "", errors.New("the telegram has no time (0-0:1.0.0): a log of this meter needs a time for each value, for example as CSV"))
@@ -108,15 +109,12 @@ func (l *Log) addTelegram(t *telegram) error {
 			return err
 		}
 	}
-	id := t.id
-	if id == "" {
-		id = strings.TrimSpace(t.model)
-	}
+	id := cmp.Or(t.id, strings.TrimSpace(t.model))
 	m := l.meters[id]
 	if m == nil {
 		m = &meter{id: id}
 		l.meters[id], l.order = m, append(l.order, id)
 	}
-	m.samples = append(m.samples, sample{part: l.part, line: l.line, at: t.at.UnixMilli(), registers: t.sums[drawn].count + t.sums[fed].count, sums: [2]int64{t.sums[drawn].total(), t.sums[fed].total()}})
+	m.samples = append(m.samples, sample{part: l.part, line: l.line, at: t.at.UnixMilli(), registers: registers, sums: [2]int64{t.sums[drawn].total(), t.sums[fed].total()}})
 	return nil
 }

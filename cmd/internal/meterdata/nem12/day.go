@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -29,7 +30,6 @@ type day struct {
 	quality   string   // of the whole day
 	varies    bool     // 400 records must give the quality
 	qualities []string // of each value, from 400 records; nil without any
-	covered   int      // number of intervals that 400 records cover so far
 	err       error    // why the day is skipped
 }
 
@@ -70,12 +70,8 @@ func (d *day) parse(fields []string, minutes int) error {
 	if at := want + 3; at < len(rest) && dateTime.MatchString(rest[at]) {
 		d.updated = (rest[at] + "00")[:len("20040202120025")]
 	}
-	reason := ""
-	if len(rest) > want+1 {
-		reason = rest[want+1]
-	}
 	d.varies = rest[want] == "V"
-	d.quality = qualityOf(rest[want], reason)
+	d.quality = qualityOf(rest[want:])
 	return nil
 }
 
@@ -85,9 +81,13 @@ var qualityMethod = regexp.MustCompile(`^([ANV]|[EFS][0-9]{0,2})$`)
 // dateTime matches a time with or without its seconds.
 var dateTime = regexp.MustCompile(`^[0-9]{12}([0-9]{2})?$`)
 
-// qualityOf returns the quality mark for a method and a reason, or "" if the value does not
-// exist (quality N).
-func qualityOf(method, reason string) string {
+// qualityOf returns the quality mark for the fields that begin with a method and an optional
+// reason, or "" if the value does not exist (quality N).
+func qualityOf(fields []string) string {
+	method, reason := fields[0], ""
+	if len(fields) > 1 {
+		reason = fields[1]
+	}
 	mark := map[byte]string{'A': "actual", 'E': "estimated", 'F': "final-substitute", 'S': "substitute", 'V': "varies", 'N': ""}[method[0]]
 	if mark == "" {
 		return ""
@@ -110,9 +110,8 @@ func (f *file) readQuality(fields []string) error {
 		return f.Skip(f.line, "", errors.New("a 400 record without a 300 record before it"))
 	}
 	if f.day.err == nil {
-		f.day.err = f.day.addQuality(fields)
-		if f.day.err != nil {
-			f.day.err = fmt.Errorf("400 record in line %d: %w", f.line, f.day.err)
+		if err := f.day.addQuality(fields); err != nil {
+			f.day.err = fmt.Errorf("400 record in line %d: %w", f.line, err)
 		}
 	}
 	return nil
@@ -129,19 +128,12 @@ func (d *day) addQuality(fields []string) error {
 		return fmt.Errorf("invalid range of intervals %.10q to %.10q", fields[1], fields[2])
 	case to > d.count:
 		return fmt.Errorf("it ends at interval %d, but the day has %d", to, d.count)
-	case from != d.covered+1:
-		return fmt.Errorf("it begins at interval %d: want %d, the next one", from, d.covered+1)
+	case from != len(d.qualities)+1:
+		return fmt.Errorf("it begins at interval %d: want %d, the next one", from, len(d.qualities)+1)
 	case fields[3] == "V" || !qualityMethod.MatchString(fields[3]):
 		return fmt.Errorf("invalid quality method %.10q", fields[3])
 	}
-	reason := ""
-	if len(fields) > 4 {
-		reason = fields[4]
-	}
-	for range to - from + 1 {
-		d.qualities = append(d.qualities, qualityOf(fields[3], reason))
-	}
-	d.covered = to
+	d.qualities = append(d.qualities, slices.Repeat([]string{qualityOf(fields[3:])}, to-from+1)...)
 	return nil
 }
 
@@ -152,8 +144,8 @@ func (f *file) addDay() error {
 	if d == nil {
 		return nil
 	}
-	if d.err == nil && (d.varies || d.covered > 0) && d.covered != d.count {
-		d.err = fmt.Errorf("the quality records (400) cover %d of the %d intervals", d.covered, d.count)
+	if d.err == nil && (d.varies || len(d.qualities) > 0) && len(d.qualities) != d.count {
+		d.err = fmt.Errorf("the quality records (400) cover %d of the %d intervals", len(d.qualities), d.count)
 	}
 	if err := f.CountRecord(d.line); err != nil {
 		return err

@@ -45,7 +45,7 @@ func (f *file) readQuantity(fields []string) error {
 	if q.notEnergy != "" {
 		return f.Ignore(q.name, q.notEnergy, 1)
 	}
-	quality := qualityOf(fields[fieldMethod], fields[fieldReason])
+	quality := qualityOf(fields[fieldMethod : fieldReason+1])
 	if quality == "" {
 		f.CountEmpty(1)
 		return nil

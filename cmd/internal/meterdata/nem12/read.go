@@ -47,10 +47,8 @@ func (r *Reader) Read(input io.Reader) error {
 		f.line++
 		text := lines.Text()
 		fields, err := splitFields(text)
-		if err == nil && len(fields) == 0 {
-			continue
-		}
 		switch {
+		case err == nil && len(fields) == 0:
 		case err == nil:
 			err = f.readRecord(fields)
 		case f.version == "":
@@ -119,14 +117,23 @@ func (f *file) readRecord(fields []string) error {
 		}
 		f.bare = true
 	}
-	if fields[0] == "400" {
+	var read func([]string) error
+	switch kind := fields[0]; {
+	case kind == "400":
 		return f.readQuality(fields)
-	}
-	if fields[0] == "500" || fields[0] == "550" {
+	case kind == "500", kind == "550":
 		return nil
-	}
-	read := f.readerOf(fields[0])
-	if read == nil {
+	case kind == "100":
+		read = f.readHeader
+	case kind == "900":
+		read = f.readEnd
+	case kind == "200" && f.version == nem12:
+		read = f.readChannel
+	case kind == "300" && f.version == nem12:
+		read = f.readDay
+	case kind == "250" && f.version == nem13:
+		read = f.readQuantity
+	default:
 		// An unknown record does not end the day: its 400 records may still follow.
 		return f.Skip(f.line, "", fmt.Errorf("unknown %s record %.20q", f.version, fields[0]))
 	}
@@ -134,23 +141,6 @@ func (f *file) readRecord(fields []string) error {
 		return err
 	}
 	return read(fields)
-}
-
-// readerOf returns the method that reads records of a type, or nil for an unknown type.
-func (f *file) readerOf(recordType string) func([]string) error {
-	switch {
-	case recordType == "100":
-		return f.readHeader
-	case recordType == "900":
-		return f.readEnd
-	case recordType == "200" && f.version == nem12:
-		return f.readChannel
-	case recordType == "300" && f.version == nem12:
-		return f.readDay
-	case recordType == "250" && f.version == nem13:
-		return f.readQuantity
-	}
-	return nil
 }
 
 func (f *file) readEnd([]string) error {
