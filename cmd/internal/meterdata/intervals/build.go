@@ -88,8 +88,9 @@ func (b *Builder) chooseDay(series []Series) {
 func (b *Builder) buildSeries() ([]Series, error) {
 	var all []Series
 	for _, meter := range b.meters {
+		series := meter.series
 		spans, err := placeValues(meter, b.options, func(v parsedValue, reason error) error {
-			return b.SkipEnergy(int(v.line), meter.name, meter.describe(v.number), reason)
+			return b.SkipEnergy(int(v.line), series.Name, v.number.WithUnit(series.isPower()), reason)
 		})
 		meter.values, meter.starts = nil, nil // The spans have them now.
 		if err != nil {
@@ -98,7 +99,7 @@ func (b *Builder) buildSeries() ([]Series, error) {
 		if len(spans) == 0 {
 			continue
 		}
-		series := Series{ID: meter.id, Name: meter.name, Direction: meter.direction, register: meter.register, unit: meter.unit, kind: meter.kind, power: meter.power, qualities: meter.qualities, spans: spans}
+		series.spans = spans
 		if err := b.summarize(series); err != nil {
 			return nil, err
 		}

@@ -29,17 +29,10 @@ type Builder struct {
 
 // MeterBuilder holds the usable values of one meter.
 type MeterBuilder struct {
-	id, name       string
-	direction      Direction
-	register       *Decimal // the first reading, if the file has those of a register
-	unit           Unit
-	kind           Kind
-	power          bool            // values are average power, not energy
-	starts         map[int64]int32 // index in values by start, of values that have a length of their own; see find
-	latest         int64           // start
-	values         []parsedValue
-	qualities      []string          // the distinct quality words
-	qualityIndexes map[string]uint16 // index in qualities, by word
+	series Series          // without its spans
+	starts map[int64]int32 // index in values by start, of values that have a length of their own; see find
+	latest int64           // start
+	values []parsedValue
 }
 
 // Value is one interval value as it stands in a file.
@@ -60,7 +53,7 @@ type parsedValue struct {
 	start, length int64 // unix ms, ms
 	number        Decimal
 	line          int32
-	quality       uint16 // index in MeterBuilder.qualities
+	quality       uint16 // index in Series.qualities
 	continues     bool
 }
 
@@ -106,11 +99,9 @@ func (b *Builder) Meter(name string, d Direction) (*MeterBuilder, error) {
 		return nil, err
 	}
 	if other := b.byID[id]; other != nil {
-		return nil, fmt.Errorf("the meters %q and %q have the same id %q: rename one of them", other.name, name, id)
+		return nil, fmt.Errorf("the meters %q and %q have the same id %q: rename one of them", other.series.Name, name, id)
 	}
-	meter := &MeterBuilder{
-		id: id, name: name, direction: d,
-	}
+	meter := &MeterBuilder{series: Series{ID: id, Name: name, Direction: d}}
 	b.byName[name], b.byID[id] = meter, meter
 	b.meters = append(b.meters, meter)
 	return meter, nil
@@ -118,6 +109,16 @@ func (b *Builder) Meter(name string, d Direction) (*MeterBuilder, error) {
 
 // Options returns the options with their defaults.
 func (b *Builder) Options() Options { return b.options }
+
+// Answer fills in those answers that the options of the builder leave open.
+func (b *Builder) Answer(with Options) { b.options.Answer(with) }
+
+// WithOptions calls a function and restores the options that it has changed.
+func (b *Builder) WithOptions(do func() error) error {
+	given := b.options
+	defer func() { b.options = given }()
+	return do()
+}
 
 // Summary returns the summary so far. Readers add how they understood the file.
 func (b *Builder) Summary() *Summary { return &b.summary }
@@ -132,7 +133,7 @@ func (b *Builder) SetInterval(length time.Duration) {
 // between readings.
 func (m *MeterBuilder) BeginRegister(first Decimal) {
 	if m != nil {
-		m.register = &first
+		m.series.register = &first
 	}
 }
 
@@ -140,7 +141,7 @@ func (m *MeterBuilder) BeginRegister(first Decimal) {
 // converted to energy by the length of its interval.
 func (m *MeterBuilder) Describe(u Unit, k Kind) {
 	if m != nil {
-		m.unit, m.kind, m.power = u, k, k == AveragePower
+		m.series.unit, m.series.kind = u, k
 	}
 }
 
@@ -165,7 +166,7 @@ func (b *Builder) Add(meter *MeterBuilder, v Value) error {
 		err = errNegative
 	}
 	if err != nil {
-		return b.Skip(v.Line, meter.name, fmt.Errorf("value %.40q: %w", v.Text, err))
+		return b.Skip(v.Line, meter.series.Name, fmt.Errorf("value %.40q: %w", v.Text, err))
 	}
 	return b.AddNumber(meter, v, number)
 }
@@ -178,7 +179,7 @@ func (b *Builder) AddNumber(meter *MeterBuilder, v Value, number Decimal) error 
 	}
 	number, err := number.TimesTenTo(v.Exponent)
 	if err != nil {
-		return b.Skip(v.Line, meter.name, fmt.Errorf("value %.40q: %w", v.Text, err))
+		return b.Skip(v.Line, meter.series.Name, fmt.Errorf("value %.40q: %w", v.Text, err))
 	}
 	if v.Length > 0 {
 		if i, known := meter.find(v.Start); known {
@@ -186,7 +187,7 @@ func (b *Builder) AddNumber(meter *MeterBuilder, v Value, number Decimal) error 
 				b.CountRepeated(1)
 				return nil
 			}
-			return b.SkipEnergy(v.Line, meter.name, meter.describe(number), errors.New("duplicate value for this meter and time, with another energy"))
+			return b.SkipEnergy(v.Line, meter.series.Name, number.WithUnit(meter.series.isPower()), errors.New("duplicate value for this meter and time, with another energy"))
 		}
 	}
 	if meter.starts != nil && v.Length > 0 {
@@ -198,7 +199,7 @@ func (b *Builder) AddNumber(meter *MeterBuilder, v Value, number Decimal) error 
 	b.accepted++
 	meter.latest = max(meter.latest, v.Start)
 	meter.values = append(meter.values, parsedValue{
-		start: v.Start, length: v.Length, line: int32(v.Line), number: number, quality: meter.qualityIndex(v.Quality), continues: v.Continues,
+		start: v.Start, length: v.Length, line: int32(v.Line), number: number, quality: meter.series.qualities.Index(v.Quality), continues: v.Continues,
 	})
 	return nil
 }
@@ -222,35 +223,6 @@ func (m *MeterBuilder) Expect(values int) {
 	if m != nil {
 		m.values = slices.Grow(m.values, values)
 	}
-}
-
-// describe writes a value with its unit.
-func (m *MeterBuilder) describe(number Decimal) string {
-	if m.power {
-		return number.String() + " W"
-	}
-	return number.String() + " kWh"
-}
-
-// qualityIndex returns the index of a quality mark's word and adds new words. If a meter has
-// used all indexes, further words share the last one.
-func (m *MeterBuilder) qualityIndex(mark string) uint16 {
-	if index, known := m.qualityIndexes[mark]; known {
-		return index
-	}
-	word := QualityWord(mark)
-	if index, known := m.qualityIndexes[word]; known {
-		return index
-	}
-	if len(m.qualities) > math.MaxUint16 {
-		return math.MaxUint16
-	}
-	if m.qualityIndexes == nil {
-		m.qualityIndexes = map[string]uint16{}
-	}
-	index := uint16(len(m.qualities))
-	m.qualities, m.qualityIndexes[word] = append(m.qualities, word), index
-	return index
 }
 
 // Note adds a remark that needs no action. After [MaxNotes] remarks, further ones are dropped.

@@ -44,14 +44,14 @@ func TestRecordsOverLines(t *testing.T) {
 // TestManyQualityWords uses a new word for every value. Without the map of words, the time
 // would grow with the square of the number of values.
 func TestManyQualityWords(t *testing.T) {
-	m := &MeterBuilder{}
+	m := &Qualities{}
 	for i := range 1 << 17 {
-		if got, want := m.qualityIndex(fmt.Sprintf("w%d", i)), uint16(min(i, 1<<16-1)); got != want {
+		if got, want := m.Index(fmt.Sprintf("w%d", i)), uint16(min(i, 1<<16-1)); got != want {
 			t.Fatalf("word %d has the index %d, want %d", i, got, want)
 		}
 	}
-	if m.qualityIndex("W7") != 7 || len(m.qualities) != 1<<16 {
-		t.Errorf("a known word has the index %d of %d", m.qualityIndex("W7"), len(m.qualities))
+	if m.Index("W7") != 7 || len(m.Words) != 1<<16 {
+		t.Errorf("a known word has the index %d of %d", m.Index("W7"), len(m.Words))
 	}
 }
 

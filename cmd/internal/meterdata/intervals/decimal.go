@@ -155,6 +155,14 @@ func (d Decimal) String() string {
 	return text
 }
 
+// WithUnit writes energy in kWh, or power in W.
+func (d Decimal) WithUnit(power bool) string {
+	if power {
+		return d.String() + " W"
+	}
+	return d.String() + " kWh"
+}
+
 // Sign returns -1, 0 or 1.
 func (d Decimal) Sign() int {
 	switch {
@@ -177,9 +185,9 @@ func (d Decimal) Minus(other Decimal) (Decimal, error) {
 	var a, b big.Int
 	low := min(d.exponent, other.exponent)
 	a.SetUint64(d.coefficient)
-	a.Mul(&a, powerOfTen(int(d.exponent)-int(low)))
+	a.Mul(&a, powersOfTen[int(d.exponent)-int(low)])
 	b.SetUint64(other.coefficient)
-	b.Mul(&b, powerOfTen(int(other.exponent)-int(low)))
+	b.Mul(&b, powersOfTen[int(other.exponent)-int(low)])
 	if d.negative {
 		a.Neg(&a)
 	}
@@ -224,5 +232,3 @@ var powersOfTen = func() []*big.Int {
 	}
 	return powers
 }()
-
-func powerOfTen(exponent int) *big.Int { return powersOfTen[exponent] }

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"math"
 	"strings"
 	"unicode"
 )
@@ -60,6 +61,33 @@ func QualityWord(mark string) string {
 		word = "q-" + word
 	}
 	return word[:min(len(word), MaxQualityLength)]
+}
+
+// Qualities numbers the distinct quality words of many values.
+type Qualities struct {
+	Words   []string
+	indexes map[string]uint16
+}
+
+// Index returns the index of a quality mark's word and adds new words. If all indexes are used,
+// further words share the last one.
+func (q *Qualities) Index(mark string) uint16 {
+	if index, known := q.indexes[mark]; known {
+		return index
+	}
+	word := QualityWord(mark)
+	if index, known := q.indexes[word]; known {
+		return index
+	}
+	if len(q.Words) > math.MaxUint16 {
+		return math.MaxUint16
+	}
+	if q.indexes == nil {
+		q.indexes = map[string]uint16{}
+	}
+	index := uint16(len(q.Words))
+	q.Words, q.indexes[word] = append(q.Words, word), index
+	return index
 }
 
 // replaceSpecial converts letters to lower case and replaces characters that an id cannot

@@ -29,11 +29,11 @@ func newRegister(power bool, decimals int) *register {
 // count adds a value that stands for length milliseconds.
 func (r *register) count(value Decimal, length int64) {
 	if finer := r.exponent - int(value.exponent); finer > 0 {
-		r.sum.Mul(&r.sum, powerOfTen(finer))
-		r.denominator.Mul(&r.denominator, powerOfTen(finer))
+		r.sum.Mul(&r.sum, powersOfTen[finer])
+		r.denominator.Mul(&r.denominator, powersOfTen[finer])
 		r.exponent -= finer
 	}
-	r.term.Mul(r.product.SetUint64(value.coefficient), powerOfTen(int(value.exponent)-r.exponent))
+	r.term.Mul(r.product.SetUint64(value.coefficient), powersOfTen[int(value.exponent)-r.exponent])
 	if r.power {
 		r.term.Mul(r.product.Set(&r.term), r.rest.SetInt64(length))
 	}

@@ -45,10 +45,11 @@ type Series struct {
 	register  *Decimal // the first reading, if the file has those of a register
 	unit      Unit
 	kind      Kind
-	power     bool
-	qualities []string
+	qualities Qualities
 	spans     []span
 }
+
+func (s Series) isPower() bool { return s.kind == AveragePower }
 
 // Points returns the registers of all meters, sorted by time and then by meter.
 func (f File) Points(decimals int) ([]Point, error) {
@@ -85,21 +86,21 @@ func (s Series) points(decimals int, from Decimal) ([]Point, error) {
 	if decimals < -MaxDecimals || decimals > 2*MaxDecimals {
 		return nil, fmt.Errorf("register unit of 10^%d kWh: want 10^-%d to 10^%d", -decimals, 2*MaxDecimals, MaxDecimals)
 	}
-	sum := newRegister(s.power, decimals)
+	sum := newRegister(s.isPower(), decimals)
 	first := s.spans[0]
 	points := make([]Point, 1, len(s.spans)+1)
 	begin, err := sum.add(from, first.length)
 	if err != nil {
 		return nil, fmt.Errorf("meter %q: %w", s.Name, err)
 	}
-	points[0] = Point{Meter: s.ID, MeasuredAt: first.start, Register: begin, IntervalStart: first.start, Quality: s.qualities[first.quality]}
+	points[0] = Point{Meter: s.ID, MeasuredAt: first.start, Register: begin, IntervalStart: first.start, Quality: s.qualities.Words[first.quality]}
 	for _, span := range s.spans {
 		total, err := sum.add(span.number, span.length)
 		if err != nil {
 			return nil, fmt.Errorf("meter %q: %w", s.Name, err)
 		}
 		points = append(points, Point{
-			Meter: s.ID, MeasuredAt: span.end, Register: total, IntervalStart: span.start, Quality: s.qualities[span.quality],
+			Meter: s.ID, MeasuredAt: span.end, Register: total, IntervalStart: span.start, Quality: s.qualities.Words[span.quality],
 		})
 	}
 	return points, nil
@@ -139,7 +140,7 @@ func (s Series) KWh() *big.Rat { return s.KWhBetween(math.MinInt64, math.MaxInt6
 
 // KWhBetween returns the exact sum of the values whose intervals start within a time.
 func (s Series) KWhBetween(from, to int64) *big.Rat {
-	sum := newRegister(s.power, 0)
+	sum := newRegister(s.isPower(), 0)
 	for _, span := range s.spans {
 		if span.start >= from && span.start < to {
 			sum.count(span.number, span.length)

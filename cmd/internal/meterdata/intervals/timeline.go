@@ -27,7 +27,7 @@ var (
 // not fit to skip.
 func placeValues(m *MeterBuilder, o Options, skip func(parsedValue, error) error) ([]span, error) {
 	slices.SortStableFunc(m.values, func(a, b parsedValue) int { return cmp.Compare(a.start, b.start) })
-	sum := newRegister(m.power, o.Decimals)
+	sum := newRegister(m.series.isPower(), o.Decimals)
 	spans := make([]span, 0, len(m.values))
 	for first := 0; first < len(m.values); {
 		next := first + 1

@@ -63,9 +63,8 @@ type collector struct {
 	byKey   map[streamKey]*stream
 	// lateMidnights marks files whose label 00:00 ends the day of its date.
 	lateMidnights bool
-	marks         []string // quality marks
-	byMark        map[string]uint16
-	words         memo[string]   // of the marks
+	marks         intervals.Qualities
+	qualities     memo[uint16]   // index in marks, by the cell
 	times         memo[rowTimes] // by the cells that have them
 	key           []byte         // of times, reused
 	known         memo[category]
@@ -143,7 +142,7 @@ func (c *collector) skip(r record, id string, reason error) error {
 		u, wrong := c.unitOf(r, v, text)
 		if number, err := c.numberOf(text, u); err == nil && wrong == nil && u.kind != otherUnit {
 			sum = saturated(sum, number.Abs().Micros())
-			energy = u.describe(intervals.FromMicros(sum))
+			energy = intervals.FromMicros(sum).WithUnit(u.kind == powerUnit)
 		}
 	}
 	return c.b.SkipEnergy(r.line, id, energy, reason)
@@ -302,7 +301,7 @@ func (c *collector) entryOf(r record, id string) (e entry, err error) {
 		return e, fmt.Errorf("line %d, time %.40q: %w", r.line, text, intervals.ErrNoZone)
 	}
 	if c.layout.quality != none {
-		e.quality = c.qualityOf(cell(r.cells, c.layout.quality))
+		e.quality = c.qualities.get(cell(r.cells, c.layout.quality), c.marks.Index)
 	}
 	return e, nil
 }
@@ -314,20 +313,6 @@ func zoneWith(offset int) *time.Location {
 	}
 	at := time.FixedZone("", offset)
 	return time.FixedZone(time.Unix(0, 0).In(at).Format("-07:00"), offset)
-}
-
-// qualityOf returns the index of a quality mark. Above the limit, marks share the last index.
-func (c *collector) qualityOf(text string) uint16 {
-	mark := c.words.get(text, intervals.QualityWord)
-	if index, known := c.byMark[mark]; known {
-		return index
-	}
-	if len(c.marks) > math.MaxUint16 {
-		return math.MaxUint16
-	}
-	c.marks = append(c.marks, mark)
-	c.byMark[mark] = uint16(len(c.marks) - 1)
-	return c.byMark[mark]
 }
 
 // addValue adds one value of a row to its stream.

@@ -26,7 +26,7 @@ type group struct {
 // skipEntry reports a value that is not used.
 func (c *collector) skipEntry(s *stream, e entry, reason error) error {
 	c.b.BeginPart(c.parts[e.part].Name)
-	return c.b.SkipEnergy(int(e.line), c.nameOf(s), s.unit.describe(e.number), reason)
+	return c.b.SkipEnergy(int(e.line), c.nameOf(s), e.number.WithUnit(s.unit.kind == powerUnit), reason)
 }
 
 // emit decides the kind of each column's values and passes them to the builder.

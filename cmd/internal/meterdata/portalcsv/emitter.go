@@ -162,8 +162,8 @@ func (e *emitter) add(one entry, start, length int64, number intervals.Decimal) 
 	}
 	e.c.b.BeginPart(e.c.parts[one.part].Name)
 	v := intervals.Value{Line: int(one.line), Start: start, Length: length}
-	if len(e.c.marks) > 0 {
-		v.Quality = e.c.marks[one.quality]
+	if len(e.c.marks.Words) > 0 {
+		v.Quality = e.c.marks.Words[one.quality]
 	}
 	if err := e.c.b.AddNumber(e.meter, v, forward); err != nil {
 		return err

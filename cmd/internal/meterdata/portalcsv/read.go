@@ -52,8 +52,8 @@ func readTables(b *intervals.Builder, tables []*table, several bool) error {
 	}
 	c := &collector{
 		b: b, layout: l, parts: parts, several: several,
-		byKey: map[streamKey]*stream{}, finest: severalDays, byMark: map[string]uint16{}, rows: map[string]int{},
-		known: memo[category]{}, typeUnits: memo[unit]{}, words: memo[string]{}, times: memo[rowTimes]{},
+		byKey: map[streamKey]*stream{}, finest: severalDays, rows: map[string]int{},
+		known: memo[category]{}, typeUnits: memo[unit]{}, qualities: memo[uint16]{}, times: memo[rowTimes]{},
 	}
 	if err := c.decideMark(tables[0].Separator); err != nil {
 		return err

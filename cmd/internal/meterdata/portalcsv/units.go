@@ -25,14 +25,6 @@ type unit struct {
 	reason   string // why values in other units are not electricity
 }
 
-// describe writes a value that was converted to kWh or W.
-func (u unit) describe(number intervals.Decimal) string {
-	if u.kind == powerUnit {
-		return number.String() + " W"
-	}
-	return number.String() + " kWh"
-}
-
 // Reasons why values are not electricity.
 const (
 	money    = "money"
