@@ -33,7 +33,7 @@ const (
 // part is a file that can be read several times: the given file, or one in an archive.
 type part struct {
 	name string // in the archive; empty for the given file
-	open func() (io.ReadCloser, error)
+	open opener
 	content
 	sheet string // its name, if it is one of a workbook
 }
@@ -55,17 +55,16 @@ func (u *unpacker) close() error {
 	return errors.Join(u.copies.Close(), os.Remove(u.copies.Name()))
 }
 
-// add examines a file. It lists the file, or the files in it if it is an archive.
-func (u *unpacker) add(name string, depth int, file *io.SectionReader) error {
-	return u.addPart(name, depth, opener(file), file)
-}
+// opener opens a file at its beginning.
+type opener func() (io.ReadCloser, error)
 
-func opener(file *io.SectionReader) func() (io.ReadCloser, error) {
+func openerOf(file *io.SectionReader) opener {
 	return func() (io.ReadCloser, error) { return io.NopCloser(io.NewSectionReader(file, 0, file.Size())), nil }
 }
 
-// addPart examines a file like add. seekable is nil for a file that is packed.
-func (u *unpacker) addPart(name string, depth int, open func() (io.ReadCloser, error), seekable *io.SectionReader) error {
+// add examines a file. It lists the file, or the files in it if it is an archive. seekable is nil
+// for a file that is packed.
+func (u *unpacker) add(name string, depth int, open opener, seekable *io.SectionReader) error {
 	head, err := readHead(open)
 	if err != nil {
 		return err
@@ -76,7 +75,7 @@ func (u *unpacker) addPart(name string, depth int, open func() (io.ReadCloser, e
 	}
 	switch is.packed {
 	case packedGzip:
-		return u.addPart(name, depth+1, u.gunzip(open), nil)
+		return u.add(name, depth+1, gunzip(open), nil)
 	case packedTar:
 		return u.addTar(name, depth+1, open)
 	case packedZip:
@@ -95,7 +94,7 @@ func (u *unpacker) addPart(name string, depth int, open func() (io.ReadCloser, e
 }
 
 // readHead returns the beginning of a file, which shows its content.
-func readHead(open func() (io.ReadCloser, error)) ([]byte, error) {
+func readHead(open opener) ([]byte, error) {
 	file, err := open()
 	if err != nil {
 		return nil, err
@@ -105,7 +104,7 @@ func readHead(open func() (io.ReadCloser, error)) ([]byte, error) {
 }
 
 // gunzip returns a function that opens the content of a gzip file.
-func (u *unpacker) gunzip(open func() (io.ReadCloser, error)) func() (io.ReadCloser, error) {
+func gunzip(open opener) opener {
 	return func() (io.ReadCloser, error) {
 		packed, err := open()
 		if err != nil {
@@ -115,19 +114,15 @@ func (u *unpacker) gunzip(open func() (io.ReadCloser, error)) func() (io.ReadClo
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("unpacking it: %w", err), packed.Close())
 		}
-		return &readCloser{Reader: unpacked, close: packed.Close}, nil
+		return struct {
+			io.Reader
+			io.Closer
+		}{unpacked, packed}, nil
 	}
 }
 
-type readCloser struct {
-	io.Reader
-	close func() error
-}
-
-func (r *readCloser) Close() error { return r.close() }
-
 // addTar copies the files of a tar archive, which may be packed itself.
-func (u *unpacker) addTar(name string, depth int, open func() (io.ReadCloser, error)) error {
+func (u *unpacker) addTar(name string, depth int, open opener) error {
 	archive, err := open()
 	if err != nil {
 		return err
@@ -146,7 +141,7 @@ func (u *unpacker) addTar(name string, depth int, open func() (io.ReadCloser, er
 		}
 		file, err := u.copy(func() (io.ReadCloser, error) { return io.NopCloser(files), nil })
 		if err == nil {
-			err = u.add(within(name, header.Name), depth, file)
+			err = u.add(within(name, header.Name), depth, openerOf(file), file)
 		}
 		if err != nil {
 			return fmt.Errorf("%s in the archive: %w", header.Name, err)
@@ -175,7 +170,7 @@ func (u *unpacker) addZip(name string, depth int, file *io.SectionReader) error 
 		case f.Flags&encrypted != 0:
 			return fmt.Errorf("%s in the archive is protected by a password: unpack it first", f.Name)
 		}
-		err := u.addPart(within(name, f.Name), depth, f.Open, nil)
+		err := u.add(within(name, f.Name), depth, f.Open, nil)
 		if errors.Is(err, zip.ErrAlgorithm) {
 			err = fmt.Errorf("%w: unpack the archive first", err)
 		}
@@ -196,7 +191,7 @@ func within(archive, name string) string {
 
 // copy appends the content of a file to a temporary file. A zip archive within another one
 // needs that, because its list of files is at its end.
-func (u *unpacker) copy(open func() (io.ReadCloser, error)) (*io.SectionReader, error) {
+func (u *unpacker) copy(open opener) (*io.SectionReader, error) {
 	file, err := open()
 	if err != nil {
 		return nil, err

@@ -70,7 +70,7 @@ func ReadFile(name string, f Format, o intervals.Options) (intervals.File, error
 func readContent(b *intervals.Builder, file *io.SectionReader, f Format) (found Format, err error) {
 	u := unpacker{sheets: b.Options().Sheets}
 	defer func() { err = errors.Join(err, u.close()) }()
-	if err := u.add("", 0, file); err != nil {
+	if err := u.add("", 0, openerOf(file), file); err != nil {
 		return f, err
 	}
 	parts, err := chooseParts(b, u.parts, f)

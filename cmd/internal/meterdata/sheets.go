@@ -70,7 +70,7 @@ func (u *unpacker) readSheet(p *part, book *table.Workbook, sheet string) error 
 	if err != nil {
 		return err
 	}
-	p.open = opener(text)
+	p.open = openerOf(text)
 	head, err := readHead(p.open)
 	named := slices.ContainsFunc(u.sheets, func(name string) bool { return strings.EqualFold(name, sheet) })
 	switch text := strings.TrimSpace(string(head)); {

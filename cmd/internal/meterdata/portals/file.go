@@ -2,6 +2,7 @@ package portals
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -80,17 +81,13 @@ func ParseFormat(name, text string) (Format, error) {
 		}
 		key, value, _ := strings.Cut(line, " ")
 		value = strings.TrimSpace(value)
-		known := false
-		for _, s := range settings {
-			if s.name != key {
-				continue
-			}
-			known = true
-			if err := s.set(&f, value); err != nil {
+		at := slices.IndexFunc(settings, func(s setting) bool { return s.name == key })
+		if at >= 0 {
+			if err := settings[at].set(&f, value); err != nil {
 				return f, fmt.Errorf("format %s, line %d: %w", name, i+1, err)
 			}
 		}
-		if !known || value == "" {
+		if at < 0 || value == "" {
 			return f, fmt.Errorf("format %s, line %d: %.60q is not a setting with a value", name, i+1, line)
 		}
 	}
