@@ -76,10 +76,6 @@ const (
 )
 
 func listMeters(ctx context.Context, node *client.Client, ids []string) (map[string]api.Meter, error) {
-	wanted := map[string]bool{}
-	for _, id := range ids {
-		wanted[id] = true
-	}
 	found := map[string]api.Meter{}
 	// The list is read from the first of these meters to the last.
 	slices.Sort(ids)
@@ -90,7 +86,7 @@ func listMeters(ctx context.Context, node *client.Client, ids []string) (map[str
 			return nil, fmt.Errorf("reading the list of meters: %w", err)
 		}
 		for _, m := range page.Meters {
-			if wanted[m.Meter] {
+			if _, wanted := slices.BinarySearch(ids, m.Meter); wanted {
 				found[m.Meter] = m
 			}
 		}

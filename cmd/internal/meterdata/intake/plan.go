@@ -1,7 +1,6 @@
 package intake
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"math/big"
@@ -98,7 +97,7 @@ func NewPlan(s intervals.Series, meter string, decimals int, mark *Mark, within 
 	for _, point := range points[1:] {
 		counted := point.Register - from
 		if counted > math.MaxUint64-mark.Register {
-			return p, fmt.Errorf("meter %s: %w", meter, errors.New("its register would exceed 64 bits"))
+			return p, fmt.Errorf("meter %s: its register would exceed 64 bits", meter)
 		}
 		switch {
 		case point.MeasuredAt < within.Oldest:

@@ -79,9 +79,7 @@ func Send(ctx context.Context, c Config, plans []Plan, meters map[string]api.Met
 			continue
 		}
 		m := meters[p.Meter]
-		l := &backlog{meter: p.Meter, left: p.Readings, open: m.Pending}
-		l.baseAt = baseTime(m)
-		s.backlogs = append(s.backlogs, l)
+		s.backlogs = append(s.backlogs, &backlog{meter: p.Meter, left: p.Readings, open: m.Pending, baseAt: baseTime(m)})
 	}
 	err := s.run(ctx)
 	for _, l := range s.backlogs {
@@ -126,13 +124,7 @@ type part struct {
 
 // unfinished returns the meters with unsent readings, without those that were given up.
 func (s *sender) unfinished() []*backlog {
-	var list []*backlog
-	for _, l := range s.backlogs {
-		if len(l.left) > 0 && l.stopped == nil {
-			list = append(list, l)
-		}
-	}
-	return list
+	return slices.DeleteFunc(slices.Clone(s.backlogs), func(l *backlog) bool { return len(l.left) == 0 || l.stopped != nil })
 }
 
 // nextRequest takes about the same number of readings of every meter that may have more
@@ -186,10 +178,7 @@ func (s *sender) request(ctx context.Context, parts []part) error {
 
 // resultsOf returns the result of each reading in a command.
 func resultsOf(whole client.Result, n int) []client.Result {
-	results := make([]client.Result, n)
-	for i := range results {
-		results[i] = whole
-	}
+	results := slices.Repeat([]client.Result{whole}, n)
 	if whole.Err != nil {
 		return results
 	}
@@ -205,16 +194,20 @@ func resultsOf(whole client.Result, n int) []client.Result {
 }
 
 // record records the results of the parts. The last ones may have been left out of the request.
+// Readings without an outcome return to the backlog.
 func (s *sender) record(parts []part, e envelope.Envelope, results []client.Result) (unsettled error) {
-	again := false
+	again := false // some readings need another signature
 	for _, p := range parts {
 		n := min(len(p.readings), len(results))
-		signs, err := s.recordPart(part{p.backlog, p.readings[:n]}, e, results[:n])
-		if err != nil {
-			unsettled = err
+		var left []Reading
+		for i, r := range p.readings[:n] {
+			next, err := s.recordOutcome(p.backlog, r, e, results[i])
+			unsettled, again = cmp.Or(err, unsettled), again || next == signAgain
+			if next != finished {
+				left = append(left, r)
+			}
 		}
-		again = again || signs
-		results = results[n:]
+		p.backlog.left, results = append(left, p.backlog.left[n:]...), results[n:]
 	}
 	if again {
 		s.rebuilds++
@@ -222,24 +215,6 @@ func (s *sender) record(parts []part, e envelope.Envelope, results []client.Resu
 		s.rebuilds = 0
 	}
 	return unsettled
-}
-
-// recordPart records the answers to a part, and returns readings without an outcome to
-// the backlog. again means that they need another signature.
-func (s *sender) recordPart(p part, e envelope.Envelope, results []client.Result) (again bool, unsettled error) {
-	var left []Reading
-	for i, r := range p.readings {
-		f, err := s.recordOutcome(p.backlog, r, e, results[i])
-		if err != nil {
-			unsettled = err
-		}
-		again = again || f == signAgain
-		if f != finished {
-			left = append(left, r)
-		}
-	}
-	p.backlog.left = append(left, p.backlog.left[len(p.readings):]...)
-	return again, unsettled
 }
 
 // needNonce requests the lane's next nonce if it is unknown.

@@ -3,7 +3,9 @@ package intake
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/tallyvault/tallyvault/oracle"
@@ -45,10 +47,7 @@ type Span struct {
 func AwaitVerdict(ctx context.Context, node *client.Client, market string, spans map[string]Span, patience time.Duration) (Verdict, error) {
 	ticker := time.NewTicker(pollPause)
 	defer ticker.Stop()
-	var ids []string
-	for id := range spans {
-		ids = append(ids, id)
-	}
+	ids := slices.Collect(maps.Keys(spans))
 	for until := time.Now().Add(patience); ; {
 		meters, err := Meters(ctx, node, ids)
 		if err != nil {
@@ -73,28 +72,22 @@ func AwaitVerdict(ctx context.Context, node *client.Client, market string, spans
 
 // EachRejected calls do for the rejected readings within the spans of some meters.
 func EachRejected(ctx context.Context, node *client.Client, market string, spans map[string]Span, do func(api.Reading)) error {
-	queries := []url.Values{{"market": {market}, "limit": {"1000"}}}
+	queries := []url.Values{{"market": {market}}}
 	if len(spans) <= fewMeters {
 		queries = nil
 		for id := range spans {
-			queries = append(queries, url.Values{"market": {market}, "meter": {id}, "limit": {"1000"}})
+			queries = append(queries, url.Values{"market": {market}, "meter": {id}})
 		}
 	}
 	for _, query := range queries {
-		for {
-			page, err := client.Read(ctx, node, api.GetRejectedReadings, query)
-			if err != nil {
-				return fmt.Errorf("reading the rejected readings: %w", err)
+		rejected, err := client.ReadAll(ctx, node, api.GetRejectedReadings, query)
+		if err != nil {
+			return fmt.Errorf("reading the rejected readings: %w", err)
+		}
+		for _, r := range rejected {
+			if span, known := spans[r.Meter]; known && r.MeasuredAt >= span.From && r.MeasuredAt <= span.To {
+				do(r)
 			}
-			for _, r := range page.Readings {
-				if span, known := spans[r.Meter]; known && r.MeasuredAt >= span.From && r.MeasuredAt <= span.To {
-					do(r)
-				}
-			}
-			if page.Next == "" {
-				break
-			}
-			query.Set("after", page.Next)
 		}
 	}
 	return nil
