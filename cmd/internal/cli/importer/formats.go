@@ -34,43 +34,25 @@ with import --save-format NAME.
 	}
 }
 
-// listedFormat is a format in the JSON output.
-type listedFormat struct {
-	Name   string `json:"name"`
-	Portal string `json:"portal"`
-	Zone   string `json:"time_zone,omitempty"`
-}
-
 func listFormats(c *cli.Context) error {
-	var list []listedFormat
-	rows := [][]string{{"format", "portal or device", "time zone"}}
-	own, err := savedFormats()
+	saved, err := settings.FormatNames()
 	if err != nil {
-		return err
+		return fmt.Errorf("listing your formats: %w", err)
 	}
-	for _, f := range append(portals.Formats(), own...) {
-		list = append(list, listedFormat{f.Name, f.Portal, f.Zone})
-		rows = append(rows, []string{f.Name, f.Portal, cmp.Or(f.Zone, "-")})
-	}
-	return shell.Print(c, list, words.Columns(rows))
-}
-
-// savedFormats returns the formats that the user has saved.
-func savedFormats() ([]portals.Format, error) {
-	names, err := settings.FormatNames()
-	if err != nil {
-		return nil, fmt.Errorf("listing your formats: %w", err)
-	}
-	var list []portals.Format
-	for _, name := range names {
+	list := portals.Formats()
+	for _, name := range saved {
 		f, err := savedFormat(name)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		f.Portal = cmp.Or(f.Portal, "saved by you")
 		list = append(list, f)
 	}
-	return list, nil
+	rows := [][]string{{"format", "portal or device", "time zone"}}
+	for _, f := range list {
+		rows = append(rows, []string{f.Name, f.Portal, cmp.Or(f.Zone, "-")})
+	}
+	return shell.Print(c, list, words.Columns(rows))
 }
 
 func savedFormat(name string) (portals.Format, error) {

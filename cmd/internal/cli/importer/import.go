@@ -10,7 +10,6 @@ import (
 
 	"github.com/schollz/progressbar/v3"
 	"github.com/urfave/cli/v2"
-	"golang.org/x/term"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
@@ -103,13 +102,14 @@ func importFile(c *cli.Context) error {
 		}
 	}
 	if g == nil {
-		return showPlan(c, newImported(file, named, nil))
+		return showPlan(c, newImported(file, named))
 	}
-	ctx, node, done, err := connectLong(c)
+	_, node, done, err := shell.Connect(c)
 	if err != nil {
 		return err
 	}
 	defer done()
+	ctx := c.Context // The whole command has no time limit: --timeout applies to each request.
 	d, err := planImport(ctx, c, node, file, named)
 	if err != nil {
 		return err
@@ -147,13 +147,6 @@ func checkImportFlags(c *cli.Context) error {
 	return nil
 }
 
-// connectLong connects without a time limit for the whole command. --timeout applies to each
-// request.
-func connectLong(c *cli.Context) (context.Context, *client.Client, func(), error) {
-	_, node, done, err := shell.Connect(c)
-	return c.Context, node, done, err
-}
-
 // importPlan is the result of comparing the file with the cluster, before anything is sent.
 type importPlan struct {
 	imported
@@ -166,7 +159,7 @@ type importPlan struct {
 func planImport(ctx context.Context, c *cli.Context, node *client.Client, file intervals.File, named []NamedSeries) (importPlan, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.Duration("timeout"))
 	defer cancel()
-	var d importPlan
+	d := importPlan{imported: newImported(file, named)}
 	market, known, err := intake.Market(ctx, node, c.String("market"))
 	if err != nil {
 		return d, err
@@ -174,7 +167,7 @@ func planImport(ctx context.Context, c *cli.Context, node *client.Client, file i
 	if !known {
 		return d, fmt.Errorf("the cluster has no market %s; tallyvault market list shows them", c.String("market"))
 	}
-	d.market = market
+	d.market, d.asked = market, true
 	var ids []string
 	for _, n := range named {
 		ids = append(ids, n.ID)
@@ -184,17 +177,18 @@ func planImport(ctx context.Context, c *cli.Context, node *client.Client, file i
 	}
 	within := intake.BoundsOf(d.market, time.Now())
 	for i, n := range named {
+		out := &d.Meters[i]
 		m, ok := d.meters[n.ID]
 		switch {
 		case !ok:
-			named[i].wrong = fmt.Sprintf("meter %s is not registered: tallyvault meter register --meter %s --market %s", n.ID, phrase.Quote(n.ID), phrase.Quote(market.Market))
+			out.Wrong = fmt.Sprintf("meter %s is not registered: tallyvault meter register --meter %s --market %s", n.ID, phrase.Quote(n.ID), phrase.Quote(market.Market))
 		case m.Market != d.market.Market:
-			named[i].wrong = fmt.Sprintf("meter %s belongs to market %s", n.ID, m.Market)
+			out.Wrong = fmt.Sprintf("meter %s belongs to market %s", n.ID, m.Market)
 		}
-		if named[i].wrong != "" {
+		if out.Wrong != "" {
 			continue
 		}
-		named[i].meter = m
+		out.meter = m
 		decimals, err := intake.Decimals(d.market.Unit, m.Decimals)
 		if err != nil {
 			return d, err
@@ -207,21 +201,15 @@ func planImport(ctx context.Context, c *cli.Context, node *client.Client, file i
 		if err != nil {
 			return d, err
 		}
-		named[i].leftOut = cutAtLimits(&plan, m)
-		named[i].warnings = warnings(plan, m)
+		out.LeftOut = cutAtLimits(&plan, m)
+		out.Warnings = warnings(plan, m)
+		out.planned = planned{Mark: plan.Mark, ToSend: new(len(plan.Readings)), There: plan.Covered, TooOld: plan.TooOld, Future: plan.Future, Torn: plan.Straddling}
 		d.plans = append(d.plans, plan)
 	}
 	if !c.Bool("skip-rejected") {
-		if err := d.holdBack(ctx, node, named); err != nil {
-			return d, err
-		}
+		err = d.holdBack(ctx, node)
 	}
-	plans := map[string]intake.Plan{}
-	for _, p := range d.plans {
-		plans[p.Meter] = p
-	}
-	d.imported = newImported(file, named, plans)
-	return d, nil
+	return d, err
 }
 
 // send sends the planned readings and prints the result.
@@ -249,10 +237,7 @@ func (d importPlan) send(ctx context.Context, c *cli.Context, node *client.Clien
 		waiting, cancel := context.WithTimeout(ctx, c.Duration("timeout"))
 		defer cancel()
 		outcome, err := node.AwaitFinal(waiting, result.Last)
-		if err != nil {
-			ended = err
-		}
-		d.sent.Final = outcome.Final
+		d.sent.Final, ended = outcome.Final, err
 	}
 	if ended == nil {
 		d.sent.Oracles = d.awaitVerdict(ctx, c, node)
@@ -306,7 +291,7 @@ func (d importPlan) status(ended error) error {
 type sendBar struct{ bar *progressbar.ProgressBar }
 
 func NewSendBar(c *cli.Context, readings int) *sendBar {
-	if c.App.ErrWriter != os.Stderr || !term.IsTerminal(int(os.Stderr.Fd())) || readings == 0 {
+	if c.App.ErrWriter != os.Stderr || !shell.OnTerminal(os.Stderr) || readings == 0 {
 		return &sendBar{}
 	}
 	return &sendBar{progressbar.NewOptions(readings,

@@ -89,11 +89,9 @@ func PrintProblems(c *cli.Context, s intervals.Summary) {
 	if more := s.Skipped - maxProblems; more > 0 {
 		shell.PrintMessage(c, "not used: %d more\n", more)
 	}
-	for _, i := range s.Ignored[:min(len(s.Ignored), maxProblems)] {
-		shell.PrintMessage(c, "not energy: %s: %s (%d values)\n", i.Name, i.Reason, i.Values)
-	}
 	explained := map[string]bool{}
 	for _, i := range s.Ignored[:min(len(s.Ignored), maxProblems)] {
+		shell.PrintMessage(c, "not energy: %s: %s (%d values)\n", i.Name, i.Reason, i.Values)
 		explained[i.Name] = true
 	}
 	var unread []string

@@ -39,14 +39,10 @@ func writeMeters(c *cli.Context, named []NamedSeries, file intervals.File) error
 	if size != 0 || !c.IsSet("genesis") {
 		titles[slices.Index(titles, "capacity")] = "capacity (kW)"
 	}
-	told := map[string]intervals.MeterSummary{}
-	for _, m := range file.Summary.Meters {
-		told[m.ID] = m
-	}
 	var rows [][]string
 	from := file.Summary.To
 	for _, n := range named {
-		m := told[n.Series.ID]
+		m := file.Summary.Meter(n.Series.ID)
 		interval := cmp.Or(file.Summary.Interval, time.Duration(m.To-m.From)*time.Millisecond)
 		decimals := min(decimalsOf(m.KWh)-size, intervals.MaxDecimals)
 		rows = append(rows, []string{n.ID, c.String("provider"), c.String("payer"), capacityFor(m.PeakW), interval.String(), strconv.Itoa(decimals)})
@@ -92,7 +88,7 @@ func ProposedCapacity(peakW uint64) uint64 { return max(leastCapacity, 2*min(pea
 // watt-hours, at most the maximum of a register.
 func decimalsOf(kwh string) int {
 	_, fraction, _ := strings.Cut(kwh, ".")
-	return min(max(len(strings.TrimSuffix(fraction, "…")), intervals.DefaultDecimals), intervals.MaxDecimals)
+	return min(max(len(fraction), intervals.DefaultDecimals), intervals.MaxDecimals)
 }
 
 // MeterColumns are the columns of a list of meters, and the flags for a single one.

@@ -14,17 +14,13 @@ import (
 
 // understood describes how the file was read. People compare its sums with another source.
 type understood struct {
-	Format    string   `json:"format"`
-	Encoding  string   `json:"encoding,omitempty"`
-	Separator string   `json:"separator,omitempty"`
-	Decimal   string   `json:"decimal,omitempty"`
-	Dates     string   `json:"dates,omitempty"`
-	Labels    string   `json:"labels,omitempty"`
-	Units     []string `json:"units,omitempty"`
-	Kinds     []string `json:"kinds,omitempty"`
-	Zone      string   `json:"time_zone"`
-	Day       string   `json:"day"`
-	Flows     []flow   `json:"flows"`
+	Format string `json:"format"`
+	intervals.Understood
+	Units []string `json:"units,omitempty"`
+	Kinds []string `json:"kinds,omitempty"`
+	Zone  string   `json:"time_zone"`
+	Day   string   `json:"day"`
+	Flows []flow   `json:"flows"`
 
 	Columns []intervals.Column `json:"columns,omitempty"`
 
@@ -42,10 +38,7 @@ type flow struct {
 // understand describes the selected meters of a file.
 func understand(file intervals.File, named []NamedSeries) understood {
 	s := file.Summary
-	u := understood{
-		Format: s.Format, Encoding: s.Understood.Encoding, Separator: s.Understood.Separator, Decimal: string(s.Understood.Decimal),
-		Dates: string(s.Understood.Dates), Labels: string(s.Understood.Labels), Zone: s.Zone.String(), Day: s.Day.Date, Columns: s.Columns, zone: s.Zone, interval: s.Interval,
-	}
+	u := understood{Format: s.Format, Understood: s.Understood, Zone: s.Zone.String(), Day: s.Day.Date, Columns: s.Columns, zone: s.Zone, interval: s.Interval}
 	for _, direction := range []intervals.Direction{intervals.Import, intervals.Export, intervals.Net, ""} {
 		sum, day, found := new(big.Rat), new(big.Rat), false
 		for _, n := range named {
@@ -96,9 +89,9 @@ func (u understood) text(meters int, from, to int64) string {
 	at := func(ms int64) string { return time.UnixMilli(ms).In(u.zone).Format("2006-01-02 15:04") }
 	line += fmt.Sprintf("Time: %s to %s in %s", at(from), at(to), u.Zone)
 	if u.Dates != "" {
-		line += ", dates " + u.Dates
+		line += ", dates " + string(u.Dates)
 	}
-	if u.Labels == string(intervals.LabelEnd) {
+	if u.Labels == intervals.LabelEnd {
 		line += ", labels at the end of intervals"
 	}
 	var sums, days []string

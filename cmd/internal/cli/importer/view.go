@@ -22,11 +22,6 @@ import (
 type NamedSeries struct {
 	ID     string
 	Series intervals.Series
-	// from the cluster: the meter, the reason why nothing can be sent, and the reasons why a part is not
-	meter    api.Meter
-	wrong    string
-	leftOut  []string
-	warnings []string
 }
 
 // SelectedMeters returns the meters of the file that --meter or the format names, or all of them.
@@ -70,17 +65,17 @@ func SelectedMeters(file intervals.File) ([]NamedSeries, error) {
 
 // imported is the JSON output: the contents of the file, compared with the cluster.
 type imported struct {
-	From    int64           `json:"from"`
-	To      int64           `json:"to"`
-	Seconds float64         `json:"interval_seconds"`
-	Values  int             `json:"values"`
-	Missing int             `json:"missing"`
-	Refused int             `json:"rows_refused"`
-	Rows    []refusedRow    `json:"rows,omitempty"`
-	Ignored []ignoredValues `json:"not_energy,omitempty"`
-	Notes   []string        `json:"notes,omitempty"`
-	Read    understood      `json:"understood"`
-	Meters  []importedMeter `json:"meters"`
+	From    int64               `json:"from"`
+	To      int64               `json:"to"`
+	Seconds float64             `json:"interval_seconds"`
+	Values  int                 `json:"values"`
+	Missing int                 `json:"missing"`
+	Refused int                 `json:"rows_refused"`
+	Rows    []refusedRow        `json:"rows,omitempty"`
+	Ignored []intervals.Ignored `json:"not_energy,omitempty"`
+	Notes   []string            `json:"notes,omitempty"`
+	Read    understood          `json:"understood"`
+	Meters  []importedMeter     `json:"meters"`
 	asked   bool
 	sent    *importResult
 }
@@ -93,46 +88,41 @@ type refusedRow struct {
 	Energy string `json:"energy,omitempty"`
 }
 
-type ignoredValues struct {
-	Channel string `json:"channel"`
-	Why     string `json:"why"`
-	Values  int    `json:"values"`
-}
-
 // importedMeter is one meter of the file. Its plan is known after reading from the cluster.
 type importedMeter struct {
-	Meter     string         `json:"meter"`
-	Name      string         `json:"name"`
-	Direction string         `json:"direction,omitempty"`
-	Values    int            `json:"values"`
-	From      int64          `json:"from"`
-	To        int64          `json:"to"`
-	KWh       string         `json:"kwh"`
-	DayKWh    string         `json:"day_kwh"`
-	Unit      string         `json:"unit,omitempty"`
-	Kind      string         `json:"kind,omitempty"`
-	PeakW     uint64         `json:"peak_w"`
-	Gaps      int            `json:"gaps"`
-	Missing   float64        `json:"missing_seconds"`
-	GapList   []gap          `json:"gap_list,omitempty"`
-	Qualities map[string]int `json:"qualities,omitempty"`
+	Meter     string          `json:"meter"`
+	Name      string          `json:"name"`
+	Direction string          `json:"direction,omitempty"`
+	Values    int             `json:"values"`
+	From      int64           `json:"from"`
+	To        int64           `json:"to"`
+	KWh       string          `json:"kwh"`
+	DayKWh    string          `json:"day_kwh"`
+	Unit      string          `json:"unit,omitempty"`
+	Kind      string          `json:"kind,omitempty"`
+	PeakW     uint64          `json:"peak_w"`
+	Gaps      int             `json:"gaps"`
+	Missing   float64         `json:"missing_seconds"`
+	GapList   []intervals.Gap `json:"gap_list,omitempty"`
+	Qualities map[string]int  `json:"qualities,omitempty"`
 
-	Wrong    string       `json:"wrong,omitempty"`
-	Warnings []string     `json:"warnings,omitempty"`
-	LeftOut  []string     `json:"left_out,omitempty"`
-	Mark     *intake.Mark `json:"mark,omitempty"`
-	ToSend   *int         `json:"to_send,omitempty"`
-	There    int          `json:"there,omitempty"`
-	TooOld   int          `json:"too_old,omitempty"`
-	Future   int          `json:"future,omitempty"`
-	Torn     *gap         `json:"torn,omitempty"`
+	// From the cluster: the reason why nothing can be sent, and the reasons why a part is not.
+	Wrong    string   `json:"wrong,omitempty"`
+	Warnings []string `json:"warnings,omitempty"`
+	LeftOut  []string `json:"left_out,omitempty"`
+	planned
 
 	meter api.Meter
 }
 
-type gap struct {
-	From int64 `json:"from"`
-	To   int64 `json:"to"`
+// planned is the output for an [intake.Plan].
+type planned struct {
+	Mark   *intake.Mark   `json:"mark,omitempty"`
+	ToSend *int           `json:"to_send,omitempty"`
+	There  int            `json:"there,omitempty"`
+	TooOld int            `json:"too_old,omitempty"`
+	Future int            `json:"future,omitempty"`
+	Torn   *intervals.Gap `json:"torn,omitempty"`
 }
 
 // importResult counts the readings by their outcome.
@@ -146,56 +136,29 @@ type importResult struct {
 	Oracles  *intake.Verdict  `json:"oracles,omitempty"`
 }
 
-// newImported describes the selected meters. Without a cluster, plans is nil.
-func newImported(file intervals.File, named []NamedSeries, plans map[string]intake.Plan) imported {
+// newImported describes the selected meters, as far as the file does.
+func newImported(file intervals.File, named []NamedSeries) imported {
 	s := file.Summary
 	out := imported{
-		Seconds: s.Interval.Seconds(), Missing: s.Empty, Refused: s.Skipped, Notes: s.Notes, Meters: []importedMeter{}, asked: plans != nil,
+		Seconds: s.Interval.Seconds(), Missing: s.Empty, Refused: s.Skipped, Ignored: s.Ignored, Notes: s.Notes,
+		Read: understand(file, named), Meters: []importedMeter{},
 	}
 	for _, e := range s.Errors {
 		out.Rows = append(out.Rows, refusedRow{File: e.File, Line: e.Line, Meter: e.Meter, Reason: e.Reason.Error(), Energy: e.Energy})
 	}
-	for _, i := range s.Ignored {
-		out.Ignored = append(out.Ignored, ignoredValues{Channel: i.Name, Why: i.Reason, Values: i.Values})
-	}
-	told := map[string]intervals.MeterSummary{}
-	for _, m := range s.Meters {
-		told[m.ID] = m
-	}
 	for _, n := range named {
-		m := meterOf(n, told[n.Series.ID])
-		if plan, ok := plans[n.ID]; ok {
-			m.planned(plan)
-		}
+		m := s.Meter(n.Series.ID)
 		if len(out.Meters) == 0 || m.From < out.From {
 			out.From = m.From
 		}
 		out.To = max(out.To, m.To)
-		out.Values += m.Values
-		out.Meters = append(out.Meters, m)
-	}
-	out.Read = understand(file, named)
-	return out
-}
-
-func meterOf(n NamedSeries, m intervals.MeterSummary) importedMeter {
-	out := importedMeter{
-		Meter: n.ID, Name: m.Name, Direction: string(m.Direction), Values: m.Rows, From: m.From, To: m.To, KWh: m.KWh, DayKWh: m.DayKWh, Unit: string(m.Unit), Kind: string(m.Kind),
-		PeakW: m.PeakW, Gaps: m.GapCount, Missing: m.Missing.Seconds(), Qualities: m.Qualities, Wrong: n.wrong, Warnings: n.warnings, LeftOut: n.leftOut, meter: n.meter,
-	}
-	for _, g := range m.Gaps {
-		out.GapList = append(out.GapList, gap(g))
+		out.Values += m.Rows
+		out.Meters = append(out.Meters, importedMeter{
+			Meter: n.ID, Name: m.Name, Direction: string(m.Direction), Values: m.Rows, From: m.From, To: m.To, KWh: m.KWh, DayKWh: m.DayKWh, Unit: string(m.Unit), Kind: string(m.Kind),
+			PeakW: m.PeakW, Gaps: m.GapCount, Missing: m.Missing.Seconds(), GapList: m.Gaps, Qualities: m.Qualities,
+		})
 	}
 	return out
-}
-
-func (m *importedMeter) planned(p intake.Plan) {
-	n := len(p.Readings)
-	m.Mark, m.ToSend, m.There, m.TooOld, m.Future = p.Mark, &n, p.Covered, p.TooOld, p.Future
-	if p.Straddling != nil {
-		g := gap(*p.Straddling)
-		m.Torn = &g
-	}
 }
 
 // toSend counts the readings of all plans.
@@ -234,11 +197,7 @@ func (i imported) wrong() []string {
 // showPlan prints the output of a dry run. Rows that were not used are lost energy, so the exit
 // status is not 0.
 func showPlan(c *cli.Context, i imported) error {
-	show := i.show
-	if c.Bool("json") {
-		show = func(c *cli.Context) error { return shell.PrintJSON(c, i) }
-	}
-	if err := show(c); err != nil {
+	if err := shell.Print(c, i, i.text()); err != nil {
 		return err
 	}
 	if i.Refused > 0 {
@@ -247,8 +206,8 @@ func showPlan(c *cli.Context, i imported) error {
 	return nil
 }
 
-// show prints the contents of the file as text.
-func (i imported) show(c *cli.Context) error {
+// text describes the contents of the file.
+func (i imported) text() string {
 	rows := [][]string{{"meter", "in the file", "flow", "values", "from", "to", "kWh", "gaps", "missing", "quality"}}
 	if i.asked {
 		rows[0] = append(rows[0], "newest register", "already there", "to send")
@@ -280,7 +239,7 @@ func (i imported) show(c *cli.Context) error {
 	for _, w := range i.wrong() {
 		text.WriteString(w + "\n")
 	}
-	return shell.Printf(c, "%s", &text)
+	return text.String()
 }
 
 func missingTime(seconds float64) string {

@@ -73,7 +73,7 @@ func times(units uint64, ms int64) *big.Int {
 
 // holdBack takes out the meters whose last readings were rejected, if the file lacks that energy. After the file's
 // first reading, it could never be added.
-func (d *importPlan) holdBack(ctx context.Context, node *client.Client, named []NamedSeries) error {
+func (d *importPlan) holdBack(ctx context.Context, node *client.Client) error {
 	gaps := map[string]intake.Span{}
 	for _, p := range d.plans {
 		if p.Skipped != nil {
@@ -88,10 +88,11 @@ func (d *importPlan) holdBack(ctx context.Context, node *client.Client, named []
 		return err
 	}
 	d.plans = slices.DeleteFunc(d.plans, func(p intake.Plan) bool { return rejected[p.Meter] })
-	for i, n := range named {
-		if rejected[n.ID] {
-			named[i].wrong = fmt.Sprintf("meter %s is not sent: its readings after %s were rejected, and this file lacks their energy. Import their file again first, or give up that energy with --skip-rejected",
-				n.ID, words.Time(gaps[n.ID].From-1))
+	for i, m := range d.Meters {
+		if rejected[m.Meter] {
+			d.Meters[i].planned = planned{}
+			d.Meters[i].Wrong = fmt.Sprintf("meter %s is not sent: its readings after %s were rejected, and this file lacks their energy. Import their file again first, or give up that energy with --skip-rejected",
+				m.Meter, words.Time(gaps[m.Meter].From-1))
 		}
 	}
 	return nil

@@ -3,6 +3,7 @@ package intervals
 import (
 	"fmt"
 	"math/big"
+	"slices"
 	"strings"
 	"time"
 )
@@ -43,6 +44,12 @@ type Summary struct {
 	Notes []string
 }
 
+// Meter returns the summary of a meter that the file has.
+func (s *Summary) Meter(id string) MeterSummary {
+	at, _ := slices.BinarySearchFunc(s.Meters, id, func(m MeterSummary, id string) int { return strings.Compare(m.ID, id) })
+	return s.Meters[at]
+}
+
 // Column is a column of a CSV file with its role: time, meter, energy, unit, quality or ignored.
 type Column struct {
 	Name string `json:"name"`
@@ -55,11 +62,11 @@ const IgnoredRole = "ignored"
 // Understood is the result of all decisions about the form of a CSV file. It has the
 // words of [Options], so that the same answers can read the next file.
 type Understood struct {
-	Encoding  string // such as UTF-8 or Windows-1252
-	Separator string // between columns: comma, semicolon, tab or bar
-	Decimal   DecimalMark
-	Dates     DateOrder // empty if the dates have one meaning only
-	Labels    Labels
+	Encoding  string      `json:"encoding,omitempty"`  // such as UTF-8 or Windows-1252
+	Separator string      `json:"separator,omitempty"` // between columns: comma, semicolon, tab or bar
+	Decimal   DecimalMark `json:"decimal,omitempty"`
+	Dates     DateOrder   `json:"dates,omitempty"` // empty if the dates have one meaning only
+	Labels    Labels      `json:"labels,omitempty"`
 }
 
 // Day is a day in the time zone of a file, or its last interval if that is longer.
@@ -88,12 +95,16 @@ type MeterSummary struct {
 }
 
 // Gap is a time between two intervals for which the file has no value, in unix ms.
-type Gap struct{ From, To int64 }
+type Gap struct {
+	From int64 `json:"from"`
+	To   int64 `json:"to"`
+}
 
 // Ignored is a channel whose values are not energy.
 type Ignored struct {
-	Name, Reason string
-	Values       int
+	Name   string `json:"channel"`
+	Reason string `json:"why"`
+	Values int    `json:"values"`
 }
 
 // LineError is the reason why a line, or one meter's value in it, was not used.

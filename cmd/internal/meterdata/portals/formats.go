@@ -15,11 +15,11 @@ import (
 // Format is the CSV export of a portal or device. The reader recognizes most exports without
 // it; a format settles what a file cannot say.
 type Format struct {
-	Name   string
-	Portal string
+	Name   string `json:"name"`
+	Portal string `json:"portal"`
 	// Zone is the time zone of the portal's customers. It only counts if the user names the
 	// format, because portals in other places have the same columns.
-	Zone string
+	Zone string `json:"time_zone,omitempty"`
 	// columns are names in the header, folded, with the wildcards * and ?. A file that has all
 	// of them gets the answers without naming the format.
 	columns []string
