@@ -12,8 +12,8 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// explainUnsigned explains a delayed command to those whom it concerns, and who have not signed it: the owner of its
-// account, and the voters while it waits. For all others the command does not exist.
+// explainUnsigned explains a delayed command to a reader who did not sign it. The owner of the affected account can
+// always read the command. Voters can read it only while it waits. All other readers get NotFound.
 func explainUnsigned(s state, r rights.Reader, name string) (api.Explanation, error) {
 	n, _, err := lastNotice(s, "identity", name)
 	if err != nil {

@@ -65,8 +65,8 @@ func objectNamed(s state, r rights.Reader, id string) (object, error) {
 	return object{}, query.Missing("object", id)
 }
 
-// isParty reports whether a name is that of a payer or a provider whom the reader may know. PAYER/PROVIDER then
-// means an agreement, also if there is none.
+// isParty reports whether a principal has the given role and the reader may read its records. An id of the form
+// PAYER/PROVIDER with such a principal resolves to an agreement, even if the agreement does not exist.
 func isParty(s state, r rights.Reader, name, role string) bool {
 	p, _ := s.Principal(name)
 	return p.Role == role && r.Is(name)
