@@ -270,6 +270,12 @@ func TestViewsOfOwedMoney(t *testing.T) {
 	owed := v.explain("city", "Wrong 2", api.StateOwed, `Debit "wrong 2" of 270 BLOCK from payer/city, "another one", is owed`)
 	expectText(t, "the owed debit", []any{waitsOf(owed), owed.Waits[0].Short}, "["+deposit+" 20]")
 	v.hidden("sunny", "wrong 2")
+	whole := fsm.DebitID("wrong 2").String()
+	for _, id := range []string{whole[:12], "withdrawal/" + whole[:12], whole} {
+		expectText(t, "the debit with id "+id, v.explain("city", id, api.StateOwed, `Debit "wrong 2"`).Object, "withdrawal/"+whole)
+		v.explain("ada", id, api.StateOwed)
+		v.hidden("sunny", id)
+	}
 	v.explain("city", "wrong 1", "paid", `of 5,099,950 BLOCK from payer/city, "<i>wrong</i> deposit", is booked`)
 	v.condition("payer_without_money", "carol ada city", "lacks 45 BLOCK for 1 settlement")
 	v.condition("payout_owed", everybody, "1 lost payout or debit is owed.", `payer/city owes 270 BLOCK (reference "wrong 2")`)

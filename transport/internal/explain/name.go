@@ -206,8 +206,8 @@ func Kinds() []string {
 	return list
 }
 
-// withPrefix returns the keys, withdrawals, disbursements and commands whose ids begin with
-// these digits.
+// withPrefix returns the keys, withdrawals, disbursements, owed payouts and debits, and commands whose ids
+// begin with these digits.
 func withPrefix(s state, r rights.Reader, digits string) ([]object, error) {
 	var found []object
 	add := func(kind, id string) {
@@ -243,6 +243,12 @@ func withPrefix(s state, r rights.Reader, digits string) ([]object, error) {
 			}
 			return true
 		})
+	}
+	for p := range s.Book().OwedPayouts { // these have no withdrawal yet
+		skipped++
+		if strings.HasPrefix(p.ID.String(), digits) && r.ReadsAccount(p.Account) {
+			add(api.KindWithdrawal, p.ID.String())
+		}
 	}
 	for _, d := range s.Delayed() { // it may be older than the commands that are searched
 		if id := d.Command.Identity().String(); strings.HasPrefix(id, digits) && r.ReadsDelayed(s.View, d.Command) {
