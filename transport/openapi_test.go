@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"flag"
 	"log/slog"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,7 +16,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/explain"
-	"github.com/tallyvault/tallyvault/transport/internal/query"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -97,9 +95,12 @@ func TestOpenAPISetsAreComplete(t *testing.T) {
 		}
 	}
 	events := append([]string{api.EventAccepted, api.EventClosed, api.EventRejected, api.EventOutcome, api.EventUndecodable, api.EventCheckpoint}, receipts...)
-	waits := append(slices.Collect(maps.Keys(query.WaitSentences)), treasury.WaitRetry,
+	waits := []string{
+		treasury.WaitOpening, treasury.WaitVotes, treasury.WaitFunds, treasury.WaitDependencies, treasury.WaitTimelock, treasury.WaitConfirmation,
+		treasury.WaitWindow, treasury.WaitExecutor, treasury.WaitUnpause, treasury.WaitRetry,
 		api.WaitQuorum, api.WaitSettlement, api.WaitEarlier, api.WaitReading, api.WaitFunds, api.WaitWindow, api.WaitFinality, api.WaitPayout, api.WaitDispute, api.WaitReadmission,
-		api.WaitCeiling, api.WaitDelay)
+		api.WaitCeiling, api.WaitDelay,
+	}
 	schemas := unconnected().api.OpenAPI().Components.Schemas.Map()
 	documented := func(name, member string) (values []string) {
 		for _, v := range schemas[name].Properties[member].Enum {

@@ -1,13 +1,11 @@
 package explain
 
 import (
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 
-	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -314,24 +312,14 @@ func withReference(s state, r rights.Reader, text string) ([]object, error) {
 	if !valid || reference == "" {
 		return nil, nil
 	}
-	leaves, err := s.Node.Refs(fsm.RefReference, reference)
+	receipts, err := query.ReceiptsWithReference(s.State, r, reference)
 	if err != nil {
 		return nil, err
 	}
 	var found []object
-	for _, leaf := range leaves {
-		if leaf >= s.TreeSize() {
-			continue
-		}
-		body, err := r.Leaf(s.Node, leaf)
-		if errors.Is(err, cluster.ErrNoLeaf) {
-			continue
-		}
-		if err != nil {
-			return nil, err
-		}
-		o := object{api.KindReceipt, query.Decimal(leaf)}
-		if w, payout := query.BodyOf(&api.Receipt{Body: body}).(*fsm.WithdrawalReceipt); payout {
+	for _, f := range receipts {
+		o := object{api.KindReceipt, query.Decimal(uint64(f.Shown.Leaf))}
+		if w, payout := f.Body.(*fsm.WithdrawalReceipt); payout {
 			o = object{api.KindWithdrawal, w.Withdrawal.String()}
 		}
 		if !slices.Contains(found, o) {

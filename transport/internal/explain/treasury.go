@@ -2,7 +2,6 @@ package explain
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -31,7 +30,9 @@ func explainDisbursement(s state, r rights.Reader, name string) (api.Explanation
 	for _, dep := range shown.Deps {
 		out.Related = append(out.Related, api.KindDisbursement+"/"+dep)
 	}
-	if row, err := s.Disbursement(name); err == nil && row.Status.Live() {
+	row, err := s.Disbursement(name)
+	live := err == nil && row.Status.Live()
+	if live {
 		wait := disbursementWait(s, row, shown)
 		if wait.For == treasury.WaitUnpause {
 			wait.Sentence = query.PausesClause(query.Pauses(s.State, r))
@@ -40,33 +41,18 @@ func explainDisbursement(s state, r rights.Reader, name string) (api.Explanation
 	} else {
 		out.Sentence += " (reason: " + shown.Ending + ")"
 	}
-	if err := awaitLastStep(s, &out, name); err != nil {
+	last, err := query.NewestReceipt(s.State, fsm.RefDisbursement, name)
+	if err != nil {
 		return out, err
+	}
+	if last.Body != nil {
+		awaitFinality(s, &out, uint64(last.Shown.Leaf), query.ReceiptTime(last.Shown.Body))
 	}
 	addPayout(s, r, &out, name)
-	if row, err := s.Disbursement(name); err == nil {
+	if live {
 		err = addSameInvoice(s, &out, row)
-		return out, err
 	}
-	return out, nil
-}
-
-// awaitLastStep adds whether the last receipt of a disbursement is final.
-func awaitLastStep(s state, out *api.Explanation, name string) error {
-	leaves, err := s.Node.Refs(fsm.RefDisbursement, name)
-	if err != nil {
-		return err
-	}
-	leaves = slices.DeleteFunc(leaves, func(leaf uint64) bool { return leaf >= s.TreeSize() })
-	if len(leaves) == 0 {
-		return nil
-	}
-	last := leaves[len(leaves)-1]
-	body, err := s.Node.Leaf(last)
-	if err == nil {
-		awaitFinality(s, out, last, query.ReceiptTime(body))
-	}
-	return err
+	return out, err
 }
 
 // addPayout adds the state of the bank transfer to the explanation of a disbursement. Only
@@ -125,11 +111,8 @@ func addVotes(w *api.Wait, tallies []treasury.Tally) {
 	}
 }
 
-// addSameInvoice warns in the explanation of a disbursement that its invoice may be paid twice.
+// addSameInvoice warns in the explanation of a live disbursement that its invoice may be paid twice.
 func addSameInvoice(s state, out *api.Explanation, d *treasury.Disbursement) error {
-	if !d.Status.Live() {
-		return nil
-	}
 	same, err := query.SameInvoice(s.State, d)
 	for _, other := range same {
 		out.Related = append(out.Related, api.KindDisbursement+"/"+other.ID.String())

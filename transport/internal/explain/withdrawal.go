@@ -19,14 +19,13 @@ import (
 // explainWithdrawal explains how far the bank transfer of a withdrawal has come. Debits and owed payouts have the ids of
 // withdrawals too.
 func explainWithdrawal(s state, r rights.Reader, name string) (api.Explanation, error) {
-	receipts, err := query.ReceiptsAbout(s.State, fsm.RefWithdrawal, name)
+	last, err := query.NewestReceipt(s.State, fsm.RefWithdrawal, name)
 	if err != nil {
 		return api.Explanation{}, err
 	}
-	if len(receipts) == 0 {
+	if last.Body == nil {
 		return explainOwed(s, r, name)
 	}
-	last := receipts[len(receipts)-1]
 	w, ok := last.Body.(*fsm.WithdrawalReceipt)
 	if !ok {
 		return api.Explanation{}, errors.New("the index points to a receipt of another kind")

@@ -18,7 +18,7 @@ func Asset(s State) api.Asset {
 // Amount writes minor units as people do, with the symbol.
 func (s State) Amount(minor string) string { return s.Money().Phrase().Amount(minor) }
 
-// Sum is like money, without the symbol. It follows an amount that has one.
+// Sum is like Amount, without the symbol. It follows an amount that has one.
 func (s State) Sum(minor string) string { return s.Money().Phrase().Number(minor) }
 
 // unlessZero writes an amount for a member that is absent if it is zero.

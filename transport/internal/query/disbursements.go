@@ -273,20 +273,6 @@ var endingWords = map[string]string{
 	treasury.EndCommittee: "the committee rolled it back, and the money returned to the treasury",
 }
 
-// WaitSentences explain what a disbursement is waiting for. The sentence for a failed
-// execution comes from its error.
-var WaitSentences = map[string]string{
-	treasury.WaitOpening:      "It is a draft; its proposer must open the vote.",
-	treasury.WaitVotes:        "The vote is open; ", // and who can vote
-	treasury.WaitFunds:        "It is approved, but the treasury has too little free money; a deposit resolves this.",
-	treasury.WaitDependencies: "It is approved; other payments must be final before it.",
-	treasury.WaitTimelock:     "Its waiting period is running; any admin can still stop it.",
-	treasury.WaitConfirmation: "Its waiting period has ended; two admins other than the proposer must confirm it.",
-	treasury.WaitWindow:       "It is paid, and the money is held; enough admins together can still take it back.",
-	treasury.WaitExecutor:     "It is due; the cluster processes it with one of the next ticks.",
-	treasury.WaitUnpause:      "The treasury is paused; its windows are suspended until enough admins together unpause it.",
-}
-
 // canVote names those who can still vote.
 func (s State) canVote(missing []string) string {
 	const most = 5

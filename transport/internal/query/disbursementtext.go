@@ -84,7 +84,7 @@ func ForgottenDisbursement(s State, id string) (api.Disbursement, error) {
 	if err != nil {
 		return api.Disbursement{}, Missing(treasury.KindDisbursement, id)
 	}
-	f, err := newestReceipt(s, fsm.RefDisbursement, id)
+	f, err := NewestReceipt(s, fsm.RefDisbursement, id)
 	if err != nil {
 		return api.Disbursement{}, err
 	}

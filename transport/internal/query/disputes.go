@@ -154,31 +154,22 @@ func addStep(out *api.Dispute, b *fsm.DisputeReceipt) {
 	}
 }
 
-// disputedSum adds up amounts of the open disputes for which money is held.
-func disputedSum(s State, amount func(oracle.Dispute) fsm.Amount) *big.Int {
+// disputedSum adds up an amount of the selected open disputes for which money is held.
+func disputedSum(s State, amount func(oracle.Part) fsm.Amount, selects func(oracle.Dispute) bool) *big.Int {
 	sum := new(big.Int)
-	s.Oracle().Markets(func(m oracle.Market) bool {
+	for m := range s.Oracle().Markets {
 		s.Oracle().Disputes(m.ID, 0, func(d oracle.Dispute) bool {
 			set, _ := s.Oracle().Settlement(d.Market, d.Settlement)
-			if d.Reason != oracle.WronglyExcluded && !d.Rehearsal && !set.Suspended {
-				sum.Add(sum, amount(d).Big())
+			if selects(d) && d.Reason != oracle.WronglyExcluded && !d.Rehearsal && !set.Suspended {
+				sum.Add(sum, amount(d.Part).Big())
 			}
 			return true
 		})
-		return true
-	})
+	}
 	return sum
 }
 
-// disputedOf returns the earnings of a provider that open disputes concern.
-func disputedOf(s State, provider string) *big.Int {
-	return disputedSum(s, func(d oracle.Dispute) (net fsm.Amount) {
-		if d.Provider == provider {
-			net = d.Part.Net()
-		}
-		return net
-	})
-}
+func grossOf(p oracle.Part) fsm.Amount { return p.Gross }
 
 // disputedMoney returns what all disputes hold and have moved.
 func disputedMoney(s State) api.DisputedMoney {
@@ -190,6 +181,6 @@ func disputedMoney(s State) api.DisputedMoney {
 	lost := s.AllLosses()
 	return api.DisputedMoney{
 		Open: api.Uint64(open), Bonds: s.account(treasury.Bonds).Balance, Refunded: lost.Refunded.String(), Fined: lost.Fined.String(), FinesOwed: lost.Owed.String(),
-		Disputed: disputedSum(s, func(d oracle.Dispute) fsm.Amount { return d.Part.Gross }).String(),
+		Disputed: disputedSum(s, grossOf, func(oracle.Dispute) bool { return true }).String(),
 	}
 }

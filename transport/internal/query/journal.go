@@ -22,19 +22,12 @@ const (
 	KindEra         = "era"
 )
 
+var leafKinds = map[byte]string{fsm.LeafHeader: KindEntry, fsm.LeafCommand: KindCommand, fsm.LeafUndecodable: KindUndecodable, fsm.LeafEra: KindEra}
+
 // KindOf returns the kind of a leaf, or "" if it is unknown.
 func KindOf(leaf []byte) string {
-	switch {
-	case len(leaf) == 0:
-		return ""
-	case leaf[0] == fsm.LeafHeader:
-		return KindEntry
-	case leaf[0] == fsm.LeafCommand:
-		return KindCommand
-	case leaf[0] == fsm.LeafUndecodable:
-		return KindUndecodable
-	case leaf[0] == fsm.LeafEra:
-		return KindEra
+	if len(leaf) > 0 && leafKinds[leaf[0]] != "" {
+		return leafKinds[leaf[0]]
 	}
 	kind, _, err := fsm.ParseReceipt(leaf)
 	if err != nil {
@@ -109,8 +102,29 @@ func ReceiptsAbout(s State, kind byte, key string) ([]Found, error) {
 	return out, nil
 }
 
-// newestReceipt reads only the newest receipt about an object. Its Body is nil if there is none.
-func newestReceipt(s State, kind byte, key string) (Found, error) {
+// ReceiptsWithReference reads the receipts with the normalized reference of a bank transfer, as far as the reader
+// may read them.
+func ReceiptsWithReference(s State, r rights.Reader, reference string) (list []Found, err error) {
+	leaves, err := leavesAbout(s, fsm.RefReference, reference)
+	if err != nil {
+		return nil, err
+	}
+	for _, leaf := range leaves {
+		text, err := r.Leaf(s.Node, leaf)
+		if errors.Is(err, cluster.ErrNoLeaf) {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		shown := api.Receipt{Leaf: api.Uint64(leaf), Body: text}
+		list = append(list, Found{BodyOf(&shown), shown})
+	}
+	return list, nil
+}
+
+// NewestReceipt reads only the newest receipt about an object. Its Body is nil if there is none.
+func NewestReceipt(s State, kind byte, key string) (Found, error) {
 	leaves, err := leavesAbout(s, kind, key)
 	if err != nil || len(leaves) == 0 {
 		return Found{}, err

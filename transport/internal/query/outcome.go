@@ -55,7 +55,7 @@ func refusedOf(list []fsm.RefusedElements) (out []api.RefusedReadings) {
 	return out
 }
 
-// WholeOutcome is outcomeOf with the facts in this node's journal that explain a refusal. Who enters a
+// WholeOutcome is OutcomeOf with the facts in this node's journal that explain a refusal. Who enters a
 // payment twice reads what it was recorded as.
 func WholeOutcome(s State, o *fsm.Outcome) api.Outcome {
 	out := OutcomeOf(o, s.Node.FinalSize())

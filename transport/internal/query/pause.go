@@ -47,7 +47,7 @@ func Pauses(s State, r rights.Reader) []api.Pause {
 // lastPause returns the newest receipt of a pause, or nil if this node does not have it yet. A long
 // history must not make the public conditions expensive, so it reads one leaf only.
 func lastPause(s State, scope string) *fsm.PauseReceipt {
-	f, _ := newestReceipt(s, fsm.RefPause, scope)
+	f, _ := NewestReceipt(s, fsm.RefPause, scope)
 	b, _ := f.Body.(*fsm.PauseReceipt)
 	return b
 }

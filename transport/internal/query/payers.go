@@ -145,10 +145,5 @@ func ReceivableFrom(s State, payer string) (owed *big.Int, settlements uint64) {
 
 // DisputedFrom returns what a payer paid for units that open disputes concern.
 func DisputedFrom(s State, payer string) *big.Int {
-	return disputedSum(s, func(d oracle.Dispute) (gross fsm.Amount) {
-		if d.Payer == payer {
-			gross = d.Part.Gross
-		}
-		return gross
-	})
+	return disputedSum(s, grossOf, func(d oracle.Dispute) bool { return d.Payer == payer })
 }

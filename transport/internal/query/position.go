@@ -55,7 +55,7 @@ func PositionOf(s State, p oracle.Provider, after Cursor, limit int) (api.Positi
 	var receivable, unsettled, measured big.Int
 	meters := meterSums(s, p.ID)
 	s.Oracle().Markets(func(m oracle.Market) bool {
-		sum := marketSum{State: s, meterSum: cmp.Or(meters[m.ID], &meterSum{})}
+		sum := marketSum{State: s, meterSum: cmp.Or(meters[m.ID], &meterSum{}), days: map[string]*daySum{}}
 		s.Oracle().Settlements(m.ID, 0, func(set oracle.Settlement) bool {
 			if set.Provider != p.ID {
 				return true
@@ -79,8 +79,9 @@ func PositionOf(s State, p oracle.Provider, after Cursor, limit int) (api.Positi
 	own, _ := s.Ledger().Account(treasury.Provider(p.ID))
 	out.Asset, out.Accounts = own.Asset, []api.Account{AccountOf(s, own), AccountOf(s, held)}
 	lost := s.Losses(p.ID)
+	disputed := disputedSum(s, oracle.Part.Net, func(d oracle.Dispute) bool { return d.Provider == p.ID })
 	out.Totals = api.PositionTotals{
-		Disputed: disputedOf(s, p.ID).String(), Refunded: lost.Refunded.String(), Fined: lost.Fined.String(), FinesOwed: lost.Owed.String(),
+		Disputed: disputed.String(), Refunded: lost.Refunded.String(), Fined: lost.Fined.String(), FinesOwed: lost.Owed.String(),
 		Credited: held.Credits.String(), Released: held.Debits.Sub(lost.Refunded).String(), Held: out.Accounts[1].Balance,
 		Receivable: receivable.String(), Unsettled: unsettled.String(), Available: out.Accounts[0].Balance, PaidOut: own.Debits.String(),
 		Measured: measured.String(),
@@ -142,9 +143,6 @@ func (m *marketSum) add(set oracle.Settlement) {
 	m.settlements++
 	if m.next == 0 || set.ReleaseHeight < m.next {
 		m.next = set.ReleaseHeight
-	}
-	if m.days == nil {
-		m.days = map[string]*daySum{}
 	}
 	date := time.UnixMilli(m.at(set.ReleaseHeight)).UTC().Format(time.DateOnly)
 	day := m.days[date]
@@ -234,15 +232,8 @@ func priceOfOpen(s State, m oracle.Meter) *big.Int {
 	return price.Quo(price, new(big.Int).Mul(tenTo(m.Decimals), big.NewInt(wholeBps)))
 }
 
-// excludedUnits writes the excluded units in the market's unit, without trailing zeros.
-func (sum *meterSum) excludedUnits() string {
-	return plainDecimal(new(big.Rat).SetFrac(&sum.excluded, tenTo(oracle.MaxDecimals)))
-}
-
-// plainDecimal writes units without trailing zeros.
-func plainDecimal(units *big.Rat) string {
-	return strings.TrimSuffix(strings.TrimRight(units.FloatString(oracle.MaxDecimals), "0"), ".")
-}
+// excludedUnits writes the excluded units in the market's unit.
+func (sum *meterSum) excludedUnits() string { return decimalUnits(&sum.excluded, oracle.MaxDecimals) }
 
 func tenTo(decimals uint8) *big.Int {
 	return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(decimals)), nil)

@@ -100,7 +100,7 @@ func dealsWith(s State, r rights.Reader, provider string) bool {
 // LastProviderChange returns the newest suspension or readmission of a provider, or nil if there
 // was none.
 func LastProviderChange(s State, provider string) (*api.ProviderChange, error) {
-	f, err := newestReceipt(s, fsm.RefProvider, provider)
+	f, err := NewestReceipt(s, fsm.RefProvider, provider)
 	b, ok := f.Body.(*fsm.ThresholdReceipt)
 	if !ok {
 		return nil, err

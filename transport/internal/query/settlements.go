@@ -156,15 +156,13 @@ func acceptedBy(b *fsm.SettlementReceipt, r fsm.SettledReading) []string {
 
 // settledInput selects the readings of a settlement.
 type settledInput struct {
-	Input
-	Market string `path:"market" maxLength:"64"`
-	Number string `path:"number" maxLength:"20" pattern:"^[1-9][0-9]*$"`
-	After  uint64 `query:"after" doc:"next from the previous page; absent for the first page"`
+	NumberedInput
+	After uint64 `query:"after" doc:"next from the previous page; absent for the first page"`
 }
 
 // SettledReadings answers [api.GetSettledReadings].
 func SettledReadings(s State, reader rights.Reader, in *settledInput) (api.Readings, error) {
-	set, err := Settlement(s, reader, &NumberedInput{Market: in.Market, Number: in.Number})
+	set, err := Settlement(s, reader, &in.NumberedInput)
 	if err != nil {
 		return api.Readings{}, err
 	}

@@ -5,13 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
+	"strings"
 	"time"
 
 	"github.com/tallyvault/tallyvault/cluster/statements"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -97,24 +100,22 @@ func Statement(ctx context.Context, s State, r rights.Reader, in *statementInput
 	var notices []statements.Place
 	skipped := 0
 	out.Facts, err = readStatements(ctx, s, func(index *statements.Reader) error {
-		found, notices, out.Next = nil, nil, ""
+		movementPage, noticePage := listOf(s, &out.Page, &found, in.Limit), listOf(s, &out.Page, &notices, in.Limit)
 		opening, err := index.Opening(p.account(), p.first)
 		if err != nil {
 			return err
 		}
-		sums := newPeriodSums(opening)
+		sums := periodSums{closing: balanceOf(opening)}
 		if err := index.Days(p.account(), p.first, p.last, sums.add); err != nil {
 			return err
 		}
-		sums.show(&out, in.After == "")
+		out.Opening, out.Closing, out.Sums = balanceOf(opening), sums.closing, sumsOf(sums.all)
+		if in.After == "" {
+			out.Months, out.Days = sums.months, sums.days
+		}
 		if in.List == "notices" {
 			return index.Notices(p.account(), p.first, p.last, p.after, func(at statements.Place) bool {
-				if len(notices) == in.Limit {
-					out.Next = placeText(notices[in.Limit-1])
-					return false
-				}
-				notices = append(notices, at)
-				return true
+				return noticePage.add(placeText(at), at)
 			})
 		}
 		return index.Movements(p.account(), p.first, p.last, p.after, func(m statements.Movement) bool {
@@ -122,12 +123,7 @@ func Statement(ctx context.Context, s State, r rights.Reader, in *statementInput
 				skipped++
 				return true
 			}
-			if len(found) == in.Limit {
-				out.Next = placeText(found[in.Limit-1].Place)
-				return false
-			}
-			found = append(found, m)
-			return true
+			return movementPage.add(placeText(m.Place), m)
 		})
 	})
 	if err != nil {
@@ -158,15 +154,10 @@ func noticesOf(s State, r rights.Reader, found []statements.Place) (list []api.S
 
 // periodSums adds up the days of a period.
 type periodSums struct {
-	opening, closing api.StatementBalance
-	all, month       statements.Sums
-	days, months     []api.StatementPart
-	current          statements.Month
-}
-
-func newPeriodSums(opening statements.Balance) *periodSums {
-	shown := balanceOf(opening)
-	return &periodSums{opening: shown, closing: shown, days: []api.StatementPart{}, months: []api.StatementPart{}}
+	closing      api.StatementBalance
+	all, month   statements.Sums
+	days, months []api.StatementPart
+	current      statements.Month
 }
 
 func (p *periodSums) add(day statements.DaySum) {
@@ -186,13 +177,6 @@ func (p *periodSums) add(day statements.DaySum) {
 }
 
 const monthFormat = "2006-01"
-
-func (p *periodSums) show(out *api.Statement, parts bool) {
-	out.Opening, out.Closing, out.Sums = p.opening, p.closing, sumsOf(p.all)
-	if parts {
-		out.Months, out.Days = p.months, p.days
-	}
-}
 
 func balanceOf(b statements.Balance) api.StatementBalance {
 	return api.StatementBalance{Total: b.Total.String(), Held: b.Held.String()}
@@ -227,14 +211,9 @@ func StatementMeters(ctx context.Context, s State, r rights.Reader, in *monthInp
 	}
 	out := api.StatementMeters{Account: in.Account, Month: at.Format(monthFormat)}
 	out.Facts, err = readStatements(ctx, s, func(index *statements.Reader) error {
-		out.Meters, out.Next = []api.StatementMeter{}, ""
+		p := listOf(s, &out.Page, &out.Meters, in.Limit)
 		return index.Meters(own.account(), statements.DayOf(at.UnixMilli()).Month(), in.After, func(m statements.MeterSum) bool {
-			if len(out.Meters) == in.Limit {
-				out.Next = out.Meters[in.Limit-1].Meter
-				return false
-			}
-			out.Meters = append(out.Meters, meterSumOf(s, m))
-			return true
+			return p.add(m.Meter, meterSumOf(s, m))
 		})
 	})
 	s.OweRows(len(out.Meters))
@@ -258,7 +237,8 @@ func meterSumOf(s State, m statements.MeterSum) api.StatementMeter {
 
 // decimalUnits writes units of a register in the unit of the market, without trailing zeros.
 func decimalUnits(units *big.Int, decimals uint8) string {
-	return plainDecimal(new(big.Rat).SetFrac(units, tenTo(decimals)))
+	text := new(big.Rat).SetFrac(units, tenTo(decimals)).FloatString(oracle.MaxDecimals)
+	return strings.TrimSuffix(strings.TrimRight(text, "0"), ".")
 }
 
 // movementsOf describes movements of a provider or payer from their receipts.
@@ -316,7 +296,7 @@ func withdrawalMovement(w *treasury.Withdrawal) string {
 	switch {
 	case isDebit(w):
 		return "debited by the admins: " + w.Payee
-	case w.State == treasury.Failed && w.Payouts == 0:
+	case waiting.IsNotSent(w):
 		return "to " + w.Payee + "; not sent, because it was open at a recovery"
 	case w.ID == treasury.ID(fsm.PayoutID(w.Reference)):
 		return "without a request, to the registered account " + w.Payee + transferText[w.State]

@@ -2,17 +2,16 @@ package query
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
 	"strings"
 
-	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -54,27 +53,14 @@ func depositsNamed(s State, r rights.Reader, name string) ([]api.Deposit, error)
 	if !valid {
 		return out, nil
 	}
-	leaves, err := leavesAbout(s, fsm.RefReference, reference)
-	if err != nil {
-		return out, err
+	receipts, err := ReceiptsWithReference(s, r, reference)
+	for _, f := range receipts {
+		// A payout can have the same reference.
+		if b, threshold := f.Body.(*fsm.ThresholdReceipt); threshold && b.Command == fsm.TypeDeposit.String() {
+			out = append(out, api.Deposit{Leaf: f.Shown.Leaf, At: b.At, Account: b.Fact("account"), Amount: b.Fact("amount"), Reference: b.Fact("reference")})
+		}
 	}
-	for _, leaf := range leaves {
-		text, err := r.Leaf(s.Node, leaf)
-		if errors.Is(err, cluster.ErrNoLeaf) {
-			continue
-		}
-		if err != nil {
-			return out, err
-		}
-		receipt, threshold := BodyOf(&api.Receipt{Body: text}).(*fsm.ThresholdReceipt)
-		if !threshold || receipt.Command != fsm.TypeDeposit.String() {
-			continue // a payout has this reference
-		}
-		out = append(out, api.Deposit{
-			Leaf: api.Uint64(leaf), At: receipt.At, Account: receipt.Fact("account"), Amount: receipt.Fact("amount"), Reference: receipt.Fact("reference"),
-		})
-	}
-	return out, nil
+	return out, err
 }
 
 // withdrawalsInput selects a page of withdrawals.
@@ -191,7 +177,7 @@ func WithdrawalOf(s State, w *treasury.Withdrawal) api.Withdrawal {
 	out := api.Withdrawal{
 		ID: w.ID.String(), State: cmp.Or(w.State.String(), api.StateOwed), Account: string(w.Account), DisplayName: s.ownerName(string(w.Account)), Asset: treasury.Asset, Amount: w.Amount.String(), Payee: w.Payee,
 		Reference: w.Reference, Payouts: w.Payouts, Requested: *momentOf(w.Requested), Changed: *momentOf(w.Changed),
-		Debit: isDebit(w), NotSent: w.State == treasury.Failed && w.Payouts == 0,
+		Debit: isDebit(w), NotSent: waiting.IsNotSent(w),
 	}
 	if w.State.Open() {
 		out.AccountOwes, out.Registered = unlessZero(s.Book().Owed(w.Account)), s.Book().PayoutAddress(w.Account)

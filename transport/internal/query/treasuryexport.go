@@ -16,7 +16,7 @@ const (
 
 // Exporter writes an export in parts; it keeps one part and one row in memory.
 type Exporter struct {
-	Pay   func() error // charges rowsPerPayment more rows
+	Pay   func() error // charges RowsPerPayment more rows
 	Write func([]byte) error
 
 	pending bytes.Buffer
