@@ -14,18 +14,17 @@ import (
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
-	"github.com/tallyvault/tallyvault/transport/internal/rights"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
 // explainAccount states the balance of an account of the ledger.
-func explainAccount(s state, r rights.Reader, name string) (api.Explanation, error) {
+func explainAccount(s state, name string) (*api.Explanation, error) {
 	a, open := s.Ledger().Account(treasury.AccountID(name))
-	if !open || !r.ReadsAccount(a.ID) {
-		return api.Explanation{}, query.Missing(api.KindAccount, name)
+	if !open || !s.reader.ReadsAccount(a.ID) {
+		return nil, query.Missing(api.KindAccount, name)
 	}
 	shown := query.AccountOf(s.State, a)
-	out := api.Explanation{Status: "open", Account: &shown}
+	out := &api.Explanation{Status: "open", Account: &shown}
 	out.Sentence = fmt.Sprintf("Account %s has a balance of %s: %s came in and %s went out",
 		name, s.Amount(shown.Balance), s.Sum(shown.Credits), s.Sum(shown.Debits))
 	out.Sentence += fmt.Sprintf(" (%s)", a.ID.Purpose())
@@ -33,15 +32,15 @@ func explainAccount(s state, r rights.Reader, name string) (api.Explanation, err
 		out.Sentence += "; the money becomes available to the provider when the dispute windows of its settlements end"
 		out.Related = []string{api.KindProvider + "/" + strings.TrimSuffix(owner, "/held")}
 	}
-	addAccount(s, &out, a.ID)
+	addAccount(s, out, a.ID)
 	return out, nil
 }
 
 // explainPayer states a payer's balance and the settlements that it could not pay yet.
-func explainPayer(s state, r rights.Reader, name string) (api.Explanation, error) {
+func explainPayer(s state, name string) (*api.Explanation, error) {
 	p, known := s.Principal(name)
-	if !known || p.Role != genesis.RolePayer || !r.Is(name) {
-		return api.Explanation{}, query.Missing(api.KindPayer, name)
+	if !known || p.Role != genesis.RolePayer || !s.reader.Is(name) {
+		return nil, query.Missing(api.KindPayer, name)
 	}
 	owed, settlements := query.ReceivableFrom(s.State, name)
 	s.OweRows(int(settlements))
@@ -49,7 +48,7 @@ func explainPayer(s state, r rights.Reader, name string) (api.Explanation, error
 	row, _ := s.Ledger().Account(id)
 	account, have := query.AccountOf(s.State, row), new(big.Int)
 	have.SetString(account.Balance, 10)
-	out := api.Explanation{Status: "solvent", Account: &account, Related: []string{api.KindAccount + "/" + string(id)}}
+	out := &api.Explanation{Status: "solvent", Account: &account, Related: []string{api.KindAccount + "/" + string(id)}}
 	out.Sentence = fmt.Sprintf("Payer %s has %s", s.Called(name), s.Amount(account.Balance))
 	if open := s.Oracle().Owed(name); !open.IsZero() {
 		out.Sentence += fmt.Sprintf(", and cannot withdraw %s of it, which it owes for credited readings that are not settled yet", s.Sum(open.String()))
@@ -60,23 +59,22 @@ func explainPayer(s state, r rights.Reader, name string) (api.Explanation, error
 	if owed.Add(owed, s.Book().Owed(id).Big()); settlements > 0 && owed.Cmp(have) > 0 {
 		w := depositWait(s, id, owed, have)
 		w.Sentence = fmt.Sprintf("lacks %s for %s; %s, resolves this", s.Sum(w.Short), phrase.Count(settlements, "settlement"), s.deposit(id))
-		out.Status, out.Waits = "short", []api.Wait{w}
-		out.Sentence += " and " + w.Sentence
+		out.Status = "short"
+		addWait(out, " and ", w)
 	}
-	addAccount(s, &out, id)
-	addAgreements(s, &out, func(a oracle.Agreement) bool { return a.Payer == name })
+	addAccount(s, out, id)
+	addAgreements(s, out, func(a oracle.Agreement) bool { return a.Payer == name })
 	return out, nil
 }
 
 // explainPrincipal describes an admin, oracle or auditor: its active keys, and its weights.
-func explainPrincipal(s state, r rights.Reader, name string) (api.Explanation, error) {
+func explainPrincipal(s state, name string) (*api.Explanation, error) {
 	p, known := s.Principal(name)
-	if !known || !r.Is(name) {
-		return api.Explanation{}, query.Missing("principal", name)
+	if !known || !s.reader.Is(name) {
+		return nil, query.Missing("principal", name)
 	}
-	out := api.Explanation{Status: "active"}
 	keys, live := keysOf(s, p)
-	out.Keys = keys
+	out := &api.Explanation{Status: "active", Keys: keys}
 	out.Sentence = fmt.Sprintf("%s %s has %s", sentence.Capital(p.Role), s.Called(name), phrase.Count(live, "active key"))
 	if live == 0 {
 		out.Status = "inactive"
@@ -121,17 +119,17 @@ func keysOf(s state, p fsm.Principal) (keys []api.Key, live uint64) {
 	return keys, live
 }
 
-func explainKey(s state, r rights.Reader, name string) (api.Explanation, error) {
+func explainKey(s state, name string) (*api.Explanation, error) {
 	id, err := envelope.ParseKeyID(name)
 	if err != nil {
-		return api.Explanation{}, query.Malformed("id", err)
+		return nil, query.Malformed("id", err)
 	}
 	k, known := s.Key(id)
-	if !known || !r.Is(k.Principal) {
-		return api.Explanation{}, query.Missing(api.KindKey, name)
+	if !known || !s.reader.Is(k.Principal) {
+		return nil, query.Missing(api.KindKey, name)
 	}
 	shown := query.KeyOf(s.State, k)
-	out := api.Explanation{Status: "active", Keys: []api.Key{shown}, Related: []string{k.Role + "/" + k.Principal}}
+	out := &api.Explanation{Status: "active", Keys: []api.Key{shown}, Related: []string{k.Role + "/" + k.Principal}}
 	state := "is active"
 	switch {
 	case k.From > s.Height():
@@ -145,12 +143,12 @@ func explainKey(s state, r rights.Reader, name string) (api.Explanation, error) 
 	return out, nil
 }
 
-func explainNode(s state, _ rights.Reader, name string) (api.Explanation, error) {
+func explainNode(s state, name string) (*api.Explanation, error) {
 	m, known := s.MemberNamed(name)
 	if !known {
-		return api.Explanation{}, query.Missing(api.KindNode, name)
+		return nil, query.Missing(api.KindNode, name)
 	}
-	out := api.Explanation{Status: m.Standing()}
+	out := &api.Explanation{Status: m.Standing()}
 	out.Sentence = fmt.Sprintf("Node %s is %s; its API is at %s", name, m.Standing(), m.APIAddress)
 	if s.node.Status().Leader == name {
 		out.Sentence += ", and it is the leader"

@@ -11,22 +11,21 @@ import (
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
-	"github.com/tallyvault/tallyvault/transport/internal/rights"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
 
 const agreementsRunbook = "runbooks/agreements.md"
 
 // explainAgreement states the terms of an agreement, how much of it is used, and what its waiting units need.
-func explainAgreement(s state, r rights.Reader, name string) (api.Explanation, error) {
+func explainAgreement(s state, name string) (*api.Explanation, error) {
 	payer, provider, _ := strings.Cut(name, "/")
 	a, known := s.Oracle().Agreement(payer, provider)
-	if !known || !r.ReadsAgreement(s.View, a) {
-		return api.Explanation{}, query.Missing(api.KindAgreement, name)
+	if !known || !s.reader.ReadsAgreement(s.View, a) {
+		return nil, query.Missing(api.KindAgreement, name)
 	}
 	shown := waiting.Agreement(s.View, a)
 	s.OweRows(2 * int(shown.WaitingMeters))
-	out := api.Explanation{
+	out := &api.Explanation{
 		Status: "active", Agreement: &shown, Runbook: agreementsRunbook, Related: []string{api.KindPayer + "/" + payer, api.KindProvider + "/" + provider},
 		Sentence: fmt.Sprintf("Agreement %s, version %d: %s pays %s for %s. %s", name, a.Version, s.Called(payer), s.Called(provider), linesText(s, shown.Lines), usedText(s, shown)),
 	}
@@ -37,7 +36,7 @@ func explainAgreement(s state, r rights.Reader, name string) (api.Explanation, e
 		out.Related = append(out.Related, api.KindMeter+"/"+m.ID)
 		if w := roomWait(s, m); len(out.Waits) == 0 && !waiting.IsRetired(m, s.Now()) {
 			w.Sentence = fmt.Sprintf("has waiting units for %s, which %s", s.Amount(shown.Waiting), w.Sentence)
-			out.Waits, out.Sentence = append(out.Waits, w), out.Sentence+". It "+w.Sentence
+			addWait(out, ". It ", w)
 		}
 		return len(out.Related) < maxNamed
 	})
@@ -121,19 +120,19 @@ func addWaitingUnits(s state, out *api.Explanation, m oracle.Meter) {
 	w := roomWait(s, m)
 	w.Object = api.KindAgreement + "/" + m.Payer + "/" + m.Provider
 	w.Sentence = fmt.Sprintf("has %s for %s that did not fit below the ceiling of its agreement; they %s", unitsOf(s, m, m.Waiting), s.Amount(m.WaitingGross.String()), w.Sentence)
-	out.Waits, out.Runbook = append(out.Waits, w), cmp.Or(out.Runbook, agreementsRunbook)
-	out.Sentence += ". Meter " + m.ID + " now " + w.Sentence
+	out.Runbook = cmp.Or(out.Runbook, agreementsRunbook)
+	addWait(out, ". Meter "+m.ID+" now ", w)
 }
 
 // addCut adds to an explanation the units that an agreement took out of a settlement, if it took any.
-func addCut(s state, r rights.Reader, out *api.Explanation, market string, number uint64, meter string) error {
+func addCut(s state, out *api.Explanation, market string, number uint64, meter string) error {
 	cut, _, err := query.CutOf(s.State, market, number)
 	if cut == nil {
 		return err
 	}
 	m, _ := s.Oracle().Meter(meter)
 	name, ceiling := m.Payer+"/"+m.Provider, "its ceiling"
-	if a, _ := s.Oracle().Agreement(m.Payer, m.Provider); r.ReadsAgreement(s.View, a) {
+	if a, _ := s.Oracle().Agreement(m.Payer, m.Provider); s.reader.ReadsAgreement(s.View, a) {
 		out.Related, ceiling = append(out.Related, api.KindAgreement+"/"+name), "its ceiling of "+s.Amount(cut.Ceiling)
 	}
 	var parts []string

@@ -8,26 +8,24 @@ import (
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
-	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
-func explainClosed(s state, reader rights.Reader, market string, number uint64) (api.Explanation, error) {
-	closed, err := query.ClosedReading(s.State, reader, market, number)
+func explainClosed(s state, market string, number uint64) (*api.Explanation, error) {
+	closed, err := query.ClosedReading(s.State, s.reader, market, number)
 	if err != nil {
-		return api.Explanation{}, err
+		return nil, err
 	}
 	if _, err := query.FindSubmission(s.State, &closed); err != nil {
-		return api.Explanation{}, err
+		return nil, err
 	}
 	meter, _ := s.Oracle().Meter(closed.Meter)
-	out := api.Explanation{
+	out := &api.Explanation{
 		Status: closed.Status, Reading: &closed, Related: []string{api.KindMeter + "/" + closed.Meter},
 		Sentence: fmt.Sprintf("Reading %s of %s is %s", fsm.NumberKey(market, number), closed.Meter, query.ClosedText(closed)),
 	}
 	if closed.Receipt == nil {
-		w := spanWait(s, meter)
-		out.Waits = []api.Wait{w}
-		out.Sentence += "; it " + w.Sentence + exclusionText(s, meter, closed)
+		addWait(out, "; it ", spanWait(s, meter))
+		out.Sentence += exclusionText(s, meter, closed)
 		return out, nil
 	}
 	switch b := query.BodyOf(closed.Receipt).(type) {
@@ -43,11 +41,11 @@ func explainClosed(s state, reader rights.Reader, market string, number uint64) 
 			out.Sentence += ": " + query.RejectionCause(b)
 		}
 	}
-	awaitFinality(s, &out, uint64(closed.Receipt.Leaf), query.ReceiptTime(closed.Receipt.Body))
+	awaitFinality(s, out, uint64(closed.Receipt.Leaf), query.ReceiptTime(closed.Receipt.Body))
 	out.Sentence += exclusionText(s, meter, closed)
 	switch oracle.Reason(closed.Reason) {
 	case oracle.Decreasing:
-		suggestExchange(&out, closed.Meter)
+		suggestExchange(out, closed.Meter)
 	case oracle.OverCapacity:
 		remedy := "register the device under a new name: tallyvault meter register"
 		if s.hasRules2() {

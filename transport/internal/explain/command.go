@@ -16,25 +16,25 @@ import (
 
 // explainCommand explains the outcome of a command. If the command created an object, the
 // explanation continues with that object.
-func explainCommand(s state, r rights.Reader, name string) (api.Explanation, error) {
+func explainCommand(s state, name string) (*api.Explanation, error) {
 	id, err := envelope.ParseIdentity(name)
 	if err != nil {
-		return api.Explanation{}, query.Malformed("id", err)
+		return nil, query.Malformed("id", err)
 	}
-	o, err := r.Outcome(s.Node, id)
+	o, err := s.reader.Outcome(s.Node, id)
 	if err != nil {
-		return api.Explanation{}, err
+		return nil, err
 	}
 	if o == nil || o.Leaf >= s.TreeSize() {
-		return explainUnsigned(s, r, name)
+		return explainUnsigned(s, name)
 	}
 	shown := query.WholeOutcome(s.State, o)
-	out := api.Explanation{Status: "accepted", Outcome: &shown}
+	out := &api.Explanation{Status: "accepted", Outcome: &shown}
 	about := fmt.Sprintf("Command %s, logged at height %d,", shown.Command, o.Height)
 	if !shown.Accepted {
 		out.Status = "refused"
 		out.Sentence = fmt.Sprintf("%s was refused with %s: %s %s", about, shown.Code, query.WithValues(s.Money().Phrase(), shown.Cause, o.Refusal.Fields), sentence.Unfinished(shown.Recovery))
-		awaitFinality(s, &out, query.OutcomeEnd(o)-1, o.At)
+		awaitFinality(s, out, query.OutcomeEnd(o)-1, o.At)
 		out.Runbook = query.RunbookOf(o.Refusal.Code)
 		return out, nil
 	}
@@ -43,11 +43,10 @@ func explainCommand(s state, r rights.Reader, name string) (api.Explanation, err
 		return explainReadings(s, out, o)
 	}
 	if shown.Result["waits_until"] != "" {
-		awaitFinality(s, &out, query.OutcomeEnd(o)-1, o.At)
-		err = addDelay(s, &out, name)
-		return out, err
+		awaitFinality(s, out, query.OutcomeEnd(o)-1, o.At)
+		return out, addDelay(s, out, name)
 	}
-	created, inner, err := explainCreated(s, r, o, shown.Result)
+	created, inner, err := explainCreated(s, o, shown.Result)
 	if err != nil {
 		return out, err
 	}
@@ -62,7 +61,7 @@ func explainCommand(s state, r rights.Reader, name string) (api.Explanation, err
 		out.Sentence += fmt.Sprintf(": %s of its votes counted, %s came too late, %s repeated an earlier vote, %s contradicted an earlier vote, %s were from an oracle outside the electorate",
 			shown.Result["counted"], shown.Result["late"], shown.Result["repeated"], shown.Result["equivocations"], shown.Result["not_in_electorate"])
 	}
-	awaitFinality(s, &out, query.OutcomeEnd(o)-1, o.At)
+	awaitFinality(s, out, query.OutcomeEnd(o)-1, o.At)
 	return out, nil
 }
 
@@ -71,7 +70,7 @@ const maxRelatedReadings = 16
 
 // explainReadings completes the explanation of a command with many readings. Each of them can be
 // explained by itself.
-func explainReadings(s state, out api.Explanation, o *fsm.Outcome) (api.Explanation, error) {
+func explainReadings(s state, out *api.Explanation, o *fsm.Outcome) (*api.Explanation, error) {
 	command, err := rights.CommandAt(s.Node, o.Leaf)
 	if err != nil {
 		return out, err
@@ -98,28 +97,27 @@ func explainReadings(s state, out api.Explanation, o *fsm.Outcome) (api.Explanat
 		out.Sentence += fmt.Sprintf("; %s %s refused with %s", phrase.Count(n, "reading"), phrase.Verb(n, "was", "were"), strings.TrimSpace(r.Code+" "+r.Reason))
 		out.Runbook = query.RunbookOf(fsm.Code(r.Code))
 	}
-	awaitFinality(s, &out, query.OutcomeEnd(o)-1, o.At)
+	awaitFinality(s, out, query.OutcomeEnd(o)-1, o.At)
 	return out, nil
 }
 
 // explainCreated explains the reading, disbursement, withdrawal or debit that a command created. It
 // returns an empty name if the command created none of them.
-func explainCreated(s state, r rights.Reader, o *fsm.Outcome, result map[string]string) (name string, inner api.Explanation, err error) {
+func explainCreated(s state, o *fsm.Outcome, result map[string]string) (name string, inner *api.Explanation, err error) {
 	if o.Type == fsm.TypeSubmitReading {
-		reading := result["market"] + "/" + result["number"]
-		inner, err = explainReading(s, r, reading)
-		return api.KindReading + "/" + reading, inner, err
+		inner, err = explainReading(s, result["market"], query.ParseNumber(result["number"]))
+		return api.KindReading + "/" + result["market"] + "/" + result["number"], inner, err
 	}
 	if id := result["disbursement"]; id != "" {
-		inner, err = explainDisbursement(s, r, id)
+		inner, err = explainDisbursement(s, id)
 		return api.KindDisbursement + "/" + id, inner, err
 	}
 	if o.Type == fsm.TypeWithdraw {
-		inner, err = explainWithdrawal(s, r, o.ID.String())
+		inner, err = explainWithdrawal(s, o.ID.String())
 		return api.KindWithdrawal + "/" + o.ID.String(), inner, err
 	}
 	if o.Type == fsm.TypeDebit {
-		inner, err = explainWithdrawal(s, r, result["withdrawal"])
+		inner, err = explainWithdrawal(s, result["withdrawal"])
 		if no, dropped := errors.AsType[*api.Problem](err); dropped && no.Code == string(fsm.NotFound) {
 			return "", inner, nil // it was owed, and the admins have deleted it
 		}

@@ -7,26 +7,24 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
-	"github.com/tallyvault/tallyvault/transport/internal/rights"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
 // explainUnsigned explains a delayed command to a reader who did not sign it. The owner of the affected account can
 // always read the command. Voters can read it only while it waits. All other readers get NotFound.
-func explainUnsigned(s state, r rights.Reader, name string) (api.Explanation, error) {
+func explainUnsigned(s state, name string) (*api.Explanation, error) {
 	n, _, err := lastNotice(s, "identity", name)
 	if err != nil {
-		return api.Explanation{}, err
+		return nil, err
 	}
 	d, waits := delayedNamed(s, name)
-	if n == nil || !r.ReadsAccount(treasury.AccountID(n.Fact("account"))) && !(waits && r.ReadsDelayed(s.View, d.Command)) {
-		return api.Explanation{}, query.Problem(fsm.NotFound, fsm.Field{Name: "kind", Value: api.KindCommand}, fsm.Field{Name: "id", Value: name},
+	if n == nil || !s.reader.ReadsAccount(treasury.AccountID(n.Fact("account"))) && !(waits && s.reader.ReadsDelayed(s.View, d.Command)) {
+		return nil, query.Problem(fsm.NotFound, fsm.Field{Name: "kind", Value: api.KindCommand}, fsm.Field{Name: "id", Value: name},
 			fsm.Field{Name: "reason", Value: "no command with this identity has been logged so far; if it was refused before it was logged, or if its outcome is unknown, sending the same bytes again is safe"})
 	}
-	out := api.Explanation{Sentence: "Command " + n.Fact("command") + " was accepted"}
-	err = addDelay(s, &out, name)
-	return out, err
+	out := &api.Explanation{Sentence: "Command " + n.Fact("command") + " was accepted"}
+	return out, addDelay(s, out, name)
 }
 
 // addDelay adds to the explanation of a delayed command until when it waits, or how its wait has ended.

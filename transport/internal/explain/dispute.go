@@ -10,37 +10,31 @@ import (
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
-	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
-func explainDispute(s state, r rights.Reader, name string) (api.Explanation, error) {
-	market, number, err := numberedName(s, name)
+func explainDispute(s state, market string, number uint64) (*api.Explanation, error) {
+	name := fsm.NumberKey(market, number)
+	found, err := query.Dispute(s.State, s.reader, &query.NumberedInput{Market: market, Number: query.Decimal(number)})
 	if err != nil {
-		return api.Explanation{}, err
-	}
-	found, err := query.Dispute(s.State, r, &query.NumberedInput{Market: market, Number: query.Decimal(number)})
-	if err != nil {
-		return api.Explanation{}, err
+		return nil, err
 	}
 	d := found.Dispute
 	m, _ := s.Oracle().Meter(d.Meter)
-	out := api.Explanation{
+	out := &api.Explanation{
 		Status: d.Status, Dispute: &d, Runbook: disputesRunbook,
 		Related: []string{api.KindSettlement + "/" + fsm.NumberKey(market, uint64(d.Settlement)), api.KindMeter + "/" + d.Meter},
 		Sentence: fmt.Sprintf("Dispute %s: %s disputes %s of settlement %s, which cost %s", name, s.Called(d.Opener), unitsOf(s, m, uint64(d.Units)),
 			fsm.NumberKey(market, uint64(d.Settlement)), s.Amount(d.Gross)),
 	}
 	if live, open := s.Oracle().Dispute(market, number); open {
-		w := decisionWait(s, live)
-		out.Waits, out.Sentence = append(out.Waits, w), out.Sentence+"; it "+w.Sentence
+		addWait(out, "; it ", decisionWait(s, live))
 	} else {
 		out.Sentence += fmt.Sprintf("; %s by %s, with %s", d.Status, d.EndedBy, returned(s, m, d))
 	}
 	if last := d.Receipts[len(d.Receipts)-1]; d.Status != fsm.DisputeOpen { // an open one has no final result
-		awaitFinality(s, &out, uint64(last.Leaf), query.ReceiptTime(last.Body))
+		awaitFinality(s, out, uint64(last.Leaf), query.ReceiptTime(last.Body))
 	}
-	err = addMoney(s, r, &out, market, uint64(d.Settlement))
-	return out, err
+	return out, addMoney(s, out, market, uint64(d.Settlement))
 }
 
 // returned describes what an ended dispute returned to its opener.

@@ -26,7 +26,8 @@ type Node interface {
 // state is the source of one explanation.
 type state struct {
 	query.State
-	node Node
+	node   Node
+	reader rights.Reader
 }
 
 // hasRules2 reports whether the cluster accepts the commands of rules 2, such as recall and set_meters.
@@ -34,15 +35,14 @@ func (s state) hasRules2() bool { return s.Rules() >= 2 }
 
 // An explainer explains one kind of object: what it is waiting for and who can act. A new
 // kind needs a function and a row in explainers.
-// An object that the reader may not read does not exist for that reader.
-type explainer func(s state, r rights.Reader, name string) (api.Explanation, error)
+type explainer func(s state, name string) (*api.Explanation, error)
 
 var explainers = map[string]explainer{
 	api.KindCommand:    explainCommand,
-	api.KindReading:    explainReading,
-	api.KindTally:      explainTally,
-	api.KindSettlement: explainSettlement,
-	api.KindDispute:    explainDispute,
+	api.KindReading:    byNumber(explainReading),
+	api.KindTally:      byNumber(explainTally),
+	api.KindSettlement: byNumber(explainSettlement),
+	api.KindDispute:    byNumber(explainDispute),
 	api.KindMeter:      explainMeter,
 	api.KindProvider:   explainProvider,
 	api.KindAgreement:  explainAgreement,
@@ -61,53 +61,55 @@ var explainers = map[string]explainer{
 
 // Object explains the object that an id stands for.
 func Object(from query.State, node Node, r rights.Reader, id string) (api.Explanation, error) {
-	s := state{from, node}
-	o, err := objectNamed(s, r, id)
+	s := state{from, node, r}
+	o, err := objectNamed(s, id)
 	if err != nil {
 		return api.Explanation{}, err
 	}
-	out, err := explainers[o.kind](s, r, o.name)
+	out, err := explainers[o.kind](s, o.name)
 	if err != nil {
-		return out, err
+		return api.Explanation{}, err
 	}
 	out.Object, out.Kind, out.Index = o.String(), o.kind, api.Uint64(s.Number())
 	out.Height, out.Now = api.Uint64(s.Height()), s.Now()
 	out.Sentence += "."
-	if out.Related == nil {
-		out.Related = []string{}
-	}
-	if out.Waits == nil {
-		out.Waits = []api.Wait{}
-	}
+	out.Related, out.Waits = append([]string{}, out.Related...), append([]api.Wait{}, out.Waits...) // lists are never null
 	out.Final = s.AllFinal() && !slices.ContainsFunc(out.Waits, func(w api.Wait) bool { return w.For == api.WaitFinality })
 	status := s.node.Status()
 	if out.Alarms = append(slices.Clone(status.Alarms), status.LocalAlarms...); len(out.Alarms) > 0 {
 		out.Runbook = query.AlarmsRunbook
 	}
-	return out, nil
+	return *out, nil
 }
 
 const finalityRunbook = "runbooks/not-final.md"
 
 var identityShape = regexp.MustCompile(`^[0-9a-f]{64}$`)
 
-// numberedName splits MARKET/NUMBER.
-func numberedName(s state, name string) (market string, number uint64, err error) {
-	market, digits, _ := strings.Cut(name, "/")
-	if !numberedShape.MatchString(name) {
-		return "", 0, query.Malformed("id", errors.New("it must be MARKET/NUMBER, such as energy/17"))
+// byNumber returns the explainer of a kind whose names are MARKET/NUMBER.
+func byNumber(explain func(s state, market string, number uint64) (*api.Explanation, error)) explainer {
+	return func(s state, name string) (*api.Explanation, error) {
+		market, digits, _ := strings.Cut(name, "/")
+		if !numberedShape.MatchString(name) {
+			return nil, query.Malformed("id", errors.New("it must be MARKET/NUMBER, such as energy/17"))
+		}
+		if _, known := s.Oracle().Market(market); !known {
+			return nil, query.Missing(oracle.KindMarket, market)
+		}
+		return explain(s, market, query.ParseNumber(digits))
 	}
-	if _, known := s.Oracle().Market(market); !known {
-		return "", 0, query.Missing(oracle.KindMarket, market)
-	}
-	return market, query.ParseNumber(digits), nil
+}
+
+// addWait adds a wait to an explanation, and continues the explanation's sentence with a joint and the wait's sentence.
+func addWait(out *api.Explanation, joint string, w api.Wait) {
+	out.Waits = append(out.Waits, w)
+	out.Sentence += joint + w.Sentence
 }
 
 // until adds to a wait the height at which it ends without anybody's action.
 func (s state) until(w api.Wait, height uint64, then string) api.Wait {
 	left := height - min(height, s.Height())
-	until, blocks, about := api.Uint64(height), api.Uint64(left), s.BlocksMs(left)
-	w.Until, w.Blocks, w.AboutMs, w.Then = &until, &blocks, &about, then
+	w.Until, w.Blocks, w.AboutMs, w.Then = new(api.Uint64(height)), new(api.Uint64(left)), new(s.BlocksMs(left)), then
 	return w
 }
 
@@ -117,28 +119,24 @@ func (s state) inBlocks(height uint64) string {
 	return fmt.Sprintf("in %s, %s", phrase.Count(left, "block"), phrase.About(s.BlocksMs(left)))
 }
 
-// finality returns the wait for a checkpoint that covers the leaf, if there is none yet.
-func finality(s state, leaf uint64) (api.Wait, bool) {
-	if leaf < s.FinalSize {
-		return api.Wait{}, false
-	}
+// finalityWait returns the wait for a checkpoint that covers a leaf.
+func finalityWait(s state, leaf uint64) api.Wait {
 	var who []string
-	active := 0
 	for _, m := range s.Members() {
 		if m.Standing() == fsm.Active {
-			who, active = append(who, "node/"+m.Name), active+1
+			who = append(who, "node/"+m.Name)
 		}
 	}
 	w := api.Wait{
 		For: api.WaitFinality, Who: who, Do: "cosign a checkpoint that covers it", Unit: "leaves",
 		Need: query.Decimal(leaf + 1), Have: query.Decimal(s.FinalSize), Short: query.Decimal(leaf + 1 - s.FinalSize),
 		Sentence: fmt.Sprintf("not final yet: leaf %d needs a checkpoint cosigned by %d of %d nodes, and the newest one covers %s leaves",
-			leaf, s.K(), active, phrase.Number(s.FinalSize)),
+			leaf, s.K(), len(who), phrase.Number(s.FinalSize)),
 	}
 	if len(s.Alarms()) > 0 {
 		w.Sentence += fmt.Sprintf("; nodes do not cosign while alarm %s is active, see %s", strings.Join(s.Alarms(), ", "), query.AlarmsRunbook)
 	}
-	return w, true
+	return w
 }
 
 // finalitySoon is the time within which an outcome normally becomes final, in ms. Only
@@ -148,13 +146,11 @@ const finalitySoon = 60_000
 // awaitFinality adds that wait, or the word final, to an explanation. The leaf was written
 // at the given replicated time.
 func awaitFinality(s state, out *api.Explanation, leaf uint64, at int64) {
-	w, waits := finality(s, leaf)
-	if !waits {
+	if leaf < s.FinalSize {
 		out.Sentence += "; final"
 		return
 	}
-	out.Waits = append(out.Waits, w)
-	out.Sentence += "; " + w.Sentence
+	addWait(out, "; ", finalityWait(s, leaf))
 	if s.Now()-at > finalitySoon || len(s.Alarms()) > 0 {
 		out.Runbook = finalityRunbook
 	}

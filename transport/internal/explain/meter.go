@@ -10,24 +10,23 @@ import (
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
-	"github.com/tallyvault/tallyvault/transport/internal/rights"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
 
-func explainMeter(s state, r rights.Reader, name string) (api.Explanation, error) {
+func explainMeter(s state, name string) (*api.Explanation, error) {
 	m, known := s.Oracle().Meter(name)
-	if !known || !r.ReadsMeter(s.View, name) {
-		return api.Explanation{}, query.Missing(oracle.KindMeter, name)
+	if !known || !s.reader.ReadsMeter(s.View, name) {
+		return nil, query.Missing(oracle.KindMeter, name)
 	}
 	shown := query.MeterOf(s.State, m)
-	out := api.Explanation{Status: "idle", Meter: &shown, Related: []string{api.KindProvider + "/" + m.Provider}}
+	out := &api.Explanation{Status: "idle", Meter: &shown, Related: []string{api.KindProvider + "/" + m.Provider}}
 	out.Sentence = fmt.Sprintf("Meter %s of provider %s, paid by %s in market %s, %s", name, s.Called(m.Provider), s.Called(m.Payer), m.Market, standing(s, m))
 	if m.Span.Readings > 0 {
 		out.Waits = append(out.Waits, spanWait(s, m))
 	}
 	switch head, open := headOf(s, m); {
 	case open:
-		explainHead(s, m, head, &out)
+		explainHead(s, m, head, out)
 	case waiting.IsRetired(m, s.Now()):
 		out.Status = "retired"
 		out.Sentence += " and is retired" + unsettled(s, m)
@@ -35,13 +34,12 @@ func explainMeter(s state, r rights.Reader, name string) (api.Explanation, error
 		out.Status = "complete"
 		out.Sentence += " and has reached its highest register" + unsettled(s, m)
 	default:
-		awaitReading(s, m, &out)
+		awaitReading(s, m, out)
 	}
 	out.Sentence += limitsText(s, m)
-	addWaitingUnits(s, &out, m)
+	addWaitingUnits(s, out, m)
 	if number, owed := oldestReceivable(s, m); owed {
-		err := addMoney(s, r, &out, m.Market, number)
-		return out, err
+		return out, addMoney(s, out, m.Market, number)
 	}
 	return out, nil
 }

@@ -11,22 +11,17 @@ import (
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
-	"github.com/tallyvault/tallyvault/transport/internal/rights"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-func explainSettlement(s state, r rights.Reader, name string) (api.Explanation, error) {
-	market, number, err := numberedName(s, name)
+func explainSettlement(s state, market string, number uint64) (*api.Explanation, error) {
+	name := fsm.NumberKey(market, number)
+	found, err := query.Settlement(s.State, s.reader, &query.NumberedInput{Market: market, Number: query.Decimal(number)})
 	if err != nil {
-		return api.Explanation{}, err
-	}
-	in := query.NumberedInput{Market: market, Number: query.Decimal(number)}
-	found, err := query.Settlement(s.State, r, &in)
-	if err != nil {
-		return api.Explanation{}, err
+		return nil, err
 	}
 	set := found.Settlement
-	out := api.Explanation{
+	out := &api.Explanation{
 		Status: set.Status, Settlement: &set,
 		Related: []string{
 			api.KindReading + "/" + fsm.NumberKey(market, uint64(set.LastReading)),
@@ -35,11 +30,11 @@ func explainSettlement(s state, r rights.Reader, name string) (api.Explanation, 
 		Sentence: fmt.Sprintf("Settlement %s of %s, %s%s net to %s and %s fee, ", name, set.Meter, coverText(s, set), s.Amount(set.Net), s.Called(set.Provider), s.Sum(set.Fee)),
 	}
 	if live, open := s.Oracle().Settlement(market, number); open {
-		w, err := settlementWait(s, r, live)
+		w, err := settlementWait(s, live)
 		if err != nil {
 			return out, err
 		}
-		out.Waits, out.Sentence = append(out.Waits, w), out.Sentence+w.Sentence
+		addWait(out, "", w)
 	} else {
 		out.Sentence += "is released: the net amount is available to " + s.Called(set.Provider)
 		if set.Rehearsal {
@@ -50,25 +45,24 @@ func explainSettlement(s state, r rights.Reader, name string) (api.Explanation, 
 		out.Sentence += fmt.Sprintf("; after disputes, %s of its price went back to %s", s.Sum(set.Refunded), s.Called(set.Payer))
 	}
 	last := set.Receipts[len(set.Receipts)-1]
-	awaitFinality(s, &out, uint64(last.Leaf), query.ReceiptTime(last.Body))
-	err = addCut(s, r, &out, market, number, set.Meter)
-	return out, err
+	awaitFinality(s, out, uint64(last.Leaf), query.ReceiptTime(last.Body))
+	return out, addCut(s, out, market, number, set.Meter)
 }
 
 // addMoney adds to an explanation that leads to a settlement what the settlement's money waits for, if
 // anything. It comes last, as its own sentence.
-func addMoney(s state, r rights.Reader, out *api.Explanation, market string, number uint64) error {
+func addMoney(s state, out *api.Explanation, market string, number uint64) error {
 	set, open := s.Oracle().Settlement(market, number)
 	if !open {
 		return nil
 	}
-	w, err := settlementWait(s, r, set)
+	w, err := settlementWait(s, set)
 	if err != nil {
 		return err
 	}
 	name := fsm.NumberKey(market, number)
 	w.Object = api.KindSettlement + "/" + name
-	out.Waits, out.Sentence = append(out.Waits, w), out.Sentence+". Settlement "+name+" "+w.Sentence
+	addWait(out, ". Settlement "+name+" ", w)
 	return nil
 }
 
@@ -86,7 +80,7 @@ func coverText(s state, set api.Settlement) string {
 }
 
 // settlementWait returns what an unreleased settlement is waiting for.
-func settlementWait(s state, r rights.Reader, set oracle.Settlement) (api.Wait, error) {
+func settlementWait(s state, set oracle.Settlement) (api.Wait, error) {
 	if set.Released || set.Suspended {
 		w := api.Wait{For: api.WaitDispute, Who: adminsOf(s), Do: "decide its disputes: tallyvault dispute resolve"}
 		w.Sentence = "is released, except for a part that is disputed"
@@ -105,7 +99,7 @@ func settlementWait(s state, r rights.Reader, set oracle.Settlement) (api.Wait, 
 		return api.Wait{}, err
 	}
 	w := fundsWait(s, set)
-	if !r.ReadsAccount(treasury.Payer(set.Payer)) && w.Do != "" {
+	if !s.reader.ReadsAccount(treasury.Payer(set.Payer)) && w.Do != "" {
 		// The amounts would show the payer's balance and what it owes to others.
 		w.Need, w.Have, w.Short, w.Unit = "", "", "", ""
 		w.Sentence = fmt.Sprintf("is receivable: payer %s lacks money; %s, resolves this", s.Called(set.Payer), s.deposit(treasury.Payer(set.Payer)))
@@ -220,17 +214,17 @@ func (s state) withRoles(names []string) []string {
 	return out
 }
 
-func explainProvider(s state, r rights.Reader, name string) (api.Explanation, error) {
+func explainProvider(s state, name string) (*api.Explanation, error) {
 	p, known := s.Oracle().Provider(name)
-	if !known || !r.Is(name) {
-		return api.Explanation{}, query.Missing(oracle.KindProvider, name)
+	if !known || !s.reader.Is(name) {
+		return nil, query.Missing(oracle.KindProvider, name)
 	}
 	position, err := query.PositionOf(s.State, p, query.Cursor{}, 0)
 	if err != nil {
-		return api.Explanation{}, err
+		return nil, err
 	}
 	shown := query.ProviderOf(s.State, p)
-	out := api.Explanation{Status: "active", Provider: &shown}
+	out := &api.Explanation{Status: "active", Provider: &shown}
 	if !p.Active {
 		out.Status = fsm.ProviderSuspended
 	}
@@ -251,13 +245,13 @@ func explainProvider(s state, r rights.Reader, name string) (api.Explanation, er
 		}
 	}
 	if !p.Active {
-		err = explainSuspension(s, name, &out)
+		err = explainSuspension(s, name, out)
 	}
 	if s.LiveKeys(name, genesis.RoleProvider) == 0 {
 		out.Sentence += "; it has no active key and cannot send readings until the admins register one"
 	}
-	addAccount(s, &out, treasury.Provider(name))
-	addAgreements(s, &out, func(a oracle.Agreement) bool { return a.Provider == name })
+	addAccount(s, out, treasury.Provider(name))
+	addAgreements(s, out, func(a oracle.Agreement) bool { return a.Provider == name })
 	return out, err
 }
 
@@ -273,7 +267,6 @@ func explainSuspension(s state, provider string, out *api.Explanation) error {
 	if change != nil {
 		w.Sentence = fmt.Sprintf("%s suspended it on %s (%+q), and %s", strings.Join(change.Signers, " and "), query.TimeText(change.At), change.Reason, w.Sentence)
 	}
-	out.Waits = append(out.Waits, w)
-	out.Sentence += "; " + w.Sentence
+	addWait(out, "; ", w)
 	return err
 }

@@ -2,6 +2,7 @@ package explain
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,7 +13,6 @@ import (
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
-	"github.com/tallyvault/tallyvault/transport/internal/rights"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -28,7 +28,7 @@ type object struct{ kind, name string }
 func (o object) String() string { return o.kind + "/" + o.name }
 
 // objectNamed resolves an id. It considers only objects that the reader may read.
-func objectNamed(s state, r rights.Reader, id string) (object, error) {
+func objectNamed(s state, id string) (object, error) {
 	words := strings.Fields(id)
 	if len(words) > 1 && explainers[words[0]] != nil {
 		id = strings.Join(words, "/") // such as "reading energy 17"
@@ -37,13 +37,13 @@ func objectNamed(s state, r rights.Reader, id string) (object, error) {
 	if _, isMarket := s.Oracle().Market(kind); isMarket && numberedShape.MatchString(id) {
 		return object{api.KindReading, id}, nil
 	}
-	if a, agreed := s.Oracle().Agreement(kind, name); agreed && explainers[kind] == nil && r.ReadsAgreement(s.View, a) {
+	if a, agreed := s.Oracle().Agreement(kind, name); agreed && explainers[kind] == nil && s.reader.ReadsAgreement(s.View, a) {
 		return object{api.KindAgreement, id}, nil
 	}
 	if hasKind && explainers[kind] != nil {
-		return completed(s, r, object{kind, name})
+		return completed(s, object{kind, name})
 	}
-	found, err := candidates(s, r, id)
+	found, err := candidates(s, id)
 	switch {
 	case err != nil:
 		return object{}, err
@@ -53,7 +53,7 @@ func objectNamed(s state, r rights.Reader, id string) (object, error) {
 		return object{}, ambiguous(id, found)
 	case numberedShape.MatchString(id):
 		return object{}, query.Missing(oracle.KindMarket, kind)
-	case hasKind && (isParty(s, r, kind, genesis.RolePayer) || isParty(s, r, name, genesis.RoleProvider)):
+	case hasKind && (isParty(s, kind, genesis.RolePayer) || isParty(s, name, genesis.RoleProvider)):
 		return object{api.KindAgreement, id}, nil
 	case hasKind && !strings.Contains(kind, " "):
 		return object{}, unknownKind(kind)
@@ -65,14 +65,14 @@ func objectNamed(s state, r rights.Reader, id string) (object, error) {
 
 // isParty reports whether a principal has the given role and the reader may read its records. An id of the form
 // PAYER/PROVIDER with such a principal resolves to an agreement, even if the agreement does not exist.
-func isParty(s state, r rights.Reader, name, role string) bool {
+func isParty(s state, name, role string) bool {
 	p, _ := s.Principal(name)
-	return p.Role == role && r.Is(name)
+	return p.Role == role && s.reader.Is(name)
 }
 
 // completed adds what a name of a known kind lacks: the market of a number, and the end of a
 // long id.
-func completed(s state, r rights.Reader, o object) (object, error) {
+func completed(s state, o object) (object, error) {
 	switch o.kind {
 	case api.KindReading, api.KindTally, api.KindSettlement, api.KindDispute:
 		if !numberShape.MatchString(o.name) {
@@ -89,7 +89,7 @@ func completed(s state, r rights.Reader, o object) (object, error) {
 		if !hexShape.MatchString(o.name) || len(o.name) == len(envelope.Identity{})*2 {
 			return o, nil
 		}
-		found, err := withPrefix(s, r, o.name)
+		found, err := withPrefix(s, o.name)
 		if err != nil {
 			return o, err
 		}
@@ -109,24 +109,24 @@ func completed(s state, r rights.Reader, o object) (object, error) {
 }
 
 // candidates returns the objects that an id without a kind can stand for.
-func candidates(s state, r rights.Reader, id string) ([]object, error) {
+func candidates(s state, id string) ([]object, error) {
 	if identityShape.MatchString(id) {
 		identity, _ := envelope.ParseIdentity(id) // the shape is right
-		if o, err := r.Outcome(s.Node, identity); err != nil || o != nil {
+		if o, err := s.reader.Outcome(s.Node, identity); err != nil || o != nil {
 			return []object{{api.KindCommand, id}}, err
 		}
 	}
 	var found []object
-	if _, known := s.Oracle().Meter(id); known && r.ReadsMeter(s.View, id) {
+	if _, known := s.Oracle().Meter(id); known && s.reader.ReadsMeter(s.View, id) {
 		found = append(found, object{api.KindMeter, id})
 	}
-	if p, known := s.Principal(id); known && r.Is(id) {
+	if p, known := s.Principal(id); known && s.reader.Is(id) {
 		found = append(found, object{p.Role, id})
 	}
 	if _, known := s.MemberNamed(id); known {
 		found = append(found, object{api.KindNode, id})
 	}
-	if _, open := s.Ledger().Account(treasury.AccountID(id)); open && r.ReadsAccount(treasury.AccountID(id)) {
+	if _, open := s.Ledger().Account(treasury.AccountID(id)); open && s.reader.ReadsAccount(treasury.AccountID(id)) {
 		found = append(found, object{api.KindAccount, id})
 	}
 	if numberShape.MatchString(id) {
@@ -136,7 +136,7 @@ func candidates(s state, r rights.Reader, id string) ([]object, error) {
 		}
 	}
 	if digits := strings.ReplaceAll(id, " ", ""); len(found) == 0 && hexShape.MatchString(digits) {
-		matches, err := withPrefix(s, r, digits)
+		matches, err := withPrefix(s, digits)
 		if err != nil || len(matches) > 0 {
 			return matches, err
 		}
@@ -144,7 +144,7 @@ func candidates(s state, r rights.Reader, id string) ([]object, error) {
 	if len(found) > 0 {
 		return found, nil
 	}
-	return withReference(s, r, id)
+	return withReference(s, id)
 }
 
 // numbered returns the readings, tallies, settlements or disputes with this number, one for each market
@@ -195,18 +195,11 @@ func unknownKind(kind string) *api.Problem {
 	return p
 }
 
-func Kinds() []string {
-	var list []string
-	for kind := range explainers {
-		list = append(list, kind)
-	}
-	slices.Sort(list)
-	return list
-}
+func Kinds() []string { return slices.Sorted(maps.Keys(explainers)) }
 
 // withPrefix returns the keys, withdrawals, disbursements, owed payouts and debits, and commands whose ids
 // begin with these digits.
-func withPrefix(s state, r rights.Reader, digits string) ([]object, error) {
+func withPrefix(s state, digits string) ([]object, error) {
 	var found []object
 	add := func(kind, id string) {
 		if !slices.ContainsFunc(found, func(o object) bool { return o.name == id }) {
@@ -217,7 +210,7 @@ func withPrefix(s state, r rights.Reader, digits string) ([]object, error) {
 	defer func() { s.OweRows(skipped) }()
 	s.AscendKeys(envelope.KeyID(justBelow(digits, len(envelope.KeyID{}))), func(k *fsm.Key) bool {
 		begins := strings.HasPrefix(k.ID.String(), digits)
-		if begins && r.Is(k.Principal) {
+		if begins && s.reader.Is(k.Principal) {
 			add(api.KindKey, k.ID.String())
 		} else if begins {
 			skipped++
@@ -226,14 +219,14 @@ func withPrefix(s state, r rights.Reader, digits string) ([]object, error) {
 	})
 	s.Book().Withdrawals(treasury.ID(justBelow(digits, len(treasury.ID{}))), func(w *treasury.Withdrawal) bool {
 		begins := strings.HasPrefix(w.ID.String(), digits)
-		if begins && r.ReadsAccount(w.Account) {
+		if begins && s.reader.ReadsAccount(w.Account) {
 			add(api.KindWithdrawal, w.ID.String())
 		} else if begins {
 			skipped++
 		}
 		return begins && len(found) <= maxCandidates
 	})
-	if r.ReadsTreasury(s.View) {
+	if s.reader.ReadsTreasury(s.View) {
 		s.Book().Disbursements(func(d *treasury.Disbursement) bool {
 			skipped++
 			if strings.HasPrefix(d.ID.String(), digits) {
@@ -244,12 +237,12 @@ func withPrefix(s state, r rights.Reader, digits string) ([]object, error) {
 	}
 	for p := range s.Book().OwedPayouts { // these have no withdrawal yet
 		skipped++
-		if strings.HasPrefix(p.ID.String(), digits) && r.ReadsAccount(p.Account) {
+		if strings.HasPrefix(p.ID.String(), digits) && s.reader.ReadsAccount(p.Account) {
 			add(api.KindWithdrawal, p.ID.String())
 		}
 	}
 	for _, d := range s.Delayed() { // it may be older than the commands that are searched
-		if id := d.Command.Identity().String(); strings.HasPrefix(id, digits) && r.ReadsDelayed(s.View, d.Command) {
+		if id := d.Command.Identity().String(); strings.HasPrefix(id, digits) && s.reader.ReadsDelayed(s.View, d.Command) {
 			add(api.KindCommand, id)
 		}
 	}
@@ -259,7 +252,7 @@ func withPrefix(s state, r rights.Reader, digits string) ([]object, error) {
 	if err := s.ChargeRows(query.SearchedCommands); err != nil {
 		return nil, err
 	}
-	commands, err := commandsWithPrefix(s, r, digits)
+	commands, err := commandsWithPrefix(s, digits)
 	for _, id := range commands {
 		add(api.KindCommand, id)
 	}
@@ -278,7 +271,7 @@ func justBelow(digits string, size int) []byte {
 	return make([]byte, size) // no id is lower
 }
 
-func commandsWithPrefix(s state, r rights.Reader, digits string) ([]string, error) {
+func commandsWithPrefix(s state, digits string) ([]string, error) {
 	journal := s.node.Journal()
 	to := journal.OutcomeCount()
 	var ids []envelope.Identity
@@ -294,7 +287,7 @@ func commandsWithPrefix(s state, r rights.Reader, digits string) ([]string, erro
 	}
 	var found []string
 	for _, id := range ids {
-		o, err := r.Outcome(s.Node, id)
+		o, err := s.reader.Outcome(s.Node, id)
 		if err != nil {
 			return nil, err
 		}
@@ -307,12 +300,12 @@ func commandsWithPrefix(s state, r rights.Reader, digits string) ([]string, erro
 
 // withReference returns the deposits and payouts with the reference of a bank transfer, and
 // the disbursements whose title, memo or recipient contains the text, such as the number of an invoice.
-func withReference(s state, r rights.Reader, text string) ([]object, error) {
+func withReference(s state, text string) ([]object, error) {
 	reference, valid := treasury.NormalizeReference(text)
 	if !valid || reference == "" {
 		return nil, nil
 	}
-	receipts, err := query.ReceiptsWithReference(s.State, r, reference)
+	receipts, err := query.ReceiptsWithReference(s.State, s.reader, reference)
 	if err != nil {
 		return nil, err
 	}
@@ -326,11 +319,11 @@ func withReference(s state, r rights.Reader, text string) ([]object, error) {
 			found = append(found, o)
 		}
 	}
-	unbooked, err := notBooked(s, r, reference)
+	unbooked, err := notBooked(s, reference)
 	if unbooked != nil && !slices.ContainsFunc(found, func(o object) bool { return o.kind == api.KindWithdrawal }) {
 		found = append(found, *unbooked)
 	}
-	if err != nil || len(found) > 0 || !r.ReadsTreasury(s.View) {
+	if err != nil || len(found) > 0 || !s.reader.ReadsTreasury(s.View) {
 		return found, err
 	}
 	return disbursementsAbout(s, reference)
@@ -338,13 +331,13 @@ func withReference(s state, r rights.Reader, text string) ([]object, error) {
 
 // notBooked returns the payout or debit with a reference that has moved no money: it is owed, was dropped, or had to
 // wait for the admins' delay. It returns nil if there is none.
-func notBooked(s state, r rights.Reader, reference string) (*object, error) {
-	if p, owed := s.Book().OwedPayout(reference); owed && r.ReadsAccount(p.Account) {
+func notBooked(s state, reference string) (*object, error) {
+	if p, owed := s.Book().OwedPayout(reference); owed && s.reader.ReadsAccount(p.Account) {
 		return &object{api.KindWithdrawal, p.ID.String()}, nil
 	}
 	n, leaf, err := lastNotice(s, "reference", reference)
 	switch {
-	case n == nil || !r.ReadsAccount(treasury.AccountID(n.Fact("account"))):
+	case n == nil || !s.reader.ReadsAccount(treasury.AccountID(n.Fact("account"))):
 		return nil, err
 	case n.Fact("identity") != "":
 		return &object{api.KindCommand, n.Fact("identity")}, nil

@@ -12,41 +12,37 @@ import (
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
-	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
-func explainReading(s state, reader rights.Reader, name string) (api.Explanation, error) {
-	market, number, err := numberedName(s, name)
-	if err != nil {
-		return api.Explanation{}, err
-	}
+func explainReading(s state, market string, number uint64) (*api.Explanation, error) {
+	name := fsm.NumberKey(market, number)
 	if r, live := s.Oracle().Reading(market, number); live {
-		if !reader.ReadsMeter(s.View, r.Meter) {
-			return api.Explanation{}, query.Missing(oracle.KindReading, name)
+		if !s.reader.ReadsMeter(s.View, r.Meter) {
+			return nil, query.Missing(oracle.KindReading, name)
 		}
 		out := explainLive(s, r)
 		out.Sentence = sentence.Capital(out.Sentence)
 		command, err := query.FindSubmission(s.State, out.Reading)
-		if command != nil && reader.Signed(s.View, command) {
+		if command != nil && s.reader.Signed(s.View, command) {
 			out.Related = append(out.Related, api.KindCommand+"/"+out.Reading.Command)
 		}
 		return out, err
 	}
-	out, err := explainClosed(s, reader, market, number)
+	out, err := explainClosed(s, market, number)
 	if err != nil || out.Reading.Receipt == nil {
 		return out, err
 	}
 	if b, settled := query.BodyOf(out.Reading.Receipt).(*fsm.SettlementReceipt); settled {
-		err = errors.Join(addMoney(s, reader, &out, b.Market, b.Settlement), addCut(s, reader, &out, b.Market, b.Settlement, b.Meter))
+		err = errors.Join(addMoney(s, out, b.Market, b.Settlement), addCut(s, out, b.Market, b.Settlement, b.Meter))
 	}
 	return out, err
 }
 
 // explainLive explains what an open reading is waiting for. Its sentence is a clause.
-func explainLive(s state, r oracle.Reading) api.Explanation {
+func explainLive(s state, r oracle.Reading) *api.Explanation {
 	shown := query.LiveReading(s.State, r)
 	name := fsm.NumberKey(r.Market, r.Number)
-	out := api.Explanation{
+	out := &api.Explanation{
 		Status: r.State.String(), Reading: &shown,
 		Related: []string{api.KindTally + "/" + name, api.KindMeter + "/" + r.Meter},
 	}
@@ -171,15 +167,12 @@ func earlierWait(s state, r oracle.Reading) (w api.Wait, behind bool) {
 	return w, true
 }
 
-func explainTally(s state, reader rights.Reader, name string) (api.Explanation, error) {
-	market, number, err := numberedName(s, name)
-	if err != nil {
-		return api.Explanation{}, err
-	}
+func explainTally(s state, market string, number uint64) (*api.Explanation, error) {
+	name := fsm.NumberKey(market, number)
 	reading := api.KindReading + "/" + name
 	r, live := s.Oracle().Reading(market, number)
-	if !live || !reader.ReadsMeter(s.View, r.Meter) {
-		out, err := explainReading(s, reader, name)
+	if !live || !s.reader.ReadsMeter(s.View, r.Meter) {
+		out, err := explainReading(s, market, number)
 		if err != nil {
 			return out, err
 		}
@@ -188,15 +181,13 @@ func explainTally(s state, reader rights.Reader, name string) (api.Explanation, 
 		return out, nil
 	}
 	sheet := sheetOf(s, r)
-	out := api.Explanation{Status: "open", Tally: &sheet, Related: []string{reading}}
+	out := &api.Explanation{Status: "open", Tally: &sheet, Related: []string{reading}}
 	if r.State == oracle.ReadingAccepted {
 		out.Status = "closed"
 		out.Sentence = fmt.Sprintf("The tally of reading %s reached its quorum: oracles with weight %d of %d accepted the reading, and %d were needed", name, sheet.Accept, sheet.Total, sheet.Required)
 		return out, nil
 	}
-	w := quorumWait(s, r)
-	out.Waits = []api.Wait{w}
-	out.Sentence = fmt.Sprintf("The tally of reading %s %s", name, w.Sentence)
+	addWait(out, "The tally of reading "+name+" ", quorumWait(s, r))
 	return out, nil
 }
 
@@ -225,14 +216,12 @@ func sheetOf(s state, r oracle.Reading) api.TallySheet {
 		}
 		for _, v := range r.Values {
 			if int(v.Member) == i {
-				register := api.Uint64(v.Register)
-				row.Observed = &register
+				row.Observed = new(api.Uint64(v.Register))
 			}
 		}
 		for _, x := range r.Exclusions {
 			if int(x.Member) == i {
-				total := api.Uint64(x.Total)
-				row.Excluded, row.ExcludedFor = &total, x.Reason
+				row.Excluded, row.ExcludedFor = new(api.Uint64(x.Total)), x.Reason
 			}
 		}
 		sheet.Members = append(sheet.Members, row)

@@ -11,7 +11,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
-	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
 // kindsOfRefs are the kinds of objects that receipts are about.
@@ -24,22 +23,22 @@ var kindsOfRefs = map[byte]string{
 var kindsOfFacts = map[string]string{"agreement": api.KindAgreement, "settlement": api.KindSettlement, "identity": api.KindCommand}
 
 // explainReceipt describes the receipt at a leaf of the journal.
-func explainReceipt(s state, r rights.Reader, name string) (api.Explanation, error) {
+func explainReceipt(s state, name string) (*api.Explanation, error) {
 	if !numberShape.MatchString(name) {
-		return api.Explanation{}, query.Malformed("id", errors.New("a receipt has the number of a journal leaf, such as receipt/42"))
+		return nil, query.Malformed("id", errors.New("a receipt has the number of a journal leaf, such as receipt/42"))
 	}
 	leaf := query.ParseNumber(name)
 	if leaf >= s.TreeSize() {
-		return api.Explanation{}, query.Missing(api.KindReceipt, name)
+		return nil, query.Missing(api.KindReceipt, name)
 	}
-	text, err := r.Leaf(s.Node, leaf)
+	text, err := s.reader.Leaf(s.Node, leaf)
 	if errors.Is(err, cluster.ErrNoLeaf) {
-		return api.Explanation{}, query.Missing(api.KindReceipt, name)
+		return nil, query.Missing(api.KindReceipt, name)
 	}
 	if err != nil {
-		return api.Explanation{}, err
+		return nil, err
 	}
-	out := api.Explanation{Status: query.KindOf(text)}
+	out := &api.Explanation{Status: query.KindOf(text)}
 	if text[0] != fsm.LeafReceipt {
 		out.Sentence = fmt.Sprintf("Leaf %s of the journal holds no receipt, but %s", name, leafText[out.Status])
 		return out, nil
@@ -53,10 +52,10 @@ func explainReceipt(s state, r rights.Reader, name string) (api.Explanation, err
 		}
 	}
 	out.Sentence = fmt.Sprintf("Receipt %s of %s %s", name, query.TimeText(at), receiptText(s, body))
-	awaitFinality(s, &out, leaf, at)
+	awaitFinality(s, out, leaf, at)
 	switch b := body.(type) {
 	case *fsm.SettlementReceipt:
-		err = errors.Join(addMoney(s, r, &out, b.Market, b.Settlement), addCut(s, r, &out, b.Market, b.Settlement, b.Meter))
+		err = errors.Join(addMoney(s, out, b.Market, b.Settlement), addCut(s, out, b.Market, b.Settlement, b.Meter))
 	case *fsm.NoticeReceipt:
 		for _, f := range b.Facts {
 			if kind := kindsOfFacts[f.Name]; kind != "" {

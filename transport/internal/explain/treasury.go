@@ -7,7 +7,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
-	"github.com/tallyvault/tallyvault/transport/internal/rights"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -15,16 +14,16 @@ import (
 const treasuryRunbook = "runbooks/treasury.md"
 
 // explainDisbursement explains what a disbursement is waiting for, and names who can act.
-func explainDisbursement(s state, r rights.Reader, name string) (api.Explanation, error) {
-	if !r.ReadsTreasury(s.View) {
-		return api.Explanation{}, query.Missing(treasury.KindDisbursement, name)
+func explainDisbursement(s state, name string) (*api.Explanation, error) {
+	if !s.reader.ReadsTreasury(s.View) {
+		return nil, query.Missing(treasury.KindDisbursement, name)
 	}
 	shown, err := query.WholeDisbursement(s.State, name)
 	if err != nil {
-		return api.Explanation{}, err
+		return nil, err
 	}
-	out := api.Explanation{
-		Status: shown.Status, Disbursement: &shown, Related: []string{}, Runbook: treasuryRunbook,
+	out := &api.Explanation{
+		Status: shown.Status, Disbursement: &shown, Runbook: treasuryRunbook,
 		Sentence: fmt.Sprintf("Disbursement %s, %+q, %s to %s, is %s", name, shown.Title, s.Amount(shown.Amount), shown.Destination, shown.Status),
 	}
 	for _, dep := range shown.Deps {
@@ -35,9 +34,9 @@ func explainDisbursement(s state, r rights.Reader, name string) (api.Explanation
 	if live {
 		wait := disbursementWait(s, row, shown)
 		if wait.For == treasury.WaitUnpause {
-			wait.Sentence = query.PausesClause(query.Pauses(s.State, r))
+			wait.Sentence = query.PausesClause(query.Pauses(s.State, s.reader))
 		}
-		out.Waits, out.Sentence = []api.Wait{wait}, out.Sentence+": "+wait.Sentence
+		addWait(out, ": ", wait)
 	} else {
 		out.Sentence += " (reason: " + shown.Ending + ")"
 	}
@@ -46,18 +45,18 @@ func explainDisbursement(s state, r rights.Reader, name string) (api.Explanation
 		return out, err
 	}
 	if last.Body != nil {
-		awaitFinality(s, &out, uint64(last.Shown.Leaf), query.ReceiptTime(last.Shown.Body))
+		awaitFinality(s, out, uint64(last.Shown.Leaf), query.ReceiptTime(last.Shown.Body))
 	}
-	addPayout(s, r, &out, name)
+	addPayout(s, out, name)
 	if live {
-		err = addSameInvoice(s, &out, row)
+		err = addSameInvoice(s, out, row)
 	}
 	return out, err
 }
 
 // addPayout adds the state of the bank transfer to the explanation of a disbursement. Only
 // finalized payments to recipients outside the cluster have one.
-func addPayout(s state, r rights.Reader, out *api.Explanation, name string) {
+func addPayout(s state, out *api.Explanation, name string) {
 	var id treasury.ID
 	if envelope.ParseHex(id[:], name) != nil {
 		return
@@ -68,7 +67,7 @@ func addPayout(s state, r rights.Reader, out *api.Explanation, name string) {
 	}
 	out.Related = append(out.Related, api.KindWithdrawal+"/"+name)
 	out.Sentence += ". The money "
-	addTransfer(s, r, out, w)
+	addTransfer(s, out, w)
 }
 
 // disbursementWait converts what a disbursement is waiting for.

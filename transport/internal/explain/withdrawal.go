@@ -11,29 +11,28 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
-	"github.com/tallyvault/tallyvault/transport/internal/rights"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
 // explainWithdrawal explains how far the bank transfer of a withdrawal has come. Debits and owed payouts have the ids of
 // withdrawals too.
-func explainWithdrawal(s state, r rights.Reader, name string) (api.Explanation, error) {
+func explainWithdrawal(s state, name string) (*api.Explanation, error) {
 	last, err := query.NewestReceipt(s.State, fsm.RefWithdrawal, name)
 	if err != nil {
-		return api.Explanation{}, err
+		return nil, err
 	}
 	if last.Body == nil {
-		return explainOwed(s, r, name)
+		return explainOwed(s, name)
 	}
 	w, ok := last.Body.(*fsm.WithdrawalReceipt)
 	if !ok {
-		return api.Explanation{}, errors.New("the index points to a receipt of another kind")
+		return nil, errors.New("the index points to a receipt of another kind")
 	}
-	if !r.ReadsAccount(treasury.AccountID(w.Account)) {
-		return api.Explanation{}, query.Missing(api.KindWithdrawal, name)
+	if !s.reader.ReadsAccount(treasury.AccountID(w.Account)) {
+		return nil, query.Missing(api.KindWithdrawal, name)
 	}
-	out := api.Explanation{
+	out := &api.Explanation{
 		Status: w.State, Related: []string{api.KindAccount + "/" + w.Account}, Runbook: treasuryRunbook, Receipt: &last.Shown,
 		Sentence: fmt.Sprintf("Withdrawal %s of %s from %s to %+q ", name, s.Amount(w.Amount.String()), w.Account, w.Payee),
 	}
@@ -48,18 +47,18 @@ func explainWithdrawal(s state, r rights.Reader, name string) (api.Explanation, 
 	case w.State == treasury.Paid.String():
 		out.Sentence += fmt.Sprintf("is paid, with reference %+q", w.Reference)
 	case known && row.State.Open():
-		addTransfer(s, r, &out, row)
+		addTransfer(s, out, row)
 	case w.By == owner:
 		out.Sentence += "was cancelled by its owner, who has the money back"
 	default:
 		out.Sentence += fmt.Sprintf("was recalled by %s, and the money is back in the account %s", phrase.List(strings.Split(w.By, ","), "and"), w.Account)
 	}
-	awaitFinality(s, &out, uint64(last.Shown.Leaf), w.At)
+	awaitFinality(s, out, uint64(last.Shown.Leaf), w.At)
 	return out, nil
 }
 
 // addTransfer continues a sentence with the state of a bank transfer, and adds the admins' next step if there is one.
-func addTransfer(s state, r rights.Reader, out *api.Explanation, row *treasury.Withdrawal) {
+func addTransfer(s state, out *api.Explanation, row *treasury.Withdrawal) {
 	w := api.Wait{For: api.WaitPayout, Who: adminsOf(s)}
 	if w.Sentence, w.Do = transferStep(s, row); w.Do == "" {
 		out.Sentence += w.Sentence
@@ -69,7 +68,7 @@ func addTransfer(s state, r rights.Reader, out *api.Explanation, row *treasury.W
 		w.Sentence += transferWarnings(s, shownWithdrawal(s, row))
 	}
 	if s.Book().Paused() {
-		w.Sentence += "; " + query.PausesClause(query.Pauses(s.State, r))
+		w.Sentence += "; " + query.PausesClause(query.Pauses(s.State, s.reader))
 	}
 	out.Waits = append(out.Waits, w)
 	out.Sentence += w.Sentence + "; next: " + w.Do
@@ -122,22 +121,22 @@ func transferStep(s state, w *treasury.Withdrawal) (text, do string) {
 const owedRunbook = "runbooks/recover-committee.md#a-lost-payout-is-owed"
 
 // explainOwed explains a lost payout or a debit for which its account lacks the money.
-func explainOwed(s state, r rights.Reader, name string) (api.Explanation, error) {
+func explainOwed(s state, name string) (*api.Explanation, error) {
 	id, _ := envelope.ParseIdentity(name) // no payout has the zero id
 	for p := range s.Book().OwedPayouts {
-		if s.OweRows(1); p.ID != treasury.ID(id) || !r.ReadsAccount(p.Account) {
+		if s.OweRows(1); p.ID != treasury.ID(id) || !s.reader.ReadsAccount(p.Account) {
 			continue
 		}
 		what, w := "Lost payout", owedWait(s, p.Account, p.Amount)
 		if id == fsm.DebitID(p.Reference) {
 			what = "Debit"
 		}
-		return api.Explanation{
+		return &api.Explanation{
 			Status: api.StateOwed, Waits: []api.Wait{w}, Runbook: owedRunbook,
 			Sentence: fmt.Sprintf("%s %+q of %s from %s, %+q, is owed since %s: %s", what, p.Reference, s.Amount(p.Amount.String()), p.Account, p.Payee, query.TimeText(p.Recorded.At), w.Sentence),
 		}, nil
 	}
-	return api.Explanation{}, query.Missing(api.KindWithdrawal, name)
+	return nil, query.Missing(api.KindWithdrawal, name)
 }
 
 // owedWait returns the wait for the money that an account owes.
