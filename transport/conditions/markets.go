@@ -57,10 +57,9 @@ func (l *limited) all(market, provider string) []Finding {
 
 // eachMarket collects the findings of all markets.
 func (s *Sight) eachMarket(find func(oracle.Market) []Finding) (found []Finding) {
-	s.Oracle().Markets(func(m oracle.Market) bool {
+	for m := range s.Oracle().Markets {
 		found = append(found, find(m)...)
-		return true
-	})
+	}
 	return found
 }
 

@@ -75,7 +75,7 @@ type oracleHistory struct {
 // look updates the memory before the conditions are checked.
 func (m *memory) look(s *Sight) {
 	kept := map[string]*oracleHistory{}
-	s.Oracle().Markets(func(market oracle.Market) bool {
+	for market := range s.Oracle().Markets {
 		newest, _ := s.Oracle().Electorate(market.ID, 0)
 		for _, member := range newest.Members {
 			if r, known := s.Oracle().OracleRecord(market.ID, member.Oracle); known {
@@ -83,8 +83,7 @@ func (m *memory) look(s *Sight) {
 				kept[key] = m.oracles[key].next(r, s.ms())
 			}
 		}
-		return true
-	})
+	}
 	m.oracles = kept
 }
 

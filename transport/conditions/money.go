@@ -70,7 +70,7 @@ type metered struct {
 // spendings returns the spending of the payers that match.
 func spendings(v *fsm.View, match func(payer string) bool) map[string]*spending {
 	rates := map[string]*spending{}
-	v.Oracle().Markets(func(m oracle.Market) bool {
+	for m := range v.Oracle().Markets {
 		v.Oracle().Settlements(m.ID, 0, func(set oracle.Settlement) bool {
 			if match(set.Payer) && !set.Rehearsal {
 				if rates[set.Payer] == nil {
@@ -80,8 +80,7 @@ func spendings(v *fsm.View, match func(payer string) bool) map[string]*spending 
 			}
 			return true
 		})
-		return true
-	})
+	}
 	return rates
 }
 

@@ -80,7 +80,7 @@ func explainPrincipal(s state, name string) (*api.Explanation, error) {
 		out.Status = "inactive"
 		out.Sentence += " and cannot sign until the admins register one"
 	}
-	s.Oracle().Markets(func(m oracle.Market) bool {
+	for m := range s.Oracle().Markets {
 		total := uint64(0)
 		weights := s.Oracle().Weights(m.ID)
 		for _, w := range weights {
@@ -92,8 +92,7 @@ func explainPrincipal(s state, name string) (*api.Explanation, error) {
 				out.Sentence += ", where its votes were " + recordText(o)
 			}
 		}
-		return true
-	})
+	}
 	for _, h := range s.Book().Houses() {
 		if w := h.Weight(name); w > 0 {
 			out.Sentence += fmt.Sprintf("; weight %d in the treasury's house %s", w, h.Name)

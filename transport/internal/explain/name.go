@@ -152,7 +152,7 @@ func candidates(s state, id string) ([]object, error) {
 func numbered(s state, kind, number string) []object {
 	n := query.ParseNumber(number)
 	var found []object
-	s.Oracle().Markets(func(m oracle.Market) bool {
+	for m := range s.Oracle().Markets {
 		last := s.Oracle().LastNumber(m.ID)
 		switch kind {
 		case api.KindSettlement:
@@ -163,8 +163,7 @@ func numbered(s state, kind, number string) []object {
 		if 0 < n && n <= last {
 			found = append(found, object{kind, m.ID + "/" + number})
 		}
-		return true
-	})
+	}
 	return found
 }
 
@@ -227,13 +226,12 @@ func withPrefix(s state, digits string) ([]object, error) {
 		return begins && len(found) <= maxCandidates
 	})
 	if s.reader.ReadsTreasury(s.View) {
-		s.Book().Disbursements(func(d *treasury.Disbursement) bool {
+		for d := range s.Book().Disbursements {
 			skipped++
 			if strings.HasPrefix(d.ID.String(), digits) {
 				add(api.KindDisbursement, d.ID.String())
 			}
-			return true
-		})
+		}
 	}
 	for p := range s.Book().OwedPayouts { // these have no withdrawal yet
 		skipped++

@@ -174,10 +174,9 @@ func grossOf(p oracle.Part) fsm.Amount { return p.Gross }
 // disputedMoney returns what all disputes hold and have moved.
 func disputedMoney(s State) api.DisputedMoney {
 	open := 0
-	s.Oracle().Markets(func(m oracle.Market) bool {
+	for m := range s.Oracle().Markets {
 		open += s.Oracle().CountDisputes(m.ID)
-		return true
-	})
+	}
 	lost := s.AllLosses()
 	return api.DisputedMoney{
 		Open: api.Uint64(open), Bonds: s.account(treasury.Bonds).Balance, Refunded: lost.Refunded.String(), Fined: lost.Fined.String(), FinesOwed: lost.Owed.String(),

@@ -37,13 +37,12 @@ func Governor(ctx context.Context, s State, r rights.Reader, in *governorInput) 
 		EnterEpochs: api.Uint64(economy.Rules.Enter), ExitEpochs: api.Uint64(economy.Rules.Exit), Markets: []api.GovernorMarket{},
 	}
 	money := s.Money().Phrase()
-	s.Oracle().Markets(func(m oracle.Market) bool {
+	for m := range s.Oracle().Markets {
 		if (in.Market == "" || in.Market == m.ID) && r.ReadsMarket(s.View, m.ID) {
 			a := adviser{economy.Rules, money, m.ID, m.Stage}
 			out.Markets = append(out.Markets, api.GovernorMarket{Market: m.ID, Stage: m.Stage, GovernorSeries: a.series(economy.Market(m.ID), in.Limit)})
 		}
-		return true
-	})
+	}
 	if in.Market == "" && r.All {
 		out.Economy = new(adviser{rules: economy.Rules, money: money}.series(economy.Whole, in.Limit))
 	}

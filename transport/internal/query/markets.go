@@ -61,16 +61,15 @@ func EnergySummary(s State, r rights.Reader, _ *Input) (api.EnergySummary, error
 		return true
 	})
 	s.OweRows(int(out.ActiveProviders + out.SuspendedProviders))
-	s.Oracle().Markets(func(m oracle.Market) bool {
+	for m := range s.Oracle().Markets {
 		if !r.ReadsMarket(s.View, m.ID) {
-			return true // with few providers, the totals would show those of a competitor
+			continue // with few providers, the totals would show those of a competitor
 		}
 		f := cluster.FiguresOf(s.View, m.ID)
 		out.Markets = append(out.Markets, api.MarketSummary{
 			Market: m.ID, OpenReadings: api.Uint64(f.OpenReadings), PendingCredits: api.Uint64(f.PendingCredits),
 			OpenDisputes: api.Uint64(f.OpenDisputes), ActiveOracles: api.Uint64(f.Oracles),
 		})
-		return true
-	})
+	}
 	return out, nil
 }

@@ -54,7 +54,7 @@ func PositionOf(s State, p oracle.Provider, after Cursor, limit int) (api.Positi
 	lines := listOf(s, &out.Page, &out.Lines, limit)
 	var receivable, unsettled, measured big.Int
 	meters := meterSums(s, p.ID)
-	s.Oracle().Markets(func(m oracle.Market) bool {
+	for m := range s.Oracle().Markets {
 		sum := marketSum{State: s, meterSum: cmp.Or(meters[m.ID], &meterSum{}), days: map[string]*daySum{}}
 		s.Oracle().Settlements(m.ID, 0, func(set oracle.Settlement) bool {
 			if set.Provider != p.ID {
@@ -73,8 +73,7 @@ func PositionOf(s State, p oracle.Provider, after Cursor, limit int) (api.Positi
 			receivable.Add(&receivable, &sum.receivable)
 			unsettled.Add(&unsettled, &sum.unsettled)
 		}
-		return true
-	})
+	}
 	held, _ := s.Ledger().Account(treasury.ProviderHeld(p.ID))
 	own, _ := s.Ledger().Account(treasury.Provider(p.ID))
 	out.Asset, out.Accounts = own.Asset, []api.Account{AccountOf(s, own), AccountOf(s, held)}

@@ -118,15 +118,14 @@ type oracleRecordInput struct {
 // OracleRecord answers [api.GetOracleRecord].
 func OracleRecord(s State, _ rights.Reader, in *oracleRecordInput) (api.OracleRecord, error) {
 	out := api.OracleRecord{Facts: s.Facts(), Oracle: in.Oracle}
-	s.Oracle().Markets(func(m oracle.Market) bool {
+	for m := range s.Oracle().Markets {
 		if o, known := s.Oracle().OracleRecord(m.ID, in.Oracle); known {
 			out.Markets = append(out.Markets, api.MarketRecord{
 				Market: m.ID, InTime: api.Uint64(o.InTime), Late: api.Uint64(o.Late), Outvoted: api.Uint64(o.Outvoted),
 				Silent: api.Uint64(o.Silent), Equivocations: api.Uint64(o.Equivocations),
 			})
 		}
-		return true
-	})
+	}
 	if out.Markets == nil {
 		return out, Missing(api.KindOracle, in.Oracle)
 	}

@@ -144,11 +144,10 @@ func OwedPayouts(s State, r rights.Reader, in *ListInput) (api.Withdrawals, erro
 
 // owedPayouts describes the withdrawals that the owed payouts and debits will become, by account.
 func owedPayouts(s State) (list []api.Withdrawal) {
-	s.Book().OwedPayouts(func(p treasury.LostPayout) bool {
+	for p := range s.Book().OwedPayouts {
 		w := treasury.Withdrawal{ID: p.ID, Account: p.Account, Amount: p.Amount, Payee: p.Payee, Reference: p.Reference, Requested: p.Recorded, Changed: p.Recorded}
 		list = append(list, WithdrawalOf(s, &w))
-		return true
-	})
+	}
 	return list
 }
 

@@ -71,13 +71,12 @@ func TreasurySummary(s State, r rights.Reader, _ *Input) (api.TreasurySummary, e
 // countWaiting counts the unfinished disbursements by what they wait for.
 func countWaiting(s State) []api.WaitCount {
 	count, amount, examined := map[string]uint64{}, map[string]treasury.Amount{}, 0
-	s.Book().Unfinished(func(d *treasury.Disbursement) bool {
+	for d := range s.Book().Unfinished {
 		reason := s.Book().Waits(d).For
 		count[reason]++
 		amount[reason] = amount[reason].Add(d.Body.Amount)
 		examined++
-		return true
-	})
+	}
 	s.OweRows(examined)
 	out := []api.WaitCount{}
 	for _, reason := range slices.Sorted(maps.Keys(count)) {
@@ -118,7 +117,7 @@ func TreasuryRules(s State, _ rights.Reader, _ *Input) (api.TreasuryRules, error
 		}
 		out.Houses = append(out.Houses, house)
 	}
-	s.Book().Budgets(func(g treasury.Budget) bool {
+	for g := range s.Book().Budgets {
 		spent, remaining := g.Spent(s.Epoch()), treasury.Amount{}
 		if spent.Cmp(g.Amount) < 0 { // the admins may have lowered it
 			remaining = g.Amount.Sub(spent)
@@ -127,7 +126,6 @@ func TreasuryRules(s State, _ rights.Reader, _ *Input) (api.TreasuryRules, error
 			Destination: string(g.Destination), Amount: g.Amount.String(), Epochs: api.Uint64(g.Epochs), PeriodMs: s.BlocksMs(g.Epochs * p.EpochBlocks),
 			Spent: spent.String(), Remaining: remaining.String(),
 		})
-		return true
-	})
+	}
 	return out, nil
 }

@@ -93,14 +93,13 @@ func momentAfter(at int64, l *levels, c change) api.TreasuryMoment {
 // complete: the state forgets old disbursements and epochs.
 func changesOf(s State) (list []change, since int64) {
 	known, first := uint64(0), map[bool]int64{}
-	s.Book().Disbursements(func(d *treasury.Disbursement) bool {
+	for d := range s.Book().Disbursements {
 		known++
 		if paid := d.Status == treasury.Finalized; !d.Status.Live() && (first[paid] == 0 || d.Ended.At < first[paid]) {
 			first[paid] = d.Ended.At
 		}
 		list = append(list, paymentChanges(d)...)
-		return true
-	})
+	}
 	all := uint64(0)
 	for _, status := range treasury.Statuses() {
 		n, _ := s.Book().Count(status)
