@@ -1,6 +1,7 @@
 package conditions
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -33,8 +34,7 @@ const (
 )
 
 // activeMembers returns the names of the active members.
-func (s *Sight) activeMembers() []string {
-	var names []string
+func (s *Sight) activeMembers() (names []string) {
 	for _, m := range s.Members() {
 		if m.Standing() == fsm.Active {
 			names = append(names, m.Name)
@@ -65,8 +65,7 @@ func (s *Sight) lastLoss() (at int64) {
 }
 
 // silentNodes finds the members that do not answer this one.
-func (s *Sight) silentNodes() []Finding {
-	var found []Finding
+func (s *Sight) silentNodes() (found []Finding) {
 	for _, m := range s.Members() {
 		i := slices.IndexFunc(s.Status.Peers, func(p cluster.PeerStatus) bool { return p.Name == m.Name })
 		if m.Standing() != fsm.Active || i < 0 || s.Status.Peers[i].Reached || s.starting() {
@@ -155,13 +154,9 @@ func (s *Sight) paused() []Finding {
 }
 
 // refusedEntries groups the refused entries by leader.
-func (s *Sight) refusedEntries() []Finding {
-	var found []Finding
+func (s *Sight) refusedEntries() (found []Finding) {
 	for _, e := range s.Refused {
-		leader := e.Leader
-		if leader == "" {
-			leader = fmt.Sprintf("the leader of term %d", e.Term)
-		}
+		leader := cmp.Or(e.Leader, fmt.Sprintf("the leader of term %d", e.Term))
 		if !slices.ContainsFunc(found, func(f Finding) bool { return f.Object == leader }) {
 			found = append(found, Finding{Object: leader, Since: e.At.UnixMilli(), Sentence: fmt.Sprintf(
 				"%s logged an entry that no honest program writes: %s. It changed nothing. Check that node's program, disk and memory, then move the evidence away (refused/entries).",
@@ -172,9 +167,8 @@ func (s *Sight) refusedEntries() []Finding {
 }
 
 // hostileMembers finds the members that others suspect. One node can lie about another. Of f+1 nodes, one is honest.
-func (s *Sight) hostileMembers() []Finding {
+func (s *Sight) hostileMembers() (found []Finding) {
 	needed, active := max(s.Faulty()+1, 2), s.activeMembers()
-	var found []Finding
 	for _, m := range s.Members() {
 		reporters := slices.DeleteFunc(s.nodesWith(func(node cluster.Status) bool { return slices.Contains(node.Suspects, m.Name) }), func(node string) bool {
 			return node == m.Name || !slices.Contains(active, node)
@@ -219,8 +213,7 @@ func (s *Sight) machines() []machine {
 }
 
 // diskBelow finds the disks whose free share is below the first limit and not below the second one.
-func (s *Sight) diskBelow(percent, least uint64) []Finding {
-	var found []Finding
+func (s *Sight) diskBelow(percent, least uint64) (found []Finding) {
 	for _, m := range s.machines() {
 		if m.total == 0 {
 			continue
@@ -232,8 +225,7 @@ func (s *Sight) diskBelow(percent, least uint64) []Finding {
 	return found
 }
 
-func (s *Sight) wrongClocks() []Finding {
-	var found []Finding
+func (s *Sight) wrongClocks() (found []Finding) {
 	for _, m := range s.machines() {
 		if m.clockError.Abs() <= ClockTolerance {
 			continue
@@ -298,9 +290,8 @@ func (s *Sight) oldBackup() []Finding {
 }
 
 // endingKeys finds the principals whose last key ends soon.
-func (s *Sight) endingKeys() []Finding {
+func (s *Sight) endingKeys() (found []Finding) {
 	notice := uint64(keyNotice.Milliseconds()) / uint64(s.Genesis().BlockMs)
-	var found []Finding
 	for principal, until := range s.lastKeys() {
 		if until > s.Height()+notice {
 			continue

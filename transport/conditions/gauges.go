@@ -25,10 +25,7 @@ var figures = []struct {
 		}
 		return 1
 	}},
-	{describe("tallyvault_members", "Active members of the committee."), func(s *Sight) float64 {
-		members, _ := s.running()
-		return float64(members)
-	}},
+	{describe("tallyvault_members", "Active members of the committee."), func(s *Sight) float64 { return float64(len(s.activeMembers())) }},
 	{describe("tallyvault_members_seen", "Active members that this node reaches now, itself included."), func(s *Sight) float64 {
 		_, running := s.running()
 		return float64(running)

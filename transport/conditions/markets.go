@@ -55,14 +55,6 @@ func (l *limited) all(market, provider string) []Finding {
 	return append(l.list, Finding{Object: provider, Sentence: fmt.Sprintf("The same is true of %s of %s more.", phrase.Count(uint64(len(l.beyond)), "meter"), provider), More: l.beyond, Records: Records{Market: market, Provider: provider}})
 }
 
-// eachMarket collects the findings of all markets.
-func (s *Sight) eachMarket(find func(oracle.Market) []Finding) (found []Finding) {
-	for m := range s.Oracle().Markets {
-		found = append(found, find(m)...)
-	}
-	return found
-}
-
 // votedUpTo returns the highest reading on which, or on a later one, oracles with enough weight for a
 // quorum have voted.
 func (s *Sight) votedUpTo(market string) uint64 {
@@ -87,8 +79,8 @@ func (s *Sight) votedUpTo(market string) uint64 {
 // stalledMarkets finds markets whose oldest open reading has waited for too long. Readings that wait
 // for an earlier one of their meter do not count. Nor do those that the oracles have passed over: they
 // abstain from strange readings, and one provider must not raise an alarm for the whole market.
-func (s *Sight) stalledMarkets() []Finding {
-	return s.eachMarket(func(m oracle.Market) []Finding {
+func (s *Sight) stalledMarkets() (found []Finding) {
+	for m := range s.Oracle().Markets {
 		waiting, since, passed := uint64(0), int64(0), s.votedUpTo(m.ID)
 		s.Oracle().LiveReadings(m.ID, 0, func(r oracle.Reading) bool {
 			late := r.State == oracle.ReadingPending && s.Height() >= r.AcceptedHeight+max(m.ExpiryBlocks/stalledQuarter, 1)
@@ -100,12 +92,12 @@ func (s *Sight) stalledMarkets() []Finding {
 			}
 			return late || r.State != oracle.ReadingPending // the next ones came later
 		})
-		if waiting == 0 {
-			return nil
+		if waiting > 0 {
+			found = append(found, Finding{Object: m.ID, Since: since, Sentence: fmt.Sprintf(
+				"In market %s, %s for the votes of the oracles. A reading without a quorum expires, and nothing is paid until a later one is accepted.", m.ID, counted(waiting, "reading", "waits", "wait"))})
 		}
-		return []Finding{{Object: m.ID, Since: since, Sentence: fmt.Sprintf(
-			"In market %s, %s for the votes of the oracles. A reading without a quorum expires, and nothing is paid until a later one is accepted.", m.ID, counted(waiting, "reading", "waits", "wait"))}}
-	})
+	}
+	return found
 }
 
 // metersNotCounting finds meters that send readings which credit nothing, or not all of their units.
@@ -242,8 +234,8 @@ func (s *Sight) contradictoryOracles() []Finding {
 }
 
 // eachOracle returns the findings of the oracles that have weight.
-func (s *Sight) eachOracle(say func(oracle.Market, oracle.OracleRecord, *oracleHistory) string, since func(oracle.OracleRecord, *oracleHistory) int64) []Finding {
-	return s.eachMarket(func(m oracle.Market) (found []Finding) {
+func (s *Sight) eachOracle(say func(oracle.Market, oracle.OracleRecord, *oracleHistory) string, since func(oracle.OracleRecord, *oracleHistory) int64) (found []Finding) {
+	for m := range s.Oracle().Markets {
 		newest, _ := s.Oracle().Electorate(m.ID, 0)
 		for _, member := range newest.Members {
 			record, known := s.Oracle().OracleRecord(m.ID, member.Oracle)
@@ -255,14 +247,14 @@ func (s *Sight) eachOracle(say func(oracle.Market, oracle.OracleRecord, *oracleH
 				found = append(found, Finding{Object: member.Oracle, Since: since(record, history), Sentence: sentence, Records: Records{Market: m.ID, Provider: member.Oracle}})
 			}
 		}
-		return found
-	})
+	}
+	return found
 }
 
 // overdueDisputes counts the disputes that the admins should have decided.
 func (s *Sight) overdueDisputes() []Finding {
 	overdue, since := uint64(0), int64(0)
-	s.eachMarket(func(m oracle.Market) []Finding {
+	for m := range s.Oracle().Markets {
 		s.Oracle().Disputes(m.ID, 0, func(d oracle.Dispute) bool {
 			if s.Height() >= d.Overdue {
 				if at := s.since(d.Overdue); overdue == 0 || at < since {
@@ -272,8 +264,7 @@ func (s *Sight) overdueDisputes() []Finding {
 			}
 			return true
 		})
-		return nil
-	})
+	}
 	if overdue == 0 {
 		return nil
 	}

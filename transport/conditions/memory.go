@@ -1,25 +1,47 @@
 package conditions
 
 import (
+	"cmp"
+	"time"
+
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
 // memory is what a node remembers from one check to the next.
 type memory struct {
 	oracles map[string]*oracleHistory // by market and oracle
-	rows    map[string]rowMemory      // by the name of the condition
+	found   map[rowObject]firstSight  // when each was first found
 	meters  map[string]meterHistory   // those with units or readings that did not count
 }
 
-// row returns the memory of a row.
-func (m *memory) row(name string) rowMemory {
-	if m.rows == nil {
-		m.rows = map[string]rowMemory{}
+// patience is the time after which a patient condition is raised: at its second check.
+const patience = every * 3 / 4
+
+// rowObject is one object with one condition.
+type rowObject struct{ row, object string }
+
+// firstSight is a time on the monotonic clock, and in unix ms.
+type firstSight struct {
+	at time.Time
+	ms int64
+}
+
+// check returns the findings of the rows. It forgets the objects that no longer have their condition.
+func (m *memory) check(s *Sight, rows []*Row) (found []Found) {
+	kept := map[rowObject]firstSight{}
+	for _, row := range rows {
+		now := time.Now()
+		for _, f := range row.check(s) {
+			key := rowObject{row.Name, f.Object}
+			first := cmp.Or(m.found[key], firstSight{now, s.ms()})
+			kept[key], f.Since = first, cmp.Or(f.Since, first.ms)
+			if row.pace != patient || now.Sub(first.at) >= patience {
+				found = append(found, Found{row, f})
+			}
+		}
 	}
-	if m.rows[name] == nil {
-		m.rows[name] = rowMemory{}
-	}
-	return m.rows[name]
+	m.found = kept
+	return found
 }
 
 // meterHistory has the last readings of a meter that did not count, or not as a whole.

@@ -26,8 +26,7 @@ const (
 
 // emptyPayers finds the payers who owe settlements. A dispute about a small part of one does not hide that
 // the money for the rest is missing.
-func (s *Sight) emptyPayers() []Finding {
-	var found []Finding
+func (s *Sight) emptyPayers() (found []Finding) {
 	s.eachPayer(func(payer string, balance *big.Int) {
 		var first oracle.Settlement
 		count, due := uint64(0), s.Reserved(payer).Big()
@@ -136,9 +135,8 @@ func MoneyLasts(v *fsm.View, match func(payer string) bool) map[string]uint64 {
 }
 
 // poorPayers finds the payers whose money ends within one dispute window.
-func (s *Sight) poorPayers() []Finding {
+func (s *Sight) poorPayers() (found []Finding) {
 	rates := spendings(s.View, func(string) bool { return true })
-	var found []Finding
 	s.eachPayer(func(payer string, balance *big.Int) {
 		r := rates[payer]
 		left, known := r.lasts(balance, int64(s.Genesis().BlockMs))
@@ -210,8 +208,7 @@ func (s *Sight) unfundedTreasury() []Finding {
 
 // overduePayments finds approved disbursements that are due and fail for a reason that time alone does
 // not remove.
-func (s *Sight) overduePayments() []Finding {
-	var found []Finding
+func (s *Sight) overduePayments() (found []Finding) {
 	for _, d := range s.listed(treasury.Timelocked) {
 		remedy := d.Failure.Remedy()
 		if s.Book().Paused() || waiting.ForBudget(d) || remedy.Actor == "" || remedy.Actor == "nobody" {
@@ -240,8 +237,7 @@ func (s *Sight) listed(status treasury.Status) []*treasury.Disbursement {
 }
 
 // lapsingVotes finds votes whose time is almost over without a quorum.
-func (s *Sight) lapsingVotes() []Finding {
-	var found []Finding
+func (s *Sight) lapsingVotes() (found []Finding) {
 	for _, d := range s.listed(treasury.Voting) {
 		length := d.Effective.VoteEpochs * s.Genesis().EpochBlocks
 		left := d.Due - min(d.Due, s.Book().Height())

@@ -30,14 +30,13 @@ func (s *Sight) nodesKnowing(rules uint32) (know int, behind []string) {
 }
 
 // nodesBehind finds the nodes that stop, or have stopped, because of new rules.
-func (s *Sight) nodesBehind() []Finding {
+func (s *Sight) nodesBehind() (found []Finding) {
 	rules, release := s.Rules(), s.Release()
 	text := "%s stopped, because its release does not know rules %d, which the committee follows."
 	if next, decided := s.Raise(); decided {
 		rules, release = next.Number, next.Release
 		text = "%s will stop when rules %d become active, because its release does not know them."
 	}
-	var found []Finding
 	_, behind := s.nodesKnowing(rules)
 	for _, node := range behind {
 		sentence := fmt.Sprintf(text, node, rules)

@@ -111,8 +111,7 @@ func alarmRows() []Row {
 
 // nodesWith returns the nodes whose status fulfils a condition, among this one and its peers. The last status of a
 // silent peer counts.
-func (s *Sight) nodesWith(condition func(cluster.Status) bool) []string {
-	var nodes []string
+func (s *Sight) nodesWith(condition func(cluster.Status) bool) (nodes []string) {
 	if condition(s.Status) {
 		nodes = append(nodes, s.Node)
 	}

@@ -90,16 +90,12 @@ type round struct {
 }
 
 func (r *round) repeat(ctx context.Context, look func() *Sight) {
-	timer := time.NewTimer(0)
-	defer timer.Stop()
-	for {
+	for ctx.Err() == nil {
+		began := time.Now()
+		r.check(*look())
 		select {
-		case <-timer.C:
-			began := time.Now()
-			r.check(*look())
-			timer.Reset(max(every, share*time.Since(began)))
+		case <-time.After(max(every, share*time.Since(began))):
 		case <-ctx.Done():
-			return
 		}
 	}
 }
@@ -109,12 +105,9 @@ func (r *round) check(s Sight) {
 	defer r.mu.Unlock()
 	s.memory = &r.memory
 	r.memory.look(&s)
-	report := Report{Sight: &s, Meters: map[string]string{}}
-	for _, row := range r.rows {
-		for _, f := range r.memory.row(row.Name).check(&s, row) {
-			report.Found = append(report.Found, Found{row, f})
-			report.addMeters(row.Name, f)
-		}
+	report := Report{Sight: &s, Found: r.memory.check(&s, r.rows), Meters: map[string]string{}}
+	for _, f := range report.Found {
+		report.addMeters(f.Name, f.Finding)
 	}
 	r.latest.Store(&report)
 }

@@ -13,8 +13,7 @@ import (
 const WitnessDelay = 5 * time.Second
 
 // failingWitnesses returns the witnesses that have failed for a while.
-func (s *Sight) failingWitnesses() []witness.Status {
-	var failing []witness.Status
+func (s *Sight) failingWitnesses() (failing []witness.Status) {
 	for _, w := range s.Witnesses {
 		if w.Failure != nil && s.Clock.Sub(w.Since) >= WitnessDelay {
 			failing = append(failing, w)
@@ -37,8 +36,7 @@ func (s *Sight) hasOtherHistory(w witness.Status) bool {
 	return s.Status.Leader != "" && s.Status.Lag == 0 && refusal.Size > s.TreeSize()
 }
 
-func (s *Sight) silentWitnesses() []Finding {
-	var found []Finding
+func (s *Sight) silentWitnesses() (found []Finding) {
 	for _, w := range s.failingWitnesses() {
 		if !s.hasOtherHistory(w) {
 			found = append(found, Finding{Object: w.KeyName, Since: s.failingSince(w), Sentence: fmt.Sprintf(
@@ -48,8 +46,7 @@ func (s *Sight) silentWitnesses() []Finding {
 	return found
 }
 
-func (s *Sight) contradictingWitnesses() []Finding {
-	var found []Finding
+func (s *Sight) contradictingWitnesses() (found []Finding) {
 	for _, w := range s.failingWitnesses() {
 		if s.hasOtherHistory(w) {
 			found = append(found, Finding{Object: w.KeyName, Since: s.failingSince(w), Sentence: fmt.Sprintf(
