@@ -30,11 +30,12 @@ type Declined struct {
 
 // Sign signs the decision.
 func (d Declined) Sign(key ed25519.PrivateKey) envelope.Envelope {
-	payload := strict.Encode(d)
-	return envelope.Envelope{
-		PayloadType: DeclinedPayloadType, Payload: payload,
-		Signatures: []envelope.Signature{envelope.Sign(key, DeclinedPayloadType, payload)},
-	}
+	return signed(key, DeclinedPayloadType, strict.Encode(d))
+}
+
+// signed returns an envelope with one signature.
+func signed(key ed25519.PrivateKey, payloadType string, payload []byte) envelope.Envelope {
+	return envelope.Envelope{PayloadType: payloadType, Payload: payload, Signatures: []envelope.Signature{envelope.Sign(key, payloadType, payload)}}
 }
 
 // ReadDeclined reads a decision about a command of this cluster. It does not check the signature.

@@ -34,15 +34,12 @@ type Merged struct {
 func Merge(all []Addition) (m Merged) {
 	all = slices.SortedFunc(slices.Values(all), compareAdditions)
 	declined := map[envelope.KeyID]bool{}
+	var signed []Addition
 	for _, a := range all {
 		if a.Decision != nil {
 			declined[a.Signature.KeyID] = true
 			m.Declined = addFirst(m.Declined, a)
-		}
-	}
-	var signed []Addition
-	for _, a := range all {
-		if a.Decision == nil {
+		} else {
 			signed = addFirst(signed, a)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cloudflare/circl/sign/ed25519"
@@ -60,23 +61,11 @@ func NewPins(cluster [16]byte, node string, pins []Pin, now time.Time) Pins {
 
 // Sign signs the pins with the node key.
 func (p Pins) Sign(nodeKey ed25519.PrivateKey) envelope.Envelope {
-	payload := strict.Encode(p)
-	return envelope.Envelope{
-		PayloadType: PinsPayloadType,
-		Payload:     payload,
-		Signatures:  []envelope.Signature{envelope.Sign(nodeKey, PinsPayloadType, payload)},
-	}
+	return signed(nodeKey, PinsPayloadType, strict.Encode(p))
 }
 
 // Holds reports whether the list contains the pin.
-func (p Pins) Holds(pin Pin) bool {
-	for _, known := range p.Pins {
-		if known == pin {
-			return true
-		}
-	}
-	return false
-}
+func (p Pins) Holds(pin Pin) bool { return slices.Contains(p.Pins, pin) }
 
 // OtherClusterError means that a node belongs to another cluster than the caller's genesis.
 type OtherClusterError struct{ Found, Wanted [16]byte }

@@ -72,7 +72,7 @@ func (b *Inbox) List(v *fsm.View) []api.PendingCommand {
 	defer b.mu.Unlock()
 	list := []api.PendingCommand{}
 	for _, i := range b.open(v) {
-		list = append(list, i.standing(v).PendingCommand)
+		list = append(list, i.standing(v))
 	}
 	return list
 }
@@ -108,7 +108,8 @@ func (b *Inbox) Post(v *fsm.View, poster string, e envelope.Envelope, declined [
 		return api.PendingCommand{}, refusal
 	}
 	now := merged.standing(v)
-	if now.declinedBy(poster) && slices.ContainsFunc(approvals, func(a fsm.Approval) bool { return a.Principal == poster }) && len(declined) == 0 {
+	hasDeclined := slices.ContainsFunc(now.Declined, func(d api.Decline) bool { return d.Principal == poster })
+	if hasDeclined && slices.ContainsFunc(approvals, func(a fsm.Approval) bool { return a.Principal == poster }) && len(declined) == 0 {
 		return api.PendingCommand{}, &fsm.Refusal{Code: fsm.InvalidTransition, Fields: []fsm.Field{{Name: "reason", Value: fsm.ReasonDeclined}}}
 	}
 	if !merged.equal(old) {
@@ -117,7 +118,7 @@ func (b *Inbox) Post(v *fsm.View, poster string, e envelope.Envelope, declined [
 		}
 		b.items[command.Identity()] = merged
 	}
-	return now.PendingCommand, nil
+	return now, nil
 }
 
 // open removes the commands that have taken effect or expired, and returns the others, the oldest

@@ -93,20 +93,13 @@ func publicKey(key *fsm.Key) string {
 	return hex.EncodeToString(raw[:])
 }
 
-// standing is a command as it is in one state.
-type standing struct{ api.PendingCommand }
-
-func (s standing) declinedBy(principal string) bool {
-	return slices.ContainsFunc(s.Declined, func(d api.Decline) bool { return d.Principal == principal })
-}
-
 // standing returns the command with the signatures that count now.
-func (i *item) standing(v *fsm.View) standing {
+func (i *item) standing(v *fsm.View) api.PendingCommand {
 	e := api.EnvelopeOf(i.command.Envelope())
-	s := standing{api.PendingCommand{
+	s := api.PendingCommand{
 		ID: i.command.Identity().String(), PayloadType: e.PayloadType, Payload: e.Payload,
 		Signed: []api.Approval{}, Declined: []api.Decline{}, Required: v.AdminRules().Threshold,
-	}}
+	}
 	merged := api.Merge(i.additions(v))
 	for _, d := range merged.Declined {
 		s.Declined = append(s.Declined, api.Decline{Principal: d.Admin, PublicKey: publicOf(v, d), Statement: api.EnvelopeOf(*d.Decision)})
@@ -131,9 +124,6 @@ func (i *item) equal(other *item) bool {
 
 // size returns the approximate number of bytes that the item takes.
 func (i *item) size() int {
-	if i.command == nil {
-		return 0
-	}
 	n := len(i.command.Payload) + len(i.command.Sigs)*len(envelope.Signature{}.Sig)
 	for _, d := range i.declined {
 		n += len(d.Payload) + len(envelope.Signature{}.Sig)

@@ -2,6 +2,7 @@ package reference
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	_ "embed" // the page's parts
 	"encoding/base64"
@@ -158,17 +159,11 @@ func (d *document) named(name string) typed {
 
 // others returns the names of the schemas that describe neither a payload nor a receipt.
 func (d *document) others(v view) []string {
-	shown := map[string]bool{}
-	for _, c := range append(slices.Clone(v.Commands), v.Receipts...) {
-		shown[c.Type.Name] = true
+	others := maps.Clone(d.Components.Schemas)
+	for _, c := range slices.Concat(v.Commands, v.Receipts) {
+		delete(others, c.Type.Name)
 	}
-	var names []string
-	for _, name := range slices.Sorted(maps.Keys(d.Components.Schemas)) {
-		if !shown[name] {
-			names = append(names, name)
-		}
-	}
-	return names
+	return slices.Sorted(maps.Keys(others))
 }
 
 // tags returns the tags that routes use: first the described ones in the order of the
@@ -217,11 +212,7 @@ func routeOf(method, path string, op operation, address string) route {
 		Token: access(op.Security), Places: map[string]string{},
 	}
 	for _, p := range op.Parameters {
-		about := p.Description
-		if about == "" {
-			about = p.Schema.Description
-		}
-		one := row{Name: p.Name, About: about, Type: describe(&p.Schema), Required: p.Required}
+		one := row{Name: p.Name, About: cmp.Or(p.Description, p.Schema.Description), Type: describe(&p.Schema), Required: p.Required}
 		if p.Schema.Default != nil {
 			one.Default = fmt.Sprint(p.Schema.Default)
 		}

@@ -1,8 +1,10 @@
 package reference
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -94,16 +96,8 @@ type row struct {
 func rows(s *schema, depth int) []row {
 	var out []row
 	for _, m := range s.members() {
-		required := false
-		for _, name := range s.Required {
-			required = required || name == m.name
-		}
-		r := row{Name: m.name, About: m.schema.Description, Type: describe(m.schema), Required: required, Depth: depth}
-		inner := m.schema
-		if inner.Items != nil {
-			inner = inner.Items
-		}
-		out = append(append(out, r), rows(inner, depth+1)...)
+		r := row{Name: m.name, About: m.schema.Description, Type: describe(m.schema), Required: slices.Contains(s.Required, m.name), Depth: depth}
+		out = append(append(out, r), rows(cmp.Or(m.schema.Items, m.schema), depth+1)...)
 	}
 	return out
 }
