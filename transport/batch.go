@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/http"
 	"net/netip"
+	"slices"
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -20,6 +21,15 @@ type line struct {
 	number  int
 	command *fsm.Command
 	problem *api.Problem
+}
+
+func commandsIn(lines []line) (commands []*fsm.Command) {
+	for _, l := range lines {
+		if l.command != nil {
+			commands = append(commands, l.command)
+		}
+	}
+	return commands
 }
 
 func (srv *Server) submitBatch(w http.ResponseWriter, r *http.Request) error {
@@ -36,14 +46,7 @@ func (srv *Server) submitBatch(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	var commands []*fsm.Command
-	for _, l := range lines {
-		if l.command != nil {
-			srv.countCommand(l.command)
-			commands = append(commands, l.command)
-		}
-	}
-	left, err := srv.admit(r, commands, paid)
+	left, err := srv.admit(r, commandsIn(lines), paid)
 	if err != nil {
 		return err
 	}
@@ -95,9 +98,7 @@ func (srv *Server) submitLines(r *http.Request, w http.ResponseWriter, lines []l
 	encoder := json.NewEncoder(w)
 	encoder.SetEscapeHTML(false)
 	deferred := map[string]*api.Problem{}
-	for len(lines) > 0 {
-		part := lines[:min(batchPart, len(lines))]
-		lines = lines[len(part):]
+	for part := range slices.Chunk(lines, batchPart) {
 		for i, l := range part {
 			if p := deferred[laneOf(l.command)]; p != nil {
 				part[i].command, part[i].problem = nil, p
@@ -129,12 +130,7 @@ func laneOf(c *fsm.Command) string {
 // submitPart submits some lines. An error that concerns all of them is repeated on each
 // line.
 func (srv *Server) submitPart(r *http.Request, part []line) []api.BatchLine {
-	var commands []*fsm.Command
-	for _, l := range part {
-		if l.command != nil {
-			commands = append(commands, l.command)
-		}
-	}
+	commands := commandsIn(part)
 	var answers []cluster.Answer
 	var failed error
 	address, known := addressOf(r.RemoteAddr), uint64(0)
@@ -149,10 +145,7 @@ func (srv *Server) submitPart(r *http.Request, part []line) []api.BatchLine {
 			err := failed
 			var outcome api.Outcome
 			if err == nil {
-				srv.countLimited(l.command, answers[0])
-				srv.proveBy(address, l.command, answers[0], known)
-				srv.refusedByCommittee(l.command, answers[0], known)
-				outcome, err = srv.outcomeFrom(l.command, answers[0])
+				outcome, err = srv.outcomeFrom(address, l.command, answers[0], known)
 				answers = answers[1:]
 			}
 			answered.Outcome, answered.Problem = srv.lineResult(l.command, outcome, err)

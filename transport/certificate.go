@@ -1,7 +1,6 @@
 package transport
 
 import (
-	"bytes"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -12,10 +11,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"math/big"
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 )
 
@@ -32,15 +31,6 @@ const (
 	renewBefore    = 60 * 24 * time.Hour
 )
 
-// loadPair reads a certificate chain and its key from two PEM files.
-func loadPair(certFile, keyFile string) (*tls.Certificate, error) {
-	pair, err := tls.LoadX509KeyPair(certFile, keyFile)
-	if err != nil {
-		return nil, fmt.Errorf("loading the TLS certificate %s with key %s: %w", certFile, keyFile, err)
-	}
-	return &pair, nil
-}
-
 // selfSigned returns the node's self-signed certificate for the hosts at which clients
 // reach its API. It creates the key at the first start. It creates a new certificate if
 // there is none, if the old one ends soon, or if it lacks a host.
@@ -50,20 +40,18 @@ func selfSigned(dir string, hosts []string, now time.Time) (*tls.Certificate, er
 		return nil, err
 	}
 	certFile := filepath.Join(dir, selfSignedCertificateFile)
-	if chain, err := os.ReadFile(certFile); err == nil {
-		if leaf, ok := usableCertificate(chain, key, hosts, now); ok {
-			return &tls.Certificate{Certificate: [][]byte{leaf.Raw}, PrivateKey: key, Leaf: leaf}, nil
-		}
-	} else if !errors.Is(err, fs.ErrNotExist) {
+	chain, err := os.ReadFile(certFile)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("reading the node's self-signed API certificate: %w", err)
 	}
-	leaf, err := newCertificate(key, hosts, now)
-	if err != nil {
-		return nil, err
-	}
-	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: leaf.Raw})
-	if err := replaceFile(certFile, text, 0o644); err != nil {
-		return nil, fmt.Errorf("storing the node's self-signed API certificate: %w", err)
+	leaf, usable := usableCertificate(chain, key, hosts, now)
+	if !usable {
+		if leaf, err = newCertificate(key, hosts, now); err != nil {
+			return nil, err
+		}
+		if err := replaceFile(certFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: leaf.Raw}), 0o644); err != nil {
+			return nil, fmt.Errorf("storing the node's self-signed API certificate: %w", err)
+		}
 	}
 	return &tls.Certificate{Certificate: [][]byte{leaf.Raw}, PrivateKey: key, Leaf: leaf}, nil
 }
@@ -111,30 +99,15 @@ func usableCertificate(text []byte, key *ecdsa.PrivateKey, hosts []string, now t
 	if err != nil {
 		return nil, false
 	}
-	public, ok := leaf.PublicKey.(*ecdsa.PublicKey)
-	if !ok || !public.Equal(&key.PublicKey) {
-		return nil, false
-	}
-	if now.Before(leaf.NotBefore) || now.Add(renewBefore).After(leaf.NotAfter) {
-		return nil, false
-	}
-	for _, host := range hosts {
-		if leaf.VerifyHostname(host) != nil {
-			return nil, false
-		}
-	}
-	return leaf, true
+	current := !now.Before(leaf.NotBefore) && !now.Add(renewBefore).After(leaf.NotAfter)
+	lacksHost := slices.ContainsFunc(hosts, func(host string) bool { return leaf.VerifyHostname(host) != nil })
+	return leaf, key.PublicKey.Equal(leaf.PublicKey) && current && !lacksHost
 }
 
 // newCertificate creates a self-signed certificate. It starts one hour in the past, so
 // that a client whose clock is slightly behind accepts it.
 func newCertificate(key *ecdsa.PrivateKey, hosts []string, now time.Time) (*x509.Certificate, error) {
-	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 120))
-	if err != nil {
-		return nil, fmt.Errorf("drawing a serial number: %w", err)
-	}
-	template := &x509.Certificate{
-		SerialNumber:          serial,
+	template := &x509.Certificate{ // the library draws the serial number
 		Subject:               pkix.Name{CommonName: "tallyvault node API"},
 		NotBefore:             now.Add(-time.Hour),
 		NotAfter:              now.Add(selfSignedLife),
@@ -159,9 +132,6 @@ func newCertificate(key *ecdsa.PrivateKey, hosts []string, now time.Time) (*x509
 // replaceFile writes a small file atomically: after a crash it has the old or the new
 // content, never a part.
 func replaceFile(file string, content []byte, mode fs.FileMode) error {
-	if old, err := os.ReadFile(file); err == nil && bytes.Equal(old, content) {
-		return nil
-	}
 	temporary, err := os.CreateTemp(filepath.Dir(file), filepath.Base(file)+".new-*")
 	if err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"maps"
 	"net/http"
+	"net/netip"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -59,7 +60,6 @@ func (srv *Server) submitIf(w http.ResponseWriter, r *http.Request, objection fu
 		srv.refusedAtDoor(addressOf(r.RemoteAddr), command, refusal)
 		return refusal
 	}
-	srv.countCommand(command)
 	left, err := srv.admit(r, []*fsm.Command{command}, paid)
 	if err != nil {
 		return err
@@ -69,10 +69,7 @@ func (srv *Server) submitIf(w http.ResponseWriter, r *http.Request, objection fu
 	if err != nil {
 		return err
 	}
-	srv.proveBy(addressOf(r.RemoteAddr), command, answers[0], known)
-	srv.refusedByCommittee(command, answers[0], known)
-	srv.countLimited(command, answers[0])
-	outcome, err := srv.outcomeFrom(command, answers[0])
+	outcome, err := srv.outcomeFrom(addressOf(r.RemoteAddr), command, answers[0], known)
 	if err != nil {
 		return err
 	}
@@ -80,12 +77,13 @@ func (srv *Server) submitIf(w http.ResponseWriter, r *http.Request, objection fu
 	return writeJSON(w, outcome)
 }
 
-// admit draws the commands' signature checks from the address's budget, before any
+// admit counts the commands and draws their signature checks from the address's budget, before any
 // signature is checked. The price of the request already includes the first one, and that
 // of the body includes as many as were paid for it.
 func (srv *Server) admit(r *http.Request, commands []*fsm.Command, paid int) (budget, error) {
 	checks := 0
 	for _, c := range commands {
+		srv.metrics.calls.WithLabelValues(c.Name(), srv.marketOf(c)).Inc()
 		checks += len(c.Sigs)
 	}
 	address, now := addressOf(r.RemoteAddr), time.Now()
@@ -138,18 +136,6 @@ func (srv *Server) checkDestination(c *fsm.Command) *fsm.Refusal {
 	return nil
 }
 
-// countCommand counts a command by name and market.
-func (srv *Server) countCommand(c *fsm.Command) {
-	srv.metrics.calls.WithLabelValues(c.Name(), srv.marketOf(c)).Inc()
-}
-
-// countLimited counts a command that the leader has turned away as one too many.
-func (srv *Server) countLimited(c *fsm.Command, a cluster.Answer) {
-	if _, limited := errors.AsType[*ratelimit.Exceeded](a.Err); limited {
-		srv.metrics.limited.WithLabelValues(c.Name(), srv.marketOf(c)).Inc()
-	}
-}
-
 // marketOf returns the market of a command as a label with a limited set of values.
 func (srv *Server) marketOf(c *fsm.Command) string {
 	v := srv.config.Node.View()
@@ -163,11 +149,17 @@ func (srv *Server) marketOf(c *fsm.Command) string {
 	return market
 }
 
-// outcomeFrom converts one answer of the cluster to an outcome or an error. A replicated
-// refusal is an error too; its problem document contains the outcome.
-func (srv *Server) outcomeFrom(c *fsm.Command, a cluster.Answer) (api.Outcome, error) {
+// outcomeFrom counts one answer of the cluster, and converts it to an outcome or an error. A replicated
+// refusal is an error too; its problem document contains the outcome. known is the last entry before the
+// command was submitted.
+func (srv *Server) outcomeFrom(address netip.Prefix, c *fsm.Command, a cluster.Answer, known uint64) (api.Outcome, error) {
+	srv.proveBy(address, c, a, known)
+	srv.refusedByCommittee(c, a, known)
 	switch {
 	case a.Err != nil:
+		if _, limited := errors.AsType[*ratelimit.Exceeded](a.Err); limited {
+			srv.metrics.limited.WithLabelValues(c.Name(), srv.marketOf(c)).Inc()
+		}
 		return api.Outcome{}, a.Err
 	case a.Refusal != nil:
 		srv.countRefusal(c, a.Refusal)
@@ -192,8 +184,7 @@ func (srv *Server) outcomeFrom(c *fsm.Command, a cluster.Answer) (api.Outcome, e
 func (srv *Server) countRefusal(c *fsm.Command, r *fsm.Refusal) {
 	srv.metrics.refusals.WithLabelValues(string(r.Code)).Inc()
 	if c != nil {
-		log := srv.logAbout(c)
-		log.Debug("refused a command", "code", string(r.Code))
+		srv.logAbout(c).Debug("refused a command", "code", string(r.Code))
 	}
 }
 

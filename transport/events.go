@@ -178,12 +178,10 @@ func (s *stream) step(ctx context.Context, begun time.Time) (reason string, err 
 	if err := s.flush(); err != nil || told {
 		return "", err
 	}
-	timer := time.NewTimer(srv.times.heartbeat - min(time.Since(s.written), srv.times.heartbeat))
-	defer timer.Stop()
 	select {
 	case <-moved:
 	case <-publication:
-	case <-timer.C:
+	case <-time.After(srv.times.heartbeat - time.Since(s.written)):
 	case <-srv.stop:
 	case <-ctx.Done():
 		return "", ctx.Err()

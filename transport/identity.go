@@ -158,10 +158,14 @@ func (i *identity) nearEnd(leaf *x509.Certificate, now time.Time) bool {
 }
 
 func (i *identity) load(now time.Time) (*tls.Certificate, error) {
-	if i.config.certFile != "" {
-		return loadPair(i.config.certFile, i.config.keyFile)
+	if i.config.certFile == "" {
+		return selfSigned(i.config.dir, i.config.hosts, now)
 	}
-	return selfSigned(i.config.dir, i.config.hosts, now)
+	pair, err := tls.LoadX509KeyPair(i.config.certFile, i.config.keyFile)
+	if err != nil {
+		return nil, fmt.Errorf("loading the TLS certificate %s with key %s: %w", i.config.certFile, i.config.keyFile, err)
+	}
+	return &pair, nil
 }
 
 // stampFiles reads the stamps of the operator's files. Only the node itself changes its

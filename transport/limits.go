@@ -210,11 +210,7 @@ func addressOf(remote string) netip.Prefix {
 	if ip.Is6() {
 		bits = 64
 	}
-	prefix, err := ip.Prefix(bits)
-	if err != nil {
-		return netip.Prefix{}
-	}
-	return prefix
+	return netip.PrefixFrom(ip, bits).Masked()
 }
 
 // charge draws signature checks from an address's budget.

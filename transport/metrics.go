@@ -9,8 +9,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -89,29 +89,23 @@ var perMarket = []string{"submit_reading", "submit_readings", "attest", "settle"
 // Prometheus sees that call as an increase. Markets can be added at any time.
 type callCounter struct {
 	*prometheus.CounterVec
-	markets func(yield func(string))
+	node *cluster.Node // nil for the OpenAPI document, which needs none
 }
 
 // Collect implements prometheus.Collector.
 func (c callCounter) Collect(out chan<- prometheus.Metric) {
-	c.markets(func(market string) {
-		for _, method := range perMarket {
-			c.WithLabelValues(method, market)
+	if c.node != nil {
+		for market := range c.node.View().Oracle().Markets {
+			for _, method := range perMarket {
+				c.WithLabelValues(method, market.ID)
+			}
 		}
-	})
+	}
 	c.CounterVec.Collect(out)
 }
 
 // registerCalls registers the counters of calls. The routes must exist.
 func (srv *Server) registerCalls() {
-	markets := func(yield func(string)) {
-		if srv.config.Node != nil { // the OpenAPI document needs none
-			srv.config.Node.View().Oracle().Markets(func(m oracle.Market) bool {
-				yield(m.ID)
-				return true
-			})
-		}
-	}
 	for _, counter := range []*prometheus.CounterVec{srv.metrics.calls, srv.metrics.limited} {
 		for _, path := range srv.api.OpenAPI().Paths {
 			if path.Get != nil {
@@ -124,7 +118,7 @@ func (srv *Server) registerCalls() {
 				counter.WithLabelValues(c.Name, anyMarket)
 			}
 		}
-		srv.config.Registry.MustRegister(callCounter{counter, markets})
+		srv.config.Registry.MustRegister(callCounter{counter, srv.config.Node})
 	}
 }
 

@@ -147,13 +147,13 @@ func (srv *Server) readForPage(ctx context.Context, path string, params url.Valu
 	w := &memoryWriter{header: http.Header{}, status: http.StatusOK}
 	srv.mux.ServeHTTP(w, r)
 	if page.done.Add(1) > pagePrice {
-		srv.budgets.owe(page.address, requestPrice+w.body.Len()/bytesPerCheck, time.Now())
+		srv.budgets.owe(page.address, requestPrice+w.Len()/bytesPerCheck, time.Now())
 	}
 	if w.status == http.StatusOK {
-		return w.body.Bytes(), nil
+		return w.Bytes(), nil
 	}
 	no := &api.Problem{}
-	if err := json.Unmarshal(w.body.Bytes(), no); err != nil {
+	if err := json.Unmarshal(w.Bytes(), no); err != nil {
 		no = query.Problem(fsm.NotFound, fsm.Field{Name: "kind", Value: "route"})
 	}
 	no.Status = w.status
@@ -164,7 +164,7 @@ func (srv *Server) readForPage(ctx context.Context, path string, params url.Valu
 type memoryWriter struct {
 	header http.Header
 	status int
-	body   bytes.Buffer
+	bytes.Buffer
 }
 
 // Header implements http.ResponseWriter.
@@ -172,6 +172,3 @@ func (w *memoryWriter) Header() http.Header { return w.header }
 
 // WriteHeader implements http.ResponseWriter.
 func (w *memoryWriter) WriteHeader(status int) { w.status = status }
-
-// Write implements http.ResponseWriter.
-func (w *memoryWriter) Write(b []byte) (int, error) { return w.body.Write(b) }

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -86,10 +87,7 @@ func (srv *Server) recordRequest(w *statusRecorder, r *http.Request, took time.D
 	if route == "" || route == "/" {
 		route = "other"
 	}
-	status := w.status
-	if status == 0 {
-		status = http.StatusOK
-	}
+	status := cmp.Or(w.status, http.StatusOK)
 	srv.metrics.answered(route, status, took)
 	log := logOf(r)
 	if !log.Enabled(context.Background(), slog.LevelDebug) {
@@ -118,17 +116,13 @@ type statusRecorder struct {
 
 // WriteHeader implements http.ResponseWriter.
 func (w *statusRecorder) WriteHeader(status int) {
-	if w.status == 0 {
-		w.status = status
-	}
+	w.status = cmp.Or(w.status, status)
 	w.ResponseWriter.WriteHeader(status)
 }
 
 // Write implements http.ResponseWriter.
 func (w *statusRecorder) Write(b []byte) (int, error) {
-	if w.status == 0 {
-		w.status = http.StatusOK
-	}
+	w.status = cmp.Or(w.status, http.StatusOK)
 	if w.unpaid += len(b); w.unpaid >= bytesPerCheck {
 		w.owe(w.unpaid / bytesPerCheck)
 		w.unpaid %= bytesPerCheck

@@ -66,8 +66,7 @@ func writeTile(w http.ResponseWriter, caches string, data []byte) error {
 }
 
 func journalError(err error, what string) error {
-	var beyond *journal.RangeError
-	if errors.As(err, &beyond) {
+	if _, beyond := errors.AsType[*journal.RangeError](err); beyond {
 		return query.Missing("tile", what)
 	}
 	return err

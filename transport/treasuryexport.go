@@ -107,14 +107,11 @@ func (srv *Server) payForRows(ctx context.Context, address netip.Prefix, rows in
 		if ok {
 			return nil
 		}
-		timer := time.NewTimer(left.Wait)
 		select {
-		case <-timer.C:
+		case <-time.After(left.Wait):
 		case <-srv.stop:
-			timer.Stop()
 			return errors.New("the server is shutting down")
 		case <-ctx.Done():
-			timer.Stop()
 			return ctx.Err()
 		}
 	}
