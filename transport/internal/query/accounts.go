@@ -29,7 +29,6 @@ func unlessZero(v treasury.Amount) string {
 	return v.String()
 }
 
-// Accounts answers [api.GetAccounts].
 func Accounts(s State, r rights.Reader, in *ListInput) (api.Accounts, error) {
 	var out api.Accounts
 	p := listOf(s, &out.Page, &out.Accounts, in.Limit)

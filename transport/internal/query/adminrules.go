@@ -9,7 +9,6 @@ import (
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
 
-// AdminRules answers [api.GetAdminRules].
 func AdminRules(s State, r rights.Reader, _ *Input) (api.AdminRules, error) {
 	rules, delayed := s.View.AdminRules(), s.Delayed()
 	out := api.AdminRules{

@@ -11,14 +11,12 @@ import (
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
 
-// agreementsInput filters the list of agreements.
 type agreementsInput struct {
 	ListInput
 	Payer    string `query:"payer" maxLength:"64" doc:"only agreements of this payer"`
 	Provider string `query:"provider" maxLength:"64" doc:"only agreements of this provider"`
 }
 
-// Agreements answers [api.GetAgreements].
 func Agreements(s State, r rights.Reader, in *agreementsInput) (api.Agreements, error) {
 	var out api.Agreements
 	p := listOf(s, &out.Page, &out.Agreements, in.Limit)
@@ -33,14 +31,12 @@ func Agreements(s State, r rights.Reader, in *agreementsInput) (api.Agreements, 
 	return out, nil
 }
 
-// agreementInput names an agreement.
 type agreementInput struct {
 	Input
 	Payer    string `path:"payer" maxLength:"64"`
 	Provider string `path:"provider" maxLength:"64"`
 }
 
-// Agreement answers [api.GetAgreement].
 func Agreement(s State, r rights.Reader, in *agreementInput) (api.OneAgreement, error) {
 	a, known := s.Oracle().Agreement(in.Payer, in.Provider)
 	if !known || !r.ReadsAgreement(s.View, a) {

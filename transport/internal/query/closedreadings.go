@@ -15,7 +15,6 @@ import (
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
-// meterReadingsInput selects a page of the closed readings of a meter.
 type meterReadingsInput struct {
 	Input
 	Meter  string `path:"meter" maxLength:"64"`
@@ -23,7 +22,6 @@ type meterReadingsInput struct {
 	Limit  int    `query:"limit" minimum:"1" maximum:"200" default:"50" doc:"maximum number of readings in the answer"`
 }
 
-// MeterReadings answers [api.GetMeterReadings].
 func MeterReadings(ctx context.Context, s State, r rights.Reader, in *meterReadingsInput) (api.MeterReadings, error) {
 	m, known := s.Oracle().Meter(in.Meter)
 	if !known || !r.ReadsMeter(s.View, in.Meter) {

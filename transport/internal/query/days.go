@@ -13,14 +13,12 @@ import (
 // maxMarketDays is the longest period of an answer about a market.
 const maxMarketDays = 400
 
-// marketDaysInput selects a market and a period.
 type marketDaysInput struct {
 	Input
 	Market string `path:"market" maxLength:"64"`
 	Days   int    `query:"days" minimum:"1" maximum:"400" default:"30" doc:"how many days, until today"`
 }
 
-// MarketDays answers [api.GetMarketDays].
 func MarketDays(ctx context.Context, s State, r rights.Reader, in *marketDaysInput) (api.MarketDays, error) {
 	m, known := s.Oracle().Market(in.Market)
 	if !known {
@@ -51,14 +49,12 @@ func marketDayOf(d statements.MarketDay) api.MarketDay {
 	}
 }
 
-// meterDaysInput selects a meter and a period.
 type meterDaysInput struct {
 	Input
 	Meter string `path:"meter" maxLength:"64"`
 	Days  int    `query:"days" minimum:"1" maximum:"400" default:"30" doc:"how many days, until today"`
 }
 
-// MeterDays answers [api.GetMeterDays].
 func MeterDays(ctx context.Context, s State, r rights.Reader, in *meterDaysInput) (api.MarketDays, error) {
 	m, known := s.Oracle().Meter(in.Meter)
 	if !known || !r.ReadsMeter(s.View, in.Meter) {

@@ -15,7 +15,6 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// disbursementsInput selects a page of disbursements.
 type disbursementsInput struct {
 	Input
 	Status      string `query:"status" maxLength:"160" doc:"one status, or several separated by commas"`
@@ -64,7 +63,6 @@ func (in *disbursementsInput) filter() (treasury.Filter, error) {
 	return f, nil
 }
 
-// Disbursements answers [api.GetDisbursements].
 func Disbursements(s State, _ rights.Reader, in *disbursementsInput) (api.Disbursements, error) {
 	out := api.Disbursements{Page: api.Page{Facts: s.Facts()}, Disbursements: []api.Disbursement{}}
 	f, err := in.filter()
@@ -93,7 +91,6 @@ func Disbursements(s State, _ rights.Reader, in *disbursementsInput) (api.Disbur
 	return out, nil
 }
 
-// idInput selects a disbursement.
 type idInput struct {
 	Input
 	ID string `path:"id" maxLength:"64"`
@@ -113,7 +110,6 @@ func (s State) Disbursement(id string) (*treasury.Disbursement, error) {
 // maxDependents limits how many dependents an answer lists.
 const maxDependents = 100
 
-// Disbursement answers [api.GetDisbursement].
 func Disbursement(s State, _ rights.Reader, in *idInput) (api.OneDisbursement, error) {
 	out := api.OneDisbursement{Facts: s.Facts()}
 	var err error
@@ -146,13 +142,11 @@ func (s State) addLiveParts(out *api.OneDisbursement, d *treasury.Disbursement) 
 	})
 }
 
-// timelineInput selects the disbursement whose history is returned.
 type timelineInput struct {
 	Input
 	Disbursement string `query:"disbursement" required:"true" maxLength:"64"`
 }
 
-// TreasuryTimeline answers [api.GetTreasuryTimeline].
 func TreasuryTimeline(s State, reader rights.Reader, in *timelineInput) (api.Timeline, error) {
 	out := api.Timeline{Facts: s.Facts(), Disbursement: in.Disbursement, Events: []api.TreasuryEvent{}}
 	if _, err := envelope.ParseIdentity(in.Disbursement); err != nil {

@@ -10,7 +10,6 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// disputesInput selects disputes.
 type disputesInput struct {
 	Input
 	Market     string `query:"market" required:"true" maxLength:"64"`
@@ -20,7 +19,6 @@ type disputesInput struct {
 	Limit      int    `query:"limit" minimum:"1" maximum:"1000" default:"100"`
 }
 
-// Disputes answers [api.GetDisputes].
 func Disputes(s State, r rights.Reader, in *disputesInput) (api.Disputes, error) {
 	var out api.Disputes
 	p := listOf(s, &out.Page, &out.Disputes, in.Limit)
@@ -78,7 +76,6 @@ func endedDisputes(s State, in *disputesInput, yield func(api.Dispute) bool) (be
 	return below, nil
 }
 
-// Dispute answers [api.GetDispute].
 func Dispute(s State, r rights.Reader, in *NumberedInput) (api.OneDispute, error) {
 	out := api.OneDispute{Facts: s.Facts()}
 	d, err := disputeFromReceipts(s, in.Market, in.number())

@@ -20,7 +20,6 @@ type governorInput struct {
 	Limit  int    `query:"limit" minimum:"1" maximum:"1000" default:"1" doc:"judgements of each market"`
 }
 
-// Governor answers [api.GetGovernor].
 func Governor(ctx context.Context, s State, r rights.Reader, in *governorInput) (api.Governor, error) {
 	if _, known := s.Oracle().Market(in.Market); in.Market != "" && !known {
 		return api.Governor{}, Missing(oracle.KindMarket, in.Market)

@@ -17,7 +17,6 @@ type keysInput struct {
 	Key       string `query:"key" pattern:"^[0-9a-f]{32}$" doc:"only this key"`
 }
 
-// Keys answers [api.GetKeys].
 func Keys(s State, r rights.Reader, in *keysInput) (api.Keys, error) {
 	var out api.Keys
 	p := listOf(s, &out.Page, &out.Keys, in.Limit)
@@ -65,7 +64,6 @@ func KeyOf(s State, k *fsm.Key) api.Key {
 	return out
 }
 
-// lanesInput selects a key, and optionally one of its lanes.
 type lanesInput struct {
 	Input
 	Key   string `query:"key" required:"true" pattern:"^[0-9a-f]{32}$" doc:"key id"`
@@ -74,7 +72,6 @@ type lanesInput struct {
 	Limit int    `query:"limit" minimum:"1" maximum:"1000" default:"100"`
 }
 
-// Lanes answers [api.GetLanes].
 func Lanes(s State, r rights.Reader, in *lanesInput) (api.Lanes, error) {
 	out := api.Lanes{Key: in.Key}
 	p := listOf(s, &out.Page, &out.Lanes, in.Limit)

@@ -10,7 +10,6 @@ import (
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
-// marketHistoryInput selects a market and a position among its changes.
 type marketHistoryInput struct {
 	Input
 	Market string `path:"market" maxLength:"64"`

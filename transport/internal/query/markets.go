@@ -7,7 +7,6 @@ import (
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
-// Markets answers [api.GetMarkets].
 func Markets(s State, _ rights.Reader, in *ListInput) (api.Markets, error) {
 	var out api.Markets
 	p := listOf(s, &out.Page, &out.Markets, in.Limit)
@@ -49,7 +48,6 @@ func rowOf(m oracle.Market) api.MarketRow {
 	}
 }
 
-// EnergySummary answers [api.GetEnergySummary].
 func EnergySummary(s State, r rights.Reader, _ *Input) (api.EnergySummary, error) {
 	out := api.EnergySummary{Facts: s.Facts(), Markets: []api.MarketSummary{}}
 	s.Oracle().Providers("", func(p oracle.Provider) bool {

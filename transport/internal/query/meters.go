@@ -10,7 +10,6 @@ import (
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
-// metersInput filters the list of meters.
 type metersInput struct {
 	ListInput
 	Market   string `query:"market" maxLength:"64" doc:"only meters of this market"`
@@ -26,7 +25,6 @@ func (in *metersInput) selects(m oracle.Meter) bool {
 	return (in.Market == "" || m.Market == in.Market) && (in.Provider == "" || m.Provider == in.Provider) && (in.Payer == "" || m.Payer == in.Payer)
 }
 
-// Meters answers [api.GetMeters].
 func Meters(ctx context.Context, s State, r rights.Reader, in *metersInput) (api.Meters, error) {
 	var out api.Meters
 	w := meterWalk{State: s, reader: r, in: in, list: listOf(s, &out.Page, &out.Meters, in.Limit)}

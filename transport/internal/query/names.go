@@ -10,7 +10,6 @@ import (
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
-// namesInput has the text to search for.
 type namesInput struct {
 	Input
 	Text  string `query:"text" required:"true" minLength:"1" maxLength:"128"`

@@ -16,13 +16,11 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// payerInput selects a payer.
 type payerInput struct {
 	Input
 	Payer string `path:"payer" maxLength:"64"`
 }
 
-// PayerPosition answers [api.GetPayerPosition].
 func PayerPosition(s State, r rights.Reader, in *payerInput) (api.PayerPosition, error) {
 	p, known := s.Principal(in.Payer)
 	if !known || p.Role != genesis.RolePayer || !r.Is(in.Payer) {
@@ -43,7 +41,6 @@ func PayerPosition(s State, r rights.Reader, in *payerInput) (api.PayerPosition,
 	return out, nil
 }
 
-// payersInput selects a page of payers.
 type payersInput struct {
 	ListInput
 	Soonest bool `query:"soonest" doc:"list first those who owe money, then those whose money ends first, instead of by name"`

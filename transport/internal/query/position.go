@@ -15,7 +15,6 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// positionInput selects a provider and a position among its lines.
 type positionInput struct {
 	ListInput
 	Provider string `path:"provider" maxLength:"64"`
@@ -27,7 +26,6 @@ type Cursor struct {
 	number uint64
 }
 
-// ProviderPosition answers [api.GetProviderPosition].
 func ProviderPosition(s State, r rights.Reader, in *positionInput) (api.Position, error) {
 	p, known := s.Oracle().Provider(in.Provider)
 	if !known || !r.Is(in.Provider) {

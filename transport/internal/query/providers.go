@@ -12,7 +12,6 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// ProviderService answers [api.GetProviderService].
 func ProviderService(ctx context.Context, s State, r rights.Reader, in *ListInput) (api.ProviderServices, error) {
 	economy, err := s.Node.Economy(ctx, s.View)
 	if err != nil {
@@ -52,7 +51,6 @@ type reputationInput struct {
 	Provider string `path:"provider" maxLength:"64"`
 }
 
-// Reputation answers [api.GetReputation].
 func Reputation(s State, r rights.Reader, in *reputationInput) (api.Reputation, error) {
 	p, known := s.Oracle().Provider(in.Provider)
 	if !known || !dealsWith(s, r, in.Provider) {
@@ -115,7 +113,6 @@ type oracleRecordInput struct {
 	Oracle string `path:"oracle" maxLength:"64"`
 }
 
-// OracleRecord answers [api.GetOracleRecord].
 func OracleRecord(s State, _ rights.Reader, in *oracleRecordInput) (api.OracleRecord, error) {
 	out := api.OracleRecord{Facts: s.Facts(), Oracle: in.Oracle}
 	for m := range s.Oracle().Markets {
@@ -132,7 +129,6 @@ func OracleRecord(s State, _ rights.Reader, in *oracleRecordInput) (api.OracleRe
 	return out, nil
 }
 
-// Providers answers [api.GetProviders].
 func Providers(s State, r rights.Reader, in *ListInput) (api.Providers, error) {
 	var out api.Providers
 	p := listOf(s, &out.Page, &out.Providers, in.Limit)

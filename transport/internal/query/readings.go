@@ -120,7 +120,6 @@ func votesOn(s State, r oracle.Reading) []api.Vote {
 	return votes
 }
 
-// Reading answers [api.GetReading].
 func Reading(s State, reader rights.Reader, in *NumberedInput) (api.OneReading, error) {
 	out := api.OneReading{Facts: s.Facts()}
 	if r, ok := s.Oracle().Reading(in.Market, in.number()); ok {

@@ -14,7 +14,6 @@ import (
 // maxLeavesSearched bounds the leaves that one page of receipts examines.
 const maxLeavesSearched = 4_096
 
-// receiptsInput selects a page of receipts.
 type receiptsInput struct {
 	Input
 	Kind   string `query:"kind" maxLength:"160" doc:"only receipts of this kind, or of several separated by commas; without it, all but cuts"`
@@ -41,7 +40,6 @@ func (in *receiptsInput) kinds() ([]string, error) {
 	return wanted, nil
 }
 
-// ReceiptList answers [api.GetReceiptList].
 func ReceiptList(s State, r rights.Reader, in *receiptsInput) (api.Receipts, error) {
 	out := api.Receipts{Page: api.Page{Facts: s.Facts()}, Receipts: []api.ListedReceipt{}}
 	kinds, err := in.kinds()

@@ -10,7 +10,6 @@ import (
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
-// rejectedInput selects a page of rejected readings.
 type rejectedInput struct {
 	ListInput
 	Market string `query:"market" maxLength:"64" doc:"only readings of this market"`

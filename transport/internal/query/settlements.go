@@ -9,7 +9,6 @@ import (
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
-// settlementsInput selects unreleased settlements.
 type settlementsInput struct {
 	Input
 	Market string `query:"market" required:"true" maxLength:"64"`
@@ -17,7 +16,6 @@ type settlementsInput struct {
 	Limit  int    `query:"limit" minimum:"1" maximum:"1000" default:"100"`
 }
 
-// Settlements answers [api.GetSettlements].
 func Settlements(s State, r rights.Reader, in *settlementsInput) (api.Settlements, error) {
 	var out api.Settlements
 	p := listOf(s, &out.Page, &out.Settlements, in.Limit)
@@ -154,13 +152,11 @@ func acceptedBy(b *fsm.SettlementReceipt, r fsm.SettledReading) []string {
 	return list
 }
 
-// settledInput selects the readings of a settlement.
 type settledInput struct {
 	NumberedInput
 	After uint64 `query:"after" doc:"next from the previous page; absent for the first page"`
 }
 
-// SettledReadings answers [api.GetSettledReadings].
 func SettledReadings(s State, reader rights.Reader, in *settledInput) (api.Readings, error) {
 	set, err := Settlement(s, reader, &in.NumberedInput)
 	if err != nil {

@@ -86,7 +86,6 @@ func (in *PeriodInput) read(s State, r rights.Reader) (p period, err error) {
 // placeText is a value of after.
 func placeText(p statements.Place) string { return fmt.Sprintf("%d.%d.%d", p.Day, p.Leaf, p.Reason) }
 
-// Statement answers [api.GetStatement].
 func Statement(ctx context.Context, s State, r rights.Reader, in *statementInput) (api.Statement, error) {
 	p, err := in.read(s, r)
 	if err != nil {
@@ -190,14 +189,12 @@ func sumsOf(sums statements.Sums) []api.StatementSum {
 	return out
 }
 
-// monthInput selects the meters of one month.
 type monthInput struct {
 	ListInput
 	Account string `path:"account" maxLength:"64" doc:"name of the provider or payer"`
 	Month   string `query:"month" maxLength:"7" doc:"such as 2026-11; default: this month"`
 }
 
-// StatementMeters answers [api.GetStatementMeters].
 func StatementMeters(ctx context.Context, s State, r rights.Reader, in *monthInput) (api.StatementMeters, error) {
 	own, err := ownerOf(s, r, in.Account)
 	if err != nil {

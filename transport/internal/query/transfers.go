@@ -15,7 +15,6 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// depositsInput names a deposit, or selects a page of all.
 type depositsInput struct {
 	ListInput
 	Reference string `query:"reference" minLength:"1" maxLength:"128" doc:"only the deposit with this whole reference, regardless of case and additional spaces"`
@@ -63,14 +62,12 @@ func depositsNamed(s State, r rights.Reader, name string) ([]api.Deposit, error)
 	return out, err
 }
 
-// withdrawalsInput selects a page of withdrawals.
 type withdrawalsInput struct {
 	ListInput
 	Account string `query:"account" maxLength:"128" doc:"only the withdrawals of this account that were requested last, the newest first, without further pages"`
 	State   string `query:"state" maxLength:"60" doc:"one state, or several separated by commas: requested, sent, unknown, failed, paid, recalled"`
 }
 
-// Withdrawals answers [api.GetWithdrawals].
 func Withdrawals(s State, r rights.Reader, in *withdrawalsInput) (api.Withdrawals, error) {
 	var out api.Withdrawals
 	p := listOf(s, &out.Page, &out.Withdrawals, in.Limit)
@@ -127,7 +124,6 @@ func MarkNewAddresses(s State, list []api.Withdrawal) {
 
 func isDebit(w *treasury.Withdrawal) bool { return w.ID == treasury.ID(fsm.DebitID(w.Reference)) }
 
-// OwedPayouts answers [api.GetOwedPayouts].
 func OwedPayouts(s State, r rights.Reader, in *ListInput) (api.Withdrawals, error) {
 	var out api.Withdrawals
 	all := owedPayouts(s)
@@ -197,13 +193,11 @@ func transferOf(s State, id treasury.ID, status, destination string) *api.BankTr
 	return &api.BankTransfer{State: w.State.String(), Reference: w.Reference, At: w.Changed.At}
 }
 
-// payoutsInput selects a page of payments outside the cluster.
 type payoutsInput struct {
 	ListInput
 	Reference string `query:"reference" minLength:"1" maxLength:"128" doc:"only the references with this beginning, regardless of case and spaces"`
 }
 
-// Payouts answers [api.GetPayouts].
 func Payouts(s State, r rights.Reader, in *payoutsInput) (api.Payouts, error) {
 	var out api.Payouts
 	p := listOf(s, &out.Page, &out.Payouts, in.Limit)
@@ -221,7 +215,6 @@ func Payouts(s State, r rights.Reader, in *payoutsInput) (api.Payouts, error) {
 	return out, nil
 }
 
-// Payees answers [api.GetPayees].
 func Payees(s State, _ rights.Reader, in *ListInput) (api.Payees, error) {
 	var out api.Payees
 	p := listOf(s, &out.Page, &out.Payees, in.Limit)

@@ -10,7 +10,6 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// TreasuryBalance answers [api.GetTreasuryBalance].
 func TreasuryBalance(s State, _ rights.Reader, _ *Input) (api.TreasuryBalance, error) {
 	return api.TreasuryBalance{Facts: s.Facts(), TreasuryMoney: moneyOf(s)}, nil
 }
@@ -24,14 +23,12 @@ func moneyOf(s State) api.TreasuryMoney {
 	}
 }
 
-// historyInput selects a page of epochs.
 type historyInput struct {
 	Input
 	Before uint64 `query:"before" doc:"next from the previous page; absent for the first page"`
 	Limit  int    `query:"limit" minimum:"1" maximum:"1000" default:"100"`
 }
 
-// TreasuryHistory answers [api.GetTreasuryHistory].
 func TreasuryHistory(s State, _ rights.Reader, in *historyInput) (api.TreasuryHistory, error) {
 	var out api.TreasuryHistory
 	p := listOf(s, &out.Page, &out.Epochs, in.Limit)
@@ -48,7 +45,6 @@ func flowOf(f treasury.Flow) api.TreasuryFlow {
 	}
 }
 
-// TreasurySummary answers [api.GetTreasurySummary].
 func TreasurySummary(s State, r rights.Reader, _ *Input) (api.TreasurySummary, error) {
 	book, balance := s.Book(), s.Book().Balance()
 	out := api.TreasurySummary{
@@ -100,7 +96,6 @@ func executorOf(s State) api.Executor {
 	return out
 }
 
-// TreasuryRules answers [api.GetTreasuryRules].
 func TreasuryRules(s State, _ rights.Reader, _ *Input) (api.TreasuryRules, error) {
 	p := s.Book().Params()
 	out := api.TreasuryRules{

@@ -11,7 +11,6 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// courseInput selects how much of the past an answer covers.
 type courseInput struct {
 	Input
 	Days int `query:"days" minimum:"1" maximum:"400" default:"90" doc:"how many days, until now"`
@@ -41,7 +40,6 @@ type change struct {
 	of   *treasury.Disbursement // nil for income, and for withdrawals
 }
 
-// TreasuryCourse answers [api.GetTreasuryCourse].
 func TreasuryCourse(s State, _ rights.Reader, in *courseInput) (api.TreasuryCourse, error) {
 	if err := s.ChargeRows(s.Book().Size()); err != nil {
 		return api.TreasuryCourse{}, err
