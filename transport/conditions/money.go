@@ -125,8 +125,7 @@ func (r *spending) lasts(balance *big.Int, blockMs int64) (blocks uint64, known 
 func MoneyLasts(v *fsm.View, match func(payer string) bool) map[string]uint64 {
 	out := map[string]uint64{}
 	for payer, rate := range spendings(v, match) {
-		account, _ := v.Ledger().Account(treasury.Payer(payer))
-		balance, _ := account.Balance()
+		balance := waiting.Balance(v, treasury.Payer(payer))
 		if blocks, known := rate.lasts(balance.Big(), int64(v.Genesis().BlockMs)); known {
 			out[payer] = blocks
 		}
@@ -161,9 +160,7 @@ func (s *Sight) money(minor *big.Int) string { return s.Money().Phrase().Amount(
 func (s *Sight) eachPayer(yield func(payer string, balance *big.Int)) {
 	s.Principals("", func(p fsm.Principal) bool {
 		if p.Role == genesis.RolePayer {
-			account, _ := s.Ledger().Account(treasury.Payer(p.Name))
-			balance, _ := account.Balance()
-			yield(p.Name, balance.Big())
+			yield(p.Name, waiting.Balance(s.View, treasury.Payer(p.Name)).Big())
 		}
 		return true
 	})

@@ -2,7 +2,6 @@ package explain
 
 import (
 	"fmt"
-	"math/big"
 	"slices"
 	"strings"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -46,8 +46,7 @@ func explainPayer(s state, name string) (*api.Explanation, error) {
 	s.OweRows(int(settlements))
 	id := treasury.Payer(name)
 	row, _ := s.Ledger().Account(id)
-	account, have := query.AccountOf(s.State, row), new(big.Int)
-	have.SetString(account.Balance, 10)
+	account := query.AccountOf(s.State, row)
 	out := &api.Explanation{Status: "solvent", Account: &account, Related: []string{api.KindAccount + "/" + string(id)}}
 	out.Sentence = fmt.Sprintf("Payer %s has %s", s.Called(name), s.Amount(account.Balance))
 	if open := s.Oracle().Owed(name); !open.IsZero() {
@@ -56,8 +55,8 @@ func explainPayer(s state, name string) (*api.Explanation, error) {
 	if disputed := query.DisputedFrom(s.State, name); disputed.Sign() > 0 {
 		out.Sentence += fmt.Sprintf("; of what it paid, %s are disputed and held until the disputes end", s.Sum(disputed.String()))
 	}
-	if owed.Add(owed, s.Book().Owed(id).Big()); settlements > 0 && owed.Cmp(have) > 0 {
-		w := depositWait(s, id, owed, have)
+	if owed.Add(owed, s.Book().Owed(id).Big()); settlements > 0 && owed.Cmp(waiting.Balance(s.View, id).Big()) > 0 {
+		w := depositWait(s, id, owed)
 		w.Sentence = fmt.Sprintf("lacks %s for %s; %s, resolves this", s.Sum(w.Short), phrase.Count(settlements, "settlement"), s.deposit(id))
 		out.Status = "short"
 		addWait(out, " and ", w)

@@ -89,8 +89,8 @@ func awaitReading(s state, m oracle.Meter, out *api.Explanation) {
 			w.Sentence += fmt.Sprintf(", expected in %s", phrase.Duration(-late))
 		}
 	}
-	out.Waits = append(out.Waits, w)
-	out.Sentence += " and " + w.Sentence + unsettled(s, m)
+	addWait(out, " and ", w)
+	out.Sentence += unsettled(s, m)
 	if out.Status == "overdue" {
 		suggestExchange(out, m.ID)
 	}

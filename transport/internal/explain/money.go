@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -109,10 +110,7 @@ func settlementWait(s state, set oracle.Settlement) (api.Wait, error) {
 
 // windowWait returns the wait of a held settlement. After a recovery it ends later than the receipt states.
 func windowWait(s state, set oracle.Settlement) api.Wait {
-	release := set.ReleaseHeight
-	if set.Restores == 0 {
-		release = s.WindowEnd(set.Market, release)
-	}
+	release := s.ReleaseHeight(set)
 	w := s.until(api.Wait{For: api.WaitWindow, Who: []string{}}, release, "its amounts become available, and a receipt is written")
 	ends := fmt.Sprintf("ends at height %d (%s)", release, s.inBlocks(release))
 	switch {
@@ -149,9 +147,7 @@ func fundsWait(s state, set oracle.Settlement) api.Wait {
 		before++
 		return true
 	})
-	row, _ := s.Ledger().Account(account)
-	have, _ := row.Balance()
-	w := depositWait(s, account, need, have.Big())
+	w := depositWait(s, account, need)
 	if w.Short == "0" {
 		w.Who, w.Do = []string{}, ""
 		w.Sentence = fmt.Sprintf("is receivable: %s now has enough money, and the next log entries pay %s", account, phrase.Count(before+1, "settlement"))
@@ -169,7 +165,8 @@ func fundsWait(s state, set oracle.Settlement) api.Wait {
 }
 
 // depositWait returns the wait for money that an account lacks, without its sentence.
-func depositWait(s state, id treasury.AccountID, need, have *big.Int) api.Wait {
+func depositWait(s state, id treasury.AccountID, need *big.Int) api.Wait {
+	have := waiting.Balance(s.View, id).Big()
 	w := api.Wait{For: api.WaitFunds, Who: adminsOf(s), Do: "record " + s.deposit(id), Unit: treasury.Asset, Need: need.String(), Have: have.String(), Short: "0"}
 	if id != treasury.Treasury {
 		w.Who = append(w.Who, string(id)) // the owner transfers the money, and the admins record it

@@ -171,12 +171,11 @@ func numbered(s state, kind, number string) []object {
 const maxCandidates = 8
 
 func ambiguous(id string, found []object) *api.Problem {
-	names := make([]string, 0, len(found))
+	var names []string
 	for _, o := range found[:min(len(found), maxCandidates)] {
 		names = append(names, o.String())
 	}
-	list := strings.Join(names, " or ")
-	p := query.Malformed("id", fmt.Errorf("%s stands for several objects: use %s", id, list))
+	p := query.Malformed("id", fmt.Errorf("%s stands for several objects: use %s", id, strings.Join(names, " or ")))
 	p.Fields["objects"] = strings.Join(names, ", ")
 	p.Cause, p.Recovery = "The id stands for several objects.", "Use one of these: "+strings.Join(names, ", ")
 	if len(found) > maxCandidates {
@@ -207,23 +206,21 @@ func withPrefix(s state, digits string) ([]object, error) {
 	}
 	skipped := 0
 	defer func() { s.OweRows(skipped) }()
-	s.AscendKeys(envelope.KeyID(justBelow(digits, len(envelope.KeyID{}))), func(k *fsm.Key) bool {
-		begins := strings.HasPrefix(k.ID.String(), digits)
-		if begins && s.reader.Is(k.Principal) {
-			add(api.KindKey, k.ID.String())
+	// inOrder examines a row of a scan by id, and reports whether the scan must continue.
+	inOrder := func(kind, id string, readable bool) bool {
+		begins := strings.HasPrefix(id, digits)
+		if begins && readable {
+			add(kind, id)
 		} else if begins {
 			skipped++
 		}
 		return begins && len(found) <= maxCandidates
+	}
+	s.AscendKeys(envelope.KeyID(justBelow(digits, len(envelope.KeyID{}))), func(k *fsm.Key) bool {
+		return inOrder(api.KindKey, k.ID.String(), s.reader.Is(k.Principal))
 	})
 	s.Book().Withdrawals(treasury.ID(justBelow(digits, len(treasury.ID{}))), func(w *treasury.Withdrawal) bool {
-		begins := strings.HasPrefix(w.ID.String(), digits)
-		if begins && s.reader.ReadsAccount(w.Account) {
-			add(api.KindWithdrawal, w.ID.String())
-		} else if begins {
-			skipped++
-		}
-		return begins && len(found) <= maxCandidates
+		return inOrder(api.KindWithdrawal, w.ID.String(), s.reader.ReadsAccount(w.Account))
 	})
 	if s.reader.ReadsTreasury(s.View) {
 		for d := range s.Book().Disbursements {

@@ -147,9 +147,7 @@ func owedWait(s state, id treasury.AccountID, owed fsm.Amount) api.Wait {
 			Sentence: "the bank has paid it, so the next disbursement of this amount to this payee counts as paid",
 		}
 	}
-	account, _ := s.Ledger().Account(id)
-	have, _ := account.Balance()
-	w := depositWait(s, id, owed.Big(), have.Big())
+	w := depositWait(s, id, owed.Big())
 	w.Sentence = fmt.Sprintf("the account has %s, and is debited as soon as it has the whole amount", s.Amount(w.Have))
 	return w
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/conditions"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -88,9 +89,7 @@ func soonestPayers(s State, r rights.Reader, in *payersInput, lasts map[string]u
 	s.Principals("", func(row fsm.Principal) bool {
 		if row.Role == genesis.RolePayer && r.Is(row.Name) {
 			out.Payers = append(out.Payers, payerOf(s, row.Name, lasts))
-			account, _ := s.Ledger().Account(treasury.Payer(row.Name))
-			own, _ := account.Balance()
-			balance.Add(balance, own.Big())
+			balance.Add(balance, waiting.Balance(s.View, treasury.Payer(row.Name)).Big())
 		}
 		return true
 	})

@@ -135,7 +135,7 @@ func (m *marketSum) add(set oracle.Settlement) {
 		m.settlements++
 		return
 	}
-	set.ReleaseHeight = m.releaseHeight(set)
+	set.ReleaseHeight = m.ReleaseHeight(set)
 	m.held.Add(&m.held, net)
 	m.settlements++
 	if m.next == 0 || set.ReleaseHeight < m.next {

@@ -42,8 +42,8 @@ func Settlements(s State, r rights.Reader, in *settlementsInput) (api.Settlement
 	return out, nil
 }
 
-// releaseHeight returns the earliest height at which held money is released. A recovery moves it, except for restored units.
-func (s State) releaseHeight(set oracle.Settlement) uint64 {
+// ReleaseHeight returns the earliest height at which held money is released. A recovery moves it, except for restored units.
+func (s State) ReleaseHeight(set oracle.Settlement) uint64 {
 	if set.Restores != 0 {
 		return set.ReleaseHeight
 	}
@@ -78,7 +78,7 @@ func settlementOf(s State, set oracle.Settlement) api.Settlement {
 	case set.ReleaseHeight == 0:
 		out.Status = fsm.StatusReceivable
 	default:
-		out.ReleaseHeight = new(api.Uint64(s.releaseHeight(set)))
+		out.ReleaseHeight = new(api.Uint64(s.ReleaseHeight(set)))
 	}
 	return out
 }

@@ -71,8 +71,7 @@ func Changes(v *fsm.View, d fsm.Delayed) []api.Change {
 	case *fsm.SetAccount:
 		add("the payout account of "+v.Called(b.Principal), quoted(v.Book().PayoutAddress(account)), quoted(b.Address))
 	case *fsm.Debit:
-		row, _ := v.Ledger().Account(account)
-		balance, _ := row.Balance()
+		balance := Balance(v, account)
 		after := money.Amount(balance.String()) + ", with " + money.Amount(b.Amount.String()) + " owed"
 		if balance.Cmp(b.Amount) >= 0 {
 			after = money.Amount(balance.Sub(b.Amount).String())

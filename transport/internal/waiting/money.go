@@ -10,6 +10,13 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
+// Balance returns the money in an account of the cluster, which is never negative. An account that is not open has none.
+func Balance(v *fsm.View, id treasury.AccountID) fsm.Amount {
+	account, _ := v.Ledger().Account(id)
+	balance, _ := account.Balance()
+	return balance
+}
+
 // IsNotSent reports whether a withdrawal failed in a recovery without a payment. Its owner may have cancelled it in
 // the lost part.
 func IsNotSent(w *treasury.Withdrawal) bool { return w.State == treasury.Failed && w.Payouts == 0 }
