@@ -163,7 +163,7 @@ func (srv *Server) policy(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	s := srv.stateFor(r.Context())
-	if wantsText(params["format"], r.Header.Get("Accept")) {
+	if format := params["format"]; format == "text" || format == "" && strings.HasPrefix(r.Header.Get("Accept"), "text/plain") {
 		// The policy of the newest final checkpoint. A witness needs it after a change, before /checkpoint can follow.
 		return writeDocument(w, plainText, s.PolicyAt(s.FinalSize).FormatWith(s.Witnessing().File()))
 	}
@@ -195,10 +195,6 @@ func changesIn(s query.State) []api.PolicyChange {
 		changes = append(changes, row)
 	}
 	return changes
-}
-
-func wantsText(format, accept string) bool {
-	return format == "text" || (format == "" && strings.HasPrefix(accept, "text/plain"))
 }
 
 func (srv *Server) genesis(w http.ResponseWriter, _ *http.Request) error {

@@ -51,7 +51,10 @@ func (srv *Server) status(s query.State, _ rights.Reader, _ *localInput) (api.St
 		TreeSize: api.Uint64(s.TreeSize()), FinalSize: api.Uint64(s.FinalSize), Lag: api.Uint64(node.Lag),
 		Alarms: append(append([]string{}, node.Alarms...), node.LocalAlarms...), Peers: []api.Peer{},
 		Cosigners: append([]string{}, srv.config.Node.Cosigners()...), CosignersNeeded: s.K(), CheckpointAt: srv.config.Node.CheckpointTime(),
-		Clock: srv.config.Node.Clock().UnixMilli(), StartedAt: srv.started.UnixMilli(), Disk: srv.disk(),
+		Clock: srv.config.Node.Clock().UnixMilli(), StartedAt: srv.started.UnixMilli(),
+	}
+	if space := srv.config.Node.Space(); space.Total > 0 { // not every system provides it
+		out.Disk = &api.Disk{FileSystem: space.FileSystem, Free: api.Uint64(space.Free), Total: api.Uint64(space.Total)}
 	}
 	for _, m := range s.Members() {
 		if m.Standing() == fsm.Active {
@@ -77,15 +80,6 @@ func rulesOf(s query.State, node cluster.Status) api.Rules {
 		out.Next = &api.NextRules{Rules: next.Number, Release: next.Release, FromHeight: api.Uint64(next.FromHeight)}
 	}
 	return out
-}
-
-// disk returns the free space, or nil if the system does not provide it.
-func (srv *Server) disk() *api.Disk {
-	space := srv.config.Node.Space()
-	if space.Total == 0 {
-		return nil
-	}
-	return &api.Disk{FileSystem: space.FileSystem, Free: api.Uint64(space.Free), Total: api.Uint64(space.Total)}
 }
 
 func reasonsOf(err error) []string {

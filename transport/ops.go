@@ -80,8 +80,15 @@ func (o OpsServer) mux() *http.ServeMux {
 	mux.Handle("GET /metrics", promhttp.HandlerFor(o.Gatherer, promhttp.HandlerOpts{
 		Timeout: opsTimeout, MaxRequestsInFlight: 4,
 	}))
-	o.levelRoutes(mux)
-	o.stepDownRoute(mux)
+	if o.Level != nil {
+		mux.HandleFunc("GET /loglevel", func(w http.ResponseWriter, _ *http.Request) {
+			writeText(w, http.StatusOK, nameOfLevel(o.Level.Level()))
+		})
+		mux.HandleFunc("PUT /loglevel", o.setLevel)
+	}
+	if o.StepDown != nil {
+		mux.HandleFunc("POST /step-down", o.stepDown)
+	}
 	profileRoutes(mux)
 	return mux
 }
@@ -93,25 +100,20 @@ func writeText(w http.ResponseWriter, status int, words string) {
 	_, _ = fmt.Fprintln(w, words) // the client may have disconnected
 }
 
-// stepDownRoute lets the operator hand the leadership of this node to another one.
-func (o OpsServer) stepDownRoute(mux *http.ServeMux) {
-	if o.StepDown == nil {
+// stepDown lets the operator hand the leadership of this node to another one.
+func (o OpsServer) stepDown(w http.ResponseWriter, r *http.Request) {
+	if !fromThisMachine(r) {
+		writeText(w, http.StatusForbidden, "only a program on the same machine may hand over the leadership")
 		return
 	}
-	mux.HandleFunc("POST /step-down", func(w http.ResponseWriter, r *http.Request) {
-		if !fromThisMachine(r) {
-			writeText(w, http.StatusForbidden, "only a program on the same machine may hand over the leadership")
-			return
-		}
-		ctx, cancel := context.WithTimeout(r.Context(), opsTimeout)
-		defer cancel()
-		leader, err := o.StepDown(ctx)
-		if err != nil {
-			writeText(w, http.StatusServiceUnavailable, err.Error())
-			return
-		}
-		writeText(w, http.StatusOK, leader)
-	})
+	ctx, cancel := context.WithTimeout(r.Context(), opsTimeout)
+	defer cancel()
+	leader, err := o.StepDown(ctx)
+	if err != nil {
+		writeText(w, http.StatusServiceUnavailable, err.Error())
+		return
+	}
+	writeText(w, http.StatusOK, leader)
 }
 
 // Duration of a CPU profile.
@@ -159,20 +161,10 @@ func serveProcessorProfile(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// levelRoutes let the operator read and change the level of the log while the program runs.
-func (o OpsServer) levelRoutes(mux *http.ServeMux) {
-	if o.Level == nil {
-		return
-	}
-	mux.HandleFunc("GET /loglevel", func(w http.ResponseWriter, _ *http.Request) {
-		writeText(w, http.StatusOK, nameOfLevel(o.Level.Level()))
-	})
-	mux.HandleFunc("PUT /loglevel", o.setLevel)
-}
-
 // maxLevelBytes is more than the name of a level needs.
 const maxLevelBytes = 64
 
+// setLevel lets the operator change the level of the log while the program runs.
 func (o OpsServer) setLevel(w http.ResponseWriter, r *http.Request) {
 	if !fromThisMachine(r) {
 		writeText(w, http.StatusForbidden, "only a program on the same machine may change the level of the log")

@@ -26,7 +26,7 @@ func (srv *Server) sessionRoutes() {
 		if err != nil {
 			return nil, srv.httpError(err)
 		}
-		if r.IsNobody() || r.Principal == "" {
+		if r.Principal == "" {
 			return nil, srv.httpError(unauthenticated(fsm.Unauthorized, noToken))
 		}
 		secret, until := srv.sessions.link(r.Key, r.Principal, time.Now())

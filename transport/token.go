@@ -54,8 +54,7 @@ func readerOf(authorization string, subject keyState, now time.Time) (rights.Rea
 		err = wrongKey
 	}
 	if err != nil {
-		code, text := tokenFault(err)
-		return rights.Reader{}, unauthenticated(code, text)
+		return rights.Reader{}, unauthenticated(tokenFault(err))
 	}
 	if claims.IssuedAt == nil {
 		return rights.Reader{}, unauthenticated(fsm.MalformedPayload, "it lacks the claim iat")
