@@ -25,7 +25,7 @@
 //	treasury.go, treasurycourse.go, treasuryexport.go, pause.go   the treasury's balance, history, rules, export and pauses
 //	disbursements.go, disbursementtext.go   disbursements, their texts, and payments of the same invoice
 //	transfers.go                     deposits, withdrawals, payouts and payees
-//	receipts.go, receiptwords.go, noticewords.go   receipts, the newest first, each in one sentence
+//	receipts.go, receiptwords.go     receipts, the newest first, each in one sentence
 //	adminrules.go                    the admins' threshold and delay, and the commands that wait for it
 //	keys.go, names.go                keys and lanes, and the search for a part of a name
 package query
