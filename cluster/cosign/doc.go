@@ -29,10 +29,11 @@
 // later, the node refuses to start: a node that lost this record could sign a
 // contradiction.
 //
-//	{"origin":"<origin>","size":"923748","root":"<hex>","sum":"<hex>"}
+//	{"origin":"<origin>","size":"923748","root":"<hex>","applied":"90211","sum":"<hex>"}
 //
-// The sum is the SHA-256 of four lines: "tallyvault signed 1", origin, size and root. A
-// damaged file is treated like a missing one.
+// The sum is the SHA-256 of five lines: "tallyvault signed 2", origin, size, root and
+// the index of the last applied entry of Raft's log. A damaged file is treated like a
+// missing one.
 //
 // # Newest final checkpoint
 //
