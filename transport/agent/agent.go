@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -64,7 +65,7 @@ func New(c Config) (*Agent, error) {
 	if c.Client == nil || len(c.Key) != ed25519.PrivateKeySize {
 		return nil, errors.New("an oracle agent needs a client and the oracle's private key")
 	}
-	c.Policy.Default = c.Policy.Default.or(Abstain)
+	c.Policy.Default = cmp.Or(c.Policy.Default, Abstain)
 	if err := c.Policy.Validate(); err != nil {
 		return nil, fmt.Errorf("policy: %w", err)
 	}
@@ -143,13 +144,11 @@ func (a *Agent) Ready() error {
 func (a *Agent) fetchOwner(ctx context.Context) (owner api.Key) {
 	a.retry(ctx, "the owner of the oracle's key", func() error {
 		keys, err := client.Read(ctx, a.config.Client, api.GetKeys, url.Values{"key": {a.signer.KeyID().String()}})
-		if err == nil && len(keys.Keys) != 1 {
-			return errors.New("the cluster does not know the key")
+		if err != nil || len(keys.Keys) != 1 {
+			return cmp.Or(err, errors.New("the cluster does not know the key"))
 		}
-		if err == nil {
-			owner = keys.Keys[0]
-		}
-		return err
+		owner = keys.Keys[0]
+		return nil
 	})
 	return owner
 }
@@ -175,13 +174,11 @@ func (a *Agent) checkRules(ctx context.Context) error {
 func (a *Agent) retry(ctx context.Context, what string, request func() error) {
 	for ctx.Err() == nil {
 		err := request()
-		if err == nil {
+		if err == nil || ctx.Err() != nil {
 			return
 		}
-		if ctx.Err() == nil {
-			a.config.Logger.Warn("a request failed; retrying", "operation", what, "error", err)
-			sleep(ctx, pauseOnError)
-		}
+		a.config.Logger.Warn("a request failed; retrying", "operation", what, "error", err)
+		sleep(ctx, pauseOnError)
 	}
 }
 
@@ -319,10 +316,8 @@ func (w *marketVoter) finishPage(readings, page, waiting []api.Reading) {
 }
 
 func sleep(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
 	select {
 	case <-ctx.Done():
-	case <-timer.C:
+	case <-time.After(d):
 	}
 }

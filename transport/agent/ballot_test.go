@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"reflect"
 	"strings"
 	"testing"
@@ -65,7 +66,7 @@ func TestAttestationsContainTheVotes(t *testing.T) {
 				var identities []oracle.Identity
 				for i := r.From; i <= r.To; i++ {
 					identities = append(identities, identityOf(i))
-					b := ballot{number: i, vote: votes[i].or(Accept), excluded: excluded[i]}
+					b := ballot{number: i, vote: cmp.Or(votes[i], Accept), excluded: excluded[i]}
 					if register, ok := values[i]; ok {
 						b.observed = &register
 					}

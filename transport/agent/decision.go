@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -45,6 +46,7 @@ func decisionOn(r *api.Reading, v Verdict, now int64) Decision {
 		At: now, Market: r.Market, Number: r.Number, Identity: r.Identity, Meter: r.Meter,
 		Register: *r.Register, MeasuredAt: r.MeasuredAt, AcceptedAt: r.AcceptedAt,
 		Vote: v.Vote, Reason: v.Reason, Rule: v.Rule, Value: v.Value, Limit: v.Limit, Explanation: v.Explanation,
+		Observed: (*api.Uint64)(v.Observed),
 	}
 	d.Excluded, d.Cause, d.Jump, d.Stated, d.Doubtful = api.Uint64(v.Excluded), v.Cause, api.Uint64(v.Jump), v.Stated, v.Doubtful
 	if v.Earlier != nil {
@@ -52,10 +54,6 @@ func decisionOn(r *api.Reading, v Verdict, now int64) Decision {
 	}
 	if r.Base != nil && (d.Earlier == nil || *r.Base != *d.Earlier) {
 		d.Base = r.Base
-	}
-	if v.Observed != nil {
-		observed := api.Uint64(*v.Observed)
-		d.Observed = &observed
 	}
 	return d
 }
@@ -87,11 +85,7 @@ func (d Decision) ballot() ballot {
 // reading returns the reading as it was evaluated.
 func (d Decision) reading() Reading {
 	c := Reading{Market: d.Market, Meter: d.Meter, Register: Register{uint64(d.Register), d.MeasuredAt}, AcceptedAt: d.AcceptedAt}
-	base := d.Base
-	if base == nil {
-		base = d.Earlier
-	}
-	c.setBase(base)
+	c.setBase(cmp.Or(d.Base, d.Earlier))
 	return c
 }
 

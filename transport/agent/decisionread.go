@@ -69,13 +69,12 @@ func readLogFile(file io.Reader, begin func(logHead) error, yield func(Decision)
 	for number := 1; ; number++ {
 		line, err := in.ReadSlice('\n')
 		size += int64(len(line))
-		if errors.Is(err, io.EOF) {
+		switch {
+		case errors.Is(err, io.EOF):
 			return whole, size, nil
-		}
-		if errors.Is(err, bufio.ErrBufferFull) {
+		case errors.Is(err, bufio.ErrBufferFull):
 			return whole, size, fmt.Errorf("line %d is longer than %d bytes", number, maxLogLine)
-		}
-		if err != nil {
+		case err != nil:
 			return whole, size, err
 		}
 		if err := readLogLine(line, number, begin, yield); err != nil {

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -30,12 +31,7 @@ type LogOptions struct {
 
 // normal applies the defaults and checks the limits.
 func (o LogOptions) normal() (LogOptions, error) {
-	if o.Bytes == 0 {
-		o.Bytes = defaultLogBytes
-	}
-	if o.Files == 0 {
-		o.Files = defaultLogFiles
-	}
+	o.Bytes, o.Files = cmp.Or(o.Bytes, defaultLogBytes), cmp.Or(o.Files, defaultLogFiles)
 	if o.Bytes < 2*maxLogLine || o.Files < 2 || o.Files > mostLogFiles {
 		return o, fmt.Errorf("a decision log needs 2 to %d files of at least %d bytes", mostLogFiles, 2*maxLogLine)
 	}

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"time"
 )
 
@@ -28,7 +29,7 @@ type Evaluator struct {
 // NewEvaluator returns an evaluator for a valid policy. The map holds the reference
 // series by name; missing ones count as unreadable.
 func NewEvaluator(p Policy, references map[string]*Series) *Evaluator {
-	p.Default = p.Default.or(Abstain)
+	p.Default = cmp.Or(p.Default, Abstain)
 	return &Evaluator{policy: p, references: references, neighbours: newNeighbours(p), histories: map[string]*meterHistory{}}
 }
 
@@ -77,12 +78,10 @@ func (e *Evaluator) Record(c Reading, v Verdict) {
 
 // excludedAt returns the excluded total that the evaluator found at a reading's base.
 func (e *Evaluator) excludedAt(c Reading) uint64 {
-	t := e.histories[c.Market+"/"+c.Meter]
-	if t == nil || c.Base == nil {
-		return 0
-	}
-	if i, found := t.find(c.Base.MeasuredAt); found {
-		return t.readings[i].total
+	if t := e.histories[c.Market+"/"+c.Meter]; t != nil && c.Base != nil {
+		if i, found := t.find(c.Base.MeasuredAt); found {
+			return t.readings[i].total
+		}
 	}
 	return 0
 }
@@ -170,10 +169,8 @@ func (s *evaluation) decide() Verdict {
 	if s.rule == 0 {
 		return Verdict{Vote: s.policy.Default, Reason: NoRule, Explanation: "no rule matches the meter"}
 	}
-	for _, limit := range []func(*evaluation) *Verdict{(*evaluation).registerRange, (*evaluation).staleness, (*evaluation).physical} {
-		if v := limit(s); v != nil {
-			return *v
-		}
+	if v := cmp.Or(s.registerRange(), s.staleness(), s.exceeded); v != nil {
+		return *v
 	}
 	switch {
 	case s.earlier == nil:
@@ -198,9 +195,6 @@ func (s *evaluation) decide() Verdict {
 func (s *evaluation) claimsAgain() bool {
 	return s.base != nil && s.base.refunded > 0 && s.Value == s.base.shown()
 }
-
-// physical returns the verdict of the physical limits.
-func (s *evaluation) physical() *Verdict { return s.exceeded }
 
 // registerRange checks the register by itself.
 func (s *evaluation) registerRange() *Verdict {

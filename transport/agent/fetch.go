@@ -76,10 +76,13 @@ func (w *marketVoter) enterEra(recoveries []client.Recovery) {
 // there is a new reading.
 func (w *marketVoter) request(ctx context.Context, after uint64) {
 	query := url.Values{"limit": {strconv.Itoa(pageSize)}, "consistency": {"stale"}, "brief": {"true"}}
-	if !w.caughtUp {
+	switch {
+	case !w.caughtUp:
 		query.Set("consistency", "linearizable")
-	} else {
-		query.Set("wait", strconv.Itoa(w.waitSeconds()))
+	case len(w.waiting) > 0:
+		query.Set("wait", strconv.Itoa(waitingSeconds))
+	default:
+		query.Set("wait", strconv.Itoa(pollSeconds))
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	ahead := &pageAhead{cancel: cancel, answer: make(chan pageAnswer, 1)}
@@ -100,14 +103,6 @@ func (w *marketVoter) dropAhead() {
 	for range w.ahead.answer { // until it is closed
 	}
 	w.ahead = nil
-}
-
-// waitSeconds returns how long a node may delay an empty answer.
-func (w *marketVoter) waitSeconds() int {
-	if len(w.waiting) > 0 {
-		return waitingSeconds
-	}
-	return pollSeconds
 }
 
 func (a *Agent) recordAnswer(market string) {

@@ -21,28 +21,20 @@ type metrics struct {
 
 // newMetrics creates the metrics and registers them, unless the registry is nil.
 func newMetrics(registry prometheus.Registerer) *metrics {
+	counter := func(name, help string, labels ...string) *prometheus.CounterVec {
+		return prometheus.NewCounterVec(prometheus.CounterOpts{Name: name, Help: help}, labels)
+	}
+	byMarket := func(name, help string) *prometheus.GaugeVec {
+		return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: name, Help: help}, []string{"market"})
+	}
 	m := &metrics{
-		verdicts: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "oracle_agent_verdicts_total", Help: "Readings evaluated, by market, vote and reason.",
-		}, []string{"market", "vote", "reason"}),
-		attestations: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "oracle_agent_attestations_total", Help: "Attestations whose outcome is known, by market and result (accepted or refused).",
-		}, []string{"market", "result"}),
-		troubles: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "oracle_agent_troubles_total", Help: "Errors after which the agent paused and retried, by market.",
-		}, []string{"market"}),
-		references: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "oracle_agent_reference_reads_total", Help: "Attempts to read a reference, by result (read, unchanged or failed).",
-		}, []string{"reference", "result"}),
-		processed: prometheus.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "oracle_agent_judged_number", Help: "Number of the last reading that was evaluated.",
-		}, []string{"market"}),
-		newest: prometheus.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "oracle_agent_newest_number", Help: "Number of the market's newest reading, as last returned by a node.",
-		}, []string{"market"}),
-		waiting: prometheus.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "oracle_agent_waiting_readings", Help: "Readings that wait for a reference.",
-		}, []string{"market"}),
+		verdicts:     counter("oracle_agent_verdicts_total", "Readings evaluated, by market, vote and reason.", "market", "vote", "reason"),
+		attestations: counter("oracle_agent_attestations_total", "Attestations whose outcome is known, by market and result (accepted or refused).", "market", "result"),
+		troubles:     counter("oracle_agent_troubles_total", "Errors after which the agent paused and retried, by market.", "market"),
+		references:   counter("oracle_agent_reference_reads_total", "Attempts to read a reference, by result (read, unchanged or failed).", "reference", "result"),
+		processed:    byMarket("oracle_agent_judged_number", "Number of the last reading that was evaluated."),
+		newest:       byMarket("oracle_agent_newest_number", "Number of the market's newest reading, as last returned by a node."),
+		waiting:      byMarket("oracle_agent_waiting_readings", "Readings that wait for a reference."),
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "oracle_agent_vote_seconds", Help: "Time from a reading's acceptance to the outcome of this oracle's vote on it.",
 			Buckets: []float64{.05, .1, .25, .5, 1, 2.5, 5, 10, 30, 60, 300, 1800},
@@ -78,10 +70,6 @@ func (m *metrics) begin(p Policy) {
 			m.references.WithLabelValues(name, result)
 		}
 	}
-}
-
-func (m *metrics) verdict(market string, v Verdict) {
-	m.verdicts.WithLabelValues(market, string(v.Vote), string(v.Reason)).Inc()
 }
 
 func (m *metrics) attested(market, result string) {

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"bytes"
+	"cmp"
 	"encoding"
 	"errors"
 	"fmt"
@@ -77,7 +78,7 @@ func ParsePolicy(text []byte) (Policy, error) {
 	if err := json.Unmarshal(text, &p, json.RejectUnknownMembers(true)); err != nil {
 		return Policy{}, policyErrorOf(text, err)
 	}
-	p.Default = p.Default.or(Abstain)
+	p.Default = cmp.Or(p.Default, Abstain)
 	var in validation
 	in.requireMembers(places, reflect.ValueOf(p), "")
 	found := in.errors

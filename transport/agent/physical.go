@@ -165,13 +165,18 @@ func decimal(n uint64) string { return fmt.Sprint(n) }
 // atMost multiplies, and caps the result at the greatest uint64.
 func atMost(n, times uint64) uint64 { return share(n, int64(times), 1) }
 
-// share returns n x part / whole, rounded down and capped at the greatest uint64.
+// share is fraction for times. A negative one counts as zero.
 func share(n uint64, part, whole int64) uint64 {
-	high, low := bits.Mul64(n, uint64(max(part, 0)))
-	if whole <= 0 || high >= uint64(whole) {
+	return fraction(n, uint64(max(part, 0)), uint64(max(whole, 0)))
+}
+
+// fraction returns n x part / whole, rounded down and capped at the greatest uint64.
+func fraction(n, part, whole uint64) uint64 {
+	high, low := bits.Mul64(n, part)
+	if high >= whole {
 		return math.MaxUint64
 	}
-	out, _ := bits.Div64(high, low, uint64(whole))
+	out, _ := bits.Div64(high, low, whole)
 	return out
 }
 

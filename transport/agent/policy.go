@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"path"
 	"slices"
 
@@ -106,21 +107,8 @@ const (
 	Reject  Vote = "reject"
 )
 
-// or returns the vote, or a default for an absent one.
-func (v Vote) or(otherwise Vote) Vote {
-	if v == "" {
-		return otherwise
-	}
-	return v
-}
-
 // least returns how many earlier readings an outlier needs for the comparison.
-func (o Outlier) least() int {
-	if o.AtLeast > 0 {
-		return o.AtLeast
-	}
-	return max(leastSteps, o.Steps/2)
-}
+func (o Outlier) least() int { return cmp.Or(max(o.AtLeast, 0), max(leastSteps, o.Steps/2)) }
 
 // Markets returns the markets that the rules name.
 func (p Policy) Markets() []string {

@@ -1,8 +1,9 @@
 package agent
 
 import (
+	"cmp"
 	"fmt"
-	"math/bits"
+	"math"
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -52,7 +53,7 @@ func (s *evaluation) compareReference() Verdict {
 	since := s.since(s.earlier, s.MeasuredAt, time.Duration(ref.Over).Milliseconds())
 	added, why := s.expected(since)
 	if why != "" {
-		v := Verdict{Vote: ref.Missing.or(Abstain), Reason: NoReference, Explanation: "reference " + ref.Series + " " + why}
+		v := Verdict{Vote: cmp.Or(ref.Missing, Abstain), Reason: NoReference, Explanation: "reference " + ref.Series + " " + why}
 		if ref.Wait > 0 {
 			v.Until = s.AcceptedAt + time.Duration(ref.Wait).Milliseconds()
 		}
@@ -77,17 +78,8 @@ func (s *evaluation) compareReference() Verdict {
 // reason why that is unknown.
 func (s *evaluation) expected(since Register) (added uint64, why string) {
 	ref := s.limits.Reference
-	meter, gap := ref.Meter, time.Duration(ref.MaxGap)
-	if meter == "" {
-		meter = s.Meter
-	}
-	if gap == 0 {
-		gap = defaultGap
-	}
-	scale := uint64(ref.ScalePPM)
-	if scale == 0 {
-		scale = wholePPM
-	}
+	meter, gap := cmp.Or(ref.Meter, s.Meter), cmp.Or(time.Duration(ref.MaxGap), defaultGap)
+	scale := cmp.Or(uint64(ref.ScalePPM), wholePPM)
 	if s.neighbours != nil {
 		added, why := s.neighbours.expected(s, since.MeasuredAt, gap)
 		return scaled(added, scale, 0), why
@@ -108,14 +100,6 @@ func (s *evaluation) expected(since Register) (added uint64, why string) {
 
 // scaled returns plus + n x ppm / 10^6, capped at the greatest uint64.
 func scaled(n, ppm, plus uint64) uint64 {
-	high, low := bits.Mul64(n, ppm)
-	if high >= wholePPM {
-		return ^uint64(0)
-	}
-	product, _ := bits.Div64(high, low, wholePPM)
-	sum, carry := bits.Add64(product, plus, 0)
-	if carry > 0 {
-		return ^uint64(0)
-	}
-	return sum
+	product := fraction(n, ppm, wholePPM)
+	return product + min(plus, math.MaxUint64-product)
 }

@@ -88,18 +88,12 @@ func (s *evaluation) standstill() *Verdict {
 	if run == nil {
 		return nil
 	}
-	if p := s.describe(); int(p.still) >= run.Readings && p.still != s.stillBefore() {
-		return exceeded(run.Vote.or(Reject), Stale, fmt.Sprintf("%d readings", p.still), fmt.Sprintf("%d readings", run.Readings),
+	p, last := s.describe(), s.meterHistory.before(s.MeasuredAt)
+	if int(p.still) >= run.Readings && (last == nil || p.still != last.still) {
+		return exceeded(cmp.Or(run.Vote, Reject), Stale, fmt.Sprintf("%d readings", p.still), fmt.Sprintf("%d readings", run.Readings),
 			"the register has not moved for %d readings%s; the rule allows fewer than %d", p.still, run.when(), run.Readings)
 	}
 	return nil
-}
-
-func (s *evaluation) stillBefore() int32 {
-	if last := s.meterHistory.before(s.MeasuredAt); last != nil {
-		return last.still
-	}
-	return 0
 }
 
 func (s *evaluation) repeats() *Verdict {
@@ -112,7 +106,7 @@ func (s *evaluation) repeats() *Verdict {
 		return nil
 	}
 	value := fmt.Sprintf("%d readings of %d to %d in %s each", p.same, p.least, p.most, phrase.Duration(p.spacing))
-	return exceeded(run.Vote.or(Reject), Repeated, value, fmt.Sprintf("%d readings", run.Readings), "the meter repeated itself: %s; the rule allows fewer than %d", value, run.Readings)
+	return exceeded(cmp.Or(run.Vote, Reject), Repeated, value, fmt.Sprintf("%d readings", run.Readings), "the meter repeated itself: %s; the rule allows fewer than %d", value, run.Readings)
 }
 
 // held rejects readings that would credit the time of a rejected run, until the
@@ -151,7 +145,7 @@ func (s *evaluation) outlier() *Verdict {
 	default:
 		return nil
 	}
-	return exceeded(limit.Vote.or(Reject), OutlierRate, fmt.Sprintf("%d an hour", rate), fmt.Sprintf("%d ± %d an hour", middle, allowed),
+	return exceeded(cmp.Or(limit.Vote, Reject), OutlierRate, fmt.Sprintf("%d an hour", rate), fmt.Sprintf("%d ± %d an hour", middle, allowed),
 		"%d an hour differs by more than %d from %d, the median of the last %d readings (MAD %d)", rate, allowed, middle, len(rates), spread)
 }
 

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/bits"
 	"slices"
 	"strconv"
 	"strings"
@@ -163,9 +162,7 @@ func (b *Series) at(meter string, moment int64, gap time.Duration) (uint64, bool
 	if time.Duration(right.MeasuredAt-left.MeasuredAt)*time.Millisecond > gap || right.Value < left.Value {
 		return 0, false
 	}
-	high, low := bits.Mul64(right.Value-left.Value, uint64(moment-left.MeasuredAt))
-	part, _ := bits.Div64(high, low, uint64(right.MeasuredAt-left.MeasuredAt)) // below right - left
-	return left.Value + part, true
+	return left.Value + fraction(right.Value-left.Value, uint64(moment-left.MeasuredAt), uint64(right.MeasuredAt-left.MeasuredAt)), true
 }
 
 func byTime(r Register, at int64) int { return cmp.Compare(r.MeasuredAt, at) }

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -79,16 +80,14 @@ func (l *SeriesCache) Run(ctx context.Context) {
 	var readers sync.WaitGroup
 	for _, s := range l.entries {
 		readers.Go(func() {
-			every := time.NewTicker(orDuration(s.source.Refresh, defaultRefresh))
-			defer every.Stop()
+			every := time.Tick(cmp.Or(time.Duration(s.source.Refresh), defaultRefresh))
 			for {
 				select {
 				case <-ctx.Done():
 					return
-				case <-every.C:
+				case <-every:
 				}
-				err := l.read(ctx, s)
-				if ctx.Err() == nil {
+				if err := l.read(ctx, s); ctx.Err() == nil {
 					l.logChange(s, err)
 				}
 			}
@@ -114,7 +113,7 @@ func (l *SeriesCache) Current() map[string]*Series {
 	books := map[string]*Series{}
 	for name, s := range l.entries {
 		s.mu.Lock()
-		if s.series != nil && time.Since(s.since) <= orDuration(s.source.MaxAge, defaultMaxAge) {
+		if s.series != nil && time.Since(s.since) <= cmp.Or(time.Duration(s.source.MaxAge), defaultMaxAge) {
 			books[name] = s.series
 		}
 		s.mu.Unlock()
@@ -124,13 +123,9 @@ func (l *SeriesCache) Current() map[string]*Series {
 
 // read reads one reference. If that fails, the previous series stays.
 func (l *SeriesCache) read(ctx context.Context, s *cachedSeries) error {
-	ctx, cancel := context.WithTimeout(ctx, orDuration(s.source.Timeout, defaultSourceTimeout))
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(time.Duration(s.source.Timeout), defaultSourceTimeout))
 	defer cancel()
-	fetch := s.open
-	if s.source.URL != "" {
-		fetch = func(ctx context.Context) ([]byte, version, error) { return s.get(ctx, l.client) }
-	}
-	data, found, err := fetch(ctx)
+	data, found, err := s.fetch(ctx, l.client)
 	var series *Series
 	if err == nil && data != nil {
 		series, err = ReadSeries(bytes.NewReader(data), s.source.Format)
@@ -153,15 +148,11 @@ func (l *SeriesCache) read(ctx context.Context, s *cachedSeries) error {
 	return nil
 }
 
-func (s *cachedSeries) most() int64 {
-	if s.source.MaxBytes > 0 {
-		return s.source.MaxBytes
+// fetch reads the file or the URL of the source. It returns nil data if the series has not changed.
+func (s *cachedSeries) fetch(ctx context.Context, client *http.Client) ([]byte, version, error) {
+	if s.source.URL != "" {
+		return s.get(ctx, client)
 	}
-	return defaultMaxBytes
-}
-
-// open reads a file. It returns nil data if the file has not changed.
-func (s *cachedSeries) open(context.Context) ([]byte, version, error) {
 	info, err := os.Stat(s.source.File)
 	if err != nil {
 		return nil, version{}, err
@@ -175,12 +166,11 @@ func (s *cachedSeries) open(context.Context) ([]byte, version, error) {
 		return nil, version{}, err
 	}
 	defer file.Close()
-	data, err := readMost(file, s.most())
+	data, err := s.readAll(file)
 	return data, found, err
 }
 
-// get requests the series from a server. It returns nil data if the series has not
-// changed.
+// get is fetch for a URL.
 func (s *cachedSeries) get(ctx context.Context, client *http.Client) ([]byte, version, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, s.source.URL, nil)
 	if err != nil {
@@ -203,11 +193,13 @@ func (s *cachedSeries) get(ctx context.Context, client *http.Client) ([]byte, ve
 	if response.StatusCode != http.StatusOK {
 		return nil, version{}, fmt.Errorf("%s answered %s", request.URL.Host, response.Status)
 	}
-	data, err := readMost(response.Body, s.most())
+	data, err := s.readAll(response.Body)
 	return data, version{response.Header.Get("ETag"), response.Header.Get("Last-Modified")}, err
 }
 
-func readMost(input io.Reader, most int64) ([]byte, error) {
+// readAll reads the content of the source, up to its max_bytes.
+func (s *cachedSeries) readAll(input io.Reader) ([]byte, error) {
+	most := cmp.Or(max(s.source.MaxBytes, 0), defaultMaxBytes)
 	data, err := io.ReadAll(io.LimitReader(input, most+1))
 	if err != nil {
 		return nil, err
@@ -216,11 +208,4 @@ func readMost(input io.Reader, most int64) ([]byte, error) {
 		return nil, fmt.Errorf("it exceeds the %d bytes of max_bytes", most)
 	}
 	return data, nil
-}
-
-func orDuration(d Duration, otherwise time.Duration) time.Duration {
-	if d == 0 {
-		return otherwise
-	}
-	return time.Duration(d)
 }

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"net/url"
@@ -28,12 +29,7 @@ const (
 )
 
 // Validate checks a policy that did not come from a file.
-func (p Policy) Validate() error {
-	if found := p.check(); len(found) > 0 {
-		return joinErrors(found)
-	}
-	return nil
-}
+func (p Policy) Validate() error { return joinErrors(p.check()) }
 
 // validation collects the errors in a policy.
 type validation struct{ errors []*PolicyError }
@@ -113,7 +109,7 @@ func (r Rule) inspectRuns(in *validation, at jsontext.Pointer) {
 	}
 	if d := r.RepeatedDeltas; d != nil {
 		in.require(d.Readings >= shortestRepeat && d.Readings <= maxRun, at+"/repeated_deltas/readings", "expected %d to %d, found %d", shortestRepeat, maxRun, d.Readings)
-		in.require(!d.Hold || d.Vote.or(Reject) == Reject, at+"/repeated_deltas/hold", "hold works only with the vote reject")
+		in.require(!d.Hold || cmp.Or(d.Vote, Reject) == Reject, at+"/repeated_deltas/hold", "hold works only with the vote reject")
 		in.checkVote(d.Vote, at+"/repeated_deltas/vote")
 	}
 	if o := r.Outlier; o != nil {

@@ -122,7 +122,7 @@ func (w *marketVoter) reading(r api.Reading) Reading {
 // decide records a verdict in the history, the metrics and the log.
 func (w *marketVoter) decide(r *api.Reading, v Verdict) Decision {
 	w.evaluator.Record(w.reading(*r), v)
-	w.agent.metrics.verdict(w.market, v)
+	w.agent.metrics.verdicts.WithLabelValues(w.market, string(v.Vote), string(v.Reason)).Inc()
 	w.logVerdict(r, v)
 	return decisionOn(r, v, w.agent.now().UnixMilli())
 }
