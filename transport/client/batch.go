@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"time"
 
@@ -25,133 +26,104 @@ type Result struct {
 	Err     error
 }
 
+// A submission is a command with its result so far.
+type submission struct {
+	Result
+	line []byte // its envelope as JSON
+	id   envelope.Identity
+	// pending is set while the command must be sent again. Its error then gives the reason.
+	pending bool
+}
+
 // SubmitBatch sends commands in the given order and returns their results in that order. It
 // sends commands without a known outcome again, the same bytes, until ctx ends.
 func (c *Client) SubmitBatch(ctx context.Context, envelopes []envelope.Envelope) []Result {
-	results := make([]Result, len(envelopes))
-	b := &batch{lines: make([][]byte, len(envelopes)), ids: make([]envelope.Identity, len(envelopes)), results: results}
-	pending := make([]int, len(envelopes))
+	all := make([]*submission, len(envelopes))
 	for i, e := range envelopes {
-		b.lines[i], b.ids[i], pending[i] = e.JSON(), e.Identity(), i
-		results[i].Err = ErrUnavailable
+		all[i] = &submission{Result: Result{Err: ErrUnavailable}, line: e.JSON(), id: e.Identity(), pending: true}
 	}
-	for round := 0; len(pending) > 0; round++ {
-		b.wait = 0
-		if pending = c.sendBatch(ctx, b, pending); len(pending) == 0 {
+	for round, pending := 0, slices.Clone(all); len(pending) > 0; round++ {
+		wait := c.sendBatch(ctx, pending)
+		if pending = slices.DeleteFunc(pending, func(s *submission) bool { return !s.pending }); len(pending) == 0 {
 			break
 		}
-		if b.wait > 0 {
+		if wait > 0 {
 			round = 0 // the cluster works, and has stated the pause
 			// An attempt that ctx cuts off would leave outcomes unknown.
-			if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) < b.wait+c.config.Patience {
+			if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) < wait+c.config.Patience {
 				break
 			}
 		}
-		if !pause(ctx, round, b.wait) {
+		if !pause(ctx, round, wait) {
 			break
 		}
+	}
+	results := make([]Result, len(all))
+	for i, s := range all {
+		results[i] = s.Result
 	}
 	return results
 }
 
-// batch holds commands and their results so far. Functions refer to a command by its index.
-type batch struct {
-	lines   [][]byte
-	ids     []envelope.Identity
-	results []Result
-	// wait is the longest pause that the nodes requested in this round. After it, all commands
-	// that were over a limit can be sent again together.
-	wait time.Duration
-}
-
-// sendBatch sends the pending commands, in several requests if necessary, and returns those
-// that are still pending. It stops at the first request that no node accepts: later commands
-// must not arrive before earlier ones.
-func (c *Client) sendBatch(ctx context.Context, b *batch, pending []int) []int {
-	var left []int
+// sendBatch sends pending commands, in several requests if necessary. It stops at the first request
+// that no node accepts: later commands must not arrive before earlier ones.
+//
+// wait is the longest pause that the nodes requested. After it, all commands that were over a limit
+// can be sent again together.
+func (c *Client) sendBatch(ctx context.Context, pending []*submission) (wait time.Duration) {
 	for len(pending) > 0 {
-		body, n := cutBatch(b.lines, pending)
-		won, all := c.tryNodes(ctx, batchRequest(body), func(t attempt) bool { return t.answer.problem == nil })
+		r, sent := batchRequest(pending)
+		won, all := c.tryNodes(ctx, r, attempt.succeeded)
+		wait = max(wait, requestedPause(all))
 		for _, t := range all {
-			b.wait = max(b.wait, t.answer.retryAfter)
-			err, sent := t.err, t.sent
-			if err == nil && t.answer.problem != nil {
-				err, sent = t.answer.problem, t.answer.problem.Unknown()
-			}
-			for _, i := range pending[:n] {
-				if err != nil {
-					b.results[i].keepPending(sent, err)
+			if err := t.failure(); err != nil {
+				for _, s := range sent {
+					s.keepPending(t.err != nil && t.sent || t.err == nil && t.answer.problem.Unknown(), err)
 				}
 			}
 		}
 		if won == nil {
-			return append(left, pending...)
+			break
 		}
-		again := append(c.readBatch(ctx, b, *won, pending[:n]), c.confirmBatch(ctx, b, *won, pending[:n])...)
-		slices.Sort(again)
-		left, pending = append(left, again...), pending[n:]
+		wait = max(wait, c.readBatch(ctx, *won, sent))
+		c.confirmRefusals(ctx, *won, sent)
+		pending = pending[len(sent):]
 	}
-	return left
-}
-
-// confirmBatch confirms the refusals of a request's commands. It returns the commands that are still
-// pending, because a second node has not confirmed which of their readings were refused.
-func (c *Client) confirmBatch(ctx context.Context, b *batch, by attempt, sent []int) (left []int) {
-	lines, ids, results := make([][]byte, len(sent)), make([]envelope.Identity, len(sent)), make([]Result, len(sent))
-	for n, i := range sent {
-		lines[n], ids[n], results[n] = b.lines[i], b.ids[i], b.results[i]
-	}
-	c.confirmRefusals(ctx, by, lines, ids, results)
-	for n, i := range sent {
-		if b.results[i] = results[n]; errors.Is(results[n].Err, errOneNode) {
-			left = append(left, i)
-		}
-	}
-	return left
+	return wait
 }
 
 // keepPending sets the error of a command without an outcome. ErrUnknown stays once it is set,
 // because any earlier attempt may still take effect.
-func (r *Result) keepPending(sent bool, err error) {
-	r.Err = outcomeError(sent || errors.Is(r.Err, ErrUnknown), err)
+func (s *submission) keepPending(sent bool, err error) {
+	s.Err, s.pending = outcomeError(sent || errors.Is(s.Err, ErrUnknown), err), true
 }
 
-// cutBatch returns the body of the next request and its number of commands.
-func cutBatch(lines [][]byte, pending []int) ([]byte, int) {
-	var body bytes.Buffer
-	n := 0
-	for _, i := range pending {
-		if n == MaxBatch || (n > 0 && body.Len()+len(lines[i]) >= maxBatchBytes) {
-			break
+// batchRequest returns a request with as many of the first commands as fit, and these commands.
+func batchRequest(list []*submission) (request, []*submission) {
+	r := request{method: http.MethodPost, path: "/v1/commands:batch", contentType: "application/x-ndjson"}
+	for n, s := range list {
+		if n == MaxBatch || (n > 0 && len(r.body)+len(s.line) >= maxBatchBytes) {
+			return r, list[:n]
 		}
-		body.Write(lines[i])
-		body.WriteByte('\n')
-		n++
+		r.body = append(append(r.body, s.line...), '\n')
 	}
-	return body.Bytes(), n
+	return r, list
 }
 
-// readBatch reads the lines of an answer, one for each command, and returns the commands that
-// are still pending. A line is missing if the connection or the node has failed: then the
-// outcome is unknown.
-func (c *Client) readBatch(ctx context.Context, b *batch, won attempt, pending []int) []int {
-	body := won.answer.body
-	var left []int
-	for n, i := range pending {
-		line, rest, _ := bytes.Cut(body, []byte("\n"))
-		body = rest
-		got, err := decodeLine(line, n+1, b.ids[i])
+// readBatch reads the lines of an answer, one for each command, and returns the longest pause that
+// they request. A line is missing if the connection or the node has failed: then the outcome is unknown.
+func (c *Client) readBatch(ctx context.Context, won attempt, sent []*submission) (wait time.Duration) {
+	var line []byte
+	for n, s := range sent {
+		line, won.answer.body, _ = bytes.Cut(won.answer.body, []byte("\n"))
+		got, err := decodeLine(line, n+1, s.id)
 		if err != nil {
-			b.results[i].keepPending(true, fmt.Errorf("reading the answer to a batch: %w", err))
-			left = append(left, i)
-			continue
-		}
-		if !c.readLine(ctx, &b.results[i], b.ids[i], got, won) {
-			b.wait = max(b.wait, waitOf(got.Problem))
-			left = append(left, i)
+			s.keepPending(true, fmt.Errorf("reading the answer to a batch: %w", err))
+		} else if c.readLine(ctx, s, got, won); s.pending {
+			wait = max(wait, waitOf(got.Problem))
 		}
 	}
-	return left
+	return wait
 }
 
 // decodeLine decodes a line and checks that it belongs to the command.
@@ -171,50 +143,49 @@ func decodeLine(line []byte, number int, id envelope.Identity) (api.BatchLine, e
 	return got, nil
 }
 
-// readLine sets the result of one command. It returns false if the command is still pending.
-func (c *Client) readLine(ctx context.Context, r *Result, id envelope.Identity, got api.BatchLine, won attempt) bool {
-	if o := got.Outcome; o != nil {
-		*r = c.resultOf(won.answer.by, *o)
-		return true
+// readLine sets the result of one command, unless it stays pending.
+func (c *Client) readLine(ctx context.Context, s *submission, got api.BatchLine, won attempt) {
+	if got.Outcome == nil && isTemporary(got.Problem) {
+		s.keepPending(got.Problem.Unknown(), got.Problem)
+		return
 	}
-	p := got.Problem
-	if p.Code == codeUnavailable || p.Code == codeRateLimited {
-		r.keepPending(p.Unknown(), p)
-		return false
+	result := c.resultOf(won.answer.by, got)
+	if got.Outcome == nil && (won.open || errors.Is(s.Err, ErrUnknown)) {
+		var err error
+		if result, err = c.resolveRefusal(ctx, s.id, got.Problem); err != nil {
+			s.keepPending(true, err)
+			return
+		}
 	}
-	_, _ = c.adjustClock(won.answer.by, p) // the caller sees the refusal anyway
-	if won.open || errors.Is(r.Err, ErrUnknown) {
-		return c.resolveRefusal(ctx, r, id, p)
-	}
-	r.Err = refused(p)
-	return true
+	s.Result, s.pending = result, false
 }
 
-// resultOf makes the result of a logged command.
-func (c *Client) resultOf(node string, o Outcome) Result {
-	if o.Accepted {
-		return Result{Outcome: o}
+// resultOf returns the result in a line of a node. A refusal for a wrong time may correct the clock.
+func (c *Client) resultOf(node string, got api.BatchLine) Result {
+	o := got.Outcome
+	switch {
+	case o == nil:
+		_, _ = c.adjustClock(node, got.Problem) // the caller sees the refusal anyway
+		return Result{Err: refused(got.Problem)}
+	case o.Accepted:
+		return Result{Outcome: *o}
 	}
 	_, _ = c.adjustClock(node, &api.Problem{Code: o.Code, Fields: o.Fields, Logged: true})
-	return Result{o, refusedOutcome(o)}
+	return Result{*o, refusedOutcome(*o)}
 }
 
 // resolveRefusal handles the refusal of a command that an earlier attempt may have brought into
-// the log: only the log decides. It returns false if no node can read the log.
-func (c *Client) resolveRefusal(ctx context.Context, r *Result, id envelope.Identity, p *api.Problem) bool {
+// the log: only the log decides. It returns an error if no node can read the log.
+func (c *Client) resolveRefusal(ctx context.Context, id envelope.Identity, p *api.Problem) (Result, error) {
 	if c.config.Key == nil {
-		r.Err = fmt.Errorf("%w: %w; an earlier attempt may have succeeded, and reading that takes the signer's key", ErrUnknown, p)
-		return true
+		return Result{Err: fmt.Errorf("%w: %w; an earlier attempt may have succeeded, and reading that takes the signer's key", ErrUnknown, p)}, nil
 	}
 	outcome, err := c.Outcome(ctx, id)
 	switch {
 	case err == nil || outcome.ID != "":
-		*r = Result{outcome, err}
+		return Result{outcome, err}, nil
 	case IsCode(err, codeNotFound):
-		r.Err = refused(p)
-	default:
-		r.keepPending(true, err)
-		return false
+		return Result{Err: refused(p)}, nil
 	}
-	return true
+	return Result{}, err
 }

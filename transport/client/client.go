@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -90,12 +91,7 @@ func Dial(c Config) (*Client, error) {
 		return nil, errors.New("connecting to a cluster: no node URL given")
 	}
 	c.NoRetry = c.NoRetry || c.OneRound
-	if c.Timeout == 0 {
-		c.Timeout = defaultTimeout
-	}
-	if c.Patience == 0 {
-		c.Patience = defaultPatience
-	}
+	c.Timeout, c.Patience = cmp.Or(c.Timeout, defaultTimeout), cmp.Or(c.Patience, defaultPatience)
 	if c.Clock == nil {
 		c.Clock = time.Now
 	}

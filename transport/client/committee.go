@@ -126,16 +126,14 @@ func (k *committee) wasMemberAt(address string) bool {
 
 // eraID returns the id of the newest era that the client knows.
 func (k *committee) eraID() string {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return genesis.EraIn(k.origin)
+	era, _ := k.current()
+	return era
 }
 
 // key returns the node key of a member. It is an [api.NodeKeys].
 func (k *committee) key(node string) (key [32]byte, known bool) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	for _, m := range k.members {
+	_, members := k.current()
+	for _, m := range members {
 		if m.name == node {
 			return m.key, true
 		}
@@ -145,9 +143,8 @@ func (k *committee) key(node string) (key [32]byte, known bool) {
 
 // at returns the member with an address, or "" if the address is that of no member, such as a load balancer's.
 func (k *committee) at(address string) string {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	for _, m := range k.members {
+	_, members := k.current()
+	for _, m := range members {
 		if m.address == address {
 			return m.name
 		}

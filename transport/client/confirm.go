@@ -5,9 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 
-	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 // errOneNode means that only one node has stated which readings of a command were refused.
@@ -18,81 +17,60 @@ var errOneNode = errors.New("only one node has stated which of the readings were
 // although the first one may take effect. The other nodes return the logged outcome, if there is one.
 //
 // A refusal counts when two nodes give the same code; until then it is marked as Unconfirmed. Refused
-// readings count when two nodes name the same ones; until then the error is ErrUnknown with errOneNode.
+// readings count when two nodes name the same ones; until then the command is pending, with errOneNode.
 // A caller that names one URL only trusts that node.
-func (c *Client) confirmRefusals(ctx context.Context, by attempt, lines [][]byte, ids []envelope.Identity, results []Result) {
-	defer doubtUnknownCodes(results)
+func (c *Client) confirmRefusals(ctx context.Context, by attempt, sent []*submission) {
+	defer doubtUnknownCodes(sent)
 	if len(c.endpoints()) == 1 {
 		return
 	}
-	var open []int
-	for i, result := range results {
-		r, refused := errors.AsType[*Refused](result.Err)
+	var open []*submission
+	for _, s := range sent {
+		r, refused := errors.AsType[*Refused](s.Err)
 		switch {
-		case refused && !errors.Is(result.Err, ErrUnknown):
+		case refused && !errors.Is(s.Err, ErrUnknown):
 			r.Unconfirmed = true
-			open = append(open, i)
-		case result.Err == nil && len(result.Outcome.Refused) > 0:
-			open = append(open, i)
+			open = append(open, s)
+		case s.Err == nil && len(s.Outcome.Refused) > 0:
+			open = append(open, s)
 		}
 	}
 	asked := []string{by.node.base, by.answer.by}
 	for len(open) > 0 {
-		nodes, left := c.confirmElsewhere(ctx, asked, open, lines, ids, results)
-		if len(nodes) == 0 {
+		r, _ := batchRequest(open) // they have fitted one request before
+		r.except = asked
+		won, all := c.tryNodes(ctx, r, attempt.succeeded)
+		if won == nil {
 			break
 		}
-		asked, open = append(asked, nodes...), left
+		for _, t := range all {
+			asked = append(asked, t.node.base, t.answer.by)
+		}
+		open = c.unconfirmed(won.answer, open)
 	}
-	for _, i := range open {
-		if results[i].Err == nil {
-			results[i] = Result{Err: fmt.Errorf("%w: %w", ErrUnknown, errOneNode)}
+	for _, s := range open {
+		if s.Err == nil {
+			s.Result, s.pending = Result{Err: fmt.Errorf("%w: %w", ErrUnknown, errOneNode)}, true
 		}
 	}
 }
 
-// confirmElsewhere sends the open commands to one more node. It returns the nodes that it tried, none if
-// no one has answered, and the commands for which a further node must decide.
-func (c *Client) confirmElsewhere(ctx context.Context, asked []string, open []int, lines [][]byte, ids []envelope.Identity, results []Result) (tried []string, left []int) {
-	var body bytes.Buffer
-	for _, i := range open {
-		body.Write(lines[i])
-		body.WriteByte('\n')
-	}
-	r := batchRequest(body.Bytes())
-	r.except = asked
-	won, all := c.tryNodes(ctx, r, func(t attempt) bool { return t.answer.problem == nil })
-	if won == nil {
-		return nil, open
-	}
-	for _, t := range all {
-		tried = append(tried, t.node.base, t.answer.by)
-	}
-	answers := won.answer.body
-	for n, i := range open {
-		line, rest, _ := bytes.Cut(answers, []byte("\n"))
-		answers = rest
-		if !c.confirmRefusal(won.answer.by, line, n+1, ids[i], &results[i]) {
-			left = append(left, i)
+// unconfirmed reads the answer of one more node, and returns the commands for which a further node must decide.
+func (c *Client) unconfirmed(a answer, open []*submission) (left []*submission) {
+	var line []byte
+	for n, s := range open {
+		line, a.body, _ = bytes.Cut(a.body, []byte("\n"))
+		if got, err := decodeLine(line, n+1, s.id); err != nil || !c.confirmRefusal(a.by, got, &s.Result) {
+			left = append(left, s)
 		}
 	}
-	return tried, left
+	return left
 }
 
 // confirmRefusal compares the result of a command with the answer of another node. It returns false
 // if a further node must decide.
-func (c *Client) confirmRefusal(node string, line []byte, number int, id envelope.Identity, r *Result) bool {
-	got, err := decodeLine(line, number, id)
-	if err != nil {
-		return false
-	}
-	var answer Result
-	if got.Outcome != nil {
-		answer = c.resultOf(node, *got.Outcome)
-	} else {
-		_, _ = c.adjustClock(node, got.Problem) // it may confirm the time that the first node stated
-		answer.Err = refused(got.Problem)
-	}
+func (c *Client) confirmRefusal(node string, got api.BatchLine, r *Result) bool {
+	answer := c.resultOf(node, got) // it may confirm the time that the first node stated
 	confirmed := refusalIn(answer) == refusalIn(*r)
 	first, refused := errors.AsType[*Refused](r.Err)
 	switch {
@@ -121,8 +99,4 @@ func refusalIn(r Result) string {
 		text += fmt.Sprintf(", %s %s %v", kind.Code, kind.Reason, kind.Positions)
 	}
 	return text
-}
-
-func batchRequest(body []byte) request {
-	return request{method: http.MethodPost, path: "/v1/commands:batch", body: body, contentType: "application/x-ndjson"}
 }

@@ -51,12 +51,9 @@ func (l NodeErrors) Unwrap() []error {
 // replace an earlier reason: it shows nothing about its node.
 func (l NodeErrors) with(ctx context.Context, all []attempt) NodeErrors {
 	for _, t := range all {
-		err := t.err
-		if err == nil && t.answer.problem == nil {
-			continue
-		}
+		err := t.failure()
 		if err == nil {
-			err = t.answer.problem
+			continue
 		}
 		i := slices.IndexFunc(l, func(e *NodeError) bool { return e.URL == t.node.base })
 		switch {
@@ -112,9 +109,9 @@ func (r *Refused) Is(target error) bool {
 
 // doubtUnknownCodes marks the refusals with a code of a newer release, unless the log has them.
 // Such a code may mean that the command is still on its way.
-func doubtUnknownCodes(results []Result) {
-	for _, result := range results {
-		if r, ok := errors.AsType[*Refused](result.Err); ok && result.Outcome.ID == "" && !fsm.Code(r.Code).Known() {
+func doubtUnknownCodes(sent []*submission) {
+	for _, s := range sent {
+		if r, ok := errors.AsType[*Refused](s.Err); ok && s.Outcome.ID == "" && !fsm.Code(r.Code).Known() {
 			r.Unconfirmed = true
 		}
 	}

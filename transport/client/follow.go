@@ -26,18 +26,6 @@ type EventFilter struct {
 	Market, Meter, Provider string
 }
 
-func (f EventFilter) query() url.Values {
-	q := url.Values{}
-	for name, value := range map[string]string{
-		"kind": strings.Join(f.Kinds, ","), "market": f.Market, "meter": f.Meter, "provider": f.Provider,
-	} {
-		if value != "" {
-			q.Set(name, value)
-		}
-	}
-	return q
-}
-
 // FromNow is the position from which [Client.Follow] yields new events only.
 const FromNow = ^uint64(0)
 
@@ -60,8 +48,7 @@ func (c *Client) Follow(ctx context.Context, f EventFilter, after uint64) iter.S
 		if after != FromNow {
 			s.last = strconv.FormatUint(after, 10)
 		}
-		err := s.run(ctx)
-		if !errors.Is(err, errStopped) {
+		if err := s.run(ctx); !errors.Is(err, errStopped) {
 			yield(Event{}, err)
 		}
 	}
@@ -91,11 +78,8 @@ func (s *follower) run(ctx context.Context) error {
 		node := nodes[at%len(nodes)]
 		s.active = false
 		err := s.stream(ctx, node)
-		var refusal *Refused
 		switch {
-		case errors.Is(err, errStopped), errors.As(err, new(*LostEventsError)):
-			return err
-		case errors.As(err, &refusal) && refusal.Status < 500 && refusal.Code != codeRateLimited:
+		case errors.Is(err, errStopped), errors.As(err, new(*LostEventsError)), refusedByAll(err):
 			return err
 		case errors.Is(err, errNewToken):
 			at--
@@ -106,9 +90,7 @@ func (s *follower) run(ctx context.Context) error {
 		}
 		// Pause only after every node was tried.
 		if round++; round%len(nodes) == 0 || s.active {
-			if !pause(ctx, round/len(nodes), 0) {
-				return fmt.Errorf("following events: %w", errors.Join(context.Cause(ctx), err))
-			}
+			pause(ctx, round/len(nodes), 0)
 		}
 		if ctx.Err() != nil {
 			return fmt.Errorf("following events: %w", errors.Join(context.Cause(ctx), err))
@@ -118,23 +100,19 @@ func (s *follower) run(ctx context.Context) error {
 
 // stream yields the events of one node until its stream ends.
 func (s *follower) stream(ctx context.Context, node *endpoint) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	silence := time.AfterFunc(eventSilence, func() { cancel(errors.New("the node is silent")) })
-	defer silence.Stop()
-	response, err := s.client.openStream(ctx, node, string(api.GetEvents)+"?"+s.query())
+	d, err := s.client.openDocument(ctx, node, string(api.GetEvents)+"?"+s.query(), eventSilence)
 	if err != nil {
 		return err
 	}
-	defer response.Body.Close()
+	defer d.Close()
 	if err := s.enterEra(); err != nil {
 		return err
 	}
-	blocks := newEventReader(response.Body)
+	blocks := newEventReader(d.body)
 	for {
-		b, err := blocks.next(func() { silence.Reset(eventSilence) })
+		b, err := blocks.next(func() { d.silence.Reset(eventSilence) })
 		if err != nil {
-			return fmt.Errorf("%s: %w", node.base, errors.Join(err, context.Cause(ctx)))
+			return fmt.Errorf("%s: %w", node.base, errors.Join(err, context.Cause(d.ctx)))
 		}
 		if !slices.Equal(s.recoveries, s.client.Recoveries()) {
 			return fmt.Errorf("%s: its era has ended", node.base)
@@ -160,9 +138,13 @@ func (s *follower) enterEra() error {
 
 // query requests the events after the last block.
 func (s *follower) query() string {
-	query := s.filter.query()
-	if s.last != "" {
-		query.Set("after", s.last)
+	query, f := url.Values{}, s.filter
+	for name, value := range map[string]string{
+		"kind": strings.Join(f.Kinds, ","), "market": f.Market, "meter": f.Meter, "provider": f.Provider, "after": s.last,
+	} {
+		if value != "" {
+			query.Set(name, value)
+		}
 	}
 	return query.Encode()
 }

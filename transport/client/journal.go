@@ -96,27 +96,21 @@ func (c *Client) fetcher(ctx context.Context, timeout time.Duration) func(path s
 	}
 }
 
-// openJournal calls fetch with the path of a document, from several goroutines at once.
+// openJournal calls fetch with the path of a document, from several goroutines at once. It verifies no signature.
 func openJournal(fetch func(path string) ([]byte, error), checkpointPath string) (*Journal, error) {
 	checkpoint, err := fetch(checkpointPath)
 	if err != nil {
 		return nil, fmt.Errorf("fetching the checkpoint: %w", err)
 	}
-	size, err := sizeIn(checkpoint)
+	text, _, ok := strings.Cut(string(checkpoint), "\n\n")
+	if !ok {
+		return nil, errors.New("the checkpoint is not a signed note")
+	}
+	stated, err := proof.ParseCheckpoint(text + "\n")
 	if err != nil {
 		return nil, err
 	}
-	return &Journal{fetch: fetch, size: size, checkpoint: checkpoint}, nil
-}
-
-// sizeIn reads the size that a checkpoint states. It does not verify signatures.
-func sizeIn(checkpoint []byte) (uint64, error) {
-	text, _, ok := strings.Cut(string(checkpoint), "\n\n")
-	if !ok {
-		return 0, errors.New("the checkpoint is not a signed note")
-	}
-	parsed, err := proof.ParseCheckpoint(text + "\n")
-	return parsed.Size, err
+	return &Journal{fetch: fetch, size: stated.Size, checkpoint: checkpoint}, nil
 }
 
 // Size is the number of leaves under the checkpoint.
@@ -165,19 +159,14 @@ func (tileReader) SaveTiles([]tlog.Tile, [][]byte) {}
 // the newest backup.
 func (c *Client) ReportBackup(ctx context.Context) error {
 	all := c.requestAll(ctx, request{method: http.MethodPost, path: "/v1/backups"})
-	if slices.ContainsFunc(all, func(t attempt) bool { return t.err == nil && t.answer.problem == nil }) {
+	if slices.ContainsFunc(all, attempt.succeeded) {
 		return nil
 	}
 	return noneAnswered(all, NodeErrors(nil).with(ctx, all))
 }
 
-// bundle is an entry bundle that is being fetched.
+// bundle is the result of fetching an entry bundle.
 type bundle struct {
-	first  uint64      // number of its first leaf
-	result chan result // receives one value
-}
-
-type result struct {
 	leaves [][]byte
 	err    error
 }
@@ -188,46 +177,38 @@ func (j *Journal) Leaves(from, to uint64, fn func(i uint64, leaf []byte) error) 
 	if from > to || to > j.size {
 		return fmt.Errorf("leaves %d to %d of a journal of %d", from, to, j.size)
 	}
-	var pending []bundle
-	defer func() { // no fetch outlives the call
-		for _, b := range pending {
-			<-b.result
+	var pending []chan bundle // each receives one value
+	defer func() {            // no fetch outlives the call
+		for _, result := range pending {
+			<-result
 		}
 	}()
 	next := from / bundleLeaves
 	for i := from; i < to; {
-		for len(pending) < bundlesAhead && next*bundleLeaves < to {
+		for ; len(pending) < bundlesAhead && next*bundleLeaves < to; next++ {
 			pending = append(pending, j.start(next))
-			next++
 		}
-		b := pending[0]
-		pending = pending[1:]
-		fetched := <-b.result
-		if fetched.err != nil {
-			return fetched.err
+		b := <-pending[0]
+		if pending = pending[1:]; b.err != nil {
+			return b.err
 		}
-		for n, leaf := range fetched.leaves {
-			at := b.first + uint64(n)
-			if at < i || at >= to {
-				continue
-			}
-			if err := fn(at, leaf); err != nil {
+		for end := min(to, (i/bundleLeaves+1)*bundleLeaves); i < end; i++ {
+			if err := fn(i, b.leaves[i%bundleLeaves]); err != nil {
 				return err
 			}
-			i = at + 1
 		}
 	}
 	return nil
 }
 
 // start begins to fetch bundle n.
-func (j *Journal) start(n uint64) bundle {
-	b := bundle{first: n * bundleLeaves, result: make(chan result, 1)}
+func (j *Journal) start(n uint64) chan bundle {
+	result := make(chan bundle, 1)
 	go func() {
 		leaves, err := j.fetchBundle(n)
-		b.result <- result{leaves, err}
+		result <- bundle{leaves, err}
 	}()
-	return b
+	return result
 }
 
 func (j *Journal) fetchBundle(n uint64) ([][]byte, error) {

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -67,7 +68,7 @@ func (c *Client) Inbox(ctx context.Context) (Inbox, error) {
 	answered := map[string]bool{}
 	for node, t := range all {
 		var page api.PendingCommands
-		if t.err != nil || t.answer.problem != nil || json.Unmarshal(t.answer.body, &page) != nil || answered[t.answer.by] {
+		if !t.succeeded() || json.Unmarshal(t.answer.body, &page) != nil || answered[t.answer.by] {
 			continue
 		}
 		answered[t.answer.by] = true
@@ -125,12 +126,7 @@ func (c *Client) requestEach(ctx context.Context, r request) []attempt {
 	nodes := c.endpoints()
 	all := make([]attempt, len(nodes))
 	var running sync.WaitGroup
-	send := func(i int) {
-		running.Go(func() {
-			a, sent, err := c.requestFrom(ctx, nodes[i], r)
-			all[i] = attempt{node: nodes[i], answer: a, sent: sent, err: err}
-		})
-	}
+	send := func(i int) { running.Go(func() { all[i] = c.requestFrom(ctx, nodes[i], r) }) }
 	ahead := c.ahead.Load()
 	for i := range nodes {
 		send(i)
@@ -150,6 +146,7 @@ func (c *Client) requestEach(ctx context.Context, r request) []attempt {
 // merged is one command with what all nodes have added to it.
 type merged struct {
 	command   envelope.Envelope // without signatures
+	header    *fsm.ThresholdHeader
 	additions map[claim]*claimed
 	required  []int // as each node states it
 }
@@ -181,7 +178,7 @@ func (m merger) add(node int, p api.PendingCommand) {
 	id := e.Identity()
 	one := m[id]
 	if one == nil {
-		one = &merged{command: e, additions: map[claim]*claimed{}}
+		one = &merged{command: e, header: parsed.ThresholdHeader(), additions: map[claim]*claimed{}}
 		one.command.Signatures = nil
 		m[id] = one
 	}
@@ -196,7 +193,7 @@ func (m merger) add(node int, p api.PendingCommand) {
 		if err != nil {
 			continue
 		}
-		_, err = api.ReadDeclined(decision, parsed.ThresholdHeader().Cluster, id)
+		_, err = api.ReadDeclined(decision, one.header.Cluster, id)
 		if err == nil && api.VerifySignature(decision, decision.Signatures[0], d.PublicKey) == nil {
 			one.count(node, api.Addition{Admin: d.Principal, Signature: decision.Signatures[0], Decision: &decision})
 		}
@@ -220,11 +217,7 @@ func (m *merged) count(node int, a api.Addition) {
 // pendingOf returns the merged command. It is closed if it has expired, or if everybody who signed has
 // declined it since.
 func (c *Client) pendingOf(m *merged) (p Pending, open bool) {
-	parsed, err := command.Parse(m.command)
-	if err != nil {
-		return p, false // add has parsed it
-	}
-	h := parsed.ThresholdHeader()
+	h := m.header
 	slices.Sort(m.required) // the median, so that a minority of nodes cannot change it
 	p = Pending{Command: m.command, Required: m.required[len(m.required)/2], Issued: time.UnixMilli(h.IssuedAt), Expires: time.UnixMilli(h.ExpiresAt)}
 	if c.config.Genesis != nil && h.Cluster != c.config.Genesis.Cluster {

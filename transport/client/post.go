@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"slices"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -35,7 +36,7 @@ func (c *Client) Post(ctx context.Context, e envelope.Envelope) (Posted, error) 
 	p := Posted{Command: e}
 	kept, all := c.post(ctx, e)
 	p.Kept, p.Failed = len(kept), NodeErrors(nil).with(ctx, all)
-	if decided(all) {
+	if slices.ContainsFunc(all, attempt.decided) {
 		outcome, err := c.Outcome(ctx, e.Identity())
 		if outcome.ID != "" {
 			p.Submitted, p.Outcome, p.Err = true, outcome, err
@@ -104,7 +105,7 @@ func (c *Client) post(ctx context.Context, e envelope.Envelope, declined ...enve
 	all := c.requestAll(ctx, request{method: http.MethodPost, path: "/v1/pending", body: body, contentType: "application/json"})
 	var list []kept
 	for i := range all {
-		if all[i].err != nil || all[i].answer.problem != nil {
+		if !all[i].succeeded() {
 			continue
 		}
 		var answer api.PendingCommand
@@ -124,11 +125,6 @@ func (c *Client) post(ctx context.Context, e envelope.Envelope, declined ...enve
 }
 
 // decided reports whether a node states that the command was decided before.
-func decided(all []attempt) bool {
-	for _, t := range all {
-		if t.err == nil && t.answer.problem != nil && t.answer.problem.Code == string(fsm.NonceReplay) {
-			return true
-		}
-	}
-	return false
+func (t attempt) decided() bool {
+	return t.err == nil && t.answer.problem != nil && t.answer.problem.Code == string(fsm.NonceReplay)
 }

@@ -103,18 +103,14 @@ func (c *Client) read(ctx context.Context, r request) (*attempt, error) {
 			p := t.answer.problem
 			return p == nil || t.answer.status < 500 && p.Code != codeRateLimited
 		})
-		if won != nil && won.answer.problem == nil {
+		if won != nil && won.succeeded() {
 			return won, nil
 		}
 		if won != nil {
 			return won, refused(won.answer.problem)
 		}
-		var retryAfter time.Duration
-		for _, t := range all {
-			retryAfter = max(retryAfter, t.answer.retryAfter)
-		}
 		failed = failed.with(ctx, all)
-		if c.config.NoRetry || len(r.except) > 0 || !pause(ctx, round, retryAfter) {
+		if c.config.NoRetry || len(r.except) > 0 || !pause(ctx, round, requestedPause(all)) {
 			return nil, fmt.Errorf("%w: %w", ErrUnavailable, failed.or(errors.New("there is no other node")))
 		}
 		if c.config.Stuck == nil {
@@ -143,7 +139,8 @@ func (r *request) acceptStale() {
 // is not in the log, it returns a *Refused with the code NotFound and an empty outcome. The same
 // happens if the client's key neither belongs to the signer nor reads everything.
 func (c *Client) Outcome(ctx context.Context, id envelope.Identity) (Outcome, error) {
-	return c.outcome(ctx, id, nil)
+	o, _, err := c.outcomeFrom(ctx, id, nil)
+	return o, err
 }
 
 // OutcomeSince is like [Client.Outcome], but the answering nodes must have applied the given
@@ -171,12 +168,7 @@ func (c *Client) OutcomeSince(ctx context.Context, id envelope.Identity, entry u
 	return Outcome{}, fmt.Errorf("%w: %s and %s disagree: %s; %s", ErrUnknown, node, other, stated, repeated)
 }
 
-func (c *Client) outcome(ctx context.Context, id envelope.Identity, query url.Values) (Outcome, error) {
-	o, _, err := c.outcomeFrom(ctx, id, query)
-	return o, err
-}
-
-// outcomeFrom also returns the node that answered; see GetFrom.
+// outcomeFrom is Outcome with a query. It also returns the node that answered; see GetFrom.
 func (c *Client) outcomeFrom(ctx context.Context, id envelope.Identity, query url.Values, except ...string) (o Outcome, node string, err error) {
 	if node, err = c.GetFrom(ctx, string(api.GetOutcome.Of(id)), query, &o, except...); err != nil {
 		return Outcome{}, node, err
@@ -194,7 +186,7 @@ func (c *Client) outcomeFrom(ctx context.Context, id envelope.Identity, query ur
 // command, or ctx ends.
 func (c *Client) AwaitFinal(ctx context.Context, id envelope.Identity) (Outcome, error) {
 	for round := 0; ; round++ {
-		o, err := c.outcome(ctx, id, url.Values{"wait": {"final"}})
+		o, _, err := c.outcomeFrom(ctx, id, url.Values{"wait": {"final"}})
 		if o.Final || (err != nil && !IsCode(err, codeNotFound) && o.ID == "") {
 			return o, err
 		}

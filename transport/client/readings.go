@@ -34,9 +34,7 @@ type OpenReadings struct {
 // query may contain limit, wait, consistency and brief.
 func (c *Client) OpenReadings(ctx context.Context, market string, after uint64, query url.Values) (OpenReadings, error) {
 	q := url.Values{"market": {market}, "after": {strconv.FormatUint(after, 10)}, "signed": {"true"}}
-	for name, values := range query {
-		q[name] = values
-	}
+	maps.Copy(q, query)
 	var heard []heardPage
 	var asked []string
 	var wrong error

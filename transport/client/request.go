@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -41,7 +42,6 @@ type request struct {
 type answer struct {
 	by         string // name of the node; without a genesis its URL
 	status     int
-	header     http.Header
 	body       []byte
 	problem    *api.Problem // nil unless the node reported one
 	retryAfter time.Duration
@@ -51,11 +51,29 @@ type answer struct {
 type attempt struct {
 	node   *endpoint
 	answer answer
-	sent   bool // whether the node may have received the request
+	sent   bool // the node may have received the request; a command's outcome is then unknown until it answers
 	err    error
 	// open means that another node may have received the same request, and that its answer
 	// is unknown.
 	open bool
+}
+
+// failure returns the error of the attempt, or the problem that the node reported, or nil.
+func (t attempt) failure() error {
+	if t.err == nil && t.answer.problem != nil {
+		return t.answer.problem
+	}
+	return t.err
+}
+
+func (t attempt) succeeded() bool { return t.failure() == nil }
+
+// requestedPause returns the longest pause that one of the nodes has requested.
+func requestedPause(all []attempt) (wait time.Duration) {
+	for _, t := range all {
+		wait = max(wait, t.answer.retryAfter)
+	}
+	return wait
 }
 
 // tryNodes makes a request to one node after the other until usable accepts an answer. It
@@ -79,11 +97,11 @@ func (c *Client) tryNodes(ctx context.Context, r request, usable func(attempt) b
 		next++
 		pending++
 		go func() {
-			a, sent, err := c.requestFrom(ctx, node, r)
-			if err == nil && slices.Contains(r.except, a.by) {
-				err = fmt.Errorf("it leads to %s, which has answered before", a.by)
+			t := c.requestFrom(ctx, node, r)
+			if t.err == nil && slices.Contains(r.except, t.answer.by) {
+				t.err = fmt.Errorf("it leads to %s, which has answered before", t.answer.by)
 			}
-			answers <- attempt{node: node, answer: a, sent: sent, err: err}
+			answers <- t
 		}()
 	}
 	begin()
@@ -113,56 +131,63 @@ func (c *Client) tryNodes(ctx context.Context, r request, usable func(attempt) b
 	return nil, all
 }
 
-// requestFrom makes a request to one node. sent reports whether the node may have received
-// it; then the outcome of a command is unknown until the node answers.
-func (c *Client) requestFrom(ctx context.Context, e *endpoint, r request) (a answer, sent bool, err error) {
-	timeout := r.timeout
-	if timeout == 0 {
-		timeout = c.config.Timeout
-	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+// requestFrom makes a request to one node.
+func (c *Client) requestFrom(ctx context.Context, e *endpoint, r request) attempt {
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(r.timeout, c.config.Timeout))
 	defer cancel()
-	if err := e.ensurePins(ctx); err != nil {
-		return answer{}, false, err
+	t := c.roundTrip(ctx, e, r)
+	if t.err != nil || t.answer.problem == nil {
+		return t
 	}
-	a, sent, err = c.roundTrip(ctx, e, r)
-	if errors.Is(err, errPin) {
-		// The node has a new certificate: its node key must have signed the new pin.
-		if err := e.fetchPins(ctx); err != nil {
-			return answer{}, false, err
-		}
-		a, sent, err = c.roundTrip(ctx, e, r)
-	}
-	if err != nil || a.problem == nil {
-		return a, sent, err
-	}
-	adjusted, doubt := c.adjustClock(a.by, a.problem)
+	adjusted, doubt := c.adjustClock(t.answer.by, t.answer.problem)
 	switch {
-	case a.status != http.StatusUnauthorized:
+	case t.answer.status != http.StatusUnauthorized:
 	case adjusted:
 		return c.roundTrip(ctx, e, r) // with a token for the corrected time
 	case doubt != nil:
-		return answer{}, true, doubt
+		return attempt{node: e, sent: true, err: doubt}
 	}
-	return a, sent, nil
+	return t
 }
 
-func (c *Client) roundTrip(ctx context.Context, e *endpoint, r request) (answer, bool, error) {
+// startPinned is start for a node whose pins may be unknown or old.
+func (c *Client) startPinned(ctx context.Context, e *endpoint, r request) (response *http.Response, sent bool, err error) {
+	if err := e.ensurePins(ctx); err != nil {
+		return nil, false, err
+	}
+	if response, sent, err = c.start(ctx, e, r); !errors.Is(err, errPin) {
+		return response, sent, err
+	}
+	// The node has a new certificate: its node key must have signed the new pin.
+	if err := e.fetchPins(ctx); err != nil {
+		return nil, false, err
+	}
+	return c.start(ctx, e, r)
+}
+
+// start sends a request with a token, and reports whether the node may have received it. The caller reads and closes
+// the body of the response.
+func (c *Client) start(ctx context.Context, e *endpoint, r request) (*http.Response, bool, error) {
 	var sent atomic.Bool
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }})
 	request, err := http.NewRequestWithContext(ctx, r.method, e.base+r.path, bytes.NewReader(r.body))
 	if err != nil {
-		return answer{}, false, err
+		return nil, false, err
 	}
 	if r.contentType != "" {
 		request.Header.Set("Content-Type", r.contentType)
 	}
 	if err := c.authorize(request); err != nil {
-		return answer{}, false, err
+		return nil, false, err
 	}
 	response, err := e.client.Do(request)
+	return response, sent.Load(), err
+}
+
+func (c *Client) roundTrip(ctx context.Context, e *endpoint, r request) attempt {
+	response, sent, err := c.startPinned(ctx, e, r)
 	if err != nil {
-		return answer{}, sent.Load(), err
+		return attempt{node: e, sent: sent, err: err}
 	}
 	defer response.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(response.Body, maxBody+1))
@@ -170,12 +195,12 @@ func (c *Client) roundTrip(ctx context.Context, e *endpoint, r request) (answer,
 		err = fmt.Errorf("it is longer than %d bytes", maxBody)
 	}
 	if err != nil {
-		return answer{}, true, fmt.Errorf("reading the answer: %w", err)
+		return attempt{node: e, sent: true, err: fmt.Errorf("reading the answer: %w", err)}
 	}
-	a := answer{by: e.nodeOf(response.TLS), status: response.StatusCode, header: response.Header, body: body}
+	a := answer{by: e.nodeOf(response.TLS), status: response.StatusCode, body: body}
 	if response.StatusCode >= 400 {
 		if a.problem, err = problemIn(response, body); err != nil {
-			return answer{}, true, err
+			return attempt{node: e, sent: true, err: err}
 		}
 		if s, err := strconv.Atoi(response.Header.Get("Retry-After")); err == nil {
 			a.retryAfter = time.Duration(s) * time.Second
@@ -184,7 +209,7 @@ func (c *Client) roundTrip(ctx context.Context, e *endpoint, r request) (answer,
 			a.retryAfter = exact
 		}
 	}
-	return a, true, nil
+	return attempt{node: e, answer: a, sent: true}
 }
 
 // waitOf returns the time to wait in a problem document, which is more exact than the header.
@@ -243,19 +268,15 @@ func (c *Client) BeginAnywhere() { c.last.Store(rand.Int64N(int64(len(c.endpoint
 
 // preferNode makes later requests begin with a node that has answered.
 func (c *Client) preferNode(e *endpoint) {
-	for i, other := range c.endpoints() {
-		if other == e {
-			c.last.Store(int64(i))
-		}
+	if i := slices.Index(c.endpoints(), e); i >= 0 {
+		c.last.Store(int64(i))
 	}
 }
 
 // leaveNode makes later requests begin with the node after this one.
 func (c *Client) leaveNode(e *endpoint) {
-	for i, other := range c.endpoints() {
-		if other == e {
-			c.last.Store(int64(i + 1))
-		}
+	if i := slices.Index(c.endpoints(), e); i >= 0 {
+		c.last.Store(int64(i + 1))
 	}
 }
 
@@ -263,12 +284,10 @@ func (c *Client) leaveNode(e *endpoint) {
 // retryAfter, the time that a node requested. It returns false if ctx ended first.
 func pause(ctx context.Context, round int, retryAfter time.Duration) bool {
 	wait := max(min(firstPause<<min(round, 10), longestPause), min(retryAfter, longestRequested))
-	timer := time.NewTimer(wait)
-	defer timer.Stop()
 	select {
 	case <-ctx.Done():
 		return false
-	case <-timer.C:
+	case <-time.After(wait):
 		return true
 	}
 }

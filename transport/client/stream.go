@@ -19,20 +19,16 @@ const documentSilence = time.Minute
 // breaks, Read returns an error other than io.EOF, and the caller has to start again. The
 // caller must close the document.
 func (c *Client) GetStream(ctx context.Context, path string, query url.Values) (io.ReadCloser, error) {
-	if len(query) > 0 {
-		path += "?" + query.Encode()
-	}
 	nodes := c.order()
 	for round, at := 0, 0; ; at++ {
 		nodes = c.stillCurrent(nodes)
 		node := nodes[at%len(nodes)]
-		d, err := c.openDocument(ctx, node, path)
+		d, err := c.openDocument(ctx, node, getRequest(path, query).path, documentSilence)
 		if err == nil {
 			c.preferNode(node)
 			return d, nil
 		}
-		var refusal *Refused
-		if errors.As(err, &refusal) && refusal.Status < 500 && refusal.Code != codeRateLimited {
+		if refusedByAll(err) {
 			return nil, err
 		}
 		if errors.Is(err, errNewToken) {
@@ -45,6 +41,12 @@ func (c *Client) GetStream(ctx context.Context, path string, query url.Values) (
 	}
 }
 
+// refusedByAll reports whether an error is a refusal that every other node would give too.
+func refusedByAll(err error) bool {
+	r, refused := errors.AsType[*Refused](err)
+	return refused && r.Status < 500 && r.Code != codeRateLimited
+}
+
 // document is a document that is being received.
 type document struct {
 	body    io.ReadCloser
@@ -53,10 +55,11 @@ type document struct {
 	cancel  context.CancelCauseFunc
 }
 
-func (c *Client) openDocument(ctx context.Context, node *endpoint, path string) (*document, error) {
+// openDocument requests a document from one node. The request ends unless its timer is reset within the given time.
+func (c *Client) openDocument(ctx context.Context, node *endpoint, path string, silence time.Duration) (*document, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	d := &document{ctx: ctx, cancel: cancel}
-	d.silence = time.AfterFunc(documentSilence, func() { cancel(errors.New("the node is silent")) })
+	d.silence = time.AfterFunc(silence, func() { cancel(errors.New("the node is silent")) })
 	response, err := c.openStream(ctx, node, path) //nolint:bodyclose // Close does
 	if err != nil {
 		d.silence.Stop()
@@ -90,27 +93,7 @@ var errNewToken = errors.New("the node requires a new token")
 // openStream requests a streamed document from one node. Every answer other than 200 is an
 // error.
 func (c *Client) openStream(ctx context.Context, node *endpoint, path string) (*http.Response, error) {
-	if err := node.ensurePins(ctx); err != nil {
-		return nil, err
-	}
-	response, err := c.startStream(ctx, node, path)
-	if errors.Is(err, errPin) {
-		if err = node.fetchPins(ctx); err == nil {
-			response, err = c.startStream(ctx, node, path)
-		}
-	}
-	return response, err
-}
-
-func (c *Client) startStream(ctx context.Context, node *endpoint, path string) (*http.Response, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, node.base+path, nil)
-	if err != nil {
-		return nil, err
-	}
-	if err := c.authorize(request); err != nil {
-		return nil, err
-	}
-	response, err := node.client.Do(request)
+	response, _, err := c.startPinned(ctx, node, request{method: http.MethodGet, path: path})
 	if err != nil || response.StatusCode == http.StatusOK {
 		return response, err
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -15,8 +14,7 @@ import (
 // Outcome is the outcome of a command: accepted with a result, or refused with a code.
 type Outcome = api.Outcome
 
-// Codes of refusals that depend on the node or the moment, not on the command. The last
-// means that the command is not in the log.
+// Codes of refusals that say nothing against the command. The last means that it is not in the log.
 const (
 	codeUnavailable = "Unavailable"
 	codeRateLimited = "RateLimited"
@@ -44,23 +42,20 @@ func (c *Client) Submit(ctx context.Context, e envelope.Envelope) (Outcome, erro
 			return true
 		})
 		if won != nil && !errors.Is(result, errRetry) {
-			results := []Result{{outcome, result}}
-			c.confirmRefusals(ctx, *won, [][]byte{r.body}, []envelope.Identity{e.Identity()}, results)
-			if !errors.Is(results[0].Err, errOneNode) {
-				return results[0].Outcome, results[0].Err
+			s := &submission{Result: Result{outcome, result}, line: r.body, id: e.Identity()}
+			if c.confirmRefusals(ctx, *won, []*submission{s}); !s.pending {
+				return s.Outcome, s.Err
 			}
 			open, last = true, errOneNode
 		}
-		var retryAfter time.Duration
 		for _, t := range all {
-			retryAfter = max(retryAfter, t.answer.retryAfter)
 			open = open || t.err != nil && t.sent
 			if overLimit(t.answer.problem) {
 				round = 0 // the cluster works, and has stated the pause
 			}
 		}
 		failed = failed.with(ctx, all)
-		if !pause(ctx, round, retryAfter) {
+		if !pause(ctx, round, requestedPause(all)) {
 			return Outcome{}, outcomeError(open, failed.or(last))
 		}
 	}
@@ -91,23 +86,21 @@ func (c *Client) interpret(ctx context.Context, a answer, id envelope.Identity, 
 	if p.Outcome != nil && checkIdentity(*p.Outcome, id) == nil {
 		return *p.Outcome, refused(p)
 	}
-	if p.Code == codeUnavailable || p.Code == codeRateLimited {
+	if isTemporary(p) {
 		return Outcome{}, fmt.Errorf("%w: %w", errRetry, p)
 	}
-	if open && c.config.Key == nil {
-		return Outcome{}, fmt.Errorf("%w: %w; an earlier attempt may have succeeded, and reading that takes the signer's key", ErrUnknown, p)
+	if !open {
+		return Outcome{}, refused(p)
 	}
-	if open {
-		outcome, err := c.Outcome(ctx, id)
-		if err == nil || outcome.ID != "" {
-			return outcome, err
-		}
-		if !IsCode(err, codeNotFound) {
-			return Outcome{}, fmt.Errorf("%w: %w; reading whether it was logged before: %w", errRetry, p, err)
-		}
+	result, err := c.resolveRefusal(ctx, id, p)
+	if err != nil {
+		return Outcome{}, fmt.Errorf("%w: %w; reading whether it was logged before: %w", errRetry, p, err)
 	}
-	return Outcome{}, refused(p)
+	return result.Outcome, result.Err
 }
+
+// isTemporary reports whether a refusal depends on the node or the moment, so that the same bytes must be sent again.
+func isTemporary(p *api.Problem) bool { return p.Code == codeUnavailable || p.Code == codeRateLimited }
 
 // checkIdentity rejects the outcome of another command.
 func checkIdentity(o Outcome, id envelope.Identity) error {

@@ -253,11 +253,7 @@ func (c *Client) settledPart(ctx context.Context, key string, notices bool) (set
 		}
 		part.receipts = append(part.receipts, string(file))
 	}
-	for after := ""; ; {
-		query := url.Values{}
-		if after != "" {
-			query.Set("after", after)
-		}
+	for query := (url.Values{}); ; {
 		page, err := Read(ctx, c, api.GetSettledReadings.Of(market, number), query)
 		if err != nil {
 			return part, err
@@ -266,10 +262,10 @@ func (c *Client) settledPart(ctx context.Context, key string, notices bool) (set
 		if page.Next == "" {
 			return part, nil
 		}
-		if page.Next == after {
+		if page.Next == query.Get("after") {
 			return part, errors.New("the node repeats a page")
 		}
-		after = page.Next
+		query.Set("after", page.Next)
 	}
 }
 

@@ -35,13 +35,11 @@ func Read(data []byte) (envelope.Envelope, error) {
 	if err := json.Unmarshal(data, &probe); err != nil {
 		return envelope.Envelope{}, fmt.Errorf("neither a draft nor an envelope: %w", err)
 	}
-	var e envelope.Envelope
-	var err error
+	read := readDraft
 	if probe.PayloadType != nil {
-		e, err = envelope.Parse(data)
-	} else {
-		e, err = readDraft(data)
+		read = envelope.Parse
 	}
+	e, err := read(data)
 	if err != nil {
 		return envelope.Envelope{}, err
 	}

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"crypto/rand"
 	"fmt"
 	"time"
@@ -55,17 +56,8 @@ func (h Headers) salted(salt [16]byte) fsm.ThresholdHeader {
 	return fsm.ThresholdHeader{Cluster: h.Cluster, Era: h.era(), Salt: salt, IssuedAt: issued, ExpiresAt: expires}
 }
 
-func (h Headers) era() string {
-	if h.Era == "" {
-		return genesis.FirstEra
-	}
-	return h.Era
-}
+func (h Headers) era() string { return cmp.Or(h.Era, genesis.FirstEra) }
 
 func (h Headers) validity(usual time.Duration) (issuedAt, expiresAt int64) {
-	life := h.Life
-	if life == 0 {
-		life = usual
-	}
-	return h.Now.UnixMilli(), h.Now.Add(life).UnixMilli()
+	return h.Now.UnixMilli(), h.Now.Add(cmp.Or(h.Life, usual)).UnixMilli()
 }

@@ -23,7 +23,7 @@ func Parse(e envelope.Envelope) (*fsm.Command, error) {
 		e.Signatures = make([]envelope.Signature, 1)
 	}
 	c, refusal := fsm.FromEnvelope(e)
-	if refusal == nil && c.Malformed() != nil {
+	if refusal == nil {
 		refusal = c.Malformed()
 	}
 	if refusal != nil {

@@ -35,10 +35,9 @@ func Read(path string, private bool) ([]byte, error) {
 	if !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s is not a regular file", path)
 	}
-	if private && runtime.GOOS != "windows" {
-		if err := ownerOnly(path, info.Mode()); err != nil {
-			return nil, err
-		}
+	if mode := info.Mode().Perm(); private && runtime.GOOS != "windows" && mode&0o077 != 0 {
+		return nil, fmt.Errorf("%s can be read or changed by others (mode %04o): make it yours alone with: chmod 600 %s",
+			path, mode, phrase.Quote(path))
 	}
 	content, err := io.ReadAll(io.LimitReader(file, maxSize+1))
 	if err != nil {
@@ -78,13 +77,4 @@ func ParseSigningKey(text string) (ed25519.PrivateKey, error) {
 		return nil, fmt.Errorf("%s cannot sign: give a key of kind %s", key, Ed25519)
 	}
 	return key.Ed25519(), nil
-}
-
-// ownerOnly rejects a file to which group or others have any access.
-func ownerOnly(path string, mode os.FileMode) error {
-	if mode.Perm()&0o077 == 0 {
-		return nil
-	}
-	return fmt.Errorf("%s can be read or changed by others (mode %04o): make it yours alone with: chmod 600 %s",
-		path, mode.Perm(), phrase.Quote(path))
 }

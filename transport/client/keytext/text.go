@@ -147,11 +147,10 @@ func split(text, format string, names ...string) (Kind, []string, error) {
 // unhex decodes lower-case hex of exactly the length of dst. Errors do not quote the value: it
 // may be most of a seed.
 func unhex(dst []byte, name, text string) error {
-	if len(text) != hex.EncodedLen(len(dst)) || strings.ToLower(text) != text {
+	raw, err := hex.DecodeString(text)
+	if err != nil || len(raw) != len(dst) || strings.ToLower(text) != text {
 		return fmt.Errorf("%w: the field %q is not %d bytes of lower-case hex", ErrDamaged, name, len(dst))
 	}
-	if _, err := hex.Decode(dst, []byte(text)); err != nil {
-		return fmt.Errorf("%w: the field %q is not %d bytes of lower-case hex", ErrDamaged, name, len(dst))
-	}
+	copy(dst, raw)
 	return nil
 }

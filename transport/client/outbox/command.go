@@ -60,7 +60,7 @@ func (t table) command(id envelope.Identity) (*sentCommand, error) {
 }
 
 // eachRecord changes the records of a command that still wait for its outcome.
-func (t table) eachRecord(c *sentCommand, change func(position int, r *record), changed change) error {
+func (t table) eachRecord(c *sentCommand, edit func(position int, r *record), changed change) error {
 	for i := range c.payload.Readings {
 		r, err := t.get(c.key(i))
 		if err != nil {
@@ -69,9 +69,7 @@ func (t table) eachRecord(c *sentCommand, change func(position int, r *record), 
 		if r == nil || r.Stage != Sent || r.ID != c.id.String() {
 			continue
 		}
-		before := *r
-		change(i, r)
-		if err := changed(&before, r); err != nil {
+		if err := changed.apply(func(r *record) { edit(i, r) }, r); err != nil {
 			return err
 		}
 	}

@@ -36,16 +36,13 @@ func (o *Outbox) enterEra(ctx context.Context) ([]client.Recovery, error) {
 			return err
 		}
 		o.config.Logger.Info("the cluster continues in a new era; measurements in lost leaves are sent again", "era", len(known), "leaves_kept", kept)
-		return errors.Join(t.rewind(kept, changed), t.setRecoveries(known))
+		return errors.Join(t.rewind(kept, changed), t.setMeta(metaEras, known))
 	})
 	if err != nil {
 		return nil, err
 	}
-	o.wake()
-	select {
-	case o.rewound <- struct{}{}:
-	default:
-	}
+	signal(o.stored)
+	signal(o.rewound)
 	return nil, errNewEra
 }
 
@@ -83,14 +80,6 @@ func (t table) recoveries() (list []client.Recovery, err error) {
 		}
 	}
 	return list, nil
-}
-
-func (t table) setRecoveries(list []client.Recovery) error {
-	text, err := json.Marshal(list)
-	if err != nil {
-		return err
-	}
-	return t.bucket(bucketMeta).Put(metaEras, text)
 }
 
 // rewind takes back all stages from a leaf on, and moves the position before every event that the records need again.

@@ -42,12 +42,10 @@ func (o *Outbox) receive(ctx context.Context) error {
 		}
 		// Perhaps the key is not registered yet, or was revoked.
 		o.config.Logger.Warn("the cluster sends no events", "error", err, "again_in", wait)
-		timer := time.NewTimer(wait)
 		select {
-		case <-timer.C:
+		case <-time.After(wait):
 		case <-ctx.Done():
 		}
-		timer.Stop()
 	}
 }
 
@@ -68,31 +66,27 @@ func (o *Outbox) follow(ctx context.Context) error {
 		return err
 	}
 	events := make(chan api.Event, pageSize)
-	ended := make(chan error, 1)
+	var ended error // set before events is closed
 	go func() {
 		defer close(events)
 		filter := client.EventFilter{Kinds: kinds, Provider: o.config.Provider}
 		for e, err := range o.config.Cluster.Follow(ctx, filter, position) {
-			if err != nil {
-				ended <- err
+			if ended = err; err != nil {
 				return
 			}
 			select {
 			case events <- e:
 			case <-ctx.Done():
-				ended <- ctx.Err()
+				ended = ctx.Err()
 				return
 			}
 		}
-		ended <- nil
 	}()
-	if err := o.applyAll(eras, events); err != nil {
-		cancel()
-		for range events { // until the goroutine above ends
-		}
-		return errors.Join(err, <-ended)
+	err = o.applyAll(eras, events)
+	cancel()
+	for range events { // until the goroutine above ends
 	}
-	return <-ended
+	return errors.Join(err, ended)
 }
 
 // applyAll applies the events of one era until their channel is closed.
@@ -142,7 +136,7 @@ func (o *Outbox) applyEvents(eras []client.Recovery, page []api.Event) error {
 		return nil
 	}
 	if touched {
-		o.wake() // the next measurement of a meter may be ready
+		signal(o.stored) // the next measurement of a meter may be ready
 	}
 	return err
 }
@@ -150,7 +144,20 @@ func (o *Outbox) applyEvents(eras []client.Recovery, page []api.Event) error {
 // errUnchanged rolls back a transaction that has changed nothing, to save a disk write.
 var errUnchanged = errors.New("nothing has changed")
 
-type change = func(before, after *record) error
+// A change writes a record whose earlier form is given, within a transaction.
+type change func(before, after *record) error
+
+// apply edits records and writes them.
+func (changed change) apply(edit func(*record), records ...*record) error {
+	for _, r := range records {
+		before := *r
+		edit(r)
+		if err := changed(&before, r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
 
 // applyEvent updates the records that an event concerns.
 func applyEvent(t table, e api.Event, changed change) error {
@@ -172,10 +179,10 @@ func applyEvent(t table, e api.Event, changed change) error {
 		if err != nil || r == nil {
 			return err
 		}
-		before := *r
-		r.Stage, r.Reason = Stage(b.Status), b.Reason
-		r.setEvent(e, b.At)
-		return changed(&before, r)
+		return changed.apply(func(r *record) {
+			r.Stage, r.Reason = Stage(b.Status), b.Reason
+			r.setEvent(e, b.At)
+		}, r)
 	case *fsm.SettlementReceipt:
 		return applySettlement(t, e, b, changed)
 	case *fsm.ReleaseReceipt:
@@ -240,15 +247,10 @@ func applySettlement(t table, e api.Event, b *fsm.SettlementReceipt, changed cha
 			records = append(records, r)
 		}
 	}
-	for _, r := range records {
-		before := *r
+	return changed.apply(func(r *record) {
 		r.Stage, r.Settlement, r.Receivable = Settled, b.Settlement, b.Status == fsm.StatusReceivable
 		r.setEvent(e, b.At)
-		if err := changed(&before, r); err != nil {
-			return err
-		}
-	}
-	return nil
+	}, records...)
 }
 
 // applyDispute applies the beginning or the end of a dispute. It changes no stage, so nothing is sent
@@ -274,52 +276,23 @@ func (t table) changeSettled(market string, settlement uint64, e api.Event, ms i
 	if err != nil {
 		return err
 	}
-	for _, r := range records {
-		before := *r
+	return changed.apply(func(r *record) {
 		edit(r)
 		r.setEvent(e, ms)
-		if err := changed(&before, r); err != nil {
-			return err
-		}
-	}
-	return nil
+	}, records...)
 }
 
 // ofSettlement reads the records of a settlement that is not released yet, or still disputed.
-func (t table) ofSettlement(market string, settlement uint64) (records []*record, err error) {
+func (t table) ofSettlement(market string, settlement uint64) ([]*record, error) {
 	prefix := numberKey(market, settlement)
-	c := t.bucket(bucketSettlements).Cursor()
-	for at, _ := c.Seek(prefix); bytes.HasPrefix(at, prefix) && at != nil; at, _ = c.Next() {
-		r, err := t.get(at[len(prefix):])
-		if err != nil {
-			return nil, err
-		}
-		if r != nil {
-			records = append(records, r)
-		}
-	}
-	return records, nil
+	return t.indexed(bucketSettlements, prefix, func(at []byte) bool { return bytes.HasPrefix(at, prefix) })
 }
 
 // applyCheckpoint marks all stages below a journal size as final.
 func applyCheckpoint(t table, size uint64, changed change) error {
-	var records []*record
-	c := t.bucket(bucketNotFinal).Cursor()
-	for at, _ := c.First(); at != nil && decodeNumber(at[:8]) < size; at, _ = c.Next() {
-		r, err := t.get(at[8:])
-		if err != nil {
-			return err
-		}
-		if r != nil {
-			records = append(records, r)
-		}
+	records, err := t.indexed(bucketNotFinal, encodeNumber(0), func(at []byte) bool { return decodeNumber(at[:8]) < size })
+	if err != nil {
+		return err
 	}
-	for _, r := range records {
-		before := *r
-		r.Final = true
-		if err := changed(&before, r); err != nil {
-			return err
-		}
-	}
-	return nil
+	return changed.apply(func(r *record) { r.Final = true }, records...)
 }

@@ -35,15 +35,10 @@ func (t table) checkVersion() error {
 
 // stamp writes the version into a file without one.
 func (t table) stamp() error {
-	meta := t.bucket(bucketMeta)
-	if meta.Get(metaFormat) != nil {
+	if t.bucket(bucketMeta).Get(metaFormat) != nil {
 		return nil
 	}
-	text, err := json.Marshal(format.New(fileVersion))
-	if err != nil {
-		return err
-	}
-	return meta.Put(metaFormat, text)
+	return t.setMeta(metaFormat, format.New(fileVersion))
 }
 
 // isOlder reports whether release e62c18a4 wrote the file.

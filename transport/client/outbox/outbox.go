@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -83,7 +84,7 @@ type Config struct {
 type Outbox struct {
 	config     Config
 	db         *bbolt.DB
-	stored     chan struct{} // receives a value after new measurements
+	stored     chan struct{} // receives a value when the sender should look for measurements
 	positioned chan struct{} // closed once the position in the journal is known
 	rewound    chan struct{} // receives a value after the position was moved back
 
@@ -101,12 +102,7 @@ func Open(c Config) (*Outbox, error) {
 	if c.Cluster == nil || c.Provider == "" || len(c.Signer.Key) == 0 {
 		return nil, errors.New("opening an outbox: cluster, signer and provider are required")
 	}
-	if c.Capacity == 0 {
-		c.Capacity = defaultCapacity
-	}
-	if c.TTL == 0 {
-		c.TTL = defaultTTL
-	}
+	c.Capacity, c.TTL = cmp.Or(c.Capacity, defaultCapacity), cmp.Or(c.TTL, defaultTTL)
 	if c.TTL < time.Second {
 		return nil, fmt.Errorf("opening an outbox: a TTL of %s is too short for a command to arrive", c.TTL)
 	}
@@ -197,7 +193,7 @@ func (o *Outbox) Store(measurements ...Measurement) error {
 		return nil
 	})
 	if err == nil {
-		o.wake()
+		signal(o.stored)
 	}
 	return err
 }
@@ -230,10 +226,10 @@ func (o *Outbox) store(t table, m Measurement) error {
 	return t.put(nil, r)
 }
 
-// wake makes the sender look for new measurements.
-func (o *Outbox) wake() {
+// signal sends a value, unless the channel has one already.
+func signal(c chan<- struct{}) {
 	select {
-	case o.stored <- struct{}{}:
+	case c <- struct{}{}:
 	default:
 	}
 }
@@ -313,7 +309,7 @@ func (o *Outbox) Run(ctx context.Context) error {
 
 // update changes records in one transaction, and then calls OnChange for those whose stage
 // or disputes have changed.
-func (o *Outbox) update(fn func(t table, changed func(before, after *record) error) error) error {
+func (o *Outbox) update(fn func(t table, changed change) error) error {
 	var updated, staged []Status
 	err := o.db.Update(func(tx *bbolt.Tx) error {
 		t := table{tx}

@@ -40,13 +40,11 @@ func (o *Outbox) send(ctx context.Context) error {
 		default:
 			wait = o.idleTime()
 		}
-		timer := time.NewTimer(wait)
 		select {
-		case <-timer.C:
+		case <-time.After(wait):
 		case <-o.stored:
 		case <-ctx.Done():
 		}
-		timer.Stop()
 		if ctx.Err() != nil {
 			return nil //nolint:nilerr // the caller has ended ctx
 		}
@@ -125,7 +123,7 @@ func (o *Outbox) initPosition(ctx context.Context) error {
 	}
 	err = o.db.Update(func(tx *bbolt.Tx) error {
 		t := table{tx}
-		return errors.Join(t.setPosition(max(size, 1)-1), t.setRecoveries(o.config.Cluster.Recoveries()))
+		return errors.Join(t.setPosition(max(size, 1)-1), t.setMeta(metaEras, o.config.Cluster.Recoveries()))
 	})
 	if err == nil {
 		close(o.positioned)

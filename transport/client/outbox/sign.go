@@ -51,12 +51,9 @@ func (o *Outbox) sign(fresh []*record, lane string) (c *sentCommand, err error) 
 		if c, err = readCommand(e.JSON()); err != nil {
 			return err
 		}
-		for _, r := range fresh {
-			before := *r
-			r.Stage, r.ID, r.Signed, r.At = Sent, c.id.String(), r.Signed+1, now.UTC()
-			if err := changed(&before, r); err != nil {
-				return err
-			}
+		sent := func(r *record) { r.Stage, r.ID, r.Signed, r.At = Sent, c.id.String(), r.Signed+1, now.UTC() }
+		if err := changed.apply(sent, fresh...); err != nil {
+			return err
 		}
 		return errors.Join(t.bucket(bucketCommands).Put(c.id[:], e.JSON()), t.raiseLane(lane, nonce))
 	})

@@ -3,6 +3,7 @@ package outbox
 import (
 	"bytes"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"fmt"
 
@@ -61,6 +62,15 @@ func (t table) setPosition(leaf uint64) error {
 	return t.bucket(bucketMeta).Put(metaPosition, encodeNumber(leaf))
 }
 
+// setMeta writes a value as JSON.
+func (t table) setMeta(key []byte, value any) error {
+	text, err := json.Marshal(value)
+	if err != nil {
+		return err
+	}
+	return t.bucket(bucketMeta).Put(key, text)
+}
+
 // get reads a record; nil if there is none.
 func (t table) get(key []byte) (*record, error) {
 	text := t.bucket(bucketRecords).Get(key)
@@ -78,6 +88,22 @@ func (t table) byNumber(market string, n uint64) (*record, error) {
 	return t.get(key)
 }
 
+// indexed reads the records of an index from a prefix on, as long as within accepts the entries. Each entry
+// is a prefix of that length and the key of a record.
+func (t table) indexed(index, prefix []byte, within func(entry []byte) bool) (records []*record, err error) {
+	c := t.bucket(index).Cursor()
+	for at, _ := c.Seek(prefix); at != nil && within(at); at, _ = c.Next() {
+		r, err := t.get(at[len(prefix):])
+		if err != nil {
+			return nil, err
+		}
+		if r != nil {
+			records = append(records, r)
+		}
+	}
+	return records, nil
+}
+
 // put replaces the record before, which is nil for a new one, by r, and updates the indexes.
 func (t table) put(before, r *record) error {
 	key := r.key()
@@ -85,50 +111,32 @@ func (t table) put(before, r *record) error {
 	if before == nil {
 		errs = append(errs, t.bucket(bucketMeta).Put(metaCount, encodeNumber(t.count()+1)))
 	} else {
-		errs = append(errs, t.unlink(key, before))
+		errs = append(errs, t.index(key, before, func(b *bbolt.Bucket, entry, _ []byte) error { return b.Delete(entry) }))
 	}
-	errs = append(errs, t.bucket(bucketRecords).Put(key, r.encode()), t.link(key, r))
+	errs = append(errs, t.bucket(bucketRecords).Put(key, r.encode()))
+	if !r.isArchived() { // otherwise no event of this cluster concerns it
+		errs = append(errs, t.index(key, r, (*bbolt.Bucket).Put))
+	}
 	if r.Done() && (before == nil || !before.Done()) {
 		errs = append(errs, t.queueEviction(key))
 	}
 	return errors.Join(errs...)
 }
 
-// link adds a record to the indexes.
-func (t table) link(key []byte, r *record) error {
-	if r.isArchived() {
-		return nil // no event of this cluster concerns it
-	}
+// index calls write for each entry that a record has in the indexes.
+func (t table) index(key []byte, r *record, write func(index *bbolt.Bucket, entry, value []byte) error) error {
 	var errs []error
 	if r.Stage.rank() == 0 {
-		errs = append(errs, t.bucket(bucketOpen).Put(key, nil))
+		errs = append(errs, write(t.bucket(bucketOpen), key, nil))
 	}
 	if r.Stage == Accepted || r.Stage == Settled {
-		errs = append(errs, t.bucket(bucketNumbers).Put(numberKey(r.Market, r.Number), key))
+		errs = append(errs, write(t.bucket(bucketNumbers), numberKey(r.Market, r.Number), key))
 	}
 	if r.followsSettlement() {
-		errs = append(errs, t.bucket(bucketSettlements).Put(append(numberKey(r.Market, r.Settlement), key...), nil))
+		errs = append(errs, write(t.bucket(bucketSettlements), append(numberKey(r.Market, r.Settlement), key...), nil))
 	}
 	if r.Stage.rank() > 0 && !r.Final {
-		errs = append(errs, t.bucket(bucketNotFinal).Put(append(encodeNumber(r.Leaf), key...), nil))
-	}
-	return errors.Join(errs...)
-}
-
-// unlink removes a record from the indexes.
-func (t table) unlink(key []byte, r *record) error {
-	var errs []error
-	if r.Stage.rank() == 0 {
-		errs = append(errs, t.bucket(bucketOpen).Delete(key))
-	}
-	if r.Stage == Accepted || r.Stage == Settled {
-		errs = append(errs, t.bucket(bucketNumbers).Delete(numberKey(r.Market, r.Number)))
-	}
-	if r.followsSettlement() {
-		errs = append(errs, t.bucket(bucketSettlements).Delete(append(numberKey(r.Market, r.Settlement), key...)))
-	}
-	if r.Stage.rank() > 0 && !r.Final {
-		errs = append(errs, t.bucket(bucketNotFinal).Delete(append(encodeNumber(r.Leaf), key...)))
+		errs = append(errs, write(t.bucket(bucketNotFinal), append(encodeNumber(r.Leaf), key...), nil))
 	}
 	return errors.Join(errs...)
 }
