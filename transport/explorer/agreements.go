@@ -20,9 +20,8 @@ func agreementsPage(v *visit) any {
 	out, asked := agreementsView{frame: v.frame("Providers", "Agreements")}, v.request.URL.Query()
 	payer, provider := asked.Get(api.KindPayer), asked.Get(api.KindProvider)
 	list := newer(v, api.GetAgreements, stale("payer", payer, "provider", provider, "after", asked.Get("after"), "limit", decimal(partiesShown)))
-	if out.Agreements = list.Agreements; list.Next != "" {
-		out.More = out.Link("/agreements?" + url.Values{"payer": {payer}, "provider": {provider}, "after": {list.Next}}.Encode())
-	}
+	out.Agreements = list.Agreements
+	out.More = out.nextPage("/agreements", "after", list.Next, url.Values{"payer": {payer}, "provider": {provider}})
 	return out
 }
 

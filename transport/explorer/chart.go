@@ -31,25 +31,15 @@ func tally(done []bool, enough bool, label string) template.HTML {
 	return template.HTML(b.String()) //nolint:gosec // numbers, and the escaped label
 }
 
-// segment is a part of a bar. Its class is its colour.
-type segment struct {
-	class string
-	value float64
-}
-
-// bar is one bar of a chart, with its segments from the bottom up.
+// bar is one bar of a chart.
 type bar struct {
 	name  string // below the bar
 	title string // shown when the reader points at it
-	parts []segment
+	class string // its colour
+	value float64
 }
 
-func (b bar) sum() (total float64) {
-	for _, p := range b.parts {
-		total += p.value
-	}
-	return total
-}
+func (b bar) sum() float64 { return b.value }
 
 // bars draws one bar for each equal time. value writes the numbers of the axis.
 func bars(list []bar, height float64, label string, value func(float64) string) template.HTML {
@@ -64,13 +54,10 @@ func bars(list []bar, height float64, label string, value func(float64) string) 
 	n := float64(len(list))
 	every := (len(list) + 5) / 6 // names that fit side by side
 	for i, r := range list {
-		x, y := (float64(i)+.16)/n*100, height
 		fmt.Fprintf(&b, `<g><title>%s</title>`, html.EscapeString(r.title))
-		for _, p := range r.parts {
-			if p.value > 0 {
-				y -= p.value * scale
-				fmt.Fprintf(&b, `<rect class="%s" x="%.2f%%" width="%.2f%%" y="%.1f" height="%.1f"/>`, p.class, x, 68/n, y, p.value*scale)
-			}
+		if r.value > 0 {
+			x, y := (float64(i)+.16)/n*100, height-r.value*scale
+			fmt.Fprintf(&b, `<rect class="%s" x="%.2f%%" width="%.2f%%" y="%.1f" height="%.1f"/>`, r.class, x, 68/n, y, r.value*scale)
 		}
 		b.WriteString("</g>")
 		switch {

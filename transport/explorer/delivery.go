@@ -30,11 +30,10 @@ func (f frame) delivered(days api.MarketDays) *delivery {
 		return nil
 	}
 	today := f.now.UTC()
-	byDay, worth, rejected := map[string]api.MarketDay{}, "0", uint64(0)
+	byDay, rejected := map[string]api.MarketDay{}, uint64(0)
 	out := delivery{Day: "yesterday"}
 	for _, d := range days.Days {
 		byDay[d.Day] = d
-		worth = total(worth, d.Gross)
 		rejected += uint64(d.Rejected)
 	}
 	if rejected > 0 {
@@ -51,7 +50,8 @@ func (f frame) delivered(days api.MarketDays) *delivery {
 	if len(days.Days) < 2 {
 		return &out // one bar says less than its figure
 	}
-	out.Whole = &delivery{Units: f.Measured(unitsOf(days.Days), days.Unit), Worth: f.Amount(worth)}
+	units, worth := sumOf(days.Days)
+	out.Whole = &delivery{Units: f.Measured(units, days.Unit), Worth: f.Amount(worth)}
 	out.Chart, out.Prices = f.dayCharts(days.Unit, byDay)
 	return &out
 }
@@ -69,8 +69,8 @@ func (f frame) dayCharts(unit string, byDay map[string]api.MarketDay) (units, pr
 		if d.Day != "" {
 			title = day.Format("2 January") + ": " + phrase.Quantity(d.Units, unit) + ", " + f.Amount(d.Gross)
 		}
-		delivered = append(delivered, bar{title: title, parts: []segment{{class, float(d.Units)}}})
-		worth = append(worth, bar{name: day.Format("2 Jan"), title: title, parts: []segment{{class, float(d.Gross)}}})
+		delivered = append(delivered, bar{title: title, class: class, value: float(d.Units)})
+		worth = append(worth, bar{name: day.Format("2 Jan"), title: title, class: class, value: float(d.Gross)})
 	}
 	units = bars(delivered, 120, "Delivered on each of the last 30 days, in "+unit, func(n float64) string {
 		return phrase.Quantity(strconv.FormatFloat(n, 'f', -1, 64), unit)
@@ -99,15 +99,14 @@ func (f frame) week(days api.MarketDays) template.HTML {
 	said := []string{}
 	for i := 6; i >= 0; i-- {
 		d := byDay[f.now.UTC().AddDate(0, 0, -i).Format(time.DateOnly)]
-		part, text := segment{"s4", float(d.Units)}, "nothing"
+		day := bar{title: "nothing", class: "s4", value: float(d.Units)}
 		switch {
-		case part.value > 0:
-			text = phrase.Quantity(d.Units, days.Unit)
+		case day.value > 0:
+			day.title = phrase.Quantity(d.Units, days.Unit)
 		case d.Rejected > 0:
-			part, text = segment{"sx", top / 3}, "nothing counted"
+			day = bar{title: "nothing counted", class: "sx", value: top / 3}
 		}
-		said = append(said, text)
-		list = append(list, bar{title: text, parts: []segment{part}})
+		said, list = append(said, day.title), append(list, day)
 	}
 	return sparks(list, 28, "The last 7 days: "+strings.Join(said, ", "))
 }
@@ -118,10 +117,10 @@ func sparks(list []bar, height float64, label string) template.HTML {
 	var b strings.Builder
 	fmt.Fprintf(&b, `<svg class="chart" role="img" aria-label="%s" height="%.0f">`, html.EscapeString(label), height)
 	for i, r := range list {
-		if r.sum() > 0 {
-			y := r.sum() / top * (height - 2)
+		if r.value > 0 {
+			y := r.value / top * (height - 2)
 			fmt.Fprintf(&b, `<rect class="%s" x="%.1f%%" width="%.1f%%" y="%.1f" height="%.1f"/>`,
-				r.parts[0].class, (float64(i)+.1)/float64(len(list))*100, 80/float64(len(list)), height-1-y, y)
+				r.class, (float64(i)+.1)/float64(len(list))*100, 80/float64(len(list)), height-1-y, y)
 		}
 	}
 	b.WriteString("</svg>")

@@ -28,7 +28,10 @@ func (v *visit) earnings(f frame, provider string) earnings {
 	out.Position = read(v, api.GetProviderPosition.Of(provider), stale("limit", "1"))
 	out.Owes = v.account(api.KindProvider, provider).OwedPayouts
 	out.readDisputes(v)
-	out.readWithdrawals(v)
+	account := api.KindProvider + "/" + out.Position.Provider
+	for _, w := range allowed(v, api.GetWithdrawals, stale("account", account, "state", openTransfers(), "limit", "1000")).Withdrawals {
+		out.Leaving = total(out.Leaving, w.Amount)
+	}
 	return out
 }
 
@@ -40,16 +43,6 @@ func (e *earnings) readDisputes(v *visit) {
 	for _, m := range e.Position.Markets[:min(len(e.Position.Markets), maxNamed)] {
 		list := v.disputes("market", m.Market, "limit", "1000")
 		e.Disputes = append(e.Disputes, slices.DeleteFunc(list, func(d api.Dispute) bool { return d.Provider != e.Position.Provider })...)
-	}
-}
-
-// readWithdrawals adds up the payments to the provider's bank that have not arrived.
-func (e *earnings) readWithdrawals(v *visit) {
-	account := api.KindProvider + "/" + e.Position.Provider
-	if leaving := part(v, api.GetWithdrawals, stale("account", account, "state", openTransfers(), "limit", "1000")); leaving != nil {
-		for _, w := range leaving.Withdrawals {
-			e.Leaving = total(e.Leaving, w.Amount)
-		}
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"html/template"
-	"io/fs"
 	"math"
 	"net/http"
 	"net/url"
@@ -20,8 +19,14 @@ import (
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
-//go:embed pages/*.html explorer.js check.js
+//go:embed pages/*.html
 var files embed.FS
+
+//go:embed explorer.js
+var pageScript string
+
+//go:embed check.js
+var checkScript string
 
 // policy allows only content of the same address.
 const policy = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'"
@@ -129,18 +134,11 @@ func New(c Config) *Pages {
 
 // addAssets serves the style sheet and the scripts.
 func (p *Pages) addAssets() {
-	script := func(name string) string {
-		text, err := fs.ReadFile(files, name)
-		if err != nil {
-			panic("explorer: " + err.Error())
-		}
-		return string(text)
-	}
 	sum := sha256.New()
 	for _, a := range []struct{ name, text string }{
 		{"explorer.css", style},
-		{"explorer.js", script("explorer.js")},
-		{"check.js", verifier + paperScript + script("check.js")},
+		{"explorer.js", pageScript},
+		{"check.js", verifier + paperScript + checkScript},
 	} {
 		sum.Write([]byte(a.text))
 		p.mux.HandleFunc("GET /"+a.name, asset(a.name, []byte(a.text)))

@@ -41,11 +41,10 @@ func PaymentFile(ctx context.Context, c Config, id string) ([]byte, error) {
 
 // treasuryFile sends the file behind the treasury's page: everything on it, for other programs.
 func (p *Pages) treasuryFile(w http.ResponseWriter, r *http.Request) {
+	v := p.visit(r)
 	file, err := p.config.Read(r.Context(), string(api.GetTreasuryExport), stale())
 	if err != nil {
-		p.refuse(w, p.visit(r), fmt.Errorf("reading the treasury's export: %w", err))
-		return
+		v.fail(fmt.Errorf("reading the treasury's export: %w", err))
 	}
-	w.Header().Set("Content-Type", "application/json")
-	_, _ = w.Write(file) // the reader may have gone
+	p.send(w, v, "application/json", file)
 }

@@ -31,9 +31,7 @@ func journalPage(v *visit) any {
 	query := v.request.URL.Query()
 	out := journalView{frame: v.frame("Journal", "Journal"), Kinds: query.Get("kind")}
 	out.Receipts, out.Searched = v.receipts(out.Kinds, query.Get("before"), 50)
-	if out.Searched != "" {
-		out.Next = out.Link("/journal?" + url.Values{"kind": {out.Kinds}, "before": {out.Searched}}.Encode())
-	}
+	out.Next = out.nextPage("/journal", "before", out.Searched, url.Values{"kind": {out.Kinds}})
 	return out
 }
 

@@ -13,7 +13,6 @@ import (
 type marketView struct {
 	frame
 	Market     api.Market
-	Progress   *api.MarketSummary
 	Delivered  *delivery
 	Steady     *steadiness
 	Idle       meterList // meters that earn nothing, with the counts of all
@@ -45,22 +44,14 @@ func marketPage(v *visit) any {
 		return nil
 	}
 	out.Market = market
-	if status := part(v, api.GetStatus, nil); status != nil {
-		out.blockMs = status.BlockMs
-	}
-	if rules := part(v, api.GetTreasuryRules, stale()); rules != nil {
-		out.know(*rules)
-	}
-	if days := part(v, api.GetMarketDays.Of(name), stale()); days != nil {
-		out.Delivered = out.delivered(*days)
-	}
+	out.blockMs = allowed(v, api.GetStatus, nil).BlockMs
+	out.know(allowed(v, api.GetTreasuryRules, stale()))
+	out.Delivered = out.delivered(allowed(v, api.GetMarketDays.Of(name), stale()))
 	if s, known := v.steadiness(name)[name]; known {
 		out.Steady = &s
 	}
 	out.readConditions(v)
-	if idle := part(v, api.GetMeters, meterQuery("market", name, "idle", "true")); idle != nil {
-		out.Idle = out.meterList(*idle)
-	}
+	out.Idle = out.meterList(allowed(v, api.GetMeters, meterQuery("market", name, "idle", "true")))
 	out.readOracles(v)
 	out.Disputes, out.Ended = v.disputes("market", name, "limit", "20"), v.disputes("market", name, "ended", "true", "limit", "20")
 	out.readChanges(v)
@@ -85,11 +76,9 @@ func (m *marketView) readConditions(v *visit) {
 func (m *marketView) readOracles(v *visit) {
 	for _, o := range m.Market.Oracles {
 		row := oracleRow{OracleWeight: o}
-		if record := part(v, api.GetOracleRecord.Of(o.Oracle), stale()); record != nil {
-			for i, r := range record.Markets {
-				if r.Market == m.Market.Market {
-					row.Record = &record.Markets[i]
-				}
+		for _, r := range allowed(v, api.GetOracleRecord.Of(o.Oracle), stale()).Markets {
+			if r.Market == m.Market.Market {
+				row.Record = &r
 			}
 		}
 		for i, c := range m.Conditions {
@@ -103,18 +92,12 @@ func (m *marketView) readOracles(v *visit) {
 
 // disputes reads a page of disputes, if the reader may. Filters of the API follow as pairs.
 func (v *visit) disputes(filters ...string) []api.Dispute {
-	if found := part(v, api.GetDisputes, stale(filters...)); found != nil {
-		return found.Disputes
-	}
-	return nil
+	return allowed(v, api.GetDisputes, stale(filters...)).Disputes
 }
 
 // readChanges reads how the rules changed.
 func (m *marketView) readChanges(v *visit) {
-	history := part(v, api.GetMarketHistory.Of(m.Market.Market), stale())
-	if history == nil {
-		return
-	}
+	history := allowed(v, api.GetMarketHistory.Of(m.Market.Market), stale())
 	words := genesis.MarketWords{
 		Price:  func(_ string, minor uint64) string { return m.Amount(decimal(minor)) },
 		Blocks: func(n uint64) string { return m.Blocks(api.Uint64(n)) },

@@ -1,6 +1,7 @@
 package explorer
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 
@@ -27,10 +28,8 @@ func marketsPage(v *visit) any {
 // progress reads the counts of each market that the reader may see.
 func (v *visit) progress() map[string]api.MarketSummary {
 	out := map[string]api.MarketSummary{}
-	if summary := part(v, api.GetEnergySummary, stale()); summary != nil {
-		for _, m := range summary.Markets {
-			out[m.Market] = m
-		}
+	for _, m := range allowed(v, api.GetEnergySummary, stale()).Markets {
+		out[m.Market] = m
 	}
 	return out
 }
@@ -72,34 +71,17 @@ func decimal[N ~int | ~uint64](n N) string { return strconv.FormatInt(int64(n), 
 // steadiness shows whether the figures of a market, or of all markets, are steady from week to week.
 type steadiness struct{ api.GovernorSeries }
 
-// Class and Word are for the template "state".
-func (s steadiness) Class() string {
-	switch s.State {
-	case "steady":
-		return "ok"
-	case "unsteady":
-		return "wait"
-	}
-	return "soft"
-}
+// steadyStates are the words for the states of a series.
+var steadyStates = map[string]state{"steady": {"steady", "ok"}, "unsteady": {"not steady", "wait"}}
 
-func (s steadiness) Word() string {
-	switch s.State {
-	case "steady":
-		return "steady"
-	case "unsteady":
-		return "not steady"
-	}
-	return "not known yet"
-}
+// Class and Word are for the template "state".
+func (s steadiness) Class() string { return cmp.Or(steadyStates[s.State].Class, "soft") }
+func (s steadiness) Word() string  { return cmp.Or(steadyStates[s.State].Word, "not known yet") }
 
 // steadiness reads the judgements of one market, or of all, by name. The one of all together has no name.
 func (v *visit) steadiness(market string) map[string]steadiness {
 	out := map[string]steadiness{}
-	g := part(v, api.GetGovernor, stale("market", market), notComputed)
-	if g == nil {
-		return out
-	}
+	g := allowed(v, api.GetGovernor, stale("market", market), notComputed)
 	if g.Economy != nil {
 		out[""] = steadiness{*g.Economy}
 	}

@@ -39,10 +39,7 @@ func metersPage(v *visit) any {
 		filters = append(filters, "idle", "true")
 	}
 	out.Meters = v.meters(out.frame, filters...)
-	if out.Meters.Next != "" {
-		same.Set("after", out.Meters.Next)
-		out.Next = out.Link("/meters?" + same.Encode())
-	}
+	out.Next = out.nextPage("/meters", "after", out.Meters.Next, same)
 	return out
 }
 
@@ -96,9 +93,7 @@ func meterPage(v *visit) any {
 	closed := read(v, api.GetMeterReadings.Of(id), stale("before", before, "limit", "50"))
 	out.Meter = found.Rows[0]
 	out.Closed = out.closed(closed)
-	if closed.Next != "" {
-		out.Next = out.Link("/meters/" + url.PathEscape(id) + "?before=" + url.QueryEscape(closed.Next))
-	}
+	out.Next = out.nextPage("/meters/"+url.PathEscape(id), "before", closed.Next, nil)
 	if !out.First {
 		return out
 	}
@@ -141,8 +136,7 @@ func (f frame) closed(page api.MeterReadings) []readingRow {
 // readPresent reads the open readings of the meter, its market and agreement, and what needs somebody.
 func (m *meterView) readPresent(v *visit) {
 	open := read(v, api.GetReadings, stale("market", m.Meter.Market, "meter", m.Meter.Meter.Meter, "limit", "20"))
-	for i := len(open.Readings) - 1; i >= 0; i-- {
-		r := open.Readings[i]
+	for _, r := range slices.Backward(open.Readings) {
 		row := readingRow{At: r.MeasuredAt, Register: m.Units(*r.Register, m.Meter.Decimals, m.Meter.Unit), fate: fate{Word: "Being checked"}}
 		if t := r.Tally; t != nil {
 			row.Why = "Oracles with weight " + m.Number(t.Accept) + " accept it; " + m.Number(t.Required) + " is needed."

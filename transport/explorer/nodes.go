@@ -55,10 +55,8 @@ func (v *visit) committee() (committee, *api.Status) {
 	nodes := read(v, api.GetNodes, nil)
 	status := part(v, api.GetStatus, nil)
 	peers := map[string]*api.Peer{}
-	if status != nil {
-		for i := range status.Peers {
-			peers[status.Peers[i].Node] = &status.Peers[i]
-		}
+	for _, peer := range cmp.Or(status, new(api.Status)).Peers {
+		peers[peer.Node] = &peer
 	}
 	var answers []bool
 	for _, n := range nodes.Nodes {

@@ -52,7 +52,7 @@ func nowPage(v *visit) any {
 		out.readMoney(v)
 		out.readTransfers(v)
 		out.readMarkets(v)
-		out.readPayers(v)
+		out.Payers = allowed(v, api.GetPayers, stale("soonest", "true", "limit", "5")).Payers
 		out.committee, _ = v.committee()
 	}
 	out.addConditions(found.Conditions[critical:])
@@ -81,10 +81,8 @@ func (n *nowView) readMoney(v *visit) {
 		return
 	}
 	n.Chart = v.course(n.frame, 110, false)
-	if waiting := part(v, api.GetDisbursements, stale("status", livePayments, "limit", "50")); waiting != nil {
-		n.Payments = waiting.Disbursements
-		n.addVotes()
-	}
+	n.Payments = allowed(v, api.GetDisbursements, stale("status", livePayments, "limit", "50")).Disbursements
+	n.addVotes()
 }
 
 // shownConcerns is the number of open disputes and transfers from which on the page reads no more of them.
@@ -112,30 +110,21 @@ func (n *nowView) readMarkets(v *visit) {
 		if days == nil {
 			continue // a row without figures says nothing
 		}
-		row.Units, row.Gross = unitsOf(days.Days), "0"
-		for _, d := range days.Days {
-			row.Gross = total(row.Gross, d.Gross)
-		}
+		row.Units, row.Gross = sumOf(days.Days)
 		n.Markets = append(n.Markets, row)
 	}
 }
 
-// unitsOf adds up what was delivered on some days.
-func unitsOf(days []api.MarketDay) string {
-	sum := new(big.Rat)
+// sumOf adds up what was delivered on some days, and what it was worth.
+func sumOf(days []api.MarketDay) (units, gross string) {
+	sum, worth := new(big.Rat), "0"
 	for _, d := range days {
 		if n, ok := new(big.Rat).SetString(d.Units); ok {
 			sum.Add(sum, n)
 		}
+		worth = total(worth, d.Gross)
 	}
-	return sum.FloatString(12)
-}
-
-// readPayers reads the payers whose money ends first.
-func (n *nowView) readPayers(v *visit) {
-	if list := part(v, api.GetPayers, stale("soonest", "true", "limit", "5")); list != nil {
-		n.Payers = list.Payers
-	}
+	return sum.FloatString(12), worth
 }
 
 // Verdict is the first sentence of the page.

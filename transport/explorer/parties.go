@@ -2,7 +2,6 @@ package explorer
 
 import (
 	"cmp"
-	"net/url"
 
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -28,15 +27,10 @@ func providersPage(v *visit) any {
 	out := providersView{frame: v.frame("Providers", "Providers")}
 	query := stale("after", v.request.URL.Query().Get("after"), "limit", decimal(partiesShown))
 	list := read(v, api.GetProviders, query)
-	if out.Providers = list.Providers; list.Next != "" {
-		out.More = out.Link("/providers?" + url.Values{"after": {list.Next}}.Encode())
-	}
+	out.Providers, out.More = list.Providers, out.nextPage("/providers", "after", list.Next, nil)
 	out.service = map[string]api.ProviderService{}
-	service := part(v, api.GetProviderService, query, notComputed) // of the same providers
-	if service != nil {
-		for _, s := range service.Providers {
-			out.service[s.Provider] = s
-		}
+	for _, s := range allowed(v, api.GetProviderService, query, notComputed).Providers { // of the same providers
+		out.service[s.Provider] = s
 	}
 	return out
 }
@@ -55,9 +49,7 @@ func payersPage(v *visit) any {
 	after := v.request.URL.Query().Get("after")
 	out := payersView{frame: f, First: after == ""}
 	out.Found = read(v, api.GetPayers, stale("soonest", "true", "after", after, "limit", decimal(partiesShown)))
-	if out.Found.Next != "" {
-		out.More = out.Link("/payers?" + url.Values{"after": {out.Found.Next}}.Encode())
-	}
+	out.More = out.nextPage("/payers", "after", out.Found.Next, nil)
 	return out
 }
 

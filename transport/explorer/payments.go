@@ -44,9 +44,7 @@ func paymentsPage(v *visit) any {
 	out := paymentsView{frame: v.frame("Treasury", "Payments"), Status: query.Get("status")}
 	list := read(v, api.GetDisbursements, stale("status", out.Status, "before", query.Get("before"), "limit", "50"))
 	out.Payments = list.Disbursements
-	if list.Next != "" {
-		out.Next = out.Link("/payments?" + url.Values{"status": {out.Status}, "before": {list.Next}}.Encode())
-	}
+	out.Next = out.nextPage("/payments", "before", list.Next, url.Values{"status": {out.Status}})
 	return out
 }
 

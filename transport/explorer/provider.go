@@ -77,13 +77,13 @@ func (v *visit) statement(account string) api.Statement {
 // months converts the months of a statement. add adds a sum to its month.
 func months(s api.Statement, add func(*month, api.StatementSum)) []month {
 	var out []month
-	for i := len(s.Months) - 1; i >= 0; i-- {
-		first, err := time.Parse("2006-01", s.Months[i].Period)
+	for _, stated := range slices.Backward(s.Months) {
+		first, err := time.Parse("2006-01", stated.Period)
 		if err != nil {
 			continue
 		}
 		m := month{Name: first.Format("January 2006"), From: first.Format(time.DateOnly), Until: first.AddDate(0, 1, 0).Format(time.DateOnly), Amount: "0", Out: "0", Granted: "0"}
-		for _, sum := range s.Months[i].Sums {
+		for _, sum := range stated.Sums {
 			if add(&m, sum); sum.Reason == "debit" {
 				m.Debited = total(m.Debited, difference(sum.Out, sum.In))
 			}
@@ -99,9 +99,8 @@ func (f frame) bars(list []month, label string) template.HTML {
 		return "" // one bar says less than its figure
 	}
 	var out []bar
-	for i := len(list) - 1; i >= 0; i-- {
-		m := list[i]
-		out = append(out, bar{name: m.Name[:3], title: m.Name + ": " + f.Amount(m.Amount), parts: []segment{{"s4", float(m.Amount)}}})
+	for _, m := range slices.Backward(list) {
+		out = append(out, bar{name: m.Name[:3], title: m.Name + ": " + f.Amount(m.Amount), class: "s4", value: float(m.Amount)})
 	}
 	return bars(out, 150, label, f.axis)
 }
@@ -118,6 +117,3 @@ func integer(digits string) *big.Int {
 	}
 	return n
 }
-
-// Add adds minor units.
-func (f frame) Add(a, b string) string { return total(a, b) }

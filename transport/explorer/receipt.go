@@ -43,10 +43,8 @@ func receiptPage(v *visit) any {
 	leaf := v.request.PathValue("leaf")
 	out := receiptView{frame: v.frame("Journal", "Receipt "+leaf), Leaf: leaf}
 	out.Receipt = read(v, api.GetReceipt.Of(leaf), nil)
-	if why := part(v, explainName.Of(api.KindReceipt, leaf), stale()); why != nil { // public receipts need no key, explanations do
-		out.Why = *why
-	}
-	if len(out.Receipt.Body) == 0 { // such as the header of a log entry
+	out.Why = allowed(v, explainName.Of(api.KindReceipt, leaf), stale()) // public receipts need no key, explanations do
+	if len(out.Receipt.Body) == 0 {                                      // such as the header of a log entry
 		out.Title = "Leaf " + leaf
 		return out
 	}
@@ -79,8 +77,8 @@ const notUnderstood = "Not understood by this program"
 
 // namesOf returns the names of the provider and the payer of a meter, by id, if they have any.
 func (v *visit) namesOf(meter string) map[string]string {
-	meters := part(v, api.GetMeters, stale("meter", meter))
-	if meters == nil || len(meters.Meters) == 0 {
+	meters := allowed(v, api.GetMeters, stale("meter", meter))
+	if len(meters.Meters) == 0 {
 		return nil
 	}
 	m := meters.Meters[0]
@@ -99,11 +97,8 @@ func indented(body json.RawMessage) (string, error) {
 
 // unit returns the unit of a market, or "" for readers who may not know the market.
 func (v *visit) unit(market string) string {
-	if list := part(v, api.GetMarkets, stale()); list != nil {
-		m, _ := marketIn(*list, market)
-		return m.Unit
-	}
-	return ""
+	m, _ := marketIn(allowed(v, api.GetMarkets, stale()), market)
+	return m.Unit
 }
 
 // settlement lists how the amount was computed, its payer and its provider.
@@ -196,16 +191,12 @@ func (f frame) fact(name, value string) fact {
 	switch name {
 	case api.KindProvider, api.KindPayer:
 		out.Link = f.Party(name, value).Link
-	case "meter", "disbursement", "withdrawal", "key":
+	case "meter", "market", "disbursement", "withdrawal", "key", api.KindAgreement:
 		out.Link = f.object(name, value)
-	case "market":
-		out.Link = f.Link("/markets/" + value)
 	case "account", "destination":
 		out.Link = f.Account(value)
 	case "amount", "used", "ceiling":
 		out.Value = f.Amount(value)
-	case api.KindAgreement:
-		out.Link = f.object(name, value)
 	case "line":
 		out.Value = f.line(value)
 	}

@@ -11,10 +11,10 @@ import (
 // result is an object that fits the words of a reader. A part of it is empty if the object has none.
 type result struct {
 	choice
-	Note        string // what it is
-	Word, Class string // its state
-	At          int64
-	Amount      string
+	state
+	Note   string // what it is
+	At     int64
+	Amount string
 }
 
 // results describes objects such as withdrawal/ID. The API names at most eight.
@@ -39,11 +39,10 @@ func (r *result) describe(v *visit, f frame, object string) {
 			return
 		}
 		d := found.Disbursement
-		state := f.State(d)
-		r.Name, r.Note, r.Word, r.Class, r.At, r.Amount = d.Title, "Payment to "+f.Recipient(d), state.Word, state.Class, f.Since(d), d.Amount
+		r.Name, r.Note, r.state, r.At, r.Amount = d.Title, "Payment to "+f.Recipient(d), f.State(d), f.Since(d), d.Amount
 	case api.KindReceipt:
-		found := part(v, api.GetReceipt.Of(name), nil, http.StatusNotFound)
-		if found == nil || found.Happened == nil {
+		found := allowed(v, api.GetReceipt.Of(name), nil, http.StatusNotFound)
+		if found.Happened == nil {
 			return
 		}
 		content, err := receipt.Parse(found.Body)
@@ -54,11 +53,7 @@ func (r *result) describe(v *visit, f frame, object string) {
 		r.Note, r.Name, r.Amount = r.Name, found.Happened.Headline, found.Happened.Amount
 		r.At = content.Head.At
 	default:
-		found := part(v, api.GetExplain.Of(object), stale(), http.StatusNotFound)
-		if found == nil {
-			return
-		}
-		r.explained(f, *found)
+		r.explained(f, allowed(v, api.GetExplain.Of(object), stale(), http.StatusNotFound))
 	}
 }
 
@@ -67,8 +62,7 @@ func (r *result) explained(f frame, e api.Explanation) {
 	r.Word = strings.ReplaceAll(e.Status, "_", " ")
 	switch {
 	case e.Withdrawal != nil:
-		state := f.TransferState(*e.Withdrawal)
-		r.Name, r.Note, r.Word, r.Class, r.At, r.Amount = e.Withdrawal.Payee, "Bank transfer", state.Word, state.Class, e.Withdrawal.Changed.At, e.Withdrawal.Amount
+		r.Name, r.Note, r.state, r.At, r.Amount = e.Withdrawal.Payee, "Bank transfer", f.TransferState(*e.Withdrawal), e.Withdrawal.Changed.At, e.Withdrawal.Amount
 	case e.Dispute != nil:
 		r.At, r.Amount = e.Dispute.OpenedAt, e.Dispute.Gross
 	case e.Reading != nil:

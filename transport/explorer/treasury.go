@@ -77,9 +77,8 @@ func treasuryPage(v *visit) any {
 	out.Chart = v.course(out.frame, 190, true)
 	out.Months = v.flowMonths(out.Balance.Accrued)
 	out.readWaiting(v)
-	if withdrawals := part(v, api.GetWithdrawals, stale("state", openTransfers(), "limit", "200")); withdrawals != nil {
-		out.Withdrawals, out.Transfers = withdrawals.Withdrawals, withdrawals.Next != ""
-	}
+	open := allowed(v, api.GetWithdrawals, stale("state", openTransfers(), "limit", "200"))
+	out.Withdrawals, out.Transfers = open.Withdrawals, open.Next != ""
 	out.Admins = newer(v, api.GetAdminRules, stale())
 	out.Owed = newer(v, api.GetOwedPayouts, stale("limit", "50")).Withdrawals
 	if out.Some(out.Balance.Debited) {

@@ -72,9 +72,14 @@ func part[T any](v *visit, route api.Route[T], query url.Values, absent ...int) 
 // notComputed is the status of figures that a node cannot compute yet. After its start, that can take minutes.
 const notComputed = http.StatusServiceUnavailable
 
-// newer is like part, for a route that the nodes of older releases lack. It returns the zero value then.
-func newer[T any](v *visit, route api.Route[T], query url.Values) (out T) {
-	return *cmp.Or(part(v, route, query, http.StatusNotFound), &out)
+// allowed is like part, but returns the zero value instead of nil.
+func allowed[T any](v *visit, route api.Route[T], query url.Values, absent ...int) T {
+	return *cmp.Or(part(v, route, query, absent...), new(T))
+}
+
+// newer is like allowed, for a route that the nodes of older releases lack.
+func newer[T any](v *visit, route api.Route[T], query url.Values) T {
+	return allowed(v, route, query, http.StatusNotFound)
 }
 
 // try is like read, but leaves the error to the caller.
@@ -133,10 +138,8 @@ func stale(pairs ...string) url.Values {
 // old figures would look new.
 func (v *visit) frame(here, title string) frame {
 	c := v.pages.config
-	f := frame{Here: here, Title: title, Cluster: c.Name, Own: c.Own, prefix: c.Prefix, Version: v.pages.version, Path: v.request.URL.Path, now: c.Clock(), File: c.File}
-	if reader := part(v, api.GetReader, nil); reader != nil {
-		f.Reader = *reader
-	}
+	f := frame{Here: here, Title: title, Cluster: c.Name, Own: c.Own, prefix: c.Prefix, Version: v.pages.version, now: c.Clock(), File: c.File}
+	f.Reader = allowed(v, api.GetReader, nil)
 	f.Paying = f.Reader.Role == api.KindPayer || v.request.PathValue(api.KindPayer) != ""
 	asset := read(v, api.GetAsset, nil)
 	f.money, f.Index = phrase.Money{Symbol: asset.Symbol, Decimals: asset.Decimals}, asset.Index
@@ -161,7 +164,6 @@ type frame struct {
 	Reader  api.Reader     // without a name if there is no key
 	Outage  *api.Condition // why no figure can change now, or nil
 	Version string
-	Path    string     // of the page, below the prefix
 	Index   api.Uint64 // log entry that the page reflects
 	prefix  string
 	money   phrase.Money

@@ -26,12 +26,11 @@ type voter struct {
 func housesOf(d api.OneDisbursement, rules api.TreasuryRules, votes map[string]ballot) (out []house) {
 	for _, t := range d.Tallies {
 		h := house{HouseTally: t, Open: d.Status == treasury.Voting.String()}
-		i := slices.IndexFunc(rules.Houses, func(r api.House) bool { return r.House == t.House })
 		var members []api.HouseMember
-		weight := api.Uint64(0)
-		if i >= 0 {
+		if i := slices.IndexFunc(rules.Houses, func(r api.House) bool { return r.House == t.House }); i >= 0 {
 			members = rules.Houses[i].Members
 		}
+		weight := api.Uint64(0)
 		for _, m := range members {
 			weight += m.Weight
 		}

@@ -69,11 +69,7 @@ func (n *nowView) readTransfers(v *visit) {
 	if !n.Reader.Everything {
 		return
 	}
-	list := part(v, api.GetWithdrawals, stale("state", openTransfers(), "limit", "20"))
-	if list == nil {
-		return
-	}
-	for _, w := range list.Withdrawals {
+	for _, w := range allowed(v, api.GetWithdrawals, stale("state", openTransfers(), "limit", "20")).Withdrawals {
 		c := concern{Link: n.object(api.KindWithdrawal, w.ID), Warning: n.Doubt(w)}
 		c.Actor, c.Since = waiting.Admins, w.Changed.At
 		// The bank gets the address, which can name somebody else than the owner of the money.

@@ -3,6 +3,8 @@ package explorer
 import (
 	"fmt"
 	"html/template"
+	"maps"
+	"net/url"
 	"reflect"
 	"strings"
 	"time"
@@ -14,6 +16,16 @@ import (
 
 // Link returns the address of another page.
 func (f frame) Link(path string) string { return f.prefix + path }
+
+// nextPage returns the address of a list from a cursor on, or "" without one. The cursor is a parameter beside the others.
+func (f frame) nextPage(path, parameter, cursor string, others url.Values) string {
+	if cursor == "" {
+		return ""
+	}
+	query := url.Values{parameter: {cursor}}
+	maps.Copy(query, others)
+	return f.Link(path + "?" + query.Encode())
+}
 
 // Amount writes minor units with the symbol of the money.
 func (f frame) Amount(minor string) string { return f.money.Amount(minor) }
