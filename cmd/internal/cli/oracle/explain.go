@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -87,11 +88,7 @@ func decisionFilter(c *cli.Context) (func(agent.Decision) bool, error) {
 	if vote != "" && vote != agent.Accept && vote != agent.Reject && vote != agent.Abstain {
 		return nil, shell.Usage("--vote %s: want accept, reject or abstain", vote)
 	}
-	known := reason == ""
-	for _, r := range agent.Reasons() {
-		known = known || r.Reason == reason
-	}
-	if !known {
+	if reason != "" && !slices.ContainsFunc(agent.Reasons(), func(r agent.ReasonMeaning) bool { return r.Reason == reason }) {
 		return nil, shell.Usage("--reason %s is not known: tallyvault oracle explain --reasons lists them", reason)
 	}
 	if c.Int("last") < 0 {
@@ -144,16 +141,10 @@ func decisionWords(d agent.Decision) string {
 }
 
 func listReasons(c *cli.Context) error {
-	if c.Bool("json") {
-		meanings := map[string]string{}
-		for _, r := range agent.Reasons() {
-			meanings[string(r.Reason)] = r.Means
-		}
-		return shell.PrintJSON(c, meanings)
-	}
-	rows := [][]string{{"reason", "effect", "meaning"}}
+	meanings, rows := map[agent.Reason]string{}, [][]string{{"reason", "effect", "meaning"}}
 	for _, r := range agent.Reasons() {
+		meanings[r.Reason] = r.Means
 		rows = append(rows, []string{string(r.Reason), r.Effect, r.Means})
 	}
-	return shell.Printf(c, "%s", shell.Table(rows))
+	return shell.Print(c, meanings, shell.Table(rows))
 }

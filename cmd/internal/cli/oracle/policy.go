@@ -2,6 +2,7 @@ package oracle
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -93,10 +94,7 @@ func oraclePolicyCheck(c *cli.Context) error {
 	report := policyReport{
 		Rules: len(p.Rules), Markets: p.Markets(), References: []string{}, Default: string(p.Default), Warnings: append([]string{}, p.Warnings()...),
 	}
-	for name := range p.References {
-		report.References = append(report.References, name)
-	}
-	slices.Sort(report.References)
+	report.References = append(report.References, slices.Sorted(maps.Keys(p.References))...)
 	if meter := c.String("meter"); meter != "" {
 		_, rule := p.RuleFor(c.String("market"), meter)
 		report.Rule = &rule

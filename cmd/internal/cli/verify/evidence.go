@@ -1,6 +1,8 @@
 package verify
 
 import (
+	"errors"
+	"fmt"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -30,12 +32,7 @@ not on the node that recorded it. For a directory, it verifies all files in it.
 
    tallyvault evidence verify DIR/evidence --policy policy
    tallyvault evidence verify FILE --genesis-hash HEX --policy-chain chain.json`,
-		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "policy", Usage: "policy `FILE`"},
-			&cli.StringFlag{Name: "genesis-hash", Usage: "SHA-256 of the genesis, 64 hex digits"},
-			&cli.StringFlag{Name: "policy-chain", Usage: "policy chain `FILE` from tallyvault policy get --chain"},
-			shell.JSONFlag(),
-		},
+		Flags:  append(basisFlags(), shell.JSONFlag()),
 		Action: evidenceVerify,
 	}
 }
@@ -72,67 +69,50 @@ func evidenceVerify(c *cli.Context) error {
 	}
 	j := evidenceReport{Rule: basis.Rule(), Assumes: basis.Assumes}
 	for _, path := range files {
-		judged := checkEvidence(basis, path)
-		if judged.Error == "" {
+		judged, err := checkEvidence(basis, path)
+		if err == nil {
 			j.Proven++
 		} else {
+			judged = checkedEvidence{File: path, Error: err.Error()}
 			j.Unproven++
 		}
 		j.Files = append(j.Files, judged)
 	}
-	if c.Bool("json") {
-		err = shell.PrintJSON(c, j)
-	} else {
-		err = printEvidenceReport(c, j)
-	}
-	if err == nil && j.Unproven > 0 {
-		return shell.ExitStatus(shell.ExitRefused)
-	}
-	return err
+	return printReport(c, j, j.words(), basisWords(basis), j.Unproven > 0)
 }
 
-func checkEvidence(basis *receipt.Verifier, path string) checkedEvidence {
+func checkEvidence(basis *receipt.Verifier, path string) (checkedEvidence, error) {
 	data, err := ReadEvidence(path)
 	if err != nil {
-		return checkedEvidence{File: path, Error: err.Error()}
+		return checkedEvidence{}, err
 	}
 	e, err := cosign.ParseEvidence(data)
 	if err != nil {
-		return checkedEvidence{File: path, Error: err.Error()}
+		return checkedEvidence{}, err
 	}
 	if basis.History == nil {
-		return checkedEvidence{File: path, Error: `the policy has no group "committee" that names the nodes`}
+		return checkedEvidence{}, errors.New(`the policy has no group "committee" that names the nodes`)
 	}
 	p, err := e.Verify(basis.History.In(e.Signed.Origin))
-	if err != nil {
-		return checkedEvidence{File: path, Error: err.Error()}
-	}
 	return checkedEvidence{
 		File: path, Node: p.Node, Size: p.Size, SignedRoot: p.SignedRoot, CommitteeRoot: p.CommitteeRoot,
 		FinalSize: p.FinalSize, Cosigners: p.Cosigners, SignedBoth: p.SignedBoth,
-	}
+	}, err
 }
 
-func printEvidenceReport(c *cli.Context, j evidenceReport) error {
+func (j evidenceReport) words() string {
+	var b strings.Builder
 	for _, f := range j.Files {
 		if f.Error != "" {
-			if err := shell.Printf(c, "%s: PROVES NOTHING: %s\n", f.File, f.Error); err != nil {
-				return err
-			}
+			fmt.Fprintf(&b, "%s: PROVES NOTHING: %s\n", f.File, f.Error)
 			continue
 		}
-		err := shell.Printf(c, "%s: proven: %s signed root %s for %d leaves, but the committee has %s\n  according to the checkpoint of %d leaves, cosigned by %s\n",
+		fmt.Fprintf(&b, "%s: proven: %s signed root %s for %d leaves, but the committee has %s\n  according to the checkpoint of %d leaves, cosigned by %s\n",
 			f.File, f.Node, f.SignedRoot, f.Size, f.CommitteeRoot, f.FinalSize, strings.Join(f.Cosigners, ", "))
-		if err == nil && f.SignedBoth {
-			err = shell.Printf(c, "  %s cosigned that checkpoint too: it has signed two histories\n", f.Node)
-		}
-		if err != nil {
-			return err
+		if f.SignedBoth {
+			fmt.Fprintf(&b, "  %s cosigned that checkpoint too: it has signed two histories\n", f.Node)
 		}
 	}
-	if err := shell.Printf(c, "%d proven, %d not proven\n", j.Proven, j.Unproven); err != nil {
-		return err
-	}
-	shell.PrintMessage(c, "Rule: %s.\nThis assumes %s.\n", j.Rule, j.Assumes)
-	return nil
+	fmt.Fprintf(&b, "%d proven, %d not proven\n", j.Proven, j.Unproven)
+	return b.String()
 }

@@ -64,16 +64,21 @@ Receipts, the genesis and the policy chain of release e62c18a4 verify in the sam
 of a newer release verifies too, with a list of the parts that this program does not understand.
 
 If anything was changed, the error names the part that is wrong.`,
-		Flags: []cli.Flag{
-			shell.GenesisFlag("; add --policy-chain if nodes have joined or left"),
-			&cli.StringFlag{Name: "policy", Usage: "policy `FILE`"},
-			&cli.StringFlag{Name: "genesis-hash", Usage: "SHA-256 of the genesis, 64 hex digits"},
-			&cli.StringFlag{Name: "policy-chain", Usage: "policy chain `FILE` from tallyvault policy get --chain"},
+		Flags: slices.Concat([]cli.Flag{shell.GenesisFlag("; add --policy-chain if nodes have joined or left")}, basisFlags(), []cli.Flag{
 			&cli.StringFlag{Name: "witnesses", Usage: "`FILE` from tallyvault policy get --only-witnesses: outside witnesses that must have cosigned too"},
 			&cli.BoolFlag{Name: "walk", Usage: "verify the evidence back to the readings"},
 			shell.JSONFlag(),
-		},
+		}),
 		Action: receiptVerify,
+	}
+}
+
+// basisFlags are those of [readBasis], without --genesis.
+func basisFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "policy", Usage: "policy `FILE`"},
+		&cli.StringFlag{Name: "genesis-hash", Usage: "SHA-256 of the genesis, 64 hex digits"},
+		&cli.StringFlag{Name: "policy-chain", Usage: "policy chain `FILE` from tallyvault policy get --chain"},
 	}
 }
 
@@ -136,15 +141,30 @@ func receiptVerify(c *cli.Context) error {
 		}
 		v.Receipts = append(v.Receipts, r)
 	}
-	if c.Bool("json") {
-		err = shell.PrintJSON(c, v)
-	} else {
-		err = printReceiptReport(c, v)
+	remark := basisWords(basis)
+	if i := slices.IndexFunc(v.Receipts, func(r verifiedReceipt) bool { return r.Release != "" }); i >= 0 {
+		remark = "The journal was written by release " + v.Receipts[i].Release + ".\n" + remark
 	}
-	if err == nil && v.Failed+v.Lost > 0 {
+	return printReport(c, v, v.words(), remark, v.Failed+v.Lost > 0)
+}
+
+// printReport prints a report as JSON, or as text with a remark for people. If it has a refusal, so does the exit status.
+func printReport(c *cli.Context, report any, text, remark string, refused bool) error {
+	if err := shell.Print(c, report, text); err != nil {
+		return err
+	}
+	if !c.Bool("json") {
+		shell.PrintMessage(c, "%s", remark)
+	}
+	if refused {
 		return shell.ExitStatus(shell.ExitRefused)
 	}
-	return err
+	return nil
+}
+
+// basisWords says what a verifier demands, and what it takes on trust.
+func basisWords(basis *receipt.Verifier) string {
+	return fmt.Sprintf("Rule: %s.\nThis assumes %s.\n", basis.Rule(), basis.Assumes)
 }
 
 // readBasis reads the policy against which receipts are verified.
@@ -258,10 +278,8 @@ func verifyFile(basis *receipt.Verifier, path string, reader words.Describer) ve
 		}
 		if err != nil {
 			err = nameWrongFile(err, data)
-		} else {
-			if out.words, err = reader.Leaf(p.Text); err != nil {
-				err = &proof.Error{Part: proof.PartLeaf, Err: err}
-			}
+		} else if out.words, err = reader.Leaf(p.Text); err != nil {
+			err = &proof.Error{Part: proof.PartLeaf, Err: err}
 		}
 		if err == nil {
 			out.Kind, out.Leaf, out.Size, out.Cosigners = p.Kind, p.Leaf, p.Size, p.Cosigners
@@ -293,36 +311,26 @@ func nameWrongFile(err error, content []byte) error {
 	return err
 }
 
-func printReceiptReport(c *cli.Context, v receiptReport) error {
+func (v receiptReport) words() string {
+	var b strings.Builder
 	for _, r := range v.Receipts {
-		var err error
 		switch {
 		case r.Error != "":
-			err = shell.Printf(c, "%s: REFUSED: %s\n", r.File, r.Error)
+			fmt.Fprintf(&b, "%s: REFUSED: %s\n", r.File, r.Error)
 		case r.Unproven:
-			err = shell.Printf(c, "%s: PERHAPS LOST: leaf %d was final, cosigned by %s, just before the recovery of %s. Download the receipt again from a new node, and compare it.\n",
+			fmt.Fprintf(&b, "%s: PERHAPS LOST: leaf %d was final, cosigned by %s, just before the recovery of %s. Download the receipt again from a new node, and compare it.\n",
 				r.File, r.Leaf, strings.Join(r.Cosigners, ", "), r.Lost)
 		case r.Lost != "":
-			err = shell.Printf(c, "%s: LOST: leaf %d was final, cosigned by %s, and was lost in the recovery of %s. It does not count any more.\n",
+			fmt.Fprintf(&b, "%s: LOST: leaf %d was final, cosigned by %s, and was lost in the recovery of %s. It does not count any more.\n",
 				r.File, r.Leaf, strings.Join(r.Cosigners, ", "), r.Lost)
 		case len(v.Receipts) <= fewReceipts || len(r.Unknown) > 0:
-			err = shell.Printf(c, "%s: verified, leaf %d of %d, cosigned by %s\n  %s\n", r.File, r.Leaf, r.Size, strings.Join(r.Cosigners, ", "),
+			fmt.Fprintf(&b, "%s: verified, leaf %d of %d, cosigned by %s\n  %s\n", r.File, r.Leaf, r.Size, strings.Join(r.Cosigners, ", "),
 				strings.ReplaceAll(strings.TrimRight(r.words, "\n"), "\n", "\n  "))
 		}
-		if err != nil {
-			return err
-		}
 	}
-	lost := ""
+	fmt.Fprintf(&b, "%d verified, %d refused", v.Verified, v.Failed)
 	if v.Lost > 0 {
-		lost = fmt.Sprintf(", %d lost in a recovery", v.Lost)
+		fmt.Fprintf(&b, ", %d lost in a recovery", v.Lost)
 	}
-	if err := shell.Printf(c, "%d verified, %d refused%s\n", v.Verified, v.Failed, lost); err != nil {
-		return err
-	}
-	if i := slices.IndexFunc(v.Receipts, func(r verifiedReceipt) bool { return r.Release != "" }); i >= 0 {
-		shell.PrintMessage(c, "The journal was written by release %s.\n", v.Receipts[i].Release)
-	}
-	shell.PrintMessage(c, "Rule: %s.\nThis assumes %s.\n", v.Rule, v.Assumes)
-	return nil
+	return b.String() + "\n"
 }

@@ -110,7 +110,7 @@ func verifyWalk(c *cli.Context, basis *receipt.Verifier) error {
 	default:
 		err = shell.Printf(c, "%s: verified\n%s%s", c.Args().First(), reader.Walk(walked), missing)
 	}
-	shell.PrintMessage(c, "Rule: %s.\nThis assumes %s.\nThe committee vouches for the owner of each key and for the oracles' weights.\n", basis.Rule(), basis.Assumes)
+	shell.PrintMessage(c, "%sThe committee vouches for the owner of each key and for the oracles' weights.\n", basisWords(basis))
 	if err == nil && (wrong != nil || missing != "") {
 		return shell.ExitStatus(shell.ExitRefused)
 	}
