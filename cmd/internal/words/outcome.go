@@ -95,12 +95,13 @@ func Refusal(money phrase.Money, code, cause, recovery string, fields map[string
 // facts lists named values, sorted by name.
 func facts(money phrase.Money, fields map[string]string) string {
 	list := make([]fsm.Field, 0, len(fields))
+	ofMeter := fields["measured_at"] != "" || fields["closed_until"] != "" // elsewhere, "until" is a height or an epoch
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		value := fields[name]
 		if name == "line" || name == "meter" && fields["meters"] != "" { // an outcome has only the last of a list
 			continue
 		}
-		if at, err := strconv.ParseInt(value, 10, 64); err == nil && moments[name] {
+		if at, err := strconv.ParseInt(value, 10, 64); err == nil && (moments[name] || name == "until" && ofMeter) {
 			value = Time(at)
 		}
 		list = append(list, fsm.Field{Name: name, Value: value})
