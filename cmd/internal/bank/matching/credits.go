@@ -103,7 +103,7 @@ func (m *matcher) doubt(r *Result, spare spareDeposits) {
 	}
 }
 
-// doubtByAmount does so if deposits with other references have its amount.
+// doubtByAmount asks for a decision if deposits with other references have the amount of a credit.
 func (m *matcher) doubtByAmount(r *Result, spare spareDeposits) {
 	list := spare.like(r)
 	for _, reference := range r.References { // the deposit that stands for an equal payment may be about this one

@@ -27,10 +27,11 @@
 // # Files, in reading order
 //
 //	matching.go     the steps, and what they return
-//	index.go        references and accounts in the texts of a bank
+//	index.go        references in the texts of a bank
 //	deposits.go     the deposit that stands for a credit
 //	credits.go      credits without one
 //	spare.go        deposits that may be the same money under another reference
+//	accounts.go     the account that its text names
 //	reversals.go    movements that take others back
 //	payouts.go      transfers of the committee
 //	lost.go         those whose records a recovery has lost, and the check of the recipient
