@@ -14,12 +14,8 @@ import (
 	"strconv"
 	"strings"
 
-	"lukechampine.com/uint128"
-
 	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
-	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/fsm/strict"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -121,28 +117,3 @@ func (t Transfer) Order(reference string) sepa.Transfer {
 
 // Euros reports whether amounts are cents.
 func Euros(money phrase.Money) bool { return money.Symbol == "EUR" && money.Decimals == 2 }
-
-// Terms returns the terms of a withdrawal for a command, so that all admins read in it who gets how much. A
-// node cannot deceive them with false terms, since the cluster refuses a command whose terms differ.
-func Terms(w api.Withdrawal) (fsm.PaymentTerms, error) {
-	amount, err := uint128.FromString(w.Amount)
-	if err != nil {
-		return fsm.PaymentTerms{}, fmt.Errorf("the amount of withdrawal %s is %q: %w", w.ID, w.Amount, err)
-	}
-	return fsm.PaymentTerms{Account: w.Account, Amount: amount, Payee: w.Payee}, nil
-}
-
-// spare is the part of a command that is not for its list: the header and the signatures of many admins.
-const spare = 6 << 10
-
-// Fitting returns the first payments of a list, as many as one command can have.
-func Fitting[Row fsm.PayoutRow | fsm.PayoutResult](rows []Row) []Row {
-	size := spare
-	for i := range rows {
-		size += len(strict.Encode(&rows[i])) + len(",")
-		if i == fsm.MaxPayouts || size > fsm.MaxCommandBytes {
-			return rows[:i]
-		}
-	}
-	return rows
-}
