@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -16,14 +15,10 @@ import (
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/metrics"
 	"github.com/tallyvault/tallyvault/cluster/ratelimit"
-	"github.com/tallyvault/tallyvault/cluster/witness"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/cli/verify"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
-	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/format"
 	"github.com/tallyvault/tallyvault/transport"
 )
@@ -316,35 +311,4 @@ func (s *nodeProcess) announce(c *cli.Context) error {
 		text += fmt.Sprintf("ops http://%s\n", s.ops.Addr())
 	}
 	return shell.Printf(c, "%s", text)
-}
-
-// openWitness returns the server that witnesses the logs in --witness-for, or nil if there are none.
-func (s *nodeProcess) openWitness(c *cli.Context) (*witness.Server, error) {
-	var policies []proof.PolicyFile
-	for _, path := range c.StringSlice("witness-for") {
-		text, err := verify.ReadEvidence(path)
-		if err != nil {
-			return nil, fmt.Errorf("--witness-for: %w", err)
-		}
-		policy, err := proof.ParsePolicy(text)
-		if err != nil {
-			return nil, shell.Usage("--witness-for %s: %v; the other cluster writes this file with tallyvault policy get", path, smallfile.NameKind(err, text))
-		}
-		// A checkpoint comes here before it has cosignatures of outside witnesses.
-		if committee, found := policy.Committee(); found {
-			policy = committee.File()
-		}
-		policies = append(policies, policy)
-	}
-	if len(policies) == 0 {
-		return nil, nil
-	}
-	server, err := witness.OpenServer(witness.ServerConfig{
-		Dir: filepath.Join(s.dir.Path, "witness-for"), Name: s.genesis.CosignerName(s.dir.Statement), Key: s.dir.Cosigner.Ed25519(),
-		Clock: s.node.Time, Policies: policies,
-	})
-	if err != nil {
-		return nil, fmt.Errorf("--witness-for: %w", err)
-	}
-	return server, nil
 }
