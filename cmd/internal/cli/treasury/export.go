@@ -1,7 +1,6 @@
 package treasury
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -42,37 +41,6 @@ entry. /v1/schemas/TreasuryExport documents the fields.
 		}, shell.PeriodFlags(), []cli.Flag{shell.OutFlag("the export"), shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()),
 		Action: treasuryExport,
 	}
-}
-
-// The values of --format.
-const (
-	formatText      = "text"
-	formatJSON      = "json"
-	formatHTML      = "html"
-	formatHledger   = "hledger"
-	formatBeancount = "beancount"
-	formatCSV       = "csv"
-	formatSEPA      = "sepa"
-)
-
-// formatOf returns --format, for which --json can stand.
-func formatOf(c *cli.Context) (string, error) {
-	switch format := c.String("format"); {
-	case !c.Bool("json"):
-		return format, nil
-	case c.IsSet("format") && format != formatJSON:
-		return "", shell.Usage("--json and --format %s exclude each other", format)
-	}
-	return formatJSON, nil
-}
-
-// writeWhole writes the output only once it is complete.
-func writeWhole(c *cli.Context, write func(io.Writer) error) error {
-	var out bytes.Buffer
-	if err := write(&out); err != nil {
-		return err
-	}
-	return shell.WriteOutput(c, out.Bytes())
 }
 
 func treasuryExport(c *cli.Context) error {
