@@ -125,7 +125,10 @@ func (b *Books) compare(results []*matching.Result, records []*matching.Record, 
 	for _, record := range left {
 		if !reversed[record] {
 			onlyBooks.Add(onlyBooks, record.Amount)
-			r.Books = append(r.Books, Transfer{record.Reference, record.Party, record.State, record.Receipt, record.Amount.String(), record.At, record.Archived})
+			r.Books = append(r.Books, Transfer{
+				Reference: record.Reference, Party: record.Party, State: record.State, Receipt: record.Receipt,
+				Amount: record.Amount.String(), At: record.At, Archived: record.Archived,
+			})
 		}
 	}
 	r.OnlyStatement, r.OnlyBooks = onlyStatement.String(), onlyBooks.String()

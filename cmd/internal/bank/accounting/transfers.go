@@ -46,7 +46,8 @@ func (b *Books) noteOwed(w api.Withdrawal) error {
 		return fmt.Errorf("the owed payout %q: the amount %q is not a number", w.Reference, w.Amount)
 	}
 	t.Party, t.State, t.At = phrase.Called(w.DisplayName, ownerOf(w.Account)), api.StateOwed, t.At.UTC()
-	if b.keep(*t); !b.period.ended(timeOf(b.export.Now)) {
+	b.keep(*t)
+	if !b.period.ended(timeOf(b.export.Now)) {
 		text := fmt.Sprintf("not booked yet: %s owes %s that have left the bank (%s)", w.Account, b.money.Amount(w.Amount), w.Payee)
 		b.owed = append(b.owed, transaction{at: t.At, about: description{t.Party, text, w.Reference}})
 	}

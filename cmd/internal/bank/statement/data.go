@@ -165,7 +165,8 @@ func (d Data) parts(title string, parts []api.StatementPart) table {
 	for _, p := range parts {
 		all, settled := new(big.Int), new(big.Int)
 		for _, s := range p.Sums {
-			if all.Add(all, change(s)); s.Reason == "settlement" {
+			all.Add(all, change(s))
+			if s.Reason == "settlement" {
 				settled = change(s)
 			}
 		}
