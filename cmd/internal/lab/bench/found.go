@@ -61,8 +61,8 @@ func newCluster(c Config) (*cluster, error) {
 // ownsNodes reports whether the bench runs the nodes.
 func (s *cluster) ownsNodes() bool { return len(s.nodes) > 0 }
 
-// poll calls done repeatedly until it returns true or ctx ends. Then the error names the
-// condition that was still missing.
+// poll calls done repeatedly until it returns true or ctx ends. With false, done must return
+// the condition that is still missing, which the error then names.
 func poll(ctx context.Context, every time.Duration, done func() (bool, error)) (missing error) {
 	for range trial.Ticks(ctx, every) {
 		var ok bool

@@ -127,7 +127,8 @@ func (p *phase) run(ctx context.Context) (*counts, error) {
 		if err != nil {
 			return nil, err
 		}
-		if sum.add(t); t.accepted == 0 {
+		sum.add(t)
+		if t.accepted == 0 {
 			break
 		}
 		if p.comparison != nil {

@@ -9,7 +9,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"sync/atomic"
 	"time"
 
 	"github.com/cloudflare/circl/sign/ed25519"
@@ -246,18 +245,3 @@ func poll(ctx context.Context, done func() (bool, error)) (missing error) {
 	}
 	return errors.Join(ctx.Err(), missing)
 }
-
-// clock is the clock of all nodes and people of the demo. It shows the present, unless it stands at a moment of
-// the past. A clock that stands makes a past of equal steps, however slow the machine is.
-type clock struct{ stands atomic.Int64 } // unix ms; 0 in the present
-
-func (c *clock) now() time.Time {
-	if at := c.stands.Load(); at != 0 {
-		return time.UnixMilli(at)
-	}
-	return time.Now()
-}
-
-func (c *clock) standAt(moment time.Time) { c.stands.Store(moment.UnixMilli()) }
-
-func (c *clock) showPresent() { c.stands.Store(0) }

@@ -39,6 +39,7 @@ func (p *past) events() []*event {
 	for _, plan := range plannedPayments {
 		list = append(list, &event{plan.ago, func(ctx context.Context) error { return p.propose(ctx, admins[len(p.payments)%len(admins)], plan) }})
 	}
+	// Events of the same time keep their order: a payment can depend on the one before it.
 	slices.SortStableFunc(list, func(a, b *event) int { return cmp.Compare(b.ago, a.ago) })
 	return list
 }

@@ -9,21 +9,6 @@ import (
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
-// Ticks yields at once, and then at this interval until ctx ends.
-func Ticks(ctx context.Context, every time.Duration) func(yield func() bool) {
-	return func(yield func() bool) {
-		tick := time.NewTicker(every)
-		defer tick.Stop()
-		for yield() {
-			select {
-			case <-ctx.Done():
-				return
-			case <-tick.C:
-			}
-		}
-	}
-}
-
 // ActivateRules activates the newest rules that the nodes know, as the admins of a new cluster do, and waits for them.
 // submit signs a threshold command and submits it.
 func ActivateRules(ctx context.Context, api *client.Client, submit func(context.Context, *client.Client, any) error) error {
