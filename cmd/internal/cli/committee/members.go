@@ -52,7 +52,9 @@ func nodeReplace(c *cli.Context) error {
 	if n.SealedLogKey.Node == c.String("old") {
 		return shell.Usage("%s is the file of %s itself: a replacement has a new name and new keys", c.Args().First(), c.String("old"))
 	}
-	return signing.Decide(c, "replace_node", &fsm.ReplaceNode{Old: c.String("old"), Node: n.Node, SealedLogKey: n.SealedLogKey})
+	return signing.RunThreshold(c, "replace_node", func(h fsm.ThresholdHeader) (any, error) {
+		return fsm.ReplaceNode{ThresholdHeader: h, Old: c.String("old"), Node: n.Node, SealedLogKey: n.SealedLogKey}, nil
+	})
 }
 
 // readNewcomers reads the node files in the arguments, and encrypts the log key for each node. The
@@ -109,7 +111,9 @@ effect.
    tallyvault node cancel-change node-d --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(),
 		Action: func(c *cli.Context) error {
-			return signing.Decide(c, "cancel_replacement", &fsm.CancelReplacement{Node: c.Args().First()})
+			return signing.RunThreshold(c, "cancel_replacement", func(h fsm.ThresholdHeader) (any, error) {
+				return fsm.CancelReplacement{ThresholdHeader: h, Node: c.Args().First()}, nil
+			})
 		},
 	}
 }
@@ -167,7 +171,9 @@ func nodeAdd(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return signing.Decide(c, "add_nodes", &fsm.AddNodes{Nodes: newcomers, Faulty: faultyAfter(c)})
+	return signing.RunThreshold(c, "add_nodes", func(h fsm.ThresholdHeader) (any, error) {
+		return fsm.AddNodes{ThresholdHeader: h, Nodes: newcomers, Faulty: faultyAfter(c)}, nil
+	})
 }
 
 func NodeRemoveCommand() *cli.Command {
@@ -181,7 +187,9 @@ func NodeRemoveCommand() *cli.Command {
 		Flags:  signing.ThresholdFlags(faultyFlag()),
 		Before: requireTwoNodes,
 		Action: func(c *cli.Context) error {
-			return signing.Decide(c, "remove_nodes", &fsm.RemoveNodes{Nodes: c.Args().Slice(), Faulty: faultyAfter(c)})
+			return signing.RunThreshold(c, "remove_nodes", func(h fsm.ThresholdHeader) (any, error) {
+				return fsm.RemoveNodes{ThresholdHeader: h, Nodes: c.Args().Slice(), Faulty: faultyAfter(c)}, nil
+			})
 		},
 	}
 }

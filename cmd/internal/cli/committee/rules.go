@@ -59,7 +59,9 @@ func rulesKeepCommand() *cli.Command {
 			if r.Next == nil {
 				return fmt.Errorf("no activation is decided: the committee follows rules %d", r.Active)
 			}
-			return signing.Decide(c, "raise_rules", &fsm.RaiseRules{Rules: r.Active})
+			return signing.RunThreshold(c, "raise_rules", func(h fsm.ThresholdHeader) (any, error) {
+				return fsm.RaiseRules{ThresholdHeader: h, Rules: r.Active}, nil
+			})
 		}),
 	}
 }
@@ -76,7 +78,10 @@ func raiseRules(c *cli.Context, r committeeRules) error {
 	if wait := c.Duration("in"); wait > 0 {
 		next.FromHeight = r.height + uint64(wait/(time.Duration(r.blockMs)*time.Millisecond)) + 1
 	}
-	return signing.Decide(c, "raise_rules", &next)
+	return signing.RunThreshold(c, "raise_rules", func(h fsm.ThresholdHeader) (any, error) {
+		next.ThresholdHeader = h
+		return next, nil
+	})
 }
 
 // committeeRules are the rules of the committee, and those that its nodes know.

@@ -119,5 +119,8 @@ func witnessSet(c *cli.Context) error {
 	if _, err := body.Outside(); err != nil {
 		return shell.Usage("the witnesses are not valid: %v", err)
 	}
-	return signing.Decide(c, "set_witnesses", &body)
+	return signing.RunThreshold(c, "set_witnesses", func(h fsm.ThresholdHeader) (any, error) {
+		body.ThresholdHeader = h
+		return body, nil
+	})
 }

@@ -119,5 +119,8 @@ func setAdminRules(c *cli.Context) error {
 	} else if err != nil {
 		return err
 	}
-	return signing.Decide(c, "set_admin_rules", &b)
+	return signing.RunThreshold(c, "set_admin_rules", func(h fsm.ThresholdHeader) (any, error) {
+		b.ThresholdHeader = h
+		return b, nil
+	})
 }

@@ -104,7 +104,9 @@ changes. Without --display-name, people read only the id. A node is named as nod
 			if node, is := strings.CutPrefix(id, "node/"); is {
 				kind, id = fsm.NamedNode, node
 			}
-			return signing.Decide(c, "set_display_name", &fsm.SetDisplayName{Kind: kind, ID: id, DisplayName: c.String("display-name")})
+			return signing.RunThreshold(c, "set_display_name", func(h fsm.ThresholdHeader) (any, error) {
+				return fsm.SetDisplayName{ThresholdHeader: h, Kind: kind, ID: id, DisplayName: c.String("display-name")}, nil
+			})
 		},
 	}
 }
@@ -135,7 +137,9 @@ func setProviderCommand(verb string, active bool, usage, description string) *cl
 		Before: shell.Needs("reason"),
 		Action: func(c *cli.Context) error {
 			name := strings.TrimPrefix(c.Args().First(), "provider/")
-			return signing.Decide(c, "set_provider", &fsm.SetProvider{Provider: name, Active: active, Reason: c.String("reason")})
+			return signing.RunThreshold(c, "set_provider", func(h fsm.ThresholdHeader) (any, error) {
+				return fsm.SetProvider{ThresholdHeader: h, Provider: name, Active: active, Reason: c.String("reason")}, nil
+			})
 		},
 	}
 }

@@ -61,7 +61,9 @@ func keyRevoke(ctx context.Context, c *cli.Context, node *client.Client) error {
 	if own {
 		return signing.RunSingle(c, "revoke_key", func(h fsm.Header) (any, error) { return fsm.RevokeKey{Header: h, Key: id}, nil })
 	}
-	return signing.Decide(c, "revoke_principal_key", &fsm.RevokePrincipalKey{Key: id})
+	return signing.RunThreshold(c, "revoke_principal_key", func(h fsm.ThresholdHeader) (any, error) {
+		return fsm.RevokePrincipalKey{ThresholdHeader: h, Key: id}, nil
+	})
 }
 
 // signsAlone reports whether the only --key belongs to the principal.

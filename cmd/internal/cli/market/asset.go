@@ -58,7 +58,9 @@ the point can be set once. Before you sign, amounts keep the symbol that the gen
 			if err != nil {
 				return err
 			}
-			return signing.Decide(c, "set_asset", &fsm.SetAsset{Asset: asset})
+			return signing.RunThreshold(c, "set_asset", func(h fsm.ThresholdHeader) (any, error) {
+				return fsm.SetAsset{ThresholdHeader: h, Asset: asset}, nil
+			})
 		},
 	}
 }

@@ -95,7 +95,10 @@ func disputeResolve(c *cli.Context) error {
 		}
 		b.Resolutions = append(b.Resolutions, fsm.Resolution{Dispute: uint64(d.Number), Upheld: upheld, Reason: c.String("reason")})
 	}
-	return signing.Decide(c, "resolve", &b)
+	return signing.RunThreshold(c, "resolve", func(h fsm.ThresholdHeader) (any, error) {
+		b.ThresholdHeader = h
+		return b, nil
+	})
 }
 
 func btoi(b bool) int {

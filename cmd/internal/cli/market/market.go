@@ -72,7 +72,9 @@ func marketSet(ctx context.Context, c *cli.Context, node *client.Client) error {
 	if err != nil {
 		return err
 	}
-	return signing.Decide(c, "set_market", &fsm.SetMarket{Market: row, ActivationEpoch: epoch})
+	return signing.RunThreshold(c, "set_market", func(h fsm.ThresholdHeader) (any, error) {
+		return fsm.SetMarket{ThresholdHeader: h, Market: row, ActivationEpoch: epoch}, nil
+	})
 }
 
 // nextRow returns the parameters that the flags request, and the epoch from which they apply.

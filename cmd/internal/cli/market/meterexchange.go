@@ -49,7 +49,10 @@ func meterExchange(ctx context.Context, c *cli.Context, node *client.Client) err
 	if err != nil {
 		return err
 	}
-	return signing.Decide(c, "rebase_meter", &b)
+	return signing.RunThreshold(c, "rebase_meter", func(h fsm.ThresholdHeader) (any, error) {
+		b.ThresholdHeader = h
+		return b, nil
+	})
 }
 
 // newBase returns the new base of a meter's register. It refuses what the cluster would refuse

@@ -54,7 +54,9 @@ func marketRollback(ctx context.Context, c *cli.Context, node *client.Client) er
 		epochs := strings.Join(words.Each(undoable, func(epoch uint64) string { return fmt.Sprint(epoch) }), " or ")
 		return shell.Usage("--activation-epoch %d: the changes of market %s that can be rolled back apply from epoch %s", change, m.Market.Market, epochs)
 	}
-	return signing.Decide(c, "rollback_market", &fsm.RollbackMarket{Market: m.Market.Market, ActivationEpoch: change})
+	return signing.RunThreshold(c, "rollback_market", func(h fsm.ThresholdHeader) (any, error) {
+		return fsm.RollbackMarket{ThresholdHeader: h, Market: m.Market.Market, ActivationEpoch: change}, nil
+	})
 }
 
 // undone reports whether the newest planned change brings back the parameters from before the

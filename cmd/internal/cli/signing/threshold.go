@@ -1,8 +1,6 @@
 package signing
 
 import (
-	"reflect"
-
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
@@ -62,14 +60,6 @@ func RunThreshold(c *cli.Context, name string, build func(h fsm.ThresholdHeader)
 		return err
 	}
 	return writeOrSend(c, e)
-}
-
-// Decide is [RunThreshold] for a payload that lacks only its header. payload is a pointer.
-func Decide(c *cli.Context, name string, payload any) error {
-	return RunThreshold(c, name, func(h fsm.ThresholdHeader) (any, error) {
-		reflect.ValueOf(payload).Elem().FieldByName("ThresholdHeader").Set(reflect.ValueOf(h))
-		return payload, nil
-	})
 }
 
 // BuildThreshold builds an unsigned threshold command.
