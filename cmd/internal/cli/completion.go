@@ -7,7 +7,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
 )
 
 // completionScripts pass the words typed so far to "tallyvault complete" and offer its
@@ -64,8 +63,12 @@ func completeCommand() *cli.Command {
 		Description: "Called by the scripts that \"tallyvault completion\" prints.\n\n   tallyvault complete -- meter re",
 		Before:      shell.OwnChecks,
 		Action: func(c *cli.Context) error {
-			lines := words.Each(candidates(c.App, c.Args().Slice()), func(word string) string { return word + "\n" })
-			return shell.Printf(c, "%s", strings.Join(lines, ""))
+			for _, word := range candidates(c.App, c.Args().Slice()) {
+				if err := shell.Printf(c, "%s\n", word); err != nil {
+					return err
+				}
+			}
+			return nil
 		},
 	}
 }

@@ -39,3 +39,13 @@ func TestCandidates(t *testing.T) {
 		t.Errorf("of no words: %q", got)
 	}
 }
+
+func TestCompleteWritesOnlyCandidates(t *testing.T) {
+	_, closed := io.Pipe()
+	_ = closed.Close()
+	for word, want := range map[string]int{"zzz": 0, "me": 1} {
+		if got := Run([]string{"tallyvault", "complete", "--", word}, strings.NewReader(""), closed, io.Discard); got != want {
+			t.Errorf("%q with an output that cannot be written: exit status %d, want %d", word, got, want)
+		}
+	}
+}
