@@ -3,7 +3,6 @@ package cli
 import (
 	"fmt"
 	"regexp"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -13,7 +12,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
-	"github.com/tallyvault/tallyvault/internal/format"
 )
 
 const helpName = "help"
@@ -168,19 +166,4 @@ func wantedValue(flags []cli.Flag, name string, err error) string {
 		}
 	}
 	return err.Error()
-}
-
-func versionCommand() *cli.Command {
-	return &cli.Command{
-		Name:  "version",
-		Usage: "print the version",
-		Description: `Prints the version of the program, with its commit, and the Go version.
-
-   tallyvault version
-   tallyvault version --json`,
-		Flags: []cli.Flag{shell.JSONFlag()},
-		Action: func(c *cli.Context) error {
-			return shell.Print(c, map[string]string{"version": format.Release(), "go": runtime.Version(), "system": runtime.GOOS + "/" + runtime.GOARCH}, fmt.Sprintf("tallyvault %s (%s, %s/%s)\n", format.Release(), runtime.Version(), runtime.GOOS, runtime.GOARCH))
-		},
-	}
 }

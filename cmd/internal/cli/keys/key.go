@@ -4,12 +4,10 @@ package keys
 
 import (
 	"crypto/rand"
-	"encoding/hex"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -17,7 +15,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/publickey"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
-	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 func Command() *cli.Command {
@@ -217,42 +214,4 @@ func keyProve(c *cli.Context) error {
 		return err
 	}
 	return shell.WriteOutput(c, s.Format())
-}
-
-func TokenCommand() *cli.Command {
-	return &cli.Command{
-		Name:  "token",
-		Usage: "print an access token to read the API with curl",
-		Description: `The token is a JWT signed by your key, valid for one cluster and at most five
-minutes. Anyone who has it can read as you during that time.
-
-   curl -H "Authorization: Bearer $(tallyvault token --key auditor.key --genesis genesis.json)" \
-      https://a.example:8443/v1/accounts`,
-		Flags: []cli.Flag{
-			shell.KeyFlag("the reader"), shell.GenesisFlag(""),
-			&cli.StringFlag{Name: "cluster", Usage: "`ID` of the cluster, 32 hex digits; instead of --genesis"},
-			&cli.DurationFlag{Name: "ttl", Value: api.MaxTokenLife, Usage: "lifetime of the token, at most 5m"}, shell.PassphraseFlag(),
-		},
-		Before: shell.Needs("key"),
-		Action: token,
-	}
-}
-
-func token(c *cli.Context) error {
-	cluster, err := clusterOf(c)
-	if err != nil {
-		return err
-	}
-	if cluster == ([16]byte{}) {
-		return shell.Usage("--genesis or --cluster must be given")
-	}
-	key, err := shell.ReadKey(c, c.String("key"))
-	if err != nil {
-		return err
-	}
-	text, err := api.SignToken(key.Ed25519(), hex.EncodeToString(cluster[:]), time.Now(), c.Duration("ttl"))
-	if err != nil {
-		return shell.Usage("%v", err)
-	}
-	return shell.Printf(c, "%s\n", text)
 }

@@ -2,9 +2,6 @@ package shell
 
 import (
 	"context"
-	"fmt"
-	"sync"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -126,58 +123,4 @@ type PageRefusal struct{ *client.Refused }
 func (r PageRefusal) Unwrap() []error {
 	no := r.Refused
 	return []error{no, &api.Problem{Status: no.Status, Code: no.Code, Detail: no.Detail, Cause: no.Cause, Recovery: no.Recovery, Runbook: no.Runbook, Fields: no.Fields}}
-}
-
-// StaleFlag belongs to commands that only read the committee's state.
-func StaleFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "stale", Usage: "if the committee accepts nothing, show the last state that one node knows"}
-}
-
-// NoMajority is the condition of a committee that accepts no commands.
-const NoMajority = "no_majority"
-
-// outageAfter is how long the committee must have accepted nothing until a command no longer waits for
-// it. Elections and restarts are over sooner.
-const outageAfter = 10 * time.Second
-
-// whenStuck returns a function for the time when no node can answer a read of a command; see
-// [client.Config]. If the committee accepts nothing, it ends the command or accepts an old state.
-func whenStuck(c *cli.Context, urls []string) func(context.Context) (stale bool, err error) {
-	var once sync.Once
-	return func(ctx context.Context) (bool, error) {
-		since := stoppedSince(ctx, c, urls)
-		if since == 0 {
-			return false, nil
-		}
-		text := "the committee has accepted nothing since " + words.Time(since-since%1000)
-		if c.Bool("stale") {
-			once.Do(func() { PrintMessage(c, "This is the last state that one node knows: %s.\n", text) })
-			return true, nil
-		}
-		next := `"tallyvault status" shows which nodes are missing.`
-		if HasFlag(c.Command, "stale") {
-			next += " With --stale, this command shows the last state that one node knows."
-		}
-		return false, WithAdvice(fmt.Errorf("no node can answer this now: %s", text), "%s", next)
-	}
-}
-
-// stoppedSince returns since when a node has reported that nothing is accepted, in unix ms. It returns 0
-// if none does, or not for long.
-func stoppedSince(ctx context.Context, c *cli.Context, urls []string) (since int64) {
-	node, err := DialWith(c, client.Config{URLs: urls, NoRetry: true}, nil)
-	if err != nil {
-		return 0 // cannot happen: the command has dialled the same nodes
-	}
-	defer node.Close()
-	seen, err := node.Conditions(ctx)
-	if err != nil {
-		return 0 // no node answers at all, so the reason is unknown
-	}
-	for _, found := range seen.Conditions {
-		if found.Condition == NoMajority && found.Since > 0 && seen.At-found.Since >= outageAfter.Milliseconds() {
-			return found.Since
-		}
-	}
-	return 0
 }

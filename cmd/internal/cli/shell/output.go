@@ -10,7 +10,6 @@ import (
 	"os"
 	"strconv"
 
-	"github.com/schollz/progressbar/v3"
 	"github.com/urfave/cli/v2"
 	"golang.org/x/term"
 
@@ -135,30 +134,5 @@ func ShowAnswer[T any](route api.Route[T]) Online {
 			return err
 		}
 		return PrintJSON(c, raw)
-	}
-}
-
-// progress draws a progress bar if standard error is a terminal.
-type progress struct{ bar *progressbar.ProgressBar }
-
-func NewProgress(c *cli.Context) *progress {
-	if c.App.ErrWriter != os.Stderr || !OnTerminal(os.Stderr) {
-		return &progress{}
-	}
-	return &progress{progressbar.NewOptions64(-1,
-		progressbar.OptionSetWriter(os.Stderr), progressbar.OptionSetDescription("leaves"),
-		progressbar.OptionShowCount(), progressbar.OptionShowIts(), progressbar.OptionClearOnFinish())}
-}
-
-func (p *progress) Show(done, total uint64) {
-	if p.bar != nil {
-		p.bar.ChangeMax64(int64(total))
-		_ = p.bar.Set64(int64(done)) // the audit continues without a bar
-	}
-}
-
-func (p *progress) End() {
-	if p.bar != nil {
-		_ = p.bar.Finish()
 	}
 }
