@@ -2,11 +2,9 @@ package words
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
@@ -44,95 +42,3 @@ func name(s string) string {
 }
 
 func names(list []string) []string { return Each(list, name) }
-
-// Each converts every item of a list.
-func Each[Item, Out any](list []Item, convert func(Item) Out) (out []Out) {
-	for _, item := range list {
-		out = append(out, convert(item))
-	}
-	return out
-}
-
-// GroupBy returns the items that have the same key, in the order of the first of each group.
-func GroupBy[Item any, Key comparable](list []Item, keyOf func(Item) Key) (groups [][]Item) {
-	places := map[Key]int{}
-	for _, item := range list {
-		key := keyOf(item)
-		if _, known := places[key]; !known {
-			places[key], groups = len(groups), append(groups, nil)
-		}
-		groups[places[key]] = append(groups[places[key]], item)
-	}
-	return groups
-}
-
-// firstOf writes at most so many items of a list, and then how many more it has.
-func firstOf[Item any](list []Item, most int, write func(Item) string) []string {
-	if more := len(list) - most; more > 0 {
-		return append(Each(list[:most], write), fmt.Sprintf("and %d more", more))
-	}
-	return Each(list, write)
-}
-
-// maxNumbers bounds a list for people.
-const maxNumbers = 20
-
-func numbers[N ~uint64](list []N, most int) string {
-	return strings.Join(firstOf(list, most, func(n N) string { return fmt.Sprint(uint64(n)) }), ", ")
-}
-
-// gutter is the space between two columns.
-const gutter = "  "
-
-// Columns aligns columns of text. The columns listed in right are aligned to the right, for
-// amounts. Lines have no trailing spaces.
-func Columns(rows [][]string, right ...int) string {
-	var widths []int
-	for _, row := range rows {
-		for i, cell := range row {
-			if i == len(widths) {
-				widths = append(widths, 0)
-			}
-			widths[i] = max(widths[i], utf8.RuneCountInString(cell))
-		}
-	}
-	var b strings.Builder
-	for _, row := range rows {
-		var line strings.Builder
-		for i, cell := range row {
-			if i > 0 {
-				line.WriteString(gutter)
-			}
-			fill := strings.Repeat(" ", widths[i]-utf8.RuneCountInString(cell))
-			if slices.Contains(right, i) {
-				line.WriteString(fill + cell)
-			} else {
-				line.WriteString(cell + fill)
-			}
-		}
-		b.WriteString(strings.TrimRight(line.String(), " ") + "\n")
-	}
-	return b.String()
-}
-
-// Wrap breaks text at spaces into lines of at most width characters. All lines except the first
-// begin with indent. The result ends with a line end.
-func Wrap(text string, width int, indent string) string {
-	var b strings.Builder
-	line := 0
-	for i, word := range strings.Fields(text) {
-		n := utf8.RuneCountInString(word)
-		switch {
-		case i == 0:
-		case line+1+n > width:
-			b.WriteString("\n" + indent)
-			line = utf8.RuneCountInString(indent)
-		default:
-			b.WriteString(" ")
-			line++
-		}
-		b.WriteString(word)
-		line += n
-	}
-	return b.String() + "\n"
-}
