@@ -89,34 +89,23 @@ func Report(err error, stderr io.Writer) int {
 	if status, ok := errors.AsType[ExitStatus](err); ok {
 		return int(status)
 	}
-	text, status := explain(err)
-	_, _ = io.WriteString(stderr, phrase.Escape(text)) // an error of writing to stderr cannot be reported anywhere
-	return status
-}
-
-// explain returns the lines of [Report] and the exit status.
-func explain(err error) (lines string, status int) {
-	failed, started := errors.AsType[*commandError](err)
-	if !started {
-		failed = &commandError{command: "tallyvault"}
+	// An error of writing to stderr cannot be reported anywhere.
+	say := func(format string, args ...any) {
+		_, _ = io.WriteString(stderr, phrase.Escape(fmt.Sprintf(format, args...)))
+	}
+	if wrong, ok := errors.AsType[*UsageError](err); ok {
+		say("%s", wrong.explain(err))
+		return ExitUsage
+	}
+	command, saved, money := "tallyvault", "", phrase.Money{}
+	if failed, ok := errors.AsType[*commandError](err); ok {
+		command, saved, money = failed.command, failed.saved, failed.money
 	}
 	text, next := words.Cause(err)
-	command, last, status := failed.command, "", ExitRefused
-	if failed.saved != "" {
-		last = `Saved by "tallyvault use": ` + failed.saved + "."
-	}
-	wrong, isUsage := errors.AsType[*UsageError](err)
+	status := ExitRefused
 	switch refused, ok := errors.AsType[*client.Refused](err); {
-	case isUsage:
-		command, last, status = "tallyvault", "", ExitUsage
-		if len(wrong.Meant) > 0 {
-			text += "\n  Did you mean " + strings.Join(wrong.Meant, ", or ") + "?"
-		}
-		if wrong.Command != "" {
-			last = "See " + wrong.Command + " --help."
-		}
 	case ok && !errors.Is(refused, client.ErrUnknown):
-		text, next = strings.TrimSuffix(words.Refusal(failed.money, refused.Code, refused.Cause, refused.Recovery, refused.Fields), "\n"), ""
+		text, next = strings.TrimSuffix(words.Refusal(money, refused.Code, refused.Cause, refused.Recovery, refused.Fields), "\n"), ""
 	case errors.Is(err, client.ErrUnknown):
 		status = ExitUnknown
 	case needsRelease(command, err):
@@ -124,21 +113,42 @@ func explain(err error) (lines string, status int) {
 	case errors.Is(err, context.Canceled):
 		text, next = "interrupted", ""
 	}
+	say("%s: %s\n", command, text)
 	if advice, ok := errors.AsType[*adviceError](err); ok {
 		next = advice.next
 	}
-	for _, line := range []string{next, last} {
-		if line != "" {
-			text += "\n  " + line
-		}
+	if next != "" {
+		say("  %s\n", next)
 	}
-	return command + ": " + text + "\n", status
+	if saved != "" {
+		say("  Saved by \"tallyvault use\": %s.\n", saved)
+	}
+	return status
 }
 
 // needsRelease reports whether a service can continue only with another release of the program.
 func needsRelease(command string, err error) bool {
 	_, is := errors.AsType[*fsm.UnknownRulesError](err)
 	return is || nodedir.OtherRelease(err) && slices.Contains([]string{"tallyvault serve", "tallyvault oracle agent"}, command)
+}
+
+// explain describes a mistake in the command line, with the help that explains the usage.
+func (e *UsageError) explain(whole error) string {
+	text, next := words.Cause(whole)
+	text = "tallyvault: " + text + "\n"
+	if len(e.Meant) > 0 {
+		text += "  Did you mean " + strings.Join(e.Meant, ", or ") + "?\n"
+	}
+	if advice, ok := errors.AsType[*adviceError](whole); ok {
+		next = advice.next
+	}
+	if next != "" {
+		text += "  " + next + "\n"
+	}
+	if e.Command != "" {
+		text += "  See " + e.Command + " --help.\n"
+	}
+	return text
 }
 
 // ExplainError adds to an error of a command the command's name, the saved values that it used,
