@@ -32,7 +32,11 @@ type batch []envelope.Envelope
 
 // hash covers all commands, so that nobody can add one to a batch that an admin has read.
 func (b batch) hash() []byte {
-	ids := words.Each(b, func(e envelope.Envelope) []byte { return new(e.Identity())[:] })
+	ids := make([][]byte, len(b))
+	for i, e := range b {
+		id := e.Identity()
+		ids[i] = id[:]
+	}
 	slices.SortFunc(ids, bytes.Compare)
 	sum := sha256.Sum256(slices.Concat(append([][]byte{[]byte("tallyvault batch\n")}, ids...)...))
 	return sum[:]

@@ -75,8 +75,8 @@ func (r *review) changes(ctx context.Context) string {
 // table lists the values before and after. It leaves out a new agreement, and the new objects of a batch: the
 // description has all of their values.
 func (r *review) table(ctx context.Context) (string, error) {
-	all, compared, err := r.inForce(ctx)
-	if !compared || err != nil {
+	all, tabulate, err := r.inForce(ctx)
+	if !tabulate || err != nil {
 		return "", err
 	}
 	before := map[string]any{}

@@ -16,8 +16,8 @@ import (
 )
 
 // inForce returns payloads that would set the values in force, for the kinds of objects that the commands replace.
-// compared is false for markets and meters, which have a [Compare].
-func (r *review) inForce(ctx context.Context) (all []any, compared bool, err error) {
+// tabulate is false if the commands get no table of changes, such as markets and meters, which have a [Compare].
+func (r *review) inForce(ctx context.Context) (all []any, tabulate bool, err error) {
 	switch r.list[0].Type {
 	case fsm.TypeSetAdminRules:
 		all = []any{&fsm.SetAdminRules{Threshold: r.admins.Threshold, DelayEpochs: uint64(r.admins.DelayEpochs)}}
