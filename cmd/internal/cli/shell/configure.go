@@ -18,9 +18,9 @@ func ConfigFlag() cli.Flag {
 	return &cli.StringFlag{Name: "config", Usage: "`FILE` with settings, one \"name: value\" per line", EnvVars: Env("CONFIG")}
 }
 
-// CommandLineOnly are flags that neither a file nor a variable may set. Consent to sign
-// must be given for each command.
-var CommandLineOnly = []string{"yes", "config", "help"}
+// CommandLineOnly are flags that neither a file nor a variable may set. Consent to sign,
+// or to overrule a veto, must be given for each command.
+var CommandLineOnly = []string{"yes", "vetoed", "config", "help"}
 
 // AddVariables gives each flag the environment variable that follows from its name, unless
 // it has another one already.
