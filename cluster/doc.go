@@ -55,11 +55,12 @@
 //	firststart.go join.go removal.go         new, joining and replaced nodes,
 //	oldcopy.go                               and old copies of a directory
 //	survivor.go newera.go oldera.go          recovery by new nodes, in a new era
+//	erajoin.go                               nodes that join after a recovery
 //	wire.go calls.go serve.go                calls between nodes
 //	peermonitor.go forwardwatch.go           checks on peers and on the leader,
 //	leaderwatch.go uselesscommands.go        on the leader's other work,
 //	ruleswatch.go                            on the committee's rules,
-//	diskwatch.go refusedentry.go             on the disk, and on the entries of leaders
+//	diskwatch.go space.go refusedentry.go    on the disk, and on the entries of leaders
 //	auditor.go leaffollower.go alarms.go     on the ledger, by reading the journal; alarms
 //	statementkeeper.go arrivals.go           sums and movements for statements
 //	lastbackup.go                            the time of the last backup

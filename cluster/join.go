@@ -2,12 +2,9 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/hashicorp/raft"
 
 	"github.com/tallyvault/tallyvault/fsm"
 )
@@ -92,45 +89,4 @@ func sameChange(a, b fsm.Change) bool {
 // requestMembers requests the member list from all peers at once.
 func (n *Node) requestMembers(ctx context.Context) []peerReply[membersFile] {
 	return callAll(ctx, membersTimeout, n.members.peers(), n.calls.members)
-}
-
-// Raft's log of a later era continues the state at the era's start, which only its first nodes have computed. A node that
-// joins must therefore begin with a snapshot. Raft sends one only if its log lacks the first entry.
-
-// compactPause is the pause after a snapshot for a joining node has failed.
-const compactPause = time.Second
-
-// lacksStart reports whether this node joins a later era, and has no state of it yet.
-func (n *Node) lacksStart() bool { return n.View().Era() != n.config.Genesis.Era() }
-
-// compactForJoining removes the first entries of a later era's log when a node joins. Every node does so, since any of them
-// may lead.
-func (n *Node) compactForJoining(ctx context.Context) {
-	for len(n.config.Genesis.Eras()) > 0 {
-		changed := n.members.changed.next()
-		var again <-chan time.Time
-		if first, err := n.raftStore.FirstIndex(); err == nil && first == 1 && len(n.members.joining()) > 0 {
-			if err := dropFirstEntries(n.raft.Load()); err != nil {
-				n.config.Logger.Debug("could not take a snapshot for a joining node yet", "error", err)
-			}
-			again = time.After(compactPause)
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-changed:
-		case <-again:
-		}
-	}
-}
-
-// dropFirstEntries takes a snapshot, and keeps all but the first entry of the log, unless Raft keeps fewer anyway.
-func dropFirstEntries(r *raft.Raft) error {
-	usual := r.ReloadableConfig()
-	shorter := usual
-	shorter.TrailingLogs = min(usual.TrailingLogs, r.LastIndex()-1)
-	if err := r.ReloadConfig(shorter); err != nil {
-		return err
-	}
-	return errors.Join(within(stopRestFor, "the snapshot", func() error { return r.Snapshot().Error() }), r.ReloadConfig(usual))
 }

@@ -16,7 +16,7 @@ const maxFiles = 35
 // for a new rule, page or noun of the API. That of portalcsv never does: a new portal is a file in
 // portals/formats.
 var large = map[string]int{
-	"cluster":                          77,
+	"cluster":                          79,
 	"fsm":                              60,
 	"oracle":                           34,
 	"treasury":                         33,
