@@ -13,6 +13,9 @@ var refusals = []fsm.Code{
 	fsm.MeterMismatch, fsm.NonceReplay, fsm.Unauthorized, fsm.Paused, fsm.ProviderInactive, fsm.TimestampSkew, fsm.SettlementConflict, fsm.LimitExceeded,
 }
 
+// disputeStates are the values of the label state.
+var disputeStates = []string{fsm.DisputeOpen, fsm.DisputeAgreed, fsm.DisputeUpheld, fsm.DisputeDismissed}
+
 // rejections are the reasons for which a reading is rejected after it was accepted.
 var rejections = []string{
 	quorumFailed, string(oracle.Outvoted), string(oracle.Decreasing), string(oracle.OverCapacity), string(oracle.Deviation), string(oracle.Unobserved),

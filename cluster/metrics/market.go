@@ -267,6 +267,3 @@ func known(view *fsm.View, market string) string {
 
 // Float returns an amount as the value of a metric.
 func Float(a fsm.Amount) float64 { return float64(a.Hi)*math.Pow(2, 64) + float64(a.Lo) }
-
-// disputeStates are the values of the label state.
-var disputeStates = []string{fsm.DisputeOpen, fsm.DisputeAgreed, fsm.DisputeUpheld, fsm.DisputeDismissed}
