@@ -414,7 +414,7 @@
 //	table, payload, command    the command table, payloads, frames and envelopes
 //	form                       the checks that need no state, made before signing
 //	entry, replay              the entry codec; entries rebuilt from their leaves
-//	admit, verify              checks before a rule, the signatures so far, signatures ahead of Apply
+//	admit, verify              checks before a rule, also with signatures missing; signatures ahead of Apply
 //	refusal, reason            refusal codes, with more exact sentences for some reasons
 //	clock, due, cut            replicated time, work that is due at a height, cuts and digests
 //	readingrules, receivable   effects of package oracle, and payers without money
@@ -423,7 +423,7 @@
 //	disputerules, fines        disputes: bonds, refunds, and fines of providers, with disputereceipt
 //	settlementrules            settlements: their money, receipts and releases; settlementsums checks receipts
 //	marketrules                markets, meters, oracle weights and deposits
-//	keys, keyrules, principal  keys, principals, and the suspension of providers
+//	keys, keyrules, principal  keys and principals, with providerrules
 //	adminrules, agreementrules the threshold and the delay; agreements and changes of meters
 //	members, changes           seats, and changes of the committee, with changerules
 //	witnesses                  the witnesses outside the committee
@@ -435,6 +435,7 @@
 //	seed                       the secret from which receipts get their salts
 //	state, view                the state, and the state for reading
 //	image, load, snapshot      the state as rows, with memberimage and consistent
+//	mapped                     the conversion of lists
 //	deprecated                 names of earlier releases
 //
 // # Worked example

@@ -17,7 +17,7 @@ const maxFiles = 35
 // portals/formats.
 var large = map[string]int{
 	"cluster":                          79,
-	"fsm":                              60,
+	"fsm":                              62,
 	"oracle":                           34,
 	"treasury":                         33,
 	"transport":                        40,
