@@ -61,7 +61,8 @@ func (v *View) WriteSnapshot(w io.Writer, digest [32]byte) error {
 	}
 	write(strict.Encode(h))
 	s.image(write)
-	if write(nil); err != nil {
+	write(nil)
+	if err != nil {
 		return err
 	}
 	return out.Flush()
