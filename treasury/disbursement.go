@@ -38,8 +38,10 @@ func Statuses() []Status {
 
 // ParseStatus parses a status's name.
 func ParseStatus(name string) (Status, bool) {
-	s := max(slices.Index(statusNames[:], name), 0)
-	return Status(s), s > 0
+	if s := slices.Index(statusNames[:], name); s > 0 { // 0 is no status, and has the empty name
+		return Status(s), true
+	}
+	return 0, false
 }
 
 // Live reports whether the disbursement can still change its status.
