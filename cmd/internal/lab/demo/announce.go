@@ -28,7 +28,7 @@ func (c *committee) announce(config Config) error {
 		targets = append(targets, target{Targets: []string{address}, Labels: map[string]string{"instance": m.name}})
 	}
 	if config.Stay {
-		config.Progress.Printf("look at them: tallyvault status %s", c.adminFlags())
+		config.Progress.Printf("look at them: %s", c.asAdmin("tallyvault status"))
 	}
 	text, err := json.Marshal(targets)
 	if err != nil {
@@ -37,7 +37,7 @@ func (c *committee) announce(config Config) error {
 	return smallfile.Create(filepath.Join(c.dir, targetsFile), bytes.NewReader(text))
 }
 
-// adminFlags returns the flags with which a command acts for the first admin.
-func (c *committee) adminFlags() string {
-	return "--key " + phrase.Quote(filepath.Join(c.dir, "keys", admins[0]+".key")) + " --genesis " + phrase.Quote(c.File)
+// asAdmin returns a command to copy, with the flags with which an admin reads the cluster.
+func (c *committee) asAdmin(command string) string {
+	return command + " --key " + phrase.Quote(filepath.Join(c.dir, "keys", admins[0]+".key")) + " --genesis " + phrase.Quote(c.File)
 }
