@@ -84,8 +84,8 @@ func TestPlanByHand(t *testing.T) {
 
 func TestPlanOutsideTheEEA(t *testing.T) {
 	list := []api.Withdrawal{withdrawal(1, "requested", "5", "Alpen AG, CH93 0076 2011 6238 5295 7", ""), withdrawal(2, "requested", "5", "AT61 1904 3002 3457 3201", "")}
-	for bank, want := range map[Bank]int{{Money: euro}: 0, {Money: euro, NoAddress: true}: 1, {Money: euro, NoAddress: true, Own: "GB29NWBK60161331926819"}: 2} {
-		if _, apart := Plan(list, bank); len(apart) != want || want > 0 && !strings.Contains(apart[0].Problem, "--holder-address") {
+	for bank, want := range map[*Bank]int{{Money: euro}: 0, {Money: euro, NoAddress: true}: 1, {Money: euro, NoAddress: true, Own: "GB29NWBK60161331926819"}: 2} {
+		if _, apart := Plan(list, *bank); len(apart) != want || want > 0 && !strings.Contains(apart[0].Problem, "--holder-address") {
 			t.Errorf("%+v: %+v", bank, apart)
 		}
 	}

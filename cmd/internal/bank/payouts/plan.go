@@ -37,6 +37,8 @@ type Bank struct {
 	// ByHand plans a list from which people make the transfers, in any currency and to any kind of account.
 	ByHand    bool
 	NoAddress bool // the postal address of the committee is not known
+	// Overdrawn has the id of a debit that waits for the admins' delay, by each account that will owe it.
+	Overdrawn map[string]string
 }
 
 // Plan returns the withdrawals that wait for a transfer, the oldest first, and apart from them those
@@ -49,6 +51,8 @@ func Plan(list []api.Withdrawal, bank Bank) (ready, apart []Transfer) {
 			t.Problem = `it corrects a deposit, so make no transfer: see "Correct a deposit" in runbooks/accounting.md`
 		case w.AccountOwes != "":
 			t.Problem = fmt.Sprintf("its account owes %s for a debit, or for a payout that a recovery has lost", bank.Money.Amount(w.AccountOwes))
+		case bank.Overdrawn[w.Account] != "":
+			t.Problem = fmt.Sprintf("its account cannot cover the debit %.12s, which waits for the admins' delay", bank.Overdrawn[w.Account])
 		case w.Registered != "" && !treasury.AccountID(w.Account).IsPaidTo(w.Payee, w.Registered):
 			t.Problem = fmt.Sprintf("the admins have registered another account, %+q", w.Registered)
 		case t.Problem != "" || w.State != treasury.Failed.String() || bank.Retry:

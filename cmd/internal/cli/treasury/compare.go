@@ -102,6 +102,9 @@ func (k comparison) run(ctx context.Context, body any) error {
 		if w.NewAddress {
 			shell.PrintMessage(k.c, "%s: %s.\n", transferWords(w, k.money), newMark(w))
 		}
+		if w.AccountOwes != "" {
+			shell.PrintMessage(k.c, "CAUTION: %s owes %s, so the cluster refuses this payout.\n", w.Account, k.money.Amount(w.AccountOwes))
+		}
 		if payouts.NotSent(w) {
 			shell.PrintMessage(k.c, "%s: NOT SENT before a recovery. Its owner may have cancelled it in the lost part: ask her before you pay.\n", transferWords(w, k.money))
 		}

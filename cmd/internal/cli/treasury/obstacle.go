@@ -51,16 +51,24 @@ func refuseObstacle(c *cli.Context, body any) error {
 }
 
 // obstacle returns the first obstacle of a payload, or the failure of a request.
-func (k comparison) obstacle(ctx context.Context, body any) (err error) {
+func (k comparison) obstacle(ctx context.Context, body any) error {
 	switch b := body.(type) {
 	case *fsm.Debit:
 		return cmp.Or(k.usedReference(ctx, spendingOf(b)[0]), k.takenReference(ctx, b.Reference))
 	case *fsm.Payout:
+		debits, err := overdrawn(ctx, k.node)
 		for _, row := range words.PayoutRows(b) {
+			if id := debits[row.Account]; id != "" {
+				return &obstacle{
+					fmt.Sprintf("%s cannot cover the debit %.12s, which waits for the admins' delay", row.Account, id),
+					fmt.Sprintf("Wait for it. If it is wrong: tallyvault command veto %s --reason TEXT", phrase.Quote(id[:min(len(id), 12)])),
+				}
+			}
 			if err == nil && row.IsUnrequested() {
 				err = cmp.Or(k.usedReference(ctx, row), k.takenReference(ctx, row.Reference), k.lacksMoney(ctx, row.PaymentTerms))
 			}
 		}
+		return err
 	case typedIDs:
 		return k.owedAmong(ctx, b)
 	case *fsm.Recall:
@@ -75,7 +83,30 @@ func (k comparison) obstacle(ctx context.Context, body any) (err error) {
 		}
 		return err
 	}
-	return err
+	return nil
+}
+
+// overdrawn returns the accounts that have less than their waiting debits, each with the id of one. Such an account
+// is paid nothing once the debits take effect, so it must not be paid during their delay either.
+func overdrawn(ctx context.Context, node *client.Client) (map[string]string, error) {
+	rules, err := signing.ReadAdminRules(ctx, node)
+	ids, left := map[string]string{}, map[string]*big.Int{}
+	for _, w := range rules.Waiting {
+		e, _ := w.Unsigned() // a wrong payload is no command
+		for _, debit := range spendingIn(e) {
+			if left[debit.Account] == nil {
+				a, err := accountNamed(ctx, node, debit.Account)
+				if err != nil {
+					return nil, err
+				}
+				left[debit.Account] = cmp.Or(minor(a.Balance), new(big.Int))
+			}
+			if rest := left[debit.Account]; rest.Sub(rest, debit.Amount.Big()).Sign() < 0 {
+				ids[debit.Account] = w.ID
+			}
+		}
+	}
+	return ids, err
 }
 
 // spendingOf returns the references, accounts and amounts of a debit or a payout.

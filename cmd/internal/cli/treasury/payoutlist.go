@@ -61,6 +61,9 @@ func readPayouts(c *cli.Context) (p pendingPayouts, err error) {
 	if p.bank.Own, err = ownIBAN(c); err != nil {
 		return p, err
 	}
+	if p.bank.Overdrawn, err = overdrawn(ctx, node); err != nil {
+		return p, fmt.Errorf("requesting the debits that wait: %w", err)
+	}
 	p.Ready, p.Apart = payouts.Plan(slices.DeleteFunc(list, func(w api.Withdrawal) bool { return !waits(w) }), p.bank)
 	return p, nil
 }

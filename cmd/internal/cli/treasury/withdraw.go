@@ -119,10 +119,8 @@ account. So a company needs no key that can withdraw.
 				return err
 			}
 			b := fsm.Payout{Withdrawal: id, Reference: typedReference(c), PaymentTerms: terms}
-			if c.IsSet("to") {
-				if err := refuseObstacle(c, &b); err != nil {
-					return err
-				}
+			if err := refuseObstacle(c, &b); err != nil {
+				return err
 			}
 			return signing.RunThreshold(c, "payout", func(h fsm.ThresholdHeader) (any, error) {
 				b.ThresholdHeader = h
