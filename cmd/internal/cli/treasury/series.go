@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -53,6 +54,11 @@ func seriesOf(title string) (s series, n int) {
 	return s, n
 }
 
+// isCalled reports whether the series has a title, apart from letter case and spaces.
+func (s series) isCalled(title string) bool {
+	return slices.EqualFunc(strings.Fields(s.title), strings.Fields(title), strings.EqualFold)
+}
+
 // day returns the day of a payment, counted from 1. In a month that is too short, it is the last one.
 func (s series) day(n int) time.Time {
 	step := intervals[s.every]
@@ -81,7 +87,7 @@ func isVetoed(d api.Disbursement) bool { return d.Ending == treasury.EndVeto }
 func (s series) byDay(like []api.Disbursement, test func(api.Disbursement) bool) map[time.Time]api.Disbursement {
 	days := map[time.Time]api.Disbursement{}
 	for _, d := range like {
-		if other, n := seriesOf(d.Title); n > 0 && other.title == s.title && test(d) {
+		if other, n := seriesOf(d.Title); n > 0 && s.isCalled(other.title) && test(d) {
 			days[other.day(n)] = d
 		}
 	}
@@ -164,7 +170,8 @@ func planSeries(ctx context.Context, c *cli.Context, node *client.Client, b fsm.
 	if err != nil {
 		return nil, err
 	}
-	like, err := paymentsLike(ctx, node, b.Destination, b.Amount.String())
+	all, err := readDisbursements(ctx, node, url.Values{"destination": {b.Destination}})
+	like := slices.DeleteFunc(slices.Clone(all), func(d api.Disbursement) bool { return d.Amount != b.Amount.String() })
 	now, err2 := node.Status(ctx)
 	if err := cmp.Or(err, err2); err != nil {
 		return nil, err
@@ -199,17 +206,23 @@ func planSeries(ctx context.Context, c *cli.Context, node *client.Client, b fsm.
 	each := shell.Describer(c, g)
 	shell.PrintMessage(c, "%d payments of %s, %s in all. Each reserves its money when it is approved, and can be vetoed until its day.\n%s\n",
 		s.times, each.Amount(b.Amount), each.Amount(b.Amount.MulWrap64(uint64(s.times))), words.Columns(rows))
-	for _, day := range slices.SortedFunc(maps.Keys(live), time.Time.Compare) {
-		if !day.Before(s.first) && day.Before(s.day(s.times+1)) {
-			shell.PrintMessage(c, "CAUTION: is this paid twice? %+q (%s) pays the same on %s.\n", live[day].Title, live[day].Status, day.Format(time.DateOnly))
-		}
-	}
+	s.warnOfOthers(c, live, "the same")
+	s.warnOfOthers(c, s.byDay(all, func(d api.Disbursement) bool { return stands(d) && d.Amount != b.Amount.String() }), "another amount")
 	if len(left) > 0 {
 		shell.PrintMessage(c, "NOT proposed again after a veto: %s. To propose a day on purpose, add --vetoed %s, or --vetoed all for each of them.\n", phrase.List(left, "and"), left[0])
 	} else if len(steps) == 0 {
 		shell.PrintMessage(c, "All of them were proposed before. To extend the series, raise --times. To correct it, first cancel or veto it with --series.\n")
 	}
 	return steps, nil
+}
+
+// warnOfOthers names the payments of other series that fall into the time of this one.
+func (s series) warnOfOthers(c *cli.Context, others map[time.Time]api.Disbursement, amount string) {
+	for _, day := range slices.SortedFunc(maps.Keys(others), time.Time.Compare) {
+		if d := others[day]; !day.Before(s.first) && day.Before(s.day(s.times+1)) {
+			shell.PrintMessage(c, "CAUTION: is this paid twice? %+q (%s) pays %s on %s.\n", d.Title, d.Status, amount, day.Format(time.DateOnly))
+		}
+	}
 }
 
 // typedSeries returns the series that the flags describe. Without --first it continues the newest standing one like it,
@@ -231,7 +244,7 @@ func typedSeries(c *cli.Context, title string, like []api.Disbursement, now time
 	}
 	for _, continues := range []func(api.Disbursement) bool{stands, vetoedAhead} {
 		for _, d := range like {
-			if old, _ := seriesOf(d.Title); old.title == s.title && old.every == s.every && continues(d) && (!c.IsSet("first") || old.first.Equal(s.first)) {
+			if old, _ := seriesOf(d.Title); s.isCalled(old.title) && old.every == s.every && continues(d) && (!c.IsSet("first") || old.first.Equal(s.first)) {
 				s.first = old.first
 				return s, nil
 			}
@@ -272,7 +285,7 @@ func disbursementIDs(c *cli.Context, takes func(context.Context, *client.Client,
 		}
 		like, err := paymentsLike(ctx, node, one.Destination, one.Amount)
 		for _, d := range slices.Backward(like) {
-			if other, _ := seriesOf(d.Title); other.title != s.title || other.every != s.every || !other.first.Equal(s.first) {
+			if other, _ := seriesOf(d.Title); !s.isCalled(other.title) || other.every != s.every || !other.first.Equal(s.first) {
 				continue // an extension differs only in its number of payments
 			}
 			is, wrong := false, error(nil)
