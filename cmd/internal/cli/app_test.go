@@ -3,6 +3,8 @@ package cli
 import (
 	"cmp"
 	"io"
+	"os"
+	"path/filepath"
 	"reflect"
 	"regexp"
 	"slices"
@@ -103,6 +105,8 @@ func TestFlagsMayStandAnywhere(t *testing.T) {
 		{"key show FILE --frob", "key show --frob -- FILE"},
 		{"key show FILE --passphrase-file", "key show --passphrase-file -- FILE"},
 		{"genesis create --principal P --node N", "genesis create --principal P --node N"},
+		{"market set --fee-bps 010 --market 007", "market set --fee-bps 10 --market 007"},
+		{"receipt get --reading=00 --settlement 0x10", "receipt get --reading=0 --settlement 0x10"},
 		{"", ""},
 	}
 	for _, test := range tests {
@@ -206,4 +210,21 @@ func TestSurplusArgumentsAreRefused(t *testing.T) {
 			t.Errorf("%s a b c: status %d, %s", name, status, &said)
 		}
 	})
+}
+
+func TestLeadingZerosInSettingsAreNotOctal(t *testing.T) {
+	config := filepath.Join(t.TempDir(), "config")
+	if err := os.WriteFile(config, []byte("settlement: 011\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("TALLYVAULT_READING", "010")
+	app, got := testApp(), []uint64{}
+	get := commandNamed(commandNamed(app.Commands, "receipt").Subcommands, "get")
+	get.Before, get.Action = shell.Configure, func(c *cli.Context) error {
+		got = append(got, c.Uint64("reading"), c.Uint64("settlement"))
+		return nil
+	}
+	if err := app.Run([]string{"tallyvault", "receipt", "get", "--config", config}); err != nil || !slices.Equal(got, []uint64{10, 11}) {
+		t.Errorf("got %v, %v", got, err)
+	}
 }

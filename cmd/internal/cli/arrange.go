@@ -7,6 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/market"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/oracle"
 )
@@ -28,7 +29,7 @@ func FlagsFirst(app *cli.App, args []string) []string {
 			arguments, n = append(arguments, rest[1:]...), len(rest)
 		case isFlag(rest[0]):
 			n = wordsOfFlag(flags, rest)
-			out = append(out, rest[:n]...)
+			out = append(out, inDecimal(flags, rest[:n])...)
 		case len(commands) == 0:
 			arguments = append(arguments, rest[0])
 		case command == nil:
@@ -58,6 +59,19 @@ func wordsOfFlag(flags []cli.Flag, line []string) int {
 		}
 	}
 	return 1 // a switch, --help, or an unknown flag, which the library will reject
+}
+
+// inDecimal returns the words of a flag, with its value as [shell.Decimal] writes it.
+func inDecimal(flags []cli.Flag, flag []string) []string {
+	name, value, joined := strings.Cut(flag[0], "=")
+	at := slices.IndexFunc(flags, func(f cli.Flag) bool { return slices.Contains(f.Names(), strings.TrimLeft(name, "-")) })
+	switch {
+	case at >= 0 && joined:
+		return []string{name + "=" + shell.Decimal(flags[at], value)}
+	case at >= 0 && len(flag) == 2:
+		return []string{name, shell.Decimal(flags[at], flag[1])}
+	}
+	return flag
 }
 
 func commandNamed(commands []*cli.Command, name string) *cli.Command {

@@ -2,7 +2,9 @@ package shell
 
 import (
 	"maps"
+	"os"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -31,7 +33,22 @@ func AddVariables(flags []cli.Flag) {
 		if vars.Len() == 0 && !slices.Contains(CommandLineOnly, name) {
 			vars.Set(reflect.ValueOf([]string{VariableOf(name)}))
 		}
+		if base, text := reflect.ValueOf(f).Elem().FieldByName("Base"), os.Getenv(VariableOf(name)); base.IsValid() && Decimal(f, text) != text {
+			base.SetInt(10)
+		}
 	}
+}
+
+// leadingZeros matches the zeros before each number of a list.
+var leadingZeros = regexp.MustCompile(`(^|,) *([-+]?)0+(\d)`)
+
+// Decimal removes the leading zeros from the value of a flag for whole numbers. The cli library would read 010 as eight.
+func Decimal(f cli.Flag, value string) string {
+	switch f.(type) {
+	case *cli.IntFlag, *cli.Int64Flag, *cli.UintFlag, *cli.Uint64Flag, *cli.Uint64SliceFlag:
+		return leadingZeros.ReplaceAllString(value, "$1$2$3")
+	}
+	return value
 }
 
 // VariableOf returns the environment variable that sets a flag.
@@ -92,7 +109,7 @@ func fill(c *cli.Context, s settings.Setting) error {
 			return Usage("takes one value, not a list")
 		}
 		for _, value := range s.Values {
-			if err := c.Set(s.Name, value); err != nil {
+			if err := c.Set(s.Name, Decimal(f, value)); err != nil {
 				return err
 			}
 		}
