@@ -208,6 +208,7 @@ func TestPairsStayTogether(t *testing.T) {
 
 func TestMeterComparison(t *testing.T) {
 	k := meterComparison{meters: testMeters().meters, units: testUnits, money: phrase.Money{Symbol: "EUR", Decimals: 2}}
+	k.agreed = map[[3]string]bool{{"q", "p", "energy"}: true}
 	got := strings.Join(strings.Fields(k.text([]fsm.MeterChange{
 		{Meter: "waits", Until: &december},
 		{Meter: "busy", Until: &november},
@@ -222,6 +223,7 @@ func TestMeterComparison(t *testing.T) {
 		"CAUTION: meter waits has 0.750 kWh for 0.19 EUR that wait for room below a ceiling. They are never paid",
 		"CAUTION: meter busy has 2 open readings, the newest measured 2026-12-01 00:00:00 UTC. Those after its end will be rejected.",
 		"CAUTION: meter used has a reading that counts",
+		"CAUTION: meter fresh leaves its agreement. q/p has none for market mwh",
 		"CAUTION: meter fresh loses its base of 1,200.500 kWh.",
 		"CAUTION: meter new starts at its highest register",
 		"New device: paid from 0.200 on", "A rebase drops them",

@@ -25,6 +25,7 @@ import (
 type meterComparison struct {
 	meters  map[string]api.Meter
 	units   map[string]string // of the markets
+	agreed  map[[3]string]bool
 	money   phrase.Money
 	verbose bool
 }
@@ -37,8 +38,23 @@ func readComparison(ctx context.Context, c *cli.Context, node *client.Client, ro
 	if k.units, err = marketUnits(ctx, node); err != nil {
 		return k, err
 	}
+	if slices.ContainsFunc(rows, func(ch fsm.MeterChange) bool { return cmp.Or(ch.Payer, ch.Provider, ch.Market) != nil }) {
+		k.agreed = agreedMarkets(ctx, node)
+	}
 	k.meters, err = intake.Meters(ctx, node, words.Each(rows, func(ch fsm.MeterChange) string { return ch.Meter }))
 	return k, err
+}
+
+// agreedMarkets returns each payer, provider and market that an agreement has a line for.
+func agreedMarkets(ctx context.Context, node *client.Client) map[[3]string]bool {
+	agreed := map[[3]string]bool{}
+	agreements, _ := client.ReadAll(ctx, node, api.GetAgreements, nil) // an older node has none
+	for _, a := range agreements {
+		for _, line := range a.Lines {
+			agreed[[3]string{a.Payer, a.Provider, line.Market}] = true
+		}
+	}
+	return agreed
 }
 
 // text lists the terms of known meters before and after, the sizes of new ones, and what a signer must heed.
@@ -111,6 +127,10 @@ func (k meterComparison) cautions(ch fsm.MeterChange, m api.Meter) (lines []stri
 	if err := refusalOf(ch, m); err != nil {
 		add("%v", err)
 		return lines
+	}
+	next := [3]string{*cmp.Or(ch.Payer, &m.Payer), *cmp.Or(ch.Provider, &m.Provider), *cmp.Or(ch.Market, &m.Market)}
+	if k.agreed[[3]string{m.Payer, m.Provider, m.Market}] && !k.agreed[next] {
+		add("meter %s leaves its agreement. %s/%s has none for market %s, so it is paid at the market's price, without a ceiling", m.Meter, next[0], next[1], next[2])
 	}
 	if resets(ch) && ch.Start == nil && m.Base != nil {
 		add("meter %s loses its base of %s. Its next reading becomes the baseline, and credits nothing", m.Meter, quantityOf(m, m.Base.Register))

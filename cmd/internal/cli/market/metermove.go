@@ -134,15 +134,9 @@ func checkSuccessors(c *cli.Context, node *client.Client, moves []move) error {
 	if err != nil {
 		return fmt.Errorf("requesting the providers and payers: %w", err)
 	}
-	roles, agreed := map[string]string{}, map[[3]string]bool{}
+	roles, agreed := map[string]string{}, agreedMarkets(ctx, node)
 	for _, k := range keys {
 		roles[k.Principal] = k.Role
-	}
-	agreements, _ := client.ReadAll(ctx, node, api.GetAgreements, nil) // an older node has none
-	for _, a := range agreements {
-		for _, line := range a.Lines {
-			agreed[[3]string{a.Payer, a.Provider, line.Market}] = true
-		}
 	}
 	var warnings []string
 	for _, m := range moves {
