@@ -25,6 +25,9 @@ type List struct {
 	Remarks []string // of the known columns, such as kW for "Capacity (kW)"
 	Ignored []string // titles of the other columns that have cells
 	Unread  []string // names of the other sheets that have cells
+	Short   int      // line of the last row of a CSV file, if only that has fewer cells than the titles: the file may be cut off
+	// others has the filled cells of each column in Ignored.
+	others [][]string
 	// separator is between the cells of the file.
 	separator rune
 }
@@ -64,7 +67,7 @@ func ReadList(file []byte, columns []Column) (List, error) {
 			return l, fmt.Errorf("line %d looks like a row of the list, but stands above its titles in line %d: move or delete it", r.Line, titles.Line)
 		}
 	}
-	used := make([]bool, len(titles.Cells))
+	used := make([][]string, len(titles.Cells))
 	for _, r := range rows[first+1:] {
 		if slices.Equal(r.Filled(), titles.Filled()) || len(r.Filled()) < len(titles.Filled())-1 && total.MatchString(r.Filled()[0]) {
 			continue
@@ -80,15 +83,39 @@ func ReadList(file []byte, columns []Column) (List, error) {
 			l.Rows = append(l.Rows, row)
 		}
 		for i := range used {
-			used[i] = used[i] || r.Cell(i) != ""
+			if r.Cell(i) != "" {
+				used[i] = append(used[i], r.Cell(i))
+			}
 		}
 	}
 	for i, title := range titles.Cells {
-		if used[i] && !slices.Contains(places, i) {
-			l.Ignored = append(l.Ignored, title)
+		if used[i] != nil && !slices.Contains(places, i) {
+			l.Ignored, l.others = append(l.Ignored, title), append(l.others, used[i])
 		}
 	}
+	short := slices.IndexFunc(rows[first:], func(r Row) bool { return len(r.Cells) < len(titles.Cells) })
+	if separator != '\t' && first+short == len(rows)-1 && len(l.Rows) > 0 && l.Rows[len(l.Rows)-1].Line == rows[first+short].Line {
+		l.Short = rows[first+short].Line
+	}
 	return l, nil
+}
+
+// IgnoredWith returns the titles of the ignored columns in which at least half of the filled cells are of a kind.
+func (l List) IgnoredWith(kind func(cell string) bool) (titles []string) {
+	for i, cells := range l.others {
+		if 2*len(slices.DeleteFunc(slices.Clone(cells), kind)) <= len(cells) {
+			titles = append(titles, l.Ignored[i])
+		}
+	}
+	return titles
+}
+
+// IsDate reports whether a cell has a day or a month, in any usual order.
+func IsDate(cell string) bool {
+	_, dayFirst := ParseDay(cell, false)
+	_, monthFirst := ParseDay(cell, true)
+	_, month := ParseDay(cell+"-01", false)
+	return dayFirst || monthFirst || month
 }
 
 // findColumns returns the place of each column among the titles, or -1.

@@ -130,8 +130,16 @@ func (p *plan) checkLines(d *draft, first row) {
 	for _, l := range d.old.Lines {
 		if !slices.ContainsFunc(d.lines, func(kept line) bool { return kept.Market == l.Market }) {
 			p.warn("%s", uncovered(d.name(), l.Market))
+		} else if start := d.start(l.Market); d.inUse && start > l.From {
+			p.warn("In market %s, %s would begin only at %s. Readings that are measured up to then get the market's price%s, WITHOUT THE CEILING.",
+				l.Market, d.name(), words.Time(start), p.priceNow(l.Market))
 		}
 	}
+}
+
+// start returns the beginning of the first line of a market, which the sorted lines must have.
+func (d *draft) start(market string) int64 {
+	return d.lines[slices.IndexFunc(d.lines, func(l line) bool { return l.Market == market })].From
 }
 
 func (p *plan) priceNow(market string) string {

@@ -62,6 +62,9 @@ var signs = map[string]string{"USD": "$", "EUR": "€", "GBP": "£"}
 // perEnergy matches the unit in a title such as "Price per kWh".
 var perEnergy = regexp.MustCompile(`(?i)^[^([]*(?:/|per[ _-])([km]wh)`)
 
+// largeAmount matches a cell that may be a ceiling: at least three digits, perhaps with a currency.
+var largeAmount = regexp.MustCompile(`^(?:[A-Z]{3}|\p{Sc})? ?(?:\d[., '\x{a0}]?){3,} ?(?:[A-Z]{3}|\p{Sc})?$`)
+
 // A row is a line of a sheet, or the flags if its line is 0.
 type row struct {
 	line  int
@@ -116,6 +119,8 @@ func (p *plan) parseSheet(file []byte, required []int) (rows []row, err error) {
 		return nil, err
 	case n == 0 || n > maxRows:
 		return nil, fmt.Errorf("it has %d rows below its titles, but needs 1 to %d", n, maxRows)
+	case list.Short > 0:
+		return nil, fmt.Errorf("line %d has fewer cells than the titles, so the file may be cut off: get it again, or add the separators of the empty cells", list.Short)
 	}
 	if err := errors.Join(p.reportUnread(list), settleAmounts(list, p.money.Symbol)); err != nil {
 		return nil, err
@@ -152,6 +157,14 @@ func (p *plan) reportUnread(list table.List) error {
 			if list.Titles[cell] == "" && mayMean(title, cell) {
 				return fmt.Errorf("the column %.40q is not read: rename it to %q, or to a title that is unlike that", title, names[0])
 			}
+		}
+	}
+	for cell, kind := range []func(string) bool{untilCell: table.IsDate, ceilingCell: func(cell string) bool { return largeAmount.MatchString(cell) && !table.IsDate(cell) }} {
+		if kind == nil || list.Titles[cell] != "" || flagRow(p.c).has(cell) {
+			continue
+		}
+		if like := list.IgnoredWith(kind); like != nil {
+			return fmt.Errorf("the column %.40q is not read, and none is called %q: rename it to that, or add an empty column %[2]q", like[0], titles[cell][0])
 		}
 	}
 	if len(list.Ignored) > 0 {

@@ -70,7 +70,9 @@ Days are in UTC unless you give --tz. The day in "until" is included.` + signing
 }
 
 func checkSetFlags(c *cli.Context) error {
-	switch {
+	switch err := shell.RefuseEmpty(c, "market", "from", "until", "price", "ceiling", "document", "meters"); {
+	case err != nil:
+		return err
 	case c.Bool("remove-line") && (c.Args().Present() || !c.IsSet("from") || c.IsSet("until") || c.IsSet("price")):
 		return shell.Usage("--remove-line needs --from, and takes no --until, --price or sheet")
 	case c.Args().Present():

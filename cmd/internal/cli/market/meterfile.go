@@ -81,7 +81,7 @@ func readMeters(file []byte, columns []table.Column) (l meterList, err error) {
 		}
 	}
 	err = cmp.Or(err, checkUnread(list, columns))
-	l.dated = datedColumns(file, list)
+	l.dated = list.IgnoredWith(table.IsDate)
 	for _, r := range list.Rows {
 		row := listedMeter{map[string]string{}, r.Line}
 		for i, column := range columns {

@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -85,7 +86,12 @@ func checkNamedMeters(c *cli.Context) error {
 	if (c.IsSet("meter") || c.NArg() > 0) == c.IsSet("file") {
 		return shell.Usage("name the meters, or give --file, but not both")
 	}
-	return nil
+	return shell.RefuseEmpty(c, words.Each(slices.Concat(setTitles[1:], moveTitles[1:]), flagOf)...)
+}
+
+// flagOf returns the flag that fills the empty cells of a column.
+func flagOf(title string) string {
+	return strings.ReplaceAll(title, " ", "-")
 }
 
 // withoutTimeout is [shell.Connected] for work that goes on after a question. Each of its steps has the whole --timeout.
@@ -110,7 +116,7 @@ func namedMeters(c *cli.Context, node *client.Client, titles []string, others ..
 	}
 	for _, r := range l.rows {
 		for _, title := range titles[1:] {
-			r.cells[title] = cmp.Or(r.cells[title], c.String(strings.ReplaceAll(title, " ", "-")))
+			r.cells[title] = cmp.Or(r.cells[title], c.String(flagOf(title)))
 		}
 	}
 	s, err = readMeterState(c, node, l, zone)

@@ -55,42 +55,6 @@ func resembles(title string, column table.Column) bool {
 	return len(name) > 3 && slices.Contains(words.Similar(name, slices.Concat(setTitles, moveTitles)), column.Title)
 }
 
-// datedColumns returns the titles of the unread columns in which most cells are days or months.
-func datedColumns(file []byte, list table.List) (dated []string) {
-	if len(list.Ignored) == 0 {
-		return nil
-	}
-	isTitles := func(r table.Row) bool {
-		return slices.Contains(r.Cells, list.Titles[0]) && slices.Contains(r.Cells, list.Ignored[0])
-	}
-	t, _ := table.Read(file, func(r table.Row) int { return btoi(isTitles(r)) }) // it was read before
-	at := slices.IndexFunc(t.Rows, isTitles)
-	if at < 0 {
-		return nil
-	}
-	for i, title := range t.Rows[at].Cells {
-		lead := 0
-		for _, r := range t.Rows[at+1:] {
-			if isDate(r.Cell(i)) {
-				lead++
-			} else if r.Cell(i) != "" {
-				lead--
-			}
-		}
-		if lead >= 0 && slices.Contains(list.Ignored, title) && slices.ContainsFunc(t.Rows[at+1:], func(r table.Row) bool { return isDate(r.Cell(i)) }) {
-			dated = append(dated, title)
-		}
-	}
-	return dated
-}
-
-func isDate(cell string) bool {
-	_, dayFirst := table.ParseDay(cell, false)
-	_, monthFirst := table.ParseDay(cell, true)
-	_, month := table.ParseDay(cell+"-01", false)
-	return dayFirst || monthFirst || month
-}
-
 // checkEnding refuses a list for retire or move whose other columns may mean something: dates while no end is given, or
 // terms that a meter does not have. It takes these terms out of the list.
 func (s meterState) checkEnding(l meterList) error {

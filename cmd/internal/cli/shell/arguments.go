@@ -55,6 +55,16 @@ func RequireArguments(c *cli.Context, least, most int) error {
 	return nil
 }
 
+// RefuseEmpty refuses a flag with an empty value, where its absence has a meaning of its own.
+func RefuseEmpty(c *cli.Context, names ...string) error {
+	for _, name := range names {
+		if c.IsSet(name) && strings.TrimSpace(c.String(name)) == "" {
+			return Usage("--%s is empty, perhaps from a variable that is not set: give a value, or leave the flag out", name)
+		}
+	}
+	return nil
+}
+
 // RequireFlags checks that each flag has a value, from the command line or elsewhere.
 func RequireFlags(c *cli.Context, names ...string) error {
 	var missing []string
