@@ -131,8 +131,13 @@ func (c *collector) labelsAtEnd(step int64) bool {
 // mergeCategories joins the streams of a meter whose categories never have values at the same
 // time. Such categories are tariffs, not registers.
 func (c *collector) mergeCategories() (err error) {
+	type key struct {
+		id     string
+		column int
+		unit   intervals.Unit
+	}
 	left := map[*stream]bool{}
-	for _, list := range groupBy(c.streams, func(s *stream) [3]any { return [3]any{s.id, s.column, s.unit.name} }) {
+	for _, list := range groupBy(c.streams, func(s *stream) key { return key{s.id, s.column, s.unit.name} }) {
 		switch {
 		case len(list) > 1 && overlap(list):
 			if list, err = c.dropRepeated(list); err != nil {
@@ -175,7 +180,11 @@ func overlap(list []*stream) bool {
 // decide groups the streams and decides the kind of each group. Columns of one file mostly have
 // the same kind, so a register that did not move follows the others.
 func (c *collector) decide() (groups []*group, err error) {
-	for _, list := range groupBy(c.streams, func(s *stream) [2]any { return [2]any{s.column, s.unit.name} }) {
+	type key struct {
+		column int
+		unit   intervals.Unit
+	}
+	for _, list := range groupBy(c.streams, func(s *stream) key { return key{s.column, s.unit.name} }) {
 		s := list[0]
 		groups = append(groups, &group{column: s.column, unit: s.unit, streams: list, traits: c.traitsOf(s.column)})
 	}

@@ -137,7 +137,8 @@ func typedCells(row tables.Row) int {
 }
 
 // each calls do for all records of the part. Their length and the whole content count towards the
-// limits of a builder. The cells are reused.
+// limits of a builder. A pass that only examines the part takes an empty builder, so that its bytes do not
+// count twice. The cells are reused.
 func (t *table) each(b *intervals.Builder, do func(record) error) error {
 	text, err := t.text.Open()
 	if err != nil {
