@@ -30,11 +30,11 @@ type Declined struct {
 
 // Sign signs the decision.
 func (d Declined) Sign(key ed25519.PrivateKey) envelope.Envelope {
-	return signed(key, DeclinedPayloadType, strict.Encode(d))
+	return signedBy(key, DeclinedPayloadType, strict.Encode(d))
 }
 
-// signed returns an envelope with one signature.
-func signed(key ed25519.PrivateKey, payloadType string, payload []byte) envelope.Envelope {
+// signedBy returns an envelope with one signature.
+func signedBy(key ed25519.PrivateKey, payloadType string, payload []byte) envelope.Envelope {
 	return envelope.Envelope{PayloadType: payloadType, Payload: payload, Signatures: []envelope.Signature{envelope.Sign(key, payloadType, payload)}}
 }
 

@@ -61,7 +61,7 @@ func NewPins(cluster [16]byte, node string, pins []Pin, now time.Time) Pins {
 
 // Sign signs the pins with the node key.
 func (p Pins) Sign(nodeKey ed25519.PrivateKey) envelope.Envelope {
-	return signed(nodeKey, PinsPayloadType, strict.Encode(p))
+	return signedBy(nodeKey, PinsPayloadType, strict.Encode(p))
 }
 
 // Holds reports whether the list contains the pin.
