@@ -145,7 +145,7 @@ func (srv *Server) submitPart(r *http.Request, part []line) []api.BatchLine {
 			err := failed
 			var outcome api.Outcome
 			if err == nil {
-				outcome, err = srv.outcomeFrom(address, l.command, answers[0], known)
+				outcome, err = srv.recordAnswer(address, l.command, answers[0], known)
 				answers = answers[1:]
 			}
 			answered.Outcome, answered.Problem = srv.lineResult(l.command, outcome, err)

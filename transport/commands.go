@@ -69,7 +69,7 @@ func (srv *Server) submitIf(w http.ResponseWriter, r *http.Request, objection fu
 	if err != nil {
 		return err
 	}
-	outcome, err := srv.outcomeFrom(addressOf(r.RemoteAddr), command, answers[0], known)
+	outcome, err := srv.recordAnswer(addressOf(r.RemoteAddr), command, answers[0], known)
 	if err != nil {
 		return err
 	}
@@ -149,10 +149,10 @@ func (srv *Server) marketOf(c *fsm.Command) string {
 	return market
 }
 
-// outcomeFrom counts one answer of the cluster, and converts it to an outcome or an error. A replicated
-// refusal is an error too; its problem document contains the outcome. known is the last entry before the
-// command was submitted.
-func (srv *Server) outcomeFrom(address netip.Prefix, c *fsm.Command, a cluster.Answer, known uint64) (api.Outcome, error) {
+// recordAnswer records what one answer of the cluster shows about its sender: a proof of the key for the address,
+// a violation, or too many commands. It converts the answer to an outcome or an error. A replicated refusal is an
+// error too; its problem document contains the outcome. known is the last entry before the command was submitted.
+func (srv *Server) recordAnswer(address netip.Prefix, c *fsm.Command, a cluster.Answer, known uint64) (api.Outcome, error) {
 	srv.proveBy(address, c, a, known)
 	srv.refusedByCommittee(c, a, known)
 	switch {
