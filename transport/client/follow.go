@@ -104,7 +104,8 @@ func (s *follower) stream(ctx context.Context, node *endpoint) error {
 	if err != nil {
 		return err
 	}
-	defer d.Close()
+	defer d.body.Close()
+	defer d.stop()
 	if err := s.enterEra(); err != nil {
 		return err
 	}

@@ -62,8 +62,7 @@ func (c *Client) openDocument(ctx context.Context, node *endpoint, path string, 
 	d.silence = time.AfterFunc(silence, func() { cancel(errors.New("the node is silent")) })
 	response, err := c.openStream(ctx, node, path) //nolint:bodyclose // Close does
 	if err != nil {
-		d.silence.Stop()
-		cancel(nil)
+		d.stop()
 		return nil, err
 	}
 	d.body = response.Body
@@ -82,9 +81,14 @@ func (d *document) Read(p []byte) (int, error) {
 
 // Close implements io.Closer.
 func (d *document) Close() error {
+	d.stop()
+	return d.body.Close()
+}
+
+// stop ends the request and its timer.
+func (d *document) stop() {
 	d.silence.Stop()
 	d.cancel(nil)
-	return d.body.Close()
 }
 
 // errNewToken means that the same node needs another request with a new token.
