@@ -143,7 +143,8 @@ func consequences(body any) (lines []string) {
 		add(NeedsRules2(b), "Older Go programs cannot collect the walk of a payout without a request, but can verify one.")
 		return lines
 	case *fsm.SetAgreement:
-		add(true, "Once a market's first line has begun, units outside its lines are never paid. Units above the ceiling wait.")
+		add(true, "Units before a market's first line are paid at the market's price, without the ceiling.")
+		add(true, "Later units outside its lines are never paid. Units above the ceiling wait.")
 		add(true, "Older programs can see a settlement with fewer units than its reading shows. Its amounts are right.")
 	case *fsm.SetAdminRules:
 		add(true, "If the threshold falls, all commands that were issued before must be written again.")

@@ -58,7 +58,7 @@ func comparisonOf(c *cli.Context, body any) comparison {
 		return compareMeters(c, b.Meters, func(k meterComparison) string { return k.text(b.Meters) })
 	case *fsm.RegisterMeters:
 		for _, m := range b.Meters {
-			rows = append(rows, fsm.MeterChange{Market: &b.Market, Capacity: &m.Capacity, Decimals: &m.Decimals})
+			rows = append(rows, fsm.MeterChange{Market: &b.Market, Provider: &m.Provider, Payer: &m.Payer, Capacity: &m.Capacity, Decimals: &m.Decimals, CountsFrom: &m.CountsFrom})
 		}
 		return compareMeters(c, nil, func(k meterComparison) string { return k.text(rows) })
 	}

@@ -208,7 +208,7 @@ func TestPairsStayTogether(t *testing.T) {
 
 func TestMeterComparison(t *testing.T) {
 	k := meterComparison{meters: testMeters().meters, units: testUnits, money: phrase.Money{Symbol: "EUR", Decimals: 2}}
-	k.agreed = map[[3]string]bool{{"q", "p", "energy"}: true}
+	k.agreed = agreedSince{{"q", "p", "energy"}: 1}
 	got := strings.Join(strings.Fields(k.text([]fsm.MeterChange{
 		{Meter: "waits", Until: &december},
 		{Meter: "busy", Until: &november},
@@ -231,6 +231,19 @@ func TestMeterComparison(t *testing.T) {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is not in: %s", want, got)
 		}
+	}
+}
+
+func TestUnitsBeforeAnAgreementGetACaution(t *testing.T) {
+	k := meterComparison{agreed: agreedSince{{"q", "p", "energy"}: december, {"q", "p", "free"}: december}, free: map[string]bool{"free": true}}
+	row := func(payer, market string, from int64) fsm.MeterChange {
+		return fsm.MeterChange{Payer: &payer, Provider: new("p"), Market: &market, CountsFrom: &from}
+	}
+	got := k.beforeAgreement([]fsm.MeterChange{
+		row("q", "energy", november), row("q", "energy", december-1), row("q", "energy", december), row("q", "free", november), row("r", "energy", november),
+	})
+	if len(got) != 1 || !strings.Contains(got[0], "units of 2 meters count before agreement q/p begins, at 2026-12-01 00:00:00 UTC") {
+		t.Errorf("%q", got)
 	}
 }
 

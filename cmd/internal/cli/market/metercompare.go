@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -25,7 +26,8 @@ import (
 type meterComparison struct {
 	meters  map[string]api.Meter
 	units   map[string]string // of the markets
-	agreed  map[[3]string]bool
+	free    map[string]bool   // the markets with the price 0
+	agreed  agreedSince
 	money   phrase.Money
 	verbose bool
 }
@@ -35,26 +37,56 @@ func readComparison(ctx context.Context, c *cli.Context, node *client.Client, ro
 	if k.money, err = shell.ClusterMoney(ctx, c, node); err != nil {
 		return k, err
 	}
-	if k.units, err = marketUnits(ctx, node); err != nil {
+	markets, err := shell.FetchMarkets(ctx, node)
+	if err != nil {
 		return k, err
 	}
-	if slices.ContainsFunc(rows, func(ch fsm.MeterChange) bool { return cmp.Or(ch.Payer, ch.Provider, ch.Market) != nil }) {
-		k.agreed = agreedMarkets(ctx, node)
+	k.units, k.free, k.agreed = map[string]string{}, map[string]bool{}, agreedMarkets(ctx, node)
+	for _, m := range markets {
+		k.units[m.Market], k.free[m.Market] = m.Unit, m.UnitPrice == 0
 	}
 	k.meters, err = intake.Meters(ctx, node, words.Each(rows, func(ch fsm.MeterChange) string { return ch.Meter }))
 	return k, err
 }
 
-// agreedMarkets returns each payer, provider and market that an agreement has a line for.
-func agreedMarkets(ctx context.Context, node *client.Client) map[[3]string]bool {
-	agreed := map[[3]string]bool{}
+// agreedSince has the start of the first line for each payer, provider and market with an agreement.
+type agreedSince map[[3]string]int64
+
+func agreedMarkets(ctx context.Context, node *client.Client) agreedSince {
+	agreed := agreedSince{}
 	agreements, _ := client.ReadAll(ctx, node, api.GetAgreements, nil) // an older node has none
 	for _, a := range agreements {
 		for _, line := range a.Lines {
-			agreed[[3]string{a.Payer, a.Provider, line.Market}] = true
+			deal := [3]string{a.Payer, a.Provider, line.Market}
+			agreed[deal] = min(line.From, cmp.Or(agreed[deal], line.From))
 		}
 	}
 	return agreed
+}
+
+// leaves reports whether a meter has an agreement, and has none with the next payer, provider and market.
+func (a agreedSince) leaves(m api.Meter, next [3]string) bool {
+	_, had := a[[3]string{m.Payer, m.Provider, m.Market}]
+	_, has := a[next]
+	return had && !has
+}
+
+// beforeAgreement names the new meters and terms whose units count before their agreement begins.
+func (k meterComparison) beforeAgreement(rows []fsm.MeterChange) (lines []string) {
+	dealOf := func(ch fsm.MeterChange) [3]string {
+		m := k.meters[ch.Meter]
+		return [3]string{*cmp.Or(ch.Payer, &m.Payer), *cmp.Or(ch.Provider, &m.Provider), *cmp.Or(ch.Market, &m.Market)}
+	}
+	early := slices.DeleteFunc(slices.Clone(rows), func(ch fsm.MeterChange) bool {
+		deal, from := dealOf(ch), *cmp.Or(ch.CountsFrom, new(k.meters[ch.Meter].CountsFrom))
+		return cmp.Or(ch.Payer, ch.Provider, ch.Market) == nil && ch.CountsFrom == nil || k.free[deal[2]] || cmp.Or(from, time.Now().UnixMilli()) >= k.agreed[deal]
+	})
+	for _, group := range words.GroupBy(early, dealOf) {
+		deal := dealOf(group[0])
+		lines = append(lines, fmt.Sprintf("CAUTION: units of %s count before agreement %s/%s begins, at %s. They are paid at the market's price, without the ceiling. A later --counts-from prevents that.\n",
+			phrase.Count(uint64(len(group)), "meter"), deal[0], deal[1], words.Time(k.agreed[deal])))
+	}
+	return lines
 }
 
 // text lists the terms of known meters before and after, the sizes of new ones, and what a signer must heed.
@@ -85,7 +117,7 @@ func (k meterComparison) text(rows []fsm.MeterChange) string {
 	for _, market := range slices.Sorted(maps.Keys(added)) {
 		b.WriteString(sizesOf(added[market], k.units[market]))
 	}
-	return b.String() + k.shortened(cautions)
+	return b.String() + k.shortened(append(k.beforeAgreement(rows), cautions...))
 }
 
 func (k meterComparison) shortened(lines []string) string {
@@ -129,7 +161,7 @@ func (k meterComparison) cautions(ch fsm.MeterChange, m api.Meter) (lines []stri
 		return lines
 	}
 	next := [3]string{*cmp.Or(ch.Payer, &m.Payer), *cmp.Or(ch.Provider, &m.Provider), *cmp.Or(ch.Market, &m.Market)}
-	if k.agreed[[3]string{m.Payer, m.Provider, m.Market}] && !k.agreed[next] {
+	if k.agreed.leaves(m, next) {
 		add("meter %s leaves its agreement. %s/%s has none for market %s, so it is paid at the market's price, without a ceiling", m.Meter, next[0], next[1], next[2])
 	}
 	if resets(ch) && ch.Start == nil && m.Base != nil {
