@@ -71,7 +71,7 @@ func termFlags() []cli.Flag {
 		&cli.StringFlag{Name: "capacity", Usage: "most that the meter can count in an hour, in the unit of the market or such as 5kW"},
 		&cli.StringFlag{Name: "interval", Usage: "time between readings, such as 15m (default: the usual one in energy, storage, compute and ad; other markets have none)"},
 		&cli.StringFlag{Name: "decimals", Usage: "decimals of the register (default: the usual ones of the market, if it has any)"},
-		&cli.StringFlag{Name: "counts-from", Usage: "from when on the meter's units are paid: 2026-11-23T10:00:00Z, or \"10d ago\" (default: now; in trials, a year ago)"},
+		&cli.StringFlag{Name: "counts-from", Usage: "from when on the meter's units are paid: 2026-11-23 in UTC, 2026-11-23T10:00:00+03:00, or \"10d ago\" (default: now; in trials, a year ago)"},
 	}
 }
 
@@ -186,7 +186,13 @@ func countsFrom(c *cli.Context) (int64, error) {
 	if !c.IsSet("counts-from") {
 		return usualCountsFrom(c)
 	}
-	return timeIn(c, "counts-from", time.Now(), 0)
+	from, err := timeIn(c, "counts-from", time.Now(), 0)
+	if err != nil { // Released scripts rely on the forms of timeIn.
+		if from, err = (&words.Calendar{Now: time.Now()}).Begin(c.String("counts-from")); err != nil {
+			return 0, shell.Usage("--counts-from %q: %v", c.String("counts-from"), err)
+		}
+	}
+	return from, nil
 }
 
 // usualCountsFrom is countsFrom without the flag. Clusters for trials accept archives.

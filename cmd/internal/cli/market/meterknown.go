@@ -25,7 +25,7 @@ func withoutKnown(c *cli.Context, meters []fsm.MeterRow, from int64) ([]fsm.Mete
 		return meters, nil
 	}
 	// A time that comes from the clock is another one in each run.
-	byClock := !c.IsSet("counts-from") || strings.HasSuffix(c.String("counts-from"), " ago")
+	byClock := !c.IsSet("counts-from") || strings.EqualFold(c.String("counts-from"), "now") || strings.HasSuffix(c.String("counts-from"), " ago")
 	rest := slices.Clone(meters)
 	without := func(known map[string]fsm.MeterRow, why string) {
 		rest = leaveOut(c, rest, " of the file, "+why, func(m fsm.MeterRow) bool {

@@ -117,6 +117,9 @@ func submitReading(c *cli.Context) error {
 
 // pastTime parses a time with its zone, or a span before now such as "1h ago".
 func pastTime(flag, text string, now time.Time) (time.Time, error) {
+	if text == "now" {
+		return now, nil
+	}
 	if span, ok := strings.CutSuffix(text, " ago"); ok {
 		if d, err := words.ParseDuration(span); err == nil {
 			return now.Add(-d), nil
