@@ -6,7 +6,7 @@ var Steps = map[string]Clauses{
 	"propose": {First: "proposed as a draft"}, "amend": {First: "draft changed"}, "open": {"vote opened", "; ", "voters and terms are now fixed"},
 	"vote": {First: "vote cast"}, "count": {First: "votes counted"}, "reserve": {First: "approved, with its money reserved"},
 	"timelock": {First: "waiting period begun"}, "confirm": {First: "payment confirmed"},
-	"execute": {"paid", ": ", "the money is held for the recipient"}, "finalize": {"final", ": ", "nobody can take it back"},
+	"execute": {"booked", ": ", "the money is held for the recipient"}, "finalize": {"final", ": ", "nobody can take it back"},
 	"rollback": {First: "taken back"}, "cancel": {First: "cancelled"}, "veto": {First: "stopped by an admin"}, "expire": {First: "expired"},
 	"extend": {First: "extended, to wait for other payments"}, "fail": {First: "attempted, but not possible yet"},
 

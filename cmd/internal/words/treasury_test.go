@@ -91,7 +91,7 @@ func TestTreasuryReceiptsInWords(t *testing.T) {
 			Destination: "provider/sun", Asset: "BLOCK", Amount: uint128.From64(1_300), TreasuryHeight: 10, Due: 20,
 			Legs: []fsm.ReceiptLeg{{From: "treasury/reserved", To: "provider/sun/held", Amount: uint128.From64(1_300)}}, Facts: []fsm.Field{{Name: "window", Value: "20"}},
 		}, []string{
-			`Step 8 of disbursement 0000`, `"Inverter": paid: the money is held for the recipient (Time); it is executed, and was timelocked`, "13.00 EUR to provider/sun, proposed by ann",
+			`Step 8 of disbursement 0000`, `"Inverter": booked: the money is held for the recipient (Time); it is executed, and was timelocked`, "13.00 EUR to provider/sun, proposed by ann",
 			"Treasury height 10; next due at 20", "window 20", "Moved 13.00 EUR from treasury/reserved to provider/sun/held",
 		}},
 		{fsm.DisbursementReceipt{ReceiptHead: head(fsm.KindDisbursement), Action: "rollback", By: "ann,ben", Status: "rolled_back", Error: "StaleDependency"}, []string{

@@ -21,7 +21,7 @@ var words = map[string]sentence.Clauses{
 	treasury.WaitTimelock:     {First: "its waiting period is running", Joint: "; ", Rest: "any admin can still stop it"},
 	treasury.WaitConfirmation: {First: "its waiting period has ended", Joint: "; ", Rest: "two admins other than the proposer must confirm it"},
 	treasury.WaitRetry:        {First: "it cannot be executed yet", Joint: ": "},
-	treasury.WaitWindow:       {First: "it is paid, and the money is held", Joint: "; ", Rest: "enough admins together can still take it back"},
+	treasury.WaitWindow:       {First: "its money is held for the recipient, and not yet transferred", Joint: "; ", Rest: "enough admins together can still take it back"},
 	treasury.WaitExecutor:     {First: "it is due", Joint: "; ", Rest: "the cluster processes it with one of the next ticks"},
 	treasury.WaitUnpause:      {First: "the treasury is paused", Joint: "; ", Rest: "its windows are suspended until enough admins together unpause it"},
 }

@@ -17,7 +17,7 @@ func TestWordsAreThoseOfOlderNodes(t *testing.T) {
 		treasury.WaitDependencies: "It is approved; other payments must be final before it.",
 		treasury.WaitTimelock:     "Its waiting period is running; any admin can still stop it.",
 		treasury.WaitConfirmation: "Its waiting period has ended; two admins other than the proposer must confirm it.",
-		treasury.WaitWindow:       "It is paid, and the money is held; enough admins together can still take it back.",
+		treasury.WaitWindow:       "Its money is held for the recipient, and not yet transferred; enough admins together can still take it back.",
 		treasury.WaitExecutor:     "It is due; the cluster processes it with one of the next ticks.",
 		treasury.WaitUnpause:      "The treasury is paused; its windows are suspended until enough admins together unpause it.",
 	} {
