@@ -111,7 +111,7 @@ func settlementStatus(money phrase.Money, s api.Settlement, counted string) stri
 	case s.Cut != nil:
 		status += ", " + cutText(s.Cut, counted)
 	case s.Agreed:
-		status += ", agreed"
+		status += ", under an agreement"
 	}
 	return status
 }
