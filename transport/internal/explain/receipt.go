@@ -56,6 +56,10 @@ func explainReceipt(s state, name string) (*api.Explanation, error) {
 	switch b := body.(type) {
 	case *fsm.SettlementReceipt:
 		err = errors.Join(addMoney(s, out, b.Market, b.Settlement), addCut(s, out, b.Market, b.Settlement, b.Meter))
+	case *fsm.ThresholdReceipt:
+		if i := slices.IndexFunc(b.Facts, func(f fsm.Field) bool { return f.Name == "reference" }); i >= 0 && b.Command == "deposit" {
+			err = addCorrections(s, out, b.Facts[i].Value)
+		}
 	case *fsm.NoticeReceipt:
 		for _, f := range b.Facts {
 			if kind := kindsOfFacts[f.Name]; kind != "" {
@@ -64,6 +68,23 @@ func explainReceipt(s state, name string) (*api.Explanation, error) {
 		}
 	}
 	return out, err
+}
+
+// addCorrections names the records that take a deposit back or replace it. They derive their references from its own.
+func addCorrections(s state, out *api.Explanation, reference string) error {
+	for _, derived := range [][2]string{{"return of ", "a reversal"}, {"correction of ", "a correction"}} {
+		found, err := withReference(s, derived[0]+reference)
+		if err != nil {
+			return err
+		}
+		for _, o := range found {
+			if o.kind != api.KindDisbursement {
+				out.Sentence += fmt.Sprintf(". See %s, %s of this deposit", o, derived[1])
+				out.Related = append(out.Related, o.String())
+			}
+		}
+	}
+	return nil
 }
 
 var leafText = map[string]string{

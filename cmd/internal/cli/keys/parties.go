@@ -28,12 +28,13 @@ type party struct {
 	Name        string            `json:"name"`
 	DisplayName string            `json:"display_name,omitempty"`
 	Role        string            `json:"role"`
-	Keys        []string          `json:"keys"`               // the valid ones
-	Accounts    map[string]string `json:"accounts,omitempty"` // balances
-	Meters      []string          `json:"meters,omitempty"`   // of a provider or payer
-	Owed        string            `json:"owed,omitempty"`     // by a payer, for credited readings that are not settled yet
-	Disputed    string            `json:"disputed,omitempty"` // price of the units in open disputes, of a provider or payer
-	Weights     map[string]string `json:"weights,omitempty"`  // of an oracle, by market
+	Keys        []string          `json:"keys"`                   // the valid ones
+	Accounts    map[string]string `json:"accounts,omitempty"`     // balances
+	Meters      []string          `json:"meters,omitempty"`       // of a provider or payer
+	Owed        string            `json:"owed,omitempty"`         // by a payer, for credited readings that are not settled yet
+	OwedPayouts string            `json:"owed_payouts,omitempty"` // debits and lost payouts for which it lacked the money
+	Disputed    string            `json:"disputed,omitempty"`     // price of the units in open disputes, of a provider or payer
+	Weights     map[string]string `json:"weights,omitempty"`      // of an oracle, by market
 
 	Standing *api.Provider `json:"standing,omitempty"` // of a provider
 }
@@ -57,12 +58,16 @@ func PartyListCommand(role string) *cli.Command {
 func partyRow(money phrase.Money, p party) []string {
 	row := []string{phrase.Called(p.DisplayName, p.Name), fmt.Sprint(len(p.Keys))}
 	balance := func(id treasury.AccountID) string { return money.Amount(p.Accounts[string(id)]) }
+	debt := ""
+	if p.OwedPayouts != "" {
+		debt = " (owes " + money.Amount(p.OwedPayouts) + ")"
+	}
 	switch p.Role {
 	case genesis.RoleProvider:
-		row = append(row, fmt.Sprint(len(p.Meters)), balance(treasury.Provider(p.Name)), balance(treasury.ProviderHeld(p.Name)), money.Amount(p.Disputed))
+		row = append(row, fmt.Sprint(len(p.Meters)), balance(treasury.Provider(p.Name))+debt, balance(treasury.ProviderHeld(p.Name)), money.Amount(p.Disputed))
 		return append(row, p.standing()...)
 	case genesis.RolePayer:
-		return append(row, fmt.Sprint(len(p.Meters)), balance(treasury.Payer(p.Name)), money.Amount(cmp.Or(p.Owed, "0")), money.Amount(p.Disputed))
+		return append(row, fmt.Sprint(len(p.Meters)), balance(treasury.Payer(p.Name))+debt, money.Amount(cmp.Or(p.Owed, "0")), money.Amount(p.Disputed))
 	case genesis.RoleOracle:
 		weights := words.Each(slices.Sorted(maps.Keys(p.Weights)), func(market string) string { return market + " " + p.Weights[market] })
 		return append(row, cmp.Or(strings.Join(weights, ", "), "-"))
@@ -135,7 +140,7 @@ func addDeals(ctx context.Context, node *client.Client, role string, known map[s
 		kind, rest, _ := strings.Cut(a.Account, "/")
 		name, _, _ := strings.Cut(rest, "/")
 		if p := known[name]; p != nil && kind == role {
-			p.Accounts[a.Account], p.Owed = a.Balance, a.Owed
+			p.Accounts[a.Account], p.Owed, p.OwedPayouts = a.Balance, a.Owed, cmp.Or(a.OwedPayouts, p.OwedPayouts)
 		}
 	}
 	return err

@@ -69,6 +69,8 @@ func (k comparison) obstacle(ctx context.Context, body any) error {
 			}
 		}
 		return err
+	case fsm.PaymentTerms:
+		return k.lacksMoney(ctx, b)
 	case typedIDs:
 		return k.owedAmong(ctx, b)
 	case *fsm.Recall:

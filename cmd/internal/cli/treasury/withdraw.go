@@ -16,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/fsm/strict"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -41,15 +42,16 @@ If the admins have registered your bank account, the money can go only there, an
 				return err
 			}
 			return signing.Single{Name: "withdraw", Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
-				payee, err := withdrawalAddress(ctx, c, node)
+				payee, err := withdrawalAddress(ctx, c, node, amount)
 				return fsm.Withdraw{Header: h, Amount: amount, Payee: payee}, err
 			}}.Run(c)
 		},
 	}
 }
 
-// withdrawalAddress returns --payee, or the registered account of the signer. It refuses another one.
-func withdrawalAddress(ctx context.Context, c *cli.Context, node *client.Client) (string, error) {
+// withdrawalAddress returns --payee, or the registered account of the signer. It refuses another one, and with --check
+// an amount that the account cannot pay.
+func withdrawalAddress(ctx context.Context, c *cli.Context, node *client.Client, amount strict.Amount) (string, error) {
 	owner, err := shell.KeyOwner(ctx, c, node)
 	var a api.Account
 	if err == nil {
@@ -66,7 +68,10 @@ func withdrawalAddress(ctx context.Context, c *cli.Context, node *client.Client)
 	}
 	address := cmp.Or(c.String("payee"), a.PayoutAddress)
 	WarnOfAddress(c, address)
-	return address, nil
+	if a.Account == "" {
+		return address, nil
+	}
+	return address, refuseObstacle(c, fsm.PaymentTerms{Account: a.Account, Amount: amount})
 }
 
 func treasuryCancelWithdrawalCommand() *cli.Command {
