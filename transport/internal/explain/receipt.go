@@ -79,7 +79,7 @@ func addCorrections(s state, out *api.Explanation, reference string) error {
 		}
 		for _, o := range found {
 			if o.kind != api.KindDisbursement {
-				out.Sentence += fmt.Sprintf(". See %s, %s of this deposit", o, derived[1])
+				out.Sentence += ". The admins have signed " + derived[1] + " of it"
 				out.Related = append(out.Related, o.String())
 			}
 		}
