@@ -102,6 +102,25 @@ func TestSystemForgedEntryOfAnEarlierLeader(t *testing.T) {
 	})
 }
 
+// killWhenApplied kills the leader at an instant when the others have applied its whole log. Whatever it logs while it
+// ends is lost with it.
+func (c *committee) killWhenApplied(leader int) {
+	c.t.Helper()
+	c.eventually("all nodes have applied the leader's log", func() error {
+		last := c.members[leader].raft.Load().LastIndex()
+		for i, m := range c.members {
+			if m != nil && m.lastApplied() != last {
+				return fmt.Errorf("node %d has applied %d of %d entries", i, m.lastApplied(), last)
+			}
+		}
+		return nil
+	})
+	c.net.isolate(func(a, _ int) bool { return a == leader })
+	c.kill(leader)
+	c.net.reset(leader)
+	c.net.heal()
+}
+
 // A hostile leader logs rubbish under the term of the honest leader before it. The others name the hostile one, also if
 // the entry has no signature or a false one.
 func TestSystemHonestLeaderIsNotBlamed(t *testing.T) {
@@ -117,11 +136,10 @@ func TestSystemHonestLeaderIsNotBlamed(t *testing.T) {
 				c.awaitAgreement()
 				leader := c.leadElsewhere()
 				c.must(leader, c.deposit("the last one"))
-				c.awaitAgreement()
 				u := c.attacker().usurper()
 				t.Cleanup(func() { _ = u.Transport.Close() })
 				honest := c.members[(leader+1)%4]
-				c.kill(leader)
+				c.killWhenApplied(leader) // behind an entry that is not applied, an unknown signature could be a new member's
 				if err := u.learn(honest); err != nil {
 					t.Fatal(err)
 				}
