@@ -10,6 +10,7 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -41,9 +42,7 @@ func listCommand() *cli.Command {
 			&cli.StringFlag{Name: "payer", Usage: "only those of the payer with this `NAME`"},
 			&cli.StringFlag{Name: "provider", Usage: "only those of the provider with this `NAME`"},
 		},
-		func(ctx context.Context, c *cli.Context, node *client.Client) ([]api.Agreement, error) {
-			return fetchAgreements(ctx, node, url.Values{"payer": {c.String("payer")}, "provider": {c.String("provider")}})
-		},
+		fetchChosen,
 		[]string{"agreement", "ceiling", "used", "remaining", "waiting", "until", "warnings"},
 		func(money phrase.Money, a api.Agreement) []string {
 			var warnings []string
@@ -55,6 +54,26 @@ func listCommand() *cli.Command {
 				money.Amount(a.Waiting), lastDay(a.Ends), cmp.Or(strings.Join(warnings, ", "), "-"),
 			}
 		})
+}
+
+// fetchChosen returns the agreements that the flags select. If there is none, it names a party that has none at all.
+func fetchChosen(ctx context.Context, c *cli.Context, node *client.Client) ([]api.Agreement, error) {
+	list, err := fetchAgreements(ctx, node, url.Values{"payer": {c.String("payer")}, "provider": {c.String("provider")}})
+	if err != nil || len(list) > 0 {
+		return list, err
+	}
+	all, err := fetchAgreements(ctx, node, nil)
+	known := map[string][]string{}
+	for _, a := range all {
+		known["payer"], known["provider"] = append(known["payer"], a.Payer), append(known["provider"], a.Provider)
+	}
+	for _, role := range []string{"payer", "provider"} {
+		if name := c.String(role); err == nil && name != "" && !slices.Contains(known[role], name) {
+			shell.PrintMessage(c, "No agreement that this key may read has the %s %q%s\n", role, name,
+				hint(name, slices.Compact(slices.Sorted(slices.Values(known[role]))), "leave out --"+role+" to see all."))
+		}
+	}
+	return list, err
 }
 
 // fetchAgreements returns no agreements for a node whose release lacks them.
