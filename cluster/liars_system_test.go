@@ -102,8 +102,8 @@ func TestSystemForgedEntryOfAnEarlierLeader(t *testing.T) {
 	})
 }
 
-// killWhenApplied kills the leader at an instant when the others have applied its whole log. Whatever it logs while it
-// ends is lost with it.
+// killWhenApplied waits until all nodes have applied the leader's log, and then kills the leader. It cuts the leader's
+// links first, so no later entry reaches the others.
 func (c *committee) killWhenApplied(leader int) {
 	c.t.Helper()
 	c.eventually("all nodes have applied the leader's log", func() error {
@@ -139,7 +139,7 @@ func TestSystemHonestLeaderIsNotBlamed(t *testing.T) {
 				u := c.attacker().usurper()
 				t.Cleanup(func() { _ = u.Transport.Close() })
 				honest := c.members[(leader+1)%4]
-				c.killWhenApplied(leader) // behind an entry that is not applied, an unknown signature could be a new member's
+				c.killWhenApplied(leader) // an unapplied entry could add a member, so nodes would not blame an unknown signer
 				if err := u.learn(honest); err != nil {
 					t.Fatal(err)
 				}
