@@ -59,7 +59,7 @@ func listCommand() *cli.Command {
 // fetchChosen returns the agreements that the flags select. If there is none, it names a party that has none at all.
 func fetchChosen(ctx context.Context, c *cli.Context, node *client.Client) ([]api.Agreement, error) {
 	list, err := fetchAgreements(ctx, node, url.Values{"payer": {c.String("payer")}, "provider": {c.String("provider")}})
-	if err != nil || len(list) > 0 {
+	if err != nil || len(list) > 0 || c.String("payer")+c.String("provider") == "" {
 		return list, err
 	}
 	all, err := fetchAgreements(ctx, node, nil)
