@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/rand"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -95,18 +96,18 @@ func (b *Inbox) Post(v *fsm.View, poster string, e envelope.Envelope, declined [
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	open := b.open(v)
 	old, known := b.items[command.Identity()]
 	if !known {
 		old = &item{poster: poster, postedAt: v.Now()}
 	}
 	merged, refusal := old.with(v, e, approvals, declined)
 	if refusal == nil && !known {
-		refusal = b.makeRoom(v, open, merged)
+		refusal = b.makeRoom(v, merged)
 	}
 	if refusal != nil {
 		return api.PendingCommand{}, refusal
 	}
+	fsm.VerifyCommands(rand.Reader, v.Keys(), []*fsm.Command{merged.command})
 	now := merged.standing(v)
 	hasDeclined := slices.ContainsFunc(now.Declined, func(d api.Decline) bool { return d.Principal == poster })
 	if hasDeclined && slices.ContainsFunc(approvals, func(a fsm.Approval) bool { return a.Principal == poster }) && len(declined) == 0 {
@@ -149,31 +150,37 @@ func (b *Inbox) remove(id fsm.Identity) {
 	}
 }
 
-// makeRoom refuses a new command if its poster has too many. Before that, it removes those of her
-// commands that everybody has taken back. The caller holds mu.
-func (b *Inbox) makeRoom(v *fsm.View, open []*item, added *item) *fsm.Refusal {
-	count, bytes := 1, added.size()
-	var withdrawn []*item
-	for _, i := range open {
-		if i.poster != added.poster {
-			continue
-		}
-		count, bytes = count+1, bytes+i.size()
-		if len(i.standing(v).Signed) == 0 {
-			withdrawn = append(withdrawn, i)
-		}
+// makeRoom refuses a new command if its poster has too many. Before that, it removes the commands that are
+// no longer open, and those of hers that everybody has taken back. Finding them takes a pass over every
+// payload, so it is left until the room is needed. The caller holds mu.
+func (b *Inbox) makeRoom(v *fsm.View, added *item) *fsm.Refusal {
+	if fits(added, slices.Collect(maps.Values(b.items))) {
+		return nil
 	}
-	for count > MaxCommands || bytes > RoomBytes {
-		if len(withdrawn) == 0 {
+	for open := b.open(v); !fits(added, open); {
+		n := slices.IndexFunc(open, func(i *item) bool {
+			return i.poster == added.poster && len(api.Merge(i.additions(v)).Signed) == 0
+		})
+		if n < 0 {
 			return &fsm.Refusal{Code: fsm.LimitExceeded, Fields: []fsm.Field{
 				{Name: "reason", Value: fsm.ReasonInboxFull},
 				{Name: "max", Value: strconv.Itoa(MaxCommands)},
 				{Name: "max_bytes", Value: strconv.Itoa(RoomBytes)},
 			}}
 		}
-		count, bytes = count-1, bytes-withdrawn[0].size()
-		b.remove(withdrawn[0].command.Identity())
-		withdrawn = withdrawn[1:]
+		b.remove(open[n].command.Identity())
+		open = slices.Delete(open, n, n+1)
 	}
 	return nil
+}
+
+// fits reports whether the poster of a new command stays within her limits.
+func fits(added *item, kept []*item) bool {
+	count, bytes := 1, added.size()
+	for _, i := range kept {
+		if i.poster == added.poster {
+			count, bytes = count+1, bytes+i.size()
+		}
+	}
+	return count <= MaxCommands && bytes <= RoomBytes
 }
