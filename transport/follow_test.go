@@ -140,10 +140,10 @@ func TestSystemFollowEnds(t *testing.T) {
 	}
 }
 
-// dialWrong returns a client whose clock is wrong.
-func (c *threeNodes) dialWrong(t *testing.T, who string, ahead time.Duration) *client.Client {
+// dialWrong returns a client whose clock is wrong. It waits for one node that long before it tries the next one too.
+func (c *threeNodes) dialWrong(t *testing.T, who string, ahead, waits time.Duration) *client.Client {
 	t.Helper()
-	config := client.Config{Genesis: c.Genesis, Key: c.Key(who), Clock: func() time.Time { return time.Now().Add(ahead) }}
+	config := client.Config{Genesis: c.Genesis, Key: c.Key(who), Patience: waits, Clock: func() time.Time { return time.Now().Add(ahead) }}
 	for _, n := range c.Nodes {
 		config.URLs = append(config.URLs, n.URL)
 	}
@@ -161,11 +161,12 @@ func TestSystemClockIsCorrected(t *testing.T) {
 	c.World()
 	nonce := uint64(0)
 	for _, ahead := range []time.Duration{time.Hour, -time.Hour, 48 * time.Hour, -20 * 365 * 24 * time.Hour} {
-		reader := c.dialWrong(t, "ada", ahead)
+		reader := c.dialWrong(t, "ada", ahead, time.Second)
 		if _, err := reader.Status(c.Context()); err != nil {
 			t.Errorf("a clock off by %s: %v", ahead, err)
 		}
-		provider := c.dialWrong(t, "", ahead)
+		// Without a key, a refusal is no outcome while a slower node has the command too. So one node is tried at a time.
+		provider := c.dialWrong(t, "", ahead, patience)
 		for try := 0; ; try++ {
 			nonce++
 			e, err := c.Signer("sunny").Reading(command.Reading{
@@ -195,7 +196,7 @@ func TestSystemOutbox(t *testing.T) {
 	c := start(t, nil)
 	c.World()
 	c.attesting(t)
-	cl := c.dialWrong(t, "sunny", 20*time.Minute)
+	cl := c.dialWrong(t, "sunny", 20*time.Minute, time.Second)
 	config := outbox.Config{Path: filepath.Join(t.TempDir(), "outbox"), Cluster: cl, Signer: c.Signer("sunny"), Provider: "sunny"}
 	open := func() (*outbox.Outbox, func()) {
 		box, err := outbox.Open(config)

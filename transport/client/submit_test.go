@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -85,6 +86,24 @@ func TestRefusalAfterAnOpenAttempt(t *testing.T) {
 		if attempts.Load() < 2 || !errors.Is(err, client.ErrUnknown) {
 			t.Errorf("%s: after %d attempts: %v", path, attempts.Load(), err)
 		}
+	}
+}
+
+// A client without a key cannot read the log. So one node's refusal is no outcome while a slower node has the command.
+func TestRefusalBesideASilentNode(t *testing.T) {
+	var attempts atomic.Int32
+	node := func(w http.ResponseWriter, r *http.Request) {
+		_, _ = io.Copy(io.Discard, r.Body)
+		if attempts.Add(1) == 1 {
+			<-r.Context().Done()
+			return
+		}
+		w.WriteHeader(http.StatusUnprocessableEntity)
+		fmt.Fprint(w, `{"code":"Expired"}`)
+	}
+	c := clientOfAll(t, client.Config{Patience: time.Millisecond}, node, node)
+	if _, err := c.Submit(t.Context(), oneReading(t)); !errors.Is(err, client.ErrUnknown) || !strings.Contains(err.Error(), "the signer's key") {
+		t.Errorf("after %d attempts: %v", attempts.Load(), err)
 	}
 }
 
