@@ -21,6 +21,10 @@ func TestSystemErrorsOfSteps(t *testing.T) {
 			"=== RUN   TestA\n    a_test.go:5: too small\n    log_test.go:7: the end of the log:\n        started\n--- FAIL: TestA (0.01s)\nFAIL\n",
 			"    a_test.go:5: too small\n--- FAIL: TestA (0.01s)\n",
 		},
+		"a test whose nodes log": {
+			"=== RUN   TestA\n    a_test.go:5: too small\n" + strings.Repeat("    b_test.go:9: time=12:00 level=WARN msg=stopped\n", 9) + "--- FAIL: TestA (0.01s)\n",
+			"    a_test.go:5: too small\n--- FAIL: TestA (0.01s)\n",
+		},
 		"a compiler": {"ok  \ta\t1s\nb.go:3:2: undefined: x\n", "b.go:3:2: undefined: x\n"},
 		"another program": {
 			strings.Repeat("one more line\n", 20) + "not formatted: a.go\nmake: *** [Makefile:1: fmt] Error 1\n",
