@@ -69,6 +69,9 @@ func (g *gateway) begin() {
 	line := g.library(g.language, append([]string{"run", "--every", "1"}, flags...)...)
 	if g.language == "go" {
 		line = append([]string{g.world.gateway, "--provider", g.provider}, flags...)
+	} else {
+		// This creates the outbox. The test may look into it, or add to it, before the gateway has opened it.
+		g.run(g.library(g.language, "add", "--outbox", g.outbox))
 	}
 	cmd := g.command(line)
 	input, err := cmd.StdinPipe()
