@@ -101,6 +101,8 @@ type nodeRules struct {
 	Release string `json:"release"`
 	Known   uint32 `json:"known"` // the newest rules that it knows, as last reported
 	Running bool   `json:"running"`
+
+	next string // the release that it names for the next rules
 }
 
 // withRules returns an action that reads the rules of the committee, and then does the work.
@@ -116,13 +118,17 @@ func withRules(work func(*cli.Context, committeeRules) error) cli.ActionFunc {
 
 func rulesIn(s api.Status) committeeRules {
 	r := committeeRules{
-		Active: s.Rules.Active, Next: s.Rules.Next, Needed: s.CosignersNeeded, release: s.Rules.NextRelease, height: uint64(s.Height), blockMs: s.BlockMs,
-		Nodes: []nodeRules{{s.Node, s.Version, s.Rules.Known, true}},
+		Active: s.Rules.Active, Next: s.Rules.Next, Needed: s.CosignersNeeded, height: uint64(s.Height), blockMs: s.BlockMs,
+		Nodes: []nodeRules{{s.Node, s.Version, s.Rules.Known, true, s.Rules.NextRelease}},
 	}
 	for _, p := range s.Peers {
 		if p.Seen {
-			r.Nodes = append(r.Nodes, nodeRules{p.Node, p.Version, p.KnownRules, p.Reached})
-			r.release = max(r.release, p.NextRelease) // those of honest nodes are equal or empty
+			r.Nodes = append(r.Nodes, nodeRules{p.Node, p.Version, p.KnownRules, p.Reached, p.NextRelease})
+		}
+	}
+	for _, n := range r.Nodes {
+		if n.Known > r.Active { // another one may have reported before the last activation
+			r.release = max(r.release, n.next) // those of honest nodes are equal or empty
 		}
 	}
 	slices.SortFunc(r.Nodes, func(a, b nodeRules) int { return strings.Compare(a.Node, b.Node) })
