@@ -32,6 +32,9 @@ const simUsurpations = 2
 // simSettled is how many timeouts a working leader ignores a single node whose term is ahead: settledAfter in raftguard.
 const simSettled = 20
 
+// simException is how many timeouts pass at least before a leader believes the same node again: exceptionEvery in raftguard.
+const simException = 60
+
 // simPaces are the configurations of simulated clusters. Days are affordable only with
 // the timeouts for the slowest supported networks; hours use the normal ones.
 var (
@@ -110,7 +113,7 @@ func TestSimulationOfEras(t *testing.T) {
 }
 
 // A hostile candidate can raise the term of one honest node. The others go on, and that node returns
-// once their leader is settled enough to believe it.
+// once their leader is settled enough to believe it. A second time, it waits for the end of the leader's penalty too.
 func TestSimulationOfNodeAhead(t *testing.T) {
 	skipIfShort(t)
 	c, dir := newSimCommittee(t, 5), simDir(t)
@@ -123,18 +126,44 @@ func TestSimulationOfNodeAhead(t *testing.T) {
 		w.within("all nodes are ready", w.ready)
 		leader := w.leader()
 		ahead := (leader + 1) % len(w.nodes)
-		term := w.member(ahead).raft.Load().CurrentTerm() + 256
-		if err := w.member(ahead).raftStore.SetUint64(raftTerm, term); err != nil {
-			t.Fatal(err)
-		}
-		w.stop(ahead)
-		w.start(ahead)
-		w.within("all nodes are ready", func() error {
-			if now := w.member(leader).raft.Load().CurrentTerm(); now < term {
-				return fmt.Errorf("the first leader is in term %d, and node %d in %d", now, ahead, term)
+		w.putAhead(leader, ahead)
+		w.excepted = time.Now()
+		for i := 0; w.leader() != leader; i++ { // only that leader remembers its exception
+			if i == 30 {
+				t.Fatalf("node %d does not lead again", leader)
 			}
-			return w.ready()
-		})
+			w.transferTo(leader)
+		}
+		w.putAhead(leader, ahead)
+		if waited := time.Since(w.excepted); waited < (simException-simPatience)*w.pace.raft {
+			t.Errorf("the leader believed the same node again after %s", waited)
+		}
+	})
+}
+
+// transferTo asks the leader to hand its leadership to a node.
+func (w *simWorld) transferTo(i int) {
+	for _, s := range w.member(i).raft.Load().GetConfiguration().Configuration().Servers {
+		if string(s.ID) == w.genesis.Nodes[i].Name {
+			_ = w.member(w.leader()).raft.Load().LeadershipTransferToServer(s.ID, s.Address).Error() // the caller checks who leads
+		}
+	}
+	w.within("all nodes are ready", w.ready)
+}
+
+// putAhead raises the term of one node, and waits until the leader has believed it.
+func (w *simWorld) putAhead(leader, ahead int) {
+	term := w.member(ahead).raft.Load().CurrentTerm() + 256
+	if err := w.member(ahead).raftStore.SetUint64(raftTerm, term); err != nil {
+		w.t.Fatal(err)
+	}
+	w.stop(ahead)
+	w.start(ahead)
+	w.within("all nodes are ready", func() error {
+		if now := w.member(leader).raft.Load().CurrentTerm(); now < term {
+			return fmt.Errorf("the first leader is in term %d, and node %d in %d", now, ahead, term)
+		}
+		return w.ready()
 	})
 }
 

@@ -45,6 +45,10 @@ func (w *simWorld) checkAll(l *simLoad) {
 func (w *simWorld) within(what string, ask func() error) {
 	began, step, limit := time.Now(), w.pace.raft/10, simPatience*w.pace.raft
 	ignored := make([]time.Duration, len(w.nodes)) // by leader
+	demanded := simSettled * w.pace.raft
+	if !w.excepted.IsZero() { // Penalties double, so the present one is as long as all earlier ones and the first together.
+		demanded += began.Sub(w.excepted) + simException*w.pace.raft
+	}
 	for {
 		err := ask()
 		if err == nil {
@@ -54,7 +58,7 @@ func (w *simWorld) within(what string, ask func() error) {
 			w.errorf("not within %s: %s: %v", time.Since(began), what, err)
 			return
 		}
-		if leader, ok := w.leaderBehindOneNode(); ok && ignored[leader] < simSettled*w.pace.raft {
+		if leader, ok := w.leaderBehindOneNode(); ok && ignored[leader] < demanded {
 			ignored[leader] += step
 			limit += step
 		}

@@ -20,6 +20,9 @@ func (w *simWorld) hostileMember() (end func()) {
 	w.stop(i)
 	w.net.reset(i)
 	w.hostile = append(w.hostile, w.genesis.Nodes[i].Name)
+	if w.excepted.IsZero() {
+		w.excepted = time.Now()
+	}
 	others := func() []*member {
 		var running []*member
 		for j := range w.nodes {

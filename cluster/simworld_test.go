@@ -99,6 +99,7 @@ type simWorld struct {
 	rand       *rand.Rand // of the schedule; only the bubble's first goroutine uses it
 	nodes      []*simNode
 	hostile    []string     // members that were hostile for a while
+	excepted   time.Time    // since when leaders may have believed a single member about its term; zero if none has
 	usurped    atomic.Int64 // elections that they have won
 	invariants *simInvariants
 	story      simStory
@@ -129,7 +130,7 @@ func newSimWorld(t testing.TB, c *simCommittee, dir string, pace simPace, seed u
 // seat gives a committee new machines and a new network. No node and no client may run.
 func (w *simWorld) seat(c *simCommittee) {
 	w.simCommittee, w.era, w.net = c, c.genesis.Era(), newSimNet(len(c.keys))
-	w.nodes, w.hostile = nil, nil
+	w.nodes, w.hostile, w.excepted = nil, nil, time.Time{}
 	for range c.keys {
 		w.nodes = append(w.nodes, &simNode{})
 	}
