@@ -27,13 +27,14 @@ func writeMeters(c *cli.Context, named []NamedSeries, file intervals.File) error
 	if err != nil {
 		return err
 	}
-	if counted == "" && c.String("market") == "energy" {
-		counted = unit.KWh
+	if counted == "" {
+		if counted = unit.KWh; c.String("market") != "energy" {
+			shell.PrintMessage(c, "warning: the unit of market %s is unknown, so the decimals are for kWh. For another unit, give --genesis and --key.\n", c.String("market"))
+		}
 	}
 	size, isEnergy := unit.Power(unit.KWh, counted)
 	if !isEnergy {
-		return shell.WithAdvice(fmt.Errorf("--meters-out: market %s is not known to count energy", c.String("market")),
-			"The decimals depend on its unit: give --genesis, and --key for a market that was added later.")
+		return fmt.Errorf("--meters-out: market %s counts %s, and the file has energy", c.String("market"), counted)
 	}
 	titles := slices.Clone(MeterColumns)
 	if size != 0 || !c.IsSet("genesis") {
