@@ -257,7 +257,7 @@ func (d importPlan) awaitVerdict(ctx context.Context, c *cli.Context, node *clie
 	spans := map[string]intake.Span{}
 	for _, m := range d.Meters {
 		if m.Wrong == "" {
-			spans[m.Meter] = intake.Span{From: m.From, To: m.To, IsFirst: m.Mark == nil}
+			spans[m.Meter] = intake.Span{From: m.From, To: m.To, IsFirst: m.Mark == nil, Earlier: d.market.LastReading}
 		}
 	}
 	if len(spans) == 0 {

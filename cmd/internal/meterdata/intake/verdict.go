@@ -39,7 +39,8 @@ func (v Verdict) LeavesEnergyOut() bool { return v.AllRejected() || v.Early+v.Le
 // Span is the time that a file covers for one meter, in unix ms.
 type Span struct {
 	From, To int64
-	IsFirst  bool // the meter had no reading before
+	IsFirst  bool       // the meter had no reading before
+	Earlier  api.Uint64 // readings up to this number came before the import
 }
 
 // AwaitVerdict waits until the oracles have decided about all readings of some meters, but no
@@ -95,6 +96,9 @@ func EachRejected(ctx context.Context, node *client.Client, market string, spans
 
 // add counts a rejected reading.
 func (v *Verdict) add(r api.Reading, m api.Meter, file Span) {
+	if file.IsFirst && r.Number <= file.Earlier && file.Earlier > 0 {
+		return // This import has sent it again.
+	}
 	baseline := r.MeasuredAt == file.From
 	if baseline && !file.IsFirst && (r.Register == nil || *r.Register > 0) {
 		return // It is the last reading of the file before.

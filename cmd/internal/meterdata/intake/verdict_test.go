@@ -28,3 +28,14 @@ func TestWhatBecomesOfRejectedEnergy(t *testing.T) {
 		}
 	}
 }
+
+// All readings of a new meter were rejected, and the file is imported again. Only new rejections leave energy out.
+func TestRejectionsBeforeASecondImport(t *testing.T) {
+	m, file := api.Meter{Pending: 2, Newest: &api.Base{MeasuredAt: 20}}, Span{From: 10, To: 20, IsFirst: true, Earlier: 2}
+	for number, want := range map[api.Uint64]bool{1: false, 3: true} {
+		var v Verdict
+		if v.add(api.Reading{Number: number, MeasuredAt: 10}, m, file); v.LeavesEnergyOut() != want {
+			t.Errorf("a rejected baseline with number %d: %+v", number, v)
+		}
+	}
+}
