@@ -34,7 +34,8 @@ func writeMeters(c *cli.Context, named []NamedSeries, file intervals.File) error
 	}
 	size, isEnergy := unit.Power(unit.KWh, counted)
 	if !isEnergy {
-		return fmt.Errorf("--meters-out: market %s counts %s, and the file has energy", c.String("market"), counted)
+		return shell.WithAdvice(fmt.Errorf("--meters-out: market %s counts %s, and the file has energy", c.String("market"), counted),
+			"Import it into a market of energy; tallyvault market list shows the units.")
 	}
 	titles := slices.Clone(MeterColumns)
 	if size != 0 || !c.IsSet("genesis") {

@@ -96,7 +96,7 @@ func EachRejected(ctx context.Context, node *client.Client, market string, spans
 
 // add counts a rejected reading.
 func (v *Verdict) add(r api.Reading, m api.Meter, file Span) {
-	if file.IsFirst && r.Number <= file.Earlier && file.Earlier > 0 {
+	if file.IsFirst && r.Number <= file.Earlier {
 		return // This import has sent it again.
 	}
 	baseline := r.MeasuredAt == file.From
