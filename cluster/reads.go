@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/mod/sumdb/tlog"
+
 	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/cluster/metrics"
@@ -209,6 +211,36 @@ func (n *Node) Receipt(i uint64) (Receipt, error) {
 	}
 	n.marketMetrics.ReceiptProved()
 	return Receipt{Index: i, Leaf: leaf, Size: checkpoint.Size, File: proof.FormatProof(leaf, i, path, checkpoint.Note)}, nil
+}
+
+// Bundle proves many leaves with one checkpoint; see [proof.RootAround].
+type Bundle struct {
+	Anchor []byte // the tlog-proof file of the last leaf
+	Leaves [][]byte
+	Hashes []tlog.Hash
+}
+
+// bundleWait is the time for which a bundle waits for a checkpoint.
+const bundleWait = 5 * time.Second
+
+// Bundle returns ascending leaves with their proof.
+func (n *Node) Bundle(ctx context.Context, leaves []uint64) (Bundle, error) {
+	last := leaves[len(leaves)-1]
+	ctx, cancel := context.WithTimeout(ctx, bundleWait)
+	defer cancel()
+	_ = n.WaitWitnessed(ctx, last+1) // Receipt returns the reason
+	anchor, err := n.Receipt(last)
+	if err != nil {
+		return Bundle{}, err
+	}
+	b := Bundle{Anchor: anchor.File, Leaves: make([][]byte, len(leaves))}
+	for i, leaf := range leaves {
+		if b.Leaves[i], err = n.Leaf(leaf); err != nil {
+			return Bundle{}, err
+		}
+	}
+	b.Hashes, err = n.journal.ProveRecords(anchor.Size, leaves)
+	return b, err
 }
 
 // Checkpoint returns the newest published checkpoint note, or nil before the first.

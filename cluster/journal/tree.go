@@ -1,7 +1,10 @@
 package journal
 
 import (
+	"cmp"
 	"fmt"
+	"math/bits"
+	"slices"
 	"strings"
 
 	"golang.org/x/mod/sumdb/tlog"
@@ -43,6 +46,27 @@ func (j *Journal) inTree(size uint64) error {
 		return &RangeError{Name: "tree size", Got: size, Max: max + 1}
 	}
 	return nil
+}
+
+// ProveRecords returns the hashes with which ascending leaves give the root of the first size leaves.
+func (j *Journal) ProveRecords(size uint64, leaves []uint64) (hashes []tlog.Hash, err error) {
+	proof.RootAround(size, leaves, func(int) tlog.Hash { return tlog.Hash{} }, func(from, to uint64) (hash tlog.Hash) {
+		var places []int64 // of complete subtrees, the largest first
+		for from < to {
+			level := bits.Len64(to-from) - 1
+			places, from = append(places, tlog.StoredHashIndex(level, int64(from>>level))), from+1<<level
+		}
+		parts, failed := j.ReadHashes(places)
+		for i, part := range slices.Backward(parts) {
+			if i < len(parts)-1 {
+				part = tlog.NodeHash(part, hash)
+			}
+			hash = part
+		}
+		hashes, err = append(hashes, hash), cmp.Or(err, failed)
+		return hash
+	})
+	return hashes, err
 }
 
 // ProveRecord returns a proof that leaf i is in the tree of the first size leaves. It

@@ -103,3 +103,23 @@ func RootOf(hashes []tlog.Hash) tlog.Hash {
 	}
 	return e.Root()
 }
+
+// RootAround returns the root of a tree from some of its leaves, whose indexes ascend and lie below its size. leaf returns
+// the hash of the i-th of them. other returns the hash of each largest subtree without any, from left to right.
+func RootAround(size uint64, indexes []uint64, leaf func(i int) tlog.Hash, other func(from, to uint64) tlog.Hash) tlog.Hash {
+	next := 0
+	var subtree func(from, to uint64) tlog.Hash
+	subtree = func(from, to uint64) tlog.Hash {
+		if next == len(indexes) || indexes[next] >= to {
+			return other(from, to)
+		}
+		if to-from == 1 {
+			next++
+			return leaf(next - 1)
+		}
+		middle := from + 1<<(bits.Len64(to-from-1)-1)
+		left := subtree(from, middle)
+		return tlog.NodeHash(left, subtree(middle, to))
+	}
+	return subtree(0, size)
+}

@@ -184,3 +184,30 @@ func BenchmarkEdgeAppend(b *testing.B) {
 		edge.Append(h)
 	}
 }
+
+// Each choice of leaves gives the root, with the hashes of the subtrees between them.
+func TestRootAround(t *testing.T) {
+	for size := 1; size <= 9; size++ {
+		var leaves []tlog.Hash
+		for i := range size {
+			leaves = append(leaves, tlog.RecordHash([]byte{byte(i)}))
+		}
+		for chosen := range 1 << size {
+			var indexes []uint64
+			for i := range size {
+				if chosen>>i&1 != 0 {
+					indexes = append(indexes, uint64(i))
+				}
+			}
+			root := RootAround(uint64(size), indexes, func(i int) tlog.Hash { return leaves[indexes[i]] }, func(from, to uint64) tlog.Hash {
+				if chosen>>from&(1<<(to-from)-1) != 0 {
+					t.Fatalf("leaves %b: one of %d to %d was not checked", chosen, from, to)
+				}
+				return RootOf(leaves[from:to])
+			})
+			if root != RootOf(leaves) {
+				t.Fatalf("leaves %b of %d give another root", chosen, size)
+			}
+		}
+	}
+}
