@@ -3,6 +3,7 @@
 package unit
 
 import (
+	"cmp"
 	"regexp"
 	"strconv"
 	"strings"
@@ -71,6 +72,26 @@ func InKWh(number, market string) string {
 		return ""
 	}
 	return grouped(Shift(strings.ReplaceAll(number, ",", ""), -n)) + " " + KWh
+}
+
+// Connection is the unit of a house that was connected.
+const Connection = "connection"
+
+// ForPeople writes a number of a market's unit in the size in which people think of it, such as "1,250.5 kWh".
+// An empty one stays empty.
+func ForPeople(number, market string) string {
+	if number == "" {
+		return ""
+	}
+	digits, negative := strings.CutPrefix(number, "-")
+	text := cmp.Or(InKWh(digits, market), grouped(digits)+" "+phrase.Escape(market))
+	if market == Connection && digits != "1" {
+		text += "s"
+	}
+	if negative {
+		return "-" + text
+	}
+	return text
 }
 
 func grouped(number string) string {

@@ -1,0 +1,31 @@
+// Package claim adds up receipts by month of delivery, and draws samples. It is pure, so a node and an
+// offline verifier compute the same.
+//
+// A claim is the readings of one payer and one provider that were measured in one month of UTC. The first instant
+// of a month belongs to the month before, since a reading at midnight closes that one. A settlement counts in the
+// month of its last reading. Claims are no part of the replicated state.
+//
+// # Figures
+//
+// [Add] divides the units of a claim into parts, and each unit is in one of them:
+//
+//	claimed = open + struck + beyond + accepted
+//
+// Prices have one more part: the fractions of a minor unit, which each meter carries to its next settlement.
+//
+// Units that wait above a ceiling are beyond the agreement in the month of their delivery. The month whose reading
+// credits them has them as accepted, and below zero as beyond. So each month keeps its own claimed units, and the sum
+// of all months has the units that still wait. An upheld contest moves units from struck to accepted.
+//
+// # Samples
+//
+// A [Sample] has three signed parts:
+//
+//  1. The verifier signs the claim's name, the hash of its open readings, the count, and the hash of a secret.
+//  2. The payer signs a random number, once for these readings, and how often she has answered for the claim before.
+//  3. The verifier reveals the secret.
+//
+// The sample is the meters with the smallest SHA-256(identity of the request | secret | number | meter). Nobody can
+// steer it while one of the two is honest. A checkpoint would be no source: the verifier runs a node, and as
+// leader could try many.
+package claim

@@ -1,0 +1,65 @@
+package claim
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/tallyvault/tallyvault/oracle"
+)
+
+// A Month counts months in UTC from January of the year 0.
+type Month uint32
+
+// MonthOf returns the month to which a measurement belongs, in unix ms.
+func MonthOf(measuredAt int64) Month {
+	year, month, _ := time.UnixMilli(measuredAt - 1).UTC().Date()
+	return Month(year*12 + int(month) - 1)
+}
+
+// ParseMonth reads a month such as 2026-11.
+func ParseMonth(text string) (Month, error) {
+	at, err := time.Parse("2006-01", text)
+	if err != nil || at.Year() < 1970 {
+		return 0, fmt.Errorf("%.40q is no month: want one like 2026-11", text)
+	}
+	return MonthOf(at.UnixMilli() + 1), nil
+}
+
+// End returns the last instant of the month, in unix ms.
+func (m Month) End() int64 {
+	return time.Date(0, time.Month(m+2), 1, 0, 0, 0, 0, time.UTC).UnixMilli()
+}
+
+func (m Month) String() string { return fmt.Sprintf("%04d-%02d", m/12, m%12+1) }
+
+// Name identifies a claim.
+type Name struct {
+	Payer, Provider string
+	Month           Month
+}
+
+// ParseName reads a name such as grant/sola/2026-11.
+func ParseName(text string) (Name, error) {
+	if parts := strings.Split(text, "/"); len(parts) == 3 && oracle.ValidID(parts[0]) && oracle.ValidID(parts[1]) {
+		month, err := ParseMonth(parts[2])
+		return Name{parts[0], parts[1], month}, err
+	}
+	return Name{}, fmt.Errorf("%.80q is no claim: want PAYER/PROVIDER/MONTH, such as grant/sola/2026-11", text)
+}
+
+// Pair returns the name of the claim's agreement.
+func (n Name) Pair() string { return n.Payer + "/" + n.Provider }
+
+func (n Name) String() string { return n.Pair() + "/" + n.Month.String() }
+
+// MaxParts bounds the payments of one claim.
+const MaxParts = 20
+
+// Reference returns the bank reference of a payment, counted from 1. The cluster accepts each reference once, so
+// nobody can pay a part twice. It has 18 characters, which all banks take.
+func (n Name) Reference(part int) string {
+	sum := sha256.Sum256([]byte(n.Pair()))
+	return fmt.Sprintf("TVC%02d%02d%X-%02d", n.Month/12%100, n.Month%12+1, sum[:4], part)
+}
