@@ -44,6 +44,7 @@ var (
 	bucketArrivals  = []byte("arrivals")
 	bucketServices  = []byte("services")
 	bucketNotices   = []byte("notices")
+	bucketClaims    = []byte("claims")
 )
 
 // A DamagedError reports that the file has unreadable or wrong content. [Index.Reset] makes a new one.
@@ -130,9 +131,14 @@ func (x *Index) claim(tx *bbolt.Tx) error {
 	if file.Size() < tx.Size() {
 		return damaged("%d of %d bytes are there", file.Size(), tx.Size())
 	}
-	// Only rules 2 write notices. So a file of a release that does not know them lacks this bucket, but no row.
-	if _, err := tx.CreateBucketIfNotExists(bucketNotices); err != nil {
-		return fmt.Errorf("open the index of statements: %w", err)
+	if tx.Bucket(bucketNotices) != nil && tx.Bucket(bucketClaims) == nil {
+		return damaged("it may have agreements, and lacks their claims")
+	}
+	// Only rules 2 write notices and agreements. So a file of a release that does not know them lacks these buckets, but no row.
+	for _, name := range [][]byte{bucketNotices, bucketClaims} {
+		if _, err := tx.CreateBucketIfNotExists(name); err != nil {
+			return fmt.Errorf("open the index of statements: %w", err)
+		}
 	}
 	want := fmt.Sprintf("%s%d of %s", formatPrefix, formatVersion, x.owner)
 	if state := tx.Bucket(bucketState); state != nil {

@@ -100,7 +100,9 @@ func TestStatementUnderRules2(t *testing.T) {
 func TestIndexOfRules1(t *testing.T) {
 	x, story := index(t), storyOfRules2()
 	add(t, x, 100, story[:2])
-	if err := errors.Join(x.db.Update(func(tx *bbolt.Tx) error { return tx.DeleteBucket(bucketNotices) }), x.Close()); err != nil {
+	if err := errors.Join(x.db.Update(func(tx *bbolt.Tx) error {
+		return errors.Join(tx.DeleteBucket(bucketNotices), tx.DeleteBucket(bucketClaims))
+	}), x.Close()); err != nil {
 		t.Fatal(err)
 	}
 	x, replaced, err := Open(x.path, owner)
@@ -131,5 +133,16 @@ func TestMeterWithStartAndWaitingUnits(t *testing.T) {
 		return errors.Join(unread, err)
 	}); err != nil {
 		t.Fatal(err)
+	}
+}
+
+func TestIndexOfRules2WithoutClaimsIsMadeAgain(t *testing.T) {
+	x := index(t)
+	if err := errors.Join(x.db.Update(func(tx *bbolt.Tx) error { return tx.DeleteBucket(bucketClaims) }), x.Close()); err != nil {
+		t.Fatal(err)
+	}
+	x, replaced, err := Open(x.path, owner)
+	if err != nil || replaced == nil || x.Close() != nil {
+		t.Fatal(err, replaced)
 	}
 }

@@ -100,20 +100,26 @@ func (d *decoder) signed() int64 {
 	return int64(n>>1) ^ -int64(n&1) // as in binary.AppendVarint
 }
 
-func (d *decoder) int() *big.Int {
-	head := d.uint()
-	length := head >> 1
+func (d *decoder) text() string { return string(d.bytes(d.uint())) }
+
+func (d *decoder) bytes(length uint64) []byte {
 	if d.err == nil && length > uint64(len(d.rest)) {
 		d.err = errShort
 	}
 	if d.err != nil {
-		return new(big.Int)
+		return nil
 	}
-	n := new(big.Int).SetBytes(d.rest[:length])
+	out := d.rest[:length]
+	d.rest = d.rest[length:]
+	return out
+}
+
+func (d *decoder) int() *big.Int {
+	head := d.uint()
+	n := new(big.Int).SetBytes(d.bytes(head >> 1))
 	if head&1 != 0 {
 		n.Neg(n)
 	}
-	d.rest = d.rest[length:]
 	return n
 }
 

@@ -35,6 +35,7 @@ func (x *Index) Write(facts Facts, f func(*Writer, Position) (Position, error)) 
 			w := &Writer{
 				tx: tx, facts: facts, time: time,
 				accounts: map[string]*account{}, sums: map[rowID]encoder{}, services: map[string]*service{}, rows: map[string][]row{},
+				agreed: map[string]bool{},
 			}
 			if at, err = f(w, at); err != nil {
 				return err
@@ -57,13 +58,14 @@ type Writer struct {
 	sums     map[rowID]encoder
 	services map[string]*service // by meter
 	rows     map[string][]row    // by bucket; they wait until flush
+	agreed   map[string]bool     // whether a pair has an agreement
 }
 
 type row struct{ key, value []byte }
 
 type rowID struct{ bucket, key string }
 
-// An encoder is the value of a row with sums.
+// An encoder is the value of a row with sums. A row that it encodes as nil is not stored.
 type encoder interface{ encode() []byte }
 
 type pointerTo[T any] interface {
@@ -109,7 +111,7 @@ func (w *Writer) add(leaf uint64, body any) error {
 	day := DayOf(body.(interface{ Head() fsm.ReceiptHead }).Head().At)
 	if err := errors.Join(
 		w.list(bucketReadings, w.closedReadings(body), day, leaf), w.list(bucketNotices, concerned(body), day, leaf),
-		w.addToMarket(day, body), w.addToEpoch(body), w.addToService(body),
+		w.addToMarket(day, body), w.addToEpoch(body), w.addToService(body), w.addToClaim(leaf, body),
 	); err != nil {
 		return err
 	}
@@ -252,7 +254,9 @@ func (w *Writer) flush() error {
 		w.store(a)
 	}
 	for id, sum := range w.sums {
-		w.put([]byte(id.bucket), []byte(id.key), sum.encode())
+		if value := sum.encode(); value != nil {
+			w.put([]byte(id.bucket), []byte(id.key), value)
+		}
 	}
 	for meter, s := range w.services {
 		w.put(bucketServices, rowKey(w.accounts[meterAccount(meter)].id, 0), s.encode())
