@@ -145,14 +145,14 @@ func (k *statementKeeper) write(ctx context.Context, view *fsm.View, wanted bool
 			next.Entry = view.Number()
 		}
 		k.read, k.share = at.Leaves, leafShare
-		if wanted && next.Leaves-at.Leaves <= statementsLeaves {
-			k.share = 1 // somebody is waiting for a short work
-		}
 		arrivals, err := newArrivalReader(k.replica.journal, at.Leaves, view.Now()-arrivalsFor)
 		if err != nil {
 			return next, err
 		}
 		return next, k.readTo(ctx, next.Leaves, func(i uint64, leaf []byte) error {
+			if next.Leaves == view.TreeSize() && (wanted || len(k.wanted) > 0) {
+				k.share = 1 // somebody waits for the last batch, or has come since it began
+			}
 			return errors.Join(w.Add(i, leaf), arrivals.add(w, i, leaf))
 		})
 	})
