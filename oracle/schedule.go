@@ -52,6 +52,9 @@ func (s *State) ScheduleMarket(m Market, activationEpoch, epoch uint64) *Refusal
 // HasCredited reports whether a market has credited a reading. Until then its row can be replaced from the beginning.
 func (s *State) HasCredited(market string) bool { return s.bookOrEmpty(market).hasCredited() }
 
+// LiveSince returns the end of a market's last rehearsal in unix ms, or 0. Readings that begin before it move no money.
+func (s *State) LiveSince(market string) int64 { return s.bookOrEmpty(market).liveSince }
+
 func (b *book) hasCredited() bool { return b.lastSettlement > 0 || b.credited.Len() > 0 }
 
 // replaceFromStart replaces the row and its history, as if the market had begun with it. Scheduled rows stay.

@@ -189,6 +189,7 @@ func (s *story) routesByRole(t *testing.T, commands map[string]string, paid stri
 		"settled-readings": {"/v1/settlements/energy/1/readings", "/v1/settlements/energy/2/readings", "/v1/settlements/energy/3/readings"},
 		"accounts":         {"/v1/accounts", "/v1/accounts?limit=1"}, "provider-position": both("/v1/providers/%s/position", "sunny", "windy"),
 		"agreements": {"/v1/agreements", "/v1/agreements?limit=1", "/v1/agreements?payer=town"}, "agreement": both("/v1/agreements/%s", "city/sunny", "town/windy"),
+		"claims": {"/v1/claims", "/v1/claims?limit=1", "/v1/claims?provider=windy"}, "claim": s.claims(""), "claim-rows": s.claims("/rows"), "claim-evidence": s.claims("/evidence"),
 		"admin-rules": {"/v1/admin-rules"}, "owed-payouts": {"/v1/treasury/owed", "/v1/treasury/owed?limit=1"},
 		"payers":           {"/v1/payers", "/v1/payers?limit=1", "/v1/payers?soonest=true"},
 		"payer-position":   both("/v1/payers/%s/position", "city", "town"),

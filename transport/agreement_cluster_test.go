@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -67,8 +68,28 @@ func (s *story) rules2(t *testing.T) {
 	s.get(t, "/v1/agreements/city/windy", nil, &one)
 	expectText(t, "remaining", one.Remaining, "1099511627776")
 	s.get(t, "/v1/agreements", nil, new(api.Agreements))
+	s.Threshold(agreementOf("city", "sunny", 1<<40))
+	s.attest(t)
+	m, _ := s.Nodes[0].Cluster.View().Oracle().Meter(meterA)
+	measured := max(m.BaseMeasuredAt+1_000, time.Now().UnixMilli())
+	s.deliver(t, m.Provider, meterA, m.BaseRegister+200, time.UnixMilli(measured))
+	s.get(t, "/v1/claims", nil, new(api.ClaimList))
+	var own api.OneClaim
+	s.get(t, s.claims("")[0], nil, &own)
+	expectText(t, "claimed", own.Results[0].Claimed.Units, "0.2")
+	s.get(t, s.claims("/rows")[0], nil, new(api.ClaimRows))
+	s.get(t, s.claims("/evidence")[0], nil, new(api.ClaimEvidence))
 	s.get(t, "/v1/admin-rules", nil, new(api.AdminRules))
 	s.get(t, "/v1/treasury/owed", nil, new(api.Withdrawals))
+}
+
+// claims returns the paths of the newest claims of both households, with an ending.
+func (s *story) claims(ending string) (paths []string) {
+	for _, id := range []string{meterA, meterB} {
+		m, _ := s.Nodes[0].Cluster.View().Oracle().Meter(id)
+		paths = append(paths, fmt.Sprintf("/v1/claims/%s/%s/%s%s", m.Payer, m.Provider, claim.MonthOf(m.BaseMeasuredAt), ending))
+	}
+	return paths
 }
 
 // privateRules2 gives both households of TestWhoMayRead everything that rules 2 add.

@@ -76,6 +76,12 @@ func (srv *Server) moneyReads(g group) {
 	read(g, "agreements", api.GetAgreements, query.Agreements, rights.OfAgreements, "Agreements with their used, remaining and waiting amounts, by payer and provider")
 	read(g, "agreement", api.GetAgreement, query.Agreement, rights.OfAgreements, "One agreement",
 		"/v1/receipts?about=agreement PAYER/PROVIDER lists its amendments and cuts.")
+	readWaiting(g, "claims", api.GetClaims, query.Claims, rights.OfAgreements, "Results by month of delivery: the claims under all agreements, the newest month first",
+		"The request examines all open readings and draws on the address's budget accordingly.")
+	readWaiting(g, "claim", api.GetClaim, query.Claim, rights.OfAgreements, "One claim: what was claimed, struck out, held and paid, and who must act")
+	readWaiting(g, "claim-rows", api.GetClaimRows, query.ClaimRows, rights.OfAgreements, "The meters of a claim, by name")
+	readWaiting(g, "claim-evidence", api.GetClaimEvidence, query.ClaimEvidence, rights.OfAgreements, "The receipts of a claim with their proof, and its signed readings",
+		"Only the provider, admins and auditors get the receipts of its bank transfers.")
 	read(g, "disputes", api.GetDisputes, query.Disputes, rights.OfMeters,
 		"The open disputes of a market, by number, or those that have ended, the newest first",
 		"Every page of ended disputes reads their receipts and draws on the address's budget accordingly.")

@@ -51,6 +51,7 @@ type Market struct {
 	MarketRow
 	LastReading Uint64            `json:"last_reading" doc:"number of the newest reading"`
 	Uncredited  bool              `json:"uncredited,omitempty" doc:"it has credited no reading yet, so under rules 2 its parameters can still be set from the start"`
+	LiveSince   int64             `json:"live_since,omitempty" doc:"end of its last rehearsal, unix ms; units since an earlier reading move no money"`
 	Scheduled   []ScheduledMarket `json:"scheduled" doc:"parameters for later epochs, in order of epoch"`
 	Previous    *PreviousMarket   `json:"previous,omitempty" doc:"the parameters before the newest change, as long as that can be rolled back"`
 	Oracles     []OracleWeight    `json:"oracles" doc:"weights for the next electorate"`

@@ -14,6 +14,8 @@ type Paged[T any] interface {
 
 func (p Accounts) Items() ([]Account, string)                 { return p.Accounts, p.Next }
 func (p Agreements) Items() ([]Agreement, string)             { return p.Agreements, p.Next }
+func (p ClaimList) Items() ([]Claim, string)                  { return p.Claims, p.Next }
+func (p ClaimRows) Items() ([]ClaimRow, string)               { return p.Rows, p.Next }
 func (p Disputes) Items() ([]Dispute, string)                 { return p.Disputes, p.Next }
 func (p Keys) Items() ([]Key, string)                         { return p.Keys, p.Next }
 func (p Lanes) Items() ([]Lane, string)                       { return p.Lanes, p.Next }

@@ -54,6 +54,10 @@ const (
 
 	GetAgreements        Route[Agreements]        = "/v1/agreements"
 	GetAgreement         Route[OneAgreement]      = "/v1/agreements/{payer}/{provider}"
+	GetClaims            Route[ClaimList]         = "/v1/claims"
+	GetClaim             Route[OneClaim]          = "/v1/claims/{payer}/{provider}/{month}"
+	GetClaimRows         Route[ClaimRows]         = "/v1/claims/{payer}/{provider}/{month}/rows"
+	GetClaimEvidence     Route[ClaimEvidence]     = "/v1/claims/{payer}/{provider}/{month}/evidence"
 	GetAccounts          Route[Accounts]          = "/v1/accounts"
 	GetDisputes          Route[Disputes]          = "/v1/disputes"
 	GetDispute           Route[OneDispute]        = "/v1/disputes/{market}/{number}"

@@ -19,10 +19,12 @@ const agreementsRunbook = "runbooks/agreements.md"
 // explainAgreement states the terms of an agreement, how much of it is used, and what its waiting units need.
 func explainAgreement(s state, name string) (*api.Explanation, error) {
 	payer, provider, _ := strings.Cut(name, "/")
+	provider, month, ofClaim := strings.Cut(provider, "/")
 	a, known := s.Oracle().Agreement(payer, provider)
 	if !known || !s.reader.ReadsAgreement(s.View, a) {
 		return nil, query.Missing(api.KindAgreement, name)
 	}
+	name = payer + "/" + provider
 	shown := waiting.Agreement(s.View, a)
 	s.OweRows(2 * int(shown.WaitingMeters))
 	out := &api.Explanation{
@@ -42,6 +44,9 @@ func explainAgreement(s state, name string) (*api.Explanation, error) {
 	})
 	if len(out.Waits) == 0 && len(shown.Warnings) > 0 {
 		out.Sentence += ". The admins can amend it: " + amend(payer, provider) + " --ceiling AMOUNT --until DATE --post"
+	}
+	if ofClaim {
+		out.Sentence += ". This shows its claim: tallyvault claim show " + phrase.Quote(name+"/"+month)
 	}
 	return out, nil
 }

@@ -19,6 +19,7 @@
 //	readings.go, signedreading.go    open and single readings, and the commands that submitted them
 //	closedreadings.go, rejected.go   the closed readings of a meter or provider
 //	settlements.go, disputes.go, accounts.go   money between payers and providers
+//	claims.go claimrows.go           results by month of delivery, their rows and their evidence
 //	agreements.go                    agreements, and the units that they cut
 //	position.go, payers.go           where the money of a provider or payer is now
 //	statement.go                     how that money changed in a period
@@ -26,6 +27,5 @@
 //	disbursements.go, disbursementtext.go   disbursements, their texts, and payments of the same invoice
 //	transfers.go                     deposits, withdrawals, payouts and payees
 //	receipts.go, receiptwords.go     receipts, the newest first, each in one sentence
-//	adminrules.go                    the admins' threshold and delay, and the commands that wait for it
-//	keys.go, names.go                keys and lanes, and the search for a part of a name
+//	keys.go, names.go                keys, lanes and the admins' rules; the search for a part of a name
 package query

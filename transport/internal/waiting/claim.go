@@ -1,0 +1,166 @@
+package waiting
+
+import (
+	"cmp"
+	"fmt"
+	"math/big"
+	"slices"
+	"time"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// monthlyExpiry is the time to vote from which a market expects claims, and no steady readings.
+const monthlyExpiry = 7 * 24 * time.Hour
+
+// IsMonthly reports whether people verify the readings of a market, so that silence between two claims is normal.
+func IsMonthly(v *fsm.View, market string) bool {
+	m, _ := v.Oracle().Market(market)
+	return m.ExpiryBlocks >= uint64(monthlyExpiry.Milliseconds())/uint64(v.Genesis().BlockMs)
+}
+
+// ClaimReading is an open reading of a claim.
+type ClaimReading struct {
+	oracle.Reading
+	Units uint64 // since the reading before it, without those that wait above a ceiling
+	Terms claim.Terms
+}
+
+// ClaimReadings yields the open readings of all pairs with an agreement. Those of one meter come in order of measuring.
+func ClaimReadings(v *fsm.View, yield func(claim.Name, ClaimReading)) {
+	seen := map[string]bool{}
+	for market := range v.Oracle().Markets {
+		v.Oracle().LiveReadings(market.ID, 0, func(first oracle.Reading) bool {
+			if seen[first.Meter] {
+				return true
+			}
+			seen[first.Meter] = true
+			m, _ := v.Oracle().Meter(first.Meter)
+			a, agreed := v.Oracle().Agreement(m.Payer, m.Provider)
+			before := m.BaseRegister + m.Waiting
+			if !m.HasBase {
+				before = first.Register
+			}
+			v.Oracle().LiveReadingsOfMeter(m.ID, 0, func(r oracle.Reading) bool {
+				if t := (claim.Terms{Price: priceAt(a, market, r.MeasuredAt), Decimals: m.Decimals}); agreed {
+					yield(claim.Name{Payer: m.Payer, Provider: m.Provider, Month: claim.MonthOf(r.MeasuredAt)}, ClaimReading{r, r.Register - min(before, r.Register), t})
+				}
+				before = max(before, r.Register)
+				return agreed
+			})
+			return true
+		})
+	}
+}
+
+// priceAt estimates the price of a reading: that of the last line that begins before it, unless that has ended.
+func priceAt(a oracle.Agreement, m oracle.Market, at int64) uint64 {
+	for _, l := range slices.Backward(a.Lines) {
+		switch {
+		case l.Market != m.ID || l.From >= at:
+		case cmp.Or(l.Until, at) < at:
+			return 0
+		case l.Priced:
+			return l.UnitPrice
+		default:
+			return m.UnitPrice
+		}
+	}
+	return m.UnitPrice
+}
+
+// ClaimPayments returns the bank transfers of a claim.
+func ClaimPayments(v *fsm.View, n claim.Name) (list []api.ClaimPayment) {
+	for part := 1; part <= claim.MaxParts; part++ {
+		if w, known := v.Book().Withdrawal(treasury.ID(fsm.PayoutID(n.Reference(part)))); known && w.Account == treasury.Provider(n.Provider) {
+			list = append(list, api.ClaimPayment{Part: part, Withdrawal: w.ID.String(), Reference: w.Reference, Amount: w.Amount.String(), State: w.State.String()})
+		}
+	}
+	return list
+}
+
+// Verdicts says whose votes some open readings lack, and when the first of them expires.
+func Verdicts(v *fsm.View, open []ClaimReading) string {
+	var missing []string
+	expires, electorates := open[0].ExpiresHeight, map[string]oracle.Electorate{}
+	for _, r := range open {
+		key := fsm.NumberKey(r.Market, r.Electorate)
+		if _, known := electorates[key]; !known {
+			electorates[key], _ = v.Oracle().Electorate(r.Market, r.Electorate)
+		}
+		for i, member := range electorates[key].Members {
+			if name := v.Called(member.Oracle); (r.Accept|r.Reject)&(1<<i) == 0 && !slices.Contains(missing, name) {
+				missing = append(missing, name)
+			}
+		}
+		expires = min(expires, r.ExpiresHeight)
+	}
+	slices.Sort(missing)
+	return fmt.Sprintf("%s %s for the verdict of %s, until %s", phrase.Count(uint64(len(open)), "reading"), phrase.Verb(uint64(len(open)), "waits", "wait"),
+		cmp.Or(phrase.List(missing, "and"), "an earlier month"), dateAfter(v, expires-min(expires, v.Height())))
+}
+
+// ClaimStage adds the stage of a claim, with the next step. It lowers the payable amount to the provider's balance, less
+// the money for her later claims: what has left her account in another way is taken from the oldest ones.
+func ClaimStage(v *fsm.View, c *api.Claim, markets map[string]*claim.Sums, open []ClaimReading, later *big.Int) {
+	var all claim.Sums
+	month, _ := claim.ParseMonth(c.Month)
+	resendable := false
+	for market, s := range markets {
+		m, _ := v.Oracle().Market(market)
+		c.Monthly = c.Monthly || IsMonthly(v, market)
+		resendable = resendable || s.Returned > 0 && v.Now()-month.End() <= m.MaxReadingAgeMs
+		all.Unreleased, all.Disputes = all.Unreleased+s.Unreleased, all.Disputes+s.Disputes
+		all.Release = max(all.Release, int64(v.WindowEnd(market, uint64(s.Release))), int64(v.Height()))
+	}
+	room := Balance(v, treasury.Provider(c.Provider)).Big()
+	if room.Sub(room, later).Sign() < 0 {
+		room.SetInt64(0)
+	}
+	gone, _ := new(big.Int).SetString(c.Payable, 10) // this node wrote it
+	if gone.Sub(gone, room).Sign() > 0 {
+		c.Payable = room.String()
+	}
+	if len(open) > 0 || all.Disputes > 0 {
+		c.DecidedAt = 0
+	}
+	money, name := v.Money().Phrase(), phrase.Quote(c.Name())
+	set := func(stage, actor, command, format string, args ...any) {
+		c.Stage, c.Actor, c.Command, c.Sentence = stage, actor, command, fmt.Sprintf(format, args...)
+	}
+	sheet, sent := "tallyvault claim sheet "+name+" --out FILE", slices.IndexFunc(c.Payments, func(p api.ClaimPayment) bool { return p.State != "paid" && p.State != "recalled" })
+	switch {
+	case len(open) > 0:
+		set(api.ClaimVerifying, Oracles, sheet, "%s.", Verdicts(v, open))
+	case all.Disputes > 0:
+		set(api.ClaimContested, Admins, sheet, "The admins must decide %s about %s.", phrase.Count(uint64(all.Disputes), "dispute"), money.Amount(c.Amounts.Contested))
+	case c.Amounts.Unfunded != "0":
+		set(api.ClaimUnfunded, PayerAndAdmins, "tallyvault explain "+phrase.Quote("payer/"+c.Payer), "%s lacks the money for %s.", v.Called(c.Payer), money.Amount(c.Amounts.Unfunded))
+	case resendable:
+		set(api.ClaimReturned, Provider, "tallyvault claim submit FILE --month "+phrase.Quote(c.Month), "%s must send %s again.", v.Called(c.Provider), phrase.Count(uint64(c.Returned), "row"))
+	case all.Unreleased > 0 && c.Rehearsal && c.Amounts.Held == "0":
+		set(api.ClaimHeld, "", "", "It is a rehearsal, so no money moves. %s can still contest struck rows.", v.Called(c.Provider))
+	case all.Unreleased > 0:
+		set(api.ClaimHeld, "", "", "The money is held until %s. Until then %s can contest struck rows.", dateAfter(v, uint64(all.Release)-v.Height()), v.Called(c.Provider))
+	case c.Payable != "0":
+		set(api.ClaimPayable, Admins, "tallyvault claim pay "+name+" --post", "The admins can pay %s.", money.Amount(c.Payable))
+	case sent >= 0 && c.Payments[sent].State == treasury.Failed.String():
+		set(api.ClaimSent, Admins, "tallyvault treasury payouts --retry", "The transfer %s has failed.", c.Payments[sent].Reference)
+	case sent >= 0:
+		set(api.ClaimSent, Admins, "tallyvault treasury record-payout --statement FILE --post", "The bank has not confirmed the transfer %s yet.", c.Payments[sent].Reference)
+	case c.Amounts.Paid != "0":
+		set(api.ClaimPaid, "", "", "The bank has paid %s.", money.Amount(c.Amounts.Paid))
+	case c.Rehearsal:
+		set(api.ClaimClosed, "", "", "It was a rehearsal, so no money moved.")
+	default:
+		set(api.ClaimClosed, "", "", "Nothing is to be paid.")
+	}
+	if gone.Sign() > 0 {
+		c.Sentence += fmt.Sprintf(" %s of its money went another way, such as a withdrawal of %s or a fine.", money.Amount(gone.String()), v.Called(c.Provider))
+	}
+}
