@@ -25,7 +25,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Are readings settled? Readings expire without a quorum, or wait for it for a quarter of their time."
+          summary: "Are readings settled? Readings expire without a quorum, or wait for it for a quarter of their time and are in no claim."
           who_can_act: "the oracles"
           next_step: "tallyvault status"
           runbook: "runbooks/energy-stalled.md"
@@ -160,7 +160,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Do my readings count? The last three readings of the meter credited nothing, or oracles excluded units of the last one."
+          summary: "Do my readings count? The last three readings of the meter credited nothing, or oracles excluded units of the last one; not for claims."
           who_can_act: "the provider"
           next_step: "tallyvault status"
           runbook: "runbooks/energy-stalled.md#a-meter-sends-and-nothing-counts"
@@ -169,10 +169,19 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Do all meters send? Four readings in a row are missing."
+          summary: "Do all meters send? Four readings in a row are missing, unless oracles have seven days or more to vote."
           who_can_act: "the provider"
           next_step: "tallyvault status"
           runbook: "runbooks/energy-stalled.md#a-meter-is-silent"
+      - alert: ClaimOverdue
+        expr: "max by (condition) (tallyvault_condition{condition=\"claim_overdue\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Are claims sent and verified in time? A claim is missing 14 days after its month, or the oracles have used three quarters of their time for its verdict."
+          who_can_act: "the provider"
+          next_step: "tallyvault claim list"
+          runbook: "runbooks/fund.md#a-claim-is-overdue"
       - alert: PayerLow
         expr: "max by (condition) (tallyvault_condition{condition=\"payer_low\"}) > 0"
         keep_firing_for: 1m

@@ -31,3 +31,9 @@ func TestCounterFell(t *testing.T) {
 		t.Errorf("%+v", c)
 	}
 }
+
+func TestVerdictIsLateInItsLastQuarter(t *testing.T) {
+	if r := (oracle.Reading{AcceptedHeight: 100, ExpiresHeight: 500}); isLate(r, 399) || !isLate(r, 400) {
+		t.Error("want late from height 400 on")
+	}
+}
