@@ -2,12 +2,58 @@ package words
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
+	"github.com/tallyvault/tallyvault/treasury"
 )
+
+// WalkSummary adds up a verified walk.
+func (d Describer) WalkSummary(w receipt.Walked) string {
+	var net fsm.Amount
+	meters, readings := map[string]bool{}, 0
+	for _, s := range w.Settlements {
+		net, meters[s.Meter], readings = net.Add(s.Net), true, readings+len(s.Evidence)
+	}
+	text := fmt.Sprintf("In short: %s of %s earned %s, in %s.\n", phrase.Count(uint64(readings), "reading"), phrase.Count(uint64(len(meters)), "meter"),
+		d.Amount(net), phrase.Count(uint64(len(w.Settlements)), "settlement"))
+	if r := w.Withdrawal; r != nil {
+		text += fmt.Sprintf("They cover %s of the withdrawal of %s from %s, which is %s.\n", d.Amount(w.Covered), d.Amount(r.Amount), name(r.Account), name(r.State))
+	}
+	if !w.Bonds.IsZero() {
+		text += fmt.Sprintf("Bonds of disputes gave the provider another %s, which pays for no reading.\n", d.Amount(w.Bonds))
+	}
+	return text + WalkedDisputes(w)
+}
+
+// WalkedDisputes counts the disputes of a walk by their ends. It returns "" if there are none.
+func WalkedDisputes(w receipt.Walked) string {
+	ends := map[string]int{}
+	for _, s := range w.Settlements {
+		last := map[uint64]*fsm.DisputeReceipt{}
+		for _, p := range s.Disputes {
+			last[p.Body.(*fsm.DisputeReceipt).Dispute] = p.Body.(*fsm.DisputeReceipt)
+		}
+		for _, b := range last {
+			switch {
+			case b.Status == fsm.DisputeUpheld && b.Upheld < b.Units:
+				ends["partly upheld"]++
+			case b.Status == fsm.DisputeAgreed:
+				ends[fsm.DisputeOpen]++
+			default:
+				ends[b.Status]++
+			}
+		}
+	}
+	if len(ends) == 0 {
+		return ""
+	}
+	return "Disputes: " + strings.Join(Each(slices.Sorted(maps.Keys(ends)), func(end string) string { return fmt.Sprint(ends[end], " ", end) }), ", ") + ".\n"
+}
 
 // Walk describes a verified walk, from the money back to the readings.
 func (d Describer) Walk(w receipt.Walked) string {
@@ -33,7 +79,7 @@ func (d Describer) Walk(w receipt.Walked) string {
 		}
 		lines := append(d.owed(s.SettlementReceipt, where), carried(s.SettlementReceipt))
 		for _, p := range s.Disputes {
-			lines = append(lines, d.walkedDispute(p.Body.(*fsm.DisputeReceipt)))
+			lines = append(lines, d.walkedDispute(p.Body.(*fsm.DisputeReceipt), s.Decimals))
 		}
 		if n := len(s.Evidence); n > 0 && s.Evidence[n-1].Register > s.ToRegister && len(s.Notices) == 0 {
 			lines = append(lines, fmt.Sprintf("It ends %s units below its reading. Another settlement has them, or an agreement has cut them (receipt get --walk --notices).",
@@ -54,8 +100,18 @@ func (d Describer) Walk(w receipt.Walked) string {
 }
 
 // walkedDispute describes the effect of a dispute on the settlement of a walk.
-func (d Describer) walkedDispute(b *fsm.DisputeReceipt) string {
+func (d Describer) walkedDispute(b *fsm.DisputeReceipt, decimals uint8) string {
 	text := fmt.Sprintf("Dispute %d about %s: %s.", b.Dispute, d.Amount(b.Gross), disputeEvent(b))
+	if b.Upheld > 0 && b.Upheld < b.Units {
+		text += fmt.Sprintf(" The opener was right about %s of the %s units.", phrase.Decimal(b.Upheld, decimals), phrase.Decimal(b.Units, decimals))
+	}
+	for _, l := range b.Legs {
+		if l.To == string(treasury.Bonds) {
+			text += fmt.Sprintf(" %s deposited a bond of %s.", name(l.From), d.Amount(l.Amount))
+		} else if l.From == string(treasury.Bonds) {
+			text += fmt.Sprintf(" The bond of %s went to %s.", d.Amount(l.Amount), name(l.To))
+		}
+	}
 	if !b.Refund.IsZero() {
 		text += fmt.Sprintf(" The payer got %s back.", d.Amount(b.Refund))
 	}

@@ -41,6 +41,7 @@ type ReadingText struct {
 type Walked struct {
 	Withdrawal  *fsm.WithdrawalReceipt // its newest receipt in the walk; nil if there is none
 	Covered     fsm.Amount             // of the withdrawal, by what the settlements below paid before
+	Bonds       fsm.Amount             // that the disputes below gave to the provider before
 	Settlements []WalkedSettlement     // in the order of the file, which begins with the newest release
 	// Unknown are the receipts with parts that this program does not understand. The checks of the
 	// walk cover only their known parts.
@@ -75,6 +76,7 @@ type WalkedReading struct {
 // links has the verified parts of a walk, by the names with which they refer to each other.
 type links struct {
 	settlements []WalkedSettlement
+	places      map[string]int      // in settlements, by fsm.NumberKey
 	releases    map[string]Proven   // by fsm.NumberKey
 	disputes    map[string][]Proven // by fsm.NumberKey of their settlement
 	notices     map[string][]Proven // likewise
@@ -97,14 +99,25 @@ func (v *Verifier) VerifyWalk(file []byte) (Walked, error) {
 	if err != nil {
 		return Walked{}, err
 	}
-	l := links{releases: map[string]Proven{}, disputes: map[string][]Proven{}, notices: map[string][]Proven{}, readings: map[fsm.Identity]submitted{}}
-	var unknown []Proven
+	receipts := make([]Proven, len(w.Receipts))
 	for i, text := range w.Receipts {
-		p, err := v.Verify([]byte(text))
-		if err == nil {
-			err = l.addReceipt(p)
+		if receipts[i], err = v.Verify([]byte(text)); err != nil {
+			return Walked{}, fmt.Errorf("receipt %d of the walk: %w", i+1, err)
 		}
-		if err != nil {
+	}
+	return w.Follow(receipts)
+}
+
+// Follow checks that verified receipts belong together, with the commands and readings of the walk. It ignores the
+// walk's own receipts.
+func (w Walk) Follow(receipts []Proven) (Walked, error) {
+	l := links{
+		places: map[string]int{}, releases: map[string]Proven{}, disputes: map[string][]Proven{}, notices: map[string][]Proven{},
+		readings: map[fsm.Identity]submitted{},
+	}
+	var unknown []Proven
+	for i, p := range receipts {
+		if err := l.addReceipt(p); err != nil {
 			return Walked{}, fmt.Errorf("receipt %d of the walk: %w", i+1, err)
 		}
 		if len(p.Unknown) > 0 {
@@ -156,11 +169,11 @@ func (l *links) addReceipt(p Proven) error {
 	}
 	switch b := p.Body.(type) {
 	case *fsm.SettlementReceipt:
-		for _, s := range l.settlements {
-			if s.Market == b.Market && s.Settlement == b.Settlement {
-				return fmt.Errorf("settlement %s is there twice", fsm.NumberKey(b.Market, b.Settlement))
-			}
+		key := fsm.NumberKey(b.Market, b.Settlement)
+		if _, twice := l.places[key]; twice {
+			return fmt.Errorf("settlement %s is there twice", key)
 		}
+		l.places[key] = len(l.settlements)
 		l.settlements = append(l.settlements, WalkedSettlement{SettlementReceipt: b, Proven: p})
 	case *fsm.ReleaseReceipt:
 		l.releases[fsm.NumberKey(b.Market, b.Settlement)] = p

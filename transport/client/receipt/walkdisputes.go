@@ -11,6 +11,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
 // checkRelease compares the release with the settlement. It pays less if a part was refunded before,
@@ -51,6 +52,19 @@ func (s *WalkedSettlement) paidBefore(leaf uint64) fsm.Amount {
 	return uint128.FromBig(s.received(leaf))
 }
 
+// bondsBefore adds up the bonds that the disputes of the settlement gave to an account before a leaf.
+func (s *WalkedSettlement) bondsBefore(leaf uint64, account string) (sum fsm.Amount) {
+	counted := map[uint64]bool{}
+	for _, p := range s.Disputes {
+		for _, l := range p.Body.(*fsm.DisputeReceipt).Legs {
+			if p.Leaf < leaf && !counted[p.Leaf] && l.From == string(treasury.Bonds) && l.To == account {
+				sum, counted[p.Leaf] = sum.Add(l.Amount), true
+			}
+		}
+	}
+	return sum
+}
+
 // PaidByDispute returns the held earnings that the provider got at the end of a dispute, because the
 // rest of the settlement was released before.
 func PaidByDispute(b *fsm.DisputeReceipt) fsm.Amount {
@@ -72,8 +86,8 @@ func (l *links) isOriginal(s *WalkedSettlement) bool {
 // followRestored checks a settlement for units that oracles had excluded from another one. That one
 // has the readings, and one of its disputes restored the units.
 func (l *links) followRestored(s *WalkedSettlement) error {
-	i := slices.IndexFunc(l.settlements, func(o WalkedSettlement) bool { return o.Market == s.Market && o.Settlement == s.Restores })
-	if i < 0 {
+	i, known := l.places[fsm.NumberKey(s.Market, s.Restores)]
+	if !known {
 		return fmt.Errorf("it restores units of settlement %d, which the walk does not have", s.Restores)
 	}
 	original := &l.settlements[i]

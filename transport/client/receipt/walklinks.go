@@ -42,7 +42,7 @@ func (l *links) follow() (Walked, error) {
 		if err := l.checkPaid(s); err != nil && !l.isOriginal(s) {
 			return Walked{}, fmt.Errorf("settlement %s: %w", fsm.NumberKey(s.Market, s.Settlement), err)
 		}
-		out.Covered = out.Covered.Add(s.Paid)
+		out.Covered, out.Bonds = out.Covered.Add(s.Paid), out.Bonds.Add(s.bondsBefore(l.requested.Leaf, l.newest.Account))
 	}
 	return out, nil
 }
