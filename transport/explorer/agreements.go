@@ -2,10 +2,12 @@ package explorer
 
 import (
 	"cmp"
+	"net/http"
 	"net/url"
 	"slices"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -42,6 +44,7 @@ func (a agreementsView) Lead() string {
 type agreementView struct {
 	frame
 	Agreement api.Agreement
+	Claims    []api.Claim         // the newest first
 	History   []api.ListedReceipt // the newest first
 }
 
@@ -49,6 +52,7 @@ func agreementPage(v *visit) any {
 	out := agreementView{frame: v.frame("Providers", "")}
 	out.Agreement = read(v, api.GetAgreement.Of(v.request.PathValue(api.KindPayer), v.request.PathValue(api.KindProvider)), stale()).Agreement
 	out.Title = out.Parties(out.Agreement)
+	out.Claims = newer(v, api.GetClaims, stale("payer", out.Agreement.Payer, "provider", out.Agreement.Provider, "limit", "12")).Claims
 	out.History = read(v, api.GetReceiptList, stale("about", api.KindAgreement+" "+out.Agreement.Name(), "limit", "20")).All()
 	return out
 }
@@ -65,3 +69,69 @@ func (f frame) Current(a api.Agreement) []api.AgreementLine {
 		return len(a.Lines) > 1 && (l.From > now || l.Until != 0 && l.Until < now)
 	})
 }
+
+type claimsView struct {
+	frame
+	api.ClaimList
+	More string // address of the page with the next ones
+}
+
+// claimsPage shows the results by month of delivery.
+func claimsPage(v *visit) any {
+	out, asked := claimsView{frame: v.frame("Providers", "Claims")}, v.request.URL.Query()
+	payer, provider := asked.Get(api.KindPayer), asked.Get(api.KindProvider)
+	out.ClaimList = newer(v, api.GetClaims, stale("payer", payer, "provider", provider, "after", asked.Get("after"), "limit", decimal(partiesShown)))
+	out.More = out.nextPage("/claims", "after", out.Next, url.Values{"payer": {payer}, "provider": {provider}})
+	return out
+}
+
+// monthlyClaims returns the newest claims that people verify, for a part of another page.
+func (v *visit) monthlyClaims(filter ...string) []api.Claim {
+	list := allowed(v, api.GetClaims, stale(append(filter, "limit", "20")...), http.StatusNotFound, notComputed)
+	return slices.DeleteFunc(list.Claims, func(c api.Claim) bool { return !c.Monthly })
+}
+
+// Lead counts the claims of this page that wait for somebody.
+func (c claimsView) Lead() string {
+	n := uint64(len(slices.DeleteFunc(slices.Clone(c.Claims), func(one api.Claim) bool { return one.Actor == "" })))
+	if n == 0 {
+		return "The results of each month of delivery. No claim on this page waits for anybody."
+	}
+	return phrase.Count(n, "claim") + " on this page " + phrase.Verb(n, "waits", "wait") + " for somebody."
+}
+
+// claimGroup is the claims of one month on a page, with the sums of all its claims.
+type claimGroup struct {
+	api.ClaimMonth
+	Claims []api.Claim
+}
+
+// Groups returns the claims by month.
+func (c claimsView) Groups() (groups []claimGroup) {
+	rest := c.Claims
+	for _, month := range c.Months {
+		n := 0
+		for n < len(rest) && rest[n].Month == month.Month {
+			n++
+		}
+		if n > 0 {
+			groups, rest = append(groups, claimGroup{month, rest[:n]}), rest[n:]
+		}
+	}
+	return groups
+}
+
+type claimView struct {
+	frame
+	Claim api.Claim
+}
+
+func claimPage(v *visit) any {
+	out, path := claimView{frame: v.frame("Providers", "")}, v.request.PathValue
+	out.Claim = read(v, api.GetClaim.Of(path(api.KindPayer), path(api.KindProvider), path("month")), stale()).Claim
+	out.Title = cmp.Or(out.Claim.ProviderDisplayName, out.Claim.Provider) + ", " + out.Claim.Month
+	return out
+}
+
+// Quantity writes units of a market as people count them.
+func (c claimView) Quantity(units, of string) string { return unit.ForPeople(units, of) }

@@ -64,3 +64,9 @@ func TestWithdrawalThatWasNotSent(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestConnectionsAreCounted(t *testing.T) {
+	if got := (frame{}).Measured("1200.000", "connection"); got != "1,200 connections" {
+		t.Error(got)
+	}
+}

@@ -9,7 +9,7 @@ const receiptText = (bytes) => new TextDecoder('utf-8', { fatal: true, ignoreBOM
   const proofIn = (bytes) => {
     try {
       const content = receiptText(bytes);
-      if (content.startsWith('c2sp.org/tlog-proof')) return content;
+      if (content.startsWith('c2sp.org/tlog-proof') || content.startsWith('{"format":"tallyvault claim')) return content;
       const data = content.split('<script type="application/json" id="receipt">')[1].split('</script>')[0];
       return JSON.parse(data).proof;
     } catch {

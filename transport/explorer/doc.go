@@ -19,6 +19,6 @@
 // Every page is readable without scripts. The script adds the reader's time zone, buttons that copy a
 // command, and the refresh after a change. Nothing comes from another site.
 //
-// Two pages can also be files for people without this program: a receipt that checks itself ([Paper]), and
-// the story of a payment for a board ([PaymentFile]).
+// Two pages can also be files for people without this program: a receipt or the proof of a claim that checks itself
+// ([Paper]), and the story of a payment for a board ([PaymentFile]).
 package explorer

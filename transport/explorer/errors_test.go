@@ -39,6 +39,9 @@ func TestNoPageAfterAFailedRead(t *testing.T) {
 			if busy == string(api.GetGovernor) || busy == string(api.GetProviderService) {
 				continue // see TestPagesWithoutLateFigures
 			}
+			if busy == string(api.GetClaims) && (path == "/" || strings.HasPrefix(path, "/providers/")) {
+				continue // these pages must not wait for the index of statements
+			}
 			a.busy = busy
 			if w := a.open(path); w.Code != http.StatusServiceUnavailable || !strings.Contains(w.Body.String(), "The node is busy.") {
 				t.Errorf("%s without %s: status %d: %s", path, busy, w.Code, visible(w.Body.String()))

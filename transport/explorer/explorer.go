@@ -93,6 +93,8 @@ var pages = []struct {
 	{"/payers/{payer}", "payer", payerPage},
 	{"/agreements", "agreements", agreementsPage},
 	{"/agreements/{payer}/{provider}", "agreement", agreementPage},
+	{"/claims", "claims", claimsPage},
+	{"/claims/{payer}/{provider}/{month}", "claim", claimPage},
 	{"/journal", "journal", journalPage},
 	{"/journal/{leaf}", "receipt", receiptPage},
 	{"/check", "check", checkPage},
@@ -138,7 +140,7 @@ func (p *Pages) addAssets() {
 	for _, a := range []struct{ name, text string }{
 		{"explorer.css", style},
 		{"explorer.js", pageScript},
-		{"check.js", verifier + paperScript + checkScript},
+		{"check.js", verifier + claimScript + paperScript + checkScript},
 	} {
 		sum.Write([]byte(a.text))
 		p.mux.HandleFunc("GET /"+a.name, asset(a.name, []byte(a.text)))

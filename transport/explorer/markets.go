@@ -49,6 +49,9 @@ func (f frame) Price(minor api.Uint64, of string) string {
 
 // Measured writes a quantity of a market with as many digits as people compare, and beside MWh the kWh.
 func (f frame) Measured(units, of string) string {
+	if of == unit.Connection { // they are counted, not measured
+		return unit.ForPeople(unit.Shift(strings.ReplaceAll(units, ",", ""), 0), of)
+	}
 	text := phrase.Quantity(units, of)
 	if power, energy := unit.Power(unit.KWh, of); energy && power < 0 && !strings.HasSuffix(text, unit.KWh) {
 		text += unit.Beside(phrase.Quantity(unit.Shift(strings.ReplaceAll(units, ",", ""), -power), unit.KWh))

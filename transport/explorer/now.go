@@ -23,6 +23,7 @@ type nowView struct {
 	Balance     *api.TreasuryBalance
 	Chart       template.HTML
 	Payments    []api.Disbursement
+	Claims      []api.Claim // the newest
 	Receipts    []api.ListedReceipt
 	Older       string // the journal goes on from here
 	Markets     []marketWeek
@@ -55,6 +56,7 @@ func nowPage(v *visit) any {
 		out.Payers = allowed(v, api.GetPayers, stale("soonest", "true", "limit", "5")).Payers
 		out.committee, _ = v.committee()
 	}
+	out.readClaims(v)
 	out.addConditions(found.Conditions[critical:])
 	out.Receipts, out.Older = v.receipts("", "", 8)
 	return out

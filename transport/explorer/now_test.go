@@ -61,6 +61,20 @@ func TestFirstPageOfAProviderAndAPayer(t *testing.T) {
 	}
 }
 
+func TestFirstPageShowsClaims(t *testing.T) {
+	claims := func(stage string) api.ClaimList {
+		return api.ClaimList{Claims: []api.Claim{{Payer: "grant", Provider: "sunny", Month: "2026-11", Monthly: true, Stage: stage, Sentence: "It waits.", Actor: "they"}}}
+	}
+	verifier := firstPage(t, api.Reader{Principal: "vera", Role: "oracle"}, answers{"/v1/conditions": api.Conditions{}, "/v1/nodes": api.Nodes{}, "/v1/claims": claims(api.ClaimVerifying)})
+	contains(t, verifier, "Waiting for you Claim grant/sunny/2026-11: It waits.", "Claims All claims sunny, 2026-11 Verifying")
+	company := firstPage(t, api.Reader{Principal: "sunny", Role: api.KindProvider}, answers{
+		"/v1/conditions": api.Conditions{}, "/v1/claims": claims(api.ClaimPayable), "/v1/providers/sunny/position": api.Position{Provider: "sunny", Totals: api.PositionTotals{Available: "5"}},
+	})
+	if contains(t, company, "Waiting for others Claim", "Do not withdraw"); strings.Contains(company, "treasury withdraw") {
+		t.Errorf("the page suggests a withdrawal:\n%s", company)
+	}
+}
+
 // An admin reads first what nobody else can do for him, and then the names of those who can do the rest.
 func TestFirstPageOfAnAdmin(t *testing.T) {
 	vote := func(title string, missing ...string) api.Disbursement {

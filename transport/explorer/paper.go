@@ -25,6 +25,9 @@ var verifier string
 //go:embed paper.js
 var paperScript string
 
+//go:embed claim.js
+var claimScript string
+
 // startPaper shows the receipt that is in the same file.
 const startPaper = `
 const { proof, policy, asset, known } = JSON.parse(document.getElementById('receipt').textContent);
@@ -45,6 +48,8 @@ type Paper struct {
 	Symbol  string
 	Digits  uint8 // behind the point
 	Known   Known
+	// Claim is the name of a claim, if Proof is the proof of one and no single receipt.
+	Claim string
 }
 
 // Known helps people to read a receipt of a settlement. The nodes did not sign it.
@@ -70,10 +75,14 @@ var paperPage = template.Must(template.ParseFS(files, "pages/paper.html"))
 func (p Paper) HTML() ([]byte, error) {
 	data := paperData{Proof: p.Proof, Policy: p.Policy, Known: p.Known}
 	data.Asset.Symbol, data.Asset.Decimals = p.Symbol, p.Digits
-	script := verifier + paperScript + startPaper
+	script := verifier + claimScript + paperScript + startPaper
+	title := "Receipt " + p.Leaf
+	if p.Claim != "" {
+		title = "Claim " + p.Claim
+	}
 	var out bytes.Buffer
 	err := paperPage.Execute(&out, map[string]any{
-		"Cluster": p.Cluster, "Leaf": p.Leaf, "Data": data,
+		"Cluster": p.Cluster, "Title": title, "Data": data,
 		"Style": template.CSS(style), "Script": template.JS(script), //nolint:gosec // our own files
 		"Policy": "default-src 'none'; style-src " + sourceHash(style) + "; script-src " + sourceHash(script),
 	})

@@ -127,14 +127,15 @@ const showReceipt = (() => {
   return async (sheet, file, policies, asset, known = {}) => {
     const money = (minor) => `${point(minor, asset.decimals)} ${asset.symbol}`;
     try {
-      const r = await verifyReceipt(file, policies);
-      const { title, lead, parts } = describe(r, money, known);
+      const isClaim = file.startsWith('{');
+      const r = await (isClaim ? claimProof(verifyReceipt).verify : verifyReceipt)(file, policies);
+      const { title, lead, parts } = isClaim ? claimProof(verifyReceipt).describe(r, { element, facts, sums, units, money, names: known.names ?? {} }) : describe(r, money, known);
       const nodes = r.cosigners.filter((name) => r.nodes.includes(name));
       const outside = r.cosigners.filter((name) => !nodes.includes(name)).map((name) => name.replace(/^witness:/, ''));
       const witnessed = outside.length > 0 ? ` Witnessed outside the committee by ${outside.join(', ')}.` : '';
       sheet.replaceChildren(
         element('h1', title), element('p', lead, 'lead'),
-        verdict(tally(nodes.length, r.nodes.length), 'Verified: this receipt is genuine.', `Signed by ${nodes.join(', ')}. ${r.needed} of ${r.nodes.length} are enough.${witnessed}`),
+        verdict(tally(nodes.length, r.nodes.length), `Verified: this ${isClaim ? 'proof' : 'receipt'} is genuine.`, `Signed by ${nodes.join(', ')}. ${r.needed} of ${r.nodes.length} are enough.${witnessed}`),
         ...parts);
       return groups(r.policy, asset);
     } catch (error) {

@@ -192,7 +192,7 @@ const verifyReceipt = (() => {
       : sha256(Uint8Array.of(1), last, await rootOf(index - split, size - split, leaf, rest));
   };
 
-  return async (file, policies) => {
+  const verify = async (file, policies) => {
     const proof = parseProof(file);
     const note = parseNote(proof.note);
     const policy = await parsePolicy(typeof policies === 'string' ? policies : policies.findLast((p) => p.from <= note.size).policy);
@@ -203,6 +203,7 @@ const verifyReceipt = (() => {
     // Other leaves are commands and the headers of log entries.
     const body = proof.leaf[0] === 0x7b ? JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(proof.leaf)) : null;
     const { needed, members } = policy.groups.get('committee') ?? { needed: cosigners.length, members: cosigners };
-    return { leaf: proof.index, body, cosigners, nodes: members, needed, policy: policy.text };
+    return { leaf: proof.index, body, cosigners, nodes: members, needed, policy: policy.text, size: note.size, root: note.root };
   };
+  return Object.assign(verify, { sha256, hex, equal, signedBy, check });
 })();

@@ -95,6 +95,22 @@ func (n *nowView) readDisputes(v *visit, market string) {
 	}
 }
 
+// readClaims reads the newest claims, and adds those that wait for somebody. Disputes and transfers have their own rows.
+func (n *nowView) readClaims(v *visit) {
+	n.Claims = v.monthlyClaims()
+	for _, one := range n.Claims {
+		mine, waits := map[string]bool{
+			api.ClaimVerifying: n.Reader.Role == genesis.RoleOracle, api.ClaimReturned: n.Reader.Principal == one.Provider, api.ClaimPayable: n.isAdmin(),
+		}[one.Stage]
+		if waits {
+			c := concern{Link: n.Link("/claims/" + one.Name())}
+			c.Sentence, c.Actor = "Claim "+one.Name()+": "+one.Sentence, one.Actor
+			n.add(mine, c)
+		}
+	}
+	n.Claims = n.Claims[:min(len(n.Claims), 6)]
+}
+
 // addConditions adds what the nodes have noticed. A provider or payer reads only about its own affairs.
 func (n *nowView) addConditions(list []api.Condition) {
 	var mine, others []api.Condition
