@@ -163,6 +163,7 @@ func (c Column) remarkIn(title string) (remark string, has bool) {
 
 // splitTitle returns the words of a title in lower case, and its remark.
 func splitTitle(title string) (name, remark string) {
+	title = strings.TrimPrefix(title, "ï»¿") // a byte order mark that a spreadsheet has read as Latin-1
 	if at := strings.IndexAny(title, "(["); at > 0 {
 		title, remark = title[:at], strings.Trim(title[at:], "()[]:* ")
 	}
@@ -182,11 +183,13 @@ var (
 )
 
 // SettleNumbers rewrites the numbers of a column as 1234.5. The whole column shows its decimal mark. If it leaves
-// that open, as 1,250 does, only the usual mark of a file with this separator is accepted. Other cells stay as they are.
+// that open, as 1,250 does, only the usual mark of a file with this separator is accepted. Against the usual mark,
+// thousands need a cell that can only have them, such as 1.250,5. Other cells stay as they are.
 func (l List) SettleNumbers(column int) error {
-	var point, comma bool
+	var point, comma, grouped bool
 	for _, r := range l.Rows {
 		asPoint, asComma := withPoint.MatchString(r.Cells[column]), withComma.MatchString(r.Cells[column])
+		grouped = grouped || (asPoint || asComma) && strings.Count(r.Cells[column], ".")+strings.Count(r.Cells[column], ",") > 1
 		if point, comma = point || asPoint && !asComma, comma || asComma && !asPoint; point && comma {
 			return fmt.Errorf("line %d: %w", r.Line, errMixed)
 		}
@@ -202,7 +205,9 @@ func (l List) SettleNumbers(column int) error {
 		if comma || !point && usual == "," {
 			form, mark = withComma, ','
 		}
-		if !point && !comma && strings.ContainsAny(cell, ".,") && form.MatchString(cell) && (usual == "" || !strings.Contains(cell, usual)) {
+		unusual := usual != string(mark)
+		if thousands := strings.ContainsAny(cell, ".,") && !strings.ContainsRune(cell, mark); form.MatchString(cell) &&
+			(!point && !comma && (thousands || unusual && strings.ContainsRune(cell, mark)) || thousands && unusual && !grouped) {
 			return fmt.Errorf("line %d: %q may have decimals or thousands: leave out a separator of thousands, or add a 0 to the decimals", r.Line, cell)
 		}
 		if form.MatchString(cell) {
