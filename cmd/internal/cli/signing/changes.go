@@ -59,7 +59,7 @@ func (r *review) replaces(facts []fsm.Field) bool {
 // changes describes the values that the commands replace, later changes that they would undo, and their delay.
 func (r *review) changes(ctx context.Context) string {
 	if objectsOf(r.list[0].Body()) == nil {
-		return r.delay()
+		return r.decisions(ctx) + r.delay()
 	}
 	if r.node == nil {
 		return "  NOT COMPARED with the values in force, because " + r.unasked + ". It may undo a later change: check all values yourself.\n"
