@@ -21,7 +21,7 @@ var large = map[string]int{
 	"oracle":                           34,
 	"treasury":                         33,
 	"transport":                        40,
-	"transport/api":                    37,
+	"transport/api":                    38,
 	"transport/explorer":               39,
 	"cmd/internal/meterdata/portalcsv": 46,
 }

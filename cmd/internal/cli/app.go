@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/agreement"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/claim"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/committee"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/demo"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/keys"
@@ -62,7 +63,7 @@ Exit status: 0 success, 1 refused or failed, 2 wrong usage, 3 outcome unknown.`,
 			keys.PrincipalCommand("provider"), keys.PrincipalCommand("payer"), oracle.Command(),
 			keys.PrincipalCommand("admin"), keys.PrincipalCommand("auditor"), keys.RenameCommand(),
 			market.MeterCommand(), market.ReadingCommand(), market.Command(), market.GovernorCommand(), market.SettleCommand(), market.AssetCommand(), treasury.DepositCommand(), treasury.Command(), treasury.GovCommand(),
-			agreement.Command(), agreement.AccountCommand(), signing.CommandCommand(), signing.SignCommand(), signing.SubmitCommand(),
+			agreement.Command(), claim.Command(), agreement.AccountCommand(), signing.CommandCommand(), signing.SignCommand(), signing.SubmitCommand(),
 			status.Command(), status.ReadinessCommand(), status.OpenCommand(), status.WatchCommand(), status.ExplainCommand(), treasury.StatementCommand(), treasury.AccountsCommand(), market.SettlementsCommand(), market.DisputeCommand(), keys.TokenCommand(),
 			verify.ReceiptCommand(), verify.EvidenceCommand(), verify.PolicyCommand(), committee.WitnessCommand(), verify.MirrorCommand(), verify.AuditCommand(), node.BackupCommand(), node.RecoverCommand(), committee.RulesCommand(), migrate.Command(),
 			demo.Command(), demo.BenchCommand(), versionCommand(), helpCommand(), completionCommand(), completeCommand(), manCommand(),

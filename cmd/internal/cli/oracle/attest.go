@@ -86,7 +86,7 @@ func oracleAttest(c *cli.Context) error {
 		return err
 	}
 	warnOfCredited(c, b, list, meters)
-	parts, err := splitVotes(b, list)
+	parts, err := SplitVotes(b, list)
 	if err != nil {
 		return err
 	}

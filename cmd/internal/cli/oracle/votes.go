@@ -35,8 +35,8 @@ func checkOwnVotes(ctx context.Context, node *client.Client, key keyfile.Key, b 
 	return nil
 }
 
-// splitVotes divides the votes on readings into parts that fit one command.
-func splitVotes(all fsm.Attest, list []api.Reading) (parts []fsm.Attest, err error) {
+// SplitVotes divides the votes on readings into parts that fit one command.
+func SplitVotes(all fsm.Attest, list []api.Reading) (parts []fsm.Attest, err error) {
 	const mostExclusions = 256 // so that their bytes fit
 	for len(list) > 0 {
 		n, ranges := 1, 1

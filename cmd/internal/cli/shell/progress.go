@@ -10,12 +10,15 @@ import (
 // progress draws a progress bar if standard error is a terminal.
 type progress struct{ bar *progressbar.ProgressBar }
 
-func NewProgress(c *cli.Context) *progress {
+func NewProgress(c *cli.Context) *progress { return NewProgressOf(c, "leaves") }
+
+// NewProgressOf returns a bar that counts other things than leaves.
+func NewProgressOf(c *cli.Context, things string) *progress {
 	if c.App.ErrWriter != os.Stderr || !OnTerminal(os.Stderr) {
 		return &progress{}
 	}
 	return &progress{progressbar.NewOptions64(-1,
-		progressbar.OptionSetWriter(os.Stderr), progressbar.OptionSetDescription("leaves"),
+		progressbar.OptionSetWriter(os.Stderr), progressbar.OptionSetDescription(things),
 		progressbar.OptionShowCount(), progressbar.OptionShowIts(), progressbar.OptionClearOnFinish())}
 }
 

@@ -71,6 +71,10 @@ func withdrawalAddress(ctx context.Context, c *cli.Context, node *client.Client,
 	if a.Account == "" {
 		return address, nil
 	}
+	claims, _ := client.Read(ctx, node, api.GetClaims, url.Values{"provider": {owner.Principal}}) // an older node has none
+	if i := slices.IndexFunc(claims.Claims, func(one api.Claim) bool { return one.Monthly && one.Payable != "0" }); i >= 0 {
+		shell.PrintMessage(c, "warning: the admins pay claim %s without a request. What you withdraw is missing in its results and its proof.\n", claims.Claims[i].Name())
+	}
 	return address, refuseObstacle(c, fsm.PaymentTerms{Account: a.Account, Amount: amount})
 }
 

@@ -2,6 +2,7 @@
 package verify
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/claimproof"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
@@ -56,6 +58,8 @@ this command verifies against the hash:
 
 A policy file may have any groups of c2sp.org/tlog-policy, also of witnesses outside the
 committee. --witnesses demands such witnesses in addition to any of the three ways.
+
+The proof of a claim, as a file or a page, is verified by itself, and its sample is drawn again.
 
 With --walk, the file is one that tallyvault receipt get --walk has saved. All its parts are
 verified and must belong together, from the money back to the readings and their votes.
@@ -130,7 +134,13 @@ func receiptVerify(c *cli.Context) error {
 		if err := c.Context.Err(); err != nil {
 			return err
 		}
-		r := verifyFile(basis, path, reader)
+		data, err := readProof(path)
+		if claimproof.Is(data) && len(files) > 1 {
+			return shell.Usage("%s is the proof of a claim: verify it alone, one file at a time", path)
+		} else if claimproof.Is(data) {
+			return verifyClaim(c, basis, data)
+		}
+		r := verifyFile(basis, path, data, err, reader)
 		switch {
 		case r.Lost != "":
 			v.Lost++
@@ -264,12 +274,21 @@ func escapeGlob(path string) string {
 	return strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`).Replace(path)
 }
 
-func verifyFile(basis *receipt.Verifier, path string, reader words.Describer) verifiedReceipt {
-	out := verifiedReceipt{File: path}
-	data, err := ReadEvidence(path)
+// readProof returns a receipt or the proof of a claim, also from inside a page. It reads once, since the file can be a pipe.
+func readProof(path string) ([]byte, error) {
+	data, err := smallfile.Read(path, claimproof.MaxFile)
 	if inside, saved := explorer.ProofIn(data); saved {
 		data = inside
 	}
+	if err == nil && !claimproof.Is(data) {
+		return smallfile.From(bytes.NewReader(data), path, maxEvidence)
+	}
+	return data, err
+}
+
+// verifyFile verifies the data of a file, unless reading it has failed.
+func verifyFile(basis *receipt.Verifier, path string, data []byte, err error, reader words.Describer) verifiedReceipt {
+	out := verifiedReceipt{File: path}
 	if err == nil {
 		var p receipt.Proven
 		p, err = basis.Verify(data)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/claimproof"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
@@ -54,11 +55,11 @@ func getWalk(ctx context.Context, c *cli.Context, node *client.Client, leaf uint
 
 // unexplained describes the part of a withdrawal that no settlement in the walk covers.
 func unexplained(reader words.Describer, w receipt.Walked) string {
-	if w.Withdrawal == nil || w.Covered.Cmp(w.Withdrawal.Amount) >= 0 {
+	if w.Withdrawal == nil || w.Covered.Add(w.Bonds).Cmp(w.Withdrawal.Amount) >= 0 {
 		return ""
 	}
-	return fmt.Sprintf("NOT EXPLAINED: %s of the %s withdrawn. That part came from a deposit, a bond or the treasury, or releases are missing in the walk.\n",
-		reader.Amount(w.Withdrawal.Amount.Sub(w.Covered)), reader.Amount(w.Withdrawal.Amount))
+	return fmt.Sprintf("NOT EXPLAINED: %s of the %s withdrawn. That part came from a deposit or the treasury, or releases are missing in the walk.\n",
+		reader.Amount(w.Withdrawal.Amount.Sub(w.Covered.Add(w.Bonds))), reader.Amount(w.Withdrawal.Amount))
 }
 
 // walkReport is the JSON output of receipt verify --walk.
@@ -69,6 +70,7 @@ type walkReport struct {
 	Assumes     string             `json:"assumes"`
 	Withdrawal  json.RawMessage    `json:"withdrawal,omitempty"`
 	Covered     string             `json:"covered,omitempty"`
+	Bonds       string             `json:"bonds,omitempty"` // that disputes gave to the provider
 	Settlements []walkedSettlement `json:"settlements,omitempty"`
 	// Unknown has, by leaf, the parts of receipts that this program does not understand.
 	Unknown map[uint64][]receipt.Unknown `json:"unknown,omitempty"`
@@ -98,6 +100,9 @@ func verifyWalk(c *cli.Context, basis *receipt.Verifier) error {
 	if err != nil {
 		return err
 	}
+	if claimproof.Is(file) {
+		return verifyClaim(c, basis, file)
+	}
 	walked, wrong := basis.VerifyWalk(file)
 	wrong = nameWrongFile(wrong, file)
 	reader := words.Describer{Genesis: basis.Genesis, Now: time.Now()}
@@ -108,7 +113,7 @@ func verifyWalk(c *cli.Context, basis *receipt.Verifier) error {
 	case wrong != nil:
 		err = shell.Printf(c, "%s: REFUSED: %v\n", c.Args().First(), wrong)
 	default:
-		err = shell.Printf(c, "%s: verified\n%s%s", c.Args().First(), reader.Walk(walked), missing)
+		err = shell.Printf(c, "%s: verified\n%s%s\n%s", c.Args().First(), reader.WalkSummary(walked), missing, reader.Walk(walked))
 	}
 	shell.PrintMessage(c, "%sThe committee vouches for the owner of each key and for the oracles' weights.\n", basisWords(basis))
 	if err == nil && (wrong != nil || missing != "") {
@@ -125,6 +130,9 @@ func reportOf(basis *receipt.Verifier, w receipt.Walked, wrong error) walkReport
 	}
 	if w.Withdrawal != nil {
 		out.Withdrawal, out.Covered = strict.Encode(*w.Withdrawal), w.Covered.String()
+	}
+	if !w.Bonds.IsZero() {
+		out.Bonds = w.Bonds.String()
 	}
 	out.Unknown = map[uint64][]receipt.Unknown{}
 	for _, p := range w.Unknown {

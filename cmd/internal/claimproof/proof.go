@@ -1,0 +1,265 @@
+// Package claimproof verifies the proof of a claim without a network, and describes it.
+//
+// The proof is one JSON file. It has the receipts of the claim in bundles, the signed readings, and the samples.
+// [Verify] checks the links between them as for a walk, and computes all figures from the receipts.
+package claimproof
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/claimview"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client/receipt"
+)
+
+// Format is the value of the member "format" in the file.
+const Format = "tallyvault claim v1"
+
+// MaxFile bounds the file, and the page that contains it.
+const MaxFile = 1 << 30
+
+// File is the proof of a claim.
+type File struct {
+	Format string `json:"format"`
+	Claim  string `json:"claim"`
+	// Units are those of the markets. Nobody has signed them, so those of the genesis come first.
+	Units    map[string]string     `json:"units"`
+	Bundles  []api.Bundle          `json:"bundles"`
+	Commands []api.SignedCommand   `json:"commands"`
+	Readings []receipt.ReadingText `json:"readings"`
+	Samples  []*claim.Sample       `json:"samples"`
+}
+
+// Is reports whether a file begins like the proof of a claim, also after another program has indented it.
+func Is(file []byte) bool {
+	return bytes.HasPrefix(bytes.TrimSpace(file), []byte("{")) && bytes.Contains(file[:min(len(file), 100)], []byte(`"tallyvault claim v`))
+}
+
+// Report has the facts that a proof shows.
+type Report struct {
+	Claim     api.Claim `json:"claim"`
+	Readings  int       `json:"readings"`
+	Signed    int       `json:"signed"` // readings whose signature was verified; the committee vouches for the others
+	Oracles   []string  `json:"oracles"`
+	Samples   []Drawn   `json:"samples"`
+	Unsampled int       `json:"unsampled"` // readings that no sample could have drawn
+	// Unexplained is the part of the payments that no release in the proof covers, in minor units.
+	Unexplained string `json:"unexplained,omitempty"`
+
+	walked    receipt.Walked
+	agreement *fsm.ThresholdReceipt // its version at the last settlement
+}
+
+// Drawn is a sample that was drawn again.
+type Drawn struct {
+	Meters   []string `json:"meters"`
+	Of       int      `json:"of"`
+	Struck   int      `json:"struck"`   // of the drawn meters, those with struck units
+	Replaced int      `json:"replaced"` // readings of the draw that no settlement in the proof has
+	// Known means that the genesis names the two keys, as those of an oracle and of the payer.
+	Known bool `json:"known"`
+
+	sample *claim.Sample
+}
+
+// memory keeps the sums of one claim.
+type memory struct {
+	markets, meters map[string]*claim.Sums
+	terms           map[string]*claim.Terms
+	waiting         map[string]*claim.Waiting
+}
+
+func entry[T any](m map[string]*T, key string) *T {
+	if m[key] == nil {
+		m[key] = new(T)
+	}
+	return m[key]
+}
+
+func (m memory) Sums(_ claim.Name, market, meter string) *claim.Sums {
+	if meter == "" {
+		return entry(m.markets, market)
+	}
+	return entry(m.meters, meter)
+}
+
+func (m memory) Terms(market string, n uint64) *claim.Terms {
+	return entry(m.terms, fsm.NumberKey(market, n))
+}
+func (m memory) Waiting(meter string) *claim.Waiting { return entry(m.waiting, meter) }
+func (m memory) Cite(claim.Name, uint64)             {}
+
+// checker adds the receipts of a proof, in the order of their leaves.
+type checker struct {
+	Report
+	memory
+	name     claim.Name
+	newest   *fsm.ThresholdReceipt // version of the agreement so far
+	linked   []receipt.Proven
+	payments []api.ClaimPayment
+}
+
+// Verify checks all parts of a proof, and that they belong together. The error is about the first contradiction.
+func Verify(v *receipt.Verifier, file []byte) (Report, error) {
+	var f File
+	if err := json.Unmarshal(file, &f); err != nil {
+		return Report{}, fmt.Errorf("the proof is damaged or cut short: %w", err)
+	}
+	name, err := claim.ParseName(f.Claim)
+	if f.Format != Format {
+		err = fmt.Errorf("its format is %.40q, and this release reads %q", f.Format, Format)
+	}
+	if err != nil {
+		return Report{}, err
+	}
+	c := checker{name: name, memory: memory{map[string]*claim.Sums{}, map[string]*claim.Sums{}, map[string]*claim.Terms{}, map[string]*claim.Waiting{}}}
+	if err := c.addBundles(v, f.Bundles); err != nil {
+		return Report{}, err
+	}
+	if c.walked, err = (receipt.Walk{Commands: f.Commands, Readings: f.Readings}).Follow(c.linked); err != nil {
+		return Report{}, err
+	}
+	g := cmp.Or(v.Genesis, &genesis.Signed{})
+	for _, m := range g.Markets {
+		if _, named := f.Units[m.Market]; named {
+			f.Units[m.Market] = m.Unit
+		}
+	}
+	c.Claim = claimview.Claim(name, c.markets, c.payments, func(market string) string { return cmp.Or(f.Units[market], "units") })
+	if short, is := strings.CutPrefix(c.Claim.Payable, "-"); is {
+		c.Unexplained = short
+	}
+	err = c.addSamples(g, f.Samples)
+	return c.Report, err
+}
+
+func (c *checker) addBundles(v *receipt.Verifier, bundles []api.Bundle) error {
+	next := uint64(0)
+	for _, b := range bundles {
+		list, err := v.VerifyBundle(b)
+		if err != nil {
+			return err
+		}
+		for _, p := range list {
+			if p.Leaf < next || !c.add(p) {
+				return fmt.Errorf("the receipt in leaf %d is there twice, or does not belong to claim %s", p.Leaf, c.name)
+			}
+			next = p.Leaf + 1
+		}
+	}
+	return nil
+}
+
+// add reports whether a receipt can belong to the claim. The walk checks the links of releases and disputes.
+func (c *checker) add(p receipt.Proven) bool {
+	switch b := p.Body.(type) {
+	case *fsm.ThresholdReceipt:
+		c.newest = b
+		return b.Command == fsm.TypeSetAgreement.String() && b.Fact("agreement") == c.name.Pair()
+	case *fsm.WithdrawalReceipt:
+		return c.addPayment(b)
+	case *fsm.SettlementReceipt:
+		if c.name != (claim.Name{Payer: b.Payer, Provider: b.Provider, Month: claim.MonthOf(b.ToMeasuredAt)}) {
+			return false
+		}
+		if c.Terms(b.Market, b.Settlement).Meter == "" { // the second receipt only brings the payer's money
+			c.linked, c.agreement = append(c.linked, p), c.newest
+		}
+	case *fsm.NoticeReceipt:
+		if b.Fact("agreement") != c.name.Pair() {
+			return false
+		}
+		if c.terms[b.Fact("settlement")] != nil { // others state the waiting units of an earlier month
+			c.linked = append(c.linked, p)
+		}
+	default:
+		c.linked = append(c.linked, p)
+	}
+	claim.Add(c.memory, p.Leaf, p.Body)
+	return true
+}
+
+func (c *checker) addPayment(b *fsm.WithdrawalReceipt) bool {
+	for part := 1; part <= claim.MaxParts; part++ {
+		if b.Withdrawal == fsm.PayoutID(c.name.Reference(part)) && b.Account == "provider/"+c.name.Provider {
+			c.payments = append(slices.DeleteFunc(c.payments, func(p api.ClaimPayment) bool { return p.Part == part }), api.ClaimPayment{
+				Part: part, Withdrawal: b.Withdrawal.String(), Reference: cmp.Or(b.Reference, c.name.Reference(part)), Amount: b.Amount.String(), State: b.State,
+			})
+			return true
+		}
+	}
+	return false
+}
+
+// addSamples counts the readings, and draws each sample again.
+func (c *checker) addSamples(g *genesis.Signed, samples []*claim.Sample) error {
+	settled, sampled := map[string]bool{}, map[string]bool{}
+	for _, s := range c.walked.Settlements {
+		for i, r := range s.Evidence {
+			id := s.Meter + " " + s.Readings.List[i].Identity.String()
+			if !settled[id] && r.Signer != nil {
+				c.Signed++
+			}
+			settled[id], c.Oracles = true, append(c.Oracles, r.AcceptedBy...)
+		}
+	}
+	c.Readings, c.Oracles, c.Samples = len(settled), slices.Compact(slices.Sorted(slices.Values(c.Oracles))), []Drawn{}
+	for _, s := range samples {
+		if s == nil || s.Claim != c.name.String() {
+			return errors.New("a sample belongs to another claim")
+		}
+		d, err := Draw(g, s)
+		if err != nil {
+			return fmt.Errorf("the sample: %w", err)
+		}
+		for meter, ids := range s.Readings {
+			for _, id := range ids {
+				if settled[meter+" "+id] {
+					sampled[meter+" "+id] = true
+				} else {
+					d.Replaced++
+				}
+			}
+		}
+		for _, meter := range d.Meters {
+			if r := claimview.Results("", "", entry(c.meters, meter)); r.Struck.Units+r.Restored.Units != "" {
+				d.Struck++
+			}
+		}
+		c.Samples = append(c.Samples, d)
+	}
+	c.Unsampled = len(settled) - len(sampled)
+	return nil
+}
+
+// Draw draws a sample again. It refuses one whose keys the genesis gives to others than an oracle and the payer.
+func Draw(g *genesis.Signed, s *claim.Sample) (d Drawn, err error) {
+	d = Drawn{Of: len(s.Readings), sample: s}
+	if d.Meters, err = s.Draw(); err != nil {
+		return d, err
+	}
+	owner := func(by claim.Signed) genesis.Principal {
+		i := slices.IndexFunc(g.Principals, func(p genesis.Principal) bool {
+			return slices.ContainsFunc(p.Keys(), func(key [32]byte) bool { return fmt.Sprintf("%x", key) == by.Key })
+		})
+		if i < 0 {
+			return genesis.Principal{}
+		}
+		return g.Principals[i]
+	}
+	verifier, payer := owner(s.Verifier), owner(s.Payer)
+	if verifier.Principal != "" && verifier.Role != genesis.RoleOracle || payer.Principal != "" && !strings.HasPrefix(s.Claim, payer.Principal+"/") {
+		return d, errors.New("its two keys are not those of an oracle and of the claim's payer")
+	}
+	d.Known = verifier.Principal != "" && payer.Principal != ""
+	return d, nil
+}

@@ -1,0 +1,137 @@
+package claim
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"os"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/claimproof"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client/receipt"
+	"github.com/tallyvault/tallyvault/transport/explorer"
+)
+
+func proofCommand() *cli.Command {
+	return &cli.Command{
+		Name: "proof", Usage: "write the proof of a claim, as a page and as a file", ArgsUsage: "CLAIM",
+		Description: `Writes NAME.html, which checks itself in a browser without a network, and NAME.json for
+"receipt verify". Both lead from the signed readings to the bank reference. They show the ids and
+values of all meters, the notes of disputes and the company's bank account, and no customer's name.
+
+   tallyvault claim proof grant/sola/2026-11 --sample sola-sample.json --out sola-2026-11
+   tallyvault receipt verify sola-2026-11.json --genesis genesis.json`,
+		Flags: append([]cli.Flag{
+			&cli.StringFlag{Name: "out", Usage: "`NAME` of the two files, without an ending"}, sampleFlag("the proof includes it"),
+			shell.KeyFlag("an admin, an auditor or the provider"),
+		}, shell.ClusterFlags()...),
+		Before: shell.NeedsAnd(checkNames, "out", "genesis"),
+		Action: connected(writeProof),
+	}
+}
+
+func writeProof(r *run) error {
+	claims, err := r.claims()
+	if err != nil {
+		return err
+	}
+	c := claims[0]
+	if c.Amounts.Open == c.Amounts.Claimed && c.Stage == api.ClaimVerifying || c.Returned == c.Rows {
+		return shell.WithAdvice(fmt.Errorf("claim %s has no verdict to prove yet", c.Name()), "%s", c.Sentence)
+	}
+	file, err := r.evidence(c)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := r.step()
+	defer cancel()
+	verifier, err := r.node.Verifier(ctx)
+	if err != nil {
+		return err
+	}
+	report, err := claimproof.Verify(verifier, file)
+	switch {
+	case err != nil:
+		return shell.WithAdvice(fmt.Errorf("the evidence does not verify: %w", err), "Download it from another node with --api URL, and report this one to its operator.")
+	case len(report.Claim.Payments) < len(c.Payments):
+		return shell.WithAdvice(fmt.Errorf("your key may not read the bank transfers of %s", c.Provider), "Use the key of an admin, an auditor or the provider.")
+	}
+	policy, err := r.node.Policy(ctx)
+	if err != nil {
+		return err
+	}
+	page, err := explorer.Paper{
+		Cluster: verifier.Genesis.Name, Claim: c.Name(), Proof: string(file), Symbol: r.money.Symbol, Digits: r.money.Decimals,
+		Policy: string(policy),
+		Known:  explorer.Known{Names: map[string]string{c.Payer: c.PayerDisplayName, c.Provider: c.ProviderDisplayName}},
+	}.HTML()
+	if err != nil {
+		return err
+	}
+	name := strings.TrimSuffix(strings.TrimSuffix(r.c.String("out"), ".html"), ".json")
+	if err := cmp.Or(checkReplaceable(name+".json", c), checkReplaceable(name+".html", c)); err != nil {
+		return err
+	}
+	if err := cmp.Or(smallfile.Replace(name+".json", bytes.NewReader(file), 0o644), smallfile.Replace(name+".html", bytes.NewReader(page), 0o644)); err != nil {
+		return err
+	}
+	r.say("Wrote %s.html and %[1]s.json: %s accepted, %s paid.\nAnybody can check them: tallyvault receipt verify %s --genesis genesis.json\n",
+		name, r.money.Amount(report.Claim.Amounts.Accepted), r.money.Amount(report.Claim.Amounts.Paid), phrase.Quote(name+".json"))
+	if c.Stage != api.ClaimPaid && c.Stage != api.ClaimClosed {
+		r.say("warning: the claim is not complete, so write the proof again later. %s\n", c.Sentence)
+	}
+	return nil
+}
+
+// checkReplaceable refuses to overwrite anything but an earlier proof of the same claim.
+func checkReplaceable(path string, c api.Claim) error {
+	old, err := os.ReadFile(path)
+	if inside, saved := explorer.ProofIn(old); saved {
+		old = inside
+	}
+	if err == nil && !bytes.HasPrefix(old, fmt.Appendf(nil, `{"format":%q,"claim":%q`, claimproof.Format, c.Name())) {
+		return shell.WithAdvice(fmt.Errorf("%s exists already and is not overwritten", path), "Give another name with --out.")
+	}
+	return nil
+}
+
+// evidence downloads the proof of a claim, with each command once.
+func (r *run) evidence(c api.Claim) (_ []byte, err error) {
+	f := claimproof.File{Format: claimproof.Format, Claim: c.Name(), Units: map[string]string{}}
+	if f.Samples, _, err = r.samples([]string{c.Name()}); err != nil {
+		return nil, err
+	}
+	for _, one := range c.Results {
+		f.Units[one.Market] = one.Unit
+	}
+	bar, seen, receipts := shell.NewProgressOf(r.c, "receipts"), map[string]bool{}, uint64(0)
+	defer bar.End()
+	for query := (url.Values{}); ; {
+		page, err := read(r, routeOf(api.GetClaimEvidence, nameOf(c)), query)
+		if err != nil {
+			return nil, fmt.Errorf("requesting the receipts of %s: %w", c.Name(), err)
+		}
+		f.Bundles, receipts = append(f.Bundles, page.Bundle), receipts+uint64(len(page.Bundle.Leaves))
+		bar.Show(receipts, max(receipts, 2*uint64(c.Rows)))
+		for _, signed := range page.Commands {
+			if !seen[signed.Signed.Payload] {
+				f.Commands, seen[signed.Signed.Payload] = append(f.Commands, signed), true
+			}
+		}
+		for _, one := range page.Readings {
+			f.Readings = append(f.Readings, receipt.ReadingText{Command: one.Command, Position: one.Position, Text: one.Text})
+		}
+		if page.Next == "" || page.Next == query.Get("after") {
+			return json.Marshal(f)
+		}
+		query.Set("after", page.Next)
+	}
+}
