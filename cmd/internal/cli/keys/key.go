@@ -71,11 +71,18 @@ func keyNew(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	return Create(c, cluster, c.String("principal"), c.String("role"), c.String("display-name"), c.String("out"), func() (string, error) {
+		return shell.NewPassphrase(c, "Passphrase for "+c.String("out"))
+	})
+}
+
+// Create writes a new private key to a file, and its public key file beside it.
+func Create(c *cli.Context, cluster [16]byte, principal, role, displayName, private string, ask func() (passphrase string, err error)) error {
 	key, err := keyfile.Generate(keyfile.Ed25519, rand.Reader)
 	if err != nil {
 		return err
 	}
-	s, err := publickey.NewNamed(key.Ed25519(), cluster, c.String("principal"), c.String("role"), c.String("display-name"))
+	s, err := publickey.NewNamed(key.Ed25519(), cluster, principal, role, displayName)
 	if err != nil {
 		return shell.Usage("%v", err)
 	}
@@ -83,11 +90,10 @@ func keyNew(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	passphrase, err := shell.NewPassphrase(c, "Passphrase for "+c.String("out"))
+	passphrase, err := ask()
 	if err != nil {
 		return err
 	}
-	private := c.String("out")
 	public := strings.TrimSuffix(private, filepath.Ext(private)) + ".json"
 	if public == private {
 		return shell.Usage("--out %s is the name of the public key file: choose another one for the private key, such as %s", private, strings.TrimSuffix(private, ".json")+".key")

@@ -40,8 +40,9 @@ and signs. The genesis is valid when all nodes have signed it.
 
 func genesisCreateCommand() *cli.Command {
 	return &cli.Command{
-		Name:  "create",
-		Usage: "create a genesis from the public files of nodes and people",
+		Name:      "create",
+		Usage:     "create a genesis from the public files of nodes and people",
+		ArgsUsage: "[FILE...]",
 		Description: `The profile sets the length of all windows, such as the time for a dispute: seconds
 (demo), minutes (trial, for people who type the commands) or at least a day (production).
 With the profile custom you can set any length.
@@ -66,10 +67,18 @@ copy.
       --principal alice.json --principal bob.json --principal carol.json \
       --principal oracle-a.json --principal oracle-b.json --principal oracle-c.json \
       --oracle-weight oracle-a=1 --oracle-weight oracle-b=1 --oracle-weight oracle-c=1 \
-      --admin-threshold 2 --market energy --unit-price 0.25 --out genesis.json`,
+      --admin-threshold 2 --market energy --unit-price 0.25 --out genesis.json
+
+Each FILE is a node's or a person's public file. The preset fund has the markets mwh and connections
+instead, for monthly claims: agreements give all prices, and every oracle has the weight 1. Verifying,
+contesting and deciding take 14 days each. In a trial, contesting and deciding take minutes.
+
+   tallyvault genesis create --name minigrids --preset fund --asset-symbol USD \
+      --out genesis.json fund/node.json fund/ann.json`,
 		Flags: append(append([]cli.Flag{
 			&cli.StringFlag{Name: "name", Usage: "`NAME` of the cluster"},
 			&cli.StringFlag{Name: "profile", Value: genesis.ProfileProduction, Usage: "how long windows are: demo (seconds), trial (minutes), production (days) or custom"},
+			&cli.StringFlag{Name: "preset", Usage: "`NAME` of other markets than the usual four: fund"},
 			&cli.StringSliceFlag{Name: "node", Usage: "node `FILE` (node.json), repeatable"},
 			&cli.StringSliceFlag{Name: "principal-file", Aliases: []string{"principal"}, Usage: "public key `FILE` of a person or a device, repeatable"},
 			&cli.StringSliceFlag{Name: "oracle-weight", Usage: "voting weight of an oracle, `[MARKET:]ORACLE=WEIGHT`, repeatable (without MARKET: in every market)"},
@@ -79,7 +88,12 @@ copy.
 			&cli.BoolFlag{Name: "public-records", Usage: "let anybody read all readings, balances and payees without a key, for ever"},
 			shell.OutFlag("the unsigned genesis"),
 		}, slices.Concat(market.FoundingAssetFlags(), treasury.RuleFlags(), market.BlockFlags())...), market.RowFlags()...),
-		Before: shell.Needs("name", "node", "principal-file"),
+		Before: shell.NeedsAnd(func(c *cli.Context) error {
+			if c.Args().Present() {
+				return nil
+			}
+			return shell.RequireFlags(c, "node", "principal-file")
+		}, "name"),
 		Action: genesisCreate,
 	}
 }
@@ -109,7 +123,7 @@ func foundingPlan(c *cli.Context) (p founding.Plan, err error) {
 	if p.Preset.Asset, err = market.TypedAsset(c, "asset-"); err != nil {
 		return p, err
 	}
-	if err := changeMarket(c, &p.Preset); err != nil {
+	if err := chooseMarkets(c, &p.Preset); err != nil {
 		return p, err
 	}
 	if err := treasury.ApplyRuleFlags(c, &p.Preset); err != nil {
@@ -118,29 +132,20 @@ func foundingPlan(c *cli.Context) (p founding.Plan, err error) {
 	if c.IsSet("faulty") {
 		p.Faulty = new(market.ClampUint32(c.Uint("faulty")))
 	}
-	for _, path := range c.StringSlice("node") {
-		n, err := nodedir.ReadNodeFile(path)
-		if err != nil {
-			return p, fmt.Errorf("reading a node file: %w", err)
-		}
-		p.Nodes = append(p.Nodes, n)
-	}
-	for _, path := range c.StringSlice("principal-file") {
-		s, err := publickey.ReadFile(path)
-		if err != nil {
-			return p, err
-		}
-		founder, err := s.Founder()
-		if err != nil {
-			return p, fmt.Errorf("%s: %w", path, err)
-		}
-		p.Principals = append(p.Principals, founder)
+	if err := readMembers(c, &p); err != nil {
+		return p, err
 	}
 	p.AdminThreshold = founding.DefaultThreshold(p.Principals)
 	if c.IsSet("admin-threshold") {
 		p.AdminThreshold = market.ClampUint32(c.Uint("admin-threshold"))
 	}
-	for _, text := range c.StringSlice("oracle-weight") {
+	texts := c.StringSlice("oracle-weight")
+	for _, founder := range p.Principals {
+		if founder.Role == genesis.RoleOracle && c.IsSet("preset") && !c.IsSet("oracle-weight") {
+			texts = append(texts, founder.Principal+"=1")
+		}
+	}
+	for _, text := range texts {
 		weights, err := parseWeight(text, p.Preset.Markets)
 		if err != nil {
 			return p, err
@@ -148,6 +153,55 @@ func foundingPlan(c *cli.Context) (p founding.Plan, err error) {
 		p.OracleWeights = append(p.OracleWeights, weights...)
 	}
 	return p, nil
+}
+
+// readMembers adds the nodes and the people of the flags and of the arguments.
+func readMembers(c *cli.Context, p *founding.Plan) error {
+	nodes, people := c.StringSlice("node"), c.StringSlice("principal-file")
+	for _, path := range c.Args().Slice() {
+		if _, err := publickey.ReadFile(path); err == nil {
+			people = append(people, path)
+		} else {
+			nodes = append(nodes, path)
+		}
+	}
+	for _, path := range nodes {
+		n, err := nodedir.ReadNodeFile(path)
+		if err != nil {
+			return fmt.Errorf("reading a node file: %w", err)
+		}
+		p.Nodes = append(p.Nodes, n)
+	}
+	for _, path := range people {
+		s, err := publickey.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		founder, err := s.Founder()
+		if err != nil {
+			return fmt.Errorf("%s: %w", path, err)
+		}
+		p.Principals = append(p.Principals, founder)
+	}
+	return nil
+}
+
+// chooseMarkets applies --preset, and the flags for a market. Without --market, they change all markets of a preset.
+func chooseMarkets(c *cli.Context, g *genesis.Genesis) error {
+	if !c.IsSet("preset") {
+		return changeMarket(c, g)
+	}
+	if c.String("preset") != "fund" {
+		return shell.Usage("--preset %q: want fund", c.String("preset"))
+	}
+	energy := founding.FundEnergy(g)
+	if c.IsSet("market") {
+		g.Markets = founding.FundMarkets(energy)
+		return changeMarket(c, g)
+	}
+	err := market.ApplyRowFlags(c, g.Money().Phrase(), &energy, g)
+	g.Markets = founding.FundMarkets(energy)
+	return err
 }
 
 // changeMarket applies the flags for a market to the one named by --market, and adds that if

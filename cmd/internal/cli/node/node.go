@@ -7,14 +7,18 @@ import (
 	"encoding/hex"
 	"fmt"
 	"net"
+	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/committee"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/keys"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/oracle"
 )
 
 func Command() *cli.Command {
@@ -47,7 +51,12 @@ or writes the sheet to the file that --recovery-sheet names, and saves the key n
 
 The addresses must be reachable from the other machines. They become part of the genesis
 for good, so use a host name: it can follow the machine to another IP address. Without
-these flags the command takes the full name of this machine and the ports 7100 and 7200.`,
+these flags the command takes the full name of this machine and the ports 7100 and 7200.
+
+--with-admin, --with-oracle and --with-payer also create the keys of people, as "key new" does:
+NAME.key and NAME.json in the current directory. Move each private key to its owner's computer.
+
+   tallyvault node init --name fund --dir /var/lib/tallyvault --with-admin ann --with-payer grant`,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "name", Usage: "`NAME` of the node: a lower-case letter, then letters, digits, '-', '_' or '.'"},
 			shell.DisplayNameFlag("the node"),
@@ -56,6 +65,9 @@ these flags the command takes the full name of this machine and the ports 7100 a
 			&cli.StringFlag{Name: "api-address", Usage: "`URL` (https://) of this node's API (default: the host of --peer-address, port 7200)"},
 			&cli.BoolFlag{Name: "encrypt", Aliases: []string{"passphrase"}, Usage: "encrypt the keys with a passphrase, which serve then needs at every start"},
 			shell.PassphraseFlag(),
+			&cli.StringSliceFlag{Name: "with-admin", Usage: "also create the key of an admin with this `NAME`, repeatable"},
+			&cli.StringSliceFlag{Name: "with-oracle", Usage: "likewise for an oracle, such as a verifier: her `NAME`"},
+			&cli.StringSliceFlag{Name: "with-payer", Usage: "likewise for a payer, such as a fund's grant: its `NAME`"},
 			&cli.StringFlag{Name: "recovery-sheet", Usage: "write the recovery sheet to `FILE` instead of printing it"},
 		},
 		Before: shell.Needs("name", "dir"),
@@ -69,6 +81,10 @@ func dirFlag() cli.Flag {
 
 func nodeInit(c *cli.Context) error {
 	seat, err := nodeAddresses(c)
+	if err != nil {
+		return err
+	}
+	people, err := peopleOf(c)
 	if err != nil {
 		return err
 	}
@@ -92,7 +108,33 @@ func nodeInit(c *cli.Context) error {
 	if err := shell.Printf(c, "%s", aboutNode(n)); err != nil {
 		return err
 	}
-	return giveSheet(c, n, dir, recovery)
+	err = giveSheet(c, n, dir, recovery)
+	for _, p := range people {
+		if err == nil {
+			err = keys.Create(c, [16]byte{}, p.Principal, p.Role, "", p.Principal+".key", func() (string, error) {
+				return shell.NewPassphrase(c, "Passphrase for "+p.Principal+".key")
+			})
+		}
+	}
+	return err
+}
+
+// peopleOf returns the people whose keys the flags request. It checks first what could stop half of the work.
+func peopleOf(c *cli.Context) (people []genesis.Principal, err error) {
+	for _, role := range []string{genesis.RoleAdmin, genesis.RoleOracle, genesis.RolePayer} {
+		for _, name := range c.StringSlice("with-" + role) {
+			if !oracle.ValidID(name) || slices.ContainsFunc(people, func(p genesis.Principal) bool { return p.Principal == name }) {
+				return nil, shell.Usage("--with-%s %q: want a name that nobody else has: a lower-case letter, then letters, digits, '-', '_' or '.'", role, name)
+			}
+			for _, path := range []string{name + ".key", name + ".json"} {
+				if _, err := os.Lstat(path); err == nil {
+					return nil, shell.WithAdvice(fmt.Errorf("%s exists already and is not overwritten", path), "Leave out --with-%s, or choose another name.", role)
+				}
+			}
+			people = append(people, genesis.Principal{Principal: name, Role: role})
+		}
+	}
+	return people, nil
 }
 
 // nodeAddresses returns the name and the addresses of a new node. It proposes a host name
