@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -51,10 +53,16 @@ pages with the command that the demo prints:
 
    tallyvault demo --stay --days 60 --dir trial
 
+--fund plays the first month of a fund instead, with the commands that its people would type: three
+companies, a sample, a contest, a ceiling that is reached, and a verified proof.
+
+   tallyvault demo --fund
+
 The times in a file are shifted so that its newest reading is now.`,
 		Flags: append([]cli.Flag{
 			&cli.DurationFlag{Name: "for", Value: 20 * time.Second, Usage: "how long providers submit readings"},
 			&cli.BoolFlag{Name: "stay", Usage: "keep the cluster running until you press Ctrl-C, without a result"},
+			&cli.BoolFlag{Name: "fund", Usage: "play the first month of a fund that pays for metered results"},
 			&cli.IntFlag{Name: "days", Usage: "with --stay: begin with a past of `DAYS` days, 7 to 365"},
 			&cli.StringFlag{Name: "dir", Usage: "directory `DIR` for all files, empty or new (default: a new temporary one)"},
 			&cli.BoolFlag{Name: "json", Usage: "print the results as JSON"},
@@ -73,8 +81,11 @@ func runDemo(c *cli.Context) error {
 	if c.NArg() > 0 {
 		return shell.Usage("demo takes no arguments, found %q", c.Args().First())
 	}
+	if c.Bool("fund") {
+		return runFund(c)
+	}
 	config := demo.Config{
-		Dir: c.String("dir"), For: c.Duration("for"), Households: c.Int("households"), PV: c.Int("pv"), Seed: c.Uint64("seed"),
+		For: c.Duration("for"), Households: c.Int("households"), PV: c.Int("pv"), Seed: c.Uint64("seed"),
 		Version: format.Release(), Verify: demo.VerifyInChild,
 		Progress: &demo.Screen{Out: c.App.ErrWriter, Terminal: term.IsTerminal(int(os.Stderr.Fd()))},
 	}
@@ -93,12 +104,9 @@ func runDemo(c *cli.Context) error {
 		}
 		config.Input = &file
 	}
-	if config.Dir == "" {
-		dir, err := os.MkdirTemp("", "tallyvault-demo-")
-		if err != nil {
-			return err
-		}
-		config.Dir = dir
+	var err error
+	if config.Dir, err = demoDir(c); err != nil {
+		return err
 	}
 	summary, err := demo.Run(c.Context, config)
 	if err != nil {
@@ -117,6 +125,33 @@ func runDemo(c *cli.Context) error {
 	}
 	if !summary.Clean() {
 		return fmt.Errorf("demo in %s: some checks failed, see above", config.Dir)
+	}
+	return nil
+}
+
+// demoDir returns the directory in --dir, or a new one.
+func demoDir(c *cli.Context) (string, error) {
+	if dir := c.String("dir"); dir != "" {
+		return dir, nil
+	}
+	return os.MkdirTemp("", "tallyvault-demo-")
+}
+
+func runFund(c *cli.Context) error {
+	for _, flag := range c.LocalFlagNames() {
+		if !slices.Contains([]string{"fund", "stay", "dir"}, flag) {
+			return shell.Usage("--fund takes only --dir and --stay: leave out --%s", flag)
+		}
+	}
+	dir, err := demoDir(c)
+	if err == nil {
+		dir, err = filepath.Abs(dir)
+	}
+	if err == nil {
+		err = demo.Fund(c.Context, dir, c.App.ErrWriter, c.Bool("stay"))
+	}
+	if err != nil {
+		return fmt.Errorf("demo in %s: %w", dir, err)
 	}
 	return nil
 }
