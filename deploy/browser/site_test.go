@@ -30,7 +30,7 @@ var (
 )
 
 const (
-	patience = time.Minute // for the demo, and for something to appear on a page
+	patience = 2 * time.Minute // for the demo, and for something to appear on a page
 	tabLife  = 5 * time.Minute
 )
 

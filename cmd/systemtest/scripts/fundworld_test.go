@@ -1,0 +1,204 @@
+//go:build system
+
+package scripts
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
+	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/transport/api"
+)
+
+const desk = " --key ann.key --key ben.key --submit --yes"
+
+// A fund is a committee with the preset fund. It counts the commands that its people type.
+type fund struct {
+	testing.TB
+	dir   string
+	typed int
+}
+
+// thisMonth stays the same if a month ends while the tests run.
+var thisMonth = claim.MonthOf(time.Now().UnixMilli())
+
+// monthAgo returns the month so many before this one.
+func monthAgo(n int) string { return (thisMonth - claim.Month(n)).String() }
+
+// newFund founds a committee. people are further flags for the fund's node, and flags those for the genesis.
+func newFund(t testing.TB, people, flags string) *fund {
+	f := &fund{TB: t, dir: t.TempDir()}
+	nodes := []string{"fund", "agency", "verifier"}
+	addresses, err := trial.LoopbackAddresses(3)
+	f.must(err)
+	for i, more := range []string{"--with-admin ann --with-payer grant " + people, "--with-admin ben", "--with-admin cleo --with-oracle vera"} {
+		f.run("node init --name %s --dir %[1]s %s --peer-address %s --api-address https://%s", nodes[i], more, addresses[i].Peer, addresses[i].API)
+	}
+	cards, _ := filepath.Glob(filepath.Join(f.dir, "*.json"))
+	f.run("genesis create --name minigrids --preset fund --profile demo --asset-symbol USD %s --out genesis.json fund/node.json agency/node.json verifier/node.json %s", flags, strings.Join(cards, " "))
+	for _, name := range nodes {
+		f.run("genesis sign genesis.json --dir %s --yes", name)
+	}
+	for i, name := range nodes {
+		node := f.command(t.Context(), fmt.Sprintf("serve --dir %s --ops-addr %s", name, addresses[i].Ops))
+		f.must(node.Start())
+		f.typed++
+		t.Cleanup(func() { _ = node.Wait() })
+	}
+	f.await("rules 1", "rules show --key ann.key")
+	f.run("rules raise" + desk)
+	for _, a := range addresses {
+		f.await("follows rules 2", "rules show --key ann.key --api https://"+a.API)
+	}
+	return f
+}
+
+func (f *fund) must(err error) {
+	if f.Helper(); err != nil {
+		f.Fatal(err)
+	}
+}
+
+func (f *fund) path(name string) string { return filepath.Join(f.dir, name) }
+
+func (f *fund) command(ctx context.Context, line string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, "tallyvault", strings.Fields(line)...)
+	cmd.Dir, cmd.Env = f.dir, append(os.Environ(), "TALLYVAULT_RAFT_TIMEOUT="+calmRaft)
+	if _, err := os.Stat(f.path("genesis.json")); err == nil {
+		cmd.Env = append(cmd.Env, "TALLYVAULT_GENESIS=genesis.json")
+	}
+	return cmd
+}
+
+// expect runs a command, and checks its exit status and that its output has each of the patterns.
+func (f *fund) expect(status int, line string, patterns ...string) string {
+	f.Helper()
+	f.typed++
+	cmd := f.command(f.Context(), line)
+	out, _ := cmd.CombinedOutput()
+	if got := cmd.ProcessState.ExitCode(); got != status {
+		f.Fatalf("%s: exit status %d, want %d\n%s", line, got, status, out)
+	}
+	for _, pattern := range patterns {
+		if !regexp.MustCompile(pattern).Match(out) {
+			f.Errorf("%s: the output lacks %s\n%s", line, pattern, out)
+		}
+	}
+	return string(out)
+}
+
+func (f *fund) run(format string, args ...any) string {
+	f.Helper()
+	return f.expect(0, fmt.Sprintf(format, args...))
+}
+
+// await repeats a command until its output has a pattern.
+func (f *fund) await(pattern, line string) {
+	f.Helper()
+	for end := time.Now().Add(bound); ; <-time.After(between) {
+		out, _ := f.command(f.Context(), line).CombinedOutput()
+		if regexp.MustCompile(pattern).Match(out) {
+			return
+		}
+		if time.Now().After(end) {
+			f.Fatalf("%s never printed %s\n%s", line, pattern, out)
+		}
+	}
+}
+
+// ask reads the JSON of a command. It is not counted.
+func (f *fund) ask(line string, answer any) {
+	f.Helper()
+	out, err := f.command(f.Context(), line+" --json").Output()
+	f.must(err)
+	f.must(json.Unmarshal(out, answer))
+}
+
+func (f *fund) claim(name string) (c api.Claim) {
+	f.ask("claim show --key ann.key "+name, &c)
+	return c
+}
+
+// write writes a sheet whose rows have bars between their cells.
+func (f *fund) write(name string, lines ...string) {
+	var rows [][]string
+	for _, line := range lines {
+		rows = append(rows, strings.Split(line, "|"))
+	}
+	f.save(name, rows)
+}
+
+func (f *fund) save(name string, rows [][]string) {
+	var file bytes.Buffer
+	f.must(table.Sheet{Rows: rows}.Write(&file, name))
+	f.must(os.WriteFile(f.path(name), file.Bytes(), 0o600))
+}
+
+func (f *fund) file(name string) []byte {
+	file, err := os.ReadFile(f.path(name))
+	f.must(err)
+	return file
+}
+
+func (f *fund) read(name string) (rows [][]string) {
+	t, err := table.Read(f.file(name), func(r table.Row) int { return len(r.Cells) })
+	f.must(err)
+	for _, r := range t.Rows {
+		rows = append(rows, r.Cells)
+	}
+	return rows
+}
+
+// fill copies a sheet with changes such as "sola-1 Eligible=0 Reason=not_found". It reverses the rows and adds a column,
+// as a person might.
+func (f *fund) fill(from, to string, changes ...string) {
+	rows := f.read(from)
+	for _, change := range changes {
+		words := strings.Fields(change)
+		row := rows[slices.IndexFunc(rows, func(row []string) bool { return row[1] == words[0] })]
+		for _, cell := range words[1:] {
+			title, text, _ := strings.Cut(cell, "=")
+			row[slices.Index(rows[0], title)] = text
+		}
+	}
+	slices.Reverse(rows[1:])
+	for i := range rows {
+		rows[i] = append([]string{map[bool]string{true: "Customer", false: "Amina Okello"}[i == 0]}, rows[i]...)
+	}
+	f.save(to, rows)
+}
+
+const (
+	agreementTitles = "payer|provider|market|from|until|price|ceiling|key file|account"
+	meterTitles     = "meter|market|provider|payer|capacity|interval|decimals|counts from|start|highest"
+)
+
+func energyMeter(id, company, from string) string {
+	return fmt.Sprintf("%s|mwh|%s|grant|2kW|1h|6|%s|0|", id, company, from)
+}
+
+func house(id, company, from string) string {
+	return fmt.Sprintf("%s|connections|%s|grant|1|1h|0|%s|0|1", id, company, from)
+}
+
+// bankPays answers a list of transfers with a statement, and records it.
+func (f *fund) bankPays(list string) {
+	lines := []string{"Date|Reference|Amount"}
+	for _, row := range f.read(list)[1:] {
+		lines = append(lines, time.Now().UTC().Format(time.DateOnly)+"|"+row[0]+"|-"+row[1])
+	}
+	f.must(os.WriteFile(f.path("bank.csv"), []byte(strings.ReplaceAll(strings.Join(lines, "\n"), "|", ",")+"\n"), 0o600))
+	f.run("treasury record-payout --statement bank.csv" + desk)
+}
