@@ -14,7 +14,7 @@ type earnings struct {
 	Owes     string        // for lost payouts and debits
 	Leaving  string        // the sum of the withdrawals that are not paid yet
 	Disputes []api.Dispute // open ones
-	ByClaims bool          // a payer pays her monthly claims, so she should not withdraw
+	ByClaims bool          // available money belongs to monthly claims, so she should not withdraw it
 }
 
 // due is money that becomes available.
@@ -29,7 +29,7 @@ func (v *visit) earnings(f frame, provider string) earnings {
 	out.Position = read(v, api.GetProviderPosition.Of(provider), stale("limit", "1"))
 	out.Owes = v.account(api.KindProvider, provider).OwedPayouts
 	out.readDisputes(v)
-	out.ByClaims = out.Available() && len(v.monthlyClaims("provider", provider)) > 0
+	out.ByClaims = out.Available() && slices.ContainsFunc(v.monthlyClaims("provider", provider), func(c api.Claim) bool { return c.Payable != "0" })
 	account := api.KindProvider + "/" + out.Position.Provider
 	for _, w := range allowed(v, api.GetWithdrawals, stale("account", account, "state", openTransfers(), "limit", "1000")).Withdrawals {
 		out.Leaving = total(out.Leaving, w.Amount)
