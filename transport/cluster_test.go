@@ -27,7 +27,7 @@ type story struct {
 	*threeNodes
 	web     *http.Client
 	figures figures              // of the first node
-	agent   *prometheus.Registry // of the agent that was started last
+	agent   *prometheus.Registry // of one of the agents that ran last
 	answers *answers
 	nonce   uint64
 	first   api.Outcome // of the first reading

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/url"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -29,10 +30,10 @@ func (s *story) attest(t *testing.T) {
 		Rules:      []agent.Rule{{Market: energy, Meter: "*", MaxRegisterStep: &step}},
 	}
 	ctx, stop := context.WithCancel(s.Context())
-	ended := make(chan error, 3)
+	ended, registries := make(chan error, 3), []*prometheus.Registry{}
 	for i, oracle := range []string{"oracle-a", "oracle-b", "oracle-c"} {
-		s.agent = prometheus.NewRegistry()
-		a, err := agent.New(agent.Config{Client: s.Client(oracle, i), Key: s.Key(oracle), Cluster: s.Genesis.Cluster, Policy: policy, Registry: s.agent})
+		registries = append(registries, prometheus.NewRegistry())
+		a, err := agent.New(agent.Config{Client: s.Client(oracle, i), Key: s.Key(oracle), Cluster: s.Genesis.Cluster, Policy: policy, Registry: registries[i]})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -45,6 +46,8 @@ func (s *story) attest(t *testing.T) {
 				t.Error(err)
 			}
 		}
+		// Two votes settle a reading, so one agent may have seen none, and lack its metrics.
+		s.agent = slices.MaxFunc(registries, func(a, b *prometheus.Registry) int { return len(gather(t, a)) - len(gather(t, b)) })
 	})
 }
 
