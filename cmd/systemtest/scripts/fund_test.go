@@ -284,7 +284,7 @@ func TestClaimsAboveACeiling(t *testing.T) {
 	f.expect(0, "receipt verify 0.json", "Agreement: version 1,")
 }
 
-// A month is paid under its own terms and with its own money, whatever happened in the months before.
+// Skipped months, changed prices and earlier withdrawals do not change the payment for a later month.
 func TestClaimsAfterOtherMonths(t *testing.T) {
 	t.Parallel()
 	f := smallFund(t, "", "--dispute-window 1s", "none")

@@ -1,5 +1,5 @@
-// Package claim has the verbs of a fund's month. Each verb compares its file with the cluster first, and leaves out
-// what is done, so it can be run again after an interruption.
+// Package claim has the verbs of a fund's month. Each verb compares its file with the cluster first, and skips
+// finished steps, so it can be run again after an interruption.
 package claim
 
 import (
