@@ -30,8 +30,9 @@ var (
 )
 
 const (
-	patience = 2 * time.Minute // for the demo, and for something to appear on a page
-	tabLife  = 5 * time.Minute
+	patience      = time.Minute     // for something to appear on a page
+	startPatience = 2 * time.Minute // for a demo; that of a fund first plays a whole month
+	tabLife       = 5 * time.Minute
 )
 
 // Names of the demo.
@@ -142,7 +143,7 @@ func (s *site) start(ctx context.Context, wanted string, args ...string) (string
 		return text, command.Process, nil
 	case err := <-failed:
 		return "", nil, fmt.Errorf("tallyvault %s: %w", args[0], err)
-	case <-time.After(patience):
+	case <-time.After(startPatience):
 		return "", nil, fmt.Errorf("tallyvault %s does not print %q", args[0], wanted)
 	}
 }
