@@ -2,6 +2,7 @@ package transport
 
 import (
 	"context"
+	"errors"
 	"net/netip"
 	"strconv"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/ratelimit"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
@@ -105,6 +107,9 @@ func (srv *Server) fullReader(operation string, c *Credentials) (rights.Reader, 
 // authenticate checks the token of a request and the limit for reads of its owner.
 func (srv *Server) authenticate(operation string, c *Credentials) (rights.Reader, error) {
 	r, err := srv.checkToken(c)
+	if p, refused := errors.AsType[*api.Problem](err); refused && p.Code == string(fsm.UnknownKey) && srv.catchUp() {
+		r, err = srv.checkToken(c)
+	}
 	if err != nil {
 		return rights.Reader{}, err
 	}
@@ -112,6 +117,18 @@ func (srv *Server) authenticate(operation string, c *Credentials) (rights.Reader
 		return r, nil // the page counts as one read
 	}
 	return r, srv.countRead(operation, r.Key)
+}
+
+// keyPatience bounds the wait for a registration that this node has not applied yet.
+const keyPatience = 2 * time.Second
+
+// catchUp waits until this node has applied what the leader has, and reports whether it has. A follower learns of a
+// registration later than its owner does.
+func (srv *Server) catchUp() bool {
+	ctx, cancel := context.WithTimeout(context.Background(), keyPatience)
+	defer cancel()
+	_, err := srv.state(ctx, query.Freshness{})
+	return err == nil
 }
 
 // countRead draws on the limit for the reads of a key's owner.

@@ -156,3 +156,22 @@ func TestKeysOfOnePersonShareTheReserve(t *testing.T) {
 		t.Errorf("an admin gets status %d", status)
 	}
 }
+
+// A follower applies a registration after the leader has answered. It must not call the new key unknown meanwhile.
+func TestNewKeyReadsAtOnce(t *testing.T) {
+	c := start(t, nil)
+	for i := range 4 {
+		name := fmt.Sprint("reader-", i)
+		key := keyOf(name)
+		c.people[name] = key
+		follower := c.Client(name, (c.Leader()+1+i%2)%len(c.Nodes))
+		if _, err := follower.Genesis(c.Context()); err != nil { // opens the connection
+			t.Fatal(err)
+		}
+		possession := genesis.Possession{Cluster: c.Genesis.Cluster, Principal: name, Role: genesis.RoleAuditor, Key: publicOf(key)}
+		c.Threshold(&fsm.RegisterPrincipal{Principal: name, Role: genesis.RoleAuditor, PublicKey: publicOf(key), Proof: possession.Prove(key)})
+		if _, err := follower.Status(c.Context()); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
