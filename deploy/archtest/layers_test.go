@@ -33,6 +33,7 @@ var layers = [][]layer{
 	{{path: "internal/lenient", what: "the JSON reader of clients and verifiers"}},
 	{{path: "fsm/...", what: "formats and proofs of the state machine", siblings: true}},
 	{{path: "fsm", what: "the state machine"}},
+	{{path: "internal/keysign", what: "signatures of keys that may be outside the program"}},
 	{
 		{path: "internal/format", what: "the versions of local files"},
 		{path: "internal/claim", what: "the sums and samples of claims"},
@@ -59,6 +60,8 @@ var layers = [][]layer{
 	{{path: "cmd/internal/meterdata", what: "the choice among readers of meter data"}},
 	{{path: "cmd/internal/words", what: "text for the terminal"}},
 	{
+		{path: "cmd/internal/desk", what: "the actions of a browser"},
+		{path: "cmd/internal/notify", what: "messages for other systems"},
 		{path: "cmd/internal/claimproof", what: "the proof of a claim"},
 		{path: "cmd/internal/bank/...", what: "bank files and books", siblings: true},
 		{path: "cmd/internal/operator/...", what: "the work of operators", siblings: true},

@@ -3,6 +3,7 @@ package agent
 import (
 	"cmp"
 	"context"
+	"crypto"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/keysign"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -46,6 +48,12 @@ type Config struct {
 	Decisions *Decisions            // nil: no decision outlives the process
 	Registry  prometheus.Registerer // nil: no metrics
 	Logger    *slog.Logger
+
+	// Signer takes the place of Key, for an Ed25519 key that is in a hardware token or in another program.
+	Signer crypto.Signer
+	// VotesPerCommand bounds the votes under one signature, for a token that takes only short commands. 0 means
+	// as many as the cluster accepts.
+	VotesPerCommand int
 }
 
 // Agent attests to readings by a policy.
@@ -62,7 +70,7 @@ type Agent struct {
 
 // New checks the configuration. It starts nothing.
 func New(c Config) (*Agent, error) {
-	if c.Client == nil || len(c.Key) != ed25519.PrivateKeySize {
+	if _, err := keysign.Public(keysign.Either(c.Key, c.Signer)); err != nil || c.Client == nil {
 		return nil, errors.New("an oracle agent needs a client and the oracle's private key")
 	}
 	c.Policy.Default = cmp.Or(c.Policy.Default, Abstain)
@@ -75,7 +83,7 @@ func New(c Config) (*Agent, error) {
 	m := newMetrics(c.Registry)
 	m.begin(c.Policy)
 	return &Agent{
-		config: c, signer: command.Signer{Key: c.Key, Cluster: c.Cluster, Era: c.Era},
+		config: c, signer: command.Signer{Key: c.Key, External: c.Signer, Cluster: c.Cluster, Era: c.Era},
 		metrics: m, references: newSeriesCache(c.Policy, c.Logger, m), lastAnswer: map[string]time.Time{},
 	}, nil
 }
@@ -240,7 +248,7 @@ func pauseAfter(err error, before time.Duration) time.Duration {
 	switch _, refused := errors.AsType[*client.Refused](err); {
 	case err == nil:
 		return 0
-	case refused:
+	case refused, keysign.Failed(err):
 		return min(max(2*before, pauseOnError), longestPause)
 	}
 	return pauseOnError

@@ -30,7 +30,7 @@ const maxParts = 256
 // attest sends votes, in as few attestations as their limits allow, and waits for the outcomes.
 func (w *marketVoter) attest(ctx context.Context, ballots []ballot) error {
 	for len(ballots) > 0 {
-		attestation, rest := pack(w.market, ballots)
+		attestation, rest := w.pack(ballots)
 		err := w.submit(ctx, attestation)
 		if errors.Is(err, errOutOfReach) {
 			err = w.attestOpen(ctx, ballots[:len(ballots)-len(rest)])
@@ -41,6 +41,16 @@ func (w *marketVoter) attest(ctx context.Context, ballots []ballot) error {
 		ballots = rest
 	}
 	return nil
+}
+
+// pack packs the first votes, up to the configured number, and returns the others.
+func (w *marketVoter) pack(ballots []ballot) (fsm.Attest, []ballot) {
+	n := len(ballots)
+	if most := w.agent.config.VotesPerCommand; most > 0 {
+		n = min(n, most)
+	}
+	attestation, rest := pack(w.market, ballots[:n])
+	return attestation, ballots[n-len(rest):]
 }
 
 // attestOpen sends the votes on readings that are still open. Many can have closed while they waited
@@ -95,7 +105,7 @@ func (w *marketVoter) openFrom(ctx context.Context, first, last uint64, except [
 // readings are out of reach, it sends each half by itself, down to single readings, so that the
 // votes on the others still count.
 func (w *marketVoter) attestSome(ctx context.Context, ballots []ballot, parts *int) (rest []ballot, err error) {
-	attestation, rest := pack(w.market, ballots)
+	attestation, rest := w.pack(ballots)
 	err = w.submit(ctx, attestation)
 	if !errors.Is(err, errOutOfReach) {
 		return rest, err

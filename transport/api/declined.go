@@ -1,6 +1,7 @@
 package api
 
 import (
+	"crypto"
 	"errors"
 	"fmt"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/signature"
 	"github.com/tallyvault/tallyvault/fsm/strict"
+	"github.com/tallyvault/tallyvault/internal/keysign"
 )
 
 // DeclinedPayloadType is the payload type of a signed decision not to sign a command.
@@ -31,6 +33,13 @@ type Declined struct {
 // Sign signs the decision.
 func (d Declined) Sign(key ed25519.PrivateKey) envelope.Envelope {
 	return signedBy(key, DeclinedPayloadType, strict.Encode(d))
+}
+
+// SignWith is [Declined.Sign] for any signer with an Ed25519 key.
+func (d Declined) SignWith(key crypto.Signer) (envelope.Envelope, error) {
+	payload := strict.Encode(d)
+	own, err := keysign.Envelope(key, DeclinedPayloadType, payload)
+	return envelope.Envelope{PayloadType: DeclinedPayloadType, Payload: payload, Signatures: []envelope.Signature{own}}, err
 }
 
 // signedBy returns an envelope with one signature.

@@ -1,14 +1,14 @@
 package api
 
 import (
-	stded25519 "crypto/ed25519"
+	"crypto"
 	"fmt"
 	"time"
 
 	"github.com/cloudflare/circl/sign/ed25519"
 	"github.com/golang-jwt/jwt/v5"
 
-	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/keysign"
 )
 
 // MaxTokenLife is the longest allowed time from iat to exp.
@@ -21,21 +21,27 @@ type Claims = jwt.RegisteredClaims
 // SignToken returns a token that lets its bearer read as the owner of key. The server
 // accepts it while the key is valid and may read.
 func SignToken(key ed25519.PrivateKey, cluster string, now time.Time, life time.Duration) (string, error) {
+	return SignTokenWith(key, cluster, now, life)
+}
+
+// SignTokenWith is [SignToken] for any signer with an Ed25519 key.
+func SignTokenWith(key crypto.Signer, cluster string, now time.Time, life time.Duration) (string, error) {
 	if life <= 0 || life > MaxTokenLife {
 		return "", fmt.Errorf("the life of a token must be more than 0 and at most %[2]s, not %[1]s", life, MaxTokenLife)
 	}
-	public := key.Public().(ed25519.PublicKey)
 	token := jwt.NewWithClaims(jwt.SigningMethodEdDSA, Claims{
 		Audience:  jwt.ClaimStrings{cluster},
 		IssuedAt:  jwt.NewNumericDate(now),
 		ExpiresAt: jwt.NewNumericDate(now.Add(life)),
 	})
-	token.Header["kid"] = envelope.KeyIDOf(public).String()
-	// Keys of circl have the same layout as those of the standard library: seed, then
-	// public key.
-	text, err := token.SignedString(stded25519.PrivateKey(key))
+	token.Header["kid"] = keysign.ID(key).String()
+	text, err := token.SigningString()
 	if err != nil {
-		return "", fmt.Errorf("signing a token: %w", err)
+		return "", fmt.Errorf("encoding a token: %w", err)
 	}
-	return text, nil
+	sig, err := keysign.Sign(key, []byte(text))
+	if err != nil {
+		return "", fmt.Errorf("signing an access token: %w", err)
+	}
+	return text + "." + token.EncodeSegment(sig[:]), nil
 }

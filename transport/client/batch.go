@@ -177,7 +177,7 @@ func (c *Client) resultOf(node string, got api.BatchLine) Result {
 // resolveRefusal handles the refusal of a command that an earlier attempt may have brought into
 // the log: only the log decides. It returns an error if no node can read the log.
 func (c *Client) resolveRefusal(ctx context.Context, id envelope.Identity, p *api.Problem) (Result, error) {
-	if c.config.Key == nil {
+	if c.config.Signer == nil {
 		return Result{Err: fmt.Errorf("%w: %w; an earlier attempt may have succeeded, and reading that takes the signer's key", ErrUnknown, p)}, nil
 	}
 	outcome, err := c.Outcome(ctx, id)

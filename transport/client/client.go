@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
+	"crypto"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/e62c18a4"
+	"github.com/tallyvault/tallyvault/internal/keysign"
 )
 
 const (
@@ -32,6 +34,11 @@ type Config struct {
 	Cluster string
 	// Key signs the tokens for reads that need one. Without it only public data can be read.
 	Key ed25519.PrivateKey
+	// Signer takes the place of Key, for an Ed25519 key that is in a hardware token or in another
+	// program. It signs once for each token. If it fails, a read ends with its error.
+	Signer crypto.Signer
+	// Tokens keeps the token. Nil means a cache of this client's own.
+	Tokens *TokenCache
 	// Timeout bounds one request to one node. Default 20 s.
 	Timeout time.Duration
 	// Patience is the time after which the client sends a request to the next node, too,
@@ -64,9 +71,7 @@ type Client struct {
 	listed    []*endpoint // see endpoints
 	listedEra string      // for which the list was made
 
-	mu    sync.Mutex
-	token string
-	until time.Time // end of the token's life
+	mu sync.Mutex
 	// stated holds the differences between the cluster's time and the local clock that single
 	// nodes have stated.
 	stated map[string]time.Duration
@@ -101,7 +106,11 @@ func Dial(c Config) (*Client, error) {
 	if c.Genesis != nil {
 		c.Cluster = c.Genesis.ClusterID()
 	}
-	if c.Key != nil && c.Cluster == "" {
+	c.Signer, c.Tokens = keysign.Either(c.Key, c.Signer), cmp.Or(c.Tokens, &TokenCache{})
+	if _, err := keysign.Public(c.Signer); err != nil && c.Signer != nil {
+		return nil, fmt.Errorf("connecting to a cluster: %w", err)
+	}
+	if c.Signer != nil && c.Cluster == "" {
 		return nil, errors.New("connecting to a cluster: tokens need the cluster's id; give its genesis or its id")
 	}
 	client := &Client{config: c}

@@ -57,9 +57,7 @@ func (c *Client) adjustClock(node string, p *api.Problem) (adjusted bool, err er
 	if time.UnixMilli(now).Sub(before).Abs() < time.Second {
 		return false, nil
 	}
-	c.mu.Lock()
-	c.until = time.Time{} // sign the next token with the new time
-	c.mu.Unlock()
+	c.config.Tokens.forget() // sign the next token with the new time
 	return true, nil
 }
 

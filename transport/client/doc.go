@@ -85,4 +85,10 @@
 // A device whose clock is behind must be able to read the correct time from a node. So the
 // client accepts pins that are not valid yet. It rejects expired pins: a device whose clock is
 // a week ahead needs the time from another source.
+//
+// # Keys outside the program
+//
+// A key in a hardware token or another program is a [crypto.Signer] with an Ed25519 public key. Give it as
+// Config.Signer, as the field External of a command.Signer, or to the functions that end in With. It gets the
+// whole message, without a hash, and each of its signatures is verified.
 package client

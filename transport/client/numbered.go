@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"crypto"
 	"errors"
 	"fmt"
 
@@ -9,6 +10,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/keysign"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
@@ -26,8 +28,17 @@ const mostDoublings = 2
 // the command that was sent last, or one without a signature if none was sent. The client's
 // key must be the signer's, unless the cluster's records are public.
 func (c *Client) SubmitNumbered(ctx context.Context, unsigned envelope.Envelope, key ed25519.PrivateKey, keep func(envelope.Envelope) error) (envelope.Envelope, Outcome, error) {
+	return c.SubmitNumberedWith(ctx, unsigned, key, keep)
+}
+
+// SubmitNumberedWith is [Client.SubmitNumbered] for any signer with an Ed25519 key. The command may have its
+// signature already, so that ctx need not cover the wait for a person.
+func (c *Client) SubmitNumberedWith(ctx context.Context, unsigned envelope.Envelope, key crypto.Signer, keep func(envelope.Envelope) error) (envelope.Envelope, Outcome, error) {
 	for round := 0; ; round++ {
-		e, err := command.Sign(unsigned, key)
+		e, err := unsigned, error(nil)
+		if !keysign.HasSigned(key, e) {
+			e, err = command.SignWith(unsigned, key)
+		}
 		if err != nil {
 			return envelope.Envelope{}, Outcome{}, err
 		}

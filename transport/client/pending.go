@@ -99,7 +99,7 @@ func noneAnswered(all []attempt, failed NodeErrors) error {
 			return refused(t.answer.problem)
 		}
 	}
-	return fmt.Errorf("%w: %w", ErrUnavailable, failed.or(errors.New("no answer was readable")))
+	return cmp.Or(signerFailure(all), fmt.Errorf("%w: %w", ErrUnavailable, failed.or(errors.New("no answer was readable"))))
 }
 
 // requestAll makes a request to all nodes at the same time. It waits and repeats it if every node that answers

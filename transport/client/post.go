@@ -67,7 +67,7 @@ func (c *Client) Post(ctx context.Context, e envelope.Envelope) (Posted, error) 
 // Decline gives all nodes the decision of the client's key not to sign a command, or to take its signature
 // back. It returns the nodes that did not accept it. The decision is final.
 func (c *Client) Decline(ctx context.Context, p Pending, reason string) (NodeErrors, error) {
-	if c.config.Key == nil {
+	if c.config.Signer == nil {
 		return nil, errors.New("declining a command takes the key of an admin")
 	}
 	parsed, err := command.Parse(p.Command)
@@ -75,7 +75,10 @@ func (c *Client) Decline(ctx context.Context, p Pending, reason string) (NodeErr
 		return nil, err
 	}
 	cluster := command.ClusterOf(parsed)
-	statement := api.Declined{Cluster: cluster, Command: p.Command.Identity(), Reason: reason, At: c.Now().UnixMilli()}.Sign(c.config.Key)
+	statement, err := api.Declined{Cluster: cluster, Command: p.Command.Identity(), Reason: reason, At: c.Now().UnixMilli()}.SignWith(c.config.Signer)
+	if err != nil {
+		return nil, err
+	}
 	if _, err := api.ReadDeclined(statement, cluster, p.Command.Identity()); err != nil {
 		return nil, err
 	}

@@ -109,6 +109,9 @@ func (c *Client) read(ctx context.Context, r request) (*attempt, error) {
 		if won != nil {
 			return won, refused(won.answer.problem)
 		}
+		if err := signerFailure(all); err != nil {
+			return nil, err
+		}
 		failed = failed.with(ctx, all)
 		if c.config.NoRetry || len(r.except) > 0 || !pause(ctx, round, requestedPause(all)) {
 			return nil, fmt.Errorf("%w: %w", ErrUnavailable, failed.or(errors.New("there is no other node")))

@@ -16,6 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/tallyvault/tallyvault/internal/keysign"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -67,6 +68,16 @@ func (t attempt) failure() error {
 }
 
 func (t attempt) succeeded() bool { return t.failure() == nil }
+
+// signerFailure returns the reason why no token could be signed for the attempts, or nil.
+func signerFailure(all []attempt) error {
+	for _, t := range all {
+		if keysign.Failed(t.err) {
+			return t.err
+		}
+	}
+	return nil
+}
 
 // requestedPause returns the longest pause that one of the nodes has requested.
 func requestedPause(all []attempt) (wait time.Duration) {
@@ -234,25 +245,6 @@ func problemIn(response *http.Response, body []byte) (*api.Problem, error) {
 	}
 	p.Status = response.StatusCode
 	return &p, nil
-}
-
-// authorize adds a token to a request. It signs a new one shortly before the last expires.
-func (c *Client) authorize(request *http.Request) error {
-	if c.config.Key == nil {
-		return nil
-	}
-	now := c.Now()
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if now.Add(time.Minute).After(c.until) {
-		token, err := api.SignToken(c.config.Key, c.config.Cluster, now, api.MaxTokenLife)
-		if err != nil {
-			return err
-		}
-		c.token, c.until = token, now.Add(api.MaxTokenLife)
-	}
-	request.Header.Set("Authorization", "Bearer "+c.token)
-	return nil
 }
 
 // order lists the endpoints, beginning with the one that answered last.

@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"net/url"
 	"time"
+
+	"github.com/tallyvault/tallyvault/internal/keysign"
 )
 
 // documentSilence is the longest pause that a node may make while it sends a document. A
@@ -41,10 +43,10 @@ func (c *Client) GetStream(ctx context.Context, path string, query url.Values) (
 	}
 }
 
-// refusedByAll reports whether an error is a refusal that every other node would give too.
+// refusedByAll reports whether an error is one that every other node would give too.
 func refusedByAll(err error) bool {
 	r, refused := errors.AsType[*Refused](err)
-	return refused && r.Status < 500 && r.Code != codeRateLimited
+	return refused && r.Status < 500 && r.Code != codeRateLimited || keysign.Failed(err)
 }
 
 // document is a document that is being received.

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"crypto"
 	"crypto/rand"
 	"fmt"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/strict"
+	"github.com/tallyvault/tallyvault/internal/keysign"
 )
 
 // Reading is the register of a meter at one moment. Register counts 10^-decimals of the
@@ -86,7 +88,15 @@ func (s Signer) Readings(readings []Reading, lane string, nonce uint64, now time
 // Rotation signs the replacement of the signer's key by another key of the same principal
 // and role. The old key stays valid for overlap more heights.
 func (s Signer) Rotation(principal, role string, next ed25519.PrivateKey, overlap uint64, lane string, nonce uint64, now time.Time, life time.Duration) (envelope.Envelope, error) {
-	public := [32]byte(next.Public().(ed25519.PublicKey))
-	possession := genesis.Possession{Cluster: s.Cluster, Principal: principal, Role: role, Key: public}
-	return s.Build(&fsm.RotateKey{PublicKey: public, Proof: possession.Prove(next), OverlapBlocks: overlap}, lane, nonce, now, life)
+	return s.RotationTo(principal, role, next, overlap, lane, nonce, now, life)
+}
+
+// RotationTo is [Signer.Rotation] for any signer with an Ed25519 key.
+func (s Signer) RotationTo(principal, role string, next crypto.Signer, overlap uint64, lane string, nonce uint64, now time.Time, life time.Duration) (envelope.Envelope, error) {
+	public, _ := keysign.Public(next) // Prove has the same error
+	proof, err := keysign.Prove(next, genesis.Possession{Cluster: s.Cluster, Principal: principal, Role: role, Key: public})
+	if err != nil {
+		return envelope.Envelope{}, err
+	}
+	return s.Build(&fsm.RotateKey{PublicKey: public, Proof: proof, OverlapBlocks: overlap}, lane, nonce, now, life)
 }

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"crypto"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/keysign"
 )
 
 // ErrSigned means that the command already has a valid signature of the key.
@@ -81,39 +83,58 @@ func ClusterOf(c *fsm.Command) [16]byte {
 // one of the keys: anybody can write one into a command file. It signs nothing that [Check]
 // rejects.
 func Sign(e envelope.Envelope, keys ...ed25519.PrivateKey) (envelope.Envelope, error) {
-	c, err := Parse(e)
-	if err != nil {
-		return e, err
-	}
-	if err := checkWords(c.Name(), c.Body()); err != nil {
+	return SignWith(e, keysign.All(keys)...)
+}
+
+// SignWith is [Sign] for any signers with Ed25519 keys, such as hardware tokens. It makes all
+// checks before it requests the first signature.
+func SignWith(e envelope.Envelope, keys ...crypto.Signer) (envelope.Envelope, error) {
+	if err := CheckSigners(e, keys...); err != nil {
 		return e, err
 	}
 	signed := e
 	signed.Signatures = withoutForged(e, keys) // the caller's slice stays as it is
-	if count := len(signed.Signatures) + len(keys); c.Header() != nil && count > 1 {
-		return e, fmt.Errorf("%s takes exactly one signature, this would be number %d", c.Name(), count)
-	}
 	for _, key := range keys {
-		own := envelope.Sign(key, e.PayloadType, e.Payload)
-		if h := c.Header(); h != nil && h.Signer != nil && envelope.KeyID(*h.Signer) != own.KeyID {
-			return e, fmt.Errorf("the command names key %s as its signer: a signature by key %s would not count", envelope.KeyID(*h.Signer), own.KeyID)
-		}
-		if slices.ContainsFunc(signed.Signatures, func(s envelope.Signature) bool { return s.KeyID == own.KeyID }) {
-			return e, fmt.Errorf("key %s: %w", own.KeyID, ErrSigned)
+		own, err := keysign.Envelope(key, e.PayloadType, e.Payload)
+		if err != nil {
+			return e, err
 		}
 		signed.Signatures = append(signed.Signatures, own)
 	}
 	return signed, nil
 }
 
+// CheckSigners makes the checks of [SignWith], and signs nothing.
+func CheckSigners(e envelope.Envelope, keys ...crypto.Signer) error {
+	c, err := Parse(e)
+	if err != nil {
+		return err
+	}
+	if err := checkWords(c.Name(), c.Body()); err != nil {
+		return err
+	}
+	if count := len(withoutForged(e, keys)) + len(keys); c.Header() != nil && count > 1 {
+		return fmt.Errorf("%s takes exactly one signature, this would be number %d", c.Name(), count)
+	}
+	for i, key := range keys {
+		if _, err := keysign.Public(key); err != nil {
+			return err
+		}
+		id := keysign.ID(key)
+		if h := c.Header(); h != nil && h.Signer != nil && envelope.KeyID(*h.Signer) != id {
+			return fmt.Errorf("the command names key %s as its signer: a signature by key %s would not count", envelope.KeyID(*h.Signer), id)
+		}
+		if keysign.HasSigned(key, e) || slices.ContainsFunc(keys[:i], func(earlier crypto.Signer) bool { return keysign.ID(earlier) == id }) {
+			return fmt.Errorf("key %s: %w", id, ErrSigned)
+		}
+	}
+	return nil
+}
+
 // withoutForged returns a copy of the signatures of an envelope, without the invalid ones
 // that bear the id of one of the keys.
-func withoutForged(e envelope.Envelope, keys []ed25519.PrivateKey) []envelope.Signature {
-	signed := e.PAE()
+func withoutForged(e envelope.Envelope, keys []crypto.Signer) []envelope.Signature {
 	return slices.DeleteFunc(slices.Clone(e.Signatures), func(s envelope.Signature) bool {
-		return slices.ContainsFunc(keys, func(key ed25519.PrivateKey) bool {
-			public := key.Public().(ed25519.PublicKey)
-			return envelope.KeyIDOf(public) == s.KeyID && !ed25519.Verify(public, signed, s.Sig[:])
-		})
+		return slices.ContainsFunc(keys, func(key crypto.Signer) bool { return keysign.ID(key) == s.KeyID && !keysign.HasSigned(key, e) })
 	})
 }

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"crypto"
 	"fmt"
 	"reflect"
 	"time"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/keysign"
 )
 
 // Signer builds and signs commands with one key for one cluster.
@@ -16,12 +18,14 @@ type Signer struct {
 	Key     ed25519.PrivateKey
 	Cluster [16]byte
 	Era     string // "" means the first era
+	// External takes the place of Key, for an Ed25519 key that is in a hardware token or in another program.
+	External crypto.Signer
 }
 
-// KeyID is the id of the signer's key.
-func (s Signer) KeyID() envelope.KeyID {
-	return envelope.KeyIDOf(s.Key.Public().(ed25519.PublicKey))
-}
+func (s Signer) key() crypto.Signer { return keysign.Either(s.Key, s.External) }
+
+// KeyID is the id of the signer's key. It is zero if there is no Ed25519 key.
+func (s Signer) KeyID() envelope.KeyID { return keysign.ID(s.key()) }
 
 func (s Signer) headers(now time.Time, life time.Duration) Headers {
 	return Headers{Cluster: s.Cluster, Era: s.Era, Now: now, Life: life}
@@ -52,7 +56,7 @@ func (s Signer) AddSignature(e envelope.Envelope) (envelope.Envelope, error) {
 	if cluster := ClusterOf(c); cluster != s.Cluster {
 		return e, fmt.Errorf("the command is for cluster %x, this signer signs for cluster %x", cluster, s.Cluster)
 	}
-	return Sign(e, s.Key)
+	return SignWith(e, s.key())
 }
 
 // build puts the header into a copy of the payload, encodes and signs it.
@@ -72,7 +76,11 @@ func (s Signer) build(payload, header any) (envelope.Envelope, error) {
 		return envelope.Envelope{}, err
 	}
 	e := Unsigned(name, whole.Interface())
-	e.Signatures = []envelope.Signature{envelope.Sign(s.Key, e.PayloadType, e.Payload)}
+	own, err := keysign.Envelope(s.key(), e.PayloadType, e.Payload)
+	if err != nil {
+		return envelope.Envelope{}, err
+	}
+	e.Signatures = []envelope.Signature{own}
 	return e, nil
 }
 

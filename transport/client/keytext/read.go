@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"runtime"
+	"strings"
 	"syscall"
 
 	"github.com/cloudflare/circl/sign/ed25519"
@@ -68,6 +69,9 @@ func ReadSigningKey(path string) (ed25519.PrivateKey, error) {
 func ParseSigningKey(text string) (ed25519.PrivateKey, error) {
 	if Encrypted([]byte(text)) {
 		return nil, errors.New("the key is encrypted with a passphrase: decrypt it with age -d, or make a key without one")
+	}
+	if strings.HasPrefix(text, "-----BEGIN OPENSSH") || strings.HasPrefix(text, "ssh-") {
+		return nil, errors.New("this is a key of OpenSSH: open it with golang.org/x/crypto/ssh, and give it to the client as a crypto.Signer")
 	}
 	key, err := Parse(text)
 	if err != nil {

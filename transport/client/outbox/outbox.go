@@ -99,7 +99,7 @@ type Outbox struct {
 // Open opens an outbox, or creates its file. Only one process may have it open. It migrates a file of
 // release e62c18a4, and refuses one of a newer release without a change.
 func Open(c Config) (*Outbox, error) {
-	if c.Cluster == nil || c.Provider == "" || len(c.Signer.Key) == 0 {
+	if c.Cluster == nil || c.Provider == "" || c.Signer.KeyID() == (envelope.KeyID{}) {
 		return nil, errors.New("opening an outbox: cluster, signer and provider are required")
 	}
 	c.Capacity, c.TTL = cmp.Or(c.Capacity, defaultCapacity), cmp.Or(c.TTL, defaultTTL)
