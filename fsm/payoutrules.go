@@ -40,6 +40,11 @@ func (r PayoutRow) IsUnrequested() bool {
 // PayoutID returns the id of the withdrawal that a payout without a request makes.
 func PayoutID(reference string) Identity { return Identity(derivedID("payout ", reference)) }
 
+// LostPayoutID returns the id of the withdrawal for a payout that is recorded after a recovery has lost it.
+func LostPayoutID(reference string) Identity {
+	return Identity(derivedID("lost withdrawal ", reference))
+}
+
 // DebitID returns the id of the withdrawal that a debit makes.
 func DebitID(reference string) Identity { return Identity(derivedID("debit ", reference)) }
 
@@ -116,7 +121,7 @@ func (a *apply) recordLostPayout(signers []string, row PayoutResult) ([]treasury
 		return nil, checkPayee(row.Payee)
 	}
 	lost := treasury.LostPayout{
-		ID: derivedID("lost withdrawal ", row.Reference), Account: account, Amount: row.Amount, Payee: row.Payee,
+		ID: treasury.ID(LostPayoutID(row.Reference)), Account: account, Amount: row.Amount, Payee: row.Payee,
 		Reference: clip(row.Reference), By: joinNames(signers),
 	}
 	effects, refused := a.s.book.RecordLostPayout(a.s.ledger, treasuryClock(a.s), lost)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
@@ -62,4 +63,10 @@ const MaxParts = 20
 func (n Name) Reference(part int) string {
 	sum := sha256.Sum256([]byte(n.Pair()))
 	return fmt.Sprintf("TVC%02d%02d%X-%02d", n.Month/12%100, n.Month%12+1, sum[:4], part)
+}
+
+// PaymentIDs returns the ids that the withdrawal of a payment can have: the usual one, and that after a recovery has lost it.
+// Both have the same reference, so at most one exists.
+func (n Name) PaymentIDs(part int) []fsm.Identity {
+	return []fsm.Identity{fsm.PayoutID(n.Reference(part)), fsm.LostPayoutID(n.Reference(part))}
 }

@@ -120,7 +120,8 @@ const claimProof = (verifyReceipt) => {
     check(leaves.every((/** @type {Body} */ l, /** @type {number} */ i) => i === 0 || Number(l.leaf) > Number(leaves[i - 1].leaf)), 'index', 'a receipt is there twice');
     const [payer, provider, month] = proof.claim.split('/');
     const reference = `tvc${month.slice(2).replace('-', '')}${hex(await sha256(`${payer}/${provider}`)).slice(0, 8)}-`;
-    const ids = await Promise.all(Array.from({ length: 20 }, async (_, i) => hex(await sha256(`payout ${reference}${String(i + 1).padStart(2, '0')}`))));
+    const ids = await Promise.all(['payout', 'lost withdrawal'].flatMap((kind) =>
+      Array.from({ length: 20 }, async (_, i) => hex(await sha256(`${kind} ${reference}${String(i + 1).padStart(2, '0')}`)))));
     check(proof.samples.every((/** @type {Body} */ s) => s.claim === proof.claim), 'sample', 'it belongs to another claim');
     const samples = await Promise.all(proof.samples.map(async (/** @type {Body} */ s) => ({ readings: s.readings, earlier: Number(s.earlier ?? 0), meters: await draw(s) })));
     return { ...signed, ...addUp(proof.claim, leaves.map((/** @type {Body} */ l) => JSON.parse(l.text)), new Set(ids)), samples, unitOf: proof.units };

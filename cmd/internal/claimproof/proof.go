@@ -190,7 +190,7 @@ func (c *checker) add(p receipt.Proven) bool {
 
 func (c *checker) addPayment(b *fsm.WithdrawalReceipt) bool {
 	for part := 1; part <= claim.MaxParts; part++ {
-		if b.Withdrawal == fsm.PayoutID(c.name.Reference(part)) && b.Account == "provider/"+c.name.Provider {
+		if slices.Contains(c.name.PaymentIDs(part), b.Withdrawal) && b.Account == "provider/"+c.name.Provider {
 			c.payments = append(slices.DeleteFunc(c.payments, func(p api.ClaimPayment) bool { return p.Part == part }), api.ClaimPayment{
 				Part: part, Withdrawal: b.Withdrawal.String(), Reference: cmp.Or(b.Reference, c.name.Reference(part)), Amount: b.Amount.String(), State: b.State,
 			})

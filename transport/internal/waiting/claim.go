@@ -77,8 +77,10 @@ func priceAt(a oracle.Agreement, m oracle.Market, at int64) uint64 {
 // ClaimPayments returns the bank transfers of a claim.
 func ClaimPayments(v *fsm.View, n claim.Name) (list []api.ClaimPayment) {
 	for part := 1; part <= claim.MaxParts; part++ {
-		if w, known := v.Book().Withdrawal(treasury.ID(fsm.PayoutID(n.Reference(part)))); known && w.Account == treasury.Provider(n.Provider) {
-			list = append(list, api.ClaimPayment{Part: part, Withdrawal: w.ID.String(), Reference: w.Reference, Amount: w.Amount.String(), State: w.State.String()})
+		for _, id := range n.PaymentIDs(part) {
+			if w, known := v.Book().Withdrawal(treasury.ID(id)); known && w.Account == treasury.Provider(n.Provider) {
+				list = append(list, api.ClaimPayment{Part: part, Withdrawal: w.ID.String(), Reference: w.Reference, Amount: w.Amount.String(), State: w.State.String()})
+			}
 		}
 	}
 	return list
