@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/sshkey"
 	"github.com/tallyvault/tallyvault/transport/client/keytext"
 )
 
@@ -42,20 +43,24 @@ func WriteSheet(path, text string) error {
 	return nil
 }
 
-// Read opens a private key file. If it is encrypted, Read calls ask once with a prompt for
+// Read opens a private key file, also one of OpenSSH. If it is encrypted, Read calls ask once with a prompt for
 // the passphrase. ask may be nil if there is no person to ask.
 func Read(path string, ask func(prompt string) (string, error)) (Key, error) {
 	content, err := keytext.Read(path, true)
 	if err != nil {
 		return Key{}, fmt.Errorf("reading the key file: %w", notPrivate(path, err))
 	}
-	if keytext.Encrypted(content) {
-		if ask == nil {
-			return Key{}, fmt.Errorf("reading the key file: %s is encrypted, and there is no passphrase", path)
-		}
-		passphrase, err := ask("Passphrase of " + path)
+	if sshkey.IsPrivate(content) {
+		seed, err := sshkey.ParsePrivate(content, func() (string, error) { return passphraseOf(path, ask) })
 		if err != nil {
-			return Key{}, fmt.Errorf("asking for the passphrase of %s: %w", path, err)
+			return Key{}, fmt.Errorf("opening %s: %w", path, err)
+		}
+		return keytext.FromSeed(Ed25519, seed)
+	}
+	if keytext.Encrypted(content) {
+		passphrase, err := passphraseOf(path, ask)
+		if err != nil {
+			return Key{}, err
 		}
 		if content, err = decrypt(content, passphrase); err != nil {
 			return Key{}, fmt.Errorf("opening %s: %w", path, err)
@@ -66,6 +71,17 @@ func Read(path string, ask func(prompt string) (string, error)) (Key, error) {
 		return Key{}, fmt.Errorf("reading the key file %s: %w", path, smallfile.NameKind(err, content))
 	}
 	return key, nil
+}
+
+func passphraseOf(path string, ask func(prompt string) (string, error)) (string, error) {
+	if ask == nil {
+		return "", fmt.Errorf("reading the key file: %s is encrypted, and there is no passphrase", path)
+	}
+	passphrase, err := ask("Passphrase of " + path)
+	if err != nil {
+		return "", fmt.Errorf("asking for the passphrase of %s: %w", path, err)
+	}
+	return passphrase, nil
 }
 
 // notPrivate replaces an error about permissions if the file is not a private key at all:
