@@ -3,6 +3,7 @@ package claim
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -44,9 +45,11 @@ func drawn(t testing.TB, number byte) *Sample {
 	for i := range 10 {
 		readings[fmt.Sprint("m", i)] = []string{fmt.Sprintf("%064x", i)}
 	}
-	s := NewSample(verifier, Name{"grant", "sola", 2026 * 12}, readings, 3)
-	s.Answer(payer, [32]byte{number}, 0)
-	if err := s.Reveal(verifier); err != nil {
+	s, err := NewSample(verifier, Name{"grant", "sola", 2026 * 12}, readings, 3)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(s.Answer(payer, [32]byte{number}, 0), s.Reveal(verifier)); err != nil {
 		t.Fatal(err)
 	}
 	return s
@@ -82,7 +85,7 @@ func TestNoPartOfASampleCanChange(t *testing.T) {
 		"no number":                func(s *Sample) { s.Number = "" },
 		"secret":                   func(s *Sample) { s.Secret = other },
 		"no secret":                func(s *Sample) { s.Secret = "" },
-		"her own answer":           func(s *Sample) { s.Answer(verifier, [32]byte{}, 0) },
+		"her own answer":           func(s *Sample) { _ = s.Answer(verifier, [32]byte{}, 0) },
 		"another count of answers": func(s *Sample) { s.Earlier++ },
 		"joined rows": func(s *Sample) { // they have the same hash
 			s.Readings["m1 "+s.Readings["m1"][0]+"\nm2"] = s.Readings["m2"]

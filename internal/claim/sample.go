@@ -3,6 +3,7 @@ package claim
 import (
 	"bytes"
 	"cmp"
+	"crypto"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/signature"
+	"github.com/tallyvault/tallyvault/internal/keysign"
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
@@ -79,12 +81,15 @@ func (s *Sample) answer() []byte {
 }
 
 // secret follows from the verifier's key, so she has no file to keep or to lose.
-func (s *Sample) secret(key ed25519.PrivateKey) []byte {
-	return sum(ed25519.Sign(key, message("secret", "%s\n%s\n%d\n", s.Claim, s.ReadingsHash(), s.Count)))
+func (s *Sample) secret(key crypto.Signer) ([]byte, error) {
+	sig, err := keysign.Sign(key, message("secret", "%s\n%s\n%d\n", s.Claim, s.ReadingsHash(), s.Count))
+	return sum(sig[:]), err
 }
 
-func sign(key ed25519.PrivateKey, text []byte) Signed {
-	return Signed{hex.EncodeToString(key.Public().(ed25519.PublicKey)), hex.EncodeToString(ed25519.Sign(key, text))}
+func sign(key crypto.Signer, text []byte) (Signed, error) {
+	public, _ := keysign.Public(key) // Sign has the same error
+	sig, err := keysign.Sign(key, text)
+	return Signed{hex.EncodeToString(public[:]), hex.EncodeToString(sig[:])}, err
 }
 
 // KeyID returns the id of the key.
@@ -102,23 +107,34 @@ func (s Signed) covers(text []byte) bool {
 }
 
 // NewSample returns the verifier's request. The same values give the same request.
-func NewSample(key ed25519.PrivateKey, n Name, readings map[string][]string, count int) *Sample {
+func NewSample(key crypto.Signer, n Name, readings map[string][]string, count int) (*Sample, error) {
 	s := &Sample{Format: SampleFormat, Claim: n.String(), Count: count, Readings: readings}
-	s.Commitment = hex.EncodeToString(sum(s.secret(key)))
-	s.Verifier = sign(key, s.request())
-	return s
+	secret, err := s.secret(key)
+	if err != nil {
+		return nil, err
+	}
+	if again, err := s.secret(key); err != nil || !bytes.Equal(again, secret) {
+		return nil, cmp.Or(err, errors.New("this token adds randomness to its signatures, so it could never reveal the secret of a sample: use another key of the verifier"))
+	}
+	s.Commitment = hex.EncodeToString(sum(secret))
+	s.Verifier, err = sign(key, s.request())
+	return s, err
 }
 
 // Answer adds the payer's random number. The caller must answer only once for the same readings, and count
 // the earlier answers for the claim.
-func (s *Sample) Answer(key ed25519.PrivateKey, number [32]byte, earlier int) {
+func (s *Sample) Answer(key crypto.Signer, number [32]byte, earlier int) (err error) {
 	s.Number, s.Earlier = hex.EncodeToString(number[:]), earlier
-	s.Payer = sign(key, s.answer())
+	s.Payer, err = sign(key, s.answer())
+	return err
 }
 
 // Reveal adds the verifier's secret.
-func (s *Sample) Reveal(key ed25519.PrivateKey) error {
-	secret := s.secret(key)
+func (s *Sample) Reveal(key crypto.Signer) error {
+	secret, err := s.secret(key)
+	if err != nil {
+		return err
+	}
 	if hex.EncodeToString(sum(secret)) != s.Commitment {
 		return errors.New("another key has requested this sample, and only that one knows its secret")
 	}

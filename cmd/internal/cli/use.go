@@ -49,7 +49,7 @@ saved key: name every key with --key. And serve, node doctor, key new, key prove
 import --dry-run do not use the saved genesis.`,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "genesis", Usage: "genesis `FILE` of the cluster (forgets the saved key and URLs of another cluster)"},
-			&cli.StringFlag{Name: "key", Usage: "your private key `FILE`"},
+			&cli.StringFlag{Name: "key", Usage: "your private key `FILE`, or a .pub file for ssh-agent"},
 			&cli.StringSliceFlag{Name: "api", Usage: "`URL` of a node's API, repeatable (default: all nodes in the genesis)"},
 			treasury.AccountFlags()[0], treasury.AccountFlags()[1], treasury.AccountFlags()[2], treasury.AccountFlags()[3],
 			&cli.BoolFlag{Name: "clear", Usage: "forget the saved values"},
@@ -99,7 +99,7 @@ func saveValues(c *cli.Context) error {
 		if saved.Key, err = filepath.Abs(c.String("key")); err != nil {
 			return err
 		}
-		if err := checkKeyFile(saved.Key); err != nil {
+		if err := checkKeyFile(c, saved.Key); err != nil {
 			return err
 		}
 	}
@@ -162,16 +162,13 @@ func saveGenesis(c *cli.Context, saved settings.Saved) (settings.Saved, error) {
 
 // checkKeyFile refuses a file that cannot sign. It does not ask for the passphrase of an
 // encrypted one.
-func checkKeyFile(path string) error {
+func checkKeyFile(c *cli.Context, path string) error {
 	errEncrypted := errors.New("encrypted")
-	key, err := keyfile.Read(path, func(string) (string, error) { return "", errEncrypted })
+	_, err := keyfile.Open(c.Context, path, func(string) (string, error) { return "", errEncrypted }, nil)
 	if errors.Is(err, errEncrypted) {
 		return nil
 	}
-	if err != nil {
-		return err
-	}
-	return shell.CanSign(path, key)
+	return err
 }
 
 // savedOrigin is the origin of a value that comes from the saved values.

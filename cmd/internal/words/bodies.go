@@ -187,6 +187,9 @@ func attest(b *fsm.Attest) []string {
 	if n := len(b.Rejects); n > 0 {
 		vote = fmt.Sprintf("rejects %d and accepts the others", n)
 	}
+	if n := len(b.Exclusions); n > 0 {
+		vote += fmt.Sprintf(", but strikes units out of %d", n)
+	}
 	lines := []string{
 		fmt.Sprintf("Votes on %s of market %s: %s.", phrase.Count(readings, "reading"), name(b.Market), vote),
 		"Readings " + strings.Join(spans, ", ") + ". In brackets: the hash of these readings.",

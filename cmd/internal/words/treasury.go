@@ -123,7 +123,7 @@ func (d Describer) Disbursement(b fsm.DisbursementBody, now api.Status) string {
 		at := now.Now + int64(b.ScheduledEpoch*d.Genesis.EpochBlocks-uint64(now.Height))*now.BlockMs
 		day = Time(at-at%1000) + ", the beginning of "
 	}
-	return "The disbursement, as the node shows it:\n" + strings.Join(d.disbursement(b, day), "\n")
+	return "The disbursement, whose hash the vote contains:\n" + strings.Join(d.disbursement(b, day), "\n")
 }
 
 // disbursement describes the whole proposal. day, which may be empty, stands before its scheduled epoch.

@@ -27,8 +27,10 @@ const desk = " --key ann.key --key ben.key --submit --yes"
 // A fund is a committee with the preset fund. It counts the commands that its people type.
 type fund struct {
 	testing.TB
-	dir   string
-	typed int
+	dir       string
+	env       []string // further variables
+	typed     int
+	stopNodes func()
 }
 
 // thisMonth stays the same if a month ends while the tests run.
@@ -40,6 +42,12 @@ func monthAgo(n int) string { return (thisMonth - claim.Month(n)).String() }
 // newFund founds a committee. people are further flags for the fund's node, and flags those for the genesis.
 func newFund(t testing.TB, people, flags string) *fund {
 	f := &fund{TB: t, dir: t.TempDir()}
+	f.found(people, flags)
+	return f
+}
+
+// found also takes the public key files that are in the directory already.
+func (f *fund) found(people, flags string) {
 	nodes := []string{"fund", "agency", "verifier"}
 	addresses, err := trial.LoopbackAddresses(3)
 	f.must(err)
@@ -51,18 +59,19 @@ func newFund(t testing.TB, people, flags string) *fund {
 	for _, name := range nodes {
 		f.run("genesis sign genesis.json --dir %s --yes", name)
 	}
+	running, stop := context.WithCancel(f.Context())
+	f.stopNodes = stop
 	for i, name := range nodes {
-		node := f.command(t.Context(), fmt.Sprintf("serve --dir %s --ops-addr %s", name, addresses[i].Ops))
+		node := f.command(running, fmt.Sprintf("serve --dir %s --ops-addr %s", name, addresses[i].Ops))
 		f.must(node.Start())
 		f.typed++
-		t.Cleanup(func() { _ = node.Wait() })
+		f.Cleanup(func() { _ = node.Wait() })
 	}
 	f.await("rules 1", "rules show --key ann.key")
 	f.run("rules raise" + desk)
 	for _, a := range addresses {
 		f.await("follows rules 2", "rules show --key ann.key --api https://"+a.API)
 	}
-	return f
 }
 
 func (f *fund) must(err error) {
@@ -75,7 +84,7 @@ func (f *fund) path(name string) string { return filepath.Join(f.dir, name) }
 
 func (f *fund) command(ctx context.Context, line string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "tallyvault", strings.Fields(line)...)
-	cmd.Dir, cmd.Env = f.dir, append(os.Environ(), "TALLYVAULT_RAFT_TIMEOUT="+calmRaft)
+	cmd.Dir, cmd.Env = f.dir, slices.Concat(os.Environ(), f.env, []string{"TALLYVAULT_RAFT_TIMEOUT=" + calmRaft})
 	if _, err := os.Stat(f.path("genesis.json")); err == nil {
 		cmd.Env = append(cmd.Env, "TALLYVAULT_GENESIS=genesis.json")
 	}

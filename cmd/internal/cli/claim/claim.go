@@ -21,6 +21,7 @@ import (
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
 // Command returns the noun claim.
@@ -200,7 +201,7 @@ func (r *run) meters(n claim.Name) (map[string]api.Meter, error) {
 
 // signerFlags are the flags of a verb that signs with one key.
 func signerFlags(whose string, own ...cli.Flag) []cli.Flag {
-	own = append(own, shell.KeyFlag(whose), shell.YesFlag(), signing.ValidForFlag(), &cli.BoolFlag{Name: "check", Usage: "only check the file, and show what would be signed"})
+	own = append(own, shell.KeyFlag(whose), shell.YesFlag(), shell.RowsFlag(), signing.ValidForFlag(), &cli.BoolFlag{Name: "check", Usage: "only check the file, and show what would be signed"})
 	return append(own, shell.ClusterFlags()...)
 }
 
@@ -210,6 +211,9 @@ const lane = "14"
 // send signs and sends n commands after one question, and calls accepted for each outcome. It stops at a refusal.
 func (r *run) send(name string, n int, build func(i int, h fsm.Header) any, accepted func(i int, o api.Outcome)) error {
 	key, err := shell.SigningKey(r.c)
+	if err == nil && shell.InPage(r.c) {
+		err = r.decode(name, n, key.ID(), build)
+	}
 	if err == nil {
 		err = shell.Confirm(r.c, "Sign and send this?")
 	}
@@ -231,11 +235,16 @@ func (r *run) send(name string, n int, build func(i int, h fsm.Header) any, acce
 			return cmp.Or(err, failed)
 		}
 		e, err := signing.Unsigned(name, build(i, headers.Single(lane, nonce, &signer)))
+		if err == nil {
+			e, err = command.SignWith(e, key)
+		}
 		if err != nil {
 			return err
 		}
-		_, outcome, err := r.node.SubmitNumbered(ctx, e, key.Ed25519(), nil)
-		if err == nil && accepted != nil {
+		ctx, cancel = r.step() // the time for a touch does not count
+		defer cancel()
+		_, outcome, err := r.node.SubmitNumberedWith(ctx, e, key.Signer, nil)
+		if shell.NoteOutcome(r.c, outcome); err == nil && accepted != nil {
 			accepted(i, outcome)
 		}
 		return err
@@ -243,11 +252,32 @@ func (r *run) send(name string, n int, build func(i int, h fsm.Header) any, acce
 	for i := range n {
 		bar.Show(uint64(i), uint64(n))
 		if err := one(i); err != nil {
-			r.say("%d of %s took effect. The same command line continues with the others.\n", i, count(n, "command"))
+			r.say("%d of %s took effect. The same %s continues with the others.\n", i, count(n, "command"), map[bool]string{false: "command line", true: "upload"}[shell.InPage(r.c)])
 			return err
 		}
 	}
 	sent = true
+	return nil
+}
+
+// decode describes the commands that send will sign. They get their nonces later.
+func (r *run) decode(name string, n int, signer envelope.KeyID, build func(i int, h fsm.Header) any) error {
+	g, err := shell.ReadGenesis(r.c)
+	headers, failed := signing.HeadersFor(r.c)
+	if err := cmp.Or(err, failed); err != nil {
+		return err
+	}
+	describer := shell.Describer(r.c, g)
+	text := fmt.Sprintf("%s, %s for cluster %+q\n", name, count(n, "command"), g.Name)
+	for i := range n {
+		e, err := signing.Unsigned(name, build(i, headers.Single(lane, 1, &signer)))
+		lines, failed := describer.Effect(e)
+		if err := cmp.Or(err, failed); err != nil {
+			return err
+		}
+		text += "  " + strings.Join(lines, "\n  ") + "\n"
+	}
+	shell.Describe(r.c, text+"  you sign as  "+describer.Signer(signer)+"\n")
 	return nil
 }
 

@@ -69,7 +69,7 @@ func contest(r *run) error {
 	var parts []*fsm.Dispute
 	for _, market := range slices.Sorted(maps.Keys(k.disputes)) {
 		slices.SortFunc(k.disputes[market], func(a, b fsm.DisputedSettlement) int { return cmp.Compare(a.Settlement, b.Settlement) })
-		for some := range slices.Chunk(k.disputes[market], fsm.MaxDisputesPerCommand) {
+		for some := range slices.Chunk(k.disputes[market], shell.MostRows(r.c, fsm.MaxDisputesPerCommand)) {
 			parts = append(parts, &fsm.Dispute{Market: market, Disputes: some, Reason: oracle.WronglyExcluded, Note: r.c.String("note")})
 		}
 	}
@@ -147,7 +147,7 @@ or the number of units that count after all. They are paid with the claim. Every
 company's note.
 
    tallyvault claim decide decisions.xlsx --note "second visit on 20 December" --key ann.key --post` + signing.ThresholdHelp,
-		Flags: signing.ThresholdFlags(noteFlag("the company")), Before: shell.Needs("genesis"),
+		Flags: signing.ThresholdFlags(noteFlag("the company"), shell.RowsFlag()), Before: shell.Needs("genesis"),
 		Action: connected(decide),
 	}
 }
@@ -177,7 +177,7 @@ func decide(r *run) error {
 	var parts []*fsm.Resolve
 	for _, market := range slices.Sorted(maps.Keys(decisions)) {
 		slices.SortFunc(decisions[market], func(a, b fsm.Resolution) int { return cmp.Compare(a.Dispute, b.Dispute) })
-		for some := range slices.Chunk(decisions[market], fsm.MaxDisputesPerCommand) {
+		for some := range slices.Chunk(decisions[market], shell.MostRows(r.c, fsm.MaxDisputesPerCommand)) {
 			parts = append(parts, &fsm.Resolve{Market: market, Resolutions: some, Note: r.c.String("note")})
 		}
 	}

@@ -25,7 +25,7 @@ import (
 )
 
 func payCommand() *cli.Command {
-	flags := signing.ThresholdFlags(append(clitreasury.AccountFlags(), monthFlag(),
+	flags := signing.ThresholdFlags(append(clitreasury.AccountFlags(), monthFlag(), shell.RowsFlag(),
 		&cli.IntFlag{Name: "part", Usage: "`NUMBER` of the payment: 1 pays what is released although the claim is still open, 2 the rest"},
 		&cli.StringFlag{Name: "format", Usage: "`FORMAT` sepa, for a file that the bank takes (default: a list, xlsx or CSV by the name in --out)"})...)
 	return &cli.Command{
@@ -154,7 +154,7 @@ func (r *run) bank(rows []fsm.PayoutRow) (b paying, err error) {
 func (r *run) record(rows []fsm.PayoutRow) error {
 	var parts [][]fsm.PayoutRow
 	for rest := rows; len(rest) > 0; rest = rest[len(parts[len(parts)-1]):] {
-		parts = append(parts, payouts.Fitting(rest))
+		parts = append(parts, payouts.Fitting(shell.FirstRows(r.c, rest)))
 	}
 	left, err := signing.RunBatch(r.c, "payout", len(parts), func(i int, h fsm.ThresholdHeader) any { return &fsm.Payout{ThresholdHeader: h, Payouts: parts[i]} })
 	for _, why := range left {

@@ -3,6 +3,7 @@ package claim
 import (
 	"bytes"
 	"cmp"
+	"crypto"
 	"crypto/rand"
 	"encoding/json"
 	"errors"
@@ -14,7 +15,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cloudflare/circl/sign/ed25519"
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/claimproof"
@@ -121,7 +121,7 @@ func sample(c *cli.Context) error {
 		if err != nil || s.Payer.KeyID() == key.ID() {
 			return cmp.Or(err, shell.Printf(c, "%s has your answer. Send it to the verifier.\n", path))
 		}
-		if err := s.Reveal(key.Ed25519()); err != nil {
+		if err := s.Reveal(key); err != nil {
 			return err
 		}
 		if err := printDraw(c, s); err != nil {
@@ -181,7 +181,11 @@ func request(r *run) error {
 	if size := r.c.Int("count"); err != nil || size < 1 || size > len(ids) {
 		return cmp.Or(err, shell.Usage("--count %d: claim %s has %s", size, n, count(len(ids), "open row")))
 	}
-	if err := shell.WriteOutputFrom(r.c, fileOf(claim.NewSample(key.Ed25519(), n, ids, r.c.Int("count")))); err != nil {
+	s, err := claim.NewSample(key, n, ids, r.c.Int("count"))
+	if err != nil {
+		return err
+	}
+	if err := shell.WriteOutputFrom(r.c, fileOf(s)); err != nil {
 		return err
 	}
 	r.say("Send it to %s, who answers with: tallyvault claim sample FILE\n", n.Payer)
@@ -203,7 +207,7 @@ func (r *run) answer(s *claim.Sample) error {
 	if err != nil || (&claim.Sample{Readings: ids}).ReadingsHash() != s.ReadingsHash() {
 		return cmp.Or(err, shell.WithAdvice(fmt.Errorf("the request does not have the open readings of %s", n), "Ask the verifier for a new one."))
 	}
-	if s, err = r.keptAnswer(s, key.Ed25519()); err != nil {
+	if s, err = r.keptAnswer(s, key); err != nil {
 		return err
 	}
 	g, _ := shell.OptionalGenesis(r.c) // the connection has read it
@@ -213,7 +217,7 @@ func (r *run) answer(s *claim.Sample) error {
 
 // keptAnswer returns the answer to a request, after it is stored beside the key. A second answer would let the verifier
 // choose between two samples, and the same number for another request would let her search for a secret that suits her.
-func (r *run) keptAnswer(s *claim.Sample, key ed25519.PrivateKey) (*claim.Sample, error) {
+func (r *run) keptAnswer(s *claim.Sample, key crypto.Signer) (*claim.Sample, error) {
 	folder := filepath.Join(r.c.String("key")+".samples", s.Claim)
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return nil, err
@@ -232,6 +236,8 @@ func (r *run) keptAnswer(s *claim.Sample, key ed25519.PrivateKey) (*claim.Sample
 	}
 	var number [32]byte
 	_, _ = rand.Read(number[:]) // never fails
-	s.Answer(key, number, len(earlier))
+	if err := s.Answer(key, number, len(earlier)); err != nil {
+		return nil, err
+	}
 	return s, smallfile.Create(path, fileOf(s))
 }

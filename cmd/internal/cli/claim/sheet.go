@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -15,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -186,6 +188,7 @@ func (r *run) readSheet(own ...string) ([][]row, error) {
 	}
 	var all [][]row
 	for _, lines := range words.GroupBy(list.Rows, func(l table.Row) string { return l.Cells[0] }) {
+		r.quote(lines, columns)
 		n, err := claim.ParseName(lines[0].Cells[0])
 		if err != nil {
 			r.problem(lines[0].Line, "%v", err)
@@ -202,6 +205,29 @@ func (r *run) readSheet(own ...string) ([][]row, error) {
 	}
 	slices.SortFunc(all, func(a, b []row) int { return strings.Compare(a[0].claim.String(), b[0].claim.String()) })
 	return all, nil
+}
+
+// quote shows a page the lines of one claim that the person has filled in. The commands name no meter.
+func (r *run) quote(lines []table.Row, columns []table.Column) {
+	if !shell.InPage(r.c) {
+		return
+	}
+	text, filled := "", 0
+	for _, l := range lines {
+		if l.Cells[len(columns)-1] == "" {
+			continue
+		}
+		text += "  " + l.Cells[1]
+		for i := slices.IndexFunc(columns, func(c table.Column) bool { return c.Title == "claimed" }); i < len(columns); i++ {
+			text += ", " + columns[i].Title + " " + l.Cells[i]
+			if _, err := strconv.ParseFloat(l.Cells[i], 64); err == nil {
+				text += " " + l.Cells[2]
+			}
+		}
+		text, filled = text+"\n", filled+1
+	}
+	shell.Describe(r.c, fmt.Sprintf("Your sheet has %s of claim %s, %d of them with an entry in the column %s.\n%s",
+		count(len(lines), "row"), lines[0].Cells[0], filled, sentence.Capital(columns[len(columns)-1].Title), text))
 }
 
 // rowsOf returns the rows of a claim that exists.

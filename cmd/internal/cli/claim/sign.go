@@ -263,7 +263,7 @@ func (b *ballot) cast() error {
 				all.Exclusions = append(all.Exclusions, x)
 			}
 		}
-		more, err := clioracle.SplitVotes(all, list)
+		more, err := clioracle.SplitVotes(all, list, shell.MostRows(b.c, oracle.MaxAttested))
 		if parts = append(parts, more...); err != nil {
 			return err
 		}

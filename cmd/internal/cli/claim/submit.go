@@ -338,7 +338,7 @@ func (s *submission) sendReadings() error {
 	slices.SortStableFunc(s.readings, func(a, b command.Reading) int { return strings.Compare(a.Market, b.Market) })
 	var parts [][]command.Reading
 	for rest := s.readings; len(rest) > 0; rest = rest[len(parts[len(parts)-1]):] {
-		parts = append(parts, rest[:command.Fit(rest)])
+		parts = append(parts, rest[:command.Fit(shell.FirstRows(s.c, rest))])
 	}
 	var refused []string
 	err := s.send("submit_readings", len(parts), func(i int, h fsm.Header) any {

@@ -138,7 +138,7 @@ func targetOf(c *cli.Context, urls []string, config *bench.Config) error {
 		if err != nil {
 			return err
 		}
-		config.Admins = append(config.Admins, key.Ed25519())
+		config.Admins = append(config.Admins, key.Signer)
 	}
 	return nil
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -70,7 +71,7 @@ You can always run the command again.`, market),
 			&cli.StringFlag{Name: "clock-sync", Value: "unstated", Usage: "source of the meters' time"},
 			&cli.StringFlag{Name: "meter-status", Value: "unstated", Usage: "status of the meters, if the file has none"},
 			&cli.DurationFlag{Name: "room", Value: 10 * time.Minute, Usage: "how long to wait when a meter has too many open readings"},
-			shell.KeyFlag("the provider"), shell.JSONFlag(), signing.WaitFinalFlag(),
+			shell.KeyFlag("the provider"), shell.RowsFlag(), shell.JSONFlag(), signing.WaitFinalFlag(),
 		), shell.ClusterFlags()...),
 		Before: shell.NeedsAnd(checkImportFlags),
 		Action: importFile,
@@ -224,9 +225,9 @@ func (d importPlan) send(ctx context.Context, c *cli.Context, node *client.Clien
 	}
 	bar := NewSendBar(c, d.toSend())
 	result, ended := intake.Send(ctx, intake.Config{
-		Client: node, Signer: command.Signer{Key: key.Ed25519(), Cluster: g.Cluster, Era: p.Era}, Market: d.market,
+		Client: node, Signer: command.Signer{External: key.Signer, Cluster: g.Cluster, Era: p.Era}, Market: d.market,
 		ClockSync: c.String("clock-sync"), MeterStatus: c.String("meter-status"),
-		Timeout: c.Duration("timeout"), Room: c.Duration("room"), Progress: bar.Show,
+		Timeout: c.Duration("timeout"), Room: c.Duration("room"), Progress: bar.Show, ReadingsPerCommand: shell.MostRows(c, fsm.MaxReadings),
 	}, d.plans, d.meters)
 	bar.End()
 	d.sent = &importResult{

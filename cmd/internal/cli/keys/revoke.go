@@ -15,6 +15,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -53,6 +54,9 @@ func keyRevoke(ctx context.Context, c *cli.Context, node *client.Client) error {
 	shell.PrintMessage(c, "Key %s belongs to %s %s.\n", id, key.Role, key.Principal)
 	if !key.Live {
 		return fmt.Errorf("key %s has ended already", id)
+	}
+	if key.Until != nil {
+		shell.PrintMessage(c, "warning: this key was rotated, and its successor stays valid. To find that: tallyvault key list --principal %s\n", phrase.Quote(key.Principal))
 	}
 	own, err := signsAlone(ctx, c, node, key.Principal)
 	if err != nil {
@@ -151,9 +155,9 @@ func keyRegister(c *cli.Context) error {
 			return err
 		}
 	}
-	return signing.RunThreshold(c, "register_key", func(h fsm.ThresholdHeader) (any, error) {
-		return fsm.RegisterKey{ThresholdHeader: h, Principal: s.Principal, Scopes: ScopesOf(c), PublicKey: s.PublicKey, Proof: s.Proof, Replaces: replaced}, s.For(h.Cluster)
-	})
+	return runWithPaperKey(c, s, signing.Step{Command: "register_key", Title: "key", N: 1, Build: func(_ int, h fsm.ThresholdHeader) any {
+		return fsm.RegisterKey{ThresholdHeader: h, Principal: s.Principal, Scopes: ScopesOf(c), PublicKey: s.PublicKey, Proof: s.Proof, Replaces: replaced}
+	}})
 }
 
 // replacedKey returns the id of the key named by --replaces.

@@ -1,6 +1,7 @@
 package keys
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -17,14 +18,15 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/keysign"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
-	"github.com/tallyvault/tallyvault/transport/client/keytext"
 )
 
 func keyRotateCommand() *cli.Command {
@@ -37,11 +39,17 @@ gateways and programs to the new one meanwhile. An old key that ends cannot rota
 
    tallyvault key rotate --key pv-1.key --genesis genesis.json
 
+--ssh moves to a key of ssh-agent instead, such as one in a hardware token. From there, the
+first form leads back to a file.
+
+   tallyvault key rotate --ssh token.pub --key ann.key --genesis genesis.json
+
 If somebody else may have the old key, end it at once with --overlap 0s. If you have lost
 it, the admins register another one: tallyvault key register.`,
 		Flags: append([]cli.Flag{
 			shell.KeyFlag("the owner, which will be replaced"),
 			&cli.StringFlag{Name: "new-key", Usage: "write the new private key to `FILE` (default: pv-1-2.key for pv-1.key, and so on)"},
+			sshFlag(),
 			&cli.DurationFlag{Name: "overlap", Value: 7 * 24 * time.Hour, Usage: "time for which the old key stays valid"},
 			&cli.BoolFlag{Name: "encrypt", Usage: "encrypt the new key with a passphrase, even if the old one is not"},
 			&cli.BoolFlag{Name: "check", Usage: "only explain what would be signed"},
@@ -57,20 +65,15 @@ func keyRotate(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	next, err := keyfile.Generate(keyfile.Ed25519, rand.Reader)
+	next, path, write, err := nextKey(c)
 	if err != nil {
 		return err
-	}
-	path := newKeyPath(c)
-	if _, err := os.Lstat(path); err == nil {
-		return shell.WithAdvice(fmt.Errorf("%s exists already and is not overwritten", path), "Name another file with --new-key.")
 	}
 	var owner api.Key
 	written := false
 	err = signing.Single{
 		Name: "rotate_key",
 		Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
-			var err error
 			if owner, err = shell.KeyNamed(ctx, node, envelope.KeyID(*h.Signer).String()); err != nil {
 				return nil, err
 			}
@@ -78,19 +81,52 @@ func keyRotate(c *cli.Context) error {
 				return nil, shell.WithAdvice(errors.New("the end of this key is set already: it was rotated before"),
 					"Use the newest key of %s. tallyvault key list --principal %s shows its id.", owner.Principal, phrase.Quote(owner.Principal))
 			}
-			possession := genesis.Possession{Cluster: h.Cluster, Principal: owner.Principal, Role: owner.Role, Key: next.Public}
+			if c.IsSet("ssh") && isRegistered(ctx, node, next.ID()) {
+				return nil, shell.WithAdvice(fmt.Errorf("the cluster knows the key of %s already, and registers no key twice", path), "Take a key that was never used here.")
+			}
+			possession := genesis.Possession{Cluster: h.Cluster, Principal: owner.Principal, Role: owner.Role, Key: next.Key.Key}
+			var proof [64]byte
+			if !c.Bool("check") { // that needs no touch
+				proof, err = keysign.Prove(next, possession)
+			}
 			blocks := uint64(c.Duration("overlap").Milliseconds()) / uint64(g.BlockMs)
-			return fsm.RotateKey{Header: h, PublicKey: next.Public, Proof: possession.Prove(next.Ed25519()), OverlapBlocks: blocks}, nil
+			return fsm.RotateKey{Header: h, PublicKey: possession.Key, Proof: proof, OverlapBlocks: blocks}, err
 		},
 		// The file must exist before the cluster accepts the key.
-		Confirmed: func() error { written = true; return writeNextKey(c, path, next) },
+		Confirmed: func() error { written = !c.IsSet("ssh"); return write() },
 		Accepted:  func(o api.Outcome) error { return afterRotation(c, g, owner, path, o) },
 	}.Run(c)
+	if written && keysign.Failed(err) { // the old key has signed nothing
+		return errors.Join(err, os.Remove(path))
+	}
 	if _, exists := os.Lstat(path); err != nil && written && exists == nil {
 		shell.PrintMessage(c, "Keep %s until you know the outcome: tallyvault key list --principal %s shows whether key %s is registered. Delete it if not.\n",
 			path, phrase.Quote(owner.Principal), envelope.KeyID(next.ID()))
 	}
 	return err
+}
+
+// nextKey returns the key that replaces the old one, its file, and a function that writes that file if it is new.
+func nextKey(c *cli.Context) (next keyfile.Signer, path string, write func() error, err error) {
+	if path = c.String("ssh"); c.IsSet("ssh") {
+		if c.IsSet("new-key") || c.Bool("encrypt") {
+			return next, "", nil, shell.Usage("--new-key and --encrypt are for a new private key file, and --ssh writes none")
+		}
+		next, err = shell.ReadKey(c, path)
+		return next, path, func() error { return nil }, err
+	}
+	path = newKeyPath(c)
+	key, err := keyfile.Generate(keyfile.Ed25519, rand.Reader)
+	if err := cmp.Or(err, checkAbsent(path, "--new-key, or a key of OpenSSH with --ssh")); err != nil {
+		return next, "", nil, err
+	}
+	return keyfile.SignerOf(key), path, func() error { return writeNextKey(c, path, key) }, nil
+}
+
+// isRegistered reports whether a node shows a key. The cluster also refuses those that the reader does not see.
+func isRegistered(ctx context.Context, node *client.Client, id envelope.KeyID) bool {
+	_, err := shell.KeyNamed(ctx, node, id.String())
+	return err == nil
 }
 
 // numberedKey matches the name of a key file that a rotation has created.
@@ -105,6 +141,9 @@ func newKeyPath(c *cli.Context) string {
 	old := c.String("key")
 	ending := filepath.Ext(old)
 	stem, number := strings.TrimSuffix(old, ending), 1
+	if ending == ".pub" { // a private key must not look like a public one
+		ending = ".key"
+	}
 	if parts := numberedKey.FindStringSubmatch(stem); parts != nil {
 		if earlier, err := os.Stat(parts[1] + ending); err == nil && earlier.Mode().IsRegular() {
 			stem = parts[1]
@@ -122,12 +161,12 @@ func newKeyPath(c *cli.Context) string {
 
 // writeNextKey writes the new private key. It is encrypted if the old one is.
 func writeNextKey(c *cli.Context, path string, next keyfile.Key) error {
-	old, err := keytext.Read(c.String("key"), true)
+	encrypted, err := keyfile.IsEncrypted(c.String("key"))
 	if err != nil {
 		return err
 	}
 	passphrase := ""
-	if keytext.Encrypted(old) {
+	if encrypted {
 		passphrase, err = shell.Passphrases(c).AskNew("Passphrase for " + path)
 		if err == nil && passphrase == "" {
 			err = errors.New("the passphrase is empty, but the old key has one")
@@ -158,7 +197,8 @@ func afterRotation(c *cli.Context, g *genesis.Signed, owner api.Key, path string
 		shell.PrintMessage(c, "\n%s %s now signs with %s. The old key %s stays valid until about %s.\nNext step: before then, give the new file to every gateway and program that uses the old one.\n",
 			owner.Role, owner.Principal, path, c.String("key"), words.Time(o.At+left))
 	}
-	if shell.IsSaved(c, "key") {
+	saved, _ := settings.ReadSaved() // only for the advice
+	if old, _ := filepath.Abs(c.String("key")); old == saved.Key {
 		shell.PrintMessage(c, "For your own commands: tallyvault use --key %s\n", phrase.Quote(path))
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/internal/keysign"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -41,8 +42,10 @@ func token(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	text, err := api.SignToken(key.Ed25519(), hex.EncodeToString(cluster[:]), time.Now(), c.Duration("ttl"))
-	if err != nil {
+	text, err := api.SignTokenWith(key, hex.EncodeToString(cluster[:]), time.Now(), c.Duration("ttl"))
+	if keysign.Failed(err) {
+		return err
+	} else if err != nil {
 		return shell.Usage("%v", err)
 	}
 	return shell.Printf(c, "%s\n", text)

@@ -2,11 +2,13 @@ package market
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -89,9 +91,15 @@ func disputeResolve(c *cli.Context) error {
 		case c.Bool("uphold"):
 			upheld = uint64(d.Units)
 		case c.IsSet("upheld"):
+			if _, typed := words.SplitQuantity(c.String("upheld")); typed == "" && shell.InPage(c) { // the page shows kWh for a market in MWh
+				return fmt.Errorf("%+q has no unit: write one, such as 5 kWh", c.String("upheld"))
+			}
 			if upheld, err = typedQuantity(ctx, node, "--upheld", c.String("upheld"), market, d.Decimals); err != nil {
 				return err
 			}
+		}
+		if upheld > uint64(d.Units) {
+			return shell.WithAdvice(fmt.Errorf("%s is more than is disputed", c.String("upheld")), "Check its unit. Nothing was signed.")
 		}
 		b.Resolutions = append(b.Resolutions, fsm.Resolution{Dispute: uint64(d.Number), Upheld: upheld, Reason: c.String("reason")})
 	}

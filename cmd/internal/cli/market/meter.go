@@ -53,6 +53,7 @@ Units are paid from the registration on. To pay for a backlog from before, name 
 the first reading with --counts-from.` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(append([]cli.Flag{
 			shell.MarketFlag(), meterFileFlag(), &cli.StringFlag{Name: "meter", Usage: "`ID` of the meter"},
+			shell.RowsFlag(),
 		}, termFlags()...)...),
 		Before: shell.NeedsAnd(checkMeterFlags),
 		Action: meterRegister,
@@ -111,7 +112,7 @@ func meterRegister(c *cli.Context) error {
 			return list.named(err)
 		}
 	}
-	parts := splitMeters("register_meters", rows, func(part []fsm.MeterRow) any { return &fsm.RegisterMeters{Meters: part} })
+	parts := splitMeters("register_meters", rows, shell.MostRows(c, fsm.MaxMetersPerCommand), func(part []fsm.MeterRow) any { return &fsm.RegisterMeters{Meters: part} })
 	return list.send(c, "register_meters", len(parts), func(i int, h fsm.ThresholdHeader) any {
 		return &fsm.RegisterMeters{ThresholdHeader: h, Market: market, Meters: parts[i]}
 	}, func(i, row int) string { return parts[i][row].Meter })

@@ -196,7 +196,7 @@ func TestPairsStayTogether(t *testing.T) {
 		for i := range rows {
 			rows[i] = fsm.MeterChange{Meter: id, Market: &id, Provider: &id, Payer: &id, Start: big, Capacity: big, Highest: big, Until: &december, CountsFrom: &november}
 		}
-		for _, part := range splitChanges(rows) {
+		for _, part := range splitChanges(rows, fsm.MaxMetersPerCommand) {
 			e := command.Unsigned("set_meters", part)
 			e.Signatures = make([]envelope.Signature, envelope.MaxSignatures)
 			if _, refusal := fsm.FromEnvelope(e); refusal != nil || len(part.Meters)%2 != 0 || len(part.Meters) > fsm.MaxMetersPerCommand {

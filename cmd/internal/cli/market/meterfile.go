@@ -152,11 +152,12 @@ func (l meterList) send(c *cli.Context, name string, n int, build func(i int, h 
 	}))), "Nothing was signed.")
 }
 
-// splitMeters divides rows into parts that fit one command, with the signatures of all admins. Pairs of rows stay together.
-func splitMeters[Row any](name string, rows []Row, body func([]Row) any) (parts [][]Row) {
+// splitMeters divides rows into parts that fit one command, with the signatures of all admins. Pairs of rows stay together
+// if most is even.
+func splitMeters[Row any](name string, rows []Row, most int, body func([]Row) any) (parts [][]Row) {
 	const room = fsm.MaxCommandBytes - envelope.MaxSignatures*(len(envelope.KeyID{})+signature.Size) - 1<<10 // for the header
 	for len(rows) > 0 {
-		n := min(len(rows), fsm.MaxMetersPerCommand)
+		n := min(len(rows), most)
 		for len(command.Unsigned(name, body(rows[:n])).Payload) > room {
 			n -= n / 32 * 2
 		}

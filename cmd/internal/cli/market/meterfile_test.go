@@ -57,7 +57,7 @@ func TestSplitMeters(t *testing.T) {
 	for i := range meters {
 		meters[i] = fsm.MeterRow{Meter: long, Provider: long, Payer: long, Capacity: 1 << 63, IntervalMs: 1 << 34, CountsFrom: 1 << 41}
 	}
-	parts, size := splitMeters("register_meters", meters, func(part []fsm.MeterRow) any { return &fsm.RegisterMeters{Meters: part} }), 0
+	parts, size := splitMeters("register_meters", meters, fsm.MaxMetersPerCommand, func(part []fsm.MeterRow) any { return &fsm.RegisterMeters{Meters: part} }), 0
 	for _, part := range parts {
 		e := command.Unsigned("register_meters", &fsm.RegisterMeters{ThresholdHeader: fsm.ThresholdHeader{Era: long + long, IssuedAt: 1 << 41, ExpiresAt: 1 << 41}, Market: long, Meters: part})
 		e.Signatures = make([]envelope.Signature, envelope.MaxSignatures)

@@ -75,7 +75,7 @@ name a time by which all admins have signed. To undo a retirement: meter set --u
 
 func meterListFlags(own ...cli.Flag) []cli.Flag {
 	own = append([]cli.Flag{&cli.StringSliceFlag{Name: "meter", Usage: "`ID` of a meter, repeatable; the same as an argument"}, meterFileFlag()}, own...)
-	return signing.ThresholdFlags(append(own, &cli.StringFlag{Name: "tz", Value: "UTC", Usage: "time `ZONE` of days, such as Africa/Nairobi or +03:00"})...)
+	return signing.ThresholdFlags(append(own, shell.RowsFlag(), &cli.StringFlag{Name: "tz", Value: "UTC", Usage: "time `ZONE` of days, such as Africa/Nairobi or +03:00"})...)
 }
 
 func untilFlag(more string) cli.Flag {
@@ -184,7 +184,7 @@ func MeterCommands(c *cli.Context, node *client.Client, path, market string, zon
 		return nil, err
 	}
 	rows, err := s.changes(c, node, l, market)
-	return splitChanges(rows), err
+	return splitChanges(rows, shell.MostRows(c, fsm.MaxMetersPerCommand)), err
 }
 
 // changes returns the rows that give the meters their listed terms, without those that are posted. market is that of new meters.
@@ -216,8 +216,9 @@ func (s meterState) changes(c *cli.Context, node *client.Client, l meterList, ma
 	return rows, err
 }
 
-func splitChanges(rows []fsm.MeterChange) (list []*fsm.SetMeters) {
-	for _, part := range splitMeters("set_meters", rows, func(part []fsm.MeterChange) any { return &fsm.SetMeters{Meters: part} }) {
+// splitChanges never divides the two rows that move a meter.
+func splitChanges(rows []fsm.MeterChange, most int) (list []*fsm.SetMeters) {
+	for _, part := range splitMeters("set_meters", rows, max(2, most-most%2), func(part []fsm.MeterChange) any { return &fsm.SetMeters{Meters: part} }) {
 		list = append(list, &fsm.SetMeters{Meters: part})
 	}
 	return list
@@ -225,7 +226,7 @@ func splitChanges(rows []fsm.MeterChange) (list []*fsm.SetMeters) {
 
 // sendChanges signs and sends changes of the meters in the list.
 func (l meterList) sendChanges(c *cli.Context, rows []fsm.MeterChange) error {
-	parts := splitChanges(rows)
+	parts := splitChanges(rows, shell.MostRows(c, fsm.MaxMetersPerCommand))
 	if len(parts) == 0 {
 		shell.PrintMessage(c, "Nothing to sign.\n")
 		return nil

@@ -105,7 +105,7 @@ func submitReading(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	outcome, status, err := signing.SendNumbered(ctx, c, node, e, key)
+	outcome, status, err := signing.SendNumbered(c, node, e, key)
 	if err := shell.StatusOr(status, err); err != nil {
 		return err
 	}
@@ -140,7 +140,7 @@ func timeIn(c *cli.Context, flag string, now time.Time, usual int64) (int64, err
 }
 
 // buildReading returns the unsigned command that submits a reading.
-func buildReading(ctx context.Context, c *cli.Context, node *client.Client, key keyfile.Key) (e envelope.Envelope, err error) {
+func buildReading(ctx context.Context, c *cli.Context, node *client.Client, key keyfile.Signer) (e envelope.Envelope, err error) {
 	b := fsm.SubmitReading{
 		Market: c.String("market"), Meter: c.String("meter"),
 		Quality: fsm.Quality{ClockSync: c.String("clock-sync"), MeterStatus: c.String("meter-status")},

@@ -1,12 +1,12 @@
 package migrate
 
 import (
+	"crypto"
 	"errors"
 	"fmt"
 	"io/fs"
 	"slices"
 
-	"github.com/cloudflare/circl/sign/ed25519"
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
@@ -51,13 +51,13 @@ func openRun(c *cli.Context, d *migrate.Dir, paths []string) (*migrate.Run, erro
 	if err := g.CheckSigned(); err != nil {
 		return nil, shell.WithAdvice(err, "Put the genesis that all operators have signed into %s.", d.Path)
 	}
-	var keys []ed25519.PrivateKey
+	var keys []crypto.Signer
 	for _, path := range paths {
 		key, err := shell.ReadKey(c, path)
 		if err != nil {
 			return nil, err
 		}
-		keys = append(keys, key.Ed25519())
+		keys = append(keys, key.Signer)
 	}
 	return d.NewRun(g, accessOf(c), keys)
 }

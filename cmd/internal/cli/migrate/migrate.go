@@ -98,7 +98,7 @@ func migrateRead(c *cli.Context) error {
 		return err
 	}
 	bar := shell.NewProgress(c)
-	d, open, err := migrate.Read(c.Context, c.Args().First(), migrate.Source{Access: accessOf(c), Genesis: old, Key: key.Ed25519(), Progress: bar.Show})
+	d, open, err := migrate.Read(c.Context, c.Args().First(), migrate.Source{Access: accessOf(c), Genesis: old, Key: key.Signer, Progress: bar.Show})
 	if bar.End(); err != nil {
 		return err
 	}
@@ -192,7 +192,7 @@ cluster. It says who needs the file in her own DIR/proofs. The file is not secre
 			if err != nil {
 				return err
 			}
-			path, err := d.Prove(key.Ed25519(), cluster)
+			path, err := d.Prove(key.Signer, cluster)
 			if err != nil {
 				return fmt.Errorf("%s: %w", c.String("key"), err)
 			}

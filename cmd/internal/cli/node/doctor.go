@@ -72,8 +72,9 @@ func nodeDoctor(c *cli.Context) error {
 		return err
 	}
 	if key != nil {
+		tokens := &client.TokenCache{}
 		config.Status = func(ctx context.Context, g *genesis.Signed, url string) (api.Status, error) {
-			node, err := client.Dial(client.Config{URLs: []string{url}, Genesis: g, Key: key.Ed25519(), NoRetry: true})
+			node, err := client.Dial(client.Config{URLs: []string{url}, Genesis: g, Signer: key.Signer, Tokens: tokens, NoRetry: true})
 			if err != nil {
 				return api.Status{}, err
 			}

@@ -31,7 +31,7 @@ Compare the short hash with the other operators before you sign.
 
 Operators can sign copies at the same time and combine them with genesis merge.`,
 		Flags: []cli.Flag{
-			dirFlag(), shell.KeyFlag("the node, instead of --dir"), shell.YesFlag(), shell.PassphraseFlag(),
+			dirFlag(), &cli.StringFlag{Name: "key", Usage: "private key `FILE` of the node, instead of --dir"}, shell.YesFlag(), shell.PassphraseFlag(),
 			shell.OutFlag("the signed genesis"),
 		},
 		Before: shell.NeedsAnd(checkDirOrKey),
@@ -95,7 +95,11 @@ func checkDirOrKey(c *cli.Context) error {
 // nodeSigningKey returns the node key in --dir, or the one in --key.
 func nodeSigningKey(c *cli.Context) (keyfile.Key, error) {
 	if c.IsSet("key") {
-		return shell.ReadKey(c, c.String("key"))
+		key, err := keyfile.Read(c.String("key"), shell.Passphrases(c).Ask)
+		if err == nil && key.Kind != keyfile.Ed25519 {
+			err = fmt.Errorf("%s holds a key of kind %s, which cannot sign", c.String("key"), key.Kind)
+		}
+		return key, err
 	}
 	return nodeKey(c)
 }

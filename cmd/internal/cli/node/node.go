@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/keys"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/publickey"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/oracle"
 )
@@ -111,9 +112,7 @@ func nodeInit(c *cli.Context) error {
 	err = giveSheet(c, n, dir, recovery)
 	for _, p := range people {
 		if err == nil {
-			err = keys.Create(c, [16]byte{}, p.Principal, p.Role, "", p.Principal+".key", func() (string, error) {
-				return shell.NewPassphrase(c, "Passphrase for "+p.Principal+".key")
-			})
+			err = keys.Create(c, publickey.File{Principal: p.Principal, Role: p.Role}, p.Principal+".key")
 		}
 	}
 	return err

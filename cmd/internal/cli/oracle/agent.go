@@ -14,6 +14,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport"
 	"github.com/tallyvault/tallyvault/transport/agent"
 )
@@ -49,7 +50,7 @@ file of interval values:
 			&cli.Int64Flag{Name: "decision-log-bytes", Usage: "size at which the agent starts the next log file (default 64 MiB)"},
 			&cli.IntFlag{Name: "decision-log-files", Usage: "number of log files to keep (default 4)"},
 			&cli.StringFlag{Name: "ops-addr", Usage: "`ADDRESS` for health checks and metrics, such as 127.0.0.1:9501 (default: none)"},
-			shell.OpsHostFlag(),
+			shell.OpsHostFlag(), shell.RowsFlag(),
 		}, dryRunFlags()...), shell.LogFlags()...), shell.ClusterFlags()...),
 		Before: shell.NeedsAnd(checkAgent),
 		Action: oracleAgent,
@@ -100,7 +101,7 @@ func oracleAgent(c *cli.Context) error {
 		return err
 	}
 	config := agent.Config{
-		Client: node, Key: key.Ed25519(), Cluster: p.Cluster, Era: p.Era, Policy: policy, Logger: log,
+		Client: node, Signer: key.Signer, VotesPerCommand: shell.MostRows(c, oracle.MaxAttested), Cluster: p.Cluster, Era: p.Era, Policy: policy, Logger: log,
 	}
 	if path := c.String("decision-log"); path != "" {
 		config.Decisions, err = agent.OpenDecisions(path, agent.LogOptions{Bytes: c.Int64("decision-log-bytes"), Files: c.Int("decision-log-files")})

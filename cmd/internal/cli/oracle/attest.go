@@ -15,6 +15,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -46,7 +47,7 @@ its own, such as 18.5kWh.
 			&cli.Uint64SliceFlag{Name: "reject", Usage: "`NUMBER` of a reading to reject, repeatable"},
 			&cli.StringSliceFlag{Name: "exclude", Usage: "`NUMBER:TOTAL:REASON` of an accepted reading whose register has units that do not count, repeatable"},
 			&cli.StringFlag{Name: "lane", Value: "15", Usage: "sequence of nonces to use; an agent with the same key uses lanes from 0 up"},
-			shell.KeyFlag("the oracle"), shell.YesFlag(), signing.ValidForFlag(), shell.JSONFlag(), signing.WaitFinalFlag(),
+			shell.KeyFlag("the oracle"), shell.RowsFlag(), shell.YesFlag(), signing.ValidForFlag(), shell.JSONFlag(), signing.WaitFinalFlag(),
 		}, shell.ClusterFlags()...),
 		Before: shell.Needs("from", "to", "key", "genesis"),
 		Action: oracleAttest,
@@ -86,7 +87,7 @@ func oracleAttest(c *cli.Context) error {
 		return err
 	}
 	warnOfCredited(c, b, list, meters)
-	parts, err := SplitVotes(b, list)
+	parts, err := SplitVotes(b, list, shell.MostRows(c, oracle.MaxAttested))
 	if err != nil {
 		return err
 	}
@@ -110,7 +111,7 @@ func oracleAttest(c *cli.Context) error {
 }
 
 // confirmVotes shows the votes, and returns an error unless the person confirms them.
-func confirmVotes(c *cli.Context, node *client.Client, key keyfile.Key, parts []fsm.Attest, readings int) error {
+func confirmVotes(c *cli.Context, node *client.Client, key keyfile.Signer, parts []fsm.Attest, readings int) error {
 	g, err := shell.ReadGenesis(c)
 	if err != nil {
 		return err
@@ -148,19 +149,19 @@ func confirmVotes(c *cli.Context, node *client.Client, key keyfile.Key, parts []
 }
 
 // sendVotes sends one command, which has the whole --timeout.
-func sendVotes(c *cli.Context, node *client.Client, key keyfile.Key, b fsm.Attest) error {
+func sendVotes(c *cli.Context, node *client.Client, key keyfile.Signer, b fsm.Attest) error {
 	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
 	defer cancel()
 	e, err := unsignedVotes(ctx, c, node, key, b)
 	if err != nil {
 		return err
 	}
-	_, status, err := signing.SendNumbered(ctx, c, node, e, key)
+	_, status, err := signing.SendNumbered(c, node, e, key)
 	return shell.StatusOr(status, err)
 }
 
 // unsignedVotes returns the command that casts votes, with the next nonce.
-func unsignedVotes(ctx context.Context, c *cli.Context, node *client.Client, key keyfile.Key, b fsm.Attest) (envelope.Envelope, error) {
+func unsignedVotes(ctx context.Context, c *cli.Context, node *client.Client, key keyfile.Signer, b fsm.Attest) (envelope.Envelope, error) {
 	signer := envelope.KeyID(key.ID())
 	nonce, err := node.NextNonce(ctx, signer, c.String("lane"))
 	if err != nil {

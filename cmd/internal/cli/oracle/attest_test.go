@@ -81,7 +81,7 @@ func TestSplitVotes(t *testing.T) {
 				all.Exclusions = append(all.Exclusions, fsm.Exclusion{Number: n, Total: 1 << 63, Reason: "night"})
 			}
 		}
-		parts, err := SplitVotes(all, list)
+		parts, err := SplitVotes(all, list, oracle.MaxAttested)
 		if err != nil {
 			t.Fatal(err)
 		}

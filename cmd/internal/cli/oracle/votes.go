@@ -18,7 +18,7 @@ import (
 
 // checkOwnVotes refuses a vote that contradicts an earlier one of the same oracle. Only the first one counts, and the
 // second would be evidence against her.
-func checkOwnVotes(ctx context.Context, node *client.Client, key keyfile.Key, b fsm.Attest, list []api.Reading) error {
+func checkOwnVotes(ctx context.Context, node *client.Client, key keyfile.Signer, b fsm.Attest, list []api.Reading) error {
 	own, err := shell.KeyNamed(ctx, node, envelope.KeyID(key.ID()).String())
 	if err != nil {
 		return nil //nolint:nilerr // the cluster refuses an unknown key, and says why
@@ -35,12 +35,12 @@ func checkOwnVotes(ctx context.Context, node *client.Client, key keyfile.Key, b 
 	return nil
 }
 
-// SplitVotes divides the votes on readings into parts that fit one command.
-func SplitVotes(all fsm.Attest, list []api.Reading) (parts []fsm.Attest, err error) {
+// SplitVotes divides the votes on readings into parts that fit one command, each with at most so many votes.
+func SplitVotes(all fsm.Attest, list []api.Reading, most int) (parts []fsm.Attest, err error) {
 	const mostExclusions = 256 // so that their bytes fit
 	for len(list) > 0 {
 		n, ranges := 1, 1
-		for ; n < min(len(list), oracle.MaxAttested); n++ {
+		for ; n < min(len(list), most); n++ {
 			if list[n].Number != list[n-1].Number+1 {
 				ranges++
 			}

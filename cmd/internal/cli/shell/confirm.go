@@ -19,6 +19,12 @@ func Confirm(c *cli.Context, question string) error {
 	if c.Bool("yes") {
 		return nil
 	}
+	if d := dialogOf(c); d != nil {
+		if !d.Confirm(c.Context) {
+			return ErrDeclined
+		}
+		return nil
+	}
 	in := c.App.Reader
 	if slices.Contains(c.Args().Slice(), "-") {
 		terminal, err := os.Open("/dev/tty")

@@ -13,12 +13,12 @@ import (
 )
 
 // Dial returns a client for the cluster that ClusterFlags select. key may be nil.
-func Dial(c *cli.Context, key *keyfile.Key) (*client.Client, error) {
+func Dial(c *cli.Context, key *keyfile.Signer) (*client.Client, error) {
 	return DialWith(c, client.Config{URLs: c.StringSlice("api")}, key)
 }
 
 // DialWith is [Dial] with settings. Without URLs in them, it uses all nodes.
-func DialWith(c *cli.Context, config client.Config, key *keyfile.Key) (*client.Client, error) {
+func DialWith(c *cli.Context, config client.Config, key *keyfile.Signer) (*client.Client, error) {
 	if c.IsSet("genesis") {
 		g, err := ReadGenesis(c)
 		if err != nil {
@@ -39,11 +39,18 @@ func DialWith(c *cli.Context, config client.Config, key *keyfile.Key) (*client.C
 		if config.Genesis == nil {
 			return nil, Usage("--genesis must be given with --key: a request is signed for one cluster")
 		}
-		config.Key = key.Ed25519()
+		tokens := stateOf(c).tokens
+		if tokens[key.ID()] == nil {
+			tokens[key.ID()] = &client.TokenCache{}
+		}
+		config.Signer, config.Tokens = key.Signer, tokens[key.ID()]
 	}
 	api, err := client.Dial(config)
 	if err != nil {
 		return nil, Usage("%v", err)
+	}
+	if _, err := api.Token(); err != nil { // the time for a touch counts for no request
+		return nil, err
 	}
 	return api, nil
 }

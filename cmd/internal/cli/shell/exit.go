@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/sshkey"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -156,6 +157,11 @@ func (e *UsageError) explain(whole error) string {
 func ExplainError(c *cli.Context, err error) error {
 	if refused, ok := errors.AsType[*client.Refused](err); ok && refused.Fields["token"] != "" && HasFlag(c.Command, "key") && !c.IsSet("key") {
 		err = WithAdvice(err, "Give --key FILE: this cluster answers registered keys only.")
+	}
+	if refused, ok := errors.AsType[*sshkey.RefusedError](err); ok && refused.Long() && HasFlag(c.Command, rowsFlag) {
+		err = WithAdvice(err, "Make smaller commands: add --%s 5, and raise that as far as the token goes.", rowsFlag)
+	} else if ok && refused.Long() {
+		err = WithAdvice(err, "If it has many rows, its author makes smaller commands with --%s. Otherwise shorten its texts, or sign with another key.", rowsFlag)
 	}
 	if wrong, ok := err.(*UsageError); ok && wrong.Command == "" { //nolint:errorlint // only an unwrapped one lacks its command
 		wrong.Command = c.Command.HelpName

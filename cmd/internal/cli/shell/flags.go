@@ -33,8 +33,29 @@ func GenesisFlag(purpose string) cli.Flag {
 	return &cli.StringFlag{Name: "genesis", Usage: "genesis `FILE` of the cluster" + purpose}
 }
 
+// orAgent ends the help of a key flag.
+const orAgent = ", or a .pub file for ssh-agent"
+
+// RowsFlag is the flag of commands that put many rows under one signature.
+func RowsFlag() cli.Flag {
+	return &cli.UintFlag{Name: rowsFlag, Usage: "put at most `N` rows under one signature, for a hardware token that refuses long commands"}
+}
+
+const rowsFlag = "rows-per-command"
+
+// MostRows returns how many of n rows one command may have according to [RowsFlag].
+func MostRows(c *cli.Context, n int) int {
+	if most := c.Uint(rowsFlag); most > 0 {
+		return int(min(most, uint(n)))
+	}
+	return n
+}
+
+// FirstRows returns as many rows as [MostRows] allows.
+func FirstRows[Row any](c *cli.Context, rows []Row) []Row { return rows[:MostRows(c, len(rows))] }
+
 func KeyFlag(owner string) cli.Flag {
-	return &cli.StringFlag{Name: "key", Usage: "private key `FILE` of " + owner}
+	return &cli.StringFlag{Name: "key", Usage: "private key `FILE` of " + owner + orAgent}
 }
 
 // ReaderKeyFlag is the key flag of commands that only read from the cluster.

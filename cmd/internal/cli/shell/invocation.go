@@ -4,19 +4,22 @@ package shell
 
 import (
 	"context"
+	"maps"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 // invocation is the state of one command while it runs: the files that it has read, and
 // the flags that it took from the saved values.
 type invocation struct {
 	genesis map[string]*genesis.Signed
-	keys    map[string]keyfile.Key
+	keys    map[string]keyfile.Signer
+	tokens  map[[16]byte]*client.TokenCache // by key, so that all its clients need one signature
 	saved   []string
 	money   *phrase.Money // as a node answered
 	id      string        // the whole id of the first argument
@@ -25,11 +28,15 @@ type invocation struct {
 
 type invocationKey struct{}
 
-// Begin gives a command its state.
+// Begin gives a command its state. A [Nested] one gets the files and tokens of the outer one.
 func Begin(c *cli.Context) {
-	c.Context = context.WithValue(c.Context, invocationKey{}, &invocation{
-		genesis: map[string]*genesis.Signed{}, keys: map[string]keyfile.Key{}, noted: map[any]bool{},
-	})
+	own := &invocation{genesis: map[string]*genesis.Signed{}, keys: map[string]keyfile.Signer{}, tokens: map[[16]byte]*client.TokenCache{}, noted: map[any]bool{}}
+	if outer, nested := c.Context.Value(invocationKey{}).(*invocation); nested {
+		maps.Copy(own.genesis, outer.genesis)
+		maps.Copy(own.keys, outer.keys)
+		maps.Copy(own.tokens, outer.tokens)
+	}
+	c.Context = context.WithValue(c.Context, invocationKey{}, own)
 }
 
 func stateOf(c *cli.Context) *invocation { return c.Context.Value(invocationKey{}).(*invocation) }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/publickey"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/sshkey"
 )
 
 // firstKey returns the first file named by --key, or "".
@@ -29,7 +30,7 @@ func Passphrases(c *cli.Context) keyfile.Passphrases {
 
 // SigningKey opens the key named by --key for a command that signs with it. It names the
 // file when the person did not.
-func SigningKey(c *cli.Context) (keyfile.Key, error) {
+func SigningKey(c *cli.Context) (keyfile.Signer, error) {
 	path := firstKey(c)
 	key, err := ReadKey(c, path)
 	if err == nil && IsSaved(c, "key") {
@@ -38,29 +39,20 @@ func SigningKey(c *cli.Context) (keyfile.Key, error) {
 	return key, err
 }
 
-func CanSign(path string, key keyfile.Key) error {
-	if key.Kind != keyfile.Ed25519 {
-		return fmt.Errorf("%s holds a key of kind %s, which cannot sign", path, key.Kind)
-	}
-	return nil
-}
-
 // ReadKey opens a signing key. A command reads each file once and therefore
 // asks for each passphrase once.
-func ReadKey(c *cli.Context, path string) (keyfile.Key, error) {
+func ReadKey(c *cli.Context, path string) (keyfile.Signer, error) {
 	known := stateOf(c).keys
 	if key, ok := known[path]; ok {
 		return key, nil
 	}
-	key, err := keyfile.Read(path, Passphrases(c).Ask)
-	if err != nil {
-		return key, err
+	key, err := keyfile.Open(c.Context, path, Passphrases(c).Ask, func() {
+		PrintMessage(c, "Waiting for ssh-agent to sign with %s: touch the token, or answer the agent's question.\n", path)
+	})
+	if err == nil {
+		known[path] = key
 	}
-	if err := CanSign(path, key); err != nil {
-		return key, err
-	}
-	known[path] = key
-	return key, nil
+	return key, err
 }
 
 // NewPassphrase returns an empty passphrase unless the flags or the environment request
@@ -77,7 +69,7 @@ func NewPassphrase(c *cli.Context, prompt string) (string, error) {
 }
 
 // OptionalKey opens the key named by --key. It returns nil if there is none.
-func OptionalKey(c *cli.Context) (*keyfile.Key, error) {
+func OptionalKey(c *cli.Context) (*keyfile.Signer, error) {
 	if !c.IsSet("key") {
 		return nil, nil
 	}
@@ -99,7 +91,7 @@ type keyInfo struct {
 }
 
 func DescribeKey(c *cli.Context, path string) (keyInfo, error) {
-	head := make([]byte, len("tallyvault-public"))
+	head := make([]byte, 1<<10)
 	file, err := os.Open(path)
 	if err != nil {
 		return keyInfo{}, err
@@ -113,7 +105,10 @@ func DescribeKey(c *cli.Context, path string) (keyInfo, error) {
 			KeyID: s.KeyID().String(), PublicKey: hex.EncodeToString(s.PublicKey[:]), Kind: string(keyfile.Ed25519),
 			Principal: s.Principal, Role: s.Role, Cluster: hex.EncodeToString(s.Cluster[:]),
 		}, err
-	case text == "tallyvault-public":
+	case sshkey.IsPublic(head[:n]):
+		key, err := ReadKey(c, path)
+		return keyInfoOf(key.Key), err
+	case strings.HasPrefix(text, "tallyvault-public"):
 		public, err := keyfile.ReadPublic(path)
 		return keyInfoOf(public), err
 	}

@@ -2,16 +2,17 @@ package signing
 
 import (
 	"context"
+	"crypto"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/cloudflare/circl/sign/ed25519"
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -128,7 +129,15 @@ func approve(c *cli.Context, g *genesis.Signed, in client.Inbox, group []client.
 		}
 	}
 	e := group[0].Command
+	for _, p := range group {
+		for _, d := range p.Declined {
+			shell.PrintMessage(c, "warning: %s has declined %s: %+q\n", d.Principal, ShortID(p.Command), d.Reason)
+		}
+	}
 	signed, err := hasSigned(c, e)
+	if signed {
+		err = confirmInPage(c, "You have signed this before. It is sent again, and takes effect if enough admins have signed.\n", group)
+	}
 	switch {
 	case err != nil:
 		return err
@@ -150,7 +159,7 @@ func approve(c *cli.Context, g *genesis.Signed, in client.Inbox, group []client.
 }
 
 func approveBatch(c *cli.Context, g *genesis.Signed, b batch, signed bool) (err error) {
-	var keys []ed25519.PrivateKey
+	var keys []crypto.Signer
 	if c.IsSet("out") {
 		return shell.Usage("--out takes one command: give a single ID")
 	}
@@ -163,9 +172,16 @@ func approveBatch(c *cli.Context, g *genesis.Signed, b batch, signed bool) (err 
 }
 
 func commandDecline(c *cli.Context) error {
-	return withNamed(c, func(ctx context.Context, nodes Inboxes, _ client.Inbox, named []client.Pending) error {
+	return withNamed(c, func(_ context.Context, nodes Inboxes, _ client.Inbox, named []client.Pending) error {
+		if err := confirmInPage(c, fmt.Sprintf("You DECLINE this for good, and take back your signature if you gave one. The other admins can still approve it.\n  Reason: %+q\n", c.String("reason")), named); err != nil {
+			return err
+		}
 		for _, p := range named {
+			ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
 			failed, err := nodes.Decline(ctx, p, c.String("reason"))
+			if cancel(); client.IsCode(err, string(fsm.NonceReplay)) {
+				return shell.WithAdvice(fmt.Errorf("it is too late: the others have signed %s %s meanwhile", CommandName(p.Command), ShortID(p.Command)), "This shows what it did: tallyvault explain %s", phrase.Quote(ShortID(p.Command)))
+			}
 			if err != nil {
 				return err
 			}
@@ -176,4 +192,25 @@ func commandDecline(c *cli.Context) error {
 		}
 		return nil
 	})
+}
+
+// confirmInPage asks about a step that has no question on the terminal, where the person types the id herself.
+func confirmInPage(c *cli.Context, step string, named []client.Pending) error {
+	if !shell.InPage(c) || len(named) == 0 {
+		return nil
+	}
+	g, err := shell.ReadGenesis(c)
+	if err != nil {
+		return err
+	}
+	describer := shell.Describer(c, g)
+	shell.Describe(c, step)
+	for _, p := range named {
+		said, err := describer.Command(p.Command)
+		if err != nil {
+			return err
+		}
+		shell.Describe(c, said)
+	}
+	return shell.Confirm(c, "Do this?")
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -12,7 +13,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/cloudflare/circl/sign/ed25519"
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
@@ -117,7 +117,7 @@ func RunSeveral(c *cli.Context, name string, n int, build func(i int, h fsm.Thre
 	if err != nil {
 		return err
 	}
-	var keys []ed25519.PrivateKey
+	var keys []crypto.Signer
 	if c.Bool("check") || c.Bool("dry-run") || !c.IsSet("key") {
 		err = b.preview(c, g)
 	} else {
@@ -165,14 +165,14 @@ func RunSteps(c *cli.Context, steps []Step) error {
 }
 
 // write signs the commands with the keys, if there are any, and writes each to a file.
-func (b batch) write(c *cli.Context, keys []ed25519.PrivateKey) (err error) {
+func (b batch) write(c *cli.Context, keys []crypto.Signer) (err error) {
 	ending := filepath.Ext(c.String("out"))
 	path := func(i int) string {
 		return fmt.Sprintf("%s-%0*d%s", strings.TrimSuffix(c.String("out"), ending), len(strconv.Itoa(len(b))), i+1, ending)
 	}
 	for i, e := range b {
 		if len(keys) > 0 {
-			if e, err = command.Sign(e, keys...); err != nil {
+			if e, err = command.SignWith(e, keys...); err != nil {
 				return err
 			}
 		}
@@ -185,7 +185,7 @@ func (b batch) write(c *cli.Context, keys []ed25519.PrivateKey) (err error) {
 }
 
 // sendAll sends the commands, and names those that failed.
-func (b batch) sendAll(c *cli.Context, keys []ed25519.PrivateKey, post bool, failed string) error {
+func (b batch) sendAll(c *cli.Context, keys []crypto.Signer, post bool, failed string) error {
 	left, err := b.send(c, keys, post)
 	for i, e := range b {
 		if reason := left[i]; reason != "" {
@@ -200,12 +200,12 @@ func (b batch) sendAll(c *cli.Context, keys []ed25519.PrivateKey, post bool, fai
 
 func (b batch) preview(c *cli.Context, g *genesis.Signed) error {
 	said, err := b.explain(c, g)
-	shell.PrintMessage(c, "%s", said)
+	said.print(c)
 	return err
 }
 
 // review explains the commands, asks for confirmation, and returns the keys that sign.
-func (b batch) review(c *cli.Context, g *genesis.Signed) ([]ed25519.PrivateKey, error) {
+func (b batch) review(c *cli.Context, g *genesis.Signed) ([]crypto.Signer, error) {
 	if err := cmp.Or(checkCluster(b[0], g), checkReferencesIn(c, b...)); err != nil {
 		return nil, err
 	}
@@ -217,10 +217,11 @@ func (b batch) review(c *cli.Context, g *genesis.Signed) ([]ed25519.PrivateKey, 
 	if err != nil {
 		return nil, err
 	}
-	if _, err := command.Sign(b[0], keys...); err != nil {
+	if err := command.CheckSigners(b[0], keys...); err != nil {
 		return nil, err
 	}
-	shell.PrintMessage(c, "%s%s", said, who)
+	said.print(c)
+	shell.Describe(c, who)
 	if len(b) == 1 {
 		return keys, shell.Confirm(c, "Sign this?")
 	}
@@ -229,7 +230,7 @@ func (b batch) review(c *cli.Context, g *genesis.Signed) ([]ed25519.PrivateKey, 
 
 // send signs the commands, and posts or submits one after the other. Each has the whole --timeout, in which the
 // client waits for a rate limit to pass.
-func (b batch) send(c *cli.Context, keys []ed25519.PrivateKey, post bool) (left map[int]string, err error) {
+func (b batch) send(c *cli.Context, keys []crypto.Signer, post bool) (left map[int]string, err error) {
 	_, nodes, done, err := ConnectToInboxes(c)
 	if err != nil {
 		return nil, err
@@ -266,9 +267,9 @@ func (b batch) send(c *cli.Context, keys []ed25519.PrivateKey, post bool) (left 
 }
 
 // signAndSend prints the outcome of one command, and reports whether it waits for more admins.
-func (n Inboxes) signAndSend(c *cli.Context, e envelope.Envelope, keys []ed25519.PrivateKey, post bool) (waits bool, err error) {
+func (n Inboxes) signAndSend(c *cli.Context, e envelope.Envelope, keys []crypto.Signer, post bool) (waits bool, err error) {
 	if len(keys) > 0 {
-		if e, err = command.Sign(e, keys...); err != nil {
+		if e, err = command.SignWith(e, keys...); err != nil {
 			return false, err
 		}
 	}

@@ -11,10 +11,12 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
 func commandPendingCommand() *cli.Command {
@@ -176,4 +178,49 @@ func standingOf(p client.Pending) string {
 		standing = "has all signatures"
 	}
 	return fmt.Sprintf("Signed by %s; %s. Expires in %s.", strings.Join(p.Signers, ", "), standing, phrase.Duration(time.Until(p.Expires).Milliseconds()))
+}
+
+// A Group is a command that waits for signatures, or several that were posted together.
+type Group struct {
+	ID, Command string
+	Does        []string // its first lines
+	Standing    string
+	Waits       bool // for the reader: for her signature, or to be sent
+	MayDecline  bool
+	Disputes    []string // that it decides, such as energy/5
+}
+
+// Groups describes the commands of an inbox for a list.
+func Groups(in client.Inbox, describer words.Describer) (list []Group) {
+	const shownLines = 12
+	for _, group := range batchesOf(in.Commands) {
+		first := group[0]
+		g := Group{ID: first.Command.Identity().String(), Command: CommandName(first.Command), Standing: standingOf(first)}
+		if len(group) > 1 {
+			g.ID = batchOf(group).id()
+		}
+		for _, p := range group {
+			does, err := describer.Effect(p.Command)
+			if err != nil {
+				does = []string{err.Error()}
+			}
+			g.Does = append(g.Does, does...)
+			if parsed, err := command.Parse(p.Command); err == nil && !p.DeclinedBy(in.Reader) {
+				if b, decides := parsed.Body().(*fsm.Resolve); decides {
+					g.Disputes = append(g.Disputes, words.Each(b.Resolutions, func(r fsm.Resolution) string { return fsm.NumberKey(b.Market, r.Dispute) })...)
+				}
+			}
+			if in.MaySign && !p.DeclinedBy(in.Reader) {
+				g.MayDecline, g.Waits = true, g.Waits || p.Missing() == 0 || p.WaitsFor(in.Reader)
+			}
+		}
+		if more := len(g.Does) - shownLines; more > 0 {
+			g.Does = append(g.Does[:shownLines], fmt.Sprintf("(and %s, which you see before you sign)", phrase.Count(uint64(more), "more line")))
+		}
+		for _, d := range first.Declined {
+			g.Standing += fmt.Sprintf(" Declined by %s: %q.", d.Principal, d.Reason)
+		}
+		list = append(list, g)
+	}
+	return list
 }

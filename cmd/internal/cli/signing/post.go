@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/keysign"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -67,8 +68,7 @@ func hasSigned(c *cli.Context, e envelope.Envelope) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		own := envelope.Sign(key.Ed25519(), e.PayloadType, e.Payload)
-		if !slices.Contains(e.Signatures, own) {
+		if !keysign.HasSigned(key, e) {
 			return false, nil
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/keysign"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -43,15 +44,28 @@ func reviewOf(c *cli.Context, g *genesis.Signed, b batch) (*review, error) {
 	return r, nil
 }
 
-// explain checks the commands, and returns the text that every signer reads.
-func (b batch) explain(c *cli.Context, g *genesis.Signed) (string, error) {
+// A description is the text that every signer reads.
+type description struct {
+	signed  string // decoded from the bytes
+	inForce string // the values that they replace, according to a node
+}
+
+func (d description) print(c *cli.Context) {
+	shell.Describe(c, d.signed)
+	shell.PrintMessage(c, "%s", d.inForce)
+}
+
+// explain checks the commands, and describes them.
+func (b batch) explain(c *cli.Context, g *genesis.Signed) (description, error) {
 	r, err := reviewOf(c, g, b)
 	if err != nil {
-		return "", err
+		return description{}, err
 	}
-	ctx, cancel := context.WithTimeout(c.Context, Patience(c))
-	defer cancel()
-	defer r.connect(ctx)()
+	ctx, done, err := r.connect()
+	if err != nil {
+		return description{}, err
+	}
+	defer done()
 	if err = r.checkRules(ctx); errors.Is(err, errRaised) {
 		return b.explain(c, g)
 	}
@@ -59,13 +73,13 @@ func (b batch) explain(c *cli.Context, g *genesis.Signed) (string, error) {
 		err = r.precheck(ctx, len(b[0].Signatures))
 	}
 	if err != nil {
-		return "", err
+		return description{}, err
 	}
 	return r.describe(ctx, b)
 }
 
 // describe returns the effect of the commands, and the values that they replace.
-func (r *review) describe(ctx context.Context, b batch) (string, error) {
+func (r *review) describe(ctx context.Context, b batch) (description, error) {
 	changes := r.changes(ctx)
 	if compare, has := r.c.App.Metadata[compareKey].(Compare); has {
 		for _, e := range b {
@@ -74,10 +88,10 @@ func (r *review) describe(ctx context.Context, b batch) (string, error) {
 	}
 	if len(b) == 1 {
 		said, err := r.words.Command(b[0])
-		return said + changes, err
+		return description{said, changes}, err
 	}
 	said, err := r.words.Commands(b, b.hash())
-	return said + changes, err
+	return description{said, changes}, err
 }
 
 // Compare prints what a command would change in a market or in meters. It ignores other commands.
@@ -88,24 +102,32 @@ const compareKey = "compare"
 // Metadata returns the metadata of a program in which every signer sees the output of compare.
 func Metadata(compare Compare) map[string]any { return map[string]any{compareKey: compare} }
 
-// connect reads the rules of the admins. The saved key serves for that, unless the commands go to a file. A signer
-// may be offline, so no request is repeated.
-func (r *review) connect(ctx context.Context) (done func()) {
-	r.unasked, done = "no node was asked", func() {}
-	_, veto := r.list[0].Body().(*fsm.Veto)
-	if r.g == nil || !r.c.IsSet("key") && (toFile(r.c) || shell.ReadingKey(r.c) == "") ||
-		r.list[0].Header() != nil && !veto && len(mentions(r.list[0].Body())) == 0 {
-		return done
+// connect reads the rules of the admins, and returns the context of further reads. The saved key serves for that,
+// unless the commands go to a file. A signer may be offline, so no request is repeated.
+func (r *review) connect() (ctx context.Context, done func(), err error) {
+	var node *client.Client
+	r.unasked = "no node was asked"
+	if r.needsNode() {
+		r.unasked = "no node told what it has"
+		if node, err = shell.DialReader(r.c, client.Config{URLs: r.c.StringSlice("api"), NoRetry: true}); keysign.Failed(err) && r.c.IsSet("key") {
+			return nil, nil, err
+		}
 	}
-	r.unasked = "no node told what it has"
-	node, err := shell.DialReader(r.c, client.Config{URLs: r.c.StringSlice("api"), NoRetry: true})
-	if err != nil {
-		return done
+	ctx, cancel := context.WithTimeout(r.c.Context, Patience(r.c))
+	if node == nil {
+		return ctx, cancel, nil
 	}
 	if r.admins, err = ReadAdminRules(ctx, node); err == nil {
 		r.node, r.unasked, r.words.Threshold, r.words.Waiting = node, "", r.admins.Threshold, r.admins.Waiting
 	}
-	return func() { node.Close() }
+	return ctx, func() { cancel(); node.Close() }, nil
+}
+
+// needsNode reports whether a node could add something to the description, and there is a key to ask it.
+func (r *review) needsNode() bool {
+	_, veto := r.list[0].Body().(*fsm.Veto)
+	hasKey := r.c.IsSet("key") || !toFile(r.c) && shell.ReadingKey(r.c) != ""
+	return r.g != nil && hasKey && (r.list[0].Header() == nil || veto || len(mentions(r.list[0].Body())) > 0)
 }
 
 // ReadAdminRules reads the threshold, the delay and the waiting commands. They are zero if the node is of a release

@@ -4,11 +4,11 @@ package signing
 
 import (
 	"context"
+	"crypto"
 	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/cloudflare/circl/sign/ed25519"
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
@@ -52,7 +52,7 @@ standard output or --out. With --submit it is sent, so the last signer needs one
 }
 
 func KeysFlag(whose string) cli.Flag {
-	return &cli.StringSliceFlag{Name: "key", Usage: "private key `FILE` of " + whose + ", repeatable"}
+	return &cli.StringSliceFlag{Name: "key", Usage: "private key `FILE` of " + whose + ", or a .pub file for ssh-agent; repeatable"}
 }
 
 func sign(c *cli.Context) error {
@@ -114,17 +114,17 @@ func ReviewAndSign(c *cli.Context, e envelope.Envelope, g *genesis.Signed) (enve
 	if err != nil {
 		return e, err
 	}
-	return command.Sign(e, keys...)
+	return command.SignWith(e, keys...)
 }
 
 // signers returns every --key, and lines that say whose they are.
-func signers(c *cli.Context, g *genesis.Signed) (keys []ed25519.PrivateKey, who string, err error) {
+func signers(c *cli.Context, g *genesis.Signed) (keys []crypto.Signer, who string, err error) {
 	for _, path := range c.StringSlice("key") {
 		key, err := shell.ReadKey(c, path)
 		if err != nil {
 			return nil, "", err
 		}
-		keys = append(keys, key.Ed25519())
+		keys = append(keys, key.Signer)
 		who += fmt.Sprintf("  you sign as  %s\n", words.Describer{Genesis: g}.Signer(envelope.KeyID(key.ID())))
 		if shell.IsSaved(c, "key") {
 			who += fmt.Sprintf("  key file     %s (saved by \"tallyvault use\")\n", path)

@@ -73,9 +73,7 @@ func (s Single) Run(c *cli.Context) error {
 	if err := s.review(c, e, g); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout")) // The time to read the command does not count.
-	defer cancel()
-	outcome, status, err := SendNumbered(ctx, c, node, e, key)
+	outcome, status, err := SendNumbered(c, node, e, key)
 	if err := shell.StatusOr(status, err); err != nil || s.Accepted == nil {
 		return err
 	}

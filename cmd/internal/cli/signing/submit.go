@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"path/filepath"
 
 	"github.com/urfave/cli/v2"
 
@@ -93,9 +94,20 @@ type submitResult struct {
 // terminal with the same key uses the nonce first, the command gets the next one. --out names a
 // file for the command, which is written before the command is sent. Without it, a command with
 // an unknown outcome is saved.
-func SendNumbered(ctx context.Context, c *cli.Context, node *client.Client, unsigned envelope.Envelope, key keyfile.Key) (api.Outcome, shell.ExitStatus, error) {
+func SendNumbered(c *cli.Context, node *client.Client, unsigned envelope.Envelope, key keyfile.Signer) (api.Outcome, shell.ExitStatus, error) {
+	first, err := command.SignWith(unsigned, key)
+	if err != nil {
+		return api.Outcome{}, shell.ExitRefused, err
+	}
+	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout")) // the time to read and to touch does not count
+	defer cancel()
 	written := false
-	e, outcome, err := node.SubmitNumbered(ctx, unsigned, key.Ed25519(), func(e envelope.Envelope) error {
+	e, outcome, err := node.SubmitNumberedWith(ctx, first, key.Signer, func(e envelope.Envelope) error {
+		if again := e.Identity() != first.Identity(); again && shell.InPage(c) { // what it showed may have changed too
+			return shell.WithAdvice(errors.New("your key has signed something else since this question, so this command was not accepted"), "Go back, and begin again.")
+		} else if again {
+			shell.PrintMessage(c, "Another program with this key has used the nonce, so the same command is signed with the next one: %s.\n", ShortID(e))
+		}
 		text := append(e.JSON(), '\n')
 		switch {
 		case !c.IsSet("out"):
@@ -124,6 +136,7 @@ func ReportSent(ctx context.Context, c *cli.Context, node *client.Client, e enve
 		}
 		outcome = awaited
 	}
+	shell.NoteOutcome(c, outcome)
 	s := submitResult{Outcome: outcome, Logged: outcome.ID != ""}
 	s.ID = e.Identity().String()
 	status := shell.ExitStatus(shell.ExitDone)
@@ -189,6 +202,9 @@ func saveUnresolved(c *cli.Context, e envelope.Envelope, status shell.ExitStatus
 		return
 	}
 	path := fmt.Sprintf("%s-%s.json", CommandName(e), e.Identity().String()[:16])
+	if whole, err := filepath.Abs(path); err == nil && shell.InPage(c) {
+		path = whole
+	}
 	if err := shell.CreateFile(path, append(e.JSON(), '\n')); err != nil {
 		shell.PrintMessage(c, "The signed command could not be saved (%v). It is:\n%s\n", err, e.JSON())
 		return

@@ -39,12 +39,16 @@ func commandShow(ctx context.Context, c *cli.Context, node *client.Client) error
 		if err != nil {
 			return err
 		}
-		defer r.connect(ctx)()
+		_, done, err := r.connect()
+		if err != nil {
+			return err
+		}
+		defer done()
 		said, err := r.describe(ctx, b)
 		if err != nil {
 			return err
 		}
-		return shell.Printf(c, "%s  %s\n", said, standing)
+		return shell.Printf(c, "%s%s  %s\n", said.signed, said.inForce, standing)
 	}
 	if w, found, err := WaitingNamed(ctx, node, c.Args().First()); err != nil {
 		return err

@@ -107,7 +107,7 @@ func status(c *cli.Context) error {
 // statusPoller queries the nodes of a cluster, once or repeatedly.
 type statusPoller struct {
 	c     *cli.Context
-	key   *keyfile.Key
+	key   *keyfile.Signer
 	nodes []*nodeStatus
 }
 
@@ -145,6 +145,7 @@ func (p *statusPoller) repeat(show func(out clusterStatus, first bool) error) er
 	ticker := time.NewTicker(p.c.Duration("every"))
 	defer ticker.Stop()
 	for first := true; ; first = false {
+		p.awaitToken(ctx)
 		out := p.poll(ctx)
 		if ctx.Err() != nil {
 			return nil
@@ -156,6 +157,24 @@ func (p *statusPoller) repeat(show func(out clusterStatus, first bool) error) er
 		case <-ctx.Done():
 			return nil
 		case <-ticker.C:
+		}
+	}
+}
+
+// signerPause is the time after which a signer that has failed is asked again.
+const signerPause = time.Minute
+
+// awaitToken renews the access token before a poll. Otherwise a slow touch or a locked agent would look like silent nodes.
+func (p *statusPoller) awaitToken(ctx context.Context) {
+	for ctx.Err() == nil {
+		_, err := p.nodes[0].node.Token()
+		if err == nil || ctx.Err() != nil {
+			return
+		}
+		shell.PrintMessage(p.c, "Nothing is watched now: %v. Next attempt in %s.\n", err, signerPause)
+		select {
+		case <-ctx.Done():
+		case <-time.After(signerPause):
 		}
 	}
 }

@@ -115,7 +115,7 @@ func recordStatement(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	results := payouts.Fitting(all)
+	results := payouts.Fitting(shell.FirstRows(c, all))
 	for _, m := range movements[len(results):] {
 		m.Outcome, m.Reason, m.Next = matching.Open, "one command has no room for all its results", ""
 	}

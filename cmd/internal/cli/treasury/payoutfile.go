@@ -232,7 +232,7 @@ func preparePayouts(c *cli.Context) (build func(fsm.ThresholdHeader) (any, error
 			shell.PrintMessage(c, "%+q has no postal address. Some banks refuse a transfer across the border of the EEA without one.\n", t.Withdrawal.Payee)
 		}
 	}
-	rows, err := payoutRows(id, p.Ready)
+	rows, err := payoutRows(id, shell.FirstRows(c, p.Ready))
 	if err != nil {
 		return nil, "", err
 	}

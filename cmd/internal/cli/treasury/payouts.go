@@ -20,6 +20,7 @@ func treasuryPayoutsCommand() *cli.Command {
 		&cli.StringFlag{Name: "again", Usage: "write the file or list with this `ID` again, such as TV-20261223-221530-3F9A"},
 		&cli.BoolFlag{Name: "retry", Usage: "also repeat transfers that failed, and make those that a recovery left as not sent"},
 		&cli.BoolFlag{Name: "by-hand", Usage: "take transfers to any kind of account, for a list instead of a SEPA file (always so if the money is not euros)"},
+		shell.RowsFlag(),
 	}, AccountFlags()...)...)
 	return &cli.Command{
 		Name: "payouts", Usage: "list the bank transfers to make, and write them as a file for the bank",

@@ -39,6 +39,7 @@ An account that lacks the money owes it; the same command with --result failed t
 			&cli.StringFlag{Name: "payee", Usage: "with --lost: the recipient on the bank statement, as `TEXT`"},
 			&cli.BoolFlag{Name: "all-lost", Usage: "with --statement, in the pause after a recovery: also record the transfers whose records were lost"},
 			referenceFlag(), &cli.StringFlag{Name: "result", Usage: "`RESULT` of the transfer: paid, failed, or unknown (which blocks a second attempt)"},
+			shell.RowsFlag(),
 		}, statementFlags()...)...),
 		Before: checkRecordPayout,
 		Action: recordPayout,

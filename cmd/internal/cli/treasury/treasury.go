@@ -2,7 +2,9 @@
 package treasury
 
 import (
+	"cmp"
 	"context"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"slices"
@@ -180,7 +182,7 @@ func treasuryStep(name, what string, build func(h fsm.Header, id [32]byte, c *cl
 				id, wrong := envelope.ParseIdentity(text)
 				steps, err = append(steps, func(h fsm.Header) any { return build(h, id, c) }), errors.Join(err, wrong)
 			}
-			if err != nil {
+			if err := cmp.Or(err, nameInPage(c, ids...)); err != nil {
 				return err
 			}
 			return runSteps(c, name, steps)
@@ -258,6 +260,9 @@ func treasuryRollbackCommand() *cli.Command {
 		Before:      shell.Needs("reason"),
 		Action: func(c *cli.Context) error {
 			id, err := shell.IDArgument(c, api.KindDisbursement)
+			if err == nil {
+				err = nameInPage(c, hex.EncodeToString(id[:]))
+			}
 			if err != nil {
 				return err
 			}

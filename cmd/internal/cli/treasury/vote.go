@@ -91,11 +91,31 @@ func showVote(ctx context.Context, c *cli.Context, node *client.Client, name str
 	if err := cmp.Or(err, err2); err != nil {
 		return nil, err
 	}
-	shell.PrintMessage(c, "%s\n", shell.Describer(c, g).Disbursement(b, now))
+	if shell.InPage(c) { // no date from a node's clock stands among the signed words
+		now = api.Status{}
+	}
+	shell.Describe(c, shell.Describer(c, g).Disbursement(b, now)+"\n")
 	printSameInvoice(c, d.SameInvoice)
 	return func(h fsm.Header) any {
 		return fsm.Vote{Header: h, Disbursement: id, Content: content, Verdict: c.String("verdict")}
 	}, nil
+}
+
+// nameInPage says which payments a command is about, since its bytes have only their ids and a button shows none.
+func nameInPage(c *cli.Context, ids ...string) error {
+	if !shell.InPage(c) {
+		return nil
+	}
+	return shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) error {
+		money, err := shell.ClusterMoney(ctx, c, node)
+		for _, id := range ids {
+			d, failed := client.Read(ctx, node, api.GetDisbursement.Of(id), nil)
+			if err = cmp.Or(err, failed); err == nil {
+				shell.PrintMessage(c, "This is the payment %+q: %s to %s.\n", d.Title, money.Amount(d.Amount), d.Destination)
+			}
+		}
+		return err
+	})(c)
 }
 
 // checkedBody returns the proposal that a node shows and its hash. It fails if the node

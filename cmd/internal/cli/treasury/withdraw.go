@@ -204,7 +204,7 @@ After a recovery, recall those of providers and payers that were never sent. The
 have cancelled them in the lost part, and ask again if they still want the money.
 
    tallyvault treasury recall --not-sent --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
-		Flags: signing.ThresholdFlags(&cli.BoolFlag{Name: "not-sent", Usage: "instead of IDs: all withdrawals of providers and payers that a recovery left as not sent"}),
+		Flags: signing.ThresholdFlags(shell.RowsFlag(), &cli.BoolFlag{Name: "not-sent", Usage: "instead of IDs: all withdrawals of providers and payers that a recovery left as not sent"}),
 		Before: func(c *cli.Context) error {
 			if c.Bool("not-sent") == (c.NArg() > 0) {
 				return shell.Usage("give either the IDs of withdrawals or --not-sent")
@@ -246,7 +246,7 @@ func recall(c *cli.Context) error {
 	if err := refuseObstacle(c, &fsm.Recall{Withdrawals: ids}); err != nil {
 		return err
 	}
-	parts := slices.Collect(slices.Chunk(ids, treasury.MaxRecalls))
+	parts := slices.Collect(slices.Chunk(ids, shell.MostRows(c, treasury.MaxRecalls)))
 	return signing.RunSeveral(c, "recall", len(parts), func(i int, h fsm.ThresholdHeader) any { return fsm.Recall{ThresholdHeader: h, Withdrawals: parts[i]} })
 }
 

@@ -12,7 +12,7 @@
 //	  "proof": "…128 hex digits…"
 //	}
 //
-// The proof is a signature over the members above it. A file for a genesis may also have the
+// The proof is a signature over the members above it. A file may also have the
 // member paper_key: the public half of a second key, signed by both keys.
 //
 // A file whose cluster is zeros is for a genesis, which has no cluster id yet. Any other file
@@ -21,6 +21,7 @@
 package publickey
 
 import (
+	"crypto"
 	"errors"
 	"fmt"
 
@@ -32,6 +33,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/strict"
 	"github.com/tallyvault/tallyvault/internal/format"
+	"github.com/tallyvault/tallyvault/internal/keysign"
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
@@ -57,31 +59,33 @@ type File struct {
 }
 
 // New returns the public key file of a key, with the proof.
-func New(key ed25519.PrivateKey, cluster [16]byte, principal, role string) (File, error) {
+func New(key crypto.Signer, cluster [16]byte, principal, role string) (File, error) {
 	return NewNamed(key, cluster, principal, role, "")
 }
 
 // NewNamed is New with a display name.
-func NewNamed(key ed25519.PrivateKey, cluster [16]byte, principal, role, displayName string) (File, error) {
-	s := File{Cluster: cluster, Principal: principal, Role: role, DisplayName: displayName}
-	if err := s.check(); err != nil {
-		return File{}, err
+func NewNamed(key crypto.Signer, cluster [16]byte, principal, role, displayName string) (s File, err error) {
+	s = File{Cluster: cluster, Principal: principal, Role: role, DisplayName: displayName}
+	if s.PublicKey, err = keysign.Public(key); err == nil {
+		err = s.check()
 	}
-	copy(s.PublicKey[:], key.Public().(ed25519.PublicKey))
-	s.Proof = s.possession().Prove(key)
-	return s, nil
+	if err == nil {
+		s.Proof, err = keysign.Prove(key, s.possession())
+	}
+	return s, err
 }
 
-// AddPaperKey adds the public half of a second key. Only a file for a genesis can have one.
-func (s *File) AddPaperKey(first, paper ed25519.PrivateKey) error {
-	if s.Cluster != ([16]byte{}) {
-		return errPaperCluster
-	}
-	s.PaperKey = genesis.NewPaperKey(s.possession(), first, paper)
-	return nil
+// AddPaperKey adds the public half of a second key.
+func (s *File) AddPaperKey(first crypto.Signer, paper ed25519.PrivateKey) error {
+	second := s.possession()
+	second.Key = [32]byte(paper.Public().(ed25519.PublicKey))
+	consent, err := keysign.Prove(first, second)
+	s.PaperKey = genesis.PaperKey{PublicKey: second.Key, Proof: second.Prove(paper), Consent: consent}
+	return err
 }
 
-var errPaperCluster = errors.New("a second key is only possible in a file for a new genesis; in an existing cluster, register it like any other key (runbooks/keys.md)")
+// HasPaperKey reports whether the file has a second key.
+func (s File) HasPaperKey() bool { return s.PaperKey != genesis.PaperKey{} }
 
 // Parse parses a public key file and verifies its proofs.
 func Parse(data []byte) (File, error) {
@@ -101,11 +105,8 @@ func Parse(data []byte) (File, error) {
 	if err := s.possession().Check(&s.Proof); err != nil {
 		return s, fmt.Errorf("public key file of %s %s: %w", s.Role, s.Principal, err)
 	}
-	if s.PaperKey == (genesis.PaperKey{}) {
+	if !s.HasPaperKey() {
 		return s, nil
-	}
-	if s.Cluster != ([16]byte{}) {
-		return s, fmt.Errorf("public key file of %s %s: %w", s.Role, s.Principal, errPaperCluster)
 	}
 	if err := s.PaperKey.Check(s.possession()); err != nil {
 		return s, fmt.Errorf("public key file of %s %s: %w", s.Role, s.Principal, err)

@@ -80,12 +80,15 @@ func TestPaperKey(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := other.AddPaperKey(key(1), key(2)); err == nil {
-		t.Error("a file for an existing cluster got a second key")
+	if err := other.AddPaperKey(key(1), key(2)); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := Parse(other.Format()); err != nil || !got.HasPaperKey() {
+		t.Errorf("a second key for an existing cluster: %v", err)
 	}
 	other.PaperKey = s.PaperKey
-	if _, err := Parse(other.Format()); err == nil || !strings.Contains(err.Error(), "only possible in a file for a new genesis") {
-		t.Errorf("a second key for an existing cluster: %v", err)
+	if _, err := Parse(other.Format()); err == nil {
+		t.Error("a second key for a genesis was accepted for an existing cluster")
 	}
 }
 

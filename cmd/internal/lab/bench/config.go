@@ -1,11 +1,10 @@
 package bench
 
 import (
+	"crypto"
 	"errors"
 	"fmt"
 	"time"
-
-	"github.com/cloudflare/circl/sign/ed25519"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -44,7 +43,7 @@ type Config struct {
 	// Genesis is the target's, and Admins are as many of its admins' keys as the
 	// threshold requires. They register the bench's provider, payer and meters.
 	Genesis *genesis.Signed
-	Admins  []ed25519.PrivateKey
+	Admins  []crypto.Signer
 	// Market is the target's market for the readings.
 	Market string
 

@@ -33,7 +33,7 @@ func Run(ctx context.Context, c Config) (s Summary, err error) {
 	}
 	if len(c.Target) > 0 {
 		s.Nodes = len(c.Genesis.Nodes)
-		return s, measure(ctx, c, &cluster{Committee: &trial.Committee{Genesis: c.Genesis, URLs: c.Target, Admins: c.Admins}}, nil, &s)
+		return s, measure(ctx, c, &cluster{Committee: &trial.Committee{Genesis: c.Genesis, URLs: c.Target, Signers: c.Admins}}, nil, &s)
 	}
 	if s.FileSystem, err = prepareDir(c.Dir); err != nil {
 		return s, err

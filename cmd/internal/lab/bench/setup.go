@@ -53,8 +53,8 @@ func (s *cluster) checkTarget(ctx context.Context, node *client.Client, market s
 	if err != nil && !client.IsCode(err, string(fsm.NotFound)) {
 		return fmt.Errorf("reading the admins' threshold: %w", err)
 	}
-	if need := cmp.Or(rules.Threshold, s.Genesis.AdminThreshold); len(s.Admins) < int(need) {
-		return fmt.Errorf("%d admin keys were given, the cluster's threshold is %d", len(s.Admins), need)
+	if need := cmp.Or(rules.Threshold, s.Genesis.AdminThreshold); len(s.AdminSigners()) < int(need) {
+		return fmt.Errorf("%d admin keys were given, the cluster's threshold is %d", len(s.AdminSigners()), need)
 	}
 	_, err = marketOf(ctx, node, market)
 	return err

@@ -1,6 +1,7 @@
 package trial
 
 import (
+	"crypto"
 	"crypto/rand"
 	"fmt"
 	"net"
@@ -52,6 +53,8 @@ type Committee struct {
 	URLs    []string
 	Admins  []ed25519.PrivateKey
 	Oracles []ed25519.PrivateKey
+	// Signers take the place of Admins for a committee that was founded elsewhere.
+	Signers []crypto.Signer
 	Seats   []Seat
 	// Clock is the clock of the nodes. Nil means that of this machine.
 	Clock func() time.Time
@@ -184,15 +187,15 @@ func FreeAddresses(n int) ([]string, error) {
 }
 
 // Client returns a client of the nodes at these URLs that acts for the owner of key.
-func (c *Committee) Client(key ed25519.PrivateKey, urls ...string) (*client.Client, error) {
-	return client.Dial(client.Config{URLs: urls, Genesis: c.Genesis, Key: key, Clock: c.Clock})
+func (c *Committee) Client(key crypto.Signer, urls ...string) (*client.Client, error) {
+	return client.Dial(client.Config{URLs: urls, Genesis: c.Genesis, Signer: key, Clock: c.Clock})
 }
 
 // NodeClients returns one client for each node, in the order of the URLs.
 func (c *Committee) NodeClients() ([]*client.Client, error) {
 	var list []*client.Client
 	for _, url := range c.URLs {
-		w, err := c.Client(c.Admins[0], url)
+		w, err := c.Client(c.AdminSigners()[0], url)
 		if err != nil {
 			return nil, err
 		}

@@ -2,6 +2,7 @@ package trial
 
 import (
 	"context"
+	"crypto"
 	"crypto/rand"
 	"encoding/hex"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/keysign"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
@@ -98,14 +100,20 @@ func (c *Committee) SignAsAdmins(payload any) (envelope.Envelope, error) {
 	if c.Clock != nil {
 		now = c.Clock
 	}
-	first := command.Signer{Key: c.Admins[0], Cluster: c.Genesis.Cluster}
+	signers := c.AdminSigners()
+	first := command.Signer{External: signers[0], Cluster: c.Genesis.Cluster}
 	e, err := first.BuildThreshold(payload, salt, now(), time.Hour)
 	if err != nil {
 		return e, err
 	}
-	signers := c.Admins[:min(len(c.Admins), envelope.MaxSignatures)]
+	signers = signers[:min(len(signers), envelope.MaxSignatures)]
 	if len(c.Seats) > 0 {
-		signers = c.Admins[:c.Genesis.AdminThreshold]
+		signers = signers[:c.Genesis.AdminThreshold]
 	}
-	return command.Sign(e, signers[1:]...)
+	return command.SignWith(e, signers[1:]...)
+}
+
+// AdminSigners returns the keys of the admins that are at hand.
+func (c *Committee) AdminSigners() []crypto.Signer {
+	return append(keysign.All(c.Admins), c.Signers...)
 }

@@ -45,6 +45,8 @@ type Config struct {
 	// Progress receives the number of readings with an outcome, and the reason to wait,
 	// if any.
 	Progress func(done int, waiting string)
+	// ReadingsPerCommand bounds the readings under one signature. 0 means as many as fit.
+	ReadingsPerCommand int
 }
 
 // sender sends the readings of one import.
@@ -164,7 +166,7 @@ func (s *sender) request(ctx context.Context, parts []part) error {
 			readings = append(readings, s.describe(p.backlog.meter, r))
 		}
 	}
-	readings = readings[:command.Fit(readings)] // the others come with the next request
+	readings = readings[:min(command.Fit(readings), cmp.Or(s.ReadingsPerCommand, len(readings)))] // the others come with the next request
 	e, err := s.Signer.Readings(readings, lane, s.nonce, s.Client.Now(), lifetime)
 	if err != nil {
 		return fmt.Errorf("signing readings: %w", err)

@@ -198,6 +198,6 @@ func (s *signer) send(ctx context.Context, lane string, build func(nonce uint64)
 		return client.Outcome{}, err
 	}
 	e.Signatures = nil // SubmitNumbered signs, again if it needs another nonce
-	_, outcome, err := s.node.SubmitNumbered(ctx, e, s.Key, nil)
+	_, outcome, err := s.node.SubmitNumberedWith(ctx, e, s.External, nil)
 	return outcome, err
 }

@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"bytes"
+	"crypto"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -12,13 +13,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cloudflare/circl/sign/ed25519"
-
 	"github.com/tallyvault/tallyvault/cmd/internal/files/publickey"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/founding"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/keysign"
 )
 
 // proofs has proofs of possession by what they prove.
@@ -58,7 +58,7 @@ func (d *Dir) proofs() (proofs, error) {
 }
 
 // Prove writes the proof of a carried key for a cluster into the directory, and returns the file's name.
-func (d *Dir) Prove(private ed25519.PrivateKey, cluster [16]byte) (string, error) {
+func (d *Dir) Prove(private crypto.Signer, cluster [16]byte) (string, error) {
 	k, ok := d.keyOf(private)
 	if !ok {
 		return "", errors.New("the old cluster has no such key, or it has ended there")
@@ -78,8 +78,8 @@ func (d *Dir) Prove(private ed25519.PrivateKey, cluster [16]byte) (string, error
 	return path, smallfile.Replace(path, bytes.NewReader(f.Format()), 0o644)
 }
 
-func (d *Dir) keyOf(private ed25519.PrivateKey) (Key, bool) {
-	public := [32]byte(private.Public().(ed25519.PublicKey))
+func (d *Dir) keyOf(private crypto.Signer) (Key, bool) {
+	public, _ := keysign.Public(private) // zeros belong to nobody
 	i := slices.IndexFunc(d.State.Keys, func(k Key) bool { return k.PublicKey == public })
 	if i < 0 {
 		return Key{}, false

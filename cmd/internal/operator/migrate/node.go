@@ -2,12 +2,11 @@ package migrate
 
 import (
 	"context"
+	"crypto"
 	"fmt"
 	"maps"
 	"net/url"
 	"time"
-
-	"github.com/cloudflare/circl/sign/ed25519"
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -26,12 +25,12 @@ type reader struct {
 	timeout time.Duration
 }
 
-func (a Access) dial(g *genesis.Signed, key ed25519.PrivateKey) (reader, error) {
+func (a Access) dial(g *genesis.Signed, key crypto.Signer) (reader, error) {
 	urls := a.URLs
 	if len(urls) == 0 {
 		urls = addressesOf(g)
 	}
-	c, err := client.Dial(client.Config{URLs: urls, Genesis: g, Key: key})
+	c, err := client.Dial(client.Config{URLs: urls, Genesis: g, Signer: key})
 	return reader{c, a.Timeout}, err
 }
 

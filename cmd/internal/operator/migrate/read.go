@@ -3,6 +3,7 @@ package migrate
 import (
 	"cmp"
 	"context"
+	"crypto"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -25,7 +26,7 @@ import (
 type Source struct {
 	Access
 	Genesis *e62c18a4.Signed
-	Key     ed25519.PrivateKey // any registered key
+	Key     crypto.Signer // any registered key
 	// Progress is called with the number of leaves in the archive and in the journal.
 	Progress func(done, total uint64)
 }

@@ -3,6 +3,7 @@ package migrate
 import (
 	"cmp"
 	"context"
+	"crypto"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -11,12 +12,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cloudflare/circl/sign/ed25519"
-
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/keysign"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -48,17 +48,17 @@ type signer struct {
 }
 
 // NewRun prepares the work of these keys. The caller must call Close.
-func (d *Dir) NewRun(g *genesis.Signed, access Access, keys []ed25519.PrivateKey) (*Run, error) {
+func (d *Dir) NewRun(g *genesis.Signed, access Access, keys []crypto.Signer) (*Run, error) {
 	r := &Run{dir: d, genesis: g, deposits: map[string]api.Deposit{}, posted: map[envelope.Identity]bool{}, begun: map[string]bool{}, sent: map[string]bool{}, voted: map[string]bool{}}
 	for _, key := range keys {
-		if slices.ContainsFunc(r.signers, func(s *signer) bool { return s.Key.Equal(key) }) {
+		if slices.ContainsFunc(r.signers, func(s *signer) bool { return s.KeyID() == keysign.ID(key) }) {
 			continue
 		}
 		node, err := access.dial(g, key)
 		if err != nil {
 			return nil, err
 		}
-		r.signers = append(r.signers, &signer{Signer: command.Signer{Key: key, Cluster: g.Cluster, Era: g.Era()}, node: node})
+		r.signers = append(r.signers, &signer{Signer: command.Signer{External: key, Cluster: g.Cluster, Era: g.Era()}, node: node})
 	}
 	return r, nil
 }
@@ -192,11 +192,11 @@ func (r *Run) identify(ctx context.Context) (unregistered []Item, err error) {
 		} else if known {
 			continue
 		}
-		path, err := r.dir.Prove(s.Key, r.genesis.Cluster)
+		path, err := r.dir.Prove(s.External, r.genesis.Cluster)
 		if err != nil {
 			return nil, fmt.Errorf("the new cluster does not accept the key %s: %w", s.KeyID(), err)
 		}
-		k, _ := r.dir.keyOf(s.Key)
+		k, _ := r.dir.keyOf(s.External)
 		unregistered = append(unregistered, Item{"key", k.String(), "send its new proof " + path + " to all admins, who put it into " + ProofsName + " and run migrate apply"})
 	}
 	return unregistered, nil
@@ -221,12 +221,12 @@ func (r *Run) isKnown(ctx context.Context, s *signer) (_ bool, err error) {
 
 // signDecisions signs the missing threshold commands with the admins' keys, and gives them to the nodes.
 func (r *Run) signDecisions(ctx context.Context, s *survey) (progress bool, err error) {
-	var admins []ed25519.PrivateKey
+	var admins []crypto.Signer
 	var node reader
 	people := map[string]bool{}
 	for _, a := range r.signers {
 		if k := s.keys[a.KeyID().String()]; k.Live && slices.Contains(k.Scopes, "threshold") && !people[k.Principal] {
-			admins, node, people[k.Principal] = append(admins, a.Key), a.node, true
+			admins, node, people[k.Principal] = append(admins, a.External), a.node, true
 		}
 	}
 	if len(admins) == 0 || len(s.decisions) == 0 {
@@ -285,8 +285,8 @@ func (r *Run) header(d decision, now time.Time) fsm.ThresholdHeader {
 	return fsm.ThresholdHeader{Cluster: r.genesis.Cluster, Era: r.genesis.Era(), Salt: [16]byte(salt[:16]), IssuedAt: issued, ExpiresAt: issued + 2*period}
 }
 
-func (r *Run) post(ctx context.Context, node reader, e envelope.Envelope, admins []ed25519.PrivateKey) (accepted bool, err error) {
-	if e, err = command.Sign(e, admins...); err != nil {
+func (r *Run) post(ctx context.Context, node reader, e envelope.Envelope, admins []crypto.Signer) (accepted bool, err error) {
+	if e, err = command.SignWith(e, admins...); err != nil {
 		return false, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, node.timeout)

@@ -1,0 +1,207 @@
+package keys
+
+import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/publickey"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/keysign"
+)
+
+func keyNewCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "new",
+		Usage: "create a key pair, or the public key file for a key of ssh-agent",
+		Description: `Writes the private key to FILE, readable only by you, and the public key to the same
+name with the ending .json. Existing files are not overwritten. Send the public key file
+to the person who creates the genesis or registers you, and keep the private one.
+
+For a cluster that has no genesis yet:
+
+   tallyvault key new --principal alice --role admin --out alice.key
+
+For an existing cluster, name its genesis:
+
+   tallyvault key new --principal pv-1 --role provider --genesis genesis.json --out pv-1.key
+
+--ssh takes an Ed25519 key that ssh-agent has, for example in a hardware token, and writes only
+alice.json. From then on, give the .pub file as --key. A private key file of OpenSSH works too.
+
+   tallyvault key new --principal alice --role admin --ssh id_ed25519.pub
+
+With --paper it also prints a second key, which is saved nowhere. Copy it by hand or print
+it, and keep it in another place. The public key file contains the public half of both, so
+both are registered. The second key replaces a lost one without any decision. If you have a
+key already, leave out --out and --ssh: then only the key on paper is new.`,
+		Flags: append([]cli.Flag{
+			&cli.StringFlag{Name: "principal", Usage: "`NAME` of the person or device that owns the key"},
+			shell.DisplayNameFlag("the principal"),
+			&cli.StringFlag{Name: "role", Usage: "admin, oracle, provider, payer or auditor"},
+			shell.OutFlag("the private key"), sshFlag(),
+			&cli.BoolFlag{Name: "paper", Usage: "print a second key to keep on paper"},
+			&cli.BoolFlag{Name: "encrypt", Aliases: []string{"passphrase"}, Usage: "encrypt the private key with a passphrase"},
+			shell.PassphraseFlag(),
+		}, clusterIDFlags()...),
+		Before: shell.NeedsAnd(checkKeyNew),
+		Action: keyNew,
+	}
+}
+
+func sshFlag() cli.Flag {
+	return &cli.StringFlag{Name: "ssh", Usage: "take the key of ssh-agent that this .pub `FILE` names, instead of a new one"}
+}
+
+func checkKeyNew(c *cli.Context) error {
+	switch {
+	case c.IsSet("ssh") && c.Bool("encrypt"):
+		return shell.Usage("--encrypt is for a new private key file, and --ssh writes none")
+	case c.IsSet("ssh"), c.Bool("paper") && (c.IsSet("genesis") || c.IsSet("cluster")):
+		return shell.RequireFlags(c, "principal", "role")
+	}
+	return shell.RequireFlags(c, "principal", "role", "out")
+}
+
+func keyNew(c *cli.Context) error {
+	cluster, err := clusterOf(c)
+	if err != nil {
+		return err
+	}
+	owner := publickey.File{Cluster: cluster, Principal: c.String("principal"), Role: c.String("role"), DisplayName: c.String("display-name")}
+	switch {
+	case c.IsSet("ssh"):
+		return adoptSSHKey(c, owner)
+	case !c.IsSet("out"):
+		return createOnPaper(c, owner)
+	}
+	return Create(c, owner, c.String("out"))
+}
+
+// Create writes a new private key to a file, and its public key file beside it. owner lacks only the key.
+func Create(c *cli.Context, owner publickey.File, private string) error {
+	public := publicBeside(private)
+	if public == private {
+		return shell.Usage("--out %s is the name of the public key file: choose another one for the private key, such as %s", private, strings.TrimSuffix(private, ".json")+".key")
+	}
+	key, err := keyfile.Generate(keyfile.Ed25519, rand.Reader)
+	if err != nil {
+		return err
+	}
+	s, paper, err := prove(owner, keyfile.SignerOf(key), c.Bool("paper"))
+	if err != nil {
+		return err
+	}
+	passphrase, err := shell.NewPassphrase(c, "Passphrase for "+private)
+	if err := cmp.Or(err, checkAbsent(public, "--out")); err != nil {
+		return err
+	}
+	if err := keyfile.Write(private, key, passphrase); err != nil {
+		return err
+	}
+	if err := shell.CreateFile(public, s.Format()); err != nil {
+		return err
+	}
+	shell.PrintMessage(c, "Created key %s of %s %s.\n  private  %s  keep it secret: anyone who has it can act as %s\n  public   %s  send it to the admins\n",
+		s.KeyID(), s.Role, s.Principal, private, s.Principal, public)
+	return printPaper(c, s.Principal, private, paper, private, public)
+}
+
+// adoptSSHKey writes the public key file for the key in --ssh. If --out names a key file, that gets a copy
+// of the .pub file, so that it works as --key.
+func adoptSSHKey(c *cli.Context, owner publickey.File) error {
+	source, out := c.String("ssh"), cmp.Or(c.String("out"), owner.Principal+".json")
+	public, use := publicBeside(out), source
+	written := []string{public}
+	key, err := shell.ReadKey(c, source)
+	if err := cmp.Or(err, checkAbsent(public, "--out")); err != nil {
+		return err
+	}
+	s, paper, err := prove(owner, key, c.Bool("paper"))
+	if err != nil {
+		return err
+	}
+	if out != public && out != source && key.InAgent {
+		line, err := os.ReadFile(source)
+		if use, written = out, append(written, out); err == nil {
+			err = shell.CreateFile(out, line)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if err := shell.CreateFile(public, s.Format()); err != nil {
+		return err
+	}
+	shell.PrintMessage(c, "Proved key %s for %s %s. No secret was written.\n  public   %s  send it to the admins\n  to sign  --key %s\n",
+		s.KeyID(), s.Role, s.Principal, public, phrase.Quote(use))
+	return printPaper(c, s.Principal, "the key of "+source, paper, written...)
+}
+
+// createOnPaper prints a key for somebody who has another one, and writes only its public key file.
+func createOnPaper(c *cli.Context, owner publickey.File) error {
+	key, err := keyfile.Generate(keyfile.Ed25519, rand.Reader)
+	if err != nil {
+		return err
+	}
+	s, _, err := prove(owner, keyfile.SignerOf(key), false)
+	public := owner.Principal + "-paper.json"
+	if err == nil {
+		err = shell.CreateFile(public, s.Format())
+	}
+	if err != nil {
+		return err
+	}
+	shell.PrintMessage(c, "Created key %s of %s %s. It works once the admins have run: tallyvault key register %s\n", s.KeyID(), s.Role, s.Principal, phrase.Quote(public))
+	return printPaper(c, s.Principal, "your key", key.Text(s.Principal+", on paper"), public)
+}
+
+// prove returns the public key file of a key. With paper, it also returns the text of a second key.
+func prove(owner publickey.File, key keyfile.Signer, paper bool) (s publickey.File, second string, err error) {
+	s, err = publickey.NewNamed(key, owner.Cluster, owner.Principal, owner.Role, owner.DisplayName)
+	if err != nil && !keysign.Failed(err) {
+		err = shell.Usage("%v", err)
+	}
+	if err != nil || !paper {
+		return s, "", err
+	}
+	spare, err := keyfile.Generate(keyfile.Ed25519, rand.Reader)
+	if err == nil {
+		err = s.AddPaperKey(key, spare.Ed25519())
+	}
+	return s, spare.Text(s.Principal + ", on paper"), err
+}
+
+// printPaper prints a key. If that fails, it removes the new files, so that nobody registers a key which nobody has.
+func printPaper(c *cli.Context, principal, first, paper string, written ...string) error {
+	if paper == "" {
+		return nil
+	}
+	shell.PrintMessage(c, "\nThe second key of %s is saved nowhere. Copy or print these five lines now, and keep the paper away from\nthis machine. If you lose %s, type them into a file and use that as your key.\n\n", principal, first)
+	err := shell.Printf(c, "%s", paper)
+	for _, path := range written {
+		if err != nil {
+			err = errors.Join(err, os.Remove(path))
+		}
+	}
+	return err
+}
+
+func publicBeside(private string) string {
+	return strings.TrimSuffix(private, filepath.Ext(private)) + ".json"
+}
+
+func checkAbsent(path, flag string) error {
+	if _, err := os.Lstat(path); err == nil {
+		return shell.WithAdvice(fmt.Errorf("%s exists already and is not overwritten", path), "Name another file with %s.", flag)
+	}
+	return nil
+}
