@@ -43,8 +43,7 @@ func Verify(dir string, progress func(done, total uint64)) (Report, error) {
 	if err != nil {
 		return r, err
 	}
-	note := content.Checkpoint
-	r.SignedAt = signedAt(note)
+	r.SignedAt = content.SignedAt()
 	j, err := journal.OpenReadOnly(Journal(dir))
 	if err != nil {
 		return r, explain(dir, err)
@@ -76,6 +75,15 @@ type Content struct {
 	Verified  proof.Checkpoint // in the note
 	Cosigners []string
 }
+
+// NewContent verifies a checkpoint from the genesis on, for a backup in another form.
+func NewContent(g *genesis.Signed, chain, note []byte) (Content, error) {
+	verified, cosigners, err := verifyNote(g, chain, note)
+	return Content{g, chain, note, verified, cosigners}, err
+}
+
+// SignedAt returns when the first cosigner signed the checkpoint.
+func (c Content) SignedAt() time.Time { return signedAt(c.Checkpoint) }
 
 // Load reads a backup without its leaves, and verifies the checkpoint.
 func Load(dir string) (c Content, err error) {

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"filippo.io/age"
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cluster/audit"
@@ -17,6 +18,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/verify"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/agebackup"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -43,10 +45,12 @@ and signed commands of everybody. Balances, keys and the treasury can be compute
 Run it daily, on a machine that is not a node. A second run copies only what is new, and an
 interrupted one continues.
 
-The copy contains everybody's readings and payees. Keep it like the books of a bank, on an
-encrypted disk. It takes the key of an auditor or an admin:
+It takes the key of an auditor or an admin. The copy contains everybody's names, accounts and
+readings, so encrypt it: --recipient takes a public key of age, and each run needs the same
+ones. Without it, keep the copy like the books of a bank, on an encrypted disk.
 
-   tallyvault backup save /srv/tallyvault-backup --genesis genesis.json --key auditor.key
+   tallyvault backup save /srv/tallyvault-backup --recipient recipients.txt \
+      --genesis genesis.json --key auditor.key
 
 While no node runs, the journal of one that was shut down normally will do:
 
@@ -54,8 +58,9 @@ While no node runs, the journal of one that was shut down normally will do:
 
 A backup does not bring back a single node: that is replaced (runbooks/replace-node.md).`,
 		Flags: append([]cli.Flag{
-			&cli.StringFlag{Name: "journal", Usage: "copy from the directory `DIR` of a stopped node"},
-			shell.ReaderKeyFlag(), shell.JSONFlag(),
+			&cli.StringFlag{Name: "journal", Usage: "copy from the directory `DIR` of a stopped node, or of another backup"},
+			&cli.StringSliceFlag{Name: "recipient", Usage: "encrypt for this age `RECIPIENT` (age1...), or for those in a file; repeatable"},
+			identityFlag(), shell.ReaderKeyFlag(), shell.JSONFlag(),
 		}, shell.ClusterFlags()...),
 		Before: shell.Needs("genesis"),
 		Action: backupSave,
@@ -68,6 +73,7 @@ type savedBackup struct {
 	Added      uint64   `json:"added"`
 	Leaves     uint64   `json:"leaves"`
 	CosignedBy []string `json:"cosigned_by"`
+	Encrypted  bool     `json:"encrypted,omitempty"`
 }
 
 func backupSave(c *cli.Context) error {
@@ -78,43 +84,77 @@ func backupSave(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	dir := c.Args().First()
+	recipients, err := recipientsOf(c, dir)
+	if err != nil {
+		return err
+	}
 	source, report, done, err := openBackupSource(c, g)
 	if err != nil {
 		return err
 	}
 	defer done()
-	dir := c.Args().First()
-	saved, err := saveBackup(c, g, dir, source)
+	saved, err := saveBackup(c, g, dir, recipients, source)
 	if err != nil {
 		return err
 	}
 	if err := report(); err != nil {
 		shell.PrintMessage(c, "The backup is complete, but no node could record it, and the condition backup_old may be raised: %s\n", words.Reason(err))
 	}
-	return shell.Print(c, savedBackup{dir, saved.Added, saved.Checkpoint.Size, saved.Cosigners}, fmt.Sprintf("Saved %s in %s, %d of them new. They are final, cosigned by %s.\n"+
-		"The copy contains everybody's readings and payees. Keep it like the books of a bank.\n",
-		phrase.Count(saved.Checkpoint.Size, "record"), dir, saved.Added, strings.Join(saved.Cosigners, ", ")))
+	care := "The copy contains everybody's readings and payees. Keep it like the books of a bank."
+	if recipients != nil {
+		care = "The copy is encrypted, and lost without an identity of its recipients. Try each one with tallyvault backup verify."
+	}
+	return shell.Print(c, savedBackup{dir, saved.Added, saved.Checkpoint.Size, saved.Cosigners, recipients != nil}, fmt.Sprintf("Saved %s in %s, %d of them new. They are final, cosigned by %s.\n%s\n",
+		phrase.Count(saved.Checkpoint.Size, "record"), dir, saved.Added, strings.Join(saved.Cosigners, ", "), care))
 }
 
-func saveBackup(c *cli.Context, g *genesis.Signed, dir string, source backup.Source) (saved backup.Saved, err error) {
+// recipientsOf returns those of --recipient, or nil for a plain backup. It never takes them from the backup: whoever can
+// write there could add one.
+func recipientsOf(c *cli.Context, dir string) ([]age.Recipient, error) {
+	switch {
+	case c.IsSet("recipient"):
+		list, err := agebackup.Recipients(c.StringSlice("recipient"))
+		if err != nil {
+			return nil, shell.Usage("--recipient: %v", err)
+		}
+		return list, nil
+	case agebackup.Is(dir):
+		return nil, shell.Usage("the backup in %s is encrypted: give the same --recipient as in its first run", dir)
+	}
+	return nil, nil
+}
+
+// saveBackup copies the missing leaves into a backup, which is encrypted if there are recipients.
+func saveBackup(c *cli.Context, g *genesis.Signed, dir string, recipients []age.Recipient, source backup.Source) (saved backup.Saved, err error) {
 	if err := nodedir.CheckRelease(dir); err != nil {
 		return saved, err
+	}
+	progress := shell.NewProgress(c)
+	defer progress.End()
+	if recipients != nil {
+		return agebackup.Save(c.Context, dir, g, recipients, source, progress.Show)
 	}
 	d, err := backup.Open(dir, g)
 	if err != nil {
 		return saved, err
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
-	progress := shell.NewProgress(c)
-	defer progress.End()
 	return d.Save(c.Context, source, progress.Show)
 }
 
 // openBackupSource returns the journal to copy, and a function that reports the finished backup to the nodes.
 func openBackupSource(c *cli.Context, g *genesis.Signed) (source backup.Source, report func() error, done func(), err error) {
-	if c.IsSet("journal") {
-		s, done, err := openStoppedNode(c.String("journal"), g)
-		return s, func() error { return nil }, done, err
+	report = func() error { return nil }
+	if from := c.String("journal"); c.IsSet("journal") && agebackup.Is(from) {
+		stored, err := openBackup(c, from, g)
+		if err == nil {
+			source, done, err = stored.source()
+		}
+		return source, report, done, err
+	} else if c.IsSet("journal") {
+		s, done, err := openStoppedNode(from, g)
+		return s, report, done, err
 	}
 	_, node, done, err := shell.Connect(c)
 	if err != nil {
@@ -185,12 +225,13 @@ that the committee has signed. With --full it also applies all commands again, a
 compares every receipt and balance, as "tallyvault audit" does.
 
    tallyvault backup verify /srv/tallyvault-backup
-   tallyvault backup verify /srv/tallyvault-backup --full
+   tallyvault backup verify /srv/tallyvault-backup --full --identity backup-identity.txt
 
-Without --genesis, it trusts the genesis in the backup and prints its short hash.`,
+Without --genesis, it trusts the genesis in the backup and prints its short hash. An encrypted
+backup takes --identity, and is decrypted in memory only.`,
 		Flags: []cli.Flag{
 			&cli.BoolFlag{Name: "full", Usage: "apply all commands again, and compare the results"},
-			shell.GenesisFlag(" that the backup must belong to"), shell.JSONFlag(),
+			shell.GenesisFlag(" that the backup must belong to"), identityFlag(), shell.JSONFlag(),
 		},
 		Action: backupVerify,
 	}
@@ -211,11 +252,16 @@ func backupVerify(c *cli.Context) error {
 	if err := nodedir.CheckRelease(dir); err != nil {
 		return err
 	}
-	if err := checkOwner(c, dir); err != nil {
+	trusted, err := shell.OptionalGenesis(c)
+	if err != nil {
+		return err
+	}
+	stored, err := openBackup(c, dir, trusted)
+	if err != nil {
 		return err
 	}
 	progress := shell.NewProgress(c)
-	r, err := backup.Verify(dir, progress.Show)
+	r, err := stored.verify(progress.Show)
 	progress.End()
 	if err != nil {
 		return err
@@ -229,7 +275,7 @@ func backupVerify(c *cli.Context) error {
 	clean := true
 	if c.Bool("full") {
 		progress := shell.NewProgress(c)
-		report, err := audit.Run(c.Context, audit.Config{Genesis: r.Genesis, Dir: backup.Journal(dir), Progress: progress.Show})
+		report, err := audit.Run(c.Context, stored.audit(r.Genesis, progress.Show))
 		progress.End()
 		if err != nil {
 			return err
@@ -242,20 +288,4 @@ func backupVerify(c *cli.Context) error {
 		return err
 	}
 	return shell.ExitStatus(shell.ExitRefused)
-}
-
-// checkOwner compares the genesis of a backup with the one that the person trusts.
-func checkOwner(c *cli.Context, dir string) error {
-	trusted, err := shell.OptionalGenesis(c)
-	if err != nil || trusted == nil {
-		return err
-	}
-	content, err := backup.Load(dir)
-	if err != nil {
-		return err
-	}
-	if err := content.CheckAgainst(trusted); err != nil {
-		return fmt.Errorf("the backup in %s %w", dir, err)
-	}
-	return nil
 }

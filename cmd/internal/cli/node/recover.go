@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/backup"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/market"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/agebackup"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/publickey"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
@@ -160,6 +161,9 @@ func openOwnStart(c *cli.Context) (*startDir, error) {
 func openStart(dir string, g *genesis.Signed) (*startDir, error) {
 	if err := nodedir.CheckRelease(dir); err != nil {
 		return nil, err
+	}
+	if agebackup.Is(dir) {
+		return nil, shell.WithAdvice(fmt.Errorf("%s is an encrypted backup", dir), "Make a start from it: tallyvault recover start DIR --journal %s --identity FILE", phrase.Quote(dir))
 	}
 	content, err := backup.Load(dir)
 	if err != nil {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/backup"
-	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/verify"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
@@ -32,10 +31,11 @@ only read. After an interruption, run the same command again.
    tallyvault recover start start --genesis genesis.json --journal /var/lib/tallyvault
    tallyvault recover start start --genesis genesis.json --journal /srv/tallyvault-backup
 
-Give a copy of DIR to every operator. It contains everybody's readings and payees.`,
+An encrypted backup takes --identity. Give a copy of DIR to every operator. It is not
+encrypted, and contains everybody's readings and payees.`,
 		Flags: []cli.Flag{
 			&cli.StringSliceFlag{Name: "journal", Usage: "directory `DIR` of an old node, or of a backup, repeatable for nodes"},
-			shell.GenesisFlag(""), shell.PassphraseFlag(),
+			identityFlag(), shell.GenesisFlag(""), shell.PassphraseFlag(),
 		},
 		Before: shell.Needs("genesis", "journal"),
 		Action: recoverStart,
@@ -82,25 +82,23 @@ func startFromBackup(c *cli.Context, g *genesis.Signed, dirs []string, into stri
 		return "", shell.Usage("--journal: give several nodes or one backup")
 	}
 	from := dirs[0]
-	content, err := backup.Load(from)
+	stored, err := openBackup(c, from, g)
 	if err != nil {
 		return "", err
 	}
-	if err := content.CheckAgainst(g); err != nil {
-		return "", fmt.Errorf("the backup in %s %w", from, err)
-	}
-	j, err := journal.OpenReadOnly(backup.Journal(from))
+	source, done, err := stored.source()
 	if err != nil {
-		return "", fmt.Errorf("reading the backup in %s: %w", from, err)
+		return "", err
 	}
-	defer func() { _ = j.Close() }()
-	if _, err := saveBackup(c, g, into, stoppedNode{j, content.Checkpoint, content.PolicyChain}); err != nil {
+	defer done()
+	saved, err := saveBackup(c, g, into, nil, source)
+	if err != nil {
 		return "", fmt.Errorf("copying the backup in %s: %w", from, err)
 	}
 	if _, err := backup.Verify(into, func(_, _ uint64) {}); err != nil {
 		return "", fmt.Errorf("checking the copy of %s: %w", from, err)
 	}
-	return fmt.Sprintf("the backup in %s, with %s. Everything after it is lost", from, phrase.Count(content.Verified.Size, "record")), nil
+	return fmt.Sprintf("the backup in %s, with %s. Everything after it is lost", from, phrase.Count(saved.Checkpoint.Size, "record")), nil
 }
 
 // startFromNodes makes the start from the old node that Raft would elect, and returns a description of it.

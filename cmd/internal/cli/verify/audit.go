@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/audit"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/agebackup"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -106,6 +107,9 @@ func endsBeforeCheckpoint(config audit.Config, r audit.Report) bool {
 func openJournal(c *cli.Context, config *audit.Config) (done func(), err error) {
 	where := c.String("journal")
 	if !strings.HasPrefix(where, "https://") {
+		if agebackup.Is(where) {
+			return nil, shell.WithAdvice(fmt.Errorf("%s is an encrypted backup", where), "This audits it: tallyvault backup verify %s --full --identity FILE", phrase.Quote(where))
+		}
 		// People also name the node's directory, which contains the journal.
 		if inner := filepath.Join(where, "journal"); isDir(inner) {
 			where = inner

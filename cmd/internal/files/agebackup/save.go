@@ -1,0 +1,294 @@
+package agebackup
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"filippo.io/age"
+	"github.com/gofrs/flock"
+	"github.com/klauspost/compress/zstd"
+	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/tallyvault/tallyvault/cluster/backup"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/format"
+)
+
+const (
+	stateName = "encrypted-backup.json"
+	proofName = "proof.age"
+	partsName = "parts"
+	lockName  = "encrypted-backup.lock"
+
+	partLeaves     = 1 << 16   // the most leaves in a part
+	progressLeaves = 1 << 10   // between two reports of progress
+	rereadBytes    = 256 << 20 // of the older parts in one run
+	maxFile        = 64 << 20  // bytes of the state, and of the decrypted proof
+)
+
+// state is what the next run needs.
+type state struct {
+	Genesis    string      `json:"genesis"`
+	Recipients []string    `json:"recipients"`
+	Leaves     uint64      `json:"leaves"`
+	Edge       []tlog.Hash `json:"edge"`
+	Parts      []part      `json:"parts"`
+	Reread     int         `json:"reread"` // the part with which the next run begins to read
+}
+
+type part struct {
+	First uint64 `json:"first"`
+	Bytes int64  `json:"bytes"`
+	Hash  string `json:"sha256"` // of the file
+}
+
+// proofFile is the content of proof.age.
+type proofFile struct {
+	Genesis     string `json:"genesis"`
+	PolicyChain string `json:"policy_chain"`
+	Checkpoint  string `json:"checkpoint"`
+}
+
+func partPath(dir string, first uint64) string {
+	return filepath.Join(dir, partsName, fmt.Sprintf("%015d.age", first))
+}
+
+// Is reports whether a directory is that of an encrypted backup.
+func Is(dir string) bool {
+	return slices.ContainsFunc([]string{stateName, proofName}, func(name string) bool {
+		_, err := os.Lstat(filepath.Join(dir, name))
+		return err == nil
+	})
+}
+
+// A writer is one run of [Save].
+type writer struct {
+	dir        string
+	recipients []age.Recipient
+	source     backup.Source
+	state      state
+	edge       proof.Edge
+}
+
+// Save is [backup.Dir.Save] for an encrypted backup. It creates the directory if that is absent or empty.
+func Save(ctx context.Context, dir string, g *genesis.Signed, to []age.Recipient, source backup.Source, progress func(done, total uint64)) (backup.Saved, error) {
+	content, err := backup.NewContent(g, source.PolicyChain(), source.Checkpoint())
+	if err != nil {
+		return backup.Saved{}, fmt.Errorf("the checkpoint of the source: %w", err)
+	}
+	w := &writer{dir: dir, recipients: to, source: source}
+	lock, err := w.open(g)
+	if err != nil {
+		return backup.Saved{}, err
+	}
+	defer lock.Close() //nolint:errcheck // it has no content
+	have, size := w.edge.Size(), content.Verified.Size
+	if have > size {
+		return backup.Saved{}, fmt.Errorf("the backup has %d leaves already, and the newest checkpoint of the source covers only %d: choose a source that is up to date", have, size)
+	}
+	for err = w.compare(); err == nil && w.edge.Size() < size; {
+		err = w.addPart(ctx, min(size, (w.edge.Size()/partLeaves+1)*partLeaves), func(done uint64) { progress(done, size) })
+	}
+	if err == nil && w.edge.Root() != content.Verified.Root {
+		err = errOtherLeaves
+	}
+	if err == nil {
+		err = w.store()
+	}
+	if err != nil {
+		return backup.Saved{}, err
+	}
+	text, err := format.MarshalJSON(format.First, proofFile{string(g.File()), string(content.PolicyChain), string(content.Checkpoint)})
+	if err == nil {
+		err = w.encrypt(filepath.Join(dir, proofName), func(out io.Writer) error { _, err := out.Write(text); return err })
+	}
+	return backup.Saved{Added: size - have, Checkpoint: content.Verified, Cosigners: content.Cosigners}, err
+}
+
+// open locks the directory, and reads or creates its state.
+func (w *writer) open(g *genesis.Signed) (*flock.Flock, error) {
+	wanted := state{Genesis: hex.EncodeToString(g.Hash[:])}
+	for _, r := range w.recipients {
+		wanted.Recipients = append(wanted.Recipients, fmt.Sprint(r))
+	}
+	wanted.Recipients = slices.Compact(slices.Sorted(slices.Values(wanted.Recipients)))
+	if err := cmp.Or(os.MkdirAll(w.dir, 0o700), w.checkEmpty()); err != nil {
+		return nil, err
+	}
+	lock := flock.New(filepath.Join(w.dir, lockName))
+	if locked, err := lock.TryLock(); err != nil || !locked {
+		return nil, cmp.Or(err, fmt.Errorf("another process writes to the backup in %s: wait until it ends", w.dir))
+	}
+	err := w.load(wanted)
+	if err == nil {
+		err = os.MkdirAll(filepath.Join(w.dir, partsName), 0o700)
+	}
+	if err != nil {
+		return nil, errors.Join(err, lock.Close())
+	}
+	for _, pattern := range []string{"*.new-*", partsName + "/*.new-*"} { // of a run that was killed
+		names, _ := fs.Glob(os.DirFS(w.dir), pattern)
+		for _, name := range names {
+			_ = os.Remove(filepath.Join(w.dir, name)) // it only takes space
+		}
+	}
+	return lock, nil
+}
+
+// checkEmpty refuses a directory with other content than an encrypted backup.
+func (w *writer) checkEmpty() error {
+	entries, err := os.ReadDir(w.dir)
+	for _, e := range entries {
+		if name := e.Name(); !Is(w.dir) && name != "lost+found" && !strings.HasPrefix(name, "encrypted-backup.") {
+			return &backup.ForeignError{Dir: w.dir, Problem: fmt.Sprintf("contains %+q and is no encrypted backup", name)}
+		}
+	}
+	return err
+}
+
+func (w *writer) load(wanted state) error {
+	if !Is(w.dir) {
+		w.state = wanted
+		return w.store()
+	}
+	path := filepath.Join(w.dir, stateName)
+	text, err := smallfile.Read(path, maxFile)
+	if newer := format.CheckJSON(path, text, format.First); newer != nil {
+		return newer
+	}
+	if err = cmp.Or(err, json.Unmarshal(text, &w.state)); err == nil {
+		w.edge, err = proof.NewEdge(w.state.Leaves, w.state.Edge)
+	}
+	for _, p := range w.state.Parts {
+		if info, failed := os.Stat(partPath(w.dir, p.First)); failed != nil || info.Size() != p.Bytes {
+			err = cmp.Or(err, failed, fmt.Errorf("%s has no longer %d bytes", partPath(w.dir, p.First), p.Bytes))
+		}
+	}
+	switch err = cmp.Or(err, w.reread()); {
+	case err != nil:
+		return &backup.DamagedError{Dir: w.dir, Err: err}
+	case w.state.Genesis != wanted.Genesis:
+		return &backup.ForeignError{Dir: w.dir, Problem: "is a backup of another cluster"}
+	case !slices.Equal(w.state.Recipients, wanted.Recipients): // or no identity might open all parts
+		return &backup.ForeignError{Dir: w.dir, Problem: fmt.Sprintf("is encrypted for other recipients (%.70q), and its parts cannot be changed", w.state.Recipients)}
+	}
+	return nil
+}
+
+// reread compares some parts with their hashes, in turn. So a run finds damage without an identity, and its time is bounded.
+func (w *writer) reread() error {
+	parts := w.state.Parts
+	for n, read := 0, int64(0); n < len(parts) && read < rereadBytes; n++ {
+		at := max(w.state.Reread, 0) % len(parts)
+		if now, err := w.partAt(parts[at].First); err != nil || now != parts[at] {
+			return cmp.Or(err, fmt.Errorf("%s has changed", partPath(w.dir, parts[at].First)))
+		}
+		w.state.Reread, read = at+1, read+parts[at].Bytes
+	}
+	return nil
+}
+
+// partAt describes the file of a part.
+func (w *writer) partAt(first uint64) (part, error) {
+	file, err := os.Open(partPath(w.dir, first))
+	if err != nil {
+		return part{}, err
+	}
+	defer file.Close()
+	sum := sha256.New()
+	size, err := io.Copy(sum, file)
+	return part{first, size, hex.EncodeToString(sum.Sum(nil))}, err
+}
+
+func (w *writer) store() error {
+	w.state.Leaves, w.state.Edge = w.edge.Size(), w.edge.Hashes()
+	text, err := format.MarshalJSON(format.First, w.state)
+	if err != nil {
+		return err
+	}
+	return smallfile.Replace(filepath.Join(w.dir, stateName), bytes.NewReader(text), 0o600)
+}
+
+var errOtherLeaves = errors.New("the leaves do not have the root that the committee has signed: " +
+	"try another node; if all give the same answer, the backup has another history, so make a new one in another directory")
+
+// compare compares the leaves so far with those under the source's checkpoint.
+func (w *writer) compare() error {
+	want, err := w.source.Root(w.edge.Size())
+	if err == nil && want != w.edge.Root() {
+		return errOtherLeaves
+	}
+	return err
+}
+
+// addPart writes the leaves up to a size. The file gets its name only if they agree with the checkpoint.
+func (w *writer) addPart(ctx context.Context, size uint64, progress func(done uint64)) error {
+	first := w.edge.Size()
+	err := w.encrypt(partPath(w.dir, first), func(out io.Writer) error {
+		packed, err := zstd.NewWriter(out, zstd.WithEncoderConcurrency(1))
+		if err != nil {
+			return err
+		}
+		err = w.source.Leaves(first, size, func(i uint64, leaf []byte) error {
+			if len(leaf) > math.MaxUint16 {
+				return fmt.Errorf("leaf %d has %d bytes, more than a journal allows", i, len(leaf))
+			}
+			w.edge.Append(tlog.RecordHash(leaf))
+			if i%progressLeaves == 0 {
+				progress(i)
+			}
+			_, err := packed.Write(append(binary.BigEndian.AppendUint16(nil, uint16(len(leaf))), leaf...))
+			return cmp.Or(err, ctx.Err())
+		})
+		if err = cmp.Or(err, packed.Close()); err != nil {
+			return err
+		}
+		return w.compare()
+	})
+	if err != nil {
+		return fmt.Errorf("leaves %d to %d: %w", first, size, err)
+	}
+	added, err := w.partAt(first)
+	if err != nil {
+		return err
+	}
+	w.state.Parts = append(w.state.Parts, added)
+	return w.store()
+}
+
+// encrypt replaces a file by the encrypted output of fill, unless that fails.
+func (w *writer) encrypt(path string, fill func(io.Writer) error) error {
+	in, out := io.Pipe()
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		plain, err := age.Encrypt(out, w.recipients...)
+		if err == nil {
+			err = fill(plain)
+		}
+		if err == nil {
+			err = plain.Close()
+		}
+		out.CloseWithError(err)
+	}()
+	err := smallfile.Replace(path, in, 0o600)
+	in.CloseWithError(err)
+	<-ended
+	return err
+}
