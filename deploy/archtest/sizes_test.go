@@ -22,7 +22,7 @@ var large = map[string]int{
 	"treasury":                         33,
 	"transport":                        40,
 	"transport/api":                    38,
-	"transport/explorer":               39,
+	"transport/explorer":               40,
 	"cmd/internal/meterdata/portalcsv": 46,
 }
 

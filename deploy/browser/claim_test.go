@@ -14,7 +14,8 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// TestClaims looks at the pages of a fund, and opens the proof of a claim and altered copies of it.
+// TestClaims looks at the pages of a fund, and opens the proof of a claim and altered copies of it. Then its
+// people act in their browsers.
 func TestClaims(t *testing.T) {
 	ctx, stop := context.WithCancel(shared.ctx)
 	own := &site{ctx: ctx, program: shared.program, dir: filepath.Join(t.TempDir(), "fund")}
@@ -73,4 +74,5 @@ func TestClaims(t *testing.T) {
 			t.Errorf("with %s, the proof shows:\n%s", changed, shown)
 		}
 	}
+	t.Run("acting", func(t *testing.T) { act(t, own, month) })
 }

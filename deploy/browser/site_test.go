@@ -45,6 +45,7 @@ const (
 // site is a demo with its pages.
 type site struct {
 	program, dir string
+	env          []string // further variables of its programs
 	browser      context.Context
 	ctx          context.Context // of the programs that serve pages
 	programs     sync.WaitGroup
@@ -117,7 +118,7 @@ func (s *site) begin(dir, chromium string) error {
 // start runs the program until ctx ends, and returns the first text of its messages that matches.
 func (s *site) start(ctx context.Context, wanted string, args ...string) (string, *os.Process, error) {
 	command := exec.CommandContext(ctx, s.program, args...)
-	command.SysProcAttr = endsWithTest
+	command.SysProcAttr, command.Env = endsWithTest, append(os.Environ(), s.env...)
 	out, err := command.StderrPipe()
 	if err != nil {
 		return "", nil, err

@@ -14,6 +14,7 @@ type disputeView struct {
 	Dispute api.Dispute
 	Wait    *api.Wait // for a decision; nil once there is one
 	Unit    string
+	Posted  string // the id of a decision that waits for signatures
 	height  api.Uint64
 	at      int64 // the time of that height
 }
@@ -31,7 +32,7 @@ func disputePage(v *visit) any {
 		out.Wait = &why.Waits[i]
 	}
 	out.names = v.namesOf(out.Dispute.Meter)
-	out.Unit = v.unit(market)
+	out.Unit, out.Posted = v.unit(market), decisionOn(out.Dispute, v.posted(f))
 	return out
 }
 
@@ -58,6 +59,11 @@ func (d disputeView) Receipts() []api.Receipt {
 // Missing lists the parties that can still agree with the opener.
 func (d disputeView) Missing() []string {
 	return slices.DeleteFunc([]string{d.Dispute.Provider, d.Dispute.Payer}, func(party string) bool { return slices.Contains(d.Dispute.Agreed, party) })
+}
+
+// MayAgree reports whether the page has the form with which a party agrees.
+func (d disputeView) MayAgree() bool {
+	return d.Token != "" && slices.Contains(d.Missing(), d.Reader.Principal)
 }
 
 // At estimates when a later height is reached, from the wait for a decision. It returns 0 for the past.

@@ -16,7 +16,9 @@
 // Every read accepts the state of the answering node, so no page waits for a leader. While too few nodes run, each
 // page says from when its figures are.
 //
-// Every page is readable without scripts. The script adds the reader's time zone, buttons that copy a
+// The pages sign nothing. In "tallyvault open" they can have forms, which that program receives; see [Action].
+//
+// Every page and form works without scripts. The script adds the reader's time zone, buttons that copy a
 // command, and the refresh after a change. Nothing comes from another site.
 //
 // Two pages can also be files for people without this program: a receipt or the proof of a claim that checks itself

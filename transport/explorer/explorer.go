@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -49,6 +50,11 @@ type Config struct {
 	File bool
 	// Clock is the reader's clock.
 	Clock func() time.Time
+	// FormToken returns the value that the forms of a page send to [ActPath], or "" if that browser cannot
+	// act. Without it, the pages only show.
+	FormToken func(*http.Request) string
+	// Posted, if set, lists the commands that wait for signatures.
+	Posted func(context.Context, phrase.Money) []Posted
 }
 
 // ErrNoAnswer is the error of a read that no node answers.
@@ -119,7 +125,7 @@ func New(c Config) *Pages {
 		p.templates[row.name] = template.Must(template.Must(frame.Clone()).ParseFS(files, "pages/"+row.name+".html"))
 		p.mux.HandleFunc("GET "+row.path, func(w http.ResponseWriter, r *http.Request) { p.serve(w, r, row.name, row.read) })
 	}
-	for _, name := range []string{"refused", "signin"} {
+	for _, name := range []string{"refused", "signin", "act"} {
 		p.templates[name] = template.Must(template.Must(frame.Clone()).ParseFS(files, "pages/"+name+".html"))
 	}
 	p.addAssets()

@@ -70,6 +70,10 @@
   let current = new Date(); // the last time at which the page was up to date
   const stopped = () => say(`This page stopped at ${clock.format(current)}. It tries again by itself.`);
 
+  // A refresh could replace a form that the reader is filling in.
+  const filling = () => document.querySelector('details[open] form, .do:focus-within') !== null ||
+    [...document.querySelectorAll('.do input:not([type=hidden])')].some((field) => /** @type {HTMLInputElement} */ (field).value !== '');
+
   // refresh fetches the page after a change, but not all the time: in a busy cluster something always
   // changes, and a node has many readers. A slow node gets more time.
   const rest = 5000;
@@ -78,7 +82,7 @@
   let changed = false;
   let notBefore = 0;
   const refresh = async () => {
-    if (!changed || Date.now() < notBefore || !getSelection().isCollapsed) return;
+    if (!changed || Date.now() < notBefore || !getSelection().isCollapsed || filling()) return;
     changed = false;
     notBefore = Infinity;
     const began = Date.now();

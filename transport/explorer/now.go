@@ -23,6 +23,7 @@ type nowView struct {
 	Balance     *api.TreasuryBalance
 	Chart       template.HTML
 	Payments    []api.Disbursement
+	Posted      []Posted
 	Claims      []api.Claim // the newest
 	Receipts    []api.ListedReceipt
 	Older       string // the journal goes on from here
@@ -51,6 +52,7 @@ func nowPage(v *visit) any {
 		out.readMoney(v)
 	} else {
 		out.readMoney(v)
+		out.readPosted(v)
 		out.readTransfers(v)
 		out.readMarkets(v)
 		out.Payers = allowed(v, api.GetPayers, stale("soonest", "true", "limit", "5")).Payers

@@ -6,6 +6,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -89,19 +90,29 @@ func (p paymentView) Vote() []string {
 	return p.Command("tallyvault treasury vote %s --verdict approve", p.Payment.ID)
 }
 
+// Step returns the verb of a form with which the reader opens the vote or confirms the payment, or "".
+func (p paymentView) Step() string {
+	me := func() []string { return map[bool][]string{true: {p.Reader.Principal}}[p.AdminActs()] }
+	if p.Token == "" || !slices.Contains(waiting.Actors(p.Payment.Disbursement, me), p.Reader.Principal) {
+		return ""
+	}
+	return map[string]string{treasury.WaitOpening: "open-vote", treasury.WaitConfirmation: "confirm"}[p.Payment.Waits.For]
+}
+
 // stop is a command that ends a payment, and who can give it.
 type stop struct {
-	Title, Who string
-	Command    []string
+	Title, Who   string
+	Command      []string
+	Verb, Button string // of its form
 }
 
 // Stop returns how to stop the payment or take it back, or nil if neither is possible.
 func (p paymentView) Stop() *stop {
 	switch s, _ := treasury.ParseStatus(p.Payment.Status); {
 	case s == treasury.Executed:
-		return &stop{"To take it back", "Enough admins together can do that until it is final. The first one runs:", p.Command("tallyvault treasury rollback %s --reason REASON --post", p.Payment.ID)}
+		return &stop{"To take it back", "Enough admins together can do that until it is final. The first one begins:", p.Command("tallyvault treasury rollback %s --reason REASON --post", p.Payment.ID), "rollback", "Take it back"}
 	case s.Live():
-		return &stop{"To stop it", "Any admin can do that until it is paid.", p.Command("tallyvault treasury veto %s --reason REASON", p.Payment.ID)}
+		return &stop{"To stop it", "Any admin can do that until it is paid.", p.Command("tallyvault treasury veto %s --reason REASON", p.Payment.ID), "veto", "Veto"}
 	}
 	return nil
 }

@@ -139,6 +139,9 @@ func stale(pairs ...string) url.Values {
 func (v *visit) frame(here, title string) frame {
 	c := v.pages.config
 	f := frame{Here: here, Title: title, Cluster: c.Name, Own: c.Own, prefix: c.Prefix, Version: v.pages.version, now: c.Clock(), File: c.File}
+	if c.FormToken != nil {
+		f.Token = c.FormToken(v.request)
+	}
 	f.Reader = allowed(v, api.GetReader, nil)
 	f.Paying = f.Reader.Role == api.KindPayer || v.request.PathValue(api.KindPayer) != ""
 	asset := read(v, api.GetAsset, nil)
@@ -161,6 +164,7 @@ type frame struct {
 	Title   string
 	Cluster string
 	Own     bool
+	Token   string         // for forms; empty if the page only shows
 	Reader  api.Reader     // without a name if there is no key
 	Outage  *api.Condition // why no figure can change now, or nil
 	Version string

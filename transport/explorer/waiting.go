@@ -89,6 +89,9 @@ func (n *nowView) readTransfers(v *visit) {
 // readDisputes adds the open disputes of a market.
 func (n *nowView) readDisputes(v *visit, market string) {
 	for _, d := range v.disputes("market", market, "limit", "20") {
+		if decisionOn(d, n.Posted) != "" { // that has its own row
+			continue
+		}
 		c := concern{Link: n.object(api.KindDispute, fsm.NumberKey(d.Market, uint64(d.Number)))}
 		c.Sentence, c.Actor, c.Since = "Decide the dispute of "+cmp.Or(d.OpenerName, d.Opener)+" about "+n.Amount(d.Gross)+" for meter "+d.Meter, waiting.Admins, d.OpenedAt
 		n.add(n.isAdmin(), c)

@@ -34,6 +34,11 @@ func Run(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	return shell.Report(app.RunContext(ctx, FlagsFirst(app, args)), stderr)
 }
 
+// runNested implements [shell.Nested].
+func runNested(ctx context.Context, args []string, d shell.Dialog) int {
+	return shell.Report(NewApp(args, strings.NewReader(""), d, d).RunContext(shell.WithDialog(ctx, d), args), d)
+}
+
 // dropEmptyVariables unsets variables with an empty value, because the cli library would
 // treat them as settings.
 func dropEmptyVariables() {

@@ -9,30 +9,39 @@ import (
 	"net/http"
 	"net/url"
 	"os/exec"
+	"os/signal"
 	"runtime"
+	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/desk"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/explorer"
 )
 
-func OpenCommand() *cli.Command {
+// OpenCommand returns "tallyvault open". nested runs the verbs that its forms begin.
+func OpenCommand(nested shell.Nested) *cli.Command {
 	return &cli.Command{
 		Name:      "open",
-		Usage:     "show the cluster as pages in your browser, with the rights of your key",
+		Usage:     "show the cluster in your browser, and decide there with your key",
 		ArgsUsage: "[OBJECT]",
 		Description: `Serves the pages on this computer until you press Ctrl-C, and opens them in your browser.
-Your key stays in this program: a page never sees it. The pages only show, and each has the
-command for the next step. While too few nodes run, they show the last state of a node that runs.
+There you can vote, veto, approve, decline, decide disputes and sign the sheets of claims. Your
+key stays in this program, which shows you what it will sign. Only the browser that it opens can
+act. While too few nodes run, the pages show the last state of a node that runs.
 OBJECT is anything that "tallyvault explain" accepts, such as a provider, a payment, the
 reference of a bank transfer or the number of a receipt.
 
    tallyvault open --key ann.key --genesis genesis.json
    tallyvault open sunny --key sunny.key --genesis genesis.json
+
+With --read-only or --no-browser, the pages only show. --no-browser --act prints an address
+that works once, and the browser that opens it can act.
 
 With --link, it prints a link to the pages of a node instead, for another computer or a
 telephone. The link works once, for 5 minutes; the browser can then read with the rights of
@@ -40,14 +49,22 @@ your key for 8 hours. Revoking the key ends that.`,
 		Flags: append([]cli.Flag{
 			&cli.BoolFlag{Name: "link", Usage: "print a link to the pages of a node"},
 			&cli.BoolFlag{Name: "no-browser", Usage: "only print the address"},
+			&cli.BoolFlag{Name: "act", Usage: "with --no-browser: let the first browser that opens the address act (on the command line only)"},
+			&cli.BoolFlag{Name: "read-only", Usage: "let no browser act"},
 			&cli.StringFlag{Name: "listen", Value: "127.0.0.1:0", Usage: "loopback `ADDRESS` for the pages"},
-			shell.ReaderKeyFlag(),
+			shell.ReaderKeyFlag(), shell.RowsFlag(),
 		}, shell.ClusterFlags()...),
-		Action: open,
+		Before: shell.NeedsAnd(checkOpen),
+		Action: func(c *cli.Context) error { return open(c, nested) },
 	}
 }
 
-func open(c *cli.Context) error {
+func open(c *cli.Context, nested shell.Nested) error {
+	if !signal.Ignored(syscall.SIGHUP) { // a closed terminal must leave no sheet behind
+		var stop func()
+		c.Context, stop = signal.NotifyContext(c.Context, syscall.SIGHUP)
+		defer stop()
+	}
 	// A page says at once that no node answers, and then tries again by itself.
 	node, err := shell.DialReader(c, client.Config{URLs: c.StringSlice("api"), NoRetry: true})
 	if err != nil {
@@ -75,34 +92,95 @@ func open(c *cli.Context) error {
 	}
 	// Pages of other sites can send requests to this address too, so the path is a secret.
 	prefix := "/" + rand.Text()
-	pages := explorer.New(explorer.Config{Genesis: g, Name: name, Prefix: prefix, Own: true, Clock: time.Now, Read: readThrough(node)})
+	access := &access{node: node}
+	config := explorer.Config{Genesis: g, Name: name, Prefix: prefix, Own: true, Clock: time.Now, Read: readThrough(node, access), Posted: postedThrough(node, g)}
 	site := "http://" + listener.Addr().String()
 	shown := site + prefix + "/"
 	if c.NArg() == 1 {
 		shown += "find?" + url.Values{"q": {c.Args().First()}}.Encode()
 	}
 	door := newEntrance(shown)
-	server := &http.Server{Handler: guard(listener.Addr().String(), prefix, door, pages), ReadHeaderTimeout: 5 * time.Second}
+	var pages http.Handler
+	if mayAct(c) {
+		actions := desk.New(c.Context, prefix, runner(c, nested))
+		defer actions.Close()
+		config.FormToken, door.admit = actions.FormToken, actions.Admit
+		pages = actions.Handler(explorer.New(config))
+	} else {
+		pages = explorer.New(config)
+	}
+	server := &http.Server{Handler: guard(listener.Addr().String(), prefix, door, access.watch(pages)), ReadHeaderTimeout: 5 * time.Second}
 	go func() {
 		<-c.Context.Done()
 		_ = server.Close() // nothing is lost
 	}()
-	shell.PrintMessage(c, "The pages are at %s\nPress Ctrl-C to end.\n", shown)
-	if !c.Bool("no-browser") {
-		openBrowser(c.Context, site+door.path)
-	}
+	defer lead(c, site+door.path, shown)()
 	if err := server.Serve(ownListener{listener}); !errors.Is(err, http.ErrServerClosed) {
 		return fmt.Errorf("serving the pages: %w", err)
 	}
 	return nil
 }
 
+// lead prints the address of the pages, and opens a browser at their entrance. The caller must call done.
+func lead(c *cli.Context, entrance, pages string) (done func()) {
+	switch {
+	case c.Bool("no-browser") && mayAct(c):
+		shell.PrintMessage(c, "Open %s\nThis address works once, for %d minutes. The browser that opens it can act with your key.\n", entrance, entranceLife/time.Minute)
+	case mayAct(c):
+		shell.PrintMessage(c, "The pages are at %s\nOnly the browser that opens now can act. If none opens, use --no-browser --act.\n", pages)
+	default:
+		shell.PrintMessage(c, "The pages are at %s\n", pages)
+	}
+	shell.PrintMessage(c, "Press Ctrl-C to end.\n")
+	if done = func() {}; c.Bool("no-browser") {
+		return done
+	}
+	if !knowsUsers {
+		entrance, done = hideInFile(entrance)
+	}
+	openBrowser(c.Context, entrance)
+	return done
+}
+
 // pageTimeout bounds a read for a page.
 const pageTimeout = 5 * time.Second
 
+// access renews the token of the pages. After a declined touch, only the reader requests the next one: an open
+// page reads every few seconds.
+type access struct {
+	node     *client.Client
+	declined atomic.Pointer[api.Problem]
+}
+
+// renew signs a token if one is due. Its time counts for no read.
+func (a *access) renew() error {
+	if a.declined.Load() == nil {
+		if _, err := a.node.Token(); err != nil {
+			a.declined.Store(&api.Problem{Status: http.StatusFailedDependency, Cause: "Your key did not sign.", Detail: err.Error(), Recovery: "Reading takes a signature every four minutes. Load the page again to give it."})
+		}
+	}
+	if why := a.declined.Load(); why != nil {
+		return why
+	}
+	return nil
+}
+
+// watch lets each request try again, unless a script of a page has made it.
+func (a *access) watch(pages http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("Sec-Fetch-Dest") != "empty" {
+			a.declined.Store(nil)
+		}
+		pages.ServeHTTP(w, r)
+	})
+}
+
 // readThrough reads for the pages through a client.
-func readThrough(node *client.Client) func(context.Context, string, url.Values) ([]byte, error) {
+func readThrough(node *client.Client, access *access) func(context.Context, string, url.Values) ([]byte, error) {
 	return func(ctx context.Context, path string, query url.Values) ([]byte, error) {
+		if err := access.renew(); err != nil {
+			return nil, err
+		}
 		ctx, cancel := context.WithTimeout(ctx, pageTimeout)
 		defer cancel()
 		body, err := node.GetBytes(ctx, path, query)

@@ -2,8 +2,11 @@ package status
 
 import (
 	"crypto/rand"
+	"fmt"
+	"html"
 	"net"
 	"net/http"
+	"os"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -28,7 +31,7 @@ func loopback(address string) (string, error) {
 func guard(address, prefix string, door *entrance, pages http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
-		case r.Host != address || r.Method != http.MethodGet:
+		case r.Host != address || r.Method != http.MethodGet && (door.admit == nil || r.URL.Path == door.path):
 			http.NotFound(w, r)
 		case r.URL.Path == door.path:
 			door.ServeHTTP(w, r)
@@ -40,8 +43,8 @@ func guard(address, prefix string, door *entrance, pages http.Handler) http.Hand
 	})
 }
 
-// entranceLife is how long a browser may take to start.
-const entranceLife = time.Minute
+// entranceLife is how long a browser may take to start, or a person to copy the address.
+const entranceLife = 5 * time.Minute
 
 // entrance leads to the pages once. Everybody on this computer can see the arguments of a browser, so these
 // contain the path of the entrance, and never the secret path of the pages.
@@ -50,6 +53,7 @@ type entrance struct {
 	to    string // address of the first page
 	until time.Time
 	used  atomic.Bool
+	admit func(http.ResponseWriter) // gives the right to act; nil if the pages only show
 }
 
 func newEntrance(to string) *entrance {
@@ -60,11 +64,26 @@ func newEntrance(to string) *entrance {
 func (e *entrance) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Cache-Control", "no-store")
 	if e.used.Swap(true) || time.Now().After(e.until) {
-		http.Error(w, "This address works once, for a minute. Open the one that tallyvault has printed.\n"+
-			"If this is the first time that you see it, another program was faster: end tallyvault with Ctrl-C, and start it again with --no-browser.", http.StatusGone)
+		http.Error(w, "This address works once, for five minutes.\n"+
+			"If this is the first time that you see it, you were too late or another program was faster: end tallyvault with Ctrl-C, and start it again with --no-browser --act.", http.StatusGone)
 		return
 	}
+	if e.admit != nil {
+		e.admit(w)
+	}
 	http.Redirect(w, r, e.to, http.StatusSeeOther)
+}
+
+// hideInFile returns a private file that leads a browser to an address, for systems on which other users could use
+// that address first. Without a file it returns "", and no browser gets the address.
+func hideInFile(address string) (path string, remove func()) {
+	file, err := os.CreateTemp("", "tallyvault-open-*.html")
+	if err != nil {
+		return "", func() {}
+	}
+	_, _ = fmt.Fprintf(file, `<!doctype html><meta http-equiv="refresh" content="0; url=%s"><title>Tallyvault</title>`, html.EscapeString(address)) // the person sees an empty page
+	_ = file.Close()
+	return file.Name(), func() { _ = os.Remove(file.Name()) }
 }
 
 // ownListener accepts only connections from programs of this program's user, where the system names the user.

@@ -7,6 +7,9 @@ import (
 	"github.com/prometheus/procfs"
 )
 
+// knowsUsers says whether isOwn can tell the users apart.
+const knowsUsers = true
+
 // isOwn reports whether a program of this program's user opened a loopback connection. A connection whose user
 // cannot be found is not.
 func isOwn(conn net.Conn) bool {

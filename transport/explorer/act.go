@@ -1,0 +1,167 @@
+package explorer
+
+import (
+	"fmt"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
+)
+
+// ActPath receives the forms of the pages, if [Config.FormToken] allows forms. The program that has the key serves it.
+const ActPath = "/act"
+
+// The states of an [Action].
+const (
+	ActionRuns    = "runs"
+	ActionAsks    = "asks"
+	ActionDone    = "done"
+	ActionRefused = "refused"
+	ActionUnknown = "unknown" // the command may or may not take effect
+	ActionStopped = "stopped" // before anything was signed
+)
+
+// An Action is the work that a form has begun in the reader's own program.
+type Action struct {
+	ID, Title string
+	State     string
+	Back      string // the path of the page with the form
+	Question  string // identifies the open question
+	Words     string // decoded by that program from the bytes that it signs
+	Messages  string // its other output, which may repeat a node
+	Signed    bool   // the reader has agreed to sign
+	Outcomes  []api.Outcome
+	Repeated  bool // the request is a form that was sent before
+}
+
+type actionView struct {
+	frame
+	Action   Action
+	Receipts []api.ListedReceipt
+	More     int // receipts that are left out
+}
+
+// shownReceipts bounds the receipts of an action on its page.
+const shownReceipts = 10
+
+// ShowAction shows the question or the outcome of an action. It does so even if no node answers.
+func (p *Pages) ShowAction(w http.ResponseWriter, r *http.Request, a Action) {
+	protect(w.Header())
+	v := p.visit(r)
+	out := actionView{frame: v.frame("", a.Title), Action: a}
+	var leaves []api.Uint64
+	var entry api.Uint64
+	for _, o := range a.Outcomes {
+		own := slices.Concat(o.Receipts, o.Notices)
+		if len(own) == 0 {
+			own = []api.Uint64{o.Leaf} // the command itself has a proof too
+		}
+		leaves, entry = append(leaves, own...), o.Entry
+	}
+	if entry > 0 { // the route of receipts does not wait for a node that is behind
+		_, _ = try(v, api.GetMarkets, stale("limit", "1", "min_index", decimal(entry)))
+	}
+	out.More = max(0, len(leaves)-shownReceipts)
+	for _, leaf := range leaves[:len(leaves)-out.More] {
+		row := api.ListedReceipt{Leaf: leaf, At: a.Outcomes[0].At, Happening: api.Happening{Headline: "Your command"}}
+		found, _ := try(v, api.GetReceipt.Of(leaf), nil) // the link is enough
+		if row.Final = found.Final; found.Happened != nil {
+			row.Happening = *found.Happened
+		}
+		out.Receipts = append(out.Receipts, row)
+	}
+	if a.State == ActionRuns {
+		w.Header().Set("Refresh", "1; url="+out.Link(ActPath+"/"+a.ID))
+	}
+	status := http.StatusOK
+	if a.Repeated {
+		status = http.StatusConflict
+	}
+	p.write(w, status, "act", out)
+}
+
+// headerLine matches a line of the signed words that has a label and a value, such as the cluster or the nonce.
+var headerLine = regexp.MustCompile(`^  [a-z]+( [a-z]+)*  `)
+
+// Lines returns the signed words line by line, so that sentences wrap and stand out.
+func (a actionView) Lines() (lines []state) {
+	for line := range strings.Lines(a.Action.Words) {
+		class := map[bool]string{true: "in"}[strings.HasPrefix(line, " ")]
+		if headerLine.MatchString(line) {
+			class = "label"
+		}
+		lines = append(lines, state{Word: strings.TrimPrefix(line, "  "), Class: class})
+	}
+	return lines
+}
+
+// Headline says where the action is.
+func (a actionView) Headline() string {
+	switch s := a.Action; {
+	case s.State == ActionAsks:
+		return s.Title + "?"
+	case s.State == ActionRuns:
+		return "One moment."
+	case s.State == ActionUnknown:
+		return "The outcome is not known."
+	case !s.Signed:
+		return "Nothing was signed."
+	case s.State == ActionRefused && len(s.Outcomes) > 0 && s.Outcomes[0].Accepted:
+		return "Only a part was done."
+	case s.State == ActionRefused: // some of several commands may be posted
+		return "It was not completed."
+	case len(s.Outcomes) == 0:
+		return "Signed. The other admins see it now."
+	case s.Outcomes[0].Result["waits_until"] != "":
+		return "Accepted. It waits for the admins' delay."
+	}
+	return "Signed and accepted."
+}
+
+// Posted is a command that waits for signatures, or several that were posted together. Each node has only a part of the
+// signatures, so only the reader's own program can list them.
+type Posted struct {
+	ID, Command string
+	Words       string // decoded by that program
+	Standing    string // who has signed or declined
+	Waits       bool   // for the reader
+	MayDecline  bool
+	Disputes    []string // that it decides, such as energy/5, unless the reader has declined it
+}
+
+// posted reads the commands that wait for signatures, oldest first.
+func (v *visit) posted(f frame) []Posted {
+	if list := v.pages.config.Posted; list != nil && f.Reader.Everything && v.err == nil {
+		return list(v.request.Context(), f.money)
+	}
+	return nil
+}
+
+// decisionOn returns the id of the posted command that decides a dispute, or "".
+func decisionOn(d api.Dispute, posted []Posted) string {
+	for _, p := range posted {
+		if slices.Contains(p.Disputes, fsm.NumberKey(d.Market, uint64(d.Number))) {
+			return p.ID
+		}
+	}
+	return ""
+}
+
+// readPosted adds the commands that wait for signatures.
+func (n *nowView) readPosted(v *visit) {
+	n.Posted = v.posted(n.frame)
+	for _, p := range n.Posted {
+		first, _, _ := strings.Cut(p.Words, "\n")
+		c := concern{Link: "#posted-" + p.ID}
+		c.Sentence, c.Actor = fmt.Sprintf("Approve or decline: %.160s", first), waiting.Admins
+		n.add(p.Waits, c)
+	}
+}
+
+// AdminActs reports whether the page has the forms of an admin.
+func (f frame) AdminActs() bool { return f.Token != "" && f.Reader.Role == genesis.RoleAdmin }
