@@ -19,6 +19,7 @@ import (
 var foreign = map[string]string{
 	"deploy/examples/python/README.md": "input of the gateway; its own tests read it",
 	"deploy/examples/nodejs/README.md": "the same",
+	"docs/events.md":                   "an event of watch; TestDemoOfAFund reads its members",
 }
 
 // JSON on a page, and the JSON files of the examples, must be valid under their schemas.

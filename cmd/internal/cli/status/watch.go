@@ -1,23 +1,21 @@
 package status
 
 import (
-	"bytes"
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"maps"
-	"os"
-	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/notify"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -25,26 +23,71 @@ import (
 func WatchCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "watch",
-		Usage: "report when something needs somebody, and run a program then",
+		Usage: "report when something needs somebody, or deliver events to another system",
 		Description: `Prints a line when a condition is raised or cleared. A condition stays raised while its state
 is unknown, for example because a node is silent. With --exec, it also runs a program of
 yours, for example to send a mail. The program gets the condition as JSON on standard input,
 and in these variables: CONDITION, EVENT (raised or cleared), SEVERITY, OBJECT, SENTENCE,
-COMMAND (the next step) and RUNBOOK. It may take a minute. With the key of an admin, it also
+COMMAND (the next step) and RUNBOOK. It may take a minute. If it fails, it runs again while the
+condition lasts, up to ten times in all. With the key of an admin, watch also
 reports each command that waits for her signature; with that of an auditor, all of them.
 
    tallyvault watch --key auditor.key --genesis genesis.json
    tallyvault watch --exec 'mail -s "$CONDITION $EVENT: $OBJECT" ann@example.org' \
       --key auditor.key --genesis genesis.json
 
-runbooks/monitoring.md sets it up with systemd, and with programs for mail, ntfy and webhooks.`,
-		Flags: append([]cli.Flag{
+--events delivers settlements, payments, withdrawals, disputes and claims instead: in order and
+at least once, each with an id and its proven receipt. An event is repeated until the program
+exits with 0, or the webhook answers with a status from 200 to 299. After a restart, watch
+continues where it was.
+
+   tallyvault watch --events --webhook https://books.example.org/tallyvault \
+      --webhook-secret-file webhook.secret --key auditor.key --genesis genesis.json
+
+runbooks/monitoring.md sets it up with systemd, and docs/events.md describes the events.`,
+		Flags: slices.Concat([]cli.Flag{
 			shell.ReaderKeyFlag(), shell.JSONFlag(),
-			&cli.StringFlag{Name: "exec", Usage: "`COMMAND` for the shell, run for each change"},
-			&cli.DurationFlag{Name: "every", Value: 5 * time.Second, Usage: "interval between two looks"},
-		}, shell.ClusterFlags()...),
-		Action: watchConditions,
+			&cli.StringFlag{Name: "exec", Usage: "`COMMAND` for the shell, run for each change or event"},
+			&cli.StringFlag{Name: "webhook", Usage: "`URL` to which each change or event is posted, signed as in Standard Webhooks"},
+			&cli.StringFlag{Name: "webhook-secret-file", Usage: "`FILE` with the secret of the webhook (whsec_...)"},
+			&cli.DurationFlag{Name: "every", Value: 5 * time.Second, Usage: "interval between two looks at the conditions"},
+		}, eventFlags(), shell.ClusterFlags()),
+		Before: shell.NeedsAnd(checkWatch),
+		Action: watch,
 	}
+}
+
+func checkWatch(c *cli.Context) error {
+	switch {
+	case c.IsSet("exec") && c.IsSet("webhook"):
+		return shell.Usage("give --exec or --webhook, not both: run a watch for each receiver")
+	case c.IsSet("webhook") != c.IsSet("webhook-secret-file"):
+		return shell.Usage("--webhook and --webhook-secret-file belong together")
+	case c.Bool("events") && c.IsSet("exec") && strings.TrimSpace(c.String("exec")) == "":
+		return shell.Usage("--exec is empty, so the events would reach nobody")
+	case c.Duration("every") <= 0:
+		return shell.Usage("--every must be more than 0")
+	}
+	return checkEventFlags(c)
+}
+
+func watch(c *cli.Context) error {
+	var receiver notify.Receiver
+	if c.IsSet("exec") {
+		receiver = notify.Program(c.String("exec"), c.App.ErrWriter)
+	} else if c.IsSet("webhook") {
+		secrets, err := notify.ReadSecrets(c.String("webhook-secret-file"))
+		if err != nil {
+			return shell.Usage("--webhook-secret-file: %v", err)
+		}
+		if receiver, err = notify.Webhook(c.String("webhook"), secrets); err != nil {
+			return shell.Usage("--webhook: %v", err)
+		}
+	}
+	if c.Bool("events") {
+		return watchEvents(c, receiver)
+	}
+	return watchConditions(c, receiver)
 }
 
 // conditionEvent is a condition that was raised or cleared.
@@ -54,18 +97,41 @@ type conditionEvent struct {
 	api.Condition
 }
 
-func watchConditions(c *cli.Context) error {
+// watchConditions prints each change of a condition, and gives it to the receiver if there is one. Critical ones come first.
+func watchConditions(c *cli.Context, receiver notify.Receiver) error {
 	poller, err := newPoller(c)
 	if err != nil {
 		return err
 	}
+	notifier := notify.NewNotifier(receiver, max(c.Duration("every"), time.Second), func(m notify.Message, err error, again time.Duration) {
+		text, _ := words.Cause(err)
+		next := "It is not repeated."
+		if again > 0 {
+			next = fmt.Sprintf("Next attempt in %s.", again)
+		}
+		shell.PrintMessage(c, "%s: %s. %s\n", m.Title, text, next)
+	})
+	defer notifier.Wait()
+	ctx, cancel := context.WithCancel(c.Context)
+	defer cancel()
 	seen := conditionSet{}
 	return poller.repeat(func(out clusterStatus, first bool) error {
 		if r := refusalOf(out.Nodes); first && r != nil && out.Answering == 0 {
 			return r
 		}
 		out.Conditions = append(out.Conditions, out.toReport()...)
-		return reportConditions(c, seen.next(out.committeeStatus))
+		events := seen.next(out.committeeStatus)
+		slices.SortStableFunc(events, func(a, b conditionEvent) int { return strings.Compare(a.Severity, b.Severity) })
+		for _, e := range events {
+			line, err := printCondition(c, e)
+			if err != nil {
+				return err
+			}
+			if receiver != nil {
+				notifier.Send(ctx, e.Condition.Condition+" "+e.Object, e.message(line))
+			}
+		}
+		return nil
 	})
 }
 
@@ -125,30 +191,6 @@ func (s committeeStatus) shows(c *seenCondition) bool {
 	return !worse && s.newest != nil && s.newest.Role != cluster.RoleStopped && s.newest.Index >= c.index && !slices.Contains(s.silent, c.Object)
 }
 
-// execTimeout bounds a program of --exec.
-const execTimeout = time.Minute
-
-// execAtOnce is the number of programs that run at the same time.
-const execAtOnce = 8
-
-// reportConditions prints events and runs the person's program for each, beginning with the critical ones.
-func reportConditions(c *cli.Context, events []conditionEvent) error {
-	slices.SortStableFunc(events, func(a, b conditionEvent) int { return strings.Compare(a.Severity, b.Severity) })
-	var programs errgroup.Group
-	programs.SetLimit(execAtOnce)
-	defer programs.Wait() //nolint:errcheck // a program that fails does not end the watch
-	for _, e := range events {
-		line, err := printCondition(c, e)
-		if err != nil {
-			return err
-		}
-		if c.IsSet("exec") {
-			programs.Go(func() error { runProgramFor(c, e, line); return nil })
-		}
-	}
-	return nil
-}
-
 // printCondition prints an event and returns it as JSON.
 func printCondition(c *cli.Context, e conditionEvent) ([]byte, error) {
 	line, err := json.Marshal(e)
@@ -162,15 +204,10 @@ func printCondition(c *cli.Context, e conditionEvent) ([]byte, error) {
 	return line, shell.Printf(c, "%s\n", text)
 }
 
-func runProgramFor(c *cli.Context, e conditionEvent, line []byte) {
-	ctx, cancel := context.WithTimeout(c.Context, execTimeout)
-	defer cancel()
-	program := exec.CommandContext(ctx, "/bin/sh", "-c", c.String("exec"))
-	program.Stdin, program.Stdout, program.Stderr = bytes.NewReader(line), c.App.ErrWriter, c.App.ErrWriter
-	program.Env = append(os.Environ(),
-		"CONDITION="+e.Condition.Condition, "EVENT="+e.Event, "SEVERITY="+e.Severity, "OBJECT="+e.Object, "SENTENCE="+e.Sentence,
-		"COMMAND="+e.Command, "RUNBOOK="+e.Runbook, "SINCE="+strconv.FormatInt(e.Since, 10))
-	if err := program.Run(); err != nil && c.Context.Err() == nil {
-		shell.PrintMessage(c, "The program of --exec failed: %v\n", err)
-	}
+func (e conditionEvent) message(line []byte) notify.Message {
+	sum := sha256.Sum256(line)
+	return notify.Message{ID: fmt.Sprintf("cond_%x", sum[:8]), Title: fmt.Sprintf("%s %s, %s", e.Condition.Condition, e.Event, e.Object), Body: line, Env: []string{
+		"CONDITION=" + e.Condition.Condition, "EVENT=" + e.Event, "SEVERITY=" + e.Severity, "OBJECT=" + e.Object, "SENTENCE=" + e.Sentence,
+		"COMMAND=" + e.Command, "RUNBOOK=" + e.Runbook, "SINCE=" + strconv.FormatInt(e.Since, 10),
+	}}
 }

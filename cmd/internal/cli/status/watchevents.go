@@ -1,0 +1,125 @@
+package status
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
+	"github.com/tallyvault/tallyvault/cmd/internal/notify"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+func eventFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.BoolFlag{Name: "events", Usage: "deliver settlements, payments, withdrawals, disputes and claims, instead of conditions"},
+		&cli.StringSliceFlag{Name: "only", Usage: "with --events: only this `TYPE`, such as withdrawal.paid or claim; repeatable"},
+		&cli.StringFlag{Name: "position", Usage: "with --events: `FILE` that keeps the position (default: one for each receiver, in your configuration directory)"},
+		&cli.StringFlag{Name: "after", Usage: "with --events: begin after this `LEAF` of the journal, or now, if there is no position yet (default: the beginning)"},
+	}
+}
+
+func checkEventFlags(c *cli.Context) error {
+	if !c.Bool("events") {
+		if at := slices.IndexFunc(eventFlags()[1:], func(f cli.Flag) bool { return c.IsSet(f.Names()[0]) }); at >= 0 {
+			return shell.Usage("--%s needs --events", eventFlags()[1+at].Names()[0])
+		}
+		return nil
+	}
+	for _, name := range c.StringSlice("only") {
+		if name != notify.Rewound && !slices.ContainsFunc(notify.Types, func(known string) bool { return notify.Selects([]string{name}, known) }) {
+			return shell.Usage("--only %q: want one of these, or its first word: %s", name, strings.Join(notify.Types, ", "))
+		}
+	}
+	_, err := firstPosition(c)
+	return cmp.Or(err, shell.RequireFlags(c, "genesis"))
+}
+
+func firstPosition(c *cli.Context) (after uint64, err error) {
+	switch text := c.String("after"); text {
+	case "":
+	case "now":
+		after = client.FromNow
+	default:
+		if after, err = strconv.ParseUint(text, 10, 63); err != nil {
+			return 0, shell.Usage("--after %q: want the number of a leaf, or now", text)
+		}
+	}
+	return after, nil
+}
+
+// watchEvents delivers events. Without a receiver it only prints them.
+func watchEvents(c *cli.Context, receiver notify.Receiver) error {
+	g, err := shell.ReadGenesis(c)
+	if err != nil {
+		return err
+	}
+	path, err := positionFile(c, g.ClusterID())
+	if err != nil {
+		return err
+	}
+	node, err := shell.DialReader(c, client.Config{URLs: c.StringSlice("api")})
+	if err != nil {
+		return err
+	}
+	defer node.Close()
+	if receiver == nil {
+		receiver = func(context.Context, notify.Message) error { return nil }
+	}
+	after, _ := firstPosition(c) // checkEventFlags has accepted it
+	return notify.Feed{
+		Client: node, Cluster: g.ClusterID(), Path: path, After: after, Only: c.StringSlice("only"), Timeout: c.Duration("timeout"), Receiver: receiver,
+		Started: func(next uint64, resumed bool) {
+			shell.PrintMessage(c, "%s after leaf %d. The position is in %s.\n", map[bool]string{false: "Beginning", true: "Continuing"}[resumed], next-1, path)
+			if resumed && c.IsSet("after") {
+				shell.PrintMessage(c, "--after counts only for a new position.\n")
+			}
+		},
+		Delivered: func(e notify.Event) error { return printEvent(c, e) },
+		Failed: func(err error, again time.Duration) {
+			text, _ := words.Cause(err)
+			shell.PrintMessage(c, "%s. Next attempt in %s.\n", strings.TrimSuffix(text, "."), again)
+		},
+	}.Run(c.Context)
+}
+
+// positionFile returns --position, or a file that only this receiver of these events uses. So a trial with another
+// program cannot use up the events of the real one.
+func positionFile(c *cli.Context, cluster string) (string, error) {
+	if c.IsSet("position") {
+		return c.String("position"), nil
+	}
+	saved, err := settings.SavedFile()
+	if err == nil {
+		err = os.MkdirAll(filepath.Dir(saved), 0o700)
+	}
+	if err != nil {
+		return "", shell.Usage("--position must be given, since there is no configuration directory for it: %v", err)
+	}
+	key, _ := filepath.Abs(shell.ReadingKey(c))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q", append([]string{cluster, key, c.String("exec"), c.String("webhook")}, c.StringSlice("only")...)))
+	return filepath.Join(filepath.Dir(saved), fmt.Sprintf("events-%x.json", sum[:6])), nil
+}
+
+func printEvent(c *cli.Context, e notify.Event) error {
+	if !c.Bool("json") {
+		return shell.Printf(c, "%s  %-21s  %s  %s\n", words.Time(e.Timestamp.Unix()*1000), e.Type, e.Data.Object, e.ID)
+	}
+	line, err := json.Marshal(e)
+	if err != nil {
+		return err
+	}
+	return shell.Printf(c, "%s\n", line)
+}

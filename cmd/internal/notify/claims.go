@@ -1,0 +1,94 @@
+package notify
+
+import (
+	"context"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// maxKnownClaims bounds the memory of a claimFinder.
+const maxKnownClaims = 1 << 14
+
+// fresh is the consistency of all reads: a node that is behind would not know the claim of a new receipt.
+const fresh = "linearizable"
+
+// claimFinder finds the claims of receipts. No receipt names one, so it asks a node.
+type claimFinder struct {
+	client *client.Client
+	exists map[claim.Name]bool // to be cleared when an agreement may have begun
+}
+
+// of returns the name of a receipt's claim, or "".
+func (f *claimFinder) of(ctx context.Context, body any) (name string, err error) {
+	switch r := body.(type) {
+	case *fsm.SettlementReceipt:
+		if r.Restores > 0 {
+			name, err = f.ofSettlement(ctx, r.Market, r.Restores)
+		} else {
+			name, err = f.named(ctx, claim.Name{Payer: r.Payer, Provider: r.Provider, Month: claim.MonthOf(r.ToMeasuredAt)})
+		}
+	case *fsm.DisputeReceipt:
+		name, err = f.ofSettlement(ctx, r.Market, r.Settlement)
+	case *fsm.WithdrawalReceipt:
+		name, err = f.ofPayment(ctx, r)
+	}
+	if hidden(err) {
+		return "", nil
+	}
+	return name, err
+}
+
+// hidden reports whether an error means that the key sees no such thing.
+func hidden(err error) bool {
+	return client.IsCode(err, string(fsm.NotFound)) || client.IsCode(err, string(fsm.Unauthorized))
+}
+
+func (f *claimFinder) named(ctx context.Context, n claim.Name) (string, error) {
+	if _, known := f.exists[n]; !known {
+		_, err := client.Read(ctx, f.client, api.GetClaim.Of(n.Payer, n.Provider, n.Month), url.Values{"consistency": {fresh}})
+		if err != nil && !hidden(err) {
+			return "", err
+		}
+		if len(f.exists) == maxKnownClaims {
+			clear(f.exists)
+		}
+		f.exists[n] = err == nil
+	}
+	if !f.exists[n] {
+		return "", nil
+	}
+	return n.String(), nil
+}
+
+func (f *claimFinder) ofSettlement(ctx context.Context, market string, number uint64) (string, error) {
+	s, err := client.Read(ctx, f.client, api.GetSettlement.Of(market, number), url.Values{"consistency": {fresh}})
+	if err != nil {
+		return "", err
+	}
+	return f.named(ctx, claim.Name{Payer: s.Payer, Provider: s.Provider, Month: claim.MonthOf(s.ToMeasuredAt)})
+}
+
+// ofPayment finds the claim from whose name the id of a withdrawal follows.
+func (f *claimFinder) ofPayment(ctx context.Context, r *fsm.WithdrawalReceipt) (string, error) {
+	provider, is := strings.CutPrefix(r.Account, string(treasury.Provider("")))
+	if !is {
+		return "", nil
+	}
+	claims, err := client.ReadAll(ctx, f.client, api.GetClaims, url.Values{"provider": {provider}, "consistency": {fresh}})
+	for _, c := range claims {
+		n, _ := claim.ParseName(c.Name()) // a wrong one has other references
+		for _, p := range c.Payments {
+			if slices.Contains(n.PaymentIDs(p.Part), r.Withdrawal) {
+				return n.String(), nil
+			}
+		}
+	}
+	return "", err
+}

@@ -1,0 +1,301 @@
+package notify
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/gofrs/flock"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/receipt"
+)
+
+const (
+	firstPause = time.Second
+	// longestNodePause bounds the pause after a failure of the nodes.
+	longestNodePause = 30 * time.Second
+	// maxRefusals of the key in a row end a feed. A single one may be from a node that has just started.
+	maxRefusals = 6
+	// idleSave is the time after which the position follows a journal that causes no events.
+	idleSave = time.Minute
+)
+
+// A Feed delivers the events that the client's key may read. It verifies the proof of each one, so an event is final,
+// and no node can invent one.
+type Feed struct {
+	Client  *client.Client // with a genesis
+	Cluster string
+	Path    string // of the file with the position
+	// After is the leaf after which a feed without that file begins, or [client.FromNow].
+	After    uint64
+	Only     []string      // see [Selects]
+	Timeout  time.Duration // for the requests about one event
+	Receiver Receiver
+
+	Started   func(next uint64, resumed bool)
+	Delivered func(Event) error // its error ends the feed
+	Failed    func(err error, again time.Duration)
+}
+
+// A feedRun is a feed that runs.
+type feedRun struct {
+	Feed
+	at       position
+	savedAt  time.Time
+	verifier *receipt.Verifier
+	claims   claimFinder
+}
+
+// errNewEra means that the stream of a node must begin again.
+var errNewEra = errors.New("a new era has begun")
+
+// Run delivers events until ctx ends, which is no error. It repeats whatever fails, unless the cluster refuses the key or
+// the position cannot be saved.
+func (f Feed) Run(ctx context.Context) (err error) {
+	lock := flock.New(f.Path + ".lock")
+	if locked, err := lock.TryLock(); err != nil || !locked {
+		return cmp.Or(err, fmt.Errorf("another watch uses the position in %s: stop it, or give each receiver its own --position", f.Path))
+	}
+	defer lock.Close() //nolint:errcheck // it has no content
+	r := &feedRun{Feed: f, claims: claimFinder{f.Client, map[claim.Name]bool{}}}
+	if r.at, err = readPosition(f.Path, f.Cluster); err != nil {
+		return err
+	}
+	if r.at.Next > 0 {
+		f.Started(r.at.Next, true)
+	}
+	for failures, refusals := 1, 0; ; failures++ {
+		before := r.at.Next
+		f.Client.BeginAnywhere() // so that no faulty node can stop the feed
+		err := r.follow(ctx)
+		if refusals++; r.at.Next != before || !refusesKey(err) {
+			refusals = 0
+		}
+		_, fatal := errors.AsType[fatalError](err)
+		switch {
+		case ctx.Err() != nil:
+			return nil
+		case fatal, refusals == maxRefusals:
+			return err
+		case r.at.Next != before:
+			failures = 1
+		}
+		pause := min(pauseAfter(err, firstPause, failures), longestNodePause)
+		if f.Failed(err, pause); !sleep(ctx, pause) {
+			return nil
+		}
+	}
+}
+
+func refusesKey(err error) bool {
+	refused, is := errors.AsType[*client.Refused](err)
+	return is && (refused.Status == http.StatusUnauthorized || refused.Status == http.StatusForbidden)
+}
+
+// follow delivers the events from the position on, until something fails.
+func (r *feedRun) follow(ctx context.Context) error {
+	if err := r.prepare(ctx); err != nil {
+		return err
+	}
+	if err := r.enterEra(ctx); err != nil {
+		return err
+	}
+	for e, err := range r.Client.Follow(ctx, client.EventFilter{Kinds: streamKinds}, r.at.Next-1) {
+		switch {
+		case err != nil:
+		case e.Checkpoint != nil:
+			err = r.pass(ctx, e.Checkpoint)
+		case e.Kind == fsm.KindThreshold:
+			clear(r.claims.exists)
+		case uint64(e.Leaf) >= r.at.Next:
+			err = r.deliverLeaf(ctx, e)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+// prepare reads the newest era and committee, and gives a new feed its position.
+func (r *feedRun) prepare(ctx context.Context) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
+	defer cancel()
+	if _, err = r.Client.Era(ctx); err == nil {
+		r.verifier, err = r.Client.Verifier(ctx)
+	}
+	if err != nil || r.at.Next > 0 {
+		return err
+	}
+	size, err := r.Client.FinalSize(ctx)
+	switch {
+	case err != nil:
+		return err
+	case r.After == client.FromNow:
+		r.at.Next = max(size, 1)
+	case r.After > 0 && r.After >= size:
+		return fatalError{fmt.Errorf("--after %d: the journal has only %d final leaves", r.After, size)}
+	default:
+		r.at.Next = r.After + 1
+	}
+	r.at.Recoveries = r.Client.Recoveries()
+	r.Started(r.at.Next, false)
+	return r.save()
+}
+
+func (r *feedRun) save() error {
+	r.savedAt = time.Now()
+	return r.at.write(r.Path)
+}
+
+// enterEra tells the receiver which events a recovery has made void, and moves the position back to them.
+func (r *feedRun) enterEra(ctx context.Context) error {
+	known := r.Client.Recoveries()
+	kept, differ := client.CommonLeaves(r.at.Recoveries, known)
+	if !differ {
+		return nil
+	}
+	if len(known) < len(r.at.Recoveries) {
+		return errors.New("the node is of an older era than the position: give the genesis or the addresses of the new nodes")
+	}
+	// Even if the position is below the loss, an event can have arrived just before a crash.
+	era := known[len(known)-1].Era
+	e := Event{eventID(kept, Rewound, []byte(era)), Rewound, time.Now().UTC().Truncate(time.Second), Data{Cluster: r.Cluster, Object: era, Leaf: api.Uint64(kept)}}
+	if err := r.deliver(ctx, e); err != nil {
+		return err
+	}
+	if r.at.Next >= kept {
+		r.at = position{Cluster: r.Cluster, Next: kept}
+	}
+	r.at.Recoveries = known
+	return r.save()
+}
+
+// checkEra returns an error if the client has met a new era since the stream began.
+func (r *feedRun) checkEra() error {
+	if !slices.Equal(r.at.Recoveries, r.Client.Recoveries()) {
+		return errNewEra
+	}
+	return nil
+}
+
+// verified calls a check, and once more with the newest committee if it fails.
+func (r *feedRun) verified(ctx context.Context, check func() error) error {
+	if check() == nil {
+		return r.checkEra()
+	}
+	if err := r.prepare(ctx); err != nil {
+		return err
+	}
+	return cmp.Or(r.checkEra(), check())
+}
+
+// pass moves the position to a checkpoint from time to time, so that a restart need not read much.
+func (r *feedRun) pass(ctx context.Context, c *api.Checkpoint) error {
+	if time.Since(r.savedAt) < idleSave {
+		return nil
+	}
+	size := uint64(0)
+	if err := r.verified(ctx, func() error {
+		proven, _, err := r.verifier.History.VerifyCheckpoint([]byte(c.Note))
+		size = proven.Size
+		return err
+	}); err != nil || size <= r.at.Next {
+		return err
+	}
+	r.at.Next, r.at.Begun = size, false
+	return r.save()
+}
+
+// deliverLeaf delivers the events of one receipt: that of its own object, then that of its claim.
+func (r *feedRun) deliverLeaf(ctx context.Context, streamed client.Event) error {
+	if stated, err := receipt.Parse(streamed.Receipt); err == nil {
+		if c := changeOf(stated.Body); !Selects(r.Only, c.ownType) && !Selects(r.Only, c.claimType) {
+			return nil
+		}
+	}
+	leaf := uint64(streamed.Leaf)
+	content, data, err := r.prove(ctx, leaf)
+	if err != nil {
+		return err
+	}
+	c := changeOf(content.Body)
+	send := func(eventType, object string) error {
+		data.Object = object
+		return r.deliver(ctx, Event{eventID(leaf, eventType, data.Receipt), eventType, time.UnixMilli(content.Head.At).UTC(), data})
+	}
+	if r.at.Entry != content.Head.Entry {
+		r.at.Entry, r.at.Announced = content.Head.Entry, nil
+	}
+	announcement := c.claimType + " " + data.Claim
+	announces := data.Claim != "" && Selects(r.Only, c.claimType) && !slices.Contains(r.at.Announced, announcement)
+	if Selects(r.Only, c.ownType) && (r.at.Next != leaf || !r.at.Begun) {
+		if err = send(c.ownType, c.object); err == nil && announces {
+			r.at.Next, r.at.Begun = leaf, true
+			err = r.save()
+		}
+	}
+	if err == nil && announces {
+		err = send(c.claimType, data.Claim)
+		r.at.Announced = append(r.at.Announced, announcement)
+	}
+	if err != nil {
+		return err
+	}
+	r.at.Next, r.at.Begun = leaf+1, false
+	return r.save()
+}
+
+// prove waits until a leaf is final, and returns its verified receipt with the data of its events.
+func (r *feedRun) prove(ctx context.Context, leaf uint64) (content receipt.Content, data Data, err error) {
+	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
+	defer cancel()
+	file, err := r.Client.Receipt(ctx, leaf)
+	if err != nil {
+		return content, data, err
+	}
+	var proven receipt.Proven
+	if err = r.verified(ctx, func() (err error) { proven, err = r.verifier.Verify(file); return err }); err == nil && proven.Leaf != leaf {
+		err = fmt.Errorf("%w: it sent the proof of leaf %d", client.ErrFalseAnswer, proven.Leaf)
+	}
+	if err == nil {
+		content, err = receipt.Parse(proven.Text)
+	}
+	if err != nil {
+		return content, data, fmt.Errorf("verifying receipt %d: %w", leaf, err)
+	}
+	data = Data{Cluster: r.Cluster, Leaf: api.Uint64(leaf), Receipt: proven.Text, Proof: string(file)}
+	data.Claim, err = r.claims.of(ctx, content.Body)
+	return content, data, err
+}
+
+// deliver repeats an event until the receiver has taken it.
+func (r *feedRun) deliver(ctx context.Context, e Event) error {
+	m, err := e.message()
+	for failures := 1; err == nil; failures++ {
+		failed := r.Receiver(ctx, m)
+		if failed == nil {
+			err = r.Delivered(e)
+			break
+		}
+		pause := pauseAfter(failed, firstPause, failures)
+		if ctx.Err() == nil {
+			r.Failed(fmt.Errorf("%s: %w", m.Title, failed), pause)
+		}
+		if !sleep(ctx, pause) {
+			return ctx.Err()
+		}
+	}
+	if err != nil {
+		return fatalError{err}
+	}
+	return nil
+}

@@ -1,0 +1,180 @@
+package notify
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/fsm/strict"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+func settlement(entry, number uint64) []byte {
+	return strict.Encode(fsm.SettlementReceipt{
+		ReceiptHead: fsm.ReceiptHead{Kind: fsm.KindSettlement, Entry: entry}, Market: "mwh", Settlement: number, Status: fsm.StatusHeld,
+		Payer: "grant", Provider: "sola", ToMeasuredAt: time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC).UnixMilli(),
+	})
+}
+
+// A node serves the journal of a committee. lie may change each answer.
+type node struct {
+	*committee
+	server *httptest.Server
+	path   string // of the position
+	lie    func(path string, answer []byte) []byte
+}
+
+func newNode(t *testing.T) *node {
+	n := &node{committee: newCommittee(t), path: filepath.Join(t.TempDir(), "position"), lie: func(_ string, answer []byte) []byte { return answer }}
+	n.grow(t, []byte{fsm.LeafHeader}, settlement(1, 1), settlement(1, 2), settlement(2, 3))
+	n.server = httptest.NewTLSServer(n)
+	t.Cleanup(n.server.Close)
+	return n
+}
+
+func (n *node) proofOf(leaf int) []byte {
+	path, _ := tlog.ProveRecord(int64(len(n.leaves)), int64(leaf), n)
+	return proof.FormatProof(n.leaves[leaf], uint64(leaf), path, n.note)
+}
+
+func (n *node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	var answer []byte
+	switch path := r.URL.Path; {
+	case path == string(api.GetNodes):
+		pins := api.NewPins(n.Genesis.Cluster, n.Seats[0].Name, []api.Pin{api.PinOf(n.server.Certificate())}, time.Now())
+		answer = fmt.Appendf(nil, `{"nodes": [{"pins": %s}]}`, pins.Sign(n.nodes[0].Node.Ed25519()).JSON())
+	case path == string(api.GetFinalCheckpoint):
+		answer = n.note
+	case path == string(api.GetEvents):
+		after, _ := strconv.Atoi(r.FormValue("after"))
+		for leaf := after + 1; leaf < len(n.leaves); leaf++ {
+			answer = fmt.Appendf(answer, "id: %d\ndata: {\"kind\": \"settlement\", \"leaf\": \"%[1]d\", \"receipt\": %s}\n\n", leaf, n.leaves[leaf])
+		}
+	case strings.HasSuffix(path, ".tlog-proof"):
+		leaf, _ := strconv.Atoi(strings.TrimSuffix(filepath.Base(path), ".tlog-proof"))
+		answer = n.proofOf(leaf)
+	default:
+		answer = fmt.Appendf(nil, `{"era": %q, "chain": %q}`, n.Genesis.Era(), proof.FormatChain(nil))
+	}
+	_, _ = w.Write(n.lie(r.URL.Path, answer))
+}
+
+var errEnough = errors.New("enough")
+
+// run runs a feed until it has delivered so many events, or something has failed. The last one is not saved, as in a crash.
+func (n *node) run(t *testing.T, most int, only ...string) (events []string, err error) {
+	c, err := client.Dial(client.Config{URLs: []string{n.server.URL}, Genesis: n.Genesis})
+	must(t, err)
+	defer c.Close()
+	ctx, stop := context.WithCancelCause(t.Context())
+	defer stop(nil)
+	err = Feed{
+		Client: c, Cluster: n.Genesis.ClusterID(), Path: n.path, Only: only, Timeout: time.Minute,
+		Receiver: func(_ context.Context, m Message) error {
+			var e Event
+			must(t, json.Unmarshal(m.Body, &e))
+			if !bytes.Equal(e.Data.Receipt, n.leaves[e.Data.Leaf]) {
+				t.Errorf("%s has a receipt that is not in the journal", e.ID)
+			}
+			events = append(events, e.Type+" "+e.Data.Object)
+			return nil
+		},
+		Started:   func(uint64, bool) {},
+		Delivered: func(Event) error { return map[bool]error{true: errEnough}[len(events) == most] },
+		Failed:    func(err error, _ time.Duration) { stop(err) },
+	}.Run(ctx)
+	return events, errors.Join(err, context.Cause(ctx))
+}
+
+var all = []string{
+	"settlement.held settlement/mwh/1", "claim.settled grant/sola/2026-11", "settlement.held settlement/mwh/2",
+	"settlement.held settlement/mwh/3", "claim.settled grant/sola/2026-11",
+}
+
+// After a crash at any event, only that one comes again.
+func TestFeedContinues(t *testing.T) {
+	for crash := 1; crash <= len(all); crash++ {
+		n := newNode(t)
+		before, _ := n.run(t, crash)
+		after, err := n.run(t, len(all)-crash+1)
+		if !errors.Is(err, errEnough) || !slices.Equal(before, all[:crash]) || !slices.Equal(after, all[crash-1:]) {
+			t.Errorf("crash at %d: %q, then %q: %v", crash, before, after, err)
+		}
+	}
+	if got, _ := newNode(t).run(t, 2, "claim"); !slices.Equal(got, []string{all[1], all[4]}) {
+		t.Errorf("only claims: %q", got)
+	}
+}
+
+func TestNodeInventsNoEvent(t *testing.T) {
+	n := newNode(t)
+	n.lie = func(_ string, answer []byte) []byte { return bytes.ReplaceAll(answer, []byte("mwh"), []byte("gold")) }
+	if got, _ := n.run(t, len(all)); !slices.Equal(got, all) {
+		t.Errorf("with another text in the stream: %q", got)
+	}
+	for name, forge := range map[string]func(n *node) []byte{
+		"another leaf": func(n *node) []byte { return n.proofOf(2) },
+		"another text": func(n *node) []byte {
+			p, _ := proof.ParseProof(n.proofOf(1))
+			return proof.FormatProof(settlement(1, 9), 1, p.Path, n.note)
+		},
+	} {
+		n := newNode(t)
+		n.lie = func(path string, answer []byte) []byte {
+			return map[bool][]byte{true: forge(n), false: answer}[strings.HasSuffix(path, "/1.tlog-proof")]
+		}
+		if got, err := n.run(t, 1); len(got) > 0 || !strings.Contains(fmt.Sprint(err), "verifying receipt 1") {
+			t.Errorf("the proof of %s: %q, %v", name, got, err)
+		}
+	}
+}
+
+func TestWrongPositions(t *testing.T) {
+	n := newNode(t)
+	for text, want := range map[string]string{
+		"": "damaged", `{"genesis": "x"}`: "damaged", `{"cluster": "00", "next": 5}`: "another cluster", `{"version": 2}`: "newer release",
+	} {
+		must(t, os.WriteFile(n.path, []byte(text), 0o600))
+		got, err := n.run(t, 1)
+		if left, _ := os.ReadFile(n.path); len(got) > 0 || !strings.Contains(fmt.Sprint(err), want) || string(left) != text {
+			t.Errorf("%s: %q, %v", text, got, err)
+		}
+	}
+}
+
+// --only must accept each word that a receipt can have, and the manual must name it.
+func TestTypesAreComplete(t *testing.T) {
+	manual, err := os.ReadFile("../../../docs/events.md")
+	must(t, err)
+	for group, field := range map[string]struct {
+		receipt any
+		name    string
+	}{
+		"settlement": {fsm.SettlementReceipt{}, "Status"}, "payment": {fsm.DisbursementReceipt{}, "Status"},
+		"withdrawal": {fsm.WithdrawalReceipt{}, "State"}, "dispute": {fsm.DisputeReceipt{}, "Status"},
+	} {
+		member, _ := reflect.TypeOf(field.receipt).FieldByName(field.name)
+		for word := range strings.SplitSeq(member.Tag.Get("enum"), ",") {
+			if !slices.Contains(Types, group+"."+word) || !bytes.Contains(manual, []byte("."+word+"`")) {
+				t.Errorf("Types or docs/events.md lacks %s.%s", group, word)
+			}
+		}
+	}
+}
