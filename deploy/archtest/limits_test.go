@@ -30,7 +30,7 @@ var internalLimits = []internalGroup{
 		peer.maxValueBytes peer.maxValues snapshot.maxChain snapshot.maxEntryBytes snapshot.maxEvidence snapshot.maxHead witness.maxHashes
 		journal.maxTileLevel fsm.maxMagic fsm.maxSnapshotHeader fsm.maxSnapshotRow genesis.maxSignatureText proof.maxPath format.MaxHeader
 		format.maxJSON nodedir.maxStatement keyfile.maxPlain inbox.maxFile client.maxChainBody client.maxEventLine client.maxNodesBody
-		agent.maxLogLine transport.maxFilterBytes transport.maxLevelBytes`},
+		agent.maxLogLine transport.maxFilterBytes transport.maxLevelBytes agebackup.maxFile agebackup.maxWindow notify.maxPosition`},
 	{"sizes of batches, caches and steps of work, and pauses between attempts; the rest follows later", `
 		cluster.leaderlessLimit cluster.maxAppendEntries cluster.maxBatch cluster.maxForwarded cluster.maxHeldBytes cluster.maxMetricAge
 		cluster.maxOwnEntries cluster.maxPatienceStep cluster.maxPlaces cluster.maxSharedBatch cluster.maxUnproven journal.filterRowsMax journal.maxGap
@@ -38,7 +38,8 @@ var internalLimits = []internalGroup{
 		fsm.maxDropped fsm.maxLanesForgotten oracle.MaxCascade treasury.MaxLegs treasury.maxBackoff treasury.maxRecalled
 		transport.maxAddresses transport.maxEventBytes transport.maxPreallocated transport.maxProven transport.maxScanned transport.maxViolators
 		agent.longestPause agent.longestRefusal agent.maxParts agent.maxRebuilds agent.maxRemembered agent.maxRowAge client.longestPause
-		client.mostDoublings outbox.longestPause outbox.maxIdle outbox.maxUnsavedLeaves intake.maxRebuilds migrate.maxPosted`},
+		client.mostDoublings outbox.longestPause outbox.maxIdle outbox.maxUnsavedLeaves intake.maxRebuilds migrate.maxPosted
+		notify.longestNodePause notify.maxKnownClaims notify.maxRefusals`},
 	{"how much a screen, a message or a log line shows, and thresholds of warnings", `
 		cmd/internal/words/... cmd/internal/operator/doctor/... cmd/internal/operator/readiness/... transport/conditions/... transport/explorer/...
 		transport/internal/explain/... cluster.maxLineKinds cluster.maxReason fsm.maxDetail fsm.maxQuoted format.maxReleaseName importer.maxProblems
