@@ -117,12 +117,15 @@ func checkEvents(t *testing.T, f *fund) {
 		t.Errorf("the pause does not grow:\n%.2000s", out)
 	}
 	ended := func(list []delivered) bool { return len(list) > 0 && list[len(list)-1].Type == "payment.cancelled" }
-	kills := 0
+	kills, said := 0, ""
 	for ; !ended(receiver.events()); kills++ {
-		stop, goal := f.background(watch), len(receiver.events())+1+rand.IntN(60)
+		stop, goal := f.background(watch+" --after now"), len(receiver.events())+1+rand.IntN(60)
 		f.until("more events", func() bool { got := receiver.events(); return len(got) >= goal || ended(got) })
 		<-time.After(rand.N(10 * time.Millisecond))
-		stop()
+		said += stop()
+	}
+	if kills > 0 && !strings.Contains(said, "--after counts only for a new position") {
+		t.Errorf("watch does not say that its position counts:\n%.500s", said)
 	}
 	f.until("the calm watch", func() bool {
 		return bytes.Contains(f.file("calm.jsonl"), []byte(`"payment.cancelled"`)) && bytes.HasSuffix(f.file("calm.jsonl"), []byte("\n"))
