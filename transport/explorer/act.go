@@ -100,7 +100,7 @@ func (a actionView) Lines() (lines []state) {
 	return lines
 }
 
-// Headline says where the action is.
+// Headline returns the title of the page for the state of the action.
 func (a actionView) Headline() string {
 	switch s := a.Action; {
 	case s.State == ActionAsks:

@@ -24,7 +24,7 @@ type verb struct {
 	rows     bool   // it takes --rows-per-command
 }
 
-// verbs has all that a browser can do, by the value of its button. The templates of package explorer have the forms.
+// verbs lists the commands that a browser can run, by button value. The templates of package explorer have the forms.
 var verbs = map[string]verb{
 	"vote-for":     {title: "Vote for a payment", words: "treasury vote --verdict=approve"},
 	"vote-against": {title: "Vote against a payment", words: "treasury vote --verdict=reject"},

@@ -32,7 +32,7 @@ type Data struct {
 	Proof   string          `json:"proof,omitempty"`
 }
 
-// Rewound is the type of the event that takes back those from its leaf on. Each recovery causes one.
+// Rewound is the event type that reports a recovery. It invalidates all delivered events from its leaf on.
 const Rewound = "journal.rewound"
 
 // Types lists the types of the events that a receipt can cause.

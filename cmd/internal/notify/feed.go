@@ -22,7 +22,7 @@ const (
 	firstPause = time.Second
 	// longestNodePause bounds the pause after a failure of the nodes.
 	longestNodePause = 30 * time.Second
-	// maxRefusals of the key in a row end a feed. A single one may be from a node that has just started.
+	// maxRefusals is the number of consecutive rejections of the key that end a feed. A starting node may reject it once.
 	maxRefusals = 6
 	// idleSave is the time after which the position follows a journal that causes no events.
 	idleSave = time.Minute
@@ -57,8 +57,8 @@ type feedRun struct {
 // errNewEra means that the stream of a node must begin again.
 var errNewEra = errors.New("a new era has begun")
 
-// Run delivers events until ctx ends, which is no error. It repeats whatever fails, unless the cluster refuses the key or
-// the position cannot be saved.
+// Run delivers events until ctx ends, and then returns nil. It retries failed requests and deliveries. It returns an
+// error if the cluster keeps rejecting the key, or if the position cannot be saved.
 func (f Feed) Run(ctx context.Context) (err error) {
 	lock := flock.New(f.Path + ".lock")
 	if locked, err := lock.TryLock(); err != nil || !locked {
@@ -156,7 +156,7 @@ func (r *feedRun) save() error {
 	return r.at.write(r.Path)
 }
 
-// enterEra tells the receiver which events a recovery has made void, and moves the position back to them.
+// enterEra sends the event Rewound after a recovery, and moves the position back to the first lost leaf.
 func (r *feedRun) enterEra(ctx context.Context) error {
 	known := r.Client.Recoveries()
 	kept, differ := client.CommonLeaves(r.at.Recoveries, known)

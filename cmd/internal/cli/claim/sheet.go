@@ -207,7 +207,7 @@ func (r *run) readSheet(own ...string) ([][]row, error) {
 	return all, nil
 }
 
-// quote shows a page the lines of one claim that the person has filled in. The commands name no meter.
+// quote adds the filled-in rows of one claim to the confirmation page, because the commands name no meter.
 func (r *run) quote(lines []table.Row, columns []table.Column) {
 	if !shell.InPage(r.c) {
 		return

@@ -180,7 +180,7 @@ func prove(owner publickey.File, key keyfile.Signer, paper bool) (s publickey.Fi
 	return s, spare.Text(s.Principal + ", on paper"), err
 }
 
-// printPaper prints a key. If that fails, it removes the new files, so that nobody registers a key which nobody has.
+// printPaper prints a key. If that fails, it removes the new files, so that the admins cannot register the lost key.
 func printPaper(c *cli.Context, principal, first, paper string, written ...string) error {
 	if paper == "" {
 		return nil

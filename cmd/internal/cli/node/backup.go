@@ -109,8 +109,8 @@ func backupSave(c *cli.Context) error {
 		phrase.Count(saved.Checkpoint.Size, "record"), dir, saved.Added, strings.Join(saved.Cosigners, ", "), care))
 }
 
-// recipientsOf returns those of --recipient, or nil for a plain backup. It never takes them from the backup: whoever can
-// write there could add one.
+// recipientsOf parses --recipient, and returns nil for a plain backup. It ignores the recipients stored in the
+// backup, because anybody with write access to the directory could add a key there.
 func recipientsOf(c *cli.Context, dir string) ([]age.Recipient, error) {
 	switch {
 	case c.IsSet("recipient"):

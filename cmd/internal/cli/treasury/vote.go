@@ -101,7 +101,7 @@ func showVote(ctx context.Context, c *cli.Context, node *client.Client, name str
 	}, nil
 }
 
-// nameInPage says which payments a command is about, since its bytes have only their ids and a button shows none.
+// nameInPage adds the title and amount of each payment to the confirmation page. The command has only their ids.
 func nameInPage(c *cli.Context, ids ...string) error {
 	if !shell.InPage(c) {
 		return nil
