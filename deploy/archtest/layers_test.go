@@ -35,6 +35,7 @@ var layers = [][]layer{
 	{{path: "fsm", what: "the state machine"}},
 	{{path: "internal/keysign", what: "signatures of keys that may be outside the program"}},
 	{
+		{path: "internal/limited", what: "whole inputs up to a limit"},
 		{path: "internal/format", what: "the versions of local files"},
 		{path: "internal/claim", what: "the sums and samples of claims"},
 		{path: "internal/unit", what: "conversions between units"},
