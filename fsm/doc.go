@@ -271,7 +271,7 @@
 //
 // set_witnesses names up to eight witnesses outside the committee, and how many of them a receipt
 // needs. The state only keeps the list, also in a new era. Their cosignatures never enter the log,
-// and a checkpoint is final without them.
+// and a checkpoint is final without them. A key is Ed25519, or from rules 2 on ML-DSA-44.
 //
 // # Eras
 //

@@ -92,7 +92,7 @@ var reasonTable = map[Code][]Reason{
 		{"external", "The account stands for the world outside the cluster.", "Name the account that gets the money: treasury, payer/NAME or provider/NAME."},
 		{"held", "The cluster itself keeps this account: its money waits for the end of dispute windows.", "Name the account without /held."},
 		{"not_spendable", "The cluster itself keeps this account.", "Name treasury, payer/NAME or provider/NAME."},
-		{reasonWitnesses, "A witness has an invalid key or URL, is named twice or is a node of this cluster; or more witnesses are required than named.", "Name at most 8 witnesses outside the committee, each with the verifier key that its operator publishes."},
+		{reasonWitnesses, "A witness has an invalid key or URL, is named twice or is a node of this cluster; or more witnesses are required than named.", "Name at most 8 witnesses outside the committee, each with the verifier key that its operator publishes. ML-DSA-44 keys need rules 2."},
 		{"money", "The name, the symbol or the number of digits of the money is not valid.", "Take a symbol of at most 12 letters and digits, such as EUR, and at most 18 digits behind the point."},
 		{"display_name", "The display name is too long, or has characters with which it could imitate another name or an id.", "Take at most 64 bytes: letters of one script, digits, single spaces and . , & ' -. A name whose Greek or Cyrillic letters all look like Latin ones is written with Latin ones."},
 		{"name_of_another", "The display name contains the id of another principal or node.", "Leave that id out of the name."},

@@ -27,7 +27,7 @@ var rulesTable = append([]RulesVersion{
 }, nextRules...)
 
 // rules2 also bring payouts without a request, notices of owed payouts, dispute windows that wait for a recovery,
-// and the changes behind UseRules of packages oracle and treasury.
+// witnesses with ML-DSA-44 keys, and the changes behind UseRules of packages oracle and treasury.
 const rules2 = 2
 
 // OldestRules returns the oldest rules that this program knows.

@@ -9,7 +9,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/signature"
 )
 
-// Limits of the outside witnesses. With the nodes, all their cosignatures fit the 10 KiB that witnesses accept.
+// Limits of the outside witnesses. With those of the nodes, all their cosignatures fit half of a signed note.
 const (
 	MaxOutsideWitnesses = 8
 	maxWitnessURL       = 200
@@ -19,14 +19,14 @@ const reasonWitnesses = "witnesses"
 
 // SetWitnesses names the witnesses outside the committee.
 type SetWitnesses struct {
-	ThresholdHeader `doc:"Names all witnesses outside the committee (c2sp.org/tlog-witness). Nodes send them each final checkpoint, and publish their cosignatures."`
+	ThresholdHeader `doc:"Names all witnesses outside the committee (c2sp.org/tlog-witness). Nodes send them final checkpoints, and publish their cosignatures."`
 	Witnesses       []NamedWitness `json:"witnesses" doc:"at most 8; an empty list ends the witnessing"`
 	Required        uint32         `json:"required" doc:"how many of them must cosign a checkpoint before nodes serve receipts under it; may be 0"`
 }
 
 // NamedWitness is one outside witness.
 type NamedWitness struct {
-	Key string `json:"key" doc:"its verifier key (vkey) for cosignature/v1: NAME+HASH+KEY"`
+	Key string `json:"key" doc:"its verifier key (vkey) for cosignatures: NAME+HASH+KEY; Ed25519 (type 0x04), or from rules 2 on ML-DSA-44 (type 0x06)"`
 	URL string `json:"url" doc:"the address that /add-checkpoint follows; at most 200 bytes"`
 }
 
@@ -38,7 +38,7 @@ func (b *SetWitnesses) Outside() (proof.Outside, error) {
 	o := proof.Outside{Required: int(min(b.Required, MaxOutsideWitnesses+1))}
 	for i, named := range b.Witnesses {
 		w, err := proof.OutsideWitness(named.Key, named.URL)
-		if err == nil {
+		if err == nil && !w.IsMLDSA() {
 			_, err = signature.CheckPublicKey(w.Key)
 		}
 		if err == nil && (len(w.URL) > maxWitnessURL || strings.ContainsAny(w.URL, "@?")) {
@@ -64,7 +64,7 @@ func (v *View) Witnessing() Witnessing { return v.state.witnessing }
 
 func (b *SetWitnesses) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	outside, err := b.Outside()
-	if err != nil || slices.ContainsFunc(outside.Witnesses, a.s.isInside) {
+	if err != nil || slices.ContainsFunc(outside.Witnesses, a.s.isInside) || outside.HasMLDSA() && a.s.rules.number < rules2 {
 		return nil, refuse(InvalidTarget, Field{"reason", reasonWitnesses})
 	}
 

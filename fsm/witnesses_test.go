@@ -53,3 +53,29 @@ func TestSetWitnesses(t *testing.T) {
 		t.Errorf("%+v is left", left)
 	}
 }
+
+func TestMLDSAWitnessesNeedRules2(t *testing.T) {
+	r := world(t)
+	var most []NamedWitness
+	for i := range byte(MaxOutsideWitnesses) {
+		most = append(most, NamedWitness{proof.NewMLDSACosigner(fmt.Sprint("w", i), [32]byte{i}).VKey(), "https://w.example"})
+	}
+	if o := r.send(r.threshold(&SetWitnesses{Witnesses: most}))[0]; o.Refusal == nil || o.Refusal.Code != InvalidTarget || o.Refusal.Field("reason") != reasonWitnesses {
+		t.Errorf("under rules 1: %v", o.Refusal)
+	}
+	r.activate(rules2)
+	for name, second := range map[string]NamedWitness{
+		"both keys of one witness": namedWitness("w0"),
+		"one key, two names":       {proof.NewMLDSACosigner("other", [32]byte{}).VKey(), most[0].URL},
+		"a node's name":            {proof.NewMLDSACosigner(r.m.state.genesis.ClusterID()+"/node-x", [32]byte{9}).VKey(), most[0].URL},
+	} {
+		if o := r.send(r.threshold(&SetWitnesses{Witnesses: []NamedWitness{most[0], second}}))[0]; o.Refusal == nil || o.Refusal.Field("reason") != reasonWitnesses {
+			t.Errorf("%s: %v", name, o.Refusal)
+		}
+	}
+	r.must(r.threshold(&SetWitnesses{Witnesses: most, Required: 5}))
+	named := r.m.View().Witnessing()
+	if restored := restore(t, r, r.m.View()).View().Witnessing(); !named.HasMLDSA() || named.Witnesses[7].VKey() != most[7].Key || !reflect.DeepEqual(restored, named) {
+		t.Errorf("%d witnesses are restored as %d", len(named.Witnesses), len(restored.Witnesses))
+	}
+}

@@ -56,6 +56,7 @@ var approved = map[string]string{
 	"golang.org/x/mod/sumdb/note":                          "signed notes",
 	"golang.org/x/mod/sumdb/tlog":                          "the tree of the journal",
 	"github.com/cloudflare/circl/sign/ed25519":             "types of keys, and deterministic signatures",
+	"github.com/cloudflare/circl/sign/mldsa/mldsa44":       "cosignatures of witnesses; keys come from seeds, and signing is the deterministic variant",
 	"github.com/cloudflare/circl/hpke":                     "the log key sealed to nodes; the caller passes the random bytes",
 	"github.com/oasisprotocol/curve25519-voi/curve":        "the points of verification rule 1, and checks on registered keys",
 	"github.com/oasisprotocol/curve25519-voi/curve/scalar": "the scalars of verification rule 1; none is random",

@@ -14,9 +14,9 @@
 //
 // # Names
 //
-// A name (origin, key name, policy component) is 1 to 255 printable ASCII characters without
-// space, '+' and '#'. C2SP allows more of Unicode, but then two names could differ only in
-// invisible characters. '#' would begin a comment in a policy.
+// A name that a cluster writes (origin, key name, policy component) is 1 to 255 printable ASCII
+// characters without space, '+' and '#'. C2SP allows more, but then two names could differ only in
+// invisible characters. Policy files of other authors may have all names of C2SP.
 //
 // # Checkpoint
 //
@@ -44,6 +44,9 @@
 // then the 64 bytes of Ed25519. A signed note is the checkpoint's text, an empty
 // line and the signature lines: the log's first, then the cosigners' by name.
 //
+// A witness outside the committee may have algorithm 0x06: ML-DSA-44 with a key of 1,312 bytes. After
+// the time, its line has 2,420 bytes that sign the message "subtree/v1" of c2sp.org/tlog-cosignature.
+//
 // # Policy
 //
 // A policy names one log and a committee, of which k nodes must have cosigned. In the
@@ -59,7 +62,9 @@
 //
 // A policy file ([PolicyFile]) may have any groups, also groups of groups, with a number, "any" or "all"
 // as the threshold. Comments, empty lines and URLs are optional. No witness or group may be a member
-// twice. So a file can also demand cosignatures of witnesses outside the committee ([Outside]):
+// twice. It may name several logs, several keys of one log or witness, and keys of types that this package
+// does not know, which never count. It has at most 32 witnesses and 32 groups. So a file can also demand
+// cosignatures of witnesses outside the committee ([Outside]):
 //
 //	witness witness:w.example <vkey> https://w.example
 //	group outside:witnesses 1 witness:w.example

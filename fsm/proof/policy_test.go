@@ -2,6 +2,7 @@ package proof
 
 import (
 	"bytes"
+	"fmt"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -112,17 +113,17 @@ func badPolicies() map[string]badPolicy {
 		"empty":                    {"", "quorum"},
 		"no log":                   {edit(func(l []string) []string { return l[1:] }), "log"},
 		"two logs":                 {edit(func(l []string) []string { return append(l[:1], l...) }), "line 2"},
-		"log key of a cosigner":    {replace(0, "log "+CosignerVKey(p.Origin, p.LogKey)), "line 1"},
+		"short ML-DSA key":         {replace(2, "witness node-b "+noteKey{"w", algMLDSA, "short"}.String()), "want 1312"},
+		"control character":        {replace(2, strings.Replace(lines[2], "node-b ", "node\x1b ", 1)), "control character"},
 		"log with something":       {replace(0, lines[0]+" x y"), "line 1"},
 		"log key hash in capitals": {replace(0, strings.Replace(lines[0], "+fd8fb37d+", "+FD8FB37D+", 1)), "line 1"},
 		"wrong key hash":           {replace(0, strings.Replace(lines[0], "+fd8fb37d+", "+fd8fb37e+", 1)), "line 1"},
 		"witness key of a log":     {replace(2, "witness node-b "+LogVKey("cosigner.node-b", p.Witnesses[1].Key)+" https://x"), "line 3"},
 		"witness called none":      {replace(2, strings.Replace(lines[2], "node-b ", "none ", 1)), "reserved"},
 		"witness twice":            {edit(func(l []string) []string { l[2] = l[1]; return l }), "taken"},
-		"key twice":                {replace(2, strings.Replace(lines[1], "node-a ", "node-b ", 1)), "key name"},
+		"key twice":                {replace(2, strings.Replace(lines[1], "node-a ", "node-b ", 1)), "the key is"},
 		"same key, other names":    {replace(2, "witness node-b "+CosignerVKey("other", p.Witnesses[0].Key)+" https://x"), "the key is"},
 		"threshold 0":              {replace(4, strings.Replace(lines[4], " 2 ", " 0 ", 1)), "line 5"},
-		"threshold 02":             {replace(4, strings.Replace(lines[4], " 2 ", " 02 ", 1)), "line 5"},
 		"threshold above n":        {replace(4, strings.Replace(lines[4], " 2 ", " 4 ", 1)), "4 of 3"},
 		"two groups":               {edit(func(l []string) []string { return append(l[:5], l[4], l[5]) }), "line 6"},
 		"no group":                 {edit(func(l []string) []string { return append(l[:4], l[5]) }), "no group"},
@@ -203,4 +204,86 @@ func FuzzParsePolicy(f *testing.F) {
 			t.Errorf("%q does not come back: %v", p.Format(), err)
 		}
 	})
+}
+
+// Whatever C2SP allows is read. A key of an unknown type never counts.
+func TestPoliciesOfOtherAuthors(t *testing.T) {
+	f := newFixture(3, 2, 9)
+	ours, pq := string(f.policy.File().Format()), NewMLDSACosigner("w.example", [32]byte{1})
+	ed, unknown := testKey(50), noteKey{"w.example", 0x42, "of the future"}
+	var many string
+	for i := range byte(MaxWitnesses - 3) {
+		many += fmt.Sprintf("log %s\nwitness w%d %[1]s\n", NewMLDSACosigner(fmt.Sprint("w", i), [32]byte{i}).VKey(), i)
+	}
+	requiring := func(lines, name string) string {
+		return lines + strings.Replace(ours, "quorum committee", "quorum "+name, 1)
+	}
+	both := requiring("witness old "+CosignerVKey("w.example", publicKey(ed))+"\nwitness new "+pq.VKey()+"\ngroup w 02 old new\n", "w")
+	pqLine, edLine := pq.Cosign(7, f.checkpoint()), Cosign("w.example", ed, 7, f.checkpoint()).Line()
+	other := f.checkpoint()
+	other.Size++
+	for name, c := range map[string]struct {
+		policy, lines string
+		refused       Part
+	}{
+		"ML-DSA":                       {requiring("witness w "+pq.VKey()+"\n", "w"), pqLine, ""},
+		"ML-DSA is missing":            {requiring("witness w "+pq.VKey()+"\n", "w"), edLine, PartPolicy},
+		"ML-DSA of another tree":       {requiring("witness w "+pq.VKey()+"\n", "w"), pq.Cosign(7, other), PartSignature},
+		"two keys with one name":       {both, pqLine + edLine, ""},
+		"and only one has signed":      {both, pqLine + pqLine, PartPolicy},
+		"opaque names":                 {requiring("witness \xffzü+rich "+pq.VKey()+" https://zürich.example\n", "\xffzü+rich"), pqLine, ""},
+		"a name with #":                {requiring(" # why\nwitness w "+CosignerVKey("w#1", publicKey(ed))+"\nwitness w#2 "+pq.VKey()+"\n", "w#2"), pqLine, ""},
+		"and the name before it":       {requiring("witness w "+pq.VKey()+"\nwitness w#2 "+unknown.String()+"\n", "w#2"), pqLine, PartPolicy},
+		"an unknown type":              {"witness w " + unknown.String() + "\n" + ours, sigLine("w.example", unknown.hash(), []byte("anything")), ""},
+		"and it is required":           {requiring("witness w "+unknown.String()+"\n", "w"), sigLine("w.example", unknown.hash(), []byte("anything")), PartPolicy},
+		"a second key of the log":      {"log " + LogVKey(f.policy.Origin, publicKey(ed)) + "\n" + ours, "", ""},
+		"logs with ECDSA and RFC 6962": {"log " + noteKey{"a", algECDSA, "der"}.String() + "\nlog " + noteKey{"b", algRFC6962, "der"}.String() + "\n" + ours, "", ""},
+		"many long keys":               {many + ours, "", ""},
+	} {
+		trust, err := ParsePolicy([]byte(c.policy))
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
+			continue
+		}
+		if _, _, err := trust.VerifyCheckpoint(append(f.note(t, 0, 1), c.lines...)); part(err) != c.refused {
+			t.Errorf("%s: %v, want %q", name, err, c.refused)
+		}
+	}
+}
+
+func TestMessagesAboutLongPoliciesAreShort(t *testing.T) {
+	f, long := newFixture(3, 2, 9), "\u202e"+strings.Repeat("g", 2_000)
+	text, inner := strings.Replace(string(f.policy.Format()), "quorum committee\n", "", 1), "committee"
+	for i := range MaxWitnesses - 1 {
+		text, inner = text+fmt.Sprintf("group %s%d all %s\n", long, i, inner), fmt.Sprint(long, i)
+	}
+	trust, err := ParsePolicy([]byte(text + "witness " + long + " " + CosignerVKey("w", [32]byte{1}) + "\nquorum " + long))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, _, err = trust.VerifyCheckpoint(f.note(t, 0))
+	for _, message := range []string{trust.Words(), err.Error()} {
+		if len(message) > 200 || strings.Contains(message, "\u202e") {
+			t.Errorf("%q", message)
+		}
+	}
+}
+
+// Every checkpoint with enough of all witnesses has as many of the Ed25519 ones as their part demands.
+func TestEd25519PartOfWitnesses(t *testing.T) {
+	ed, pq := Witness{Key: [32]byte{1}}, Witness{OtherKey: "\x06key"}
+	for required, want := range []int{0, 0, 1, 2} {
+		if got := (Outside{[]Witness{ed, pq, ed}, required}).Ed25519(); got.Required != want || len(got.Witnesses) != 2 || got.HasMLDSA() {
+			t.Errorf("%d of 3: %+v", required, got)
+		}
+	}
+}
+
+func TestVerifiedNoteHasOnlyVerifiedLines(t *testing.T) {
+	f := newFixture(3, 2, 9)
+	good := f.note(t, 0, 1)
+	_, note, err := f.policy.File().VerifiedNote(append(slices.Clip(good), sigLine("stranger", 7, []byte("false"))...))
+	if err != nil || !bytes.Equal(note, good) {
+		t.Errorf("%s, %v", note, err)
+	}
 }

@@ -9,8 +9,11 @@ import (
 	"strings"
 )
 
-// maxPolicySize bounds a policy file.
-const maxPolicySize = 64 << 10
+// maxPolicySize bounds a policy file. It has room for 32 logs and 32 witnesses with ML-DSA-44 keys.
+const maxPolicySize = 256 << 10
+
+// maxWords bounds the description of a quorum.
+const maxWords = 1_000
 
 // NoQuorum is the quorum of a policy that needs no cosignature.
 const NoQuorum = "none"
@@ -30,7 +33,11 @@ type PolicyFile struct {
 type Log struct {
 	Origin string
 	Key    [32]byte
+	// OtherKey has the signature type and the bytes of a key that is not plain Ed25519. Key is zero then.
+	OtherKey string
 }
+
+func (l Log) key() noteKey { return keyOf(l.Origin, algEd25519, l.Key, l.OtherKey) }
 
 // A Group has cosigned if Needed of its members have. Members are witnesses and other groups.
 type Group struct {
@@ -59,20 +66,20 @@ func ParseWitnesses(text []byte) (PolicyFile, error) {
 	return t, err
 }
 
+// parseFile first takes every '#' as the beginning of a comment. C2SP has only whole lines of comment, and allows '#'
+// in names. The first reading fails on the line that defines such a name, so no file has two meanings.
 func parseFile(text []byte) (PolicyFile, error) {
 	if len(text) > maxPolicySize {
 		return PolicyFile{}, fmt.Errorf("policy: %d bytes, want at most %d", len(text), maxPolicySize)
 	}
-	var t PolicyFile
-	for i, line := range strings.Split(string(text), "\n") {
-		line, _, _ = strings.Cut(line, "#")
-		fields := strings.FieldsFunc(line, func(c rune) bool { return c == ' ' || c == '\t' || c == '\r' })
-		if len(fields) == 0 {
-			continue
+	t, line, err := readLines(string(text), true)
+	if err != nil {
+		if second, further, failed := readLines(string(text), false); failed == nil || further > line {
+			t, line, err = second, further, failed
 		}
-		if err := t.readLine(fields[0], fields[1:]); err != nil {
-			return PolicyFile{}, fmt.Errorf("policy: line %d: %w", i+1, err)
-		}
+	}
+	if err != nil {
+		return PolicyFile{}, fmt.Errorf("policy: line %d: %w", line, err)
 	}
 	if t.Quorum == "" {
 		return PolicyFile{}, errors.New("policy: no line names the quorum")
@@ -83,21 +90,30 @@ func parseFile(text []byte) (PolicyFile, error) {
 	return t, nil
 }
 
-func (t *PolicyFile) readLine(keyword string, fields []string) (err error) {
+// readLines returns the number of the line with an error.
+func readLines(text string, cutComments bool) (t PolicyFile, number int, err error) {
+	for line := range strings.Lines(text) {
+		if number++; cutComments {
+			line, _, _ = strings.Cut(line, "#")
+		}
+		fields := strings.FieldsFunc(line, func(c rune) bool { return c == ' ' || c == '\t' || c == '\r' || c == '\n' })
+		if len(fields) == 0 || fields[0][0] == '#' {
+			continue
+		}
+		if err := t.readLine(fields[0], fields[1:]); err != nil {
+			return t, number, err
+		}
+	}
+	return t, 0, nil
+}
+
+func (t *PolicyFile) readLine(keyword string, fields []string) error {
 	switch n := len(fields); {
 	case keyword == "log" && (n == 1 || n == 2): // the second field is a URL
-		var l Log
-		if l.Origin, l.Key, err = parseVKey(fields[0], algEd25519); err != nil {
-			return err
-		}
-		if _, twice := t.log(l.Origin); twice {
-			return fmt.Errorf("the log %q is named twice", l.Origin)
-		}
-		t.Logs = append(t.Logs, l)
-		return nil
+		return t.addLog(fields[0])
 	case keyword == "witness" && (n == 2 || n == 3):
-		w := Witness{Name: fields[0], URL: strings.Join(fields[2:], "")}
-		if w.KeyName, w.Key, err = parseVKey(fields[1], algCosignatureV1); err != nil {
+		w, err := parseWitness(fields[0], fields[1], strings.Join(fields[2:], ""))
+		if err != nil {
 			return err
 		}
 		return t.addWitness(w)
@@ -110,6 +126,33 @@ func (t *PolicyFile) readLine(keyword string, fields []string) (err error) {
 	return fmt.Errorf("unexpected %q", clip(keyword+" "+strings.Join(fields, " ")))
 }
 
+// addLog adds a key of a log. An origin may have several.
+func (t *PolicyFile) addLog(vkey string) error {
+	k, err := parseVKey(vkey)
+	if err != nil {
+		return err
+	}
+	if slices.ContainsFunc(t.Logs, func(l Log) bool { return l.Origin == k.name && l.key().hash() == k.hash() }) {
+		return fmt.Errorf("the log %q is named twice", clip(k.name))
+	}
+	var l Log
+	l.Origin, l.Key, l.OtherKey = k.fields(algEd25519)
+	t.Logs = append(t.Logs, l)
+	return nil
+}
+
+func parseWitness(name, vkey, url string) (Witness, error) {
+	k, err := parseVKey(vkey)
+	if err == nil && k.alg == algEd25519 {
+		err = fmt.Errorf("vkey %q is the key of a log (type 0x01), not one for cosignatures", clip(vkey))
+	}
+	w := Witness{Name: name, URL: url}
+	if err == nil {
+		w.KeyName, w.Key, w.OtherKey = k.fields(algCosignatureV1)
+	}
+	return w, err
+}
+
 func (t *PolicyFile) addWitness(w Witness) error {
 	if len(t.Witnesses) == MaxWitnesses {
 		return fmt.Errorf("more than %d witnesses", MaxWitnesses)
@@ -119,10 +162,10 @@ func (t *PolicyFile) addWitness(w Witness) error {
 	}
 	for _, other := range t.Witnesses {
 		switch {
-		case w.KeyName == other.KeyName:
-			return fmt.Errorf("the key name is %q's too", other.Name)
-		case w.Key == other.Key:
-			return fmt.Errorf("the key is %q's too", other.Name)
+		case w.Key == other.Key && w.OtherKey == other.OtherKey:
+			return fmt.Errorf("the key is %q's too", clip(other.Name))
+		case w.KeyName == other.KeyName && w.key().hash() == other.key().hash():
+			return fmt.Errorf("the name and the hash of the key are %q's too", clip(other.Name))
 		}
 	}
 	t.Witnesses = append(t.Witnesses, w)
@@ -141,15 +184,15 @@ func (t *PolicyFile) addGroup(name, threshold string, members []string) error {
 			return fmt.Errorf("no earlier line defines the member %q", clip(m))
 		}
 		if slices.Contains(members[:i], m) || slices.ContainsFunc(t.Groups, func(g Group) bool { return slices.Contains(g.Members, m) }) {
-			return fmt.Errorf("%q is a member twice, so that it could count twice", m)
+			return fmt.Errorf("%q is a member twice, so that it could count twice", clip(m))
 		}
 	}
 	needed := map[string]int{"any": 1, "all": len(members)}[threshold]
-	if n, err := parseCount(threshold); err == nil && n <= uint64(len(members)) {
+	if n, err := strconv.ParseUint(threshold, 10, 64); err == nil && n <= uint64(len(members)) {
 		needed = int(n)
 	}
 	if needed == 0 {
-		return fmt.Errorf("the threshold is %s of %d members; want any, all, or a number from 1 to theirs", clip(threshold), len(members))
+		return fmt.Errorf("the threshold is %s of %d members; want any, all, or a number from 1 to theirs", shown(threshold), len(members))
 	}
 	t.Groups = append(t.Groups, Group{name, needed, members})
 	return nil
@@ -161,9 +204,25 @@ func (t PolicyFile) checkNew(name string) error {
 	case name == NoQuorum:
 		return errReserved
 	case t.defines(name):
-		return fmt.Errorf("the name %q is taken", name)
+		return fmt.Errorf("the name %q is taken", clip(name))
+	case !isWord(name):
+		return fmt.Errorf("the name %q has a control character", clip(name))
 	}
-	return checkName(name)
+	return nil
+}
+
+// isWord reports whether a text has bytes, and none that is an ASCII space or control character. Others are opaque.
+func isWord(text string) bool {
+	return text != "" && !slices.ContainsFunc([]byte(text), func(c byte) bool { return c <= ' ' || c == 0x7f })
+}
+
+// shown returns a name of a policy file for a message: short, and quoted if it has characters that do not print.
+func shown(name string) string {
+	name = clip(name)
+	if quoted := strconv.Quote(name); quoted != `"`+name+`"` {
+		return quoted
+	}
+	return name
 }
 
 func (t PolicyFile) defines(name string) bool {
@@ -178,18 +237,11 @@ func (t PolicyFile) group(name string) (Group, bool) {
 	return Group{}, false
 }
 
-func (t PolicyFile) log(origin string) (Log, bool) {
-	if i := slices.IndexFunc(t.Logs, func(l Log) bool { return l.Origin == origin }); i >= 0 {
-		return t.Logs[i], true
-	}
-	return Log{}, false
-}
-
 // Format writes a policy file.
 func (t PolicyFile) Format() []byte {
 	var lines []string
 	for _, l := range t.Logs {
-		lines = append(lines, "log "+LogVKey(l.Origin, l.Key))
+		lines = append(lines, "log "+l.key().String())
 	}
 	for _, w := range t.Witnesses {
 		lines = append(lines, strings.TrimSuffix("witness "+w.Name+" "+w.VKey()+" "+w.URL, " "))
@@ -205,17 +257,21 @@ func (t PolicyFile) Words() string {
 	if t.Quorum == NoQuorum {
 		return "nobody"
 	}
-	return t.words(t.Quorum)
+	text := t.words(t.Quorum)
+	if len(text) > maxWords {
+		return strings.ToValidUTF8(text[:maxWords], "") + "..."
+	}
+	return text
 }
 
 func (t PolicyFile) words(name string) string {
 	g, isGroup := t.group(name)
 	if !isGroup {
-		return name
+		return shown(name)
 	}
 	parts := make([]string, len(g.Members))
 	for i, m := range g.Members {
-		if parts[i] = t.words(m); parts[i] != m {
+		if parts[i] = t.words(m); parts[i] != shown(m) {
 			parts[i] = "(" + parts[i] + ")"
 		}
 	}

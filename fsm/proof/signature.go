@@ -3,7 +3,6 @@ package proof
 import (
 	"cmp"
 	stded25519 "crypto/ed25519"
-	"crypto/sha256"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -14,56 +13,21 @@ import (
 	"github.com/cloudflare/circl/sign/ed25519"
 )
 
-// Algorithm bytes of signed notes, from c2sp.org/signed-note.
-const (
-	algEd25519       = 0x01
-	algCosignatureV1 = 0x04
-)
-
 const (
 	sigPrefix     = "— " // every signature line begins with an em dash and a space
 	keyHashSize   = 4
 	timestampSize = 8
 )
 
-// keyHash returns the short identifier of a key in signature lines.
-func keyHash(name string, alg byte, pub [32]byte) uint32 {
-	h := sha256.New()
-	h.Write([]byte(name))
-	h.Write([]byte{'\n', alg})
-	h.Write(pub[:])
-	return binary.BigEndian.Uint32(h.Sum(nil))
-}
-
-func vkey(name string, alg byte, pub [32]byte) string {
-	return fmt.Sprintf("%s+%08x+%s", name, keyHash(name, alg, pub), encode64(append([]byte{alg}, pub[:]...)))
-}
+// keyHash returns the short identifier of an Ed25519 key in signature lines.
+func keyHash(name string, alg byte, pub [32]byte) uint32 { return keyOf(name, alg, pub, "").hash() }
 
 // LogVKey returns the verifier key of a log, whose name is the origin.
-func LogVKey(origin string, pub [32]byte) string { return vkey(origin, algEd25519, pub) }
+func LogVKey(origin string, pub [32]byte) string { return keyOf(origin, algEd25519, pub, "").String() }
 
 // CosignerVKey returns the verifier key of a cosigner.
-func CosignerVKey(name string, pub [32]byte) string { return vkey(name, algCosignatureV1, pub) }
-
-// parseVKey accepts exactly the texts that vkey writes.
-func parseVKey(s string, alg byte) (name string, pub [32]byte, err error) {
-	name, rest, _ := strings.Cut(s, "+")
-	_, key64, _ := strings.Cut(rest, "+")
-	if err := checkName(name); err != nil {
-		return "", pub, err
-	}
-	key, err := decode64(key64)
-	if err != nil {
-		return "", pub, err
-	}
-	if len(key) != 1+len(pub) || key[0] != alg {
-		return "", pub, fmt.Errorf("vkey %q is not one of algorithm %#02x with a key of %d bytes", clip(s), alg, len(pub))
-	}
-	copy(pub[:], key[1:])
-	if vkey(name, alg, pub) != s {
-		return "", pub, fmt.Errorf("vkey %q has the key hash of another key", clip(s))
-	}
-	return name, pub, nil
+func CosignerVKey(name string, pub [32]byte) string {
+	return keyOf(name, algCosignatureV1, pub, "").String()
 }
 
 // SignLog signs a checkpoint with the log key of its origin and returns the
@@ -150,7 +114,7 @@ func ParseCosignature(line string) (Cosignature, error) {
 
 // By reports whether the cosignature names the key of a witness. It does not verify it.
 func (c Cosignature) By(w Witness) bool {
-	return c.Name == w.KeyName && c.KeyHash == keyHash(w.KeyName, algCosignatureV1, w.Key)
+	return c.Name == w.KeyName && c.KeyHash == w.key().hash()
 }
 
 // Verify reports whether the owner of pub cosigned cp under c's name and time.

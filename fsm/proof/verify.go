@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"golang.org/x/mod/sumdb/note"
 )
@@ -55,10 +54,11 @@ func (e *QuorumError) Outside() bool { return e.Group == groupOutside }
 func (e *QuorumError) Error() string {
 	s := fmt.Sprintf("%d of %d needed, %d valid", e.Needed, e.Witnesses, len(e.Valid))
 	if e.Group != groupCommittee {
-		s = "cosignatures of " + e.Group + ": " + s
+		s = "cosignatures of " + shown(e.Group) + ": " + s
 	}
-	if len(e.Valid) > 0 {
-		s += ": " + strings.Join(e.Valid, ", ")
+	separator := ": "
+	for _, name := range e.Valid {
+		s, separator = s+separator+shown(name), ", "
 	}
 	return s
 }
@@ -83,30 +83,56 @@ func VerifyCheckpoint(p Policy, signed []byte) (Checkpoint, []string, error) {
 // known key is refused even if there are enough valid ones, because it shows that the
 // note was altered.
 func (t PolicyFile) VerifyCheckpoint(signed []byte) (Checkpoint, []string, error) {
+	cp, sigs, err := t.open(signed)
+	if err != nil {
+		return Checkpoint{}, nil, err
+	}
+	valid, err := t.count(cp.Origin, sigs)
+	if err != nil {
+		return Checkpoint{}, nil, err
+	}
+	return cp, valid, nil
+}
+
+// VerifiedNote is like VerifyCheckpoint, and returns the note without the lines that it has not verified. Whoever
+// passes a note on must drop them: a false one would make others refuse it.
+func (t PolicyFile) VerifiedNote(signed []byte) (Checkpoint, []byte, error) {
+	cp, sigs, err := t.open(signed)
+	if err == nil {
+		_, err = t.count(cp.Origin, sigs)
+	}
+	if err != nil {
+		return Checkpoint{}, nil, err
+	}
+	verified := []byte(cp.Text() + "\n")
+	for _, sig := range sigs {
+		verified = append(verified, sigPrefix+sig.Name+" "+sig.Base64+"\n"...)
+	}
+	return cp, verified, nil
+}
+
+// open returns the valid signatures of the policy's keys.
+func (t PolicyFile) open(signed []byte) (Checkpoint, []note.Signature, error) {
 	cp, err := ReadCheckpoint(signed)
 	if err != nil {
-		return Checkpoint{}, nil, &Error{PartCheckpoint, err}
+		return cp, nil, &Error{PartCheckpoint, err}
 	}
-	if _, known := t.log(cp.Origin); !known && len(t.Logs) > 0 {
-		return Checkpoint{}, nil, refuse(PartPolicy, "the checkpoint's origin is %q, the policy's %q", cp.Origin, t.Logs[0].Origin)
+	if len(t.Logs) > 0 && !slices.ContainsFunc(t.Logs, func(l Log) bool { return l.Origin == cp.Origin }) {
+		return cp, nil, refuse(PartPolicy, "the checkpoint's origin is %q, the policy's %q", cp.Origin, t.Logs[0].Origin[:min(len(t.Logs[0].Origin), maxNameLen)])
 	}
 	n, err := note.Open(signed, policyVerifiers{t, cp})
 	if unknown, ok := errors.AsType[*note.UnverifiedNoteError](err); ok && len(t.Logs) == 0 {
 		n, err = unknown.Note, nil
 	}
 	if err != nil {
-		return Checkpoint{}, nil, &Error{PartSignature, t.explain(err)}
+		return cp, nil, &Error{PartSignature, t.explain(err)}
 	}
-	for _, sig := range append(n.Sigs, n.UnverifiedSigs...) {
+	for _, sig := range slices.Concat(n.Sigs, n.UnverifiedSigs) {
 		if _, err := decode64(sig.Base64); err != nil {
-			return Checkpoint{}, nil, refuse(PartSignature, "line of %q: %w", sig.Name, err)
+			return cp, nil, refuse(PartSignature, "line of %q: %w", clip(sig.Name), err)
 		}
 	}
-	valid, err := t.count(cp.Origin, n.Sigs)
-	if err != nil {
-		return Checkpoint{}, nil, err
-	}
-	return cp, valid, nil
+	return cp, n.Sigs, nil
 }
 
 // ReadCheckpoint reads the text of a signed note without verifying signatures, so that
@@ -124,15 +150,15 @@ func ReadCheckpoint(signed []byte) (Checkpoint, error) {
 
 // count applies the policy to verified signatures.
 func (t PolicyFile) count(origin string, sigs []note.Signature) ([]string, error) {
-	has := func(name string, hash uint32) bool {
-		return slices.ContainsFunc(sigs, func(s note.Signature) bool { return s.Name == name && s.Hash == hash })
+	has := func(k noteKey) bool {
+		return k.verifiable() && slices.ContainsFunc(sigs, func(s note.Signature) bool { return s.Name == k.name && s.Hash == k.hash() })
 	}
-	if l, named := t.log(origin); named && !has(origin, keyHash(origin, algEd25519, l.Key)) {
+	if len(t.Logs) > 0 && !slices.ContainsFunc(t.Logs, func(l Log) bool { return l.Origin == origin && has(l.key()) }) {
 		return nil, refuse(PartSignature, "the log %q has not signed", origin)
 	}
 	var valid []string
 	for _, w := range t.Witnesses {
-		if has(w.KeyName, keyHash(w.KeyName, algCosignatureV1, w.Key)) {
+		if has(w.key()) {
 			valid = append(valid, w.Name)
 		}
 	}
@@ -152,8 +178,8 @@ func (t PolicyFile) explain(err error) error {
 		return err
 	}
 	for _, w := range t.Witnesses {
-		if w.KeyName == bad.Name && keyHash(w.KeyName, algCosignatureV1, w.Key) == bad.Hash {
-			return fmt.Errorf("the cosignature of %s is not valid for this checkpoint", w.Name)
+		if w.KeyName == bad.Name && w.key().hash() == bad.Hash {
+			return fmt.Errorf("the cosignature of %s is not valid for this checkpoint", shown(w.Name))
 		}
 	}
 	return fmt.Errorf("the signature of the log %q is not valid for this checkpoint", bad.Name)
@@ -166,30 +192,34 @@ type policyVerifiers struct {
 }
 
 func (v policyVerifiers) Verifier(name string, hash uint32) (note.Verifier, error) {
-	if l, named := v.policy.log(name); named && name == v.checkpoint.Origin && hash == keyHash(name, algEd25519, l.Key) {
-		return note.NewVerifier(LogVKey(name, l.Key))
+	var keys []noteKey
+	for _, l := range v.policy.Logs {
+		if l.Origin == name && name == v.checkpoint.Origin {
+			keys = append(keys, l.key())
+		}
 	}
 	for _, w := range v.policy.Witnesses {
-		if name == w.KeyName && hash == keyHash(name, algCosignatureV1, w.Key) {
-			return cosignatureVerifier{name, hash, w.Key, v.checkpoint}, nil
+		if w.KeyName == name {
+			keys = append(keys, w.key())
+		}
+	}
+	for _, k := range keys {
+		if k.verifiable() && k.hash() == hash {
+			return keyVerifier{k, v.checkpoint}, nil
 		}
 	}
 	return nil, &note.UnknownVerifierError{Name: name, KeyHash: hash}
 }
 
-// cosignatureVerifier is a note.Verifier for cosignature/v1. checkpoint is the parsed
-// text of the note.
-type cosignatureVerifier struct {
-	name       string
-	hash       uint32
-	key        [32]byte
+// keyVerifier is a note.Verifier. checkpoint is the parsed text of the note.
+type keyVerifier struct {
+	key        noteKey
 	checkpoint Checkpoint
 }
 
-func (v cosignatureVerifier) Name() string    { return v.name }
-func (v cosignatureVerifier) KeyHash() uint32 { return v.hash }
+func (v keyVerifier) Name() string    { return v.key.name }
+func (v keyVerifier) KeyHash() uint32 { return v.key.hash() }
 
-func (v cosignatureVerifier) Verify(text, sig []byte) bool {
-	c, err := ParseCosignature(sigLine(v.name, v.hash, sig))
-	return err == nil && string(text) == v.checkpoint.Text() && c.Verify(v.key, v.checkpoint)
+func (v keyVerifier) Verify(text, sig []byte) bool {
+	return string(text) == v.checkpoint.Text() && v.key.verify(v.checkpoint, sig)
 }

@@ -221,6 +221,10 @@ func witnessedCases(t *testing.T, g *genesis.Signed) (cases []witnessedCase) {
 		{Name: "without the nodes", File: withoutNodes + line, Part: string(proof.PartPolicy)},
 		{Name: "the witness has cosigned another root", File: string(file) + proof.Cosign("two.example", key, 1_760_000_000, other).Line(), Part: string(proof.PartSignature)},
 	}
+	cases = append(cases, witnessedCase{
+		Name: "with a cosignature of ML-DSA-44 that the policy does not name",
+		File: string(file) + proof.NewMLDSACosigner("three.example", [32]byte{5}).Cosign(1_760_000_000, plain.Checkpoint) + line,
+	})
 	trust, err := proof.ParsePolicy(policy)
 	if err != nil {
 		t.Fatal(err)
@@ -246,9 +250,13 @@ func TestVectorsPolicies(t *testing.T) {
 	cases := policiesFile{Good: []string{
 		good, plain, "# any\n# comments\n\n" + strings.ReplaceAll(plain, "\n", "\t# and spaces\r\n"), strings.TrimSuffix(plain, "\n"),
 		edit("group committee 2 node-a node-b node-c", "group some any node-b node-c\ngroup committee all node-a some"),
+		// Keys and names of other authors, which the quorum does not need.
+		"witness zürich " + proof.NewMLDSACosigner("wítness.example", [32]byte{1}).VKey() + " https://zürich.example/#top\n" +
+			"witness a#b+c " + proof.CosignerVKey("wítness.example", [32]byte{2}) + "\n" + edit("committee 2", "committee 02"),
+		"log " + proof.LogVKey(g.Origin(), [32]byte{3}) + "\nlog " + proof.NewMLDSACosigner("other.example", [32]byte{4}).VKey() + "\n" + plain,
 	}, Bad: []badText{
 		{"no log", "a policy names a log", without(0)},
-		{"the log twice", "each origin has one key", lines[0] + plain},
+		{"the log twice", "each key of a log stands once", lines[0] + plain},
 		{"key hash of another key", "the hash in a key does not follow from name and key", edit("/node-a+", "/node-a+0")},
 		{"group of one who is not", "an earlier line defines each member", edit("node-a node-b node-c", "node-a node-b node-d")},
 		{"a member twice", "no key may count twice", edit("node-a node-b node-c", "node-a node-a")},
