@@ -7,7 +7,7 @@ const verifyReceipt = (() => {
   const COSIGNER = 4;
   const MAX_TREE = 2 ** 48;
   const MAX_FILE = 155332;
-  const MAX_POLICY = 65536;
+  const MAX_POLICY = 262144;
   const text = new TextEncoder();
 
   class Invalid extends Error {
@@ -53,44 +53,56 @@ const verifyReceipt = (() => {
 
   const keyHash = async (name, algorithm, key) => hex((await sha256(name, Uint8Array.of(10, algorithm), key)).subarray(0, 4));
 
-  const parseKey = async (value, algorithm) => {
+  const isWord = (name) => name !== '' && [...name].every((c) => c > ' ' && c !== '\x7f');
+
+  // Only Ed25519 keys are verified; others, such as ML-DSA-44, never count. Two algorithms have key hashes of their own.
+  const parseKey = async (value) => {
     const [name, hash, ...rest] = (value ?? '').split('+');
     const data = decode64(rest.join('+'), 'policy');
-    const key = data.subarray(1);
-    check(isName(name) && data.length === 33 && data[0] === algorithm && hash === await keyHash(name, algorithm, key), 'policy', 'a key is not of the expected kind');
-    return { name, hash, key };
+    const [algorithm, key] = [data[0], data.subarray(1)];
+    const sized = key.length > 0 && key.length === ({ [LOG]: 32, [COSIGNER]: 32, 6: 1312 }[algorithm] ?? key.length);
+    check(isWord(name) && sized && ([2, 5].includes(algorithm) || hash === await keyHash(name, algorithm, key)), 'policy', 'a key is wrong');
+    return { name, hash, key, algorithm };
+  };
+
+  // First each # begins a comment. That fails on the line that defines a name with one, which C2SP allows.
+  const parsePolicy = async (policy) => {
+    check(policy.length <= MAX_POLICY, 'policy', 'it is too long');
+    const lines = policy.split('\n');
+    const read = await readPolicy(lines.map((line) => line.split('#')[0])).catch((error) => readPolicy(lines).catch(() => { throw error; }));
+    return { ...read, text: policy.replace(/^(#.*\n)*/, '') };
   };
 
   // A policy has logs, witnesses, and groups of them, also groups of groups. No key may count twice.
-  const parsePolicy = async (policy) => {
-    check(policy.length <= MAX_POLICY, 'policy', 'it is too long');
+  const readPolicy = async (lines) => {
     const [logs, witnesses, groups] = [[], [], new Map()];
     let quorum;
     const taken = (name) => name === 'none' || groups.has(name) || witnesses.some((w) => w.node === name);
-    for (const line of policy.split('\n')) {
-      const [keyword, ...fields] = line.split('#')[0].match(/[^ \t\r]+/g) ?? [];
+    for (const line of lines) {
+      const [keyword, ...fields] = line.match(/[^ \t\r]+/g) ?? [];
       const [name, second, ...rest] = fields;
       if (keyword === 'log' && [1, 2].includes(fields.length)) {
-        const log = await parseKey(name, LOG);
-        check(!logs.some((l) => l.name === log.name), 'policy', 'it names a log twice');
+        const log = await parseKey(name);
+        check(!logs.some((l) => l.name === log.name && l.hash === log.hash), 'policy', 'it names a log twice');
         logs.push(log);
       } else if (keyword === 'witness' && [2, 3].includes(fields.length)) {
-        const key = await parseKey(second, COSIGNER);
-        check(isName(name) && !taken(name) && !witnesses.some((w) => w.name === key.name || equal(w.key, key.key)), 'policy', 'two witnesses share a name or key');
+        const key = await parseKey(second);
+        const shared = witnesses.some((w) => (w.name === key.name && w.hash === key.hash) || equal(w.key, key.key));
+        check(isWord(name) && !taken(name) && !shared && key.algorithm !== LOG, 'policy', 'two witnesses share a name or key, or one has that of a log');
         witnesses.push({ ...key, node: name });
       } else if (keyword === 'group' && rest.length > 0) {
-        const needed = /^[1-9][0-9]?$/.test(second) ? Number(second) : { any: 1, all: rest.length }[second];
+        const needed = /^0*[1-9][0-9]?$/.test(second) ? Number(second) : { any: 1, all: rest.length }[second];
         const everybody = [...rest, ...[...groups.values()].flatMap((g) => g.members)];
         const known = rest.every((m) => m !== 'none' && taken(m)) && new Set(everybody).size === everybody.length;
-        check(isName(name) && !taken(name) && known && needed <= rest.length, 'policy', 'a group is wrong');
+        check(isWord(name) && !taken(name) && known && needed <= rest.length, 'policy', 'a group is wrong');
         groups.set(name, { needed, members: rest });
-      } else if (keyword !== undefined) {
+      } else if (keyword !== undefined && !keyword.startsWith('#')) {
         check(keyword === 'quorum' && fields.length === 1 && !quorum, 'policy', 'a line is wrong');
         quorum = name;
       }
     }
     check(logs.length > 0 && taken(quorum) && witnesses.length <= 32 && groups.size <= 32, 'policy', 'it lacks a log or a quorum, or has too many witnesses');
-    return { logs, witnesses, groups, quorum, text: policy.replace(/^(#.*\n)*/, '') };
+    return { logs, witnesses, groups, quorum };
   };
 
   // lack says why a witness or group has not cosigned. It is empty if it has.
@@ -159,10 +171,10 @@ const verifyReceipt = (() => {
 
   // An invalid signature of a known key is an error even if enough others are valid: somebody changed the note.
   const verifyNote = async (policy, note) => {
-    const log = policy.logs.find((l) => l.name === note.origin);
-    check(log, 'policy', 'it is that of another committee');
-    const known = [{ ...log, verify: (s) => signedBy(log.key, text.encode(note.body), s) },
-      ...policy.witnesses.map((n) => ({ ...n, verify: (s) => cosigned(n.key, note, s) }))];
+    const logs = policy.logs.filter((l) => l.name === note.origin && l.algorithm === LOG);
+    check(logs.length > 0, 'policy', 'it is that of another committee');
+    const known = [...logs.map((log) => ({ ...log, verify: (s) => signedBy(log.key, text.encode(note.body), s) })),
+      ...policy.witnesses.filter((n) => n.algorithm === COSIGNER).map((n) => ({ ...n, verify: (s) => cosigned(n.key, note, s) }))];
     const signed = new Set();
     for (const { name, hash, signature } of note.signatures) {
       const signer = known.find((n) => n.name === name && n.hash === hash);
@@ -170,8 +182,8 @@ const verifyReceipt = (() => {
       check(await signer.verify(signature), 'checkpoint signature', `the signature of ${name} does not fit this text`);
       signed.add(signer);
     }
-    check(signed.has(known[0]), 'checkpoint signature', 'the signature of the log is missing');
-    const cosigners = known.slice(1).filter((n) => signed.has(n)).map((n) => n.node);
+    check(known.slice(0, logs.length).some((log) => signed.has(log)), 'checkpoint signature', 'the signature of the log is missing');
+    const cosigners = known.slice(logs.length).filter((n) => signed.has(n)).map((n) => n.node);
     const missing = lack(policy, policy.quorum, cosigners);
     check(!missing, 'policy', missing);
     return cosigners;

@@ -196,7 +196,7 @@ export class Key {
     const descriptor = fs.openSync(file, "r");
     try {
       if (fs.fstatSync(descriptor).mode & 0o077) throw new TallyvaultError(`${file} can be read or changed by other users: restrict it with: chmod 600 ${file}`);
-      return Key.parse(fs.readFileSync(descriptor, "utf8"));
+      return Key.parse(readLimited(file, MAX_FILE, descriptor).toString());
     } finally {
       fs.closeSync(descriptor);
     }
@@ -511,6 +511,8 @@ export const PART = {
 
 const LOG = 1; // algorithm numbers in signed notes
 const COSIGNER = 4;
+const ML_DSA = 6;
+const [MAX_POLICY, MAX_FILE, MAX_CHAIN] = [256 << 10, 4 << 20, 64 << 20];
 const MAX_TREE = 2 ** 48;
 
 /** Runs a parser and turns its error into one that names a part of the evidence. */
@@ -542,12 +544,30 @@ const keyHash = (name, algorithm, publicKey) => sha256(name, Buffer.from([10, al
 const vkey = (name, algorithm, publicKey) =>
   `${name}+${keyHash(name, algorithm, publicKey)}+${Buffer.concat([Buffer.from([algorithm]), publicKey]).toString("base64")}`;
 
-function parseVkey(text, algorithm) {
+const isWord = (text) => text !== "" && [...text].every((c) => c > " " && c !== "\x7f"); // a name in a policy file
+
+/** The name, algorithm and bytes of a verifier key. Two algorithms of other logs have key hashes of their own. */
+function parseVkey(text) {
   const [name, , ...rest] = string(text).split("+");
   const data = decode64(rest.join("+"));
-  const key = data.subarray(1);
-  check(data.length === 33 && data[0] === algorithm && vkey(noteName(name), algorithm, key) === text, text, `${quoted(text)} is not a key of the expected kind`);
-  return { name, key };
+  const [algorithm, key] = [data[0], data.subarray(1)];
+  const sized = key.length > 0 && key.length === ({ [LOG]: 32, [COSIGNER]: 32, [ML_DSA]: 1312 }[algorithm] ?? key.length);
+  check(isWord(name) && sized && ([2, 5].includes(algorithm) || vkey(name, algorithm, key) === text), text, `${quoted(text)} is not a verifier key`);
+  return { name, algorithm, key, place: `${name} ${keyHash(name, algorithm, key)}` };
+}
+
+/** Reads a file or descriptor of at most so many bytes. @param {string} file @param {number} most @param {number} [descriptor] */
+function readLimited(file, most, descriptor) {
+  const from = descriptor ?? fs.openSync(file, "r");
+  try {
+    const data = Buffer.alloc(most + 1); // untouched pages take no memory
+    let length = fs.fstatSync(from).size > most ? data.length : 0;
+    for (let read = 1; read > 0 && length < data.length; length += read) read = fs.readSync(from, data, length, data.length - length, null);
+    if (length > most) throw new TallyvaultError(`${file} is larger than ${most} bytes, the maximum for such a file`);
+    return Buffer.from(data.subarray(0, length));
+  } finally {
+    if (descriptor === undefined) fs.closeSync(from);
+  }
 }
 
 /**
@@ -648,46 +668,69 @@ export class Policy {
 
 /**
  * Any policy of C2SP: logs, witnesses, and groups of them, also groups of groups. It can demand cosignatures of witnesses
- * outside the committee. A file in which one key could count twice is rejected.
+ * outside the committee. A file in which one key could count twice is rejected. Only Ed25519 signatures are verified: a key
+ * of another kind, such as ML-DSA-44, never counts.
  */
 export class PolicyFile {
-  logs = new Map(); // keys by origin
-  witnesses = new Map();
+  logs = new Map(); // the first Ed25519 key of each origin
+  witnesses = new Map(); // those with Ed25519 keys
   groups = new Map();
   quorum = "";
+  #logKeys = new Map(); // by name and key hash
+  #keys = new Map(); // of all witnesses
 
   /** @param {string} text */
   constructor(text) {
     parsePart(PART.policy, () => {
-      for (const line of text.split("\n")) {
-        const fields = line.split("#")[0].match(/[^ \t\r]+/g);
-        if (fields) this.#read(...fields);
-      }
-      const small = text.length <= 65_536 && this.witnesses.size <= 32 && this.groups.size <= 32;
-      check(small && this.logs.size > 0 && this.#isTaken(this.quorum), text, "it is too long, or lacks a log or a quorum");
+      check(text.length <= MAX_POLICY, text, "it is too long");
+      // First each "#" begins a comment. That fails on the line that defines a name with one, which C2SP allows.
+      const lines = text.split("\n");
+      const first = this.#readLines(lines.map((line) => line.split("#")[0]));
+      const second = first && this.#readLines(lines);
+      if (second) throw (second.line > first.line ? second : first).error;
+      const small = this.#keys.size <= 32 && this.groups.size <= 32;
+      check(small && this.#logKeys.size > 0 && this.#isTaken(this.quorum), text, "it lacks a log or a quorum, or has too many witnesses or groups");
     });
   }
 
+  /** Returns the number of a wrong line, and its error. */
+  #readLines(lines) {
+    for (const known of [this.logs, this.witnesses, this.groups, this.#logKeys, this.#keys]) known.clear();
+    this.quorum = "";
+    for (const [line, text] of lines.entries()) {
+      const fields = text.match(/[^ \t\r]+/g);
+      try {
+        if (fields && !fields[0].startsWith("#")) this.#read(...fields);
+      } catch (error) {
+        return { line, error };
+      }
+    }
+    return undefined;
+  }
+
   #isTaken(name) {
-    return name === "none" || this.witnesses.has(name) || this.groups.has(name);
+    return name === "none" || this.#keys.has(name) || this.groups.has(name);
   }
 
   #read(keyword, ...fields) {
-    const [name, second, ...rest] = fields;
-    if (keyword === "witness" || keyword === "group") check(!this.#isTaken(noteName(name)), name, `the name ${name} is taken`);
+    const [name = "", second, ...rest] = fields;
+    if (keyword === "witness" || keyword === "group") check(isWord(name) && !this.#isTaken(name), name, `the name ${quoted(name)} is taken, or has a control character`);
     if (keyword === "log" && [1, 2].includes(fields.length)) {
-      const log = parseVkey(name, LOG);
-      check(!this.logs.has(log.name), log, "the log is named twice");
-      this.logs.set(log.name, log.key);
+      const log = parseVkey(name);
+      check(!this.#logKeys.has(log.place), log, "the log is named twice");
+      this.#logKeys.set(log.place, log);
+      if (log.algorithm === LOG && !this.logs.has(log.name)) this.logs.set(log.name, log.key);
     } else if (keyword === "witness" && [2, 3].includes(fields.length)) {
-      const { name: keyName, key } = parseVkey(second, COSIGNER);
-      check(![...this.witnesses.values()].some((w) => w.keyName === keyName || w.key.equals(key)), key, "two witnesses share a key or its name");
-      this.witnesses.set(name, { name, keyName, key, url: rest.join("") });
+      const key = parseVkey(second);
+      const taken = [...this.#keys.values()].some((other) => other.place === key.place || other.key.equals(key.key));
+      check(key.algorithm !== LOG && !taken, key, "the key is that of a log, or of another witness");
+      this.#keys.set(name, key);
+      if (key.algorithm === COSIGNER) this.witnesses.set(name, { name, keyName: key.name, key: key.key, url: rest.join("") });
     } else if (keyword === "group" && rest.length > 0) {
-      const needed = /^[1-9][0-9]?$/.test(second) ? Number(second) : { any: 1, all: rest.length }[second];
+      const needed = /^0*[1-9][0-9]?$/.test(second) ? Number(second) : { any: 1, all: rest.length }[second];
       const everybody = [...rest, ...[...this.groups.values()].flatMap((g) => g.members)];
       const known = rest.every((m) => m !== "none" && this.#isTaken(m)) && new Set(everybody).size === everybody.length;
-      check(known && needed <= rest.length, rest, `group ${name}: a member is unknown or a member twice, or the threshold is wrong`);
+      check(known && needed <= rest.length, rest, `group ${quoted(name)}: a member is unknown or a member twice, or the threshold is wrong`);
       this.groups.set(name, { needed, members: rest });
     } else {
       check(keyword === "quorum" && fields.length === 1 && !this.quorum, keyword, `unexpected ${quoted(keyword)}`);
@@ -698,7 +741,7 @@ export class PolicyFile {
   /** Why a witness or group has not cosigned, or "" if it has. */
   #lack(name, cosigners) {
     const group = this.groups.get(name);
-    if (!group) return name === "none" || cosigners.includes(name) ? "" : `${name} has not cosigned`;
+    if (!group) return name === "none" || cosigners.includes(name) ? "" : `${quoted(name)} has not cosigned`;
     const lacks = group.members.map((m) => this.#lack(m, cosigners));
     const valid = group.members.filter((_, i) => !lacks[i]);
     if (valid.length >= group.needed) return "";
@@ -717,10 +760,10 @@ export class PolicyFile {
   verify(note) {
     const checkpoint = readCheckpoint(note);
     const { origin } = checkpoint;
-    const [logKey, witnesses] = [this.logs.get(origin), [...this.witnesses.values()]];
-    if (!logKey) throw new EvidenceError(PART.policy, `the checkpoint's origin is ${origin}, the policy's ${[...this.logs.keys()][0]}`);
-    const log = `${origin} ${keyHash(origin, LOG, logKey)}`;
-    const known = new Map([[log, (signature) => isValidSignature(logKey, Buffer.from(checkpointText(checkpoint)), signature)]]);
+    const witnesses = [...this.witnesses.values()];
+    const logs = [...this.#logKeys.values()].filter((log) => log.name === origin && log.algorithm === LOG);
+    if (logs.length === 0) throw new EvidenceError(PART.policy, `the checkpoint's origin is ${origin}, and the policy has no Ed25519 key of that log`);
+    const known = new Map(logs.map((log) => [log.place, (signature) => isValidSignature(log.key, Buffer.from(checkpointText(checkpoint)), signature)]));
     const places = witnesses.map((w) => `${w.keyName} ${keyHash(w.keyName, COSIGNER, w.key)}`);
     witnesses.forEach((w, i) => known.set(places[i], (signature) => cosigned(w, checkpoint, signature)));
     const signed = new Set();
@@ -730,10 +773,11 @@ export class PolicyFile {
       if (!known.get(place)(signature)) throw new EvidenceError(PART.signature, `the signature of ${name} is not valid for this checkpoint`);
       signed.add(place);
     }
-    if (!signed.has(log)) throw new EvidenceError(PART.signature, "the signature of the log is missing");
+    if (!logs.some((log) => signed.has(log.place))) throw new EvidenceError(PART.signature, "the signature of the log is missing");
     const cosigners = witnesses.filter((_, i) => signed.has(places[i])).map((w) => w.name);
     const lack = this.#lack(this.quorum, cosigners);
-    if (lack) throw new EvidenceError(PART.policy, lack);
+    const others = this.#keys.size > this.witnesses.size ? "; only tallyvault receipt verify counts witnesses whose keys are not Ed25519" : "";
+    if (lack) throw new EvidenceError(PART.policy, lack.slice(0, 1000) + others);
     return { checkpoint, cosigners };
   }
 }
@@ -925,7 +969,7 @@ export class Genesis {
 
   /** Reads a genesis file; hash is its SHA-256 in hex, if you got it from another source. */
   static load(file, hash) {
-    const genesis = new Genesis(fs.readFileSync(file));
+    const genesis = new Genesis(readLimited(file, MAX_FILE));
     if (hash !== undefined && genesis.hash !== hash) throw new TallyvaultError(`${file} is the genesis ${genesis.hash}, not ${hash}`);
     return genesis;
   }
@@ -2787,12 +2831,12 @@ const VERBS = {
     if ((flags.genesis === undefined) === (flags.policy === undefined)) throw new Usage("give either --genesis or --policy");
     if (rest.length === 0) throw new Usage("give at least one receipt file");
     const verifier = flags.policy
-      ? new PolicyFile(fs.readFileSync(flags.policy, "utf8"))
-      : new History(genesisOf(flags), flags.chain ? chainIn(fs.readFileSync(flags.chain)) : undefined);
+      ? new PolicyFile(readLimited(flags.policy, MAX_POLICY).toString())
+      : new History(genesisOf(flags), flags.chain ? chainIn(readLimited(flags.chain, MAX_CHAIN)) : undefined);
     let refused = 0;
     for (const name of rest) {
       try {
-        printReceipt(name, verifyProof(verifier, fs.readFileSync(name)));
+        printReceipt(name, verifyProof(verifier, readLimited(name, MAX_FILE)));
       } catch (error) {
         if (!(error instanceof EvidenceError)) throw error;
         refused++;
@@ -2890,7 +2934,7 @@ export function openReading(text, keys) {
 
 /** Policy.parse: the policy of a committee, in the one text that Policy.lines gives it, after any comments. @param {string} text @returns {Policy} */
 function committeePolicy(text) {
-  const { logs: [[origin, logKey]], witnesses, groups } = new PolicyFile(text);
+  const { logs: [[origin, logKey] = []], witnesses, groups } = new PolicyFile(text);
   return parsePart(PART.policy, () => {
     const why = "not the policy of a committee alone: read it with PolicyFile";
     const policy = new Policy(origin, logKey, [...witnesses.values()], check(groups.has("committee"), groups.get("committee"), why).needed);

@@ -116,6 +116,10 @@ describe("evidence", () => {
     }
   });
 
+  it("a file without an end", () => {
+    assert.throws(() => tv.Genesis.load("/dev/zero"), /larger than/);
+  });
+
   it("policies", () => {
     for (const good of vectors("policies.json").good) tv.verifyProof(new tv.PolicyFile(good), Buffer.from(vectors("receipts.json").good[0].file));
     for (const c of vectors("policies.json").witnessed) {

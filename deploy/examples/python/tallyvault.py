@@ -220,7 +220,10 @@ def _unique(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
 def _json(data: bytes | str) -> Any:
     """Parses JSON as strictly as the cluster: UTF-8, no duplicate member, no NaN."""
     text = data.decode("utf-8") if isinstance(data, bytes) else data
-    return json.loads(text, object_pairs_hook=_unique, parse_constant=_no_constant)
+    try:
+        return json.loads(text, object_pairs_hook=_unique, parse_constant=_no_constant)
+    except RecursionError:
+        raise ValueError("the JSON is nested too deeply") from None
 
 
 def _no_constant(name: str) -> None:
@@ -496,9 +499,11 @@ HEADER, LEAF, INDEX, PATH = "header", "leaf", "index", "proof path"
 CHECKPOINT, SIGNATURE, POLICY = "checkpoint", "checkpoint signature", "policy"
 INCLUSION = "inclusion (leaf, index or proof path)"
 
-_LOG, _COSIGNER = 1, 4  # algorithm numbers in signed notes
+_LOG, _COSIGNER, _ML_DSA = 1, 4, 6  # algorithm numbers in signed notes
 _MAX_TREE = 1 << 48
 _NAME = re.compile(r"[!-~]{1,255}")
+_WORD = re.compile(r"[^\x00- \x7f]+")  # a name in a policy file
+_MAX_POLICY, _MAX_FILE, _MAX_CHAIN = 256 << 10, 4 << 20, 64 << 20
 
 
 def _decode64(text: str) -> bytes:
@@ -539,12 +544,22 @@ def _vkey(name: str, algorithm: int, public: bytes) -> str:
     return f"{name}+{_key_hash(name, algorithm, public).hex()}+{base64.b64encode(bytes([algorithm]) + public).decode()}"
 
 
-def _parse_vkey(text: str, algorithm: int) -> tuple[str, bytes]:
+def _parse_vkey(text: str) -> tuple[str, int, bytes]:
+    """The name, algorithm and bytes of a verifier key. Two algorithms of other logs have key hashes of their own."""
     name, _, rest = text.partition("+")
     data = _decode64(rest.partition("+")[2])
-    if len(data) != 33 or data[0] != algorithm or _vkey(_name(name), algorithm, data[1:]) != text:
-        raise ValueError(f"{text[:64]!r} is not a key of the expected kind")
-    return name, data[1:]
+    sized = len(data) > 1 and len(data) == {_LOG: 33, _COSIGNER: 33, _ML_DSA: 1313}.get(data[0], len(data))
+    if not _WORD.fullmatch(name) or not sized or data[0] not in (2, 5) and _vkey(name, data[0], data[1:]) != text:
+        raise ValueError(f"{text[:64]!r} is not a verifier key")
+    return name, data[0], data[1:]
+
+
+def _read_file(path: str, most: int) -> bytes:
+    with open(path, "rb") as file:
+        data = b"" if os.fstat(file.fileno()).st_size > most else file.read(most + 1)
+        if len(data) > most or os.fstat(file.fileno()).st_size > most:
+            raise Error(f"{path} is larger than {most:,} bytes, the maximum for such a file")
+        return data
 
 
 @dataclasses.dataclass(frozen=True)
@@ -634,42 +649,61 @@ class PolicyFile:
     """Any policy of C2SP: logs, witnesses, and groups of them, also groups of groups.
 
     It can demand cosignatures of witnesses outside the committee. A file in which one key could count twice is rejected.
+    Only Ed25519 signatures are verified: a key of another kind, such as ML-DSA-44, never counts.
     """
 
     def __init__(self, text: str):
-        self.logs: dict[str, bytes] = {}  # keys by origin
-        self.witnesses: dict[str, Witness] = {}
+        if len(text) > _MAX_POLICY:
+            raise EvidenceError(POLICY, "it is too long")
+        # First each "#" begins a comment. That fails on the line that defines a name with one, which C2SP allows.
+        if first := self._read_lines(line.partition("#")[0] for line in text.split("\n")):
+            if second := self._read_lines(text.split("\n")):
+                raise EvidenceError(POLICY, "line {}: {}".format(*max(first, second, key=lambda found: found[0])))
+        if not self._log_keys or not self._is_taken(self.quorum) or max(len(self._keys), len(self.groups)) > 32:
+            raise EvidenceError(POLICY, "it lacks a log or a quorum, or has too many witnesses or groups")
+
+    def _read_lines(self, lines: Iterable[str]) -> tuple[int, str] | None:
+        """Returns the number of a wrong line, and the reason."""
+        self.logs: dict[str, bytes] = {}  # the first Ed25519 key of each origin
+        self.witnesses: dict[str, Witness] = {}  # those with Ed25519 keys
         self.groups: dict[str, tuple[int, list[str]]] = {}  # threshold and members
         self.quorum = ""
-        for number, line in enumerate(text.split("\n"), 1):
-            fields = re.findall(r"[^ \t\r]+", line.partition("#")[0])
+        self._log_keys: list[tuple[str, int, bytes]] = []
+        self._keys: dict[str, tuple[str, int, bytes]] = {}  # of all witnesses
+        for number, line in enumerate(lines, 1):
+            fields = re.findall(r"[^ \t\r]+", line)
             try:
-                if fields:
+                if fields and not fields[0].startswith("#"):
                     self._read(*fields)
             except ValueError as error:
-                raise EvidenceError(POLICY, f"line {number}: {error}") from error
-        if len(text) > 65_536 or not self.logs or not self._is_taken(self.quorum) or max(len(self.witnesses), len(self.groups)) > 32:
-            raise EvidenceError(POLICY, "it is too long, or lacks a log or a quorum")
+                return number, str(error)
+        return None
 
     def _is_taken(self, name: str) -> bool:
-        return name == "none" or name in self.witnesses or name in self.groups
+        return name == "none" or name in self._keys or name in self.groups
+
+    def _add_witness(self, name: str, key: tuple[str, int, bytes], url: str) -> None:
+        if key[1] == _LOG or any(k[1:] == key[1:] or (k[0], _key_hash(*k)) == (key[0], _key_hash(*key)) for k in self._keys.values()):
+            raise ValueError("the key is that of a log, or of another witness")
+        self._keys[name] = key
+        if key[1] == _COSIGNER:
+            self.witnesses[name] = Witness(name, key[0], key[2], url)
 
     def _read(self, keyword: str, *fields: str) -> None:
-        if keyword in ("witness", "group") and fields and self._is_taken(_name(fields[0])):
-            raise ValueError(f"the name {fields[0]} is taken")
+        if keyword in ("witness", "group") and fields and (self._is_taken(fields[0]) or not _WORD.fullmatch(fields[0])):
+            raise ValueError(f"the name {fields[0][:64]!r} is taken, or has a control character")
         if keyword == "log" and len(fields) in (1, 2):
-            origin, key = _parse_vkey(fields[0], _LOG)
-            if origin in self.logs:
+            key = _parse_vkey(fields[0])
+            if key in self._log_keys:
                 raise ValueError("the log is named twice")
-            self.logs[origin] = key
+            self._log_keys.append(key)
+            if key[1] == _LOG:
+                self.logs.setdefault(key[0], key[2])
         elif keyword == "witness" and len(fields) in (2, 3):
-            new = Witness(fields[0], *_parse_vkey(fields[1], _COSIGNER), "".join(fields[2:]))
-            if any(w.key_name == new.key_name or w.key == new.key for w in self.witnesses.values()):
-                raise ValueError("two witnesses share a key or its name")
-            self.witnesses[new.name] = new
+            self._add_witness(fields[0], _parse_vkey(fields[1]), "".join(fields[2:]))
         elif keyword == "group" and len(fields) > 2:
             name, threshold, *members = fields
-            needed = {"any": 1, "all": len(members)}.get(threshold) or _count(threshold)
+            needed = {"any": 1, "all": len(members)}.get(threshold) or _count(threshold.lstrip("0"))
             everybody = members + [m for _, earlier in self.groups.values() for m in earlier]
             if "none" in members or not all(map(self._is_taken, members)) or len(set(everybody)) < len(everybody) or not 1 <= needed <= len(members):
                 raise ValueError("a member is unknown or a member twice, or the threshold is wrong")
@@ -682,7 +716,7 @@ class PolicyFile:
     def _lack(self, name: str, cosigners: list[str]) -> str:
         """Why a witness or group has not cosigned, or "" if it has."""
         if name not in self.groups:
-            return "" if name == "none" or name in cosigners else f"{name} has not cosigned"
+            return "" if name == "none" or name in cosigners else f"{name[:64]!r} has not cosigned"
         needed, members = self.groups[name]
         lacks = {m: self._lack(m, cosigners) for m in members}
         valid = [m for m in members if not lacks[m]]
@@ -698,10 +732,11 @@ class PolicyFile:
         even if enough others are valid, because the note was altered.
         """
         checkpoint = Checkpoint.read(note)
-        origin, log_key = checkpoint.origin, self.logs.get(checkpoint.origin)
-        if log_key is None:
-            raise EvidenceError(POLICY, f"the checkpoint's origin is {origin!r}, the policy's {next(iter(self.logs))!r}")
-        known = {(origin, _key_hash(origin, _LOG, log_key)): None}
+        origin = checkpoint.origin
+        log_keys = {(origin, _key_hash(*key)): key[2] for key in self._log_keys if key[:2] == (origin, _LOG)}
+        if not log_keys:
+            raise EvidenceError(POLICY, f"the checkpoint's origin is {origin!r}, and the policy has no Ed25519 key of that log")
+        known: dict[tuple[str, bytes], Witness | None] = dict.fromkeys(log_keys)
         known.update({(w.key_name, _key_hash(w.key_name, _COSIGNER, w.key)): w for w in self.witnesses.values()})
         signed = set()
         for name, key_hash, signature in _signature_lines(note):
@@ -709,14 +744,15 @@ class PolicyFile:
             if place not in known or place in signed:
                 continue
             witness = known[place]
-            if not (_cosigned(witness, checkpoint, signature) if witness else is_valid_signature(log_key, checkpoint.text.encode(), signature)):
+            if not (_cosigned(witness, checkpoint, signature) if witness else is_valid_signature(log_keys[place], checkpoint.text.encode(), signature)):
                 raise EvidenceError(SIGNATURE, f"the signature of {name} is not valid for this checkpoint")
             signed.add(place)
-        if next(iter(known)) not in signed:
+        if signed.isdisjoint(log_keys):
             raise EvidenceError(SIGNATURE, "the signature of the log is missing")
         cosigners = [w.name for place, w in known.items() if w and place in signed]
         if lack := self._lack(self.quorum, cosigners):
-            raise EvidenceError(POLICY, lack)
+            others = "; only tallyvault receipt verify counts witnesses whose keys are not Ed25519" if len(self._keys) > len(self.witnesses) else ""
+            raise EvidenceError(POLICY, lack[:1000] + others)
         return checkpoint, cosigners
 
 
@@ -934,8 +970,7 @@ class Genesis:
     @classmethod
     def load(cls, path: str, hash: str | None = None) -> "Genesis":
         """Reads a genesis file; hash is its SHA-256 in hex, if you got it from another source."""
-        with open(path, "rb") as file:
-            genesis = cls(file.read())
+        genesis = cls(_read_file(path, _MAX_FILE))
         if hash is not None and genesis.hash != hash:
             raise Error(f"{path} is the genesis {genesis.hash}, not {hash}")
         return genesis
@@ -2488,19 +2523,16 @@ def _verify(args: argparse.Namespace, clock: Clock) -> int:
     if (args.genesis is None) == (args.policy is None):
         raise Error("give either --genesis or --policy")
     if args.policy:
-        with open(args.policy, encoding="utf-8") as file:
-            verifier: PolicyFile | History = PolicyFile(file.read())
+        verifier: PolicyFile | History = PolicyFile(_read_file(args.policy, _MAX_POLICY).decode(errors="surrogateescape"))
     else:
         chain = _CHAIN_HEADER
         if args.chain:
-            with open(args.chain, "rb") as file:
-                chain = _chain_in(file.read())
+            chain = _chain_in(_read_file(args.chain, _MAX_CHAIN))
         verifier = History(Genesis.load(args.genesis, args.genesis_hash), chain)
     refused = 0
     for name in args.files:
         try:
-            with open(name, "rb") as file:
-                _print_receipt(name, verify_proof(verifier, file.read()))
+            _print_receipt(name, verify_proof(verifier, _read_file(name, _MAX_FILE)))
         except EvidenceError as error:
             refused += 1
             print(f"{name}: REFUSED: {error}")
@@ -2586,7 +2618,7 @@ def open_reading(text: bytes | str, keys: Mapping[str, bytes]) -> dict[str, Any]
 def _committee_policy(text: str) -> Policy:
     """Policy.parse: the policy of a committee, in the one text that Policy.lines gives it, after any comments."""
     file = PolicyFile(text)
-    policy = Policy(*next(iter(file.logs.items())), tuple(file.witnesses.values()), file.groups.get("committee", (0, []))[0])
+    policy = Policy(*next(iter(file.logs.items()), ("", b"")), tuple(file.witnesses.values()), file.groups.get("committee", (0, []))[0])
     if re.sub(r"\A(#.*\n)*", "", text) != "\n".join([*policy.lines(), ""]):
         raise EvidenceError(POLICY, "not the policy of a committee alone: read it with PolicyFile")
     try:

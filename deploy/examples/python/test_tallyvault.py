@@ -144,6 +144,15 @@ class Evidence(unittest.TestCase):
             with self.subTest(case["name"]):
                 self.assertRaises(tv.Error, tv.verify_pins, case["text"], GENESIS.cluster, GENESIS.node_keys, cases["now"])
 
+    def test_large_and_deep_files(self):
+        with tempfile.NamedTemporaryFile() as file:
+            file.write(b"[" * 60_000)
+            file.flush()
+            self.assertRaisesRegex(tv.Error, "nested too deeply", tv.Genesis.load, file.name)
+            file.truncate(3 << 30)
+            self.assertRaisesRegex(tv.Error, "larger than", tv.Genesis.load, file.name)
+        self.assertRaisesRegex(tv.Error, "larger than", tv.Genesis.load, "/dev/zero")
+
     def test_policies(self):
         for good in vectors("policies.json")["good"]:
             tv.verify_proof(tv.PolicyFile(good), vectors("receipts.json")["good"][0]["file"].encode())
