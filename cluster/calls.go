@@ -18,6 +18,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/cluster/peer"
+	"github.com/tallyvault/tallyvault/cluster/witness"
 	"github.com/tallyvault/tallyvault/fsm"
 )
 
@@ -105,6 +106,11 @@ func (c *peerClient) status(ctx context.Context, member string) (s Status, err e
 
 func (c *peerClient) members(ctx context.Context, member string) (f membersFile, err error) {
 	return f, c.document(ctx, member, http.MethodGet, pathMembers, nil, nil, &f, maxMembersBytes)
+}
+
+// witnessed requests the peer's report of witnesses, as soon as it has another number than after.
+func (c *peerClient) witnessed(ctx context.Context, member string, after uint64) (r witness.Report, err error) {
+	return r, c.document(ctx, member, http.MethodGet, pathWitnessed, url.Values{"after": {number(after)}}, nil, &r, maxMembersBytes)
 }
 
 func (c *peerClient) readIndex(ctx context.Context, member string, linearizable bool) (uint64, error) {

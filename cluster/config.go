@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/tallyvault/tallyvault/cluster/ratelimit"
+	"github.com/tallyvault/tallyvault/cluster/witness"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
@@ -71,6 +72,8 @@ type Config struct {
 	// Limits are the rate limits of commands while this node leads. An empty table limits
 	// nothing.
 	Limits ratelimit.Table
+	// WitnessEvery has the least times between two checkpoints for outside witnesses. The default is a second.
+	WitnessEvery witness.Intervals
 
 	// Only tests set these: dial connects to a peer's address, over TCP by default,
 	// idleTick is the interval between ticks of an idle cluster, and liarFor is how long a

@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/cluster/logstore"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // A dataDir is the directory that holds everything a node must not lose:
@@ -27,6 +28,7 @@ import (
 //	signed.json    the last checkpoint that this node signed
 //	checkpoint     the newest published checkpoint note
 //	witnessed      the newest checkpoint that enough outside witnesses have cosigned
+//	witnessed-pauses when slow witnesses may be asked again
 //	policy-chain   the changes of the committee up to that note, for backups; written when the node ends normally
 //	signatures.json the newest cosignature of each member, for members whose directory is an old copy
 //	members.json   the members in the newest state that this node applied
@@ -71,7 +73,7 @@ type owner struct {
 // claim assigns an empty directory to this node, or checks that it already belongs to it.
 func (d dataDir) claim(g *genesis.Signed, era, node string) error {
 	want := owner{Cluster: g.ClusterID(), Era: era, Node: node}
-	data, err := os.ReadFile(d.identity())
+	data, err := limited.ReadSmall(d.identity())
 	if errors.Is(err, fs.ErrNotExist) {
 		if err := d.checkUnused(); err != nil {
 			return err
@@ -137,7 +139,7 @@ func CheckDataDir(dir string, g *genesis.Signed, node string, cosignerKey ed2551
 	if err := CheckVersions(dir); err != nil {
 		return true, []error{err}
 	}
-	data, err := os.ReadFile(d.identity())
+	data, err := limited.ReadSmall(d.identity())
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}

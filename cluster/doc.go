@@ -157,7 +157,7 @@
 // that size is final it is added to the evidence, which then convinces third parties. While
 // there is a replicated alarm, no node cosigns.
 //
-// If the committee has named outside witnesses, each node sends them its final checkpoints (package
+// If the committee has named outside witnesses, one node sends them final checkpoints (package
 // witness). If it requires some, [Node.Receipt] waits for their cosignatures. Nothing else does.
 //
 // # Disk

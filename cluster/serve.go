@@ -29,7 +29,7 @@ const statusUnreadable = http.StatusUnprocessableEntity
 // that a member with many or slow ones delays only itself.
 const maxReceiving = 4 * (maxSubmitBytes + 4*maxSubmit)
 
-// maxPoll limits how long a peer may wait for this node's cosignature.
+// maxPoll limits how long a peer may wait for this node's cosignature, or for those of witnesses.
 const maxPoll = 5 * time.Second
 
 // peerHandler serves the calls of peers. The peer port has authenticated the caller
@@ -73,6 +73,7 @@ func (n *Node) peerHandler() http.Handler {
 	handle(http.MethodGet, pathMembers, 0, n.serveMembers)
 	handle(http.MethodPost, pathStart, maxSmallBytes, n.serveStart)
 	handle(http.MethodGet, pathSigned, 0, n.serveSigned)
+	handle(http.MethodGet, pathWitnessed, 0, n.serveWitnessed)
 	return mux
 }
 

@@ -31,6 +31,7 @@ const (
 	pathStart       = "/start"       // POST: whether a node with an empty log may take part
 	pathSigned      = "/signed"      // GET: the newest cosignature of the caller that this node knows
 	pathMembers     = "/members"     // GET: the member list; former members may read it too
+	pathWitnessed   = "/witnessed"   // GET: the cosignatures of outside witnesses; waits until they change
 )
 
 // Limits of a call.
@@ -40,7 +41,7 @@ const (
 	maxNoteBytes   = 64 << 10 // of a checkpoint note
 	maxSmallBytes  = 64 << 10 // of a JSON document
 	maxRangeBytes  = 4 << 20  // of records in one answer, not counting the last one
-	// maxMembersBytes has room for all 256 seats with the longest addresses.
+	// maxMembersBytes has room for all 256 seats with the longest addresses, and for the notes of all witnesses.
 	maxMembersBytes = 1 << 20
 )
 

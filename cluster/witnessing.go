@@ -4,8 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/cluster/witness"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 )
@@ -13,16 +17,72 @@ import (
 // ErrNotWitnessed reports that a leaf is final, but its receipt needs cosignatures of outside witnesses.
 var ErrNotWitnessed = errors.New("final, but too few outside witnesses have cosigned a checkpoint that includes it")
 
-// recheckWitnesses is the interval at which an idle node reads the list of witnesses.
-const recheckWitnesses = 5 * time.Second
+const (
+	// recheckWitnesses is the interval at which an idle node reads the list of witnesses.
+	recheckWitnesses = 5 * time.Second
+	// reportEvery is the least time between two reports of one peer.
+	reportEvery = 100 * time.Millisecond
+)
 
 func (n *Node) openWitnessing() (err error) {
 	n.witnessing, err = witness.OpenCollector(witness.CollectorConfig{
 		Path: n.dir.witnessed(), Client: witness.NewHTTPClient(), Clock: n.config.Clock, Log: n.config.Logger, Final: n.finality.published,
 		Named: func() proof.Outside { return n.View().Witnessing().Outside }, ProveTree: n.journal.ProveTree,
-		Recheck: recheckWitnesses * n.config.timeScale(),
+		Recheck: recheckWitnesses * n.config.timeScale(), Every: n.config.WitnessEvery,
+		Place: func() int {
+			return len(slices.DeleteFunc(n.members.peers(), func(peer string) bool { return peer > n.Name() }))
+		},
 	})
 	return err
+}
+
+// followWitnessing takes the cosignatures that a peer has, while the committee names witnesses.
+func (n *Node) followWitnessing(ctx context.Context, peer string) {
+	for number := uint64(0); ctx.Err() == nil; {
+		published, wait := n.finality.published.Changed(), reportEvery
+		if len(n.View().Witnessing().Witnesses) == 0 {
+			select {
+			case <-ctx.Done():
+			case <-published:
+			case <-time.After(recheckWitnesses * n.config.timeScale()):
+			}
+			continue
+		}
+		asking, cancel := context.WithTimeout(ctx, maxPoll+statusTimeout)
+		report, err := n.calls.witnessed(asking, peer, number)
+		if number = report.Number; err == nil {
+			n.witnessing.Learn(report, peer < n.Name(), func(note []byte) (cosign.FinalCheckpoint, error) { return n.finalIn(asking, note) })
+		} else {
+			wait = time.Second // it is down, or of a release in which every node asks
+		}
+		cancel()
+		pause(ctx, wait)
+	}
+}
+
+// finalIn returns the committee's part of a peer's note, once its checkpoint is final in this node's journal.
+func (n *Node) finalIn(ctx context.Context, note []byte) (final cosign.FinalCheckpoint, err error) {
+	if final.Checkpoint, err = proof.ReadCheckpoint(note); err != nil {
+		return final, err
+	}
+	if err := n.WaitFinal(ctx, final.Size); err != nil {
+		return final, err
+	}
+	if root, err := n.journal.Root(final.Size); err != nil || root != final.Root {
+		return final, errors.Join(errors.New("the checkpoint is not in this node's journal"), err)
+	}
+	_, final.Note, err = n.members.policyAt(final.Size).File().VerifiedNote(note)
+	return final, err
+}
+
+func (n *Node) serveWitnessed(w http.ResponseWriter, r *http.Request) error {
+	after, err := strconv.ParseUint(r.FormValue("after"), 10, 64)
+	if err != nil {
+		return fmt.Errorf("after: %w", err)
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), maxPoll)
+	defer cancel()
+	return writeJSON(w, n.witnessing.Report(ctx, after))
 }
 
 // A Published is a final checkpoint with the signed note that a node shows.

@@ -8,19 +8,22 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strconv"
 	"strings"
+	"time"
 
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/fsm/proof"
 )
 
-// maxAttempts bounds the requests for one cosignature. Other nodes move the witness on meanwhile.
+// maxAttempts bounds the requests for one cosignature: a witness may first state its size, and other nodes may move it on.
 const maxAttempts = 3
 
 // Errors of a request. They have no text of the witness, since everybody can read conditions.
 var (
 	errNoAnswer    = errors.New("it does not answer")
+	errNoSize      = errors.New("it answers with status 409, and does not state its size")
 	errNoSignature = errors.New("its answer has no valid cosignature by the key that the committee has named")
 )
 
@@ -43,66 +46,84 @@ type submission struct {
 	witness    proof.Witness
 	checkpoint proof.Checkpoint
 	note       []byte
+	old        uint64 // the size that the witness probably has
 	proveTree  func(size, old uint64) (tlog.TreeProof, error)
 }
 
-// run requests the cosignature. old is the size that the witness probably has.
-func (s submission) run(ctx context.Context, old uint64) (c proof.Cosignature, err error) {
+// run requests the cosignature. It also returns the size that the witness probably has then.
+func (s submission) run(ctx context.Context) (line string, has uint64, err error) {
+	has = s.old
 	for range maxAttempts {
-		r := request{old: old, note: s.note}
-		if old > 0 {
-			if r.proof, err = s.proveTree(s.checkpoint.Size, old); err != nil {
-				return c, fmt.Errorf("this node cannot prove the checkpoint: %w", err)
+		r := request{old: has, note: s.note}
+		if has > 0 {
+			if r.proof, err = s.proveTree(s.checkpoint.Size, has); err != nil {
+				return "", has, fmt.Errorf("this node cannot prove the checkpoint: %w", err)
 			}
 		}
-		c, err = s.post(ctx, r)
+		line, err = s.post(ctx, r)
 		refusal, refused := errors.AsType[*Refusal](err)
 		switch {
-		case !refused || refusal.Status != http.StatusConflict || refusal.Size > s.checkpoint.Size:
-			return c, err
-		case refusal.Size == old: // the size is right, so the root is not
-			return c, &Refusal{Status: http.StatusUnprocessableEntity}
+		case err == nil:
+			return line, s.checkpoint.Size, nil
+		case !refused || refusal.Status != http.StatusConflict:
+			return "", has, err
+		case refusal.Size == has: // the size is right, so the root is not
+			return "", has, &Refusal{Status: http.StatusUnprocessableEntity, RetryAfter: refusal.RetryAfter}
 		}
-		old = refusal.Size
+		if has = refusal.Size; has > s.checkpoint.Size || refusal.RetryAfter > 0 {
+			break
+		}
 	}
-	return c, err
+	return "", has, err
 }
 
-func (s submission) post(ctx context.Context, r request) (c proof.Cosignature, err error) {
+func (s submission) post(ctx context.Context, r request) (string, error) {
 	post, err := http.NewRequestWithContext(ctx, http.MethodPost, strings.TrimSuffix(s.witness.URL, "/")+Path, bytes.NewReader(r.format()))
 	if err != nil {
-		return c, errors.New("its URL is not valid")
+		return "", errors.New("its URL is not valid")
 	}
 	answer, err := s.client.Do(post)
 	if err != nil {
-		return c, errNoAnswer
+		return "", errNoAnswer
 	}
 	defer func() { _ = answer.Body.Close() }()
 	body, err := io.ReadAll(io.LimitReader(answer.Body, MaxMessage))
 	if err != nil {
-		return c, errNoAnswer
+		return "", errNoAnswer
 	}
 	if answer.StatusCode == http.StatusOK {
-		return s.cosignatureIn(string(body))
-	}
-	refusal := &Refusal{Status: answer.StatusCode}
-	if refusal.Status == http.StatusConflict {
-		if refusal.Size, err = parseSize(strings.TrimSpace(string(body))); err != nil {
-			return c, errNoSignature
+		line, valid := cosignatureIn(string(body), s.witness, s.checkpoint)
+		if !valid {
+			return "", errNoSignature
 		}
+		return line, nil
 	}
-	return c, refusal
+	refusal := &Refusal{Status: answer.StatusCode, RetryAfter: retryAfter(answer.Header)}
+	if refusal.Status != http.StatusConflict {
+		return "", refusal
+	}
+	// For another root of the same size, the protocol demands no size in the answer.
+	if refusal.Size, err = parseSize(strings.TrimSpace(string(body))); err != nil && r.old != s.checkpoint.Size {
+		return "", errNoSize
+	} else if err != nil {
+		refusal.Size = r.old
+	}
+	return "", refusal
 }
 
-// cosignatureIn returns the witness's cosignature in an answer, which may have lines of its other keys too.
-func (s submission) cosignatureIn(answer string) (proof.Cosignature, error) {
-	for line := range strings.Lines(answer) {
-		if c, err := proof.ParseCosignature(line); err == nil && c.By(s.witness) {
-			if c.Verify(s.witness.Key, s.checkpoint) {
-				return c, nil
-			}
-			break
-		}
+// retryAfter returns the wait that an answer demands, in seconds or as a date by the witness's own clock.
+func retryAfter(h http.Header) time.Duration {
+	text := h.Get("Retry-After")
+	if seconds, err := strconv.ParseUint(text, 10, 64); err == nil || errors.Is(err, strconv.ErrRange) {
+		return time.Duration(min(seconds, uint64(longestInterval/time.Second))) * time.Second
 	}
-	return proof.Cosignature{}, errNoSignature
+	until, err := http.ParseTime(text)
+	if err != nil {
+		return 0
+	}
+	now, err := http.ParseTime(h.Get("Date"))
+	if err != nil {
+		now = time.Now()
+	}
+	return min(max(until.Sub(now), 0), longestInterval)
 }

@@ -1,13 +1,15 @@
 package witness
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"log/slog"
 	"net/http"
-	"os"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -15,22 +17,19 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 const (
-	// roundEvery is the usual time between two checkpoints that a node sends to a witness.
-	roundEvery = time.Second
 	// answerFor limits the requests for one cosignature.
 	answerFor = 5 * time.Second
-	// longestPause is the longest time until a witness that failed is tried again.
-	longestPause = 10 * time.Second
 	// idleFor is how long an unused connection stays open.
 	idleFor = time.Minute
 )
 
 // CollectorConfig connects a [Collector] with its node.
 type CollectorConfig struct {
-	Path      string // file for the newest witnessed checkpoint
+	Path      string // file for the newest witnessed checkpoint; another one beside it has the long pauses
 	Client    *http.Client
 	Clock     func() time.Time // the node's clock
 	Log       *slog.Logger
@@ -40,44 +39,58 @@ type CollectorConfig struct {
 	// Recheck is the interval at which the witnesses are read although no checkpoint is new. A node that starts
 	// has a checkpoint before it has its state.
 	Recheck time.Duration
+	Every   Intervals
+	// Place returns this node's place in the order in which the nodes take over, from 0. Nil means the first.
+	Place func() int
 }
 
 // A Collector sends final checkpoints to the outside witnesses and keeps their cosignatures.
 type Collector struct {
 	config CollectorConfig
 
+	restarted bool          // an earlier run had cosignatures
+	wake      chan struct{} // tells Run of a change
+
 	mu        sync.Mutex
-	witnessed Witnessed
+	round     Witnessed     // the checkpoint for which cosignatures are collected
+	began     time.Time     // the round
+	best      Witnessed     // the newest one that has enough of them
+	witnessed Witnessed     // best, once it is saved
 	changed   chan struct{} // closed and replaced when witnessed changes
 	progress  map[proof.Witness]*progress
+	rests     map[string]rest // by key, as they are saved
+	number    uint64          // of the report
+	reported  chan struct{}   // closed and replaced when number changes
 }
 
 // Status is what a node knows about one witness.
 type Status struct {
 	proof.Witness
-	Size    uint64    // of the newest checkpoint that it has cosigned for this run of the node
-	At      time.Time // when it did
-	Failure error     // of the last attempt, or nil
-	Since   time.Time // when the failures began
-}
-
-// progress is the collector's state for one witness.
-type progress struct {
-	Status
-	has   uint64 // the size that it probably has
-	busy  bool
-	retry time.Time
+	Size    uint64        // of the newest checkpoint that it has cosigned, as far as this node knows
+	At      time.Time     // when it did
+	Failure error         // of this node's last attempt, or nil if any node has had success since
+	Since   time.Time     // when the failures began
+	Every   time.Duration // its interval
+	Asks    bool          // this node got its newest cosignature, and goes on asking
 }
 
 // OpenCollector reads the checkpoint of an earlier run. Its cosignatures were verified then, and a damaged file only
 // delays receipts until the witnesses answer.
 func OpenCollector(config CollectorConfig) (*Collector, error) {
-	c := &Collector{config: config, changed: make(chan struct{}), progress: map[proof.Witness]*progress{}}
-	data, err := os.ReadFile(config.Path)
+	c := &Collector{
+		config: config, wake: make(chan struct{}, 1), changed: make(chan struct{}), progress: map[proof.Witness]*progress{},
+		number: 1, reported: make(chan struct{}),
+	}
+	if config.Place == nil {
+		c.config.Place = func() int { return 0 }
+	}
+	data, err := limited.ReadSmall(config.Path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("read the newest witnessed checkpoint: %w", err)
 	}
 	c.witnessed = parseSaved(string(data))
+	c.restarted = c.witnessed.Size > 0
+	c.round, c.best, c.rests = c.witnessed, c.witnessed, readRests(config.Path+restsSuffix)
 	return c, nil
 }
 
@@ -96,144 +109,185 @@ func (c *Collector) Statuses() []Status {
 	defer c.mu.Unlock()
 	var out []Status
 	for _, w := range named.Witnesses {
-		status := Status{Witness: w}
-		if r, known := c.progress[w]; known {
-			status = r.Status
-		}
-		out = append(out, status)
+		r := c.progressOf(w)
+		r.Asks = r.asker == thisNode
+		out = append(out, r.Status)
 	}
 	return out
 }
 
-// An answer is the end of a submission.
-type answer struct {
-	round       *Witnessed
-	witness     proof.Witness
-	cosignature proof.Cosignature
-	err         error
+// progressOf returns the state of a witness, at first as an earlier run left it.
+func (c *Collector) progressOf(w proof.Witness) *progress {
+	r := c.progress[w]
+	if r != nil {
+		return r
+	}
+	r = &progress{Status: Status{Witness: w, Every: c.config.Every.Of(w)}}
+	c.progress[w] = r
+	if r.resume(c.rests[w.VKey()]); c.restarted {
+		r.asker = aPeer // one may have taken over
+	}
+	for _, line := range c.best.lines {
+		if at, valid := w.Cosigned(line, c.best.Checkpoint); valid {
+			r.Size, r.has, r.At = c.best.Size, c.best.Size, time.Unix(int64(min(at, uint64(time.Now().Unix()))), 0)
+		}
+	}
+	return r
 }
 
-// Run collects cosignatures until ctx ends. A round sends the newest checkpoint to all witnesses. The next round
-// begins when enough of them have cosigned, or all have answered: they must all sign the same checkpoint.
+// Run collects cosignatures until ctx ends.
 func (c *Collector) Run(ctx context.Context) {
 	var asking sync.WaitGroup
 	defer c.config.Client.CloseIdleConnections()
 	defer asking.Wait()
-	answers := make(chan answer)
-	round, open := new(Witnessed), 0
-	var began time.Time
+	var warned []string
 	for {
 		published := c.config.Final.Changed()
 		final, named := c.config.Final.Newest(), c.config.Named()
 		wait := c.config.Recheck
 		if len(named.Witnesses) > 0 && final.Note != nil {
-			wait = roundEvery
-			if final.Size > round.Size && (open == 0 || round.Satisfies(named)) {
-				if wait = c.untilRound(began); wait <= 0 {
-					round, open, began, wait = &Witnessed{Checkpoint: final.Checkpoint}, 0, c.config.Clock(), roundEvery
+			if unused := c.config.Every.unused(named.Witnesses); !slices.Equal(unused, warned) {
+				if warned = unused; len(unused) > 0 {
+					c.config.Log.Warn("an interval is set for a witness that the committee has not named", "names", strings.Join(unused, " "))
 				}
 			}
-			if final.Size == round.Size {
-				round.final = final.Note // more nodes may have cosigned by now
-				open += c.ask(ctx, &asking, round, named, answers)
+			var due []submission
+			due, wait = c.plan(final, named, c.config.Place())
+			for _, s := range due {
+				asking.Go(func() { c.ask(ctx, s) })
 			}
-			c.promote(*round, named)
+			c.publish()
+			c.saveRests(named)
 		}
 		select {
 		case <-ctx.Done():
 			return
 		case <-published:
+		case <-c.wake:
 		case <-time.After(wait):
-		case a := <-answers:
-			if overtaken := c.record(a); a.round == round && overtaken {
-				open = 0
-			} else if a.round == round {
-				open = max(0, open-1)
-			}
 		}
 	}
 }
 
-// untilRound returns the time until the round after one that began then. Under load, rounds begin at whole seconds. So all
-// nodes send the same checkpoint, and a distant one has a second before the others move the witness on.
-func (c *Collector) untilRound(began time.Time) time.Duration {
-	wait := began.Truncate(roundEvery).Add(roundEvery).Sub(c.config.Clock())
-	if wait > roundEvery { // the clock was set back
-		return 0
-	}
-	return wait
-}
-
-// ask starts a submission to each witness whose cosignature is missing, unless it is busy or has just failed. It
-// returns their number.
-func (c *Collector) ask(ctx context.Context, asking *sync.WaitGroup, round *Witnessed, named proof.Outside, answers chan<- answer) (started int) {
+// plan returns the submissions that this node should make now, and the time until there may be more.
+func (c *Collector) plan(final cosign.FinalCheckpoint, named proof.Outside, place int) (due []submission, wait time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	now := time.Now()
+	wait = c.config.Recheck
+	reached := func(t time.Time) bool {
+		if t.After(now) {
+			wait = min(wait, t.Sub(now))
+		}
+		return !t.After(now)
+	}
+	var mine []*progress
+	ready, overtaken := 0, false
 	for _, w := range named.Witnesses {
-		if c.progress[w] == nil {
-			c.progress[w] = &progress{Status: Status{Witness: w}}
+		r := c.progressOf(w)
+		if r.Size < final.Size && r.lacking.IsZero() {
+			r.lacking = now
 		}
-		r := c.progress[w]
-		if r.busy || round.signedBy(w) || r.has > round.Size || time.Now().Before(r.retry) {
-			continue
-		}
-		r.busy = true
-		started++
-		s, old := submission{c.config.Client, w, round.Checkpoint, round.final, c.config.ProveTree}, r.has
-		asking.Go(func() {
-			limited, cancel := context.WithTimeout(ctx, answerFor)
-			defer cancel()
-			cosignature, err := s.run(limited, old)
-			select {
-			case answers <- answer{round, w, cosignature, err}:
-			case <-ctx.Done():
+		overtaken = overtaken || r.has > c.round.Size
+		if r.Size < final.Size && !r.busy && reached(r.next) {
+			if ready++; reached(r.turn(place)) {
+				mine = append(mine, r)
 			}
-		})
+		}
 	}
-	return started
+	// Enough witnesses must sign the same checkpoint. So a round begins only when they may be asked, and an open one has
+	// time for slow witnesses, and for those that other nodes ask.
+	ended := len(c.round.lines) == 0 || overtaken || c.round.Satisfies(named) || reached(c.began.Add(answerFor))
+	newRound := len(mine) > 0 && ready >= named.Required && ended && reached(c.began.Add(shortestInterval))
+	if final.Size > c.round.Size && newRound || final.Size == c.round.Size && len(final.Note) > len(c.round.final) {
+		c.adopt(Witnessed{Checkpoint: final.Checkpoint, final: final.Note}, named)
+	}
+	for _, r := range mine {
+		if !c.round.signedBy(r.Witness) && r.has <= c.round.Size && 0 < c.round.Size && c.round.Size <= final.Size {
+			r.busy = true
+			due = append(due, submission{c.config.Client, r.Witness, c.round.Checkpoint, c.round.final, r.has, c.config.ProveTree})
+		}
+	}
+	return due, wait
 }
 
-// record records an answer. The pause before the next attempt grows with the length of a failure.
-//
-// It reports whether another node has brought the witness to a newer checkpoint that this node has too. That is no
-// reason for a pause, and the round need not wait for its other witnesses.
-func (c *Collector) record(a answer) (overtaken bool) {
-	now, final := c.config.Clock(), c.config.Final.Newest().Size
+// ask makes a submission, and records its end.
+func (c *Collector) ask(ctx context.Context, s submission) {
+	limited, cancel := context.WithTimeout(ctx, answerFor)
+	defer cancel()
+	line, has, err := s.run(limited)
+	now, final, named := c.config.Clock(), c.config.Final.Newest().Size, c.config.Named()
 	c.mu.Lock()
-	r := c.progress[a.witness]
-	r.busy = false
-	if r.Failure == nil {
-		r.Since = now
+	defer c.mu.Unlock()
+	r := c.progressOf(s.witness)
+	if r.busy = false; has <= final && r.Size < s.checkpoint.Size {
+		r.has = has
 	}
-	r.Failure = a.err
-	refusal, refused := errors.AsType[*Refusal](a.err)
-	switch overtaken = refused && refusal.Size > a.round.Size && refusal.Size <= final; {
-	case a.err == nil:
-		r.Size, r.At, r.has = a.round.Size, now, a.round.Size
-		a.round.cosignatures = append(a.round.cosignatures, a.cosignature)
-	case overtaken:
-		r.has = refusal.Size
+	got := Witnessed{Checkpoint: s.checkpoint, final: s.note, lines: []string{line}}
+	switch {
+	case got.Size <= r.Size: // a peer was quicker
+		r.rest(r.Every, err)
+	case err != nil:
+		if r.Failure == nil {
+			c.config.Log.Warn("a witness does not cosign", "witness", r.KeyName, "error", err)
+		}
+		r.failed(err, now)
 	default:
-		r.retry = time.Now().Add(min(max(now.Sub(r.Since)/2, roundEvery/2), longestPause))
+		if r.asker != thisNode || r.Failure != nil {
+			c.config.Log.Info("this node asks a witness for the committee", "witness", r.KeyName)
+		}
+		r.cosigned(thisNode, got.Size, now)
+		r.obtained = got
 	}
-	c.mu.Unlock()
-	c.promote(*a.round, c.config.Named())
-	return overtaken
-}
-
-// promote publishes a round if enough witnesses have cosigned it, and it has something new.
-func (c *Collector) promote(round Witnessed, named proof.Outside) {
-	before, _ := c.Newest()
-	news := round.Size > before.Size || round.Size == before.Size && (len(round.Note()) > len(before.Note()) || !before.Satisfies(named))
-	if !news || !round.Satisfies(named) {
+	if err != nil {
+		c.notify()
 		return
 	}
-	if err := cosign.WriteFile(c.config.Path, []byte(round.saved())); err != nil {
+	c.adopt(got, named)
+}
+
+// adopt adds verified cosignatures to those of the same checkpoint. A newer checkpoint begins a round.
+func (c *Collector) adopt(got Witnessed, named proof.Outside) {
+	got = got.with(c.round, named).with(c.best, named)
+	if got.Size > c.round.Size {
+		c.began = time.Now()
+	}
+	if got.Size >= c.round.Size {
+		c.round = got
+	}
+	if got.Size >= c.best.Size && got.Satisfies(named) {
+		c.best = got
+	}
+	if len(got.lines) > 0 {
+		c.notify()
+	}
+}
+
+// notify tells Run and the peers of a change.
+func (c *Collector) notify() {
+	c.number++
+	close(c.reported)
+	c.reported = make(chan struct{})
+	select {
+	case c.wake <- struct{}{}:
+	default:
+	}
+}
+
+// publish saves the best checkpoint if it has changed, and then shows it.
+func (c *Collector) publish() {
+	c.mu.Lock()
+	best, before := c.best, c.witnessed
+	c.mu.Unlock()
+	if bytes.Equal(best.Note(), before.Note()) {
+		return
+	}
+	if err := cosign.WriteFile(c.config.Path, []byte(best.saved())); err != nil {
 		c.config.Log.Warn("could not save a witnessed checkpoint", "error", err)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.witnessed = round
+	c.witnessed = best
 	close(c.changed)
 	c.changed = make(chan struct{})
 }

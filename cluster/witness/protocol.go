@@ -7,9 +7,11 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"time"
 
 	"golang.org/x/mod/sumdb/tlog"
 
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 )
 
@@ -73,6 +75,8 @@ type Refusal struct {
 	Status int    // of HTTP
 	Size   uint64 // of the newest checkpoint that the witness has, with status 409
 	Detail string // only on the witness's side, because nodes show no text of strangers
+	// RetryAfter is the wait that the witness demands, or 0.
+	RetryAfter time.Duration
 }
 
 func (r *Refusal) Error() string {
@@ -82,9 +86,13 @@ func (r *Refusal) Error() string {
 		http.StatusNotFound:            "it does not know this log, or its URL is wrong",
 		http.StatusConflict:            fmt.Sprintf("it has cosigned a journal of %d leaves", r.Size),
 		http.StatusUnprocessableEntity: "it has cosigned another history of this log",
+		http.StatusTooManyRequests:     "it wants fewer requests",
 	}[r.Status]
 	if !known {
 		text = fmt.Sprintf("it answers with status %d", r.Status)
+	}
+	if r.RetryAfter > 0 {
+		text += ", and asks for a pause of " + phrase.Duration(r.RetryAfter.Milliseconds())
 	}
 	if r.Detail != "" {
 		text += ": " + r.Detail

@@ -1,6 +1,7 @@
 package witness
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // ServerConfig configures a [Server].
@@ -28,12 +30,16 @@ type ServerConfig struct {
 	Key      ed25519.PrivateKey
 	Clock    func() time.Time
 	Policies []proof.PolicyFile // of the logs to witness
+	// MLDSA adds a cosignature with an ML-DSA-44 key to each answer. That key follows from the seed of Key, which
+	// even a quantum computer does not find from the public key.
+	MLDSA bool
 }
 
 // A Server is a witness for other logs.
 type Server struct {
 	config ServerConfig
-	logs   map[string]*knownLog // by origin
+	logs   map[string]*knownLog // by the hash of the origin
+	mldsa  *proof.MLDSACosigner // may be nil
 }
 
 // A knownLog is a log that the server witnesses.
@@ -43,6 +49,7 @@ type knownLog struct {
 
 	mu     sync.Mutex
 	newest proof.Checkpoint // it is on disk
+	note   []byte           // of newest, with the server's cosignatures; nil if there is none
 }
 
 // OpenServer reads the checkpoints that the server has cosigned in earlier runs.
@@ -51,38 +58,51 @@ func OpenServer(config ServerConfig) (*Server, error) {
 		return nil, fmt.Errorf("create the directory of witnessed logs: %w", err)
 	}
 	s := &Server{config: config, logs: map[string]*knownLog{}}
+	if config.MLDSA {
+		s.mldsa = proof.NewMLDSACosigner(config.Name, sha256.Sum256(append([]byte("tallyvault witness ML-DSA-44\n"), config.Key.Seed()...)))
+	}
 	cluster, _, _ := strings.Cut(config.Name, "/")
 	for _, policy := range config.Policies {
-		for _, l := range policy.Logs {
+		for i, l := range policy.Logs {
 			// The same key cosigns the node's own journal, and must do so only for roots that the node has computed.
 			if strings.HasPrefix(l.Origin, cluster) {
-				return nil, fmt.Errorf("%s is this node's own journal: name the policy of another cluster", l.Origin)
+				return nil, fmt.Errorf("%q is this node's own journal: name the policy of another cluster", l.Origin)
 			}
-			if s.logs[l.Origin] != nil {
-				return nil, fmt.Errorf("two policies name the log %s: keep only the newer one", l.Origin)
+			if slices.ContainsFunc(policy.Logs[:i], func(earlier proof.Log) bool { return earlier.Origin == l.Origin }) {
+				continue // another key of the same log
 			}
-			known := &knownLog{policy: policy, path: filepath.Join(config.Dir, fmt.Sprintf("%x", sha256.Sum256([]byte(l.Origin))))}
-			if err := known.read(l); err != nil {
+			hash := originHash(l.Origin)
+			if s.logs[hash] != nil {
+				return nil, fmt.Errorf("two policies name the log %q: keep only the newer one", l.Origin)
+			}
+			s.logs[hash] = &knownLog{policy: policy, path: filepath.Join(config.Dir, hash), newest: proof.Checkpoint{Origin: l.Origin}}
+			if err := s.read(s.logs[hash]); err != nil {
 				return nil, err
 			}
-			s.logs[l.Origin] = known
 		}
 	}
 	return s, nil
 }
 
+func originHash(origin string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(origin))) }
+
 // read reads the newest checkpoint. Only the log's signature must fit, since its committee may have changed.
-func (k *knownLog) read(l proof.Log) error {
-	note, err := os.ReadFile(k.path)
+func (s *Server) read(k *knownLog) error {
+	origin := k.newest.Origin
+	note, err := limited.ReadSmall(k.path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err == nil {
-		k.newest, _, err = proof.PolicyFile{Logs: []proof.Log{l}, Quorum: proof.NoQuorum}.VerifyCheckpoint(note)
+		logs := slices.DeleteFunc(slices.Clone(k.policy.Logs), func(l proof.Log) bool { return l.Origin != origin })
+		k.newest, _, err = proof.PolicyFile{Logs: logs, Quorum: proof.NoQuorum}.VerifyCheckpoint(note)
 	}
 	if err != nil {
 		return fmt.Errorf("read the newest checkpoint of %s in %s: %w; without it this node could cosign a second history, so tell that log's admins before you remove the file",
-			l.Origin, k.path, err)
+			origin, k.path, err)
+	}
+	if k.note = note; !bytes.Contains(note, []byte("\n— "+s.config.Name+" ")) { // release dbe36273 saved no cosignature
+		k.note = append(note, s.cosign(k.newest)...)
 	}
 	return nil
 }
@@ -92,20 +112,40 @@ func (s *Server) Key() string {
 	return proof.CosignerVKey(s.config.Name, [32]byte(s.config.Key[ed25519.SeedSize:]))
 }
 
+// MLDSAKey returns its verifier key for ML-DSA-44, or "".
+func (s *Server) MLDSAKey() string {
+	if s.mldsa == nil {
+		return ""
+	}
+	return s.mldsa.VKey()
+}
+
+// Checkpoint returns the newest signed note that the server has cosigned for the log whose origin has this SHA-256,
+// in lower-case hex. It returns nil if there is none.
+func (s *Server) Checkpoint(hash string) []byte {
+	l := s.logs[hash]
+	if l == nil {
+		return nil
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.note
+}
+
 // Logs returns the newest checkpoint of each log, ordered by origin. Its size is 0 if none has come.
 func (s *Server) Logs() []proof.Checkpoint {
 	var out []proof.Checkpoint
-	for origin, l := range s.logs {
+	for _, l := range s.logs {
 		l.mu.Lock()
-		out = append(out, proof.Checkpoint{Origin: origin, Size: l.newest.Size, Root: l.newest.Root})
+		out = append(out, l.newest)
 		l.mu.Unlock()
 	}
 	slices.SortFunc(out, func(a, b proof.Checkpoint) int { return strings.Compare(a.Origin, b.Origin) })
 	return out
 }
 
-// AddCheckpoint answers the body of a request with a signature line, or with a [*Refusal]. The checkpoint is on
-// disk before it is cosigned.
+// AddCheckpoint answers the body of a request with a signature line for each key, or with a [*Refusal]. The checkpoint is on
+// disk before a cosignature leaves.
 func (s *Server) AddCheckpoint(body []byte) (line string, err error) {
 	r, err := parseRequest(body)
 	if err != nil {
@@ -115,23 +155,40 @@ func (s *Server) AddCheckpoint(body []byte) (line string, err error) {
 	if err != nil {
 		return "", &Refusal{Status: http.StatusBadRequest, Detail: err.Error()}
 	}
-	l := s.logs[cp.Origin]
+	l := s.logs[originHash(cp.Origin)]
 	if l == nil {
 		return "", &Refusal{Status: http.StatusNotFound}
 	}
-	if _, _, err := l.policy.VerifyCheckpoint(r.note); err != nil {
+	if _, r.note, err = l.policy.VerifiedNote(r.note); err != nil {
 		return "", &Refusal{Status: http.StatusForbidden, Detail: err.Error()}
 	}
-	if err := l.advance(r, cp); err != nil {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if err := l.check(r, cp); err != nil {
 		return "", err
 	}
-	return proof.Cosign(s.config.Name, s.config.Key, uint64(s.config.Clock().Unix()), cp).Line(), nil
+	lines := s.cosign(cp)
+	note := append(r.note, lines...)
+	if cp.Size > r.old {
+		if err := cosign.WriteFile(l.path, note); err != nil {
+			return "", fmt.Errorf("save the checkpoint of %s: %w", cp.Origin, err)
+		}
+	}
+	l.newest, l.note = cp, note
+	return lines, nil
 }
 
-// advance makes a checkpoint the newest one if it continues that.
-func (k *knownLog) advance(r request, cp proof.Checkpoint) error {
-	k.mu.Lock()
-	defer k.mu.Unlock()
+func (s *Server) cosign(cp proof.Checkpoint) string {
+	now := uint64(s.config.Clock().Unix())
+	lines := proof.Cosign(s.config.Name, s.config.Key, now, cp).Line()
+	if s.mldsa != nil {
+		lines += s.mldsa.Cosign(now, cp)
+	}
+	return lines
+}
+
+// check refuses a checkpoint that does not continue the newest one.
+func (k *knownLog) check(r request, cp proof.Checkpoint) error {
 	switch {
 	case r.old > cp.Size:
 		return &Refusal{Status: http.StatusBadRequest, Detail: "the old size is above that of the checkpoint"}
@@ -141,12 +198,6 @@ func (k *knownLog) advance(r request, cp proof.Checkpoint) error {
 		r.old > 0 && tlog.CheckTree(r.proof, int64(cp.Size), cp.Root, int64(r.old), k.newest.Root) != nil,
 		cp.Size == 0 && cp.Root != sha256.Sum256(nil):
 		return &Refusal{Status: http.StatusUnprocessableEntity}
-	case cp.Size == r.old:
-		return nil
 	}
-	if err := cosign.WriteFile(k.path, r.note); err != nil {
-		return fmt.Errorf("save the checkpoint of %s: %w", cp.Origin, err)
-	}
-	k.newest = cp
 	return nil
 }

@@ -1,6 +1,7 @@
 package witness
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -123,7 +124,7 @@ func TestServer(t *testing.T) {
 func TestServerRefusesToStart(t *testing.T) {
 	dir, policy := t.TempDir(), committee().File()
 	s := openServer(t, dir, "w")
-	if err := os.WriteFile(s.logs[origin].path, []byte("damaged"), 0o600); err != nil {
+	if err := os.WriteFile(s.logs[originHash(origin)].path, []byte("damaged"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for want, config := range map[string]ServerConfig{
@@ -152,14 +153,14 @@ func FuzzParseRequest(f *testing.F) {
 
 // A network has witnesses in memory.
 type network struct {
-	mu       sync.Mutex
-	servers  map[string]*Server
-	delays   map[string]time.Duration
-	requests int
+	mu      sync.Mutex
+	servers map[string]*Server
+	delays  map[string]time.Duration
+	asked   map[string][]time.Time
 }
 
 func newNetwork(t *testing.T, delays map[string]time.Duration) *network {
-	n := &network{servers: map[string]*Server{}, delays: delays}
+	n := &network{servers: map[string]*Server{}, delays: delays, asked: map[string][]time.Time{}}
 	for name := range delays {
 		n.servers[name] = openServer(t, t.TempDir(), name)
 	}
@@ -168,7 +169,7 @@ func newNetwork(t *testing.T, delays map[string]time.Duration) *network {
 
 func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
 	n.mu.Lock()
-	n.requests++
+	n.asked[r.URL.Host] = append(n.asked[r.URL.Host], time.Now())
 	server, delay := n.servers[r.URL.Host], n.delays[r.URL.Host]
 	n.mu.Unlock()
 	select {
@@ -203,21 +204,34 @@ func (d distant) RoundTrip(r *http.Request) (*http.Response, error) {
 type node struct {
 	*Collector
 	history history
+	stop    func()
 }
 
 func start(t *testing.T, n http.RoundTripper, h history, required int, names ...string) node {
 	t.Helper()
-	named, dir := proof.Outside{Required: required}, t.TempDir()
-	for _, name := range names {
+	return setting{required: required, names: names}.start(t, n, h)
+}
+
+type setting struct {
+	required, place int
+	names           []string
+	every           Intervals
+	dir             string // of an earlier run
+}
+
+func (s setting) start(t *testing.T, n http.RoundTripper, h history) node {
+	t.Helper()
+	named, dir := proof.Outside{Required: s.required}, cmp.Or(s.dir, t.TempDir())
+	for _, name := range s.names {
 		named.Witnesses = append(named.Witnesses, witnessNamed(name))
 	}
-	final, err := cosign.OpenPublication(filepath.Join(dir, "checkpoint"), nil)
+	final, err := cosign.OpenPublication(filepath.Join(dir, "checkpoint"), func(uint64) proof.Policy { return committee() })
 	if err != nil {
 		t.Fatal(err)
 	}
 	c, err := OpenCollector(CollectorConfig{
 		Path: filepath.Join(dir, "witnessed"), Client: &http.Client{Transport: n}, Clock: time.Now, Log: slog.New(slog.DiscardHandler),
-		Final: final, Named: func() proof.Outside { return named }, ProveTree: h.proveTree, Recheck: time.Minute,
+		Final: final, Named: func() proof.Outside { return named }, ProveTree: h.proveTree, Recheck: time.Minute, Every: s.every, Place: func() int { return s.place },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -225,8 +239,9 @@ func start(t *testing.T, n http.RoundTripper, h history, required int, names ...
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { c.Run(ctx) })
-	t.Cleanup(func() { cancel(); running.Wait() })
-	return node{c, h}
+	stop := func() { cancel(); running.Wait() }
+	t.Cleanup(stop)
+	return node{c, h, stop}
 }
 
 // publish makes a checkpoint final on nodes, and lets time pass.
@@ -259,12 +274,11 @@ func (n node) witnessedSize(t *testing.T) uint64 {
 func TestCollectUnderLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := newNetwork(t, map[string]time.Duration{"near": 10 * time.Millisecond, "far": 50 * time.Millisecond, "hung": time.Hour})
-		h := newHistory(0)
-		var nodes []node
+		var ways []http.RoundTripper
 		for i := range 7 {
-			nodes = append(nodes, start(t, distant{net, time.Duration(i) * 30 * time.Millisecond}, h, 2, "near", "far", "hung"))
-			publish(t, 1, 370*time.Millisecond, nodes...)
+			ways = append(ways, distant{net, time.Duration(i) * 30 * time.Millisecond})
 		}
+		nodes := committeeOf(t, setting{required: 2, names: []string{"near", "far", "hung"}}, ways...)
 		for size := uint64(2); size <= 40; size++ {
 			publish(t, size, 500*time.Millisecond, nodes...)
 			for i, n := range nodes {
@@ -273,17 +287,14 @@ func TestCollectUnderLoad(t *testing.T) {
 				}
 			}
 		}
-		publish(t, 40, 10*time.Second, nodes...)
+		publish(t, 40, 30*time.Second, nodes...)
 		for i, n := range nodes {
 			if status := n.Statuses(); n.witnessedSize(t) != 40 || status[0].Failure != nil || !errors.Is(status[2].Failure, errNoAnswer) {
 				t.Errorf("node %d has %d leaves: %+v", i, n.witnessedSize(t), status)
 			}
 		}
-		net.mu.Lock()
-		defer net.mu.Unlock()
-		if most := 7 * 3 * 2 * 25; net.requests > most {
-			t.Errorf("%d requests in 25 s, want at most two a second from each node to each witness", net.requests)
-		}
+		net.checkSpacing(t, "near", time.Second, 15)
+		net.checkSpacing(t, "far", time.Second, 15)
 	})
 }
 
@@ -339,8 +350,8 @@ func TestFalseCosignatures(t *testing.T) {
 	for answer, want := range map[string]bool{
 		good: true, stranger + good: true, stranger: false, "": false, proof.Cosign("w", keyOf("w"), 1, h.final(11).Checkpoint).Line(): false,
 	} {
-		if _, err := s.cosignatureIn(answer); (err == nil) != want {
-			t.Errorf("%q: %v", answer, err)
+		if _, valid := cosignatureIn(answer, s.witness, s.checkpoint); valid != want {
+			t.Errorf("%q: %t", answer, valid)
 		}
 	}
 }
