@@ -11,6 +11,7 @@ import (
 )
 
 // arrivalsFor is how long the arrival of readings is of interest, in ms. It is longer than [serviceFor] and an epoch.
+// An index that is made again knows no reading of a meter whose interval is longer still, until the next one comes.
 const arrivalsFor = 4 * serviceFor
 
 // An arrivalReader finds accepted readings while somebody reads the leaves of the journal in order. Each logged

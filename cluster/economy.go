@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/governor"
 	"github.com/tallyvault/tallyvault/cluster/statements"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/claim"
 )
 
 const (
@@ -35,7 +36,8 @@ var (
 type Economy struct {
 	Epoch   uint64 // the current one; the figures are from before it
 	Rules   governor.Rules
-	Whole   []governor.Judgement // of the sums of all markets
+	Whole   []governor.Judgement // of all markets that are not monthly
+	Metered map[string]bool      // the markets that have a meter
 	markets map[string][]governor.Judgement
 	unused  []governor.Judgement // of a market without a settlement
 
@@ -111,6 +113,10 @@ func readEconomy(index *statements.Reader, view *fsm.View) (*Economy, error) {
 	began = began[epochAt(began, until-economyMs):] // after an outage, fewer epochs began in this time
 	first, end := e.Epoch+1-uint64(len(began)), statements.HourOf(until)
 	start := end - min(end, statements.HourOf(economyMs+e.Rules.Needs()))
+	served := epochAt(began, until-serviceFor)
+	if err := e.serve(index, view, first+uint64(served), began[served], until); err != nil {
+		return nil, err
+	}
 	markets, all, err := figuresOf(index, view, [2]uint64{first, e.Epoch}, [2]statements.Hour{start, end})
 	if err != nil {
 		return nil, err
@@ -120,8 +126,7 @@ func readEconomy(index *statements.Reader, view *fsm.View) (*Economy, error) {
 	}
 	e.Whole = governor.Evaluate(all, began, start, e.Rules)
 	e.unused = governor.Evaluate(governor.NewFigures(first, len(all.Epochs), len(all.Hours)), began, start, e.Rules)
-	served := epochAt(began, until-serviceFor)
-	return e, e.serve(index, view, first+uint64(served), began[served], until)
+	return e, nil
 }
 
 // epochAt returns the place of the epoch that contains a time, or else of the first one.
@@ -142,13 +147,14 @@ func (e *Economy) Market(id string) []governor.Judgement {
 }
 
 // figuresOf reads the figures of each market from one epoch and hour up to, but not including, others, and adds
-// those of all markets up.
+// those up that are not monthly.
 func figuresOf(index *statements.Reader, view *fsm.View, epochs [2]uint64, hours [2]statements.Hour) (markets map[string]governor.Figures, all governor.Figures, err error) {
 	all = governor.NewFigures(epochs[0], int(epochs[1]-epochs[0]), int(hours[1]-hours[0]))
 	markets = map[string]governor.Figures{}
 	if len(all.Epochs) == 0 || len(all.Hours) == 0 {
 		return markets, governor.Figures{}, nil
 	}
+	monthly := claim.Markets(view)
 	for m := range view.Oracle().Markets {
 		var f governor.Figures
 		if f.Epochs, err = index.Epochs(m.ID, epochs[0], epochs[1]-1); err != nil {
@@ -157,8 +163,9 @@ func figuresOf(index *statements.Reader, view *fsm.View, epochs [2]uint64, hours
 		if f.Hours, err = index.Hours(m.ID, hours[0], hours[1]-1, epochs[1]); err != nil {
 			return nil, all, err
 		}
-		markets[m.ID] = f
-		all.Add(f)
+		if markets[m.ID] = f; !monthly[m.ID] {
+			all = all.With(f)
+		}
 	}
 	return markets, all, nil
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/governor"
 	"github.com/tallyvault/tallyvault/cluster/statements"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
@@ -21,12 +22,17 @@ func TakenAway(intervalMs, silentMs int64) bool {
 	return silentMs > 30*dayMs && silentMs/intervalMs > 1_000
 }
 
-// A Service shows how a provider delivered in the last whole epochs, which are at least a day.
+// A Service shows how a provider delivered in the day before the current epoch. Meters whose readings come in monthly
+// claims do not count.
 type Service struct {
-	Expected  uint64 // intervals in which its meters should have sent a reading
-	Delivered uint64 // intervals with a reading that the committee accepted, of each meter at most as many as expected
+	Expected  uint64 // intervals of its meters whose reading is due
+	Delivered uint64 // those with a reading that the committee accepted
 
-	// LatencyMs is the median time from a measurement to its acceptance, if Reported.
+	// Meters counts the meters from which readings are expected, and Late those among them whose newest reading came more
+	// than an interval after its measurement.
+	Meters, Late uint64
+
+	// LatencyMs is the median time from the signing of readings to their acceptance, if Reported.
 	LatencyMs int64
 	Reported  bool
 }
@@ -34,16 +40,24 @@ type Service struct {
 // serve measures the service of all providers from an epoch on. The times are its beginning and that of the
 // current epoch.
 func (e *Economy) serve(index *statements.Reader, view *fsm.View, first uint64, from, until int64) (err error) {
-	e.ServedFrom, e.ServedUntil, e.Services = from, until, map[string]Service{}
+	e.ServedFrom, e.ServedUntil, e.Services, e.Metered = from, until, map[string]Service{}, map[string]bool{}
 	view.Oracle().Meters("", func(m oracle.Meter) bool {
-		base, covered, failed := index.Service(m.ID, first, e.Epoch)
-		if err = failed; err != nil {
+		if e.Metered[m.Market] = true; claim.IsClaimed(view, m) {
+			return true
+		}
+		var d statements.Delivery
+		if d, err = index.Delivery(m.ID, e.Epoch); err != nil {
 			return false
 		}
-		expected, s := expectedOf(base, m, from, until), e.Services[m.Provider]
-		s.Expected += uint64(expected) * governor.Million / uint64(m.IntervalMs)
-		s.Delivered += uint64(min(covered, expected)) * governor.Million / uint64(m.IntervalMs)
-		e.Services[m.Provider] = s
+		if begin, end := dueOf(d, m, until); begin < end {
+			s := e.Services[m.Provider]
+			s.Expected += uint64(end-begin) * governor.Million / uint64(m.IntervalMs)
+			s.Delivered += uint64(d.Covered(begin, end)) * governor.Million / uint64(m.IntervalMs)
+			if s.Meters++; d.DelayMs > m.IntervalMs {
+				s.Late++
+			}
+			e.Services[m.Provider] = s
+		}
 		return true
 	})
 	if err != nil {
@@ -55,7 +69,7 @@ func (e *Economy) serve(index *statements.Reader, view *fsm.View, first uint64, 
 			return false
 		}
 		s := e.Services[p.ID]
-		s.Expected, s.Delivered = s.Expected/governor.Million, s.Delivered/governor.Million
+		s.Expected, s.Delivered = (s.Expected+governor.Million/2)/governor.Million, (s.Delivered+governor.Million/2)/governor.Million
 		s.LatencyMs, s.Reported = arrived.Latency()
 		e.Services[p.ID] = s
 		return true
@@ -63,17 +77,22 @@ func (e *Economy) serve(index *statements.Reader, view *fsm.View, first uint64, 
 	return err
 }
 
-// expectedOf returns the part of a time in which readings are expected from a meter, in ms. It counts from its first
-// reading on, or from the exchange of the device. It ends when the meter is retired, or has reached its highest register.
-func expectedOf(b statements.Base, m oracle.Meter, from, until int64) int64 {
+// dueOf returns the time of measuring for which a meter's readings are due: a day, or one interval if that is longer.
+// It ends with the newest reading, or with the last one that is a whole interval late. Nothing is due before the first
+// reading or the exchange of the device, after the retirement, or once the meter has reached its highest register.
+func dueOf(d statements.Delivery, m oracle.Meter, now int64) (from, to int64) {
+	newest, interval := d.Measured(), m.IntervalMs
+	if d.Since == 0 || TakenAway(interval, now-newest) {
+		return 0, 0
+	}
+	lastUntil := func(t int64) int64 { return newest + max(t-newest, 0)/interval*interval }
+	to = lastUntil(now - interval)
+	from = max(d.Since, to-max(serviceFor/interval, 1)*interval)
 	if m.Until != 0 {
-		until = min(until, m.Until)
+		to = min(to, lastUntil(m.Until))
 	}
 	if m.Highest != 0 && m.BaseRegister >= m.Highest {
-		until = min(until, m.BaseMeasuredAt)
+		to = min(to, m.BaseMeasuredAt)
 	}
-	if b.Since == 0 || TakenAway(m.IntervalMs, until-b.Newest) {
-		return 0
-	}
-	return max(until-max(from, b.Since), 0)
+	return from, to
 }

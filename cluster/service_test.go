@@ -7,6 +7,12 @@ import (
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
+// due returns the length of the time for which readings are due.
+func due(b statements.Base, m oracle.Meter, now int64) int64 {
+	from, to := dueOf(statements.Delivery{Base: b}, m, now)
+	return max(to-from, 0)
+}
+
 func TestExpectedReadings(t *testing.T) {
 	const minute, hour, until = 60_000, 60 * 60_000, 1_000 * 60 * 60_000
 	for name, c := range map[string]struct {
@@ -20,10 +26,16 @@ func TestExpectedReadings(t *testing.T) {
 		"before its baseline": {statements.Base{}, 0},
 		"new since two hours": {statements.Base{Since: until - 2*hour, Newest: until}, 2 * hour},
 		"new in this epoch":   {statements.Base{Since: until + 1, Newest: until + 1}, 0},
+		"in an open interval": {statements.Base{Since: until - 239*minute, Newest: until - 29*minute}, 210 * minute},
+		"a little late":       {statements.Base{Since: until - 269*minute, Newest: until - 59*minute}, 210 * minute},
+		"an interval late":    {statements.Base{Since: until - 270*minute, Newest: until - 60*minute}, 240 * minute},
 	} {
-		if got := expectedOf(c.base, oracle.Meter{IntervalMs: 30 * minute}, until-24*hour, until); got != c.want {
+		if got := due(c.base, oracle.Meter{IntervalMs: 30 * minute}, until); got != c.want {
 			t.Errorf("%s: %d, want %d", name, got, c.want)
 		}
+	}
+	if got := due(statements.Base{Since: 5, Newest: until - 30*hour}, oracle.Meter{IntervalMs: 100 * hour}, until); got != 100*hour {
+		t.Errorf("an interval of more than a day: %d", got)
 	}
 }
 
@@ -34,15 +46,15 @@ func TestExpectedReadingsOfEndedMeter(t *testing.T) {
 		meter oracle.Meter
 		want  int64
 	}{
-		"retired today":          {oracle.Meter{Until: until - 4*hour}, 20 * hour},
+		"retired today":          {oracle.Meter{Until: until - 4*hour}, 21 * hour},
 		"retired last week":      {oracle.Meter{Until: until - 168*hour}, 0},
 		"retired tomorrow":       {oracle.Meter{Until: until + 24*hour}, 24 * hour},
 		"below its highest":      {oracle.Meter{Highest: 9, BaseRegister: 8, BaseMeasuredAt: until - 30*hour}, 24 * hour},
 		"a connection, paid":     {oracle.Meter{Highest: 1, BaseRegister: 1, BaseMeasuredAt: until - 30*hour}, 0},
-		"at its highest at noon": {oracle.Meter{Highest: 9, BaseRegister: 9, BaseMeasuredAt: until - 12*hour}, 12 * hour},
+		"at its highest at noon": {oracle.Meter{Highest: 9, BaseRegister: 9, BaseMeasuredAt: until - 12*hour}, 13 * hour},
 	} {
 		c.meter.IntervalMs = hour
-		if got := expectedOf(statements.Base{Since: 5, Newest: until - 200*hour}, c.meter, until-24*hour, until); got != c.want {
+		if got := due(statements.Base{Since: 5, Newest: until - 200*hour}, c.meter, until); got != c.want {
 			t.Errorf("%s: %d, want %d", name, got, c.want)
 		}
 	}

@@ -54,7 +54,7 @@ func (s *story) lateProvider(t *testing.T) {
 		t.Fatalf("%+v, then %+v", first, second)
 	}
 	sunny := first.Providers[0]
-	if sunny.Provider != "sunny" || sunny.Expected == 0 || sunny.AvailabilityPpm == nil || sunny.LatencyMs == nil || *sunny.LatencyMs < time.Hour.Milliseconds() {
+	if sunny.Provider != "sunny" || sunny.Expected == 0 || sunny.AvailabilityPpm == nil || sunny.LatencyMs == nil || *sunny.LatencyMs > time.Hour.Milliseconds() || sunny.LateMeters == 0 {
 		t.Errorf("%+v", sunny)
 	}
 	if windy := second.Providers[0]; windy.Provider != "windy" || windy.LatencyMs != nil {

@@ -36,11 +36,11 @@ func (srv *Server) marketReads(g group) {
 		"Open readings, pending credits, disputes and oracles of every market, and the number of providers")
 	readWaiting(g, "governor", api.GetGovernor, query.Governor, rights.KeyHolders.Described("The oracles of each market, admins and auditors."),
 		"Whether the figures of each market, and of all together, are steady, with reasons",
-		governor.Preset().String()+" The governor only advises: admins set the stage of a market.")
+		governor.Preset().String()+" Where readings come in claims, it compares the two newest months. The governor only advises: admins set the stage of a market.")
 	read(g, "markets", api.GetMarkets, query.Markets, rights.AnyKey, "The markets and their parameters")
 	readWaiting(g, "market-days", api.GetMarketDays, query.MarketDays, rights.KeyHolders.Described("The oracles of the market, admins and auditors."),
 		"What was delivered in a market on each day, and its price",
-		"Days are in UTC. Days without a settlement or a rejected reading are left out.")
+		"Days are in UTC. Days without a settlement, also of a rehearsal, or a rejected reading are left out.")
 	read(g, "market-history", api.GetMarketHistory, query.MarketHistory, rights.AnyKey,
 		"The changes of a market's parameters: who decided them, when, and with which receipt")
 	readWaiting(g, "meters", api.GetMeters, query.Meters, rights.OfMeters, "The meters, by name, with the register up to which each is settled")
@@ -48,7 +48,7 @@ func (srv *Server) marketReads(g group) {
 	readWaiting(g, "provider-service", api.GetProviderService, query.ProviderService, rights.OfMoney,
 		"How much of the expected readings each provider delivered in the last day, and how late",
 		"The time ends with the last whole epoch. A meter counts from its first reading on, or from the exchange of its device, until it was silent for a month and 1,000 readings. "+
-			"A time counts once, however many readings cover it, and those that come more than a day late do not count.")
+			"A reading is expected once it is a whole interval late. A time counts once, however many readings cover it.")
 	read(g, "providers", api.GetProviders, query.Providers, rights.OfMoney, "The providers, by name")
 	read(g, "reputation", api.GetReputation, query.Reputation, rights.KeyHolders.Described("The provider itself, the payers of its meters, the oracles of its markets, admins and auditors."),
 		"The reputation of a provider, with the counters behind it",
@@ -58,7 +58,7 @@ func (srv *Server) marketReads(g group) {
 func (srv *Server) readingReads(g group) {
 	readWaiting(g, "meter-days", api.GetMeterDays, query.MeterDays, rights.OfMeters,
 		"What a meter delivered on each day, and its price",
-		"Days are in UTC. Days without a settlement or a rejected reading are left out.")
+		"Days are in UTC. Days without a settlement, also of a rehearsal, or a rejected reading are left out.")
 	readWaiting(g, "meter-readings", api.GetMeterReadings, query.MeterReadings, rights.OfMeters,
 		"The closed readings of a meter, the newest first, with what each earned or why it earned nothing",
 		"A page contains whole settlements, so it can be longer than the limit. /v1/readings has the open ones.")

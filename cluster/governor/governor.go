@@ -30,7 +30,7 @@ func Preset() Rules {
 // String explains the rules to people.
 func (r Rules) String() string {
 	return fmt.Sprintf("After each epoch, the governor compares what was measured in %s with the same time before. The newer one ends %s before the epoch does, "+
-		"when all of it is settled. A market is steady after %s in a row in which no figure changed by more than %s, and no longer steady after %s with a change.",
+		"when all of it is settled. A market is steady after %s in a row in which price, margin and the share of accepted readings changed by no more than %s, and no longer steady after %s with a change.",
 		phrase.Duration(r.WindowMs), phrase.Duration(r.LagMs), phrase.Count(uint64(r.Enter), "epoch"), phrase.Percent(uint64(r.Tolerance)), phrase.Count(uint64(r.Exit), "epoch"))
 }
 
@@ -39,8 +39,9 @@ func (r Rules) Needs() int64 { return 2*r.WindowMs + r.LagMs }
 
 // Figures are the sums of a market, or of all markets.
 type Figures struct {
-	Epochs []statements.EpochSum // without gaps
-	Hours  []statements.Settled  // of measuring, without gaps
+	Epochs  []statements.EpochSum  // without gaps
+	Hours   []statements.Settled   // of measuring, without gaps
+	markets [][]statements.Settled // the hours of each market in them, after With
 }
 
 // NewFigures returns sums of 0 for some epochs and hours.
@@ -65,12 +66,22 @@ func (f Figures) Add(more Figures) {
 	}
 }
 
+// With adds the sums of a market like Add, and keeps its prices apart: a mean price of different units means nothing.
+func (f Figures) With(market Figures) Figures {
+	if f.Add(market); slices.ContainsFunc(market.Hours, isSettled) {
+		f.markets = append(slices.Clip(f.markets), market.Hours)
+	}
+	return f
+}
+
+func isSettled(h statements.Settled) bool { return h.Intervals.Sign() > 0 }
+
 // A Judgement is the result for an epoch.
 type Judgement struct {
 	Epoch uint64
 	Sample
 	// Known is whether there were two weeks to compare. Until then, From is the time from which on there will
-	// be, or 0 if nothing was settled in these weeks.
+	// be, or 0 if no reading was decided in one of these weeks.
 	Known   bool
 	From    int64
 	Steady  bool     // the state after this epoch
@@ -82,24 +93,35 @@ type Judgement struct {
 // began, and the end of the last one. first is the first hour of the figures.
 func Evaluate(f Figures, began []int64, first statements.Hour, r Rules) []Judgement {
 	out := make([]Judgement, len(f.Epochs))
-	oldest := slices.IndexFunc(f.Hours, func(h statements.Settled) bool { return h.Intervals.Sign() > 0 })
-	before, now := newWindow(f.Hours), newWindow(f.Hours)
+	oldest := slices.IndexFunc(f.Hours, isSettled)
+	all, markets := newWeeks(f.Hours), []*weeks(nil)
+	for _, hours := range f.markets {
+		markets = append(markets, newWeeks(hours))
+	}
+	if len(markets) == 0 {
+		markets = append(markets, all)
+	}
 	steady, streak, unchanged := false, 0, false
 	for i, sum := range f.Epochs {
-		out[i] = Judgement{Epoch: sum.Epoch, Sample: SampleOf(sum.Settled)}
+		if out[i] = (Judgement{Epoch: sum.Epoch, Sample: SampleOf(sum.Settled)}); len(markets) > 1 {
+			out[i].Price = nil
+		}
 		end := int((began[i+1]-r.LagMs)/hourMs) - int(first)
-		middle := end - int(r.WindowMs/hourMs)
-		start := middle - int(r.WindowMs/hourMs)
-		now.moveTo(middle, end)
-		before.moveTo(start, middle)
-		if oldest < 0 || oldest > start || now.sum.Intervals.Sign()+before.sum.Intervals.Sign() == 0 {
+		length := int(r.WindowMs / hourMs)
+		before, now := all.endAt(end, length)
+		if start := end - 2*length; oldest < 0 || oldest > start || !hasReadings(before) || !hasReadings(now) {
 			if oldest > start {
 				out[i].From = (int64(first)+int64(oldest))*hourMs + r.Needs()
 			}
 			steady, streak = false, 0
 			continue
 		}
-		found := changes(SampleOf(before.sum), SampleOf(now.sum), r.Tolerance)
+		var prices []Change
+		for _, m := range markets {
+			before, now := m.endAt(end, length)
+			prices = append(prices, compare(Price, meanPrice(before), meanPrice(now), r.Tolerance)...)
+		}
+		found := append(greatest(prices), shareChanges(before, now, r.Tolerance)...)
 		if streak > 0 && unchanged != (len(found) == 0) {
 			streak = 0
 		}
@@ -133,8 +155,18 @@ type window struct {
 	sum      statements.Settled
 }
 
-func newWindow(hours []statements.Settled) *window {
-	return &window{hours: hours, sum: statements.NewSettled()}
+// weeks are the two windows that are compared.
+type weeks [2]window
+
+func newWeeks(hours []statements.Settled) *weeks {
+	return &weeks{{hours: hours, sum: statements.NewSettled()}, {hours: hours, sum: statements.NewSettled()}}
+}
+
+// endAt moves both windows, and returns their sums.
+func (w *weeks) endAt(end, length int) (before, now statements.Settled) {
+	w[0].moveTo(end-2*length, end-length)
+	w[1].moveTo(end-length, end)
+	return w[0].sum, w[1].sum
 }
 
 // moveTo changes the window to the hours from one up to, but not including, another.

@@ -1,6 +1,7 @@
 package governor
 
 import (
+	"fmt"
 	"math/big"
 	"slices"
 	"testing"
@@ -8,14 +9,14 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/statements"
 )
 
-// market returns hours with ten intervals for each volume, and none for a volume of 0. Each is an epoch.
+// market returns hours in which ten intervals have each price, and none for a price of 0. Each is an epoch.
 func market(volumes ...int64) Figures {
 	f := NewFigures(0, len(volumes), len(volumes))
 	for i, v := range volumes {
 		if v > 0 {
 			f.Hours[i] = statements.Settled{
 				Intervals: big.NewInt(10 * Million), Gross: big.NewInt(v), Net: big.NewInt(v - v/100), Fees: big.NewInt(v / 100),
-				Delivered: big.NewInt(400), Possible: big.NewInt(1_000),
+				Delivered: big.NewInt(400), Possible: big.NewInt(1_000), Priced: big.NewInt(10 * Million * v), Credited: big.NewInt(10 * Million), Rejected: new(big.Int),
 			}
 			f.Epochs[i].Settled = f.Hours[i]
 		}
@@ -46,7 +47,7 @@ func TestEvaluate(t *testing.T) {
 		"beyond the tolerance":     {[]int64{100_000, 105_100, 100_000, 100_000, 100_000}, "?---+"},
 		"one jump changes nothing": {[]int64{100_000, 100_000, 100_000, 100_000, 100_000, 100_000, 200_000, 200_000, 200_000}, "?--++++++"},
 		"growth without an end":    {[]int64{100_000, 100_000, 100_000, 100_000, 200_000, 400_000, 800_000}, "?--++--"},
-		"silence":                  {[]int64{100_000, 100_000, 100_000, 100_000, 0, 0, 0}, "?--++??"},
+		"silence":                  {[]int64{100_000, 100_000, 100_000, 100_000, 0, 0, 0}, "?--+???"},
 		"a late beginning":         {[]int64{0, 0, 100_000, 100_000, 100_000, 100_000}, "???--+"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -89,24 +90,72 @@ func TestWeeks(t *testing.T) {
 	}
 }
 
-// The reasons have both values: sums of the two windows, and shares of their sums.
+// The weather is no reason. The others have both values.
 func TestReasons(t *testing.T) {
-	f := market(100_000, 100_000, 100_000, 300_000)
-	f.Hours[3].Delivered, f.Hours[3].Intervals = big.NewInt(1_000), new(big.Int)
-	last := Evaluate(f, hourly(4), firstHour, Rules{WindowMs: 2 * hourMs, Tolerance: 50_000, Enter: 1, Exit: 1})[3]
-	want := map[string][3]int64{
-		Utilization: {400_000, 700_000, 750_000}, Transactions: {20, 10, -500_000}, Volume: {200_000, 400_000, Million}, Inflow: {2_000, 4_000, Million},
-	}
-	for _, c := range last.Changes {
-		if got := [3]int64{c.Before.Int64(), c.Now.Int64(), c.Ppm}; got != want[c.Figure] {
-			t.Errorf("%s: %v, want %v", c.Figure, got, want[c.Figure])
+	rules := Rules{WindowMs: 2 * hourMs, Tolerance: 50_000, Enter: 1, Exit: 1}
+	for name, c := range map[string]struct {
+		change func(*statements.Settled)
+		want   string
+	}{
+		"a dark hour":       {func(h *statements.Settled) { h.Gross, h.Net, h.Fees, h.Delivered = nil, nil, nil, nil }, "[]"},
+		"more meters":       {func(h *statements.Settled) { h.Add(market(100).Hours[0]) }, "[]"},
+		"another price":     {func(h *statements.Settled) { h.Priced.SetInt64(10 * Million * 300) }, "[{price 100000000 200000000 1000000}]"},
+		"refunds":           {func(h *statements.Settled) { h.Net.SetInt64(0) }, "[{margin 990000 495000 -500000}]"},
+		"rejected readings": {func(h *statements.Settled) { h.Rejected.SetInt64(5 * Million) }, "[{accepted 1000000 800000 -200000}]"},
+	} {
+		f := market(100, 100, 100, 100)
+		c.change(&f.Hours[3])
+		f.Hours[3].Add(statements.Settled{})
+		if last := Evaluate(f, hourly(4), firstHour, rules)[3]; fmt.Sprint(last.Changes) != c.want || last.Steady != (c.want == "[]") {
+			t.Errorf("%s: %+v", name, last)
 		}
-	}
-	if len(last.Changes) != len(want) || last.Steady {
-		t.Errorf("%+v", last)
 	}
 	if got := relative(new(big.Int), big.NewInt(5)); got != MostPpm {
 		t.Errorf("a change from 0 is %d", got)
+	}
+}
+
+// Together, markets change if one of their prices does, and not if one of them grows.
+func TestMarketsTogether(t *testing.T) {
+	for price, want := range map[int64]string{9_000: "[]", 9_900: "[{price 9000000000 9900000000 100000}]"} {
+		dear := market(9_000, price)
+		dear.Hours[1].Add(market(price).Hours[0])
+		all := NewFigures(0, 2, 2).With(market(100, 100)).With(dear).With(market(0, 0))
+		if last := Evaluate(all, hourly(2), firstHour, Rules{WindowMs: hourMs, Tolerance: 50_000})[1]; fmt.Sprint(last.Changes) != want || last.Price != nil {
+			t.Errorf("%+v", last)
+		}
+	}
+}
+
+func TestCompareMonths(t *testing.T) {
+	claim := func(pair string, month int, units, price, returned int64) Claim {
+		return Claim{Pair: pair, Market: "mwh", Month: month, Rows: 10, Returned: returned, Units: big.NewInt(units), Value: big.NewInt(units * price), Refunded: new(big.Int)}
+	}
+	first, open := []Claim{claim("a", 8, 5, 100, 0), claim("b", 8, 50, 300, 0)}, claim("b", 9, 5, 300, 0)
+	open.Open = true
+	other := claim("a", 10, 5, 100, 0)
+	other.Market = "connections"
+	for name, c := range map[string]struct {
+		more    []Claim
+		present int
+		want    string // the changes, if it is known
+	}{
+		"one month":               {nil, 10, ""},
+		"other parts of the sum":  {[]Claim{claim("a", 9, 50, 100, 0), claim("b", 9, 5, 300, 0)}, 10, "[]"},
+		"a month that goes on":    {[]Claim{claim("a", 9, 5, 100, 0)}, 9, ""},
+		"a verdict is missing":    {[]Claim{claim("a", 9, 5, 100, 0), open}, 10, ""},
+		"another market has two":  {[]Claim{other}, 11, ""},
+		"and a newer month":       {[]Claim{claim("a", 9, 5, 300, 0), other}, 11, "[{price 100000000 300000000 2000000}]"},
+		"long ago":                {[]Claim{claim("a", 9, 5, 100, 0)}, 13, ""},
+		"one price":               {[]Claim{claim("a", 9, 5, 110, 0), claim("b", 9, 50, 300, 0)}, 12, "[{price 100000000 110000000 100000}]"},
+		"rejected readings":       {[]Claim{claim("a", 9, 5, 100, 2)}, 10, "[{accepted 1000000 800000 -200000}]"},
+		"nothing was accepted":    {[]Claim{claim("a", 9, 0, 100, 0)}, 10, "[]"},
+		"a change that is passed": {[]Claim{claim("a", 9, 5, 200, 0), claim("a", 10, 5, 200, 0)}, 11, "[]"},
+	} {
+		j := CompareMonths(slices.Concat(first, c.more), "mwh", c.present, 50_000)
+		if j.Known != (c.want != "") || j.Known && fmt.Sprint(j.Changes) != c.want || j.Steady != (c.want == "[]") {
+			t.Errorf("%s: %+v", name, j)
+		}
 	}
 }
 

@@ -1,7 +1,9 @@
 package governor
 
 import (
+	"cmp"
 	"math/big"
+	"slices"
 
 	"github.com/tallyvault/tallyvault/cluster/statements"
 )
@@ -16,65 +18,90 @@ type Sample struct {
 	Transactions *big.Int // settled intervals of meters
 	Volume       *big.Int // their price, minor units
 	Inflow       *big.Int // the treasury's fees in it, minor units
+	Price        *big.Int // of a unit, in millionths of a minor unit, as the mean of all intervals; nil without one, and for several markets
+	Accepted     *big.Int // the share of the decided readings that were credited; nil without one
 }
 
-// The names of the figures.
+// The names of the figures that are compared. The weather changes none of them.
+const (
+	Price    = "price"
+	Margin   = "margin"
+	Accepted = "accepted"
+)
+
+// The names of the figures that are only shown.
 const (
 	Utilization  = "utilization"
-	Margin       = "margin"
 	Transactions = "transactions"
 	Volume       = "volume"
 	Inflow       = "inflow"
 )
 
-// figures lists the figures that are compared.
-var figures = []struct {
-	name string
-	of   func(Sample) *big.Int
-}{
-	{Utilization, func(s Sample) *big.Int { return s.Utilization }},
-	{Margin, func(s Sample) *big.Int { return s.Margin }},
-	{Transactions, func(s Sample) *big.Int { return s.Transactions }},
-	{Volume, func(s Sample) *big.Int { return s.Volume }},
-	{Inflow, func(s Sample) *big.Int { return s.Inflow }},
-}
-
 // SampleOf computes the figures of a sum.
 func SampleOf(sum statements.Settled) Sample {
+	sum.Add(statements.Settled{}) // missing sums become 0
 	return Sample{
 		Utilization: share(sum.Delivered, sum.Possible), Margin: share(sum.Net, sum.Gross),
 		Transactions: new(big.Int).Quo(sum.Intervals, big.NewInt(Million)), Volume: new(big.Int).Set(sum.Gross), Inflow: new(big.Int).Set(sum.Fees),
+		Price: meanPrice(sum), Accepted: acceptedShare(sum),
 	}
 }
 
-// share returns a part in parts per million, or 0 if the whole is not above 0.
-func share(part, whole *big.Int) *big.Int {
+// ratio returns a part in parts per million, or nil if the whole is not above 0.
+func ratio(part, whole *big.Int) *big.Int {
 	if whole.Sign() <= 0 {
-		return new(big.Int)
+		return nil
 	}
 	out := new(big.Int).Mul(part, big.NewInt(Million))
 	return out.Quo(out, whole)
 }
 
+// share is like ratio, with 0 instead of nil.
+func share(part, whole *big.Int) *big.Int { return cmp.Or(ratio(part, whole), new(big.Int)) }
+
+func meanPrice(sum statements.Settled) *big.Int { return ratio(sum.Priced, sum.Intervals) }
+
+func acceptedShare(sum statements.Settled) *big.Int {
+	return ratio(sum.Credited, new(big.Int).Add(sum.Credited, sum.Rejected))
+}
+
+func hasReadings(sum statements.Settled) bool {
+	return sum.Intervals.Sign() > 0 || sum.Rejected.Sign() > 0
+}
+
 // A Change is a figure that left the tolerance.
 type Change struct {
 	Figure      string
-	Before, Now *big.Int // in the week before, and in the last one
+	Before, Now *big.Int // in the week or month before, and in the last one
 	Ppm         int64    // relative change in parts per million; at most ±MostPpm
 }
 
 // MostPpm stands for every greater change, such as one from 0.
 const MostPpm = 1_000_000_000
 
-// changes compares two samples.
-func changes(before, now Sample, tolerance int64) (out []Change) {
-	for _, f := range figures {
-		ppm := relative(f.of(before), f.of(now))
-		if ppm > tolerance || ppm < -tolerance {
-			out = append(out, Change{Figure: f.name, Before: f.of(before), Now: f.of(now), Ppm: ppm})
-		}
+// shareChanges compares the margins and the shares of accepted readings.
+func shareChanges(before, now statements.Settled, tolerance int64) []Change {
+	return append(compare(Margin, ratio(before.Net, before.Gross), ratio(now.Net, now.Gross), tolerance),
+		compare(Accepted, acceptedShare(before), acceptedShare(now), tolerance)...)
+}
+
+// compare returns the change of a figure, if it has both values and has left the tolerance.
+func compare(figure string, before, now *big.Int, tolerance int64) []Change {
+	if before == nil || now == nil {
+		return nil
 	}
-	return out
+	if ppm := relative(before, now); ppm > tolerance || ppm < -tolerance {
+		return []Change{{Figure: figure, Before: before, Now: now, Ppm: ppm}}
+	}
+	return nil
+}
+
+// greatest returns the greatest of some changes, if there is one.
+func greatest(changes []Change) []Change {
+	if len(changes) == 0 {
+		return nil
+	}
+	return []Change{slices.MaxFunc(changes, func(a, b Change) int { return cmp.Compare(max(a.Ppm, -a.Ppm), max(b.Ppm, -b.Ppm)) })}
 }
 
 // relative returns the change from one number to another in parts per million of the first.

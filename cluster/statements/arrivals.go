@@ -10,7 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// Arrivals count by their latency the readings of a provider that the committee accepted in some epochs. Oracles may
+// Arrivals count by their latency the commands with readings of a provider that the committee accepted in some epochs. Oracles may
 // still reject them.
 type Arrivals struct {
 	late map[uint64]uint64 // number of reports by step of latency
@@ -31,7 +31,7 @@ func latencyOf(step uint64) int64 {
 	return int64((step - shift*lateSteps) << shift)
 }
 
-// Latency returns the median time from a measurement to its acceptance in ms. It returns false if there is none.
+// Latency returns the median time from the signing of a command to its acceptance, in ms. It returns false if there is none.
 func (a *Arrivals) Latency() (ms int64, known bool) {
 	reports := uint64(0)
 	for _, n := range a.late {
@@ -65,9 +65,7 @@ func (a *Arrivals) add(key, value []byte) error {
 	return d.err
 }
 
-// Arrive adds the readings of one command, in their order, that were accepted at a height and time. Those that
-// come more than a day late deliver nothing. Only the newest reading of each meter counts for the latency: a
-// gateway that sends many intervals at once is as late as with the last one.
+// Arrive adds the readings of one command, in their order, that were accepted at a height and time.
 func (w *Writer) Arrive(height uint64, at int64, readings []oracle.SubmitReading) error {
 	if len(readings) == 0 {
 		return nil
@@ -77,19 +75,13 @@ func (w *Writer) Arrive(height uint64, at int64, readings []oracle.SubmitReading
 	if err != nil {
 		return err
 	}
-	for i, r := range readings {
-		if at-r.MeasuredAt <= dayMs {
-			s, err := w.service(r.Meter)
-			if err != nil {
-				return err
-			}
-			interval := w.facts.Meter(r.Meter).IntervalMs
-			s.forget(at-dayMs-interval, epoch-min(epoch, dayMs/(w.facts.EpochBlocks*w.facts.BlockMs)+2))
-			s.deliver(epoch, span{r.MeasuredAt - interval, r.MeasuredAt})
+	sum.late[stepOf(uint64(max(at-readings[0].IssuedAt, 0)))]++
+	for _, r := range readings {
+		s, err := w.service(r.Meter)
+		if err != nil {
+			return err
 		}
-		if i+1 == len(readings) || readings[i+1].Meter != r.Meter {
-			sum.late[stepOf(uint64(max(at-r.MeasuredAt, 0)))]++
-		}
+		s.inEpoch(epoch).add(r.MeasuredAt, w.facts.Meter(r.Meter).IntervalMs, at)
 	}
 	return nil
 }

@@ -20,15 +20,15 @@ func TestLatencySteps(t *testing.T) {
 	}
 }
 
-// A gateway that sends many intervals at once is as late as with the last one.
+// The latency runs from the signing, however old the measurements are.
 func TestArrivals(t *testing.T) {
 	const halfHour = 30 * 60 * 1_000
 	x := index(t)
-	arrive := func(height uint64, readings ...oracle.SubmitReading) {
+	arrive := func(height uint64, signed int64, readings ...oracle.SubmitReading) {
 		t.Helper()
 		at := int64(1_700_000_000_000) + int64(height)*1_000
 		for i := range readings {
-			readings[i].MeasuredAt = at - readings[i].MeasuredAt
+			readings[i].MeasuredAt, readings[i].IssuedAt = at-readings[i].MeasuredAt, at-signed
 		}
 		if err := x.Write(facts, func(w *Writer, p Position) (Position, error) { return p, w.Arrive(height, at, readings) }); err != nil {
 			t.Fatal(err)
@@ -40,16 +40,16 @@ func TestArrivals(t *testing.T) {
 			night = append(night, oracle.SubmitReading{Meter: meter, MeasuredAt: 3_000 + (47-i)*halfHour})
 		}
 	}
-	arrive(11, night...)
-	arrive(12)
-	arrive(13, oracle.SubmitReading{Meter: "roof", MeasuredAt: 5_000 - halfHour/4}, oracle.SubmitReading{Meter: "roof", MeasuredAt: 5_000 - halfHour/4, Supersedes: &oracle.Identity{}})
-	arrive(25, oracle.SubmitReading{Meter: "roof", MeasuredAt: 25 * 60 * 60 * 1_000}) // too late
-	arrive(26, oracle.SubmitReading{Meter: "roof", MeasuredAt: 7 * halfHour})         // fills a gap
+	arrive(11, 300, night...)
+	arrive(12, 0)
+	arrive(13, -2_000, oracle.SubmitReading{Meter: "roof", MeasuredAt: 5_000}) // a clock that is ahead
+	arrive(14, 400, oracle.SubmitReading{Meter: "roof", MeasuredAt: 10_000})
+	arrive(25, 7_000, oracle.SubmitReading{Meter: "roof", MeasuredAt: 7 * halfHour})
 	for _, c := range []struct {
 		first, end uint64
 		latency    int64
 	}{
-		{0, 999, 3_000}, {1, 2, 3_000}, {2, 3, 7 * halfHour}, {0, 1, -1},
+		{0, 999, 300}, {1, 2, 300}, {2, 3, 7_000}, {0, 1, -1},
 	} {
 		if err := x.Read(func(r *Reader) error {
 			a, err := r.Arrivals("sunny", c.first, c.end)

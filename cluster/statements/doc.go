@@ -23,13 +23,13 @@
 //	days       account, day                   balance and held part at its end, sums by reason
 //	movements  account, day, leaf, reason     amount, balance after it
 //	meters     account, month, meter          settlements, units, amount, refunds, cut units
-//	markets    market or meter, day           settlements, rejected readings, units, price
-//	epochs     market, epoch                  settled intervals, price, fees, used capacity
+//	markets    market or meter, day           settlements, rejected readings, units, price, rehearsed settlements
+//	epochs     market, epoch                  settled intervals, price, fees, used capacity, decided readings
 //	           0, epoch                       its beginning
 //	hours      market, hour of measuring,     the same sums
 //	           epoch of the settlement
-//	arrivals   provider, epoch                how late readings came
-//	services   meter, 0                       its base, the times that its newest readings cover, by epoch
+//	arrivals   provider, epoch                how long its commands took
+//	services   meter, 0                       its base, and the times that its newest readings cover
 //	readings   provider or meter, day, leaf   nothing: the leaf closed readings of it
 //	notices    account, day, leaf             nothing: the leaf is a notice about the account
 //	claims     pair, month of measuring       the sums of package claim by meter and market, and the leaves of the proof

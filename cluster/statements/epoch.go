@@ -28,37 +28,34 @@ func (w *Writer) addToEpoch(body any) error {
 			return err
 		}
 		sum := settledBy(r, w.facts.Meter(r.Meter))
-		if r.ToMeasuredAt == s.base.Newest { // the reading has credited waiting units before, and its time counts once
-			sum.Intervals, sum.Possible = new(big.Int), new(big.Int)
+		if r.ToMeasuredAt == s.now.Newest { // the reading has credited waiting units before, and its time counts once
+			sum.Intervals, sum.Possible, sum.Priced, sum.Credited = nil, nil, nil, nil
 		}
-		if err := w.changeEpoch(r.Market, r.ReceiptHead, sum); err != nil {
-			return err
+		return w.changeEpoch(r.Market, r.ReceiptHead, r.FromMeasuredAt, r.ToMeasuredAt, sum)
+	case *fsm.ReadingReceipt:
+		if isRejected(r) {
+			return w.changeEpoch(r.Market, r.ReceiptHead, r.MeasuredAt, r.MeasuredAt, Settled{Rejected: big.NewInt(million)})
 		}
-		return w.changeHours(r.Market, r.FromMeasuredAt, r.ToMeasuredAt, r.Height/w.facts.EpochBlocks, sum)
 	case *fsm.DisputeReceipt:
-		if r.Status != fsm.DisputeUpheld {
-			return nil
+		if r.Status == fsm.DisputeUpheld {
+			return w.changeEpoch(r.Market, r.ReceiptHead, r.At, r.At, refundedBy(r))
 		}
-		sum := refundedBy(r)
-		if err := w.changeEpoch(r.Market, r.ReceiptHead, sum); err != nil {
-			return err
-		}
-		return w.changeHours(r.Market, r.At, r.At, r.Height/w.facts.EpochBlocks, sum)
 	}
 	return nil
 }
 
-// changeEpoch adds to the sums of a market in the epoch of a receipt.
-func (w *Writer) changeEpoch(market string, at fsm.ReceiptHead, sum Settled) error {
+// changeEpoch adds to the sums of a market in the epoch of a receipt, and in the hours between two times.
+func (w *Writer) changeEpoch(market string, at fsm.ReceiptHead, from, to int64, sum Settled) error {
 	a, err := w.account(marketAccount(market))
 	if err != nil {
 		return err
 	}
 	e, err := kept(w, bucketEpochs, rowKey(a.id, uint32(at.Height/w.facts.EpochBlocks)), NewSettled, decodeSettled)
-	if err == nil {
-		e.Add(sum)
+	if err != nil {
+		return err
 	}
-	return err
+	e.Add(sum)
+	return w.changeHours(market, from, to, at.Height/w.facts.EpochBlocks, sum)
 }
 
 // Epochs returns the sums of a market for the epochs from first to last, also of those in which nothing was

@@ -21,7 +21,7 @@ import (
 // rows change, and nodes make the file again.
 const (
 	formatPrefix  = "tallyvault statements "
-	formatVersion = 8
+	formatVersion = 9
 )
 
 // lockTimeout is how long Open waits for another process that has the file open.
@@ -131,15 +131,6 @@ func (x *Index) claim(tx *bbolt.Tx) error {
 	if file.Size() < tx.Size() {
 		return damaged("%d of %d bytes are there", file.Size(), tx.Size())
 	}
-	if tx.Bucket(bucketNotices) != nil && tx.Bucket(bucketClaims) == nil {
-		return damaged("it may have agreements, and lacks their claims")
-	}
-	// Only rules 2 write notices and agreements. So a file of a release that does not know them lacks these buckets, but no row.
-	for _, name := range [][]byte{bucketNotices, bucketClaims} {
-		if _, err := tx.CreateBucketIfNotExists(name); err != nil {
-			return fmt.Errorf("open the index of statements: %w", err)
-		}
-	}
 	want := fmt.Sprintf("%s%d of %s", formatPrefix, formatVersion, x.owner)
 	if state := tx.Bucket(bucketState); state != nil {
 		if got := string(state.Get([]byte("format"))); got != want {
@@ -148,7 +139,7 @@ func (x *Index) claim(tx *bbolt.Tx) error {
 		_, err := readPosition(tx)
 		return err
 	}
-	for _, name := range [][]byte{bucketState, bucketAccounts, bucketDays, bucketMovements, bucketMeters, bucketReadings, bucketMarkets, bucketEpochs, bucketHours, bucketArrivals, bucketServices} {
+	for _, name := range [][]byte{bucketState, bucketAccounts, bucketDays, bucketMovements, bucketMeters, bucketReadings, bucketMarkets, bucketEpochs, bucketHours, bucketArrivals, bucketServices, bucketNotices, bucketClaims} {
 		if _, err := tx.CreateBucket(name); err != nil {
 			return fmt.Errorf("create the index of statements: %w", err)
 		}

@@ -18,16 +18,17 @@ type MarketDay struct {
 	Rejected    uint64   // readings that earned nothing
 	Units       *big.Int // settled, in 10^-MarketDecimals of the market's unit
 	Gross       *big.Int // their price with the fee, also if the payer has not paid yet
+	Rehearsed   uint64   // settlements of a rehearsal; they are in no other figure
 }
 
 func (m *MarketDay) encode() []byte {
 	out := binary.AppendUvarint(binary.AppendUvarint(nil, m.Settlements), m.Rejected)
-	return appendInt(appendInt(out, m.Units), m.Gross)
+	return binary.AppendUvarint(appendInt(appendInt(out, m.Units), m.Gross), m.Rehearsed)
 }
 
 func decodeMarket(key, value []byte) (MarketDay, error) {
 	d := checked(key, value)
-	out := MarketDay{Day: Day(periodOf(key)), Settlements: d.uint(), Rejected: d.uint(), Units: d.int(), Gross: d.int()}
+	out := MarketDay{Day: Day(periodOf(key)), Settlements: d.uint(), Rejected: d.uint(), Units: d.int(), Gross: d.int(), Rehearsed: d.uint()}
 	return out, d.err
 }
 
@@ -41,8 +42,11 @@ func meterAccount(meter string) string { return "meter/" + meter }
 func (w *Writer) addToMarket(day Day, body any) error {
 	switch r := body.(type) {
 	case *fsm.SettlementReceipt:
-		if len(r.Readings.List) == 0 || r.Status == fsm.StatusRehearsal {
+		if len(r.Readings.List) == 0 {
 			return nil
+		}
+		if r.Status == fsm.StatusRehearsal {
+			return w.changeDays(r.Market, r.Meter, day, func(m *MarketDay) { m.Rehearsed++ })
 		}
 		scale := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(MarketDecimals-r.Decimals)), nil)
 		units := scale.Mul(scale, new(big.Int).SetUint64(r.Delta))
@@ -52,12 +56,16 @@ func (w *Writer) addToMarket(day Day, body any) error {
 			m.Gross.Add(m.Gross, r.Gross.Big())
 		})
 	case *fsm.ReadingReceipt:
-		if r.Status != string(oracle.Rejected) && r.Status != string(oracle.QuorumFailed) {
+		if !isRejected(r) {
 			return nil
 		}
 		return w.changeDays(r.Market, r.Meter, day, func(m *MarketDay) { m.Rejected++ })
 	}
 	return nil
+}
+
+func isRejected(r *fsm.ReadingReceipt) bool {
+	return r.Status == string(oracle.Rejected) || r.Status == string(oracle.QuorumFailed)
 }
 
 // changeDays changes the sums of a market and of a meter on a day.

@@ -96,27 +96,6 @@ func TestStatementUnderRules2(t *testing.T) {
 	}
 }
 
-// The file of a release without rules 2 has no bucket of notices. It is continued, not made again.
-func TestIndexOfRules1(t *testing.T) {
-	x, story := index(t), storyOfRules2()
-	add(t, x, 100, story[:2])
-	if err := errors.Join(x.db.Update(func(tx *bbolt.Tx) error {
-		return errors.Join(tx.DeleteBucket(bucketNotices), tx.DeleteBucket(bucketClaims))
-	}), x.Close()); err != nil {
-		t.Fatal(err)
-	}
-	x, replaced, err := Open(x.path, owner)
-	if err != nil || replaced != nil {
-		t.Fatal(err, replaced)
-	}
-	defer func() { _ = x.Close() }()
-	add(t, x, 100, story[2:3])
-	want := []string{"leaf 1 settlement 50 = 50", "roof: 5 units, 3 outside, 0 lost, 7 waiting", "notices [2]"}
-	if got, err := november(x, "provider/sunny"); err != nil || !slices.Equal(got, want) {
-		t.Errorf("%q, %v, want %q", got, err, want)
-	}
-}
-
 // A meter with a start has no baseline. A reading that credits waiting units and new ones has two settlements.
 func TestMeterWithStartAndWaitingUnits(t *testing.T) {
 	x, reading := index(t), fsm.SettledReading{Number: 1}
@@ -136,9 +115,11 @@ func TestMeterWithStartAndWaitingUnits(t *testing.T) {
 	}
 }
 
-func TestIndexOfRules2WithoutClaimsIsMadeAgain(t *testing.T) {
+func TestIndexOfTheReleaseIsMadeAgain(t *testing.T) {
 	x := index(t)
-	if err := errors.Join(x.db.Update(func(tx *bbolt.Tx) error { return tx.DeleteBucket(bucketClaims) }), x.Close()); err != nil {
+	if err := errors.Join(x.db.Update(func(tx *bbolt.Tx) error {
+		return tx.Bucket(bucketState).Put([]byte("format"), []byte("tallyvault statements 8 of "+owner))
+	}), x.Close()); err != nil {
 		t.Fatal(err)
 	}
 	x, replaced, err := Open(x.path, owner)

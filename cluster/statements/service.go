@@ -11,20 +11,30 @@ import (
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
-const (
-	// mostSpans bounds the separate times that readings of a meter cover in a day. Beyond it, the oldest gap counts
-	// as covered, so that a reading in it delivers nothing.
-	mostSpans = 64
-	// mostParts bounds the epochs of a day in which readings of a meter arrived. Epochs of a minute are fewer.
-	mostParts = 2_048
-)
+// mostSpans bounds the separate times that readings of a meter cover. Beyond it, two neighbours become one with a loss.
+const mostSpans = 64
 
-// A service has the times that the readings of a meter covered lately. A time that several readings cover counts once.
+// A service has the delivery of a meter, now and before the epoch in which it last changed.
 type service struct {
-	epoch       uint64 // in which base changed
-	base, older Base   // older is the one before that epoch
-	covered     []span // separate times, the oldest first
-	delivered   []part // the oldest first
+	epoch      uint64
+	now, older Delivery
+}
+
+// inEpoch returns the delivery for a change in an epoch.
+func (s *service) inEpoch(epoch uint64) *Delivery {
+	if epoch > s.epoch {
+		s.epoch, s.older = epoch, s.now
+		s.older.covered = slices.Clone(s.now.covered)
+	}
+	return &s.now
+}
+
+// A Delivery has the times of measuring that the readings of a meter covered lately. A reading covers the interval before
+// it, and a time that several readings cover counts once.
+type Delivery struct {
+	Base
+	DelayMs int64  // from the newest measurement to its acceptance
+	covered []span // separate times, the oldest first
 }
 
 // A Base is the part of a meter's state by which readings are expected from it.
@@ -33,51 +43,77 @@ type Base struct {
 	Newest int64 // last measurement that was settled, or the baseline
 }
 
-type span struct{ from, to int64 }
+// A span is a covered time, except for some ms that are lost somewhere in it.
+type span struct{ from, to, lost int64 }
 
-// A part is the time that readings from one epoch covered first, in ms.
-type part struct {
-	epoch uint64
-	ms    int64
+// within returns the part of a span between two times.
+func (c span) within(from, to int64) span {
+	part := span{from: max(c.from, from), to: min(c.to, to)}
+	if part.to <= part.from {
+		return span{}
+	}
+	part.lost = c.lost * (part.to - part.from) / (c.to - c.from)
+	return part
 }
 
-// forget removes the times and epochs before the given ones. No later reading and no reader needs them.
-func (s *service) forget(before int64, epoch uint64) {
-	s.covered = slices.DeleteFunc(s.covered, func(c span) bool { return c.to <= before })
-	s.delivered = slices.DeleteFunc(s.delivered, func(p part) bool { return p.epoch < epoch })
+// Measured returns the time of the newest measurement that was accepted, or that of the base.
+func (d Delivery) Measured() int64 {
+	if len(d.covered) == 0 {
+		return d.Newest
+	}
+	return max(d.Newest, d.covered[len(d.covered)-1].to)
 }
 
-// deliver covers a time by a reading that arrived in an epoch.
-func (s *service) deliver(epoch uint64, c span) {
-	added, whole := c.to-c.from, c
-	s.covered = slices.DeleteFunc(s.covered, func(known span) bool {
-		if known.to < c.from || known.from > c.to {
+// Covered returns how much of a time the readings cover, in ms.
+func (d Delivery) Covered(from, to int64) (ms int64) {
+	for _, c := range d.covered {
+		c = c.within(from, to)
+		ms += c.to - c.from - c.lost
+	}
+	return ms
+}
+
+// add adds a reading that was accepted at a time. A gap of up to a fifth of the interval may be the jitter of a clock: it is
+// lost only until a later reading comes as much too early.
+func (d *Delivery) add(measured, interval, at int64) {
+	if len(d.covered) == 0 || measured > d.covered[len(d.covered)-1].to {
+		d.DelayMs = max(at-measured, 0)
+	}
+	whole, oldest := span{from: measured - interval, to: measured}, at-dayMs-3*interval
+	d.covered = slices.DeleteFunc(d.covered, func(c span) bool {
+		gap := max(c.from-measured, measured-interval-c.to) // below zero if they overlap
+		if gap > interval/5 {
 			return false
 		}
-		added -= min(known.to, c.to) - max(known.from, c.from)
-		whole = span{min(whole.from, known.from), max(whole.to, known.to)}
+		if measured <= c.to {
+			gap = max(gap, 0)
+		}
+		whole = span{min(whole.from, c.from), max(whole.to, c.to), max(whole.lost+c.lost+max(gap, -interval/5), 0)}
 		return true
 	})
-	i, _ := slices.BinarySearchFunc(s.covered, whole, func(a, b span) int { return cmp.Compare(a.from, b.from) })
-	s.covered = slices.Insert(s.covered, i, whole)
-	if len(s.covered) > mostSpans {
-		s.covered[1].from = s.covered[0].from
-		s.covered = s.covered[1:]
+	i, _ := slices.BinarySearchFunc(d.covered, whole, func(a, b span) int { return cmp.Compare(a.from, b.from) })
+	d.covered = slices.Insert(d.covered, i, whole)
+	for len(d.covered) > 1 && d.covered[0].to <= oldest {
+		d.covered = d.covered[1:]
 	}
-	if last := len(s.delivered) - 1; last >= 0 && s.delivered[last].epoch == epoch {
-		s.delivered[last].ms += added
-	} else if added > 0 {
-		s.delivered = append(s.delivered, part{epoch, added})
-		s.delivered = s.delivered[max(0, len(s.delivered)-mostParts):]
+	if first := d.covered[0]; first.to > oldest {
+		d.covered[0] = first.within(oldest, first.to)
+	}
+	if len(d.covered) > mostSpans {
+		d.joinShortest()
 	}
 }
 
-// rebase changes the base in an epoch.
-func (s *service) rebase(epoch uint64, b Base) {
-	if epoch > s.epoch {
-		s.epoch, s.older = epoch, s.base
+// joinShortest joins the two neighbours that are the shortest together. The newest span stays apart, since it grows.
+func (d *Delivery) joinShortest() {
+	c, best := d.covered, 0
+	for i := range len(c) - 2 {
+		if c[i+1].to-c[i].from < c[best+1].to-c[best].from {
+			best = i
+		}
 	}
-	s.base = b
+	c[best] = span{c[best].from, c[best+1].to, c[best].lost + c[best+1].lost + c[best+1].from - c[best].to}
+	d.covered = slices.Delete(c, best+1, best+2)
 }
 
 // addToService adds a receipt that changes the base of a meter.
@@ -102,7 +138,8 @@ func (w *Writer) addToService(body any) error {
 	}
 	s, err := w.service(meter)
 	if err == nil {
-		s.rebase(body.(interface{ Head() fsm.ReceiptHead }).Head().Height/w.facts.EpochBlocks, change(s.base))
+		d := s.inEpoch(body.(interface{ Head() fsm.ReceiptHead }).Head().Height / w.facts.EpochBlocks)
+		d.Base = change(d.Base)
 	}
 	return err
 }
@@ -126,18 +163,15 @@ func (w *Writer) service(meter string) (*service, error) {
 
 func (s *service) encode() []byte {
 	out := binary.AppendUvarint(make([]byte, 0, 256), s.epoch)
-	for _, n := range []int64{s.base.Since, s.base.Newest, s.older.Since, s.older.Newest, int64(len(s.covered))} {
-		out = binary.AppendUvarint(out, uint64(n))
-	}
-	last := int64(0)
-	for _, c := range s.covered {
-		out = binary.AppendVarint(binary.AppendVarint(out, c.from-last), c.to-c.from)
-		last = c.to
-	}
-	epoch := uint64(0)
-	for _, p := range s.delivered {
-		out = binary.AppendUvarint(binary.AppendUvarint(out, p.epoch-epoch), uint64(p.ms))
-		epoch = p.epoch
+	for _, d := range []Delivery{s.now, s.older} {
+		for _, n := range []int64{d.Since, d.Newest, d.DelayMs, int64(len(d.covered))} {
+			out = binary.AppendUvarint(out, uint64(n))
+		}
+		last := d.Newest
+		for _, c := range d.covered {
+			out = binary.AppendVarint(binary.AppendVarint(binary.AppendVarint(out, c.from-last), c.to-c.from), c.lost)
+			last = c.to
+		}
 	}
 	return out
 }
@@ -151,40 +185,45 @@ func readService(tx *bbolt.Tx, account uint32) (*service, error) {
 	}
 	d := checked(key, value)
 	s := &service{epoch: d.uint()}
-	for _, n := range []*int64{&s.base.Since, &s.base.Newest, &s.older.Since, &s.older.Newest} {
-		*n = int64(d.uint())
-	}
-	last, epoch := int64(0), uint64(0)
-	for n := d.uint(); n > 0 && d.err == nil; n-- {
-		from := last + d.signed()
-		last = from + d.signed()
-		s.covered = append(s.covered, span{from, last})
-	}
-	for len(d.rest) > 0 && d.err == nil {
-		epoch += d.uint()
-		s.delivered = append(s.delivered, part{epoch, int64(d.uint())})
+	for _, one := range []*Delivery{&s.now, &s.older} {
+		one.Since, one.Newest, one.DelayMs = int64(d.uint()), int64(d.uint()), int64(d.uint())
+		for n, last := d.uint(), one.Newest; n > 0 && d.err == nil; n-- {
+			from := last + d.signed()
+			last = from + d.signed()
+			one.covered = append(one.covered, span{from, last, d.signed()})
+		}
 	}
 	return s, d.err
 }
 
-// Service returns the base of a meter before an epoch, and the time that its readings covered, in ms. They arrived
-// from a first epoch on, up to a day before.
-func (r *Reader) Service(meter string, first, epoch uint64) (base Base, covered int64, err error) {
+// Delivery returns the delivery of a meter before an epoch.
+func (r *Reader) Delivery(meter string, epoch uint64) (Delivery, error) {
 	id, err := r.account(meterAccount(meter))
 	if err != nil || id == 0 {
-		return Base{}, 0, err
+		return Delivery{}, err
 	}
 	s, err := readService(r.tx, id)
 	if err != nil {
-		return Base{}, 0, err
-	}
-	for _, p := range s.delivered {
-		if p.epoch >= first && p.epoch < epoch {
-			covered += p.ms
-		}
+		return Delivery{}, err
 	}
 	if s.epoch >= epoch {
-		return s.older, covered, nil
+		return s.older, nil
 	}
-	return s.base, covered, nil
+	return s.now, nil
+}
+
+// Service returns the base of a meter before an epoch, and the time that its readings covered since a first epoch began,
+// in ms, up to a day.
+//
+// Deprecated: use [Reader.Delivery].
+func (r *Reader) Service(meter string, first, epoch uint64) (base Base, covered int64, err error) {
+	d, err := r.Delivery(meter, epoch)
+	if err != nil || first >= epoch || len(d.covered) == 0 {
+		return d.Base, 0, err
+	}
+	began, err := r.Began(first, first)
+	if err != nil {
+		return d.Base, 0, err
+	}
+	return d.Base, d.Covered(began[0], d.Measured()), nil
 }

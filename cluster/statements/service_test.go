@@ -26,7 +26,7 @@ func TestDeliveredTime(t *testing.T) {
 		"a gap":                    {[]int64{8, 0}, 4},
 		"a gap that closes later":  {[]int64{8, 0, 4, 2, 6}, 10},
 		"in part":                  {[]int64{3, 0, 2}, 5},
-		"a day late, and too late": {[]int64{96, 97}, 2},
+		"a day late, and too late": {[]int64{94, 97}, 2},
 	} {
 		for _, batch := range []int{1, 100} {
 			x := index(t)
@@ -42,11 +42,10 @@ func TestDeliveredTime(t *testing.T) {
 				}
 			}
 			if err := x.Read(func(r *Reader) error {
-				_, before, _ := r.Service("roof", 0, 2)
-				_, after, _ := r.Service("roof", 3, 9)
-				_, covered, err := r.Service("roof", 2, 3)
-				if covered != c.want*quarter || before+after != 0 {
-					t.Errorf("%s, in batches of %d: %d quarters, want %d; %d before and %d after", name, batch, covered/quarter, c.want, before, after)
+				before, _ := r.Delivery("roof", 2)
+				d, err := r.Delivery("roof", 3)
+				if covered := d.Covered(at-dayMs, at); covered != c.want*quarter || before.Covered(0, at) != 0 || d.DelayMs != slices.Min(c.ago)*quarter {
+					t.Errorf("%s, in batches of %d: %d quarters, want %d; %+v", name, batch, covered/quarter, c.want, d)
 				}
 				return err
 			}); err != nil {
@@ -56,21 +55,29 @@ func TestDeliveredTime(t *testing.T) {
 	}
 }
 
-// A meter with more separate times or epochs than there is room for delivers less, and never more.
-func TestServiceLimits(t *testing.T) {
-	s := &service{}
-	for i := range int64(2 * mostParts) {
-		s.deliver(uint64(i), span{10 * i, 10*i + 5})
-	}
-	if len(s.covered) != mostSpans || len(s.delivered) != mostParts {
-		t.Errorf("%d times in %d epochs", len(s.covered), len(s.delivered))
-	}
-	if s.deliver(2*mostParts, span{6, 9}); len(s.delivered) != mostParts {
-		t.Errorf("a forgotten gap delivers: %+v", s.delivered[len(s.delivered)-1])
-	}
-	s.forget(20*mostParts-10, 2*mostParts-1)
-	if len(s.covered) != 1 || len(s.delivered) != 1 {
-		t.Errorf("%d times in %d epochs are left", len(s.covered), len(s.delivered))
+// For days, a meter sends each minute. However many gaps it has, the share of the last day is right.
+func TestShareOfADay(t *testing.T) {
+	const minute, end = 60_000, 3 * 24 * 60
+	for name, c := range map[string]struct {
+		sends        func(i int64) bool
+		jitter, pace int64
+		percent      int64
+	}{
+		"all, with a clock that wavers": {func(int64) bool { return true }, 5_000, minute, 100},
+		"every other one":               {func(i int64) bool { return i%2 == 0 }, 0, minute, 50},
+		"nine of ten":                   {func(i int64) bool { return i%10 != 5 }, 0, minute, 90},
+		"all, since a day":              {func(i int64) bool { return i%2 == 0 || i > end-24*60 }, 0, minute, 100},
+		"a fifth too slowly":            {func(int64) bool { return true }, 0, 72_000, 83},
+	} {
+		var d Delivery
+		for i := range int64(end + 1) {
+			if c.sends(i) {
+				d.add(i*c.pace+i%3*c.jitter, minute, i*c.pace+minute/2)
+			}
+		}
+		if got := (d.Covered(end*c.pace-dayMs, end*c.pace)*100 + dayMs/2) / dayMs; got != c.percent || len(d.covered) > mostSpans {
+			t.Errorf("%s: %d %% in %d spans", name, got, len(d.covered))
+		}
 	}
 }
 

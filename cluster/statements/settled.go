@@ -21,36 +21,51 @@ type Settled struct {
 	// could register in the same time, both in 10^-MarketDecimals minor units. So units of different markets
 	// can be added.
 	Delivered, Possible *big.Int
+	// Priced adds up the unit price of each millionth of an interval. So their mean does not depend on the units.
+	Priced *big.Int
+	// Credited and Rejected count the decided readings, in millionths. Those that found no quorum are rejected too.
+	Credited, Rejected *big.Int
 }
 
 // NewSettled returns sums of 0.
-func NewSettled() Settled {
-	return Settled{new(big.Int), new(big.Int), new(big.Int), new(big.Int), new(big.Int), new(big.Int)}
+func NewSettled() (s Settled) {
+	s.all()
+	return s
 }
 
-func (s *Settled) all() [6]*big.Int {
-	return [...]*big.Int{s.Intervals, s.Gross, s.Net, s.Fees, s.Delivered, s.Possible}
+// all returns the sums. One that is nil becomes 0.
+func (s *Settled) all() (out [9]*big.Int) {
+	for i, n := range [...]**big.Int{&s.Intervals, &s.Gross, &s.Net, &s.Fees, &s.Delivered, &s.Possible, &s.Priced, &s.Credited, &s.Rejected} {
+		if *n == nil {
+			*n = new(big.Int)
+		}
+		out[i] = *n
+	}
+	return out
 }
 
 // Add adds other sums.
 func (s *Settled) Add(more Settled) {
+	others := more.all()
 	for i, n := range s.all() {
-		n.Add(n, more.all()[i])
+		n.Add(n, others[i])
 	}
 }
 
 // Subtract takes sums back that were added.
 func (s *Settled) Subtract(less Settled) {
+	others := less.all()
 	for i, n := range s.all() {
-		n.Sub(n, less.all()[i])
+		n.Sub(n, others[i])
 	}
 }
 
 // first returns i of n nearly equal parts. So a cent that is split goes to one of them, and not always to the same.
 func (s *Settled) first(i, n int64) Settled {
-	out := NewSettled()
+	var out Settled
+	parts := out.all()
 	for k, whole := range s.all() {
-		out.all()[k].Mul(whole, big.NewInt(i)).Quo(out.all()[k], big.NewInt(n))
+		parts[k].Mul(whole, big.NewInt(i)).Quo(parts[k], big.NewInt(n))
 	}
 	return out
 }
@@ -64,7 +79,7 @@ func (s *Settled) encode() (out []byte) {
 
 func decodeSettled(key, value []byte) (Settled, error) {
 	d := checked(key, value)
-	sum := Settled{d.int(), d.int(), d.int(), d.int(), d.int(), d.int()}
+	sum := Settled{d.int(), d.int(), d.int(), d.int(), d.int(), d.int(), d.int(), d.int(), d.int()}
 	return sum, d.err
 }
 
@@ -80,6 +95,7 @@ func settledBy(r *fsm.SettlementReceipt, m oracle.Meter) Settled {
 	return Settled{
 		Intervals: intervals, Gross: r.Gross.Big(), Net: r.Net.Big(), Fees: r.Fee.Big(),
 		Delivered: priceOf(new(big.Int).SetUint64(r.Delta), r), Possible: priceOf(most, r),
+		Priced: new(big.Int).Mul(intervals, new(big.Int).SetUint64(r.UnitPrice)), Credited: big.NewInt(int64(r.Readings.Count) * million), Rejected: new(big.Int),
 	}
 }
 

@@ -70,3 +70,32 @@ func (n Name) Reference(part int) string {
 func (n Name) PaymentIDs(part int) []fsm.Identity {
 	return []fsm.Identity{fsm.PayoutID(n.Reference(part)), fsm.LostPayoutID(n.Reference(part))}
 }
+
+// monthlyExpiry is the time to vote from which a market expects claims, and no steady readings.
+const monthlyExpiry = 7 * 24 * time.Hour
+
+// IsMonthly reports whether people verify the readings of a market, so that silence between two claims is normal.
+func IsMonthly(v *fsm.View, market string) bool {
+	m, _ := v.Oracle().Market(market)
+	return m.ExpiryBlocks >= uint64(monthlyExpiry.Milliseconds())/uint64(v.Genesis().BlockMs)
+}
+
+// IsClaimed reports whether the readings of a meter come in monthly claims.
+func IsClaimed(v *fsm.View, m oracle.Meter) bool {
+	_, agreed := v.Oracle().Agreement(m.Payer, m.Provider)
+	return agreed && IsMonthly(v, m.Market)
+}
+
+// Markets returns the monthly markets for which an agreement has a line.
+func Markets(v *fsm.View) map[string]bool {
+	found := map[string]bool{}
+	v.Oracle().Agreements("", "", func(a oracle.Agreement) bool {
+		for _, l := range a.Lines {
+			if !found[l.Market] && IsMonthly(v, l.Market) {
+				found[l.Market] = true
+			}
+		}
+		return true
+	})
+	return found
+}

@@ -9,6 +9,7 @@ const (
 // Names of the conditions of meters.
 const (
 	MeterSilent      = "meter_silent"       // its readings have stopped
+	ClaimOverdue     = "claim_overdue"      // a claim is missing, or has a market and waits too long for its verdict
 	MeterNotCounting = "meter_not_counting" // its readings earn nothing, or not for all units
 )
 

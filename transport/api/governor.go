@@ -2,17 +2,19 @@ package api
 
 // A GovernorSample has the figures of an epoch.
 type GovernorSample struct {
-	Epoch          Uint64 `json:"epoch"`
-	UtilizationPpm Uint64 `json:"utilization_ppm" doc:"settled units, as a share of the most that their meters could register, in parts per million"`
-	MarginPpm      string `json:"margin_ppm" doc:"part of the price that the providers kept after fees, refunds and fines, in parts per million; can be below 0"`
-	Transactions   Uint64 `json:"transactions" doc:"settled intervals of meters, however many settlements cover them"`
-	Volume         string `json:"volume" doc:"their price, minor units; a rehearsal counts as if its money moved"`
-	Inflow         string `json:"inflow" doc:"the treasury's fees in it, minor units"`
+	Epoch           Uint64  `json:"epoch"`
+	UtilizationPpm  Uint64  `json:"utilization_ppm" doc:"settled units, as a share of the most that their meters could register, in parts per million"`
+	MarginPpm       string  `json:"margin_ppm" doc:"part of the price that the providers kept after fees, refunds and fines, in parts per million; can be below 0"`
+	Transactions    Uint64  `json:"transactions" doc:"settled intervals of meters, however many settlements cover them"`
+	Volume          string  `json:"volume" doc:"their price, minor units; a rehearsal counts as if its money moved"`
+	Inflow          string  `json:"inflow" doc:"the treasury's fees in it, minor units"`
+	PriceMillionths string  `json:"price_millionths,omitempty" doc:"mean price of a unit over all intervals, in millionths of a minor unit; absent without a settlement, and for several markets"`
+	AcceptedPpm     *uint32 `json:"accepted_ppm,omitempty" doc:"share of the decided readings that were credited, in parts per million; absent without one"`
 }
 
 // A GovernorChange is a figure that changed by more than the tolerance.
 type GovernorChange struct {
-	Figure string `json:"figure" enum:"utilization,margin,transactions,volume,inflow"`
+	Figure string `json:"figure" enum:"utilization,margin,transactions,volume,inflow,price,accepted" doc:"only price (in millionths of a minor unit), margin and accepted (in parts per million) are compared"`
 	Before string `json:"before" doc:"in the window before, in the unit of the figure"`
 	Now    string `json:"now" doc:"in the newest window"`
 	Ppm    int64  `json:"ppm" doc:"relative change in parts per million; at most 10^9, which also stands for a change from 0"`
@@ -32,6 +34,7 @@ type GovernorSeries struct {
 	Advice     string              `json:"advice" doc:"the reason, and what to do next"`
 	Command    string              `json:"command,omitempty" doc:"the command for the next step"`
 	Judgements []GovernorJudgement `json:"judgements" doc:"the newest first"`
+	Monthly    bool                `json:"monthly,omitempty" doc:"its readings come in claims, so the only judgement compares the two newest months whose claims are decided"`
 }
 
 // A GovernorMarket has the judgements of a market.

@@ -7,6 +7,7 @@ type MarketDay struct {
 	Rejected    Uint64 `json:"rejected" doc:"readings that earned nothing"`
 	Units       string `json:"units" doc:"settled, in the unit of the market" example:"1204.6"`
 	Gross       string `json:"gross" doc:"their price with the fee, minor units, also if the payer has not paid yet"`
+	Rehearsed   Uint64 `json:"rehearsed,omitempty" doc:"settlements of a rehearsal; they are in no other figure"`
 }
 
 // MarketDays lists the days of a market, or of one of its meters.

@@ -15,17 +15,11 @@ import (
 // claimGrace is the time after a month's end in which its claim should arrive.
 const claimGrace = 14 * 24 * time.Hour
 
-// isClaimed reports whether the readings of a meter come in claims. Their delays are the subject of overdueClaims.
-func (s *Sight) isClaimed(m oracle.Meter) bool {
-	_, agreed := s.Oracle().Agreement(m.Payer, m.Provider)
-	return agreed && waiting.IsMonthly(s.View, m.Market)
-}
-
 // overdueClaims finds claims that a provider has not sent, and those whose verdict has used three quarters of its time.
 func (s *Sight) overdueClaims() (found []Finding) {
 	monthly := false
 	for m := range s.Oracle().Markets {
-		monthly = monthly || waiting.IsMonthly(s.View, m.ID)
+		monthly = monthly || claim.IsMonthly(s.View, m.ID)
 	}
 	if !monthly {
 		return nil
@@ -40,7 +34,7 @@ func (s *Sight) overdueClaims() (found []Finding) {
 	}
 	late := map[claim.Name][]waiting.ClaimReading{}
 	waiting.ClaimReadings(s.View, func(n claim.Name, r waiting.ClaimReading) {
-		if isLate(r.Reading, s.Height()) && waiting.IsMonthly(s.View, r.Market) {
+		if isLate(r.Reading, s.Height()) && claim.IsMonthly(s.View, r.Market) {
 			late[n] = append(late[n], r)
 		}
 	})
@@ -65,7 +59,7 @@ func (s *Sight) expectedClaims() map[claim.Name]bool {
 	month, expected := claim.MonthOf(s.Now()-claimGrace.Milliseconds())-1, map[claim.Name]bool{}
 	begins, ends := (month - 1).End(), month.End()
 	s.Oracle().Meters("", func(m oracle.Meter) bool {
-		if !s.isClaimed(m) || m.CountsFrom >= ends {
+		if !claim.IsClaimed(s.View, m) || m.CountsFrom >= ends {
 			return true
 		}
 		n := claim.Name{Payer: m.Payer, Provider: m.Provider, Month: month}

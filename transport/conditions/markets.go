@@ -8,6 +8,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
@@ -84,7 +85,7 @@ func (s *Sight) stalledMarkets() (found []Finding) {
 		waiting, since, passed := uint64(0), int64(0), s.votedUpTo(m.ID)
 		s.Oracle().LiveReadings(m.ID, 0, func(r oracle.Reading) bool {
 			late := r.State == oracle.ReadingPending && s.Height() >= r.AcceptedHeight+max(m.ExpiryBlocks/stalledQuarter, 1)
-			if meter, _ := s.Oracle().Meter(r.Meter); late && r.Number > passed && !s.isClaimed(meter) {
+			if meter, _ := s.Oracle().Meter(r.Meter); late && r.Number > passed && !claim.IsClaimed(s.View, meter) {
 				if waiting == 0 {
 					since = r.AcceptedAt
 				}
@@ -108,7 +109,7 @@ func (s *Sight) metersNotCounting() []Finding {
 	}
 	found := s.eachMeter(func(m oracle.Meter) (Finding, bool) {
 		lost := s.memory.meter(m, s.Now(), first).lost
-		if m.Uncredited < fruitless && lost == 0 || s.hasEnded(m) || s.missingReadings(m) >= missing || s.isClaimed(m) {
+		if m.Uncredited < fruitless && lost == 0 || s.hasEnded(m) || s.missingReadings(m) >= missing || claim.IsClaimed(s.View, m) {
 			return Finding{}, false
 		}
 		if m.Uncredited < fruitless {
@@ -151,7 +152,10 @@ func (f *Finding) addFall(m oracle.Meter, unit string, last api.Reading) {
 func (s *Sight) silentMeters() []Finding {
 	return s.eachMeter(func(m oracle.Meter) (Finding, bool) {
 		last := s.lastSent(m)
-		if !m.HasBase || s.hasEnded(m) || s.missingReadings(m) < missing || cluster.TakenAway(m.IntervalMs, s.Now()-last) || waiting.IsMonthly(s.View, m.Market) {
+		if owner, _ := s.Oracle().Provider(m.Provider); !owner.Active { // its readings are refused
+			return Finding{}, false
+		}
+		if !m.HasBase || s.hasEnded(m) || s.missingReadings(m) < missing || cluster.TakenAway(m.IntervalMs, s.Now()-last) || claim.IsMonthly(s.View, m.Market) {
 			return Finding{}, false
 		}
 		return Finding{Since: last, Sentence: fmt.Sprintf("Meter %s has sent nothing since %s, and should every %s.", m.ID, waiting.Date(last), phrase.Duration(m.IntervalMs))}, true

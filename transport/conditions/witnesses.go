@@ -9,7 +9,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/witness"
 )
 
-// WitnessDelay is how long an outside witness may fail. Single failures are usual, because all nodes send it checkpoints.
+// WitnessDelay is how long an outside witness may fail. Single failures are usual when another node takes over.
 const WitnessDelay = 5 * time.Second
 
 // failingWitnesses returns the witnesses that have failed for a while.

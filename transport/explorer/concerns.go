@@ -56,7 +56,7 @@ func (f frame) pageOf(c api.Condition) string {
 		if strings.Contains(c.Object, "/") { // otherwise it only counts further ones
 			return f.object(api.KindAgreement, c.Object)
 		}
-	case "claim_overdue":
+	case api.ClaimOverdue:
 		return f.Link("/claims")
 	case commandWaiting:
 		if f.Reader.Treasury {

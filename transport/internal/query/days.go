@@ -44,7 +44,8 @@ func days(ctx context.Context, s State, count int, out api.MarketDays, id string
 
 func marketDayOf(d statements.MarketDay) api.MarketDay {
 	return api.MarketDay{
-		Day: d.Day.Time().Format(time.DateOnly), Settlements: api.Uint64(d.Settlements), Rejected: api.Uint64(d.Rejected),
+		Rehearsed: api.Uint64(d.Rehearsed),
+		Day:       d.Day.Time().Format(time.DateOnly), Settlements: api.Uint64(d.Settlements), Rejected: api.Uint64(d.Rejected),
 		Units: decimalUnits(d.Units, statements.MarketDecimals), Gross: d.Gross.String(),
 	}
 }

@@ -3,12 +3,14 @@ package query
 import (
 	"context"
 	"fmt"
+	"maps"
 	"math/big"
 	"slices"
 	"time"
 
 	"github.com/tallyvault/tallyvault/cluster/governor"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
@@ -35,17 +37,60 @@ func Governor(ctx context.Context, s State, r rights.Reader, in *governorInput) 
 		Facts: s.Facts(), Epoch: api.Uint64(economy.Epoch), WindowMs: economy.Rules.WindowMs, LagMs: economy.Rules.LagMs, TolerancePpm: api.Uint64(economy.Rules.Tolerance),
 		EnterEpochs: api.Uint64(economy.Rules.Enter), ExitEpochs: api.Uint64(economy.Rules.Exit), Markets: []api.GovernorMarket{},
 	}
-	money := s.Money().Phrase()
+	monthly := claim.Markets(s.View)
+	claims, err := monthlyClaims(ctx, s, r, monthly)
+	if err != nil {
+		return api.Governor{}, err
+	}
+	series := func(m oracle.Market, weeks []governor.Judgement, monthly bool) api.GovernorSeries {
+		a := adviser{rules: economy.Rules, money: s.Money().Phrase(), market: m.ID, stage: m.Stage, monthly: monthly}
+		if !monthly {
+			return a.series(weeks, in.Limit)
+		}
+		j := governor.CompareMonths(claims, m.ID, int(claim.MonthOf(s.Now())), a.rules.Tolerance)
+		j.Epoch = economy.Epoch
+		return a.series([]governor.Judgement{j}, 1)
+	}
 	for m := range s.Oracle().Markets {
 		if (in.Market == "" || in.Market == m.ID) && r.ReadsMarket(s.View, m.ID) {
-			a := adviser{economy.Rules, money, m.ID, m.Stage}
-			out.Markets = append(out.Markets, api.GovernorMarket{Market: m.ID, Stage: m.Stage, GovernorSeries: a.series(economy.Market(m.ID), in.Limit)})
+			out.Markets = append(out.Markets, api.GovernorMarket{Market: m.ID, Stage: m.Stage, GovernorSeries: series(m, economy.Market(m.ID), monthly[m.ID])})
 		}
 	}
 	if in.Market == "" && r.All {
-		out.Economy = new(adviser{rules: economy.Rules, money: money}.series(economy.Whole, in.Limit))
+		onlyClaims := len(monthly) > 0
+		for market := range economy.Metered {
+			onlyClaims = onlyClaims && monthly[market]
+		}
+		out.Economy = new(series(oracle.Market{}, economy.Whole, onlyClaims))
 	}
 	return out, nil
+}
+
+// monthlyClaims returns the claims in monthly markets, as far as the reader may see them.
+func monthlyClaims(ctx context.Context, s State, r rights.Reader, monthly map[string]bool) (list []governor.Claim, err error) {
+	if len(monthly) == 0 {
+		return nil, nil
+	}
+	pairs := map[string]oracle.Agreement{}
+	s.Oracle().Agreements("", "", func(a oracle.Agreement) bool {
+		if r.ReadsAgreement(s.View, a) {
+			pairs[a.Payer+"/"+a.Provider] = a
+		}
+		return true
+	})
+	all, _, err := gatherClaims(ctx, s, pairs, 0)
+	for _, n := range slices.SortedFunc(maps.Keys(all), newestFirst) {
+		for _, market := range slices.Sorted(maps.Keys(all[n].markets)) {
+			if sums := all[n].markets[market]; monthly[market] {
+				accepted := sums.Part(claim.Accepted)
+				list = append(list, governor.Claim{
+					Pair: n.Pair(), Market: market, Month: int(n.Month), Open: len(all[n].open) > 0, Rows: sums.Rows, Returned: sums.Returned,
+					Units: &accepted.Units, Value: &accepted.Value, Refunded: &sums.Part(claim.Refunded).Value,
+				})
+			}
+		}
+	}
+	return list, err
 }
 
 // series returns the newest judgements with the advice that follows from the last one.
@@ -54,7 +99,7 @@ func (a adviser) series(judgements []governor.Judgement, limit int) api.Governor
 	if len(judgements) > 0 {
 		last = judgements[len(judgements)-1]
 	}
-	out := api.GovernorSeries{State: stateOf(last), Judgements: []api.GovernorJudgement{}}
+	out := api.GovernorSeries{State: stateOf(last), Judgements: []api.GovernorJudgement{}, Monthly: a.monthly}
 	out.Advice, out.Command = a.advise(last)
 	for _, j := range slices.Backward(judgements[max(0, len(judgements)-limit):]) {
 		out.Judgements = append(out.Judgements, judgementOf(j))
@@ -69,6 +114,12 @@ func judgementOf(j governor.Judgement) api.GovernorJudgement {
 			Transactions: api.Uint64(j.Transactions.Uint64()), Volume: j.Volume.String(), Inflow: j.Inflow.String(),
 		},
 		State: stateOf(j), Streak: api.Uint64(j.Streak), Changes: []api.GovernorChange{},
+	}
+	if j.Price != nil {
+		out.PriceMillionths = j.Price.String()
+	}
+	if j.Accepted != nil {
+		out.AcceptedPpm = new(uint32(j.Accepted.Uint64()))
 	}
 	for _, c := range j.Changes {
 		out.Changes = append(out.Changes, api.GovernorChange{Figure: c.Figure, Before: c.Before.String(), Now: c.Now.String(), Ppm: c.Ppm})
@@ -91,18 +142,25 @@ type adviser struct {
 	rules         governor.Rules
 	money         phrase.Money
 	market, stage string
+	monthly       bool
 }
 
 // advise returns the reason of a judgement with the next step, and the command for it, if there is one.
 func (a adviser) advise(j governor.Judgement) (advice, command string) {
+	period, details := "week", a.command("tallyvault governor history", " ")
+	if a.monthly {
+		period, details = "month", "tallyvault claim list"
+	}
 	switch {
+	case !j.Known && a.monthly:
+		return "There are no two recent months whose claims are all decided.", details
 	case !j.Known && j.From > 0:
 		return fmt.Sprintf("There are no two whole weeks to compare yet. Look again on %s.", time.UnixMilli(j.From).UTC().Format("2 January 2006")), ""
 	case !j.Known:
-		return "Nothing was settled in two weeks. Look at the meters.", a.command("tallyvault meter list", " --market ")
+		return "Until the last epoch ended, one of the two weeks had no decided reading. Wait for the next one, or look at the meters.", a.command("tallyvault meter list", " --market ")
 	case len(j.Changes) == 0:
 		next, command := a.unchanged(j)
-		return fmt.Sprintf("No figure changed by more than %s from one week to the next. %s", phrase.Percent(uint64(a.rules.Tolerance)), next), command
+		return fmt.Sprintf("Price, margin and accepted readings changed by no more than %s from one %s to the next. %s", phrase.Percent(uint64(a.rules.Tolerance)), period, next), command
 	}
 	next := "Find the reason."
 	switch {
@@ -113,7 +171,7 @@ func (a adviser) advise(j governor.Judgement) (advice, command string) {
 	case a.stage == oracle.StageLive:
 		next = "Find the reason. The market stays live."
 	}
-	return fmt.Sprintf("From one week to the next, %s. %s", a.changed(j.Changes), next), a.command("tallyvault governor history", " ")
+	return fmt.Sprintf("From one %s to the next, %s. %s", period, a.changed(j.Changes), next), details
 }
 
 // unchanged returns the next step after an epoch without a change.
@@ -154,18 +212,16 @@ func (a adviser) changed(changes []governor.Change) string {
 
 // figure returns the name of a figure in a sentence, and how its values are written.
 func (a adviser) figure(name string) (called string, write func(*big.Int) string) {
-	money := func(n *big.Int) string { return a.money.Amount(n.String()) }
 	switch name {
-	case governor.Utilization:
-		return "the used part of the meters' capacity", share
 	case governor.Margin:
 		return "the providers' part of the price", share
-	case governor.Transactions:
-		return "the number of settled intervals", func(n *big.Int) string { return phrase.Group(n.String()) }
-	case governor.Volume:
-		return "the price of all deliveries", money
+	case governor.Accepted:
+		return "the share of accepted readings", share
 	}
-	return "the treasury's fees", money
+	return "the price of a unit", func(n *big.Int) string {
+		rounded := new(big.Int).Add(n, big.NewInt(governor.Million/2))
+		return a.money.Amount(rounded.Quo(rounded, big.NewInt(governor.Million)).String())
+	}
 }
 
 // share writes parts per million for people, with a digit behind the point.

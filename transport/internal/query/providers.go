@@ -31,11 +31,11 @@ func ProviderService(ctx context.Context, s State, r rights.Reader, in *ListInpu
 
 func serviceOf(s State, p oracle.Provider, service cluster.Service) api.ProviderService {
 	if !p.Active { // its readings are refused
-		service.Expected, service.Delivered = 0, 0
+		service.Expected, service.Delivered, service.Meters, service.Late = 0, 0, 0, 0
 	}
 	out := api.ProviderService{
 		Provider: p.ID, DisplayName: s.DisplayName(p.ID),
-		Expected: api.Uint64(service.Expected), Delivered: api.Uint64(service.Delivered),
+		Expected: api.Uint64(service.Expected), Delivered: api.Uint64(service.Delivered), Meters: api.Uint64(service.Meters), LateMeters: api.Uint64(service.Late),
 	}
 	if service.Expected > 0 {
 		out.AvailabilityPpm = new(uint32(service.Delivered * governor.Million / service.Expected))

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math/big"
 	"slices"
-	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -14,15 +13,6 @@ import (
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
-
-// monthlyExpiry is the time to vote from which a market expects claims, and no steady readings.
-const monthlyExpiry = 7 * 24 * time.Hour
-
-// IsMonthly reports whether people verify the readings of a market, so that silence between two claims is normal.
-func IsMonthly(v *fsm.View, market string) bool {
-	m, _ := v.Oracle().Market(market)
-	return m.ExpiryBlocks >= uint64(monthlyExpiry.Milliseconds())/uint64(v.Genesis().BlockMs)
-}
 
 // ClaimReading is an open reading of a claim.
 type ClaimReading struct {
@@ -115,7 +105,7 @@ func ClaimStage(v *fsm.View, c *api.Claim, markets map[string]*claim.Sums, open 
 	resendable := false
 	for market, s := range markets {
 		m, _ := v.Oracle().Market(market)
-		c.Monthly = c.Monthly || IsMonthly(v, market)
+		c.Monthly = c.Monthly || claim.IsMonthly(v, market)
 		resendable = resendable || s.Returned > 0 && v.Now()-month.End() <= m.MaxReadingAgeMs
 		all.Unreleased, all.Disputes = all.Unreleased+s.Unreleased, all.Disputes+s.Disputes
 		all.Release = max(all.Release, int64(v.WindowEnd(market, uint64(s.Release))), int64(v.Height()))

@@ -119,18 +119,22 @@ func providerServiceCommand() *cli.Command {
 		func(ctx context.Context, _ *cli.Context, node *client.Client) ([]api.ProviderService, error) {
 			return client.ReadAll(ctx, node, api.GetProviderService, nil)
 		},
-		[]string{"provider", "delivered", "expected", "availability", "latency"}, serviceRow)
+		[]string{"provider", "delivered", "expected", "availability", "latency", "late meters"}, serviceRow)
 	command.Usage = "show how much each provider delivered in the last day, and how late"
-	command.Description = `The time is at least a day, and ends with the last whole epoch. The latency is the median time
-from a measurement to its acceptance by the committee. If a gateway sends many readings of a
-meter at once, the newest one counts.
+	command.Description = `The day ends with the last whole epoch. A reading is expected once it is a whole interval
+late. The latency is the median time from the signing of readings to their acceptance by the
+committee. A meter is late if its newest reading came more than an interval after its
+measurement. For monthly claims see "tallyvault claim list".
 
    tallyvault provider service --key auditor.key --genesis genesis.json`
 	return command
 }
 
 func serviceRow(s api.ProviderService) []string {
-	row := []string{s.Provider, phrase.Number(uint64(s.Delivered)), phrase.Number(uint64(s.Expected)), "", ""}
+	row := []string{s.Provider, phrase.Number(uint64(s.Delivered)), phrase.Number(uint64(s.Expected)), "", "", ""}
+	if s.Meters > 0 {
+		row[5] = phrase.Number(uint64(s.LateMeters)) + " of " + phrase.Number(uint64(s.Meters))
+	}
 	if s.AvailabilityPpm != nil {
 		row[3] = shell.RoundPercent(*s.AvailabilityPpm)
 	}

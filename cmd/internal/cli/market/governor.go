@@ -21,7 +21,7 @@ func GovernorCommand() *cli.Command {
 	return &cli.Command{
 		Name:        "governor",
 		Usage:       "show whether the figures of the markets are steady enough for real money",
-		Description: words.Wrap(governor.Preset().String()+" The governor only advises. Admins let a steady market go live: tallyvault market set --market energy --stage live", 95, ""),
+		Description: words.Wrap(governor.Preset().String()+" Where readings come in claims, it compares the two newest months. The governor only advises. Admins let a steady market go live: tallyvault market set --market energy --stage live", 95, ""),
 		Subcommands: []*cli.Command{
 			{
 				Name: "status", Usage: "show whether each market is steady, why, and what to do next",
@@ -105,18 +105,25 @@ func governorHistory(g api.Governor, money phrase.Money) string {
 	if series == nil {
 		return "Your key may not read the figures of all markets. Name one: tallyvault governor history MARKET\n"
 	}
-	rows := [][]string{{"epoch", "intervals", "price", "fees", "capacity used", "providers' part", "", "changed from week to week"}}
+	if series.Monthly {
+		return words.Wrap(series.Advice+" Its readings come in claims, so epochs show nothing: tallyvault claim list", 110, "")
+	}
+	rows := [][]string{{"epoch", "intervals", "price", "fees", "capacity used", "providers' part", "accepted", "", "changed from week to week"}}
 	for _, j := range series.Judgements {
 		changed := make([]string, len(j.Changes))
 		for i, c := range j.Changes {
 			changed[i] = c.Figure
 		}
+		accepted := ""
+		if j.AcceptedPpm != nil {
+			accepted = shell.RoundPercent(*j.AcceptedPpm)
+		}
 		rows = append(rows, []string{
 			strconv.FormatUint(uint64(j.Epoch), 10), phrase.Number(uint64(j.Transactions)), money.Number(j.Volume), money.Number(j.Inflow),
-			ppmWords(strconv.FormatUint(uint64(j.UtilizationPpm), 10)), ppmWords(j.MarginPpm), stateWords[j.State], strings.Join(changed, ", "),
+			ppmWords(strconv.FormatUint(uint64(j.UtilizationPpm), 10)), ppmWords(j.MarginPpm), accepted, stateWords[j.State], strings.Join(changed, ", "),
 		})
 	}
-	return words.Columns(rows, 0, 1, 2, 3, 4, 5)
+	return words.Columns(rows, 0, 1, 2, 3, 4, 5, 6)
 }
 
 // ppmWords writes parts per million, which can be below 0, with one digit behind the point.
