@@ -205,7 +205,7 @@ func (s *story) routesByRole(t *testing.T, commands map[string]string, paid stri
 		"lanes": both("/v1/lanes?key=%s", key("sunny"), key("windy")),
 		"nodes": {"/v1/nodes"}, "conditions": {"/v1/conditions"}, "node-report": {"/v1/node-report"}, "status": {"/v1/status"}, "reader": {"/v1/reader"}, "digest": {"/v1/digest"},
 		"receipt-list": {"/v1/receipts", "/v1/receipts?kind=reading,settlement&limit=1", "/v1/receipts?about=account+provider/windy"}, "receipt": nil, "receipt-proof": nil, "events": nil, // leavesByRole and eventsByRole
-		"checkpoint": {"/checkpoint"}, "final-checkpoint": {"/v1/checkpoint"}, "witnesses": {"/v1/witnesses"},
+		"checkpoint": {"/checkpoint"}, "final-checkpoint": {"/v1/checkpoint"}, "witnesses": {"/v1/witnesses"}, "witnessed-checkpoint": nil, // these nodes witness no other log
 		"policy": {"/v1/policy", "/v1/policy?format=text"}, "genesis": {"/v1/genesis"}, "asset": {"/v1/asset"},
 		"tile":  {"/tile/0/000.p/9", "/tile/entries/000.p/9"},
 		"index": nil, "openapi": nil, "schemas": nil, "schema": nil, "reference": nil, // the same for every cluster

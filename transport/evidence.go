@@ -165,7 +165,7 @@ func (srv *Server) policy(w http.ResponseWriter, r *http.Request) error {
 	s := srv.stateFor(r.Context())
 	if format := params["format"]; format == "text" || format == "" && strings.HasPrefix(r.Header.Get("Accept"), "text/plain") {
 		// The policy of the newest final checkpoint. A witness needs it after a change, before /checkpoint can follow.
-		return writeDocument(w, plainText, s.PolicyAt(s.FinalSize).FormatWith(s.Witnessing().File()))
+		return writeDocument(w, plainText, s.PolicyAt(s.FinalSize).FormatWith(s.Witnessing().Ed25519().File()))
 	}
 	steps, newest, err := srv.config.Node.PolicyChain()
 	if err != nil {
@@ -177,7 +177,13 @@ func (srv *Server) policy(w http.ResponseWriter, r *http.Request) error {
 		Changes: changesIn(s), Chain: string(proof.FormatChain(steps)), Policy: string(newest.Format()),
 	}
 	if named := s.Witnessing(); named.Required > 0 {
-		chain.Witnesses, chain.WitnessesFrom = string(named.File().Format()), api.Uint64(named.Since+1)
+		chain.WitnessesFrom = api.Uint64(named.Since + 1)
+		if classic := named.Ed25519(); classic.Required > 0 {
+			chain.Witnesses = string(classic.File().Format())
+		}
+		if named.HasMLDSA() {
+			chain.AllWitnesses = string(named.File().Format())
+		}
 	}
 	return writeJSON(w, chain)
 }

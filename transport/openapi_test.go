@@ -68,7 +68,7 @@ func TestOpenAPIIsCommitted(t *testing.T) {
 		"submit": true, "submit-batch": true, "nodes": true, "receipt": true, "receipt-proof": true,
 		"checkpoint": true, "tile": true, "policy": true, "genesis": true, "index": true, "openapi": true, "schemas": true, "schema": true, "reference": true,
 		"events": true, "conditions": true, "asset": true, "receipt-list": true, "reader": true,
-		"final-checkpoint": true, "witnesses": true, "add-checkpoint": true,
+		"final-checkpoint": true, "witnesses": true, "add-checkpoint": true, "witnessed-checkpoint": true,
 		"disbursement-submit": true, "disbursement-amend": true, "disbursement-open": true, "disbursement-vote": true, "disbursement-queue": true,
 		"disbursement-execute": true, "disbursement-rollback": true, "disbursement-cancel": true, "disbursement-veto": true,
 	}

@@ -23,7 +23,7 @@ const (
 
 func (srv *Server) witnessRoutes() {
 	text := map[string]*huma.MediaType{plainText: {Schema: &huma.Schema{Type: huma.TypeString}}}
-	responses := srv.responses(http.StatusOK, "the cosignature, as a line of a signed note", text)
+	responses := srv.responses(http.StatusOK, "a cosignature for each key, as lines of a signed note", text)
 	for status, meaning := range map[string]string{
 		"400": "the request is malformed", "403": "the note does not satisfy the policy of its log",
 		"404": "this node does not witness the log", "422": "the proof is wrong, or this node has cosigned another history",
@@ -39,6 +39,25 @@ func (srv *Server) witnessRoutes() {
 		Description: "Only for the logs that the operator has named with tallyvault serve --witness-for.",
 		RequestBody: &huma.RequestBody{Required: true, Content: text}, Responses: responses,
 	}, srv.addCheckpoint)
+	responses = srv.responses(http.StatusOK, "the signed note, with the cosignatures of this node", text)
+	responses["404"] = &huma.Response{Description: "this node has cosigned no checkpoint of the log", Content: text}
+	srv.raw(huma.Operation{
+		OperationID: "witnessed-checkpoint", Method: http.MethodGet, Path: witnessPrefix + "/{origin}/checkpoint", Tags: []string{"evidence"},
+		Summary: "The newest checkpoint of another log that this node has cosigned (C2SP tlog-witness)", Responses: responses,
+		Parameters: []*huma.Param{{
+			Name: "origin", In: "path", Required: true, Description: "SHA-256 of the log's origin, in lower-case hex", Schema: &huma.Schema{Type: huma.TypeString},
+		}},
+	}, srv.witnessedCheckpoint)
+}
+
+func (srv *Server) witnessedCheckpoint(w http.ResponseWriter, r *http.Request) error {
+	if server := srv.config.Witness; server != nil {
+		if note := server.Checkpoint(r.PathValue("origin")); note != nil {
+			return writeCheckpoint(w, note)
+		}
+	}
+	http.Error(w, "this node has cosigned no checkpoint of a log whose origin has this hash", http.StatusNotFound)
+	return nil
 }
 
 func (srv *Server) witnesses(s query.State) api.Witnesses {
@@ -48,7 +67,7 @@ func (srv *Server) witnesses(s query.State) api.Witnesses {
 		Required: s.Witnessing().Required, FinalSize: api.Uint64(s.FinalSize), Witnesses: []api.Witness{},
 	}
 	for _, w := range node.Witnesses() {
-		row := api.Witness{Name: w.KeyName, Key: w.VKey(), URL: w.URL, Size: api.Uint64(w.Size)}
+		row := api.Witness{Name: w.KeyName, Key: w.VKey(), URL: w.URL, Size: api.Uint64(w.Size), EveryMs: w.Every.Milliseconds(), Asks: w.Asks}
 		if w.Size > 0 {
 			row.At = w.At.UnixMilli()
 		}
@@ -59,7 +78,7 @@ func (srv *Server) witnesses(s query.State) api.Witnesses {
 	}
 	if server := srv.config.Witness; server != nil {
 		self, _ := s.MemberNamed(node.Name())
-		out.AsWitness = &api.WitnessRole{Key: server.Key(), URL: strings.TrimSuffix(self.APIAddress, "/") + witnessPrefix}
+		out.AsWitness = &api.WitnessRole{Key: server.Key(), MLDSAKey: server.MLDSAKey(), URL: strings.TrimSuffix(self.APIAddress, "/") + witnessPrefix}
 		for _, l := range server.Logs() {
 			out.AsWitness.Logs = append(out.AsWitness.Logs, api.WitnessedLog{Origin: l.Origin, Size: api.Uint64(l.Size)})
 		}

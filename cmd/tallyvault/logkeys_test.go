@@ -95,7 +95,7 @@ func keysOf(t *testing.T, path string) map[string]gotoken.Position {
 		switch {
 		case receiver == "slog" && slices.Contains([]string{"Any", "Bool", "Duration", "Group", "Int", "String", "Time", "Uint64"}, method):
 			add(call.Args[0])
-		case logs && (receiver == "log" || receiver == "Logger" || receiver == "logger"):
+		case logs && (receiver == "log" || receiver == "Log" || receiver == "Logger" || receiver == "logger"):
 			for i := first; i < len(call.Args); i++ {
 				if add(call.Args[i]) {
 					i++ // its value

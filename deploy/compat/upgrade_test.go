@@ -44,6 +44,7 @@ func TestUpgradeUnderLoad(t *testing.T) {
 
 	w.useAgreements(load)
 	w.useCorrections()
+	w.usePostQuantumWitness()
 	for _, g := range load.gateways {
 		g.awaitCount(1, "refused") // for its retired meter
 	}
@@ -52,6 +53,7 @@ func TestUpgradeUnderLoad(t *testing.T) {
 	w.run(w.tv("backup save backup"))
 	cut := load.checkSums(w.path("backup/journal"))
 	old.verifySettlements(cut)
+	w.verifyWitnessed(old)
 	w.stop(running...)
 	for _, node := range nodes {
 		w.audit(node)

@@ -97,8 +97,8 @@ func (r rig) addresses(n int) (out []string) {
 // asAdmin are the flags of commands to the cluster.
 const asAdmin = " --genesis genesis.json --key ann.key"
 
-// startCluster founds a committee of three and waits until it works.
-func (r rig) startCluster(addresses []string) {
+// startCluster founds a committee of three and waits until it works. flags are those of its nodes.
+func (r rig) startCluster(addresses []string, flags string) {
 	names := []string{"a", "b", "c"}
 	for i, name := range names {
 		r.run(fmt.Sprintf("node init --name node-%s --dir %[1]s --peer-address %s --api-address https://%s", name, addresses[2*i], addresses[2*i+1]))
@@ -109,7 +109,7 @@ func (r rig) startCluster(addresses []string) {
 		r.run("genesis sign --yes genesis.json --dir " + name)
 	}
 	for _, name := range names {
-		r.start(*program, "serve --genesis genesis.json --ops-addr 127.0.0.1:0 --dir "+name)
+		r.start(*program, "serve --genesis genesis.json --ops-addr 127.0.0.1:0 --dir "+name+" "+flags)
 	}
 	r.eventually(func() error { return r.command(*program, "accounts"+asAdmin).Run() })
 }

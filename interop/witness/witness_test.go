@@ -24,7 +24,7 @@ func TestLitewitnessAndFsck(t *testing.T) {
 	}
 	r := rig{t, t.TempDir()}
 	addresses := r.addresses(7)
-	r.startCluster(addresses)
+	r.startCluster(addresses, "")
 	var list struct {
 		LogKey string `json:"log_key"`
 	}

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 
@@ -18,16 +19,25 @@ type PolicyChain struct {
 	Chain   string          `json:"chain" doc:"proof of the effective changes that a checkpoint covers, in the format tallyvault-policy-chain v1"`
 	Policy  string          `json:"policy" doc:"the newest policy of the chain, as text"`
 	// The chain cannot prove the witnesses: the nodes against which they protect could leave them out.
-	Witnesses     string `json:"witnesses,omitempty" doc:"the outside witnesses that the committee requires, as a policy without a log; this is not signed, so keep a copy of your own"`
+	Witnesses     string `json:"witnesses,omitempty" doc:"the outside witnesses that the committee requires, as a policy without a log; only Ed25519 keys, and as many as every receipt has. This is not signed, so keep a copy of your own"`
 	WitnessesFrom Uint64 `json:"witnesses_from,omitempty" doc:"the size of the journal from which on they are required"`
+	AllWitnesses  string `json:"all_witnesses,omitempty" doc:"like witnesses, with those that have ML-DSA-44 keys; absent if there are none"`
 }
 
-// Outside returns the outside witnesses that the node names as required. It has none if the committee requires none.
-func (c PolicyChain) Outside() (proof.PolicyFile, error) {
-	if c.Witnesses == "" {
+// Outside returns the outside witnesses with Ed25519 keys that the node names as required. It has none if the committee
+// requires none.
+func (c PolicyChain) Outside() (proof.PolicyFile, error) { return parseWitnesses(c.Witnesses) }
+
+// AllOutside is like Outside, with the witnesses that have ML-DSA-44 keys.
+func (c PolicyChain) AllOutside() (proof.PolicyFile, error) {
+	return parseWitnesses(cmp.Or(c.AllWitnesses, c.Witnesses))
+}
+
+func parseWitnesses(text string) (proof.PolicyFile, error) {
+	if text == "" {
 		return proof.PolicyFile{Quorum: proof.NoQuorum}, nil
 	}
-	return proof.ParseWitnesses([]byte(c.Witnesses))
+	return proof.ParseWitnesses([]byte(text))
 }
 
 // PolicyChange is a change of the committee and its status.

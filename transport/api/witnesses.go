@@ -16,16 +16,19 @@ type Witness struct {
 	Name    string `json:"name" doc:"the name in its key"`
 	Key     string `json:"key" doc:"its verifier key (vkey)"`
 	URL     string `json:"url"`
-	Size    Uint64 `json:"size" doc:"leaves under the newest checkpoint that it has cosigned since this node started"`
+	Size    Uint64 `json:"size" doc:"leaves under the newest checkpoint that it has cosigned, as far as this node knows"`
 	At      int64  `json:"at,omitempty" doc:"when it did, unix ms"`
-	Failure string `json:"failure,omitempty" doc:"why the last attempt failed"`
+	Failure string `json:"failure,omitempty" doc:"why the last attempt of this node failed, unless any node has had success since"`
+	EveryMs int64  `json:"every_ms,omitempty" doc:"least time between two checkpoints that this node sends to it"`
+	Asks    bool   `json:"asks,omitempty" doc:"this node got its newest cosignature, and goes on asking it for the committee"`
 }
 
 // WitnessRole describes a node as a witness for other logs.
 type WitnessRole struct {
-	Key  string         `json:"key" doc:"the verifier key (vkey) with which it cosigns"`
-	URL  string         `json:"url" doc:"the address that /add-checkpoint follows"`
-	Logs []WitnessedLog `json:"logs"`
+	Key      string         `json:"key" doc:"the verifier key (vkey) with which it cosigns"`
+	URL      string         `json:"url" doc:"the address that /add-checkpoint follows"`
+	Logs     []WitnessedLog `json:"logs"`
+	MLDSAKey string         `json:"ml_dsa_key,omitempty" doc:"its verifier key for ML-DSA-44, if it also cosigns with one"`
 }
 
 // WitnessedLog is another log that a node witnesses.

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -272,8 +273,8 @@ func (c *Client) Verifier(ctx context.Context) (*receipt.Verifier, error) {
 		return nil, err
 	}
 	v, err := receipt.TrustGenesis(c.config.Genesis, chain.Chain)
-	if err == nil && chain.Witnesses != "" {
-		err = v.Require([]byte(chain.Witnesses), "the node's list of witnesses")
+	if witnesses := cmp.Or(chain.AllWitnesses, chain.Witnesses); err == nil && witnesses != "" {
+		err = v.Require([]byte(witnesses), "the node's list of witnesses")
 	}
 	return v, err
 }

@@ -109,6 +109,9 @@ func NeedsRules2(body any) bool {
 		return true
 	case *fsm.Payout:
 		return fsm.PayoutRow{Withdrawal: b.Withdrawal, PaymentTerms: b.PaymentTerms}.IsUnrequested() || slices.ContainsFunc(b.Payouts, fsm.PayoutRow.IsUnrequested)
+	case *fsm.SetWitnesses:
+		outside, _ := b.Outside() // invalid witnesses need no rules
+		return outside.HasMLDSA()
 	}
 	return false
 }
@@ -141,6 +144,10 @@ func consequences(body any) (lines []string) {
 		add(b.Release != "", "Older programs cannot replay the journal then. Their gateways and verifiers of receipts go on working.")
 	case *fsm.Payout:
 		add(NeedsRules2(b), "Older Go programs cannot collect the walk of a payout without a request, but can verify one.")
+		return lines
+	case *fsm.SetWitnesses:
+		add(NeedsRules2(b), "Older programs, the pages and the libraries for Python and Node.js verify receipts without the ML-DSA-44 witnesses.")
+		add(NeedsRules2(b), "Older Go programs describe this command as not valid.")
 		return lines
 	case *fsm.SetAgreement:
 		add(true, "Units before a market's first line are paid at the market's price, without the ceiling.")

@@ -1,6 +1,7 @@
 package words
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"strings"
 
@@ -63,9 +64,9 @@ func setWitnesses(b *fsm.SetWitnesses) []string {
 	if n == 0 {
 		return []string{"Ends the witnessing: NO outside witness cosigns checkpoints any more. People who demand one get no new receipts that they accept."}
 	}
-	lines := []string{"Names the outside witnesses, in place of all earlier ones. Every node sends them its checkpoints. Compare each key with its operator:"}
+	lines := []string{"Names the outside witnesses, in place of all earlier ones. The nodes send them checkpoints. Compare each key with its operator:"}
 	for _, w := range outside.Witnesses { // valid keys and URLs are plain ASCII without spaces
-		lines = append(lines, "  "+w.VKey(), "    at "+w.URL)
+		lines = append(lines, "  "+WitnessKey(w.VKey()), "    at "+w.URL)
 	}
 	if required == 0 {
 		return append(lines, "None of them is required: receipts have their cosignatures if they come in time.")
@@ -75,6 +76,15 @@ func setWitnesses(b *fsm.SetWitnesses) []string {
 		lines = append(lines, "This is not more than half: nodes that lie could have two histories cosigned by different witnesses.")
 	}
 	return lines
+}
+
+// WitnessKey returns a valid verifier key for people to compare. A long one is shown by its hash.
+func WitnessKey(vkey string) string {
+	w, err := proof.OutsideWitness(vkey, "https://")
+	if err != nil || !w.IsMLDSA() {
+		return vkey
+	}
+	return fmt.Sprintf("%s, ML-DSA-44; SHA-256 of the verifier key: %x", w.KeyName, sha256.Sum256([]byte(vkey)))
 }
 
 // policyChange describes the state of a change of the committee.

@@ -4,9 +4,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -37,7 +39,7 @@ func TrustPolicy(text []byte, name string) (*Verifier, error) {
 	}
 	v := &Verifier{
 		policy:  &t,
-		Assumes: fmt.Sprintf("that %s is the true policy of %s: its keys were believed, not checked", name, t.Logs[0].Origin),
+		Assumes: fmt.Sprintf("that %s is the true policy of %s: its keys were believed, not checked", name, originsOf(t)),
 	}
 	if committee, found := t.Committee(); found {
 		v.History, err = proof.VerifyChain(committee, nil)
@@ -115,7 +117,7 @@ func trust(g *genesis.Signed, c api.PolicyChain) (*Verifier, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Verifier{History: history, Genesis: g, unchecked: c.Witnesses != "", Assumes: assumesGenesis(g.Hash, g.ShortHash())}, nil
+	return &Verifier{History: history, Genesis: g, unchecked: c.Witnesses+c.AllWitnesses != "", Assumes: assumesGenesis(g.Hash, g.ShortHash())}, nil
 }
 
 func assumesGenesis(hash [32]byte, short string) string {
@@ -125,13 +127,22 @@ func assumesGenesis(hash [32]byte, short string) string {
 // wrong marks an error as one about the policy.
 func wrong(err error) error { return &proof.Error{Part: proof.PartPolicy, Err: err} }
 
+// originsOf names the logs of a policy. A file of any author may have any characters in them.
+func originsOf(t proof.PolicyFile) string {
+	text := fmt.Sprintf("%.255s", phrase.Escape(t.Logs[0].Origin))
+	if slices.ContainsFunc(t.Logs, func(l proof.Log) bool { return l.Origin != t.Logs[0].Origin }) {
+		text += " or another one in the file"
+	}
+	return text
+}
+
 // Rule describes the newest policy in words.
 func (v *Verifier) Rule() string {
 	t, from := v.policy, uint64(0)
 	if t == nil {
 		t, from = new(v.History.Newest().Policy.File()), v.History.Newest().From
 	}
-	rule := fmt.Sprintf("journal %s, cosigned by %s", t.Logs[0].Origin, t.Words())
+	rule := fmt.Sprintf("journal %s, cosigned by %s", originsOf(*t), t.Words())
 	if from > 0 {
 		rule += fmt.Sprintf(" from size %d on, and below by the committees before", from)
 	}

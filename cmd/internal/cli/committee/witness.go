@@ -2,6 +2,7 @@ package committee
 
 import (
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"strings"
 
@@ -32,8 +33,8 @@ func witnessListCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "list",
 		Usage: "show the outside witnesses, and the keys that their operators need",
-		Description: `Each node sends checkpoints to the witnesses itself, and the answer is that of one node.
-Choose another one with --api. No key is needed.
+		Description: `The answer is that of one node: the cosignatures that it knows, and its own attempts that
+failed. Choose another one with --api. No key is needed.
 
    tallyvault witness list --genesis genesis.json`,
 		Flags:  append([]cli.Flag{shell.JSONFlag()}, shell.ClusterFlags()...),
@@ -60,9 +61,15 @@ func witnessesText(list api.Witnesses) string {
 			list.Required, len(list.Witnesses), list.Node, phrase.Number(uint64(list.FinalSize)))
 	}
 	for _, w := range list.Witnesses {
-		state := "has not cosigned since the node started"
+		state := "has not cosigned yet, as far as the node knows"
 		if w.Size > 0 {
 			state = fmt.Sprintf("cosigned %s leaves at %s", phrase.Number(uint64(w.Size)), words.Time(w.At-w.At%1000))
+		}
+		if w.EveryMs > 0 {
+			state += "; asked at most every " + phrase.Duration(w.EveryMs)
+		}
+		if w.Asks {
+			state += ", now by " + list.Node
 		}
 		if w.Failure != "" {
 			state += "; the last attempt FAILED: " + w.Failure
@@ -71,8 +78,11 @@ func witnessesText(list api.Witnesses) string {
 	}
 	if s := list.AsWitness; s != nil {
 		fmt.Fprintf(&b, "\n%s is a witness for other logs. Their admins name it with:\n    --witness %s@%s\n", list.Node, s.Key, s.URL)
+		if s.MLDSAKey != "" {
+			fmt.Fprintf(&b, "  or with its key %s\n    --witness %s@%s\n", words.WitnessKey(s.MLDSAKey), s.MLDSAKey, s.URL)
+		}
 		for _, l := range s.Logs {
-			fmt.Fprintf(&b, "  %s: cosigned %s leaves\n", l.Origin, phrase.Number(uint64(l.Size)))
+			fmt.Fprintf(&b, "  %s: cosigned %s leaves\n    %s/%x/checkpoint\n", words.Line(l.Origin), phrase.Number(uint64(l.Size)), s.URL, sha256.Sum256([]byte(l.Origin)))
 		}
 	}
 	return b.String()
@@ -83,7 +93,8 @@ func witnessSetCommand() *cli.Command {
 		Name:  "set",
 		Usage: "create the command that names the outside witnesses",
 		Description: `Name all witnesses, also those that stay. KEY is the verifier key that the operator of a
-witness publishes, and URL its address without /add-checkpoint.
+witness publishes, and URL its address without /add-checkpoint. A key is Ed25519, or from
+rules 2 on ML-DSA-44. Name one key of each witness.
 
    tallyvault witness set --witness KEY@URL --required 1 --key ann.key --genesis genesis.json --post
 

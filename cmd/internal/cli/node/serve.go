@@ -15,6 +15,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/metrics"
 	"github.com/tallyvault/tallyvault/cluster/ratelimit"
+	"github.com/tallyvault/tallyvault/cluster/witness"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -90,6 +91,8 @@ func serveFlags() []cli.Flag {
 		&cli.StringFlag{Name: "recovery-start", Usage: "directory `DIR` that \"recover start\" made; for --recovery"},
 		peerFlag(),
 		&cli.StringSliceFlag{Name: "witness-for", Usage: "policy `FILE` of another cluster whose checkpoints this node cosigns as a witness, repeatable (runbooks/witnesses.md)"},
+		&cli.BoolFlag{Name: "witness-ml-dsa", Usage: "as a witness, also cosign with an ML-DSA-44 key"},
+		&cli.StringSliceFlag{Name: "witness-every", Usage: "least `TIME` between two checkpoints for outside witnesses, or NAME=TIME for one of them; repeatable (default 1s)"},
 		&cli.StringFlag{Name: "peer-listen", Usage: "`ADDRESS` to listen on for other nodes (default: the one in the genesis; for a host name, its port on all interfaces)"},
 		&cli.StringFlag{Name: "api-listen", Usage: "`ADDRESS` to listen on for the API (default: the same rule)"},
 		&cli.StringFlag{Name: "ops-addr", Value: shell.OpsDefault, Usage: "`ADDRESS` for health checks, metrics and profiles; empty for none"},
@@ -126,6 +129,13 @@ func serve(c *cli.Context) error {
 	if err != nil {
 		return shell.Usage("--rate-limit: %v", err)
 	}
+	every, err := witness.ParseIntervals(c.StringSlice("witness-every"))
+	if err != nil {
+		return shell.Usage("--witness-every %v", err)
+	}
+	if c.Bool("witness-ml-dsa") && len(c.StringSlice("witness-for")) == 0 {
+		return shell.Usage("--witness-ml-dsa is for a node that witnesses another cluster: give --witness-for too")
+	}
 	if err := checkFiles(c, log); err != nil {
 		return err
 	}
@@ -146,7 +156,7 @@ func serve(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	s := nodeProcess{dir: dir, genesis: g, log: log, level: level, moved: moved, rates: rates, opsHosts: shell.OpsHosts(c), hangups: hangups}
+	s := nodeProcess{dir: dir, genesis: g, log: log, level: level, moved: moved, rates: rates, witnessEvery: every, opsHosts: shell.OpsHosts(c), hangups: hangups}
 	if err := s.listen(c); err != nil {
 		return errors.Join(err, s.close())
 	}
@@ -188,6 +198,7 @@ type nodeProcess struct {
 	level          *slog.LevelVar    // of log
 	moved          map[string]string // new addresses of other nodes by name
 	rates          ratelimit.Table
+	witnessEvery   witness.Intervals
 	opsHosts       []string // names of this machine for the ops listener
 	hangups        *shell.Hangups
 	peer, api, ops net.Listener
@@ -257,7 +268,7 @@ func (s *nodeProcess) open(c *cli.Context) error {
 		PeerListener: s.peer, MovedPeers: s.moved, ChainAt: chainAt, Clock: nodeClock(), Version: format.Release(), Logger: s.log, Registry: s.registry,
 		RaftTimeout: c.Duration("raft-timeout"), SnapshotThreshold: c.Uint64("snapshot-threshold"),
 		SnapshotInterval: c.Duration("snapshot-interval"), TrailingLogs: c.Uint64("trailing-logs"),
-		DiskTimeout: c.Duration("disk-timeout"), Limits: s.rates, NameProviders: c.Bool("provider-metrics"),
+		DiskTimeout: c.Duration("disk-timeout"), Limits: s.rates, WitnessEvery: s.witnessEvery, NameProviders: c.Bool("provider-metrics"),
 	})
 	if err != nil {
 		return fmt.Errorf("opening the node: %w", err)

@@ -99,7 +99,11 @@ func verifyMirrored(m *mirror.Mirror, g *genesis.Signed, chain api.PolicyChain) 
 	if err != nil {
 		return nil, err
 	}
-	_, witnesses, err := outside.VerifyCheckpoint(m.Note)
+	all, err := chain.AllOutside()
+	if err != nil {
+		return nil, err
+	}
+	_, witnesses, err := all.VerifyCheckpoint(m.Note)
 	if err != nil {
 		return nil, err
 	}

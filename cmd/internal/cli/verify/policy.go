@@ -36,9 +36,13 @@ If the committee requires outside witnesses, the policy names them too. The chai
 prove them. Save them once, compare their keys with their operators, and give the file to
 "receipt verify --witnesses":
 
-   tallyvault policy get --only-witnesses --genesis genesis.json --out witnesses`,
+   tallyvault policy get --only-witnesses --genesis genesis.json --out witnesses
+
+Both files have only Ed25519 keys, so that every verifier reads them. --ml-dsa adds the
+witnesses with ML-DSA-44 keys.`,
 		Flags: append([]cli.Flag{
 			&cli.BoolFlag{Name: "chain", Usage: "download the chain of policies since the genesis, as JSON"},
+			&cli.BoolFlag{Name: "ml-dsa", Usage: "include the required witnesses that have ML-DSA-44 keys"},
 			&cli.BoolFlag{Name: "only-witnesses", Usage: "download only the outside witnesses that the committee requires"}, shell.OutFlag("the policy"),
 		}, shell.ClusterFlags()...),
 		Action: policyGet,
@@ -48,6 +52,9 @@ prove them. Save them once, compare their keys with their operators, and give th
 func policyGet(c *cli.Context) error {
 	if c.Bool("chain") && c.Bool("only-witnesses") {
 		return shell.Usage("give --chain or --only-witnesses, not both: they are two files")
+	}
+	if c.Bool("ml-dsa") && !c.Bool("chain") && !c.Bool("only-witnesses") && !c.IsSet("genesis") {
+		return shell.Usage("--ml-dsa needs --genesis FILE or --only-witnesses")
 	}
 	ctx, node, done, err := shell.Connect(c)
 	if err != nil {
@@ -89,8 +96,12 @@ func provenPolicy(ctx context.Context, c *cli.Context, node *client.Client) ([]b
 }
 
 func requiredWitnesses(ctx context.Context, c *cli.Context, node *client.Client) ([]byte, error) {
-	_, outside, err := fetchWitnesses(ctx, c, node)
-	if err == nil && outside.Quorum == proof.NoQuorum {
+	chain, outside, err := fetchWitnesses(ctx, c, node)
+	switch {
+	case err != nil || outside.Quorum != proof.NoQuorum:
+	case chain.AllWitnesses != "":
+		err = shell.WithAdvice(errors.New("without the witnesses that have ML-DSA-44 keys, the file would demand nobody"), "Give --ml-dsa.")
+	default:
 		err = shell.WithAdvice(errors.New("the node says that the committee requires no outside witness"), "The admins name them with tallyvault witness set --required.")
 	}
 	return outside.Format(), err
@@ -101,7 +112,12 @@ func fetchWitnesses(ctx context.Context, c *cli.Context, node *client.Client) (c
 	if chain, err = client.Read(ctx, node, api.GetPolicy, nil); err != nil {
 		return chain, outside, err
 	}
-	if outside, err = chain.Outside(); err == nil && outside.Quorum != proof.NoQuorum {
+	if outside, err = chain.Outside(); c.Bool("ml-dsa") {
+		outside, err = chain.AllOutside()
+	} else if chain.AllWitnesses != "" {
+		shell.PrintMessage(c, "This leaves out the witnesses with ML-DSA-44 keys, and demands less than the committee does. --ml-dsa includes them.\n")
+	}
+	if err == nil && outside.Quorum != proof.NoQuorum {
 		shell.PrintMessage(c, "Outside the committee, a receipt needs %s.\nThis is the word of one node: compare the number with an admin, and the keys with their operators.\n", outside.Words())
 	}
 	return chain, outside, err
