@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 
+	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
@@ -32,10 +33,14 @@ func (srv *Server) nodeReport(_ context.Context, _ rights.Reader, _ *struct{ Cre
 	if err != nil {
 		return api.NodeReport{}, fmt.Errorf("gather the metrics: %w", err)
 	}
-	now := srv.config.Node.Clock()
+	now, view := srv.config.Node.Clock(), srv.config.Node.View()
+	ended := func(id envelope.KeyID) bool {
+		key, known := view.Key(id)
+		return known && !key.LiveAt(view.Height())
+	}
 	return api.NodeReport{
 		Facts: srv.now().Facts(), Node: srv.config.Node.Name(), Version: srv.config.Version, Program: programSum(),
-		At: now.UnixMilli(), StartedAt: srv.violations.began.UnixMilli(), Violations: srv.violations.report(now),
+		At: now.UnixMilli(), StartedAt: srv.violations.began.UnixMilli(), Violations: srv.violations.report(now, ended),
 		LedgerAudits: api.AuditCount{
 			Balanced: countOf(families, auditsBalanced),
 			Failed:   countOf(families, auditsFailed),

@@ -66,8 +66,10 @@ type violations struct {
 
 type violator struct {
 	hourly
-	newest  api.Violation
-	command envelope.Identity // of the newest one; zero if it is a read
+	commands hourly         // the violations that are no reads
+	key      envelope.KeyID // of the newest command
+	newest   api.Violation
+	command  envelope.Identity // of the newest one; zero if it is a read
 }
 
 func newViolations(now time.Time) *violations {
@@ -93,16 +95,19 @@ func (v *violations) add(one api.Violation, command envelope.Identity, now time.
 		if len(v.by) >= maxViolators {
 			return
 		}
-		who = &violator{hourly: hourly{hour: hour}}
+		who = &violator{hourly: hourly{hour: hour}, commands: hourly{hour: hour}}
 		v.by[one.Principal] = who
 	}
-	who.add(hour)
+	if who.add(hour); command != (envelope.Identity{}) {
+		who.commands.add(hour)
+		who.key, _ = envelope.ParseKeyID(one.Key) // this node wrote it
+	}
 	one.At = now.UnixMilli()
 	who.newest, who.command = one, command
 }
 
-// report returns the counts of the last 24 hours. They begin with a whole hour.
-func (v *violations) report(now time.Time) api.Violations {
+// report returns the counts of the last 24 hours. They begin with a whole hour. ended reports whether a key has ended.
+func (v *violations) report(now time.Time, ended func(envelope.KeyID) bool) api.Violations {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	hour := v.hourOf(now)
@@ -112,12 +117,13 @@ func (v *violations) report(now time.Time) api.Violations {
 	}
 	for _, who := range v.by {
 		if count := who.sum(hour); count > 0 {
-			who.newest.Count = api.Uint64(count)
+			who.newest.Count, who.newest.Commands = api.Uint64(count), api.Uint64(who.commands.sum(hour))
+			who.newest.Ended = who.newest.Commands > 0 && ended(who.key)
 			out.Newest = append(out.Newest, who.newest)
 		}
 	}
 	slices.SortFunc(out.Newest, func(a, b api.Violation) int {
-		return cmp.Or(cmp.Compare(b.At, a.At), cmp.Compare(a.Principal, b.Principal))
+		return cmp.Or(cmp.Compare(min(b.Commands, 1), min(a.Commands, 1)), cmp.Compare(b.At, a.At), cmp.Compare(a.Principal, b.Principal))
 	})
 	out.Newest = out.Newest[:min(len(out.Newest), shownNewest)]
 	return out

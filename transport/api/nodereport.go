@@ -19,7 +19,7 @@ type NodeReport struct {
 type Violations struct {
 	Count  Uint64      `json:"count"`
 	Since  int64       `json:"since" doc:"begin of the counted time, unix ms: 24 hours ago or up to one more, since the counts are by hour; or the start of the node, if that is later"`
-	Newest []Violation `json:"newest" doc:"of each principal the newest one, the newest first; at most 100"`
+	Newest []Violation `json:"newest" doc:"of each principal the newest one, first those with commands, and then the newest first; at most 100"`
 }
 
 // Violation is a command or read that was refused because its key has no right to it.
@@ -30,6 +30,8 @@ type Violation struct {
 	Command   string `json:"command" doc:"name of the command, or operation of the read" example:"open_vote"`
 	Code      string `json:"code" doc:"why it was refused"`
 	Count     Uint64 `json:"count" doc:"all violations by this principal in the counted time"`
+	Commands  Uint64 `json:"commands,omitempty" doc:"those among them that are no reads"`
+	Ended     bool   `json:"ended,omitempty" doc:"the key of the newest of these commands has ended since"`
 }
 
 // AuditCount counts the results of audits.

@@ -95,15 +95,17 @@ func (g *steady) deliver(l *lookout) {
 	l.awaitDecisions()
 }
 
-// stealKey lets a thief use a provider's key for commands of other roles. A day after the last attempt, none counts.
+// stealKey lets a thief use the keys of two providers for commands of other roles. A day after the last attempt, none counts.
 func (c *calendar) stealKey(l *lookout) {
 	l.t.Helper()
 	l.must("tallyvault key new --principal windy --role provider --genesis genesis.json --out windy.key")
 	l.asAdmins("tallyvault provider register windy.json")
-	l.turns("violations", readiness.Green)
 	l.must("tallyvault key rotate --key windy.key")
-	if out, err := l.shell("tallyvault treasury pause --scope all --reason 'so there' --key windy.key"); err == nil {
-		l.t.Errorf("a provider pauses the treasury: %s", out)
+	for _, name := range []string{"sunny", "windy"} {
+		l.turns("violations", readiness.Green)
+		if out, err := l.shell("tallyvault treasury pause --scope all --reason 'so there' --key " + name + ".key"); err == nil {
+			l.t.Errorf("a provider pauses the treasury: %s", out)
+		}
 	}
 	row := l.turns("violations", readiness.Red)
 	if !strings.Contains(row.Reason, "windy tried pause") {
@@ -112,8 +114,11 @@ func (c *calendar) stealKey(l *lookout) {
 	names := strings.NewReplacer("sunny", "windy")
 	l.repair(row, names)
 	l.follow("keys.md", "A key was stolen", names)
-	c.turnWeek(l)
 	l.turns("violations", readiness.Green)
+	c.turnWeek(l)
+	if row := l.turns("violations", readiness.Green); row.Reason != "" {
+		l.t.Errorf("violations: %s", row.Reason)
+	}
 }
 
 // repairGateway finds that a gateway has sent nothing for most of a day.
@@ -147,10 +152,11 @@ func (c *calendar) forgetPayment(l *lookout) {
 	l.turns("timelock", readiness.Green)
 }
 
-// grow lets the market go live after two equal weeks. Then its meter delivers three times as much. A live market goes
+// grow lets the market go live after two equal weeks. Then its price falls. A market that has rehearsed goes
 // on, and one in rehearsal has to wait.
 func (c *calendar) grow(l *lookout, tested string) {
 	l.t.Helper()
+	c.often.power *= 3 // the volume does not count
 	c.turnWeek(l)
 	c.often.deliver(l)
 	l.turns("economics", readiness.Green)
@@ -168,7 +174,14 @@ func (c *calendar) grow(l *lookout, tested string) {
 		return nil
 	})
 
-	c.often.power *= 3
+	l.asAdmins("tallyvault market set --market energy --unit-price 0.01 --yes --valid-for 700h")
+	eventually(l.t, noticedWithin, "the price is active", func() error {
+		var m api.Market
+		if l.read(&m, "tallyvault market show energy --json"); m.UnitPrice != 1 {
+			return fmt.Errorf("it is %d", m.UnitPrice)
+		}
+		return nil
+	})
 	c.turnWeek(l)
 	c.often.deliver(l)
 	l.turns("economics", readiness.Red)

@@ -2,7 +2,8 @@ package readiness
 
 import (
 	"fmt"
-	"time"
+	"slices"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -10,24 +11,56 @@ import (
 
 func governorOf(n *Node) Answer[api.Governor] { return n.Governor }
 
-// economySteady judges the newest comparison of all markets together.
+// economySteady judges the newest comparison of all markets together, and of each monthly one beside them.
 func economySteady(s *Snapshot) Verdict {
-	return agreed(s, governorOf, func(_ *Node, g api.Governor) Verdict {
-		e := g.Economy
-		if e == nil || e.State == "unknown" || len(e.Judgements) == 0 {
-			v := grey("There are no two weeks to compare yet.")
-			if e != nil {
-				v = v.withReason(plain(e.Advice))
-			}
-			return v
+	return ofMarkets(s, governorOf, func(_ *Node, used []Market, g api.Governor) Verdict {
+		if g.Economy == nil {
+			return grey("The node shows no figures of all markets.")
 		}
-		changed := changesOf(*e)
-		figure := phrase.Count(uint64(len(changed)), "changed figure")
-		if len(changed) > 0 {
-			return red(figure, "Against the week before: "+firstNames(changed)+".")
+		all := []api.GovernorSeries{*g.Economy}
+		for _, row := range used {
+			if m := judgementOf(row, g); m.Monthly && !g.Economy.Monthly && !isTooRare(row, m) {
+				all = append(all, m.GovernorSeries)
+			}
+		}
+		var changed, unknown []string
+		count := 0
+		for _, series := range all {
+			if series.State == "unknown" || len(series.Judgements) == 0 {
+				unknown = append(unknown, plain(series.Advice))
+			} else if changes := changesOf(series); len(changes) > 0 {
+				count, changed = count+len(changes), append(changed, "Against the "+periodOf(series)+" before: "+firstNames(changes)+".")
+			}
+		}
+		figure := phrase.Count(uint64(count), "changed figure")
+		switch {
+		case count > 0:
+			return red(figure, strings.Join(changed, " "))
+		case len(unknown) > 0:
+			return grey("Not everything can be compared yet.").withReason(unknown[0])
 		}
 		return green(figure, "")
 	})
+}
+
+// judgementOf returns the governor's judgement of a market. Its state is empty if there is none.
+func judgementOf(row Market, g api.Governor) api.GovernorMarket {
+	if i := slices.IndexFunc(g.Markets, func(m api.GovernorMarket) bool { return m.Market == row.Name }); i >= 0 {
+		return g.Markets[i]
+	}
+	return api.GovernorMarket{Market: row.Name}
+}
+
+// isTooRare reports whether a market of connections has no two months with one. They may never come.
+func isTooRare(row Market, m api.GovernorMarket) bool {
+	return row.Connections && m.Monthly && m.State == "unknown"
+}
+
+func periodOf(series api.GovernorSeries) string {
+	if series.Monthly {
+		return "month"
+	}
+	return "week"
 }
 
 // changesOf lists the figures that changed by more than the tolerance in the newest comparison.
@@ -41,63 +74,56 @@ func changesOf(series api.GovernorSeries) (out []string) {
 	return out
 }
 
-// mayGoLive evaluates the markets in rehearsal that have a meter. It only names live ones that changed: they go on,
-// because a rehearsal would stop the payment of new readings.
+// mayGoLive demands that each market is steady in its rehearsal, or else in its live figures. It only names one that
+// changed after a rehearsal: that goes on, because another rehearsal would stop the payment of new readings.
 func mayGoLive(s *Snapshot) Verdict {
-	return agreed(s, governorOf, func(n *Node, g api.Governor) Verdict {
-		m := stagesOf(n.Markets.Value, g)
-		v := green(fmt.Sprintf("%d live, %d steady in rehearsal, %d not", m.live, len(m.steady), len(m.unsteady)+len(m.unknown)), "")
-		if len(m.changed) > 0 {
-			v.Figure += "; look at " + firstNames(m.changed)
+	return ofMarkets(s, governorOf, func(_ *Node, used []Market, g api.Governor) Verdict {
+		var steady, changed, unsteady, unknown, rare []string
+		live := 0
+		for _, row := range used {
+			m := judgementOf(row, g)
+			isLive, unrehearsed := m.Stage == "live", ""
+			if isLive && !row.Rehearsed {
+				unrehearsed = ", which went live without a rehearsal"
+			}
+			switch {
+			case m.State == "steady" && isLive:
+				live++
+			case m.State == "steady":
+				steady = append(steady, m.Market)
+			case m.State == "unsteady" && isLive && row.Rehearsed:
+				live, changed = live+1, append(changed, named(m))
+			case m.State == "unsteady" && len(changesOf(m.GovernorSeries)) == 0:
+				unknown = append(unknown, "more epochs without a change in "+m.Market)
+			case m.State == "unsteady":
+				unsteady = append(unsteady, named(m)+unrehearsed)
+			case isTooRare(row, m):
+				rare = append(rare, m.Market)
+			default:
+				unknown = append(unknown, "two "+periodOf(m.GovernorSeries)+"s of "+m.Market+unrehearsed)
+			}
 		}
-		if m.live+len(m.steady)+len(m.unsteady)+len(m.unknown) == 0 {
-			return grey("No market has a meter yet.")
+		v := green(fmt.Sprintf("%d live, %d steady in rehearsal, %d not", live, len(steady), len(unsteady)+len(unknown)), "")
+		if len(changed) > 0 {
+			v.Figure += "; look at " + firstNames(changed)
 		}
-		if len(m.unknown) > 0 {
+		if len(rare) > 0 {
+			v.Figure += "; too few months to judge " + firstNames(rare)
+		}
+		if len(rare) == len(used) {
 			v.State = Grey
-			v = v.withReason("There are no two weeks to compare yet in " + firstNames(m.unknown) + ".")
 		}
-		if len(m.unsteady) > 0 {
-			v.State = Red
-			v = v.withReason("Not steady in rehearsal: " + firstNames(m.unsteady) + ".")
+		if len(unknown) > 0 {
+			v = greyWith(v.Figure, "The figures are judged once they can be compared. That takes "+firstNames(unknown)+".")
 		}
-		if len(m.steady) > 0 {
-			v = v.withReason("The admins can let " + firstNames(m.steady) + " go live.")
+		if len(unsteady) > 0 {
+			v = red(v.Figure, "Not steady: "+firstNames(unsteady)+".").withReason(v.Reason)
+		}
+		if len(steady) > 0 {
+			v = v.withReason("The admins can let " + firstNames(steady) + " go live.")
 		}
 		return v
 	})
-}
-
-// stages has the names of markets with a meter.
-type stages struct {
-	live                      int
-	changed                   []string // live ones that are not steady
-	steady, unsteady, unknown []string // in rehearsal
-}
-
-func stagesOf(markets []Market, g api.Governor) (out stages) {
-	used := map[string]bool{}
-	for _, m := range markets {
-		used[m.Name] = m.Meters
-	}
-	for _, m := range g.Markets {
-		switch {
-		case !used[m.Market]:
-			continue
-		case m.Stage == "live":
-			out.live++
-			if m.State == "unsteady" {
-				out.changed = append(out.changed, named(m))
-			}
-		case m.State == "steady":
-			out.steady = append(out.steady, m.Market)
-		case m.State == "unsteady":
-			out.unsteady = append(out.unsteady, named(m))
-		default:
-			out.unknown = append(out.unknown, m.Market)
-		}
-	}
-	return out
 }
 
 // named returns the name of a market with its changes.
@@ -107,53 +133,4 @@ func named(m api.GovernorMarket) string {
 		return m.Market
 	}
 	return m.Market + " (" + firstNames(changes) + ")"
-}
-
-// The objectives of providers.
-const (
-	maxLatency      = 5 * time.Second
-	minAvailability = 950_000 // millionths
-)
-
-// silentMeters returns the meters that a node reports as silent.
-func silentMeters(n *Node) (names []string) {
-	for _, c := range n.Conditions {
-		if c.Condition == api.MeterSilent {
-			names = append(names, c.Object)
-		}
-	}
-	return names
-}
-
-// providersDeliver judges the providers from which readings are expected, and the silent meters: among many, one
-// hardly changes the share that its provider delivers.
-func providersDeliver(s *Snapshot) Verdict {
-	return agreed(s, func(n *Node) Answer[[]api.ProviderService] { return n.Services }, func(n *Node, list []api.ProviderService) Verdict {
-		expected, late := 0, []string(nil)
-		for _, p := range list {
-			if p.Expected == 0 || p.AvailabilityPpm == nil {
-				continue
-			}
-			expected++
-			name := phrase.Called(p.DisplayName, p.Provider)
-			if *p.AvailabilityPpm <= minAvailability {
-				late = append(late, fmt.Sprintf("%s delivered %s of its readings", name, phrase.Percent(uint64(*p.AvailabilityPpm)/1_000*1_000)))
-			} else if p.LatencyMs != nil && *p.LatencyMs >= maxLatency.Milliseconds() {
-				late = append(late, fmt.Sprintf("%s needs %s for a reading", name, phrase.Duration(*p.LatencyMs)))
-			}
-		}
-		silent := silentMeters(n)
-		figure := fmt.Sprintf("%d of %s, %s", expected-len(late), phrase.Count(uint64(expected), "provider"), phrase.Count(uint64(len(silent)), "silent meter"))
-		v := green(figure, "")
-		if len(late) > 0 {
-			v = red(figure, firstNames(late)+".")
-		}
-		if len(silent) > 0 {
-			v = red(figure, v.Reason).withReason("Nothing comes from " + firstNames(silent) + ".")
-		}
-		if v.State == Green && expected == 0 {
-			return grey("No reading was expected in the last day.")
-		}
-		return v
-	})
 }

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/internal/format"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // gateFormat is the first member of every gate report.
@@ -44,7 +44,7 @@ var gateSteps = strings.Fields(stepList)
 
 // ReadGate reads a gate report.
 func ReadGate(path string) (*GateReport, error) {
-	text, err := smallfile.Read(path, 1<<20)
+	text, err := limited.ReadFile(path, 1<<20)
 	if err != nil {
 		return nil, fmt.Errorf("reading the gate report: %w", err)
 	}

@@ -29,6 +29,9 @@ One row executes a whole journal again. That takes as long as ` + "`tallyvault a
 Advice follows the rows. It changes no colour and no exit status, and names three gaps: [old rules](upgrade.md#rules-2), no
 [delay](treasury-rules.md#set-a-delay) of the admins, and providers without a [registered account](agreements.md).
 
+The rows ` + "`" + `providers` + "`" + `, ` + "`" + `markets` + "`" + `, ` + "`" + `economics` + "`" + ` and ` + "`" + `governor` + "`" + ` do not apply while no market has a meter. They count as green then, so ask again
+before the first meter earns money.
+
 A single node can lie. So figures that all nodes share need the answers of a majority, and the worst answer counts. The members of the committee
 are those that its signatures prove.
 `

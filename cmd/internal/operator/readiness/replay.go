@@ -37,7 +37,7 @@ func replayed(s *Snapshot) Verdict {
 	case !r.Report.Conserved:
 		return red(figure, "In the journal of "+plain(r.Node)+", the sums of debits and credits differ.")
 	case r.Report.Checkpoint.Size == 0:
-		return Verdict{Grey, figure, "The committee has not cosigned the journal of " + plain(r.Node) + " yet."}
+		return greyWith(figure, "The committee has not cosigned the journal of "+plain(r.Node)+" yet.")
 	}
 	v := green(figure, "")
 	if gateStep(s, "replay").State == Green {

@@ -1,6 +1,7 @@
 package readiness
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -96,14 +97,18 @@ func shortTimelocks(s *Snapshot) Verdict {
 func marketsOf(n *Node) Answer[[]Market] { return n.Markets }
 
 // disputesDecided applies a limit of its own. The markets permit more time, and only then "tallyvault status" reports
-// a dispute.
+// a dispute. Contests of monthly claims have all of that time.
 func disputesDecided(s *Snapshot) Verdict {
 	epoch := int64(s.Genesis.EpochBlocks) * int64(s.Genesis.BlockMs)
 	return agreed(s, marketsOf, func(n *Node, markets []Market) Verdict {
 		open, late, permitted := 0, []string(nil), uint32(0)
 		for _, m := range markets {
 			for _, d := range m.Disputes {
-				if open++; n.Status.Now-d.OpenedAt > disputeEpochs*epoch {
+				open++
+				switch age := (n.Status.Now - d.OpenedAt - 1) / epoch; {
+				case m.Monthly && age >= int64(m.Epochs):
+					late = append(late, fmt.Sprintf("%s/%d (a contest, after the %s of its market)", m.Name, d.Number, phrase.Duration(int64(m.Epochs)*epoch)))
+				case !m.Monthly && age >= disputeEpochs:
 					late = append(late, fmt.Sprintf("%s/%d", m.Name, d.Number))
 					permitted = max(permitted, m.Epochs)
 				}
@@ -122,26 +127,52 @@ func disputesDecided(s *Snapshot) Verdict {
 	})
 }
 
-// marketsEmit judges the markets that have a meter. Nobody uses the others yet.
+// ofMarkets judges a row about the markets that have a meter. Nobody uses the others yet.
+func ofMarkets[T any](s *Snapshot, of func(*Node) Answer[T], judge func(n *Node, used []Market, answer T) Verdict) Verdict {
+	both := func(n *Node) Answer[T] { return Answer[T]{of(n).Value, cmp.Or(n.Markets.Err, of(n).Err)} }
+	return agreed(s, both, func(n *Node, answer T) Verdict {
+		used := slices.DeleteFunc(slices.Clone(n.Markets.Value), func(m Market) bool { return !m.Meters })
+		if len(used) == 0 {
+			return Verdict{State: Green, Figure: "does not apply", Reason: "No market has a meter.", Unused: true}
+		}
+		return judge(n, used, answer)
+	})
+}
+
+// marketsEmit is red for a market that has settled nothing lately. Among monthly markets, one may be quiet beside
+// another: a connection may never come.
 func marketsEmit(s *Snapshot) Verdict {
-	return agreed(s, marketsOf, func(_ *Node, markets []Market) Verdict {
-		used, silent, idle := 0, []string(nil), []string(nil)
-		for _, m := range markets {
+	return ofMarkets(s, marketsOf, func(n *Node, used []Market, all []Market) Verdict {
+		var silent, quiet, idle []string
+		for _, m := range used {
+			lately := fmt.Sprintf("%s in %d days", m.Name, m.Days)
 			switch {
-			case !m.Meters:
-				idle = append(idle, m.Name)
-				continue
-			case m.Receipts == 0:
-				silent = append(silent, m.Name)
+			case m.Receipts > 0:
+			case m.Rejected > 0:
+				silent = append(silent, lately+" (every reading was rejected)")
+			case m.Monthly:
+				quiet = append(quiet, m.Name)
+			default:
+				silent = append(silent, lately)
 			}
-			used++
 		}
-		if used == 0 {
-			return grey("No market has a meter yet.")
+		v := green(fmt.Sprintf("%d of %s", len(used)-len(silent)-len(quiet), phrase.Count(uint64(len(used)), "market")), "")
+		if len(quiet) > 0 {
+			v.Reason = fmt.Sprintf("No claim was decided in %d days in %s.", monthlyDays, firstNames(quiet))
+			if !slices.ContainsFunc(used, func(m Market) bool { return m.Monthly && m.Receipts > 0 }) {
+				v.State = Grey
+			}
 		}
-		v := green(fmt.Sprintf("%d of %s", used-len(silent), phrase.Count(uint64(used), "market")), "")
 		if len(silent) > 0 {
-			v = red(v.Figure, "No reading was decided yesterday or today in "+firstNames(silent)+".")
+			v = red(v.Figure, "Nothing was settled in "+firstNames(silent)+".").withReason(v.Reason)
+		}
+		if _, undecided := overdueClaims(n); len(undecided) > 0 {
+			v = red(v.Figure, v.Reason).withReason("The verdict is overdue in " + firstNames(undecided) + ".")
+		}
+		for _, m := range all {
+			if !m.Meters {
+				idle = append(idle, m.Name)
+			}
 		}
 		if len(idle) > 0 {
 			v = v.withReason("Without a meter, and not judged: " + firstNames(idle) + ".")

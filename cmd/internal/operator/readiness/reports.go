@@ -3,6 +3,7 @@ package readiness
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -30,27 +31,39 @@ func ledgersBalance(s *Snapshot) Verdict {
 		case len(failed) > 0:
 			return red(figure, "The ledger did not balance on "+firstNames(failed)+".")
 		case len(none) > 0:
-			return Verdict{Grey, figure, "No audit has ended yet on " + firstNames(none) + "."}
+			return greyWith(figure, "No audit has ended yet on "+firstNames(none)+".")
 		}
 		return green(figure, "")
 	})
 }
 
+// noViolations names everybody who tried something. It is red only while several people have tried commands with keys that
+// are still valid: no single key must keep a cluster from going live, and a refused read is mostly a wrong click.
 func noViolations(s *Snapshot) Verdict {
 	return everywhere(s, reportOf, func(known []*Node) Verdict {
-		count, since, who := uint64(0), int64(0), []string(nil)
+		count, since := uint64(0), int64(0)
+		var tried, everybody, signers []string
 		for _, n := range known {
 			v := n.Report.Value.Violations
 			count, since = add(count, uint64(v.Count)), max(since, v.Since)
-			for _, newest := range v.Newest {
-				who = append(who, fmt.Sprintf("%s tried %s on %s", newest.Principal, newest.Command, n.Name))
+			for _, one := range v.Newest {
+				tried, everybody = append(tried, fmt.Sprintf("%s tried %s on %s", one.Principal, one.Command, n.Name)), append(everybody, one.Principal)
+				if one.Commands > 0 && !one.Ended {
+					signers = append(signers, one.Principal)
+				}
 			}
 		}
 		figure := fmt.Sprintf("%s since %s", phrase.Number(count), words.Time(since-since%1000))
-		if count == 0 {
+		if len(everybody) == 0 {
 			return green(figure, "")
 		}
-		return red(figure, firstNames(who)+".")
+		slices.Sort(everybody)
+		slices.Sort(signers)
+		figure += ", by " + firstNames(slices.Compact(everybody))
+		if signers = slices.Compact(signers); len(signers) > 1 {
+			return red(figure, firstNames(signers)+" signed commands without the right to, and their keys are still valid: "+firstNames(tried)+".")
+		}
+		return green(figure, firstNames(tried)+".")
 	})
 }
 
@@ -89,11 +102,11 @@ func provenByAll(figure string, known []*Node) Verdict {
 	}
 	switch {
 	case len(withheld) > 0:
-		return Verdict{Grey, figure, "The newest final receipt was not proved by " + firstNames(withheld) + "."}
+		return greyWith(figure, "The newest final receipt was not proved by "+firstNames(withheld)+".")
 	case len(none) == len(known):
 		return grey("There is no receipt yet that a node could prove.")
 	case len(none) > 0:
-		return Verdict{Grey, figure, "Other nodes have final receipts, and none are shown by " + firstNames(none) + "."}
+		return greyWith(figure, "Other nodes have final receipts, and none are shown by "+firstNames(none)+".")
 	}
 	return green(figure, "")
 }

@@ -34,6 +34,7 @@ type Judged struct {
 	Reason    string `json:"reason,omitempty"`
 	Command   string `json:"command"`
 	Runbook   string `json:"runbook"`
+	Unused    bool   `json:"does_not_apply,omitempty"` // it is green, because the cluster has nothing of the kind
 }
 
 // Judge judges all rows.
@@ -62,7 +63,7 @@ func Judge(s *Snapshot) Result {
 		}
 		out.Rows = append(out.Rows, Judged{
 			r.ID, v.State, r.Question, v.Figure, strings.ReplaceAll(r.Threshold, "`", ""), v.Reason,
-			strings.NewReplacer("URL", phrase.Quote(url), "PROMETHEUS", prometheus).Replace(r.Command), path.Join("runbooks", r.Runbook),
+			strings.NewReplacer("URL", phrase.Quote(url), "PROMETHEUS", prometheus).Replace(r.Command), path.Join("runbooks", r.Runbook), v.Unused,
 		})
 	}
 	slices.SortStableFunc(out.Rows, func(a, b Judged) int { return b.State.rank() - a.State.rank() })
@@ -72,6 +73,9 @@ func Judge(s *Snapshot) Result {
 }
 
 func (r Result) summary() string {
+	if unused := len(slices.DeleteFunc(slices.Clone(r.Rows), func(row Judged) bool { return !row.Unused })); r.Ready && unused > 0 {
+		return fmt.Sprintf("Ready: all %d rows are green, but %d of them do not apply, since no market has a meter.", len(r.Rows), unused)
+	}
 	if r.Ready {
 		return fmt.Sprintf("Ready: all %d rows are green.", len(r.Rows))
 	}
@@ -94,7 +98,7 @@ func (r Result) Text() string {
 	calm := [][]string{{"", "row", "figure", "threshold"}}
 	for _, row := range r.Rows {
 		if row.State == Green {
-			calm = append(calm, []string{"ok", row.ID, row.Figure, row.Threshold})
+			calm = append(calm, []string{map[bool]string{false: "ok", true: "-"}[row.Unused], row.ID, row.Figure, row.Threshold})
 			continue
 		}
 		mark := "?   "

@@ -55,18 +55,19 @@ var rows = []Row{
 		"Audit the journal of the node that the reason names. If only this node differs, replace it.", ledgersBalance,
 	},
 	{
-		"providers", "Do the providers deliver?", "of the readings that each provider should have sent in the last day, the accepted ones, and the median time from their measurement to their acceptance; and meters with the condition `meter_silent`",
-		fmt.Sprintf("more than %s accepted, in less than %s, from every provider, and no silent meter", phrase.Percent(minAvailability), phrase.Duration(maxLatency.Milliseconds())),
+		"providers", "Do the providers deliver?", "of the readings that were due from each provider in the last day, the accepted ones; the median time from their signing to their acceptance; " +
+			"meters whose newest reading came more than an interval late; and the conditions `meter_silent` and `claim_overdue`",
+		fmt.Sprintf("more than %s accepted, in less than %s, from every provider; at most half its meters late, none silent, no claim missing", phrase.Percent(minAvailability), phrase.Duration(maxLatency.Milliseconds())),
 		"tallyvault provider service", "providers.md#how-much-did-the-providers-deliver-yesterday",
 		"The provider repairs its gateway or its network, or the admins suspend it. The row is green once a whole day was good and all meters send.", providersDeliver,
 	},
 	{
-		"violations", "Does a key try what it may not?", "commands and reads that registered keys signed without the right to, refused in the last 24 hours, on all nodes", "no such attempt",
+		"violations", "Does a key try what it may not?", "commands and reads that registered keys signed without the right to, refused in the last 24 hours, on all nodes since their start; the row names everybody, but reads and single keys do not make it red", "commands of at most one person whose key is still valid",
 		"tallyvault key list", "keys.md#a-key-tries-what-it-may-not",
-		"Talk to the owner of the key. If it was not her, the key is stolen: revoke it. The row is green again 24 hours after the last attempt.", noViolations,
+		"Talk to the owners of the keys. If it was not them, a key is stolen: revoke it. Attempts count until their key ends, for 24 hours at most.", noViolations,
 	},
 	{
-		"disputes", "Are disputes decided?", "open disputes, by age", fmt.Sprintf("no dispute open for more than %d epochs", disputeEpochs),
+		"disputes", "Are disputes decided?", "open disputes, by age", fmt.Sprintf("no dispute open for more than %d epochs, or for a monthly claim longer than its market permits", disputeEpochs),
 		"tallyvault dispute list", "disputes.md#you-decide",
 		"The admins decide each dispute that the reason names, or the parties agree. A market usually permits more time (`dispute_epochs`), and `tallyvault status` reports a dispute only after that.", disputesDecided,
 	},
@@ -76,17 +77,18 @@ var rows = []Row{
 		"The reason names the first leaf that differs. Audit the journals of the other nodes too. If only this one differs, replace the node.", replayClean,
 	},
 	{
-		"markets", "Do all markets emit receipts?", "markets that have a meter, and receipts for their readings of yesterday and today", "receipts in every market that has a meter",
+		"markets", "Do all markets emit receipts?", "markets that have a meter, and their settlements of yesterday and today, also in a rehearsal; longer if batches or intervals are, and " +
+			fmt.Sprint(monthlyDays) + " days for monthly claims", "settlements in every market that has a meter, and no overdue verdict",
 		"tallyvault market summary", "receipts-flatlining.md#a-market-emits-nothing",
 		"Find out whether readings arrive, and what became of them.", marketsEmit,
 	},
 	{
-		"economics", "Are the figures of the economy steady?", "change of use, margin, settlements, volume and income of the treasury from one week to the next, in all markets together", "no figure changed by more than " + phrase.Percent(uint64(governor.Preset().Tolerance)),
+		"economics", "Are the figures of the economy steady?", "change of prices, margin and the share of accepted readings from one week to the next, or one month for claims, in all markets together; the volume is not judged", "no figure changed by more than " + phrase.Percent(uint64(governor.Preset().Tolerance)),
 		"tallyvault governor status", "markets.md#may-a-market-go-live",
 		"`tallyvault governor history` shows since when, and `tallyvault governor history energy` one market. Find the reason, and wait for a steady week.", economySteady,
 	},
 	{
-		"governor", "May the markets go live?", "the markets in rehearsal that have a meter, by the judgement of the governor; live ones that changed are named, and do not count", "every market in rehearsal is steady",
+		"governor", "May the markets go live?", "the markets that have a meter, by the judgement of the governor; one that changed after its rehearsal is named, and does not count; so is a market of connections without two months", "every market is steady, or went live after a rehearsal",
 		"tallyvault governor status", "markets.md#may-a-market-go-live",
 		"`tallyvault governor status` names the figures that changed. Find the reason, and wait until the market is steady. A live market stays live meanwhile.", mayGoLive,
 	},

@@ -110,6 +110,27 @@ func lockedFor(age time.Duration) func(*Node) {
 	}
 }
 
+func tried(list ...api.Violation) func(*Node) {
+	return func(n *Node) { n.Report.Value.Violations.Newest = list }
+}
+
+// monthly makes the first market one of claims, after other changes.
+func monthly(changes ...func(*Node)) func(*Snapshot) {
+	return all(func(n *Node) {
+		for _, change := range changes {
+			change(n)
+		}
+		n.Markets.Value[0].Monthly, n.Governor.Value.Markets[0].Monthly = true, true
+		n.Services.Value, n.Claims.Value = []api.ProviderService{{Provider: "sola"}}, []api.Claim{{Provider: "sola"}}
+	})
+}
+
+func claimOverdue(market string) func(*Node) {
+	return func(n *Node) {
+		n.Conditions = []api.Condition{{Condition: api.ClaimOverdue, Object: "grant/sola/2026-11", Market: market}}
+	}
+}
+
 func overdue(count api.Uint64) func(*Node) {
 	return func(n *Node) { n.Treasury.Value.Executor = api.Executor{Overdue: count, OldestAge: 1000} }
 }
@@ -175,15 +196,28 @@ func TestRows(t *testing.T) {
 		{"providers", "a silent meter among many", all(func(n *Node) {
 			n.Conditions = []api.Condition{{Condition: api.MeterSilent, Object: "roof-7"}}
 		}), Red, "1 of 1 provider, 1 silent meter Nothing comes from roof-7."},
-		{"providers", "none", all(func(n *Node) { n.Services.Value = nil }), Grey, "No reading was expected"},
+		{"providers", "none", all(func(n *Node) { n.Services.Value = nil }), Grey, "No reading was due"},
+		{"providers", "most meters are late", all(func(n *Node) { n.Services.Value[0].Meters, n.Services.Value[0].LateMeters = 3, 2 }), Red, "more than an interval late from 2 of 3 meters"},
+		{"providers", "some are", all(func(n *Node) { n.Services.Value[0].Meters, n.Services.Value[0].LateMeters = 4, 2 }), Green, ""},
+		{"providers", "claims", monthly(), Green, "1 of 1 provider, 0 silent meters, 0 missing claims"},
+		{"providers", "a missing claim", monthly(claimOverdue("")), Red, "grant/sola/2026-11"},
+		{"providers", "a late verdict", monthly(claimOverdue("energy")), Green, ""},
+		{"providers", "no meter", all(func(n *Node) { n.Markets.Value, n.Services.Value = nil, nil }), Green, "does not apply"},
+		{"providers", "one node hides all meters", func(s *Snapshot) { all(serves(1, 0))(s); s.Nodes[0].Markets.Value = nil }, Red, ""},
 
 		{"violations", "one", one(func(n *Node) {
 			n.Report.Value.Violations = api.Violations{Count: 1, Since: now, Newest: []api.Violation{{Principal: "eve\x1b[2J", Command: "deposit"}}}
-		}), Red, `eve\u001b[2J tried deposit on node-b`},
-		{"violations", "more than can be counted", all(func(n *Node) { n.Report.Value.Violations.Count = math.MaxUint64 }), Red, "18,446,744,073,709,551,615"},
+		}), Green, `eve\u001b[2J tried deposit on node-b`},
+		{"violations", "one key on every node, and reads", all(tried(api.Violation{Principal: "eve", Commands: 900}, api.Violation{Principal: "ada"})), Green, "by ada and eve"},
+		{"violations", "commands of two people", all(tried(api.Violation{Principal: "eve", Commands: 1}, api.Violation{Principal: "ada", Commands: 1})), Red, "ada and eve signed commands"},
+		{"violations", "and one key is revoked", all(tried(api.Violation{Principal: "eve", Commands: 1, Ended: true}, api.Violation{Principal: "ada", Commands: 1})), Green, "by ada and eve"},
+		{"violations", "more than can be counted", all(func(n *Node) { n.Report.Value.Violations.Count = math.MaxUint64 }), Green, "18,446,744,073,709,551,615"},
 
 		{"disputes", "young", all(openFor(2 * time.Hour)), Green, "0 of 1 open dispute late"},
 		{"disputes", "old", all(openFor(4 * time.Hour)), Red, "more than 3 epochs, which are 3 h: energy/3. Decide them, or let the parties agree. This limit is stricter than that of the market, which permits 72 epochs (3 days)."},
+
+		{"disputes", "a contest in its time", monthly(openFor(72 * time.Hour)), Green, "0 of 1"},
+		{"disputes", "and after it", monthly(openFor(73 * time.Hour)), Red, "energy/3 (a contest, after the 3 days of its market)"},
 
 		{"replay", "a difference", func(s *Snapshot) { s.Replay.Report.FirstMismatch = &audit.Mismatch{Leaf: 4, Reason: "another root"} }, Red, "leaf 4: another root"},
 		{"replay", "the sums differ", func(s *Snapshot) { s.Replay.Report.Conserved = false }, Red, "debits and credits"},
@@ -193,21 +227,28 @@ func TestRows(t *testing.T) {
 		{"replay", "a node hides newer leaves", func(s *Snapshot) { s.Replay.Skipped = []string{"node-b shows 4 of 9 leaves."} }, Green, "node-b shows 4 of 9 leaves."},
 
 		{"markets", "one is silent", all(func(n *Node) { n.Markets.Value[0].Receipts = 0 }), Red, "energy"},
-		{"markets", "none is used", all(func(n *Node) { n.Markets.Value[0].Meters = false }), Grey, "No market has a meter"},
+		{"markets", "none is used", all(func(n *Node) { n.Markets.Value[0].Meters = false }), Green, "does not apply"},
+		{"markets", "only rejections", all(func(n *Node) { n.Markets.Value[0].Receipts, n.Markets.Value[0].Rejected = 0, 9 }), Red, "every reading was rejected"},
+		{"markets", "no claim yet", monthly(func(n *Node) { n.Markets.Value[0].Receipts = 0 }), Grey, "No claim was decided"},
+		{"markets", "a late verdict", monthly(claimOverdue("energy")), Red, "The verdict is overdue in grant/sola/2026-11"},
 		{"markets", "an error", all(func(n *Node) { n.Markets.Err = errors.New("broken") }), Grey, "broken"},
 
 		{"economics", "a change", all(func(n *Node) {
 			n.Governor.Value.Economy = &api.GovernorSeries{State: "steady", Judgements: []api.GovernorJudgement{{Changes: []api.GovernorChange{{Figure: "volume", Ppm: -123_456}}}}}
 		}), Red, "volume -12.3 %"},
+		{"economics", "a monthly market beside others", monthly(market("live", "unsteady")), Red, "Against the month before"},
 		{"economics", "too new", all(func(n *Node) { n.Governor.Value.Economy = &api.GovernorSeries{State: "unknown", Advice: "Wait."} }), Grey, "Wait."},
 		{"economics", "no answer about it", all(func(n *Node) { n.Governor.Value.Economy = nil }), Grey, ""},
 
 		{"governor", "steady in rehearsal", all(market("rehearsal", "steady")), Green, "The admins can let energy go live."},
-		{"governor", "unsteady and live", all(market("live", "unsteady")), Green, "1 live, 0 steady in rehearsal, 0 not; look at energy (volume +30.0 %)"},
+		{"governor", "unsteady, and live without a rehearsal", all(market("live", "unsteady")), Red, "energy (volume +30.0 %), which went live without a rehearsal"},
+		{"governor", "unsteady after its rehearsal", all(func(n *Node) { market("live", "unsteady")(n); n.Markets.Value[0].Rehearsed = true }), Green, "1 live, 0 steady in rehearsal, 0 not; look at energy (volume +30.0 %)"},
 		{"governor", "unsteady in rehearsal", all(market("rehearsal", "unsteady")), Red, "energy (volume +30.0 %)"},
-		{"governor", "new in rehearsal", all(market("rehearsal", "unknown")), Grey, "no two weeks to compare yet in energy"},
-		{"governor", "new and live", all(market("live", "unknown")), Green, "1 live"},
-		{"governor", "without a meter", all(func(n *Node) { n.Markets.Value = nil }), Grey, "No market has a meter yet."},
+		{"governor", "nearly steady", all(func(n *Node) { n.Governor.Value.Markets[0].State = "unsteady" }), Grey, "more epochs without a change in energy"},
+		{"governor", "new in rehearsal", all(market("rehearsal", "unknown")), Grey, "That takes two weeks of energy."},
+		{"governor", "new and live", all(market("live", "unknown")), Grey, "two weeks of energy, which went live without a rehearsal"},
+		{"governor", "only rare connections", monthly(market("live", "unknown"), func(n *Node) { n.Markets.Value[0].Connections = true }), Grey, "too few months to judge energy"},
+		{"governor", "without a meter", all(func(n *Node) { n.Markets.Value = nil }), Green, "does not apply"},
 
 		{"validation", "a failure among many proofs for strangers", one(func(n *Node) {
 			n.Report.Value.ReceiptChecks = api.CheckCount{Proved: 12_000, Failed: 11}

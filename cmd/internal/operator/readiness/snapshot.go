@@ -12,6 +12,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
@@ -76,8 +77,9 @@ type Node struct {
 	Markets    Answer[[]Market]
 	Governor   Answer[api.Governor]
 	Services   Answer[[]api.ProviderService]
-	Proof      Answer[*uint64] // the leaf of the newest final receipt, which this program has verified; nil if it shows none
-	Cosigned   Answer[uint64]  // the size in the newest checkpoint, which this program has verified
+	Claims     Answer[[]api.Claim] // the newest ones, if a market is monthly
+	Proof      Answer[*uint64]     // the leaf of the newest final receipt, which this program has verified; nil if it shows none
+	Cosigned   Answer[uint64]      // the size in the newest checkpoint, which this program has verified
 	Report     Answer[api.NodeReport]
 	Admins     Answer[api.AdminRules]
 	Accounts   Answer[[]api.Account]
@@ -91,16 +93,24 @@ type Answer[T any] struct {
 
 // Market is a market with the figures that the rows need.
 type Market struct {
-	Name     string
-	Epochs   uint32 // in which a dispute should be decided
-	Meters   bool   // it has a meter
-	Receipts uint64 // for readings of yesterday and today
-	Disputes []api.Dispute
+	Name               string
+	Epochs             uint32 // in which a dispute should be decided
+	Meters             bool   // it has a meter
+	Monthly            bool   // its readings come in claims
+	Connections        bool   // it counts them, and a month may have none
+	Rehearsed          bool   // it went live after a rehearsal
+	Days               int    // in which its readings should be decided, today included
+	Receipts, Rejected uint64 // settlements and rejected readings of these days
+	Disputes           []api.Dispute
 }
 
 const (
 	nodeTime = 10 * time.Second // for all answers of a node
 	maxPages = 50               // of a list; a lying node could send more pages for ever
+
+	dayMs = 24 * 60 * 60 * 1_000
+	// monthlyDays is the longest usual time between two verdicts: a month, and two weeks each for the claim and its verdict.
+	monthlyDays = 60
 )
 
 // Read reads the figures of all nodes that answer. It waits no longer for a node than [nodeTime].
@@ -118,18 +128,22 @@ func (n *Node) read(ctx context.Context, verifier *receipt.Verifier) {
 	ctx, cancel := context.WithTimeout(ctx, nodeTime)
 	defer cancel()
 	n.Cosigned = n.cosigned(ctx, verifier)
-	n.Proof = n.prove(ctx, verifier)
 	n.Report.Value, n.Report.Err = client.Read(ctx, n.API, api.GetNodeReport, nil)
 	n.Treasury = get(ctx, n, api.GetTreasurySummary)
 	weekAgo := strconv.FormatInt(n.Status.Now-longestTimelock.Milliseconds(), 10)
 	n.Timelocked = pages(ctx, n, api.GetDisbursements, "before", func(p api.Disbursements) ([]api.Disbursement, string) {
 		return p.Disbursements, p.Next
 	}, "status", "timelocked", "until", weekAgo, "limit", "200")
-	n.Markets = n.markets(ctx)
 	n.Governor = get(ctx, n, api.GetGovernor)
+	n.Markets = n.markets(ctx, verifier.Genesis)
+	if slices.ContainsFunc(n.Markets.Value, func(m Market) bool { return m.Monthly }) {
+		newest := get(ctx, n, api.GetClaims, "limit", "1000")
+		n.Claims = Answer[[]api.Claim]{slices.DeleteFunc(newest.Value.Claims, func(c api.Claim) bool { return !c.Monthly }), newest.Err}
+	}
 	n.Services = pages(ctx, n, api.GetProviderService, "after", api.ProviderServices.Items)
 	n.Admins = get(ctx, n, api.GetAdminRules)
 	n.Accounts = pages(ctx, n, api.GetAccounts, "after", api.Accounts.Items, "limit", "1000")
+	n.Proof = n.prove(ctx, verifier) // last, since it may wait for an outside witness until the time is over
 }
 
 // prove verifies the proof of the newest final receipt that the node shows. So the node has made at least one,
@@ -163,20 +177,27 @@ func (n *Node) cosigned(ctx context.Context, verifier *receipt.Verifier) Answer[
 }
 
 // markets reads the figures of each market.
-func (n *Node) markets(ctx context.Context) Answer[[]Market] {
+func (n *Node) markets(ctx context.Context, g *genesis.Signed) Answer[[]Market] {
 	all := pages(ctx, n, api.GetMarkets, "after", api.Markets.Items)
-	out := Answer[[]Market]{Err: all.Err}
+	out := Answer[[]Market]{Err: cmp.Or(all.Err, n.Governor.Err)}
 	for _, m := range all.Value {
-		row := Market{Name: m.Market, Epochs: m.DisputeEpochs}
 		meters := get(ctx, n, api.GetMeters, "market", m.Market, "limit", "1")
-		days := get(ctx, n, api.GetMarketDays.Of(m.Market), "days", "2")
+		row := Market{
+			Name: m.Market, Epochs: m.DisputeEpochs, Meters: len(meters.Value.Meters) > 0, Rehearsed: m.LiveSince > 0, Days: monthlyDays, Connections: m.Unit == unit.Connection,
+			Monthly: slices.ContainsFunc(n.Governor.Value.Markets, func(k api.GovernorMarket) bool { return k.Market == m.Market && k.Monthly }),
+		}
+		if row.Meters && !row.Monthly { // a batch may take a day
+			waits := max(meters.Value.Meters[0].IntervalMs, 0) + int64(min(m.BatchIntervalBlocks, 1<<32))*int64(g.BlockMs)
+			row.Days = int(min(2+max(waits-1, 0)/dayMs, monthlyDays))
+		}
+		days := get(ctx, n, api.GetMarketDays.Of(m.Market), "days", strconv.Itoa(row.Days))
 		disputes := pages(ctx, n, api.GetDisputes, "after", api.Disputes.Items, "market", m.Market)
 		if err := cmp.Or(meters.Err, days.Err, disputes.Err); err != nil {
 			return Answer[[]Market]{Err: err}
 		}
-		row.Meters, row.Disputes = len(meters.Value.Meters) > 0, disputes.Value
+		row.Disputes = disputes.Value
 		for _, d := range days.Value.Days {
-			row.Receipts = add(row.Receipts, add(uint64(d.Settlements), uint64(d.Rejected)))
+			row.Receipts, row.Rejected = add(row.Receipts, add(uint64(d.Settlements), uint64(d.Rehearsed))), add(row.Rejected, uint64(d.Rejected))
 		}
 		out.Value = append(out.Value, row)
 	}

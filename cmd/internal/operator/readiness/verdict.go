@@ -31,11 +31,20 @@ type Verdict struct {
 	State  State
 	Figure string // what was measured; empty if there is nothing
 	Reason string // sentences that explain the state; can be empty if the row is green
+	Unused bool   // the row is green because the cluster has nothing of the kind
 }
 
-func green(figure, reason string) Verdict { return Verdict{Green, figure, reason} }
-func red(figure, reason string) Verdict   { return Verdict{Red, figure, reason} }
-func grey(reason string) Verdict          { return Verdict{Grey, "", reason} }
+func green(figure, reason string) Verdict {
+	return Verdict{State: Green, Figure: figure, Reason: reason}
+}
+
+func red(figure, reason string) Verdict { return Verdict{State: Red, Figure: figure, Reason: reason} }
+func grey(reason string) Verdict        { return Verdict{State: Grey, Reason: reason} }
+
+// greyWith is a grey verdict that has a figure.
+func greyWith(figure, reason string) Verdict {
+	return Verdict{State: Grey, Figure: figure, Reason: reason}
+}
 
 // withReason adds a sentence to the reason.
 func (v Verdict) withReason(text string) Verdict {
