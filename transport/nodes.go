@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
+	"slices"
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -22,6 +23,7 @@ func (srv *Server) nodes(s query.State) api.Nodes {
 			Node: n.Name, DisplayName: s.NodeDisplayName(n.Name), Seat: n.Seat, Standing: n.Standing(), NodeKey: hex.EncodeToString(n.NodeKey[:]), CosignerKey: hex.EncodeToString(n.CosignerKey[:]),
 			APIAddress: n.APIAddress, PeerAddress: n.PeerAddress, Leader: n.Name == status.Leader,
 		}
+		row.Removed = n.Standing() == fsm.Retired && !slices.ContainsFunc(s.Members(), func(next fsm.Member) bool { return next.From == n.Until && next.Seat != n.Seat })
 		if n.Name == srv.config.Node.Name() {
 			row.This, row.Pins = true, srv.identity.current().pins
 		}

@@ -125,6 +125,9 @@ const (
 // profileRoutes adds profiles of processor time and memory, in the format that `go tool
 // pprof` reads. They contain function names and counts, and no data of the node.
 func profileRoutes(mux *http.ServeMux) {
+	mux.HandleFunc("GET /debug/pprof/{$}", func(w http.ResponseWriter, _ *http.Request) {
+		_ = writeDocument(w, plainText, []byte("/debug/pprof/profile?seconds=10\n/debug/pprof/allocs\n/debug/pprof/heap\n/debug/pprof/goroutine\n")) // the client may have disconnected
+	})
 	mux.HandleFunc("GET /debug/pprof/profile", serveProcessorProfile)
 	for _, name := range []string{"allocs", "heap", "goroutine"} {
 		mux.HandleFunc("GET /debug/pprof/"+name, func(w http.ResponseWriter, _ *http.Request) {

@@ -59,7 +59,7 @@ func (srv *Server) routes() {
 				Schemas: newSchemas(),
 				SecuritySchemes: map[string]*huma.SecurityScheme{"token": {
 					Type: "http", Scheme: "bearer", BearerFormat: "JWT",
-					Description: "A JWT that you sign with your own key (EdDSA). Header: kid = key id. Claims: aud = cluster id in hex, iat, and exp at most 5 minutes later. The command tallyvault token creates one.",
+					Description: "A JWT that you sign with your own key (EdDSA). Header: kid = key id. Claims: aud = cluster id in hex, iat, and exp at most 5 minutes later. Nodes allow 30 seconds more on both sides, for clocks that differ. The command tallyvault token creates one.",
 				}},
 			},
 		},

@@ -294,6 +294,9 @@ func TestOps(t *testing.T) {
 	if w := get("/metrics"); w.Code != 200 || !strings.Contains(w.Body.String(), `tallyvault_http_requests_total{route="other",status="404"} 1`) {
 		t.Errorf("metrics: %d %s", w.Code, w.Body)
 	}
+	if w := get("/debug/pprof/"); w.Code != 200 || !strings.Contains(w.Body.String(), "/debug/pprof/heap\n") {
+		t.Errorf("the list of profiles: %d %s", w.Code, w.Body)
+	}
 	if w := get("/debug/pprof/heap"); w.Code != 200 || w.Body.Len() == 0 {
 		t.Errorf("heap profile: %d", w.Code)
 	}

@@ -33,8 +33,8 @@ type keyState struct {
 // readerOf checks an Authorization header. It returns status 401 if the token is invalid,
 // and 403 if it proves a key that may not read.
 func readerOf(authorization string, subject keyState, now time.Time) (rights.Reader, *api.Problem) {
-	text, ok := strings.CutPrefix(authorization, "Bearer ")
-	if !ok {
+	scheme, text, spaced := strings.Cut(authorization, " ")
+	if text = strings.TrimLeft(text, " "); !strings.EqualFold(scheme, "Bearer") || !spaced {
 		return rights.Reader{}, unauthenticated(fsm.Unauthorized, noToken)
 	}
 	if len(text) > maxTokenBytes {

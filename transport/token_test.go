@@ -64,6 +64,7 @@ func TestTokens(t *testing.T) {
 	}{
 		{"good", good, now, "", 0},
 		{"made by SignToken", "Bearer " + signed, now, "", 0},
+		{"the scheme in any case", "bEARER  " + signed, now, "", 0},
 		{"at the end of its life", "Bearer " + signed, now.Add(api.MaxTokenLife), "", 0},
 		{"maker's clock a little ahead", good, now.Add(-clockSlack + time.Second), "", 0},
 		{"none", "", now, fsm.Unauthorized, 401},

@@ -40,6 +40,7 @@ type Node struct {
 	DisplayName string          `json:"display_name,omitempty" doc:"name for people, beside the id" example:"Green Credit Union"`
 	Seat        uint8           `json:"seat" doc:"the node's place in the committee: its number in clock statements and cosignatures, which is never reused"`
 	Standing    string          `json:"standing" enum:"joining,active,retired" doc:"only active nodes vote and cosign"`
+	Removed     bool            `json:"removed,omitempty" doc:"it is retired, and no other node took its place"`
 	NodeKey     string          `json:"node_key"`
 	CosignerKey string          `json:"cosigner_key"`
 	APIAddress  string          `json:"api_address"`

@@ -16,14 +16,15 @@ func TokenCommand() *cli.Command {
 		Name:  "token",
 		Usage: "print an access token to read the API with curl",
 		Description: `The token is a JWT signed by your key, valid for one cluster and at most five
-minutes. Anyone who has it can read as you during that time.
+minutes. Anyone who has it can read as you during that time, and for 30 seconds more:
+nodes allow so much for clocks that differ.
 
    curl -H "Authorization: Bearer $(tallyvault token --key auditor.key --genesis genesis.json)" \
       https://a.example:8443/v1/accounts`,
 		Flags: []cli.Flag{
 			shell.KeyFlag("the reader"), shell.GenesisFlag(""),
 			&cli.StringFlag{Name: "cluster", Usage: "`ID` of the cluster, 32 hex digits; instead of --genesis"},
-			&cli.DurationFlag{Name: "ttl", Value: api.MaxTokenLife, Usage: "lifetime of the token, at most 5m"}, shell.PassphraseFlag(),
+			&cli.DurationFlag{Name: "ttl", Value: api.MaxTokenLife, Usage: "lifetime of the token, at most 5m; nodes accept it 30s longer"}, shell.PassphraseFlag(),
 		},
 		Before: shell.Needs("key"),
 		Action: token,

@@ -134,7 +134,7 @@ func (s committeeStatus) worries(nodes []*nodeStatus) []string {
 	}
 	for _, n := range nodes {
 		if n.Status == nil {
-			add(!retired(nodes, n) && !s.has(n.label(), "node_silent"), "%s does not answer: %s", n.label(), n.Error)
+			add(departure(nodes, n) == "" && !s.has(n.label(), "node_silent"), "%s does not answer: %s", n.label(), n.Error)
 			continue
 		}
 		add(!n.Status.Ready, "%s is not ready: %s", n.Status.Node, strings.Join(n.Status.Reasons, "; "))

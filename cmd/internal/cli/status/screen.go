@@ -20,9 +20,20 @@ const (
 	lagTolerance   = 256
 )
 
-// retired reports whether a node of the genesis has been replaced.
-func retired(nodes []*nodeStatus, n *nodeStatus) bool {
-	return slices.ContainsFunc(newestOf(nodes).members, func(m api.Node) bool { return m.APIAddress == n.URL && m.Standing == "retired" })
+// departure returns how the newest node at an address has left the committee, or "" if it is a member.
+func departure(nodes []*nodeStatus, n *nodeStatus) string {
+	for _, m := range slices.Backward(newestOf(nodes).members) {
+		switch {
+		case m.APIAddress != n.URL:
+		case m.Standing != "retired":
+			return ""
+		case m.Removed:
+			return "removed"
+		default:
+			return "replaced"
+		}
+	}
+	return ""
 }
 
 func (n *nodeStatus) label() string { return cmp.Or(n.Node, n.URL) }
@@ -92,10 +103,7 @@ func conditionText(c api.Condition) string {
 func (s clusterStatus) row(n *nodeStatus) []string {
 	st := n.Status
 	if st == nil {
-		if retired(s.Nodes, n) {
-			return []string{n.label(), "replaced"}
-		}
-		return []string{n.label(), "no answer"}
+		return []string{n.label(), cmp.Or(departure(s.Nodes, n), "no answer")}
 	}
 	row := []string{
 		phrase.Called(st.DisplayName, st.Node), st.Role, shell.YesNo(st.Ready), phrase.Number(uint64(st.Index)), phrase.Number(uint64(max(s.newest.Index-st.Index, st.Lag))),

@@ -124,6 +124,12 @@ func TestStatusScreen(t *testing.T) {
 			[]string{"node-c  replaced"},
 			[]string{"node-c does not answer"},
 		},
+		{
+			"a removed node",
+			[]*nodeStatus{answered("node-a", 3, func(n *nodeStatus) { n.members[2].Standing, n.members[2].Removed = "retired", true }), answered("node-b", 3, nil), silent("node-c")},
+			[]string{"node-c  removed"},
+			[]string{"node-c does not answer", "replaced"},
+		},
 		{"no node answers", []*nodeStatus{silent("node-a")}, []string{
 			"no answer", "! node-a does not answer: connect: connection refused",
 			"! No node answers this machine. Who can act: the operators. Next: tallyvault node doctor --dir DIR\n  (runbooks/node-down.md#no-node-answers)",
