@@ -5,7 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
+
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // A lastBackup is the content of backup.json.
@@ -15,7 +16,7 @@ type lastBackup struct {
 
 // openLastBackup reads when a backup was last reported. The file only feeds a warning, so a damaged one counts as missing.
 func (n *Node) openLastBackup() error {
-	data, err := os.ReadFile(n.dir.lastBackup())
+	data, err := limited.ReadSmall(n.dir.lastBackup())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("read the time of the last backup: %w", err)
 	}

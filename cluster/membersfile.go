@@ -8,10 +8,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // membersFile is the content of members.json, and the member list that peers receive.
@@ -64,7 +64,7 @@ func openMemberList(path string, self genesis.Node, g *genesis.Signed, join *Joi
 	if join != nil {
 		r.contacts = append([]genesis.Node{self}, join.Peers...)
 	}
-	data, err := os.ReadFile(path)
+	data, err := limited.ReadSmall(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		for seat, n := range g.Nodes {
 			r.members = append(r.members, fsm.Member{Seat: uint8(seat), Node: n, Until: fsm.NoEnd})

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"net"
 	"net/http"
-	"os"
 	"sync"
 	"time"
 
@@ -18,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/cluster/peer"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // saveSignaturesEvery limits how often the newest signatures are written. A crash of all nodes loses those of the
@@ -51,7 +51,7 @@ type newestSignatures struct {
 // So a damaged one counts as missing.
 func openNewestSignatures(path string) (*newestSignatures, error) {
 	s := &newestSignatures{path: path, of: map[string]cosignatureAnswer{}}
-	data, err := os.ReadFile(path)
+	data, err := limited.ReadSmall(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("read the newest signatures of the members: %w", err)
 	}

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // eraTimeout limits the search for a newer era. A silent peer delays the first vote by this time.
@@ -72,7 +72,7 @@ func (d dataDir) readOwner() (own owner, err error) {
 	if err := CheckVersions(string(d)); err != nil {
 		return own, err
 	}
-	data, err := os.ReadFile(d.identity())
+	data, err := limited.ReadSmall(d.identity())
 	if err != nil {
 		return own, fmt.Errorf("%s is no directory of a node that has run: %w", d, err)
 	}

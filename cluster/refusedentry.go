@@ -15,6 +15,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // maxRefusedEntries limits the refused entries that are kept, so that a leader cannot fill
@@ -50,7 +51,7 @@ func openRefusedEntries(dir string) (*refusedEntries, error) {
 		return nil, fmt.Errorf("look for refused entries: %w", err)
 	}
 	for _, file := range files {
-		text, err := os.ReadFile(file)
+		text, err := limited.ReadSmall(file)
 		if err != nil {
 			return nil, fmt.Errorf("read the record of a refused entry: %w", err)
 		}

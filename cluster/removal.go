@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 const (
@@ -57,7 +57,7 @@ func (e *RemovedError) Error() string {
 
 // checkNotRemoved returns the RemovedError of a node that was replaced earlier.
 func (d dataDir) checkNotRemoved(node string) error {
-	data, err := os.ReadFile(d.removed())
+	data, err := limited.ReadSmall(d.removed())
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

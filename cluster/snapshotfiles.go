@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // snapshotFiles are Raft's snapshots on disk. Raft's own store skips snapshots with an
@@ -107,7 +108,7 @@ func (s *snapshotFiles) checkDescriptions() error {
 			continue
 		}
 		path := s.path(entry.Name())
-		data, err := os.ReadFile(filepath.Join(path, snapshotMeta))
+		data, err := limited.ReadSmall(filepath.Join(path, snapshotMeta))
 		var meta raft.SnapshotMeta
 		if err == nil {
 			err = json.Unmarshal(data, &meta)

@@ -21,6 +21,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // A Survivor is a copy of the directory of a node whose committee has lost most of its disks. It is opened without
@@ -42,7 +43,7 @@ func OpenSurvivor(dir, into string) (*Survivor, error) {
 		return nil, err
 	}
 	s := &Survivor{dir: to, Cluster: own.Cluster, Era: own.Era}
-	if s.Checkpoint, err = os.ReadFile(from.checkpoint()); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if s.Checkpoint, err = limited.ReadSmall(from.checkpoint()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("read the checkpoint of the node in %s: %w", dir, err)
 	}
 	if err := os.CopyFS(to.raft(), os.DirFS(from.raft())); err != nil {

@@ -16,6 +16,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // Files of the node's self-signed certificate, in its data directory.
@@ -40,7 +42,7 @@ func selfSigned(dir string, hosts []string, now time.Time) (*tls.Certificate, er
 		return nil, err
 	}
 	certFile := filepath.Join(dir, selfSignedCertificateFile)
-	chain, err := os.ReadFile(certFile)
+	chain, err := limited.ReadSmall(certFile)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("reading the node's self-signed API certificate: %w", err)
 	}
@@ -59,7 +61,7 @@ func selfSigned(dir string, hosts []string, now time.Time) (*tls.Certificate, er
 // loadOrCreateKey reads the API key, or creates it at the first start. It is a P-256 key
 // because browsers reject Ed25519 certificates.
 func loadOrCreateKey(file string) (*ecdsa.PrivateKey, error) {
-	text, err := os.ReadFile(file)
+	text, err := limited.ReadSmall(file)
 	if err == nil {
 		block, _ := pem.Decode(text)
 		if block == nil {

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/cloudflare/circl/sign/ed25519"
 
+	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -161,7 +163,12 @@ func (i *identity) load(now time.Time) (*tls.Certificate, error) {
 	if i.config.certFile == "" {
 		return selfSigned(i.config.dir, i.config.hosts, now)
 	}
-	pair, err := tls.LoadX509KeyPair(i.config.certFile, i.config.keyFile)
+	var pair tls.Certificate
+	chain, err := limited.ReadSmall(i.config.certFile)
+	key, failed := limited.ReadSmall(i.config.keyFile)
+	if err = cmp.Or(err, failed); err == nil {
+		pair, err = tls.X509KeyPair(chain, key)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("loading the TLS certificate %s with key %s: %w", i.config.certFile, i.config.keyFile, err)
 	}

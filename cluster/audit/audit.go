@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"runtime"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // A Config selects the journal to audit.
@@ -95,7 +95,7 @@ func (c *Config) findCheckpoint() error {
 	if c.Checkpoint != nil {
 		return nil
 	}
-	note, err := os.ReadFile(filepath.Join(filepath.Dir(filepath.Clean(c.Dir)), "checkpoint"))
+	note, err := limited.ReadSmall(filepath.Join(filepath.Dir(filepath.Clean(c.Dir)), "checkpoint"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

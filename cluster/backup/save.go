@@ -16,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/format"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // Names in the directory of a backup. A node's directory has the same names for its journal and checkpoint.
@@ -150,7 +151,7 @@ func readGenesis(dir string) (*genesis.Signed, error) {
 	if err != nil {
 		return nil, err
 	}
-	data, err := os.ReadFile(filepath.Join(dir, genesisName))
+	data, err := limited.ReadFile(filepath.Join(dir, genesisName), genesis.MaxFile)
 	if err != nil {
 		return nil, fmt.Errorf("read the backup's genesis: %w", err)
 	}

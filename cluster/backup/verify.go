@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"math"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // A Report is the result of [Verify].
@@ -90,12 +90,12 @@ func Load(dir string) (c Content, err error) {
 	if c.Genesis, err = Genesis(dir); err != nil {
 		return c, err
 	}
-	c.Checkpoint, err = os.ReadFile(filepath.Join(dir, checkpointName))
+	c.Checkpoint, err = limited.ReadSmall(filepath.Join(dir, checkpointName))
 	if errors.Is(err, fs.ErrNotExist) {
 		return c, fmt.Errorf("the backup in %s was never completed: make it again, and it continues", dir)
 	}
 	if err == nil {
-		c.PolicyChain, err = os.ReadFile(filepath.Join(dir, chainName))
+		c.PolicyChain, err = limited.ReadFile(filepath.Join(dir, chainName), limited.MaxChain)
 	}
 	if err != nil {
 		return c, fmt.Errorf("read the backup: %w", err)

@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // maxKept limits the number of evidence files about one node. One file convicts a node,
@@ -38,7 +40,7 @@ func OpenArchive(dir string) (*Archive, error) {
 		if filepath.Ext(entry.Name()) != evidenceSuffix {
 			continue
 		}
-		data, err := os.ReadFile(filepath.Join(dir, entry.Name()))
+		data, err := limited.ReadSmall(filepath.Join(dir, entry.Name()))
 		if err != nil {
 			return nil, fmt.Errorf("read evidence: %w", err)
 		}

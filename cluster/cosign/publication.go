@@ -4,11 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"strings"
 	"sync"
 
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // A FinalCheckpoint is a checkpoint whose note meets the policy: enough nodes cosigned
@@ -33,7 +33,7 @@ type Publication struct {
 // cluster explains it.
 func OpenPublication(path string, policyAt func(size uint64) proof.Policy) (*Publication, error) {
 	p := &Publication{path: path, moved: make(chan struct{})}
-	note, err := os.ReadFile(path)
+	note, err := limited.ReadSmall(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return p, nil
 	}

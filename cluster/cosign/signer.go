@@ -15,6 +15,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // Reasons for which [Signer.Sign] refuses a checkpoint.
@@ -89,7 +90,7 @@ func save(path string, cp proof.Checkpoint, applied uint64) error {
 // OpenSigner reads the file of a signer. It returns an error if the file is missing,
 // damaged, or of another origin.
 func OpenSigner(path, origin, name string, key ed25519.PrivateKey) (*Signer, error) {
-	data, err := os.ReadFile(path)
+	data, err := limited.ReadSmall(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s is missing: %s", path, replaceNode)
 	}

@@ -7,12 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
 
 	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 const markHeader = "tallyvault-journal-mark 1"
@@ -91,7 +92,7 @@ func parseMark(text []byte) (mark, error) {
 // readMark reads the mark of a journal. If there is none, it returns false for a new
 // directory, and an error if the directory has journal files.
 func readMark(dir string) (m mark, exists bool, err error) {
-	text, err := os.ReadFile(filepath.Join(dir, markName))
+	text, err := limited.ReadSmall(filepath.Join(dir, markName))
 	if errors.Is(err, fs.ErrNotExist) {
 		return mark{}, false, missingMark(dir)
 	}

@@ -162,6 +162,17 @@ func TestNoInit(t *testing.T) {
 }
 
 // checkInits returns the init functions of a file.
+// A wrong file must not use up the memory. Tools of developers may read their own files whole.
+func TestFilesAreReadWithALimit(t *testing.T) {
+	unlimited := regexp.MustCompile(`\b(os\.ReadFile|tls\.LoadX509KeyPair)\(`)
+	exempt := regexp.MustCompile(`^(deploy|interop|cmd/internal/lab)/|_test\.go$|/clock_wrong\.go$`)
+	for _, name := range files(t) {
+		if strings.HasSuffix(name, ".go") && !exempt.MatchString(name) && unlimited.MatchString(readFile(t, name)) {
+			t.Errorf("%s reads a file of any size: use package internal/limited", name)
+		}
+	}
+}
+
 func checkInits(fset *token.FileSet, s source) []finding {
 	var broken []finding
 	for _, declaration := range s.file.Decls {

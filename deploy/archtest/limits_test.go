@@ -30,11 +30,11 @@ var internalLimits = []internalGroup{
 		peer.maxValueBytes peer.maxValues snapshot.maxChain snapshot.maxEntryBytes snapshot.maxEvidence snapshot.maxHead witness.maxHashes
 		journal.maxTileLevel fsm.maxMagic fsm.maxSnapshotHeader fsm.maxSnapshotRow genesis.maxSignatureText proof.maxPath format.MaxHeader
 		format.maxJSON nodedir.maxStatement keyfile.maxPlain inbox.maxFile client.maxChainBody client.maxEventLine client.maxNodesBody
-		agent.maxLogLine transport.maxFilterBytes transport.maxLevelBytes agebackup.maxFile agebackup.maxWindow notify.maxPosition`},
+		agent.maxLogLine transport.maxFilterBytes transport.maxLevelBytes agebackup.maxFile agebackup.maxWindow notify.maxPosition accounting.maxPart`},
 	{"sizes of batches, caches and steps of work, and pauses between attempts; the rest follows later", `
 		cluster.leaderlessLimit cluster.maxAppendEntries cluster.maxBatch cluster.maxForwarded cluster.maxHeldBytes cluster.maxMetricAge
 		cluster.maxOwnEntries cluster.maxPatienceStep cluster.maxPlaces cluster.maxSharedBatch cluster.maxUnproven journal.filterRowsMax journal.maxGap
-		ratelimit.maxBuckets statements.mostHours statements.mostParts statements.mostSpans witness.longestPause witness.maxAttempts
+		ratelimit.maxBuckets statements.mostHours statements.mostSpans witness.longestPause witness.longestHearsay witness.maxAttempts
 		fsm.maxDropped fsm.maxLanesForgotten oracle.MaxCascade treasury.MaxLegs treasury.maxBackoff treasury.maxRecalled
 		transport.maxAddresses transport.maxEventBytes transport.maxPreallocated transport.maxProven transport.maxScanned transport.maxViolators
 		agent.longestPause agent.longestRefusal agent.maxParts agent.maxRebuilds agent.maxRemembered agent.maxRowAge client.longestPause
@@ -42,7 +42,7 @@ var internalLimits = []internalGroup{
 		notify.longestNodePause notify.maxKnownClaims notify.maxRefusals`},
 	{"how much a screen, a message or a log line shows, and thresholds of warnings", `
 		cmd/internal/words/... cmd/internal/operator/doctor/... cmd/internal/operator/readiness/... transport/conditions/... transport/explorer/...
-		transport/internal/explain/... cluster.maxLineKinds cluster.maxReason fsm.maxDetail fsm.maxQuoted format.maxReleaseName importer.maxProblems
+		transport/internal/explain/... cluster.maxLineKinds cluster.maxReason fsm.maxDetail fsm.maxQuoted proof.maxWords shell.longestLine format.maxReleaseName importer.maxProblems
 		query.maxEvenMoments query.maxSameInvoice query.maxSteps status.entranceLife treasury.maxChain waiting.maxOwedListed`},
 	{"guards against overflow, far beyond any real value", `
 		fsm.maxStatedMs genesis.maxCreatedAt oracle.maxCount oracle.maxUnixMs governor.MostPpm statements.maxDay query.maxLastingBlocks strict.maxFields

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"reflect"
 	"strconv"
@@ -15,10 +14,15 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
-// maxPolicyBytes bounds a policy file.
-const maxPolicyBytes = 1 << 20
+// Limits of a policy file. A valid one has fewer levels.
+const (
+	maxPolicyBytes = 1 << 20
+	maxPolicyDepth = 16
+)
 
 // PolicyError is an error in a policy with its position.
 type PolicyError struct {
@@ -35,19 +39,14 @@ func (f *PolicyError) Error() string {
 		fmt.Fprintf(&b, "line %d, column %d: ", f.Line, f.Column)
 	}
 	if f.Member != "" {
-		b.WriteString(f.Member + ": ")
+		fmt.Fprintf(&b, "%.200s: ", f.Member)
 	}
-	return b.String() + f.Reason
+	return fmt.Sprintf("%s%.500s", &b, f.Reason)
 }
 
 // ReadPolicy reads a policy file.
 func ReadPolicy(file string) (Policy, error) {
-	f, err := os.Open(file)
-	if err != nil {
-		return Policy{}, fmt.Errorf("reading the policy: %w", err)
-	}
-	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, maxPolicyBytes+1))
+	text, err := limited.ReadFile(file, maxPolicyBytes)
 	if err != nil {
 		return Policy{}, fmt.Errorf("reading the policy: %w", err)
 	}
@@ -153,6 +152,9 @@ func locate(text []byte) (offsets, error) {
 		}
 		if token.Kind() == jsontext.KindNull {
 			return nil, &PolicyError{pointer: pointer, Reason: "null is not allowed; omit the member", Line: int(at)}
+		}
+		if in.StackDepth() > maxPolicyDepth {
+			return nil, &PolicyError{Reason: fmt.Sprintf("it is nested more than %d levels deep, which no policy is", maxPolicyDepth), Line: int(at)}
 		}
 		if _, known := found[pointer]; !known {
 			found[pointer] = max(at, 0)

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/explorer"
 )
@@ -76,7 +77,7 @@ func (a *Action) run(ctx context.Context, f form, run Runner) (status int, err e
 		}
 	}
 	if status = run(ctx, a, f.line(path)); status == 0 && f.verb.download != "" {
-		a.file, err = os.ReadFile(path)
+		a.file, err = limited.ReadFile(path, maxForm)
 	}
 	return status, err
 }

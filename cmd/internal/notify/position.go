@@ -10,6 +10,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/internal/format"
+	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -30,7 +31,7 @@ type position struct {
 
 // readPosition returns a position with Next 0 if there is no file.
 func readPosition(path, cluster string) (p position, err error) {
-	text, err := smallfile.Read(path, maxPosition)
+	text, err := limited.ReadFile(path, maxPosition)
 	if errors.Is(err, fs.ErrNotExist) {
 		return position{Cluster: cluster}, nil
 	}

@@ -83,10 +83,12 @@ func (d Dialect) Each(text io.Reader, do func(Row) error) error {
 
 // eachQuoted reads the rows that follow some lines.
 func (d Dialect) eachQuoted(text io.Reader, before int, do func(Row) error) error {
-	records := csv.NewReader(text)
+	counted := &cellCounter{text: text, separator: []byte(string(d.Separator))}
+	records := csv.NewReader(counted)
 	records.Comma, records.LazyQuotes, records.TrimLeadingSpace = d.Separator, d.Lazy, d.Separator != '\t'
 	records.FieldsPerRecord, records.ReuseRecord = -1, true
 	for {
+		counted.cells = 0
 		cells, err := records.Read()
 		if errors.Is(err, io.EOF) {
 			return nil
@@ -105,6 +107,25 @@ func (d Dialect) eachQuoted(text io.Reader, before int, do func(Row) error) erro
 			return err
 		}
 	}
+}
+
+// maxCells bounds a row. The library needs 40 bytes for each cell, however short it is.
+const maxCells = 1 << 17
+
+// A cellCounter ends a row that has too many separators.
+type cellCounter struct {
+	text      io.Reader
+	separator []byte
+	cells     int
+}
+
+func (c *cellCounter) Read(p []byte) (int, error) {
+	if c.cells > maxCells {
+		return 0, fmt.Errorf("a row has more than %d cells, so this is no table", maxCells)
+	}
+	n, err := c.text.Read(p)
+	c.cells += bytes.Count(p[:n], c.separator)
+	return n, err
 }
 
 // formulaText returns the text of a formula such as ="0042", which keeps spreadsheets from

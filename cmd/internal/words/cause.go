@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -155,6 +156,8 @@ func visit(err error, f func(error) bool) {
 func plainText(err error) (text, next string, ok bool) {
 	subject, inner := "", err
 	switch e := err.(type) { //nolint:errorlint // visit unwraps
+	case *limited.TooLargeError:
+		return e.Error(), "Check that it is the right file, and not damaged. docs/limits.md has the limits.", true
 	case client.NodeErrors:
 		return nodesText(e)
 	case *client.NodeError:

@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -47,7 +48,10 @@ func newFund(t testing.TB, people, flags string) *fund {
 }
 
 // found also takes the public key files that are in the directory already.
-func (f *fund) found(people, flags string) {
+func (f *fund) found(people, flags string) { f.foundAs(people, "--preset fund "+flags) }
+
+// foundAs founds a committee with the people of a fund, and any markets.
+func (f *fund) foundAs(people, flags string) {
 	nodes := []string{"fund", "agency", "verifier"}
 	addresses, err := trial.LoopbackAddresses(3)
 	f.must(err)
@@ -55,17 +59,19 @@ func (f *fund) found(people, flags string) {
 		f.run("node init --name %s --dir %[1]s %s --peer-address %s --api-address https://%s", nodes[i], more, addresses[i].Peer, addresses[i].API)
 	}
 	cards, _ := filepath.Glob(filepath.Join(f.dir, "*.json"))
-	f.run("genesis create --name minigrids --preset fund --profile demo --asset-symbol USD %s --out genesis.json fund/node.json agency/node.json verifier/node.json %s", flags, strings.Join(cards, " "))
+	f.run("genesis create --name minigrids --profile demo --asset-symbol USD %s --out genesis.json fund/node.json agency/node.json verifier/node.json %s", flags, strings.Join(cards, " "))
 	for _, name := range nodes {
 		f.run("genesis sign genesis.json --dir %s --yes", name)
 	}
 	running, stop := context.WithCancel(f.Context())
-	f.stopNodes = stop
+	var ended sync.WaitGroup
+	f.stopNodes = func() { stop(); ended.Wait() }
+	f.Cleanup(f.stopNodes)
 	for i, name := range nodes {
 		node := f.command(running, fmt.Sprintf("serve --dir %s --ops-addr %s", name, addresses[i].Ops))
 		f.must(node.Start())
 		f.typed++
-		f.Cleanup(func() { _ = node.Wait() })
+		ended.Go(func() { _ = node.Wait() })
 	}
 	f.await("rules 1", "rules show --key ann.key")
 	f.run("rules raise" + desk)

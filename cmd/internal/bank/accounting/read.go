@@ -10,11 +10,15 @@ import (
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
+// maxPart bounds a member of an export, and a row of its longest lists, in bytes.
+const maxPart = 512 << 20
+
 // ReadExport reads the parts of an export that a journal needs. It skips the longest lists row
 // by row and leaves them empty, because the receipts contain the same data.
 func ReadExport(r io.Reader) (api.TreasuryExport, error) {
 	var e api.TreasuryExport
-	in := json.NewDecoder(r)
+	left := &io.LimitedReader{R: r, N: maxPart}
+	in := json.NewDecoder(left)
 	if err := expect(in, '{'); err != nil {
 		return e, err
 	}
@@ -24,9 +28,9 @@ func ReadExport(r io.Reader) (api.TreasuryExport, error) {
 		if err != nil {
 			return e, err
 		}
-		switch name {
+		switch left.N = maxPart; name {
 		case "disbursements", "withdrawals":
-			err = skipList(in)
+			err = skipList(in, left)
 		default:
 			var value json.RawMessage
 			err = in.Decode(&value)
@@ -68,11 +72,12 @@ func expect(in *json.Decoder, want json.Delim) error {
 }
 
 // skipList reads a list without keeping it in memory.
-func skipList(in *json.Decoder) error {
+func skipList(in *json.Decoder, left *io.LimitedReader) error {
 	if err := expect(in, '['); err != nil {
 		return err
 	}
 	for in.More() {
+		left.N = maxPart
 		var row json.RawMessage
 		if err := in.Decode(&row); err != nil {
 			return err

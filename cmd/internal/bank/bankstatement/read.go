@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 const (
@@ -57,7 +57,7 @@ type page struct {
 
 // Read reads a file of a bank.
 func Read(path string, o Options) (Statement, error) {
-	file, err := smallfile.Read(path, maxFile)
+	file, err := limited.ReadFile(path, maxFile)
 	if err != nil {
 		return Statement{}, fmt.Errorf("reading the statement: %w", err)
 	}

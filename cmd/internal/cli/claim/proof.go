@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
-	"os"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -15,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
 	"github.com/tallyvault/tallyvault/transport/explorer"
@@ -93,7 +93,7 @@ func writeProof(r *run) error {
 
 // checkReplaceable refuses to overwrite anything but an earlier proof of the same claim.
 func checkReplaceable(path string, c api.Claim) error {
-	old, err := os.ReadFile(path)
+	old, err := limited.ReadFile(path, claimproof.MaxFile)
 	if inside, saved := explorer.ProofIn(old); saved {
 		old = inside
 	}

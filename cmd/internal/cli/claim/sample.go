@@ -23,6 +23,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -60,7 +61,7 @@ func sampleFlag(purpose string) cli.Flag {
 }
 
 func readSample(path string) (*claim.Sample, error) {
-	file, err := smallfile.Read(path, maxSheet)
+	file, err := limited.ReadFile(path, maxSheet)
 	if err != nil {
 		return nil, err
 	}

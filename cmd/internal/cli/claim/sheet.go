@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,10 +11,10 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
@@ -134,7 +133,7 @@ func (r *run) write(s table.Sheet) error {
 	if err := s.Write(&file, r.c.String("out")); err != nil {
 		return err
 	}
-	if old, err := os.ReadFile(r.c.String("out")); err == nil && bytes.Equal(old, file.Bytes()) {
+	if old, err := limited.ReadFile(r.c.String("out"), file.Len()); err == nil && bytes.Equal(old, file.Bytes()) {
 		r.say("%s has this content already.\n", r.c.String("out"))
 		return nil
 	}
@@ -144,7 +143,7 @@ func (r *run) write(s table.Sheet) error {
 // readList reads the file that the command line names. Numbers in the columns with units become such as "1234.5 kWh".
 func (r *run) readList(columns []table.Column) (table.List, error) {
 	path := r.c.Args().First()
-	file, err := smallfile.Read(path, maxSheet)
+	file, err := limited.ReadFile(path, maxSheet)
 	if err != nil {
 		return table.List{}, err
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/files/publickey"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/keysign"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 func keyNewCommand() *cli.Command {
@@ -130,7 +131,7 @@ func adoptSSHKey(c *cli.Context, owner publickey.File) error {
 		return err
 	}
 	if out != public && out != source && key.InAgent {
-		line, err := os.ReadFile(source)
+		line, err := limited.ReadSmall(source)
 		if use, written = out, append(written, out); err == nil {
 			err = shell.CreateFile(out, line)
 		}

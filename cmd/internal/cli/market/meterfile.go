@@ -11,12 +11,12 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/signature"
+	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
@@ -51,7 +51,7 @@ func meterColumns(required int, unit string, titles ...string) (columns []table.
 
 // readMeterFile reads a list of meters, and names the columns and sheets that it has not read.
 func readMeterFile(c *cli.Context, path string, columns []table.Column) (meterList, error) {
-	file, err := smallfile.Read(path, maxMetersFile)
+	file, err := limited.ReadFile(path, maxMetersFile)
 	if err != nil {
 		return meterList{}, fmt.Errorf("reading the meters: %w", err)
 	}

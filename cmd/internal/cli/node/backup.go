@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -24,6 +23,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -199,12 +199,12 @@ func openStoppedNode(dir string, g *genesis.Signed) (s stoppedNode, done func(),
 	if err := cmp.Or(nodedir.CheckRelease(dir), verify.CheckStopped(dir)); err != nil {
 		return s, nil, err
 	}
-	if s.checkpoint, err = os.ReadFile(filepath.Join(dir, "checkpoint")); errors.Is(err, fs.ErrNotExist) {
+	if s.checkpoint, err = limited.ReadSmall(filepath.Join(dir, "checkpoint")); errors.Is(err, fs.ErrNotExist) {
 		return s, nil, fmt.Errorf("%s is no directory of a node, or nothing was final there: it has no checkpoint", dir)
 	} else if err != nil {
 		return s, nil, fmt.Errorf("reading the checkpoint: %w", err)
 	}
-	if s.chain, err = os.ReadFile(filepath.Join(dir, "policy-chain")); errors.Is(err, fs.ErrNotExist) {
+	if s.chain, err = limited.ReadFile(filepath.Join(dir, "policy-chain"), limited.MaxChain); errors.Is(err, fs.ErrNotExist) {
 		s.chain = proof.FormatChain(nil) // never shut down normally; enough if the committee has not changed
 	} else if err != nil {
 		return s, nil, fmt.Errorf("reading the policy chain: %w", err)

@@ -3,7 +3,6 @@ package node
 import (
 	"crypto/rand"
 	"fmt"
-	"os"
 	"strings"
 	"time"
 
@@ -22,6 +21,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 func RecoverCommand() *cli.Command {
@@ -208,7 +208,7 @@ func (s *startDir) summary(e *genesis.SignedEra) string {
 }
 
 func readEra(path string) (*genesis.SignedEra, error) {
-	data, err := os.ReadFile(path)
+	data, err := limited.ReadFile(path, genesis.MaxFile)
 	if err != nil {
 		return nil, fmt.Errorf("reading the era: %w", err)
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 
 	"github.com/urfave/cli/v2"
@@ -19,6 +18,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 func recoverSignCommand() *cli.Command {
@@ -145,7 +145,7 @@ func (s *startDir) includesNode(old string) error {
 	if err := nodedir.CheckRelease(old); err != nil {
 		return err
 	}
-	note, err := os.ReadFile(filepath.Join(old, "checkpoint"))
+	note, err := limited.ReadSmall(filepath.Join(old, "checkpoint"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // nothing was final there
 	}

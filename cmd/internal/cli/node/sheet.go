@@ -9,8 +9,8 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/recoverysheet"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // maxSheet bounds a file with a recovery sheet.
@@ -52,7 +52,7 @@ finds typing errors, and says whether the key belongs to the node:
 
 // readSheet returns the key on a recovery sheet that was typed into a file.
 func readSheet(path string) (keyfile.Key, error) {
-	text, err := smallfile.Read(path, maxSheet)
+	text, err := limited.ReadFile(path, maxSheet)
 	if err != nil {
 		return keyfile.Key{}, fmt.Errorf("reading the recovery sheet: %w", err)
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // Needs returns the checks of a command, for its field Before: the arguments that its ArgsUsage
@@ -89,7 +89,7 @@ const MaxBodyFile = 64 << 10
 // ReadFileOrInput reads a file, or standard input where the path is a dash.
 func ReadFileOrInput(c *cli.Context, path string, most int) ([]byte, error) {
 	if path == "-" {
-		return smallfile.From(c.App.Reader, "standard input", most)
+		return limited.Read(c.App.Reader, "standard input", most)
 	}
-	return smallfile.Read(path, most)
+	return limited.ReadFile(path, most)
 }

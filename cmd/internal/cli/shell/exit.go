@@ -92,7 +92,7 @@ func Report(err error, stderr io.Writer) int {
 	}
 	// An error of writing to stderr cannot be reported anywhere.
 	say := func(format string, args ...any) {
-		_, _ = io.WriteString(stderr, phrase.Escape(fmt.Sprintf(format, args...)))
+		_, _ = io.WriteString(stderr, phrase.Escape(shortened(fmt.Sprintf(format, args...))))
 	}
 	if wrong, ok := errors.AsType[*UsageError](err); ok {
 		say("%s", wrong.explain(err))
@@ -182,4 +182,18 @@ func StatusOr(status ExitStatus, err error) error {
 		return status
 	}
 	return err
+}
+
+// longestLine bounds a line of an error, which can quote a whole file.
+const longestLine = 4_000
+
+// shortened keeps the beginning and the end of lines that are too long.
+func shortened(text string) string {
+	lines := strings.SplitAfter(text, "\n")
+	for i, line := range lines {
+		if keep := longestLine / 10; len(line) > longestLine {
+			lines[i] = strings.ToValidUTF8(line[:keep]+" … "+line[len(line)-keep:], "")
+		}
+	}
+	return strings.Join(lines, "")
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/e62c18a4"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // ReadGenesis returns the genesis in the file named by --genesis.
@@ -16,7 +17,7 @@ func ReadGenesis(c *cli.Context) (*genesis.Signed, error) {
 }
 
 func ReadGenesisFile(path string) (*genesis.Signed, error) {
-	data, err := smallfile.Read(path, genesis.MaxFile)
+	data, err := limited.ReadFile(path, genesis.MaxFile)
 	if err != nil {
 		return nil, fmt.Errorf("reading the genesis: %w", err)
 	}

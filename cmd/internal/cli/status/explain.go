@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -84,7 +85,7 @@ func idIn(c *cli.Context, argument string) (string, error) {
 	if info, err := os.Stat(argument); err != nil || !info.Mode().IsRegular() {
 		return argument, nil //nolint:nilerr // There is no such file.
 	}
-	content, err := smallfile.Read(argument, maxExplained)
+	content, err := limited.ReadFile(argument, maxExplained)
 	if err != nil {
 		return "", err
 	}

@@ -17,10 +17,10 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
@@ -42,7 +42,7 @@ func payByFile(c *cli.Context) error {
 	}
 	saved := out + ".command"
 	e, id, err := interruptedPayouts(c, saved)
-	if file, readErr := smallfile.Read(out, maxBankFile); err == nil && readErr == nil && sepa.ID(file) == id {
+	if file, readErr := limited.ReadFile(out, maxBankFile); err == nil && readErr == nil && sepa.ID(file) == id {
 		err = fs.ErrNotExist // only the removal was interrupted
 		if removed := os.Remove(saved); removed != nil {
 			return removed
@@ -108,7 +108,7 @@ func interruptedPayouts(c *cli.Context, saved string) (e envelope.Envelope, id s
 
 // isWritten reports whether a complete file for the bank is there. It is an error if payments came after it.
 func isWritten(c *cli.Context, out string) (bool, error) {
-	file, err := smallfile.Read(out, maxBankFile)
+	file, err := limited.ReadFile(out, maxBankFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}

@@ -2,10 +2,12 @@
 package verify
 
 import (
+	"bufio"
 	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -22,6 +24,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/e62c18a4"
+	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
 	"github.com/tallyvault/tallyvault/transport/explorer"
 )
@@ -242,7 +245,7 @@ func genesisBasis(c *cli.Context) (*receipt.Verifier, error) {
 }
 
 func ReadEvidence(path string) ([]byte, error) {
-	return smallfile.Read(path, maxEvidence)
+	return limited.ReadFile(path, maxEvidence)
 }
 
 // filesOf replaces each directory by the files in it that end in suffix.
@@ -274,14 +277,31 @@ func escapeGlob(path string) string {
 	return strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`).Replace(path)
 }
 
+// A peekedFile is read through a buffer that has its first bytes.
+type peekedFile struct {
+	fs.File
+	buffer *bufio.Reader
+}
+
+func (f peekedFile) Read(p []byte) (int, error) { return f.buffer.Read(p) }
+
 // readProof returns a receipt or the proof of a claim, also from inside a page. It reads once, since the file can be a pipe.
 func readProof(path string) ([]byte, error) {
-	data, err := smallfile.Read(path, claimproof.MaxFile)
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close() //nolint:errcheck // opened for reading only
+	in, most := peekedFile{file, bufio.NewReader(file)}, maxEvidence
+	if head, _ := in.buffer.Peek(in.buffer.Size()); claimproof.Is(head) || bytes.Contains(bytes.ToLower(head), []byte("<html")) {
+		most = claimproof.MaxFile
+	}
+	data, err := limited.Read(in, path, most)
 	if inside, saved := explorer.ProofIn(data); saved {
 		data = inside
 	}
 	if err == nil && !claimproof.Is(data) {
-		return smallfile.From(bytes.NewReader(data), path, maxEvidence)
+		return limited.Read(bytes.NewReader(data), path, maxEvidence)
 	}
 	return data, err
 }
@@ -333,17 +353,17 @@ func nameWrongFile(err error, content []byte) error {
 func (v receiptReport) words() string {
 	var b strings.Builder
 	for _, r := range v.Receipts {
-		switch {
+		switch cosigners := words.Line(strings.Join(r.Cosigners, ", ")); {
 		case r.Error != "":
 			fmt.Fprintf(&b, "%s: REFUSED: %s\n", r.File, r.Error)
 		case r.Unproven:
 			fmt.Fprintf(&b, "%s: PERHAPS LOST: leaf %d was final, cosigned by %s, just before the recovery of %s. Download the receipt again from a new node, and compare it.\n",
-				r.File, r.Leaf, strings.Join(r.Cosigners, ", "), r.Lost)
+				r.File, r.Leaf, cosigners, r.Lost)
 		case r.Lost != "":
 			fmt.Fprintf(&b, "%s: LOST: leaf %d was final, cosigned by %s, and was lost in the recovery of %s. It does not count any more.\n",
-				r.File, r.Leaf, strings.Join(r.Cosigners, ", "), r.Lost)
+				r.File, r.Leaf, cosigners, r.Lost)
 		case len(v.Receipts) <= fewReceipts || len(r.Unknown) > 0:
-			fmt.Fprintf(&b, "%s: verified, leaf %d of %d, cosigned by %s\n  %s\n", r.File, r.Leaf, r.Size, strings.Join(r.Cosigners, ", "),
+			fmt.Fprintf(&b, "%s: verified, leaf %d of %d, cosigned by %s\n  %s\n", r.File, r.Leaf, r.Size, cosigners,
 				strings.ReplaceAll(strings.TrimRight(r.words, "\n"), "\n", "\n  "))
 		}
 	}

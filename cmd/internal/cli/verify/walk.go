@@ -10,11 +10,11 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/claimproof"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/fsm/strict"
+	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
 )
@@ -96,7 +96,7 @@ type walkedReading struct {
 }
 
 func verifyWalk(c *cli.Context, basis *receipt.Verifier) error {
-	file, err := smallfile.Read(c.Args().First(), maxWalk)
+	file, err := limited.ReadFile(c.Args().First(), maxWalk)
 	if err != nil {
 		return err
 	}

@@ -1,10 +1,11 @@
 package access
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // Directories of systemd's units, in the order in which they apply.
@@ -51,7 +52,7 @@ func nodeUnit(units []string) map[string]string {
 
 // readUnit adds the settings of a unit file that matter here. A missing file has none.
 func readUnit(into map[string]string, path string) {
-	text, err := os.ReadFile(path)
+	text, err := limited.ReadSmall(path)
 	if err != nil {
 		return
 	}

@@ -9,7 +9,7 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // maxKeys bounds a file with keys, in bytes. A post-quantum recipient has 2 kB.
@@ -35,7 +35,7 @@ func Recipients(names []string) (list []age.Recipient, err error) {
 	for _, name := range names {
 		text := []byte(name)
 		if !strings.HasPrefix(name, "age1") && !strings.HasPrefix(name, "ssh-") && !strings.HasPrefix(name, secretPrefix) {
-			if text, err = smallfile.Read(name, maxKeys); err != nil {
+			if text, err = limited.ReadFile(name, maxKeys); err != nil {
 				return nil, fmt.Errorf("it begins neither with age1, nor is it a file with recipients: %w", err)
 			}
 		}
@@ -60,7 +60,7 @@ func Identities(paths []string) (list []age.Identity, err error) {
 		if strings.HasPrefix(path, secretPrefix) {
 			return nil, errors.New("give the file of the identity, not its text: other users can read a command line")
 		}
-		text, err := smallfile.Read(path, maxKeys)
+		text, err := limited.ReadFile(path, maxKeys)
 		if err != nil {
 			return nil, err
 		}

@@ -17,10 +17,10 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/cluster/backup"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/format"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // maxWindow bounds the memory for decompressing a part, in bytes.
@@ -39,7 +39,7 @@ func Open(dir string, identities []age.Identity) (*Backup, error) {
 	b := &Backup{dir: dir, identities: identities}
 	var text []byte
 	err := b.decrypt(filepath.Join(dir, proofName), func(in io.Reader) (err error) {
-		text, err = smallfile.From(in, proofName, maxFile)
+		text, err = limited.Read(in, proofName, maxFile)
 		return err
 	})
 	if _, other := errors.AsType[*age.NoIdentityMatchError](err); other {

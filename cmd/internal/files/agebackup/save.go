@@ -28,6 +28,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/format"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 const (
@@ -168,12 +169,14 @@ func (w *writer) load(wanted state) error {
 		return w.store()
 	}
 	path := filepath.Join(w.dir, stateName)
-	text, err := smallfile.Read(path, maxFile)
+	text, err := limited.ReadFile(path, maxFile)
 	if newer := format.CheckJSON(path, text, format.First); newer != nil {
 		return newer
 	}
 	if err = cmp.Or(err, json.Unmarshal(text, &w.state)); err == nil {
 		w.edge, err = proof.NewEdge(w.state.Leaves, w.state.Edge)
+	} else {
+		err = fmt.Errorf("%s: %w", stateName, err)
 	}
 	for _, p := range w.state.Parts {
 		if info, failed := os.Stat(partPath(w.dir, p.First)); failed != nil || info.Size() != p.Bytes {

@@ -25,6 +25,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/format"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // A Source serves the tiles of a journal. Nothing that it returns is believed.
@@ -109,7 +110,7 @@ func (m *Mirror) open() (proof.Checkpoint, error) {
 	case !private && m.Entries:
 		return proof.Checkpoint{}, fmt.Errorf("%s is a public mirror, which a web server may show: name another directory for the entries", m.Dir)
 	}
-	note, err := os.ReadFile(m.path("checkpoint"))
+	note, err := limited.ReadSmall(m.path("checkpoint"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return proof.Checkpoint{}, nil // the first run was interrupted
 	}

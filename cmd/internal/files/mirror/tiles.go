@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
+	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -111,7 +112,7 @@ func (m *Mirror) fetchBorder() (map[int][]byte, error) {
 
 // fetchFull returns a full tile, verified by the tile above it, which is in the mirror.
 func (m *Mirror) fetchFull(t tlog.Tile) ([]byte, error) {
-	above, err := os.ReadFile(m.path(client.TilePath(tileAt(t.L+1, t.N/full, m.Checkpoint.Size))))
+	above, err := limited.ReadSmall(m.path(client.TilePath(tileAt(t.L+1, t.N/full, m.Checkpoint.Size))))
 	if err != nil {
 		return nil, err
 	}

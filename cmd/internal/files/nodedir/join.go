@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // A Join is a node's part of the command that admits it.
@@ -27,7 +28,7 @@ type Join struct {
 // path. A node named in the genesis has no such command. Call AdoptJoin before Adopt.
 func (d *Dir) AdoptJoin(path string) error {
 	own := filepath.Join(d.Path, joinFile)
-	kept, err := smallfile.Read(own, envelope.MaxJSON)
+	kept, err := limited.ReadFile(own, envelope.MaxJSON)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("reading the command that admitted this node: %w", err)
 	}
@@ -37,7 +38,7 @@ func (d *Dir) AdoptJoin(path string) error {
 		}
 		return d.takeJoin(own, kept)
 	}
-	given, err := smallfile.Read(path, envelope.MaxJSON)
+	given, err := limited.ReadFile(path, envelope.MaxJSON)
 	if err != nil {
 		return fmt.Errorf("reading the command that admits this node: %w", err)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/e62c18a4"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // Dir is an opened node directory with its private keys in memory.
@@ -69,7 +70,7 @@ func Open(path string, ask func(prompt string) (string, error)) (*Dir, error) {
 
 // ReadNodeFile reads and verifies a node file (node.json).
 func ReadNodeFile(path string) (genesis.Node, error) {
-	data, err := smallfile.Read(path, maxStatement)
+	data, err := limited.ReadFile(path, maxStatement)
 	if err != nil {
 		return genesis.Node{}, err
 	}
@@ -86,7 +87,7 @@ func ReadNodeFile(path string) (genesis.Node, error) {
 // Genesis returns the genesis of this directory, or nil before the first start.
 func (d *Dir) Genesis() (*genesis.Signed, error) {
 	path := filepath.Join(d.Path, genesisFile)
-	data, err := smallfile.Read(path, genesis.MaxFile)
+	data, err := limited.ReadFile(path, genesis.MaxFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -109,7 +110,7 @@ func (d *Dir) Genesis() (*genesis.Signed, error) {
 // inEra returns the founding that is in force for this node: the genesis, or the era in the directory.
 func (d *Dir) inEra(g *genesis.Signed) (*genesis.Signed, error) {
 	path := filepath.Join(d.Path, eraFile)
-	data, err := smallfile.Read(path, envelope.MaxJSON)
+	data, err := limited.ReadFile(path, envelope.MaxJSON)
 	if errors.Is(err, fs.ErrNotExist) {
 		return g, nil
 	}

@@ -6,11 +6,11 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/journal"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/e62c18a4"
 	"github.com/tallyvault/tallyvault/internal/format"
+	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/inbox"
 )
 
@@ -20,11 +20,11 @@ func CheckRelease(dir string) error {
 	if err := CheckVersions(dir); err != nil {
 		return err
 	}
-	if file, err := smallfile.Read(filepath.Join(dir, statementFile), maxStatement); err == nil && e62c18a4.IsNodeFile(file) {
+	if file, err := limited.ReadFile(filepath.Join(dir, statementFile), maxStatement); err == nil && e62c18a4.IsNodeFile(file) {
 		return &e62c18a4.DataError{Name: dir}
 	}
 	path := filepath.Join(dir, genesisFile)
-	if file, err := smallfile.Read(path, genesis.MaxFile); err == nil && e62c18a4.IsGenesis(file) {
+	if file, err := limited.ReadFile(path, genesis.MaxFile); err == nil && e62c18a4.IsGenesis(file) {
 		return &e62c18a4.DataError{Name: path}
 	}
 	return nil

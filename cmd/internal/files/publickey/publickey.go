@@ -34,6 +34,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/strict"
 	"github.com/tallyvault/tallyvault/internal/format"
 	"github.com/tallyvault/tallyvault/internal/keysign"
+	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
@@ -116,7 +117,7 @@ func Parse(data []byte) (File, error) {
 
 // ReadFile reads and verifies a public key file.
 func ReadFile(path string) (File, error) {
-	data, err := smallfile.Read(path, maxSize)
+	data, err := limited.ReadFile(path, maxSize)
 	if err != nil {
 		return File{}, fmt.Errorf("reading a public key file: %w", err)
 	}

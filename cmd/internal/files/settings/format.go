@@ -10,8 +10,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/internal/format"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // maxFormat limits the length of a saved format.
@@ -37,7 +37,7 @@ func ReadFormat(name string) (string, error) {
 	if err != nil {
 		return "", fs.ErrNotExist
 	}
-	text, err := smallfile.Read(path, maxFormat)
+	text, err := limited.ReadFile(path, maxFormat)
 	return string(text), cmp.Or(err, format.CheckHeader(path, text, formatPrefix, format.First))
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/internal/format"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // Saved is the cluster that "tallyvault use" has saved, with the key of the person
@@ -94,7 +95,7 @@ func ReadSaved() (Saved, error) {
 	if info.Mode().Perm()&0o022 != 0 {
 		return Saved{}, fmt.Errorf("other users can change %s (mode %04o)", path, info.Mode().Perm())
 	}
-	text, err := smallfile.From(file, path, maxSize)
+	text, err := limited.Read(file, path, maxSize)
 	if err != nil {
 		return Saved{}, err
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // maxSize bounds a configuration file.
@@ -22,7 +22,7 @@ type Setting struct {
 
 // ReadFile reads a configuration file.
 func ReadFile(path string) ([]Setting, error) {
-	text, err := smallfile.Read(path, maxSize)
+	text, err := limited.ReadFile(path, maxSize)
 	if err != nil {
 		return nil, fmt.Errorf("reading the configuration: %w", err)
 	}

@@ -36,7 +36,7 @@ var members = []struct {
 // returns "" for other files. It looks at the format only and verifies nothing.
 func Kind(content []byte) string {
 	for _, h := range heads {
-		if strings.HasPrefix(string(content), h.head) {
+		if bytes.HasPrefix(content, []byte(h.head)) {
 			return h.kind
 		}
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/e62c18a4"
 	"github.com/tallyvault/tallyvault/internal/format"
+	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -51,14 +52,14 @@ func OpenArchive(path string) (_ *Archive, err error) {
 	if a.Genesis, err = ReadOldGenesis(filepath.Join(path, GenesisName)); err != nil {
 		return nil, err
 	}
-	chain, err := os.ReadFile(filepath.Join(path, chainName))
+	chain, err := limited.ReadFile(filepath.Join(path, chainName), limited.MaxChain)
 	if errors.Is(err, fs.ErrNotExist) {
 		chain, err = json.Marshal(api.PolicyChain{Chain: string(proof.FormatChain(nil))})
 	}
 	if err != nil {
 		return nil, err
 	}
-	note, err := os.ReadFile(filepath.Join(path, checkpointName))
+	note, err := limited.ReadSmall(filepath.Join(path, checkpointName))
 	if err != nil {
 		return nil, damaged(err)
 	}

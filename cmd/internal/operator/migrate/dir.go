@@ -16,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/strict"
 	"github.com/tallyvault/tallyvault/internal/e62c18a4"
 	"github.com/tallyvault/tallyvault/internal/format"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // Names in the directory of a migration.
@@ -62,7 +63,7 @@ func (d *Dir) ID() string { return d.References.ID() }
 
 // ReadOldGenesis reads a genesis of the old release.
 func ReadOldGenesis(path string) (*e62c18a4.Signed, error) {
-	data, err := smallfile.Read(path, maxFile)
+	data, err := limited.ReadFile(path, genesis.MaxFile)
 	if err != nil {
 		return nil, err
 	}
@@ -129,7 +130,7 @@ func writeFile[T any](path string, content T) error {
 }
 
 func readFile[T any](path string, content *T) error {
-	text, err := smallfile.Read(path, maxFile)
+	text, err := limited.ReadFile(path, maxFile)
 	if err != nil {
 		return err
 	}

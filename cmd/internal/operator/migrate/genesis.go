@@ -19,6 +19,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/keysign"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
 // proofs has proofs of possession by what they prove.
@@ -234,7 +235,7 @@ func (d *Dir) NewGenesis() (*genesis.Signed, error) {
 }
 
 func readGenesis(path string) (*genesis.Signed, error) {
-	data, err := smallfile.Read(path, genesis.MaxFile)
+	data, err := limited.ReadFile(path, genesis.MaxFile)
 	if err != nil {
 		return nil, err
 	}

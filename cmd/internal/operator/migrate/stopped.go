@@ -12,6 +12,7 @@ import (
 	"github.com/gofrs/flock"
 
 	"github.com/tallyvault/tallyvault/cluster/journal"
+	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -25,7 +26,7 @@ func (d *Dir) CheckSilent(ctx context.Context) error {
 	g := committeeOf(d.Old)
 	urls := addressesOf(g)
 	var chain api.PolicyChain
-	if text, err := os.ReadFile(filepath.Join(d.Path, ArchiveName, chainName)); err == nil && json.Unmarshal(text, &chain) == nil {
+	if text, err := limited.ReadFile(filepath.Join(d.Path, ArchiveName, chainName), limited.MaxChain); err == nil && json.Unmarshal(text, &chain) == nil {
 		if history, err := chain.History(g); err == nil { // [Dir.CheckArchive] reports damage
 			for _, n := range history.Newest().Nodes {
 				urls = append(urls, n.APIAddress)
