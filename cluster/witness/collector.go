@@ -188,6 +188,9 @@ func (c *Collector) plan(final cosign.FinalCheckpoint, named proof.Outside, plac
 		if r.Size < final.Size && r.lacking.IsZero() {
 			r.lacking = now
 		}
+		if r.Size < final.Size && r.Failure == nil && !r.heard.IsZero() && now.Before(r.next) { // people must see why receipts wait
+			r.Failure, r.Since = errHearsay, c.config.Clock()
+		}
 		overtaken = overtaken || r.has > c.round.Size
 		if r.Size < final.Size && !r.busy && reached(r.next) {
 			if ready++; reached(r.turn(place)) {
@@ -268,6 +271,10 @@ func (c *Collector) notify() {
 	c.number++
 	close(c.reported)
 	c.reported = make(chan struct{})
+	c.wakeRun()
+}
+
+func (c *Collector) wakeRun() {
 	select {
 	case c.wake <- struct{}{}:
 	default:

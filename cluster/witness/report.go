@@ -62,26 +62,23 @@ func (c *Collector) Learn(report Report, precedes bool, judge Judge) {
 		c.learn(note, named, judge, func(r *progress) bool { return r.asker == nobody || r.asker == thisNode && precedes })
 	}
 	c.learn(report.Witnessed, named, judge, func(*progress) bool { return false })
-	now := c.config.Clock()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, w := range named.Witnesses {
 		if r, ms := c.progressOf(w), report.Pauses[w.KeyName]; ms > 0 && r.asker != thisNode {
-			r.hear(time.Duration(min(ms, longestHearsay.Milliseconds()))*time.Millisecond, now)
+			r.hear(time.Duration(min(ms, longestHearsay.Milliseconds())) * time.Millisecond)
+			c.wakeRun()
 		}
 	}
 }
 
-// hear takes a peer's word for a pause. It counts as a failure, so that people see why receipts wait.
-func (r *progress) hear(pause time.Duration, at time.Time) {
+// hear takes a peer's word for a pause.
+func (r *progress) hear(pause time.Duration) {
 	if r.heard.IsZero() {
 		r.heard = time.Now()
 	}
 	if end := time.Now().Add(min(pause, longestHearsay-time.Since(r.heard))); time.Since(r.heard) < longestHearsay && end.After(r.next) {
 		r.next = end
-	}
-	if r.Failure == nil && !r.lacking.IsZero() {
-		r.Failure, r.Since = errHearsay, at
 	}
 }
 
