@@ -51,10 +51,12 @@ func (srv *Server) witnessRoutes() {
 }
 
 func (srv *Server) witnessedCheckpoint(w http.ResponseWriter, r *http.Request) error {
-	if server := srv.config.Witness; server != nil {
-		if note := server.Checkpoint(r.PathValue("origin")); note != nil {
-			return writeCheckpoint(w, note)
-		}
+	if srv.config.Witness == nil {
+		http.Error(w, "this node witnesses no other log", http.StatusNotFound)
+		return nil
+	}
+	if note := srv.config.Witness.Checkpoint(r.PathValue("origin")); note != nil {
+		return writeCheckpoint(w, note)
 	}
 	http.Error(w, "this node has cosigned no checkpoint of a log whose origin has this hash", http.StatusNotFound)
 	return nil
