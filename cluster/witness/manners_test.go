@@ -195,6 +195,9 @@ func TestParseIntervals(t *testing.T) {
 	if err != nil || got.Of(witnessNamed("w.example/a=b")) != time.Hour || got.Of(witnessNamed("cluster/w.example/a=b")) != time.Hour || got.Of(witnessNamed("other")) != time.Minute {
 		t.Errorf("%v, %v", got, err)
 	}
+	if unused := got.unused([]proof.Witness{witnessNamed("other")}); !slices.Equal(unused, []string{"w.example/a=b"}) || len(got.unused([]proof.Witness{witnessNamed("w.example/a=b")})) > 0 {
+		t.Errorf("the names without a witness are %q", unused)
+	}
 	for _, bad := range []string{"", "60", "999ms", "25h", "w=", "w+1a2b3c4d+key=1h", "1m 2m", "w=1m w=2m"} {
 		if _, err := ParseIntervals(strings.Split(bad, " ")); err == nil {
 			t.Errorf("%q is accepted", bad)
@@ -320,7 +323,7 @@ func TestFirstNodeComesBack(t *testing.T) {
 	})
 }
 
-// Peers keep a pause that one node was asked for, but not for long on its word alone.
+// Peers obey a Retry-After that one node reports, for two minutes at most.
 func TestPeersKeepAPause(t *testing.T) {
 	for seconds, want := range map[string][2]int32{"20": {6, 40}, "3600": {1, 3}} { // in 110 s, and in 10 min
 		synctest.Test(t, func(t *testing.T) {

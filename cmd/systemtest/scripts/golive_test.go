@@ -196,6 +196,7 @@ func TestFundGoesLive(t *testing.T) {
 		"grant|sola|mwh|"+second+"||120.00|50000.00||", "grant|sola|connections|"+from+"||350.00|50000.00||")
 	f.write("meters.csv", meterTitles, energyMeter("sola-1", "sola", from), energyMeter("sola-2", "sola", from), house("sola-house", "sola", from))
 	f.run("agreement set agreements.csv --meters meters.csv" + desk)
+	f.expect(0, "governor status --key ann.key", `mwh \(rehearsal\): not known yet. There are no two recent months`) // before an epoch ends
 	claim := func(ago, kWh int) {
 		f.write("claim.csv", "Meter|Delivered (kWh)", fmt.Sprint("sola-1|", kWh), fmt.Sprint("sola-2|", 2*kWh))
 		f.run("claim submit claim.csv --month %s --key sola.key --yes", monthAgo(ago))
