@@ -216,9 +216,9 @@ func (c *Collector) plan(final cosign.FinalCheckpoint, named proof.Outside, plac
 
 // ask makes a submission, and records its end.
 func (c *Collector) ask(ctx context.Context, s submission) {
-	limited, cancel := context.WithTimeout(ctx, answerFor)
+	ctx, cancel := context.WithTimeout(ctx, answerFor)
 	defer cancel()
-	line, has, err := s.run(limited)
+	line, has, err := s.run(ctx)
 	now, final, named := c.config.Clock(), c.config.Final.Newest().Size, c.config.Named()
 	c.mu.Lock()
 	defer c.mu.Unlock()

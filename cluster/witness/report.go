@@ -72,7 +72,7 @@ func (c *Collector) Learn(report Report, precedes bool, judge Judge) {
 	}
 }
 
-// hear takes a peer's word for a pause.
+// hear postpones the next request because a peer reports a Retry-After.
 func (r *progress) hear(pause time.Duration) {
 	if r.heard.IsZero() {
 		r.heard = time.Now()

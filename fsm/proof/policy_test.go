@@ -206,7 +206,7 @@ func FuzzParsePolicy(f *testing.F) {
 	})
 }
 
-// Whatever C2SP allows is read. A key of an unknown type never counts.
+// The parser accepts every policy that C2SP allows. A key of an unknown type never counts.
 func TestPoliciesOfOtherAuthors(t *testing.T) {
 	f := newFixture(3, 2, 9)
 	ours, pq := string(f.policy.File().Format()), NewMLDSACosigner("w.example", [32]byte{1})

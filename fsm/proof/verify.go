@@ -94,8 +94,8 @@ func (t PolicyFile) VerifyCheckpoint(signed []byte) (Checkpoint, []string, error
 	return cp, valid, nil
 }
 
-// VerifiedNote is like VerifyCheckpoint, and returns the note without the lines that it has not verified. Whoever
-// passes a note on must drop them: a false one would make others refuse it.
+// VerifiedNote is like VerifyCheckpoint, and returns the note without the lines that it has not verified. Use it before
+// passing a note on: a false line would make other verifiers refuse the note.
 func (t PolicyFile) VerifiedNote(signed []byte) (Checkpoint, []byte, error) {
 	cp, sigs, err := t.open(signed)
 	if err == nil {

@@ -64,7 +64,7 @@ func (r rig) body(answer *http.Response, err error) []byte {
 	return body
 }
 
-// checkTheirCosignature requires a witness that cosigns whatever it gets.
+// checkTheirCosignature lets the cluster require a witness that signs with the other library, and verifies a receipt.
 func (r rig) checkTheirCosignature() {
 	private, public, err := formats.GenerateMLDSAKey("pq.example")
 	r.check(err)
