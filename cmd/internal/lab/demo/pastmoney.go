@@ -64,12 +64,16 @@ func (p *past) balance(of treasury.AccountID) uint64 {
 	return balance.Lo
 }
 
-// withdraw lets each provider withdraw its money every twelve days, and on the last day.
+// payOutAfter is how long a withdrawal waits for the admins. It is longer than the time between two steps with work.
+const payOutAfter = 20 * time.Hour
+
+// withdraw lets each provider withdraw its money every twelve days. One of them also does so late that the request still waits
+// in the present.
 func (p *past) withdraw(ctx context.Context, at time.Time) error {
 	today, left := int(at.Sub(p.began)/day), p.present.Sub(at)
 	for i, provider := range providers {
 		money := p.balance(treasury.Provider(provider)) / 10_00 * 10_00
-		due := (today+3*i)%12 == 11 && left > 3*day || provider == cloudCoop && left < day
+		due := (today+3*i)%12 == 11 && left > 3*day || provider == cloudCoop && left < payOutAfter
 		if !due || money == 0 {
 			continue
 		}
@@ -89,7 +93,7 @@ func (p *past) payOut(ctx context.Context, at time.Time) error {
 		terms := fsm.PaymentTerms{Account: string(w.Account), Amount: w.Amount, Payee: w.Payee}
 		waited := at.Sub(time.UnixMilli(w.Changed.At))
 		switch {
-		case w.State == treasury.Requested && waited > 20*time.Hour:
+		case w.State == treasury.Requested && waited > payOutAfter:
 			reference := fmt.Sprintf("GCU %s/%d", at.Format(time.DateOnly), w.Sequence)
 			sent.Payouts = append(sent.Payouts, fsm.PayoutRow{Withdrawal: w.ID, Reference: reference, PaymentTerms: terms})
 		case w.State == treasury.Sent && waited > 3*time.Hour:
