@@ -136,6 +136,7 @@ func (r eraRecord) check() error {
 	}
 	for i, want := range expected {
 		m := r.members[i]
+		want.DisplayName = m.DisplayName // it has a row of its own, and can change
 		if m.From != want.From || m.Until != want.Until || want.Name != "" && m.Node != want.Node || (want.Name == "") != (m.SealedLogKey != nil) {
 			return fmt.Errorf("member %s in seat %d is not the one that the changes lead to", m.Name, i)
 		}

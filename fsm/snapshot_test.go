@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/strict"
 )
 
@@ -32,6 +33,14 @@ func readSnapshot(t testing.TB, r *rig, whole []byte) *Machine {
 func restore(t testing.TB, r *rig, v *View) *Machine {
 	t.Helper()
 	return readSnapshot(t, r, snapshotOf(t, v))
+}
+
+func TestStateWithNamedNodesIsRestored(t *testing.T) {
+	r := newRig(t, func(g *genesis.Genesis) { g.Nodes[0].DisplayName = "Credit Union" })
+	v := r.fresh().View()
+	if back := restore(t, r, v).View(); back.Digest() != v.Digest() || back.NodeDisplayName("node-a") != "Credit Union" {
+		t.Errorf("the node is called %q", back.NodeDisplayName("node-a"))
+	}
 }
 
 func receiptsWithDigest(r *rig) int {
