@@ -93,7 +93,7 @@ func (k *closing) credit(meter meterRow, row liveRow, to point, x excludedTotal)
 		meter = k.remove(row, k.extendSpan(meter, row, end, x, t))
 		k.effects = append(k.effects, Credited{Reading: reading, Settles: meter.span.settles})
 		if t.batch {
-			k.b.credited.Set(row.sub.number, meter.spec)
+			k.b.setCredited(row.sub.number, meter.spec)
 			return
 		}
 		meter = k.settleFor(meter, reading)

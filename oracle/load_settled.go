@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/bits"
+	"slices"
 )
 
 func loadSettlement(s *State, r *coder) error {
@@ -62,7 +63,7 @@ func loadSpan(s *State, r *coder) error {
 	sp := &span{terms: terms{batch: true}}
 	r.span(&id, sp, &readings)
 	for _, c := range readings {
-		sp.last, sp.count = &creditedNode{c, sp.last}, sp.count+1
+		sp.add(c)
 	}
 	if err := s.finishRow(r, id, 0, ""); err != nil {
 		return err
@@ -80,8 +81,8 @@ func loadSpan(s *State, r *coder) error {
 	s.meters.Set(id, meter)
 	s.changeOwed(meter.spec.payer, Amount{}, sp.owed())
 	b.retainElectorate(sp.electorate)
-	for node := sp.last; node != nil; node = node.before {
-		b.credited.Set(node.Number, meter.spec)
+	for _, c := range readings {
+		b.setCredited(c.Number, meter.spec)
 	}
 	return nil
 }
@@ -98,17 +99,16 @@ func (b *book) checkSpan(sp *span, base point) error {
 	if !ok {
 		return fmt.Errorf("electorate %d is missing", sp.electorate)
 	}
-	for node := sp.last; node != nil; node = node.before {
-		_, twice := b.credited.Get(node.Number)
-		_, live := b.live.Get(node.Number)
-		if twice || live || node.Number < 1 || node.Number > b.lastNumber {
-			return fmt.Errorf("reading %d is live, in another span, or does not exist", node.Number)
+	for _, r := range slices.Backward(sp.readings()) {
+		_, live := b.live.Get(r.Number)
+		if b.creditedMeter(r.Number) != nil || live || r.Number < 1 || r.Number > b.lastNumber {
+			return fmt.Errorf("reading %d is live, in another span, or does not exist", r.Number)
 		}
-		if bits.Len64(node.Accepted) > len(e.Members) || e.weigh(node.Accepted) < e.Required {
-			return fmt.Errorf("reading %d has no quorum", node.Number)
+		if bits.Len64(r.Accepted) > len(e.Members) || e.weigh(r.Accepted) < e.Required {
+			return fmt.Errorf("reading %d has no quorum", r.Number)
 		}
-		if node.Reason != "" && !ValidExclusionReason(node.Reason) || node.Reason == "" && node.Excluded|node.ExcludedBy != 0 || node.ExcludedBy&^node.Accepted != 0 {
-			return fmt.Errorf("reading %d has an exclusion without a valid reason", node.Number)
+		if r.Reason != "" && !ValidExclusionReason(r.Reason) || r.Reason == "" && r.Excluded|r.ExcludedBy != 0 || r.ExcludedBy&^r.Accepted != 0 {
+			return fmt.Errorf("reading %d has an exclusion without a valid reason", r.Number)
 		}
 	}
 	return nil

@@ -134,14 +134,14 @@ func (s *State) Identity(market string, number uint64) (Identity, bool) {
 
 // CreditedReading returns a credited reading that waits for its settlement, and its meter.
 func (s *State) CreditedReading(market string, number uint64) (r CreditedReading, m Meter, ok bool) {
-	spec, ok := s.bookOrEmpty(market).credited.Get(number)
-	if !ok {
+	spec := s.bookOrEmpty(market).creditedMeter(number)
+	if spec == nil {
 		return r, m, false
 	}
 	row, _ := s.meters.Get(spec.id)
-	for node := row.span.last; node != nil; node = node.before {
-		if node.Number == number {
-			return node.CreditedReading, row.meter(), true
+	for _, credited := range row.span.readings() {
+		if credited.Number == number {
+			return credited, row.meter(), true
 		}
 	}
 	return r, m, false

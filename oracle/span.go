@@ -1,6 +1,9 @@
 package oracle
 
-import "slices"
+import (
+	"encoding/binary"
+	"slices"
+)
 
 // MaxSpan bounds the readings of one settlement, so that its receipt can list them.
 const MaxSpan = 240
@@ -39,10 +42,28 @@ type span struct {
 	last    *creditedNode
 }
 
-// creditedNode is the newest of a list of credited readings. Spans share the older ones.
+// creditedNode has the newest readings of a span, packed. Spans share the older nodes. A large state consists mostly of
+// them, and in this form the garbage collector need not look inside.
 type creditedNode struct {
-	CreditedReading
+	packed string
 	before *creditedNode
+}
+
+// nodeReadings is the number of readings in a full node. Adding one copies the node.
+const nodeReadings = 8
+
+// add adds a reading. It changes no node.
+func (sp *span) add(r CreditedReading) {
+	node, packed := creditedNode{before: sp.last}, make([]byte, 0, 512)
+	if sp.count%nodeReadings > 0 {
+		node.before, packed = sp.last.before, append(packed, sp.last.packed...)
+	}
+	packed = append(packed, r.Identity[:]...)
+	for _, n := range [...]uint64{r.Number, r.Accepted, r.Excluded, r.ExcludedBy, uint64(len(r.Reason))} {
+		packed = binary.AppendUvarint(packed, n)
+	}
+	node.packed = string(append(packed, r.Reason...))
+	sp.last, sp.count = &node, sp.count+1
 }
 
 // Span is the credited readings of a meter that are not settled yet.
@@ -71,11 +92,44 @@ func (sp *span) shown(feeRemainder uint32) Span {
 // readings returns the readings in order of measuring.
 func (sp *span) readings() []CreditedReading {
 	list := make([]CreditedReading, sp.count)
-	for i, node := sp.count, sp.last; node != nil; node = node.before {
-		i--
-		list[i] = node.CreditedReading
+	for first, node := (sp.count-1)/nodeReadings*nodeReadings, sp.last; node != nil; first, node = first-nodeReadings, node.before {
+		for i, rest := first, []byte(node.packed); len(rest) > 0; i++ {
+			r, length := &list[i], uint64(0)
+			rest = rest[copy(r.Identity[:], rest):]
+			for _, n := range [...]*uint64{&r.Number, &r.Accepted, &r.Excluded, &r.ExcludedBy, &length} {
+				var used int
+				*n, used = binary.Uvarint(rest)
+				rest = rest[used:]
+			}
+			r.Reason, rest = string(rest[:length]), rest[length:]
+		}
 	}
 	return list
+}
+
+// creditedPage has the meters of neighbouring numbers, or nil for a reading that is in no span. A change replaces it.
+type creditedPage [16]*meterSpec
+
+// creditedMeter returns the meter of a reading in a span of mode batch, or nil.
+func (b *book) creditedMeter(number uint64) *meterSpec {
+	if page, ok := b.credited.Get(number / uint64(len(creditedPage{}))); ok {
+		return page[number%uint64(len(page))]
+	}
+	return nil
+}
+
+// setCredited sets the result of creditedMeter.
+func (b *book) setCredited(number uint64, meter *meterSpec) {
+	var page creditedPage
+	key := number / uint64(len(page))
+	if old, ok := b.credited.Get(key); ok {
+		page = *old
+	}
+	if page[number%uint64(len(page))] = meter; page == (creditedPage{}) {
+		b.credited.Delete(key)
+	} else {
+		b.credited.Set(key, &page)
+	}
 }
 
 // owed is the amount that the payer cannot withdraw because of the span.
@@ -101,11 +155,11 @@ func (k *closing) extendSpan(meter meterRow, row liveRow, to point, x excludedTo
 		}
 	}
 	next := *meter.span
-	next.count++
-	next.last = &creditedNode{CreditedReading{Number: row.sub.number, Identity: row.sub.identity, Accepted: row.accept}, next.last}
+	credited := CreditedReading{Number: row.sub.number, Identity: row.sub.identity, Accepted: row.accept}
 	if x.reason != "" {
-		next.last.Excluded, next.last.ExcludedBy, next.last.Reason = x.total, x.by, x.reason
+		credited.Excluded, credited.ExcludedBy, credited.Reason = x.total, x.by, x.reason
 	}
+	next.add(credited)
 	next.gross, _ = gross(to.counted()-next.from.counted(), t.unitPrice, meter.remainder, meter.spec.decimals)
 	k.s.changeOwed(meter.spec.payer, meter.span.owed(), next.owed())
 	if t.counts() {
@@ -128,7 +182,7 @@ func (k *closing) settleFor(meter meterRow, only Reading) meterRow {
 	k.b.releaseElectorate(sp.electorate)
 	if sp.batch {
 		for i := range readings {
-			k.b.credited.Delete(readings[i].Number)
+			k.b.setCredited(readings[i].Number, nil)
 		}
 	}
 	meter.span, meter.remainder, meter.feeRemainder = nil, set.RemainderAfter, set.FeeRemainderAfter
