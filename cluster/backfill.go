@@ -2,9 +2,12 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"time"
+
+	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/fsm"
 )
@@ -18,17 +21,14 @@ const (
 )
 
 // A backfill fills the journal of a node that restored a snapshot beyond the end of its
-// journal. Records from peers wait in separate files until all of them are verified: the
-// leaves against the root in the restored state, the outcomes against its outcome chain
-// and against the commands in the leaves. Only then are they written to the journal,
-// which never removes anything.
+// journal; see [missingRecords].
 //
 // It tries one peer after the other. A peer that is silent, or sends a few bytes now and
 // then, must not keep it from trying the next one. So each answer has a time limit, and
 // an answer that is neither full nor complete ends the attempt with that peer.
 type backfill struct {
 	replica       *replica
-	path          string // path of the files for fetched records
+	missing       missingRecords
 	peers         func() []string
 	calls         *peerClient
 	answerTimeout time.Duration
@@ -53,23 +53,25 @@ func (b *backfill) run(ctx context.Context) {
 // fill tries one peer after the other. It reports whether the journal now reaches the
 // target.
 func (b *backfill) fill(ctx context.Context, target *fsm.View) bool {
+	j := b.missing.journal
+	if known := b.replica.gapBeginning(); known.Leaves > b.missing.checked.Leaves && known.Leaves <= j.Size() && known.Commands <= j.OutcomeCount() {
+		b.missing.checked = known
+	}
+	leaves, outcomes := j.Size(), j.OutcomeCount()
 	for _, peer := range b.peers() {
-		m, err := newMissingRecords(b.replica.journal, target, b.path)
-		if err != nil {
-			b.fail(fmt.Errorf("prepare to fetch missing leaves: %w", err))
+		err, closed := b.missing.fetch(peerJournal{b, ctx, peer}, target), false
+		if err == nil {
+			closed, err = b.replica.closeGap(target)
+			err = own(err)
+		}
+		switch _, here := errors.AsType[ownError](err); {
+		case err == nil:
+			b.log.Info("fetched missing leaves", "first", leaves, "leaves", j.Size()-leaves, "outcomes", j.OutcomeCount()-outcomes, "complete", closed)
+			return true
+		case here:
+			b.fail(fmt.Errorf("write fetched leaves to the journal: %w", err))
 			return false
-		}
-		err = b.fetch(ctx, peer, m)
-		if err == nil {
-			err = m.check()
-		}
-		if err == nil {
-			err = b.finish(m)
-			m.remove()
-			return err == nil
-		}
-		m.remove()
-		if ctx.Err() != nil {
+		case ctx.Err() != nil:
 			return false
 		}
 		b.log.Warn("could not fetch missing leaves from a peer", "peer", peer, "error", err)
@@ -77,47 +79,32 @@ func (b *backfill) fill(ctx context.Context, target *fsm.View) bool {
 	return false
 }
 
-func (b *backfill) finish(m *missingRecords) error {
-	err := m.write()
-	closed := false
-	if err == nil {
-		closed, err = b.replica.closeGap(m.target)
-	}
-	if err != nil {
-		b.fail(fmt.Errorf("write fetched leaves to the journal: %w", err))
-	}
-	b.log.Info("fetched missing leaves", "first", m.firstLeaf, "leaves", m.leaves.count, "outcomes", m.outcomes.count, "complete", closed)
-	return err
+// A peerJournal is the [recordSource] of one attempt.
+type peerJournal struct {
+	*backfill
+	ctx  context.Context
+	peer string
 }
 
-// fetch writes the missing records to the staging files.
-func (b *backfill) fetch(ctx context.Context, peer string, m *missingRecords) error {
-	if err := b.fetchRange(ctx, peer, pathLeaves, m.firstLeaf, m.target.TreeSize(), m.addLeaf); err != nil {
-		return fmt.Errorf("fetch leaves: %w", err)
+func (p peerJournal) records(path string, from, to uint64) (records [][]byte, err error) {
+	ctx, cancel := context.WithTimeout(p.ctx, p.answerTimeout)
+	defer cancel()
+	bytes := 0
+	next, err := p.calls.records(ctx, p.peer, path, from, to, func(record []byte) error {
+		if bytes >= maxRangeBytes || len(record) == 0 {
+			return errors.New("it is empty, or the answer is too long")
+		}
+		records, bytes = append(records, record), bytes+len(record)
+		return nil
+	})
+	if err == nil && (next == from || next < to && bytes < maxRangeBytes) {
+		err = fmt.Errorf("the peer's records end at %d, but %d are needed", next, to)
 	}
-	if err := b.fetchRange(ctx, peer, pathOutcomes, m.firstOutcome, m.target.Commands(), m.addOutcome); err != nil {
-		return fmt.Errorf("fetch outcomes: %w", err)
-	}
-	return nil
+	return records, err
 }
 
-// fetchRange makes as many calls as the records need.
-func (b *backfill) fetchRange(ctx context.Context, peer, path string, from, to uint64, take func([]byte) error) error {
-	for at := from; at < to; {
-		bytes := 0
-		asking, cancel := context.WithTimeout(ctx, b.answerTimeout)
-		next, err := b.calls.records(asking, peer, path, at, to, func(record []byte) error {
-			bytes += len(record)
-			return take(record)
-		})
-		cancel()
-		if err != nil {
-			return err
-		}
-		if next < to && bytes < maxRangeBytes {
-			return fmt.Errorf("the peer's records end at %d, but %d are needed", next, to)
-		}
-		at = next
-	}
-	return nil
+func (p peerJournal) continues(size, old uint64) (tlog.TreeProof, error) {
+	ctx, cancel := context.WithTimeout(p.ctx, p.answerTimeout)
+	defer cancel()
+	return p.calls.continues(ctx, p.peer, size, old)
 }

@@ -9,12 +9,15 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -53,6 +56,9 @@ func TestReceiptsWaitForBackfill(t *testing.T) {
 		}
 		if _, err := m.Receipt(last.Receipts[0]); !errors.Is(err, ErrIncomplete) && !errors.Is(err, ErrNotFinal) {
 			t.Errorf("a receipt that is not there: %v", err)
+		}
+		if err := m.ReadingFrames("energy", []uint64{1}, nil); !errors.Is(err, ErrIncomplete) {
+			t.Errorf("the command of a reading: %v", err)
 		}
 		r.gapChanged.fire()
 		c.awaitReady(i)
@@ -133,6 +139,8 @@ func TestBackfillPassesOverSlowPeers(t *testing.T) {
 			serve := whole.serveLeaves
 			if r.URL.Path == pathOutcomes {
 				serve = whole.serveOutcomes
+			} else if r.URL.Path == pathContinues {
+				serve = whole.serveContinues
 			}
 			if err := serve(out, r); err != nil {
 				return nil, err
@@ -148,7 +156,7 @@ func TestBackfillPassesOverSlowPeers(t *testing.T) {
 		var failed error
 		b := &backfill{
 			replica:       &replica{journal: j, gap: &journalGap{target: target}},
-			path:          filepath.Join(dir, "backfill.tmp"),
+			missing:       missingRecords{journal: j},
 			peers:         func() []string { return []string{"mute", "dripping", "good"} },
 			calls:         &peerClient{&http.Client{Transport: roundTrip(answer)}},
 			answerTimeout: 50 * time.Millisecond,
@@ -191,35 +199,103 @@ func TestAlteredOutcomesAreNotTaken(t *testing.T) {
 		"refusal":    func(o *fsm.Outcome) { o.Refusal = &fsm.Refusal{Code: fsm.SignatureInvalid} },
 		"consumed":   func(o *fsm.Outcome) { o.Unconsumed = true },
 	} {
-		m, err := newMissingRecords(newTestReplica(t, h.c).journal, h.view(), filepath.Join(t.TempDir(), "missing"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		err = h.r.journal.Leaves(m.firstLeaf, h.r.journal.Size(), func(_ uint64, leaf []byte) error { return m.addLeaf(leaf) })
-		if err != nil {
-			t.Fatal(err)
-		}
-		last := h.r.journal.OutcomeCount() - 1
-		err = h.r.journal.Outcomes(m.firstOutcome, last+1, func(i uint64, record []byte) error {
-			if i < last {
-				return m.addOutcome(record)
+		m := missingRecords{journal: newTestReplica(t, h.c).journal}
+		err := m.fetch(&piecewise{whole: h.r.journal, calls: 1000, change: func(path string, i uint64, record []byte) []byte {
+			if path == pathLeaves || i+1 < h.r.journal.OutcomeCount() {
+				return record
 			}
 			o, err := fsm.ParseOutcome(record)
-			if err != nil {
-				return err
-			}
-			if len(o.Receipts) == 0 {
-				t.Fatal("the last command caused no receipt")
+			if err != nil || len(o.Receipts) == 0 {
+				t.Fatal("the last command caused no receipt", err)
 			}
 			alter(o)
-			return m.addOutcome(o.Record())
-		})
-		if err != nil {
-			t.Fatal(err)
+			return o.Record()
+		}}, h.view())
+		if taken := m.journal.OutcomeCount() > 0; (err == nil) != (name == "nothing") || taken != (err == nil) {
+			t.Errorf("%s: %d outcomes are written: %v", name, m.journal.OutcomeCount(), err)
 		}
-		if err := m.check(); (err == nil) != (name == "nothing") {
-			t.Errorf("%s: %v", name, err)
+	}
+}
+
+// piecewise is a peer that answers with two records at a time, until it has had some calls.
+type piecewise struct {
+	whole  *journal.Journal
+	calls  int
+	sent   map[string]int
+	change func(path string, i uint64, record []byte) []byte
+}
+
+func (p *piecewise) records(path string, from, to uint64) (records [][]byte, err error) {
+	if p.calls--; p.calls < 0 {
+		return nil, errors.New("the connection broke")
+	}
+	each := map[string]func(uint64, uint64, func(uint64, []byte) error) error{pathLeaves: p.whole.Leaves, pathOutcomes: p.whole.Outcomes}[path]
+	err = each(from, min(to, from+2), func(i uint64, record []byte) error {
+		if record = slices.Clone(record); p.change != nil {
+			record = p.change(path, i, record)
+		} else {
+			p.sent[path]++
 		}
-		m.remove()
+		records = append(records, record)
+		return nil
+	})
+	return records, err
+}
+
+func (p *piecewise) continues(size, old uint64) (tlog.TreeProof, error) {
+	return p.whole.ProveTree(size, old)
+}
+
+// historyWithCuts has 24 commands, and a cut after each four.
+func historyWithCuts(t *testing.T) *history {
+	h := newHistory(t, newCommittee(t))
+	for i := range 6 {
+		h.commands(h.c.deposits(fmt.Sprint("round ", i), 4)...)
+		h.cut()
+	}
+	return h
+}
+
+func TestBackfillContinuesAfterEachBreak(t *testing.T) {
+	h := historyWithCuts(t)
+	j, peer := newTestReplica(t, h.c).journal, &piecewise{whole: h.r.journal, sent: map[string]int{}}
+	attempts := 0
+	for err := errors.New("not begun"); err != nil; attempts++ {
+		if peer.calls = 2; attempts > 100 {
+			t.Fatalf("no progress at %d leaves and %d outcomes: %v", j.Size(), j.OutcomeCount(), err)
+		}
+		err = (&missingRecords{journal: j}).fetch(peer, h.view()) // as after a restart
+	}
+	if root, err := j.Root(j.Size()); err != nil || root != h.view().Root() || j.OutcomeCount() != 24 || attempts < 10 {
+		t.Errorf("%d leaves and %d outcomes after %d attempts: %v", j.Size(), j.OutcomeCount(), attempts, err)
+	}
+	if uint64(peer.sent[pathLeaves]) != j.Size() || peer.sent[pathOutcomes] > 24+2 {
+		t.Errorf("fetched %v for %d leaves and 24 outcomes", peer.sent, j.Size())
+	}
+	if shown := fmt.Sprintf("%#v", h.view().OutcomeCheck()); shown != fmt.Sprint(j.Size(), " leaves with 24 commands") {
+		t.Errorf("a check prints as %s", shown)
+	}
+	first, _ := readOutcome(h.r.journal, 0)
+	if found, err := j.Get(commandKey(first.ID)); err != nil || len(found) != 1 {
+		t.Errorf("the index has %v for the first command: %v", found, err)
+	}
+}
+
+func TestBackfillKeepsOnlyWhatIsProven(t *testing.T) {
+	h := historyWithCuts(t)
+	for lie, want := range map[string][2]uint64{pathLeaves: {10, 0}, pathOutcomes: {h.view().TreeSize(), 8}} {
+		m := missingRecords{journal: newTestReplica(t, h.c).journal}
+		err := m.fetch(&piecewise{whole: h.r.journal, calls: 1000, change: func(path string, i uint64, record []byte) []byte {
+			if path == lie && i == 11 {
+				record[len(record)/2] ^= 1
+			}
+			return record
+		}}, h.view())
+		if _, own := errors.AsType[ownError](err); err == nil || own || want != [2]uint64{m.journal.Size(), m.journal.OutcomeCount()} {
+			t.Errorf("%s: kept %d leaves and %d outcomes, want %v: %v", lie, m.journal.Size(), m.journal.OutcomeCount(), want, err)
+		}
+		if err := m.fetch(&piecewise{whole: h.r.journal, calls: 1000, sent: map[string]int{}}, h.view()); err != nil {
+			t.Errorf("an honest peer after a lie about %s: %v", lie, err)
+		}
 	}
 }

@@ -25,6 +25,7 @@ import (
 //	journal/       leaves, tree hashes, outcomes and the index
 //	statements.db  sums and movements of providers and payers, made from the journal; when it is
 //	               missing, the node makes it again
+//	audited        the books of the node's auditor; when it is missing, the node reads all receipts again
 //	signed.json    the last checkpoint that this node signed
 //	checkpoint     the newest published checkpoint note
 //	witnessed      the newest checkpoint that enough outside witnesses have cosigned
@@ -38,7 +39,6 @@ import (
 //	evidence/      cosignatures that contradict this node
 //	refused/       snapshots of a leader that failed verification, with the reason;
 //	               in refused/entries, log entries that all nodes refused
-//	backfill.tmp   leaves being fetched from peers
 //	offered.tmp    a snapshot being received from the leader
 type dataDir string
 
@@ -59,7 +59,7 @@ func (d dataDir) beginning() string       { return d.path("recovery.tmp") }
 func (d dataDir) evidence() string        { return d.path("evidence") }
 func (d dataDir) members() string         { return d.path("members.json") }
 func (d dataDir) removed() string         { return d.path("removed.json") }
-func (d dataDir) backfill() string        { return d.path("backfill.tmp") }
+func (d dataDir) audited() string         { return d.path("audited") }
 func (d dataDir) refused() string         { return d.path("refused") }
 func (d dataDir) incoming() string        { return d.path("offered.tmp") }
 

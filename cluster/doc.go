@@ -49,7 +49,7 @@
 //	snapshotfiles.go snapshotstore.go        snapshots on disk, and the log beside them
 //	snapshotsink.go incoming.go restore.go   snapshots from the leader,
 //	place.go                                 and their place in Raft's log
-//	backfill.go missing.go staging.go        leaves fetched from peers
+//	backfill.go missing.go                   leaves fetched from peers
 //	members.go membersfile.go reconcile.go   members, and Raft's configuration
 //	electorate.go                            the votes that count while the size changes
 //	firststart.go join.go removal.go         new, joining and replaced nodes,
@@ -134,7 +134,7 @@
 // itself, and waits 50 ms more for the other live nodes. While the clocks disagree by more
 // than the allowance it waits for all live nodes. It proposes a tick every five seconds
 // when idle, at once when an item is due at a height that has been reached, and when a cut
-// is needed. Only one tick is pending at a time. A node signs clock readings only for its
+// is needed; one that is only a cut has no clock readings. Only one tick is pending at a time. A node signs clock readings only for its
 // own cluster and era, and only for ticks near its own count.
 //
 // A node's clock may be arbitrarily wrong. So the leader schedules ticks by the committee's
@@ -144,12 +144,12 @@
 //
 // # Finality
 //
-// There are at most two cuts a second, and only if something was added since the last one.
-// A tick can be a cut, and under load an entry with commands. Every node that has applied
+// There are two cuts a second, more among large entries, and only if something was added since the last one.
+// A cut covers the leaves before its entry, which is a tick, or under load one with commands. Every node that has applied
 // the cut compares its root with its journal and cosigns it (the rules are in package
 // cosign). The leader collects the cosignatures, publishes the checkpoint when k nodes
 // agree, pushes it to all nodes, and puts the cosignatures into the header of the next
-// cut's entry.
+// tick with clock statements.
 //
 // A node publishes only checkpoints that match its own computation. If k others have
 // cosigned another root, the node ends with an error. A single contradicting cosignature,

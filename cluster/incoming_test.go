@@ -235,21 +235,8 @@ func TestSnapshotOfSnapshot(t *testing.T) {
 		t.Fatal("a snapshot is taken without the journal")
 	}
 	target := x.gapTarget()
-	m, err := newMissingRecords(x.journal, target, filepath.Join(x.dir, "backfill"))
-	if err != nil {
+	if err := (&missingRecords{journal: x.journal}).fetch(&piecewise{whole: h.r.journal, calls: 1000, sent: map[string]int{}}, target); err != nil {
 		t.Fatal(err)
-	}
-	defer m.remove()
-	if err := h.r.journal.Leaves(m.firstLeaf, target.TreeSize(), func(_ uint64, leaf []byte) error { return m.addLeaf(leaf) }); err != nil {
-		t.Fatal(err)
-	}
-	if err := h.r.journal.Outcomes(m.firstOutcome, target.Commands(), func(_ uint64, record []byte) error { return m.addOutcome(record) }); err != nil {
-		t.Fatal(err)
-	}
-	for _, err := range []error{m.check(), m.write()} {
-		if err != nil {
-			t.Fatal(err)
-		}
 	}
 	if closed, err := x.closeGap(target); !closed || err != nil {
 		t.Fatalf("close: %v, %v", closed, err)

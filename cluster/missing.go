@@ -1,9 +1,9 @@
 package cluster
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"io"
 
 	"golang.org/x/mod/sumdb/tlog"
 
@@ -12,42 +12,144 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/proof"
 )
 
-// missingRecords are the records that a journal lacks up to a state: leaves from
-// firstLeaf on and outcomes from firstOutcome on, as far as they have been fetched. edge
-// and chain cover them.
+// keptEvery is the number of fetched records after which the journal is synced. That of a segment lets it seal each one.
+const keptEvery = 1 << 14
+
+// A recordSource is the journal of a peer. Nothing that it returns is believed.
+type recordSource interface {
+	// records returns the first leaves or outcomes of a range, at least one.
+	records(path string, from, to uint64) ([][]byte, error)
+	continues(size, old uint64) (tlog.TreeProof, error)
+}
+
+// missingRecords fills a journal up to a state, piece by piece. It writes a piece only when it is verified, because a
+// journal never removes anything, and what it has written stays after an error.
 type missingRecords struct {
-	journal      *journal.Journal
-	target       *fsm.View
-	firstLeaf    uint64
-	firstOutcome uint64
-	edge         proof.Edge
-	chain        [32]byte
-	leaves       *staging
-	outcomes     *staging
+	journal *journal.Journal
+	checked fsm.OutcomeCheck // stands behind outcomes that are in the journal
 }
 
-// newMissingRecords starts at the end of the journal. The caller must call remove.
-func newMissingRecords(j *journal.Journal, target *fsm.View, path string) (_ *missingRecords, err error) {
-	m := &missingRecords{journal: j, target: target, firstLeaf: j.Size(), firstOutcome: j.OutcomeCount()}
-	if m.edge, err = journalEdge(j); err != nil {
-		return nil, err
+// An ownError is no fault of a peer.
+type ownError struct{ error }
+
+func own(err error) error {
+	if err == nil {
+		return nil
 	}
-	if m.chain, err = journalChain(j); err != nil {
-		return nil, err
-	}
-	if m.leaves, err = createStaging(path + ".leaves"); err != nil {
-		return nil, err
-	}
-	if m.outcomes, err = createStaging(path + ".outcomes"); err != nil {
-		m.leaves.remove()
-		return nil, err
-	}
-	return m, nil
+	return ownError{err}
 }
 
-func (m *missingRecords) remove() {
-	m.leaves.remove()
-	m.outcomes.remove()
+// fetch fetches the leaves that the journal lacks, and then the outcomes.
+func (m *missingRecords) fetch(from recordSource, target *fsm.View) error {
+	for m.journal.Size() < target.TreeSize() {
+		if err := m.fetchLeaves(from, target); err != nil {
+			return fmt.Errorf("fetch leaves: %w", err)
+		}
+	}
+	if err := m.fetchOutcomes(from, target); err != nil {
+		return fmt.Errorf("fetch outcomes: %w", err)
+	}
+	return nil
+}
+
+// fetchLeaves fetches the next leaves, with a proof that the target's tree continues them.
+func (m *missingRecords) fetchLeaves(from recordSource, target *fsm.View) error {
+	edge, err := journalEdge(m.journal)
+	if err != nil {
+		return own(err)
+	}
+	first := edge.Size()
+	leaves, err := from.records(pathLeaves, first, target.TreeSize())
+	if err != nil {
+		return err
+	}
+	hashes := make([]tlog.Hash, len(leaves))
+	for i, leaf := range leaves {
+		hashes[i] = tlog.RecordHash(leaf)
+		edge.Append(hashes[i])
+	}
+	var path tlog.TreeProof
+	if edge.Size() < target.TreeSize() {
+		if path, err = from.continues(target.TreeSize(), edge.Size()); err != nil {
+			return err
+		}
+	}
+	if tlog.CheckTree(path, int64(target.TreeSize()), target.Root(), int64(edge.Size()), edge.Root()) != nil {
+		return fmt.Errorf("the leaves %d to %d do not produce the root of the restored state", first, edge.Size())
+	}
+	for i, leaf := range leaves { // the rows come first: no later attempt returns to a leaf that is written
+		if err := indexReceipt(m.journal, first+uint64(i), leaf); err != nil {
+			return own(err)
+		}
+	}
+	return own(m.keep(m.journal.Append(first, leaves, hashes), first, edge.Size()))
+}
+
+// keep syncs the journal if a write without an error has completed a segment.
+func (m *missingRecords) keep(err error, from, to uint64) error {
+	if err != nil || from/keptEvery == to/keptEvery {
+		return err
+	}
+	return m.journal.Sync()
+}
+
+// fetchOutcomes reads the journal's leaves with their outcomes, and fetches those that it lacks. It writes them at
+// each cut, whose receipt proves them, and at the end, where the state does.
+func (m *missingRecords) fetchOutcomes(from recordSource, target *fsm.View) error {
+	if m.journal.OutcomeCount() >= target.Commands() {
+		return nil
+	}
+	check := m.checked
+	var fetched, unproven [][]byte
+	var wrong error
+	next := func() (record []byte, err error) {
+		if check.Commands < m.journal.OutcomeCount() {
+			record, err = m.journal.Outcome(check.Commands)
+			return record, own(err)
+		}
+		if len(fetched) == 0 {
+			if fetched, err = from.records(pathOutcomes, check.Commands, target.Commands()); err != nil {
+				return nil, err
+			}
+		}
+		record, fetched = fetched[0], fetched[1:]
+		unproven = append(unproven, record)
+		return record, nil
+	}
+	err := m.journal.Leaves(check.Leaves, target.TreeSize(), func(_ uint64, leaf []byte) error {
+		var record []byte
+		if leaf[0] == fsm.LeafCommand {
+			record, wrong = next()
+		}
+		proven := false
+		if wrong == nil {
+			proven, wrong = check.Add(leaf, record)
+		}
+		if proven {
+			wrong, unproven = m.writeOutcomes(unproven, check), nil
+		}
+		return wrong
+	})
+	switch {
+	case err != nil:
+		return cmp.Or(wrong, own(err))
+	case check != target.OutcomeCheck():
+		return errors.New("the outcomes do not produce the outcome chain of the restored state")
+	}
+	return m.writeOutcomes(unproven, check)
+}
+
+// writeOutcomes appends the outcomes that a check has proven, each after its rows in the index.
+func (m *missingRecords) writeOutcomes(records [][]byte, proven fsm.OutcomeCheck) error {
+	for _, record := range records {
+		o, _ := fsm.ParseOutcome(record) // the check has parsed it
+		if err := indexOutcome(m.journal, o); err != nil {
+			return own(err)
+		}
+	}
+	m.checked = proven
+	first := m.journal.OutcomeCount()
+	return own(m.keep(m.journal.AppendOutcomes(first, records), first, first+uint64(len(records))))
 }
 
 // journalEdge returns the tree edge of the journal: the hashes on the right border of its
@@ -65,142 +167,6 @@ func journalEdge(j *journal.Journal) (proof.Edge, error) {
 		return proof.Edge{}, fmt.Errorf("read the journal's edge: %w", err)
 	}
 	return proof.NewEdge(size, hashes)
-}
-
-// journalChain computes the outcome chain over the journal's outcomes.
-func journalChain(j *journal.Journal) ([32]byte, error) {
-	var chain [32]byte
-	err := j.Outcomes(0, j.OutcomeCount(), func(_ uint64, record []byte) error {
-		o, err := fsm.ParseOutcome(record)
-		if err != nil {
-			return err
-		}
-		chain = o.Link(chain)
-		return nil
-	})
-	if err != nil {
-		return chain, fmt.Errorf("read the journal's outcomes: %w", err)
-	}
-	return chain, nil
-}
-
-func (m *missingRecords) addLeaf(leaf []byte) error {
-	m.edge.Append(tlog.RecordHash(leaf))
-	return m.leaves.put(leaf)
-}
-
-func (m *missingRecords) addOutcome(record []byte) error {
-	o, err := fsm.ParseOutcome(record)
-	if err != nil {
-		return err
-	}
-	if want := m.firstOutcome + m.outcomes.count; o.Ordinal != want {
-		return fmt.Errorf("outcome %d came instead of %d", o.Ordinal, want)
-	}
-	m.chain = o.Link(m.chain)
-	return m.outcomes.put(record)
-}
-
-// check verifies the fetched records against the restored state.
-func (m *missingRecords) check() error {
-	if m.edge.Root() != m.target.Root() {
-		return errors.New("the leaves do not produce the root of the restored state")
-	}
-	if m.chain != m.target.OutcomeChain() {
-		return errors.New("the outcomes do not produce the outcome chain of the restored state")
-	}
-	return m.matchOutcomes()
-}
-
-// matchOutcomes checks that there is one outcome for each command leaf, in the same
-// order.
-func (m *missingRecords) matchOutcomes() error {
-	next, err := m.outcomes.records()
-	if err != nil {
-		return err
-	}
-	pair := func(i uint64, leaf []byte) error {
-		id, ok := leafIdentity(leaf)
-		if !ok {
-			return nil
-		}
-		record, err := next()
-		if err != nil {
-			return fmt.Errorf("the outcome of the command at leaf %d is missing: %w", i, err)
-		}
-		o, err := fsm.ParseOutcome(record)
-		if err == nil && (o.Leaf != i || o.ID != id) {
-			err = fmt.Errorf("outcome %d does not belong to the command at leaf %d", o.Ordinal, i)
-		}
-		return err
-	}
-	// The journal may end with commands whose outcomes it lacks.
-	from, err := m.firstWithoutOutcome()
-	if err != nil {
-		return err
-	}
-	if err := m.journal.Leaves(from, m.firstLeaf, pair); err != nil {
-		return err
-	}
-	err = m.leaves.each(func(n uint64, leaf []byte) error { return pair(m.firstLeaf+n, leaf) })
-	if err != nil {
-		return err
-	}
-	if _, err := next(); !errors.Is(err, io.EOF) {
-		return errors.New("there are more outcomes than commands")
-	}
-	return nil
-}
-
-// firstWithoutOutcome returns the number of the leaf after the last command with an
-// outcome in the journal.
-func (m *missingRecords) firstWithoutOutcome() (uint64, error) {
-	if m.firstOutcome == 0 {
-		return 0, nil
-	}
-	o, err := readOutcome(m.journal, m.firstOutcome-1)
-	if err != nil {
-		return 0, err
-	}
-	return o.Leaf + 1, nil
-}
-
-// leafIdentity returns the identity of the command in a leaf, if there is one.
-func leafIdentity(leaf []byte) (fsm.Identity, bool) {
-	if len(leaf) == 0 || leaf[0] != fsm.LeafCommand {
-		return fsm.Identity{}, false
-	}
-	c, err := fsm.ParseFrame(leaf[1:])
-	if err != nil {
-		return fsm.Identity{}, false
-	}
-	return c.Identity(), true
-}
-
-// write appends the verified records to the journal. After a crash in between, the
-// journal has a prefix of them, and the next backfill continues from there. So the index
-// rows of a record are written before the record itself.
-func (m *missingRecords) write() error {
-	err := m.leaves.each(func(n uint64, leaf []byte) error {
-		i := m.firstLeaf + n
-		if err := indexReceipt(m.journal, i, leaf); err != nil {
-			return err
-		}
-		return m.journal.Append(i, [][]byte{leaf}, []tlog.Hash{tlog.RecordHash(leaf)})
-	})
-	if err != nil {
-		return err
-	}
-	return m.outcomes.each(func(n uint64, record []byte) error {
-		o, err := fsm.ParseOutcome(record)
-		if err != nil {
-			return err
-		}
-		if err := indexOutcome(m.journal, o); err != nil {
-			return err
-		}
-		return m.journal.AppendOutcomes(m.firstOutcome+n, [][]byte{record})
-	})
 }
 
 // indexReceipt indexes a receipt leaf by the objects that it is about.

@@ -35,6 +35,8 @@ type replica struct {
 
 	view        atomic.Pointer[fsm.View]
 	index       atomic.Uint64 // Raft's index of the last applied log entry
+	working     atomic.Int64  // time that entries have taken so far, in ns
+	digesting   atomic.Int32  // digests in progress
 	places      places
 	viewChanged signal // fires when view has changed
 	gapChanged  signal // fires when a gap has opened or closed
@@ -110,6 +112,7 @@ type decoded struct {
 // ApplyBatch implements raft.BatchingFSM. The result of an entry is an *fsm.Result or an
 // error, and nil for a configuration entry.
 func (r *replica) ApplyBatch(logs []*raft.Log) []any {
+	defer func(began time.Time) { r.working.Add(int64(time.Since(began))) }(time.Now())
 	batch := r.decode(logs)
 	results := make([]any, len(logs))
 	for i, l := range logs {
@@ -206,8 +209,10 @@ func (r *replica) apply(l *raft.Log, d decoded) any {
 func (r *replica) startDigest(frozen *fsm.View) {
 	owed := make(chan [32]byte, 1)
 	r.pendingDigest = owed
+	r.digesting.Add(1)
 	r.digests.Go(func() {
 		owed <- frozen.Digest()
+		r.digesting.Add(-1)
 		r.host.ledgerAudited(frozen.Conserved())
 	})
 }
@@ -236,8 +241,9 @@ const maxHeldBytes = 32 << 20
 // A journalGap is the part that the journal lacks up to a state from a snapshot. While
 // there is a gap, only the backfill writes to the journal.
 type journalGap struct {
-	target *fsm.View     // the journal must be filled up to this state
-	held   []*fsm.Result // of the entries applied since, in order
+	target *fsm.View        // the journal must be filled up to this state
+	held   []*fsm.Result    // of the entries applied since, in order
+	before fsm.OutcomeCheck // of the state that the snapshot replaced
 	bytes  int
 }
 
@@ -261,6 +267,17 @@ func (r *replica) gapTarget() *fsm.View {
 		return nil
 	}
 	return r.gap.target
+}
+
+// gapBeginning returns a check of outcomes that saves reading the journal from its first leaf, if the journal has
+// all that precedes it.
+func (r *replica) gapBeginning() (check fsm.OutcomeCheck) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.gap != nil {
+		check = r.gap.before
+	}
+	return check
 }
 
 // closeGap hands the journal back to Apply, if filled is still the gap's target. It

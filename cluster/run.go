@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"os"
 	"sync"
 	"time"
 
@@ -153,8 +154,11 @@ func (n *Node) background(ctx context.Context, wait *sync.WaitGroup, run *raftRu
 	begin(n.watchLeader)
 	begin(n.watchClock)
 	begin(n.watchRules)
+	for _, left := range []string{"leaves", "outcomes"} { // by release dbe36273, if it was killed while it fetched them
+		_ = os.Remove(n.dir.path("backfill.tmp." + left))
+	}
 	fill := &backfill{
-		replica: n.replica, path: n.dir.backfill(), peers: n.members.peers, calls: n.calls, answerTimeout: backfillAnswerTimeout,
+		replica: n.replica, missing: missingRecords{journal: n.journal}, peers: n.members.peers, calls: n.calls, answerTimeout: backfillAnswerTimeout,
 		fail: n.fail, log: n.config.Logger,
 	}
 	begin(fill.run)

@@ -135,7 +135,7 @@ func TestBackfill(t *testing.T) {
 }
 
 // If a peer sends leaves or outcomes that do not match the restored state, the journal
-// does not change.
+// does not get them.
 func TestBackfillChecks(t *testing.T) {
 	c := startOnLoopback(t)
 	c.must(0, c.deposits("some", 10)...)
@@ -157,7 +157,6 @@ func TestBackfillChecks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// An outcome with another leaf number has the same link in the outcome chain.
 	moved, err := fsm.ParseOutcome(outcomes[3])
 	if err != nil {
 		t.Fatal(err)
@@ -177,34 +176,15 @@ func TestBackfillChecks(t *testing.T) {
 	for _, tc := range cases {
 		t.Run(tc.name, func(t *testing.T) {
 			j := openJournal(t)
-			m, err := newMissingRecords(j, target, filepath.Join(t.TempDir(), "backfill"))
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer m.remove()
-			l, o := append([][]byte(nil), leaves...), append([][]byte(nil), outcomes...)
-			tc.spot(l, o)
-			for _, leaf := range l {
-				if err == nil {
-					err = m.addLeaf(leaf)
-				}
-			}
-			for _, record := range o {
-				if err == nil {
-					err = m.addOutcome(record)
-				}
-			}
-			if err == nil {
-				err = m.check()
-			}
-			if (err == nil) != tc.good {
-				t.Fatalf("check: %v", err)
+			spotted := map[string][][]byte{pathLeaves: slices.Clone(leaves), pathOutcomes: slices.Clone(outcomes)}
+			tc.spot(spotted[pathLeaves], spotted[pathOutcomes])
+			peer := &piecewise{whole: good.journal, calls: 1000, change: func(path string, i uint64, _ []byte) []byte { return spotted[path][i] }}
+			err := (&missingRecords{journal: j}).fetch(peer, target)
+			if (err == nil) != tc.good || err != nil && j.OutcomeCount() > 3 {
+				t.Fatalf("%d outcomes are written: %v", j.OutcomeCount(), err)
 			}
 			if err != nil {
 				return
-			}
-			if err := m.write(); err != nil {
-				t.Fatal(err)
 			}
 			if root, err := j.Root(target.TreeSize()); err != nil || root != target.Root() {
 				t.Errorf("root %v, %v", root, err)

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/crypto/cryptobyte"
 	"golang.org/x/mod/sumdb/tlog"
 
+	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/cluster/ratelimit"
 	"github.com/tallyvault/tallyvault/fsm"
 )
@@ -185,4 +186,36 @@ func readAnswer(r io.Reader, id fsm.Identity) (Answer, error) {
 		return a, fmt.Errorf("unknown kind of answer %d", kind[0])
 	}
 	return a, nil
+}
+
+// A record is sent as its length in four bytes, followed by its bytes.
+
+func writeRecord(w io.Writer, record []byte) error {
+	var length [4]byte
+	binary.BigEndian.PutUint32(length[:], uint32(len(record)))
+	if _, err := w.Write(length[:]); err != nil {
+		return err
+	}
+	_, err := w.Write(record)
+	return err
+}
+
+// readRecord returns io.EOF only if there are no more records.
+func readRecord(r io.Reader) ([]byte, error) {
+	var length [4]byte
+	if _, err := io.ReadFull(r, length[:]); err != nil {
+		return nil, err
+	}
+	n := binary.BigEndian.Uint32(length[:])
+	if n > journal.MaxRecord {
+		return nil, fmt.Errorf("record of %d bytes, more than %d", n, journal.MaxRecord)
+	}
+	record := make([]byte, n)
+	if _, err := io.ReadFull(r, record); err != nil {
+		if errors.Is(err, io.EOF) {
+			err = io.ErrUnexpectedEOF
+		}
+		return nil, fmt.Errorf("record is cut short: %w", err)
+	}
+	return record, nil
 }

@@ -16,7 +16,7 @@ const maxFiles = 35
 // for a new rule, page or noun of the API. That of portalcsv never does: a new portal is a file in
 // portals/formats.
 var large = map[string]int{
-	"cluster":                          79,
+	"cluster":                          78,
 	"fsm":                              62,
 	"oracle":                           34,
 	"treasury":                         33,
