@@ -59,7 +59,7 @@ type Config struct {
 	// least 2 s, so round trips should stay below half a second.
 	RaftTimeout time.Duration
 	// Every SnapshotInterval the node takes a snapshot if SnapshotThreshold Raft entries
-	// have come since the last one. TrailingLogs entries are kept for followers that lag.
+	// have come since the last one. TrailingLogs entries, up to 128 MiB, are kept for followers that lag.
 	// Zero means 256, 30 s and Raft's default of 10,240. The threshold is low because an
 	// entry holds hundreds of commands under load, and a restart applies everything since
 	// the last snapshot again.

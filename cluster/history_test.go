@@ -18,6 +18,8 @@ import (
 // A history is a replica that a test drives entry by entry. The test chooses the nodes
 // that cosign its checkpoints.
 type history struct {
+	knows uint32 // the rules in clock statements
+
 	c    *committee
 	r    *replica
 	at   int64
@@ -67,7 +69,7 @@ func (h *history) cut() *fsm.Result {
 	v := h.view()
 	e := &fsm.Entry{Number: v.Number() + 1, At: h.at, Cut: true}
 	for i := range 2 {
-		s := fsm.ClockStatement{Node: uint8(i), At: h.at}
+		s := fsm.ClockStatement{Node: uint8(i), At: h.at, Rules: h.knows}
 		copy(s.Sig[:], ed25519.Sign(h.c.keys[i].node, fsm.ClockStatementMessage(v.Cluster(), v.Era(), v.Tick()+1, h.at, s.Rules)))
 		e.ClockStatements = append(e.ClockStatements, s)
 	}

@@ -146,7 +146,7 @@ func (d dataDir) writeStart(j *journal.Journal, view *fsm.View, base snapshot.Ba
 		return fmt.Errorf("write the first state of the era: %w", err)
 	}
 	out := bufio.NewWriter(f)
-	err = writeWithTailReference(out, &snapshot.Snapshot{Base: base, State: view, Chain: proof.FormatChain(steps), Evidence: evidence})
+	err = writeWithTailReference(out, &snapshot.Snapshot{Base: base, State: view, Chain: proof.FormatChain(steps), Evidence: evidence}, (*snapshot.Snapshot).WriteBase)
 	if err == nil {
 		err = out.Flush()
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/tallyvault/tallyvault/cluster/raftguard"
+	"github.com/tallyvault/tallyvault/fsm"
 )
 
 // recentBytes limits the entries that are kept in memory for followers that lag a little:
@@ -145,4 +146,25 @@ func (g *guardedLog) DeleteRange(from, to uint64) error {
 		}
 	}
 	return g.recentLog.DeleteRange(from, to)
+}
+
+// trailingBytes limits the entries that are kept behind a snapshot, for followers that lag. Raft limits their number.
+const trailingBytes = 128 << 20
+
+// trim deletes the entries that a snapshot covers, up to its index, except for the newest ones that fit into some bytes.
+func (g *guardedLog) trim(index uint64, bytes int) error {
+	first, err := g.FirstIndex()
+	if err != nil || first == 0 || index < first+uint64(bytes/fsm.MaxEntryBytes) {
+		return err
+	}
+	for at := index; at > first; at-- {
+		var l raft.Log
+		if err := g.recentLog.GetLog(at, &l); err != nil {
+			return nil //nolint:nilerr // a gap after a snapshot of the leader, or the store has ended the node
+		}
+		if bytes -= len(l.Data); bytes < 0 {
+			return g.DeleteRange(first, at-1)
+		}
+	}
+	return nil
 }

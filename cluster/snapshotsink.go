@@ -45,7 +45,10 @@ func (k *snapshotSink) Close() error {
 	}
 	k.done = true
 	if k.own {
-		return k.complete()
+		if err := k.complete(); err != nil {
+			return err
+		}
+		return k.store.log.trim(k.index, trailingBytes)
 	}
 	x, err := k.verify()
 	if err != nil {

@@ -5,8 +5,11 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
+	"io/fs"
 	"os"
+	"path/filepath"
 
 	"github.com/hashicorp/raft"
 
@@ -25,14 +28,21 @@ import (
 //	mark       the eight bytes of tailReferenceMark
 //
 // A complete snapshot ends with an empty block, four zero bytes, so no file can be both.
+//
+// Nor do they repeat an image, which changes about once an hour. It is a file beside the state, named
+// by its digest and followed by its CRC-32C, and the next snapshot with that image has a hard link to it. So
+// the image goes with the last snapshot that needs it. Under rules 1 it stays in the state, where the
+// release before can read it.
 const (
+	imagePrefix       = "image-"
 	tailReferenceMark = "TVLEAVES"
 	tailReferenceSize = 16 + len(tailReferenceMark)
 )
 
 // writeWithTailReference writes a snapshot with a reference in place of its tail.
-func writeWithTailReference(w io.Writer, s *snapshot.Snapshot) error {
-	if err := s.WriteBase(w); err != nil {
+// before writes the part before it.
+func writeWithTailReference(w io.Writer, s *snapshot.Snapshot, before func(*snapshot.Snapshot, io.Writer) error) error {
+	if err := before(s, w); err != nil {
 		return err
 	}
 	from, to := s.Tail()
@@ -40,6 +50,62 @@ func writeWithTailReference(w io.Writer, s *snapshot.Snapshot) error {
 	end = binary.BigEndian.AppendUint64(end, to)
 	_, err := w.Write(append(end, tailReferenceMark...))
 	return err
+}
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// writeImage puts the image of a base into the directory of an unfinished snapshot.
+func (s *snapshotFiles) writeImage(id string, base snapshot.Base) error {
+	name := fmt.Sprintf("%s%x", imagePrefix, base.Digest)
+	path := filepath.Join(s.path(id)+unfinishedTrail, name)
+	kept, _ := fs.Glob(os.DirFS(s.path("")), "*[0-9]/"+name) // the pattern is valid, and leaves out unfinished snapshots
+	for _, other := range kept {
+		if old, _, damage := openImage(filepath.Dir(s.path(other))); damage == nil && old.Close() == nil && os.Link(s.path(other), path) == nil {
+			return syncPath(filepath.Dir(path))
+		}
+	}
+	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	sum := crc32.New(castagnoli)
+	if err = base.View.WriteSnapshot(yieldingWriter{io.MultiWriter(f, sum)}, base.Digest); err == nil {
+		_, err = f.Write(sum.Sum(nil))
+	}
+	return errors.Join(err, f.Sync(), f.Close(), syncPath(filepath.Dir(path)))
+}
+
+func syncPath(path string) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close())
+}
+
+// openImage opens the image in the directory of a snapshot, and returns its length. A damaged one must not reach a follower, which
+// would take it for a lie.
+func openImage(dir string) (*os.File, int64, error) {
+	names, _ := fs.Glob(os.DirFS(dir), imagePrefix+"*") // the pattern is valid
+	if len(names) != 1 {
+		return nil, 0, errors.New("its image is missing")
+	}
+	f, err := os.Open(filepath.Join(dir, names[0]))
+	if err != nil {
+		return nil, 0, err
+	}
+	length, err := f.Seek(-crc32.Size, io.SeekEnd)
+	stated, sum := make([]byte, crc32.Size), crc32.New(castagnoli)
+	if err == nil {
+		_, err = io.ReadFull(f, stated)
+	}
+	if err == nil {
+		_, err = io.Copy(sum, io.NewSectionReader(f, 0, length))
+	}
+	if err != nil || !bytes.Equal(stated, sum.Sum(nil)) {
+		return nil, 0, errors.Join(errors.New("the checksum of its image is wrong"), err, f.Close())
+	}
+	return f, length, nil
 }
 
 // A tailReference is the reference at the end of a snapshot's file.
@@ -78,7 +144,7 @@ func readTailReference(f *os.File) (*tailReference, error) {
 	return &tailReference{base, binary.BigEndian.Uint64(end[:]), binary.BigEndian.Uint64(end[8:])}, nil
 }
 
-// completeTail replaces the reference at the end of a snapshot by the leaves.
+// completeTail replaces the reference at the end of a snapshot by the leaves, and puts its image back.
 func (s *snapshotStore) completeTail(meta *raft.SnapshotMeta, source io.ReadCloser) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	b, err := s.tailReference(meta.ID)
 	if err != nil {
@@ -95,13 +161,33 @@ func (s *snapshotStore) completeTail(meta *raft.SnapshotMeta, source io.ReadClos
 	}
 	whole := *meta
 	whole.Size = b.base + length
-	return &whole, &completedSnapshot{io.MultiReader(io.LimitReader(source, b.base), leaves), source}, nil
+	opened := &completedSnapshot{files: []io.Closer{source}}
+	front, err := snapshot.Rejoin(io.LimitReader(source, b.base), func() (io.Reader, error) {
+		image, size, err := openImage(s.path(meta.ID))
+		if err == nil {
+			whole.Size, opened.files = whole.Size+size, append(opened.files, image)
+		}
+		return io.NewSectionReader(image, 0, size), err
+	})
+	if err != nil {
+		return nil, nil, errors.Join(err, opened.Close())
+	}
+	opened.Reader = io.MultiReader(front, leaves)
+	return &whole, opened, nil
 }
 
-// A completedSnapshot reads as if it contained its tail.
+// A completedSnapshot reads as if it contained its image and its tail.
 type completedSnapshot struct {
 	io.Reader
-	io.Closer
+	files []io.Closer
+}
+
+// Close implements io.Closer.
+func (c *completedSnapshot) Close() (err error) {
+	for _, f := range c.files {
+		err = errors.Join(err, f.Close())
+	}
+	return err
 }
 
 // A leafReader reads leaves of the journal in the format of a snapshot's tail.

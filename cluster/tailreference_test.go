@@ -3,12 +3,17 @@ package cluster
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
+	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/tallyvault/tallyvault/fsm"
 )
 
 // persisted writes a history's snapshot as Raft would, and opens it again.
@@ -114,5 +119,72 @@ func TestReceivedSnapshotMustBeComplete(t *testing.T) {
 	x := newReceiver(t, h, 1)
 	if err := x.receive(t, uint64(len(h.logs)), data); err == nil || !strings.Contains(err.Error(), "refused") {
 		t.Errorf("taken with %v", err)
+	}
+}
+
+// Under rules 2, snapshots with the same image share its file. A damaged one reaches nobody.
+func TestSnapshotsShareTheirImage(t *testing.T) {
+	h := newHistory(t, newCommittee(t))
+	h.knows = 2
+	h.commands(h.c.command(fsm.RaiseRules{ThresholdHeader: h.c.threshold(), Rules: 2, Release: "v1.1.0"}, "raise_rules", "alice", "bob"))
+	x := newReceiver(t, h, 0)
+	x.replica.journal = h.r.journal
+	var images []os.FileInfo
+	var id, path string
+	for round := range 4 {
+		if round%2 == 0 {
+			h.cutUntilDigest()
+			h.cosign(0, 1)
+		}
+		h.commands(h.c.deposits(fmt.Sprint("round ", round), 3)...)
+		id = x.persisted(t, h)
+		meta, source, err := x.store.Open(id)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := io.ReadAll(source)
+		if err = errors.Join(err, source.Close()); err != nil || !bytes.Equal(got, h.snapshot().bytes(t)) || meta.Size != int64(len(got)) {
+			t.Errorf("round %d: it reads as %d other bytes, of %d: %v", round, len(got), meta.Size, err)
+		}
+		path = filepath.Join(x.store.path(id), fmt.Sprintf("image-%x", h.snapshot().Base.Digest))
+		image, err := os.Stat(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		images = append(images, image)
+	}
+	if !os.SameFile(images[0], images[1]) || os.SameFile(images[1], images[2]) || !os.SameFile(images[2], images[3]) {
+		t.Error("an image is written again, or an old one is kept")
+	}
+	for _, damage := range []func(string) error{func(path string) error { return os.Truncate(path, images[3].Size()-1) }, os.Remove} {
+		if err := damage(filepath.Join(x.store.path(id), filepath.Base(path))); err != nil {
+			t.Fatal(err)
+		}
+		if _, _, err := x.store.Open(id); err == nil || !strings.Contains(err.Error(), "its image is") || x.store.restoreErr == nil {
+			t.Errorf("opened with %v, broken: %v", err, x.store.restoreErr)
+		}
+		h.commands(h.c.deposit("after " + id))
+		id = x.persisted(t, h)
+		image, _, err := openImage(x.store.path(id))
+		if err != nil || image.Close() != nil {
+			t.Fatalf("the next snapshot has the damage too: %v", err)
+		}
+	}
+}
+
+func TestLogBehindASnapshotIsBoundedByBytes(t *testing.T) {
+	const room = 2 * fsm.MaxEntryBytes
+	for size, first := range map[int]uint64{100: 1, room / 10: 30, room / 2: 38} {
+		log, data := &guardedLog{recentLog: &recentLog{LogStore: raft.NewInmemStore()}}, make([]byte, size)
+		for i := range uint64(50) {
+			if err := log.recentLog.StoreLogs([]*raft.Log{{Index: i + 1, Data: data}}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		err := log.trim(40, room)
+		got, _ := log.FirstIndex()
+		if last, _ := log.LastIndex(); err != nil || got != first || last != 50 {
+			t.Errorf("entries of %d bytes: %d to %d are left, want them from %d: %v", size, got, last, first, err)
+		}
 	}
 }

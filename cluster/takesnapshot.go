@@ -48,7 +48,8 @@ type snapshotWriter struct {
 // exists, Raft may drop the log entries from which the journal could be written again,
 // and the snapshot's tail exists only in the journal.
 func (s *snapshotWriter) Persist(sink raft.SnapshotSink) error {
-	if k, ok := sink.(*snapshotSink); ok {
+	k, onDisk := sink.(*snapshotSink)
+	if onDisk {
 		k.own = true
 	}
 	work := s.disk.beginSteps("sync the journal")
@@ -58,8 +59,12 @@ func (s *snapshotWriter) Persist(sink raft.SnapshotSink) error {
 	if err == nil {
 		file.Chain, file.Evidence, err = s.host.proveBase(s.base, s.published)
 	}
+	before := (*snapshot.Snapshot).WriteBase
+	if err == nil && onDisk && s.base.Leaf != 0 && s.view.Rules() > 1 {
+		before, err = (*snapshot.Snapshot).WriteWithoutImage, k.store.writeImage(k.ID(), s.base)
+	}
 	if err == nil {
-		err = writeWithTailReference(yieldingWriter{sink}, &file)
+		err = writeWithTailReference(yieldingWriter{sink}, &file, before)
 	}
 	if err != nil {
 		return errors.Join(fmt.Errorf("write a snapshot: %w", err), sink.Cancel())

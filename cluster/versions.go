@@ -36,6 +36,7 @@ func CheckVersions(dir string) error {
 		{Pattern: "raft/snapshots/*/" + snapshotMeta, Check: first}, // Raft's own member "Version"
 		{Pattern: "raft/snapshots/*/" + snapshotState, Check: format.Stream(snapshot.CheckVersion)},
 		{Pattern: "start.state", Check: format.Stream(snapshot.CheckVersion)},
+		{Pattern: "raft/snapshots/*/" + imagePrefix + "*", Check: snapshot.CheckImageVersion},
 		{Pattern: "statements.db", Check: statements.CheckVersion},
 	}...)
 }

@@ -25,7 +25,8 @@
 //
 // A node has the tail of its own snapshots in its journal already. Package cluster
 // therefore writes them with [Snapshot.WriteBase] and puts a reference where the tail
-// would be. It puts the leaves back when the snapshot is read or sent.
+// would be. It puts the leaves back when the snapshot is read or sent. Many of its snapshots
+// have the same image, so under rules 2 that is a file of its own, and the first line says v3.
 //
 // # Verification
 //

@@ -164,8 +164,13 @@ func CheckVersion(name string, r io.Reader) error {
 		return nil //nolint:nilerr // Read reports the damage
 	}
 	start, _ = in.Peek(format.MaxHeader)
-	return format.CheckHeader(name, start, "tallyvault-image v", imageVersion)
+	return format.CheckHeader(name, start, imagePrefix, imageVersion)
 }
+
+const imagePrefix = "tallyvault-image v"
+
+// CheckImageVersion is [CheckVersion] for a file with an image alone.
+func CheckImageVersion(path string) error { return format.Prefixed(imagePrefix, imageVersion)(path) }
 
 func readHead(in *bufio.Reader, g *genesis.Signed) (head, error) {
 	var h head

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"fmt"
 	"io"
+	"strings"
 
 	"golang.org/x/mod/sumdb/tlog"
 
@@ -12,11 +13,15 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/strict"
 )
 
-const magic = "tallyvault-snapshot v2\n"
+// The first line of a snapshot, and that of a node's own file whose image lies beside it. Both have the same length.
+const (
+	magic      = "tallyvault-snapshot v2\n"
+	apartMagic = "tallyvault-snapshot v3\n"
+)
 
 // The versions in the first lines of a snapshot and of its image, which package fsm writes.
 const (
-	snapshotVersion = 2
+	snapshotVersion = 3
 	imageVersion    = 4
 )
 
@@ -65,6 +70,27 @@ func (s *Snapshot) Tail() (from, to uint64) { return s.Base.View.TreeSize(), s.S
 // WriteBase writes everything before the tail. The caller appends each leaf of the tail
 // as a block, then an empty block.
 func (s *Snapshot) WriteBase(w io.Writer) error {
+	if err := s.writeFront(w, magic); err != nil || s.Base.Leaf == 0 {
+		return err
+	}
+	return s.Base.View.WriteSnapshot(w, s.Base.Digest)
+}
+
+// WriteWithoutImage is [Snapshot.WriteBase] for a file whose image is stored apart. No [Receiver] reads it: see [Rejoin].
+func (s *Snapshot) WriteWithoutImage(w io.Writer) error { return s.writeFront(w, apartMagic) }
+
+// Rejoin returns what WriteBase would have written. If front is from WriteWithoutImage, it calls image for that.
+func Rejoin(front io.Reader, image func() (io.Reader, error)) (io.Reader, error) {
+	in := bufio.NewReader(front)
+	if fsm.ReadMagic(in, apartMagic) != nil {
+		return in, nil //nolint:nilerr // it is whole, and nothing is read yet
+	}
+	rest, err := image()
+	return io.MultiReader(strings.NewReader(magic), in, rest), err
+}
+
+// writeFront writes everything before the image.
+func (s *Snapshot) writeFront(w io.Writer, magic string) error {
 	v := s.State
 	from, to := s.Tail()
 	if err := checkTail(from, to); err != nil {
@@ -77,11 +103,6 @@ func (s *Snapshot) WriteBase(w io.Writer) error {
 	}
 	for _, block := range [][]byte{strict.Encode(h), s.Chain, s.Evidence} {
 		if err := fsm.WriteBlock(out, block); err != nil {
-			return err
-		}
-	}
-	if h.Image {
-		if err := s.Base.View.WriteSnapshot(out, s.Base.Digest); err != nil {
 			return err
 		}
 	}
