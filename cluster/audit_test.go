@@ -3,8 +3,10 @@ package cluster
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -210,5 +212,69 @@ func TestAuditCancelled(t *testing.T) {
 	}
 	if _, err := audit.Run(t.Context(), audit.Config{Genesis: a.genesis, Dir: t.TempDir()}); err == nil {
 		t.Error("an empty directory is audited")
+	}
+}
+
+// An audit that continues reads only the new leaves, and has the result of a whole one.
+func TestAuditContinues(t *testing.T) {
+	h := newHistory(t, newCommittee(t))
+	var notes [][]byte
+	for round := range 3 {
+		h.commands(h.c.deposits(fmt.Sprint("round ", round), 4)...)
+		h.cutUntilDigest()
+		h.cosign(0, 1)
+		notes = append(notes, h.note.Note)
+	}
+	h.commands(h.c.deposit("behind the checkpoint"))
+	var leaves sliceSource
+	_ = h.r.journal.Leaves(0, h.r.journal.Size(), func(_ uint64, leaf []byte) error { leaves = append(leaves, bytes.Clone(leaf)); return nil })
+	path := filepath.Join(t.TempDir(), "state")
+	run := func(from sliceSource, note []byte) (audit.Report, error) {
+		var saved bytes.Buffer
+		r, err := audit.Run(t.Context(), audit.Config{Genesis: h.c.genesis, Source: from, Checkpoint: note, Resume: path, Save: &saved})
+		if err == nil && r.Clean() {
+			err = os.WriteFile(path, saved.Bytes(), 0o600)
+		}
+		return r, err
+	}
+	first, err := run(leaves, notes[0])
+	if err != nil || !first.Clean() || first.Resumed != 0 {
+		t.Fatalf("%+v, %v", first, err)
+	}
+	newer := slices.Clone(leaves)
+	clear(newer[:first.Checkpoint.Size])
+	forged := slices.Clone(newer)
+	forged[first.Checkpoint.Size+2] = bytes.Replace(forged[first.Checkpoint.Size+2], []byte("round 1"), []byte("round 7"), 1)
+	if r, err := run(forged, notes[2]); err != nil || r.Clean() {
+		t.Errorf("a forged new leaf: %+v, %v", r, err)
+	}
+	fork := h.fork(t, 1)
+	fork.commands(h.c.deposits("another history", 40)...)
+	fork.cutUntilDigest()
+	fork.cosign(0, 1)
+	if r, err := run(leaves, fork.note.Note); err != nil || r.Clean() {
+		t.Errorf("the checkpoint of another history: %+v, %v", r, err)
+	}
+	for _, resumed := range []uint64{first.Checkpoint.Size, uint64(len(leaves)) - 3} {
+		next, err := run(newer, notes[2])
+		if err != nil || next.Resumed != resumed {
+			t.Fatalf("continued at %d, want %d: %v", next.Resumed, resumed, err)
+		}
+		next.Resumed, next.Checkpoint = 0, first.Checkpoint
+		if !reflect.DeepEqual(next, first) {
+			t.Errorf("continued: %+v\nwhole: %+v", next, first)
+		}
+	}
+	if _, err := run(leaves, notes[1]); err == nil || !strings.Contains(err.Error(), "audit a node that is up to date") {
+		t.Errorf("an older checkpoint: %v", err)
+	}
+	whole, _ := os.ReadFile(path)
+	for want, content := range map[string][]byte{
+		"is damaged": whole[:len(whole)-1], "is not the saved state": []byte("my notes"), "newer": bytes.Replace(whole, []byte("audit 1"), []byte("audit 2"), 1),
+	} {
+		_ = os.WriteFile(path, content, 0o600)
+		if _, err := run(leaves, notes[2]); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v, want %q", err, want)
+		}
 	}
 }

@@ -1,9 +1,13 @@
 package cluster
 
 import (
+	"bytes"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -66,8 +70,23 @@ func newBusyHistory(t *testing.T, seed uint64, steps int, reached simReached) *b
 		}
 		h.now += 500 + h.random.Int64N(2_000)
 		h.apply(reached)
+		if step%97 == 0 {
+			h.restartBooks()
+		}
 	}
 	return h
+}
+
+// restartBooks continues with books that were saved and read again.
+func (h *busyHistory) restartBooks() {
+	var file bytes.Buffer
+	path := filepath.Join(h.t.TempDir(), "audited")
+	err := errors.Join(audit.SavedBooks{Leaves: h.view.TreeSize(), Books: h.journal.books}.Write(&file), os.WriteFile(path, file.Bytes(), 0o600))
+	saved, unread := audit.ReadBooks(path, h.committee.genesis)
+	if err != nil || unread != nil || saved.Leaves != h.view.TreeSize() {
+		h.t.Fatal(saved.Leaves, err, unread)
+	}
+	h.journal.books = saved.Books
 }
 
 // apply applies commands, or a tick, and checks the result.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"path/filepath"
 	"runtime"
@@ -32,6 +33,12 @@ type Config struct {
 	Progress func(done, total uint64)
 	// OnApplied receives the result of each entry once all its leaves match. An error ends the audit. It may be nil.
 	OnApplied func(*fsm.Machine, *fsm.Result) error
+	// Resume names a file with the result that an earlier audit wrote to Save. If it exists, the audit continues
+	// behind its leaves, which the checkpoint must cover.
+	Resume string
+	// Save, unless nil, receives the result up to the checkpoint. Keep it only if the report is clean. It contains
+	// the whole state, which is as secret as the journal.
+	Save io.Writer
 	// Workers is the number of goroutines that verify signatures; 0 means one for each
 	// core.
 	Workers int
@@ -80,7 +87,7 @@ func Run(ctx context.Context, c Config) (Report, error) {
 	}
 	a, err := newAudit(c)
 	if err != nil {
-		return Report{}, fmt.Errorf("audit: %w", err)
+		return Report{}, err
 	}
 	if a.report.FirstMismatch == nil {
 		if err := a.run(ctx); err != nil {

@@ -23,27 +23,27 @@ type agreementBook struct {
 	sure, doubtful settlementSet
 }
 
-type pair struct{ payer, provider string }
+type pair struct{ Payer, Provider string }
 
-func (p pair) String() string { return "agreement " + p.payer + "/" + p.provider }
+func (p pair) String() string { return "agreement " + p.Payer + "/" + p.Provider }
 
 type agreement struct {
-	versions       []ceiling
-	markets        map[string]*beginning // that ever had a line
-	waiting        map[string]bool       // meters whose next settlement may credit waiting units
-	sure, doubtful big.Int               // gross less refunds
+	Versions       []ceiling
+	Markets        map[string]*beginning // that ever had a line
+	Waiting        map[string]bool       // meters whose next settlement may credit waiting units
+	Sure, Doubtful big.Int               // gross less refunds
 }
 
 // A ceiling is that of one version.
 type ceiling struct {
-	since  int64
-	amount *big.Int // nil for none
+	Since  int64
+	Amount *big.Int // nil for none
 }
 
 // A beginning is the time after which the readings of a market are agreed.
 type beginning struct {
-	from, earliest int64           // now, and in any version
-	settled        map[string]bool // meters with a settlement since from changed
+	From, Earliest int64           // now, and in any version
+	Settled        map[string]bool // meters with a settlement since from changed
 }
 
 func newAgreementBook(g *genesis.Signed) agreementBook {
@@ -81,19 +81,19 @@ func (b agreementBook) record(body any) error {
 
 // amend records a version of an agreement.
 func (b agreementBook) amend(r *fsm.ThresholdReceipt) (err error) {
-	p, next := pair{r.Fact("payer"), r.Fact("provider")}, ceiling{since: r.At}
-	a := cmp.Or(b.rows[p], &agreement{markets: map[string]*beginning{}, waiting: map[string]bool{}})
-	if want := fmt.Sprint(len(a.versions) + 1); r.Fact("version") != want {
+	p, next := pair{r.Fact("payer"), r.Fact("provider")}, ceiling{Since: r.At}
+	a := cmp.Or(b.rows[p], &agreement{Markets: map[string]*beginning{}, Waiting: map[string]bool{}})
+	if want := fmt.Sprint(len(a.Versions) + 1); r.Fact("version") != want {
 		return fmt.Errorf("%v has version %q, want %s", p, r.Fact("version"), want)
 	}
 	if r.Fact("ceiling") != "" {
-		if next.amount, err = numberIn(r, "ceiling"); err != nil {
+		if next.Amount, err = numberIn(r, "ceiling"); err != nil {
 			return err
 		}
 	}
-	b.rows[p], a.versions = a, append(a.versions, next)
+	b.rows[p], a.Versions = a, append(a.Versions, next)
 	first := map[string]int64{}
-	for market := range a.markets {
+	for market := range a.Markets {
 		first[market] = math.MaxInt64
 	}
 	for _, f := range r.Facts {
@@ -109,8 +109,8 @@ func (b agreementBook) amend(r *fsm.ThresholdReceipt) (err error) {
 		}
 	}
 	for market, from := range first {
-		if old := cmp.Or(a.markets[market], &beginning{from: -1, earliest: from}); old.from != from {
-			a.markets[market] = &beginning{from, min(from, old.earliest), map[string]bool{}}
+		if old := cmp.Or(a.Markets[market], &beginning{From: -1, Earliest: from}); old.From != from {
+			a.Markets[market] = &beginning{from, min(from, old.Earliest), map[string]bool{}}
 		}
 	}
 	return nil
@@ -118,7 +118,7 @@ func (b agreementBook) amend(r *fsm.ThresholdReceipt) (err error) {
 
 // settlement adds the first receipt of a settlement to the used amount, and checks the ceiling.
 func (b agreementBook) settlement(a *agreement, r *fsm.SettlementReceipt) error {
-	begins := a.markets[r.Market]
+	begins := a.Markets[r.Market]
 	switch {
 	case begins == nil || b.sumOf(a, r.Market, r.Settlement) != nil:
 		return nil
@@ -135,30 +135,30 @@ func (b agreementBook) settlement(a *agreement, r *fsm.SettlementReceipt) error 
 	if used != nil {
 		used.Add(used, r.Gross.Big())
 	}
-	if used != &a.sure || r.Gross.IsZero() {
+	if used != &a.Sure || r.Gross.IsZero() {
 		return nil
 	}
 	measured := r.ToMeasuredAt
 	if !b.realTime[r.Market] { // since its readings closed, earlier ones may have used a higher ceiling
 		measured = 0
 	}
-	if most := a.highest(measured); most != nil && a.sure.Cmp(most) > 0 {
-		return fmt.Errorf("settlement %s lifts %v to %v, above its ceiling of %v", fsm.NumberKey(r.Market, r.Settlement), pair{r.Payer, r.Provider}, &a.sure, most)
+	if most := a.highest(measured); most != nil && a.Sure.Cmp(most) > 0 {
+		return fmt.Errorf("settlement %s lifts %v to %v, above its ceiling of %v", fsm.NumberKey(r.Market, r.Settlement), pair{r.Payer, r.Provider}, &a.Sure, most)
 	}
 	return nil
 }
 
 // classify records whether a settlement of readings is agreed.
 func (b agreementBook) classify(a *agreement, begins *beginning, r *fsm.SettlementReceipt) {
-	mayBeOlder := !b.realTime[r.Market] && !begins.settled[r.Meter]
+	mayBeOlder := !b.realTime[r.Market] && !begins.Settled[r.Meter]
 	switch {
-	case !mayBeOlder && begins.from < r.ToMeasuredAt:
+	case !mayBeOlder && begins.From < r.ToMeasuredAt:
 		b.sure.add(r.Market, r.Settlement)
-	case (mayBeOlder || a.waiting[r.Meter]) && begins.earliest < r.ToMeasuredAt:
+	case (mayBeOlder || a.Waiting[r.Meter]) && begins.Earliest < r.ToMeasuredAt:
 		b.doubtful.add(r.Market, r.Settlement)
 	}
-	if delete(a.waiting, r.Meter); mayBeOlder {
-		begins.settled[r.Meter] = true
+	if delete(a.Waiting, r.Meter); mayBeOlder {
+		begins.Settled[r.Meter] = true
 	}
 }
 
@@ -167,9 +167,9 @@ func (b agreementBook) sumOf(a *agreement, market string, settlement uint64) *bi
 	switch {
 	case a == nil:
 	case b.sure.has(market, settlement):
-		return &a.sure
+		return &a.Sure
 	case b.doubtful.has(market, settlement):
-		return &a.doubtful
+		return &a.Doubtful
 	}
 	return nil
 }
@@ -177,14 +177,14 @@ func (b agreementBook) sumOf(a *agreement, market string, settlement uint64) *bi
 // highest returns the highest ceiling that can hold for a time of measuring, or nil for none. It is that of the
 // version of this time, or of a later one. After many versions the rules keep the first ceiling for longer.
 func (a *agreement) highest(measuredAt int64) (most *big.Int) {
-	for _, c := range slices.Backward(a.versions) {
-		if c.amount == nil {
+	for _, c := range slices.Backward(a.Versions) {
+		if c.Amount == nil {
 			return nil
 		}
-		if most == nil || c.amount.Cmp(most) > 0 {
-			most = c.amount
+		if most == nil || c.Amount.Cmp(most) > 0 {
+			most = c.Amount
 		}
-		if c.since < measuredAt && len(a.versions) <= oracle.MaxCeilings {
+		if c.Since < measuredAt && len(a.Versions) <= oracle.MaxCeilings {
 			break
 		}
 	}
@@ -193,7 +193,7 @@ func (a *agreement) highest(measuredAt int64) (most *big.Int) {
 
 // batched reports whether an agreement can have open spans, which have no receipt yet.
 func (b agreementBook) batched(a *agreement) bool {
-	for market := range a.markets {
+	for market := range a.Markets {
 		if !b.realTime[market] {
 			return true
 		}
@@ -210,10 +210,10 @@ func (b agreementBook) cut(r *fsm.NoticeReceipt) error {
 		return err
 	case a == nil:
 		return fmt.Errorf("%v cuts units, and does not exist", p)
-	case used.Cmp(&a.sure) < 0 || used.Cmp(new(big.Int).Add(&a.sure, &a.doubtful)) > 0 && !b.batched(a):
-		return fmt.Errorf("%v has used %v, but its settlements add up to %v", p, used, &a.sure)
+	case used.Cmp(&a.Sure) < 0 || used.Cmp(new(big.Int).Add(&a.Sure, &a.Doubtful)) > 0 && !b.batched(a):
+		return fmt.Errorf("%v has used %v, but its settlements add up to %v", p, used, &a.Sure)
 	case r.Fact("waiting") != "0":
-		a.waiting[r.Fact("meter")] = true
+		a.Waiting[r.Fact("meter")] = true
 	}
 	return nil
 }
@@ -249,17 +249,17 @@ func (b agreementBook) openSpans(s *oracle.State) map[pair]fsm.Amount {
 }
 
 func (a *agreement) compare(has oracle.Agreement, open fsm.Amount) error {
-	if err := differ("its version", has.Version, len(a.versions)); err != nil {
+	if err := differ("its version", has.Version, len(a.Versions)); err != nil {
 		return err
 	}
 	var limit *big.Int
 	if c := has.Ceiling(); c.Limited {
 		limit = c.Amount.Big()
 	}
-	least := new(big.Int).Add(&a.sure, open.Big())
-	most := new(big.Int).Add(least, &a.doubtful)
+	least := new(big.Int).Add(&a.Sure, open.Big())
+	most := new(big.Int).Add(least, &a.Doubtful)
 	if used := has.Used.Big(); used.Cmp(least) < 0 || used.Cmp(most) > 0 {
 		return fmt.Errorf("it has used %v, but its settlements and open spans add up to at least %v and at most %v", used, least, most)
 	}
-	return differ("its ceiling", limit, a.versions[len(a.versions)-1].amount)
+	return differ("its ceiling", limit, a.Versions[len(a.Versions)-1].Amount)
 }

@@ -21,21 +21,21 @@ type budgetBook struct {
 }
 
 type budget struct {
-	amount   *big.Int
-	epochs   uint64
-	executed map[uint64]fsm.Amount // by epoch, since its creation
+	Amount   *big.Int
+	Epochs   uint64
+	Executed map[uint64]fsm.Amount // by epoch, since its creation
 }
 
 func (b budgetBook) set(r *fsm.ThresholdReceipt) (err error) {
 	destination := r.Fact("destination")
-	g := cmp.Or(b.rows[destination], &budget{executed: map[uint64]fsm.Amount{}})
-	if g.epochs, err = strconv.ParseUint(r.Fact("epochs"), 10, 64); err != nil {
+	g := cmp.Or(b.rows[destination], &budget{Executed: map[uint64]fsm.Amount{}})
+	if g.Epochs, err = strconv.ParseUint(r.Fact("epochs"), 10, 64); err != nil {
 		return fmt.Errorf("its epochs are %q", r.Fact("epochs"))
 	}
-	if b.rows[destination] = g; g.epochs == 0 {
+	if b.rows[destination] = g; g.Epochs == 0 {
 		delete(b.rows, destination)
 	}
-	g.amount, err = numberIn(r, "amount")
+	g.Amount, err = numberIn(r, "amount")
 	return err
 }
 
@@ -47,10 +47,10 @@ func (b budgetBook) execute(r *fsm.DisbursementReceipt) error {
 		if g == nil {
 			continue
 		}
-		maps.DeleteFunc(g.executed, func(old uint64, _ fsm.Amount) bool { return old+treasury.MaxBudgetEpochs <= epoch })
-		g.executed[epoch] = g.executed[epoch].AddWrap(r.Amount)
-		if spent := g.spent(epoch); spent.Cmp(g.amount) > 0 {
-			return fmt.Errorf("disbursement %s lifts the budget for %s to %v, above its %v", r.Disbursement, destination, spent, g.amount)
+		maps.DeleteFunc(g.Executed, func(old uint64, _ fsm.Amount) bool { return old+treasury.MaxBudgetEpochs <= epoch })
+		g.Executed[epoch] = g.Executed[epoch].AddWrap(r.Amount)
+		if spent := g.spent(epoch); spent.Cmp(g.Amount) > 0 {
+			return fmt.Errorf("disbursement %s lifts the budget for %s to %v, above its %v", r.Disbursement, destination, spent, g.Amount)
 		}
 	}
 	return nil
@@ -59,8 +59,8 @@ func (b budgetBook) execute(r *fsm.DisbursementReceipt) error {
 // spent returns the sum of the period that ends with an epoch.
 func (g *budget) spent(last uint64) *big.Int {
 	var sum fsm.Amount
-	for epoch, amount := range g.executed {
-		if epoch+g.epochs > last {
+	for epoch, amount := range g.Executed {
+		if epoch+g.Epochs > last {
 			sum = sum.AddWrap(amount)
 		}
 	}
@@ -74,7 +74,7 @@ func (b budgetBook) compare(book *treasury.Book, epoch uint64) error {
 		has[cmp.Or(string(g.Destination), allDestinations)] = fmt.Sprintf(form, g.Spent(epoch), g.Amount, g.Epochs)
 	}
 	for destination, g := range b.rows {
-		want[destination] = fmt.Sprintf(form, g.spent(epoch), g.amount, g.epochs)
+		want[destination] = fmt.Sprintf(form, g.spent(epoch), g.Amount, g.Epochs)
 	}
 	return differ("the budgets", has, want)
 }

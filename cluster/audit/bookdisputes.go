@@ -15,8 +15,8 @@ import (
 // disputedAmounts are the amounts that a dispute takes out of a settlement until its end, and
 // its bond.
 type disputedAmounts struct {
-	settlement     string
-	net, fee, bond fsm.Amount
+	Settlement     string
+	Net, Fee, Bond fsm.Amount
 }
 
 // dispute records a step of a dispute. What it holds of a settlement goes back to the
@@ -39,22 +39,22 @@ func (b *Books) dispute(r *fsm.DisputeReceipt) error {
 }
 
 func (b *Books) openDispute(key string, r *fsm.DisputeReceipt) error {
-	d := disputedAmounts{settlement: fsm.NumberKey(r.Market, r.Settlement), bond: r.Bond}
+	d := disputedAmounts{Settlement: fsm.NumberKey(r.Market, r.Settlement), Bond: r.Bond}
 	if r.Fee.Cmp(r.Gross) > 0 {
 		return errors.New("its fee is above its gross")
 	}
-	if held, ok := b.settlements[d.settlement]; ok && r.Reason != oracle.WronglyExcluded {
-		d.net, d.fee = r.Gross.Sub(r.Fee), r.Fee
-		if d.net.Cmp(held.net) > 0 || d.fee.Cmp(held.fee) > 0 {
-			return fmt.Errorf("it concerns net %v and fee %v, and settlement %s holds %v and %v", d.net, d.fee, d.settlement, held.net, held.fee)
+	if held, ok := b.settlements[d.Settlement]; ok && r.Reason != oracle.WronglyExcluded {
+		d.Net, d.Fee = r.Gross.Sub(r.Fee), r.Fee
+		if d.Net.Cmp(held.Net) > 0 || d.Fee.Cmp(held.Fee) > 0 {
+			return fmt.Errorf("it concerns net %v and fee %v, and settlement %s holds %v and %v", d.Net, d.Fee, d.Settlement, held.Net, held.Fee)
 		}
-		held.net, held.fee = held.net.Sub(d.net), held.fee.Sub(d.fee)
-		b.settlements[d.settlement] = held
+		held.Net, held.Fee = held.Net.Sub(d.Net), held.Fee.Sub(d.Fee)
+		b.settlements[d.Settlement] = held
 	}
 	b.disputes[key] = d
 	b.Disputes++
-	if in := sumInto(r.Legs, bonds); in.Cmp(d.bond.Big()) != 0 {
-		return fmt.Errorf("its bond is %v, and %v are deposited", d.bond, in)
+	if in := sumInto(r.Legs, bonds); in.Cmp(d.Bond.Big()) != 0 {
+		return fmt.Errorf("its bond is %v, and %v are deposited", d.Bond, in)
 	}
 	return nil
 }
@@ -64,20 +64,20 @@ const bonds = string(treasury.Bonds)
 func (b *Books) endDispute(key string, r *fsm.DisputeReceipt) error {
 	d := b.disputes[key]
 	delete(b.disputes, key)
-	if out := sumOutOf(r.Legs, bonds); out.Cmp(d.bond.Big()) != 0 {
-		return fmt.Errorf("its bond was %v, and %v are returned", d.bond, out)
+	if out := sumOutOf(r.Legs, bonds); out.Cmp(d.Bond.Big()) != 0 {
+		return fmt.Errorf("its bond was %v, and %v are returned", d.Bond, out)
 	}
-	net := new(big.Int).Sub(d.net.Big(), sumOutOf(r.Legs, "provider/"+r.Provider+"/held"))
-	fee := new(big.Int).Sub(d.fee.Big(), sumOutOf(r.Legs, "treasury/held"))
-	held, waits := b.settlements[d.settlement]
+	net := new(big.Int).Sub(d.Net.Big(), sumOutOf(r.Legs, "provider/"+r.Provider+"/held"))
+	fee := new(big.Int).Sub(d.Fee.Big(), sumOutOf(r.Legs, "treasury/held"))
+	held, waits := b.settlements[d.Settlement]
 	switch {
 	case net.Sign() < 0 || fee.Sign() < 0:
 		return errors.New("more leaves the held accounts than it concerned")
 	case !waits && net.Sign()+fee.Sign() != 0:
-		return fmt.Errorf("net %v and fee %v stay held, although settlement %s is released", net, fee, d.settlement)
+		return fmt.Errorf("net %v and fee %v stay held, although settlement %s is released", net, fee, d.Settlement)
 	case waits:
-		held.net, held.fee = held.net.Add(uint128.FromBig(net)), held.fee.Add(uint128.FromBig(fee))
-		b.settlements[d.settlement] = held
+		held.Net, held.Fee = held.Net.Add(uint128.FromBig(net)), held.Fee.Add(uint128.FromBig(fee))
+		b.settlements[d.Settlement] = held
 	}
 	return nil
 }

@@ -32,9 +32,9 @@ type outflowBook struct {
 }
 
 // An owedPayout is a lost payout or a debit for which an account lacks the money.
-type owedPayout struct{ account, amount string }
+type owedPayout struct{ Account, Amount string }
 
-func (p owedPayout) String() string { return p.amount + " of " + p.account }
+func (p owedPayout) String() string { return p.Amount + " of " + p.Account }
 
 func newOutflowBook(g *genesis.Signed, balances map[string]*big.Int) outflowBook {
 	return outflowBook{
@@ -84,7 +84,7 @@ func (b *outflowBook) disbursement(r *fsm.DisbursementReceipt) error {
 		need := new(big.Int).Add(&b.setAside, r.Amount.Big())
 		if free := cmp.Or(b.balances["treasury"], new(big.Int)); b.setAside.Sign() > 0 && free.Cmp(need) < 0 {
 			for p := range maps.Values(b.owed) {
-				if isPayee(p.account) && p == (owedPayout{r.Destination, r.Amount.String()}) && free.Cmp(&b.setAside) >= 0 {
+				if isPayee(p.Account) && p == (owedPayout{r.Destination, r.Amount.String()}) && free.Cmp(&b.setAside) >= 0 {
 					return nil
 				}
 			}
@@ -208,7 +208,7 @@ func (b *outflowBook) notice(r *fsm.NoticeReceipt) error {
 	return err
 }
 
-func (p owedPayout) ofTreasury() bool { return p.account == "treasury" || isPayee(p.account) }
+func (p owedPayout) ofTreasury() bool { return p.Account == "treasury" || isPayee(p.Account) }
 
 // endOwed deletes an owed payout that is paid or dropped.
 func (b *outflowBook) endOwed(reference string, p owedPayout) error {
@@ -216,7 +216,7 @@ func (b *outflowBook) endOwed(reference string, p owedPayout) error {
 		return fmt.Errorf("the payout %q ends as %v, which is not owed", reference, p)
 	}
 	delete(b.owed, normal(reference))
-	if amount, _ := new(big.Int).SetString(p.amount, 10); p.ofTreasury() {
+	if amount, _ := new(big.Int).SetString(p.Amount, 10); p.ofTreasury() {
 		b.setAside.Sub(&b.setAside, amount)
 	}
 	return nil

@@ -19,21 +19,21 @@ func (b *Books) disbursement(r *fsm.DisbursementReceipt) error {
 		p = new(payment)
 		b.Disbursements++
 	}
-	if r.Step != p.step+1 || r.From != p.status {
-		return fmt.Errorf("disbursement %s: step %d from status %q follows step %d, which ended in status %q", r.Disbursement, r.Step, r.From, p.step, p.status)
+	if r.Step != p.Step+1 || r.From != p.Status {
+		return fmt.Errorf("disbursement %s: step %d from status %q follows step %d, which ended in status %q", r.Disbursement, r.Step, r.From, p.Step, p.Status)
 	}
-	if p.status != "" && p.status != "draft" && p.amount != r.Amount {
-		return fmt.Errorf("disbursement %s has amount %v, but had %v before", r.Disbursement, r.Amount, p.amount)
+	if p.Status != "" && p.Status != "draft" && p.Amount != r.Amount {
+		return fmt.Errorf("disbursement %s has amount %v, but had %v before", r.Disbursement, r.Amount, p.Amount)
 	}
-	if err := checkLegs(fmt.Sprintf("disbursement %s, %s", r.Disbursement, r.Action), r.Amount, r.Legs, expected(r, p.reserved)); err != nil {
+	if err := checkLegs(fmt.Sprintf("disbursement %s, %s", r.Disbursement, r.Action), r.Amount, r.Legs, expected(r, p.Reserved)); err != nil {
 		return err
 	}
-	p.step, p.status, p.amount = r.Step, r.Status, r.Amount
+	p.Step, p.Status, p.Amount = r.Step, r.Status, r.Amount
 	switch r.Action {
 	case "reserve":
-		p.reserved = true
+		p.Reserved = true
 	case "execute", "cancel", "veto", "expire":
-		p.reserved = false
+		p.Reserved = false
 	}
 	b.disbursements[r.Disbursement] = p
 	if ended(r.Status) {
@@ -78,21 +78,21 @@ func expected(r *fsm.DisbursementReceipt, reserved bool) transfers {
 func (b *Books) withdrawal(r *fsm.WithdrawalReceipt) error {
 	p := b.withdrawals[r.Withdrawal]
 	if p == nil {
-		p = &payment{amount: r.Amount, account: r.Account}
+		p = &payment{Amount: r.Amount, Account: r.Account}
 		b.Withdrawals++
 	}
-	if r.Step != p.step+1 || p.amount != r.Amount {
-		return fmt.Errorf("withdrawal %s: step %d of %v follows step %d of %v", r.Withdrawal, r.Step, r.Amount, p.step, p.amount)
+	if r.Step != p.Step+1 || p.Amount != r.Amount {
+		return fmt.Errorf("withdrawal %s: step %d of %v follows step %d of %v", r.Withdrawal, r.Step, r.Amount, p.Step, p.Amount)
 	}
-	if r.Action == "recall" && isPayee(p.account) { // the money of a payee returns to the treasury
-		p.account = "treasury"
+	if r.Action == "recall" && isPayee(p.Account) { // the money of a payee returns to the treasury
+		p.Account = "treasury"
 	}
 	var want transfers
 	switch {
-	case r.Account != p.account:
-		return fmt.Errorf("withdrawal %s, %s names the account %s, want %s", r.Withdrawal, r.Action, r.Account, p.account)
-	case r.Action == "recall" && p.status != "requested" && p.status != "failed":
-		return fmt.Errorf("withdrawal %s is recalled in the state %q", r.Withdrawal, p.status)
+	case r.Account != p.Account:
+		return fmt.Errorf("withdrawal %s, %s names the account %s, want %s", r.Withdrawal, r.Action, r.Account, p.Account)
+	case r.Action == "recall" && p.Status != "requested" && p.Status != "failed":
+		return fmt.Errorf("withdrawal %s is recalled in the state %q", r.Withdrawal, p.Status)
 	case r.Action == "withdraw" && r.By != "":
 		want = transfers{{r.Account, "leaving"}}
 	case r.Action == "recall":
@@ -103,7 +103,7 @@ func (b *Books) withdrawal(r *fsm.WithdrawalReceipt) error {
 	if err := checkLegs(fmt.Sprintf("withdrawal %s, %s", r.Withdrawal, r.Action), r.Amount, r.Legs, want); err != nil {
 		return err
 	}
-	p.step, p.status = r.Step, r.State
+	p.Step, p.Status = r.Step, r.State
 	b.withdrawals[r.Withdrawal] = p
 	if r.State == "paid" || r.State == "recalled" {
 		delete(b.withdrawals, r.Withdrawal)

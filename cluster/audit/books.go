@@ -38,17 +38,17 @@ type Books struct {
 
 // A payment is a disbursement or a withdrawal after its last receipt.
 type payment struct {
-	step     uint64
-	status   string
-	account  string // of a withdrawal
-	amount   fsm.Amount
-	reserved bool
+	Step     uint64
+	Status   string
+	Account  string // of a withdrawal
+	Amount   fsm.Amount
+	Reserved bool
 }
 
 // heldAmounts are the amounts that the release of a settlement must transfer.
 type heldAmounts struct {
-	provider string
-	net, fee fsm.Amount
+	Provider string
+	Net, Fee fsm.Amount
 }
 
 // NewBooks returns the books of a cluster without receipts. They need only the kinds of receipts that can move money.
@@ -179,7 +179,7 @@ func (b *Books) release(r *fsm.ReleaseReceipt) error {
 		return fmt.Errorf("settlement %s is released without being held, or released twice", key)
 	}
 	if held != (heldAmounts{r.Provider, r.Net, r.Fee}) {
-		return fmt.Errorf("settlement %s is released with net %v and fee %v to %s, but held with %v and %v for %s", key, r.Net, r.Fee, r.Provider, held.net, held.fee, held.provider)
+		return fmt.Errorf("settlement %s is released with net %v and fee %v to %s, but held with %v and %v for %s", key, r.Net, r.Fee, r.Provider, held.Net, held.Fee, held.Provider)
 	}
 	delete(b.settlements, key)
 	b.Releases++

@@ -57,5 +57,8 @@
 // is computed from it. That does not change the root that k nodes have cosigned, so the
 // first disagreement is then the next cut or the checkpoint.
 //
+// An audit can save its state and its books as they are at the checkpoint. A later one continues there: it reads only
+// newer leaves, and its checkpoint proves that they continue the same history.
+//
 // An audit changes nothing in the journal's directory, and a running node may be using it.
 package audit

@@ -29,8 +29,8 @@ type entry struct {
 func (a *audit) read(ctx context.Context, work, inOrder chan<- *entry) error {
 	var open *entry
 	hashes := newHashCheck(a.config.Source)
-	next := uint64(0)
-	err := a.config.Source.Leaves(0, a.config.Source.Size(), func(i uint64, leaf []byte) error {
+	next := a.report.Resumed
+	err := a.config.Source.Leaves(min(next, a.config.Source.Size()), a.config.Source.Size(), func(i uint64, leaf []byte) error {
 		if fsm.StartsEntry(leaf) || open == nil {
 			if err := send(ctx, open, work, inOrder); err != nil {
 				return err

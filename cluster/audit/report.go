@@ -21,6 +21,8 @@ type Report struct {
 	Receipts uint64
 	Cuts     uint64
 
+	// Resumed is the number of those leaves that an earlier audit has checked.
+	Resumed uint64
 	// Root of the tree of these leaves, and facts about the state after them.
 	Root   tlog.Hash
 	Digest [32]byte

@@ -45,10 +45,15 @@ func newAudit(c Config) (*audit, error) {
 		return nil, err
 	}
 	a := &audit{config: c, machine: machine, books: NewJournalBooks(c.Genesis)}
-	a.keys.Store(machine.Keys())
 	if c.Checkpoint != nil {
 		a.checkNote(c.Checkpoint)
 	}
+	if c.Resume != "" && a.report.FirstMismatch == nil {
+		if err := a.resume(c.Resume); err != nil {
+			return nil, err
+		}
+	}
+	a.keys.Store(a.machine.Keys())
 	return a, nil
 }
 
@@ -226,7 +231,9 @@ func (a *audit) compareCheckpoint() error {
 	if err != nil {
 		return a.mismatch(cp.Size, nil, nil, "the checkpoint note does not meet the policy of its size: %v", err)
 	}
-	a.report.Cosigners = cosigners
+	if a.report.Cosigners = cosigners; a.config.Save != nil {
+		return a.save(a.config.Save)
+	}
 	return nil
 }
 

@@ -3,6 +3,7 @@ package audit
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"math/big"
 
 	"github.com/tallyvault/tallyvault/fsm"
@@ -56,18 +57,29 @@ func differ(what string, state, receipts any) error {
 	return nil
 }
 
-// A settlementSet needs about one bit for each settlement.
+// A settlementSet has a bit for each settlement. A full word becomes one bit of the next level, so a set without
+// holes stays small.
 type settlementSet map[settlementWord]uint64
 
 type settlementWord struct {
-	market string
-	word   uint64
+	Market      string
+	Level, Word uint64
 }
 
 func (s settlementSet) add(market string, n uint64) {
-	s[settlementWord{market, n / 64}] |= 1 << (n % 64)
+	for at := (settlementWord{market, 0, n / 64}); ; at.Level, at.Word, n = at.Level+1, at.Word/64, at.Word {
+		if s[at] |= 1 << (n % 64); s[at] != math.MaxUint64 {
+			return
+		}
+		delete(s, at)
+	}
 }
 
 func (s settlementSet) has(market string, n uint64) bool {
-	return s[settlementWord{market, n / 64}]>>(n%64)&1 == 1
+	for level := uint64(0); level*6 < 64; level, n = level+1, n/64 {
+		if word, partial := s[settlementWord{market, level, n / 64}]; partial && word>>(n%64)&1 == 1 {
+			return true
+		}
+	}
+	return false
 }

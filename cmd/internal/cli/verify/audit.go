@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/hex"
 	"errors"
@@ -16,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/agebackup"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/e62c18a4"
@@ -37,11 +39,17 @@ The audit needs a checkpoint: the file "checkpoint" beside the journal, or bette
 from another node (--checkpoint). Otherwise it cannot detect that leaves were removed at
 the end or reordered. --no-checkpoint accepts that, and the result says so.
 
+With --state, the audit keeps its result in a file, and the next one checks only what is new.
+Guard that file like the journal: it has everybody's data, and the audit believes it.
+
+   tallyvault audit --genesis genesis.json --journal https://a.example:8443 --key auditor.key --state audit.state
+
 The exit status is 0 if everything matches, and 1 if something differs or was not compared.`,
 		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: "journal", Usage: "journal to audit: a directory `DIR` or the URL of a node"},
 			&cli.StringFlag{Name: "checkpoint", Usage: "checkpoint `FILE` to compare with (default: the one beside the journal)"},
 			&cli.BoolFlag{Name: "no-checkpoint", Usage: "audit a directory without a checkpoint"},
+			&cli.StringFlag{Name: "state", Usage: "continue from the result in `FILE` if it exists, and save a clean result there"},
 			shell.ReaderKeyFlag(), shell.JSONFlag(),
 			&cli.IntFlag{Name: "workers", Usage: "number of processor cores that verify signatures (default: all)"},
 		}, shell.ClusterFlags()...),
@@ -66,7 +74,20 @@ func runAudit(c *cli.Context) error {
 	if shell.IsSaved(c, "genesis") {
 		shell.PrintMessage(c, "Auditing against genesis %s of cluster %+q (saved by \"tallyvault use\").\n", g.ShortHash(), g.Name)
 	}
-	config := audit.Config{Genesis: g, Workers: c.Int("workers")}
+	config := audit.Config{Genesis: g, Workers: c.Int("workers"), Resume: c.String("state")}
+	var result bytes.Buffer
+	if c.IsSet("state") {
+		if config.Resume == "" {
+			return shell.Usage("--state is empty: name a file")
+		}
+		if c.Bool("no-checkpoint") {
+			return shell.Usage("--state needs a checkpoint: leave out --no-checkpoint")
+		}
+		if dir := filepath.Dir(config.Resume); !isDir(dir) {
+			return shell.Usage("--state: there is no directory %s", dir)
+		}
+		config.Save = &result
+	}
 	if c.IsSet("checkpoint") {
 		if config.Checkpoint, err = ReadEvidence(c.String("checkpoint")); err != nil {
 			return err
@@ -92,6 +113,9 @@ func runAudit(c *cli.Context) error {
 			shell.PrintMessage(c, "The journal is shorter than the checkpoint that its node has published. A node that was killed\nleaves such a journal. Start it and audit its URL, or shut it down normally and audit the directory again.\n")
 		}
 		return shell.ExitStatus(shell.ExitRefused)
+	}
+	if err == nil && result.Len() > 0 {
+		err = smallfile.Replace(config.Resume, &result, 0o600)
 	}
 	return err
 }
@@ -160,6 +184,7 @@ func isDir(path string) bool {
 type AuditSummary struct {
 	Clean      bool              `json:"clean"`
 	Leaves     uint64            `json:"leaves"`
+	Resumed    uint64            `json:"resumed,omitempty"` // leaves that an earlier audit has checked
 	Entries    uint64            `json:"entries"`
 	Commands   uint64            `json:"commands"`
 	Receipts   uint64            `json:"receipts"`
@@ -192,7 +217,7 @@ type auditMismatch struct {
 
 func AuditSummaryOf(r audit.Report, unbound bool) AuditSummary {
 	s := AuditSummary{
-		Clean: r.Clean() && !unbound, Leaves: r.Leaves, Entries: r.Entries, Commands: r.Commands, Receipts: r.Receipts, Cuts: r.Cuts,
+		Clean: r.Clean() && !unbound, Leaves: r.Leaves, Resumed: r.Resumed, Entries: r.Entries, Commands: r.Commands, Receipts: r.Receipts, Cuts: r.Cuts,
 		Root: r.Root.String(), Digest: hex.EncodeToString(r.Digest[:]), Height: r.Height, Conserved: r.Conserved,
 		Checkpoint: r.Checkpoint.Size, CosignedBy: append([]string{}, r.Cosigners...), Alarms: append([]string{}, r.Alarms...),
 		Balances: map[string]string{},
@@ -237,6 +262,9 @@ func AuditWords(reader words.Describer, r audit.Report, unbound bool) string {
 	}
 	fmt.Fprintf(&b, "%d leaves of %d entries: %d commands, %d receipts, %d cuts, up to height %d\n",
 		r.Leaves, r.Entries, r.Commands, r.Receipts, r.Cuts, r.Height)
+	if r.Resumed > 0 {
+		fmt.Fprintf(&b, "the first %d leaves are those of the saved state, and were not read again\n", r.Resumed)
+	}
 	if r.Checkpoint.Size > 0 {
 		fmt.Fprintf(&b, "matches the checkpoint of %d leaves, cosigned by %s\n", r.Checkpoint.Size, strings.Join(r.Cosigners, ", "))
 		if behind := r.Leaves - r.Checkpoint.Size; behind > 0 {
