@@ -1,43 +1,76 @@
 package cluster
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"sync/atomic"
 	"time"
 
+	"golang.org/x/mod/sumdb/tlog"
+
 	"github.com/tallyvault/tallyvault/cluster/audit"
+	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/proof"
 )
 
-// auditEvery is the time between two comparisons of the ledger with the receipts. With a Raft timeout
-// above a second it is longer in proportion.
-const auditEvery = 5 * time.Second
+const (
+	// auditEvery is the time between two comparisons of the ledger with the receipts. With a Raft timeout
+	// above a second it is longer in proportion.
+	auditEvery = 5 * time.Second
+	// auditSavedEvery is the number of leaves after which the auditor saves its books. It does so at a stop too.
+	auditSavedEvery = 1 << 19
+	// auditRereads is the number of old leaves that the auditor reads again with each comparison.
+	auditRereads = 1 << 14
+	// auditPatience is the number of comparisons that saved books wait for a state that has all their leaves.
+	auditPatience = 24
+)
 
 // An auditor keeps books from the receipts in the journal and regularly compares them
 // with the ledger. It shares no totals with the state machine. So it detects errors that
 // all replicas make alike, and a ledger that was changed by faulty memory or disks.
+//
+// After a restart it continues with the books that it saved. It reads the leaves before them once more, slowly and
+// only for their hashes, so that damage or forgery is found before somebody needs them.
 type auditor struct {
 	leafFollower
+	path       string // of the saved books
 	every      time.Duration
 	onCompared func(error) // receives the result of every comparison
 	fail       func(error) // ends the node if its journal cannot be read
+	log        *slog.Logger
 
-	books *audit.Books // nil before the first leaf
+	books     *audit.Books  // nil before the first leaf
+	saved     uint64        // leaves in the file
+	resumed   uint64        // leaves in the file at the start
+	unchanged proof.Edge    // of those that are read again since
+	compared  atomic.Uint64 // leaves of the last comparison
 }
 
 func (a *auditor) run(ctx context.Context) {
+	stated, patience := a.load(), auditPatience
 	for pause(ctx, a.every) {
 		// The view comes first: if the journal is complete afterwards, it holds all
 		// leaves of that view. In the other order, a snapshot installed in between would
 		// look like lost leaves.
 		view := a.replica.view.Load()
-		if !a.replica.journalComplete() {
+		short := view.TreeSize() < a.read // while Raft's log is being applied again
+		if patience--; !a.replica.journalComplete() || short && patience > 0 {
 			continue
 		}
+		if root, err := a.replica.journal.Root(a.read); stated != nil && (short || err != nil || root != *stated) {
+			a.log.Warn(booksReplaced, "reason", "they belong to another journal")
+			a.books, a.read, a.saved, a.resumed = nil, 0, 0, 0
+		}
+		stated = nil
 		err := a.compare(ctx, view)
-		if ctx.Err() != nil {
-			return
+		if errors.Is(err, ctx.Err()) && err != nil {
+			break
 		}
 		if _, unread := errors.AsType[*unreadableError](err); unread {
 			a.fail(err)
@@ -45,8 +78,45 @@ func (a *auditor) run(ctx context.Context) {
 		}
 		a.onCompared(err)
 		if err != nil {
-			return // after one error the books stay wrong
+			_ = os.Remove(a.path) // after one error the books stay wrong, and a restart must not believe them
+			return
 		}
+		if a.read >= a.saved+auditSavedEvery {
+			a.save()
+		}
+	}
+	if a.read > a.saved {
+		a.save()
+	}
+}
+
+const booksReplaced = "the auditor reads all receipts again, without its saved books"
+
+// load continues with the saved books, and returns the root of their leaves. It returns nil if there are none.
+func (a *auditor) load() *tlog.Hash {
+	saved, err := audit.ReadBooks(a.path, a.replica.genesis)
+	if err != nil {
+		if !errors.Is(err, fs.ErrNotExist) {
+			a.log.Warn(booksReplaced, "reason", err)
+		}
+		return nil
+	}
+	a.books, a.read, a.saved, a.resumed = saved.Books, saved.Leaves, saved.Leaves, saved.Leaves
+	return &saved.Root
+}
+
+// save writes the books. Without them the next start only has more to read.
+func (a *auditor) save() {
+	root, err := a.replica.journal.Root(a.read)
+	var file bytes.Buffer
+	if err == nil {
+		err = audit.SavedBooks{Leaves: a.read, Root: root, Books: a.books}.Write(&file)
+	}
+	if err == nil {
+		err = cosign.WriteFile(a.path, file.Bytes())
+	}
+	if a.saved = a.read; err != nil {
+		a.log.Warn("could not save the auditor's books", "error", err)
 	}
 }
 
@@ -62,7 +132,31 @@ func (a *auditor) compare(ctx context.Context, view *fsm.View) error {
 	if err := a.books.CheckState(view); err != nil {
 		return fmt.Errorf("compare the books with the ledger at %d leaves: %w", a.read, err)
 	}
-	pause(ctx, time.Since(began)*(a.share-1))
+	a.compared.Store(a.read)
+	err := a.reread()
+	a.rest(ctx, time.Since(began))
+	return err
+}
+
+// reread compares the next leaves of the saved books with the journal's tree, whose root the books state.
+func (a *auditor) reread() error {
+	from, to := a.unchanged.Size(), min(a.resumed, a.unchanged.Size()+auditRereads)
+	if from == to {
+		return nil
+	}
+	root, err := a.replica.journal.Root(to)
+	if err == nil {
+		err = a.replica.journal.Leaves(from, to, func(_ uint64, leaf []byte) error {
+			a.unchanged.Append(tlog.RecordHash(leaf))
+			return nil
+		})
+	}
+	if err != nil {
+		return &unreadableError{err}
+	}
+	if a.unchanged.Root() != root {
+		return fmt.Errorf("one of the leaves %d to %d has changed since the books recorded it", from, to-1)
+	}
 	return nil
 }
 

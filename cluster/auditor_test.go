@@ -1,9 +1,13 @@
 package cluster
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -110,4 +114,68 @@ func (f *finality) newestOwn() (size uint64) {
 		size = max(size, o.checkpoint.Size)
 	}
 	return size
+}
+
+// After a restart the auditor continues with its books, unless they are damaged or those of another journal.
+func TestAuditorKeepsItsBooks(t *testing.T) {
+	h := newHistory(t, newCommittee(t))
+	other := newHistory(t, h.c)
+	other.commands(h.c.deposits("elsewhere", 20)...)
+	path := filepath.Join(t.TempDir(), "audited")
+	run := func(of *history) (resumed uint64, log string) {
+		ctx, stop := context.WithCancel(t.Context())
+		var logged bytes.Buffer
+		a := &auditor{leafFollower: leafFollower{replica: of.r, share: 1}, path: path, every: time.Millisecond, log: slog.New(slog.NewTextHandler(&logged, nil))}
+		a.fail = func(err error) { t.Error(err) }
+		a.onCompared = func(err error) {
+			if resumed = a.saved; err != nil || a.compared.Load() != of.view().TreeSize() || a.unchanged.Size() != resumed {
+				t.Errorf("compared %d leaves, and read %d again: %v", a.compared.Load(), a.unchanged.Size(), err)
+			}
+			stop()
+		}
+		a.run(ctx)
+		stop()
+		return resumed, logged.String()
+	}
+	for round, before := 0, uint64(0); round < 3; round, before = round+1, h.view().TreeSize() {
+		h.commands(h.c.deposits(fmt.Sprint("round ", round), 3)...)
+		if resumed, log := run(h); resumed != before || log != "" {
+			t.Errorf("continued at %d, want %d: %s", resumed, before, log)
+		}
+	}
+	if resumed, log := run(other); resumed != 0 || !strings.Contains(log, "another journal") {
+		t.Errorf("with other books it continued at %d: %s", resumed, log)
+	}
+	if resumed, log := run(h); resumed != 0 || !strings.Contains(log, "another journal") {
+		t.Errorf("with the books of a longer journal it continued at %d: %s", resumed, log)
+	}
+	if err := os.Truncate(path, 100); err != nil {
+		t.Fatal(err)
+	}
+	if resumed, log := run(other); resumed != 0 || !strings.Contains(log, "damaged") {
+		t.Errorf("with damaged books it continued at %d: %s", resumed, log)
+	}
+}
+
+// A reader of the journal rests only while the node is busy and nobody waits for it.
+func TestFollowersRestOnlyOnABusyNode(t *testing.T) {
+	for _, c := range []struct {
+		load   time.Duration // in 100 ms
+		urgent bool
+		want   time.Duration
+	}{{2 * time.Millisecond, false, 0}, {50 * time.Millisecond, true, 0}, {50 * time.Millisecond, false, (leafShare - 1) * time.Second}} {
+		synctest.Test(t, func(t *testing.T) {
+			f := leafFollower{replica: new(replica), share: leafShare, urgent: func() bool { return c.urgent }, looked: time.Now()}
+			go func() {
+				for pause(t.Context(), 100*time.Millisecond) {
+					f.replica.working.Add(int64(c.load))
+				}
+			}()
+			sleepInBubble(time.Second)
+			began := time.Now()
+			if f.rest(t.Context(), time.Second); time.Since(began) != c.want {
+				t.Errorf("%+v: it rested for %v", c, time.Since(began))
+			}
+		})
+	}
 }

@@ -53,6 +53,7 @@ type economy struct {
 }
 
 func (e *economy) run(ctx context.Context) {
+	ctx = context.WithValue(ctx, leisurely{}, true)
 	for pause(ctx, economyEvery*e.node.config.timeScale()) {
 		if _, err := e.node.Economy(ctx, e.node.View()); err != nil && ctx.Err() == nil {
 			e.node.config.Logger.Debug("the figures of the last epoch are not known yet", "error", err)

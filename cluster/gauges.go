@@ -42,6 +42,9 @@ var nodeGauges = []struct {
 		}
 		return float64(s.TreeSize - min(s.TreeSize, s.FinalSize))
 	}},
+	{describe("tallyvault_audit_lag_leaves", "Leaves since the node's auditor last compared the ledger with the receipts."), func(n *Node, s Status) float64 {
+		return float64(s.TreeSize - min(s.TreeSize, n.auditor.compared.Load()))
+	}},
 	{describe("tallyvault_apply_lag_entries", "Committed Raft entries that are not applied here yet."), func(_ *Node, s Status) float64 { return float64(s.Lag) }},
 	{describe("tallyvault_raft_term", "Raft's term."), func(_ *Node, s Status) float64 { return float64(s.Term) }},
 	{describe("tallyvault_raft_commit_index", "Raft's commit index."), func(_ *Node, s Status) float64 { return float64(s.CommitIndex) }},

@@ -7,41 +7,67 @@ import (
 )
 
 const (
-	// leafShare limits a leafFollower to one part in leafShare of the time, so that it does not
-	// slow the node. When there is much to read, its user is late.
-	leafShare = 10
-	// leafStretch is how many leaves a leafFollower reads without a pause.
-	leafStretch = 2_048
+	// leafShare limits a leafFollower to one part in leafShare of the time while the node is busy, so that it does
+	// not slow the node. When there is much to read, its user is late.
+	leafShare = 30
+	// busyShare is the part of the time that entries must take for a node to be busy, as a divisor.
+	busyShare = 20
+	// leafStretch is how many bytes of leaves a leafFollower reads without a pause.
+	leafStretch = 1 << 20
 )
 
 // A leafFollower reads the journal in order, beside the work of the node.
 type leafFollower struct {
 	replica *replica
 	share   time.Duration // see leafShare
+	urgent  func() bool   // whether somebody waits; it may be nil
 	read    uint64        // number of leaves read
+
+	looked  time.Time     // at the node's load
+	working time.Duration // the time that entries had taken then
+	busy    bool
+}
+
+// rest pauses after work of some length if the node is busy. The pause ends early when it no longer is, or when
+// urgent returns true.
+func (r *leafFollower) rest(ctx context.Context, work time.Duration) bool {
+	const look = 250 * time.Millisecond
+	for left := work * (r.share - 1); ; left -= look {
+		if since := time.Since(r.looked); since >= look {
+			working := time.Duration(r.replica.working.Load())
+			r.looked, r.working, r.busy = time.Now(), working, (working-r.working)*busyShare > since
+		}
+		if left <= 0 || !r.busy || r.urgent != nil && r.urgent() {
+			return ctx.Err() == nil
+		}
+		if !pause(ctx, min(left, look)) {
+			return false
+		}
+	}
 }
 
 // readTo passes the next leaves up to a size to a function. It returns the function's error as it is,
 // and an error of the journal as an *unreadableError.
 func (r *leafFollower) readTo(ctx context.Context, size uint64, use func(i uint64, leaf []byte) error) error {
-	for r.read < size {
-		began, to := time.Now(), min(size, r.read+leafStretch)
-		var wrong error
-		if err := r.replica.journal.Leaves(r.read, to, func(i uint64, leaf []byte) error {
-			wrong = use(i, leaf)
-			r.read = i + 1
-			return wrong
-		}); err != nil {
-			if wrong != nil {
-				return wrong
-			}
-			return &unreadableError{err}
-		}
-		if !pause(ctx, time.Since(began)*(r.share-1)) {
-			return ctx.Err()
-		}
+	if r.read >= size {
+		return nil
 	}
-	return nil
+	var wrong error
+	began, left := time.Now(), leafStretch
+	err := r.replica.journal.Leaves(r.read, size, func(i uint64, leaf []byte) error {
+		wrong, r.read = use(i, leaf), i+1
+		if left -= len(leaf); wrong == nil && (left < 0 || r.read == size) {
+			if !r.rest(ctx, time.Since(began)) {
+				wrong = ctx.Err()
+			}
+			began, left = time.Now(), leafStretch
+		}
+		return wrong
+	})
+	if err != nil && wrong == nil {
+		return &unreadableError{err}
+	}
+	return wrong
 }
 
 // An unreadableError reports that leaves could not be read, which says nothing about their

@@ -150,7 +150,10 @@ func (n *Node) open(logKey ed25519.PrivateKey) error {
 		return err
 	}
 	n.marketMetrics.Begin(n.View().Oracle())
-	n.auditor = &auditor{leafFollower: leafFollower{replica: n.replica, share: leafShare}, every: auditEvery * n.config.timeScale(), onCompared: n.booksAudited, fail: n.fail}
+	n.auditor = &auditor{
+		leafFollower: leafFollower{replica: n.replica, share: leafShare}, path: n.dir.audited(), every: auditEvery * n.config.timeScale(),
+		onCompared: n.booksAudited, fail: n.fail, log: n.config.Logger,
+	}
 	n.epochTotals = &epochTotals{leafFollower: leafFollower{replica: n.replica, share: leafShare}, log: n.config.Logger}
 	if err := n.openStatements(); err != nil {
 		return err

@@ -26,6 +26,8 @@ type Answer struct {
 type Unavailable struct {
 	Reason     string
 	RetryAfter time.Duration
+	// Leaves is not zero if the index of statements is behind. It has read Indexed of them.
+	Indexed, Leaves uint64
 }
 
 func (u *Unavailable) Error() string {

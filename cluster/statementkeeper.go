@@ -23,7 +23,9 @@ const (
 	// statementsBatch is the number of leaves that one write to the index covers.
 	statementsBatch = 65_536
 	// statementsWait is how long a request waits for the index.
-	statementsWait = 5 * time.Second
+	statementsWait = 2 * time.Second
+	// statementsUrgent is how long the index runs at full speed after a request. Its sender asks again sooner.
+	statementsUrgent = 5 * time.Second
 )
 
 // A statementKeeper keeps the index of statements. It reads new receipts when somebody wants a
@@ -34,10 +36,12 @@ type statementKeeper struct {
 	index   *statements.Index
 	every   time.Duration
 	log     *slog.Logger
-	wanted  chan struct{}          // has a value while a request waits
-	damage  chan error             // has the error of a read that found damage
-	moved   signal                 // fires after every write to the index
-	failure atomic.Pointer[string] // why the last write failed, or nil
+	wanted  chan struct{}             // has a value while a request waits
+	damage  chan error                // has the error of a read that found damage
+	moved   signal                    // fires after every write to the index
+	failure atomic.Pointer[string]    // why the last write failed, or nil
+	asked   atomic.Pointer[time.Time] // when a request last had to wait
+	reached atomic.Uint64             // leaves read, also those of the write in progress
 }
 
 // openStatements opens the index, or begins a new one.
@@ -50,7 +54,7 @@ func (n *Node) openStatements() error {
 		n.config.Logger.Warn(indexReplaced, "reason", replaced)
 	}
 	n.statements = &statementKeeper{
-		leafFollower: leafFollower{replica: n.replica}, index: index, every: statementsEvery * n.config.timeScale(),
+		leafFollower: leafFollower{replica: n.replica, share: leafShare}, index: index, every: statementsEvery * n.config.timeScale(),
 		log: n.config.Logger, wanted: make(chan struct{}, 1), damage: make(chan error, 1),
 	}
 	return nil
@@ -61,6 +65,10 @@ const indexReplaced = "making the index of statements again from the journal"
 func (k *statementKeeper) run(ctx context.Context) {
 	look := time.NewTicker(k.every)
 	defer look.Stop()
+	k.urgent = func() bool {
+		asked := k.asked.Load()
+		return asked != nil && time.Since(*asked) < statementsUrgent
+	}
 	for {
 		wanted := true
 		select {
@@ -77,7 +85,7 @@ func (k *statementKeeper) run(ctx context.Context) {
 		if !k.replica.journalComplete() || !wanted && view.TreeSize() < k.read+statementsLeaves {
 			continue
 		}
-		err := k.follow(ctx, view, wanted)
+		err := k.follow(ctx, view)
 		if _, damaged := errors.AsType[*statements.DamagedError](err); damaged {
 			err = k.replace(err)
 		}
@@ -103,11 +111,12 @@ func (k *statementKeeper) report(err error) {
 func (k *statementKeeper) replace(damage error) error {
 	k.log.Warn(indexReplaced, "reason", damage)
 	k.read = 0
+	k.reached.Store(0)
 	return k.index.Reset()
 }
 
 // follow adds all receipts up to a state.
-func (k *statementKeeper) follow(ctx context.Context, view *fsm.View, wanted bool) error {
+func (k *statementKeeper) follow(ctx context.Context, view *fsm.View) error {
 	at, err := k.index.Position()
 	if err != nil {
 		return err
@@ -117,7 +126,7 @@ func (k *statementKeeper) follow(ctx context.Context, view *fsm.View, wanted boo
 		defer func() { k.log.Info("read the journal for statements", "last", k.read, "leaves", size) }()
 	}
 	for at.Entry < view.Number() {
-		if at, err = k.write(ctx, view, wanted); err != nil {
+		if at, err = k.write(ctx, view); err != nil {
 			return err
 		}
 		k.moved.fire()
@@ -126,7 +135,7 @@ func (k *statementKeeper) follow(ctx context.Context, view *fsm.View, wanted boo
 }
 
 // write adds the next batch of leaves.
-func (k *statementKeeper) write(ctx context.Context, view *fsm.View, wanted bool) (next statements.Position, err error) {
+func (k *statementKeeper) write(ctx context.Context, view *fsm.View) (next statements.Position, err error) {
 	g := view.Genesis()
 	facts := statements.Facts{
 		EpochBlocks: g.EpochBlocks, BlockMs: uint64(g.BlockMs), AllowanceMs: uint64(g.AllowanceMs), Since: view.Now() - hoursFor,
@@ -144,15 +153,13 @@ func (k *statementKeeper) write(ctx context.Context, view *fsm.View, wanted bool
 		if next.Leaves == view.TreeSize() {
 			next.Entry = view.Number()
 		}
-		k.read, k.share = at.Leaves, leafShare
+		k.read = at.Leaves
 		arrivals, err := newArrivalReader(k.replica.journal, at.Leaves, view.Now()-arrivalsFor)
 		if err != nil {
 			return next, err
 		}
 		return next, k.readTo(ctx, next.Leaves, func(i uint64, leaf []byte) error {
-			if next.Leaves == view.TreeSize() && (wanted || len(k.wanted) > 0) {
-				k.share = 1 // somebody waits for the last batch, or has come since it began
-			}
+			k.reached.Store(i)
 			return errors.Join(w.Add(i, leaf), arrivals.add(w, i, leaf))
 		})
 	})
@@ -160,8 +167,8 @@ func (k *statementKeeper) write(ctx context.Context, view *fsm.View, wanted bool
 }
 
 // Statements calls read with the index of statements, which then covers at least the log entry of that
-// number. It waits for a short time, and returns an [Unavailable] with the progress, or with the reason
-// why there is none, if that was too short.
+// number. The index runs at full speed meanwhile. If it is far behind, or a short time is not enough, Statements
+// returns an [Unavailable] with the progress, or with the reason why there is none.
 func (n *Node) Statements(ctx context.Context, entry uint64, read func(*statements.Reader) error) error {
 	k := n.statements
 	limit := time.After(statementsWait)
@@ -179,16 +186,33 @@ func (n *Node) Statements(ctx context.Context, entry uint64, read func(*statemen
 		} else if err != nil {
 			return err
 		}
+		if ctx.Value(leisurely{}) == nil {
+			k.asked.Store(new(time.Now()))
+		}
 		offer(k.wanted, struct{}{})
+		size := n.View().TreeSize()
+		if size > at.Leaves+statementsBatch {
+			return k.behind(at, size)
+		}
 		select {
 		case <-moved:
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-limit:
-			if reason := k.failure.Load(); reason != nil {
-				return unavailable("the node cannot write its index of statements: " + *reason)
-			}
-			return unavailable(fmt.Sprintf("the node is still reading its journal for statements, %d of %d leaves", at.Leaves, n.View().TreeSize()))
+			return k.behind(at, size)
 		}
 	}
+}
+
+// leisurely is the key in the context of a read for which nobody waits.
+type leisurely struct{}
+
+// behind returns the answer for a request that the index cannot serve yet.
+func (k *statementKeeper) behind(at statements.Position, size uint64) error {
+	if reason := k.failure.Load(); reason != nil {
+		return unavailable("the node cannot write its index of statements: " + *reason)
+	}
+	read := max(at.Leaves, k.reached.Load())
+	reason := fmt.Sprintf("the node is still reading its journal for statements, %d of %d leaves", read, size)
+	return &Unavailable{Reason: reason, RetryAfter: retryAfter, Indexed: read, Leaves: size}
 }

@@ -34,7 +34,7 @@ func TestStatementsAgreeWithTheLedger(t *testing.T) {
 	k := newStatementKeeper(t, h.r)
 	for _, reference := range []string{"first", "second"} {
 		h.commands(h.c.deposits(reference, 3)...)
-		if err := k.follow(t.Context(), h.view(), true); err != nil {
+		if err := k.follow(t.Context(), h.view()); err != nil {
 			t.Fatal(err)
 		}
 		account, _ := h.view().Ledger().Account("payer/city")
@@ -75,7 +75,7 @@ func TestStatementsWaitForTheIndex(t *testing.T) {
 			t.Errorf("%d reads: %v", reads, err)
 		}
 		err = n.Statements(t.Context(), h.view().Number()+1, nil)
-		if _, late := errors.AsType[*Unavailable](err); !late {
+		if late, is := errors.AsType[*Unavailable](err); !is || late.Indexed != h.view().TreeSize() || late.Leaves != late.Indexed || !n.statements.urgent() {
 			t.Errorf("an entry that is not there: %v", err)
 		}
 	})
