@@ -149,16 +149,23 @@ func (l *leadership) proposeEntry(e *fsm.Entry, items []queuedCommand, t *tick) 
 	l.proposals.Go(func() { l.awaitOutcome(future, items, t) })
 }
 
-// markCut marks the entry as a cut if one is needed and the last is at least a second
-// old. It also adds the cosignatures of an earlier cut.
+// markCut marks the entry as a cut if one is needed and the last is old enough. To a tick with
+// statements it adds the cosignatures of the newest final cut.
 func (l *leadership) markCut(e *fsm.Entry) {
 	view := l.replica.view.Load()
 	if len(view.Alarms()) > 0 {
 		return
 	}
-	e.Cut = view.NeedsCut() && l.cutLimiter.allow()
+	bytes := 0
+	for _, c := range e.Commands {
+		bytes += len(c.Payload)
+	}
+	// An early cut is of use only if the last one is final. And digests are due after a number of cuts.
 	c := l.collector.collected.Load()
-	if c != nil && fitsHeader(view, c) && (completesChange(view, e, c) || e.Cut && c.Cut > view.Final().Number) {
+	early := bytes >= largeEntry && c != nil && c.Cut == view.Cut().Number && l.replica.digesting.Load() == 0
+	e.Cut = view.NeedsCut() && l.cutLimiter.allow(early)
+	// It does not matter whether an earlier entry carried some of the cosignatures that complete a change.
+	if c != nil && len(e.ClockStatements) > 0 && fitsHeader(view, c) && (c.Cut > view.Final().Number || view.CompletesChange(c)) {
 		e.Cosigned = c
 	}
 }
@@ -169,12 +176,6 @@ func fitsHeader(view *fsm.View, c *fsm.Cosigned) bool {
 	const margin = 8
 	_, known := view.CutNumbered(c.Cut)
 	return known && c.Cut+margin >= view.Cut().Number
-}
-
-// completesChange reports whether the entry can put the pending change of the committee
-// into effect. It does not matter whether an earlier entry carried some of the cosignatures.
-func completesChange(view *fsm.View, e *fsm.Entry, c *fsm.Cosigned) bool {
-	return len(e.ClockStatements) > 0 && view.CompletesChange(c)
 }
 
 // awaitOutcome waits for a proposed entry. If it is applied, its callers have been

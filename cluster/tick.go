@@ -15,7 +15,8 @@ const (
 	leastTick = 50 * time.Millisecond
 )
 
-// A tick is an entry that moves the replicated time. It waits here to be numbered.
+// A tick is an entry that moves the replicated time. It waits here to be numbered. One without statements only
+// marks a cut.
 type tick struct {
 	statements []fsm.ClockStatement
 	applied    chan error
@@ -43,8 +44,8 @@ func (l *leadership) runTicks(ctx context.Context) {
 			}
 			continue
 		}
-		began := time.Now()
-		if err := l.proposeTick(ctx, view); err != nil {
+		began, bare := time.Now(), l.onlyCutIsDue(view, last)
+		if err := l.proposeTick(ctx, view, bare); err != nil {
 			if ctx.Err() != nil {
 				return
 			}
@@ -52,6 +53,9 @@ func (l *leadership) runTicks(ctx context.Context) {
 			if !pause(ctx, callPause) {
 				return
 			}
+			continue
+		}
+		if bare {
 			continue
 		}
 		last = time.Now()
@@ -95,6 +99,16 @@ func (l *leadership) untilTick(view *fsm.View, last time.Time) time.Duration {
 	return max(wait, leastTick-since)
 }
 
+// onlyCutIsDue reports whether the next tick needs no clock statements. They stay in the journal, and with the
+// cosignatures beside them they are larger than a reading.
+func (l *leadership) onlyCutIsDue(view *fsm.View, last time.Time) bool {
+	_, changes := view.Pending()
+	_, raises := view.Raise()
+	due, waits := view.NextDue()
+	since := time.Since(last)
+	return since < l.idleTick*3/4 && !changes && !raises && view.NeedsCut() && !view.DueNow() && (!waits || l.untilHeight(view, due, since) > 0)
+}
+
 // untilHeight estimates the time until a tick can reach a height. It ignores the
 // remainder of the last block.
 func (l *leadership) untilHeight(view *fsm.View, height uint64, since time.Duration) time.Duration {
@@ -114,12 +128,13 @@ func (l *leadership) entryTime(view *fsm.View, since time.Duration) int64 {
 }
 
 // proposeTick collects the clock statements for one tick and waits until it is applied.
-func (l *leadership) proposeTick(ctx context.Context, view *fsm.View) error {
-	statements, err := l.clocks.collect(ctx, view)
-	if err != nil {
-		return err
+func (l *leadership) proposeTick(ctx context.Context, view *fsm.View, bare bool) (err error) {
+	t := &tick{applied: make(chan error, 1)}
+	if !bare {
+		if t.statements, err = l.clocks.collect(ctx, view); err != nil {
+			return err
+		}
 	}
-	t := &tick{statements: statements, applied: make(chan error, 1)}
 	select {
 	case <-ctx.Done():
 		return context.Cause(ctx)
@@ -133,7 +148,7 @@ func (l *leadership) proposeTick(ctx context.Context, view *fsm.View) error {
 	}
 }
 
-// cutLimiter allows two cuts a second, over ticks and command entries together. It uses
+// cutLimiter limits the cuts, over ticks and command entries together. It uses
 // the monotonic clock, so that cuts go on when the wall clock is set back.
 type cutLimiter struct {
 	mu   sync.Mutex
@@ -141,8 +156,13 @@ type cutLimiter struct {
 }
 
 // cutEvery is the least time between two cuts. Each cut costs every node a signature that it
-// syncs to disk.
-const cutEvery = 500 * time.Millisecond
+// syncs to disk. That is little beside an entry of largeEntry bytes, and under such a load cosignatures
+// take longer, so it can be a cut after cutUnderLoad.
+const (
+	cutEvery     = 500 * time.Millisecond
+	cutUnderLoad = 150 * time.Millisecond
+	largeEntry   = 32 << 10
+)
 
 // delay returns how long the next cut has to wait.
 func (l *cutLimiter) delay() time.Duration {
@@ -151,11 +171,11 @@ func (l *cutLimiter) delay() time.Duration {
 	return max(cutEvery-time.Since(l.last), 0)
 }
 
-// allow reports whether a cut may be made now, and counts it.
-func (l *cutLimiter) allow() bool {
+// allow reports whether a cut may be made now, and counts it. An early one waits only for cutUnderLoad.
+func (l *cutLimiter) allow(early bool) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if time.Since(l.last) < cutEvery {
+	if since := time.Since(l.last); since < cutUnderLoad || since < cutEvery && !early {
 		return false
 	}
 	l.last = time.Now()
