@@ -33,6 +33,8 @@
 //	readings   provider or meter, day, leaf   nothing: the leaf closed readings of it
 //	notices    account, day, leaf             nothing: the leaf is a notice about the account
 //	claims     pair, month of measuring       the sums of package claim by meter and market, and the leaves of the proof
+//	turnovers  account of the ledger, day     its debits and credits up to the day's end, without payments
+//	payments   leaf                           nothing: the leaf is about a deposit, a disbursement or a withdrawal
 //
 // Days and months are in UTC. Days without a change have no row. Every value ends with a checksum of
 // its row, and a reader checks that each balance follows from the one before. So damage

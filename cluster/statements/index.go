@@ -21,7 +21,7 @@ import (
 // rows change, and nodes make the file again.
 const (
 	formatPrefix  = "tallyvault statements "
-	formatVersion = 9
+	formatVersion = 10
 )
 
 // lockTimeout is how long Open waits for another process that has the file open.
@@ -45,6 +45,8 @@ var (
 	bucketServices  = []byte("services")
 	bucketNotices   = []byte("notices")
 	bucketClaims    = []byte("claims")
+	bucketTurnovers = []byte("turnovers")
+	bucketPayments  = []byte("payments")
 )
 
 // A DamagedError reports that the file has unreadable or wrong content. [Index.Reset] makes a new one.
@@ -139,7 +141,7 @@ func (x *Index) claim(tx *bbolt.Tx) error {
 		_, err := readPosition(tx)
 		return err
 	}
-	for _, name := range [][]byte{bucketState, bucketAccounts, bucketDays, bucketMovements, bucketMeters, bucketReadings, bucketMarkets, bucketEpochs, bucketHours, bucketArrivals, bucketServices, bucketNotices, bucketClaims} {
+	for _, name := range [][]byte{bucketState, bucketAccounts, bucketDays, bucketMovements, bucketMeters, bucketReadings, bucketMarkets, bucketEpochs, bucketHours, bucketArrivals, bucketServices, bucketNotices, bucketClaims, bucketTurnovers, bucketPayments} {
 		if _, err := tx.CreateBucket(name); err != nil {
 			return fmt.Errorf("create the index of statements: %w", err)
 		}

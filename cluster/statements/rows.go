@@ -144,7 +144,7 @@ func readPosition(tx *bbolt.Tx) (Position, error) {
 // scan calls yield for the rows from a key on that begin with prefix, until it returns false.
 func scan(b *bbolt.Bucket, from, prefix []byte, yield func(key, value []byte) (more bool, err error)) error {
 	c := b.Cursor()
-	for key, value := c.Seek(from); bytes.HasPrefix(key, prefix); key, value = c.Next() {
+	for key, value := c.Seek(from); key != nil && bytes.HasPrefix(key, prefix); key, value = c.Next() {
 		if more, err := yield(key, value); err != nil || !more {
 			return err
 		}
@@ -164,13 +164,18 @@ func scanUntil(b *bbolt.Bucket, account uint32, from []byte, last Day, yield fun
 
 // before returns the last row of an account before a key, or nil.
 func before(b *bbolt.Bucket, account uint32, limit []byte) (key, value []byte) {
+	return lastRow(b, order.AppendUint32(nil, account), limit)
+}
+
+// lastRow returns the last row before a key if it begins with prefix, or nil.
+func lastRow(b *bbolt.Bucket, prefix, limit []byte) (key, value []byte) {
 	c := b.Cursor()
 	if next, _ := c.Seek(limit); next == nil {
 		key, value = c.Last()
 	} else {
 		key, value = c.Prev()
 	}
-	if !bytes.HasPrefix(key, order.AppendUint32(nil, account)) {
+	if !bytes.HasPrefix(key, prefix) {
 		return nil, nil
 	}
 	return key, value

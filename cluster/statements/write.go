@@ -35,7 +35,7 @@ func (x *Index) Write(facts Facts, f func(*Writer, Position) (Position, error)) 
 			w := &Writer{
 				tx: tx, facts: facts, time: time,
 				accounts: map[string]*account{}, sums: map[rowID]encoder{}, services: map[string]*service{}, rows: map[string][]row{},
-				agreed: map[string]bool{},
+				agreed: map[string]bool{}, turnovers: map[string]*turnoverDay{},
 			}
 			if at, err = f(w, at); err != nil {
 				return err
@@ -51,14 +51,15 @@ func (x *Index) Write(facts Facts, f func(*Writer, Position) (Position, error)) 
 // A Writer adds receipts to the index, in order of their leaves. It keeps sums in memory and stores
 // each of them once.
 type Writer struct {
-	tx       *bbolt.Tx
-	facts    Facts
-	time     fsm.JournalTime // after the entry of the last leaf
-	accounts map[string]*account
-	sums     map[rowID]encoder
-	services map[string]*service // by meter
-	rows     map[string][]row    // by bucket; they wait until flush
-	agreed   map[string]bool     // whether a pair has an agreement
+	tx        *bbolt.Tx
+	facts     Facts
+	time      fsm.JournalTime // after the entry of the last leaf
+	accounts  map[string]*account
+	sums      map[rowID]encoder
+	services  map[string]*service     // by meter
+	rows      map[string][]row        // by bucket; they wait until flush
+	turnovers map[string]*turnoverDay // by account of the ledger
+	agreed    map[string]bool         // whether a pair has an agreement
 }
 
 type row struct{ key, value []byte }
@@ -111,7 +112,7 @@ func (w *Writer) add(leaf uint64, body any) error {
 	day := DayOf(body.(interface{ Head() fsm.ReceiptHead }).Head().At)
 	if err := errors.Join(
 		w.list(bucketReadings, w.closedReadings(body), day, leaf), w.list(bucketNotices, concerned(body), day, leaf),
-		w.addToMarket(day, body), w.addToEpoch(body), w.addToService(body), w.addToClaim(leaf, body),
+		w.addToMarket(day, body), w.addToEpoch(body), w.addToService(body), w.addToClaim(leaf, body), w.addToLedger(leaf, day, body, legs),
 	); err != nil {
 		return err
 	}
@@ -257,6 +258,9 @@ func (w *Writer) flush() error {
 		if value := sum.encode(); value != nil {
 			w.put([]byte(id.bucket), []byte(id.key), value)
 		}
+	}
+	for _, t := range w.turnovers {
+		w.put(bucketTurnovers, t.key, t.encode())
 	}
 	for meter, s := range w.services {
 		w.put(bucketServices, rowKey(w.accounts[meterAccount(meter)].id, 0), s.encode())
