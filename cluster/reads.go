@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -96,7 +97,7 @@ func outcomeAt(j *journal.Journal, ordinal uint64) (*fsm.Outcome, error) {
 func (n *Node) ReadingCommand(market string, number uint64, previous *fsm.Outcome) (*fsm.Command, *fsm.Outcome, error) {
 	o, err := nextReadingOutcome(n.journal, market, number, previous)
 	if err == nil && o == nil {
-		o, err = readingOutcome(n.journal, market, number)
+		o, _, err = readingOutcome(n.journal, market, number)
 	}
 	if err != nil || o == nil {
 		return nil, nil, err
@@ -126,8 +127,9 @@ func nextReadingOutcome(j *journal.Journal, market string, number uint64, previo
 }
 
 // readingOutcome finds the outcome of the command that submitted a reading: the last one
-// whose first reading has this number or a lower one.
-func readingOutcome(j *journal.Journal, market string, number uint64) (found *fsm.Outcome, err error) {
+// whose first reading has this number or a lower one. It also submitted all further readings below end.
+func readingOutcome(j *journal.Journal, market string, number uint64) (found *fsm.Outcome, end uint64, err error) {
+	end = (number/numberBlock + 1) * numberBlock
 	for block := number / numberBlock; found == nil; block-- {
 		ordinals, failed := j.Get(readingsKey(market, block))
 		// The numbers ascend with the ordinals.
@@ -140,17 +142,49 @@ func readingOutcome(j *journal.Journal, market string, number uint64) (found *fs
 			_, first, _ := o.FirstReading()
 			if first <= number {
 				found = o
+			} else {
+				end = min(end, first)
 			}
 			return first > number
 		})
 		if failed != nil {
-			return nil, fmt.Errorf("look up the command of reading %s/%d: %w", market, number, failed)
+			return nil, 0, fmt.Errorf("look up the command of reading %s/%d: %w", market, number, failed)
 		}
 		if block == 0 || block < number/numberBlock {
 			break
 		}
 	}
-	return found, nil
+	return found, end, nil
+}
+
+// ReadingFrames calls yield with the frame of each command that submitted one of some readings, in order, until it
+// returns false. The numbers ascend, and first is the place of the command's first one. It parses no command.
+func (n *Node) ReadingFrames(market string, numbers []uint64, yield func(first int, frame []byte) bool) error {
+	if len(numbers) > 0 && !n.replica.journalComplete() { // the index would name the last command that it has
+		return ErrIncomplete
+	}
+	var last *fsm.Outcome
+	end := uint64(0)
+	for i, number := range numbers {
+		if number < end {
+			continue
+		}
+		o, err := nextReadingOutcome(n.journal, market, number, last)
+		if err == nil && o == nil {
+			o, end, err = readingOutcome(n.journal, market, number)
+		}
+		if err != nil || o == nil {
+			return cmp.Or(err, ErrIncomplete)
+		}
+		if last != nil && last.Ordinal == o.Ordinal {
+			continue
+		}
+		leaf, err := n.Leaf(o.Leaf)
+		if last = o; err != nil || !yield(i, leaf[1:]) {
+			return err
+		}
+	}
+	return nil
 }
 
 // Refs returns the numbers of the receipt leaves about an object, in ascending order. The

@@ -45,8 +45,12 @@ func TestReadingOutcome(t *testing.T) {
 		var market string
 		var number uint64
 		_, _ = fmt.Sscan(reading, &market, &number)
-		if o, err := readingOutcome(j, market, number); err != nil || o == nil || o.Ordinal != ordinal {
+		o, end, err := readingOutcome(j, market, number)
+		if err != nil || o == nil || o.Ordinal != ordinal {
 			t.Fatalf("reading %s: %+v, %v, want outcome %d", reading, o, err, ordinal)
+		}
+		if last, exists := want[fmt.Sprintf("%s %d", market, end-1)]; end <= number || exists && last != ordinal {
+			t.Fatalf("reading %s: its command is said to end at %d", reading, end)
 		}
 		// After the outcome before, only the command's first reading is next.
 		first := want[fmt.Sprintf("%s %d", market, number-1)] != ordinal || number == 1
@@ -54,7 +58,7 @@ func TestReadingOutcome(t *testing.T) {
 			t.Fatalf("reading %s: next is %+v, %v, want outcome %d: %v", reading, o, err, ordinal, first)
 		}
 	}
-	if o, err := readingOutcome(j, "water", 1); o != nil || err != nil {
+	if o, _, err := readingOutcome(j, "water", 1); o != nil || err != nil {
 		t.Errorf("an unknown market: %+v, %v", o, err)
 	}
 }

@@ -113,8 +113,8 @@ func (srv *Server) authenticate(operation string, c *Credentials) (rights.Reader
 	if err != nil {
 		return rights.Reader{}, err
 	}
-	if c.page != nil {
-		return r, nil // the page counts as one read
+	if c.page != nil || operation == "tile" {
+		return r, nil // a page counts as one read, and tiles count by their bytes, in the budget of the address
 	}
 	return r, srv.countRead(operation, r.Key)
 }

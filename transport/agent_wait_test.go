@@ -18,7 +18,7 @@ func TestSystemAgentWaitsForReadings(t *testing.T) {
 	var requests atomic.Int64
 	var broken atomic.Bool
 	t.Cleanup(r.attester(r.c.through("oracle-a", 0, func(w http.ResponseWriter, request *http.Request) bool {
-		if request.URL.Path != "/v1/readings" {
+		if request.URL.Path != "/v1/feed" {
 			return false
 		}
 		requests.Add(1)

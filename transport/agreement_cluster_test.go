@@ -1,6 +1,7 @@
 package transport_test
 
 import (
+	"bytes"
 	"fmt"
 	"net/url"
 	"slices"
@@ -81,6 +82,20 @@ func (s *story) rules2(t *testing.T) {
 	s.get(t, s.claims("/evidence")[0], nil, new(api.ClaimEvidence))
 	s.get(t, "/v1/admin-rules", nil, new(api.AdminRules))
 	s.get(t, "/v1/treasury/owed", nil, new(api.Withdrawals))
+	s.pagesOfTheBooks(t)
+}
+
+// pagesOfTheBooks reads the two lists from which the books of a period begin, whole and in pages.
+func (s *story) pagesOfTheBooks(t *testing.T) {
+	var whole, second, none api.Opening
+	s.get(t, "/v1/treasury/opening", url.Values{"day": {"2100-01-01"}}, &whole)
+	s.get(t, "/v1/treasury/opening", url.Values{"day": {"2100-01-01"}, "after": {whole.Accounts[0].Account}, "limit": {"1"}}, &second)
+	s.get(t, "/v1/treasury/opening", url.Values{"day": {"2000-01-01"}}, &none)
+	expectText(t, "opening", []any{second.Accounts[0].Account == whole.Accounts[1].Account, second.Next != "", whole.Leaf > 0, len(none.Accounts), none.Leaf}, "[true true true 0 0]")
+	var first, next api.PaymentReceipts
+	s.get(t, "/v1/treasury/receipts", url.Values{"limit": {"1"}}, &first)
+	s.get(t, "/v1/treasury/receipts", url.Values{"after": {first.Next}}, &next)
+	expectText(t, "payments", []any{bytes.Contains(first.Receipts[0].Body, []byte(`"deposit"`)), next.Receipts[0].Leaf > first.Receipts[0].Leaf}, "[true true]")
 }
 
 // claims returns the paths of the newest claims of both households, with an ending.

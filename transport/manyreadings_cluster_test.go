@@ -63,6 +63,7 @@ func TestSystemManyReadings(t *testing.T) {
 			t.Errorf("%+v, %v", brief, err)
 		}
 	})
+	t.Run("feed", func(t *testing.T) { s.feedIsTheList(t) })
 	t.Run("payer", func(t *testing.T) { s.partOfCommand(t, o) })
 	t.Run("events", func(t *testing.T) {
 		for who, want := range map[string][]uint64{"sunny": {1, 2, 3}, "city": {1, 2}, "town": {3}, "oracle-a": {1, 2, 3}, "windy": nil} {
@@ -195,6 +196,27 @@ func (s *story) partOfCommand(t *testing.T, o api.Outcome) {
 		identity := sha256.Sum256(slices.Concat(command[:], []byte{0, byte(r.Position)}, []byte(r.Text)))
 		if err != nil || fmt.Sprintf("%x", identity) != r.Identity || !strings.Contains(r.Text, `"1111777"`) {
 			t.Errorf("%+v has the identity %x", r, identity)
+		}
+	}
+}
+
+// feedIsTheList compares the feed with the list of readings, and asks for it as readers of a part of the market.
+func (s *story) feedIsTheList(t *testing.T) {
+	for after, limit := range []string{"1000", "1", "1", "1"} {
+		list, err := s.Client("oracle-a").OpenReadings(s.Context(), energy, uint64(after), url.Values{"brief": {"true"}, "limit": {limit}})
+		feed, failed := s.Client("oracle-a").Feed(s.Context(), energy, uint64(after), url.Values{"limit": {limit}})
+		for i := range list.Readings.Readings {
+			list.Readings.Readings[i].Command, list.Readings.Readings[i].Position = "", 0
+		}
+		got, _ := json.Marshal([]any{feed.Readings.Readings, feed.Last, feed.Next, len(feed.Commands)})
+		want, _ := json.Marshal([]any{append([]api.Reading{}, list.Readings.Readings...), list.Last, list.Next, 0})
+		if err != nil || failed != nil || !bytes.Equal(got, want) {
+			t.Errorf("after %d: %v, %v\n%s\nwant\n%s", after, err, failed, got, want)
+		}
+	}
+	for _, who := range []string{"city", "sunny"} {
+		if response, text := s.as(t, who, "/v1/feed?signed=true&market="+energy); response.StatusCode != http.StatusForbidden || !bytes.Contains(text, []byte("Only the oracles")) {
+			t.Errorf("%s reads the feed: %q", who, text)
 		}
 	}
 }

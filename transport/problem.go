@@ -39,7 +39,11 @@ func problemOf(err error) (*api.Problem, http.Header) {
 	case errors.As(err, &refusal):
 		return query.ProblemFrom(refusal), nil
 	case errors.As(err, &unavailable):
-		return query.Problem(fsm.Unavailable, fsm.Field{Name: "reason", Value: unavailable.Reason}), retryAfter(unavailable.RetryAfter)
+		p := query.Problem(fsm.Unavailable, fsm.Field{Name: "reason", Value: unavailable.Reason})
+		if unavailable.Leaves > 0 {
+			p.Fields["indexed"], p.Fields["leaves"] = query.Decimal(unavailable.Indexed), query.Decimal(unavailable.Leaves)
+		}
+		return p, retryAfter(unavailable.RetryAfter)
 	case errors.As(err, &exceeded):
 		return overLimit(exceeded)
 	case errors.As(err, &unknown):

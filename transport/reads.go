@@ -127,6 +127,10 @@ func (srv *Server) treasuryReads(g group) {
 		"Of the finished ones, the list has those that ended last: 16,384 finalized ones and 4,096 others. It omits their text; the route of a single disbursement has it.")
 	read(g, "disbursement", api.GetDisbursement, query.Disbursement, rights.OfVotes, "One disbursement: its status, what it is waiting for, and who can act")
 	read(g, "treasury-history", api.GetTreasuryHistory, query.TreasuryHistory, rights.OfVotes, "Money moved in each epoch, newest first")
+	readWaiting(g, "opening", api.GetOpening, query.Opening, rights.Restricted,
+		"What settlements, releases, disputes and fines moved before a day, by account",
+		"Days are in UTC. With the receipts of /v1/treasury/receipts, these sums give the balances with which books begin.")
+	readWaiting(g, "payment-receipts", api.GetPaymentReceipts, query.PaymentReceipts, rights.Restricted, "The receipts of deposits, disbursements and withdrawals, the oldest first")
 	read(g, "owed-payouts", api.GetOwedPayouts, query.OwedPayouts, rights.OfMoney,
 		"Lost payouts and debits for which an account lacked the money, by id",
 		"Each is debited as soon as its account has the money.")

@@ -74,6 +74,7 @@ func (srv *Server) routes() {
 	srv.treasuryCommandRoutes()
 	srv.pendingRoutes()
 	srv.readRoutes()
+	srv.feedRoute()
 	srv.exportRoute()
 	srv.deprecatedRoutes()
 	srv.evidenceRoutes()

@@ -271,7 +271,7 @@ func (s *story) treasuryReads(t *testing.T, paid string) {
 	shouted := strings.ToUpper(paid)
 	for _, bad := range []string{
 		"/v1/treasury/disbursements?status=gone", "/v1/treasury/disbursements?min_amount=1.5", "/v1/treasury/disbursements/abc",
-		"/v1/treasury/withdrawals?after=zz", "/v1/treasury/withdrawals?after=" + shouted,
+		"/v1/treasury/opening?day=2026-13-01", "/v1/treasury/receipts?after=zz", "/v1/treasury/withdrawals?after=zz", "/v1/treasury/withdrawals?after=" + shouted,
 		"/v1/treasury/disbursements/" + shouted, "/v1/treasury/timeline?disbursement=" + shouted, "/v1/explain/disbursement/" + shouted,
 	} {
 		if response, text := s.do(t, http.MethodGet, s.Nodes[0].URL+bad, s.token(t, "ada"), nil); response.StatusCode < 400 || response.StatusCode > 404 {

@@ -2,11 +2,15 @@ package transport
 
 import (
 	"context"
+	"net/http"
 	"time"
+
+	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/feed"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
@@ -99,32 +103,69 @@ func (srv *Server) outcome(ctx context.Context, r rights.Reader, in *outcomeInpu
 	return query.WholeOutcome(srv.now(), o), nil
 }
 
-// readings is registered on its own because it may wait for a newer state.
-func (srv *Server) readings(ctx context.Context, in *query.ReadingsInput) (*answer[api.Readings], error) {
+// awaitReadings calls look with newer and newer states, until it has found readings of a market or some seconds are
+// over. It returns the number of the last state.
+func (srv *Server) awaitReadings(ctx context.Context, operation string, in query.Input, market string, seconds int,
+	look func(query.State, rights.Reader) (found bool, err error),
+) (index string, err error) {
 	c := credentialsOf(ctx, in.Caller)
-	r, err := srv.reader("readings", c)
+	r, err := srv.reader(operation, c)
 	if err != nil {
-		return nil, err
+		return "", err
 	}
 	// Both waits share one deadline; otherwise the answer could come too late to be sent.
-	wait := srv.longPollFor(time.Duration(in.Wait) * time.Second)
+	wait := srv.longPollFor(time.Duration(seconds) * time.Second)
 	s, err := srv.state(ctx, in.Freshness)
 	if err != nil {
-		return nil, err
+		return "", err
 	}
-	if _, ok := s.Oracle().Market(in.Market); !ok {
-		srv.metrics.calls.WithLabelValues("readings", "other").Inc()
-		return nil, query.Missing(oracle.KindMarket, in.Market)
+	if _, ok := s.Oracle().Market(market); !ok {
+		srv.metrics.calls.WithLabelValues(operation, "other").Inc()
+		return "", query.Missing(oracle.KindMarket, market)
 	}
-	srv.metrics.calls.WithLabelValues("readings", in.Market).Inc()
+	srv.metrics.calls.WithLabelValues(operation, market).Inc()
 	for {
 		s.Budget = rowBudget{srv, c.address}
-		out := query.Readings(s, r, in)
-		if len(out.Readings) > 0 || in.Meter != "" || !wait.active(ctx) {
-			err := in.Complete(s, r, &out)
-			return &answer[api.Readings]{Index: query.Decimal(s.Number()), Body: out}, err
+		if found, err := look(s, r); found || err != nil || !wait.active(ctx) {
+			return query.Decimal(s.Number()), err
 		}
 		wait.until(ctx, srv.config.Node.WaitApplied, s.Number()+1)
 		s = srv.now()
 	}
+}
+
+func (srv *Server) readings(ctx context.Context, in *query.ReadingsInput) (out *answer[api.Readings], err error) {
+	out = new(answer[api.Readings])
+	out.Index, err = srv.awaitReadings(ctx, "readings", in.Input, in.Market, in.Wait, func(s query.State, r rights.Reader) (bool, error) {
+		out.Body = query.Readings(s, r, in)
+		return len(out.Body.Readings) > 0 || in.Meter != "", in.Complete(s, r, &out.Body)
+	})
+	return out, err
+}
+
+// feedAnswer is an answer that is no JSON.
+type feedAnswer struct {
+	Index string `header:"Tallyvault-Index" doc:"the last log entry that the answer reflects"`
+	Type  string `header:"Content-Type"`
+	Body  []byte
+}
+
+func (srv *Server) feedRoute() {
+	op := huma.Operation{
+		OperationID: "feed", Method: http.MethodGet, Path: string(api.GetFeed), Tags: []string{"readings"},
+		Summary: "The open readings of a market in a compact form, for the agents of oracles", Description: feed.Description,
+		Responses: map[string]*huma.Response{"200": {Description: "OK", Content: map[string]*huma.MediaType{binary: {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}}}}},
+	}
+	who := rights.KeyHolders.Described("The oracles of the market, admins and auditors.")
+	huma.Register(srv.api, srv.declare(who, op), func(ctx context.Context, in *query.FeedInput) (*feedAnswer, error) {
+		var page feed.Page
+		index, err := srv.awaitReadings(ctx, op.OperationID, in.Input, in.Market, in.Wait, func(s query.State, r rights.Reader) (found bool, err error) {
+			page, err = query.Feed(s, r, in)
+			return len(page.Readings) > 0, err
+		})
+		if err != nil {
+			return nil, srv.httpError(err)
+		}
+		return &feedAnswer{index, binary, page.Encode()}, nil
+	})
 }

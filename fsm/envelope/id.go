@@ -54,7 +54,7 @@ func ParseHex(dst []byte, s string) error {
 		return fmt.Errorf("%d hex digits, want %d", len(s), 2*len(dst))
 	}
 	for i := range len(s) {
-		if s[i] >= 'A' && s[i] <= 'F' {
+		if s[i]-'A' < 6 { // one comparison, which the processor predicts
 			return fmt.Errorf("hex digit %q is upper case", s[i])
 		}
 	}

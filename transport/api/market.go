@@ -1,6 +1,11 @@
 package api
 
-import "github.com/tallyvault/tallyvault/fsm/genesis"
+import (
+	"time"
+
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/oracle"
+)
 
 // Facts states the position in the log at which an answer was read. Every answer made
 // from replicated state contains it.
@@ -269,4 +274,13 @@ type RejectedReadings struct {
 type OneReading struct {
 	Facts
 	Reading
+}
+
+// GatherTime returns for how long the agents of oracles gather their votes in a market. Where each reading is settled at
+// once, they do not.
+func GatherTime(mode string, expiryBlocks, batchIntervalBlocks uint64, blockMs int64) time.Duration {
+	if mode != oracle.ModeBatch {
+		return 0
+	}
+	return min(time.Minute, time.Duration(min(expiryBlocks, batchIntervalBlocks, 1<<20))*time.Duration(blockMs)*time.Millisecond/10)
 }

@@ -78,3 +78,23 @@ type Accounts struct {
 	Page
 	Accounts []Account `json:"accounts"`
 }
+
+// Opening is a page of the sums with which books begin on a day.
+type Opening struct {
+	Page
+	Leaf     Uint64     `json:"leaf" doc:"the last receipt in these sums, or 0"`
+	Accounts []Turnover `json:"accounts" doc:"without those that have no sums"`
+}
+
+// Turnover has the amounts that settlements, releases, disputes and fines have moved, in minor units.
+type Turnover struct {
+	Account string `json:"account"`
+	Debits  string `json:"debits" doc:"out of the account"`
+	Credits string `json:"credits" doc:"into it"`
+}
+
+// PaymentReceipts is a page of the receipts of deposits, disbursements and withdrawals.
+type PaymentReceipts struct {
+	Page
+	Receipts []Receipt `json:"receipts"`
+}

@@ -12,6 +12,7 @@ type Paged[T any] interface {
 	Items() (items []T, next string)
 }
 
+func (p PaymentReceipts) Items() ([]Receipt, string)          { return p.Receipts, p.Next }
 func (p Accounts) Items() ([]Account, string)                 { return p.Accounts, p.Next }
 func (p Agreements) Items() ([]Agreement, string)             { return p.Agreements, p.Next }
 func (p ClaimList) Items() ([]Claim, string)                  { return p.Claims, p.Next }

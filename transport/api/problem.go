@@ -3,6 +3,9 @@ package api
 import (
 	"fmt"
 	"net/http"
+	"strconv"
+
+	"github.com/tallyvault/tallyvault/fsm"
 )
 
 // ProblemContentType is the media type of a problem document.
@@ -35,4 +38,14 @@ func (p *Problem) ContentType(string) string { return ProblemContentType }
 // Unknown reports whether the request may or may not have taken effect.
 func (p *Problem) Unknown() bool {
 	return p.Status == http.StatusGatewayTimeout || p.Status == http.StatusInternalServerError
+}
+
+// Indexing returns how many leaves of its journal a node has read, if it refused a read because its index of statements
+// is behind. Otherwise, and for nil, leaves is zero.
+func (p *Problem) Indexing() (indexed, leaves uint64) {
+	if p != nil && p.Code == string(fsm.Unavailable) {
+		indexed, _ = strconv.ParseUint(p.Fields["indexed"], 10, 64)
+		leaves, _ = strconv.ParseUint(p.Fields["leaves"], 10, 64)
+	}
+	return indexed, leaves
 }

@@ -46,6 +46,7 @@ const (
 	GetProviders       Route[Providers]        = "/v1/providers"
 	GetReputation      Route[Reputation]       = "/v1/providers/{provider}/reputation"
 
+	GetFeed             Route[[]byte]           = "/v1/feed"
 	GetMeterDays        Route[MarketDays]       = "/v1/meters/{meter}/days"
 	GetMeterReadings    Route[MeterReadings]    = "/v1/meters/{meter}/readings"
 	GetReadings         Route[Readings]         = "/v1/readings"
@@ -79,6 +80,8 @@ const (
 	GetDisbursement     Route[OneDisbursement] = "/v1/treasury/disbursements/{id}"
 	GetTreasuryExport   Route[TreasuryExport]  = "/v1/treasury/export"
 	GetTreasuryHistory  Route[TreasuryHistory] = "/v1/treasury/history"
+	GetOpening          Route[Opening]         = "/v1/treasury/opening"
+	GetPaymentReceipts  Route[PaymentReceipts] = "/v1/treasury/receipts"
 	GetOwedPayouts      Route[Withdrawals]     = "/v1/treasury/owed"
 	GetPayees           Route[Payees]          = "/v1/treasury/payees"
 	GetPayouts          Route[Payouts]         = "/v1/treasury/payouts"

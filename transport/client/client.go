@@ -54,6 +54,12 @@ type Config struct {
 	// the read. If it returns true, the client accepts the last state that one node knows.
 	Stuck func(ctx context.Context) (stale bool, err error)
 
+	// OnIndexing, if set, is called when a read must wait because all nodes that answer are behind with their index
+	// of statements. The best of them has read so many leaves of its journal.
+	OnIndexing func(indexed, leaves uint64)
+	// OnAnswer, if set, is called for each answer to a read, and for each part of a stream. With it, a time limit
+	// can count silence.
+	OnAnswer func()
 	// OneRound has the effect of NoRetry.
 	//
 	// Deprecated: Use NoRetry.
@@ -65,6 +71,7 @@ type Client struct {
 	config    Config
 	committee *committee   // nil without a genesis
 	last      atomic.Int64 // index of the endpoint that answered last
+	feedAfter atomic.Int64 // unix ns before which [Client.Feed] reads the list of readings
 	ahead     atomic.Int64 // cluster time minus local time, in ns
 
 	listing   sync.Mutex
@@ -99,6 +106,9 @@ func Dial(c Config) (*Client, error) {
 	c.Timeout, c.Patience = cmp.Or(c.Timeout, defaultTimeout), cmp.Or(c.Patience, defaultPatience)
 	if c.Clock == nil {
 		c.Clock = time.Now
+	}
+	if c.OnAnswer == nil {
+		c.OnAnswer = func() {}
 	}
 	if c.Timeout < 0 || c.Patience < 0 {
 		return nil, errors.New("connecting to a cluster: timeout and patience must not be negative")

@@ -191,6 +191,7 @@ func (s *follower) deliver(b block) error {
 			s.final = e.Checkpoint.Size
 		}
 		s.active = true
+		s.client.config.OnAnswer()
 		if !s.yield(e, nil) {
 			return errStopped
 		}

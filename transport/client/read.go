@@ -105,6 +105,7 @@ func (c *Client) read(ctx context.Context, r request) (*attempt, error) {
 			return p == nil || t.answer.status < 500 && p.Code != codeRateLimited
 		})
 		if won != nil && won.succeeded() {
+			c.config.OnAnswer()
 			return won, nil
 		}
 		if won != nil {
@@ -114,6 +115,7 @@ func (c *Client) read(ctx context.Context, r request) (*attempt, error) {
 			return nil, err
 		}
 		failed = failed.with(ctx, all)
+		c.reportIndexing(all)
 		if c.config.NoRetry || len(r.except) > 0 || !pause(ctx, round, requestedPause(all)) {
 			return nil, fmt.Errorf("%w: %w", ErrUnavailable, failed.or(errors.New("there is no other node")))
 		}
@@ -127,6 +129,18 @@ func (c *Client) read(ctx context.Context, r request) (*attempt, error) {
 		if stale {
 			r.acceptStale()
 		}
+	}
+}
+
+func (c *Client) reportIndexing(all []attempt) {
+	var best, of uint64
+	for _, t := range all {
+		if indexed, leaves := t.answer.problem.Indexing(); leaves > 0 && indexed >= best {
+			best, of = indexed, leaves
+		}
+	}
+	if of > 0 && c.config.OnIndexing != nil {
+		c.config.OnIndexing(best, of)
 	}
 }
 

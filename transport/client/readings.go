@@ -1,12 +1,14 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"net/url"
 	"slices"
+	"sort"
 	"strconv"
 
 	"github.com/go-json-experiment/json"
@@ -33,6 +35,14 @@ type OpenReadings struct {
 //
 // query may contain limit, wait, consistency and brief.
 func (c *Client) OpenReadings(ctx context.Context, market string, after uint64, query url.Values) (OpenReadings, error) {
+	return c.agreeOnReadings(ctx, market, after, query, c.readingsFrom)
+}
+
+// A readingsRequest reads a page of readings from a node that is not in except. If the query selects signed, it
+// returns the values that the providers signed.
+type readingsRequest func(ctx context.Context, query url.Values, page *api.Readings, except []string) (*attempt, error)
+
+func (c *Client) agreeOnReadings(ctx context.Context, market string, after uint64, query url.Values, request readingsRequest) (OpenReadings, error) {
 	q := url.Values{"market": {market}, "after": {strconv.FormatUint(after, 10)}, "signed": {"true"}}
 	maps.Copy(q, query)
 	var heard []heardPage
@@ -40,7 +50,7 @@ func (c *Client) OpenReadings(ctx context.Context, market string, after uint64, 
 	var wrong error
 	for {
 		var page api.Readings
-		from, err := c.readingsFrom(ctx, q, &page, asked)
+		from, err := request(ctx, q, &page, asked)
 		if from == nil {
 			return OpenReadings{}, errors.Join(wrong, err)
 		}
@@ -49,7 +59,7 @@ func (c *Client) OpenReadings(ctx context.Context, market string, after uint64, 
 		q.Del("wait")
 		q.Del("consistency") // so that the next answer is at least as new as this one
 		if err == nil {
-			err = useSignedValues(&page, market, after)
+			err = checkOrder(page.Readings, after)
 		}
 		if err != nil {
 			wrong = errors.Join(wrong, fmt.Errorf("%s: %w", node, err))
@@ -63,7 +73,7 @@ func (c *Client) OpenReadings(ctx context.Context, market string, after uint64, 
 			return OpenReadings{Readings: page}, nil
 		}
 		if len(heard) == 0 {
-			if agreed, ok := c.confirmReadings(ctx, q, page, asked); ok {
+			if agreed, ok := confirmReadings(ctx, q, page, asked, request); ok {
 				return agreed, nil
 			}
 		}
@@ -83,21 +93,24 @@ func (c *Client) OpenReadings(ctx context.Context, market string, after uint64, 
 func (c *Client) readingsFrom(ctx context.Context, query url.Values, page *api.Readings, except []string) (*attempt, error) {
 	return c.getFrom(ctx, string(api.GetReadings), query, func(body []byte) error {
 		*page = api.Readings{} // a faulty answer of another node may have left something
-		return json.Unmarshal(body, page)
+		if err := json.Unmarshal(body, page); err != nil || !query.Has("signed") {
+			return err
+		}
+		return useSignedValues(page, query.Get("market"))
 	}, except)
 }
 
 // confirmReadings asks another node whether it has the same readings, without their values: an
 // identity belongs to one signed reading only. ok is
 // false if that node contradicts or does not answer. It can then be asked for the commands, too.
-func (c *Client) confirmReadings(ctx context.Context, query url.Values, page api.Readings, asked []string) (agreed OpenReadings, ok bool) {
+func confirmReadings(ctx context.Context, query url.Values, page api.Readings, asked []string, request readingsRequest) (agreed OpenReadings, ok bool) {
 	q := maps.Clone(query)
 	q.Del("signed")
 	q.Set("brief", "true")
 	// If the second node has a reading that the first one left out, it is among so many.
 	q.Set("limit", strconv.Itoa(max(len(page.Readings), 1)))
 	var second api.Readings
-	if _, err := c.readingsFrom(ctx, q, &second, asked); err != nil {
+	if _, err := request(ctx, q, &second, asked); err != nil {
 		return OpenReadings{}, false
 	}
 	agreed, err := agreedReadings(page, second)
@@ -117,9 +130,9 @@ type heardPage struct {
 func agreedReadings(older, newer api.Readings) (OpenReadings, error) {
 	out := OpenReadings{Readings: older, OtherBases: map[uint64]*api.Base{}}
 	out.Last = min(older.Last, newer.Last)
-	end, place := out.Last, make(map[api.Uint64]int, len(older.Readings))
-	for i, r := range older.Readings {
-		end, place[r.Number] = r.Number, i
+	end := out.Last
+	if n := len(older.Readings); n > 0 {
+		end = older.Readings[n-1].Number
 	}
 	if newer.Last < end {
 		return out, fmt.Errorf("one of them has no reading %d yet", end)
@@ -129,7 +142,7 @@ func agreedReadings(older, newer api.Readings) (OpenReadings, error) {
 		if r.Number > end {
 			break
 		}
-		i, ok := place[r.Number]
+		i, ok := sort.Find(len(older.Readings), func(i int) int { return cmp.Compare(r.Number, older.Readings[i].Number) })
 		if !ok {
 			return out, fmt.Errorf("one of them leaves out reading %d", r.Number)
 		}

@@ -12,7 +12,7 @@ import (
 // useSignedValues replaces the values of the readings in an answer by those in the commands that
 // submitted them. A command's identity is its hash, which the committee has with the number of each
 // reading. So the signatures need no check here: the committee has made it.
-func useSignedValues(page *api.Readings, market string, after uint64) error {
+func useSignedValues(page *api.Readings, market string) error {
 	signed := make(map[string][]fsm.SignedReading, len(page.Commands)) // by identity of the command
 	for i, s := range page.Commands {
 		c, err := receipt.ParseCommand(s.Signed)
@@ -23,10 +23,6 @@ func useSignedValues(page *api.Readings, market string, after uint64) error {
 	}
 	for i := range page.Readings {
 		r := &page.Readings[i]
-		if uint64(r.Number) <= after {
-			return fmt.Errorf("%w: reading %d comes after reading %d", ErrFalseAnswer, r.Number, after)
-		}
-		after = uint64(r.Number)
 		if err := useSignedValue(r, signed[r.Command], market); err != nil {
 			return fmt.Errorf("%w: reading %d: %w", ErrFalseAnswer, r.Number, err)
 		}
@@ -43,11 +39,26 @@ func useSignedValue(r *api.Reading, signed []fsm.SignedReading, market string) e
 	if id := b.Identity.String(); id != r.Identity {
 		return fmt.Errorf("its identity is %s, but that in its signed command is %s", r.Identity, id)
 	}
+	return useValues(r, &b, market)
+}
+
+func useValues(r *api.Reading, b *fsm.SignedReading, market string) error {
 	if b.Market != market || r.Market != market {
 		return fmt.Errorf("it belongs to market %s", b.Market)
 	}
-	register := api.Uint64(b.Register)
-	r.Meter, r.Register, r.MeasuredAt, r.IssuedAt = b.Meter, &register, b.MeasuredAt, b.IssuedAt
+	r.Meter, r.Register, r.MeasuredAt, r.IssuedAt = b.Meter, (*api.Uint64)(&b.Register), b.MeasuredAt, b.IssuedAt
 	r.ClockSync, r.MeterStatus = b.Quality.ClockSync, b.Quality.MeterStatus
+	return nil
+}
+
+// checkOrder checks that the numbers of readings ascend, after a first one.
+func checkOrder(readings []api.Reading, after uint64) error {
+	for i := range readings {
+		number := uint64(readings[i].Number)
+		if number <= after {
+			return fmt.Errorf("%w: reading %d comes after reading %d", ErrFalseAnswer, number, after)
+		}
+		after = number
+	}
 	return nil
 }

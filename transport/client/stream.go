@@ -52,6 +52,7 @@ func refusedByAll(err error) bool {
 // document is a document that is being received.
 type document struct {
 	body    io.ReadCloser
+	heard   func()
 	silence *time.Timer
 	ctx     context.Context // of this request only
 	cancel  context.CancelCauseFunc
@@ -60,7 +61,7 @@ type document struct {
 // openDocument requests a document from one node. The request ends unless its timer is reset within the given time.
 func (c *Client) openDocument(ctx context.Context, node *endpoint, path string, silence time.Duration) (*document, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	d := &document{ctx: ctx, cancel: cancel}
+	d := &document{heard: c.config.OnAnswer, ctx: ctx, cancel: cancel}
 	d.silence = time.AfterFunc(silence, func() { cancel(errors.New("the node is silent")) })
 	response, err := c.openStream(ctx, node, path) //nolint:bodyclose // Close does
 	if err != nil {
@@ -75,6 +76,7 @@ func (c *Client) openDocument(ctx context.Context, node *endpoint, path string, 
 func (d *document) Read(p []byte) (int, error) {
 	n, err := d.body.Read(p)
 	d.silence.Reset(documentSilence)
+	d.heard()
 	if err != nil && !errors.Is(err, io.EOF) {
 		err = errors.Join(err, context.Cause(d.ctx))
 	}

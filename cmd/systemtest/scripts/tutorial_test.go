@@ -221,7 +221,7 @@ func freePorts(t *testing.T) *strings.Replacer {
 // values replace the variables in the examples of the reference.
 var values = map[string]string{
 	"ORIGIN": strings.Repeat("0", 64),
-	"NAME":   "SubmitReadingPayload", "LEAF": "0", "TILE": "0/000", "MARKET": "energy", "NUMBER": "1", "PROVIDER": "sunny", "PAYER": "city", "ACCOUNT": "sunny", "ORACLE": "olga",
+	"NAME":   "SubmitReadingPayload", "DAY": "2026-11-01", "LEAF": "0", "TILE": "0/000", "MARKET": "energy", "NUMBER": "1", "PROVIDER": "sunny", "PAYER": "city", "ACCOUNT": "sunny", "ORACLE": "olga",
 	"DISBURSEMENT": strings.Repeat("00", 32), "REFERENCE": "bank", "METER": "roof-1", "TEXT": "sunny", "MONTH": "2026-11",
 }
 

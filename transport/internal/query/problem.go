@@ -171,6 +171,7 @@ func WordingOf(r *fsm.Refusal) (cause, recovery string) {
 
 // readRefusals are the words for a key that may not read a part of the API.
 var readRefusals = map[string]struct{ cause, recovery string }{
+	rights.MarketRead:     {"Only the oracles of the market, admins and auditors may read this.", "Read your own readings at /v1/readings."},
 	rights.EverythingRead: {"Only admins and auditors may read this.", "Use the key of an admin or an auditor."},
 	rights.TreasuryRead:   {"Only admins, auditors and the members of the treasury's houses may read this.", "Use the key of one of them."},
 }

@@ -4,10 +4,13 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/feed"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
@@ -115,4 +118,56 @@ func signedCommand(s State, c *fsm.Command) api.SignedCommand {
 		out.SignerKey = hex.EncodeToString(public[:])
 	}
 	return out
+}
+
+// FeedInput selects open readings in the form of package feed.
+type FeedInput struct {
+	Input
+	Market string `query:"market" required:"true" maxLength:"64"`
+	After  uint64 `query:"after" doc:"only readings with a higher number"`
+	Limit  int    `query:"limit" minimum:"1" maximum:"1024" default:"1024"`
+	Signed bool   `query:"signed" doc:"add the commands that submitted the readings; the page ends early if they are too long together"`
+	Wait   int    `query:"wait" minimum:"0" maximum:"30" doc:"how many seconds to wait for a reading if there is none"`
+}
+
+// Feed returns a page of open readings to a reader of the whole market.
+func Feed(s State, reader rights.Reader, in *FeedInput) (page feed.Page, err error) {
+	if !reader.ReadsMarket(s.View, in.Market) {
+		return page, reader.Refuse(rights.MarketRead)
+	}
+	page.Last, page.Reader = s.Oracle().LastNumber(in.Market), reader.Principal
+	room := min(uint64(in.Limit), page.Last-min(page.Last, in.After))
+	page.Readings = make([]feed.Reading, 0, room)
+	numbers := make([]uint64, 0, room)
+	var electorate, own uint64 // that of the last reading, and the reader's bit in it
+	s.Oracle().LiveReadings(in.Market, in.After, func(r oracle.Reading) bool {
+		if page.More = len(numbers) == in.Limit; page.More {
+			return false
+		}
+		if r.Electorate != electorate {
+			e, _ := s.Oracle().Electorate(r.Market, r.Electorate)
+			place := slices.IndexFunc(e.Members, func(m oracle.Member) bool { return m.Oracle == reader.Principal })
+			electorate, own = r.Electorate, uint64(1)<<uint(place) // 0 if it is no member
+		}
+		m, _ := s.Oracle().Meter(r.Meter)
+		numbers, page.Readings = append(numbers, r.Number), append(page.Readings, feed.Reading{
+			Number: r.Number, Identity: r.Identity, AcceptedAt: r.AcceptedAt, Decided: r.State == oracle.ReadingAccepted, Accepted: r.Accept&own != 0, Rejected: r.Reject&own != 0,
+			HasBase: m.HasBase, Register: m.BaseRegister, Excluded: m.Excluded, Refunded: m.Refunded, MeasuredAt: m.BaseMeasuredAt,
+		})
+		return true
+	})
+	if s.OweRows(len(numbers)); !in.Signed {
+		return page, nil
+	}
+	size := 0
+	err = s.Node.ReadingFrames(in.Market, numbers, func(first int, frame []byte) bool {
+		if size += len(frame); size > s.SignedBytes && first > 0 {
+			page.Readings, page.More = page.Readings[:first], true
+			return false
+		}
+		page.Commands = append(page.Commands, string(frame))
+		return true
+	})
+	s.OweRows(RowsPerText * len(page.Commands))
+	return page, err
 }

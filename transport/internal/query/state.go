@@ -20,6 +20,7 @@ type Node interface {
 	FinalSize() uint64
 	Bundle(ctx context.Context, leaves []uint64) (cluster.Bundle, error)
 	ReadingCommand(market string, number uint64, previous *fsm.Outcome) (*fsm.Command, *fsm.Outcome, error)
+	ReadingFrames(market string, numbers []uint64, yield func(first int, frame []byte) bool) error
 	Economy(ctx context.Context, view *fsm.View) (*cluster.Economy, error)
 	Statements(ctx context.Context, entry uint64, read func(*statements.Reader) error) error
 }

@@ -67,8 +67,8 @@ func (in *PeriodInput) read(s State, r rights.Reader) (p period, err error) {
 		if f.value == "" {
 			continue
 		}
-		if *f.day, err = time.Parse(time.DateOnly, f.value); err != nil || f.day.Year() < 1970 || f.day.Year() > 9999 {
-			return p, Malformed(f.name, errors.New("want a day such as 2026-11-30"))
+		if *f.day, err = parseDay(f.name, f.value); err != nil {
+			return p, err
 		}
 	}
 	p.first, p.last = statements.DayOf(first.UnixMilli()), statements.DayOf(end.UnixMilli())-1

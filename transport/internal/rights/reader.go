@@ -124,6 +124,7 @@ func (r Reader) ReadsCommand(v *fsm.View, c *fsm.Command) bool {
 const (
 	EverythingRead = "everything"
 	TreasuryRead   = "treasury"
+	MarketRead     = "market"
 )
 
 // Refuse returns the answer to a key that may not read what a whole route shows.
