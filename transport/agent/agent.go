@@ -54,6 +54,8 @@ type Config struct {
 	// VotesPerCommand bounds the votes under one signature, for a token that takes only short commands. 0 means
 	// as many as the cluster accepts.
 	VotesPerCommand int
+	// VoteAtOnce sends each vote without delay, also where a market settles in batches.
+	VoteAtOnce bool
 }
 
 // Agent attests to readings by a policy.
@@ -62,6 +64,7 @@ type Agent struct {
 	signer     command.Signer
 	metrics    *metrics
 	references *SeriesCache
+	blockMs    int64  // 0 if it gathers no votes
 	oracle     string // the key's principal; empty until a node returns it
 
 	mu         sync.Mutex
@@ -105,8 +108,16 @@ func (a *Agent) Run(ctx context.Context) error {
 	if owner.Role != genesis.RoleOracle {
 		return fmt.Errorf("starting the oracle agent: key %s belongs to %s %s, which cannot attest; use the key of an oracle", owner.Key, owner.Role, owner.Principal)
 	}
-	if err := a.checkRules(ctx); err != nil {
+	var status api.Status
+	a.retry(ctx, "the rules of the committee", func() (err error) {
+		status, err = a.config.Client.Status(ctx)
 		return err
+	})
+	if err := a.checkRules(status); err != nil && ctx.Err() == nil {
+		return err
+	}
+	if !a.config.VoteAtOnce {
+		a.blockMs = status.BlockMs
 	}
 	a.oracle = owner.Principal
 	var past []Decision
@@ -162,18 +173,10 @@ func (a *Agent) fetchOwner(ctx context.Context) (owner api.Key) {
 }
 
 // checkRules refuses a policy with reasons that the committee does not accept yet. It would refuse each attestation as a whole.
-func (a *Agent) checkRules(ctx context.Context) error {
+func (a *Agent) checkRules(status api.Status) error {
 	at := slices.IndexFunc(a.config.Policy.Rules, func(r Rule) bool { return r.Exclude != "" })
-	if at < 0 {
+	if at < 0 || status.Rules.Active >= 2 {
 		return nil
-	}
-	var status api.Status
-	a.retry(ctx, "the rules of the committee", func() (err error) {
-		status, err = a.config.Client.Status(ctx)
-		return err
-	})
-	if status.Rules.Active >= 2 || ctx.Err() != nil {
-		return nil //nolint:nilerr // the caller ended it
 	}
 	return fmt.Errorf("starting the oracle agent: exclude in rule %d needs rules 2, and the committee follows rules 1; the admins activate them with tallyvault rules raise", at+1)
 }
@@ -202,11 +205,13 @@ type marketVoter struct {
 
 	recoveries []client.Recovery // that the cursor belongs to
 
-	caughtUp bool              // with the readings that were live at the agent's start
-	cursor   uint64            // number of the last processed reading
-	nonce    uint64            // the lane's next nonce; 0 while it is unknown
-	decided  map[uint64]ballot // the votes on readings that may have to be sent again
-	waiting  []api.Reading     // readings that wait for a reference
+	caughtUp  bool              // with the readings that were live at the agent's start
+	cursor    uint64            // number of the last processed reading
+	nonce     uint64            // the lane's next nonce; 0 while it is unknown
+	decided   map[uint64]ballot // the votes on readings that may have to be sent again
+	held      []ballot          // votes that are gathered, by number
+	heldSince time.Time         // when some were held and none was sent, or zero
+	waiting   []api.Reading     // readings that wait for a reference
 	// otherBases holds the bases on which two nodes disagreed, by number of the reading.
 	otherBases map[uint64]*api.Base
 	ahead      *pageAhead        // the page after the one in progress; nil if it was not requested
@@ -237,6 +242,8 @@ func (w *marketVoter) run(ctx context.Context) {
 			w.agent.metrics.troubles.WithLabelValues(w.market).Inc()
 			w.log.Warn("attesting failed; retrying", aboutCommand(err), "error", err, "again_in", wait)
 			sleep(ctx, wait)
+		} else if len(w.held) > 0 && w.ahead == nil {
+			sleep(ctx, gatherPause)
 		}
 	}
 }
@@ -255,8 +262,8 @@ func pauseAfter(err error, before time.Duration) time.Duration {
 }
 
 // step processes one page of new readings together with the waiting ones: it
-// evaluates them and attests. The cursor moves only after all outcomes of the page
-// are known, so no reading is missed while a node is down.
+// evaluates them and attests. The cursor moves only after each vote of the page
+// has an outcome or is held, so no reading is missed while a node is down.
 func (w *marketVoter) step(ctx context.Context) (err error) {
 	defer func() {
 		if err != nil {
@@ -270,7 +277,7 @@ func (w *marketVoter) step(ctx context.Context) (err error) {
 	page := list.Readings.Readings
 	if len(page)+len(w.waiting) == 0 {
 		w.cursor = max(w.cursor, uint64(list.Last))
-		return nil
+		return w.sendDue(ctx, nil)
 	}
 	if err := w.fetchFacts(ctx, page); err != nil {
 		return err
@@ -285,7 +292,7 @@ func (w *marketVoter) step(ctx context.Context) (err error) {
 	if err := errors.Join(w.writeDecisions(), w.dispute); err != nil {
 		return err
 	}
-	if err := w.attest(ctx, ballots); err != nil {
+	if err := w.sendDue(ctx, ballots); err != nil {
 		return err
 	}
 	w.finishPage(readings, page, waiting)
@@ -305,11 +312,7 @@ func (w *marketVoter) writeDecisions() error {
 
 // finishPage moves the cursor behind a finished page.
 func (w *marketVoter) finishPage(readings, page, waiting []api.Reading) {
-	now := w.agent.now()
 	for _, r := range readings {
-		if b, ok := w.decided[uint64(r.Number)]; ok && b.vote != Abstain {
-			w.agent.metrics.voted(w.market, r.AcceptedAt, now)
-		}
 		delete(w.decided, uint64(r.Number))
 	}
 	w.waiting = waiting

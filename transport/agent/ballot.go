@@ -8,11 +8,13 @@ import (
 
 // ballot is the agent's vote on one reading.
 type ballot struct {
-	number   uint64
-	identity oracle.Identity
-	vote     Vote
-	observed *uint64    // the register that the oracle reports itself
-	excluded *exclusion // the meter's excluded total, if the vote states it
+	number     uint64
+	identity   oracle.Identity
+	meter      string
+	acceptedAt int64
+	vote       Vote
+	observed   *uint64    // the register that the oracle reports itself
+	excluded   *exclusion // the meter's excluded total, if the vote states it
 }
 
 // exclusion is a meter's excluded total with the reason code of its newest part.

@@ -75,7 +75,7 @@ func (d Decision) check() error {
 // ballot returns the vote of the decision.
 func (d Decision) ballot() ballot {
 	id, _ := envelope.ParseIdentity(d.Identity) // checked when the line was read
-	b := ballot{number: uint64(d.Number), identity: oracle.Identity(id), vote: d.Vote, observed: (*uint64)(d.Observed)}
+	b := ballot{number: uint64(d.Number), identity: oracle.Identity(id), meter: d.Meter, acceptedAt: d.AcceptedAt, vote: d.Vote, observed: (*uint64)(d.Observed)}
 	if d.Stated && d.Vote == Accept {
 		b.excluded = &exclusion{uint64(d.Excluded), d.Cause}
 	}

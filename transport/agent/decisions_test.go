@@ -58,7 +58,7 @@ func TestDecisionsLast(t *testing.T) {
 	}
 	d.Close()
 	d, past = open(t, path, LogOptions{})
-	if len(past) != 2 || past[1].Number != 2 || past[1].Explanation == "" || past[1].ballot() != (ballot{number: 2, identity: identityOf(2), vote: Accept}) {
+	if len(past) != 2 || past[1].Number != 2 || past[1].Explanation == "" || past[1].ballot() != (ballot{number: 2, identity: identityOf(2), meter: "m", acceptedAt: 2000, vote: Accept}) {
 		t.Errorf("loaded %+v", past)
 	}
 	d.Close()

@@ -11,7 +11,7 @@
 // rule.
 //
 // One lying node cannot decide a vote: the agent evaluates the values that the provider signed, and
-// a second node must return the same readings; see [client.Client.OpenReadings]. If the two return
+// a second node must return the same readings; see [client.Client.Feed]. If the two return
 // different bases of a meter, and the vote depends on that, the agent requests the readings again.
 //
 // To learn of new readings, the agent keeps one request open for each market. The node answers it
@@ -19,6 +19,12 @@
 // votes on this answer have an outcome, so the busier the market, the more readings an attestation
 // covers. Only if there are more readings than one answer can have, it requests the next ones during
 // the vote. After an empty answer the next request goes to another node: the first one may be cut off.
+//
+// # Gathered votes
+//
+// An attestation stays in the journal for good, and is larger than a reading. So where a market settles in batches, the agent
+// decides at once and holds its votes for up to a minute, at most a tenth of the expiry and of the time between two settlements.
+// It sends them sooner if 128 readings come together, or if open readings reach half a limit of the market.
 //
 // # Never two different votes
 //

@@ -67,7 +67,7 @@ func (w *marketVoter) enterEra(recoveries []client.Recovery) {
 	}
 	w.dropAhead()
 	clear(w.facts)
-	w.recoveries, w.cursor, w.caughtUp, w.waiting, w.nonce = recoveries, 0, false, nil, 0
+	w.recoveries, w.cursor, w.caughtUp, w.waiting, w.held, w.nonce = recoveries, 0, false, nil, nil, 0
 }
 
 // request begins to read the readings after a number. A stale state is good enough, since an
@@ -75,10 +75,12 @@ func (w *marketVoter) enterEra(recoveries []client.Recovery) {
 // which show all votes that this oracle cast before a restart. Then the node answers as soon as
 // there is a new reading.
 func (w *marketVoter) request(ctx context.Context, after uint64) {
-	query := url.Values{"limit": {strconv.Itoa(pageSize)}, "consistency": {"stale"}, "brief": {"true"}}
+	query := url.Values{"consistency": {"stale"}}
 	switch {
 	case !w.caughtUp:
 		query.Set("consistency", "linearizable")
+	case len(w.held) > 0:
+		query.Set("wait", "1")
 	case len(w.waiting) > 0:
 		query.Set("wait", strconv.Itoa(waitingSeconds))
 	default:
@@ -88,7 +90,7 @@ func (w *marketVoter) request(ctx context.Context, after uint64) {
 	ahead := &pageAhead{cancel: cancel, answer: make(chan pageAnswer, 1)}
 	go func() {
 		defer close(ahead.answer)
-		list, err := w.agent.config.Client.OpenReadings(ctx, w.market, after, query)
+		list, err := w.agent.config.Client.Feed(ctx, w.market, after, query)
 		ahead.answer <- pageAnswer{list, err}
 	}()
 	w.ahead = ahead

@@ -42,6 +42,12 @@ func pageOfOne(t *testing.T, after string) api.Readings {
 func TestNextPageIsRequestedDuringAVote(t *testing.T) {
 	pages, votes := make(chan string, 8), 0
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == string(api.GetFeed) { // as at a node of release dbe36273
+			w.Header().Set("Content-Type", api.ProblemContentType)
+			w.WriteHeader(http.StatusNotFound)
+			_ = json.NewEncoder(w).Encode(api.Problem{Status: http.StatusNotFound, Code: string(fsm.NotFound)})
+			return
+		}
 		if r.Method == http.MethodGet {
 			after := r.URL.Query().Get("after")
 			pages <- after

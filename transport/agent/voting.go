@@ -22,7 +22,7 @@ const maxWaiting = 10_000
 // reference, and the new decisions. All votes are also in w.decided, so that a
 // retry sends the same ones.
 func (w *marketVoter) vote(readings []api.Reading) (ballots []ballot, waiting []api.Reading, decided []Decision) {
-	w.dispute = nil
+	w.dispute, ballots, decided = nil, make([]ballot, 0, len(readings)), make([]Decision, 0, len(readings))
 	delayed := map[string]bool{} // meters with a waiting reading; their later readings wait too
 	for _, r := range w.observe(readings) {
 		id, err := envelope.ParseIdentity(r.Identity)

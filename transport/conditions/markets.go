@@ -208,7 +208,8 @@ func (s *Sight) eachMeter(find func(oracle.Meter) (Finding, bool)) (found []Find
 // silentOracles finds oracles without which readings were decided since they last voted.
 func (s *Sight) silentOracles() []Finding {
 	return s.eachOracle(func(m oracle.Market, r oracle.OracleRecord, h *oracleHistory) string {
-		if h.silentSince == 0 || s.ms()-h.silentSince < oracleSilence.Milliseconds() {
+		patience := oracleSilence + api.GatherTime(m.Mode, m.ExpiryBlocks, m.BatchIntervalBlocks, int64(s.Genesis().BlockMs))
+		if h.silentSince == 0 || s.ms()-h.silentSince < patience.Milliseconds() {
 			return ""
 		}
 		return fmt.Sprintf("Oracle %s does not vote in market %s: %s decided without it.", r.Oracle, m.ID, counted(r.Silent-h.silentBefore, "reading", "was", "were"))
