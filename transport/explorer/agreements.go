@@ -81,6 +81,7 @@ func claimsPage(v *visit) any {
 	out, asked := claimsView{frame: v.frame("Providers", "Claims")}, v.request.URL.Query()
 	payer, provider := asked.Get(api.KindPayer), asked.Get(api.KindProvider)
 	out.ClaimList = newer(v, api.GetClaims, stale("payer", payer, "provider", provider, "after", asked.Get("after"), "limit", decimal(partiesShown)))
+	v.fail(v.behind) // the page has nothing else
 	out.More = out.nextPage("/claims", "after", out.Next, url.Values{"payer": {payer}, "provider": {provider}})
 	return out
 }

@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -33,6 +34,7 @@ type inventedAPI struct {
 	number     string // the value of every number
 	refused    int    // the status of reads that need a key; 0 gives an answer
 	busy       string // the path of a read that fails
+	behind     bool   // whether the index of statements is
 	reads      []string
 	schemas    map[string]schema
 	operations *http.ServeMux
@@ -85,6 +87,8 @@ func newInventedAPI(t *testing.T) *inventedAPI {
 	return a
 }
 
+var fromTheIndex = regexp.MustCompile(`^/v1/(statements/|claims|governor|provider-service|energy/summary|(meters|markets)/.*/(days|readings))`)
+
 // read is the Read of a [Config].
 func (a *inventedAPI) read(_ context.Context, path string, query url.Values) ([]byte, error) {
 	if a.reads = append(a.reads, path); len(a.reads) > 10*maxReads {
@@ -92,6 +96,9 @@ func (a *inventedAPI) read(_ context.Context, path string, query url.Values) ([]
 	}
 	if path == a.busy {
 		return nil, &api.Problem{Status: http.StatusServiceUnavailable, Cause: "The node is busy."}
+	}
+	if a.behind && (query.Has("details") && path == string(api.GetMeters) || fromTheIndex.MatchString(path)) {
+		return nil, &api.Problem{Status: http.StatusServiceUnavailable, Code: "Unavailable", Cause: "Still reading.", Fields: map[string]string{"indexed": "1000", "leaves": "9000"}}
 	}
 	r := httptest.NewRequest(http.MethodGet, path+"?"+query.Encode(), nil)
 	w := httptest.NewRecorder()

@@ -66,6 +66,24 @@ func TestPagesWithoutLateFigures(t *testing.T) {
 	}
 }
 
+// While the index is behind, pages say what they lack. Only those that have nothing else wait for it.
+func TestPagesWhileTheIndexIsBehind(t *testing.T) {
+	a := newInventedAPI(t)
+	a.behind = true
+	for _, path := range everyPage("energy") {
+		a.reads = nil
+		w := a.open(path)
+		text, needs := visible(w.Body.String()), slices.ContainsFunc(a.reads, fromTheIndex.MatchString)
+		if strings.Contains(path, "claims") || strings.Contains(path, "statement") {
+			if w.Code != http.StatusServiceUnavailable || !strings.Contains(text, "Still reading.") {
+				t.Errorf("%s: status %d: %s", path, w.Code, text)
+			}
+		} else if w.Code >= 500 || needs && !strings.Contains(text, "1,000 of 9,000") {
+			t.Errorf("%s: status %d: %.400s", path, w.Code, text)
+		}
+	}
+}
+
 // Only a connection that failed shows that no node answers.
 func TestErrorsSayWhatFailed(t *testing.T) {
 	a := paymentAnswers()

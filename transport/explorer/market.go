@@ -1,6 +1,7 @@
 package explorer
 
 import (
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -51,7 +52,10 @@ func marketPage(v *visit) any {
 		out.Steady = &s
 	}
 	out.readConditions(v)
-	out.Idle = out.meterList(allowed(v, api.GetMeters, meterQuery("market", name, "idle", "true")))
+	idle, err := v.tryMeters("market", name, "idle", "true")
+	if out.Idle = out.meterList(idle); !refusedWith(err, http.StatusUnauthorized, http.StatusForbidden) {
+		v.fail(err)
+	}
 	out.readOracles(v)
 	out.Disputes, out.Ended = v.disputes("market", name, "limit", "20"), v.disputes("market", name, "ended", "true", "limit", "20")
 	out.readChanges(v)

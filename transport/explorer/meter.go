@@ -90,14 +90,14 @@ func meterPage(v *visit) any {
 		v.fail(&api.Problem{Status: http.StatusNotFound, Cause: "There is no meter " + id + ".", Recovery: "The page of its market lists the meters."})
 		return nil
 	}
-	closed := read(v, api.GetMeterReadings.Of(id), stale("before", before, "limit", "50"))
+	closed := allowed(v, api.GetMeterReadings.Of(id), stale("before", before, "limit", "50"))
 	out.Meter = found.Rows[0]
 	out.Closed = out.closed(closed)
 	out.Next = out.nextPage("/meters/"+url.PathEscape(id), "before", closed.Next, nil)
 	if !out.First {
 		return out
 	}
-	out.Delivered = out.delivered(read(v, api.GetMeterDays.Of(id), stale()))
+	out.Delivered = out.delivered(allowed(v, api.GetMeterDays.Of(id), stale()))
 	out.readPresent(v)
 	return out
 }

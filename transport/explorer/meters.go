@@ -33,11 +33,19 @@ const metersShown = 50 // on one page
 
 // meters reads a page of meters. Filters of the API follow as pairs.
 func (v *visit) meters(f frame, filters ...string) meterList {
-	return f.meterList(read(v, api.GetMeters, meterQuery(filters...)))
+	found, err := v.tryMeters(filters...)
+	v.fail(err)
+	return f.meterList(found)
 }
 
-func meterQuery(filters ...string) url.Values {
-	return stale(append([]string{"details", "true", "limit", decimal(metersShown)}, filters...)...)
+// tryMeters reads meters with their details, unless the node's index is behind.
+func (v *visit) tryMeters(filters ...string) (api.Meters, error) {
+	query := stale(append([]string{"details", "true", "limit", decimal(metersShown)}, filters...)...)
+	found, err := try(v, api.GetMeters, query)
+	if query.Del("details"); isBehind(err) {
+		return try(v, api.GetMeters, query)
+	}
+	return found, err
 }
 
 func (f frame) meterList(found api.Meters) (out meterList) {
@@ -66,6 +74,9 @@ func (v *visit) metersOf(f frame, kind, name string) (out meterList, next string
 // waits for its settlement, or is closed.
 func (m *meterRow) describe(f frame) {
 	m.fate = fate{"No reading yet", "wait", "The provider's gateway has sent none."}
+	if f.Behind() != "" {
+		m.fate = fate{Word: "Not known yet"}
+	}
 	closed := m.Closed
 	if closed != nil {
 		m.show(f, closed.Register, closed.MeasuredAt, f.fate(*closed, m.Unit))

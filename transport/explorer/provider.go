@@ -71,7 +71,7 @@ func (f frame) Debited(list []month) bool {
 func (v *visit) statement(account string) api.Statement {
 	now := v.pages.config.Clock().UTC()
 	from := time.Date(now.Year(), now.Month()-11, 1, 0, 0, 0, 0, time.UTC)
-	return read(v, api.GetStatement.Of(account), stale("from", from.Format(time.DateOnly), "limit", "1"))
+	return allowed(v, api.GetStatement.Of(account), stale("from", from.Format(time.DateOnly), "limit", "1"))
 }
 
 // months converts the months of a statement. add adds a sum to its month.

@@ -23,6 +23,7 @@ type visit struct {
 	request *http.Request
 	known   map[string]answer // what the page has read so far
 	silent  error             // set once no node answers; the page then waits for no other read
+	behind  error             // set once a node's index of statements is behind; parts that need it are left out
 	err     error             // why there is no page
 }
 
@@ -57,16 +58,33 @@ func read[T any](v *visit, route api.Route[T], query url.Values) T {
 }
 
 // part is like read, for a part of a page that readers without the right for it do not see. It returns nil for
-// them, and after a refusal with one of the given statuses.
+// them, after a refusal with one of the given statuses, and while the node's index is behind.
 func part[T any](v *visit, route api.Route[T], query url.Values, absent ...int) *T {
 	out, err := try(v, route, query)
 	if err == nil {
 		return &out
 	}
-	if !refusedWith(err, append(absent, http.StatusUnauthorized, http.StatusForbidden)...) {
+	if !isBehind(err) && !refusedWith(err, append(absent, http.StatusUnauthorized, http.StatusForbidden)...) {
 		v.fail(err)
 	}
 	return nil
+}
+
+// isBehind reports whether a read failed because the node's index of statements is behind.
+func isBehind(err error) bool {
+	why, _ := errors.AsType[*api.Problem](err)
+	_, leaves := why.Indexing()
+	return leaves > 0
+}
+
+// Behind says how far the node's index is, if the page lacks figures because of it.
+func (f frame) Behind() string {
+	if f.visit == nil || f.visit.behind == nil {
+		return ""
+	}
+	why, _ := errors.AsType[*api.Problem](f.visit.behind)
+	indexed, leaves := why.Indexing()
+	return phrase.Number(indexed) + " of " + phrase.Number(leaves)
 }
 
 // notComputed is the status of figures that a node cannot compute yet. After its start, that can take minutes.
@@ -117,6 +135,8 @@ func (v *visit) text(path string, query url.Values) ([]byte, error) {
 		err = fmt.Errorf("reading %s: %w", path, err)
 		if errors.Is(err, ErrNoAnswer) {
 			v.silent = err
+		} else if isBehind(err) {
+			v.behind = err
 		}
 	}
 	v.known[name] = answer{body, err}
@@ -138,7 +158,7 @@ func stale(pairs ...string) url.Values {
 // old figures would look new.
 func (v *visit) frame(here, title string) frame {
 	c := v.pages.config
-	f := frame{Here: here, Title: title, Cluster: c.Name, Own: c.Own, prefix: c.Prefix, Version: v.pages.version, now: c.Clock(), File: c.File}
+	f := frame{visit: v, Here: here, Title: title, Cluster: c.Name, Own: c.Own, prefix: c.Prefix, Version: v.pages.version, now: c.Clock(), File: c.File}
 	if c.FormToken != nil {
 		f.Token = c.FormToken(v.request)
 	}
@@ -169,6 +189,7 @@ type frame struct {
 	Outage  *api.Condition // why no figure can change now, or nil
 	Version string
 	Index   api.Uint64 // log entry that the page reflects
+	visit   *visit
 	prefix  string
 	money   phrase.Money
 	now     time.Time
