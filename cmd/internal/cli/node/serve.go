@@ -114,6 +114,7 @@ func serveFlags() []cli.Flag {
 }
 
 func serve(c *cli.Context) error {
+	go shell.PaceHeap(c.Context)
 	log, level, err := shell.Logger(c)
 	if err != nil {
 		return err

@@ -40,6 +40,9 @@ With --decision-log, the agent writes every vote to the disk before it sends it.
 never contradicts itself after a crash, and "tallyvault oracle explain" can show its
 reasons. /livez, /readyz, /metrics and /loglevel are at --ops-addr.
 
+In a market that settles in batches, the agent gathers its votes for up to a minute, which
+keeps the journal small. --vote-at-once turns that off.
+
 --dry-run tests a policy and sends nothing. It checks past readings of the cluster, or a
 file of interval values:
 
@@ -49,6 +52,7 @@ file of interval values:
 			policyFileFlag(), shell.KeyFlag("the oracle"), decisionLogFlag(),
 			&cli.Int64Flag{Name: "decision-log-bytes", Usage: "size at which the agent starts the next log file (default 64 MiB)"},
 			&cli.IntFlag{Name: "decision-log-files", Usage: "number of log files to keep (default 4)"},
+			&cli.BoolFlag{Name: "vote-at-once", Usage: "send each vote without delay, also in a market that settles in batches"},
 			&cli.StringFlag{Name: "ops-addr", Usage: "`ADDRESS` for health checks and metrics, such as 127.0.0.1:9501 (default: none)"},
 			shell.OpsHostFlag(), shell.RowsFlag(),
 		}, dryRunFlags()...), shell.LogFlags()...), shell.ClusterFlags()...),
@@ -76,6 +80,7 @@ func checkAgent(c *cli.Context) error {
 }
 
 func oracleAgent(c *cli.Context) error {
+	go shell.PaceHeap(c.Context)
 	policy, err := agent.ReadPolicy(c.String("policy"))
 	if err != nil {
 		return err
@@ -102,6 +107,7 @@ func oracleAgent(c *cli.Context) error {
 	}
 	config := agent.Config{
 		Client: node, Signer: key.Signer, VotesPerCommand: shell.MostRows(c, oracle.MaxAttested), Cluster: p.Cluster, Era: p.Era, Policy: policy, Logger: log,
+		VoteAtOnce: c.Bool("vote-at-once"),
 	}
 	if path := c.String("decision-log"); path != "" {
 		config.Decisions, err = agent.OpenDecisions(path, agent.LogOptions{Bytes: c.Int64("decision-log-bytes"), Files: c.Int("decision-log-files")})

@@ -103,11 +103,13 @@ func Connect(c *cli.Context) (ctx context.Context, api *client.Client, done func
 }
 
 func ConnectTo(c *cli.Context, urls []string) (ctx context.Context, api *client.Client, done func(), err error) {
-	if api, err = DialReader(c, client.Config{URLs: urls, Stuck: whenStuck(c, urls)}); err != nil {
+	limit := newTimeLimit(c)
+	config := client.Config{URLs: urls, Stuck: whenStuck(c, urls), OnIndexing: limit.indexing, OnAnswer: limit.answered}
+	if api, err = DialReader(c, config); err != nil {
 		return nil, nil, nil, err
 	}
-	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
-	return ctx, api, func() { cancel(); api.Close() }, nil
+	limit.start()
+	return limit, api, func() { limit.end(context.Canceled); api.Close() }, nil
 }
 
 // DialReader returns a client with the key in --key, or the saved one.

@@ -72,7 +72,7 @@ func ClusterFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringSliceFlag{Name: "api", Usage: "`URL` of a node's API, repeatable (default: all nodes in the genesis)"},
 		GenesisFlag(", to verify the nodes' certificates (default: the certificate authorities of this system)"),
-		&cli.DurationFlag{Name: "timeout", Value: time.Minute, Usage: "give up after this time"},
+		&cli.DurationFlag{Name: "timeout", Value: time.Minute, Usage: "give up after this time; a command that only reads, after so long without an answer"},
 		PassphraseFlag(),
 	}
 }

@@ -7,29 +7,29 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// progress draws a progress bar if standard error is a terminal.
-type progress struct{ bar *progressbar.ProgressBar }
+// Progress draws a progress bar if standard error is a terminal.
+type Progress struct{ bar *progressbar.ProgressBar }
 
-func NewProgress(c *cli.Context) *progress { return NewProgressOf(c, "leaves") }
+func NewProgress(c *cli.Context) *Progress { return NewProgressOf(c, "leaves") }
 
 // NewProgressOf returns a bar that counts other things than leaves.
-func NewProgressOf(c *cli.Context, things string) *progress {
+func NewProgressOf(c *cli.Context, things string) *Progress {
 	if c.App.ErrWriter != os.Stderr || !OnTerminal(os.Stderr) {
-		return &progress{}
+		return &Progress{}
 	}
-	return &progress{progressbar.NewOptions64(-1,
+	return &Progress{progressbar.NewOptions64(-1,
 		progressbar.OptionSetWriter(os.Stderr), progressbar.OptionSetDescription(things),
 		progressbar.OptionShowCount(), progressbar.OptionShowIts(), progressbar.OptionClearOnFinish())}
 }
 
-func (p *progress) Show(done, total uint64) {
+func (p *Progress) Show(done, total uint64) {
 	if p.bar != nil {
 		p.bar.ChangeMax64(int64(total))
 		_ = p.bar.Set64(int64(done)) // the audit continues without a bar
 	}
 }
 
-func (p *progress) End() {
+func (p *Progress) End() {
 	if p.bar != nil {
 		_ = p.bar.Finish()
 	}
