@@ -28,7 +28,7 @@ type Books struct {
 	money  phrase.Money
 	period Period
 
-	ledger    *audit.Books
+	ledger    *audit.Books     // nil once receipts are left out
 	transfers []transfer       // of the receipt that Add is converting
 	sums      map[string]*sums // by account of the ledger
 	moved     *big.Int         // total of all transfers so far
@@ -118,7 +118,7 @@ func (b *Books) Add(leaf uint64, text []byte) error {
 	}
 	body := content.Body
 	b.transfers = b.transfers[:0]
-	if err := b.ledger.Record(body); err != nil {
+	if err := b.record(body); err != nil {
 		return fmt.Errorf("receipt in leaf %d: %w: %s", leaf, err, b.nextStep())
 	}
 	number, at := strconv.FormatUint(leaf, 10), timeOf(content.Head.At)
@@ -132,6 +132,46 @@ func (b *Books) Add(leaf uint64, text []byte) error {
 		b.transactions[len(b.transactions)-1].about = t.about // the first step of a debit lacks the reference that shows what it is
 	}
 	b.post(t)
+	return nil
+}
+
+// record finds the transfers of a receipt. While the books have all earlier ones, it compares the receipt with them.
+func (b *Books) record(body any) error {
+	if b.ledger != nil {
+		return b.ledger.Record(body)
+	}
+	legs, err := audit.Transfers(body)
+	if settlement, is := body.(*fsm.SettlementReceipt); is && err == nil {
+		err = settlement.CheckSums()
+	}
+	for _, l := range legs {
+		if !l.Amount.IsZero() {
+			b.transfers = append(b.transfers, transfer{l.From, l.To, l.Amount.Big()})
+		}
+	}
+	return err
+}
+
+// Carry takes the place of the settlements, releases, disputes and fines between two days, of which it gets the
+// turnovers. If opening is set, they lie before the period. Otherwise they are in no balance of the books, and only
+// count for [Books.Finish]. None of them changes the balance at the bank.
+func (b *Books) Carry(first, end []api.Turnover, opening bool) error {
+	for sign, list := range map[int64][]api.Turnover{-1: first, 1: end} {
+		for _, t := range list {
+			debits, ok := new(big.Int).SetString(t.Debits, 10)
+			credits, ok2 := new(big.Int).SetString(t.Credits, 10)
+			if _, known := b.names[t.Account]; !ok || !ok2 || !known {
+				return fmt.Errorf("the node's sums of account %.80q are not valid: %s", t.Account, b.nextStep())
+			}
+			s := sumsOf(b.sums, t.Account)
+			s.debits.Add(&s.debits, debits.Mul(debits, big.NewInt(sign)))
+			s.credits.Add(&s.credits, credits.Mul(credits, big.NewInt(sign)))
+			b.moved.Add(b.moved, credits)
+			if b.ledger = nil; opening {
+				b.post(transaction{postings: []posting{{b.accountOf(t.Account, "", nil), debits.Sub(debits, credits)}}})
+			}
+		}
+	}
 	return nil
 }
 

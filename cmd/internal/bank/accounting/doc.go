@@ -36,6 +36,10 @@
 //	    expenses:payees:acme  300.00 EUR
 //	    liabilities:approved  -300.00 EUR
 //
+// The books of a period need only its own settlements, releases, disputes and fines: for those before and after it,
+// [Books.Carry] takes sums from a node's index. They are the node's word, like the export: the comparison misses
+// an error that the sums at both ends of a past period share.
+//
 // The file of a month begins with the balances at its start. They equal those at the end of the
 // month before. A month that is over has the same file at any later time, from any node.
 package accounting

@@ -133,7 +133,7 @@ func readRecords(ctx context.Context, c *cli.Context, node *client.Client, withP
 		paid, err = client.ReadAll(ctx, node, api.GetPayouts, nil)
 	}
 	if client.IsCode(err, string(fsm.MalformedPayload)) { // a node of release dbe36273 has no such lists
-		books, err := readBooks(ctx, c, node, accounting.Period{})
+		books, err := readBooks(ctx, c, node, accounting.Period{}, false)
 		if err != nil {
 			return nil, err
 		}

@@ -2,7 +2,6 @@ package treasury
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"net/url"
 	"slices"
@@ -68,7 +67,7 @@ func treasuryExport(c *cli.Context) error {
 		defer export.Close()
 		return shell.WriteOutputFrom(c, export)
 	}
-	books, err := readBooks(ctx, c, node, period)
+	books, err := readBooks(ctx, c, node, period, true)
 	if err != nil {
 		return err
 	}
@@ -103,45 +102,4 @@ func bookWriter(c *cli.Context) (func(*accounting.Books, io.Writer) error, error
 		return (*accounting.Books).WriteTable, nil
 	}
 	return nil, shell.Usage("--format %q: want json, hledger, beancount or csv", format)
-}
-
-// readBooks reads the ledger and all receipts that lead to it.
-func readBooks(ctx context.Context, c *cli.Context, node *client.Client, period accounting.Period) (*accounting.Books, error) {
-	export, err := OpenExport(ctx, node, nil)
-	if err != nil {
-		return nil, err
-	}
-	defer export.Close()
-	e, err := accounting.ReadExport(export)
-	if err != nil {
-		return nil, fmt.Errorf("reading the export: %w", err)
-	}
-	money, err := shell.ClusterMoney(ctx, c, node)
-	if err != nil {
-		return nil, err
-	}
-	books, err := accounting.New(e, money, period)
-	if err != nil {
-		return nil, err
-	}
-	if books.Complete() { // no money has moved, and there may be no checkpoint to wait for
-		return books, books.Finish()
-	}
-	filter := client.EventFilter{Kinds: slices.Concat(accounting.ReceiptKinds(), []string{api.EventCheckpoint})}
-	for event, err := range node.Follow(ctx, filter, 0) {
-		if err != nil {
-			return nil, fmt.Errorf("reading the receipts: %w", err)
-		}
-		// A checkpoint follows all receipts that it covers. So nothing is missing after one, even if
-		// the last receipts moved no money.
-		if event.Kind == api.EventCheckpoint && (books.Complete() || event.Leaf >= e.Leaves) {
-			break
-		}
-		if event.Kind != api.EventCheckpoint {
-			if err := books.Add(uint64(event.Leaf), event.Receipt); err != nil {
-				return nil, err
-			}
-		}
-	}
-	return books, books.Finish()
 }

@@ -70,7 +70,7 @@ func treasuryReconcile(c *cli.Context) error {
 	if err := cmp.Or(err, addOwners(ctx, node, &owners)); err != nil {
 		return err
 	}
-	books, err := readBooks(ctx, c, node, period)
+	books, err := readBooks(ctx, c, node, period, false)
 	if err != nil {
 		return err
 	}
