@@ -285,6 +285,10 @@ dashboards: ## write the Grafana dashboards and the observability map anew
 bench-etcd: build ## compare with the etcd cluster at URL, in the empty directory DIR
 	cd cmd/internal/lab/bench/etcd && go run . -program $(CURDIR)/bin/tallyvault -dir $(abspath $(DIR)) $(URL)
 
+.PHONY: bench-compare
+bench-compare: build bin/tallyvault-dbe36273 ## measure in turns with dbe36273 and etcd, in the new directory DIR; takes half an hour
+	cmd/internal/lab/bench/compare.sh bin/tallyvault-dbe36273 bin/tallyvault '$(DIR)'
+
 .PHONY: clean
 clean: ## delete everything built, including tools
 	rm -rf bin dist

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -33,6 +34,12 @@ one settlement covers a meter's readings of that time, as in the profile product
 
 --pending measures the memory for a number of open readings. --leaves measures the effect
 of a long journal, and with --hold also that of a large state.
+
+--life measures a committee that lives for years. It times the routine jobs with a journal of
+one month and with one of ten, and then lets each meter send a reading every half hour. This
+takes about eight minutes, and nothing else should write to the disk meanwhile:
+
+   tallyvault bench --dir /var/tmp/bench --life --meters 1000 --for 3m
 
 --failovers measures instead how long writes stop when the leader is killed:
 
@@ -66,6 +73,8 @@ The exit status is 1 if readings were lost or refused.`,
 			&cli.IntFlag{Name: "leaves", Usage: "settle readings until the journal has this number of leaves, then repeat the first phase"},
 			&cli.BoolFlag{Name: "hold", Usage: "with --leaves: release no settlements before the repetition"},
 			&cli.IntFlag{Name: "failovers", Usage: "kill the leader this number of times, and measure only when writes continue"},
+			&cli.BoolFlag{Name: "life", Usage: "measure routine jobs, and the cost of a reading at the real pace; --leaves is what readings add in a month (default: 60000)"},
+			&cli.StringFlag{Name: "program", Usage: "`FILE` of the release that runs the nodes, and with --life the agents and jobs (default: this one)"},
 			shell.JSONFlag(),
 			&cli.StringSliceFlag{Name: "target", Usage: "`URL` of the API of a running cluster's node, repeatable"},
 			shell.GenesisFlag(" named by --target"),
@@ -80,9 +89,12 @@ The exit status is 1 if readings were lost or refused.`,
 
 func checkBench(c *cli.Context) error {
 	if len(c.StringSlice("target")) == 0 {
+		if _, err := exec.LookPath(c.String("program")); err != nil && c.IsSet("program") {
+			return shell.Usage("--program must name a release of tallyvault: %v", err)
+		}
 		return shell.RequireFlags(c, "dir")
 	}
-	for _, flag := range []string{"dir", "nodes", "pending", "leaves", "hold", "settle-every", "failovers", "agreements"} {
+	for _, flag := range []string{"dir", "nodes", "pending", "leaves", "hold", "settle-every", "failovers", "agreements", "life", "program"} {
 		if c.IsSet(flag) {
 			return shell.Usage("--%s cannot be combined with --target", flag)
 		}
@@ -91,17 +103,18 @@ func checkBench(c *cli.Context) error {
 }
 
 func runBench(c *cli.Context) error {
+	go shell.PaceHeap(c.Context) // as in the agents, which run in this process
 	config := bench.Config{
 		Dir: c.String("dir"), Nodes: c.Int("nodes"), Batch: c.Int("batch"), PerSignature: c.Int("per-signature"), Clients: c.Int("clients"),
 		Meters: c.Int("meters"), For: c.Duration("for"), Profiles: c.String("profiles"), SettleEvery: c.Duration("settle-every"),
 		Pending: c.Int("pending"), Leaves: c.Int("leaves"), Hold: c.Bool("hold"), Failovers: c.Int("failovers"), Agreements: c.Bool("agreements"),
-		Version: format.Release(), Progress: benchProgress(c),
+		Life: c.Bool("life"), Program: c.String("program"), Version: format.Release(), Progress: benchProgress(c),
 	}
 	if targets := c.StringSlice("target"); len(targets) > 0 {
 		if err := targetOf(c, targets, &config); err != nil {
 			return err
 		}
-	} else {
+	} else if config.Program == "" {
 		self, err := os.Executable()
 		if err != nil {
 			return fmt.Errorf("finding this program: %w", err)

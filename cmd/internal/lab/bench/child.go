@@ -23,7 +23,7 @@ const stopWithin = 20 * time.Second
 // machine reaches it.
 const checksPerSecond = 10_000_000
 
-// child is the process of one node.
+// child is the process of one node, or of an agent.
 type child struct {
 	name, dir, ops string
 
@@ -46,15 +46,26 @@ func (s *cluster) start(ctx context.Context, c Config, fail context.CancelCauseF
 }
 
 func (s *cluster) startNode(ctx context.Context, c Config, n *child, fail context.CancelCauseFunc) error {
+	return n.start(ctx, fail, program(c, "serve", "--dir", n.dir, "--genesis", s.File, "--ops-addr", n.ops, "--rate-limit", "off",
+		"--checks-per-second", strconv.Itoa(checksPerSecond), "--connections-per-address", strconv.Itoa(2*MaxClients)))
+}
+
+// program returns a call of the program under measurement.
+func program(c Config, args ...string) *exec.Cmd {
+	cmd := exec.Command(c.Program, args...)
+	cmd.Args[0] = "tallyvault"
+	// It would take the settings of this process and of its user for its own.
+	cmd.Env = slices.DeleteFunc(os.Environ(), func(entry string) bool { return strings.HasPrefix(entry, "TALLYVAULT_") })
+	cmd.Env = append(cmd.Env, "XDG_CONFIG_HOME="+filepath.Join(c.Dir, "config"))
+	return cmd
+}
+
+// start runs a process that logs into the child's directory.
+func (n *child) start(ctx context.Context, fail context.CancelCauseFunc, cmd *exec.Cmd) error {
 	log, err := os.OpenFile(filepath.Join(n.dir, "log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
 	}
-	cmd := exec.Command(c.Program, "serve", "--dir", n.dir, "--genesis", s.File, "--ops-addr", n.ops, "--rate-limit", "off",
-		"--checks-per-second", strconv.Itoa(checksPerSecond), "--connections-per-address", strconv.Itoa(2*MaxClients))
-	cmd.Args[0] = "tallyvault"
-	// A node would take the settings of this process for its own.
-	cmd.Env = slices.DeleteFunc(os.Environ(), func(entry string) bool { return strings.HasPrefix(entry, "TALLYVAULT_") })
 	cmd.Stdout, cmd.Stderr = log, log
 	n.killed.Store(false)
 	err = n.run(cmd, func() {
@@ -83,8 +94,8 @@ func (n *child) run(cmd *exec.Cmd, gone func()) error {
 		started <- nil
 		n.err = cmd.Wait()
 		n.lifeCPU = (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds()
-		close(n.ended)
 		gone()
+		close(n.ended)
 	}()
 	return <-started
 }
@@ -103,6 +114,7 @@ func (s *cluster) stop() error {
 }
 
 func (n *child) stop() error {
+	n.killed.Store(true)
 	if err := n.process.Signal(syscall.SIGTERM); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return fmt.Errorf("stopping %s: %w", n.name, err)
 	}

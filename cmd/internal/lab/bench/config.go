@@ -67,6 +67,9 @@ type Config struct {
 
 	// Failovers, if set, replaces the phases: the leader is killed so many times.
 	Failovers int
+	// Life replaces the phases by the measurements of a committee that lives for years. Leaves is then the length of
+	// the shorter journal, and For the time at the real pace.
+	Life bool
 
 	Version  string
 	Progress Progress
@@ -119,13 +122,15 @@ func (c *Config) validate() error {
 	case c.Meters < 1 || c.Meters > MaxMeters:
 		return fmt.Errorf("%d meters: must be 1 to %d", c.Meters, MaxMeters)
 	case c.For <= 0 || c.For > MaxFor:
-		return fmt.Errorf("a duration of %v: must be at most %v", c.For, MaxFor)
+		return fmt.Errorf("a duration of %v: must be above 0 and at most %v", c.For, MaxFor)
 	case c.Pending < 0 || c.Pending > oracle.MaxLiveReadings:
 		return fmt.Errorf("%d pending readings: must be at most %d", c.Pending, oracle.MaxLiveReadings)
 	case c.Leaves < 0 || c.Leaves > MaxLeaves:
-		return fmt.Errorf("%d leaves: must be at most %d", c.Leaves, MaxLeaves)
+		return fmt.Errorf("%d leaves: must be at least 0 and at most %d", c.Leaves, MaxLeaves)
 	case c.Failovers < 0 || c.Failovers > MaxFailovers:
 		return fmt.Errorf("%d failovers: must be at most %d", c.Failovers, MaxFailovers)
+	case c.Life && (target || c.Hold || c.Pending+c.Failovers > 0 || c.SettleEvery > 0):
+		return errors.New("the life of a committee has its own clusters and markets: it takes no target, pending readings, holding, failovers or time to settle")
 	case c.Hold && c.Leaves == 0:
 		return errors.New("holding settlements requires a number of leaves for the journal")
 	case c.SettleEvery != 0 && (c.SettleEvery < time.Second || c.SettleEvery > MaxFor):

@@ -41,6 +41,23 @@
 // Spans count the readings in every ten seconds of a phase's clock, which shows whether
 // it became slower.
 //
+// # Life
+//
+// Life replaces the phases. It first makes two clusters whose meters have sent a reading a day, for one month and for
+// ten, with a clock that jumps. The program under measurement continues each, and runs the routine jobs after each of
+// five more days; their median counts. The ratio between the two shows what grows with the journal.
+//
+// A third cluster has the market of the profile production, the newest rules that the program knows, and its agents
+// as processes. Each meter gets half a day of credited readings, which is the average state. Then the meters send their
+// own requests, one every half hour, evenly spread:
+//
+//   - Kept are the leaves and outcomes of that time, compressed as in sealed segments, with hashes and index rows.
+//   - Written is what the kernel counts for the whole device, divided by the nodes. So nothing else may write to it.
+//     The figure for a day adds an image for each frozen state, which a short run does not see.
+//   - Memory is the most anonymous memory of a node during that time.
+//
+// The script compare.sh alternates two releases and etcd.
+//
 // # Protection against false figures
 //
 // A directory in memory is refused, because an fsync there costs nothing. Readings that

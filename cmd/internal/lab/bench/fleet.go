@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -104,11 +105,11 @@ func (f *fleet) signShare(ctx context.Context, s command.Signer, from, to, readi
 					at = from
 				}
 			}
-			line, err := signTogether(s, together)
+			e, err := signTogether(s, together, time.Now())
 			if err != nil {
 				return nil, err
 			}
-			body.Write(line)
+			body.Write(e.JSON())
 			body.WriteByte('\n')
 			r.n += len(together)
 			readings -= len(together)
@@ -131,22 +132,26 @@ func (f *fleet) reading(i int) command.Reading {
 
 // signTogether signs readings as one command. Its nonce is the number of the first meter's reading,
 // whose lane it uses.
-func signTogether(s command.Signer, readings []command.Reading) ([]byte, error) {
+func signTogether(s command.Signer, readings []command.Reading, now time.Time) (envelope.Envelope, error) {
 	slices.SortFunc(readings, func(a, b command.Reading) int {
 		return cmp.Or(strings.Compare(a.Meter, b.Meter), a.MeasuredAt.Compare(b.MeasuredAt))
 	})
 	first := readings[0]
-	var e envelope.Envelope
-	var err error
-	if nonce, now := first.Register/delta, time.Now(); len(readings) == 1 {
-		e, err = s.Reading(first, nonce, now, time.Hour)
-	} else {
-		e, err = s.Readings(readings, command.MeterLane(first.Meter), nonce, now, time.Hour)
+	if len(readings) == 1 {
+		return s.Reading(first, first.Register/delta, now, time.Hour)
 	}
-	if err != nil {
-		return nil, fmt.Errorf("signing readings: %w", err)
+	return s.Readings(readings, command.MeterLane(first.Meter), first.Register/delta, now, time.Hour)
+}
+
+// rows returns the meters as the admins register them.
+func (f *fleet) rows(p trial.Parties) (meters []fsm.MeterRow) {
+	for _, id := range f.ids {
+		meters = append(meters, fsm.MeterRow{
+			Meter: id, Provider: p.Provider, Payer: p.Payer, Capacity: capacity,
+			IntervalMs: interval.Milliseconds(), Decimals: decimals, CountsFrom: f.since.UnixMilli(),
+		})
 	}
-	return e.JSON(), nil
+	return meters
 }
 
 // room returns how many more readings the market can hold open if none is closed.

@@ -23,7 +23,7 @@ type cluster struct {
 	nodes []*child // none if it belongs to somebody else
 }
 
-// newCluster makes the keys, directories and genesis of a cluster on free ports.
+// newCluster founds the cluster for the phases, on free ports.
 func newCluster(c Config) (*cluster, error) {
 	g, err := genesis.Preset(genesis.ProfileCustom)
 	if err != nil {
@@ -43,6 +43,11 @@ func newCluster(c Config) (*cluster, error) {
 		row.Market = market
 		g.Markets = append(g.Markets, row)
 	}
+	return found(c, g)
+}
+
+// found makes the keys, the directories and the genesis file for a preset.
+func found(c Config, g genesis.Genesis) (*cluster, error) {
 	places, err := trial.LoopbackAddresses(c.Nodes)
 	if err != nil {
 		return nil, err

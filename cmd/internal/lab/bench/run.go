@@ -38,26 +38,34 @@ func Run(ctx context.Context, c Config) (s Summary, err error) {
 	if s.FileSystem, err = prepareDir(c.Dir); err != nil {
 		return s, err
 	}
+	if c.Life {
+		return s, life(ctx, c, &s)
+	}
 	own, err := newCluster(c)
 	if err != nil {
 		return s, fmt.Errorf("founding a cluster in %s: %w", c.Dir, err)
 	}
-	running, fail := context.WithCancelCause(ctx)
-	err = own.start(running, c, fail)
-	if err == nil {
-		err = measure(running, c, own, fail, &s)
-	}
-	if cause := context.Cause(running); cause != nil && ctx.Err() == nil {
-		err = cause
-	}
-	fail(context.Canceled) // nodes that end from here on were stopped
-	err = errors.Join(err, own.stop())
+	err = own.running(ctx, c, func(ctx context.Context, fail context.CancelCauseFunc) error { return measure(ctx, c, own, fail, &s) })
 	for i, n := range s.NodeUsage {
 		if n.RSS == 0 { // the system does not report on a running process
 			s.NodeUsage[i].CPUSeconds = own.nodes[i].lifeCPU
 		}
 	}
 	return s, err
+}
+
+// running calls do while the nodes run. Its context ends if one of them does.
+func (s *cluster) running(ctx context.Context, c Config, do func(context.Context, context.CancelCauseFunc) error) error {
+	running, fail := context.WithCancelCause(ctx)
+	err := s.start(running, c, fail)
+	if err == nil {
+		err = do(running, fail)
+	}
+	if cause := context.Cause(running); cause != nil && ctx.Err() == nil {
+		err = cause
+	}
+	fail(context.Canceled) // nodes that end from here on were stopped
+	return errors.Join(err, s.stop())
 }
 
 // measure runs the phases on a cluster that is starting or running. If one of the bench's own nodes ends, fail is
@@ -92,6 +100,9 @@ func measure(ctx context.Context, c Config, on *cluster, fail context.CancelCaus
 	}
 	if c.Failovers > 0 {
 		return base.failovers(ctx, fail)
+	}
+	if c.Life {
+		return base.pace(ctx, fail)
 	}
 	if err := base.ingest(ctx); err != nil {
 		return fmt.Errorf("phase ingest: %w", err)

@@ -31,7 +31,7 @@ func (s *cluster) setUp(ctx context.Context, node *client.Client, c Config) (p t
 	defer cancel()
 	if !s.ownsNodes() {
 		err = s.checkTarget(ctx, node, c.Market)
-	} else if c.Agreements {
+	} else if c.Agreements || c.Life {
 		err = trial.ActivateRules(ctx, node, s.SubmitAsAdmins)
 	}
 	if err != nil {
@@ -64,16 +64,9 @@ func (s *cluster) checkTarget(ctx context.Context, node *client.Client, market s
 func (p *phase) register(ctx context.Context) (err error) {
 	f := p.fleet
 	p.config.Progress.Printf("registering %d meters in market %s", len(f.ids), f.market)
-	var meters []fsm.MeterRow
-	for _, id := range f.ids {
-		meters = append(meters, fsm.MeterRow{
-			Meter: id, Provider: p.parties.Provider, Payer: p.parties.Payer, Capacity: capacity,
-			IntervalMs: interval.Milliseconds(), Decimals: decimals, CountsFrom: f.since.UnixMilli(),
-		})
-	}
 	setup, cancel := context.WithTimeout(ctx, registration)
 	defer cancel()
-	if err := p.cluster.RegisterMeters(setup, p.watchers[p.leader], f.market, meters); err != nil {
+	if err := p.cluster.RegisterMeters(setup, p.watchers[p.leader], f.market, f.rows(p.parties)); err != nil {
 		return err
 	}
 	if p.row, err = marketOf(ctx, p.watchers[0], f.market); err != nil {

@@ -44,6 +44,7 @@ type Summary struct {
 
 	Etcd  *Etcd  `json:"etcd,omitempty"`
 	Again *Again `json:"again,omitempty"`
+	Life  *Life  `json:"life,omitempty"`
 
 	// Of both phases: refusals by code, repeated requests by reason, and lost readings,
 	// which have no outcome or are missing in the state although they were accepted.
@@ -115,6 +116,10 @@ func (s Summary) Clean() bool { return s.Readings > 0 && s.Lost == 0 && len(s.Re
 // WriteText prints the figures for people.
 func (s Summary) WriteText(out io.Writer) {
 	say := func(format string, args ...any) { fmt.Fprintf(out, format+"\n", args...) } //nolint:errcheck // words for people
+	if s.Life != nil {
+		s.Life.writeText(say, s.Meters)
+		return
+	}
 	if lost := s.FailoverMs; len(lost) > 0 {
 		say("the leader was killed %d times; the next reading was accepted after %.0f ms (median), %.0f ms at most", len(lost), median(lost), slices.Max(lost))
 		return

@@ -1,6 +1,7 @@
 package trial
 
 import (
+	"cmp"
 	"crypto"
 	"crypto/rand"
 	"fmt"
@@ -63,7 +64,7 @@ type Committee struct {
 // NewCommittee makes the keys, the nodes' directories and the signed genesis file.
 func NewCommittee(config Config) (*Committee, error) {
 	g := config.Genesis
-	g.Name, g.CreatedAt, g.AdminThreshold = config.Name, time.Now().UnixMilli(), Threshold
+	g.Name, g.CreatedAt, g.AdminThreshold = config.Name, cmp.Or(g.CreatedAt, time.Now().UnixMilli()), Threshold
 	g.Faulty = genesis.DefaultFaulty(len(config.Nodes)) // as "genesis create" does
 	c := &Committee{File: filepath.Join(config.Dir, "genesis.json")}
 	var err error

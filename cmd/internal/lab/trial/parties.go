@@ -26,6 +26,11 @@ const (
 	concurrent = 4 // registrations of meters
 )
 
+// A Submitter sends commands to a committee, as a client does.
+type Submitter interface {
+	Submit(ctx context.Context, e envelope.Envelope) (client.Outcome, error)
+}
+
 // Parties are a provider that sends readings and a payer that pays for them.
 type Parties struct {
 	Suffix   string // keeps names unique when several trials use one cluster
@@ -35,30 +40,30 @@ type Parties struct {
 }
 
 // RegisterParties registers a provider and a payer, and deposits the payer's money.
-func (c *Committee) RegisterParties(ctx context.Context, api *client.Client, name string) (Parties, error) {
+func (c *Committee) RegisterParties(ctx context.Context, to Submitter, name string) (Parties, error) {
 	var random [4]byte
 	_, _ = rand.Read(random[:]) // never fails
 	p := Parties{Suffix: hex.EncodeToString(random[:])}
 	p.Provider, p.Payer = name+"-provider-"+p.Suffix, name+"-payer-"+p.Suffix
 	var err error
-	if p.Key, err = c.RegisterPrincipal(ctx, api, p.Provider, genesis.RoleProvider); err != nil {
+	if p.Key, err = c.RegisterPrincipal(ctx, to, p.Provider, genesis.RoleProvider); err != nil {
 		return p, err
 	}
-	if _, err := c.RegisterPrincipal(ctx, api, p.Payer, genesis.RolePayer); err != nil {
+	if _, err := c.RegisterPrincipal(ctx, to, p.Payer, genesis.RolePayer); err != nil {
 		return p, err
 	}
-	return p, c.SubmitAsAdmins(ctx, api, Deposit("payer/"+p.Payer, payerFunds, p.Payer))
+	return p, c.SubmitAsAdmins(ctx, to, Deposit("payer/"+p.Payer, payerFunds, p.Payer))
 }
 
 // RegisterPrincipal registers a principal with a new key.
-func (c *Committee) RegisterPrincipal(ctx context.Context, api *client.Client, name, role string) (ed25519.PrivateKey, error) {
+func (c *Committee) RegisterPrincipal(ctx context.Context, to Submitter, name, role string) (ed25519.PrivateKey, error) {
 	key, err := keyfile.Generate(keyfile.Ed25519, rand.Reader)
 	if err != nil {
 		return nil, err
 	}
 	possession := genesis.Possession{Cluster: c.Genesis.Cluster, Principal: name, Role: role, Key: key.Public}
 	command := &fsm.RegisterPrincipal{Principal: name, Role: role, PublicKey: key.Public, Proof: possession.Prove(key.Ed25519())}
-	if err := c.SubmitAsAdmins(ctx, api, command); err != nil {
+	if err := c.SubmitAsAdmins(ctx, to, command); err != nil {
 		return nil, fmt.Errorf("registering %s: %w", name, err)
 	}
 	return key.Ed25519(), nil
@@ -70,11 +75,11 @@ func Deposit(account string, amount uint64, reference string) *fsm.Deposit {
 }
 
 // RegisterMeters registers meters with a market, in as few commands as possible.
-func (c *Committee) RegisterMeters(ctx context.Context, api *client.Client, market string, meters []fsm.MeterRow) error {
+func (c *Committee) RegisterMeters(ctx context.Context, to Submitter, market string, meters []fsm.MeterRow) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(concurrent)
 	for part := range slices.Chunk(meters, fsm.MaxMetersPerCommand) {
-		group.Go(func() error { return c.SubmitAsAdmins(ctx, api, &fsm.RegisterMeters{Market: market, Meters: part}) })
+		group.Go(func() error { return c.SubmitAsAdmins(ctx, to, &fsm.RegisterMeters{Market: market, Meters: part}) })
 	}
 	if err := group.Wait(); err != nil {
 		return fmt.Errorf("registering meters: %w", err)
@@ -83,10 +88,10 @@ func (c *Committee) RegisterMeters(ctx context.Context, api *client.Client, mark
 }
 
 // SubmitAsAdmins signs a threshold command and submits it.
-func (c *Committee) SubmitAsAdmins(ctx context.Context, api *client.Client, payload any) error {
+func (c *Committee) SubmitAsAdmins(ctx context.Context, to Submitter, payload any) error {
 	e, err := c.SignAsAdmins(payload)
 	if err == nil {
-		_, err = api.Submit(ctx, e)
+		_, err = to.Submit(ctx, e)
 	}
 	return err
 }

@@ -11,7 +11,7 @@ import (
 
 // ActivateRules activates the newest rules that the nodes know, as the admins of a new cluster do, and waits for them.
 // submit signs a threshold command and submits it.
-func ActivateRules(ctx context.Context, api *client.Client, submit func(context.Context, *client.Client, any) error) error {
+func ActivateRules(ctx context.Context, api *client.Client, submit func(context.Context, Submitter, any) error) error {
 	for raised := uint32(0); ; {
 		s, err := api.Status(ctx)
 		if err != nil || s.Rules.Active >= s.Rules.Known {
