@@ -12,6 +12,8 @@ WORLD=$(realpath "${1:?usage: eras.sh WORLD OUT}") OUT=$(realpath -m "${2:?usage
 . "$(dirname "$0")/lib.sh"
 resume "$WORLD"
 
+admins rules raise
+
 step "fill a segment of 16,384 leaves"
 # Each reading has two receipts: its settlement, and the release of that.
 METERS=33 ROWS=245

@@ -86,7 +86,34 @@ has_left() { tv policy get >"$SCRATCH/policy" && ! grep "$1" "$SCRATCH/policy"; 
 await 180 has_left node-f
 stop e f || true # they end by themselves, and report why
 admins witness set --witness "witness.example.org+1971be39+BFehVbfTiR6PNla8/4TgxsK6dUCleOWJRMFO6/mqteeS@https://127.0.0.1:$((PORTS + 19))" --required 0
-admins witness set --none --wait-final
+admins witness set --none
+
+step "rules 2"
+admins rules raise
+await 60 says '"active": 2' tv rules --json
+admins meter register --market energy --meter agreed-1 --provider sunny --payer city --capacity 50 --counts-from "48h ago"
+admins agreement set --payer city --provider sunny --market energy --from "$(ago 270)" --price 0.31 --ceiling 4.00
+admins meter set --meter agreed-1 --capacity 60
+N=$(newest energy)
+for row in 0:330 5:300 15:240 40:210; do reading energy agreed-1 "${row%:*}" "${row#*:}"; done
+attest energy $((N + 1)) $((N + 4))
+admins agreement set --payer city --provider sunny --ceiling 100.00
+reading energy agreed-1 41 180
+attest energy $((N + 5)) $((N + 5))
+admins meter retire --meter agreed-1 --until "$(ago 0)"
+admins treasury recall "$(withdraw city 1.00 "City Example")"
+admins account set sunny Sunny,GB29NWBK60161331926819
+admins treasury payout --to sunny --amount 0.10 --reference "wire 3"
+admins treasury debit --account provider/sunny --amount 0.10 --reference "fee 1" --note fee
+admins treasury debit --account provider/windy --amount 9000.00 --reference "fee 2" --note owed
+admins treasury budget set --amount 5.00 --period 1h
+decide "$(propose "within the budget" 100)" approve ann ben
+admins auditor remove vera
+admins admin rules --delay 4s
+admins account set windy Windy,DE89370400440532013000
+await 60 says DE89 tv accounts --json
+await 120 says '^\[\]$' tv settlements --market energy --json
+admins deposit --account payer/city --amount 1.00 --reference "the end" --wait-final
 stop a b c
 
 step "save"
