@@ -8,6 +8,9 @@ import (
 	"time"
 )
 
+// restingPercent is the growth of the heap between two collections in a program that allocates little.
+const restingPercent = 40
+
 // PaceHeap sets the pace of the garbage collector by the load, until ctx ends. Go's own lets every heap double: under
 // load it then takes a quarter of the time, and at rest a large state takes twice its memory. GOGC turns this off.
 func PaceHeap(ctx context.Context) {
@@ -16,21 +19,26 @@ func PaceHeap(ctx context.Context) {
 	}
 	heap, look := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}}, time.NewTicker(time.Second)
 	defer look.Stop()
-	for set, before := 100, uint64(0); ; before = heap[1].Value.Uint64() {
+	for set, most, before := 100, 0, uint64(0); ; before = heap[1].Value.Uint64() {
 		select {
 		case <-ctx.Done():
 			return
 		case <-look.C:
 		}
 		metrics.Read(heap)
-		if percent := gcPercent(heap[0].Value.Uint64(), heap[1].Value.Uint64()-before); percent != set {
+		percent := gcPercent(heap[0].Value.Uint64(), heap[1].Value.Uint64()-before)
+		if percent != set { // the call stops all goroutines
 			set = percent
 			debug.SetGCPercent(percent)
+		}
+		if most = max(most, percent); percent == restingPercent && most > 100 { // the load is over
+			most = 0
+			debug.FreeOSMemory()
 		}
 	}
 }
 
-// gcPercent leaves room for the garbage of eight seconds, up to 512 MiB, but for at least two fifths of the live heap.
+// gcPercent leaves room for the garbage of eight seconds, up to 512 MiB.
 func gcPercent(live, perSecond uint64) int {
-	return int(min(max(100*min(8*perSecond, 512<<20)/max(live, 1), 40), 400))
+	return int(min(max(100*min(8*perSecond, 512<<20)/max(live, 1), restingPercent), 400))
 }
