@@ -67,19 +67,21 @@ func TestChangedJournalsAreNoticed(t *testing.T) {
 
 // A rule that no command in the journal reaches could change unnoticed.
 func TestFirstJournalHasEveryCommand(t *testing.T) {
-	j, err := journal.OpenReadOnly(filepath.Join(copyJournal(t, "dbe36273"), "journal"))
-	must(t, err)
-	defer j.Close()
-	found := map[fsm.Type]bool{}
-	must(t, j.Leaves(0, j.Size(), func(_ uint64, leaf []byte) error {
-		if leaf[0] == fsm.LeafCommand {
-			found[fsm.FrameType(leaf[1:])] = true
-		}
-		return nil
-	}))
-	for tag := fsm.TypeSubmitReading; tag <= fsm.TypeSetWitnesses; tag++ {
-		if exists := tag <= fsm.TypeAgree || tag >= fsm.TypeRegisterPrincipal; exists && !found[tag] {
-			t.Errorf("the journal has no command %v", tag)
+	for commit, last := range map[string]fsm.Type{"dbe36273": fsm.TypeSetWitnesses, "93d27a25": fsm.TypeSetBudget} { // the first with their rules
+		j, err := journal.OpenReadOnly(filepath.Join(copyJournal(t, commit), "journal"))
+		must(t, err)
+		found := map[fsm.Type]bool{}
+		must(t, j.Leaves(0, j.Size(), func(_ uint64, leaf []byte) error {
+			if leaf[0] == fsm.LeafCommand {
+				found[fsm.FrameType(leaf[1:])] = true
+			}
+			return nil
+		}))
+		must(t, j.Close())
+		for tag := fsm.TypeSubmitReading; tag <= last; tag++ {
+			if exists := tag <= fsm.TypeAgree || tag >= fsm.TypeRegisterPrincipal; exists && !found[tag] {
+				t.Errorf("the journal of %s has no command %v", commit, tag)
+			}
 		}
 	}
 }

@@ -90,7 +90,7 @@ admins witness set --none
 
 step "rules 2"
 admins rules raise
-await 60 says '"active": 2' tv rules --json
+await 60 says '"active": 2' tv rules show --json
 admins meter register --market energy --meter agreed-1 --provider sunny --payer city --capacity 50 --counts-from "48h ago"
 admins agreement set --payer city --provider sunny --market energy --from "$(ago 270)" --price 0.31 --ceiling 4.00
 admins meter set --meter agreed-1 --capacity 60
@@ -102,9 +102,9 @@ reading energy agreed-1 41 180
 attest energy $((N + 5)) $((N + 5))
 admins meter retire --meter agreed-1 --until "$(ago 0)"
 admins treasury recall "$(withdraw city 1.00 "City Example")"
-admins account set sunny Sunny,GB29NWBK60161331926819
-admins treasury payout --to sunny --amount 0.10 --reference "wire 3"
-admins treasury debit --account provider/sunny --amount 0.10 --reference "fee 1" --note fee
+admins account set gate-js Js,GB29NWBK60161331926819
+admins treasury payout --to gate-js --amount 0.10 --reference "wire 3"
+admins treasury debit --account provider/gate-py --amount 0.10 --reference "fee 1" --note fee
 admins treasury debit --account provider/windy --amount 9000.00 --reference "fee 2" --note owed
 admins treasury budget set --amount 5.00 --period 1h
 decide "$(propose "within the budget" 100)" approve ann ben
