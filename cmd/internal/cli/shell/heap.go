@@ -38,7 +38,7 @@ func PaceHeap(ctx context.Context) {
 	}
 }
 
-// gcPercent leaves room for the garbage of eight seconds, up to 512 MiB.
+// gcPercent leaves room for the garbage of eight seconds, up to 512 MiB and twice the live heap.
 func gcPercent(live, perSecond uint64) int {
-	return int(min(max(100*min(8*perSecond, 512<<20)/max(live, 1), restingPercent), 400))
+	return int(min(max(100*min(8*perSecond, 512<<20)/max(live, 1), restingPercent), 200))
 }
