@@ -219,12 +219,17 @@ func TestSystemStartWithOldCheckpoint(t *testing.T) {
 				c := newCommitteeInMemory(t, 3, calmRaft).startAll()
 				c.must(0, c.deposit("first"))
 				c.awaitFinal(0, 1)
-				old, cut := c.members[0].Checkpoint(), c.members[0].View().Cut()
+				old := c.members[0].Checkpoint()
+				c.awaitAgreement() // a checkpoint can arrive before the entry that marks its cut
+				cut := c.members[0].View().Cut()
 				deposits := uint64(1)
 				for known := true; known; _, known = c.members[0].View().CutNumbered(cut.Number) {
 					deposits++
 					c.must(0, c.deposit(fmt.Sprint(deposits)))
 					sleepInBubble(cutEvery)
+				}
+				if final := c.members[0].View().Final(); cut.Number == 0 || final.Number <= cut.Number {
+					t.Fatalf("the old checkpoint is of cut %d, and the log has the cosignatures of cut %d", cut.Number, final.Number)
 				}
 				for i := range 3 {
 					c.stop(i)
