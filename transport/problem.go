@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -103,9 +104,18 @@ func problemOfStatus(status int, message string, errs ...error) huma.StatusError
 			words = append(words, describe(err))
 		}
 	}
-	p := query.Problem(codeOfStatus(status), fsm.Field{Name: "detail", Value: strings.Join(words, "; ")})
-	p.Status = status
+	detail := fsm.Field{Name: "detail", Value: strings.Join(words, "; ")}
+	p := query.Problem(codeOfStatus(status), detail)
+	if p.Status = status; len(errs) > 0 && p.Code == string(fsm.MalformedPayload) && !slices.ContainsFunc(errs, aboutBody) {
+		query.BlameParameter(p, detail)
+	}
 	return p
+}
+
+// aboutBody reports whether an error is about something else than the parameters of a request.
+func aboutBody(err error) bool {
+	detail, ok := errors.AsType[*huma.ErrorDetail](err)
+	return !ok || strings.HasPrefix(detail.Location, "body")
 }
 
 func codeOfStatus(status int) fsm.Code {

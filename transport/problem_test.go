@@ -124,6 +124,23 @@ func TestLibraryErrorsAreProblems(t *testing.T) {
 	}
 }
 
+// Nobody signs the parameters of a read.
+func TestWrongParameterNeedsNoNewSignature(t *testing.T) {
+	for location, sign := range map[string]bool{"query.day": false, "path.leaf": false, "body.payload": true} {
+		p := problemOfStatus(422, "validation failed", &huma.ErrorDetail{Location: location, Message: "is missing"}).(*api.Problem)
+		if strings.Contains(p.Recovery, "sign") != sign || !strings.Contains(p.Detail, location) {
+			t.Errorf("%s: %+v", location, p)
+		}
+	}
+}
+
+func TestProblemHasTheProgressOfTheIndex(t *testing.T) {
+	p, _ := problemOf(&cluster.Unavailable{Reason: "still reading", Indexed: 7, Leaves: 90})
+	if indexed, leaves := p.Indexing(); indexed != 7 || leaves != 90 {
+		t.Errorf("%d of %d leaves: %+v", indexed, leaves, p)
+	}
+}
+
 // The words of a JSON library do not reach callers.
 func TestParserErrorsArePlain(t *testing.T) {
 	for _, text := range []string{"hello", `{"payloadType":`, `{"payloadType" 1}`, "{\x00}"} {

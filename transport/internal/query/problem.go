@@ -181,14 +181,18 @@ func TimeText(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01
 
 var errNoPosition = errors.New("it must be next from the previous page")
 
-// Malformed refuses a parameter of a request. The sentences of its code are about signed
-// commands.
+// Malformed refuses a parameter of a request.
 func Malformed(field string, err error) *api.Problem {
 	values := []fsm.Field{{Name: "field", Value: field}, {Name: "detail", Value: err.Error()}}
 	p := Problem(fsm.MalformedPayload, values...)
+	BlameParameter(p, values...)
+	return p
+}
+
+// BlameParameter replaces the sentences of [fsm.MalformedPayload], which are about signed commands.
+func BlameParameter(p *api.Problem, values ...fsm.Field) {
 	p.Cause, p.Recovery = "A parameter of the request is not valid.", "Correct it and send the request again."
 	p.Detail = WithValues(phrase.Money{}, p.Cause, values)
-	return p
 }
 
 // Missing reports that an object does not exist.
