@@ -299,3 +299,22 @@ func TestBackfillKeepsOnlyWhatIsProven(t *testing.T) {
 		}
 	}
 }
+
+// Release dbe36273 staged the whole journal in two files, which stayed if it was killed.
+func TestStartRemovesAStagedJournal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCommitteeInMemory(t, 3).startAll()
+		c.stop(0)
+		staged := filepath.Join(c.nodeDir(0), "backfill.tmp.")
+		for _, part := range []string{"leaves", "outcomes"} {
+			if err := os.WriteFile(staged+part, []byte("fetched"), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		c.start(0)
+		c.awaitReady(0)
+		if left, err := filepath.Glob(staged + "*"); err != nil || len(left) > 0 {
+			t.Errorf("%v is left: %v", left, err)
+		}
+	})
+}

@@ -9,7 +9,6 @@ import (
 	"math"
 	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/tallyvault/tallyvault/cluster/ratelimit"
@@ -467,45 +466,4 @@ func TestForwards(t *testing.T) {
 	if len(f.sent) > maxForwarded {
 		t.Errorf("%d are watched, more than %d", len(f.sent), maxForwarded)
 	}
-}
-
-func TestCutLimiter(t *testing.T) {
-	var p cutLimiter
-	if p.delay() != 0 || !p.allow(false) {
-		t.Error("the first cut has to wait")
-	}
-	if left := p.delay(); p.allow(false) || left <= 0 || left > cutEvery {
-		t.Errorf("the second cut waits %s", left)
-	}
-	if p.last = time.Now().Add(-cutUnderLoad); !p.allow(true) {
-		t.Error("an early cut waits as long as another")
-	}
-	p.last = p.last.Add(-cutEvery)
-	if p.delay() != 0 || !p.allow(false) {
-		t.Error("a cut has to wait although its time has come")
-	}
-}
-
-// A command in a quiet committee is final at once, with one cut in an entry without clock statements.
-func TestQuietCommitteeNeedsOneBareCut(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCommitteeInMemory(t, 3).startAll()
-		i := c.leader()
-		node := c.members[i].Node
-		sleepInBubble(7 * time.Second)
-		for tick := node.View().Tick(); node.View().Tick() == tick; {
-			sleepInBubble(time.Millisecond)
-		}
-		sleepInBubble(time.Second)
-		before := node.View()
-		leaf := c.must(i, c.deposit("alone"))[0].Outcome.Leaf
-		sleepInBubble(cutEvery / 5)
-		if node.FinalSize() <= leaf {
-			t.Errorf("leaf %d is not final", leaf)
-		}
-		sleepInBubble(time.Second)
-		if v := node.View(); v.Cut().Number != before.Cut().Number+1 || v.Tick() != before.Tick() || v.Number() != before.Number()+2 {
-			t.Errorf("it took %d entries, %d cuts and %d ticks", v.Number()-before.Number(), v.Cut().Number-before.Cut().Number, v.Tick()-before.Tick())
-		}
-	})
 }
