@@ -37,11 +37,30 @@ func pageOfOne(t *testing.T, after string) api.Readings {
 	return page
 }
 
+// voterAt returns a voter that talks to one node.
+func voterAt(t *testing.T, node http.HandlerFunc) *marketVoter {
+	server := httptest.NewTLSServer(node)
+	t.Cleanup(server.Close)
+	config := client.Config{URLs: []string{server.URL}, CA: x509.NewCertPool(), NoRetry: true, Timeout: 5 * time.Second}
+	config.CA.AddCert(server.Certificate())
+	c, err := client.Dial(config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(c.Close)
+	w := voterWith(10)
+	w.agent.config.Client, w.nonce, w.lane = c, 1, "0"
+	w.agent.signer = command.Signer{Key: ed25519.NewKeyFromSeed(make([]byte, 32))}
+	w.agent.references, w.agent.lastAnswer = newSeriesCache(Policy{}, nil, nil), map[string]time.Time{}
+	w.facts, w.rowAt = map[string]*Facts{"m": {}}, time.Now()
+	return w
+}
+
 // While a vote has no outcome yet, the agent requests the next page. After a refused vote it votes on
 // the same page again.
 func TestNextPageIsRequestedDuringAVote(t *testing.T) {
 	pages, votes := make(chan string, 8), 0
-	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	w := voterAt(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == string(api.GetFeed) { // as at a node of release dbe36273
 			w.Header().Set("Content-Type", api.ProblemContentType)
 			w.WriteHeader(http.StatusNotFound)
@@ -73,20 +92,7 @@ func TestNextPageIsRequestedDuringAVote(t *testing.T) {
 		_ = json.NewDecoder(r.Body).Decode(&sent)
 		e, _ := sent.Decode()
 		_ = json.NewEncoder(w).Encode(api.Outcome{ID: envelope.IdentityOf(e.PayloadType, e.Payload).String(), Accepted: true})
-	}))
-	t.Cleanup(server.Close)
-	config := client.Config{URLs: []string{server.URL}, CA: x509.NewCertPool(), NoRetry: true, Timeout: 5 * time.Second}
-	config.CA.AddCert(server.Certificate())
-	c, err := client.Dial(config)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(c.Close)
-	w := voterWith(10)
-	w.agent.config.Client, w.nonce, w.lane = c, 1, "0"
-	w.agent.signer = command.Signer{Key: ed25519.NewKeyFromSeed(make([]byte, 32))}
-	w.agent.references, w.agent.lastAnswer = newSeriesCache(Policy{}, nil, nil), map[string]time.Time{}
-	w.facts, w.rowAt = map[string]*Facts{"m": {}}, time.Now()
+	})
 	for step, cursor := range []uint64{0, 1, 2} {
 		if err := w.step(t.Context()); (err != nil) != (step == 0) || w.cursor != cursor {
 			t.Fatalf("step %d: %v; the cursor is %d, want %d", step, err, w.cursor, cursor)

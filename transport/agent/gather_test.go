@@ -1,12 +1,15 @@
 package agent
 
 import (
+	"context"
 	"fmt"
+	"net/http"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/internal/feed"
 )
 
 func TestVotesAreGathered(t *testing.T) {
@@ -50,5 +53,26 @@ func TestVotesAreGathered(t *testing.T) {
 				t.Errorf("%s: %d votes are due and %d held, want %d due", name, len(due), len(held), c.due)
 			}
 		})
+	}
+}
+
+// No vote paces an agent that holds them, so it pauses between two requests.
+func TestAgentThatHoldsVotesPauses(t *testing.T) {
+	ctx, stop := context.WithCancel(t.Context())
+	asked := make(chan time.Time, 3)
+	w := voterAt(t, func(w http.ResponseWriter, _ *http.Request) {
+		select {
+		case asked <- time.Now():
+			_, _ = w.Write((&feed.Page{}).Encode())
+		default:
+			stop()
+		}
+	})
+	w.agent.blockMs, w.row.Mode, w.row.ExpiryBlocks, w.row.BatchIntervalBlocks = 1000, oracle.ModeBatch, 3600, 86_400
+	w.row.MaxLiveReadings, w.row.MaxPendingPerMeter = 1000, 8
+	w.held = []ballot{{number: 1, meter: "m", acceptedAt: time.Now().Add(time.Hour).UnixMilli()}}
+	w.run(ctx)
+	if first, _, third := <-asked, <-asked, <-asked; third.Sub(first) < 2*gatherPause || len(w.held) != 1 {
+		t.Errorf("three requests within %v, and %d votes are held", third.Sub(first), len(w.held))
 	}
 }
