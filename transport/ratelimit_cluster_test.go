@@ -118,6 +118,14 @@ func TestSystemRateLimits(t *testing.T) {
 	if response, text := s.do(t, http.MethodGet, s.Nodes[0].URL+"/v1/markets", s.token(t, "ada"), nil); response.StatusCode != 429 || response.Header.Get("Retry-After") == "" {
 		t.Errorf("a read too many: %d %s", response.StatusCode, text)
 	}
+	// Tiles count only by their bytes, so that a first backup is not held to the limit on reads.
+	s.Until("a checkpoint", func() bool {
+		response, _ := s.do(t, http.MethodGet, s.Nodes[0].URL+"/checkpoint", "", nil)
+		return response.StatusCode == 200
+	})
+	if response, text := s.do(t, http.MethodGet, s.Nodes[0].URL+"/tile/entries/000.p/1", s.token(t, "ada"), nil); response.StatusCode != 200 {
+		t.Errorf("a tile after too many reads: %d %s", response.StatusCode, text)
+	}
 }
 
 func splitLines(text []byte) (lines [][]byte) {
