@@ -5,7 +5,14 @@ package treasury
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
 	"errors"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"path/filepath"
 	"testing"
 	"time"
@@ -14,6 +21,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/demo"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -24,8 +32,9 @@ type quiet struct{}
 func (quiet) Printf(string, ...any) {}
 func (quiet) Show(string)           {}
 
-// committeeWithPast returns an admin's client of a committee with a week of readings, disputes and payments.
-func committeeWithPast(t *testing.T, config client.Config) *client.Client {
+// committeeWithPast returns an admin's client of a committee with a week of readings, disputes and payments. It
+// completes config.
+func committeeWithPast(t *testing.T, config *client.Config) *client.Client {
 	dir, ended := t.TempDir(), make(chan error, 1)
 	ctx, stop := context.WithCancel(t.Context())
 	go func() {
@@ -40,7 +49,7 @@ func committeeWithPast(t *testing.T, config client.Config) *client.Client {
 			continue
 		}
 		config.Genesis, config.URLs, config.Key = g, shell.APIAddresses(g), key.Ed25519()
-		node, err := client.Dial(config)
+		node, err := client.Dial(*config)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -54,10 +63,39 @@ func committeeWithPast(t *testing.T, config client.Config) *client.Client {
 	return nil
 }
 
+// without returns a client of the first node, behind a proxy that does not know a route.
+func without(t *testing.T, config client.Config, route string) *client.Client {
+	target, err := url.Parse(config.URLs[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	proxy := httputil.NewSingleHostReverseProxy(target)
+	proxy.Transport = &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
+	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != route {
+			proxy.ServeHTTP(w, r)
+			return
+		}
+		w.Header().Set("Content-Type", api.ProblemContentType)
+		w.WriteHeader(http.StatusNotFound)
+		_ = json.NewEncoder(w).Encode(api.Problem{Status: http.StatusNotFound, Code: string(fsm.NotFound)})
+	}))
+	t.Cleanup(server.Close)
+	config.URLs, config.CA, config.Cluster, config.Genesis = []string{server.URL}, x509.NewCertPool(), config.Genesis.ClusterID(), nil
+	config.CA.AddCert(server.Certificate())
+	node, err := client.Dial(config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(node.Close)
+	return node
+}
+
 // The books of a period are the same from the index as from all receipts, and need only a part of those.
 func TestSystemBooksFromTheIndex(t *testing.T) {
 	answers := 0
-	node := committeeWithPast(t, client.Config{OnAnswer: func() { answers++ }})
+	config := client.Config{OnAnswer: func() { answers++ }}
+	node := committeeWithPast(t, &config)
 	export, err := client.Read(t.Context(), node, api.GetTreasuryExport, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -87,5 +125,13 @@ func TestSystemBooksFromTheIndex(t *testing.T) {
 			t.Errorf("%v, with %d answers instead of %d:\n%.3000s\nwant\n%.3000s", period, few, all, got, want)
 		}
 		books(period, func(r *bookReader) error { return r.read(t.Context(), period, false) }) // they add up too
+	}
+	// During an upgrade, each request can reach a node that has no index.
+	want, _ := books(periods[2], func(r *bookReader) error { return r.follow(t.Context(), 0) })
+	for _, route := range []string{string(api.GetPaymentReceipts), string(api.GetOpening)} {
+		node = without(t, config, route)
+		if got, _ := books(periods[2], func(r *bookReader) error { return r.read(t.Context(), periods[2], true) }); got != want {
+			t.Errorf("without %s:\n%.3000s\nwant\n%.3000s", route, got, want)
+		}
 	}
 }
