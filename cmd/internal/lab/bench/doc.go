@@ -54,7 +54,7 @@
 //   - Kept are the leaves and outcomes of that time, compressed as in sealed segments, with hashes and index rows.
 //   - Written is what the kernel counts for the whole device, divided by the nodes. So nothing else may write to it.
 //     The figure for a day adds an image for each frozen state, which a short run does not see.
-//   - Memory is the most anonymous memory of a node during that time.
+//   - Memory is the most anonymous memory of any node in the second half of that time.
 //
 // The script compare.sh alternates two releases and etcd.
 //

@@ -161,7 +161,7 @@ func (p *phase) sendAtPace(ctx context.Context, out *Pace) (err error) {
 			mu.Lock()
 			defer mu.Unlock()
 			sum.add(t)
-			out.Anonymous = max(out.Anonymous, p.usage()[0].anonymous)
+			out.noteMemory(p.usage(), time.Since(began), p.config.For)
 			return err
 		})
 	}
@@ -177,6 +177,16 @@ func (p *phase) sendAtPace(ctx context.Context, out *Pace) (err error) {
 	out.FinalP99Ms = milliseconds(final.quantile(99))
 	out.to, err = awaitFinal(ctx, p.watchers[0])
 	return err
+}
+
+// noteMemory keeps the most memory of any node in the second half of a run. In the first, nodes may still hold the
+// garbage of the burst that filled their state.
+func (p *Pace) noteMemory(nodes []usage, after, whole time.Duration) {
+	for _, node := range nodes {
+		if after >= whole/2 {
+			p.Anonymous = max(p.Anonymous, node.anonymous)
+		}
+	}
 }
 
 // weigh computes what stays of the readings, from the journal of a node that has stopped.
