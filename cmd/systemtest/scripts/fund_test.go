@@ -102,7 +102,8 @@ func TestThreeMonthsOfAFund(t *testing.T) {
 		}
 		f.sameAsProof("grant/sola/"+month, "sola-"+month+".json")
 	}
-	f.await(`"conditions": \[(\s*\]|(\s*\{\s*"condition": "(payer_low|backup_old)"[^}]*\},?)+\s*\])`, "status --key ann.key --json")
+	// Whether disk_low is among them depends on the machine, not on the fund.
+	f.await(`"conditions": \[(\s*\]|(\s*\{\s*"condition": "(payer_low|backup_old|disk_low)"[^}]*\},?)+\s*\])`, "status --key ann.key --json")
 	f.must(filepath.WalkDir(f.path("fund"), func(path string, d fs.DirEntry, err error) error {
 		if file, _ := os.ReadFile(path); bytes.Contains(bytes.ToLower(file), []byte("okello")) {
 			t.Errorf("%s has the name of a customer", path)
