@@ -1,14 +1,12 @@
 package agent
 
 import (
-	"crypto/x509"
 	"encoding/json"
 	"net/http"
-	"net/http/httptest"
 	"testing"
+	"time"
 
 	"github.com/tallyvault/tallyvault/transport/api"
-	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 // An agent that kept the market's first parameters would state other excluded totals than one that
@@ -16,24 +14,15 @@ import (
 func TestFactsFollowTheMarket(t *testing.T) {
 	row := api.MarketRow{Market: "energy", SkewMs: 1000, MaxGapMs: dayMs}
 	meters, capacity := 0, api.Uint64(5000)
-	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	w := voterAt(t, func(w http.ResponseWriter, r *http.Request) {
 		var answer any = api.Markets{Markets: []api.Market{{MarketRow: row}}}
 		if r.URL.Path == "/v1/meters" {
 			meters++
 			answer = api.Meters{Meters: []api.Meter{{Meter: "m", Market: "energy", Capacity: capacity}}}
 		}
 		_ = json.NewEncoder(w).Encode(answer)
-	}))
-	t.Cleanup(server.Close)
-	config := client.Config{URLs: []string{server.URL}, CA: x509.NewCertPool()}
-	config.CA.AddCert(server.Certificate())
-	c, err := client.Dial(config)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(c.Close)
-	w := voterWith(10)
-	w.agent.config.Client, w.facts = c, map[string]*Facts{}
+	})
+	w.facts, w.rowAt = map[string]*Facts{}, time.Time{}
 	page := []api.Reading{reading(1, 1010, quarter)}
 	fetch := func(want Facts) {
 		t.Helper()
