@@ -112,7 +112,7 @@ func problemOfStatus(status int, message string, errs ...error) huma.StatusError
 	return p
 }
 
-// aboutBody reports whether an error is about something else than the parameters of a request.
+// aboutBody reports whether an error is about the body of a request, or does not name its place.
 func aboutBody(err error) bool {
 	detail, ok := errors.AsType[*huma.ErrorDetail](err)
 	return !ok || strings.HasPrefix(detail.Location, "body")
