@@ -142,8 +142,8 @@ gate-replay: ## run the gate's steps for changes to journals, receipts and their
 	@.ci/gate lint tests=./fsm/...,./internal/...,./cluster/journal/...,./cluster/audit/...,./deploy/examples/vectors fuzz=./fsm,./cluster/journal \
 		settlement-audit replay receipts
 
-# deploy/compat/doc.go describes the guards. They mostly wait for nodes, so more of them run than there are processors.
-COMPAT = go -C deploy/compat test -v -count 1 -parallel 4 -timeout 30m -apidiff '$(abspath $(APIDIFF))' $(if $(PREBUILT),-prebuilt '$(abspath $(PREBUILT))')
+# cmd/systemtest/compat/doc.go describes the guards. They mostly wait for nodes, so more of them run than there are processors.
+COMPAT = go -C cmd/systemtest/compat test -tags system -v -count 1 -parallel 4 -timeout 30m -apidiff '$(abspath $(APIDIFF))' $(if $(PREBUILT),-prebuilt '$(abspath $(PREBUILT))')
 GUARDS ?= .
 GIT    = git -c safe.directory='$(CURDIR)'
 

@@ -14,7 +14,7 @@ const exportedList = "testdata/exported.txt"
 
 var update = flag.Bool("update", false, "add new exported names to "+exportedList)
 
-// The flag -update only adds. deploy/compat compares the types behind the names with each release.
+// The flag -update only adds. cmd/systemtest/compat compares the types behind the names with each release.
 func TestExportedNames(t *testing.T) {
 	text, err := os.ReadFile(exportedList)
 	if err != nil {

@@ -1,3 +1,5 @@
+//go:build system
+
 package compat
 
 import (
@@ -19,7 +21,7 @@ var (
 )
 
 const (
-	root   = "../.."
+	root   = "../../.."
 	module = "github.com/tallyvault/tallyvault"
 
 	// needsMigration is the one release whose nodes and clients do not work with today's.
@@ -38,7 +40,7 @@ func guard(t *testing.T) {
 // releases returns the commits of all releases.
 func releases(t *testing.T) []string {
 	t.Helper()
-	entries, err := os.ReadDir("releases")
+	entries, err := os.ReadDir(stored("", ""))
 	must(t, err)
 	var commits []string
 	for _, e := range entries {
@@ -62,9 +64,9 @@ func storedFiles(commit string) []string {
 	return files
 }
 
-func stored(commit, name string) string { return filepath.Join("releases", commit, name) }
+func stored(commit, name string) string { return filepath.Join(root, "deploy/compat/releases", commit, name) }
 
-func journalOf(commit string) string { return filepath.Join("..", "journals", commit) }
+func journalOf(commit string) string { return filepath.Join(root, "deploy/journals", commit) }
 
 // A guard without its data would pass on nothing.
 func TestReleasesAreComplete(t *testing.T) {
