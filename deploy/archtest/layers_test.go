@@ -20,6 +20,8 @@ type layer struct {
 
 // layers are all layers, the lowest first.
 var layers = [][]layer{
+	{{path: "internal/testrun", what: "the seeds and sizes of tests"}},
+	{{path: "internal/testrun/property", what: "the checks of rapid"}},
 	{
 		{path: "internal/sorted", what: "the sorted map of the state"},
 		{path: "internal/row", what: "the coder of the state's rows"},

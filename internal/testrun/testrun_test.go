@@ -1,0 +1,66 @@
+package testrun
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestKindsOfRun(t *testing.T) {
+	for _, c := range []struct {
+		value    string
+		full     bool
+		size     int
+		deadline time.Duration
+	}{
+		{"", false, 3, 61 * time.Second},
+		{"0", false, 3, 61 * time.Second},
+		{"1", true, 100, time.Second},
+	} {
+		t.Run("full="+c.value, func(t *testing.T) {
+			t.Setenv(fullVariable, c.value)
+			t.Setenv(seedVariable, "")
+			if Size(3, 100) != c.size || Deadline(time.Second) != c.deadline {
+				t.Errorf("size %d, deadline %s", Size(3, 100), Deadline(time.Second))
+			}
+			if TooSlow(time.Hour, time.Second) != c.full || TooSlow(time.Second, time.Second) {
+				t.Error("only a time above its bound is too slow, and only in the full run")
+			}
+			if first, second := Seed(t), Seed(t); (first != second) != c.full {
+				t.Errorf("the seeds are %d and %d", first, second)
+			}
+			t.Setenv(seedVariable, "77")
+			if seed := Seed(t); seed != 77 {
+				t.Errorf("seed %d, want the given one", seed)
+			}
+		})
+	}
+}
+
+// failedTest is a test that has failed, and records its log.
+type failedTest struct {
+	testing.TB
+	log strings.Builder
+}
+
+func (f *failedTest) Failed() bool                      { return true }
+func (f *failedTest) Cleanup(run func())                { run() }
+func (f *failedTest) Logf(format string, args ...any)   { fmt.Fprintf(&f.log, format, args...) }
+func (f *failedTest) Fatalf(format string, args ...any) { f.Logf(format, args...) }
+
+func TestLogOfAFailure(t *testing.T) {
+	t.Setenv(fullVariable, "1")
+	for seed, want := range map[string]string{
+		"77":  "TALLYVAULT_TEST_FULL=1 TALLYVAULT_TEST_SEED=77 repeats",
+		"0":   "want a number above 0",
+		"new": "want a number above 0",
+	} {
+		t.Setenv(seedVariable, seed)
+		failed := &failedTest{TB: t}
+		Seed(failed)
+		if !strings.Contains(failed.log.String(), want) {
+			t.Errorf("seed %s: the log is %q, want %q", seed, failed.log.String(), want)
+		}
+	}
+}
