@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cluster/diskspace"
+	"github.com/tallyvault/tallyvault/internal/testdisk"
 )
 
 // spaceCheck is the time between two measurements of the free disk space, in proportion to Raft's timeout.
@@ -12,6 +13,9 @@ const spaceCheck = 3 * time.Second
 
 // watchSpace measures the free space until ctx ends.
 func (n *Node) watchSpace(ctx context.Context) {
+	if free, given := testdisk.Free(); given {
+		n.config.Logger.Warn("a variable for tests replaces the free disk space, so this node does not notice a full disk", "variable", testdisk.Variable, "free", free)
+	}
 	for {
 		if space, err := diskspace.Of(n.config.Dir); err == nil {
 			n.space.Store(&space)

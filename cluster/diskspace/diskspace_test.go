@@ -3,7 +3,10 @@ package diskspace
 import (
 	"os"
 	"runtime"
+	"slices"
 	"testing"
+
+	"github.com/tallyvault/tallyvault/internal/testdisk"
 )
 
 func TestTypes(t *testing.T) {
@@ -43,5 +46,26 @@ func TestOf(t *testing.T) {
 	}
 	if s, err := Of("/dev/shm"); err != nil || !s.Memory {
 		t.Errorf("/dev/shm: %+v, %v", s, err)
+	}
+}
+
+func TestGivenFreeSpace(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux reports the file system")
+	}
+	for percent, free := range map[string]uint64{"0": 0, "7": 7 << 30, "100": 100 << 30} {
+		t.Setenv(testdisk.Variable, percent)
+		if s, err := Of(t.TempDir()); err != nil || s.Free != free || s.Total != testdisk.Total {
+			t.Errorf("%s percent: %+v, %v", percent, s, err)
+		}
+		if got := testdisk.PassOn(nil); !slices.Equal(got, []string{"TALLYVAULT_TEST_FREE_SPACE=" + percent}) {
+			t.Errorf("%s percent: a child gets %q", percent, got)
+		}
+	}
+	for _, wrong := range []string{"", "101", "-1", "50%"} {
+		t.Setenv(testdisk.Variable, wrong)
+		if _, given := testdisk.Free(); given || testdisk.PassOn(nil) != nil {
+			t.Errorf("%q replaces the measurement", wrong)
+		}
 	}
 }

@@ -20,6 +20,7 @@ type layer struct {
 
 // layers are all layers, the lowest first.
 var layers = [][]layer{
+	{{path: "internal/testdisk", what: "the free space that tests give the program"}},
 	{{path: "internal/testrun", what: "the seeds and sizes of tests"}},
 	{{path: "internal/testrun/property", what: "the checks of rapid"}},
 	{

@@ -14,6 +14,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/tallyvault/tallyvault/internal/testdisk"
 )
 
 // stopWithin bounds an orderly stop of a node.
@@ -56,7 +58,7 @@ func program(c Config, args ...string) *exec.Cmd {
 	cmd.Args[0] = "tallyvault"
 	// It would take the settings of this process and of its user for its own.
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(entry string) bool { return strings.HasPrefix(entry, "TALLYVAULT_") })
-	cmd.Env = append(cmd.Env, "XDG_CONFIG_HOME="+filepath.Join(c.Dir, "config"))
+	cmd.Env = append(testdisk.PassOn(cmd.Env), "XDG_CONFIG_HOME="+filepath.Join(c.Dir, "config"))
 	return cmd
 }
 

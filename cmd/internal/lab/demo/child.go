@@ -7,6 +7,8 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+
+	"github.com/tallyvault/tallyvault/internal/testdisk"
 )
 
 // VerifyInChild verifies proof files in a child process of the same program. The child
@@ -36,7 +38,7 @@ func VerifyInChild(policy, dir string) (int, error) {
 
 func runChild(program string, args []string, isolated bool) ([]byte, error) {
 	cmd := exec.Command(program, args...)
-	cmd.Env = []string{}
+	cmd.Env = testdisk.PassOn([]string{})
 	if isolated {
 		cmd.SysProcAttr = withoutNetwork()
 	}

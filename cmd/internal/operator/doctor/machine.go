@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/diskspace"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/access"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/testdisk"
 	"github.com/tallyvault/tallyvault/transport/conditions"
 )
 
@@ -107,6 +108,9 @@ func (r *Report) room(space diskspace.Space) {
 	}
 	free := space.Free * 100 / space.Total
 	room := fmt.Sprintf("%s of %s are free (%d %%)", phrase.Bytes(space.Free), phrase.Bytes(space.Total), free)
+	if _, given := testdisk.Free(); given {
+		room += ", as " + testdisk.Variable + " says"
+	}
 	switch {
 	case free < conditions.FullDisk:
 		r.bad(Fail, "room", "free some space: a node stops when its disk is full", "%s", room)
