@@ -100,7 +100,7 @@ var layers = [][]layer{
 }
 
 // fixtures found a committee. The tests of every package in cmd may import them.
-var fixtures = []string{"cmd/internal/lab/trial", "cmd/internal/operator/founding"}
+var fixtures = []string{"cmd/internal/lab/trial", "cmd/internal/operator/founding", "cmd/systemtest/rig"}
 
 func (f layer) holds(pkg string) bool {
 	if below, all := strings.CutSuffix(f.path, "/..."); all {
