@@ -33,7 +33,7 @@ const (
 
 // court is a committee whose payers and providers dispute settlements.
 type court struct {
-	*rig
+	*testbed
 	api      *client.Client
 	lawsuits []*lawsuit
 	votes    uint64 // nonce of the oracles' last attestations
@@ -58,7 +58,7 @@ type lawsuit struct {
 
 func newCourt(t *testing.T) *court {
 	t.Helper()
-	c := &court{rig: newRigOn(t, nil, nil, func(g *genesis.Genesis) {
+	c := &court{testbed: newTestbedOn(t, nil, nil, func(g *genesis.Genesis) {
 		g.BlockMs, g.EpochBlocks = 200, 5
 		row := &g.Markets[0]
 		row.DisputeBond, row.DisputeWindowBlocks = 30, 1_000_000

@@ -8,6 +8,7 @@ import (
 	"fmt"
 
 	"github.com/tallyvault/tallyvault/cluster/journal"
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -29,7 +30,7 @@ func (s *season) checkUndecided() {
 // awaitSettled waits until no reading is open and none waits for its settlement.
 func (s *season) awaitSettled() {
 	s.t.Helper()
-	eventually(s.t, equalWithin, "all readings are settled", func() error {
+	rig.AwaitWithin(s.t, equalWithin, "all readings are settled", func() error {
 		all, err := s.meters()
 		for _, m := range all {
 			if m.Pending > 0 || m.Span != nil {
@@ -44,7 +45,7 @@ func (s *season) awaitSettled() {
 func (s *season) awaitExpiry() {
 	s.t.Helper()
 	expired := uint64(0)
-	eventually(s.t, readyWithin, "readings expire", func() error {
+	rig.AwaitWithin(s.t, readyWithin, "readings expire", func() error {
 		status, err := s.status(0)
 		if height := uint64(status.Height); err == nil && expired == 0 {
 			expired = height + shortExpiry + 1

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 )
 
 // refusedWithin bounds the time that a damaged node may check its directory.
@@ -31,7 +33,7 @@ type specimen struct {
 // newSpecimen runs a committee under load and stops it.
 func newSpecimen(t *testing.T) *specimen {
 	t.Helper()
-	r := newRig(t)
+	r := newTestbed(t)
 	s := &specimen{dir: r.nodes[0].Dir}
 	l := newLoad(r, 500)
 	l.awaitWrites(time.Now(), resumeWithin, "the start")
@@ -256,7 +258,7 @@ func (s *specimen) serve(t *testing.T, dir string) (int, string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), refusedWithin)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, binary, "serve", "--dir", dir, "--ops-addr", "",
+	cmd := exec.CommandContext(ctx, rig.Program(), "serve", "--dir", dir, "--ops-addr", "",
 		"--peer-listen", "127.0.0.1:0", "--api-listen", "127.0.0.1:0")
 	var complaint bytes.Buffer
 	cmd.Stderr = &complaint

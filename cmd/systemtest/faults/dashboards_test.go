@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/deploy/grafana"
 )
 
@@ -23,11 +24,10 @@ const drawnWithin = 3 * time.Minute
 func TestDashboards(t *testing.T) {
 	requireFull(t)
 	dir := t.TempDir()
-	demo := newProcess(t, filepath.Join(dir, "demo.log"), binary, "demo", "--stay", "--dir", filepath.Join(dir, "demo"))
-	t.Cleanup(demo.cleanUp)
+	demo := newProcess(t, filepath.Join(dir, "demo.log"), rig.Program(), "demo", "--stay", "--dir", filepath.Join(dir, "demo"))
 	demo.start()
 	var nodes []string
-	eventually(t, readyWithin, "the demo has nodes", func() (err error) {
+	rig.AwaitWithin(t, readyWithin, "the demo has nodes", func() (err error) {
 		nodes, err = demoTargets(filepath.Join(dir, "demo", "targets.json"))
 		return err
 	})
@@ -62,7 +62,7 @@ func demoTargets(file string) (addresses []string, err error) {
 func (p *prometheus) answers(t *testing.T, queries []grafana.Query) {
 	t.Helper()
 	empty := slices.Clone(queries)
-	took := eventually(t, drawnWithin, "every panel has a value", func() error {
+	took := rig.AwaitWithin(t, drawnWithin, "every panel has a value", func() error {
 		empty = slices.DeleteFunc(empty, func(q grafana.Query) bool {
 			values, err := p.query(q.Expr)
 			if err != nil {

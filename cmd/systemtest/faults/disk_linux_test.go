@@ -10,7 +10,7 @@ import (
 )
 
 // follower returns a node that does not lead.
-func (r *rig) follower() *node {
+func (r *testbed) follower() *node {
 	r.t.Helper()
 	leader := r.leader()
 	for _, n := range r.nodes {
@@ -26,7 +26,7 @@ func (r *rig) follower() *node {
 // process.
 func TestDiskHangs(t *testing.T) {
 	requireFull(t)
-	r := newRigOnDisks(t, "256M", nil)
+	r := newTestbedOnDisks(t, "256M", nil)
 	l := newLoad(r, 500)
 	for _, which := range []func() *node{r.leader, r.follower} {
 		l.awaitWrites(time.Now(), resumeWithin, "the start")
@@ -43,7 +43,7 @@ func TestDiskHangs(t *testing.T) {
 // back.
 func TestDiskFull(t *testing.T) {
 	requireFull(t)
-	r := newRigOnDisks(t, "256M", nil)
+	r := newTestbedOnDisks(t, "256M", nil)
 	l := newLoad(r, 500)
 	for _, which := range []func() *node{r.leader, r.follower} {
 		l.awaitWrites(time.Now(), resumeWithin, "the start")
@@ -60,7 +60,7 @@ func TestDiskFull(t *testing.T) {
 func TestDiskFails(t *testing.T) {
 	requireFull(t)
 	path := strace(t)
-	r := newRig(t)
+	r := newTestbed(t)
 	l := newLoad(r, 500)
 	for _, fault := range []struct {
 		inject, words string
@@ -82,7 +82,7 @@ func TestDiskFails(t *testing.T) {
 }
 
 // restartAll stops all nodes, changes them, and starts them again.
-func (r *rig) restartAll(change func(i int, n *node)) {
+func (r *testbed) restartAll(change func(i int, n *node)) {
 	r.t.Helper()
 	r.stopAll()
 	for i, n := range r.nodes {
@@ -99,7 +99,7 @@ func (r *rig) restartAll(change func(i int, n *node)) {
 func TestDiskSlow(t *testing.T) {
 	requireFull(t)
 	path := strace(t)
-	r := newRig(t)
+	r := newTestbed(t)
 	r.restartAll(func(i int, n *node) {
 		if i > 0 {
 			n.wrapper = straceSyncs(path, "delay_enter=100000")
@@ -113,7 +113,7 @@ func TestDiskSlow(t *testing.T) {
 }
 
 // powerCycle cuts the power of some nodes at once and restores it.
-func (r *rig) powerCycle(nodes ...*node) {
+func (r *testbed) powerCycle(nodes ...*node) {
 	r.t.Helper()
 	cutPower(nodes...)()
 	r.ready()
@@ -122,7 +122,7 @@ func (r *rig) powerCycle(nodes ...*node) {
 // The leader loses power, then all nodes at once, under load.
 func TestDiskPowerLoss(t *testing.T) {
 	requireFull(t)
-	r := newRigOnDisks(t, "256M", nil)
+	r := newTestbedOnDisks(t, "256M", nil)
 	l := newLoad(r, 500)
 	for range 2 {
 		for _, nodes := range [][]*node{{r.leader()}, r.nodes} {
@@ -140,7 +140,7 @@ func TestDiskPowerLoss(t *testing.T) {
 func TestDiskLiesControl(t *testing.T) {
 	requireFull(t)
 	path := strace(t)
-	r := newRigOnDisks(t, "256M", nil)
+	r := newTestbedOnDisks(t, "256M", nil)
 	r.restartAll(func(_ int, n *node) {
 		d := n.disk()
 		d.check(runProgram("sync", "-f", d.dir))

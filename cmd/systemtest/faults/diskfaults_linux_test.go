@@ -14,6 +14,7 @@ import (
 	"time"
 	"unsafe"
 
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
 
@@ -102,11 +103,11 @@ func (d *disk) fill() (free func()) {
 	return func() { d.check(os.Remove(ballast)) }
 }
 
-// newRigOnDisks returns a rig whose nodes have a file system each.
-func newRigOnDisks(t *testing.T, size string, on *network, change ...func(*genesis.Genesis)) *rig {
+// newTestbedOnDisks returns a testbed whose nodes have a file system each.
+func newTestbedOnDisks(t *testing.T, size string, on *network, change ...func(*genesis.Genesis)) *testbed {
 	t.Helper()
 	disks := map[string]*disk{}
-	r := newRigOn(t, func(dir string, node int) string {
+	r := newTestbedOn(t, func(dir string, node int) string {
 		at := filepath.Join(dir, fmt.Sprintf("disk-%d", node))
 		disks[filepath.Join(at, "node")] = newDisk(t, at, size)
 		return filepath.Join(at, "node")
@@ -115,32 +116,31 @@ func newRigOnDisks(t *testing.T, size string, on *network, change ...func(*genes
 	return r
 }
 
-// newRigOnOwnDisks makes a rig whose nodes have file systems of their own, if the machine allows that. Then no
-// condition depends on the machine's disk.
-func newRigOnOwnDisks(t *testing.T, change ...func(*genesis.Genesis)) (r *rig, onDisks bool) {
+// newTestbedOnOwnDisks makes a testbed whose nodes have file systems of their own, if the machine allows that.
+func newTestbedOnOwnDisks(t *testing.T, change ...func(*genesis.Genesis)) (r *testbed, onDisks bool) {
 	t.Helper()
 	t.Run("disks of their own", func(t *testing.T) {
 		newDisk(t, filepath.Join(t.TempDir(), "disk"), "64M")
 		onDisks = true
 	})
 	if onDisks {
-		return newRigOnDisks(t, "1G", nil, change...), true
+		return newTestbedOnDisks(t, "1G", nil, change...), true
 	}
-	return newRigOn(t, nil, nil, change...), false
+	return newTestbedOn(t, nil, nil, change...), false
 }
 
-func (n *node) disk() *disk { return n.rig.disks[n.Dir] }
+func (n *node) disk() *disk { return n.testbed.disks[n.Dir] }
 
 // expectExit checks that a node ends by itself with status 1, and that its last messages
 // contain these words.
 func (n *node) expectExit(within time.Duration, words string) {
-	n.rig.t.Helper()
+	n.testbed.t.Helper()
 	err := n.awaitExit(within)
 	if failed, ok := errors.AsType[*exec.ExitError](err); !ok || failed.ExitCode() != 1 {
-		n.rig.t.Errorf("%s ended with %v, not with status 1", n.Name, err)
+		n.testbed.t.Errorf("%s ended with %v, not with status 1", n.Name, err)
 	}
-	if said := n.tail(5); !strings.Contains(said, words) {
-		n.rig.t.Errorf("%s ended without the words %q:\n%s", n.Name, words, said)
+	if said := n.Tail(5); !strings.Contains(said, words) {
+		n.testbed.t.Errorf("%s ended without the words %q:\n%s", n.Name, words, said)
 	}
 }
 
@@ -152,8 +152,8 @@ const hangNoticedWithin = 12 * time.Second
 func hangDisk(n *node) (end func()) {
 	n.disk().freeze()
 	return func() {
-		eventually(n.rig.t, hangNoticedWithin+resumeWithin, n.Name+" gives its reason to end", func() error {
-			if said := n.tail(5); !strings.Contains(said, " the disk of "+n.Dir+" hangs") {
+		rig.AwaitWithin(n.testbed.t, hangNoticedWithin+resumeWithin, n.Name+" gives its reason to end", func() error {
+			if said := n.Tail(5); !strings.Contains(said, " the disk of "+n.Dir+" hangs") {
 				return fmt.Errorf("it said:\n%s", said)
 			}
 			return nil
@@ -192,9 +192,9 @@ func strace(t *testing.T) string {
 // result restarts the node.
 func failCalls(n *node, strace, inject, words string) (end func()) {
 	call, _, _ := strings.Cut(inject, ":")
-	tracer := exec.Command(strace, "-f", "-qq", "-o", "/dev/null", "-e", "trace="+call, "-e", "inject="+inject, "-p", fmt.Sprint(n.child.Pid))
+	tracer := exec.Command(strace, "-f", "-qq", "-o", "/dev/null", "-e", "trace="+call, "-e", "inject="+inject, "-p", fmt.Sprint(n.Pid()))
 	if err := tracer.Start(); err != nil {
-		n.rig.t.Fatal(err)
+		n.testbed.t.Fatal(err)
 	}
 	n.expectExit(stopWithin, words)
 	_ = tracer.Wait()
@@ -213,7 +213,7 @@ func cutPower(nodes ...*node) (end func()) {
 		n.disk().check(n.disk().ioctl(shutdownRequest, flushNothing))
 	}
 	for _, n := range nodes {
-		n.kill()
+		n.Kill()
 	}
 	return func() {
 		for _, n := range nodes {

@@ -220,7 +220,7 @@ func (c *court) submitAll(step string, commands []envelope.Envelope, victim *nod
 	}
 	if victim != nil {
 		sleep(time.Duration(c.random.IntN(30)) * time.Millisecond)
-		victim.kill()
+		victim.Kill()
 	}
 	if err := group.Wait(); err != nil {
 		c.t.Fatalf("%s: %v", step, err)

@@ -8,7 +8,7 @@
 //
 // # How a test works
 //
-// A rig founds a committee and runs each node as a process of its own. A load sends
+// A testbed founds a committee and runs each node as a process of its own. A load sends
 // signed readings at a fixed rate through transport/client, whose retries must be
 // enough, and writes every answer into a file outside the cluster. Oracle agents
 // attest. The test causes faults and ends them. Then verify compares the contents of
@@ -37,7 +37,7 @@
 //
 // The test of the dashboards runs the demo, and lets Prometheus evaluate every query of every panel.
 //
-// A control shows that the rig can see a loss. It cuts the power of disks that ignore
+// A control shows that the testbed can see a loss. It cuts the power of disks that ignore
 // every sync, and must then name the acknowledged readings that are gone.
 //
 // # Requirements
@@ -53,5 +53,5 @@
 //	go test -tags system ./cmd/systemtest/faults -full   every fault, some minutes
 //	make soak T=20m                                      one after the other, for that long
 //
-// A failure prints its seed. -seed repeats the same draws, but not the same timing.
+// A failure prints its seed. TALLYVAULT_TEST_SEED repeats the same draws, but not the same timing.
 package faults

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -26,7 +27,7 @@ const (
 // lookout looks at a committee from one node: through the screen, the API, and a Prometheus that
 // scrapes only this node and has the rules of deploy/prometheus.
 type lookout struct {
-	*rig
+	*testbed
 	node   int
 	dir    string      // of the person who follows the runbooks, with genesis.json and her keys
 	alerts *prometheus // nil without the program
@@ -37,16 +38,16 @@ type lookout struct {
 // drill runs one drill as a test of its own, so that the next one runs too if it fails.
 func (l *lookout) drill(name string, do func(*lookout)) {
 	l.t.Run(name, func(t *testing.T) {
-		one, r := *l, *l.rig
-		r.t, one.rig = t, &r
+		one, r := *l, *l.testbed
+		r.t, one.testbed = t, &r
 		do(&one)
 	})
 }
 
 // lookout has the keys ann.key and ben.key, which are those of two admins. It looks at node i.
-func (r *rig) lookout(i int) *lookout {
+func (r *testbed) lookout(i int) *lookout {
 	r.t.Helper()
-	l := &lookout{rig: r, node: i, dir: filepath.Join(r.dir, fmt.Sprintf("lookout-%d", i))}
+	l := &lookout{testbed: r, node: i, dir: filepath.Join(r.dir, fmt.Sprintf("lookout-%d", i))}
 	if err := os.Mkdir(l.dir, 0o700); err != nil {
 		r.t.Fatal(err)
 	}
@@ -90,7 +91,7 @@ func (l *lookout) raised(condition, object string) {
 	l.t.Helper()
 	var c *api.Condition
 	began := time.Now()
-	inAPI := eventually(l.t, noticedWithin, condition+" is in the API", func() (err error) {
+	inAPI := rig.AwaitWithin(l.t, noticedWithin, condition+" is in the API", func() (err error) {
 		if c, err = l.condition(condition, object); err == nil && c == nil {
 			err = errors.New("it is not")
 		}
@@ -99,7 +100,7 @@ func (l *lookout) raised(condition, object string) {
 	if c.Actor == "" || c.Command == "" || c.Runbook == "" {
 		l.t.Errorf("%s lacks who can act, the next command or the page: %+v", condition, c)
 	}
-	eventually(l.t, noticedWithin-time.Since(began), condition+" is on the screen", func() error {
+	rig.AwaitWithin(l.t, noticedWithin-time.Since(began), condition+" is on the screen", func() error {
 		want := fmt.Sprintf("Who can act: %s. Next: %s (%s)", c.Actor, c.Command, c.Runbook)
 		if screen := l.screen(); !strings.Contains(screen, want) {
 			return fmt.Errorf("no %q in %s", want, screen)
@@ -108,7 +109,7 @@ func (l *lookout) raised(condition, object string) {
 	})
 	onScreen := time.Since(began)
 	if l.alerts != nil {
-		eventually(l.t, noticedWithin-time.Since(began), condition+" is an alert", func() error { return l.alerts.firing(condition, c.Actor) })
+		rig.AwaitWithin(l.t, noticedWithin-time.Since(began), condition+" is an alert", func() error { return l.alerts.firing(condition, c.Actor) })
 	}
 	l.t.Logf("NOTICED %s after watching for %.1f s (API %.1f s, screen %.1f s): %s", condition, time.Since(began).Seconds(), inAPI.Seconds(), onScreen.Seconds(), c.Sentence)
 	l.next(c)
@@ -129,7 +130,7 @@ func (l *lookout) next(c *api.Condition) {
 // cleared waits until neither the API nor the screen nor an alert names a condition.
 func (l *lookout) cleared(condition string) {
 	l.t.Helper()
-	took := eventually(l.t, clearedWithin, condition+" is cleared", func() error {
+	took := rig.AwaitWithin(l.t, clearedWithin, condition+" is cleared", func() error {
 		c, err := l.condition(condition, "")
 		if err == nil && c != nil {
 			err = errors.New(c.Sentence)

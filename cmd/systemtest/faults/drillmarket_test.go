@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 )
 
 // panel is a solar panel whose gateway sends its register every half-hour, beginning long ago.
@@ -50,7 +52,7 @@ func enlargePlant(l *lookout) {
 // awaitDecisions waits until no reading is open.
 func (l *lookout) awaitDecisions() {
 	l.t.Helper()
-	eventually(l.t, clearedWithin, "all readings are decided", func() error {
+	rig.AwaitWithin(l.t, clearedWithin, "all readings are decided", func() error {
 		var open []struct{ Number string }
 		if l.read(&open, "tallyvault reading list --status open --json"); len(open) > 0 {
 			return fmt.Errorf("%d readings are open", len(open))
@@ -62,7 +64,7 @@ func (l *lookout) awaitDecisions() {
 // stopOracle stops the agent of one oracle. The others decide without it.
 func (w *town) stopOracle(l *lookout) {
 	l.t.Helper()
-	w.agents[2].kill()
+	w.agents[2].Kill()
 	l.send(&w.roof, 0)
 	l.send(&w.roof, 1)
 	l.raised("oracle_silent", "oracle-3")
@@ -75,8 +77,8 @@ func (w *town) stopOracle(l *lookout) {
 // stopMajority stops two of three oracles. The admins take their weight.
 func (w *town) stopMajority(l *lookout) {
 	l.t.Helper()
-	w.agents[1].kill()
-	w.agents[2].kill()
+	w.agents[1].Kill()
+	w.agents[2].Kill()
 	l.send(&w.roof, 1)
 	l.raised("market_stalled", market)
 	l.follow("receipts-flatlining.md", "A market emits nothing", asWritten)

@@ -33,7 +33,7 @@ const (
 
 func newTown(t *testing.T) *town {
 	t.Helper()
-	return newTownOn(newRigOn(t, nil, nil, townRules))
+	return newTownOn(newTestbedOn(t, nil, nil, townRules))
 }
 
 // townRules changes the genesis for a town.
@@ -47,7 +47,7 @@ func townRules(g *genesis.Genesis) {
 }
 
 // newTownOn makes a town of a committee with townRules.
-func newTownOn(r *rig) *town {
+func newTownOn(r *testbed) *town {
 	r.t.Helper()
 	w := &town{lookout: r.lookout(1)}
 	policy := w.file("policy.json", `{"rules": [{"market": "energy", "meter": "*"}]}`)

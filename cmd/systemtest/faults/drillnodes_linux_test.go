@@ -19,6 +19,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster/diskspace"
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/fsm"
 )
 
@@ -28,7 +29,7 @@ func TestDrillsNodes(t *testing.T) {
 	requireFull(t)
 	t.Parallel() // with TestDrillsMoney
 	withWrongClocks(t)
-	r, onDisks := newRigOnOwnDisks(t)
+	r, onDisks := newTestbedOnOwnDisks(t)
 	l := r.lookout(0)
 	l.loseNodes(r.nodes[2], r.nodes[1])
 	l.neglectMachine(r.nodes[2])
@@ -42,15 +43,15 @@ func TestDrillsNodes(t *testing.T) {
 // loseNodes kills one node and then another, while readings arrive.
 func (l *lookout) loseNodes(first, second *node) {
 	l.t.Helper()
-	load := newLoad(l.rig, 100)
+	load := newLoad(l.testbed, 100)
 	load.awaitWrites(time.Now(), resumeWithin, "the start")
-	first.kill()
+	first.Kill()
 	l.raised("node_silent", first.Name)
 	l.raised("one_more_failure_stops_us", "committee")
-	second.kill()
+	second.Kill()
 	l.raised("no_majority", "committee")
 	l.raised("not_final", "committee")
-	eventually(l.t, noticedWithin, "the screen and the API answer within a second without a majority", func() error {
+	rig.AwaitWithin(l.t, noticedWithin, "the screen and the API answer within a second without a majority", func() error {
 		began := time.Now()
 		screen := l.screen()
 		_, err := l.condition("no_majority", "")
@@ -80,7 +81,7 @@ func (l *lookout) neglectMachine(n *node) {
 		l.must(fmt.Sprintf("mkdir -p %[1]s; openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days %d -subj /CN=%s -keyout %[1]s/key.pem -out %[1]s/cert.pem", tls, days, n.Name))
 	}
 	certify(10)
-	older, err := buildProgram(l.t.TempDir(), "-tags", "wrongclock", "-ldflags", "-X github.com/tallyvault/tallyvault/internal/format.release=v0.0.1")
+	older, err := rig.Build(l.t.TempDir(), "-tags", "wrongclock", "-ldflags", "-X github.com/tallyvault/tallyvault/internal/format.release=v0.0.1")
 	if err != nil {
 		l.t.Fatal(err)
 	}
@@ -89,7 +90,7 @@ func (l *lookout) neglectMachine(n *node) {
 		"/etc/tallyvault/tls", tls, "a.example.org:7200", n.API)
 	l.control("systemctl restart tallyvault", names)
 	l.ready()
-	own := l.rig.lookout(l.port(n) - 1) // only the node itself knows its certificate
+	own := l.testbed.lookout(l.port(n) - 1) // only the node itself knows its certificate
 	l.raised("versions_differ", "committee")
 	own.raised("certificate_ending", n.Name)
 	n.setClock(7 * time.Second)
@@ -111,7 +112,7 @@ func (l *lookout) neglectMachine(n *node) {
 // fillDisk fills a node's disk, and then moves the node to a larger one.
 func (l *lookout) fillDisk(n *node) {
 	l.t.Helper()
-	larger := newDisk(l.t, filepath.Join(l.rig.dir, "larger"), "2G")
+	larger := newDisk(l.t, filepath.Join(l.testbed.dir, "larger"), "2G")
 	names := l.namesOf(n, "", "/srv/larger-disk", larger.dir)
 	n.disk().leave(10)
 	l.raised("disk_low", n.Name)
@@ -194,7 +195,7 @@ func (l *lookout) depositMuch() (leaf string) {
 
 // falsify replaces a text of equal length in the receipts of a node's journal, and corrects their checksums.
 func falsify(n *node, old, text string) {
-	n.rig.t.Helper()
+	n.testbed.t.Helper()
 	files, err := filepath.Glob(filepath.Join(n.Dir, "journal/leaves/*.plain"))
 	changed := 0
 	for _, file := range files {
@@ -215,7 +216,7 @@ func falsify(n *node, old, text string) {
 	}
 	n.falsified = changed > 0
 	if err != nil || changed == 0 {
-		n.rig.t.Fatalf("no %s in the journal of %s: %v", old, n.Name, err)
+		n.testbed.t.Fatalf("no %s in the journal of %s: %v", old, n.Name, err)
 	}
 }
 
@@ -226,8 +227,8 @@ func (l *lookout) replace(i int) {
 	if err != nil {
 		l.t.Fatal(err)
 	}
-	n := &node{rig: l.rig, Seat: trial.Seat{NodeAddresses: trial.NodeAddresses{Peer: free[0], API: free[1], Ops: free[2]}, Name: "node-d", Dir: filepath.Join(filepath.Dir(l.nodes[0].Dir), "replacement")}}
-	n.process = newProcess(l.t, filepath.Join(l.rig.dir, "node-d.log"))
+	n := &node{testbed: l.testbed, Seat: trial.Seat{NodeAddresses: trial.NodeAddresses{Peer: free[0], API: free[1], Ops: free[2]}, Name: "node-d", Dir: filepath.Join(filepath.Dir(l.nodes[0].Dir), "replacement")}}
+	n.process = newProcess(l.t, filepath.Join(l.testbed.dir, "node-d.log"))
 	n.environment = []string{"TALLYVAULT_WRONG_CLOCK=" + n.clockFile()}
 	url := "https://" + n.API
 	watcher, err := l.committee.Client(l.committee.Admins[0], url)

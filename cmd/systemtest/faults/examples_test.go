@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/tallyvault/tallyvault/cluster/journal"
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -33,27 +34,27 @@ const (
 	wrongBy     = 3 * time.Hour
 )
 
-// drill is a rig with the example programs.
+// drill is a testbed with the example programs.
 type drill struct {
-	*rig
+	*testbed
 	programs []*program
 	since    time.Time
 }
 
 func newDrill(t *testing.T, meters int) *drill {
 	t.Helper()
-	r := newRigOn(t, nil, nil, func(g *genesis.Genesis) {
+	r := newTestbedOn(t, nil, nil, func(g *genesis.Genesis) {
 		row := &g.Markets[0]
 		row.MaxPendingPerMeter, row.DisputeWindowBlocks = room, 3
 	})
-	d := &drill{rig: r, since: time.Now().Add(-offline - (later+1)*halfHour).Truncate(time.Millisecond)}
+	d := &drill{testbed: r, since: time.Now().Add(-offline - (later+1)*halfHour).Truncate(time.Millisecond)}
 	for name, find := range map[string]func() ([]string, func(time.Duration) []string, error){"python": python, "nodejs": nodejs} {
 		line, askew, err := find()
 		if err != nil {
 			t.Logf("SKIPPED: %s: %v", name, err)
 			continue
 		}
-		p := &program{name: name, rig: r, line: line, withClock: askew, measured: map[measured]uint64{}}
+		p := &program{name: name, testbed: r, line: line, withClock: askew, measured: map[measured]uint64{}}
 		p.outbox, p.key = filepath.Join(r.dir, name, "outbox"), filepath.Join(r.dir, name+".key")
 		d.register(p, meters)
 		d.programs = append(d.programs, p)
@@ -135,7 +136,7 @@ func TestExamplePrograms(t *testing.T) {
 	d := newDrill(t, meters)
 	const halfHours = int(offline / halfHour)
 	for _, n := range d.nodes {
-		n.kill()
+		n.Kill()
 	}
 	d.each("twelve hours are stored", func(p *program) error { return p.measure(0, halfHours, d.since) })
 	d.each("no node is there", func(p *program) error {
@@ -176,7 +177,7 @@ func TestExamplePrograms(t *testing.T) {
 	})
 	d.awaitAccepted(full + (total-full)/4)
 	leader := d.leader()
-	leader.kill()
+	leader.Kill()
 	d.awaitAccepted(full + (total-full)/2)
 	leader.start()
 	wait()
@@ -191,7 +192,7 @@ func TestExamplePrograms(t *testing.T) {
 
 func (d *drill) awaitAccepted(n int) {
 	d.t.Helper()
-	eventually(d.t, drillWithin, fmt.Sprintf("%d readings are accepted", n), func() error {
+	rig.AwaitWithin(d.t, drillWithin, fmt.Sprintf("%d readings are accepted", n), func() error {
 		if have := d.accepted(); have < n {
 			return fmt.Errorf("%d are", have)
 		}

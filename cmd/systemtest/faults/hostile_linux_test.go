@@ -57,7 +57,7 @@ var attacks = []attack{
 // others' memory and terms stay small, their operators learn its name, and all promises hold.
 func TestHostileMember(t *testing.T) {
 	requireFull(t)
-	r := newRigOf(t, 5, nil, nil)
+	r := newTestbedOf(t, 5, nil, nil)
 	l := newLoad(r, 50)
 	l.awaitWrites(time.Now(), attackedResumeWithin, "the start")
 	i := r.replaceByImpostor(r.nodes[4])
@@ -68,7 +68,7 @@ func TestHostileMember(t *testing.T) {
 		if x.election {
 			leader := r.leaderAmong(r.nodes[:4])
 			now = time.Now()
-			leader.kill()
+			leader.Kill()
 			leader.start()
 		}
 		sleep(attackLasts)
@@ -87,7 +87,7 @@ func TestHostileMember(t *testing.T) {
 	i.leave()
 	r.ready()
 	for _, n := range r.nodes {
-		n.kill()
+		n.Kill()
 		n.start()
 	}
 	operator.cleared("hostile_member") // the restarted nodes misbehave in nobody's eyes
@@ -95,14 +95,14 @@ func TestHostileMember(t *testing.T) {
 }
 
 // checkMemory returns the most memory that a running node has taken since its start.
-func (r *rig) checkMemory(during string) uint64 {
+func (r *testbed) checkMemory(during string) uint64 {
 	r.t.Helper()
 	most := uint64(0)
 	for _, n := range r.nodes[:4] {
-		if !n.running.Load() {
+		if !n.Running() {
 			r.t.Fatalf("%s has ended during: %s", n.Name, during)
 		}
-		status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.child.Pid))
+		status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.Pid()))
 		if err != nil {
 			r.t.Fatal(err)
 		}
@@ -121,7 +121,7 @@ func (r *rig) checkMemory(during string) uint64 {
 
 func (i *impostor) highestTerm() uint64 {
 	term := uint64(0)
-	for _, n := range i.rig.nodes[:4] {
+	for _, n := range i.testbed.nodes[:4] {
 		term = max(term, i.term(n.Name))
 	}
 	return term
@@ -130,7 +130,7 @@ func (i *impostor) highestTerm() uint64 {
 // sendTerm sends one message of each kind in a term.
 func (i *impostor) sendTerm(to *node, term uint64) {
 	id, address, header := raft.ServerID(to.Name), raft.ServerAddress(to.Name), i.header(i.seat.Name)
-	other := i.rig.nodes[0].Name
+	other := i.testbed.nodes[0].Name
 	entry := []*raft.Log{{Index: 2, Term: term, Type: raft.LogNoop}}
 	_ = i.RequestPreVote(id, address, &raft.RequestPreVoteRequest{RPCHeader: header, Term: term, LastLogIndex: math.MaxUint32, LastLogTerm: math.MaxUint32}, new(raft.RequestPreVoteResponse))
 	for _, transfer := range []bool{false, true} {
@@ -233,7 +233,7 @@ func (i *impostor) callOften(ctx context.Context, to *node) {
 func (i *impostor) call(ctx context.Context, to *node, method, path string, body io.Reader) {
 	request, err := http.NewRequestWithContext(ctx, method, "http://"+to.Name+path, body)
 	if err != nil {
-		i.rig.t.Error(err)
+		i.testbed.t.Error(err)
 		return
 	}
 	if answer, err := i.calls.Do(request); err == nil {

@@ -26,20 +26,20 @@ import (
 // An impostor has the node key and the peer address of a member whose program is stopped.
 type impostor struct {
 	*raft.NetworkTransport
-	rig    *rig
-	seat   *node
-	port   *peer.Port
-	calls  *http.Client
-	ended  chan struct{}
-	server sync.WaitGroup
+	testbed *testbed
+	seat    *node
+	port    *peer.Port
+	calls   *http.Client
+	ended   chan struct{}
+	server  sync.WaitGroup
 
 	commands []byte // almost the longest call with commands
 }
 
 // replaceByImpostor stops a node and takes its place.
-func (r *rig) replaceByImpostor(n *node) *impostor {
+func (r *testbed) replaceByImpostor(n *node) *impostor {
 	r.t.Helper()
-	n.kill()
+	n.Kill()
 	opened, err := nodedir.Open(n.Dir, nil)
 	if err != nil {
 		r.t.Fatal(err)
@@ -63,7 +63,7 @@ func (r *rig) replaceByImpostor(n *node) *impostor {
 	transport := port.Transport()
 	transport.MaxConnsPerHost = 0
 	i := &impostor{
-		rig: r, seat: n, port: port, calls: &http.Client{Transport: transport}, ended: make(chan struct{}),
+		testbed: r, seat: n, port: port, calls: &http.Client{Transport: transport}, ended: make(chan struct{}),
 	}
 	i.NetworkTransport = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: port.Raft(), MaxPool: 3, Timeout: answerWithin, Logger: hclog.NewNullLogger(),
@@ -77,22 +77,22 @@ func (r *rig) replaceByImpostor(n *node) *impostor {
 
 // longestCall returns the longest command in another node's journal, repeated as often as fits into one call.
 func (i *impostor) longestCall(of *node) []byte {
-	i.rig.t.Helper()
+	i.testbed.t.Helper()
 	answer, err := i.calls.Get("http://" + of.Name + "/leaves?from=0&to=1000")
 	if err != nil {
-		i.rig.t.Fatal(err)
+		i.testbed.t.Fatal(err)
 	}
 	defer answer.Body.Close()
 	leaves, err := io.ReadAll(answer.Body)
 	if err != nil {
-		i.rig.t.Fatal(err)
+		i.testbed.t.Fatal(err)
 	}
 	var longest []byte
 	for in := cryptobyte.String(leaves); !in.Empty(); {
 		var length uint32
 		var leaf []byte
 		if !in.ReadUint32(&length) || !in.ReadBytes(&leaf, int(length)) {
-			i.rig.t.Fatal("a leaf is cut short")
+			i.testbed.t.Fatal("a leaf is cut short")
 		}
 		if leaf[0] == fsm.LeafCommand && len(leaf) > len(longest) {
 			longest = leaf
@@ -156,7 +156,7 @@ func (i *impostor) header(name string) raft.RPCHeader {
 func (i *impostor) attack(x attack) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
-	for _, n := range i.rig.nodes {
+	for _, n := range i.testbed.nodes {
 		if n == i.seat {
 			continue
 		}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cluster/journal"
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -17,7 +18,7 @@ import (
 // awaitSilence waits until the disputes that nobody decides have ended.
 func (c *court) awaitSilence() {
 	c.t.Helper()
-	eventually(c.t, readyWithin, "undecided disputes end", func() error {
+	rig.AwaitWithin(c.t, readyWithin, "undecided disputes end", func() error {
 		ctx, cancel := context.WithTimeout(c.t.Context(), answerWithin)
 		defer cancel()
 		var open api.Disputes
@@ -33,7 +34,7 @@ func (c *court) awaitSilence() {
 func (c *court) checkBalances(l *lawsuit) {
 	c.t.Helper()
 	want := map[string]uint64{"payer/" + l.payer.name: l.payerLeft, "provider/" + l.provider.name: l.providerLeft, "provider/" + l.provider.name + "/held": l.heldLeft}
-	eventually(c.t, readyWithin, "balances of "+l.payer.name, func() error {
+	rig.AwaitWithin(c.t, readyWithin, "balances of "+l.payer.name, func() error {
 		var list api.Accounts
 		if err := c.api.Get(c.t.Context(), "/v1/accounts", url.Values{"limit": {"1000"}}, &list); err != nil {
 			return err

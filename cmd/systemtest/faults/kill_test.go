@@ -6,16 +6,23 @@ import (
 	"errors"
 	"testing"
 	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 // resumeWithin is how soon writes continue after the loss of any one node.
 const resumeWithin = 5 * time.Second
 
-// awaitWrites waits until a reading that was sent after a moment is accepted.
+// awaitWrites waits until a reading that was sent after a moment is accepted. The bound counts only
+// with -full or in the full run, so that a busy machine cannot fail the short tests.
 func (l *load) awaitWrites(since time.Time, bound time.Duration, after string) time.Duration {
-	l.rig.t.Helper()
+	l.testbed.t.Helper()
+	if !*full && !testrun.Full() {
+		bound = rig.Patience
+	}
 	var took time.Duration
-	eventually(l.rig.t, bound+10*time.Second, "readings are accepted after "+after, func() error {
+	rig.AwaitWithin(l.testbed.t, bound+10*time.Second, "readings are accepted after "+after, func() error {
 		at, ok := l.answers.firstAccepted(since)
 		if !ok {
 			return errors.New("none is")
@@ -24,7 +31,7 @@ func (l *load) awaitWrites(since time.Time, bound time.Duration, after string) t
 		return nil
 	})
 	if took > bound {
-		l.rig.t.Errorf("after %s writes continued only after %v, want %v", after, took, bound)
+		l.testbed.t.Errorf("after %s writes continued only after %v, want %v", after, took, bound)
 	}
 	return took
 }
@@ -36,14 +43,14 @@ func TestKillLeader(t *testing.T) {
 	if *full {
 		times = 20
 	}
-	r := newRig(t)
+	r := newTestbed(t)
 	l := newLoad(r, 500)
 	l.awaitWrites(time.Now(), resumeWithin, "the start")
 	var slowest time.Duration
 	for range times {
 		leader := r.leader()
 		now := time.Now()
-		leader.kill()
+		leader.Kill()
 		slowest = max(slowest, l.awaitWrites(now, resumeWithin, "the loss of the leader"))
 		leader.start()
 		r.ready()
@@ -55,19 +62,19 @@ func TestKillLeader(t *testing.T) {
 // Any node may be killed, and all of them at once.
 func TestKillRandomAndAll(t *testing.T) {
 	requireFull(t)
-	r := newRig(t)
+	r := newTestbed(t)
 	l := newLoad(r, 500)
 	for range 4 {
 		n := r.nodes[r.random.IntN(len(r.nodes))]
 		now := time.Now()
-		n.kill()
+		n.Kill()
 		l.awaitWrites(now, resumeWithin, "the loss of "+n.Name)
 		n.start()
 		r.ready()
 	}
 	for range 3 {
 		for _, n := range r.nodes {
-			n.kill()
+			n.Kill()
 		}
 		now := time.Now()
 		for _, n := range r.nodes {
@@ -84,7 +91,7 @@ func TestKillRandomAndAll(t *testing.T) {
 func TestPauseLeader(t *testing.T) {
 	requireFull(t)
 	lasts := []time.Duration{2 * time.Second, 10 * time.Second, 4 * time.Second, 4 * time.Second}
-	r := newRig(t)
+	r := newTestbed(t)
 	l := newLoad(r, 500)
 	l.awaitWrites(time.Now(), resumeWithin, "the start")
 	for _, last := range lasts {

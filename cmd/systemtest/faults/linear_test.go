@@ -91,7 +91,7 @@ var laneModel = porcupine.Model{
 
 // checkOrder checks, meter by meter, that reads and readings have a linear order.
 func (l *load) checkOrder() {
-	l.rig.t.Helper()
+	l.testbed.t.Helper()
 	histories := map[string][]porcupine.Operation{}
 	for _, a := range l.answers.submissions {
 		if a.accepted {
@@ -107,8 +107,8 @@ func (l *load) checkOrder() {
 	}
 	for meter, history := range histories {
 		if result := porcupine.CheckOperationsTimeout(laneModel, history, checkWithin); result != porcupine.Ok {
-			l.rig.t.Errorf("the %d reads and readings of meter %s have no linear order: %s", len(history), meter, result)
+			l.testbed.t.Errorf("the %d reads and readings of meter %s have no linear order: %s", len(history), meter, result)
 		}
 	}
-	l.rig.t.Logf("%d readings and %d linearizable reads have a linear order", len(l.answers.submissions), len(l.reads.all))
+	l.testbed.t.Logf("%d readings and %d linearizable reads have a linear order", len(l.answers.submissions), len(l.reads.all))
 }

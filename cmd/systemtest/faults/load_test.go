@@ -39,7 +39,7 @@ const (
 
 // load sends readings at a fixed rate and records the answers.
 type load struct {
-	rig      *rig
+	testbed  *testbed
 	who      trial.Parties
 	gateways []*gateway
 	answers  *answerLog
@@ -70,7 +70,7 @@ type meter struct {
 
 // newLoad registers provider, payer and meters, and starts gateways, readers and oracle
 // agents.
-func newLoad(r *rig, rate int) *load {
+func newLoad(r *testbed, rate int) *load {
 	r.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), readyWithin)
 	defer cancel()
@@ -79,7 +79,7 @@ func newLoad(r *rig, rate int) *load {
 		r.t.Fatal(err)
 	}
 	defer api.Close()
-	l := &load{rig: r}
+	l := &load{testbed: r}
 	if l.who, err = r.committee.RegisterParties(ctx, api, "faults"); err != nil {
 		r.t.Fatal(err)
 	}
@@ -100,13 +100,13 @@ func newLoad(r *rig, rate int) *load {
 // gateway adds a gateway and returns the rows of its meters. Each gateway tries another
 // node first.
 func (l *load) gateway(number int, rate float64) (rows []fsm.MeterRow) {
-	urls := l.rig.committee.URLs
+	urls := l.testbed.committee.URLs
 	first := number % len(urls)
-	api, err := l.rig.committee.Client(l.who.Key, append(append([]string{}, urls[first:]...), urls[:first]...)...)
+	api, err := l.testbed.committee.Client(l.who.Key, append(append([]string{}, urls[first:]...), urls[:first]...)...)
 	if err != nil {
-		l.rig.t.Fatal(err)
+		l.testbed.t.Fatal(err)
 	}
-	g := &gateway{load: l, number: number, api: api, rate: rate, signer: command.Signer{Key: l.who.Key, Cluster: l.rig.committee.Genesis.Cluster}}
+	g := &gateway{load: l, number: number, api: api, rate: rate, signer: command.Signer{Key: l.who.Key, Cluster: l.testbed.committee.Genesis.Cluster}}
 	for m := range metersEach {
 		name := fmt.Sprintf("f%s-%02d%03d", l.who.Suffix, number, m)
 		g.meters = append(g.meters, &meter{name: name, since: time.Now().Add(-history)})
@@ -123,16 +123,16 @@ func (l *load) start() {
 	sending, stop := context.WithCancel(context.Background())
 	attesting, quiet := context.WithCancel(context.Background())
 	l.stop, l.agents = stop, quiet
-	l.rig.t.Cleanup(func() { _ = l.end() })
+	l.testbed.t.Cleanup(func() { _ = l.end() })
 	for _, g := range l.gateways {
 		l.group.Go(func() error { return g.run(sending) })
 	}
 	l.startReaders(sending)
-	l.rig.attest(attesting, &l.group)
+	l.testbed.attest(attesting, &l.group)
 }
 
 // attest runs an agent for every oracle until ctx ends. The agents accept all readings.
-func (r *rig) attest(ctx context.Context, group *errgroup.Group) {
+func (r *testbed) attest(ctx context.Context, group *errgroup.Group) {
 	r.t.Helper()
 	for _, key := range r.committee.Oracles {
 		api, err := r.committee.Client(key, r.committee.URLs...)
@@ -155,13 +155,13 @@ func (r *rig) attest(ctx context.Context, group *errgroup.Group) {
 
 // startReaders starts linearizable reads from every node.
 func (l *load) startReaders(ctx context.Context) {
-	for _, url := range l.rig.committee.URLs {
+	for _, url := range l.testbed.committee.URLs {
 		for range readersEach {
-			node, err := l.rig.committee.Client(l.rig.committee.Admins[0], url)
+			node, err := l.testbed.committee.Client(l.testbed.committee.Admins[0], url)
 			if err != nil {
-				l.rig.t.Fatal(err)
+				l.testbed.t.Fatal(err)
 			}
-			random := rand.New(rand.NewPCG(l.rig.random.Uint64(), 2))
+			random := rand.New(rand.NewPCG(l.testbed.random.Uint64(), 2))
 			l.group.Go(func() error {
 				defer node.Close()
 				l.readLanes(ctx, node, random)

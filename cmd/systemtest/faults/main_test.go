@@ -8,37 +8,29 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 )
 
-var (
-	full   = flag.Bool("full", false, "run every fault, which takes some minutes")
-	seeded = flag.Uint64("seed", 0, "repeat the random draws of an earlier run")
-)
+var full = flag.Bool("full", false, "run every fault, which takes some minutes")
 
-const (
-	insideVariable = "TALLYVAULT_FAULTS_INSIDE" // set in the new namespaces
-	binaryVariable = "TALLYVAULT_TEST_PROGRAM"  // the absolute path of the program, if it is built already
-)
+// insideVariable is set in the new namespaces.
+const insideVariable = "TALLYVAULT_FAULTS_INSIDE"
 
-// binary is the program under test. A few tests have another one, by their names.
-var (
-	binary        string
-	otherPrograms sync.Map
-)
+// otherPrograms has the programs of the few tests that need another build, by the tests' names.
+var otherPrograms sync.Map
 
 func programOf(t *testing.T) string {
 	if program, other := otherPrograms.Load(t.Name()); other {
 		return program.(string)
 	}
-	return binary
+	return rig.Program()
 }
 
 func TestMain(m *testing.M) {
@@ -55,52 +47,22 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, "faults:", err)
 		os.Exit(1) // nolint:forbidigo // no test has started
 	}
-	binary = os.Getenv(binaryVariable)
 	m.Run() // its status is the process's
 }
 
 // buildAndRun builds the program if necessary, and runs the tests in new namespaces, or in this process
 // if that is not possible.
 func buildAndRun(m *testing.M) (int, error) {
-	dir, err := os.MkdirTemp("", "tallyvault-faults-")
+	cleanUp, err := rig.Prepare()
 	if err != nil {
 		return 1, err
 	}
-	defer os.RemoveAll(dir)
-	// Other builds get directories beside the program, and scripts find it by its name.
-	program := filepath.Join(dir, "tallyvault")
-	if built := os.Getenv(binaryVariable); built != "" {
-		err = os.Symlink(built, program)
-	} else {
-		_, err = buildProgram(dir)
-	}
-	if err != nil {
-		return 1, err
-	}
-	if err := os.Setenv(binaryVariable, program); err != nil {
-		return 1, err
-	}
-	// No test may use or change the context that the developer saved with "tallyvault use".
-	if err := os.Setenv("XDG_CONFIG_HOME", filepath.Join(dir, "config")); err != nil {
-		return 1, err
-	}
+	defer cleanUp()
 	code, err := runInNamespaces()
 	if errors.Is(err, errNoNamespaces) {
-		binary = program
 		return m.Run(), nil
 	}
 	return code, err
-}
-
-// buildProgram builds the program in a directory, with these flags.
-func buildProgram(dir string, flags ...string) (string, error) {
-	program := filepath.Join(dir, "tallyvault")
-	build := exec.Command("go", slices.Concat([]string{"build", "-o", program}, flags, []string{"github.com/tallyvault/tallyvault/cmd/tallyvault"})...)
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("building the program: %w\n%s", err, out)
-	}
-	return program, nil
 }
 
 var errNoNamespaces = errors.New("cannot create namespaces")
@@ -162,25 +124,6 @@ func requireFull(t *testing.T) {
 	t.Helper()
 	if !*full {
 		t.Skip("only with -full: go test -tags system ./cmd/systemtest/faults -full")
-	}
-}
-
-// eventually calls done repeatedly until it returns no error. The test fails if that
-// takes longer than the bound.
-func eventually(t *testing.T, bound time.Duration, what string, done func() error) time.Duration {
-	t.Helper()
-	began := time.Now()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		err := done()
-		if err == nil {
-			return time.Since(began)
-		}
-		if time.Since(began) > bound {
-			t.Fatalf("%s: not within %v: %v", what, bound, err)
-		}
-		<-tick.C
 	}
 }
 

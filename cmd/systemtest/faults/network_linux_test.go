@@ -228,23 +228,23 @@ func (n *network) heal() {
 }
 
 // port returns a node's port.
-func (r *rig) port(n *node) int { return slices.Index(r.nodes, n) + 1 }
+func (r *testbed) port(n *node) int { return slices.Index(r.nodes, n) + 1 }
 
 // others returns all nodes but one.
-func (r *rig) others(n *node) []*node {
+func (r *testbed) others(n *node) []*node {
 	return slices.DeleteFunc(slices.Clone(r.nodes), func(o *node) bool { return o == n })
 }
 
 // block drops all packets from one node to some others, but not those in the other
 // direction.
-func (r *rig) block(from *node, to ...*node) {
+func (r *testbed) block(from *node, to ...*node) {
 	for _, o := range to {
 		r.network.set(r.port(from), r.port(o), link{cut: true})
 	}
 }
 
 // isolate drops all packets between one node and some others.
-func (r *rig) isolate(n *node, from ...*node) {
+func (r *testbed) isolate(n *node, from ...*node) {
 	r.block(n, from...)
 	for _, o := range from {
 		r.block(o, n)
@@ -252,7 +252,7 @@ func (r *rig) isolate(n *node, from ...*node) {
 }
 
 // setLinks sets all links between nodes.
-func (r *rig) setLinks(l link) {
+func (r *testbed) setLinks(l link) {
 	for _, n := range r.nodes {
 		for _, o := range r.others(n) {
 			r.network.set(r.port(n), r.port(o), l)

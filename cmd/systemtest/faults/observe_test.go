@@ -18,6 +18,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 )
 
 // "make observe" loads the rules, scrapes all nodes, and leaves nothing behind.
@@ -27,7 +29,7 @@ func TestObserve(t *testing.T) {
 		t.Skip("SKIPPED: no prometheus on this machine; observe.sh was NOT tested")
 	}
 	scratch := t.TempDir()
-	cmd := exec.Command("../../../deploy/prometheus/observe.sh", binary)
+	cmd := exec.Command("../../../deploy/prometheus/observe.sh", rig.Program())
 	cmd.Env = append(os.Environ(), "TMPDIR="+scratch)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	var complaints bytes.Buffer
@@ -90,7 +92,7 @@ func checkSentAlerts(t *testing.T, text string) {
 		t.Errorf("no command lists the alerts that were sent:\n%s", text)
 		return
 	}
-	eventually(t, noticedWithin, "the watchdog was sent", func() error {
+	rig.AwaitWithin(t, noticedWithin, "the watchdog was sent", func() error {
 		out, err := exec.Command("bash", "-c", command).CombinedOutput()
 		if err == nil && !bytes.Contains(out, []byte("Watchdog")) {
 			err = errors.New("it was not")

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"testing"
 	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 )
 
 const (
@@ -21,26 +23,26 @@ var partitions = []struct {
 	name   string
 	deaf   bool // the leader must step down
 	bound  time.Duration
-	divide func(r *rig, leader *node)
+	divide func(r *testbed, leader *node)
 }{
-	{"leader alone", true, resumeWithin, func(r *rig, leader *node) { r.isolate(leader, r.others(leader)...) }},
-	{"follower alone", false, resumeWithin, func(r *rig, leader *node) {
+	{"leader alone", true, resumeWithin, func(r *testbed, leader *node) { r.isolate(leader, r.others(leader)...) }},
+	{"follower alone", false, resumeWithin, func(r *testbed, leader *node) {
 		f := r.others(leader)[0]
 		r.isolate(f, r.others(f)...)
 	}},
-	{"leader cannot send", true, slowResumeWithin, func(r *rig, leader *node) { r.block(leader, r.others(leader)...) }},
-	{"leader cannot send to one", false, slowResumeWithin, func(r *rig, leader *node) { r.block(leader, r.others(leader)[0]) }},
-	{"leader receives nothing", true, slowResumeWithin, func(r *rig, leader *node) {
+	{"leader cannot send", true, slowResumeWithin, func(r *testbed, leader *node) { r.block(leader, r.others(leader)...) }},
+	{"leader cannot send to one", false, slowResumeWithin, func(r *testbed, leader *node) { r.block(leader, r.others(leader)[0]) }},
+	{"leader receives nothing", true, slowResumeWithin, func(r *testbed, leader *node) {
 		for _, f := range r.others(leader) {
 			r.block(f, leader)
 		}
 	}},
-	{"leader does not receive from one", false, slowResumeWithin, func(r *rig, leader *node) { r.block(r.others(leader)[0], leader) }},
-	{"leader connects the followers", false, resumeWithin, func(r *rig, leader *node) {
+	{"leader does not receive from one", false, slowResumeWithin, func(r *testbed, leader *node) { r.block(r.others(leader)[0], leader) }},
+	{"leader connects the followers", false, resumeWithin, func(r *testbed, leader *node) {
 		f := r.others(leader)
 		r.isolate(f[0], f[1])
 	}},
-	{"a follower connects the others", false, slowResumeWithin, func(r *rig, leader *node) { r.isolate(leader, r.others(leader)[0]) }},
+	{"a follower connects the others", false, slowResumeWithin, func(r *testbed, leader *node) { r.isolate(leader, r.others(leader)[0]) }},
 }
 
 // If the remaining nodes are a majority, writes continue for as long as the cut lasts. A
@@ -48,7 +50,7 @@ var partitions = []struct {
 // journals.
 func TestPartitions(t *testing.T) {
 	requireFull(t)
-	r := newRigOn(t, nil, newNetwork(t))
+	r := newTestbedOn(t, nil, newNetwork(t))
 	l := newLoad(r, 500)
 	l.awaitWrites(time.Now(), resumeWithin, "the start")
 	for _, p := range partitions {
@@ -57,7 +59,7 @@ func TestPartitions(t *testing.T) {
 		p.divide(r, leader)
 		took := l.awaitWrites(now, p.bound, p.name)
 		if p.deaf {
-			eventually(t, slowResumeWithin, "the leader that was cut off steps down", func() error {
+			rig.AwaitWithin(t, slowResumeWithin, "the leader that was cut off steps down", func() error {
 				s, err := r.status(r.port(leader) - 1)
 				if err == nil && s.Role == "leader" {
 					err = errors.New("it still reports that it leads")
@@ -79,7 +81,7 @@ func TestPartitions(t *testing.T) {
 // down, but cause no other harm.
 func TestBadNetworks(t *testing.T) {
 	requireFull(t)
-	r := newRigOn(t, nil, newNetwork(t))
+	r := newTestbedOn(t, nil, newNetwork(t))
 	l := newLoad(r, 500)
 	l.awaitWrites(time.Now(), resumeWithin, "the start")
 	for _, w := range []struct {

@@ -21,7 +21,7 @@ import (
 // program is a gateway in another language, with its own outbox and meters.
 type program struct {
 	name      string
-	rig       *rig
+	testbed   *testbed
 	line      []string                        // command line
 	withClock func(by time.Duration) []string // command line with a clock that is wrong by so much
 	outbox    string                          // file name; more files are beside it
@@ -80,7 +80,7 @@ func (p *program) start(line []string, input string, verb string, args ...string
 	line = append(append([]string{}, line...), verb, "--outbox", p.outbox)
 	switch verb {
 	case "send", "follow", "receipt", "position", "get":
-		line = append(line, "--genesis", p.rig.committee.File, "--key", p.key)
+		line = append(line, "--genesis", p.testbed.committee.File, "--key", p.key)
 	}
 	if verb == "verify" || verb == "get" { // these two have no outbox
 		line = append(line[:len(p.line)+1], line[len(p.line)+3:]...)

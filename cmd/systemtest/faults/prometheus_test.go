@@ -14,6 +14,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/readiness"
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 )
 
 // prometheus is a process that evaluates the committed rules every second.
@@ -56,9 +57,8 @@ func newPrometheus(t *testing.T, dir string, targets ...string) *prometheus {
 	p := &prometheus{address: free[0], client: http.Client{Timeout: answerWithin}}
 	p.process = newProcess(t, dir+".log", program, "--config.file", file, "--storage.tsdb.path", filepath.Join(dir, "data"),
 		"--web.listen-address", p.address, "--log.level", "warn")
-	t.Cleanup(p.cleanUp)
 	p.start()
-	eventually(t, readyWithin, "the watchdog alert fires", func() error { return p.firing("", "") })
+	rig.AwaitWithin(t, readyWithin, "the watchdog alert fires", func() error { return p.firing("", "") })
 	return p
 }
 

@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/readiness"
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
 
@@ -24,7 +25,7 @@ func TestDrillsReadiness(t *testing.T) {
 	requireFull(t)
 	t.Parallel() // with the other drills
 	withWrongClocks(t)
-	r, _ := newRigOnOwnDisks(t, townRules, func(g *genesis.Genesis) {
+	r, _ := newTestbedOnOwnDisks(t, townRules, func(g *genesis.Genesis) {
 		g.Markets[0].FeeBps = 0 // fees come minutes later, which is another week here
 	})
 	w := newTownOn(r)
@@ -57,7 +58,7 @@ func (l *lookout) readiness(flags ...string) (r readiness.Result) {
 // turns waits until a row has a state, and returns the row.
 func (l *lookout) turns(id string, state readiness.State, flags ...string) (row readiness.Judged) {
 	l.t.Helper()
-	took := eventually(l.t, noticedWithin, id+" is "+string(state), func() error {
+	took := rig.AwaitWithin(l.t, noticedWithin, id+" is "+string(state), func() error {
 		if row = l.row(id, flags...); row.State != state {
 			return fmt.Errorf("it is %s: %s %s", row.State, row.Figure, row.Reason)
 		}

@@ -31,7 +31,7 @@ func (w *town) silenceOracles(l *lookout) {
 	l.t.Helper()
 	l.asAdmins("tallyvault meter register --meter " + field + " --provider sunny --payer city --capacity 5 --interval 14h --counts-from '40h ago'")
 	for _, a := range w.agents {
-		a.kill()
+		a.Kill()
 	}
 	l.must("tallyvault energy submit-reading --meter " + field + " --register 1000 --measured-at '25h ago' --key sunny.key")
 	l.must("tallyvault energy submit-reading --meter " + field + " --register 1002 --key sunny.key")
@@ -130,7 +130,7 @@ func loseMajority(l *lookout) {
 	l.t.Helper()
 	lost := []*node{l.nodes[0], l.nodes[2]}
 	for _, n := range lost {
-		n.kill()
+		n.Kill()
 	}
 	l.turns("conditions", readiness.Red)
 	for _, n := range lost {

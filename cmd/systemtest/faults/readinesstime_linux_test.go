@@ -10,6 +10,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/readiness"
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -63,7 +64,7 @@ func (c *calendar) turn(l *lookout, by time.Duration) {
 		n.setClock(c.ahead)
 	}
 	epoch := api.Uint64(0) // the first one at the new time
-	took := eventually(l.t, noticedWithin, "an epoch begins at the new time", func() error {
+	took := rig.AwaitWithin(l.t, noticedWithin, "an epoch begins at the new time", func() error {
 		s, err := l.status(l.node)
 		if err == nil && epoch == 0 && time.UnixMilli(s.Now).After(time.Now().Add(c.ahead-time.Minute)) {
 			epoch = s.Epoch
@@ -166,7 +167,7 @@ func (c *calendar) grow(l *lookout, tested string) {
 	l.governs("1 steady in rehearsal", noticedWithin)
 	l.follow("markets.md", "May a market go live?", weeksBehind())
 	l.governs("1 live", 24*time.Second+noticedWithin) // a posted change leaves 24 epochs for the signatures
-	eventually(l.t, noticedWithin, "the town can go live", func() error {
+	rig.AwaitWithin(l.t, noticedWithin, "the town can go live", func() error {
 		r := l.readiness(tested)
 		if !r.Ready {
 			return fmt.Errorf("%s %+v", r.Summary, r.Rows[0])
@@ -175,7 +176,7 @@ func (c *calendar) grow(l *lookout, tested string) {
 	})
 
 	l.asAdmins("tallyvault market set --market energy --unit-price 0.01 --yes --valid-for 700h")
-	eventually(l.t, noticedWithin, "the price is active", func() error {
+	rig.AwaitWithin(l.t, noticedWithin, "the price is active", func() error {
 		var m api.Market
 		if l.read(&m, "tallyvault market show energy --json"); m.UnitPrice != 1 {
 			return fmt.Errorf("it is %d", m.UnitPrice)
@@ -198,7 +199,7 @@ func (c *calendar) grow(l *lookout, tested string) {
 // governs waits until the row of the governor is green with a figure.
 func (l *lookout) governs(figure string, within time.Duration) {
 	l.t.Helper()
-	eventually(l.t, within, "the governor shows "+figure, func() error {
+	rig.AwaitWithin(l.t, within, "the governor shows "+figure, func() error {
 		if row := l.row("governor"); row.State != readiness.Green || !strings.Contains(row.Figure, figure) {
 			return fmt.Errorf("it is %s: %s. %s", row.State, row.Figure, row.Reason)
 		}

@@ -146,7 +146,7 @@ func (l *lookout) control(text string, names *strings.Replacer) {
 	case "systemctl reload tallyvault":
 		n.signal(syscall.SIGHUP)
 	case "systemctl stop tallyvault", "systemctl restart tallyvault", "systemctl start tallyvault":
-		if n.running.Load() && text != "systemctl start tallyvault" {
+		if n.Running() && text != "systemctl start tallyvault" {
 			n.signal(syscall.SIGTERM)
 			if err := n.awaitExit(stopWithin); err != nil {
 				l.t.Errorf("%s did not stop in order: %v", n.Name, err)

@@ -80,7 +80,7 @@ type site struct {
 }
 
 // newSite registers a provider with meters.
-func (r *rig) newSite(ctx context.Context, name string, each time.Duration, meters ...string) (*site, error) {
+func (r *testbed) newSite(ctx context.Context, name string, each time.Duration, meters ...string) (*site, error) {
 	who, err := r.committee.RegisterParties(ctx, r.watchers[0], name)
 	if err != nil {
 		return nil, err

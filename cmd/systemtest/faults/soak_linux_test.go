@@ -10,73 +10,75 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 )
 
 var soakFor = flag.Duration("soak", 0, "cause random faults for so long")
 
 // soakFaults are the faults that a soak draws from.
 var soakFaults = []soakFault{
-	{"leader killed", func(r *rig) func() { return r.killed(r.leader()) }},
-	{"a node killed", func(r *rig) func() { return r.killed(r.anyNode()) }},
-	{"all nodes killed", func(r *rig) func() {
+	{"leader killed", func(r *testbed) func() { return r.killed(r.leader()) }},
+	{"a node killed", func(r *testbed) func() { return r.killed(r.anyNode()) }},
+	{"all nodes killed", func(r *testbed) func() {
 		for _, n := range r.nodes {
-			n.kill()
+			n.Kill()
 		}
 		for _, n := range r.nodes {
 			n.start()
 		}
 		return func() {}
 	}},
-	{"leader paused", func(r *rig) func() { return paused(r.leader()) }},
-	{"a node paused", func(r *rig) func() { return paused(r.anyNode()) }},
-	{"leader alone", func(r *rig) func() {
+	{"leader paused", func(r *testbed) func() { return paused(r.leader()) }},
+	{"a node paused", func(r *testbed) func() { return paused(r.anyNode()) }},
+	{"leader alone", func(r *testbed) func() {
 		n := r.leader()
 		r.isolate(n, r.others(n)...)
 		return r.network.heal
 	}},
-	{"a node alone", func(r *rig) func() {
+	{"a node alone", func(r *testbed) func() {
 		n := r.anyNode()
 		r.isolate(n, r.others(n)...)
 		return r.network.heal
 	}},
-	{"leader cannot send", func(r *rig) func() {
+	{"leader cannot send", func(r *testbed) func() {
 		n := r.leader()
 		r.block(n, r.others(n)...)
 		return r.network.heal
 	}},
-	{"one direction cut", func(r *rig) func() {
+	{"one direction cut", func(r *testbed) func() {
 		n := r.anyNode()
 		r.block(n, r.others(n)[0])
 		return r.network.heal
 	}},
-	{"one link cut", func(r *rig) func() {
+	{"one link cut", func(r *testbed) func() {
 		n := r.anyNode()
 		r.isolate(n, r.others(n)[0])
 		return r.network.heal
 	}},
-	{"a disk hangs", func(r *rig) func() { return hangDisk(r.anyNode()) }},
-	{"a disk is full", func(r *rig) func() { return fillDisk(r.anyNode()) }},
-	{"a sync fails", func(r *rig) func() {
+	{"a disk hangs", func(r *testbed) func() { return hangDisk(r.anyNode()) }},
+	{"a disk is full", func(r *testbed) func() { return fillDisk(r.anyNode()) }},
+	{"a sync fails", func(r *testbed) func() {
 		return failCalls(r.anyNode(), strace(r.t), "fdatasync:error=EIO", "input/output error")
 	}},
-	{"leader without power", func(r *rig) func() { return cutPower(r.leader()) }},
-	{"all without power", func(r *rig) func() {
+	{"leader without power", func(r *testbed) func() { return cutPower(r.leader()) }},
+	{"all without power", func(r *testbed) func() {
 		cutPower(r.nodes...)()
 		return func() {}
 	}},
-	{"a clock is wrong", func(r *rig) func() { return r.wrongClock(r.anyNode()) }},
-	{"leader's clock is wrong", func(r *rig) func() { return r.wrongClock(r.leader()) }},
+	{"a clock is wrong", func(r *testbed) func() { return r.wrongClock(r.anyNode()) }},
+	{"leader's clock is wrong", func(r *testbed) func() { return r.wrongClock(r.leader()) }},
 	badNetworks[0], // last, as beginFault expects
 	badNetworks[1],
 }
 
 // badNetworks occur alone, and sometimes beside another fault.
 var badNetworks = []soakFault{
-	{"packets lost", func(r *rig) func() {
+	{"packets lost", func(r *testbed) func() {
 		r.setLinks(link{loss: 0.05})
 		return r.network.heal
 	}},
-	{"packets late", func(r *rig) func() {
+	{"packets late", func(r *testbed) func() {
 		r.setLinks(link{delay: 50 * time.Millisecond, jitter: 30 * time.Millisecond})
 		return r.network.heal
 	}},
@@ -85,14 +87,14 @@ var badNetworks = []soakFault{
 // soakFault starts a fault in a healthy committee. The result of begin ends the fault.
 type soakFault struct {
 	name  string
-	begin func(r *rig) (end func())
+	begin func(r *testbed) (end func())
 }
 
 // anyNode returns a random node.
-func (r *rig) anyNode() *node { return r.nodes[r.random.IntN(len(r.nodes))] }
+func (r *testbed) anyNode() *node { return r.nodes[r.random.IntN(len(r.nodes))] }
 
-func (r *rig) killed(n *node) func() {
-	n.kill()
+func (r *testbed) killed(n *node) func() {
+	n.Kill()
 	return n.start
 }
 
@@ -102,7 +104,7 @@ func paused(n *node) func() {
 }
 
 // wrongClock changes a node's clock by some hours, a day, or decades.
-func (r *rig) wrongClock(n *node) (end func()) {
+func (r *testbed) wrongClock(n *node) (end func()) {
 	off := []time.Duration{time.Hour, -time.Hour, 24 * time.Hour, -24 * time.Hour, -40 * 365 * 24 * time.Hour}[r.random.IntN(5)]
 	r.t.Logf("         the clock of %s is wrong by %v", n.Name, off)
 	return n.setClock(off)
@@ -110,19 +112,19 @@ func (r *rig) wrongClock(n *node) (end func()) {
 
 // setClock changes the clock of a node that runs a program with withWrongClocks.
 func (n *node) setClock(off time.Duration) (end func()) {
-	n.rig.t.Helper()
+	n.testbed.t.Helper()
 	if err := os.WriteFile(n.clockFile(), []byte(strconv.FormatInt(off.Milliseconds(), 10)), 0o600); err != nil {
-		n.rig.t.Fatal(err)
+		n.testbed.t.Fatal(err)
 	}
 	return func() {
 		if err := os.Remove(n.clockFile()); err != nil {
-			n.rig.t.Fatal(err)
+			n.testbed.t.Fatal(err)
 		}
 	}
 }
 
 // beginFault starts a random fault, and one time in four a bad network beside it.
-func (r *rig) beginFault() (name string, end func()) {
+func (r *testbed) beginFault() (name string, end func()) {
 	k := r.random.IntN(len(soakFaults))
 	chosen := soakFaults[k]
 	if r.random.IntN(4) > 0 || k >= len(soakFaults)-len(badNetworks) {
@@ -138,7 +140,7 @@ func (r *rig) beginFault() (name string, end func()) {
 
 // wrongClocks is the program with a clock that tests can change.
 var wrongClocks = sync.OnceValues(func() (string, error) {
-	return buildProgram(filepath.Join(filepath.Dir(binary), "wrongclocks"), "-tags", "wrongclock")
+	return rig.Build(filepath.Join(filepath.Dir(rig.Program()), "wrongclocks"), "-tags", "wrongclock")
 })
 
 // withWrongClocks lets the test run the program with a clock that it can change.
@@ -158,7 +160,7 @@ func TestSoak(t *testing.T) {
 	}
 	strace(t)
 	withWrongClocks(t)
-	r := newRigOnDisks(t, "8G", newNetwork(t))
+	r := newTestbedOnDisks(t, "8G", newNetwork(t))
 	l := newLoad(r, 500)
 	began := time.Now()
 	l.awaitWrites(began, resumeWithin, "the start")

@@ -36,7 +36,7 @@ func (p *program) runExample(register string, status int, want string) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), drillWithin)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, p.line[0], file, p.rig.committee.File, p.key, p.meters[0], register)
+	cmd := exec.CommandContext(ctx, p.line[0], file, p.testbed.committee.File, p.key, p.meters[0], register)
 	cmd.Dir = filepath.Dir(p.outbox)
 	cmd.Env = append(cmd.Environ(), "PYTHONDONTWRITEBYTECODE=1")
 	out, _ := cmd.CombinedOutput()                                                                                                                       // the status is checked below

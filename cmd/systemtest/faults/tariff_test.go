@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -33,7 +34,7 @@ func (s *season) changeMarket(mode string, batch, expiry, price uint64) {
 		s.t.Fatal(err)
 	}
 	next := tariff{price: price, after: status.Now}
-	eventually(s.t, readyWithin, "the market changes", func() error {
+	rig.AwaitWithin(s.t, readyWithin, "the market changes", func() error {
 		before, err := s.watchers[0].Status(ctx)
 		var list api.Markets
 		if err == nil {

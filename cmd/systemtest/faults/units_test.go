@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/oracle"
 )
@@ -52,7 +53,7 @@ const (
 // season is a drill: sites deliver under a changing market, with false meters and with
 // oracles that are silent or careless.
 type season struct {
-	*rig
+	*testbed
 	plants, online, offline *site
 	exchanged               *site     // its only meter is exchanged
 	since                   time.Time // of the first reading of the plants
@@ -67,7 +68,7 @@ func newSeason(t *testing.T) *season {
 	t.Helper()
 	withWrongClocks(t)
 	s := &season{began: time.Now(), since: time.Now().Add(-(steps + 4) * quarterHour).Truncate(time.Minute)}
-	s.rig = newRigOn(t, nil, nil, func(g *genesis.Genesis) {
+	s.testbed = newTestbedOn(t, nil, nil, func(g *genesis.Genesis) {
 		g.EpochBlocks = 2
 		row := &g.Markets[0]
 		row.ExpiryBlocks, row.DisputeWindowBlocks = longExpiry, 3
@@ -109,14 +110,13 @@ func (s *season) startOracles() {
 }
 
 // startAgent starts the agent of an oracle, with more flags if there are any.
-func (r *rig) startAgent(i int, policy string, flags ...string) *process {
+func (r *testbed) startAgent(i int, policy string, flags ...string) *process {
 	r.t.Helper()
 	file := filepath.Join(r.dir, fmt.Sprintf("oracle-%d", i+1))
 	r.writeKey(file+".key", r.committee.Oracles[i])
 	p := newProcess(r.t, file+".log", append([]string{
 		r.program, "oracle", "agent", "--genesis", r.committee.File, "--key", file + ".key", "--policy", policy, "--decision-log", file + ".decisions",
 	}, flags...)...)
-	r.t.Cleanup(p.cleanUp)
 	p.start()
 	return p
 }
@@ -162,7 +162,7 @@ func (s *season) deliver(ctx context.Context) error {
 
 func (s *season) awaitStep(step int64) {
 	s.t.Helper()
-	eventually(s.t, readyWithin, fmt.Sprintf("step %d", step), func() error {
+	rig.AwaitWithin(s.t, readyWithin, fmt.Sprintf("step %d", step), func() error {
 		if now := s.step.Load(); now < step {
 			return fmt.Errorf("it is step %d", now)
 		}
@@ -174,7 +174,7 @@ func (s *season) awaitStep(step int64) {
 func (s *season) exchange() {
 	s.t.Helper()
 	d := s.exchanged.counters[0]
-	eventually(s.t, readyWithin, "the meter has a span", func() error {
+	rig.AwaitWithin(s.t, readyWithin, "the meter has a span", func() error {
 		all, err := s.meters()
 		m := all[d.name]
 		if err != nil || m.Pending > 0 {
@@ -208,7 +208,7 @@ func TestTrueUnits(t *testing.T) {
 	s.awaitStep(2)
 	s.changeMarket(oracle.ModeBatch, 8, shortExpiry, 40)
 	s.awaitStep(silentFrom)
-	s.oracles[0].kill()
+	s.oracles[0].Kill()
 	s.exchange()
 	s.awaitStep(doubtFrom + 1)
 	s.awaitExpiry()

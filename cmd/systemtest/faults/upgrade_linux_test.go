@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -28,11 +29,11 @@ const nextRelease = "v1.2.0"
 func TestDrillsUpgrade(t *testing.T) {
 	requireFull(t)
 	t.Parallel()
-	next, err := buildProgram(t.TempDir(), "-tags", "nextrules", "-ldflags", "-X github.com/tallyvault/tallyvault/internal/format.release="+nextRelease)
+	next, err := rig.Build(t.TempDir(), "-tags", "nextrules", "-ldflags", "-X github.com/tallyvault/tallyvault/internal/format.release="+nextRelease)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := newRig(t)
+	r := newTestbed(t)
 	last, first := r.nodes[0], r.nodes[1:]
 	l := r.lookout(1)
 	load := newLoad(r, 100)
@@ -104,14 +105,14 @@ func (l *lookout) upgradeNames(n *node, next string) *strings.Replacer {
 // endsWithAdvice checks that a node's log names the release that it needs.
 func (l *lookout) endsWithAdvice(n *node) {
 	l.t.Helper()
-	if said := n.tail(3); !strings.Contains(said, "install release "+nextRelease) {
+	if said := n.Tail(3); !strings.Contains(said, "install release "+nextRelease) {
 		l.t.Errorf("%s does not name the release that it needs:\n%s", n.Name, said)
 	}
 }
 
 // note sends a command that only the next rules have to the leader, which is one of the upgraded nodes. Two admins
 // sign it. This test does not know its type.
-func (r *rig) note(upgraded []*node) error {
+func (r *testbed) note(upgraded []*node) error {
 	r.t.Helper()
 	leader := r.leaderAmong(upgraded)
 	status, err := r.status(slices.Index(r.nodes, leader))

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cluster/journal"
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 )
@@ -26,7 +27,7 @@ const (
 
 // verify checks all promises after the faults, when all nodes run; see the package
 // documentation. It stops the nodes.
-func (r *rig) verify(l *load) {
+func (r *testbed) verify(l *load) {
 	r.t.Helper()
 	r.ready()
 	l.mustEnd(r.t)
@@ -39,7 +40,7 @@ func (r *rig) verify(l *load) {
 
 // audit stops the nodes. It audits each journal with the program, and calls check with its
 // directory.
-func (r *rig) audit(check func(journal string) error) {
+func (r *testbed) audit(check func(journal string) error) {
 	r.t.Helper()
 	r.stopAll()
 	for _, n := range r.nodes {
@@ -56,9 +57,9 @@ func (r *rig) audit(check func(journal string) error) {
 
 // checkDigests waits until all nodes have applied the same entry, and compares their
 // digests.
-func (r *rig) checkDigests() {
+func (r *testbed) checkDigests() {
 	r.t.Helper()
-	eventually(r.t, equalWithin, "equal digests at the same entry", func() error {
+	rig.AwaitWithin(r.t, equalWithin, "equal digests at the same entry", func() error {
 		var first string
 		for i, n := range r.nodes {
 			ctx, cancel := context.WithTimeout(context.Background(), answerWithin)
@@ -82,7 +83,7 @@ func (r *rig) checkDigests() {
 }
 
 // checkReceipts fetches some receipts, which the program verifies offline.
-func (r *rig) checkReceipts() {
+func (r *testbed) checkReceipts() {
 	r.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), equalWithin)
 	defer cancel()

@@ -17,7 +17,9 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -30,8 +32,8 @@ const (
 	stopWithin   = 30 * time.Second
 )
 
-// rig is a committee whose nodes are processes.
-type rig struct {
+// testbed is a committee whose nodes are processes.
+type testbed struct {
 	t         *testing.T
 	dir       string
 	program   string // under test
@@ -50,32 +52,28 @@ const size = 3
 type node struct {
 	trial.Seat
 	*process
-	rig       *rig
+	testbed   *testbed
 	falsified bool // its journal is, so that an audit must find that
 }
 
-func newRig(t *testing.T) *rig {
+func newTestbed(t *testing.T) *testbed {
 	t.Helper()
-	return newRigOn(t, nil, nil)
+	return newTestbedOn(t, nil, nil)
 }
 
-// newRigOn makes a rig. If dir is set, it returns each node's directory below the rig's.
+// newTestbedOn makes a testbed. If dir is set, it returns each node's directory, on a disk of its own.
 // If on is set, the nodes are in that network. The functions in change may alter the
 // genesis, which has one market.
-func newRigOn(t *testing.T, dir func(dir string, node int) string, on *network, change ...func(*genesis.Genesis)) *rig {
+func newTestbedOn(t *testing.T, dir func(dir string, node int) string, on *network, change ...func(*genesis.Genesis)) *testbed {
 	t.Helper()
-	return newRigOf(t, size, dir, on, change...)
+	return newTestbedOf(t, size, dir, on, change...)
 }
 
-// newRigOf does the same with any number of nodes. On a network there are as many as usual.
-func newRigOf(t *testing.T, size int, dir func(dir string, node int) string, on *network, change ...func(*genesis.Genesis)) *rig {
+// newTestbedOf does the same with any number of nodes. On a network there are as many as usual.
+func newTestbedOf(t *testing.T, size int, dir func(dir string, node int) string, on *network, change ...func(*genesis.Genesis)) *testbed {
 	t.Helper()
-	seed := *seeded
-	if seed == 0 {
-		seed = rand.Uint64()
-	}
-	t.Logf("seed %d", seed)
-	r := &rig{t: t, dir: t.TempDir(), program: programOf(t), random: rand.New(rand.NewPCG(seed, 1)), network: on}
+	seed := testrun.Seed(t)
+	r := &testbed{t: t, dir: t.TempDir(), program: programOf(t), random: rand.New(rand.NewPCG(seed, 1)), network: on}
 	places, err := trial.LoopbackAddresses(size)
 	if err != nil {
 		t.Fatal(err)
@@ -105,7 +103,7 @@ func newRigOf(t *testing.T, size int, dir func(dir string, node int) string, on 
 		t.Fatal(err)
 	}
 	for i, seat := range r.committee.Seats {
-		n := &node{Seat: seat, rig: r}
+		n := &node{Seat: seat, testbed: r}
 		n.process = newProcess(t, filepath.Join(r.dir, n.Name+".log"),
 			r.program, "serve", "--dir", n.Dir, "--genesis", r.committee.File, "--ops-addr", n.Ops,
 			"--rate-limit", "off", "--checks-per-second", "1000000", "--connections-per-address", "1024")
@@ -113,6 +111,9 @@ func newRigOf(t *testing.T, size int, dir func(dir string, node int) string, on 
 			n.wrapper = on.enterCommand(i)
 		}
 		n.environment = []string{"TALLYVAULT_WRONG_CLOCK=" + n.clockFile()}
+		if dir != nil {
+			n.environment = append(n.environment, rig.RealSpace)
+		}
 		r.nodes = append(r.nodes, n)
 	}
 	if r.watchers, err = r.committee.NodeClients(); err != nil {
@@ -128,7 +129,7 @@ func newRigOf(t *testing.T, size int, dir func(dir string, node int) string, on 
 }
 
 // activateRules ends the founding, as the admins of a new cluster do.
-func (r *rig) activateRules() {
+func (r *testbed) activateRules() {
 	r.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), readyWithin)
 	defer cancel()
@@ -137,10 +138,7 @@ func (r *rig) activateRules() {
 	}
 }
 
-func (r *rig) cleanUp() {
-	for _, n := range r.nodes {
-		n.cleanUp()
-	}
+func (r *testbed) cleanUp() {
 	for _, w := range r.watchers {
 		w.Close()
 	}
@@ -148,10 +146,10 @@ func (r *rig) cleanUp() {
 
 // clockFile has the error of the node's clock in milliseconds. Only a program built with
 // the tag wrongclock reads it.
-func (n *node) clockFile() string { return filepath.Join(n.rig.dir, n.Name+".clock") }
+func (n *node) clockFile() string { return filepath.Join(n.testbed.dir, n.Name+".clock") }
 
 // stopAll stops all nodes in order.
-func (r *rig) stopAll() {
+func (r *testbed) stopAll() {
 	r.t.Helper()
 	for _, n := range r.nodes {
 		n.signal(syscall.SIGTERM)
@@ -164,20 +162,18 @@ func (r *rig) stopAll() {
 }
 
 // status returns a node's own status.
-func (r *rig) status(i int) (api.Status, error) {
+func (r *testbed) status(i int) (api.Status, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), answerWithin)
 	defer cancel()
 	return r.watchers[i].Status(ctx)
 }
 
 // ready waits until all nodes serve.
-func (r *rig) ready() {
+func (r *testbed) ready() {
 	r.t.Helper()
 	for i, n := range r.nodes {
-		eventually(r.t, readyWithin, n.Name+" gets ready", func() error {
-			if !n.running.Load() {
-				r.t.Fatalf("%s has ended: %v\n%s", n.Name, n.err, n.tail(25))
-			}
+		rig.AwaitWithin(r.t, readyWithin, n.Name+" gets ready", func() error {
+			n.MustRun(r.t)
 			s, err := r.status(i)
 			if err == nil && !s.Ready {
 				err = fmt.Errorf("not ready: %v", s.Reasons)
@@ -188,16 +184,16 @@ func (r *rig) ready() {
 }
 
 // leader waits for a leader and returns it.
-func (r *rig) leader() *node {
+func (r *testbed) leader() *node {
 	r.t.Helper()
 	return r.leaderAmong(r.nodes)
 }
 
 // leaderAmong waits until one of these nodes leads, and returns it. The others may be paused or stopped.
-func (r *rig) leaderAmong(nodes []*node) *node {
+func (r *testbed) leaderAmong(nodes []*node) *node {
 	r.t.Helper()
 	var found *node
-	eventually(r.t, readyWithin, "somebody leads", func() error {
+	rig.AwaitWithin(r.t, readyWithin, "somebody leads", func() error {
 		for _, n := range nodes {
 			if s, err := r.status(slices.Index(r.nodes, n)); err == nil && s.Role == "leader" && s.Ready {
 				found = n
@@ -210,7 +206,7 @@ func (r *rig) leaderAmong(nodes []*node) *node {
 }
 
 // runTallyvault runs the program. The test fails if the program does.
-func (r *rig) runTallyvault(args ...string) string {
+func (r *testbed) runTallyvault(args ...string) string {
 	r.t.Helper()
 	cmd := exec.Command(r.program, args...)
 	var complaint bytes.Buffer
