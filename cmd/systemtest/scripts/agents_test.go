@@ -14,7 +14,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 )
 
 // tool runs another program in the fund's directory, and returns its output.
@@ -44,11 +45,12 @@ func (f *fund) as(env ...string) *fund {
 // until waits for a state of files.
 func (f *fund) until(what string, reached func() bool) {
 	f.Helper()
-	for end := time.Now().Add(bound); !reached(); <-time.After(between / 10) {
-		if time.Now().After(end) {
-			f.Fatalf("waited %s for %s", bound, what)
+	rig.Await(f, what, func() error {
+		if !reached() {
+			return errors.New("it is not reached")
 		}
-	}
+		return nil
+	})
 }
 
 // socketDir returns a directory whose name is short enough for sockets.
@@ -76,8 +78,7 @@ test ! -e away || test $(wc -l <touches) -le $(cat away)
 	owner := f.as("SSH_AUTH_SOCK="+socket, "SSH_ASKPASS="+f.path("touch"), "SSH_ASKPASS_REQUIRE=force")
 	agent := exec.CommandContext(t.Context(), "ssh-agent", "-D", "-a", socket)
 	agent.Env = append(os.Environ(), owner.env...)
-	f.must(agent.Start())
-	t.Cleanup(func() { _ = agent.Wait() })
+	rig.Start(t, agent)
 	f.until("the agent", func() bool {
 		list := exec.CommandContext(t.Context(), "ssh-add", "-l")
 		list.Env = agent.Env
@@ -201,12 +202,9 @@ func agentsOfOthers(t *testing.T, f, agent *fund) {
 	f.expect(0, "meter register --market mwh --file new.csv --key ann.key --check --rows-per-command 1", "3 commands")
 
 	f.put("policy.json", `{"rules": [{"market": "mwh", "meter": "*", "max_delta_per_hour": "1"}]}`, 0o600)
-	ctx, stop := context.WithCancel(t.Context())
-	voter := agent.command(ctx, "oracle agent --policy policy.json --key vic.key --rows-per-command 8")
-	f.must(voter.Start())
+	voter := agent.shell().Start("oracle agent --policy policy.json --key vic.key --rows-per-command 8")
 	f.await("sola must send 20 rows again", "claim show --key ann.key grant/sola/"+monthAgo(1))
-	stop()
-	_ = voter.Wait()
+	voter.Kill()
 }
 
 // failingAgents checks the message for each way in which an agent gives no signature. None may wait for the timeout.

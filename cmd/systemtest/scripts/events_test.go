@@ -4,12 +4,10 @@ package scripts
 
 import (
 	"bytes"
-	"context"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
-	"fmt"
 	"io"
 	"math/rand/v2"
 	"net/http"
@@ -21,7 +19,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 // delivered is an event as docs/events.md describes it.
@@ -77,21 +75,18 @@ func (b *books) events() []delivered {
 
 // background runs a command until stop kills it.
 func (f *fund) background(line string, more ...string) (stop func() string) {
-	ctx, kill := context.WithCancel(f.Context())
-	cmd := f.command(ctx, line)
-	var out bytes.Buffer
-	cmd.Args, cmd.Stdout, cmd.Stderr = append(cmd.Args, more...), &out, &out
-	f.must(cmd.Start())
-	stop = sync.OnceValue(func() string { kill(); _ = cmd.Wait(); return out.String() })
-	f.Cleanup(func() { stop() })
-	return stop
+	p := f.shell().Start(line, more...)
+	return func() string {
+		p.Kill()
+		return p.Output()
+	}
 }
 
 // checkEvents starts the nodes of a finished demo. A watch that is killed again and again, with a receiver that is down
 // for a while, must deliver the same events in the same order as one that is left alone.
 func checkEvents(t *testing.T, f *fund) {
 	for _, node := range []string{"fund", "agency", "verifier"} {
-		f.background("serve --ops-addr 127.0.0.1:0 --dir " + node)
+		f.shell().Serve(node, "")
 	}
 	receiver := &books{t: t, down: 2}
 	server := httptest.NewServer(receiver)
@@ -117,11 +112,12 @@ func checkEvents(t *testing.T, f *fund) {
 		t.Errorf("the pause does not grow:\n%.2000s", out)
 	}
 	ended := func(list []delivered) bool { return len(list) > 0 && list[len(list)-1].Type == "payment.cancelled" }
+	random := rand.New(rand.NewPCG(testrun.Seed(t), 1))
 	kills, said := 0, ""
 	for ; !ended(receiver.events()); kills++ {
-		stop, goal := f.background(watch+" --after now"), len(receiver.events())+1+rand.IntN(60)
+		stop, goal := f.background(watch+" --after now"), len(receiver.events())+1+random.IntN(60)
 		f.until("more events", func() bool { got := receiver.events(); return len(got) >= goal || ended(got) })
-		<-time.After(rand.N(10 * time.Millisecond))
+		<-time.After(time.Duration(random.IntN(10_000)) * time.Microsecond)
 		said += stop()
 	}
 	if kills > 0 && !strings.Contains(said, "--after counts only for a new position") {
@@ -196,19 +192,18 @@ func TestClaimPaidBeforeARecovery(t *testing.T) {
 	f.run("claim pay %s --out transfers.csv"+desk, name)
 	f.stopNodes()
 
-	addresses, err := trial.LoopbackAddresses(3)
-	f.must(err)
+	nodes := []string{"new-0", "new-1", "new-2"}
 	f.run("recover start start --journal saved")
-	for i, a := range addresses {
-		f.run("node init --name new-%d --dir new-%[1]d --peer-address %s --api-address https://%s", i, a.Peer, a.API)
+	for _, node := range nodes {
+		f.shell().InitNode(node, node, "")
 	}
 	f.run("recover plan --start start --node new-0/node.json --node new-1/node.json --node new-2/node.json --reason fire --out era.json")
-	for i := range addresses {
-		f.run("recover sign era.json --start start --dir new-%d --yes", i)
+	for _, node := range nodes {
+		f.run("recover sign era.json --start start --dir %s --yes", node)
 	}
 	f.run("genesis follow --era era.json --yes")
-	for i := range addresses {
-		f.background(fmt.Sprintf("serve --dir new-%d --recovery era.json --recovery-start start --ops-addr 127.0.0.1:0", i))
+	for _, node := range nodes {
+		f.shell().Serve(node, "--recovery era.json --recovery-start start")
 	}
 	f.await("accepted: record_payout", "treasury record-payout --lost provider/sola --amount 3.00 --payee Sola --reference "+f.read("transfers.csv")[1][0]+desk)
 	if c := f.claim(name); c.Amounts.Paid != "300" {

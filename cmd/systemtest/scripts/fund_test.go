@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/claimproof"
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -102,8 +103,7 @@ func TestThreeMonthsOfAFund(t *testing.T) {
 		}
 		f.sameAsProof("grant/sola/"+month, "sola-"+month+".json")
 	}
-	// Whether disk_low is among them depends on the machine, not on the fund.
-	f.await(`"conditions": \[(\s*\]|(\s*\{\s*"condition": "(payer_low|backup_old|disk_low)"[^}]*\},?)+\s*\])`, "status --key ann.key --json")
+	f.await(`"conditions": \[(\s*\]|(\s*\{\s*"condition": "(payer_low|backup_old)"[^}]*\},?)+\s*\])`, "status --key ann.key --json")
 	f.must(filepath.WalkDir(f.path("fund"), func(path string, d fs.DirEntry, err error) error {
 		if file, _ := os.ReadFile(path); bytes.Contains(bytes.ToLower(file), []byte("okello")) {
 			t.Errorf("%s has the name of a customer", path)
@@ -347,7 +347,7 @@ func TestKilledVerbsContinue(t *testing.T) {
 			if err := cmd.Wait(); kill.Stop() && err == nil {
 				return
 			}
-			if wait > bound {
+			if wait > rig.Patience {
 				f.run("%s", line)
 			}
 		}

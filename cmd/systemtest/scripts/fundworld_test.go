@@ -10,15 +10,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -28,10 +27,10 @@ const desk = " --key ann.key --key ben.key --submit --yes"
 // A fund is a committee with the preset fund. It counts the commands that its people type.
 type fund struct {
 	testing.TB
-	dir       string
-	env       []string // further variables
-	typed     int
-	stopNodes func()
+	dir   string
+	env   []string // further variables
+	typed int
+	nodes []*rig.Process
 }
 
 // thisMonth stays the same if a month ends while the tests run.
@@ -53,25 +52,19 @@ func (f *fund) found(people, flags string) { f.foundAs(people, "--preset fund "+
 // foundAs founds a committee with the people of a fund, and any markets.
 func (f *fund) foundAs(people, flags string) {
 	nodes := []string{"fund", "agency", "verifier"}
-	addresses, err := trial.LoopbackAddresses(3)
-	f.must(err)
+	var addresses []trial.NodeAddresses
 	for i, more := range []string{"--with-admin ann --with-payer grant " + people, "--with-admin ben", "--with-admin cleo --with-oracle vera"} {
-		f.run("node init --name %s --dir %[1]s %s --peer-address %s --api-address https://%s", nodes[i], more, addresses[i].Peer, addresses[i].API)
+		addresses = append(addresses, f.shell().InitNode(nodes[i], nodes[i], more))
+		f.typed++
 	}
 	cards, _ := filepath.Glob(filepath.Join(f.dir, "*.json"))
 	f.run("genesis create --name minigrids --profile demo --asset-symbol USD %s --out genesis.json fund/node.json agency/node.json verifier/node.json %s", flags, strings.Join(cards, " "))
 	for _, name := range nodes {
 		f.run("genesis sign genesis.json --dir %s --yes", name)
 	}
-	running, stop := context.WithCancel(f.Context())
-	var ended sync.WaitGroup
-	f.stopNodes = func() { stop(); ended.Wait() }
-	f.Cleanup(f.stopNodes)
-	for i, name := range nodes {
-		node := f.command(running, fmt.Sprintf("serve --dir %s --ops-addr %s", name, addresses[i].Ops))
-		f.must(node.Start())
+	for _, name := range nodes {
+		f.nodes = append(f.nodes, f.shell().Serve(name, ""))
 		f.typed++
-		ended.Go(func() { _ = node.Wait() })
 	}
 	f.await("rules 1", "rules show --key ann.key")
 	f.run("rules raise" + desk)
@@ -88,30 +81,30 @@ func (f *fund) must(err error) {
 
 func (f *fund) path(name string) string { return filepath.Join(f.dir, name) }
 
-func (f *fund) command(ctx context.Context, line string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, "tallyvault", strings.Fields(line)...)
-	cmd.Dir, cmd.Env = f.dir, slices.Concat(os.Environ(), f.env, []string{"TALLYVAULT_RAFT_TIMEOUT=" + calmRaft})
-	if _, err := os.Stat(f.path("genesis.json")); err == nil {
-		cmd.Env = append(cmd.Env, "TALLYVAULT_GENESIS=genesis.json")
+func (f *fund) stopNodes() {
+	for _, node := range f.nodes {
+		node.Kill()
 	}
-	return cmd
+}
+
+// shell names the genesis as soon as there is one.
+func (f *fund) shell() rig.Shell {
+	env := slices.Clone(f.env)
+	if _, err := os.Stat(f.path("genesis.json")); err == nil {
+		env = append(env, "TALLYVAULT_GENESIS=genesis.json")
+	}
+	return rig.Shell{TB: f.TB, Dir: f.dir, Env: env}
+}
+
+func (f *fund) command(ctx context.Context, line string) *exec.Cmd {
+	return f.shell().Command(ctx, line)
 }
 
 // expect runs a command, and checks its exit status and that its output has each of the patterns.
 func (f *fund) expect(status int, line string, patterns ...string) string {
 	f.Helper()
 	f.typed++
-	cmd := f.command(f.Context(), line)
-	out, _ := cmd.CombinedOutput()
-	if got := cmd.ProcessState.ExitCode(); got != status {
-		f.Fatalf("%s: exit status %d, want %d\n%s", line, got, status, out)
-	}
-	for _, pattern := range patterns {
-		if !regexp.MustCompile(pattern).Match(out) {
-			f.Errorf("%s: the output lacks %s\n%s", line, pattern, out)
-		}
-	}
-	return string(out)
+	return f.shell().Expect(status, line, patterns...)
 }
 
 func (f *fund) run(format string, args ...any) string {
@@ -119,18 +112,13 @@ func (f *fund) run(format string, args ...any) string {
 	return f.expect(0, fmt.Sprintf(format, args...))
 }
 
-// await repeats a command until its output has a pattern.
+// await repeats a command until its output has a pattern, with any exit status.
 func (f *fund) await(pattern, line string) {
 	f.Helper()
-	for end := time.Now().Add(bound); ; <-time.After(between) {
-		out, _ := f.command(f.Context(), line).CombinedOutput()
-		if regexp.MustCompile(pattern).Match(out) {
-			return
-		}
-		if time.Now().After(end) {
-			f.Fatalf("%s never printed %s\n%s", line, pattern, out)
-		}
-	}
+	rig.Await(f, line, func() error {
+		out, _ := f.shell().Try(line)
+		return rig.Lacks(out, pattern)
+	})
 }
 
 // ask reads the JSON of a command. It is not counted.

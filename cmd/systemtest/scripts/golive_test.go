@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/readiness"
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -39,7 +40,7 @@ func (f *fund) rows(want ...string) (r readiness.Result) {
 	if *gateReport == "" {
 		line, want = "readiness --json --key ann.key", append(want, "gate grey ", "drills grey ", "dashboards grey ")
 	}
-	for end := time.Now().Add(bound); ; <-time.After(between) {
+	rig.Await(f, "the rows of readiness", func() error {
 		out, _ := f.command(f.Context(), line).Output()
 		r = readiness.Result{}
 		f.must(json.Unmarshal(out, &r))
@@ -50,14 +51,13 @@ func (f *fund) rows(want ...string) (r readiness.Result) {
 			}
 			return string(row.State) != expected[1] || !strings.Contains(row.Figure+" "+row.Reason, expected[2])
 		})
-		if wrong < 0 {
-			f.Logf("NOTICED %s %q", r.Summary, want)
-			return r
+		if wrong >= 0 {
+			return fmt.Errorf("want %q, got %+v\n%s", want, r.Rows[wrong], r.Text())
 		}
-		if time.Now().After(end) {
-			f.Fatalf("want %q, got %+v\n%s", want, r.Rows[wrong], r.Text())
-		}
-	}
+		return nil
+	})
+	f.Logf("NOTICED %s %q", r.Summary, want)
+	return r
 }
 
 // ready waits until every row is green, some of them with a text.

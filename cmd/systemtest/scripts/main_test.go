@@ -3,49 +3,27 @@
 package scripts
 
 import (
-	"errors"
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/script"
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 )
 
 // repository is the path from this package to the root of the clone.
 const repository = "../../.."
 
-// TestMain puts the program first in PATH. The tests get an empty configuration directory, so that none of them
-// uses or changes the values that the developer saved with "tallyvault use".
 func TestMain(m *testing.M) {
-	dir, err := os.MkdirTemp("", "tallyvault-scripts-")
-	if err != nil {
+	// The scripts mostly wait for elections and settlements.
+	if err := flag.Set("test.parallel", "6"); err != nil {
 		panic(err)
 	}
-	defer os.RemoveAll(dir)
-	err = errors.Join(install(filepath.Join(dir, "tallyvault")),
-		os.Setenv("PATH", dir+string(filepath.ListSeparator)+os.Getenv("PATH")),
-		os.Setenv("XDG_CONFIG_HOME", filepath.Join(dir, "config")), os.Setenv("HOME", dir),
-		flag.Set("test.parallel", "6")) // the scripts mostly wait for elections and settlements
-	if err != nil {
-		panic(err)
-	}
-	m.Run() // its status is the process's
-}
-
-// install links the program that "make system" has built to a path, or builds one there.
-func install(path string) error {
-	if built := os.Getenv("TALLYVAULT_TEST_PROGRAM"); built != "" {
-		return os.Symlink(built, path)
-	}
-	if out, err := exec.Command("go", "build", "-o", path, repository+"/cmd/tallyvault").CombinedOutput(); err != nil {
-		return fmt.Errorf("building the program: %w\n%s", err, out)
-	}
-	return nil
+	rig.Main(m)
 }
 
 func TestScripts(t *testing.T) {
@@ -62,7 +40,8 @@ func TestScripts(t *testing.T) {
 			return os.Geteuid() == 0, nil
 		},
 		Setup: func(e *testscript.Env) error {
-			e.Values[processKey{}] = map[string]*process{}
+			e.Values[runKey{}] = &scriptRun{TB: e.T().(testing.TB), nodes: map[string]*rig.Process{}}
+			e.Vars = append(e.Vars, rig.AmpleSpace)
 			e.Defer(func() { checkSchemas(t, e.WorkDir) })
 			e.Setenv("XDG_CONFIG_HOME", e.WorkDir+"/.config")
 			e.Setenv("HOME", e.WorkDir) // macOS has the configuration directory there

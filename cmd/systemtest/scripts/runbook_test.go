@@ -3,13 +3,9 @@
 package scripts
 
 import (
-	"os"
-	"os/exec"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
@@ -74,59 +70,4 @@ func runbookCommands(ts *testscript.TestScript, page, heading string, args []str
 		ts.Fatalf("%s has no such command below %q", page, heading)
 	}
 	return commands, replacer
-}
-
-func scriptProcess(ts *testscript.TestScript, program string, args ...string) *exec.Cmd {
-	cmd := exec.Command(program, args...)
-	cmd.Dir = ts.MkAbs(".")
-	for _, name := range []string{"PATH", "HOME", "XDG_CONFIG_HOME", "TALLYVAULT_GENESIS", "TALLYVAULT_KEY"} {
-		cmd.Env = append(cmd.Env, name+"="+ts.Getenv(name))
-	}
-	return cmd
-}
-
-// killat FILE COMMAND...: kills a command as soon as a file appears. The command may get a little further, or even succeed.
-func killAt(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) < 2 {
-		ts.Fatalf("usage: killat FILE COMMAND...")
-	}
-	var out strings.Builder
-	cmd := scriptProcess(ts, args[1], args[2:]...)
-	cmd.Stdout, cmd.Stderr = &out, &out
-	ts.Check(cmd.Start())
-	ended := make(chan error, 1)
-	go func() { ended <- cmd.Wait() }()
-	look := time.NewTicker(100 * time.Microsecond)
-	defer look.Stop()
-	for deadline := time.Now().Add(bound); ; {
-		select {
-		case err := <-ended:
-			if err != nil {
-				ts.Fatalf("it ended by itself: %v\n%s", err, &out)
-			}
-			return
-		case <-look.C:
-		}
-		if _, err := os.Stat(ts.MkAbs(args[0])); err == nil || time.Now().After(deadline) {
-			_ = cmd.Process.Kill()
-			<-ended
-			ts.Check(err)
-			return
-		}
-	}
-}
-
-// ends NAME REGEXP: waits until a node ends by itself with an error, and checks its log.
-func ends(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) != 2 {
-		ts.Fatalf("usage: ends NAME REGEXP")
-	}
-	select {
-	case err := <-processes(ts)[args[0]].ended:
-		if log := ts.ReadFile(args[0] + ".log"); err == nil || !regexp.MustCompile(args[1]).MatchString(log) {
-			ts.Fatalf("%s ended with %v, want an error and %s\n%s", args[0], err, args[1], log)
-		}
-	case <-time.After(bound):
-		ts.Fatalf("%s does not end\n%s", args[0], ts.ReadFile(args[0]+".log"))
-	}
 }

@@ -4,15 +4,16 @@ package scripts
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -26,7 +27,7 @@ func summaries(ts *testscript.TestScript, neg bool, args []string) {
 	var markets api.EnergySummary
 	var money api.TreasurySummary
 	var metrics map[string]float64
-	for deadline := time.Now().Add(bound); ; {
+	rig.Await(runOf(ts), "summaries and metrics of one entry", func() error {
 		before := scrape(ts, args[0])
 		for command, answer := range map[string]any{"market": &markets, "treasury": &money} {
 			out, err := quietly(ts, []string{"tallyvault", command, "summary"})
@@ -36,12 +37,10 @@ func summaries(ts *testscript.TestScript, neg bool, args []string) {
 		metrics = scrape(ts, args[0])
 		const entry = "tallyvault_applied_entry"
 		if before[entry] == metrics[entry] && float64(markets.Index) == metrics[entry] && money.Index == markets.Index {
-			break
+			return nil
 		}
-		if time.Now().After(deadline) {
-			ts.Fatalf("the log never rests")
-		}
-	}
+		return errors.New("the log never rests")
+	})
 	free, err := strconv.ParseFloat(money.Free, 64)
 	ts.Check(err)
 	want := map[string]float64{
@@ -67,7 +66,7 @@ func summaries(ts *testscript.TestScript, neg bool, args []string) {
 
 // scrape returns the metrics of a node by name and labels.
 func scrape(ts *testscript.TestScript, address string) map[string]float64 {
-	response, err := (&http.Client{Timeout: bound}).Get("http://" + address + "/metrics")
+	response, err := (&http.Client{Timeout: rig.Patience}).Get("http://" + address + "/metrics")
 	ts.Check(err)
 	defer response.Body.Close()
 	text, err := io.ReadAll(response.Body)

@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/tls"
 	"flag"
+	"fmt"
 	"html"
 	"io"
 	"net/http"
@@ -14,15 +15,13 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
-	"sync"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/pages"
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 )
 
 // pause is the time that a slow reader of docs/tutorial.md takes before the steps that have a
@@ -54,7 +53,7 @@ type reader struct {
 	dir   string
 	steps []string // run before every line
 	ports *strings.Replacer
-	nodes map[string]func() // stop the node of a directory
+	nodes map[string]*rig.Process // by their directories
 }
 
 // TestTutorialRuns types docs/tutorial.md in an empty directory, and every example of
@@ -66,9 +65,9 @@ func TestTutorialRuns(t *testing.T) {
 		}
 	}
 	t.Parallel() // beside the scripts
-	r := &reader{t: t, dir: t.TempDir(), ports: freePorts(t), nodes: map[string]func(){}}
+	r := &reader{t: t, dir: t.TempDir(), ports: freePorts(t), nodes: map[string]*rig.Process{}}
 	r.write("curl/.curlrc", "silent\nshow-error\nfail-with-body\nmax-time = 20\n")
-	r.steps = []string{"export CURL_HOME=" + r.dir + "/curl XDG_CONFIG_HOME=" + r.dir + "/config TALLYVAULT_OPS_ADDR=127.0.0.1:0 TALLYVAULT_RAFT_TIMEOUT=" + calmRaft}
+	r.steps = []string{"export CURL_HOME=" + r.dir + "/curl XDG_CONFIG_HOME=" + r.dir + "/config TALLYVAULT_OPS_ADDR=127.0.0.1:0 " + rig.CalmRaft}
 	examples, err := pages.Read(repository, "docs/tutorial.md")
 	if err != nil {
 		t.Fatal(err)
@@ -101,7 +100,7 @@ func (r *reader) types(e pages.Example) bool {
 		return false
 	}
 	if strings.HasPrefix(e.Text, "tallyvault audit") {
-		r.nodes["a"]() // the page says so in words
+		rig.Stop(r.t, r.nodes["a"]) // the page says so in words
 	}
 	text := r.ports.Replace(e.Command())
 	switch {
@@ -115,7 +114,7 @@ func (r *reader) types(e pages.Example) bool {
 		if how == "pauses" {
 			<-time.After(*pause)
 		}
-		if out, err := r.shell(text, bound); err != nil {
+		if out, err := r.shell(text, rig.Patience); err != nil {
 			r.t.Fatalf("%s\n\tdoes not work: %v\n%s\nCorrect the page. If the line cannot run as it stands, add it to exceptions (tutorial_test.go)", e, err, out)
 		}
 	}
@@ -160,46 +159,21 @@ func (r *reader) must(text string, limit time.Duration) string {
 // again runs a line until it succeeds.
 func (r *reader) again(e pages.Example, text string) {
 	r.t.Helper()
-	for deadline := time.Now().Add(bound); ; {
-		out, err := r.shell(text, bound)
-		if err == nil {
-			return
+	rig.Await(r.t, fmt.Sprint(e), func() error {
+		if out, err := r.shell(text, rig.Patience); err != nil {
+			return fmt.Errorf("%w\n%s", err, out)
 		}
-		if time.Now().After(deadline) {
-			r.t.Fatalf("%s\n\tdoes not work within %s: %v\n%s", e, bound, err, out)
-		}
-		<-time.After(200 * time.Millisecond) // the cluster works meanwhile
-	}
+		return nil
+	})
 }
 
 // stay starts a program that runs until the test ends or until its node is stopped.
 func (r *reader) stay(text string) {
 	r.t.Helper()
-	cmd := r.command(context.Background(), "exec "+text)
-	log, err := os.Create(filepath.Join(r.dir, "log-"+strconv.Itoa(len(text))))
-	if err != nil {
-		r.t.Fatal(err)
-	}
-	defer log.Close()
-	cmd.Stdout, cmd.Stderr = log, log
-	if err := cmd.Start(); err != nil {
-		r.t.Fatal(err)
-	}
-	ended := make(chan error, 1)
-	go func() { ended <- cmd.Wait() }()
-	stop := sync.OnceFunc(func() {
-		_ = cmd.Process.Signal(syscall.SIGTERM) // it may have ended
-		select {
-		case <-ended:
-		case <-time.After(bound):
-			_ = cmd.Process.Kill()
-			<-ended
-		}
-	})
+	p := rig.Start(r.t, r.command(context.Background(), "exec "+text))
 	if m := regexp.MustCompile(`serve --dir (\w+)`).FindStringSubmatch(text); m != nil {
-		r.nodes[m[1]] = stop
+		r.nodes[m[1]] = p
 	}
-	r.t.Cleanup(stop)
 }
 
 // pagePorts are the addresses that docs/tutorial.md uses.
@@ -239,9 +213,9 @@ func (r *reader) reference() {
 	}
 	kept := r.steps
 	defer func() { r.steps = kept }()
-	r.must("cp a/api.crt api.crt && echo old 0 > request.txt", bound)
+	r.must("cp a/api.crt api.crt && echo old 0 > request.txt", rig.Patience)
 	// The meter of the page was read moments ago, so the examples read another one.
-	r.must("tallyvault meter register --meter roof-2 --provider sunny --payer city --capacity 5 --interval 1s --key ann.key --key ben.key --submit --yes", bound)
+	r.must("tallyvault meter register --meter roof-2 --provider sunny --payer city --capacity 5 --interval 1s --key ann.key --key ben.key --submit --yes", rig.Patience)
 	for _, b := range blocks {
 		text := strings.ReplaceAll(html.UnescapeString(b[1]), "--meter roof-1", "--meter roof-2")
 		if strings.HasPrefix(text, "export ") {
@@ -257,7 +231,7 @@ func (r *reader) reference() {
 		if strings.Contains(text, "/v1/events") {
 			text = "timeout 2 " + text + " || [ $? = 124 ] # the stream has no end"
 		}
-		out, err := r.shell(text, bound)
+		out, err := r.shell(text, rig.Patience)
 		if strings.Contains(out, `"code":"NotFound"`) && !strings.Contains(out, `"kind":"route"`) {
 			continue // nothing was settled or paid yet
 		}
@@ -282,16 +256,16 @@ func (r *reader) reference() {
 // keep remembers the command and the key that later examples refer to.
 func (r *reader) keep() {
 	r.t.Helper()
-	r.must("cp command.json commands.ndjson", bound)
-	out := r.must("tallyvault submit command.json --json", bound)
+	r.must("cp command.json commands.ndjson", rig.Patience)
+	out := r.must("tallyvault submit command.json --json", rig.Patience)
 	values["ID"] = regexp.MustCompile(`[0-9a-f]{64}`).FindString(out)
-	values["KEY"] = regexp.MustCompile(`[0-9a-f]{32}`).FindString(r.must("tallyvault key show ann.key", bound))
+	values["KEY"] = regexp.MustCompile(`[0-9a-f]{32}`).FindString(r.must("tallyvault key show ann.key", rig.Patience))
 }
 
 // page returns the reference as a browser receives it.
 func (r *reader) page() string {
 	r.t.Helper()
-	c := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}, Timeout: bound} // only the text matters here
+	c := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}, Timeout: rig.Patience} // only the text matters here
 	defer c.CloseIdleConnections()
 	response, err := c.Get(r.ports.Replace("https://127.0.0.1:7201/reference"))
 	if err != nil {
