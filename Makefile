@@ -18,7 +18,7 @@ GOTEST   ?= go test
 HISTORIES ?= 200
 
 # Modules of their own, so that their dependencies stay out of the tallyvault binary.
-NESTED := interop interop/witness cmd/internal/lab/bench/etcd deploy/grafana/generate deploy/browser
+NESTED := interop interop/witness cmd/internal/lab/bench/etcd deploy/grafana/generate cmd/systemtest/browser
 
 GOFUMPT       := bin/tools/gofumpt@v0.12.0
 GOLANGCI_LINT := bin/tools/golangci-lint@v2.15.0
@@ -78,7 +78,8 @@ test: ## run the tests that need nothing but Go and start no node process
 # because they start several committees at once; the latter run one package for each core.
 PACKAGES ?= ./...
 TEST_FILES = go list -f '{{.ImportPath}} {{.TestGoFiles}} {{.XTestGoFiles}}'
-SYSTEM     = CGO_ENABLED=0 TALLYVAULT_TEST_PROGRAM='$(CURDIR)/bin/tallyvault' $(GOTEST) -tags system -count 1 -timeout 20m
+BUILT      = TALLYVAULT_TEST_PROGRAM='$(CURDIR)/bin/tallyvault'
+SYSTEM     = CGO_ENABLED=0 $(BUILT) $(GOTEST) -tags system -count 1 -timeout 20m
 .PHONY: system
 system: build ## run the system tests of PACKAGES (all): real nodes, and other programs than Go
 	@set -euo pipefail; plain=$$($(TEST_FILES) $(PACKAGES)); apart=; beside=; \
@@ -158,7 +159,7 @@ compat-add: $(APIDIFF) ## add the commit or tag RELEASE to the guards of "make c
 
 .PHONY: migration
 migration: build bin/tallyvault-e62c18a4 ## migrate a living cluster of e62c18a4, and kill the migration at each step
-	go test -tags system ./cmd/internal/operator/migrate -run Living -count 1 -timeout 30m -program '$(CURDIR)/bin/tallyvault' -old-program '$(CURDIR)/bin/tallyvault-e62c18a4'
+	$(BUILT) go test -tags system ./cmd/internal/operator/migrate -run Living -count 1 -timeout 30m -old-program '$(CURDIR)/bin/tallyvault-e62c18a4'
 
 # The program of a release, from the history.
 bin/tallyvault-%:
@@ -182,7 +183,7 @@ workflows: $(ACTIONLINT) ## check the workflows of GitHub
 
 .PHONY: vet
 vet: ## run go vet on the modules that golangci-lint does not check
-	for module in $(NESTED); do go -C $$module vet ./... || exit 1; done
+	for module in $(NESTED); do go -C $$module vet -tags system ./... || exit 1; done
 
 # These linters keep most of their memory until the end, so frequent garbage collection finds little.
 # With GOGC=400 they need a fifth to a third less processor time, and twice the memory.
@@ -248,7 +249,7 @@ sim-eras: ## simulate HISTORIES (200) short histories, each with a recovery and 
 
 .PHONY: soak
 soak: ## run real nodes under load with random faults for T (20m); needs root
-	go test -tags system ./cmd/systemtest/faults -run 'TestSoak$$' -soak $(T) -timeout 0 -v
+	go test -tags system ./cmd/systemtest/faults -run 'TestSoak$$' -full -soak $(T) -timeout 0 -v
 
 .PHONY: demo
 demo: ## run the demo for FOR (20s)
@@ -270,11 +271,11 @@ interop-witness: build ## let litewitness cosign for a real cluster, and check i
 AXE_CORE := bin/tools/axe-core@4.14.1
 .PHONY: browser
 browser: build $(AXE_CORE) ## click through the pages in Chromium, and check receipts there; needs npm
-	AXE=$(CURDIR)/$(AXE_CORE)/axe.min.js go -C deploy/browser test -count 1 -program $(CURDIR)/bin/tallyvault
+	AXE=$(CURDIR)/$(AXE_CORE)/axe.min.js $(BUILT) go -C cmd/systemtest/browser test -tags system -count 1
 
 .PHONY: picture
 picture: build ## write docs/overview.png, the first page of a demo as an admin sees it; needs Chromium
-	go -C deploy/browser test -count 1 -run OverviewPicture -days 60 -program '$(CURDIR)/bin/tallyvault' -overview '$(CURDIR)/docs/overview.png'
+	$(BUILT) go -C cmd/systemtest/browser test -tags system -count 1 -run OverviewPicture -days 60 -overview '$(CURDIR)/docs/overview.png'
 
 .PHONY: dashboards
 dashboards: ## write the Grafana dashboards and the observability map anew

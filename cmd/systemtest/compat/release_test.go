@@ -64,7 +64,9 @@ func storedFiles(commit string) []string {
 	return files
 }
 
-func stored(commit, name string) string { return filepath.Join(root, "deploy/compat/releases", commit, name) }
+func stored(commit, name string) string {
+	return filepath.Join(root, "deploy/compat/releases", commit, name)
+}
 
 func journalOf(commit string) string { return filepath.Join(root, "deploy/journals", commit) }
 

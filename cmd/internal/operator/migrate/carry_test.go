@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 )
 
 const (
@@ -22,11 +24,8 @@ const (
 
 // withProgram returns a shell with the program in a copy of the stored directory.
 func withProgram(t *testing.T) shell {
-	if *program == "" {
-		t.Skip("the step compat of .ci/run runs this, with the program")
-	}
 	s := unpack(t)
-	s.program = *program
+	s.program = rig.Program()
 	return s
 }
 
@@ -65,9 +64,9 @@ func start(s shell) {
 		s.run("genesis sign migration/genesis.json --yes --dir %s", dir)
 	}
 	for _, dir := range []string{"a", "b", "c"} {
-		s.serve(dir, "--raft-timeout 3s"+inNew)
+		s.rig().Serve(dir, inNew)
 	}
-	s.await("accounts --key ann.key"+inNew, "treasury")
+	s.rig().Await("accounts --key ann.key"+inNew, "treasury")
 }
 
 // carry founds the new cluster, fills it and uses it.
@@ -174,7 +173,7 @@ func useReferences(s shell) {
 
 // draft returns the template of a command.
 func (s shell) draft(name string) string {
-	out, err := s.command(s.Context(), "command template "+name+inNew).Output()
+	out, err := s.rig().Command(s.Context(), "command template "+name+inNew).Output()
 	s.must(err)
 	return string(out)
 }

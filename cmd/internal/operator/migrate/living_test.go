@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 )
 
 const (
@@ -21,11 +23,11 @@ const (
 
 // A cluster of e62c18a4 is carried into a new one, with every step killed many times.
 func TestSystemLiving(t *testing.T) {
-	if *program == "" || *oldProgram == "" {
-		t.Skip("make migration runs this, with both programs")
+	if *oldProgram == "" {
+		t.Skip("make migration runs this, with the old program")
 	}
 	old := shell{t, *oldProgram, t.TempDir()}
-	s := shell{t, *program, old.dir}
+	s := shell{t, rig.Program(), old.dir}
 	stop := foundOld(old)
 	usePeople(old)
 	withdrawal, draft := useMoney(old)
@@ -40,7 +42,7 @@ func TestSystemLiving(t *testing.T) {
 	old.run("treasury record-payout %s --reference wire~2 --result paid"+oldAdmins, withdrawal)
 	old.run("deposit --account payer/town --amount 250 --reference bank~3" + oldAdmins)
 	attestOld(old, "energy")
-	s.await("migrate read first --old-genesis old.json --key ann.key", "Migration")
+	s.rig().Await("migrate read first --old-genesis old.json --key ann.key", "Migration")
 
 	s.killed(0, read, "Its cosigned receipts lead to the same", "planned for epoch 100000", "rounding remainder")
 	s.want(1, "migrate read o1/migration --old-genesis old.json --key ann.key", "directory of a node")
@@ -83,24 +85,20 @@ func foundOld(s shell) (stop func()) {
 		"vote_window_epochs": "5000", "timelock_epochs": "0", "rollback_window_epochs": "1"}]}`)
 	s.run("genesis create --name feeder --profile custom --epoch-blocks 2 --admin-threshold 2 --oracle-weight energy:olga=1 --treasury rules.json "+
 		"--unit-price 25 --dispute-window-blocks 2 --max-reading-age 10h --out old.json%s", flags)
-	var stops []func()
+	var nodes []*rig.Process
 	for _, dir := range []string{"o1", "o2", "o3"} {
 		s.run("genesis sign old.json --yes --dir %s", dir)
 	}
 	for _, dir := range []string{"o1", "o2", "o3"} {
-		stops = append(stops, s.serve(dir, inOld))
+		nodes = append(nodes, s.rig().Serve(dir, inOld))
 	}
-	s.await("accounts --key ann.key"+inOld, "treasury")
+	s.rig().Await("accounts --key ann.key"+inOld, "treasury")
 	s.initNodes("o4")
 	s.run("node replace o4/node.json --old node-o3 --dir o1 --out replace.json" + oldAdmins)
-	stops = append(stops, s.serve("o4", "--join replace.json"+inOld))
-	s.await("policy get"+inOld, "witness node-o4")
-	stops[2]()
-	return func() {
-		for _, stop := range stops {
-			stop()
-		}
-	}
+	nodes = append(nodes, s.rig().Serve("o4", "--join replace.json"+inOld))
+	s.rig().Await("policy get"+inOld, "witness node-o4")
+	nodes[2].Kill() // a replaced node may have ended by itself
+	return func() { rig.Stop(s, nodes[0], nodes[1], nodes[3]) }
 }
 
 // decideOld submits a threshold command for which the old program has no verb.
@@ -191,8 +189,8 @@ func useMoney(s shell) (withdrawal, draft string) {
 	s.run("treasury open %s --key ann.key --yes"+inOld, paid)
 	s.run("treasury vote %s --verdict approve --key ann.key --yes"+inOld, paid)
 	s.run("treasury vote %s --verdict approve --key cleo.key --yes"+inOld, paid)
-	s.await("treasury list --status finalized --json --key ann.key"+inOld, paid)
-	s.await("receipt get --settlement 1 --key ann.key"+inOld, "extra eyJraW5kIjoicmVsZWFz") // its release
+	s.rig().Await("treasury list --status finalized --json --key ann.key"+inOld, paid)
+	s.rig().Await("receipt get --settlement 1 --key ann.key"+inOld, "extra eyJraW5kIjoicmVsZWFz") // its release
 	withdrawal, draft = id(s.run("treasury withdraw --amount 20 --payee Sunny --json --key sunny.key --yes"+inOld)), propose(5)
 	reading("sunny", "roof-1", "1250.010", 6)
 	s.run("treasury pause --scope treasury --reason moving --key ann.key --yes" + inOld)

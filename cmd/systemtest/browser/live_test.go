@@ -1,3 +1,5 @@
+//go:build system
+
 package browser
 
 import (
@@ -10,10 +12,7 @@ import (
 // TestLivePage stops the program behind a page for a while, and ends it.
 func TestLivePage(t *testing.T) {
 	t.Parallel()
-	address, program, err := shared.open(t.Context(), admin)
-	if err != nil {
-		t.Fatal(err)
-	}
+	address, program := open(t, shared.shell(t), "--no-browser", "--key", "keys/"+admin+".key")
 	ctx := shared.tab(t)
 	do(t, ctx, chromedp.Navigate(address+"journal"))
 	value[int](t, ctx, `window.kept = document.querySelector("nav"), 0`)
@@ -31,9 +30,7 @@ func TestLivePage(t *testing.T) {
 		{syscall.SIGCONT, notice + ` === ""`},
 		{syscall.SIGKILL, `/^This page stopped at/.test(` + notice + `)`},
 	} {
-		if err := program.Signal(signal.sent); err != nil {
-			t.Fatal(err)
-		}
+		program.Signal(t, signal.sent)
 		until(t, ctx, signal.says)
 	}
 }

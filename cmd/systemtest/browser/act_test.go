@@ -1,13 +1,15 @@
+//go:build system
+
 package browser
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"html"
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"os/signal"
 	"path/filepath"
 	"regexp"
@@ -20,6 +22,8 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
+
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 )
 
 // A person uses the pages of a fund with the keyboard, and without their scripts.
@@ -27,7 +31,7 @@ type person struct {
 	t     *testing.T
 	tab   context.Context
 	pages string // the address of the first page
-	open  *os.Process
+	open  *rig.Process
 	temp  string // its directory for temporary files
 }
 
@@ -41,41 +45,35 @@ func must(t *testing.T, err error) {
 // typed runs a command in the directory of a fund, for the steps that the pages do not have.
 func (s *site) typed(t *testing.T, line string) string {
 	t.Helper()
-	command := exec.CommandContext(t.Context(), s.program, append(strings.Fields(line), "--genesis", "genesis.json")...)
-	command.Dir = s.dir
-	out, err := command.CombinedOutput()
-	if err != nil {
-		t.Fatalf("%s: %v\n%s", line, err, out)
-	}
-	return string(out)
+	return s.shell(t).Expect(0, line+" --genesis genesis.json")
 }
 
 // arrive starts tallyvault open. Its browser is a script that notes the address, which a tab then opens.
 func arrive(t *testing.T, s *site, name string, flags ...string) *person {
 	dir := t.TempDir()
 	must(t, os.WriteFile(filepath.Join(dir, "xdg-open"), []byte("#!/bin/sh\nprintf %s \"$1\" >"+dir+"/a && mv "+dir+"/a "+dir+"/address\n"), 0o700))
-	s.env = []string{"PATH=" + dir + string(filepath.ListSeparator) + os.Getenv("PATH"), "TMPDIR=" + dir}
-	address, open, err := s.start(s.ctx, `http://\S+`, append([]string{"open", "--genesis", s.dir + "/genesis.json", "--key", s.dir + "/" + name + ".key"}, flags...)...)
-	must(t, err)
+	in := s.shell(t, "PATH="+dir+string(filepath.ListSeparator)+os.Getenv("PATH"), "TMPDIR="+dir)
+	address, program := open(t, in, append([]string{"--key", s.dir + "/" + name + ".key"}, flags...)...)
 	if !strings.Contains(strings.Join(flags, " "), "--no-browser") {
 		address = string(awaitFile(t, filepath.Join(dir, "address")))
 	}
-	p := &person{t: t, tab: shared.tab(t), open: open, temp: dir}
+	p := &person{t: t, tab: shared.tab(t), open: program, temp: dir}
 	p.allowScripts(false)
 	do(t, p.tab, chromedp.Navigate(address))
 	p.pages = value[string](t, p.tab, "location.href")
 	return p
 }
 
-func awaitFile(t *testing.T, path string) []byte {
+func awaitFile(t *testing.T, path string) (file []byte) {
 	t.Helper()
-	for end := time.Now().Add(patience); ; <-time.After(20 * time.Millisecond) {
-		if file, err := os.ReadFile(path); err == nil && len(file) > 0 {
-			return file
-		} else if time.Now().After(end) {
-			t.Fatalf("%s does not appear: %v", path, err)
+	rig.Await(t, path, func() (err error) {
+		file, err = os.ReadFile(path)
+		if err == nil && len(file) == 0 {
+			return errors.New("it is empty")
 		}
-	}
+		return err
+	})
+	return file
 }
 
 // sees waits until the page has all texts. With a path, it loads that page again and again.
@@ -325,12 +323,11 @@ func leaveQuestion(t *testing.T, p *person, page, file string) {
 	if signal.Ignored(syscall.SIGHUP) { // as under nohup, which open inherits
 		return
 	}
-	must(t, p.open.Signal(syscall.SIGHUP))
-	for end := time.Now().Add(patience); ; <-time.After(20 * time.Millisecond) {
-		if _, err := os.Stat(sheets[0]); err != nil {
-			return
-		} else if time.Now().After(end) {
-			t.Fatal("the sheet is left")
+	p.open.Signal(t, syscall.SIGHUP)
+	rig.AwaitWithin(t, patience, "the removal of the sheet", func() error {
+		if _, err := os.Stat(sheets[0]); err == nil {
+			return errors.New("it is left")
 		}
-	}
+		return nil
+	})
 }

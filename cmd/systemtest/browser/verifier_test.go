@@ -1,3 +1,5 @@
+//go:build system
+
 package browser
 
 import (
@@ -24,7 +26,7 @@ type verdict struct {
 // vectors is the content of a file with test vectors.
 func vectors[T any](t *testing.T, path string) (out T) {
 	t.Helper()
-	text, err := os.ReadFile("../../" + path)
+	text, err := os.ReadFile("../../../" + path)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,7 +1,8 @@
+//go:build system
+
 package browser
 
 import (
-	"bufio"
 	"context"
 	"flag"
 	"fmt"
@@ -10,29 +11,28 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
-	"runtime"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/chromedp/cdproto/log"
 	cdpruntime "github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
+
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 )
 
 var (
 	pictures = flag.String("pictures", "", "directory for pictures of every page")
-	built    = flag.String("program", "", "the program tallyvault, instead of a new build")
 	running  = flag.String("demo", "", "directory of a running demo, instead of a new one")
 	days     = flag.String("days", "14", "length of the past of a new demo")
 )
 
 const (
-	patience      = time.Minute     // for something to appear on a page
-	startPatience = 2 * time.Minute // for a demo; that of a fund first plays a whole month
-	tabLife       = 5 * time.Minute
+	patience = time.Minute // for something to appear on a page
+	tabLife  = 5 * time.Minute
 )
 
 // Names of the demo.
@@ -44,11 +44,10 @@ const (
 
 // site is a demo with its pages.
 type site struct {
-	program, dir string
-	env          []string // further variables of its programs
-	browser      context.Context
-	ctx          context.Context // of the programs that serve pages
-	programs     sync.WaitGroup
+	dir      string
+	logs     string // directory
+	browser  context.Context
+	programs []*rig.Process // run until the site ends
 
 	mu      sync.Mutex
 	readers map[string]string // address of the first page, by the name of a key
@@ -77,10 +76,17 @@ func testWith(m *testing.M, chromium string) int {
 		panic(err)
 	}
 	defer os.RemoveAll(dir) //nolint:errcheck // the system removes it otherwise
-	ctx, stop := context.WithCancel(context.Background())
-	shared = &site{ctx: ctx, program: *built, dir: *running, readers: map[string]string{}}
-	defer shared.programs.Wait()
-	defer stop()
+	cleanUp, err := rig.Prepare()
+	if err != nil {
+		panic(err)
+	}
+	defer cleanUp()
+	shared = &site{dir: *running, logs: dir, readers: map[string]string{}}
+	defer func() {
+		for _, p := range shared.programs {
+			p.Kill()
+		}
+	}()
 	if err := shared.begin(dir, chromium); err != nil {
 		fmt.Println(err)
 		return 1
@@ -89,18 +95,11 @@ func testWith(m *testing.M, chromium string) int {
 	return m.Run()
 }
 
-// begin builds the program, and starts a demo and a browser.
+// begin starts a demo and a browser.
 func (s *site) begin(dir, chromium string) error {
-	if s.program == "" {
-		s.program = filepath.Join(dir, "tallyvault")
-		build := exec.CommandContext(s.ctx, "go", "build", "-C", "../..", "-o", s.program, "./cmd/tallyvault")
-		if out, err := build.CombinedOutput(); err != nil {
-			return fmt.Errorf("building the program: %w\n%s", err, out)
-		}
-	}
 	if s.dir == "" {
 		s.dir = filepath.Join(dir, "trial")
-		if _, _, err := s.start(s.ctx, `settled [1-9]`, "demo", "--stay", "--days", *days, "--dir", s.dir, "--households", "6", "--pv", "2"); err != nil {
+		if _, err := s.start(`settled [1-9]`, "demo", "--stay", "--days", *days, "--dir", s.dir, "--households", "6", "--pv", "2"); err != nil {
 			return err
 		}
 	}
@@ -110,48 +109,52 @@ func (s *site) begin(dir, chromium string) error {
 	if os.Geteuid() == 0 { // Chromium refuses to start as root otherwise
 		options = append(options, chromedp.NoSandbox)
 	}
-	allocator, _ := chromedp.NewExecAllocator(s.ctx, options...)
+	allocator, _ := chromedp.NewExecAllocator(context.Background(), options...)
 	s.browser, _ = chromedp.NewContext(allocator)
 	return chromedp.Do(s.browser)
 }
 
-// start runs the program until ctx ends, and returns the first text of its messages that matches.
-func (s *site) start(ctx context.Context, wanted string, args ...string) (string, *os.Process, error) {
-	command := exec.CommandContext(ctx, s.program, args...)
-	command.SysProcAttr, command.Env = endsWithTest, append(os.Environ(), s.env...)
-	out, err := command.StderrPipe()
-	if err != nil {
-		return "", nil, err
-	}
-	found, failed, pattern := make(chan string, 1), make(chan error, 1), regexp.MustCompile(wanted)
-	s.programs.Go(func() {
-		runtime.LockOSThread() // endsWithTest needs the thread that starts the program
-		if err := command.Start(); err != nil {
-			failed <- err
-			return
-		}
-		for lines := bufio.NewScanner(out); lines.Scan(); {
-			if text := pattern.FindString(lines.Text()); text != "" {
-				found <- text
-				break
+// ownSite starts a demo for one test, with these flags, and waits until it prints a text.
+func ownSite(t *testing.T, wanted string, flags ...string) *site {
+	t.Helper()
+	s := &site{dir: filepath.Join(t.TempDir(), "demo"), logs: t.TempDir(), readers: map[string]string{}}
+	t.Cleanup(func() {
+		for _, p := range s.programs {
+			if p.Running() {
+				p.Signal(t, syscall.SIGTERM) // a demo stops its nodes before their directories are removed
+				_ = p.Wait(t)                // other tests check how the programs end
 			}
+			p.CleanUp(t)
 		}
-		_, _ = io.Copy(io.Discard, out) // it must not block on its messages
-		failed <- command.Wait()
 	})
-	select {
-	case text := <-found:
-		return text, command.Process, nil
-	case err := <-failed:
-		return "", nil, fmt.Errorf("tallyvault %s: %w", args[0], err)
-	case <-time.After(startPatience):
-		return "", nil, fmt.Errorf("tallyvault %s does not print %q", args[0], wanted)
-	}
+	_, err := s.start(wanted, append([]string{"demo", "--stay", "--dir", s.dir}, flags...)...)
+	must(t, err)
+	return s
 }
 
-// open serves the pages with the rights of a key until ctx ends.
-func (s *site) open(ctx context.Context, who string) (string, *os.Process, error) {
-	return s.start(ctx, `http://\S+`, "open", "--no-browser", "--genesis", s.dir+"/genesis.json", "--key", s.dir+"/keys/"+who+".key")
+// start runs the program until the site ends, and returns the first text of its messages that matches.
+func (s *site) start(wanted string, args ...string) (string, error) {
+	command := exec.Command(rig.Program(), args...)
+	command.Stdout = io.Discard
+	p, err := rig.Launch(command, filepath.Join(s.logs, fmt.Sprint(len(s.programs), ".log")))
+	if err != nil {
+		return "", err
+	}
+	s.programs = append(s.programs, p)
+	return p.Printed(wanted)
+}
+
+// open runs "tallyvault open" until the test ends, and returns the address that it prints.
+func open(t *testing.T, in rig.Shell, flags ...string) (string, *rig.Process) {
+	t.Helper()
+	p := in.Start("open --genesis genesis.json", flags...)
+	address, err := p.Printed(`http://\S+`)
+	must(t, err)
+	return address, p
+}
+
+func (s *site) shell(t *testing.T, env ...string) rig.Shell {
+	return rig.Shell{TB: t, Dir: s.dir, Env: env}
 }
 
 // pagesOf returns the address of the first page with the rights of a key.
@@ -160,7 +163,7 @@ func (s *site) pagesOf(t *testing.T, who string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.readers[who] == "" {
-		address, _, err := s.open(s.ctx, who)
+		address, err := s.start(`http://\S+`, "open", "--no-browser", "--genesis", s.dir+"/genesis.json", "--key", s.dir+"/keys/"+who+".key")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -173,7 +176,7 @@ func (s *site) pagesOf(t *testing.T, who string) string {
 func (s *site) run(t *testing.T, who, command string) string {
 	t.Helper()
 	args := append(strings.Fields(command), "--genesis", s.dir+"/genesis.json", "--key", s.dir+"/keys/"+who+".key")
-	out, err := exec.CommandContext(t.Context(), s.program, args...).Output()
+	out, err := exec.CommandContext(t.Context(), rig.Program(), args...).Output()
 	if err != nil {
 		t.Fatalf("tallyvault %s: %v", command, err)
 	}

@@ -1,9 +1,9 @@
+//go:build system
+
 package browser
 
 import (
-	"context"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -17,19 +17,9 @@ import (
 // TestClaims looks at the pages of a fund, and opens the proof of a claim and altered copies of it. Then its
 // people act in their browsers.
 func TestClaims(t *testing.T) {
-	ctx, stop := context.WithCancel(shared.ctx)
-	own := &site{ctx: ctx, program: shared.program, dir: filepath.Join(t.TempDir(), "fund")}
-	defer own.programs.Wait()
-	defer stop()
 	month := time.Now().UTC().AddDate(0, 0, -time.Now().UTC().Day()).Format("2006-01")
-	_, _, err := own.start(ctx, `The nodes run until`, "demo", "--fund", "--stay", "--dir", own.dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	pages, _, err := own.start(ctx, `http://\S+`, "open", "--no-browser", "--genesis", own.dir+"/genesis.json", "--key", own.dir+"/ann.key")
-	if err != nil {
-		t.Fatal(err)
-	}
+	own := ownSite(t, `The nodes run until`, "--fund")
+	pages, _ := open(t, own.shell(t), "--no-browser", "--key", "ann.key")
 	tab := shared.tab(t)
 	for _, page := range [][2]string{{"claims", "The bank has paid 4,500.00 USD"}, {"claims/grant/kivu/" + month, "Struck out: not working"}, {"agreements/grant/mwanga", month}} {
 		do(t, tab, chromedp.Navigate(pages+page[0]))
@@ -39,11 +29,7 @@ func TestClaims(t *testing.T) {
 		}
 	}
 
-	prove := exec.CommandContext(ctx, own.program, "claim", "proof", "grant/mwanga/"+month, "--out", "mwanga-proof", "--genesis", "genesis.json", "--key", "ann.key")
-	prove.Dir = own.dir
-	if out, err := prove.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	own.typed(t, "claim proof grant/mwanga/"+month+" --out mwanga-proof --key ann.key")
 	// The proof adds the receipts up with its own script. Each of its lines must be one of the node's page.
 	var file []byte
 	var shown string
@@ -54,6 +40,7 @@ func TestClaims(t *testing.T) {
 	for _, company := range []string{"mwanga", "kivu"} {
 		do(t, tab, chromedp.Navigate(pages+"claims/grant/"+company+"/"+month))
 		want := figures(value[string](t, tab, "document.body.innerText"))
+		var err error
 		if file, err = os.ReadFile(filepath.Join(own.dir, company+"-proof.html")); err != nil {
 			t.Fatal(err)
 		}

@@ -1,8 +1,8 @@
+//go:build system
+
 package browser
 
 import (
-	"context"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -14,13 +14,7 @@ import (
 // a demo of its own.
 func TestAgreementsAndDelays(t *testing.T) {
 	const provider = "grid-coop" // its households use energy at every hour
-	ctx, stop := context.WithCancel(shared.ctx)
-	own := &site{ctx: ctx, program: shared.program, dir: filepath.Join(t.TempDir(), "trial"), readers: map[string]string{}}
-	defer own.programs.Wait()
-	defer stop()
-	if _, _, err := own.start(ctx, `settled [1-9]`, "demo", "--stay", "--dir", own.dir, "--households", "2", "--pv", "2"); err != nil {
-		t.Fatal(err)
-	}
+	own := ownSite(t, `settled [1-9]`, "--households", "2", "--pv", "2")
 	signed := " --submit --yes --wait-final --key " + own.dir + "/keys/admin-ben.key"
 	for _, command := range []string{
 		"agreement set --payer " + payer + " --provider " + provider + " --market energy --from 2020-01-01 --price 900.00 --ceiling 0.01",

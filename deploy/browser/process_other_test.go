@@ -1,7 +1,0 @@
-//go:build !linux
-
-package browser
-
-import "syscall"
-
-var endsWithTest *syscall.SysProcAttr
