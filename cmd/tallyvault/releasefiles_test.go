@@ -286,7 +286,7 @@ func TestDataOfE62c18a4IsNamed(t *testing.T) {
 		"recover start --genesis new/genesis.json --journal old/a start",
 		"recover retire --old-node old/a era.json",
 	} {
-		words := []string{"written by release e62c18a4", "tallyvault migrate --help"}
+		words := []string{"written by release v0.1.0", "tallyvault migrate --help"}
 		if strings.HasPrefix(line, "audit") {
 			words = append(words, "receipts still verify: tallyvault receipt verify")
 		}
@@ -316,7 +316,7 @@ func TestFilesOfE62c18a4Open(t *testing.T) {
 		{"oracle policy check oracle_policy.json", "valid policy with 2 rules", shell.ExitDone},
 		{"oracle policy check oracle_policy_faults.json", "valid policy with 4 rules", shell.ExitDone},
 		{sign + "old/half.cmd", "the command is for cluster bfc3ca4bc4a19b274edda442d9f7b4a6", shell.ExitRefused},
-		{sign + "set_market.json", "release e62c18a4 lack this member", shell.ExitRefused},
+		{sign + "set_market.json", "release v0.1.0 lack this member", shell.ExitRefused},
 	} {
 		if status, out := runLine(c.line); status != c.status || !strings.Contains(out, c.want) {
 			t.Errorf("%s: status %d, want %d and %q: %s", c.line, status, c.status, c.want, out)

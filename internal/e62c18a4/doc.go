@@ -1,4 +1,4 @@
-// Package e62c18a4 reads what the release of that name signed and hashed: its genesis, its node
+// Package e62c18a4 reads what release v0.1.0 signed and hashed: its genesis, its node
 // files and its receipts.
 //
 // The types are frozen copies of that release's, and never change. The package has no state
@@ -10,8 +10,11 @@
 // [IsGenesis], [IsNodeFile] and [IsReceipt] are false for all data of later releases.
 package e62c18a4
 
-// Name is the name of the release.
+// Name is the commit of the release. It names the release in JSON and in the endings of files.
 const Name = "e62c18a4"
+
+// Number names the release in texts for people.
+const Number = "v0.1.0"
 
 // DataError reports data of the release that only a migration can use. Nothing is damaged.
 type DataError struct {
@@ -19,6 +22,6 @@ type DataError struct {
 }
 
 func (e *DataError) Error() string {
-	return e.Name + " was written by release " + Name + ". It is not damaged, but this program cannot run or use a cluster of that release. " +
+	return e.Name + " was written by release " + Number + ". It is not damaged, but this program cannot run or use a cluster of that release. " +
 		"Carry the cluster into a new one: tallyvault migrate --help"
 }

@@ -50,7 +50,7 @@ func ParseGenesis(file []byte) (*Signed, error) {
 		err = s.check()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("genesis of release %s: %w", Name, err)
+		return nil, fmt.Errorf("genesis of release %s: %w", Number, err)
 	}
 	return s, nil
 }

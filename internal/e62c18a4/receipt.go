@@ -43,7 +43,7 @@ func ParseReceipt(leaf []byte) (kind string, body any, err error) {
 			return k.name, body, nil
 		}
 	}
-	return "", nil, errors.New("the leaf is no receipt of release " + Name)
+	return "", nil, errors.New("the leaf is no receipt of release " + Number)
 }
 
 // IsReceipt reports whether a leaf is a receipt of the release.

@@ -38,14 +38,20 @@ func TestOlderReaderRefusesStamp(t *testing.T) {
 
 func TestVersionInBuildInfo(t *testing.T) {
 	vcs := []debug.BuildSetting{{Key: "vcs.revision", Value: "0123456789abcdef"}, {Key: "vcs.modified", Value: "true"}}
-	for want, info := range map[string]debug.BuildInfo{
-		"devel":                      {Main: debug.Module{Version: "(devel)"}},
-		"devel-0123456789ab+changes": {Settings: vcs},
-		"v1.2.0":                     {Main: debug.Module{Version: "v1.2.0"}, Settings: vcs},
-		"v1.1.0":                     {Main: debug.Module{Version: "v7.0.0"}, Deps: []*debug.Module{{Path: module, Version: "v1.1.0"}}},
+	for _, c := range []struct {
+		module   string
+		settings []debug.BuildSetting
+		want     string
+	}{
+		{"(devel)", nil, number},
+		{"(devel)", vcs, number + "+0123456789ab+changes"},
+		{"v0.0.0-20261229120000-ba9876543210", nil, number + "+ba9876543210"},
+		{"v7.0.1-0.20261229120000-ba9876543210", nil, number + "+ba9876543210"},
+		{"v7.0.0", nil, number}, // a tag changes nothing
+		{"v7.0.0", vcs[:1], number + "+0123456789ab"},
 	} {
-		if got := versionIn(&info); got != want {
-			t.Errorf("got %q, want %q", got, want)
+		if got := buildIn(&debug.BuildInfo{Main: debug.Module{Version: c.module}, Settings: c.settings}); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.module, got, c.want)
 		}
 	}
 }

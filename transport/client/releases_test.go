@@ -82,7 +82,7 @@ func TestPinsOfANewerRelease(t *testing.T) {
 }
 
 func TestParseGenesis(t *testing.T) {
-	for name, want := range map[string]string{"genesis.json": "g was written by release e62c18a4", "node.json": "g: payload type", "dbe36273/genesis.json": "<nil>"} {
+	for name, want := range map[string]string{"genesis.json": "g was written by release v0.1.0", "node.json": "g: payload type", "dbe36273/genesis.json": "<nil>"} {
 		file, err := os.ReadFile("../../internal/e62c18a4/testdata/" + name)
 		if err != nil {
 			t.Fatal(err)

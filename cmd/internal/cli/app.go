@@ -54,7 +54,7 @@ over the values saved with "tallyvault use". Write durations as 90m or 14d. The 
 digits of an id are enough.
 
 Exit status: 0 success, 1 refused or failed, 2 wrong usage, 3 outcome unknown.`,
-		Flags:  []cli.Flag{shell.ConfigFlag(), cli.HelpFlag}, // the library omits --help if there is a command help
+		Flags:  []cli.Flag{shell.ConfigFlag(), versionFlag(), cli.HelpFlag}, // the library omits --help if there is a command help
 		Reader: stdin, Writer: stdout, ErrWriter: stderr,
 		HideVersion: true, HideHelpCommand: true, Metadata: signing.Metadata(func(c *cli.Context, e envelope.Envelope) { market.Compare(c, e); treasury.Compare(c, e) }),
 		ExitErrHandler: func(*cli.Context, error) {}, // report does it
@@ -74,7 +74,7 @@ Exit status: 0 success, 1 refused or failed, 2 wrong usage, 3 outcome unknown.`,
 	addDeprecated(app)
 	addGroups(app)
 	shortenFlagHelp()
-	app.Action = showGroupHelp
+	app.Action = showVersionOrHelp
 	app.OnUsageError = wrongUsage
 	if id, ok := marketNoun(app, args); ok {
 		addMarket(app, id)

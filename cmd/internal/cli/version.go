@@ -14,13 +14,30 @@ func versionCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "version",
 		Usage: "print the version",
-		Description: `Prints the version of the program, with its commit, and the Go version.
+		Description: `Prints the number of the release, after a "+" the commit if the build has recorded it, and the
+Go version. With --json, "release" is the number alone.
 
    tallyvault version
    tallyvault version --json`,
-		Flags: []cli.Flag{shell.JSONFlag()},
-		Action: func(c *cli.Context) error {
-			return shell.Print(c, map[string]string{"version": format.Release(), "go": runtime.Version(), "system": runtime.GOOS + "/" + runtime.GOARCH}, fmt.Sprintf("tallyvault %s (%s, %s/%s)\n", format.Release(), runtime.Version(), runtime.GOOS, runtime.GOARCH))
-		},
+		Flags:  []cli.Flag{shell.JSONFlag()},
+		Action: printVersion,
 	}
+}
+
+func versionFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "version", Usage: "print the version"}
+}
+
+// showVersionOrHelp is the action of the program without a command.
+func showVersionOrHelp(c *cli.Context) error {
+	if c.Bool("version") {
+		return printVersion(c)
+	}
+	return showGroupHelp(c)
+}
+
+func printVersion(c *cli.Context) error {
+	system := runtime.GOOS + "/" + runtime.GOARCH
+	result := map[string]string{"release": format.Release(), "version": format.Build(), "go": runtime.Version(), "system": system}
+	return shell.Print(c, result, fmt.Sprintf("tallyvault %s (%s, %s)\n", format.Build(), runtime.Version(), system))
 }

@@ -36,7 +36,7 @@ func (d Describer) Leaf(leaf []byte) (string, error) {
 	}
 	of := ""
 	if d.Release = c.Release; c.Release != "" {
-		of = " of release " + c.Release
+		of = " of release " + e62c18a4.Number
 	}
 	said := append(d.states(c.Body), NotUnderstood(c.Unknown)...)
 	return fmt.Sprintf("%s receipt%s, from log entry %d at height %d, %s\n  %s\n",
@@ -64,7 +64,7 @@ func (d Describer) commandLeaf(frame []byte) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("the leaf should be a command: %w", err)
 	}
-	about := "of release " + d.Release
+	about := "of release " + e62c18a4.Number
 	if d.Release == "" {
 		if text, err := d.Command(c.Envelope()); err == nil {
 			return "the signed command " + text, nil

@@ -23,7 +23,7 @@ func olderLines(t *testing.T, name string) []string {
 func TestLeavesOfOlderRelease(t *testing.T) {
 	for _, leaf := range olderLines(t, "receipts.jsonl") {
 		text, err := Describer{}.Leaf([]byte(leaf))
-		if err != nil || !strings.Contains(text, "receipt of release e62c18a4") || strings.Contains(text, "Keyed") || strings.Contains(text, "NOT UNDERSTOOD") {
+		if err != nil || !strings.Contains(text, "receipt of release v0.1.0") || strings.Contains(text, "Keyed") || strings.Contains(text, "NOT UNDERSTOOD") {
 			t.Errorf("%s: %v\n%s", leaf, err, text)
 		}
 	}
@@ -33,7 +33,7 @@ func TestLeavesOfOlderRelease(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if text, err := (Describer{Release: "e62c18a4"}).Leaf(leaf); err != nil || !strings.Contains(text, c.Name()+", of release e62c18a4\n  payload = "+string(c.Payload)) {
+		if text, err := (Describer{Release: "e62c18a4"}).Leaf(leaf); err != nil || !strings.Contains(text, c.Name()+", of release v0.1.0\n  payload = "+string(c.Payload)) {
 			t.Errorf("%v\n%s", err, text)
 		}
 		// A policy file does not name the release.

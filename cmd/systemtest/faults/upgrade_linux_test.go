@@ -21,7 +21,7 @@ import (
 )
 
 // nextRelease is the release whose rules the tag nextrules adds; see fsm/nextrules.go.
-const nextRelease = "v1.2.0"
+const nextRelease = "v1.99.0"
 
 // A committee gets a release with new rules under load, by the runbook. Two nodes have it first, and one of them
 // leads. The third one is behind when the admins activate the rules: it stops, names the release, and catches up

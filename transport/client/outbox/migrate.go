@@ -68,7 +68,7 @@ func (t table) migrate(owner string) (cluster string, err error) {
 	newCluster, newKey, _ := strings.Cut(owner, ", ")
 	switch {
 	case oldKey != newKey:
-		return "", fmt.Errorf("it was written by release %s and belongs to %s, not to %s: start the gateway with the same key as before", e62c18a4.Name, had, newKey)
+		return "", fmt.Errorf("it was written by release %s and belongs to %s, not to %s: start the gateway with the same key as before", e62c18a4.Number, had, newKey)
 	case oldCluster == newCluster:
 		return "", &e62c18a4.DataError{Name: "the file"}
 	}

@@ -172,7 +172,7 @@ func (o *Outbox) prepare() error {
 		return errors.Join(t.checkOwner(owner), t.stamp())
 	})
 	if err == nil && from != "" {
-		o.config.Logger.Info("migrated an outbox of release e62c18a4; its open measurements go to the new cluster", "file", o.config.Path, "old_cluster", from, "copy", o.config.Path+copySuffix)
+		o.config.Logger.Info("migrated an outbox of release v0.1.0; its open measurements go to the new cluster", "file", o.config.Path, "old_cluster", from, "copy", o.config.Path+copySuffix)
 	}
 	return err
 }

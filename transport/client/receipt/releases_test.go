@@ -139,7 +139,7 @@ func TestWalkOfOtherReleases(t *testing.T) {
 		t.Errorf("%+v, %v", w.Unknown, err)
 	}
 	file := must(json.Marshal(Walk{Format: WalkFormat, Receipts: []string{string(older("reading-2.tlog-proof"))}}))
-	if _, err := must(TrustGenesisFile(older("genesis.json"), nil)).VerifyWalk(file); err == nil || !strings.Contains(err.Error(), "of release e62c18a4") {
+	if _, err := must(TrustGenesisFile(older("genesis.json"), nil)).VerifyWalk(file); err == nil || !strings.Contains(err.Error(), "of release v0.1.0") {
 		t.Errorf("a walk of older receipts: %v", err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/e62c18a4"
 )
 
 // Kinds of proven leaves that are no receipts.
@@ -100,7 +101,7 @@ func (v *Verifier) decode(leaf []byte) (Content, error) {
 	}
 	c, err := Parse(leaf)
 	if err == nil && c.Release != "" && v.Genesis != nil {
-		err = fmt.Errorf("it has the form of release %s, but the genesis is of a later one", c.Release)
+		err = fmt.Errorf("it has the form of release %s, but the genesis is of a later one", e62c18a4.Number)
 	}
 	if err != nil {
 		return Content{}, fmt.Errorf("the leaf should be a receipt: %w", err)

@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/fsm/strict"
+	"github.com/tallyvault/tallyvault/internal/e62c18a4"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -162,7 +163,7 @@ func parseWalk(file []byte) (Walk, error) {
 
 func (l *links) addReceipt(p Proven) error {
 	if p.Release != "" {
-		return fmt.Errorf("it is of release %s, whose receipts do not list readings: verify it by itself, not in a walk", p.Release)
+		return fmt.Errorf("it is of release %s, whose receipts do not list readings: verify it by itself, not in a walk", e62c18a4.Number)
 	}
 	if p.Body == nil && len(p.Unknown) > 0 {
 		return nil // of an unknown kind; Walked lists it

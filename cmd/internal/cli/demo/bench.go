@@ -108,7 +108,7 @@ func runBench(c *cli.Context) error {
 		Dir: c.String("dir"), Nodes: c.Int("nodes"), Batch: c.Int("batch"), PerSignature: c.Int("per-signature"), Clients: c.Int("clients"),
 		Meters: c.Int("meters"), For: c.Duration("for"), Profiles: c.String("profiles"), SettleEvery: c.Duration("settle-every"),
 		Pending: c.Int("pending"), Leaves: c.Int("leaves"), Hold: c.Bool("hold"), Failovers: c.Int("failovers"), Agreements: c.Bool("agreements"),
-		Life: c.Bool("life"), Program: c.String("program"), Version: format.Release(), Progress: benchProgress(c),
+		Life: c.Bool("life"), Program: c.String("program"), Version: format.Build(), Progress: benchProgress(c),
 	}
 	if targets := c.StringSlice("target"); len(targets) > 0 {
 		if err := targetOf(c, targets, &config); err != nil {

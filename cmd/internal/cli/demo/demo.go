@@ -86,7 +86,7 @@ func runDemo(c *cli.Context) error {
 	}
 	config := demo.Config{
 		For: c.Duration("for"), Households: c.Int("households"), PV: c.Int("pv"), Seed: c.Uint64("seed"),
-		Version: format.Release(), Verify: demo.VerifyInChild,
+		Version: format.Build(), Verify: demo.VerifyInChild,
 		Progress: &demo.Screen{Out: c.App.ErrWriter, Terminal: term.IsTerminal(int(os.Stderr.Fd()))},
 	}
 	if c.Bool("stay") {

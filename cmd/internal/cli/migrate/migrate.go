@@ -22,8 +22,8 @@ import (
 func Command() *cli.Command {
 	return &cli.Command{
 		Name:  "migrate",
-		Usage: "carry a cluster of release e62c18a4 into a new one",
-		Description: `This program cannot run the nodes of release e62c18a4. It founds a new cluster with the same
+		Usage: "carry a cluster of release v0.1.0 into a new one",
+		Description: `This program cannot run the nodes of release v0.1.0. It founds a new cluster with the same
 people, keys, markets, meters, registers and balances, and keeps the old journal as an archive.
 It never changes the old directories. Each step can be interrupted and run again.
 runbooks/migrate.md has the whole procedure.

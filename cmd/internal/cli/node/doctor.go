@@ -58,7 +58,7 @@ func nodeDoctor(c *cli.Context) error {
 		return err
 	}
 	config := doctor.Config{
-		Dir: c.String("dir"), Reads: readByNode(c), Ask: shell.Passphrases(c).Ask, Version: format.Release(),
+		Dir: c.String("dir"), Reads: readByNode(c), Ask: shell.Passphrases(c).Ask, Version: format.Build(),
 		PeerListen: c.String("peer-listen"), APIListen: c.String("api-listen"), OpsListen: opsListen(c), MovedPeers: moved,
 	}
 	if config.User, err = nodeUser(c); err != nil {

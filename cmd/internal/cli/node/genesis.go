@@ -247,7 +247,7 @@ func genesisVerifyCommand() *cli.Command {
 		ArgsUsage: "FILE",
 		Description: `Shows the members, what any one or two of them can do, how many nodes must cosign, and
 a short hash to compare with the other operators. An invalid signature is an error. A
-missing one is listed, and is an error only with --complete. A genesis of release e62c18a4
+missing one is listed, and is an error only with --complete. A genesis of release v0.1.0
 must have all signatures.
 
    tallyvault genesis verify genesis.json

@@ -266,7 +266,7 @@ func (s *nodeProcess) open(c *cli.Context) error {
 	node, err := cluster.New(cluster.Config{
 		Dir: s.dir.Path, Genesis: s.genesis, Join: join,
 		NodeKey: s.dir.Node.Ed25519(), CosignerKey: s.dir.Cosigner.Ed25519(), SealingKey: s.dir.Sealing.Seed,
-		PeerListener: s.peer, MovedPeers: s.moved, ChainAt: chainAt, Clock: nodeClock(), Version: format.Release(), Logger: s.log, Registry: s.registry,
+		PeerListener: s.peer, MovedPeers: s.moved, ChainAt: chainAt, Clock: nodeClock(), Version: format.Build(), Logger: s.log, Registry: s.registry,
 		RaftTimeout: c.Duration("raft-timeout"), SnapshotThreshold: c.Uint64("snapshot-threshold"),
 		SnapshotInterval: c.Duration("snapshot-interval"), TrailingLogs: c.Uint64("trailing-logs"),
 		DiskTimeout: c.Duration("disk-timeout"), Limits: s.rates, WitnessEvery: s.witnessEvery, NameProviders: c.Bool("provider-metrics"),
@@ -283,7 +283,7 @@ func (s *nodeProcess) open(c *cli.Context) error {
 		Node: node, Genesis: s.genesis, NodeKey: s.dir.Node.Ed25519(), Dir: s.dir.Path,
 		TLSCert: c.String("tls-cert"), TLSKey: c.String("tls-key"),
 		Limits: limits(c), RateLimits: s.rates, Witness: witnessServer,
-		Version: format.Release(), Logger: s.log, Registry: s.registry,
+		Version: format.Build(), Logger: s.log, Registry: s.registry,
 	})
 	if err != nil {
 		return errors.Join(fmt.Errorf("opening the API: %w", err), node.Close())

@@ -100,7 +100,7 @@ func ReadCommand(c *cli.Context, path string) (envelope.Envelope, error) {
 	}
 	e, err := command.Read(data)
 	if err != nil && strings.Contains(err.Error(), `"max_gap_ms" is missing`) { // the one payload that has gained a required member
-		return e, shell.WithAdvice(fmt.Errorf("%s: %w", path, err), "Commands of release %s lack this member. Create the command again with tallyvault market set.", e62c18a4.Name)
+		return e, shell.WithAdvice(fmt.Errorf("%s: %w", path, err), "Commands of release %s lack this member. Create the command again with tallyvault market set.", e62c18a4.Number)
 	}
 	if err != nil {
 		return e, fmt.Errorf("%s: %w", path, smallfile.NameKind(err, data))

@@ -61,7 +61,7 @@ The exit status is 0 if everything matches, and 1 if something differs or was no
 // withReceiptAdvice names the check that remains for a cluster that this program cannot audit.
 func withReceiptAdvice(err error) error {
 	if _, old := errors.AsType[*e62c18a4.DataError](err); old {
-		return shell.WithAdvice(err, "Its receipts still verify: tallyvault receipt verify --genesis FILE RECEIPT. For a whole audit, use the program of %s.", e62c18a4.Name)
+		return shell.WithAdvice(err, "Its receipts still verify: tallyvault receipt verify --genesis FILE RECEIPT. For a whole audit, use the program of %s.", e62c18a4.Number)
 	}
 	return err
 }

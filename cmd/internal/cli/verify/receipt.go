@@ -57,7 +57,7 @@ accepted them. tallyvault receipt verify --walk checks it offline.
 			&cli.BoolFlag{Name: "walk", Usage: "save the evidence back to the readings"},
 			&cli.BoolFlag{Name: "whole", Usage: "with --walk: add signed commands that also show readings of other meters"},
 			&cli.BoolFlag{Name: "notices", Usage: "with --walk: add why agreements have cut settlements; older verifiers refuse such a file"},
-			&cli.StringFlag{Name: "archive", Usage: "`DIR` of a migration, or of a stopped node of release e62c18a4"},
+			&cli.StringFlag{Name: "archive", Usage: "`DIR` of a migration, or of a stopped node of release v0.1.0"},
 			shell.MarketFlag(), shell.OutFlag("the receipt"), shell.ReaderKeyFlag(),
 		}, shell.ClusterFlags()...),
 		Before: shell.NeedsAnd(checkOneReceipt),

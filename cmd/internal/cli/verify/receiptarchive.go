@@ -14,7 +14,7 @@ import (
 // getArchived writes a receipt from the journal of a migrated cluster.
 func getArchived(c *cli.Context) error {
 	if c.Bool("walk") || c.IsSet("dispute") || c.IsSet("command") {
-		return shell.Usage("release %s had no walks, no disputes and no --command: with --archive, give a leaf, --reading, --settlement or --withdrawal", e62c18a4.Name)
+		return shell.Usage("release %s had no walks, no disputes and no --command: with --archive, give a leaf, --reading, --settlement or --withdrawal", e62c18a4.Number)
 	}
 	archive, err := migrate.OpenArchive(c.String("archive"))
 	if err != nil {

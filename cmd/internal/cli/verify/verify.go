@@ -67,7 +67,7 @@ The proof of a claim, as a file or a page, is verified by itself, and its sample
 With --walk, the file is one that tallyvault receipt get --walk has saved. All its parts are
 verified and must belong together, from the money back to the readings and their votes.
 
-Receipts, the genesis and the policy chain of release e62c18a4 verify in the same ways. A receipt
+Receipts, the genesis and the policy chain of release v0.1.0 verify in the same ways. A receipt
 of a newer release verifies too, with a list of the parts that this program does not understand.
 
 If anything was changed, the error names the part that is wrong.`,
@@ -155,8 +155,8 @@ func receiptVerify(c *cli.Context) error {
 		v.Receipts = append(v.Receipts, r)
 	}
 	remark := basisWords(basis)
-	if i := slices.IndexFunc(v.Receipts, func(r verifiedReceipt) bool { return r.Release != "" }); i >= 0 {
-		remark = "The journal was written by release " + v.Receipts[i].Release + ".\n" + remark
+	if slices.ContainsFunc(v.Receipts, func(r verifiedReceipt) bool { return r.Release == e62c18a4.Name }) {
+		remark = "The journal was written by release " + e62c18a4.Number + ".\n" + remark
 	}
 	return printReport(c, v, v.words(), remark, v.Failed+v.Lost > 0)
 }
@@ -333,7 +333,7 @@ func verifyFile(basis *receipt.Verifier, path string, data []byte, err error, re
 	if refused, ok := errors.AsType[*proof.Error](err); ok {
 		out.Part = string(refused.Part)
 		if p, err := proof.ParseProof(data); err == nil && refused.Part == proof.PartPolicy && e62c18a4.IsReceipt(p.Leaf) {
-			out.Error += "; the receipt has the form of release " + e62c18a4.Name + ", so give the genesis of its own cluster, which a migration keeps in its archive"
+			out.Error += "; the receipt has the form of release " + e62c18a4.Number + ", so give the genesis of its own cluster, which a migration keeps in its archive"
 		}
 	}
 	if lacking, ok := errors.AsType[*proof.QuorumError](err); ok && lacking.Outside() {

@@ -68,7 +68,7 @@ func ReadOldGenesis(path string) (*e62c18a4.Signed, error) {
 		return nil, err
 	}
 	if _, err := genesis.Parse(data); err == nil {
-		return nil, fmt.Errorf("%s is no genesis of release %s, and only clusters of that release need a migration", path, e62c18a4.Name)
+		return nil, fmt.Errorf("%s is no genesis of release %s, and only clusters of that release need a migration", path, e62c18a4.Number)
 	}
 	g, err := e62c18a4.ParseGenesis(data)
 	if err != nil {

@@ -89,7 +89,7 @@ func committeeOf(old *e62c18a4.Signed) *genesis.Signed {
 
 func request(ctx context.Context, node reader) (a answers, err error) {
 	if a.status, err = get(ctx, node, api.GetStatus, nil); err != nil {
-		return a, fmt.Errorf("the old cluster must run, with the program of %s: %w", e62c18a4.Name, err)
+		return a, fmt.Errorf("the old cluster must run, with the program of %s: %w", e62c18a4.Number, err)
 	}
 	if a.keys, err = list(ctx, node, api.GetKeys, nil); err != nil {
 		return a, err
