@@ -107,15 +107,26 @@ func meterRegister(c *cli.Context) error {
 		}
 		return err
 	}
-	if list.path != "" {
-		if rows, err = withoutKnown(c, rows, from); err != nil {
-			return list.named(err)
+	sendsFile := list.path != "" && (c.Bool("submit") || c.Bool("post"))
+	if sendsFile || signing.MayRepeat(c) {
+		switch rest, waiting := withoutKnown(c, rows, from); {
+		case len(rest) > 0:
+			rows = rest
+		case signing.MayRepeat(c):
+			return reportKnown(c, rows, waiting)
+		case !c.Bool("json"): // A program gets the cluster's refusal.
+			return list.named(errors.New("it has no new meter"))
 		}
 	}
-	parts := splitMeters("register_meters", rows, shell.MostRows(c, fsm.MaxMetersPerCommand), func(part []fsm.MeterRow) any { return &fsm.RegisterMeters{Meters: part} })
+	parts := splitRegistrations(c, rows)
 	return list.send(c, "register_meters", len(parts), func(i int, h fsm.ThresholdHeader) any {
 		return &fsm.RegisterMeters{ThresholdHeader: h, Market: market, Meters: parts[i]}
 	}, func(i, row int) string { return parts[i][row].Meter })
+}
+
+func splitRegistrations(c *cli.Context, rows []fsm.MeterRow) [][]fsm.MeterRow {
+	body := func(part []fsm.MeterRow) any { return &fsm.RegisterMeters{Meters: part} }
+	return splitMeters("register_meters", rows, shell.MostRows(c, fsm.MaxMetersPerCommand), body)
 }
 
 func registerColumns(counted string) []table.Column {

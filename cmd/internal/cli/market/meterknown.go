@@ -2,7 +2,6 @@ package market
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 
@@ -11,50 +10,90 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 // withoutKnown leaves out the meters that are registered or posted with the same terms. So a list can grow, and a run
-// that broke off can be repeated. If no node answers, all stay. from is the time of the flags.
-func withoutKnown(c *cli.Context, meters []fsm.MeterRow, from int64) ([]fsm.MeterRow, error) {
-	if !c.Bool("post") && !c.Bool("submit") && !c.Bool("check") {
-		return meters, nil
-	}
+// that broke off can be repeated. If no node answers, all stay. from is the time of the flags. waiting are the commands
+// with the posted meters.
+func withoutKnown(c *cli.Context, meters []fsm.MeterRow, from int64) (rest []fsm.MeterRow, waiting []envelope.Envelope) {
 	// A time that comes from the clock is another one in each run.
 	byClock := !c.IsSet("counts-from") || strings.EqualFold(c.String("counts-from"), "now") || strings.HasSuffix(c.String("counts-from"), " ago")
-	rest := slices.Clone(meters)
-	without := func(known map[string]fsm.MeterRow, why string) {
-		rest = leaveOut(c, rest, " of the file, "+why, func(m fsm.MeterRow) bool {
-			if byClock && m.CountsFrom == from {
-				m.CountsFrom = known[m.Meter].CountsFrom
-			}
-			return known[m.Meter] == m
-		})
+	same := func(m, known fsm.MeterRow) bool {
+		if byClock && m.CountsFrom == from {
+			m.CountsFrom = known.CountsFrom
+		}
+		return m == known
 	}
+	source := ", "
+	if c.IsSet("file") {
+		source = " of the file, "
+	}
+	rest = slices.Clone(meters)
 	_ = importer.AskOnce(c, func(ctx context.Context, node *client.Client) error { // the signature reports a failure
-		without(registered(ctx, node, c.String("market"), meters), "registered already")
-		rows := map[string]fsm.MeterRow{}
-		for _, b := range posted[fsm.RegisterMeters](ctx, c, node) {
-			for _, row := range b.Meters {
-				if b.Market == c.String("market") {
-					rows[row.Meter] = row
-				}
+		registered := signing.RegisteredMeters(ctx, node, c.String("market"), meters)
+		rest = leaveOut(c, rest, source+"registered already", func(m fsm.MeterRow) bool { return same(m, registered[m.Meter]) })
+		rows, commands := postedMeters(ctx, c, node)
+		needed := make([]bool, len(commands))
+		rest = leaveOut(c, rest, source+postedAlready, func(m fsm.MeterRow) bool {
+			// A meter that is registered with other terms stays, so that it is refused.
+			if _, taken := registered[m.Meter]; taken || !same(m, rows[m.Meter].MeterRow) {
+				return false
+			}
+			needed[rows[m.Meter].command] = true
+			return true
+		})
+		for i, e := range commands {
+			if needed[i] {
+				waiting = append(waiting, e)
 			}
 		}
-		without(rows, postedAlready)
 		return nil
 	})
-	switch {
-	case len(rest) > 0:
-		return rest, nil
-	case c.Bool("json") && c.Bool("submit"): // A program gets the cluster's refusal.
-		return meters, nil
+	return rest, waiting
+}
+
+// postedMeter is a row of a registration that waits for approval.
+type postedMeter struct {
+	fsm.MeterRow
+	command int // its place among the commands
+}
+
+// postedMeters returns the registrations in --market that wait for approval, and their rows by meter. They count only
+// for a file, and not for a run that takes effect at once.
+func postedMeters(ctx context.Context, c *cli.Context, node *client.Client) (rows map[string]postedMeter, commands []envelope.Envelope) {
+	if c.Bool("submit") || !c.IsSet("file") {
+		return nil, nil
 	}
-	return nil, errors.New("it has no new meter")
+	rows = map[string]postedMeter{}
+	for p, parsed := range signing.Posted(ctx, node) {
+		b, is := parsed.Body().(*fsm.RegisterMeters)
+		if !is || b.Market != c.String("market") || len(c.StringSlice("key")) >= p.Required {
+			continue
+		}
+		for _, row := range b.Meters {
+			rows[row.Meter] = postedMeter{row, len(commands)}
+		}
+		commands = append(commands, p.Command)
+	}
+	return rows, commands
+}
+
+// reportKnown ends a run whose meters are all registered, or in the waiting commands.
+func reportKnown(c *cli.Context, meters []fsm.MeterRow, waiting []envelope.Envelope) error {
+	if len(waiting) > 0 {
+		return signing.PostAgain(c, waiting)
+	}
+	e, _, err := signing.BuildThreshold(c, "register_meters", func(h fsm.ThresholdHeader) (any, error) {
+		return &fsm.RegisterMeters{ThresholdHeader: h, Market: c.String("market"), Meters: splitRegistrations(c, meters)[0]}, nil
+	})
+	if err != nil {
+		return err
+	}
+	return signing.ReportRecorded(c, e, phrase.Count(uint64(len(meters)), "meter"))
 }
 
 const postedAlready = "posted already: tallyvault command pending"
@@ -66,17 +105,6 @@ func leaveOut[Meter any](c *cli.Context, list []Meter, why string, needless func
 		shell.PrintMessage(c, "Left out: %s%s\n", phrase.Count(uint64(left), "meter"), why)
 	}
 	return rest
-}
-
-func registered(ctx context.Context, node *client.Client, market string, meters []fsm.MeterRow) map[string]fsm.MeterRow {
-	ids, rows := words.Each(meters, func(m fsm.MeterRow) string { return m.Meter }), map[string]fsm.MeterRow{}
-	there, _ := intake.Meters(ctx, node, ids) // the cluster refuses a meter that it has
-	for id, m := range there {
-		if m.Market == market {
-			rows[id] = fsm.MeterRow{Meter: id, Provider: m.Provider, Payer: m.Payer, Capacity: uint64(m.Capacity), IntervalMs: m.IntervalMs, Decimals: m.Decimals, CountsFrom: m.CountsFrom}
-		}
-	}
-	return rows
 }
 
 // posted returns the bodies of one kind that wait for approval. With --submit they do not count.

@@ -55,7 +55,7 @@ func commandPost(c *cli.Context) error {
 	}
 	if !signed {
 		if e, err = ReviewAndSign(c, e, g); err != nil {
-			return err
+			return unlessRecorded(c, e, g, err)
 		}
 	}
 	return postOne(c, e)
@@ -139,6 +139,8 @@ type waiting struct {
 	Command string `json:"command"`
 	Missing int    `json:"missing"`
 	Nodes   int    `json:"nodes"` // that keep it
+
+	Recorded bool `json:"recorded,omitempty"` // the cluster has the same already, so this one was not posted
 }
 
 // post gives a signed command to the nodes. It prints how many admins must still approve it, or the
@@ -152,7 +154,8 @@ func (n Inboxes) post(ctx context.Context, c *cli.Context, e envelope.Envelope) 
 		return false, reportAndSave(ctx, c, n.Client, posted.Command, posted.Outcome, posted.Err)
 	}
 	n.ReportFailed(c, posted.Failed)
-	return true, shell.Print(c, waiting{e.Identity().String(), CommandName(e), posted.Missing, posted.Kept}, fmt.Sprintf("%s %s waits for %s, who can approve it: tallyvault command approve %s\n", CommandName(e), ShortID(e), moreAdmins(posted.Missing), phrase.Quote(ShortID(e))))
+	result := waiting{ID: e.Identity().String(), Command: CommandName(e), Missing: posted.Missing, Nodes: posted.Kept}
+	return true, shell.Print(c, result, fmt.Sprintf("%s %s waits for %s, who can approve it: tallyvault command approve %s\n", CommandName(e), ShortID(e), moreAdmins(posted.Missing), phrase.Quote(ShortID(e))))
 }
 
 // ShortID returns the beginning of a command's id, by which people name it.

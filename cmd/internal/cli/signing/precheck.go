@@ -69,7 +69,8 @@ func (r *review) precheck(ctx context.Context, signatures int) error {
 		}
 	}
 	if len(d.Reasons) == 0 && g != nil {
-		d.Reasons = append((&register{review: *r, last: last && !single}).check(ctx), r.tooFewAdmins()...)
+		known := &register{review: *r, last: last && !single, lenient: sends(c) && !last && !words.NeedsRules2(parsed[0].Body())}
+		d.Reasons = append(known.check(ctx), r.tooFewAdmins()...)
 	}
 	switch {
 	case len(d.Reasons) > 0:

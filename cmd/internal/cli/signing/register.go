@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -27,10 +28,15 @@ const (
 	kindMarket    = "market"
 	kindMeter     = "meter"
 	kindReference = "reference" // of a deposit
+	kindKey       = "key"       // with its principal and role
 )
 
 // thing is something that a command names.
 type thing struct{ kind, id string }
+
+func ownedKey(role, principal, id string) thing {
+	return thing{kindKey, role + "/" + principal + "/" + id}
+}
 
 // mention is a thing in a command.
 type mention struct {
@@ -39,6 +45,7 @@ type mention struct {
 	isNew   bool   // the command registers it
 	later   bool   // the cluster accepts the command without it, and a payment waits
 	account string // of which it is the owner
+	key     thing  // the first key of a new principal
 }
 
 // refusal returns the answer of the cluster if the mention does not fit.
@@ -116,7 +123,8 @@ func (l *mentionList) addMarkets(payload any) {
 func (l *mentionList) addParties(payload any) {
 	switch b := payload.(type) {
 	case *fsm.RegisterPrincipal:
-		l.adds(kindPrincipal, b.Principal, 0)
+		key := ownedKey(b.Role, b.Principal, envelope.KeyIDOf(b.PublicKey[:]).String())
+		*l = append(*l, mention{thing: thing{kindPrincipal, b.Principal}, isNew: true, key: key})
 	case *fsm.RegisterKey:
 		l.needs(kindPrincipal, b.Principal, 0)
 	case *fsm.RevokePrincipal:
@@ -149,6 +157,9 @@ func (l *mentionList) addParties(payload any) {
 type register struct {
 	review
 	last bool // these signatures complete the commands, so they cannot wait for another one
+	// lenient says that the commands are only posted, and that v1.0.0 had them. Its scripts may post them in any order,
+	// and twice. Nothing is lost by that, because the last signature is checked again.
+	lenient bool
 
 	known  map[thing]bool
 	posted map[thing]string // the id of another command that registers it
@@ -177,7 +188,7 @@ func (r *register) check(ctx context.Context) (reasons []Reason) {
 		// The reader of a statement has compared its deposits with those of the cluster.
 		named[i] = slices.DeleteFunc(mentions(one.Body()), func(m mention) bool { return m.isNew && (!checksNew || m.kind == kindReference && len(list) > 1) })
 		for _, m := range named[i] {
-			if !r.known[m.thing] {
+			if !r.known[m.thing] || m.isNew {
 				open[m.thing] = true
 			}
 		}
@@ -207,10 +218,12 @@ func (r *register) check(ctx context.Context) (reasons []Reason) {
 	return reasons
 }
 
-// explain says why a mention does not fit the register, or returns "". certain says that the cluster refuses it.
+// explain says why a mention does not fit the register, or returns "". certain says that nobody should sign.
 func (r *register) explain(m mention) (text string, certain bool) {
 	name, known, posted := fmt.Sprintf("%s %q", m.kind, m.id), r.known[m.thing], r.posted[m.thing]
 	switch {
+	case r.lenient && r.known[m.key]:
+		return name + " is registered already with this key, so this command can change nothing: decline it", false
 	case m.isNew && known:
 		return name + " is registered already, which cannot be changed or repeated", true
 	case m.isNew && posted != "":
@@ -223,6 +236,8 @@ func (r *register) explain(m mention) (text string, certain bool) {
 		return fmt.Sprintf("%s is not registered yet, so this comes first: tallyvault command approve %s", name, phrase.Quote(posted)), r.last
 	case r.unasked != "":
 		return fmt.Sprintf("%s is not in the genesis, and %s. The command fails unless it was registered since", name, r.unasked), false
+	case r.lenient:
+		return name + " is not registered: check the spelling, or register it before the last admin approves this command", false
 	}
 	return name + " is not registered: check the spelling, or register it first", true
 }
@@ -254,6 +269,7 @@ func (r *register) read(ctx context.Context, open map[thing]bool) error {
 		keys, errs[0] = client.ReadAll(ctx, r.node, api.GetKeys, fresh)
 		for _, k := range keys {
 			r.add(k.Role, k.Principal)
+			r.known[ownedKey(k.Role, k.Principal, k.Key)] = k.Live
 		}
 		// Providers and payers see only their own keys.
 		if !slices.ContainsFunc(keys, func(k api.Key) bool { return k.Role == genesis.RoleAdmin }) {

@@ -65,7 +65,7 @@ func sign(c *cli.Context) error {
 		return err
 	}
 	if e, err = ReviewAndSign(c, e, g); err != nil {
-		return err
+		return unlessRecorded(c, e, g, err)
 	}
 	return writeOrSend(c, e)
 }

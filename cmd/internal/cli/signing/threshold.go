@@ -53,6 +53,13 @@ func RunThreshold(c *cli.Context, name string, build func(h fsm.ThresholdHeader)
 	if err != nil {
 		return err
 	}
+	record, err := findRecord(c, e, g)
+	if err != nil {
+		return err
+	}
+	if record != "" {
+		return ReportRecorded(c, e, record)
+	}
 	if c.Bool("check") || c.Bool("dry-run") || !c.IsSet("key") {
 		return preview(c, e, g)
 	}

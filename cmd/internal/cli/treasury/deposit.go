@@ -18,7 +18,8 @@ func DepositCommand() *cli.Command {
 	return &cli.Command{
 		Name: "deposit", Usage: "record money received from outside the cluster, or reverse a wrong deposit", ArgsUsage: "[reverse] [REFERENCE]",
 		Description: `The reference is that of the bank for the payment, not that of the payer. Each one counts
-once, so a payment entered twice is credited once.
+once, so a payment entered twice is credited once. If the cluster has it with the same account
+and amount, --post says so and succeeds.
 
    tallyvault deposit --account payer/grid --amount 1500.00 --reference "bank 2025-17" \
       --key ann.key --genesis genesis.json --post

@@ -1,0 +1,153 @@
+package signing
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+// MayRepeat reports whether the run succeeds if the cluster has its command already, in the same form.
+// --submit gets the cluster's refusal instead.
+func MayRepeat(c *cli.Context) bool {
+	return c.Bool("check") || sends(c) && !c.Bool("submit")
+}
+
+// ReportRecorded prints that a command is needless. Its JSON has the members of a posted command, and
+// the file of --out is written too, because scripts read both. record describes the cluster's record.
+func ReportRecorded(c *cli.Context, e envelope.Envelope, record string) error {
+	shell.PrintMessage(c, "Recorded already, in the same form: %s.\n", record)
+	if c.Bool("check") {
+		return nil
+	}
+	if c.IsSet("out") {
+		if err := shell.WriteOutput(c, append(e.JSON(), '\n')); err != nil {
+			return err
+		}
+	}
+	result := waiting{ID: e.Identity().String(), Command: CommandName(e), Recorded: true}
+	return shell.Print(c, result, result.Command+" is already recorded: nothing was posted, and nobody has to approve it\n")
+}
+
+// PostAgain gives waiting commands to the nodes once more, with the output of their first posting.
+func PostAgain(c *cli.Context, list []envelope.Envelope) error {
+	switch {
+	case c.Bool("check"):
+		return nil
+	case len(list) == 1:
+		return writeOrSend(c, list[0])
+	case c.IsSet("out"):
+		if err := batch(list).write(c, nil); err != nil {
+			return err
+		}
+	}
+	return batch(list).sendAll(c, nil, true, "NOT done")
+}
+
+// unlessRecorded returns the error of a review, unless the cluster would refuse the command only because it has it.
+func unlessRecorded(c *cli.Context, e envelope.Envelope, g *genesis.Signed, refusal error) error {
+	if !errors.As(refusal, new(*Doomed)) {
+		return refusal
+	}
+	record, err := findRecord(c, e, g)
+	if err != nil {
+		return err
+	}
+	if record == "" {
+		return refusal
+	}
+	return ReportRecorded(c, e, record)
+}
+
+// findRecord describes the cluster's record of a deposit or of meters, if it has the form of the command.
+// Otherwise, and if no node answers, it returns "", and the usual checks decide.
+func findRecord(c *cli.Context, e envelope.Envelope, g *genesis.Signed) (string, error) {
+	if name := CommandName(e); !MayRepeat(c) || name != "deposit" && name != "register_meters" {
+		return "", nil
+	}
+	r, err := reviewOf(c, g, batch{e})
+	if err != nil {
+		return "", err
+	}
+	ctx, done, err := r.connect()
+	if err != nil {
+		return "", err
+	}
+	defer done()
+	body := r.list[0].Body()
+	if r.node == nil || fsm.CheckForm(body, g) != nil {
+		return "", nil
+	}
+	switch b := body.(type) {
+	case *fsm.Deposit:
+		return r.recordOfDeposit(ctx, b), nil
+	case *fsm.RegisterMeters:
+		return r.recordOfMeters(ctx, b), nil
+	}
+	return "", nil
+}
+
+func (r *review) recordOfDeposit(ctx context.Context, b *fsm.Deposit) string {
+	found, err := client.Read(ctx, r.node, api.GetDeposits, url.Values{"reference": {b.Reference}, "consistency": {"linearizable"}})
+	if err != nil || len(found.Deposits) == 0 {
+		return ""
+	}
+	d := found.Deposits[0]
+	if d.Account != b.Account || d.Amount != b.Amount.String() || r.mayBeReversed(ctx, d) {
+		return ""
+	}
+	return fmt.Sprintf("the deposit %q for %s, in receipt %d of %s", b.Reference, b.Account, d.Leaf, words.Time(d.At))
+}
+
+// mayBeReversed reports whether a debit may have taken a deposit back. A success would then misstate the balance.
+func (r *review) mayBeReversed(ctx context.Context, d api.Deposit) bool {
+	if r.admins.Threshold == 0 { // A node with only rules 1 has no debits.
+		return false
+	}
+	back := payouts.Normal(payouts.Encode(payouts.ReturnOf + d.Reference))
+	debits, err := client.Read(ctx, r.node, api.GetPayouts, url.Values{"reference": {back}, "limit": {"1"}})
+	return err != nil || len(debits.Payouts) > 0 && debits.Payouts[0].Reference == back
+}
+
+func (r *review) recordOfMeters(ctx context.Context, b *fsm.RegisterMeters) string {
+	known := RegisteredMeters(ctx, r.node, b.Market, b.Meters)
+	differs := func(m fsm.MeterRow) bool {
+		if m.CountsFrom == 0 { // the time of the registration
+			m.CountsFrom = known[m.Meter].CountsFrom
+		}
+		return m != known[m.Meter]
+	}
+	if slices.ContainsFunc(b.Meters, differs) {
+		return ""
+	}
+	return phrase.Count(uint64(len(b.Meters)), "meter")
+}
+
+// RegisteredMeters returns the terms that a market has for the meters of a list, by id.
+func RegisteredMeters(ctx context.Context, node *client.Client, market string, meters []fsm.MeterRow) map[string]fsm.MeterRow {
+	ids, rows := words.Each(meters, func(m fsm.MeterRow) string { return m.Meter }), map[string]fsm.MeterRow{}
+	there, _ := intake.Meters(ctx, node, ids) // the cluster refuses a meter that it has
+	for id, m := range there {
+		if m.Market == market {
+			rows[id] = fsm.MeterRow{
+				Meter: id, Provider: m.Provider, Payer: m.Payer,
+				Capacity: uint64(m.Capacity), IntervalMs: m.IntervalMs, Decimals: m.Decimals, CountsFrom: m.CountsFrom,
+			}
+		}
+	}
+	return rows
+}
