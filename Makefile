@@ -50,7 +50,7 @@ release-env = env -u GOEXPERIMENT -u GOFIPS140 CGO_ENABLED=0 GOWORK=off GOFLAGS=
 .PHONY: release
 release: export SOURCE_DATE_EPOCH ?= $(shell git -c safe.directory='$(CURDIR)' log -1 --format=%ct)
 release: $(NFPM) ## build Linux binaries for RELEASES (amd64 arm64 armv7), Debian packages and checksums, in dist
-	@[[ -n "$(VERSION)" ]] || { echo "the release needs a version, and there is no commit: make release VERSION=..."; exit 1; }
+	@[[ -n "$(VERSION)" && -n $$SOURCE_DATE_EPOCH ]] || { echo "without a clone, name the commit and its time: make release VERSION=NUMBER+COMMIT SOURCE_DATE_EPOCH=..."; exit 1; }
 	mkdir -p '$(DIST)'
 	rm -f '$(DIST)'/tallyvault-* '$(DIST)/SHA256SUMS'
 	$(foreach a,$(RELEASES),$(call release-env,$(a)) go build -trimpath -buildvcs=false -ldflags='-w -X github.com/tallyvault/tallyvault/internal/format.release=$(VERSION)' -o '$(DIST)/tallyvault-linux-$(a)' ./cmd/tallyvault &&) true

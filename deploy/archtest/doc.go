@@ -19,6 +19,8 @@
 //   - The tables of faults in docs/testing.md name tests that exist. (record_test.go)
 //   - docs/limits.md states every limit and the profiles as the code has them.
 //     (limits_test.go, profiles_test.go)
+//   - The source, the libraries, the changelog and the table of releases agree on the
+//     numbers of releases, and texts for people name no commit. (releases_test.go)
 //   - The release gate has the steps that its readers need, and explains failures.
 //     (gate_test.go)
 //

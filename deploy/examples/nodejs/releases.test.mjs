@@ -257,7 +257,7 @@ describe("migration", () => {
   it("it moves once", () => {
     open();
     assert.throws(() => open(newerGenesis), /belongs to cluster/);
-    assert.throws(() => open(oldGenesis), /written by release e62c18a4/);
+    assert.throws(() => open(oldGenesis), /written by release v0.1.0/);
     assert.equal(open().outbox.countOpen(), 4);
   });
 
@@ -273,7 +273,7 @@ describe("migration", () => {
   });
 
   it("the old genesis stores but does not send", async () => {
-    const refusal = /written by release e62c18a4. It is not damaged.*run tallyvault migrate --help/;
+    const refusal = /written by release v0.1.0. It is not damaged.*run tallyvault migrate --help/;
     const { outbox } = open(oldGenesis);
     outbox.belong(oldGenesis.cluster, sunny.id);
     outbox.add({ ...m("js-1", 6000), measuredAt: NOW_MS });

@@ -39,7 +39,7 @@
  *   era. The gateway follows them if recovery keys of most old nodes have signed,
  *   and signs readings again that the old nodes never logged.
  * - It verifies receipts without a network: signed note, k of n cosignatures,
- *   RFC 6962 inclusion. That includes the receipts of release e62c18a4.
+ *   RFC 6962 inclusion. That includes the receipts of release v0.1.0.
  * - It ignores unknown members of receipts and pins. After a refusal with an unknown
  *   code it keeps the reading and tries again later.
  *
@@ -79,8 +79,8 @@ const READING_TTL_MS = 3_600_000;
 /** The newest format of an outbox that this file reads. */
 export const OUTBOX_VERSION = 1;
 
-/** The writer's name in an outbox. Set it to the release's name when the version changes. */
-export const RELEASE = "after-dbe36273";
+/** The release of this library, and the writer's name in an outbox. */
+export const RELEASE = "v1.2.0";
 
 /** The refusals that this file knows. Any other code is that of a newer release, and is never final. */
 const CODES = new Set(["MalformedPayload", "UnknownKey", "SignatureInvalid", "KeyRevoked", "WrongCluster", "WrongEra", "Expired", "NotFound",
@@ -931,7 +931,7 @@ const policyIn = (content, cluster, origin) => new Policy(origin, fromHex(conten
  *
  * The file can have a line for each era since (tallyvault genesis follow). These eras are trusted as the genesis is.
  *
- * A genesis of release e62c18a4 has no recovery keys (isE62c18a4). It verifies receipts, but takes no commands.
+ * A genesis of release v0.1.0 has no recovery keys (isE62c18a4). It verifies receipts, but takes no commands.
  */
 export class Genesis {
   /** @param {Buffer | string} file */
@@ -958,7 +958,7 @@ export class Genesis {
       throw new TallyvaultError("genesis has signatures of keys that are not its nodes");
     }
     if (eras.length > 0 && this.isE62c18a4) {
-      throw new TallyvaultError("the genesis file has eras, but its genesis is of release e62c18a4, which has none");
+      throw new TallyvaultError("the genesis file has eras, but its genesis is of release v0.1.0, which has none");
     }
     this.eras = eras.map((line) => new Era(line));
     this.eras.forEach((era, i) => {
@@ -977,7 +977,7 @@ export class Genesis {
   /** Raises an error if this file cannot send to the cluster of this genesis. @returns {void} */
   checkCurrent() {
     if (!this.isE62c18a4) return;
-    throw new TallyvaultError(`the genesis of cluster ${this.cluster} was written by release e62c18a4. It is not damaged, and its receipts `
+    throw new TallyvaultError(`the genesis of cluster ${this.cluster} was written by release v0.1.0. It is not damaged, and its receipts `
       + "still verify. To send readings, carry the cluster into a new one and give the new genesis: run tallyvault migrate --help");
   }
 
@@ -1106,7 +1106,7 @@ export class History {
       && effect.index >= transition.size && decimal(pending.change) > last, effected, "the receipt of the effect does not match the decision and the transition");
     this.terms.push({ from: effect.index + 1, policy: after });
     this.nodeKeys = keysIn(pending.nodes, "node", "node_key");
-    // A cluster of e62c18a4 has no recovery keys, so no era can follow it.
+    // A cluster of v0.1.0 has no recovery keys, so no era can follow it.
     if (this.#recoveryKeys.size > 0) this.#recoveryKeys = keysIn(pending.nodes, "node", "recovery_key");
     return decimal(pending.change);
   }
@@ -1717,7 +1717,7 @@ const isFollowed = (r) => !isOpen(r) && !isDone(r);
  * none. After a crash an incomplete last line is cut off. Any other damaged line is an error. Only
  * one process may open the file.
  *
- * An outbox of release e62c18a4 keeps all its values until bind carries it into the new cluster.
+ * An outbox of release v0.1.0 keeps all its values until bind carries it into the new cluster.
  */
 export class Outbox {
   #file;
@@ -1814,7 +1814,7 @@ export class Outbox {
   #apply(changes) {
     for (const c of changes) {
       if (c.add) {
-        this.#rows.set(c.add.seq, { command: null, acceptedLeaf: null, ...c.add }); // e62c18a4 lacks these two
+        this.#rows.set(c.add.seq, { command: null, acceptedLeaf: null, ...c.add }); // v0.1.0 lacks these two
         this.#places.set(`${c.add.meter} ${c.add.measuredAt}`, c.add.seq);
         this.#last = Math.max(this.#last, c.add.seq);
       } else if (c.seq) {
@@ -1919,7 +1919,7 @@ export class Outbox {
   commands() {
     const sent = new Map();
     for (const row of [...this.#rows.values()].filter((r) => r.fate === FATE.sent).sort(byMeter)) {
-      const command = row.command ?? row.identity; // e62c18a4 signs each reading alone
+      const command = row.command ?? row.identity; // v0.1.0 signs each reading alone
       sent.set(command, [...(sent.get(command) ?? []), this.#copy(row)]);
     }
     return [...sent.values()].map((rows) => [rows[0].envelope ?? "", rows]);
@@ -2005,7 +2005,7 @@ export class Outbox {
   }
 
   /**
-   * Carries an outbox of e62c18a4 into a new cluster, with one line.
+   * Carries an outbox of v0.1.0 into a new cluster, with one line.
    *
    * Readings in doubt are signed again. None is paid twice: the new cluster refuses all up to the meter's last credited one.
    * @param {string} cluster
@@ -2053,7 +2053,7 @@ export class Outbox {
   }
 
   /**
-   * @deprecated Use bind. With the cluster that it has, an outbox of e62c18a4 stays ready for its migration.
+   * @deprecated Use bind. With the cluster that it has, an outbox of v0.1.0 stays ready for its migration.
    * @param {string} cluster @param {string} key @returns {void}
    */
   belong(cluster, key) {
@@ -2079,11 +2079,11 @@ function checkVersion(file, changes) {
     + `${OUTBOX_VERSION}. It is not damaged, and was left untouched: install ${install} or a newer one`);
 }
 
-/** Whether e62c18a4 has added readings, and no later release has signed or migrated any. @param {Change[]} changes @returns {boolean} */
+/** Whether v0.1.0 has added readings, and no later release has signed or migrated any. @param {Change[]} changes @returns {boolean} */
 const isOfE62c18a4 = (changes) => changes.some((c) => c.add && !("command" in c.add))
   && !changes.some((c) => c.command || c.fact === "version" || Number.isInteger(c.add?.acceptedLeaf));
 
-/** The changes to a reading of e62c18a4 whose cluster was migrated. @param {Reading} row @param {string} cluster @returns {Change[]} */
+/** The changes to a reading of v0.1.0 whose cluster was migrated. @param {Reading} row @param {string} cluster @returns {Change[]} */
 function inNewCluster(row, cluster) {
   const { seq, number, leaf, settlement } = row;
   if (number !== null) return [{ seq, set: { number: null, leaf: null, settlement: null, former: { cluster, number, leaf, settlement } } }];
@@ -2092,7 +2092,7 @@ function inNewCluster(row, cluster) {
 }
 
 /**
- * The changes to a reading that the library of e62c18a4 has sent to this cluster. It noted no leaf of acceptance, so assume the latest one.
+ * The changes to a reading that the library of v0.1.0 has sent to this cluster. It noted no leaf of acceptance, so assume the latest one.
  * @param {Reading} row @returns {Change[]}
  */
 function inSameCluster({ seq, number, leaf, identity, envelope }) {
@@ -2185,7 +2185,7 @@ export class Gateway {
     this.outbox = new Outbox(outbox, clock);
     this.client = client ?? new Client(genesis, key, { urls, clock: this.outbox.clock, timeoutMs });
     try {
-      // With a genesis of e62c18a4 the gateway stores and follows, and its outbox stays ready for the new cluster.
+      // With a genesis of v0.1.0 the gateway stores and follows, and its outbox stays ready for the new cluster.
       if (genesis.isE62c18a4 && (this.outbox.fact("cluster") ?? genesis.cluster) === genesis.cluster) return;
       genesis.checkCurrent();
       this.outbox.bind(genesis.cluster, key.id);
@@ -2523,7 +2523,7 @@ export class Gateway {
     return this.#summary("statement");
   }
 
-  /** The client, or the parts that a replacement for it lacks if that was written for e62c18a4. @returns {Client | typeof NO_ERAS} */
+  /** The client, or the parts that a replacement for it lacks if that was written for v0.1.0. @returns {Client | typeof NO_ERAS} */
   get #current() {
     return this.client.recoveries ? this.client : NO_ERAS;
   }
@@ -2910,12 +2910,12 @@ function isProgram() {
 }
 
 // ---------------------------------------------------------------------------
-// Deprecated: names of release e62c18a4. Its methods are at the ends of their classes, under the same mark.
+// Deprecated: names of release v0.1.0. Its methods are at the ends of their classes, under the same mark.
 
 /** @deprecated Use FIRST_ERA. */
 export const ERA_ZERO = FIRST_ERA;
 
-/** A client of e62c18a4 has one era, believes the time of one node, and gets one reading in each command. */
+/** A client of v0.1.0 has one era, believes the time of one node, and gets one reading in each command. */
 const NO_ERAS = { era: FIRST_ERA, recoveries: [], follows: async () => false, confirmsTime: async () => true };
 
 /** @deprecated Use isValidSignature. @param {Buffer} publicKey @param {Buffer} message @param {Buffer} signature @returns {boolean} */

@@ -40,7 +40,7 @@ Rules that it follows:
   era. The gateway follows them if recovery keys of most old nodes have signed,
   and signs readings again that the old nodes never logged.
 * It verifies receipts without a network: signed note, k of n cosignatures,
-  RFC 6962 inclusion. That includes the receipts of release e62c18a4.
+  RFC 6962 inclusion. That includes the receipts of release v0.1.0.
 * It ignores unknown members of receipts and pins. After a refusal with an unknown
   code it keeps the reading and tries again later.
 
@@ -93,7 +93,7 @@ MAX_BATCH = 256  # readings under one signature of this gateway, each of another
 READING_TTL_MS = 3_600_000
 
 OUTBOX_VERSION = 1  # the newest format of an outbox that this file reads
-RELEASE = "after-dbe36273"  # the writer's name in an outbox; set it to the release's name when the version changes
+RELEASE = "v1.2.0"  # the release of this library, and the writer's name in an outbox
 
 # The refusals that this file knows. Any other code is that of a newer release, and is never final.
 _CODES = {"MalformedPayload", "UnknownKey", "SignatureInvalid", "KeyRevoked", "WrongCluster", "WrongEra", "Expired", "NotFound",
@@ -936,7 +936,7 @@ class Genesis:
 
     The file can have a line for each era since (tallyvault genesis follow). These eras are trusted as the genesis is.
 
-    A genesis of release e62c18a4 has no recovery keys (is_e62c18a4). It verifies receipts, but takes no commands.
+    A genesis of release v0.1.0 has no recovery keys (is_e62c18a4). It verifies receipts, but takes no commands.
     """
 
     def __init__(self, file: bytes | str):
@@ -961,7 +961,7 @@ class Genesis:
         if len(self.envelope.signatures) != len(self.node_keys):
             raise Error("genesis has signatures of keys that are not its nodes")
         if eras and self.is_e62c18a4:
-            raise Error("the genesis file has eras, but its genesis is of release e62c18a4, which has none")
+            raise Error("the genesis file has eras, but its genesis is of release v0.1.0, which has none")
         self.eras = [Era(line) for line in eras]
         for era, origin in zip(self.eras, [self.origin, *(era.policy.origin for era in self.eras)]):
             if era.previous != origin:
@@ -978,7 +978,7 @@ class Genesis:
     def check_current(self) -> None:
         """Raises an Error if this file cannot send to the cluster of this genesis."""
         if self.is_e62c18a4:
-            raise Error(f"the genesis of cluster {self.cluster} was written by release e62c18a4. It is not damaged, and its receipts "
+            raise Error(f"the genesis of cluster {self.cluster} was written by release v0.1.0. It is not damaged, and its receipts "
                         "still verify. To send readings, carry the cluster into a new one and give the new genesis: run tallyvault migrate --help")
 
     # Deprecated
@@ -1104,7 +1104,7 @@ class History:
             raise ValueError("the receipt of the effect does not match the decision and the transition")
         self.terms.append((effect.index + 1, after))
         self.node_keys = _keys_in(pending["nodes"], "node", "node_key")
-        if self._recovery_keys:  # a cluster of e62c18a4 has none, so no era can follow it
+        if self._recovery_keys:  # a cluster of v0.1.0 has none, so no era can follow it
             self._recovery_keys = _keys_in(pending["nodes"], "node", "recovery_key")
         return _decimal(pending["change"])
 
@@ -1703,7 +1703,7 @@ def _columns(db: sqlite3.Connection, table: str) -> set[str]:
 class Outbox:
     """Measurements on disk (sqlite, synchronous). Any number of processes may add; only one may send.
 
-    An outbox of release e62c18a4 keeps all its values until bind carries it into the new cluster.
+    An outbox of release v0.1.0 keeps all its values until bind carries it into the new cluster.
     """
 
     def __init__(self, path: str, clock: Clock | None = None):
@@ -1723,7 +1723,7 @@ class Outbox:
         self.clock.correction_ms = int(self.fact("correction_ms") or self.clock.correction_ms)
 
     def _prepare(self) -> None:
-        """Creates the tables of a new outbox, and adds what one of e62c18a4 lacks. That release can still use it then."""
+        """Creates the tables of a new outbox, and adds what one of v0.1.0 lacks. That release can still use it then."""
         self._db.execute("PRAGMA journal_mode = WAL")
         self._db.execute("PRAGMA synchronous = FULL")  # a committed transaction is on disk
         is_new = not _columns(self._db, "readings")
@@ -1897,7 +1897,7 @@ class Outbox:
                 db.execute("UPDATE facts SET value = ? WHERE name = 'key'", (key,))
 
     def _migrate(self, cluster: str) -> None:
-        """Carries an outbox of e62c18a4 into a new cluster, within the transaction of bind.
+        """Carries an outbox of v0.1.0 into a new cluster, within the transaction of bind.
 
         Readings in doubt are signed again. None is paid twice: the new cluster refuses all up to the meter's last credited one.
         """
@@ -1950,7 +1950,7 @@ class Outbox:
         return self.has_lane(lane)
 
     def belong(self, cluster: str, key: str) -> None:
-        """Deprecated: use bind. With the cluster that it has, an outbox of e62c18a4 stays ready for its migration."""
+        """Deprecated: use bind. With the cluster that it has, an outbox of v0.1.0 stays ready for its migration."""
         if not (self._is_e62c18a4() and self.fact("cluster") == cluster):
             self.bind(cluster, key)
 
@@ -1983,7 +1983,7 @@ class Gateway:
             on_error.enter_context(self._lock)
             self.outbox = on_error.enter_context(contextlib.closing(Outbox(outbox, clock)))
             self.client = Client(genesis, key, urls, clock=self.outbox.clock, timeout=timeout)
-            # With a genesis of e62c18a4 the gateway stores and follows, and its outbox stays ready for the new cluster.
+            # With a genesis of v0.1.0 the gateway stores and follows, and its outbox stays ready for the new cluster.
             if not genesis.is_e62c18a4 or self.outbox.fact("cluster") not in (None, genesis.cluster):
                 genesis.check_current()
                 self.outbox.bind(genesis.cluster, key.id)
@@ -2291,7 +2291,7 @@ class Gateway:
 
     @property
     def _current(self) -> Any:
-        """The client, or the parts that a replacement for it lacks if that was written for e62c18a4."""
+        """The client, or the parts that a replacement for it lacks if that was written for v0.1.0."""
         return self.client if hasattr(self.client, "recoveries") else _NO_ERAS
 
 
@@ -2595,11 +2595,11 @@ def main(arguments: Sequence[str] | None = None, clock: Clock | None = None) -> 
 
 
 # --------------------------------------------------------------------------
-# Deprecated: names and arguments of release e62c18a4. Its methods are at the ends of their classes, under the same mark.
+# Deprecated: names and arguments of release v0.1.0. Its methods are at the ends of their classes, under the same mark.
 
 ERA_ZERO = FIRST_ERA
 
-# A client of e62c18a4 has one era, believes the time of one node, and gets one reading in each command.
+# A client of v0.1.0 has one era, believes the time of one node, and gets one reading in each command.
 _NO_ERAS = types.SimpleNamespace(era=FIRST_ERA, recoveries=(), follows=lambda era: False, confirms_time=lambda stated_ms: True)
 
 
@@ -2651,7 +2651,7 @@ def _with_command(db: sqlite3.Connection, members: Mapping[str, Any]) -> dict[st
 
 
 def _with_old_order(init: Callable[..., None]) -> Callable[..., None]:
-    """Reading with 21 arguments: they are those of e62c18a4, which has envelope in place of command, and no accepted_leaf."""
+    """Reading with 21 arguments: they are those of v0.1.0, which has envelope in place of command, and no accepted_leaf."""
     names = [{"command": "envelope"}.get(field.name, field.name) for field in dataclasses.fields(Reading) if field.name != "accepted_leaf"]
 
     @functools.wraps(init)

@@ -244,7 +244,7 @@ class Migration(WithGateway):
     def test_it_moves_once(self) -> None:
         self.gateway().close()
         self.assertRaisesRegex(tv.Error, "belongs to cluster", self.gateway, tv.Genesis(NEWER["genesis"]))
-        self.assertRaisesRegex(tv.Error, "written by release e62c18a4", self.gateway, OLD_GENESIS)
+        self.assertRaisesRegex(tv.Error, "written by release v0.1.0", self.gateway, OLD_GENESIS)
         self.assertEqual(4, self.gateway().outbox.count_open())
 
     def test_a_kill_before_each_statement(self) -> None:
@@ -271,7 +271,7 @@ class Migration(WithGateway):
         self.assertGreater(last, 30)
 
     def test_the_old_genesis_stores_but_does_not_send(self) -> None:
-        gateway, refusal = self.gateway(OLD_GENESIS), "written by release e62c18a4. It is not damaged.*run tallyvault migrate --help"
+        gateway, refusal = self.gateway(OLD_GENESIS), "written by release v0.1.0. It is not damaged.*run tallyvault migrate --help"
         gateway.outbox.belong(OLD_GENESIS.cluster, KEYS["sunny"].id)
         gateway.outbox.add("energy", "py-1", 6000, NOW_MS)
         self.assertRaisesRegex(tv.Error, refusal, gateway.send)
