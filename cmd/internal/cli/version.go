@@ -37,7 +37,7 @@ func showVersionOrHelp(c *cli.Context) error {
 }
 
 func printVersion(c *cli.Context) error {
-	system := runtime.GOOS + "/" + runtime.GOARCH
-	result := map[string]string{"release": format.Release(), "version": format.Build(), "go": runtime.Version(), "system": system}
-	return shell.Print(c, result, fmt.Sprintf("tallyvault %s (%s, %s)\n", format.Build(), runtime.Version(), system))
+	version, system := format.Build(), runtime.GOOS+"/"+runtime.GOARCH
+	result := map[string]string{"release": format.Release(), "version": version, "go": runtime.Version(), "system": system}
+	return shell.Print(c, result, fmt.Sprintf("tallyvault %s (%s, %s)\n", version, runtime.Version(), system))
 }
