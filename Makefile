@@ -75,7 +75,8 @@ test: ## run the tests that need nothing but Go and start no node process
 
 # System tests start nodes or other programs, and have the build tag "system". All tests below cmd/systemtest
 # are such tests; in other packages their names begin with TestSystem. The former run one package at a time,
-# because they start several committees at once; the latter run one package for each core.
+# because they start several committees at once; the latter run one package for each core. The guards of
+# releases have their own targets.
 PACKAGES ?= ./...
 TEST_FILES = go list -f '{{.ImportPath}} {{.TestGoFiles}} {{.XTestGoFiles}}'
 BUILT      = TALLYVAULT_TEST_PROGRAM='$(CURDIR)/bin/tallyvault'
@@ -84,7 +85,7 @@ SYSTEM     = CGO_ENABLED=0 $(BUILT) $(GOTEST) -tags system -count 1 -timeout 20m
 system: build ## run the system tests of PACKAGES (all): real nodes, and other programs than Go
 	@set -euo pipefail; plain=$$($(TEST_FILES) $(PACKAGES)); apart=; beside=; \
 	tagged=$$($(TEST_FILES) -tags system $(PACKAGES)); \
-	for package in $$(grep -vxF "$$plain" <<<"$$tagged" | cut -d' ' -f1); do \
+	for package in $$(grep -vxF "$$plain" <<<"$$tagged" | cut -d' ' -f1 | grep -v '/cmd/systemtest/compat$$'); do \
 		if [[ $$package == */cmd/systemtest/* ]]; then apart+=" $$package"; else beside+=" $$package"; fi; \
 	done; \
 	[[ -z $$beside ]] || $(SYSTEM) -run '^TestSystem' $$beside; \
@@ -122,12 +123,16 @@ wait $$system; exit $$status
 endef
 
 .PHONY: check
-check: lint vuln test system race ## run everything that must pass before a commit
+check: lint vuln test system race ## run the linters and tests of Go, without installing any package
 
 # .ci/gate describes the report, and .ci/steps the steps.
 .PHONY: gate
-gate: ## run everything that must pass before a release, or only STEPS; see gate-report.json
+gate: ## run the ten steps of the release gate, or only STEPS; see gate-report.json
 	@.ci/gate $(STEPS)
+
+.PHONY: full
+full: ## run all steps, or only STEPS, with new seeds, full sizes and bounds on real time; needs root
+	@.ci/full $(STEPS)
 
 .PHONY: gate-treasury
 gate-treasury: ## run the gate's steps for changes to the rules of money
@@ -152,6 +157,17 @@ GIT    = git -c safe.directory='$(CURDIR)'
 compat: build $(APIDIFF) ## check that all that releases offered and stored still works, or only the tests GUARDS
 	$(COMPAT) -run '$(GUARDS)' -program '$(CURDIR)/bin/tallyvault' | grep -v '^=== \(RUN\|PAUSE\|CONT\)'
 
+# These guards build a release, or read its sources from the history.
+HISTORIC = ^Test(Released|Upgrade)
+
+.PHONY: compat-stored
+compat-stored: build $(APIDIFF) ## run the guards that need only the stored files of releases
+	$(COMPAT) -skip '$(HISTORIC)' -program '$(CURDIR)/bin/tallyvault' | grep -v '^=== \(RUN\|PAUSE\|CONT\)'
+
+.PHONY: compat-built
+compat-built: build $(APIDIFF) ## run the other guards, which build releases from the history
+	$(COMPAT) -run '$(HISTORIC)' -program '$(CURDIR)/bin/tallyvault' | grep -v '^=== \(RUN\|PAUSE\|CONT\)'
+
 .PHONY: compat-add
 compat-add: $(APIDIFF) ## add the commit or tag RELEASE to the guards of "make compat"; needs jq, curl and zstd
 	@[[ -n '$(RELEASE)' ]] || { echo "name the release: make compat-add RELEASE=COMMIT"; exit 1; }
@@ -168,6 +184,7 @@ bin/tallyvault-%:
 	CGO_ENABLED=0 go -C "$$source" build -o '$(CURDIR)/$@' ./cmd/tallyvault
 
 .PHONY: nightly
+nightly: export TALLYVAULT_TEST_FULL = 1
 nightly: migration sim sim-eras soak fuzz race-all release-check ## run for hours what rarely finds anything; needs root
 
 .PHONY: lint

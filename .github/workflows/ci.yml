@@ -16,11 +16,9 @@ concurrency:
 jobs:
   linux:
     runs-on: ubuntu-latest
-    timeout-minutes: 75
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
-        with:
-          fetch-depth: 0 # the gateways and verifiers of releases are built from the history
       - uses: actions/setup-go@v5
         with:
           go-version: '1.26'

@@ -4,7 +4,8 @@ name: fast-mainnet
 on:
   workflow_dispatch:
   push:
-    tags: ['v*']
+    branches: [main]
+    paths: [CHANGELOG.md] # each release changes it
 
 permissions:
   contents: read
@@ -15,8 +16,6 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
-        with:
-          fetch-depth: 0 # the version is that of a tag
       - uses: actions/setup-go@v5
         with:
           go-version: '1.26'

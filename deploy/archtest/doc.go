@@ -21,8 +21,8 @@
 //     (limits_test.go, profiles_test.go)
 //   - The source, the libraries, the changelog and the table of releases agree on the
 //     numbers of releases, and texts for people name no commit. (releases_test.go)
-//   - The release gate has the steps that its readers need, and explains failures.
-//     (gate_test.go)
+//   - Every step and every test is in a run. (runs_test.go, gate_test.go)
+//   - The scripts of the runs explain failures. (gatescripts_test.go)
 //
 // Every message gives the reason of its rule. broken_test.go checks that every rule finds
 // code that breaks it. If you have a reason to change a rule, change it here.

@@ -4,7 +4,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -16,16 +15,6 @@ func readFile(t *testing.T, name string) string {
 		t.Fatal(err)
 	}
 	return string(text)
-}
-
-// A step that nothing runs finds nothing.
-func TestStepsOfTheGate(t *testing.T) {
-	run := strings.Fields(readFile(t, "cmd/internal/operator/readiness/steps.txt") + readFile(t, ".ci/run"))
-	for _, step := range regexp.MustCompile(`(?m)^step_([a-z-]+)\(`).FindAllStringSubmatch(readFile(t, ".ci/steps"), -1) {
-		if !slices.Contains(run, step[1]) {
-			t.Errorf("neither the gate nor .ci/run has the step %s", step[1])
-		}
-	}
 }
 
 var (
