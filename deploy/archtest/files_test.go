@@ -165,7 +165,7 @@ func TestNoInit(t *testing.T) {
 // A wrong file must not use up the memory. Tools of developers may read their own files whole.
 func TestFilesAreReadWithALimit(t *testing.T) {
 	unlimited := regexp.MustCompile(`\b(os\.ReadFile|tls\.LoadX509KeyPair)\(`)
-	exempt := regexp.MustCompile(`^(deploy|interop|cmd/internal/lab)/|_test\.go$|/clock_wrong\.go$`)
+	exempt := regexp.MustCompile(`^(deploy|interop|cmd/internal/lab|cmd/systemtest)/|_test\.go$|/clock_wrong\.go$`)
 	for _, name := range files(t) {
 		if strings.HasSuffix(name, ".go") && !exempt.MatchString(name) && unlimited.MatchString(readFile(t, name)) {
 			t.Errorf("%s reads a file of any size: use package internal/limited", name)

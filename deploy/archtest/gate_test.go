@@ -26,7 +26,7 @@ var (
 // test behind the tag would never run.
 func TestTaggedTestsAreRun(t *testing.T) {
 	for _, name := range files(t) {
-		if !strings.HasSuffix(name, "_test.go") {
+		if !isTestFile(name) {
 			continue
 		}
 		text := readFile(t, name)

@@ -125,12 +125,17 @@ func sources(t *testing.T, fset *token.FileSet) []source {
 		if err != nil {
 			t.Fatal(err)
 		}
-		all = append(all, source{pkg: path.Dir(name), path: name, test: strings.HasSuffix(name, "_test.go"), file: file})
+		all = append(all, source{pkg: path.Dir(name), path: name, test: isTestFile(name), file: file})
 	}
 	if len(all) < 10 {
 		t.Fatalf("only %d Go files found from %s", len(all), root)
 	}
 	return all
+}
+
+// isTestFile includes the rig of the system tests. It exists only with their build tag, so no release offers it.
+func isTestFile(name string) bool {
+	return strings.HasSuffix(name, "_test.go") || strings.HasPrefix(name, "cmd/systemtest/rig/") && path.Base(name) != "doc.go"
 }
 
 // listed is a package in the output of go list.
