@@ -174,7 +174,7 @@ compat-add: $(APIDIFF) ## add the commit or tag RELEASE to the guards of "make c
 	commit=$$($(GIT) rev-parse --verify '$(RELEASE)^{commit}'); $(COMPAT) -run AddRelease -add "$${commit:0:8}"
 
 .PHONY: migration
-migration: build bin/tallyvault-e62c18a4 ## migrate a living cluster of e62c18a4, and kill the migration at each step
+migration: build bin/tallyvault-e62c18a4 ## migrate a living cluster of v0.1.0, and kill the migration at each step
 	$(BUILT) go test -tags system ./cmd/internal/operator/migrate -run Living -count 1 -timeout 30m -old-program '$(CURDIR)/bin/tallyvault-e62c18a4'
 
 # The program of a release, from the history.
@@ -304,7 +304,7 @@ bench-etcd: build ## compare with the etcd cluster at URL, in the empty director
 	cd cmd/internal/lab/bench/etcd && go run . -program $(CURDIR)/bin/tallyvault -dir $(abspath $(DIR)) $(URL)
 
 .PHONY: bench-compare
-bench-compare: build bin/tallyvault-dbe36273 ## measure in turns with dbe36273 and etcd, in the new directory DIR; takes half an hour
+bench-compare: build bin/tallyvault-dbe36273 ## measure in turns with v1.0.0 and etcd, in the new directory DIR; takes half an hour
 	cmd/internal/lab/bench/compare.sh bin/tallyvault-dbe36273 bin/tallyvault '$(DIR)'
 
 .PHONY: clean
