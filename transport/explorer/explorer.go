@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -119,14 +120,9 @@ func Patterns() []string {
 
 // New returns the pages.
 func New(c Config) *Pages {
-	p := &Pages{config: c, mux: http.NewServeMux(), templates: map[string]*template.Template{}}
-	frame := template.Must(template.New("frame").ParseFS(files, "pages/frame.html", "pages/parts.html"))
+	p := &Pages{config: c, mux: http.NewServeMux(), templates: parsedTemplates()}
 	for _, row := range pages {
-		p.templates[row.name] = template.Must(template.Must(frame.Clone()).ParseFS(files, "pages/"+row.name+".html"))
 		p.mux.HandleFunc("GET "+row.path, func(w http.ResponseWriter, r *http.Request) { p.serve(w, r, row.name, row.read) })
-	}
-	for _, name := range []string{"refused", "signin", "act"} {
-		p.templates[name] = template.Must(template.Must(frame.Clone()).ParseFS(files, "pages/"+name+".html"))
 	}
 	p.addAssets()
 	p.mux.HandleFunc("GET "+Changes, p.changes)
@@ -139,6 +135,20 @@ func New(c Config) *Pages {
 	})
 	return p
 }
+
+// parsedTemplates returns the templates by name. They depend on no configuration, so all servers of a process share them.
+var parsedTemplates = sync.OnceValue(func() map[string]*template.Template {
+	names := []string{"refused", "signin", "act"}
+	for _, row := range pages {
+		names = append(names, row.name)
+	}
+	frame := template.Must(template.New("frame").ParseFS(files, "pages/frame.html", "pages/parts.html"))
+	templates := map[string]*template.Template{}
+	for _, name := range names {
+		templates[name] = template.Must(template.Must(frame.Clone()).ParseFS(files, "pages/"+name+".html"))
+	}
+	return templates
+})
 
 // addAssets serves the style sheet and the scripts.
 func (p *Pages) addAssets() {

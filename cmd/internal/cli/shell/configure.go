@@ -28,12 +28,17 @@ var CommandLineOnly = []string{"yes", "vetoed", "act", "config", "help"}
 // it has another one already.
 func AddVariables(flags []cli.Flag) {
 	for _, f := range flags {
-		name := f.Names()[0]
+		name := firstName(f)
+		variable := VariableOf(name)
 		vars := reflect.ValueOf(f).Elem().FieldByName("EnvVars")
 		if vars.Len() == 0 && !slices.Contains(CommandLineOnly, name) {
-			vars.Set(reflect.ValueOf([]string{VariableOf(name)}))
+			vars.Set(reflect.ValueOf([]string{variable}))
 		}
-		if base, text := reflect.ValueOf(f).Elem().FieldByName("Base"), os.Getenv(VariableOf(name)); base.IsValid() && Decimal(f, text) != text {
+		text := os.Getenv(variable)
+		if text == "" {
+			continue
+		}
+		if base := reflect.ValueOf(f).Elem().FieldByName("Base"); base.IsValid() && Decimal(f, text) != text {
 			base.SetInt(10)
 		}
 	}

@@ -12,7 +12,18 @@ import (
 
 // HasFlag reports whether a command takes a flag.
 func HasFlag(command *cli.Command, name string) bool {
-	return slices.ContainsFunc(command.Flags, func(f cli.Flag) bool { return f.Names()[0] == name })
+	return slices.ContainsFunc(command.Flags, func(f cli.Flag) bool { return firstName(f) == name })
+}
+
+// firstName returns the name of a flag. Each start needs thousands, and Names runs a regular expression for each.
+func firstName(f cli.Flag) string {
+	switch f := f.(type) {
+	case *cli.StringFlag:
+		return f.Name
+	case *cli.BoolFlag:
+		return f.Name
+	}
+	return f.Names()[0]
 }
 
 // These flags are shared, so that each has the same meaning in every command.
