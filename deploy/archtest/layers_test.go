@@ -22,7 +22,7 @@ type layer struct {
 var layers = [][]layer{
 	{{path: "internal/testdisk", what: "the free space that tests give the program"}},
 	{{path: "internal/testrun", what: "the seeds and sizes of tests"}},
-	{{path: "internal/testrun/property", what: "the checks of rapid"}},
+	{{path: "internal/testrun/...", what: "tools of tests"}},
 	{
 		{path: "internal/sorted", what: "the sorted map of the state"},
 		{path: "internal/row", what: "the coder of the state's rows"},

@@ -2,6 +2,7 @@ package testrun
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -61,6 +62,25 @@ func TestLogOfAFailure(t *testing.T) {
 		Seed(failed)
 		if !strings.Contains(failed.log.String(), want) {
 			t.Errorf("seed %s: the log is %q, want %q", seed, failed.log.String(), want)
+		}
+	}
+}
+
+func TestIsolate(t *testing.T) {
+	home := t.TempDir()
+	want := map[string]string{
+		"HOME": home, "XDG_CONFIG_HOME": home + "/.config", "TALLYVAULT_TEST_FREE_SPACE": "50",
+		"TALLYVAULT_GENESIS": "", "TALLYVAULT_TESTDATA": "mine", "EDITOR": "mine",
+	}
+	for name := range want {
+		t.Setenv(name, "mine")
+	}
+	if err := isolate(home); err != nil {
+		t.Fatal(err)
+	}
+	for name, value := range want {
+		if got := os.Getenv(name); got != value {
+			t.Errorf("%s is %q, want %q", name, got, value)
 		}
 	}
 }

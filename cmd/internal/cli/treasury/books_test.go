@@ -23,6 +23,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/demo"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -35,10 +36,12 @@ func (quiet) Show(string)           {}
 // committeeWithPast returns an admin's client of a committee with a week of readings, disputes and payments. It
 // completes config.
 func committeeWithPast(t *testing.T, config *client.Config) *client.Client {
+	ahead := testrun.Size(time.Until(time.Date(2026, time.June, 10, 11, 30, 0, 0, time.UTC)), 0)
+	config.Clock = func() time.Time { return time.Now().Add(ahead) }
 	dir, ended := t.TempDir(), make(chan error, 1)
 	ctx, stop := context.WithCancel(t.Context())
 	go func() {
-		_, err := demo.Run(ctx, demo.Config{Dir: dir, For: time.Hour, Stay: true, Days: demo.MinDays, Households: 3, PV: 2, Progress: quiet{}})
+		_, err := demo.Run(ctx, demo.Config{Dir: dir, For: time.Hour, Stay: true, Days: demo.MinDays, Households: 3, PV: 2, Progress: quiet{}, Ahead: ahead})
 		ended <- errors.Join(err, errors.New("the demo has ended"))
 	}()
 	t.Cleanup(func() { stop(); <-ended })
@@ -53,7 +56,7 @@ func committeeWithPast(t *testing.T, config *client.Config) *client.Client {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if s, err := node.Status(ctx); err == nil && time.Since(time.UnixMilli(s.Now)) < time.Minute {
+		if s, err := node.Status(ctx); err == nil && config.Clock().Sub(time.UnixMilli(s.Now)) < time.Minute {
 			t.Cleanup(node.Close)
 			return node
 		}

@@ -52,10 +52,10 @@ type committee struct {
 // newCommittee makes the keys and the genesis of three nodes on free ports.
 func newCommittee(config Config) (*committee, error) {
 	dir := config.Dir
-	c := &committee{dir: dir, keys: map[string]keyfile.Key{}}
+	c := &committee{dir: dir, keys: map[string]keyfile.Key{}, clock: clock{ahead: config.Ahead}}
 	c.File, c.Clock = filepath.Join(dir, "genesis.json"), c.clock.now // by another clock, the pins of a past would have expired
 	if config.Days > 0 {
-		c.clock.standAt(time.Now().Add(-config.past()))
+		c.clock.standAt(c.clock.now().Add(-config.past()))
 	}
 	g, err := config.rules()
 	if err != nil {

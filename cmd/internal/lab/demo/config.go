@@ -33,6 +33,8 @@ type Config struct {
 	Verify func(policy, dir string) (int, error)
 	// Progress shows people the steps and the running figures.
 	Progress Progress
+	// Ahead moves the end of a past away from the time of this machine. Only tests set it.
+	Ahead time.Duration
 }
 
 // Progress receives the steps and the running figures.

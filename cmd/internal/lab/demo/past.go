@@ -73,7 +73,7 @@ func (p *past) run(ctx context.Context, config Config) error {
 		at := first.Add(time.Duration(n)*stepEvery - time.Duration(10+n*37%50)*time.Minute - time.Duration(n*23%60)*time.Second)
 		if !at.Before(p.present) {
 			p.clock.showPresent()
-			return p.awaitTime(ctx, time.Now())
+			return p.awaitTime(ctx, p.clock.now())
 		}
 		if err := p.moveTo(ctx, at); err != nil {
 			return err
@@ -204,7 +204,7 @@ func (p *past) sendLive(ctx context.Context) {
 				turn = append(turn, m)
 			}
 		}
-		if _, err := p.read(ctx, turn, time.Now()); err != nil && ctx.Err() == nil {
+		if _, err := p.read(ctx, turn, p.clock.now()); err != nil && ctx.Err() == nil {
 			p.report("readings: %v", err) // a laptop may sleep
 		}
 		_ = sleep(ctx, time.Minute)

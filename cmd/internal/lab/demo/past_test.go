@@ -7,16 +7,35 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tallyvault/tallyvault/internal/testrun"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
 // After its past, a cluster shows the present and has something of everything that people look at.
 func TestSystemPastHasEverything(t *testing.T) {
-	config := Config{Dir: t.TempDir(), For: MinFor, Stay: true, Days: MinDays, Households: 3, PV: 2, Progress: quiet{t}}
-	ctx, cancel := context.WithTimeout(context.Background(), startWithin+settleWithin)
+	t.Parallel()
+	for name, present := range map[string]time.Time{
+		"morning":            time.Date(2026, time.June, 10, 11, 30, 0, 0, time.UTC),
+		"midnight":           time.Date(2026, time.December, 14, 0, 0, 0, 0, time.UTC),
+		"the end of a month": time.Date(2028, time.February, 29, 23, 59, 58, 0, time.UTC),
+		"now":                time.Now(),
+	} {
+		t.Run(name, func(t *testing.T) {
+			if name != "morning" {
+				testrun.FullOnly(t)
+			}
+			checkPast(t, present)
+		})
+	}
+}
+
+// checkPast makes a past that ends at an instant.
+func checkPast(t *testing.T, present time.Time) {
+	config := Config{Dir: t.TempDir(), For: MinFor, Stay: true, Days: MinDays, Households: 3, PV: 2, Progress: quiet{t}, Ahead: time.Until(present)}
+	ctx, cancel := context.WithTimeout(context.Background(), testrun.Deadline(startWithin+settleWithin))
 	defer cancel()
-	meters, err := config.allMeters(time.Now())
+	meters, err := config.allMeters(present)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,7 +51,7 @@ func TestSystemPastHasEverything(t *testing.T) {
 	if stopped := team.stopNodes(); err != nil || stopped != nil {
 		t.Fatal(err, stopped)
 	}
-	if off := time.Since(time.UnixMilli(view.Now())); off.Abs() > time.Minute {
+	if off := team.clock.now().Sub(time.UnixMilli(view.Now())); off.Abs() > time.Minute {
 		t.Errorf("the committee's time is off by %v", off)
 	}
 	if err := view.Conserved(); err != nil {
@@ -57,15 +76,15 @@ func TestSystemPastHasEverything(t *testing.T) {
 	if steps := uint64(MinDays * stepsPerDay); view.Height() < (steps-2)*heightsPerDay/stepsPerDay {
 		t.Errorf("%d steps have %d heights", steps, view.Height())
 	}
-	checkMeters(t, view.Oracle(), meters)
+	checkMeters(t, view.Oracle(), meters, team.clock.now())
 }
 
 // checkMeters checks that all meters have counted until now, but for the two that failed.
-func checkMeters(t *testing.T, state *oracle.State, meters []*meter) {
+func checkMeters(t *testing.T, state *oracle.State, meters []*meter, now time.Time) {
 	t.Helper()
 	for _, m := range meters {
 		got, _ := state.Meter(m.id)
-		last := time.Since(time.UnixMilli(got.BaseMeasuredAt))
+		last := now.Sub(time.UnixMilli(got.BaseMeasuredAt))
 		failed := m.silent != 0 || m.swapped != 0
 		if failed != (last > swappedFor) || (m.swapped != 0) != (got.Uncredited > 2) {
 			t.Errorf("%s counted %v ago, and %d readings credited nothing since", m.id, last, got.Uncredited)

@@ -35,7 +35,7 @@ func Run(ctx context.Context, c Config) (Summary, error) {
 	if err := trial.CheckEmpty(c.Dir); err != nil {
 		return Summary{}, err
 	}
-	meters, err := c.allMeters(began)
+	meters, err := c.allMeters(began.Add(c.Ahead))
 	if err != nil {
 		return Summary{}, err
 	}

@@ -47,6 +47,7 @@ func verifyHere(policy, dir string) (int, error) {
 
 // This runs the whole demo once, as short as possible.
 func TestSystemDemoHolds(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s, err := Run(context.Background(), Config{
 		Dir: dir, For: 3 * time.Second, Households: 4, PV: 2, Seed: 3, Verify: verifyHere, Progress: quiet{t},

@@ -12,10 +12,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 // A committee that stays serves its metrics until the context ends, and then stops in order.
 func TestSystemDemoStays(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
@@ -58,7 +61,8 @@ func TestSystemDemoStays(t *testing.T) {
 
 // A committee that stays ends by itself when its time is over.
 func TestSystemDemoStaysForItsTime(t *testing.T) {
-	ctx, cancel := context.WithTimeout(context.Background(), startWithin+settleWithin)
+	t.Parallel()
+	ctx, cancel := context.WithTimeout(context.Background(), testrun.Deadline(startWithin+settleWithin))
 	defer cancel()
 	s, err := Run(ctx, Config{Dir: t.TempDir(), For: MinFor, Stay: true, Households: 2, PV: 1, Progress: quiet{t}})
 	if err != nil || ctx.Err() != nil || s.Cluster != "" {

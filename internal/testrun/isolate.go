@@ -1,0 +1,56 @@
+package testrun
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/tallyvault/tallyvault/internal/testdisk"
+)
+
+// Isolated runs the tests of a package apart from the developer's settings and from the free space of her disk.
+// The tests see no TALLYVAULT_ variables but those for tests, an empty home directory, the umask 022, and a disk
+// that is half free. Call it in TestMain; it returns the exit status.
+func Isolated(m *testing.M) int {
+	home, err := os.MkdirTemp("", "tallyvault-home-")
+	if err != nil {
+		panic(err)
+	}
+	defer os.RemoveAll(home) //nolint:errcheck // the tests are over
+	if err := isolate(home); err != nil {
+		panic(err)
+	}
+	syscall.Umask(0o022)
+	return m.Run()
+}
+
+func isolate(home string) error {
+	for _, entry := range os.Environ() {
+		name, _, _ := strings.Cut(entry, "=")
+		if !isSetting(name) {
+			continue
+		}
+		if err := os.Unsetenv(name); err != nil {
+			return err
+		}
+	}
+	return errors.Join(
+		os.Setenv("HOME", home),
+		os.Setenv("XDG_CONFIG_HOME", filepath.Join(home, ".config")),
+		os.Setenv(testdisk.Variable, "50"),
+	)
+}
+
+// isSetting reports whether a variable is for the program, and not for its tests.
+func isSetting(name string) bool {
+	rest, ours := strings.CutPrefix(name, "TALLYVAULT_")
+	for _, ofTests := range []string{"TEST", "MEASURE", "PACE_"} {
+		if strings.HasPrefix(rest, ofTests) {
+			return false
+		}
+	}
+	return ours
+}
