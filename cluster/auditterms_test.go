@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/audit"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -223,10 +224,10 @@ func TestBooksFollowRules2(t *testing.T) {
 	t.Parallel()
 	reached := simReached{}
 	for seed := range uint64(4 * *simHistories) {
-		t.Run(fmt.Sprint("seed ", *simSeed+seed), func(t *testing.T) { newBusyHistory(t, *simSeed+seed, 1_200, reached) })
+		t.Run(fmt.Sprint("seed ", *simSeed+seed), func(t *testing.T) { newBusyHistory(t, *simSeed+seed, testrun.Size(300, 1_200), reached) })
 	}
 	more := []string{"notice replaced", "recall of treasury", "withdraw of treasury", "beyond a budget", "rollback", "restored", "dispute upheld", "settlement receivable"}
-	if missing := reached.missing(slices.Concat(simGoals, more)); len(missing) > 0 {
+	if missing := reached.missing(slices.Concat(simGoals, more)); len(missing) > 0 && testrun.Full() {
 		t.Errorf("no history has %q: %v", missing, reached)
 	}
 }

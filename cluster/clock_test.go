@@ -64,36 +64,38 @@ func TestCosignaturesStateSaneTimes(t *testing.T) {
 // A node whose clock differs from the committee's raises an alarm and uses the
 // committee's time. It clears the alarm when its clock is right again.
 func TestWrongClockIsNoticed(t *testing.T) {
-	c := newCommittee(t)
-	c.release(0)
-	off := time.Duration(0)
-	config := c.config(0)
-	config.Clock = func() time.Time { return time.Now().Add(off) }
-	n, err := New(config)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = n.Close() }()
-	n.raft.Store(new(raft.Raft))
-	index, now, since := uint64(0), time.Now(), time.Time{}
-	for _, step := range []struct {
-		off          time.Duration
-		first, later bool // whether there is an alarm
-	}{{0, false, false}, {20 * time.Second, false, false}, {time.Minute, false, true}, {-24 * time.Hour, true, true}, {time.Second, false, false}} {
-		off = step.off
-		for _, alarm := range []bool{step.first, step.later} {
-			index++
-			n.replica.ApplyBatch([]*raft.Log{command(index, 1, 1, c.tick(n.View(), false))})
-			since = n.compareClocks(since, now)
-			now = now.Add(clockAlarmDelay)
-			if got := slices.Contains(n.alarms.list(), AlarmClock); got != alarm {
-				t.Errorf("%s off: alarm %v, want %v", step.off, got, alarm)
+	synctest.Test(t, func(t *testing.T) {
+		c := newCommitteeInMemory(t, 3)
+		off := time.Duration(0)
+		config := c.config(0)
+		config.PeerListener, config.RaftTimeout = c.sockets[0], realRaftTimeout
+		config.Clock = func() time.Time { return time.Now().Add(off) }
+		n, err := New(config)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer func() { _ = n.Close() }()
+		n.raft.Store(new(raft.Raft))
+		index, now, since := uint64(0), time.Now(), time.Time{}
+		for _, step := range []struct {
+			off          time.Duration
+			first, later bool // whether there is an alarm
+		}{{0, false, false}, {20 * time.Second, false, false}, {time.Minute, false, true}, {-24 * time.Hour, true, true}, {time.Second, false, false}} {
+			off = step.off
+			for _, alarm := range []bool{step.first, step.later} {
+				index++
+				n.replica.ApplyBatch([]*raft.Log{command(index, 1, 1, c.tick(n.View(), false))})
+				since = n.compareClocks(since, now)
+				now = now.Add(clockAlarmDelay)
+				if got := slices.Contains(n.alarms.list(), AlarmClock); got != alarm {
+					t.Errorf("%s off: alarm %v, want %v", step.off, got, alarm)
+				}
+			}
+			if apart := time.Until(n.Time()); apart < -time.Second || apart > 13*time.Second {
+				t.Errorf("%s off: the node goes by a time %s ahead", step.off, apart)
 			}
 		}
-		if apart := time.Until(n.Time()); apart < -time.Second || apart > 13*time.Second {
-			t.Errorf("%s off: the node goes by a time %s ahead", step.off, apart)
-		}
-	}
+	})
 }
 
 // While clocks differ, a tick waits for all live nodes, because the smaller of two clocks

@@ -83,6 +83,11 @@ type Config struct {
 	liarFor  time.Duration
 }
 
+// peerNetwork is a PeerListener in memory, through which the tests of other packages connect their nodes.
+type peerNetwork interface {
+	DialInMemory(ctx context.Context, address string) (net.Conn, error)
+}
+
 // A Join admits a node that genesis does not name.
 type Join struct {
 	// Cluster and Newcomer come from the committee's decision, which contains the log key, sealed for this node.
@@ -127,6 +132,9 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.Clock == nil {
 		c.Clock = time.Now
+	}
+	if network, ok := c.PeerListener.(peerNetwork); ok {
+		c.dial = network.DialInMemory
 	}
 	c.RaftTimeout = cmp.Or(c.RaftTimeout, defaultRaftTimeout)
 	if c.RaftTimeout < minRaftTimeout || c.RaftTimeout > maxRaftTimeout {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster/logstore"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 // All nodes die at once and continue from their disks.
@@ -139,8 +140,10 @@ func TestSystemConflictingTailOfDeadLeader(t *testing.T) {
 // from its peers. Another node leads, and this one ends without waiting for Raft. It
 // comes back when the disk works again.
 func TestSystemHungDiskLosesTheLead(t *testing.T) {
-	// It runs alone: beside other committees, a write to a healthy disk can take longer than this timeout.
-	c := newCommittee(t, func(config *Config) { config.DiskTimeout = minDiskTimeout }).startAll()
+	// It runs alone and in memory: beside other work, a write to a healthy disk can take longer than this timeout.
+	c := &committee{t: t, dir: simDir(t)}
+	c.found(3, func(config *Config) { config.DiskTimeout = minDiskTimeout })
+	c.startAll()
 	leader := c.leader()
 	m := c.members[leader]
 	c.members[leader] = nil
@@ -152,7 +155,7 @@ func TestSystemHungDiskLosesTheLead(t *testing.T) {
 	if _, hung := errors.AsType[*HungDiskError](err); !hung {
 		t.Fatalf("the node ended with: %v", err)
 	}
-	if took := time.Since(began); took > 5*time.Second {
+	if took := time.Since(began); testrun.TooSlow(took, 5*time.Second) {
 		t.Errorf("the node ended after %s", took)
 	}
 	other := c.members[c.leader()]

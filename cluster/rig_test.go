@@ -28,6 +28,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/strict"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 // patience limits every wait in these tests, except for those that may include elections on real clocks.
@@ -42,7 +43,8 @@ func TestMain(m *testing.M) {
 		panic(err)
 	}
 	debug.SetGCPercent(400) // committees allocate much and keep little
-	m.Run()
+	fullIfAsked()
+	testrun.Isolated(m)
 }
 
 // nodeKeys are the private keys of one node.
@@ -369,7 +371,7 @@ func (m *member) exit(t testing.TB) error {
 	select {
 	case err := <-m.ended:
 		return err
-	case <-time.After(patience):
+	case <-time.After(testrun.Deadline(patience)):
 		_ = pprof.Lookup("goroutine").WriteTo(os.Stderr, 2)
 		t.Fatal("the node does not end")
 		return nil
@@ -568,7 +570,7 @@ func reparse(t testing.TB, cmd *fsm.Command) *fsm.Command {
 // must submits commands on a node and requires that all are accepted.
 func (c *committee) must(i int, commands ...*fsm.Command) []Answer {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(c.t.Context(), testrun.Deadline(patience))
 	defer cancel()
 	answers, err := c.members[i].Submit(ctx, commands)
 	if err != nil {
@@ -642,7 +644,7 @@ func (c *committee) balance(i int) uint64 {
 // awaitFinal waits until node i has published a checkpoint of that size.
 func (c *committee) awaitFinal(i int, size uint64) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(c.t.Context(), testrun.Deadline(patience))
 	defer cancel()
 	if err := c.members[i].WaitFinal(ctx, size); err != nil {
 		c.t.Fatal(err)

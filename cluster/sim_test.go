@@ -3,7 +3,6 @@ package cluster
 import (
 	"flag"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"strings"
 	"testing"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 var (
@@ -74,7 +74,8 @@ var simTurns = []struct {
 // seed determines the faults, but not the order of goroutines or the random choices of
 // the nodes.
 func TestSimulation(t *testing.T) {
-	seed := firstSeed()
+	testrun.FullOnly(t)
+	seed := firstSeed(t)
 	committees := map[int]*simCommittee{}
 	total := time.Duration(*simDays * float64(24*time.Hour))
 	if testing.Short() {
@@ -97,19 +98,27 @@ func TestSimulation(t *testing.T) {
 // TestSimulationOfEras runs short histories in which the rare events are frequent: most disks are
 // lost, and newer rules become active. The tag nextrules adds a second activation.
 func TestSimulationOfEras(t *testing.T) {
+	testrun.FullOnly(t)
 	skipIfShort(t)
-	short := func(g *genesis.Genesis) { g.EpochBlocks = 60 } // so that the admins' delay fits a history at the usual pace
-	committees := []*simCommittee{newSimCommittee(t, 3, short), newSimCommittee(t, 5, short), newSimCommittee(t, 3), newSimCommittee(t, 5)}
-	first := firstSeed()
+	committees := []*simCommittee{newSimCommittee(t, 3, shortEpochs), newSimCommittee(t, 5, shortEpochs), newSimCommittee(t, 3), newSimCommittee(t, 5)}
+	first := firstSeed(t)
 	for k := range uint64(*simHistories) {
 		seed, pace := first+k, simUsual
 		if seed/2%2 == 1 {
 			pace = simSlow // a lagging node can then miss an epoch
 		}
-		pace.rare, pace.rounds, pace.fault, pace.each = 1, 2, 8*pace.raft, 6*pace.raft
-		pace.threshold, pace.trailing, pace.interval = 16, 8, pace.fault
-		simulate(t, committees[seed%4], pace, seed, 0)
+		simulate(t, committees[seed%4], eventful(pace), seed, 0)
 	}
+}
+
+// shortEpochs makes the admins' delay fit a short history at the usual pace.
+func shortEpochs(g *genesis.Genesis) { g.EpochBlocks = 60 }
+
+// eventful returns the pace of a short history: two rounds of faults, with a recovery between them.
+func eventful(pace simPace) simPace {
+	pace.rare, pace.rounds, pace.fault, pace.each = 1, 2, 8*pace.raft, 6*pace.raft
+	pace.threshold, pace.trailing, pace.interval = 16, 8, pace.fault
+	return pace
 }
 
 // A hostile candidate can raise the term of one honest node. The others go on, and that node returns
@@ -170,10 +179,11 @@ func (w *simWorld) putAhead(leader, ahead int) {
 // The admins raise the rules while too few nodes know them. They become active in the middle of the upgrade, and the
 // remaining nodes catch up across the activation.
 func TestSimulationOfUpgrade(t *testing.T) {
+	testrun.FullOnly(t)
 	skipIfShort(t)
 	t.Parallel()
-	seed := firstSeed()
-	c, dir := newSimCommittee(t, 3+2*int(seed%2), func(g *genesis.Genesis) { g.EpochBlocks = 60 }), simDir(t)
+	seed := firstSeed(t)
+	c, dir := newSimCommittee(t, 3+2*int(seed%2), shortEpochs), simDir(t)
 	pace := simUsual
 	pace.fault, pace.each, pace.threshold, pace.trailing, pace.interval = 8*pace.raft, 6*pace.raft, 16, 8, 8*pace.raft
 	synctest.Test(t, func(t *testing.T) {
@@ -199,11 +209,30 @@ func TestSimulationOfUpgrade(t *testing.T) {
 	})
 }
 
-func firstSeed() uint64 {
+// fullIfAsked makes this the full run if the command line gives a simulation its size, as "make sim" does.
+func fullIfAsked() {
+	flag.Parse()
+	flag.Visit(func(f *flag.Flag) {
+		if f.Name != "days" && f.Name != "histories" {
+			return
+		}
+		if err := os.Setenv("TALLYVAULT_TEST_FULL", "1"); err != nil {
+			panic(err)
+		}
+	})
+}
+
+// timeouts returns a bound of so many of Raft's timeouts. No seed determines how many elections end in a tie, so only
+// the full run checks the bound. Other runs wait ten times as long, which checks eventual progress.
+func (w *simWorld) timeouts(n time.Duration) time.Duration {
+	return testrun.Size(10*n, n) * w.pace.raft
+}
+
+func firstSeed(t *testing.T) uint64 {
 	if *simSeed != 0 {
 		return *simSeed
 	}
-	return rand.Uint64() >> 1
+	return testrun.Seed(t)
 }
 
 // simulate runs one cluster in a parallel test.
@@ -252,7 +281,7 @@ func (w *simWorld) run(lasts time.Duration) {
 // conclude runs a healthy committee until it has used the newest rules, ends the load, and checks the promises.
 func (w *simWorld) conclude(l *simLoad) {
 	w.finishRules(l)
-	l.finish(simPatience * w.pace.raft)
+	l.finish(w.timeouts(simPatience))
 	if !w.t.Failed() {
 		w.checkAll(l)
 	}

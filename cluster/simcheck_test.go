@@ -43,7 +43,7 @@ func (w *simWorld) checkAll(l *simLoad) {
 // within repeats ask until it returns nil, for some of Raft's timeouts. The time in which a leader ignores
 // a node whose term is ahead does not count, but only as long as raftguard demands it, and once for each leader.
 func (w *simWorld) within(what string, ask func() error) {
-	began, step, limit := time.Now(), w.pace.raft/10, simPatience*w.pace.raft
+	began, step, limit := time.Now(), w.pace.raft/10, w.timeouts(simPatience)
 	ignored := make([]time.Duration, len(w.nodes)) // by leader
 	demanded := simSettled * w.pace.raft
 	if !w.excepted.IsZero() { // Penalties double, so the present one is as long as all earlier ones and the first together.

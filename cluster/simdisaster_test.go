@@ -191,7 +191,7 @@ func (l *simLoad) resume(kept map[fsm.Identity]fsm.Outcome, view *fsm.View) (old
 // is refused. A lost one is refused: its sender signs a new one.
 func (l *simLoad) sendAgain(old, lost []*simReading) {
 	random := rand.New(rand.NewPCG(l.w.rand.Uint64(), 0))
-	ctx, cancel := context.WithTimeout(l.ctx, simPatience*l.w.pace.raft)
+	ctx, cancel := context.WithTimeout(l.ctx, l.w.timeouts(simPatience))
 	defer cancel()
 	impatient := &simLoad{w: l.w, ctx: ctx}
 	refused := func(what string, cmd *fsm.Command, want fsm.Code) {

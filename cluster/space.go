@@ -13,8 +13,8 @@ const spaceCheck = 3 * time.Second
 
 // watchSpace measures the free space until ctx ends.
 func (n *Node) watchSpace(ctx context.Context) {
-	if free, given := testdisk.Free(); given {
-		n.config.Logger.Warn("a variable for tests replaces the free disk space, so this node does not notice a full disk", "variable", testdisk.Variable, "free", free)
+	if _, given := testdisk.Free(); given {
+		n.config.Logger.Warn("TALLYVAULT_TEST_FREE_SPACE replaces the free disk space, so this node does not notice a full disk")
 	}
 	for {
 		if space, err := diskspace.Of(n.config.Dir); err == nil {

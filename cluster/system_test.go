@@ -20,6 +20,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster/audit"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 // Five nodes of which one may lie need four for every step. With two down they accept nothing, and lose nothing.
@@ -36,7 +37,7 @@ func TestSystemTwoOfFiveDownWithHostile(t *testing.T) {
 		if err == nil && answers[0].Err == nil {
 			t.Errorf("three of five nodes accept a command: %+v", answers[0])
 		}
-		sleepInBubble(15 * time.Minute)
+		sleepInBubble(testrun.Size(6*time.Minute, 15*time.Minute))
 		c.start(3)
 		c.awaitReady(3)
 		c.must(3, reparse(t, waiting), c.deposit("after"))
@@ -136,6 +137,7 @@ func TestSystemIdleLeaderLosesItsSeat(t *testing.T) {
 	for number, neglect := range neglects {
 		t.Run(neglect.name, func(t *testing.T) {
 			if number > 0 {
+				testrun.FullOnly(t)
 				skipIfShort(t)
 			}
 			synctest.Test(t, func(t *testing.T) {
@@ -269,7 +271,7 @@ func TestSystemReplaceThroughCrashes(t *testing.T) {
 // A dead node is replaced under load. Then the cluster tolerates the loss of another
 // node.
 func TestSystemReplaceDeadNode(t *testing.T) {
-	for _, nodes := range []int{3, 5} {
+	for _, nodes := range testrun.Size([]int{3}, []int{3, 5}) {
 		t.Run(fmt.Sprint(nodes), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newCommitteeInMemory(t, nodes, func(c *Config) {
@@ -317,7 +319,7 @@ func TestSystemReplaceDeadNode(t *testing.T) {
 // The committee replaces a leader that hinders its own replacement.
 func TestSystemIdleLeaderIsReplaced(t *testing.T) {
 	skipIfShort(t)
-	for _, all := range []bool{true, false} {
+	for _, all := range testrun.Size([]bool{false}, []bool{true, false}) {
 		t.Run(fmt.Sprintf("it ignores the cosignatures of all nodes: %v", all), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				// The followers wait for one and a half times dutyLimit. With this timeout, that leaves
@@ -448,4 +450,9 @@ func TestSystemStalledLeaderBlamesNoClock(t *testing.T) {
 		sleepInBubble(30 * maxRaftTimeout)
 		c.must(c.leader(), late)
 	})
+}
+
+// One short history of the simulation checks safety and eventual progress. The full run has the long ones.
+func TestSystemShortSimulation(t *testing.T) {
+	simulate(t, newSimCommittee(t, 3, shortEpochs), eventful(simUsual), firstSeed(t), 0)
 }

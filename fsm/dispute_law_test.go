@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
@@ -30,7 +31,7 @@ type quarrel struct {
 // No history of disputes pays a disputed unit, refunds more than was paid, or loses money. After an
 // honest reading, a meter's total is right, also if a verdict was wrong.
 func TestRandomDisputes(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) { anyQuarrel(t, rt) })
+	property.CheckCostly(t, 15, func(rt *rapid.T) { anyQuarrel(t, rt) })
 }
 
 // The same laws hold for each way in which a dispute can end. Random histories can miss a way, so

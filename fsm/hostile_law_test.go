@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/tallyvault/tallyvault/fsm/strict"
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 // Entries have a few commands with members at the ends of their ranges, and a tick
@@ -18,7 +19,7 @@ import (
 func TestExtremePayloads(t *testing.T) {
 	r := busy(t)
 	models := r.oneOfEach()
-	rapid.Check(t, func(rt *rapid.T) {
+	property.Check(t, func(rt *rapid.T) {
 		a, b := r.twin(), r.twin()
 		now := r.now
 		for range 3 {

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -16,7 +17,7 @@ import (
 // to a meter are its last register minus its first, no matter which readings were
 // rejected, expired or sent twice.
 func TestRandomHistories(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	property.CheckCostly(t, 15, func(rt *rapid.T) {
 		r := world(t)
 		r.must(r.threshold(&SetPayee{Payee: "acme", Address: "IBAN"}))
 		var sent []*Command

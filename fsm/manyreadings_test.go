@@ -12,6 +12,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/strict"
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
@@ -25,7 +26,7 @@ func TestManyReadingsAreLikeSingleOnes(t *testing.T) {
 	r.must(r.sign("sunny", r.reading("m-1", 1_000, r.now-5*hour)), r.sign("sunny", r.reading("m-1", 1_100, r.now-4*hour)))
 	r.must(r.sign("oracle-a", r.attestation(1, 2)), r.sign("oracle-b", r.attestation(1, 1)))
 	pending, _ := r.m.state.oracle.Identity("energy", 2)
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		b := &SubmitReadings{Market: "energy"}
 		b.Readings = rapid.SliceOfNDistinct(rapid.Custom(func(t *rapid.T) ReadingRow {
 			row := ReadingRow{

@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 // committeeTwin is a second, simplest possible implementation of the committee's rules.
@@ -56,7 +57,7 @@ func (w *committeeTwin) takesEffect(size uint64, cosigned []int, k int) bool {
 // has a constant size, only its members count, and no node joins without k of both
 // committees and its own signature.
 func TestCommitteeLaws(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	property.CheckCostly(t, 20, func(rt *rapid.T) {
 		r := newRig(t)
 		w := &committeeTwin{standing: []string{Active, Active, Active}, counted: map[uint64][]int{}}
 		policies := map[uint64][32]byte{}

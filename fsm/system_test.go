@@ -7,12 +7,14 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 // A recovery in the middle of any history keeps every law: no money appears or disappears,
 // and replays and snapshots lead to the same state.
 func TestSystemErasInRandomHistories(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	property.CheckCostly(t, 15, func(rt *rapid.T) {
 		r := world(t)
 		var sent []*Command
 		policies := map[uint64][32]byte{}

@@ -10,13 +10,14 @@ import (
 	"testing"
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-const defaultHistories = 12
+const fullHistories = 12
 
-var histories = flags.Int("histories", defaultHistories, "number of seeded histories beside the slow twins of rules 2")
+var histories = flags.Int("histories", testrun.Size(2, fullHistories), "number of seeded histories beside the slow twins of rules 2")
 
 // The lengths of an epoch and of a dispute window in the histories, in heights.
 const historyEpoch, historyWindow = 3, 8
@@ -56,7 +57,7 @@ func TestRules2AgreeWithTwins(t *testing.T) {
 		situations = append(situations, name+" is executed after the delay")
 	}
 	for _, situation := range situations {
-		if seen[situation] == 0 && ran >= defaultHistories {
+		if seen[situation] == 0 && ran >= fullHistories {
 			t.Errorf("no history reached this: %s", situation)
 		}
 	}

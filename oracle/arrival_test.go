@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 // ballot is one oracle's vote on one reading.
@@ -19,7 +21,7 @@ type ballot struct {
 // same way with the same money. The median uses only registers that arrive before
 // the quorum, so the test adds them only where the quorum needs all oracles.
 func TestArrival(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		m := energy()
 		values := rapid.Bool().Draw(t, "values")
 		m.QuorumThresholdPpm = rapid.SampledFrom([]uint32{500_001, 670_000, 800_000}).Draw(t, "threshold")

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 // fork returns an independent history from here on. It copies the state with Copy
@@ -44,7 +46,7 @@ func (l *life) fork() *life {
 // TestForks copies histories and continues them in turns, each beside its own twin.
 // No copy may see the changes of another, and an unused copy must stay the same.
 func TestForks(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		lives := []*life{newLife(t)}
 		var views []*State
 		var images []string

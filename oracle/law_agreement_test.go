@@ -10,9 +10,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
-var histories = flag.Int("histories", 150, "number of seeds of TestAgreementTwin")
+// fullHistories reach every situation.
+const fullHistories = 150
+
+var histories = flag.Int("histories", testrun.Size(15, fullHistories), "number of seeds of TestAgreementTwin")
 
 // history makes the same random calls on three sides: a state, a state that is loaded from its image after
 // every call, and the slow twin. Its time begins at zero and has few milliseconds, so the twin can visit all.
@@ -524,7 +529,7 @@ func TestAgreementTwin(t *testing.T) {
 		requireEqual(t, h.s, h.restored)
 	}
 	for _, situation := range situations {
-		if t.Logf("%5d times: %s", reached[situation], situation); reached[situation] == 0 {
+		if t.Logf("%5d times: %s", reached[situation], situation); reached[situation] == 0 && *histories >= fullHistories {
 			t.Errorf("no history reached this situation: %s", situation)
 		}
 	}

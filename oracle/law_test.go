@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 // life runs the same random calls on a state and on its slow twin.
@@ -383,7 +385,7 @@ func (l *life) checkRecords() {
 // its baseline and the excluded units, for any order of submissions, rejections, expirations and
 // replacements.
 func TestTwin(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		l := newLife(t)
 		for range rapid.IntRange(1, 80).Draw(t, "calls") {
 			l.step()

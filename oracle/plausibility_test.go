@@ -7,12 +7,14 @@ import (
 
 	"lukechampine.com/uint128"
 	"pgregory.net/rapid"
+
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 // TestOverCapacity compares with fractions: delta against 1.2 x capacity x elapsed
 // hours.
 func TestOverCapacity(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		capacity := max(1, anyU64().Draw(t, "capacity"))
 		elapsed := rapid.OneOf(rapid.Int64Range(1, 1<<53), rapid.Int64Range(1, 10_000_000)).Draw(t, "elapsed")
 		most := new(big.Rat).SetFrac(new(big.Int).Mul(wide(capacity), big.NewInt(12*elapsed)), big.NewInt(10*hourMs))
@@ -31,7 +33,7 @@ func TestOverCapacity(t *testing.T) {
 
 // TestDeviates compares with fractions: the distance against a share.
 func TestDeviates(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		m := Market{DeviationPpm: rapid.Uint32Range(0, million).Draw(t, "ppm")}
 		quantity := uint128.From64(anyU64().Draw(t, "quantity")).Mul64(rapid.Uint64Range(1, maxIntervalMs).Draw(t, "times"))
 		scale := rapid.SampledFrom([]uint64{1, hourMs}).Draw(t, "scale")
@@ -53,7 +55,7 @@ func TestDeviates(t *testing.T) {
 // and takes the value closest to the claim between the two in the middle.
 func TestMedian(t *testing.T) {
 	register := rapid.OneOf(rapid.Uint64(), rapid.Uint64Range(0, 5))
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		e := someElectorate(t)
 		claim := register.Draw(t, "claim")
 		row := liveRow{sub: &submission{register: claim}}
@@ -90,7 +92,7 @@ func TestMedian(t *testing.T) {
 // Members with at most half of the accepting weight cannot move the median away from the
 // claim, with any values and with any of the others silent.
 func TestMinorityCannotMoveMedian(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		e := someElectorate(t)
 		row := liveRow{sub: &submission{register: rapid.Uint64().Draw(t, "claim")}, accept: 1<<len(e.Members) - 1}
 		var liars uint64
@@ -140,7 +142,7 @@ func numbersTo(n int) []int {
 
 // TestRequired compares the required weight with its definition.
 func TestRequired(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		total := rapid.OneOf(rapid.Uint64Range(1, 100), rapid.Uint64Range(1, MaxWeight)).Draw(t, "total")
 		ppm := rapid.Uint32Range(million/2+1, million).Draw(t, "ppm")
 		required := ceilShare(total, ppm)

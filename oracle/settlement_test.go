@@ -7,6 +7,8 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 	"lukechampine.com/uint128"
 	"pgregory.net/rapid"
+
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 // settled returns a state with one settlement of a delta of 8,000.
@@ -90,7 +92,7 @@ func TestRehearsal(t *testing.T) {
 
 // TestMoney compares gross, fee and remainder with big integers.
 func TestMoney(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		delta, price := anyU64().Draw(t, "delta"), anyU64().Draw(t, "price")
 		decimals := uint8(rapid.IntRange(0, MaxDecimals).Draw(t, "decimals"))
 		remainder := rapid.Uint64Range(0, powersOfTen[decimals]-1).Draw(t, "remainder")

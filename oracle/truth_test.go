@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 // TestTruth lets a provider report false registers: jumps that stay, jumps that fall back, and
@@ -11,7 +13,7 @@ import (
 // the rest; the others vote as they like, or not at all. No unit that was never delivered is
 // credited, and once the readings are honest again, exactly the true quantity is.
 func TestTruth(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		honest := rapid.SampledFrom([]int{2, 3, 4, 5}).Draw(t, "honest")
 		// 660,000 ppm of all are honest.
 		l := newLiar(t, honest, rapid.IntRange(0, honest/2).Draw(t, "hostile"))

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tallyvault/tallyvault/internal/testrun"
 	"github.com/tallyvault/tallyvault/transport/agent"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -86,7 +87,7 @@ func TestSystemAgentsAttest(t *testing.T) {
 	submit(2, 5500)
 	r.until(2, "settled")
 	t.Logf("settled %s after it was sent", time.Since(begun))
-	if took := time.Since(begun); took > 10*time.Second {
+	if took := time.Since(begun); testrun.TooSlow(took, 10*time.Second) {
 		t.Errorf("settled after %s", took)
 	}
 	submit(3, 9000)

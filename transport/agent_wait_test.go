@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 // An agent keeps one request for readings open, and votes soon after one arrives. It continues when
@@ -37,7 +39,7 @@ func TestSystemAgentWaitsForReadings(t *testing.T) {
 		}
 		begun := time.Now()
 		r.c.Until(fmt.Sprintf("a vote on reading %d", nonce), func() bool { return len(r.reading(int(nonce)).Votes) == 1 })
-		if took := time.Since(begun); took > 10*time.Second {
+		if took := time.Since(begun); testrun.TooSlow(took, 10*time.Second) {
 			t.Errorf("voted after %s", took)
 		}
 	}

@@ -107,7 +107,7 @@ func (s *story) claims(ending string) (paths []string) {
 	return paths
 }
 
-// privateRules2 gives both households of TestWhoMayRead everything that rules 2 add.
+// privateRules2 gives both households of TestSystemWhoMayRead everything that rules 2 add.
 func (s *story) privateRules2(t *testing.T) {
 	s.raiseRules()
 	for _, h := range []struct {

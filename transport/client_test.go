@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http/httptrace"
 	"os"
 	"path/filepath"
 	"strings"
@@ -22,6 +23,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 	"github.com/tallyvault/tallyvault/transport"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -134,7 +136,7 @@ func TestSystemSilentNodeLeavesTheOutcomeUnknown(t *testing.T) {
 	c.World()
 	// A relay in front of a real node, which stops forwarding answers.
 	mute := relay(t, strings.TrimPrefix(c.Nodes[0].URL, "https://"))
-	cl, err := client.Dial(client.Config{URLs: []string{"https://" + mute.address}, Genesis: c.Genesis, Timeout: time.Second})
+	cl, err := client.Dial(client.Config{URLs: []string{"https://" + mute.address}, Genesis: c.Genesis, Timeout: testrun.Deadline(time.Second)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -143,8 +145,12 @@ func TestSystemSilentNodeLeavesTheOutcomeUnknown(t *testing.T) {
 		t.Fatal(err) // the client now has pins and a connection
 	}
 	mute.silence()
-	ctx, cancel := context.WithTimeout(c.Context(), 1500*time.Millisecond)
+	ctx, cancel := context.WithCancel(c.Context())
 	defer cancel()
+	// The caller's time begins when the command is on its way.
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+		WroteRequest: func(httptrace.WroteRequestInfo) { time.AfterFunc(1500*time.Millisecond, cancel) },
+	})
 	e := c.Reading(2, 2, base.Add(time.Hour))
 	if _, err := cl.Submit(ctx, e); !errors.Is(err, client.ErrUnknown) {
 		t.Fatalf("got %v, want ErrUnknown", err)
@@ -156,11 +162,11 @@ func TestSystemSilentNodeLeavesTheOutcomeUnknown(t *testing.T) {
 }
 
 // A silent node does not delay a client while another one answers, with single commands
-// and with batches, although the client would wait a minute for it.
+// and with batches, although the client would wait an hour for it.
 func TestSystemSilentNodeDoesNotBlock(t *testing.T) {
 	c := start(t, nil)
 	c.World()
-	ctx, cancel := context.WithTimeout(c.Context(), 15*time.Second)
+	ctx, cancel := context.WithTimeout(c.Context(), testrun.Deadline(15*time.Second))
 	defer cancel()
 	nonce := uint64(0)
 	next := func() envelope.Envelope {
@@ -176,7 +182,7 @@ func TestSystemSilentNodeDoesNotBlock(t *testing.T) {
 	} {
 		mute := relay(t, strings.TrimPrefix(c.Nodes[0].URL, "https://"))
 		cl, err := client.Dial(client.Config{
-			URLs: []string{"https://" + mute.address, c.Nodes[1].URL}, Genesis: c.Genesis, Timeout: time.Minute,
+			URLs: []string{"https://" + mute.address, c.Nodes[1].URL}, Genesis: c.Genesis, Timeout: time.Hour,
 		})
 		if err != nil {
 			t.Fatal(err)

@@ -18,6 +18,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -452,7 +453,7 @@ func (s *story) longPoll(t *testing.T) {
 	if r.err != nil || len(r.page.Readings) != 1 || r.page.Readings[0].Identity != e.Identity().String() {
 		t.Fatalf("page %+v, %v", r.page, r.err)
 	}
-	if r.took > 20*time.Second {
+	if testrun.TooSlow(r.took, 20*time.Second) {
 		t.Errorf("answered after %s", r.took)
 	}
 	// Without a reading, an empty page comes after the wait.

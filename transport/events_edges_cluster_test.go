@@ -27,19 +27,18 @@ import (
 // request is complete. It does end one whose request never completes, which must not keep
 // its slot.
 func TestSystemRequestReadTimeout(t *testing.T) {
-	c := startWith(t, nil, publicRecords)
+	new(threeNodes).inBubble(t, publicRecords, requestReadTimeout)
+}
+
+func requestReadTimeout(t *testing.T, s *story) {
+	c := s.threeNodes
 	// Requests must arrive within 1.6 s.
 	h := c.another(t, transport.Config{ReadHeaderTimeout: 400 * time.Millisecond}, func(srv *transport.Server) {
 		srv.SetEventTimes(20*time.Millisecond, time.Minute, time.Minute)
 	})
 	open := func() float64 { return h.gauge(t, "tallyvault_event_streams") }
 	for _, http2 := range []bool{true, false} {
-		web := insecure(t)
-		if !http2 {
-			web.Transport.(*http.Transport).ForceAttemptHTTP2 = false
-			web.Transport.(*http.Transport).TLSClientConfig.NextProtos = []string{"http/1.1"}
-		}
-		s := &story{threeNodes: c, web: web}
+		s.web = c.webInMemory(t, http2)
 		e := s.listenTo(t, h.events(), "", "")
 		for begun := time.Now(); time.Since(begun) < 2*time.Second; {
 			if _, ok := e.next(); !ok {
@@ -54,10 +53,11 @@ func TestSystemRequestReadTimeout(t *testing.T) {
 		}
 	}
 	c.Until("the streams to be over", func() bool { return open() == 0 })
-	conn, err := tls.Dial("tcp", strings.TrimPrefix(h.url, "https://"), &tls.Config{InsecureSkipVerify: true})
+	raw, err := c.memory.DialInMemory(t.Context(), strings.TrimPrefix(h.url, "https://"))
 	if err != nil {
 		t.Fatal(err)
 	}
+	conn := tls.Client(raw, &tls.Config{InsecureSkipVerify: true})
 	defer conn.Close()
 	if _, err := fmt.Fprintf(conn, "GET /v1/events HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\n"); err != nil {
 		t.Fatal(err)
@@ -207,7 +207,9 @@ func TestSystemStreamsTakeTurns(t *testing.T) {
 // TestSystemEventStreamsEnd: each end has its reason, and its id is the position from which to
 // continue.
 func TestSystemEventStreamsEnd(t *testing.T) {
-	c := start(t, nil)
+	clock := new(stoppableClock)
+	c := &threeNodes{clock: clock.now}
+	c.found(t, nil)
 	c.World()
 	s := &story{threeNodes: c, web: insecure(t)}
 	h := hurried(t, c, transport.Limits{StreamsPerAddress: 2}, time.Minute, 200*time.Millisecond)
@@ -235,12 +237,16 @@ func TestSystemEventStreamsEnd(t *testing.T) {
 	})
 	t.Run("a token that expires", func(t *testing.T) {
 		// The token was valid for a minute, which ended 28 s ago; clocks may differ by 30
-		// s.
+		// s. The clocks stand until the stream is open.
+		clock.limit.Store(new(time.Now()))
+		defer clock.limit.Store(nil)
 		token, err := api.SignToken(c.Key("ada"), c.Genesis.ClusterID(), time.Now().Add(-88*time.Second), time.Minute)
 		if err != nil {
 			t.Fatal(err)
 		}
-		events := s.listenTo(t, url, token, "").until("the end", isEnd)
+		stream := s.listenTo(t, url, token, "")
+		clock.limit.Store(nil)
+		events := stream.until("the end", isEnd)
 		if last := events[len(events)-1]; last.Data.Reason != "token_expired" {
 			t.Errorf("events %v", events)
 		}

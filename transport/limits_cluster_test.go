@@ -91,23 +91,22 @@ func publicRecords(g *genesis.Genesis) { g.PublicRecords = true }
 
 // If the genesis opens all records, no read needs a token.
 func TestPublicRecords(t *testing.T) {
-	c := startWith(t, func(config *transport.Config) { config.ReadHeaderTimeout = 250 * time.Millisecond }, publicRecords)
-	s := &story{threeNodes: c, web: insecure(t)}
-	for _, path := range []string{"/v1/markets", "/v1/accounts", "/v1/status", "/v1/digest", "/v1/treasury/export"} {
-		if response, text := s.do(t, "GET", c.Nodes[1].URL+path, "", nil); response.StatusCode != 200 {
-			t.Errorf("%s: %d %s", path, response.StatusCode, text)
+	c := &threeNodes{change: func(config *transport.Config) { config.ReadHeaderTimeout = 250 * time.Millisecond }}
+	c.inBubble(t, publicRecords, func(t *testing.T, s *story) {
+		for _, path := range []string{"/v1/markets", "/v1/accounts", "/v1/status", "/v1/digest", "/v1/treasury/export"} {
+			if response, text := s.do(t, "GET", c.Nodes[1].URL+path, "", nil); response.StatusCode != 200 {
+				t.Errorf("%s: %d %s", path, response.StatusCode, text)
+			}
 		}
-	}
-	// A long poll may last longer than the time limit for receiving a request, here a
-	// second, also with HTTP/1.1.
-	old := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
-	t.Cleanup(old.CloseIdleConnections)
-	s.web = &http.Client{Transport: old}
-	begun := time.Now()
-	response, text := s.do(t, "GET", c.Nodes[1].URL+"/v1/readings?market=energy&wait=2", "", nil)
-	if took := time.Since(begun); response.StatusCode != 200 || response.ProtoMajor != 1 || took < 2*time.Second {
-		t.Errorf("answered after %s: %d %s", took, response.StatusCode, text)
-	}
+		// A long poll may last longer than the time limit for receiving a request, here a
+		// second, also with HTTP/1.1.
+		s.web = c.webInMemory(t, false)
+		begun := time.Now()
+		response, text := s.do(t, "GET", c.Nodes[1].URL+"/v1/readings?market=energy&wait=2", "", nil)
+		if took := time.Since(begun); response.StatusCode != 200 || response.ProtoMajor != 1 || took < 2*time.Second {
+			t.Errorf("answered after %s: %d %s", took, response.StatusCode, text)
+		}
+	})
 }
 
 // FuzzRequests sends arbitrary paths and queries to a real node. The answer must be a

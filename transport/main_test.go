@@ -4,6 +4,8 @@ import (
 	"flag"
 	"runtime/debug"
 	"testing"
+
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 // TestMain runs more tests at once than there are processors: those with clusters mostly wait,
@@ -13,5 +15,5 @@ func TestMain(m *testing.M) {
 		panic(err)
 	}
 	debug.SetGCPercent(400) // committees allocate much and keep little
-	m.Run()
+	testrun.Isolated(m)
 }

@@ -62,7 +62,9 @@ func (c *threeNodes) post(who string, e envelope.Envelope, missing int, nodes ..
 // TestApprovals collects signatures on the nodes: one is down while the command is posted, and all are
 // restarted before the second admin approves it.
 func TestApprovals(t *testing.T) {
-	c := start(t, nil)
+	clock := new(stoppableClock)
+	c := &threeNodes{clock: clock.now}
+	c.found(t, nil)
 	c.Stop(2)
 	first := c.signedBy(bankDeposit("bank 1"), time.Hour, "alice")
 	if p := c.post("alice", first, 1); p.Kept != 2 || len(p.Failed) != 1 {
@@ -105,7 +107,7 @@ func TestApprovals(t *testing.T) {
 	t.Run("at the same time on different nodes", c.approvedApart)
 	t.Run("at the same time on all nodes", c.approvedTogether)
 	t.Run("taken back", c.takenBack)
-	t.Run("refused", c.notKept)
+	t.Run("refused", func(t *testing.T) { c.notKept(t, clock) })
 	t.Run("limits", c.inboxLimits)
 }
 
@@ -176,7 +178,7 @@ func (c *threeNodes) takenBack(t *testing.T) {
 }
 
 // notKept lists what a node does not keep, and who may not use the inbox.
-func (c *threeNodes) notKept(t *testing.T) {
+func (c *threeNodes) notKept(t *testing.T, clock *stoppableClock) {
 	good := c.signedBy(bankDeposit("bank 3"), time.Hour, "alice")
 	forged := good
 	forged.Signatures = slices.Clone(good.Signatures)
@@ -227,8 +229,10 @@ func (c *threeNodes) notKept(t *testing.T) {
 	if in := c.inbox("ada"); len(in.Commands) != 1 || in.MaySign {
 		t.Errorf("an auditor reads %+v", in)
 	}
+	clock.limit.Store(new(time.Now())) // so that the command does not expire on its way
 	short := c.signedBy(bankDeposit("short"), 2*time.Second, "bob")
 	c.post("bob", short, 1)
+	clock.limit.Store(nil)
 	c.Until("the end of the short command", func() bool { return len(c.inbox("ada").Commands) == 1 })
 }
 

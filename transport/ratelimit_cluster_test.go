@@ -14,41 +14,83 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
-// A meter that sends too fast is told how long to wait, by every node. Its nonces stay unused,
-// and a client that catches up loses nothing.
-func TestSystemRateLimits(t *testing.T) {
+const slowMeter = "slow"
+
+// limitedCommittee takes five readings of a meter at once and two more each second, and three reads of an auditor.
+func limitedCommittee(t *testing.T) *threeNodes {
 	rates, err := ratelimit.Table{}.With(fsm.CommandNames(), "submit_reading=120/5", "reads@auditor=1/3")
 	if err != nil {
 		t.Fatal(err)
 	}
-	// No reading is missed: none may be as old as a meter's interval.
-	c := startWith(t, nil, func(g *genesis.Genesis) {
-		g.Markets[0].MaxReadingAgeMs, g.Markets[0].SkewMs = 60_000, 24*3_600_000
-	}, rates...)
-	const meter = "slow"
-	c.Threshold(&fsm.RegisterMeters{Market: energy, Meters: []fsm.MeterRow{
-		{Meter: meter, Provider: "sunny", Payer: "city", Capacity: 1_000_000, IntervalMs: 60_000, Decimals: 3, CountsFrom: 1},
-	}})
-	s := &story{threeNodes: c, web: insecure(t)}
-	// The measurements are ahead of the cluster's time, so that the meter has missed no reading.
+	return &threeNodes{rates: rates}
+}
+
+// noMissedReadings allows no reading that is as old as a meter's interval.
+func noMissedReadings(g *genesis.Genesis) {
+	g.Markets[0].MaxReadingAgeMs, g.Markets[0].SkewMs = 60_000, 24*3_600_000
+}
+
+// mustPost requires that the first node accepts a command at the first attempt.
+func (s *story) mustPost(t *testing.T, e envelope.Envelope) {
+	t.Helper()
+	response, text := s.do(t, http.MethodPost, s.Nodes[0].URL+"/v1/commands", "", e.JSON())
+	if response.StatusCode != http.StatusOK || !decode[api.Outcome](t, text).Accepted {
+		t.Fatalf("%d %s", response.StatusCode, text)
+	}
+}
+
+// registerSlowMeter returns a function that signs the meter's readings. The measurements are ahead of the
+// cluster's time, so that the meter has missed none.
+func (s *story) registerSlowMeter(t *testing.T) func(lane string, nonce uint64) envelope.Envelope {
+	s.mustPost(t, s.signedBy(&fsm.RegisterMeters{Market: energy, Meters: []fsm.MeterRow{
+		{Meter: slowMeter, Provider: "sunny", Payer: "city", Capacity: 1_000_000, IntervalMs: 60_000, Decimals: 3, CountsFrom: 1},
+	}}, time.Hour, "alice", "bob"))
 	start := time.Now()
-	onLane := func(lane string, nonce uint64) envelope.Envelope {
+	return func(lane string, nonce uint64) envelope.Envelope {
 		e, err := s.Signer("sunny").Build(&fsm.SubmitReading{
-			Market: energy, Meter: meter, Register: nonce, MeasuredAt: start.Add(time.Duration(nonce) * 30 * time.Second).UnixMilli(),
+			Market: energy, Meter: slowMeter, Register: nonce, MeasuredAt: start.Add(time.Duration(nonce) * 30 * time.Second).UnixMilli(),
 		}, lane, nonce, time.Now(), time.Hour)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return e
 	}
-	reading := func(nonce uint64) envelope.Envelope { return onLane("m/"+meter, nonce) }
+}
 
-	if _, text := s.do(t, http.MethodPost, s.Nodes[0].URL+"/v1/commands", "", reading(1).JSON()); !decode[api.Outcome](t, text).Accepted {
-		t.Fatalf("the first reading: %s", text)
+// A client that sends too fast waits, and loses nothing.
+func TestSystemClientWaitsForRateLimits(t *testing.T) {
+	s := &story{threeNodes: limitedCommittee(t), web: insecure(t)}
+	s.found(t, noMissedReadings)
+	onLane := s.registerSlowMeter(t)
+	s.mustPost(t, onLane("m/"+slowMeter, 1))
+	var batch []envelope.Envelope
+	for nonce := range testrun.Size[uint64](10, 20) {
+		batch = append(batch, onLane("m/"+slowMeter, nonce+2))
 	}
+	for i, r := range s.Client("sunny").SubmitBatch(s.Context(), batch) {
+		if r.Err != nil {
+			t.Errorf("reading %d is lost: %v", i+1, r.Err)
+		}
+	}
+	if _, err := s.Client("sunny").Submit(s.Context(), onLane("0", 22)); err != nil {
+		t.Errorf("a single reading is lost: %v", err)
+	}
+}
+
+// A meter that sends too fast is told how long to wait, by every node. Its nonces stay unused.
+func TestSystemRateLimits(t *testing.T) {
+	limitedCommittee(t).inBubble(t, noMissedReadings, rateLimits)
+}
+
+func rateLimits(t *testing.T, s *story) {
+	onLane := s.registerSlowMeter(t)
+	reading := func(nonce uint64) envelope.Envelope { return onLane("m/"+slowMeter, nonce) }
+
+	s.mustPost(t, reading(1))
 
 	// All of them at once are too fast, and each node forwards them to the same leader.
 	var batch []envelope.Envelope
@@ -77,14 +119,12 @@ func TestSystemRateLimits(t *testing.T) {
 			t.Errorf("node %d: %d accepted and %d limited", i, accepted, limited)
 		}
 	}
-	for i, r := range s.Client("sunny").SubmitBatch(s.Context(), batch) {
-		if r.Err != nil {
-			t.Errorf("reading %d is lost: %v", i+1, r.Err)
-		}
+	for _, e := range batch {
+		<-time.After(time.Second / 2)
+		s.mustPost(t, e)
 	}
 
-	// A single command gets the status and the headers. These are sent at once, because the bucket fills
-	// again while a slow committee commits one after the other.
+	// A single command gets the status and the headers.
 	var singles sync.WaitGroup
 	var limited atomic.Pointer[envelope.Envelope]
 	for lane := range uint64(fsm.NumberedLanes) {
@@ -95,7 +135,7 @@ func TestSystemRateLimits(t *testing.T) {
 				return
 			}
 			p := decode[api.Problem](t, text)
-			if response.StatusCode != 429 || p.Logged || p.Fields["subject"] != meter || p.Fields["per_minute"] != "120" ||
+			if response.StatusCode != 429 || p.Logged || p.Fields["subject"] != slowMeter || p.Fields["per_minute"] != "120" ||
 				response.Header.Get("RateLimit-Limit") != "5" || response.Header.Get("RateLimit-Remaining") != "0" || response.Header.Get("Retry-After") != "1" {
 				t.Errorf("%d %v %s", response.StatusCode, response.Header, text)
 			}
@@ -106,9 +146,8 @@ func TestSystemRateLimits(t *testing.T) {
 	if limited.Load() == nil {
 		t.Fatal("no single command was limited")
 	}
-	if _, err := s.Client("sunny").Submit(s.Context(), *limited.Load()); err != nil {
-		t.Errorf("the same bytes after the wait: %v", err)
-	}
+	<-time.After(time.Second)
+	s.mustPost(t, *limited.Load())
 
 	for range 3 {
 		if response, text := s.do(t, http.MethodGet, s.Nodes[0].URL+"/v1/markets", s.token(t, "ada"), nil); response.StatusCode != 200 {

@@ -11,10 +11,12 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/testrun/memnet"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/conditions"
 )
@@ -134,6 +136,33 @@ func TestPanicsAreProblems(t *testing.T) {
 // serve runs a server without a node on a socket.
 func serve(t *testing.T, srv *Server) (address string, stop func()) {
 	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return listener.Addr().String(), serveOn(t, srv, listener)
+}
+
+// connectInBubble runs a server without a node on a network in memory, and returns a connection to it.
+// On simulated time, no short time limit ends the handshake.
+func connectInBubble(t *testing.T, srv *Server) *tls.Conn {
+	t.Helper()
+	t.Cleanup(func() { <-time.After(time.Minute) }) // net/http waits before it closes a connection
+	listener := new(memnet.Network).Listen()
+	serveOn(t, srv, listener)
+	raw, err := listener.DialInMemory(t.Context(), listener.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { raw.Close() })
+	if err := raw.SetDeadline(time.Now().Add(20 * time.Second)); err != nil {
+		t.Fatal(err)
+	}
+	return tls.Client(raw, &tls.Config{InsecureSkipVerify: true})
+}
+
+func serveOn(t *testing.T, srv *Server, listener net.Listener) (stop func()) {
+	t.Helper()
 	identity, err := newIdentity(identityConfig{
 		dir: t.TempDir(), hosts: []string{"localhost", "127.0.0.1"}, cluster: srv.config.Genesis.Cluster, node: "node-a",
 		nodeKey: srv.config.NodeKey, log: srv.config.Logger,
@@ -149,10 +178,6 @@ func serve(t *testing.T, srv *Server) (address string, stop func()) {
 	// Without a node there is only the first state to look at.
 	view := machine.View()
 	srv.conditions = conditions.NewWatcher(func() *conditions.Sight { return &conditions.Sight{View: view} })
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- srv.Run(ctx, listener) }()
@@ -168,7 +193,7 @@ func serve(t *testing.T, srv *Server) (address string, stop func()) {
 		}
 	}
 	t.Cleanup(stop)
-	return listener.Addr().String(), stop
+	return stop
 }
 
 func dialTLS(t *testing.T, address string, protocols ...string) *tls.Conn {
@@ -186,36 +211,38 @@ func dialTLS(t *testing.T, address string, protocols ...string) *tls.Conn {
 
 // The server disconnects a client that sends a header slowly or never finishes it.
 func TestSlowHeaderTimeout(t *testing.T) {
-	srv := closedServer(t, Limits{})
-	srv.config.ReadHeaderTimeout = 200 * time.Millisecond
-	address, _ := serve(t, srv)
-	c := dialTLS(t, address)
-	if _, err := fmt.Fprint(c, "GET /v1/markets HTTP/1.1\r\nHost: x\r\nX-Slow: "); err != nil {
-		t.Fatal(err)
-	}
-	begun := time.Now()
-	if _, err := bufio.NewReader(c).ReadString('\n'); err == nil || isTimeout(err) {
-		t.Errorf("the connection is open after %s: %v", time.Since(begun), err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		srv := closedServer(t, Limits{})
+		srv.config.ReadHeaderTimeout = 200 * time.Millisecond
+		c := connectInBubble(t, srv)
+		if _, err := fmt.Fprint(c, "GET /v1/markets HTTP/1.1\r\nHost: x\r\nX-Slow: "); err != nil {
+			t.Fatal(err)
+		}
+		begun := time.Now()
+		if _, err := bufio.NewReader(c).ReadString('\n'); err == nil || isTimeout(err) {
+			t.Errorf("the connection is open after %s: %v", time.Since(begun), err)
+		}
+	})
 }
 
 // The server also disconnects a client that announces a body and does not send it.
 func TestSlowBodyTimeout(t *testing.T) {
-	srv := closedServer(t, Limits{})
-	srv.config.ReadHeaderTimeout = 100 * time.Millisecond
-	address, _ := serve(t, srv)
-	c := dialTLS(t, address)
-	if _, err := fmt.Fprint(c, "POST /v1/commands HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n{"); err != nil {
-		t.Fatal(err)
-	}
-	response, err := http.ReadResponse(bufio.NewReader(c), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer response.Body.Close()
-	if response.StatusCode != http.StatusBadRequest {
-		t.Errorf("status %d", response.StatusCode)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		srv := closedServer(t, Limits{})
+		srv.config.ReadHeaderTimeout = 100 * time.Millisecond
+		c := connectInBubble(t, srv)
+		if _, err := fmt.Fprint(c, "POST /v1/commands HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n{"); err != nil {
+			t.Fatal(err)
+		}
+		response, err := http.ReadResponse(bufio.NewReader(c), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer response.Body.Close()
+		if response.StatusCode != http.StatusBadRequest {
+			t.Errorf("status %d", response.StatusCode)
+		}
+	})
 }
 
 // The same limit applies to a connection that never completes its handshake.

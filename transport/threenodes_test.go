@@ -22,6 +22,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/testrun/memnet"
 	"github.com/tallyvault/tallyvault/transport"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -40,7 +41,7 @@ var running, working = make(chan struct{}, maxRunning), make(chan struct{}, maxW
 
 // takePlace waits for a place and keeps it until the test ends.
 func (c *threeNodes) takePlace(places chan struct{}) {
-	if !c.longest {
+	if !c.longest && c.memory == nil {
 		places <- struct{}{}
 		c.t.Cleanup(func() { <-places })
 	}
@@ -67,6 +68,7 @@ type threeNodes struct {
 	clock  func() time.Time // of the nodes; nil for the real one
 
 	clientClock func() time.Time // nil for the real one
+	memory      *memnet.Network  // nil for real sockets
 	longest     bool             // the test waits for no place, because it decides when the package ends
 
 	mu      sync.Mutex
@@ -114,7 +116,7 @@ func startWith(t testing.TB, change func(*transport.Config), shape func(*genesis
 // found founds the committee and starts its nodes.
 func (c *threeNodes) found(t testing.TB, shape func(*genesis.Genesis)) {
 	t.Helper()
-	if test, ok := t.(*testing.T); ok {
+	if test, ok := t.(*testing.T); ok && c.memory == nil {
 		test.Parallel()
 	}
 	c.t, c.people, c.clients = t, map[string]ed25519.PrivateKey{}, map[string]*client.Client{}
@@ -129,7 +131,7 @@ func (c *threeNodes) found(t testing.TB, shape func(*genesis.Genesis)) {
 	g.Markets = g.Markets[:1]         // energy
 	g.Markets[0].ExpiryBlocks = 3_600 // no reading expires because the machine is busy
 	for i := range c.Nodes {
-		peers[i], apis[i] = listen(t), listen(t)
+		peers[i], apis[i] = c.newListener(), c.newListener()
 		n := &oneNode{Name: fmt.Sprintf("node-%c", 'a'+i)}
 		n.URL = "https://" + apis[i].Addr().String()
 		n.nodeKey, n.cosignerKey, n.dir = keyOf(n.Name), keyOf(n.Name+" cosigner"), filepath.Join(dir, n.Name)
@@ -171,6 +173,14 @@ func (c *threeNodes) now() time.Time {
 	return c.clock()
 }
 
+// newListener listens on a new address of the committee's network.
+func (c *threeNodes) newListener() net.Listener {
+	if c.memory != nil {
+		return c.memory.Listen()
+	}
+	return listen(c.t)
+}
+
 func listen(t testing.TB) net.Listener {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -203,7 +213,7 @@ func (c *threeNodes) another(t *testing.T, config transport.Config, before func(
 	if before != nil {
 		before(srv)
 	}
-	listener := &narrow{Listener: listen(t)}
+	listener := &narrow{Listener: c.newListener()}
 	a.url = "https://" + listener.Addr().String()
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
@@ -237,7 +247,10 @@ func (n *narrow) Accept() (net.Conn, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.open = append(n.open, conn)
-	return conn, conn.(*net.TCPConn).SetWriteBuffer(16 << 10)
+	if socket, ok := conn.(*net.TCPConn); ok {
+		return conn, socket.SetWriteBuffer(16 << 10)
+	}
+	return conn, nil
 }
 
 // hangUp closes all connections that were accepted so far.

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 // bookModel is the slow twin of the book. It sees only the commands and the
@@ -260,7 +262,7 @@ func (m *committee) anyAct(t *rapid.T, j *bookModel) (fx []Effect, r *Refusal) {
 // continue may stand still. Refusals must change nothing; copies and reloaded
 // images must be equal.
 func TestBookLaws(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	property.Check(t, func(rt *rapid.T) {
 		m, j := found(t, 0), newJudge(rt)
 		var copies []*Book
 		var images []string

@@ -9,6 +9,8 @@ import (
 
 	"lukechampine.com/uint128"
 	"pgregory.net/rapid"
+
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 // model is the slow twin of the ledger. It keeps balances as big integers and tries
@@ -77,7 +79,7 @@ func drawLegs(t *rapid.T) []Leg {
 // TestLaws posts random legs beside the slow twin. After every posting the balances
 // agree, the ledger is conserved, and earlier copies are unchanged.
 func TestLaws(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		l := NewLedger()
 		m := &model{assets: map[AccountID]string{}, balances: map[AccountID]*big.Int{}}
 		for i, id := range everybody {
@@ -134,7 +136,7 @@ func agree(t *rapid.T, l *Ledger, m *model) {
 
 // TestCopiesGoTheirOwnWays changes both sides of a copy.
 func TestCopiesGoTheirOwnWays(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		l := NewLedger()
 		for i, id := range everybody {
 			l.Open(id, assetOf(i))
@@ -171,7 +173,7 @@ func reload(t interface{ Fatal(...any) }, l *Ledger) *Ledger {
 
 // TestImage reloads the result of random postings and requires the same rows.
 func TestImage(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		l := NewLedger()
 		for i, id := range everybody {
 			if rapid.Bool().Draw(t, "open") {

@@ -8,11 +8,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
-const defaultHistories = 16
+const fullHistories = 16
 
-var histories = flag.Int("histories", defaultHistories, "number of seeded histories beside the slow twin of rules 2")
+var histories = flag.Int("histories", testrun.Size(4, fullHistories), "number of seeded histories beside the slow twin of rules 2")
 
 // Seeded histories with an activation of rules 2 in their middle agree with the slow twin after every operation.
 // Refusals change nothing, and the history goes on with a reloaded book.
@@ -34,7 +36,7 @@ func TestRules2AgreeWithTwin(t *testing.T) {
 		"owed money is collected from provider/sun", "an owed payout is dropped", "a disbursement repeats an owed payout",
 		"a payment waits for money that is set aside", "a payment fits a budget later", "a payment expires because of a budget",
 	} {
-		if seen[situation] == 0 && ran >= defaultHistories {
+		if seen[situation] == 0 && ran >= fullHistories {
 			t.Errorf("no history reached this: %s", situation)
 		}
 	}

@@ -10,13 +10,15 @@ import (
 	"testing"
 
 	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 // Readers run beside appends, syncs, sealing and merging. They see each leaf whole,
 // with its hashes, as soon as Size counts it.
 func TestReadersBesideTheWriter(t *testing.T) {
 	j := openTiny(t, t.TempDir())
-	const n = 2000
+	n := testrun.Size[uint64](600, 2000)
 	done := make(chan struct{})
 	var readers sync.WaitGroup
 	for r := range uint64(3) {

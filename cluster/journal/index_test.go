@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 func TestIndexKeySeparatesKinds(t *testing.T) {
@@ -43,7 +45,7 @@ func valuesOf(rows []row, key Key) []uint64 {
 // the rows of a key fill several blocks.
 func TestRunAgainstSearch(t *testing.T) {
 	dir := t.TempDir()
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		rows := randomRows(t, 1500)
 		sorted := sortedRows(rows)
 		path := filepath.Join(dir, "run")
@@ -81,7 +83,7 @@ func TestRunAgainstSearch(t *testing.T) {
 
 func TestMergeAgainstSort(t *testing.T) {
 	dir := t.TempDir()
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		var all []row
 		var runs []*run
 		for n := range rapid.Uint64Range(1, 4).Draw(t, "runs") {

@@ -10,11 +10,15 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/tallyvault/tallyvault/internal/testrun"
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 // Opening or verifying finds any flipped byte, and names its file.
 func TestSystemEveryFlippedByteIsNamed(t *testing.T) {
 	dir := makeDamageable(t)
+	sparse := testing.Short() || !testrun.Full()
 	for _, name := range files(t, dir) {
 		path := filepath.Join(dir, name)
 		data, err := os.ReadFile(path)
@@ -24,7 +28,7 @@ func TestSystemEveryFlippedByteIsNamed(t *testing.T) {
 		// Every byte near both ends. Between them, every 23rd byte, which reaches each
 		// column of each kind of row.
 		for at := 0; at < len(data); at++ {
-			if testing.Short() && at%5 != 0 || at > 120 && at < len(data)-120 && at%23 != 0 {
+			if sparse && at%5 != 0 || at > 120 && at < len(data)-120 && at%23 != 0 {
 				continue
 			}
 			altered := bytes.Clone(data)
@@ -46,7 +50,7 @@ func TestSystemEveryFlippedByteIsNamed(t *testing.T) {
 func TestSystemRandomHistories(t *testing.T) {
 	n := 0
 	base := t.TempDir()
-	rapid.Check(t, func(rt *rapid.T) {
+	property.CheckCostly(t, 20, func(rt *rapid.T) {
 		n++
 		h := &history{t: rt, dir: filepath.Join(base, fmt.Sprint(n))}
 		h.open()

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 // A naiveChain is a simple chain for comparison, as maps.
@@ -31,7 +33,7 @@ func (n *naiveChain) delete(from, to uint64) {
 }
 
 func TestChainAgainstMap(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	property.Check(t, func(rt *rapid.T) {
 		start := digest{0xff}
 		c := chain{position: position{base: start, tip: start}}
 		n := naiveChain{make(map[uint64]digest), make(map[uint64]digest), start}

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/tallyvault/tallyvault/internal/format"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 func TestZeroedPages(t *testing.T) {
@@ -100,7 +101,7 @@ func TestForgedMetaPages(t *testing.T) {
 
 func TestTruncatedFiles(t *testing.T) {
 	s := newSpecimen(t)
-	for n := 0; n < len(s.bolt); n += page / 4 {
+	for n := 0; n < len(s.bolt); n += testrun.Size(5, 1) * page / 4 {
 		s.restore(s.bolt[:n], s.mark)
 		s.try("cut to %d bytes", n)
 	}

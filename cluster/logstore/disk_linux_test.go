@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"unsafe"
+
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 // mount mounts a file system for the test. That requires root.
@@ -76,7 +78,7 @@ func TestSystemFailingDisk(t *testing.T) {
 		t.Run(fault, func(t *testing.T) {
 			call, _, _ := strings.Cut(fault, ":")
 			step := 1
-			if testing.Short() {
+			if testing.Short() || !testrun.Full() {
 				step = 7
 			}
 			for n := 1; ; n += step {

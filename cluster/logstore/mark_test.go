@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 func anyMark() *rapid.Generator[mark] {
@@ -33,7 +35,7 @@ func anyMark() *rapid.Generator[mark] {
 }
 
 func TestMarkRoundTrip(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		m := anyMark().Draw(t, "mark")
 		slot, err := m.slot()
 		if err != nil || len(slot) != slotSize {
@@ -122,7 +124,7 @@ func TestUnsyncedMarksSpareTheSyncedOne(t *testing.T) {
 	if err := Create(path); err != nil {
 		t.Fatal(err)
 	}
-	rapid.Check(t, func(rt *rapid.T) {
+	property.Check(t, func(rt *rapid.T) {
 		f, m, err := openMark(path + markSuffix)
 		if err != nil {
 			rt.Fatal(err)

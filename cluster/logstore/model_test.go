@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 // A history is a store under random use with random crashes, and its model.
@@ -96,7 +98,7 @@ func (h *history) do(rt *rapid.T, change func(model), op func() error) {
 }
 
 func TestRandomHistories(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	property.CheckCostly(t, 25, func(rt *rapid.T) {
 		h := &history{rig: newRig(t)}
 		defer os.RemoveAll(h.dir)
 		defer h.kill()

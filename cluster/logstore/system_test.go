@@ -5,6 +5,8 @@ package logstore
 import (
 	"bytes"
 	"testing"
+
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 func TestSystemFlippedBytes(t *testing.T) {
@@ -13,7 +15,7 @@ func TestSystemFlippedBytes(t *testing.T) {
 	nothing := func(boltRow) error { return nil }
 	s.must(f.rows(nothing, nothing))
 	stride, dense := 151, 5
-	if testing.Short() {
+	if testing.Short() || !testrun.Full() {
 		stride, dense = 999, 29
 	}
 	for at := range s.bolt {

@@ -18,9 +18,11 @@ import (
 	"github.com/cloudflare/circl/sign/ed25519"
 	"github.com/hashicorp/raft"
 	"golang.org/x/time/rate"
+
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
-const patience = 10 * time.Second
+var patience = testrun.Deadline(10 * time.Second)
 
 // refusals counts refused connections by reason.
 type refusals struct {

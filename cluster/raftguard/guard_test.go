@@ -123,8 +123,9 @@ func TestCandidatesWait(t *testing.T) {
 			}
 			return p
 		}
+		enough := preVotes(6, 4)
 		for range 6_000 { // ten minutes
-			if _, err := g.checkCandidate("node-b", 6, preVotes(6, 4)); err == nil {
+			if _, err := g.checkCandidate("node-b", 6, enough); err == nil {
 				g.countCandidacy("node-b")
 				heard++
 			}

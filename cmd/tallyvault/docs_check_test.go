@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/urfave/cli/v2"
@@ -121,9 +122,15 @@ func checkProgram(line string) string {
 	return ""
 }
 
+// fixedCommands are the commands that do not depend on the arguments.
+var fixedCommands = sync.OnceValue(func() []*cli.Command { return clicmd.NewApp([]string{"tallyvault"}, nil, nil, nil).Commands })
+
 // isName reports whether the words are the name of a command and nothing else.
 func isName(words []string) bool {
-	c := &cli.Command{Subcommands: clicmd.NewApp(append([]string{"tallyvault"}, words...), nil, nil, nil).Commands}
+	c := &cli.Command{Subcommands: fixedCommands()}
+	if len(words) > 0 && c.Command(words[0]) == nil { // the id of a market
+		c.Subcommands = clicmd.NewApp(append([]string{"tallyvault"}, words...), nil, nil, nil).Commands
+	}
 	for _, word := range words {
 		if c = c.Command(word); c == nil {
 			return false

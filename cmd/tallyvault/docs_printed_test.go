@@ -77,6 +77,9 @@ func linksInSources(t *testing.T, comments bool) []string {
 			return nil
 		}
 		text, err := os.ReadFile(file)
+		if !strings.Contains(string(text), ".md") {
+			return err
+		}
 		if !comments {
 			text = commentLine.ReplaceAll(text, nil)
 		}

@@ -48,6 +48,9 @@ var (
 	// machinePath is an absolute path that exists on one machine only, and not part of a
 	// longer path or a URL.
 	machinePath = regexp.MustCompile(`(^|[^\w./~$}-])/(work|tmp|root)/|(^|[^\w./~$}-])/(home|Us` + `ers)/\w`)
+
+	// Each match of these patterns contains one of suspicious, which are much faster to find.
+	suspicious = []string{"TO" + "DO", "FIX", "XX", "HA" + "CK", "/work", "/tmp", "/root", "/home", "/Users"}
 )
 
 // texts are files written by people, by extension or name.
@@ -100,6 +103,9 @@ func checkText(name string, content []byte) []finding {
 	number := 0
 	for line := range strings.Lines(string(content)) {
 		number++
+		if !slices.ContainsFunc(suspicious, func(part string) bool { return strings.Contains(line, part) }) {
+			continue
+		}
 		place := fmt.Sprintf("%s:%d", name, number)
 		if found := leftover.FindString(line); found != "" {
 			broken = append(broken, finding{place, found + ": finish the work, or open an issue; notes in the code are forgotten"})

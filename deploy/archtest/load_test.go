@@ -103,9 +103,29 @@ func ignoredAtTop(t *testing.T) func(name string) bool {
 	}
 }
 
-// sources parses all Go files of the module, including those for other systems, but not
-// nested modules.
+// parsedModule has the sources, which all tests share and none changes.
+var parsedModule struct {
+	sync.Mutex
+	sources   []source
+	positions []*token.File
+}
+
+// sources returns all Go files of the module, including those for other systems, but not
+// nested modules. It adds their positions to fset, which must be empty.
 func sources(t *testing.T, fset *token.FileSet) []source {
+	t.Helper()
+	parsedModule.Lock()
+	defer parsedModule.Unlock()
+	if parsedModule.sources == nil {
+		own := token.NewFileSet()
+		parsedModule.sources = parseModule(t, own)
+		parsedModule.positions = slices.Collect(own.Iterate)
+	}
+	fset.AddExistingFiles(parsedModule.positions...)
+	return slices.Clone(parsedModule.sources)
+}
+
+func parseModule(t *testing.T, fset *token.FileSet) []source {
 	t.Helper()
 	var all []source
 	names := files(t)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 func key(name string) ed25519.PrivateKey {
@@ -100,7 +101,7 @@ func TestThresholds(t *testing.T) {
 func TestEveryByteCounts(t *testing.T) {
 	s := signed(t, 3)
 	file := s.Envelope.JSON()
-	for i := 0; i < len(file); i += 3 {
+	for i := 0; i < len(file); i += testrun.Size(13, 3) {
 		changed := bytes.Clone(file)
 		changed[i] ^= 1
 		g, err := Parse(changed)

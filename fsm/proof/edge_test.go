@@ -11,6 +11,8 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 	"pgregory.net/rapid"
+
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 // slowRoot implements the definition in section 2.1 of RFC 6962 literally.
@@ -41,7 +43,7 @@ func (m memory) ReadHashes(indexes []int64) ([]tlog.Hash, error) {
 }
 
 func TestEdgeAgainstTlogAndTheRFC(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(0, 300).Draw(t, "leaves")
 		var edge Edge
 		var stored memory

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 func TestVerifyCheckpoint(t *testing.T) {
@@ -158,8 +160,9 @@ func TestNoteWithSpareCosignatureMangled(t *testing.T) {
 
 // mangle calls try with every way to change, remove or double one byte.
 func mangle(data []byte, try func(what string, at int, mangled []byte)) {
+	flips := []byte{1, 4, 0x20, 0x80} // outside the full run, the bytes take turns
 	for i := range data {
-		for _, flip := range []byte{1, 4, 0x20, 0x80} {
+		for _, flip := range testrun.Size(flips[i%len(flips):][:1], flips) {
 			mangled := bytes.Clone(data)
 			mangled[i] ^= flip
 			try("flipped", i, mangled)

@@ -15,6 +15,8 @@ import (
 	"github.com/oasisprotocol/curve25519-voi/curve/scalar"
 	"github.com/oasisprotocol/curve25519-voi/primitives/ed25519"
 	"pgregory.net/rapid"
+
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 // signer makes keys from numbers, so that every run uses the same keys.
@@ -37,7 +39,7 @@ func newSigner(t rapid.TB, number int) signer {
 // every signature, for any mixture of signers and any damage.
 func TestBatchAgreesWithLibrary(t *testing.T) {
 	options := &ed25519.Options{Verify: ed25519.VerifyOptionsZIP_215}
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		var signers []signer
 		for i := range rapid.IntRange(1, 5).Draw(t, "signers") {
 			signers = append(signers, newSigner(t, i))
@@ -156,7 +158,7 @@ func crossed(t *testing.T, victim *PublicKey, thief signer, message []byte) (sig
 // Valid signatures of any signers in any order pass the combined check, so that Verify
 // need not check each of them separately.
 func TestBatchHoldsTogether(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		var signers []signer
 		for i := range 3 {
 			signers = append(signers, newSigner(t, i))

@@ -10,6 +10,8 @@ import (
 	"github.com/oasisprotocol/curve25519-voi/curve"
 	"github.com/oasisprotocol/curve25519-voi/curve/scalar"
 	"pgregory.net/rapid"
+
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 // twisted returns the owner's own signature with a part of small order in R. It is
@@ -54,7 +56,7 @@ func clamped(b []byte) []byte {
 // VerifyExact agrees with crypto/ed25519 on damaged and undamaged signatures, and
 // accepts none that ZIP-215 refuses.
 func TestExactAgreesWithStandardLibrary(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		by, message := newSigner(t, rapid.IntRange(0, 3).Draw(t, "by")), fmt.Appendf(nil, "message %d", rapid.Int().Draw(t, "message"))
 		sig := [Size]byte(circl.Sign(by.private, message))
 		damage := rapid.SampledFrom([]string{"nothing", "bit", "torsion", "other"}).Draw(t, "damage")

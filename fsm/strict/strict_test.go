@@ -6,6 +6,8 @@ import (
 
 	"lukechampine.com/uint128"
 	"pgregory.net/rapid"
+
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 type head struct {
@@ -86,7 +88,7 @@ func TestRefusals(t *testing.T) {
 }
 
 func TestRoundTripOfAnything(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		in := sample{
 			head:   head{At: rapid.Int64().Draw(t, "at")},
 			Amount: uint128.New(rapid.Uint64().Draw(t, "lo"), rapid.Uint64().Draw(t, "hi")),

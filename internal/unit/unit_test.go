@@ -7,6 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 func TestPower(t *testing.T) {
@@ -29,7 +30,7 @@ func TestPower(t *testing.T) {
 }
 
 func TestShiftIsExact(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		number, n := rapid.StringMatching(`[0-9]{1,22}(\.[0-9]{1,22})?`).Draw(t, "number"), rapid.IntRange(-24, 24).Draw(t, "n")
 		want, _ := new(big.Rat).SetString(number + "e" + big.NewInt(int64(n)).String())
 		if got, ok := new(big.Rat).SetString(Shift(number, n)); !ok || got.Cmp(want) != 0 {

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
@@ -36,7 +37,7 @@ func identityOf(n uint64) oracle.Identity { return oracle.Identity{byte(n >> 8),
 // The attestations contain exactly the given votes, keep the limits, and have the
 // right hash in every range.
 func TestAttestationsContainTheVotes(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		var ballots []ballot
 		n := uint64(rapid.IntRange(1, 5).Draw(t, "first"))
 		for range rapid.IntRange(0, 3000).Draw(t, "votes") {

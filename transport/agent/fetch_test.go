@@ -13,6 +13,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -41,7 +42,7 @@ func pageOfOne(t *testing.T, after string) api.Readings {
 func voterAt(t *testing.T, node http.HandlerFunc) *marketVoter {
 	server := httptest.NewTLSServer(node)
 	t.Cleanup(server.Close)
-	config := client.Config{URLs: []string{server.URL}, CA: x509.NewCertPool(), NoRetry: true, Timeout: 5 * time.Second}
+	config := client.Config{URLs: []string{server.URL}, CA: x509.NewCertPool(), NoRetry: true, Timeout: testrun.Deadline(5 * time.Second)}
 	config.CA.AddCert(server.Certificate())
 	c, err := client.Dial(config)
 	if err != nil {

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 const quarter = hourMs / 4
@@ -164,7 +166,7 @@ func TestOutliers(t *testing.T) {
 // The median and the MAD do not depend on the order. A minority of extreme values
 // cannot move them beyond the other values.
 func TestMiddleIsRobust(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		calm := rapid.SliceOfN(rapid.Uint64Range(100, 110), 5, 50).Draw(t, "calm")
 		wild := rapid.SliceOfN(rapid.Uint64(), 0, (len(calm)-1)/2).Draw(t, "wild")
 		all := rapid.Permutation(append(wild, calm...)).Draw(t, "all")

@@ -142,7 +142,7 @@ func cacheOf(s Source) *SeriesCache {
 
 func TestSeriesFromServers(t *testing.T) {
 	s := serve(t, goodSeries)
-	l := cacheOf(Source{URL: s.URL, Timeout: Duration(50 * time.Millisecond)})
+	l := cacheOf(Source{URL: s.URL})
 	must := func(want string) {
 		t.Helper()
 		err := l.Load(context.Background())
@@ -170,6 +170,7 @@ func TestSeriesFromServers(t *testing.T) {
 		t.Errorf("%d registers of %d meters", registers, meters)
 	}
 	s.wait = time.Minute
+	l.entries["r"].source.Timeout = Duration(50 * time.Millisecond)
 	must("deadline exceeded")
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -266,7 +267,7 @@ func lies() []lie {
 func TestSystemFalseRegisters(t *testing.T) {
 	for _, l := range lies() {
 		t.Run(l.name, func(t *testing.T) {
-			for seed := range uint64(4) { // one with all agents, and one without each
+			for seed := range testrun.Size[uint64](2, 4) { // one with all agents, and one without each
 				simulate(t, l, seed)
 			}
 		})

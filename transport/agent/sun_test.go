@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 // Sunrise, noon and sunset agree with almanacs to the minute. At sunrise and sunset
@@ -35,7 +37,7 @@ func TestSunOfAlmanacs(t *testing.T) {
 
 // The extremes agree with a search over every minute.
 func TestExtremesOfTheSun(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		site := Site{rapid.Float64Range(-90, 90).Draw(t, "latitude"), rapid.Float64Range(-180, 180).Draw(t, "longitude")}
 		from := rapid.Int64Range(0, 4_000_000_000_000).Draw(t, "from")
 		to := from + rapid.Int64Range(1, 3*dayMs).Draw(t, "length")

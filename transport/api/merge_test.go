@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 // drawAddition draws one of few additions, so that many have the same admin or key.
@@ -23,7 +24,7 @@ func drawAddition(t *rapid.T, adminOf func(key byte) string) Addition {
 
 // Nodes merge what they get, in any order and several times, and end with the same.
 func TestMergeOnNodes(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		all := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) Addition {
 			return drawAddition(t, func(key byte) string { return fmt.Sprint("admin ", key/2) })
 		}), 1, 12).Draw(t, "additions")
@@ -48,7 +49,7 @@ func TestMergeOnNodes(t *testing.T) {
 // The order does not matter for unproven claims of nodes either, and the claim of one node removes nothing that
 // two nodes claim.
 func TestMergeOfClaims(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		all := rapid.SliceOf(rapid.Custom(func(t *rapid.T) Addition {
 			a := drawAddition(t, func(byte) string { return rapid.SampledFrom([]string{"ann", "ben"}).Draw(t, "admin") })
 			a.Nodes = 1

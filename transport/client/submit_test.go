@@ -61,7 +61,11 @@ func TestRefusalAfterAnOpenAttempt(t *testing.T) {
 		},
 	} {
 		var attempts atomic.Int32
+		ctx, cancel := context.WithCancel(t.Context())
 		c := clientOf(t, func(w http.ResponseWriter, r *http.Request) {
+			if attempts.Load() >= 2 { // the client has gone on after the refusal
+				time.AfterFunc(time.Second, cancel)
+			}
 			switch {
 			case !submits(r):
 				w.WriteHeader(http.StatusServiceUnavailable)
@@ -75,7 +79,6 @@ func TestRefusalAfterAnOpenAttempt(t *testing.T) {
 				fmt.Fprint(w, `{"code":"Expired"}`)
 			}
 		})
-		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		var err error
 		if strings.HasSuffix(path, ":batch") {
 			err = c.SubmitBatch(ctx, []envelope.Envelope{oneReading(t)})[0].Err
@@ -110,14 +113,17 @@ func TestRefusalBesideASilentNode(t *testing.T) {
 // The client ignores an outcome that names another command or none.
 func TestOutcomeOfAnotherCommand(t *testing.T) {
 	for _, answered := range []api.Outcome{{}, {ID: strings.Repeat("ab", 32), Accepted: true}} {
+		ctx, cancel := context.WithCancel(t.Context())
 		c := clientOf(t, func(w http.ResponseWriter, r *http.Request) {
+			if submits(r) { // the caller's time begins when the command has arrived
+				time.AfterFunc(300*time.Millisecond, cancel)
+			}
 			var body any = answered
 			if strings.HasSuffix(r.URL.Path, ":batch") {
 				body = api.BatchLine{Line: 1, Outcome: &answered}
 			}
 			_ = json.NewEncoder(w).Encode(body)
 		})
-		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 		o, err := c.Submit(ctx, oneReading(t))
 		if !errors.Is(err, client.ErrUnknown) {
 			t.Errorf("answer %+v gave outcome %+v, %v", answered, o, err)

@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/strict"
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/schema"
@@ -90,7 +91,7 @@ func parse(t interface{ Fatal(...any) }, text []byte) any {
 func TestCodecOutputIsValid(t *testing.T) {
 	for _, d := range all(t) {
 		t.Run(d.name, func(t *testing.T) {
-			rapid.Check(t, func(t *rapid.T) {
+			property.CheckCostly(t, 20, func(t *rapid.T) {
 				text := d.draw(t)
 				if err := d.schema.Validate(parse(t, text)); err != nil {
 					t.Fatalf("%s\n%v", text, err)
@@ -104,7 +105,7 @@ func TestCodecOutputIsValid(t *testing.T) {
 func TestCodecAndSchemaAgreeOnMangledObjects(t *testing.T) {
 	for _, d := range all(t) {
 		t.Run(d.name, func(t *testing.T) {
-			rapid.Check(t, func(t *rapid.T) {
+			property.CheckCostly(t, 20, func(t *rapid.T) {
 				v := parse(t, d.draw(t))
 				what := mangle(t, v)
 				text, err := json.Marshal(v)
@@ -340,7 +341,7 @@ func TestDecimalsEndAtTheirBound(t *testing.T) {
 		pattern := regexp.MustCompile(p.Schema.Pattern)
 		most := strings.TrimPrefix(p.Schema.Pattern[strings.LastIndex(p.Schema.Pattern, "|"):], "|")
 		most = strings.TrimSuffix(most, ")$")
-		rapid.Check(t, func(t *rapid.T) {
+		property.Check(t, func(t *rapid.T) {
 			n := rapid.StringMatching(`[0-9]{1,41}`).Draw(t, "n")
 			// Half of the numbers start with the same digits as the limit.
 			if rapid.Bool().Draw(t, "near") {

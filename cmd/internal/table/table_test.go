@@ -11,6 +11,8 @@ import (
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
 	"pgregory.net/rapid"
+
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 func TestDecode(t *testing.T) {
@@ -69,7 +71,7 @@ func TestKind(t *testing.T) {
 // TestEach compares the rows of long texts with those that the library reads alone.
 func TestEach(t *testing.T) {
 	letters := rapid.RuneFrom([]rune("a1 ;;;\t\n\n\u00a0ä\""))
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		line := strings.ReplaceAll(rapid.StringOf(letters).Draw(t, "line"), `"`, "")
 		text := strings.Repeat(line, rapid.IntRange(0, 2*HeadBytes/(len(line)+1)).Draw(t, "times")) + rapid.StringOf(letters).Draw(t, "end")
 		d := Dialect{Separator: rapid.SampledFrom([]rune(";\t")).Draw(t, "separator")}

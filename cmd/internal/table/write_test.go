@@ -10,6 +10,8 @@ import (
 
 	"github.com/xuri/excelize/v2"
 	"pgregory.net/rapid"
+
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 func TestText(t *testing.T) {
@@ -27,7 +29,7 @@ func TestText(t *testing.T) {
 // use. No cell may begin like a formula, and no row may be too many.
 func TestNoFormulas(t *testing.T) {
 	letters := rapid.RuneFrom([]rune("=+-@;,\t\r\n\v\f\u0085\u2028\"' |a1"))
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		text := rapid.StringOf(letters).Draw(t, "text")
 		var file strings.Builder
 		if err := (Sheet{Rows: [][]string{{"Date", "Text"}, {"2026-11-30", text}}}).CSV(&file); err != nil {

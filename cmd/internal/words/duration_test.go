@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 func TestDurationsAreReadAndWritten(t *testing.T) {
@@ -26,7 +27,7 @@ func TestDurationsAreReadAndWritten(t *testing.T) {
 }
 
 func TestWrittenDurationsCanBeTyped(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		d := time.Duration(rapid.Int64Min(0).Draw(t, "d")).Truncate(rapid.SampledFrom([]time.Duration{1, time.Second, time.Minute, time.Hour}).Draw(t, "unit"))
 		for _, text := range []string{Duration(d), d.String()} {
 			if got, err := ParseDuration(text); got != d || err != nil {

@@ -6,6 +6,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 func TestRegister(t *testing.T) {
@@ -40,7 +41,7 @@ func TestRegister(t *testing.T) {
 }
 
 func TestRegisterRoundTrip(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		units := rapid.Uint64().Draw(t, "units")
 		decimals := rapid.Uint8Range(0, 9).Draw(t, "decimals")
 		text := ""

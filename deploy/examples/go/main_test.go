@@ -12,6 +12,7 @@ import (
 
 	"github.com/cloudflare/circl/sign/ed25519"
 
+	"github.com/tallyvault/tallyvault/internal/testrun"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 	"github.com/tallyvault/tallyvault/transport/client/outbox"
@@ -108,7 +109,7 @@ func TestServeEndsWithItsContext(t *testing.T) {
 		if err != nil {
 			t.Error(err)
 		}
-	case <-time.After(10 * time.Second):
+	case <-time.After(testrun.Deadline(10 * time.Second)):
 		t.Fatal("the gateway still waits for its input")
 	}
 	if err := box.Close(); err != nil {

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"go.etcd.io/bbolt"
+
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 // Every stored measurement is accepted or refused exactly once, and the outbox learns the result,
@@ -23,7 +25,7 @@ func TestSystemCrashAtEveryStep(t *testing.T) {
 	}
 }
 
-var seeds = flag.Int("seeds", 10, "lives of a gateway that TestSystemCrashAtEveryStep goes through")
+var seeds = flag.Int("seeds", testrun.Size(2, 10), "lives of a gateway that TestSystemCrashAtEveryStep goes through")
 
 func crash(t *testing.T, seed uint64) {
 	l := &life{

@@ -12,10 +12,11 @@ import (
 	"testing"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/bankstatement"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 var (
-	banks     = flag.Uint64("banks", 400, "simulate so many banks")
+	banks     = flag.Uint64("banks", testrun.Size[uint64](40, 400), "simulate so many banks")
 	firstBank = flag.Uint64("seed", 0, "begin with this one")
 )
 

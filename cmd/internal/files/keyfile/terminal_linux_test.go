@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 // TestAsksAtTheTerminal acts as the person at a pseudo terminal: it answers each prompt when
@@ -76,7 +78,7 @@ func play(person *os.File, answers []string) string {
 // awaitSilence waits until the program has turned off the echo, which it does right after the
 // prompt. Any terminal would show text typed before that.
 func awaitSilence(person *os.File) {
-	for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); {
+	for deadline := time.Now().Add(testrun.Deadline(10 * time.Second)); time.Now().Before(deadline); {
 		settings, err := unix.IoctlGetTermios(int(person.Fd()), unix.TCGETS)
 		if err != nil || settings.Lflag&unix.ECHO == 0 {
 			return

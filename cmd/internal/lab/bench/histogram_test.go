@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 func TestBucketsFollowEachOther(t *testing.T) {
@@ -49,7 +51,7 @@ func TestQuantiles(t *testing.T) {
 // A quantile of added histograms differs from the one of the sorted samples by less than
 // the width of a bucket.
 func TestQuantilesAgainstSorting(t *testing.T) {
-	seed := rand.Uint64()
+	seed := testrun.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	var all []time.Duration
 	sum := &histogram{}

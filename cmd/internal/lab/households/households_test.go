@@ -10,6 +10,9 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/tallyvault/tallyvault/internal/testrun"
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 func generate(t *testing.T, seed uint64, config Config) []Series {
@@ -89,7 +92,8 @@ func TestDaysAreBelievable(t *testing.T) {
 	} {
 		t.Run(place.name, func(t *testing.T) {
 			for _, s := range generate(t, 42, Config{
-				Households: 12, PV: 8, Start: time.Date(2023, 1, 1, 0, 0, 0, 0, zone), Count: 365 * 24, Interval: time.Hour, LatitudeMilli: place.latitude,
+				Households: testrun.Size(1, 12), PV: testrun.Size(1, 8),
+				Start: time.Date(2023, 1, 1, 0, 0, 0, 0, zone), Count: 365 * 24, Interval: time.Hour, LatitudeMilli: place.latitude,
 			}) {
 				low, high := uint64(3_000), uint64(60_000)
 				if s.Kind == PV {
@@ -107,7 +111,8 @@ func TestDaysAreBelievable(t *testing.T) {
 
 // TestYearsAreBelievable checks averages, which are free of the noise of single days.
 func TestYearsAreBelievable(t *testing.T) {
-	all := generate(t, 1, Config{Households: 60, PV: 30, Start: time.Date(2023, 1, 1, 0, 0, 0, 0, zone), Count: 365 * 24, Interval: time.Hour, LatitudeMilli: 50_000})
+	count := testrun.Size(10, 60)
+	all := generate(t, 1, Config{Households: count, PV: count / 2, Start: time.Date(2023, 1, 1, 0, 0, 0, 0, zone), Count: 365 * 24, Interval: time.Hour, LatitudeMilli: 50_000})
 	var homes, january, july, installed, winterSun, summerSun uint64
 	for _, s := range all {
 		days := daily(s, 24)
@@ -130,7 +135,7 @@ func TestYearsAreBelievable(t *testing.T) {
 			installed += s.CapacityW
 		}
 	}
-	if mean := homes / 60 / 365; mean < 8_000 || mean > 25_000 {
+	if mean := homes / uint64(count) / 365; mean < 8_000 || mean > 25_000 {
 		t.Errorf("a household takes %d Wh on a mean day", mean)
 	}
 	if january <= july*11/10 {
@@ -176,7 +181,7 @@ func TestHouseholdsHaveEvenings(t *testing.T) {
 func TestNightIsDark(t *testing.T) {
 	for _, latitude := range []int64{-70_000, -33_900, 0, 52_500, 66_000} {
 		dark := 0
-		config := Config{PV: 3, Start: time.Date(2023, 1, 1, 0, 0, 0, 0, zone), Count: 365 * 48, LatitudeMilli: int(latitude)}
+		config := Config{PV: testrun.Size(1, 3), Start: time.Date(2023, 1, 1, 0, 0, 0, 0, zone), Count: 365 * 48, LatitudeMilli: int(latitude)}
 		for _, s := range generate(t, 9, config) {
 			for i := 1; i < len(s.Points); i++ {
 				energy := s.Points[i].Register - s.Points[i-1].Register
@@ -188,11 +193,11 @@ func TestNightIsDark(t *testing.T) {
 				}
 			}
 		}
-		if dark < 3*365*48/4 {
-			t.Errorf("at %d there are %d dark half-hours in a year of three plants", latitude, dark)
+		if dark < config.PV*365*48/4 {
+			t.Errorf("at %d there are %d dark half-hours in a year of %d plants", latitude, dark, config.PV)
 		}
 	}
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		latitude := rapid.Int64Range(-90_000, 90_000).Draw(t, "latitude")
 		minute := rapid.Int64Range(0, 200*365*minutesPerDay).Draw(t, "minute")
 		day := float64(dayOfYear(minute / minutesPerDay))

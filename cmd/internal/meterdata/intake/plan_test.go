@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 // series reads one meter of half-hours from a start in minutes. An empty value is a gap.
@@ -134,7 +135,7 @@ func TestDenseValues(t *testing.T) {
 // the next one. However often the import is interrupted, the register ends at the file's
 // sum, rounded down, and no time is sent twice.
 func TestInterrupted(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		values := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) string {
 			return fmt.Sprintf("0.%07d", rapid.IntRange(0, 9_999_999).Draw(t, "value"))
 		}), 1, 20).Draw(t, "values")

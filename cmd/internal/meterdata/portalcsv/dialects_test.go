@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/internal/testrun/property"
 )
 
 // dialect is a random form of a file.
@@ -57,7 +58,7 @@ func (d dialect) number(wh int) string {
 // TestAnyDialect writes the same energy in random forms, as intervals, net values or readings of a
 // register. The sum must always be right.
 func TestAnyDialect(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		d := drawDialect(t)
 		kind := rapid.SampledFrom([]string{"interval", "net", "register"}).Draw(t, "kind")
 		register := rapid.IntRange(1_000_000, 9_000_000).Draw(t, "register")

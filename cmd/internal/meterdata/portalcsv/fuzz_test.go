@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 var idForm = regexp.MustCompile(`^[a-z][a-z0-9._-]{0,63}$`)
@@ -98,7 +99,7 @@ func TestDamagedFiles(t *testing.T) {
 		if len(c.text) > 5000 {
 			continue
 		}
-		for range 8 {
+		for range testrun.Size(2, 8) {
 			text := []byte(c.text)
 			for range 1 + random.IntN(3) {
 				from := random.IntN(len(text))

@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/audit"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -304,7 +305,7 @@ func TestRows(t *testing.T) {
 
 // A node that sends texts without an end makes no answer without an end.
 func TestLongAnswers(t *testing.T) {
-	s, long := good(), strings.Repeat("x\u202e\x1b\n", 1<<20)
+	s, long := good(), strings.Repeat("x\u202e\x1b\n", testrun.Size(1<<14, 1<<20))
 	s.Conditions = []api.Condition{{Condition: long, Severity: api.Critical, Sentence: long}}
 	s.Nodes[1].Name, s.Nodes[2].Silent = long, long
 	s.Nodes[1].Report.Value.Metrics.Missing = slices.Repeat([]string{long}, 100)
