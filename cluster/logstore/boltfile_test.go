@@ -35,7 +35,7 @@ func rowsOf(path string) (conf, logs map[string]string, err error) {
 // buckets, deep trees, long keys, rows over many pages, and other page sizes.
 func TestBoltFilesAreRead(t *testing.T) {
 	dir := fastDir(t)
-	property.Check(t, func(rt *rapid.T) {
+	property.CheckCostly(t, 30, func(rt *rapid.T) {
 		path := filepath.Join(dir, "any.db")
 		defer os.Remove(path)
 		db, err := bbolt.Open(path, 0o600, &bbolt.Options{

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 // Replication reads while a snapshot deletes from the front and a new leader from the
@@ -34,7 +36,7 @@ func TestReadersDuringDeletions(t *testing.T) {
 			}
 		})
 	}
-	for term := uint64(1); term <= 150; term++ {
+	for term := uint64(1); term <= testrun.Size[uint64](45, 150); term++ {
 		r.grow(20, term)
 		first, last := r.model.ends()
 		r.delete(last-term%15, last)

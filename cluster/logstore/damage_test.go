@@ -183,7 +183,7 @@ func TestDamagedMarks(t *testing.T) {
 	s := newSpecimen(t)
 	path := s.path() + markSuffix
 	for at := range s.mark {
-		if in := at % slotSize; in < 800 && in%7 == 0 || in%397 == 0 {
+		if in := at % slotSize; in < 800 && in%testrun.Size(21, 7) == 0 || in%397 == 0 {
 			s.corrupt(path, at, []byte{s.mark[at] ^ 1<<(at%8)}, "byte %d of the mark flipped", at)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/tallyvault/tallyvault/cluster/peer"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 // pass lets that much of a bubble's time pass.
@@ -124,12 +125,13 @@ func TestCandidatesWait(t *testing.T) {
 			return p
 		}
 		enough := preVotes(6, 4)
-		for range 6_000 { // ten minutes
+		every := testrun.Size(400*time.Millisecond, 100*time.Millisecond)
+		for range 10 * time.Minute / every {
 			if _, err := g.checkCandidate("node-b", 6, enough); err == nil {
 				g.countCandidacy("node-b")
 				heard++
 			}
-			pass(100 * time.Millisecond)
+			pass(every)
 		}
 		if heard < 30 || heard > 60 {
 			t.Errorf("a candidate that never leads is heard %d times in ten minutes", heard)

@@ -226,7 +226,7 @@ func checkGo(dir string, words []string) string {
 			if err != nil {
 				return err.Error()
 			}
-			names += strings.Join(regexp.MustCompile(`(?m)^func (Test|Fuzz|Benchmark|Example)\w*`).FindAllString(string(text), -1), "\n") + "\n"
+			names += strings.Join(regexp.MustCompile(`\nfunc (Test|Fuzz|Benchmark|Example)\w*`).FindAllString(string(text), -1), "\n") + "\n"
 		}
 	}
 	for _, pattern := range patterns {

@@ -119,7 +119,7 @@ func declaredTests(t *testing.T, folder string, system bool) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	declared := regexp.MustCompile(`(?m)^func ((Test|Fuzz|Benchmark)\w+)`)
+	declared := regexp.MustCompile(`\nfunc ((Test|Fuzz|Benchmark)\w+)`)
 	var names []string
 	for _, path := range paths {
 		text := readFile(t, filepath.Join(folder, filepath.Base(path)))
