@@ -114,7 +114,7 @@ func meterRegister(c *cli.Context) error {
 			rows = rest
 		case signing.MayRepeat(c):
 			return reportKnown(c, rows, waiting)
-		case !c.Bool("json"): // A program gets the cluster's refusal.
+		case c.Bool("submit") && !c.Bool("json"): // A program gets the cluster's refusal.
 			return list.named(errors.New("it has no new meter"))
 		}
 	}

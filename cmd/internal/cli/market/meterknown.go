@@ -20,10 +20,8 @@ import (
 // that broke off can be repeated. If no node answers, all stay. from is the time of the flags. waiting are the commands
 // with the posted meters.
 func withoutKnown(c *cli.Context, meters []fsm.MeterRow, from int64) (rest []fsm.MeterRow, waiting []envelope.Envelope) {
-	// A time that comes from the clock is another one in each run.
-	byClock := !c.IsSet("counts-from") || strings.EqualFold(c.String("counts-from"), "now") || strings.HasSuffix(c.String("counts-from"), " ago")
 	same := func(m, known fsm.MeterRow) bool {
-		if byClock && m.CountsFrom == from {
+		if m.CountsFrom == from && couldHaveGiven(c, from, known.CountsFrom) {
 			m.CountsFrom = known.CountsFrom
 		}
 		return m == known
@@ -34,7 +32,7 @@ func withoutKnown(c *cli.Context, meters []fsm.MeterRow, from int64) (rest []fsm
 	}
 	rest = slices.Clone(meters)
 	_ = importer.AskOnce(c, func(ctx context.Context, node *client.Client) error { // the signature reports a failure
-		registered := signing.RegisteredMeters(ctx, node, c.String("market"), meters)
+		registered := signing.RegisteredMeters(ctx, c, node, c.String("market"), meters)
 		rest = leaveOut(c, rest, source+"registered already", func(m fsm.MeterRow) bool { return same(m, registered[m.Meter]) })
 		rows, commands := postedMeters(ctx, c, node)
 		needed := make([]bool, len(commands))
@@ -56,6 +54,17 @@ func withoutKnown(c *cli.Context, meters []fsm.MeterRow, from int64) (rest []fsm
 	return rest, waiting
 }
 
+// couldHaveGiven reports whether an earlier run with the same --counts-from could have given the recorded time. A time
+// that comes from the clock is later in each run. An earlier one asks for units that the record leaves out.
+func couldHaveGiven(c *cli.Context, from, recorded int64) bool {
+	if !c.IsSet("counts-from") {
+		return true
+	}
+	text := c.String("counts-from")
+	byClock := strings.EqualFold(text, "now") || strings.HasSuffix(text, " ago")
+	return byClock && from >= recorded
+}
+
 // postedMeter is a row of a registration that waits for approval.
 type postedMeter struct {
 	fsm.MeterRow
@@ -74,6 +83,9 @@ func postedMeters(ctx context.Context, c *cli.Context, node *client.Client) (row
 		if !is || b.Market != c.String("market") || len(c.StringSlice("key")) >= p.Required {
 			continue
 		}
+		if len(p.Declined) > 0 { // An admin who has declined can only approve a new command.
+			continue
+		}
 		for _, row := range b.Meters {
 			rows[row.Meter] = postedMeter{row, len(commands)}
 		}
@@ -87,13 +99,13 @@ func reportKnown(c *cli.Context, meters []fsm.MeterRow, waiting []envelope.Envel
 	if len(waiting) > 0 {
 		return signing.PostAgain(c, waiting)
 	}
-	e, _, err := signing.BuildThreshold(c, "register_meters", func(h fsm.ThresholdHeader) (any, error) {
+	e, g, err := signing.BuildThreshold(c, "register_meters", func(h fsm.ThresholdHeader) (any, error) {
 		return &fsm.RegisterMeters{ThresholdHeader: h, Market: c.String("market"), Meters: splitRegistrations(c, meters)[0]}, nil
 	})
 	if err != nil {
 		return err
 	}
-	return signing.ReportRecorded(c, e, phrase.Count(uint64(len(meters)), "meter"))
+	return signing.ReportRecorded(c, e, g, phrase.Count(uint64(len(meters)), "meter"))
 }
 
 const postedAlready = "posted already: tallyvault command pending"

@@ -53,10 +53,10 @@ func commandPost(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if !signed {
-		if e, err = ReviewAndSign(c, e, g); err != nil {
-			return unlessRecorded(c, e, g, err)
-		}
+	if signed {
+		warnIfRecorded(c, e, g)
+	} else if e, err = ReviewAndSign(c, e, g); err != nil {
+		return unlessRecorded(c, e, g, err)
 	}
 	return postOne(c, e)
 }

@@ -29,7 +29,12 @@ func MayRepeat(c *cli.Context) bool {
 
 // ReportRecorded prints that a command is needless. Its JSON has the members of a posted command, and
 // the file of --out is written too, because scripts read both. record describes the cluster's record.
-func ReportRecorded(c *cli.Context, e envelope.Envelope, record string) error {
+func ReportRecorded(c *cli.Context, e envelope.Envelope, g *genesis.Signed, record string) error {
+	if !c.Bool("check") {
+		if err := checkAdmins(c, g); err != nil {
+			return err
+		}
+	}
 	shell.PrintMessage(c, "Recorded already, in the same form: %s.\n", record)
 	if c.Bool("check") {
 		return nil
@@ -70,7 +75,15 @@ func unlessRecorded(c *cli.Context, e envelope.Envelope, g *genesis.Signed, refu
 	if record == "" {
 		return refusal
 	}
-	return ReportRecorded(c, e, record)
+	return ReportRecorded(c, e, g, record)
+}
+
+// warnIfRecorded is for a command that is signed already. It is posted in any case: if it made the record itself,
+// the cluster answers with its outcome.
+func warnIfRecorded(c *cli.Context, e envelope.Envelope, g *genesis.Signed) {
+	if record, _ := findRecord(c, e, g); record != "" { // the posting reports a failure
+		shell.PrintMessage(c, "warning: recorded already, in the same form: %s. Nobody has to approve it again\n", record)
+	}
 }
 
 // findRecord describes the cluster's record of a deposit or of meters, if it has the form of the command.
@@ -107,10 +120,18 @@ func (r *review) recordOfDeposit(ctx context.Context, b *fsm.Deposit) string {
 		return ""
 	}
 	d := found.Deposits[0]
-	if d.Account != b.Account || d.Amount != b.Amount.String() || r.mayBeReversed(ctx, d) {
-		return ""
+	record := fmt.Sprintf("the deposit %q for %s, in receipt %d of %s", b.Reference, d.Account, d.Leaf, words.Time(d.At))
+	switch {
+	case d.Account != b.Account:
+		shell.PrintMessage(r.c, "warning: another account is recorded: %s\n", record)
+	case d.Amount != b.Amount.String():
+		shell.PrintMessage(r.c, "warning: another amount is recorded: %s\n", record)
+	case r.mayBeReversed(ctx, d):
+		shell.PrintMessage(r.c, "warning: a reversal may have taken back %s\n", record)
+	default:
+		return record
 	}
-	return fmt.Sprintf("the deposit %q for %s, in receipt %d of %s", b.Reference, b.Account, d.Leaf, words.Time(d.At))
+	return ""
 }
 
 // mayBeReversed reports whether a debit may have taken a deposit back. A success would then misstate the balance.
@@ -124,7 +145,7 @@ func (r *review) mayBeReversed(ctx context.Context, d api.Deposit) bool {
 }
 
 func (r *review) recordOfMeters(ctx context.Context, b *fsm.RegisterMeters) string {
-	known := RegisteredMeters(ctx, r.node, b.Market, b.Meters)
+	known := RegisteredMeters(ctx, r.c, r.node, b.Market, b.Meters)
 	differs := func(m fsm.MeterRow) bool {
 		if m.CountsFrom == 0 { // the time of the registration
 			m.CountsFrom = known[m.Meter].CountsFrom
@@ -137,8 +158,9 @@ func (r *review) recordOfMeters(ctx context.Context, b *fsm.RegisterMeters) stri
 	return phrase.Count(uint64(len(b.Meters)), "meter")
 }
 
-// RegisteredMeters returns the terms that a market has for the meters of a list, by id.
-func RegisteredMeters(ctx context.Context, node *client.Client, market string, meters []fsm.MeterRow) map[string]fsm.MeterRow {
+// RegisteredMeters returns the terms that a market has for the meters of a list, by id. It warns about retired ones,
+// because a registration does not bring them back.
+func RegisteredMeters(ctx context.Context, c *cli.Context, node *client.Client, market string, meters []fsm.MeterRow) map[string]fsm.MeterRow {
 	ids, rows := words.Each(meters, func(m fsm.MeterRow) string { return m.Meter }), map[string]fsm.MeterRow{}
 	there, _ := intake.Meters(ctx, node, ids) // the cluster refuses a meter that it has
 	for id, m := range there {
@@ -148,6 +170,11 @@ func RegisteredMeters(ctx context.Context, node *client.Client, market string, m
 				Capacity: uint64(m.Capacity), IntervalMs: m.IntervalMs, Decimals: m.Decimals, CountsFrom: m.CountsFrom,
 			}
 		}
+	}
+	if retired := slices.DeleteFunc(ids, func(id string) bool { return there[id].Until == 0 }); len(retired) > 0 {
+		first := there[retired[0]]
+		shell.PrintMessage(c, "warning: this does not undo the retirement of %s; the first is %q, whose readings after %s are refused\n",
+			phrase.Count(uint64(len(retired)), "meter"), first.Meter, words.Time(first.Until))
 	}
 	return rows
 }

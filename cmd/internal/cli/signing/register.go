@@ -48,6 +48,17 @@ type mention struct {
 	key     thing  // the first key of a new principal
 }
 
+// otherWay continues the sentence that a thing is registered already.
+func (t thing) otherWay() string {
+	switch t.kind {
+	case kindMeter:
+		return ": tallyvault meter show prints its terms, and tallyvault meter set changes them"
+	case kindReference:
+		return ", and counts only once: another payment, or a correction after tallyvault deposit reverse, needs its own reference"
+	}
+	return ", which cannot be changed or repeated"
+}
+
 // refusal returns the answer of the cluster if the mention does not fit.
 func (m mention) refusal() *fsm.Refusal {
 	switch {
@@ -225,7 +236,7 @@ func (r *register) explain(m mention) (text string, certain bool) {
 	case r.lenient && r.known[m.key]:
 		return name + " is registered already with this key, so this command can change nothing: decline it", false
 	case m.isNew && known:
-		return name + " is registered already, which cannot be changed or repeated", true
+		return name + " is registered already" + m.otherWay(), true
 	case m.isNew && posted != "":
 		return fmt.Sprintf("%s is also in the posted command %s, and only one can take effect: decline the other one", name, posted), false
 	case m.isNew, known, shell.Noted(r.c)[m.thing]:

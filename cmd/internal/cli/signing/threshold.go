@@ -58,7 +58,7 @@ func RunThreshold(c *cli.Context, name string, build func(h fsm.ThresholdHeader)
 		return err
 	}
 	if record != "" {
-		return ReportRecorded(c, e, record)
+		return ReportRecorded(c, e, g, record)
 	}
 	if c.Bool("check") || c.Bool("dry-run") || !c.IsSet("key") {
 		return preview(c, e, g)
