@@ -149,29 +149,29 @@ gate-replay: ## run the gate's steps for changes to journals, receipts and their
 		settlement-audit replay receipts
 
 # cmd/systemtest/compat/doc.go describes the guards. They mostly wait for nodes, so more of them run than there are processors.
-COMPAT = go -C cmd/systemtest/compat test -tags system -v -count 1 -parallel 4 -timeout 30m -apidiff '$(abspath $(APIDIFF))' $(if $(PREBUILT),-prebuilt '$(abspath $(PREBUILT))')
+COMPAT = TALLYVAULT_TEST_PROGRAM='$(CURDIR)/bin/tallyvault' go -C cmd/systemtest/compat test -tags system -v -count 1 -parallel 4 -timeout 60m -apidiff '$(abspath $(APIDIFF))' $(if $(PREBUILT),-prebuilt '$(abspath $(PREBUILT))')
 GUARDS ?= .
 GIT    = git -c safe.directory='$(CURDIR)'
 
 .PHONY: compat
 compat: build $(APIDIFF) ## check that all that releases offered and stored still works, or only the tests GUARDS
-	$(COMPAT) -run '$(GUARDS)' -program '$(CURDIR)/bin/tallyvault' | grep -v '^=== \(RUN\|PAUSE\|CONT\)'
+	$(COMPAT) -run '$(GUARDS)' | grep -v '^=== \(RUN\|PAUSE\|CONT\)'
 
 # These guards build a release, or read its sources from the history.
 HISTORIC = ^Test(Released|Upgrade)
 
 .PHONY: compat-stored
 compat-stored: build $(APIDIFF) ## run the guards that need only the stored files of releases
-	$(COMPAT) -skip '$(HISTORIC)' -program '$(CURDIR)/bin/tallyvault' | grep -v '^=== \(RUN\|PAUSE\|CONT\)'
+	$(COMPAT) -skip '$(HISTORIC)' | grep -v '^=== \(RUN\|PAUSE\|CONT\)'
 
 .PHONY: compat-built
 compat-built: build $(APIDIFF) ## run the other guards, which build releases from the history
-	$(COMPAT) -run '$(HISTORIC)' -program '$(CURDIR)/bin/tallyvault' | grep -v '^=== \(RUN\|PAUSE\|CONT\)'
+	$(COMPAT) -run '$(HISTORIC)' | grep -v '^=== \(RUN\|PAUSE\|CONT\)'
 
 .PHONY: compat-add
-compat-add: $(APIDIFF) ## add the commit or tag RELEASE to the guards of "make compat"; needs jq, curl and zstd
+compat-add: build $(APIDIFF) ## add the commit RELEASE to the guards of "make compat"; needs jq, curl and zstd
 	@[[ -n '$(RELEASE)' ]] || { echo "name the release: make compat-add RELEASE=COMMIT"; exit 1; }
-	commit=$$($(GIT) rev-parse --verify '$(RELEASE)^{commit}'); $(COMPAT) -run AddRelease -add "$${commit:0:8}"
+	commit=$$($(GIT) rev-parse --verify '$(RELEASE)^{commit}'); $(COMPAT) -run ReleasedFilesAreAdded -add "$${commit:0:8}"
 
 .PHONY: migration
 migration: build bin/tallyvault-e62c18a4 ## migrate a living cluster of v0.1.0, and kill the migration at each step

@@ -11,10 +11,10 @@ import (
 
 // notChecks are the functions that look like tests and that no run needs, each with the reason.
 var notChecks = map[string]string{
-	"cmd/systemtest/browser.TestOverviewPicture": "it writes the picture of README.md",
-	"cmd/systemtest/compat.TestAddRelease":       "it stores a release",
-	"cluster/logstore.TestSystemLifeInChild":     "it is a child process of TestSystemFailingDisk",
-	"transport.TestSystemAttacker":               "it is a child process of TestSystemPaceBesideAttacker",
+	"cmd/systemtest/browser.TestOverviewPicture":      "it writes the picture of README.md",
+	"cmd/systemtest/compat.TestReleasedFilesAreAdded": "it stores a release",
+	"cluster/logstore.TestSystemLifeInChild":          "it is a child process of TestSystemFailingDisk",
+	"transport.TestSystemAttacker":                    "it is a child process of TestSystemPaceBesideAttacker",
 }
 
 // A step that nothing runs finds nothing. The full run has every step, also those of each commit.

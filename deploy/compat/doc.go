@@ -1,12 +1,19 @@
-// Package compat holds the files that each release offered and stored. It has no code.
+// Package compat holds the files that each release offered and stored. It has no code; the guards in
+// cmd/systemtest/compat read the files.
 //
-// A release is a directory below releases, named after its commit. Its own program and sources
-// wrote the files there, and they never change:
+// A release is a directory below releases, named after its commit. The file order.txt lists them, the oldest
+// first. The release's own program and sources wrote these files, and they never change:
 //
-//	surface.txt    commands, flags, variables, routes, JSON members, metrics, and names in Python and Node.js
-//	api.zip.zst    the Go API, as apidiff writes it
-//	world.tar.gz   three stopped nodes and all files of their users, with the facts about them
-//	eras.tar.zst   that world later: sealed segments, a second era, a replaced node, a witness, and a crash
+//	surface.diff      commands, flags, variables, routes, JSON members, metrics, and names in Python and Node.js,
+//	                  as far as they differ from the release before
+//	api.zip.zst       the Go packages whose API differs from the release before, as apidiff writes them
+//	members.txt       the JSON members that each successful call in its command scripts printed
+//	world.tar.zst     three stopped nodes, a fund with claims, and all files of their users, with the facts about them
+//	eras.tar.zst      a second era, a replaced node, a witness, and a crash
+//	sealed.tar.patch  a backup with a sealed segment, as far as its bytes differ from eras.tar.zst of v1.1.0
 //
-// Its journal is in deploy/journals. The guards in cmd/systemtest/compat read these files.
+// Its journal is in deploy/journals.
+//
+// The releases up to v1.1.0 are stored whole: surface.txt, the API of all packages, world.tar.gz without a fund,
+// and from v1.0.0 on eras.tar.zst with sealed segments. The scripts of v1.1.0 are those of v1.1.1, which has their members.
 package compat

@@ -36,7 +36,18 @@ func decompressed(t *testing.T, path string) []byte {
 	return data
 }
 
-// untar writes the directories and regular files of an archive to dir, for their owner only.
+// patched applies a file of "zstd --patch-from" to the content of an archive.
+func patched(t *testing.T, archive, patch string) []byte {
+	t.Helper()
+	r, err := zstd.NewReader(nil, zstd.WithDecoderDictRaw(0, decompressed(t, archive)))
+	must(t, err)
+	defer r.Close()
+	data, err := r.DecodeAll(read(t, patch), nil)
+	must(t, err)
+	return data
+}
+
+// untar writes the directories, regular files and hard links of an archive to dir, for their owner only.
 func untar(r io.Reader, dir string) error {
 	to, err := os.OpenRoot(dir)
 	if err != nil {
@@ -54,6 +65,8 @@ func untar(r io.Reader, dir string) error {
 		case tar.TypeXGlobalHeader: // git names the commit there
 		case tar.TypeDir:
 			err = to.MkdirAll(filepath.Clean(header.Name), 0o700)
+		case tar.TypeLink: // snapshots share an image
+			err = to.Link(header.Linkname, header.Name)
 		case tar.TypeReg:
 			var data []byte
 			if data, err = io.ReadAll(archive); err == nil {

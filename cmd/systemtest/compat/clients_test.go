@@ -6,17 +6,19 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 )
 
 // The gateways and verifiers of a release work unchanged with a cluster that today's program has founded.
 // In world.sh, each of the three gateways sends readings and follows them until they are paid.
 func TestReleasedClients(t *testing.T) {
-	guard(t)
+	t.Parallel()
 	for _, commit := range compatibleReleases(t) {
 		t.Run(commit, func(t *testing.T) {
 			released := toolsOf(t, commit)
 			archive := filepath.Join(t.TempDir(), "world.tar.gz")
-			toolset{released.source, *program, released.gateway}.script(t, clientPorts, "world.sh", archive)
+			toolset{released.source, rig.Program(), released.gateway}.script(t, clientPorts, "world.sh", archive)
 
 			w := openWorld(t, archive, released)
 			w.checkOutboxes()

@@ -4,16 +4,19 @@
 //   - TestOffers compares the surface and the Go API with each release. The only exceptions are
 //     those in docs/compatibility.md. (offers_test.go)
 //   - TestStoredData opens each world with today's program, compares its facts, and goes on using
-//     it. (stored_test.go)
+//     it. (stored_test.go, fund_test.go)
 //   - TestDataOfE62c18a4 checks the release whose nodes need a migration. (e62c18a4_test.go)
 //   - TestJournals applies each journal again, and compares root and digest. (journals_test.go)
 //   - TestReleasedClients runs the gateways and verifiers of each release against today's cluster.
 //     (clients_test.go)
+//   - TestReleasedScripts runs the command scripts of each release with today's program, and compares exit
+//     statuses and JSON members. (scripts_test.go, oldscripts_test.go, rewrite_test.go, recorder_test.go, members_test.go)
 //   - TestUpgradeUnderLoad upgrades a living committee of the last release with rules 1, and uses all
 //     commands of rules 2 while that release's gateways send. (upgrade_test.go, load_test.go)
 //
-// "make compat" runs them. Without the flag -program, only the quick tests of the guards themselves
-// run. "make compat-add RELEASE=COMMIT" adds a release. (add_test.go, and the directory scripts)
+// "make compat" runs them all. The name of each test that needs the history of git begins with TestReleased or
+// TestUpgrade; the others run for each commit. "make compat-add RELEASE=COMMIT" adds a release. (add_test.go,
+// files_test.go, and the directory scripts)
 //
 // A genesis names its addresses for good, so the stored nodes listen on fixed ports of 127.0.0.1:
 // 24701 to 24713, and 25101 to 25179. All keys in the stored data are for these tests only.

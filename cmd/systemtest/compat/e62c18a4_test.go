@@ -6,13 +6,15 @@ import (
 	"io/fs"
 	"os"
 	"testing"
+
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 )
 
 // The receipts and outboxes of e62c18a4 work today. Its nodes need a migration, and each command
 // that meets them states so.
 func TestDataOfE62c18a4(t *testing.T) {
-	guard(t)
-	w := openWorld(t, stored(needsMigration, "world.tar.gz"), toolset{source: absolute(t, root), program: *program})
+	t.Parallel()
+	w := openWorld(t, stored(needsMigration, "world.tar.gz"), toolset{source: absolute(t, root), program: rig.Program()})
 	before := w.contents()
 
 	w.expect("", w.tv("genesis verify genesis.json"))
@@ -29,7 +31,7 @@ func TestDataOfE62c18a4(t *testing.T) {
 			w.tv("audit --genesis genesis.json --journal " + node + "/journal"),
 			w.tv("node doctor --dir " + node),
 		} {
-			w.refuses(line, needsMigration, `not\s+damaged`, `tallyvault\s+migrate`)
+			w.refuses(line, `v0\.1\.0`, `not\s+damaged`, `tallyvault\s+migrate`)
 		}
 	}
 	after := w.contents()

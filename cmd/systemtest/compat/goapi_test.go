@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"io"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -25,10 +26,31 @@ func exportAPI(t *testing.T, source string) string {
 	return path
 }
 
-// packAPI drops the internal packages from a file of apidiff. It compresses the others together,
-// because each repeats the types of its imports.
-func packAPI(t *testing.T, path string) []byte {
+// changedPackage matches the package in a line of apidiff, such as "- ./fsm.(*State).Copy: added" or "- package MODULE/fsm: added".
+var changedPackage = regexp.MustCompile(`^- (?:\./|package ` + module + `/)([\w/-]+)`)
+
+// changedFiles returns a test for the members of a file of apidiff that its report names. A change outside
+// the public packages can show in any of them, so then all count as changed.
+func changedFiles(report string) func(name string) bool {
+	changed := map[string]bool{"module": true}
+	for _, line := range lines(report) {
+		if !strings.HasPrefix(line, "- ") {
+			continue
+		}
+		found := changedPackage.FindStringSubmatch(line)
+		if found == nil || strings.Contains(found[1], "internal/") {
+			return func(string) bool { return true }
+		}
+		changed[module+"/"+found[1]+".x"] = true
+	}
+	return func(name string) bool { return changed[name] }
+}
+
+// packChangedAPI keeps the public packages of a file of apidiff that differ from an earlier file. The guards of earlier
+// releases cover the others. It compresses the packages together, because each repeats the types of its imports.
+func packChangedAPI(t *testing.T, earlier, path string) []byte {
 	t.Helper()
+	isChanged := changedFiles(run(t, ".", *apidiff, "-m", earlier, path))
 	from, err := zip.OpenReader(path)
 	must(t, err)
 	defer from.Close()
@@ -37,7 +59,7 @@ func packAPI(t *testing.T, path string) []byte {
 	must(t, err)
 	to := zip.NewWriter(compressor)
 	for _, file := range from.File {
-		if strings.Contains(file.Name, "/internal/") {
+		if !isChanged(file.Name) || strings.Contains(file.Name, "/internal/") {
 			continue
 		}
 		r, err := file.Open()
@@ -77,18 +99,35 @@ func apiBreaks(t *testing.T, packed, today string) map[string]string {
 	return breaks
 }
 
-func TestGoChangesAreNoticed(t *testing.T) {
-	guard(t)
-	export := func(text string) string {
-		dir := t.TempDir()
-		write(t, filepath.Join(dir, "go.mod"), []byte("module "+module+"\ngo 1.24\n"))
-		write(t, filepath.Join(dir, "p/p.go"), []byte("package p\n"+text))
-		return exportAPI(t, dir)
+// exportPackages returns the API of a module with these declarations, by package.
+func exportPackages(t *testing.T, packages map[string]string) string {
+	t.Helper()
+	dir := t.TempDir()
+	write(t, filepath.Join(dir, "go.mod"), []byte("module "+module+"\ngo 1.24\n"))
+	for name, text := range packages {
+		write(t, filepath.Join(dir, name, "p.go"), []byte("package "+name+"\n"+text))
 	}
+	return exportAPI(t, dir)
+}
+
+// The release has changed the package p and added q. It does not store r, which the release before has in the same form.
+func TestGoChangesAreNoticed(t *testing.T) {
+	t.Parallel()
+	before := exportPackages(t, map[string]string{"p": "func Same() {}", "r": "func R() {}"})
+	released := exportPackages(t, map[string]string{
+		"p": "func Gone() {}; func F(int) {}; type I interface{ L() }; type S struct{ A int }; func Same() {}",
+		"q": "func Q() {}",
+		"r": "func R() {}",
+	})
+	today := exportPackages(t, map[string]string{
+		"p": "func F(string) {}; type I interface{ L(); M() }; type S struct{ A int; b []int }; func Same() {}; func New() {}",
+		"q": "",
+		"r": "",
+	})
 	packed := filepath.Join(t.TempDir(), "api.zip.zst")
-	write(t, packed, packAPI(t, export("func Gone() {}; func F(int) {}; type I interface{ L() }; type S struct{ A int }; func Same() {}")))
-	got := sortedKeys(apiBreaks(t, packed, export("func F(string) {}; type I interface{ L(); M() }; type S struct{ A int; b []int }; func Same() {}; func New() {}")))
-	if want := []string{"go p.F changed", "go p.Gone removed", "go p.I.M added", "go p.S not comparable"}; !slices.Equal(got, want) {
+	write(t, packed, packChangedAPI(t, before, released))
+	want := []string{"go p.F changed", "go p.Gone removed", "go p.I.M added", "go p.S not comparable", "go q.Q removed"}
+	if got := sortedKeys(apiBreaks(t, packed, today)); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/tallyvault/tallyvault/cluster/journal"
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/fsm"
 )
 
@@ -18,7 +19,7 @@ func replay(t *testing.T, dir string) []string {
 	if want["root"] == nil || want["digest"] == nil || want["clean"] != true {
 		t.Fatalf("%s/audit.json is not the result of a clean audit", dir)
 	}
-	got, err := output(command(dir, *program, "audit", "--json", "--genesis", "genesis.json", "--journal", "journal"))
+	got, err := output(command(dir, rig.Program(), "audit", "--json", "--genesis", "genesis.json", "--journal", "journal"))
 	if err != nil {
 		return []string{err.Error()}
 	}
@@ -34,7 +35,7 @@ func copyJournal(t *testing.T, commit string) string {
 
 // Released rules are frozen: each entry leads to the same receipts, and all lead to the same state.
 func TestJournals(t *testing.T) {
-	guard(t)
+	t.Parallel()
 	commits := compatibleReleases(t)
 	if len(commits) == 0 {
 		t.Fatal("there is no journal")
@@ -47,7 +48,7 @@ func TestJournals(t *testing.T) {
 }
 
 func TestChangedJournalsAreNoticed(t *testing.T) {
-	guard(t)
+	t.Parallel()
 	for name, change := range map[string]func(data []byte) []byte{
 		"journal/leaves/0000000000.plain": func(data []byte) []byte {
 			data[len(data)/2] ^= 1

@@ -11,6 +11,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 )
 
 // Each gateway has so many meters, whose registers grow by so many Wh in each second.
@@ -21,7 +23,7 @@ type gateway struct {
 	*world
 	language, provider, outbox string
 	meters                     []string
-	process                    *process
+	process                    *rig.Process
 	input                      io.Writer
 }
 
@@ -29,7 +31,7 @@ type gateway struct {
 type load struct {
 	*world
 	gateways []*gateway
-	agents   []*process
+	agents   []*rig.Process
 	rounds   atomic.Int64 // each meter has had so many measurements
 	feeding  sync.Mutex   // held during a round
 	end      func()
@@ -78,7 +80,7 @@ func (g *gateway) begin() {
 	cmd := g.command(line)
 	input, err := cmd.StdinPipe()
 	must(g.t, err)
-	g.process, g.input = g.startCommand(cmd), input
+	g.process, g.input = rig.Start(g.t, cmd), input
 }
 
 func (l *load) feed(stop <-chan struct{}) {
@@ -102,7 +104,7 @@ func (l *load) round() error {
 	at := time.Now()
 	for _, g := range l.gateways {
 		if err := g.measure(l.rounds.Load()*step, at); err != nil {
-			return fmt.Errorf("the gateway in %s: %w\n%s", g.language, err, g.process.output())
+			return fmt.Errorf("the gateway in %s: %w\n%s", g.language, err, g.process.Output())
 		}
 	}
 	l.rounds.Add(1)
@@ -146,7 +148,7 @@ type measurement struct {
 
 // stages returns the stage of each measurement, as the gateway knows it.
 func (g *gateway) stages() map[measurement]string {
-	text, outbox := g.process.output(), g.outbox
+	text, outbox := g.process.Output(), g.outbox
 	if g.language == "node" { // a running gateway has locked it
 		outbox += ".copy"
 		write(g.t, g.path(outbox), read(g.t, g.path(g.outbox)))
@@ -180,9 +182,9 @@ func (g *gateway) count(stages string) (n int64) {
 // awaitCount waits until a gateway has at least so many measurements in some stages.
 func (g *gateway) awaitCount(least int64, stages string) {
 	g.t.Helper()
-	g.await(fmt.Sprintf("%d measurements of the gateway in %s being %s", least, g.language, stages), func() error {
+	rig.Await(g.t, fmt.Sprintf("%d measurements of the gateway in %s being %s", least, g.language, stages), func() error {
 		if n := g.count(stages); n < least {
-			text := g.process.output()
+			text := g.process.Output()
 			return fmt.Errorf("there are %d; its last words:\n%s", n, text[max(len(text)-2_000, 0):])
 		}
 		return nil
@@ -204,7 +206,8 @@ func (l *load) finish() {
 	l.end()
 	for _, g := range l.gateways {
 		g.awaitCount(l.rounds.Load()*metersOfGateway, "baseline closed paid released refused rejected")
-		must(l.t, g.process.cmd.Process.Kill()) // an outbox needs no orderly end
+		g.process.MustRun(l.t)
+		g.process.Kill() // an outbox needs no orderly end
 	}
-	l.stop(l.agents...)
+	rig.Stop(l.t, l.agents...)
 }

@@ -15,7 +15,7 @@ const exceptionsPage = "docs/compatibility.md"
 
 // Everything that a release offered to programs is still there, apart from its listed exceptions.
 func TestOffers(t *testing.T) {
-	guard(t)
+	t.Parallel()
 	today, api := surface(t, root), exportAPI(t, root)
 	page, err := os.ReadFile(filepath.Join(root, exceptionsPage))
 	if err != nil {
@@ -23,10 +23,10 @@ func TestOffers(t *testing.T) {
 	}
 	for _, commit := range releases(t) {
 		t.Run(commit, func(t *testing.T) {
-			released := lines(string(read(t, stored(commit, "surface.txt"))))
+			released := surfaceOf(t, commit)
 			inGo := apiBreaks(t, stored(commit, "api.zip.zst"), api)
 			breaks := append(surfaceBreaks(released, today), sortedKeys(inGo)...)
-			allowed := exceptions(string(page), commit)
+			allowed := blocks(string(page), "exceptions "+commit)
 			if commit != needsMigration && len(allowed) > 0 {
 				t.Fatalf("%s lists exceptions for %s, but only %s may have any", exceptionsPage, commit, needsMigration)
 			}
@@ -75,13 +75,13 @@ func surfaceBreaks(released, today []string) (breaks []string) {
 	return breaks
 }
 
-// exceptions returns the lines in all blocks of a page that begin with three backticks and "exceptions COMMIT".
-func exceptions(page, commit string) (all []string) {
+// blocks returns the lines in all blocks of a page that begin with three backticks and a title.
+func blocks(page, title string) (all []string) {
 	inside := false
 	for _, line := range lines(page) {
 		line = strings.TrimSpace(line)
 		if strings.HasPrefix(line, "```") {
-			inside = line == "```exceptions "+commit
+			inside = line == "```"+title
 		} else if inside && line != "" {
 			all = append(all, line)
 		}
@@ -105,7 +105,7 @@ func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys
 
 func TestExceptionsAreRead(t *testing.T) {
 	page := "prose\n```exceptions aaaa\ngo a.B removed\n\n```\nprose\n```sh\nls\n```\n```exceptions bbbb\nroute x\n```\n  ```exceptions aaaa\n  metric m gauge\n  ```\n"
-	if got, want := exceptions(page, "aaaa"), []string{"go a.B removed", "metric m gauge"}; !slices.Equal(got, want) {
+	if got, want := blocks(page, "exceptions aaaa"), []string{"go a.B removed", "metric m gauge"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
@@ -168,7 +168,7 @@ func TestChangedMetricsAreNoticed(t *testing.T) {
 }
 
 func TestChangedLibrariesAreNoticed(t *testing.T) {
-	guard(t)
+	t.Parallel()
 	names := func(python, node string) []string {
 		dir := t.TempDir()
 		write(t, filepath.Join(dir, "tallyvault.py"), []byte(python))

@@ -3,34 +3,45 @@
 package compat
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
+	"os"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 )
 
 // Today's program opens all that a release stored, finds the same facts, and goes on working with it.
 // The worlds of all releases have the same ports, so only the two kinds run side by side.
 func TestStoredData(t *testing.T) {
-	guard(t)
+	t.Parallel()
 	tools := today(t)
-	for archive, check := range map[string]func(*world){"world.tar.gz": checkWorld, "eras.tar.zst": checkEras} {
-		t.Run(archive, func(t *testing.T) {
+	for kind, check := range map[string]func(t *testing.T, commit string){
+		"world": func(t *testing.T, commit string) { checkWorld(openWorld(t, worldOf(commit), tools), commit) },
+		"eras":  func(t *testing.T, commit string) { checkEras(openWorld(t, erasOf(commit), tools), commit) },
+	} {
+		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
 			for _, commit := range compatibleReleases(t) {
-				t.Run(commit, func(t *testing.T) { check(openWorld(t, stored(commit, archive), tools)) })
+				t.Run(commit, func(t *testing.T) { check(t, commit) })
 			}
 		})
 	}
 }
 
-func checkWorld(w *world) {
+func checkWorld(w *world, commit string) {
+	hasFund := !isStoredWhole(commit)
 	nodes := []string{"a", "b", "c"}
 	w.checkFiles()
 	w.checkReceipts()
+	if hasFund {
+		w.checkFundFiles(nodes)
+	}
 	for _, node := range nodes {
 		w.audit(node)
 	}
@@ -40,22 +51,24 @@ func checkWorld(w *world) {
 	w.payOneMoreReading()
 	w.sendOutboxes()
 	w.submitCommands()
+	if hasFund {
+		w.continueFund()
+	}
 	w.expect("", w.tv("mirror mirror"))
 	w.finish(nodes, running)
 }
 
-func checkEras(w *world) {
+func checkEras(w *world, commit string) {
+	const witnessed = " --policy-chain receipts/chain.json --witnesses receipts/witnesses"
 	nodes := []string{"d", "e", "g"}
+	w.checkSealed(nodes, commit)
 	w.checkFiles()
-	w.expect("", w.tv("receipt verify receipts/second-era.tlog-proof receipts/sealed.tlog-proof --policy-chain receipts/chain.json --witnesses receipts/witnesses"))
+	w.expect("", w.tv("receipt verify receipts/second-era.tlog-proof"+witnessed))
 	w.expect("", w.tv("receipt verify receipts --policy-chain receipts/chain.json"))
 	w.verifyInLibraries("--genesis genesis.json --chain "+w.bareChain("receipts/chain.json"), w.files("receipts/*.tlog-proof"))
 	var inJournals []int
 	for _, node := range nodes {
 		inJournals = append(inJournals, number(w.t, w.audit(node).Balances[payer]))
-		if len(w.files(node+"/journal/leaves/*.sealed")) == 0 {
-			w.t.Errorf("node %s has no sealed segment", node)
-		}
 	}
 	w.refuses(w.serve("f"), "replaced")
 
@@ -66,10 +79,31 @@ func checkEras(w *world) {
 		w.t.Errorf("the payer has %d, want %d: the last deposit, of 777, is only in Raft's log", got, want)
 	}
 	w.payOneMoreReading()
-	w.expect("", w.tv("receipt get --market energy --reading 1000 --out sealed.tlog-proof"))
-	w.expect("", w.tv("receipt verify new.tlog-proof sealed.tlog-proof --policy-chain receipts/chain.json --witnesses receipts/witnesses"))
+	w.expect("", w.tv("receipt verify new.tlog-proof"+witnessed))
+	if isStoredWhole(commit) {
+		w.expect("", w.tv("receipt get --market energy --reading 1000 --out sealed.tlog-proof"))
+		w.expect("", w.tv("receipt verify receipts/sealed.tlog-proof sealed.tlog-proof"+witnessed))
+	}
 	w.sendOutboxes()
 	w.finish(nodes, append(running, witness))
+}
+
+// checkSealed checks that the nodes have a sealed segment, or else audits the backup in which their release has sealed one.
+func (w *world) checkSealed(nodes []string, commit string) {
+	if !isStoredWhole(commit) {
+		nodes = []string{"sealed"}
+		dir := w.path("sealed")
+		must(w.t, os.Mkdir(dir, 0o700))
+		must(w.t, untar(bytes.NewReader(patched(w.t, erasOf(longJournal), sealedOf(commit))), dir))
+		for _, change := range replay(w.t, dir) {
+			w.t.Error("the backup with a sealed segment:", change)
+		}
+	}
+	for _, node := range nodes {
+		if len(w.files(node+"/journal/leaves/*.sealed")) == 0 {
+			w.t.Errorf("%s has no sealed segment", node)
+		}
+	}
 }
 
 // checkFiles reads the files that need no running node.
@@ -168,13 +202,13 @@ func (w *world) payOneMoreReading() {
 		w.t.Fatalf("%d readings are open, want only the new one", len(open))
 	}
 	w.run(w.tv("oracle attest --key keys/olga.key --market energy --yes", "--from", open[0].Number, "--to", open[0].Number))
-	w.await("the payment of 4 kWh at 0.25", func() error {
+	rig.Await(w.t, "the payment of 4 kWh at 0.25", func() error {
 		if after := w.balance(); after != before-100 {
-			return fmt.Errorf("the payer had %d and has %d; the agent printed:\n%s", before, after, agent.output())
+			return fmt.Errorf("the payer had %d and has %d; the agent printed:\n%s", before, after, agent.Output())
 		}
 		return nil
 	})
-	w.stop(agent)
+	rig.Stop(w.t, agent)
 	w.run(w.tv("receipt get --market energy --out new.tlog-proof --reading", open[0].Number))
 	w.expect("", w.tv("receipt verify new.tlog-proof --policy receipts/policy"))
 	w.refuses(w.tv("energy submit-reading --key keys/windy.key --meter mill-1 --register 55.000"), "KeyRevoked")
@@ -194,13 +228,13 @@ func (w *world) sendOutboxes() {
 		}
 	}
 	gateway := w.start(append([]string{w.gateway}, strings.Fields("--genesis genesis.json --key keys/gate-go.key --provider gate-go --outbox outboxes/go")...))
-	w.await("the reading in the outbox for Go", func() error {
-		if !regexp.MustCompile(`"register":4000.*("stage":"accepted"|too_old)`).MatchString(gateway.output()) {
-			return fmt.Errorf("the gateway printed:\n%s", gateway.output())
+	rig.Await(w.t, "the reading in the outbox for Go", func() error {
+		if !regexp.MustCompile(`"register":4000.*("stage":"accepted"|too_old)`).MatchString(gateway.Output()) {
+			return fmt.Errorf("the gateway printed:\n%s", gateway.Output())
 		}
 		return nil
 	})
-	w.stop(gateway)
+	rig.Stop(w.t, gateway)
 }
 
 // submitCommands completes stored commands. They are valid for 30 days at most. From then on, they must
@@ -218,10 +252,10 @@ func (w *world) submitCommands() {
 }
 
 // finish lets the backup grow, stops all processes, and audits old and new records together.
-func (w *world) finish(nodes []string, running []*process) {
+func (w *world) finish(nodes []string, running []*rig.Process) {
 	before := w.audit("backup").Leaves
 	w.run(w.tv("backup save backup"))
-	w.stop(running...)
+	rig.Stop(w.t, running...)
 	if after := w.audit("backup").Leaves; after <= before {
 		w.t.Errorf("the backup had %d leaves, and has %d", before, after)
 	}

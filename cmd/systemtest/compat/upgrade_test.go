@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cluster/journal"
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/fsm"
 )
 
@@ -23,21 +24,21 @@ const admins = " --key keys/ann.key --key keys/ben.key --yes --submit"
 // A committee of the release is upgraded under load, one node after the other, and then activates rules 2 and uses all
 // their commands. The gateways, agents and verifiers of the release never change, and nothing is lost.
 func TestUpgradeUnderLoad(t *testing.T) {
-	guard(t)
+	t.Parallel()
 	released := toolsOf(t, lastOfRules1)
 	archive := filepath.Join(t.TempDir(), "world.tar.gz")
 	released.script(t, upgradePorts, "world.sh", archive)
 	old := openWorld(t, archive, released)
-	w := &world{t, old.dir, toolset{program: *program}}
+	w := &world{t, old.dir, toolset{program: rig.Program()}}
 
 	nodes := []string{"a", "b", "c"}
 	running := old.startNodes(nodes)
 	load := startLoad(old)
 	load.awaitProgress()
 	for i, node := range nodes {
-		w.stop(running[i])
+		rig.Stop(w.t, running[i])
 		running[i] = w.start(w.serve(node))
-		w.await("all nodes being ready", w.allReady)
+		rig.Await(w.t, "all nodes being ready", w.allReady)
 		load.awaitProgress()
 	}
 	w.run(w.tv("rules raise" + admins))
@@ -56,7 +57,7 @@ func TestUpgradeUnderLoad(t *testing.T) {
 	cut := load.checkSums(w.path("backup/journal"))
 	old.verifySettlements(cut)
 	w.verifyWitnessed(old)
-	w.stop(running...)
+	rig.Stop(w.t, running...)
 	for _, node := range nodes {
 		w.audit(node)
 	}
@@ -66,7 +67,7 @@ func TestUpgradeUnderLoad(t *testing.T) {
 // awaitOutput waits until the program prints a text.
 func (w *world) awaitOutput(text, words string) {
 	w.t.Helper()
-	w.await(text+" from "+words, func() error {
+	rig.Await(w.t, text+" from "+words, func() error {
 		if printed, err := output(w.command(w.tv(words))); !strings.Contains(printed, text) { // conditions give status another exit status
 			return errors.Join(err, fmt.Errorf("it printed:\n%s", printed))
 		}

@@ -5,20 +5,15 @@ package compat
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
-	"time"
-)
 
-// patience bounds each wait for a state. Only a failing test waits that long.
-const patience = 2 * time.Minute
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
+)
 
 // A world is a copy of stored data, with the programs that work on it.
 type world struct {
@@ -30,7 +25,7 @@ type world struct {
 // today returns the programs and libraries of this checkout.
 func today(t *testing.T) toolset {
 	t.Helper()
-	return toolset{absolute(t, root), *program, build(t, root, "./deploy/examples/go")}
+	return toolset{absolute(t, root), rig.Program(), build(t, root, "./deploy/examples/go")}
 }
 
 func openWorld(t *testing.T, archive string, tools toolset) *world {
@@ -87,10 +82,10 @@ func (w *world) expect(pattern string, line []string) {
 func (w *world) refuses(line []string, patterns ...string) {
 	w.t.Helper()
 	p := w.start(line)
-	w.await("the end of "+strings.Join(line, " "), p.hasEnded)
+	err := p.Wait(w.t)
 	for _, pattern := range patterns {
-		if p.err == nil || !regexp.MustCompile(pattern).MatchString(p.output()) {
-			w.t.Errorf("%s: want a failure and %q, got %v:\n%s", strings.Join(line, " "), pattern, p.err, p.output())
+		if err == nil || !regexp.MustCompile(pattern).MatchString(p.Output()) {
+			w.t.Errorf("%s: want a failure and %q, got %v:\n%s", strings.Join(line, " "), pattern, err, p.Output())
 		}
 	}
 }
@@ -101,95 +96,26 @@ func (w *world) ask(question string, answer any) {
 	must(w.t, json.Unmarshal([]byte(w.run(w.tv(question, "--json"))), answer))
 }
 
-// await repeats a check until it returns nil.
-func (w *world) await(what string, check func() error) {
+// start runs a command in the background.
+func (w *world) start(line []string) *rig.Process {
 	w.t.Helper()
-	end, again := time.After(patience), time.NewTicker(200*time.Millisecond)
-	defer again.Stop()
-	for err := check(); err != nil; err = check() {
-		select {
-		case <-again.C:
-		case <-end:
-			w.t.Fatalf("waited in vain for %s: %v", what, err)
-		}
-	}
-}
-
-// A process runs in the background, until the test ends at the latest.
-type process struct {
-	cmd   *exec.Cmd
-	log   string
-	ended chan struct{}
-	err   error // valid once ended is closed
-}
-
-func (w *world) start(line []string) *process {
-	w.t.Helper()
-	return w.startCommand(w.command(line))
-}
-
-func (w *world) startCommand(cmd *exec.Cmd) *process {
-	w.t.Helper()
-	log, err := os.Create(filepath.Join(w.t.TempDir(), "log"))
-	must(w.t, err)
-	defer log.Close()
-	p := &process{cmd: cmd, log: log.Name(), ended: make(chan struct{})}
-	p.cmd.Stdout, p.cmd.Stderr = log, log
-	must(w.t, p.cmd.Start())
-	go func() {
-		p.err = p.cmd.Wait()
-		close(p.ended)
-	}()
-	w.t.Cleanup(func() {
-		p.cmd.Process.Kill()
-		<-p.ended
-	})
-	return p
-}
-
-func (p *process) output() string {
-	text, _ := os.ReadFile(p.log) // start has created it
-	return string(text)
-}
-
-func (p *process) hasEnded() error {
-	select {
-	case <-p.ended:
-		return nil
-	default:
-		return fmt.Errorf("it still runs:\n%s", p.output())
-	}
-}
-
-// stop ends processes, which must shut down in order.
-func (w *world) stop(all ...*process) {
-	w.t.Helper()
-	for _, p := range all {
-		p.cmd.Process.Signal(syscall.SIGTERM)
-	}
-	for _, p := range all {
-		if w.await("a shutdown", p.hasEnded); p.err != nil {
-			w.t.Errorf("%s: %v\n%s", p.cmd, p.err, p.output())
-		}
-	}
+	return rig.Start(w.t, w.command(line))
 }
 
 func (w *world) serve(node string, flags ...string) []string {
-	return w.tv("serve --ops-addr= --raft-timeout 2s --dir "+node, flags...)
+	return w.tv("serve --ops-addr= --raft-timeout 3s --dir "+node, flags...)
 }
 
 // startNodes starts nodes, and waits until they answer.
-func (w *world) startNodes(nodes []string) (started []*process) {
+func (w *world) startNodes(nodes []string) (started []*rig.Process) {
 	w.t.Helper()
 	for _, node := range nodes {
 		started = append(started, w.start(w.serve(node)))
 	}
-	w.await("the nodes", func() error {
+	rig.Await(w.t, "the nodes", func() error {
 		_, err := output(w.command(w.tv("accounts --timeout 2s")))
 		for _, p := range started {
-			if p.hasEnded() == nil {
-				w.t.Fatalf("%s has ended: %v\n%s", p.cmd, p.err, p.output())
-			}
+			p.MustRun(w.t)
 		}
 		return err
 	})

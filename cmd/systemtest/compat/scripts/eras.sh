@@ -2,39 +2,17 @@
 # eras.sh WORLD OUT: continues the world that world.sh has written, and writes OUT, a .tar.zst with:
 #
 #   d, e, g  the nodes of a second era. They were killed, and their last command is only in Raft's log.
-#            Their journals begin with a sealed segment.
 #   f        the node that g has replaced
 #   w        a node of another cluster, which is a required witness
-#
-# All journals have the same first segment, and the long window of zstd stores it once.
 WORLD=$(realpath "${1:?usage: eras.sh WORLD OUT}") OUT=$(realpath -m "${2:?usage: eras.sh WORLD OUT}")
 # shellcheck source-path=SCRIPTDIR
 . "$(dirname "$0")/lib.sh"
 resume "$WORLD"
 
-admins rules raise
-
-step "fill a segment of 16,384 leaves"
-# Each reading has two receipts: its settlement, and the release of that.
-METERS=33 ROWS=245
-{
-	echo meter,provider,payer,capacity,interval,decimals
-	seq -f 'bulk-%g,sunny,city,50,30m,3' $METERS
-} >"$SCRATCH/meters.csv"
-admins meter register --market energy --file "$SCRATCH/meters.csv" --counts-from "200h ago"
-{
-	echo "time,$(seq -s , -f 'bulk-%g' $METERS)"
-	for ((i = ROWS; i > 0; i--)); do echo "$(ago $((i * 30)))$(printf ',0.4%.0s' $(seq $METERS))"; done
-} >"$SCRATCH/bulk.csv"
-FIRST=$(($(newest energy) + 1))
-tv energy import "$SCRATCH/bulk.csv" --meter-columns 'bulk-*' --values interval --labels end --unit kwh --key keys/sunny.key
+await 120 admins rules raise
+await 120 says '"active": 2' tv rules show --json
+admins deposit --account treasury --amount 1.00 --reference "the end of the first era" --wait-final
 LAST=$(newest energy)
-for ((from = FIRST; from <= LAST; from += 1000)); do attest energy $from $((from + 999 < LAST ? from + 999 : LAST)); done
-await 120 says '^\[\]$' tv settlements --market energy --json
-stop a b c
-for n in a b c; do serve $n; done
-await 120 test -e a/journal/leaves/0000000000.sealed
-await 120 tv accounts
 stop a b c
 
 step "begin a second era"
@@ -81,7 +59,6 @@ step "receipts of the second era"
 reading energy roof-1 1251.000 0
 attest energy $((LAST + 1)) $((LAST + 1))
 await 120 tv receipt get --market energy --reading $((LAST + 1)) --out receipts/second-era.tlog-proof
-tv receipt get --market energy --reading $((FIRST + 1000)) --out receipts/sealed.tlog-proof
 await 120 says '^\[\]$' tv settlements --market energy --json
 rm receipts/policy receipts/chain.json
 tv policy get --out receipts/policy
@@ -93,7 +70,6 @@ step "kill the nodes"
 # A journal is durable up to its mark, which a node writes at a snapshot and at its end.
 stop d e g
 for n in d e g; do serve $n; done
-for n in d e g; do await 120 test -e $n/journal/leaves/0000000000.sealed; done
 await 120 tv accounts
 MARKS=$(cat {d,e,g}/journal/mark)
 admins deposit --account payer/city --amount 7.77 --reference "only in the log"
@@ -111,5 +87,4 @@ await 120 tv accounts
 facts >"$SCRATCH/world/expected.json"
 stop d e g
 cd "$SCRATCH/world"
-pack | zstd -q -19 --long=27 >"$SCRATCH/packed"
-install -m 644 "$SCRATCH/packed" "$OUT"
+store "$OUT"

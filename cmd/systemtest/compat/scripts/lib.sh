@@ -26,8 +26,6 @@ finish() {
 exec 3>&1 >"$SCRATCH/script.log" 2>&1
 trap finish EXIT
 
-# The settings of the person who runs a script stay out, and untouched.
-unset "${!TALLYVAULT_@}"
 mkdir "$SCRATCH/world"
 cd "$SCRATCH/world"
 export XDG_CONFIG_HOME=$PWD/config PYTHONDONTWRITEBYTECODE=1 TZ=UTC
@@ -89,12 +87,17 @@ new_node() {
 # serve NAME [FLAG...]
 serve() { start "$1" "$BIN" serve --dir "$1" --ops-addr "" --raft-timeout 3s --rate-limit off "${@:2}"; }
 
-# resume ARCHIVE starts the nodes of a world that world.sh has written.
+# unpack ARCHIVE
+unpack() {
+	tar -xf "$1" --no-same-owner
+	sed -i "s|@WORLD@|$PWD|g" config/tallyvault/*.json
+}
+
+# resume ARCHIVE [FLAG...] starts the nodes of a world that world.sh has written.
 resume() {
 	local n
-	tar -xzf "$1" --no-same-owner
-	sed -i "s|@WORLD@|$PWD|g" config/tallyvault/*.json
-	for n in a b c; do serve $n; done
+	unpack "$1"
+	for n in a b c; do serve $n "${@:2}"; done
 	await 120 tv accounts
 }
 
@@ -131,13 +134,14 @@ is() { says "$1" tv treasury list --status "$2" --json; }
 # withdraw KEY AMOUNT NAME prints the id of a new withdrawal.
 withdraw() { tv treasury withdraw --amount "$2" --payee "$3, AT61 1904 3002 3457 3201" --key "keys/$1.key" --yes --json | first_id; }
 
-# facts prints the answers of the running nodes, by question.
+# facts [QUESTION...] prints the answers of the running nodes, by question.
+# shellcheck disable=SC2120 # most scripts have no further question
 facts() {
 	local question
 	for question in accounts {key,provider,payer,oracle,admin,auditor,meter,market}" list" "asset show" \
 		"treasury "{list,balance,withdrawals,payees,rules} \
 		{settlements,"oracle readings"}" --market "{energy,storage,compute,ad} \
-		"dispute list --market "{storage,compute}{," --ended"} "reading list --market energy --status rejected"; do
+		"dispute list --market "{storage,compute}{," --ended"} "reading list --market energy --status rejected" "$@"; do
 		# shellcheck disable=SC2086 # a question has several words
 		tv $question --json | jq --arg question "$question" '{($question): .}'
 	done | jq -s add
@@ -151,9 +155,20 @@ no_paths() {
 	fi
 }
 
+# archive prints this directory as a tar file.
+archive() {
+	no_paths >&2
+	tar --sort=name --owner=0 --group=0 --numeric-owner -cf - .
+}
+
 # pack prints the world as a tar file. "tallyvault use" saves absolute paths, so readers put their own directory in.
 pack() {
 	sed -i "s|$PWD|@WORLD@|g" config/tallyvault/*.json
-	no_paths >&2
-	tar --sort=name --owner=0 --group=0 --numeric-owner -cf - .
+	archive
+}
+
+# store OUT writes the world as a .tar.zst. The long window stores the common parts of all journals once.
+store() {
+	pack | zstd -q -19 --long=27 >"$SCRATCH/packed"
+	install -m 644 "$SCRATCH/packed" "$1"
 }

@@ -12,10 +12,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 )
 
 var (
-	program  = flag.String("program", "", "absolute path of the program of this checkout; the guards need it")
 	apidiff  = flag.String("apidiff", "", "absolute path of apidiff")
 	prebuilt = flag.String("prebuilt", "", "directory with programs of releases, tallyvault-COMMIT and gateway-COMMIT; missing ones are built")
 )
@@ -23,63 +24,9 @@ var (
 const (
 	root   = "../../.."
 	module = "github.com/tallyvault/tallyvault"
-
-	// needsMigration is the one release whose nodes and clients do not work with today's.
-	needsMigration = "e62c18a4"
 )
 
-// guard begins a test that runs only in "make compat".
-func guard(t *testing.T) {
-	t.Helper()
-	if *program == "" {
-		t.Skip("make compat runs this test")
-	}
-	t.Parallel()
-}
-
-// releases returns the commits of all releases.
-func releases(t *testing.T) []string {
-	t.Helper()
-	entries, err := os.ReadDir(stored("", ""))
-	must(t, err)
-	var commits []string
-	for _, e := range entries {
-		commits = append(commits, e.Name())
-	}
-	return commits
-}
-
-// compatibleReleases returns the releases whose nodes and clients work with today's.
-func compatibleReleases(t *testing.T) []string {
-	t.Helper()
-	return slices.DeleteFunc(releases(t), func(commit string) bool { return commit == needsMigration })
-}
-
-// storedFiles returns the paths of the files that the guards need for a release.
-func storedFiles(commit string) []string {
-	files := []string{stored(commit, "surface.txt"), stored(commit, "api.zip.zst"), stored(commit, "world.tar.gz")}
-	if commit != needsMigration {
-		files = append(files, stored(commit, "eras.tar.zst"), journalOf(commit))
-	}
-	return files
-}
-
-func stored(commit, name string) string {
-	return filepath.Join(root, "deploy/compat/releases", commit, name)
-}
-
-func journalOf(commit string) string { return filepath.Join(root, "deploy/journals", commit) }
-
-// A guard without its data would pass on nothing.
-func TestReleasesAreComplete(t *testing.T) {
-	for _, commit := range append(releases(t), "dbe36273", needsMigration) {
-		for _, path := range storedFiles(commit) {
-			if _, err := os.Stat(path); err != nil {
-				t.Errorf("%v: restore it from git, or for a new release run: make compat-add RELEASE=%s", err, commit)
-			}
-		}
-	}
-}
+func TestMain(m *testing.M) { rig.Main(m) }
 
 // sources returns a directory with the files of a commit. It skips the test if the clone lacks the commit.
 func sources(t *testing.T, commit string) string {
@@ -104,7 +51,7 @@ func toolsOf(t *testing.T, commit string) toolset {
 		if path := filepath.Join(*prebuilt, name+"-"+commit); *prebuilt != "" && exists(path) {
 			return absolute(t, path)
 		}
-		return build(t, source, pkg)
+		return build(t, source, pkg, "-trimpath") // the build cache then serves any directory
 	}
 	return toolset{source, get("tallyvault", "./cmd/tallyvault"), get("gateway", "./deploy/examples/go")}
 }
@@ -135,11 +82,11 @@ func build(t *testing.T, source, pkg string, flags ...string) string {
 	return path
 }
 
-// command prepares a process that sees no variable of the program.
+// command prepares a process in a directory.
 func command(dir string, line ...string) *exec.Cmd {
 	cmd := exec.Command(line[0], line[1:]...)
 	cmd.Dir = dir
-	cmd.Env = slices.DeleteFunc(cmd.Environ(), func(v string) bool { return strings.HasPrefix(v, "TALLYVAULT_") })
+	cmd.Env = cmd.Environ()
 	return cmd
 }
 
@@ -178,6 +125,15 @@ func write(t *testing.T, path string, data []byte) {
 	t.Helper()
 	must(t, os.MkdirAll(filepath.Dir(path), 0o755))
 	must(t, os.WriteFile(path, data, 0o644))
+}
+
+func writeLines(t *testing.T, path string, all []string) {
+	t.Helper()
+	var text []byte
+	for _, line := range all {
+		text = append(text, line+"\n"...)
+	}
+	write(t, path, text)
 }
 
 func exists(path string) bool {

@@ -1,0 +1,105 @@
+//go:build system
+
+package compat
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/txtar"
+)
+
+// These tables adapt lines of released scripts, by commit, script and line. Neither can take away a successful call.
+var (
+	// replacedLines has refusals whose success would disturb the rest of their script, and lines that wait for
+	// a sentence or copy from one that was reworded.
+	replacedLines = map[string]string{
+		// Today's nodes know rules 2, and the script goes on under rules 1.
+		"dbe36273 three_nodes:47": "",
+		// These meters can be posted today, but the script posts them later and needs that id.
+		"65fe5e51 lists:50": "",
+	}
+
+	// addedWaits run before a line that would otherwise race with the nodes.
+	addedWaits = map[string]string{
+		// Each node answers from its own state.
+		"dbe36273 witnesses:47": awaitWitnesses("other.json", "X", "Y", "Z"),
+		"dbe36273 witnesses:52": awaitWitnesses("genesis.json", "A", "B", "C"),
+	}
+)
+
+// awaitWitnesses waits until these nodes require a witness.
+func awaitWitnesses(genesis string, nodes ...string) (text string) {
+	for _, node := range nodes {
+		text += "await 'a receipt needs' tallyvault policy get --only-witnesses --genesis " + genesis + " --api https://$API_" + node + "\n"
+	}
+	return text
+}
+
+var (
+	scriptLine     = regexp.MustCompile(`^((?:\[\S+\] +)*)(! +)?(\S*) *(.*)$`) // conditions, negation, command, arguments
+	inBackground   = regexp.MustCompile(` &(\w+&)?( +#.*)?$`)
+	successfulCall = regexp.MustCompile(`^(\[\S+\] +)*(exec|exits 0|follow|serve) `)
+)
+
+// rewritten returns the script as the guard runs it.
+func (s oldScript) rewritten(t *testing.T) string {
+	t.Helper()
+	archive := txtar.Parse([]byte(s.slowed()))
+	var text strings.Builder
+	for i, line := range strings.Split(string(archive.Comment), "\n") {
+		place := s.commit + " " + s.place(i+1)
+		if other, replaced := replacedLines[place]; replaced {
+			if successfulCall.MatchString(line) {
+				t.Fatalf("%s is a successful call, and must not be replaced", place)
+			}
+			line = other
+		}
+		text.WriteString(addedWaits[place] + rewriteLine(i+1, line) + "\n")
+	}
+	archive.Comment = []byte(text.String())
+	return string(txtar.Format(archive))
+}
+
+// slowed returns the script with longer times where a busy machine cannot keep its own.
+func (s oldScript) slowed() string {
+	switch s.name {
+	case "treasury_failover": // elections are its subject, and two of them must fit into this window
+		return strings.ReplaceAll(s.text, `"rollback_window_epochs": "8"`, `"rollback_window_epochs": "30"`)
+	case "outcome": // a command must reach the server in this time
+		return strings.ReplaceAll(s.text, "--timeout 500ms", "--timeout 5s")
+	}
+	return strings.ReplaceAll(s.text, "--raft-timeout 500ms", "--raft-timeout 3s")
+}
+
+// rewriteLine passes a call to the recorder, and drops a check of wording, of values, or of the effects of a refusal.
+func rewriteLine(number int, line string) string {
+	parts := scriptLine.FindStringSubmatch(line)
+	conditions, negated, name, args := parts[1], parts[2] != "", parts[3], parts[4]
+	call := fmt.Sprintf("%scall %d ", conditions, number)
+	status := "0 "
+	if negated {
+		status = "! "
+	}
+	switch name {
+	case "stdout", "stderr", "ttyout", "grep", "cmp", "logs", "findlines", "summaries":
+		return ""
+	case "exists":
+		if negated {
+			return ""
+		}
+	case "ends":
+		return conditions + "ends " + strings.Fields(args)[0] + " ."
+	case "exits":
+		return call + args
+	case "follow":
+		return call + status + "follow " + args
+	case "exec":
+		if !inBackground.MatchString(args) { // otherwise "wait" checks the status
+			return call + status + args
+		}
+	}
+	return line
+}
