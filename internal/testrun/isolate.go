@@ -11,6 +11,9 @@ import (
 	"github.com/tallyvault/tallyvault/internal/testdisk"
 )
 
+// FreePercent is the free space of the disk that isolated tests give the program.
+const FreePercent = "50"
+
 // Isolated runs the tests of a package apart from the developer's settings and from the free space of her disk.
 // The tests see no TALLYVAULT_ variables but those for tests, an empty home directory, the umask 022, and a disk
 // that is half free. Call it in TestMain; it returns the exit status.
@@ -20,14 +23,16 @@ func Isolated(m *testing.M) int {
 		panic(err)
 	}
 	defer os.RemoveAll(home) //nolint:errcheck // the tests are over
-	if err := isolate(home); err != nil {
+	if err := errors.Join(Isolate(home), os.Setenv("HOME", home)); err != nil {
 		panic(err)
 	}
-	syscall.Umask(0o022)
 	return m.Run()
 }
 
-func isolate(home string) error {
+// Isolate is the part of [Isolated] that keeps HOME, for tests whose other programs need it. The settings
+// of the program are then below dir.
+func Isolate(dir string) error {
+	syscall.Umask(0o022)
 	for _, entry := range os.Environ() {
 		name, _, _ := strings.Cut(entry, "=")
 		if !isSetting(name) {
@@ -38,9 +43,8 @@ func isolate(home string) error {
 		}
 	}
 	return errors.Join(
-		os.Setenv("HOME", home),
-		os.Setenv("XDG_CONFIG_HOME", filepath.Join(home, ".config")),
-		os.Setenv(testdisk.Variable, "50"),
+		os.Setenv("XDG_CONFIG_HOME", filepath.Join(dir, ".config")),
+		os.Setenv(testdisk.Variable, FreePercent),
 	)
 }
 

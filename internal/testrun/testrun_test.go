@@ -69,13 +69,13 @@ func TestLogOfAFailure(t *testing.T) {
 func TestIsolate(t *testing.T) {
 	home := t.TempDir()
 	want := map[string]string{
-		"HOME": home, "XDG_CONFIG_HOME": home + "/.config", "TALLYVAULT_TEST_FREE_SPACE": "50",
+		"HOME": "mine", "XDG_CONFIG_HOME": home + "/.config", "TALLYVAULT_TEST_FREE_SPACE": "50",
 		"TALLYVAULT_GENESIS": "", "TALLYVAULT_TESTDATA": "mine", "EDITOR": "mine",
 	}
 	for name := range want {
 		t.Setenv(name, "mine")
 	}
-	if err := isolate(home); err != nil {
+	if err := Isolate(home); err != nil {
 		t.Fatal(err)
 	}
 	for name, value := range want {

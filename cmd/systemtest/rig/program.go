@@ -12,6 +12,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/tallyvault/tallyvault/internal/testdisk"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 // programVariable has the absolute path of the program, if it is built already.
@@ -19,10 +22,10 @@ const programVariable = "TALLYVAULT_TEST_PROGRAM"
 
 // These are settings for the environment of a process.
 const (
-	// AmpleSpace gives a node a disk that is mostly free. All processes of a test inherit it.
-	AmpleSpace = "TALLYVAULT_TEST_FREE_SPACE=80"
+	// AmpleSpace gives a node a disk with enough room. All processes of a test inherit it.
+	AmpleSpace = testdisk.Variable + "=" + testrun.FreePercent
 	// RealSpace lets a node measure its disk, for tests that fill it.
-	RealSpace = "TALLYVAULT_TEST_FREE_SPACE="
+	RealSpace = testdisk.Variable + "="
 	// CalmRaft is the Raft timeout of nodes, unless a test is about elections. With less, a busy machine
 	// changes the leader between two commands.
 	CalmRaft = "TALLYVAULT_RAFT_TIMEOUT=3s"
@@ -98,19 +101,11 @@ func isolate(dir string) error {
 	settings = append(settings,
 		programVariable+"="+filepath.Join(dir, "tallyvault"),
 		"PATH="+dir+string(filepath.ListSeparator)+os.Getenv("PATH"),
-		"XDG_CONFIG_HOME="+filepath.Join(dir, "config"),
-		AmpleSpace,
 	)
 	if runtime.GOOS == "darwin" { // it has the configuration directory there
 		settings = append(settings, "HOME="+dir)
 	}
-	var problems []error
-	for _, setting := range os.Environ() {
-		name, _, _ := strings.Cut(setting, "=")
-		if strings.HasPrefix(name, "TALLYVAULT_") && !strings.HasPrefix(name, "TALLYVAULT_TEST") {
-			problems = append(problems, os.Unsetenv(name))
-		}
-	}
+	problems := []error{testrun.Isolate(dir)}
 	for _, setting := range settings {
 		name, value, _ := strings.Cut(setting, "=")
 		problems = append(problems, os.Setenv(name, value))
