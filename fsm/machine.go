@@ -5,6 +5,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/signature"
+	"github.com/tallyvault/tallyvault/internal/sorted"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -117,7 +118,7 @@ func OracleMarket(m genesis.Market) oracle.Market {
 func (m *Machine) Number() uint64 { return m.state.number }
 
 // Keys returns the current key table.
-func (m *Machine) Keys() *Keys { return &Keys{m.state.keys.Copy()} }
+func (m *Machine) Keys() *Keys { return &Keys{sorted.Copy(m.state.keys)} }
 
 // View returns the current state for reading.
 func (m *Machine) View() *View {

@@ -1,6 +1,10 @@
 package treasury
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/tallyvault/tallyvault/internal/sorted"
+)
 
 // Limits of budgets. The longest period is a leap year of hours.
 const (
@@ -82,7 +86,7 @@ func (b *Book) SetBudget(g Budget) *Refusal {
 		g.sums = old.sums
 		b.budgets.Set(g.Destination, g)
 	}
-	b.executable.Copy().Scan(func(key string, _ struct{}) bool {
+	sorted.Copy(b.executable).Scan(func(key string, _ struct{}) bool {
 		if d := *b.at(key); d.Failure.Detail == DetailBudget && (g.Destination == "" || g.Destination == d.Body.Destination) {
 			d.Due, d.Failure.Next = b.height, b.height
 			b.store(&d)

@@ -31,7 +31,7 @@ func TestCeilingAndFloor(t *testing.T) {
 
 func TestCopyIsIndependent(t *testing.T) {
 	m := evens()
-	twin := m.Copy()
+	twin := Copy(m)
 	m.Delete(2)
 	twin.Set(4, 0)
 	if _, kept := twin.Get(2); !kept {
@@ -48,7 +48,7 @@ func TestAllocations(t *testing.T) {
 	if n := testing.AllocsPerRun(10, func() { m.Ceiling(3); m.Floor(3) }); n != 0 {
 		t.Errorf("Ceiling and Floor allocate %v times", n)
 	}
-	if n := testing.AllocsPerRun(10, func() { m = m.Copy() }); n != 1 {
+	if n := testing.AllocsPerRun(10, func() { m = Copy(m) }); n != 1 {
 		t.Errorf("Copy allocates %v times", n)
 	}
 }
