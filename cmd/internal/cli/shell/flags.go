@@ -22,6 +22,12 @@ func firstName(f cli.Flag) string {
 		return f.Name
 	case *cli.BoolFlag:
 		return f.Name
+	case *cli.StringSliceFlag:
+		return f.Name
+	case *cli.GenericFlag:
+		return f.Name
+	case *cli.DurationFlag:
+		return f.Name
 	}
 	return f.Names()[0]
 }
