@@ -74,7 +74,7 @@ test: ## run the tests that need nothing but Go and start no node process
 	go test ./...
 
 # System tests start nodes or other programs, and have the build tag "system". All tests below cmd/systemtest
-# are such tests; in other packages their names begin with TestSystem. The former run one package at a time,
+# are such tests; in other packages their names begin with TestSystem or FuzzSystem. The former run one package at a time,
 # because they start several committees at once; the latter run one package for each core. The guards of
 # releases have their own targets.
 PACKAGES ?= ./...
@@ -88,7 +88,7 @@ system: build ## run the system tests of PACKAGES (all): real nodes, and other p
 	for package in $$(grep -vxF "$$plain" <<<"$$tagged" | cut -d' ' -f1 | grep -v '/cmd/systemtest/compat$$'); do \
 		if [[ $$package == */cmd/systemtest/* ]]; then apart+=" $$package"; else beside+=" $$package"; fi; \
 	done; \
-	[[ -z $$beside ]] || $(SYSTEM) -run '^TestSystem' $$beside; \
+	[[ -z $$beside ]] || $(SYSTEM) -run '^(Test|Fuzz)System' $$beside; \
 	[[ -z $$apart ]] || $(SYSTEM) -p 1 $$apart
 
 # Go 1.26's race detector crashes in testing/synctest if there is more than one processor: two
@@ -245,7 +245,7 @@ fuzz: ## run each fuzz target below the directories FUZZ (all) with FUZZRUNS inp
 	@tests=$$(mktemp); trap 'rm -f "$$tests"' EXIT; \
 	packages=$$(grep -rl --include='*_test.go' --exclude-dir=bin '^func Fuzz' $(FUZZ) | xargs dirname | sort -u); \
 	for package in $$packages; do \
-		go test -c -fuzz . -o "$$tests" "$$package"; \
+		go test -tags system -c -fuzz . -o "$$tests" "$$package"; \
 		cache=$$(go env GOCACHE)/fuzz/$$(go list "$$package"); \
 		targets=$$(cd "$$package" && "$$tests" -test.list '^Fuzz'); \
 		for target in $$targets; do \

@@ -1,3 +1,5 @@
+//go:build system
+
 package transport_test
 
 import (
@@ -125,7 +127,7 @@ func (s *story) privateRules2(t *testing.T) {
 	s.Threshold(&fsm.SetAccount{Principal: "windy", Address: "IBAN-OF-WINDY 2"})
 }
 
-func TestAgreementInAnswers(t *testing.T) {
+func TestSystemAgreementInAnswers(t *testing.T) {
 	s := twoHouseholds(t)
 	s.raiseRules()
 	s.attest(t)
@@ -191,7 +193,7 @@ func TestAgreementInAnswers(t *testing.T) {
 	}
 }
 
-func TestCorrectionsInAnswers(t *testing.T) {
+func TestSystemCorrectionsInAnswers(t *testing.T) {
 	s := twoHouseholds(t)
 	s.raiseRules()
 	s.Threshold(&fsm.Deposit{Account: "treasury", Asset: "BLOCK", Amount: fsm.Amount{Lo: 500}, Reference: "bank 1"})

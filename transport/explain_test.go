@@ -1,3 +1,5 @@
+//go:build system
+
 package transport_test
 
 import (
@@ -26,9 +28,9 @@ type waitingStory struct {
 	nonces map[string]uint64
 }
 
-// TestExplain follows a reading, its tally and its settlement, from the first moment
+// TestSystemExplain follows a reading, its tally and its settlement, from the first moment
 // until the money is held, and checks what each is waiting for.
-func TestExplain(t *testing.T) {
+func TestSystemExplain(t *testing.T) {
 	c := startWith(t, nil, func(g *genesis.Genesis) {
 		m := &g.Markets[0]
 		m.ExpiryBlocks, m.DisputeWindowBlocks, m.QuorumThresholdPpm = 3_600, 3*24*3_600, 650_000

@@ -1,3 +1,5 @@
+//go:build system
+
 package transport_test
 
 import (
@@ -16,7 +18,7 @@ import (
 )
 
 // An address without budget receives the time at which it can continue.
-func TestChecksAreBudgeted(t *testing.T) {
+func TestSystemChecksAreBudgeted(t *testing.T) {
 	c := start(t, nil)
 	c.World()
 	s := &story{threeNodes: c, web: insecure(t)}
@@ -56,7 +58,7 @@ func TestChecksAreBudgeted(t *testing.T) {
 }
 
 // A request that the caller cancels at once, which resets its HTTP/2 stream, is charged too.
-func TestCancelledRequestsAreCharged(t *testing.T) {
+func TestSystemCancelledRequestsAreCharged(t *testing.T) {
 	c := start(t, nil)
 	s := &story{threeNodes: c, web: insecure(t)}
 	h := c.another(t, transport.Config{Limits: transport.Limits{ChecksPerSecond: 0.01, ChecksBurst: 1024}}, nil)
@@ -90,7 +92,7 @@ func TestCancelledRequestsAreCharged(t *testing.T) {
 func publicRecords(g *genesis.Genesis) { g.PublicRecords = true }
 
 // If the genesis opens all records, no read needs a token.
-func TestPublicRecords(t *testing.T) {
+func TestSystemPublicRecords(t *testing.T) {
 	c := &threeNodes{change: func(config *transport.Config) { config.ReadHeaderTimeout = 250 * time.Millisecond }}
 	c.inBubble(t, publicRecords, func(t *testing.T, s *story) {
 		for _, path := range []string{"/v1/markets", "/v1/accounts", "/v1/status", "/v1/digest", "/v1/treasury/export"} {
@@ -109,9 +111,9 @@ func TestPublicRecords(t *testing.T) {
 	})
 }
 
-// FuzzRequests sends arbitrary paths and queries to a real node. The answer must be a
+// FuzzSystemRequests sends arbitrary paths and queries to a real node. The answer must be a
 // document or a problem, and never an internal error.
-func FuzzRequests(f *testing.F) {
+func FuzzSystemRequests(f *testing.F) {
 	for _, seed := range []string{
 		"/v1/readings?market=energy&after=18446744073709551615&limit=1000", "/v1/meters?after=%00", "/v1/accounts?after=payer/city",
 		"/v1/keys?after=ffffffffffffffffffffffffffffffff", "/v1/lanes?key=00000000000000000000000000000000&lane=m/x",

@@ -1,3 +1,5 @@
+//go:build system
+
 package transport_test
 
 import (
@@ -163,7 +165,7 @@ func (s *story) sessionEndsWithKey(t *testing.T) {
 
 // A reader can open many pages at once, and strangers cannot use up the node with pages. An open page counts
 // as a stream of events.
-func TestPagesAreBudgeted(t *testing.T) {
+func TestSystemPagesAreBudgeted(t *testing.T) {
 	c := start(t, nil)
 	c.World()
 	s := &story{threeNodes: c, web: insecure(t)}
@@ -216,7 +218,7 @@ func TestPagesAreBudgeted(t *testing.T) {
 }
 
 // The last node that runs still shows all pages, without waiting for a leader, and says from when they are.
-func TestPagesWithoutMajority(t *testing.T) {
+func TestSystemPagesWithoutMajority(t *testing.T) {
 	c := start(t, nil)
 	c.World()
 	s := &story{threeNodes: c, web: insecure(t)}

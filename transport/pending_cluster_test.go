@@ -1,3 +1,5 @@
+//go:build system
+
 package transport_test
 
 import (
@@ -59,9 +61,9 @@ func (c *threeNodes) post(who string, e envelope.Envelope, missing int, nodes ..
 	return p
 }
 
-// TestApprovals collects signatures on the nodes: one is down while the command is posted, and all are
+// TestSystemApprovals collects signatures on the nodes: one is down while the command is posted, and all are
 // restarted before the second admin approves it.
-func TestApprovals(t *testing.T) {
+func TestSystemApprovals(t *testing.T) {
 	clock := new(stoppableClock)
 	c := &threeNodes{clock: clock.now}
 	c.found(t, nil)
@@ -262,7 +264,7 @@ func (c *threeNodes) inboxLimits(t *testing.T) {
 }
 
 // A node keeps more bytes of one admin's commands than older nodes do, and refuses those beyond its own limit.
-func TestInboxLimitsBytes(t *testing.T) {
+func TestSystemInboxLimitsBytes(t *testing.T) {
 	c := start(t, nil)
 	carol, long, kept := c.Client("carol", 0), strings.Repeat("a", 64), 0
 	rows := make([]fsm.MeterRow, 200)

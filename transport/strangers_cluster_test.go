@@ -1,3 +1,5 @@
+//go:build system
+
 package transport_test
 
 import (
@@ -55,7 +57,7 @@ func sum(t testing.TB, registry *prometheus.Registry, name, label string) (total
 // Three strangers hold all connections, event streams and memory for request bodies that
 // they can get. A provider still submits readings and follows events, and another stranger
 // can still read.
-func TestStrangersDoNotCloseTheAPI(t *testing.T) {
+func TestSystemStrangersDoNotCloseTheAPI(t *testing.T) {
 	c := start(t, nil)
 	c.World()
 	h := c.another(t, transport.Config{
@@ -127,7 +129,7 @@ func TestStrangersDoNotCloseTheAPI(t *testing.T) {
 }
 
 // A person with many keys gets one share of the reserve, so others can still follow events.
-func TestKeysOfOnePersonShareTheReserve(t *testing.T) {
+func TestSystemKeysOfOnePersonShareTheReserve(t *testing.T) {
 	c := start(t, nil)
 	h := c.another(t, transport.Config{Limits: transport.Limits{Streams: 8, StreamsPerAddress: 4}}, nil)
 	keys := []string{"ada", "ada 2", "ada 3"}
@@ -158,7 +160,7 @@ func TestKeysOfOnePersonShareTheReserve(t *testing.T) {
 }
 
 // A follower applies a registration after the leader has answered. It must not call the new key unknown meanwhile.
-func TestNewKeyReadsAtOnce(t *testing.T) {
+func TestSystemNewKeyReadsAtOnce(t *testing.T) {
 	c := start(t, nil)
 	for i := range 4 {
 		name := fmt.Sprint("reader-", i)

@@ -1,3 +1,5 @@
+//go:build system
+
 package transport_test
 
 import (
@@ -129,7 +131,7 @@ const (
 	everybody = "carol ada city sunny town windy oracle-a nobody"
 )
 
-func TestViewsOfAnAgreement(t *testing.T) {
+func TestSystemViewsOfAnAgreement(t *testing.T) {
 	v := viewsOf(t)
 	v.attest(t)
 	terms := agreementOf("city", "sunny", 1_000)
@@ -181,7 +183,7 @@ func TestViewsOfAnAgreement(t *testing.T) {
 	v.page("city", "/meters/"+meterA, "Retired", "Counts until", "2.49 kWh for 250 BLOCK above the ceiling cannot be credited")
 }
 
-func TestViewsOfDatesAndConnections(t *testing.T) {
+func TestSystemViewsOfDatesAndConnections(t *testing.T) {
 	v := viewsOf(t)
 	v.attest(t)
 	terms := agreementOf("city", "sunny", 0)
@@ -199,7 +201,7 @@ func TestViewsOfDatesAndConnections(t *testing.T) {
 	v.page("sunny", "/meters/"+meterA, "Complete", "Highest 4.00 kWh", "3.00 kWh outside the dates, never paid")
 }
 
-func TestViewsOfWaitingCommands(t *testing.T) {
+func TestSystemViewsOfWaitingCommands(t *testing.T) {
 	v := viewsOf(t)
 	v.Threshold(&fsm.SetAccount{Principal: "sunny", Address: "Sunny, AT61"})
 	v.page("ada", "/treasury", "2 admins must sign a decision, out of alice, bob and carol", "There is no delay")
@@ -238,7 +240,7 @@ func TestViewsOfWaitingCommands(t *testing.T) {
 	v.condition("command_waiting", "carol ada windy", "not: set_account")
 }
 
-func TestViewsOfTheThreshold(t *testing.T) {
+func TestSystemViewsOfTheThreshold(t *testing.T) {
 	v := viewsOf(t)
 	v.Threshold(&fsm.SetProvider{Provider: "windy", Active: false, Reason: "test"})
 	v.Threshold(&fsm.SetAdminRules{Threshold: 1, DelayEpochs: 1})
@@ -253,7 +255,7 @@ func TestViewsOfTheThreshold(t *testing.T) {
 	v.explain("ada", budget.ID, fsm.NoticeExecuted, "It waited for the admins' delay, and took effect on")
 }
 
-func TestViewsOfOwedMoney(t *testing.T) {
+func TestSystemViewsOfOwedMoney(t *testing.T) {
 	v := viewsOf(t)
 	v.attest(t)
 	v.Threshold(&fsm.Debit{Account: "payer/city", Amount: fsm.Amount{Lo: 5_099_950}, Reference: "wrong 1", Note: "<i>wrong</i> deposit"})
@@ -301,7 +303,7 @@ func (v views) approved(amount uint64) string {
 	return name
 }
 
-func TestViewsOfTheTreasury(t *testing.T) {
+func TestSystemViewsOfTheTreasury(t *testing.T) {
 	v := viewsOf(t)
 	v.Threshold(&fsm.SetTreasury{Treasury: genesis.Treasury{GraceEpochs: 2_000, Brackets: []genesis.Bracket{
 		{Quorum: []genesis.Quorum{{House: genesis.Operators, Ppm: 600_000}}, VoteWindowEpochs: 1_000, RollbackWindowEpochs: 1_000},
@@ -338,7 +340,7 @@ func TestViewsOfTheTreasury(t *testing.T) {
 }
 
 // A gateway's key withdraws money to a stranger. The admins read the account that the bank would get.
-func TestViewsOfATransfer(t *testing.T) {
+func TestSystemViewsOfATransfer(t *testing.T) {
 	v := viewsOf(t)
 	w := v.accepted(t, "sunny", "1", &fsm.Withdraw{Amount: fsm.Amount{Lo: 600}, Payee: "<i>Stranger</i>, GB29"}).ID
 	const isNew = "account is new: its owner has never been paid there"

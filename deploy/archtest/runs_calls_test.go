@@ -41,7 +41,7 @@ var (
 // makeSystem is the effect of "make system", whose recipe computes its packages. It leaves out the guards, which
 // "make compat" runs.
 const makeSystem = `
-	go test -tags system ./... -run ^TestSystem
+	go test -tags system ./... -run ^(Test|Fuzz)System
 	go test -tags system ./cmd/systemtest/...`
 
 const guardsPackage = "cmd/systemtest/compat"
