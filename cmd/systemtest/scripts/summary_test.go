@@ -4,7 +4,6 @@ package scripts
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -18,29 +17,32 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// summaries OPS: compares the two summaries that the program prints with the metrics at an ops address, as soon as
-// all have the same log entry.
+// summaries OPS: compares the two summaries that the program prints with the metrics at an ops address. The script
+// changes nothing meanwhile, so they must agree as soon as the nodes have applied its last command.
 func summaries(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: summaries OPS")
 	}
+	rig.Await(runOf(ts), "metrics that agree with the summaries", func() error {
+		want, metrics := metricsOfSummaries(ts), scrape(ts, args[0])
+		for name, value := range want {
+			if got, exists := metrics[name]; !exists || got != value {
+				return fmt.Errorf("%s is %v, and %v in the summary", name, got, value)
+			}
+		}
+		return nil
+	})
+}
+
+// metricsOfSummaries returns the figures of both summaries, by the names of their metrics.
+func metricsOfSummaries(ts *testscript.TestScript) map[string]float64 {
 	var markets api.EnergySummary
 	var money api.TreasurySummary
-	var metrics map[string]float64
-	rig.Await(runOf(ts), "summaries and metrics of one entry", func() error {
-		before := scrape(ts, args[0])
-		for command, answer := range map[string]any{"market": &markets, "treasury": &money} {
-			out, err := quietly(ts, []string{"tallyvault", command, "summary"})
-			ts.Check(err)
-			ts.Check(json.Unmarshal([]byte(out), answer))
-		}
-		metrics = scrape(ts, args[0])
-		const entry = "tallyvault_applied_entry"
-		if before[entry] == metrics[entry] && float64(markets.Index) == metrics[entry] && money.Index == markets.Index {
-			return nil
-		}
-		return errors.New("the log never rests")
-	})
+	for command, answer := range map[string]any{"market": &markets, "treasury": &money} {
+		out, err := quietly(ts, []string{"tallyvault", command, "summary"})
+		ts.Check(err)
+		ts.Check(json.Unmarshal([]byte(out), answer))
+	}
 	free, err := strconv.ParseFloat(money.Free, 64)
 	ts.Check(err)
 	want := map[string]float64{
@@ -57,11 +59,7 @@ func summaries(ts *testscript.TestScript, neg bool, args []string) {
 		want["receipt_pending_depth"+label], want["energy_pending_credits_total"+label] = float64(m.OpenReadings), float64(m.PendingCredits)
 		want["energy_active_disputes_total"+label], want["oracle_active_count"+label] = float64(m.OpenDisputes), float64(m.ActiveOracles)
 	}
-	for name, value := range want {
-		if got, exists := metrics[name]; !exists || got != value {
-			ts.Fatalf("%s is %v, and %v in the summary", name, got, value)
-		}
-	}
+	return want
 }
 
 // scrape returns the metrics of a node by name and labels.
