@@ -90,8 +90,9 @@ func harnessOf(t *testing.T, dir string) func() (string, error) {
 		write(t, path, []byte(changes.Replace(string(read(t, path)))))
 	}
 	clause := regexp.MustCompile(`(?m)^package \w+$`)
-	recorder := clause.ReplaceAll(read(t, "recorder_test.go"), clause.Find(read(t, dir, "main_test.go")))
-	write(t, filepath.Join(dir, "callrecorder_test.go"), recorder)
+	own := clause.Find(read(t, dir, "main_test.go"))
+	write(t, filepath.Join(dir, "recordedcall_test.go"), clause.ReplaceAll(read(t, "recorder_test.go"), own))
+	write(t, filepath.Join(dir, "callrecorder_test.go"), clause.ReplaceAll(read(t, "testdata/recorder.go"), own))
 
 	return sync.OnceValues(func() (string, error) {
 		path := filepath.Join(dir, "scripts.test")
