@@ -223,7 +223,7 @@ func (h *busyHistory) postpone() (commands []*fsm.Command) {
 func TestBooksFollowRules2(t *testing.T) {
 	t.Parallel()
 	reached := simReached{}
-	for seed := range uint64(4 * *simHistories) {
+	for _, seed := range testrun.Histories(t, *simHistories*4) {
 		t.Run(fmt.Sprint("seed ", *simSeed+seed), func(t *testing.T) { newBusyHistory(t, *simSeed+seed, testrun.Size(300, 1_200), reached) })
 	}
 	more := []string{"notice replaced", "recall of treasury", "withdraw of treasury", "beyond a budget", "rollback", "restored", "dispute upheld", "settlement receivable"}

@@ -209,11 +209,11 @@ func TestSimulationOfUpgrade(t *testing.T) {
 	})
 }
 
-// fullIfAsked makes this the full run if the command line gives a simulation its size, as "make sim" does.
+// fullIfAsked makes this the full run if the command line gives a simulation its size or seed, as "make sim" does.
 func fullIfAsked() {
 	flag.Parse()
 	flag.Visit(func(f *flag.Flag) {
-		if f.Name != "days" && f.Name != "histories" {
+		if f.Name != "days" && f.Name != "histories" && f.Name != "seed" {
 			return
 		}
 		if err := os.Setenv("TALLYVAULT_TEST_FULL", "1"); err != nil {

@@ -26,10 +26,10 @@ const historyEpoch, historyWindow = 3, 8
 // rules 2 they go on from a snapshot, and a replay without any snapshot must end in the same state.
 func TestRules2AgreeWithTwins(t *testing.T) {
 	seen, ran := map[string]int{}, 0
-	for seed := range *histories {
+	for _, seed := range testrun.Histories(t, *histories) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			ran++
-			h := newHistory(t, uint64(seed), seen)
+			h := newHistory(t, seed, seen)
 			for step, activation := 0, h.IntN(50); step < 300; step++ {
 				if step == activation {
 					h.raise()

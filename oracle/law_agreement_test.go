@@ -513,7 +513,7 @@ var situations = []string{
 // TestAgreementTwin runs seeded histories beside the slow twin. The flag -histories runs more of them.
 func TestAgreementTwin(t *testing.T) {
 	reached := map[string]int{}
-	for seed := range uint64(*histories) {
+	for _, seed := range testrun.Histories(t, *histories) {
 		h := newHistory(t, seed, reached)
 		for range 60 {
 			h.step()

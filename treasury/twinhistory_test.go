@@ -20,10 +20,10 @@ var histories = flag.Int("histories", testrun.Size(4, fullHistories), "number of
 // Refusals change nothing, and the history goes on with a reloaded book.
 func TestRules2AgreeWithTwin(t *testing.T) {
 	seen, ran := map[string]int{}, 0
-	for seed := range *histories {
+	for _, seed := range testrun.Histories(t, *histories) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			ran++
-			h := newHistory(t, uint64(seed), seen)
+			h := newHistory(t, seed, seen)
 			for step, activation := 0, h.IntN(80); step < 250; step++ {
 				h.w.rules2 = step >= activation
 				h.step()

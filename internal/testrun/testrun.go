@@ -68,6 +68,23 @@ func Seed(t testing.TB) uint64 {
 	return seed
 }
 
+// Histories returns the seeds 0 to n-1, for a test that requires certain situations of its histories. The full run, and
+// a run with a given seed, get a quarter more, which count up from [Seed].
+func Histories(t testing.TB, n int) (seeds []uint64) {
+	t.Helper()
+	for seed := range uint64(n) {
+		seeds = append(seeds, seed)
+	}
+	if !Full() && os.Getenv(seedVariable) == "" {
+		return seeds
+	}
+	first := Seed(t)
+	for i := range uint64(n+3) / 4 {
+		seeds = append(seeds, first+i)
+	}
+	return seeds
+}
+
 // TooSlow reports whether a real time is above its bound. It is always false outside the full run.
 func TooSlow(took, bound time.Duration) bool { return Full() && took > bound }
 

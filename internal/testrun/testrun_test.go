@@ -3,6 +3,7 @@ package testrun
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -31,7 +32,13 @@ func TestKindsOfRun(t *testing.T) {
 			if first, second := Seed(t), Seed(t); (first != second) != c.full {
 				t.Errorf("the seeds are %d and %d", first, second)
 			}
+			if seeds := Histories(t, 8); len(seeds) != Size(8, 10) || seeds[7] != 7 {
+				t.Errorf("the histories have the seeds %d", seeds)
+			}
 			t.Setenv(seedVariable, "77")
+			if seeds := Histories(t, 2); !slices.Equal(seeds, []uint64{0, 1, 77}) {
+				t.Errorf("with a given seed, the histories have %d", seeds)
+			}
 			if seed := Seed(t); seed != 77 {
 				t.Errorf("seed %d, want the given one", seed)
 			}
