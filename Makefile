@@ -76,7 +76,7 @@ test: ## run the tests that need nothing but Go and start no node process
 # System tests start nodes or other programs, and have the build tag "system". All tests below cmd/systemtest
 # are such tests; in other packages their names begin with TestSystem or FuzzSystem. The former run one package at a time,
 # because they start several committees at once; the latter run one package for each core. The guards of
-# releases have their own targets.
+# releases have their own targets. If you change this selection, change makeSystem in deploy/archtest too.
 PACKAGES ?= ./...
 TEST_FILES = go list -f '{{.ImportPath}} {{.TestGoFiles}} {{.XTestGoFiles}}'
 BUILT      = TALLYVAULT_TEST_PROGRAM='$(CURDIR)/bin/tallyvault'
@@ -149,7 +149,7 @@ gate-replay: ## run the gate's steps for changes to journals, receipts and their
 		settlement-audit replay receipts
 
 # cmd/systemtest/compat/doc.go describes the guards. They mostly wait for nodes, so more of them run than there are processors.
-COMPAT = TALLYVAULT_TEST_PROGRAM='$(CURDIR)/bin/tallyvault' go -C cmd/systemtest/compat test -tags system -v -count 1 -parallel 4 -timeout 60m -apidiff '$(abspath $(APIDIFF))' $(if $(PREBUILT),-prebuilt '$(abspath $(PREBUILT))')
+COMPAT = $(BUILT) go -C cmd/systemtest/compat test -tags system -v -count 1 -parallel 4 -timeout 60m -apidiff '$(abspath $(APIDIFF))' $(if $(PREBUILT),-prebuilt '$(abspath $(PREBUILT))')
 GUARDS ?= .
 GIT    = git -c safe.directory='$(CURDIR)'
 

@@ -3,6 +3,7 @@ package archtest
 import (
 	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -34,6 +35,25 @@ func TestEveryStepIsInTheFullRun(t *testing.T) {
 	}
 	if len(commit) == 0 || commit[0] != "tests" {
 		t.Errorf(".ci/run must begin with the tests, as README.md does, but has %q", commit)
+	}
+}
+
+// The table of steps says which runs have each one.
+func TestStepsAreDocumented(t *testing.T) {
+	r := readRecipes(t)
+	commit, page := r.stepsOf(readFile(t, ".ci/run")), readFile(t, "docs/testing.md")
+	for name := range r.steps {
+		var runs []string
+		if slices.Contains(commit, name) {
+			runs = append(runs, "`.ci/run`")
+		}
+		if slices.Contains(r.gate, name) {
+			runs = append(runs, "gate")
+		}
+		row := regexp.MustCompile(`(?m)^\|[^|]*` + "`" + name + "`" + `[^|]*\|([^|]*)\|`).FindStringSubmatch(page)
+		if want := strings.Join(runs, ", "); row == nil || strings.TrimSpace(row[1]) != want {
+			t.Errorf("docs/testing.md needs a row for the step %s, with %q in its second column", name, want)
+		}
 	}
 }
 
