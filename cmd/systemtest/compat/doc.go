@@ -10,7 +10,7 @@
 //   - TestReleasedClients runs the gateways and verifiers of each release against today's cluster.
 //     (clients_test.go)
 //   - TestReleasedScripts runs the command scripts of each release with today's program, and compares exit
-//     statuses and JSON members. (scripts_test.go, oldscripts_test.go, rewrite_test.go, recorder_test.go, members_test.go)
+//     statuses and JSON members. (scripts_test.go, oldscripts_test.go, rewrite_test.go, testdata/recorder.go, members_test.go)
 //   - TestUpgradeUnderLoad upgrades a living committee of the last release with rules 1, and uses all
 //     commands of rules 2 while that release's gateways send. (upgrade_test.go, load_test.go)
 //

@@ -25,6 +25,7 @@ const longestScript = 15 * time.Minute
 // commands, runbooks and example files.
 type oldScript struct {
 	commit, name, text string
+	typed              string                 // the text, and the commands of the runbooks that it follows
 	dir                string                 // the package of its test
 	harness            func() (string, error) // returns the path of that package's test binary
 }
@@ -36,10 +37,10 @@ func oldScripts(t *testing.T, commits []string) map[string][]oldScript {
 	all, seen := map[string][]oldScript{}, map[string]bool{}
 	for _, commit := range slices.Backward(commits) {
 		for _, s := range scriptsOf(t, commit) {
-			if !seen[s.text] {
+			if !seen[s.typed] {
 				all[commit] = append(all[commit], s)
 			}
-			seen[s.text] = true
+			seen[s.typed] = true
 		}
 	}
 	return all
@@ -63,7 +64,8 @@ func scriptsOf(t *testing.T, commit string) (all []oldScript) {
 				if slices.ContainsFunc(all, func(s oldScript) bool { return s.name == name }) {
 					name += "_offline"
 				}
-				all = append(all, oldScript{commit, name, string(read(t, path)), dir, harness})
+				text := string(read(t, path))
+				all = append(all, oldScript{commit, name, text, withRunbooks(t, source, text), dir, harness})
 			}
 			return err
 		}))
@@ -72,6 +74,32 @@ func scriptsOf(t *testing.T, commit string) (all []oldScript) {
 		t.Fatalf("found no script in %s", commit)
 	}
 	return all
+}
+
+var (
+	followedPage = regexp.MustCompile(`\bfollow (\S+\.md)`)
+	indentedLine = regexp.MustCompile(`(?m)^    .*\n`)
+)
+
+// withRunbooks returns a script with the commands of the runbooks that it follows.
+func withRunbooks(t *testing.T, source, script string) string {
+	t.Helper()
+	for _, page := range followedPage.FindAllStringSubmatch(script, -1) {
+		script += strings.Join(indentedLine.FindAllString(string(read(t, source, "runbooks", page[1])), -1), "")
+	}
+	return script
+}
+
+func TestChangedRunbookMakesAnotherScript(t *testing.T) {
+	typed := func(page string) string {
+		source := t.TempDir()
+		write(t, filepath.Join(source, "runbooks/pay.md"), []byte(page))
+		return withRunbooks(t, source, "follow pay.md Pay\n")
+	}
+	first := typed("Pay:\n\n    tallyvault deposit\n")
+	if first != typed("Now pay:\n\n    tallyvault deposit\n") || first == typed("Pay:\n\n    tallyvault deposit --post\n") {
+		t.Error("want another script for other commands, and only for them")
+	}
 }
 
 // harnessOf adds the recorder to the tests in a directory. The returned function compiles them once.

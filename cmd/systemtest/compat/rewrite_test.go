@@ -5,6 +5,7 @@ package compat
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -29,6 +30,17 @@ var (
 		"dbe36273 witnesses:52": awaitWitnesses("genesis.json", "A", "B", "C"),
 	}
 )
+
+// checkAdaptedLines fails for a row whose script does not run, as when a newer release has the same one.
+func checkAdaptedLines(t *testing.T, scripts map[string][]oldScript) {
+	t.Helper()
+	for _, key := range slices.Concat(sortedKeys(replacedLines), sortedKeys(addedWaits)) {
+		commit, place, _ := strings.Cut(key, " ")
+		if !slices.ContainsFunc(scripts[commit], func(s oldScript) bool { return strings.HasPrefix(place, s.name+":") }) {
+			t.Errorf("rewrite_test.go adapts %s, which does not run: name the newest release that has this script", key)
+		}
+	}
+}
 
 // awaitWitnesses waits until these nodes require a witness.
 func awaitWitnesses(genesis string, nodes ...string) (text string) {

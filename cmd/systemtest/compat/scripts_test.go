@@ -20,6 +20,7 @@ func TestReleasedScripts(t *testing.T) {
 	page := string(read(t, root, exceptionsPage))
 	commits := compatibleReleases(t)
 	scripts := oldScripts(t, commits)
+	checkAdaptedLines(t, scripts)
 	for _, commit := range commits {
 		t.Run(commit, func(t *testing.T) {
 			t.Parallel()
