@@ -9,7 +9,10 @@
 //   - A [Shell] types commands in a directory, and creates and starts nodes on free addresses. (shell.go)
 //
 // Seeds come from internal/testrun, as in all other tests. A test that needs the keys of a committee in its
-// own memory founds it with cmd/internal/lab/trial, and starts the nodes here.
+// own memory founds it with cmd/internal/lab/trial, and starts the nodes here. For a running committee, write a
+// script, or call newFund as TestClaimInARehearsal does; both are in cmd/systemtest/scripts.
+//
+// The rig, and each file that uses it, has the build tag "system".
 //
 //	func TestMain(m *testing.M) { rig.Main(m) }
 //
