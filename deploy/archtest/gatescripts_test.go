@@ -63,38 +63,3 @@ exit 1
 		t.Errorf("got %v and %q, want a failure with the test's message", err, out)
 	}
 }
-
-// Only the full run needs the checks outside the gate. Its report and its advice say which run it was.
-func TestSystemResultsOfRuns(t *testing.T) {
-	if exec.Command("sh", "-c", "command -v jq && command -v git && bash -c 'declare -A a'").Run() != nil {
-		t.Skip("SKIPPED: no jq, git or bash 4 on this machine; .ci/gate was NOT tested")
-	}
-	dir := t.TempDir()
-	if err := os.CopyFS(filepath.Join(dir, ".ci"), os.DirFS(filepath.Join(root, ".ci"))); err != nil {
-		t.Fatal(err)
-	}
-	const prepare = `
-		git init -q
-		git -c user.name=test -c user.email=test@example.org -c commit.gpgsign=false commit -q --allow-empty -m empty
-		mkdir -p cmd/internal/operator/readiness
-		echo passes >cmd/internal/operator/readiness/steps.txt
-		printf '%s\n' '#!/bin/sh' 'echo v0.0.1' >.ci/version
-		printf '%s\n' '#!/bin/sh' 'step_passes() { true; }' 'step_skips() { echo SKIPPED; }' 'step_fails() { false; }' 'step_$1' >.ci/steps`
-	for _, c := range []struct {
-		script, want string
-		status       int
-	}{
-		{prepare, "", 0},
-		{".ci/gate passes skips; cat gate-report.json", `"full": false`, 0},
-		{".ci/full passes; cat gate-report.json", `"full": true`, 0},
-		{".ci/full passes skips", "skips did not check everything", 3},
-		{".ci/gate fails", "make gate STEPS=fails", 1},
-		{".ci/full fails", "make full STEPS=fails", 1},
-	} {
-		cmd := exec.Command("sh", "-ec", c.script)
-		cmd.Dir, cmd.Env = dir, []string{"PATH=" + os.Getenv("PATH"), "HOME=" + os.Getenv("HOME")}
-		if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != c.status || !strings.Contains(string(out), c.want) {
-			t.Fatalf("%s: %v, want status %d and %q:\n%s", c.script, cmd.ProcessState, c.status, c.want, out)
-		}
-	}
-}

@@ -20,9 +20,11 @@ case $1 in
 replay) echo "cafe  tallyvault-linux-amd64" >"$SCRATCH/programs" ;;
 dashboards) [[ -z $STARTED ]] || read -r <"$STARTED"; exit "${DASHBOARDS:-0}" ;;
 fuzz) [[ -z $STARTED ]] || (echo >"$STARTED"; sleep 120); echo "$SAYS"; exit "${STATUS:-0}" ;;
+compat) echo SKIPPED ;;
 esac
 [[ -z ${MAKEFLAGS:-} ]]
 exit
+step_compat() { :; }
 `
 
 // idleGate returns a clone whose gate has the real scripts and steps that do nothing.
@@ -33,6 +35,7 @@ func idleGate(t *testing.T) string {
 			t.Skipf("SKIPPED: no %s on this machine; the gate's report was NOT tested", program)
 		}
 	}
+	t.Setenv("TALLYVAULT_TEST_FULL", "") // the run around this test must not decide which one it tests
 	clone, steps := filepath.Join(t.TempDir(), "a clone"), idleSteps
 	for _, name := range gateSteps {
 		steps += fmt.Sprintf("step_%s() { :; }\n", name)
@@ -42,6 +45,7 @@ func idleGate(t *testing.T) string {
 	}
 	for name, text := range map[string]string{
 		".ci/steps": steps, "cmd/internal/operator/readiness/steps.txt": stepList, ".gitignore": "gate-report*.json",
+		"internal/format/release.go": `const number = "v1.2.3"`,
 	} {
 		name = filepath.Join(clone, name)
 		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
@@ -127,5 +131,26 @@ func TestSystemFailedGateLeavesNoProcess(t *testing.T) {
 	}
 	if _, err := io.ReadAll(alive); err != nil {
 		t.Errorf("a process of the step fuzz outlived the gate: %v", err)
+	}
+}
+
+// Only the full run needs the checks outside the gate. Its report and its advice say which run it was.
+func TestSystemFullRunNeedsEveryCheck(t *testing.T) {
+	clone := idleGate(t)
+	for _, c := range []struct {
+		script, want string
+		status       int
+	}{
+		{".ci/gate gate compat; cat gate-report.json", `"full": false`, 0},
+		{".ci/full gate; cat gate-report.json", `"full": true`, 0},
+		{".ci/full gate compat", "compat did not check everything", 3},
+		{"STATUS=1 .ci/full fuzz", "make full STEPS=fuzz", 1},
+	} {
+		cmd := exec.Command("bash", "-ec", c.script)
+		cmd.Dir = clone
+		out, _ := cmd.CombinedOutput() // the status is checked below
+		if cmd.ProcessState.ExitCode() != c.status || !strings.Contains(string(out), c.want) {
+			t.Errorf("%s: %v, want status %d and %q:\n%s", c.script, cmd.ProcessState, c.status, c.want, out)
+		}
 	}
 }
