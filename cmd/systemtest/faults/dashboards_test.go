@@ -25,6 +25,7 @@ func TestDashboards(t *testing.T) {
 	requireFull(t)
 	dir := t.TempDir()
 	demo := newProcess(t, filepath.Join(dir, "demo.log"), rig.Program(), "demo", "--stay", "--dir", filepath.Join(dir, "demo"))
+	demo.endWith(t)
 	demo.start()
 	var nodes []string
 	rig.AwaitWithin(t, readyWithin, "the demo has nodes", func() (err error) {

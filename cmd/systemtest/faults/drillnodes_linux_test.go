@@ -134,7 +134,9 @@ func (l *lookout) fillDisk(n *node) {
 // leave fills the disk until so many percent are free.
 func (d *disk) leave(percent uint64) {
 	d.t.Helper()
-	space, err := diskspace.Of(d.dir)
+	var stat syscall.Statfs_t // package diskspace reports the space that the rig has given
+	err := syscall.Statfs(d.dir, &stat)
+	space := diskspace.Space{Free: stat.Bavail * uint64(stat.Bsize), Total: stat.Blocks * uint64(stat.Bsize)}
 	d.check(err)
 	f, err := os.CreateTemp(d.dir, "ballast-")
 	d.check(err)

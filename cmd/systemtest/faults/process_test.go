@@ -28,15 +28,19 @@ type process struct {
 	environment []string // variables besides those of the test
 }
 
-// newProcess starts nothing. The test's end kills the process, and shows one log for all its starts.
 func newProcess(t *testing.T, log string, line ...string) *process {
-	p := &process{t: t, log: log, line: line}
-	t.Cleanup(func() {
-		if p.Process != nil {
-			p.CleanUp(t)
-		}
-	})
-	return p
+	return &process{t: t, log: log, line: line}
+}
+
+// endWith lets the end of a test kill the process, and show one log for all its starts.
+func (p *process) endWith(t *testing.T) {
+	t.Cleanup(func() { p.cleanUp(t) })
+}
+
+func (p *process) cleanUp(t *testing.T) {
+	if p.Process != nil {
+		p.CleanUp(t)
+	}
 }
 
 // Running is also false before the first start.

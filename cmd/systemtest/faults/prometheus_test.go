@@ -57,6 +57,7 @@ func newPrometheus(t *testing.T, dir string, targets ...string) *prometheus {
 	p := &prometheus{address: free[0], client: http.Client{Timeout: answerWithin}}
 	p.process = newProcess(t, dir+".log", program, "--config.file", file, "--storage.tsdb.path", filepath.Join(dir, "data"),
 		"--web.listen-address", p.address, "--log.level", "warn")
+	p.endWith(t)
 	p.start()
 	rig.AwaitWithin(t, readyWithin, "the watchdog alert fires", func() error { return p.firing("", "") })
 	return p

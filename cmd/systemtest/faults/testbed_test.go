@@ -138,7 +138,11 @@ func (r *testbed) activateRules() {
 	}
 }
 
+// cleanUp also ends the nodes that have joined during a subtest.
 func (r *testbed) cleanUp() {
+	for _, n := range r.nodes {
+		n.cleanUp(r.t)
+	}
 	for _, w := range r.watchers {
 		w.Close()
 	}

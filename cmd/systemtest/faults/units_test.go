@@ -117,6 +117,7 @@ func (r *testbed) startAgent(i int, policy string, flags ...string) *process {
 	p := newProcess(r.t, file+".log", append([]string{
 		r.program, "oracle", "agent", "--genesis", r.committee.File, "--key", file + ".key", "--policy", policy, "--decision-log", file + ".decisions",
 	}, flags...)...)
+	p.endWith(r.t)
 	p.start()
 	return p
 }
