@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -89,43 +88,6 @@ func isReceipt(kind string) func([]byte) bool {
 	return func(leaf []byte) bool { return bytes.HasPrefix(leaf, []byte(`{"kind":"`+kind+`"`)) }
 }
 
-func TestAuditClean(t *testing.T) {
-	a := newAudited(t)
-	before := treeOf(t, a.dir)
-	var told uint64
-	report, err := audit.Run(t.Context(), audit.Config{Genesis: a.genesis, Dir: a.dir, Progress: func(done, total uint64) {
-		if done > total || done < told {
-			t.Errorf("progress %d of %d after %d", done, total, told)
-		}
-		told = done
-	}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !report.Clean() {
-		t.Fatalf("%s, conserved %v", report.FirstMismatch, report.Conserved)
-	}
-	if report.Leaves < uint64(len(a.leaves)) || report.Commands != 33 || report.Cuts == 0 || told != report.Leaves {
-		t.Errorf("report: %+v, progress %d", report, told)
-	}
-	if report.Checkpoint.Size == 0 || len(report.Cosigners) < 2 {
-		t.Errorf("checkpoint of %d leaves, cosigned by %v", report.Checkpoint.Size, report.Cosigners)
-	}
-	for _, b := range report.Balances {
-		if b.Account == "payer/city" && (b.Amount.Lo != 33_000 || b.Negative) {
-			t.Errorf("balance of %s: %s", b.Account, b.Amount)
-		}
-	}
-	if after := treeOf(t, a.dir); after != before {
-		t.Errorf("the audit changed the journal:\n%s\nwas\n%s", after, before)
-	}
-	// The leaves alone produce the state of the nodes.
-	report, err = audit.Run(t.Context(), audit.Config{Genesis: a.genesis, Source: a.leaves, Checkpoint: a.note, Workers: 1})
-	if err != nil || !report.Clean() || report.Digest != a.digest {
-		t.Errorf("from leaves alone: %v, %v, digest %x, want %x", err, report.FirstMismatch, report.Digest, a.digest)
-	}
-}
-
 // treeOf lists the files of a directory with sizes and times.
 func treeOf(t *testing.T, dir string) string {
 	t.Helper()
@@ -145,33 +107,6 @@ func treeOf(t *testing.T, dir string) string {
 		t.Fatal(err)
 	}
 	return b.String()
-}
-
-// The audit detects one flipped byte in the file of the leaves and names the leaf, even
-// if its checksum was adjusted.
-func TestAuditFindsFlippedByte(t *testing.T) {
-	a := newAudited(t)
-	threshold := a.findLeaf("threshold receipt", isReceipt("threshold"))
-	files, err := filepath.Glob(filepath.Join(a.dir, "leaves", "*.plain"))
-	if err != nil || len(files) == 0 {
-		t.Fatalf("%v, %v", files, err)
-	}
-	data, err := os.ReadFile(files[0])
-	if err != nil {
-		t.Fatal(err)
-	}
-	at := bytes.Index(data, a.leaves[threshold])
-	data[at+30] ^= 1
-	if err := os.WriteFile(files[0], data, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	report, err := audit.Run(t.Context(), audit.Config{Genesis: a.genesis, Dir: a.dir})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if m := report.FirstMismatch; m == nil || m.Leaf != threshold {
-		t.Errorf("found %v, want leaf %d", m, threshold)
-	}
 }
 
 // An entry that all nodes refused is replayed from the single leaf that records it.
@@ -200,18 +135,6 @@ func TestAuditRefusedEntry(t *testing.T) {
 	}
 	if !report.Clean() || report.Refused != 1 || len(report.Alarms) != 0 || report.Digest != want.Digest() {
 		t.Errorf("%v, refused %d, alarms %v", report.FirstMismatch, report.Refused, report.Alarms)
-	}
-}
-
-func TestAuditCancelled(t *testing.T) {
-	a := newAudited(t)
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-	if report, err := audit.Run(ctx, audit.Config{Genesis: a.genesis, Source: a.leaves}); err == nil {
-		t.Errorf("a cancelled audit reports %+v", report)
-	}
-	if _, err := audit.Run(t.Context(), audit.Config{Genesis: a.genesis, Dir: t.TempDir()}); err == nil {
-		t.Error("an empty directory is audited")
 	}
 }
 

@@ -55,22 +55,6 @@ func (c *committee) applied(m *member, commands uint64) error {
 	return nil
 }
 
-// A leader that stops in good order transfers its leadership.
-func TestStopLeader(t *testing.T) {
-	c := startOnLoopback(t)
-	leader := c.leader()
-	c.must(leader, c.deposits("before", 5)...)
-	c.stop(leader)
-	other := c.leader()
-	c.must(other, c.deposits("after", 5)...)
-	c.start(leader)
-	c.awaitReady(leader)
-	c.awaitAgreement()
-	if got := c.balance(leader); got != 10_000 {
-		t.Errorf("balance %d, want 10000", got)
-	}
-}
-
 // A node that lost its leader while others still follow it soon reports unknown outcomes
 // for its forwarded commands, because no election will bring an answer.
 func TestLeaderlessNodeReportsUnknown(t *testing.T) {

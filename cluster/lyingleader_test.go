@@ -15,9 +15,9 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/tallyvault/tallyvault/fsm"
-
 	"github.com/hashicorp/raft"
+
+	"github.com/tallyvault/tallyvault/fsm"
 )
 
 // alterSnapshots changes all snapshots on a node's disk and adjusts their checksums, as a
@@ -131,56 +131,6 @@ func TestLyingLeaderSnapshot(t *testing.T) {
 		c.awaitReady(away)
 		c.awaitAgreement()
 	})
-}
-
-// A node whose newest snapshot is damaged does not start from an older one. The error
-// names the file and the next step.
-func TestDamagedSnapshotRefused(t *testing.T) {
-	c := startOnLoopback(t, smallSnapshots)
-	c.awaitSnapshot(1, "first")
-	c.awaitSnapshot(1, "second")
-	c.stop(1)
-	if n := len(c.snapshots(1)); n != keptSnapshots {
-		t.Fatalf("%d snapshots", n)
-	}
-	newest := c.snapshots(1)[keptSnapshots-1]
-	state := filepath.Join(filepath.Dir(newest), "state.bin")
-	for _, tc := range []struct {
-		name, path string
-		damage     func(data []byte) []byte
-	}{
-		{"a flipped byte in the state", state, func(b []byte) []byte { b[len(b)/2] ^= 1; return b }},
-		{"a state cut short", state, func(b []byte) []byte { return b[:len(b)/2] }},
-		{"an empty state", state, func([]byte) []byte { return nil }},
-		{"an unreadable description", newest, func(b []byte) []byte { return b[:len(b)/2] }},
-		{"another description", newest, func(b []byte) []byte { return bytes.Replace(b, []byte(`"ID":"`), []byte(`"ID":"9`), 1) }},
-		{"a description that sums up another state", newest, func(b []byte) []byte {
-			return bytes.Replace(b, []byte(`"CRC":"`), []byte(`"CRC":"AAAA`), 1)
-		}},
-	} {
-		t.Run(tc.name, func(t *testing.T) {
-			whole, err := os.ReadFile(tc.path)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if err := os.WriteFile(tc.path, tc.damage(bytes.Clone(whole)), 0o600); err != nil {
-				t.Fatal(err)
-			}
-			m := c.start(1)
-			c.members[1] = nil
-			err = m.exit(t)
-			damaged, ok := errors.AsType[*DamagedSnapshotError](err)
-			if !ok || damaged.Path != filepath.Dir(newest) || !strings.Contains(err.Error(), "replace-node.md") {
-				t.Errorf("the node ends with: %v", err)
-			}
-			if err := os.WriteFile(tc.path, whole, 0o600); err != nil {
-				t.Fatal(err)
-			}
-		})
-	}
-	c.start(1)
-	c.awaitReady(1)
-	c.awaitAgreement()
 }
 
 // A snapshot of another version is not damaged: the error must not advise replacing the

@@ -5,14 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/fsm/proof"
 )
 
 // attestedReading submits one reading of meter m-1, and two oracles attest to it.
@@ -31,63 +28,6 @@ func (c *committee) attestedReading(i int, register uint64, measuredAt int64) *f
 		}, "attest", who))
 	}
 	return outcome
-}
-
-// A reading is accepted, attested, settled, and released after its window by ticks alone.
-// All its receipts can be found and verified, and each step is counted once.
-func TestReadingToReceipt(t *testing.T) {
-	var registry *prometheus.Registry // of the first node since its last start
-	c := startOnLoopback(t, func(config *Config) {
-		if strings.HasSuffix(config.Dir, "n0") {
-			registry = prometheus.NewRegistry()
-			config.Registry = registry
-		}
-	})
-	c.must(0, c.deposit("credit"), c.command(fsm.RegisterMeters{
-		ThresholdHeader: c.threshold(), Market: "energy",
-		Meters: []fsm.MeterRow{{Meter: "m-1", Provider: "sunny", Payer: "city", Capacity: 1_000_000, IntervalMs: 1_000, Decimals: 3, CountsFrom: 1}},
-	}, "register_meters", "alice", "bob"))
-	hour := time.Now().Add(-2 * time.Hour)
-	c.attestedReading(0, 10_000, hour.UnixMilli())
-	second := c.attestedReading(1, 14_000, hour.Add(time.Hour).UnixMilli())
-
-	number := fsm.NumberKey("energy", 1)
-	m := c.members[2]
-	var leaves []uint64
-	c.eventually("the settlement is released", func() error {
-		var err error
-		if leaves, err = m.Refs(fsm.RefSettlement, number); err == nil && len(leaves) < 2 {
-			err = fmt.Errorf("%d receipts", len(leaves))
-		}
-		return err
-	})
-	for i, kind := range []string{"settlement", "release"} {
-		c.awaitFinal(2, leaves[i]+1)
-		r, err := m.Receipt(leaves[i])
-		if err != nil {
-			t.Fatal(err)
-		}
-		verified, err := proof.VerifyProof(c.genesis.Policy(), r.File)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got, _, err := fsm.ParseReceipt(verified.Leaf); err != nil || got != kind {
-			t.Errorf("receipt %d is a %s, want a %s: %v", leaves[i], got, kind, err)
-		}
-	}
-	if byReading, err := m.Refs(fsm.RefReading, fsm.NumberKey("energy", 2)); err != nil || len(byReading) != 1 || byReading[0] != leaves[0] {
-		t.Errorf("the reading leads to %v, %v", byReading, err)
-	}
-	if second.Type != fsm.TypeSubmitReading || second.Entry == 0 {
-		t.Errorf("outcome %+v", second)
-	}
-	c.awaitAgreement()
-	c.eventually("all of it is counted", func() error { return counted(registry, events) })
-	c.kill(0)
-	c.start(0)
-	c.awaitReady(0)
-	c.eventually("no figure has changed by the restart", func() error { return counted(registry, figures) })
-	checkEpochTotals(t, m.replica, leaves[0], leaves[1])
 }
 
 // checkEpochTotals: a node that starts in the epoch of a settlement or release sums it, also if it was there

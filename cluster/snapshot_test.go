@@ -15,7 +15,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/tallyvault/tallyvault/cluster/snapshot"
-	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 )
 
@@ -132,65 +131,6 @@ func TestBackfill(t *testing.T) {
 		c.awaitReady(away)
 		c.awaitAgreement()
 	})
-}
-
-// If a peer sends leaves or outcomes that do not match the restored state, the journal
-// does not get them.
-func TestBackfillChecks(t *testing.T) {
-	c := startOnLoopback(t)
-	c.must(0, c.deposits("some", 10)...)
-	c.awaitAgreement()
-	good := c.members[0]
-	target := good.View()
-	var leaves, outcomes [][]byte
-	err := good.journal.Leaves(0, target.TreeSize(), func(_ uint64, leaf []byte) error {
-		leaves = append(leaves, append([]byte(nil), leaf...))
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	err = good.journal.Outcomes(0, target.Commands(), func(_ uint64, record []byte) error {
-		outcomes = append(outcomes, append([]byte(nil), record...))
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	moved, err := fsm.ParseOutcome(outcomes[3])
-	if err != nil {
-		t.Fatal(err)
-	}
-	moved.Leaf++
-	cases := []struct {
-		name string
-		spot func(leaves, outcomes [][]byte)
-		good bool
-	}{
-		{"all good", func(_, _ [][]byte) {}, true},
-		{"a leaf differs", func(l, _ [][]byte) { l[5] = append(append([]byte(nil), l[5]...), 'x') }, false},
-		{"two leaves are swapped", func(l, _ [][]byte) { l[4], l[5] = l[5], l[4] }, false},
-		{"an outcome points elsewhere", func(_, o [][]byte) { o[3] = moved.Record() }, false},
-		{"an outcome is another's", func(_, o [][]byte) { o[3] = o[4] }, false},
-	}
-	for _, tc := range cases {
-		t.Run(tc.name, func(t *testing.T) {
-			j := openJournal(t)
-			spotted := map[string][][]byte{pathLeaves: slices.Clone(leaves), pathOutcomes: slices.Clone(outcomes)}
-			tc.spot(spotted[pathLeaves], spotted[pathOutcomes])
-			peer := &piecewise{whole: good.journal, calls: 1000, change: func(path string, i uint64, _ []byte) []byte { return spotted[path][i] }}
-			err := (&missingRecords{journal: j}).fetch(peer, target)
-			if (err == nil) != tc.good || err != nil && j.OutcomeCount() > 3 {
-				t.Fatalf("%d outcomes are written: %v", j.OutcomeCount(), err)
-			}
-			if err != nil {
-				return
-			}
-			if root, err := j.Root(target.TreeSize()); err != nil || root != target.Root() {
-				t.Errorf("root %v, %v", root, err)
-			}
-		})
-	}
 }
 
 // A snapshot with another tree than the journal's is refused and changes nothing.

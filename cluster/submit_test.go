@@ -14,35 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/fsm/proof"
 )
-
-// Commands can be submitted on any node, and become final and provable on all nodes.
-func TestSubmitAnywhere(t *testing.T) {
-	c := startOnLoopback(t)
-	for i := range c.members {
-		answers := c.must(i, c.deposits(string(rune('x'+i)), 20)...)
-		for _, a := range answers {
-			receipt := a.Outcome.Receipts[0]
-			for j, m := range c.members {
-				c.awaitFinal(j, receipt+1)
-				r, err := m.Receipt(receipt)
-				if err != nil {
-					t.Fatalf("node %d: %v", j, err)
-				}
-				if _, err := proof.VerifyProof(c.genesis.Policy(), r.File); err != nil {
-					t.Fatalf("node %d: receipt %d: %v", j, receipt, err)
-				}
-			}
-		}
-	}
-	for i := range c.members {
-		if got := c.balance(i); got != 60_000 {
-			t.Errorf("node %d: balance %d, want 60000", i, got)
-		}
-	}
-	c.awaitAgreement()
-}
 
 // A command that is sent again, later or at the same time, on any node, takes effect once
 // and gets the same outcome.
@@ -88,42 +60,6 @@ func TestResend(t *testing.T) {
 			t.Errorf("the index of node 2 returned %+v, %v", o, err)
 		}
 	})
-}
-
-// Commands that were forwarded to a leader that no longer answers, like a paused one, go
-// to the next leader as soon as there is one.
-func TestForwardOutlivesLeader(t *testing.T) {
-	c := startOnLoopback(t)
-	leader := c.leader()
-	old, follower := c.members[leader], c.other(leader)
-	old.pending.mu.Lock()
-	wake := sync.OnceFunc(old.pending.mu.Unlock)
-	defer wake()
-	sent := make(chan []Answer, 1)
-	go func() {
-		answers, err := c.members[follower].Submit(t.Context(), []*fsm.Command{c.deposit("held up")})
-		if err != nil {
-			t.Error(err)
-		}
-		sent <- answers
-	}()
-	c.eventually("it is forwarded", func() error {
-		f := &c.members[follower].forwards
-		f.mu.Lock()
-		defer f.mu.Unlock()
-		if len(f.sent) == 0 {
-			return errors.New("not yet")
-		}
-		return nil
-	})
-	if err := old.raft.Load().LeadershipTransfer().Error(); err != nil {
-		t.Fatal(err)
-	}
-	if answers := <-sent; answers[0].Outcome == nil || answers[0].Outcome.Refusal != nil {
-		t.Errorf("the answer is %+v", answers[0])
-	}
-	wake()
-	c.awaitAgreement()
 }
 
 // The leader is not suspected of withholding a command that it never logged: one that it

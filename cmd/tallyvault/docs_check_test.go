@@ -271,7 +271,7 @@ func checkCurl(words []string) string {
 // operators matches the routes of the ops listener, which openapi.json does not list.
 const operators = `^/(livez|readyz|metrics|loglevel|step-down|debug/pprof/(profile|heap|allocs|goroutine))$`
 
-func routes() []*regexp.Regexp {
+var routes = sync.OnceValue(func() []*regexp.Regexp {
 	found := []*regexp.Regexp{regexp.MustCompile(operators)}
 	text, err := os.ReadFile(filepath.Join(repository, "deploy/openapi.json"))
 	if err != nil {
@@ -282,7 +282,7 @@ func routes() []*regexp.Regexp {
 		found = append(found, regexp.MustCompile("^"+path+"$"))
 	}
 	return found
-}
+})
 
 // checkScript checks that the script of an interpreter exists.
 func checkScript(dir string, words []string) string {

@@ -8,8 +8,6 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli"
-	"github.com/tallyvault/tallyvault/cmd/internal/lab/script"
-	"github.com/tallyvault/tallyvault/internal/testdisk"
 	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
@@ -26,19 +24,3 @@ func TestMain(m *testing.M) {
 type isolated struct{ tests *testing.M }
 
 func (i isolated) Run() int { return testrun.Isolated(i.tests) }
-
-// The scripts that start nodes or need other programs are in cmd/systemtest/scripts.
-func TestScripts(t *testing.T) {
-	testscript.Run(t, testscript.Params{
-		Dir:                 "testdata",
-		RequireExplicitExec: true,
-		RequireUniqueNames:  true,
-		Cmds:                script.With(script.Commands{"swallower": swallower, "vectors": vectors, "older": older}),
-		Setup: func(e *testscript.Env) error {
-			e.Setenv("XDG_CONFIG_HOME", e.WorkDir+"/.config")
-			e.Setenv("HOME", e.WorkDir) // macOS has the configuration directory there
-			e.Vars = testdisk.PassOn(e.Vars)
-			return nil
-		},
-	})
-}

@@ -1,3 +1,5 @@
+//go:build system
+
 package main
 
 import (
@@ -9,14 +11,33 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/script"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/testdisk"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/explorer"
 )
+
+// The scripts that start nodes or need other programs are in cmd/systemtest/scripts.
+func TestSystemScripts(t *testing.T) {
+	testscript.Run(t, testscript.Params{
+		Dir:                 "testdata",
+		RequireExplicitExec: true,
+		RequireUniqueNames:  true,
+		Cmds:                script.With(script.Commands{"swallower": swallower, "vectors": vectors, "older": older}),
+		Setup: func(e *testscript.Env) error {
+			e.Setenv("XDG_CONFIG_HOME", e.WorkDir+"/.config")
+			e.Setenv("HOME", e.WorkDir) // macOS has the configuration directory there
+			e.Vars = testdisk.PassOn(e.Vars)
+			return nil
+		},
+	})
+}
 
 // vectors: writes files of deploy/examples/vectors for receipt verify, and sets $HASH to the
 // hash of their genesis. broken.json is a policy chain that ends with another policy.

@@ -142,11 +142,11 @@ func (s oldScript) run(t *testing.T, program string) (calls []recordedCall, _ er
 	write(t, script, []byte(s.rewritten(t)))
 	must(t, os.Symlink(program, filepath.Join(dir, "tallyvault")))
 
-	cmd := command(s.dir, harness, "-test.v", "-test.run=^TestScripts$", "-test.timeout="+longestScript.String())
+	cmd := command(s.dir, harness, "-test.v", "-test.run=^Test(System)?Scripts$", "-test.timeout="+longestScript.String())
 	cmd.Env = append(cmd.Env, recordedScriptVariable+"="+script, "TALLYVAULT_TEST_PROGRAM="+program)
 	p := rig.Start(t, cmd)
 	failure := p.WaitWithin(t, longestScript+rig.Patience)
-	if strings.Contains(p.Output(), "--- SKIP: TestScripts/") {
+	if regexp.MustCompile(`--- SKIP: Test(System)?Scripts/`).MatchString(p.Output()) {
 		t.Skipf("SKIPPED: this machine cannot run the script:\n%s", p.Tail(10))
 	}
 	for _, line := range lines(string(read(t, script+".calls"))) {
