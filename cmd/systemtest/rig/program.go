@@ -118,6 +118,9 @@ func placesOfGo() ([]string, error) {
 	var settings []string
 	for _, name := range []string{"GOENV", "GOPATH", "GOCACHE"} {
 		value, err := exec.Command("go", "env", name).Output()
+		if errors.Is(err, exec.ErrNotFound) { // the Debian package is tested on a machine without Go
+			return nil, nil
+		}
 		if err != nil {
 			return nil, fmt.Errorf("go env %s: %w", name, err)
 		}

@@ -35,6 +35,13 @@ func TestMissingProgramIsNamed(t *testing.T) {
 	}
 }
 
+func TestBuiltProgramNeedsNoGo(t *testing.T) {
+	t.Setenv("PATH", t.TempDir())
+	if settings, err := placesOfGo(); err != nil || len(settings) > 0 {
+		t.Errorf("got %q, %v", settings, err)
+	}
+}
+
 func TestWaitEndsAtItsBound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began, never := time.Now(), errors.New("never")
