@@ -79,8 +79,9 @@ func isPartOf(path, whole string) bool {
 
 // momentary has the members that a verb prints only at some moments.
 var momentary = map[string][]string{
-	"market list": {"$[].scheduled[]"},        // until the next epoch
-	"status":      {"$.nodes[].clock_off_ms"}, // after a slow answer
+	"market list":    {"$[].scheduled[]"},        // until the next epoch
+	"status":         {"$.nodes[].clock_off_ms"}, // after a slow answer
+	"treasury debit": {"$.notices"},              // once the answering node has applied a delayed command
 }
 
 func isMomentary(c recordedCall, path string) bool {
