@@ -4,6 +4,7 @@ package cluster
 
 import (
 	"bytes"
+	"context"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -68,20 +69,25 @@ func TestSystemHostileMember(t *testing.T) {
 				a := c.attacker()
 				c.must(c.leader(), c.deposit("without it"))
 				term, commands := c.members[0].raft.Load().CurrentTerm(), c.members[0].View().Commands()
-				stop, ended := make(chan struct{}), make(chan struct{})
-				go func() {
-					defer close(ended)
-					for until := time.Now().Add(attackLasts); time.Now().Before(until); sleepInBubble(5 * time.Millisecond) {
+				attack, endAttack := context.WithCancel(t.Context())
+				var attacking sync.WaitGroup
+				defer attacking.Wait()
+				defer endAttack()
+				attacking.Go(func() {
+					for ; attack.Err() == nil; sleepInBubble(5 * time.Millisecond) {
 						x.do(a)
 					}
-					close(stop)
-				}()
+				})
 				leader := c.leader()
 				c.kill(leader)
 				c.start(leader)
 				running := slices.Clone(c.members[:nodes-1])
-				written := len(c.write(stop, "attacked", running).acknowledged)
-				<-ended
+				written := 0
+				attacking.Go(func() { written = len(c.write(attack.Done(), "attacked", running).acknowledged) })
+				c.awaitElection(term)
+				sleepInBubble(attackLasts)
+				endAttack()
+				attacking.Wait()
 				for i, m := range running {
 					if now := m.View().Commands(); now < commands {
 						t.Errorf("node %d had %d commands and has %d", i, commands, now)
@@ -101,8 +107,22 @@ func TestSystemHostileMember(t *testing.T) {
 	}
 }
 
-// attackLasts is the time of each attack. One member may end a leadership once in it.
+// attackLasts is the time for which each attack goes on after the election.
 const attackLasts = time.Second
+
+// awaitElection waits for the successor of the leader of a term. Raft draws its own timers, so any round may end in
+// a tie, and only the time of each round has a bound: followers miss their leader within three timeouts, and a
+// round takes at most two.
+func (c *committee) awaitElection(term uint64) {
+	c.t.Helper()
+	began := time.Now()
+	leader := c.members[c.leader()]
+	took, rounds := time.Since(began), leader.raft.Load().CurrentTerm()-term
+	c.t.Logf("an election of %d rounds took %s", rounds, took)
+	if bound := time.Duration(3+2*rounds) * leader.config.RaftTimeout; took > bound {
+		c.t.Errorf("the election took more than %s", bound)
+	}
+}
 
 // A neglect is a way to look busy without doing a leader's work.
 type neglect struct {
