@@ -111,15 +111,14 @@ race: ## run the tests of the packages with concurrency below cmd with the race 
 race-all: ## run all tests below cmd with the race detector
 	$(call detect-races,,^$$,/cmd/|/deploy/)
 
-# The arguments are flags of go test, and patterns of the tests and of the packages to leave out. The system tests
-# of BUBBLES are half of the work, so they get a process beside all the rest, after a build of what both share.
+# The arguments are flags of go test, and patterns of the tests and of the packages to leave out. BUBBLES are
+# most of the work, so they run beside all the rest, after a build of what both share.
 # Without GORACE, each test binary sleeps for a second at its end.
 define detect-races
-export CGO_ENABLED=1 GORACE=atexit_sleep_ms=0; go build $(RACE) ./transport/...; \
-$(GOTEST) $(RACE) $(1) -run '^TestSystem' -skip '$(2)' -p 1 -cpu 1 -timeout 40m $(BUBBLES) & system=$$!; status=0; \
-$(GOTEST) $(RACE) $(1) -skip '$(2)' -parallel 6 -timeout 20m $$(go list ./transport ./... | grep -vE '$(3)' | grep -vxFf <(go list $(BUBBLES))) || status=$$?; \
-$(GOTEST) $(RACE) $(1) -skip '^TestSystem|$(2)' -cpu 1 -timeout 40m $(BUBBLES) || status=$$?; \
-wait $$system; exit $$status
+@export CGO_ENABLED=1 GORACE=atexit_sleep_ms=0; go build $(RACE) ./transport/...; \
+$(GOTEST) $(RACE) $(1) -skip '$(2)' -cpu 1 -timeout 60m $(BUBBLES) & bubbles=$$!; status=0; \
+$(GOTEST) $(RACE) $(1) -skip '$(2)' -parallel 6 -timeout 20m $$(go list ./... | grep -vE '$(3)' | grep -vxFf <(go list $(BUBBLES))) || status=$$?; \
+wait $$bubbles; exit $$status
 endef
 
 .PHONY: check
