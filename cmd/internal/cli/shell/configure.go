@@ -30,9 +30,8 @@ func AddVariables(flags []cli.Flag) {
 	for _, f := range flags {
 		name := firstName(f)
 		variable := VariableOf(name)
-		vars := reflect.ValueOf(f).Elem().FieldByName("EnvVars")
-		if vars.Len() == 0 && !slices.Contains(CommandLineOnly, name) {
-			vars.Set(reflect.ValueOf([]string{variable}))
+		if vars := variablesOf(f); len(*vars) == 0 && !slices.Contains(CommandLineOnly, name) {
+			*vars = []string{variable}
 		}
 		text := os.Getenv(variable)
 		if text == "" {
@@ -42,6 +41,22 @@ func AddVariables(flags []cli.Flag) {
 			base.SetInt(10)
 		}
 	}
+}
+
+// variablesOf returns the field with the variables of a flag. Each start needs thousands, so the
+// usual kinds do without reflection.
+func variablesOf(f cli.Flag) *[]string {
+	switch f := f.(type) {
+	case *cli.StringFlag:
+		return &f.EnvVars
+	case *cli.BoolFlag:
+		return &f.EnvVars
+	case *cli.StringSliceFlag:
+		return &f.EnvVars
+	case *cli.GenericFlag:
+		return &f.EnvVars
+	}
+	return reflect.ValueOf(f).Elem().FieldByName("EnvVars").Addr().Interface().(*[]string)
 }
 
 // leadingZeros matches the zeros before each number of a list.
