@@ -5,6 +5,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
+	"github.com/tallyvault/tallyvault/transport/internal/reads"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
@@ -46,7 +47,7 @@ var errRecordsNotPublic = errors.New("the API server cannot serve reads without 
 // deprecatedRoutes registers routes of earlier releases. The OpenAPI document does not list them.
 func (srv *Server) deprecatedRoutes() {
 	// It is the same operation, so the same rights, limits and counters apply.
-	read(group{srv: srv, hidden: true}, "provider-position", "/v1/providers/{provider}/statement", query.ProviderPosition, rights.OfMoney, "")
+	reads.Read(srv.readServer().Hidden(), "provider-position", "/v1/providers/{provider}/statement", query.ProviderPosition, rights.OfMoney, "")
 }
 
 // addOnlyReading fills the deprecated member reading of an event with one reading.

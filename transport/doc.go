@@ -55,7 +55,7 @@
 // and the API's documents. A genesis with public_records opens everything to everybody.
 //
 // Package internal/rights holds all of these rules, internal/query the functions of reads, and
-// internal/explain the explanations. reads.go registers each read with its route, its function and
+// internal/explain the explanations. internal/reads registers each read with its route, its function and
 // those who may call it. A record that the caller may not read is left out of lists, and looks
 // everywhere else like one that does not exist. Lists count only rows that the caller may
 // read, because the position of the next page names the last of them.
@@ -132,7 +132,7 @@
 // # Files, in reading order
 //
 //	server.go, routes.go, serve.go   configuration, the registration of routes, and the handling of requests
-//	reads.go                         the table of reads, each with its function and its readers
+//	reads.go                         the reads that need the server; internal/reads has all others
 //	access.go                        the checks of the caller before a read
 //	limits.go, proofs.go, quota.go   budgets, and shares of limited resources for each address
 //	listener.go, body.go             connections, and memory for request bodies

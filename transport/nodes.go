@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
+	"github.com/tallyvault/tallyvault/transport/internal/reads"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
@@ -93,7 +94,7 @@ func reasonsOf(err error) []string {
 
 // digest is registered on its own because the node chooses and returns the entry to which
 // the digest belongs.
-func (srv *Server) digest(ctx context.Context, in *localInput) (*answer[api.Digest], error) {
+func (srv *Server) digest(ctx context.Context, in *localInput) (*reads.Answer[api.Digest], error) {
 	srv.metrics.calls.WithLabelValues("digest", anyMarket).Inc()
 	c := credentialsOf(ctx, in.Caller)
 	if _, err := srv.reader("digest", c); err != nil {
@@ -111,7 +112,7 @@ func (srv *Server) digest(ctx context.Context, in *localInput) (*answer[api.Dige
 	if err != nil {
 		return nil, err
 	}
-	return &answer[api.Digest]{
+	return &reads.Answer[api.Digest]{
 		Index: query.Decimal(entry), Body: api.Digest{Index: api.Uint64(entry), Digest: hex.EncodeToString(sum[:])},
 	}, nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
+	"github.com/tallyvault/tallyvault/transport/internal/reads"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
@@ -46,14 +47,14 @@ func (srv *Server) reachable(ctx context.Context) query.State {
 	return srv.now()
 }
 
-func (srv *Server) pending(ctx context.Context, in *struct{ Credentials }) (*answer[api.PendingCommands], error) {
+func (srv *Server) pending(ctx context.Context, in *struct{ Credentials }) (*reads.Answer[api.PendingCommands], error) {
 	r, err := srv.fullReader("pending", &in.Credentials)
 	if err != nil {
 		return nil, err
 	}
 	srv.metrics.calls.WithLabelValues("pending", anyMarket).Inc()
 	s := srv.reachable(ctx)
-	return &answer[api.PendingCommands]{Index: query.Decimal(s.Number()), Body: api.PendingCommands{
+	return &reads.Answer[api.PendingCommands]{Index: query.Decimal(s.Number()), Body: api.PendingCommands{
 		Facts: s.Facts(), Node: srv.config.Node.Name(), Reader: r.Principal, MaySign: r.Role == genesis.RoleAdmin, Commands: srv.inbox.List(s.View),
 	}}, nil
 }

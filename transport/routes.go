@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
+	"github.com/tallyvault/tallyvault/transport/internal/reads"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
@@ -90,64 +91,16 @@ func (srv *Server) routes() {
 	})
 }
 
-// answer is a body with the log entry at which it was read.
-type answer[B any] struct {
-	Index string `header:"Tallyvault-Index" doc:"the last log entry that the answer reflects"`
-	Body  B
-}
-
-// readInput is the common part of the inputs of all reads of state.
-type readInput[I any] interface {
-	*I
-	Common() query.Input
-}
-
-// group is a group of reads in the API's documents.
-type group struct {
-	srv    *Server
-	tags   []string
-	hidden bool // the documents leave it out
-}
-
-// register registers a read whose function checks the token, takes the state and counts the call. The
-// id names the read in documents and metrics.
-func register[I, B any](g group, id string, route api.Route[B], f func(context.Context, *I) (*answer[B], error), who rights.Access, summary string, description ...string) {
-	op := huma.Operation{
-		OperationID: id, Method: http.MethodGet, Path: string(route), Tags: g.tags, Hidden: g.hidden,
-		Summary: summary, Description: strings.Join(description, " "),
-	}
-	huma.Register(g.srv.api, g.srv.declare(who, op), func(ctx context.Context, in *I) (*answer[B], error) {
-		out, err := f(ctx, in)
-		if err != nil {
-			return nil, g.srv.httpError(err)
-		}
-		return out, nil
-	})
-}
-
-// read registers a read of state that requires a token. The function returns what the Reader
-// may read.
-func read[I any, P readInput[I], B any](g group, id string, route api.Route[B], f func(query.State, rights.Reader, *I) (B, error), who rights.Access, summary string, description ...string) {
-	readWaiting[I, P](g, id, route, func(_ context.Context, s query.State, r rights.Reader, in *I) (B, error) { return f(s, r, in) }, who, summary, description...)
-}
-
-// readWaiting is read for a function that may wait.
-func readWaiting[I any, P readInput[I], B any](g group, id string, route api.Route[B], f func(context.Context, query.State, rights.Reader, *I) (B, error), who rights.Access, summary string, description ...string) {
-	register(g, id, route, func(ctx context.Context, in *I) (*answer[B], error) {
-		s, r, err := g.srv.readerAndState(ctx, id, P(in).Common())
-		if err != nil {
-			return nil, err
-		}
-		body, err := f(ctx, s, r, in)
-		return &answer[B]{Index: query.Decimal(s.Number()), Body: body}, err
-	}, who, summary, description...)
+// readServer returns the parts of the server that all reads share.
+func (srv *Server) readServer() reads.Server {
+	return reads.Server{API: srv.api, Declare: srv.declare, Begin: srv.readerAndState, HTTPError: srv.httpError}
 }
 
 // public registers a read that requires no token, and uses the newest state of this node.
-func public[B any](g group, id string, route api.Route[B], f func(query.State) B, summary string, description ...string) {
-	register(g, id, route, func(ctx context.Context, _ *struct{}) (*answer[B], error) {
-		g.srv.metrics.calls.WithLabelValues(id, anyMarket).Inc()
-		return newest(g.srv, f(g.srv.stateFor(ctx))), nil
+func public[B any](srv *Server, g reads.Group, id string, route api.Route[B], f func(query.State) B, summary string, description ...string) {
+	reads.Register(g, id, route, func(ctx context.Context, _ *struct{}) (*reads.Answer[B], error) {
+		srv.metrics.calls.WithLabelValues(id, anyMarket).Inc()
+		return newest(srv, f(srv.stateFor(ctx))), nil
 	}, rights.Public, summary, description...)
 }
 
@@ -159,29 +112,29 @@ type withCredentials[I any] interface {
 
 // readLocal registers a read that checks the token but takes no state from the leader, so it works while the
 // committee accepts nothing.
-func readLocal[I any, P withCredentials[I], B any](g group, id string, route api.Route[B], f func(context.Context, rights.Reader, *I) (B, error), who rights.Access, summary string, description ...string) {
+func readLocal[I any, P withCredentials[I], B any](srv *Server, g reads.Group, id string, route api.Route[B], f func(context.Context, rights.Reader, *I) (B, error), who rights.Access, summary string, description ...string) {
 	mustNotNeedState(id, who)
-	register(g, id, route, func(ctx context.Context, in *I) (*answer[B], error) {
-		g.srv.metrics.calls.WithLabelValues(id, anyMarket).Inc()
-		r, err := g.srv.reader(id, P(in).credentials())
+	reads.Register(g, id, route, func(ctx context.Context, in *I) (*reads.Answer[B], error) {
+		srv.metrics.calls.WithLabelValues(id, anyMarket).Inc()
+		r, err := srv.reader(id, P(in).credentials())
 		if err != nil {
 			return nil, err
 		}
 		body, err := f(ctx, r, in)
-		return newest(g.srv, body), err
+		return newest(srv, body), err
 	}, who, summary, description...)
 }
 
 // mustNotNeedState panics for a route for voters, because only readerAndState has the state that names them.
 func mustNotNeedState(id string, who rights.Access) {
 	if who.Audience == rights.Voters {
-		panic("transport: the route " + id + " is for voters: register it with read or readWaiting")
+		panic("transport: the route " + id + " is for voters: register it with reads.Read")
 	}
 }
 
 // newest returns an answer that reflects at most the newest entry of this node.
-func newest[B any](srv *Server, body B) *answer[B] {
-	return &answer[B]{Index: query.Decimal(srv.config.Node.View().Number()), Body: body}
+func newest[B any](srv *Server, body B) *reads.Answer[B] {
+	return &reads.Answer[B]{Index: query.Decimal(srv.config.Node.View().Number()), Body: body}
 }
 
 // contentOf documents the answer of a read that writes its body itself.

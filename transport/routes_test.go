@@ -15,7 +15,7 @@ func TestRouteWithoutStateIsNotForVoters(t *testing.T) {
 	type input struct{ Credentials }
 	for name, register := range map[string]func(*Server){
 		"readLocal": func(srv *Server) {
-			readLocal[input](group{srv: srv}, "new", api.Route[api.Asset]("/v1/new"), nil, rights.OfVotes, "")
+			readLocal[input](srv, srv.readServer().Hidden(), "new", api.Route[api.Asset]("/v1/new"), nil, rights.OfVotes, "")
 		},
 		"guarded": func(srv *Server) {
 			srv.guarded(rights.OfVotes, huma.Operation{OperationID: "new", Method: "GET", Path: "/v1/new"}, nil)

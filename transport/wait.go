@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/feed"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
+	"github.com/tallyvault/tallyvault/transport/internal/reads"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
@@ -134,8 +135,8 @@ func (srv *Server) awaitReadings(ctx context.Context, operation string, in query
 	}
 }
 
-func (srv *Server) readings(ctx context.Context, in *query.ReadingsInput) (out *answer[api.Readings], err error) {
-	out = new(answer[api.Readings])
+func (srv *Server) readings(ctx context.Context, in *query.ReadingsInput) (out *reads.Answer[api.Readings], err error) {
+	out = new(reads.Answer[api.Readings])
 	out.Index, err = srv.awaitReadings(ctx, "readings", in.Input, in.Market, in.Wait, func(s query.State, r rights.Reader) (bool, error) {
 		out.Body = query.Readings(s, r, in)
 		return len(out.Body.Readings) > 0 || in.Meter != "", in.Complete(s, r, &out.Body)

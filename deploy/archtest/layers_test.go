@@ -52,6 +52,7 @@ var layers = [][]layer{
 	{{path: "transport/internal/rights", what: "who may read what"}},
 	{{path: "transport/internal/query", what: "the reads of the API"}},
 	{{path: "transport/internal/explain", what: "the explanations of the API"}},
+	{{path: "transport/internal/reads", what: "the routes of the reads"}},
 	{{path: "transport", what: "the API server"}},
 	{
 		{path: "deploy/grafana", what: "the queries of the dashboards"},
