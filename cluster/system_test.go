@@ -111,15 +111,16 @@ func TestSystemHostileMember(t *testing.T) {
 const attackLasts = time.Second
 
 // awaitElection waits for the successor of the leader of a term. Raft draws its own timers, so any round may end in
-// a tie, and only the time of each round has a bound: followers miss their leader within three timeouts, and a
-// round takes at most two.
+// a tie, and only the time of each round has a bound: followers miss their leader within three timeouts, a
+// round takes at most two, and the pause that voters demand of a candidate doubles with each tie.
 func (c *committee) awaitElection(term uint64) {
 	c.t.Helper()
 	began := time.Now()
 	leader := c.members[c.leader()]
 	took, rounds := time.Since(began), leader.raft.Load().CurrentTerm()-term
 	c.t.Logf("an election of %d rounds took %s", rounds, took)
-	if bound := time.Duration(3+2*rounds) * leader.config.RaftTimeout; took > bound {
+	pauses := uint64(1)<<(rounds-1) - 1
+	if bound := time.Duration(3+2*rounds+pauses) * leader.config.RaftTimeout; took > bound {
 		c.t.Errorf("the election took more than %s", bound)
 	}
 }
