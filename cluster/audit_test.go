@@ -49,9 +49,9 @@ func newAudited(t *testing.T) *auditedJournal {
 	c.stop(1)
 	c.stop(2)
 	m := c.members[0]
-	a.digest = m.View().Digest()
-	size := m.View().TreeSize()
-	err := m.journal.Leaves(0, size, func(_ uint64, leaf []byte) error {
+	view := m.View() // the node may still apply a tick
+	a.digest = view.Digest()
+	err := m.journal.Leaves(0, view.TreeSize(), func(_ uint64, leaf []byte) error {
 		a.leaves = append(a.leaves, bytes.Clone(leaf))
 		return nil
 	})

@@ -76,8 +76,8 @@ func TestLeaderlessNodeReportsUnknown(t *testing.T) {
 		if _, unknown := errors.AsType[*UnknownOutcome](answers[0].Err); !unknown {
 			t.Errorf("the answer is %+v, want that it is not known", answers[0])
 		}
-		// A leader counts as lost after one or two timeouts without heartbeats.
-		if took, want := time.Since(began), leaderTimeout+3*w.pace.raft; took > want {
+		// A leader counts as lost after at most three timeouts without heartbeats. Submit looks after each pause.
+		if took, want := time.Since(began), leaderTimeout+3*w.pace.raft+submitRetryPause+simDelay; took > want {
 			t.Errorf("it took %s, want %s at most", took, want)
 		}
 		w.net.heal()

@@ -110,17 +110,26 @@ func TestSystemHostileMember(t *testing.T) {
 // attackLasts is the time for which each attack goes on after the election.
 const attackLasts = time.Second
 
-// awaitElection waits for the successor of the leader of a term. Raft draws its own timers, so any round may end in
-// a tie, and only the time of each round has a bound: followers miss their leader within three timeouts, a
-// round takes at most two, and the pause that voters demand of a candidate doubles with each tie.
+// maxTies is the number of terms that an election may lose. Raft draws its own timers, and fewer than one term in twenty
+// ends in a tie. So chance exceeds this less than once in a million elections.
+const maxTies = 4
+
+// awaitElection waits for the successor of the leader of a term. The bound on its time grows with each tie.
 func (c *committee) awaitElection(term uint64) {
 	c.t.Helper()
 	began := time.Now()
 	leader := c.members[c.leader()]
-	took, rounds := time.Since(began), leader.raft.Load().CurrentTerm()-term
-	c.t.Logf("an election of %d rounds took %s", rounds, took)
-	pauses := uint64(1)<<(rounds-1) - 1
-	if bound := time.Duration(3+2*rounds+pauses) * leader.config.RaftTimeout; took > bound {
+	took, ties := time.Since(began), leader.raft.Load().CurrentTerm()-term-1
+	c.t.Logf("an election with %d ties took %s", ties, took)
+	if ties > maxTies {
+		c.t.Fatalf("the election lost more than %d terms", maxTies)
+	}
+	timeout := leader.config.RaftTimeout
+	bound := 6 * timeout // three to miss the leader, two until the next candidacy, one for messages
+	for tie := range ties {
+		bound += 2*timeout + (timeout/2)<<tie // the next candidacy, and the pause that voters demand before it
+	}
+	if took > bound {
 		c.t.Errorf("the election took more than %s", bound)
 	}
 }
