@@ -313,18 +313,18 @@ func otherGenesis(t *testing.T, c *threeNodes) *genesis.Signed {
 func TestSystemStrangersAreNotTrusted(t *testing.T) {
 	c := start(t, nil)
 	c.World()
-	cl, err := client.Dial(client.Config{URLs: []string{c.Nodes[0].URL}, Genesis: otherGenesis(t, c), Key: c.Key("ada")})
+	cl, err := client.Dial(client.Config{URLs: []string{c.Nodes[0].URL}, Genesis: otherGenesis(t, c), Key: c.Key("ada"), NoRetry: true})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer cl.Close()
-	ctx, cancel := context.WithTimeout(c.Context(), 300*time.Millisecond)
+	ctx, cancel := context.WithTimeout(c.Context(), 5*time.Second) // Submit tries until then, and needs one handshake
 	defer cancel()
 	if _, err := cl.Submit(ctx, c.Reading(1, 1, base)); !errors.Is(err, client.ErrUnavailable) || !strings.Contains(err.Error(), "pin") {
 		t.Errorf("got %v", err)
 	}
-	if _, err := cl.Status(ctx); err == nil {
-		t.Error("a stranger's status was believed")
+	if _, err := cl.Status(c.Context()); err == nil || !strings.Contains(err.Error(), "pin") {
+		t.Errorf("the status of a stranger: %v", err)
 	}
 	if _, err := c.Client("sunny").Outcome(c.Context(), c.Reading(1, 1, base).Identity()); !client.IsCode(err, "NotFound") {
 		t.Errorf("the stranger got the command: %v", err)
