@@ -115,7 +115,7 @@ race-all: ## run all tests below cmd with the race detector
 # most of the work, so they run beside all the rest, after a build of what both share.
 # Without GORACE, each test binary sleeps for a second at its end.
 define detect-races
-@export CGO_ENABLED=1 GORACE=atexit_sleep_ms=0; go build $(RACE) ./transport/...; \
+export CGO_ENABLED=1 GORACE=atexit_sleep_ms=0; go build $(RACE) ./transport/...; \
 $(GOTEST) $(RACE) $(1) -skip '$(2)' -cpu 1 -timeout 60m $(BUBBLES) & bubbles=$$!; status=0; \
 $(GOTEST) $(RACE) $(1) -skip '$(2)' -parallel 6 -timeout 20m $$(go list ./... | grep -vE '$(3)' | grep -vxFf <(go list $(BUBBLES))) || status=$$?; \
 wait $$bubbles; exit $$status
