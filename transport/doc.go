@@ -55,7 +55,7 @@
 // and the API's documents. A genesis with public_records opens everything to everybody.
 //
 // Package internal/rights holds all of these rules, internal/query the functions of reads, and
-// internal/explain the explanations. internal/reads registers each read with its route, its function and
+// internal/explain the explanations. internal/reads and reads.go register each read with its route, its function and
 // those who may call it. A record that the caller may not read is left out of lists, and looks
 // everywhere else like one that does not exist. Lists count only rows that the caller may
 // read, because the position of the next page names the last of them.
