@@ -110,8 +110,8 @@ func TestSystemHostileMember(t *testing.T) {
 // attackLasts is the time for which each attack goes on after the election.
 const attackLasts = time.Second
 
-// maxTies is the number of terms that an election may lose. Raft draws its own timers, and fewer than one term in twenty
-// ends in a tie. So chance exceeds this less than once in a million elections.
+// maxTies is the number of terms that an election may lose. Raft draws its own timers, so a term can end
+// in a tie. The log of these tests shows that for a few elections in a hundred.
 const maxTies = 4
 
 // awaitElection waits for the successor of the leader of a term. The bound on its time grows with each tie.

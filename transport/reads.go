@@ -10,8 +10,8 @@ import (
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
-// readRoutes registers the reads that answer with JSON. This file has those that need the server, by their
-// groups in the documents.
+// readRoutes registers the reads that answer with JSON. This file has those that need the server or take no token,
+// by their groups in the documents.
 func (srv *Server) readRoutes() {
 	server := srv.readServer()
 	reads.RegisterQueries(server)
