@@ -14,7 +14,7 @@ func TestSystemRenumberedMachines(t *testing.T) {
 	}
 	moved := map[string]string{}
 	for i, n := range c.genesis.Nodes {
-		c.sockets[i] = listen(t, "127.0.0.1:0")
+		c.sockets[i] = listen(t)
 		moved[n.Name] = c.sockets[i].Addr().String()
 	}
 	c.change = func(config *Config) { config.MovedPeers = moved }

@@ -28,6 +28,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/strict"
+	"github.com/tallyvault/tallyvault/internal/loopback"
 	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
@@ -198,7 +199,7 @@ func (c *committee) listen(i int) net.Listener {
 	if c.net != nil {
 		return c.net.listen(i)
 	}
-	return listen(c.t, "127.0.0.1:0")
+	return listen(c.t)
 }
 
 // statement returns the entry of the i-th node in genesis.
@@ -251,10 +252,10 @@ func signedByAll(t testing.TB, random io.Reader, g genesis.Genesis, keys []nodeK
 	return signed
 }
 
-func listen(t testing.TB, address string) net.Listener {
+func listen(t testing.TB) net.Listener {
 	t.Helper()
 	var config net.ListenConfig
-	listener, err := config.Listen(t.Context(), "tcp", address)
+	listener, err := config.Listen(t.Context(), "tcp", loopback.Private())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,6 +14,7 @@ import (
 	"net/http/httptrace"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -50,6 +51,7 @@ func TestSystemSubmitOutlivesTheLeader(t *testing.T) {
 	for i, e := range envelopes {
 		if i == commands/3 {
 			c.Stop(leader)
+			takePortOf(t, c.Genesis.Nodes[leader].PeerAddress)
 		}
 		numbers[submit(e).Result["number"]] = e.Identity().String()
 	}
@@ -99,10 +101,7 @@ func TestSystemSubmitBatch(t *testing.T) {
 func TestSystemDeadNodes(t *testing.T) {
 	c := start(t, nil)
 	c.World()
-	dead, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	dead := listen(t)
 	deadURL := "https://" + dead.Addr().String()
 	dead.Close()
 	half, err := client.Dial(client.Config{URLs: []string{deadURL, c.Nodes[1].URL}, Genesis: c.Genesis})
@@ -373,5 +372,20 @@ func TestSystemNewCertificateIsAccepted(t *testing.T) {
 	defer byAuthority.Close()
 	if _, err := byAuthority.Status(c.Context()); err != nil {
 		t.Error(err)
+	}
+}
+
+// takePortOf listens on the same port of 127.0.0.1, as any other test might by chance.
+func takePortOf(t *testing.T, address string) {
+	t.Helper()
+	if runtime.GOOS != "linux" { // only there do nodes have a host of their own
+		return
+	}
+	_, port, err := net.SplitHostPort(address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if l, err := net.Listen("tcp", "127.0.0.1:"+port); err == nil { // or another test has it already
+		t.Cleanup(func() { l.Close() })
 	}
 }

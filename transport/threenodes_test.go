@@ -24,6 +24,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/loopback"
 	"github.com/tallyvault/tallyvault/internal/testrun/memnet"
 	"github.com/tallyvault/tallyvault/transport"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -185,7 +186,7 @@ func (c *threeNodes) newListener() net.Listener {
 
 func listen(t testing.TB) net.Listener {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := net.Listen("tcp", loopback.Private())
 	if err != nil {
 		t.Fatal(err)
 	}

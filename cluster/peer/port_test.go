@@ -19,6 +19,7 @@ import (
 	"github.com/hashicorp/raft"
 	"golang.org/x/time/rate"
 
+	"github.com/tallyvault/tallyvault/internal/loopback"
 	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
@@ -76,7 +77,7 @@ func newRig(t *testing.T, names ...string) *rig {
 			t.Fatal(err)
 		}
 		var config net.ListenConfig
-		listener, err := config.Listen(t.Context(), "tcp", "127.0.0.1:0")
+		listener, err := config.Listen(t.Context(), "tcp", loopback.Private())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/loopback"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -42,7 +43,7 @@ func TestCause(t *testing.T) {
 	_, badNumber := strconv.Atoi("many")
 	_, badTime := time.Parse(time.RFC3339, "noon")
 
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := net.Listen("tcp", loopback.Private())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"time"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/loopback"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -164,20 +164,13 @@ func LoopbackAddresses(nodes int) ([]NodeAddresses, error) {
 	return all, nil
 }
 
-// FreeAddresses returns n free addresses of this machine, for servers that start later. On
-// Linux they have a random loopback address. On 127.0.0.1 the system could give their ports
-// to other programs before a server starts, or while it restarts.
+// FreeAddresses returns n free addresses of this machine, for servers that start later.
 func FreeAddresses(n int) ([]string, error) {
-	host := "127.0.0.1"
-	if runtime.GOOS == "linux" { // others have only this one
-		var random [3]byte
-		_, _ = rand.Read(random[:]) // never fails
-		host = fmt.Sprintf("127.%d.%d.%d", 1+random[0]%254, random[1], 1+random[2]%254)
-	}
+	address := loopback.Private()
 	var free []string
 	// All ports stay open until the last is found, so that no two are equal.
 	for range n {
-		listener, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
+		listener, err := net.Listen("tcp", address)
 		if err != nil {
 			return nil, fmt.Errorf("finding a free port: %w", err)
 		}

@@ -13,6 +13,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/tallyvault/tallyvault/internal/loopback"
 )
 
 // keyValue is an etcd member that serves puts, over real connections, and keeps them.
@@ -75,7 +77,7 @@ func keyValues(t *testing.T) [2]*keyValue {
 	urls := map[uint64]string{}
 	for i := range members {
 		members[i] = &keyValue{id: uint64(i + 1), leader: 2, urls: urls, most: 4, held: map[string]string{}}
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
+		listener, err := net.Listen("tcp", loopback.Private())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -136,7 +138,7 @@ func TestPutsGoToTheLeader(t *testing.T) {
 }
 
 func TestNoEtcd(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := net.Listen("tcp", loopback.Private())
 	if err != nil {
 		t.Fatal(err)
 	}
