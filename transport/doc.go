@@ -132,7 +132,7 @@
 // # Files, in reading order
 //
 //	server.go, routes.go, serve.go   configuration, the registration of routes, and the handling of requests
-//	reads.go                         the reads that need the server; internal/reads has all others
+//	reads.go                         the reads that need the server or take no token; internal/reads has all others
 //	access.go                        the checks of the caller before a read
 //	limits.go, proofs.go, quota.go   budgets, and shares of limited resources for each address
 //	listener.go, body.go             connections, and memory for request bodies
