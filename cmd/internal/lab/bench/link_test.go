@@ -7,18 +7,21 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"github.com/tallyvault/tallyvault/internal/loopback"
 )
 
 // The pool returns the answers of the standard library's server, uses one connection for
 // successive requests, and drops a connection that the server closes.
 func TestLinks(t *testing.T) {
 	var seen atomic.Int64
-	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)
 		if err != nil {
 			t.Error(err)
@@ -34,6 +37,13 @@ func TestLinks(t *testing.T) {
 			_, _ = io.WriteString(w, strings.Repeat("!", 100_000))
 		}
 	}))
+	listener, err := net.Listen("tcp", loopback.Private()) // no other server may answer there after this one
+	if err != nil {
+		t.Fatal(err)
+	}
+	_ = server.Listener.Close()
+	server.Listener = listener
+	server.StartTLS()
 	defer server.Close()
 	roots := x509.NewCertPool()
 	roots.AddCert(server.Certificate())
@@ -64,7 +74,7 @@ func TestLinks(t *testing.T) {
 	}
 	server.CloseClientConnections()
 	server.Close()
-	_, _, err := s.post(t.Context(), server.URL, "/v1/commands", "application/json", nil)
+	_, _, err = s.post(t.Context(), server.URL, "/v1/commands", "application/json", nil)
 	if err == nil || !strings.HasPrefix(reasonOf(answer{}, err), "connection: ") || errors.Is(err, context.Canceled) {
 		t.Errorf("a server that is gone: %v", err)
 	}
