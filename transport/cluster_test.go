@@ -418,7 +418,7 @@ func (s *story) freshness(t *testing.T) {
 	if response.Header.Get("Tallyvault-Index") == "" {
 		t.Errorf("headers %v", response.Header)
 	}
-	// The server waits for a distant index only as long as the caller allows.
+	// The client waits for a distant index only as long as its caller allows.
 	ctx, cancel := context.WithTimeout(s.Context(), 300*time.Millisecond)
 	defer cancel()
 	var accounts api.Accounts

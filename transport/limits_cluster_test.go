@@ -111,6 +111,20 @@ func TestSystemPublicRecords(t *testing.T) {
 	})
 }
 
+// A read that asks for a distant entry waits for 30 s and is then refused. It never gets an older state.
+func TestSystemDistantIndex(t *testing.T) {
+	new(threeNodes).inBubble(t, publicRecords, func(t *testing.T, s *story) {
+		begun := time.Now()
+		response, text := s.do(t, "GET", s.Nodes[0].URL+"/v1/accounts?consistency=stale&min_index=999999999", "", nil)
+		if response.StatusCode != 503 || !strings.Contains(string(text), "the request timed out") {
+			t.Errorf("%d %s", response.StatusCode, text)
+		}
+		if took := time.Since(begun); took != 30*time.Second {
+			t.Errorf("the node waited for %s", took)
+		}
+	})
+}
+
 // FuzzSystemRequests sends arbitrary paths and queries to a real node. The answer must be a
 // document or a problem, and never an internal error.
 func FuzzSystemRequests(f *testing.F) {

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -49,10 +48,16 @@ func TestGetStream(t *testing.T) {
 	if _, err := c.GetStream(t.Context(), "/no", nil); !client.IsCode(err, "Unauthorized") {
 		t.Errorf("a refusal became %v", err)
 	}
-	alone := clientOf(t, func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
-	ended, stop := context.WithTimeout(t.Context(), 200*time.Millisecond)
+	ended, stop := context.WithCancel(t.Context())
 	defer stop()
-	if _, err := alone.GetStream(ended, "/", nil); !errors.Is(err, client.ErrUnavailable) {
-		t.Errorf("a node that does not answer gave %v", err)
+	var attempts atomic.Int32
+	alone := clientOf(t, func(http.ResponseWriter, *http.Request) {
+		if attempts.Add(1) == 2 {
+			stop()
+		}
+		panic(http.ErrAbortHandler)
+	})
+	if _, err := alone.GetStream(ended, "/", nil); !errors.Is(err, client.ErrUnavailable) || attempts.Load() < 2 {
+		t.Errorf("a node that does not answer gave %v after %d attempts", err, attempts.Load())
 	}
 }
