@@ -113,6 +113,9 @@ func TestImportsAreNoticed(t *testing.T) {
 		"networks":                 "",
 		"github.com/tidwall/btree": "",
 		module + "/oracle":         "",
+
+		module + "/internal/loopback": impureReason,
+		module + "/internal/testdisk": impureReason,
 	} {
 		t.Run(name, func(t *testing.T) {
 			fset := token.NewFileSet()

@@ -17,6 +17,7 @@ const (
 	orderReason  = "the scheduler is not replicated; one caller at a time runs this code, under the lock of cluster"
 	logReason    = "results are outcomes, refusals and receipts, which the callers log"
 	memoryReason = "addresses and the runtime's state differ between replicas"
+	impureReason = "nothing checks that package for clocks, random numbers and map order; isPure lists those that are checked"
 )
 
 // banned are the imports that pure code may not have, each with its reason. A name that
@@ -69,8 +70,11 @@ func checkImports(fset *token.FileSet, s source) []finding {
 	var broken []finding
 	for _, spec := range s.file.Imports {
 		name, _ := strconv.Unquote(spec.Path.Value) // the parser has checked it
-		if strings.HasPrefix(name, module+"/") {
-			continue // checkLayers checks those
+		if own, isOwn := strings.CutPrefix(name, module+"/"); isOwn {
+			if !isPure(own) {
+				broken = append(broken, finding{at(fset, spec.Pos()), fmt.Sprintf("imports %s below cluster: %s", own, impureReason)})
+			}
+			continue
 		}
 		if reason := bannedImport(name); reason != "" {
 			broken = append(broken, finding{at(fset, spec.Pos()), fmt.Sprintf("imports %s below cluster: %s", name, reason)})
