@@ -7,8 +7,9 @@ import (
 	"runtime"
 )
 
-// Private returns an address to listen on, with the port 0. On Linux its host is a random loopback address, so the
-// port stays free after the listener is closed. On 127.0.0.1 the system could give it to any other program.
+// Private returns an address to listen on, with the port 0. On Linux its host is a random loopback address, so after
+// the listener is closed, only a server that listens on all addresses can get its port. On 127.0.0.1 any program could.
+// The host does not come from a test's seed, since tests that run side by side would all draw the same.
 func Private() string {
 	if runtime.GOOS != "linux" { // others have only this host
 		return "127.0.0.1:0"
