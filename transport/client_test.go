@@ -51,7 +51,7 @@ func TestSystemSubmitOutlivesTheLeader(t *testing.T) {
 	for i, e := range envelopes {
 		if i == commands/3 {
 			c.Stop(leader)
-			takePortOf(t, c.Genesis.Nodes[leader].PeerAddress)
+			takePortOf(t, c.Genesis.Nodes[leader].PeerAddress) // the restart below must work all the same
 		}
 		numbers[submit(e).Result["number"]] = e.Identity().String()
 	}

@@ -7,6 +7,7 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -24,6 +25,7 @@ import (
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 type story struct {
@@ -422,8 +424,10 @@ func (s *story) freshness(t *testing.T) {
 	ctx, cancel := context.WithTimeout(s.Context(), 300*time.Millisecond)
 	defer cancel()
 	var accounts api.Accounts
-	if err := s.Client("ada", 0).Get(ctx, "/v1/accounts", url.Values{"consistency": {"stale"}, "min_index": {"999999999"}}, &accounts); err == nil {
-		t.Error("an index nobody has was answered")
+	begun := time.Now()
+	err := s.Client("ada", 0).Get(ctx, "/v1/accounts", url.Values{"consistency": {"stale"}, "min_index": {"999999999"}}, &accounts)
+	if took := time.Since(begun); !errors.Is(err, client.ErrUnavailable) || testrun.TooSlow(took, 5*time.Second) {
+		t.Errorf("an index that nobody has gave %v after %s", err, took)
 	}
 }
 

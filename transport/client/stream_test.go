@@ -7,7 +7,9 @@ import (
 	"net/http"
 	"sync/atomic"
 	"testing"
+	"time"
 
+	"github.com/tallyvault/tallyvault/internal/testrun"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -48,7 +50,7 @@ func TestGetStream(t *testing.T) {
 	if _, err := c.GetStream(t.Context(), "/no", nil); !client.IsCode(err, "Unauthorized") {
 		t.Errorf("a refusal became %v", err)
 	}
-	ended, stop := context.WithCancel(t.Context())
+	ended, stop := context.WithTimeout(t.Context(), testrun.Deadline(10*time.Second))
 	defer stop()
 	var attempts atomic.Int32
 	alone := clientOf(t, func(http.ResponseWriter, *http.Request) {

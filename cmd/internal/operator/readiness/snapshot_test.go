@@ -8,7 +8,6 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -43,9 +42,12 @@ func TestListsWithoutEnd(t *testing.T) {
 
 // A node that never answers delays nobody for long, and an answer that is not JSON is an error.
 func TestNoAnswers(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	silent := nodeThat(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+	silent := nodeThat(t, func(_ http.ResponseWriter, r *http.Request) {
+		cancel() // the caller gives up while the node has its request
+		<-r.Context().Done()
+	})
 	silent.read(ctx, &receipt.Verifier{})
 	wrong := nodeThat(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "<html>") })
 	wrong.read(t.Context(), &receipt.Verifier{})
