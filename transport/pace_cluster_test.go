@@ -7,9 +7,11 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -37,36 +39,46 @@ func TestSystemPaceBesideAttacker(t *testing.T) {
 	if err != nil {
 		t.Skip("TALLYVAULT_PACE_SECONDS is not set")
 	}
+	for _, attacker := range slices.Sorted(maps.Keys(attackers)) {
+		// A test with a committee is parallel. The outer test waits for it, so that no provider
+		// shares the processors with the committee and the attacker of another case.
+		t.Run(attacker, func(t *testing.T) {
+			t.Run("pace", func(t *testing.T) { comparePace(t, attacker, seconds) })
+		})
+	}
+}
+
+// comparePace runs three phases alone and three beside the attacker, each for some seconds.
+func comparePace(t *testing.T, attacker string, seconds int) {
 	// The provider's own limit would hide the effect of the attack.
 	rates, err := ratelimit.Defaults().With(fsm.CommandNames(), "submit_reading=off")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name := range attackers {
-		t.Run(name, func(t *testing.T) {
-			c := startWith(t, nil, nil, rates...)
-			c.World()
-			nonce := uint64(0)
-			total := map[bool]int{}
-			for range 3 {
-				for _, attacked := range []bool{false, true} {
-					end := func() {}
-					if attacked {
-						end = c.attack(t, name)
-					}
-					before := c.requests()
-					readings := c.provide(&nonce, time.Duration(seconds)*time.Second)
-					others := c.requests() - before - float64(readings)
-					end()
-					total[attacked] += readings
-					t.Logf("%d readings in %d s, beside %.0f other requests a second", readings, seconds, others/float64(seconds))
-				}
+	c := startWith(t, nil, nil, rates...)
+	c.World()
+	nonce := uint64(0)
+	total := map[bool]int{}
+	for range 3 {
+		for _, attacked := range []bool{false, true} {
+			if committees := len(running); committees != 1 {
+				t.Fatalf("%d committees are running, which spoils the measurement", committees)
 			}
-			t.Logf("the provider keeps %d%% of its pace", 100*total[true]/max(total[false], 1))
-			if 2*total[true] < total[false] {
-				t.Errorf("%d readings beside the attacker, %d alone", total[true], total[false])
+			end := func() {}
+			if attacked {
+				end = c.attack(t, attacker)
 			}
-		})
+			before := c.requests()
+			readings := c.provide(&nonce, time.Duration(seconds)*time.Second)
+			others := c.requests() - before - float64(readings)
+			end()
+			total[attacked] += readings
+			t.Logf("%d readings in %d s, beside %.0f other requests a second", readings, seconds, others/float64(seconds))
+		}
+	}
+	t.Logf("the provider keeps %d%% of its pace", 100*total[true]/max(total[false], 1))
+	if 2*total[true] < total[false] {
+		t.Errorf("%d readings beside the attacker, %d alone", total[true], total[false])
 	}
 }
 
