@@ -3,6 +3,7 @@ package readiness
 import (
 	"context"
 	"crypto/x509"
+	"errors"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -40,7 +41,7 @@ func TestListsWithoutEnd(t *testing.T) {
 	}
 }
 
-// A node that never answers delays nobody for long, and an answer that is not JSON is an error.
+// A caller who gives up stops waiting for a silent node, and an answer that is not JSON is an error.
 func TestNoAnswers(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -49,12 +50,15 @@ func TestNoAnswers(t *testing.T) {
 		<-r.Context().Done()
 	})
 	silent.read(ctx, &receipt.Verifier{})
+	for _, err := range []error{silent.Treasury.Err, silent.Report.Err, silent.Markets.Err, silent.Governor.Err, silent.Proof.Err} {
+		if !errors.Is(err, context.Canceled) {
+			t.Errorf("a read of the silent node ended with %v", err)
+		}
+	}
 	wrong := nodeThat(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "<html>") })
 	wrong.read(t.Context(), &receipt.Verifier{})
-	for _, n := range []*Node{silent, wrong} {
-		if n.Treasury.Err == nil || n.Report.Err == nil || n.Markets.Err == nil || n.Governor.Err == nil || n.Proof.Err == nil {
-			t.Errorf("%+v", n)
-		}
+	if wrong.Treasury.Err == nil || wrong.Report.Err == nil || wrong.Markets.Err == nil || wrong.Governor.Err == nil || wrong.Proof.Err == nil {
+		t.Errorf("%+v", wrong)
 	}
 }
 
