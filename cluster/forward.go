@@ -131,6 +131,11 @@ func (n *Node) checkAnswer(ctx context.Context, leader string, c *fsm.Command, a
 // others for a while neglects its work.
 func (n *Node) checkRefusal(leader string, c *fsm.Command, a Answer) Answer {
 	if _, unknown := errors.AsType[*UnknownOutcome](a.Err); unknown {
+		// The lost answer may have been a refusal. No entry follows then, and the leader withholds nothing. A hostile
+		// leader gains nothing from this: it could have sent the refusal.
+		if n.ownRefusal(c) != nil {
+			n.forwards.remove(a.ID)
+		}
 		return a
 	}
 	n.forwards.remove(a.ID)
@@ -158,15 +163,20 @@ func (n *Node) knowsOutcome(ctx context.Context, o *fsm.Outcome) bool {
 // confirmRefusal answers a command that the leader has refused on admission. If this node's state does not refuse it, the
 // leader lies or is ahead. The outcome is then unknown, and Submit sends the command again.
 func (n *Node) confirmRefusal(c *fsm.Command) Answer {
-	view := n.View()
-	refusal := view.Check(c)
-	if refusal == nil {
-		refusal = view.CheckRule(c)
-	}
+	refusal := n.ownRefusal(c)
 	if refusal == nil {
 		return Answer{ID: c.Identity(), Err: &UnknownOutcome{ID: c.Identity()}}
 	}
 	return n.answerRefused(c, refusal)
+}
+
+// ownRefusal returns why a leader with this node's state would not log a command, or nil.
+func (n *Node) ownRefusal(c *fsm.Command) *fsm.Refusal {
+	view := n.View()
+	if refusal := view.Check(c); refusal != nil {
+		return refusal
+	}
+	return view.CheckRule(c)
 }
 
 // compareClaim compares an applied outcome with the leader's earlier answer.
