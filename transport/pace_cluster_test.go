@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -77,7 +78,7 @@ func comparePace(t *testing.T, attacker string, seconds int) {
 		}
 	}
 	t.Logf("the provider keeps %d%% of its pace", 100*total[true]/max(total[false], 1))
-	if 2*total[true] < total[false] {
+	if total[false] == 0 || 2*total[true] < total[false] {
 		t.Errorf("%d readings beside the attacker, %d alone", total[true], total[false])
 	}
 }
@@ -118,10 +119,13 @@ func (c *threeNodes) attack(t *testing.T, name string) (end func()) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	end = func() {
+	end = sync.OnceFunc(func() {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
-	}
+		if cmd.ProcessState.Exited() {
+			t.Errorf("the attacker ended before its phase did: %v", cmd.ProcessState)
+		}
+	})
 	t.Cleanup(end)
 	c.Until("the attack to begin", func() bool { return c.requests() > before+100 })
 	return end

@@ -50,7 +50,7 @@ func TestNoAnswers(t *testing.T) {
 		<-r.Context().Done()
 	})
 	silent.read(ctx, &receipt.Verifier{})
-	for _, err := range []error{silent.Treasury.Err, silent.Report.Err, silent.Markets.Err, silent.Governor.Err, silent.Proof.Err} {
+	for _, err := range []error{silent.Cosigned.Err, silent.Treasury.Err, silent.Report.Err, silent.Markets.Err, silent.Governor.Err, silent.Proof.Err} {
 		if !errors.Is(err, context.Canceled) {
 			t.Errorf("a read of the silent node ended with %v", err)
 		}
