@@ -44,18 +44,36 @@ func (n *Node) forwardPart(ctx context.Context, leader string, commands []*fsm.C
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), outcomeTimeout)
 	defer cancel()
 	go n.cancelWithoutLeader(ctx, leader, cancel)
-	n.forwards.add(commands, n.termOf(leader), time.Now())
+	to, view := n.termOf(leader), n.View()
+	n.forwards.add(commands, to, time.Now())
 	answers, err := n.calls.submit(ctx, leader, commands)
 	if err != nil {
 		for _, c := range commands {
 			n.config.Logger.Debug("could not forward a command", "identity", c.Identity().String(), "method", c.Name(), "leader", leader, "error", err)
 		}
 		answers = forwardFailed(commands, err)
+		if _, unknown := errors.AsType[*UnknownOutcome](answers[0].Err); unknown {
+			n.excuseInvalid(commands, to, view)
+		}
 	}
 	for i, answer := range answers {
 		answers[i] = n.checkAnswer(ctx, leader, commands[i], answer)
 	}
 	return answers
+}
+
+// excuseInvalid follows a call whose answer was lost. The leader owes no entry for the commands that this node's state
+// refused when they were sent. A hostile leader gains nothing from that: it could have answered with the refusal.
+func (n *Node) excuseInvalid(commands []*fsm.Command, to leaderTerm, whenSent *fsm.View) {
+	if n.termOf(to.leader) != to {
+		return // commands of a former term count against nobody
+	}
+	n.verifier.verify(whenSent.Keys(), commands)
+	for _, c := range commands {
+		if refusalOnAdmission(whenSent, c) != nil {
+			n.forwards.excuse(c.Identity(), to)
+		}
+	}
 }
 
 // cancelWithoutLeader cancels a forwarded call when this node stops following that
@@ -131,11 +149,6 @@ func (n *Node) checkAnswer(ctx context.Context, leader string, c *fsm.Command, a
 // others for a while neglects its work.
 func (n *Node) checkRefusal(leader string, c *fsm.Command, a Answer) Answer {
 	if _, unknown := errors.AsType[*UnknownOutcome](a.Err); unknown {
-		// The lost answer may have been a refusal. No entry follows then, and the leader withholds nothing. A hostile
-		// leader gains nothing from this: it could have sent the refusal.
-		if n.ownRefusal(c) != nil {
-			n.forwards.remove(a.ID)
-		}
 		return a
 	}
 	n.forwards.remove(a.ID)
@@ -163,16 +176,15 @@ func (n *Node) knowsOutcome(ctx context.Context, o *fsm.Outcome) bool {
 // confirmRefusal answers a command that the leader has refused on admission. If this node's state does not refuse it, the
 // leader lies or is ahead. The outcome is then unknown, and Submit sends the command again.
 func (n *Node) confirmRefusal(c *fsm.Command) Answer {
-	refusal := n.ownRefusal(c)
+	refusal := refusalOnAdmission(n.View(), c)
 	if refusal == nil {
 		return Answer{ID: c.Identity(), Err: &UnknownOutcome{ID: c.Identity()}}
 	}
 	return n.answerRefused(c, refusal)
 }
 
-// ownRefusal returns why a leader with this node's state would not log a command, or nil.
-func (n *Node) ownRefusal(c *fsm.Command) *fsm.Refusal {
-	view := n.View()
+// refusalOnAdmission returns why a leader with this state would not log a command, or nil.
+func refusalOnAdmission(view *fsm.View, c *fsm.Command) *fsm.Refusal {
 	if refusal := view.Check(c); refusal != nil {
 		return refusal
 	}

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"errors"
+	"net/http"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -11,38 +12,70 @@ import (
 
 // A follower that gets no answer blames its leader only for a command that the leader had to log.
 func TestForwardWithoutAnswer(t *testing.T) {
+	const valid, forged = true, false
 	for _, tc := range []struct {
 		name   string
 		nodes  int
-		admins []string
+		copies []bool // of one command, in the order in which they are sent
 		blamed bool
 	}{
-		{"too few signatures, f = 0", 3, []string{"alice"}, false},
-		{"too few signatures, f = 1", 5, []string{"alice"}, false},
-		{"a valid command", 3, []string{"alice", "bob"}, true},
+		{"forged twice", 3, []bool{forged, forged}, false},
+		{"forged, with f = 1", 5, []bool{forged}, false},
+		{"valid between forged copies", 3, []bool{forged, valid, forged}, true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c := newCommitteeInMemory(t, tc.nodes).startAll()
-				leader := c.leader()
-				name, follower := c.members[leader].Name(), c.members[c.other(leader)]
-				cmd := c.command(fsm.Deposit{
-					ThresholdHeader: c.threshold(), Account: "payer/city", Asset: "BLOCK", Amount: fsm.Amount{Lo: 1}, Reference: "lost",
-				}, "deposit", tc.admins...)
+				c := newCommitteeInMemory(t, tc.nodes)
+				c.prepare = makeCallsChangeable
+				leader := c.startAll().leader()
+				other := c.other(leader)
+				follower := &liar{c.members[other], c, other}
+				follower.answerOwnCalls("", pathSubmit, func(*http.Request) []byte { return nil })
 
-				commands := []*fsm.Command{cmd}
-				follower.forwards.add(commands, follower.termOf(name), follower.config.Clock())
-				lost := forwardFailed(commands, errors.New("the connection broke"))[0]
-				answer := follower.checkAnswer(t.Context(), name, cmd, lost)
-				if _, unknown := errors.AsType[*UnknownOutcome](answer.Err); !unknown {
-					t.Errorf("the sender gets %+v, although the leader's state may differ", answer)
+				deposit := c.deposit("lost")
+				for _, isValid := range tc.copies {
+					cmd := reparse(t, deposit)
+					if !isValid {
+						cmd.Sigs[1][0] ^= 1
+					}
+					answer := follower.forward(t.Context(), c.members[leader].Name(), []*fsm.Command{cmd})[0]
+					if _, unknown := errors.AsType[*UnknownOutcome](answer.Err); !unknown {
+						t.Errorf("the sender gets %+v, although the leader's state may differ", answer)
+					}
 				}
 
-				pause(t.Context(), forwardTimeout+3*forwardCheckInterval)
+				sleepInBubble(forwardTimeout + 3*forwardCheckInterval)
 				if alarms := follower.Status().LocalAlarms; slices.Contains(alarms, AlarmForward) != tc.blamed {
 					t.Errorf("the follower's alarms are %v; the leader is to blame: %t", alarms, tc.blamed)
 				}
 			})
 		})
 	}
+}
+
+// A command that was valid when it was sent stays watched, even if the state refuses it when the call fails.
+func TestForwardThatExpires(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCommitteeInMemory(t, 3)
+		c.prepare = makeCallsChangeable
+		leader := c.startAll().leader()
+		other := c.other(leader)
+		follower := &liar{c.members[other], c, other}
+		header := c.threshold()
+		header.ExpiresAt = header.IssuedAt + 2_000
+		withheld := c.command(fsm.Deposit{
+			ThresholdHeader: header, Account: "payer/city", Asset: "BLOCK", Amount: fsm.Amount{Lo: 1}, Reference: "withheld",
+		}, "deposit", "alice", "bob")
+		follower.answerOwnCalls("", pathSubmit, func(*http.Request) []byte {
+			sleepInBubble(outcomeTimeout)
+			return nil
+		})
+		follower.forward(t.Context(), c.members[leader].Name(), []*fsm.Command{withheld})
+		if follower.View().Check(withheld) == nil {
+			t.Fatal("the withheld command is still valid")
+		}
+		if watched := follower.forwards.len(); watched != 1 {
+			t.Errorf("%d commands are watched, want 1", watched)
+		}
+	})
 }

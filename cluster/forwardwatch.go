@@ -96,6 +96,7 @@ type forwardedCommand struct {
 	method  string
 	to      leaderTerm
 	at      time.Time
+	sends   int          // how often it was sent in that term and not excused
 	claimed *fsm.Outcome // the leader's answer, if it has given one
 }
 
@@ -107,13 +108,34 @@ func (f *forwardedCommands) add(commands []*fsm.Command, to leaderTerm, now time
 		f.sent = make(map[fsm.Identity]forwardedCommand)
 	}
 	for _, c := range commands {
-		known, ok := f.sent[c.Identity()]
-		if ok && known.to == to || !ok && len(f.sent) >= maxForwarded {
+		s, known := f.sent[c.Identity()]
+		if !known && len(f.sent) >= maxForwarded {
 			continue
 		}
-		f.sent[c.Identity()] = forwardedCommand{method: c.Name(), to: to, at: now}
+		if !known || s.to != to {
+			s = forwardedCommand{method: c.Name(), to: to, at: now}
+		}
+		s.sends++
+		f.sent[c.Identity()] = s
 	}
 	f.added.fire()
+}
+
+// excuse takes back one sending of a command, and ends the watch with the last. The others may have been valid: an
+// identity covers no signature, and a command can expire while it is withheld.
+func (f *forwardedCommands) excuse(id fsm.Identity, to leaderTerm) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	s, known := f.sent[id]
+	if !known || s.to != to {
+		return
+	}
+	s.sends--
+	if s.sends == 0 {
+		delete(f.sent, id)
+		return
+	}
+	f.sent[id] = s
 }
 
 func (f *forwardedCommands) len() int {
