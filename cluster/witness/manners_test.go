@@ -269,8 +269,9 @@ func TestFalseReports(t *testing.T) {
 		if w, _ := n.Newest(); w.Size != 1 || strings.Contains(string(w.Note()), "stranger") {
 			t.Errorf("%s", w.Note())
 		}
-		for size := uint64(2); size < 10; size++ {
-			<-time.After(time.Second)
+		// For 8 s the reports come faster than rounds may begin, and none at the moment of this node's turn.
+		for size := uint64(2); size < 12; size++ {
+			<-time.After(800 * time.Millisecond)
 			report(size, size, "")
 		}
 		checkAllHave(t, 100, n)

@@ -105,6 +105,9 @@ func (c *Collector) learn(note string, named proof.Outside, judge Judge, yields 
 		switch r := c.progressOf(w); {
 		case !got.signedBy(w):
 		case got.Size > r.Size:
+			if got.Size > c.round.Size && !r.isOld(got.Size) {
+				c.began = time.Now()
+			}
 			r.cosigned(aPeer, got.Size, now)
 			r.goal = goal
 		case got.Size == r.Size && yields(r):

@@ -102,11 +102,14 @@ func (r *progress) turn(place int) time.Time {
 	return from.Add(time.Duration(place+1) * takeOverAfter)
 }
 
+// isOld reports whether a peer could have sent the witness a newer checkpoint. Such a peer must not keep the others waiting.
+func (r *progress) isOld(size uint64) bool { return size < r.goal }
+
 // cosigned records a new cosignature, and begins the interval.
 func (r *progress) cosigned(by asker, size uint64, at time.Time) {
 	r.Size, r.At, r.Failure, r.has = size, at, nil, max(r.has, size)
-	if by == aPeer && size < r.goal {
-		return // a peer that sends old checkpoints must not keep the others waiting
+	if by == aPeer && r.isOld(size) {
+		return
 	}
 	r.asker, r.lacking = by, time.Time{}
 	r.rest(r.Every, nil)
