@@ -53,7 +53,8 @@ type Collector struct {
 
 	mu        sync.Mutex
 	round     Witnessed     // the checkpoint for which cosignatures are collected
-	began     time.Time     // the round; a peer's old checkpoint does not begin one
+	began     time.Time     // the round
+	paused    time.Time     // since when the next round waits; a peer's old checkpoint does not restart that
 	best      Witnessed     // the newest one that has enough of them
 	witnessed Witnessed     // best, once it is saved
 	changed   chan struct{} // closed and replaced when witnessed changes
@@ -201,10 +202,10 @@ func (c *Collector) plan(final cosign.FinalCheckpoint, named proof.Outside, plac
 	// Enough witnesses must sign the same checkpoint. So a round begins only when they may be asked, and an open one has
 	// time for slow witnesses, and for those that other nodes ask.
 	ended := len(c.round.lines) == 0 || overtaken || c.round.Satisfies(named) || reached(c.began.Add(answerFor))
-	newRound := len(mine) > 0 && ready >= named.Required && ended && reached(c.began.Add(shortestInterval))
+	newRound := len(mine) > 0 && ready >= named.Required && ended && reached(c.paused.Add(shortestInterval))
 	if final.Size > c.round.Size && newRound || final.Size == c.round.Size && len(final.Note) > len(c.round.final) {
 		if final.Size > c.round.Size {
-			c.began = now
+			c.paused = now
 		}
 		c.adopt(Witnessed{Checkpoint: final.Checkpoint, final: final.Note}, named)
 	}
@@ -252,9 +253,12 @@ func (c *Collector) ask(ctx context.Context, s submission) {
 	c.adopt(got, named)
 }
 
-// adopt adds verified cosignatures to those of the same checkpoint. A newer checkpoint becomes that of the round.
+// adopt adds verified cosignatures to those of the same checkpoint. A newer checkpoint begins a round.
 func (c *Collector) adopt(got Witnessed, named proof.Outside) {
 	got = got.with(c.round, named).with(c.best, named)
+	if got.Size > c.round.Size {
+		c.began = time.Now()
+	}
 	if got.Size >= c.round.Size {
 		c.round = got
 	}

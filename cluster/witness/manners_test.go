@@ -278,6 +278,26 @@ func TestFalseReports(t *testing.T) {
 	})
 }
 
+// An honest peer can lag. Its round still has time for the witness that this node asks.
+func TestRoundOfLaggingPeer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		net, h := newNetwork(t, map[string]time.Duration{"a": 0, "b": 0}), newHistory(0)
+		n := setting{required: 2, names: []string{"a", "b"}, place: 1}.start(t, net, h)
+		report := func(size uint64, then time.Duration) {
+			note := string(h.final(size).Note) + proof.Cosign("a", keyOf("a"), 1, h.final(size).Checkpoint).Line()
+			n.Learn(Report{Obtained: []string{note}}, true, judge)
+			<-time.After(then)
+			synctest.Wait()
+		}
+		publish(t, 100, 0, n)
+		report(1, 2*takeOverAfter-500*time.Millisecond) // until just before this node's turn for b
+		report(2, time.Second)
+		if size := n.witnessedSize(t); size != 2 {
+			t.Errorf("%d leaves are witnessed, want the peer's 2", size)
+		}
+	})
+}
+
 // The server shows its newest note with all its cosignatures, and without lines of strangers.
 func TestNewestCosignedNote(t *testing.T) {
 	config, h := ServerConfig{Dir: t.TempDir(), Name: "w", Key: keyOf("w"), Clock: time.Now, Policies: []proof.PolicyFile{committee().File()}, MLDSA: true}, newHistory(0)

@@ -106,7 +106,7 @@ func (c *Collector) learn(note string, named proof.Outside, judge Judge, yields 
 		case !got.signedBy(w):
 		case got.Size > r.Size:
 			if got.Size > c.round.Size && !r.isOld(got.Size) {
-				c.began = time.Now()
+				c.paused = time.Now()
 			}
 			r.cosigned(aPeer, got.Size, now)
 			r.goal = goal
