@@ -2,7 +2,7 @@
 // Raft, applies them to the state machine (package fsm), writes the results to its
 // journal, and makes them final together with its peers. This package owns the clock,
 // the goroutines, the files and the only lock around the state; the packages below it
-// only compute. docs/design/cluster.md has the decisions, with the alternatives not taken.
+// only compute. docs/dev/design/cluster.md has the decisions, with the alternatives not taken.
 //
 // # Terms
 //

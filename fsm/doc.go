@@ -2,7 +2,7 @@
 // [Machine.Apply] turns each entry into a new state, journal leaves, outcomes and
 // receipts. The same genesis file and the same entries give the same bytes on every
 // machine. The package reads no clock, random source, file or network, and starts no
-// goroutine. This page is its specification; docs/design/fsm.md has the reasons for
+// goroutine. This page is its specification; docs/dev/design/fsm.md has the reasons for
 // the larger decisions.
 //
 // # Terms

@@ -122,7 +122,7 @@
 // Each node vouches for itself only. At the API address of a member, a client accepts the pins of that member
 // and of no other. The genesis lists the addresses, and the policy chain proves later ones. At any other
 // address, such as that of a load balancer, every member may answer. A client that compares two nodes
-// compares the names that signed the pins, because two addresses can lead to one node. See docs/design/transport.md.
+// compares the names that signed the pins, because two addresses can lead to one node. See docs/dev/design/transport.md.
 //
 // # Problems
 //

@@ -365,5 +365,5 @@
 // scheduled epoch, expected receipts (account, amount), quorum (house, ppm in 4
 // bytes), and the windows of vote, timelock and rollback.
 //
-// docs/design/treasury.md gives the reasons for these rules and the alternatives not taken.
+// docs/dev/design/treasury.md gives the reasons for these rules and the alternatives not taken.
 package treasury

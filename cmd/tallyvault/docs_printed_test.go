@@ -99,9 +99,9 @@ func linksInSources(t *testing.T, comments bool) []string {
 	return slices.Compact(slices.Sorted(slices.Values(links)))
 }
 
-// A reader finds each page in a table: those of docs in README.md, and the runbooks in their index.
+// A reader finds each page in the index of its folder.
 func TestDocumentedPagesAreListed(t *testing.T) {
-	for folder, index := range map[string]string{"docs": "README.md", "runbooks": "runbooks/README.md"} {
+	for folder, index := range map[string]string{"docs": "docs/README.md", "runbooks": "runbooks/README.md"} {
 		table, _ := read(t, filepath.Join(repository, index))
 		for _, file := range documents(t) {
 			lines, page := read(t, file)

@@ -16,8 +16,8 @@
 //     (files_test.go)
 //   - Text from others in commands that people copy is quoted for a shell.
 //     (commands_test.go)
-//   - The tables of faults in docs/testing.md name tests that exist. (record_test.go)
-//   - docs/limits.md states every limit and the profiles as the code has them.
+//   - The tables of faults in docs/dev/faults.md name tests that exist. (record_test.go)
+//   - docs/limits.md states every limit, and docs/planning.md the profiles, as the code has them.
 //     (limits_test.go, profiles_test.go)
 //   - The source, the libraries, the changelog and the table of releases agree on the
 //     numbers of releases, and texts for people name no commit. (releases_test.go)

@@ -11,6 +11,8 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
 
+const planningPage = "docs/planning.md"
+
 // profileRow is a row in the table of profiles.
 type profileRow struct {
 	label string
@@ -138,7 +140,7 @@ func grouped(n uint64) string {
 	return fmt.Sprintf("%s,%03d", grouped(n/1000), n%1000)
 }
 
-func TestLimitsPageStatesTheProfiles(t *testing.T) {
+func TestPlanningPageStatesTheProfiles(t *testing.T) {
 	var profiles []profile
 	for _, name := range []string{genesis.ProfileDemo, genesis.ProfileTrial, genesis.ProfileProduction} {
 		g, err := genesis.Preset(name)
@@ -155,14 +157,14 @@ func TestLimitsPageStatesTheProfiles(t *testing.T) {
 		}
 		table += fmt.Sprintf("| %s | %s | %s | %s |\n", row.label, demo, trial, production)
 	}
-	if !strings.Contains(readLimitsPage(t), "\n\n"+table+"\n") {
-		t.Errorf("%s differs from the profiles: replace the table under \"Profiles\" by this one:\n%s", limitsPage, table)
+	if !strings.Contains(readFile(t, planningPage), "\n\n"+table+"\n") {
+		t.Errorf("%s differs from the profiles: replace the table under \"Profiles\" by this one:\n%s", planningPage, table)
 	}
 
 	for field := range reflect.TypeFor[genesis.Market]().Fields() {
 		differs := slices.ContainsFunc(profiles, func(p profile) bool { return p.markets(field.Name) != profiles[0].markets(field.Name) })
 		if differs && !slices.ContainsFunc(marketRows, func(row [2]string) bool { return row[0] == field.Name }) {
-			t.Errorf("the profiles differ in %s of their markets: add it to marketRows, and its row to %s", field.Name, limitsPage)
+			t.Errorf("the profiles differ in %s of their markets: add it to marketRows, and its row to %s", field.Name, planningPage)
 		}
 	}
 }

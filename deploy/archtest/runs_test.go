@@ -41,7 +41,7 @@ func TestEveryStepIsInTheFullRun(t *testing.T) {
 // The table of steps says which runs have each one.
 func TestStepsAreDocumented(t *testing.T) {
 	r := readRecipes(t)
-	commit, page := r.stepsOf(readFile(t, ".ci/run")), readFile(t, "docs/testing.md")
+	commit, page := r.stepsOf(readFile(t, ".ci/run")), readFile(t, "docs/dev/testing.md")
 	for name := range r.steps {
 		var runs []string
 		if slices.Contains(commit, name) {
@@ -52,7 +52,7 @@ func TestStepsAreDocumented(t *testing.T) {
 		}
 		row := regexp.MustCompile(`(?m)^\|[^|]*` + "`" + name + "`" + `[^|]*\|([^|]*)\|`).FindStringSubmatch(page)
 		if want := strings.Join(runs, ", "); row == nil || strings.TrimSpace(row[1]) != want {
-			t.Errorf("docs/testing.md needs a row for the step %s, with %q in its second column", name, want)
+			t.Errorf("docs/dev/testing.md needs a row for the step %s, with %q in its second column", name, want)
 		}
 	}
 }

@@ -42,7 +42,7 @@ func TestJournals(t *testing.T) {
 	}
 	for _, commit := range commits {
 		for _, change := range replay(t, copyJournal(t, commit)) {
-			t.Errorf("today's rules differ from those of %s. Put the change into the next rules (CONTRIBUTING.md):\n%s", commit, change)
+			t.Errorf("today's rules differ from those of %s. Put the change into the next rules (docs/dev/extending.md):\n%s", commit, change)
 		}
 	}
 }

@@ -13,11 +13,13 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 )
 
+const correctionsPage = "docs/compatibility.md"
+
 // Each call in the scripts of a release that ended with 0 still does, and prints its JSON members. A refusal
 // may end in any way; it runs because later lines can need its effects.
 func TestReleasedScripts(t *testing.T) {
 	t.Parallel()
-	page := string(read(t, root, exceptionsPage))
+	page := string(read(t, root, correctionsPage))
 	commits := compatibleReleases(t)
 	scripts := oldScripts(t, commits)
 	checkAdaptedLines(t, scripts)
@@ -68,7 +70,7 @@ func (s oldScript) problems(calls []recordedCall, released, corrected []string) 
 		changed = append(changed, changes...)
 		if unlisted := without(changes, corrected); len(unlisted) > 0 {
 			all = append(all, fmt.Sprintf("%s\nThe call: %s\n%.2000s%.2000s\nRestore its result. If that was wrong, list the change in a block %q in %s.",
-				strings.Join(unlisted, "\n"), strings.Join(c.Args, " "), c.Stdout, c.Stderr, "corrected "+s.commit, exceptionsPage))
+				strings.Join(unlisted, "\n"), strings.Join(c.Args, " "), c.Stdout, c.Stderr, "corrected "+s.commit, correctionsPage))
 		}
 	}
 	for _, entry := range without(s.ownLines(corrected), changed) {
@@ -78,7 +80,7 @@ func (s oldScript) problems(calls []recordedCall, released, corrected []string) 
 }
 
 func needless(entry string) string {
-	return fmt.Sprintf("needless: %s\nRemove this corrected result from %s.", entry, exceptionsPage)
+	return fmt.Sprintf("needless: %s\nRemove this corrected result from %s.", entry, correctionsPage)
 }
 
 // changes compares a call with the release, and returns lines such as "sign:41 status 2" and "sign:43 member $.id".

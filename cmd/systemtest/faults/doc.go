@@ -3,7 +3,7 @@
 // fail, hang, lose power or return other data than was written. The package holds
 // tests only.
 //
-// docs/testing.md lists every fault that Tallyvault is built for, here and in
+// docs/dev/faults.md lists every fault that Tallyvault is built for, here and in
 // other packages, with the test that shows what must hold.
 //
 // # How a test works
