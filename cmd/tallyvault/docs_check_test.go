@@ -187,7 +187,7 @@ func TestWrongExamplesAreNoticed(t *testing.T) {
 		{"tallyvault serve --dir a --raft-timeout 1y", false, "want a number with its unit"},
 		{"tallyvault deposit --account treasury --key ann.key --post", false, "--amount and --reference must be given"},
 		{deposit + "--key ann.key --post", false, ""},
-		{deposit + "--post", false, "--post needs --key"}, // admins do not sign it with the saved key
+		{deposit + "--submit", false, "--submit needs --key"}, // admins do not sign it with the saved key
 		{deposit + "--key ann.key --key=ben.key --submit", false, "two keys"},
 		{"tallyvault bench --target https://example.org --genesis g.json --key ann.key --key ben.key", false, ""},
 		{"tallyvault bench --target https://example.org --key ann.key", false, "--genesis must be given"},

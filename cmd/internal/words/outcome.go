@@ -14,8 +14,26 @@ import (
 
 // followUps are what happens after some commands were accepted.
 var followUps = map[string]string{
-	"vote":     "if this vote decides, the status changes within seconds: tallyvault treasury status shows it",
+	"vote":     "if this vote decides, the status changes within seconds",
 	"withdraw": "the money is reserved; next, the admins record a reference (tallyvault treasury payout) and make the bank transfer under it",
+}
+
+// NextCommand returns the line with the command that follows an accepted step of a disbursement, or "".
+func NextCommand(o api.Outcome) string {
+	id := o.Result["disbursement"]
+	if !o.Accepted || id == "" {
+		return ""
+	}
+	id = fmt.Sprintf("%.12s", id)
+	switch o.Command {
+	case "propose", "amend":
+		return "Next: tallyvault treasury open " + phrase.Quote(id) + "\n"
+	case "open":
+		return "Next, each voter: tallyvault treasury vote " + phrase.Quote(id) + " --verdict approve\n"
+	case "vote", "queue", "execute":
+		return "Next: tallyvault treasury status " + phrase.Quote(id) + "\n"
+	}
+	return ""
 }
 
 // BriefOutcome describes the outcome of a command without its place in the log and the journal.

@@ -42,10 +42,15 @@ func rulesRaiseCommand() *cli.Command {
 		Description: `The rules become active as soon as enough nodes know them, and not before --in is over. Nodes
 with an older release stop then, until they are upgraded. The activation cannot be undone.
 Before it, "tallyvault rules keep" withdraws the decision. A new cluster begins with rules 1,
-so its admins run this once, without --in.
+so its admins run this once with --newest. If that takes several steps, each admin still signs
+after one question, and the program of the last one sends them in order.
 
+   tallyvault rules raise --newest --key ann.key --genesis genesis.json --post
    tallyvault rules raise --in 1h --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,
-		Flags:  signing.ThresholdFlags(&cli.DurationFlag{Name: "in", Usage: "`TIME` that remains to upgrade the other nodes, such as 24h"}),
+		Flags: signing.ThresholdFlags(
+			&cli.BoolFlag{Name: "newest", Usage: "go on to the newest rules that the nodes know; do nothing if they are active"},
+			&cli.DurationFlag{Name: "in", Usage: "`TIME` that remains to upgrade the other nodes, such as 24h"},
+		),
 		Action: withRules(raiseRules),
 	}
 }
@@ -66,22 +71,62 @@ func rulesKeepCommand() *cli.Command {
 	}
 }
 
-// raiseRules makes the command for the rules after the active ones.
+// raiseRules makes the commands for the next rules, or for all up to the newest ones.
 func raiseRules(c *cli.Context, r committeeRules) error {
-	if r.release == "" {
-		return fmt.Errorf("no running node knows rules %d: first install a release that does", r.Active+1)
+	target := r.Active + 1
+	if c.Bool("newest") {
+		target = r.newest()
+		switch {
+		case target == r.Active:
+			return shell.Print(c, r, fmt.Sprintf("The committee follows rules %d, the newest that its nodes know.\n", r.Active))
+		case r.Next != nil && r.Next.Rules < target:
+			return shell.WithAdvice(fmt.Errorf("rules %d are decided, but not active yet", r.Next.Rules), "Run this again once they are: tallyvault rules show")
+		case r.Next != nil && !c.IsSet("in"):
+			return shell.Print(c, r, r.String())
+		}
 	}
-	if behind := r.behind(); len(behind) > 0 {
-		shell.PrintMessage(c, "These nodes do not know rules %d and will stop: %s.\n", r.Active+1, strings.Join(behind, ", "))
+	steps, err := r.stepsTo(target, c.Duration("in"))
+	if err != nil {
+		return err
 	}
-	next := fsm.RaiseRules{Rules: r.Active + 1, Release: r.release}
-	if wait := c.Duration("in"); wait > 0 {
-		next.FromHeight = r.height + uint64(wait/(time.Duration(r.blockMs)*time.Millisecond)) + 1
+	if behind := r.behind(target); len(behind) > 0 {
+		shell.PrintMessage(c, "These nodes do not know rules %d and will stop: %s.\n", target, strings.Join(behind, ", "))
 	}
-	return signing.RunThreshold(c, "raise_rules", func(h fsm.ThresholdHeader) (any, error) {
-		next.ThresholdHeader = h
-		return next, nil
+	return signing.RunSeveral(c, "raise_rules", len(steps), func(i int, h fsm.ThresholdHeader) any {
+		steps[i].ThresholdHeader = h
+		return steps[i]
 	})
+}
+
+// newest returns the newest rules that a node knows.
+func (r committeeRules) newest() uint32 {
+	newest := r.Active
+	for _, n := range r.Nodes {
+		newest = max(newest, n.Known)
+	}
+	return newest
+}
+
+// stepsTo returns one activation for each number up to the target, because the cluster skips none.
+func (r committeeRules) stepsTo(target uint32, wait time.Duration) ([]fsm.RaiseRules, error) {
+	if r.release == "" {
+		return nil, fmt.Errorf("no running node knows rules %d: first install a release that does", r.Active+1)
+	}
+	steps := []fsm.RaiseRules{{Rules: r.Active + 1, Release: r.release}}
+	if wait > 0 {
+		if target > r.Active+1 {
+			return nil, shell.Usage("--in delays one activation, and rules %d take %d: leave out --in or --newest", target, target-r.Active)
+		}
+		steps[0].FromHeight = r.height + uint64(wait/(time.Duration(r.blockMs)*time.Millisecond)) + 1
+	}
+	for number := r.Active + 2; number <= target; number++ { // nodes name only the release of the next rules
+		later, known := fsm.RulesNumbered(number)
+		if !known {
+			return nil, fmt.Errorf("a node knows rules %d, and this program does not: use that node's release, or leave out --newest", number)
+		}
+		steps = append(steps, fsm.RaiseRules{Rules: number, Release: later.Release})
+	}
+	return steps, nil
 }
 
 // committeeRules are the rules of the committee, and those that its nodes know.
@@ -135,10 +180,10 @@ func rulesIn(s api.Status) committeeRules {
 	return r
 }
 
-// behind returns the nodes that do not know the rules after the active ones.
-func (r committeeRules) behind() (names []string) {
+// behind returns the nodes that do not know the rules with a number.
+func (r committeeRules) behind(rules uint32) (names []string) {
 	for _, n := range r.Nodes {
-		if n.Known <= r.Active {
+		if n.Known < rules {
 			names = append(names, n.Node)
 		}
 	}
@@ -156,7 +201,7 @@ func (r committeeRules) String() string {
 		rows = append(rows, []string{n.Node, n.Release, known})
 	}
 	fmt.Fprintf(&b, "The committee follows rules %d.\n\n%s", r.Active, shell.Table(rows))
-	know := len(r.Nodes) - len(r.behind())
+	know := len(r.Nodes) - len(r.behind(r.Active+1))
 	switch {
 	case r.Next != nil:
 		fmt.Fprintf(&b, "\nRules %d become active at height %s or later, once %s in operation know them.\n",

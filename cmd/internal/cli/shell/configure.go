@@ -76,6 +76,25 @@ func VariableOf(flag string) string {
 	return Env(strings.ToUpper(strings.ReplaceAll(flag, "-", "_")))[0]
 }
 
+// typedFlags returns the flags that the command line has set, and not their variables. It runs before [Configure].
+func typedFlags(c *cli.Context) []string {
+	return slices.DeleteFunc(c.LocalFlagNames(), func(name string) bool {
+		variable := os.Getenv(VariableOf(name))
+		return variable != "" && variable == strings.Join(valuesOf(c, name), ",")
+	})
+}
+
+// valuesOf returns the values of a flag for text, whether it is repeatable or not.
+func valuesOf(c *cli.Context, name string) []string {
+	if list := c.StringSlice(name); len(list) > 0 {
+		return list
+	}
+	return []string{c.String(name)}
+}
+
+// IsTyped reports whether a flag for text has its value from the command line.
+func IsTyped(c *cli.Context, flag string) bool { return slices.Contains(stateOf(c).typed, flag) }
+
 // Configure sets the flags that neither the command line nor the environment has set:
 // first from the configuration file, then from the saved values.
 func Configure(c *cli.Context) error {

@@ -21,6 +21,7 @@ type invocation struct {
 	keys    map[string]keyfile.Signer
 	tokens  map[[16]byte]*client.TokenCache // by key, so that all its clients need one signature
 	saved   []string
+	typed   []string      // the flags on the command line
 	money   *phrase.Money // as a node answered
 	id      string        // the whole id of the first argument
 	noted   map[any]bool
@@ -31,6 +32,7 @@ type invocationKey struct{}
 // Begin gives a command its state. A [Nested] one gets the files and tokens of the outer one.
 func Begin(c *cli.Context) {
 	own := &invocation{genesis: map[string]*genesis.Signed{}, keys: map[string]keyfile.Signer{}, tokens: map[[16]byte]*client.TokenCache{}, noted: map[any]bool{}}
+	own.typed = typedFlags(c)
 	if outer, nested := c.Context.Value(invocationKey{}).(*invocation); nested {
 		maps.Copy(own.genesis, outer.genesis)
 		maps.Copy(own.keys, outer.keys)

@@ -18,10 +18,7 @@ func firstKey(c *cli.Context) string {
 	if !c.IsSet("key") {
 		return ""
 	}
-	if list := c.StringSlice("key"); len(list) > 0 {
-		return list[0]
-	}
-	return c.String("key")
+	return valuesOf(c, "key")[0]
 }
 
 func Passphrases(c *cli.Context) keyfile.Passphrases {

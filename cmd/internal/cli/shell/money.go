@@ -35,7 +35,7 @@ func ClusterMoney(ctx context.Context, c *cli.Context, node *client.Client) (phr
 	}
 	money := g.Money().Phrase()
 	if !namesAsset(g) && ReadingKey(c) != "" {
-		catchUp(ctx, node)
+		CatchUp(ctx, node)
 	}
 	switch a, err := client.Read(ctx, node, api.GetAsset, nil); {
 	case client.IsCode(err, string(fsm.NotFound)): // a node of an older release: the asset cannot have changed
@@ -50,9 +50,9 @@ func ClusterMoney(ctx context.Context, c *cli.Context, node *client.Client) (phr
 	return money, nil
 }
 
-// catchUp lets a node apply what the leader has. It states the asset from its own state, and might miss the
+// CatchUp lets a node apply what the leader has. It states the asset from its own state, and might miss the
 // decision that gave amounts their digits. Without a leader, the command's own requests report that.
-func catchUp(ctx context.Context, node *client.Client) {
+func CatchUp(ctx context.Context, node *client.Client) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	_, _ = client.Read(ctx, node, api.GetMarkets, url.Values{"limit": {"1"}})

@@ -72,8 +72,8 @@ func applySaved(c *cli.Context) error {
 // addsOwnSignature lists the commands with which one person adds her signature to those of others.
 var addsOwnSignature = []string{"tallyvault sign", "tallyvault command approve", "tallyvault command post"}
 
-// TakesSaved reports whether a command takes a flag from the saved values. Where several
-// people sign, every key must be named: which admins sign is the point of the command.
+// TakesSaved reports whether a command takes a flag from the saved values. A multisig command takes
+// the saved key only to add one person's signature, as with --post. Otherwise no --key means an unsigned file.
 func TakesSaved(c *cli.Context, name string) bool {
 	command := c.Command
 	i := slices.IndexFunc(command.Flags, func(f cli.Flag) bool { return f.Names()[0] == name })
@@ -83,12 +83,13 @@ func TakesSaved(c *cli.Context, name string) bool {
 	if command.Name == "import" && c.Bool("dry-run") {
 		return false // without --genesis it asks no node
 	}
+	signsAlone := c.Bool("post") || slices.Contains(addsOwnSignature, command.HelpName)
 	_, several := command.Flags[i].(*cli.StringSliceFlag)
-	return name != "key" || !several || slices.Contains(addsOwnSignature, command.HelpName)
+	return name != "key" || !several || signsAlone
 }
 
 // ReadingKey returns the file of the key that signs requests to read, or "". Commands that
-// several admins sign do not sign with the saved key, but they read with it.
+// several admins sign read with the saved key even if they do not sign with it.
 func ReadingKey(c *cli.Context) string {
 	if path := firstKey(c); path != "" || !HasFlag(c.Command, "key") || TakesSaved(c, "key") {
 		return path

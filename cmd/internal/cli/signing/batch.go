@@ -45,9 +45,10 @@ func (b batch) hash() []byte {
 // id names the batch as [ShortID] names a command.
 func (b batch) id() string { return fmt.Sprintf("%x", b.hash()[:6]) }
 
-// batchesOf groups waiting commands, in the order of the first of each group.
+// batchesOf groups waiting commands, in the order of the first of each group. Activations of rules are in the
+// order in which the cluster accepts them.
 func batchesOf(list []client.Pending) [][]client.Pending {
-	return words.GroupBy(list, func(p client.Pending) string {
+	groups := words.GroupBy(list, func(p client.Pending) string {
 		parsed, err := command.Parse(p.Command)
 		if err != nil || parsed.ThresholdHeader() == nil {
 			return p.Command.Identity().String()
@@ -56,6 +57,12 @@ func batchesOf(list []client.Pending) [][]client.Pending {
 		h.Salt = [16]byte{}
 		return fmt.Sprint(parsed.Name(), h, slices.Sorted(slices.Values(p.Signers)))
 	})
+	for _, group := range groups {
+		if raisedBy(group[0].Command) > 0 {
+			slices.SortStableFunc(group, func(a, b client.Pending) int { return cmp.Compare(raisedBy(a.Command), raisedBy(b.Command)) })
+		}
+	}
+	return groups
 }
 
 func batchOf(group []client.Pending) batch {
@@ -258,6 +265,10 @@ func (b batch) send(c *cli.Context, keys []crypto.Signer, post bool) (left map[i
 			return nil, err
 		case waits:
 			waiting = append(waiting, e)
+		case i+1 < len(b):
+			if err := awaitTurn(c, nodes.Client, e, b[i+1]); err != nil {
+				return nil, err
+			}
 		}
 	}
 	if len(waiting) > 1 {

@@ -71,6 +71,9 @@ func (r *review) precheck(ctx context.Context, signatures int) error {
 	if len(d.Reasons) == 0 && g != nil {
 		known := &register{review: *r, last: last && !single, lenient: sends(c) && !last && !words.NeedsRules2(parsed[0].Body())}
 		d.Reasons = append(known.check(ctx), r.tooFewAdmins()...)
+		if last {
+			d.Reasons = append(d.Reasons, r.tooEarly(ctx)...)
+		}
 	}
 	switch {
 	case len(d.Reasons) > 0:

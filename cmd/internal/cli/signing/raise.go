@@ -7,12 +7,17 @@ import (
 	"slices"
 	"time"
 
+	"github.com/urfave/cli/v2"
+
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
 // errRaised means that the person has signed the activation of rules 2, so the review begins again.
@@ -63,9 +68,14 @@ func (r *review) checkRules(ctx context.Context) error {
 
 // settledStatus reads the status. It waits for an activation that is due, which takes a tick.
 func (r *review) settledStatus(ctx context.Context) (api.Status, error) {
+	return awaitStatus(ctx, r.node, func(s api.Status) bool { return !activationDue(s) })
+}
+
+// awaitStatus reads the status until it passes a test. It returns the last one when the time is nearly over.
+func awaitStatus(ctx context.Context, node *client.Client, test func(api.Status) bool) (api.Status, error) {
 	for {
-		s, err := r.node.Status(ctx)
-		if err != nil || s.Rules.Next == nil || s.Rules.Next.FromHeight > s.Height {
+		s, err := node.Status(ctx)
+		if err != nil || test(s) {
 			return s, err
 		}
 		if deadline, _ := ctx.Deadline(); time.Until(deadline) < time.Second {
@@ -95,4 +105,56 @@ func (r *review) offerRaise(stop error, release string) error {
 		return err
 	}
 	return errRaised
+}
+
+// raisedBy returns the rules that a command activates, or 0 for another command.
+func raisedBy(e envelope.Envelope) uint32 {
+	parsed, err := command.Parse(e)
+	if err != nil {
+		return 0
+	}
+	if b, is := parsed.Body().(*fsm.RaiseRules); is && b.Release != "" {
+		return b.Rules
+	}
+	return 0
+}
+
+// awaitTurn waits between an accepted activation and that of the following rules. The cluster refuses the second one
+// permanently if the first has not happened. Other commands do not wait.
+func awaitTurn(c *cli.Context, node *client.Client, accepted, next envelope.Envelope) error {
+	first := raisedBy(accepted)
+	if first == 0 || raisedBy(next) != first+1 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
+	defer cancel()
+	s, err := awaitStatus(ctx, node, func(s api.Status) bool { return s.Rules.Active >= first })
+	if err == nil && s.Rules.Active < first {
+		err = errors.New("they are decided, but not active yet")
+	}
+	if err != nil {
+		return shell.WithAdvice(fmt.Errorf("waiting for rules %d: %w", first, err),
+			"Approve or submit command %s for rules %d once they are active: tallyvault rules show", ShortID(next), first+1)
+	}
+	return nil
+}
+
+// tooEarly returns the reason against an activation that would skip rules.
+func (r *review) tooEarly(ctx context.Context) []Reason {
+	b, is := r.list[0].Body().(*fsm.RaiseRules)
+	if !is || r.node == nil || b.Release == "" || b.Rules <= fsm.OldestRules().Number+1 {
+		return nil
+	}
+	shell.CatchUp(ctx, r.node)
+	s, err := awaitStatus(ctx, r.node, func(s api.Status) bool { return b.Rules <= s.Rules.Active+1 || !activationDue(s) })
+	if err != nil || b.Rules <= s.Rules.Active+1 {
+		return nil // without a response, the cluster decides
+	}
+	text := fmt.Sprintf("rules %d must be active before rules %d", b.Rules-1, b.Rules)
+	return []Reason{{Text: text, refusal: &fsm.Refusal{Code: fsm.InvalidTransition}}}
+}
+
+// activationDue reports whether decided rules wait only for a tick of enough nodes that know them.
+func activationDue(s api.Status) bool {
+	return s.Rules.Next != nil && s.Rules.Next.FromHeight <= s.Height
 }

@@ -36,7 +36,12 @@ type Single struct {
 	Confirmed func() error
 	// Accepted, if set, runs after the command was accepted.
 	Accepted func(api.Outcome) error
+	// Continued means that the caller takes or names the next step, so the outcome names none.
+	Continued bool
 }
+
+// continued is the note for [Single.Continued].
+type continued struct{}
 
 // ownLane is the lane of the commands that people send by hand.
 const ownLane = "14"
@@ -73,6 +78,7 @@ func (s Single) Run(c *cli.Context) error {
 	if err := s.review(c, e, g); err != nil {
 		return err
 	}
+	shell.Noted(c)[continued{}] = s.Continued
 	outcome, status, err := SendNumbered(c, node, e, key)
 	if err := shell.StatusOr(status, err); err != nil || s.Accepted == nil {
 		return err

@@ -70,7 +70,12 @@ func submit(c *cli.Context) error {
 	}
 	defer done()
 	worst := shell.ExitStatus(shell.ExitDone)
-	for _, e := range list {
+	for i, e := range list {
+		if i > 0 && worst == shell.ExitDone {
+			if err := awaitTurn(c, node, list[i-1], e); err != nil {
+				return err
+			}
+		}
 		outcome, err := node.Submit(ctx, e)
 		_, status, err := ReportSent(ctx, c, node, e, outcome, err)
 		if err != nil {
@@ -158,7 +163,13 @@ func ReportSent(ctx context.Context, c *cli.Context, node *client.Client, e enve
 	case err != nil:
 		return outcome, shell.ExitRefused, fmt.Errorf("sending command %s: %w", e.Identity(), err)
 	}
-	return outcome, status, printOutcome(c, s)
+	if err := printOutcome(c, s); err != nil {
+		return outcome, status, err
+	}
+	if !c.Bool("json") && !shell.InPage(c) && !shell.Noted(c)[continued{}] {
+		shell.PrintMessage(c, "%s", words.NextCommand(outcome))
+	}
+	return outcome, status, nil
 }
 
 // printOutcome prints the outcome of a command as text or as one line of JSON.

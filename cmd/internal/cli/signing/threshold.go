@@ -26,8 +26,8 @@ Several admins must sign. With --post the nodes keep the command, and the others
 
    tallyvault command approve ID --key ben.key --genesis genesis.json
 
-If all keys are at hand, give --key for each, and --submit. Without --key the command is only
-written, to be signed offline with "tallyvault sign".
+If all keys are at hand, give --key for each, and --submit. Without --key and --post the command
+is only written, to be signed offline with "tallyvault sign".
 
 --check only explains the command; --dry-run also prints it unsigned.`
 
@@ -86,7 +86,7 @@ func CheckSending(c *cli.Context) error {
 	case c.Bool("submit") && !c.IsSet("key"):
 		return shell.Usage("--submit needs --key for every admin who signs: an unsigned command cannot be sent")
 	case c.Bool("post") && !c.IsSet("key"):
-		return shell.Usage("--post needs --key: only a signed command can be posted")
+		return shell.Usage(`--post needs --key, or a key saved with "tallyvault use": only a signed command can be posted`)
 	}
 	return nil
 }

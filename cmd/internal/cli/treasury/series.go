@@ -320,7 +320,7 @@ func runSteps(c *cli.Context, name string, steps []step) error {
 	}
 	for i, build := range steps {
 		err := signing.Single{
-			Name: name, Confirmed: func() error { return c.Set("yes", "true") },
+			Name: name, Continued: len(steps) > 1, Confirmed: func() error { return c.Set("yes", "true") },
 			Build: func(_ context.Context, _ *client.Client, h fsm.Header) (any, error) { return build(h), nil },
 		}.Run(c)
 		if err != nil && i > 0 {

@@ -6,9 +6,7 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -16,8 +14,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
-	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/fsm/strict"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -32,7 +28,7 @@ the vote. After approval a timelock runs, then the cluster pays. For some time a
 the committee can roll the payment back. People only propose, vote and veto; the cluster
 does the rest by itself.
 
-   tallyvault treasury submit payment.json --key ann.key --genesis genesis.json
+   tallyvault treasury submit --to sunny --amount 25.00 --title Inverter --key ann.key --genesis genesis.json
    tallyvault treasury open ID --key ann.key --genesis genesis.json
    tallyvault treasury vote ID --verdict approve --key ben.key --genesis genesis.json
    tallyvault treasury status ID --key ben.key --genesis genesis.json`,
@@ -65,98 +61,6 @@ func GovCommand() *cli.Command {
 		Description: "   tallyvault gov treasury list --key auditor.key --genesis genesis.json",
 		Subcommands: []*cli.Command{Command()},
 	}
-}
-
-// treasurySubmitCommand and treasuryAmendCommand read the proposal from a file, because it
-// is too long for flags.
-func treasurySubmitCommand() *cli.Command {
-	return &cli.Command{
-		Name: "submit", Usage: "propose a disbursement (as a draft)", ArgsUsage: "FILE",
-		Description: `FILE is the proposal in JSON; "-" reads standard input. Amounts are strings, in minor
-units: if people write 15.00 EUR, the file has "1500". Only title, destination and amount are
-required:
-
-   {"title": "Inverter", "destination": "provider/sunny", "amount": "1500",
-    "memo": "invoice 12", "deps": [], "scheduled_epoch": "0"}
-
-For a recipient outside the cluster, use the destination payee/NAME and write its bank
-account to "payee". Before the payment, the admins register both: tallyvault treasury set-payee.
-The output shows the id of the disbursement. "tallyvault treasury example" prints complete proposals.
-` + durationsHelp + `
-
-   tallyvault treasury submit payment.json --key ann.key --genesis genesis.json
-
---every makes a series of disbursements, each scheduled for its day. In a month that lacks the day,
-it is the last one. It proposes only the days that have no open or paid payment with this title,
-recipient and amount. So repeat it after an interruption, or with more --times to extend the series.
-It leaves out and names a day that was vetoed, unless you give --vetoed with that day.
-With --series, open, vote, cancel and veto take them together.
-
-   tallyvault treasury submit rent.json --every month --times 12 --first 2027-01-31 --key ann.key`,
-		Flags:  append(seriesFlags(), signing.SingleFlags()...),
-		Before: shell.NeedsAnd(checkSeries),
-		Action: func(c *cli.Context) error {
-			return withDisbursement(c, 1, func(b fsm.DisbursementBody) error {
-				if c.IsSet("times") {
-					return submitSeries(c, b)
-				}
-				return signing.Single{Name: "propose", Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
-					warnOfLimits(ctx, c, node, b, 1)
-					err := errors.Join(warnOfUnknownPayee(ctx, c, node, b.Destination), warnOfSameInvoice(ctx, c, node, b, ""))
-					return fsm.Propose{Header: h, DisbursementBody: b}, err
-				}}.Run(c)
-			})
-		},
-	}
-}
-
-// warnOfUnknownPayee prints that a payment waits until its recipient is registered.
-func warnOfUnknownPayee(ctx context.Context, c *cli.Context, node *client.Client, destination string) error {
-	name, outside := strings.CutPrefix(destination, "payee/")
-	if !outside {
-		return nil
-	}
-	payees, err := fetchPayees(ctx, node)
-	if err != nil {
-		return fmt.Errorf("requesting the payees: %w", err)
-	}
-	if !slices.ContainsFunc(payees, func(p api.Payee) bool { return p.Payee == name }) {
-		shell.PrintMessage(c, "payee/%s is not registered yet. The payment waits after its vote until the admins register it: tallyvault treasury set-payee %s --address TEXT\n\n", name, phrase.Quote(name))
-	}
-	return nil
-}
-
-func treasuryAmendCommand() *cli.Command {
-	return &cli.Command{
-		Name: "amend", Usage: "replace the contents of your draft", ArgsUsage: "ID FILE",
-		Description: "FILE has the format of \"treasury submit\" and replaces the whole proposal.\n\n   tallyvault treasury amend ID payment.json --key ann.key --genesis genesis.json",
-		Flags:       signing.SingleFlags(),
-		Action: func(c *cli.Context) error {
-			return withDisbursement(c, 2, func(b fsm.DisbursementBody) error {
-				id, err := shell.IDArgument(c, api.KindDisbursement)
-				if err != nil {
-					return err
-				}
-				return signing.Single{Name: "amend", Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
-					return fsm.Amend{Header: h, Disbursement: id, DisbursementBody: b}, warnOfSameInvoice(ctx, c, node, b, shell.ArgumentID(c))
-				}}.Run(c)
-			})
-		},
-	}
-}
-
-// withDisbursement reads the proposal named by the last of n arguments.
-func withDisbursement(c *cli.Context, n int, use func(fsm.DisbursementBody) error) error {
-	text, err := readWithEpochs(c, c.Args().Get(n-1), nil)
-	if err != nil {
-		return err
-	}
-	var b fsm.DisbursementBody
-	if err := strict.Decode(text, &b); err != nil {
-		return shell.WithAdvice(shell.Usage("%s is not a disbursement: %v", c.Args().Get(n-1), err),
-			`Compare it with tallyvault treasury example. Amounts are in minor units, such as "1500" for 15.00, and ids have all their digits.`)
-	}
-	return use(b)
 }
 
 // treasuryStep returns a command with one signature that changes disbursements. With statuses it has --series, which
