@@ -31,6 +31,9 @@ func TestDocumentedCommandsExist(t *testing.T) {
 		}
 		program := pages.FirstWord(e.Text)
 		checked[program]++
+		if e.Console != nil && !isPlainCall(e) {
+			continue // only a run of its page can check it
+		}
 		if !slices.Contains(pages.Programs, program) {
 			t.Errorf("%s\n\tcalls an unknown program. If the line is right, add the program to pages.Programs, and a case to checkExample if it can be checked", e)
 		}
@@ -43,6 +46,11 @@ func TestDocumentedCommandsExist(t *testing.T) {
 			t.Errorf("found only %d examples of %s, want %d or more: the search misses some", checked[program], program, least)
 		}
 	}
+}
+
+// isPlainCall reports whether a command of a console block can be checked without the state of its shell.
+func isPlainCall(e pages.Example) bool {
+	return !e.Console.Fails() && slices.Contains([]string{"tallyvault", "go", "make"}, pages.FirstWord(e.Text))
 }
 
 // checkExample returns the fault of an example, or "".

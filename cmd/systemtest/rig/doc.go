@@ -5,6 +5,7 @@
 //     free space of her disk. (program.go)
 //   - [Start] runs a process in the background. It dies with the test, and a failed test shows the end of its log.
 //     (process.go)
+//   - [StartInTerminal] does so in a terminal of 80 columns, where the program prints what a person sees. (terminal.go)
 //   - [Await] is the one way to wait for a state. (await.go)
 //   - A [Shell] types commands in a directory, and creates and starts nodes on free addresses. (shell.go)
 //

@@ -57,6 +57,11 @@ func Launch(cmd *exec.Cmd, log string) (*Process, error) {
 	}
 	cmd.Stderr = file
 	cmd.SysProcAttr = diesWithThread()
+	return launch(cmd, log)
+}
+
+// launch starts a command whose output already goes to the log.
+func launch(cmd *exec.Cmd, log string) (*Process, error) {
 	p := &Process{cmd: cmd, log: log, ended: make(chan struct{})}
 	started := make(chan error)
 	go func() {

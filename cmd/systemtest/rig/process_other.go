@@ -2,7 +2,18 @@
 
 package rig
 
-import "syscall"
+import (
+	"os"
+	"syscall"
+	"testing"
+)
 
 // diesWithThread has no portable settings.
 func diesWithThread() *syscall.SysProcAttr { return nil }
+
+func ownsTerminal() *syscall.SysProcAttr { return nil }
+
+func openTerminal(t testing.TB) (person, program *os.File) {
+	t.Skip("the rig opens pseudo terminals only on Linux")
+	return nil, nil
+}

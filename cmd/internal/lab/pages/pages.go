@@ -2,7 +2,8 @@
 // are right, and run them as a reader would.
 //
 // An indented line is an example if it calls one of the [Programs]. So is every line of a fence for a
-// shell, and a command within a sentence.
+// shell, and a command within a sentence. In a fence marked console, a command begins with "$ ", and the
+// lines up to the next one are its output, which a [Matcher] compares with that of a run.
 package pages
 
 import (
@@ -24,7 +25,8 @@ type Example struct {
 	Text    string
 	Schema  string // of a JSON text: the word after the fence
 	JSON    bool
-	Inline  bool // within a sentence
+	Inline  bool     // within a sentence
+	Console *Console // nil outside a console block
 }
 
 func (e Example) String() string { return fmt.Sprintf("%s:%d: %s", e.Page, e.Line, e.Text) }
@@ -56,6 +58,7 @@ func Read(root, page string) ([]Example, error) {
 	}
 	lines := strings.Split(string(text), "\n")
 	var all []Example
+	var directives []Directive
 	section, number := "", 0
 	for i := 0; i < len(lines); i++ {
 		if s := step.FindStringSubmatch(lines[i]); s != nil {
@@ -66,13 +69,21 @@ func Read(root, page string) ([]Example, error) {
 			section, number = h[1], 0
 			continue
 		}
+		if d := directive.FindStringSubmatch(lines[i]); d != nil {
+			directives = append(directives, Directive{Name: d[1], Argument: d[2]})
+			continue
+		}
 		if f := fence.FindStringSubmatch(lines[i]); f != nil {
 			begin := i + 1
 			for i++; i < len(lines) && fence.FindStringSubmatch(lines[i]) == nil; i++ {
 				continue
 			}
 			e.Line, e.Schema = begin+1, f[2]
-			all = append(all, ofFence(e, lines[begin:min(i, len(lines))], f[1])...)
+			found, err := ofFence(e, lines[begin:min(i, len(lines))], f[1], directives)
+			if err != nil {
+				return nil, err
+			}
+			all, directives = append(all, found...), nil
 			continue
 		}
 		if !strings.HasPrefix(lines[i], "    ") {
@@ -92,13 +103,15 @@ func Read(root, page string) ([]Example, error) {
 }
 
 // ofFence returns the examples of a fenced block, which are like e.
-func ofFence(e Example, lines []string, language string) []Example {
+func ofFence(e Example, lines []string, language string, directives []Directive) ([]Example, error) {
 	var all []Example
 	switch language {
 	case "json":
 		e.Text, e.JSON = strings.Join(lines, "\n"), true
-		return []Example{e}
-	case "sh", "bash", "shell", "console":
+		return []Example{e}, nil
+	case "console":
+		return ofConsole(e, lines, directives)
+	case "sh", "bash", "shell":
 		first := e.Line
 		for i := 0; i < len(lines); i++ {
 			e.Line = first + i
@@ -110,7 +123,7 @@ func ofFence(e Example, lines []string, language string) []Example {
 			all = append(all, e)
 		}
 	}
-	return all
+	return all, nil
 }
 
 // Joined returns a line together with its continuation lines, and the index of the last.
