@@ -11,6 +11,7 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/pages"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/schema"
 )
@@ -27,6 +28,10 @@ func TestDocumentedJSONIsValid(t *testing.T) {
 	checked := 0
 	for _, e := range examples(t) {
 		if !e.JSON || foreign[e.Page] != "" {
+			continue
+		}
+		if filepath.Ext(e.Schema) == ".json" {
+			checkCopy(t, e)
 			continue
 		}
 		name := e.Schema
@@ -60,6 +65,15 @@ func TestDocumentedJSONIsValid(t *testing.T) {
 	}
 	if checked == 0 {
 		t.Error("found no JSON; deploy/examples/vectors has some")
+	}
+}
+
+// checkCopy compares JSON on a page with the file of deploy/examples that its fence names.
+func checkCopy(t *testing.T, e pages.Example) {
+	t.Helper()
+	lines, file := read(t, filepath.Join(repository, "deploy/examples", e.Schema))
+	if e.Text+"\n" != strings.Join(lines, "\n") {
+		t.Errorf("%s:%d differs from %s: copy that file into the page", e.Page, e.Line, file)
 	}
 }
 

@@ -19,7 +19,7 @@ var (
 // exist, and each go test must select at least one test for every name between its
 // bars.
 func TestFaultTablesNameTests(t *testing.T) {
-	faults, _, _ := strings.Cut(readFile(t, "docs/dev/faults.md"), "\n## Attackers\n")
+	faults := readFile(t, "docs/dev/faults.md")
 	legend := abbreviation.FindAllStringSubmatch(faults, -1)
 	rows := 0
 	for line := range strings.Lines(faults) {

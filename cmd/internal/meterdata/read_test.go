@@ -136,3 +136,24 @@ func TestChangedWhileRead(t *testing.T) {
 		t.Errorf("a growing file: %v", err)
 	}
 }
+
+func TestExampleOfTheManual(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/import-formats.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, rest, _ := strings.Cut(string(page), "```csv\n")
+	example, explanation, _ := strings.Cut(rest, "```")
+	name := filepath.Join(t.TempDir(), "roof.csv")
+	if err := os.WriteFile(name, []byte(example), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	file, err := ReadFile(name, Auto, intervals.Options{})
+	if err != nil || len(file.Series) != 1 {
+		t.Fatalf("the example has %d meters: %v", len(file.Series), err)
+	}
+	meter := file.Series[0]
+	if want := " " + meter.KWh().FloatString(3) + " kWh for the meter `" + meter.ID + "`"; !strings.Contains(explanation, want) {
+		t.Errorf("docs/import-formats.md does not state%s", want)
+	}
+}
