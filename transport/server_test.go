@@ -30,6 +30,17 @@ func ask(srv *Server, method, target, body string) (*httptest.ResponseRecorder, 
 	return w, p
 }
 
+func TestUnknownPathPointsToReference(t *testing.T) {
+	srv := closedServer(t, Limits{})
+	for _, request := range []string{"GET /v1/disbursements", "GET /docs", "GET /v1", "POST /rpc", "POST /", "DELETE /v1/markets"} {
+		method, target, _ := strings.Cut(request, " ")
+		w, p := ask(srv, method, target, "")
+		if w.Code != http.StatusNotFound || p.Fields["kind"] != "route" || !strings.Contains(p.Recovery, referencePath) {
+			t.Errorf("%s: status %d: %s", request, w.Code, w.Body)
+		}
+	}
+}
+
 // Errors in a request that are found before any state is read all have the same form.
 func TestBadRequestsAreProblems(t *testing.T) {
 	srv := closedServer(t, Limits{})

@@ -119,6 +119,10 @@ func WordingOf(r *fsm.Refusal) (cause, recovery string) {
 		return reason.Cause, reason.Recovery
 	}
 	switch r.Code {
+	case fsm.NotFound:
+		if fields["kind"] == "route" {
+			return "This node has no endpoint with this method and path.", "Open /reference on this node: it lists every endpoint."
+		}
 	case fsm.ProviderInactive:
 		return cause, strings.ReplaceAll(recovery, "NAME", phrase.Quote(fields["provider"]))
 	case fsm.MalformedPayload:
