@@ -83,7 +83,7 @@ export const OUTBOX_VERSION = 1;
 export const RELEASE = "v1.2.0";
 
 /** The refusals that this file knows. Any other code is that of a newer release, and is never final. */
-const CODES = new Set(["MalformedPayload", "UnknownKey", "SignatureInvalid", "KeyRevoked", "WrongCluster", "WrongEra", "Expired", "NotFound",
+export const CODES = new Set(["MalformedPayload", "UnknownKey", "SignatureInvalid", "KeyRevoked", "WrongCluster", "WrongEra", "Expired", "NotFound",
   "MeterMismatch", "NonceReplay", "Unauthorized", "Paused", "ProviderInactive", "TimestampSkew", "SettlementConflict",
   "InvalidTarget", "InvalidTransition", "InsufficientFunds", "QuorumFailed", "StaleDependency", "CircularDependency",
   "ExecutionFailed", "LimitExceeded", "RateLimited", "Unavailable", "NotActivated"]);
@@ -826,6 +826,9 @@ const RECEIPT_KINDS = new Map(Object.entries({
 
 /** The content of a verified receipt file. */
 export class Receipt {
+  /** @type {Buffer} */ leaf;
+  /** @type {number} */ index;
+
   /** @param {Buffer} leaf @param {number} index @param {Checkpoint} checkpoint @param {string[]} cosigners */
   constructor(leaf, index, checkpoint, cosigners) {
     Object.assign(this, { leaf, index, checkpoint, cosigners });
@@ -1310,7 +1313,7 @@ class Node {
   #clock;
   #timeoutMs;
   #pins = new Map(); // pin: its expiry
-  #agent = new PinnedAgent(() => this.#open());
+  #agent = new PinnedAgent(() => this.open());
 
   /** @param {string} url @param {Genesis} genesis @param {Committee} committee @param {Clock} clock @param {number} timeoutMs */
   constructor(url, genesis, committee, clock, timeoutMs) {
@@ -1344,7 +1347,7 @@ class Node {
   }
 
   /** Connects and checks that the TLS key is pinned. If not, requests the pins and connects again. */
-  async #open() {
+  async open() {
     const first = await this.#connect();
     if (this.#isPinned(first.pin)) return first.socket;
     await this.#fetchPins(first); // closes the connection
@@ -1557,7 +1560,7 @@ export class Client {
           if (answer.status !== 429 && answer.status < 500) throw problem;
           last = new Unavailable(problem.message, Math.max(last.retryAfterMs, answer.retryAfterMs));
         }
-        this.#nextNode();
+        this._nextNode();
       }
       const wait = pauseMs(round, last.retryAfterMs);
       if (performance.now() + wait > ends || untrusted === this.#nodes.length) throw last;
@@ -1601,7 +1604,13 @@ export class Client {
     return { Authorization: `Bearer ${this.#token}` };
   }
 
-  #nextNode() {
+  /** @protected @returns {Node[]} the nodes, in the order in which the client tries them */
+  get _nodes() {
+    return [this.#node(), ...this.#nodes.slice(1)];
+  }
+
+  /** @protected */
+  _nextNode() {
     this.#nodes.push(this.#nodes.shift());
   }
 
@@ -1619,11 +1628,11 @@ export class Client {
     try {
       answer = await this.#node().request("POST", "/v1/commands:batch", { body, headers: { "Content-Type": "application/x-ndjson" } });
     } catch (error) {
-      this.#nextNode();
+      this._nextNode();
       throw error;
     }
     if (answer.status !== 200) {
-      this.#nextNode();
+      this._nextNode();
       const problem = problemIn(answer);
       if (answer.status === 429 || answer.status >= 500 || !CODES.has(problem.code)) throw new Unavailable(problem.message, answer.retryAfterMs);
       throw problem;
