@@ -42,14 +42,14 @@ var (
 // reference runs every example of the page, as it stands there.
 func (r *reader) reference() {
 	r.t.Helper()
-	blocks := block.FindAllStringSubmatch(r.must("curl -sS --cacert a/api.crt https://127.0.0.1:7201/reference"), -1)
+	blocks := block.FindAllStringSubmatch(r.must("curl -sS --cacert node-a/api.crt https://127.0.0.1:7201/reference"), -1)
 	if len(blocks) < 20 {
 		r.t.Fatalf("the reference has %d examples", len(blocks))
 	}
 	// Each example runs in a subshell after these lines, so that the tutorial's shell stays as it is.
 	setup := []string{"set -e", "export CURL_HOME=$PWD"}
 	r.must(`printf '%s\n' silent show-error fail-with-body 'max-time = 20' > .curlrc`)
-	r.must("cp a/api.crt api.crt && echo old 0 > request.txt")
+	r.must("cp node-a/api.crt api.crt && echo old 0 > request.txt")
 	// The meter of the page was read moments ago, so the examples read another one.
 	r.must("tallyvault meter register --meter roof-2 --provider sunny --payer city --capacity 5 --interval 1s --key ann.key --key ben.key --submit --yes")
 	for _, b := range blocks {

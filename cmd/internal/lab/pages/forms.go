@@ -37,10 +37,11 @@ var forms = []form{
 	behind(`\b`, `(?:1[7-9]|2\d)\d{8}(?:\d{3}){0,3}\b`), // Unix time
 	behind(`\b(?:in|about) `, duration+`(?: `+duration+`)?`),
 	behind(`\b`, duration+` ago\b`),
+	behind(`\b`, `(?:final|not final yet \(normally within seconds\)); command`), // a checkpoint may come before the response
 	behind(`\bcosigned by `, `node-\w(?:, node-\w)+`),
 	behind(`\bleaf `, `\d+ of \d+`),
 	behind(`\breceipts at `, `\d+(?:, \d+)*`),
-	behind(position, `\d+\b`),
+	behind(position, `\d+(?:,\d{3})*\b`),
 	behind(positionField, `\d+\b`),
 	behind(`/home/`, `\w+`),
 	behind(`\b`, `[0-9a-f]{4}(?: [0-9a-f]{4}){3}\b`), // a short hash
