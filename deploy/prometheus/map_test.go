@@ -206,6 +206,39 @@ func TestPagesOfPanels(t *testing.T) {
 	}
 }
 
+// panelRow matches the question in a row of a runbook's table of panels.
+var panelRow = regexp.MustCompile(`(?m)^\| "([^"]+)" \|`)
+
+// The three main runbooks list panels that their dashboard has, and name every panel that links to them.
+func TestRunbooksNameTheirPanels(t *testing.T) {
+	all := panels(t)
+	for page, board := range map[string]string{
+		"treasury.md":            "treasury",
+		"energy-stalled.md":      "energy and other markets",
+		"receipts-flatlining.md": "receipts",
+	} {
+		content, err := os.ReadFile("../../runbooks/" + page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		text := string(content)
+		rows := panelRow.FindAllStringSubmatch(text, -1)
+		if len(rows) == 0 || !strings.Contains(text, `"Tallyvault: `+board+`"`) {
+			t.Errorf("%s has no table of the panels of the dashboard %q", page, board)
+		}
+		for _, row := range rows {
+			if !slices.ContainsFunc(all, func(p panel) bool { return p.Title == row[1] && p.board == board }) {
+				t.Errorf("%s names the panel %q, which the dashboard %q lacks", page, row[1], board)
+			}
+		}
+		for _, p := range all {
+			if strings.HasPrefix(p.runbook(), page) && !strings.Contains(text, `"`+p.Title+`"`) {
+				t.Errorf("the panel %q links to %s, which does not name it", p.Title, page)
+			}
+		}
+	}
+}
+
 // mapRow returns the line of the conditions with these names.
 func mapRow(row conditions.Row, shown string, names ...string) string {
 	var anchors []string

@@ -172,5 +172,5 @@ func followOthers(l *lookout) {
 	l.t.Helper()
 	l.follow("receipts-flatlining.md", "Receipts do not verify", asWritten)
 	l.follow("receipts-flatlining.md", "Clear a backlog", asWritten)
-	l.follow("energy-market.md", "Energy Market Operations", asWritten)
+	l.follow("energy-stalled.md", "Energy Market Operations", asWritten)
 }

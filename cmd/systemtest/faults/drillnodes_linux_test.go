@@ -149,12 +149,12 @@ func (l *lookout) losesKeys() {
 	l.t.Helper()
 	l.must("tallyvault key new --principal sunny --role provider --genesis genesis.json --out sunny.key")
 	l.must("tallyvault provider register sunny.json --key ann.key --key ben.key --submit --yes")
-	l.follow("keys.md", "Replace your own key", strings.NewReplacer())
+	l.follow("keys.md", "Rotate your own key", strings.NewReplacer())
 	l.must("tallyvault key revoke sunny-2.key --key sunny-2.key --yes")
 	l.raised("key_ending", "sunny")
 	l.follow("keys.md", "A principal's last key ends", strings.NewReplacer())
 	l.cleared("key_ending")
-	l.follow("keys.md", "A key was lost", strings.NewReplacer("sunny-new", "sunny-newest"))
+	l.follow("keys.md", "A key was lost", strings.NewReplacer("sunny-new", "sunny-newest", "KEY", "sunny.key"))
 	l.follow("keys.md", "A key was stolen", strings.NewReplacer("sunny.", "sunny-new."))
 	for _, key := range []string{"sunny", "sunny-2", "sunny-new", "sunny-newest"} {
 		if out, err := l.shell("tallyvault key rotate --yes --key " + key + ".key"); err == nil {

@@ -26,13 +26,13 @@ dashboards work. Name both:
 
 One row executes a whole journal again. That takes as long as ` + "`tallyvault audit`" + `; ` + "`--skip-replay`" + ` leaves it out.
 
-Advice follows the rows. It changes no colour and no exit status, and names three gaps: [old rules](upgrade.md#rules-2), no
+Advice follows the rows. It changes no colour and no exit status, and names three gaps: an [old protocol version](upgrade.md#rules-2), no
 [delay](treasury-rules.md#set-a-delay) of the admins, and providers without a [registered account](agreements.md).
 
 The rows ` + "`" + `providers` + "`" + `, ` + "`" + `markets` + "`" + `, ` + "`" + `economics` + "`" + ` and ` + "`" + `governor` + "`" + ` do not apply while no market has a meter. They count as green then, so ask again
 before the first meter earns money.
 
-A single node can lie. So figures that all nodes share need the answers of a majority, and the worst answer counts. The members of the committee
+A single node can be Byzantine. So figures that all nodes share need the responses of a majority, and the worst one counts. The members of the committee
 are those that its signatures prove.
 `
 
