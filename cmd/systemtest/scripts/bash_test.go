@@ -19,7 +19,7 @@ import (
 // Pages show this host and this directory. Each test has others, so the ports of a page are free.
 const (
 	pageHost = "127.0.0.1"
-	pageHome = "/home/you"
+	pageHome = "/path/to"
 )
 
 // commandLoop reads commands from a pipe, so that the terminal shows only their output and the typed answers.

@@ -24,6 +24,7 @@ var pause = flag.Duration("pause", 0, "time that a slow reader takes before each
 //
 // [pages.Matcher] says which differences are allowed. If the page shows no output for a command, any will do. A command
 // must end with status 0, unless the page shows its refusal. With -v, or after a failure, the test prints the real transcript.
+// A page writes the test's directory as /path/to, and its loopback address as 127.0.0.1.
 //
 // Lines of the form <!-- test: DIRECTIVE --> above a block say what the prose tells a person:
 //
@@ -32,7 +33,6 @@ var pause = flag.Duration("pause", 0, "time that a slow reader takes before each
 //	varies REGEXP   such text, or its one group, differs between runs; later commands get the real value
 //	fails           each command fails, though its output is no refusal of tallyvault
 //	interrupt TEXT  first press Ctrl-C in the terminal whose command contains the text
-//	kill TEXT       likewise, with signal 9
 //	slow            first wait for the time of -pause, since a deadline is running
 //	skip REASON     do not run the block
 type reader struct {
@@ -114,8 +114,6 @@ func (r *reader) prepare(e pages.Example) {
 			if err := r.terminal(argument).Interrupt(r.t); err != nil {
 				r.t.Fatalf("Ctrl-C of %s: %v", argument, err)
 			}
-		case "kill":
-			r.terminal(argument).Kill()
 		case "slow":
 			<-time.After(*pause)
 		case "retry", "varies", "fails": // these concern each command

@@ -43,7 +43,6 @@ var forms = []form{
 	behind(`\breceipts at `, `\d+(?:, \d+)*`),
 	behind(position, `\d+(?:,\d{3})*\b`),
 	behind(positionField, `\d+\b`),
-	behind(`/home/`, `\w+`),
 	behind(`\b`, `[0-9a-f]{4}(?: [0-9a-f]{4}){3}\b`), // a short hash
 	{find: regexp.MustCompile(`\b(?:pid|process|kill|kill -9) (\d+)\b`), value: `\d+`, reused: true},
 	{find: regexp.MustCompile(`\b([0-9a-f]+)\b`), accepts: isID, value: `[0-9a-f]`, sameLength: true, reused: true},
