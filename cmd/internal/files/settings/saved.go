@@ -60,13 +60,22 @@ func (s Saved) Values(flag string) []string {
 	return nil
 }
 
+// DirVariable names a directory that takes the place of the user's own, with the saved values and formats.
+// A terminal of the sandbox has one, so that nothing that is saved there replaces a real cluster.
+const DirVariable = "TALLYVAULT_SETTINGS_DIR"
+
+const savedName = "context.json"
+
 // SavedFile returns the path of the file with the saved values.
 func SavedFile() (string, error) {
+	if dir := os.Getenv(DirVariable); dir != "" {
+		return filepath.Abs(filepath.Join(dir, savedName))
+	}
 	dir, err := os.UserConfigDir()
 	if err != nil {
 		return "", fmt.Errorf("finding your configuration directory: %w", err)
 	}
-	return filepath.Join(dir, "tallyvault", "context.json"), nil
+	return filepath.Join(dir, "tallyvault", savedName), nil
 }
 
 // ReadSaved reads the values that the user of the program has saved. The result is empty
@@ -77,6 +86,12 @@ func ReadSaved() (Saved, error) {
 	if err != nil {
 		return Saved{}, nil
 	}
+	return ReadSavedIn(filepath.Dir(path))
+}
+
+// ReadSavedIn is [ReadSaved] for a directory that [DirVariable] names in another process.
+func ReadSavedIn(dir string) (Saved, error) {
+	path := filepath.Join(dir, savedName)
 	file, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
 		return Saved{}, nil
@@ -117,9 +132,9 @@ func ReadSaved() (Saved, error) {
 var ErrOthersHome = errors.New("belongs to another user, and you are root")
 
 // checkHome returns ErrOthersHome for root if any existing directory above the path has
-// another owner.
+// another owner. A directory that was named on purpose is not taken for a home.
 func checkHome(path string) error {
-	if os.Geteuid() != 0 {
+	if os.Geteuid() != 0 || os.Getenv(DirVariable) != "" {
 		return nil
 	}
 	for dir := filepath.Dir(path); ; dir = filepath.Dir(dir) {

@@ -20,7 +20,7 @@ const (
 // cluster is the cluster under measurement.
 type cluster struct {
 	*trial.Committee
-	nodes []*child // none if it belongs to somebody else
+	nodes []*server // none if it belongs to somebody else
 }
 
 // newCluster founds the cluster for the phases, on free ports.
@@ -58,7 +58,7 @@ func found(c Config, g genesis.Genesis) (*cluster, error) {
 	}
 	s := &cluster{Committee: committee}
 	for _, seat := range committee.Seats {
-		s.nodes = append(s.nodes, &child{name: seat.Name, dir: seat.Dir, ops: seat.Ops})
+		s.nodes = append(s.nodes, &server{name: seat.Name, dir: seat.Dir, ops: seat.Ops})
 	}
 	return s, nil
 }

@@ -157,8 +157,8 @@ func (j jobs) verb(ctx context.Context, args ...string) func() error {
 }
 
 // openPages serves the pages, as an admin does on her computer. Their address takes the place of that for metrics.
-func (j jobs) openPages(ctx context.Context) (*child, error) {
-	pages := &child{name: "the pages", dir: j.config.Dir}
+func (j jobs) openPages(ctx context.Context) (*server, error) {
+	pages := &server{name: "the pages", dir: j.config.Dir}
 	if err := pages.start(ctx, j.fail, program(j.config, slices.Concat([]string{"open", "--no-browser"}, j.flags)...)); err != nil {
 		return nil, err
 	}

@@ -59,7 +59,7 @@ func (r rig) pace(ctx context.Context, fail context.CancelCauseFunc) error {
 		return err
 	}
 	for i, key := range r.cluster.Oracles {
-		agent := &child{name: fmt.Sprint("agent-", i+1)}
+		agent := &server{name: fmt.Sprint("agent-", i+1)}
 		agent.dir = filepath.Join(r.config.Dir, agent.name)
 		flags, err := r.cluster.keyFile(agent.dir, key)
 		if err == nil {

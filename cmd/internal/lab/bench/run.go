@@ -48,7 +48,7 @@ func Run(ctx context.Context, c Config) (s Summary, err error) {
 	err = own.running(ctx, c, func(ctx context.Context, fail context.CancelCauseFunc) error { return measure(ctx, c, own, fail, &s) })
 	for i, n := range s.NodeUsage {
 		if n.RSS == 0 { // the system does not report on a running process
-			s.NodeUsage[i].CPUSeconds = own.nodes[i].lifeCPU
+			s.NodeUsage[i].CPUSeconds = own.nodes[i].process.CPU().Seconds()
 		}
 	}
 	return s, err

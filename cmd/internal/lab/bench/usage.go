@@ -30,7 +30,7 @@ func usageOf(pid int) (usage, error) {
 func (p *phase) usage() []usage {
 	out := make([]usage, len(p.cluster.nodes))
 	for i, n := range p.cluster.nodes {
-		if u, err := usageOf(n.process.Pid); err == nil {
+		if u, err := usageOf(n.process.Pid()); err == nil {
 			out[i] = u
 		}
 	}
