@@ -50,3 +50,11 @@ func hasTerminal() bool {
 	_ = terminal.Close() // nothing was written
 	return true
 }
+
+// UntilHangup returns a context that also ends when the terminal is closed, unless the program was started with nohup.
+func UntilHangup(ctx context.Context) (context.Context, context.CancelFunc) {
+	if signal.Ignored(syscall.SIGHUP) {
+		return context.WithCancel(ctx)
+	}
+	return signal.NotifyContext(ctx, syscall.SIGHUP)
+}

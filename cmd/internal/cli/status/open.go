@@ -2,17 +2,14 @@ package status
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"net"
 	"net/http"
 	"net/url"
 	"os/exec"
-	"os/signal"
 	"runtime"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -51,6 +48,7 @@ your key for 8 hours. Revoking the key ends that.`,
 			&cli.BoolFlag{Name: "no-browser", Usage: "only print the address"},
 			&cli.BoolFlag{Name: "act", Usage: "with --no-browser: let the first browser that opens the address act (on the command line only)"},
 			&cli.BoolFlag{Name: "read-only", Usage: "let no browser act"},
+			&cli.BoolFlag{Name: "plain-address", Usage: "with --read-only, in a demo or trial: put no secret into the address"},
 			&cli.StringFlag{Name: "listen", Value: "127.0.0.1:0", Usage: "loopback `ADDRESS` for the pages"},
 			shell.ReaderKeyFlag(), shell.RowsFlag(),
 		}, shell.ClusterFlags()...),
@@ -60,11 +58,9 @@ your key for 8 hours. Revoking the key ends that.`,
 }
 
 func open(c *cli.Context, nested shell.Nested) error {
-	if !signal.Ignored(syscall.SIGHUP) { // a closed terminal must leave no sheet behind
-		var stop func()
-		c.Context, stop = signal.NotifyContext(c.Context, syscall.SIGHUP)
-		defer stop()
-	}
+	ctx, stop := shell.UntilHangup(c.Context) // a closed terminal must leave no sheet behind
+	defer stop()
+	c.Context = ctx
 	// A page says at once that no node answers, and then tries again by itself.
 	node, err := shell.DialReader(c, client.Config{URLs: c.StringSlice("api"), NoRetry: true})
 	if err != nil {
@@ -86,12 +82,14 @@ func open(c *cli.Context, nested shell.Nested) error {
 	if err != nil {
 		return err
 	}
+	prefix, err := pagesPrefix(c.Bool("plain-address"), g)
+	if err != nil {
+		return err
+	}
 	listener, err := new(net.ListenConfig).Listen(c.Context, "tcp", address)
 	if err != nil {
 		return fmt.Errorf("serving the pages: %w", err)
 	}
-	// Pages of other sites can send requests to this address too, so the path is a secret.
-	prefix := "/" + rand.Text()
 	access := &access{node: node}
 	config := explorer.Config{Genesis: g, Name: name, Prefix: prefix, Own: true, Clock: time.Now, Read: readThrough(node, access), Posted: postedThrough(node, g)}
 	site := "http://" + listener.Addr().String()

@@ -21,6 +21,8 @@ import (
 
 func checkOpen(c *cli.Context) error {
 	switch {
+	case c.Bool("plain-address") && !c.Bool("read-only"):
+		return shell.Usage("--plain-address needs --read-only: only a secret address may act with your key")
 	case !c.Bool("act"):
 		return nil
 	case c.Bool("read-only"):

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
 
 // loopback refuses addresses that other computers can reach.
@@ -24,6 +25,18 @@ func loopback(address string) (string, error) {
 		return "", shell.Usage("--listen %q: want a loopback address such as 127.0.0.1:8080, since the pages have the rights of your key", address)
 	}
 	return address, nil
+}
+
+// pagesPrefix returns the path below which the pages are served. Pages of other sites can send requests to
+// the address too, so the path is a secret. Only a cluster without real money can do without one.
+func pagesPrefix(plain bool, g *genesis.Signed) (string, error) {
+	switch {
+	case !plain:
+		return "/" + rand.Text(), nil
+	case g == nil || g.Profile != genesis.ProfileDemo && g.Profile != genesis.ProfileTrial:
+		return "", shell.Usage("--plain-address needs a genesis with the profile demo or trial: leave it out for a real cluster")
+	}
+	return "", nil
 }
 
 // guard accepts only requests that name the address of the pages, so that another site cannot reach them
