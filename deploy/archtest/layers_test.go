@@ -72,7 +72,7 @@ var layers = [][]layer{
 		{path: "cmd/internal/claimproof", what: "the proof of a claim"},
 		{path: "cmd/internal/bank/...", what: "bank files and books", siblings: true},
 		{path: "cmd/internal/operator/...", what: "the work of operators", siblings: true},
-		{path: "cmd/internal/lab/...", what: "demo, bench and trial committees", siblings: true},
+		{path: "cmd/internal/lab/...", what: "sandbox, demo, bench and trial committees", siblings: true},
 	},
 	{{path: "cmd/internal/cli/shell", what: "what all commands share"}},
 	{{path: "cmd/internal/cli/signing", what: "signing and sending"}},
@@ -88,7 +88,7 @@ var layers = [][]layer{
 	{{path: "cmd/internal/cli/node", what: "the commands of operators"}},
 	{{path: "cmd/internal/cli/oracle", what: "the commands of oracles"}},
 	{{path: "cmd/internal/cli/claim", what: "the commands of claims"}},
-	{{path: "cmd/internal/cli/demo", what: "demo and bench"}},
+	{{path: "cmd/internal/cli/demo", what: "dev, demo and bench"}},
 	{{path: "cmd/internal/cli", what: "the tree of commands"}},
 	{{path: "cmd/systemtest/...", what: "tests with processes", siblings: true}},
 	{

@@ -37,6 +37,7 @@ func NewApp(args []string, stdin io.Reader, stdout, stderr io.Writer) *cli.App {
 and the cluster pays providers for the readings that reach a quorum. Every outcome
 has a receipt that you can verify offline.
 
+Try it in a sandbox:      tallyvault dev
 See everything at work:   tallyvault demo
 Run your own cluster:     tallyvault node init --help
                           tallyvault genesis create --help
@@ -66,7 +67,7 @@ Exit status: 0 success, 1 refused or failed, 2 wrong usage, 3 outcome unknown.`,
 			agreement.Command(), claim.Command(), agreement.AccountCommand(), signing.CommandCommand(), signing.SignCommand(), signing.SubmitCommand(),
 			status.Command(), status.ReadinessCommand(), status.OpenCommand(runNested), status.WatchCommand(), status.ExplainCommand(), treasury.StatementCommand(), treasury.AccountsCommand(), market.SettlementsCommand(), market.DisputeCommand(), keys.TokenCommand(),
 			verify.ReceiptCommand(), verify.EvidenceCommand(), verify.PolicyCommand(), committee.WitnessCommand(), verify.MirrorCommand(), verify.AuditCommand(), node.BackupCommand(), node.RecoverCommand(), committee.RulesCommand(), migrate.Command(),
-			demo.Command(), demo.BenchCommand(), versionCommand(), helpCommand(), completionCommand(), completeCommand(), manCommand(),
+			demo.DevCommand(), demo.Command(), demo.BenchCommand(), versionCommand(), helpCommand(), completionCommand(), completeCommand(), manCommand(),
 		},
 	}
 	after := slices.IndexFunc(app.Commands, func(c *cli.Command) bool { return c.Name == "meter" })

@@ -123,8 +123,10 @@ func marketNoun(app *cli.App, args []string) (id string, ok bool) {
 }
 
 // addMarket adds the noun of a market. A command of the same name gets the market's verbs instead.
+// If that command has no verbs of its own, its flags and checks must not apply to them.
 func addMarket(app *cli.App, id string) {
 	if noun := app.Command(id); noun != nil {
+		noun.Flags, noun.Before = nil, nil
 		noun.Subcommands = append(noun.Subcommands, marketVerbs(id)...)
 		return
 	}

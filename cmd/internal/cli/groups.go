@@ -12,7 +12,7 @@ import (
 type group struct{ title, commands string }
 
 var nounGroups = []group{
-	{"GETTING STARTED", "demo use key status explain open help completion version"},
+	{"GETTING STARTED", "dev demo use key status explain open help completion version"},
 	{"PROVIDERS AND PAYERS", "claim energy storage compute ad reading settle settlements statement dispute"},
 	{"ORACLES", "oracle"},
 	{"ADMINS: MEMBERS AND MARKETS", "provider payer admin auditor rename agreement meter market governor"},

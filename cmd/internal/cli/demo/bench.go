@@ -159,7 +159,7 @@ func targetOf(c *cli.Context, urls []string, config *bench.Config) error {
 // benchProgress shows the progress on a terminal only. It is of no use in a log file.
 func benchProgress(c *cli.Context) bench.Progress {
 	if terminal := term.IsTerminal(int(os.Stderr.Fd())); terminal {
-		return &demo.Screen{Out: c.App.ErrWriter, Terminal: true}
+		return demo.NewScreen(c.App.ErrWriter)
 	}
-	return &demo.Screen{Out: io.Discard}
+	return demo.NewScreen(io.Discard)
 }

@@ -1,4 +1,4 @@
-// Package demo has the commands that start a committee of their own: demo and bench.
+// Package demo has the commands that start a committee of their own: dev, demo and bench.
 package demo
 
 import (
@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/urfave/cli/v2"
-	"golang.org/x/term"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
@@ -27,7 +26,7 @@ func Command() *cli.Command {
 		Description: `Starts three nodes on free loopback ports, registers providers, payers and meters, and
 submits readings. Oracle agents vote on them, and the cluster settles them. The demo also
 tries several attacks, and finally verifies every receipt offline. It needs no
-configuration and no network.
+configuration and no network. To try your own commands, use "tallyvault dev".
 
 All four markets take part. The readings of energy come from simulated households and PV
 plants, or from a file of interval values in any format of energy import. Storage volumes,
@@ -84,10 +83,12 @@ func runDemo(c *cli.Context) error {
 	if c.Bool("fund") {
 		return runFund(c)
 	}
+	screen := demo.NewScreen(c.App.ErrWriter)
+	defer screen.Clear()
 	config := demo.Config{
 		For: c.Duration("for"), Households: c.Int("households"), PV: c.Int("pv"), Seed: c.Uint64("seed"),
 		Version: format.Build(), Verify: demo.VerifyInChild,
-		Progress: &demo.Screen{Out: c.App.ErrWriter, Terminal: term.IsTerminal(int(os.Stderr.Fd()))},
+		Progress: screen,
 	}
 	if c.Bool("stay") {
 		if c.IsSet("for") || c.Bool("json") {
@@ -115,7 +116,7 @@ func runDemo(c *cli.Context) error {
 	if config.Stay {
 		return nil
 	}
-	summary.WriteText(c.App.ErrWriter, "tallyvault")
+	summary.WriteText(screen)
 	if c.Bool("json") {
 		out, err := json.Marshal(summary)
 		if err != nil {
@@ -148,7 +149,7 @@ func runFund(c *cli.Context) error {
 		dir, err = filepath.Abs(dir)
 	}
 	if err == nil {
-		err = demo.Fund(c.Context, dir, c.App.ErrWriter, c.Bool("stay"))
+		err = demo.Fund(c.Context, dir, demo.NewScreen(c.App.ErrWriter), c.Bool("stay"))
 	}
 	if err != nil {
 		return fmt.Errorf("demo in %s: %w", dir, err)

@@ -28,7 +28,8 @@ func (c *committee) announce(config Config) error {
 		targets = append(targets, target{Targets: []string{address}, Labels: map[string]string{"instance": m.name}})
 	}
 	if config.Stay {
-		config.Progress.Printf("look at them: %s", c.asAdmin("tallyvault status"))
+		config.Progress.Printf("look at them:")
+		config.Progress.Command(c.asAdmin("tallyvault status"))
 	}
 	text, err := json.Marshal(targets)
 	if err != nil {

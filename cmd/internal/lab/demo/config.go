@@ -41,6 +41,8 @@ type Config struct {
 type Progress interface {
 	// Printf prints a line that stays.
 	Printf(format string, args ...any)
+	// Command prints a command to copy.
+	Command(line string)
 	// Show replaces the line of figures.
 	Show(line string)
 }

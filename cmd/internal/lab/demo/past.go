@@ -58,7 +58,7 @@ func (t *clerk) runWithPast(ctx context.Context, config Config, meters []*meter)
 		return fmt.Errorf("on %s: %w", t.clock.now().UTC().Format(time.DateOnly), err)
 	}
 	t.report("%d days have passed, and it is now. Look at them:", config.Days)
-	t.report("  %s", t.asAdmin("tallyvault open"))
+	config.Progress.Command(t.asAdmin("tallyvault open"))
 	return p.goOn(ctx, config)
 }
 

@@ -6,11 +6,14 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/sandbox"
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/agent"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -168,7 +171,7 @@ func (c *committee) startAgents(ctx context.Context, meters []*meter) (*errgroup
 			return nil, nil, err
 		}
 		oracle, err := agent.New(agent.Config{
-			Client: api, Key: c.key(name), Cluster: c.Genesis.Cluster, Policy: policyFor(meters), Logger: c.agentLog(name),
+			Client: api, Key: c.key(name), Cluster: c.Genesis.Cluster, Policy: policyFor(meters, c.Genesis.Markets), Logger: c.agentLog(name),
 		})
 		if err != nil {
 			return nil, nil, err
@@ -196,17 +199,20 @@ func (c *committee) agentLog(name string) *slog.Logger {
 	return slog.New(slog.NewTextHandler(f, nil))
 }
 
-// policyFor gives the agents each meter's capacity, and the hours of the night.
-func policyFor(meters []*meter) agent.Policy {
-	p := agent.Policy{Comment: "the demo's meters", Default: agent.Abstain, RejectUnknownMeters: true}
+// policyFor gives the agents each meter's capacity, and the hours of the night. They judge
+// the meters that a visitor registers as the agents of the sandbox do.
+func policyFor(meters []*meter, markets []genesis.Market) agent.Policy {
+	var own []agent.Rule
 	for _, m := range meters {
 		most := api.Uint64(m.capacity)
 		rule := agent.Rule{Market: m.market(), Meter: m.id, MaxDeltaPerHour: &most, AllowDecrease: m.swapped != 0}
 		if m.implausible != nil && m.provider == sunCoop {
 			rule.Night = &agent.Night{From: agent.Clock(nightFrom * 60), To: agent.Clock(nightTo * 60)}
 		}
-		p.Rules = append(p.Rules, rule)
+		own = append(own, rule)
 	}
+	p := sandbox.AnyMeter(markets)
+	p.Rules = slices.Concat(own, p.Rules)
 	return p
 }
 

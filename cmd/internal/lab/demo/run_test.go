@@ -17,6 +17,7 @@ import (
 type quiet struct{ t *testing.T }
 
 func (q quiet) Printf(format string, args ...any) { q.t.Logf(format, args...) }
+func (q quiet) Command(line string)               { q.t.Log(line) }
 func (q quiet) Show(string)                       {}
 
 // verifyHere verifies in this process, as the demo does in a child.

@@ -2,8 +2,9 @@ package demo
 
 import (
 	"fmt"
-	"io"
+	"io/fs"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -156,9 +157,10 @@ func (s Summary) Clean() bool {
 }
 
 // WriteText prints the result for people, and commands for a closer look.
-func (s Summary) WriteText(out io.Writer, program string) {
-	say := func(format string, args ...any) { fmt.Fprintf(out, format+"\n", args...) } //nolint:errcheck // words for people
-	say("\nResult after %.0f seconds:", s.Seconds)
+func (s Summary) WriteText(screen *Screen) {
+	say := func(format string, args ...any) { screen.paragraph(fmt.Sprintf(format, args...)) }
+	say("")
+	say("Result after %.0f seconds:", s.Seconds)
 	r := s.Readings
 	say("  %d readings of %d meters were sent: %d accepted, %d refused at once.", r.Submitted, s.Meters, r.Accepted, r.Submitted-r.Accepted)
 	say("  %d baselines, %d settled for %s, %d rejected by the oracles, %d without a quorum.",
@@ -180,13 +182,18 @@ func (s Summary) WriteText(out io.Writer, program string) {
 		s.Checkpoint.Size, strings.Join(s.Checkpoint.CosignedBy, ", "), s.ReceiptsVerifiedOffline, s.Receipts)
 	say("  Money conserved: %s. State digests equal: %s. Audit from genesis clean: %s.",
 		yes(s.Conservation), yes(s.StateDigestsEqual), yes(s.AuditClean))
-	say("\nFor a closer look (no node is running any more; all of this works offline):")
-	if files, err := filepath.Glob(filepath.Join(s.Dir, "settlement-*.tlog-proof")); err == nil && len(files) > 0 {
-		say("  %s receipt verify --policy %s %s", program, filepath.Join(s.Dir, policyFile), slices.Min(files))
+	say("")
+	say("For a closer look (no node is running any more; all of this works offline):")
+	file := func(names ...string) string { return phrase.Quote(filepath.Join(s.Dir, filepath.Join(names...))) }
+	if receipts, err := fs.Glob(os.DirFS(s.Dir), "settlement-*.tlog-proof"); err == nil && len(receipts) > 0 {
+		screen.Command("tallyvault receipt verify --policy " + file(policyFile) + " " + file(slices.Min(receipts)))
 	}
-	say("  %s audit --genesis %s --journal %s", program, filepath.Join(s.Dir, "genesis.json"), filepath.Join(s.Dir, nodeNames[0], "journal"))
-	say("  %s genesis verify %s", program, filepath.Join(s.Dir, "genesis.json"))
-	say("  less %s   (the oracle's reason for each rejection)", filepath.Join(s.Dir, oracles[0]+".log"))
+	screen.Command("tallyvault audit --genesis " + file("genesis.json") + " --journal " + file(nodeNames[0], "journal"))
+	screen.Command("tallyvault genesis verify " + file("genesis.json"))
+	say("For an oracle's reason for each rejection:")
+	screen.Command("less " + file(oracles[0]+".log"))
+	say("For your own readings and disbursements, start the sandbox:")
+	screen.Command("tallyvault dev")
 }
 
 func yes(ok bool) string {
