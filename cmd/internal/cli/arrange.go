@@ -116,6 +116,9 @@ func marketNoun(app *cli.App, args []string) (id string, ok bool) {
 	if len(rest) < 2 || marketVerbs(rest[0]) == nil {
 		return "", false
 	}
+	if own := app.Command(rest[0]); own != nil && len(own.Subcommands) == 0 {
+		return rest[0], !isFlag(rest[1]) // the command has no verbs, so any verb is meant for the market
+	}
 	isVerb := commandNamed(marketVerbs(rest[0]), rest[1]) != nil
 	wantsHelp := rest[1] == "--help" || rest[1] == "-h"
 	meansCommand := slices.ContainsFunc(words.Similar(rest[0], namesOf(app.Commands)), func(name string) bool { return isSlip(rest[0], name) })

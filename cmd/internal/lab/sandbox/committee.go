@@ -86,7 +86,7 @@ func (c Committee) nodeSettings(node int, addresses []trial.NodeAddresses) strin
 
 // ActivateRules brings a new committee to the newest rules.
 func ActivateRules(ctx context.Context, sh Shell) error {
-	if err := sh.Run(ctx, "rules raise"+BothAdmins); err != nil {
+	if err := sh.Run(ctx, "rules raise --newest"+BothAdmins); err != nil {
 		return err
 	}
 	return sh.Await(ctx, "rules show --key ann.key", fmt.Sprint("follows rules ", fsm.NewestRules().Number))

@@ -42,8 +42,8 @@ func (energy) populate(ctx context.Context, sh Shell) error {
 		"key new --principal sunny --role provider --out sunny.key",
 		"provider register sunny.json"+BothAdmins,
 		"deposit --account payer/city --amount 100000.00 --reference sandbox-city"+BothAdmins,
-		// People type readings seconds apart. Only a large meter can count a few kWh in that time.
-		"meter register --meter roof-1 --provider sunny --payer city --capacity 10000 --interval 1d --decimals 3"+BothAdmins,
+		// People type readings seconds apart. That needs a short interval, and a meter that counts a few kWh in it.
+		"meter register --meter roof-1 --provider sunny --payer city --capacity 10000 --interval 1s --decimals 3"+BothAdmins,
 		"energy submit-reading --key sunny.key --meter roof-1 --register 1000 --wait-closed --measured-at "+earlier,
 	)
 }
