@@ -20,15 +20,16 @@ var installations = map[string]struct{ script, example, program string }{
 		script: `/usr/bin/python3 -m build --no-isolation --outdir . "$SOURCE"
 			/usr/bin/python3 -m venv --system-site-packages venv
 			venv/bin/pip install --no-index tallyvault-*.whl
+			venv/bin/python -c 'from tallyvault_api import connect'
 			cp "$SOURCE/example.py" .`,
 		example: "venv/bin/python example.py",
 		program: "venv/bin/tallyvault-gateway",
 	},
 	"nodejs": {
 		script: `export npm_config_cache="$SOURCE/cache" npm_config_offline=true
-			npm pack "$SOURCE"
 			npm init --yes
-			npm install --no-audit ./tallyvault-*.tgz
+			npm install --no-audit --install-links "$SOURCE"
+			node --input-type=module -e 'import { connect } from "tallyvault/api"'
 			cp node_modules/tallyvault/example.mjs .`,
 		example: "node example.mjs",
 		program: "node_modules/.bin/tallyvault-gateway",

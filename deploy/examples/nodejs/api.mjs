@@ -130,6 +130,7 @@ export class ApiClient extends tv.Client {
    * @param {number | string} leaf
    */
   async receipt(leaf, timeoutMs = 60_000) {
+    await this.#laneState(performance.now() + timeoutMs); // a follower of an older release has a new leaf only after such a read
     const file = await this.getBytes(`/v1/receipts/${leaf}.tlog-proof`, { wait: "final" }, timeoutMs);
     const receipt = tv.verifyProof(await this.history(timeoutMs), file);
     if (receipt.index !== Number(leaf)) throw new tv.EvidenceError(tv.PART.index, `the node sent leaf ${receipt.index} instead of ${leaf}`);

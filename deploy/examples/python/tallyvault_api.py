@@ -109,6 +109,7 @@ class ApiClient(tv.Client):
 
     def receipt(self, leaf: int | str, timeout: float = 60.0) -> tuple[bytes, tv.Receipt]:
         """Waits until a journal leaf is final. Returns its proof file and the verified content."""
+        self._lane_state(time.monotonic() + timeout)  # a follower of an older release has a new leaf only after such a read
         file = self.get_bytes(f"/v1/receipts/{leaf}.tlog-proof", timeout, wait="final")
         receipt = tv.verify_proof(self.history(timeout), file)
         if receipt.index != int(leaf):
