@@ -117,7 +117,8 @@ func marketNoun(app *cli.App, args []string) (id string, ok bool) {
 		return "", false
 	}
 	if own := app.Command(rest[0]); own != nil && len(own.Subcommands) == 0 {
-		return rest[0], !isFlag(rest[1]) // the command has no verbs, so any verb is meant for the market
+		// The command has no verbs, so also a misspelt one is meant for the market.
+		return rest[0], !isFlag(rest[1]) && len(words.Similar(rest[1], namesOf(marketVerbs(rest[0])))) > 0
 	}
 	isVerb := commandNamed(marketVerbs(rest[0]), rest[1]) != nil
 	wantsHelp := rest[1] == "--help" || rest[1] == "-h"
