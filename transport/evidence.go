@@ -96,11 +96,17 @@ func (srv *Server) receipt(w http.ResponseWriter, r *http.Request, reader rights
 	if err != nil || query.Decimal(leaf) != name {
 		return query.Malformed("leaf", errors.New("it must be the decimal number of a leaf"))
 	}
+	wait := srv.longPoll(params["wait"] == "final")
+	// An outcome can name a leaf before this node has applied its entry.
+	if leaf >= srv.config.Node.View().TreeSize() && wait.active(r.Context()) {
+		if _, err := srv.state(r.Context(), query.Freshness{Consistency: "default"}); err != nil {
+			return err
+		}
+	}
 	text, err := reader.Leaf(srv.config.Node, leaf)
 	if err != nil {
 		return err
 	}
-	wait := srv.longPoll(params["wait"] == "final")
 	if proof {
 		return srv.proof(r.Context(), w, leaf, wait)
 	}

@@ -381,3 +381,28 @@ func (s *story) marketChanges(t *testing.T) {
 		t.Errorf("the history of nothing: %s", text)
 	}
 }
+
+// A follower applies an entry a moment after the response that names its receipts.
+func TestSystemEveryNodeWaitsForANewReceipt(t *testing.T) {
+	new(threeNodes).inBubble(t, publicRecords, func(t *testing.T, s *story) {
+		for i, node := range s.Nodes {
+			deposit := &fsm.Deposit{Account: "payer/city", Asset: "BLOCK", Amount: fsm.Amount{Lo: 1}, Reference: fmt.Sprint("new ", i)}
+			e, err := s.Signer("alice").BuildThreshold(deposit, [16]byte{1}, s.now(), time.Hour)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if e, err = s.Signer("bob").AddSignature(e); err != nil {
+				t.Fatal(err)
+			}
+			_, text := s.do(t, "POST", node.URL+"/v1/commands", "", e.JSON())
+			o := decode[api.Outcome](t, text)
+			if len(o.Receipts) == 0 {
+				t.Fatalf("node %d: %s", i, text)
+			}
+			target := fmt.Sprintf("%s/v1/receipts/%d.tlog-proof?wait=final", node.URL, o.Receipts[0])
+			if response, text := s.do(t, "GET", target, s.token(t, "ada"), nil); response.StatusCode != 200 {
+				t.Errorf("node %d: %s", i, text)
+			}
+		}
+	})
+}
