@@ -9,7 +9,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
 )
@@ -35,23 +34,14 @@ func repositoryText(t *testing.T, name string) string {
 	return string(text)
 }
 
+// TestQuickstartRuns types the page into a used sandbox, where any node may be dead.
+// Here the sandbox is new, and lacks the node that the page tries first.
 func TestAPIPageRuns(t *testing.T) {
 	t.Parallel()
 	r := newReader(t, apiTools...)
 	r.enterSandbox()
-	r.follow(apiPage)
-}
-
-// The quickstart kills the leader, which may be any node. Here it is the one that the page tries first.
-func TestAPIPageRunsInAUsedSandbox(t *testing.T) {
-	t.Parallel()
-	r := newReader(t, apiTools...)
-	r.enterSandbox()
-	earlier := time.Now().Add(-time.Minute).UTC().Format(time.RFC3339)
-	r.must("tallyvault energy submit-reading --meter roof-1 --register 1003.5 --key sunny.key --wait-closed --measured-at " + earlier)
-	r.must("tallyvault key rotate --key ann.key --overlap 0s")
 	r.must("kill -9 $(cat node-a.pid)")
-	r.must("tallyvault treasury submit --to provider/sunny --amount 5.00 --title Fuse --key ben.key") // waits for a leader
+	r.must("tallyvault key rotate --key ann.key") // a command waits for a leader
 	r.follow(apiPage)
 }
 

@@ -12,12 +12,13 @@ import (
 
 const quickstart = "docs/quickstart.md"
 
-// The page of the sandbox goes on where the quickstart ends, with two nodes.
+// The pages of the sandbox and of the API go on where the quickstart ends, with two nodes.
 func TestQuickstartRuns(t *testing.T) {
 	t.Parallel()
-	r := newReader(t)
+	r := newReader(t, apiTools...)
 	r.follow(quickstart)
 	r.follow("docs/sandbox.md")
+	r.follow(apiPage)
 	if err := r.terminal("tallyvault dev").Interrupt(t); err != nil {
 		t.Errorf("Ctrl-C: %v", err)
 	}
