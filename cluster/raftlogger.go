@@ -2,9 +2,12 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
+	"net"
+	"slices"
 	"strings"
 
 	"github.com/hashicorp/go-hclog"
@@ -44,6 +47,8 @@ func (s raftSink) Accept(name string, level hclog.Level, message string, args ..
 		ours = slog.LevelError
 		if snapshotNotDue(message, args) {
 			ours = slog.LevelInfo
+		} else if peerGone(message, args) {
+			ours = slog.LevelWarn
 		}
 	case hclog.Warn:
 		ours = slog.LevelWarn
@@ -85,4 +90,23 @@ func snapshotNotDue(message string, args []any) bool {
 	}
 	why := fmt.Sprint(args[1])
 	return strings.HasPrefix(why, "cannot take snapshot now") || strings.HasPrefix(why, "failed to start snapshot: "+noSnapshotBefore)
+}
+
+// peerGone reports whether the library complains about an exchange with another member. That happens whenever a node
+// stops in order, and the library retries by itself. A member that stays away raises a condition.
+func peerGone(message string, args []any) bool {
+	switch message {
+	case "failed to heartbeat to", "failed to appendEntries to", "failed to pipeline appendEntries",
+		"failed to start pipeline replication to", "failed to make requestVote RPC", "failed to send snapshot to",
+		"failed to decode incoming command", "failed to flush response", "peer has newer term, stopping replication":
+		return true
+	case "failed to install snapshot": // the receiver has the same words for a fault of its own
+		return len(args) > 0 && args[0] == "peer"
+	case "failed to accept connection":
+		return slices.ContainsFunc(args, func(arg any) bool {
+			err, _ := arg.(error)
+			return errors.Is(err, net.ErrClosed)
+		})
+	}
+	return false
 }

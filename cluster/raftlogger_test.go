@@ -19,12 +19,15 @@ func TestRaftLogger(t *testing.T) {
 	}
 }
 
-// A snapshot that is not due yet is not logged as an error; other failures are.
+// A snapshot that is not due yet and a member that has stopped are not logged as errors; other failures are.
 func TestRaftLoggerSnapshotNotDue(t *testing.T) {
 	for _, c := range []struct{ message, why, want string }{
 		{"failed to take snapshot", "cannot take snapshot now, wait until the configuration entry at 7 has been applied (have applied 3)", "INFO"},
 		{"failed to take snapshot", "failed to start snapshot: " + noSnapshotBefore + "the journal is complete", "INFO"},
 		{"failed to take snapshot", "failed to persist snapshot: disk full", "ERROR"},
+		{"failed to heartbeat to", "connection refused", "WARN"},
+		{"failed to accept connection", "too many open files", "ERROR"},
+		{"failed to install snapshot", "failed to decode peers", "ERROR"},
 		{"failed to commit", "cannot take snapshot now", "ERROR"},
 	} {
 		var out bytes.Buffer
