@@ -59,7 +59,7 @@ var nodeGauges = []struct {
 		}
 		return 0
 	}},
-	{describe("tallyvault_in_flight", "Commands that the leader has accepted and not answered yet."), func(n *Node, _ Status) float64 { return float64(n.pending.len()) }},
+	{describe("tallyvault_in_flight", "Commands that the leader has accepted and not responded to yet."), func(n *Node, _ Status) float64 { return float64(n.pending.len()) }},
 	{describe("tallyvault_raft_log_freelist_bytes", "Bytes of the free list of Raft's log file."), func(n *Node, _ Status) float64 {
 		return float64(n.raftStore.Stats().FreelistInuse)
 	}},
@@ -133,6 +133,7 @@ func (c nodeCollector) Collect(to chan<- prometheus.Metric) {
 }
 
 func collectMarkets(v *fsm.View, names bool, out gaugeSink) {
+	countProviders(v, out)
 	collectProviders(func(yield func(oracle.Provider) bool) { v.Oracle().Providers("", yield) }, v.Epoch(), names, out)
 	for m := range v.Oracle().Markets {
 		f := FiguresOf(v, m.ID)

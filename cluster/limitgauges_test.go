@@ -19,6 +19,7 @@ func scrape(t *testing.T, v *fsm.View, names bool) map[string]float64 {
 		collectBudgets(v.Book(), v.Epoch(), names, out)
 		collectTreasury(v, out)
 		collectAdmins(v, out)
+		countProviders(v, out)
 	}))
 	families, err := registry.Gather()
 	if err != nil {

@@ -16,12 +16,24 @@ import (
 // The labels of the gauges in this file name principals only if the operator wishes, and their number is bounded.
 
 var (
-	descProviders  = describe("energy_provider_total", "Providers, by status.", "status")
+	descProviders  = describe("energy_provider_total", "Providers, by status: active, inactive (no valid key left), or suspended (with or without a key).", "status")
 	descScore      = describe("energy_reputation_score", "Expected share of a provider's successes, 0 to 1. Without names, only the provider with the most evidence against it, as other.", "provider")
 	descConfidence = describe("energy_reputation_confidence", "Confidence in energy_reputation_score, 0 to 1: n / (n + 20) for n events.", "provider")
 )
 
-// collectProviders exports the providers and their reputation. The figures come from the
+// countProviders exports the number of providers with each status.
+func countProviders(v *fsm.View, out gaugeSink) {
+	count := map[string]int{fsm.ProviderActive: 0, fsm.ProviderKeyless: 0, fsm.ProviderSuspended: 0}
+	v.Oracle().Providers("", func(p oracle.Provider) bool {
+		count[v.ProviderStatus(p)]++
+		return true
+	})
+	for status, n := range count {
+		out.gauge(descProviders, float64(n), status)
+	}
+}
+
+// collectProviders exports the reputation of the providers. The figures come from the
 // replicated state, so a restart changes none of them. With names, the first
 // [metrics.MaxProviders] by name have their own label, on every node the same ones. The others
 // share one, which shows the provider with the most evidence against it.
@@ -30,13 +42,13 @@ func collectProviders(providers iter.Seq[oracle.Provider], epoch uint64, names b
 		out.gauge(descScore, float64(r.Score())/1e6, label)
 		out.gauge(descConfidence, float64(r.Confidence())/1e6, label)
 	}
-	count := map[bool]int{}
+	count := 0
 	var worst *oracle.Reputation
 	for p := range providers {
-		count[p.Active]++
+		count++
 		r := p.Reputation.At(epoch)
 		switch {
-		case names && count[true]+count[false] <= metrics.MaxProviders && p.ID != metrics.Other: // a repeated series fails the whole scrape
+		case names && count <= metrics.MaxProviders && p.ID != metrics.Other: // a repeated series fails the whole scrape
 			export(p.ID, r)
 		case worst == nil || evidence(r) < evidence(*worst):
 			worst = &r
@@ -45,8 +57,6 @@ func collectProviders(providers iter.Seq[oracle.Provider], epoch uint64, names b
 	if worst != nil {
 		export(metrics.Other, *worst)
 	}
-	out.gauge(descProviders, float64(count[true]), fsm.ProviderActive)
-	out.gauge(descProviders, float64(count[false]), fsm.ProviderSuspended)
 }
 
 // evidence is below zero if a provider fails more often than it succeeds, and lower with more

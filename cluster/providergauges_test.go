@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/tallyvault/tallyvault/cluster/metrics"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
@@ -50,3 +51,20 @@ type providerCollector func(out chan<- prometheus.Metric)
 func (providerCollector) Describe(chan<- *prometheus.Desc) {}
 
 func (f providerCollector) Collect(out chan<- prometheus.Metric) { f(out) }
+
+func TestProviderWithoutKeyIsInactive(t *testing.T) {
+	t.Parallel()
+	h := newBusyHistory(t, 0, 0, simReached{})
+	after := func(command *fsm.Command, active, inactive, suspended float64) {
+		t.Helper()
+		h.apply(simReached{}, command)
+		h.now += 10_000
+		h.apply(simReached{})
+		wantGauges(t, scrape(t, h.view, false), map[string]float64{
+			"energy_provider_total active": active, "energy_provider_total inactive": inactive, "energy_provider_total suspended": suspended,
+		})
+	}
+	after(h.sign("raise_rules", &fsm.RaiseRules{Rules: 2, Release: "v1.1.0"}), 1, 0, 0)
+	after(h.sign("revoke_principal", &fsm.RevokePrincipal{Principal: "sunny"}), 0, 1, 0)
+	after(h.sign("set_provider", &fsm.SetProvider{Provider: "sunny", Reason: "left"}), 0, 0, 1)
+}

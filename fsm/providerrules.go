@@ -1,5 +1,10 @@
 package fsm
 
+import (
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/oracle"
+)
+
 // SetProvider suspends a provider or readmits it.
 type SetProvider struct {
 	ThresholdHeader `doc:"Suspends a provider, whose new readings are then refused, or readmits it. Readings that are accepted already continue. After a readmission, the next reading of a meter also credits the units counted in between, unless the meter is rebased before."`
@@ -13,6 +18,17 @@ const (
 	ProviderActive    = "active"
 	ProviderSuspended = "suspended"
 )
+
+// ProviderKeyless is the status of a provider that is not suspended, and has no valid key left. No receipt has it.
+const ProviderKeyless = "inactive"
+
+// ProviderStatus returns the status under which metrics and summaries count a provider.
+func (v *View) ProviderStatus(p oracle.Provider) string {
+	if p.Active && v.LiveKeys(p.ID, genesis.RoleProvider) == 0 {
+		return ProviderKeyless
+	}
+	return providerState(p.Active)
+}
 
 func providerState(active bool) string {
 	if active {

@@ -100,6 +100,7 @@ type MarketHistory struct {
 type EnergySummary struct {
 	Facts
 	ActiveProviders    Uint64          `json:"active_providers"`
+	InactiveProviders  Uint64          `json:"inactive_providers,omitempty" doc:"providers that are not suspended and have no valid key left"`
 	SuspendedProviders Uint64          `json:"suspended_providers"`
 	Markets            []MarketSummary `json:"markets"`
 }

@@ -48,6 +48,7 @@ func metricsOfSummaries(ts *testscript.TestScript) map[string]float64 {
 	want := map[string]float64{
 		`treasury_balance{asset="BLOCK"}`: free, "treasury_disbursement_overdue": float64(money.Executor.Overdue),
 		`energy_provider_total{status="active"}`: float64(markets.ActiveProviders), `energy_provider_total{status="suspended"}`: float64(markets.SuspendedProviders),
+		`energy_provider_total{status="inactive"}`: float64(markets.InactiveProviders),
 	}
 	for i, s := range treasury.Statuses() {
 		if s.Live() {

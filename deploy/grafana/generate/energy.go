@@ -69,5 +69,12 @@ func energy() *dashboard.DashboardBuilder {
 			column{field: "A", title: "Share", unit: share, limits: []limit{{0.8, orange}, {1, red}}}, column{field: "B", title: "Used", unit: whole},
 			column{field: "C", title: "Ceiling", unit: whole, texts: none}, column{field: "D", title: "Waiting", unit: whole, limits: []limit{{1, orange}}},
 			column{field: "E", title: "Ends", unit: fromNow, texts: none}),
+		panel{
+			question: "How many providers can send readings?", at: dashboard.GridPos{X: 0, Y: top + 31, W: 24, H: 7},
+			reading: "Only active providers can, in all markets together. An inactive one has no valid key left, and needs a new one from the admins. " +
+				"A suspended one needs their readmission.",
+			runbook: "providers.md", unit: number,
+			queries: []query{{"max by (status) (energy_provider_total)", "{{status}}"}},
+		}.graph(),
 	))
 }

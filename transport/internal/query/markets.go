@@ -2,6 +2,7 @@ package query
 
 import (
 	"github.com/tallyvault/tallyvault/cluster"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
@@ -51,14 +52,17 @@ func rowOf(m oracle.Market) api.MarketRow {
 func EnergySummary(s State, r rights.Reader, _ *Input) (api.EnergySummary, error) {
 	out := api.EnergySummary{Facts: s.Facts(), Markets: []api.MarketSummary{}}
 	s.Oracle().Providers("", func(p oracle.Provider) bool {
-		if p.Active {
+		switch s.View.ProviderStatus(p) {
+		case fsm.ProviderActive:
 			out.ActiveProviders++
-		} else {
+		case fsm.ProviderKeyless:
+			out.InactiveProviders++
+		default:
 			out.SuspendedProviders++
 		}
 		return true
 	})
-	s.OweRows(int(out.ActiveProviders + out.SuspendedProviders))
+	s.OweRows(int(out.ActiveProviders + out.InactiveProviders + out.SuspendedProviders))
 	for m := range s.Oracle().Markets {
 		if !r.ReadsMarket(s.View, m.ID) {
 			continue // with few providers, the totals would show those of a competitor
