@@ -161,7 +161,7 @@ func (d dataDir) writeStart(j *journal.Journal, view *fsm.View, base snapshot.Ba
 func (d dataDir) checkBegun(g *genesis.Signed, joins bool) error {
 	if len(g.Eras()) > 0 && !joins && !Begun(string(d)) {
 		return fmt.Errorf("%s has no data yet, and its era continues a journal: start the node once with the recovery and its start "+
-			"(tallyvault serve --recovery FILE --recovery-start DIR)", d)
+			"(tallyvault serve --dir DIR --recovery FILE --recovery-start DIR)", d)
 	}
 	return nil
 }

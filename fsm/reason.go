@@ -49,7 +49,7 @@ var reasonTable = map[Code][]Reason{
 		{oracle.ReasonRestored, "The settlement is the result of a dispute, which is decided.", "No further step is possible."},
 		{oracle.ReasonExpired, "Nobody submitted such a reading in time.", "No units are lost: the next reading covers them."},
 		{oracle.ReasonRetired, "The meter is retired, and the reading was measured after that.", "Submit a reading of its last moment (until), and later ones for its successor: tallyvault explain METER."},
-		{oracle.ReasonAboveHighest, "The register is above the highest one that the meter may show.", "Check the register. The admins can raise the limit: tallyvault meter set METER --highest."},
+		{oracle.ReasonAboveHighest, "The register is above the highest one that the meter may show.", "Check the register. The admins can raise the limit: tallyvault meter set METER --highest REGISTER --post."},
 	},
 	Expired: {
 		{reasonThresholdChanged, "The admins have lowered the threshold since the command was written.", "Write and sign the command again."},
@@ -65,16 +65,16 @@ var reasonTable = map[Code][]Reason{
 		{ReasonOneSignature, "The command takes one signature, so no other admin has to approve it.", "Send it: tallyvault submit FILE."},
 		{ReasonDeclined, "You have declined this command, which is final.", "If you have changed your mind, sign a new command with the same content."},
 		{"decimals", "The money of the cluster has another number of digits behind the point, which can never change.", "Keep the number of digits: the name and the symbol can change."},
-		{reasonChangePending, "Another change of the committee is not in effect yet.", "Wait for it, or cancel it: tallyvault node cancel-change."},
+		{reasonChangePending, "Another change of the committee is not in effect yet.", "Wait for it, or cancel it: tallyvault node cancel-change NODE --post."},
 		{reasonCommitteeSize, "A committee has 3, 5 or 7 nodes.", "To exchange a node, use tallyvault node replace."},
 		{reasonTooManyFaulty, "So many nodes must not lie in a committee of that size.", "State a lower number with --faulty: 0 for three nodes, at most 1 for five and 2 for seven."},
-		{oracle.ReasonFixed, "This cannot change: the asset of a market, or the market, parties, digits and start of a meter that has counted.", "Keep the asset. Give such a meter a successor: tallyvault meter move."},
+		{oracle.ReasonFixed, "This cannot change: the asset of a market, or the market, parties, digits and start of a meter that has counted.", "Keep the asset. Give such a meter a successor: tallyvault meter move --help."},
 	},
 	NotFound: {
 		{ReasonNotWitnessed, "The record is final, but too few outside witnesses have cosigned it yet.", "Nothing is lost: try again later. tallyvault witness list shows which witness is missing."},
 	},
 	LimitExceeded: {
-		{ReasonInboxFull, "Too many commands that you have posted wait for signatures.", "Take some of them back: tallyvault command decline ID."},
+		{ReasonInboxFull, "Too many commands that you have posted wait for signatures.", "Take some of them back: tallyvault command decline ID --reason TEXT."},
 	},
 	InvalidTarget: {
 		{reasonOtherTerms, "The withdrawal has another account, amount or payment address than the command states.", "Find out who wrote the command and why. tallyvault explain ID shows the withdrawal as it is."},
@@ -86,7 +86,7 @@ var reasonTable = map[Code][]Reason{
 		{treasury.ReasonZeroAmount, "The amount is zero.", "State an amount above zero."},
 		{treasury.ReasonAmount, "The amount is zero, or more than the ledger can hold.", "State an amount above zero."},
 		{treasury.ReasonSameAccount, "The money would return to the account from which it comes.", "Name another account."},
-		{treasury.ReasonOtherAddress, "Another payment address is registered for this recipient.", "State the registered address. Only the admins can change it: tallyvault account set, or tallyvault treasury set-payee."},
+		{treasury.ReasonOtherAddress, "Another payment address is registered for this recipient.", "State the registered address. Only the admins can change it with tallyvault account set, or tallyvault treasury set-payee."},
 		{treasury.ReasonNoAddress, "A payout without a request goes only to a registered account, and this owner has none.", "Register it (tallyvault account set), or let the owner withdraw the money."},
 		{treasury.ReasonAddressTaken, "The payment address belongs to another payee.", "Pay that payee, or compare the address with the invoice."},
 		{"external", "The account stands for the world outside the cluster.", "Name the account that gets the money: treasury, payer/NAME or provider/NAME."},

@@ -57,7 +57,7 @@ type codeRow struct {
 // position here, so the table is append-only.
 var codeTable = []codeRow{
 	{MalformedPayload, "The payload does not fit this type of command.", "Correct the named member and sign again."},
-	{UnknownKey, "The signing key is not registered in this cluster.", "Sign with a registered key (--key FILE). To register this one, send its public key file to an admin, who runs tallyvault provider register FILE (or payer, oracle, admin, auditor)."},
+	{UnknownKey, "The signing key is not registered in this cluster.", "Sign with a registered key (--key FILE). To register this one, send its public key file to an admin, who runs tallyvault provider register FILE --post (or payer, oracle, admin, auditor)."},
 	{SignatureInvalid, "A signature is not valid for the payload.", "Sign the exact payload bytes (DSSE PAE) with the named key and send the command again."},
 	{KeyRevoked, "The signing key has ended or is not valid yet.", "Sign with the principal's current key."},
 	{WrongCluster, "The command is for another cluster.", "Take the cluster id from genesis and sign again."},
@@ -68,7 +68,7 @@ var codeTable = []codeRow{
 	{NonceReplay, "The nonce was already used on this lane, or the command was already decided.", "Look up the outcome by the command's identity; for a new command, use last_nonce + 1."},
 	{Unauthorized, "The signers are not allowed to send this command.", "Use a key with the required role and scope, or collect more signatures."},
 	{Paused, "This part of the cluster is paused.", "Wait until the committee unpauses it."},
-	{ProviderInactive, "The committee has suspended the provider.", "Read who suspended it and why: tallyvault explain provider/NAME. The admins can readmit it: tallyvault provider readmit NAME."},
+	{ProviderInactive, "The committee has suspended the provider.", "Read who suspended it and why: tallyvault explain provider/NAME. The admins can readmit it: tallyvault provider readmit NAME --reason TEXT --post."},
 	{TimestampSkew, "A time in the command differs too much from the cluster's time.", "Correct the clock by the value of now and sign again."},
 	{SettlementConflict, "The command conflicts with data that is already recorded.", "See the reason; a closed reading cannot be submitted again."},
 	{InvalidTarget, "The account cannot be used for this transfer.", "Check the account and the asset. Register a payee before you pay it, and state its registered address."},
@@ -81,7 +81,7 @@ var codeTable = []codeRow{
 	{LimitExceeded, "A limit is reached.", "Send less, or wait until there is room."},
 	{RateLimited, "Too many requests from this address or key.", "Wait for the time given in Retry-After."},
 	{Unavailable, "The node cannot answer now, or the outcome is not known yet.", "Send the same bytes again; resending is always safe."},
-	{NotActivated, "The command belongs to newer rules than those that the committee follows.", "Install the named release on the nodes. Then let the admins activate its rules: tallyvault rules raise."},
+	{NotActivated, "The command belongs to newer rules than those that the committee follows.", "Install the named release on the nodes. Then let the admins activate its rules: tallyvault rules raise --newest --post."},
 }
 
 // Codes returns all codes in table order.

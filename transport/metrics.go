@@ -35,14 +35,14 @@ const anyMarket = "all"
 func newMetrics(registry prometheus.Registerer) *metrics {
 	m := &metrics{
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "tallyvault_http_requests_total", Help: "Requests answered, by route and status.",
+			Name: "tallyvault_http_requests_total", Help: "Responses, by route and status.",
 		}, []string{"route", "status"}),
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "tallyvault_http_request_seconds", Help: "Time from the end of a request's header to the end of its answer, by route. Long polls include their wait.",
+			Name: "tallyvault_http_request_seconds", Help: "Time from the end of a request's header to the end of its response, by route. Long polls include their wait.",
 			Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30},
 		}, []string{"route"}),
 		underWay: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "tallyvault_http_requests_under_way", Help: "Requests that the server is answering now.",
+			Name: "tallyvault_http_requests_under_way", Help: "Requests that the server is handling now.",
 		}),
 		turnedAway: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "tallyvault_http_connections_turned_away_total", Help: "Connections closed at once because a limit was reached.",
@@ -54,7 +54,7 @@ func newMetrics(registry prometheus.Registerer) *metrics {
 			Name: "energy_rpc_total", Help: "Commands and reads requested from this node, by name and market.",
 		}, []string{"method", "market"}),
 		limited: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "energy_rpc_rate_limited_total", Help: "Commands and reads that this node answered with RateLimited, by name and market.",
+			Name: "energy_rpc_rate_limited_total", Help: "Commands and reads that this node refused with RateLimited, by name and market.",
 		}, []string{"method", "market"}),
 		refusals: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "tallyvault_door_refusals_total", Help: "Commands that clients sent to this node and that were refused before the log, by code.",

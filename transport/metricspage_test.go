@@ -11,7 +11,7 @@ import (
 )
 
 const metricsIntroduction = `# Metrics
-A node serves these metrics at ` + "`/metrics`" + ` on its ops address, and an oracle agent on its own. ` + "`go test -tags system ./transport -run ThreeNodes -update`" + ` makes this
+A node serves these Prometheus metrics at the endpoint ` + "`/metrics`" + ` on its ops address, and an oracle agent on its own. ` + "`go test -tags system ./transport -run ThreeNodes -update`" + ` makes this
 page from a running committee, and fails if a metric is missing here or there. ` + "`/v1/node-report`" + ` names those that a running node lacks.
 
 - **Markets, treasury, receipts and economics** describe the committee and are equal on all nodes that are up to date. If you scrape several nodes, use

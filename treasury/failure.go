@@ -64,7 +64,7 @@ var remedies = []struct {
 	{ExecutionFailed, DetailEpochCap, true, "nobody", "The cap of this epoch is used up. The payment is retried in the next epoch."},
 	{ExecutionFailed, DetailDestination, true, "nobody", "The destination's cap of this epoch is used up. The payment is retried in the next epoch."},
 	{ExecutionFailed, DetailAboveCap, true, "admins", "The amount exceeds a cap. Raise the cap with set_treasury, or veto the disbursement."},
-	{ExecutionFailed, DetailBudget, true, "admins", "The payment does not fit a budget. It is retried in the first epoch in which it fits, and expires if that is after its grace. The admins can raise the budget: tallyvault treasury budget set."},
+	{ExecutionFailed, DetailBudget, true, "admins", "The payment does not fit a budget. It is retried in the first epoch in which it fits, and expires if that is after its grace. The admins can raise the budget: tallyvault treasury budget set --help."},
 	{ExecutionFailed, DetailFourEyes, false, "admins", "Two admins other than the proposer must each send execute. If the limit is exceeded only together with other payments to this destination, it is also retried in the next epoch."},
 	{ExecutionFailed, DetailContent, false, "admins", "The stored disbursement differs from the one that was voted on. Veto it and compare the nodes' digests."},
 	{ExecutionFailed, DetailLedger, true, "admins", "The transfer exceeds the ledger's limits. Veto the disbursement and pay another account."},

@@ -112,7 +112,7 @@ type evidenceFile struct {
 }
 
 const howToCheck = "signed is a checkpoint with this node's cosignature (c2sp.org/tlog-cosignature); computed_here has another root at the same size; " +
-	"final is a checkpoint that enough nodes cosigned, and consistency proves (RFC 6962) that its tree begins with computed_here: tallyvault evidence verify"
+	"final is a checkpoint that enough nodes cosigned, and consistency proves (RFC 6962) that its tree begins with computed_here: tallyvault evidence verify FILE"
 
 // Format returns the content of the evidence's file.
 func (e Evidence) Format() ([]byte, error) {

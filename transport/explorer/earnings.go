@@ -98,5 +98,5 @@ func (e earnings) Unavailable() string {
 
 // Withdraw is the command that asks for all available money.
 func (e earnings) Withdraw() []string {
-	return e.Command("tallyvault treasury withdraw --amount %s --payee IBAN --key %s", e.money.Plain(e.Position.Totals.Available), e.Position.Provider+".key")
+	return e.Command("tallyvault treasury withdraw --amount %s --payee IBAN", e.money.Plain(e.Position.Totals.Available))
 }

@@ -56,6 +56,8 @@ type Config struct {
 	FormToken func(*http.Request) string
 	// Posted, if set, lists the commands that wait for signatures.
 	Posted func(context.Context, phrase.Money) []Posted
+	// Complete, if set, adds to a command the flags with which the reader names her key and cluster.
+	Complete func(command string) string
 }
 
 // ErrNoAnswer is the error of a read that no node answers.

@@ -23,7 +23,7 @@ var known = func() *regexp.Regexp {
 func (f frame) Suggestion(text string) suggestion {
 	out := suggestion{Text: text}
 	if known.MatchString(text) {
-		out.Lines = lines(text)
+		out.Lines = f.lines(text)
 	}
 	return out
 }

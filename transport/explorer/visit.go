@@ -159,6 +159,7 @@ func stale(pairs ...string) url.Values {
 func (v *visit) frame(here, title string) frame {
 	c := v.pages.config
 	f := frame{visit: v, Here: here, Title: title, Cluster: c.Name, Own: c.Own, prefix: c.Prefix, Version: v.pages.version, now: c.Clock(), File: c.File}
+	f.complete = c.Complete
 	if c.FormToken != nil {
 		f.Token = c.FormToken(v.request)
 	}
@@ -180,21 +181,22 @@ func (v *visit) frame(here, title string) frame {
 
 // frame is the common part of the input of all templates.
 type frame struct {
-	Here    string // entry of the navigation
-	Title   string
-	Cluster string
-	Own     bool
-	Token   string         // for forms; empty if the page only shows
-	Reader  api.Reader     // without a name if there is no key
-	Outage  *api.Condition // why no figure can change now, or nil
-	Version string
-	Index   api.Uint64 // log entry that the page reflects
-	visit   *visit
-	prefix  string
-	money   phrase.Money
-	now     time.Time
-	blockMs int64             // 0 if unknown
-	names   map[string]string // of people, by id
-	File    bool              // the page is a file of its own
-	Paying  bool              // settlements are shown as their payer sees them, with the fee
+	Here     string // entry of the navigation
+	Title    string
+	Cluster  string
+	Own      bool
+	Token    string         // for forms; empty if the page only shows
+	Reader   api.Reader     // without a name if there is no key
+	Outage   *api.Condition // why no figure can change now, or nil
+	Version  string
+	Index    api.Uint64 // log entry that the page reflects
+	visit    *visit
+	complete func(string) string // see [Config.Complete]
+	prefix   string
+	money    phrase.Money
+	now      time.Time
+	blockMs  int64             // 0 if unknown
+	names    map[string]string // of people, by id
+	File     bool              // the page is a file of its own
+	Paying   bool              // settlements are shown as their payer sees them, with the fee
 }

@@ -66,11 +66,14 @@ func (f frame) Command(format string, values ...string) []string {
 	for i, value := range values {
 		quoted[i] = phrase.Quote(value)
 	}
-	return lines(fmt.Sprintf(format, quoted...))
+	return f.lines(fmt.Sprintf(format, quoted...))
 }
 
-// lines splits a command at its flags, so that lines break between them.
-func lines(text string) []string {
+// lines completes a command for the reader and splits it at its flags, so that lines break between them.
+func (f frame) lines(text string) []string {
+	if f.complete != nil {
+		text = f.complete(text)
+	}
 	parts := strings.Split(text, " --")
 	for i := range parts[1:] {
 		parts[i+1] = "--" + parts[i+1]

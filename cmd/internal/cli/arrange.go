@@ -134,5 +134,9 @@ func addMarket(app *cli.App, id string) {
 		noun.Subcommands = append(noun.Subcommands, marketVerbs(id)...)
 		return
 	}
-	app.Commands = append(app.Commands, market.TradeCommand(id))
+	noun := market.TradeCommand(id)
+	if meant := byOtherName(app, app.Name, []string{id}); len(meant) > 0 {
+		noun.Description = "This is the help for a market of that name. Did you mean " + strings.Join(meant, ", or ") + "?\n\n" + noun.Description
+	}
+	app.Commands = append(app.Commands, noun)
 }

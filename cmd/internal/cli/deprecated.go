@@ -57,7 +57,7 @@ func cancelReplacementCommand() *cli.Command {
 		Flags:  signing.ThresholdFlags(&cli.StringFlag{Name: "new", Usage: "`NAME` of the node that was to join"}),
 		Before: shell.OwnChecks,
 		Action: func(c *cli.Context) error {
-			shell.PrintMessage(c, "\"node cancel-replacement\" is deprecated: use \"tallyvault node cancel-change NODE\".\n")
+			shell.PrintMessage(c, "\"node cancel-replacement\" is deprecated: use \"tallyvault node cancel-change NODE --post\".\n")
 			if err := shell.RequireArguments(c, 0, 0); err != nil {
 				return err
 			}

@@ -69,6 +69,9 @@ func unknownCommand(app *cli.App, group string, commands []*cli.Command, typed [
 		wrong.Message = fmt.Sprintf("%s has no commands of its own, found %q", group, typed[0])
 		return wrong
 	}
+	if wrong.Meant = byOtherName(app, group, typed); len(wrong.Meant) > 0 {
+		return wrong
+	}
 	for _, name := range words.Similar(typed[0], namesOf(commands)) {
 		wrong.Meant = append(wrong.Meant, group+" "+name)
 	}
@@ -82,6 +85,35 @@ func unknownCommand(app *cli.App, group string, commands []*cli.Command, typed [
 		}
 	}
 	return wrong
+}
+
+// otherNames are words that people know from other systems or from the API, with the commands for them.
+var otherNames = map[string][]string{
+	"start":            {"dev", "serve"},
+	"node start":       {"serve"},
+	"disbursement":     {"treasury"},
+	"disbursements":    {"treasury list"},
+	"treasury propose": {"treasury submit"},
+	"reading submit":   {"energy submit-reading", "MARKET submit-reading"},
+	"node rotate":      {"node replace", "key rotate"},
+}
+
+// byOtherName returns the commands for which the first typed word is another name. It keeps a subcommand that fits.
+func byOtherName(app *cli.App, group string, typed []string) (meant []string) {
+	path := strings.Fields(group)[1:]
+	noun := path[max(0, len(path)-1):] // treasury is also below gov
+	for _, name := range otherNames[strings.Join(append(noun, typed[0]), " ")] {
+		if command := app.Command(name); command != nil && len(typed) > 1 {
+			if inner := byOtherName(app, app.Name+" "+name, typed[1:]); len(inner) > 0 {
+				return inner
+			}
+			if command.Command(typed[1]) != nil {
+				name += " " + typed[1]
+			}
+		}
+		meant = append(meant, app.Name+" "+name)
+	}
+	return meant
 }
 
 // otherOrder returns the commands for a line that begins with a verb.

@@ -1,6 +1,7 @@
 package words
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -34,7 +35,7 @@ func (d Describer) describeTerms(body any) []string {
 	case *fsm.RevokePrincipal:
 		return []string{
 			fmt.Sprintf("Revokes all keys of %s at once, also those on paper and those that are made until then.", name(b.Principal)),
-			"Records and balances stay. The admins can give a new key: tallyvault key register.",
+			"Records and balances stay. The admins can give a new key: tallyvault key register FILE --post.",
 		}
 	case *fsm.SetAccount:
 		if b.Address == "" {
@@ -116,8 +117,9 @@ func NeedsRules2(body any) bool {
 	return false
 }
 
-// notes describes the consequences of commands, each only once.
+// notes describes the consequences of commands, each only once. Older programs get one line in all.
 func notes(list []envelope.Envelope) (text string) {
+	older := ""
 	for _, e := range list {
 		c, err := command.Parse(e)
 		if err != nil {
@@ -128,44 +130,75 @@ func notes(list []envelope.Envelope) (text string) {
 				text += "  " + line + "\n"
 			}
 		}
+		if older == "" || older == notListed {
+			older = cmp.Or(forOlderPrograms(c.Body()), older)
+		}
+	}
+	if older != "" {
+		text += "  " + older + "\n"
 	}
 	return text
 }
 
-// consequences describes what follows from a command, also for programs of a release that has only rules 1.
-func consequences(body any) (lines []string) {
-	add := func(applies bool, line string) {
-		if applies {
-			lines = append(lines, line)
+// consequences describes what follows from a command.
+func consequences(body any) []string {
+	switch b := body.(type) {
+	case *fsm.SetWitnesses:
+		if NeedsRules2(b) {
+			return []string{"The web UI and the libraries for Python and Node.js verify receipts without the ML-DSA-44 witnesses."}
+		}
+	case *fsm.SetAgreement:
+		return []string{
+			"Units before a market's first line are paid at the market's price, without the ceiling.",
+			"Later units outside its lines are never paid. Units above the ceiling wait.",
+		}
+	case *fsm.SetAdminRules:
+		return []string{"If the threshold falls, all commands that were issued before must be written again."}
+	case *fsm.SetAccount:
+		if b.Address != "" {
+			return []string{
+				"Confirm an address with its owner, by another way than the one on which it came.",
+				"Withdrawals to another address are refused then.",
+			}
 		}
 	}
-	switch b := body.(type) {
-	case *fsm.RaiseRules:
-		add(b.Release != "", "Older programs cannot replay the journal then. Their gateways and verifiers of receipts go on working.")
-	case *fsm.Payout:
-		add(NeedsRules2(b), "Older Go programs cannot collect the walk of a payout without a request, but can verify one.")
-		return lines
-	case *fsm.SetWitnesses:
-		add(NeedsRules2(b), "Older programs, the pages and the libraries for Python and Node.js verify receipts without the ML-DSA-44 witnesses.")
-		add(NeedsRules2(b), "Older Go programs describe this command as not valid.")
-		return lines
-	case *fsm.SetAgreement:
-		add(true, "Units before a market's first line are paid at the market's price, without the ceiling.")
-		add(true, "Later units outside its lines are never paid. Units above the ceiling wait.")
-		add(true, "Older programs can see a settlement with fewer units than its reading shows. Its amounts are right.")
-	case *fsm.SetAdminRules:
-		add(true, "If the threshold falls, all commands that were issued before must be written again.")
-		add(true, "Older Go programs show the threshold of the genesis for pending commands.")
-		add(b.DelayEpochs > 0, "Older programs report treasury set-rules as accepted, although it takes effect later.")
-	case *fsm.SetAccount:
-		add(b.Address != "", "Confirm an address with its owner, by another way than the one on which it came.")
-		add(b.Address != "", "Withdrawals to another address are refused then, also those of older programs.")
-	case *fsm.SetMeters:
-		add(slices.ContainsFunc(b.Meters, func(m fsm.MeterChange) bool {
-			return m.Until != nil && *m.Until != 0 || m.Highest != nil && *m.Highest != 0
-		}),
-			"Older gateways get SettlementConflict for a reading beyond the end or the highest register, and take that as final.")
+	return nil
+}
+
+// notListed holds for every command that came with rules 2.
+const notListed = "Older Go programs leave this command out of the pending ones."
+
+// forOlderPrograms returns the main effect of a command on programs of an earlier release, or "".
+// docs/compatibility.md has all effects.
+func forOlderPrograms(body any) string {
+	if b, is := body.(*fsm.RaiseRules); is && b.Release != "" {
+		return "Nodes and audits of an older release stop then; gateways and verifiers go on."
 	}
-	add(NeedsRules2(body), "Older Go programs leave this command out of the pending ones. They read its receipt.")
-	return lines
+	if !NeedsRules2(body) {
+		return ""
+	}
+	switch b := body.(type) {
+	case *fsm.Payout:
+		return "Older Go programs cannot collect the walk of a payout without a request."
+	case *fsm.SetWitnesses:
+		return "Older programs ignore ML-DSA-44 witnesses, and call this command not valid."
+	case *fsm.SetAgreement:
+		return "Older programs can see a settlement with fewer units than its reading shows."
+	case *fsm.SetAdminRules:
+		if b.DelayEpochs > 0 {
+			return "Older programs report treasury set-rules as accepted while it still waits."
+		}
+		return "Older Go programs show the threshold of the genesis for pending commands."
+	case *fsm.SetMeters:
+		if slices.ContainsFunc(b.Meters, limitsReadings) {
+			return "Older gateways give up on a reading beyond the end or the highest register."
+		}
+	}
+	return notListed
+}
+
+// limitsReadings reports whether a change gives a meter an end or a highest register.
+func limitsReadings(m fsm.MeterChange) bool {
+	ends := m.Until != nil && *m.Until != 0
+	return ends || m.Highest != nil && *m.Highest != 0
 }

@@ -242,7 +242,7 @@ func raiseRules(b *fsm.RaiseRules) []string {
 	}
 	return []string{
 		fmt.Sprintf("Activates rules %d for the whole committee, %s enough nodes run release %s or a newer one.", b.Rules, from, name(b.Release)),
-		"Nodes with an older release stop then, until their operators upgrade them. This cannot be undone.",
+		"This cannot be undone.",
 	}
 }
 

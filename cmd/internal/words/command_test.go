@@ -3,6 +3,7 @@ package words
 import (
 	"bytes"
 	"errors"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -81,12 +82,12 @@ var examples = map[string]example{
 		}},
 		[]string{
 			"payer grant and provider sola, as version 2", "energy after 2025-10-09 08:53:20 UTC: 0.12 EUR", "per unit of the market, until 2025-10-09 09:53:20 UTC",
-			"the market's price, without an end", "ceiling: 500.00 EUR", "contract: SHA-256 5e00", "leave this command out of the pending ones",
+			"the market's price, without an end", "ceiling: 500.00 EUR", "contract: SHA-256 5e00", "settlement with fewer units",
 		},
 	},
 	"set_admin_rules": {
 		fsm.SetAdminRules{ThresholdHeader: threshold, Threshold: 3, DelayEpochs: 48},
-		[]string{"3 admins must sign", "wait for 48 epochs", "although it takes effect later"},
+		[]string{"3 admins must sign", "wait for 48 epochs", "while it still waits"},
 	},
 	"revoke_principal": {fsm.RevokePrincipal{ThresholdHeader: threshold, Principal: "cleo"}, []string{"Revokes all keys of cleo at once"}},
 	"set_account": {
@@ -241,6 +242,32 @@ func TestEveryCommandHasWords(t *testing.T) {
 			if !strings.Contains(text, want) {
 				t.Errorf("%s: no %q in\n%s", name, want, text)
 			}
+		}
+	}
+}
+
+func TestOlderProgramsTakeOneLine(t *testing.T) {
+	remark := regexp.MustCompile(`(?i).*\bolder\b.*`)
+	variants := map[string]any{
+		"set_admin_rules": fsm.SetAdminRules{ThresholdHeader: threshold, Threshold: 2},
+		"set_meters":      fsm.SetMeters{ThresholdHeader: threshold, Meters: []fsm.MeterChange{{Meter: "m", Highest: new(uint64(9))}}},
+		"raise_rules":     fsm.RaiseRules{ThresholdHeader: threshold, Rules: 3, Release: "v1.2.0"},
+	}
+	for _, name := range fsm.CommandNames() {
+		example, ok := examples[name]
+		if !ok {
+			example = treasuryExamples[name]
+		}
+		list := []envelope.Envelope{draft(t, name, example.payload)}
+		if other, has := variants[name]; has {
+			list = append(list, draft(t, name, other))
+		}
+		text, err := reader().Commands(list, make([]byte, 32))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if lines := remark.FindAllString(text, -1); len(lines) > 1 || len(strings.Join(lines, "")) > 80 {
+			t.Errorf("%s: want at most one line of 80 columns, found %q", name, lines)
 		}
 	}
 }

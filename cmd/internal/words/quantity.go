@@ -116,9 +116,9 @@ func largerMarket(minor string, money phrase.Money, market string) string {
 	for _, larger := range []string{"MWh", "GWh"} {
 		if n, ok := unit.Power(larger, market); ok && !strings.Contains(unit.Shift(minor, n), ".") {
 			return fmt.Sprintf(". A market in %[1]s holds it as %[2]s. If tallyvault market list shows none, add one:\n"+
-				"  tallyvault market set --market %[3]s --noun meter --unit %[1]s --unit-price %[2]s\n"+
-				"  tallyvault oracle weight --market %[3]s --oracle ORACLE --weight 1\n"+
-				"Register the meters in that market, or move them:\n  tallyvault meter move --meter METER --to-market MARKET",
+				"  tallyvault market set --market %[3]s --noun meter --unit %[1]s --unit-price %[2]s --post\n"+
+				"  tallyvault oracle weight --market %[3]s --oracle ORACLE --weight 1 --post\n"+
+				"Register the meters in that market, or move them:\n  tallyvault meter move --meter METER --to-market MARKET --post",
 				larger, money.Plain(unit.Shift(minor, n)), strings.ToLower(larger))
 		}
 	}

@@ -107,7 +107,7 @@ func TestParsePrice(t *testing.T) {
 		{"0.0315/TBh", "PBh", 2, "3150"},
 		{"0.003 per impressions", "k impressions", 2, "300"},
 		{"0.0812/kWh", "kWh", 2, "A market in MWh holds it as 81.20"},
-		{"0.0812", "kWh", 2, "--unit MWh --unit-price 81.20\n"},
+		{"0.0812", "kWh", 2, "--unit MWh --unit-price 81.20 --post\n"},
 		{"81.20/MWh", "kWh", 2, "A market in MWh holds it as 81.20"},
 		{"0.081234/kWh", "MWh", 2, "A market in GWh holds it as 81234.00"},
 		{"0.001", "m3", 2, "round it"},

@@ -1,6 +1,7 @@
 package words
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -40,12 +41,15 @@ func Columns(rows [][]string, right ...int) string {
 	return b.String()
 }
 
+// unbroken matches a word, or a command up to the end of its clause: a line break would cut it for one who copies it.
+var unbroken = regexp.MustCompile(`\(?tallyvault(?: (?:'[^'\n]*'|[.,;:]*[^\s.,;:])+)+\S*|\S+`)
+
 // Wrap breaks text at spaces into lines of at most width characters. All lines except the first
 // begin with indent. The result ends with a line end.
 func Wrap(text string, width int, indent string) string {
 	var b strings.Builder
 	line := 0
-	for i, word := range strings.Fields(text) {
+	for i, word := range unbroken.FindAllString(text, -1) {
 		n := utf8.RuneCountInString(word)
 		switch {
 		case i == 0:

@@ -36,3 +36,10 @@ func TestWrapped(t *testing.T) {
 		}
 	}
 }
+
+func TestWrapKeepsCommandsWhole(t *testing.T) {
+	got := Wrap("Record it: tallyvault deposit --amount 1.50 --reference 'a,  b' --post. Then wait.", 20, "")
+	if want := "Record it:\ntallyvault deposit --amount 1.50 --reference 'a,  b' --post.\nThen wait.\n"; got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+}

@@ -28,6 +28,8 @@ var commands = script.Commands{
 	"killat":     killAt,
 	"ends":       ends,
 	"halt":       halt,
+	"interrupt":  interrupt,
+	"nextrules":  useNextRules,
 	"hangup":     hangup,
 	"await":      await,
 	"leader":     leader,

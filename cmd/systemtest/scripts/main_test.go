@@ -13,6 +13,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/script"
 	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
+	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 // repository is the path from this package to the root of the clone.
@@ -34,6 +35,9 @@ func TestScripts(t *testing.T) {
 		RequireUniqueNames:  true,
 		Cmds:                script.With(commands),
 		Condition: func(name string) (bool, error) {
+			if name == "full" {
+				return testrun.Full(), nil
+			}
 			if name != "root" {
 				return false, fmt.Errorf("unknown condition %q", name)
 			}

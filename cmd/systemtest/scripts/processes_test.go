@@ -3,9 +3,11 @@
 package scripts
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -21,8 +23,9 @@ type runKey struct{}
 // A scriptRun is a running script, as the test that the rig needs.
 type scriptRun struct {
 	testing.TB
-	script *testscript.TestScript
-	nodes  map[string]*rig.Process
+	script  *testscript.TestScript
+	nodes   map[string]*rig.Process
+	program string // of the nodes, if it is not the one under test
 }
 
 func runOf(ts *testscript.TestScript) *scriptRun {
@@ -56,6 +59,15 @@ func scriptProcess(ts *testscript.TestScript, program string, args ...string) *e
 	return cmd
 }
 
+// nextrules: builds the program that knows one more number of rules, and uses it for the rest of the script.
+func useNextRules(ts *testscript.TestScript, neg bool, args []string) {
+	run := runOf(ts)
+	program, err := rig.Build(run.TempDir(), "-tags", "nextrules")
+	ts.Check(err)
+	run.program = program
+	ts.Setenv("PATH", filepath.Dir(program)+string(os.PathListSeparator)+ts.Getenv("PATH"))
+}
+
 // serve NAME FLAG...: runs tallyvault serve in the background and returns when it has printed
 // its addresses. Its output is in NAME.out, its log in NAME.log.
 func serveProcess(ts *testscript.TestScript, neg bool, args []string) {
@@ -67,7 +79,7 @@ func serveProcess(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(err)
 	defer out.Close()
 	cmd := rig.Shell{TB: run, Dir: ts.MkAbs(".")}.Command(context.Background(), "serve", args[1:]...)
-	cmd.Stdout = out
+	cmd.Path, cmd.Stdout = cmp.Or(run.program, cmd.Path), out
 	node := rig.StartLogged(run, cmd, ts.MkAbs(name+".log"))
 	run.nodes[name] = node
 	rig.Await(run, "the addresses of "+name, func() error {
@@ -115,6 +127,17 @@ func halt(ts *testscript.TestScript, neg bool, args []string) {
 		nodes = append(nodes, run.node(name))
 	}
 	rig.Stop(run, nodes...)
+}
+
+// interrupt NAME...: stops nodes as Ctrl-C does, and checks that they exit without an error.
+func interrupt(ts *testscript.TestScript, neg bool, args []string) {
+	run := runOf(ts)
+	for _, name := range args {
+		run.node(name).Signal(run, syscall.SIGINT)
+	}
+	for _, name := range args {
+		ts.Check(run.node(name).Wait(run))
+	}
 }
 
 // ends NAME REGEXP: waits until a node ends by itself with an error, and checks its log.

@@ -150,7 +150,7 @@ func (v *Verifier) Rule() string {
 	case v.witnesses != nil:
 		rule += "; and by " + v.witnesses.Words()
 	case v.unchecked:
-		rule += "; the outside witnesses that the committee requires were NOT checked (tallyvault receipt verify --witnesses)"
+		rule += "; the outside witnesses that the committee requires were NOT checked (tallyvault receipt verify RECEIPT --witnesses FILE)"
 	}
 	return rule
 }

@@ -43,7 +43,7 @@ func explainAgreement(s state, name string) (*api.Explanation, error) {
 		return len(out.Related) < maxNamed
 	})
 	if len(out.Waits) == 0 && len(shown.Warnings) > 0 {
-		out.Sentence += ". The admins can amend it: " + amend(payer, provider) + " --ceiling AMOUNT --until DATE --post"
+		out.Sentence += ". The admins can amend it: " + amend(payer, provider, " --until DATE")
 	}
 	if ofClaim {
 		out.Sentence += ". This shows its claim: tallyvault claim show " + phrase.Quote(name+"/"+month)
@@ -51,9 +51,9 @@ func explainAgreement(s state, name string) (*api.Explanation, error) {
 	return out, nil
 }
 
-// amend returns the beginning of the command that changes an agreement.
-func amend(payer, provider string) string {
-	return "tallyvault agreement set --payer " + phrase.Quote(payer) + " --provider " + phrase.Quote(provider)
+// amend returns the command that changes the ceiling of an agreement, with further flags.
+func amend(payer, provider, flags string) string {
+	return "tallyvault agreement set --payer " + phrase.Quote(payer) + " --provider " + phrase.Quote(provider) + " --ceiling AMOUNT" + flags + " --post"
 }
 
 func linesText(s state, lines []api.AgreementLine) string {
@@ -108,7 +108,7 @@ func roomWait(s state, m oracle.Meter) api.Wait {
 			Sentence: "are credited with the meter's next reading, as far as the ceiling has room",
 		}
 	}
-	w := api.Wait{For: api.WaitCeiling, Who: adminsOf(s), Do: "raise the ceiling: " + amend(m.Payer, m.Provider) + " --ceiling AMOUNT --post"}
+	w := api.Wait{For: api.WaitCeiling, Who: adminsOf(s), Do: "raise the ceiling: " + amend(m.Payer, m.Provider, "")}
 	w.Sentence = fmt.Sprintf("are no debt, and are credited with a reading after %s %s", s.enoughAdmins(), w.Do)
 	return w
 }

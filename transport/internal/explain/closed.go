@@ -47,7 +47,7 @@ func explainClosed(s state, market string, number uint64) (*api.Explanation, err
 	case oracle.Decreasing:
 		suggestExchange(out, closed.Meter)
 	case oracle.OverCapacity:
-		remedy := "register the device under a new name: tallyvault meter register"
+		remedy := "register the device under a new name: tallyvault meter register --help"
 		if s.hasRules2() {
 			remedy = "raise it: " + meterSet(closed.Meter, "--capacity UNITS")
 		}

@@ -49,7 +49,7 @@ const disputesRunbook = "runbooks/disputes.md"
 
 // decisionWait returns who can end a dispute, and until when.
 func decisionWait(s state, d oracle.Dispute) api.Wait {
-	w := s.until(api.Wait{For: api.WaitDispute, Who: adminsOf(s), Do: "decide it: tallyvault dispute resolve"}, s.WindowEnd(d.Market, d.Ends), "it is dismissed, and the bond is returned")
+	w := s.until(api.Wait{For: api.WaitDispute, Who: adminsOf(s), Do: "decide it: tallyvault dispute resolve --help"}, s.WindowEnd(d.Market, d.Ends), "it is dismissed, and the bond is returned")
 	var missing []string
 	if !d.ProviderAgrees {
 		missing, w.Who = append(missing, s.Called(d.Provider)), append(w.Who, genesis.RoleProvider+"/"+d.Provider)

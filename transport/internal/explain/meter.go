@@ -152,7 +152,8 @@ const exchangeRunbook = "runbooks/meter-exchange.md"
 // suggestExchange adds to an explanation the way out for a register that fell. All later
 // readings of the meter would be rejected.
 func suggestExchange(out *api.Explanation, meter string) {
-	out.Sentence += ". If the device was exchanged or its register rolled over, the admins start the register anew: tallyvault meter exchange --meter " + phrase.Quote(meter)
+	out.Sentence += ". If the device was exchanged or its register rolled over, the admins start the register anew: tallyvault meter exchange --meter " + phrase.Quote(meter) +
+		" --register FIRST_VALUE --measured-at TIME --post"
 	out.Runbook = exchangeRunbook
 }
 

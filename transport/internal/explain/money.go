@@ -83,7 +83,7 @@ func coverText(s state, set api.Settlement) string {
 // settlementWait returns what an unreleased settlement is waiting for.
 func settlementWait(s state, set oracle.Settlement) (api.Wait, error) {
 	if set.Released || set.Suspended {
-		w := api.Wait{For: api.WaitDispute, Who: adminsOf(s), Do: "decide its disputes: tallyvault dispute resolve"}
+		w := api.Wait{For: api.WaitDispute, Who: adminsOf(s), Do: "decide its disputes: tallyvault dispute resolve --help"}
 		w.Sentence = "is released, except for a part that is disputed"
 		if set.Suspended {
 			w.Sentence = "waits for the end of a dispute before its payer must pay"
@@ -257,7 +257,7 @@ func explainProvider(s state, name string) (*api.Explanation, error) {
 func explainSuspension(s state, provider string, out *api.Explanation) error {
 	w := api.Wait{
 		For: api.WaitReadmission, Who: adminsOf(s),
-		Do: fmt.Sprintf("readmit it, signed by %s: tallyvault provider readmit %s", s.enoughAdmins(), phrase.Quote(provider)),
+		Do: fmt.Sprintf("readmit it, signed by %s: tallyvault provider readmit %s --reason TEXT --post", s.enoughAdmins(), phrase.Quote(provider)),
 	}
 	w.Sentence = "its new readings are refused until the admins " + w.Do
 	change, err := query.LastProviderChange(s.State, provider)

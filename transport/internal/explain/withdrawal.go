@@ -95,13 +95,13 @@ func transferWarnings(s state, w *api.Withdrawal) (text string) {
 func transferStep(s state, w *treasury.Withdrawal) (text, do string) {
 	const notSent = "was not sent: it was open at a recovery, and may have been cancelled in the part that was lost"
 	id, reference := phrase.Quote(w.ID.String()), fmt.Sprintf("%+q", w.Reference)
-	pay := "tallyvault treasury payout " + id + " --reference TEXT"
-	record := "tallyvault treasury record-payout " + id + " --reference " + phrase.Quote(w.Reference) + " --result paid"
+	pay := "tallyvault treasury payout " + id + " --reference TEXT --post"
+	record := "tallyvault treasury record-payout " + id + " --reference " + phrase.Quote(w.Reference) + " --result paid --post"
 	switch {
 	case waiting.IsNotSent(w) && s.hasRules2() && !w.Account.IsPayee():
 		return notSent + "; after a recall its owner has the money back and can ask again", "tallyvault treasury recall " + id + " --post"
 	case waiting.IsNotSent(w):
-		return notSent + "; ask its recipient before it is paid", "tallyvault treasury payouts --retry"
+		return notSent + "; ask its recipient before it is paid", "tallyvault treasury payouts --retry --post"
 	case w.State == treasury.Requested:
 		return "waits for the admins to record a reference and make the bank transfer under it", pay
 	case w.State == treasury.Failed:

@@ -180,7 +180,7 @@ func (a adviser) unchanged(j governor.Judgement) (next, command string) {
 	case !j.Steady:
 		return fmt.Sprintf("After %s more like that it is steady. Wait.", phrase.Count(uint64(a.rules.Enter-j.Streak), "epoch")), ""
 	case a.stage == oracle.StageRehearsal:
-		return "The market can go live.", "tallyvault market set --market " + phrase.Quote(a.market) + " --stage live"
+		return "The market can go live.", "tallyvault market set --market " + phrase.Quote(a.market) + " --stage live --post"
 	}
 	return "There is nothing to do.", ""
 }

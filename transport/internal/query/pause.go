@@ -26,7 +26,7 @@ const RecoveryRunbook = "runbooks/recover-committee.md#compare-the-bank-statemen
 func Pauses(s State, r rights.Reader) []api.Pause {
 	list := []api.Pause{}
 	for _, scope := range s.Book().PausedScopes() {
-		p := api.Pause{Scope: scope, Ends: fmt.Sprintf("when %d admins sign: tallyvault treasury unpause --scope %s", s.View.AdminRules().Threshold, phrase.Quote(scope))}
+		p := api.Pause{Scope: scope, Ends: fmt.Sprintf("when %d admins sign: tallyvault treasury unpause --scope %s --post", s.View.AdminRules().Threshold, phrase.Quote(scope))}
 		if scope == treasury.ScopeAll && len(s.Alarms()) > 0 {
 			p.Alarm = s.Alarms()[0]
 			p.Ends = "when the alarm has been resolved, see " + AlarmsRunbook

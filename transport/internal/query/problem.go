@@ -135,7 +135,7 @@ func WordingOf(r *fsm.Refusal) (cause, recovery string) {
 			return "You have already voted on this disbursement, and a vote cannot be changed.", "No further step is needed."
 		case fields["current"] == "no_electorate":
 			return "The market has no oracles yet. Their weights count from the next epoch on.",
-				"Wait for the next epoch. If the market has no weights, the admins set them: tallyvault oracle weight."
+				"Wait for the next epoch. If the market has no weights, the admins set them: tallyvault oracle weight --market MARKET --oracle ORACLE --weight 1 --post."
 		case fields["provider"] != "":
 			return "The provider is " + fields["current"] + " already.", "No further step is needed."
 		case fields["current"] == fsm.Deposited:

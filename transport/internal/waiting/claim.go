@@ -142,7 +142,7 @@ func ClaimStage(v *fsm.View, c *api.Claim, markets map[string]*claim.Sums, open 
 	case c.Payable != "0":
 		set(api.ClaimPayable, Admins, "tallyvault claim pay "+name+" --post", "The admins can pay %s.", money.Amount(c.Payable))
 	case sent >= 0 && c.Payments[sent].State == treasury.Failed.String():
-		set(api.ClaimSent, Admins, "tallyvault treasury payouts --retry", "The transfer %s has failed.", c.Payments[sent].Reference)
+		set(api.ClaimSent, Admins, "tallyvault treasury payouts --retry --post", "The transfer %s has failed.", c.Payments[sent].Reference)
 	case sent >= 0:
 		set(api.ClaimSent, Admins, "tallyvault treasury record-payout --statement FILE --post", "The bank has not confirmed the transfer %s yet.", c.Payments[sent].Reference)
 	case c.Amounts.Paid != "0":

@@ -91,7 +91,7 @@ func (m *matcher) doubt(r *Result, spare spareDeposits) {
 	case d == nil:
 		r.settle(Open, fmt.Sprintf("the books have another amount for %q, %s", r.typed.Reference, m.amount(r.typed.Amount)), "")
 	case d.Waits != "":
-		r.settle(Open, fmt.Sprintf("ANOTHER deposit with its reference waits for signatures, of %s for %s", m.amount(d.Amount), d.Account), "do not approve it: tallyvault command decline "+phrase.Quote(d.Waits))
+		r.settle(Open, fmt.Sprintf("ANOTHER deposit with its reference waits for signatures, of %s for %s", m.amount(d.Amount), d.Account), "do not approve it: tallyvault command decline "+phrase.Quote(d.Waits)+" --reason TEXT")
 	case m.isReversed(d):
 		r.settle(Open, fmt.Sprintf("its deposit %q, of %s for %s, was reversed, and the right one is not recorded", d.Reference, m.amount(d.Amount), d.Account),
 			m.depositCommand(r.account, r.Amount, payouts.CorrectionOf+d.Reference))

@@ -313,7 +313,7 @@ func (m *matcher) concludeRejected(r *Result, p *Record) {
 func (r *Result) change(p *Record, state treasury.WithdrawalState, reason, next string) {
 	if i := slices.IndexFunc(p.Proposals, func(w Proposal) bool { return w.State != state.String() }); i >= 0 {
 		r.note(Open, fmt.Sprintf("the payout %q is %s, but ANOTHER result waits for signatures: %s", p.Reference, state, p.Proposals[i].State),
-			"its author takes it back: tallyvault command decline "+phrase.Quote(p.Proposals[i].Command))
+			"its author takes it back: tallyvault command decline "+phrase.Quote(p.Proposals[i].Command)+" --reason TEXT")
 		return
 	}
 	if len(p.Proposals) > 0 {

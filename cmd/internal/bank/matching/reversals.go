@@ -246,7 +246,7 @@ func (m *matcher) depositReversed(r *Result, d *Record, held holds) {
 		r.Next = resultCommand(begun[i], treasury.Paid)
 	}
 	if d.Waits != "" {
-		r.Next = "do not approve it: tallyvault command decline " + phrase.Quote(d.Waits)
+		r.Next = "do not approve it: tallyvault command decline " + phrase.Quote(d.Waits) + " --reason TEXT"
 	}
 	held.again(r, d)
 }

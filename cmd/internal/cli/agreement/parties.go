@@ -53,7 +53,7 @@ func (p *plan) register(r row, rows []row) error {
 	p.payloads[companyStep] = append(p.payloads[companyStep],
 		&fsm.RegisterPrincipal{Principal: s.Principal, Role: s.Role, DisplayName: s.DisplayName, Scopes: keys.ScopesOf(p.c), PublicKey: s.PublicKey, Proof: s.Proof})
 	if s.HasPaperKey() {
-		p.warn("The key on paper of %s works only after a further step: tallyvault key register %s", s.Principal, phrase.Quote(p.path(r, keyCell)))
+		p.warn("The key on paper of %s works only after a further step: tallyvault key register %s --post", s.Principal, phrase.Quote(p.path(r, keyCell)))
 	}
 	if p.delayed && !p.c.Bool("gateway") && slices.ContainsFunc(rows, func(r row) bool { return r.has(accountCell) }) {
 		p.warn("The new keys can withdraw to any account while the accounts wait for the admins' delay. With --gateway they can only submit readings.")

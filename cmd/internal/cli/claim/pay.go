@@ -106,7 +106,7 @@ func (r *run) payouts(claims []api.Claim) (rows []fsm.PayoutRow, left []string, 
 		taken := slices.ContainsFunc(c.Payments, func(made api.ClaimPayment) bool { return made.Part == part })
 		switch decided := slices.Contains([]string{api.ClaimPayable, api.ClaimSent, api.ClaimPaid, api.ClaimClosed}, c.Stage); {
 		case slices.ContainsFunc(c.Payments, func(made api.ClaimPayment) bool { return made.State == treasury.Failed.String() }):
-			left = append(left, c.Name()+": a transfer has failed, and is made again with tallyvault treasury payouts --retry")
+			left = append(left, c.Name()+": a transfer has failed, and is made again with tallyvault treasury payouts --retry --post")
 		case taken && r.c.IsSet("part"), decided && p.Amount.IsZero():
 			r.say("%s: %s\n", c.Name(), c.Sentence)
 		case !decided && p.Amount.IsZero():

@@ -246,7 +246,7 @@ func (s *submission) plan(m api.Meter, list []delivery) {
 func (s *submission) startOf(m api.Meter, w row, line int) (register uint64, since int64, ok bool) {
 	switch {
 	case m.Base == nil:
-		s.problem(line, "meter %s has no start. The admins set it: tallyvault meter set --start 0 --counts-from DAY", m.Meter)
+		s.problem(line, "meter %s has no start. The admins set it: tallyvault meter set --meter %s --start 0 --counts-from DAY --post", m.Meter, phrase.Quote(m.Meter))
 		return 0, 0, false
 	case s.endOf(m) <= max(m.CountsFrom, (s.name.Month-1).End()):
 		s.problem(line, "meter %s does not count in %s: it was registered for a later time, or retired before", m.Meter, s.name.Month)

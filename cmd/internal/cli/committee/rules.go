@@ -207,7 +207,7 @@ func (r committeeRules) String() string {
 		fmt.Fprintf(&b, "\nRules %d become active at height %s or later, once %s in operation know them.\n",
 			r.Next.Rules, phrase.Number(uint64(r.Next.FromHeight)), phrase.Count(uint64(r.Needed), "node"))
 	case know >= r.Needed:
-		fmt.Fprintf(&b, "\n%s know rules %d, and %d are enough. The admins can activate them: tallyvault rules raise\n", phrase.Count(uint64(know), "node"), r.Active+1, r.Needed)
+		fmt.Fprintf(&b, "\n%s know rules %d, and %d are enough. The admins can activate them: tallyvault rules raise --newest --post\n", phrase.Count(uint64(know), "node"), r.Active+1, r.Needed)
 	case know > 0:
 		fmt.Fprintf(&b, "\nRules %d can be activated once %s know them.\n", r.Active+1, phrase.Count(uint64(r.Needed), "node"))
 	}

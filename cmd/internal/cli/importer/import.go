@@ -182,7 +182,8 @@ func planImport(ctx context.Context, c *cli.Context, node *client.Client, file i
 		m, ok := d.meters[n.ID]
 		switch {
 		case !ok:
-			out.Wrong = fmt.Sprintf("meter %s is not registered: tallyvault meter register --meter %s --market %s", n.ID, phrase.Quote(n.ID), phrase.Quote(market.Market))
+			out.Wrong = fmt.Sprintf("meter %s is not registered: tallyvault meter register --meter %s --market %s "+
+				"--provider NAME --payer NAME --capacity QUANTITY --interval TIME --post", n.ID, phrase.Quote(n.ID), phrase.Quote(market.Market))
 		case m.Market != d.market.Market:
 			out.Wrong = fmt.Sprintf("meter %s belongs to market %s", n.ID, m.Market)
 		}

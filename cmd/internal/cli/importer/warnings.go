@@ -33,7 +33,7 @@ func cutAtLimits(p *intake.Plan, m api.Meter) (leftOut []string) {
 		from = p.Mark.Register
 	}
 	lost := fmt.Sprintf("%s with %s", phrase.Count(uint64(len(p.Readings)-n), "reading"), unit.Quantity(p.Readings[len(p.Readings)-1].Register-from, m.Decimals, m.Unit))
-	why := fmt.Sprintf("meter %s may show at most %s. Not sent: %s. The admins can raise the limit: tallyvault meter set --meter %s --highest REGISTER",
+	why := fmt.Sprintf("meter %s may show at most %s. Not sent: %s. The admins can raise the limit: tallyvault meter set --meter %s --highest REGISTER --post",
 		m.Meter, unit.Quantity(uint64(m.Highest), m.Decimals, m.Unit), lost, phrase.Quote(m.Meter))
 	if retired(p.Readings[n]) {
 		why = fmt.Sprintf("meter %s is retired since %s. Not sent: %s. If it was moved, import the file for its successor, with --meter %s",

@@ -161,7 +161,7 @@ func createOnPaper(c *cli.Context, owner publickey.File) error {
 	if err != nil {
 		return err
 	}
-	shell.PrintMessage(c, "Created key %s of %s %s. It works once the admins have run: tallyvault key register %s\n", s.KeyID(), s.Role, s.Principal, phrase.Quote(public))
+	shell.PrintMessage(c, "Created key %s of %s %s. It works once the admins have run: tallyvault key register %s --post\n", s.KeyID(), s.Role, s.Principal, phrase.Quote(public))
 	return printPaper(c, s.Principal, "your key", key.Text(s.Principal+", on paper"), public)
 }
 

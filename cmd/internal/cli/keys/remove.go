@@ -67,7 +67,7 @@ func (r *removal) plan(ctx context.Context, c *cli.Context, node *client.Client)
 	case len(keys) == 0:
 		return shell.WithAdvice(fmt.Errorf("this key finds no %s %q", r.role, r.name), "Check the name: tallyvault %s list.", r.role)
 	case keys[0].Role != r.role:
-		return shell.Usage("%s is %s: tallyvault %s remove %s", r.name, article(keys[0].Role), keys[0].Role, phrase.Quote(r.name))
+		return shell.Usage("%s is %s: tallyvault %s remove %s --post", r.name, article(keys[0].Role), keys[0].Role, phrase.Quote(r.name))
 	}
 	if slices.ContainsFunc(keys, func(k api.Key) bool { return k.Live }) {
 		r.revocations = 1
@@ -106,7 +106,7 @@ func (r *removal) planHouses(ctx context.Context, c *cli.Context, node *client.C
 			continue
 		case len(house.Members) == 0 && needed:
 			return shell.WithAdvice(fmt.Errorf("%s is the only member of the house %s, whose approval payments need", r.name, h.House),
-				"Name a successor first: tallyvault treasury set-house --house %s --member NAME=1. To end a key at once: tallyvault key revoke.", phrase.Quote(h.House))
+				"Name a successor first: tallyvault treasury set-house --house %s --member NAME=1 --post. To end a key at once: tallyvault key revoke KEY --post.", phrase.Quote(h.House))
 		}
 		r.houses = append(r.houses, house)
 		shell.PrintMessage(c, "%s leaves the house %s. Votes that are open keep the old house, and lack this vote.\n", r.name, h.House)
@@ -132,7 +132,7 @@ func (r *removal) checkPosted(ctx context.Context, node *client.Client) error {
 		}
 		if id := signing.ShortID(p.Command); effect != "" && !slices.Equal(p.Signers, []string{r.name}) {
 			return shell.WithAdvice(fmt.Errorf("the posted command %s %s, and must be decided first", id, effect),
-				"Nothing was signed. Have it approved, or declined by its signers: tallyvault command show %s. To end a key at once: tallyvault key revoke.", phrase.Quote(id))
+				"Nothing was signed. Have it approved, or declined by its signers: tallyvault command show %s. To end a key at once: tallyvault key revoke KEY --post.", phrase.Quote(id))
 		}
 	}
 	return err
@@ -166,15 +166,15 @@ func (r *removal) describeMoney(ctx context.Context, c *cli.Context, node *clien
 	for _, a := range accounts {
 		byID[a.Account] = a
 	}
-	pay := "It has no registered account. The admins can pay it out once it has one: tallyvault account set"
+	pay := "It has no registered account. The admins can pay it out once it has one: tallyvault account set NAME ADDRESS --post"
 	if address := byID[id].PayoutAddress; address != "" {
-		pay = fmt.Sprintf("The admins can pay it to %+q without a request: tallyvault treasury payout", address)
+		pay = fmt.Sprintf("The admins can pay it to %+q without a request: tallyvault treasury payout --to NAME --amount AMOUNT --reference TEXT --post", address)
 	}
-	shell.PrintMessage(c, "The money of %s stays its own: %s available, %s held.\n%s\nIts open withdrawals can still be paid, or cancelled: tallyvault treasury recall\n",
+	shell.PrintMessage(c, "The money of %s stays its own: %s available, %s held.\n%s\nIts open withdrawals can still be paid, or cancelled: tallyvault treasury recall ID --post\n",
 		r.name, money.Amount(cmp.Or(byID[id].Balance, "0")), money.Amount(cmp.Or(byID[id+"/held"].Balance, "0")), pay)
 	meters = slices.DeleteFunc(meters, func(m api.Meter) bool { return m.Until != 0 || m.Provider != r.name && m.Payer != r.name })
 	if len(meters) > 0 {
-		shell.PrintMessage(c, "It has %s without an end, whose accepted readings are still paid: tallyvault meter retire\n", phrase.Count(uint64(len(meters)), "meter"))
+		shell.PrintMessage(c, "It has %s without an end, whose accepted readings are still paid: tallyvault meter retire METER --post\n", phrase.Count(uint64(len(meters)), "meter"))
 	}
 	return nil
 }

@@ -91,7 +91,7 @@ func nextRow(ctx context.Context, c *cli.Context, node *client.Client) (row gene
 			err = ApplyRowFlags(c, m.words.Money, &row, &m.genesis.Genesis)
 		}
 		if err == nil {
-			shell.PrintMessage(c, "A new market has no oracle, and refuses readings until one has a weight: tallyvault oracle weight --market %s\n\n", phrase.Quote(row.Market))
+			shell.PrintMessage(c, "A new market has no oracle, and refuses readings until one has a weight: tallyvault oracle weight --market %s --oracle ORACLE --weight 1 --post\n\n", phrase.Quote(row.Market))
 		}
 		return row, 0, err
 	}
@@ -125,8 +125,8 @@ func checkNoMeters(ctx context.Context, node *client.Client, row genesis.Market,
 	return shell.WithAdvice(fmt.Errorf("--unit %s: market %s has %s, and each %s of a register would be paid as one %[1]s",
 		phrase.Escape(next), row.Market, phrase.Count(uint64(len(meters)), "meter"), phrase.Escape(row.Unit)),
 		"Move the meters to a market with that unit. The first command adds one:\n"+
-			"  tallyvault market set --market MARKET --noun %s --unit %s --unit-price PRICE\n"+
-			"  tallyvault oracle weight --market MARKET --oracle ORACLE --weight 1\n  tallyvault meter move --meter METER --to-market MARKET",
+			"  tallyvault market set --market MARKET --noun %s --unit %s --unit-price PRICE --post\n"+
+			"  tallyvault oracle weight --market MARKET --oracle ORACLE --weight 1 --post\n  tallyvault meter move --meter METER --to-market MARKET --post",
 		phrase.Quote(row.Noun), phrase.Quote(next))
 }
 

@@ -182,7 +182,7 @@ func refusalOf(ch fsm.MeterChange, m api.Meter) error {
 	switch id := phrase.Quote(ch.Meter); {
 	case resets(ch) && isFixed(m):
 		return fmt.Errorf("meter %s has a reading that counts, so its market, parties, decimals, start and counts from are fixed. "+
-			"Give it a successor (tallyvault meter move --meter %[1]s), or a new register (tallyvault meter exchange --meter %[1]s)", id)
+			"Give it a successor (tallyvault meter move --help), or a new register (tallyvault meter exchange --help)", id)
 	case resets(ch) && m.Pending > 0:
 		return fmt.Errorf("meter %s still has %s. Wait until the oracles have closed them: tallyvault explain meter/%[1]s", id, phrase.Count(uint64(m.Pending), "open reading"))
 	case ch.Until != nil && m.Base != nil && m.Until == movedEnd(m):
@@ -196,7 +196,7 @@ func refusalOf(ch fsm.MeterChange, m api.Meter) error {
 		return fmt.Errorf("meter %s counts up to %s already, so it cannot end at %s: name a later time", ch.Meter, words.Time(base.MeasuredAt), words.Time(until))
 	}
 	if highest := *cmp.Or(ch.Highest, new(uint64(m.Highest))); highest != 0 && highest < uint64(base.Register) && cmp.Or(ch.Highest, ch.Start) != nil {
-		return fmt.Errorf("the register of meter %s is above the highest one, so no reading could count; to end the meter: tallyvault meter retire", ch.Meter)
+		return fmt.Errorf("the register of meter %s is above the highest one, so no reading could count; to end the meter: tallyvault meter retire METER --post", ch.Meter)
 	}
 	return nil
 }

@@ -153,7 +153,7 @@ func checkSuccessors(c *cli.Context, node *client.Client, moves []move) error {
 			warnings = append(warnings, fmt.Sprintf("the end at %s does not move along: give it to the successor with tallyvault meter retire", words.Time(m.old.Until)))
 		}
 		if m.unattended {
-			warnings = append(warnings, fmt.Sprintf("no oracle has a weight in market %s, so it refuses readings: tallyvault oracle weight --market %[1]s", market))
+			warnings = append(warnings, fmt.Sprintf("no oracle has a weight in market %s, so it refuses readings: tallyvault oracle weight --market %[1]s --oracle ORACLE --weight 1 --post", market))
 		}
 	}
 	slices.Sort(warnings)

@@ -155,7 +155,7 @@ func meterRetire(c *cli.Context, node *client.Client) error {
 	err = l.each(func(r listedMeter) error {
 		m, err := s.meter(r)
 		if strings.EqualFold(r.cells["until"], none) {
-			return fmt.Errorf("a retirement needs a time; to undo one: tallyvault meter set --meter %s --until none", phrase.Quote(m.Meter))
+			return fmt.Errorf("a retirement needs a time; to undo one: tallyvault meter set --meter %s --until none --post", phrase.Quote(m.Meter))
 		}
 		if r.cells["until"] == "" {
 			r.cells["until"] = time.UnixMilli(endOf(m, s.calendar.Now)).UTC().Format(time.RFC3339Nano)

@@ -104,7 +104,7 @@ func (s meterState) move(r listedMeter, there api.Meter, toSign int64) (m move, 
 	}
 	old := m.old
 	if old.Base == nil {
-		return m, fmt.Errorf("meter %s has no reading yet, so it needs no successor: tallyvault meter set --meter %[1]s", phrase.Quote(old.Meter))
+		return m, fmt.Errorf("meter %s has no reading yet, so it needs no successor: tallyvault meter set --help", phrase.Quote(old.Meter))
 	}
 	market, err := s.market(cmp.Or(r.cells["to market"], old.Market))
 	if err != nil {

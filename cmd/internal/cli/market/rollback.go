@@ -41,7 +41,7 @@ func marketRollback(ctx context.Context, c *cli.Context, node *client.Client) er
 	undoable := m.undoable()
 	if len(undoable) == 0 {
 		return shell.WithAdvice(fmt.Errorf("market %s has no change that can be rolled back", m.Market.Market),
-			"tallyvault market history %s shows all changes. To bring old parameters back, set them: tallyvault market set.", phrase.Quote(m.Market.Market))
+			"tallyvault market history %s shows all changes. To bring old parameters back, set them: tallyvault market set --help.", phrase.Quote(m.Market.Market))
 	}
 	change := undoable[len(undoable)-1]
 	if c.IsSet("activation-epoch") {

@@ -112,7 +112,7 @@ func (m marketState) text() string {
 	if p := m.Previous; p != nil {
 		last := uint64(p.RollbackUntil)
 		fmt.Fprintf(&b, "\nChanged with epoch %d:\n%s", p.ChangedEpoch, changeTable(m.words, p.MarketRow.Parameters(), m.MarketRow.Parameters()))
-		fmt.Fprintf(&b, "This can be rolled back until the end of epoch %d, at about %s: tallyvault market rollback %s --activation-epoch %d\n",
+		fmt.Fprintf(&b, "This can be rolled back until the end of epoch %d, at about %s: tallyvault market rollback %s --activation-epoch %d --post\n",
 			last, m.startOf(last+1), phrase.Quote(m.Market.Market), p.ChangedEpoch)
 	}
 	return b.String()

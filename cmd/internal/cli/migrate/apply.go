@@ -182,7 +182,7 @@ func printMigration(c *cli.Context, r migrate.Report) error {
 	case r.Complete && r.Whole:
 		text += "\nThe migration is complete: all balances and registers agree. Gateways and oracle agents can start with the new genesis.\n"
 	case r.Complete:
-		text += "\nYour part is complete. The admins see whether all is: tallyvault migrate check\n"
+		text += "\nYour part is complete. The admins see whether all is: tallyvault migrate check DIR --key FILE\n"
 	}
 	if err := printResult(c, r, text); err != nil || r.Complete {
 		return err
@@ -190,5 +190,5 @@ func printMigration(c *cli.Context, r migrate.Report) error {
 	if len(r.Waiting) == 0 {
 		return shell.WithAdvice(errors.New("the new cluster differs from the old one"), "Nothing is left to sign, and gateways can start. Correct the differences above by hand; this check goes on naming them.")
 	}
-	return shell.WithAdvice(errors.New("the migration is not complete"), "Start no gateway yet. When the others have acted, run tallyvault migrate apply again.")
+	return shell.WithAdvice(errors.New("the migration is not complete"), "Start no gateway yet. When the others have acted, repeat tallyvault migrate apply.")
 }

@@ -62,7 +62,7 @@ func checkFindings(ctx context.Context, node *client.Client, list []fsm.Exclusio
 		return err
 	}
 	return shell.WithAdvice(fmt.Errorf("--exclude: the reason %s needs rules 2, and the committee follows rules 1", list[at].Reason),
-		"Give rate, step, night or dark, or ask the admins to activate the rules: tallyvault rules raise. Nothing was signed.")
+		"Give rate, step, night or dark, or ask the admins to activate the rules: tallyvault rules raise --newest --post. Nothing was signed.")
 }
 
 // warnOfCredited says if a total has more new units than its reading adds. No total takes back units that were credited.

@@ -44,7 +44,7 @@ func Describe(c *cli.Context, text string) {
 	if d := dialogOf(c); d != nil {
 		d.Describe(phrase.Escape(text))
 	} else {
-		PrintMessage(c, "%s", text)
+		writeMessage(c, text)
 	}
 }
 

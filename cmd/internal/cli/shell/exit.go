@@ -70,6 +70,8 @@ type commandError struct {
 	money   phrase.Money
 	// saved lists the saved values that it used. The person may have forgotten them.
 	saved string
+	// complete is [WithOwnFlags] for this command.
+	complete func(string) string
 }
 
 func (e *commandError) Error() string { return e.err.Error() }
@@ -90,12 +92,16 @@ func Report(err error, stderr io.Writer) int {
 	if status, ok := errors.AsType[ExitStatus](err); ok {
 		return int(status)
 	}
+	complete := func(text string) string { return text }
+	if failed, ok := errors.AsType[*commandError](err); ok {
+		complete = failed.complete
+	}
 	// An error of writing to stderr cannot be reported anywhere.
 	say := func(format string, args ...any) {
 		_, _ = io.WriteString(stderr, phrase.Escape(shortened(fmt.Sprintf(format, args...))))
 	}
 	if wrong, ok := errors.AsType[*UsageError](err); ok {
-		say("%s", wrong.explain(err))
+		say("%s", wrong.explain(err, complete))
 		return ExitUsage
 	}
 	command, saved, money := "tallyvault", "", phrase.Money{}
@@ -114,12 +120,12 @@ func Report(err error, stderr io.Writer) int {
 	case errors.Is(err, context.Canceled):
 		text, next = "interrupted", ""
 	}
-	say("%s: %s\n", command, text)
+	say("%s: %s\n", command, complete(text))
 	if advice, ok := errors.AsType[*adviceError](err); ok {
 		next = advice.next
 	}
 	if next != "" {
-		say("  %s\n", next)
+		say("  %s\n", complete(next))
 	}
 	if saved != "" {
 		say("  Saved by \"tallyvault use\": %s.\n", saved)
@@ -134,7 +140,7 @@ func needsRelease(command string, err error) bool {
 }
 
 // explain describes a mistake in the command line, with the help that explains the usage.
-func (e *UsageError) explain(whole error) string {
+func (e *UsageError) explain(whole error, complete func(string) string) string {
 	text, next := words.Cause(whole)
 	text = "tallyvault: " + text + "\n"
 	if len(e.Meant) > 0 {
@@ -144,7 +150,7 @@ func (e *UsageError) explain(whole error) string {
 		next = advice.next
 	}
 	if next != "" {
-		text += "  " + next + "\n"
+		text += "  " + complete(next) + "\n"
 	}
 	if e.Command != "" {
 		text += "  See " + e.Command + " --help.\n"
@@ -170,6 +176,7 @@ func ExplainError(c *cli.Context, err error) error {
 		return nil
 	}
 	failed := &commandError{err: err, command: c.Command.HelpName, money: KnownMoney(c)}
+	failed.complete = func(text string) string { return WithOwnFlags(c, text) }
 	if !errors.Is(err, ErrDeclined) {
 		failed.saved = savedWords(c)
 	}

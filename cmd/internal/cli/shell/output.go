@@ -23,7 +23,11 @@ import (
 // PrintMessage writes a message for people to standard error. Its own failure cannot be
 // reported anywhere.
 func PrintMessage(c *cli.Context, format string, args ...any) {
-	_, _ = io.WriteString(c.App.ErrWriter, phrase.Escape(fmt.Sprintf(format, args...)))
+	writeMessage(c, WithOwnFlags(c, fmt.Sprintf(format, args...)))
+}
+
+func writeMessage(c *cli.Context, text string) {
+	_, _ = io.WriteString(c.App.ErrWriter, phrase.Escape(text))
 }
 
 // OnTerminal reports whether a person reads a stream. Programs get the same bytes from every release.
@@ -37,7 +41,7 @@ func Brief(c *cli.Context, w io.Writer) bool { return OnTerminal(w) && !c.Bool("
 
 // Printf writes a result as text or as one line of JSON. It escapes control characters.
 func Printf(c *cli.Context, format string, args ...any) error {
-	return WriteResult(c, phrase.Escape(fmt.Sprintf(format, args...)))
+	return WriteResult(c, phrase.Escape(ForOutput(c, fmt.Sprintf(format, args...))))
 }
 
 // WriteResult writes a result that may contain escape sequences for the terminal.

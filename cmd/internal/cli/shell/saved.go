@@ -83,9 +83,13 @@ func TakesSaved(c *cli.Context, name string) bool {
 	if command.Name == "import" && c.Bool("dry-run") {
 		return false // without --genesis it asks no node
 	}
-	signsAlone := c.Bool("post") || slices.Contains(addsOwnSignature, command.HelpName)
 	_, several := command.Flags[i].(*cli.StringSliceFlag)
-	return name != "key" || !several || signsAlone
+	return name != "key" || !several || signsAlone(c)
+}
+
+// signsAlone reports whether one person signs now, and leaves the rest to others.
+func signsAlone(c *cli.Context) bool {
+	return c.Bool("post") || slices.Contains(addsOwnSignature, c.Command.HelpName)
 }
 
 // ReadingKey returns the file of the key that signs requests to read, or "". Commands that

@@ -144,7 +144,7 @@ func approve(c *cli.Context, g *genesis.Signed, in client.Inbox, group []client.
 	case len(group) > 1:
 		return approveBatch(c, g, batchOf(group), signed)
 	case signed:
-		shell.PrintMessage(c, "You have signed %s %s before.\n", CommandName(e), ShortID(e))
+		shell.PrintMessage(c, "You have signed %s %s before. Another admin signs with her own --key.\n", CommandName(e), ShortID(e))
 	default:
 		if e, err = ReviewAndSign(c, e, g); err != nil {
 			return err

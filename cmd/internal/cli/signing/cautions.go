@@ -40,7 +40,7 @@ func keylessVoters(h genesis.House, keys []api.Key, brackets []genesis.Bracket) 
 	}
 	effect := "so they can still approve payments"
 	if tally.Approve < tally.Required() {
-		effect = "so the QUORUM CANNOT BE REACHED. Name other members: tallyvault treasury set-house"
+		effect = "so the QUORUM CANNOT BE REACHED. Name other members: tallyvault treasury set-house --help"
 	}
 	return fmt.Sprintf("  CAUTION: the house %s gives weight to %s, WITHOUT A VALID KEY.\n  The others have %d of %d, and its highest quorum needs %d, %s.\n",
 		h.House, phrase.List(keyless, "and"), tally.Approve, tally.Total, tally.Required(), effect)

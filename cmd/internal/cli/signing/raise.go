@@ -44,12 +44,12 @@ func (r *review) checkRules(ctx context.Context) error {
 		return nil //nolint:nilerr // without an answer, the cluster decides
 	}
 	stop := fmt.Errorf("%s needs rules 2, and the committee follows rules 1", r.list[0].Name())
-	first, noted := "The admins activate them: tallyvault rules raise --key FILE --post", shell.Noted(r.c)
+	first, noted := "The admins activate them: tallyvault rules raise --newest --post", shell.Noted(r.c)
 	switch {
 	case s.Rules.Next != nil:
 		first = fmt.Sprintf("They become active at height %s or later: tallyvault rules show", phrase.Number(uint64(s.Rules.Next.FromHeight)))
 	case s.Rules.Known < 2 || slices.ContainsFunc(s.Peers, func(p api.Peer) bool { return p.KnownRules < 2 }):
-		first = "Not every node is known to have them. Upgrade the nodes (tallyvault rules show), and activate the rules: tallyvault rules raise"
+		first = "Not every node is known to have them. Upgrade the nodes (tallyvault rules show), and activate the rules: tallyvault rules raise --newest --post"
 	case noted[errRaised]:
 		first = "The other admins must approve the activation first: tallyvault command pending"
 	case sends(r.c) && !r.c.Bool("yes") && shell.OnTerminal(r.c.App.ErrWriter):

@@ -52,9 +52,9 @@ type mention struct {
 func (t thing) otherWay() string {
 	switch t.kind {
 	case kindMeter:
-		return ": tallyvault meter show prints its terms, and tallyvault meter set changes them"
+		return ": tallyvault meter show METER prints its terms, and tallyvault meter set changes them"
 	case kindReference:
-		return ", and counts only once: another payment, or a correction after tallyvault deposit reverse, needs its own reference"
+		return ", and counts only once: another payment, or a correction after a reversal, needs its own reference"
 	}
 	return ", which cannot be changed or repeated"
 }

@@ -51,7 +51,7 @@ func submit(c *cli.Context) error {
 			return err
 		}
 		if len(e.Signatures) == 0 {
-			return shell.WithAdvice(fmt.Errorf("%s is not signed", path), "Sign it first: tallyvault sign %s --key FILE.", phrase.Quote(path))
+			return shell.WithAdvice(fmt.Errorf("%s is not signed", path), "Sign it first: tallyvault sign %s --key FILE --submit.", phrase.Quote(path))
 		}
 		list = append(list, e)
 	}

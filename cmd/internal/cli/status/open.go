@@ -92,6 +92,7 @@ func open(c *cli.Context, nested shell.Nested) error {
 	}
 	access := &access{node: node}
 	config := explorer.Config{Genesis: g, Name: name, Prefix: prefix, Own: true, Clock: time.Now, Read: readThrough(node, access), Posted: postedThrough(node, g)}
+	config.Complete = func(command string) string { return shell.WithOwnFlags(c, command) }
 	site := "http://" + listener.Addr().String()
 	shown := site + prefix + "/"
 	if c.NArg() == 1 {

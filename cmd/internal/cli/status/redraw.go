@@ -47,7 +47,7 @@ func (p *statusPoller) draw(out clusterStatus, first bool) error {
 			return err
 		}
 	}
-	return shell.WriteResult(p.c, frame(phrase.Escape(text+"\n"+footer), width, height))
+	return shell.WriteResult(p.c, frame(phrase.Escape(shell.ForOutput(p.c, text)+"\n"+footer), width, height))
 }
 
 func terminalSize(out any) (width, height int, err error) {

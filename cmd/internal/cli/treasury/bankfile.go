@@ -116,7 +116,7 @@ func writeBankFile(ctx context.Context, c *cli.Context, node *client.Client, fro
 		}
 		t := bank.NewTransfer(p.Withdrawal)
 		if t.Problem != "" {
-			shell.PrintMessage(c, "NOT in the file: %s to %+q: %s. Its owner can cancel it when you have recorded: tallyvault treasury record-payout %s --reference %s --result failed\n",
+			shell.PrintMessage(c, "NOT in the file: %s to %+q: %s. Its owner can cancel it when you have recorded: tallyvault treasury record-payout %s --reference %s --result failed --post\n",
 				money.Amount(p.Withdrawal.Amount), p.Withdrawal.Payee, t.Problem, phrase.Quote(p.Withdrawal.ID), phrase.Quote(reference))
 			left = errLeftOut
 			continue

@@ -82,7 +82,7 @@ func warnOfLimits(ctx context.Context, c *cli.Context, node *client.Client, b fs
 	}
 	for _, budget := range rules.Budgets {
 		if most := minor(budget.Amount); cmp.Or(budget.Destination, b.Destination) == b.Destination && most != nil && most.Cmp(b.Amount.Big()) < 0 {
-			shell.PrintMessage(c, "warning: the payment exceeds the whole budget of %s for %s. It expires unless the admins raise that: tallyvault treasury budget set\n",
+			shell.PrintMessage(c, "warning: the payment exceeds the whole budget of %s for %s. It expires unless the admins raise that: tallyvault treasury budget set --help\n",
 				money.Amount(budget.Amount), cmp.Or(budget.Destination, "all destinations"))
 		}
 	}
@@ -109,7 +109,7 @@ func setBudget(c *cli.Context) error {
 	if epochs < 1 || epochs > treasury.MaxBudgetEpochs {
 		next := "A budget counts in epochs, so their length in the genesis bounds its period. Choose a shorter one, with a smaller amount."
 		if epochs < 1 {
-			next = "To end a budget: tallyvault treasury budget remove"
+			next = "To end a budget: tallyvault treasury budget remove --help"
 		}
 		return shell.WithAdvice(shell.Usage("--%s: want %s to %s, which are 1 to %s epochs of this cluster", shell.Typed(c, "epochs"), words.Duration(words.Length(g, 1, "epoch")),
 			words.Duration(words.Length(g, treasury.MaxBudgetEpochs, "epoch")), phrase.Number(treasury.MaxBudgetEpochs)), "%s", next)

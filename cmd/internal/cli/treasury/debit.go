@@ -107,7 +107,7 @@ func reverseDeposit(c *cli.Context) error {
 	back := payouts.Encode(payouts.ReturnOf + d.Reference)
 	if stated != amount || c.IsSet("account") && c.String("account") != d.Account {
 		return shell.WithAdvice(fmt.Errorf("this is another deposit than you describe: %s", depositWords(d, money)),
-			"Give the account and the amount that were recorded, not the right ones. If the bank took back only a part: tallyvault treasury debit --account %s --amount PART --reference %s --note TEXT",
+			"Give the account and the amount that were recorded, not the right ones. If the bank took back only a part: tallyvault treasury debit --account %s --amount PART --reference %s --note TEXT --post",
 			phrase.Quote(d.Account), phrase.Quote(back))
 	}
 	if err := runDebit(c, fsm.Debit{Account: d.Account, Amount: amount, Reference: back, Note: cmp.Or(c.String("note"), "reversal of the deposit "+d.Reference)}); err != nil {

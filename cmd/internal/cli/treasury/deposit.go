@@ -48,7 +48,7 @@ receipt, and prints the reference for the right deposit. No statement credits th
 func checkDeposit(c *cli.Context) error {
 	switch first := c.Args().First(); {
 	case first == "reverse" && (c.Args().Get(1) == "") == (c.String("reference") == ""):
-		return shell.Usage("name the deposit to reverse once, by its reference: tallyvault deposit reverse REFERENCE")
+		return shell.Usage("name the deposit to reverse once, by its reference: tallyvault deposit reverse REFERENCE --post")
 	case first == "reverse":
 		return cmp.Or(shell.Needs()(c), refuseFlags(c, "reverse takes back one deposit", "statement", "camt"))
 	case c.NArg() > 0:

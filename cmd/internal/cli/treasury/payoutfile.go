@@ -212,7 +212,7 @@ func preparePayouts(c *cli.Context) (build func(fsm.ThresholdHeader) (any, error
 	warnOfPosted(c, p.Ready)
 	if !payouts.Euros(p.money) && !p.bank.ByHand {
 		return nil, "", shell.WithAdvice(fmt.Errorf("the money of this cluster is written like %s, and a SEPA file needs euros with cents", p.money.Amount("1250")),
-			"For a list of transfers in this money, use --format csv. If it is euros, name it once: tallyvault asset set --name Euro --symbol EUR --decimals 2")
+			"For a list of transfers in this money, use --format csv. If it is euros, name it once: tallyvault asset set --name Euro --symbol EUR --decimals 2 --post")
 	}
 	for _, t := range p.Apart {
 		shell.PrintMessage(c, "Not in the file: %s to %+q: %s (withdrawal %s)\n", p.money.Amount(t.Withdrawal.Amount), t.Withdrawal.Payee, t.Problem, t.Withdrawal.ID)

@@ -120,13 +120,13 @@ func (p pendingPayouts) text() string {
 		}
 		b.WriteString(words.Columns(rows))
 		b.WriteString("If the account is wrong, its owner cancels the withdrawal and requests another: tallyvault treasury cancel-withdrawal ID\n")
-		b.WriteString("The admins can take it back for her: tallyvault treasury recall ID, or --not-sent for all that a recovery left\n")
+		b.WriteString("The admins can take it back for her: tallyvault treasury recall ID --post, or --not-sent for all that a recovery left\n")
 		if !p.bank.ByHand {
 			b.WriteString("Make other transfers by hand, under references that you record before: tallyvault treasury payouts --by-hand --post\n")
 		}
 	}
 	if len(p.Files) > 0 {
-		b.WriteString("\nRecorded before, and without an answer of the bank (tallyvault treasury record-payout --statement FILE):\n")
+		b.WriteString("\nRecorded before, and without an answer of the bank (tallyvault treasury record-payout --statement FILE --post):\n")
 		rows := [][]string{{"FILE", "TRANSFERS", "AMOUNT", "SINCE"}}
 		for _, f := range p.Files {
 			rows = append(rows, []string{cmp.Or(f.ID, "by hand"), fmt.Sprint(f.Transfers), p.money.Amount(f.Amount), words.Time(f.Since)})

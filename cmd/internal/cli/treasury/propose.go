@@ -214,7 +214,7 @@ func warnOfUnknownPayee(ctx context.Context, c *cli.Context, node *client.Client
 		return fmt.Errorf("requesting the payees: %w", err)
 	}
 	if !slices.ContainsFunc(payees, func(p api.Payee) bool { return p.Payee == name }) {
-		shell.PrintMessage(c, "payee/%s is not registered yet. The payment waits after its vote until the admins register it: tallyvault treasury set-payee %s --address TEXT\n\n", name, phrase.Quote(name))
+		shell.PrintMessage(c, "payee/%s is not registered yet. The payment waits after its vote until the admins register it: tallyvault treasury set-payee %s --address TEXT --post\n\n", name, phrase.Quote(name))
 	}
 	return nil
 }

@@ -148,7 +148,7 @@ func transferClause(t api.BankTransfer) string {
 		return "was open at a recovery, so the record of its bank transfer may be lost"
 	}
 	if t.Reference == "" && t.State == treasury.Failed.String() {
-		return "is not paid: it was open at a recovery, and was not sent (tallyvault treasury payouts --retry)"
+		return "is not paid: it was open at a recovery, and was not sent (tallyvault treasury payouts --retry --post)"
 	}
 	return map[string]string{
 		treasury.Recalled.String():  "is not paid: the admins have recalled it, and the money is back in the treasury",

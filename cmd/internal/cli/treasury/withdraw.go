@@ -64,7 +64,7 @@ func withdrawalAddress(ctx context.Context, c *cli.Context, node *client.Client,
 		return "", shell.Usage("--payee must be given, since the admins have registered no account for %s", owner.Principal)
 	case a.PayoutAddress != "" && typed != "" && !treasury.AccountID(a.Account).IsPaidTo(typed, a.PayoutAddress):
 		return "", shell.WithAdvice(fmt.Errorf("%s is paid only to its registered account %+q, and not to %+q", a.Account, a.PayoutAddress, typed),
-			"Nothing was signed. Leave out --payee, or ask the admins to register the other one: tallyvault account set %s", phrase.Quote(owner.Principal))
+			"Nothing was signed. Leave out --payee, or ask the admins to register the other one: tallyvault account set %s ADDRESS --post", phrase.Quote(owner.Principal))
 	}
 	address := cmp.Or(c.String("payee"), a.PayoutAddress)
 	WarnOfAddress(c, address)
@@ -183,7 +183,7 @@ func unrequestedPayout(c *cli.Context) (none [32]byte, terms fsm.PaymentTerms, e
 		case err != nil:
 			return err
 		case !id.Spendable() || id == treasury.Treasury:
-			return shell.WithAdvice(fmt.Errorf("--to %s: no provider or payer has this name", c.String("to")), "See tallyvault accounts. A payee is paid by a vote: tallyvault treasury submit")
+			return shell.WithAdvice(fmt.Errorf("--to %s: no provider or payer has this name", c.String("to")), "See tallyvault accounts. A payee is paid by a vote: tallyvault treasury submit --to NAME --amount AMOUNT --title TEXT")
 		case a.PayoutAddress == "":
 			return shell.WithAdvice(fmt.Errorf("%s has no registered account, so only its owner can request a payout", a.Account), "Register one: tallyvault account set --help")
 		}

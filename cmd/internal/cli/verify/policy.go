@@ -102,7 +102,7 @@ func requiredWitnesses(ctx context.Context, c *cli.Context, node *client.Client)
 	case chain.AllWitnesses != "":
 		err = shell.WithAdvice(errors.New("without the witnesses that have ML-DSA-44 keys, the file would demand nobody"), "Give --ml-dsa.")
 	default:
-		err = shell.WithAdvice(errors.New("the node says that the committee requires no outside witness"), "The admins name them with tallyvault witness set --required.")
+		err = shell.WithAdvice(errors.New("the node says that the committee requires no outside witness"), "The admins name them with tallyvault witness set --witness KEY@URL --required 1 --post.")
 	}
 	return outside.Format(), err
 }

@@ -221,7 +221,7 @@ func (d *Dir) member(g *genesis.Signed) error {
 			g.ClusterID(), d.Statement.Name)
 	}
 	if err := g.CheckSigned(); err != nil {
-		return fmt.Errorf("%w (sign with: tallyvault genesis sign)", err)
+		return fmt.Errorf("%w (sign with: tallyvault genesis sign FILE --dir DIR)", err)
 	}
 	return nil
 }

@@ -140,7 +140,7 @@ func (s File) Format() []byte {
 // KeyID returns the id of the key.
 func (s File) KeyID() envelope.KeyID { return envelope.KeyIDOf(s.PublicKey[:]) }
 
-var errNotFounding = errors.New("its proof is for an existing cluster; create a file for a new genesis with: tallyvault key prove")
+var errNotFounding = errors.New("its proof is for an existing cluster; create a file for a new genesis with: tallyvault key prove PUBLIC.json --key FILE --out NEW.json")
 
 // Founder returns the entry for a genesis.
 func (s File) Founder() (genesis.Principal, error) {

@@ -15,8 +15,8 @@ var heads = []struct{ head, kind string }{
 	{"tallyvault-key ", "a private key"},
 	{"tallyvault-public ", "a public key"},
 	{"-----BEGIN AGE", "an encrypted private key"},
-	{"-----BEGIN OPENSSH", "a private key of OpenSSH, which tallyvault key new --ssh registers"},
-	{"ssh-ed25519 ", "a public key of OpenSSH, which tallyvault key new --ssh registers"},
+	{"-----BEGIN OPENSSH", "a private key of OpenSSH, which tallyvault key new registers with --ssh"},
+	{"ssh-ed25519 ", "a public key of OpenSSH, which tallyvault key new registers with --ssh"},
 	{"c2sp.org/tlog-proof", "a receipt"},
 	{"# A checkpoint counts", "a policy"},
 }

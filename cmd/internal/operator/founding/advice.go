@@ -25,9 +25,9 @@ func LastSteps(s *genesis.Signed) string {
 	epoch := max(words.Length(&s.Genesis, 1, "epoch"), time.Millisecond)
 	delay := time.Duration(min(epochs, uint64(fsm.MaxDelayMs*time.Millisecond/epoch))) * epoch
 	return fmt.Sprintf(`When all nodes run (tallyvault serve), the admins end the founding. One posts each command, the others approve it:
-  tallyvault rules raise --key FILE --post
+  tallyvault rules raise --newest --genesis FILE --key FILE --post
     activates rules 2: agreements, registered accounts, budgets and corrections.
-  tallyvault admin rules --delay %s --key FILE --post
+  tallyvault admin rules --delay %s --genesis FILE --key FILE --post
     is optional: changes of rules, accounts and budgets, and debits, then wait so long, and any admin can veto them.
 `, phrase.Quote(words.Duration(delay)))
 }
@@ -97,7 +97,7 @@ func adviceOnAdmins(s *genesis.Signed) string {
 		b.WriteString("Better: three admins, and --admin-threshold 2.\n")
 	}
 	if len(oneKey) > 0 {
-		fmt.Fprintf(&b, "\nAdmins without a second key on paper: %s.\nIt replaces a lost key at once: tallyvault key new --paper.\n", strings.Join(oneKey, ", "))
+		fmt.Fprintf(&b, "\nAdmins without a second key on paper: %s.\nIt replaces a lost key at once: tallyvault key new --paper --principal NAME --role admin --out FILE.\n", strings.Join(oneKey, ", "))
 	}
 	return b.String()
 }

@@ -73,6 +73,6 @@ func (d *Dir) CheckStopped(node string) error {
 		return errors.Join(err, fmt.Errorf("the journal in %s lacks decisions that the migration has: name a node that ran until the end and was stopped in order", node))
 	}
 	return eachChange(j, d.State.Leaves, j.Size(), func(uint64, any) error {
-		return fmt.Errorf("the old cluster went on after it was read, as %s shows. Start the old nodes, and run tallyvault migrate read again", node)
+		return fmt.Errorf("the old cluster went on after it was read, as %s shows. Start the old nodes, and repeat tallyvault migrate read", node)
 	})
 }

@@ -1,0 +1,163 @@
+package shell
+
+import (
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+)
+
+// Texts advise commands without a key and a cluster, because nodes write many of them and cannot name the reader's
+// files. Saved values and variables supply both by themselves. This file supplies them for a person who gives flags.
+
+// carriedFlags name the person and her cluster.
+var carriedFlags = []string{"key", "passphrase-file", "genesis", "api"}
+
+var (
+	// commandOrQuote matches the start of a command, or a quotation, which may be text of a user.
+	commandOrQuote = regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"| (?:'[^'\n]*'|\\')+|(?:^|[\s(])tallyvault\b`)
+	// nextWord matches a word of a command as [phrase.Quote] writes it, without the punctuation of the sentence.
+	nextWord = regexp.MustCompile(`^ ((?:[.,:]*(?:'[^'\n]*'|\\'|[^\s'.,:;()]))+)`)
+)
+
+// WithOwnFlags adds to each command in a text the flags that this person needs to run it.
+func WithOwnFlags(c *cli.Context, text string) string {
+	if !strings.Contains(text, "tallyvault ") || c.Context.Value(invocationKey{}) == nil {
+		return text
+	}
+	var b strings.Builder
+	for {
+		found := commandOrQuote.FindStringIndex(text)
+		if found == nil {
+			return b.String() + text
+		}
+		before, rest := text[:found[1]], text[found[1]:]
+		b.WriteString(before)
+		if !strings.HasSuffix(before, "tallyvault") {
+			text = rest
+			continue
+		}
+		p := ParsePrinted(c.App.Commands, rest)
+		b.WriteString(p.Text)
+		if !p.IsName() && !slices.Contains(p.Flags, "help") {
+			b.WriteString(p.missingFlags(c))
+		}
+		text = rest[len(p.Text):]
+	}
+}
+
+// A Printed is a command within a text for people.
+type Printed struct {
+	Command   *cli.Command
+	Text      string   // its words after the name of the program, each with a space before it
+	Flags     []string // their names
+	arguments int
+}
+
+// ParsePrinted reads the command in the text that follows the name of the program. The command's own flags and
+// arguments determine where the sentence goes on.
+func ParsePrinted(commands []*cli.Command, text string) Printed {
+	p := Printed{Command: &cli.Command{Subcommands: commands}}
+	needsValue := false
+	for {
+		found := nextWord.FindStringSubmatch(text[len(p.Text):])
+		if found == nil {
+			return p
+		}
+		word := found[1]
+		name, isFlag := strings.CutPrefix(word, "--")
+		switch {
+		case needsValue:
+			needsValue = false
+		case isFlag:
+			p.Flags = append(p.Flags, name)
+			needsValue = takesValue(p.Command, name)
+		case p.Command.Command(word) != nil:
+			p.Command = p.Command.Command(word)
+		case p.takesArgument(word, text[len(p.Text)+len(found[0]):]):
+			p.arguments++
+		default:
+			return p
+		}
+		p.Text += found[0]
+	}
+}
+
+func takesValue(command *cli.Command, name string) bool {
+	return slices.ContainsFunc(command.Flags, func(f cli.Flag) bool {
+		_, isSwitch := f.(*cli.BoolFlag)
+		return !isSwitch && firstName(f) == name
+	})
+}
+
+// takesArgument reports whether a word is an argument. A plain word before another one belongs to the sentence.
+func (p Printed) takesArgument(word, rest string) bool {
+	if p.arguments >= len(strings.Fields(p.Command.ArgsUsage)) {
+		return false
+	}
+	isPlain := strings.Trim(word, "abcdefghijklmnopqrstuvwxyz") == ""
+	isKeyword := strings.Contains(p.Command.ArgsUsage, "["+word+"]")
+	return isKeyword || !isPlain || !nextWord.MatchString(rest) || strings.HasPrefix(rest, " --")
+}
+
+// IsName reports whether the text only names a command that needs more words to do anything.
+func (p Printed) IsName() bool {
+	if p.arguments+len(p.Flags) > 0 {
+		return false
+	}
+	needsArgument := p.Command.ArgsUsage != "" && !strings.HasPrefix(p.Command.ArgsUsage, "[")
+	return needsArgument || len(p.Command.Subcommands) > 0 || HasFlag(p.Command, "check")
+}
+
+// missingFlags returns the flags that the printed command lacks, each with a space before it.
+func (p Printed) missingFlags(c *cli.Context) (text string) {
+	if !meansOwn(p.Command, "genesis") {
+		return ""
+	}
+	for _, name := range carriedFlags {
+		if slices.Contains(p.Flags, name) || !meansOwn(c.Command, name) || !meansOwn(p.Command, name) {
+			continue
+		}
+		for _, value := range p.valuesFor(c, name) {
+			text += " --" + name + " " + phrase.Quote(value)
+		}
+	}
+	if path := ConfigPath(c); path != os.Getenv(VariableOf("config")) && !slices.Contains(p.Flags, "config") {
+		text += " --config " + phrase.Quote(path)
+	}
+	return text
+}
+
+// meansOwn reports whether a flag of a command names the person's usual key or cluster.
+func meansOwn(command *cli.Command, flag string) bool {
+	return HasFlag(command, flag) && command.Name != "use" && !slices.Contains(explicitOnly[command.HelpName], flag)
+}
+
+// valuesFor returns the values of a carried flag. FILE stands for a key that the program cannot name.
+func (p Printed) valuesFor(c *cli.Context, flag string) []string {
+	signs := HasFlag(p.Command, "yes")
+	forNextAdmin := signsAlone(c) && p.Command.Name == "approve"
+	switch {
+	case flag == "key" && signs && ReadingKey(c) == "":
+		return []string{"FILE"}
+	case !IsTyped(c, flag), flag == "passphrase-file" && forNextAdmin:
+		return nil
+	case flag != "key":
+		return valuesOf(c, flag)
+	case forNextAdmin:
+		return []string{"FILE"}
+	}
+	return []string{firstKey(c)}
+}
+
+// ForOutput is [WithOwnFlags] for standard output. Programs may read a pipe or JSON, so these stay as they are.
+func ForOutput(c *cli.Context, text string) string {
+	if c.Bool("json") || !OnTerminal(c.App.Writer) {
+		return text
+	}
+	return WithOwnFlags(c, text)
+}
