@@ -192,7 +192,7 @@ func (s *waitingStory) readings(t *testing.T) {
 		s.get(t, "/v1/explain/energy/1", nil, &e)
 		return len(e.Waits) == 0 && strings.HasSuffix(e.Sentence, "; final.")
 	})
-	s.explained(t, meterA, "overdue", `is settled up to register 3\.500 kWh and is waiting for a reading from sunny, expected .* ago\. If the device was exchanged .*: tallyvault meter exchange --meter meter-a\.$`)
+	s.explained(t, meterA, "overdue", `is settled up to register 3\.500 kWh and is waiting for a reading from sunny, expected .* ago\. If the device was exchanged .*: tallyvault meter exchange --meter meter-a --register FIRST_VALUE --measured-at TIME --post\.$`)
 }
 
 // settlements: two that the payer cannot pay, and the effect of a deposit.
@@ -430,14 +430,14 @@ func (s *waitingStory) ids(t *testing.T) {
 		}
 	}
 	s.Threshold(&fsm.Payout{Withdrawal: [32]byte(mustHex(t, withdrawal)), Reference: "SEPA 9 $(id)"})
-	s.explained(t, "sepa%209%20$(id)", "sent", `^Withdrawal .* was sent with reference "SEPA 9 \$\(id\)"; the admins must record whether it arrived; next: tallyvault treasury record-payout [0-9a-f]{64} --reference 'SEPA 9 \$\(id\)' --result paid`)
+	s.explained(t, "sepa%209%20$(id)", "sent", `^Withdrawal .* was sent with reference "SEPA 9 \$\(id\)"; the admins must record whether it arrived; next: tallyvault treasury record-payout [0-9a-f]{64} --reference 'SEPA 9 \$\(id\)' --result paid --post`)
 }
 
 // pause: everybody learns since when payments are paused and how that ends. Only readers of the
 // treasury learn who paused them, and why.
 func (s *waitingStory) pause(t *testing.T) {
 	s.accepted(t, "alice", "1", &fsm.Pause{Scope: "all", Reason: "a strange transfer"})
-	const words = `^Payments from the treasury, withdrawals and payouts are paused since 20[0-9-]+ [0-9:]+ UTC%s\. The pause ends when 2 admins sign: tallyvault treasury unpause --scope all\.$`
+	const words = `^Payments from the treasury, withdrawals and payouts are paused since 20[0-9-]+ [0-9:]+ UTC%s\. The pause ends when 2 admins sign: tallyvault treasury unpause --scope all --post\.$`
 	body, _ := s.sign(t, "sunny", "1", &fsm.Withdraw{Amount: fsm.Amount{Lo: 10}, Payee: "IBAN 1"})
 	anonymous, named := regexp.MustCompile(fmt.Sprintf(words, "")), regexp.MustCompile(fmt.Sprintf(words, ` by alice \("a strange transfer"\)`))
 	// A node may learn of the refusal from the leader before it has applied the pause.

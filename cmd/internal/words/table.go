@@ -42,7 +42,7 @@ func Columns(rows [][]string, right ...int) string {
 }
 
 // unbroken matches a word, or a command up to the end of its clause: a line break would cut it for one who copies it.
-var unbroken = regexp.MustCompile(`\(?tallyvault(?: (?:'[^'\n]*'|[.,;:]*[^\s.,;:])+)+\S*|\S+`)
+var unbroken = regexp.MustCompile(`\(?tallyvault(?: (?:'[^'\n]*'|[.,;:]*[^\s.,;:(])+)+\S*|\S+`)
 
 // Wrap breaks text at spaces into lines of at most width characters. All lines except the first
 // begin with indent. The result ends with a line end.
