@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
 
 func TestPagesStayOnThisComputer(t *testing.T) {
@@ -71,5 +73,21 @@ func TestEntranceWorksOnce(t *testing.T) {
 		if w := open(ended); w.Code != http.StatusGone || w.Header().Get("Location") != "" || strings.Contains(w.Body.String(), "SECRET") {
 			t.Errorf("%s: status %d, %s", name, w.Code, w.Body)
 		}
+	}
+}
+
+func TestOnlyTrialsHaveAPlainAddress(t *testing.T) {
+	for profile, allowed := range map[string]bool{"demo": true, "trial": true, "production": false, "custom": false} {
+		g := &genesis.Signed{}
+		g.Profile = profile
+		if _, err := pagesPrefix(true, g); (err == nil) != allowed {
+			t.Errorf("%s: %v", profile, err)
+		}
+		if secret, err := pagesPrefix(false, g); err != nil || len(secret) < 20 {
+			t.Errorf("%s has the path %q: %v", profile, secret, err)
+		}
+	}
+	if _, err := pagesPrefix(true, nil); err == nil {
+		t.Error("an unknown cluster gets a plain address")
 	}
 }

@@ -1,0 +1,205 @@
+//go:build system
+
+package scripts
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"unicode/utf8"
+
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
+)
+
+// printedCommand matches a command on the screen of the sandbox, with its continued lines.
+var printedCommand = regexp.MustCompile(`(?m)^  (?:\.|tallyvault) (?:.*\\\n)*.*`)
+
+// startSandbox starts a sandbox in another terminal, and waits for its screen.
+func (r *reader) startSandbox(flags string) *rig.Terminal {
+	r.t.Helper()
+	return r.start("tallyvault dev "+flags, "...\nCtrl-C stops the sandbox. ...")
+}
+
+// typeScreen checks the size of a sandbox's screen, types its four commands, and returns the last output.
+func (r *reader) typeScreen(dev *rig.Terminal) (out string) {
+	r.t.Helper()
+	screen := r.asOnPage(dev.Output())
+	commands := printedCommand.FindAllString(screen, -1)
+	if len(commands) != 4 || strings.Count(screen, "\n") > 22 || widest(screen) >= 80 {
+		r.t.Fatalf("want one screen with four commands:\n%s", screen)
+	}
+	for _, command := range commands {
+		out = r.must(command)
+	}
+	return out
+}
+
+func widest(text string) (columns int) {
+	for line := range strings.SplitSeq(text, "\n") {
+		columns = max(columns, utf8.RuneCountInString(line))
+	}
+	return columns
+}
+
+func (r *reader) expect(status int, command string, patterns ...string) {
+	r.t.Helper()
+	out, got := r.run(command)
+	if err := rig.Mismatch(out, got, status, patterns...); err != nil {
+		r.t.Fatalf("%s: %v", command, err)
+	}
+}
+
+func (r *reader) awaitOutput(command, pattern string) {
+	r.t.Helper()
+	rig.Await(r.t, command, func() error {
+		out, _ := r.run(command)
+		return rig.Lacks(out, pattern)
+	})
+}
+
+func awaitScreen(t *testing.T, term *rig.Terminal, pattern string) {
+	t.Helper()
+	rig.Await(t, pattern, func() error {
+		term.MustRun(t)
+		return rig.Lacks(rig.Visible(term.Output()), pattern)
+	})
+}
+
+// survivor returns an error if one of the processes still runs. A zombie has no command line.
+func survivor(pids []string) error {
+	for _, pid := range pids {
+		if line, _ := os.ReadFile("/proc/" + pid + "/cmdline"); strings.HasPrefix(string(line), "tallyvault\x00") {
+			return fmt.Errorf("process %s still runs: %q", pid, line)
+		}
+	}
+	return nil
+}
+
+// interruptSandbox presses Ctrl-C. The reader's shell must be connected.
+func (r *reader) interruptSandbox(dev *rig.Terminal) {
+	r.t.Helper()
+	pids := strings.Fields(r.must("cat *.pid"))
+	if survivor(pids) == nil {
+		r.t.Fatalf("none of the processes %v runs before Ctrl-C", pids)
+	}
+	if err := dev.Interrupt(r.t); err != nil {
+		r.t.Fatalf("Ctrl-C: %v", err)
+	}
+	if err := survivor(pids); err != nil {
+		r.t.Fatal(err)
+	}
+	r.expect(2, "ls *.pid")
+}
+
+func TestSandboxContinuesWhereItStopped(t *testing.T) {
+	t.Parallel()
+	r := newReader(t, "curl")
+	dev := r.startSandbox(`--dir "Ann's \$(box)"`)
+	if out := r.typeScreen(dev); !strings.Contains(out, "to 1,003.500") {
+		t.Fatal(out)
+	}
+	r.expect(0, "tallyvault rules raise --newest --key ann.key --key ben.key --submit", "newest")
+	r.expect(0, "curl -fsS http://127.0.0.1:7300/treasury", "10,000.00")
+	r.expect(1, "tallyvault dev", "running already")
+	r.expect(2, "tallyvault dev --host 0.0.0.0", "want a loopback address")
+	r.expect(2, "tallyvault dev --port 65535", "want 1024 to 65512")
+	r.expect(2, "tallyvault open --plain-address", "needs --read-only")
+	r.must("tallyvault use --key ben.key")
+	for _, name := range []string{"sunny", "olga", "omar", "audrey"} {
+		r.must("tallyvault key rotate --overlap 0s --key " + name + ".key")
+	}
+	r.interruptSandbox(dev)
+
+	busy, err := net.Listen("tcp", r.host+":7312")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer busy.Close()
+	r.expect(1, "tallyvault dev", "127.0.0.1:7312 is in use", "--port 7400")
+	dev = r.startSandbox("--port 7400")
+	if out := r.typeScreen(dev); !strings.Contains(out, "to 1,007.000") {
+		t.Fatal(out)
+	}
+	r.expect(0, "tallyvault use", "ben.key")
+
+	pids := strings.Fields(r.must("cat *.pid"))
+	dev.Signal(t, syscall.SIGKILL)
+	rig.Await(t, "the end of all children", func() error { return survivor(pids) })
+
+	r.must(`mv "$PWD" /path/to/moved && cd /path/to && hash -r`)
+	dev = r.startSandbox("--dir moved")
+	if out := r.typeScreen(dev); !strings.Contains(out, "to 1,010.500") {
+		t.Fatal(out)
+	}
+	r.expect(0, "curl -fsS http://127.0.0.1:7400/providers", "sunny")
+	r.interruptSandbox(dev)
+}
+
+func TestSandboxGoesOnWithoutANode(t *testing.T) {
+	t.Parallel()
+	r := newReader(t)
+	dev := r.startSandbox("")
+	r.must(". tallyvault-dev/env")
+	r.must("kill -9 $(cat leader.pid)")
+	awaitScreen(t, dev, `(?s)node-. has ended.*node-. is the leader now`)
+
+	// The agents judge: this is more than the meter can count.
+	out, _ := r.run("tallyvault energy submit-reading --meter roof-1 --register 9999999 --key sunny.key --wait-closed")
+	if !strings.Contains(out, "rejected") {
+		t.Errorf("an impossible reading:\n%s", out)
+	}
+
+	r.awaitOutput("tallyvault status", "2 of 3 nodes are running")
+	printed := printedCommand.FindAllString(r.asOnPage(dev.Output()), -1)
+	r.newTerminal(strings.TrimSpace(printed[len(printed)-1]))
+	r.awaitOutput("tallyvault status", "3 of 3 nodes are running")
+}
+
+// The first sandbox stands for a real cluster, which the person has saved and named in her variables.
+func TestSandboxOfAFundLeavesTheSavedClusterAlone(t *testing.T) {
+	t.Parallel()
+	r := newReader(t)
+	if err := r.startSandbox("--dir real").Interrupt(t); err != nil {
+		t.Fatal(err)
+	}
+	r.must("tallyvault use --genesis real/genesis.json --key real/ben.key")
+	r.must("export TALLYVAULT_GENESIS=/path/to/real/genesis.json TALLYVAULT_KEY=/path/to/real/ben.key")
+	const fingerprint = "find /path/to/real /path/to/.config -type f -exec cksum {} + | sort"
+	before := r.must(fingerprint)
+	r.expect(1, "tallyvault dev --dir real/node-a", "is no sandbox")
+	r.expect(1, "tallyvault dev --dir real --fund", "without a fund")
+
+	dev := r.startSandbox("--fund")
+	r.typeScreen(dev)
+	r.awaitOutput("tallyvault claim list", `grant/sola/\S+ +4,735\.62 .* (held|payable)`)
+	r.must("tallyvault use --key vera.key")
+	r.interruptSandbox(dev)
+
+	dev = r.startSandbox("")
+	r.typeScreen(dev)
+	r.awaitOutput("tallyvault claim list", `grant/kivu/.* (held|payable)`)
+	if after := r.must(fingerprint); after != before {
+		t.Errorf("the files of the real cluster were\n%s\nand are\n%s", before, after)
+	}
+}
+
+func TestSandboxStartsAfterAnInterruptedFounding(t *testing.T) {
+	t.Parallel()
+	r := newReader(t)
+	dev := r.newTerminal("tallyvault dev")
+	rig.Await(t, "the first key", func() error {
+		_, err := os.Stat(filepath.Join(r.dir, "tallyvault-dev", "ann.key"))
+		return err
+	})
+	if err := dev.Interrupt(t); err != nil {
+		t.Fatal(err)
+	}
+	if out := r.typeScreen(r.startSandbox("")); !strings.Contains(out, "to 1,003.500") {
+		t.Fatal(out)
+	}
+}
