@@ -163,35 +163,41 @@ func (s Summary) WriteText(screen *Screen) {
 	say("Result after %.0f seconds:", s.Seconds)
 	r := s.Readings
 	say("  %d readings of %d meters were sent: %d accepted, %d refused at once.", r.Submitted, s.Meters, r.Accepted, r.Submitted-r.Accepted)
-	say("  %d baselines, %d settled for %s, %d rejected by the oracles, %d without a quorum.",
-		r.Baselines, r.Settled, s.money.Amount(s.Settled), r.Rejected, r.Unsettled)
+	say("  %d baselines, %d rejected by the oracles, %d without a quorum.", r.Baselines, r.Rejected, r.Unsettled)
+	say("  %d settled for %s:", r.Settled, s.money.Amount(s.Settled))
 	for _, noun := range slices.Sorted(maps.Keys(s.Markets)) {
 		m := s.Markets[noun]
-		say("    %-8s %d settlements: %s %s for %s, without %s that oracles excluded", noun, m.Settled, m.Units, m.Unit, s.money.Amount(m.Gross), m.Excluded)
+		say("    %-8s %d settlements: %s %s for %s", noun, m.Settled, m.Units, m.Unit, s.money.Amount(m.Gross))
+		if m.excluded > 0 {
+			say("    %-8s without %s %s that oracles excluded", "", m.Excluded, m.Unit)
+		}
 	}
 	d := s.Disbursements
-	say("  Disbursements of the treasury: %d paid for good, %d rolled back, %d voted down, %d vetoed.",
-		d["finalized"], d["rolled_back"], d["rejected"], d["cancelled"])
-	say("  Disputes of settlements: %d upheld, %d dismissed. Keys replaced by their owners: %d.",
-		s.Disputes.Upheld, s.Disputes.Dismissed, s.KeysRotated)
+	say("  Disbursements: %d paid, %d rolled back, %d voted down, %d vetoed.", d["finalized"], d["rolled_back"], d["rejected"], d["cancelled"])
+	say("  Disputes of settlements: %d upheld, %d dismissed. Keys rotated: %d.", s.Disputes.Upheld, s.Disputes.Dismissed, s.KeysRotated)
 	say("  Mischief:")
 	for _, m := range s.Mischief {
 		say("    %-55s %s", m.Attempt, m.Got)
 	}
-	say("  Checkpoint %d is cosigned by %s; %d of %d receipts verified offline.",
-		s.Checkpoint.Size, strings.Join(s.Checkpoint.CosignedBy, ", "), s.ReceiptsVerifiedOffline, s.Receipts)
+	say("  Checkpoint %d is cosigned by %s.", s.Checkpoint.Size, strings.Join(s.Checkpoint.CosignedBy, ", "))
+	say("  %d of %d receipts verified offline.", s.ReceiptsVerifiedOffline, s.Receipts)
 	say("  Money conserved: %s. State digests equal: %s. Audit from genesis clean: %s.",
 		yes(s.Conservation), yes(s.StateDigestsEqual), yes(s.AuditClean))
 	say("")
+	s.writeCommands(screen)
+}
+
+func (s Summary) writeCommands(screen *Screen) {
+	say := screen.paragraph
 	say("For a closer look (no node is running any more; all of this works offline):")
-	file := func(names ...string) string { return phrase.Quote(filepath.Join(s.Dir, filepath.Join(names...))) }
+	quote := func(names ...string) string { return phrase.Quote(filepath.Join(s.Dir, filepath.Join(names...))) }
 	if receipts, err := fs.Glob(os.DirFS(s.Dir), "settlement-*.tlog-proof"); err == nil && len(receipts) > 0 {
-		screen.Command("tallyvault receipt verify --policy " + file(policyFile) + " " + file(slices.Min(receipts)))
+		screen.Command("tallyvault receipt verify --policy " + quote(policyFile) + " " + quote(slices.Min(receipts)))
 	}
-	screen.Command("tallyvault audit --genesis " + file("genesis.json") + " --journal " + file(nodeNames[0], "journal"))
-	screen.Command("tallyvault genesis verify " + file("genesis.json"))
+	screen.Command("tallyvault audit --genesis " + quote("genesis.json") + " --journal " + quote(nodeNames[0], "journal"))
+	screen.Command("tallyvault genesis verify " + quote("genesis.json"))
 	say("For an oracle's reason for each rejection:")
-	screen.Command("less " + file(oracles[0]+".log"))
+	screen.Command("less " + quote(oracles[0]+".log"))
 	say("For your own readings and disbursements, start the sandbox:")
 	screen.Command("tallyvault dev")
 }

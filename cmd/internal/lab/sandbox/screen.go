@@ -31,10 +31,11 @@ func screen(dir string, at ports, people string, next steps) string {
 }
 
 // commandLines returns an indented command to copy. A long one is continued before a flag.
+// As a line of [Shell], it has no text of the person.
 func commandLines(command string) string {
 	const continued = ` \`
-	parts := strings.Split(command, " --")
-	lines := []string{"  tallyvault " + parts[0]}
+	parts := strings.Split("  tallyvault "+command, " --")
+	lines := []string{parts[0]}
 	for _, part := range parts[1:] {
 		flag, last := " --"+part, len(lines)-1
 		if len(lines[last]+flag+continued) < screenWidth {
