@@ -44,9 +44,9 @@ are, and the key is not copied.
 Other commands use the saved values only if they are not set by a flag, an environment
 variable or the file named by --config. The saved key is not used with another genesis.
 
-Two exceptions prevent mistakes. Commands that several admins sign do not sign with the
-saved key: name every key with --key. And serve, node doctor, key new, key prove, bench and
-import --dry-run do not use the saved genesis.`,
+Two exceptions prevent mistakes. Commands that several admins sign take the saved key only
+with --post; otherwise name every key with --key. And serve, node doctor, key new, key prove,
+bench and import --dry-run do not use the saved genesis.`,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "genesis", Usage: "genesis `FILE` of the cluster (forgets the saved key and URLs of another cluster)"},
 			&cli.StringFlag{Name: "key", Usage: "your private key `FILE`, or a .pub file for ssh-agent"},

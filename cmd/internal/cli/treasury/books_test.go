@@ -32,6 +32,7 @@ type quiet struct{}
 
 func (quiet) Printf(string, ...any) {}
 func (quiet) Show(string)           {}
+func (quiet) Command(string)        {}
 
 // committeeWithPast returns an admin's client of a committee with a week of readings, disputes and payments. It
 // completes config.

@@ -84,7 +84,7 @@ func SavedFile() (string, error) {
 func ReadSaved() (Saved, error) {
 	path, err := SavedFile()
 	if err != nil {
-		return Saved{}, nil
+		return Saved{}, nil //nolint:nilerr // Without a configuration directory, nothing is saved.
 	}
 	return ReadSavedIn(filepath.Dir(path))
 }

@@ -34,7 +34,7 @@ func Fund(ctx context.Context, dir string, screen *Screen, stay bool) error {
 	if err != nil {
 		return fmt.Errorf("finding this program: %w", err)
 	}
-	sh := sandbox.Shell{Program: program, Dir: dir, Echo: func(line string) { screen.print("$ tallyvault " + line + "\n") }}
+	sh := sandbox.Shell{Program: program, Dir: dir, Echo: func(line string) { screen.write("$ tallyvault " + line + "\n") }}
 	f := &fund{ctx: ctx, sh: sh, nodes: sandbox.Servers{Shell: sh}, screen: screen, month: sandbox.LastMonth()}
 	f.fail(cmp.Or(os.MkdirAll(dir, 0o700), trial.CheckEmpty(dir)))
 	for _, step := range []func(){f.found, f.agree, f.verify, f.pay} {
@@ -122,7 +122,7 @@ func (f *fund) fail(err error) { f.err = cmp.Or(f.err, err) }
 // heading prints a line below an empty one.
 func (f *fund) heading(format string, args ...any) {
 	if f.err == nil {
-		f.screen.print("\n")
+		f.screen.write("\n")
 		f.screen.paragraph(fmt.Sprintf(format, args...))
 	}
 }
@@ -139,7 +139,7 @@ func (f *fund) run(format string, args ...any) (result string) {
 func (f *fund) show(format string, args ...any) string {
 	result := f.run(format, args...)
 	for line := range strings.Lines(result) {
-		f.screen.print("    " + line)
+		f.screen.write("    " + line)
 	}
 	return result
 }

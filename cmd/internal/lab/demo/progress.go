@@ -58,23 +58,23 @@ func (s *Screen) Printf(format string, args ...any) {
 
 // Command prints a command to copy. It stays one line, which only the terminal may fold.
 func (s *Screen) Command(line string) {
-	s.print(margin + margin + line + "\n")
+	s.write(margin + margin + line + "\n")
 }
 
 // paragraph prints a line, and wraps it below its own indent if it is too long.
 func (s *Screen) paragraph(line string) {
 	width := s.width()
 	if width == 0 || utf8.RuneCountInString(line) <= width {
-		s.print(line + "\n")
+		s.write(line + "\n")
 		return
 	}
 	indent := line[:len(line)-len(strings.TrimLeft(line, " "))]
 	for part := range strings.Lines(words.Wrap(line, width-len(indent), margin)) {
-		s.print(indent + part)
+		s.write(indent + part)
 	}
 }
 
-func (s *Screen) print(text string) {
+func (s *Screen) write(text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.replaceFigures(text)
@@ -96,7 +96,7 @@ func (s *Screen) Show(line string) {
 }
 
 // Clear removes the line of figures, so that the shell's prompt or an error begins a line.
-func (s *Screen) Clear() { s.print("") }
+func (s *Screen) Clear() { s.write("") }
 
 func (s *Screen) replaceFigures(text string) {
 	if s.drawn {

@@ -16,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/keytext"
 )
 
 // Config has the person's choices. A zero Host or Port means that of the last start, or else the default.
@@ -213,7 +214,7 @@ func (s *sandbox) startAgent(oracle string) error {
 
 // dial returns a client that reads as the auditor.
 func (s *sandbox) dial() (*client.Client, error) {
-	key, err := client.ReadKey(s.sh.path(s.sh.newestKey(auditor)))
+	key, err := keytext.ReadSigningKey(s.sh.path(s.sh.newestKey(auditor)))
 	if err != nil {
 		return nil, err
 	}
