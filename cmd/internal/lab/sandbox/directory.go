@@ -47,6 +47,8 @@ func DefaultDir(fund bool) string {
 	return "."
 }
 
+var errRunning = errors.New("this sandbox is running already")
+
 // lock creates the directory if it is missing, and keeps other sandboxes out of it.
 func lock(dir string) (*flock.Flock, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -58,7 +60,7 @@ func lock(dir string) (*flock.Flock, error) {
 		return nil, fmt.Errorf("locking the sandbox: %w", err)
 	}
 	if !locked {
-		return nil, fmt.Errorf("this sandbox is running already. To use it in this terminal:\n  %s", connectCommand(dir))
+		return nil, fmt.Errorf("%w. To use it in this terminal:\n  %s", errRunning, connectCommand(dir))
 	}
 	return held, nil
 }

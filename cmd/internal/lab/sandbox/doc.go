@@ -10,6 +10,7 @@
 //	kind       the parts that all sandboxes share; energy and fund are the two kinds
 //	servers    starts and stops the processes
 //	watch      reports ended processes and the leader
+//	revive     starts ended processes again, at the request of another terminal
 //	terminal   the file that connects a second terminal
 //	screen     the text that the person sees
 package sandbox

@@ -37,7 +37,8 @@ func (energy) people() string {
 }
 
 func (energy) populate(ctx context.Context, sh Shell) error {
-	earlier := time.Now().Add(-2 * time.Hour).UTC().Format(time.RFC3339)
+	// An old baseline leaves room for readings of the past, and no node reports such a meter as silent.
+	earlier := time.Now().AddDate(0, 0, -40).UTC().Format(time.RFC3339)
 	return sh.Run(ctx,
 		"key new --principal sunny --role provider --out sunny.key",
 		"provider register sunny.json"+BothAdmins,

@@ -166,19 +166,20 @@ func (s *sandbox) createFiles(ctx context.Context) error {
 
 func (s *sandbox) resume(ctx context.Context) error {
 	s.print("Starting the three nodes where they stopped ...")
-	if err := s.start(ctx); err != nil {
-		return fmt.Errorf("%w\nTo begin anew, remove the sandbox's directory, or choose another with --dir", err)
-	}
-	return nil
+	s.servers.Spare = 1
+	return s.start(ctx)
 }
 
-// start starts all servers, and waits until they are ready.
+// start starts the servers that do not run, and waits until all are ready.
 func (s *sandbox) start(ctx context.Context) error {
 	text, err := limited.ReadSmall(s.sh.path(genesisFile))
 	if err != nil {
 		return err
 	}
 	if s.genesis, err = client.ParseGenesis(genesisFile, text); err != nil {
+		return err
+	}
+	if err := s.preparePolicy(ctx); err != nil {
 		return err
 	}
 	if err := s.kind.committee().Start(ctx, s.servers, s.nodes()); err != nil {
@@ -189,24 +190,33 @@ func (s *sandbox) start(ctx context.Context) error {
 			return err
 		}
 	}
-	line := fmt.Sprintf("open --no-browser --read-only --plain-address --listen %s --key %s", s.webUI(), s.sh.newestKey(auditor))
-	if err := s.servers.start("web-ui", line, "http://"+s.webUI()+"/explorer.css"); err != nil {
+	// A key in a flag would appear in the commands that the web UI suggests.
+	line, key := "open --no-browser --read-only --plain-address --listen "+s.webUI(), "TALLYVAULT_KEY="+s.sh.newestKey(auditor)
+	if err := s.servers.start("web-ui", line, "http://"+s.webUI()+"/explorer.css", key); err != nil {
 		return err
 	}
 	return s.servers.awaitReady(ctx)
 }
 
-// startAgent starts the agent of an oracle. A policy that the person has edited stays.
-func (s *sandbox) startAgent(oracle string) error {
-	if !s.sh.has(policyFile) {
-		policy, err := json.MarshalIndent(AnyMeter(s.genesis.Markets), "", "  ")
-		if err != nil {
-			return err
-		}
-		if err := s.sh.write(policyFile, string(policy)+"\n"); err != nil {
-			return err
-		}
+// preparePolicy writes the policy of the agents, or checks the one that the person may have edited.
+func (s *sandbox) preparePolicy(ctx context.Context) error {
+	if len(s.kind.agents()) == 0 {
+		return nil
 	}
+	if s.sh.has(policyFile) {
+		if err := s.sh.Run(ctx, "oracle policy check "+policyFile); err != nil {
+			return fmt.Errorf("%wCorrect that file, or remove it to get the first one back", err)
+		}
+		return nil
+	}
+	policy, err := json.MarshalIndent(AnyMeter(s.genesis.Markets), "", "  ")
+	if err != nil {
+		return err
+	}
+	return s.sh.write(policyFile, string(policy)+"\n")
+}
+
+func (s *sandbox) startAgent(oracle string) error {
 	line := fmt.Sprintf("oracle agent --policy %s --key %s --decision-log %s/%s.decisions --vote-at-once",
 		policyFile, s.sh.newestKey(oracle), logDir, oracle)
 	return s.servers.start(oracle, line, "")

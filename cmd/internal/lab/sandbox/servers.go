@@ -17,13 +17,15 @@ import (
 // Each has the files logs/NAME.log and, while it runs, NAME.pid.
 type Servers struct {
 	Shell Shell
+	// Spare is the number of servers that may fail to start. A new committee needs all its nodes.
+	Spare int
 	list  []*server
 }
 
 type server struct {
 	*child.Process
-	name, line string
-	probe      string // a URL that responds with 200 when it is ready, or ""
+	name  string
+	probe string // a URL that responds with 200 when it is ready, or ""
 }
 
 const logDir = "logs"
@@ -32,12 +34,19 @@ func (s *server) logFile() string { return logDir + "/" + s.name + ".log" }
 
 func pidFile(name string) string { return name + ".pid" }
 
-func (s *Servers) start(name, line, probe string) (err error) {
+// start starts a server unless it is running. variables are further ones of its environment.
+func (s *Servers) start(name, line, probe string, variables ...string) (err error) {
+	s.list = slices.DeleteFunc(s.list, func(one *server) bool { return one.name == name && !one.Running() })
+	if slices.ContainsFunc(s.list, func(one *server) bool { return one.name == name }) {
+		return nil
+	}
 	if err := os.MkdirAll(s.Shell.path(logDir), 0o700); err != nil {
 		return err
 	}
-	started := &server{name: name, line: line, probe: probe}
-	started.Process, err = child.StartLogged(s.Shell.command(line), s.Shell.path(started.logFile()))
+	cmd := s.Shell.command(line)
+	cmd.Env = append(cmd.Env, variables...)
+	started := &server{name: name, probe: probe}
+	started.Process, err = child.StartLogged(cmd, s.Shell.path(started.logFile()))
 	if err != nil {
 		return fmt.Errorf("starting %s: %w", name, err)
 	}
@@ -45,25 +54,31 @@ func (s *Servers) start(name, line, probe string) (err error) {
 	return s.Shell.write(pidFile(name), fmt.Sprintln(started.Pid()))
 }
 
-// awaitReady waits until every server with a probe is ready. It fails at once if one of them ends.
+// awaitReady waits until every running server with a probe is ready. It fails at once if more than Spare have ended.
 func (s *Servers) awaitReady(ctx context.Context) error {
-	probed := slices.DeleteFunc(slices.Clone(s.list), func(one *server) bool { return one.probe == "" })
-	ended := -1
 	err := await(ctx, func(ctx context.Context) error {
-		if ended = slices.IndexFunc(probed, func(one *server) bool { return !one.Running() }); ended >= 0 {
+		if len(s.ended()) > s.Spare {
 			return nil
 		}
-		for _, one := range probed {
+		for _, one := range s.list {
+			if one.probe == "" || !one.Running() {
+				continue
+			}
 			if err := probe(ctx, one.probe); err != nil {
 				return fmt.Errorf("%s is not ready: %w", one.name, err)
 			}
 		}
 		return nil
 	})
-	if ended >= 0 {
-		return fmt.Errorf("%s did not start. The reason is at the end of\n  %s", probed[ended].name, s.Shell.path(probed[ended].logFile()))
+	if ended := s.ended(); len(ended) > s.Spare {
+		return fmt.Errorf("%s did not start. The reason is at the end of\n  %s", ended[0].name, s.Shell.path(ended[0].logFile()))
 	}
 	return err
+}
+
+// ended returns the servers with a probe that have ended.
+func (s *Servers) ended() []*server {
+	return slices.DeleteFunc(slices.Clone(s.list), func(one *server) bool { return one.probe == "" || one.Running() })
 }
 
 // maxReasons bounds the part of a response that says why a server is not ready.

@@ -17,13 +17,14 @@ const leaderFile = "leader.pid"
 // watchEvery is the time between two looks at the processes and the leader.
 const watchEvery = 500 * time.Millisecond
 
-// watch reports processes that end and changes of the leader, until ctx ends. It restarts nothing:
-// the person wants to see how the committee does without a node.
+// watch reports processes that end and changes of the leader, until ctx ends. It restarts nothing
+// unasked: the person wants to see how the committee does without a node.
 func (s *sandbox) watch(ctx context.Context, node *client.Client) error {
 	for range trial.Ticks(ctx, watchEvery) {
 		for _, ended := range s.servers.takeEnded() {
-			s.print("\n%s has ended; its log is %s.\nTo start it again, in a connected terminal:\n%s", ended.name, ended.logFile(), commandLines(ended.line))
+			s.print("\n%s has ended; its log is %s.\nTo start it again, in a connected terminal:\n%s", ended.name, ended.logFile(), commandLines("dev --revive"))
 		}
+		s.reviveOnRequest(ctx)
 		before := s.leader
 		if s.findLeader(ctx, node) == nil && s.leader != before {
 			s.print("%s is the leader now.", s.leader)
