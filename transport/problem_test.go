@@ -162,6 +162,7 @@ func TestWordingOfRefusals(t *testing.T) {
 		want   string
 	}{
 		{fsm.InvalidTransition, []fsm.Field{{Name: "current", Value: "voted"}, {Name: "allowed", Value: "none"}}, "You have already voted"},
+		{fsm.InvalidTransition, []fsm.Field{{Name: "disbursement", Value: "5e00"}, {Name: "current", Value: "timelocked"}}, "The vote has passed"},
 		{fsm.InvalidTransition, []fsm.Field{{Name: "current", Value: "deposited"}, {Name: "allowed", Value: "none"}}, "take the bank's own reference"},
 		{fsm.InvalidTarget, []fsm.Field{{Name: "reason", Value: "unknown_account"}, {Name: "account", Value: "city"}}, "such as payer/NAME"},
 		{fsm.InvalidTransition, []fsm.Field{{Name: "current", Value: "used"}, {Name: "allowed", Value: "none"}}, "If this is another payment, use a new reference. tallyvault explain REFERENCE shows the first one."},

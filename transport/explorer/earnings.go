@@ -98,5 +98,9 @@ func (e earnings) Unavailable() string {
 
 // Withdraw is the command that asks for all available money.
 func (e earnings) Withdraw() []string {
-	return e.Command("tallyvault treasury withdraw --amount %s --payee IBAN", e.money.Plain(e.Position.Totals.Available))
+	amount, provider := e.money.Plain(e.Position.Totals.Available), e.Position.Provider
+	if e.Own && e.Reader.Principal == provider { // her program knows the file of her key
+		return e.Command("tallyvault treasury withdraw --amount %s --payee IBAN", amount)
+	}
+	return e.Command("tallyvault treasury withdraw --amount %s --payee IBAN --key %s", amount, provider+".key")
 }

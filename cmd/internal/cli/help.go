@@ -94,6 +94,9 @@ var otherNames = map[string][]string{
 	"disbursement":     {"treasury"},
 	"disbursements":    {"treasury list"},
 	"treasury propose": {"treasury submit"},
+	"treasury approve": {"treasury vote", "command approve"},
+	"meter add":        {"meter register"},
+	"ui":               {"open"},
 	"reading submit":   {"energy submit-reading", "MARKET submit-reading"},
 	"node rotate":      {"node replace", "key rotate"},
 }

@@ -29,7 +29,7 @@ func NextCommand(o api.Outcome) string {
 	case "propose", "amend":
 		return "Next: tallyvault treasury open " + phrase.Quote(id) + "\n"
 	case "open":
-		return "Next, each voter: tallyvault treasury vote " + phrase.Quote(id) + " --verdict approve\n"
+		return "Next, to vote: tallyvault treasury vote " + phrase.Quote(id) + " --verdict approve\n"
 	case "vote", "queue", "execute":
 		return "Next: tallyvault treasury status " + phrase.Quote(id) + "\n"
 	}

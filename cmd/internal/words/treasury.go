@@ -153,6 +153,9 @@ func (d Describer) disbursement(b fsm.DisbursementBody, day string) []string {
 
 // voteTerms describes the quorum and the windows. Missing values come from the bracket of the amount.
 func (d Describer) voteTerms(quorum []genesis.Quorum, vote, timelock, rollback uint64) string {
+	if len(quorum) == 0 && max(vote, timelock, rollback) == 0 {
+		return "Quorum and windows are those of the treasury's rules for this amount."
+	}
 	window := func(n uint64) string {
 		if n == 0 {
 			return "as in its bracket"

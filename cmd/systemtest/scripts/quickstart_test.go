@@ -3,6 +3,9 @@
 package scripts
 
 import (
+	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -31,4 +34,27 @@ func TestQuickstartIsShort(t *testing.T) {
 	if toReceipt == 0 || toReceipt > 5 || len(commands) > 14 {
 		t.Errorf("%d commands to the verified receipt and %d in all, want at most 5 and 14", toReceipt, len(commands))
 	}
+}
+
+func TestFundOfTheSandboxIsPaidAsItsPageSays(t *testing.T) {
+	t.Parallel()
+	r := newReader(t, "awk")
+	dev := r.startSandbox("--fund")
+	r.must(". tallyvault-dev-fund/env")
+	for _, market := range []string{"mwh", "connections"} { // a person waits two minutes instead
+		r.must("tallyvault market set --from-start --dispute-window 1s --key ann.key --key ben.key --submit --market " + market)
+	}
+	month := regexp.MustCompile(`grant/sola/(\d{4}-\d\d)`).FindStringSubmatch(r.typeScreen(dev))[1]
+	r.awaitOutput("tallyvault claim list", "payable")
+
+	page, err := os.ReadFile(filepath.Join(repository, "docs/sandbox.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, section, _ := strings.Cut(string(page), "## Try a fund")
+	own := strings.NewReplacer("2026-11", month, " ID ", " --all ")
+	for _, command := range regexp.MustCompile(`(?m)^    \S.*`).FindAllString(section, -1) {
+		r.must(own.Replace(command))
+	}
+	r.expect(0, "tallyvault claim list", `4,734\.50 +\S+ +paid`)
 }

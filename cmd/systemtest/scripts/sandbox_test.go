@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"syscall"
@@ -105,6 +104,7 @@ func TestSandboxContinuesWhereItStopped(t *testing.T) {
 	}
 	r.expect(0, "tallyvault rules raise --newest --key ann.key --key ben.key --submit", "newest")
 	r.expect(0, "curl -fsS http://127.0.0.1:7300/treasury", "10,000.00")
+	r.expect(0, "tallyvault treasury rules --json", `"vote_window_epochs": ?"8640"`, `"timelock_epochs": ?"2"`, `"rollback_window_epochs": ?"2"`)
 	r.expect(1, "tallyvault dev", "running already")
 	r.expect(2, "tallyvault dev --host 0.0.0.0", "want a loopback address")
 	r.expect(2, "tallyvault dev --port 65535", "want 1024 to 65512")
@@ -156,8 +156,39 @@ func TestSandboxGoesOnWithoutANode(t *testing.T) {
 
 	r.awaitOutput("tallyvault status", "2 of 3 nodes are running")
 	printed := printedCommand.FindAllString(r.asOnPage(dev.Output()), -1)
-	r.newTerminal(strings.TrimSpace(printed[len(printed)-1]))
+	r.must(printed[len(printed)-1])
+	awaitScreen(t, dev, "All processes are running")
+	r.must("kill -0 $(cat node-a.pid) && kill -0 $(cat node-b.pid) && kill -0 $(cat node-c.pid)")
 	r.awaitOutput("tallyvault status", "3 of 3 nodes are running")
+	r.interruptSandbox(dev)
+
+	r.expect(1, "tallyvault dev --revive", "no sandbox is running")
+	awaitScreen(t, r.newTerminal("tallyvault meter list --timeout 1h"), "No node of this cluster responds")
+	r.must("echo { > oracle-policy.json")
+	r.expect(1, "tallyvault dev", "oracle-policy.json", `Correct\sthat\sfile`)
+	r.must("rm -r oracle-policy.json node-b")
+	awaitScreen(t, r.startSandbox(""), "node-b has ended")
+	r.expect(0, "tallyvault treasury balance", "10,000.00")
+}
+
+func TestAdviceInTheSandboxFitsItsReader(t *testing.T) {
+	t.Parallel()
+	r := newReader(t, "curl")
+	r.startSandbox("")
+	r.must(". tallyvault-dev/env")
+	r.expect(1, "tallyvault status | grep roof-1")
+	r.expect(1, "curl -fsS http://127.0.0.1:7300/payers/city | grep audrey.key")
+
+	const propose = "tallyvault treasury submit --title Paint --amount 10000.01 "
+	r.expect(1, propose+"--to nobody --key ben.key", "set-payee .* --post --key ben.key")
+	r.expect(1, propose+"--to nobody --key audrey.key", "set-payee .* --post --key FILE")
+	r.expect(1, propose+"--to sunny --key sunny.key", "Only admins propose")
+	r.expect(0, "TALLYVAULT_OPEN=true "+propose+"--to sunny --key ben.key",
+		"the payment needs 10,000.01 EUR", "those of the treasury's rules", `treasury open \w+ --key ben.key`)
+
+	r.must("tallyvault key new --principal newcomer --role provider --genesis genesis.json --out new.key")
+	r.expect(1, "tallyvault accounts --key new.key", "provider register FILE --post --key FILE")
+	r.expect(0, "tallyvault provider register new.json", "Nothing was sent")
 }
 
 // The first sandbox stands for a real cluster, which the person has saved and named in her variables.
@@ -183,6 +214,9 @@ func TestSandboxOfAFundLeavesTheSavedClusterAlone(t *testing.T) {
 	dev = r.startSandbox("")
 	r.typeScreen(dev)
 	r.awaitOutput("tallyvault claim list", `grant/kivu/.* (held|payable)`)
+	month := regexp.MustCompile(`\d{4}-\d\d`).FindString(r.must("tallyvault claim list"))
+	r.must("tallyvault claim submit mwanga.csv --key mwanga.key --month " + month)
+	r.expect(0, "tallyvault claim sample --count 3 --out sample.json --key vera.key grant/mwanga/"+month, "--key PAYERS_KEY")
 	if after := r.must(fingerprint); after != before {
 		t.Errorf("the files of the real cluster were\n%s\nand are\n%s", before, after)
 	}
@@ -191,15 +225,12 @@ func TestSandboxOfAFundLeavesTheSavedClusterAlone(t *testing.T) {
 func TestSandboxStartsAfterAnInterruptedFounding(t *testing.T) {
 	t.Parallel()
 	r := newReader(t)
-	dev := r.newTerminal("tallyvault dev")
-	rig.Await(t, "the first key", func() error {
-		_, err := os.Stat(filepath.Join(r.dir, "tallyvault-dev", "ann.key"))
-		return err
-	})
-	if err := dev.Interrupt(t); err != nil {
-		t.Fatal(err)
-	}
+	// This is what a first start leaves if it is killed after the first node.
+	r.must("mkdir tallyvault-dev && cd tallyvault-dev")
+	r.must("tallyvault node init --name node-a --dir node-a --with-admin ann --peer-address 127.0.0.1:7311")
+	r.must(`echo '{"version":1,"host":"127.0.0.1","port":7300,"month":"2026-11"}' > sandbox.json && cd ..`)
 	if out := r.typeScreen(r.startSandbox("")); !strings.Contains(out, "to 1,003.500") {
 		t.Fatal(out)
 	}
+	r.must("test -f interrupted/ann.key")
 }

@@ -132,7 +132,10 @@ func WordingOf(r *fsm.Refusal) (cause, recovery string) {
 	case fsm.InvalidTransition:
 		switch {
 		case fields["current"] == "voted":
-			return "You have already voted on this disbursement, and a vote cannot be changed.", "No further step is needed."
+			return "You have already voted on this disbursement, and a vote cannot be changed.", "Each other voter signs with her own key."
+		case fields["disbursement"] != "" && hasPassed(fields["current"]):
+			return "The vote has passed, and the disbursement is " + fields["current"] + ". That does not allow this step.",
+				"No further vote is needed. To see what follows: tallyvault treasury status " + phrase.Quote(fields["disbursement"])
 		case fields["current"] == "no_electorate":
 			return "The market has no oracles yet. Their weights count from the next epoch on.",
 				"Wait for the next epoch. If the market has no weights, the admins set them: tallyvault oracle weight --market MARKET --oracle ORACLE --weight 1 --post."
@@ -148,7 +151,7 @@ func WordingOf(r *fsm.Refusal) (cause, recovery string) {
 		case fields["current"] == "revoked" && fields["principal"] != "":
 			return "All keys of this person have ended already.", "No further step is needed. tallyvault key register readmits the person."
 		case fields["allowed"] == "register_key":
-			return "Somebody of this name is registered already.", "To give the same person another key, use tallyvault key register."
+			return "Somebody of this name is registered already.", "To give the same person another key: tallyvault key register FILE --post."
 		case fields["current"] == "ending":
 			return "This key was rotated before, and its end is set.", "Sign with the newest key of its owner."
 		case fields["allowed"] == "none":
@@ -168,9 +171,14 @@ func WordingOf(r *fsm.Refusal) (cause, recovery string) {
 	default:
 	}
 	if fields["token"] != "" && r.Code != fsm.UnknownKey {
-		return "The request has no valid token, which proves who is reading.", "Give --key FILE, or create a token with tallyvault token."
+		return "The request has no valid token, which proves who is reading.", "Give --key FILE, or create a token with tallyvault token --key FILE."
 	}
 	return cause, recovery
+}
+
+// hasPassed reports whether a disbursement with this status is approved, and not final yet.
+func hasPassed(status string) bool {
+	return status == treasury.Queued.String() || status == treasury.Timelocked.String() || status == treasury.Executed.String()
 }
 
 // readRefusals are the words for a key that may not read a part of the API.

@@ -189,7 +189,7 @@ func request(r *run) error {
 	if err := shell.WriteOutputFrom(r.c, fileOf(s)); err != nil {
 		return err
 	}
-	r.say("Send it to %s, who answers with: tallyvault claim sample FILE\n", n.Payer)
+	r.say("Send it to %s, who answers with: tallyvault claim sample FILE --key PAYERS_KEY\n", n.Payer)
 	return nil
 }
 

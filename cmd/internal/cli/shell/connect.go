@@ -52,6 +52,9 @@ func DialWith(c *cli.Context, config client.Config, key *keyfile.Signer) (*clien
 	if _, err := api.Token(); err != nil { // the time for a touch counts for no request
 		return nil, err
 	}
+	if own := stateOf(c); key != nil && own.scopes == nil {
+		own.scopes = lazyScopes(c.Context, config, key.ID())
+	}
 	return api, nil
 }
 

@@ -55,6 +55,7 @@ type Printed struct {
 	Command   *cli.Command
 	Text      string   // its words after the name of the program, each with a space before it
 	Flags     []string // their names
+	names     []string // of the command and its subcommands
 	arguments int
 }
 
@@ -78,6 +79,7 @@ func ParsePrinted(commands []*cli.Command, text string) Printed {
 			needsValue = takesValue(p.Command, name)
 		case p.Command.Command(word) != nil:
 			p.Command = p.Command.Command(word)
+			p.names = append(p.names, word)
 		case p.takesArgument(word, text[len(p.Text)+len(found[0]):]):
 			p.arguments++
 		default:
@@ -139,19 +141,24 @@ func meansOwn(command *cli.Command, flag string) bool {
 
 // valuesFor returns the values of a carried flag. FILE stands for a key that the program cannot name.
 func (p Printed) valuesFor(c *cli.Context, flag string) []string {
-	signs := HasFlag(p.Command, "yes")
-	forNextAdmin := signsAlone(c) && p.Command.Name == "approve"
-	switch {
-	case flag == "key" && signs && ReadingKey(c) == "":
+	if flag == "key" && HasFlag(p.Command, "yes") && ReadingKey(c) == "" {
 		return []string{"FILE"}
-	case !IsTyped(c, flag), flag == "passphrase-file" && forNextAdmin:
+	}
+	switch {
+	case !IsTyped(c, flag), flag == "passphrase-file" && p.isForAnother(c):
 		return nil
 	case flag != "key":
 		return valuesOf(c, flag)
-	case forNextAdmin:
+	case p.isForAnother(c):
 		return []string{"FILE"}
 	}
 	return []string{firstKey(c)}
+}
+
+// isForAnother reports whether somebody else than the reader must sign the command.
+func (p Printed) isForAnother(c *cli.Context) bool {
+	forNextAdmin := signsAlone(c) && p.Command.Name == "approve"
+	return forNextAdmin || p.needsOtherKey(c)
 }
 
 // ForOutput is [WithOwnFlags] for standard output. Programs may read a pipe or JSON, so these stay as they are.

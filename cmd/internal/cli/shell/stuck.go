@@ -24,13 +24,23 @@ const NoMajority = "no_majority"
 // it. Elections and restarts are over sooner.
 const outageAfter = 10 * time.Second
 
+// silentFor is how long a person waits for a node before she reads noNodeYet.
+const silentFor = 2 * time.Second
+
+const noNodeYet = "No node of this cluster responds. Trying until --timeout; Ctrl-C gives up.\n" +
+	"If it is a sandbox, check that it still runs in its terminal.\n"
+
 // whenStuck returns a function for the time when no node can answer a read of a command; see
 // [client.Config]. If the committee accepts nothing, it ends the command or accepts an old state.
 func whenStuck(c *cli.Context, urls []string) func(context.Context) (stale bool, err error) {
-	var once sync.Once
+	var once, waiting sync.Once
+	began := time.Now()
 	return func(ctx context.Context) (bool, error) {
-		since := stoppedSince(ctx, c, urls)
+		since, reached := stoppedSince(ctx, c, urls)
 		if since == 0 {
+			if !reached && time.Since(began) >= silentFor && OnTerminal(c.App.ErrWriter) {
+				waiting.Do(func() { PrintMessage(c, "%s", noNodeYet) })
+			}
 			return false, nil
 		}
 		text := "the committee has accepted nothing since " + words.Time(since-since%1000)
@@ -47,21 +57,21 @@ func whenStuck(c *cli.Context, urls []string) func(context.Context) (stale bool,
 }
 
 // stoppedSince returns since when a node has reported that nothing is accepted, in unix ms. It returns 0
-// if none does, or not for long.
-func stoppedSince(ctx context.Context, c *cli.Context, urls []string) (since int64) {
+// if none does, or not for long. reached reports whether any node responded.
+func stoppedSince(ctx context.Context, c *cli.Context, urls []string) (since int64, reached bool) {
 	node, err := DialWith(c, client.Config{URLs: urls, NoRetry: true}, nil)
 	if err != nil {
-		return 0 // cannot happen: the command has dialled the same nodes
+		return 0, false // cannot happen: the command has dialled the same nodes
 	}
 	defer node.Close()
 	seen, err := node.Conditions(ctx)
 	if err != nil {
-		return 0 // no node answers at all, so the reason is unknown
+		return 0, false
 	}
 	for _, found := range seen.Conditions {
 		if found.Condition == NoMajority && found.Since > 0 && seen.At-found.Since >= outageAfter.Milliseconds() {
-			return found.Since
+			return found.Since, true
 		}
 	}
-	return 0
+	return 0, true
 }

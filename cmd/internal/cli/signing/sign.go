@@ -77,9 +77,11 @@ func submitFlag() cli.Flag {
 // writeOrSend writes a signed command, or sends it if --submit or --post is set. With --out it does
 // both.
 func writeOrSend(c *cli.Context, e envelope.Envelope) error {
-	sends := c.Bool("submit") || c.Bool("post")
-	if !sends || c.IsSet("out") {
-		if err := shell.WriteOutput(c, append(e.JSON(), '\n')); err != nil || !sends {
+	if !c.Bool("submit") && !c.Bool("post") {
+		return writeUnsent(c, e)
+	}
+	if c.IsSet("out") {
+		if err := shell.WriteOutput(c, append(e.JSON(), '\n')); err != nil {
 			return err
 		}
 	}
@@ -90,6 +92,17 @@ func writeOrSend(c *cli.Context, e envelope.Envelope) error {
 		outcome, err := node.Submit(ctx, e)
 		return reportAndSave(ctx, c, node, e, outcome, err)
 	})(c)
+}
+
+// writeUnsent writes a command instead of sending it. On a terminal, that is seldom what the person meant.
+func writeUnsent(c *cli.Context, e envelope.Envelope) error {
+	if err := shell.WriteOutput(c, append(e.JSON(), '\n')); err != nil {
+		return err
+	}
+	if !c.IsSet("out") && !c.Bool("dry-run") && shell.OnTerminal(c.App.Writer) {
+		shell.PrintMessage(c, "Nothing was sent. To send it, repeat this with --post, or with all keys and --submit.\n")
+	}
+	return nil
 }
 
 // ReadCommand reads a command, signed or not, from a file or from standard input.

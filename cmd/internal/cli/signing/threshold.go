@@ -44,7 +44,7 @@ func preview(c *cli.Context, e envelope.Envelope, g *genesis.Signed) error {
 	if err := (batch{e}).preview(c, g); err != nil || c.Bool("check") {
 		return err
 	}
-	return shell.WriteOutput(c, append(e.JSON(), '\n'))
+	return writeUnsent(c, e)
 }
 
 // RunThreshold builds a threshold command. It signs and sends it if the flags say so.

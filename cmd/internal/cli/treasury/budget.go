@@ -86,14 +86,14 @@ func warnOfLimits(ctx context.Context, c *cli.Context, node *client.Client, b fs
 				money.Amount(budget.Amount), cmp.Or(budget.Destination, "all destinations"))
 		}
 	}
-	if times < 2 {
-		return
-	}
 	balance, err := client.Read(ctx, node, api.GetTreasuryBalance, nil)
 	sum, free := b.Amount.MulWrap64(uint64(times)), minor(balance.Free)
 	if err == nil && free != nil && free.Sub(free, cmp.Or(minor(balance.SetAside), new(big.Int))).Cmp(sum.Big()) < 0 {
-		shell.PrintMessage(c, "warning: the payments need %s, and only %s are free. Those that cannot reserve their money after the vote expire after the grace period.\n",
-			money.Amount(sum.String()), money.Amount(free.String()))
+		text := "warning: the payments need %s, and only %s are free. Those that cannot reserve their money after the vote expire after the grace period.\n"
+		if times == 1 {
+			text = "warning: the payment needs %s, and only %s are free. After its vote it waits for money, until the grace period ends.\n"
+		}
+		shell.PrintMessage(c, text, money.Amount(sum.String()), money.Amount(free.String()))
 	}
 }
 

@@ -10,11 +10,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/fsm"
-
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -107,7 +106,7 @@ func submitProposal(c *cli.Context) error {
 		return fsm.Propose{Header: h, DisbursementBody: b}, err
 	}}
 	if c.Bool("open") {
-		shell.PrintMessage(c, "Two commands follow: the proposal, and the start of its vote.\n")
+		shell.PrintMessage(c, "Your answer counts for two commands: this proposal, and the start of its vote.\n")
 		propose.Continued = true
 		propose.Confirmed = func() error { return c.Set("yes", "true") }
 		propose.Accepted = func(o api.Outcome) error { return openProposed(c, o) }
@@ -157,6 +156,9 @@ func proposalOf(c *cli.Context) (b fsm.DisbursementBody, err error) {
 // findRecipient returns the account that a name stands for, and the payment address if it belongs to a payee.
 func findRecipient(ctx context.Context, node *client.Client, typed string) (account, address string, err error) {
 	addresses, err := fetchRecipients(ctx, node)
+	if client.IsCode(err, string(fsm.Unauthorized)) {
+		return "", "", shell.WithAdvice(errors.New("this key may not look up recipients"), "Only admins propose disbursements: use the key of one.")
+	}
 	if err != nil {
 		return "", "", fmt.Errorf("looking up the recipient: %w", err)
 	}
