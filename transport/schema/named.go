@@ -16,9 +16,9 @@ type Named struct {
 	Schema *Schema
 }
 
-// titles are the titles of schemas that contracts with partners already use, with their meaning.
+// titles are the schema titles that differ from the name of their command, with their meaning.
 var titles = map[string]struct{ title, meaning string }{
-	"set_market": {"EnergySettlementPayload", "Contracts with partners call it EnergySettlementPayload: the terms on which readings of a market are settled, such as mode, quorum and expiry. All markets have the same members."},
+	"set_market": {"EnergySettlementPayload", "Its title is EnergySettlementPayload: the terms on which readings of a market are settled, such as mode, quorum and expiry. All markets have the same members."},
 }
 
 // PayloadName returns the name of a command's schema.
