@@ -29,8 +29,8 @@ type libraryCall struct {
 }
 
 var libraryCalls = []libraryCall{
-	{"sunny", "submit_reading", `"market":"energy","meter":"roof-1","register":1003500,"measured_at":$EARLIER`, ""},
-	{"sunny", "submit_readings", `"market":"energy","readings":[{"meter":"roof-1","register":1004000,"measured_at":$NOW}]`, ""},
+	{"sunny", "submit_reading", `"market":"energy","meter":"roof-1","register":1003500,"measured_at":$FIRST`, ""},
+	{"sunny", "submit_readings", `"market":"energy","readings":[{"meter":"roof-1","register":1004000,"measured_at":$SECOND}]`, ""},
 	{"olga", "attest", `"market":"energy","ranges":[{"from":90,"to":91,"hash":"$submit_reading"}],"rejects":[90]`, fsm.NotFound},
 	{"ben", "settle", `"meter":"roof-9"`, fsm.SettlementConflict},
 	{"city", "dispute", `"market":"energy","disputes":[{"settlement":90,"owed":0}],"reason":"not_owed"`, fsm.SettlementConflict},
@@ -62,7 +62,7 @@ func TestLibraryCallsCoverEverySingleKeyCommand(t *testing.T) {
 
 func TestLibraryPageShowsTheExampleFiles(t *testing.T) {
 	page := repositoryText(t, clientsPage)
-	for _, name := range []string{"python/read.py", "python/disburse.py", "nodejs/read.mjs", "nodejs/disburse.mjs"} {
+	for _, name := range []string{"python/read.py", "python/disburse.py", "python/meter.py", "nodejs/read.mjs", "nodejs/disburse.mjs", "nodejs/meter.mjs"} {
 		if !strings.Contains(page, repositoryText(t, "deploy/examples/"+name)+"```") {
 			t.Errorf("%s differs from deploy/examples/%s: copy that file into the page", clientsPage, name)
 		}
@@ -77,7 +77,7 @@ func TestLibraryForPython(t *testing.T) {
 		}
 		r := newReader(t)
 		r.must(`python3() { command ` + python + ` "$@"; }; export PYTHONDONTWRITEBYTECODE=1`)
-		r.useLibrary("Python", "env PYTHONPATH=$CLONE/deploy/examples/python "+python+" "+libraryCaller+".py")
+		r.useLibrary("Python", "env PYTHONPATH=$CLONE/deploy/examples/python "+python, ".py")
 		return
 	}
 	t.Skip("SKIPPED: no python3 with the package cryptography (Debian: python3-cryptography)")
@@ -85,14 +85,16 @@ func TestLibraryForPython(t *testing.T) {
 
 func TestLibraryForNode(t *testing.T) {
 	t.Parallel()
-	newReader(t, "node").useLibrary("Node.js", "node "+libraryCaller+".mjs")
+	newReader(t, "node").useLibrary("Node.js", "node", ".mjs")
 }
 
-const libraryCaller = "$CLONE/cmd/systemtest/scripts/testdata/clients/call"
+const libraryScripts = "$CLONE/cmd/systemtest/scripts/testdata/clients/"
 
 // useLibrary runs the page's examples for one language. Then it kills the node that the library tries first,
 // and submits every command. A stream that began at that node must have each event once.
-func (r *reader) useLibrary(heading, caller string) {
+func (r *reader) useLibrary(heading, interpreter, extension string) {
+	script := func(name string) string { return interpreter + " " + libraryScripts + name + extension }
+	caller := script("call")
 	clone, err := filepath.Abs(repository)
 	if err != nil {
 		r.t.Fatal(err)
@@ -104,6 +106,9 @@ func (r *reader) useLibrary(heading, caller string) {
 	r.follow(clientsPage, "Run the examples", heading)
 
 	r.must("export CLONE")
+	if out := r.must(script("order") + " $(cat node-?.pid)"); strings.TrimSpace(out) != "1 2 4 7" {
+		r.t.Errorf("want only the withdrawals that were sent in order and in time, got %s", out)
+	}
 	if out := r.must(caller + ` audrey.key events '{"kind":"none"}'`); !strings.Contains(out, string(fsm.MalformedPayload)) {
 		r.t.Errorf("a stream with a wrong filter: %s", out)
 	}
@@ -119,9 +124,10 @@ func (r *reader) useLibrary(heading, caller string) {
 func (r *reader) submitLibraryCalls(caller string) {
 	r.must("tallyvault key new --principal sunny --role provider --out next.key")
 	known := map[string]string{
-		"NOW":     strconv.FormatInt(time.Now().UnixMilli(), 10),
-		"EARLIER": strconv.FormatInt(time.Now().Add(-time.Minute).UnixMilli(), 10),
-		"CITY":    strings.TrimSpace(r.must("sed -n 's/^id //p' city.key")),
+		// The page's example has just sent a reading, and the meter's interval is one second.
+		"FIRST":  strconv.FormatInt(time.Now().Add(time.Second).UnixMilli(), 10),
+		"SECOND": strconv.FormatInt(time.Now().Add(2*time.Second).UnixMilli(), 10),
+		"CITY":   strings.TrimSpace(r.must("sed -n 's/^id //p' city.key")),
 	}
 	for _, c := range libraryCalls {
 		fields := os.Expand(c.fields, func(name string) string { return known[name] })

@@ -16,12 +16,12 @@ import crypto from "node:crypto";
 import http from "node:http";
 import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
-import { inspect } from "node:util";
+import { inspect, isDeepStrictEqual } from "node:util";
 
 import * as tv from "./tallyvault.mjs";
 
 /** @typedef {Record<string, any>} Document a JSON object */
-/** @typedef {{urls?: string[], lane?: string}} Options */
+/** @typedef {{urls?: string[], lane?: number | string}} Options */
 /** @typedef {{position: string, event: Document | null}} Block a part of a stream; some have only a position */
 
 /** The command line uses the lanes 14 and 15, and oracle agents count up from 0. */
@@ -29,6 +29,8 @@ export const DEFAULT_LANE = "13";
 const COMMAND_TTL_MS = 600_000;
 const MAX_SILENCE_MS = 25_000; // of a stream; a node sends its position every 10 s
 const MAX_EVENT = 1 << 20;
+const MIN_TIME_MS = 1e11; // in 1973; a smaller time is in seconds
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 const FILLED_IN = ["cluster", "era", "lane", "nonce", "issued_at", "expires_at", "signer", "salt"];
 /** @type {Record<string, bigint>} */
@@ -46,83 +48,173 @@ export class OutcomeUnknown extends tv.Unavailable {
   }
 }
 
+/** A call that equals a command with an unknown outcome. Nothing was signed or sent. */
+export class CommandPending extends tv.TallyvaultError {
+  /** @param {tv.Envelope} pending */
+  constructor(pending) {
+    super(
+      `the equal command ${pending.identity} has an unknown outcome, so this call signed nothing. ` +
+        "To retry that command, call send(error.pending). " +
+        "To add a second one, call send(error.pending) until it is accepted or refused, and then repeat this call",
+    );
+    this.pending = pending; // not "envelope": a handler must not take it for the command of this call
+  }
+}
+
 /**
  * Returns a client for the owner of a key file. The first request opens a connection.
  * @param {string} genesisFile @param {string} keyFile @param {Options} options
  */
 export function connect(genesisFile, keyFile, options = {}) {
-  return new ApiClient(tv.Genesis.load(genesisFile), tv.Key.load(keyFile), options);
+  let genesis;
+  try {
+    genesis = tv.Genesis.load(genesisFile);
+  } catch (error) {
+    if (!(error instanceof tv.Refused)) throw error;
+    throw new tv.TallyvaultError(`${genesisFile} is not a genesis file: give the genesis first, and then the key`);
+  }
+  return new ApiClient(genesis, tv.Key.load(keyFile), options);
 }
 
 /** A Client that also signs commands and follows events. */
 export class ApiClient extends tv.Client {
   /** @type {Map<string, Document>} */
   #schemas = new Map();
-  /** @type {Map<string, tv.Envelope>} the commands of submit without an outcome, by name and fields */
+  /** @type {Map<string, tv.Envelope>} the sent commands without an outcome, by id */
   #unknown = new Map();
-  /** @type {Promise<unknown>} */
-  #lastSubmit = Promise.resolve();
+  /** @type {Map<string, bigint>} the nonces of the signed commands without an outcome, by id */
+  #reserved = new Map();
+  /** @type {Promise<void>} */
+  #lastTurn = Promise.resolve();
 
   /** @param {tv.Genesis} genesis @param {tv.Key} key @param {Options} options */
-  constructor(genesis, key, { urls, lane = DEFAULT_LANE } = {}) {
-    super(genesis, key, { urls });
+  constructor(genesis, key, options = {}) {
+    checkOptions(options);
+    super(genesis, key, { urls: copy(options.urls) });
     this.key = key;
-    this.lane = lane;
+    this.lane = String(options.lane ?? DEFAULT_LANE);
+  }
+
+  /**
+   * Reads a response. Unlike in Client, the timeout also interrupts a request.
+   * @param {string} target @param {Document} query
+   */
+  async getBytes(target, query = {}, timeoutMs = 30_000) {
+    const deadline = deadlineIn(timeoutMs);
+    return this._read(this.#target(target, query), deadline, deadline);
+  }
+
+  /**
+   * Checks a path and its parameters, and joins them.
+   * @param {string} path @param {Document} query
+   */
+  #target(path, query) {
+    if (!/^\/[!-~]*$/.test(path) || path.includes("#")) {
+      throw wrongArgument("the path", path, "begin it with /, and percent-encode spaces and other special characters");
+    }
+    if (!isRecord(query)) throw wrongArgument("the query", query, "give an object");
+    for (const [name, value] of Object.entries(query)) {
+      if (!["string", "integer", "bigint", "boolean", "null", "undefined"].includes(typeOf(value))) {
+        throw wrongArgument(`the parameter ${name}`, value, "give a string, an integer or a boolean");
+      }
+    }
+    return this._withQuery(path, query);
   }
 
   /**
    * Signs a command, sends it, and returns its accepted outcome. Concurrent calls take turns, because they share a lane.
    *
    * It throws InvalidCommand, Refused, OutcomeUnknown, or Unavailable if nothing can take effect.
-   * After OutcomeUnknown, the same call on this client sends the same bytes again.
+   * After OutcomeUnknown, an equal call throws CommandPending until send has found the outcome.
    * @param {string} name @param {Document} fields
    * @returns {Promise<Document>}
    */
-  submit(name, fields = {}, timeoutMs = 60_000) {
-    const outcome = this.#lastSubmit.then(() => this.#submit(name, fields, performance.now() + timeoutMs));
-    this.#lastSubmit = Promise.allSettled([outcome]);
-    return outcome;
+  async submit(name, fields = {}, timeoutMs = 60_000) {
+    const deadline = deadlineIn(timeoutMs);
+    const copied = copy(fields);
+    return this.#inTurn(deadline, notSigned(name), () => this.#submit(name, copied, deadline));
+  }
+
+  /**
+   * Runs work after that of all earlier calls. If the deadline comes first, it throws late and never runs the work.
+   * @template T
+   * @param {number} deadline @param {Error} late @param {() => Promise<T>} work
+   */
+  #inTurn(deadline, late, work) {
+    const result = before(deadline, late, this.#lastTurn).then(work);
+    this.#lastTurn = Promise.allSettled([this.#lastTurn, result]).then(() => {});
+    return result;
   }
 
   /** @param {string} name @param {Document} fields @param {number} deadline */
   async #submit(name, fields, deadline) {
     const body = await this.#body(name, fields, deadline);
-    const call = name + JSON.stringify(body);
     for (;;) {
-      const envelope = this.#unknown.get(call) ?? (await this.#sign(name, body, deadline));
-      this.#unknown.set(call, envelope);
+      const envelope = await this.#sign(name, body, deadline);
       try {
-        return await this.send(envelope, left(deadline));
+        return await this.#send(envelope, deadline);
       } catch (error) {
         if (hasCode(error, "WrongEra")) await this.history(left(deadline)); // the next command is for the new era
         if (!hasCode(error, "NonceReplay") || !left(deadline)) throw error;
       }
       // Another command has used the nonce, so these bytes can never take effect.
-      await sleep(tv.pauseMs(0));
+      await sleep(Math.min(tv.pauseMs(0), left(deadline)));
     }
   }
 
   /**
-   * Signs a command with the lane's next nonce, for a caller who stores it before send.
+   * Signs a command with the lane's next nonce, for a caller who stores it before send. Send several in the order of signing.
    * @param {string} name @param {Document} fields
    */
   async sign(name, fields = {}, timeoutMs = 60_000) {
-    const deadline = performance.now() + timeoutMs;
-    return this.#sign(name, await this.#body(name, fields, deadline), deadline);
+    const deadline = deadlineIn(timeoutMs);
+    const copied = copy(fields);
+    return this.#inTurn(deadline, notSigned(name), async () => this.#sign(name, await this.#body(name, copied, deadline), deadline));
   }
 
   /**
    * Sends a signed command until it is accepted, or throws Refused or OutcomeUnknown. It never signs a command.
-   * @param {tv.Envelope} envelope
+   * @param {tv.Envelope | string | Buffer} signed
    */
-  async send(envelope, timeoutMs = 60_000) {
+  async send(signed, timeoutMs = 60_000) {
+    const deadline = deadlineIn(timeoutMs);
     this.genesis.checkCurrent();
-    const result = await this.#confirmedResult(envelope, performance.now() + timeoutMs);
-    for (const [call, other] of this.#unknown) {
-      if (other.identity === envelope.identity) this.#unknown.delete(call);
+    const envelope = envelopeOf(signed);
+    const late = new OutcomeUnknown(envelope, new Error("earlier calls took all the time"));
+    try {
+      return await this.#inTurn(deadline, late, () => this.#send(envelope, deadline));
+    } catch (error) {
+      if (error === late) this.#unknown.set(envelope.identity, envelope); // an earlier process may have sent it
+      throw error;
     }
-    if (!result.accepted) throw new tv.Refused({ code: result.code, logged: "entry" in result, ...result }, result.status);
+  }
+
+  /** @param {tv.Envelope} envelope @param {number} deadline */
+  async #send(envelope, deadline) {
+    this.#unknown.set(envelope.identity, envelope);
+    const result = await this.#confirmedResult(envelope, deadline);
+    this.#unknown.delete(envelope.identity);
+    this.#reserved.delete(envelope.identity);
+    if (!result.accepted) throw this.#refusal(envelope, result);
     return result;
+  }
+
+  /**
+   * Makes an error from a confirmed refusal. Its message has the values behind the cause.
+   * @param {tv.Envelope} envelope @param {Document} result
+   */
+  #refusal(envelope, result) {
+    /** @type {Document & {code: string}} */
+    const problem = { code: result.code, logged: "entry" in result, ...result };
+    // Only the signer is sure to find its command in the log.
+    if (result.code === "NonceReplay" && result.fields?.last_nonce && envelope.signedBy(this.key.public)) {
+      problem.cause = "This command did not take effect and never will: another one has used or passed its nonce.";
+      problem.recovery = "Sign it again, and send the commands of a lane in the order of signing.";
+      problem.detail = "";
+    }
+    const values = Object.entries(result.fields ?? {}).map(([field, value]) => `${field} ${value}`);
+    if (values.length) problem.detail ||= `${problem.cause ?? ""} (${values.join(", ")})`;
+    return new tv.Refused(problem, result.status);
   }
 
   /**
@@ -130,9 +222,10 @@ export class ApiClient extends tv.Client {
    * @param {number | string} leaf
    */
   async receipt(leaf, timeoutMs = 60_000) {
-    await this.#laneState(performance.now() + timeoutMs); // a follower of an older release has a new leaf only after such a read
-    const file = await this.getBytes(`/v1/receipts/${leaf}.tlog-proof`, { wait: "final" }, timeoutMs);
-    const receipt = tv.verifyProof(await this.history(timeoutMs), file);
+    const deadline = deadlineIn(timeoutMs);
+    await this.#laneState(deadline); // a follower of an older release has a new leaf only after such a read
+    const file = await this.getBytes(`/v1/receipts/${leaf}.tlog-proof`, { wait: "final" }, left(deadline));
+    const receipt = tv.verifyProof(await this.history(left(deadline)), file);
     if (receipt.index !== Number(leaf)) throw new tv.EvidenceError(tv.PART.index, `the node sent leaf ${receipt.index} instead of ${leaf}`);
     return { file, receipt };
   }
@@ -142,45 +235,55 @@ export class ApiClient extends tv.Client {
    * @param {Document} query
    * @returns {AsyncGenerator<Document>}
    */
-  async *events(query = {}, timeoutMs = 60_000) {
+  events(query = {}, timeoutMs = 60_000) {
+    return this.#events(copy(query), timeoutMs);
+  }
+
+  /** @param {Document} query @param {number} timeoutMs */
+  async *#events(query, timeoutMs) {
+    let deadline = deadlineIn(timeoutMs);
     const { era } = await this.history(timeoutMs);
-    const parameters = new URLSearchParams(query);
-    let deadline = performance.now() + timeoutMs;
     for (let failures = 0; ; failures++) {
+      let hasWorked = false;
       try {
-        for await (const { position, event } of this.#stream(era, parameters)) {
-          parameters.set("after", position);
+        for await (const { position, event } of this.#stream(era, this.#target("/v1/events", query), deadline)) {
+          query.after = position;
+          hasWorked = true;
           if (event) yield event;
-          deadline = performance.now() + timeoutMs;
-          failures = 0;
         }
       } catch (error) {
-        if (!(error instanceof tv.Unavailable) || !left(deadline)) throw error;
+        if (!(error instanceof tv.Unavailable)) throw error;
+        if (hasWorked) {
+          deadline = deadlineIn(timeoutMs);
+          failures = 0;
+        }
+        const pause = tv.pauseMs(failures, error.retryAfterMs);
+        if (pause > left(deadline)) throw error;
         this._nextNode();
-        await sleep(tv.pauseMs(failures, error.retryAfterMs));
+        await sleep(pause);
       }
     }
   }
 
   /**
-   * Yields the blocks of one connection, and throws Unavailable at its end.
-   * @param {string} era @param {URLSearchParams} parameters
+   * Yields the blocks of one connection, and throws Unavailable at its end. The deadline is for connecting.
+   * @param {string} era @param {string} target @param {number} deadline
    */
-  async *#stream(era, parameters) {
-    await this.get("/v1/reader", {}, 0); // finds a working node, and corrects the clock for the token
+  async *#stream(era, target, deadline) {
+    await this.get("/v1/reader", {}, left(deadline)); // finds a working node, and corrects the clock for the token
     if (this.era !== era) {
       throw new tv.TallyvaultError("the cluster has entered a new era, which uses the numbers of lost leaves again: choose a new position");
     }
     const [node] = this._nodes;
     const token = tv.token(this.key, this.genesis.cluster, this.clock.nowMs() / 1000);
-    let socket;
+    const opened = node.open();
     try {
-      socket = await node.open();
-      yield* blocks(await requestStream(socket, new URL(`/v1/events?${parameters}`, node.url), token));
+      const response = opened.then((socket) => requestStream(socket, new URL(target, node.url), token));
+      yield* blocks(await before(deadline, new Error("timed out"), response));
     } catch (error) {
       throw error instanceof tv.TallyvaultError ? error : new tv.Unavailable(`${node.url}: ${error}`);
     } finally {
-      socket?.destroy();
+      opened.then((socket) => socket.destroy(), () => {});
     }
     throw new tv.Unavailable(`${node.url}: the stream of events ended`);
   }
@@ -209,9 +312,17 @@ export class ApiClient extends tv.Client {
     if (!schema.properties.nonce) {
       throw new InvalidCommand(`${name} is a multisig command, which several admins sign: see tallyvault command --help`);
     }
-    const own = Object.fromEntries(Object.entries(schema.properties).filter(([field]) => !FILLED_IN.includes(field)));
-    if (own.quality) fields = { quality: { clock_sync: "ntp", meter_status: "ok" }, ...fields };
-    if (own.proof && fields.public_key instanceof tv.Key) fields = { ...fields, ...(await this.#possession(fields.public_key, deadline)) };
+    const { lane } = schema.properties;
+    if (!new RegExp(lane.pattern).test(this.lane)) throw new InvalidCommand(`the lane is ${inspect(this.lane)}: give connect a ${lane.description}`);
+    if (!isRecord(fields)) throw new InvalidCommand(`the fields of ${name} are ${inspect(fields)}: give an object`);
+    const own = withoutHeader(schema.properties);
+    if (own.quality) fields.quality ??= { clock_sync: "ntp", meter_status: "ok" };
+    if (own.proof && !fields.proof) {
+      if (!(fields.public_key instanceof tv.Key)) {
+        throw new InvalidCommand(`${name}.public_key is not a Key: give Key.load(FILE), or a public key in hex with its proof`);
+      }
+      Object.assign(fields, await this.#possession(fields.public_key, deadline));
+    }
     return encodeObject(fields, { ...schema, properties: own }, name);
   }
 
@@ -231,23 +342,44 @@ export class ApiClient extends tv.Client {
     return this.get("/v1/lanes", { key: this.key.id, lane: this.lane, consistency: "linearizable" }, left(deadline));
   }
 
+  /**
+   * Returns a nonce above the lane's last one, and above those of signed commands that can still take effect.
+   * @param {number} deadline
+   */
+  async #nextNonce(deadline) {
+    const { lanes } = await this.#laneState(deadline);
+    const last = BigInt(lanes[0].last_nonce);
+    let highest = last;
+    for (const [command, nonce] of this.#reserved) {
+      if (nonce <= last) this.#reserved.delete(command);
+      if (nonce > highest) highest = nonce;
+    }
+    return highest + 1n;
+  }
+
   /** @param {string} name @param {Document} body @param {number} deadline */
   async #sign(name, body, deadline) {
-    const { lanes } = await this.#laneState(deadline);
+    for (const pending of this.#unknown.values()) {
+      if (pending.payloadType === payloadType(name) && isDeepStrictEqual(bodyOf(pending), body)) throw new CommandPending(pending);
+    }
+    const nonce = await this.#nextNonce(deadline);
+    if (!left(deadline)) throw notSigned(name);
     const now = this.clock.nowMs();
     /** @type {Document} */
     const header = {
       cluster: this.genesis.cluster,
       era: this.era,
       lane: this.lane,
-      nonce: String(BigInt(lanes[0].last_nonce) + 1n),
+      nonce: String(nonce),
       issued_at: now,
       // Without the random part, equal payments of two programs in one millisecond would be one command.
       expires_at: now + COMMAND_TTL_MS - crypto.randomInt(COMMAND_TTL_MS / 100),
       signer: this.key.id,
     };
     if (this.#schemas.get(name)?.properties.salt) header.salt = crypto.randomBytes(16).toString("hex");
-    return tv.Envelope.sign(payloadType(name), Buffer.from(JSON.stringify({ ...header, ...body })), this.key);
+    const envelope = tv.Envelope.sign(payloadType(name), Buffer.from(JSON.stringify({ ...header, ...body })), this.key);
+    this.#reserved.set(envelope.identity, nonce);
+    return envelope;
   }
 
   /**
@@ -282,7 +414,7 @@ export class ApiClient extends tv.Client {
    * @returns {Promise<Document>}
    */
   async #post(envelope, deadline) {
-    const [line] = await this.postBatch([envelope.json()]);
+    const [line] = await this.postBatch([envelope.json()], { deadline });
     let result = line.outcome ?? line.problem ?? {};
     if (["Unavailable", "RateLimited"].includes(result.code)) {
       throw new tv.Unavailable(new tv.Refused(result).message, 1000 * (Number(result.fields?.retry_after_s) || 0));
@@ -312,6 +444,73 @@ export class ApiClient extends tv.Client {
 
 /** @param {number} deadline */
 const left = (deadline) => Math.max(0, deadline - performance.now());
+
+/** @param {number} timeoutMs */
+function deadlineIn(timeoutMs) {
+  if (typeof timeoutMs !== "number" || !(timeoutMs >= 0)) throw wrongArgument("the timeout", timeoutMs, "give a number of milliseconds");
+  return performance.now() + timeoutMs;
+}
+
+/**
+ * Waits for a promise, or throws late at the deadline.
+ * @template T
+ * @param {number} deadline @param {Error} late @param {Promise<T>} promise
+ * @returns {Promise<T>}
+ */
+function before(deadline, late, promise) {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(reject, Math.min(left(deadline), MAX_TIMER_MS), late);
+    promise.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
+}
+
+/** @param {string} name */
+const notSigned = (name) => new tv.Unavailable(`the timeout ended before ${name} was signed: call again`);
+
+/** @param {string} name @param {unknown} value @param {string} nextStep */
+const wrongArgument = (name, value, nextStep) => new tv.TallyvaultError(`${name} is ${inspect(value)}: ${nextStep}`);
+
+/** @param {Options} options */
+function checkOptions(options) {
+  if (!isRecord(options) || Object.keys(options).some((name) => !["urls", "lane"].includes(name))) {
+    throw wrongArgument("the last argument", options, "give an object with no other options than urls and lane");
+  }
+  if (!Array.isArray(options.urls ?? [])) throw wrongArgument("urls", options.urls, "give a list of URLs");
+}
+
+/** @param {unknown} value */
+const isRecord = (value) => Object.prototype.toString.call(value) === "[object Object]";
+
+/**
+ * Copies an argument in depth, because the caller may change it while the call waits.
+ * @param {any} value
+ * @returns {any}
+ */
+function copy(value) {
+  if (Array.isArray(value)) return Array.from(value, copy);
+  if (!isRecord(value) || value instanceof tv.Key) return value;
+  return Object.fromEntries(Object.entries(value).map(([field, item]) => [field, copy(item)]));
+}
+
+/**
+ * Checks and copies the argument of send.
+ * @param {tv.Envelope | string | Buffer} signed
+ */
+function envelopeOf(signed) {
+  try {
+    const envelope = tv.Envelope.parse(signed instanceof tv.Envelope ? signed.json() : signed);
+    bodyOf(envelope); // throws unless the payload is JSON
+    return envelope;
+  } catch (cause) {
+    throw new InvalidCommand("send got no signed command: give an Envelope, or the text of its json()", { cause });
+  }
+}
+
+/** @param {Document} fields */
+const withoutHeader = (fields) => Object.fromEntries(Object.entries(fields).filter(([field]) => !FILLED_IN.includes(field)));
+
+/** @param {tv.Envelope} envelope */
+const bodyOf = (envelope) => withoutHeader(JSON.parse(String(envelope.payload)));
 
 /** @param {string} name */
 const payloadType = (name) => `application/vnd.tallyvault.${name}.v1+json`;
@@ -389,6 +588,7 @@ function encode(value, schema, path) {
     return String(value);
   }
   if (typeOf(value) !== schema.type) throw invalid(`a value of the type ${schema.type}`);
+  if (path.endsWith(".measured_at") && value > 0 && value < MIN_TIME_MS) throw invalid("Unix milliseconds, not seconds");
   if (schema.enum && !schema.enum.includes(value)) throw invalid(`one of ${schema.enum.join(", ")}`);
   if (Array.isArray(value)) return value.map((item, i) => encode(item, schema.items, `${path}[${i}]`));
   return schema.type === "object" ? encodeObject(value, schema, path) : value;

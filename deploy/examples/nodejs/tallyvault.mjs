@@ -89,7 +89,13 @@ export const CODES = new Set(["MalformedPayload", "UnknownKey", "SignatureInvali
   "ExecutionFailed", "LimitExceeded", "RateLimited", "Unavailable", "NotActivated"]);
 
 /** An error of this program, with a message for people. */
-export class TallyvaultError extends Error {}
+export class TallyvaultError extends Error {
+  /** @param {string} [message] @param {ErrorOptions} [options] */
+  constructor(message, options) {
+    super(message, options);
+    Object.defineProperty(this, "name", { value: new.target.name, writable: true, configurable: true });
+  }
+}
 
 /** A refusal with a stable code, by the cluster or by the same checks in this file. */
 export class Refused extends TallyvaultError {
@@ -1329,13 +1335,14 @@ class Node {
   }
 
   /**
-   * Makes one request. Every failure of the connection is an Unavailable.
+   * Makes one request, until a deadline of performance.now. Every failure of the connection is an Unavailable.
    * @returns {Promise<{status: number, body: Buffer, retryAfterMs: number, dateMs: number}>}
    */
-  async request(method, target, { body, headers } = {}) {
+  async request(method, target, { body, headers, deadline = Infinity } = {}) {
+    const timeoutMs = Math.min(this.#timeoutMs, Math.max(0, Math.ceil(deadline - performance.now())));
     try {
-      const options = { ...this.#place, method, path: target, headers, agent: this.#agent, signal: AbortSignal.timeout(this.#timeoutMs) };
-      return await exchange(https.request, options, body);
+      const options = { ...this.#place, method, path: target, headers, agent: this.#agent, signal: AbortSignal.timeout(timeoutMs) };
+      return await exchange(https.request, options, body, deadline);
     } catch (error) {
       if (error instanceof TallyvaultError) throw new Untrusted(`${this.url} ${error.message}`);
       throw new Unavailable(`${this.url}: ${error.message || error.code}`);
@@ -1431,7 +1438,7 @@ function pinOf(socket) {
   return sha256(socket.getPeerX509Certificate().publicKey.export({ format: "der", type: "spki" })).toString("hex");
 }
 
-function exchange(request, options, body) {
+function exchange(request, options, body, deadline = Infinity) {
   return new Promise((resolve, reject) => {
     const outgoing = request(options, (response) => {
       const parts = [];
@@ -1448,7 +1455,14 @@ function exchange(request, options, body) {
       }));
     });
     outgoing.on("error", reject);
-    outgoing.end(body);
+    // A request that still waits for its connection reports no abort by itself.
+    const timeOut = () => reject(new Error("timed out"));
+    options.signal.addEventListener("abort", timeOut, { once: true });
+    outgoing.once("close", () => options.signal.removeEventListener("abort", timeOut));
+    outgoing.once("socket", () => {
+      if (performance.now() < deadline) outgoing.end(body);
+      else outgoing.destroy(new Error("timed out"));
+    });
   });
 }
 
@@ -1462,6 +1476,7 @@ function problemIn(answer) {
 
 const FIRST_PAUSE_MS = 100;
 const LONGEST_PAUSE_MS = 5_000;
+const TIMER_ERROR_MS = 2; // a timer can fire this much before its time
 const LEAVE_TIMEOUT_MS = 2000; // for each old node, before the client enters a new era
 const jitter = () => 0.5 + Math.random() / 2;
 
@@ -1542,13 +1557,31 @@ export class Client {
 
   /** @returns {Promise<Buffer>} */
   async getBytes(target, query = {}, timeoutMs = 30_000) {
-    const full = Object.keys(query).length ? `${target}?${new URLSearchParams(query)}` : target;
-    const ends = performance.now() + timeoutMs;
+    return this._read(this._withQuery(target, query), performance.now() + timeoutMs);
+  }
+
+  /**
+   * Appends the parameters that are neither undefined nor null.
+   * @protected @param {string} target @param {Record<string, any>} query
+   */
+  _withQuery(target, query) {
+    const entries = query[Symbol.iterator] ? [...new URLSearchParams(query)] : Object.entries(query);
+    const given = entries.filter(([, value]) => value !== undefined && value !== null);
+    if (!given.length) return target;
+    return `${target}${target.includes("?") ? "&" : "?"}${new URLSearchParams(given)}`;
+  }
+
+  /**
+   * Begins no further round of the nodes after ends. The deadline also interrupts a round.
+   * @protected @param {string} full @param {number} ends @returns {Promise<Buffer>}
+   */
+  async _read(full, ends, deadline = Infinity) {
     for (let round = 0; ; round++) {
       let last = new Unavailable("no node was tried");
       let untrusted = 0;
       for (let n = 0; n < this.#nodes.length; n++) {
-        const answer = await this.#authorised(full).catch((error) => error);
+        if (performance.now() + TIMER_ERROR_MS >= deadline) throw new Unavailable(`no response within the timeout (${last.message})`);
+        const answer = await this.#authorised(full, deadline).catch((error) => error);
         if (answer.status === 200) return answer.body;
         if (answer instanceof Unavailable) {
           last = answer;
@@ -1568,11 +1601,11 @@ export class Client {
     }
   }
 
-  async #authorised(target) {
-    const ask = () => this.#node().request("GET", target, { headers: this.#headers() });
+  async #authorised(target, deadline) {
+    const ask = () => this.#node().request("GET", target, { headers: this.#headers(), deadline });
     const answer = await ask();
     if (answer.status !== 401 || !(Math.abs(answer.dateMs - this.clock.nowMs()) > 20_000)) return answer;
-    if (!(await this.confirmsTime(answer.dateMs))) return answer;
+    if (!(await this.confirmsTime(answer.dateMs, deadline))) return answer;
     // The token has a wrong time. Use the node's clock until the cluster reports the time.
     this.clock.correct(answer.dateMs);
     this.#tokenEnds = 0;
@@ -1583,11 +1616,11 @@ export class Client {
    * Compares a long correction of the clock with the time of other nodes: one that lies could collect
    * tokens for the future. Raises Unavailable if no other node answers. With one URL there is no comparison.
    */
-  async confirmsTime(statedMs) {
+  async confirmsTime(statedMs, deadline = Infinity) {
     if (this.#nodes.length === 1 || Math.abs(statedMs - this.clock.localMs()) <= 60_000) return true;
     const heard = [];
     for (const node of this.#nodes.slice(1)) {
-      const answer = await node.request("GET", "/v1/nodes").catch((error) => error);
+      const answer = await node.request("GET", "/v1/nodes", { deadline }).catch((error) => error);
       if (!(answer instanceof Error)) heard.push(answer.dateMs);
     }
     if (!heard.length) throw new Unavailable("only one node finds this machine's clock wrong; if it is right, set the clock");
@@ -1621,12 +1654,12 @@ export class Client {
    * A missing line of the answer becomes a problem with the code Unavailable.
    * @param {string[]} envelopes
    */
-  async postBatch(envelopes) {
+  async postBatch(envelopes, { deadline = Infinity } = {}) {
     this.genesis.checkCurrent();
     const body = envelopes.map((e) => e + "\n").join("");
     let answer;
     try {
-      answer = await this.#node().request("POST", "/v1/commands:batch", { body, headers: { "Content-Type": "application/x-ndjson" } });
+      answer = await this.#node().request("POST", "/v1/commands:batch", { body, headers: { "Content-Type": "application/x-ndjson" }, deadline });
     } catch (error) {
       this._nextNode();
       throw error;

@@ -59,6 +59,7 @@ import functools
 import hashlib
 import http.client
 import json
+import math
 import os
 import pathlib
 import random
@@ -1300,6 +1301,24 @@ class Answer:
             return Refused("Unavailable", f"status {self.status} without a problem document", status=self.status)
 
 
+def _timed_socket(time_left: Callable[[], float]) -> type[ssl.SSLSocket]:
+    """A socket class that sets its timeout before each operation, so that many slow ones cannot pass a deadline."""
+    class TimedSocket(ssl.SSLSocket):
+        def do_handshake(self, block: bool = False) -> None:
+            self.settimeout(time_left())
+            super().do_handshake(block)
+
+        def send(self, *args: Any, **named: Any) -> int:
+            self.settimeout(time_left())
+            return super().send(*args, **named)
+
+        def recv_into(self, *args: Any, **named: Any) -> int:
+            self.settimeout(time_left())
+            return super().recv_into(*args, **named)
+
+    return TimedSocket
+
+
 class Node:
     """The API of one node, over one connection with a pinned TLS key."""
 
@@ -1318,9 +1337,12 @@ class Node:
         self._genesis, self._committee, self._clock, self._timeout = genesis, committee, clock, timeout
         self._pins: dict[str, int] = {}  # pin: its expiry
         self._connection: http.client.HTTPSConnection | None = None
+        self._deadline = math.inf  # of the current request
 
-    def request(self, method: str, path: str, body: bytes | None = None, headers: Mapping[str, str] | None = None) -> Answer:
-        """Makes one request. Every failure of the connection is an Unavailable."""
+    def request(self, method: str, path: str, body: bytes | None = None, headers: Mapping[str, str] | None = None, *,
+                deadline: float = math.inf) -> Answer:
+        """Makes one request, until a deadline of time.monotonic. Every failure of the connection is an Unavailable."""
+        self._deadline = deadline
         try:
             if self._connection is None:
                 self._connection = self._connect()
@@ -1338,11 +1360,19 @@ class Node:
             self._connection.close()
             self._connection = None
 
+    def _time_left(self) -> float:
+        """The timeout of the next operation on the socket."""
+        left = self._deadline - time.monotonic()
+        if left <= 0:
+            raise TimeoutError("timed out")
+        return self._timeout if left == math.inf else min(left, self._timeout or left)
+
     def _connect(self) -> http.client.HTTPSConnection:
         """Connects and checks the TLS key of the server before it sends a request."""
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE  # the pin replaces the certificate chain
-        connection = http.client.HTTPSConnection(self._host, self._port, timeout=self._timeout, context=context)
+        context.sslsocket_class = _timed_socket(self._time_left)
+        connection = http.client.HTTPSConnection(self._host, self._port, timeout=self._time_left(), context=context)
         try:
             connection.connect()
             shown = _pin(connection.sock.getpeercert(binary_form=True))
@@ -1440,6 +1470,14 @@ def pause_s(round_number: int, retry_after: float = 0.0, *, asked: float = 0.0) 
     return max(retry_after, asked, min(FIRST_PAUSE_S * 2 ** min(round_number, 16), LONGEST_PAUSE_S) * random.uniform(0.5, 1.0))
 
 
+def _with_query(path: str, query: Mapping[str, Any]) -> str:
+    """Appends the parameters that are not None."""
+    text = urllib.parse.urlencode({name: value for name, value in query.items() if value is not None})
+    if not text:
+        return path
+    return path + ("&" if "?" in path else "?") + text
+
+
 class Client:
     """Tries one node after the other until one answers or the time is over."""
 
@@ -1489,14 +1527,17 @@ class Client:
         return _json(self.get_bytes(path, timeout, **query))
 
     def get_bytes(self, path: str, timeout: float = 30.0, **query: Any) -> bytes:
-        if query:
-            path += "?" + urllib.parse.urlencode(query)
-        ends = time.monotonic() + timeout
+        return self._read(_with_query(path, query), time.monotonic() + timeout)
+
+    def _read(self, path: str, ends: float, deadline: float = math.inf) -> bytes:
+        """Begins no further round of the nodes after ends. The deadline also interrupts a round."""
         for round_number in range(1 << 30):
             last, untrusted = Unavailable("no node was tried"), 0
             for _ in self._nodes:
+                if time.monotonic() >= deadline:
+                    raise Unavailable(f"no response within the timeout ({last})")
                 try:
-                    answer = self._authorised(path)
+                    answer = self._authorised(path, deadline)
                 except Unavailable as error:
                     last, untrusted = error, untrusted + isinstance(error, Untrusted)
                     self._next_node()
@@ -1514,25 +1555,28 @@ class Client:
             time.sleep(wait)
         raise AssertionError("unreachable")
 
-    def _authorised(self, path: str) -> Answer:
-        answer = self._node().request("GET", path, headers=self._headers())
+    def _authorised(self, path: str, deadline: float) -> Answer:
+        answer = self._node().request("GET", path, headers=self._headers(), deadline=deadline)
         if (answer.status == 401 and answer.date_ms is not None and abs(answer.date_ms - self.clock.now_ms()) > 20_000
-                and self.confirms_time(answer.date_ms)):
+                and self._confirms_time(answer.date_ms, deadline)):
             # The token has a wrong time. Use the node's clock until the cluster reports the time.
             self.clock.correct(answer.date_ms)
             self._token_ends = 0
-            answer = self._node().request("GET", path, headers=self._headers())
+            answer = self._node().request("GET", path, headers=self._headers(), deadline=deadline)
         return answer
 
     def confirms_time(self, stated_ms: int) -> bool:
         """Compares a long correction of the clock with the time of other nodes: one that lies could collect
         tokens for the future. Raises Unavailable if no other node answers. With one URL there is no comparison."""
+        return self._confirms_time(stated_ms, math.inf)
+
+    def _confirms_time(self, stated_ms: int, deadline: float) -> bool:
         if len(self._nodes) == 1 or abs(stated_ms - self.clock.local_ms()) <= 60_000:
             return True
         heard = []
         for node in self._nodes[1:]:
             with contextlib.suppress(Unavailable):
-                heard.append(node.request("GET", "/v1/nodes").date_ms)
+                heard.append(node.request("GET", "/v1/nodes", deadline=deadline).date_ms)
         if not heard:
             raise Unavailable("only one node finds this machine's clock wrong; if it is right, set the clock")
         return any(date is not None and abs(date - stated_ms) <= 60_000 for date in heard)
@@ -1548,7 +1592,7 @@ class Client:
     def _next_node(self) -> None:
         self._nodes.append(self._nodes.pop(0))
 
-    def post_batch(self, envelopes: Sequence[str]) -> list[dict[str, Any]]:
+    def post_batch(self, envelopes: Sequence[str], *, deadline: float = math.inf) -> list[dict[str, Any]]:
         """Sends commands to one node, once. Returns an outcome or a problem for each.
 
         Unavailable means that their outcomes are unknown: send the same bytes again.
@@ -1557,7 +1601,7 @@ class Client:
         self.genesis.check_current()
         body = "".join(e + "\n" for e in envelopes).encode()
         try:
-            answer = self._node().request("POST", "/v1/commands:batch", body, {"Content-Type": "application/x-ndjson"})
+            answer = self._node().request("POST", "/v1/commands:batch", body, {"Content-Type": "application/x-ndjson"}, deadline=deadline)
         except Unavailable:
             self._next_node()
             raise

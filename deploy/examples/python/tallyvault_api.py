@@ -15,11 +15,11 @@ import contextlib
 import http.client
 import itertools
 import json
+import math
 import random
 import re
 import secrets
 import time
-import urllib.parse
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
@@ -32,8 +32,9 @@ DEFAULT_LANE = "13"  # the command line uses 14 and 15, and oracle agents count 
 COMMAND_TTL_MS = 600_000
 MAX_SILENCE_S = 25.0  # of a stream; a node sends its position every 10 s
 MAX_EVENT_LINE = 1 << 20
+MIN_TIME_MS = 10**11  # in 1973; a smaller time is in seconds
 
-_HEADER = ("cluster", "era", "lane", "nonce", "issued_at", "expires_at", "signer")
+_FILLED_IN = ("cluster", "era", "lane", "nonce", "issued_at", "expires_at", "signer", "salt")
 _DECIMAL_BITS = {"#/$defs/Uint64": 64, "#/$defs/Amount": 128}
 _TYPES: dict[str, type | tuple[type, ...]] = {"string": str, "integer": int, "boolean": bool, "array": (list, tuple), "object": Mapping}
 
@@ -50,20 +51,39 @@ class OutcomeUnknown(Unavailable):
         self.envelope = envelope
 
 
-def connect(genesis_file: str, key_file: str, urls: Sequence[str] | None = None, *, lane: str = DEFAULT_LANE) -> ApiClient:
+class CommandPending(Error):
+    """A call that equals a command with an unknown outcome. Nothing was signed or sent."""
+
+    def __init__(self, pending: Envelope):
+        super().__init__(
+            f"the equal command {pending.identity} has an unknown outcome, so this call signed nothing. "
+            "To retry that command, call send(error.pending). "
+            "To add a second one, call send(error.pending) until it is accepted or refused, and then repeat this call"
+        )
+        self.pending = pending  # not "envelope": a handler must not take it for the command of this call
+
+
+def connect(genesis_file: str, key_file: str, urls: Sequence[str] | None = None, *, lane: int | str = DEFAULT_LANE) -> ApiClient:
     """Returns a client for the owner of a key file. The first request opens a connection."""
-    return ApiClient(Genesis.load(genesis_file), Key.load(key_file), urls, lane=lane)
+    try:
+        genesis = Genesis.load(genesis_file)
+    except Refused:
+        raise Error(f"{genesis_file} is not a genesis file: give the genesis first, and then the key") from None
+    return ApiClient(genesis, Key.load(key_file), urls, lane=lane)
 
 
 class ApiClient(tv.Client):
     """A Client that also signs commands and follows events. Use it from one thread."""
 
-    def __init__(self, genesis: Genesis, key: Key, urls: Sequence[str] | None = None, *, lane: str = DEFAULT_LANE):
-        super().__init__(genesis, key, urls)
+    def __init__(self, genesis: Genesis, key: Key, urls: Sequence[str] | None = None, *, lane: int | str = DEFAULT_LANE):
+        if isinstance(urls, str):
+            raise Error(f"urls is {urls!r}: give a list of URLs")
+        super().__init__(genesis, key, list(urls or []))
         self.key = key
-        self.lane = lane
+        self.lane = str(lane)
         self._schemas: dict[str, Document] = {}
-        self._unknown: dict[str, Envelope] = {}  # the commands of submit without an outcome, by name and fields
+        self._unknown: dict[str, Envelope] = {}  # the sent commands without an outcome, by id
+        self._reserved: dict[str, int] = {}  # the nonces of the signed commands without an outcome, by id
 
     def __enter__(self) -> ApiClient:  # noqa: PYI034 (Python 3.9 has no typing.Self)
         return self
@@ -71,84 +91,97 @@ class ApiClient(tv.Client):
     def __exit__(self, *_: object) -> None:
         self.close()
 
+    def get_bytes(self, path: str, timeout: float = 30.0, **query: Any) -> bytes:
+        """Reads a response. Unlike in Client, the timeout also interrupts a request."""
+        deadline = _deadline(timeout)
+        return self._read(_target(path, query), deadline, deadline)
+
     def submit(self, name: str, /, *, timeout: float = 60.0, **fields: Any) -> Document:
         """Signs a command, sends it, and returns its accepted outcome.
 
         It raises InvalidCommand, Refused, OutcomeUnknown, or Unavailable if nothing can take effect.
-        After OutcomeUnknown, the same call on this client sends the same bytes again.
+        After OutcomeUnknown, an equal call raises CommandPending until send has found the outcome.
         """
-        deadline = time.monotonic() + timeout
+        deadline = _deadline(timeout)
         body = self._body(name, fields, deadline)
-        call = name + _compact(body)
         while True:
-            if call not in self._unknown:
-                self._unknown[call] = self._sign(name, body, deadline)
+            envelope = self._sign(name, body, deadline)
             try:
-                return self.send(self._unknown[call], _left(deadline))
+                return self.send(envelope, _left(deadline))
             except Refused as refused:
                 if refused.code == "WrongEra":
                     self.history(_left(deadline))  # the next command is for the new era
                 if refused.code != "NonceReplay" or not _left(deadline):
                     raise
             # Another command has used the nonce, so these bytes can never take effect.
-            time.sleep(tv.pause_s(0))
+            time.sleep(min(tv.pause_s(0), _left(deadline)))
 
     def sign(self, name: str, /, *, timeout: float = 60.0, **fields: Any) -> Envelope:
-        """Signs a command with the lane's next nonce, for a caller who stores it before send."""
-        deadline = time.monotonic() + timeout
+        """Signs a command with the lane's next nonce, for a caller who stores it before send. Send several in the order of signing."""
+        deadline = _deadline(timeout)
         return self._sign(name, self._body(name, fields, deadline), deadline)
 
-    def send(self, envelope: Envelope, timeout: float = 60.0) -> Document:
+    def send(self, envelope: Envelope | str | bytes, timeout: float = 60.0) -> Document:
         """Sends a signed command until it is accepted, or raises Refused or OutcomeUnknown. It never signs a command."""
+        deadline = _deadline(timeout)
         self.genesis.check_current()
-        result = self._confirmed_result(envelope, time.monotonic() + timeout)
-        self._unknown = {call: other for call, other in self._unknown.items() if other != envelope}
+        envelope = _envelope(envelope)
+        self._unknown[envelope.identity] = envelope
+        result = self._confirmed_result(envelope, deadline)
+        del self._unknown[envelope.identity]
+        self._reserved.pop(envelope.identity, None)
         if not result.get("accepted"):
-            raise Refused.of_problem({"logged": "entry" in result, **result})
+            raise self._refusal(envelope, result)
         return result
 
     def receipt(self, leaf: int | str, timeout: float = 60.0) -> tuple[bytes, tv.Receipt]:
         """Waits until a journal leaf is final. Returns its proof file and the verified content."""
-        self._lane_state(time.monotonic() + timeout)  # a follower of an older release has a new leaf only after such a read
-        file = self.get_bytes(f"/v1/receipts/{leaf}.tlog-proof", timeout, wait="final")
-        receipt = tv.verify_proof(self.history(timeout), file)
+        deadline = _deadline(timeout)
+        self._lane_state(deadline)  # a follower of an older release has a new leaf only after such a read
+        file = self.get_bytes(f"/v1/receipts/{leaf}.tlog-proof", _left(deadline), wait="final")
+        receipt = tv.verify_proof(self.history(_left(deadline)), file)
         if receipt.index != int(leaf):
             raise tv.EvidenceError(tv.INDEX, f"the node sent leaf {receipt.index} instead of {leaf}")
         return file, receipt
 
     def events(self, timeout: float = 60.0, **query: Any) -> Iterator[Document]:
         """Yields the events of /v1/events. After a break it continues at another node, for up to timeout seconds."""
+        deadline = _deadline(timeout)
         era = self.history(timeout).era
-        deadline = time.monotonic() + timeout
         failures = 0
         while True:
+            has_worked = False
             try:
-                for position, event in self._stream(era, query):
+                for position, event in self._stream(era, _target("/v1/events", query), deadline):
                     query["after"] = position
+                    has_worked = True
                     if event is not None:
                         yield event
-                    deadline = time.monotonic() + timeout
-                    failures = 0
             except Unavailable as error:
-                if not _left(deadline):
+                if has_worked:
+                    deadline = _deadline(timeout)
+                    failures = 0
+                pause = tv.pause_s(failures, error.retry_after)
+                if pause > _left(deadline):
                     raise
                 self._next_node()
-                time.sleep(tv.pause_s(failures, error.retry_after))
+                time.sleep(pause)
                 failures += 1
 
-    def _stream(self, era: str, query: Document) -> Iterator[tuple[str, Document | None]]:
-        """Yields the blocks of one connection, and raises Unavailable at its end."""
-        self.get("/v1/reader", 0)  # finds a working node, and corrects the clock for the token
+    def _stream(self, era: str, target: str, deadline: float) -> Iterator[tuple[str, Document | None]]:
+        """Yields the blocks of one connection, and raises Unavailable at its end. The deadline is for connecting."""
+        self.get("/v1/reader", _left(deadline))  # finds a working node, and corrects the clock for the token
         if self.era != era:
             raise Error("the cluster has entered a new era, which uses the numbers of lost leaves again: choose a new position")
-        node = self._node()
+        node = tv.Node(self._node().url, self.genesis, self.committee, self.clock, MAX_SILENCE_S)
+        node._deadline = deadline
         try:
             with contextlib.closing(node._connect()) as connection:
-                connection.sock.settimeout(MAX_SILENCE_S)
-                connection.request("GET", "/v1/events?" + urllib.parse.urlencode(query), headers=self._headers())
+                connection.request("GET", target, headers=self._headers())
                 response = connection.getresponse()
                 if response.status != 200:
                     raise _stream_error(tv._answer(response))
+                node._deadline = math.inf
                 yield from _blocks(response)
         except (OSError, ValueError, http.client.HTTPException) as error:
             raise Unavailable(f"{node.url}: {error}") from error
@@ -173,10 +206,15 @@ class ApiClient(tv.Client):
         schema = self._schema(name, deadline)
         if "nonce" not in schema["properties"]:
             raise InvalidCommand(f"{name} is a multisig command, which several admins sign: see tallyvault command --help")
-        own = {field: shape for field, shape in schema["properties"].items() if field not in (*_HEADER, "salt")}
-        if "quality" in own:
-            fields = {"quality": {"clock_sync": "ntp", "meter_status": "ok"}, **fields}
-        if "proof" in own and isinstance(fields.get("public_key"), Key):
+        lane = schema["properties"]["lane"]
+        if not re.fullmatch(lane["pattern"], self.lane):
+            raise InvalidCommand(f"the lane is {self.lane!r}: give connect a {lane['description']}")
+        own = {field: shape for field, shape in schema["properties"].items() if field not in _FILLED_IN}
+        if "quality" in own and fields.get("quality") is None:
+            fields = {**fields, "quality": {"clock_sync": "ntp", "meter_status": "ok"}}
+        if "proof" in own and fields.get("proof") is None:
+            if not isinstance(fields.get("public_key"), Key):
+                raise InvalidCommand(f"{name}.public_key is not a Key: give Key.load(FILE), or a public key in hex with its proof")
             fields = {**fields, **self._possession(fields["public_key"], deadline)}
         return _encode_object(fields, {**schema, "properties": own}, name)
 
@@ -190,14 +228,25 @@ class ApiClient(tv.Client):
     def _lane_state(self, deadline: float) -> Document:
         return self.get("/v1/lanes", _left(deadline), key=self.key.id, lane=self.lane, consistency="linearizable")
 
+    def _next_nonce(self, deadline: float) -> int:
+        """Returns a nonce above the lane's last one, and above those of signed commands that can still take effect."""
+        last = int(self._lane_state(deadline)["lanes"][0]["last_nonce"])
+        self._reserved = {command: nonce for command, nonce in self._reserved.items() if nonce > last}
+        return max(self._reserved.values(), default=last) + 1
+
     def _sign(self, name: str, body: Document, deadline: float) -> Envelope:
-        last_nonce = int(self._lane_state(deadline)["lanes"][0]["last_nonce"])
+        for pending in self._unknown.values():
+            if pending.payload_type == _payload_type(name) and _body_of(pending) == body:
+                raise CommandPending(pending)
+        nonce = self._next_nonce(deadline)
+        if not _left(deadline):
+            raise Unavailable(f"the timeout ended before {name} was signed: call again")
         now = self.clock.now_ms()
         header = {
             "cluster": self.genesis.cluster,
             "era": self.era,
             "lane": self.lane,
-            "nonce": str(last_nonce + 1),
+            "nonce": str(nonce),
             "issued_at": now,
             # Without the random part, equal payments of two programs in one millisecond would be one command.
             "expires_at": now + COMMAND_TTL_MS - random.randrange(COMMAND_TTL_MS // 100),
@@ -205,7 +254,23 @@ class ApiClient(tv.Client):
         }
         if "salt" in self._schemas[name]["properties"]:
             header["salt"] = secrets.token_hex(16)
-        return Envelope.sign(_payload_type(name), _compact({**header, **body}).encode(), self.key)
+        envelope = Envelope.sign(_payload_type(name), _compact({**header, **body}).encode(), self.key)
+        self._reserved[envelope.identity] = nonce
+        return envelope
+
+    def _refusal(self, envelope: Envelope, result: Document) -> Refused:
+        """Makes an error from a confirmed refusal. Its message has the values behind the cause."""
+        problem = {"logged": "entry" in result, **result}
+        fields = result.get("fields") or {}
+        # Only the signer is sure to find its command in the log.
+        if result["code"] == "NonceReplay" and "last_nonce" in fields and envelope.signed_by(self.key.public):
+            problem["cause"] = "This command did not take effect and never will: another one has used or passed its nonce."
+            problem["recovery"] = "Sign it again, and send the commands of a lane in the order of signing."
+            problem["detail"] = ""
+        if fields and not problem.get("detail"):
+            values = ", ".join(f"{field} {value}" for field, value in fields.items())
+            problem["detail"] = f"{problem.get('cause', '')} ({values})"
+        return Refused.of_problem(problem)
 
     def _confirmed_result(self, envelope: Envelope, deadline: float) -> Document:
         """Returns an outcome or a problem. A refusal needs two nodes: a Byzantine one could provoke a second payment."""
@@ -235,7 +300,7 @@ class ApiClient(tv.Client):
 
     def _post(self, envelope: Envelope, deadline: float) -> Document:
         """Returns one node's outcome or problem. Raises Unavailable if that decides nothing."""
-        (line,) = self.post_batch([envelope.json()])
+        (line,) = self.post_batch([envelope.json()], deadline=deadline)
         result: Document = line.get("outcome") or line.get("problem") or {}
         code = result.get("code")
         if code in ("Unavailable", "RateLimited"):
@@ -259,8 +324,40 @@ class ApiClient(tv.Client):
             raise
 
 
+def _deadline(timeout: float) -> float:
+    if not isinstance(timeout, (int, float)) or not timeout >= 0:
+        raise Error(f"the timeout is {timeout!r}: give a number of seconds")
+    return time.monotonic() + timeout
+
+
 def _left(deadline: float) -> float:
     return max(0.0, deadline - time.monotonic())
+
+
+def _target(path: str, query: Document) -> str:
+    """Checks a path and its parameters, and joins them."""
+    if not re.fullmatch(r"/[!-~]*", path) or "#" in path:
+        raise Error(f"the path is {path!r}: begin it with /, and percent-encode spaces and other special characters")
+    return tv._with_query(path, {name: _parameter(name, value) for name, value in query.items() if value is not None})
+
+
+def _parameter(name: str, value: object) -> str:
+    if not isinstance(value, (str, int)):
+        raise Error(f"the parameter {name} is {value!r}: give a string, an integer or a boolean")
+    return value if isinstance(value, str) else json.dumps(value)
+
+
+def _envelope(given: object) -> Envelope:
+    """Checks the argument of send."""
+    with contextlib.suppress(Refused, ValueError):
+        envelope = Envelope.parse(given) if isinstance(given, (str, bytes)) else given
+        if isinstance(envelope, Envelope) and isinstance(json.loads(envelope.payload), dict):
+            return envelope
+    raise InvalidCommand("send got no signed command: give an Envelope, or the text of its json()")
+
+
+def _body_of(envelope: Envelope) -> Document:
+    return {field: value for field, value in json.loads(envelope.payload).items() if field not in _FILLED_IN}
 
 
 def _payload_type(name: str) -> str:
@@ -302,6 +399,8 @@ def _encode(value: Any, schema: Document, path: str) -> Any:
     kind = schema["type"]
     if not isinstance(value, _TYPES[kind]) or isinstance(value, bool) != (kind == "boolean"):
         raise InvalidCommand(f"{path} is {value!r}: give a value of the type {kind}")
+    if path.endswith(".measured_at") and isinstance(value, int) and 0 < value < MIN_TIME_MS:
+        raise InvalidCommand(f"{path} is {value}: give Unix milliseconds, not seconds")
     if "enum" in schema and value not in schema["enum"]:
         raise InvalidCommand(f"{path} is {value!r}: give one of {', '.join(schema['enum'])}")
     if isinstance(value, Mapping):
