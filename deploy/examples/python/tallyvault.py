@@ -1344,10 +1344,9 @@ class Node:
         """Makes one request, until a deadline of time.monotonic. Every failure of the connection is an Unavailable."""
         self._deadline = deadline
         try:
-            if self._connection is None:
-                self._connection = self._connect()
-            self._connection.request(method, path, body, dict(headers or {}))
-            return _answer(self._connection.getresponse())
+            connection = self._open()
+            connection.request(method, path, body, dict(headers or {}))
+            return _answer(connection.getresponse())
         except (OSError, http.client.HTTPException) as error:
             self.close()
             raise Unavailable(f"{self.url}: {error or type(error).__name__}") from error
@@ -1367,6 +1366,12 @@ class Node:
             raise TimeoutError("timed out")
         return self._timeout if left == math.inf else min(left, self._timeout or left)
 
+    def _open(self) -> http.client.HTTPSConnection:
+        """Returns the kept connection, or a new one if the server has closed it."""
+        if self._connection is None or self._connection.sock is None:
+            self._connection = self._connect()
+        return self._connection
+
     def _connect(self) -> http.client.HTTPSConnection:
         """Connects and checks the TLS key of the server before it sends a request."""
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
@@ -1378,6 +1383,12 @@ class Node:
             shown = _pin(connection.sock.getpeercert(binary_form=True))
             if self._pins.get(shown, 0) < self._clock.now_ms():
                 self._fetch_pins(connection, shown)
+            # A server may close after each response. http.client would then connect again, and check nothing.
+            if connection.sock is None:
+                connection.connect()
+            if _pin(connection.sock.getpeercert(binary_form=True)) not in self._pins:
+                raise Error("has changed to a TLS key that its node has not signed")
+            connection.auto_open = 0
         except BaseException:
             connection.close()
             raise
