@@ -66,6 +66,7 @@ var layers = [][]layer{
 	},
 	{{path: "cmd/internal/meterdata", what: "the choice among readers of meter data"}},
 	{{path: "cmd/internal/words", what: "text for the terminal"}},
+	{{path: "cmd/internal/terminal", what: "the size of a terminal, and prose that fits it"}},
 	{
 		{path: "cmd/internal/desk", what: "the actions of a browser"},
 		{path: "cmd/internal/notify", what: "messages for other systems"},

@@ -1,7 +1,6 @@
 package words
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -39,29 +38,4 @@ func Columns(rows [][]string, right ...int) string {
 		b.WriteString(strings.TrimRight(line.String(), " ") + "\n")
 	}
 	return b.String()
-}
-
-// unbroken matches a word, or a command up to the end of its clause: a line break would cut it for one who copies it.
-var unbroken = regexp.MustCompile(`\(?tallyvault(?: (?:'[^'\n]*'|[.,;:]*[^\s.,;:(])+)+\S*|\S+`)
-
-// Wrap breaks text at spaces into lines of at most width characters. All lines except the first
-// begin with indent. The result ends with a line end.
-func Wrap(text string, width int, indent string) string {
-	var b strings.Builder
-	line := 0
-	for i, word := range unbroken.FindAllString(text, -1) {
-		n := utf8.RuneCountInString(word)
-		switch {
-		case i == 0:
-		case line+1+n > width:
-			b.WriteString("\n" + indent)
-			line = utf8.RuneCountInString(indent)
-		default:
-			b.WriteString(" ")
-			line++
-		}
-		b.WriteString(word)
-		line += n
-	}
-	return b.String() + "\n"
 }

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/readiness"
+	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -52,7 +53,7 @@ func (f *fund) rows(want ...string) (r readiness.Result) {
 			return string(row.State) != expected[1] || !strings.Contains(row.Figure+" "+row.Reason, expected[2])
 		})
 		if wrong >= 0 {
-			return fmt.Errorf("want %q, got %+v\n%s", want, r.Rows[wrong], r.Text())
+			return fmt.Errorf("want %q, got %+v\n%s", want, r.Rows[wrong], r.Text(terminal.None))
 		}
 		return nil
 	})
@@ -64,7 +65,7 @@ func (f *fund) rows(want ...string) (r readiness.Result) {
 func (f *fund) ready(want ...string) {
 	f.Helper()
 	if r := f.rows(want...); r.Ready != (*gateReport != "") {
-		f.Fatal(r.Text())
+		f.Fatal(r.Text(terminal.None))
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/pages"
 )
@@ -20,10 +21,21 @@ func TestQuickstartRuns(t *testing.T) {
 	t.Parallel()
 	r := newReader(t, apiTools...)
 	r.follow(quickstart)
+	checkProseFits(t, r.transcript)
 	r.follow("docs/sandbox.md")
 	r.follow(apiPage)
 	if err := r.terminal("tallyvault dev").Interrupt(t); err != nil {
 		t.Errorf("Ctrl-C: %v", err)
+	}
+}
+
+// checkProseFits checks that only commands to copy are wider than the reader's terminal.
+func checkProseFits(t *testing.T, output string) {
+	t.Helper()
+	for line := range strings.SplitSeq(output, "\n") {
+		if utf8.RuneCountInString(line) > 80 && !strings.HasPrefix(strings.TrimSpace(line), "tallyvault ") {
+			t.Errorf("wider than 80 columns: %s", line)
+		}
 	}
 }
 

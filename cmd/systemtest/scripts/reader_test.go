@@ -37,8 +37,9 @@ var pause = flag.Duration("pause", 0, "time that a slow reader takes before each
 //	skip REASON     do not run the block
 type reader struct {
 	*bash
-	matcher   pages.Matcher
-	terminals map[string]*rig.Terminal // by their commands
+	matcher    pages.Matcher
+	terminals  map[string]*rig.Terminal // by their commands
+	transcript string                   // the output of all commands so far
 }
 
 // longRunning matches the commands that run until Ctrl-C. Each gets a terminal of its own.
@@ -170,6 +171,7 @@ func (r *reader) terminal(text string) *rig.Terminal {
 
 // log adds a command to the transcript, in the form of a console block.
 func (r *reader) log(command, out string) {
+	r.transcript += out + "\n"
 	fmt.Fprintln(r.t.Output(), strings.TrimSpace("$ "+command+"\n"+out))
 }
 

@@ -189,7 +189,7 @@ func accountShowCommand() *cli.Command {
 			if a.Waiting != nil {
 				text += "Unless an admin vetoes it, the account becomes: " + a.change() + "\n"
 			}
-			return shell.Print(c, a, text)
+			return shell.PrintProse(c, a, text)
 		}),
 	}
 }

@@ -140,7 +140,7 @@ func show(ctx context.Context, c *cli.Context, node *client.Client) error {
 	for _, w := range a.Warnings {
 		text += "\nwarning: " + w.Sentence + "\n"
 	}
-	return shell.Printf(c, "%s%s", text, meterNotes(a.Agreement, meters))
+	return shell.Prosef(c, "%s%s", text, meterNotes(a.Agreement, meters))
 }
 
 func linesTable(money phrase.Money, lines []api.AgreementLine, markets []api.Market) string {

@@ -32,7 +32,7 @@ func rulesShowCommand() *cli.Command {
 		Name: "show", Usage: "show the active rules, and which nodes know the next ones",
 		Description: "   tallyvault rules show --key ann.key --genesis genesis.json",
 		Flags:       append([]cli.Flag{shell.ReaderKeyFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
-		Action:      withRules(func(c *cli.Context, r committeeRules) error { return shell.Print(c, r, r.String()) }),
+		Action:      withRules(func(c *cli.Context, r committeeRules) error { return shell.PrintProse(c, r, r.String()) }),
 	}
 }
 
@@ -78,11 +78,11 @@ func raiseRules(c *cli.Context, r committeeRules) error {
 		target = r.newest()
 		switch {
 		case target == r.Active:
-			return shell.Print(c, r, fmt.Sprintf("The committee follows rules %d, the newest that its nodes know.\n", r.Active))
+			return shell.PrintProse(c, r, fmt.Sprintf("The committee follows rules %d, the newest that its nodes know.\n", r.Active))
 		case r.Next != nil && r.Next.Rules < target:
 			return shell.WithAdvice(fmt.Errorf("rules %d are decided, but not active yet", r.Next.Rules), "Run this again once they are: tallyvault rules show")
 		case r.Next != nil && !c.IsSet("in"):
-			return shell.Print(c, r, r.String())
+			return shell.PrintProse(c, r, r.String())
 		}
 	}
 	steps, err := r.stepsTo(target, c.Duration("in"))

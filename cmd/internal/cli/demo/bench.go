@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/urfave/cli/v2"
-	"golang.org/x/term"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/bench"
@@ -158,7 +157,7 @@ func targetOf(c *cli.Context, urls []string, config *bench.Config) error {
 
 // benchProgress shows the progress on a terminal only. It is of no use in a log file.
 func benchProgress(c *cli.Context) bench.Progress {
-	if terminal := term.IsTerminal(int(os.Stderr.Fd())); terminal {
+	if shell.OnTerminal(c.App.ErrWriter) {
 		return demo.NewScreen(c.App.ErrWriter)
 	}
 	return demo.NewScreen(io.Discard)

@@ -90,7 +90,7 @@ func showAdminRules(ctx context.Context, c *cli.Context, node *client.Client) er
 	if rules.DelayEpochs > 0 {
 		delay = words.Duration(time.Duration(rules.DelayMs)*time.Millisecond) + ", for " + words.Delayed
 	}
-	return shell.Print(c, rules, shell.Table([][]string{{"threshold", threshold}, {"delay", delay}})+describer.WaitingList(rules.Waiting))
+	return shell.PrintProse(c, rules, shell.Table([][]string{{"threshold", threshold}, {"delay", delay}})+describer.WaitingList(rules.Waiting))
 }
 
 // setAdminRules changes the threshold or the delay. With both flags it needs no node.

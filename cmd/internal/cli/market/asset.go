@@ -40,7 +40,7 @@ func showAsset(ctx context.Context, c *cli.Context, node *client.Client) error {
 		return err
 	}
 	money := genesis.Asset{Name: a.Name, Symbol: a.Symbol, Decimals: a.Decimals}.Phrase()
-	return shell.Print(c, a, fmt.Sprintf("%s: an amount of 1,250 minor units is written %s.\n", a.Name, money.Amount("1250")))
+	return shell.PrintProse(c, a, fmt.Sprintf("%s: an amount of 1,250 minor units is written %s.\n", a.Name, money.Amount("1250")))
 }
 
 func assetSetCommand() *cli.Command {

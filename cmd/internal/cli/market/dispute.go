@@ -122,7 +122,7 @@ func disputeShow(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return shell.Printf(c, "%s\n%s", disputeText(money, *e.Dispute, units[market]), shell.Explanation(money, e))
+	return shell.Prosef(c, "%s\n%s", disputeText(money, *e.Dispute, units[market]), shell.Explanation(money, e, shell.OutputWidth(c)))
 }
 
 // disputeText describes a dispute for those who decide it.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster/governor"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -21,7 +22,7 @@ func GovernorCommand() *cli.Command {
 	return &cli.Command{
 		Name:        "governor",
 		Usage:       "show whether the figures of the markets are steady enough for real money",
-		Description: words.Wrap(governor.Preset().String()+" Where readings come in claims, it compares the two newest months. The governor only advises. Admins let a steady market go live: tallyvault market set --market energy --stage live", 95, ""),
+		Description: terminal.None.Paragraph(governor.Preset().String()+" Where readings come in claims, it compares the two newest months. The governor only advises. Admins let a steady market go live: tallyvault market set --market energy --stage live", 95, ""),
 		Subcommands: []*cli.Command{
 			{
 				Name: "status", Usage: "show whether each market is steady, why, and what to do next",
@@ -58,7 +59,7 @@ func showHistory(c *cli.Context) error {
 }
 
 // showGovernor returns an action that prints the answer of GET /v1/governor.
-func showGovernor(query url.Values, text func(api.Governor, phrase.Money) string) cli.ActionFunc {
+func showGovernor(query url.Values, text func(api.Governor, phrase.Money, terminal.Width) string) cli.ActionFunc {
 	return shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) error {
 		answer, err := client.Read(ctx, node, api.GetGovernor, query)
 		if err != nil {
@@ -71,14 +72,14 @@ func showGovernor(query url.Values, text func(api.Governor, phrase.Money) string
 		if err != nil {
 			return err
 		}
-		return shell.Printf(c, "%s", text(answer, money))
+		return shell.Prosef(c, "%s", text(answer, money, shell.OutputWidth(c)))
 	})
 }
 
-func governorStatus(g api.Governor, _ phrase.Money) string {
+func governorStatus(g api.Governor, _ phrase.Money, width terminal.Width) string {
 	var b strings.Builder
 	write := func(name string, s api.GovernorSeries) {
-		b.WriteString(words.Wrap(fmt.Sprintf("%s: %s. %s", name, stateWords[s.State], s.Advice), 110, "  "))
+		b.WriteString(width.Paragraph(fmt.Sprintf("%s: %s. %s", name, stateWords[s.State], s.Advice), 110, "  "))
 		if s.Command != "" {
 			b.WriteString("  Next: " + s.Command + "\n")
 		}
@@ -97,7 +98,7 @@ func governorStatus(g api.Governor, _ phrase.Money) string {
 
 var stateWords = map[string]string{"steady": "steady", "unsteady": "not steady", "unknown": "not known yet"}
 
-func governorHistory(g api.Governor, money phrase.Money) string {
+func governorHistory(g api.Governor, money phrase.Money, width terminal.Width) string {
 	series := g.Economy
 	if len(g.Markets) == 1 && series == nil {
 		series = &g.Markets[0].GovernorSeries
@@ -106,7 +107,7 @@ func governorHistory(g api.Governor, money phrase.Money) string {
 		return "Your key may not read the figures of all markets. Name one: tallyvault governor history MARKET\n"
 	}
 	if series.Monthly {
-		return words.Wrap(series.Advice+" Its readings come in claims, so epochs show nothing: tallyvault claim list", 110, "")
+		return width.Paragraph(series.Advice+" Its readings come in claims, so epochs show nothing: tallyvault claim list", 110, "")
 	}
 	rows := [][]string{{"epoch", "intervals", "price", "fees", "capacity used", "providers' part", "accepted", "", "changed from week to week"}}
 	for _, j := range series.Judgements {

@@ -77,7 +77,7 @@ func meterShowCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			return shell.Print(c, m, meterText(money, m))
+			return shell.PrintProse(c, m, meterText(money, m))
 		}),
 	}
 }

@@ -77,7 +77,7 @@ func marketShowCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			return shell.Print(c, m.Market, m.text())
+			return shell.PrintProse(c, m.Market, m.text())
 		}),
 	}
 }
@@ -149,14 +149,14 @@ func marketHistory(ctx context.Context, c *cli.Context, node *client.Client) err
 		return shell.PrintJSON(c, changes)
 	}
 	if len(changes) == 0 {
-		return shell.Printf(c, "Market %s has the parameters of genesis. Nobody has changed them.\n", id)
+		return shell.Prosef(c, "Market %s has the parameters of genesis. Nobody has changed them.\n", id)
 	}
 	reader, err := shell.DescriberFrom(ctx, c, node)
 	if err != nil {
 		return err
 	}
 	texts := words.Each(changes, func(change api.MarketChange) string { return changeText(reader, change) + "\n" })
-	return shell.Printf(c, "%s", strings.Join(texts, ""))
+	return shell.Prosef(c, "%s", strings.Join(texts, ""))
 }
 
 // changeText describes a change of a market: its time, signers, first epoch and parameters.

@@ -264,7 +264,7 @@ func printCut(ctx context.Context, c *cli.Context, node *client.Client, r api.Re
 		return err
 	}
 	units, err := marketUnits(ctx, node)
-	return cmp.Or(err, shell.Printf(c, "Its settlement %s/%d is %s.\n", r.Market, set.Number, cutText(set.Cut, units[r.Market])))
+	return cmp.Or(err, shell.Prosef(c, "Its settlement %s/%d is %s.\n", r.Market, set.Number, cutText(set.Cut, units[r.Market])))
 }
 
 func printReading(c *cli.Context, r api.OneReading, open bool) error {
@@ -278,7 +278,7 @@ func printReading(c *cli.Context, r api.OneReading, open bool) error {
 	if r.Receipt != nil {
 		text += "; receipt at leaf " + shell.Number(r.Receipt.Leaf)
 	}
-	err := shell.Print(c, r, text+"\n")
+	err := shell.PrintProse(c, r, text+"\n")
 	if err == nil && (r.Status == "rejected" || r.Status == "quorum_failed") {
 		return shell.ExitStatus(shell.ExitRefused)
 	}

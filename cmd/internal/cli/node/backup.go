@@ -105,7 +105,7 @@ func backupSave(c *cli.Context) error {
 	if recipients != nil {
 		care = "The copy is encrypted, and lost without an identity of its recipients. Try each one with tallyvault backup verify."
 	}
-	return shell.Print(c, savedBackup{dir, saved.Added, saved.Checkpoint.Size, saved.Cosigners, recipients != nil}, fmt.Sprintf("Saved %s in %s, %d of them new. They are final, cosigned by %s.\n%s\n",
+	return shell.PrintProse(c, savedBackup{dir, saved.Added, saved.Checkpoint.Size, saved.Cosigners, recipients != nil}, fmt.Sprintf("Saved %s in %s, %d of them new. They are final, cosigned by %s.\n%s\n",
 		phrase.Count(saved.Checkpoint.Size, "record"), dir, saved.Added, strings.Join(saved.Cosigners, ", "), care))
 }
 
@@ -284,7 +284,7 @@ func backupVerify(c *cli.Context) error {
 		out.Audit, clean = &summary, report.Clean()
 		text += verify.AuditWords(words.Describer{Genesis: r.Genesis}, report, false)
 	}
-	if err := shell.Print(c, out, text); err != nil || clean {
+	if err := shell.PrintProse(c, out, text); err != nil || clean {
 		return err
 	}
 	return shell.ExitStatus(shell.ExitRefused)

@@ -12,7 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/access"
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/doctor"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/format"
@@ -83,7 +83,7 @@ func nodeDoctor(c *cli.Context) error {
 		}
 	}
 	report := doctor.Examine(c.Context, config)
-	err = shell.Print(c, report, doctorWords(report, startCommand(c)))
+	err = shell.PrintProse(c, report, doctorWords(report, startCommand(c), shell.OutputWidth(c)))
 	if err == nil && report.Worst() == doctor.Fail {
 		return shell.ExitStatus(shell.ExitRefused)
 	}
@@ -133,7 +133,7 @@ func nodeUser(c *cli.Context) (access.User, error) {
 	return user, err
 }
 
-func doctorWords(r *doctor.Report, start string) string {
+func doctorWords(r *doctor.Report, start string, width terminal.Width) string {
 	var b strings.Builder
 	standing := "is down"
 	if r.Running {
@@ -149,9 +149,9 @@ func doctorWords(r *doctor.Report, start string) string {
 	indent := strings.Repeat(" ", widest+8)
 	for _, f := range r.Findings {
 		line := fmt.Sprintf("%-4s  %-*s  ", f.State, widest, f.Check)
-		b.WriteString(line + words.Wrap(f.Seen, 110, indent))
+		b.WriteString(line + width.Paragraph(f.Seen, 110, indent))
 		if f.Do != "" {
-			b.WriteString(indent + words.Wrap("-> "+f.Do, 110, indent))
+			b.WriteString(indent + width.Paragraph("-> "+f.Do, 110, indent))
 		}
 	}
 	fmt.Fprintf(&b, "\n%d ok, %s, %d failed\n", r.Count(doctor.OK), phrase.Count(uint64(r.Count(doctor.Warn)), "warning"), r.Count(doctor.Fail))

@@ -5,14 +5,15 @@ import (
 	"testing"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/doctor"
+	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 )
 
 func TestDoctorSaysHowToStart(t *testing.T) {
 	down := &doctor.Report{Node: "node-b", CanStart: true}
-	if got := doctorWords(down, "as always."); !strings.HasSuffix(got, "Nothing keeps the node from starting. Start it as always.\n") {
+	if got := doctorWords(down, "as always.", terminal.None); !strings.HasSuffix(got, "Nothing keeps the node from starting. Start it as always.\n") {
 		t.Error(got)
 	}
-	if got := doctorWords(&doctor.Report{Node: "node-b", Running: true}, "as always."); strings.Contains(got, "Start") {
+	if got := doctorWords(&doctor.Report{Node: "node-b", Running: true}, "as always.", terminal.None); strings.Contains(got, "Start") {
 		t.Error(got)
 	}
 }

@@ -273,7 +273,7 @@ func genesisVerify(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	err = shell.Print(c, genesisFacts(s, list), fmt.Sprintf("%s%s", s.Summary(), founding.Advice(s)))
+	err = shell.PrintProse(c, genesisFacts(s, list), fmt.Sprintf("%s%s", s.Summary(), founding.Advice(s)))
 	return errors.Join(err, checkSignatures(list, c.Bool("complete")), checkEras(c, inForce))
 }
 

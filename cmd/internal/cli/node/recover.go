@@ -259,5 +259,5 @@ func recoverVerify(c *cli.Context) error {
 		return err
 	}
 	shell.PrintMessage(c, "%s", note)
-	return shell.Printf(c, "The era can begin: all signatures are valid, and the start leads to the stated root.\n")
+	return shell.Prosef(c, "The era can begin: all signatures are valid, and the start leads to the stated root.\n")
 }

@@ -59,7 +59,7 @@ func recoverRetire(c *cli.Context) error {
 	if err := cluster.Retire(c.String("old-node"), e); err != nil {
 		return err
 	}
-	return shell.Printf(c, "%s never starts again. Keep its directory as evidence.\n", old.Name)
+	return shell.Prosef(c, "%s never starts again. Keep its directory as evidence.\n", old.Name)
 }
 
 // seatOf returns the old node whose recovery key this is, or "".

@@ -72,7 +72,7 @@ func recoverStart(c *cli.Context) error {
 	if err != nil {
 		return errors.Join(err, os.RemoveAll(draft))
 	}
-	return shell.Printf(c, "The start is %s.\n", found)
+	return shell.Prosef(c, "The start is %s.\n", found)
 }
 
 // startFromBackup copies a backup up to its checkpoint, and returns a description of it. Nobody vouches for later leaves:

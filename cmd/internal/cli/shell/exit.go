@@ -98,7 +98,7 @@ func Report(err error, stderr io.Writer) int {
 	}
 	// An error of writing to stderr cannot be reported anywhere.
 	say := func(format string, args ...any) {
-		_, _ = io.WriteString(stderr, phrase.Escape(shortened(fmt.Sprintf(format, args...))))
+		_, _ = io.WriteString(stderr, prose(stderr, shortened(fmt.Sprintf(format, args...))))
 	}
 	if wrong, ok := errors.AsType[*UsageError](err); ok {
 		say("%s", wrong.explain(err, complete))

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -12,9 +13,9 @@ import (
 
 // Explanation formats an answer as text: the main sentence, one line per open condition,
 // and related objects.
-func Explanation(money phrase.Money, e api.Explanation) string {
+func Explanation(money phrase.Money, e api.Explanation, width terminal.Width) string {
 	var b strings.Builder
-	b.WriteString(words.Wrap(e.Sentence, 100, ""))
+	b.WriteString(width.Paragraph(e.Sentence, 100, ""))
 	if len(e.Waits) > 0 {
 		b.WriteString("\n")
 		rows := [][]string{{"waits for", "have", "need", "ends by itself", "who can act"}}
@@ -27,7 +28,7 @@ func Explanation(money phrase.Money, e api.Explanation) string {
 		b.WriteString("\n" + tallyTable(*e.Tally))
 	}
 	if e.Settlement != nil && len(e.Settlement.Covers) > 0 {
-		b.WriteString("\n" + covered(*e.Settlement))
+		b.WriteString("\n" + covered(*e.Settlement, width))
 	}
 	if len(e.Keys) > 0 {
 		rows := [][]string{{"key", "active", "scopes"}}
@@ -94,7 +95,7 @@ func tallyTable(sheet api.TallySheet) string {
 }
 
 // covered lists the readings of a settlement, those with the same oracles on one line.
-func covered(set api.Settlement) string {
+func covered(set api.Settlement, width terminal.Width) string {
 	var b strings.Builder
 	for _, group := range set.Covers {
 		numbers := words.Each(group.Numbers, Number)
@@ -102,7 +103,7 @@ func covered(set api.Settlement) string {
 		if group.ExcludedFor != "" {
 			text += fmt.Sprintf(" (from here on, %s register units do not count: %s)", phrase.Number(uint64(group.Excluded)), group.ExcludedFor)
 		}
-		b.WriteString(words.Wrap(text, 100, "  "))
+		b.WriteString(width.Paragraph(text, 100, "  "))
 	}
 	return b.String()
 }

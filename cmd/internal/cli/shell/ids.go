@@ -9,6 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -62,6 +63,11 @@ func WholeID(c *cli.Context, kind, typed string) (string, error) {
 	case len(digits) == of.digits:
 		return digits, nil
 	}
+	if path := ReadingKey(c); path != "" { // more digits would not mend a wrong key
+		if _, err := ReadKey(c, path); err != nil {
+			return "", err
+		}
+	}
 	var e api.Explanation
 	err := Connected(func(ctx context.Context, _ *cli.Context, node *client.Client) (err error) {
 		e, err = node.Explain(ctx, kind+"/"+digits)
@@ -81,7 +87,8 @@ func WholeID(c *cli.Context, kind, typed string) (string, error) {
 		return "", WithAdvice(fmt.Errorf("the node answered with %q, which is no %s that begins with %s", e.Object, kind, typed), "Use another node with --api URL, and report this one to its operator.")
 	}
 	if HasFlag(c.Command, "valid-for") {
-		PrintMessage(c, "%s stands for %s %s. The node says:\n  %s", typed, kind, whole, words.Wrap(e.Sentence, 110, "  "))
+		said := terminal.WidthOf(c.App.ErrWriter).Paragraph(e.Sentence, 110, "  ")
+		PrintMessage(c, "%s stands for %s %s. The node says:\n  %s", typed, kind, whole, said)
 	}
 	return whole, nil
 }

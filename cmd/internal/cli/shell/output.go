@@ -11,9 +11,9 @@ import (
 	"strconv"
 
 	"github.com/urfave/cli/v2"
-	"golang.org/x/term"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -27,13 +27,21 @@ func PrintMessage(c *cli.Context, format string, args ...any) {
 }
 
 func writeMessage(c *cli.Context, text string) {
-	_, _ = io.WriteString(c.App.ErrWriter, phrase.Escape(text))
+	_, _ = io.WriteString(c.App.ErrWriter, prose(c.App.ErrWriter, text))
 }
+
+// prose escapes the control characters of a text, and folds it if the stream is a terminal.
+func prose(stream io.Writer, text string) string {
+	return terminal.WidthOf(stream).Fold(phrase.Escape(text))
+}
+
+// OutputWidth returns the width of standard output.
+func OutputWidth(c *cli.Context) terminal.Width { return terminal.WidthOf(c.App.Writer) }
 
 // OnTerminal reports whether a person reads a stream. Programs get the same bytes from every release.
 func OnTerminal(w io.Writer) bool {
-	file, is := w.(*os.File)
-	return is && term.IsTerminal(int(file.Fd()))
+	_, _, is := terminal.Size(w)
+	return is
 }
 
 // Brief reports whether the texts for a stream leave out what people seldom need.
@@ -42,6 +50,11 @@ func Brief(c *cli.Context, w io.Writer) bool { return OnTerminal(w) && !c.Bool("
 // Printf writes a result as text or as one line of JSON. It escapes control characters.
 func Printf(c *cli.Context, format string, args ...any) error {
 	return WriteResult(c, phrase.Escape(ForOutput(c, fmt.Sprintf(format, args...))))
+}
+
+// Prosef is [Printf] for sentences, which it folds to the width of a terminal. It is not for data that people copy.
+func Prosef(c *cli.Context, format string, args ...any) error {
+	return WriteResult(c, prose(c.App.Writer, ForOutput(c, fmt.Sprintf(format, args...))))
 }
 
 // WriteResult writes a result that may contain escape sequences for the terminal.
@@ -128,6 +141,14 @@ func Print(c *cli.Context, value any, text string) error {
 		return PrintJSON(c, value)
 	}
 	return Printf(c, "%s", text)
+}
+
+// PrintProse is [Print] for a text that [Prosef] may fold.
+func PrintProse(c *cli.Context, value any, text string) error {
+	if c.Bool("json") {
+		return PrintJSON(c, value)
+	}
+	return Prosef(c, "%s", text)
 }
 
 // ShowAnswer prints the JSON answer of a node, indented. Members that this release lacks are kept.

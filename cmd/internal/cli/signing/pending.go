@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -126,7 +127,7 @@ func commandPending(c *cli.Context) error {
 		if len(row.Does) > shownLines && !c.Bool("verbose") && batched[p.Command.Identity()] {
 			row.Does = []string{row.Does[0], "(--verbose lists them)"}
 		}
-		text += row.text(p, in)
+		text += row.text(p, in, shell.OutputWidth(c))
 	}
 	if c.Bool("json") {
 		return shell.PrintJSON(c, rows)
@@ -135,7 +136,7 @@ func commandPending(c *cli.Context) error {
 	if err != nil {
 		shell.PrintMessage(c, "The commands that wait for the admins' delay could not be read: %s\n", words.Reason(err))
 	}
-	return shell.Printf(c, "%s%s", cmp.Or(text+together, "No command waits for signatures.\n"), describer.WaitingList(admins.Waiting))
+	return shell.Prosef(c, "%s%s", cmp.Or(text+together, "No command waits for signatures.\n"), describer.WaitingList(admins.Waiting))
 }
 
 func pendingRowOf(p client.Pending, describer words.Describer) (pendingRow, error) {
@@ -154,12 +155,12 @@ func pendingRowOf(p client.Pending, describer words.Describer) (pendingRow, erro
 }
 
 // text describes a command for the list.
-func (r pendingRow) text(p client.Pending, in client.Inbox) string {
+func (r pendingRow) text(p client.Pending, in client.Inbox, width terminal.Width) string {
 	var b strings.Builder
 	id := ShortID(p.Command)
 	fmt.Fprintf(&b, "%s  %s\n", id, r.Command)
 	for _, line := range r.Does {
-		b.WriteString("  " + words.Wrap(line, 110, "    "))
+		b.WriteString("  " + width.Paragraph(line, 110, "    "))
 	}
 	fmt.Fprintf(&b, "  %s\n", standingOf(p))
 	for _, d := range r.Declined {

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -22,7 +23,7 @@ func TestPendingText(t *testing.T) {
 		"complete, and declined": {"cleo", []string{"ann", "ben"}, "has all signatures", false},
 	} {
 		p := client.Pending{Signers: tt.signed, Required: 2, Declined: []client.Declined{{Principal: "cleo"}}, Expires: time.Now().Add(time.Hour)}
-		text := pendingRow{Signed: tt.signed, Missing: p.Missing()}.text(p, client.Inbox{Reader: tt.reader, MaySign: true})
+		text := pendingRow{Signed: tt.signed, Missing: p.Missing()}.text(p, client.Inbox{Reader: tt.reader, MaySign: true}, terminal.None)
 		if !strings.Contains(text, tt.want) || strings.Contains(text, "Next: tallyvault command approve") != tt.next {
 			t.Errorf("%s: %s", name, text)
 		}

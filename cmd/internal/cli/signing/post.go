@@ -155,7 +155,7 @@ func (n Inboxes) post(ctx context.Context, c *cli.Context, e envelope.Envelope) 
 	}
 	n.ReportFailed(c, posted.Failed)
 	result := waiting{ID: e.Identity().String(), Command: CommandName(e), Missing: posted.Missing, Nodes: posted.Kept}
-	return true, shell.Print(c, result, fmt.Sprintf("%s %s waits for %s, who can approve it: tallyvault command approve %s\n", CommandName(e), ShortID(e), moreAdmins(posted.Missing), phrase.Quote(ShortID(e))))
+	return true, shell.PrintProse(c, result, fmt.Sprintf("%s %s waits for %s, who can approve it: tallyvault command approve %s\n", CommandName(e), ShortID(e), moreAdmins(posted.Missing), phrase.Quote(ShortID(e))))
 }
 
 // ShortID returns the beginning of a command's id, by which people name it.

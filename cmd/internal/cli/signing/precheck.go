@@ -78,7 +78,7 @@ func (r *review) precheck(ctx context.Context, signatures int) error {
 	switch {
 	case len(d.Reasons) > 0:
 		if last { // Scripts read the outcome of a command that takes effect at once.
-			_ = shell.Printf(c, "%s", outcomeOf(c, d.Reasons[0].refusal)) // the error below says more
+			_ = shell.Prosef(c, "%s", outcomeOf(c, d.Reasons[0].refusal)) // the error below says more
 		}
 		return shell.WithAdvice(d, "Nothing was signed.")
 	case single || last || g == nil || c.Bool("check") || c.Bool("dry-run"):

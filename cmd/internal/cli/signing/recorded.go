@@ -45,7 +45,7 @@ func ReportRecorded(c *cli.Context, e envelope.Envelope, g *genesis.Signed, reco
 		}
 	}
 	result := waiting{ID: e.Identity().String(), Command: CommandName(e), Recorded: true}
-	return shell.Print(c, result, result.Command+" is already recorded: nothing was posted, and nobody has to approve it\n")
+	return shell.PrintProse(c, result, result.Command+" is already recorded: nothing was posted, and nobody has to approve it\n")
 }
 
 // PostAgain gives waiting commands to the nodes once more, with the output of their first posting.

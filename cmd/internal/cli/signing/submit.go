@@ -185,17 +185,17 @@ func printOutcome(c *cli.Context, s submitResult) error {
 	waits := words.Describer{Genesis: g}.Delay(s.Outcome)
 	switch {
 	case s.Unknown:
-		return shell.Printf(c, "the outcome of %s is not known: %s\n  Send the same file again: it takes effect at most once.\n", s.ID, s.Error)
+		return shell.Prosef(c, "the outcome of %s is not known: %s\n  Send the same file again: it takes effect at most once.\n", s.ID, s.Error)
 	case !s.Logged:
 		proof := ": no nonce was used"
 		if shell.TrustsOneNode(c) {
 			proof = ", according to the only node in --api\n  Before you sign a new command, another node can confirm that: tallyvault explain " + phrase.Quote(s.ID) + " --api URL"
 		}
-		return shell.Printf(c, "%s  refused before it was logged%s\n", words.Refusal(shell.KnownMoney(c), s.Code, s.Cause, s.Recovery, s.Fields), proof)
+		return shell.Prosef(c, "%s  refused before it was logged%s\n", words.Refusal(shell.KnownMoney(c), s.Code, s.Cause, s.Recovery, s.Fields), proof)
 	case shell.Brief(c, c.App.Writer):
-		return shell.Printf(c, "%s", words.BriefOutcome(shell.KnownMoney(c), s.Outcome)+waits)
+		return shell.Prosef(c, "%s", words.BriefOutcome(shell.KnownMoney(c), s.Outcome)+waits)
 	}
-	return shell.Printf(c, "%s", words.Outcome(shell.KnownMoney(c), s.Outcome)+waits)
+	return shell.Prosef(c, "%s", words.Outcome(shell.KnownMoney(c), s.Outcome)+waits)
 }
 
 func CommandName(e envelope.Envelope) string {

@@ -48,7 +48,7 @@ func commandShow(ctx context.Context, c *cli.Context, node *client.Client) error
 		if err != nil {
 			return err
 		}
-		return shell.Printf(c, "%s%s  %s\n", said.signed, said.inForce, standing)
+		return shell.Prosef(c, "%s%s  %s\n", said.signed, said.inForce, standing)
 	}
 	if w, found, err := WaitingNamed(ctx, node, c.Args().First()); err != nil {
 		return err

@@ -74,7 +74,7 @@ func explain(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return shell.Printf(c, "%s", shell.Explanation(money, e))
+	return shell.Prosef(c, "%s", shell.Explanation(money, e, shell.OutputWidth(c)))
 }
 
 // maxExplained bounds the size of a file whose id is explained.

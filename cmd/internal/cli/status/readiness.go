@@ -59,7 +59,7 @@ func isReady(c *cli.Context) error {
 		return err
 	}
 	result := readiness.Judge(s)
-	err = shell.Print(c, result, result.Text())
+	err = shell.PrintProse(c, result, result.Text(shell.OutputWidth(c)))
 	if err == nil && !result.Ready {
 		return shell.ExitStatus(shell.ExitRefused)
 	}

@@ -1,17 +1,14 @@
 package status
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
-	"os"
 	"strings"
 	"time"
 	"unicode/utf8"
 
-	"golang.org/x/term"
-
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
@@ -33,9 +30,9 @@ func (p *statusPoller) draw(out clusterStatus, first bool) error {
 		return shell.Printf(p.c, "%s\n", line)
 	}
 	now := time.Now()
-	text := out.screen(now)
-	width, height, err := terminalSize(p.c.App.Writer)
-	if err != nil {
+	width, height, onTerminal := terminal.Size(p.c.App.Writer)
+	if !onTerminal {
+		text := out.screen(now, terminal.None)
 		if !first {
 			text = "\n" + text
 		}
@@ -47,15 +44,14 @@ func (p *statusPoller) draw(out clusterStatus, first bool) error {
 			return err
 		}
 	}
-	return shell.WriteResult(p.c, frame(phrase.Escape(shell.ForOutput(p.c, text)+"\n"+footer), width, height))
-}
-
-func terminalSize(out any) (width, height int, err error) {
-	file, ok := out.(*os.File)
-	if !ok || !term.IsTerminal(int(file.Fd())) {
-		return 0, 0, context.Canceled
+	layout := func(w terminal.Width) string {
+		return w.Fold(phrase.Escape(shell.ForOutput(p.c, out.screen(now, w)) + "\n" + footer))
 	}
-	return term.GetSize(int(file.Fd()))
+	text := layout(width)
+	if strings.Count(text, "\n")+1 >= height { // folded lines would push the nodes off the screen
+		text = layout(terminal.None)
+	}
+	return shell.WriteResult(p.c, frame(text, int(width), height))
 }
 
 // frame makes text overwrite the previous frame. It truncates lines at the width of the

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -48,13 +49,13 @@ func (n *nodeStatus) clockOff() time.Duration {
 }
 
 // screen formats the status as text.
-func (s clusterStatus) screen(now time.Time) string {
+func (s clusterStatus) screen(now time.Time, width terminal.Width) string {
 	var b strings.Builder
 	for _, c := range s.Conditions {
-		b.WriteString(words.Wrap("! "+conditionText(c), 110, "  "))
+		b.WriteString(width.Paragraph("! "+conditionText(c), 110, "  "))
 	}
 	for _, w := range s.Worries {
-		b.WriteString(words.Wrap("! "+w, 110, "  "))
+		b.WriteString(width.Paragraph("! "+w, 110, "  "))
 	}
 	switch s.ToSign {
 	case 0:
@@ -67,11 +68,15 @@ func (s clusterStatus) screen(now time.Time) string {
 		b.WriteString("\n")
 	}
 	if st := s.newest; st != nil {
-		fmt.Fprintf(&b, "cluster   %s, era %s, height %s, epoch %s, as of %s\n", st.Cluster, eraNumber(st.Era),
+		gap := " "
+		if width != terminal.None {
+			gap = "  " // a folded value then continues in its own column
+		}
+		fmt.Fprintf(&b, "cluster  "+gap+"%s, era %s, height %s, epoch %s, as of %s\n", st.Cluster, eraNumber(st.Era),
 			phrase.Number(uint64(st.Height)), phrase.Number(uint64(st.Epoch)), words.Time(st.Now-st.Now%1000))
-		fmt.Fprintf(&b, "commits   %s: %d of %d nodes are running, %d are needed\n", shell.YesNo(s.Commits), s.Alive, s.Committee, s.CosignersNeeded)
-		fmt.Fprintf(&b, "finalises %s: %s\n", shell.YesNo(s.Finalises), finalityText(s.committeeStatus, now))
-		fmt.Fprintf(&b, "reserve   %s\n\n", conditions.Reserve(s.Committee, s.Alive, s.CosignersNeeded))
+		fmt.Fprintf(&b, "commits  "+gap+"%s: %d of %d nodes are running, %d are needed\n", shell.YesNo(s.Commits), s.Alive, s.Committee, s.CosignersNeeded)
+		fmt.Fprintf(&b, "finalises"+gap+"%s: %s\n", shell.YesNo(s.Finalises), finalityText(s.committeeStatus, now))
+		fmt.Fprintf(&b, "reserve  "+gap+"%s\n\n", conditions.Reserve(s.Committee, s.Alive, s.CosignersNeeded))
 	}
 	rows := [][]string{{"node", "role", "ready", "entry", "lag", "leaves", "final", "clock", "disk free", "up", "version"}}
 	if s.DigestsEqual != nil {
@@ -80,7 +85,7 @@ func (s clusterStatus) screen(now time.Time) string {
 	for _, n := range s.Nodes {
 		rows = append(rows, s.row(n))
 	}
-	b.WriteString(words.Columns(rows, 3, 4, 5, 6, 7))
+	b.WriteString(nodeTable(rows, width))
 	switch {
 	case s.DigestsEqual == nil:
 	case *s.DigestsEqual:
@@ -89,6 +94,22 @@ func (s clusterStatus) screen(now time.Time) string {
 		b.WriteString("\nTHE STATES DIFFER.\n")
 	}
 	return b.String()
+}
+
+// nodeTable aligns the rows of the nodes. If they are too wide, the columns from the clock on form a second table.
+func nodeTable(rows [][]string, width terminal.Width) string {
+	const clock = 7
+	if whole := words.Columns(rows, 3, 4, 5, 6, clock); width.Fits(whole) {
+		return whole
+	}
+	var first, second [][]string
+	for _, row := range rows {
+		first = append(first, row[:min(clock, len(row))])
+		if len(row) > clock {
+			second = append(second, slices.Concat(row[:1], row[clock:]))
+		}
+	}
+	return words.Columns(first, 3, 4, 5, 6) + "\n" + words.Columns(second, 1)
 }
 
 // conditionText states what is wrong, since when, who can act and the next command.

@@ -93,7 +93,7 @@ func status(c *cli.Context) error {
 	if r := refusalOf(poller.nodes); r != nil && out.Answering == 0 && !c.Bool("json") {
 		return r
 	}
-	switch err := shell.Print(c, out, out.screen(time.Now())); {
+	switch err := shell.PrintProse(c, out, out.screen(time.Now(), shell.OutputWidth(c))); {
 	case err != nil:
 		return err
 	case out.DigestsEqual != nil && !*out.DigestsEqual:

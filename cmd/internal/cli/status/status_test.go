@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -137,7 +138,8 @@ func TestStatusScreen(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := clusterStatus{Nodes: c.nodes, committeeStatus: committeeOf(c.nodes)}
-			got := s.screen(time.UnixMilli(1_001_000))
+			got := s.screen(time.UnixMilli(1_001_000), terminal.None)
+			checkNarrowScreen(t, s, time.UnixMilli(1_001_000))
 			for _, want := range c.want {
 				if !strings.Contains(got, want) {
 					t.Errorf("no %q in\n%s", want, got)
@@ -166,6 +168,22 @@ func TestFrame(t *testing.T) {
 	} {
 		if got := frame(c.text, c.width, c.height); got != c.want {
 			t.Errorf("%q in %d x %d: %q, want %q", c.text, c.width, c.height, got, c.want)
+		}
+	}
+}
+
+// checkNarrowScreen checks that 80 columns show every word that a pipe gets, and that no row of a table is broken.
+func checkNarrowScreen(t *testing.T, s clusterStatus, now time.Time) {
+	t.Helper()
+	const width terminal.Width = 80
+	text := s.screen(now, width)
+	_, tables, _ := strings.Cut(text, "\nnode  ")
+	if !width.Fits(tables) || !width.Fits(width.Fold(text)) {
+		t.Errorf("too wide:\n%s", width.Fold(text))
+	}
+	for word := range strings.FieldsSeq(s.screen(now, terminal.None)) {
+		if !strings.Contains(text, word) {
+			t.Errorf("%q is missing:\n%s", word, text)
 		}
 	}
 }

@@ -49,7 +49,7 @@ func disbursementStatus(ctx context.Context, c *cli.Context, node *client.Client
 	if err != nil {
 		return err
 	}
-	return shell.Printf(c, "%s\n", strings.Join(append(lines, chain...), "\n"))
+	return shell.Prosef(c, "%s\n", strings.Join(append(lines, chain...), "\n"))
 }
 
 // nameActors replaces the role that can act on a disbursement by the names of those who

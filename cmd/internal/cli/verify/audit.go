@@ -107,7 +107,7 @@ func runAudit(c *cli.Context) error {
 	}
 	// Without a checkpoint no signature covers the leaves: they could be anyone's.
 	unbound := report.Checkpoint.Size == 0 && !c.Bool("no-checkpoint")
-	err = shell.Print(c, AuditSummaryOf(report, unbound), AuditWords(words.Describer{Genesis: g}, report, unbound))
+	err = shell.PrintProse(c, AuditSummaryOf(report, unbound), AuditWords(words.Describer{Genesis: g}, report, unbound))
 	if err == nil && (!report.Clean() || unbound) {
 		if endsBeforeCheckpoint(config, report) {
 			shell.PrintMessage(c, "The journal is shorter than the checkpoint that its node has published. A node that was killed\nleaves such a journal. Start it and audit its URL, or shut it down normally and audit the directory again.\n")

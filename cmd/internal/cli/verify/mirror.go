@@ -129,5 +129,5 @@ func printMirror(c *cli.Context, m writtenMirror) error {
 	} else {
 		shell.PrintMessage(c, "The copy has hashes, public keys and the genesis with its names, as nodes show them to everybody. Any web server can host it.\n")
 	}
-	return shell.Print(c, m, fmt.Sprintf("%s mirrors %s, %d of them new, cosigned by %s.\n", m.Dir, phrase.Count(m.Leaves, "record"), m.Added, strings.Join(m.CosignedBy, ", ")))
+	return shell.PrintProse(c, m, fmt.Sprintf("%s mirrors %s, %d of them new, cosigned by %s.\n", m.Dir, phrase.Count(m.Leaves, "record"), m.Added, strings.Join(m.CosignedBy, ", ")))
 }

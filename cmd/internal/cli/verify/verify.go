@@ -163,7 +163,7 @@ func receiptVerify(c *cli.Context) error {
 
 // printReport prints a report as JSON, or as text with a remark for people. If it has a refusal, so does the exit status.
 func printReport(c *cli.Context, report any, text, remark string, refused bool) error {
-	if err := shell.Print(c, report, text); err != nil {
+	if err := shell.PrintProse(c, report, text); err != nil {
 		return err
 	}
 	if !c.Bool("json") {

@@ -111,9 +111,9 @@ func verifyWalk(c *cli.Context, basis *receipt.Verifier) error {
 	case c.Bool("json"):
 		err = shell.PrintJSON(c, reportOf(basis, walked, wrong))
 	case wrong != nil:
-		err = shell.Printf(c, "%s: REFUSED: %v\n", c.Args().First(), wrong)
+		err = shell.Prosef(c, "%s: REFUSED: %v\n", c.Args().First(), wrong)
 	default:
-		err = shell.Printf(c, "%s: verified\n%s%s\n%s", c.Args().First(), reader.WalkSummary(walked), missing, reader.Walk(walked))
+		err = shell.Prosef(c, "%s: verified\n%s%s\n%s", c.Args().First(), reader.WalkSummary(walked), missing, reader.Walk(walked))
 	}
 	shell.PrintMessage(c, "%sThe committee vouches for the owner of each key and for the oracles' weights.\n", basisWords(basis))
 	if err == nil && (wrong != nil || missing != "") {

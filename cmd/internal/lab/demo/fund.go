@@ -139,7 +139,7 @@ func (f *fund) run(format string, args ...any) (result string) {
 func (f *fund) show(format string, args ...any) string {
 	result := f.run(format, args...)
 	for line := range strings.Lines(result) {
-		f.screen.write("    " + line)
+		f.screen.paragraph("    " + strings.TrimSuffix(line, "\n"))
 	}
 	return result
 }

@@ -9,9 +9,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"golang.org/x/term"
-
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 )
 
 // Screen shows progress to people. Lines of steps stay. On a terminal, they are wrapped at its width, and
@@ -36,19 +34,13 @@ const (
 
 // NewScreen returns a screen that writes to out.
 func NewScreen(out io.Writer) *Screen {
-	return &Screen{out: out, width: func() int { return columnsOf(out) }}
-}
-
-func columnsOf(out io.Writer) int {
-	file, isFile := out.(*os.File)
-	if !isFile || os.Getenv("TERM") == "dumb" {
-		return 0
+	width := func() int {
+		if os.Getenv("TERM") == "dumb" { // it cannot redraw
+			return 0
+		}
+		return int(terminal.WidthOf(out))
 	}
-	columns, _, err := term.GetSize(int(file.Fd()))
-	if err != nil {
-		return 0
-	}
-	return columns
+	return &Screen{out: out, width: width}
 }
 
 // Printf prints a line that stays.
@@ -63,15 +55,7 @@ func (s *Screen) Command(line string) {
 
 // paragraph prints a line, and wraps it below its own indent if it is too long.
 func (s *Screen) paragraph(line string) {
-	width := s.width()
-	if width == 0 || utf8.RuneCountInString(line) <= width {
-		s.write(line + "\n")
-		return
-	}
-	indent := line[:len(line)-len(strings.TrimLeft(line, " "))]
-	for part := range strings.Lines(words.Wrap(line, width-len(indent), margin)) {
-		s.write(indent + part)
-	}
+	s.write(terminal.Width(s.width()).Fold(line) + "\n")
 }
 
 func (s *Screen) write(text string) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
@@ -92,7 +93,7 @@ func (r Result) summary() string {
 const width = 110
 
 // Text writes the answer for people.
-func (r Result) Text() string {
+func (r Result) Text(screen terminal.Width) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n%s, %s; %s.\n", r.Summary, r.Cluster, r.At, r.Nodes)
 	calm := [][]string{{"", "row", "figure", "threshold"}}
@@ -105,14 +106,14 @@ func (r Result) Text() string {
 		if row.State == Red {
 			mark = "RED "
 		}
-		b.WriteString("\n" + words.Wrap(mark+row.ID+": "+row.Question, width, "    "))
+		b.WriteString("\n" + screen.Paragraph(mark+row.ID+": "+row.Question, width, "    "))
 		figure := "Wanted: " + row.Threshold + "."
 		if row.Figure != "" {
 			figure = "Found: " + row.Figure + ". " + figure
 		}
-		b.WriteString("    " + words.Wrap(figure, width-4, "    "))
+		b.WriteString("    " + screen.Paragraph(figure, width-4, "    "))
 		if row.Reason != "" {
-			b.WriteString("    " + words.Wrap(row.Reason, width-4, "    "))
+			b.WriteString("    " + screen.Paragraph(row.Reason, width-4, "    "))
 		}
 		fmt.Fprintf(&b, "    Next: %s (%s)\n", row.Command, row.Runbook)
 	}
@@ -120,7 +121,7 @@ func (r Result) Text() string {
 		b.WriteString("\n" + words.Columns(calm))
 	}
 	for _, line := range r.Advice {
-		b.WriteString("\n" + words.Wrap("Advice: "+line, width, "    "))
+		b.WriteString("\n" + screen.Paragraph("Advice: "+line, width, "    "))
 	}
 	b.WriteString("\nrunbooks/MAINNET_READINESS_CHECKLIST.md explains every row.\n")
 	return b.String()

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cluster/audit"
+	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/internal/testrun"
@@ -82,8 +83,8 @@ func verdict(t *testing.T, s *Snapshot, id string) Verdict {
 
 func TestReady(t *testing.T) {
 	r := Judge(good())
-	if !r.Ready || !strings.HasPrefix(r.Text(), "Ready: all ") {
-		t.Errorf("%s", r.Text())
+	if !r.Ready || !strings.HasPrefix(r.Text(terminal.None), "Ready: all ") {
+		t.Errorf("%s", r.Text(terminal.None))
 	}
 }
 
@@ -309,7 +310,7 @@ func TestLongAnswers(t *testing.T) {
 	s.Conditions = []api.Condition{{Condition: long, Severity: api.Critical, Sentence: long}}
 	s.Nodes[1].Name, s.Nodes[2].Silent = long, long
 	s.Nodes[1].Report.Value.Metrics.Missing = slices.Repeat([]string{long}, 100)
-	text := Judge(s).Text()
+	text := Judge(s).Text(terminal.None)
 	if len(text) > 30_000 || strings.ContainsAny(text, "\u202e\x1b") {
 		t.Errorf("%d bytes", len(text))
 	}
@@ -319,7 +320,7 @@ func TestLongAnswers(t *testing.T) {
 func TestNothingAnswers(t *testing.T) {
 	s := &Snapshot{Genesis: good().Genesis, Exports: CompareExports(t.Context(), nil), Replay: Replay{Why: "No node answers."}}
 	if r := Judge(s); r.Ready || r.Rows[0].ID != "conditions" || r.Red != 1 || r.Red+r.Grey != len(rows) {
-		t.Errorf("%s", r.Text())
+		t.Errorf("%s", r.Text(terminal.None))
 	}
 }
 

@@ -1,0 +1,37 @@
+// Package terminal measures a terminal, and breaks prose into rows that fit it.
+//
+// The code that prints a finished text calls [Width.Fold] once. Data that people copy, such as JSON, keys and sheets,
+// must not go through it. Pipes and files have the width [None], and their bytes never depend on a window.
+package terminal
+
+import (
+	"io"
+	"os"
+
+	"golang.org/x/term"
+)
+
+// Width is the number of columns of a terminal.
+type Width int
+
+// None is the width of a pipe, a file, or a terminal of unknown size.
+const None Width = 0
+
+// Size returns the present size of the terminal that shows a stream. It reports false if there is no terminal.
+func Size(stream io.Writer) (width Width, height int, ok bool) {
+	file, isFile := stream.(*os.File)
+	if !isFile {
+		return None, 0, false
+	}
+	columns, height, err := term.GetSize(int(file.Fd()))
+	if err != nil {
+		return None, 0, false
+	}
+	return Width(columns), height, true
+}
+
+// WidthOf returns the width of [Size].
+func WidthOf(stream io.Writer) Width {
+	width, _, _ := Size(stream)
+	return width
+}
