@@ -292,7 +292,7 @@ func (r *run) report(names ...claim.Name) error {
 		if c.Stage != api.ClaimVerifying || a.Open != a.Claimed {
 			decided = fmt.Sprintf(", %s struck out, %s beyond the agreement, %s accepted", r.money.Amount(a.Struck), r.money.Amount(a.Beyond), r.money.Amount(a.Accepted))
 		}
-		if err := shell.Printf(r.c, "%s: %s claimed%s.\n  %s\n", n, r.money.Amount(a.Claimed), decided, c.Sentence); err != nil {
+		if err := shell.Prosef(r.c, "%s: %s claimed%s.\n  %s\n", n, r.money.Amount(a.Claimed), decided, c.Sentence); err != nil {
 			return err
 		}
 	}

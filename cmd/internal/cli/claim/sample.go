@@ -120,7 +120,7 @@ func sample(c *cli.Context) error {
 	case s.Secret == "":
 		key, err := shell.SigningKey(c)
 		if err != nil || s.Payer.KeyID() == key.ID() {
-			return cmp.Or(err, shell.Printf(c, "%s has your answer. Send it to the verifier.\n", path))
+			return cmp.Or(err, shell.Prosef(c, "%s has your answer. Send it to the verifier.\n", path))
 		}
 		if err := s.Reveal(key); err != nil {
 			return err

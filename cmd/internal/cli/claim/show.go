@@ -27,7 +27,7 @@ func showCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			return shell.Print(r.c, list[0], r.describe(list[0]))
+			return shell.PrintProse(r.c, list[0], r.describe(list[0]))
 		}),
 	}
 }
