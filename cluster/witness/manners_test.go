@@ -251,7 +251,7 @@ func TestEmptyConflict(t *testing.T) {
 	}
 }
 
-// A peer can neither invent cosignatures, nor add lines to a note, nor keep a node waiting with old checkpoints.
+// A peer can neither invent cosignatures, nor add lines to a note, nor keep a node from its only witness with old checkpoints.
 func TestFalseReports(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net, h := newNetwork(t, map[string]time.Duration{"w": 0}), newHistory(0)

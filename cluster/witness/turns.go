@@ -14,6 +14,7 @@ import (
 
 const (
 	// shortestInterval is the least time between two checkpoints for one witness, and the default.
+	// When another node takes over, the witness can get one request earlier.
 	shortestInterval = time.Second
 	// longestInterval bounds an interval, and the wait that a witness demands.
 	longestInterval = 24 * time.Hour
@@ -102,7 +103,8 @@ func (r *progress) turn(place int) time.Time {
 	return from.Add(time.Duration(place+1) * takeOverAfter)
 }
 
-// isOld reports whether a peer could have sent the witness a newer checkpoint. Such a peer must not keep the others waiting.
+// isOld reports whether a peer could have sent the witness a newer checkpoint. Where one witness is required,
+// such a peer cannot keep the others waiting.
 func (r *progress) isOld(size uint64) bool { return size < r.goal }
 
 // cosigned records a new cosignature, and begins the interval.
