@@ -1301,6 +1301,21 @@ class Answer:
             return Refused("Unavailable", f"status {self.status} without a problem document", status=self.status)
 
 
+class _TimeLimit:
+    """The time limits of a Node. Its socket must not refer to the Node itself, or it would stay open when the Node is dropped."""
+
+    def __init__(self, timeout: float) -> None:
+        self.timeout = timeout
+        self.deadline = math.inf  # of the current request
+
+    def left(self) -> float:
+        """The timeout of the next operation on the socket."""
+        left = self.deadline - time.monotonic()
+        if left <= 0:
+            raise TimeoutError("timed out")
+        return self.timeout if left == math.inf else min(left, self.timeout or left)
+
+
 def _timed_socket(time_left: Callable[[], float]) -> type[ssl.SSLSocket]:
     """A socket class that sets its timeout before each operation, so that many slow ones cannot pass a deadline."""
     class TimedSocket(ssl.SSLSocket):
@@ -1337,12 +1352,12 @@ class Node:
         self._genesis, self._committee, self._clock, self._timeout = genesis, committee, clock, timeout
         self._pins: dict[str, int] = {}  # pin: its expiry
         self._connection: http.client.HTTPSConnection | None = None
-        self._deadline = math.inf  # of the current request
+        self._limit = _TimeLimit(self._timeout)
 
     def request(self, method: str, path: str, body: bytes | None = None, headers: Mapping[str, str] | None = None, *,
                 deadline: float = math.inf) -> Answer:
         """Makes one request, until a deadline of time.monotonic. Every failure of the connection is an Unavailable."""
-        self._deadline = deadline
+        self._limit.deadline = deadline
         try:
             connection = self._open()
             connection.request(method, path, body, dict(headers or {}))
@@ -1359,13 +1374,6 @@ class Node:
             self._connection.close()
             self._connection = None
 
-    def _time_left(self) -> float:
-        """The timeout of the next operation on the socket."""
-        left = self._deadline - time.monotonic()
-        if left <= 0:
-            raise TimeoutError("timed out")
-        return self._timeout if left == math.inf else min(left, self._timeout or left)
-
     def _open(self) -> http.client.HTTPSConnection:
         """Returns the kept connection, or a new one if the server has closed it."""
         if self._connection is None or self._connection.sock is None:
@@ -1376,8 +1384,8 @@ class Node:
         """Connects and checks the TLS key of the server before it sends a request."""
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE  # the pin replaces the certificate chain
-        context.sslsocket_class = _timed_socket(self._time_left)
-        connection = http.client.HTTPSConnection(self._host, self._port, timeout=self._time_left(), context=context)
+        context.sslsocket_class = _timed_socket(self._limit.left)
+        connection = http.client.HTTPSConnection(self._host, self._port, timeout=self._limit.left(), context=context)
         try:
             connection.connect()
             shown = _pin(connection.sock.getpeercert(binary_form=True))
@@ -1567,9 +1575,11 @@ class Client:
         raise AssertionError("unreachable")
 
     def _authorised(self, path: str, deadline: float) -> Answer:
+        # A subclass may have replaced confirms_time, which has no deadline.
+        confirms = self.confirms_time if deadline == math.inf else functools.partial(self._confirms_time, deadline=deadline)
         answer = self._node().request("GET", path, headers=self._headers(), deadline=deadline)
         if (answer.status == 401 and answer.date_ms is not None and abs(answer.date_ms - self.clock.now_ms()) > 20_000
-                and self._confirms_time(answer.date_ms, deadline)):
+                and confirms(answer.date_ms)):
             # The token has a wrong time. Use the node's clock until the cluster reports the time.
             self.clock.correct(answer.date_ms)
             self._token_ends = 0

@@ -174,14 +174,14 @@ class ApiClient(tv.Client):
         if self.era != era:
             raise Error("the cluster has entered a new era, which uses the numbers of lost leaves again: choose a new position")
         node = tv.Node(self._node().url, self.genesis, self.committee, self.clock, MAX_SILENCE_S)
-        node._deadline = deadline
+        node._limit.deadline = deadline
         try:
             with contextlib.closing(node._connect()) as connection:
                 connection.request("GET", target, headers=self._headers())
                 response = connection.getresponse()
                 if response.status != 200:
                     raise _stream_error(tv._answer(response))
-                node._deadline = math.inf
+                node._limit.deadline = math.inf
                 yield from _blocks(response)
         except (OSError, ValueError, http.client.HTTPException) as error:
             raise Unavailable(f"{node.url}: {error}") from error

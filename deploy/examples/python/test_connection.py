@@ -1,4 +1,4 @@
-"""Tests of the pinned connection, with a server that closes it after each response, as some proxies do."""
+"""Tests of the pinned connection with a local server."""
 
 import datetime
 import http.server
@@ -8,6 +8,8 @@ import ssl
 import tempfile
 import threading
 import unittest
+import warnings
+import weakref
 from unittest import mock
 
 import tallyvault as tv
@@ -34,32 +36,53 @@ def new_tls_key():
     return context, tv._pin(certificate.public_bytes(serialization.Encoding.DER))
 
 
-class Closing(http.server.BaseHTTPRequestHandler):
+class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         self.server.paths.append(self.path)
         body = json.dumps({"nodes": [{"pins": "signed"}]}).encode()
         self.send_response_only(200)
         self.send_header("Content-Length", str(len(body)))
-        self.send_header("Connection", "close")
+        self.send_header("Connection", self.server.connection)
         self.end_headers()
         self.wfile.write(body)
 
 
-class Server(http.server.HTTPServer):
+class Server(http.server.ThreadingHTTPServer):
     def get_request(self):
         connection, address = super().get_request()
         return self.context.wrap_socket(connection, server_side=True), address
 
 
 class PinnedConnection(unittest.TestCase):
-    def test_each_new_connection_is_checked(self):
-        server = Server(("127.0.0.1", 0), Closing)
-        server.paths = []
+    def start(self, connection):
+        server = Server(("127.0.0.1", 0), Handler)
+        server.paths, server.connection = [], connection
         server.context, pin = new_tls_key()
         threading.Thread(target=server.serve_forever).start()
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
-        node = tv.Node(f"https://127.0.0.1:{server.server_port}", GENESIS, tv.Committee(GENESIS), tv.Clock(), 60)
+        return server, tv.Node(f"https://127.0.0.1:{server.server_port}", GENESIS, tv.Committee(GENESIS), tv.Clock(), 60), pin
+
+    def test_dropped_node_frees_its_socket(self):
+        _, node, pin = self.start("keep-alive")
+        node._pins = {pin: 1 << 60}
+        node.request("GET", "/")
+        socket = weakref.ref(node._connection.sock)
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore", ResourceWarning)
+            del node
+        self.assertIsNone(socket())
+
+    def test_subclass_decides_on_a_correction_of_the_clock(self):
+        client = tv.Client(GENESIS, tv.Key(bytes(32)))
+        later = client.clock.now_ms() + 3_600_000
+        client.confirms_time = mock.Mock(return_value=False)
+        with mock.patch.object(tv.Node, "request", return_value=tv.Answer(401, b'{"code":"Expired"}', 0.0, later)), self.assertRaises(tv.Refused):
+            client.get("/v1/reader")
+        client.confirms_time.assert_called_with(later)
+
+    def test_each_new_connection_is_checked(self):
+        server, node, pin = self.start("close")  # as some proxies do
         self.addCleanup(node.close)
 
         with mock.patch.object(node, "_verify_pins", return_value={"node": "node-a", "pins": [pin], "expires_at": 1 << 60}):
