@@ -34,7 +34,7 @@ Ctrl-C stops all its processes, and the next start continues where it
 stopped. To begin anew, remove the directory. See docs/sandbox.md.`,
 		Flags: []cli.Flag{
 			&cli.BoolFlag{Name: "fund", Usage: "set up a fund that pays monthly claims"},
-			&cli.BoolFlag{Name: "revive", Usage: "let the running sandbox start its ended processes again"},
+			&cli.BoolFlag{Name: "revive", Usage: "in the running sandbox, start ended processes and restart the agents"},
 			&cli.StringFlag{Name: "dir", Usage: "`DIR` for all files", DefaultText: "tallyvault-dev, or tallyvault-dev-fund"},
 			&cli.IntFlag{Name: "port", Usage: "`PORT` of the web UI; the nodes use nine of the next 23", DefaultText: "as before, or " + strconv.Itoa(sandbox.DefaultPort)},
 			&cli.StringFlag{Name: "host", Usage: "loopback `ADDRESS` of a new sandbox", DefaultText: sandbox.DefaultHost},
@@ -60,7 +60,7 @@ func runDev(c *cli.Context) error {
 		if err := sandbox.Revive(c.Context, dir); err != nil {
 			return err
 		}
-		return shell.Printf(c, "The sandbox has taken the request. Its terminal shows the result.\n")
+		return shell.Printf(c, "All processes of the sandbox are running.\n")
 	}
 	program, err := os.Executable()
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gofrs/flock"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/format"
@@ -31,20 +32,24 @@ type record struct {
 }
 
 // DefaultDir returns the directory of the sandbox if the person names none. In a terminal that is
-// inside a sandbox, it is that one.
+// inside a sandbox or connected to one, it is that one.
 func DefaultDir(fund bool) string {
 	name := "tallyvault-dev"
 	if fund {
 		name += "-fund"
 	}
-	here, err := readRecord(".")
-	switch {
-	case err != nil || !here.Complete:
-		return name
-	case fund && !here.Fund:
-		return filepath.Join("..", name)
+	connected := filepath.Dir(os.Getenv(settings.DirVariable))
+	for _, dir := range []string{".", connected} {
+		r, err := readRecord(dir)
+		if err != nil || !r.Complete {
+			continue
+		}
+		if fund && !r.Fund {
+			return filepath.Join(dir, "..", name)
+		}
+		return dir
 	}
-	return "."
+	return name
 }
 
 var errRunning = errors.New("this sandbox is running already")

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
 )
 
 const completeRecord = `{"version":1,"host":"127.0.0.1","port":7300,"month":"2026-11","complete":true}`
@@ -53,12 +55,17 @@ func TestFilesOfAnInterruptedStartAreKept(t *testing.T) {
 func TestNoSandboxIsFoundedInsideAnother(t *testing.T) {
 	sh := Shell{Dir: t.TempDir()}
 	t.Chdir(sh.Dir)
+	t.Setenv(settings.DirVariable, sh.path(settingsDir))
 	if usual, fund := DefaultDir(false), DefaultDir(true); usual != "tallyvault-dev" || fund != "tallyvault-dev-fund" {
 		t.Errorf("outside: %s and %s", usual, fund)
 	}
 	mustWrite(t, sh, recordFile, completeRecord)
 	if usual, fund := DefaultDir(false), DefaultDir(true); usual != "." || fund != "../tallyvault-dev-fund" {
 		t.Errorf("inside: %s and %s", usual, fund)
+	}
+	t.Chdir(t.TempDir())
+	if usual := DefaultDir(false); usual != sh.Dir {
+		t.Errorf("elsewhere, in a connected terminal: %s", usual)
 	}
 }
 

@@ -82,9 +82,8 @@ func (energy) nextSteps(ctx context.Context, sh Shell, node *client.Client) (ste
 }
 
 // AnyMeter returns a policy under which an agent judges every meter of these markets by its registered capacity.
-// It accepts the readings of markets that are added later; the cluster still checks their capacity.
 func AnyMeter(markets []genesis.Market) agent.Policy {
-	policy := agent.Policy{Comment: "every meter, within its registered capacity", Default: agent.Accept}
+	policy := agent.Policy{Comment: "every meter, within its registered capacity", Default: agent.Abstain}
 	for _, m := range markets {
 		policy.Rules = append(policy.Rules, agent.Rule{Market: m.Market, Meter: "*"})
 	}

@@ -5,29 +5,53 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
+	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
-// reviveFile is the request of another terminal to start the processes that have ended. They then
-// belong to the sandbox again, which stops them with the others.
-const reviveFile = "revive"
+const (
+	// reviveFile is the request of another terminal to start the processes that have ended. They then
+	// belong to the sandbox again, which stops them with the others.
+	reviveFile = "revive"
+	// failureFile has the reason why the last request failed, or nothing. It is written before reviveFile is removed.
+	failureFile = logDir + "/revive.log"
+	// reviveWithin bounds the wait for a node that hangs.
+	reviveWithin = time.Minute
+	// agentsFailWithin is the time in which an agent, which has no probe, ends if it cannot start.
+	agentsFailWithin = time.Second
+)
 
-// Revive lets the sandbox that runs in a directory start its ended processes. It returns when the sandbox has tried that.
+// Revive lets the sandbox that runs in a directory start its ended processes, and restart its agents.
+// It returns nil if all run then.
 func Revive(ctx context.Context, dir string) error {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return err
+	}
 	sh := Shell{Dir: dir}
 	if !sh.has(recordFile) || !isRunning(dir) {
-		return fmt.Errorf("no sandbox is running in %s.\nConnect this terminal to yours, or leave out --revive to start one", phrase.Quote(dir))
+		return fmt.Errorf("no sandbox is running in %s\nLeave out --revive to start it, or name another one with --dir", phrase.Quote(dir))
 	}
 	if err := sh.write(reviveFile, ""); err != nil {
 		return err
 	}
-	return await(ctx, func(context.Context) error {
+	err = await(ctx, func(context.Context) error {
 		if sh.has(reviveFile) {
 			return errors.New("the sandbox does not respond")
 		}
 		return nil
 	})
+	if err != nil {
+		return err
+	}
+	failure, err := limited.ReadSmall(sh.path(failureFile))
+	if len(failure) > 0 {
+		return errors.New(string(failure))
+	}
+	return err
 }
 
 func isRunning(dir string) bool {
@@ -39,17 +63,32 @@ func isRunning(dir string) bool {
 }
 
 // reviveOnRequest serves a request of [Revive], if there is one.
-func (s *sandbox) reviveOnRequest(ctx context.Context) {
+func (s *sandbox) reviveOnRequest(ctx context.Context) error {
 	if !s.sh.has(reviveFile) {
-		return
+		return nil
 	}
-	err := s.start(ctx)
-	switch {
-	case ctx.Err() != nil:
-	case err != nil:
-		s.print("%v", err)
-	case len(s.servers.ended()) == 0:
+	failure := ""
+	if err := s.revive(ctx); err != nil {
+		failure = err.Error()
+	} else {
 		s.print("All processes are running.")
 	}
-	_ = os.Remove(s.sh.path(reviveFile)) // otherwise the next look serves it again
+	return errors.Join(s.sh.write(failureFile, failure), os.Remove(s.sh.path(reviveFile)))
+}
+
+func (s *sandbox) revive(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, reviveWithin)
+	defer cancel()
+	if err := s.preparePolicy(ctx); err != nil {
+		return err
+	}
+	s.servers.stop(s.kind.agents()) // an agent reads its key and its policy only at its start
+	if err := s.start(ctx); err != nil {
+		return err
+	}
+	time.Sleep(agentsFailWithin)
+	if ended := s.servers.takeEnded(); len(ended) > 0 {
+		return s.servers.notStarted(ended[0])
+	}
+	return nil
 }

@@ -71,9 +71,13 @@ func (s *Servers) awaitReady(ctx context.Context) error {
 		return nil
 	})
 	if ended := s.ended(); len(ended) > s.Spare {
-		return fmt.Errorf("%s did not start. The reason is at the end of\n  %s", ended[0].name, s.Shell.path(ended[0].logFile()))
+		return s.notStarted(ended[0])
 	}
 	return err
+}
+
+func (s *Servers) notStarted(one *server) error {
+	return fmt.Errorf("%s did not start. The reason is at the end of\n  %s", one.name, s.Shell.path(one.logFile()))
 }
 
 // ended returns the servers with a probe that have ended.
@@ -115,6 +119,15 @@ func (s *Servers) takeEnded() (ended []*server) {
 	}
 	s.list = running
 	return ended
+}
+
+// stop stops the servers with these names, so that they can be started again.
+func (s *Servers) stop(names []string) {
+	for _, one := range s.list {
+		if slices.Contains(names, one.name) {
+			_ = one.Stop() // it has ended either way
+		}
+	}
 }
 
 // Stop stops all servers, and returns when their processes have ended.

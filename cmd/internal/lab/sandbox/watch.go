@@ -24,7 +24,9 @@ func (s *sandbox) watch(ctx context.Context, node *client.Client) error {
 		for _, ended := range s.servers.takeEnded() {
 			s.print("\n%s has ended; its log is %s.\nTo start it again, in a connected terminal:\n%s", ended.name, ended.logFile(), commandLines("dev --revive"))
 		}
-		s.reviveOnRequest(ctx)
+		if err := s.reviveOnRequest(ctx); err != nil {
+			return err
+		}
 		before := s.leader
 		if s.findLeader(ctx, node) == nil && s.leader != before {
 			s.print("%s is the leader now.", s.leader)
