@@ -162,13 +162,14 @@ func TestWordingOfRefusals(t *testing.T) {
 		want   string
 	}{
 		{fsm.InvalidTransition, []fsm.Field{{Name: "current", Value: "voted"}, {Name: "allowed", Value: "none"}}, "You have already voted"},
-		{fsm.InvalidTransition, []fsm.Field{{Name: "disbursement", Value: "5e00"}, {Name: "current", Value: "timelocked"}}, "The vote has passed"},
+		{fsm.InvalidTransition, []fsm.Field{{Name: "disbursement", Value: "5e00"}, {Name: "current", Value: "timelocked"}}, "treasury veto 5e00"},
+		{fsm.InvalidTransition, []fsm.Field{{Name: "disbursement", Value: "5e00"}, {Name: "current", Value: "executed"}}, "treasury rollback 5e00"},
 		{fsm.InvalidTransition, []fsm.Field{{Name: "current", Value: "deposited"}, {Name: "allowed", Value: "none"}}, "take the bank's own reference"},
 		{fsm.InvalidTarget, []fsm.Field{{Name: "reason", Value: "unknown_account"}, {Name: "account", Value: "city"}}, "such as payer/NAME"},
 		{fsm.InvalidTransition, []fsm.Field{{Name: "current", Value: "used"}, {Name: "allowed", Value: "none"}}, "If this is another payment, use a new reference. tallyvault explain REFERENCE shows the first one."},
 		{fsm.InvalidTransition, []fsm.Field{{Name: "current", Value: "expired"}, {Name: "allowed", Value: "none"}}, "cannot be taken any more"},
 		{fsm.InvalidTransition, []fsm.Field{{Name: "current", Value: "last_admins"}, {Name: "allowed", Value: "register_key"}}, "or register another admin"},
-		{fsm.InvalidTransition, []fsm.Field{{Name: "current", Value: "registered"}, {Name: "allowed", Value: "register_key"}}, "use tallyvault key register"},
+		{fsm.InvalidTransition, []fsm.Field{{Name: "current", Value: "registered"}, {Name: "allowed", Value: "register_key"}}, "tallyvault key register FILE --post"},
 		{fsm.InvalidTransition, []fsm.Field{{Name: "current", Value: "ending"}, {Name: "allowed", Value: "none"}}, "newest key of its owner"},
 		{fsm.MalformedPayload, []fsm.Field{{Name: "field", Value: "reason"}, {Name: "allowed", Value: "rollover or swap"}}, "Use rollover or swap, and sign again."},
 		{fsm.InvalidTransition, []fsm.Field{{Name: "current", Value: "draft"}, {Name: "allowed", Value: "voting"}}, fsm.InvalidTransition.Recovery()},

@@ -65,3 +65,13 @@ func TestOtherNamesSuggestCommands(t *testing.T) {
 		}
 	}
 }
+
+func FuzzPrintedCommandIsAPrefix(f *testing.F) {
+	f.Add(` deposit reverse 'it'\''s' --reason TEXT --post. Then wait.`)
+	commands := testApp().Commands
+	f.Fuzz(func(t *testing.T, text string) {
+		if found := shell.ParsePrinted(commands, text).Text; !strings.HasPrefix(text, found) {
+			t.Errorf("%q does not begin with %q", text, found)
+		}
+	})
+}

@@ -114,3 +114,14 @@ func TestFileHasNoWidth(t *testing.T) {
 		t.Errorf("width %d, terminal: %t", width, ok)
 	}
 }
+
+// Folding may add only spaces, line breaks and the marks of quotations.
+func FuzzFoldKeepsTheText(f *testing.F) {
+	f.Add(`  25.00 EUR to sunny: "a \"long\" title"; next: tallyvault explain 'a  b' --key x.`, uint8(12))
+	layout := strings.NewReplacer(" ", "", "\n", "", ">", "")
+	f.Fuzz(func(t *testing.T, text string, width uint8) {
+		if folded := Width(width).Fold(text); layout.Replace(folded) != layout.Replace(text) {
+			t.Errorf("%q in %d columns became %q", text, width, folded)
+		}
+	})
+}

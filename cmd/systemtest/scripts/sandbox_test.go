@@ -113,6 +113,11 @@ func TestSandboxContinuesWhereItStopped(t *testing.T) {
 	for _, name := range []string{"sunny", "olga", "omar", "audrey"} {
 		r.must("tallyvault key rotate --overlap 0s --key " + name + ".key")
 	}
+	agent := strings.Fields(r.must("cat olga.pid"))
+	r.must("tallyvault dev --revive")
+	if err := survivor(agent); err != nil {
+		t.Errorf("the agent with the ended key: %v", err)
+	}
 	r.interruptSandbox(dev)
 
 	busy, err := net.Listen("tcp", r.host+":7312")
@@ -156,6 +161,9 @@ func TestSandboxGoesOnWithoutANode(t *testing.T) {
 
 	r.awaitOutput("tallyvault status", "2 of 3 nodes are running")
 	printed := printedCommand.FindAllString(r.asOnPage(dev.Output()), -1)
+	r.must("mv genesis.json away")
+	r.expect(1, printed[len(printed)-1], "genesis.json")
+	r.must("mv away genesis.json")
 	r.must(printed[len(printed)-1])
 	awaitScreen(t, dev, "All processes are running")
 	r.must("kill -0 $(cat node-a.pid) && kill -0 $(cat node-b.pid) && kill -0 $(cat node-c.pid)")
@@ -176,8 +184,14 @@ func TestAdviceInTheSandboxFitsItsReader(t *testing.T) {
 	r := newReader(t, "curl")
 	r.startSandbox("")
 	r.must(". tallyvault-dev/env")
-	r.expect(1, "tallyvault status | grep roof-1")
-	r.expect(1, "curl -fsS http://127.0.0.1:7300/payers/city | grep audrey.key")
+	if out := r.must("tallyvault status"); strings.Contains(out, "roof-1") {
+		t.Errorf("a new sandbox warns of its meter:\n%s", out)
+	}
+	page := r.must("curl -fsS http://127.0.0.1:7300/payers/city")
+	if !strings.Contains(page, "tallyvault deposit") || strings.Contains(page, "audrey.key") {
+		t.Errorf("want a command for the admins, without the auditor's key:\n%s", page)
+	}
+	r.expect(0, "tallyvault explain ann", `(?m)^scopes  .*propose`)
 
 	const propose = "tallyvault treasury submit --title Paint --amount 10000.01 "
 	r.expect(1, propose+"--to nobody --key ben.key", "set-payee .* --post --key ben.key")
@@ -206,7 +220,9 @@ func TestSandboxOfAFundLeavesTheSavedClusterAlone(t *testing.T) {
 	r.expect(1, "tallyvault dev --dir real --fund", "without a fund")
 
 	dev := r.startSandbox("--fund")
-	r.typeScreen(dev)
+	if out := r.typeScreen(dev); !strings.Contains(out, "differ by 1.12 USD") {
+		t.Errorf("the verdict does not explain why less is accepted than claimed:\n%s", out)
+	}
 	r.awaitOutput("tallyvault claim list", `grant/sola/\S+ +4,735\.62 .* (held|payable)`)
 	r.must("tallyvault use --key vera.key")
 	r.interruptSandbox(dev)

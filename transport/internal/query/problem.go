@@ -135,7 +135,7 @@ func WordingOf(r *fsm.Refusal) (cause, recovery string) {
 			return "You have already voted on this disbursement, and a vote cannot be changed.", "Each other voter signs with her own key."
 		case fields["disbursement"] != "" && hasPassed(fields["current"]):
 			return "The vote has passed, and the disbursement is " + fields["current"] + ". That does not allow this step.",
-				"No further vote is needed. To see what follows: tallyvault treasury status " + phrase.Quote(fields["disbursement"])
+				howToStop(fields["disbursement"], fields["current"])
 		case fields["current"] == "no_electorate":
 			return "The market has no oracles yet. Their weights count from the next epoch on.",
 				"Wait for the next epoch. If the market has no weights, the admins set them: tallyvault oracle weight --market MARKET --oracle ORACLE --weight 1 --post."
@@ -179,6 +179,14 @@ func WordingOf(r *fsm.Refusal) (cause, recovery string) {
 // hasPassed reports whether a disbursement with this status is approved, and not final yet.
 func hasPassed(status string) bool {
 	return status == treasury.Queued.String() || status == treasury.Timelocked.String() || status == treasury.Executed.String()
+}
+
+// howToStop returns the one step that people can still take against a disbursement that has passed.
+func howToStop(id, status string) string {
+	if status == treasury.Executed.String() {
+		return "It becomes final by itself. Until then the admins can take it back: tallyvault treasury rollback " + phrase.Quote(id) + " --reason TEXT --post"
+	}
+	return "It takes no more votes. An admin can still stop it: tallyvault treasury veto " + phrase.Quote(id) + " --reason TEXT"
 }
 
 // readRefusals are the words for a key that may not read a part of the API.

@@ -295,6 +295,11 @@ func (r *run) report(names ...claim.Name) error {
 		if err := shell.Prosef(r.c, "%s: %s claimed%s.\n  %s\n", n, r.money.Amount(a.Claimed), decided, c.Sentence); err != nil {
 			return err
 		}
+		for _, results := range c.Results {
+			if carried := strings.TrimPrefix(results.Fractions, "-"); carried != "" {
+				r.say("  The sums of %s differ by %s, since each meter carries its rounding between months.\n", results.Market, r.money.Amount(carried))
+			}
+		}
 	}
 	return nil
 }

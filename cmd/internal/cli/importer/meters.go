@@ -64,7 +64,7 @@ func writeMeters(c *cli.Context, named []NamedSeries, file intervals.File) error
 		if err := shell.CreateFile(path, text.Bytes()); err != nil {
 			return err
 		}
-		shell.PrintMessage(c, "Wrote %s. Check the capacities, then run: tallyvault meter register --file %s --market %s --counts-from %s --post\n",
+		shell.PrintMessage(c, "Wrote %s. Check the capacities, then run: tallyvault meter register --file %s --market %s --counts-from %s --key FILE --post\n",
 			path, phrase.Quote(path), phrase.Quote(c.String("market")), phrase.Quote(time.UnixMilli(from).UTC().Format(time.RFC3339)))
 	}
 	shell.PrintMessage(c, "With that --counts-from, all energy of this file is paid. Name a later time if the payer owes less: it is fixed with the first accepted reading, the baseline.\n")

@@ -22,7 +22,7 @@ func Explanation(money phrase.Money, e api.Explanation, width terminal.Width) st
 		for _, w := range e.Waits {
 			rows = append(rows, waitRow(money, w))
 		}
-		b.WriteString(words.Columns(rows))
+		b.WriteString(tableWithin(width, rows))
 	}
 	if e.Tally != nil {
 		b.WriteString("\n" + tallyTable(*e.Tally))
@@ -35,7 +35,7 @@ func Explanation(money phrase.Money, e api.Explanation, width terminal.Width) st
 		for _, k := range e.Keys {
 			rows = append(rows, []string{k.Key, YesNo(k.Live), strings.Join(k.Scopes, ", ")})
 		}
-		b.WriteString("\n" + words.Columns(rows))
+		b.WriteString("\n" + tableWithin(width, rows))
 	}
 	if len(e.Alarms) > 0 {
 		fmt.Fprintf(&b, "\nALARM: %s (runbooks/alarms.md)\n", strings.Join(e.Alarms, "; "))
@@ -92,6 +92,25 @@ func tallyTable(sheet api.TallySheet) string {
 		rows = append(rows, []string{m.Oracle, phrase.Group(Number(m.Weight)), vote})
 	}
 	return words.Columns(rows)
+}
+
+// tableWithin aligns a header and its rows. If they are too wide, each cell gets a line with its header, since
+// a folded row would put words into the wrong column.
+func tableWithin(width terminal.Width, rows [][]string) string {
+	if table := words.Columns(rows); width.Fits(table) {
+		return table
+	}
+	var records []string
+	for _, row := range rows[1:] {
+		var fields [][]string
+		for i, cell := range row {
+			if cell != "" {
+				fields = append(fields, []string{rows[0][i], cell})
+			}
+		}
+		records = append(records, words.Columns(fields))
+	}
+	return strings.Join(records, "\n")
 }
 
 // covered lists the readings of a settlement, those with the same oracles on one line.
