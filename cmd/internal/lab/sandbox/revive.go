@@ -86,7 +86,11 @@ func (s *sandbox) revive(ctx context.Context) error {
 	if err := s.start(ctx); err != nil {
 		return err
 	}
-	time.Sleep(agentsFailWithin)
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(agentsFailWithin):
+	}
 	if ended := s.servers.takeEnded(); len(ended) > 0 {
 		return s.servers.notStarted(ended[0])
 	}
