@@ -162,7 +162,7 @@ func TestWordingOfRefusals(t *testing.T) {
 		want   string
 	}{
 		{fsm.InvalidTransition, []fsm.Field{{Name: "current", Value: "voted"}, {Name: "allowed", Value: "none"}}, "You have already voted"},
-		{fsm.InvalidTransition, []fsm.Field{{Name: "disbursement", Value: "5e00"}, {Name: "current", Value: "timelocked"}}, "treasury veto 5e00"},
+		{fsm.InvalidTransition, []fsm.Field{{Name: "disbursement", Value: "5e00"}, {Name: "current", Value: "timelocked"}}, "is due. Until then an admin can stop it: tallyvault treasury veto 5e00"},
 		{fsm.InvalidTransition, []fsm.Field{{Name: "disbursement", Value: "5e00"}, {Name: "current", Value: "executed"}}, "treasury rollback 5e00"},
 		{fsm.InvalidTransition, []fsm.Field{{Name: "current", Value: "deposited"}, {Name: "allowed", Value: "none"}}, "take the bank's own reference"},
 		{fsm.InvalidTarget, []fsm.Field{{Name: "reason", Value: "unknown_account"}, {Name: "account", Value: "city"}}, "such as payer/NAME"},

@@ -163,7 +163,7 @@ func TestSandboxGoesOnWithoutANode(t *testing.T) {
 	printed := printedCommand.FindAllString(r.asOnPage(dev.Output()), -1)
 	r.must("mv genesis.json away")
 	r.expect(1, printed[len(printed)-1], "genesis.json")
-	r.must("mv away genesis.json")
+	r.must("kill -0 $(cat olga.pid) && mv away genesis.json") // the failure has stopped no agent
 	r.must(printed[len(printed)-1])
 	awaitScreen(t, dev, "All processes are running")
 	r.must("kill -0 $(cat node-a.pid) && kill -0 $(cat node-b.pid) && kill -0 $(cat node-c.pid)")

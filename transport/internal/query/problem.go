@@ -186,7 +186,7 @@ func howToStop(id, status string) string {
 	if status == treasury.Executed.String() {
 		return "It becomes final by itself. Until then the admins can take it back: tallyvault treasury rollback " + phrase.Quote(id) + " --reason TEXT --post"
 	}
-	return "It takes no more votes. An admin can still stop it: tallyvault treasury veto " + phrase.Quote(id) + " --reason TEXT"
+	return "The cluster executes it by itself when it is due. Until then an admin can stop it: tallyvault treasury veto " + phrase.Quote(id) + " --reason TEXT"
 }
 
 // readRefusals are the words for a key that may not read a part of the API.

@@ -79,10 +79,6 @@ func (s *sandbox) reviveOnRequest(ctx context.Context) error {
 func (s *sandbox) revive(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, reviveWithin)
 	defer cancel()
-	if err := s.preparePolicy(ctx); err != nil {
-		return err
-	}
-	s.servers.stop(s.kind.agents()) // an agent reads its key and its policy only at its start
 	if err := s.start(ctx); err != nil {
 		return err
 	}
@@ -91,8 +87,5 @@ func (s *sandbox) revive(ctx context.Context) error {
 		return ctx.Err()
 	case <-time.After(agentsFailWithin):
 	}
-	if ended := s.servers.takeEnded(); len(ended) > 0 {
-		return s.servers.notStarted(ended[0])
-	}
-	return nil
+	return s.servers.notStarted(s.servers.takeEnded())
 }

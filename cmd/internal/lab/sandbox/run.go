@@ -170,7 +170,7 @@ func (s *sandbox) resume(ctx context.Context) error {
 	return s.start(ctx)
 }
 
-// start starts the servers that do not run, and waits until all are ready.
+// start starts the agents and the other servers that do not run, and waits until all are ready.
 func (s *sandbox) start(ctx context.Context) error {
 	text, err := limited.ReadSmall(s.sh.path(genesisFile))
 	if err != nil {
@@ -216,7 +216,9 @@ func (s *sandbox) preparePolicy(ctx context.Context) error {
 	return s.sh.write(policyFile, string(policy)+"\n")
 }
 
+// startAgent starts the agent of an oracle, or restarts it: it reads its key and its policy only then.
 func (s *sandbox) startAgent(oracle string) error {
+	s.servers.stop(oracle)
 	line := fmt.Sprintf("oracle agent --policy %s --key %s --decision-log %s/%s.decisions --vote-at-once",
 		policyFile, s.sh.newestKey(oracle), logDir, oracle)
 	return s.servers.start(oracle, line, "")

@@ -71,13 +71,18 @@ func (s *Servers) awaitReady(ctx context.Context) error {
 		return nil
 	})
 	if ended := s.ended(); len(ended) > s.Spare {
-		return s.notStarted(ended[0])
+		return s.notStarted(ended)
 	}
 	return err
 }
 
-func (s *Servers) notStarted(one *server) error {
-	return fmt.Errorf("%s did not start. The reason is at the end of\n  %s", one.name, s.Shell.path(one.logFile()))
+// notStarted returns an error that names each of these servers, or nil for none.
+func (s *Servers) notStarted(ended []*server) error {
+	var failures []error
+	for _, one := range ended {
+		failures = append(failures, fmt.Errorf("%s did not start. The reason is at the end of\n  %s", one.name, s.Shell.path(one.logFile())))
+	}
+	return errors.Join(failures...)
 }
 
 // ended returns the servers with a probe that have ended.
@@ -121,10 +126,10 @@ func (s *Servers) takeEnded() (ended []*server) {
 	return ended
 }
 
-// stop stops the servers with these names, so that they can be started again.
-func (s *Servers) stop(names []string) {
+// stop stops a server if it runs, so that it can be started again.
+func (s *Servers) stop(name string) {
 	for _, one := range s.list {
-		if slices.Contains(names, one.name) {
+		if one.name == name {
 			_ = one.Stop() // it has ended either way
 		}
 	}
