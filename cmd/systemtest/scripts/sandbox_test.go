@@ -151,7 +151,8 @@ func TestSandboxGoesOnWithoutANode(t *testing.T) {
 	dev := r.startSandbox("")
 	r.must(". tallyvault-dev/env")
 	r.must("kill -9 $(cat leader.pid)")
-	awaitScreen(t, dev, `(?s)node-. has ended.*node-. is the leader now`)
+	awaitScreen(t, dev, `node-. has ended`)
+	awaitScreen(t, dev, `node-. is the leader now`)
 
 	// The agents judge: this is more than the meter can count.
 	out, _ := r.run("tallyvault energy submit-reading --meter roof-1 --register 9999999 --key sunny.key --wait-closed")
