@@ -1,0 +1,104 @@
+package payouts
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"slices"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// Books are the facts of a cluster that decide whether a transfer may be made. Nodes of all releases state them.
+type Books struct {
+	Money     phrase.Money
+	Accounts  map[string]api.Account    // by name
+	Open      map[string]api.Withdrawal // by id: those without a final result
+	Paid      []api.Withdrawal          // of the accounts that are paid without a request
+	Waiting   []*fsm.Command            // for the admins' delay
+	Suspended []string                  // accounts of providers
+	Paused    bool                      // all payments
+}
+
+// ReadBooks reads the books for a check of rows. Payouts of withdrawals need not be among the rows.
+func ReadBooks(ctx context.Context, node *client.Client, money phrase.Money, rows []fsm.PayoutRow) (Books, error) {
+	b := Books{Money: money, Accounts: map[string]api.Account{}, Open: map[string]api.Withdrawal{}}
+	// A command that takes effect meanwhile must be in one of the answers, so the waiting ones come first.
+	if err := b.readWaiting(ctx, node); err != nil {
+		return b, fmt.Errorf("requesting the commands that wait for the admins' delay: %w", err)
+	}
+	if err := b.readAccounts(ctx, node); err != nil {
+		return b, fmt.Errorf("requesting the accounts: %w", err)
+	}
+	if err := b.readWithdrawals(ctx, node, rows); err != nil {
+		return b, fmt.Errorf("requesting the payouts: %w", err)
+	}
+	summary, err := client.Read(ctx, node, api.GetTreasurySummary, nil)
+	if err != nil && !client.IsCode(err, string(fsm.Unauthorized)) { // an owner lists her withdrawals without it
+		return b, fmt.Errorf("requesting the pauses: %w", err)
+	}
+	b.Paused = slices.Contains(summary.Paused, treasury.ScopeAll)
+	return b, nil
+}
+
+func (b *Books) readWaiting(ctx context.Context, node *client.Client) error {
+	rules, err := client.Read(ctx, node, api.GetAdminRules, nil)
+	if err != nil && !client.IsCode(err, string(fsm.NotFound)) { // a node of v1.0.0 has no delay
+		return err
+	}
+	for _, w := range rules.Waiting {
+		if w.Account == "" {
+			continue
+		}
+		e, err := w.Unsigned()
+		if err != nil {
+			return err
+		}
+		parsed, err := command.Parse(e)
+		if err != nil {
+			return err
+		}
+		b.Waiting = append(b.Waiting, parsed)
+	}
+	return nil
+}
+
+func (b *Books) readAccounts(ctx context.Context, node *client.Client) error {
+	accounts, err := client.ReadAll(ctx, node, api.GetAccounts, nil)
+	if err != nil {
+		return err
+	}
+	for _, a := range accounts {
+		b.Accounts[a.Account] = a
+	}
+	providers, err := client.ReadAll(ctx, node, api.GetProviders, nil)
+	for _, p := range providers {
+		if !p.Active {
+			b.Suspended = append(b.Suspended, string(treasury.Provider(p.Provider)))
+		}
+	}
+	return err
+}
+
+func (b *Books) readWithdrawals(ctx context.Context, node *client.Client, rows []fsm.PayoutRow) error {
+	open, err := client.ReadAll(ctx, node, api.GetWithdrawals, url.Values{"state": {"requested,failed,sent,unknown"}})
+	if err != nil {
+		return err
+	}
+	for _, w := range open {
+		b.Open[w.ID] = w
+	}
+	paid := url.Values{"state": {treasury.Paid.String()}}
+	if !slices.ContainsFunc(rows, fsm.PayoutRow.IsUnrequested) {
+		return nil
+	} else if len(rows) == 1 {
+		paid.Set("account", rows[0].Account)
+	}
+	b.Paid, err = client.ReadAll(ctx, node, api.GetWithdrawals, paid)
+	return err
+}

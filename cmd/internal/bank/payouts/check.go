@@ -1,0 +1,171 @@
+package payouts
+
+import (
+	"fmt"
+	"math/big"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// AllRows is the row of a finding about all transfers.
+const AllRows = -1
+
+// A Finding is a fact of the books that the signers of a transfer must know.
+type Finding struct {
+	Row   int    // counted from 0, or AllRows
+	Holds bool   // the transfer must wait; otherwise the fact is only named
+	Cause string // a clause
+	Next  string // sentences, or ""
+
+	inList string // the cause in a line that has the account already
+}
+
+// String returns the cause and the next step.
+func (f Finding) String() string { return strings.TrimSpace(f.Cause + ". " + f.Next) }
+
+// Check returns the findings on the rows of a payout. Rows without a request share the money of their account, in
+// their order. A row for a withdrawal that is not open has no findings, since the cluster refuses it.
+func (b Books) Check(rows []fsm.PayoutRow) []Finding {
+	var list []api.Withdrawal
+	for _, row := range rows {
+		if row.IsUnrequested() {
+			list = append(list, b.Unrequested(row))
+		} else {
+			list = append(list, b.Open[fsm.Identity(row.Withdrawal).String()])
+		}
+	}
+	return b.check(list)
+}
+
+// Unrequested returns the withdrawal that a payout without a request makes. It has neither an id nor a state yet.
+func (b Books) Unrequested(row fsm.PayoutRow) api.Withdrawal {
+	a := b.Accounts[row.Account]
+	known := slices.ContainsFunc(b.Paid, func(w api.Withdrawal) bool {
+		return w.Account == row.Account && !w.Debit && treasury.AccountID(w.Account).IsPaidTo(row.Payee, w.Payee)
+	})
+	return api.Withdrawal{
+		Account: row.Account, DisplayName: a.DisplayName, Amount: row.Amount.String(), Payee: row.Payee, Reference: row.Reference,
+		Registered: a.PayoutAddress, AccountOwes: a.OwedPayouts, NewAddress: !known,
+	}
+}
+
+func (b Books) check(list []api.Withdrawal) (found []Finding) {
+	if b.Paused {
+		found = append(found, Finding{
+			Row: AllRows, Cause: "all payments are paused, but a pause cannot stop the bank",
+			Next: "Give it no transfer before you know the reason: tallyvault status",
+		})
+	}
+	taken := map[string]*big.Int{} // by the earlier rows without a request
+	for i, w := range list {
+		if w.Account == "" {
+			continue
+		}
+		needed := new(big.Int) // the money of a withdrawal has left its account already
+		if w.ID == "" {
+			needed = number(w.Amount)
+			if earlier := taken[w.Account]; earlier != nil {
+				needed.Add(needed, earlier)
+			}
+		}
+		if fact, next := b.obstacle(w, needed); fact != "" {
+			found = append(found, Finding{Row: i, Holds: true, Cause: w.Account + " " + fact, Next: next, inList: "its account " + fact})
+		} else if w.ID == "" {
+			taken[w.Account] = needed
+		}
+		for _, f := range b.cautions(w) {
+			f.Row = i
+			found = append(found, f)
+		}
+	}
+	return found
+}
+
+// obstacle returns the fact about its account that holds a transfer back, and the next step, or "".
+func (b Books) obstacle(w api.Withdrawal, needed *big.Int) (fact, next string) {
+	a, explain := b.Accounts[w.Account], "tallyvault explain "+phrase.Quote(w.Account)
+	free := new(big.Int).Sub(number(a.Balance), number(a.Owed))
+	left, debit := claim.AfterDebits(w.Account, number(a.Balance), b.Waiting)
+	if w.ID == "" {
+		left.Sub(left, number(a.Owed))
+	}
+	switch change := b.replacement(w); {
+	case w.AccountOwes != "":
+		return "owes " + b.Money.Amount(w.AccountOwes) + " for a debit or a lost payout, and is paid nothing until that has ended", "See what it owes: " + explain
+	case w.ID == "" && free.Cmp(needed) < 0:
+		return "has only " + b.Money.Amount(free.String()) + " to pay out",
+			"Earnings are held until their dispute windows end, and money stays for open readings and fines: " + explain
+	case debit != nil && left.Cmp(needed) < 0:
+		return fmt.Sprintf("cannot cover the debit %.12s, which waits for the admins' delay", debit.Identity()), waitOrVeto(debit)
+	case change != nil:
+		return fmt.Sprintf("loses this bank account by the command %.12s, which waits for the admins' delay", change.Identity()), waitOrVeto(change)
+	case w.Registered != "" && !treasury.AccountID(w.Account).IsPaidTo(w.Payee, w.Registered):
+		return fmt.Sprintf("is paid elsewhere: the admins have registered another account, %+q", w.Registered),
+			"Take the withdrawal back, and pay to the registered account: tallyvault treasury recall --help"
+	}
+	return "", ""
+}
+
+// replacement returns the waiting command after which a transfer would not go to its owner's account, or nil.
+func (b Books) replacement(w api.Withdrawal) *fsm.Command {
+	account := treasury.AccountID(w.Account)
+	for _, c := range b.Waiting {
+		set, is := c.Body().(*fsm.SetAccount)
+		if !is || account != treasury.Provider(set.Principal) && account != treasury.Payer(set.Principal) {
+			continue
+		}
+		if !account.IsPaidTo(w.Payee, set.Address) {
+			return c
+		}
+	}
+	return nil
+}
+
+func waitOrVeto(c *fsm.Command) string {
+	return "Wait for it. If it is wrong: tallyvault command veto " + phrase.Quote(c.Identity().String()[:12]) + " --reason TEXT"
+}
+
+// cautions returns the facts about a transfer that do not hold it back.
+func (b Books) cautions(w api.Withdrawal) (found []Finding) {
+	transfer := Describe(w, b.Money)
+	if slices.Contains(b.Suspended, w.Account) {
+		found = append(found, Finding{Cause: transfer + ": its owner is SUSPENDED", Next: "Read why before you pay: tallyvault explain " + phrase.Quote(w.Account)})
+	}
+	if w.NewAddress {
+		found = append(found, Finding{Cause: transfer + ": " + NewMark(w)})
+	}
+	if NotSent(w) {
+		found = append(found, Finding{Cause: transfer + ": NOT SENT before a recovery", Next: "Its owner may have cancelled it in the lost part: ask her before you pay."})
+	}
+	return found
+}
+
+// Describe returns the amount, the account and the address of a transfer.
+func Describe(w api.Withdrawal, money phrase.Money) string {
+	return fmt.Sprintf("%s from %s to %+q", money.Amount(w.Amount), w.Account, w.Payee)
+}
+
+// NewMark warns of an account to which its owner has never been paid.
+func NewMark(w api.Withdrawal) string {
+	switch {
+	case !w.NewAddress:
+		return ""
+	case w.Registered != "" && treasury.AccountID(w.Account).IsPaidTo(w.Payee, w.Registered):
+		return "NEW: the first transfer to its registered account"
+	}
+	return "NEW for this owner, and not registered: ask her before you pay"
+}
+
+// number reads an amount of the API. One that is absent or malformed is zero, so it pays nothing.
+func number(minor string) *big.Int {
+	if n, ok := new(big.Int).SetString(minor, 10); ok {
+		return n
+	}
+	return new(big.Int)
+}
