@@ -30,6 +30,34 @@ type Line struct {
 
 func (l Line) end() int64 { return cmp.Or(l.Until, maxUnixMs) }
 
+// Price returns the unit price under the line, given that of its market.
+func (l Line) Price(ofMarket uint64) uint64 {
+	if l.Priced {
+		return l.UnitPrice
+	}
+	return ofMarket
+}
+
+// LineAt returns the line of a market that covers an instant. The lines are in order of time. If none covers it,
+// the result has the terms until the next one begins: the market's price before the first line, and a price
+// of zero after it.
+func LineAt(lines []Line, market string, at int64) (line Line, covered bool) {
+	gap := Line{Market: market}
+	for _, l := range lines {
+		switch {
+		case l.Market != market:
+		case at <= l.From:
+			gap.Until = l.From
+			return gap, false
+		case at <= l.end():
+			return l, true
+		default:
+			gap.From, gap.Priced = l.end(), true
+		}
+	}
+	return gap, false
+}
+
 // Ceiling bounds the used amount for readings that are measured after Since.
 type Ceiling struct {
 	Since   int64
@@ -217,23 +245,11 @@ func (b *book) priceAfter(lines []Line, at int64) (price uint64, until int64) {
 		}
 		price = p.unitPrice
 	}
-	for i, l := range lines {
-		switch {
-		case at >= l.end():
-		case at < l.From && i == 0:
-			return price, min(until, l.From)
-		case at < l.From:
-			return 0, l.From
-		case l.Priced:
-			return l.UnitPrice, l.end()
-		default:
-			return price, min(until, l.end())
-		}
+	l, _ := LineAt(lines, b.row.ID, at+1)
+	if l.Priced {
+		return l.UnitPrice, l.end()
 	}
-	if len(lines) > 0 {
-		return 0, maxUnixMs
-	}
-	return price, until
+	return price, min(until, l.end())
 }
 
 // agreedPrice returns the lowest price above zero between two measurements, and for how long the price was

@@ -257,3 +257,33 @@ func TestRestoredUnitsAtTheCeiling(t *testing.T) {
 	allowed(t, rebase(s, "roof", 0, c.Now, RebaseSwap))
 	expect(t, admit(t, s, c, 1, 700, WronglyExcluded), ended, restored, "cut 1 outside 0 lost 200 waiting 0 used 500")
 }
+
+func TestLineAt(t *testing.T) {
+	lines := []Line{
+		{Market: "a", From: 10, Until: 20, Priced: true, UnitPrice: 5},
+		{Market: "a", From: 20, Until: 30},
+		{Market: "a", From: 40, Until: 50, Priced: true, UnitPrice: 7},
+		{Market: "b", From: 10, Priced: true, UnitPrice: 9},
+	}
+	const ofMarket = 3
+	for _, c := range []struct {
+		market    string
+		at, until int64
+		price     uint64
+		covered   bool
+	}{
+		{"a", 10, 10, ofMarket, false},
+		{"a", 11, 20, 5, true},
+		{"a", 20, 20, 5, true},
+		{"a", 21, 30, ofMarket, true},
+		{"a", 40, 40, 0, false},
+		{"a", 41, 50, 7, true},
+		{"a", 51, 0, 0, false},
+		{"b", 1 << 50, 0, 9, true},
+		{"c", 15, 0, ofMarket, false},
+	} {
+		if l, covered := LineAt(lines, c.market, c.at); l.Price(ofMarket) != c.price || l.Until != c.until || covered != c.covered {
+			t.Errorf("market %s at %d: %+v, covered %v", c.market, c.at, l, covered)
+		}
+	}
+}

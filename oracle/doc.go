@@ -181,6 +181,8 @@
 //	|claim - median| x 10^6 > deviation_ppm x |median - base|
 //	                                    rejected, deviation
 //
+// [MostUnits] returns the bound on delta, so that clients can check a reading before they sign it.
+//
 // The median is that of the registers that accepting oracles observed, by weight. An
 // oracle that stated none counts as observing the claim. If half of the weight lies on
 // either side, several registers are medians, and the closest to the claim counts. So a
@@ -282,6 +284,7 @@
 //
 // A line covers the time after from, up to and including until. Its instants have its price, or the market's if it
 // has none. Instants before a market's first line have the market's price, and all others price zero.
+// [LineAt] returns these terms for an instant.
 //
 // If the used amount is above zero, a lower ceiling holds only for readings that are measured later. A new ceiling
 // also lifts earlier ones that are lower. A row keeps [MaxCeilings]; beyond that the two oldest become the higher one.

@@ -2,6 +2,7 @@ package oracle
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"lukechampine.com/uint128"
@@ -46,14 +47,25 @@ func baselineRejection(m Market, meter *meterSpec, row liveRow, e *Electorate) R
 }
 
 // exceedsCapacity reports whether the growth from the base to a point, without refunded units, is above
-// tenths / 10 x capacity per hour x elapsed. Both sides are multiplied by ten and by an hour, so that all
-// factors are integers.
+// tenths / 10 x capacity per hour x elapsed.
 func (m *meterRow) exceedsCapacity(to point, maxGapMs int64, tenths uint64) bool {
-	elapsedMs := min(to.measuredAt-m.base.measuredAt, maxGapMs)
 	growth := to.counted() - m.base.counted()
-	credited := uint128.From64(growth - min(growth, m.refund.units)).Mul64(hourMs * 10)
-	possible := uint128.From64(m.spec.capacity).Mul64(uint64(elapsedMs)).Mul64(tenths)
-	return credited.Cmp(possible) > 0
+	credited := growth - min(growth, m.refund.units)
+	return credited > unitsIn(m.spec.capacity, min(to.measuredAt-m.base.measuredAt, maxGapMs), tenths)
+}
+
+// MostUnits returns the most register units that a reading can add to the one before it: 1.2 times the capacity
+// per hour, for the time between them, but for no more than the market's longest gap. The rules reject a reading
+// with more as [OverCapacity]. Excluded and refunded units do not count.
+func MostUnits(capacity uint64, elapsedMs, maxGapMs int64) uint64 {
+	return unitsIn(capacity, min(elapsedMs, maxGapMs), toleratedTenths)
+}
+
+// unitsIn returns tenths / 10 x capacity per hour x elapsed, rounded down and capped at the greatest uint64.
+func unitsIn(capacity uint64, elapsedMs int64, tenths uint64) uint64 {
+	elapsedMs = min(max(elapsedMs, 0), maxUnixMs)
+	units := uint128.From64(capacity).Mul64(uint64(elapsedMs)).Mul64(tenths).Div64(hourMs * 10)
+	return least(units, uint128.From64(math.MaxUint64)).Lo
 }
 
 // deviates reports whether the claim is further from the median than the market tolerates:

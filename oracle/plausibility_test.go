@@ -1,6 +1,7 @@
 package oracle
 
 import (
+	"math"
 	"math/big"
 	"slices"
 	"testing"
@@ -27,6 +28,10 @@ func TestOverCapacity(t *testing.T) {
 		meter := meterRow{spec: &meterSpec{capacity: capacity}}
 		if got := meter.exceedsCapacity(point{register: delta, measuredAt: elapsed}, elapsed, toleratedTenths); got != want {
 			t.Fatalf("%d of at most %v: %v", delta, most.FloatString(3), got)
+		}
+		// A longer time counts no more than the longest gap.
+		if got := MostUnits(capacity, math.MaxInt64, elapsed); delta > got != want {
+			t.Fatalf("%d of at most %v: MostUnits returns %d", delta, most.FloatString(3), got)
 		}
 	})
 }
