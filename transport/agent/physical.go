@@ -107,7 +107,7 @@ func (s *evaluation) ratePerHour() uint64 {
 		most = uint64(*s.limits.MaxDeltaPerHour)
 	}
 	if s.Facts.Capacity > 0 {
-		most = min(most, share(s.Facts.Capacity, 12, 10))
+		most = min(most, oracle.MostUnits(s.Facts.Capacity, hourMs, hourMs))
 	}
 	return most
 }

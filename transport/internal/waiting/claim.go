@@ -32,36 +32,24 @@ func ClaimReadings(v *fsm.View, yield func(claim.Name, ClaimReading)) {
 			seen[first.Meter] = true
 			m, _ := v.Oracle().Meter(first.Meter)
 			a, agreed := v.Oracle().Agreement(m.Payer, m.Provider)
+			if !agreed {
+				return true
+			}
 			before := m.BaseRegister + m.Waiting
 			if !m.HasBase {
 				before = first.Register
 			}
 			v.Oracle().LiveReadingsOfMeter(m.ID, 0, func(r oracle.Reading) bool {
-				if t := (claim.Terms{Price: priceAt(a, market, r.MeasuredAt), Decimals: m.Decimals}); agreed {
-					yield(claim.Name{Payer: m.Payer, Provider: m.Provider, Month: claim.MonthOf(r.MeasuredAt)}, ClaimReading{r, r.Register - min(before, r.Register), t})
-				}
+				line, _ := oracle.LineAt(a.Lines, market.ID, r.MeasuredAt)
+				terms := claim.Terms{Price: line.Price(market.UnitPrice), Decimals: m.Decimals} // an estimate
+				name := claim.Name{Payer: m.Payer, Provider: m.Provider, Month: claim.MonthOf(r.MeasuredAt)}
+				yield(name, ClaimReading{r, r.Register - min(before, r.Register), terms})
 				before = max(before, r.Register)
-				return agreed
+				return true
 			})
 			return true
 		})
 	}
-}
-
-// priceAt estimates the price of a reading: that of the last line that begins before it, unless that has ended.
-func priceAt(a oracle.Agreement, m oracle.Market, at int64) uint64 {
-	for _, l := range slices.Backward(a.Lines) {
-		switch {
-		case l.Market != m.ID || l.From >= at:
-		case cmp.Or(l.Until, at) < at:
-			return 0
-		case l.Priced:
-			return l.UnitPrice
-		default:
-			return m.UnitPrice
-		}
-	}
-	return m.UnitPrice
 }
 
 // ClaimPayments returns the bank transfers of a claim.

@@ -204,7 +204,7 @@ func planImport(ctx context.Context, c *cli.Context, node *client.Client, file i
 			return d, err
 		}
 		out.LeftOut = cutAtLimits(&plan, m)
-		out.Warnings = warnings(plan, m)
+		out.Warnings = warnings(plan, m, d.market.MaxGapMs)
 		out.planned = planned{Mark: plan.Mark, ToSend: new(len(plan.Readings)), There: plan.Covered, TooOld: plan.TooOld, Future: plan.Future, Torn: plan.Straddling}
 		d.plans = append(d.plans, plan)
 	}

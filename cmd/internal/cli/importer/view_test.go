@@ -66,10 +66,26 @@ func TestSelectedMeters(t *testing.T) {
 }
 
 func TestWarningOfTheCapacity(t *testing.T) {
-	for register, want := range map[uint64]int{1200: 0, 1201: 1} {
-		p := intake.Plan{Readings: []intake.Reading{{}, {Register: register, MeasuredAt: 3_600_000}}}
-		if got := warnings(p, api.Meter{Capacity: 1000}); len(got) != want {
-			t.Errorf("%d: %q", register, got)
+	const hour = 3_600_000
+	for name, c := range map[string]struct {
+		register, refunded uint64
+		hours              int64
+		want               string
+	}{
+		"at the tolerance":      {register: 1200, hours: 1},
+		"above it":              {register: 1201, hours: 1, want: "an hour, first at"},
+		"within the gap":        {register: 2400, hours: 10},
+		"above the longest gap": {register: 2401, hours: 10, want: "longest gap"},
+		"refunded units":        {register: 1300, refunded: 100, hours: 1},
+	} {
+		reading := intake.Reading{Register: c.register, MeasuredAt: c.hours * hour}
+		meter := api.Meter{Capacity: 1000, Base: &api.Base{Refunded: api.Uint64(c.refunded)}}
+		got := warnings(intake.Plan{Mark: &intake.Mark{}, Readings: []intake.Reading{reading}}, meter, 2*hour)
+		if c.refunded == 0 { // the same holds between two readings of the file
+			got = append(got, warnings(intake.Plan{Readings: []intake.Reading{{}, reading}}, api.Meter{Capacity: 1000}, 2*hour)...)
+		}
+		if c.want == "" && len(got) > 0 || c.want != "" && strings.Count(strings.Join(got, " "), c.want) != 2 {
+			t.Errorf("%s: %q", name, got)
 		}
 	}
 }

@@ -3,7 +3,6 @@ package importer
 import (
 	"context"
 	"fmt"
-	"math/big"
 	"slices"
 	"sort"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -44,7 +44,7 @@ func cutAtLimits(p *intake.Plan, m api.Meter) (leftOut []string) {
 }
 
 // warnings names the readings of a plan that the cluster will reject.
-func warnings(p intake.Plan, m api.Meter) (list []string) {
+func warnings(p intake.Plan, m api.Meter, maxGapMs int64) (list []string) {
 	if n := sort.Search(len(p.Readings), func(i int) bool { return p.Readings[i].MeasuredAt >= m.CountsFrom-m.IntervalMs }); m.Base == nil && n > 0 {
 		energy := p.Readings[min(n, len(p.Readings)-1)].Register - p.Readings[0].Register
 		list = append(list, fmt.Sprintf("meter %s counts from %s on. Its %s from before that will be rejected, and %s never paid, unless the oracles have observed its register themselves",
@@ -56,19 +56,29 @@ func warnings(p intake.Plan, m api.Meter) (list []string) {
 	if size, _ := unit.Power(unit.KWh, m.Unit); size < 0 && int(m.Decimals)+size < intervals.DefaultDecimals {
 		list = append(list, fmt.Sprintf("meter %s counts steps of %s, so less than that at the end of the file is not counted", m.Meter, unit.Quantity(1, m.Decimals, m.Unit)))
 	}
-	for i := 1; i < len(p.Readings); i++ {
-		const tolerated = 3_600_000 * 10 / 12 // ms in which a meter may count the capacity of an hour
-		before, r := p.Readings[i-1], p.Readings[i]
-		if times(r.Register-before.Register, tolerated).Cmp(times(uint64(m.Capacity), r.MeasuredAt-before.MeasuredAt)) > 0 {
-			return append(list, fmt.Sprintf("meter %s counts more than its capacity of %s an hour, first at %s. Such readings will be rejected: is the unit of the file right?",
-				m.Meter, unit.Quantity(uint64(m.Capacity), m.Decimals, m.Unit), words.Time(r.MeasuredAt)))
+	before, refunded := p.Mark, uint64(0)
+	if m.Base != nil && m.Newest == nil {
+		refunded = uint64(m.Base.Refunded - m.Waiting)
+	}
+	for _, r := range p.Readings {
+		if before != nil {
+			grown, elapsed := r.Register-before.Register, r.MeasuredAt-before.MeasuredAt
+			if grown-min(grown, refunded) > oracle.MostUnits(uint64(m.Capacity), elapsed, maxGapMs) {
+				return append(list, overCapacity(m, r.MeasuredAt, elapsed, maxGapMs))
+			}
 		}
+		before, refunded = &intake.Mark{Register: r.Register, MeasuredAt: r.MeasuredAt}, 0
 	}
 	return list
 }
 
-func times(units uint64, ms int64) *big.Int {
-	return new(big.Int).Mul(new(big.Int).SetUint64(units), big.NewInt(ms))
+func overCapacity(m api.Meter, at, elapsedMs, maxGapMs int64) string {
+	capacity := unit.Quantity(uint64(m.Capacity), m.Decimals, m.Unit) + " an hour"
+	if elapsedMs > maxGapMs {
+		capacity += " for the market's longest gap of " + phrase.Duration(maxGapMs)
+	}
+	return fmt.Sprintf("meter %s counts more than its capacity of %s, first at %s. Such readings will be rejected: is the unit of the file right?",
+		m.Meter, capacity, words.Time(at))
 }
 
 // holdBack takes out the meters whose last readings were rejected, if the file lacks that energy. After the file's

@@ -22,6 +22,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -204,13 +205,11 @@ func register64(ctx context.Context, c *cli.Context, node *client.Client, at int
 
 // isWithinCapacity reports whether a meter can have counted from its newest register to another one by some time.
 func isWithinCapacity(m api.Meter, register uint64, at, maxGapMs int64) bool {
-	const tolerance = 1.2
 	mark := intake.MarkOf(m)
 	if mark == nil || register < mark.Register {
 		return false
 	}
-	hours := float64(min(max(at-mark.MeasuredAt, m.IntervalMs), maxGapMs)) / float64(time.Hour.Milliseconds())
-	return float64(register-mark.Register) <= tolerance*float64(m.Capacity)*hours
+	return register-mark.Register <= oracle.MostUnits(uint64(m.Capacity), max(at-mark.MeasuredAt, m.IntervalMs), maxGapMs)
 }
 
 // typedQuantity reads the value of a flag as register units of a meter. Only a value with a unit takes a request.
