@@ -30,10 +30,11 @@ func live(numbers ...uint64) []api.Reading {
 }
 
 func TestAttestationCoversRunsOfLiveReadings(t *testing.T) {
-	b, err := attestation("energy", live(3, 4, 5, 9, 11, 12), []uint64{9, 4})
-	if err != nil {
-		t.Fatal(err)
+	parts, err := SplitVotes(fsm.Attest{Market: "energy", Rejects: []uint64{4, 9}}, live(3, 4, 5, 9, 11, 12), oracle.MaxAttested)
+	if err != nil || len(parts) != 1 {
+		t.Fatal(parts, err)
 	}
+	b := parts[0]
 	hash := func(numbers ...uint64) [32]byte {
 		var all []byte
 		for _, n := range numbers {
@@ -49,23 +50,11 @@ func TestAttestationCoversRunsOfLiveReadings(t *testing.T) {
 	}
 }
 
-func TestAttestationRefuses(t *testing.T) {
-	broken := live(3)
-	broken[0].Identity = "00"
-	for want, err := range map[string]error{
-		"is open":           attestationError(nil, nil),
-		"not in the range":  attestationError(live(3, 5), []uint64{4}),
-		"the node's answer": attestationError(broken, nil),
-	} {
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("error %v, want one with %q", err, want)
-		}
+func TestSplitVotesRefusesAWrongIdentity(t *testing.T) {
+	_, err := SplitVotes(fsm.Attest{}, []api.Reading{{Number: 3, Identity: "00"}}, 1)
+	if err == nil || !strings.Contains(err.Error(), "the node's answer for reading 3") {
+		t.Error(err)
 	}
-}
-
-func attestationError(list []api.Reading, rejects []uint64) error {
-	_, err := attestation("energy", list, rejects)
-	return err
 }
 
 // Each reading gets its vote in exactly one command, and each command keeps the limits.
@@ -107,6 +96,19 @@ func TestSplitVotes(t *testing.T) {
 		if voted != len(list) || !slices.Equal(joined.Rejects, all.Rejects) || !slices.Equal(joined.Exclusions, all.Exclusions) {
 			t.Errorf("%d votes, %d rejects, %d exclusions", voted, len(joined.Rejects), len(joined.Exclusions))
 		}
+	}
+}
+
+func TestAttestationChecksItsRejects(t *testing.T) {
+	list := []api.Reading{{Number: 3}, {Number: 5}}
+	if b, err := attestation("energy", list, []uint64{5, 3, 5}); err != nil || !slices.Equal(b.Rejects, []uint64{3, 5}) {
+		t.Errorf("%+v, %v", b, err)
+	}
+	if _, err := attestation("energy", nil, nil); err == nil || !strings.Contains(err.Error(), "is open") {
+		t.Error(err)
+	}
+	if _, err := attestation("energy", list, []uint64{4}); err == nil || !strings.Contains(err.Error(), "not in the range") {
+		t.Error(err)
 	}
 }
 

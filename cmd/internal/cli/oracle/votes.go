@@ -35,60 +35,64 @@ func checkOwnVotes(ctx context.Context, node *client.Client, key keyfile.Signer,
 	return nil
 }
 
-// SplitVotes divides the votes on readings into parts that fit one command, each with at most so many votes.
-func SplitVotes(all fsm.Attest, list []api.Reading, most int) (parts []fsm.Attest, err error) {
-	const mostExclusions = 256 // so that their bytes fit
-	for len(list) > 0 {
-		n, ranges := 1, 1
-		for ; n < min(len(list), most); n++ {
-			if list[n].Number != list[n-1].Number+1 {
-				ranges++
-			}
-			if ranges > oracle.MaxRanges || len(all.Exclusions) > mostExclusions && all.Exclusions[mostExclusions].Number == uint64(list[n].Number) {
-				break
-			}
-		}
-		last := uint64(list[n-1].Number)
-		rejects, _ := slices.BinarySearch(all.Rejects, last+1)
-		exclusions := sort.Search(len(all.Exclusions), func(i int) bool { return all.Exclusions[i].Number > last })
-		part, err := attestation(all.Market, list[:n], all.Rejects[:rejects])
-		if err != nil {
-			return nil, err
-		}
-		part.Exclusions = all.Exclusions[:exclusions]
-		parts, list, all.Rejects, all.Exclusions = append(parts, part), list[n:], all.Rejects[rejects:], all.Exclusions[exclusions:]
-	}
-	return parts, nil
-}
-
-// attestation builds the votes on open readings, with one range for each run of
-// consecutive numbers.
+// attestation begins the votes on open readings. SplitVotes adds their ranges.
 func attestation(market string, list []api.Reading, rejects []uint64) (fsm.Attest, error) {
 	b := fsm.Attest{Market: market, Rejects: slices.Compact(slices.Sorted(slices.Values(rejects)))}
 	if len(list) == 0 {
 		return b, fmt.Errorf("none of these readings of market %s is open", market)
 	}
-	shown := map[uint64]bool{}
-	digest := sha256.New()
-	for i, r := range list {
-		id, err := envelope.ParseIdentity(r.Identity)
-		if err != nil {
-			return b, fmt.Errorf("the node's answer for reading %d: %w", r.Number, err)
-		}
-		n := uint64(r.Number)
-		shown[n] = true
-		if i == 0 || n != b.Ranges[len(b.Ranges)-1].To+1 {
-			b.Ranges = append(b.Ranges, fsm.AttestedRange{From: n})
-			digest.Reset()
-		}
-		digest.Write(id[:])
-		run := &b.Ranges[len(b.Ranges)-1]
-		run.To, run.Hash = n, [32]byte(digest.Sum(nil))
-	}
 	for _, n := range b.Rejects {
-		if !shown[n] {
+		if !slices.ContainsFunc(list, func(r api.Reading) bool { return uint64(r.Number) == n }) {
 			return b, shell.Usage("--reject %d: this reading is not open, or not in the range", n)
 		}
 	}
 	return b, nil
+}
+
+// SplitVotes divides the votes on readings into parts that fit one command, each with at most so many votes.
+// The readings, and the rejects and exclusions of all, ascend by number.
+func SplitVotes(all fsm.Attest, list []api.Reading, most int) (parts []fsm.Attest, err error) {
+	const mostExclusions = 256 // so that their bytes fit
+	for len(list) > 0 {
+		fitting := list[:min(len(list), most, oracle.MaxAttested)]
+		if len(all.Exclusions) > mostExclusions {
+			next := all.Exclusions[mostExclusions].Number
+			fitting = fitting[:sort.Search(len(fitting), func(i int) bool { return uint64(fitting[i].Number) >= next })]
+		}
+		ranges, covered, err := rangesOf(fitting)
+		if err != nil {
+			return nil, err
+		}
+		last := ranges[len(ranges)-1].To
+		rejects, _ := slices.BinarySearch(all.Rejects, last+1)
+		exclusions := sort.Search(len(all.Exclusions), func(i int) bool { return all.Exclusions[i].Number > last })
+		part := fsm.Attest{Market: all.Market, Ranges: ranges, Exclusions: all.Exclusions[:exclusions]}
+		part.Rejects = append(part.Rejects, all.Rejects[:rejects]...) // nil if empty, so that the payload omits it
+		parts = append(parts, part)
+		list, all.Rejects, all.Exclusions = list[covered:], all.Rejects[rejects:], all.Exclusions[exclusions:]
+	}
+	return parts, nil
+}
+
+// rangesOf returns one range for each run of consecutive numbers, as many as a command takes, and the number of
+// readings in them.
+func rangesOf(list []api.Reading) (ranges []fsm.AttestedRange, covered int, err error) {
+	digest := sha256.New()
+	for i, r := range list {
+		id, err := envelope.ParseIdentity(r.Identity)
+		if err != nil {
+			return nil, 0, fmt.Errorf("the node's answer for reading %d: %w", r.Number, err)
+		}
+		if i == 0 || r.Number != list[i-1].Number+1 {
+			if len(ranges) == oracle.MaxRanges {
+				return ranges, i, nil
+			}
+			ranges = append(ranges, fsm.AttestedRange{From: uint64(r.Number)})
+			digest.Reset()
+		}
+		digest.Write(id[:])
+		run := &ranges[len(ranges)-1]
+		run.To, run.Hash = uint64(r.Number), [32]byte(digest.Sum(nil))
+	}
+	return ranges, len(list), nil
 }
