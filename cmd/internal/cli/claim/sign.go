@@ -11,8 +11,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	clioracle "github.com/tallyvault/tallyvault/cmd/internal/cli/oracle"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -263,7 +263,7 @@ func (b *ballot) cast() error {
 				all.Exclusions = append(all.Exclusions, x)
 			}
 		}
-		more, err := clioracle.SplitVotes(all, list, shell.MostRows(b.c, oracle.MaxAttested))
+		more, err := fund.SplitVotes(all, list, shell.MostRows(b.c, oracle.MaxAttested))
 		if parts = append(parts, more...); err != nil {
 			return err
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -87,7 +88,7 @@ func oracleAttest(c *cli.Context) error {
 		return err
 	}
 	warnOfCredited(c, b, list, meters)
-	parts, err := SplitVotes(b, list, shell.MostRows(c, oracle.MaxAttested))
+	parts, err := fund.SplitVotes(b, list, shell.MostRows(c, oracle.MaxAttested))
 	if err != nil {
 		return err
 	}
