@@ -33,6 +33,14 @@ var (
 // again for a newer one.
 func (n *Node) View() *fsm.View { return n.replica.view.Load() }
 
+// Trial returns a copy of the state after the last applied entry, on which commands can be tried. It holds the
+// replica's lock only for the copy: a published view cannot be copied, since a copy writes to its source.
+func (n *Node) Trial() *fsm.Trial {
+	n.replica.mu.Lock()
+	defer n.replica.mu.Unlock()
+	return n.replica.machine.Trial()
+}
+
 // Journal returns the journal, for tiles and entry bundles. The caller must not write to
 // it. Until the node is ready to serve receipts, the journal is shorter than the state's.
 func (n *Node) Journal() *journal.Journal { return n.journal }

@@ -159,13 +159,15 @@ func (a *apply) endDelayed(d *Delayed, event string, facts ...Field) {
 	a.notice(event, append(named, facts...)...)
 }
 
-// executeDelayed applies the command about an object if it is due, enough of its signers can still sign, and its rule
-// still accepts it.
+// executeDelayed ends the delay of the command about an object if it is due.
 func (a *apply) executeDelayed(object string) {
-	d, waits := a.s.delayed.Get(object)
-	if !waits || d.Due > a.s.clock.height {
-		return
+	if d, waits := a.s.delayed.Get(object); waits && d.Due <= a.s.clock.height {
+		a.carryOut(d)
 	}
+}
+
+// carryOut applies a waiting command if enough of its signers can still sign, and its rule still accepts it.
+func (a *apply) carryOut(d *Delayed) {
 	admins := a.s.adminsWithout(KeyID{})
 	signers := slices.DeleteFunc(slices.Clone(d.Signers), func(name string) bool { return !slices.Contains(admins, name) })
 	refusal := a.s.checkSigners(len(signers))

@@ -73,6 +73,8 @@ type apply struct {
 	touched []treasury.AccountID
 	caused  []uint64 // receipt leaves of the command in progress
 	source  uint64   // leaf of the command in progress
+
+	refusedRows []RefusedRow // only a trial reads them
 }
 
 // Apply applies the next entry. raw is the entry as it was replicated; e is the decoded

@@ -148,6 +148,9 @@
 // revoke_principal ends all keys of a principal, unless fewer admins than the threshold would remain
 // (InvalidTransition, last_admins). register_key readmits it.
 //
+// A [Trial] applies threshold commands without signatures to a copy of the state. So no rule may change
+// a slice or a pointer's target that a copy shares, not even by appending to it.
+//
 // # Order of checks
 //
 // A command is checked in this order, and the first check that fails decides the

@@ -32,14 +32,14 @@ func (a *apply) execute(c *Command) (result []Field, refusal *Refusal, consumed 
 	if refusal != nil {
 		return nil, refusal, false
 	}
-	a.s.rememberSpent(c)
 	result, refusal = a.applyThreshold(c, signers)
 	return result, refusal, true
 }
 
-// applyThreshold applies the rule of a threshold command and writes its receipt, unless the command must wait for
-// the admins' delay.
+// applyThreshold spends the identity of a threshold command. It then applies the rule and writes the receipt, unless
+// the command must wait for the admins' delay.
 func (a *apply) applyThreshold(c *Command, signers []string) ([]Field, *Refusal) {
+	a.s.rememberSpent(c)
 	object := c.delayedObject()
 	if object != "" && a.s.admin.DelayEpochs > 0 {
 		return a.delay(c, signers, object)

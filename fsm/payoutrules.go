@@ -204,6 +204,7 @@ func (a *apply) eachPayment(n int, one func(i int) ([]treasury.Effect, *Refusal)
 		if refusal != nil {
 			first = cmp.Or(first, refusal)
 			refused.add(i, refusal)
+			a.refusedRows = append(a.refusedRows, RefusedRow{i, refusal})
 			continue
 		}
 		a.recordTreasury(effects)

@@ -139,6 +139,7 @@
 //	token.go, identity.go, certificate.go   reading tokens, and the TLS certificates of node and operator
 //	commands.go, batch.go, treasury.go, problem.go   commands, and errors as problem documents
 //	wait.go                          reads that wait for an outcome or a reading
+//	trial.go                         unsigned commands, tried on a copy of the state
 //	pending.go                       commands that wait for signatures (package inbox keeps them)
 //	nodes.go, conditions.go          the committee, this node's status, and what needs somebody
 //	treasuryexport.go                the treasury's export, sent at the pace of a budget

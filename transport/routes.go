@@ -74,6 +74,7 @@ func (srv *Server) routes() {
 	srv.commandRoutes()
 	srv.treasuryCommandRoutes()
 	srv.pendingRoutes()
+	srv.trialRoute()
 	srv.readRoutes()
 	srv.feedRoute()
 	srv.exportRoute()

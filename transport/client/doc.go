@@ -59,6 +59,8 @@
 // some of the readings: [ReadingResults] returns the result of each. The client returns such an outcome
 // when two nodes name the same refused readings. Until then it sends the same bytes again.
 //
+// [Client.Try] returns the refusals that threshold commands would get, before anybody signs them.
+//
 // # Following
 //
 // [Client.Follow] yields the events of the journal from any position on, and reports which part

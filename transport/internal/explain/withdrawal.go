@@ -169,7 +169,7 @@ func addAccount(s state, out *api.Explanation, id treasury.AccountID) {
 		out.Sentence += fmt.Sprintf(". It is paid only to %+q", address)
 	}
 	for _, d := range s.Delayed() {
-		if waiting.AccountOf(s.View, d) == id {
+		if waiting.AccountOf(s.View, d.Command) == id {
 			out.Related = append(out.Related, api.KindCommand+"/"+d.Command.Identity().String())
 			out.Sentence += ". " + waiting.CommandText(s.View, d)
 		}

@@ -125,6 +125,6 @@ func waitingCommandOf(s State, d fsm.Delayed) api.WaitingCommand {
 	return api.WaitingCommand{
 		ID: d.Command.Identity().String(), Command: d.Command.Name(), PayloadType: d.Command.Type.PayloadType(), Payload: base64.StdEncoding.EncodeToString(d.Command.Payload),
 		Signers: d.Signers, DueHeight: api.Uint64(d.Due), DueAt: s.at(d.Due),
-		Account: string(waiting.AccountOf(s.View, d)), Changes: waiting.Changes(s.View, d),
+		Account: string(waiting.AccountOf(s.View, d.Command)), Changes: waiting.Changes(s.View, d.Command),
 	}
 }

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -63,15 +64,24 @@ func WholeOutcome(s State, o *fsm.Outcome) api.Outcome {
 		leaves, _ := s.Node.Refs(fsm.RefSubject, fsm.Subject("identity", out.ID)) // the outcome is whole without them
 		out.Notices = api.Uint64s(leaves)
 	}
-	if o.Refusal == nil || o.Type != fsm.TypeDeposit || o.Refusal.Field("current") != fsm.Deposited {
-		return out
-	}
-	s.View = s.Node.View()
-	earlier, err := depositsNamed(s, rights.Reader{All: true}, o.Refusal.Field("reference")) // admins have signed the command
-	if err == nil && len(earlier) > 0 {
-		d := earlier[0]
-		out.Cause = fmt.Sprintf("The reference %+q is recorded already: %s for %s on %s (receipt %d).", o.Refusal.Field("reference"),
-			s.Amount(d.Amount), d.Account, time.UnixMilli(d.At).UTC().Format(time.DateOnly), d.Leaf)
+	if o.Refusal != nil {
+		out.Cause = cmp.Or(earlierDeposit(s, o.Type, o.Refusal), out.Cause)
 	}
 	return out
+}
+
+// earlierDeposit describes the deposit because of which another one with its reference is refused. It returns ""
+// for other refusals, and if this node's journal lacks the deposit.
+func earlierDeposit(s State, command fsm.Type, r *fsm.Refusal) string {
+	if command != fsm.TypeDeposit || r.Field("current") != fsm.Deposited {
+		return ""
+	}
+	s.View = s.Node.View()
+	earlier, err := depositsNamed(s, rights.Reader{All: true}, r.Field("reference")) // only admins send deposits
+	if err != nil || len(earlier) == 0 {
+		return ""
+	}
+	d := earlier[0]
+	return fmt.Sprintf("The reference %+q is recorded already: %s for %s on %s (receipt %d).", r.Field("reference"),
+		s.Amount(d.Amount), d.Account, time.UnixMilli(d.At).UTC().Format(time.DateOnly), d.Leaf)
 }

@@ -193,6 +193,7 @@ func howToStop(id, status string) string {
 var readRefusals = map[string]struct{ cause, recovery string }{
 	rights.MarketRead:     {"Only the oracles of the market, admins and auditors may read this.", "Read your own readings at /v1/readings."},
 	rights.EverythingRead: {"Only admins and auditors may read this.", "Use the key of an admin or an auditor."},
+	rights.TrialRead:      {"Only admins may try commands.", "Use the key of an admin."},
 	rights.TreasuryRead:   {"Only admins, auditors and the members of the treasury's houses may read this.", "Use the key of one of them."},
 }
 

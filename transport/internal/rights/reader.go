@@ -125,6 +125,7 @@ const (
 	EverythingRead = "everything"
 	TreasuryRead   = "treasury"
 	MarketRead     = "market"
+	TrialRead      = "trial"
 )
 
 // Refuse returns the answer to a key that may not read what a whole route shows.

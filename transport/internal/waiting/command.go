@@ -33,8 +33,8 @@ func epochs(v *fsm.View, n uint64) string {
 }
 
 // AccountOf returns the account that a waiting command concerns, or "".
-func AccountOf(v *fsm.View, d fsm.Delayed) treasury.AccountID {
-	switch b := d.Command.Body().(type) {
+func AccountOf(v *fsm.View, c *fsm.Command) treasury.AccountID {
+	switch b := c.Body().(type) {
 	case *fsm.SetAccount:
 		p, _ := v.Principal(b.Principal)
 		return treasury.AccountID(p.Role + "/" + p.Name)
@@ -47,7 +47,7 @@ func AccountOf(v *fsm.View, d fsm.Delayed) treasury.AccountID {
 // CommandText says what a waiting command changes and when, without a full stop.
 func CommandText(v *fsm.View, d fsm.Delayed) string {
 	var parts []string
-	for _, c := range Changes(v, d) {
+	for _, c := range Changes(v, d.Command) {
 		parts = append(parts, c.Name+" from "+c.Before+" to "+c.After)
 	}
 	return fmt.Sprintf("On %s, the command %s of %s changes %s", dateAfter(v, d.Due-min(d.Due, v.Height())), d.Command.Name(),
@@ -55,15 +55,15 @@ func CommandText(v *fsm.View, d fsm.Delayed) string {
 }
 
 // Changes lists the values that a waiting command would change now.
-func Changes(v *fsm.View, d fsm.Delayed) []api.Change {
-	account, money := AccountOf(v, d), v.Money().Phrase()
+func Changes(v *fsm.View, c *fsm.Command) []api.Change {
+	account, money := AccountOf(v, c), v.Money().Phrase()
 	list := []api.Change{}
 	add := func(name, before, after string) {
 		if before != after {
 			list = append(list, api.Change{Name: name, Before: cmp.Or(before, none), After: cmp.Or(after, none)})
 		}
 	}
-	switch b := d.Command.Body().(type) {
+	switch b := c.Body().(type) {
 	case *fsm.SetAdminRules:
 		now := v.AdminRules()
 		add("the threshold", phrase.Count(uint64(now.Threshold), "admin"), phrase.Count(uint64(b.Threshold), "admin"))
