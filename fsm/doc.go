@@ -148,9 +148,6 @@
 // revoke_principal ends all keys of a principal, unless fewer admins than the threshold would remain
 // (InvalidTransition, last_admins). register_key readmits it.
 //
-// A [Trial] applies threshold commands without signatures to a copy of the state. So no rule may change
-// a slice or a pointer's target that a copy shares, not even by appending to it.
-//
 // # Order of checks
 //
 // A command is checked in this order, and the first check that fails decides the
@@ -436,7 +433,7 @@
 //	treasuryrules              commands of the treasury, with accountrules, payoutrules and treasuryeffects
 //	outcome, receipt           results of commands and effects, with treasuryreceipt, notice and facts
 //	seed                       the secret from which receipts get their salts
-//	state, view                the state, and the state for reading
+//	state, view, trial         the state, the state for reading, and a copy on which commands are tried
 //	image, load, snapshot      the state as rows, with memberimage and consistent
 //	mapped                     the conversion of lists
 //	deprecated                 names of earlier releases

@@ -7,7 +7,8 @@ import (
 )
 
 // Trial is a copy of the state, to which threshold commands are applied without signatures. Its time stands
-// still. One goroutine uses it, and may do so while the machine applies entries.
+// still. One goroutine uses it, and may do so while the machine applies entries. So no rule may change
+// a slice or the target of a pointer that a copy shares, not even by appending to it.
 type Trial struct {
 	state      *state
 	skipsDelay bool // a command that would wait takes effect at once

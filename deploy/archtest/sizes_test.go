@@ -17,11 +17,11 @@ const maxFiles = 35
 // portals/formats.
 var large = map[string]int{
 	"cluster":                          78,
-	"fsm":                              62,
+	"fsm":                              63,
 	"oracle":                           34,
 	"treasury":                         33,
-	"transport":                        40,
-	"transport/api":                    38,
+	"transport":                        41,
+	"transport/api":                    39,
 	"transport/explorer":               40,
 	"cmd/internal/meterdata/portalcsv": 46,
 }

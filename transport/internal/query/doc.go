@@ -10,7 +10,7 @@
 //
 //	state.go                         the state and the parameters of a read, and pages of lists
 //	problem.go                       problem documents, with their statuses and wording
-//	journal.go, outcome.go           receipts, commands and outcomes from the journal
+//	journal.go, outcome.go           receipts, commands and outcomes from the journal; outcomes of a trial
 //	markets.go, markethistory.go     markets, and the changes of their parameters
 //	days.go                          what a market or meter delivered on each day
 //	governor.go                      whether the figures of markets are steady
