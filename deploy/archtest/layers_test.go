@@ -33,6 +33,7 @@ var layers = [][]layer{
 		{path: "treasury", what: "the rules of money"},
 	},
 	{{path: "internal/sentence", what: "sentences from clauses"}},
+	{{path: "internal/decimal", what: "the parser of whole numbers"}},
 	{{path: "fsm/strict", what: "the JSON of the replicated rules"}},
 	{{path: "internal/lenient", what: "the JSON reader of clients and verifiers"}},
 	{{path: "fsm/...", what: "formats and proofs of the state machine", siblings: true}},
