@@ -38,14 +38,14 @@ var internalLimits = []internalGroup{
 		fsm.maxDropped fsm.maxLanesForgotten oracle.MaxCascade treasury.MaxLegs treasury.maxBackoff treasury.maxRecalled
 		transport.maxAddresses transport.maxEventBytes transport.maxPreallocated transport.maxProven transport.maxScanned transport.maxViolators
 		agent.longestPause agent.longestRefusal agent.maxParts agent.maxRebuilds agent.maxRemembered agent.maxRowAge client.longestPause
-		client.mostDoublings outbox.longestPause outbox.maxIdle outbox.maxUnsavedLeaves intake.maxRebuilds migrate.maxPosted
+		client.maxStalls client.mostDoublings outbox.longestPause outbox.maxIdle outbox.maxUnsavedLeaves intake.maxRebuilds migrate.maxPosted
 		notify.longestNodePause notify.maxKnownClaims notify.maxRefusals`},
 	{"how much a screen, a message or a log line shows, and thresholds of warnings", `
 		cmd/internal/words/... cmd/internal/operator/doctor/... cmd/internal/operator/readiness/... transport/conditions/... transport/explorer/...
 		transport/internal/explain/... cluster.maxLineKinds cluster.maxReason fsm.maxDetail fsm.maxQuoted proof.maxWords shell.longestLine format.maxReleaseName importer.maxProblems
 		query.maxEvenMoments query.maxSameInvoice query.maxSteps status.entranceLife treasury.maxChain waiting.maxOwedListed`},
 	{"guards against overflow, far beyond any real value", `
-		fsm.maxStatedMs genesis.maxCreatedAt oracle.maxCount oracle.maxUnixMs governor.MostPpm statements.maxDay query.maxLastingBlocks strict.maxFields
+		decimal.maxDigits fsm.maxStatedMs genesis.maxCreatedAt oracle.maxCount oracle.maxUnixMs governor.MostPpm statements.maxDay query.maxLastingBlocks strict.maxFields
 		intervals.maxExponent intervals.maxWrittenExponent greenbutton.maxPower`},
 	{"copies of a limit on the page, and limits that another one there reaches first", `
 		journal.MaxRecord oracle.MaxProviders treasury.MaxFloors treasury.MaxProposals agent.maxPayload client.longestWait client.maxBatchBytes

@@ -42,6 +42,9 @@
 // If ctx ends first, the error wraps [ErrUnknown] if any node may have received the command.
 // Then send only the same bytes again.
 //
+// A wait, such as [Client.AwaitCheckpoint], goes on at other nodes after [Config].Patience, since its node may be behind.
+// [ErrNotFinal] means that the time ran out after the command was logged.
+//
 // # Refusals
 //
 // A refusal is a *[Refused]. If it is Logged, the refusal is replicated and has consumed the

@@ -33,10 +33,13 @@ const FromNow = ^uint64(0)
 // least every 10 s.
 const eventSilence = 25 * time.Second
 
+// maxStalls bounds the keep-alives of a stream at one position. After more, the node may be cut off from the others.
+const maxStalls = 3
+
 // Follow yields the events of the journal after the given leaf, and the checkpoints that
 // make them final. It continues without end, without a gap and without a repetition: when a
-// node ends the stream, is silent or fails, Follow continues at the next node after the last
-// event. To continue after a restart, save the Leaf of the last event that was processed.
+// node ends the stream, is silent, stands still or fails, Follow continues at the next node after the
+// last event. To continue after a restart, save the Leaf of the last event that was processed.
 //
 // The sequence ends with an error: a *Refused if a node refuses the request, a [*LostEventsError],
 // or the error of ctx. A position belongs to an era, so save [Client.Recoveries] with it. After a
@@ -110,13 +113,20 @@ func (s *follower) stream(ctx context.Context, node *endpoint) error {
 		return err
 	}
 	blocks := newEventReader(d.body)
-	for {
+	for stalls := 0; ; {
 		b, err := blocks.next(func() { d.silence.Reset(eventSilence) })
 		if err != nil {
 			return fmt.Errorf("%s: %w", node.base, errors.Join(err, context.Cause(d.ctx)))
 		}
 		if !slices.Equal(s.recoveries, s.client.Recoveries()) {
 			return fmt.Errorf("%s: its era has ended", node.base)
+		}
+		stalls++
+		if b.id != s.last || b.data != "" {
+			stalls = 0
+		}
+		if stalls > maxStalls && len(s.client.endpoints()) > 1 {
+			return fmt.Errorf("%s: its journal does not grow", node.base)
 		}
 		if err := s.deliver(b); err != nil {
 			return err

@@ -83,6 +83,7 @@ func getRequest(path string, query url.Values) request {
 	}
 	if query.Has("wait") {
 		r.timeout = delayOf(query.Get("wait")) + timeToAnswer
+		r.holds = query.Get("wait") != waitFinal
 	}
 	return r
 }

@@ -36,6 +36,7 @@ type request struct {
 	body         []byte
 	contentType  string
 	timeout      time.Duration // 0 means Config.Timeout
+	holds        bool          // the node may keep the request for the whole timeout, because there may be nothing to report
 	except       []string      // nodes whose answer does not count, as URLs or names
 }
 
@@ -90,8 +91,8 @@ func requestedPause(all []attempt) (wait time.Duration) {
 // tryNodes makes a request to one node after the other until usable accepts an answer. It
 // begins with the node that answered last. If a node is silent for Config.Patience, for
 // example because it is paused or cut off, tryNodes sends the request to the next node as
-// well; the first usable answer cancels all others. A long poll gets its whole timeout
-// first. won is nil if no answer was usable.
+// well; the first usable answer cancels all others. A long poll for news gets its whole
+// timeout first; one for a checkpoint does not, since the node may be behind. won is nil if no answer was usable.
 //
 // Two URLs can lead to the same node. So an answer is not usable if it comes from a node in except.
 func (c *Client) tryNodes(ctx context.Context, r request, usable func(attempt) bool) (won *attempt, all []attempt) {
@@ -116,7 +117,10 @@ func (c *Client) tryNodes(ctx context.Context, r request, usable func(attempt) b
 		}()
 	}
 	begin()
-	patience := max(c.config.Patience, r.timeout)
+	patience := c.config.Patience
+	if r.holds {
+		patience = max(patience, r.timeout)
+	}
 	impatience := time.NewTicker(patience)
 	defer impatience.Stop()
 	for pending > 0 {

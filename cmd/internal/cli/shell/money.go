@@ -3,7 +3,6 @@ package shell
 import (
 	"context"
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -35,7 +34,7 @@ func ClusterMoney(ctx context.Context, c *cli.Context, node *client.Client) (phr
 	}
 	money := g.Money().Phrase()
 	if !namesAsset(g) && ReadingKey(c) != "" {
-		CatchUp(ctx, node)
+		node.CatchUp(ctx) // a node that is behind might miss the decision that gave amounts their digits
 	}
 	switch a, err := client.Read(ctx, node, api.GetAsset, nil); {
 	case client.IsCode(err, string(fsm.NotFound)): // a node of an older release: the asset cannot have changed
@@ -48,14 +47,6 @@ func ClusterMoney(ctx context.Context, c *cli.Context, node *client.Client) (phr
 	}
 	state.money = &money
 	return money, nil
-}
-
-// CatchUp lets a node apply what the leader has. It states the asset from its own state, and might miss the
-// decision that gave amounts their digits. Without a leader, the command's own requests report that.
-func CatchUp(ctx context.Context, node *client.Client) {
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
-	defer cancel()
-	_, _ = client.Read(ctx, node, api.GetMarkets, url.Values{"limit": {"1"}})
 }
 
 // KnownMoney returns how to write amounts in the text of an outcome. It asks no node, since the outcome must

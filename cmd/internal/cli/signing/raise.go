@@ -145,7 +145,7 @@ func (r *review) tooEarly(ctx context.Context) []Reason {
 	if !is || r.node == nil || b.Release == "" || b.Rules <= fsm.OldestRules().Number+1 {
 		return nil
 	}
-	shell.CatchUp(ctx, r.node)
+	r.node.CatchUp(ctx)
 	s, err := awaitStatus(ctx, r.node, func(s api.Status) bool { return b.Rules <= s.Rules.Active+1 || !activationDue(s) })
 	if err != nil || b.Rules <= s.Rules.Active+1 {
 		return nil // without a response, the cluster decides
