@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net/url"
 	"slices"
 	"strings"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -109,6 +111,18 @@ func (r *run) refusal() error {
 	return shell.WithAdvice(errors.New(strings.TrimPrefix(r.c.Args().First()+":\n", ":\n")+listed(slices.Compact(r.problems))), "Nothing was signed.")
 }
 
+// show returns the problems of a plan as an error. If there are none, it prints the notes.
+func (r *run) show(f Findings) error {
+	if len(f.Problems) == 0 {
+		for _, note := range f.Notes {
+			r.say("%s\n", note)
+		}
+		return nil
+	}
+	problems := slices.Compact(words.Each(f.Problems, Problem.String))
+	return shell.WithAdvice(fmt.Errorf("%s:\n%s", cmp.Or(r.c.Args().First(), r.c.String("month")), listed(problems)), "Nothing was signed.")
+}
+
 // listed writes the first texts, each on a line.
 func listed(texts []string) string {
 	if more := len(texts) - signing.ShownProblems; more > 0 {
@@ -161,9 +175,14 @@ func checkMonth(c *cli.Context) error {
 func (r *run) claim(n claim.Name) (api.Claim, error) {
 	one, err := read(r, routeOf(api.GetClaim, n), nil)
 	if client.IsCode(err, string(fsm.NotFound)) {
-		err = shell.WithAdvice(fmt.Errorf("there is no claim %s that your key may read", n), "It begins when its company submits. This lists yours: tallyvault claim list")
+		err = noClaim(n)
 	}
 	return one.Claim, err
+}
+
+func noClaim(n claim.Name) error {
+	err := fmt.Errorf("there is no claim %s that your key may read", n)
+	return shell.WithAdvice(err, "It begins when its company submits. This lists yours: tallyvault claim list")
 }
 
 // claims returns the claims that the command line names, each once, or those of --month.
@@ -174,30 +193,94 @@ func (r *run) claims() (list []api.Claim, err error) {
 		}
 		return list, err
 	}
-	seen := map[claim.Name]bool{}
 	for _, text := range r.c.Args().Slice() {
-		if n, _ := claim.ParseName(text); !seen[n] { // checkNames has accepted it
-			one, failed := r.claim(n)
-			list, err, seen[n] = append(list, one), cmp.Or(err, failed), true
+		n, _ := claim.ParseName(text) // checkNames has accepted it
+		if slices.ContainsFunc(list, func(c api.Claim) bool { return nameOf(c) == n }) {
+			continue
+		}
+		one, err := r.claim(n)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, one)
+	}
+	return list, nil
+}
+
+// rows returns the rows of some claims, which must exist.
+func (r *run) rows(names []claim.Name) (map[claim.Name][]api.ClaimRow, error) {
+	all := map[claim.Name][]api.ClaimRow{}
+	for _, n := range names {
+		rows, err := readAll(r, routeOf(api.GetClaimRows, n), nil)
+		if client.IsCode(err, string(fsm.NotFound)) || err == nil && len(rows) == 0 {
+			err = noClaim(n)
+		}
+		if err != nil {
+			return nil, err
+		}
+		all[n] = rows
+	}
+	return all, nil
+}
+
+// namedRows returns the claims that the command line selects, with their rows.
+func (r *run) namedRows() (names []claim.Name, a Answers, err error) {
+	claims, err := r.claims()
+	if err != nil {
+		return nil, a, err
+	}
+	names = words.Each(claims, nameOf)
+	a.Rows, err = r.rows(names)
+	return names, a, err
+}
+
+// meters returns the meters of the pairs of some claims.
+func (r *run) meters(names ...claim.Name) (map[string]api.Meter, error) {
+	byID := map[string]api.Meter{}
+	for _, n := range names {
+		list, err := readAll(r, api.GetMeters, url.Values{"payer": {n.Payer}, "provider": {n.Provider}})
+		if err != nil {
+			return nil, err
+		}
+		for _, m := range list {
+			byID[m.Meter] = m
 		}
 	}
-	return list, err
+	return byID, nil
 }
 
-// rows returns the meters of a claim.
-func (r *run) rows(n claim.Name) ([]api.ClaimRow, error) {
-	return readAll(r, routeOf(api.GetClaimRows, n), nil)
-}
-
-// meters returns the meters of a pair.
-func (r *run) meters(n claim.Name) (map[string]api.Meter, error) {
-	list, err := readAll(r, api.GetMeters, url.Values{"payer": {n.Payer}, "provider": {n.Provider}})
-	byID := map[string]api.Meter{}
-	for _, m := range list {
-		byID[m.Meter] = m
+// openReadings returns the meters of the pairs of some claims, and the open readings of their markets. The values are those
+// that the providers signed, and two nodes agree on them.
+func (r *run) openReadings(names ...claim.Name) (meters map[string]api.Meter, open []api.Reading, err error) {
+	if meters, err = r.meters(names...); err != nil {
+		return nil, nil, err
 	}
-	return byID, err
+	markets := map[string]bool{}
+	for _, m := range meters {
+		markets[m.Market] = markets[m.Market] || m.Pending > 0
+	}
+	bar := shell.NewProgressOf(r.c, "readings")
+	defer bar.End()
+	for market, more := range markets {
+		for after := uint64(0); more; {
+			ctx, cancel := r.step()
+			page, err := r.node.OpenReadings(ctx, market, after, url.Values{"limit": {"1000"}})
+			cancel()
+			if err != nil {
+				return nil, nil, fmt.Errorf("requesting the open readings of market %s: %w", market, err)
+			}
+			for _, one := range page.Readings.Readings {
+				open, after = append(open, one), uint64(one.Number)
+			}
+			more = page.Next != "" && len(page.Readings.Readings) > 0
+			bar.Show(after, uint64(page.Last))
+		}
+	}
+	return meters, open, nil
 }
+
+// mostRows returns the limit of rows in one command that the command line sets.
+func (r *run) mostRows() int { return shell.MostRows(r.c, math.MaxInt) }
 
 // signerFlags are the flags of a verb that signs with one key.
 func signerFlags(whose string, own ...cli.Flag) []cli.Flag {
@@ -210,6 +293,9 @@ const lane = "14"
 
 // send signs and sends n commands after one question, and calls accepted for each outcome. It stops at a refusal.
 func (r *run) send(name string, n int, build func(i int, h fsm.Header) any, accepted func(i int, o api.Outcome)) error {
+	if n == 0 {
+		return nil
+	}
 	key, err := shell.SigningKey(r.c)
 	if err == nil && shell.InPage(r.c) {
 		err = r.decode(name, n, key.ID(), build)
@@ -281,25 +367,21 @@ func (r *run) decode(name string, n int, signer envelope.KeyID, build func(i int
 	return nil
 }
 
-// report prints the stage of some claims.
-func (r *run) report(names ...claim.Name) error {
-	for _, n := range names {
-		c, err := r.claim(n)
-		if err != nil {
-			return err
-		}
-		a, decided := c.Amounts, ""
-		if c.Stage != api.ClaimVerifying || a.Open != a.Claimed {
-			decided = fmt.Sprintf(", %s struck out, %s beyond the agreement, %s accepted", r.money.Amount(a.Struck), r.money.Amount(a.Beyond), r.money.Amount(a.Accepted))
-		}
-		if err := shell.Prosef(r.c, "%s: %s claimed%s.\n  %s\n", n, r.money.Amount(a.Claimed), decided, c.Sentence); err != nil {
-			return err
-		}
-		for _, results := range c.Results {
-			if carried := strings.TrimPrefix(results.Fractions, "-"); carried != "" {
-				r.say("  The sums of %s differ by %s, since each meter carries its rounding between months.\n", results.Market, r.money.Amount(carried))
-			}
+// report prints the stage of a claim, and returns it.
+func (r *run) report(n claim.Name) (api.Claim, error) {
+	c, err := r.claim(n)
+	if err != nil {
+		return c, err
+	}
+	a, decided := c.Amounts, ""
+	if c.Stage != api.ClaimVerifying || a.Open != a.Claimed {
+		decided = fmt.Sprintf(", %s struck out, %s beyond the agreement, %s accepted", r.money.Amount(a.Struck), r.money.Amount(a.Beyond), r.money.Amount(a.Accepted))
+	}
+	err = shell.Prosef(r.c, "%s: %s claimed%s.\n  %s\n", n, r.money.Amount(a.Claimed), decided, c.Sentence)
+	for _, results := range c.Results {
+		if carried := strings.TrimPrefix(results.Fractions, "-"); carried != "" {
+			r.say("  The sums of %s differ by %s, since each meter carries its rounding between months.\n", results.Market, r.money.Amount(carried))
 		}
 	}
-	return nil
+	return c, err
 }

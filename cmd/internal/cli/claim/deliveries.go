@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -28,18 +27,18 @@ const (
 	connectionsCell
 )
 
-var (
-	energyUnits     = []string{"Wh", "kWh", "MWh"}
-	deliveryColumns = []table.Column{
-		{Title: "meter", Also: []string{"meter id", "meter no", "meter no.", "meter number", "meter serial"}},
-		{Title: "date", Also: []string{"day"}, Optional: true},
-		{Title: "month", Optional: true},
-		{Title: "unit", Optional: true},
-		{Title: "delivered", Also: []string{"wh", "kwh", "mwh", "kwh delivered", "energy", "consumption", "usage", "quantity", "claimed"}, Units: energyUnits, Optional: true},
-		{Title: "register", Also: []string{"reading", "meter reading", "end reading"}, Units: energyUnits, Optional: true},
-		{Title: "connections", Also: []string{"connection", "connected"}, Optional: true},
-	}
-)
+var energyUnits = []string{"Wh", "kWh", "MWh"}
+
+// DeliveryColumns are the columns that [Submit] reads.
+var DeliveryColumns = []table.Column{
+	{Title: "meter", Also: []string{"meter id", "meter no", "meter no.", "meter number", "meter serial"}},
+	{Title: "date", Also: []string{"day"}, Optional: true},
+	{Title: "month", Optional: true},
+	{Title: "unit", Optional: true},
+	{Title: "delivered", Also: []string{"wh", "kwh", "mwh", "kwh delivered", "energy", "consumption", "usage", "quantity", "claimed"}, Units: energyUnits, Optional: true},
+	{Title: "register", Also: []string{"reading", "meter reading", "end reading"}, Units: energyUnits, Optional: true},
+	{Title: "connections", Also: []string{"connection", "connected"}, Optional: true},
+}
 
 // A delivery is one row of a company's sheet.
 type delivery struct {
@@ -57,42 +56,38 @@ func (d delivery) apply(register uint64) uint64 {
 	return register + d.units
 }
 
-// readDeliveries returns the rows of the file by meter, in order of time.
-func (s *submission) readDeliveries() (map[string][]delivery, error) {
-	list, err := s.readList(deliveryColumns)
-	if err != nil {
-		return nil, err
-	}
-	if strings.Join(list.Titles[deliveredCell:], "") == "" {
-		return nil, fmt.Errorf("%s has no column with values: want Delivered (kWh), Register (kWh) or Connections", s.c.Args().First())
-	}
-	if len(list.Ignored) > 0 {
-		s.say("Not read, and never sent: the columns %.40q.\n", list.Ignored)
+// conflicts reports whether two rows of one meter cannot both count.
+func (d delivery) conflicts(other delivery) bool {
+	return d.at == other.at || d.dated != other.dated || d.register != other.register
+}
+
+// readDeliveries returns the rows of the sheet by meter, in order of time.
+func (s *submission) readDeliveries(sheet Sheet) map[string][]delivery {
+	if strings.Join(sheet.Titles[deliveredCell:], "") == "" {
+		s.Problem(0, "the sheet has no column with values: want Delivered (kWh), Register (kWh) or Connections")
+		return nil
 	}
 	all := map[string][]delivery{}
-	for _, l := range list.Rows {
+	for _, l := range sheet.Rows {
 		id, _ := intervals.MeterID(l.Cells[meterCell]) // no meter has the id of a wrong name
 		m, known := s.meters[id]
 		if !known {
-			s.problem(l.Line, "%.70q is no meter of %s. %s", l.Cells[meterCell], s.name.Pair(), s.hint(l.Cells[meterCell]))
+			s.Problem(l.Line, "%.70q is no meter of %s. %s", l.Cells[meterCell], s.name.Pair(), s.hint(l.Cells[meterCell]))
 			continue
 		}
 		d, err := s.delivery(m, l)
-		for _, other := range all[id] {
-			if err == nil && (other.at == d.at || other.dated != d.dated || other.register != d.register) {
-				err = fmt.Errorf("it is in line %d too", other.line)
-			}
-		}
 		if err != nil {
-			s.problem(l.Line, "meter %s: %v", id, err)
-			continue
+			s.Problem(l.Line, "meter %s: %v", id, err)
+		} else if i := slices.IndexFunc(all[id], d.conflicts); i >= 0 {
+			s.Problem(l.Line, "meter %s: it is in line %d too", id, all[id][i].line)
+		} else {
+			all[id] = append(all[id], d)
 		}
-		all[id] = append(all[id], d)
 	}
 	for _, rows := range all {
 		slices.SortFunc(rows, func(a, b delivery) int { return cmp.Compare(a.at, b.at) })
 	}
-	return all, nil
+	return all
 }
 
 // hint returns the next step for an unknown meter.
@@ -101,8 +96,12 @@ func (s *submission) hint(name string) string {
 	if strings.Contains(strings.ToUpper(name), "E+") {
 		return "A spreadsheet has rounded it. " + advice
 	}
-	for _, id := range slices.Sorted(maps.Keys(s.meters)) {
-		if len(s.problems) < 100 && name != "" && strings.TrimLeft(strings.TrimPrefix(id, "m-"), "0") == name {
+	const mostSearches = 100 // each reads all ids
+	for _, id := range s.ids {
+		if name == "" || len(s.Problems) >= mostSearches {
+			break
+		}
+		if strings.TrimLeft(strings.TrimPrefix(id, "m-"), "0") == name {
 			return "A spreadsheet may have dropped the zeros of " + id + ". " + advice
 		}
 	}
@@ -123,15 +122,15 @@ func (s *submission) delivery(m api.Meter, l table.Row) (d delivery, err error) 
 	if len(values) != 1 {
 		return d, fmt.Errorf("it has %d values: fill one of the columns Delivered, Register and Connections, with 0 if there was nothing", len(values))
 	}
-	text, isEnergy := values[0], shownUnit(m.Unit) == unit.KWh
-	if l.Cells[connectionsCell] != "" {
-		if isEnergy {
-			return d, errors.New("it counts energy, and a connection has a meter id of its own")
-		}
+	text, isEnergy := values[0], ShownUnit(m.Unit) == unit.KWh
+	switch number, typed := words.SplitQuantity(text); {
+	case l.Cells[connectionsCell] != "" && isEnergy:
+		return d, errors.New("it counts energy, and a connection has a meter id of its own")
+	case l.Cells[connectionsCell] != "":
 		text = cmp.Or(map[string]string{"yes": "1", "x": "1", "no": "0"}[strings.ToLower(text)], text)
-	} else if number, typed := words.SplitQuantity(text); typed == "" && l.Cells[unitCell] != "" {
+	case typed == "" && l.Cells[unitCell] != "":
 		text += " " + l.Cells[unitCell]
-	} else if typed == "" && isEnergy && strings.Trim(number, "0123456789.") == "" {
+	case typed == "" && isEnergy && strings.Trim(number, "0123456789.") == "":
 		return d, fmt.Errorf("%s has no unit: write it into the title, as in Delivered (kWh)", text)
 	}
 	d.units, err = words.ParseQuantity(text, m.Unit, m.Decimals)

@@ -117,7 +117,7 @@ func (r *run) results(claims []api.Claim) table.Sheet {
 		}
 		for _, one := range c.Results {
 			for _, line := range one.Lines() {
-				add(one.Market, line.Reason, cellOf(line.Units, one.Unit), shownUnit(one.Unit), line.Amount)
+				add(one.Market, line.Reason, Cell(line.Units, one.Unit), ShownUnit(one.Unit), line.Amount)
 			}
 		}
 		add("", "Held", "", "", c.Amounts.Held)

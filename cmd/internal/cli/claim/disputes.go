@@ -1,0 +1,145 @@
+package claim
+
+import (
+	"cmp"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
+)
+
+// contests has the disputes to open, and what the cluster knows of their settlements.
+type contests struct {
+	Findings
+	settlements map[string][]api.Settlement         // unreleased ones with struck units, by meter
+	disputed    map[string]bool                     // settlements with a contest that is open or decided, by fsm.NumberKey
+	disputes    map[string][]fsm.DisputedSettlement // by market
+}
+
+// Contest plans the disputes of the marked rows in a sheet with [ContestColumns], at most so many in one command.
+// It needs the answers Rows, Settlements and Disputes.
+func Contest(a Answers, sheet Sheet, note string, most int) Plan[*fsm.Dispute] {
+	k := contests{settlements: map[string][]api.Settlement{}, disputed: map[string]bool{}, disputes: map[string][]fsm.DisputedSettlement{}}
+	for _, s := range a.Settlements {
+		if s.ExcludedAfter > s.ExcludedBefore && s.Status != "released" {
+			k.settlements[s.Meter] = append(k.settlements[s.Meter], s)
+		}
+	}
+	for _, d := range a.Disputes {
+		if d.Reason == oracle.WronglyExcluded && d.EndedBy != oracle.BySilence {
+			k.disputed[fsm.NumberKey(d.Market, uint64(d.Settlement))] = true
+		}
+	}
+	marked := false
+	for _, w := range slices.Concat(k.match(a, sheet)...) {
+		if !slices.Contains([]string{"", "no", "0"}, strings.ToLower(w.cells["contest"])) {
+			marked = true
+			k.add(w)
+		}
+	}
+	if !marked {
+		k.Problem(0, "no row is marked in the column Contest")
+	}
+	var payloads []*fsm.Dispute
+	for market, some := range inCommands(k.disputes, most, func(d fsm.DisputedSettlement) uint64 { return d.Settlement }) {
+		payloads = append(payloads, &fsm.Dispute{Market: market, Disputes: some, Reason: oracle.WronglyExcluded, Note: note})
+	}
+	return Plan[*fsm.Dispute]{payloads, k.Findings}
+}
+
+// add plans the disputes of a marked row. Its first settlements take the contested units.
+func (k *contests) add(w row) {
+	ofOtherMonth := func(s api.Settlement) bool { return claim.MonthOf(s.ToMeasuredAt) != w.claim.Month }
+	settlements := slices.DeleteFunc(slices.Clone(k.settlements[w.Meter]), ofOtherMonth)
+	struck := w.struck + w.restored
+	switch {
+	case w.Stage == api.ClaimVerifying || struck == 0:
+		k.Problem(w.line, "meter %s has no struck units to contest: its stage is %s", w.Meter, w.Stage)
+	case len(settlements) == 0 && len(w.Disputes) == 0:
+		k.Problem(w.line, "the time to contest meter %s ended when its money was released: unmark it, and talk to the admins", w.Meter)
+	}
+	wanted := k.share(w, "contest", struck)
+	left, added := wanted, uint64(0)
+	for _, s := range settlements {
+		units := min(left, uint64(s.ExcludedAfter-s.ExcludedBefore))
+		left -= units
+		if units > 0 && !k.disputed[fsm.NumberKey(s.Market, uint64(s.Number))] {
+			k.disputes[w.Market] = append(k.disputes[w.Market], fsm.DisputedSettlement{Settlement: uint64(s.Number), Owed: uint64(*s.Delta) + units})
+			added += units
+		}
+	}
+	switch {
+	case added > 0:
+		k.Note("%s, meter %s: contests %s of the %s struck out.", w.claim, w.Meter, w.quantity(added), w.quantity(struck))
+	case len(w.Disputes) > 0 && wanted != w.contested:
+		k.Problem(w.line, "meter %s is contested with %s, and a contest cannot be changed: unmark it", w.Meter, w.quantity(w.contested))
+	default:
+		k.Note("%s, meter %s: contested before, so it is left out.", w.claim, w.Meter)
+	}
+}
+
+// Decide plans the admins' decisions from a sheet with [DecisionColumns], at most so many in one command.
+// It needs the answers Rows and Open.
+func Decide(a Answers, sheet Sheet, note string, most int) (p Plan[*fsm.Resolve]) {
+	open, decisions := a.openByMeter(), map[string][]fsm.Resolution{}
+	for _, w := range slices.Concat(p.match(a, sheet)...) {
+		if len(w.Disputes) > 0 {
+			decisions[w.Market] = append(decisions[w.Market], p.resolutions(w, open[w.Meter])...)
+		} else {
+			p.checkDecided(w)
+		}
+	}
+	for market, some := range inCommands(decisions, most, func(r fsm.Resolution) uint64 { return r.Dispute }) {
+		p.Payloads = append(p.Payloads, &fsm.Resolve{Market: market, Resolutions: some, Note: note})
+	}
+	return p
+}
+
+// checkDecided records a problem if the sheet upholds more of a row without an open contest than is restored.
+func (f *Findings) checkDecided(w row) {
+	all := w.struck + w.restored
+	upheld := f.share(w, "upheld", all)
+	if w.restored > 0 && upheld >= all { // after a decision on a part of the struck units, "all" is that part
+		return
+	}
+	if upheld > w.restored {
+		f.Problem(w.line, "meter %s has no open contest, and %s of it are restored. Empty its cell, or ask the company to contest it", w.Meter, w.quantity(w.restored))
+	}
+}
+
+// resolutions returns the decisions on the open contests of a row. open are the readings of its later months.
+func (f *Findings) resolutions(w row, open []api.Reading) (list []fsm.Resolution) {
+	if w.cells["upheld"] == "" {
+		f.Problem(w.line, "%s: meter %s is contested, and has no decision in the column Upheld: write all, none or a number", w.claim, w.Meter)
+	}
+	left := f.share(w, "upheld", w.contested+w.restored)
+	left -= min(left, w.restored)
+	if left > 0 && slices.ContainsFunc(open, func(r api.Reading) bool { return len(r.Votes) > 0 }) {
+		f.Problem(w.line, "meter %s has a verdict for a later month that would strike these units out again: decide when all oracles have signed that month", w.Meter)
+	}
+	f.Note("%s, meter %s: upholds %s of the contested %s.", w.claim, w.Meter, w.quantity(left), w.quantity(w.contested))
+	for _, d := range w.Disputes {
+		upheld := min(left, uint64(d.Units))
+		list, left = append(list, fsm.Resolution{Dispute: uint64(d.Dispute), Upheld: upheld}), left-upheld
+	}
+	return list
+}
+
+// inCommands yields the rows of each market by their numbers, in parts that fit one command.
+func inCommands[Row any](byMarket map[string][]Row, most int, number func(Row) uint64) iter.Seq2[string, []Row] {
+	return func(yield func(string, []Row) bool) {
+		for _, market := range slices.Sorted(maps.Keys(byMarket)) {
+			slices.SortFunc(byMarket[market], func(a, b Row) int { return cmp.Compare(number(a), number(b)) })
+			for some := range slices.Chunk(byMarket[market], min(most, fsm.MaxDisputesPerCommand)) {
+				if !yield(market, some) {
+					return
+				}
+			}
+		}
+	}
+}
