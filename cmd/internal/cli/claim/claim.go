@@ -16,6 +16,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -112,14 +113,14 @@ func (r *run) refusal() error {
 }
 
 // show returns the problems of a plan as an error. If there are none, it prints the notes.
-func (r *run) show(f Findings) error {
+func (r *run) show(f fund.Findings) error {
 	if len(f.Problems) == 0 {
 		for _, note := range f.Notes {
 			r.say("%s\n", note)
 		}
 		return nil
 	}
-	problems := slices.Compact(words.Each(f.Problems, Problem.String))
+	problems := slices.Compact(words.Each(f.Problems, fund.Problem.String))
 	return shell.WithAdvice(fmt.Errorf("%s:\n%s", cmp.Or(r.c.Args().First(), r.c.String("month")), listed(problems)), "Nothing was signed.")
 }
 
@@ -224,7 +225,7 @@ func (r *run) rows(names []claim.Name) (map[claim.Name][]api.ClaimRow, error) {
 }
 
 // namedRows returns the claims that the command line selects, with their rows.
-func (r *run) namedRows() (names []claim.Name, a Answers, err error) {
+func (r *run) namedRows() (names []claim.Name, a fund.Answers, err error) {
 	claims, err := r.claims()
 	if err != nil {
 		return nil, a, err

@@ -9,6 +9,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -34,14 +35,14 @@ func contest(r *run) error {
 	if _, err := r.signer(genesis.RoleProvider, "contests a verdict"); err != nil {
 		return err
 	}
-	sheet, a, err := r.readFilled(ContestColumns)
+	sheet, a, err := r.readFilled(fund.ContestColumns)
 	if err != nil {
 		return err
 	}
 	if err := r.addDisputes(&a); err != nil {
 		return err
 	}
-	plan := Contest(a, sheet, r.c.String("note"), r.mostRows())
+	plan := fund.Contest(a, sheet, r.c.String("note"), r.mostRows())
 	if err := r.show(plan.Findings); err != nil || r.c.Bool("check") {
 		return err
 	}
@@ -61,7 +62,7 @@ func contest(r *run) error {
 }
 
 // addDisputes reads the settlements and disputes of the markets in which rows have struck units.
-func (r *run) addDisputes(a *Answers) error {
+func (r *run) addDisputes(a *fund.Answers) error {
 	markets := map[string]bool{}
 	for _, w := range slices.Concat(slices.Collect(maps.Values(a.Rows))...) {
 		if w.Struck.Units != "" || w.Restored.Units != "" {
@@ -99,14 +100,14 @@ company's note.
 }
 
 func decide(r *run) error {
-	sheet, a, err := r.readFilled(DecisionColumns)
+	sheet, a, err := r.readFilled(fund.DecisionColumns)
 	if err != nil {
 		return err
 	}
 	if a.Meters, a.Open, err = r.openReadings(sheet.Claims()...); err != nil {
 		return err
 	}
-	plan := Decide(a, sheet, r.c.String("note"), r.mostRows())
+	plan := fund.Decide(a, sheet, r.c.String("note"), r.mostRows())
 	if err := r.show(plan.Findings); err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/internal/claim"
@@ -45,7 +46,7 @@ func writeSheet(r *run) error {
 	if err != nil {
 		return err
 	}
-	s := SheetOf(a, names, drawn, r.money)
+	s := fund.SheetOf(a, names, drawn, r.money)
 	r.say("%s of %s.\n", count(len(s.Rows)-1, "row"), count(len(names), "claim"))
 	return r.write(s)
 }
@@ -63,12 +64,12 @@ func (r *run) write(s table.Sheet) error {
 }
 
 // readSheet reads the file that the command line names.
-func (r *run) readSheet(columns []table.Column) (Sheet, error) {
+func (r *run) readSheet(columns []table.Column) (fund.Sheet, error) {
 	file, err := limited.ReadFile(r.c.Args().First(), maxSheet)
 	if err != nil {
-		return Sheet{}, err
+		return fund.Sheet{}, err
 	}
-	sheet, err := ReadSheet(r.c.Args().First(), file, columns)
+	sheet, err := fund.ReadSheet(r.c.Args().First(), file, columns)
 	if len(sheet.Unread) > 0 {
 		r.say("Not read: the sheets %.40q, which lack the titles.\n", sheet.Unread)
 	}
@@ -76,7 +77,7 @@ func (r *run) readSheet(columns []table.Column) (Sheet, error) {
 }
 
 // readFilled reads a sheet that "claim sheet" wrote, and the rows of its claims.
-func (r *run) readFilled(columns []table.Column) (sheet Sheet, a Answers, err error) {
+func (r *run) readFilled(columns []table.Column) (sheet fund.Sheet, a fund.Answers, err error) {
 	if sheet, err = r.readSheet(columns); err != nil {
 		return sheet, a, err
 	}

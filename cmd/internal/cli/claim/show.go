@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -117,7 +118,7 @@ func (r *run) results(claims []api.Claim) table.Sheet {
 		}
 		for _, one := range c.Results {
 			for _, line := range one.Lines() {
-				add(one.Market, line.Reason, Cell(line.Units, one.Unit), ShownUnit(one.Unit), line.Amount)
+				add(one.Market, line.Reason, fund.Cell(line.Units, one.Unit), fund.ShownUnit(one.Unit), line.Amount)
 			}
 		}
 		add("", "Held", "", "", c.Amounts.Held)

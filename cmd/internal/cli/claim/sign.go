@@ -6,6 +6,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/claim"
@@ -15,7 +16,7 @@ func signCommand() *cli.Command {
 	return &cli.Command{
 		Name: "sign", Usage: "sign the verifier's verdicts in a sheet", ArgsUsage: "FILE",
 		Description: `FILE comes from "claim sheet". To strike units out, lower Eligible and give a Reason:
-` + Reasons + `.
+` + fund.Reasons + `.
 The reason resubmit rejects the row instead, so that the company sends it again.
 The sheet is checked against the company's signed readings. A verdict is final, and months are
 signed in order.
@@ -43,14 +44,14 @@ func sign(r *run) error {
 	if err != nil {
 		return err
 	}
-	sheet, a, err := r.readFilled(VerdictColumns)
+	sheet, a, err := r.readFilled(fund.VerdictColumns)
 	if err != nil {
 		return err
 	}
 	if a.Meters, a.Open, err = r.openReadings(sheet.Claims()...); err != nil {
 		return err
 	}
-	return r.vote(Sign(a, sheet, voter, r.mostRows()), sheet.Claims(), a)
+	return r.vote(fund.Sign(a, sheet, voter, r.mostRows()), sheet.Claims(), a)
 }
 
 func approve(r *run) error {
@@ -65,11 +66,11 @@ func approve(r *run) error {
 	if a.Meters, a.Open, err = r.openReadings(names...); err != nil {
 		return err
 	}
-	return r.vote(Approve(a, names, voter, r.mostRows()), names, a)
+	return r.vote(fund.Approve(a, names, voter, r.mostRows()), names, a)
 }
 
 // vote sends the votes on some claims. It fails if the rules then reject a row that the verdict accepts.
-func (r *run) vote(plan Plan[*fsm.Attest], names []claim.Name, before Answers) error {
+func (r *run) vote(plan fund.Plan[*fsm.Attest], names []claim.Name, before fund.Answers) error {
 	if err := r.show(plan.Findings); err != nil || r.c.Bool("check") {
 		return err
 	}
@@ -91,7 +92,7 @@ func (r *run) vote(plan Plan[*fsm.Attest], names []claim.Name, before Answers) e
 		}
 	}
 	after, err := r.rows(returned)
-	if lost := Rejected(before.Rows, after); len(lost) > 0 {
+	if lost := fund.Rejected(before.Rows, after); len(lost) > 0 {
 		err = fmt.Errorf("the rules have rejected %s:\n%s", count(len(lost), "row"), listed(lost))
 		return shell.WithAdvice(err, "Their provider must correct them and send them again.")
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -54,7 +55,7 @@ func submit(r *run) error {
 		return err
 	}
 	claims = slices.DeleteFunc(claims, func(c api.Claim) bool { return c.Returned == 0 && nameOf(c) != n })
-	a := Answers{Now: r.node.Now().UnixMilli(), Agreement: agreement}
+	a := fund.Answers{Now: r.node.Now().UnixMilli(), Agreement: agreement}
 	if a.Markets, err = readAll(r, api.GetMarkets, nil); err != nil {
 		return err
 	}
@@ -64,14 +65,14 @@ func submit(r *run) error {
 	if a.Rows, err = r.rows(words.Each(claims, nameOf)); err != nil {
 		return err
 	}
-	sheet, err := r.readSheet(DeliveryColumns)
+	sheet, err := r.readSheet(fund.DeliveryColumns)
 	if err != nil {
 		return err
 	}
 	if len(sheet.Ignored) > 0 {
 		r.say("Not read, and never sent: the columns %.40q.\n", sheet.Ignored)
 	}
-	plan := Submit(a, sheet, month, r.mostRows())
+	plan := fund.Submit(a, sheet, month, r.mostRows())
 	if err := r.show(plan.Findings); err != nil || r.c.Bool("check") {
 		return err
 	}

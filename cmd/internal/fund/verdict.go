@@ -1,4 +1,4 @@
-package claim
+package fund
 
 import (
 	"cmp"
@@ -9,7 +9,6 @@ import (
 
 	"lukechampine.com/uint128"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/fund"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -203,7 +202,7 @@ func (b *ballot) plan(most int) Plan[*fsm.Attest] {
 				all.Rejects = append(all.Rejects, uint64(r.Number))
 			}
 		}
-		parts, err := fund.SplitVotes(all, list, most)
+		parts, err := SplitVotes(all, list, most)
 		if err != nil {
 			b.Problem(0, "%v", err)
 		}
