@@ -2,7 +2,8 @@ package fund
 
 import (
 	"cmp"
-	"math"
+	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -42,12 +43,11 @@ func (s *submission) plan(m api.Meter, list []delivery) {
 		s.outside++
 	}
 	planned := len(s.readings)
-	before := start
-	for _, p := range points {
-		if p.at > m.Base.MeasuredAt && s.fits(m, w, before, p) {
+	points = slices.DeleteFunc(points, func(p point) bool { return p.at <= m.Base.MeasuredAt })
+	if s.checkClosing(m, w, points) {
+		for _, p := range points {
 			s.add(m, w.line, p)
 		}
-		before = point{p.register, max(before.at, p.at)}
 	}
 	if len(s.readings) == planned {
 		s.unchanged++
@@ -163,19 +163,48 @@ func (s *submission) hasUnpaidUnits(m api.Meter, before point, points []point) b
 	return false
 }
 
-// fits records a problem if the cluster would refuse or reject a reading.
-func (s *submission) fits(m api.Meter, w row, before, p point) bool {
-	switch most := oracle.MostUnits(uint64(m.Capacity), p.at-before.at, math.MaxInt64); {
-	case m.Highest > 0 && p.register > uint64(m.Highest):
-		s.Problem(w.line, "meter %s counts %s in all, and this would be %s: a connection is claimed once. If it was struck out, ask the admins for a new id",
-			m.Meter, w.quantity(uint64(m.Highest)), w.quantity(p.register))
-	case p.register-before.register > most:
-		s.Problem(w.line, "meter %s claims %s, and its capacity allows %s in that time. Check the unit, or ask the admins for a higher capacity",
-			m.Meter, w.quantity(p.register-before.register), w.quantity(most))
-	default:
-		return true
+// checkClosing records a problem if the rules would reject a planned reading after the verdict. Like them, it goes from
+// the base through all readings that will be open, and compares each with the last one that stands.
+func (s *submission) checkClosing(m api.Meter, w row, planned []point) bool {
+	registers := map[int64]uint64{} // by time
+	for _, r := range s.open[m.Meter] {
+		registers[r.MeasuredAt] = uint64(*r.Register)
 	}
-	return false
+	for _, p := range planned {
+		registers[p.at] = p.register
+	}
+	before, refunded := point{uint64(m.Base.Register + m.Waiting), m.Base.MeasuredAt}, uint64(m.Base.Refunded-m.Waiting)
+	for _, at := range slices.Sorted(maps.Keys(registers)) {
+		p := point{registers[at], at}
+		if reason := s.rejection(m, w, before, p, refunded); reason == "" {
+			before, refunded = p, 0
+		} else if slices.Contains(planned, p) {
+			s.Problem(w.line, "meter %s %s", m.Meter, reason)
+			return false
+		}
+	}
+	return true
+}
+
+// rejection returns why a reading cannot follow another, or "". Refunded units can count again beyond the capacity.
+func (s *submission) rejection(m api.Meter, w row, before, p point, refunded uint64) string {
+	if p.register < before.register {
+		return fmt.Sprintf("has a reading of %s already, with %s more than the file. Claim at least that, or tell the admins",
+			words.Time(before.at), w.quantity(before.register-p.register))
+	}
+	grown, elapsed, gap := p.register-before.register, p.at-before.at, s.markets[m.Market].MaxGapMs
+	most := oracle.MostUnits(uint64(m.Capacity), elapsed, gap)
+	switch {
+	case m.Highest > 0 && p.register > uint64(m.Highest):
+		return fmt.Sprintf("counts %s in all, and this would be %s: a connection is claimed once. If it was struck out, ask the admins for a new id",
+			w.quantity(uint64(m.Highest)), w.quantity(p.register))
+	case grown-min(grown, refunded) <= most:
+		return ""
+	case elapsed > gap:
+		return fmt.Sprintf("claims %s, and its capacity allows %s: market %s counts it for at most %s. Check the unit, or ask the admins for a longer --max-gap",
+			w.quantity(grown), w.quantity(most), m.Market, phrase.Duration(gap))
+	}
+	return fmt.Sprintf("claims %s, and its capacity allows %s in that time. Check the unit, or ask the admins for a higher capacity", w.quantity(grown), w.quantity(most))
 }
 
 // add adds a reading unless the cluster has it. It replaces another one of the same time.
