@@ -63,6 +63,9 @@ func (p *Payments) add(c api.Claim, address string, asked int, money phrase.Mone
 	terms := fsm.PaymentTerms{Account: string(treasury.Provider(c.Provider)), Amount: amount, Payee: address}
 	p.Due = append(p.Due, fsm.PayoutRow{Reference: name.Reference(part), PaymentTerms: terms})
 	p.Notes = append(p.Notes, fmt.Sprintf("%s: %s, with reference %s", c.Name(), payable, name.Reference(part)))
+	if !decided {
+		p.Notes = append(p.Notes, "  "+c.Sentence)
+	}
 	if c.Returned > 0 {
 		p.Notes = append(p.Notes, fmt.Sprintf("  without %s that %s has not sent again", phrase.Count(uint64(c.Returned), "rejected row"), c.Provider))
 	}

@@ -85,8 +85,37 @@ func Verdicts(v *fsm.View, open []ClaimReading) string {
 		cmp.Or(phrase.List(missing, "and"), "an earlier month"), dateAfter(v, expires-min(expires, v.Height())))
 }
 
-// ClaimStage adds the stage of a claim, with the next step. It lowers the payable amount to the provider's balance, less
-// the money for her later claims: what has left her account in another way is taken from the oldest ones.
+// limitPayable lowers the payable amount of a claim to the money that its provider can be paid, less that for her later
+// claims: other outflows are taken from the oldest ones. It returns the part that has left her account, and the part
+// that waiting debits will take.
+func limitPayable(v *fsm.View, c *api.Claim, later *big.Int) (gone, debited *big.Int) {
+	payable, _ := new(big.Int).SetString(c.Payable, 10) // this node wrote it
+	lower := func(balance *big.Int) *big.Int {
+		room := new(big.Int).Sub(balance, later)
+		if room.Sign() < 0 {
+			room.SetInt64(0)
+		}
+		if payable.Cmp(room) <= 0 {
+			return new(big.Int)
+		}
+		lacking := new(big.Int).Sub(payable, room)
+		payable = room
+		return lacking
+	}
+	var delayed []*fsm.Command
+	for _, d := range v.Delayed() {
+		delayed = append(delayed, d.Command)
+	}
+	account := treasury.Provider(c.Provider)
+	balance := Balance(v, account).Big()
+	left, _ := claim.AfterDebits(string(account), balance, delayed)
+	gone = lower(balance)
+	debited = lower(left)
+	c.Payable = payable.String()
+	return gone, debited
+}
+
+// ClaimStage adds the stage of a claim, with the next step, and limits its payable amount.
 func ClaimStage(v *fsm.View, c *api.Claim, markets map[string]*claim.Sums, open []ClaimReading, later *big.Int) {
 	var all claim.Sums
 	month, _ := claim.ParseMonth(c.Month)
@@ -98,14 +127,7 @@ func ClaimStage(v *fsm.View, c *api.Claim, markets map[string]*claim.Sums, open 
 		all.Unreleased, all.Disputes = all.Unreleased+s.Unreleased, all.Disputes+s.Disputes
 		all.Release = max(all.Release, int64(v.WindowEnd(market, uint64(s.Release))), int64(v.Height()))
 	}
-	room := Balance(v, treasury.Provider(c.Provider)).Big()
-	if room.Sub(room, later).Sign() < 0 {
-		room.SetInt64(0)
-	}
-	gone, _ := new(big.Int).SetString(c.Payable, 10) // this node wrote it
-	if gone.Sub(gone, room).Sign() > 0 {
-		c.Payable = room.String()
-	}
+	gone, debited := limitPayable(v, c, later)
 	if len(open) > 0 || all.Disputes > 0 {
 		c.DecidedAt = 0
 	}
@@ -127,6 +149,8 @@ func ClaimStage(v *fsm.View, c *api.Claim, markets map[string]*claim.Sums, open 
 		set(api.ClaimHeld, "", "", "It is a rehearsal, so no money moves. %s can still contest struck rows.", v.Called(c.Provider))
 	case all.Unreleased > 0:
 		set(api.ClaimHeld, "", "", "The money is held until %s. Until then %s can contest struck rows.", dateAfter(v, uint64(all.Release)-v.Height()), v.Called(c.Provider))
+	case debited.Sign() > 0:
+		set(api.ClaimHeld, Admins, "tallyvault admin rules", "The payment waits for the end of the admins' delay.")
 	case c.Payable != "0":
 		set(api.ClaimPayable, Admins, "tallyvault claim pay "+name+" --post", "The admins can pay %s.", money.Amount(c.Payable))
 	case sent >= 0 && c.Payments[sent].State == treasury.Failed.String():
@@ -139,6 +163,9 @@ func ClaimStage(v *fsm.View, c *api.Claim, markets map[string]*claim.Sums, open 
 		set(api.ClaimClosed, "", "", "It was a rehearsal, so no money moved.")
 	default:
 		set(api.ClaimClosed, "", "", "Nothing is to be paid.")
+	}
+	if debited.Sign() > 0 {
+		c.Sentence += fmt.Sprintf(" A waiting debit of %s takes %s of its money.", v.Called(c.Provider), money.Amount(debited.String()))
 	}
 	if gone.Sign() > 0 {
 		c.Sentence += fmt.Sprintf(" %s of its money went another way, such as a withdrawal of %s or a fine.", money.Amount(gone.String()), v.Called(c.Provider))
