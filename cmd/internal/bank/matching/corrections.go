@@ -3,6 +3,7 @@ package matching
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math/big"
 	"regexp"
 	"slices"
@@ -110,7 +111,7 @@ func (m *matcher) findFees() {
 		case r.rest != nil && r.Outcome == Before:
 			p, reference := m.fee(r, r.rest)
 			if r.Reason += "; the other " + m.amount(r.rest) + " are a fee"; p == nil {
-				r.Next = m.debitCommand(string(treasury.Treasury), r.rest, reference, "fee of the bank")
+				m.proposeFee(r, r.rest, reference)
 			} else if r.Amount.Sign() == debit {
 				r.Records = []*Record{r.withRest, p}
 			}
@@ -132,11 +133,38 @@ func owedBy(p *Record) string {
 	return ", and " + p.Account + " owes it"
 }
 
-// proposeDebit gives its outcome to money that went out without any record.
+// proposeDebit gives its outcome to money that went out without any record. After a recovery, a transfer to a known
+// account may be a lost payout whose reference the admins typed.
 func (m *matcher) proposeDebit(r *Result) {
-	account, note := string(treasury.Treasury), "fee of the bank"
-	if owner := m.ownerOf(r); treasury.AccountID(owner).Spendable() {
-		account, note = owner, "payment past the ledger"
+	r.settle(Foreign, "money went out, and no payout has its reference: a fee of the bank, or a payment past the ledger", "")
+	switch owner := m.ownerOf(r); {
+	case owner != "" && m.RecordLost:
+		lost := &Record{Reference: payouts.Encode(cmp.Or(r.Order, r.feeReference)), Account: owner, Amount: r.Amount, Payee: payeeOf(r)}
+		r.settle(Open, "money went to "+owner+", and no payout has its reference: the recovery may have lost that", m.lostCommand(lost, treasury.Paid))
+	case treasury.AccountID(owner).Spendable():
+		r.Next = m.debitCommand(owner, r.Amount, r.feeReference, "payment past the ledger")
+	default:
+		m.proposeFee(r, r.Amount, r.feeReference)
 	}
-	r.settle(Foreign, "money went out, and no payout has its reference: a fee of the bank, or a payment past the ledger", m.debitCommand(account, r.Amount, r.feeReference, note))
+}
+
+// proposeFee names the debit for a fee. The treasury bears it, or else the payer with the most money. An account
+// without the money would owe the fee, and be paid nothing meanwhile.
+func (m *matcher) proposeFee(r *Result, amount *big.Int, reference string) {
+	account := string(treasury.Treasury)
+	covers := func(account string) bool {
+		money := m.Balances[account]
+		return money != nil && money.Sign() > 0 && money.CmpAbs(amount) >= 0
+	}
+	if !covers(account) && len(m.Balances) > 0 {
+		richest := slices.MaxFunc(slices.Sorted(maps.Keys(m.Balances)), func(a, b string) int { return m.Balances[a].Cmp(m.Balances[b]) })
+		if covers(richest) {
+			account = richest
+			r.Reason += "; the treasury lacks the money, so the admins choose who bears it"
+		}
+	}
+	if covers(account) { // the next fee finds less
+		m.Balances[account] = new(big.Int).Add(m.Balances[account], amount)
+	}
+	r.Next = m.debitCommand(account, amount, reference, "fee of the bank")
 }

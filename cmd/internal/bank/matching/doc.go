@@ -16,6 +16,12 @@
 // Equal ones get " #2" and so on. Each deposit stands for one movement of a file, and only for one with its amount
 // and account that the bank booked before it was recorded.
 //
+// # Payouts
+//
+// A movement names a payout by its reference, or all payouts of a file by its ID; package payouts has their grammar.
+// MT940 may keep only 16 characters of either. Such a beginning counts if it fits one payout or file with that amount.
+// A name of the grammar that the cluster lacks always needs a decision.
+//
 // # Corrections
 //
 // Nothing is deleted, so a correction is a further record whose reference is derived from the wrong one:

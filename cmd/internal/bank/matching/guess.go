@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -59,7 +58,7 @@ func (m *matcher) guessPayouts() {
 	files := map[string]string{} // with payouts under way, by their sum
 	for _, id := range slices.Sorted(maps.Keys(m.payoutIndex.files)) {
 		if list := m.payoutIndex.files[id]; len(list) > 1 && slices.ContainsFunc(list, func(p *Record) bool { return p.underWay() && !m.taken[p] }) {
-			files[sumOf(list).String()] = payouts.FileOf(list[0].Reference)
+			files[sumOf(list).String()] = m.fileOf(list[0])
 		}
 	}
 	for _, r := range m.pending(debit) {

@@ -10,13 +10,15 @@ import (
 
 // index finds references in the texts of a bank, always in the same order.
 type index struct {
-	records map[string][]*Record // by reference, in lower case and without spaces and dashes
-	files   map[string][]*Record // the payouts of a file of transfers, by its ID in that form
-	lengths []int                // of both, the longest first
+	records  map[string][]*Record // by reference, in lower case and without spaces and dashes
+	files    map[string][]*Record // the payouts of a file of transfers, by its ID in that form
+	cut      map[string][]*Record // by the beginning that MT940 keeps of a longer reference, in that form
+	cutFiles map[string][]string  // the keys of files, by the same beginning of their IDs
+	lengths  []int                // of references and IDs, the longest first
 }
 
-func indexOf(records []*Record) index {
-	x := index{records: map[string][]*Record{}, files: map[string][]*Record{}}
+func (m *matcher) indexOf(records []*Record) index {
+	x := index{records: map[string][]*Record{}, files: map[string][]*Record{}, cut: map[string][]*Record{}, cutFiles: map[string][]string{}}
 	add := func(to map[string][]*Record, name string, r *Record) {
 		if name = bare(name); name == "" {
 			return
@@ -30,7 +32,14 @@ func indexOf(records []*Record) index {
 		if typed, err := url.PathUnescape(r.name()); err == nil && typed != r.name() { // it is in another alphabet
 			add(x.records, typed, r)
 		}
-		add(x.files, payouts.FileOf(r.Reference), r)
+		id := m.fileOf(r)
+		if short := shortened(id); short != "" && x.files[bare(id)] == nil {
+			x.cutFiles[short] = append(x.cutFiles[short], bare(id))
+		}
+		add(x.files, id, r)
+		if short := shortened(r.Reference); short != "" {
+			x.cut[short] = append(x.cut[short], r)
+		}
 	}
 	slices.SortFunc(x.lengths, func(a, b int) int { return b - a })
 	return x
@@ -60,6 +69,31 @@ func (x index) find(texts []string) (records []*Record, files [][]*Record) {
 		}
 	}
 	return records, files
+}
+
+// shortened returns the beginning that MT940 keeps of a name, without spaces and dashes, or "" if it keeps all.
+func shortened(name string) string {
+	if letters := []rune(name); len(letters) > payouts.ShortField {
+		return bare(string(letters[:payouts.ShortField]))
+	}
+	return ""
+}
+
+// findCut returns the records and the files whose beginning is a whole text of a movement, or the name that it mentions.
+func (x index) findCut(r *Result, mentioned string) (records []*Record, files [][]*Record) {
+	for _, text := range append([]string{mentioned}, r.Texts...) {
+		short := bare(text)
+		if text == r.Party || short == "" {
+			continue
+		}
+		for _, id := range x.cutFiles[short] {
+			files = append(files, x.files[id])
+		}
+		if records = x.cut[short]; len(records)+len(files) > 0 {
+			return records, files
+		}
+	}
+	return nil, nil
 }
 
 // spaced is a text in lower case without its spaces and dashes.

@@ -20,8 +20,11 @@ const noRecord = "this program made the reference, but the cluster has no record
 // payoutOf matches the words of this program before the owner of an account, in the text for a recipient.
 var payoutOf = regexp.MustCompile(`(?i)\bpayout of `)
 
-// namedOwner returns the account that the text of a payout names, or "".
+// namedOwner returns the account that the text of a payout or the reference of a claim names, or "".
 func (m *matcher) namedOwner(r *Result) string {
+	if name, known := m.Pairs.ClaimOf(payouts.Mentioned(r.Order + " " + r.Text)); known {
+		return string(treasury.Provider(name.Provider))
+	}
 	at := payoutOf.FindStringIndex(r.Text)
 	if at == nil {
 		return ""
@@ -66,7 +69,7 @@ func (m *matcher) findLost() {
 			continue
 		}
 		switch others, back := m.relatedTo(r); {
-		case r.Batch || payouts.FileOf(r.lost) == "":
+		case r.Batch || !payouts.IsReference(r.lost):
 			r.Next = fromNotification
 		case others == 1 && back != nil:
 			r.settle(Foreign, "a payout without a record that came back on "+day(back.Date)+", so nothing is to be recorded", "")
@@ -95,15 +98,14 @@ func (m *matcher) relatedTo(r *Result) (others int, back *Result) {
 
 // proposeLost finds the record for the debit of a lost payout. alone says that no other movement may take it back.
 func (m *matcher) proposeLost(r *Result, alone bool) {
-	payee := strings.Trim(fmt.Sprintf("%.100s, %s", words.Line(r.Party), r.IBAN), ", ")
-	p := &Record{Reference: r.lost, Account: m.ownerOf(r), Amount: r.Amount, Payee: cmp.Or(payee, "not on the statement")}
+	p := &Record{Reference: r.lost, Account: m.ownerOf(r), Amount: r.Amount, Payee: payeeOf(r)}
 	r.Next = m.lostCommand(p, treasury.Paid)
 	w := m.doubted(r, p.Account)
 	switch {
 	case !alone:
 		r.Reason += ", and another movement may take it back or repeat it"
 		return
-	case w == nil:
+	case w == nil || payouts.IsClaim(r.lost): // the payment of a claim has no request
 	case w.Reference != "":
 		r.Next = fmt.Sprintf("it may repeat the payout %q. If the bank has not paid that, this comes first: %s", w.Reference, resultCommand(w, treasury.Failed))
 		return
@@ -120,6 +122,11 @@ func (m *matcher) proposeLost(r *Result, alone bool) {
 		r.Outcome, r.Lost = 0, false
 		r.change(p, treasury.Paid, "it was lost in a recovery", r.Next)
 	}
+}
+
+// payeeOf returns the recipient of a debit as an address.
+func payeeOf(r *Result) string {
+	return cmp.Or(strings.Trim(fmt.Sprintf("%.100s, %s", words.Line(r.Party), r.IBAN), ", "), "not on the statement")
 }
 
 // doubted returns a withdrawal that was open at the recovery and that a lost payout may have paid, or nil. It prefers

@@ -1,7 +1,9 @@
 package matching
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"math/big"
 	"slices"
 	"time"
@@ -61,6 +63,11 @@ type Ledger struct {
 	Addresses map[string]string
 	Unsent    []*Record
 	Proposed  map[string][]Proposal
+	// Files has the ID of the file for each payment of a claim, by its normal reference. Pairs finds its company.
+	Files map[string]string
+	Pairs payouts.Pairs
+	// Balances are the money that the treasury and each payer can spend.
+	Balances map[string]*big.Int
 	// RecordLost also records the lost payouts whose accounts are clear.
 	RecordLost bool
 	// Expected reports whether the statement should have a record, because both are of the same period. It may be nil.
@@ -191,6 +198,7 @@ func newMatcher(l Ledger) *matcher {
 		byReference: map[string][]*Record{}, byAmount: map[string][]*Record{}, corrections: map[string][]*Record{},
 		named: map[int]map[string]*Record{credit: {}, debit: {}, 0: {}}, owners: map[string][]string{}, fees: map[string]int{},
 	}
+	m.Balances = maps.Clone(l.Balances)
 	for account, address := range l.Addresses {
 		m.addOwner(account, address)
 	}
@@ -215,8 +223,13 @@ func newMatcher(l Ledger) *matcher {
 			m.byReference[family] = append(m.byReference[family], r)
 		}
 	}
-	m.depositIndex, m.payoutIndex = indexOf(m.deposits), indexOf(m.payouts)
+	m.depositIndex, m.payoutIndex = m.indexOf(m.deposits), m.indexOf(m.payouts)
 	return m
+}
+
+// fileOf returns the ID of the file or list of a payout, or "".
+func (m *matcher) fileOf(p *Record) string {
+	return cmp.Or(payouts.FileOf(p.Reference), m.Files[normal(p.Reference)])
 }
 
 // The signs of movements.

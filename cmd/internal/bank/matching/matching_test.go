@@ -306,7 +306,7 @@ func TestPayouts(t *testing.T) {
 }
 
 func TestReferencesInTexts(t *testing.T) {
-	x := indexOf(records{deposit("bank 21", "", 1), deposit("bank 22", "", 1), deposit("bank 23", "", 1), deposit("2", "", 1), deposit("x", "", 1)})
+	x := new(matcher).indexOf(records{deposit("bank 21", "", 1), deposit("bank 22", "", 1), deposit("bank 23", "", 1), deposit("2", "", 1), deposit("x", "", 1)})
 	found, _ := x.find([]string{"bank21 bank-22 ba nk23 boxes 2026, bank 211"})
 	if len(found) != 3 || found[0].Reference != "bank 21" || found[2].Reference != "bank 23" {
 		t.Errorf("found %d: %+v", len(found), found)

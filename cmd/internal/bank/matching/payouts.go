@@ -101,8 +101,9 @@ func (m *matcher) rejected(r *Result) []*Record {
 	switch {
 	case len(list) > 0:
 	case payouts.Mentioned(r.Order+" "+r.File) != "":
-		r.lost = strings.ToUpper(payouts.Mentioned(r.Order))
-		r.settle(Open, "the bank has rejected a transfer of this program"+r.because()+", and no payout has its reference", "ask the bank which one it is")
+		r.lost = payouts.Mentioned(r.Order)
+		r.settle(Open, "the bank has rejected a transfer of this program"+r.because()+", and no payout has its reference",
+			"ask the bank which transfers it means, and record each result: tallyvault treasury record-payout --help")
 	default:
 		r.settle(Foreign, "the bank has rejected a transfer, and no payout has its reference", "")
 	}
@@ -116,22 +117,32 @@ func (m *matcher) payoutsOf(r *Result, unpaid func(*Record) bool) []*Record {
 	if exact := m.payoutIndex.records[bare(r.Order)]; exact != nil {
 		named = exact
 	}
+	own := payouts.Mentioned(r.Order + " " + strings.Join(r.Texts, " "))
+	single, cut := payouts.IsReference(own), false
+	if len(named) == 0 && !single {
+		var cutFiles [][]*Record
+		named, cutFiles = m.payoutIndex.findCut(r, own)
+		files, cut = append(files, cutFiles...), len(named)+len(cutFiles) > 0
+	}
 	var candidates [][]*Record
 	for _, p := range named {
 		candidates = append(candidates, []*Record{p})
 	}
-	own := strings.ToUpper(payouts.Mentioned(r.Order + " " + strings.Join(r.Texts, " ")))
-	if r.Batch || len(named) == 0 && payouts.FileOf(own) == "" { // a lost transfer is not the sum of the others in its file
+	if r.Batch || cut || len(named) == 0 && !single { // a lost transfer is not the sum of the others in its file
 		for _, file := range files {
 			candidates = append(candidates, file, slices.DeleteFunc(slices.Clone(file), unpaid))
 		}
 	}
-	for _, list := range candidates {
-		if sumOf(list).CmpAbs(r.Amount) == 0 {
-			return list
-		}
+	fitting := slices.DeleteFunc(slices.Clone(candidates), func(list []*Record) bool { return sumOf(list).CmpAbs(r.Amount) != 0 })
+	if cut && slices.ContainsFunc(fitting, func(list []*Record) bool { return !slices.Equal(list, fitting[0]) }) {
+		return r.ambiguous(slices.Concat(fitting...))
+	}
+	if len(fitting) > 0 {
+		return fitting[0]
 	}
 	switch {
+	case cut && len(named) > 1:
+		return r.ambiguous(named)
 	case len(candidates) > 0 && (own != "" || r.Amount.Sign() == debit && len(candidates[0][0].Reference) > shortReference || r.Reversal && r.Amount.Sign() == credit):
 		return m.otherAmount(r, candidates[0])
 	case own != "" && r.Amount.Sign() == credit:
@@ -144,12 +155,19 @@ func (m *matcher) payoutsOf(r *Result, unpaid func(*Record) bool) []*Record {
 	return nil
 }
 
+// ambiguous asks for a decision on a movement whose cut reference fits several payouts.
+func (r *Result) ambiguous(list []*Record) []*Record {
+	r.settle(Open, fmt.Sprintf("its reference is cut, and fits several payouts, such as %q and %q", list[0].Reference, list[len(list)-1].Reference),
+		"download a statement with the whole references, such as camt.053, or record each result: tallyvault treasury record-payout --help")
+	return list
+}
+
 // otherAmount asks for a decision on a movement with the reference of payouts and another amount, unless the
 // admins have recorded its result. The rest is then a fee.
 func (m *matcher) otherAmount(r *Result, list []*Record) []*Record {
 	p, name, result := list[0], list[0].Reference, treasury.Paid
 	if len(list) > 1 {
-		name = payouts.FileOf(name)
+		name = m.fileOf(p)
 	}
 	if r.Amount.Sign() == credit {
 		result = treasury.Failed

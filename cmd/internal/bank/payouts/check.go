@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
@@ -22,6 +23,7 @@ type Finding struct {
 	Holds bool   // the transfer must wait; otherwise the fact is only named
 	Cause string // a clause
 	Next  string // sentences, or ""
+	New   bool   // it is the mark NEW, which tables of transfers have too
 
 	inList string // the cause in a line that has the account already
 }
@@ -41,6 +43,11 @@ func (b Books) Check(rows []fsm.PayoutRow) []Finding {
 		}
 	}
 	return b.check(list)
+}
+
+// Cautions returns the findings on transfers that are ready.
+func (b Books) Cautions(ready []Transfer) []Finding {
+	return b.check(words.Each(ready, func(t Transfer) api.Withdrawal { return t.Withdrawal }))
 }
 
 // Unrequested returns the withdrawal that a payout without a request makes. It has neither an id nor a state yet.
@@ -138,7 +145,7 @@ func (b Books) cautions(w api.Withdrawal) (found []Finding) {
 		found = append(found, Finding{Cause: transfer + ": its owner is SUSPENDED", Next: "Read why before you pay: tallyvault explain " + phrase.Quote(w.Account)})
 	}
 	if w.NewAddress {
-		found = append(found, Finding{Cause: transfer + ": " + NewMark(w)})
+		found = append(found, Finding{Cause: transfer + ": " + NewMark(w), New: true})
 	}
 	if NotSent(w) {
 		found = append(found, Finding{Cause: transfer + ": NOT SENT before a recovery", Next: "Its owner may have cancelled it in the lost part: ask her before you pay."})

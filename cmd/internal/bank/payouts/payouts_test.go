@@ -28,7 +28,7 @@ func TestPlan(t *testing.T) {
 		withdrawal(8, "requested", "1", "DE89 3704 0044 0532 0130 00", ""),
 	}
 	list[0].DisplayName = "Sunny Side"
-	ready, apart := Plan(list, Bank{Money: euro, Own: "DE89370400440532013000"})
+	ready, apart := Plan(list, Bank{Books: Books{Money: euro}, Own: "DE89370400440532013000"})
 	got := ""
 	for _, r := range append(ready, apart...) {
 		got += fmt.Sprintln(r.Withdrawal.ID[63:], r.To.Name, r.Cents, r.Problem)
@@ -45,10 +45,10 @@ func TestPlan(t *testing.T) {
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
-	if ready, _ := Plan(list[:5], Bank{Money: euro, Retry: true}); len(ready) != 3 {
+	if ready, _ := Plan(list[:5], Bank{Books: Books{Money: euro}, Retry: true}); len(ready) != 3 {
 		t.Errorf("with --retry: %d", len(ready))
 	}
-	if ready, apart := Plan(list, Bank{Money: phrase.Money{Symbol: "EUR"}, Retry: true}); len(ready) != 0 || len(apart) != 8 {
+	if ready, apart := Plan(list, Bank{Books: Books{Money: phrase.Money{Symbol: "EUR"}}, Retry: true}); len(ready) != 0 || len(apart) != 8 {
 		t.Errorf("without cents: %d and %d", len(ready), len(apart))
 	}
 }
@@ -73,7 +73,7 @@ func TestPlanByHand(t *testing.T) {
 		withdrawal(2, "requested", "5", "株式会社, TR33 0006 1005 1978 6457 8413 26", ""), withdrawal(3, "requested", "5", "Bob, London SE10 9NN, 20-00-00 55779911", ""),
 		withdrawal(4, "requested", "5", "AT62 1904 3002 3457 3201", ""), withdrawal(5, "failed", "5", "by post", "wire 1"), withdrawal(6, "requested", "5", "Return of B1", ""),
 	}
-	if ready, apart := Plan(list, Bank{Money: phrase.Money{Symbol: "JPY"}, ByHand: true}); len(ready) != 3 || len(apart) != 3 {
+	if ready, apart := Plan(list, Bank{Books: Books{Money: phrase.Money{Symbol: "JPY"}}, ByHand: true}); len(ready) != 3 || len(apart) != 3 {
 		t.Errorf("%+v\n%+v", ready, apart)
 	}
 	id := NewListID(time.Date(2026, 12, 23, 22, 0, 0, 0, time.UTC), 0x3f9a)
@@ -84,7 +84,8 @@ func TestPlanByHand(t *testing.T) {
 
 func TestPlanOutsideTheEEA(t *testing.T) {
 	list := []api.Withdrawal{withdrawal(1, "requested", "5", "Alpen AG, CH93 0076 2011 6238 5295 7", ""), withdrawal(2, "requested", "5", "AT61 1904 3002 3457 3201", "")}
-	for bank, want := range map[*Bank]int{{Money: euro}: 0, {Money: euro, NoAddress: true}: 1, {Money: euro, NoAddress: true, Own: "GB29NWBK60161331926819"}: 2} {
+	books := Books{Money: euro}
+	for bank, want := range map[*Bank]int{{Books: books}: 0, {Books: books, NoAddress: true}: 1, {Books: books, NoAddress: true, Own: "GB29NWBK60161331926819"}: 2} {
 		if _, apart := Plan(list, *bank); len(apart) != want || want > 0 && !strings.Contains(apart[0].Problem, "--holder-address") {
 			t.Errorf("%+v: %+v", bank, apart)
 		}

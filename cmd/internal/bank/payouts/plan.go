@@ -1,10 +1,3 @@
-// Package payouts plans the bank transfers of a committee: as a file for its bank, or as a list.
-//
-// The transfers of one file are recorded by one command. Each has a reference that begins with the ID of
-// the file: TV-20261223-221530-3F9A-0001. The cluster accepts a reference once, and no second one while the
-// first has no result. So nothing is paid twice, even if a step is repeated or interrupted. The ID has the
-// time at which the references were made, and everything else in the file is in the cluster, so the same file
-// can be written again. Four random digits keep two admins apart who pay in the same second.
 package payouts
 
 import (
@@ -25,36 +18,40 @@ type Transfer struct {
 	Withdrawal api.Withdrawal
 	To         sepa.Recipient
 	Cents      uint64
-	Text       string // for the recipient
+	Text       string // for the recipient; it begins with the reference
 	Problem    string // why no file for the bank can contain it
+
+	held Finding // the problem, if it is a fact of the books
 }
 
-// Bank is what a plan needs to know besides the withdrawals.
+// Bank is what a plan needs to know besides its candidates.
 type Bank struct {
-	Money phrase.Money
+	Books
 	Own   string // IBAN of the committee, or ""
 	Retry bool   // also repeat transfers that failed, and make those that were not sent before a recovery
 	// ByHand plans a list from which people make the transfers, in any currency and to any kind of account.
 	ByHand    bool
 	NoAddress bool // the postal address of the committee is not known
-	// Overdrawn has the id of a debit that waits for the admins' delay, by each account that will owe it.
-	Overdrawn map[string]string
 }
 
-// Plan returns the withdrawals that wait for a transfer, the oldest first, and apart from them those
-// that need somebody. A bank accepts all that are ready, so one recipient never blocks the others.
-func Plan(list []api.Withdrawal, bank Bank) (ready, apart []Transfer) {
-	for _, w := range list {
-		t := bank.NewTransfer(w)
+// Plan returns the candidates that can be transferred, the oldest first, and apart from them those that need somebody.
+// A bank accepts all that are ready, so one recipient never blocks the others. A candidate is an open withdrawal, or
+// one from [Books.Unrequested].
+func Plan(candidates []api.Withdrawal, bank Bank) (ready, apart []Transfer) {
+	list := slices.SortedStableFunc(slices.Values(candidates), func(a, b api.Withdrawal) int { return cmp.Compare(a.Requested.At, b.Requested.At) })
+	held := map[int]Finding{}
+	for _, f := range bank.check(list) {
+		if f.Holds {
+			held[f.Row] = f
+		}
+	}
+	for i, w := range list {
+		t := bank.newTransfer(w)
 		switch {
 		case IsCorrection(w.Payee):
 			t.Problem = `it corrects a deposit, so make no transfer: see "Correct a deposit" in runbooks/accounting.md`
-		case w.AccountOwes != "":
-			t.Problem = fmt.Sprintf("its account owes %s for a debit, or for a payout that a recovery has lost", bank.Money.Amount(w.AccountOwes))
-		case bank.Overdrawn[w.Account] != "":
-			t.Problem = fmt.Sprintf("its account cannot cover the debit %.12s, which waits for the admins' delay", bank.Overdrawn[w.Account])
-		case w.Registered != "" && !treasury.AccountID(w.Account).IsPaidTo(w.Payee, w.Registered):
-			t.Problem = fmt.Sprintf("the admins have registered another account, %+q", w.Registered)
+		case held[i].Holds:
+			t.Problem, t.held = held[i].inList, held[i]
 		case t.Problem != "" || w.State != treasury.Failed.String() || bank.Retry:
 		case NotSent(w):
 			t.Problem = "not sent: it was open at a recovery, and may have been cancelled in the lost part. Recall it, or ask its owner and use --retry"
@@ -67,19 +64,25 @@ func Plan(list []api.Withdrawal, bank Bank) (ready, apart []Transfer) {
 			apart = append(apart, t)
 		}
 	}
-	for _, l := range [][]Transfer{ready, apart} {
-		slices.SortFunc(l, func(a, b Transfer) int {
-			return cmp.Or(cmp.Compare(a.Withdrawal.Requested.At, b.Withdrawal.Requested.At), cmp.Compare(a.Withdrawal.ID, b.Withdrawal.ID))
-		})
-	}
 	return ready, apart
+}
+
+// SetText sets the text of a recorded transfer for its recipient.
+func (t *Transfer) SetText(text string) { t.Text = t.Withdrawal.Reference + " " + text }
+
+// Why returns the reason for which a transfer is apart, with the next step.
+func (t Transfer) Why() string {
+	if t.held.Holds {
+		return t.held.String()
+	}
+	return t.Problem + "."
 }
 
 // NotSent reports whether a withdrawal has failed in a recovery, without any transfer.
 func NotSent(w api.Withdrawal) bool { return w.State == treasury.Failed.String() && w.Reference == "" }
 
-// NewTransfer reads the recipient of a withdrawal.
-func (b Bank) NewTransfer(w api.Withdrawal) Transfer {
+// newTransfer reads the recipient of a withdrawal.
+func (b Bank) newTransfer(w api.Withdrawal) Transfer {
 	t := Transfer{Withdrawal: w}
 	to, err := sepa.FindRecipient(w.Payee)
 	if err != nil && (!b.ByHand || IsMistyped(w.Payee)) {
@@ -93,7 +96,7 @@ func (b Bank) NewTransfer(w api.Withdrawal) Transfer {
 	if t.Cents, err = strconv.ParseUint(w.Amount, 10, 64); err != nil {
 		t.Cents = sepa.MaxCents + 1
 	}
-	switch err := t.Order(Reference("", 0)).Check(); {
+	switch err := t.order(Reference("", 0)).Check(); {
 	case !b.ByHand && !Euros(b.Money):
 		t.Problem = "SEPA transfers euros only"
 	case !b.ByHand && err != nil:
@@ -114,8 +117,8 @@ func IsMistyped(address string) bool {
 	})
 }
 
-// Order returns the transfer as it is in a file for the bank.
-func (t Transfer) Order(reference string) sepa.Transfer {
+// order returns the transfer as it is in a file for the bank.
+func (t Transfer) order(reference string) sepa.Transfer {
 	return sepa.Transfer{Reference: reference, To: t.To, Cents: t.Cents, Text: t.Text}
 }
 

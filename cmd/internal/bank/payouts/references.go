@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -66,11 +67,28 @@ const (
 	listTime = "060102"
 )
 
+// ClaimPrefix begins the references of claims, and the IDs of their files.
+const ClaimPrefix = "TVC"
+
+// ShortField is the length of the field for a reference in MT940.
+const ShortField = 16
+
+// The grammar of all names that this program gives to a bank. The package's documentation has an example of each.
+const (
+	fileForm      = `TV-([0-9]{8}-[0-9]{6})-[0-9A-F]{4}`
+	listForm      = `TV[0-9]{6}[0-9A-F]{4}`
+	claimFileForm = `TVC-[0-9A-F]{24}`
+	claimForm     = `TVC([0-9]{2})(0[1-9]|1[0-2])([0-9A-F]{8})-[0-9]{2}`
+	// cutForms are the first [ShortField] characters of these. Those of a list's reference mention its ID.
+	cutForms = `TV-[0-9]{8}-[0-9]{4}|TVC-[0-9A-F]{12}|TVC[0-9]{4}[0-9A-F]{8}`
+)
+
 var (
-	validID   = regexp.MustCompile(`^TV-([0-9]{8}-[0-9]{6})-[0-9A-F]{4}$`)
-	validList = regexp.MustCompile(`^TV[0-9]{6}[0-9A-F]{4}$`)
-	// anyID matches both in a text, with the number of a transfer.
-	anyID = regexp.MustCompile(`(?i)\bTV(-[0-9]{8}-[0-9]{6}-|[0-9]{6})[0-9A-F]{4}(-[0-9]{4})?\b`)
+	validID        = regexp.MustCompile(`^` + fileForm + `$`)
+	validList      = regexp.MustCompile(`^` + listForm + `$`)
+	validClaimFile = regexp.MustCompile(`^` + claimFileForm + `$`)
+	validClaim     = regexp.MustCompile(`^` + claimForm + `$`)
+	anyName        = regexp.MustCompile(`\b((` + fileForm + `|` + listForm + `)(-[0-9]{4})?|` + claimFileForm + `|` + claimForm + `|` + cutForms + `)\b`)
 )
 
 // NewID returns the ID of a file of transfers.
@@ -87,8 +105,24 @@ func NewListID(now time.Time, random uint16) string {
 // IsList reports whether an ID is that of a list.
 func IsList(id string) bool { return validList.MatchString(strings.ToUpper(id)) }
 
-// Mentioned returns the first ID or reference of this program in a text, or "".
-func Mentioned(text string) string { return anyID.FindString(text) }
+// IsClaimFile reports whether an ID is that of a file with the payments of claims.
+func IsClaimFile(id string) bool { return validClaimFile.MatchString(strings.ToUpper(id)) }
+
+// IsClaim reports whether a reference is that of a claim's payment.
+func IsClaim(reference string) bool { return validClaim.MatchString(strings.ToUpper(reference)) }
+
+// IsReference reports whether a name of this program is the whole reference of one transfer.
+func IsReference(name string) bool { return FileOf(name) != "" || IsClaim(name) }
+
+// Mentioned returns the first reference of this program in a text, in upper case. Without one, it returns the first
+// ID or beginning of a name, or "".
+func Mentioned(text string) string {
+	names := anyName.FindAllString(strings.ToUpper(text), -1)
+	if len(names) == 0 {
+		return ""
+	}
+	return names[max(0, slices.IndexFunc(names, IsReference))]
+}
 
 // TimeOf returns the time of an ID.
 func TimeOf(id string) (at time.Time, err error) {
@@ -105,7 +139,7 @@ func TimeOf(id string) (at time.Time, err error) {
 // Reference returns the reference of a transfer, counted from 0.
 func Reference(id string, i int) string { return fmt.Sprintf("%s-%04d", id, i+1) }
 
-// FileOf returns the ID of the file or list to which a reference belongs, or "".
+// FileOf returns the ID of the file or list with which a reference begins, or "". [InFiles] also knows those of claims.
 func FileOf(reference string) string {
 	i := strings.LastIndexByte(reference, '-')
 	if i < 0 {

@@ -47,10 +47,10 @@ func TestWithdrawalsThatWereNotSentNeedRetry(t *testing.T) {
 	const account = "Sun, AT61 1904 3002 3457 3201"
 	list := []api.Withdrawal{withdrawal(1, "failed", "8000", account, ""), withdrawal(2, "requested", "5", account, "")}
 	list[1].Registered = "AT48 3200 0000 1234 5864"
-	if ready, apart := Plan(list, Bank{Money: euro}); len(ready) != 0 || !strings.Contains(apart[0].Problem, "registered another account") || !strings.HasPrefix(apart[1].Problem, "not sent") {
+	if ready, apart := Plan(list, Bank{Books: Books{Money: euro}}); len(ready) != 0 || !strings.Contains(apart[0].Problem, "registered another account") || !strings.HasPrefix(apart[1].Problem, "not sent") {
 		t.Errorf("ready %v, apart %v", ready, apart)
 	}
-	if ready, apart := Plan(list, Bank{Money: euro, Retry: true}); len(ready) != 1 || ready[0].Cents != 8000 || len(apart) != 1 {
+	if ready, apart := Plan(list, Bank{Books: Books{Money: euro}, Retry: true}); len(ready) != 1 || ready[0].Cents != 8000 || len(apart) != 1 {
 		t.Errorf("with retry: ready %v, apart %v", ready, apart)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"lukechampine.com/uint128"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/strict"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -18,6 +19,27 @@ func Terms(w api.Withdrawal) (fsm.PaymentTerms, error) {
 		return fsm.PaymentTerms{}, fmt.Errorf("the amount of withdrawal %s is %q: %w", w.ID, w.Amount, err)
 	}
 	return fsm.PaymentTerms{Account: w.Account, Amount: amount, Payee: w.Payee}, nil
+}
+
+// Rows returns the rows of a command that records transfers. A withdrawal gets its reference from the ID of its file
+// or list. A payment without a request has its own.
+func Rows(id string, list []Transfer) ([]fsm.PayoutRow, error) {
+	rows := make([]fsm.PayoutRow, len(list))
+	for i, t := range list {
+		terms, err := Terms(t.Withdrawal)
+		if err != nil {
+			return nil, err
+		}
+		rows[i] = fsm.PayoutRow{Reference: t.Withdrawal.Reference, PaymentTerms: terms}
+		if t.Withdrawal.ID == "" {
+			continue
+		}
+		rows[i].Reference = Reference(id, i)
+		if rows[i].Withdrawal, err = envelope.ParseIdentity(t.Withdrawal.ID); err != nil {
+			return nil, fmt.Errorf("the node describes a withdrawal wrongly: %w", err)
+		}
+	}
+	return rows, nil
 }
 
 // spare is the part of a command that is not for its list: the header and the signatures of many admins.

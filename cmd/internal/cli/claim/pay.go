@@ -1,24 +1,20 @@
 package claim
 
 import (
-	"cmp"
-	"crypto/sha256"
+	"errors"
 	"fmt"
-	"net/url"
-	"os"
 	"slices"
-	"time"
 
 	"github.com/urfave/cli/v2"
-	"lukechampine.com/uint128"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	clitreasury "github.com/tallyvault/tallyvault/cmd/internal/cli/treasury"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
-	"github.com/tallyvault/tallyvault/cmd/internal/table"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -39,7 +35,9 @@ command and the others approve it. Then write the list, and make each transfer o
    tallyvault claim pay --month 2026-11 --out transfers.csv
 
 If all keys are at hand, give --key for each, --submit and --out. A claim that is still open is left
-out, and the exit status is 1.`,
+out, and the exit status is 1. So is one whose money a waiting debit takes, or whose account is
+being replaced. A SEPA file has all transfers of one command, and always the same ID. If the claims
+are in several files, the newest is written, and the others are named.`,
 		Flags: append(slices.DeleteFunc(flags, func(f cli.Flag) bool { return f.Names()[0] == "out" || f.Names()[0] == "dry-run" }), shell.OutFlag("the transfers")),
 		Before: shell.NeedsAnd(func(c *cli.Context) error {
 			switch part := c.Int("part"); {
@@ -56,154 +54,116 @@ out, and the exit status is 1.`,
 	}
 }
 
-func pay(r *run) error {
-	claims, err := r.claims()
-	if err != nil {
-		return err
-	}
-	rows, left, err := r.payouts(claims)
-	if err != nil {
-		return err
-	}
-	signs, out := r.c.Bool("post") || r.c.Bool("submit") || r.c.Bool("check"), r.c.String("out")
-	if _, err := os.Lstat(out); err == nil && signs && len(rows) > 0 {
-		return shell.WithAdvice(fmt.Errorf("%s exists already and is not overwritten", out), "Name another file. Nothing was signed.")
-	}
-	bank, err := r.bank(rows)
-	if err != nil {
-		return err
-	}
-	if !signs {
-		for _, p := range rows {
-			left = append(left, fmt.Sprintf("%s: the admins have not approved %s yet; propose it with --post, or find it with tallyvault command list", p.Account, r.money.Amount(p.Amount.String())))
-		}
-		rows = nil
-	}
-	if len(rows) > 0 {
-		err = r.record(rows)
-	}
-	if out != "" && !r.c.Bool("check") && (err == nil || r.c.Bool("submit")) { // some of the transfers may be recorded
-		err = cmp.Or(err, r.writeTransfers(rows, bank))
-	} else if err == nil && len(rows) == 0 {
-		r.say("Nothing is to be signed.\n")
-	}
-	if err == nil && len(left) > 0 {
-		err = fmt.Errorf("not paid:\n%s", listed(left))
-	}
-	return err
-}
-
-// payouts returns the payments that are due, and the reason for each claim that must wait.
-func (r *run) payouts(claims []api.Claim) (rows []fsm.PayoutRow, left []string, err error) {
-	accounts, err := readAll(r, api.GetAccounts, nil)
-	part := cmp.Or(r.c.Int("part"), 1)
-	for _, c := range claims {
-		p := fsm.PayoutRow{Reference: nameOf(c).Reference(part), PaymentTerms: fsm.PaymentTerms{Account: string(treasury.Provider(c.Provider))}}
-		if i := slices.IndexFunc(accounts, func(a api.Account) bool { return a.Account == p.Account }); i >= 0 {
-			p.Payee = accounts[i].PayoutAddress
-		}
-		p.Amount, _ = uint128.FromString(c.Payable) // zero for anything else
-		taken := slices.ContainsFunc(c.Payments, func(made api.ClaimPayment) bool { return made.Part == part })
-		switch decided := slices.Contains([]string{api.ClaimPayable, api.ClaimSent, api.ClaimPaid, api.ClaimClosed}, c.Stage); {
-		case slices.ContainsFunc(c.Payments, func(made api.ClaimPayment) bool { return made.State == treasury.Failed.String() }):
-			left = append(left, c.Name()+": a transfer has failed, and is made again with tallyvault treasury payouts --retry --post")
-		case taken && r.c.IsSet("part"), decided && p.Amount.IsZero():
-			r.say("%s: %s\n", c.Name(), c.Sentence)
-		case !decided && p.Amount.IsZero():
-			left = append(left, c.Name()+": "+c.Sentence)
-		case !decided && !r.c.IsSet("part"):
-			left = append(left, fmt.Sprintf("%s: %s --part %d pays the %s that are released.", c.Name(), c.Sentence, len(c.Payments)+1, r.money.Amount(c.Payable)))
-		case taken:
-			left = append(left, fmt.Sprintf("%s: a rest of %s takes --part %d", c.Name(), r.money.Amount(c.Payable), c.Payments[len(c.Payments)-1].Part+1))
-		case p.Payee == "":
-			left = append(left, fmt.Sprintf("%s: %s has no registered account, or your key may not read it; see tallyvault account set --help", c.Name(), c.Provider))
-		default:
-			r.plans("%s: %s, with reference %s", c.Name(), r.money.Amount(c.Payable), p.Reference)
-			if c.Returned > 0 {
-				r.plans("  without %s that %s has not sent again", count(int(c.Returned), "rejected row"), c.Provider)
-			}
-			rows = append(rows, p)
-		}
-	}
-	return rows, left, err
-}
-
-// paying is the bank of the committee. Only a file for the bank needs its account.
+// paying is a run of claim pay.
 type paying struct {
-	payouts.Bank
-	from sepa.Account
+	*run
+	claims []api.Claim
+	left   []string // the reason for each claim that is not paid
 }
 
-// bank checks before anybody signs that the bank can make all transfers.
-func (r *run) bank(rows []fsm.PayoutRow) (b paying, err error) {
-	if b.Bank = (payouts.Bank{Money: r.money, ByHand: !r.c.IsSet("format"), NoAddress: r.c.String("holder-address") == ""}); !b.ByHand {
-		if b.from, err = clitreasury.PayingAccount(r.c); err != nil {
-			return b, err
-		}
-		b.Own = b.from.IBAN
+func pay(r *run) (err error) {
+	p := &paying{run: r}
+	if p.claims, err = r.claims(); err != nil {
+		return err
 	}
-	for _, p := range rows {
-		if t := b.NewTransfer(api.Withdrawal{Account: p.Account, Amount: p.Amount.String(), Payee: p.Payee}); t.Problem != "" {
-			r.problem(0, "no transfer to %+q is possible: %s", p.Payee, t.Problem)
-		}
+	switch {
+	case r.c.Bool("post") || r.c.Bool("check"):
+		err = p.propose()
+	case r.c.Bool("submit"):
+		err = clitreasury.Payment{Plan: p.plan, Write: p.write}.Submit(r.c)
+	default:
+		err = p.writeApproved()
 	}
-	return b, r.refusal()
-}
-
-// record signs the payments. --out is not for the command.
-func (r *run) record(rows []fsm.PayoutRow) error {
-	var parts [][]fsm.PayoutRow
-	for rest := rows; len(rest) > 0; rest = rest[len(parts[len(parts)-1]):] {
-		parts = append(parts, payouts.Fitting(shell.FirstRows(r.c, rest)))
-	}
-	left, err := signing.RunBatch(r.c, "payout", len(parts), func(i int, h fsm.ThresholdHeader) any { return &fsm.Payout{ThresholdHeader: h, Payouts: parts[i]} })
-	for _, why := range left {
-		err = cmp.Or(err, fmt.Errorf("not all transfers are recorded: %s", why))
+	if len(p.left) > 0 {
+		return errors.Join(err, fmt.Errorf("not paid:\n%s", listed(p.left)))
 	}
 	return err
 }
 
-// writeTransfers writes the transfers that this run has recorded. Without any, it writes all for which the bank has
-// not answered.
-func (r *run) writeTransfers(recorded []fsm.PayoutRow, bank paying) error {
-	claims, err := r.claims()
-	sent, failed := readAll(r, api.GetWithdrawals, url.Values{"state": {treasury.Sent.String()}})
-	if err != nil || failed != nil {
-		return cmp.Or(err, failed)
+// due returns the transfers that can be recorded, and notes the claims that must wait.
+func (p *paying) due() ([]payouts.Transfer, error) {
+	ctx, cancel := p.step()
+	defer cancel()
+	bank, err := clitreasury.ReadBank(ctx, p.c, p.node)
+	if err != nil {
+		return nil, err
 	}
-	list := table.Sheet{Rows: [][]string{{"Reference", "Amount", "Currency", "Pay to", "IBAN", "Text"}}, Numbers: []string{"Amount"}}
-	file, id := sepa.File{Made: time.Now(), On: time.Now(), From: bank.from}, sha256.New()
-	for _, c := range claims {
-		for _, p := range c.Payments {
-			i := slices.IndexFunc(sent, func(w api.Withdrawal) bool { return w.ID == p.Withdrawal })
-			if i < 0 || r.c.IsSet("part") && p.Part != r.c.Int("part") {
-				continue
-			}
-			if len(recorded) > 0 && !slices.ContainsFunc(recorded, func(row fsm.PayoutRow) bool { return row.Reference == p.Reference }) {
-				r.say("Not in the list: %s of %s, which an earlier run has recorded.\n", p.Reference, c.Name())
-				continue
-			}
-			t := bank.NewTransfer(sent[i])
-			if t.Text = "Claim " + c.Name(); t.Problem != "" {
-				return shell.WithAdvice(fmt.Errorf("%s: no transfer to %+q is possible: %s", c.Name(), sent[i].Payee, t.Problem), "No file was written. Without --format, you get a list for the transfers by hand.")
-			}
-			id.Write([]byte(p.Reference))
-			list.Rows = append(list.Rows, []string{p.Reference, r.money.Plain(p.Amount), r.money.Symbol, sent[i].Payee, t.To.IBAN, t.Text})
-			file.Transfers = append(file.Transfers, t.Order(p.Reference))
+	if bank.ByHand = !p.c.IsSet("format"); !bank.ByHand {
+		if _, err := clitreasury.PayingAccount(p.c); err != nil {
+			return nil, err
 		}
 	}
-	if len(file.Transfers) == 0 {
-		r.say("No transfer waits for the bank, so there is no list.\n")
+	payments := fund.Pay(p.claims, bank.Accounts, p.c.Int("part"), p.money)
+	for _, note := range payments.Notes {
+		p.say("%s\n", note)
+	}
+	ready, apart := payouts.Plan(words.Each(payments.Due, bank.Unrequested), bank)
+	p.left = payments.Left
+	for _, t := range apart {
+		p.left = append(p.left, payouts.Describe(t.Withdrawal, p.money)+": "+t.Why())
+	}
+	return ready, nil
+}
+
+// plan returns the rows of the commands. A file for the bank has the transfers of one command.
+func (p *paying) plan() (commands [][]fsm.PayoutRow, err error) {
+	ready, err := p.due()
+	if err != nil {
+		return nil, err
+	}
+	rest, err := payouts.Rows("", ready)
+	if err != nil {
+		return nil, err
+	}
+	for len(rest) > 0 {
+		if len(commands) == 1 && p.c.IsSet("format") && p.c.IsSet("out") {
+			p.left = append(p.left, phrase.Count(uint64(len(rest)), "further transfer")+": the file is full, so run the command again with another --out")
+			break
+		}
+		rows := payouts.Fitting(shell.FirstRows(p.c, rest))
+		commands, rest = append(commands, rows), rest[len(rows):]
+	}
+	return commands, nil
+}
+
+func (p *paying) propose() error {
+	commands, err := p.plan()
+	if err != nil {
+		return err
+	}
+	if len(commands) == 0 {
+		p.say("Nothing is to be signed.\n")
 		return nil
 	}
-	r.say("%s. Make each once, and begin its text with its reference: the bank's statement confirms it by that.\n", count(len(file.Transfers), "transfer"))
-	if bank.ByHand {
-		return r.write(list)
-	}
-	file.ID = fmt.Sprintf("TVC-%X", id.Sum(nil)[:12]) // so the bank notices the same transfers again
-	text, err := file.XML()
+	return clitreasury.ProposePayouts(p.c, commands)
+}
+
+// writeApproved writes the transfers that the admins have recorded, and notes those that they have not.
+func (p *paying) writeApproved() error {
+	ready, err := p.due()
 	if err != nil {
 		return err
 	}
-	return shell.WriteOutput(r.c, text)
+	for _, t := range ready {
+		p.left = append(p.left, fmt.Sprintf("%s: the admins have not approved %s yet; propose it with --post, or find it with tallyvault command list",
+			t.Withdrawal.Account, p.money.Amount(t.Withdrawal.Amount)))
+	}
+	return p.write(nil)
+}
+
+// write writes the transfers that this run has sent. Without any, it writes all for which the bank has not answered.
+func (p *paying) write(sent []string) error {
+	references := sent
+	for _, c := range p.claims {
+		for _, made := range c.Payments {
+			switch reference := nameOf(c).Reference(made.Part); {
+			case made.State != treasury.Sent.String() || p.c.IsSet("part") && made.Part != p.c.Int("part"):
+			case len(sent) == 0:
+				references = append(references, reference)
+			case !slices.Contains(sent, reference):
+				p.say("Not in the list: %s of %s, which an earlier run has recorded.\n", made.Reference, c.Name())
+			}
+		}
+	}
+	return clitreasury.WriteClaims(p.c, references, p.run.write)
 }

@@ -21,57 +21,187 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// writeBankFileAgain writes the file of transfers that were recorded before.
-func writeBankFileAgain(c *cli.Context) error {
-	id := strings.ToUpper(c.String("again"))
-	if _, err := payouts.TimeOf(id); err != nil {
-		return shell.Usage("--again: %v", err)
-	}
-	from, err := PayingAccount(c)
-	if err != nil {
-		return err
-	}
-	return shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) error {
-		list, err := recordedPayouts(ctx, c, node, id)
-		if err != nil {
+var (
+	errLeftOut     = errors.New("the transfers that are named above are not written")
+	errNotRecorded = errors.New("no transfer is recorded")
+)
+
+// A writer writes recorded transfers to --out: as a file for the bank with --format sepa, and else as a list.
+type writer struct {
+	c    *cli.Context
+	node *client.Client
+	bank payouts.Bank
+	from sepa.Account // only for a file
+	left error        // errLeftOut, once it has named a transfer that waits and is not written
+}
+
+// withWriter does the work of a writer. Its result is errLeftOut if all went well but for some transfers.
+func withWriter(c *cli.Context, work func(context.Context, *writer) error) error {
+	return shell.Connected(func(ctx context.Context, c *cli.Context, node *client.Client) (err error) {
+		w := &writer{c: c, node: node}
+		if w.bank, err = ReadBank(ctx, c, node); err != nil {
 			return err
 		}
-		return writeBankFile(ctx, c, node, from, id, list)
+		w.bank.NoAddress = false // a file without the address is refused whole, and written again with it
+		if w.bank.ByHand = c.String("format") != formatSEPA; !w.bank.ByHand {
+			if w.from, err = PayingAccount(c); err != nil {
+				return err
+			}
+		}
+		if err := work(ctx, w); err != nil {
+			return err
+		}
+		return w.left
 	})(c)
 }
 
-// recordedPayouts is like payoutsOfFile, but refuses an ID without transfers.
-func recordedPayouts(ctx context.Context, c *cli.Context, node *client.Client, id string) ([]api.Payout, error) {
-	list, err := payoutsOfFile(ctx, c, node, id)
-	if err == nil && len(list) == 0 {
-		err = shell.WithAdvice(fmt.Errorf("no transfer of %s is recorded", id), "Perhaps the other admins have not approved it yet: tallyvault command pending")
+// writeAgain writes the file or the list with an ID.
+func writeAgain(c *cli.Context, id string) error {
+	switch _, undated := payouts.TimeOf(id); {
+	case c.String("format") != formatSEPA && !payouts.IsList(id):
+		return shell.Usage("--again writes a file for the bank: add --format sepa. The ID of a list looks like TV2612233F9A")
+	case c.String("format") == formatSEPA && undated != nil && !payouts.IsClaimFile(id):
+		return shell.Usage("--again: %v", undated)
 	}
-	return list, err
+	return withWriter(c, func(ctx context.Context, w *writer) error { return w.writeID(ctx, id) })
 }
 
-// payoutsOfFile returns the recorded transfers of a file, as two nodes state them: a single one could put
-// other bank accounts into the file. Who names only one node with --api trusts it.
-func payoutsOfFile(ctx context.Context, c *cli.Context, node *client.Client, id string) ([]api.Payout, error) {
-	query := url.Values{"reference": {id + "-"}, "limit": {"1000"}}
-	var list, again api.Payouts
-	first, err := node.GetFrom(ctx, string(api.GetPayouts), query, &list)
-	if err != nil {
-		return nil, fmt.Errorf("requesting the transfers of %s: %w", id, err)
+func (w *writer) writeID(ctx context.Context, id string) error {
+	prefix := id + "-"
+	if payouts.IsClaimFile(id) {
+		prefix = payouts.ClaimPrefix
 	}
-	if shell.TrustsOneNode(c) {
-		shell.PrintMessage(c, "Only %s has stated the bank accounts in this file, since --api names no other node.\n", first)
-		return list.Payouts, nil
-	}
-	second, err := node.GetFrom(ctx, string(api.GetPayouts), query, &again, first)
+	list, err := w.recorded(ctx, prefix)
 	if err != nil {
-		return nil, shell.WithAdvice(fmt.Errorf("no second node confirms the bank accounts in %s: %w", id, err),
+		return err
+	}
+	return w.writeFile(ctx, id, list)
+}
+
+// writeFile writes those of some recorded transfers that belong to a file or a list.
+func (w *writer) writeFile(ctx context.Context, id string, all []payouts.Recorded) error {
+	list := slices.DeleteFunc(slices.Clone(all), func(r payouts.Recorded) bool { return r.File != id })
+	if len(list) == 0 {
+		return shell.WithAdvice(fmt.Errorf("%s: %w", id, errNotRecorded), "Perhaps the other admins have not approved it yet: tallyvault command pending")
+	}
+	for _, r := range list {
+		switch _, undated := payouts.TimeOf(id); {
+		case r.Waits():
+		case undated == nil:
+			return fmt.Errorf("the bank has answered for %s, so it has this file already", strings.ToUpper(r.Reference))
+		case w.bank.ByHand:
+			shell.PrintMessage(w.c, "Not in the list: %s, which is %s now.\n", strings.ToUpper(r.Reference), r.Withdrawal.State)
+		default:
+			shell.PrintMessage(w.c, "WARNING: %s has a result, so it is left out, and the bank may have this file already.\n", strings.ToUpper(r.Reference))
+		}
+	}
+	if list = slices.DeleteFunc(list, func(r payouts.Recorded) bool { return !r.Waits() }); len(list) == 0 {
+		return errors.New("the bank has answered for every transfer of " + id)
+	}
+	if w.bank.ByHand {
+		return w.write(ctx, id, list, w.printList)
+	}
+	if !payouts.Euros(w.bank.Money) {
+		return shell.WithAdvice(errors.New("SEPA transfers euros only"), "No file was written. Without --format, you get a list for the transfers by hand.")
+	}
+	return w.write(ctx, id, list, func(ready []payouts.Transfer) error {
+		text, err := payouts.SEPA(id, w.from, ready, time.Now())
+		if err != nil {
+			return err
+		}
+		if w.c.IsSet("again") || payouts.IsClaimFile(id) { // another person than the signers may give it to the bank
+			shell.PrintMessage(w.c, "%s", pendingPayouts{Ready: ready, bank: w.bank}.table())
+		}
+		return shell.WriteOutput(w.c, text)
+	})
+}
+
+// write plans recorded transfers once more, since the books may have changed, and gives those that are ready to put.
+func (w *writer) write(ctx context.Context, name string, list []payouts.Recorded, put func([]payouts.Transfer) error) error {
+	var candidates []api.Withdrawal
+	texts := map[string]string{}
+	for _, r := range list {
+		text, err := "Claim "+r.Claim.String(), error(nil)
+		if r.Claim.Provider == "" {
+			if text, err = textForRecipient(ctx, w.c, w.node, r.Withdrawal); err != nil {
+				return err
+			}
+		}
+		r.Withdrawal.NewAddress = w.bank.Open[r.Withdrawal.ID].NewAddress
+		candidates, texts[r.Withdrawal.ID] = append(candidates, r.Withdrawal), text
+	}
+	ready, apart := payouts.Plan(candidates, w.bank)
+	for _, t := range apart {
+		w.leaveOut("%s: %s If the bank does not have it, you can record: tallyvault treasury record-payout %s --reference %s --result failed --post",
+			payouts.Describe(t.Withdrawal, w.bank.Money), t.Why(), phrase.Quote(t.Withdrawal.ID), phrase.Quote(t.Withdrawal.Reference))
+	}
+	if len(ready) == 0 {
+		return nil
+	}
+	for i := range ready {
+		ready[i].SetText(texts[ready[i].Withdrawal.ID])
+	}
+	for _, f := range w.bank.Cautions(ready) {
+		shell.PrintMessage(w.c, "WARNING: %s\n", f)
+	}
+	if err := put(ready); err != nil {
+		return err
+	}
+	advice := "Give the file to your bank only once: it may pay a second one too."
+	if w.bank.ByHand {
+		advice = "Make each once, and begin its text with its reference: the statement confirms it by that."
+	}
+	shell.PrintMessage(w.c, "%s: %s, %s in all. %s\n", name, phrase.Count(uint64(len(ready)), "transfer"), w.bank.Money.Amount(payouts.Sum(ready)), advice)
+	return nil
+}
+
+func (w *writer) leaveOut(format string, args ...any) {
+	shell.PrintMessage(w.c, "NOT in the file: "+format+"\n", args...)
+	w.left = errLeftOut
+}
+
+// recorded returns the transfers whose references have a prefix, as two nodes state them: a single one could put
+// other bank accounts or amounts into the file. A person who names only one node with --api trusts it.
+func (w *writer) recorded(ctx context.Context, prefix string) ([]payouts.Recorded, error) {
+	var all []api.Payout
+	for query := (url.Values{"reference": {prefix}, "limit": {"1000"}}); ; {
+		page, err := w.confirmedPage(ctx, query)
+		if err != nil {
+			return nil, err
+		}
+		list, next := page.Items()
+		if all = append(all, list...); next == "" {
+			break
+		}
+		query.Set("after", next)
+	}
+	if prefix != payouts.ClaimPrefix {
+		return payouts.InFiles(all, nil), nil
+	}
+	agreements, err := fetchNewer(ctx, w.node, api.GetAgreements, nil)
+	return payouts.InFiles(all, payouts.PairsOf(agreements)), err
+}
+
+func (w *writer) confirmedPage(ctx context.Context, query url.Values) (page api.Payouts, err error) {
+	first, err := w.node.GetFrom(ctx, string(api.GetPayouts), query, &page)
+	if err != nil {
+		return page, fmt.Errorf("requesting the recorded transfers: %w", err)
+	}
+	if shell.TrustsOneNode(w.c) {
+		shell.PrintMessage(w.c, "Only %s has stated the bank accounts in this file, since --api names no other node.\n", first)
+		return page, nil
+	}
+	var again api.Payouts
+	second, err := w.node.GetFrom(ctx, string(api.GetPayouts), query, &again, first)
+	if err != nil {
+		return page, shell.WithAdvice(fmt.Errorf("no second node confirms the bank accounts: %w", err),
 			"Run the same command again when another node answers. If you trust %s alone, name only its address with --api.", first)
 	}
-	if !slices.EqualFunc(list.Payouts, again.Payouts, sameTransfer) {
-		return nil, fmt.Errorf("%w: %s and %s state different transfers of %s; no file was written. If a result was recorded just now, run the same command again. Otherwise leave out the wrong node with --api",
-			client.ErrFalseAnswer, first, second, id)
+	if !slices.EqualFunc(page.Payouts, again.Payouts, sameTransfer) || page.Next != again.Next {
+		return page, shell.WithAdvice(fmt.Errorf("%w: %s and %s state different transfers; no file was written", client.ErrFalseAnswer, first, second),
+			"If a result was recorded just now, run the same command again. Otherwise leave out the wrong node with --api.")
 	}
-	return list.Payouts, nil
+	return page, nil
 }
 
 // sameTransfer compares all that goes into a file. Nodes of different releases state different further members.
@@ -80,77 +210,7 @@ func sameTransfer(a, b api.Payout) bool {
 		w := p.Withdrawal
 		return [...]string{p.Reference, w.ID, w.State, w.Account, w.DisplayName, w.Amount, w.Payee, w.Reference}
 	}
-	return terms(a) == terms(b)
-}
-
-// printNew names the transfers of a file or list whose owners have never been paid to their accounts.
-func printNew(ctx context.Context, c *cli.Context, node *client.Client, money phrase.Money, list []payouts.Transfer) error {
-	sent, err := client.ReadAll(ctx, node, api.GetWithdrawals, url.Values{"state": {treasury.Sent.String()}})
-	for _, w := range sent {
-		if w.NewAddress && slices.ContainsFunc(list, func(t payouts.Transfer) bool { return t.Withdrawal.ID == w.ID }) {
-			shell.PrintMessage(c, "%s: %s.\n", transferWords(w, money), newMark(w))
-		}
-	}
-	return err
-}
-
-// errLeftOut ends a command that has written a file without some recorded transfers.
-var errLeftOut = errors.New("the file lacks the transfers that are named above")
-
-// writeBankFile writes recorded transfers. It refuses those that the bank has answered: it has their file.
-func writeBankFile(ctx context.Context, c *cli.Context, node *client.Client, from sepa.Account, id string, list []api.Payout) error {
-	at, err := payouts.TimeOf(id)
-	if err != nil {
-		return err
-	}
-	money, err := shell.ClusterMoney(ctx, c, node)
-	if err != nil {
-		return err
-	}
-	bank := payouts.Bank{Money: money, Own: from.IBAN}
-	file, ready, left := sepa.File{ID: id, Made: at, On: time.Now(), From: from}, []payouts.Transfer{}, error(nil)
-	for _, p := range list {
-		reference := p.Withdrawal.Reference
-		if current, _ := treasury.NormalizeReference(reference); p.Withdrawal.State != treasury.Sent.String() || current != p.Reference {
-			return fmt.Errorf("the bank has answered for %s, so it has this file already", strings.ToUpper(p.Reference))
-		}
-		t := bank.NewTransfer(p.Withdrawal)
-		if t.Problem != "" {
-			shell.PrintMessage(c, "NOT in the file: %s to %+q: %s. Its owner can cancel it when you have recorded: tallyvault treasury record-payout %s --reference %s --result failed --post\n",
-				money.Amount(p.Withdrawal.Amount), p.Withdrawal.Payee, t.Problem, phrase.Quote(p.Withdrawal.ID), phrase.Quote(reference))
-			left = errLeftOut
-			continue
-		}
-		if t.Text, err = textForRecipient(ctx, c, node, p.Withdrawal); err != nil {
-			return err
-		}
-		ready = append(ready, t)
-		file.Transfers = append(file.Transfers, t.Order(reference))
-	}
-	text, err := file.XML()
-	if err != nil {
-		return err
-	}
-	if c.IsSet("again") { // another person than the signers may give it to the bank
-		shell.PrintMessage(c, "%s", pendingPayouts{Ready: ready, money: money}.table())
-	}
-	if err := errors.Join(printNew(ctx, c, node, money, ready), warnOfPause(ctx, c, node)); err != nil {
-		return err
-	}
-	if err := shell.WriteOutput(c, text); err != nil {
-		return err
-	}
-	shell.PrintMessage(c, "%s: %s, %s in all. Give the file to your bank only once: it may pay a second one too.\n",
-		id, phrase.Count(uint64(len(ready)), "transfer"), money.Amount(sumOf(ready)))
-	return left
-}
-
-func warnOfPause(ctx context.Context, c *cli.Context, node *client.Client) error {
-	summary, err := client.Read(ctx, node, api.GetTreasurySummary, nil)
-	if slices.Contains(summary.Paused, "all") {
-		shell.PrintMessage(c, "WARNING: all payments are paused, but a pause cannot stop the bank. Do not give it these transfers before you know the reason: tallyvault status\n")
-	}
-	return err
+	return terms(a) == terms(b) && a.Withdrawal.Requested == b.Withdrawal.Requested
 }
 
 // textForRecipient returns the text on the recipient's bank statement: the invoice, or the cluster that pays.
@@ -176,56 +236,16 @@ func textForRecipient(ctx context.Context, c *cli.Context, node *client.Client, 
 	return d.Title, nil
 }
 
-// writeList writes the recorded transfers of a list that have no result yet.
-func writeList(c *cli.Context, id string) error {
-	ctx, node, done, err := shell.Connect(c)
-	if err != nil {
-		return err
+func (w *writer) printList(list []payouts.Transfer) error {
+	if w.c.String("format") == formatCSV {
+		return writeWhole(w.c, payouts.List(list, w.bank.Money, payouts.OfWithdrawals).CSV)
 	}
-	defer done()
-	money, err := shell.ClusterMoney(ctx, c, node)
-	if err != nil {
-		return err
+	if w.c.Bool("json") {
+		return shell.PrintJSON(w.c, list)
 	}
-	recorded, err := recordedPayouts(ctx, c, node, id)
-	if err != nil {
-		return err
-	}
-	var list []payouts.Transfer
-	for _, p := range recorded {
-		if p.Withdrawal.State != treasury.Sent.String() || payouts.Normal(p.Withdrawal.Reference) != p.Reference {
-			shell.PrintMessage(c, "Not in the list: %s, which is %s now.\n", strings.ToUpper(p.Reference), p.Withdrawal.State)
-			continue
-		}
-		t := payouts.Bank{Money: money, ByHand: true}.NewTransfer(p.Withdrawal)
-		if t.Text, err = textForRecipient(ctx, c, node, p.Withdrawal); err != nil {
-			return err
-		}
-		list = append(list, t)
-	}
-	if len(list) == 0 {
-		return errors.New("the bank has answered for every transfer of " + id)
-	}
-	if err := errors.Join(printNew(ctx, c, node, money, list), warnOfPause(ctx, c, node), printList(c, money, list)); err != nil {
-		return err
-	}
-	shell.PrintMessage(c, "%s: %s, %s in all. Make each once, and begin its text with its reference: the statement confirms it by that.\n",
-		id, phrase.Count(uint64(len(list)), "transfer"), money.Amount(sumOf(list)))
-	return nil
-}
-
-func printList(c *cli.Context, money phrase.Money, list []payouts.Transfer) error {
-	if c.Bool("json") && c.String("format") != formatCSV {
-		return shell.PrintJSON(c, list)
-	}
-	cells, lines := [][]string{{"Reference", "Amount", "Currency", "Pay to", "IBAN", "Text", "From", "Withdrawal"}}, [][]string{{"REFERENCE", "AMOUNT", "PAY TO", "TEXT"}}
+	lines := [][]string{{"REFERENCE", "AMOUNT", "PAY TO", "TEXT"}}
 	for _, t := range list {
-		w := t.Withdrawal
-		cells = append(cells, []string{w.Reference, money.Plain(w.Amount), money.Symbol, w.Payee, t.To.IBAN, t.Text, w.Account, w.ID})
-		lines = append(lines, []string{w.Reference, money.Amount(w.Amount), fmt.Sprintf("%q", w.Payee), fmt.Sprintf("%q", t.Text)})
+		lines = append(lines, []string{t.Withdrawal.Reference, w.bank.Money.Amount(t.Withdrawal.Amount), fmt.Sprintf("%q", t.Withdrawal.Payee), fmt.Sprintf("%q", t.Text)})
 	}
-	if c.String("format") == formatCSV {
-		return writeSheet(c, cells)
-	}
-	return shell.WriteOutput(c, []byte(phrase.Escape(words.Columns(lines))))
+	return shell.WriteOutput(w.c, []byte(phrase.Escape(words.Columns(lines))))
 }

@@ -1,7 +1,6 @@
 package treasury
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"math/big"
@@ -45,31 +44,67 @@ func readLedger(ctx context.Context, c *cli.Context, nodes signing.Inboxes) (l m
 	return l, addOwners(ctx, nodes.Client, &l)
 }
 
-// addOwners adds what tells whose money a transfer without a record is: the accounts that a text can name, the
-// registered addresses, and the withdrawals that were open at a recovery.
+// addOwners adds the facts that tell whose money a transfer without a record is: the accounts that a text can name, the
+// registered addresses, the claims, and the withdrawals that were open at a recovery.
 func addOwners(ctx context.Context, node *client.Client, l *matching.Ledger) error {
-	accounts, err := shell.FetchAccounts(ctx, node)
-	payees, err2 := fetchPayees(ctx, node)
-	open, err3 := client.ReadAll(ctx, node, api.GetWithdrawals, url.Values{"state": {treasury.Unknown.String()}})
-	keys, err4 := shell.FetchKeys(ctx, node, url.Values{})
+	keys, err := shell.FetchKeys(ctx, node, url.Values{})
+	if err != nil {
+		return err
+	}
 	for _, k := range keys {
 		if k.Role == genesis.RolePayer || k.Role == genesis.RoleProvider {
 			l.Accounts = append(l.Accounts, k.Role+"/"+k.Principal)
 		}
 	}
-	l.Addresses = map[string]string{}
-	for _, a := range accounts {
-		l.Addresses[a.Account] = a.PayoutAddress
+	if err := addAccounts(ctx, node, l); err != nil {
+		return err
 	}
-	for _, p := range payees {
-		l.Addresses[p.Account] = p.Address
+	open, err := client.ReadAll(ctx, node, api.GetWithdrawals, url.Values{"state": {treasury.Unknown.String()}})
+	if err != nil {
+		return err
 	}
 	for _, w := range open {
 		if r := matching.RecordOf(w); w.Reference == "" && r.Amount != nil {
 			l.Unsent = append(l.Unsent, r)
 		}
 	}
-	return cmp.Or(err, err2, err3, err4)
+	l.Pairs, l.Files, err = readClaimFiles(ctx, node)
+	return err
+}
+
+// addAccounts adds the registered addresses, and the balances that can bear a fee.
+func addAccounts(ctx context.Context, node *client.Client, l *matching.Ledger) error {
+	accounts, err := shell.FetchAccounts(ctx, node)
+	if err != nil {
+		return err
+	}
+	l.Addresses, l.Balances = map[string]string{}, map[string]*big.Int{}
+	for _, a := range accounts {
+		l.Addresses[a.Account] = a.PayoutAddress
+		id := treasury.AccountID(a.Account)
+		if balance := minor(a.Balance); balance != nil && id.Spendable() && !strings.HasPrefix(a.Account, string(treasury.Provider(""))) {
+			l.Balances[a.Account] = balance
+		}
+	}
+	payees, err := fetchPayees(ctx, node)
+	for _, p := range payees {
+		l.Addresses[p.Account] = p.Address
+	}
+	return err
+}
+
+// readClaimFiles returns the pairs of all claims, and the file for each reference of their payments.
+func readClaimFiles(ctx context.Context, node *client.Client) (pairs payouts.Pairs, files map[string]string, err error) {
+	agreements, err := fetchNewer(ctx, node, api.GetAgreements, nil)
+	if err != nil || len(agreements) == 0 {
+		return nil, nil, err
+	}
+	list, err := client.ReadAll(ctx, node, api.GetPayouts, url.Values{"reference": {payouts.ClaimPrefix}})
+	pairs, files = payouts.PairsOf(agreements), map[string]string{}
+	for _, r := range payouts.InFiles(list, pairs) {
+		files[r.Reference] = r.File
+	}
+	return pairs, files, err
 }
 
 // waitingCommand is one that an admin has posted, and that lacks signatures.

@@ -100,7 +100,7 @@ func (k comparison) run(ctx context.Context, body any) error {
 			}
 		}
 		if w.NewAddress {
-			shell.PrintMessage(k.c, "%s: %s.\n", transferWords(w, k.money), newMark(w))
+			shell.PrintMessage(k.c, "%s: %s.\n", transferWords(w, k.money), payouts.NewMark(w))
 		}
 		if w.AccountOwes != "" {
 			shell.PrintMessage(k.c, "CAUTION: %s owes %s, so the cluster refuses this payout.\n", w.Account, k.money.Amount(w.AccountOwes))

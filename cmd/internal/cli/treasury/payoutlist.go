@@ -2,9 +2,10 @@ package treasury
 
 import (
 	"cmp"
+	"context"
 	"fmt"
+	"maps"
 	"math/big"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -25,8 +27,7 @@ type pendingPayouts struct {
 	Apart []payouts.Transfer `json:"apart"`
 	Files []payoutFile       `json:"files"` // without an answer of the bank
 
-	money phrase.Money
-	bank  payouts.Bank
+	bank payouts.Bank
 }
 
 // payoutFile has the recorded transfers of one file for the bank, or those that were made by hand.
@@ -37,42 +38,55 @@ type payoutFile struct {
 	Since     int64  `json:"since"`
 }
 
+// ReadBank reads the books and the flags that a plan of transfers needs.
+func ReadBank(ctx context.Context, c *cli.Context, node *client.Client) (bank payouts.Bank, err error) {
+	money, err := shell.ClusterMoney(ctx, c, node)
+	if err != nil {
+		return bank, err
+	}
+	bank.Retry, bank.NoAddress = c.Bool("retry"), c.String("holder-address") == ""
+	bank.ByHand = c.Bool("by-hand") || !payouts.Euros(money) && c.String("format") != formatSEPA
+	if bank.Own, err = ownIBAN(c); err != nil {
+		return bank, err
+	}
+	bank.Books, err = payouts.ReadBooks(ctx, node, money, nil)
+	return bank, err
+}
+
 func readPayouts(c *cli.Context) (p pendingPayouts, err error) {
 	ctx, node, done, err := shell.Connect(c)
 	if err != nil {
 		return p, err
 	}
 	defer done()
-	if p.money, err = shell.ClusterMoney(ctx, c, node); err != nil {
+	if p.bank, err = ReadBank(ctx, c, node); err != nil {
 		return p, err
 	}
-	list, err := client.ReadAll(ctx, node, api.GetWithdrawals, url.Values{"state": {"requested,failed,sent,unknown"}})
-	if err != nil {
-		return p, fmt.Errorf("requesting the payouts: %w", err)
+	var candidates, recorded []api.Withdrawal
+	for _, id := range slices.Sorted(maps.Keys(p.bank.Open)) {
+		if w := p.bank.Open[id]; w.State == treasury.Requested.String() || w.State == treasury.Failed.String() {
+			candidates = append(candidates, w)
+		} else {
+			recorded = append(recorded, w)
+		}
 	}
-	waits := func(w api.Withdrawal) bool {
-		return w.State == treasury.Requested.String() || w.State == treasury.Failed.String()
+	p.Ready, p.Apart = payouts.Plan(candidates, p.bank)
+	var ofClaims map[string]string
+	if slices.ContainsFunc(recorded, func(w api.Withdrawal) bool { return payouts.IsClaim(w.Reference) }) {
+		_, ofClaims, err = readClaimFiles(ctx, node)
 	}
-	p.addFiles(slices.DeleteFunc(slices.Clone(list), waits))
-	p.bank = payouts.Bank{
-		Money: p.money, Retry: c.Bool("retry"), NoAddress: c.String("holder-address") == "",
-		ByHand: c.Bool("by-hand") || !payouts.Euros(p.money) && c.String("format") != formatSEPA,
+	p.addFiles(recorded, ofClaims)
+	if client.IsCode(err, string(fsm.Unauthorized)) { // an owner sees her transfers without their files
+		return p, nil
 	}
-	if p.bank.Own, err = ownIBAN(c); err != nil {
-		return p, err
-	}
-	if p.bank.Overdrawn, err = overdrawn(ctx, node); err != nil {
-		return p, fmt.Errorf("requesting the debits that wait: %w", err)
-	}
-	p.Ready, p.Apart = payouts.Plan(slices.DeleteFunc(list, func(w api.Withdrawal) bool { return !waits(w) }), p.bank)
-	return p, nil
+	return p, err
 }
 
 // addFiles groups recorded transfers by their file, the newest first.
-func (p *pendingPayouts) addFiles(list []api.Withdrawal) {
+func (p *pendingPayouts) addFiles(list []api.Withdrawal, ofClaims map[string]string) {
 	sums := map[string]*big.Int{}
 	for _, w := range list {
-		id := payouts.FileOf(w.Reference)
+		id := cmp.Or(payouts.FileOf(w.Reference), ofClaims[payouts.Normal(w.Reference)])
 		i := slices.IndexFunc(p.Files, func(f payoutFile) bool { return f.ID == id })
 		if i < 0 {
 			i, sums[id] = len(p.Files), new(big.Int)
@@ -81,7 +95,7 @@ func (p *pendingPayouts) addFiles(list []api.Withdrawal) {
 		f := &p.Files[i]
 		f.Transfers, f.Amount, f.Since = f.Transfers+1, sums[id].Add(sums[id], minor(w.Amount)).String(), min(f.Since, w.Changed.At)
 	}
-	slices.SortFunc(p.Files, func(a, b payoutFile) int { return strings.Compare(b.ID, a.ID) })
+	slices.SortFunc(p.Files, func(a, b payoutFile) int { return cmp.Or(cmp.Compare(b.Since, a.Since), strings.Compare(b.ID, a.ID)) })
 }
 
 func (p pendingPayouts) rows() [][]string {
@@ -89,7 +103,7 @@ func (p pendingPayouts) rows() [][]string {
 	for _, t := range slices.Concat(p.Ready, p.Apart) {
 		w := t.Withdrawal
 		rows = append(rows, []string{
-			words.Time(w.Requested.At)[:len("2006-01-02")], t.To.Name, t.To.IBAN, p.money.Plain(w.Amount), p.money.Symbol,
+			words.Time(w.Requested.At)[:len("2006-01-02")], t.To.Name, t.To.IBAN, p.bank.Money.Plain(w.Amount), p.bank.Money.Symbol,
 			w.Account, w.ID, t.Problem, w.Payee, shell.YesNo(w.NewAddress),
 		})
 	}
@@ -105,7 +119,7 @@ func (p pendingPayouts) text() string {
 	case len(p.Ready) == 0:
 		fmt.Fprintf(&b, "%s to make, but none is ready.\n", phrase.Count(uint64(len(p.Apart)), "transfer"))
 	default:
-		fmt.Fprintf(&b, "%s to make, %s in all.\n", phrase.Count(uint64(len(p.Ready)), "transfer"), p.money.Amount(sumOf(p.Ready)))
+		fmt.Fprintf(&b, "%s to make, %s in all.\n", phrase.Count(uint64(len(p.Ready)), "transfer"), p.bank.Money.Amount(payouts.Sum(p.Ready)))
 		b.WriteString(p.table())
 	}
 	if len(p.Apart) > 0 {
@@ -116,7 +130,7 @@ func (p pendingPayouts) text() string {
 		fmt.Fprintf(&b, "\nNot in the %s:\n", destination)
 		rows := [][]string{{"AMOUNT", "FROM", "ADDRESS", "WHY", "WITHDRAWAL"}}
 		for _, t := range p.Apart {
-			rows = append(rows, []string{p.money.Amount(t.Withdrawal.Amount), t.Withdrawal.Account, fmt.Sprintf("%+q", t.Withdrawal.Payee), t.Problem, t.Withdrawal.ID})
+			rows = append(rows, []string{p.bank.Money.Amount(t.Withdrawal.Amount), t.Withdrawal.Account, fmt.Sprintf("%+q", t.Withdrawal.Payee), t.Problem, t.Withdrawal.ID})
 		}
 		b.WriteString(words.Columns(rows))
 		b.WriteString("If the account is wrong, its owner cancels the withdrawal and requests another: tallyvault treasury cancel-withdrawal ID\n")
@@ -129,7 +143,7 @@ func (p pendingPayouts) text() string {
 		b.WriteString("\nRecorded before, and without an answer of the bank (tallyvault treasury record-payout --statement FILE --post):\n")
 		rows := [][]string{{"FILE", "TRANSFERS", "AMOUNT", "SINCE"}}
 		for _, f := range p.Files {
-			rows = append(rows, []string{cmp.Or(f.ID, "by hand"), fmt.Sprint(f.Transfers), p.money.Amount(f.Amount), words.Time(f.Since)})
+			rows = append(rows, []string{cmp.Or(f.ID, "by hand"), fmt.Sprint(f.Transfers), p.bank.Money.Amount(f.Amount), words.Time(f.Since)})
 		}
 		b.WriteString(words.Columns(rows))
 	}
@@ -144,26 +158,7 @@ func (p pendingPayouts) table() string {
 		if p.bank.ByHand {
 			to = t.Withdrawal.Payee
 		}
-		rows = append(rows, []string{p.money.Amount(t.Withdrawal.Amount), fmt.Sprintf("%q", to), cmp.Or(t.To.IBAN, "-"), t.Withdrawal.Account, newMark(t.Withdrawal)})
+		rows = append(rows, []string{p.bank.Money.Amount(t.Withdrawal.Amount), fmt.Sprintf("%q", to), cmp.Or(t.To.IBAN, "-"), t.Withdrawal.Account, payouts.NewMark(t.Withdrawal)})
 	}
 	return words.Columns(rows)
-}
-
-// newMark warns of an account to which its owner has never been paid.
-func newMark(w api.Withdrawal) string {
-	switch {
-	case !w.NewAddress:
-		return ""
-	case w.Registered != "" && treasury.AccountID(w.Account).IsPaidTo(w.Payee, w.Registered):
-		return "NEW: the first transfer to its registered account"
-	}
-	return "NEW for this owner, and not registered: ask her before you pay"
-}
-
-func sumOf(list []payouts.Transfer) string {
-	sum := new(big.Int)
-	for _, t := range list {
-		sum.Add(sum, cmp.Or(minor(t.Withdrawal.Amount), new(big.Int)))
-	}
-	return sum.String()
 }

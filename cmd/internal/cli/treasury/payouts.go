@@ -72,16 +72,10 @@ func treasuryPayouts(c *cli.Context) error {
 		return shell.Usage("transfers by hand are in a list, not in a file for the bank: use --format csv or text")
 	case c.Bool("post") || c.Bool("check") || c.Bool("dry-run"):
 		return postPayouts(c)
-	case c.IsSet("again") && bank:
-		return writeBankFileAgain(c)
-	case c.Bool("submit") && bank:
-		return payByFile(c)
-	case payouts.IsList(c.String("again")):
-		return writeList(c, strings.ToUpper(c.String("again")))
 	case c.IsSet("again"):
-		return shell.Usage("--again writes a file for the bank: add --format sepa. The ID of a list looks like TV2612233F9A")
+		return writeAgain(c, strings.ToUpper(c.String("again")))
 	case c.Bool("submit"):
-		return payByList(c)
+		return submitPayouts(c)
 	case bank:
 		return shell.Usage("a file for the bank has only transfers whose references are recorded: add --submit and the keys of the admins, or --again with the ID of an earlier file")
 	}
@@ -89,17 +83,18 @@ func treasuryPayouts(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	for _, f := range p.bank.Cautions(p.Ready) {
+		if !f.New {
+			shell.PrintMessage(c, "WARNING: %s\n", f)
+		}
+	}
 	if format == formatCSV {
-		return writeSheet(c, p.rows())
+		return writeWhole(c, table.Sheet{Rows: p.rows(), Numbers: []string{"Amount"}}.CSV)
 	}
 	if c.Bool("json") {
 		return shell.PrintJSON(c, p)
 	}
 	return shell.WriteOutput(c, []byte(phrase.Escape(p.text())))
-}
-
-func writeSheet(c *cli.Context, rows [][]string) error {
-	return writeWhole(c, table.Sheet{Rows: rows, Numbers: []string{"Amount"}}.CSV)
 }
 
 // PayingAccount returns the bank account of the committee.

@@ -187,9 +187,29 @@ func unrequestedPayout(c *cli.Context) (none [32]byte, terms fsm.PaymentTerms, e
 		case a.PayoutAddress == "":
 			return shell.WithAdvice(fmt.Errorf("%s has no registered account, so only its owner can request a payout", a.Account), "Register one: tallyvault account set --help")
 		}
-		return nil
+		return planUnrequested(ctx, c, node, fsm.PayoutRow{Reference: payouts.Encode(c.String("reference")), PaymentTerms: terms})
 	})(c)
 	return none, terms, err
+}
+
+// planUnrequested refuses a payout without a request that the planner holds back, unless its command is only written.
+func planUnrequested(ctx context.Context, c *cli.Context, node *client.Client, row fsm.PayoutRow) error {
+	if !c.Bool("post") && !c.Bool("submit") && !c.Bool("check") {
+		return nil
+	}
+	bank, err := ReadBank(ctx, c, node)
+	if err != nil {
+		return err
+	}
+	used, err := client.Read(ctx, node, api.GetPayouts, url.Values{"reference": {cmp.Or(row.Reference, "-")}, "limit": {"1"}})
+	if err != nil || len(used.Payouts) > 0 && used.Payouts[0].Reference == payouts.Normal(row.Reference) {
+		return err // the money of a repeated payout is gone, and the review names the better cause
+	}
+	bank.ByHand = true
+	if _, apart := payouts.Plan([]api.Withdrawal{bank.Unrequested(row)}, bank); len(apart) > 0 {
+		return shell.WithAdvice(errors.New(apart[0].Why()), "Nothing was signed.")
+	}
+	return nil
 }
 
 func treasuryRecallCommand() *cli.Command {

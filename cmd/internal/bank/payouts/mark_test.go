@@ -1,4 +1,4 @@
-package treasury
+package payouts
 
 import (
 	"strings"
@@ -11,7 +11,7 @@ func TestOnlyAPayeeHasAnInvoiceBesideItsRegisteredAccount(t *testing.T) {
 	const registered = "Acme GmbH, DE02120300000000202051"
 	for account, want := range map[string]string{"payee/acme": "to its registered account", "provider/acme": "not registered"} {
 		w := api.Withdrawal{Account: account, Payee: registered + ", invoice 77", Registered: registered, NewAddress: true}
-		if got := newMark(w); !strings.Contains(got, want) {
+		if got := NewMark(w); !strings.Contains(got, want) {
 			t.Errorf("%s: %q, want %q", account, got, want)
 		}
 	}

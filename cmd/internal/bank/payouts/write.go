@@ -1,0 +1,57 @@
+package payouts
+
+import (
+	"errors"
+	"math/big"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+)
+
+// SEPA returns the file for the bank with recorded transfers. The bank pays them on the day of now.
+func SEPA(id string, from sepa.Account, list []Transfer, now time.Time) ([]byte, error) {
+	if len(list) == 0 {
+		return nil, errors.New("a file for the bank needs a transfer")
+	}
+	made, err := TimeOf(id)
+	if IsClaimFile(id) {
+		made = time.UnixMilli(list[0].Withdrawal.Requested.At)
+	} else if err != nil {
+		return nil, err
+	}
+	file := sepa.File{ID: id, Made: made, On: now, From: from}
+	for _, t := range list {
+		file.Transfers = append(file.Transfers, t.order(t.Withdrawal.Reference))
+	}
+	return file.XML()
+}
+
+// Columns is the number of the columns in a list.
+type Columns int
+
+// The lists of claims end with the text. Those of withdrawals also have the account and the id.
+const (
+	OfClaims      Columns = 6
+	OfWithdrawals Columns = 8
+)
+
+// List returns the list from which people make recorded transfers.
+func List(list []Transfer, money phrase.Money, columns Columns) table.Sheet {
+	rows := [][]string{[]string{"Reference", "Amount", "Currency", "Pay to", "IBAN", "Text", "From", "Withdrawal"}[:columns]}
+	for _, t := range list {
+		w := t.Withdrawal
+		rows = append(rows, []string{w.Reference, money.Plain(w.Amount), money.Symbol, w.Payee, t.To.IBAN, t.Text, w.Account, w.ID}[:columns])
+	}
+	return table.Sheet{Rows: rows, Numbers: []string{"Amount"}}
+}
+
+// Sum returns the total of transfers, in minor units.
+func Sum(list []Transfer) string {
+	sum := new(big.Int)
+	for _, t := range list {
+		sum.Add(sum, number(t.Withdrawal.Amount))
+	}
+	return sum.String()
+}
