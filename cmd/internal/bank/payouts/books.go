@@ -8,6 +8,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -74,6 +75,9 @@ func (b *Books) readAccounts(ctx context.Context, node *client.Client) error {
 		return err
 	}
 	for _, a := range accounts {
+		if err := decimal.Check(a.Balance, a.Owed); err != nil {
+			return err
+		}
 		b.Accounts[a.Account] = a
 	}
 	providers, err := client.ReadAll(ctx, node, api.GetProviders, nil)
@@ -91,6 +95,9 @@ func (b *Books) readWithdrawals(ctx context.Context, node *client.Client, rows [
 		return err
 	}
 	for _, w := range open {
+		if err := decimal.Check(w.Amount); err != nil {
+			return err
+		}
 		b.Open[w.ID] = w
 	}
 	paid := url.Values{"state": {treasury.Paid.String()}}

@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -76,7 +77,7 @@ func (b Books) check(list []api.Withdrawal) (found []Finding) {
 		}
 		needed := new(big.Int) // the money of a withdrawal has left its account already
 		if w.ID == "" {
-			needed = number(w.Amount)
+			needed = decimal.MustSum(w.Amount)
 			if earlier := taken[w.Account]; earlier != nil {
 				needed.Add(needed, earlier)
 			}
@@ -97,10 +98,10 @@ func (b Books) check(list []api.Withdrawal) (found []Finding) {
 // obstacle returns the fact about its account that holds a transfer back, and the next step, or "".
 func (b Books) obstacle(w api.Withdrawal, needed *big.Int) (fact, next string) {
 	a, explain := b.Accounts[w.Account], "tallyvault explain "+phrase.Quote(w.Account)
-	free := new(big.Int).Sub(number(a.Balance), number(a.Owed))
-	left, debit := claim.AfterDebits(w.Account, number(a.Balance), b.Waiting)
+	free := new(big.Int).Sub(decimal.MustSum(a.Balance), decimal.MustSum(a.Owed))
+	left, debit := claim.AfterDebits(w.Account, decimal.MustSum(a.Balance), b.Waiting)
 	if w.ID == "" {
-		left.Sub(left, number(a.Owed))
+		left.Sub(left, decimal.MustSum(a.Owed))
 	}
 	switch change := b.replacement(w); {
 	case w.AccountOwes != "":
@@ -167,12 +168,4 @@ func NewMark(w api.Withdrawal) string {
 		return "NEW: the first transfer to its registered account"
 	}
 	return "NEW for this owner, and not registered: ask her before you pay"
-}
-
-// number reads an amount of the API. One that is absent or malformed is zero, so it pays nothing.
-func number(minor string) *big.Int {
-	if n, ok := new(big.Int).SetString(minor, 10); ok {
-		return n
-	}
-	return new(big.Int)
 }

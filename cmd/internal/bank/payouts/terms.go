@@ -3,20 +3,19 @@ package payouts
 import (
 	"fmt"
 
-	"lukechampine.com/uint128"
-
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/strict"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 // Terms returns the terms of a withdrawal for a command, so that all admins read in it who gets how much. A
 // node cannot deceive them with false terms, since the cluster refuses a command whose terms differ.
 func Terms(w api.Withdrawal) (fsm.PaymentTerms, error) {
-	amount, err := uint128.FromString(w.Amount)
+	amount, err := decimal.Amount(w.Amount)
 	if err != nil {
-		return fsm.PaymentTerms{}, fmt.Errorf("the amount of withdrawal %s is %q: %w", w.ID, w.Amount, err)
+		return fsm.PaymentTerms{}, fmt.Errorf("the amount of withdrawal %s: %w", w.ID, err)
 	}
 	return fsm.PaymentTerms{Account: w.Account, Amount: amount, Payee: w.Payee}, nil
 }

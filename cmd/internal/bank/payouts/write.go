@@ -2,12 +2,13 @@ package payouts
 
 import (
 	"errors"
-	"math/big"
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 )
 
 // SEPA returns the file for the bank with recorded transfers. The bank pays them on the day of now.
@@ -49,9 +50,5 @@ func List(list []Transfer, money phrase.Money, columns Columns) table.Sheet {
 
 // Sum returns the total of transfers, in minor units.
 func Sum(list []Transfer) string {
-	sum := new(big.Int)
-	for _, t := range list {
-		sum.Add(sum, number(t.Withdrawal.Amount))
-	}
-	return sum.String()
+	return decimal.MustSum(words.Each(list, func(t Transfer) string { return t.Withdrawal.Amount })...).String()
 }

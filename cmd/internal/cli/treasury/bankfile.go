@@ -16,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -121,11 +122,13 @@ func (w *writer) write(ctx context.Context, name string, list []payouts.Recorded
 	var candidates []api.Withdrawal
 	texts := map[string]string{}
 	for _, r := range list {
-		text, err := "Claim "+r.Claim.String(), error(nil)
-		if r.Claim.Provider == "" {
-			if text, err = textForRecipient(ctx, w.c, w.node, r.Withdrawal); err != nil {
-				return err
-			}
+		err := decimal.Check(r.Withdrawal.Amount)
+		text := "Claim " + r.Claim.String()
+		if err == nil && r.Claim.Provider == "" {
+			text, err = textForRecipient(ctx, w.c, w.node, r.Withdrawal)
+		}
+		if err != nil {
+			return err
 		}
 		r.Withdrawal.NewAddress = w.bank.Open[r.Withdrawal.ID].NewAddress
 		candidates, texts[r.Withdrawal.ID] = append(candidates, r.Withdrawal), text

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"math/big"
 	"slices"
 	"strings"
 
@@ -16,6 +15,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -84,16 +84,15 @@ func readPayouts(c *cli.Context) (p pendingPayouts, err error) {
 
 // addFiles groups recorded transfers by their file, the newest first.
 func (p *pendingPayouts) addFiles(list []api.Withdrawal, ofClaims map[string]string) {
-	sums := map[string]*big.Int{}
 	for _, w := range list {
 		id := cmp.Or(payouts.FileOf(w.Reference), ofClaims[payouts.Normal(w.Reference)])
 		i := slices.IndexFunc(p.Files, func(f payoutFile) bool { return f.ID == id })
 		if i < 0 {
-			i, sums[id] = len(p.Files), new(big.Int)
+			i = len(p.Files)
 			p.Files = append(p.Files, payoutFile{ID: id, Since: w.Changed.At})
 		}
 		f := &p.Files[i]
-		f.Transfers, f.Amount, f.Since = f.Transfers+1, sums[id].Add(sums[id], minor(w.Amount)).String(), min(f.Since, w.Changed.At)
+		f.Transfers, f.Amount, f.Since = f.Transfers+1, decimal.MustSum(f.Amount, w.Amount).String(), min(f.Since, w.Changed.At)
 	}
 	slices.SortFunc(p.Files, func(a, b payoutFile) int { return cmp.Or(cmp.Compare(b.Since, a.Since), strings.Compare(b.ID, a.ID)) })
 }
