@@ -74,7 +74,8 @@ func with(r *Record, change func(*Record)) *Record {
 }
 
 func ledgerOf(records []*Record) Ledger {
-	return Ledger{Money: euros, Now: december(26), Records: records, Accounts: []string{"payer/city", "payer/town", "provider/sun-coop", "provider/sun-coop.north", "provider/sun_east", "provider/sun"}}
+	accounts := []string{"payer/city", "payer/town", "provider/sun-coop", "provider/sun-coop.north", "provider/sun_east", "provider/sun"}
+	return withClaims(Ledger{Money: euros, Now: december(26), Records: records, Accounts: accounts})
 }
 
 func statementOf(list []movement) (s bankstatement.Statement) {

@@ -3,6 +3,7 @@ package matching
 import (
 	"archive/zip"
 	"bytes"
+	"cmp"
 	"flag"
 	"fmt"
 	"math/big"
@@ -12,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/bankstatement"
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
@@ -71,6 +73,14 @@ func (b *bank) reference(kind string) string {
 	return fmt.Sprintf("%s%04d", kind, b.count)
 }
 
+// transferReference returns the reference of the next transfer, on any way to pay.
+func (b *bank) transferReference() string {
+	n := len(b.payouts)
+	return []string{
+		payouts.Reference("TV-20261201-080000-3F9A", n), payouts.Reference("TV2612013F9A", n), ofClaim("sun", n+1), fmt.Sprintf("sun for November, part %02d", n),
+	}[b.IntN(4)]
+}
+
 // payment draws from few amounts and payers, so that equal ones are frequent.
 func (b *bank) payment() payment {
 	p := payment{amount: 1000 * (1 + b.Int64N(4)), account: []string{"payer/city", "payer/town"}[b.IntN(2)], currency: "EUR"}
@@ -113,7 +123,7 @@ func (b *bank) book(day int) {
 	case 6:
 		b.add(day, false, payment{amount: -490, sent: 490, currency: "EUR", text: "account fee"})
 	case 7, 8, 9:
-		out := payout(fmt.Sprintf("TV-20261201-080000-3F9A-%04d", len(b.payouts)+1), "sent", p.amount/100)
+		out := payout(b.transferReference(), "sent", p.amount/100)
 		p = payment{amount: -p.amount, sent: p.amount, currency: "EUR", order: out.Reference}
 		b.payouts, b.arrived[out] = append(b.payouts, out), kind != 8
 		if b.add(day, false, p); kind > 7 {
@@ -195,7 +205,11 @@ func mt940(all []entry, from, to int) string {
 		if e.reversal {
 			mark = sign(e.sum(), "RD", "RC")
 		}
-		text += fmt.Sprintf(":61:2612%02d%s%sNTRFNONREF//%s\n:86:%s\n", e.day, mark, amount(e.sum()), e.reference, e.text())
+		order, details := cmp.Or(e.parts[0].order, "NONREF"), e.text()
+		if order != "NONREF" && from%2 == 0 { // this bank keeps nothing but the short field
+			details = "transfer"
+		}
+		text += fmt.Sprintf(":61:2612%02d%s%sNTRF%.16s//%s\n:86:%s\n", e.day, mark, amount(e.sum()), order, e.reference, details)
 	}
 	return text + fmt.Sprintf(":62F:%s2612%02dEUR%s\n-\n", sign(closing, "C", "D"), to, amount(closing))
 }

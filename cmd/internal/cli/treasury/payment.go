@@ -3,6 +3,7 @@ package treasury
 import (
 	"bytes"
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -140,8 +141,12 @@ func interrupted(c *cli.Context, saved string) (signed []envelope.Envelope, err 
 	} else if err != nil {
 		return nil, err
 	}
-	for line := range bytes.Lines(bytes.TrimSpace(text)) {
-		e, err := command.Read(line)
+	for documents := json.NewDecoder(bytes.NewReader(text)); documents.More(); {
+		var document json.RawMessage
+		if err := documents.Decode(&document); err != nil {
+			return nil, fmt.Errorf("%s: %w", saved, err)
+		}
+		e, err := command.Read(document)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", saved, err)
 		}
