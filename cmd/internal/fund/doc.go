@@ -1,5 +1,30 @@
 // Package fund plans the commands of a claim, which is one company's month in a fund.
 //
-// A plan is a pure function of a sheet, the answers of the API and the time. It returns payloads without
-// headers, notes and problems. The caller reads, shows, signs and sends.
+// A plan is a pure function of a [Sheet] and of [Answers], which hold the responses of the API and the time.
+// It returns payloads without headers, notes and problems. The caller reads, shows, signs and sends.
+// A plan leaves out what the cluster has already, so a verb can be run again after an interruption.
+//
+//	plan       signer           payload           sheet
+//	[Submit]   the company      submit_readings   its own
+//	[Sign]     the verifier     attest            from [SheetOf], with Eligible and Reason
+//	[Approve]  a second oracle  attest            none
+//	[Contest]  the company      dispute           from [SheetOf], with Contest
+//	[Decide]   the admins       resolve           from [SheetOf], with Upheld
+//	[Pay]      the admins       rows of a payout  none
+//
+// The rules judge a reading only when it closes, after the verdict. Submit therefore checks each reading
+// before, with [oracle.MostUnits], and against the same base and open readings as the rules.
+//
+// # Files, in reading order
+//
+//	plan.go, answers.go    the results and the inputs of all plans, and the rows of a claim
+//	columns.go             writing and reading sheets
+//	submission.go          Submit
+//	deliveries.go          the rows of a company's sheet
+//	readings.go            the readings of one meter, and their checks
+//	verdict.go, votes.go   Sign and Approve; dividing votes into commands
+//	disputes.go            Contest and Decide
+//	pay.go                 Pay
+//
+// The tests drive all plans against an [fsm.Machine], and take their answers from the node's own reads.
 package fund
