@@ -108,6 +108,32 @@ func TestSubmitHasTheBoundsOfTheRules(t *testing.T) {
 	}
 }
 
+func TestWarningsOfSubmit(t *testing.T) {
+	w := newWorld(t, "vera")
+	w.passUntil(december)
+	sheet := must(ReadSheet("in.csv", []byte("Meter,kWh\ne-1,600\n"), DeliveryColumns))
+	laterLine := []api.AgreementLine{{Market: "mwh", From: january.Month.End()}}
+	for name, c := range map[string]struct {
+		change func(a *Answers, mwh *api.Market)
+		want   string
+	}{
+		"usual":                 {func(*Answers, *api.Market) {}, ""},
+		"before the first line": {func(a *Answers, _ *api.Market) { a.Agreement.Lines = laterLine }, "outside its dates"},
+		"at the market's price": {func(a *Answers, mwh *api.Market) { a.Agreement.Lines, mwh.UnitPrice = laterLine, 1 }, ""},
+		"a shorter gap": {func(_ *Answers, mwh *api.Market) {
+			mwh.Scheduled = []api.ScheduledMarket{{MarketRow: api.MarketRow{MaxGapMs: (7 * day).Milliseconds()}}}
+		}, "It rejects 1 meter"},
+	} {
+		a := w.answers()
+		c.change(&a, &a.Markets[1])
+		plan := Submit(a, sheet, december.Month, unlimited)
+		_, warning, _ := strings.Cut(fmt.Sprint(plan.Notes), "warning")
+		if len(plan.Problems) > 0 || (warning == "") != (c.want == "") || !strings.Contains(warning, c.want) {
+			t.Errorf("%s: %+v", name, plan.Findings)
+		}
+	}
+}
+
 func TestSubmitSupersedesOnlyWhatNobodySigned(t *testing.T) {
 	w := submitted(t, "vera", "officer")
 	plan := w.submit(december, "Meter,kWh", "e-1,90", "e-2,100")

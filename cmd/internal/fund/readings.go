@@ -44,10 +44,16 @@ func (s *submission) plan(m api.Meter, list []delivery) {
 	}
 	planned := len(s.readings)
 	points = slices.DeleteFunc(points, func(p point) bool { return p.at <= m.Base.MeasuredAt })
-	if s.checkClosing(m, w, points) {
-		for _, p := range points {
-			s.add(m, w.line, p)
-		}
+	market := s.markets[m.Market]
+	if reason := s.firstRejection(m, w, points, market.MaxGapMs); reason != "" {
+		s.Problem(w.line, "meter %s %s", m.Meter, reason)
+		return
+	}
+	if slices.ContainsFunc(market.Scheduled, func(next api.ScheduledMarket) bool { return s.firstRejection(m, w, points, next.MaxGapMs) != "" }) {
+		s.urgent++
+	}
+	for _, p := range points {
+		s.add(m, w.line, p)
 	}
 	if len(s.readings) == planned {
 		s.unchanged++
@@ -163,9 +169,9 @@ func (s *submission) hasUnpaidUnits(m api.Meter, before point, points []point) b
 	return false
 }
 
-// checkClosing records a problem if the rules would reject a planned reading after the verdict. Like them, it goes from
+// firstRejection returns why the rules would reject a planned reading after the verdict, or "". Like them, it goes from
 // the base through all readings that will be open, and compares each with the last one that stands.
-func (s *submission) checkClosing(m api.Meter, w row, planned []point) bool {
+func (s *submission) firstRejection(m api.Meter, w row, planned []point, maxGapMs int64) string {
 	registers := map[int64]uint64{} // by time
 	for _, r := range s.open[m.Meter] {
 		registers[r.MeasuredAt] = uint64(*r.Register)
@@ -176,33 +182,32 @@ func (s *submission) checkClosing(m api.Meter, w row, planned []point) bool {
 	before, refunded := point{uint64(m.Base.Register + m.Waiting), m.Base.MeasuredAt}, uint64(m.Base.Refunded-m.Waiting)
 	for _, at := range slices.Sorted(maps.Keys(registers)) {
 		p := point{registers[at], at}
-		if reason := s.rejection(m, w, before, p, refunded); reason == "" {
+		if reason := rejection(m, w, before, p, refunded, maxGapMs); reason == "" {
 			before, refunded = p, 0
 		} else if slices.Contains(planned, p) {
-			s.Problem(w.line, "meter %s %s", m.Meter, reason)
-			return false
+			return reason
 		}
 	}
-	return true
+	return ""
 }
 
 // rejection returns why a reading cannot follow another, or "". Refunded units can count again beyond the capacity.
-func (s *submission) rejection(m api.Meter, w row, before, p point, refunded uint64) string {
+func rejection(m api.Meter, w row, before, p point, refunded uint64, maxGapMs int64) string {
 	if p.register < before.register {
 		return fmt.Sprintf("has a reading of %s already, with %s more than the file. Claim at least that, or tell the admins",
 			words.Time(before.at), w.quantity(before.register-p.register))
 	}
-	grown, elapsed, gap := p.register-before.register, p.at-before.at, s.markets[m.Market].MaxGapMs
-	most := oracle.MostUnits(uint64(m.Capacity), elapsed, gap)
+	grown, elapsed := p.register-before.register, p.at-before.at
+	most := oracle.MostUnits(uint64(m.Capacity), elapsed, maxGapMs)
 	switch {
 	case m.Highest > 0 && p.register > uint64(m.Highest):
 		return fmt.Sprintf("counts %s in all, and this would be %s: a connection is claimed once. If it was struck out, ask the admins for a new id",
 			w.quantity(uint64(m.Highest)), w.quantity(p.register))
 	case grown-min(grown, refunded) <= most:
 		return ""
-	case elapsed > gap:
+	case elapsed > maxGapMs:
 		return fmt.Sprintf("claims %s, and its capacity allows %s: market %s counts it for at most %s. Check the unit, or ask the admins for a longer --max-gap",
-			w.quantity(grown), w.quantity(most), m.Market, phrase.Duration(gap))
+			w.quantity(grown), w.quantity(most), m.Market, phrase.Duration(maxGapMs))
 	}
 	return fmt.Sprintf("claims %s, and its capacity allows %s in that time. Check the unit, or ask the admins for a higher capacity", w.quantity(grown), w.quantity(most))
 }

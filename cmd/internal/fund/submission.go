@@ -33,6 +33,7 @@ type submission struct {
 	kept               []string // meters that the sheet lacks, and that were sent before
 	absent             int      // other meters that the sheet lacks
 	outside, unchanged int      // planned meters
+	urgent             int      // those that a scheduled change of their market would reject
 }
 
 // Submit plans the readings of a month from a sheet with [DeliveryColumns], at most so many in one command.
@@ -118,6 +119,9 @@ func (s *submission) summarize() {
 	}
 	if s.outside > 0 {
 		s.Note("  warning: the agreement pays nothing for some units of %s, which are outside its dates.", counted(s.outside, "meter"))
+	}
+	if s.urgent > 0 {
+		s.Note("  warning: a shorter --max-gap is scheduled. It rejects %s, unless the verdict comes before.", counted(s.urgent, "meter"))
 	}
 	if s.unchanged > 0 {
 		s.Note("  Sent before, and unchanged: %s.", counted(s.unchanged, "meter"))
