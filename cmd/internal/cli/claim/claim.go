@@ -5,7 +5,6 @@ package claim
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"math"
 	"net/url"
@@ -46,11 +45,9 @@ company may contest, the admins decide and pay, and anybody can check its proof.
 
 // A run is one verb with its connection. Each of its requests has the whole --timeout.
 type run struct {
-	c        *cli.Context
-	node     *client.Client
-	money    phrase.Money
-	problems []string
-	planned  []string // lines that describe what is to be signed
+	c     *cli.Context
+	node  *client.Client
+	money phrase.Money
 }
 
 func connected(work func(*run) error) cli.ActionFunc {
@@ -89,28 +86,6 @@ func nameOf(c api.Claim) claim.Name {
 }
 
 func (r *run) say(format string, args ...any) { shell.PrintMessage(r.c, format, args...) }
-
-// problem records a fault of a file. line is 0 if it concerns no single one.
-func (r *run) problem(line int, format string, args ...any) {
-	if line > 0 {
-		format = fmt.Sprint("line ", line, ": ", format)
-	}
-	r.problems = append(r.problems, fmt.Sprintf(format, args...))
-}
-
-func (r *run) plans(format string, args ...any) {
-	r.planned = append(r.planned, fmt.Sprintf(format+"\n", args...))
-}
-
-// refusal names the problems. If there are none, it prints what is planned.
-func (r *run) refusal() error {
-	if len(r.problems) == 0 {
-		r.say("%s", strings.Join(r.planned, ""))
-		r.planned = nil
-		return nil
-	}
-	return shell.WithAdvice(errors.New(strings.TrimPrefix(r.c.Args().First()+":\n", ":\n")+listed(slices.Compact(r.problems))), "Nothing was signed.")
-}
 
 // show returns the problems of a plan as an error. If there are none, it prints the notes.
 func (r *run) show(f fund.Findings) error {
