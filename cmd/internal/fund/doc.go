@@ -18,7 +18,7 @@
 // # Files, in reading order
 //
 //	plan.go, answers.go    the results and the inputs of all plans, and the rows of a claim
-//	columns.go             writing and reading sheets
+//	sheet.go               writing and reading sheets
 //	submission.go          Submit
 //	deliveries.go          the rows of a company's sheet
 //	readings.go            the readings of one meter, and their checks
