@@ -4,11 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/fsm/strict"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -37,7 +38,8 @@ func (p *Payments) add(c api.Claim, address string, asked int, money phrase.Mone
 	if err != nil {
 		return "the node describes it wrongly: " + err.Error()
 	}
-	amount, err := strict.ParseAmount(c.Payable)
+	unpaid, overpaid := strings.CutPrefix(c.Payable, "-")
+	amount, err := decimal.Amount(unpaid)
 	if err != nil {
 		return "the node describes it wrongly: " + err.Error()
 	}
@@ -48,7 +50,7 @@ func (p *Payments) add(c api.Claim, address string, asked int, money phrase.Mone
 	switch {
 	case failed:
 		return "a transfer has failed, and is made again with tallyvault treasury payouts --retry --post"
-	case taken && asked > 0, decided && amount.IsZero():
+	case overpaid, taken && asked > 0, decided && amount.IsZero():
 		p.Notes = append(p.Notes, c.Name()+": "+c.Sentence)
 		return ""
 	case amount.IsZero():

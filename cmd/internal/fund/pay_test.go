@@ -24,6 +24,7 @@ func TestPayChoosesWhatIsDue(t *testing.T) {
 		"open, on demand":      {claim: api.Claim{Stage: api.ClaimHeld, Payable: "500"}, asked: 1, due: 1, note: "5.00 EUR"},
 		"nothing released":     {claim: api.Claim{Stage: api.ClaimHeld, Payable: "0"}, asked: 1, left: "Its stage."},
 		"paid":                 {claim: api.Claim{Stage: api.ClaimPaid, Payable: "0", Payments: first("paid")}, note: "Its stage."},
+		"overpaid":             {claim: api.Claim{Stage: api.ClaimPayable, Payable: "-100", Payments: first("sent")}, asked: 2, note: "Its stage."},
 		"a rest":               {claim: api.Claim{Stage: api.ClaimPayable, Payable: "500", Payments: first("paid")}, left: "takes --part 2"},
 		"a rest, on demand":    {claim: api.Claim{Stage: api.ClaimPayable, Payable: "500", Payments: first("sent")}, asked: 2, due: 2, note: "-02"},
 		"the same part again":  {claim: api.Claim{Stage: api.ClaimPayable, Payable: "500", Payments: first("sent")}, asked: 1, note: "Its stage."},
