@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 
@@ -27,7 +28,8 @@ type Posted struct {
 }
 
 // Post gives a command with its signatures to all nodes, which keep it for the other admins. If enough
-// admins have signed, it submits the command. The client's key must be that of an admin.
+// admins have signed, it submits the command. The client's key must be that of an admin. If no node confirms the
+// posting but one may have received it, the error is also [ErrUnknown].
 //
 // Two admins can post at the same time and reach different nodes. Then a signature is missing on each
 // node. The next admin who reads the [Client.Inbox] finds the command with all signatures, and posting it
@@ -44,7 +46,11 @@ func (c *Client) Post(ctx context.Context, e envelope.Envelope) (Posted, error) 
 		}
 	}
 	if len(kept) == 0 {
-		return p, noneAnswered(all, p.Failed)
+		err := noneAnswered(all, p.Failed)
+		if errors.Is(err, ErrUnavailable) && slices.ContainsFunc(all, attempt.unanswered) {
+			err = fmt.Errorf("%w: %w", ErrUnknown, err)
+		}
+		return p, err
 	}
 	for _, answer := range kept {
 		p.Missing = max(p.Missing, answer.missing)
@@ -131,3 +137,6 @@ func (c *Client) post(ctx context.Context, e envelope.Envelope, declined ...enve
 func (t attempt) decided() bool {
 	return t.err == nil && t.answer.problem != nil && t.answer.problem.Code == string(fsm.NonceReplay)
 }
+
+// unanswered reports whether the node may have received the request, and did not answer.
+func (t attempt) unanswered() bool { return t.sent && t.err != nil }

@@ -130,7 +130,7 @@ func addSharedFlags(c *cli.Command, name string) {
 			}
 		}
 		err := checks(ctx)
-		if err == nil && shell.HasFlag(c, "post") {
+		if err == nil {
 			err = signing.CheckSending(ctx)
 		}
 		return shell.ExplainError(ctx, err)

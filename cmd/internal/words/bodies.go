@@ -174,13 +174,19 @@ func submitReadings(b *fsm.SubmitReadings) []string {
 	return lines
 }
 
-func attest(b *fsm.Attest) []string {
-	var readings uint64
-	var spans []string
+// attested counts the readings that a command votes on.
+func attested(b *fsm.Attest) (readings uint64) {
 	for _, r := range b.Ranges {
 		if r.To >= r.From {
 			readings += r.To - r.From + 1
 		}
+	}
+	return readings
+}
+
+func attest(b *fsm.Attest) []string {
+	var spans []string
+	for _, r := range b.Ranges {
 		spans = append(spans, fmt.Sprintf("%d to %d (%s)", r.From, r.To, ShortHash(r.Hash[:])))
 	}
 	vote := "accepts all of them"
@@ -191,7 +197,7 @@ func attest(b *fsm.Attest) []string {
 		vote += fmt.Sprintf(", but strikes units out of %d", n)
 	}
 	lines := []string{
-		fmt.Sprintf("Votes on %s of market %s: %s.", phrase.Count(readings, "reading"), name(b.Market), vote),
+		fmt.Sprintf("Votes on %s of market %s: %s.", phrase.Count(attested(b), "reading"), name(b.Market), vote),
 		"Readings " + strings.Join(spans, ", ") + ". In brackets: the hash of these readings.",
 	}
 	if len(b.Rejects) > 0 {

@@ -1,6 +1,7 @@
 package words
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -31,6 +32,8 @@ type Describer struct {
 	Terminal, Brief bool
 	// Verbose lists all meters of a batch instead of a summary.
 	Verbose bool
+	// Summary cuts a long description, unless Verbose is set.
+	Summary bool
 	// Threshold is the number of admins who must sign, Units has the unit of each market, and Waiting the commands
 	// that wait for the admins' delay. A node has stated them, or they are empty.
 	Threshold uint32
@@ -74,6 +77,7 @@ func (d Describer) Commands(list []envelope.Envelope, id []byte) (string, error)
 func (d Describer) effects(list []envelope.Envelope) (lines []string, err error) {
 	var meters []*fsm.RegisterMeters
 	var changes []fsm.MeterChange
+	var votes []*fsm.Attest
 	for _, e := range list {
 		c, err := command.Parse(e)
 		if err != nil {
@@ -88,7 +92,9 @@ func (d Describer) effects(list []envelope.Envelope) (lines []string, err error)
 			meters, lines = append(meters, b), append(lines, said...)
 		case *fsm.SetMeters:
 			changes = append(changes, b.Meters...)
-		case *fsm.SetAgreement:
+		case *fsm.Attest:
+			votes, lines = append(votes, b), append(lines, said...)
+		case *fsm.SetAgreement, *fsm.SubmitReadings:
 			lines = append(lines, said...)
 		default:
 			lines = append(lines, strings.Join(said, " "))
@@ -100,12 +106,37 @@ func (d Describer) effects(list []envelope.Envelope) (lines []string, err error)
 	if len(meters) == len(list) && len(lines) > fewLines && !d.Verbose {
 		return summarizeMeters(meters), nil
 	}
-	return lines, nil
+	return append(d.allVotes(votes), lines...), nil
 }
+
+// allVotes sums up the votes of several commands on each market.
+func (d Describer) allVotes(list []*fsm.Attest) (lines []string) {
+	for _, group := range GroupBy(list, func(b *fsm.Attest) string { return b.Market }) {
+		if len(group) == 1 || d.Genesis == nil {
+			continue
+		}
+		var readings uint64
+		var rejects []uint64
+		for _, b := range group {
+			readings, rejects = readings+attested(b), append(rejects, b.Rejects...)
+		}
+		accepts := readings - min(readings, uint64(len(rejects)))
+		lines = append(lines,
+			fmt.Sprintf("Votes on %s of market %s in cluster %q: accepts %s.", phrase.Count(readings, "reading"), name(group[0].Market), d.Genesis.Name, phrase.Number(accepts)),
+			"Rejects: "+cmp.Or(numbers(rejects, len(rejects)), "none")+".")
+	}
+	return lines
+}
+
+// summaryLines are left of the effects in a summary.
+const summaryLines = 6
 
 // whole writes the effects of commands below a title. It adds their consequences, and the cluster, order, lifetime and
 // signers of the first one, which is c.
 func (d Describer) whole(title string, effects []string, c *fsm.Command, list ...envelope.Envelope) string {
+	if d.Summary && !d.Verbose {
+		effects = FirstOf(effects, summaryLines)
+	}
 	b := new(strings.Builder)
 	b.WriteString(strings.Join(append([]string{title}, effects...), "\n  ") + "\n" + notes(list))
 	cluster := command.ClusterOf(c)

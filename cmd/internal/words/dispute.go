@@ -14,12 +14,12 @@ func DisputeReason(reason string) string { return cmp.Or(fsm.DisputeClaim(reason
 
 func dispute(b *fsm.Dispute) []string {
 	lines := []string{fmt.Sprintf("Disputes %s of market %s: %s.", phrase.Count(uint64(len(b.Disputes)), "settlement"), name(b.Market), DisputeReason(b.Reason))}
-	lines = append(lines, firstOf(b.Disputes, maxNumbers, func(d fsm.DisputedSettlement) string {
+	lines = append(lines, FirstOf(Each(b.Disputes, func(d fsm.DisputedSettlement) string {
 		if b.Reason == oracle.WronglyExcluded {
 			return fmt.Sprintf("Settlement %d: %s register units are owed, with the excluded ones.", d.Settlement, phrase.Number(d.Owed))
 		}
 		return fmt.Sprintf("Settlement %d: only %s register units are owed.", d.Settlement, phrase.Number(d.Owed))
-	})...)
+	}), maxNumbers)...)
 	lines = append(lines, "Only the difference is disputed and stays held. A provider or payer deposits a bond for each settlement:",
 		"1 % of the disputed price, and at least the dispute_bond of the market (tallyvault market show).")
 	if b.Reason == oracle.WronglyExcluded {

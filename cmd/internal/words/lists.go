@@ -26,17 +26,20 @@ func GroupBy[Item any, Key comparable](list []Item, keyOf func(Item) Key) (group
 	return groups
 }
 
-// firstOf writes at most so many items of a list, and then how many more it has.
-func firstOf[Item any](list []Item, most int, write func(Item) string) []string {
-	if more := len(list) - most; more > 0 {
-		return append(Each(list[:most], write), fmt.Sprintf("and %d more", more))
+// ShownProblems of one file or command are named.
+const ShownProblems = 20
+
+// FirstOf returns at most so many lines, and then how many more there are.
+func FirstOf(lines []string, most int) []string {
+	if more := len(lines) - most; more > 0 {
+		return append(lines[:most:most], fmt.Sprintf("and %d more", more))
 	}
-	return Each(list, write)
+	return lines
 }
 
 // maxNumbers bounds a list for people.
 const maxNumbers = 20
 
 func numbers[N ~uint64](list []N, most int) string {
-	return strings.Join(firstOf(list, most, func(n N) string { return fmt.Sprint(uint64(n)) }), ", ")
+	return strings.Join(FirstOf(Each(list, func(n N) string { return fmt.Sprint(uint64(n)) }), most), ", ")
 }

@@ -13,6 +13,7 @@ import (
 
 	"lukechampine.com/uint128"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -103,7 +104,7 @@ func (p *plan) instant(d *draft, r row, cell int) int64 {
 func (p *plan) afterSignatures() int64 {
 	if !p.c.IsSet("valid-for") {
 		life := "1h"
-		if p.c.Bool("submit") {
+		if signing.ModeOf(p.c).Submit {
 			life = "10m"
 		}
 		_ = p.c.Set("valid-for", life) // it is a duration

@@ -66,13 +66,13 @@ func planned(fill func(context.Context, *plan) error) cli.ActionFunc {
 		}
 		ctx, cancel := context.WithTimeout(c.Context, signing.Patience(c))
 		defer cancel()
-		node, err := shell.DialReader(c, client.Config{URLs: c.StringSlice("api"), NoRetry: !sends(c)})
+		node, err := shell.DialReader(c, client.Config{URLs: c.StringSlice("api"), NoRetry: !signing.ModeOf(c).Addressed()})
 		if err != nil {
 			return err
 		}
 		defer node.Close()
-		if err := p.read(ctx, node, c.Bool("post") || c.Bool("check")); err != nil {
-			if sends(c) {
+		if err := p.read(ctx, node, signing.ModeOf(c).Post || signing.ModeOf(c).Check); err != nil {
+			if signing.ModeOf(c).Addressed() {
 				return fmt.Errorf("requesting the present state: %w", err)
 			}
 			shell.PrintMessage(c, "warning: the present state is unknown (%s), so all counts as new. The cluster refuses that for an agreement that it has.\n", words.Reason(err))
@@ -85,8 +85,6 @@ func planned(fill func(context.Context, *plan) error) cli.ActionFunc {
 		return p.sign()
 	}
 }
-
-func sends(c *cli.Context) bool { return c.Bool("post") || c.Bool("submit") }
 
 func newPlan(c *cli.Context) (*plan, error) {
 	if err := shell.RequireFlags(c, "genesis"); err != nil {

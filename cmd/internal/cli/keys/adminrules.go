@@ -54,7 +54,7 @@ func checkAdminRules(c *cli.Context) error {
 		return shell.Usage("--threshold %d: from 1 to %d admins can sign a command", n, envelope.MaxSignatures)
 	case c.Duration("delay") > fsm.MaxDelayMs*time.Millisecond:
 		return shell.Usage("--delay %s: the longest delay is 30d", words.Duration(c.Duration("delay")))
-	case !setsAdminRules(c) && (c.Bool("post") || c.Bool("submit") || c.Bool("dry-run") || c.IsSet("out")):
+	case !setsAdminRules(c) && (signing.ModeOf(c).Addressed() || signing.ModeOf(c).DryRun || c.IsSet("out")):
 		return shell.Usage("nothing would change: give --threshold or --delay")
 	}
 	return nil

@@ -86,7 +86,7 @@ func runWithPaperKey(c *cli.Context, s publickey.File, first signing.Step) error
 	if !s.HasPaperKey() {
 		return signing.RunSteps(c, []signing.Step{first})
 	}
-	if c.Bool("post") || c.Bool("submit") {
+	if signing.ModeOf(c).Addressed() {
 		if err := shell.Connected(func(ctx context.Context, _ *cli.Context, node *client.Client) error {
 			// The first key vouches for the second. So it must be a valid key of this very principal.
 			if k, err := shell.KeyNamed(ctx, node, s.KeyID().String()); err == nil && (k.Principal != s.Principal || k.Role != s.Role || !k.Live) {

@@ -71,7 +71,7 @@ func keyRotate(c *cli.Context) error {
 	}
 	var owner api.Key
 	written := false
-	err = signing.Single{
+	rotation := signing.Single{
 		Name: "rotate_key",
 		Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
 			if owner, err = shell.KeyNamed(ctx, node, envelope.KeyID(*h.Signer).String()); err != nil {
@@ -86,15 +86,18 @@ func keyRotate(c *cli.Context) error {
 			}
 			possession := genesis.Possession{Cluster: h.Cluster, Principal: owner.Principal, Role: owner.Role, Key: next.Key.Key}
 			var proof [64]byte
-			if !c.Bool("check") { // that needs no touch
+			if !signing.ModeOf(c).Check { // that needs no touch
 				proof, err = keysign.Prove(next, possession)
 			}
 			blocks := uint64(c.Duration("overlap").Milliseconds()) / uint64(g.BlockMs)
 			return fsm.RotateKey{Header: h, PublicKey: possession.Key, Proof: proof, OverlapBlocks: blocks}, err
 		},
+	}
+	err = signing.Sequence{
+		Commands: []signing.Single{rotation},
 		// The file must exist before the cluster accepts the key.
 		Confirmed: func() error { written = !c.IsSet("ssh"); return write() },
-		Accepted:  func(o api.Outcome) error { return afterRotation(c, g, owner, path, o) },
+		Accepted:  func(_ int, o api.Outcome) error { return afterRotation(c, g, owner, path, o) },
 	}.Run(c)
 	if written && keysign.Failed(err) { // the old key has signed nothing
 		return errors.Join(err, os.Remove(path))

@@ -98,7 +98,7 @@ func disputeResolve(c *cli.Context) error {
 				return err
 			}
 		}
-		if upheld > uint64(d.Units) && (!c.Bool("json") || !c.Bool("submit")) { // a program gets the refusal of the cluster, as JSON
+		if upheld > uint64(d.Units) && (!c.Bool("json") || !signing.ModeOf(c).Submit) { // a program gets the refusal of the cluster, as JSON
 			return shell.WithAdvice(fmt.Errorf("%s is more than is disputed", c.String("upheld")), "Check its unit. Nothing was signed.")
 		}
 		b.Resolutions = append(b.Resolutions, fsm.Resolution{Dispute: uint64(d.Number), Upheld: upheld, Reason: c.String("reason")})

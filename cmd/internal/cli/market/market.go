@@ -155,7 +155,7 @@ func timeToSign(c *cli.Context, g *genesis.Signed) time.Duration {
 	switch {
 	case c.IsSet("activation-in"):
 		return c.Duration("activation-in")
-	case !c.Bool("submit"):
+	case !signing.ModeOf(c).Submit:
 		const epochs = 24
 		return epochs * time.Duration(g.EpochBlocks) * time.Duration(g.BlockMs) * time.Millisecond
 	case c.Bool("yes"):

@@ -107,14 +107,15 @@ func meterRegister(c *cli.Context) error {
 		}
 		return err
 	}
-	sendsFile := list.path != "" && (c.Bool("submit") || c.Bool("post"))
-	if sendsFile || signing.MayRepeat(c) {
+	mode := signing.ModeOf(c)
+	sendsFile := list.path != "" && mode.Addressed()
+	if sendsFile || mode.MayRepeat() {
 		switch rest, waiting := withoutKnown(c, rows, from); {
 		case len(rest) > 0:
 			rows = rest
-		case signing.MayRepeat(c):
+		case mode.MayRepeat():
 			return reportKnown(c, rows, waiting)
-		case c.Bool("submit") && !c.Bool("json"): // A program gets the cluster's refusal.
+		case mode.Submit && !c.Bool("json"): // A program gets the cluster's refusal.
 			return list.named(errors.New("it has no new meter"))
 		}
 	}

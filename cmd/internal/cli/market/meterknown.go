@@ -74,7 +74,7 @@ type postedMeter struct {
 // postedMeters returns the registrations in --market that wait for approval, and their rows by meter. They count only
 // for a file, and not for a run that takes effect at once.
 func postedMeters(ctx context.Context, c *cli.Context, node *client.Client) (rows map[string]postedMeter, commands []envelope.Envelope) {
-	if c.Bool("submit") || !c.IsSet("file") {
+	if signing.ModeOf(c).Submit || !c.IsSet("file") {
 		return nil, nil
 	}
 	rows = map[string]postedMeter{}
@@ -99,13 +99,10 @@ func reportKnown(c *cli.Context, meters []fsm.MeterRow, waiting []envelope.Envel
 	if len(waiting) > 0 {
 		return signing.PostAgain(c, waiting)
 	}
-	e, g, err := signing.BuildThreshold(c, "register_meters", func(h fsm.ThresholdHeader) (any, error) {
+	needless := signing.Multisig{Name: "register_meters", N: 1, Out: c.String("out"), Build: func(_ int, h fsm.ThresholdHeader) (any, error) {
 		return &fsm.RegisterMeters{ThresholdHeader: h, Market: c.String("market"), Meters: splitRegistrations(c, meters)[0]}, nil
-	})
-	if err != nil {
-		return err
-	}
-	return signing.ReportRecorded(c, e, g, phrase.Count(uint64(len(meters)), "meter"))
+	}}
+	return needless.ReportRecorded(c, phrase.Count(uint64(len(meters)), "meter"))
 }
 
 const postedAlready = "posted already: tallyvault command pending"
@@ -121,7 +118,7 @@ func leaveOut[Meter any](c *cli.Context, list []Meter, why string, needless func
 
 // posted returns the bodies of one kind that wait for approval. With --submit they do not count.
 func posted[Body any](ctx context.Context, c *cli.Context, node *client.Client) (list []*Body) {
-	if c.Bool("submit") {
+	if signing.ModeOf(c).Submit {
 		return nil
 	}
 	for _, parsed := range signing.Posted(ctx, node) {

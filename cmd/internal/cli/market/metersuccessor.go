@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -57,7 +58,7 @@ func (s meterState) moves(c *cli.Context, node *client.Client, l meterList) (mov
 		return nil, err
 	}
 	toSign, planned := timeToSign(c, g).Milliseconds(), map[string]bool{}
-	if c.Bool("submit") {
+	if signing.ModeOf(c).Submit {
 		toSign = 0
 	}
 	err = l.each(func(r listedMeter) error {

@@ -14,7 +14,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -93,8 +92,7 @@ func checkRegister(c *cli.Context) error {
 }
 
 func submitReading(c *cli.Context) error {
-	key, err := shell.SigningKey(c)
-	if err != nil {
+	if _, err := shell.SigningKey(c); err != nil {
 		return err
 	}
 	ctx, node, done, err := shell.Connect(c)
@@ -102,18 +100,20 @@ func submitReading(c *cli.Context) error {
 		return err
 	}
 	defer done()
-	e, err := buildReading(ctx, c, node, key)
+	b, err := buildReading(ctx, c, node)
 	if err != nil {
 		return err
 	}
-	outcome, status, err := signing.SendNumbered(c, node, e, key)
-	if err := shell.StatusOr(status, err); err != nil {
-		return err
-	}
-	if !c.Bool("wait-final") && !c.Bool("wait-closed") {
-		return nil
-	}
-	return waitForReading(ctx, c, node, outcome.Result["number"])
+	reading := signing.Singles("submit_reading", 1, func(_ int, h fsm.Header) any {
+		b.Header = h
+		return b
+	})
+	return signing.Sequence{Commands: reading, Lane: command.MeterLane(b.Meter), Node: node, Unasked: true, Accepted: func(_ int, o api.Outcome) error {
+		if !c.Bool("wait-final") && !c.Bool("wait-closed") {
+			return nil
+		}
+		return waitForReading(ctx, c, node, o.Result["number"])
+	}}.Run(c)
 }
 
 // pastTime parses a time with its zone, or a span before now such as "1h ago".
@@ -140,41 +140,28 @@ func timeIn(c *cli.Context, flag string, now time.Time, usual int64) (int64, err
 	return at.UnixMilli(), err
 }
 
-// buildReading returns the unsigned command that submits a reading.
-func buildReading(ctx context.Context, c *cli.Context, node *client.Client, key keyfile.Signer) (e envelope.Envelope, err error) {
-	b := fsm.SubmitReading{
+// buildReading returns the reading in the flags, without a header.
+func buildReading(ctx context.Context, c *cli.Context, node *client.Client) (b fsm.SubmitReading, err error) {
+	b = fsm.SubmitReading{
 		Market: c.String("market"), Meter: c.String("meter"),
 		Quality: fsm.Quality{ClockSync: c.String("clock-sync"), MeterStatus: c.String("meter-status")},
 	}
 	if b.MeasuredAt, err = timeIn(c, "measured-at", time.Now(), time.Now().UnixMilli()); err != nil {
-		return e, err
+		return b, err
 	}
 	if c.IsSet("supersedes") {
 		whole, err := shell.WholeID(c, api.KindCommand, c.String("supersedes"))
 		if err != nil {
-			return e, err
+			return b, err
 		}
 		id, err := envelope.ParseIdentity(whole)
 		if err != nil {
-			return e, err
+			return b, err
 		}
 		b.Supersedes = (*[32]byte)(&id)
 	}
-	if b.Register, err = register64(ctx, c, node, b.MeasuredAt); err != nil {
-		return e, err
-	}
-	lane := cmp.Or(c.String("lane"), command.MeterLane(b.Meter))
-	signer := envelope.KeyID(key.ID())
-	nonce, err := node.NextNonce(ctx, signer, lane)
-	if err != nil {
-		return e, fmt.Errorf("requesting the next nonce of lane %s: %w", lane, err)
-	}
-	p, err := signing.HeadersFor(c)
-	if err != nil {
-		return e, err
-	}
-	b.Header = p.Single(lane, nonce, &signer)
-	return command.Unsigned("submit_reading", b), nil
+	b.Register, err = register64(ctx, c, node, b.MeasuredAt)
+	return b, err
 }
 
 // register64 returns the register value in the meter's smallest steps. To convert a decimal

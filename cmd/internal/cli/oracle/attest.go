@@ -2,22 +2,15 @@ package oracle
 
 import (
 	"cmp"
-	"context"
 	"fmt"
-	"strconv"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
-	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund"
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/fsm/envelope"
-	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/oracle"
-	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 func oracleAttestCommand() *cli.Command {
@@ -97,81 +90,14 @@ func oracleAttest(c *cli.Context) error {
 	} else {
 		shell.PrintMessage(c, "%s\n", meterTable(list, meters))
 	}
-	if err := confirmVotes(c, node, key, parts, len(list)); err != nil {
-		return err
-	}
-	for i, part := range parts {
-		if err := sendVotes(c, node, key, part); err != nil {
-			if len(parts) > 1 {
-				shell.PrintMessage(c, "%d of %d commands were accepted. To go on, run this again with --from %d.\n", i, len(parts), part.Ranges[0].From)
-			}
-			return err
-		}
-	}
-	return nil
-}
-
-// confirmVotes shows the votes, and returns an error unless the person confirms them.
-func confirmVotes(c *cli.Context, node *client.Client, key keyfile.Signer, parts []fsm.Attest, readings int) error {
-	g, err := shell.ReadGenesis(c)
-	if err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
-	defer cancel()
-	var rejects, exclusions []string
-	for _, part := range parts {
-		for _, n := range part.Rejects {
-			rejects = append(rejects, strconv.FormatUint(n, 10))
-		}
-		for _, x := range part.Exclusions {
-			exclusions = append(exclusions, fmt.Sprintf("%d (%s register units, %q)", x.Number, phrase.Number(x.Total), x.Reason))
-		}
-		if wrong := fsm.CheckWords(&part); wrong != nil {
-			return shell.Usage("attest: %v", wrong)
-		}
-	}
-	if len(parts) == 1 {
-		e, err := unsignedVotes(ctx, c, node, key, parts[0])
-		if err != nil {
-			return err
-		}
-		said, err := shell.Describer(c, g).Command(e)
-		if err != nil {
-			return err
-		}
-		shell.PrintMessage(c, "%s", said)
-		return shell.Confirm(c, "Sign and send this?")
-	}
-	shell.PrintMessage(c, "attest, %d commands\n  Votes on %s of market %s in cluster %q: accepts %s.\n  Rejects: %s.\n  Excluded totals: %s.\n",
-		len(parts), phrase.Count(uint64(readings), "reading"), parts[0].Market, g.Name, phrase.Number(uint64(readings-len(rejects))),
-		cmp.Or(strings.Join(rejects, ", "), "none"), cmp.Or(strings.Join(exclusions, ", "), "none"))
-	return shell.Confirm(c, fmt.Sprintf("Sign and send these %d commands?", len(parts)))
-}
-
-// sendVotes sends one command, which has the whole --timeout.
-func sendVotes(c *cli.Context, node *client.Client, key keyfile.Signer, b fsm.Attest) error {
-	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
-	defer cancel()
-	e, err := unsignedVotes(ctx, c, node, key, b)
-	if err != nil {
-		return err
-	}
-	_, status, err := signing.SendNumbered(c, node, e, key)
-	return shell.StatusOr(status, err)
-}
-
-// unsignedVotes returns the command that casts votes, with the next nonce.
-func unsignedVotes(ctx context.Context, c *cli.Context, node *client.Client, key keyfile.Signer, b fsm.Attest) (envelope.Envelope, error) {
-	signer := envelope.KeyID(key.ID())
-	nonce, err := node.NextNonce(ctx, signer, c.String("lane"))
-	if err != nil {
-		return envelope.Envelope{}, fmt.Errorf("requesting the next nonce of lane %s: %w", c.String("lane"), err)
-	}
-	p, err := signing.HeadersFor(c)
-	if err != nil {
-		return envelope.Envelope{}, err
-	}
-	b.Header = p.Single(c.String("lane"), nonce, &signer)
-	return signing.Unsigned("attest", b)
+	return signing.Sequence{
+		Commands: signing.Singles("attest", len(parts), func(i int, h fsm.Header) any {
+			parts[i].Header = h
+			return parts[i]
+		}),
+		Summary: len(parts) > 1,
+		Resume: func(done int) string {
+			return fmt.Sprintf("To go on, run this again with --from %d.", parts[done].Ranges[0].From)
+		},
+	}.Run(c)
 }

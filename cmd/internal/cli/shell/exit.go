@@ -108,6 +108,13 @@ func Report(err error, stderr io.Writer) int {
 	if failed, ok := errors.AsType[*commandError](err); ok {
 		command, saved, money = failed.command, failed.saved, failed.money
 	}
+	sent, isSent := errors.AsType[*SentError](err)
+	if isSent && sent.Cause == nil {
+		if sent.Advice != "" {
+			say("%s\n", complete(sent.Advice))
+		}
+		return int(sent.Status)
+	}
 	text, next := words.Cause(err)
 	status := ExitRefused
 	switch refused, ok := errors.AsType[*client.Refused](err); {
@@ -123,6 +130,9 @@ func Report(err error, stderr io.Writer) int {
 	say("%s: %s\n", command, complete(text))
 	if advice, ok := errors.AsType[*adviceError](err); ok {
 		next = advice.next
+	}
+	if isSent {
+		status, next = int(sent.Status), strings.ReplaceAll(sent.Advice, "\n", "\n  ")
 	}
 	if next != "" {
 		say("  %s\n", complete(next))
@@ -175,7 +185,7 @@ func ExplainError(c *cli.Context, err error) error {
 	if err == nil {
 		return nil
 	}
-	failed := &commandError{err: err, command: c.Command.HelpName, money: KnownMoney(c)}
+	failed := &commandError{err: afterSending(c, err), command: c.Command.HelpName, money: KnownMoney(c)}
 	failed.complete = func(text string) string { return WithOwnFlags(c, text) }
 	if !errors.Is(err, ErrDeclined) {
 		failed.saved = savedWords(c)

@@ -25,6 +25,7 @@ type invocation struct {
 	money   *phrase.Money // as a node answered
 	id      string        // the whole id of the first argument
 	noted   map[any]bool
+	sent    string // the advice for a failure, once a command of this run counts
 	// scopes reads those of the first key with which the command has connected. It is nil before.
 	scopes func() ([]string, error)
 }

@@ -82,12 +82,20 @@ func PrintJSON(c *cli.Context, v any) error {
 // WriteOutput writes a result to the file named by --out, else to standard output. It does
 // not overwrite a file, which could hold a signature.
 func WriteOutput(c *cli.Context, data []byte) error {
-	return WriteOutputFrom(c, bytes.NewReader(data))
+	return WriteTo(c, c.String("out"), data)
+}
+
+// WriteTo is WriteOutput for another path than that of --out.
+func WriteTo(c *cli.Context, path string, data []byte) error {
+	return writeFrom(c, path, bytes.NewReader(data))
 }
 
 // WriteOutputFrom is WriteOutput for content that is too large for memory.
 func WriteOutputFrom(c *cli.Context, data io.Reader) error {
-	path := c.String("out")
+	return writeFrom(c, c.String("out"), data)
+}
+
+func writeFrom(c *cli.Context, path string, data io.Reader) error {
 	if path == "" || path == "-" {
 		_, err := io.Copy(c.App.Writer, data)
 		return notWritten(err)

@@ -2,7 +2,6 @@ package signing
 
 import (
 	"context"
-	"crypto"
 	"errors"
 	"fmt"
 	"slices"
@@ -14,7 +13,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
-	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -74,14 +72,10 @@ func checkApprove(c *cli.Context) error {
 }
 
 func commandApprove(c *cli.Context) error {
-	g, err := shell.ReadGenesis(c)
-	if err != nil {
-		return err
-	}
 	return withNamed(c, func(_ context.Context, _ Inboxes, in client.Inbox, named []client.Pending) error {
 		var status error
 		for _, group := range batchesOf(named) {
-			err := approve(c, g, in, group)
+			err := approve(c, in, group)
 			doomed, isDoomed := errors.AsType[*Doomed](err)
 			switch {
 			case isDoomed:
@@ -119,7 +113,7 @@ func withNamed(c *cli.Context, f func(context.Context, Inboxes, client.Inbox, []
 }
 
 // approve signs the commands of one batch.
-func approve(c *cli.Context, g *genesis.Signed, in client.Inbox, group []client.Pending) error {
+func approve(c *cli.Context, in client.Inbox, group []client.Pending) error {
 	if !in.MaySign {
 		return shell.WithAdvice(fmt.Errorf("%s is not an admin, so the signature would not count", in.Reader), "Use the key of an admin.")
 	}
@@ -128,47 +122,48 @@ func approve(c *cli.Context, g *genesis.Signed, in client.Inbox, group []client.
 			return shell.WithAdvice(fmt.Errorf("you have declined %s %s, which is final", CommandName(p.Command), ShortID(p.Command)), "If you have changed your mind, post a new command with the same content.")
 		}
 	}
-	e := group[0].Command
+	if len(group) > 1 && c.IsSet("out") {
+		return shell.Usage("--out takes one command: give a single ID")
+	}
 	for _, p := range group {
 		for _, d := range p.Declined {
 			shell.PrintMessage(c, "warning: %s has declined %s: %+q\n", d.Principal, ShortID(p.Command), d.Reason)
 		}
 	}
-	signed, err := hasSigned(c, e)
-	if signed {
-		err = confirmInPage(c, "You have signed this before. It is sent again, and takes effect if enough admins have signed.\n", group)
-	}
-	switch {
-	case err != nil:
+	j, err := newJob(c, batchOf(group)...)
+	if err != nil {
 		return err
-	case len(group) > 1:
-		return approveBatch(c, g, batchOf(group), signed)
-	case signed:
-		shell.PrintMessage(c, "You have signed %s %s before. Another admin signs with her own --key.\n", CommandName(e), ShortID(e))
-	default:
-		if e, err = ReviewAndSign(c, e, g); err != nil {
-			return err
-		}
 	}
-	if c.IsSet("out") {
-		if err := shell.WriteOutput(c, append(e.JSON(), '\n')); err != nil {
-			return err
-		}
+	j.mode.Post = true
+	if err := j.signUnlessSigned(group); err != nil {
+		return err
 	}
-	return postOne(c, e)
+	results, err := j.deliver()
+	if err != nil {
+		return err
+	}
+	return results.report(c, "NOT approved")
 }
 
-func approveBatch(c *cli.Context, g *genesis.Signed, b batch, signed bool) (err error) {
-	var keys []crypto.Signer
-	if c.IsSet("out") {
-		return shell.Usage("--out takes one command: give a single ID")
-	}
-	if signed {
-		shell.PrintMessage(c, "You have signed these %d commands before.\n", len(b))
-	} else if keys, err = b.review(c, g); err != nil {
+// signUnlessSigned signs posted commands. Those that the person has signed before are only guarded.
+func (j *job) signUnlessSigned(group []client.Pending) error {
+	e := j.list[0]
+	signed, err := hasSigned(j.c, e)
+	if err != nil {
 		return err
 	}
-	return b.sendAll(c, keys, true, "NOT approved")
+	if !signed {
+		return j.sign()
+	}
+	if err := confirmInPage(j.c, "You have signed this before. It is sent again, and takes effect if enough admins have signed.\n", group); err != nil {
+		return err
+	}
+	if len(group) > 1 {
+		shell.PrintMessage(j.c, "You have signed these %d commands before.\n", len(group))
+	} else {
+		shell.PrintMessage(j.c, "You have signed %s %s before. Another admin signs with her own --key.\n", CommandName(e), ShortID(e))
+	}
+	return j.guard()
 }
 
 func commandDecline(c *cli.Context) error {

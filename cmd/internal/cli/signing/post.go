@@ -2,7 +2,6 @@ package signing
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/urfave/cli/v2"
@@ -16,10 +15,6 @@ import (
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
-
-func postFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "post", Usage: "after signing, give the command to the nodes, where the other admins approve it"}
-}
 
 func commandPostCommand() *cli.Command {
 	return &cli.Command{
@@ -38,27 +33,28 @@ effect at once. The commands that make such a file do both in one step with --po
 }
 
 func commandPost(c *cli.Context) error {
-	g, err := shell.ReadGenesis(c)
+	j, err := jobOfFile(c)
 	if err != nil {
 		return err
 	}
-	e, err := ReadCommand(c, c.Args().First())
-	if err != nil {
-		return err
-	}
-	if parsed, err := command.Parse(e); err == nil && parsed.ThresholdHeader() == nil {
+	if parsed, err := command.Parse(j.list[0]); err == nil && parsed.ThresholdHeader() == nil {
 		return shell.Usage("%s takes one signature, so nobody else has to approve it: tallyvault sign %s --submit", parsed.Name(), phrase.Quote(c.Args().First()))
 	}
-	signed, err := hasSigned(c, e)
+	signed, err := hasSigned(c, j.list[0])
 	if err != nil {
 		return err
 	}
+	j.mode.Post = true
+	run := j.run
 	if signed {
-		warnIfRecorded(c, e, g)
-	} else if e, err = ReviewAndSign(c, e, g); err != nil {
-		return unlessRecorded(c, e, g, err)
+		j.warnIfRecorded()
+		run = j.sendSigned
 	}
-	return postOne(c, e)
+	results, err := run()
+	if err != nil {
+		return err
+	}
+	return results.Err(c)
 }
 
 // hasSigned reports whether all keys named by --key have signed a command.
@@ -120,42 +116,6 @@ func (n Inboxes) ReportFailed(c *cli.Context, failed client.NodeErrors) {
 			shell.PrintMessage(c, "%s took no part: %s\n", f.URL, words.Reason(f.Err))
 		}
 	}
-}
-
-// postOne gives a signed command to the nodes.
-func postOne(c *cli.Context, e envelope.Envelope) error {
-	ctx, nodes, done, err := ConnectToInboxes(c)
-	if err != nil {
-		return err
-	}
-	defer done()
-	_, err = nodes.post(ctx, c, e)
-	return err
-}
-
-// waiting is the JSON output for a command that waits for more signatures.
-type waiting struct {
-	ID      string `json:"id"`
-	Command string `json:"command"`
-	Missing int    `json:"missing"`
-	Nodes   int    `json:"nodes"` // that keep it
-
-	Recorded bool `json:"recorded,omitempty"` // the cluster has the same already, so this one was not posted
-}
-
-// post gives a signed command to the nodes. It prints how many admins must still approve it, or the
-// outcome if enough have.
-func (n Inboxes) post(ctx context.Context, c *cli.Context, e envelope.Envelope) (waits bool, err error) {
-	posted, err := n.Post(ctx, e)
-	if err != nil {
-		return false, err
-	}
-	if posted.Submitted {
-		return false, reportAndSave(ctx, c, n.Client, posted.Command, posted.Outcome, posted.Err)
-	}
-	n.ReportFailed(c, posted.Failed)
-	result := waiting{ID: e.Identity().String(), Command: CommandName(e), Missing: posted.Missing, Nodes: posted.Kept}
-	return true, shell.PrintProse(c, result, fmt.Sprintf("%s %s waits for %s, who can approve it: tallyvault command approve %s\n", CommandName(e), ShortID(e), moreAdmins(posted.Missing), phrase.Quote(ShortID(e))))
 }
 
 // ShortID returns the beginning of a command's id, by which people name it.

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -58,7 +57,7 @@ const ShownProblems = 20
 func (r *review) precheck(ctx context.Context, signatures int) error {
 	c, g, parsed := r.c, r.g, r.list
 	single := parsed[0].Header() != nil
-	last := sends(c) && (single || c.Bool("submit") || g != nil && signatures+len(c.StringSlice("key")) >= int(cmp.Or(r.admins.Threshold, g.AdminThreshold)))
+	last := ModeOf(c).Sends() && (single || c.Bool("submit") || g != nil && signatures+len(c.StringSlice("key")) >= int(cmp.Or(r.admins.Threshold, g.AdminThreshold)))
 	if last && c.Bool("json") { // Nobody waits in vain, and a program needs the cluster's own answer.
 		return nil
 	}
@@ -69,7 +68,7 @@ func (r *review) precheck(ctx context.Context, signatures int) error {
 		}
 	}
 	if len(d.Reasons) == 0 && g != nil {
-		known := &register{review: *r, last: last && !single, lenient: sends(c) && !last && !words.NeedsRules2(parsed[0].Body())}
+		known := &register{review: *r, last: last && !single, lenient: ModeOf(c).Sends() && !last && !words.NeedsRules2(parsed[0].Body())}
 		d.Reasons = append(known.check(ctx), r.tooFewAdmins()...)
 		if last {
 			d.Reasons = append(d.Reasons, r.tooEarly(ctx)...)
@@ -137,17 +136,4 @@ func checkAdmins(c *cli.Context, g *genesis.Signed) error {
 		}
 	}
 	return nil
-}
-
-// sends reports whether the command goes to the nodes, and not only to a file or the screen.
-func sends(c *cli.Context) bool {
-	return !c.Bool("check") && !c.Bool("dry-run") && (c.Bool("post") || c.Bool("submit") || !shell.HasFlag(c.Command, "post"))
-}
-
-// Patience is the time for which a check may wait for the nodes. A signer who sends nothing may be offline.
-func Patience(c *cli.Context) time.Duration {
-	if sends(c) {
-		return c.Duration("timeout")
-	}
-	return shell.TimeToCompare
 }

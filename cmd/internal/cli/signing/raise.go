@@ -52,7 +52,7 @@ func (r *review) checkRules(ctx context.Context) error {
 		first = "Not every node is known to have them. Upgrade the nodes (tallyvault rules show), and activate the rules: tallyvault rules raise --newest --post"
 	case noted[errRaised]:
 		first = "The other admins must approve the activation first: tallyvault command pending"
-	case sends(r.c) && !r.c.Bool("yes") && shell.OnTerminal(r.c.App.ErrWriter):
+	case ModeOf(r.c).Sends() && !r.c.Bool("yes") && shell.OnTerminal(r.c.App.ErrWriter):
 		noted[errRaised] = true
 		return r.offerRaise(stop, s.Rules.NextRelease)
 	}
@@ -92,16 +92,19 @@ func awaitStatus(ctx context.Context, node *client.Client, test func(api.Status)
 // offerRaise lets the person sign and post the activation. --yes never does that, since it cannot be undone.
 func (r *review) offerRaise(stop error, release string) error {
 	shell.PrintMessage(r.c, "%v. Their activation comes first.\n", stop)
-	e, g, err := BuildThreshold(r.c, "raise_rules", func(h fsm.ThresholdHeader) (any, error) {
+	raise := Multisig{Name: "raise_rules", N: 1, Build: func(_ int, h fsm.ThresholdHeader) (any, error) {
 		return fsm.RaiseRules{ThresholdHeader: h, Rules: 2, Release: release}, nil
-	})
-	if err == nil {
-		e, err = ReviewAndSign(r.c, e, g)
-	}
-	if err == nil {
-		err = postOne(r.c, e)
-	}
+	}}
+	j, err := raise.job(r.c)
 	if err != nil {
+		return err
+	}
+	j.mode = Mode{Post: true}
+	results, err := j.run()
+	if err != nil {
+		return err
+	}
+	if err := results.Err(r.c); err != nil {
 		return err
 	}
 	return errRaised

@@ -2,7 +2,6 @@ package signing
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -15,84 +14,67 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
-	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
-// MayRepeat reports whether the run succeeds if the cluster has its command already, in the same form.
-// --submit gets the cluster's refusal instead.
-func MayRepeat(c *cli.Context) bool {
-	return c.Bool("check") || sends(c) && !c.Bool("submit")
+// ReportRecorded prints that the first command is needless. record describes the cluster's record.
+func (m Multisig) ReportRecorded(c *cli.Context, record string) error {
+	j, err := m.job(c)
+	if err != nil {
+		return err
+	}
+	return j.reportRecorded(record)
 }
 
-// ReportRecorded prints that a command is needless. Its JSON has the members of a posted command, and
-// the file of --out is written too, because scripts read both. record describes the cluster's record.
-func ReportRecorded(c *cli.Context, e envelope.Envelope, g *genesis.Signed, record string) error {
-	if !c.Bool("check") {
-		if err := checkAdmins(c, g); err != nil {
+// reportRecorded prints JSON with the members of a posted command, and writes the file of --out too, because scripts read both.
+func (j *job) reportRecorded(record string) error {
+	if !j.mode.Check {
+		if err := checkAdmins(j.c, j.g); err != nil {
 			return err
 		}
 	}
-	shell.PrintMessage(c, "Recorded already, in the same form: %s.\n", record)
-	if c.Bool("check") {
+	shell.PrintMessage(j.c, "Recorded already, in the same form: %s.\n", record)
+	if j.mode.Check {
 		return nil
 	}
-	if c.IsSet("out") {
-		if err := shell.WriteOutput(c, append(e.JSON(), '\n')); err != nil {
-			return err
-		}
+	if err := j.write(); err != nil {
+		return err
 	}
-	result := waiting{ID: e.Identity().String(), Command: CommandName(e), Recorded: true}
-	return shell.PrintProse(c, result, result.Command+" is already recorded: nothing was posted, and nobody has to approve it\n")
+	result := waiting{ID: j.list[0].Identity().String(), Command: CommandName(j.list[0]), Recorded: true}
+	return shell.PrintProse(j.c, result, result.Command+" is already recorded: nothing was posted, and nobody has to approve it\n")
 }
 
 // PostAgain gives waiting commands to the nodes once more, with the output of their first posting.
 func PostAgain(c *cli.Context, list []envelope.Envelope) error {
-	switch {
-	case c.Bool("check"):
-		return nil
-	case len(list) == 1:
-		return writeOrSend(c, list[0])
-	case c.IsSet("out"):
-		if err := batch(list).write(c, nil); err != nil {
-			return err
-		}
+	j, err := newJob(c, list...)
+	if err != nil || j.mode.Check {
+		return err
 	}
-	return batch(list).sendAll(c, nil, true, "NOT done")
-}
-
-// unlessRecorded returns the error of a review, unless the cluster would refuse the command only because it has it.
-func unlessRecorded(c *cli.Context, e envelope.Envelope, g *genesis.Signed, refusal error) error {
-	if !errors.As(refusal, new(*Doomed)) {
-		return refusal
-	}
-	record, err := findRecord(c, e, g)
+	results, err := j.deliver()
 	if err != nil {
 		return err
 	}
-	if record == "" {
-		return refusal
-	}
-	return ReportRecorded(c, e, g, record)
+	return results.Err(c)
 }
 
 // warnIfRecorded is for a command that is signed already. It is posted in any case: if it made the record itself,
 // the cluster answers with its outcome.
-func warnIfRecorded(c *cli.Context, e envelope.Envelope, g *genesis.Signed) {
-	if record, _ := findRecord(c, e, g); record != "" { // the posting reports a failure
-		shell.PrintMessage(c, "warning: recorded already, in the same form: %s. Nobody has to approve it again\n", record)
+func (j *job) warnIfRecorded() {
+	if record, _ := j.findRecord(); record != "" { // the posting reports a failure
+		shell.PrintMessage(j.c, "warning: recorded already, in the same form: %s. Nobody has to approve it again\n", record)
 	}
 }
 
-// findRecord describes the cluster's record of a deposit or of meters, if it has the form of the command.
+// findRecord describes the cluster's record of a deposit or of meters, if it has the form of the only command.
 // Otherwise, and if no node answers, it returns "", and the usual checks decide.
-func findRecord(c *cli.Context, e envelope.Envelope, g *genesis.Signed) (string, error) {
-	if name := CommandName(e); !MayRepeat(c) || name != "deposit" && name != "register_meters" {
+func (j *job) findRecord() (string, error) {
+	c, g := j.c, j.g
+	if name := CommandName(j.list[0]); len(j.list) > 1 || !j.mode.MayRepeat() || name != "deposit" && name != "register_meters" {
 		return "", nil
 	}
-	r, err := reviewOf(c, g, batch{e})
+	r, err := reviewOf(c, g, j.list)
 	if err != nil {
 		return "", err
 	}

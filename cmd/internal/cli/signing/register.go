@@ -191,7 +191,7 @@ func (r *register) check(ctx context.Context) (reasons []Reason) {
 	for _, m := range r.g.Markets {
 		r.known[thing{kindMarket, m.Market}] = true
 	}
-	toFile := toFile(r.c)
+	toFile := ModeOf(r.c).ToFile()
 	// A shortcut that is sent at once gets the cluster's answer about things that exist: it may be a repetition.
 	checksNew := !toFile && (!r.last || !shell.HasFlag(r.c.Command, "submit"))
 	named, open := make([][]mention, len(list)), map[thing]bool{}

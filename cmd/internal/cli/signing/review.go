@@ -55,19 +55,42 @@ func (d description) print(c *cli.Context) {
 	shell.PrintMessage(c, "%s", d.inForce)
 }
 
-// explain checks the commands, and describes them.
-func (b batch) explain(c *cli.Context, g *genesis.Signed) (description, error) {
+// explain checks the commands, and describes those of each kind.
+func (j *job) explain() (all description, err error) {
+	if err := checkCluster(j.list[0], j.g); err != nil && !j.mode.Previews() {
+		return all, err
+	}
+	if !j.mode.Previews() && j.c.IsSet("key") {
+		if err := j.guard(); err != nil {
+			return all, err
+		}
+	}
+	for _, kind := range words.GroupBy(j.list, CommandName) {
+		said, err := batch(kind).explain(j.c, j.g, j.summary)
+		if err != nil {
+			return all, err
+		}
+		all.signed, all.inForce = all.signed+said.signed, all.inForce+said.inForce
+	}
+	return all, nil
+}
+
+// guard makes the checks that also hold for commands that are signed already.
+func (j *job) guard() error { return checkReferencesIn(j.c, j.list...) }
+
+func (b batch) explain(c *cli.Context, g *genesis.Signed, summary bool) (description, error) {
 	r, err := reviewOf(c, g, b)
 	if err != nil {
 		return description{}, err
 	}
+	r.words.Summary = summary && !shell.InPage(c)
 	ctx, done, err := r.connect()
 	if err != nil {
 		return description{}, err
 	}
 	defer done()
 	if err = r.checkRules(ctx); errors.Is(err, errRaised) {
-		return b.explain(c, g)
+		return b.explain(c, g, summary)
 	}
 	if err == nil {
 		err = r.precheck(ctx, len(b[0].Signatures))
@@ -126,7 +149,7 @@ func (r *review) connect() (ctx context.Context, done func(), err error) {
 // needsNode reports whether a node could add something to the description, and there is a key to ask it.
 func (r *review) needsNode() bool {
 	_, veto := r.list[0].Body().(*fsm.Veto)
-	hasKey := r.c.IsSet("key") || !toFile(r.c) && shell.ReadingKey(r.c) != ""
+	hasKey := r.c.IsSet("key") || !ModeOf(r.c).ToFile() && shell.ReadingKey(r.c) != ""
 	return r.g != nil && hasKey && (r.list[0].Header() == nil || veto || len(mentions(r.list[0].Body())) > 0)
 }
 
@@ -139,6 +162,3 @@ func ReadAdminRules(ctx context.Context, node *client.Client) (api.AdminRules, e
 	}
 	return rules, err
 }
-
-// toFile reports whether the commands are only written.
-func toFile(c *cli.Context) bool { return !sends(c) && !c.Bool("check") }

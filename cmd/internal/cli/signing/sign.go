@@ -1,10 +1,9 @@
-// Package signing builds, explains, signs and sends commands. It has the verbs command, sign and
-// submit, and the two forms of every shortcut: [Single] for one signature, and [RunThreshold] for several admins.
+// Package signing is the only way from a verb to the cluster: it builds, reviews, asks, signs and sends. A verb
+// describes its commands as a [Sequence] if each takes one signature, and as a [Multisig] if several admins sign. The
+// package also has the verbs command, sign and submit, which take the same way with commands that exist already.
 package signing
 
 import (
-	"context"
-	"crypto"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,11 +12,9 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/e62c18a4"
-	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
@@ -51,58 +48,27 @@ standard output or --out. With --submit it is sent, so the last signer needs one
 	}
 }
 
-func KeysFlag(whose string) cli.Flag {
-	return &cli.StringSliceFlag{Name: "key", Usage: "private key `FILE` of " + whose + ", or a .pub file for ssh-agent; repeatable"}
-}
-
 func sign(c *cli.Context) error {
-	g, err := shell.OptionalGenesis(c)
+	j, err := jobOfFile(c)
 	if err != nil {
 		return err
+	}
+	results, err := j.run()
+	if err != nil {
+		return err
+	}
+	return results.Err(c)
+}
+
+// jobOfFile returns the job for the command in the first argument.
+func jobOfFile(c *cli.Context) (*job, error) {
+	j, err := newJob(c)
+	if err != nil {
+		return nil, err
 	}
 	e, err := ReadCommand(c, c.Args().First())
-	if err != nil {
-		return err
-	}
-	if e, err = ReviewAndSign(c, e, g); err != nil {
-		return unlessRecorded(c, e, g, err)
-	}
-	return writeOrSend(c, e)
-}
-
-func submitFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "submit", Usage: "send the command after signing"}
-}
-
-// writeOrSend writes a signed command, or sends it if --submit or --post is set. With --out it does
-// both.
-func writeOrSend(c *cli.Context, e envelope.Envelope) error {
-	if !c.Bool("submit") && !c.Bool("post") {
-		return writeUnsent(c, e)
-	}
-	if c.IsSet("out") {
-		if err := shell.WriteOutput(c, append(e.JSON(), '\n')); err != nil {
-			return err
-		}
-	}
-	if c.Bool("post") {
-		return postOne(c, e)
-	}
-	return shell.Anonymously(func(ctx context.Context, c *cli.Context, node *client.Client) error { // the command is signed itself
-		outcome, err := node.Submit(ctx, e)
-		return reportAndSave(ctx, c, node, e, outcome, err)
-	})(c)
-}
-
-// writeUnsent writes a command instead of sending it. On a terminal, that is seldom what the person meant.
-func writeUnsent(c *cli.Context, e envelope.Envelope) error {
-	if err := shell.WriteOutput(c, append(e.JSON(), '\n')); err != nil {
-		return err
-	}
-	if !c.IsSet("out") && !c.Bool("dry-run") && shell.OnTerminal(c.App.Writer) {
-		shell.PrintMessage(c, "Nothing was sent. To send it, repeat this with --post, or with all keys and --submit.\n")
-	}
-	return nil
+	j.list = batch{e}
+	return j, err
 }
 
 // ReadCommand reads a command, signed or not, from a file or from standard input.
@@ -119,31 +85,6 @@ func ReadCommand(c *cli.Context, path string) (envelope.Envelope, error) {
 		return e, fmt.Errorf("%s: %w", path, smallfile.NameKind(err, data))
 	}
 	return e, nil
-}
-
-// ReviewAndSign explains a command, asks for confirmation, and signs it with every --key.
-func ReviewAndSign(c *cli.Context, e envelope.Envelope, g *genesis.Signed) (envelope.Envelope, error) {
-	keys, err := batch{e}.review(c, g)
-	if err != nil {
-		return e, err
-	}
-	return command.SignWith(e, keys...)
-}
-
-// signers returns every --key, and lines that say whose they are.
-func signers(c *cli.Context, g *genesis.Signed) (keys []crypto.Signer, who string, err error) {
-	for _, path := range c.StringSlice("key") {
-		key, err := shell.ReadKey(c, path)
-		if err != nil {
-			return nil, "", err
-		}
-		keys = append(keys, key.Signer)
-		who += fmt.Sprintf("  you sign as  %s\n", words.Describer{Genesis: g}.Signer(envelope.KeyID(key.ID())))
-		if shell.IsSaved(c, "key") {
-			who += fmt.Sprintf("  key file     %s (saved by \"tallyvault use\")\n", path)
-		}
-	}
-	return keys, who, nil
 }
 
 // checkCluster rejects a command for another cluster than that of the genesis.

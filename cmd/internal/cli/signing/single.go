@@ -3,117 +3,270 @@ package signing
 import (
 	"cmp"
 	"context"
+	"crypto"
+	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
+	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
-	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
-// SingleFlags are the flags of every shortcut for a command with one signature.
-func SingleFlags() []cli.Flag {
-	own := []cli.Flag{
-		&cli.StringFlag{Name: "lane", Value: ownLane, Usage: "sequence of nonces to use"},
-		shell.KeyFlag("the signer"), shell.YesFlag(), ValidForFlag(), shell.OutFlag("the command"),
-		shell.JSONFlag(), WaitFinalFlag(),
-	}
-	return append(append(own, previewFlags()...), shell.ClusterFlags()...)
-}
-
-// Single is a shortcut for a command with one signature.
+// Single is a command with one signature.
 type Single struct {
 	Name string
-	// Build makes the payload. It may read from the node.
+	// Build makes the payload. It may read from the node. It runs again if another program has used the nonce.
 	Build func(ctx context.Context, node *client.Client, h fsm.Header) (any, error)
-	// Confirmed, if set, runs after the person's confirmation, just before the command is sent.
-	Confirmed func() error
-	// Accepted, if set, runs after the command was accepted.
-	Accepted func(api.Outcome) error
-	// Continued means that the caller takes or names the next step, so the outcome names none.
-	Continued bool
 }
 
-// continued is the note for [Single.Continued].
-type continued struct{}
+// Singles returns n commands of one kind whose payloads need no node.
+func Singles(name string, n int, build func(i int, h fsm.Header) any) []Single {
+	list := make([]Single, n)
+	for i := range list {
+		list[i] = Single{name, func(_ context.Context, _ *client.Client, h fsm.Header) (any, error) { return build(i, h), nil }}
+	}
+	return list
+}
 
-// ownLane is the lane of the commands that people send by hand.
-const ownLane = "14"
+// Run runs the command as a [Sequence] of its own.
+func (s Single) Run(c *cli.Context) error { return Sequence{Commands: []Single{s}}.Run(c) }
 
-// RunSingle builds, explains, signs and sends a command with one signature.
+// RunSingle runs a command with one signature whose payload needs no node.
 func RunSingle(c *cli.Context, name string, build func(h fsm.Header) (any, error)) error {
-	return Single{Name: name, Build: func(_ context.Context, _ *client.Client, h fsm.Header) (any, error) { return build(h) }}.Run(c)
+	return Single{name, func(_ context.Context, _ *client.Client, h fsm.Header) (any, error) { return build(h) }}.Run(c)
 }
 
-func (s Single) Run(c *cli.Context) error {
+// A Sequence is commands with one signature. They take one question, and are signed and sent in order until one fails.
+type Sequence struct {
+	Commands []Single
+	// Lane is the sequence of nonces if --lane names none. Without both, it is that of commands that people send by hand.
+	Lane string
+	// Node, if set, is the verb's own client. Its later reads then see the commands.
+	Node *client.Client
+
+	// Unasked means that the commands are sent without a description and a question.
+	Unasked bool
+	// Summary means that the verb has shown the commands in its own form, so a terminal gets only the first lines of their description.
+	Summary bool
+	// Quiet means that the verb reports the result. An accepted command then prints no outcome, and its refused rows are no failure.
+	Quiet bool
+
+	// Confirmed, if set, runs once after the person's confirmation, before the first signature.
+	Confirmed func() error
+	// Accepted, if set, runs after each accepted command.
+	Accepted func(i int, o api.Outcome) error
+	// Resume, if set, returns the advice for a run that has ended after so many accepted commands.
+	Resume func(done int) string
+}
+
+const (
+	// ownLane is the lane of the commands that people send by hand.
+	ownLane = "14"
+	// maxRenumberings bounds how often a run gives way to other programs with the same key and lane.
+	maxRenumberings = 100
+)
+
+// errNonceUsed means that a command can never take effect, because another one has its nonce.
+var errNonceUsed = errors.New("other programs with the same key use the nonces of its lane faster")
+
+// Run builds, explains, signs and sends the commands. If another program uses a nonce first, the commands that are
+// left are built, shown and confirmed anew.
+func (s Sequence) Run(c *cli.Context) error {
+	if len(s.Commands) == 0 {
+		return nil
+	}
 	if err := shell.RequireFlags(c, "key", "genesis"); err != nil {
 		return err
+	}
+	if len(s.Commands) > 1 && (c.IsSet("out") || ModeOf(c).DryRun) {
+		return shell.Usage("this takes several commands, so --out and --dry-run do not work with it")
 	}
 	key, err := shell.SigningKey(c)
 	if err != nil {
 		return err
 	}
-	ctx, node, done, err := shell.Connect(c)
+	r := sequenceRun{Sequence: s, key: key}
+	if r.job, err = newJob(c); err != nil {
+		return err
+	}
+	r.summary, r.quiet = s.Summary, s.Quiet
+	for attempts := 0; ; attempts++ {
+		err = r.attempt()
+		if !errors.Is(err, errNonceUsed) || attempts == maxRenumberings {
+			break
+		}
+		if shell.InPage(c) { // what the page showed may have changed too
+			err = shell.WithAdvice(errors.New("your key has signed something else since this question, so this command was not accepted"), "Go back, and begin again.")
+			break
+		}
+		shell.PrintMessage(c, "Another program with this key has used the nonce, so the command gets the next one.\n")
+	}
+	if err != nil && r.confirmed && len(s.Commands) > 1 {
+		r.reportProgress(err)
+	}
+	return err
+}
+
+// sequenceRun is the state of one run of a sequence.
+type sequenceRun struct {
+	Sequence
+	*job
+	key keyfile.Signer
+
+	confirmed bool
+	done      int  // accepted commands
+	written   bool // the file of --out has a command of this run
+}
+
+// attempt takes the commands that are left to the cluster.
+func (r *sequenceRun) attempt() error {
+	ctx, node, done, err := shell.Connect(r.c)
 	if err != nil {
 		return err
 	}
 	defer done()
-	e, err := s.unsigned(ctx, c, node, envelope.KeyID(key.ID()))
-	if err != nil {
+	node = cmp.Or(r.Node, node)
+	if err := r.build(ctx, node); err != nil {
 		return err
 	}
-	g, err := shell.ReadGenesis(c)
-	if err != nil {
+	if r.mode.Previews() {
+		return r.preview()
+	}
+	if err := r.ask(); err != nil {
 		return err
 	}
-	if c.Bool("check") || c.Bool("dry-run") {
-		return preview(c, e, g)
+	bar := &shell.Progress{}
+	if r.Quiet {
+		bar = shell.NewProgressOf(r.c, "commands")
 	}
-	if err := s.review(c, e, g); err != nil {
-		return err
+	defer bar.End()
+	for _, e := range r.list {
+		bar.Show(uint64(r.done), uint64(len(r.Commands)))
+		if err := r.signAndSend(node, e); err != nil {
+			return err
+		}
 	}
-	shell.Noted(c)[continued{}] = s.Continued
-	outcome, status, err := SendNumbered(c, node, e, key)
-	if err := shell.StatusOr(status, err); err != nil || s.Accepted == nil {
-		return err
-	}
-	return s.Accepted(outcome)
+	return nil
 }
 
-// review shows a command in words, and returns an error unless the person confirms it.
-func (s Single) review(c *cli.Context, e envelope.Envelope, g *genesis.Signed) error {
-	if err := (batch{e}).preview(c, g); err != nil {
-		return err
-	}
-	if err := shell.Confirm(c, "Sign and send this?"); err != nil || s.Confirmed == nil {
-		return err
-	}
-	return s.Confirmed()
-}
-
-// unsigned returns the command with the next nonce of its signer.
-func (s Single) unsigned(ctx context.Context, c *cli.Context, node *client.Client, signer envelope.KeyID) (envelope.Envelope, error) {
-	lane := cmp.Or(c.String("lane"), ownLane)
+// build makes the commands that are left, with the next nonces of their signer.
+func (r *sequenceRun) build(ctx context.Context, node *client.Client) error {
+	lane, signer := cmp.Or(r.c.String("lane"), r.Lane, ownLane), envelope.KeyID(r.key.ID())
 	nonce, err := node.NextNonce(ctx, signer, lane)
 	if err != nil {
-		return envelope.Envelope{}, fmt.Errorf("requesting the next nonce of lane %s: %w", lane, err)
+		return fmt.Errorf("requesting the next nonce of lane %s: %w", lane, err)
 	}
-	p, err := HeadersFor(c)
+	headers, err := HeadersFor(r.c)
 	if err != nil {
-		return envelope.Envelope{}, err
+		return err
 	}
-	payload, err := s.Build(ctx, node, distinct(p.Single(lane, nonce, &signer)))
-	if err != nil {
-		return envelope.Envelope{}, err
+	h := distinct(headers.Single(lane, nonce, &signer))
+	r.list = nil
+	for _, one := range r.Commands[r.done:] {
+		payload, err := one.Build(ctx, node, h)
+		if err != nil {
+			return err
+		}
+		e, err := Unsigned(one.Name, payload)
+		if err != nil {
+			return err
+		}
+		r.list = append(r.list, e)
+		h.Nonce++
 	}
-	return Unsigned(s.Name, payload)
+	return nil
 }
+
+// ask shows the commands, and returns an error unless the person confirms them.
+func (r *sequenceRun) ask() error {
+	if !r.Unasked {
+		said, err := r.explain()
+		if err != nil {
+			return err
+		}
+		said.print(r.c)
+		if err := r.confirm("Sign and send"); err != nil {
+			return err
+		}
+	}
+	first := !r.confirmed
+	r.confirmed = true
+	if first && r.Confirmed != nil {
+		return r.Confirmed()
+	}
+	return nil
+}
+
+// signAndSend sends one command. A file in --out is written before.
+func (r *sequenceRun) signAndSend(node *client.Client, e envelope.Envelope) error {
+	e, err := command.SignWith(e, r.key)
+	if err != nil {
+		return err
+	}
+	if err := r.save(e); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(r.c.Context, r.c.Duration("timeout")) // the time to read and to touch does not count
+	defer cancel()
+	_, outcome, err := node.SubmitNumberedWith(ctx, e, shownOnly{r.key}, nil)
+	if errors.Is(err, errNonceUsed) {
+		return errNonceUsed
+	}
+	result, err := r.conclude(ctx, node, e, outcome, err)
+	if err != nil {
+		return err
+	}
+	if !outcome.Accepted || result.Failed && !r.Quiet {
+		return Results{result}.Err(r.c)
+	}
+	r.done++
+	if r.Accepted == nil {
+		return nil
+	}
+	return r.Accepted(r.done-1, outcome)
+}
+
+// save writes a command to --out. It replaces one of this run, which can never take effect any more.
+func (r *sequenceRun) save(e envelope.Envelope) error {
+	if r.out == "" {
+		return nil
+	}
+	r.files[textOf(e)] = r.out
+	if r.written {
+		return smallfile.Replace(r.out, strings.NewReader(textOf(e)), 0o644)
+	}
+	r.written = true
+	return shell.CreateFile(r.out, []byte(textOf(e)))
+}
+
+// reportProgress says how far a run has come. While a command may still count, the rest must wait for its outcome.
+func (r *sequenceRun) reportProgress(failure error) {
+	shell.PrintMessage(r.c, "%d of %d commands took effect.\n", r.done, len(r.Commands))
+	switch {
+	case r.Resume == nil:
+	case errors.Is(failure, shell.ExitStatus(shell.ExitUnknown)):
+		shell.PrintMessage(r.c, "The next one may count too, so find out its outcome before you go on with the others.\n")
+	default:
+		shell.PrintMessage(r.c, "%s\n", r.Resume(r.done))
+	}
+}
+
+// shownOnly is a key that makes no further signature. The client would sign the command again with another nonce,
+// and nobody has seen those bytes.
+type shownOnly struct{ crypto.Signer }
+
+// Sign implements crypto.Signer.
+func (shownOnly) Sign(io.Reader, []byte, crypto.SignerOpts) ([]byte, error) { return nil, errNonceUsed }
 
 // distinct shortens the life of a command by a random part of up to 1 %. Otherwise equal payments
 // from two terminals with one key would be one command if both begin in the same millisecond, and

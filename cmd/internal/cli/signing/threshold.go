@@ -1,92 +1,127 @@
 package signing
 
 import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
-	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
 
-// ThresholdFlags are the flags of every shortcut for a threshold command, which several
-// admins sign.
-func ThresholdFlags(own ...cli.Flag) []cli.Flag {
-	own = append(own,
-		ValidForFlag(), KeysFlag("an admin who signs now"), shell.YesFlag(), shell.OutFlag("the command"),
-		postFlag(), submitFlag(), shell.JSONFlag(), WaitFinalFlag(),
-	)
-	return append(append(own, previewFlags()...), shell.ClusterFlags()...)
+// A Multisig is threshold commands of one kind, which take one question.
+type Multisig struct {
+	Name  string
+	N     int
+	Build func(i int, h fsm.ThresholdHeader) (any, error)
+	// Out is the file for the commands, or "". Several get a file each: meters-1.json and so on for meters.json.
+	Out string
+	// Keep, if set, saves the signed commands before they are sent. It returns the advice for a run that breaks off,
+	// which must lead to [Resend].
+	Keep func(signed []envelope.Envelope) (resume string, err error)
 }
 
-// ThresholdHelp is the end of the help of such a shortcut.
-const ThresholdHelp = `
-
-Several admins must sign. With --post the nodes keep the command, and the others approve it:
-
-   tallyvault command approve ID --key ben.key --genesis genesis.json
-
-If all keys are at hand, give --key for each, and --submit. Without --key and --post the command
-is only written, to be signed offline with "tallyvault sign".
-
---check only explains the command; --dry-run also prints it unsigned.`
-
-// previewFlags make a shortcut neither sign nor send.
-func previewFlags() []cli.Flag {
-	return []cli.Flag{
-		&cli.BoolFlag{Name: "check", Usage: "only explain what would be signed"},
-		&cli.BoolFlag{Name: "dry-run", Usage: "explain and print the unsigned command, for tallyvault sign"},
+// Run builds the commands, and takes them as far as the flags say. A command that is refused does not stop the others,
+// and is no error: its result has the reason. There are no results if nothing was sent.
+func (m Multisig) Run(c *cli.Context) (Results, error) {
+	j, err := m.job(c)
+	if err != nil || m.N == 0 {
+		return nil, err
 	}
+	return j.run()
 }
 
-// preview explains a command and, without --check, writes it unsigned.
-func preview(c *cli.Context, e envelope.Envelope, g *genesis.Signed) error {
-	if err := (batch{e}).preview(c, g); err != nil || c.Bool("check") {
-		return err
+// job builds the unsigned commands, all with the same time.
+func (m Multisig) job(c *cli.Context) (*job, error) {
+	headers, err := HeadersFor(c)
+	if err != nil {
+		return nil, err
 	}
-	return writeUnsent(c, e)
+	list := make(batch, m.N)
+	for i := range list {
+		h, err := headers.Threshold()
+		if err != nil {
+			return nil, err
+		}
+		payload, err := m.Build(i, h)
+		if err != nil {
+			return nil, err
+		}
+		if list[i], err = Unsigned(m.Name, payload); err != nil {
+			return nil, err
+		}
+	}
+	j, err := newJob(c, list...)
+	j.out, j.keep = m.Out, m.Keep
+	return j, err
 }
 
-// RunThreshold builds a threshold command. It signs and sends it if the flags say so.
+// RunThreshold runs one threshold command, for which --out names the file.
 func RunThreshold(c *cli.Context, name string, build func(h fsm.ThresholdHeader) (any, error)) error {
-	e, g, err := BuildThreshold(c, name, build)
+	one := Multisig{Name: name, N: 1, Out: c.String("out"), Build: func(_ int, h fsm.ThresholdHeader) (any, error) { return build(h) }}
+	results, err := one.Run(c)
 	if err != nil {
 		return err
 	}
-	record, err := findRecord(c, e, g)
-	if err != nil {
-		return err
-	}
-	if record != "" {
-		return ReportRecorded(c, e, g, record)
-	}
-	if c.Bool("check") || c.Bool("dry-run") || !c.IsSet("key") {
-		return preview(c, e, g)
-	}
-	if e, err = ReviewAndSign(c, e, g); err != nil {
-		return err
-	}
-	return writeOrSend(c, e)
+	return results.Err(c)
 }
 
-// BuildThreshold builds an unsigned threshold command.
-func BuildThreshold(c *cli.Context, name string, build func(h fsm.ThresholdHeader) (any, error)) (e envelope.Envelope, g *genesis.Signed, err error) {
-	b, g, err := buildBatch(c, name, 1, func(_ int, h fsm.ThresholdHeader) (any, error) { return build(h) })
-	if err != nil {
-		return e, nil, err
-	}
-	return b[0], g, nil
+// RunSeveral is like [RunThreshold] for work that may need several commands.
+func RunSeveral(c *cli.Context, name string, n int, build func(i int, h fsm.ThresholdHeader) any) error {
+	return Step{Command: name, N: n, Build: build}.run(c, c.String("out"))
 }
 
-// CheckSending checks the flags that send a command after signing. It runs before every command with --post.
-func CheckSending(c *cli.Context) error {
-	switch {
-	case c.Bool("submit") && c.Bool("post"):
-		return shell.Usage("give --post or --submit, not both: --post also sends the command when enough admins have signed")
-	case c.Bool("submit") && !c.IsSet("key"):
-		return shell.Usage("--submit needs --key for every admin who signs: an unsigned command cannot be sent")
-	case c.Bool("post") && !c.IsSet("key"):
-		return shell.Usage(`--post needs --key, or a key saved with "tallyvault use": only a signed command can be posted`)
+// A Step is the commands of one kind in a work that needs several kinds.
+type Step struct {
+	Command, Title string
+	N              int
+	Build          func(i int, h fsm.ThresholdHeader) any
+}
+
+func (s Step) run(c *cli.Context, out string) error {
+	if s.N > 1 && out == "" && ModeOf(c).ToFile() {
+		return shell.Usage("this takes %d commands: add --post and your --key, or name their files with --out", s.N)
+	}
+	all := Multisig{Name: s.Command, N: s.N, Out: out, Build: func(i int, h fsm.ThresholdHeader) (any, error) { return s.Build(i, h), nil }}
+	results, err := all.Run(c)
+	if err != nil {
+		return err
+	}
+	return results.Err(c)
+}
+
+// RunSteps runs each step that has commands, until one fails. With several steps, --out names files
+// for each: set-1-accounts.json and set-2-meters.json for set.json.
+func RunSteps(c *cli.Context, steps []Step) error {
+	steps = slices.DeleteFunc(steps, func(s Step) bool { return s.N == 0 })
+	mode, several := ModeOf(c), len(steps) > 1
+	if several && c.String("out") == "" && mode.ToFile() {
+		return shell.Usage("this takes several commands: add --post and your --key, or name their files with --out")
+	}
+	for n, s := range steps {
+		out := c.String("out")
+		if several {
+			shell.PrintMessage(c, "\nStep %d of %d: the %s\n", n+1, len(steps), s.Title)
+		}
+		if several && out != "" && out != "-" {
+			out = withSuffix(out, fmt.Sprintf("%d-%s", n+1, s.Title))
+		}
+		if err := s.run(c, out); err != nil {
+			return err
+		}
+	}
+	if several && !mode.Submit && !mode.Check {
+		shell.PrintMessage(c, "\nThe steps must take effect in this order.\n")
 	}
 	return nil
+}
+
+// withSuffix adds a suffix to the name of a file, before its ending.
+func withSuffix(path, suffix string) string {
+	ending := filepath.Ext(path)
+	return strings.TrimSuffix(path, ending) + "-" + suffix + ending
 }

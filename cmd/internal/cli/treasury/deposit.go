@@ -93,7 +93,7 @@ const recentDays = 14
 // warnOfSameDeposit names the deposits of the same amount that an account got in the last days. The same
 // money may have been recorded from a file of the bank, under another reference.
 func warnOfSameDeposit(c *cli.Context, account, reference string, amount fsm.Amount) error {
-	if !c.Bool("submit") && !c.Bool("post") {
+	if !signing.ModeOf(c).Addressed() {
 		return nil // nothing is sent yet
 	}
 	ctx, node, done, err := shell.Connect(c)

@@ -20,6 +20,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/strict"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
 func treasurySubmitCommand() *cli.Command {
@@ -100,31 +101,22 @@ func submitProposal(c *cli.Context) error {
 	if c.IsSet("times") {
 		return submitSeries(c, b)
 	}
-	propose := signing.Single{Name: "propose", Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
+	var id envelope.Identity
+	commands := []signing.Single{{Name: "propose", Build: func(ctx context.Context, node *client.Client, h fsm.Header) (any, error) {
 		warnOfLimits(ctx, c, node, b, 1)
-		err := errors.Join(warnOfUnknownPayee(ctx, c, node, b.Destination), warnOfSameInvoice(ctx, c, node, b, ""))
-		return fsm.Propose{Header: h, DisbursementBody: b}, err
-	}}
+		proposal := fsm.Propose{Header: h, DisbursementBody: b}
+		id = command.Unsigned("propose", proposal).Identity()
+		return proposal, errors.Join(warnOfUnknownPayee(ctx, c, node, b.Destination), warnOfSameInvoice(ctx, c, node, b, ""))
+	}}}
 	if c.Bool("open") {
-		shell.PrintMessage(c, "Your answer counts for two commands: this proposal, and the start of its vote.\n")
-		propose.Continued = true
-		propose.Confirmed = func() error { return c.Set("yes", "true") }
-		propose.Accepted = func(o api.Outcome) error { return openProposed(c, o) }
+		commands = append(commands, signing.Singles("open", 1, func(_ int, h fsm.Header) any { return fsm.Open{Header: h, Disbursement: id} })...)
 	}
-	return propose.Run(c)
-}
-
-// openProposed starts the vote on a proposal that was just accepted.
-func openProposed(c *cli.Context, proposed api.Outcome) error {
-	id, err := envelope.ParseIdentity(proposed.ID)
-	if err != nil {
-		return err
-	}
-	err = signing.RunSingle(c, "open", func(h fsm.Header) (any, error) { return fsm.Open{Header: h, Disbursement: id}, nil })
-	if err != nil {
-		shell.PrintMessage(c, "The draft exists, so do not submit it again. Start its vote: tallyvault treasury open %s\n", phrase.Quote(proposed.ID))
-	}
-	return err
+	return signing.Sequence{Commands: commands, Resume: func(done int) string {
+		if done == 0 {
+			return "There is no draft."
+		}
+		return "The draft exists, so do not submit it again. Start its vote: tallyvault treasury open " + phrase.Quote(id.String())
+	}}.Run(c)
 }
 
 // proposalOf returns the proposal in the file, or else in the flags. These leave out all terms, so the cluster

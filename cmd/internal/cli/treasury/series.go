@@ -158,7 +158,7 @@ func submitSeries(c *cli.Context, b fsm.DisbursementBody) error {
 	if err == nil {
 		err = runSteps(c, "propose", steps)
 	}
-	if err == nil && len(steps) > 0 && !c.Bool("check") && !c.Bool("dry-run") {
+	if err == nil && len(steps) > 0 && !signing.ModeOf(c).Previews() {
 		shell.PrintMessage(c, "Start all votes with the id of any of them: tallyvault treasury open ID --series\n")
 	}
 	return err
@@ -309,26 +309,7 @@ func disbursementIDs(c *cli.Context, takes func(context.Context, *client.Client,
 // A step makes the payload of a command with one signature.
 type step func(fsm.Header) any
 
-// runSteps signs and sends commands of one kind after one question. The caller has shown them all. It stops at the
-// first one that fails.
+// runSteps signs and sends commands of one kind after one question.
 func runSteps(c *cli.Context, name string, steps []step) error {
-	if len(steps) > 1 {
-		if err := refuseFlags(c, "this takes several commands", "out", "dry-run"); err != nil {
-			return err
-		}
-		shell.PrintMessage(c, "The first of %s follows. Your answer counts for all of them.\n", phrase.Count(uint64(len(steps)), "command"))
-	}
-	for i, build := range steps {
-		err := signing.Single{
-			Name: name, Continued: len(steps) > 1, Confirmed: func() error { return c.Set("yes", "true") },
-			Build: func(_ context.Context, _ *client.Client, h fsm.Header) (any, error) { return build(h), nil },
-		}.Run(c)
-		if err != nil && i > 0 {
-			shell.PrintMessage(c, "%d of %d commands are done.\n", i, len(steps))
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	return signing.Sequence{Commands: signing.Singles(name, len(steps), func(i int, h fsm.Header) any { return steps[i](h) })}.Run(c)
 }

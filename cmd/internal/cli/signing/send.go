@@ -1,0 +1,222 @@
+package signing
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/inbox"
+)
+
+// A Result is the known end of a command that was sent.
+type Result struct {
+	Command envelope.Envelope
+	Outcome api.Outcome // zero unless the log has the command
+	Waits   bool        // it is posted, and lacks signatures
+	// Failed means that the command was refused, whole or in some rows, or was left out. Reason is "" if a message has
+	// explained that for several commands together.
+	Failed bool
+	Reason string
+
+	unposted *client.Refused // the refusal of the nodes that keep posted commands
+}
+
+// Results are those of the commands of a run, in their order.
+type Results []Result
+
+// Err names the commands that failed, and returns an error if there is one.
+func (l Results) Err(c *cli.Context) error { return l.report(c, "NOT done") }
+
+func (l Results) report(c *cli.Context, title string) (err error) {
+	if len(l) == 1 && l[0].unposted != nil {
+		return l[0].unposted
+	}
+	for _, r := range l {
+		if r.Reason != "" && len(l) > 1 { // The outcome of a lone command says enough.
+			shell.PrintMessage(c, "%s: %s %s: %s\n", title, CommandName(r.Command), ShortID(r.Command), r.Reason)
+		}
+		if r.Failed {
+			err = &shell.SentError{Status: shell.ExitRefused}
+		}
+	}
+	return err
+}
+
+// Resend submits commands that an earlier run has signed and kept. Each takes effect once. resume is the advice for a
+// run that breaks off.
+func Resend(c *cli.Context, signed []envelope.Envelope, resume string) (Results, error) {
+	j, err := newJob(c, signed...)
+	if err != nil {
+		return nil, err
+	}
+	j.mode, j.resume = Mode{Submit: true}, resume
+	return j.sendSigned()
+}
+
+// sendSigned sends commands that this run did not sign.
+func (j *job) sendSigned() (Results, error) {
+	if err := j.guard(); err != nil {
+		return nil, err
+	}
+	return j.sendAll()
+}
+
+// sendAll posts or submits one signed command after the other. It stops at one whose end is not known.
+func (j *job) sendAll() (results Results, err error) {
+	nodes, done, err := j.connect()
+	if err != nil {
+		return nil, err
+	}
+	defer done()
+	var waiting batch
+	for i, e := range j.list {
+		r, err := j.send(nodes, e)
+		if err != nil {
+			return results, err
+		}
+		if len(j.list) > 1 && r.unposted != nil && r.unposted.Fields["reason"] == fsm.ReasonInboxFull {
+			results = append(results, j.leaveOut(j.list[i:])...)
+			break
+		}
+		results = append(results, r)
+		if r.Waits {
+			waiting = append(waiting, e)
+		} else if !r.Failed && i+1 < len(j.list) {
+			if err := awaitTurn(j.c, nodes.Client, e, j.list[i+1]); err != nil {
+				return results, err
+			}
+		}
+	}
+	if len(waiting) > 1 {
+		shell.PrintMessage(j.c, "Another admin approves all %d with one question: tallyvault command approve %s\n", len(waiting), phrase.Quote(waiting.id()))
+	}
+	return results, nil
+}
+
+// connect returns the nodes to send to. A submission needs no key, since the command is signed itself.
+func (j *job) connect() (nodes Inboxes, done func(), err error) {
+	if j.mode.Post {
+		_, nodes, done, err = ConnectToInboxes(j.c)
+		return nodes, done, err
+	}
+	node, err := shell.Dial(j.c, nil)
+	if err != nil {
+		return nodes, nil, err
+	}
+	return Inboxes{Client: node}, node.Close, nil
+}
+
+// leaveOut returns the results of commands for which the inboxes have no room.
+func (j *job) leaveOut(rest batch) Results {
+	shell.PrintMessage(j.c, "A node keeps %d posted commands of an admin, so %d are not posted. Run this again after the approvals.\n", inbox.MaxCommands, len(rest))
+	return words.Each(rest, func(e envelope.Envelope) Result { return Result{Command: e, Failed: true} })
+}
+
+// send posts or submits one command, and prints its end. It has the whole --timeout, in which the client waits for a
+// rate limit to pass.
+func (j *job) send(nodes Inboxes, e envelope.Envelope) (Result, error) {
+	ctx, cancel := context.WithTimeout(j.c.Context, j.c.Duration("timeout"))
+	defer cancel()
+	if !j.mode.Post {
+		outcome, err := nodes.Submit(ctx, e)
+		return j.conclude(ctx, nodes.Client, e, outcome, err)
+	}
+	posted, err := nodes.Post(ctx, e)
+	refused, isRefused := errors.AsType[*client.Refused](err)
+	switch {
+	case errors.Is(err, client.ErrUnknown):
+		return Result{}, j.unresolved(e, "tallyvault command post %s", err)
+	case isRefused:
+		return Result{Command: e, Failed: true, Reason: refused.Cause + " " + refused.Recovery, unposted: refused}, nil
+	case err != nil:
+		return Result{}, err
+	case posted.Submitted:
+		return j.conclude(ctx, nodes.Client, posted.Command, posted.Outcome, posted.Err)
+	}
+	j.noteSent(e, "is posted")
+	nodes.ReportFailed(j.c, posted.Failed)
+	return Result{Command: e, Waits: true}, printWaiting(j.c, e, posted)
+}
+
+// conclude prints the outcome of a submission, after the wait that --wait-final demands. The error is for an end that
+// is not known, or a command that reached no node.
+func (j *job) conclude(ctx context.Context, node *client.Client, e envelope.Envelope, outcome api.Outcome, answer error) (Result, error) {
+	if outcome.Accepted {
+		j.noteSent(e, "took effect")
+	}
+	var unfinished error
+	if j.c.Bool("wait-final") && outcome.ID != "" {
+		outcome, unfinished = node.AwaitCheckpoint(ctx, outcome)
+	}
+	shell.NoteOutcome(j.c, outcome)
+	s, err := submitResultOf(e, outcome, answer)
+	if err != nil {
+		return Result{}, err
+	}
+	r := Result{Command: e, Outcome: outcome}
+	if answer != nil || len(outcome.Refused) > 0 {
+		r.Failed, r.Reason = true, "the cluster has refused it"
+	}
+	if !j.quiet || answer != nil {
+		err = printOutcome(j.c, s)
+	}
+	switch {
+	case s.Unknown:
+		return r, j.unresolved(e, "tallyvault submit %s", err)
+	case unfinished != nil:
+		return r, j.unresolved(e, "tallyvault submit %s --wait-final", fmt.Errorf("the outcome is known, but not final yet: %w", unfinished))
+	}
+	if j.endsWith(e) && !j.c.Bool("json") && !shell.InPage(j.c) {
+		shell.PrintMessage(j.c, "%s", words.NextCommand(outcome))
+	}
+	return r, err
+}
+
+// endsWith reports whether a command is the last one, and the only one of its kind. Only then does its outcome name the next step.
+func (j *job) endsWith(e envelope.Envelope) bool {
+	return slices.IndexFunc(j.list, func(one envelope.Envelope) bool { return one.PayloadType == e.PayloadType }) == len(j.list)-1
+}
+
+// noteSent records that a command counts, for the advice after any later failure of the run.
+func (j *job) noteSent(e envelope.Envelope, state string) {
+	advice := j.resume
+	if advice == "" {
+		advice = fmt.Sprintf("The command %s %s, so do not sign it again. This shows it: tallyvault explain %s", CommandName(e), state, phrase.Quote(ShortID(e)))
+	}
+	shell.NoteSent(j.c, advice)
+}
+
+// unresolved returns the error for a command that may count. The only safe step is to send the same bytes again, so it
+// saves them unless a file has them. again is the format of that step.
+func (j *job) unresolved(e envelope.Envelope, again string, cause error) error {
+	const warning = "Do not sign a new one instead: both could take effect."
+	failure := &shell.SentError{Status: shell.ExitUnknown, Cause: cause, Advice: j.resume}
+	if j.resume != "" {
+		return failure
+	}
+	path, saved := j.files[textOf(e)]
+	if saved {
+		failure.Advice = fmt.Sprintf("Send it again: "+again+"\n"+warning, phrase.Quote(path))
+		return failure
+	}
+	path = fmt.Sprintf("%s-%s.json", CommandName(e), e.Identity().String()[:16])
+	if whole, err := filepath.Abs(path); err == nil && shell.InPage(j.c) {
+		path = whole
+	}
+	failure.Advice = fmt.Sprintf("The signed command is in %s. Send it again: "+again+"\n"+warning, path, phrase.Quote(path))
+	if err := shell.CreateFile(path, []byte(textOf(e))); err != nil {
+		failure.Advice = fmt.Sprintf("The signed command could not be saved (%v). %s It is:\n%s", err, warning, e.JSON())
+	}
+	return failure
+}
