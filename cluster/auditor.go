@@ -14,9 +14,9 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/cluster/audit"
-	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/durable"
 )
 
 const (
@@ -113,7 +113,7 @@ func (a *auditor) save() {
 		err = audit.SavedBooks{Leaves: a.read, Root: root, Books: a.books}.Write(&file)
 	}
 	if err == nil {
-		err = cosign.WriteFile(a.path, file.Bytes())
+		err = durable.Replace(a.path, file.Bytes(), durable.Private)
 	}
 	if a.saved = a.read; err != nil {
 		a.log.Warn("could not save the auditor's books", "error", err)

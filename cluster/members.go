@@ -8,11 +8,11 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/cluster/peer"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/durable"
 )
 
 // A memberList holds the members of the cluster, from the newest state that this node
@@ -78,7 +78,7 @@ func (l *memberList) replace(next membersFile) error {
 	}
 	data, err := next.encode()
 	if err == nil {
-		err = cosign.WriteFile(l.path, data)
+		err = durable.Replace(l.path, data, durable.Private)
 	}
 	if err != nil {
 		return fmt.Errorf("save the member list: %w", err)

@@ -10,13 +10,13 @@ import (
 	"os"
 
 	"github.com/tallyvault/tallyvault/cluster/audit"
-	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/cluster/policychain"
 	"github.com/tallyvault/tallyvault/cluster/snapshot"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/durable"
 )
 
 // The first node of an era does not begin with the genesis, but with the state in the file start.state. It has the form of
@@ -66,7 +66,7 @@ func BeginEra(ctx context.Context, dir string, node genesis.Node, founding *gene
 		if err := os.MkdirAll(dir, 0o700); err != nil {
 			return fmt.Errorf("create the data directory: %w", err)
 		}
-		if err := cosign.WriteFile(d.beginning(), nil); err != nil {
+		if err := durable.Replace(d.beginning(), nil, durable.Private); err != nil {
 			return err
 		}
 	}

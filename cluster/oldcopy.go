@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/cluster/peer"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
@@ -83,7 +84,7 @@ func (s *newestSignatures) add(cp proof.Checkpoint, signed []cosign.ValidCosigna
 	if err != nil {
 		return fmt.Errorf("save the newest signatures of the members: %w", err)
 	}
-	return cosign.WriteFile(s.path, append(data, '\n'))
+	return durable.Replace(s.path, append(data, '\n'), durable.Private)
 }
 
 func (s *newestSignatures) get(member string) cosignatureAnswer {

@@ -8,6 +8,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/policychain"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/durable"
 )
 
 // PolicyChain proves every change of the committee from genesis on, as far as this node
@@ -33,7 +34,7 @@ func (n *Node) policyChain(published cosign.FinalCheckpoint) ([]proof.Step, proo
 func (n *Node) savePolicyChain() error {
 	steps, _, err := n.PolicyChain()
 	if err == nil {
-		err = cosign.WriteFile(n.dir.policyChain(), proof.FormatChain(steps))
+		err = durable.Replace(n.dir.policyChain(), proof.FormatChain(steps), durable.Private)
 	}
 	if err != nil && !errors.Is(err, ErrIncomplete) {
 		return fmt.Errorf("save the policy chain: %w", err)

@@ -13,8 +13,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
@@ -77,7 +77,7 @@ func (r *refusedEntries) add(e RefusedEntry, raw []byte) (bool, error) {
 	r.kept = append(r.kept, e)
 	err := os.MkdirAll(r.dir, 0o700)
 	if err == nil {
-		err = cosign.WriteFile(r.path(e)+".entry", raw)
+		err = durable.Replace(r.path(e)+".entry", raw, durable.Private)
 	}
 	if err == nil {
 		err = writeStamped(r.path(e)+".json", e)

@@ -16,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/cluster/snapshot"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/durable"
 )
 
 // A node's own snapshots do not repeat the leaves of their tail, which are in its
@@ -61,7 +62,7 @@ func (s *snapshotFiles) writeImage(id string, base snapshot.Base) error {
 	kept, _ := fs.Glob(os.DirFS(s.path("")), "*[0-9]/"+name) // the pattern is valid, and leaves out unfinished snapshots
 	for _, other := range kept {
 		if old, _, damage := openImage(filepath.Dir(s.path(other))); damage == nil && old.Close() == nil && os.Link(s.path(other), path) == nil {
-			return syncPath(filepath.Dir(path))
+			return durable.SyncDir(filepath.Dir(path))
 		}
 	}
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
@@ -72,15 +73,7 @@ func (s *snapshotFiles) writeImage(id string, base snapshot.Base) error {
 	if err = base.View.WriteSnapshot(yieldingWriter{io.MultiWriter(f, sum)}, base.Digest); err == nil {
 		_, err = f.Write(sum.Sum(nil))
 	}
-	return errors.Join(err, f.Sync(), f.Close(), syncPath(filepath.Dir(path)))
-}
-
-func syncPath(path string) error {
-	f, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(f.Sync(), f.Close())
+	return errors.Join(err, durable.Close(f), durable.SyncDir(filepath.Dir(path)))
 }
 
 // openImage opens the image in the directory of a snapshot, and returns its length. A damaged one must not reach a follower, which

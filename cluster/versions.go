@@ -1,11 +1,11 @@
 package cluster
 
 import (
-	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/cluster/logstore"
 	"github.com/tallyvault/tallyvault/cluster/snapshot"
 	"github.com/tallyvault/tallyvault/cluster/statements"
+	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/format"
 )
 
@@ -47,5 +47,5 @@ func writeStamped(path string, content any) error {
 	if err != nil {
 		return err
 	}
-	return cosign.WriteFile(path, data)
+	return durable.Replace(path, data, durable.Private)
 }

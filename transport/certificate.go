@@ -12,11 +12,11 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
+	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
@@ -51,7 +51,7 @@ func selfSigned(dir string, hosts []string, now time.Time) (*tls.Certificate, er
 		if leaf, err = newCertificate(key, hosts, now); err != nil {
 			return nil, err
 		}
-		if err := replaceFile(certFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: leaf.Raw}), 0o644); err != nil {
+		if err := durable.Replace(certFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: leaf.Raw}), 0o644); err != nil {
 			return nil, fmt.Errorf("storing the node's self-signed API certificate: %w", err)
 		}
 	}
@@ -84,7 +84,7 @@ func loadOrCreateKey(file string) (*ecdsa.PrivateKey, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encoding the API key: %w", err)
 	}
-	if err := replaceFile(file, pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: der}), 0o600); err != nil {
+	if err := durable.Replace(file, pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: der}), 0o600); err != nil {
 		return nil, fmt.Errorf("storing the API key: %w", err)
 	}
 	return key, nil
@@ -129,28 +129,4 @@ func newCertificate(key *ecdsa.PrivateKey, hosts []string, now time.Time) (*x509
 		return nil, fmt.Errorf("creating the node's self-signed API certificate: %w", err)
 	}
 	return x509.ParseCertificate(der)
-}
-
-// replaceFile writes a small file atomically: after a crash it has the old or the new
-// content, never a part.
-func replaceFile(file string, content []byte, mode fs.FileMode) error {
-	temporary, err := os.CreateTemp(filepath.Dir(file), filepath.Base(file)+".new-*")
-	if err != nil {
-		return err
-	}
-	defer func() { _ = os.Remove(temporary.Name()) }() // fails after the rename, which is fine
-	_, err = temporary.Write(content)
-	if err == nil {
-		err = temporary.Chmod(mode)
-	}
-	if err == nil {
-		err = temporary.Sync()
-	}
-	if closing := temporary.Close(); err == nil {
-		err = closing
-	}
-	if err != nil {
-		return err
-	}
-	return os.Rename(temporary.Name(), file)
 }

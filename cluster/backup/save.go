@@ -15,6 +15,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/format"
 	"github.com/tallyvault/tallyvault/internal/limited"
 )
@@ -123,7 +124,7 @@ func claimGenesis(dir string, g *genesis.Signed) error {
 	case err == nil && !slices.ContainsFunc(g.Eras(), func(e *genesis.SignedEra) bool { return e.Previous == own.Era() }): // g adds no era to it
 		return nil
 	case err == nil: // an era without recovery keys is valid only with its file
-		return cosign.WriteFile(filepath.Join(dir, genesisName), g.File())
+		return durable.Replace(filepath.Join(dir, genesisName), g.File(), durable.Private)
 	case !errors.Is(err, fs.ErrNotExist):
 		return err
 	}
@@ -139,7 +140,7 @@ func claimGenesis(dir string, g *genesis.Signed) error {
 			return &ForeignError{dir, fmt.Sprintf("contains %+q and is no backup", e.Name())}
 		}
 	}
-	return cosign.WriteFile(filepath.Join(dir, genesisName), g.File())
+	return durable.Replace(filepath.Join(dir, genesisName), g.File(), durable.Private)
 }
 
 // readGenesis is the first step of every use of a backup, so it refuses one of a newer release.
@@ -215,7 +216,7 @@ func writeProof(dir string, chain, note []byte) error {
 		name string
 		data []byte
 	}{{chainName, chain}, {checkpointName, note}} {
-		if err := cosign.WriteFile(filepath.Join(dir, file.name), file.data); err != nil {
+		if err := durable.Replace(filepath.Join(dir, file.name), file.data, durable.Private); err != nil {
 			return fmt.Errorf("save the backup: %w", err)
 		}
 	}

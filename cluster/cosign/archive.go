@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"sync"
 
+	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
@@ -96,7 +97,7 @@ func (a *Archive) Keep(e Evidence) (string, error) {
 func write(path string, e Evidence) error {
 	data, err := e.Format()
 	if err == nil {
-		err = WriteFile(path, data)
+		err = durable.Replace(path, data, durable.Private)
 	}
 	if err != nil {
 		return fmt.Errorf("keep evidence: %w", err)

@@ -4,6 +4,7 @@ import (
 	"github.com/cloudflare/circl/sign/ed25519"
 
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/durable"
 )
 
 // Deprecated: use [FinalCheckpoint].
@@ -56,3 +57,8 @@ func (e Evidence) synced() Evidence {
 	e.Ours, e.filled = e.Computed, e.Computed
 	return e
 }
+
+// WriteFile replaces a file durably and atomically.
+//
+// Deprecated: it has nothing to do with cosigning.
+func WriteFile(path string, data []byte) error { return durable.Replace(path, data, durable.Private) }

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
@@ -120,7 +121,7 @@ func (p *Publication) Publish(n FinalCheckpoint) (bool, error) {
 	case n.Size == old.Size && n.Root != old.Root:
 		return false, fmt.Errorf("publish a checkpoint: two checkpoints of size %d with different roots meet the policy", n.Size)
 	}
-	if err := WriteFile(p.path, n.Note); err != nil {
+	if err := durable.Replace(p.path, n.Note, durable.Private); err != nil {
 		return false, err
 	}
 	p.newest = n

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
@@ -84,7 +85,7 @@ func save(path string, cp proof.Checkpoint, applied uint64) error {
 	if err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
-	return WriteFile(path, append(data, '\n'))
+	return durable.Replace(path, append(data, '\n'), durable.Private)
 }
 
 // OpenSigner reads the file of a signer. It returns an error if the file is missing,

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/durable"
 	"golang.org/x/mod/sumdb/tlog"
 )
 
@@ -246,7 +247,7 @@ func (j *Journal) sync(begin func(step string)) error {
 		}
 	}
 	for _, d := range work.dirs {
-		if err := syncDir(d); err != nil {
+		if err := durable.SyncDir(d); err != nil {
 			return err
 		}
 	}
@@ -258,7 +259,7 @@ func (j *Journal) sync(begin func(step string)) error {
 	}
 	begin("write the journal's mark")
 	// The mark comes last: everything that it describes is on disk.
-	if err := replaceFile(filepath.Join(j.dir, markName), m.format()); err != nil {
+	if err := durable.Replace(filepath.Join(j.dir, markName), m.format(), durable.Private); err != nil {
 		return err
 	}
 	replaced := j.marked.generation

@@ -5,9 +5,10 @@ import (
 	"fmt"
 	"hash/crc32"
 	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
+
+	"github.com/tallyvault/tallyvault/internal/durable"
 )
 
 // MaxRecord is the largest size of a leaf and of an outcome record, in bytes. The
@@ -45,7 +46,7 @@ const (
 	sealedSuffix  = ".sealed"
 	runSuffix     = ".run"
 	genSuffix     = ".gen"
-	tempSuffix    = ".tmp"
+	tempSuffix    = durable.TempSuffix
 	numberedWidth = 10
 )
 
@@ -76,42 +77,10 @@ func checksum(parts ...[]byte) uint32 {
 // order is the byte order of all files.
 var order = binary.BigEndian
 
-// syncDir makes new, renamed and removed files in a directory durable.
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	defer d.Close()
-	return d.Sync()
-}
-
-// replaceFile writes data to path, durably and atomically: after a crash the file has
-// either the old content or the new.
-func replaceFile(path string, data []byte) error {
-	temp := path + tempSuffix
-	f, err := os.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	if _, err := f.Write(data); err != nil {
-		f.Close()
-		return err
-	}
-	return commitFile(f, path)
-}
-
 // commitFile syncs and closes a temporary file, and renames it to path.
 func commitFile(f *os.File, path string) error {
-	if err := f.Sync(); err != nil {
-		f.Close()
+	if err := durable.Close(f); err != nil {
 		return err
 	}
-	if err := f.Close(); err != nil {
-		return err
-	}
-	if err := os.Rename(f.Name(), path); err != nil {
-		return err
-	}
-	return syncDir(filepath.Dir(path))
+	return durable.Rename(f.Name(), path)
 }

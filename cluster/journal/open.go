@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/format"
 	"golang.org/x/mod/sumdb/tlog"
 )
@@ -106,10 +107,10 @@ func (j *Journal) claim() error {
 	// The empty mark comes before every other file. From here on a journal without a
 	// mark is damaged.
 	var empty proof.Edge
-	if err := replaceFile(filepath.Join(j.dir, markName), mark{root: empty.Root()}.format()); err != nil {
+	if err := durable.Replace(filepath.Join(j.dir, markName), mark{root: empty.Root()}.format(), durable.Private); err != nil {
 		return err
 	}
-	return syncDir(filepath.Dir(j.dir))
+	return durable.SyncDir(filepath.Dir(j.dir))
 }
 
 // load opens the files up to the mark.
@@ -150,7 +151,7 @@ func (j *Journal) loadHashes() error {
 	j.hashes = &hashFile{file: f}
 	if mode&os.O_CREATE != 0 {
 		// The file's name must be durable before a mark counts its first hash.
-		if err := syncDir(j.dir); err != nil {
+		if err := durable.SyncDir(j.dir); err != nil {
 			return err
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"syscall"
 	"time"
@@ -150,14 +149,3 @@ func (f *markFile) write(m mark, sync bool) error {
 // if the mark on disk records no entries: so the loss of the whole log is always
 // detected.
 func (f *markFile) due() bool { return !f.safeLog || time.Since(f.syncedAt) >= syncAfter }
-
-// syncDir makes the names of the files in path's directory durable. Bolt does not do
-// this, so a power cut could remove a new log although its entries are on disk.
-func syncDir(path string) error {
-	d, err := os.Open(filepath.Dir(path))
-	if err != nil {
-		return err
-	}
-	defer d.Close()
-	return d.Sync()
-}

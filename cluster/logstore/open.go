@@ -6,13 +6,14 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
 
-	"github.com/tallyvault/tallyvault/cluster/cosign"
+	"github.com/tallyvault/tallyvault/internal/durable"
 )
 
 // lockTimeout is the time that bolt waits for its own lock. This process holds the lock
@@ -63,7 +64,7 @@ func Create(path string) error {
 		text = append(text, slot...)
 		m.number++
 	}
-	if err := cosign.WriteFile(path+markSuffix, text); err != nil {
+	if err := durable.Replace(path+markSuffix, text, durable.Private); err != nil {
 		return fmt.Errorf("create raft's log: %w", err)
 	}
 	return nil
@@ -153,7 +154,8 @@ func openBolt(path string) (backend, error) {
 // ready makes the names of the files durable, checks that bolt returns the checked
 // content, and writes a new mark to both slots.
 func (s *Store) ready() error {
-	if err := syncDir(s.path); err != nil {
+	// Bolt does not sync the name of a new log, so a power cut could remove it although its entries are on disk.
+	if err := durable.SyncDir(filepath.Dir(s.path)); err != nil {
 		return fmt.Errorf("sync the directory of raft's log: %w", err)
 	}
 	if err := s.boltAgrees(); err != nil {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
@@ -293,7 +294,7 @@ func (c *Collector) publish() {
 	if bytes.Equal(best.Note(), before.Note()) {
 		return
 	}
-	if err := cosign.WriteFile(c.config.Path, []byte(best.saved())); err != nil {
+	if err := durable.Replace(c.config.Path, []byte(best.saved()), durable.Private); err != nil {
 		c.config.Log.Warn("could not save a witnessed checkpoint", "error", err)
 	}
 	c.mu.Lock()

@@ -5,8 +5,8 @@ import (
 	"maps"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
@@ -51,7 +51,7 @@ func (c *Collector) saveRests(named proof.Outside) {
 		return
 	}
 	text, _ := json.Marshal(rests) // numbers by texts
-	if err := cosign.WriteFile(c.config.Path+restsSuffix, text); err != nil {
+	if err := durable.Replace(c.config.Path+restsSuffix, text, durable.Private); err != nil {
 		c.config.Log.Warn("could not save the pauses of witnesses", "error", err)
 	}
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/cloudflare/circl/sign/ed25519"
 	"golang.org/x/mod/sumdb/tlog"
 
-	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/fsm/proof"
+	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/limited"
 )
 
@@ -170,7 +170,7 @@ func (s *Server) AddCheckpoint(body []byte) (line string, err error) {
 	lines := s.cosign(cp)
 	note := append(r.note, lines...)
 	if cp.Size > r.old {
-		if err := cosign.WriteFile(l.path, note); err != nil {
+		if err := durable.Replace(l.path, note, durable.Private); err != nil {
 			return "", fmt.Errorf("save the checkpoint of %s: %w", cp.Origin, err)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gofrs/flock"
 
+	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/format"
 )
 
@@ -167,7 +168,7 @@ func (d *Decisions) open() error {
 		d.file = nil // no decision may precede the head
 		return errors.Join(err, file.Close())
 	}
-	return syncDir(filepath.Dir(d.path))
+	return durable.SyncDir(filepath.Dir(d.path))
 }
 
 // append writes decisions to disk.
@@ -232,13 +233,4 @@ func numbered(path string, n int) string {
 		return path
 	}
 	return fmt.Sprintf("%s.%d", path, n)
-}
-
-func syncDir(path string) error {
-	dir, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	defer dir.Close()
-	return dir.Sync()
 }

@@ -8,10 +8,10 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/format"
 	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -156,7 +156,7 @@ func (i *item) write(dir string) error {
 	if err != nil {
 		return err
 	}
-	return cosign.WriteFile(fileOf(dir, i.command.Identity()), text)
+	return durable.Replace(fileOf(dir, i.command.Identity()), text, durable.Private)
 }
 
 func readItem(path string) (*item, error) {

@@ -19,6 +19,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -126,22 +127,13 @@ func Open(c Config) (*Outbox, error) {
 	if err := o.prepare(); err != nil {
 		return nil, errors.Join(fmt.Errorf("opening outbox %s: %w", c.Path, err), db.Close())
 	}
-	if fresh {
-		if err := syncDir(filepath.Dir(c.Path)); err != nil {
+	if fresh { // bbolt syncs only the file, not its name
+		if err := durable.SyncDir(filepath.Dir(c.Path)); err != nil {
 			return nil, errors.Join(fmt.Errorf("making outbox %s durable: %w", c.Path, err), db.Close())
 		}
 		c.Logger.Info("created a new outbox; nonces are read from the cluster", "file", c.Path)
 	}
 	return o, nil
-}
-
-// syncDir makes the name of a new file survive a power cut; bbolt syncs only the file itself.
-func syncDir(path string) error {
-	dir, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
 }
 
 func (o *Outbox) prepare() error {

@@ -1,7 +1,7 @@
 package keyfile
 
 import (
-	"cmp"
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -10,6 +10,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/sshkey"
+	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/transport/client/keytext"
 )
 
@@ -117,12 +118,8 @@ func create(path string, content []byte) error {
 	if err != nil {
 		return err
 	}
-	_, err = file.Write(content)
-	if err == nil {
-		err = file.Sync()
-	}
-	if err = cmp.Or(err, file.Close()); err == nil {
-		err = smallfile.SyncDirectory(filepath.Dir(path))
+	if err = durable.Fill(file, bytes.NewReader(content)); err == nil {
+		err = durable.SyncDir(filepath.Dir(path))
 	}
 	if err != nil {
 		return errors.Join(err, os.Remove(path))

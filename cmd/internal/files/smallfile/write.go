@@ -1,7 +1,6 @@
 package smallfile
 
 import (
-	"cmp"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -9,6 +8,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/tallyvault/tallyvault/internal/durable"
 )
 
 // Create writes a new file of any size. It does not overwrite a file: it returns
@@ -51,11 +52,7 @@ func write(path string, content io.Reader, mode fs.FileMode, give func(temporary
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(file, content)
-	if err == nil {
-		err = file.Sync()
-	}
-	if err = cmp.Or(err, file.Close()); err == nil {
+	if err = durable.Fill(file, content); err == nil {
 		err = give(temporary)
 	}
 	if removing := os.Remove(temporary); err == nil && !errors.Is(removing, fs.ErrNotExist) {
@@ -64,14 +61,5 @@ func write(path string, content io.Reader, mode fs.FileMode, give func(temporary
 	if err != nil {
 		return err
 	}
-	return SyncDirectory(filepath.Dir(path))
-}
-
-// SyncDirectory puts the names in a directory on disk.
-func SyncDirectory(path string) error {
-	directory, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(directory.Sync(), directory.Close())
+	return durable.SyncDir(filepath.Dir(path))
 }
