@@ -51,7 +51,7 @@ var layers = [][]layer{
 	{{path: "cluster/...", what: "parts of the node", siblings: true}},
 	{{path: "cluster", what: "the node"}},
 	{{path: "transport/...", what: "parts of the API server", siblings: true}},
-	{{path: "internal/claimview", what: "claims as the API writes them"}},
+	{{path: "transport/claimview", what: "claims as the API writes them"}},
 	{{path: "transport/internal/rights", what: "who may read what"}},
 	{{path: "transport/internal/query", what: "the reads of the API"}},
 	{{path: "transport/internal/explain", what: "the explanations of the API"}},

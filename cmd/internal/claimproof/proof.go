@@ -16,8 +16,8 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/claim"
-	"github.com/tallyvault/tallyvault/internal/claimview"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/claimview"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
 )
 
