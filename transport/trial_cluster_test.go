@@ -58,6 +58,7 @@ func TestSystemTrial(t *testing.T) {
 	t.Run("roles", s.trialByRole)
 	t.Run("limits", s.trialLimits)
 	t.Run("budget", s.trialBudget)
+	t.Run("changes", c.trialChanges)
 	t.Run("delay", c.trialBehindDebit)
 
 	c.Stop((c.Leader() + 1) % len(c.Nodes))
@@ -158,5 +159,33 @@ func (c *threeNodes) trialBehindDebit(t *testing.T) {
 	}
 	if later := tried.AfterDelay; !tried.Confirmed || later.Refusal.Code != string(fsm.InsufficientFunds) || len(later.Rows) != 2 {
 		t.Errorf("after the delay: %+v", later)
+	}
+}
+
+// trialChanges tries each object twice: a new value is a change, and the same value again is none.
+func (c *threeNodes) trialChanges(t *testing.T) {
+	rules := c.Genesis.TreasuryRules()
+	rules.EpochCap = fsm.Amount{Lo: 70}
+	house := genesis.House{House: "board", Members: []genesis.Member{{Principal: "alice", Weight: 3}}}
+	agreement := agreementOf("city", "sunny", 500)
+	next := agreementOf("city", "sunny", 600)
+	next.Version++
+	tried := c.try(agreement, next)
+	if got := fmt.Sprint(tried[1].Changes); got != "[{the ceiling 500 BLOCK 600 BLOCK}]" {
+		t.Errorf("an agreement: %s", got)
+	}
+	for want, payload := range map[string]any{
+		"the limit per epoch none 70 BLOCK":    &fsm.SetTreasury{Treasury: rules},
+		"the threshold 2 admins 3 admins":      &fsm.SetAdminRules{Threshold: 3},
+		`the account of sunny none "AT61"`:     &fsm.SetAccount{Principal: "sunny", Address: "AT61"},
+		`the address of payee/acme none "AT6"`: &fsm.SetPayee{Payee: "acme", Address: "AT6"},
+		"the weight of alice in board none 3":  &fsm.SetHouse{House: house},
+		"the weight of oracle-a in energy 1 7": &fsm.SetOracleWeight{OracleWeight: genesis.OracleWeight{Market: energy, Oracle: "oracle-a", Weight: 7}},
+		"the budget for all none 5 BLOCK in 1": &fsm.SetBudget{Amount: fsm.Amount{Lo: 5}, Epochs: 1},
+	} {
+		tried := c.try(payload, payload)
+		if got := fmt.Sprint(tried[0].Changes); len(tried[0].Changes) != 1 || !strings.HasPrefix(got, "[{"+want) || len(tried[1].Changes) > 0 {
+			t.Errorf("want %s: got %s, then %v; %v", want, got, tried[1].Changes, tried[0].Now.Refusal)
+		}
 	}
 }

@@ -208,7 +208,7 @@ func TestSystemViewsOfWaitingCommands(t *testing.T) {
 	v.Threshold(&fsm.SetAdminRules{Threshold: 2, DelayEpochs: 10_000})
 	first := v.Threshold(&fsm.SetAccount{Principal: "sunny", Address: "First"})
 	second := v.Threshold(&fsm.SetAccount{Principal: "sunny", Address: "<i>Stranger</i>, GB29"})
-	const change = `the command set_account of alice and bob changes the payout account of sunny from "Sunny, AT61" to "<i>Stranger</i>, GB29"`
+	const change = `the command set_account of alice and bob changes the account of sunny from "Sunny, AT61" to "<i>Stranger</i>, GB29"`
 	v.condition("command_waiting", "carol ada sunny", change, "tallyvault explain "+second.ID)
 	v.explain("carol", first.ID, fsm.NoticeReplaced, "the newer command "+second.ID+" replaced it")
 	for _, who := range []string{"carol", "sunny"} {
@@ -218,7 +218,7 @@ func TestSystemViewsOfWaitingCommands(t *testing.T) {
 	}
 	v.hidden("windy", second.ID)
 	v.explain("sunny", "sunny", "active", `It is paid only to "Sunny, AT61"`, change)
-	const row = `The payout account of sunny "Sunny, AT61" "<i>Stranger</i>, GB29" tallyvault command veto `
+	const row = `The account of sunny "Sunny, AT61" "<i>Stranger</i>, GB29" tallyvault command veto `
 	v.page("sunny", "/providers/sunny", row+second.ID, "Payout account Sunny, AT61")
 	v.page("ada", "/providers/windy", "not: Stranger")
 

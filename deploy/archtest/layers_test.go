@@ -45,6 +45,7 @@ var layers = [][]layer{
 		{path: "internal/format", what: "the versions of local files"},
 		{path: "internal/claim", what: "the sums and samples of claims"},
 		{path: "transport/internal/feed", what: "the compact form of open readings"},
+		{path: "internal/values", what: "the values that a command replaces"},
 		{path: "internal/unit", what: "conversions between units"},
 		{path: "internal/e62c18a4", what: "the frozen types of an older release"},
 	},

@@ -7,6 +7,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/values"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -164,15 +165,9 @@ func (d Describer) voteTerms(quorum []genesis.Quorum, vote, timelock, rollback u
 	}
 	passed := "as in its bracket"
 	if len(quorum) > 0 {
-		passed = shares(quorum)
+		passed = values.Shares(quorum, name)
 	}
 	return fmt.Sprintf("Approval: %s. Vote: %s, timelock: %s, rollback: %s.", passed, window(vote), window(timelock), window(rollback))
-}
-
-// shares describes the votes that each house must give.
-func shares(quorum []genesis.Quorum) string {
-	houses := Each(quorum, func(q genesis.Quorum) string { return phrase.Percent(uint64(q.Ppm)) + " of house " + name(q.House) })
-	return "at least " + strings.Join(houses, " and ")
 }
 
 func house(h genesis.House) []string {
@@ -200,7 +195,7 @@ func (d Describer) Treasury(t genesis.Treasury) []string {
 	}
 	for _, b := range t.Brackets {
 		lines = append(lines, fmt.Sprintf("From %s: %s; vote %s, timelock %s, rollback %s.", d.Amount(b.FromAmount),
-			shares(b.Quorum), d.Count(b.VoteWindowEpochs, "epoch"), d.Count(b.TimelockEpochs, "epoch"), d.Count(b.RollbackWindowEpochs, "epoch")))
+			values.Shares(b.Quorum, name), d.Count(b.VoteWindowEpochs, "epoch"), d.Count(b.TimelockEpochs, "epoch"), d.Count(b.RollbackWindowEpochs, "epoch")))
 	}
 	return lines
 }

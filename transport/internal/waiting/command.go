@@ -3,18 +3,18 @@ package waiting
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/internal/values"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
-
-// none is the value of something that is not set.
-const none = "none"
 
 // Date writes unix milliseconds to the minute.
 func Date(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04 UTC") }
@@ -27,7 +27,7 @@ func dateAfter(v *fsm.View, blocks uint64) string {
 // epochs writes a number of epochs as the time that they take.
 func epochs(v *fsm.View, n uint64) string {
 	if n == 0 {
-		return none
+		return "none"
 	}
 	return phrase.Duration(int64(n*v.Genesis().EpochBlocks) * int64(v.Genesis().BlockMs))
 }
@@ -54,91 +54,117 @@ func CommandText(v *fsm.View, d fsm.Delayed) string {
 		phrase.List(d.Signers, "and"), cmp.Or(strings.Join(parts, "; "), "nothing"))
 }
 
-// Changes lists the values that a waiting command would change now.
+// Changes lists the values that a command would change now.
 func Changes(v *fsm.View, c *fsm.Command) []api.Change {
-	account, money := AccountOf(v, c), v.Money().Phrase()
-	list := []api.Change{}
-	add := func(name, before, after string) {
-		if before != after {
-			list = append(list, api.Change{Name: name, Before: cmp.Or(before, none), After: cmp.Or(after, none)})
-		}
+	if debit, is := c.Body().(*fsm.Debit); is {
+		return []api.Change{debitChange(v, debit)}
 	}
-	switch b := c.Body().(type) {
-	case *fsm.SetAdminRules:
-		now := v.AdminRules()
-		add("the threshold", phrase.Count(uint64(now.Threshold), "admin"), phrase.Count(uint64(b.Threshold), "admin"))
-		add("the delay", epochs(v, now.DelayEpochs), epochs(v, b.DelayEpochs))
-	case *fsm.SetAccount:
-		add("the payout account of "+v.Called(b.Principal), quoted(v.Book().PayoutAddress(account)), quoted(b.Address))
-	case *fsm.Debit:
-		balance := Balance(v, account)
-		after := money.Amount(balance.String()) + ", with " + money.Amount(b.Amount.String()) + " owed"
-		if balance.Cmp(b.Amount) >= 0 {
-			after = money.Amount(balance.Sub(b.Amount).String())
-		}
-		add(fmt.Sprintf("the balance of %s (debit %+q of %s: %+q)", account, b.Reference, money.Amount(b.Amount.String()), b.Note), money.Amount(balance.String()), after)
-	case *fsm.SetBudget:
-		to := treasury.AccountID(b.Destination)
-		add("the budget for "+recipients(to), budgetText(v, budgetFor(v, to)), budgetText(v, treasury.Budget{Amount: b.Amount, Epochs: b.Epochs}))
-	case *fsm.SetTreasury:
-		before, after := rulesInForce(v), rulesOf(v, b)
-		for _, name := range slices.Concat(before.names, slices.DeleteFunc(after.names, func(name string) bool { return before.texts[name] != "" })) {
-			add(name, before.texts[name], after.texts[name])
-		}
+	money := v.Money().Phrase()
+	words := values.Words{
+		Amount: func(a fsm.Amount) string { return money.Amount(a.String()) },
+		Price: func(minor uint64, market string) string {
+			m, _ := v.Oracle().Market(market)
+			return unit.Price(money, minor, m.Unit)
+		},
+		Epochs:  func(n uint64) string { return epochs(v, n) },
+		Time:    func(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04:05.999 UTC") },
+		Name:    v.Called,
+		Bracket: " (payments of %s or more)",
+	}
+	list := []api.Change{}
+	for _, row := range values.Changes(words.Of(inForce(v, c)), words.Of(c.Body())) {
+		list = append(list, api.Change{Name: "the " + row[0], Before: row[1], After: row[2]})
 	}
 	return list
 }
 
-func quoted(address string) string {
-	if address == "" {
-		return ""
+func debitChange(v *fsm.View, b *fsm.Debit) api.Change {
+	money := func(a fsm.Amount) string { return v.Money().Phrase().Amount(a.String()) }
+	balance := Balance(v, treasury.AccountID(b.Account))
+	after := money(balance) + ", with " + money(b.Amount) + " owed"
+	if balance.Cmp(b.Amount) >= 0 {
+		after = money(balance.Sub(b.Amount))
 	}
-	return fmt.Sprintf("%+q", address)
+	name := fmt.Sprintf("the balance of %s (debit %+q of %s: %+q)", b.Account, b.Reference, money(b.Amount), b.Note)
+	return api.Change{Name: name, Before: money(balance), After: after}
 }
 
-// ruleTexts are the treasury's rules as people read them. A limit that is not set is absent.
-type ruleTexts struct {
-	names []string
-	texts map[string]string
-}
-
-func (r *ruleTexts) add(name, text string) {
-	r.names, r.texts[name] = append(r.names, name), text
-}
-
-func rulesInForce(v *fsm.View) ruleTexts { return textsOf(v, v.Book().Params()) }
-
-func rulesOf(v *fsm.View, b *fsm.SetTreasury) ruleTexts {
-	p := treasury.Params{GraceEpochs: b.GraceEpochs, EpochCap: b.EpochCap, DestinationCap: b.DestinationCap, FourEyesAbove: b.FourEyesAbove}
-	for _, r := range b.Brackets {
-		terms := treasury.Terms{VoteEpochs: r.VoteWindowEpochs, TimelockEpochs: r.TimelockEpochs, RollbackEpochs: r.RollbackWindowEpochs}
-		for _, q := range r.Quorum {
-			terms.Quorums = append(terms.Quorums, treasury.Quorum{House: q.House, Ppm: q.Ppm})
+// inForce returns the object that a command replaces as a payload, or nil if there is none.
+func inForce(v *fsm.View, c *fsm.Command) (payload any) {
+	switch b := c.Body().(type) {
+	case *fsm.SetAdminRules:
+		return &fsm.SetAdminRules{Threshold: v.AdminRules().Threshold, DelayEpochs: v.AdminRules().DelayEpochs}
+	case *fsm.SetAccount:
+		return &fsm.SetAccount{Principal: b.Principal, Address: v.Book().PayoutAddress(AccountOf(v, c))}
+	case *fsm.SetBudget:
+		g := budgetFor(v, treasury.AccountID(b.Destination))
+		return &fsm.SetBudget{Destination: b.Destination, Amount: g.Amount, Epochs: g.Epochs}
+	case *fsm.SetTreasury:
+		return treasuryInForce(v.Book().Params())
+	case *fsm.SetPayee:
+		old := &fsm.SetPayee{Payee: b.Payee}
+		v.Book().Payees("", func(p treasury.Payee) bool {
+			if p.Name == b.Payee {
+				old.Address = p.Address
+			}
+			return p.Name < b.Payee
+		})
+		return old
+	case *fsm.SetOracleWeight:
+		old := *b
+		old.Weight = 0
+		for _, m := range v.Oracle().Weights(b.OracleWeight.Market) {
+			if m.Oracle == b.Oracle {
+				old.Weight = m.Weight
+			}
 		}
-		p.Brackets = append(p.Brackets, treasury.Bracket{From: r.FromAmount, Terms: terms})
-	}
-	return textsOf(v, p)
-}
-
-func textsOf(v *fsm.View, p treasury.Params) ruleTexts {
-	money, out := v.Money().Phrase(), ruleTexts{texts: map[string]string{}}
-	limit := func(name string, amount fsm.Amount) {
-		if !amount.IsZero() {
-			out.add(name, money.Amount(amount.String()))
+		return &old
+	case *fsm.SetHouse:
+		return houseInForce(v, b.House.House)
+	case *fsm.SetAgreement:
+		if a, known := v.Oracle().Agreement(b.Payer, b.Provider); known {
+			return agreementInForce(a)
 		}
 	}
-	out.add("the grace period", epochs(v, p.GraceEpochs))
-	limit("the cap of an epoch", p.EpochCap)
-	limit("the cap of a destination", p.DestinationCap)
-	limit("the amount above which two admins confirm", p.FourEyesAbove)
+	return nil
+}
+
+func treasuryInForce(p treasury.Params) *fsm.SetTreasury {
+	t := genesis.Treasury{GraceEpochs: p.GraceEpochs, EpochCap: p.EpochCap, DestinationCap: p.DestinationCap, FourEyesAbove: p.FourEyesAbove}
 	for _, b := range p.Brackets {
-		of := " (payments of " + money.Amount(b.From.String()) + " or more)"
+		r := genesis.Bracket{FromAmount: b.From, VoteWindowEpochs: b.VoteEpochs, TimelockEpochs: b.TimelockEpochs, RollbackWindowEpochs: b.RollbackEpochs}
 		for _, q := range b.Quorums {
-			out.add("the quorum of "+q.House+of, phrase.Percent(uint64(q.Ppm)))
+			r.Quorum = append(r.Quorum, genesis.Quorum{House: q.House, Ppm: q.Ppm})
 		}
-		out.add("the time to vote"+of, epochs(v, b.VoteEpochs))
-		out.add("the timelock"+of, epochs(v, b.TimelockEpochs))
-		out.add("the rollback window"+of, epochs(v, b.RollbackEpochs))
+		t.Brackets = append(t.Brackets, r)
 	}
-	return out
+	return &fsm.SetTreasury{Treasury: t}
+}
+
+func houseInForce(v *fsm.View, name string) *fsm.SetHouse {
+	old := &fsm.SetHouse{House: genesis.House{House: name}}
+	for _, h := range v.Book().Houses() {
+		if h.Name != name {
+			continue
+		}
+		for _, m := range h.Members {
+			old.Members = append(old.Members, genesis.Member(m))
+		}
+	}
+	return old
+}
+
+func agreementInForce(a oracle.Agreement) *fsm.SetAgreement {
+	old := &fsm.SetAgreement{Document: a.Document}
+	if c := a.Ceiling(); c.Limited {
+		old.Ceiling = &c.Amount
+	}
+	for _, l := range a.Lines {
+		line := fsm.AgreementLine{Market: l.Market, From: l.From, Until: l.Until}
+		if l.Priced {
+			line.UnitPrice = &l.UnitPrice
+		}
+		old.Lines = append(old.Lines, line)
+	}
+	return old
 }
