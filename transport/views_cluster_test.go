@@ -16,6 +16,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -253,6 +254,27 @@ func TestSystemViewsOfTheThreshold(t *testing.T) {
 	budget := v.Threshold(&fsm.SetBudget{Amount: fsm.Amount{Lo: 300}, Epochs: 24})
 	ended(budget)
 	v.explain("ada", budget.ID, fsm.NoticeExecuted, "It waited for the admins' delay, and took effect on")
+}
+
+// A disputed settlement leaves its payer's queue, but the rules still need the money for its undisputed part.
+func TestSystemShortfallCountsDisputedSettlements(t *testing.T) {
+	v := viewsOf(t)
+	v.attest(t)
+	bond := v.Genesis.Markets[0].DisputeBond
+	v.Threshold(&fsm.Debit{Account: "payer/city", Amount: fsm.Amount{Lo: 5_100_200 - bond}, Reference: "all", Note: "but the bond"})
+	v.Threshold(&fsm.SetAgreement{Payer: "city", Provider: "sunny", Version: 1, Lines: agreementOf("", "", 0).Lines})
+	v.deliver(t, "sunny", meterA, 0, base)
+	v.deliver(t, "sunny", meterA, 500_000, base.Add(time.Hour))
+	v.accepted(t, "city", "3", &fsm.Dispute{Market: energy, Reason: oracle.FalseReading, Disputes: []fsm.DisputedSettlement{{Settlement: 1, Owed: 499_000}}})
+	deposit := func(amount uint64) {
+		v.Threshold(&fsm.Deposit{Account: "payer/city", Asset: "BLOCK", Amount: fsm.Amount{Lo: amount}, Reference: fmt.Sprint("more ", amount)})
+	}
+	deposit(900)
+	v.Until("the settlement leaving the queue", func() bool { return v.Nodes[0].Cluster.View().CountSuspended("city", 1) == 1 })
+	v.explain("city", "city", "short", "lacks 49,000 for 1 settlement")
+	v.condition("payer_without_money", "carol ada city", "lacks 49,000 BLOCK for 1 settlement")
+	deposit(49_000)
+	v.explain("city", "city", "solvent")
 }
 
 func TestSystemViewsOfOwedMoney(t *testing.T) {

@@ -27,29 +27,18 @@ const (
 // emptyPayers finds the payers who owe settlements. A dispute about a small part of one does not hide that
 // the money for the rest is missing.
 func (s *Sight) emptyPayers() (found []Finding) {
-	s.eachPayer(func(payer string, balance *big.Int) {
-		var first oracle.Settlement
-		count, due := uint64(0), s.Reserved(payer).Big()
-		s.Receivables(payer, func(market string, number uint64) bool {
-			set, _ := s.Oracle().Settlement(market, number)
-			if count++; count == 1 {
-				first = set
-			}
-			due.Add(due, set.Rest().Gross.Big())
-			return count < maxListed
-		})
-		var since int64
-		if count > 0 {
-			since = s.since(first.Height)
-		}
-		if count += uint64(s.CountSuspended(payer, maxListed)); count > 0 { // owed payouts and debits come first
-			due.Add(due, s.Book().Owed(treasury.Payer(payer)).Big())
-		}
-		if due.Cmp(balance) <= 0 {
+	s.eachPayer(func(payer string, _ *big.Int) {
+		debt := waiting.PayerDebt(s.View, payer)
+		if debt.Short.Sign() == 0 {
 			return
 		}
-		found = append(found, Finding{Object: payer, Since: since, Records: Records{Payer: payer}, Sentence: fmt.Sprintf(
-			"Payer %s lacks %s for %s. Providers wait for their money.", s.Called(payer), s.money(new(big.Int).Sub(due, balance)), phrase.Count(count, "settlement"))})
+		f := Finding{Object: payer, Records: Records{Payer: payer}}
+		f.Sentence = fmt.Sprintf("Payer %s lacks %s for %s. Providers wait for their money.",
+			s.Called(payer), s.money(debt.Short), phrase.Count(debt.Settlements, "settlement"))
+		if debt.InQueue > 0 {
+			f.Since = s.since(debt.Since)
+		}
+		found = append(found, f)
 	})
 	return found
 }

@@ -42,8 +42,8 @@ func explainPayer(s state, name string) (*api.Explanation, error) {
 	if !known || p.Role != genesis.RolePayer || !s.reader.Is(name) {
 		return nil, query.Missing(api.KindPayer, name)
 	}
-	owed, settlements := query.ReceivableFrom(s.State, name)
-	s.OweRows(int(settlements))
+	debt := waiting.PayerDebt(s.View, name)
+	s.OweRows(int(debt.Settlements))
 	id := treasury.Payer(name)
 	row, _ := s.Ledger().Account(id)
 	account := query.AccountOf(s.State, row)
@@ -55,9 +55,9 @@ func explainPayer(s state, name string) (*api.Explanation, error) {
 	if disputed := query.DisputedFrom(s.State, name); disputed.Sign() > 0 {
 		out.Sentence += fmt.Sprintf("; of what it paid, %s are disputed and held until the disputes end", s.Sum(disputed.String()))
 	}
-	if owed.Add(owed, s.Book().Owed(id).Big()); settlements > 0 && owed.Cmp(waiting.Balance(s.View, id).Big()) > 0 {
-		w := depositWait(s, id, owed)
-		w.Sentence = fmt.Sprintf("lacks %s for %s; %s, resolves this", s.Sum(w.Short), phrase.Count(settlements, "settlement"), s.deposit(id))
+	if debt.Short.Sign() > 0 {
+		w := depositWait(s, id, debt.Need)
+		w.Sentence = fmt.Sprintf("lacks %s for %s; %s, resolves this", s.Sum(w.Short), phrase.Count(debt.Settlements, "settlement"), s.deposit(id))
 		out.Status = "short"
 		addWait(out, " and ", w)
 	}

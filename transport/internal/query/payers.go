@@ -31,12 +31,12 @@ func PayerPosition(s State, r rights.Reader, in *payerInput) (api.PayerPosition,
 	if err := s.ChargeRows(settlements); err != nil {
 		return api.PayerPosition{}, err
 	}
-	owed, count := ReceivableFrom(s, p.Name)
+	debt := waiting.PayerDebt(s.View, p.Name)
 	out := api.PayerPosition{
 		Facts: s.Facts(), Payer: p.Name, Asset: treasury.Asset, Now: s.Now(), Balance: s.account(treasury.Payer(p.Name)).Balance,
-		Unsettled: s.Oracle().Owed(p.Name).String(), Receivable: owed.String(), Settlements: api.Uint64(count), Disputed: DisputedFrom(s, p.Name).String(),
+		Unsettled: s.Oracle().Owed(p.Name).String(), Receivable: debt.Queued.String(), Settlements: api.Uint64(debt.InQueue), Disputed: DisputedFrom(s, p.Name).String(),
 	}
-	if count == 0 {
+	if debt.InQueue == 0 {
 		out.LastsMs = s.lastingMs(conditions.MoneyLasts(s.View, func(payer string) bool { return payer == p.Name }), p.Name)
 	}
 	return out, nil
@@ -67,9 +67,9 @@ func Payers(s State, r rights.Reader, in *payersInput) (api.Payers, error) {
 }
 
 func payerOf(s State, name string, lasts map[string]uint64) api.Payer {
-	owed, count := ReceivableFrom(s, name)
-	out := api.Payer{Payer: name, DisplayName: s.DisplayName(name), Balance: s.account(treasury.Payer(name)).Balance, Unsettled: s.Oracle().Owed(name).String(), Receivable: owed.String()}
-	if count == 0 {
+	debt := waiting.PayerDebt(s.View, name)
+	out := api.Payer{Payer: name, DisplayName: s.DisplayName(name), Balance: s.account(treasury.Payer(name)).Balance, Unsettled: s.Oracle().Owed(name).String(), Receivable: debt.Queued.String()}
+	if debt.InQueue == 0 {
 		out.LastsMs = s.lastingMs(lasts, name)
 	}
 	return out
@@ -126,18 +126,6 @@ func (s State) lastingMs(blocks map[string]uint64, payer string) *int64 {
 
 // maxLastingBlocks keeps the time that money lasts within the range of times.
 const maxLastingBlocks = 1 << 40
-
-// ReceivableFrom returns the price and the number of the settlements that a payer could not pay yet.
-func ReceivableFrom(s State, payer string) (owed *big.Int, settlements uint64) {
-	owed = new(big.Int)
-	s.Receivables(payer, func(market string, number uint64) bool {
-		set, _ := s.Oracle().Settlement(market, number)
-		owed.Add(owed, set.Rest().Gross.Big())
-		settlements++
-		return true
-	})
-	return owed, settlements
-}
 
 // DisputedFrom returns what a payer paid for units that open disputes concern.
 func DisputedFrom(s State, payer string) *big.Int {

@@ -3,6 +3,7 @@ package waiting
 import (
 	"cmp"
 	"fmt"
+	"math/big"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
@@ -15,6 +16,45 @@ func Balance(v *fsm.View, id treasury.AccountID) fsm.Amount {
 	account, _ := v.Ledger().Account(id)
 	balance, _ := account.Balance()
 	return balance
+}
+
+// Debt describes the settlements that a payer could not pay yet.
+type Debt struct {
+	// Queued is the price of the settlements in the payer's queue, and InQueue their number. Receivables are in no
+	// account, so their sum can exceed 128 bits.
+	Queued  *big.Int
+	InQueue uint64
+	Since   uint64 // the height of the first of them
+	// Settlements also counts those that have left the queue until a dispute ends.
+	Settlements uint64
+	// Need is the balance with which the rules pay all of them, and Short the part of it that is missing.
+	Need, Short *big.Int
+}
+
+// PayerDebt returns the debt of a payer. The rules set money aside for the undisputed part of a disputed settlement,
+// and for owed payouts and debits, before they pay the queue. So the payer needs that money too.
+func PayerDebt(v *fsm.View, payer string) Debt {
+	d := Debt{Queued: new(big.Int), Need: new(big.Int), Short: new(big.Int)}
+	v.Receivables(payer, func(market string, number uint64) bool {
+		set, _ := v.Oracle().Settlement(market, number)
+		if d.InQueue == 0 {
+			d.Since = set.Height
+		}
+		d.InQueue++
+		d.Queued.Add(d.Queued, set.Rest().Gross.Big())
+		return true
+	})
+	d.Settlements = d.InQueue + uint64(v.CountSuspended(payer, fsm.MaxReceivables))
+	if d.Settlements == 0 {
+		return d
+	}
+	account := treasury.Payer(payer)
+	d.Need.Add(d.Queued, v.Reserved(payer).Big())
+	d.Need.Add(d.Need, v.Book().Owed(account).Big())
+	if balance := Balance(v, account).Big(); d.Need.Cmp(balance) > 0 {
+		d.Short.Sub(d.Need, balance)
+	}
+	return d
 }
 
 // IsNotSent reports whether a withdrawal failed in a recovery without a payment. Its owner may have cancelled it in
