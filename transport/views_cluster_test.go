@@ -231,7 +231,7 @@ func TestSystemViewsOfWaitingCommands(t *testing.T) {
 	v.Threshold(&fsm.SetBudget{Destination: "provider/windy", Amount: fsm.Amount{Lo: 300}, Epochs: 24})
 	debit := v.Threshold(&fsm.Debit{Account: "provider/windy", Amount: fsm.Amount{Lo: 40}, Reference: "fee 1", Note: "bank fee"})
 	v.page("carol", "/", "5 things wait for you", change, "the threshold from 2 admins to 1 admin", "not: more like it")
-	v.page("carol", "/treasury", row, "The threshold 2 admins 1 admin", "The cap of an epoch none 77 BLOCK", "The timelock (payments of 1,000 BLOCK or more)", "not: The grace period",
+	v.page("carol", "/treasury", row, "The threshold 2 admins 1 admin", "The limit per epoch none 77 BLOCK", "The timelock (payments of 1,000 BLOCK or more)", "not: The grace period",
 		"The budget for provider/windy none 300 BLOCK in", `The balance of provider/windy (debit "fee 1" of 40 BLOCK: "bank fee") 1,000 BLOCK 960 BLOCK`)
 	expectText(t, "a debit by its reference", v.explain("windy", "FEE 1", fsm.NoticeWaiting).Object, "command/"+debit.ID)
 
@@ -260,7 +260,7 @@ func TestSystemViewsOfTheThreshold(t *testing.T) {
 func TestSystemShortfallCountsDisputedSettlements(t *testing.T) {
 	v := viewsOf(t)
 	v.attest(t)
-	bond := v.Genesis.Markets[0].DisputeBond
+	const bond = 500 // of the dispute below
 	v.Threshold(&fsm.Debit{Account: "payer/city", Amount: fsm.Amount{Lo: 5_100_200 - bond}, Reference: "all", Note: "but the bond"})
 	v.Threshold(&fsm.SetAgreement{Payer: "city", Provider: "sunny", Version: 1, Lines: agreementOf("", "", 0).Lines})
 	v.deliver(t, "sunny", meterA, 0, base)
