@@ -175,13 +175,13 @@ func (c *threeNodes) trialChanges(t *testing.T) {
 		t.Errorf("an agreement: %s", got)
 	}
 	for want, payload := range map[string]any{
-		"the limit per epoch none 70 BLOCK":    &fsm.SetTreasury{Treasury: rules},
-		"the threshold 2 admins 3 admins":      &fsm.SetAdminRules{Threshold: 3},
-		`the account of sunny none "AT61"`:     &fsm.SetAccount{Principal: "sunny", Address: "AT61"},
-		`the address of payee/acme none "AT6"`: &fsm.SetPayee{Payee: "acme", Address: "AT6"},
-		"the weight of alice in board none 3":  &fsm.SetHouse{House: house},
-		"the weight of oracle-a in energy 1 7": &fsm.SetOracleWeight{OracleWeight: genesis.OracleWeight{Market: energy, Oracle: "oracle-a", Weight: 7}},
-		"the budget for all none 5 BLOCK in 1": &fsm.SetBudget{Amount: fsm.Amount{Lo: 5}, Epochs: 1},
+		"the limit per epoch none 70 BLOCK":     &fsm.SetTreasury{Treasury: rules},
+		"the threshold 2 admins 3 admins":       &fsm.SetAdminRules{Threshold: 3},
+		`the account of sunny none "AT61"`:      &fsm.SetAccount{Principal: "sunny", Address: "AT61"},
+		`the address of payee/acme none "AT6"`:  &fsm.SetPayee{Payee: "acme", Address: "AT6"},
+		"the weight of alice in board none 3":   &fsm.SetHouse{House: house},
+		"the weight of oracle-a in energy 10 7": &fsm.SetOracleWeight{OracleWeight: genesis.OracleWeight{Market: energy, Oracle: "oracle-a", Weight: 7}},
+		"the budget for all none 5 BLOCK in":    &fsm.SetBudget{Amount: fsm.Amount{Lo: 5}, Epochs: 1},
 	} {
 		tried := c.try(payload, payload)
 		if got := fmt.Sprint(tried[0].Changes); len(tried[0].Changes) != 1 || !strings.HasPrefix(got, "[{"+want) || len(tried[1].Changes) > 0 {

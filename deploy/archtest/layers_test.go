@@ -144,6 +144,12 @@ func isPure(pkg string) bool {
 	return false
 }
 
+// isAboveInternal reports whether no package in internal may import a package, wherever the list of layers puts it.
+func isAboveInternal(pkg string) bool {
+	root, _, _ := strings.Cut(pkg, "/")
+	return root == "cluster" || root == "transport" || root == "cmd"
+}
+
 // checkLayers returns the imports of a file that do not point down.
 func checkLayers(fset *token.FileSet, s source) []finding {
 	height, own, found := layerOf(s.pkg)
@@ -162,6 +168,8 @@ func checkLayers(fset *token.FileSet, s source) []finding {
 		}
 		lower, other, found := layerOf(pkg)
 		switch {
+		case strings.HasPrefix(s.pkg, "internal/") && isAboveInternal(pkg):
+			broken = append(broken, finding{at(fset, spec.Pos()), fmt.Sprintf("%s imports %s: move it beside its users, since every layer may import internal", s.pkg, pkg)})
 		case !found:
 			broken = append(broken, finding{at(fset, spec.Pos()), fmt.Sprintf("imports %s, which is in no layer", pkg)})
 		case lower < height || lower == height && own.siblings && own == other:

@@ -1,4 +1,5 @@
-// Package claimview writes the sums of a claim as the API does, for nodes and for offline verifiers.
+// Package claimview writes the sums of a claim as the API does, for nodes and for offline verifiers. It serves this
+// module only: its arguments are of internal types.
 package claimview
 
 import (
@@ -9,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -53,31 +55,31 @@ func Results(market, unit string, s *claim.Sums) api.ClaimResults {
 	}
 	struck.Value.Mul(rounded, claim.Scale(0))
 	out.Claimed, out.Struck = cmp.Or(Part(&claimed), api.ClaimPart{Units: "0", Amount: "0"}), Part(&struck)
-	if rest := minor(&claimed); rest.Sub(rest, Sum(out.Open.Amount, out.Struck.Amount, out.Beyond.Amount, out.Accepted.Amount)).Sign() != 0 {
+	if rest := minor(&claimed); rest.Sub(rest, decimal.MustSum(out.Open.Amount, out.Struck.Amount, out.Beyond.Amount, out.Accepted.Amount)).Sign() != 0 {
 		out.Fractions = rest.String()
 	}
 	return out
 }
 
-// Sum adds amounts. One that is absent counts as zero.
-func Sum(amounts ...string) *big.Int {
-	sum := new(big.Int)
-	for _, text := range amounts {
-		if n, valid := new(big.Int).SetString(text, 10); valid {
-			sum.Add(sum, n)
-		}
-	}
-	return sum
+func amountsOf(a *api.ClaimAmounts) []*string {
+	return []*string{&a.Claimed, &a.Open, &a.Struck, &a.Beyond, &a.Accepted, &a.Contested, &a.Refunded, &a.Unfunded, &a.Held, &a.Released, &a.Paid}
 }
 
-// AddAmounts adds the amounts of b to a.
-func AddAmounts(a *api.ClaimAmounts, b api.ClaimAmounts) {
-	all := func(x *api.ClaimAmounts) []*string {
-		return []*string{&x.Claimed, &x.Open, &x.Struck, &x.Beyond, &x.Accepted, &x.Contested, &x.Refunded, &x.Unfunded, &x.Held, &x.Released, &x.Paid}
+// CheckAmounts returns an error if an amount of a node's answer is no number.
+func CheckAmounts(a api.ClaimAmounts) error {
+	for _, amount := range amountsOf(&a) {
+		if err := decimal.Check(*amount); err != nil {
+			return err
+		}
 	}
-	more := all(&b)
-	for i, amount := range all(a) {
-		*amount = Sum(*amount, *more[i]).String()
+	return nil
+}
+
+// AddAmounts adds the amounts of b to a. Both must pass [CheckAmounts].
+func AddAmounts(a *api.ClaimAmounts, b api.ClaimAmounts) {
+	more := amountsOf(&b)
+	for i, amount := range amountsOf(a) {
+		*amount = decimal.MustSum(*amount, *more[i]).String()
 	}
 }
 
@@ -100,7 +102,7 @@ func Claim(n claim.Name, markets map[string]*claim.Sums, payments []api.ClaimPay
 			AddAmounts(&out.Amounts, api.ClaimAmounts{Paid: p.Amount})
 		}
 	}
-	out.Payable = Unpaid(Sum(out.Amounts.Released), payments).String()
+	out.Payable = Unpaid(decimal.MustSum(out.Amounts.Released), payments).String()
 	return out
 }
 
@@ -108,7 +110,7 @@ func Claim(n claim.Name, markets map[string]*claim.Sums, payments []api.ClaimPay
 func Unpaid(released *big.Int, payments []api.ClaimPayment) *big.Int {
 	for _, p := range payments {
 		if p.State != "recalled" {
-			released.Sub(released, Sum(p.Amount))
+			released.Sub(released, decimal.MustSum(p.Amount))
 		}
 	}
 	return released

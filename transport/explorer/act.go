@@ -64,7 +64,7 @@ func (p *Pages) ShowAction(w http.ResponseWriter, r *http.Request, a Action) {
 		leaves, entry = append(leaves, own...), o.Entry
 	}
 	if entry > 0 { // the route of receipts does not wait for a node that is behind
-		_, _ = try(v, api.GetMarkets, stale("limit", "1", "min_index", decimal(entry)))
+		_, _ = try(v, api.GetMarkets, stale("limit", "1", "min_index", decimalText(entry)))
 	}
 	out.More = max(0, len(leaves)-shownReceipts)
 	for _, leaf := range leaves[:len(leaves)-out.More] {

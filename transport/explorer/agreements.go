@@ -21,7 +21,7 @@ type agreementsView struct {
 func agreementsPage(v *visit) any {
 	out, asked := agreementsView{frame: v.frame("Providers", "Agreements")}, v.request.URL.Query()
 	payer, provider := asked.Get(api.KindPayer), asked.Get(api.KindProvider)
-	list := newer(v, api.GetAgreements, stale("payer", payer, "provider", provider, "after", asked.Get("after"), "limit", decimal(partiesShown)))
+	list := newer(v, api.GetAgreements, stale("payer", payer, "provider", provider, "after", asked.Get("after"), "limit", decimalText(partiesShown)))
 	out.Agreements = list.Agreements
 	out.More = out.nextPage("/agreements", "after", list.Next, url.Values{"payer": {payer}, "provider": {provider}})
 	return out
@@ -80,7 +80,7 @@ type claimsView struct {
 func claimsPage(v *visit) any {
 	out, asked := claimsView{frame: v.frame("Providers", "Claims")}, v.request.URL.Query()
 	payer, provider := asked.Get(api.KindPayer), asked.Get(api.KindProvider)
-	out.ClaimList = newer(v, api.GetClaims, stale("payer", payer, "provider", provider, "after", asked.Get("after"), "limit", decimal(partiesShown)))
+	out.ClaimList = newer(v, api.GetClaims, stale("payer", payer, "provider", provider, "after", asked.Get("after"), "limit", decimalText(partiesShown)))
 	v.fail(v.behind) // the page has nothing else
 	out.More = out.nextPage("/claims", "after", out.Next, url.Values{"payer": {payer}, "provider": {provider}})
 	return out

@@ -66,7 +66,7 @@ func findPage(v *visit) any {
 
 // like lists the markets, providers, payers and meters whose name has the words in it.
 func (v *visit) like(f frame, words string) (out []result, more string) {
-	found := read(v, api.GetNames, stale("text", fmt.Sprintf("%.128s", words), "limit", decimal(maxFound)))
+	found := read(v, api.GetNames, stale("text", fmt.Sprintf("%.128s", words), "limit", decimalText(maxFound)))
 	for _, n := range found.Names {
 		kind, id, _ := strings.Cut(n.Object, "/")
 		out = append(out, result{choice: choice{Name: cmp.Or(n.DisplayName, id), Link: f.object(kind, id)}, Note: sentence.Capital(kind)})
@@ -108,7 +108,7 @@ func (f findView) Waits() (list []api.Wait) {
 func (f findView) Related() []choice {
 	list := f.Found.Related
 	if r := f.Found.Reading; r != nil && r.Receipt != nil {
-		list = append(list, api.KindReceipt+"/"+decimal(r.Receipt.Leaf))
+		list = append(list, api.KindReceipt+"/"+decimalText(r.Receipt.Leaf))
 	}
 	return f.links(list)
 }

@@ -47,7 +47,7 @@ const searches = 6
 func (v *visit) receipts(kinds, before string, limit int) (list []api.ListedReceipt, next string) {
 	reads := 0
 	for next = before; ; {
-		page, err := try(v, api.GetReceiptList, stale("kind", kinds, "before", next, "limit", decimal(limit)))
+		page, err := try(v, api.GetReceiptList, stale("kind", kinds, "before", next, "limit", decimalText(limit)))
 		if kinds != fsm.KindNotice || !refusedWith(err, http.StatusNotFound) { // an older release has no notices
 			v.fail(err)
 		}

@@ -103,7 +103,7 @@ func (v *visit) disputes(filters ...string) []api.Dispute {
 func (m *marketView) readChanges(v *visit) {
 	history := allowed(v, api.GetMarketHistory.Of(m.Market.Market), stale())
 	words := genesis.MarketWords{
-		Price:  func(_ string, minor uint64) string { return m.Amount(decimal(minor)) },
+		Price:  func(_ string, minor uint64) string { return m.Amount(decimalText(minor)) },
 		Blocks: func(n uint64) string { return m.Blocks(api.Uint64(n)) },
 		Time:   phrase.Duration,
 		Name:   func(id string) string { return id },

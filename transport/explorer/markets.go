@@ -44,7 +44,7 @@ func (m marketsView) Progress(market string) *api.MarketSummary {
 
 // Price writes the price of one unit of a market, and beside that of a MWh the price of a kWh.
 func (f frame) Price(minor api.Uint64, of string) string {
-	return f.Amount(decimal(minor)) + " per " + phrase.UnitName(of) + unit.Beside(unit.PerKWh(f.money, uint64(minor), of))
+	return f.Amount(decimalText(minor)) + " per " + phrase.UnitName(of) + unit.Beside(unit.PerKWh(f.money, uint64(minor), of))
 }
 
 // Measured writes a quantity of a market with as many digits as people compare, and beside MWh the kWh.
@@ -69,7 +69,7 @@ func (f frame) Units(n api.Uint64, decimals uint8, of string) string {
 	return f.Measured(phrase.Decimal(uint64(n), decimals), of)
 }
 
-func decimal[N ~int | ~uint64](n N) string { return strconv.FormatInt(int64(n), 10) }
+func decimalText[N ~int | ~uint64](n N) string { return strconv.FormatInt(int64(n), 10) }
 
 // steadiness shows whether the figures of a market, or of all markets, are steady from week to week.
 type steadiness struct{ api.GovernorSeries }

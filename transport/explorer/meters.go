@@ -40,7 +40,7 @@ func (v *visit) meters(f frame, filters ...string) meterList {
 
 // tryMeters reads meters with their details, unless the node's index is behind.
 func (v *visit) tryMeters(filters ...string) (api.Meters, error) {
-	query := stale(append([]string{"details", "true", "limit", decimal(metersShown)}, filters...)...)
+	query := stale(append([]string{"details", "true", "limit", decimalText(metersShown)}, filters...)...)
 	found, err := try(v, api.GetMeters, query)
 	if query.Del("details"); isBehind(err) {
 		return try(v, api.GetMeters, query)

@@ -25,7 +25,7 @@ func (p providersView) Delivered(provider string) string {
 
 func providersPage(v *visit) any {
 	out := providersView{frame: v.frame("Providers", "Providers")}
-	query := stale("after", v.request.URL.Query().Get("after"), "limit", decimal(partiesShown))
+	query := stale("after", v.request.URL.Query().Get("after"), "limit", decimalText(partiesShown))
 	list := read(v, api.GetProviders, query)
 	out.Providers, out.More = list.Providers, out.nextPage("/providers", "after", list.Next, nil)
 	out.service = map[string]api.ProviderService{}
@@ -48,7 +48,7 @@ func payersPage(v *visit) any {
 	f := v.frame("Payers", "Payers")
 	after := v.request.URL.Query().Get("after")
 	out := payersView{frame: f, First: after == ""}
-	out.Found = read(v, api.GetPayers, stale("soonest", "true", "after", after, "limit", decimal(partiesShown)))
+	out.Found = read(v, api.GetPayers, stale("soonest", "true", "after", after, "limit", decimalText(partiesShown)))
 	out.More = out.nextPage("/payers", "after", out.Found.Next, nil)
 	return out
 }

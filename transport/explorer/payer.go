@@ -77,7 +77,7 @@ func (p *payerView) readMeters(v *visit) {
 	list, more := v.metersOf(p.frame, api.KindPayer, name)
 	p.Counts, p.MoreMeters = list.Counts, more
 	// The costs are by name too, without the meters that cost nothing.
-	costs := allowed(v, api.GetStatementMeters.Of(name), stale("after", after, "limit", decimal(metersShown)))
+	costs := allowed(v, api.GetStatementMeters.Of(name), stale("after", after, "limit", decimalText(metersShown)))
 	for _, m := range list.Rows {
 		row := payerMeter{meterRow: m}
 		if i := slices.IndexFunc(costs.Meters, func(c api.StatementMeter) bool { return c.Meter == m.Meter.Meter }); i >= 0 {

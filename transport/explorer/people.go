@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
@@ -81,7 +82,7 @@ func (f frame) Lasts(ms *int64) string {
 }
 
 // Some reports whether an amount is not zero.
-func (f frame) Some(minor string) bool { return integer(minor).Sign() != 0 }
+func (f frame) Some(minor string) bool { return decimal.MustSum(minor).Sign() != 0 }
 
 // things writes a number of things.
 func things(n int) string {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -106,14 +107,8 @@ func (f frame) bars(list []month, label string) template.HTML {
 }
 
 // total adds minor units.
-func total(a, b string) string { return new(big.Int).Add(integer(a), integer(b)).String() }
+func total(a, b string) string { return decimal.MustSum(a, b).String() }
 
-func difference(a, b string) string { return new(big.Int).Sub(integer(a), integer(b)).String() }
-
-func integer(digits string) *big.Int {
-	n, ok := new(big.Int).SetString(digits, 10)
-	if !ok {
-		return new(big.Int)
-	}
-	return n
+func difference(a, b string) string {
+	return new(big.Int).Sub(decimal.MustSum(a), decimal.MustSum(b)).String()
 }

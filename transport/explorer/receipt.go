@@ -11,6 +11,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -133,7 +134,7 @@ func (f frame) notice(v *visit, n *fsm.NoticeReceipt) (facts []fact) {
 	for _, detail := range n.Facts {
 		row := f.fact(detail.Name, detail.Value)
 		if n.Event == fsm.NoticeCut && slices.Contains([]string{"outside", "waiting", "lost"}, detail.Name) {
-			row.Value = unit.Quantity(integer(detail.Value).Uint64(), uint8(integer(n.Fact("decimals")).Uint64()), v.unit(market))
+			row.Value = unit.Quantity(decimal.MustSum(detail.Value).Uint64(), uint8(decimal.MustSum(n.Fact("decimals")).Uint64()), v.unit(market))
 		}
 		if !unimportant[detail.Name] {
 			facts = append(facts, row)

@@ -6,10 +6,9 @@ import (
 	"slices"
 	"strconv"
 
-	"lukechampine.com/uint128"
-
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 )
 
 // notice describes an event that moves no money. It lists all facts, since later rules may add some.
@@ -54,7 +53,7 @@ func numberIn(b *fsm.NoticeReceipt, fact string) uint64 {
 }
 
 func (d Describer) factAmount(minor string) string {
-	a, err := uint128.FromString(minor)
+	a, err := decimal.Amount(minor)
 	if err != nil {
 		return name(minor)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/statements"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/claimview"
@@ -142,13 +143,13 @@ func addLater(s State, all map[claim.Name]*gathered, released map[claim.Name][]s
 	unpaid, left := map[string]string{}, len(all)
 	for _, n := range slices.SortedFunc(maps.Keys(released), newestFirst) {
 		if g := all[n]; g != nil {
-			g.later, left = claimview.Sum(unpaid[n.Provider]), left-1
+			g.later, left = decimal.MustSum(unpaid[n.Provider]), left-1
 		}
 		if left == 0 {
 			return
 		}
-		if due := claimview.Unpaid(claimview.Sum(released[n]...), waiting.ClaimPayments(s.View, n)); due.Sign() > 0 {
-			unpaid[n.Provider] = claimview.Sum(unpaid[n.Provider], due.String()).String()
+		if due := claimview.Unpaid(decimal.MustSum(released[n]...), waiting.ClaimPayments(s.View, n)); due.Sign() > 0 {
+			unpaid[n.Provider] = decimal.MustSum(unpaid[n.Provider], due.String()).String()
 		}
 	}
 }

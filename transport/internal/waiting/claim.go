@@ -9,6 +9,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -89,7 +90,7 @@ func Verdicts(v *fsm.View, open []ClaimReading) string {
 // claims: other outflows are taken from the oldest ones. It returns the part that has left her account, and the part
 // that waiting debits will take.
 func limitPayable(v *fsm.View, c *api.Claim, later *big.Int) (gone, debited *big.Int) {
-	payable, _ := new(big.Int).SetString(c.Payable, 10) // this node wrote it
+	payable := decimal.MustSum(c.Payable) // this node wrote it
 	lower := func(balance *big.Int) *big.Int {
 		room := new(big.Int).Sub(balance, later)
 		if room.Sign() < 0 {

@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/matching"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -81,8 +82,8 @@ func New(e api.TreasuryExport, money phrase.Money, period Period) (*Books, error
 		return nil, err
 	}
 	for _, a := range e.Accounts {
-		credits, ok := new(big.Int).SetString(a.Credits, 10)
-		if !ok {
+		credits, err := decimal.Int(a.Credits)
+		if err != nil {
 			return nil, fmt.Errorf("account %s: the credits %q are not a number", a.Account, a.Credits)
 		}
 		if a.Asset != treasury.Asset {
@@ -158,9 +159,9 @@ func (b *Books) record(body any) error {
 func (b *Books) Carry(first, end []api.Turnover, opening bool) error {
 	for sign, list := range map[int64][]api.Turnover{-1: first, 1: end} {
 		for _, t := range list {
-			debits, ok := new(big.Int).SetString(t.Debits, 10)
-			credits, ok2 := new(big.Int).SetString(t.Credits, 10)
-			if _, known := b.names[t.Account]; !ok || !ok2 || !known {
+			debits, badDebits := decimal.Int(t.Debits)
+			credits, badCredits := decimal.Int(t.Credits)
+			if _, known := b.names[t.Account]; badDebits != nil || badCredits != nil || !known {
 				return fmt.Errorf("the node's sums of account %.80q are not valid: %s", t.Account, b.nextStep())
 			}
 			s := sumsOf(b.sums, t.Account)

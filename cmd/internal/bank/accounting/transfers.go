@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -26,7 +27,7 @@ func (b *Books) note(leaf string, at time.Time, receipt any) {
 			return
 		}
 		t.State = matching.Deposited
-		t.Amount, _ = new(big.Int).SetString(r.Fact("amount"), 10) // the ledger has booked it
+		t.Amount = decimal.MustSum(r.Fact("amount")) // the ledger has booked it
 	case *fsm.WithdrawalReceipt:
 		if r.Reference == "" || r.State == treasury.Recalled.String() {
 			return
@@ -41,9 +42,9 @@ func (b *Books) note(leaf string, at time.Time, receipt any) {
 
 // noteOwed keeps a payout or a debit that has left the bank, and that no receipt has booked yet.
 func (b *Books) noteOwed(w api.Withdrawal) error {
-	t := matching.RecordOf(w)
-	if t.Amount == nil {
-		return fmt.Errorf("the owed payout %q: the amount %q is not a number", w.Reference, w.Amount)
+	t, err := matching.RecordOf(w)
+	if err != nil {
+		return err
 	}
 	t.Party, t.State, t.At = phrase.Called(w.DisplayName, ownerOf(w.Account)), api.StateOwed, t.At.UTC()
 	b.keep(*t)

@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/bankstatement"
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -38,10 +39,16 @@ type Record struct {
 	corrects string // the reference of the reversed deposit that it replaces
 }
 
-// RecordOf returns the record of a withdrawal. Its amount is nil if that is no number.
-func RecordOf(w api.Withdrawal) *Record {
-	amount, _ := new(big.Int).SetString("-"+w.Amount, 10)
-	return &Record{Reference: w.Reference, Account: w.Account, Party: w.Account, Amount: amount, State: w.State, At: time.UnixMilli(w.Changed.At), Withdrawal: w.ID, Payee: w.Payee}
+// RecordOf returns the record of a withdrawal.
+func RecordOf(w api.Withdrawal) (*Record, error) {
+	amount, err := decimal.Amount(w.Amount)
+	if err != nil {
+		return nil, fmt.Errorf("the amount of the payout %q: %w", w.Reference, err)
+	}
+	return &Record{
+		Reference: w.Reference, Account: w.Account, Party: w.Account, Amount: new(big.Int).Neg(amount.Big()),
+		State: w.State, At: time.UnixMilli(w.Changed.At), Withdrawal: w.ID, Payee: w.Payee,
+	}, nil
 }
 
 // Proposal is the result of a payout in a command that waits for signatures.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -87,12 +88,27 @@ func (d Data) Answer() string {
 }
 
 // change returns what came in without what went out.
-func change(s api.StatementSum) *big.Int { return new(big.Int).Sub(number(s.In), number(s.Out)) }
+func change(s api.StatementSum) *big.Int {
+	return new(big.Int).Sub(decimal.MustSum(s.In), decimal.MustSum(s.Out))
+}
 
-// number parses an amount that a node wrote. Another text becomes zero.
-func number(text string) *big.Int {
-	n, _ := new(big.Int).SetString(text, 10)
-	return cmp.Or(n, new(big.Int))
+// Check returns an error if an amount that the writers of a statement add is no number. Call it before them.
+func (d Data) Check() error {
+	var amounts []string
+	sums := slices.Clone(d.Sums)
+	for _, p := range slices.Concat(d.Months, d.Days) {
+		sums = append(sums, p.Sums...)
+	}
+	for _, s := range sums {
+		amounts = append(amounts, s.In, s.Out)
+	}
+	for _, m := range d.Movements {
+		amounts = append(amounts, m.Amount)
+	}
+	for _, m := range d.Meters {
+		amounts = append(amounts, m.Amount, m.Refunds)
+	}
+	return decimal.Check(amounts...)
 }
 
 // reasons has the reasons of movements in words.
@@ -154,7 +170,7 @@ func (d Data) movements() table {
 	t := table{Title: "Movements", Head: []string{"date", "amount", "balance", "reason", "receipt", "details"}, Sums: []int{1, 2, 4}}
 	for _, m := range d.Movements {
 		t.Rows = append(t.Rows, []string{
-			time.UnixMilli(m.At).UTC().Format(time.DateOnly), d.signed(number(m.Amount)), d.Money.Number(m.Balance), m.Reason, fmt.Sprint(uint64(m.Leaf)), m.Text,
+			time.UnixMilli(m.At).UTC().Format(time.DateOnly), d.signed(decimal.MustSum(m.Amount)), d.Money.Number(m.Balance), m.Reason, fmt.Sprint(uint64(m.Leaf)), m.Text,
 		})
 	}
 	return t
@@ -178,7 +194,7 @@ func (d Data) parts(title string, parts []api.StatementPart) table {
 func (d Data) meters() table {
 	t := table{Title: "By meter", Head: []string{"meter", "market", "settled", "", "amount", "refunds"}, Sums: []int{2, 4, 5}}
 	for _, m := range d.Meters {
-		t.Rows = append(t.Rows, []string{m.Meter, m.Market, m.Units, m.Unit, d.signed(number(m.Amount)), d.signed(number(m.Refunds))})
+		t.Rows = append(t.Rows, []string{m.Meter, m.Market, m.Units, m.Unit, d.signed(decimal.MustSum(m.Amount)), d.signed(decimal.MustSum(m.Refunds))})
 	}
 	return t
 }

@@ -96,6 +96,9 @@ func list(r *run) error {
 	for _, month := range months {
 		var sum api.ClaimAmounts
 		for _, c := range month {
+			if err := claimview.CheckAmounts(c.Amounts); err != nil {
+				return fmt.Errorf("reading the amounts of claim %s: %w", c.Name(), err)
+			}
 			add(c.Name(), c.Amounts, c.Days(), stageOf(c))
 			claimview.AddAmounts(&sum, c.Amounts)
 		}

@@ -20,6 +20,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/migrate"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -64,7 +65,11 @@ func addOwners(ctx context.Context, node *client.Client, l *matching.Ledger) err
 		return err
 	}
 	for _, w := range open {
-		if r := matching.RecordOf(w); w.Reference == "" && r.Amount != nil {
+		r, err := matching.RecordOf(w)
+		if err != nil {
+			return falseAmount(err)
+		}
+		if w.Reference == "" {
 			l.Unsent = append(l.Unsent, r)
 		}
 	}
@@ -82,7 +87,11 @@ func addAccounts(ctx context.Context, node *client.Client, l *matching.Ledger) e
 	for _, a := range accounts {
 		l.Addresses[a.Account] = a.PayoutAddress
 		id := treasury.AccountID(a.Account)
-		if balance := minor(a.Balance); balance != nil && id.Spendable() && !strings.HasPrefix(a.Account, string(treasury.Provider(""))) {
+		balance, err := decimal.Int(a.Balance)
+		if err != nil {
+			return falseAmount(err)
+		}
+		if id.Spendable() && !strings.HasPrefix(a.Account, string(treasury.Provider(""))) {
 			l.Balances[a.Account] = balance
 		}
 	}
@@ -178,22 +187,32 @@ func readRecords(ctx context.Context, c *cli.Context, node *client.Client, withP
 		return nil, fmt.Errorf("requesting the recorded bank transfers: %w", err)
 	}
 	for _, d := range deposits {
+		amount, err := decimal.Int(d.Amount)
+		if err != nil {
+			return nil, falseAmount(err)
+		}
 		list = append(list, &matching.Record{
-			Reference: d.Reference, Account: d.Account, Party: d.Account, Amount: minor(d.Amount), State: matching.Deposited, At: time.UnixMilli(d.At), Receipt: fmt.Sprint(uint64(d.Leaf)),
+			Reference: d.Reference, Account: d.Account, Party: d.Account, Amount: amount,
+			State: matching.Deposited, At: time.UnixMilli(d.At), Receipt: fmt.Sprint(uint64(d.Leaf)),
 		})
 	}
 	for _, p := range paid {
 		w := p.Withdrawal
-		r := matching.RecordOf(w)
+		r, err := matching.RecordOf(w)
+		if err != nil {
+			return nil, falseAmount(err)
+		}
 		if payouts.Normal(w.Reference) != p.Reference {
 			r.Reference, r.State, r.Repeated = strings.ToUpper(p.Reference), treasury.Failed.String(), w.Reference
 		}
 		list = append(list, r)
 	}
-	if slices.ContainsFunc(list, func(r *matching.Record) bool { return r.Amount == nil }) {
-		return nil, shell.WithAdvice(fmt.Errorf("%w: a recorded transfer has no amount", client.ErrFalseAnswer), "Use another node: --api URL.")
-	}
 	return withOldRecords(c, list)
+}
+
+// falseAmount returns the error for an answer with an amount that is no number.
+func falseAmount(err error) error {
+	return shell.WithAdvice(fmt.Errorf("%w: %w", client.ErrFalseAnswer, err), "Use another node: --api URL.")
 }
 
 // minor returns the number in a text, or nil.

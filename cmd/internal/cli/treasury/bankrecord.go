@@ -3,6 +3,7 @@ package treasury
 import (
 	"errors"
 	"fmt"
+	"math/big"
 	"slices"
 	"strings"
 	"time"
@@ -87,7 +88,8 @@ func depositStatement(c *cli.Context) error {
 	list := r.with(matching.Now)
 	left, err := signing.RunBatch(c, "deposit", len(list), func(i int, h fsm.ThresholdHeader) any {
 		d := list[i].Deposit
-		return fsm.Deposit{ThresholdHeader: h, Account: d.Account, Asset: treasury.Asset, Amount: uint128.FromBig(minor(d.Amount.String())), Reference: d.Reference}
+		amount := uint128.FromBig(new(big.Int).Set(d.Amount)) // FromBig changes its argument
+		return fsm.Deposit{ThresholdHeader: h, Account: d.Account, Asset: treasury.Asset, Amount: amount, Reference: d.Reference}
 	})
 	if err != nil {
 		return err

@@ -18,6 +18,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/migrate"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -160,7 +161,9 @@ func writeDifferences(b *strings.Builder, title string, list []accounting.Differ
 
 // balanceWords compares the balances. If the statement has none, it says with which it should end.
 func balanceWords(r accounting.Reconciliation, money phrase.Money) string {
-	sum := func(plus, minus string) string { return new(big.Int).Sub(minor(plus), minor(minus)).String() }
+	sum := func(plus, minus string) string {
+		return new(big.Int).Sub(decimal.MustSum(plus), decimal.MustSum(minus)).String()
+	}
 	differences := sum(r.OnlyStatement, r.OnlyBooks)
 	if r.AtBank == nil {
 		expected := sum(r.InBooks.Closing, sum("0", differences))

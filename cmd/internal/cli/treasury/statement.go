@@ -72,6 +72,9 @@ func showStatement(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := data.Check(); err != nil {
+		return fmt.Errorf("reading the amounts of the node's statement: %w", err)
+	}
 	if format == formatCSV && len(data.Movements) == 0 && data.Readings == nil {
 		shell.PrintMessage(c, "%s\n", data.Empty())
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/internal/e62c18a4"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -84,7 +85,7 @@ func (h *history) addDecision(leaf uint64, r *e62c18a4.ThresholdReceipt) (err er
 	switch r.Command {
 	case "deposit":
 		var amount fsm.Amount
-		amount, err = uint128.FromString(facts["amount"])
+		amount, err = decimal.Amount(facts["amount"])
 		h.move(treasury.External(facts["asset"]), treasury.AccountID(facts["account"]), amount)
 		h.transfers = append(h.transfers, Transfer{facts["reference"], facts["account"], amount, false, r.At, leaf})
 	case "rebase_meter":

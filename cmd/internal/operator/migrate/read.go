@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"github.com/cloudflare/circl/sign/ed25519"
-	"lukechampine.com/uint128"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/internal/e62c18a4"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -196,7 +196,7 @@ func carriedMarkets(markets []api.Market, profile string) (rows []genesis.Market
 // carriedRules returns the rules of the treasury in the form of a genesis.
 func carriedRules(rules api.TreasuryRules) (t genesis.Treasury, houses []genesis.House, err error) {
 	amount := func(text string) fsm.Amount {
-		n, failed := uint128.FromString(cmp.Or(text, "0"))
+		n, failed := decimal.Amount(cmp.Or(text, "0"))
 		err = errors.Join(err, failed)
 		return n
 	}
