@@ -83,6 +83,6 @@ func (d Describer) agreedLine(fact string) string {
 	} else if price != "market" {
 		return ""
 	}
-	v := d.Values(&fsm.SetAgreement{Lines: []fsm.AgreementLine{l}})[0]
+	v := d.valueWords().Of(&fsm.SetAgreement{Lines: []fsm.AgreementLine{l}})[0]
 	return v.Name + " (" + v.Text + ")"
 }

@@ -15,8 +15,12 @@ import (
 // Values lists the parts of the object that a payload replaces. It leaves out those that the object does not have.
 func (d Describer) Values(body any) []values.Value {
 	d.Money.Unproven = true
+	return d.valueWords().Of(body)
+}
+
+func (d Describer) valueWords() values.Words {
 	epochs := func(n uint64) string { return d.Count(n, "epoch") }
-	return values.Words{Amount: d.Amount, Price: d.agreedPrice, Epochs: epochs, Time: Time, Name: name, Bracket: " from %s"}.Of(body)
+	return values.Words{Amount: d.Amount, Price: d.agreedPrice, Epochs: epochs, Time: Time, Name: name, Bracket: " from %s"}
 }
 
 // agreedPrice writes a price with the unit of its market. The genesis does not count, because the admins can have
