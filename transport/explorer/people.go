@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
@@ -81,8 +80,8 @@ func (f frame) Lasts(ms *int64) string {
 	return phrase.Rounded(*ms)
 }
 
-// Some reports whether an amount is not zero.
-func (f frame) Some(minor string) bool { return decimal.MustSum(minor).Sign() != 0 }
+// Some reports whether an amount is a number other than zero.
+func (f frame) Some(minor string) bool { return isAbove(minor, "0") || isAbove("0", minor) }
 
 // things writes a number of things.
 func things(n int) string {

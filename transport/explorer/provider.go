@@ -3,7 +3,6 @@ package explorer
 import (
 	"cmp"
 	"html/template"
-	"math/big"
 	"slices"
 	"time"
 
@@ -106,9 +105,29 @@ func (f frame) bars(list []month, label string) template.HTML {
 	return bars(out, 150, label, f.axis)
 }
 
-// total adds minor units.
-func total(a, b string) string { return decimal.MustSum(a, b).String() }
+// noNumber is the result of a calculation with a text that is no number. A page shows it in place of a wrong sum.
+const noNumber = "???"
 
+// total adds minor units.
+func total(a, b string) string {
+	sum, err := decimal.Sum(a, b)
+	if err != nil {
+		return noNumber
+	}
+	return sum.String()
+}
+
+// difference subtracts minor units.
 func difference(a, b string) string {
-	return new(big.Int).Sub(decimal.MustSum(a), decimal.MustSum(b)).String()
+	n, err := decimal.Sum(b)
+	if err != nil {
+		return noNumber
+	}
+	return total(a, n.Neg(n).String())
+}
+
+// isAbove reports whether both texts are numbers, and the first is the larger one.
+func isAbove(a, b string) bool {
+	n, err := decimal.Int(difference(a, b))
+	return err == nil && n.Sign() > 0
 }

@@ -134,7 +134,11 @@ func (f frame) notice(v *visit, n *fsm.NoticeReceipt) (facts []fact) {
 	for _, detail := range n.Facts {
 		row := f.fact(detail.Name, detail.Value)
 		if n.Event == fsm.NoticeCut && slices.Contains([]string{"outside", "waiting", "lost"}, detail.Name) {
-			row.Value = unit.Quantity(decimal.MustSum(detail.Value).Uint64(), uint8(decimal.MustSum(n.Fact("decimals")).Uint64()), v.unit(market))
+			units, badUnits := decimal.Sum(detail.Value)
+			digits, badDigits := decimal.Sum(n.Fact("decimals"))
+			if badUnits == nil && badDigits == nil {
+				row.Value = unit.Quantity(units.Uint64(), uint8(digits.Uint64()), v.unit(market))
+			}
 		}
 		if !unimportant[detail.Name] {
 			facts = append(facts, row)

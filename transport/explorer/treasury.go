@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -154,7 +153,7 @@ func (v *visit) flowMonths(everIn string) (out []flowMonth) {
 			break
 		}
 	}
-	if len(out) > 0 && decimal.MustSum(in).Cmp(decimal.MustSum(everIn)) < 0 {
+	if len(out) > 0 && isAbove(everIn, in) {
 		out[len(out)-1].From = oldest
 	}
 	return out
@@ -162,7 +161,7 @@ func (v *visit) flowMonths(everIn string) (out []flowMonth) {
 
 // Spendable returns the free money that is not set aside.
 func (f frame) Spendable(m api.TreasuryMoney) string {
-	if left := difference(m.Free, m.SetAside); decimal.MustSum(left).Sign() > 0 {
+	if left := difference(m.Free, m.SetAside); isAbove(left, "0") {
 		return left
 	}
 	return "0"
