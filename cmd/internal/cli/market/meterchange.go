@@ -12,7 +12,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -136,67 +135,6 @@ func carryOver(ch *fsm.MeterChange, m api.Meter, counted string) error {
 			}
 			*q.into = &n
 		}
-	}
-	return nil
-}
-
-// startOf returns the start of a meter that has credited nothing, or nil if it has none.
-func startOf(m api.Meter) *uint64 {
-	if !m.Fresh || m.Base == nil || m.Base.MeasuredAt != m.CountsFrom {
-		return nil
-	}
-	return new(uint64(m.Base.Register))
-}
-
-// isFixed reports whether the first six terms of a meter can no longer change.
-func isFixed(m api.Meter) bool { return m.Base != nil && !m.Fresh }
-
-// withoutEqual takes the terms out of a change that the meter has already. The start stays if the base is reset.
-func withoutEqual(ch fsm.MeterChange, m api.Meter) fsm.MeterChange {
-	out := fsm.MeterChange{
-		Meter: ch.Meter, Market: unless(ch.Market, m.Market), Provider: unless(ch.Provider, m.Provider), Payer: unless(ch.Payer, m.Payer),
-		Decimals: unless(ch.Decimals, m.Decimals), CountsFrom: unless(ch.CountsFrom, m.CountsFrom), Capacity: unless(ch.Capacity, uint64(m.Capacity)),
-		IntervalMs: unless(ch.IntervalMs, m.IntervalMs), Until: unless(ch.Until, m.Until), Highest: unless(ch.Highest, uint64(m.Highest)),
-	}
-	if old := startOf(m); resets(out) || old == nil || unless(ch.Start, *old) != nil {
-		out.Start = ch.Start
-	}
-	return out
-}
-
-func unless[T comparable](stated *T, old T) *T {
-	if stated == nil || *stated == old {
-		return nil
-	}
-	return stated
-}
-
-// resets reports whether a change without equal terms resets the base of its meter.
-func resets(ch fsm.MeterChange) bool {
-	return cmp.Or(ch.Market, ch.Provider, ch.Payer) != nil || ch.Decimals != nil || ch.CountsFrom != nil || ch.Start != nil
-}
-
-// refusalOf returns why a change without equal terms cannot or must not apply to a meter, which is empty if it is new.
-func refusalOf(ch fsm.MeterChange, m api.Meter) error {
-	var base api.Base
-	switch id := phrase.Quote(ch.Meter); {
-	case resets(ch) && isFixed(m):
-		return fmt.Errorf("meter %s has a reading that counts, so its market, parties, decimals, start and counts from are fixed. "+
-			"Give it a successor (tallyvault meter move --help), or a new register (tallyvault meter exchange --help)", id)
-	case resets(ch) && m.Pending > 0:
-		return fmt.Errorf("meter %s still has %s. Wait until the oracles have closed them: tallyvault explain meter/%[1]s", id, phrase.Count(uint64(m.Pending), "open reading"))
-	case ch.Until != nil && m.Base != nil && m.Until == movedEnd(m):
-		return fmt.Errorf("meter %s was moved, and with another end it would be paid for the units of its successor", ch.Meter)
-	case ch.Start != nil:
-		base = api.Base{Register: api.Uint64(*ch.Start), MeasuredAt: *cmp.Or(ch.CountsFrom, &m.CountsFrom)}
-	case !resets(ch) && m.Base != nil:
-		base = *m.Base
-	}
-	if until := *cmp.Or(ch.Until, &m.Until); until != 0 && until < base.MeasuredAt {
-		return fmt.Errorf("meter %s counts up to %s already, so it cannot end at %s: name a later time", ch.Meter, words.Time(base.MeasuredAt), words.Time(until))
-	}
-	if highest := *cmp.Or(ch.Highest, new(uint64(m.Highest))); highest != 0 && highest < uint64(base.Register) && cmp.Or(ch.Highest, ch.Start) != nil {
-		return fmt.Errorf("the register of meter %s is above the highest one, so no reading could count; to end the meter: tallyvault meter retire METER --post", ch.Meter)
 	}
 	return nil
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -37,12 +36,6 @@ func meterListCommand() *cli.Command {
 			}
 			return append(row, strings.Join(said, "; "))
 		})
-}
-
-func registerText(m api.Meter, n api.Uint64) string { return unit.Cell(uint64(n), m.Decimals, m.Unit) }
-
-func quantityOf(m api.Meter, n api.Uint64) string {
-	return unit.Quantity(uint64(n), m.Decimals, m.Unit)
 }
 
 // remarks returns the names and values of the limits and waiting units that a meter has.

@@ -12,7 +12,6 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -38,9 +37,6 @@ func (m move) retirement() []fsm.MeterChange {
 func (m move) succession() []fsm.MeterChange {
 	return []fsm.MeterChange{{Meter: m.old.Meter, Until: new(movedEnd(m.old))}, m.successor}
 }
-
-// movedEnd returns the end of a meter that has a successor. The millisecond tells it from one that was retired at a reading.
-func movedEnd(m api.Meter) int64 { return m.Base.MeasuredAt + 1 }
 
 // moves plans the move of every listed meter.
 func (s meterState) moves(c *cli.Context, node *client.Client, l meterList) (moves []move, err error) {
@@ -87,15 +83,6 @@ func (m move) checkLosses(c *cli.Context, now int64) error {
 		return fmt.Errorf("%s. Send a reading of its end first, or give --no-handover", gap)
 	}
 	return nil
-}
-
-// handoverGap describes the units that pass to other parties because a meter has no reading near its end, or returns "".
-func handoverGap(old api.Meter, successor fsm.MeterChange, until int64) string {
-	last := intake.MarkOf(old).MeasuredAt
-	if until-last <= old.IntervalMs || cmp.Or(unless(successor.Provider, old.Provider), unless(successor.Payer, old.Payer)) == nil {
-		return ""
-	}
-	return fmt.Sprintf("meter %s ends at %s, but was last read at %s, so all units in between go to the parties of its successor", old.Meter, words.Time(until), words.Time(last))
 }
 
 // move plans one move. there is the meter with the id of the successor, or empty. toSign is the time that signatures take.

@@ -128,3 +128,19 @@ func silentOracles(row genesis.Market, oracles []api.OracleWeight) string {
 	}
 	return fmt.Sprintf("%d of %d", silent, all)
 }
+
+// rollback describes the effect of undoing a change, or returns "" if that is not possible.
+func (m marketState) rollback(change uint64) string {
+	if m.Previous != nil && change == uint64(m.Previous.ChangedEpoch) {
+		next, last := uint64(m.status.Epoch)+1, uint64(m.Previous.RollbackUntil)
+		return m.difference(m.Previous.MarketRow.Parameters(), next) + fmt.Sprintf(
+			"The parameters return with the epoch after the last signature. That must come before the end of epoch %d, at about %s.\n", last, m.startOf(last+1))
+	}
+	for _, next := range m.Scheduled {
+		if change == uint64(next.ActivationEpoch) {
+			return m.difference(m.rowAt(change-1), change) + fmt.Sprintf(
+				"The change is planned for epoch %d, which begins at about %s.\n", change, m.startOf(change))
+		}
+	}
+	return ""
+}
