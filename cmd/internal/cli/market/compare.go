@@ -46,21 +46,21 @@ func comparisonOf(c *cli.Context, body any) comparison {
 	switch b := body.(type) {
 	case *fsm.SetMarket:
 		return compareMarket(c, b.Market.Market, func(m marketState) string {
-			return cmp.Or(m.changes(b.Market, b.ActivationEpoch), "This command changes nothing: the market has these parameters already.\n")
+			return cmp.Or(m.Changes(b.Market, b.ActivationEpoch), "This command changes nothing: the market has these parameters already.\n")
 		})
 	case *fsm.RollbackMarket:
 		return compareMarket(c, b.Market, func(m marketState) string {
-			return cmp.Or(m.rollback(b.ActivationEpoch), "The cluster will refuse this command: this change can no longer be rolled back.\n")
+			return cmp.Or(m.Rollback(b.ActivationEpoch), "The cluster will refuse this command: this change can no longer be rolled back.\n")
 		})
 	case *fsm.RebaseMeter:
-		return compareMeters(c, []fsm.MeterChange{{Meter: b.Meter}}, func(k meterComparison) string { return k.rebase(b) })
+		return compareMeters(c, []fsm.MeterChange{{Meter: b.Meter}}, func(k MeterComparison) string { return k.Rebase(b) })
 	case *fsm.SetMeters:
-		return compareMeters(c, b.Meters, func(k meterComparison) string { return k.text(b.Meters) })
+		return compareMeters(c, b.Meters, func(k MeterComparison) string { return k.Text(b.Meters) })
 	case *fsm.RegisterMeters:
 		for _, m := range b.Meters {
 			rows = append(rows, fsm.MeterChange{Market: &b.Market, Provider: &m.Provider, Payer: &m.Payer, Capacity: &m.Capacity, Decimals: &m.Decimals, CountsFrom: &m.CountsFrom})
 		}
-		return compareMeters(c, nil, func(k meterComparison) string { return k.text(rows) })
+		return compareMeters(c, nil, func(k MeterComparison) string { return k.Text(rows) })
 	}
 	return nil
 }
@@ -68,16 +68,20 @@ func comparisonOf(c *cli.Context, body any) comparison {
 func compareMarket(c *cli.Context, id string, describe func(marketState) string) comparison {
 	return func(ctx context.Context, node *client.Client) (string, error) {
 		m, err := readMarket(ctx, c, node, id)
-		if m.words.Terminal = shell.OnTerminal(c.App.ErrWriter); err != nil || !m.exists {
+		if m.Words.Terminal = shell.OnTerminal(c.App.ErrWriter); err != nil || !m.Exists {
 			return "", err
 		}
 		return describe(m), nil
 	}
 }
 
-func compareMeters(c *cli.Context, rows []fsm.MeterChange, describe func(meterComparison) string) comparison {
+func compareMeters(c *cli.Context, rows []fsm.MeterChange, describe func(MeterComparison) string) comparison {
 	return func(ctx context.Context, node *client.Client) (string, error) {
-		k, err := readComparison(ctx, c, node, rows)
+		money, err := shell.ClusterMoney(ctx, c, node)
+		if err != nil {
+			return "", err
+		}
+		k, err := CompareMeters(ctx, node, money, c.Bool("verbose"), rows)
 		if err != nil {
 			return "", err
 		}

@@ -77,18 +77,33 @@ func marketSet(ctx context.Context, c *cli.Context, node *client.Client) error {
 	})
 }
 
+// marketState adds the steps of the verbs to a market.
+type marketState struct{ MarketState }
+
+func readMarket(ctx context.Context, c *cli.Context, node *client.Client, id string) (m marketState, err error) {
+	if _, err := shell.ReadGenesis(c); err != nil {
+		return m, err
+	}
+	describer, err := shell.DescriberFrom(ctx, c, node)
+	if err != nil {
+		return m, err
+	}
+	m.MarketState, err = ReadMarket(ctx, node, describer, id)
+	return m, err
+}
+
 // nextRow returns the parameters that the flags request, and the epoch from which they apply.
 func nextRow(ctx context.Context, c *cli.Context, node *client.Client) (row genesis.Market, epoch uint64, err error) {
 	m, err := readMarket(ctx, c, node, c.String("market"))
 	if err != nil {
 		return row, 0, err
 	}
-	if !m.exists && c.IsSet("activation-in") {
+	if !m.Exists && c.IsSet("activation-in") {
 		return row, 0, shell.Usage("--activation-in: a new market opens at once; to move no money yet, give --stage rehearsal")
 	}
-	if !m.exists {
-		if row, err = NewRow(c, m.genesis.Profile, c.String("market")); err == nil {
-			err = ApplyRowFlags(c, m.words.Money, &row, &m.genesis.Genesis)
+	if !m.Exists {
+		if row, err = NewRow(c, m.Words.Genesis.Profile, c.String("market")); err == nil {
+			err = ApplyRowFlags(c, m.Words.Money, &row, &m.Words.Genesis.Genesis)
 		}
 		if err == nil {
 			shell.PrintMessage(c, "A new market has no oracle, and refuses readings until one has a weight: tallyvault oracle weight --market %s --oracle ORACLE --weight 1 --post\n\n", phrase.Quote(row.Market))
@@ -98,16 +113,16 @@ func nextRow(ctx context.Context, c *cli.Context, node *client.Client) (row gene
 	if epoch, err = m.activation(c); err != nil {
 		return row, 0, err
 	}
-	row = m.rowAt(epoch)
+	row = m.RowAt(epoch)
 	if next := c.String("unit"); isOtherSize(next, row.Unit) && isOtherSize(next, m.Unit) {
 		if err := checkNoMeters(ctx, node, row, next); err != nil {
 			return row, 0, err
 		}
 	}
-	if err := ApplyRowFlags(c, m.words.Money, &row, &m.genesis.Genesis); err != nil {
+	if err := ApplyRowFlags(c, m.Words.Money, &row, &m.Words.Genesis.Genesis); err != nil {
 		return row, 0, err
 	}
-	if m.changes(row, epoch) == "" {
+	if m.Changes(row, epoch) == "" {
 		return row, 0, shell.Usage("nothing changes: market %s has these parameters already", row.Market)
 	}
 	if epoch > 0 && m.Uncredited {
@@ -133,7 +148,7 @@ func checkNoMeters(ctx context.Context, node *client.Client, row genesis.Market,
 // activation returns the epoch from which a change of an existing market applies, or 0 for from the start.
 func (m marketState) activation(c *cli.Context) (uint64, error) {
 	switch epoch := c.Uint64("activation-epoch"); {
-	case c.Bool("from-start") && m.status.Rules.Known < 2:
+	case c.Bool("from-start") && m.Cluster.Rules.Known < 2:
 		return 0, shell.WithAdvice(errors.New("--from-start needs rules 2, which the release of this node lacks"), "tallyvault rules show names the nodes to upgrade.")
 	case c.Bool("from-start") && !m.Uncredited:
 		return 0, shell.WithAdvice(fmt.Errorf("--from-start: market %s has credited readings, which keep their price", m.Market.Market),
@@ -141,9 +156,9 @@ func (m marketState) activation(c *cli.Context) (uint64, error) {
 	case c.Bool("from-start"):
 		return 0, nil
 	case !c.IsSet("activation-epoch"):
-		return m.epochAfter(timeToSign(c, m.genesis)), nil
-	case epoch <= uint64(m.status.Epoch):
-		return 0, shell.Usage("--activation-epoch %d: this epoch has begun already; the current one is %d", epoch, uint64(m.status.Epoch))
+		return m.EpochAfter(timeToSign(c, m.Words.Genesis)), nil
+	case epoch <= uint64(m.Cluster.Epoch):
+		return 0, shell.Usage("--activation-epoch %d: this epoch has begun already; the current one is %d", epoch, uint64(m.Cluster.Epoch))
 	default:
 		return epoch, nil
 	}

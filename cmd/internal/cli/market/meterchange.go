@@ -63,7 +63,7 @@ func (s meterState) meter(r listedMeter) (api.Meter, error) {
 func (s meterState) differences(l meterList, market string) (rows []fsm.MeterChange, unreadStarts uint64, err error) {
 	err = l.each(func(r listedMeter) error {
 		m, known := s.meters[r.cells["meter"]]
-		if l.path != "" && r.cells["start"] != "" && isFixed(m) {
+		if l.path != "" && r.cells["start"] != "" && IsFixed(m) {
 			r.cells["start"], unreadStarts = "", unreadStarts+1
 		}
 		if !known {
@@ -76,10 +76,10 @@ func (s meterState) differences(l meterList, market string) (rows []fsm.MeterCha
 		case err != nil:
 			return err
 		case known:
-			ch = withoutEqual(ch, m)
+			ch = WithoutEqual(ch, m)
 		}
 		rows = append(rows, ch)
-		return refusalOf(ch, m)
+		return MeterRefusal(ch, m)
 	})
 	return rows, unreadStarts, err
 }
@@ -123,7 +123,7 @@ func carryOver(ch *fsm.MeterChange, m api.Meter, counted string) error {
 		name string
 		into **uint64
 		old  *uint64
-	}{{"capacity", &ch.Capacity, new(uint64(m.Capacity))}, {"highest", &ch.Highest, new(uint64(m.Highest))}, {"start", &ch.Start, startOf(m)}} {
+	}{{"capacity", &ch.Capacity, new(uint64(m.Capacity))}, {"highest", &ch.Highest, new(uint64(m.Highest))}, {"start", &ch.Start, StartOf(m)}} {
 		switch {
 		case *q.into != nil || q.old == nil:
 		case *q.old == 0:

@@ -207,15 +207,15 @@ func TestPairsStayTogether(t *testing.T) {
 }
 
 func TestMeterComparison(t *testing.T) {
-	k := meterComparison{meters: testMeters().meters, units: testUnits, money: phrase.Money{Symbol: "EUR", Decimals: 2}}
-	k.agreed = agreedSince{{"q", "p", "energy"}: 1}
-	got := strings.Join(strings.Fields(k.text([]fsm.MeterChange{
+	k := MeterComparison{meters: testMeters().meters, units: testUnits, money: phrase.Money{Symbol: "EUR", Decimals: 2}}
+	k.agreed = AgreedSince{{"q", "p", "energy"}: 1}
+	got := strings.Join(strings.Fields(k.Text([]fsm.MeterChange{
 		{Meter: "waits", Until: &december},
 		{Meter: "busy", Until: &november},
 		{Meter: "used", Payer: new("r")},
 		{Meter: "fresh", Market: new("mwh")}, // written by another program, which has converted nothing
 		{Meter: "new", Market: new("mwh"), Decimals: new(uint8(3)), Capacity: new(uint64(5000)), Start: new(uint64(1)), Highest: new(uint64(1))},
-	})+k.rebase(&fsm.RebaseMeter{Meter: "waits", Register: 200, MeasuredAt: december})), " ")
+	})+k.Rebase(&fsm.RebaseMeter{Meter: "waits", Register: 200, MeasuredAt: december})), " ")
 	for _, want := range []string{
 		"waits until none 2026-12-01 00:00:00 UTC",
 		"fresh capacity 5.000 kWh per hour 5.000 MWh (5,000 kWh) per hour",
@@ -235,7 +235,7 @@ func TestMeterComparison(t *testing.T) {
 }
 
 func TestUnitsBeforeAnAgreementGetACaution(t *testing.T) {
-	k := meterComparison{agreed: agreedSince{{"q", "p", "energy"}: december, {"q", "p", "free"}: december}, free: map[string]bool{"free": true}}
+	k := MeterComparison{agreed: AgreedSince{{"q", "p", "energy"}: december, {"q", "p", "free"}: december}, free: map[string]bool{"free": true}}
 	row := func(payer, market string, from int64) fsm.MeterChange {
 		return fsm.MeterChange{Payer: &payer, Provider: new("p"), Market: &market, CountsFrom: &from}
 	}

@@ -9,10 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/urfave/cli/v2"
-
-	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -22,26 +18,24 @@ import (
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
-// meterComparison compares changes with the meters and markets of the cluster.
-type meterComparison struct {
+// MeterComparison compares changes with the meters and markets of the cluster.
+type MeterComparison struct {
 	meters  map[string]api.Meter
 	units   map[string]string // of the markets
 	free    map[string]bool   // the markets with the price 0
-	agreed  agreedSince
+	agreed  AgreedSince
 	money   phrase.Money
 	verbose bool
 }
 
-func readComparison(ctx context.Context, c *cli.Context, node *client.Client, rows []fsm.MeterChange) (k meterComparison, err error) {
-	k.verbose = c.Bool("verbose")
-	if k.money, err = shell.ClusterMoney(ctx, c, node); err != nil {
-		return k, err
-	}
-	markets, err := shell.FetchMarkets(ctx, node)
+// CompareMeters reads the meters of some changes, and the markets.
+func CompareMeters(ctx context.Context, node *client.Client, money phrase.Money, verbose bool, rows []fsm.MeterChange) (k MeterComparison, err error) {
+	k.money, k.verbose = money, verbose
+	markets, err := client.ReadAll(ctx, node, api.GetMarkets, nil)
 	if err != nil {
 		return k, err
 	}
-	k.units, k.free, k.agreed = map[string]string{}, map[string]bool{}, agreedMarkets(ctx, node)
+	k.units, k.free, k.agreed = map[string]string{}, map[string]bool{}, AgreedMarkets(ctx, node)
 	for _, m := range markets {
 		k.units[m.Market], k.free[m.Market] = m.Unit, m.UnitPrice == 0
 	}
@@ -49,11 +43,12 @@ func readComparison(ctx context.Context, c *cli.Context, node *client.Client, ro
 	return k, err
 }
 
-// agreedSince has the start of the first line for each payer, provider and market with an agreement.
-type agreedSince map[[3]string]int64
+// AgreedSince has the start of the first line for each payer, provider and market with an agreement.
+type AgreedSince map[[3]string]int64
 
-func agreedMarkets(ctx context.Context, node *client.Client) agreedSince {
-	agreed := agreedSince{}
+// AgreedMarkets reads the starts of all agreements.
+func AgreedMarkets(ctx context.Context, node *client.Client) AgreedSince {
+	agreed := AgreedSince{}
 	agreements, _ := client.ReadAll(ctx, node, api.GetAgreements, nil) // an older node has none
 	for _, a := range agreements {
 		for _, line := range a.Lines {
@@ -64,15 +59,15 @@ func agreedMarkets(ctx context.Context, node *client.Client) agreedSince {
 	return agreed
 }
 
-// leaves reports whether a meter has an agreement, and has none with the next payer, provider and market.
-func (a agreedSince) leaves(m api.Meter, next [3]string) bool {
+// Leaves reports whether a meter has an agreement, and has none with the next payer, provider and market.
+func (a AgreedSince) Leaves(m api.Meter, next [3]string) bool {
 	_, had := a[[3]string{m.Payer, m.Provider, m.Market}]
 	_, has := a[next]
 	return had && !has
 }
 
 // beforeAgreement names the new meters and terms whose units count before their agreement begins.
-func (k meterComparison) beforeAgreement(rows []fsm.MeterChange) (lines []string) {
+func (k MeterComparison) beforeAgreement(rows []fsm.MeterChange) (lines []string) {
 	dealOf := func(ch fsm.MeterChange) [3]string {
 		m := k.meters[ch.Meter]
 		return [3]string{*cmp.Or(ch.Payer, &m.Payer), *cmp.Or(ch.Provider, &m.Provider), *cmp.Or(ch.Market, &m.Market)}
@@ -89,20 +84,20 @@ func (k meterComparison) beforeAgreement(rows []fsm.MeterChange) (lines []string
 	return lines
 }
 
-// text lists the terms of known meters before and after, the sizes of new ones, and what a signer must heed.
-func (k meterComparison) text(rows []fsm.MeterChange) string {
+// Text lists the terms of known meters before and after, the sizes of new ones, and what a signer must heed.
+func (k MeterComparison) Text(rows []fsm.MeterChange) string {
 	var table [][]string
 	var cautions []string
 	added := map[string][]fsm.MeterChange{}
 	for i, ch := range rows {
 		m, known := k.meters[ch.Meter]
-		if m.Base != nil && ch.Until != nil && *ch.Until == movedEnd(m) && i+1 < len(rows) { // the next row is its successor
-			if gap := handoverGap(m, rows[i+1], m.Until); gap != "" {
+		if m.Base != nil && ch.Until != nil && *ch.Until == MovedEnd(m) && i+1 < len(rows) { // the next row is its successor
+			if gap := HandoverGap(m, rows[i+1], m.Until); gap != "" {
 				cautions = append(cautions, "CAUTION: "+gap+".\n")
 			}
 		}
 		if known {
-			ch = withoutEqual(ch, m)
+			ch = WithoutEqual(ch, m)
 			table = append(table, k.changedTerms(ch, m)...)
 		} else if ch.Market != nil && ch.Capacity != nil && ch.Decimals != nil {
 			added[*ch.Market] = append(added[*ch.Market], ch)
@@ -120,17 +115,17 @@ func (k meterComparison) text(rows []fsm.MeterChange) string {
 	return b.String() + k.shortened(append(k.beforeAgreement(rows), cautions...))
 }
 
-func (k meterComparison) shortened(lines []string) string {
-	if more := len(lines) - signing.ShownProblems; more > 0 && !k.verbose {
-		return strings.Join(lines[:signing.ShownProblems], "") + fmt.Sprintf("and %d more; --verbose lists all\n", more)
+func (k MeterComparison) shortened(lines []string) string {
+	if more := len(lines) - words.ShownProblems; more > 0 && !k.verbose {
+		return strings.Join(lines[:words.ShownProblems], "") + fmt.Sprintf("and %d more; --verbose lists all\n", more)
 	}
 	return strings.Join(lines, "")
 }
 
 // changedTerms returns a row for each term of a meter that changes.
-func (k meterComparison) changedTerms(ch fsm.MeterChange, m api.Meter) (rows [][]string) {
+func (k MeterComparison) changedTerms(ch fsm.MeterChange, m api.Meter) (rows [][]string) {
 	before := fsm.MeterChange{
-		Market: &m.Market, Provider: &m.Provider, Payer: &m.Payer, Decimals: &m.Decimals, CountsFrom: &m.CountsFrom, Start: startOf(m),
+		Market: &m.Market, Provider: &m.Provider, Payer: &m.Payer, Decimals: &m.Decimals, CountsFrom: &m.CountsFrom, Start: StartOf(m),
 		Capacity: new(uint64(m.Capacity)), IntervalMs: &m.IntervalMs, Until: &m.Until, Highest: new(uint64(m.Highest)),
 	}
 	after := fsm.MeterChange{
@@ -145,27 +140,27 @@ func (k meterComparison) changedTerms(ch fsm.MeterChange, m api.Meter) (rows [][
 	old := words.MeterTerms(before, m.Unit)
 	for i, term := range words.MeterTerms(after, k.units[*after.Market]) {
 		if term != old[i] {
-			rows = append(rows, []string{m.Meter, term.Name, cmp.Or(old[i].Value, none), cmp.Or(term.Value, none)})
+			rows = append(rows, []string{m.Meter, term.Name, cmp.Or(old[i].Value, "none"), cmp.Or(term.Value, "none")})
 		}
 	}
 	return rows
 }
 
 // cautions names what a change without equal terms loses, or why it fails.
-func (k meterComparison) cautions(ch fsm.MeterChange, m api.Meter) (lines []string) {
+func (k MeterComparison) cautions(ch fsm.MeterChange, m api.Meter) (lines []string) {
 	add := func(format string, args ...any) {
 		lines = append(lines, "CAUTION: "+fmt.Sprintf(format, args...)+".\n")
 	}
-	if err := refusalOf(ch, m); err != nil {
+	if err := MeterRefusal(ch, m); err != nil {
 		add("%v", err)
 		return lines
 	}
 	next := [3]string{*cmp.Or(ch.Payer, &m.Payer), *cmp.Or(ch.Provider, &m.Provider), *cmp.Or(ch.Market, &m.Market)}
-	if k.agreed.leaves(m, next) {
+	if k.agreed.Leaves(m, next) {
 		add("meter %s leaves its agreement. %s/%s has none for market %s, so it is paid at the market's price, without a ceiling", m.Meter, next[0], next[1], next[2])
 	}
 	if resets(ch) && ch.Start == nil && m.Base != nil {
-		add("meter %s loses its base of %s. Its next reading becomes the baseline, and credits nothing", m.Meter, quantityOf(m, m.Base.Register))
+		add("meter %s loses its base of %s. Its next reading becomes the baseline, and credits nothing", m.Meter, QuantityOf(m, m.Base.Register))
 	}
 	if ch.Start != nil && *ch.Start > 0 && *ch.Start == *cmp.Or(ch.Highest, new(uint64(m.Highest))) {
 		add("meter %s starts at its highest register, so no unit of it can count", ch.Meter)
@@ -185,12 +180,12 @@ func (k meterComparison) cautions(ch fsm.MeterChange, m api.Meter) (lines []stri
 	return lines
 }
 
-func (k meterComparison) waiting(m api.Meter) string {
-	return quantityOf(m, m.Waiting) + " for " + k.money.Amount(m.WaitingGross) + " that wait for room below a ceiling"
+func (k MeterComparison) waiting(m api.Meter) string {
+	return QuantityOf(m, m.Waiting) + " for " + k.money.Amount(m.WaitingGross) + " that wait for room below a ceiling"
 }
 
-// rebase describes the register of a meter before and after a rebase.
-func (k meterComparison) rebase(b *fsm.RebaseMeter) (text string) {
+// Rebase describes the register of a meter before and after a rebase.
+func (k MeterComparison) Rebase(b *fsm.RebaseMeter) (text string) {
 	m := k.meters[b.Meter]
 	if m.Base == nil {
 		return ""
@@ -199,7 +194,7 @@ func (k meterComparison) rebase(b *fsm.RebaseMeter) (text string) {
 		text = phrase.Count(uint64(m.Span.Readings), "credited reading") + " of the old device will be settled first.\n"
 	}
 	text += fmt.Sprintf("Old device: settled up to %s, measured %s. What it counted later is never paid.\nNew device: paid from %s on, measured %s.\n",
-		registerText(m, m.Base.Register), words.Time(m.Base.MeasuredAt), registerText(m, api.Uint64(b.Register)), words.Time(b.MeasuredAt))
+		RegisterText(m, m.Base.Register), words.Time(m.Base.MeasuredAt), RegisterText(m, api.Uint64(b.Register)), words.Time(b.MeasuredAt))
 	if m.Waiting > 0 {
 		text += fmt.Sprintf("CAUTION: meter %s has %s. A rebase drops them, so they are never paid.\n", m.Meter, k.waiting(m))
 	}
@@ -219,7 +214,7 @@ func sizesOf(added []fsm.MeterChange, counted string) string {
 		for i, format := range []string{", with a capacity of %s an hour", "; start %s", "; highest %s"} {
 			var values []uint64
 			for _, ch := range group {
-				if n := []*uint64{ch.Capacity, ch.Start, unless(ch.Highest, 0)}[i]; n != nil {
+				if n := []*uint64{ch.Capacity, ch.Start, Unless(ch.Highest, 0)}[i]; n != nil {
 					values = append(values, *n)
 				}
 			}

@@ -12,31 +12,32 @@ import (
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
-// startOf returns the start of a meter that has credited nothing, or nil if it has none.
-func startOf(m api.Meter) *uint64 {
+// StartOf returns the start of a meter that has credited nothing, or nil if it has none.
+func StartOf(m api.Meter) *uint64 {
 	if !m.Fresh || m.Base == nil || m.Base.MeasuredAt != m.CountsFrom {
 		return nil
 	}
 	return new(uint64(m.Base.Register))
 }
 
-// isFixed reports whether the first six terms of a meter can no longer change.
-func isFixed(m api.Meter) bool { return m.Base != nil && !m.Fresh }
+// IsFixed reports whether the first six terms of a meter can no longer change.
+func IsFixed(m api.Meter) bool { return m.Base != nil && !m.Fresh }
 
-// withoutEqual takes the terms out of a change that the meter has already. The start stays if the base is reset.
-func withoutEqual(ch fsm.MeterChange, m api.Meter) fsm.MeterChange {
+// WithoutEqual takes the terms out of a change that the meter has already. The start stays if the base is reset.
+func WithoutEqual(ch fsm.MeterChange, m api.Meter) fsm.MeterChange {
 	out := fsm.MeterChange{
-		Meter: ch.Meter, Market: unless(ch.Market, m.Market), Provider: unless(ch.Provider, m.Provider), Payer: unless(ch.Payer, m.Payer),
-		Decimals: unless(ch.Decimals, m.Decimals), CountsFrom: unless(ch.CountsFrom, m.CountsFrom), Capacity: unless(ch.Capacity, uint64(m.Capacity)),
-		IntervalMs: unless(ch.IntervalMs, m.IntervalMs), Until: unless(ch.Until, m.Until), Highest: unless(ch.Highest, uint64(m.Highest)),
+		Meter: ch.Meter, Market: Unless(ch.Market, m.Market), Provider: Unless(ch.Provider, m.Provider), Payer: Unless(ch.Payer, m.Payer),
+		Decimals: Unless(ch.Decimals, m.Decimals), CountsFrom: Unless(ch.CountsFrom, m.CountsFrom), Capacity: Unless(ch.Capacity, uint64(m.Capacity)),
+		IntervalMs: Unless(ch.IntervalMs, m.IntervalMs), Until: Unless(ch.Until, m.Until), Highest: Unless(ch.Highest, uint64(m.Highest)),
 	}
-	if old := startOf(m); resets(out) || old == nil || unless(ch.Start, *old) != nil {
+	if old := StartOf(m); resets(out) || old == nil || Unless(ch.Start, *old) != nil {
 		out.Start = ch.Start
 	}
 	return out
 }
 
-func unless[T comparable](stated *T, old T) *T {
+// Unless returns a stated term, or nil if it equals the old one.
+func Unless[T comparable](stated *T, old T) *T {
 	if stated == nil || *stated == old {
 		return nil
 	}
@@ -48,16 +49,16 @@ func resets(ch fsm.MeterChange) bool {
 	return cmp.Or(ch.Market, ch.Provider, ch.Payer) != nil || ch.Decimals != nil || ch.CountsFrom != nil || ch.Start != nil
 }
 
-// refusalOf returns why a change without equal terms cannot or must not apply to a meter, which is empty if it is new.
-func refusalOf(ch fsm.MeterChange, m api.Meter) error {
+// MeterRefusal returns why a change without equal terms cannot or must not apply to a meter, which is empty if it is new.
+func MeterRefusal(ch fsm.MeterChange, m api.Meter) error {
 	var base api.Base
 	switch id := phrase.Quote(ch.Meter); {
-	case resets(ch) && isFixed(m):
+	case resets(ch) && IsFixed(m):
 		return fmt.Errorf("meter %s has a reading that counts, so its market, parties, decimals, start and counts from are fixed. "+
 			"Give it a successor (tallyvault meter move --help), or a new register (tallyvault meter exchange --help)", id)
 	case resets(ch) && m.Pending > 0:
 		return fmt.Errorf("meter %s still has %s. Wait until the oracles have closed them: tallyvault explain meter/%[1]s", id, phrase.Count(uint64(m.Pending), "open reading"))
-	case ch.Until != nil && m.Base != nil && m.Until == movedEnd(m):
+	case ch.Until != nil && m.Base != nil && m.Until == MovedEnd(m):
 		return fmt.Errorf("meter %s was moved, and with another end it would be paid for the units of its successor", ch.Meter)
 	case ch.Start != nil:
 		base = api.Base{Register: api.Uint64(*ch.Start), MeasuredAt: *cmp.Or(ch.CountsFrom, &m.CountsFrom)}
@@ -73,20 +74,22 @@ func refusalOf(ch fsm.MeterChange, m api.Meter) error {
 	return nil
 }
 
-// movedEnd returns the end of a meter that has a successor. The millisecond tells it from one that was retired at a reading.
-func movedEnd(m api.Meter) int64 { return m.Base.MeasuredAt + 1 }
+// MovedEnd returns the end of a meter that has a successor. The millisecond tells it from one that was retired at a reading.
+func MovedEnd(m api.Meter) int64 { return m.Base.MeasuredAt + 1 }
 
-// handoverGap describes the units that pass to other parties because a meter has no reading near its end, or returns "".
-func handoverGap(old api.Meter, successor fsm.MeterChange, until int64) string {
+// HandoverGap describes the units that pass to other parties because a meter has no reading near its end, or returns "".
+func HandoverGap(old api.Meter, successor fsm.MeterChange, until int64) string {
 	last := intake.MarkOf(old).MeasuredAt
-	if until-last <= old.IntervalMs || cmp.Or(unless(successor.Provider, old.Provider), unless(successor.Payer, old.Payer)) == nil {
+	if until-last <= old.IntervalMs || cmp.Or(Unless(successor.Provider, old.Provider), Unless(successor.Payer, old.Payer)) == nil {
 		return ""
 	}
 	return fmt.Sprintf("meter %s ends at %s, but was last read at %s, so all units in between go to the parties of its successor", old.Meter, words.Time(until), words.Time(last))
 }
 
-func registerText(m api.Meter, n api.Uint64) string { return unit.Cell(uint64(n), m.Decimals, m.Unit) }
+// RegisterText writes register units of a meter for a table.
+func RegisterText(m api.Meter, n api.Uint64) string { return unit.Cell(uint64(n), m.Decimals, m.Unit) }
 
-func quantityOf(m api.Meter, n api.Uint64) string {
+// QuantityOf writes register units of a meter for a sentence.
+func QuantityOf(m api.Meter, n api.Uint64) string {
 	return unit.Quantity(uint64(n), m.Decimals, m.Unit)
 }

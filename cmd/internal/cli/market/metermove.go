@@ -134,7 +134,7 @@ func checkSuccessors(c *cli.Context, node *client.Client, moves []move) error {
 	if err != nil {
 		return fmt.Errorf("requesting the providers and payers: %w", err)
 	}
-	roles, agreed := map[string]string{}, agreedMarkets(ctx, node)
+	roles, agreed := map[string]string{}, AgreedMarkets(ctx, node)
 	for _, k := range keys {
 		roles[k.Principal] = k.Role
 	}
@@ -146,7 +146,7 @@ func checkSuccessors(c *cli.Context, node *client.Client, moves []move) error {
 				return shell.WithAdvice(fmt.Errorf("%s %q is not registered: check the spelling, or register it first", role, id), "Nothing was signed.")
 			}
 		}
-		if agreed.leaves(m.old, [3]string{payer, provider, market}) {
+		if agreed.Leaves(m.old, [3]string{payer, provider, market}) {
 			warnings = append(warnings, fmt.Sprintf("%s/%s has no agreement for market %s, so successors are paid at the market's price, without a ceiling", payer, provider, market))
 		}
 		if m.old.Until > m.until {

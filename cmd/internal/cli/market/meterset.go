@@ -198,7 +198,7 @@ func (s meterState) changes(c *cli.Context, node *client.Client, l meterList, ma
 	}
 	rows = leaveOut(c, rows, " with these terms already", func(ch fsm.MeterChange) bool { return ch == fsm.MeterChange{Meter: ch.Meter} })
 	for i, ch := range rows { // Signers can read a quantity only with its market and decimals.
-		if m, known := s.meters[ch.Meter]; known && cmp.Or(ch.Capacity, ch.Start, unless(ch.Highest, 0)) != nil {
+		if m, known := s.meters[ch.Meter]; known && cmp.Or(ch.Capacity, ch.Start, Unless(ch.Highest, 0)) != nil {
 			rows[i].Market, rows[i].Decimals = cmp.Or(ch.Market, &m.Market), cmp.Or(ch.Decimals, &m.Decimals)
 		}
 	}

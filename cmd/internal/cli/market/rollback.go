@@ -50,7 +50,7 @@ func marketRollback(ctx context.Context, c *cli.Context, node *client.Client) er
 		return shell.WithAdvice(fmt.Errorf("the newest change of market %s is undone already: the parameters from before it return with epoch %d", m.Market.Market, change),
 			"To keep the change after all, cancel the undoing: --activation-epoch %d.", change)
 	}
-	if m.rollback(change) == "" {
+	if m.Rollback(change) == "" {
 		epochs := strings.Join(words.Each(undoable, func(epoch uint64) string { return fmt.Sprint(epoch) }), " or ")
 		return shell.Usage("--activation-epoch %d: the changes of market %s that can be rolled back apply from epoch %s", change, m.Market.Market, epochs)
 	}

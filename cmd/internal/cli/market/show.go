@@ -37,7 +37,7 @@ func marketListCommand() *cli.Command {
 			}
 			return []string{
 				m.Market, m.Unit, money.Amount(shell.Number(m.UnitPrice)) + unit.Beside(unit.PerKWh(money, uint64(m.UnitPrice), m.Unit)), phrase.Percent(uint64(m.FeeBps) * 100),
-				phrase.Percent(uint64(m.QuorumThresholdPpm)), silentOracles(m.MarketRow.Parameters(), m.Oracles), settledWhen(reader, m.MarketRow), m.Stage,
+				phrase.Percent(uint64(m.QuorumThresholdPpm)), SilentOracles(m.MarketRow.Parameters(), m.Oracles), settledWhen(reader, m.MarketRow), m.Stage,
 				fmt.Sprint(uint64(m.LastReading)), planned, undo,
 			}
 		})
@@ -86,7 +86,7 @@ func marketShowCommand() *cli.Command {
 func namedMarket(ctx context.Context, c *cli.Context, node *client.Client) (marketState, error) {
 	id := c.Args().First()
 	m, err := readMarket(ctx, c, node, id)
-	if err == nil && !m.exists {
+	if err == nil && !m.Exists {
 		err = fmt.Errorf("the cluster has no market %s; tallyvault market list shows all", id)
 	}
 	return m, err
@@ -95,25 +95,25 @@ func namedMarket(ctx context.Context, c *cli.Context, node *client.Client) (mark
 // text describes a market with its planned changes and the newest one.
 func (m marketState) text() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "Market %s, in epoch %d\n", m.Market.Market, m.status.Epoch)
-	for _, line := range m.words.Market(m.MarketRow.Parameters()) {
+	fmt.Fprintf(&b, "Market %s, in epoch %d\n", m.Market.Market, m.Cluster.Epoch)
+	for _, line := range m.Words.Market(m.MarketRow.Parameters()) {
 		fmt.Fprintf(&b, "  %s\n", line)
 	}
-	fmt.Fprintf(&b, "  Oracles that may be silent: %s.\n", silentOracles(m.MarketRow.Parameters(), m.Oracles))
+	fmt.Fprintf(&b, "  Oracles that may be silent: %s.\n", SilentOracles(m.MarketRow.Parameters(), m.Oracles))
 	if m.Uncredited {
 		b.WriteString("  It has credited no reading yet, so market set --from-start can still set the price and the fee for all readings.\n")
 	}
 	before := m.MarketRow.Parameters()
 	for _, next := range m.Scheduled {
 		epoch := uint64(next.ActivationEpoch)
-		fmt.Fprintf(&b, "\nPlanned for epoch %d, at about %s:\n%s", epoch, m.startOf(epoch), changeTable(m.words, before, next.MarketRow.Parameters()))
+		fmt.Fprintf(&b, "\nPlanned for epoch %d, at about %s:\n%s", epoch, m.EpochStart(epoch), changeTable(m.Words, before, next.MarketRow.Parameters()))
 		before = next.MarketRow.Parameters()
 	}
 	if p := m.Previous; p != nil {
 		last := uint64(p.RollbackUntil)
-		fmt.Fprintf(&b, "\nChanged with epoch %d:\n%s", p.ChangedEpoch, changeTable(m.words, p.MarketRow.Parameters(), m.MarketRow.Parameters()))
+		fmt.Fprintf(&b, "\nChanged with epoch %d:\n%s", p.ChangedEpoch, changeTable(m.Words, p.MarketRow.Parameters(), m.MarketRow.Parameters()))
 		fmt.Fprintf(&b, "This can be rolled back until the end of epoch %d, at about %s: tallyvault market rollback %s --activation-epoch %d --post\n",
-			last, m.startOf(last+1), phrase.Quote(m.Market.Market), p.ChangedEpoch)
+			last, m.EpochStart(last+1), phrase.Quote(m.Market.Market), p.ChangedEpoch)
 	}
 	return b.String()
 }

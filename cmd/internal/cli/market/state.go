@@ -6,9 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/urfave/cli/v2"
-
-	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -18,36 +15,29 @@ import (
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
-// marketState is a market as the cluster has it, with the time in which epochs are counted.
-type marketState struct {
+// MarketState is a market as the cluster has it, with the time in which epochs are counted.
+type MarketState struct {
 	api.Market
-	exists  bool
-	status  api.Status
-	genesis *genesis.Signed
-	words   words.Describer
+	Exists  bool
+	Cluster api.Status
+	Words   words.Describer // with a genesis
 }
 
-func readMarket(ctx context.Context, c *cli.Context, node *client.Client, id string) (marketState, error) {
-	g, err := shell.ReadGenesis(c)
-	m := marketState{genesis: g}
-	if err != nil {
+// ReadMarket reads a market, which need not exist.
+func ReadMarket(ctx context.Context, node *client.Client, describer words.Describer, id string) (m MarketState, err error) {
+	m.Words = describer
+	if m.Market, m.Exists, err = intake.Market(ctx, node, id); err != nil {
 		return m, err
 	}
-	if m.words, err = shell.DescriberFrom(ctx, c, node); err != nil {
-		return m, err
-	}
-	if m.Market, m.exists, err = intake.Market(ctx, node, id); err != nil {
-		return m, err
-	}
-	if m.status, err = node.Status(ctx); err != nil {
+	if m.Cluster, err = node.Status(ctx); err != nil {
 		return m, fmt.Errorf("requesting the current epoch: %w", err)
 	}
 	return m, nil
 }
 
-// rowAt returns the parameters that apply in an epoch if nobody changes them. A change decided
+// RowAt returns the parameters that apply in an epoch if nobody changes them. A change decided
 // before, for the same epoch or an earlier one, stays.
-func (m marketState) rowAt(epoch uint64) genesis.Market {
+func (m MarketState) RowAt(epoch uint64) genesis.Market {
 	row := m.MarketRow
 	for _, next := range m.Scheduled {
 		if uint64(next.ActivationEpoch) <= epoch {
@@ -57,35 +47,35 @@ func (m marketState) rowAt(epoch uint64) genesis.Market {
 	return row.Parameters()
 }
 
-// epochAfter returns the first epoch that begins after a span of time.
-func (m marketState) epochAfter(span time.Duration) uint64 {
-	blocks := uint64(span.Milliseconds())/uint64(m.genesis.BlockMs) + 1
-	return (uint64(m.status.Height)+blocks)/m.genesis.EpochBlocks + 1
+// EpochAfter returns the first epoch that begins after a span of time.
+func (m MarketState) EpochAfter(span time.Duration) uint64 {
+	blocks := uint64(span.Milliseconds())/uint64(m.Words.Genesis.BlockMs) + 1
+	return (uint64(m.Cluster.Height)+blocks)/m.Words.Genesis.EpochBlocks + 1
 }
 
-// startOf estimates when an epoch begins.
-func (m marketState) startOf(epoch uint64) string {
+// EpochStart estimates when an epoch begins.
+func (m MarketState) EpochStart(epoch uint64) string {
 	const farthest = 1_000_000 // epochs; beyond that, an estimate means nothing
-	if epoch > uint64(m.status.Epoch)+farthest {
+	if epoch > uint64(m.Cluster.Epoch)+farthest {
 		return "some year"
 	}
-	blocks := int64(epoch*m.genesis.EpochBlocks) - int64(m.status.Height)
-	at := m.status.Now + blocks*int64(m.genesis.BlockMs)
+	blocks := int64(epoch*m.Words.Genesis.EpochBlocks) - int64(m.Cluster.Height)
+	at := m.Cluster.Now + blocks*int64(m.Words.Genesis.BlockMs)
 	return words.Time(at - at%1000)
 }
 
-// changes describes what a new row changes from an epoch on, or returns "" if that is nothing. Epoch 0 means from the start.
+// Changes describes what a new row changes from an epoch on, or returns "" if that is nothing. Epoch 0 means from the start.
 // It warns if a row for a later epoch, which was decided before, takes the change back.
-func (m marketState) changes(row genesis.Market, epoch uint64) string {
-	before := m.rowAt(epoch)
-	if len(m.words.MarketChanges(before, row)) == 0 && (epoch > 0 || !m.Uncredited) {
+func (m MarketState) Changes(row genesis.Market, epoch uint64) string {
+	before := m.RowAt(epoch)
+	if len(m.Words.MarketChanges(before, row)) == 0 && (epoch > 0 || !m.Uncredited) {
 		return ""
 	}
 	var b strings.Builder
 	b.WriteString(m.difference(row, epoch))
 	switch {
 	case epoch > 0:
-		fmt.Fprintf(&b, "Epoch %d begins at about %s. All admins must have signed before.\n", epoch, m.startOf(epoch))
+		fmt.Fprintf(&b, "Epoch %d begins at about %s. All admins must have signed before.\n", epoch, m.EpochStart(epoch))
 	case m.Uncredited:
 		b.WriteString("The price and the fee hold for all readings, also for earlier ones. All admins must have signed before the first one is credited.\n" +
 			"A new quorum holds only for readings that arrive from the next epoch on. Open readings keep their electorate.\n")
@@ -101,23 +91,23 @@ func (m marketState) changes(row genesis.Market, epoch uint64) string {
 			continue
 		}
 		fmt.Fprintf(&b, "CAUTION: parameters for epoch %d were decided before, and replace these then:\n%s", uint64(next.ActivationEpoch),
-			shell.Table(append([][]string{{"parameter", "before", "then"}}, m.words.MarketChanges(row, next.MarketRow.Parameters())...)))
+			words.Columns(append([][]string{{"parameter", "before", "then"}}, m.Words.MarketChanges(row, next.MarketRow.Parameters())...)))
 	}
 	return b.String()
 }
 
 // difference lists the parameters that a new row changes from an epoch on.
-func (m marketState) difference(row genesis.Market, epoch uint64) string {
-	before, from := m.rowAt(epoch), fmt.Sprintf("from epoch %d", epoch)
+func (m MarketState) difference(row genesis.Market, epoch uint64) string {
+	before, from := m.RowAt(epoch), fmt.Sprintf("from epoch %d", epoch)
 	if epoch == 0 {
 		from = "from the start"
 	}
-	list := append([][]string{{"parameter", "before", from}}, m.words.MarketChanges(before, row)...)
-	return shell.Table(append(list, []string{"oracles that may be silent", silentOracles(before, m.Oracles), silentOracles(row, m.Oracles)}))
+	list := append([][]string{{"parameter", "before", from}}, m.Words.MarketChanges(before, row)...)
+	return words.Columns(append(list, []string{"oracles that may be silent", SilentOracles(before, m.Oracles), SilentOracles(row, m.Oracles)}))
 }
 
-// silentOracles shows how many oracles of a market may be silent: "1 of 3".
-func silentOracles(row genesis.Market, oracles []api.OracleWeight) string {
+// SilentOracles shows how many oracles of a market may be silent: "1 of 3".
+func SilentOracles(row genesis.Market, oracles []api.OracleWeight) string {
 	var weights []genesis.OracleWeight
 	for _, o := range oracles {
 		weights = append(weights, genesis.OracleWeight{Market: row.Market, Oracle: o.Oracle, Weight: uint64(o.Weight)})
@@ -129,17 +119,17 @@ func silentOracles(row genesis.Market, oracles []api.OracleWeight) string {
 	return fmt.Sprintf("%d of %d", silent, all)
 }
 
-// rollback describes the effect of undoing a change, or returns "" if that is not possible.
-func (m marketState) rollback(change uint64) string {
+// Rollback describes the effect of undoing a change, or returns "" if that is not possible.
+func (m MarketState) Rollback(change uint64) string {
 	if m.Previous != nil && change == uint64(m.Previous.ChangedEpoch) {
-		next, last := uint64(m.status.Epoch)+1, uint64(m.Previous.RollbackUntil)
+		next, last := uint64(m.Cluster.Epoch)+1, uint64(m.Previous.RollbackUntil)
 		return m.difference(m.Previous.MarketRow.Parameters(), next) + fmt.Sprintf(
-			"The parameters return with the epoch after the last signature. That must come before the end of epoch %d, at about %s.\n", last, m.startOf(last+1))
+			"The parameters return with the epoch after the last signature. That must come before the end of epoch %d, at about %s.\n", last, m.EpochStart(last+1))
 	}
 	for _, next := range m.Scheduled {
 		if change == uint64(next.ActivationEpoch) {
-			return m.difference(m.rowAt(change-1), change) + fmt.Sprintf(
-				"The change is planned for epoch %d, which begins at about %s.\n", change, m.startOf(change))
+			return m.difference(m.RowAt(change-1), change) + fmt.Sprintf(
+				"The change is planned for epoch %d, which begins at about %s.\n", change, m.EpochStart(change))
 		}
 	}
 	return ""
