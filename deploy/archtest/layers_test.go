@@ -78,7 +78,10 @@ var layers = [][]layer{
 		{path: "cmd/internal/operator/...", what: "the work of operators", siblings: true},
 		{path: "cmd/internal/lab/...", what: "sandbox, demo, bench and trial committees", siblings: true},
 	},
-	{{path: "cmd/internal/fund", what: "the plans of a claim"}},
+	{
+		{path: "cmd/internal/fund", what: "the plans of a claim"},
+		{path: "cmd/internal/review", what: "the checks before a signature"},
+	},
 	{{path: "cmd/internal/cli/shell", what: "what all commands share"}},
 	{{path: "cmd/internal/cli/signing", what: "signing and sending"}},
 	{{path: "cmd/internal/cli/importer", what: "the import of meter data"}},

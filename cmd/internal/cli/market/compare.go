@@ -8,6 +8,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -53,14 +54,14 @@ func comparisonOf(c *cli.Context, body any) comparison {
 			return cmp.Or(m.Rollback(b.ActivationEpoch), "The cluster will refuse this command: this change can no longer be rolled back.\n")
 		})
 	case *fsm.RebaseMeter:
-		return compareMeters(c, []fsm.MeterChange{{Meter: b.Meter}}, func(k MeterComparison) string { return k.Rebase(b) })
+		return compareMeters(c, []fsm.MeterChange{{Meter: b.Meter}}, func(k review.MeterComparison) string { return k.Rebase(b) })
 	case *fsm.SetMeters:
-		return compareMeters(c, b.Meters, func(k MeterComparison) string { return k.Text(b.Meters) })
+		return compareMeters(c, b.Meters, func(k review.MeterComparison) string { return k.Text(b.Meters) })
 	case *fsm.RegisterMeters:
 		for _, m := range b.Meters {
 			rows = append(rows, fsm.MeterChange{Market: &b.Market, Provider: &m.Provider, Payer: &m.Payer, Capacity: &m.Capacity, Decimals: &m.Decimals, CountsFrom: &m.CountsFrom})
 		}
-		return compareMeters(c, nil, func(k MeterComparison) string { return k.Text(rows) })
+		return compareMeters(c, nil, func(k review.MeterComparison) string { return k.Text(rows) })
 	}
 	return nil
 }
@@ -75,13 +76,13 @@ func compareMarket(c *cli.Context, id string, describe func(marketState) string)
 	}
 }
 
-func compareMeters(c *cli.Context, rows []fsm.MeterChange, describe func(MeterComparison) string) comparison {
+func compareMeters(c *cli.Context, rows []fsm.MeterChange, describe func(review.MeterComparison) string) comparison {
 	return func(ctx context.Context, node *client.Client) (string, error) {
 		money, err := shell.ClusterMoney(ctx, c, node)
 		if err != nil {
 			return "", err
 		}
-		k, err := CompareMeters(ctx, node, money, c.Bool("verbose"), rows)
+		k, err := review.CompareMeters(ctx, node, money, c.Bool("verbose"), rows)
 		if err != nil {
 			return "", err
 		}

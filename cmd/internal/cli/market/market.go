@@ -12,6 +12,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -78,7 +79,7 @@ func marketSet(ctx context.Context, c *cli.Context, node *client.Client) error {
 }
 
 // marketState adds the steps of the verbs to a market.
-type marketState struct{ MarketState }
+type marketState struct{ review.MarketState }
 
 func readMarket(ctx context.Context, c *cli.Context, node *client.Client, id string) (m marketState, err error) {
 	if _, err := shell.ReadGenesis(c); err != nil {
@@ -88,7 +89,7 @@ func readMarket(ctx context.Context, c *cli.Context, node *client.Client, id str
 	if err != nil {
 		return m, err
 	}
-	m.MarketState, err = ReadMarket(ctx, node, describer, id)
+	m.MarketState, err = review.ReadMarket(ctx, node, describer, id)
 	return m, err
 }
 

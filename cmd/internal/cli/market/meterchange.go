@@ -10,6 +10,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -63,7 +64,7 @@ func (s meterState) meter(r listedMeter) (api.Meter, error) {
 func (s meterState) differences(l meterList, market string) (rows []fsm.MeterChange, unreadStarts uint64, err error) {
 	err = l.each(func(r listedMeter) error {
 		m, known := s.meters[r.cells["meter"]]
-		if l.path != "" && r.cells["start"] != "" && IsFixed(m) {
+		if l.path != "" && r.cells["start"] != "" && review.IsFixed(m) {
 			r.cells["start"], unreadStarts = "", unreadStarts+1
 		}
 		if !known {
@@ -76,10 +77,10 @@ func (s meterState) differences(l meterList, market string) (rows []fsm.MeterCha
 		case err != nil:
 			return err
 		case known:
-			ch = WithoutEqual(ch, m)
+			ch = review.WithoutEqual(ch, m)
 		}
 		rows = append(rows, ch)
-		return MeterRefusal(ch, m)
+		return review.MeterRefusal(ch, m)
 	})
 	return rows, unreadStarts, err
 }
@@ -123,7 +124,7 @@ func carryOver(ch *fsm.MeterChange, m api.Meter, counted string) error {
 		name string
 		into **uint64
 		old  *uint64
-	}{{"capacity", &ch.Capacity, new(uint64(m.Capacity))}, {"highest", &ch.Highest, new(uint64(m.Highest))}, {"start", &ch.Start, StartOf(m)}} {
+	}{{"capacity", &ch.Capacity, new(uint64(m.Capacity))}, {"highest", &ch.Highest, new(uint64(m.Highest))}, {"start", &ch.Start, review.StartOf(m)}} {
 		switch {
 		case *q.into != nil || q.old == nil:
 		case *q.old == 0:

@@ -11,7 +11,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
-	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
@@ -203,47 +202,6 @@ func TestPairsStayTogether(t *testing.T) {
 				t.Errorf("ids of %d letters: %d rows, %v", length, len(part.Meters), refusal)
 			}
 		}
-	}
-}
-
-func TestMeterComparison(t *testing.T) {
-	k := MeterComparison{meters: testMeters().meters, units: testUnits, money: phrase.Money{Symbol: "EUR", Decimals: 2}}
-	k.agreed = AgreedSince{{"q", "p", "energy"}: 1}
-	got := strings.Join(strings.Fields(k.Text([]fsm.MeterChange{
-		{Meter: "waits", Until: &december},
-		{Meter: "busy", Until: &november},
-		{Meter: "used", Payer: new("r")},
-		{Meter: "fresh", Market: new("mwh")}, // written by another program, which has converted nothing
-		{Meter: "new", Market: new("mwh"), Decimals: new(uint8(3)), Capacity: new(uint64(5000)), Start: new(uint64(1)), Highest: new(uint64(1))},
-	})+k.Rebase(&fsm.RebaseMeter{Meter: "waits", Register: 200, MeasuredAt: december})), " ")
-	for _, want := range []string{
-		"waits until none 2026-12-01 00:00:00 UTC",
-		"fresh capacity 5.000 kWh per hour 5.000 MWh (5,000 kWh) per hour",
-		"1 new meter in steps of 0.001 MWh (1 kWh), with a capacity of 5.000 MWh (5,000 kWh) an hour; start 0.001 MWh (1 kWh); highest 0.001 MWh (1 kWh).",
-		"CAUTION: meter waits has 0.750 kWh for 0.19 EUR that wait for room below a ceiling. They are never paid",
-		"CAUTION: meter busy has 2 open readings, the newest measured 2026-12-01 00:00:00 UTC. Those after its end will be rejected.",
-		"CAUTION: meter used has a reading that counts",
-		"CAUTION: meter fresh leaves its agreement. q/p has none for market mwh",
-		"CAUTION: meter fresh loses its base of 1,200.500 kWh.",
-		"CAUTION: meter new starts at its highest register",
-		"New device: paid from 0.200 on", "A rebase drops them",
-	} {
-		if !strings.Contains(got, want) {
-			t.Errorf("%q is not in: %s", want, got)
-		}
-	}
-}
-
-func TestUnitsBeforeAnAgreementGetACaution(t *testing.T) {
-	k := MeterComparison{agreed: AgreedSince{{"q", "p", "energy"}: december, {"q", "p", "free"}: december}, free: map[string]bool{"free": true}}
-	row := func(payer, market string, from int64) fsm.MeterChange {
-		return fsm.MeterChange{Payer: &payer, Provider: new("p"), Market: &market, CountsFrom: &from}
-	}
-	got := k.beforeAgreement([]fsm.MeterChange{
-		row("q", "energy", november), row("q", "energy", december-1), row("q", "energy", december), row("q", "free", november), row("r", "energy", november),
-	})
-	if len(got) != 1 || !strings.Contains(got[0], "units of 2 meters count before agreement q/p begins, at 2026-12-01 00:00:00 UTC") {
-		t.Errorf("%q", got)
 	}
 }
 

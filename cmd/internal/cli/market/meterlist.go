@@ -9,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -25,7 +26,7 @@ func meterListCommand() *cli.Command {
 		func(money phrase.Money, m api.Meter) []string {
 			row := []string{m.Meter, phrase.Called(m.ProviderDisplayName, m.Provider), phrase.Called(m.PayerDisplayName, m.Payer), "-", "-", "-", fmt.Sprint(m.Pending), "0", money.Amount("0")}
 			if m.Base != nil {
-				row[3], row[4], row[5] = RegisterText(m, m.Base.Register), words.Time(m.Base.MeasuredAt), RegisterText(m, m.Base.Excluded)
+				row[3], row[4], row[5] = review.RegisterText(m, m.Base.Register), words.Time(m.Base.MeasuredAt), review.RegisterText(m, m.Base.Excluded)
 			}
 			if m.Span != nil {
 				row[7], row[8] = fmt.Sprint(m.Span.Readings), money.Amount(m.Span.Gross)
@@ -44,10 +45,10 @@ func remarks(money phrase.Money, m api.Meter) (list [][]string) {
 		list = append(list, []string{"until", words.Time(m.Until)})
 	}
 	if m.Highest != 0 {
-		list = append(list, []string{"highest", QuantityOf(m, m.Highest)})
+		list = append(list, []string{"highest", review.QuantityOf(m, m.Highest)})
 	}
 	if m.Waiting != 0 {
-		list = append(list, []string{"waiting", QuantityOf(m, m.Waiting) + " for " + money.Amount(cmp.Or(m.WaitingGross, "0"))})
+		list = append(list, []string{"waiting", review.QuantityOf(m, m.Waiting) + " for " + money.Amount(cmp.Or(m.WaitingGross, "0"))})
 	}
 	return list
 }
@@ -81,20 +82,20 @@ func meterText(money phrase.Money, m api.Meter) string {
 		{"market", m.Market},
 		{"provider", phrase.Called(m.ProviderDisplayName, m.Provider)},
 		{"payer", phrase.Called(m.PayerDisplayName, m.Payer)},
-		{"capacity", QuantityOf(m, m.Capacity) + " an hour"},
+		{"capacity", review.QuantityOf(m, m.Capacity) + " an hour"},
 		{"interval", phrase.Duration(m.IntervalMs)},
-		{"decimals", fmt.Sprintf("%d, steps of %s", m.Decimals, QuantityOf(m, 1))},
+		{"decimals", fmt.Sprintf("%d, steps of %s", m.Decimals, review.QuantityOf(m, 1))},
 		{"counts from", words.Time(m.CountsFrom)},
 	}
 	if m.Base != nil {
-		rows = append(rows, []string{"counted up to", QuantityOf(m, m.Base.Register) + ", measured " + words.Time(m.Base.MeasuredAt)},
-			[]string{"excluded", QuantityOf(m, m.Base.Excluded)})
+		rows = append(rows, []string{"counted up to", review.QuantityOf(m, m.Base.Register) + ", measured " + words.Time(m.Base.MeasuredAt)},
+			[]string{"excluded", review.QuantityOf(m, m.Base.Excluded)})
 	}
 	rows = append(append(rows, remarks(money, m)...), []string{"open readings", fmt.Sprint(m.Pending)})
 	if m.Span != nil {
 		rows = append(rows, []string{"to settle", phrase.Count(uint64(m.Span.Readings), "reading") + " for " + money.Amount(m.Span.Gross)})
 	}
-	if !IsFixed(m) {
+	if !review.IsFixed(m) {
 		rows = append(rows, []string{"fresh", "it has credited no reading, so all its terms can change"})
 	}
 	return words.Columns(rows)

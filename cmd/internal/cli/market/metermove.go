@@ -10,6 +10,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -134,7 +135,7 @@ func checkSuccessors(c *cli.Context, node *client.Client, moves []move) error {
 	if err != nil {
 		return fmt.Errorf("requesting the providers and payers: %w", err)
 	}
-	roles, agreed := map[string]string{}, AgreedMarkets(ctx, node)
+	roles, agreed := map[string]string{}, review.AgreedMarkets(ctx, node)
 	for _, k := range keys {
 		roles[k.Principal] = k.Role
 	}

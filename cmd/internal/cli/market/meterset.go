@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -198,7 +199,7 @@ func (s meterState) changes(c *cli.Context, node *client.Client, l meterList, ma
 	}
 	rows = leaveOut(c, rows, " with these terms already", func(ch fsm.MeterChange) bool { return ch == fsm.MeterChange{Meter: ch.Meter} })
 	for i, ch := range rows { // Signers can read a quantity only with its market and decimals.
-		if m, known := s.meters[ch.Meter]; known && cmp.Or(ch.Capacity, ch.Start, Unless(ch.Highest, 0)) != nil {
+		if m, known := s.meters[ch.Meter]; known && cmp.Or(ch.Capacity, ch.Start, review.Unless(ch.Highest, 0)) != nil {
 			rows[i].Market, rows[i].Decimals = cmp.Or(ch.Market, &m.Market), cmp.Or(ch.Decimals, &m.Decimals)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -35,7 +36,7 @@ func (m move) retirement() []fsm.MeterChange {
 // succession registers the successor, and ends the old meter just after its base. A late reading from before the retirement
 // would otherwise be paid on both. If one was credited meanwhile, the cluster refuses both rows.
 func (m move) succession() []fsm.MeterChange {
-	return []fsm.MeterChange{{Meter: m.old.Meter, Until: new(MovedEnd(m.old))}, m.successor}
+	return []fsm.MeterChange{{Meter: m.old.Meter, Until: new(review.MovedEnd(m.old))}, m.successor}
 }
 
 // moves plans the move of every listed meter.
@@ -77,9 +78,9 @@ func (s meterState) moves(c *cli.Context, node *client.Client, l meterList) (mov
 func (m move) checkLosses(c *cli.Context, now int64) error {
 	if m.old.Waiting > 0 && !c.Bool("drop-waiting") {
 		return fmt.Errorf("meter %s has %s that wait below a ceiling, and are never paid after a move. Raise the ceiling and let a reading claim them, "+
-			"or give them up with --drop-waiting", m.old.Meter, QuantityOf(m.old, m.old.Waiting))
+			"or give them up with --drop-waiting", m.old.Meter, review.QuantityOf(m.old, m.old.Waiting))
 	}
-	if gap := HandoverGap(m.old, m.successor, m.until); gap != "" && m.until <= now && !c.Bool("no-handover") {
+	if gap := review.HandoverGap(m.old, m.successor, m.until); gap != "" && m.until <= now && !c.Bool("no-handover") {
 		return fmt.Errorf("%s. Send a reading of its end first, or give --no-handover", gap)
 	}
 	return nil
@@ -102,7 +103,7 @@ func (s meterState) move(r listedMeter, there api.Meter, toSign int64) (m move, 
 	has := func(m api.Meter) bool {
 		return maps.Equal(terms, map[string]string{"market": m.Market, "provider": m.Provider, "payer": m.Payer})
 	}
-	switch moved := old.Until == MovedEnd(old); {
+	switch moved := old.Until == review.MovedEnd(old); {
 	case moved && has(there) && there.CountsFrom == old.Base.MeasuredAt:
 		return move{done: true}, nil
 	case moved:
@@ -133,7 +134,7 @@ func (s meterState) untilOf(m api.Meter, typed string, toSign int64) (until int6
 		}
 	}
 	until = min(until, cmp.Or(m.Until, until))
-	return until, MeterRefusal(fsm.MeterChange{Meter: m.Meter, Until: &until}, m)
+	return until, review.MeterRefusal(fsm.MeterChange{Meter: m.Meter, Until: &until}, m)
 }
 
 // successorOf returns the meter that goes on from the last register of another one. Waiting units are below that register.
@@ -148,6 +149,6 @@ func (s meterState) successorOf(old api.Meter, terms map[string]string, counted 
 		return ch, fmt.Errorf("the successor of meter %s: %w", old.Meter, err)
 	}
 	err = carryOver(&ch, old, counted)
-	ch.CountsFrom, ch.Highest = &old.Base.MeasuredAt, Unless(ch.Highest, 0)
+	ch.CountsFrom, ch.Highest = &old.Base.MeasuredAt, review.Unless(ch.Highest, 0)
 	return ch, err
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 )
@@ -71,7 +72,7 @@ func (s meterState) checkEnding(l meterList) error {
 			listed.cells[title], r.cells[title] = r.cells[title], ""
 		}
 		ch, err := s.terms(listed, m)
-		for _, term := range words.MeterTerms(WithoutEqual(ch, m), m.Unit) {
+		for _, term := range words.MeterTerms(review.WithoutEqual(ch, m), m.Unit) {
 			if err == nil && term.Value != "" {
 				err = fmt.Errorf("meter %s does not have the %s %s, and this verb does not take that column: correct or delete it; --help names the flags and columns", m.Meter, term.Name, term.Value)
 			}

@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -37,7 +38,7 @@ func marketListCommand() *cli.Command {
 			}
 			return []string{
 				m.Market, m.Unit, money.Amount(shell.Number(m.UnitPrice)) + unit.Beside(unit.PerKWh(money, uint64(m.UnitPrice), m.Unit)), phrase.Percent(uint64(m.FeeBps) * 100),
-				phrase.Percent(uint64(m.QuorumThresholdPpm)), SilentOracles(m.MarketRow.Parameters(), m.Oracles), settledWhen(reader, m.MarketRow), m.Stage,
+				phrase.Percent(uint64(m.QuorumThresholdPpm)), review.SilentOracles(m.MarketRow.Parameters(), m.Oracles), settledWhen(reader, m.MarketRow), m.Stage,
 				fmt.Sprint(uint64(m.LastReading)), planned, undo,
 			}
 		})
@@ -99,7 +100,7 @@ func (m marketState) text() string {
 	for _, line := range m.Words.Market(m.MarketRow.Parameters()) {
 		fmt.Fprintf(&b, "  %s\n", line)
 	}
-	fmt.Fprintf(&b, "  Oracles that may be silent: %s.\n", SilentOracles(m.MarketRow.Parameters(), m.Oracles))
+	fmt.Fprintf(&b, "  Oracles that may be silent: %s.\n", review.SilentOracles(m.MarketRow.Parameters(), m.Oracles))
 	if m.Uncredited {
 		b.WriteString("  It has credited no reading yet, so market set --from-start can still set the price and the fee for all readings.\n")
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -185,7 +186,7 @@ func register64(ctx context.Context, c *cli.Context, node *client.Client, at int
 	}
 	if m, _, err := intake.Market(ctx, node, meter.Market); err == nil && !isWithinCapacity(meter, n, at, m.MaxGapMs) {
 		shell.PrintMessage(c, "warning: --register %s is sent as %s, which is far over the capacity of meter %s. If you meant kWh, send it again as %[1]skWh.\n",
-			text, QuantityOf(meter, api.Uint64(n)), meter.Meter)
+			text, review.QuantityOf(meter, api.Uint64(n)), meter.Meter)
 	}
 	return n, nil
 }

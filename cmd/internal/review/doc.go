@@ -1,0 +1,2 @@
+// Package review has all that is checked and shown before a signature.
+package review
