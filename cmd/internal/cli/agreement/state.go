@@ -7,13 +7,12 @@ import (
 	"net/url"
 	"slices"
 
-	"lukechampine.com/uint128"
-
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -78,7 +77,7 @@ func (s *state) read(ctx context.Context, node *client.Client, posted bool) erro
 		if s.agreements[a.Name()], err = signing.NextVersion(a); err != nil {
 			return err
 		}
-		if s.used[a.Name()], err = uint128.FromString(a.Used); err != nil {
+		if s.used[a.Name()], err = decimal.Amount(a.Used); err != nil {
 			return err
 		}
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -177,7 +178,11 @@ func addDisputed(ctx context.Context, node *client.Client, role string, known ma
 			if role == genesis.RolePayer {
 				name = d.Payer
 			}
-			if gross, ok := new(big.Int).SetString(d.Gross, 10); ok && sums[name] != nil {
+			gross, err := decimal.Sum(d.Gross)
+			if err != nil {
+				return fmt.Errorf("reading dispute %s/%d: %w", m.Market, d.Number, err)
+			}
+			if sums[name] != nil {
 				sums[name].Add(sums[name], gross)
 			}
 		}

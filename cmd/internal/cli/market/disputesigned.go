@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/big"
 	"net/url"
 	"slices"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
@@ -194,6 +194,9 @@ func (t theft) settlements(ctx context.Context, node *client.Client) (found, lat
 		}
 		seen[fsm.NumberKey(b.Market, b.Settlement)] = true
 		set, err := t.stolen(ctx, node, b)
+		if err == nil {
+			err = decimal.Check(set.Gross)
+		}
 		switch {
 		case err != nil:
 			return nil, nil, err
@@ -204,17 +207,9 @@ func (t theft) settlements(ctx context.Context, node *client.Client) (found, lat
 		}
 	}
 	slices.SortStableFunc(found, func(a, b api.Settlement) int {
-		return cmp.Or(amountOf(b.Gross).Cmp(amountOf(a.Gross)), cmp.Compare(a.Number, b.Number))
+		return cmp.Or(decimal.MustSum(b.Gross).Cmp(decimal.MustSum(a.Gross)), cmp.Compare(a.Number, b.Number))
 	})
 	return found, late, nil
-}
-
-func amountOf(text string) *big.Int {
-	v, ok := new(big.Int).SetString(text, 10)
-	if !ok {
-		return new(big.Int)
-	}
-	return v
 }
 
 // stolen returns a settlement if it has a reading that the key signed since the theft, and otherwise
