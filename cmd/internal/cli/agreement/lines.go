@@ -150,21 +150,6 @@ func (p *plan) priceNow(market string) string {
 	return ", now " + unit.Price(p.money, uint64(m.UnitPrice), m.Unit)
 }
 
-// priceAfter returns the price of the instants just after a time, where the market has the price ofMarket.
-func priceAfter(lines []fsm.AgreementLine, market string, at int64, ofMarket uint64) uint64 {
-	price := ofMarket
-	for _, l := range lines {
-		switch {
-		case l.Market != market || l.From > at:
-		case at < endOf(l):
-			return *cmp.Or(l.UnitPrice, &ofMarket)
-		default:
-			price = 0
-		}
-	}
-	return price
-}
-
 // checkPast refuses a draft that lowers a price of the past, and warns if that can happen while admins sign.
 // Nodes do not show when a market had which price. So it refuses only what is lower at each of them.
 func (p *plan) checkPast(ctx context.Context, d *draft, first row) {
@@ -175,8 +160,13 @@ func (p *plan) checkPast(ctx context.Context, d *draft, first row) {
 	}
 	slices.SortStableFunc(starts, func(a, b fsm.AgreementLine) int { return cmp.Compare(a.From, b.From) })
 	for _, s := range starts {
+		if s.From == math.MaxInt64 { // the end of a line without one
+			continue
+		}
+		before, _ := oracle.LineAt(d.old.Agreement().Lines, s.Market, s.From+1)
+		after, _ := oracle.LineAt(d.Agreement().Lines, s.Market, s.From+1)
 		prices := func(ofMarket uint64) (was, is uint64) {
-			return priceAfter(d.old.Lines, s.Market, s.From, ofMarket), priceAfter(d.Lines, s.Market, s.From, ofMarket)
+			return before.Price(ofMarket), after.Price(ofMarket)
 		}
 		isFine := func(ofMarket uint64) bool { was, is := prices(ofMarket); return is >= was }
 		m := p.markets[s.Market]
