@@ -18,12 +18,10 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/fund"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
-	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
 // Command returns the noun claim.
@@ -101,10 +99,7 @@ func (r *run) show(f fund.Findings) error {
 
 // listed writes the first texts, each on a line.
 func listed(texts []string) string {
-	if more := len(texts) - signing.ShownProblems; more > 0 {
-		texts = append(texts[:signing.ShownProblems:signing.ShownProblems], fmt.Sprintf("and %d more", more))
-	}
-	return "  " + strings.Join(texts, "\n  ")
+	return "  " + strings.Join(words.FirstOf(texts, words.ShownProblems), "\n  ")
 }
 
 func count(n int, noun string) string { return phrase.Count(uint64(n), noun) }
@@ -260,87 +255,25 @@ func (r *run) mostRows() int { return shell.MostRows(r.c, math.MaxInt) }
 
 // signerFlags are the flags of a verb that signs with one key.
 func signerFlags(whose string, own ...cli.Flag) []cli.Flag {
-	own = append(own, shell.KeyFlag(whose), shell.YesFlag(), shell.RowsFlag(), signing.ValidForFlag(), &cli.BoolFlag{Name: "check", Usage: "only check the file, and show what would be signed"})
+	check := &cli.BoolFlag{Name: "check", Usage: "only check the file, and show what would be signed"}
+	own = append(own, shell.KeyFlag(whose), shell.YesFlag(), shell.RowsFlag(), signing.ValidForFlag(), check)
 	return append(own, shell.ClusterFlags()...)
 }
 
-// lane is the sequence of nonces for the commands of claims.
-const lane = "14"
-
-// send signs and sends n commands after one question, and calls accepted for each outcome. It stops at a refusal.
-func (r *run) send(name string, n int, build func(i int, h fsm.Header) any, accepted func(i int, o api.Outcome)) error {
-	if n == 0 {
-		return nil
+// sendAll gives the commands of a plan to the sender. accepted may be nil.
+func (r *run) sendAll(commands []signing.Single, accepted func(i int, o api.Outcome) error) error {
+	again := "The same command line continues with the others."
+	if shell.InPage(r.c) {
+		again = "The same upload continues with the others."
 	}
-	key, err := shell.SigningKey(r.c)
-	if err == nil && shell.InPage(r.c) {
-		err = r.decode(name, n, key.ID(), build)
+	err := signing.Sequence{
+		Commands: commands, Node: r.node, Summary: true, Quiet: true, Accepted: accepted,
+		Resume: func(int) string { return again },
+	}.Run(r.c)
+	if err == nil && len(commands) > 1 && signing.ModeOf(r.c).Sends() {
+		r.say("Sent %s. The node is adding them up.\n", count(len(commands), "command"))
 	}
-	if err == nil {
-		err = shell.Confirm(r.c, "Sign and send this?")
-	}
-	if err != nil {
-		return err
-	}
-	signer, bar, sent := envelope.KeyID(key.ID()), shell.NewProgressOf(r.c, "commands"), false
-	defer func() {
-		if bar.End(); sent && n > 1 {
-			r.say("Sent %s. The node is adding them up.\n", count(n, "command"))
-		}
-	}()
-	one := func(i int) error {
-		ctx, cancel := r.step()
-		defer cancel()
-		nonce, err := r.node.NextNonce(ctx, signer, lane)
-		headers, failed := signing.HeadersFor(r.c)
-		if err != nil || failed != nil {
-			return cmp.Or(err, failed)
-		}
-		e, err := signing.Unsigned(name, build(i, headers.Single(lane, nonce, &signer)))
-		if err == nil {
-			e, err = command.SignWith(e, key)
-		}
-		if err != nil {
-			return err
-		}
-		ctx, cancel = r.step() // the time for a touch does not count
-		defer cancel()
-		_, outcome, err := r.node.SubmitNumberedWith(ctx, e, key.Signer, nil)
-		if shell.NoteOutcome(r.c, outcome); err == nil && accepted != nil {
-			accepted(i, outcome)
-		}
-		return err
-	}
-	for i := range n {
-		bar.Show(uint64(i), uint64(n))
-		if err := one(i); err != nil {
-			r.say("%d of %s took effect. The same %s continues with the others.\n", i, count(n, "command"), map[bool]string{false: "command line", true: "upload"}[shell.InPage(r.c)])
-			return err
-		}
-	}
-	sent = true
-	return nil
-}
-
-// decode describes the commands that send will sign. They get their nonces later.
-func (r *run) decode(name string, n int, signer envelope.KeyID, build func(i int, h fsm.Header) any) error {
-	g, err := shell.ReadGenesis(r.c)
-	headers, failed := signing.HeadersFor(r.c)
-	if err := cmp.Or(err, failed); err != nil {
-		return err
-	}
-	describer := shell.Describer(r.c, g)
-	text := fmt.Sprintf("%s, %s for cluster %+q\n", name, count(n, "command"), g.Name)
-	for i := range n {
-		e, err := signing.Unsigned(name, build(i, headers.Single(lane, 1, &signer)))
-		lines, failed := describer.Effect(e)
-		if err := cmp.Or(err, failed); err != nil {
-			return err
-		}
-		text += "  " + strings.Join(lines, "\n  ") + "\n"
-	}
-	shell.Describe(r.c, text+"  you sign as  "+describer.Signer(signer)+"\n")
-	return nil
+	return err
 }
 
 // report prints the stage of a claim, and returns it.

@@ -43,14 +43,14 @@ func contest(r *run) error {
 		return err
 	}
 	plan := fund.Contest(a, sheet, r.c.String("note"), r.mostRows())
-	if err := r.show(plan.Findings); err != nil || r.c.Bool("check") {
+	if err := r.show(plan.Findings); err != nil {
 		return err
 	}
-	err = r.send("dispute", len(plan.Payloads), func(i int, h fsm.Header) any {
+	err = r.sendAll(signing.Singles("dispute", len(plan.Payloads), func(i int, h fsm.Header) any {
 		plan.Payloads[i].Header = h
 		return plan.Payloads[i]
-	}, nil)
-	if err != nil {
+	}), nil)
+	if err != nil || signing.ModeOf(r.c).Check {
 		return err
 	}
 	for _, n := range sheet.Claims() {

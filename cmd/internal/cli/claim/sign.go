@@ -6,6 +6,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -71,14 +72,14 @@ func approve(r *run) error {
 
 // vote sends the votes on some claims. It fails if the rules then reject a row that the verdict accepts.
 func (r *run) vote(plan fund.Plan[*fsm.Attest], names []claim.Name, before fund.Answers) error {
-	if err := r.show(plan.Findings); err != nil || r.c.Bool("check") {
+	if err := r.show(plan.Findings); err != nil {
 		return err
 	}
-	err := r.send("attest", len(plan.Payloads), func(i int, h fsm.Header) any {
+	err := r.sendAll(signing.Singles("attest", len(plan.Payloads), func(i int, h fsm.Header) any {
 		plan.Payloads[i].Header = h
 		return plan.Payloads[i]
-	}, nil)
-	if err != nil {
+	}), nil)
+	if err != nil || signing.ModeOf(r.c).Check {
 		return err
 	}
 	var returned []claim.Name

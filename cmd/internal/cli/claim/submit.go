@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -73,10 +74,10 @@ func submit(r *run) error {
 		r.say("Not read, and never sent: the columns %.40q.\n", sheet.Ignored)
 	}
 	plan := fund.Submit(a, sheet, month, r.mostRows())
-	if err := r.show(plan.Findings); err != nil || r.c.Bool("check") {
+	if err := r.show(plan.Findings); err != nil {
 		return err
 	}
-	if err := r.sendReadings(plan.Payloads); err != nil {
+	if err := r.sendReadings(plan.Payloads); err != nil || signing.ModeOf(r.c).Check {
 		return err
 	}
 	_, err = r.report(n)
@@ -104,11 +105,12 @@ func (r *run) agreementOf(provider string) (none api.Agreement, err error) {
 func (r *run) sendReadings(parts []*fsm.SubmitReadings) error {
 	var refused []string
 	sent := 0
-	err := r.send("submit_readings", len(parts), func(i int, h fsm.Header) any {
+	commands := signing.Singles("submit_readings", len(parts), func(i int, h fsm.Header) any {
 		parts[i].Header = h
 		_, _ = rand.Read(parts[i].Salt[:]) // never fails
 		return parts[i]
-	}, func(i int, o api.Outcome) {
+	})
+	err := r.sendAll(commands, func(i int, o api.Outcome) error {
 		readings := parts[i].Readings
 		sent += len(readings)
 		for _, why := range o.Refused {
@@ -116,6 +118,7 @@ func (r *run) sendReadings(parts []*fsm.SubmitReadings) error {
 				refused = append(refused, fmt.Sprintf("%s: %s %s", readings[min(at, len(readings)-1)].Meter, why.Cause, why.Recovery))
 			}
 		}
+		return nil
 	})
 	if err == nil && len(refused) > 0 {
 		return fmt.Errorf("the cluster refused %d of %s, and has the others:\n%s", len(refused), count(sent, "reading"), listed(refused))
