@@ -13,6 +13,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
@@ -89,7 +90,8 @@ func (f Feed) Run(ctx context.Context) (err error) {
 			failures = 1
 		}
 		pause := min(pauseAfter(err, firstPause, failures), longestNodePause)
-		if f.Failed(err, pause); !sleep(ctx, pause) {
+		f.Failed(err, pause)
+		if wait.Sleep(ctx, pause) != nil {
 			return nil
 		}
 	}
@@ -290,8 +292,8 @@ func (r *feedRun) deliver(ctx context.Context, e Event) error {
 		if ctx.Err() == nil {
 			r.Failed(fmt.Errorf("%s: %w", m.Title, failed), pause)
 		}
-		if !sleep(ctx, pause) {
-			return ctx.Err()
+		if err := wait.Sleep(ctx, pause); err != nil {
+			return err
 		}
 	}
 	if err != nil {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/tallyvault/tallyvault/internal/wait"
 )
 
 const (
@@ -93,7 +95,8 @@ func (n *Notifier) repeat(ctx, lasts context.Context, m Message, err error) {
 			return
 		}
 		pause := pauseAfter(err, n.pause, failures)
-		if n.failed(m, err, pause); !sleep(lasts, pause) {
+		n.failed(m, err, pause)
+		if wait.Sleep(lasts, pause) != nil {
 			return
 		}
 		err = n.attempt(ctx, m, func() {})

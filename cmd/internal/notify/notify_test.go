@@ -15,6 +15,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/tallyvault/tallyvault/internal/wait"
 )
 
 func secretsOf(t *testing.T, text string) ([][]byte, error) {
@@ -83,7 +85,7 @@ func (a *attempts) receive(ctx context.Context, m Message) error {
 	if !strings.HasPrefix(m.ID, "bad") {
 		return nil
 	}
-	sleep(ctx, attemptTimeout)
+	_ = wait.Sleep(ctx, attemptTimeout)
 	return errors.New("no answer")
 }
 
@@ -95,7 +97,7 @@ func TestNotifier(t *testing.T) {
 			n.Send(t.Context(), fmt.Sprint("disk ", i), Message{ID: fmt.Sprint("bad ", i)})
 		}
 		n.Send(t.Context(), "quorum", Message{ID: "behind eight that hang"})
-		sleep(t.Context(), 70*time.Second) // all of them hang in their second attempt
+		_ = wait.Sleep(t.Context(), 70*time.Second) // all of them hang in their second attempt
 		for _, id := range []string{"cleared", "raised again", "cleared again"} {
 			n.Send(t.Context(), "disk 0", Message{ID: id})
 		}

@@ -149,13 +149,3 @@ func pauseAfter(err error, first time.Duration, failures int) time.Duration {
 	}
 	return min(pause, longestPause)
 }
-
-// sleep reports whether the time has passed before ctx ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
-}

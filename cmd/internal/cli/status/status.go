@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -142,9 +143,8 @@ func (p *statusPoller) poll(ctx context.Context) clusterStatus {
 // repeat polls at the interval of --every until it is interrupted, which is no error.
 func (p *statusPoller) repeat(show func(out clusterStatus, first bool) error) error {
 	ctx := p.c.Context
-	ticker := time.NewTicker(p.c.Duration("every"))
-	defer ticker.Stop()
-	for first := true; ; first = false {
+	first := true
+	for range wait.Ticks(ctx, p.c.Duration("every")) {
 		p.awaitToken(ctx)
 		out := p.poll(ctx)
 		if ctx.Err() != nil {
@@ -153,12 +153,9 @@ func (p *statusPoller) repeat(show func(out clusterStatus, first bool) error) er
 		if err := show(out, first); err != nil {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-ticker.C:
-		}
+		first = false
 	}
+	return nil
 }
 
 // signerPause is the time after which a signer that has failed is asked again.
@@ -172,10 +169,7 @@ func (p *statusPoller) awaitToken(ctx context.Context) {
 			return
 		}
 		shell.PrintMessage(p.c, "Nothing is watched now: %v. Next attempt in %s.\n", err, signerPause)
-		select {
-		case <-ctx.Done():
-		case <-time.After(signerPause):
-		}
+		_ = wait.Sleep(ctx, signerPause) // the loop ends with ctx
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
+	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -29,7 +29,7 @@ type finality struct {
 // watch records every new size until ctx ends. If the node does not answer for a while,
 // the next answer counts for the whole gap.
 func (f *finality) watch(ctx context.Context, api *client.Client) {
-	for range trial.Ticks(ctx, pollFinal) {
+	for range wait.Ticks(ctx, pollFinal) {
 		if status, err := api.Status(ctx); err == nil {
 			f.record(time.Now(), uint64(status.FinalSize))
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
@@ -69,7 +70,7 @@ func (s *cluster) ownsNodes() bool { return len(s.nodes) > 0 }
 // poll calls done repeatedly until it returns true or ctx ends. With false, done must return
 // the condition that is still missing, which the error then names.
 func poll(ctx context.Context, every time.Duration, done func() (bool, error)) (missing error) {
-	for range trial.Ticks(ctx, every) {
+	for range wait.Ticks(ctx, every) {
 		var ok bool
 		if ok, missing = done(); ok {
 			return nil

@@ -18,6 +18,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
@@ -150,7 +151,7 @@ func (p *phase) sendAtPace(ctx context.Context, out *Pace) (err error) {
 	timed, cancel := context.WithTimeout(ctx, p.config.For)
 	defer cancel()
 	next := 0
-	for range trial.Ticks(timed, realInterval/time.Duration(len(p.fleet.ids))) {
+	for range wait.Ticks(timed, realInterval/time.Duration(len(p.fleet.ids))) {
 		e, err := signTogether(p.signer, []command.Reading{p.fleet.reading(next % len(p.fleet.ids))}, time.Now())
 		if next++; err != nil {
 			return err

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
+	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -247,7 +248,7 @@ func marketOf(ctx context.Context, node *client.Client, market string) (api.Mark
 // show updates the line of figures until ctx ends.
 func (p *phase) show(ctx context.Context) {
 	last := p.done()
-	for range trial.Ticks(ctx, 250*time.Millisecond) {
+	for range wait.Ticks(ctx, 250*time.Millisecond) {
 		now := p.done()
 		line := fmt.Sprintf("%s: %d readings answered, %d/s", p.fleet.market, now, 4*(now-last))
 		if p.open > 0 {

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -103,10 +104,7 @@ func (s *sender) post(ctx context.Context, r request, single bool) (v answer, re
 		}
 		resent = append(resent, reasonOf(v, err))
 		s.at.CompareAndSwap(at, at+1)
-		select {
-		case <-ctx.Done():
-		case <-time.After(resendPause):
-		}
+		_ = wait.Sleep(ctx, resendPause) // the next attempt reports the end of ctx
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
+	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport/agent"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -110,7 +110,7 @@ func (s *cluster) runAgents(ctx context.Context, group *errgroup.Group, markets 
 
 // followClosed updates the number of closed readings until ctx ends.
 func (p *phase) followClosed(ctx context.Context) {
-	for range trial.Ticks(ctx, pollClosed) {
+	for range wait.Ticks(ctx, pollClosed) {
 		if n, err := closedUpTo(ctx, p.watchers[0], p.fleet.market); err == nil {
 			p.countClosed(int64(n))
 		}

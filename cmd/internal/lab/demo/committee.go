@@ -20,6 +20,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -237,7 +238,7 @@ func (c *committee) awaitReady(ctx context.Context) error {
 // poll calls done repeatedly until it returns true or ctx ends. Then the error names the
 // condition that was still missing.
 func poll(ctx context.Context, done func() (bool, error)) (missing error) {
-	for range trial.Ticks(ctx, 20*time.Millisecond) {
+	for range wait.Ticks(ctx, 20*time.Millisecond) {
 		var ok bool
 		if ok, missing = done(); ok {
 			return nil

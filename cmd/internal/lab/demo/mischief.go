@@ -8,6 +8,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -58,7 +59,7 @@ func (c *committee) keepCheating(ctx context.Context, own *meter, seen *counts) 
 	if err != nil {
 		return err
 	}
-	for sleep(ctx, cheatEvery) == nil {
+	for wait.Sleep(ctx, cheatEvery) == nil {
 		e, err := c.attempts(own, own)[0].make()
 		if err != nil {
 			return err

@@ -9,6 +9,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/wait"
 )
 
 // Rhythm of a past. Each step is one jump of the clock. A jump counts as 15 heights of one second, because an
@@ -207,6 +208,6 @@ func (p *past) sendLive(ctx context.Context) {
 		if _, err := p.read(ctx, turn, p.clock.now()); err != nil && ctx.Err() == nil {
 			p.report("readings: %v", err) // a laptop may sleep
 		}
-		_ = sleep(ctx, time.Minute)
+		_ = wait.Sleep(ctx, time.Minute)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/sandbox"
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport/agent"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -131,7 +132,7 @@ func (c *committee) runMarket(ctx context.Context, config Config, meters []*mete
 		if name == sunCoop {
 			feeds.Go(func() error {
 				before := min(config.For/3, mischiefAfter)
-				if err := sleep(feedCtx, before); err != nil {
+				if err := wait.Sleep(feedCtx, before); err != nil {
 					return err
 				}
 				done, err := c.mischief(feedCtx, api, meters, seen, config.Progress.Printf)
@@ -181,15 +182,6 @@ func (c *committee) startAgents(ctx context.Context, meters []*meter) (*errgroup
 	return agents, ctx, nil
 }
 
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
-}
-
 // agentLog is a file of its own for each agent, which explains every rejection.
 func (c *committee) agentLog(name string) *slog.Logger {
 	f, err := os.OpenFile(filepath.Join(c.dir, name+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
@@ -218,7 +210,7 @@ func policyFor(meters []*meter, markets []genesis.Market) agent.Policy {
 
 // showProgress shows the figures until ctx ends.
 func (c *committee) showProgress(ctx context.Context, p Progress, seen *counts) {
-	for sleep(ctx, 250*time.Millisecond) == nil {
+	for wait.Sleep(ctx, 250*time.Millisecond) == nil {
 		status, view := c.members[0].cluster.Status(), c.members[0].cluster.View()
 		submitted, accepted := seen.now()
 		settled := uint64(0)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -41,7 +42,7 @@ func (c *committee) treasury(ctx context.Context, config Config) error {
 			return nil
 		}
 		t.report = func(string, ...any) {} // people have seen the first round
-		if err := sleep(ctx, treasuryPause); err != nil {
+		if err := wait.Sleep(ctx, treasuryPause); err != nil {
 			return err
 		}
 	}

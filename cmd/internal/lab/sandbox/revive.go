@@ -10,6 +10,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/limited"
+	"github.com/tallyvault/tallyvault/internal/wait"
 )
 
 const (
@@ -82,10 +83,8 @@ func (s *sandbox) revive(ctx context.Context) error {
 	if err := s.start(ctx); err != nil {
 		return err
 	}
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(agentsFailWithin):
+	if err := wait.Sleep(ctx, agentsFailWithin); err != nil {
+		return err
 	}
 	return s.servers.notStarted(s.servers.takeEnded())
 }

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/child"
-	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
+	"github.com/tallyvault/tallyvault/internal/wait"
 )
 
 const (
@@ -103,7 +103,7 @@ func (s Shell) Await(ctx context.Context, line, text string) error {
 func await(ctx context.Context, check func(context.Context) error) (failure error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	for range trial.Ticks(ctx, pollEvery) {
+	for range wait.Ticks(ctx, pollEvery) {
 		if failure = check(ctx); failure == nil {
 			return nil
 		}

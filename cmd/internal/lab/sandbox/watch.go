@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
+	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -20,7 +20,7 @@ const watchEvery = 500 * time.Millisecond
 // watch reports processes that end and changes of the leader, until ctx ends. It restarts nothing
 // unasked: the person wants to see how the committee does without a node.
 func (s *sandbox) watch(ctx context.Context, node *client.Client) error {
-	for range trial.Ticks(ctx, watchEvery) {
+	for range wait.Ticks(ctx, watchEvery) {
 		for _, ended := range s.servers.takeEnded() {
 			s.print("\n%s has ended; its log is %s.\nTo start it again, in a connected terminal:\n%s", ended.name, ended.logFile(), commandLines("dev --revive"))
 		}

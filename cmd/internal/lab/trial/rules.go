@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
@@ -23,10 +24,8 @@ func ActivateRules(ctx context.Context, api *client.Client, submit func(context.
 				return fmt.Errorf("activating rules %d: %w", raised, err)
 			}
 		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("waiting for rules %d: %w", s.Rules.Active+1, ctx.Err())
-		case <-time.After(50 * time.Millisecond):
+		if err := wait.Sleep(ctx, 50*time.Millisecond); err != nil {
+			return fmt.Errorf("waiting for rules %d: %w", s.Rules.Active+1, err)
 		}
 	}
 }

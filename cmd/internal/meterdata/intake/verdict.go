@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -46,15 +47,15 @@ type Span struct {
 // AwaitVerdict waits until the oracles have decided about all readings of some meters, but no
 // longer than patience, and returns the decisions about those within the spans.
 func AwaitVerdict(ctx context.Context, node *client.Client, market string, spans map[string]Span, patience time.Duration) (Verdict, error) {
-	ticker := time.NewTicker(pollPause)
-	defer ticker.Stop()
 	ids := slices.Collect(maps.Keys(spans))
-	for until := time.Now().Add(patience); ; {
+	until := time.Now().Add(patience)
+	var v Verdict
+	for range wait.Ticks(ctx, pollPause) {
 		meters, err := Meters(ctx, node, ids)
 		if err != nil {
 			return Verdict{}, err
 		}
-		var v Verdict
+		v = Verdict{}
 		for id, m := range meters {
 			v.Open += int(m.Pending)
 			v.Credited = v.Credited || m.Base != nil && m.Base.MeasuredAt > spans[id].From
@@ -63,12 +64,8 @@ func AwaitVerdict(ctx context.Context, node *client.Client, market string, spans
 			err := EachRejected(ctx, node, market, spans, func(r api.Reading) { v.add(r, meters[r.Meter], spans[r.Meter]) })
 			return v, err
 		}
-		select {
-		case <-ctx.Done():
-			return v, ctx.Err()
-		case <-ticker.C:
-		}
 	}
+	return v, ctx.Err()
 }
 
 // EachRejected calls do for the rejected readings within the spans of some meters.

@@ -68,13 +68,3 @@ func list[P api.Paged[T], T any](ctx context.Context, r reader, route api.Route[
 		query.Set("after", next)
 	}
 }
-
-// pause waits for a time, or until the context ends.
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
-}

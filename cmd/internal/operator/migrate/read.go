@@ -18,6 +18,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/internal/e62c18a4"
+	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -115,7 +116,7 @@ func awaitFinal(ctx context.Context, node reader) error {
 		if facts, err := get(ctx, node, api.Route[api.Facts](api.GetTreasuryBalance), nil); err != nil || facts.Final {
 			return err
 		}
-		if err := pause(ctx, time.Second/2); err != nil {
+		if err := wait.Sleep(ctx, time.Second/2); err != nil {
 			return fmt.Errorf("the old nodes do not cosign their newest decisions; check that enough of them run: %w", err)
 		}
 	}

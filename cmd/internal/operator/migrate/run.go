@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/keysign"
+	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -84,9 +85,9 @@ func (r *Run) Check(ctx context.Context) (_ Report, err error) {
 	return s.result(), err
 }
 
-// Apply signs what is due until nothing more is. With wait it goes on until its report is complete or has a
-// problem, and calls wait with each report before a pause.
-func (r *Run) Apply(ctx context.Context, wait func(Report)) (Report, error) {
+// Apply signs what is due until nothing more is. With waiting it goes on until its report is complete or has a
+// problem, and calls waiting with each report before a pause.
+func (r *Run) Apply(ctx context.Context, waiting func(Report)) (Report, error) {
 	for {
 		report, progress, err := r.round(ctx)
 		switch {
@@ -94,12 +95,12 @@ func (r *Run) Apply(ctx context.Context, wait func(Report)) (Report, error) {
 			return report, err
 		case progress:
 			continue
-		case report.Complete || wait == nil || !slices.ContainsFunc(r.signers, func(s *signer) bool { return s.who.Role != "" }):
+		case report.Complete || waiting == nil || !slices.ContainsFunc(r.signers, func(s *signer) bool { return s.who.Role != "" }):
 			return report, nil
 		}
-		wait(report)
+		waiting(report)
 		clear(r.sent)
-		if err := pause(ctx, 2*time.Second); err != nil {
+		if err := wait.Sleep(ctx, 2*time.Second); err != nil {
 			return report, err
 		}
 	}
