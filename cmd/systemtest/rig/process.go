@@ -9,11 +9,12 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/child"
 )
 
 // shownLines is how much of each log a failed test shows.
@@ -21,10 +22,9 @@ const shownLines = 25
 
 // A Process runs in the background.
 type Process struct {
+	child *child.Process
 	cmd   *exec.Cmd
 	log   string
-	ended chan struct{}
-	err   error // valid once ended is closed
 }
 
 // Start runs a command until the test ends at the latest. If the test fails, it shows the end of the output.
@@ -47,33 +47,9 @@ func StartLogged(t testing.TB, cmd *exec.Cmd, log string) *Process {
 // Launch is [StartLogged] for a caller who ends the process herself. If the command has its own standard output,
 // only its messages are in the log.
 func Launch(cmd *exec.Cmd, log string) (*Process, error) {
-	file, err := os.OpenFile(log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	started, err := child.StartLogged(cmd, log)
+	p := &Process{child: started, cmd: cmd, log: log}
 	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	if cmd.Stdout == nil {
-		cmd.Stdout = file
-	}
-	cmd.Stderr = file
-	cmd.SysProcAttr = diesWithThread()
-	return launch(cmd, log)
-}
-
-// launch starts a command whose output already goes to the log.
-func launch(cmd *exec.Cmd, log string) (*Process, error) {
-	p := &Process{cmd: cmd, log: log, ended: make(chan struct{})}
-	started := make(chan error)
-	go func() {
-		runtime.LockOSThread() // the thread must live as long as the process
-		err := cmd.Start()
-		started <- err
-		if err == nil {
-			p.err = cmd.Wait()
-			close(p.ended)
-		}
-	}()
-	if err := <-started; err != nil {
 		return nil, fmt.Errorf("starting %s: %w", p, err)
 	}
 	return p, nil
@@ -85,17 +61,10 @@ func (p *Process) String() string {
 }
 
 // Pid returns the id of the process. On Linux it is also that of its group.
-func (p *Process) Pid() int { return p.cmd.Process.Pid }
+func (p *Process) Pid() int { return p.child.Pid() }
 
 // Running reports whether the process has not ended yet.
-func (p *Process) Running() bool {
-	select {
-	case <-p.ended:
-		return false
-	default:
-		return true
-	}
-}
+func (p *Process) Running() bool { return p.child.Running() }
 
 // Signal sends a signal. The test fails if the process has ended.
 func (p *Process) Signal(t testing.TB, signal os.Signal) {
@@ -106,10 +75,7 @@ func (p *Process) Signal(t testing.TB, signal os.Signal) {
 }
 
 // Kill sends signal 9, and waits for the end.
-func (p *Process) Kill() {
-	_ = p.cmd.Process.Kill() // it may have ended
-	<-p.ended
-}
+func (p *Process) Kill() { _ = p.child.Kill() } // the signal cannot fail for a child of the tests
 
 // CleanUp kills the process, and shows the end of its log if the test has failed.
 func (p *Process) CleanUp(t testing.TB) {
@@ -129,11 +95,11 @@ func (p *Process) Wait(t testing.TB) error {
 func (p *Process) WaitWithin(t testing.TB, bound time.Duration) error {
 	t.Helper()
 	select {
-	case <-p.ended:
+	case <-p.child.Ended():
 	case <-time.After(bound):
 		t.Fatalf("%s has not ended within %v", p, bound)
 	}
-	return p.err
+	return p.child.Wait()
 }
 
 // Stop sends SIGTERM to processes, which must shut down in order.

@@ -11,12 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// diesWithThread lets the kernel end a process even if the tests are killed.
-func diesWithThread() *syscall.SysProcAttr {
-	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
-}
-
-// ownsTerminal is diesWithThread for a process whose standard input becomes its controlling terminal.
+// ownsTerminal makes the standard input of a process its controlling terminal. The kernel ends the process even if
+// the tests are killed.
 func ownsTerminal() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setsid: true, Setctty: true, Pdeathsig: syscall.SIGKILL}
 }

@@ -8,9 +8,6 @@ import (
 	"testing"
 )
 
-// diesWithThread has no portable settings.
-func diesWithThread() *syscall.SysProcAttr { return nil }
-
 func ownsTerminal() *syscall.SysProcAttr { return nil }
 
 func openTerminal(t testing.TB) (person, program *os.File) {

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/lab/child"
 )
 
 // A Terminal is a process with a pseudo terminal of its own, so that it prints what a person would see.
@@ -39,10 +41,10 @@ func StartInTerminal(t testing.TB, cmd *exec.Cmd) *Terminal {
 		<-copied
 	})
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = program, program, program
-	cmd.SysProcAttr = ownsTerminal()
-	p, err := launch(cmd, log.Name())
+	started, err := child.StartWith(cmd, ownsTerminal())
+	p := &Process{child: started, cmd: cmd, log: log.Name()}
 	if err != nil {
-		t.Fatal(err)
+		t.Fatalf("starting %s: %v", p, err)
 	}
 	t.Cleanup(func() {
 		if p.Running() {

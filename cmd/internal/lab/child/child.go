@@ -1,5 +1,5 @@
 // Package child runs this program, or a release of it, as a child process: the nodes, agents and
-// commands of the sandbox, the demo and the bench.
+// commands of the sandbox, the demo, the bench and the system tests.
 package child
 
 import (
@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -39,12 +40,16 @@ type Process struct {
 }
 
 // Start starts a command.
-func Start(cmd *exec.Cmd) (*Process, error) {
+func Start(cmd *exec.Cmd) (*Process, error) { return StartWith(cmd, detachedProcess()) }
+
+// StartWith is [Start] with other attributes of the process.
+func StartWith(cmd *exec.Cmd, attributes *syscall.SysProcAttr) (*Process, error) {
+	cmd.SysProcAttr = attributes
 	p := &Process{cmd: cmd, ended: make(chan struct{})}
 	started := make(chan error)
 	go func() {
 		defer close(p.ended)
-		cmd.SysProcAttr = detachedProcess()
+		runtime.LockOSThread() // Linux kills the child when the thread ends that has started it
 		err := cmd.Start()
 		started <- err
 		if err == nil {
@@ -57,19 +62,26 @@ func Start(cmd *exec.Cmd) (*Process, error) {
 	return p, nil
 }
 
-// StartLogged starts a command, and appends all its output to a file.
+// StartLogged starts a command, and appends its output to a file. If the command has its own standard output,
+// only its messages go there.
 func StartLogged(cmd *exec.Cmd, path string) (*Process, error) {
 	log, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		return nil, err
 	}
 	defer log.Close() //nolint:errcheck // only the child writes, through its own descriptor
-	cmd.Stdout, cmd.Stderr = log, log
+	if cmd.Stdout == nil {
+		cmd.Stdout = log
+	}
+	cmd.Stderr = log
 	return Start(cmd)
 }
 
 // Pid returns the id of the process.
 func (p *Process) Pid() int { return p.cmd.Process.Pid }
+
+// Ended returns a channel that is closed when the process has ended.
+func (p *Process) Ended() <-chan struct{} { return p.ended }
 
 // Running reports whether the process has not ended yet.
 func (p *Process) Running() bool {
