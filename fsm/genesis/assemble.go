@@ -30,7 +30,7 @@ func newLogKey(random io.Reader, nodes []Node) (public [32]byte, sealed []Sealed
 	for _, n := range nodes {
 		one, err := SealLogKey(random, secret, n)
 		if err != nil {
-			return public, nil, err
+			return public, nil, fmt.Errorf("encrypting the log key for node %s: %w", n.Name, err)
 		}
 		sealed = append(sealed, one)
 	}

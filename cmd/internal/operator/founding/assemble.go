@@ -5,8 +5,6 @@ import (
 	"io"
 	"time"
 
-	"github.com/cloudflare/circl/sign/ed25519"
-
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -54,14 +52,10 @@ func Assemble(p Plan, now time.Time, random io.Reader) (*genesis.Signed, error) 
 	if p.Faulty != nil {
 		g.Faulty = *p.Faulty
 	}
-	g.Cosigners = genesis.CosignersFor(len(p.Nodes), g.Faulty)
-	if err := sealLogKey(&g, random); err != nil {
-		return nil, err
-	}
 	if g.AdminThreshold > envelope.MaxSignatures {
 		return nil, fmt.Errorf("a command holds at most %d signatures, so %d admins could never sign one: choose a lower admin threshold", envelope.MaxSignatures, g.AdminThreshold)
 	}
-	s, err := genesis.Unsigned(g)
+	s, err := genesis.Assemble(random, g)
 	if err != nil {
 		return nil, err
 	}
@@ -76,20 +70,4 @@ func Assemble(p Plan, now time.Time, random io.Reader) (*genesis.Signed, error) 
 func CheckRules(s *genesis.Signed) error {
 	_, err := fsm.New(s)
 	return err
-}
-
-func sealLogKey(g *genesis.Genesis, random io.Reader) error {
-	public, private, err := ed25519.GenerateKey(random)
-	if err != nil {
-		return fmt.Errorf("creating the log key: %w", err)
-	}
-	copy(g.LogKey[:], public)
-	for _, n := range g.Nodes {
-		sealed, err := genesis.SealLogKey(random, private, n)
-		if err != nil {
-			return fmt.Errorf("encrypting the log key for node %s: %w", n.Name, err)
-		}
-		g.SealedLogKeys = append(g.SealedLogKeys, sealed)
-	}
-	return nil
 }
