@@ -85,7 +85,7 @@ func migrateApply(c *cli.Context) error {
 		wait = func(r migrate.Report) {
 			if !slices.Equal(shown, r.Waiting) {
 				shown = r.Waiting
-				shell.PrintMessage(c, "Waiting for %s, first for the %s.\n", phrase.Count(uint64(len(shown)), "thing"), itemLines(shown[:1])[0])
+				shell.PrintMessage(c, "Waiting for %s, first for the %s.\n", phrase.Count(uint64(len(shown)), "thing"), itemLine(shown[0]))
 			}
 		}
 	}
@@ -156,7 +156,7 @@ func waitingLines(items []migrate.Item) []string {
 			first = append(first, item)
 		}
 	}
-	lines := itemLines(first)
+	lines := words.Each(first, itemLine)
 	if more := len(items) - len(first); more > 0 {
 		lines = append(lines, fmt.Sprintf("and %s more of these kinds; --json lists all", phrase.Number(uint64(more))))
 	}

@@ -107,7 +107,7 @@ func migrateRead(c *cli.Context) error {
 		return err
 	}
 	out := readMigration{Open: append([]migrate.Item{}, open...), BeforeGenesis: keyNames(awaited), Later: keyNames(later)}
-	text := section("Open in the old cluster", itemLines(open))
+	text := section("Open in the old cluster", words.Each(open, itemLine))
 	if len(open) == 0 {
 		out.Migration, text = d.ID(), migrationWords(d)
 	}
@@ -135,12 +135,7 @@ func keyNames(keys []migrate.Key) []string {
 	return names
 }
 
-func itemLines(items []migrate.Item) (lines []string) {
-	for _, item := range items {
-		lines = append(lines, item.Kind+" "+item.Name+": "+item.Next)
-	}
-	return lines
-}
+func itemLine(item migrate.Item) string { return item.Kind + " " + item.Name + ": " + item.Next }
 
 // section returns a list under its title, or "" if it is empty.
 func section(title string, lines []string) string {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/oracle"
@@ -97,22 +98,15 @@ func (p *past) readAll(ctx context.Context, at time.Time) error {
 // read submits a reading of each meter in one request. It returns the markets of the meters.
 func (p *past) read(ctx context.Context, meters []*meter, at time.Time) (markets []string, err error) {
 	type sender struct{ provider, market string }
-	lists := map[sender]*fsm.SubmitReadings{}
-	var order []sender
-	for _, m := range meters {
-		if m.silent != 0 && at.UnixMilli() > m.silent {
-			continue
-		}
-		who := sender{m.provider, m.market()}
-		if lists[who] == nil {
-			lists[who] = &fsm.SubmitReadings{Market: m.market(), Quality: fsm.Quality{ClockSync: "ntp", MeterStatus: "ok"}}
-			order = append(order, who)
-		}
-		lists[who].Readings = append(lists[who].Readings, fsm.ReadingRow{Meter: m.id, Register: m.shown(at.UnixMilli()), MeasuredAt: at.UnixMilli()})
-	}
+	senderOf := func(m *meter) sender { return sender{m.provider, m.market()} }
+	sending := slices.DeleteFunc(slices.Clone(meters), func(m *meter) bool { return m.silent != 0 && at.UnixMilli() > m.silent })
 	var batch []envelope.Envelope
-	for _, who := range order {
-		list := lists[who]
+	for _, group := range words.GroupBy(sending, senderOf) {
+		who := senderOf(group[0])
+		list := &fsm.SubmitReadings{Market: who.market, Quality: fsm.Quality{ClockSync: "ntp", MeterStatus: "ok"}}
+		for _, m := range group {
+			list.Readings = append(list.Readings, fsm.ReadingRow{Meter: m.id, Register: m.shown(at.UnixMilli()), MeasuredAt: at.UnixMilli()})
+		}
 		slices.SortFunc(list.Readings, func(a, b fsm.ReadingRow) int { return strings.Compare(a.Meter, b.Meter) })
 		_, _ = rand.Read(list.Salt[:]) // never fails
 		e, err := p.sign(who.provider, list)

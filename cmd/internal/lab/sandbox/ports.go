@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/trial"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 )
 
 // The address of the web UI, unless the person chooses another.
@@ -49,13 +50,7 @@ func (p ports) nodes() []trial.NodeAddresses {
 	return nodes
 }
 
-func (p ports) urls() []string {
-	var urls []string
-	for _, node := range p.nodes() {
-		urls = append(urls, apiURL(node))
-	}
-	return urls
-}
+func (p ports) urls() []string { return words.Each(p.nodes(), apiURL) }
 
 // checkFree returns an error that names the first busy address, and a port that would work.
 func (p ports) checkFree() error {

@@ -8,6 +8,7 @@ import (
 
 	"lukechampine.com/uint128"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -111,17 +112,10 @@ func (s *survey) baseline(ctx context.Context, meter string) (uint64, error) {
 // So all admins sign the same commands.
 func (s *survey) register(missing []Meter, ready bool) {
 	type parties struct{ market, provider, payer string }
-	var order []parties
-	groups := map[parties][]fsm.MeterRow{}
-	for _, m := range missing {
-		p := parties{m.Market, m.Provider, m.Payer}
-		if groups[p] == nil {
-			order = append(order, p)
-		}
-		groups[p] = append(groups[p], m.MeterRow)
-	}
-	for _, p := range order {
-		for rows := range slices.Chunk(groups[p], metersPerCommand) {
+	partiesOf := func(m Meter) parties { return parties{m.Market, m.Provider, m.Payer} }
+	for _, group := range words.GroupBy(missing, partiesOf) {
+		p, all := partiesOf(group[0]), words.Each(group, func(m Meter) fsm.MeterRow { return m.MeterRow })
+		for rows := range slices.Chunk(all, metersPerCommand) {
 			subject := fmt.Sprintf("%s of %s for %s in %s, from %s on", phrase.Count(uint64(len(rows)), "meter"), p.provider, p.payer, p.market, rows[0].Meter)
 			switch {
 			case s.awaits(genesis.RoleProvider, p.provider, "register_meters", subject) || s.awaits(genesis.RolePayer, p.payer, "register_meters", subject):

@@ -163,22 +163,16 @@ func exportsEqual(s *Snapshot) Verdict {
 	if s.answering() <= s.committee()/2 {
 		return grey(fmt.Sprintf("Only %d of %d nodes answer.", s.answering(), s.committee()))
 	}
-	by := map[string][]string{}
-	var order []string
-	for _, x := range e.Sums {
-		if by[x.Sum] == nil {
-			order = append(order, x.Sum)
-		}
-		by[x.Sum] = append(by[x.Sum], plain(x.Source))
-	}
+	equal := words.GroupBy(e.Sums, func(x ExportSum) string { return x.Sum })
 	figure := fmt.Sprintf("%s compared at entry %s", phrase.Count(uint64(len(e.Sums)), "export"), phrase.Number(e.Entry))
-	if len(order) == 1 {
+	if len(equal) == 1 {
 		return green(figure, "")
 	}
-	slices.SortStableFunc(order, func(a, b string) int { return len(by[b]) - len(by[a]) })
+	slices.SortStableFunc(equal, func(a, b []ExportSum) int { return len(b) - len(a) })
 	var groups []string
-	for _, sum := range order {
-		groups = append(groups, phrase.List(by[sum], "and")+" "+phrase.Verb(uint64(len(by[sum])), "has", "have")+" "+sum[:8])
+	for _, same := range equal {
+		sources := words.Each(same, func(x ExportSum) string { return plain(x.Source) })
+		groups = append(groups, phrase.List(sources, "and")+" "+phrase.Verb(uint64(len(same)), "has", "have")+" "+same[0].Sum[:8])
 	}
 	return red(figure, "They differ: "+strings.Join(groups, "; ")+".")
 }

@@ -67,10 +67,7 @@ func plain(text string) string {
 // firstNames lists names from a node: all if they are few, else the first ones and how many more there are.
 func firstNames(names []string) string {
 	const most = 5
-	var listed []string
-	for _, n := range names[:min(len(names), most)] {
-		listed = append(listed, plain(n))
-	}
+	listed := words.Each(names[:min(len(names), most)], plain)
 	if more := len(names) - most; more > 0 {
 		listed = append(listed, phrase.Number(uint64(more))+" more")
 	}
