@@ -102,6 +102,12 @@ func NewListID(now time.Time, random uint16) string {
 	return fmt.Sprintf("TV%s%04X", now.UTC().Format(listTime), random)
 }
 
+// IsFile reports whether an ID is that of a file with withdrawals.
+func IsFile(id string) bool {
+	_, err := TimeOf(id)
+	return err == nil
+}
+
 // IsList reports whether an ID is that of a list.
 func IsList(id string) bool { return validList.MatchString(strings.ToUpper(id)) }
 
@@ -145,7 +151,7 @@ func FileOf(reference string) string {
 	if i < 0 {
 		return ""
 	}
-	if _, err := TimeOf(reference[:i]); err != nil && !IsList(reference[:i]) {
+	if !IsFile(reference[:i]) && !IsList(reference[:i]) {
 		return ""
 	}
 	return strings.ToUpper(reference[:i])

@@ -1,7 +1,6 @@
 package claim
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
@@ -40,12 +39,12 @@ being replaced. A SEPA file has all transfers of one command, and always the sam
 are in several files, the newest is written, and the others are named.`,
 		Flags: append(slices.DeleteFunc(flags, func(f cli.Flag) bool { return f.Names()[0] == "out" || f.Names()[0] == "dry-run" }), shell.OutFlag("the transfers")),
 		Before: shell.NeedsAnd(func(c *cli.Context) error {
-			switch part := c.Int("part"); {
+			switch mode, part := signing.ModeOf(c), c.Int("part"); {
 			case c.IsSet("part") && (part < 1 || part > claim.MaxParts):
 				return shell.Usage("--part %d: want 1 to %d", part, claim.MaxParts)
 			case c.IsSet("format") && c.String("format") != "sepa":
 				return shell.Usage("--format %q: want sepa, or leave it out for a list", c.String("format"))
-			case c.Bool("post") == c.IsSet("out") && !c.Bool("check"):
+			case mode.Post == c.IsSet("out") && !mode.Check:
 				return shell.Usage("give --post to propose the transfers, or --out FILE for their list, with --submit if all keys are at hand")
 			}
 			return needsClaims(c)
@@ -66,18 +65,19 @@ func pay(r *run) (err error) {
 	if p.claims, err = r.claims(); err != nil {
 		return err
 	}
-	switch {
-	case r.c.Bool("post") || r.c.Bool("check"):
-		err = p.propose()
-	case r.c.Bool("submit"):
-		err = clitreasury.Payment{Plan: p.plan, Write: p.write}.Submit(r.c)
-	default:
+	if signing.ModeOf(r.c).ToFile() {
 		err = p.writeApproved()
+	} else {
+		err = clitreasury.Payment{Plan: p.plan, Write: p.write}.Run(r.c)
 	}
-	if len(p.left) > 0 {
-		return errors.Join(err, fmt.Errorf("not paid:\n%s", listed(p.left)))
+	if len(p.left) == 0 {
+		return err
 	}
-	return err
+	if err != nil { // its status and advice come first
+		r.say("Not paid:\n%s\n", listed(p.left))
+		return err
+	}
+	return fmt.Errorf("not paid:\n%s", listed(p.left))
 }
 
 // due returns the transfers that can be recorded, and notes the claims that must wait.
@@ -115,8 +115,11 @@ func (p *paying) plan() (commands [][]fsm.PayoutRow, err error) {
 	if err != nil {
 		return nil, err
 	}
+	if len(rest) == 0 && !clitreasury.Submits(p.c) {
+		p.say("Nothing is to be signed.\n")
+	}
 	for len(rest) > 0 {
-		if len(commands) == 1 && p.c.IsSet("format") && p.c.IsSet("out") {
+		if len(commands) == 1 && p.c.IsSet("format") && clitreasury.Submits(p.c) {
 			p.left = append(p.left, phrase.Count(uint64(len(rest)), "further transfer")+": the file is full, so run the command again with another --out")
 			break
 		}
@@ -124,18 +127,6 @@ func (p *paying) plan() (commands [][]fsm.PayoutRow, err error) {
 		commands, rest = append(commands, rows), rest[len(rows):]
 	}
 	return commands, nil
-}
-
-func (p *paying) propose() error {
-	commands, err := p.plan()
-	if err != nil {
-		return err
-	}
-	if len(commands) == 0 {
-		p.say("Nothing is to be signed.\n")
-		return nil
-	}
-	return clitreasury.ProposePayouts(p.c, commands)
 }
 
 // writeApproved writes the transfers that the admins have recorded, and notes those that they have not.

@@ -193,14 +193,6 @@ func ExplainError(c *cli.Context, err error) error {
 	return failed
 }
 
-// StatusOr returns the error, or else the exit status of a command that was not accepted.
-func StatusOr(status ExitStatus, err error) error {
-	if err == nil && status != ExitDone {
-		return status
-	}
-	return err
-}
-
 // longestLine bounds a line of an error, which can quote a whole file.
 const longestLine = 4_000
 

@@ -86,9 +86,9 @@ func (w *writer) writeFile(ctx context.Context, id string, all []payouts.Recorde
 		return shell.WithAdvice(fmt.Errorf("%s: %w", id, errNotRecorded), "Perhaps the other admins have not approved it yet: tallyvault command pending")
 	}
 	for _, r := range list {
-		switch _, undated := payouts.TimeOf(id); {
+		switch {
 		case r.Waits():
-		case undated == nil:
+		case payouts.IsFile(id):
 			return fmt.Errorf("the bank has answered for %s, so it has this file already", strings.ToUpper(r.Reference))
 		case w.bank.ByHand:
 			shell.PrintMessage(w.c, "Not in the list: %s, which is %s now.\n", strings.ToUpper(r.Reference), r.Withdrawal.State)
@@ -110,7 +110,7 @@ func (w *writer) writeFile(ctx context.Context, id string, all []payouts.Recorde
 		if err != nil {
 			return err
 		}
-		if w.c.IsSet("again") || payouts.IsClaimFile(id) { // another person than the signers may give it to the bank
+		if w.c.IsSet("again") { // another person than the signers may give it to the bank
 			shell.PrintMessage(w.c, "%s", pendingPayouts{Ready: ready, bank: w.bank}.table())
 		}
 		return shell.WriteOutput(w.c, text)

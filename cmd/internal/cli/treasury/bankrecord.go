@@ -72,7 +72,7 @@ func depositStatement(c *cli.Context) error {
 	if err := refuseFlags(c, "--statement makes a command for each payment in the file", "account", "amount", "reference", "out", "dry-run"); err != nil {
 		return err
 	}
-	if !c.Bool("submit") && !c.Bool("post") && !c.Bool("check") {
+	if signing.ModeOf(c).ToFile() {
 		return shell.Usage("--statement sends a command for each deposit: add --post and your --key, or --submit and --key for every admin who signs. To look first, add --check")
 	}
 	r, err := matchStatement(c)
@@ -86,19 +86,21 @@ func depositStatement(c *cli.Context) error {
 	}
 	r.print(c)
 	list := r.with(matching.Now)
-	left, err := signing.RunBatch(c, "deposit", len(list), func(i int, h fsm.ThresholdHeader) any {
+	build := func(i int, h fsm.ThresholdHeader) (any, error) {
 		d := list[i].Deposit
 		amount := uint128.FromBig(new(big.Int).Set(d.Amount)) // FromBig changes its argument
-		return fsm.Deposit{ThresholdHeader: h, Account: d.Account, Asset: treasury.Asset, Amount: amount, Reference: d.Reference}
-	})
+		return fsm.Deposit{ThresholdHeader: h, Account: d.Account, Asset: treasury.Asset, Amount: amount, Reference: d.Reference}, nil
+	}
+	results, err := signing.Multisig{Name: "deposit", N: len(list), Build: build}.Run(c)
 	if err != nil {
 		return err
 	}
-	for i, m := range list {
-		if reason, is := left[i]; is {
-			if m.Outcome = matching.Open; reason != "" {
-				shell.PrintMessage(c, "NOT recorded: %s: %s\n", r.describe(m), reason)
-			}
+	for i, result := range results {
+		if result.Failed {
+			list[i].Outcome = matching.Open
+		}
+		if result.Reason != "" {
+			shell.PrintMessage(c, "NOT recorded: %s: %s\n", r.describe(list[i]), result.Reason)
 		}
 	}
 	return r.end(c)
@@ -243,11 +245,11 @@ var errUnrecorded = errors.New("not everything is recorded: see the list above")
 // end prints the sums of the four outcomes.
 func (r recording) end(c *cli.Context) error {
 	now := matching.Now.String()
-	switch {
+	switch mode := signing.ModeOf(c); {
 	case len(r.with(matching.Now)) == 0:
-	case c.Bool("check") || !c.Bool("submit") && !c.Bool("post"):
+	case !mode.Sends():
 		now += ", if it is sent"
-	case c.Bool("post"):
+	case mode.Post:
 		now += ", once it is approved"
 	}
 	shell.PrintMessage(c, "%s", words.Columns(sumRows(matching.SumsOf(r.results), r.money, now), 1, 2, 3))

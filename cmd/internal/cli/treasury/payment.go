@@ -37,100 +37,97 @@ type Payment struct {
 	Write func(references []string) error
 }
 
-// ProposePayouts posts commands with rows for the other admins, or only explains them.
-func ProposePayouts(c *cli.Context, commands [][]fsm.PayoutRow) error {
-	return signing.RunSeveral(c, "payout", len(commands), func(i int, h fsm.ThresholdHeader) any {
-		return fsm.Payout{ThresholdHeader: h, Payouts: commands[i]}
-	})
-}
-
-// Submit records the references and writes the transfers. The signed commands are saved beside --out before they
-// are sent. After an interruption the next run sends them again, which takes effect once, and writes what they recorded.
-func (p Payment) Submit(c *cli.Context) error {
-	saved := ""
-	if out := c.String("out"); out != "" && out != "-" {
+// Run takes the payment as far as the flags say. With --submit it also writes the transfers. The signed commands are
+// saved beside --out before they are sent. After an interruption the next run sends them again, which takes effect
+// once, and writes what they recorded.
+func (p Payment) Run(c *cli.Context) error {
+	out, saved := c.String("out"), ""
+	if !Submits(c) {
+		results, err := p.send(c, out, nil)
+		if err != nil {
+			return err
+		}
+		return results.Err(c)
+	}
+	if out != "" && out != "-" {
 		saved = out + ".command"
 	}
-	signed, err := interrupted(c, saved)
-	resumed := len(signed) > 0
-	if err == nil && !resumed {
-		signed, err = p.sign(c, saved)
+	earlier, err := interrupted(c, saved)
+	if err != nil {
+		return err
+	}
+	var results signing.Results
+	if len(earlier) > 0 {
+		results, err = signing.Resend(c, earlier, resumeAdvice(saved, earlier))
+	} else {
+		results, err = p.send(c, "", func(signed []envelope.Envelope) (string, error) {
+			return resumeAdvice(saved, signed), save(saved, signed)
+		})
 	}
 	if err != nil {
 		return err
 	}
-	references := referencesIn(signed)
+	return p.finish(c, results, saved, len(earlier) > 0)
+}
+
+// finish writes the transfers of the commands that were sent, and then removes the saved ones.
+func (p Payment) finish(c *cli.Context, results signing.Results, saved string, resumed bool) error {
+	references := referencesIn(words.Each(results, func(r signing.Result) envelope.Envelope { return r.Command }))
 	if len(references) == 0 {
 		return p.Write(nil)
 	}
-	status, err := sendPayouts(c, signed)
-	if err == nil && status != shell.ExitUnknown {
-		err = p.Write(references)
-	}
-	_, undated := payouts.TimeOf(payouts.FileOf(references[0]))
+	refused, err := results.Err(c), p.Write(references)
 	switch {
-	case errors.Is(err, errNotRecorded) && status != shell.ExitDone: // the outcome has the reason
-		err = nil
-	case status == shell.ExitUnknown || err != nil && !errors.Is(err, errLeftOut):
-		adviseAfterInterruption(c, saved, references[0])
-		return shell.StatusOr(status, err)
-	case resumed || undated == nil: // a repeated command may be refused, and an owner may cancel her withdrawal
-		status = shell.ExitDone
+	case refused != nil && errors.Is(err, errNotRecorded): // the outcome has the reason
+		err = refused
+	case err != nil && !errors.Is(err, errLeftOut):
+		return err
+	case err == nil && !resumed && !payouts.IsFile(payouts.FileOf(references[0])):
+		// Two refusals leave nothing unpaid: that of a repeated command, and that of a cancelled withdrawal in a file.
+		err = refused
 	}
 	if saved != "" {
-		err = errors.Join(err, os.Remove(saved))
+		if err := os.Remove(saved); err != nil {
+			return err
+		}
 	}
-	return shell.StatusOr(status, err)
+	return err
 }
 
-func adviseAfterInterruption(c *cli.Context, saved, reference string) {
-	if saved != "" {
-		shell.PrintMessage(c, "Run the same command again: it continues with %s.\n", saved)
-	} else if id := payouts.FileOf(reference); id != "" {
-		shell.PrintMessage(c, "If the references are recorded, this writes the list: %s\n", againCommand(id))
-	}
-}
+// Submits reports whether a run records references at once, so that it can write their transfers.
+func Submits(c *cli.Context) bool { return signing.ModeOf(c).Submit && signing.ModeOf(c).Sends() }
 
-// sign signs the commands of the plan, and saves each on a line.
-func (p Payment) sign(c *cli.Context, saved string) (signed []envelope.Envelope, err error) {
+// send gives the commands of the plan to the sender. out is the file for the commands, or "".
+func (p Payment) send(c *cli.Context, out string, keep func([]envelope.Envelope) (string, error)) (signing.Results, error) {
 	commands, err := p.Plan()
 	if err != nil || len(commands) == 0 {
 		return nil, err
 	}
-	if _, err := os.Lstat(c.String("out")); err == nil {
+	if _, err := os.Lstat(c.String("out")); err == nil && Submits(c) {
 		return nil, shell.WithAdvice(fmt.Errorf("%s exists already and is not overwritten", c.String("out")), "Name another file. Nothing was signed.")
 	}
-	var lines []byte
-	for _, rows := range commands {
-		e, g, err := signing.BuildThreshold(c, "payout", func(h fsm.ThresholdHeader) (any, error) { return fsm.Payout{ThresholdHeader: h, Payouts: rows}, nil })
-		if err == nil {
-			e, err = signing.ReviewAndSign(c, e, g)
-		}
-		if err != nil {
-			return nil, err
-		}
-		signed, lines = append(signed, e), append(append(lines, e.JSON()...), '\n')
+	build := func(i int, h fsm.ThresholdHeader) (any, error) {
+		return fsm.Payout{ThresholdHeader: h, Payouts: commands[i]}, nil
 	}
-	if saved == "" {
-		return signed, nil
-	}
-	return signed, shell.CreateFile(saved, lines)
+	return signing.Multisig{Name: "payout", N: len(commands), Build: build, Out: out, Keep: keep}.Run(c)
 }
 
-func sendPayouts(c *cli.Context, signed []envelope.Envelope) (worst shell.ExitStatus, err error) {
-	ctx, node, done, err := shell.Connect(c)
-	if err != nil {
-		return worst, err
+func resumeAdvice(saved string, signed []envelope.Envelope) string {
+	if saved != "" {
+		return "Run the same command again: it continues with " + saved + "."
 	}
-	defer done()
-	for _, e := range signed {
-		outcome, err := node.Submit(ctx, e)
-		_, status, err := signing.ReportSent(ctx, c, node, e, outcome, err)
-		if worst = max(worst, status); err != nil {
-			return worst, err
-		}
+	if id := payouts.FileOf(referencesIn(signed)[0]); id != "" {
+		return "If the references are recorded, this writes the list: " + againCommand(id)
 	}
-	return worst, nil
+	return "Run the same command again: the cluster accepts the reference of a claim once."
+}
+
+// save writes signed commands to a file, each on a line. A run without a file saves nothing.
+func save(path string, signed []envelope.Envelope) error {
+	if path == "" {
+		return nil
+	}
+	return shell.CreateFile(path, bytes.Join(words.Each(signed, envelope.Envelope.JSON), []byte("\n")))
 }
 
 // interrupted returns the commands that an interrupted run has saved, if their transfers are not written yet.

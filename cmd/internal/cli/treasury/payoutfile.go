@@ -54,7 +54,7 @@ func submitPayouts(c *cli.Context) error {
 		}
 		return writeAgain(c, payouts.FileOf(references[0]))
 	}
-	return Payment{Plan: plan, Write: write}.Submit(c)
+	return Payment{Plan: plan, Write: write}.Run(c)
 }
 
 // isWritten reports whether a complete file for the bank is there. It is an error if payments came after it.
@@ -84,7 +84,8 @@ func postPayouts(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := ProposePayouts(c, commands); err != nil || !c.Bool("post") {
+	payment := Payment{Plan: func() ([][]fsm.PayoutRow, error) { return commands, nil }}
+	if err := payment.Run(c); err != nil || !signing.ModeOf(c).Post {
 		return err
 	}
 	id := payouts.FileOf(commands[0][0].Reference)

@@ -67,14 +67,14 @@ func treasuryPayouts(c *cli.Context) error {
 	if !slices.Contains([]string{formatText, formatCSV, formatSEPA}, format) {
 		return shell.Usage("--format %q: want text, csv or sepa", format)
 	}
-	switch bank := format == formatSEPA; {
+	switch mode, bank := signing.ModeOf(c), format == formatSEPA; {
 	case bank && (c.Bool("by-hand") || payouts.IsList(c.String("again"))):
 		return shell.Usage("transfers by hand are in a list, not in a file for the bank: use --format csv or text")
-	case c.Bool("post") || c.Bool("check") || c.Bool("dry-run"):
+	case mode.Post || mode.Previews():
 		return postPayouts(c)
 	case c.IsSet("again"):
 		return writeAgain(c, strings.ToUpper(c.String("again")))
-	case c.Bool("submit"):
+	case mode.Submit:
 		return submitPayouts(c)
 	case bank:
 		return shell.Usage("a file for the bank has only transfers whose references are recorded: add --submit and the keys of the admins, or --again with the ID of an earlier file")

@@ -194,7 +194,7 @@ func unrequestedPayout(c *cli.Context) (none [32]byte, terms fsm.PaymentTerms, e
 
 // planUnrequested refuses a payout without a request that the planner holds back, unless its command is only written.
 func planUnrequested(ctx context.Context, c *cli.Context, node *client.Client, row fsm.PayoutRow) error {
-	if !c.Bool("post") && !c.Bool("submit") && !c.Bool("check") {
+	if signing.ModeOf(c).ToFile() {
 		return nil
 	}
 	bank, err := ReadBank(ctx, c, node)
