@@ -54,7 +54,7 @@ func (f *fund) foundAs(people, flags string) {
 	nodes := []string{"fund", "agency", "verifier"}
 	var addresses []trial.NodeAddresses
 	for i, more := range []string{"--with-admin ann --with-payer grant " + people, "--with-admin ben", "--with-admin cleo --with-oracle vera"} {
-		addresses = append(addresses, f.shell().InitNode(nodes[i], nodes[i], more))
+		addresses = append(addresses, f.shell().InitNode(nodes[i], nodes[i], more+" --recovery-sheet "+nodes[i]+".sheet"))
 		f.typed++
 	}
 	cards, _ := filepath.Glob(filepath.Join(f.dir, "*.json"))

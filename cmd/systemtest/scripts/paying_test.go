@@ -1,0 +1,184 @@
+//go:build system
+
+package scripts
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
+)
+
+const asFile = " --format sepa --holder Fund --iban DE89370400440532013000"
+
+var companyIBANs = map[string]string{"sola": "AT611904300234573201", "kivu": "AT483200000012345864", "mwanga": "DE02120300000000202051"}
+
+// payableFund has three companies, each with a payable claim of 10.00 EUR. It also returns their month.
+func payableFund(t *testing.T) (*fund, string) {
+	f, month := newFund(t, "", "--dispute-window 1s --asset-symbol EUR"), monthAgo(1)
+	agreements, meters := []string{agreementTitles}, []string{meterTitles}
+	for name, iban := range companyIBANs {
+		f.run("key new --principal %s --role provider --out %[1]s.key", name)
+		agreements = append(agreements, fmt.Sprintf("grant|%s|mwh|%s-01||100.00|none|%[1]s.json|%[1]s Ltd, %[3]s", name, month, iban))
+		meters = append(meters, energyMeter(name+"-1", name, month+"-01"))
+	}
+	f.write("agreements.csv", agreements...)
+	f.write("meters.csv", meters...)
+	f.run("agreement set agreements.csv --meters meters.csv" + desk)
+	f.run("deposit --account payer/grant --amount 1000.00 --reference tranche-1" + desk)
+	for name := range companyIBANs {
+		f.write("in.csv", "Meter|kWh", name+"-1|100")
+		f.run("claim submit in.csv --key %s.key --yes --month %s", name, month)
+		f.run("claim sheet grant/%s/%s --out %[1]s.csv --key vera.key", name, month)
+		f.run("claim sign %s.csv --key vera.key --yes", name)
+	}
+	f.await(`(?s)(payable.*){3}`, "claim list --key ann.key")
+	return f, month
+}
+
+// vetoWaiting stops the one command that waits for the admins' delay.
+func (f *fund) vetoWaiting() {
+	var rules struct{ Waiting []struct{ ID string } }
+	f.ask("admin rules --key ann.key", &rules)
+	f.run("command veto %s --reason test --key ben.key --yes", rules.Waiting[0].ID)
+}
+
+// The verbs hold the same transfers back and name the same facts, before a signature and when they write.
+func TestObstaclesOfAllVerbs(t *testing.T) {
+	t.Parallel()
+	f, month := payableFund(t)
+	f.run("treasury withdraw --amount 10.00 --key mwanga.key --yes")
+	f.run("admin rules --delay 1h" + desk)
+	ways := map[string]string{
+		"sola":   "claim pay --out t.csv grant/sola/" + month,
+		"kivu":   "treasury payout --to kivu --amount 10.00 --reference kivu-1",
+		"mwanga": "treasury payouts --by-hand",
+	}
+	for name, pay := range ways {
+		f.run("treasury debit --account provider/%s --amount 10.00 --reference by-hand --note paid"+desk, name)
+		f.expect(1, pay+desk, "debit")
+		f.vetoWaiting()
+		f.run("account set %s GB29NWBK60161331926819"+desk, name)
+		f.expect(1, pay+desk, "loses this bank account", "command veto")
+		f.vetoWaiting()
+		f.run("provider suspend %s --reason test"+desk, name)
+	}
+	f.expect(0, "treasury withdrawals --key ann.key", "requested")
+	f.run("treasury pause --scope all --reason test --key ben.key --yes")
+	f.expect(0, "treasury payouts --key ann.key", "payments are paused", "SUSPENDED")
+	for _, pay := range ways {
+		f.expect(1, pay+desk, "paused")
+	}
+	f.run("treasury unpause --scope all" + desk)
+	for _, pay := range ways {
+		f.expect(0, pay+desk, "SUSPENDED")
+	}
+
+	f.run("account set sola GB29NWBK60161331926819" + desk)
+	f.expect(1, "claim pay --key ann.key --out late.csv --month "+month, "NOT in the file: 10.00 EUR from provider/sola.*loses this bank account")
+	for _, name := range []string{"late.csv", "t.csv.command"} {
+		if _, err := os.Stat(f.path(name)); err == nil {
+			t.Errorf("%s exists", name)
+		}
+	}
+}
+
+func TestAClaimIsInOneBankFile(t *testing.T) {
+	t.Parallel()
+	f, month := payableFund(t)
+	sola, kivu := "grant/sola/"+month, "grant/kivu/"+month
+	write := "claim pay --key ann.key" + asFile + " --out "
+
+	// Nothing is recorded that the bank would refuse.
+	f.expect(1, "claim pay "+sola+" "+kivu+" --out first.xml --format sepa --holder Fund --iban GB29NWBK60161331926819"+desk, "--holder-address")
+	f.run("claim pay %s %s --post --yes --key ann.key --key ben.key", sola, kivu)
+	f.expect(0, write+"first.xml "+sola, "also pays other claims", "2 transfers")
+	first := sepa.ID(f.file("first.xml"))
+
+	f.run("claim pay --month %s --post --yes --key ann.key --key ben.key", month)
+	f.expect(1, write+"second.xml --month "+month, "NOT in the file: .* of "+kivu, "--again "+first)
+	second := f.file("second.xml")
+	if sepa.ID(second) == first || bytes.Count(second, []byte("<EndToEndId>")) != 1 || !bytes.Contains(second, []byte(companyIBANs["mwanga"])) {
+		t.Errorf("the second file is\n%s", second)
+	}
+
+	paid := f.claim(sola).Payments[0]
+	f.run("treasury record-payout %s --reference %s --result failed"+desk, paid.Withdrawal, paid.Reference)
+	f.expect(0, "treasury payouts --key ben.key --out again.xml --again "+first+asFile, "has a result")
+	if id := sepa.ID(f.file("again.xml")); id != first {
+		t.Errorf("after a result the file is %s, and before it was %s", id, first)
+	}
+	f.put("rejected.xml", `<Document><CstmrPmtStsRpt><OrgnlGrpInfAndSts><OrgnlMsgId>`+first+
+		`</OrgnlMsgId><GrpSts>RJCT</GrpSts></OrgnlGrpInfAndSts></CstmrPmtStsRpt></Document>`, 0o600)
+	f.expect(0, "treasury record-payout --statement rejected.xml"+desk, "failed: the bank has rejected it")
+
+	// Repeated transfers have a file of their own, also for claim pay.
+	f.run("treasury payouts --retry --out third.xml" + asFile + desk)
+	f.run("%s", write+"same.xml "+kivu)
+	if id := sepa.ID(f.file("same.xml")); id != sepa.ID(f.file("third.xml")) {
+		t.Errorf("a repeated transfer is also in the file %s", id)
+	}
+}
+
+func TestAnInterruptedClaimPayContinues(t *testing.T) {
+	t.Parallel()
+	f, month := payableFund(t)
+	f.run("claim pay grant/sola/%s --post --yes --key ann.key --key ben.key", month)
+	reference := strings.Replace(f.claim("grant/sola/" + month).Payments[0].Reference, "-01", "-02", 1)
+	f.run("deposit --account provider/sola --amount 1.00 --reference bonus" + desk)
+	f.run("treasury payout --to sola --amount 1.00 --reference %s --key ann.key --key ben.key --yes --out t.csv.command", reference)
+	f.expect(0, "claim pay --out t.csv --month "+month+desk, "Continuing with", "Not in the list")
+	if rows := f.read("t.csv"); len(rows) != 2 || rows[1][0] != reference {
+		t.Errorf("the list is %q", rows)
+	}
+	f.expect(0, "claim pay --out rest.csv --rows-per-command 1 --month "+month+desk, "2 transfers")
+}
+
+// A recovery loses a payment on each way. The statement brings each back, so none is made again.
+func TestLostPaymentsOfAllVerbs(t *testing.T) {
+	t.Parallel()
+	f, month := payableFund(t)
+	f.run("deposit --account payer/grant --amount 1.00 --reference tranche-2 --wait-final" + desk)
+	f.run("backup save saved --key ann.key")
+	f.run("claim pay grant/sola/%s --out claim.csv"+desk, month)
+	f.run("treasury payout --to kivu --amount 10.00 --reference kivu-1" + desk)
+	f.run("treasury withdraw --amount 10.00 --key mwanga.key --yes")
+	f.run("treasury payouts --by-hand --format csv --out withdrawal.csv" + desk)
+	statement := "Date,End to end ID,Description,IBAN,Amount\n"
+	for _, row := range [][]string{f.read("claim.csv")[1], f.read("withdrawal.csv")[1], {"kivu-1", "10.00", "", "", companyIBANs["kivu"], "November"}} {
+		statement += fmt.Sprintf("%s,%s,%s,%s,-%s\n", time.Now().UTC().Format(time.DateOnly), row[0], row[5], row[4], row[1])
+	}
+	f.put("bank.csv", statement, 0o600)
+
+	f.stopNodes()
+	f.run("recover start start --journal saved")
+	var api string
+	for _, name := range []string{"d", "e", "f"} {
+		api = f.shell().InitNode(name, name, "").API
+	}
+	f.run("recover plan --start start --node d/node.json --node e/node.json --node f/node.json --seat fund --seat agency --reason lost --out era.json")
+	for _, dir := range []string{"d", "e", "f"} {
+		f.run("recover sign era.json --start start --dir %s --yes", dir)
+	}
+	for _, old := range []string{"fund", "agency"} {
+		f.run("recover sign era.json --start start --sheet %s.sheet --disk-is-gone --yes", old)
+	}
+	for _, name := range []string{"d", "e", "f"} {
+		f.nodes = append(f.nodes, f.shell().Serve(name, "--recovery era.json --recovery-start start"))
+	}
+	f.await("is now of era 1", "genesis follow --api https://"+api)
+	f.await(`(?s)(payable.*){3}`, "claim list --key ann.key")
+
+	record := "treasury record-payout --statement bank.csv --all-lost" + desk
+	said := f.expect(1, record, "recorded 2", "--lost provider/kivu --amount 10.00")
+	reference := regexp.MustCompile(`--lost provider/kivu .* --reference '?([^']+?)'? --result`).FindStringSubmatch(said)[1]
+	f.run("treasury record-payout --lost provider/kivu --amount 10.00 --payee %s --reference %s"+desk, companyIBANs["kivu"], reference)
+	f.expect(0, record, "nothing to record")
+	f.run("treasury unpause --scope all" + desk)
+	f.expect(0, "claim pay --out again.csv --month "+month+desk, "The bank has paid 10.00", "there is no list")
+}
