@@ -136,8 +136,8 @@ func faultyFlag() cli.Flag {
 	return &cli.UintFlag{Name: "faulty", Usage: "`NUMBER` of nodes that may lie from then on", DefaultText: "as before"}
 }
 
-// faultyAfter returns the value of --faulty, or nil.
-func faultyAfter(c *cli.Context) *uint32 {
+// Faulty returns the value of --faulty, or nil.
+func Faulty(c *cli.Context) *uint32 {
 	if !c.IsSet("faulty") {
 		return nil
 	}
@@ -172,7 +172,7 @@ func nodeAdd(c *cli.Context) error {
 		return err
 	}
 	return signing.RunThreshold(c, "add_nodes", func(h fsm.ThresholdHeader) (any, error) {
-		return fsm.AddNodes{ThresholdHeader: h, Nodes: newcomers, Faulty: faultyAfter(c)}, nil
+		return fsm.AddNodes{ThresholdHeader: h, Nodes: newcomers, Faulty: Faulty(c)}, nil
 	})
 }
 
@@ -188,7 +188,7 @@ func NodeRemoveCommand() *cli.Command {
 		Before: requireTwoNodes,
 		Action: func(c *cli.Context) error {
 			return signing.RunThreshold(c, "remove_nodes", func(h fsm.ThresholdHeader) (any, error) {
-				return fsm.RemoveNodes{ThresholdHeader: h, Nodes: c.Args().Slice(), Faulty: faultyAfter(c)}, nil
+				return fsm.RemoveNodes{ThresholdHeader: h, Nodes: c.Args().Slice(), Faulty: Faulty(c)}, nil
 			})
 		},
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/cli/market"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/committee"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/nodedir"
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/migrate"
@@ -252,10 +252,7 @@ func migrateGenesis(c *cli.Context) error {
 	if err := checkOldCluster(c, d); err != nil {
 		return err
 	}
-	choices := migrate.Choices{PublicRecords: c.Bool("public-records"), Without: c.StringSlice("without")}
-	if c.IsSet("faulty") {
-		choices.Faulty = new(market.ClampUint32(c.Uint("faulty")))
-	}
+	choices := migrate.Choices{Faulty: committee.Faulty(c), PublicRecords: c.Bool("public-records"), Without: c.StringSlice("without")}
 	for _, path := range c.StringSlice("node") {
 		n, err := nodedir.ReadNodeFile(path)
 		if err != nil {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/committee"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/market"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/treasury"
@@ -129,9 +130,7 @@ func foundingPlan(c *cli.Context) (p founding.Plan, err error) {
 	if err := treasury.ApplyRuleFlags(c, &p.Preset); err != nil {
 		return p, err
 	}
-	if c.IsSet("faulty") {
-		p.Faulty = new(market.ClampUint32(c.Uint("faulty")))
-	}
+	p.Faulty = committee.Faulty(c)
 	if err := readMembers(c, &p); err != nil {
 		return p, err
 	}
