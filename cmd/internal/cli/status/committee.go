@@ -82,7 +82,7 @@ func countOnce(nodes []*nodeStatus) {
 		}
 		if url, repeated := first[n.Node]; repeated {
 			n.Error = fmt.Sprintf("it leads to %s, which has answered at %s", n.Node, url)
-			n.Node, n.Status, n.Conditions, n.ClockMs, n.repeats = "", nil, nil, nil, true
+			n.Node, n.Status, n.Conditions, n.ClockMs = "", nil, nil, nil
 			continue
 		}
 		first[n.Node] = n.URL

@@ -65,7 +65,6 @@ type nodeStatus struct {
 	members []api.Node      // the committee according to this node
 	inbox   client.Inbox    // commands that wait for signatures; empty without a key that reads them
 	refused *client.Refused // the node answered, but refused the key
-	repeats bool            // this URL leads to a node that has answered at another one
 }
 
 // clusterStatus is the output of status. DigestsEqual is absent if the states could not be
@@ -184,7 +183,7 @@ func (p *statusPoller) round(ctx context.Context, within time.Duration, nodes []
 // query requests the status of one node. The list of members comes first: it is public and
 // opens the connection, so that the second request measures the network delay only.
 func (n *nodeStatus) query(ctx context.Context) {
-	n.Status, n.ClockMs, n.Error, n.Conditions, n.refused, n.repeats = nil, nil, "", nil, nil, false
+	n.Status, n.ClockMs, n.Error, n.Conditions, n.refused = nil, nil, "", nil, nil
 	var committee api.Nodes
 	proven, err := n.node.GetFrom(ctx, string(api.GetNodes), nil, &committee)
 	if err != nil {
