@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -34,11 +35,8 @@ func (a Access) dial(g *genesis.Signed, key crypto.Signer) (reader, error) {
 	return reader{c, a.Timeout}, err
 }
 
-func addressesOf(g *genesis.Signed) (urls []string) {
-	for _, n := range g.Nodes {
-		urls = append(urls, n.APIAddress)
-	}
-	return urls
+func addressesOf(g *genesis.Signed) []string {
+	return words.Each(g.Nodes, func(n genesis.Node) string { return n.APIAddress })
 }
 
 // get reads one document.
