@@ -133,7 +133,7 @@ func (r *testbed) activateRules() {
 	r.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), readyWithin)
 	defer cancel()
-	if err := trial.ActivateRules(ctx, r.watchers[0], r.committee.SubmitAsAdmins); err != nil {
+	if err := r.committee.ActivateRules(ctx, r.watchers[0]); err != nil {
 		r.t.Fatal(err)
 	}
 }

@@ -32,7 +32,7 @@ func (s *cluster) setUp(ctx context.Context, node *client.Client, c Config) (p t
 	if !s.ownsNodes() {
 		err = s.checkTarget(ctx, node, c.Market)
 	} else if c.Agreements || c.Life {
-		err = trial.ActivateRules(ctx, node, s.SubmitAsAdmins)
+		err = s.ActivateRules(ctx, node)
 	}
 	if err != nil {
 		return p, err

@@ -83,7 +83,7 @@ func (c *committee) run(ctx context.Context, config Config, meters []*meter, s *
 		return err
 	}
 	defer admin.api.Close()
-	if err := trial.ActivateRules(started, admin.api, c.SubmitAsAdmins); err != nil {
+	if err := c.ActivateRules(started, admin.api); err != nil {
 		return err
 	}
 	if err := c.announce(config); err != nil {

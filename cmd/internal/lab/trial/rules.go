@@ -11,8 +11,7 @@ import (
 )
 
 // ActivateRules activates the newest rules that the nodes know, as the admins of a new cluster do, and waits for them.
-// submit signs a threshold command and submits it.
-func ActivateRules(ctx context.Context, api *client.Client, submit func(context.Context, Submitter, any) error) error {
+func (c *Committee) ActivateRules(ctx context.Context, api *client.Client) error {
 	for raised := uint32(0); ; {
 		s, err := api.Status(ctx)
 		if err != nil || s.Rules.Active >= s.Rules.Known {
@@ -20,7 +19,7 @@ func ActivateRules(ctx context.Context, api *client.Client, submit func(context.
 		}
 		if s.Rules.Next == nil && raised <= s.Rules.Active {
 			raised = s.Rules.Active + 1
-			if err := submit(ctx, api, &fsm.RaiseRules{Rules: raised, Release: s.Rules.NextRelease}); err != nil {
+			if err := c.SubmitAsAdmins(ctx, api, &fsm.RaiseRules{Rules: raised, Release: s.Rules.NextRelease}); err != nil {
 				return fmt.Errorf("activating rules %d: %w", raised, err)
 			}
 		}
