@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/transport/internal/query"
 	"github.com/tallyvault/tallyvault/transport/internal/reads"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
 
 func (srv *Server) nodes(s query.State) api.Nodes {
@@ -59,11 +60,7 @@ func (srv *Server) status(s query.State, _ rights.Reader, _ *localInput) (api.St
 	if space := srv.config.Node.Space(); space.Total > 0 { // not every system provides it
 		out.Disk = &api.Disk{FileSystem: space.FileSystem, Free: api.Uint64(space.Free), Total: api.Uint64(space.Total)}
 	}
-	for _, m := range s.Members() {
-		if m.Standing() == fsm.Active {
-			out.Nodes++
-		}
-	}
+	out.Nodes = len(waiting.ActiveMembers(s.View))
 	if err := srv.config.Node.Ready(); err != nil {
 		out.Ready, out.Reasons = false, reasonsOf(err)
 	}

@@ -33,19 +33,9 @@ const (
 	keyNotice = 7 * day
 )
 
-// activeMembers returns the names of the active members.
-func (s *Sight) activeMembers() (names []string) {
-	for _, m := range s.Members() {
-		if m.Standing() == fsm.Active {
-			names = append(names, m.Name)
-		}
-	}
-	return names
-}
-
 // running returns the number of active members, and how many of them run.
 func (s *Sight) running() (members, running int) {
-	active := s.activeMembers()
+	active := waiting.ActiveMembers(s.View)
 	for _, name := range active {
 		if name == s.Node || slices.ContainsFunc(s.Status.Peers, func(p cluster.PeerStatus) bool { return p.Name == name && p.Reached }) {
 			running++
@@ -168,7 +158,7 @@ func (s *Sight) refusedEntries() (found []Finding) {
 
 // hostileMembers finds the members that others suspect. One node can lie about another. Of f+1 nodes, one is honest.
 func (s *Sight) hostileMembers() (found []Finding) {
-	needed, active := max(s.Faulty()+1, 2), s.activeMembers()
+	needed, active := max(s.Faulty()+1, 2), waiting.ActiveMembers(s.View)
 	for _, m := range s.Members() {
 		reporters := slices.DeleteFunc(s.nodesWith(func(node cluster.Status) bool { return slices.Contains(node.Suspects, m.Name) }), func(node string) bool {
 			return node == m.Name || !slices.Contains(active, node)
@@ -279,7 +269,7 @@ func (s *Sight) oldBackup() []Finding {
 	}
 	sentence := "The newest backup of the journal is %s old. If all disks are lost, everything since then is lost too."
 	if since == 0 {
-		since = s.ms() - s.length(s.Height()).Milliseconds()
+		since = s.ms() - waiting.BlocksMs(s.View, s.Height())
 		sentence = "No backup of the journal is known, and the cluster is %s old. If all disks are lost, all balances are lost too."
 	}
 	age := s.ms() - since
@@ -297,7 +287,7 @@ func (s *Sight) endingKeys() (found []Finding) {
 			continue
 		}
 		found = append(found, Finding{
-			Object: principal, Sentence: fmt.Sprintf("The last key of %s ends on %s.", principal, waiting.Date(s.timeOf(until))), Records: Records{Provider: principal},
+			Object: principal, Sentence: fmt.Sprintf("The last key of %s ends on %s.", principal, waiting.Date(waiting.TimeOf(s.View, until))), Records: Records{Provider: principal},
 		})
 	}
 	return sorted(found)

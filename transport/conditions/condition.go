@@ -145,15 +145,5 @@ func (s *Sight) ms() int64 { return s.Clock.Add(-s.ClockError).UnixMilli() }
 
 // since estimates when a height was reached, by the committee's time.
 func (s *Sight) since(height uint64) int64 {
-	return s.Now() - int64(s.Height()-min(height, s.Height()))*int64(s.Genesis().BlockMs)
-}
-
-// timeOf estimates when a later height is reached, by the committee's time.
-func (s *Sight) timeOf(height uint64) int64 {
-	return s.Now() + s.length(height-s.Height()).Milliseconds()
-}
-
-// length is the time that so many blocks take.
-func (s *Sight) length(blocks uint64) time.Duration {
-	return time.Duration(blocks) * time.Duration(s.Genesis().BlockMs) * time.Millisecond
+	return s.Now() - waiting.BlocksMs(s.View, s.Height()-min(height, s.Height()))
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
 
 var (
@@ -25,7 +26,7 @@ var figures = []struct {
 		}
 		return 1
 	}},
-	{describe("tallyvault_members", "Active members of the committee."), func(s *Sight) float64 { return float64(len(s.activeMembers())) }},
+	{describe("tallyvault_members", "Active members of the committee."), func(s *Sight) float64 { return float64(len(waiting.ActiveMembers(s.View))) }},
 	{describe("tallyvault_members_seen", "Active members that this node reaches now, itself included."), func(s *Sight) float64 {
 		_, running := s.running()
 		return float64(running)
@@ -57,7 +58,7 @@ func (s *Sight) firstKeyEnd() float64 {
 	if first == fsm.NoEnd {
 		return 0
 	}
-	return seconds(s.timeOf(first))
+	return seconds(waiting.TimeOf(s.View, first))
 }
 
 // Describe implements prometheus.Collector.
@@ -88,7 +89,7 @@ func (w *Watcher) Collect(out chan<- prometheus.Metric) {
 	for _, row := range table {
 		nodes := []string{""}
 		if row.OfNode() {
-			nodes = s.activeMembers()
+			nodes = waiting.ActiveMembers(s.View)
 		}
 		for _, node := range nodes {
 			gauge(conditionGauge, count[object{row.Name, node}], row.Name, row.Severity, node)

@@ -132,7 +132,7 @@ func (s *Sight) poorPayers() (found []Finding) {
 			return
 		}
 		found = append(found, Finding{Object: payer, Records: Records{Payer: payer}, Sentence: fmt.Sprintf(
-			"The money of payer %s lasts for %s at the present rate.", s.Called(payer), phrase.Duration(s.length(left).Milliseconds()))})
+			"The money of payer %s lasts for %s at the present rate.", s.Called(payer), phrase.Duration(waiting.BlocksMs(s.View, left)))})
 	})
 	return found
 }
@@ -231,7 +231,7 @@ func (s *Sight) lapsingVotes() (found []Finding) {
 			continue
 		}
 		found = append(found, Finding{Object: d.ID.String(), Since: s.since(s.Height() - min(s.Height(), length/4-left)), Sentence: "A vote on a payment ends soon without a quorum.", Detail: fmt.Sprintf(
-			"The vote on %+q ends in %s, and votes are missing.", d.Body.Title, phrase.Duration(s.length(left).Milliseconds()))})
+			"The vote on %+q ends in %s, and votes are missing.", d.Body.Title, phrase.Duration(waiting.BlocksMs(s.View, left)))})
 	}
 	return found
 }

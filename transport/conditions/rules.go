@@ -7,12 +7,13 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
 
 // nodesKnowing returns how many running active nodes have a program that knows the rules with
 // a number, and the active nodes whose program does not. Nodes that never answered are in neither.
 func (s *Sight) nodesKnowing(rules uint32) (know int, behind []string) {
-	active := s.activeMembers()
+	active := waiting.ActiveMembers(s.View)
 	count := func(node string, reached bool, status cluster.Status) {
 		switch {
 		case !slices.Contains(active, node) || status.KnownRules == 0:

@@ -9,12 +9,12 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/journal"
-	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
 
 // Node is the part of a node that explanations call, besides that of package query.
@@ -109,23 +109,21 @@ func addWait(out *api.Explanation, joint string, w api.Wait) {
 // until adds to a wait the height at which it ends without anybody's action.
 func (s state) until(w api.Wait, height uint64, then string) api.Wait {
 	left := height - min(height, s.Height())
-	w.Until, w.Blocks, w.AboutMs, w.Then = new(api.Uint64(height)), new(api.Uint64(left)), new(s.BlocksMs(left)), then
+	w.Until, w.Blocks, w.AboutMs, w.Then = new(api.Uint64(height)), new(api.Uint64(left)), new(waiting.BlocksMs(s.View, left)), then
 	return w
 }
 
 // inBlocks describes how far away a height is, in blocks and in time.
 func (s state) inBlocks(height uint64) string {
 	left := height - min(height, s.Height())
-	return fmt.Sprintf("in %s, %s", phrase.Count(left, "block"), phrase.About(s.BlocksMs(left)))
+	return fmt.Sprintf("in %s, %s", phrase.Count(left, "block"), phrase.About(waiting.BlocksMs(s.View, left)))
 }
 
 // finalityWait returns the wait for a checkpoint that covers a leaf.
 func finalityWait(s state, leaf uint64) api.Wait {
 	var who []string
-	for _, m := range s.Members() {
-		if m.Standing() == fsm.Active {
-			who = append(who, "node/"+m.Name)
-		}
+	for _, name := range waiting.ActiveMembers(s.View) {
+		who = append(who, "node/"+name)
 	}
 	w := api.Wait{
 		For: api.WaitFinality, Who: who, Do: "cosign a checkpoint that covers it", Unit: "leaves",

@@ -202,8 +202,8 @@ func (s State) due(height uint64) *api.Due {
 // dueAt returns a treasury height, which may be 0, with the earliest time at which it is reached.
 func (s State) dueAt(height uint64) api.Due {
 	out := api.Due{TreasuryHeight: api.Uint64(height)}
-	if now := s.Book().Height(); !s.Book().Paused() {
-		out.At = s.Now() + int64(max(height, now)-now)*int64(s.Genesis().BlockMs)
+	if !s.Book().Paused() {
+		out.At = waiting.TreasuryTimeOf(s.View, height)
 	}
 	return out
 }

@@ -107,7 +107,7 @@ func AdminRules(s State, r rights.Reader, _ *Input) (api.AdminRules, error) {
 	rules, delayed := s.View.AdminRules(), s.Delayed()
 	out := api.AdminRules{
 		Facts: s.Facts(), Threshold: rules.Threshold, Admins: []string{}, Waiting: []api.WaitingCommand{},
-		DelayEpochs: api.Uint64(rules.DelayEpochs), DelayMs: s.BlocksMs(rules.DelayEpochs * s.Genesis().EpochBlocks),
+		DelayEpochs: api.Uint64(rules.DelayEpochs), DelayMs: waiting.BlocksMs(s.View, rules.DelayEpochs*s.Genesis().EpochBlocks),
 	}
 	if r.All {
 		out.Admins = append(out.Admins, s.Admins()...)
@@ -124,7 +124,7 @@ func AdminRules(s State, r rights.Reader, _ *Input) (api.AdminRules, error) {
 func waitingCommandOf(s State, d fsm.Delayed) api.WaitingCommand {
 	return api.WaitingCommand{
 		ID: d.Command.Identity().String(), Command: d.Command.Name(), PayloadType: d.Command.Type.PayloadType(), Payload: base64.StdEncoding.EncodeToString(d.Command.Payload),
-		Signers: d.Signers, DueHeight: api.Uint64(d.Due), DueAt: s.at(d.Due),
+		Signers: d.Signers, DueHeight: api.Uint64(d.Due), DueAt: waiting.TimeOf(s.View, d.Due),
 		Account: string(waiting.AccountOf(s.View, d.Command)), Changes: waiting.Changes(s.View, d.Command),
 	}
 }

@@ -121,7 +121,7 @@ func (s State) lastingMs(blocks map[string]uint64, payer string) *int64 {
 	if !known {
 		return nil
 	}
-	return new(s.BlocksMs(min(n, maxLastingBlocks)))
+	return new(waiting.BlocksMs(s.View, min(n, maxLastingBlocks)))
 }
 
 // maxLastingBlocks keeps the time that money lasts within the range of times.

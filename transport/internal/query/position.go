@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -141,7 +142,7 @@ func (m *marketSum) add(set oracle.Settlement) {
 	if m.next == 0 || set.ReleaseHeight < m.next {
 		m.next = set.ReleaseHeight
 	}
-	date := time.UnixMilli(m.at(set.ReleaseHeight)).UTC().Format(time.DateOnly)
+	date := time.UnixMilli(waiting.TimeOf(m.View, set.ReleaseHeight)).UTC().Format(time.DateOnly)
 	day := m.days[date]
 	if day == nil {
 		day = &daySum{from: set.ReleaseHeight}
@@ -159,14 +160,14 @@ func (m *marketSum) shown(market oracle.Market) api.PositionMarket {
 		Unsettled: m.unsettled.String(), UnsettledReadings: api.Uint64(m.readings), ExcludedUnits: m.excludedUnits(),
 	}
 	if m.settles > 0 {
-		out.NextSettlement, out.NextSettlementAt = new(api.Uint64(m.settles)), m.at(m.settles)
+		out.NextSettlement, out.NextSettlementAt = new(api.Uint64(m.settles)), waiting.TimeOf(m.View, m.settles)
 	}
 	if m.next > 0 {
 		out.NextRelease = new(api.Uint64(m.next))
 	}
 	for date, day := range m.days {
 		out.Due = append(out.Due, api.PositionDue{
-			Date: date, FromHeight: api.Uint64(day.from), UntilHeight: api.Uint64(day.until), At: m.at(day.until),
+			Date: date, FromHeight: api.Uint64(day.from), UntilHeight: api.Uint64(day.until), At: waiting.TimeOf(m.View, day.until),
 			Amount: day.amount.String(), Settlements: api.Uint64(day.settlements),
 		})
 	}

@@ -82,11 +82,6 @@ type ListInput struct {
 	PageInput
 }
 
-// BlocksMs is the time that so many blocks take while the cluster is running.
-func (s State) BlocksMs(blocks uint64) int64 {
-	return int64(blocks) * int64(s.Genesis().BlockMs)
-}
-
 // SearchedCommands limits a search through the journal to the newest commands or disputes.
 const SearchedCommands = 10_000
 
@@ -135,11 +130,6 @@ func (l *list[T]) add(position string, item T) bool {
 func (l *list[T]) skip() bool {
 	l.skipped++
 	return true
-}
-
-// at is the estimated time of a height, in unix ms.
-func (s State) at(height uint64) int64 {
-	return s.Now() + s.BlocksMs(height-min(height, s.Height()))
 }
 
 // NumberedInput selects a numbered object of a market.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -118,7 +119,7 @@ func TreasuryRules(s State, _ rights.Reader, _ *Input) (api.TreasuryRules, error
 			remaining = g.Amount.Sub(spent)
 		}
 		out.Budgets = append(out.Budgets, api.Budget{
-			Destination: string(g.Destination), Amount: g.Amount.String(), Epochs: api.Uint64(g.Epochs), PeriodMs: s.BlocksMs(g.Epochs * p.EpochBlocks),
+			Destination: string(g.Destination), Amount: g.Amount.String(), Epochs: api.Uint64(g.Epochs), PeriodMs: waiting.BlocksMs(s.View, g.Epochs*p.EpochBlocks),
 			Spent: spent.String(), Remaining: remaining.String(),
 		})
 	}

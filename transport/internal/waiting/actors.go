@@ -2,7 +2,11 @@
 // conditions and explanations. The pages select by the same names and rules, and search no text for them.
 package waiting
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/tallyvault/tallyvault/fsm"
+)
 
 // The actors of conditions. The API has no other code for them, so these texts must not change.
 const (
@@ -32,3 +36,13 @@ func ForAdmins(actor string) bool {
 
 // ForOperators reports whether an actor runs machines.
 func ForOperators(actor string) bool { return actor == Operators || actor == Operator }
+
+// ActiveMembers returns the names of the nodes that vote and cosign.
+func ActiveMembers(v *fsm.View) (names []string) {
+	for _, m := range v.Members() {
+		if m.Standing() == fsm.Active {
+			names = append(names, m.Name)
+		}
+	}
+	return names
+}

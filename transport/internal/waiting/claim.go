@@ -83,7 +83,7 @@ func Verdicts(v *fsm.View, open []ClaimReading) string {
 	}
 	slices.Sort(missing)
 	return fmt.Sprintf("%s %s for the verdict of %s, until %s", phrase.Count(uint64(len(open)), "reading"), phrase.Verb(uint64(len(open)), "waits", "wait"),
-		cmp.Or(phrase.List(missing, "and"), "an earlier month"), dateAfter(v, expires-min(expires, v.Height())))
+		cmp.Or(phrase.List(missing, "and"), "an earlier month"), Date(TimeOf(v, expires)))
 }
 
 // limitPayable lowers the payable amount of a claim to the money that its provider can be paid, less that for her later
@@ -149,7 +149,7 @@ func ClaimStage(v *fsm.View, c *api.Claim, markets map[string]*claim.Sums, open 
 	case all.Unreleased > 0 && c.Rehearsal && c.Amounts.Held == "0":
 		set(api.ClaimHeld, "", "", "It is a rehearsal, so no money moves. %s can still contest struck rows.", v.Called(c.Provider))
 	case all.Unreleased > 0:
-		set(api.ClaimHeld, "", "", "The money is held until %s. Until then %s can contest struck rows.", dateAfter(v, uint64(all.Release)-v.Height()), v.Called(c.Provider))
+		set(api.ClaimHeld, "", "", "The money is held until %s. Until then %s can contest struck rows.", Date(TimeOf(v, uint64(all.Release))), v.Called(c.Provider))
 	case debited.Sign() > 0:
 		set(api.ClaimHeld, Admins, "tallyvault admin rules", "The payment waits for the end of the admins' delay.")
 	case c.Payable != "0":

@@ -19,9 +19,17 @@ import (
 // Date writes unix milliseconds to the minute.
 func Date(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04 UTC") }
 
-// dateAfter estimates the date after some blocks.
-func dateAfter(v *fsm.View, blocks uint64) string {
-	return Date(v.Now() + int64(blocks)*int64(v.Genesis().BlockMs))
+// BlocksMs returns the time that so many blocks take while the cluster is running.
+func BlocksMs(v *fsm.View, blocks uint64) int64 { return int64(blocks) * int64(v.Genesis().BlockMs) }
+
+// TimeOf estimates when a height is reached, in unix ms. For a height of the past it returns the present time.
+func TimeOf(v *fsm.View, height uint64) int64 {
+	return v.Now() + BlocksMs(v, height-min(height, v.Height()))
+}
+
+// TreasuryTimeOf is [TimeOf] for a height of the treasury, which stands still during a pause.
+func TreasuryTimeOf(v *fsm.View, height uint64) int64 {
+	return v.Now() + BlocksMs(v, height-min(height, v.Book().Height()))
 }
 
 // epochs writes a number of epochs as the time that they take.
@@ -29,7 +37,7 @@ func epochs(v *fsm.View, n uint64) string {
 	if n == 0 {
 		return "none"
 	}
-	return phrase.Duration(int64(n*v.Genesis().EpochBlocks) * int64(v.Genesis().BlockMs))
+	return phrase.Duration(BlocksMs(v, n*v.Genesis().EpochBlocks))
 }
 
 // AccountOf returns the account that a waiting command concerns, or "".
@@ -50,7 +58,7 @@ func CommandText(v *fsm.View, d fsm.Delayed) string {
 	for _, c := range Changes(v, d.Command) {
 		parts = append(parts, c.Name+" from "+c.Before+" to "+c.After)
 	}
-	return fmt.Sprintf("On %s, the command %s of %s changes %s", dateAfter(v, d.Due-min(d.Due, v.Height())), d.Command.Name(),
+	return fmt.Sprintf("On %s, the command %s of %s changes %s", Date(TimeOf(v, d.Due)), d.Command.Name(),
 		phrase.List(d.Signers, "and"), cmp.Or(strings.Join(parts, "; "), "nothing"))
 }
 

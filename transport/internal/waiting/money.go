@@ -109,7 +109,7 @@ func ForBudget(d *treasury.Disbursement) bool {
 // BudgetClause says which budget a payment does not fit, and when it will.
 func BudgetClause(v *fsm.View, d *treasury.Disbursement) string {
 	g := budgetFor(v, treasury.AccountID(d.Failure.Subject))
-	date := func(height uint64) string { return dateAfter(v, height-min(height, v.Book().Height())) }
+	date := func(height uint64) string { return Date(TreasuryTimeOf(v, height)) }
 	text := fmt.Sprintf("the budget for %s is %s, and %s of it are spent; ", recipients(treasury.AccountID(d.Failure.Subject)),
 		cmp.Or(budgetText(v, g), "removed"), v.Money().Phrase().Amount(g.Spent(v.Epoch()).String()))
 	if next := d.Failure.Next; next != 0 && next <= d.Grace {
