@@ -34,28 +34,6 @@ func counted(n uint64, noun, one, many string) string {
 	return phrase.Count(n, noun) + " " + phrase.Verb(n, one, many)
 }
 
-// limited keeps the first findings of a provider in a market and counts the others.
-type limited struct {
-	list   []Finding
-	beyond []string // objects
-}
-
-func (l *limited) add(f Finding) {
-	if len(l.list) < maxFindings {
-		l.list = append(l.list, f)
-		return
-	}
-	l.beyond = append(l.beyond, f.Object)
-}
-
-// all returns the findings, with one that counts those that are not named.
-func (l *limited) all(market, provider string) []Finding {
-	if len(l.beyond) == 0 {
-		return l.list
-	}
-	return append(l.list, Finding{Object: provider, Sentence: fmt.Sprintf("The same is true of %s of %s more.", phrase.Count(uint64(len(l.beyond)), "meter"), provider), More: l.beyond, Records: Records{Market: market, Provider: provider}})
-}
-
 // votedUpTo returns the highest reading on which, or on a later one, oracles with enough weight for a
 // quorum have voted.
 func (s *Sight) votedUpTo(market string) uint64 {
@@ -183,24 +161,27 @@ func (s *Sight) missingReadings(m oracle.Meter) int64 {
 	return (s.Now() - s.lastSent(m) - row.SkewMs) / m.IntervalMs
 }
 
-// eachMeter returns the findings of meters, by market.
+// eachMeter returns the findings of meters. Of one provider in a market it names the first ones, and counts the others.
 func (s *Sight) eachMeter(find func(oracle.Meter) (Finding, bool)) (found []Finding) {
-	byProvider := map[[2]string]*limited{}
+	named, unnamed := map[Records]int{}, map[Records][]string{}
 	s.Oracle().Meters("", func(m oracle.Meter) bool {
 		f, bad := find(m)
 		if !bad {
 			return true
 		}
 		f.Object, f.Records = m.ID, Records{m.Market, m.Provider, m.Payer}
-		key := [2]string{m.Market, m.Provider}
-		if byProvider[key] == nil {
-			byProvider[key] = &limited{}
+		owner := Records{Market: m.Market, Provider: m.Provider}
+		if named[owner] < maxFindings {
+			named[owner]++
+			found = append(found, f)
+		} else {
+			unnamed[owner] = append(unnamed[owner], m.ID)
 		}
-		byProvider[key].add(f)
 		return true
 	})
-	for key, l := range byProvider {
-		found = append(found, l.all(key[0], key[1])...)
+	for owner, meters := range unnamed {
+		text := fmt.Sprintf("The same is true of %s of %s more.", phrase.Count(uint64(len(meters)), "meter"), owner.Provider)
+		found = append(found, Finding{Object: owner.Provider, Sentence: text, More: meters, Records: owner})
 	}
 	return sorted(found)
 }
