@@ -3,11 +3,11 @@ package explorer
 import (
 	"html/template"
 	"net/url"
-	"slices"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
 
 // meterRow is a meter with its newest reading, and what became of that.
@@ -164,22 +164,11 @@ func (f frame) paid(p api.ReadingMoney, unit string) string {
 // cut continues a text about a settlement with the units that an agreement took out of it.
 func (f frame) cut(c *api.Cut, unit string) (text string) {
 	for _, part := range cutParts(c) {
-		text += "; " + f.Units(part.units, c.Decimals, unit) + " " + part.words
+		text += "; " + f.Units(part.Units, c.Decimals, unit) + " " + part.Words
 	}
 	return text
 }
 
-// cutPart is some of the units that a settlement leaves out.
-type cutPart struct {
-	units api.Uint64
-	words string
-}
-
-func cutParts(c *api.Cut) []cutPart {
-	if c == nil {
-		return nil
-	}
-	return slices.DeleteFunc([]cutPart{
-		{c.Outside, "outside the dates, never paid"}, {c.Waiting, "above the ceiling, left to wait"}, {c.Lost, "above the ceiling, lost"},
-	}, func(p cutPart) bool { return p.units == 0 })
+func cutParts(c *api.Cut) []waiting.CutPart {
+	return waiting.CutParts(c, "outside the dates, never paid", "above the ceiling, left to wait", "above the ceiling, lost")
 }

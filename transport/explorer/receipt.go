@@ -120,7 +120,7 @@ func (f frame) settlement(s *fsm.SettlementReceipt, of string, cut *api.Cut) ([]
 		{Name: "Rules", Value: "of market " + s.Market, Link: f.Link("/markets/" + s.Market)},
 	}
 	for _, part := range cutParts(cut) {
-		facts = append(facts, fact{Name: "Cut by the agreement", Value: exact(uint64(part.units)) + " " + part.words})
+		facts = append(facts, fact{Name: "Cut by the agreement", Value: exact(uint64(part.Units)) + " " + part.Words})
 	}
 	if len(s.Oracles) > 0 {
 		facts = append(facts, fact{Name: "Checked by", Value: strings.Join(s.Oracles, ", ") + "; weight " + phrase.Number(s.Required) + " had to accept each reading"})

@@ -141,17 +141,9 @@ func addCut(s state, out *api.Explanation, market string, number uint64, meter s
 		out.Related, ceiling = append(out.Related, api.KindAgreement+"/"+name), "its ceiling of "+s.Amount(cut.Ceiling)
 	}
 	var parts []string
-	for _, part := range []struct {
-		units api.Uint64
-		words string
-	}{
-		{cut.Outside, "lie outside its dates and are never paid"},
-		{cut.Waiting, "were above " + ceiling + " and had to wait"},
-		{cut.Lost, "were above " + ceiling + " and are lost, since the meter was exchanged"},
-	} {
-		if part.units > 0 {
-			parts = append(parts, unitsOf(s, m, uint64(part.units))+" "+part.words)
-		}
+	waited, lost := "were above "+ceiling+" and had to wait", "were above "+ceiling+" and are lost, since the meter was exchanged"
+	for _, part := range waiting.CutParts(cut, "lie outside its dates and are never paid", waited, lost) {
+		parts = append(parts, unitsOf(s, m, uint64(part.Units))+" "+part.Words)
 	}
 	out.Sentence += fmt.Sprintf(". Agreement %s cut the settlement: %s", name, strings.Join(parts, "; "))
 	if out.Runbook = cmp.Or(out.Runbook, agreementsRunbook); cut.Waiting > 0 {

@@ -12,6 +12,7 @@ import (
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
+	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -315,13 +316,10 @@ func (s State) noticed(b *fsm.NoticeReceipt) api.Happening {
 // cutUnits lists the units that a cut leaves out.
 func (s State) cutUnits(b *fsm.NoticeReceipt) string {
 	market, _, _ := strings.Cut(b.Fact("settlement"), "/")
+	cut := cutIn(b, new(api.Cut))
 	var parts []string
-	for _, part := range [...]struct{ fact, words string }{
-		{"outside", "outside its dates"}, {"waiting", "waiting for room below its ceiling"}, {"lost", "lost above its ceiling"},
-	} {
-		if units := ParseNumber(b.Fact(part.fact)); units > 0 {
-			parts = append(parts, phrase.Quantity(phrase.Decimal(units, uint8(ParseNumber(b.Fact("decimals")))), UnitOf(s, market))+" "+part.words)
-		}
+	for _, part := range waiting.CutParts(cut, "outside its dates", "waiting for room below its ceiling", "lost above its ceiling") {
+		parts = append(parts, phrase.Quantity(phrase.Decimal(uint64(part.Units), cut.Decimals), UnitOf(s, market))+" "+part.Words)
 	}
 	return phrase.List(parts, "and")
 }

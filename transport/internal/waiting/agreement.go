@@ -3,6 +3,7 @@ package waiting
 import (
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
@@ -116,4 +117,19 @@ func endWarning(now, begins, ends int64) []api.AgreementWarning {
 		return []api.AgreementWarning{{Kind: api.Ended, Sentence: "It ended at " + when + ". Units that are measured later are never paid."}}
 	}
 	return []api.AgreementWarning{{Kind: api.EndNear, Sentence: "It ends in " + phrase.About(ends-now) + ", at " + when + ". Units that are measured later are never paid."}}
+}
+
+// CutPart is some of the units that an agreement took out of a settlement, with the words for their fate.
+type CutPart struct {
+	Units api.Uint64
+	Words string
+}
+
+// CutParts returns the parts of a cut that have units. The cut can be nil.
+func CutParts(c *api.Cut, outside, waiting, lost string) []CutPart {
+	if c == nil {
+		return nil
+	}
+	all := []CutPart{{c.Outside, outside}, {c.Waiting, waiting}, {c.Lost, lost}}
+	return slices.DeleteFunc(all, func(p CutPart) bool { return p.Units == 0 })
 }
