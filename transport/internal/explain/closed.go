@@ -41,7 +41,7 @@ func explainClosed(s state, market string, number uint64) (*api.Explanation, err
 			out.Sentence += ": " + query.RejectionCause(b)
 		}
 	}
-	awaitFinality(s, out, uint64(closed.Receipt.Leaf), query.ReceiptTime(closed.Receipt.Body))
+	awaitFinality(s, out, uint64(closed.Receipt.Leaf), query.ReceiptTime(query.BodyOf(closed.Receipt)))
 	out.Sentence += exclusionText(s, meter, closed)
 	switch oracle.Reason(closed.Reason) {
 	case oracle.Decreasing:

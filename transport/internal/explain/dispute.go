@@ -32,7 +32,7 @@ func explainDispute(s state, market string, number uint64) (*api.Explanation, er
 		out.Sentence += fmt.Sprintf("; %s by %s, with %s", d.Status, d.EndedBy, returned(s, m, d))
 	}
 	if last := d.Receipts[len(d.Receipts)-1]; d.Status != fsm.DisputeOpen { // an open one has no final result
-		awaitFinality(s, out, uint64(last.Leaf), query.ReceiptTime(last.Body))
+		awaitFinality(s, out, uint64(last.Leaf), query.ReceiptTime(query.BodyOf(&last)))
 	}
 	return out, addMoney(s, out, market, uint64(d.Settlement))
 }

@@ -46,7 +46,7 @@ func explainSettlement(s state, market string, number uint64) (*api.Explanation,
 		out.Sentence += fmt.Sprintf("; after disputes, %s of its price went back to %s", s.Sum(set.Refunded), s.Called(set.Payer))
 	}
 	last := set.Receipts[len(set.Receipts)-1]
-	awaitFinality(s, out, uint64(last.Leaf), query.ReceiptTime(last.Body))
+	awaitFinality(s, out, uint64(last.Leaf), query.ReceiptTime(query.BodyOf(&last)))
 	return out, addCut(s, out, market, number, set.Meter)
 }
 

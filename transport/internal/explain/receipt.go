@@ -44,7 +44,7 @@ func explainReceipt(s state, name string) (*api.Explanation, error) {
 		return out, nil
 	}
 	body := query.BodyOf(&api.Receipt{Body: text})
-	at := query.ReceiptTime(text)
+	at := query.ReceiptTime(body)
 	out.Receipt = &api.Receipt{Leaf: api.Uint64(leaf), Kind: out.Status, Final: leaf < s.FinalSize, Body: text}
 	for _, ref := range fsm.RefsOf(body) {
 		if kind := kindsOfRefs[ref.Kind]; kind != "" && len(out.Related) < maxNamed {
@@ -57,8 +57,8 @@ func explainReceipt(s state, name string) (*api.Explanation, error) {
 	case *fsm.SettlementReceipt:
 		err = errors.Join(addMoney(s, out, b.Market, b.Settlement), addCut(s, out, b.Market, b.Settlement, b.Meter))
 	case *fsm.ThresholdReceipt:
-		if i := slices.IndexFunc(b.Facts, func(f fsm.Field) bool { return f.Name == "reference" }); i >= 0 && b.Command == "deposit" {
-			err = addCorrections(s, out, b.Facts[i].Value)
+		if reference := b.Fact("reference"); reference != "" && b.Command == "deposit" {
+			err = addCorrections(s, out, reference)
 		}
 	case *fsm.NoticeReceipt:
 		for _, f := range b.Facts {

@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/tallyvault/tallyvault/fsm"
@@ -45,7 +46,7 @@ func explainDisbursement(s state, name string) (*api.Explanation, error) {
 		return out, err
 	}
 	if last.Body != nil {
-		awaitFinality(s, out, uint64(last.Shown.Leaf), query.ReceiptTime(last.Shown.Body))
+		awaitFinality(s, out, uint64(last.Shown.Leaf), query.ReceiptTime(last.Body))
 	}
 	addPayout(s, out, name)
 	if live {
@@ -120,13 +121,7 @@ func addSameInvoice(s state, out *api.Explanation, d *treasury.Disbursement) err
 	return err
 }
 
-// since returns when a disbursement reached its status.
+// since returns when a disbursement reached its status. It never returns to an earlier one.
 func since(d *treasury.Disbursement) treasury.Moment {
-	at, live := map[treasury.Status]treasury.Moment{
-		treasury.Draft: d.Proposed, treasury.Voting: d.Opened, treasury.Queued: d.Queued, treasury.Timelocked: d.Timelocked, treasury.Executed: d.Executed,
-	}[d.Status]
-	if !live {
-		return d.Ended
-	}
-	return at
+	return cmp.Or(d.Ended, d.Executed, d.Timelocked, d.Queued, d.Opened, d.Proposed)
 }

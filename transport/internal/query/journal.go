@@ -36,16 +36,8 @@ func KindOf(leaf []byte) string {
 	return kind
 }
 
-// ReceiptTime returns the replicated time of a receipt that has been decoded before.
-func ReceiptTime(body []byte) int64 {
-	var head struct {
-		At int64 `json:"at"`
-	}
-	if err := json.Unmarshal(body, &head); err != nil {
-		panic("transport: decoding a receipt that was decoded before: " + err.Error())
-	}
-	return head.At
-}
+// ReceiptTime returns the replicated time of a decoded receipt.
+func ReceiptTime(body any) int64 { return body.(interface{ Head() fsm.ReceiptHead }).Head().At }
 
 // BodyOf decodes the body of a receipt that has been decoded before.
 func BodyOf(r *api.Receipt) any {

@@ -101,6 +101,6 @@ func listReceipt(s State, r rights.Reader, kinds []string, leaf uint64, out *api
 	if kind == fsm.KindNotice {
 		list = &out.Notices
 	}
-	*list = append(*list, api.ListedReceipt{Leaf: api.Uint64(leaf), Kind: kind, Final: leaf < s.FinalSize, At: ReceiptTime(text), Happening: s.Happened(r, body)})
+	*list = append(*list, api.ListedReceipt{Leaf: api.Uint64(leaf), Kind: kind, Final: leaf < s.FinalSize, At: ReceiptTime(body), Happening: s.Happened(r, body)})
 	return nil
 }

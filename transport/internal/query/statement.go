@@ -247,7 +247,7 @@ func movementsOf(s State, role string, found []statements.Movement) ([]api.Movem
 			return nil, err
 		}
 		out := api.Movement{
-			Leaf: f.Shown.Leaf, Final: f.Shown.Final, At: f.Body.(interface{ Head() fsm.ReceiptHead }).Head().At,
+			Leaf: f.Shown.Leaf, Final: f.Shown.Final, At: ReceiptTime(f.Body),
 			Reason: m.Reason.String(), Amount: m.Amount.String(), Balance: m.Balance.String(),
 		}
 		describeMovement(s, role, m, f.Body, &out)
