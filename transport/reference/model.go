@@ -49,7 +49,6 @@ type schema struct {
 	Ref         string `json:"$ref"`
 	Description string
 	Type        string
-	Format      string
 	Const       string
 	Enum        []any
 	Pattern     string
@@ -57,8 +56,6 @@ type schema struct {
 	Minimum     json.Number
 	Maximum     json.Number
 	MaxLength   int
-	MinItems    int
-	MaxItems    int
 	Items       *schema
 	Properties  properties
 	Required    []string
