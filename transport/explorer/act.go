@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 )
@@ -164,4 +163,4 @@ func (n *nowView) readPosted(v *visit) {
 }
 
 // AdminActs reports whether the page has the forms of an admin.
-func (f frame) AdminActs() bool { return f.Token != "" && f.Reader.Role == genesis.RoleAdmin }
+func (f frame) AdminActs() bool { return f.Token != "" && f.isAdmin() }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
-	"github.com/tallyvault/tallyvault/transport/internal/waiting"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -92,8 +91,7 @@ func (p paymentView) Vote() []string {
 
 // Step returns the verb of a form with which the reader opens the vote or confirms the payment, or "".
 func (p paymentView) Step() string {
-	me := func() []string { return map[bool][]string{true: {p.Reader.Principal}}[p.AdminActs()] }
-	if p.Token == "" || !slices.Contains(waiting.Actors(p.Payment.Disbursement, me), p.Reader.Principal) {
+	if p.Token == "" || !p.canAct(p.Payment.Disbursement) {
 		return ""
 	}
 	return map[string]string{treasury.WaitOpening: "open-vote", treasury.WaitConfirmation: "confirm"}[p.Payment.Waits.For]

@@ -29,17 +29,19 @@ func (n *nowView) add(mine bool, c concern) {
 }
 
 // isAdmin reports whether the reader can take the decisions of admins.
-func (n *nowView) isAdmin() bool { return n.Reader.Role == genesis.RoleAdmin }
+func (f frame) isAdmin() bool { return f.Reader.Role == genesis.RoleAdmin }
+
+// canAct reports whether the reader can end the wait of a payment.
+func (f frame) canAct(d api.Disbursement) bool {
+	var admins []string
+	if f.isAdmin() {
+		admins = []string{f.Reader.Principal}
+	}
+	return slices.Contains(waiting.Actors(d, func() []string { return admins }), f.Reader.Principal)
+}
 
 // addVotes adds the payments that wait for people.
 func (n *nowView) addVotes() {
-	me := n.Reader.Principal
-	meAsAdmin := func() []string {
-		if n.isAdmin() {
-			return []string{me}
-		}
-		return nil
-	}
 	for _, d := range n.Payments {
 		if d.Waits == nil {
 			continue
@@ -59,7 +61,7 @@ func (n *nowView) addVotes() {
 		default:
 			continue
 		}
-		n.add(slices.Contains(waiting.Actors(d, meAsAdmin), me), c)
+		n.add(n.canAct(d), c)
 	}
 	n.Payments = n.Payments[:min(len(n.Payments), shownPayments)]
 }
