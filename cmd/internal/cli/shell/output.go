@@ -72,11 +72,14 @@ func notWritten(err error) error {
 }
 
 // PrintJSON writes a result as indented JSON.
-func PrintJSON(c *cli.Context, v any) error {
-	encoder := json.NewEncoder(c.App.Writer)
+func PrintJSON(c *cli.Context, v any) error { return notWritten(EncodeJSON(c.App.Writer, v)) }
+
+// EncodeJSON writes a value in the form of all results in JSON.
+func EncodeJSON(out io.Writer, v any) error {
+	encoder := json.NewEncoder(out)
 	encoder.SetIndent("", "  ")
 	encoder.SetEscapeHTML(false)
-	return notWritten(encoder.Encode(v))
+	return encoder.Encode(v)
 }
 
 // WriteOutput writes a result to the file named by --out, else to standard output. It does

@@ -37,7 +37,7 @@ entry. /v1/schemas/TreasuryExport documents the fields.
 		Flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "format", Value: formatJSON, Usage: "output `FORMAT`: json, hledger, beancount or csv"},
 			&cli.BoolFlag{Name: "balances", Usage: "with --format csv: one row for each account"},
-		}, shell.PeriodFlags(), []cli.Flag{shell.OutFlag("the export"), shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()),
+		}, shell.PeriodFlags(), shell.ReadFlags(shell.OutFlag("the export"))),
 		Action: treasuryExport,
 	}
 }

@@ -88,7 +88,7 @@ func treasuryRead(name, what, args string, read shell.Online) *cli.Command {
 	return &cli.Command{
 		Name: name, Usage: what, ArgsUsage: args,
 		Description: strings.TrimRight("   tallyvault treasury "+name+" "+args, " ") + " --key auditor.key --genesis genesis.json",
-		Flags:       append([]cli.Flag{shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()...),
+		Flags:       shell.ReadFlags(),
 		Action: func(c *cli.Context) error {
 			if args != "" {
 				if _, err := shell.IDArgument(c, api.KindDisbursement); err != nil {

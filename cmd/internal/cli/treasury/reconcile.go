@@ -37,7 +37,7 @@ The column with the amounts is found by its title or by the balance. If that is 
 it. Rows that cannot be read and balances that do not add up are listed, and the exit status is 1.
 
    tallyvault treasury reconcile statement.csv --amount-column "Paid in" --out-column "Paid out"`,
-		Flags:  slices.Concat(shell.PeriodFlags(), readingFlags(), []cli.Flag{shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag()}, shell.ClusterFlags()),
+		Flags:  slices.Concat(shell.PeriodFlags(), readingFlags(), shell.ReadFlags()),
 		Action: treasuryReconcile,
 	}
 }

@@ -3,7 +3,6 @@ package treasury
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"net/url"
@@ -38,11 +37,11 @@ month is the present one without --month, --from and --until. Days begin at midn
 --format csv has one row for each movement, for a spreadsheet. With --readings, the
 statement of a provider also lists each reading that closed in that time, and why a rejected
 one credits nothing; the CSV then has the readings only.`,
-		Flags: append(append(shell.PeriodFlags(),
+		Flags: append(shell.PeriodFlags(), shell.ReadFlags(
 			&cli.BoolFlag{Name: "readings", Usage: "list the closed readings of a provider"},
 			&cli.StringFlag{Name: "format", Value: formatText, Usage: "output `FORMAT`: text, json, csv or html"},
-			shell.OutFlag("the statement"), shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag(),
-		), shell.ClusterFlags()...),
+			shell.OutFlag("the statement"),
+		)...),
 		Action: showStatement,
 	}
 }
@@ -81,12 +80,7 @@ func showStatement(c *cli.Context) error {
 	return writeWhole(c, func(out io.Writer) error { return write(out, data) })
 }
 
-func statementJSON(out io.Writer, d statement.Data) error {
-	encoder := json.NewEncoder(out)
-	encoder.SetIndent("", "  ")
-	encoder.SetEscapeHTML(false)
-	return encoder.Encode(d)
-}
+func statementJSON(out io.Writer, d statement.Data) error { return shell.EncodeJSON(out, d) }
 
 // statementAccount returns the account in the first argument, or the owner of the key.
 func statementAccount(ctx context.Context, c *cli.Context, node *client.Client) (string, error) {

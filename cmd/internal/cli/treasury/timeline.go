@@ -23,10 +23,10 @@ network; its links open the proofs at a node.
 
    tallyvault treasury timeline ID --key auditor.key --genesis genesis.json
    tallyvault treasury timeline ID --format html --out payment.html --key auditor.key --genesis genesis.json`,
-		Flags: append([]cli.Flag{
+		Flags: shell.ReadFlags(
 			&cli.StringFlag{Name: "format", Value: formatText, Usage: "output `FORMAT`: text, json or html"},
-			shell.OutFlag("the history"), shell.ReaderKeyFlag(), shell.StaleFlag(), shell.JSONFlag(),
-		}, shell.ClusterFlags()...),
+			shell.OutFlag("the history"),
+		),
 		Action: treasuryTimeline,
 	}
 }
