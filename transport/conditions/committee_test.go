@@ -32,8 +32,8 @@ func publicKey(name string) [32]byte {
 // newMachine returns the state machine of three nodes.
 func newMachine(t *testing.T) *fsm.Machine { return newMachineOf(t, 3) }
 
-// newMachineOf returns the state of a committee of n nodes.
-func newMachineOf(t *testing.T, n int) *fsm.Machine {
+// newMachineOf returns the state of a committee of n nodes, with the admin ann and other principals.
+func newMachineOf(t *testing.T, n int, others ...genesis.Principal) *fsm.Machine {
 	t.Helper()
 	g, err := genesis.Preset(genesis.ProfileDemo)
 	if err != nil {
@@ -51,7 +51,7 @@ func newMachineOf(t *testing.T, n int) *fsm.Machine {
 	seed := sha256.Sum256([]byte("ann"))
 	key := ed25519.NewKeyFromSeed(seed[:])
 	possession := genesis.Possession{Principal: "ann", Role: genesis.RoleAdmin, Key: publicKey("ann")}
-	g.Principals = []genesis.Principal{{Principal: "ann", Role: genesis.RoleAdmin, PublicKey: publicKey("ann"), Proof: possession.Prove(key)}}
+	g.Principals = append([]genesis.Principal{{Principal: "ann", Role: genesis.RoleAdmin, PublicKey: publicKey("ann"), Proof: possession.Prove(key)}}, others...)
 	signed, err := genesis.Assemble(rand.Reader, g)
 	if err != nil {
 		t.Fatal(err)
