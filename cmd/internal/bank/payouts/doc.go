@@ -18,7 +18,9 @@
 // The ID for withdrawals has the time of the command. Four random digits keep two admins apart who pay in the same
 // second. The reference of a claim follows from its name, so it cannot have that ID. But its withdrawal has the moment
 // of the command, and the ID is a hash of all references with that moment. Results and repeated transfers change
-// neither. The text of each transfer begins with its reference, since some statements keep nothing else.
+// neither. Only while the cluster's time stands still can two commands share a moment, and then they share a file.
+//
+// The text of each transfer begins with its reference, since some statements keep nothing else.
 //
 // # Files, in reading order
 //

@@ -22,31 +22,36 @@ import (
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
-// submitPayouts records the references of all withdrawals that are ready, and then writes their file or list.
-func submitPayouts(c *cli.Context) error {
-	out, format := c.String("out"), c.String("format")
-	if format != formatText && (out == "" || out == "-") {
+// recordPayouts records the references of all withdrawals that are ready. With --submit it then writes their file or list.
+func recordPayouts(c *cli.Context) error {
+	out, format, submits := c.String("out"), c.String("format"), Submits(c)
+	if submits && format != formatText && (out == "" || out == "-") {
 		return shell.Usage("--out must name the file for the transfers: after an interruption, the same command continues with it")
 	}
-	if format == formatSEPA {
+	if submits && format == formatSEPA {
 		if _, err := PayingAccount(c); err != nil {
 			return err
 		}
 	}
+	id := ""
 	plan := func() ([][]fsm.PayoutRow, error) {
 		p, err := readPayouts(c)
 		if err != nil {
 			return nil, err
 		}
-		if format != formatSEPA && !p.bank.ByHand {
+		if submits && format != formatSEPA && !p.bank.ByHand {
 			return nil, shell.Usage("--submit writes a file for the bank: add --format sepa, or --by-hand for a list")
 		}
-		if format == formatSEPA {
+		if submits && format == formatSEPA {
 			if written, err := p.isWritten(c, out); written || err != nil {
 				return nil, err
 			}
 		}
-		return p.prepare(c)
+		id = payouts.NewID(time.Now(), uint16(rand.Uint32()))
+		if p.bank.ByHand {
+			id = payouts.NewListID(time.Now(), uint16(rand.Uint32()))
+		}
+		return p.prepare(c, id)
 	}
 	write := func(references []string) error {
 		if len(references) == 0 {
@@ -54,7 +59,11 @@ func submitPayouts(c *cli.Context) error {
 		}
 		return writeAgain(c, payouts.FileOf(references[0]))
 	}
-	return Payment{Plan: plan, Write: write}.Run(c)
+	if err := (Payment{Plan: plan, Write: write}).Run(c); err != nil || !signing.ModeOf(c).Post {
+		return err
+	}
+	shell.PrintMessage(c, "When it is approved, write the transfers: %s\n", againCommand(id))
+	return nil
 }
 
 // isWritten reports whether a complete file for the bank is there. It is an error if payments came after it.
@@ -74,29 +83,6 @@ func (p pendingPayouts) isWritten(c *cli.Context, out string) (bool, error) {
 	return true, nil
 }
 
-// postPayouts lets the other admins approve the references.
-func postPayouts(c *cli.Context) error {
-	p, err := readPayouts(c)
-	if err != nil {
-		return err
-	}
-	commands, err := p.prepare(c)
-	if err != nil {
-		return err
-	}
-	payment := Payment{Plan: func() ([][]fsm.PayoutRow, error) { return commands, nil }}
-	if err := payment.Run(c); err != nil || !signing.ModeOf(c).Post {
-		return err
-	}
-	id := payouts.FileOf(commands[0][0].Reference)
-	what := "file for the bank"
-	if payouts.IsList(id) {
-		what = "list of the transfers"
-	}
-	shell.PrintMessage(c, "When it is approved, write the %s: %s\n", what, againCommand(id))
-	return nil
-}
-
 // againCommand returns the command that writes recorded transfers.
 func againCommand(id string) string {
 	if payouts.IsList(id) {
@@ -106,7 +92,7 @@ func againCommand(id string) string {
 }
 
 // prepare shows the transfers that are ready, and returns the rows of the one command that records their references.
-func (p pendingPayouts) prepare(c *cli.Context) ([][]fsm.PayoutRow, error) {
+func (p pendingPayouts) prepare(c *cli.Context, id string) ([][]fsm.PayoutRow, error) {
 	if err := shell.Connected(p.addTexts)(c); err != nil {
 		return nil, err
 	}
@@ -124,10 +110,6 @@ func (p pendingPayouts) prepare(c *cli.Context) ([][]fsm.PayoutRow, error) {
 			err = shell.WithAdvice(err, "To write the last file again: %s", againCommand(p.Files[i].ID))
 		}
 		return nil, err
-	}
-	id := payouts.NewID(time.Now(), uint16(rand.Uint32()))
-	if p.bank.ByHand {
-		id = payouts.NewListID(time.Now(), uint16(rand.Uint32()))
 	}
 	for _, t := range p.Ready {
 		if !p.bank.ByHand && t.To.LacksAddress(p.bank.Own) {

@@ -71,11 +71,11 @@ func treasuryPayouts(c *cli.Context) error {
 	case bank && (c.Bool("by-hand") || payouts.IsList(c.String("again"))):
 		return shell.Usage("transfers by hand are in a list, not in a file for the bank: use --format csv or text")
 	case mode.Post || mode.Previews():
-		return postPayouts(c)
+		return recordPayouts(c)
 	case c.IsSet("again"):
 		return writeAgain(c, strings.ToUpper(c.String("again")))
 	case mode.Submit:
-		return submitPayouts(c)
+		return recordPayouts(c)
 	case bank:
 		return shell.Usage("a file for the bank has only transfers whose references are recorded: add --submit and the keys of the admins, or --again with the ID of an earlier file")
 	}
