@@ -38,7 +38,7 @@ func (n *Node) View() *fsm.View { return n.replica.view.Load() }
 func (n *Node) Trial() *fsm.Trial {
 	n.replica.mu.Lock()
 	defer n.replica.mu.Unlock()
-	return n.replica.machine.Trial()
+	return n.replica.machine.Trial(n.config.Clock().UnixMilli())
 }
 
 // Journal returns the journal, for tiles and entry bundles. The caller must not write to

@@ -14,9 +14,14 @@ type Trial struct {
 	skipsDelay bool // a command that would wait takes effect at once
 }
 
-// Trial returns a trial that begins with the current state. Like [Machine.View], it counts as a change of
-// the machine.
-func (m *Machine) Trial() *Trial { return &Trial{state: m.state.copy()} }
+// Trial returns a trial that begins with the current state, at the time that an entry would get which is proposed at
+// now, in unix ms. The state's own time is that of the last entry, and would refuse a command that names a later one.
+// Like [Machine.View], Trial counts as a change of the machine.
+func (m *Machine) Trial(now int64) *Trial {
+	s := m.state.copy()
+	s.clock.now = s.clock.advance(&Entry{At: now}, uint64(s.genesis.AllowanceMs), uint64(s.genesis.BlockMs)).now
+	return &Trial{state: s}
+}
 
 // View returns the state of the trial for reading.
 func (t *Trial) View() *View { return &View{state: t.state.copy()} }

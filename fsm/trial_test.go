@@ -21,7 +21,7 @@ func (r *rig) try(c *Command) Tried {
 	r.t.Helper()
 	before := r.m.View()
 	digest := before.Digest()
-	tried := r.m.Trial().Apply(r.withoutSignatures(c))
+	tried := r.m.Trial(r.now).Apply(r.withoutSignatures(c))
 	if before.Digest() != digest || r.m.View().Digest() != digest {
 		r.t.Fatalf("the trial of %s has changed the state", c.Name())
 	}
@@ -96,7 +96,7 @@ func TestTrialMakesTheChecksBeforeTheRule(t *testing.T) {
 
 func TestTrialAppliesCommandsInOrder(t *testing.T) {
 	r := world(t)
-	trial := r.m.Trial()
+	trial := r.m.Trial(r.now)
 	deposit := func() *Command {
 		return r.threshold(&Deposit{Account: "payer/town", Asset: "BLOCK", Amount: amount(5), Reference: "first"})
 	}
@@ -141,7 +141,7 @@ func TestTrialAfterTheDelay(t *testing.T) {
 	}
 	pay := r.threshold(&Payout{Reference: "wire 9", PaymentTerms: PaymentTerms{"payer/city", amount(9), cityIBAN}})
 	last := func(commands ...*Command) (now, later *Refusal) {
-		trial := r.m.Trial()
+		trial := r.m.Trial(r.now)
 		after := trial.AfterDelay(commands)
 		for _, c := range commands {
 			now, later = trial.Apply(c).Refusal, after.Apply(c).Refusal
@@ -161,5 +161,19 @@ func TestTrialAfterTheDelay(t *testing.T) {
 	}
 	if r.m.View().Digest() != digest {
 		t.Error("the trials have changed the state")
+	}
+}
+
+// The last entry is older than the command, as on an idle cluster.
+func TestTrialHasThePresentTime(t *testing.T) {
+	r := busy(t)
+	later := r.now + 500
+	row := MeterRow{Meter: "late", Provider: "sunny", Payer: "city", Capacity: 1000, IntervalMs: 900_000, Decimals: 3, CountsFrom: later}
+	c := r.withoutSignatures(r.threshold(&RegisterMeters{Market: "energy", Meters: []MeterRow{row}}))
+	if tried := r.m.Trial(r.now).Apply(c); tried.Refusal == nil {
+		t.Error("a meter counts from the future")
+	}
+	if tried := r.m.Trial(later).Apply(c); tried.Refusal != nil {
+		t.Errorf("a meter that counts from now: %v", tried.Refusal)
 	}
 }
