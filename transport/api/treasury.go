@@ -1,5 +1,14 @@
 package api
 
+import (
+	"cmp"
+	"errors"
+
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/strict"
+	"github.com/tallyvault/tallyvault/internal/decimal"
+)
+
 // Moment is the replicated time and height of an event.
 type Moment struct {
 	At     int64  `json:"at" doc:"unix ms"`
@@ -408,4 +417,37 @@ type Budget struct {
 	PeriodMs    int64  `json:"period_ms" doc:"the same as a time, while the cluster runs"`
 	Spent       string `json:"spent" doc:"executed in the period that ends with the current epoch"`
 	Remaining   string `json:"remaining"`
+}
+
+// Parameters returns the rules as the genesis and commands have them, without houses and budgets.
+func (rules TreasuryRules) Parameters() (t genesis.Treasury, err error) {
+	amount := func(text string) strict.Amount {
+		n, failed := decimal.Amount(cmp.Or(text, "0"))
+		err = errors.Join(err, failed)
+		return n
+	}
+	t = genesis.Treasury{
+		GraceEpochs: uint64(rules.GraceEpochs),
+		EpochCap:    amount(rules.EpochCap), DestinationCap: amount(rules.DestinationCap), FourEyesAbove: amount(rules.FourEyesAbove),
+	}
+	for _, b := range rules.Brackets {
+		bracket := genesis.Bracket{
+			FromAmount:       amount(b.FromAmount),
+			VoteWindowEpochs: uint64(b.VoteWindowEpochs), TimelockEpochs: uint64(b.TimelockEpochs), RollbackWindowEpochs: uint64(b.RollbackWindowEpochs),
+		}
+		for _, q := range b.Quorum {
+			bracket.Quorum = append(bracket.Quorum, genesis.Quorum(q))
+		}
+		t.Brackets = append(t.Brackets, bracket)
+	}
+	return t, err
+}
+
+// Parameters returns the house as the genesis and commands have it.
+func (h House) Parameters() genesis.House {
+	house := genesis.House{House: h.House}
+	for _, m := range h.Members {
+		house.Members = append(house.Members, genesis.Member{Principal: m.Principal, Weight: uint64(m.Weight)})
+	}
+	return house
 }

@@ -1,7 +1,6 @@
 package migrate
 
 import (
-	"cmp"
 	"context"
 	"crypto"
 	"encoding/hex"
@@ -13,10 +12,10 @@ import (
 
 	"github.com/cloudflare/circl/sign/ed25519"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/internal/e62c18a4"
 	"github.com/tallyvault/tallyvault/internal/wait"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -144,7 +143,8 @@ func (d *Dir) fill(a answers, archive *Archive) (err error) {
 	if s.Markets, err = carriedMarkets(a.markets, d.Old.Profile); err != nil {
 		return err
 	}
-	if s.Treasury, s.Houses, err = carriedRules(a.rules); err != nil {
+	s.Houses = words.Each(a.rules.Houses, api.House.Parameters)
+	if s.Treasury, err = a.rules.Parameters(); err != nil {
 		return err
 	}
 	for _, account := range a.export.Accounts {
@@ -192,41 +192,6 @@ func carriedMarkets(markets []api.Market, profile string) (rows []genesis.Market
 		rows = append(rows, row)
 	}
 	return rows, nil
-}
-
-// carriedRules returns the rules of the treasury in the form of a genesis.
-func carriedRules(rules api.TreasuryRules) (t genesis.Treasury, houses []genesis.House, err error) {
-	amount := func(text string) fsm.Amount {
-		n, failed := decimal.Amount(cmp.Or(text, "0"))
-		err = errors.Join(err, failed)
-		return n
-	}
-	t = genesis.Treasury{
-		GraceEpochs: uint64(rules.GraceEpochs),
-		EpochCap:    amount(rules.EpochCap), DestinationCap: amount(rules.DestinationCap), FourEyesAbove: amount(rules.FourEyesAbove),
-	}
-	for _, b := range rules.Brackets {
-		bracket := genesis.Bracket{
-			FromAmount:       amount(b.FromAmount),
-			VoteWindowEpochs: uint64(b.VoteWindowEpochs), TimelockEpochs: uint64(b.TimelockEpochs), RollbackWindowEpochs: uint64(b.RollbackWindowEpochs),
-		}
-		for _, q := range b.Quorum {
-			bracket.Quorum = append(bracket.Quorum, genesis.Quorum(q))
-		}
-		t.Brackets = append(t.Brackets, bracket)
-	}
-	for _, h := range rules.Houses {
-		houses = append(houses, houseOf(h))
-	}
-	return t, houses, err
-}
-
-func houseOf(h api.House) genesis.House {
-	house := genesis.House{House: h.House}
-	for _, m := range h.Members {
-		house.Members = append(house.Members, genesis.Member{Principal: m.Principal, Weight: uint64(m.Weight)})
-	}
-	return house
 }
 
 func (s *State) addMeters(meters []api.Meter) {

@@ -36,7 +36,7 @@ func (s *survey) votes(ctx context.Context) error {
 	for _, old := range s.dir.State.Houses {
 		house := genesis.House{House: old.House}
 		if i := slices.IndexFunc(rules.Houses, func(h api.House) bool { return h.House == old.House }); i >= 0 {
-			house = houseOf(rules.Houses[i])
+			house = rules.Houses[i].Parameters()
 		}
 		if err := s.house(ctx, old, house); err != nil {
 			return err
