@@ -23,7 +23,6 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/status"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/treasury"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/verify"
-	"github.com/tallyvault/tallyvault/fsm/envelope"
 )
 
 // NewApp builds the command line. It needs the arguments only to see whether they begin
@@ -57,7 +56,7 @@ digits of an id are enough.
 Exit status: 0 success, 1 refused or failed, 2 wrong usage, 3 outcome unknown.`,
 		Flags:  []cli.Flag{shell.ConfigFlag(), versionFlag(), cli.HelpFlag}, // the library omits --help if there is a command help
 		Reader: stdin, Writer: stdout, ErrWriter: stderr,
-		HideVersion: true, HideHelpCommand: true, Metadata: signing.Metadata(func(c *cli.Context, e envelope.Envelope) { market.Compare(c, e); treasury.Compare(c, e) }),
+		HideVersion: true, HideHelpCommand: true,
 		ExitErrHandler: func(*cli.Context, error) {}, // report does it
 		Commands: []*cli.Command{
 			useCommand(), keys.Command(), node.Command(), node.GenesisCommand(), node.ServeCommand(),

@@ -21,7 +21,7 @@ import (
 // MeterComparison compares changes with the meters and markets of the cluster.
 type MeterComparison struct {
 	meters  map[string]api.Meter
-	units   map[string]string // of the markets
+	Units   map[string]string // of the markets
 	free    map[string]bool   // the markets with the price 0
 	agreed  AgreedSince
 	money   phrase.Money
@@ -35,9 +35,9 @@ func CompareMeters(ctx context.Context, node *client.Client, money phrase.Money,
 	if err != nil {
 		return k, err
 	}
-	k.units, k.free, k.agreed = map[string]string{}, map[string]bool{}, AgreedMarkets(ctx, node)
+	k.Units, k.free, k.agreed = map[string]string{}, map[string]bool{}, AgreedMarkets(ctx, node)
 	for _, m := range markets {
-		k.units[m.Market], k.free[m.Market] = m.Unit, m.UnitPrice == 0
+		k.Units[m.Market], k.free[m.Market] = m.Unit, m.UnitPrice == 0
 	}
 	k.meters, err = intake.Meters(ctx, node, words.Each(rows, func(ch fsm.MeterChange) string { return ch.Meter }))
 	return k, err
@@ -110,7 +110,7 @@ func (k MeterComparison) Text(rows []fsm.MeterChange) string {
 		b.WriteString(k.shortened(lines[:len(lines)-1]))
 	}
 	for _, market := range slices.Sorted(maps.Keys(added)) {
-		b.WriteString(sizesOf(added[market], k.units[market]))
+		b.WriteString(sizesOf(added[market], k.Units[market]))
 	}
 	return b.String() + k.shortened(append(k.beforeAgreement(rows), cautions...))
 }
@@ -138,7 +138,7 @@ func (k MeterComparison) changedTerms(ch fsm.MeterChange, m api.Meter) (rows [][
 		after.Start = before.Start
 	}
 	old := words.MeterTerms(before, m.Unit)
-	for i, term := range words.MeterTerms(after, k.units[*after.Market]) {
+	for i, term := range words.MeterTerms(after, k.Units[*after.Market]) {
 		if term != old[i] {
 			rows = append(rows, []string{m.Meter, term.Name, cmp.Or(old[i].Value, "none"), cmp.Or(term.Value, "none")})
 		}

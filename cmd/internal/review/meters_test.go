@@ -32,7 +32,7 @@ func testMeters() map[string]api.Meter {
 }
 
 func TestMeterComparison(t *testing.T) {
-	k := MeterComparison{meters: testMeters(), units: testUnits, money: phrase.Money{Symbol: "EUR", Decimals: 2}}
+	k := MeterComparison{meters: testMeters(), Units: testUnits, money: phrase.Money{Symbol: "EUR", Decimals: 2}}
 	k.agreed = AgreedSince{{"q", "p", "energy"}: 1}
 	got := strings.Join(strings.Fields(k.Text([]fsm.MeterChange{
 		{Meter: "waits", Until: &december},

@@ -279,7 +279,7 @@ func (d Describer) Market(m genesis.Market) []string {
 	}
 	return []string{
 		fmt.Sprintf("Price: %s per %s%s (read from a %s), including a fee of %s.",
-			d.amountOf(m.Asset, fsm.Amount{Lo: m.UnitPrice}), name(m.Unit), unit.Beside(unit.PerKWh(d.money(), m.UnitPrice, m.Unit)), name(m.Noun), phrase.Percent(uint64(m.FeeBps)*100)),
+			d.amountOf(m.Asset, fsm.Amount{Lo: m.UnitPrice}), name(m.Unit), unit.Beside(unit.PerKWh(d.ClusterMoney(), m.UnitPrice, m.Unit)), name(m.Noun), phrase.Percent(uint64(m.FeeBps)*100)),
 		fmt.Sprintf("Quorum: %s of the oracle weight within %s. A reading may differ by %s from the median of the oracles.",
 			phrase.Percent(uint64(m.QuorumThresholdPpm)), d.Count(m.ExpiryBlocks, "block"), phrase.Percent(uint64(m.DeviationPpm))),
 		fmt.Sprintf("Times: clock error up to %s, age of a reading up to %s, dispute window %s.",

@@ -15,7 +15,8 @@ import (
 // depend on one node, which could lie about the digits behind the point. The asset in the genesis counts
 // more, since nobody can change its digits. Without it, the text of a command also has the minor units,
 // because those are signed.
-func (d Describer) money() phrase.Money {
+// ClusterMoney returns how amounts are written. The genesis counts more than a node.
+func (d Describer) ClusterMoney() phrase.Money {
 	if d.Genesis != nil && d.Genesis.Asset != (genesis.Asset{}) {
 		return d.Genesis.Money().Phrase()
 	}
@@ -23,7 +24,7 @@ func (d Describer) money() phrase.Money {
 }
 
 // Amount writes an amount of a receipt.
-func (d Describer) Amount(a fsm.Amount) string { return d.money().Amount(a.String()) }
+func (d Describer) Amount(a fsm.Amount) string { return d.ClusterMoney().Amount(a.String()) }
 
 // amountOf is for payloads that name an asset. The cluster refuses every other asset than its own.
 func (d Describer) amountOf(asset string, a fsm.Amount) string {

@@ -68,7 +68,7 @@ func (d Describer) quotedFacts(facts []fsm.Field) string {
 			facts[i].Value = cmp.Or(d.agreedLine(f.Value), facts[i].Value)
 		}
 	}
-	return fsm.Facts(d.money(), facts)
+	return fsm.Facts(d.ClusterMoney(), facts)
 }
 
 // agreedLine describes a line of an agreement as a receipt states it, or returns "" for other text.

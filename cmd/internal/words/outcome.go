@@ -110,6 +110,14 @@ func Refusal(money phrase.Money, code, cause, recovery string, fields map[string
 	return text + "  " + recovery + "\n"
 }
 
+// Problem describes a refusal within a line.
+func Problem(money phrase.Money, p *api.Problem) string {
+	if len(p.Fields) == 0 {
+		return fmt.Sprintf("%s: %s %s", p.Code, p.Cause, p.Recovery)
+	}
+	return fmt.Sprintf("%s (%s): %s %s", p.Code, facts(money, p.Fields), p.Cause, p.Recovery)
+}
+
 // facts lists named values, sorted by name.
 func facts(money phrase.Money, fields map[string]string) string {
 	list := make([]fsm.Field, 0, len(fields))

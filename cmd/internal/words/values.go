@@ -27,7 +27,7 @@ func (d Describer) valueWords() values.Words {
 // changed the unit.
 func (d Describer) agreedPrice(minor uint64, market string) string {
 	if known, has := d.Units[market]; has {
-		return unit.Price(d.money(), minor, name(known))
+		return unit.Price(d.ClusterMoney(), minor, name(known))
 	}
 	return d.Amount(fsm.Amount{Lo: minor}) + " per unit of the market"
 }
@@ -47,7 +47,7 @@ func (d Describer) MarketChanges(before, after genesis.Market) [][]string {
 		Time:   func(ms int64) string { return d.span(ms, milliseconds) },
 		Name:   name,
 	}.Changes(before, after)
-	old, next := unit.PerKWh(d.money(), before.UnitPrice, before.Unit), unit.PerKWh(d.money(), after.UnitPrice, after.Unit)
+	old, next := unit.PerKWh(d.ClusterMoney(), before.UnitPrice, before.Unit), unit.PerKWh(d.ClusterMoney(), after.UnitPrice, after.Unit)
 	if old != next && before.Unit == after.Unit {
 		changes = append(changes, []string{"price of a kWh", old, next})
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/strict"
 	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
 // Terms returns the terms of a withdrawal for a command, so that all admins read in it who gets how much. A
@@ -54,4 +55,15 @@ func Fitting[Row fsm.PayoutRow | fsm.PayoutResult](rows []Row) []Row {
 		}
 	}
 	return rows
+}
+
+// State returns the state of a withdrawal for people.
+func State(w api.Withdrawal) string {
+	switch {
+	case NotSent(w):
+		return "not sent"
+	case w.Debit && w.State == treasury.Paid.String():
+		return "debited"
+	}
+	return w.State
 }

@@ -127,10 +127,7 @@ func (p *plan) warn(format string, args ...any) {
 func firstOf(texts []string) string {
 	seen := map[string]bool{}
 	texts = slices.DeleteFunc(texts, func(text string) bool { twice := seen[text]; seen[text] = true; return twice })
-	if more := len(texts) - signing.ShownProblems; more > 0 {
-		texts = append(texts[:signing.ShownProblems], fmt.Sprintf("and %d more", more))
-	}
-	return strings.Join(texts, "\n")
+	return strings.Join(words.FirstOf(texts, words.ShownProblems), "\n")
 }
 
 func (p *plan) refusal() error {

@@ -88,7 +88,7 @@ func (s *state) read(ctx context.Context, node *client.Client, posted bool) erro
 }
 
 func (s *state) readPosted(ctx context.Context) {
-	for _, parsed := range signing.Posted(ctx, s.node) {
+	for _, parsed := range signing.Viable(ctx, s.node) {
 		*parsed.ThresholdHeader() = fsm.ThresholdHeader{}
 		s.posted[encode(parsed.Body())] = true
 		if b, is := parsed.Body().(*fsm.RegisterPrincipal); is {

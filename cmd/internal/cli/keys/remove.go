@@ -96,7 +96,7 @@ func (r *removal) plan(ctx context.Context, c *cli.Context, node *client.Client)
 func (r *removal) planHouses(ctx context.Context, c *cli.Context, node *client.Client) error {
 	rules, err := client.Read(ctx, node, api.GetTreasuryRules, nil)
 	for _, h := range rules.Houses {
-		house := signing.HouseOf(h)
+		house := h.Parameters()
 		house.Members = slices.DeleteFunc(house.Members, func(m genesis.Member) bool { return m.Principal == r.name })
 		needed := slices.ContainsFunc(rules.Brackets, func(b api.TreasuryBracket) bool {
 			return slices.ContainsFunc(b.Quorum, func(q api.HouseFloor) bool { return q.House == h.House })

@@ -121,8 +121,8 @@ func (l meterList) each(read func(listedMeter) error) error {
 			problems = append(problems, err)
 		}
 	}
-	if more := len(problems) - signing.ShownProblems; more > 0 {
-		problems = append(problems[:signing.ShownProblems], fmt.Errorf("and %d more lines", more))
+	if more := len(problems) - words.ShownProblems; more > 0 {
+		problems = append(problems[:words.ShownProblems], fmt.Errorf("and %d more lines", more))
 	}
 	return l.named(errors.Join(problems...))
 }
@@ -143,7 +143,7 @@ func (l meterList) send(c *cli.Context, name string, n int, build func(i int, h 
 		return err
 	}
 	ids := l.ids()
-	return shell.WithAdvice(l.named(errors.New(d.List(func(r signing.Reason) string {
+	return shell.WithAdvice(l.named(errors.New(d.List(func(r signing.Finding) string {
 		id := meterAt(r.Command, r.Row-1)
 		if at := slices.Index(ids, id); at >= 0 {
 			return fmt.Sprint("line ", l.rows[at].line)

@@ -32,7 +32,10 @@ func withoutKnown(c *cli.Context, meters []fsm.MeterRow, from int64) (rest []fsm
 	}
 	rest = slices.Clone(meters)
 	_ = importer.AskOnce(c, func(ctx context.Context, node *client.Client) error { // the signature reports a failure
-		registered := signing.RegisteredMeters(ctx, c, node, c.String("market"), meters)
+		registered, warnings := signing.RegisteredMeters(ctx, node, c.String("market"), meters)
+		for _, warning := range warnings {
+			shell.PrintMessage(c, "%s\n", warning)
+		}
 		rest = leaveOut(c, rest, source+"registered already", func(m fsm.MeterRow) bool { return same(m, registered[m.Meter]) })
 		rows, commands := postedMeters(ctx, c, node)
 		needed := make([]bool, len(commands))
@@ -78,7 +81,7 @@ func postedMeters(ctx context.Context, c *cli.Context, node *client.Client) (row
 		return nil, nil
 	}
 	rows = map[string]postedMeter{}
-	for p, parsed := range signing.Posted(ctx, node) {
+	for p, parsed := range signing.Viable(ctx, node) {
 		b, is := parsed.Body().(*fsm.RegisterMeters)
 		if !is || b.Market != c.String("market") || len(c.StringSlice("key")) >= p.Required {
 			continue
@@ -121,7 +124,7 @@ func posted[Body any](ctx context.Context, c *cli.Context, node *client.Client) 
 	if signing.ModeOf(c).Submit {
 		return nil
 	}
-	for _, parsed := range signing.Posted(ctx, node) {
+	for _, parsed := range signing.Viable(ctx, node) {
 		if b, is := parsed.Body().(*Body); is {
 			list = append(list, b)
 		}

@@ -55,3 +55,11 @@ func batchesOf(list []client.Pending) [][]client.Pending {
 func batchOf(group []client.Pending) batch {
 	return words.Each(group, func(p client.Pending) envelope.Envelope { return p.Command })
 }
+
+// describe decodes commands of one kind.
+func (b batch) describe(describer words.Describer) (string, error) {
+	if len(b) == 1 {
+		return describer.Command(b[0])
+	}
+	return describer.Commands(b, b.hash())
+}

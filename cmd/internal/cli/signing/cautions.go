@@ -2,8 +2,8 @@ package signing
 
 import (
 	"cmp"
+	"context"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
@@ -11,8 +11,23 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/treasury"
 )
+
+func (r *reviewer) keylessMembers(ctx context.Context) error {
+	t, err := r.readTreasury(ctx)
+	if err != nil {
+		return err
+	}
+	keys, err := client.ReadAll(ctx, r.Node, api.GetKeys, nil)
+	for _, b := range bodies[fsm.SetHouse](r) {
+		if text := keylessVoters(b.House, keys, t.Brackets); text != "" {
+			r.remark("CAUTION: %s", text)
+		}
+	}
+	return err
+}
 
 // keylessVoters warns of the members of a house who have no valid key, and says whether the others reach its quorums.
 func keylessVoters(h genesis.House, keys []api.Key, brackets []genesis.Bracket) string {
@@ -42,31 +57,34 @@ func keylessVoters(h genesis.House, keys []api.Key, brackets []genesis.Bracket) 
 	if tally.Approve < tally.Required() {
 		effect = "so the QUORUM CANNOT BE REACHED. Name other members: tallyvault treasury set-house --help"
 	}
-	return fmt.Sprintf("  CAUTION: the house %s gives weight to %s, WITHOUT A VALID KEY.\n  The others have %d of %d, and its highest quorum needs %d, %s.\n",
+	return fmt.Sprintf("the house %s gives weight to %s, WITHOUT A VALID KEY.\n  The others have %d of %d, and its highest quorum needs %d, %s.",
 		h.House, phrase.List(keyless, "and"), tally.Approve, tally.Total, tally.Required(), effect)
 }
 
-// sharedAccounts warns of each new account that somebody else has or is about to get. inForce has the registered ones.
-func (r *review) sharedAccounts(inForce []any) (text string) {
+// sharedAccounts warns of each new account that somebody else has or is about to get.
+func (r *reviewer) sharedAccounts(ctx context.Context) error {
 	account := func(b *fsm.SetAccount) string {
 		to, _ := sepa.FindRecipient(b.Address) // other addresses count as they are written
 		return cmp.Or(to.IBAN, b.Address)
 	}
-	bodies, owners := slices.Clone(inForce), map[string][]string{}
-	for _, one := range slices.AppendSeq(slices.Clone(r.list), maps.Values(Waiting(r.admins))) {
-		bodies = append(bodies, one.Body())
+	all, err := r.accounts(ctx)
+	for _, one := range r.list {
+		all = append(all, one.Body())
 	}
-	for _, body := range bodies {
+	for _, one := range Waiting(r.admins) {
+		all = append(all, one.Body())
+	}
+	owners := map[string][]string{}
+	for _, body := range all {
 		if b, is := body.(*fsm.SetAccount); is && b.Address != "" {
 			owners[account(b)] = append(owners[account(b)], b.Principal)
 		}
 	}
-	for _, one := range r.list {
-		b := one.Body().(*fsm.SetAccount)
+	for _, b := range bodies[fsm.SetAccount](r) {
 		if sharing := slices.Compact(slices.Sorted(slices.Values(owners[account(b)]))); len(sharing) > 1 {
-			text += fmt.Sprintf("  CAUTION: %s would be paid to the SAME ACCOUNT %+q. Confirm that with each of them.\n", phrase.List(sharing, "and"), account(b))
+			r.remark("CAUTION: %s would be paid to the SAME ACCOUNT %+q. Confirm that with each of them.", phrase.List(sharing, "and"), account(b))
 			delete(owners, account(b))
 		}
 	}
-	return text
+	return err
 }

@@ -1,8 +1,8 @@
 package signing
 
 import (
-	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -19,95 +19,93 @@ import (
 // object is something that a command replaces. The receipts of its changes have all of these facts.
 type object []fsm.Field
 
-// objectsOf returns the objects that a payload replaces.
-func objectsOf(body any) (list []object) {
-	named := func(fact, value string) object { return object{{Name: fact, Value: value}} }
-	switch b := body.(type) {
-	case *fsm.SetTreasury, *fsm.SetAdminRules:
-		return []object{nil}
-	case *fsm.SetAgreement:
-		return []object{named("agreement", b.Payer+"/"+b.Provider)}
-	case *fsm.SetMarket:
-		return []object{named("market", b.Market.Market)}
-	case *fsm.SetHouse:
-		return []object{named("house", b.House.House)}
-	case *fsm.SetPayee:
-		return []object{named("payee", b.Payee)}
-	case *fsm.SetBudget:
-		return []object{named("destination", cmp.Or(b.Destination, "all"))}
-	case *fsm.SetAccount:
-		return []object{named("account", "provider/"+b.Principal), named("account", "payer/"+b.Principal)}
-	case *fsm.SetOracleWeight:
-		return []object{append(named("market", b.OracleWeight.Market), named("oracle", b.Oracle)...)}
-	case *fsm.SetMeters:
-		for _, m := range b.Meters {
-			list = append(list, named("meter", m.Meter))
-		}
+func named(fact, value string) []object { return []object{{{Name: fact, Value: value}}} }
+
+// theOnlyObject is for commands that replace the one object of their kind.
+func theOnlyObject(any) []object { return []object{nil} }
+
+func objectsOfAccount(b *fsm.SetAccount) []object {
+	return append(named("account", "provider/"+b.Principal), named("account", "payer/"+b.Principal)...)
+}
+
+func objectsOfWeight(b *fsm.SetOracleWeight) []object {
+	return []object{{{Name: "market", Value: b.OracleWeight.Market}, {Name: "oracle", Value: b.Oracle}}}
+}
+
+func objectsOfMeters(b *fsm.SetMeters) (list []object) {
+	for _, m := range b.Meters {
+		list = append(list, named("meter", m.Meter)...)
 	}
 	return list
 }
 
+// keyOf names the object of a payload that replaces only one.
+func (r *reviewer) keyOf(body any) string { return fmt.Sprint(r.row.replaces(body)[0]) }
+
 // replaces reports whether one of the commands replaces the object that has these facts.
-func (r *review) replaces(facts []fsm.Field) bool {
+func (r *reviewer) replaces(facts []fsm.Field) bool {
 	return slices.ContainsFunc(r.list, func(one *fsm.Command) bool {
-		return slices.ContainsFunc(objectsOf(one.Body()), func(o object) bool {
+		return slices.ContainsFunc(r.row.replaces(one.Body()), func(o object) bool {
 			return !slices.ContainsFunc(o, func(f fsm.Field) bool { return !slices.Contains(facts, f) })
 		})
 	})
 }
 
-// changes describes the values that the commands replace, later changes that they would undo, and their delay.
-func (r *review) changes(ctx context.Context) string {
-	if objectsOf(r.list[0].Body()) == nil {
-		return r.decisions(ctx) + r.delay()
+// changes describes the values that the commands replace, and later changes that they would undo.
+func (r *reviewer) changes(ctx context.Context) string {
+	if r.row.replaces == nil {
+		return ""
 	}
-	if r.node == nil {
-		return "  NOT COMPARED with the values in force, because " + r.unasked + ". It may undo a later change: check all values yourself.\n"
+	if r.Node == nil {
+		return fmt.Sprintf("  NOT COMPARED with the values in force, because %v. It may undo a later change: check all values yourself.\n", r.unasked)
 	}
-	table, err := r.table(ctx)
-	since, failed := r.changedSince(ctx)
-	if err = cmp.Or(err, failed); err != nil {
+	table, tableErr := r.table(ctx)
+	since, sinceErr := r.changedSince(ctx)
+	if err := errors.Join(tableErr, sinceErr); err != nil {
 		since += "  NOT COMPARED in full with the values in force, so check them yourself: " + words.Reason(err) + "\n"
 	}
-	return table + r.cautions + since + r.delay()
+	return table + since
 }
 
 // table lists the values before and after. It leaves out a new agreement, and the new objects of a batch: the
 // description has all of their values.
-func (r *review) table(ctx context.Context) (string, error) {
-	all, tabulate, err := r.inForce(ctx)
-	if !tabulate || err != nil {
+func (r *reviewer) table(ctx context.Context) (string, error) {
+	if r.row.inForce == nil {
+		return "", nil
+	}
+	all, err := r.row.inForce(r, ctx)
+	if err != nil {
 		return "", err
 	}
 	before := map[string]any{}
 	for _, body := range all {
-		before[keyOf(body)] = body
+		before[r.keyOf(body)] = body
 	}
-	rows, known := [][]string{{"  changes", "before", "after"}}, false
+	table, known := [][]string{{"  changes", "before", "after"}}, false
 	for _, one := range r.list {
-		old := r.words.Values(before[keyOf(one.Body())])
+		old := r.Words.Values(before[r.keyOf(one.Body())])
 		if len(old) == 0 && (len(r.list) > 1 || one.Type == fsm.TypeSetAgreement) {
 			continue
 		}
 		known = true
-		for _, row := range words.Changes(old, r.words.Values(one.Body())) {
+		for _, row := range words.Changes(old, r.Words.Values(one.Body())) {
 			if b, is := one.Body().(*fsm.SetAgreement); is && len(r.list) > 1 {
 				row[0] = b.Payer + "/" + b.Provider + ": " + row[0]
 			}
-			rows = append(rows, append([]string{"    " + row[0]}, row[1:]...))
+			table = append(table, append([]string{"    " + row[0]}, row[1:]...))
 		}
 	}
 	switch {
 	case !known:
 		return "", nil
-	case len(rows) == 1:
+	case len(table) == 1:
 		return "  This changes nothing: these values are in force already.\n", nil
 	}
-	return words.Columns(rows), nil
+	return words.Columns(table), nil
 }
 
 // changedSince warns of each change of the objects that took effect after the commands were issued.
-func (r *review) changedSince(ctx context.Context) (text string, err error) {
+func (r *reviewer) changedSince(ctx context.Context) (text string, err error) {
 	if r.admins.Threshold == 0 {
 		return "  The release of this node cannot tell whether the object has changed since the command was issued.\n", nil
 	}
@@ -116,13 +114,13 @@ func (r *review) changedSince(ctx context.Context) (text string, err error) {
 		names = append(names, fsm.TypeRollbackMarket.String())
 	}
 	for _, name := range names {
-		page, err := client.Read(ctx, r.node, api.GetReceiptList, url.Values{"kind": {fsm.KindThreshold}, "about": {"command " + name}, "limit": {"200"}})
+		page, err := client.Read(ctx, r.Node, api.GetReceiptList, url.Values{"kind": {fsm.KindThreshold}, "about": {"command " + name}, "limit": {"200"}})
 		if err != nil {
 			return text, err
 		}
 		later := slices.DeleteFunc(page.Receipts, func(l api.ListedReceipt) bool { return l.At < issued })
 		for _, l := range later {
-			one, err := client.Read(ctx, r.node, api.GetReceipt.Of(l.Leaf), nil)
+			one, err := client.Read(ctx, r.Node, api.GetReceipt.Of(l.Leaf), nil)
 			if err != nil {
 				return text, err
 			}
@@ -143,16 +141,16 @@ func (r *review) changedSince(ctx context.Context) (text string, err error) {
 }
 
 // delay describes the wait of the commands, and names the waiting ones that they replace.
-func (r *review) delay() string {
+func (r *reviewer) delay() string {
 	if !r.list[0].IsDelayed() || slices.ContainsFunc(r.admins.Waiting, func(w api.WaitingCommand) bool { return w.ID == r.list[0].Identity().String() }) {
 		return ""
 	}
 	var b strings.Builder
 	if r.admins.DelayEpochs > 0 {
-		fmt.Fprintf(&b, "  After the last signature it waits for %s. Any admin can veto it meanwhile.\n", r.words.Count(uint64(r.admins.DelayEpochs), "epoch"))
+		fmt.Fprintf(&b, "  After the last signature it waits for %s. Any admin can veto it meanwhile.\n", r.Words.Count(uint64(r.admins.DelayEpochs), "epoch"))
 	}
 	for _, old := range Waiting(r.admins) {
-		if old.Type == r.list[0].Type && slices.ContainsFunc(objectsOf(old.Body()), func(o object) bool { return r.replaces(o) }) {
+		if old.Type == r.list[0].Type && r.row.replaces != nil && slices.ContainsFunc(r.row.replaces(old.Body()), func(o object) bool { return r.replaces(o) }) {
 			fmt.Fprintf(&b, "  CAUTION: it replaces the waiting command %.12s, which then never takes effect: tallyvault command show %.12[1]s\n", old.Identity())
 		}
 	}

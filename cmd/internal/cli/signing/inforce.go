@@ -2,62 +2,54 @@ package signing
 
 import (
 	"context"
-	"errors"
 	"strings"
 
-	"lukechampine.com/uint128"
-
-	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
-// inForce returns payloads that would set the values in force, for the kinds of objects that the commands replace.
-// tabulate is false if the commands get no table of changes, such as markets and meters, which have a [Compare].
-func (r *review) inForce(ctx context.Context) (all []any, tabulate bool, err error) {
-	switch r.list[0].Type {
-	case fsm.TypeSetAdminRules:
-		all = []any{&fsm.SetAdminRules{Threshold: r.admins.Threshold, DelayEpochs: uint64(r.admins.DelayEpochs)}}
-	case fsm.TypeSetAgreement, fsm.TypeSetOracleWeight, fsm.TypeSetMeters: // meters only for the units
-		all, err = r.readTerms(ctx)
-	case fsm.TypeSetAccount, fsm.TypeSetPayee:
-		all, err = r.readAddresses(ctx)
-	case fsm.TypeSetTreasury, fsm.TypeSetHouse, fsm.TypeSetBudget:
-		all, err = r.readTreasury(ctx)
-	default:
-		return nil, false, nil
-	}
-	return all, r.list[0].Type != fsm.TypeSetMeters, err
+// The methods in this file return payloads that would set the values in force.
+
+func (r *reviewer) adminRules(context.Context) ([]any, error) {
+	return []any{&fsm.SetAdminRules{Threshold: r.admins.Threshold, DelayEpochs: uint64(r.admins.DelayEpochs)}}, nil
 }
 
-// keyOf names the object of a payload that replaces only one.
-func keyOf(body any) (key string) {
-	for _, f := range objectsOf(body)[0] {
-		key += f.Name + " " + f.Value + "\n"
-	}
-	return key
-}
-
-// readTerms reads the oracles' weights or the agreements. It also gives the words the units of the markets.
-func (r *review) readTerms(ctx context.Context) (all []any, err error) {
-	markets, err := shell.FetchMarkets(ctx, r.node)
-	r.words.Units = map[string]string{}
+// readMarkets also gives the words the units of the markets.
+func (r *reviewer) readMarkets(ctx context.Context) ([]api.Market, error) {
+	markets, err := client.ReadAll(ctx, r.Node, api.GetMarkets, nil)
+	r.Words.Units = map[string]string{}
 	for _, m := range markets {
-		r.words.Units[m.Market] = m.Unit
+		r.Words.Units[m.Market] = m.Unit
+	}
+	return markets, err
+}
+
+func (r *reviewer) weights(ctx context.Context) (all []any, err error) {
+	markets, err := r.readMarkets(ctx)
+	for _, m := range markets {
 		for _, o := range m.Oracles {
 			all = append(all, &fsm.SetOracleWeight{OracleWeight: genesis.OracleWeight{Market: m.Market, Oracle: o.Oracle, Weight: uint64(o.Weight)}})
 		}
 	}
-	if err != nil || r.list[0].Type != fsm.TypeSetAgreement {
-		return all, err
+	return all, err
+}
+
+func (r *reviewer) agreements(ctx context.Context) (all []any, err error) {
+	if _, err := r.readMarkets(ctx); err != nil {
+		return nil, err
 	}
-	agreements, err := client.ReadAll(ctx, r.node, api.GetAgreements, nil)
+	agreements, err := client.ReadAll(ctx, r.Node, api.GetAgreements, nil)
 	for _, a := range agreements {
-		b, failed := NextVersion(a)
-		all, err = append(all, &b), errors.Join(err, failed)
+		b, err := NextVersion(a)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, &b)
 	}
 	return all, err
 }
@@ -69,82 +61,59 @@ func NextVersion(a api.Agreement) (b fsm.SetAgreement, err error) {
 		b.Lines = append(b.Lines, fsm.AgreementLine{Market: l.Market, From: l.From, Until: l.Until, UnitPrice: (*uint64)(l.UnitPrice)})
 	}
 	if a.Ceiling != "" {
-		b.Ceiling = new(amountIn(a.Ceiling, &err))
+		ceiling, err := decimal.Amount(a.Ceiling)
+		if err != nil {
+			return b, err
+		}
+		b.Ceiling = &ceiling
 	}
 	if a.Document != "" {
-		err = errors.Join(err, envelope.ParseHex(b.Document[:], a.Document))
+		err = envelope.ParseHex(b.Document[:], a.Document)
 	}
 	return b, err
 }
 
-// readAddresses reads the payment addresses of payees, or those of providers and payers.
-func (r *review) readAddresses(ctx context.Context) (all []any, err error) {
-	if r.list[0].Type == fsm.TypeSetPayee {
-		payees, err := client.ReadAll(ctx, r.node, api.GetPayees, nil)
-		for _, p := range payees {
-			all = append(all, &fsm.SetPayee{Payee: p.Payee, Address: p.Address})
-		}
-		return all, err
-	}
-	accounts, err := shell.FetchAccounts(ctx, r.node)
+func (r *reviewer) payees(ctx context.Context) ([]any, error) {
+	payees, err := client.ReadAll(ctx, r.Node, api.GetPayees, nil)
+	return words.Each(payees, func(p api.Payee) any { return &fsm.SetPayee{Payee: p.Payee, Address: p.Address} }), err
+}
+
+func (r *reviewer) accounts(ctx context.Context) (all []any, err error) {
+	accounts, err := client.ReadAll(ctx, r.Node, api.GetAccounts, nil)
 	for _, a := range accounts {
 		if _, owner, _ := strings.Cut(a.Account, "/"); a.PayoutAddress != "" {
 			all = append(all, &fsm.SetAccount{Principal: owner, Address: a.PayoutAddress})
 		}
 	}
-	r.cautions = r.sharedAccounts(all)
 	return all, err
 }
 
-// readTreasury reads the treasury's rules, houses and budgets.
-func (r *review) readTreasury(ctx context.Context) (all []any, err error) {
-	rules, err := client.Read(ctx, r.node, api.GetTreasuryRules, nil)
-	t := genesis.Treasury{
-		GraceEpochs: uint64(rules.GraceEpochs), EpochCap: amountIn(rules.EpochCap, &err), DestinationCap: amountIn(rules.DestinationCap, &err),
-		FourEyesAbove: amountIn(rules.FourEyesAbove, &err),
-	}
-	for _, b := range rules.Brackets {
-		bracket := genesis.Bracket{
-			FromAmount: amountIn(b.FromAmount, &err), VoteWindowEpochs: uint64(b.VoteWindowEpochs), TimelockEpochs: uint64(b.TimelockEpochs),
-			RollbackWindowEpochs: uint64(b.RollbackWindowEpochs),
-		}
-		for _, q := range b.Quorum {
-			bracket.Quorum = append(bracket.Quorum, genesis.Quorum{House: q.House, Ppm: q.Ppm})
-		}
-		t.Brackets = append(t.Brackets, bracket)
-	}
-	all = append(all, &fsm.SetTreasury{Treasury: t})
-	for _, h := range rules.Houses {
-		all = append(all, &fsm.SetHouse{House: HouseOf(h)})
-	}
+func (r *reviewer) houses(ctx context.Context) ([]any, error) {
+	rules, err := client.Read(ctx, r.Node, api.GetTreasuryRules, nil)
+	return words.Each(rules.Houses, func(h api.House) any { return &fsm.SetHouse{House: h.Parameters()} }), err
+}
+
+func (r *reviewer) budgetsInForce(ctx context.Context) (all []any, err error) {
+	rules, err := client.Read(ctx, r.Node, api.GetTreasuryRules, nil)
 	for _, budget := range rules.Budgets {
-		all = append(all, &fsm.SetBudget{Destination: budget.Destination, Amount: amountIn(budget.Amount, &err), Epochs: uint64(budget.Epochs)})
-	}
-	if err == nil && r.list[0].Type == fsm.TypeSetHouse {
-		var keys []api.Key
-		keys, err = shell.FetchKeys(ctx, r.node, nil)
-		for _, one := range r.list {
-			r.cautions += keylessVoters(one.Body().(*fsm.SetHouse).House, keys, t.Brackets)
+		amount, err := decimal.Amount(budget.Amount)
+		if err != nil {
+			return nil, err
 		}
+		all = append(all, &fsm.SetBudget{Destination: budget.Destination, Amount: amount, Epochs: uint64(budget.Epochs)})
 	}
 	return all, err
 }
 
-// HouseOf converts a house from the form of the API to that of a command.
-func HouseOf(h api.House) genesis.House {
-	house := genesis.House{House: h.House}
-	for _, m := range h.Members {
-		house.Members = append(house.Members, genesis.Member{Principal: m.Principal, Weight: uint64(m.Weight)})
-	}
-	return house
+func (r *reviewer) treasuryRules(ctx context.Context) ([]any, error) {
+	t, err := r.readTreasury(ctx)
+	return []any{&fsm.SetTreasury{Treasury: t}}, err
 }
 
-// amountIn reads an amount of the API, where an absent one is zero. It adds a failure to err.
-func amountIn(minor string, err *error) fsm.Amount {
-	if minor == "" {
-		return fsm.Amount{}
+func (r *reviewer) readTreasury(ctx context.Context) (genesis.Treasury, error) {
+	rules, err := client.Read(ctx, r.Node, api.GetTreasuryRules, nil)
+	if err != nil {
+		return genesis.Treasury{}, err
 	}
-	a, failed := uint128.FromString(minor)
-	*err = errors.Join(*err, failed)
-	return a
+	return rules.Parameters()
 }

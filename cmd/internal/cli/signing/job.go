@@ -23,6 +23,10 @@ type job struct {
 	mode Mode
 	list batch
 
+	author  bool  // the verb has built the commands
+	reads   bool  // the person only reads them
+	earlier batch // the commands of the steps before
+
 	out            string // the file for the commands, or ""
 	keep           func(signed []envelope.Envelope) (resume string, err error)
 	summary, quiet bool // as in [Sequence]
@@ -55,6 +59,14 @@ func (j *job) run() (Results, error) {
 	return j.deliver()
 }
 
+// finish returns the error of a run, or else that of its results.
+func (j *job) finish(results Results, err error) error {
+	if err != nil {
+		return err
+	}
+	return results.Err(j.c)
+}
+
 // preview explains the commands and, without --check, writes them unsigned.
 func (j *job) preview() error {
 	said, err := j.explain()
@@ -84,6 +96,9 @@ func (j *job) sign() error {
 	said.print(j.c)
 	shell.Describe(j.c, who)
 	if err := j.confirm("Sign"); err != nil {
+		return err
+	}
+	if err := j.recheck(); err != nil {
 		return err
 	}
 	for i, e := range j.list {

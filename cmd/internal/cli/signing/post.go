@@ -45,16 +45,11 @@ func commandPost(c *cli.Context) error {
 		return err
 	}
 	j.mode.Post = true
-	run := j.run
-	if signed {
-		j.warnIfRecorded()
-		run = j.sendSigned
+	if !signed {
+		return j.finish(j.run())
 	}
-	results, err := run()
-	if err != nil {
-		return err
-	}
-	return results.Err(c)
+	j.warnIfRecorded()
+	return j.finish(j.sendSigned())
 }
 
 // hasSigned reports whether all keys named by --key have signed a command.
@@ -117,9 +112,6 @@ func (n Inboxes) ReportFailed(c *cli.Context, failed client.NodeErrors) {
 		}
 	}
 }
-
-// ShortID returns the beginning of a command's id, by which people name it.
-func ShortID(e envelope.Envelope) string { return e.Identity().String()[:12] }
 
 func moreAdmins(n int) string {
 	if n == 1 {

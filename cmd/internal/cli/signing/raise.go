@@ -23,28 +23,45 @@ import (
 // errRaised means that the person has signed the activation of rules 2, so the review begins again.
 var errRaised = errors.New("the activation was signed")
 
-// needsRules2 reports whether a cluster with rules 1 refuses one of the commands.
-func (r *review) needsRules2(ctx context.Context) bool {
-	return slices.ContainsFunc(r.list, func(one *fsm.Command) bool {
-		if b, is := one.Body().(*fsm.SetMarket); is && b.ActivationEpoch == 0 {
-			_, exists, _ := intake.Market(ctx, r.node, b.Market.Market) // without an answer, the cluster decides
-			return exists
+// checkAfterRules is the review's check for commands that may wait for a protocol version.
+func (j *job) checkAfterRules(ctx context.Context, q Request) (report Report, err error) {
+	if q.Node != nil && !j.reads {
+		if q.RulesInactive, err = j.checkRules(ctx, q.Node, q.Commands); err != nil {
+			return report, err
 		}
-		return words.NeedsRules2(one.Body())
-	})
+	}
+	return Check(ctx, q)
 }
 
-// checkRules stops commands that need rules 2 while the committee follows rules 1. It only warns if nobody signs now.
-func (r *review) checkRules(ctx context.Context) error {
-	if r.node == nil || !r.needsRules2(ctx) {
-		return nil
+// needsRules2 reports whether a cluster with rules 1 refuses a command.
+func needsRules2(ctx context.Context, node *client.Client, e envelope.Envelope) bool {
+	parsed, err := command.Parse(e)
+	if err != nil {
+		return false // the review rejects it
 	}
-	s, err := r.settledStatus(ctx)
-	if err != nil || s.Rules.Active > 1 {
-		return nil //nolint:nilerr // without an answer, the cluster decides
+	if b, is := parsed.Body().(*fsm.SetMarket); is && b.ActivationEpoch == 0 {
+		_, exists, _ := intake.Market(ctx, node, b.Market.Market) // without an answer, the cluster decides
+		return exists
 	}
-	stop := fmt.Errorf("%s needs rules 2, and the committee follows rules 1", r.list[0].Name())
-	first, noted := "The admins activate them: tallyvault rules raise --newest --post", shell.Noted(r.c)
+	return words.NeedsRules2(parsed.Body())
+}
+
+// checkRules stops commands that need rules 2 while the committee follows rules 1. If nobody signs now, it only warns
+// and reports that they are inactive. It waits for an activation that is due, which takes a tick.
+func (j *job) checkRules(ctx context.Context, node *client.Client, list batch) (inactive bool, err error) {
+	needs := slices.ContainsFunc(list, func(e envelope.Envelope) bool { return needsRules2(ctx, node, e) })
+	if !needs && raisedBy(list[0]) <= fsm.OldestRules().Number+1 {
+		return false, nil
+	}
+	if !needs {
+		node.CatchUp(ctx)
+	}
+	s, err := awaitStatus(ctx, node, func(s api.Status) bool { return !activationDue(s) })
+	if err != nil || !needs || s.Rules.Active > 1 {
+		return false, nil //nolint:nilerr // without an answer, the cluster decides
+	}
+	stop := fmt.Errorf("%s needs rules 2, and the committee follows rules 1", CommandName(list[0]))
+	first, noted := "The admins activate them: tallyvault rules raise --newest --post", shell.Noted(j.c)
 	switch {
 	case s.Rules.Next != nil:
 		first = fmt.Sprintf("They become active at height %s or later: tallyvault rules show", phrase.Number(uint64(s.Rules.Next.FromHeight)))
@@ -52,59 +69,42 @@ func (r *review) checkRules(ctx context.Context) error {
 		first = "Not every node is known to have them. Upgrade the nodes (tallyvault rules show), and activate the rules: tallyvault rules raise --newest --post"
 	case noted[errRaised]:
 		first = "The other admins must approve the activation first: tallyvault command pending"
-	case ModeOf(r.c).Sends() && !r.c.Bool("yes") && shell.OnTerminal(r.c.App.ErrWriter):
+	case j.mode.Sends() && !j.c.Bool("yes") && shell.OnTerminal(j.c.App.ErrWriter):
 		noted[errRaised] = true
-		return r.offerRaise(stop, s.Rules.NextRelease)
+		return true, offerRaise(j.c, stop, s.Rules.NextRelease)
 	}
-	if r.c.IsSet("key") && !r.c.Bool("check") && !r.c.Bool("dry-run") {
-		return shell.WithAdvice(stop, "Nothing of it was signed. Run it again once they are active. %s", first)
+	if j.signs() {
+		return true, shell.WithAdvice(stop, "Nothing of it was signed. Run it again once they are active. %s", first)
 	}
 	if !noted[first] {
 		noted[first] = true
-		shell.PrintMessage(r.c, "warning: %v. %s\n", stop, first)
+		shell.PrintMessage(j.c, "warning: %v. %s\n", stop, first)
 	}
-	return nil
-}
-
-// settledStatus reads the status. It waits for an activation that is due, which takes a tick.
-func (r *review) settledStatus(ctx context.Context) (api.Status, error) {
-	return awaitStatus(ctx, r.node, func(s api.Status) bool { return !activationDue(s) })
+	return true, nil
 }
 
 // awaitStatus reads the status until it passes a test. It returns the last one when the time is nearly over.
-func awaitStatus(ctx context.Context, node *client.Client, test func(api.Status) bool) (api.Status, error) {
-	for {
-		s, err := node.Status(ctx)
-		if err != nil || test(s) {
-			return s, err
-		}
-		if deadline, _ := ctx.Deadline(); time.Until(deadline) < time.Second {
-			return s, nil
-		}
-		select {
-		case <-ctx.Done():
-			return s, nil
-		case <-time.After(200 * time.Millisecond):
-		}
-	}
+func awaitStatus(ctx context.Context, node *client.Client, test func(api.Status) bool) (s api.Status, err error) {
+	_ = node.Poll(ctx, func() bool { // the caller tests the status itself
+		s, err = node.Status(ctx)
+		deadline, _ := ctx.Deadline()
+		return err != nil || test(s) || time.Until(deadline) < 2*time.Second
+	})
+	return s, err
 }
 
 // offerRaise lets the person sign and post the activation. --yes never does that, since it cannot be undone.
-func (r *review) offerRaise(stop error, release string) error {
-	shell.PrintMessage(r.c, "%v. Their activation comes first.\n", stop)
+func offerRaise(c *cli.Context, stop error, release string) error {
+	shell.PrintMessage(c, "%v. Their activation comes first.\n", stop)
 	raise := Multisig{Name: "raise_rules", N: 1, Build: func(_ int, h fsm.ThresholdHeader) (any, error) {
 		return fsm.RaiseRules{ThresholdHeader: h, Rules: 2, Release: release}, nil
 	}}
-	j, err := raise.job(r.c)
+	j, err := raise.job(c)
 	if err != nil {
 		return err
 	}
 	j.mode = Mode{Post: true}
-	results, err := j.run()
-	if err != nil {
-		return err
-	}
-	if err := results.Err(r.c); err != nil {
+	if err := j.finish(j.run()); err != nil {
 		return err
 	}
 	return errRaised
@@ -140,21 +140,6 @@ func awaitTurn(c *cli.Context, node *client.Client, accepted, next envelope.Enve
 			"Approve or submit command %s for rules %d once they are active: tallyvault rules show", ShortID(next), first+1)
 	}
 	return nil
-}
-
-// tooEarly returns the reason against an activation that would skip rules.
-func (r *review) tooEarly(ctx context.Context) []Reason {
-	b, is := r.list[0].Body().(*fsm.RaiseRules)
-	if !is || r.node == nil || b.Release == "" || b.Rules <= fsm.OldestRules().Number+1 {
-		return nil
-	}
-	r.node.CatchUp(ctx)
-	s, err := awaitStatus(ctx, r.node, func(s api.Status) bool { return b.Rules <= s.Rules.Active+1 || !activationDue(s) })
-	if err != nil || b.Rules <= s.Rules.Active+1 {
-		return nil // without a response, the cluster decides
-	}
-	text := fmt.Sprintf("rules %d must be active before rules %d", b.Rules-1, b.Rules)
-	return []Reason{{Text: text, refusal: &fsm.Refusal{Code: fsm.InvalidTransition}}}
 }
 
 // activationDue reports whether decided rules wait only for a tick of enough nodes that know them.

@@ -136,7 +136,7 @@ func (j *job) send(nodes Inboxes, e envelope.Envelope) (Result, error) {
 	refused, isRefused := errors.AsType[*client.Refused](err)
 	switch {
 	case errors.Is(err, client.ErrUnknown):
-		return Result{}, j.unresolved(e, "tallyvault command post %s", err)
+		return Result{}, j.unresolved(e, postAgain, err)
 	case isRefused:
 		return Result{Command: e, Failed: true, Reason: refused.Cause + " " + refused.Recovery, unposted: refused}, nil
 	case err != nil:
@@ -173,9 +173,9 @@ func (j *job) conclude(ctx context.Context, node *client.Client, e envelope.Enve
 	}
 	switch {
 	case s.Unknown:
-		return r, j.unresolved(e, "tallyvault submit %s", err)
+		return r, j.unresolved(e, submitAgain, err)
 	case unfinished != nil:
-		return r, j.unresolved(e, "tallyvault submit %s --wait-final", fmt.Errorf("the outcome is known, but not final yet: %w", unfinished))
+		return r, j.unresolved(e, awaitAgain, fmt.Errorf("the outcome is known, but not final yet: %w", unfinished))
 	}
 	if j.endsWith(e) && !j.c.Bool("json") && !shell.InPage(j.c) {
 		shell.PrintMessage(j.c, "%s", words.NextCommand(outcome))
@@ -198,8 +198,8 @@ func (j *job) noteSent(e envelope.Envelope, state string) {
 }
 
 // unresolved returns the error for a command that may count. The only safe step is to send the same bytes again, so it
-// saves them unless a file has them. again is the format of that step.
-func (j *job) unresolved(e envelope.Envelope, again string, cause error) error {
+// saves them unless a file has them. again writes that step.
+func (j *job) unresolved(e envelope.Envelope, again func(path string) string, cause error) error {
 	const warning = "Do not sign a new one instead: both could take effect."
 	failure := &shell.SentError{Status: shell.ExitUnknown, Cause: cause, Advice: j.resume}
 	if j.resume != "" {
@@ -207,16 +207,20 @@ func (j *job) unresolved(e envelope.Envelope, again string, cause error) error {
 	}
 	path, saved := j.files[textOf(e)]
 	if saved {
-		failure.Advice = fmt.Sprintf("Send it again: "+again+"\n"+warning, phrase.Quote(path))
+		failure.Advice = "Send it again: " + again(path) + "\n" + warning
 		return failure
 	}
 	path = fmt.Sprintf("%s-%s.json", CommandName(e), e.Identity().String()[:16])
 	if whole, err := filepath.Abs(path); err == nil && shell.InPage(j.c) {
 		path = whole
 	}
-	failure.Advice = fmt.Sprintf("The signed command is in %s. Send it again: "+again+"\n"+warning, path, phrase.Quote(path))
+	failure.Advice = fmt.Sprintf("The signed command is in %s. Send it again: %s\n%s", path, again(path), warning)
 	if err := shell.CreateFile(path, []byte(textOf(e))); err != nil {
 		failure.Advice = fmt.Sprintf("The signed command could not be saved (%v). %s It is:\n%s", err, warning, e.JSON())
 	}
 	return failure
 }
+
+func postAgain(path string) string   { return "tallyvault command post " + phrase.Quote(path) }
+func submitAgain(path string) string { return "tallyvault submit " + phrase.Quote(path) }
+func awaitAgain(path string) string  { return submitAgain(path) + " --wait-final" }

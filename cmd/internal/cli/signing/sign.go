@@ -53,11 +53,7 @@ func sign(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	results, err := j.run()
-	if err != nil {
-		return err
-	}
-	return results.Err(c)
+	return j.finish(j.run())
 }
 
 // jobOfFile returns the job for the command in the first argument.

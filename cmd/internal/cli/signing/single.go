@@ -8,7 +8,9 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -76,11 +78,14 @@ const (
 	maxRenumberings = 100
 )
 
-// errNonceUsed means that a command can never take effect, because another one has its nonce.
-var errNonceUsed = errors.New("other programs with the same key use the nonces of its lane faster")
+// Reasons why a signed command can never take effect, although the same content can.
+var (
+	errNonceUsed = errors.New("another program with this key has used the nonce")
+	errAged      = errors.New("the command is older than the market allows, since it was made before the question")
+)
 
-// Run builds, explains, signs and sends the commands. If another program uses a nonce first, the commands that are
-// left are built, shown and confirmed anew.
+// Run builds, explains, signs and sends the commands. If another program uses a nonce first, or a command has grown too
+// old, those that are left are built, shown and confirmed anew.
 func (s Sequence) Run(c *cli.Context) error {
 	if len(s.Commands) == 0 {
 		return nil
@@ -102,14 +107,14 @@ func (s Sequence) Run(c *cli.Context) error {
 	r.summary, r.quiet = s.Summary, s.Quiet
 	for attempts := 0; ; attempts++ {
 		err = r.attempt()
-		if !errors.Is(err, errNonceUsed) || attempts == maxRenumberings {
+		if !errors.Is(err, errNonceUsed) && !errors.Is(err, errAged) || attempts == maxRenumberings {
 			break
 		}
-		if shell.InPage(c) { // what the page showed may have changed too
+		if errors.Is(err, errNonceUsed) && shell.InPage(c) { // what the page showed may have changed too
 			err = shell.WithAdvice(errors.New("your key has signed something else since this question, so this command was not accepted"), "Go back, and begin again.")
 			break
 		}
-		shell.PrintMessage(c, "Another program with this key has used the nonce, so the command gets the next one.\n")
+		shell.PrintMessage(c, "Not accepted: %v. It is made anew.\n", err)
 	}
 	if err != nil && r.confirmed && len(s.Commands) > 1 {
 		r.reportProgress(err)
@@ -123,6 +128,7 @@ type sequenceRun struct {
 	*job
 	key keyfile.Signer
 
+	built     time.Time // when the commands got their time of issue
 	confirmed bool
 	done      int  // accepted commands
 	written   bool // the file of --out has a command of this run
@@ -171,7 +177,7 @@ func (r *sequenceRun) build(ctx context.Context, node *client.Client) error {
 		return err
 	}
 	h := distinct(headers.Single(lane, nonce, &signer))
-	r.list = nil
+	r.list, r.built = nil, time.Now()
 	for _, one := range r.Commands[r.done:] {
 		payload, err := one.Build(ctx, node, h)
 		if err != nil {
@@ -222,6 +228,9 @@ func (r *sequenceRun) signAndSend(node *client.Client, e envelope.Envelope) erro
 	if errors.Is(err, errNonceUsed) {
 		return errNonceUsed
 	}
+	if hasAged(err, time.Since(r.built)) {
+		return errAged
+	}
 	result, err := r.conclude(ctx, node, e, outcome, err)
 	if err != nil {
 		return err
@@ -234,6 +243,17 @@ func (r *sequenceRun) signAndSend(node *client.Client, e envelope.Envelope) erro
 		return nil
 	}
 	return r.Accepted(r.done-1, outcome)
+}
+
+// hasAged reports whether the cluster has refused a command for its time of issue, and its age explains that. Otherwise a
+// clock is wrong, and a new command would fail too.
+func hasAged(answer error, age time.Duration) bool {
+	refused, is := errors.AsType[*client.Refused](answer)
+	if !is || refused.Unconfirmed || refused.Code != string(fsm.TimestampSkew) || refused.Fields["issued_at"] == "" {
+		return false
+	}
+	skew, err := strconv.ParseInt(refused.Fields["skew_ms"], 10, 64)
+	return err == nil && age.Milliseconds() > skew/2
 }
 
 // save writes a command to --out. It replaces one of this run, which can never take effect any more.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
@@ -26,5 +27,24 @@ func TestEqualPaymentsAreDistinct(t *testing.T) {
 	h.ExpiresAt = h.IssuedAt + 1
 	if distinct(h) != h {
 		t.Error("a life of a millisecond changed")
+	}
+}
+
+func TestOnlyAnOldCommandIsMadeAnew(t *testing.T) {
+	fields := map[string]string{"issued_at": "1", "skew_ms": "300000"}
+	for name, tt := range map[string]struct {
+		answer error
+		age    time.Duration
+		want   bool
+	}{
+		"a slow reader":   {&client.Refused{Code: "TimestampSkew", Fields: fields}, 6 * time.Minute, true},
+		"a wrong clock":   {&client.Refused{Code: "TimestampSkew", Fields: fields}, 10 * time.Second, false},
+		"one node's word": {&client.Refused{Code: "TimestampSkew", Fields: fields, Unconfirmed: true}, 6 * time.Minute, false},
+		"another refusal": {&client.Refused{Code: "Paused", Fields: fields}, 6 * time.Minute, false},
+		"no answer":       {client.ErrUnknown, 6 * time.Minute, false},
+	} {
+		if got := hasAged(tt.answer, tt.age); got != tt.want {
+			t.Errorf("%s: %v", name, got)
+		}
 	}
 }

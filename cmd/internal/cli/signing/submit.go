@@ -47,9 +47,5 @@ func submit(c *cli.Context) error {
 			j.files[textOf(e)] = path
 		}
 	}
-	results, err := j.sendSigned()
-	if err != nil {
-		return err
-	}
-	return results.Err(c)
+	return j.finish(j.sendSigned())
 }

@@ -56,23 +56,23 @@ func (m Multisig) job(c *cli.Context) (*job, error) {
 		}
 	}
 	j, err := newJob(c, list...)
-	j.out, j.keep = m.Out, m.Keep
+	j.author, j.out, j.keep = true, m.Out, m.Keep
 	return j, err
 }
 
 // RunThreshold runs one threshold command, for which --out names the file.
 func RunThreshold(c *cli.Context, name string, build func(h fsm.ThresholdHeader) (any, error)) error {
 	one := Multisig{Name: name, N: 1, Out: c.String("out"), Build: func(_ int, h fsm.ThresholdHeader) (any, error) { return build(h) }}
-	results, err := one.Run(c)
+	j, err := one.job(c)
 	if err != nil {
 		return err
 	}
-	return results.Err(c)
+	return j.finish(j.run())
 }
 
 // RunSeveral is like [RunThreshold] for work that may need several commands.
 func RunSeveral(c *cli.Context, name string, n int, build func(i int, h fsm.ThresholdHeader) any) error {
-	return Step{Command: name, N: n, Build: build}.run(c, c.String("out"))
+	return RunSteps(c, []Step{{Command: name, N: n, Build: build}})
 }
 
 // A Step is the commands of one kind in a work that needs several kinds.
@@ -82,26 +82,19 @@ type Step struct {
 	Build          func(i int, h fsm.ThresholdHeader) any
 }
 
-func (s Step) run(c *cli.Context, out string) error {
-	if s.N > 1 && out == "" && ModeOf(c).ToFile() {
-		return shell.Usage("this takes %d commands: add --post and your --key, or name their files with --out", s.N)
-	}
-	all := Multisig{Name: s.Command, N: s.N, Out: out, Build: func(i int, h fsm.ThresholdHeader) (any, error) { return s.Build(i, h), nil }}
-	results, err := all.Run(c)
-	if err != nil {
-		return err
-	}
-	return results.Err(c)
-}
-
 // RunSteps runs each step that has commands, until one fails. With several steps, --out names files
 // for each: set-1-accounts.json and set-2-meters.json for set.json.
 func RunSteps(c *cli.Context, steps []Step) error {
 	steps = slices.DeleteFunc(steps, func(s Step) bool { return s.N == 0 })
 	mode, several := ModeOf(c), len(steps) > 1
-	if several && c.String("out") == "" && mode.ToFile() {
-		return shell.Usage("this takes several commands: add --post and your --key, or name their files with --out")
+	if len(steps) > 0 && c.String("out") == "" && mode.ToFile() {
+		if several {
+			return shell.Usage("this takes several commands: add --post and your --key, or name their files with --out")
+		} else if steps[0].N > 1 {
+			return shell.Usage("this takes %d commands: add --post and your --key, or name their files with --out", steps[0].N)
+		}
 	}
+	var earlier batch
 	for n, s := range steps {
 		out := c.String("out")
 		if several {
@@ -110,9 +103,15 @@ func RunSteps(c *cli.Context, steps []Step) error {
 		if several && out != "" && out != "-" {
 			out = withSuffix(out, fmt.Sprintf("%d-%s", n+1, s.Title))
 		}
-		if err := s.run(c, out); err != nil {
+		j, err := Multisig{Name: s.Command, N: s.N, Out: out, Build: func(i int, h fsm.ThresholdHeader) (any, error) { return s.Build(i, h), nil }}.job(c)
+		if err != nil {
 			return err
 		}
+		j.earlier = earlier
+		if err := j.finish(j.run()); err != nil {
+			return err
+		}
+		earlier = append(earlier, j.list...)
 	}
 	if several && !mode.Submit && !mode.Check {
 		shell.PrintMessage(c, "\nThe steps must take effect in this order.\n")

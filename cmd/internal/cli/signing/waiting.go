@@ -14,7 +14,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
-	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
 func commandShowCommand() *cli.Command {
@@ -30,21 +29,13 @@ func commandShowCommand() *cli.Command {
 }
 
 func commandShow(ctx context.Context, c *cli.Context, node *client.Client) error {
-	g, err := shell.ReadGenesis(c)
-	if err != nil {
-		return err
-	}
 	show := func(b batch, standing string) error {
-		r, err := reviewOf(c, g, b)
+		j, err := newJob(c, b...)
 		if err != nil {
 			return err
 		}
-		_, done, err := r.connect()
-		if err != nil {
-			return err
-		}
-		defer done()
-		said, err := r.describe(ctx, b)
+		j.reads = true
+		said, err := j.explain()
 		if err != nil {
 			return err
 		}
@@ -85,18 +76,6 @@ anew. The first digits of the id are enough. "tallyvault admin rules" lists the 
 			}}.Run(c)
 		},
 	}
-}
-
-// Waiting returns the commands that wait for the admins' delay, by their places in rules.Waiting.
-func Waiting(rules api.AdminRules) map[int]*fsm.Command {
-	list := map[int]*fsm.Command{}
-	for i, w := range rules.Waiting {
-		e, _ := w.Unsigned() // Parse refuses the rest
-		if parsed, err := command.Parse(e); err == nil {
-			list[i] = parsed
-		}
-	}
-	return list
 }
 
 // WaitingNamed finds the command that waits for the admins' delay and whose id begins with the digits.

@@ -215,12 +215,6 @@ func falseAmount(err error) error {
 	return shell.WithAdvice(fmt.Errorf("%w: %w", client.ErrFalseAnswer, err), "Use another node: --api URL.")
 }
 
-// minor returns the number in a text, or nil.
-func minor(text string) *big.Int {
-	n, _ := new(big.Int).SetString(text, 10)
-	return n
-}
-
 // withOldRecords replaces the deposits that carried the balances of a migration by the transfers from before it.
 func withOldRecords(c *cli.Context, list []*matching.Record) ([]*matching.Record, error) {
 	used, migrated, err := signing.UsedReferences(c)

@@ -3,7 +3,6 @@ package treasury
 import (
 	"cmp"
 	"context"
-	"math/big"
 	"slices"
 	"strings"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/treasury"
@@ -81,14 +81,18 @@ func warnOfLimits(ctx context.Context, c *cli.Context, node *client.Client, b fs
 		return // a proposer need not have the right to read them
 	}
 	for _, budget := range rules.Budgets {
-		if most := minor(budget.Amount); cmp.Or(budget.Destination, b.Destination) == b.Destination && most != nil && most.Cmp(b.Amount.Big()) < 0 {
+		most, err := decimal.Amount(budget.Amount)
+		if err == nil && cmp.Or(budget.Destination, b.Destination) == b.Destination && most.Cmp(b.Amount) < 0 {
 			shell.PrintMessage(c, "warning: the payment exceeds the whole budget of %s for %s. It expires unless the admins raise that: tallyvault treasury budget set --help\n",
 				money.Amount(budget.Amount), cmp.Or(budget.Destination, "all destinations"))
 		}
 	}
 	balance, err := client.Read(ctx, node, api.GetTreasuryBalance, nil)
-	sum, free := b.Amount.MulWrap64(uint64(times)), minor(balance.Free)
-	if err == nil && free != nil && free.Sub(free, cmp.Or(minor(balance.SetAside), new(big.Int))).Cmp(sum.Big()) < 0 {
+	if err != nil || decimal.Check(balance.Free, balance.SetAside) != nil {
+		return
+	}
+	sum, free := b.Amount.MulWrap64(uint64(times)), decimal.MustSum(balance.Free)
+	if free.Sub(free, decimal.MustSum(balance.SetAside)).Cmp(sum.Big()) < 0 {
 		text := "warning: the payments need %s, and only %s are free. Those that cannot reserve their money after the vote expire after the grace period.\n"
 		if times == 1 {
 			text = "warning: the payment needs %s, and only %s are free. After its vote it waits for money, until the grace period ends.\n"

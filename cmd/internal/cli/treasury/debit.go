@@ -68,11 +68,8 @@ func typedReference(c *cli.Context) string {
 	return reference
 }
 
-// runDebit signs a debit, unless the books speak against it.
+// runDebit signs a debit.
 func runDebit(c *cli.Context, b fsm.Debit) error {
-	if err := refuseObstacle(c, &b); err != nil {
-		return err
-	}
 	return signing.RunThreshold(c, "debit", func(h fsm.ThresholdHeader) (any, error) {
 		b.ThresholdHeader = h
 		return b, nil
@@ -106,7 +103,7 @@ func reverseDeposit(c *cli.Context) error {
 	}
 	back := payouts.Encode(payouts.ReturnOf + d.Reference)
 	if stated != amount || c.IsSet("account") && c.String("account") != d.Account {
-		return shell.WithAdvice(fmt.Errorf("this is another deposit than you describe: %s", depositWords(d, money)),
+		return shell.WithAdvice(fmt.Errorf("this is another deposit than you describe: %s", signing.DepositWords(d, money)),
 			"Give the account and the amount that were recorded, not the right ones. If the bank took back only a part: tallyvault treasury debit --account %s --amount PART --reference %s --note TEXT --post",
 			phrase.Quote(d.Account), phrase.Quote(back))
 	}

@@ -50,7 +50,7 @@ func treasuryReads() []*cli.Command {
 		shell.MoneyListCommand("withdrawals", "withdrawals", "tallyvault treasury withdrawals", nil, listWithdrawals,
 			[]string{"WITHDRAWAL", "STATE", "AMOUNT", "FROM", "TO", "REFERENCE"},
 			func(money phrase.Money, w api.Withdrawal) []string {
-				return []string{w.ID, withdrawalState(w), money.Amount(w.Amount), w.Account, fmt.Sprintf("%+q", w.Payee), fmt.Sprintf("%+q", w.Reference)}
+				return []string{w.ID, payouts.State(w), money.Amount(w.Amount), w.Account, fmt.Sprintf("%+q", w.Payee), fmt.Sprintf("%+q", w.Reference)}
 			}),
 		shell.ListCommand("payees", "recipients outside the cluster", "tallyvault treasury payees", nil,
 			func(ctx context.Context, _ *cli.Context, node *client.Client) ([]api.Payee, error) {
@@ -58,17 +58,6 @@ func treasuryReads() []*cli.Command {
 			},
 			[]string{"ACCOUNT", "ADDRESS"}, func(p api.Payee) []string { return []string{p.Account, fmt.Sprintf("%+q", p.Address)} }),
 	}
-}
-
-// withdrawalState returns the state of a withdrawal for people.
-func withdrawalState(w api.Withdrawal) string {
-	switch {
-	case payouts.NotSent(w):
-		return "not sent"
-	case w.Debit && w.State == treasury.Paid.String():
-		return "debited"
-	}
-	return w.State
 }
 
 // fetchNewer reads a list that came with rules 2. A node of an older release lacks it, and has none of its rows.

@@ -17,6 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/migrate"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -94,13 +95,11 @@ func treasuryReconcile(c *cli.Context) error {
 
 // markWaitingDebits replaces the advice to sign a debit that waits for the admins' delay already.
 func markWaitingDebits(list []accounting.Difference, waiting []api.WaitingCommand) {
-	for _, w := range waiting {
-		e, _ := w.Unsigned() // a wrong payload is no command
-		for _, row := range spendingIn(e) {
-			for i := range list {
-				if strings.Contains(list[i].Next, " --reference "+phrase.Quote(row.Reference)+" --note ") {
-					list[i].Next = "its debit waits for the admins' delay: tallyvault command show " + phrase.Quote(signing.ShortID(e))
-				}
+	for _, parsed := range signing.Waiting(api.AdminRules{Waiting: waiting}) {
+		debit, is := parsed.Body().(*fsm.Debit)
+		for i := range list {
+			if is && strings.Contains(list[i].Next, " --reference "+phrase.Quote(debit.Reference)+" --note ") {
+				list[i].Next = "its debit waits for the admins' delay: tallyvault command show " + phrase.Quote(parsed.Identity().String()[:12])
 			}
 		}
 	}

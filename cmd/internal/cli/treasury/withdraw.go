@@ -75,7 +75,16 @@ func withdrawalAddress(ctx context.Context, c *cli.Context, node *client.Client,
 	if i := slices.IndexFunc(claims.Claims, func(one api.Claim) bool { return one.Monthly && one.Payable != "0" }); i >= 0 {
 		shell.PrintMessage(c, "warning: the admins pay claim %s without a request. What you withdraw is missing in its results and its proof.\n", claims.Claims[i].Name())
 	}
-	return address, refuseObstacle(c, fsm.PaymentTerms{Account: a.Account, Amount: amount})
+	if !signing.ModeOf(c).Check { // the cluster answers at once
+		return address, nil
+	}
+	books := payouts.Books{Money: shell.KnownMoney(c), Accounts: map[string]api.Account{a.Account: a}}
+	for _, found := range books.Check([]fsm.PayoutRow{{PaymentTerms: fsm.PaymentTerms{Account: a.Account, Amount: amount, Payee: address}}}) {
+		if found.Holds {
+			return "", shell.WithAdvice(errors.New(found.Cause), "%s", found.Next)
+		}
+	}
+	return address, nil
 }
 
 func treasuryCancelWithdrawalCommand() *cli.Command {
@@ -128,9 +137,6 @@ account. So a company needs no key that can withdraw.
 				return err
 			}
 			b := fsm.Payout{Withdrawal: id, Reference: typedReference(c), PaymentTerms: terms}
-			if err := refuseObstacle(c, &b); err != nil {
-				return err
-			}
 			return signing.RunThreshold(c, "payout", func(h fsm.ThresholdHeader) (any, error) {
 				b.ThresholdHeader = h
 				return b, nil
@@ -237,8 +243,8 @@ have cancelled them in the lost part, and ask again if they still want the money
 
 func recall(c *cli.Context) error {
 	names, err := wholeIDs(c, api.KindWithdrawal)
-	if err != nil { // a node does not complete the id of what is owed
-		return cmp.Or(refuseObstacle(c, typedIDs(c.Args().Slice())), err)
+	if err != nil {
+		return err
 	}
 	if c.Bool("not-sent") {
 		err = shell.Connected(func(ctx context.Context, _ *cli.Context, node *client.Client) error {
@@ -262,9 +268,6 @@ func recall(c *cli.Context) error {
 	if len(ids) == 0 {
 		shell.PrintMessage(c, "No withdrawal of a provider or payer is left as not sent.\n")
 		return nil
-	}
-	if err := refuseObstacle(c, &fsm.Recall{Withdrawals: ids}); err != nil {
-		return err
 	}
 	parts := slices.Collect(slices.Chunk(ids, shell.MostRows(c, treasury.MaxRecalls)))
 	return signing.RunSeveral(c, "recall", len(parts), func(i int, h fsm.ThresholdHeader) any { return fsm.Recall{ThresholdHeader: h, Withdrawals: parts[i]} })

@@ -1,0 +1,194 @@
+package signing
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/keysign"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
+)
+
+// A description is the text that every signer reads.
+type description struct {
+	signed  string // decoded from the bytes
+	inForce string // the values that they replace, according to a node
+}
+
+func (d description) print(c *cli.Context) {
+	shell.Describe(c, d.signed)
+	shell.PrintMessage(c, "%s", d.inForce)
+}
+
+// goal returns the place to which the job takes its commands.
+func (j *job) goal() Goal {
+	switch {
+	case j.reads:
+		return ToRead
+	case j.mode.Check:
+		return ToCheck
+	case j.mode.ToFile():
+		return ToFile
+	case j.mode.Post:
+		return ToPost
+	}
+	return ToSubmit
+}
+
+// explain reviews the commands of each kind, prints the findings, and returns the description.
+func (j *job) explain() (all description, err error) {
+	if j.signs() {
+		if err := checkCluster(j.list[0], j.g); err != nil {
+			return all, err
+		}
+		if err := checkReferencesIn(j.c, j.list...); err != nil {
+			return all, err
+		}
+	}
+	for _, kind := range words.GroupBy(j.list, CommandName) {
+		report, err := j.review(kind, j.checkAfterRules)
+		if errors.Is(err, errRaised) {
+			return j.explain()
+		}
+		j.print(report.Findings)
+		if err != nil {
+			return all, j.refuse(report, err, "Nothing was signed.")
+		}
+		if j.signs() && !report.Last && j.g != nil && isMultisig(kind[0]) {
+			if err := checkAdmins(j.c, j.g); err != nil {
+				return all, err
+			}
+		}
+		said, err := batch(kind).describe(report.Words)
+		if err != nil {
+			return all, err
+		}
+		all.signed, all.inForce = all.signed+said, all.inForce+report.InForce
+	}
+	return all, nil
+}
+
+// recheck repeats the review after a question, since the cluster has gone on while the person read.
+func (j *job) recheck() error {
+	if j.c.Bool("yes") || !j.mode.Sends() {
+		return nil
+	}
+	report, err := j.review(j.list, j.checkAfterRules)
+	return j.refuse(report, err, "That has changed since the question. Nothing was signed.")
+}
+
+// guard makes the checks that also hold for commands that are signed already.
+func (j *job) guard() error {
+	if err := checkReferencesIn(j.c, j.list...); err != nil {
+		return err
+	}
+	for _, kind := range words.GroupBy(j.list, CommandName) {
+		if parsed, err := command.Parse(kind[0]); err != nil || DemandOf(parsed) != Guarded {
+			continue // the cluster refuses a malformed one, with the reason
+		}
+		report, err := j.review(kind, func(ctx context.Context, q Request) (Report, error) {
+			q.Keys = nil
+			return Guard(ctx, q)
+		})
+		j.print(report.Findings)
+		if err != nil {
+			return j.refuse(report, err, "This run has sent nothing. When that is resolved, send the same command again.")
+		}
+	}
+	return nil
+}
+
+// signs reports whether the run adds signatures.
+func (j *job) signs() bool { return !j.reads && !j.mode.Previews() && j.c.IsSet("key") }
+
+// review calls a check of the package review for commands of one kind.
+func (j *job) review(kind batch, check func(context.Context, Request) (Report, error)) (Report, error) {
+	q := Request{
+		Commands: kind, Earlier: j.earlier, Goal: j.goal(), Author: j.author, OwnAnswer: j.c.Bool("json"),
+		Words: shell.Describer(j.c, j.g),
+	}
+	q.Words.Summary = j.summary && !shell.InPage(j.c)
+	if j.signs() {
+		for _, path := range j.c.StringSlice("key") {
+			key, err := shell.ReadKey(j.c, path)
+			if err != nil {
+				return Report{}, err
+			}
+			q.Keys = append(q.Keys, key.ID())
+		}
+	}
+	parsed, err := command.Parse(kind[0])
+	if err != nil {
+		return Report{}, err
+	}
+	if demand := DemandOf(parsed); j.asksNode(demand) {
+		// A signer may be offline, so only the requests of a guard are repeated.
+		config := client.Config{URLs: j.c.StringSlice("api"), NoRetry: demand != Guarded || !j.mode.Sends()}
+		if q.Node, err = shell.DialReader(j.c, config); err == nil {
+			defer q.Node.Close()
+		} else if keysign.Failed(err) && j.c.IsSet("key") {
+			return Report{}, err
+		}
+	}
+	ctx, cancel := context.WithTimeout(j.c.Context, Patience(j.c))
+	defer cancel()
+	return check(ctx, q)
+}
+
+// asksNode reports whether a review needs a node, and has a key to ask it. Commands for a file use the saved key only
+// if their signers would miss much without it.
+func (j *job) asksNode(demand Demand) bool {
+	if j.g == nil || demand == NoNode {
+		return false
+	}
+	usesSavedKey := !j.mode.ToFile() || demand >= ComparesMuch
+	return j.c.IsSet("key") || usesSavedKey && shell.ReadingKey(j.c) != ""
+}
+
+func (j *job) print(findings []Finding) {
+	for _, f := range findings {
+		shell.PrintMessage(j.c, "%s\n", f)
+	}
+}
+
+// refuse adds advice to the error of a review. Scripts read the outcome of a command that takes effect at once, so it
+// prints the refusal as if the cluster had given it.
+func (j *job) refuse(report Report, err error, advice string) error {
+	doomed, is := errors.AsType[*Doomed](err)
+	if !is {
+		return err
+	}
+	if p := doomed.Refusal(); p != nil && report.Last {
+		_ = shell.Prosef(j.c, "%s", words.Refusal(shell.KnownMoney(j.c), p.Code, p.Cause, p.Recovery, p.Fields)) // the error says more
+	}
+	return shell.WithAdvice(doomed, "%s", advice)
+}
+
+func isMultisig(e envelope.Envelope) bool {
+	parsed, err := command.Parse(e)
+	return err == nil && parsed.ThresholdHeader() != nil
+}
+
+// checkAdmins refuses a key in --key that the genesis gives to somebody who is no admin.
+func checkAdmins(c *cli.Context, g *genesis.Signed) error {
+	for _, path := range c.StringSlice("key") {
+		key, err := shell.ReadKey(c, path)
+		if err != nil {
+			return err
+		}
+		for _, p := range g.Principals {
+			if p.Role != genesis.RoleAdmin && slices.ContainsFunc(p.Keys(), func(k [32]byte) bool { return envelope.KeyIDOf(k[:]) == envelope.KeyID(key.ID()) }) {
+				return shell.WithAdvice(fmt.Errorf("%s is the key of %s %s, and only admins sign this command", path, p.Role, p.Principal), "Use the key of an admin.")
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,94 @@
+package signing
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/transport/api"
+)
+
+// A Level says what follows from a finding.
+type Level int
+
+// The levels, from the mildest.
+const (
+	Note    Level = iota // a fact that helps to decide
+	Warning              // the command may fail
+	Caution              // the command may do harm
+	Stop                 // the cluster would refuse the command, so nobody should sign it
+	Hold                 // the cluster may accept the command, but nobody should sign or send it
+)
+
+// A Finding is one result of a review.
+type Finding struct {
+	Level   Level
+	Command int    // its place among the commands, from 0
+	Row     int    // in the command's list, from 1; 0 if the finding is about no row
+	Text    string // may have several lines
+	// Refusal is the answer that the cluster would give after a [Stop], if it is known.
+	Refusal *api.Problem
+}
+
+// String returns the text with the mark of its level.
+func (f Finding) String() string {
+	switch f.Level {
+	case Warning:
+		return "warning: " + f.Text
+	case Caution:
+		return "CAUTION: " + f.Text
+	default:
+		return f.Text
+	}
+}
+
+// Doomed is the error for commands that nobody should sign or send.
+type Doomed struct {
+	Name    string // of the commands
+	Reasons []Finding
+}
+
+func (d *Doomed) Error() string {
+	reasons := d.List(func(f Finding) string { return fmt.Sprint("row ", f.Row) })
+	if !slices.ContainsFunc(d.Reasons, func(f Finding) bool { return f.Level == Stop }) {
+		return fmt.Sprintf("%s is held back: %s", d.Name, reasons)
+	}
+	return fmt.Sprintf("the cluster would refuse %s: %s", d.Name, reasons)
+}
+
+// Refusal returns the first refusal of the cluster among the reasons, or nil.
+func (d *Doomed) Refusal() *api.Problem {
+	for _, f := range d.Reasons {
+		if f.Refusal != nil {
+			return f.Refusal
+		}
+	}
+	return nil
+}
+
+// List writes the first reasons, each on a line. place names a row.
+func (d *Doomed) List(place func(Finding) string) string {
+	lines := words.Each(d.Reasons, func(f Finding) string {
+		if f.Row > 0 {
+			return place(f) + ": " + f.Text
+		}
+		return f.Text
+	})
+	return strings.Join(words.FirstOf(lines, words.ShownProblems), "\n")
+}
+
+// add records a finding about the commands as a whole.
+func (r *reviewer) add(level Level, format string, args ...any) {
+	r.findings = append(r.findings, Finding{Level: level, Text: fmt.Sprintf(format, args...)})
+}
+
+// remark records a line that belongs below the description, since it is about the objects that are named there.
+func (r *reviewer) remark(format string, args ...any) {
+	r.remarks += "  " + fmt.Sprintf(format, args...) + "\n"
+}
+
+// stops reports whether a finding stops a command.
+func (r *reviewer) stops(command int) bool {
+	return slices.ContainsFunc(r.findings, func(f Finding) bool { return f.Level >= Stop && f.Command == command })
+}

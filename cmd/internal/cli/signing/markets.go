@@ -1,0 +1,114 @@
+package signing
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+)
+
+// marketChanges lists the parameters that change. A command has all of them, and a changed one is hard to find.
+func (r *reviewer) marketChanges(ctx context.Context) error {
+	for _, b := range bodies[fsm.SetMarket](r) {
+		m, err := review.ReadMarket(ctx, r.Node, r.Words, b.Market.Market)
+		if err != nil {
+			return err
+		}
+		if m.Exists {
+			r.note(cmp.Or(m.Changes(b.Market, b.ActivationEpoch), "This command changes nothing: the market has these parameters already.\n"))
+		}
+	}
+	return nil
+}
+
+func (r *reviewer) marketRollbacks(ctx context.Context) error {
+	for _, b := range bodies[fsm.RollbackMarket](r) {
+		m, err := review.ReadMarket(ctx, r.Node, r.Words, b.Market)
+		if err != nil {
+			return err
+		}
+		if m.Exists {
+			r.note(cmp.Or(m.Rollback(b.ActivationEpoch), "The cluster will refuse this command: this change can no longer be rolled back.\n"))
+		}
+	}
+	return nil
+}
+
+// newMeters states the sizes of new meters. Their ids stay out, since the description has them.
+func (r *reviewer) newMeters(ctx context.Context) error {
+	var list []fsm.MeterChange
+	for _, b := range bodies[fsm.RegisterMeters](r) {
+		for _, m := range b.Meters {
+			list = append(list, fsm.MeterChange{Market: &b.Market, Provider: &m.Provider, Payer: &m.Payer, Capacity: &m.Capacity, Decimals: &m.Decimals, CountsFrom: &m.CountsFrom})
+		}
+	}
+	k, err := review.CompareMeters(ctx, r.Node, r.money(), r.Words.Verbose, nil)
+	if err != nil {
+		return err
+	}
+	r.note(k.Text(list))
+	return nil
+}
+
+// meterChanges lists the terms that change. It also gives the words the units of the markets.
+func (r *reviewer) meterChanges(ctx context.Context) error {
+	var list []fsm.MeterChange
+	for _, b := range bodies[fsm.SetMeters](r) {
+		list = append(list, b.Meters...)
+	}
+	k, err := review.CompareMeters(ctx, r.Node, r.money(), r.Words.Verbose, list)
+	if err != nil {
+		return err
+	}
+	r.Words.Units = k.Units
+	r.note(k.Text(list))
+	return nil
+}
+
+func (r *reviewer) rebases(ctx context.Context) error {
+	for _, b := range bodies[fsm.RebaseMeter](r) {
+		k, err := review.CompareMeters(ctx, r.Node, r.money(), r.Words.Verbose, []fsm.MeterChange{{Meter: b.Meter}})
+		if err != nil {
+			return err
+		}
+		r.note(k.Rebase(b))
+	}
+	return nil
+}
+
+// note records a paragraph, unless it is empty.
+func (r *reviewer) note(paragraph string) {
+	if paragraph != "" {
+		r.add(Note, "%s", paragraph)
+	}
+}
+
+// decisions describes the disputes that the commands decide, since these have only their numbers.
+func (r *reviewer) decisions(ctx context.Context) error {
+	if _, err := r.readMarkets(ctx); err != nil {
+		return err
+	}
+	for _, b := range bodies[fsm.Resolve](r) {
+		for _, decision := range b.Resolutions {
+			d, err := client.Read(ctx, r.Node, api.GetDispute.Of(b.Market, decision.Dispute), nil)
+			if err != nil {
+				return err
+			}
+			quantity := func(n uint64) string {
+				return unit.ForPeople(unit.Plain(n, d.Decimals), cmp.Or(r.Words.Units[b.Market], "units"))
+			}
+			text := fmt.Sprintf("%s/%d, meter %s of %s: %s disputes %s for %s, and is right about %s.", b.Market, decision.Dispute, d.Meter, d.Provider, d.Opener,
+				quantity(uint64(d.Units)), r.money().Amount(d.Gross), quantity(decision.Upheld))
+			if d.Note != "" {
+				text += fmt.Sprintf(" The opener says: %+q.", d.Note)
+			}
+			r.remark("%s", text)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,257 @@
+package signing
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/decimal"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// guardPayouts checks the rows of all payouts together, since they share the money of their accounts.
+func (r *reviewer) guardPayouts(ctx context.Context) error {
+	type place struct{ command, position int }
+	var all []fsm.PayoutRow
+	var places []place
+	for i, b := range bodies[fsm.Payout](r) {
+		if r.isLogged(ctx, i) { // The books have its payments already, and sending it again only gives its outcome.
+			continue
+		}
+		for at, row := range words.PayoutRows(b) {
+			all, places = append(all, row), append(places, place{i, at})
+		}
+	}
+	books, err := payouts.ReadBooks(ctx, r.Node, r.money(), all)
+	if err != nil {
+		return err
+	}
+	if _, readsAll := books.Accounts[string(treasury.Treasury)]; !readsAll {
+		return errors.New("this key does not read all accounts")
+	}
+	for _, found := range books.Check(all) {
+		f := Finding{Level: Caution, Text: found.String()}
+		switch {
+		case found.New:
+			f.Level = Note
+		case found.Holds && r.Goal >= ToCheck && !r.losesOnlyRow(places[found.Row].command, places[found.Row].position):
+			f.Level, f.Command = Hold, places[found.Row].command
+		}
+		r.findings = append(r.findings, f)
+	}
+	return nil
+}
+
+// isLogged reports whether the cluster has decided a command.
+func (r *reviewer) isLogged(ctx context.Context, command int) bool {
+	if r.Author {
+		return false
+	}
+	outcome, _ := r.Node.Outcome(ctx, r.Commands[command].Identity()) // without an answer, the guard runs
+	return outcome.ID != ""
+}
+
+// losesOnlyRow reports whether two nodes would refuse a row of a list by itself. It then need not stop the other rows.
+func (r *reviewer) losesOnlyRow(command, position int) bool {
+	if command >= len(r.tried) || !r.tried[command].Confirmed {
+		return false
+	}
+	return slices.ContainsFunc(r.tried[command].Now.Rows, func(row api.RefusedRow) bool { return row.Position == position })
+}
+
+// spendingOf returns the references, accounts and amounts of a debit or a payout.
+func spendingOf(c *fsm.Command) []fsm.PayoutRow {
+	switch b := c.Body().(type) {
+	case *fsm.Debit:
+		return []fsm.PayoutRow{{Reference: b.Reference, PaymentTerms: fsm.PaymentTerms{Account: b.Account, Amount: b.Amount}}}
+	case *fsm.Payout:
+		return words.PayoutRows(b)
+	}
+	return nil
+}
+
+// takenReferences finds other commands that wait with a reference of a debit, or of a payout without a request. Only one of them can
+// count. That stops the author of a lone payment, who may have typed it twice.
+func (r *reviewer) takenReferences(ctx context.Context) error {
+	own := map[string]bool{}
+	for _, one := range r.list {
+		for _, row := range spendingOf(one) {
+			own[payouts.Normal(row.Reference)] = row.IsUnrequested()
+		}
+	}
+	level := Caution
+	if b, is := r.list[0].Body().(*fsm.Payout); r.Author && r.Goal >= ToCheck && (!is || len(b.Payouts) == 0) {
+		level = Hold
+	}
+	check := func(other *fsm.Command, cause, next string) {
+		list := spendingOf(other)
+		if at := slices.IndexFunc(list, func(row fsm.PayoutRow) bool { return own[payouts.Normal(row.Reference)] }); at >= 0 && !r.has(other) {
+			id, row := other.Identity().String()[:12], list[at]
+			r.add(level, "%s: %s from %+q, with the reference %+q. %s",
+				fmt.Sprintf(cause, id), r.money().Amount(row.Amount.String()), row.Account, row.Reference, fmt.Sprintf(next, phrase.Quote(id)))
+		}
+	}
+	for _, other := range Waiting(r.admins) {
+		check(other, "it replaces the waiting command %s, which then never takes effect",
+			"If that one is right, wait for it. Otherwise stop it first: tallyvault command veto %s --reason TEXT")
+	}
+	for _, other := range r.otherPosted(ctx) {
+		check(other, "the reference counts once, and the posted command %s has it",
+			"If that one is right: tallyvault command approve %s. Otherwise its signers take it back: tallyvault command decline %[1]s --reason TEXT")
+	}
+	return nil
+}
+
+// payoutUnder returns the payout or debit that the books have under a reference.
+func (r *reviewer) payoutUnder(ctx context.Context, reference string) (w api.Withdrawal, found bool, err error) {
+	reference = payouts.Normal(reference)
+	used, err := client.Read(ctx, r.Node, api.GetPayouts, url.Values{"reference": {cmp.Or(reference, "-")}, "limit": {"1"}})
+	if err != nil || len(used.Payouts) == 0 || used.Payouts[0].Reference != reference {
+		return w, false, err
+	}
+	return used.Payouts[0].Withdrawal, true, nil
+}
+
+// usedReference names the record that has the reference of a refused debit or payout.
+func (r *reviewer) usedReference(ctx context.Context, c *fsm.Command) string {
+	reference := spendingOf(c)[0].Reference
+	w, found, _ := r.payoutUnder(ctx, reference) // the refusal has words of its own
+	if !found {
+		return ""
+	}
+	return fmt.Sprintf("the reference %q is used: %s from %s, %s since %s. If this is the same money, it is recorded already. Only other money gets a reference of its own.",
+		reference, r.money().Amount(w.Amount), w.Account, w.State, words.Time(w.Changed.At))
+}
+
+// debits names the balance of each account, a loss that the treasury takes over, and the deposit that a reversal names.
+func (r *reviewer) debits(ctx context.Context) error {
+	accounts, err := client.ReadAll(ctx, r.Node, api.GetAccounts, nil)
+	if err != nil {
+		return err
+	}
+	for i, b := range bodies[fsm.Debit](r) {
+		if err := r.balanceAfter(accounts, b); err != nil {
+			return err
+		}
+		w, found, err := r.payoutUnder(ctx, b.Reference)
+		if err != nil {
+			return err
+		}
+		if found && w.State == api.StateOwed && w.Account != b.Account && r.refusalOf(i) == nil {
+			r.add(Note, "%s owes this amount under this reference. The treasury bears the loss instead.", w.Account)
+		}
+		if err := r.reversedDeposit(ctx, b); err != nil {
+			return err
+		}
+	}
+	return r.takenReferences(ctx)
+}
+
+func (r *reviewer) balanceAfter(accounts []api.Account, b *fsm.Debit) error {
+	at := slices.IndexFunc(accounts, func(a api.Account) bool { return a.Account == b.Account })
+	if at < 0 {
+		r.add(Caution, "the ledger has no account %+q.", b.Account)
+		return nil
+	}
+	balance, err := decimal.Amount(accounts[at].Balance)
+	switch before := r.money().Amount(balance.String()); {
+	case err != nil:
+		return err
+	case balance.Cmp(b.Amount) < 0:
+		r.add(Note, "%s has only %s, so it OWES the whole amount until it has that much.", b.Account, before)
+	default:
+		r.add(Note, "%s has %s before, and %s after.", b.Account, before, r.money().Amount(balance.Sub(b.Amount).String()))
+	}
+	return nil
+}
+
+func (r *reviewer) reversedDeposit(ctx context.Context, b *fsm.Debit) error {
+	if !payouts.IsCorrection(b.Reference) {
+		return nil
+	}
+	found, err := client.Read(ctx, r.Node, api.GetDeposits, url.Values{"reference": {cmp.Or(b.Reference[len(payouts.ReturnOf):], "-")}})
+	for _, d := range found.Deposits {
+		if d.Account == b.Account && d.Amount == b.Amount.String() {
+			r.add(Note, "It reverses this deposit: %s.", DepositWords(d, r.money()))
+		} else {
+			r.add(Caution, "it has ANOTHER account or amount than the deposit that it names: %s.", DepositWords(d, r.money()))
+		}
+	}
+	return err
+}
+
+// DepositWords describes the record of a deposit.
+func DepositWords(d api.Deposit, money phrase.Money) string {
+	return fmt.Sprintf("receipt %d of %s has %s for %s, with the reference %q", d.Leaf, words.Time(d.At), money.Amount(d.Amount), d.Account, d.Reference)
+}
+
+// recallable returns the withdrawals that are requested or failed, by their ids.
+func (r *reviewer) recallable(ctx context.Context) (map[string]api.Withdrawal, error) {
+	list, err := client.ReadAll(ctx, r.Node, api.GetWithdrawals, url.Values{"state": {"requested,failed"}})
+	open := map[string]api.Withdrawal{}
+	for _, w := range list {
+		open[w.ID] = w
+	}
+	return open, err
+}
+
+// recalls describes the withdrawals, of which the commands have only the ids.
+func (r *reviewer) recalls(ctx context.Context) error {
+	open, err := r.recallable(ctx)
+	for _, b := range bodies[fsm.Recall](r) {
+		for _, id := range b.Withdrawals {
+			if w, is := open[fsm.Identity(id).String()]; is {
+				r.add(Note, "Withdrawal %.12s is %s: %s.", w.ID, payouts.State(w), payouts.Describe(w, r.money()))
+			}
+		}
+	}
+	return err
+}
+
+// closedWithdrawal names the withdrawal for which a recall is refused. A debit or a lost payout that is owed has an id
+// like a withdrawal, but no money is reserved.
+func (r *reviewer) closedWithdrawal(ctx context.Context, c *fsm.Command) string {
+	open, err := r.recallable(ctx)
+	ids := words.Each(c.Body().(*fsm.Recall).Withdrawals, func(id [32]byte) string { return fsm.Identity(id).String() })
+	closed := slices.IndexFunc(ids, func(id string) bool { return open[id].ID == "" })
+	if err != nil || closed < 0 {
+		return ""
+	}
+	owed, _ := client.ReadAll(ctx, r.Node, api.GetOwedPayouts, nil) // the last text is true without them
+	for _, w := range owed {
+		if w.ID == ids[closed] {
+			return fmt.Sprintf("%.12s is no withdrawal: %s owes %s under the reference %q. A debit or a lost payout cannot be recalled. "+
+				"To end it, see runbooks/recover-committee.md#a-lost-payout-is-owed", w.ID, w.Account, r.money().Amount(w.Amount), w.Reference)
+		}
+	}
+	return fmt.Sprintf("withdrawal %.12s is neither requested nor failed. One that is sent can be recalled after the bank's answer is recorded as failed. "+
+		"See tallyvault explain %s", ids[closed], phrase.Quote(ids[closed]))
+}
+
+// budgets warns of a destination that may be misspelt: the cluster accepts it, and the budget then limits nothing.
+func (r *reviewer) budgets(ctx context.Context) error {
+	accounts, err := client.ReadAll(ctx, r.Node, api.GetAccounts, nil)
+	if err != nil {
+		return err
+	}
+	payees, err := client.ReadAll(ctx, r.Node, api.GetPayees, nil)
+	if err != nil {
+		return err
+	}
+	known := append(words.Each(accounts, func(a api.Account) string { return a.Account }), words.Each(payees, func(p api.Payee) string { return p.Account })...)
+	for _, b := range bodies[fsm.SetBudget](r) {
+		if b.Destination != "" && b.Epochs > 0 && !slices.Contains(known, b.Destination) {
+			r.add(Caution, "%+q is not registered, so this budget limits no payment yet. Check the spelling.", b.Destination)
+		}
+	}
+	return nil
+}

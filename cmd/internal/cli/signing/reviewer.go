@@ -1,0 +1,218 @@
+package signing
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
+)
+
+// A Goal is the place to which a run takes its commands.
+type Goal int
+
+// The goals.
+const (
+	ToRead   Goal = iota // somebody reads posted or waiting commands
+	ToFile               // they are only written
+	ToCheck              // the person wants to know whether they would pass
+	ToPost               // they go to the inboxes, and take effect if they have enough signatures
+	ToSubmit             // they take effect at once
+)
+
+// A Request is commands of one kind, and the circumstances of their review.
+type Request struct {
+	Commands []envelope.Envelope
+	// Earlier are the commands of the same run that are meant to take effect before.
+	Earlier []envelope.Envelope
+	Goal    Goal
+	// Keys are those that sign in this run.
+	Keys []envelope.KeyID
+	// Author means that this run has built the commands.
+	Author bool
+	// OwnAnswer means that a program needs the cluster's own refusal, so none is predicted for commands that take effect at once.
+	OwnAnswer bool
+	// RulesInactive means that the commands wait for a protocol version, so a trial would say nothing about them.
+	RulesInactive bool
+
+	Words words.Describer // its genesis may be nil
+	Node  *client.Client  // may be nil
+}
+
+// A Report is the result of a review.
+type Report struct {
+	Findings []Finding // those below [Stop]
+	// InForce has the values that the commands replace, according to a node.
+	InForce string
+	// Words describes the commands, with the names and units that a node has stated.
+	Words words.Describer
+	// Last means that the commands take effect with this run.
+	Last bool
+	// Record is the result of [FindRecord].
+	Record string
+}
+
+// A reviewer has the state of one review.
+type reviewer struct {
+	Request
+	list []*fsm.Command
+	row  row
+	last bool
+
+	unasked error          // why Node is nil
+	admins  api.AdminRules // zero if the node is of a release with only rules 1
+	tried   []client.Tried // one for each of the first commands, or none
+	untried error          // why tried is empty although a trial was due
+
+	posted   iter.Seq2[client.Pending, *fsm.Command] // nil until the inboxes are read
+	misnamed map[int]bool                            // the commands whose refusal a finding about a name explains
+	findings []Finding
+	remarks  string // on the values in force
+}
+
+var (
+	errNotAsked = errors.New("no node was asked")
+	errNoAnswer = errors.New("no node told what it has")
+)
+
+// newReviewer parses the commands, and reads the rules of the admins.
+func newReviewer(ctx context.Context, q Request) (*reviewer, error) {
+	r := &reviewer{Request: q, unasked: errNotAsked}
+	for _, e := range q.Commands {
+		one, err := command.Parse(e)
+		if err != nil {
+			return nil, err
+		}
+		if err := command.Check(e); err != nil {
+			return nil, err
+		}
+		r.list = append(r.list, one)
+	}
+	r.row = rows[r.list[0].Type]
+	if r.Node != nil {
+		admins, err := ReadAdminRules(ctx, r.Node)
+		if err != nil && r.mustGuard() {
+			return nil, fmt.Errorf("comparing the payments with the books: %w", err)
+		}
+		r.admins, r.unasked = admins, nil
+		if err != nil {
+			r.Node, r.unasked = nil, errNoAnswer
+		}
+	}
+	r.Words.Threshold, r.Words.Waiting = r.admins.Threshold, r.admins.Waiting
+	r.last = r.Goal == ToSubmit || r.Goal == ToPost && r.hasEnoughSignatures()
+	return r, nil
+}
+
+func (r *reviewer) hasEnoughSignatures() bool {
+	g := r.Words.Genesis
+	return g != nil && len(r.Commands[0].Signatures)+len(r.Keys) >= int(cmp.Or(r.admins.Threshold, g.AdminThreshold))
+}
+
+// mustGuard reports whether the run signs and sends commands that have a guard. It must not go on without the books.
+func (r *reviewer) mustGuard() bool { return r.row.guard != nil && len(r.Keys) > 0 && r.Goal >= ToPost }
+
+// Check reviews commands before a signature. Its error is a [*Doomed] if nobody should sign them; the report then has
+// the other findings.
+func Check(ctx context.Context, q Request) (Report, error) {
+	r, err := newReviewer(ctx, q)
+	if err != nil {
+		return Report{}, err
+	}
+	predicts := r.Goal != ToRead && (!r.last || !r.OwnAnswer)
+	if predicts && !r.checkForm() {
+		return r.report()
+	}
+	r.try(ctx)
+	if err := r.guard(ctx); err != nil {
+		return Report{}, err
+	}
+	if predicts {
+		r.checkNames(ctx)
+		r.judgeTrial(ctx)
+	}
+	r.compare(ctx)
+	report, err := r.report()
+	if err != nil {
+		return report, err
+	}
+	report.InForce = r.changes(ctx) + r.remarks + r.notTried() + r.delay()
+	report.Words = r.Words // the changes have read the units
+	return report, nil
+}
+
+// Guard reviews commands that are signed already. Only a guard stops them: the cluster's refusal costs nothing.
+func Guard(ctx context.Context, q Request) (Report, error) {
+	r, err := newReviewer(ctx, q)
+	if err != nil {
+		return Report{}, err
+	}
+	r.try(ctx)
+	if err := r.guard(ctx); err != nil {
+		return Report{}, err
+	}
+	return r.report()
+}
+
+// guard runs the guard of the row.
+func (r *reviewer) guard(ctx context.Context) error {
+	if r.row.guard == nil {
+		return nil
+	}
+	err := r.unasked
+	if err == nil {
+		err = r.row.guard(r, ctx)
+	}
+	if err != nil && r.Node != nil && r.mustGuard() {
+		return fmt.Errorf("comparing the payments with the books: %w", err)
+	}
+	if err != nil {
+		r.add(Note, "NOT COMPARED with the books: %s. Check the accounts yourself.", words.Reason(err))
+	}
+	return nil
+}
+
+// compare collects the cautions of the row.
+func (r *reviewer) compare(ctx context.Context) {
+	if r.row.cautions == nil {
+		return
+	}
+	err := r.unasked
+	if err == nil {
+		err = r.row.cautions(r, ctx)
+	}
+	if err != nil && r.row.unread != "" {
+		r.add(Note, "%s", r.row.unread)
+	}
+}
+
+func (r *reviewer) report() (Report, error) {
+	report, doomed := Report{Last: r.last}, &Doomed{Name: r.list[0].Name()}
+	for _, f := range r.findings {
+		if f.Level >= Stop {
+			doomed.Reasons = append(doomed.Reasons, f)
+		} else {
+			report.Findings = append(report.Findings, f)
+		}
+	}
+	if len(doomed.Reasons) > 0 {
+		return report, doomed
+	}
+	return report, nil
+}
+
+// bodies returns the payloads of the commands, which have the type B.
+func bodies[B any](r *reviewer) []*B {
+	return words.Each(r.list, func(one *fsm.Command) *B { return one.Body().(*B) })
+}
+
+// money returns how the cluster writes amounts.
+func (r *reviewer) money() phrase.Money { return r.Words.ClusterMoney() }

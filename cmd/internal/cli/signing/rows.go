@@ -1,0 +1,156 @@
+package signing
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
+)
+
+// A row has all that the review knows about one kind of command, beyond its form and the trial. Each part is optional.
+type row struct {
+	// names returns the things that a payload needs or registers.
+	names func(body any) []mention
+	// replaces returns the objects that a payload replaces.
+	replaces func(body any) []object
+	// inForce returns payloads that would set the present values of such objects, for the table of changes.
+	inForce func(*reviewer, context.Context) ([]any, error)
+
+	// guard finds obstacles for which money would be lost although the cluster accepts the commands. It must work with
+	// nodes that have no trial, and also runs for commands that are signed already.
+	guard func(*reviewer, context.Context) error
+	// cautions finds what else a signer must know. unread is the note for a signer without an answer of a node.
+	cautions func(*reviewer, context.Context) error
+	unread   string
+
+	// cause explains the trial's refusal of a command better than its code does, or returns "".
+	cause func(*reviewer, context.Context, *fsm.Command) string
+	// record describes the cluster's record that has the form of the only command, or returns "".
+	record func(*reviewer, context.Context) string
+
+	// describedByNode means that the words of a command with one signature need a node.
+	describedByNode bool
+	// triesFirstOnly means that a later command can pass only some time after the first.
+	triesFirstOnly bool
+}
+
+// Notes for a signer whose cautions could not be read.
+const (
+	unreadParameters = "The parameters in force could not be read from the cluster. Compare all of them yourself."
+	unreadBooks      = "NOT COMPARED with the books. Check the accounts yourself."
+	unreadDisputes   = "NOT ALL disputes were read, so check them with tallyvault dispute show."
+)
+
+// rows has a row for each command. An empty one states that the form and the trial are all there is to check.
+var rows = map[fsm.Type]row{
+	// Readings, votes and disputes.
+	fsm.TypeSubmitReading: {}, fsm.TypeSubmitReadings: {}, fsm.TypeAttest: {}, fsm.TypeSettle: {}, fsm.TypeDispute: {}, fsm.TypeAgree: {},
+	fsm.TypeResolve: {
+		names:    of(func(b *fsm.Resolve) []mention { return needs(kindMarket, b.Market) }),
+		cautions: (*reviewer).decisions, unread: unreadDisputes,
+	},
+
+	// Markets, meters and agreements.
+	fsm.TypeSetMarket: {
+		replaces: of(func(b *fsm.SetMarket) []object { return named("market", b.Market.Market) }),
+		cautions: (*reviewer).marketChanges, unread: unreadParameters,
+	},
+	fsm.TypeRollbackMarket: {
+		names:    of(func(b *fsm.RollbackMarket) []mention { return needs(kindMarket, b.Market) }),
+		cautions: (*reviewer).marketRollbacks, unread: unreadParameters,
+	},
+	fsm.TypeSetOracleWeight: {names: of(namesOfWeight), replaces: of(objectsOfWeight), inForce: (*reviewer).weights},
+	fsm.TypeRegisterMeters:  {names: of(namesOfNewMeters), cautions: (*reviewer).newMeters, record: (*reviewer).recordOfMeters},
+	fsm.TypeSetMeters: {
+		names: of(namesOfMeterChanges), replaces: of(objectsOfMeters),
+		cautions: (*reviewer).meterChanges, unread: unreadParameters,
+	},
+	fsm.TypeRebaseMeter: {
+		names:    of(func(b *fsm.RebaseMeter) []mention { return needs(kindMeter, b.Meter) }),
+		cautions: (*reviewer).rebases, unread: unreadParameters,
+	},
+	fsm.TypeSetAgreement: {
+		names: of(namesOfAgreement), inForce: (*reviewer).agreements,
+		replaces: of(func(b *fsm.SetAgreement) []object { return named("agreement", b.Payer+"/"+b.Provider) }),
+	},
+
+	// Principals and their keys.
+	fsm.TypeRotateKey: {}, fsm.TypeRevokeKey: {}, fsm.TypeRevokePrincipalKey: {},
+	fsm.TypeRegisterPrincipal: {names: of(namesOfPrincipal)},
+	fsm.TypeRegisterKey:       {names: of(func(b *fsm.RegisterKey) []mention { return needs(kindPrincipal, b.Principal) })},
+	fsm.TypeSetProvider:       {names: of(func(b *fsm.SetProvider) []mention { return needs(genesis.RoleProvider, b.Provider) })},
+	fsm.TypeSetDisplayName:    {names: of(namesOfDisplayName)},
+	fsm.TypeRevokePrincipal: {
+		names:    of(func(b *fsm.RevokePrincipal) []mention { return needs(kindPrincipal, b.Principal) }),
+		cautions: (*reviewer).allAdminsNeeded, cause: (*reviewer).tooFewAdmins,
+	},
+	fsm.TypeSetAdminRules: {
+		replaces: theOnlyObject, inForce: (*reviewer).adminRules,
+		cautions: (*reviewer).allAdminsNeeded, cause: (*reviewer).tooFewAdmins,
+	},
+
+	// Disbursements and their rules.
+	fsm.TypeOpen: {}, fsm.TypeCancel: {}, fsm.TypeVote: {}, fsm.TypeQueue: {}, fsm.TypeExecute: {},
+	fsm.TypePause: {}, fsm.TypeUnpause: {}, fsm.TypeRollback: {}, fsm.TypeSetAsset: {},
+	fsm.TypeVeto:        {describedByNode: true},
+	fsm.TypePropose:     {names: of(func(b *fsm.Propose) []mention { return recipient(b.Destination) })},
+	fsm.TypeAmend:       {names: of(func(b *fsm.Amend) []mention { return recipient(b.Destination) })},
+	fsm.TypeSetTreasury: {replaces: theOnlyObject, inForce: (*reviewer).treasuryRules},
+	fsm.TypeSetHouse: {
+		names: of(namesOfHouse), inForce: (*reviewer).houses, cautions: (*reviewer).keylessMembers,
+		replaces: of(func(b *fsm.SetHouse) []object { return named("house", b.House.House) }),
+	},
+	fsm.TypeSetBudget: {
+		inForce: (*reviewer).budgetsInForce, cautions: (*reviewer).budgets, unread: unreadBooks,
+		replaces: of(func(b *fsm.SetBudget) []object { return named("destination", cmp.Or(b.Destination, "all")) }),
+	},
+	fsm.TypeSetPayee: {inForce: (*reviewer).payees, replaces: of(func(b *fsm.SetPayee) []object { return named("payee", b.Payee) })},
+
+	// Money that enters or leaves.
+	fsm.TypeWithdraw: {}, fsm.TypeCancelWithdrawal: {}, fsm.TypeRecordPayout: {},
+	fsm.TypeDeposit: {names: of(namesOfDeposit), record: (*reviewer).recordOfDeposit},
+	fsm.TypePayout:  {guard: (*reviewer).guardPayouts, cautions: (*reviewer).takenReferences, cause: (*reviewer).usedReference},
+	fsm.TypeRecall:  {cautions: (*reviewer).recalls, unread: unreadBooks, cause: (*reviewer).closedWithdrawal},
+	fsm.TypeDebit: {
+		names:    of(func(b *fsm.Debit) []mention { return owner(b.Account) }),
+		cautions: (*reviewer).debits, unread: unreadBooks, cause: (*reviewer).usedReference,
+	},
+	fsm.TypeSetAccount: {
+		names:    of(func(b *fsm.SetAccount) []mention { return needs(kindPrincipal, b.Principal) }),
+		replaces: of(objectsOfAccount), inForce: (*reviewer).accounts, cautions: (*reviewer).sharedAccounts,
+	},
+
+	// The committee.
+	fsm.TypeReplaceNode: {}, fsm.TypeCancelReplacement: {}, fsm.TypeAddNodes: {}, fsm.TypeRemoveNodes: {}, fsm.TypeSetWitnesses: {},
+	fsm.TypeRaiseRules: {cause: (*reviewer).skippedRules, triesFirstOnly: true},
+}
+
+// of adapts a function for the payload of one command to a row.
+func of[B, T any](f func(*B) T) func(any) T {
+	return func(body any) T { return f(body.(*B)) }
+}
+
+// A Demand says how much the review of a command depends on a node.
+type Demand int
+
+// The demands, from the lowest.
+const (
+	NoNode       Demand = iota
+	AsksNode            // a node adds checks
+	ComparesMuch        // without a node, the signer misses facts of the books or the markets
+	Guarded             // without a node, money could be lost
+)
+
+// DemandOf returns the demand of a command.
+func DemandOf(c *fsm.Command) Demand {
+	switch r := rows[c.Type]; {
+	case r.guard != nil:
+		return Guarded
+	case r.unread != "":
+		return ComparesMuch
+	case c.ThresholdHeader() != nil || r.names != nil || r.describedByNode:
+		return AsksNode
+	}
+	return NoNode
+}
