@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	treasurycmd "github.com/tallyvault/tallyvault/cmd/internal/cli/treasury"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -149,12 +150,12 @@ func fetchAccounts(ctx context.Context, _ *cli.Context, node *client.Client) ([]
 	if err != nil {
 		return nil, err
 	}
-	rules, err := signing.ReadAdminRules(ctx, node)
+	rules, err := review.ReadAdminRules(ctx, node)
 	if err != nil {
 		return nil, err
 	}
 	changes := map[string]*change{}
-	for i, parsed := range signing.Waiting(rules) {
+	for i, parsed := range review.Waiting(rules) {
 		if b, is := parsed.Body().(*fsm.SetAccount); is {
 			changes[b.Principal] = &change{b.Address, rules.Waiting[i].ID, rules.Waiting[i].DueAt}
 		}

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
-	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -59,7 +59,7 @@ func (s *state) read(ctx context.Context, node *client.Client, posted bool) erro
 	markets, noMarkets := shell.FetchMarkets(ctx, node)
 	accounts, noAccounts := fetchAccounts(ctx, nil, node)
 	agreements, noAgreements := fetchAgreements(ctx, node, nil)
-	rules, noRules := signing.ReadAdminRules(ctx, node)
+	rules, noRules := review.ReadAdminRules(ctx, node)
 	if err := cmp.Or(noMarkets, noAccounts, noAgreements, noRules); err != nil {
 		return err
 	}
@@ -74,7 +74,7 @@ func (s *state) read(ctx context.Context, node *client.Client, posted bool) erro
 		s.accounts[a.Principal] = a
 	}
 	for _, a := range agreements {
-		if s.agreements[a.Name()], err = signing.NextVersion(a); err != nil {
+		if s.agreements[a.Name()], err = review.NextVersion(a); err != nil {
 			return err
 		}
 		if s.used[a.Name()], err = decimal.Amount(a.Used); err != nil {
@@ -88,7 +88,7 @@ func (s *state) read(ctx context.Context, node *client.Client, posted bool) erro
 }
 
 func (s *state) readPosted(ctx context.Context) {
-	for _, parsed := range signing.Viable(ctx, s.node) {
+	for _, parsed := range review.Viable(ctx, s.node) {
 		*parsed.ThresholdHeader() = fsm.ThresholdHeader{}
 		s.posted[encode(parsed.Body())] = true
 		if b, is := parsed.Body().(*fsm.RegisterPrincipal); is {

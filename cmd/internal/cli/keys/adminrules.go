@@ -13,6 +13,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -66,7 +67,7 @@ func readAdminRules(ctx context.Context, c *cli.Context, node *client.Client) (a
 	if err != nil {
 		return api.AdminRules{}, err
 	}
-	rules, err := signing.ReadAdminRules(ctx, node)
+	rules, err := review.ReadAdminRules(ctx, node)
 	if err != nil {
 		return rules, fmt.Errorf("requesting the rules of the admins: %w", err)
 	}

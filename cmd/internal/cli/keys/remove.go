@@ -13,6 +13,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -117,8 +118,8 @@ func (r *removal) planHouses(ctx context.Context, c *cli.Context, node *client.C
 // checkPosted refuses while a posted command removes an admin or changes one of the houses. Each set_house names all
 // members, so the later one would undo the other. The leaver's own commands cannot hold up her removal.
 func (r *removal) checkPosted(ctx context.Context, node *client.Client) error {
-	rules, err := signing.ReadAdminRules(ctx, node)
-	for p, parsed := range signing.Posted(ctx, node) {
+	rules, err := review.ReadAdminRules(ctx, node)
+	for p, parsed := range review.Posted(ctx, node) {
 		var effect string
 		switch b := parsed.Body().(type) {
 		case *fsm.RevokePrincipal:
@@ -130,7 +131,7 @@ func (r *removal) checkPosted(ctx context.Context, node *client.Client) error {
 				effect = "changes the house " + b.House.House
 			}
 		}
-		if id := signing.ShortID(p.Command); effect != "" && !slices.Equal(p.Signers, []string{r.name}) {
+		if id := review.ShortID(p.Command); effect != "" && !slices.Equal(p.Signers, []string{r.name}) {
 			return shell.WithAdvice(fmt.Errorf("the posted command %s %s, and must be decided first", id, effect),
 				"Nothing was signed. Have it approved, or declined by its signers: tallyvault command show %s. To end a key at once: tallyvault key revoke KEY --post.", phrase.Quote(id))
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -138,12 +139,12 @@ func (l meterList) named(err error) error {
 // send signs and sends commands. If the cluster would refuse rows, it names their lines. meterAt returns the id in a row.
 func (l meterList) send(c *cli.Context, name string, n int, build func(i int, h fsm.ThresholdHeader) any, meterAt func(command, row int) string) error {
 	err := signing.RunSeveral(c, name, n, build)
-	d, is := errors.AsType[*signing.Doomed](err)
+	d, is := errors.AsType[*review.Doomed](err)
 	if !is || l.path == "" {
 		return err
 	}
 	ids := l.ids()
-	return shell.WithAdvice(l.named(errors.New(d.List(func(r signing.Finding) string {
+	return shell.WithAdvice(l.named(errors.New(d.List(func(r review.Finding) string {
 		id := meterAt(r.Command, r.Row-1)
 		if at := slices.Index(ids, id); at >= 0 {
 			return fmt.Sprint("line ", l.rows[at].line)

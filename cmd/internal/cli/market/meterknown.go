@@ -10,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -32,7 +33,7 @@ func withoutKnown(c *cli.Context, meters []fsm.MeterRow, from int64) (rest []fsm
 	}
 	rest = slices.Clone(meters)
 	_ = importer.AskOnce(c, func(ctx context.Context, node *client.Client) error { // the signature reports a failure
-		registered, warnings := signing.RegisteredMeters(ctx, node, c.String("market"), meters)
+		registered, warnings := review.RegisteredMeters(ctx, node, c.String("market"), meters)
 		for _, warning := range warnings {
 			shell.PrintMessage(c, "%s\n", warning)
 		}
@@ -81,7 +82,7 @@ func postedMeters(ctx context.Context, c *cli.Context, node *client.Client) (row
 		return nil, nil
 	}
 	rows = map[string]postedMeter{}
-	for p, parsed := range signing.Viable(ctx, node) {
+	for p, parsed := range review.Viable(ctx, node) {
 		b, is := parsed.Body().(*fsm.RegisterMeters)
 		if !is || b.Market != c.String("market") || len(c.StringSlice("key")) >= p.Required {
 			continue
@@ -124,7 +125,7 @@ func posted[Body any](ctx context.Context, c *cli.Context, node *client.Client) 
 	if signing.ModeOf(c).Submit {
 		return nil
 	}
-	for _, parsed := range signing.Viable(ctx, node) {
+	for _, parsed := range review.Viable(ctx, node) {
 		if b, is := parsed.Body().(*Body); is {
 			list = append(list, b)
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -76,15 +77,15 @@ func commandApprove(c *cli.Context) error {
 		var status error
 		for _, group := range batchesOf(named) {
 			err := approve(c, in, group)
-			doomed, isDoomed := errors.AsType[*Doomed](err)
+			doomed, isDoomed := errors.AsType[*review.Doomed](err)
 			switch {
 			case isDoomed:
-				id := ShortID(group[doomed.Reasons[0].Command].Command)
+				id := review.ShortID(group[doomed.Reasons[0].Command].Command)
 				shell.PrintMessage(c, "NOT approved: %s: %v\n  If it cannot be mended, decline it: tallyvault command decline %s --reason TEXT\n", id, doomed, phrase.Quote(id))
 				status = shell.ExitStatus(shell.ExitRefused)
 			case c.Bool("all") && errors.Is(err, shell.ErrDeclined):
 				for _, p := range group {
-					shell.PrintMessage(c, "Left out %s.\n", ShortID(p.Command))
+					shell.PrintMessage(c, "Left out %s.\n", review.ShortID(p.Command))
 				}
 			case err != nil:
 				return err
@@ -119,7 +120,7 @@ func approve(c *cli.Context, in client.Inbox, group []client.Pending) error {
 	}
 	for _, p := range group {
 		if p.DeclinedBy(in.Reader) {
-			return shell.WithAdvice(fmt.Errorf("you have declined %s %s, which is final", CommandName(p.Command), ShortID(p.Command)), "If you have changed your mind, post a new command with the same content.")
+			return shell.WithAdvice(fmt.Errorf("you have declined %s %s, which is final", CommandName(p.Command), review.ShortID(p.Command)), "If you have changed your mind, post a new command with the same content.")
 		}
 	}
 	if len(group) > 1 && c.IsSet("out") {
@@ -127,7 +128,7 @@ func approve(c *cli.Context, in client.Inbox, group []client.Pending) error {
 	}
 	for _, p := range group {
 		for _, d := range p.Declined {
-			shell.PrintMessage(c, "warning: %s has declined %s: %+q\n", d.Principal, ShortID(p.Command), d.Reason)
+			shell.PrintMessage(c, "warning: %s has declined %s: %+q\n", d.Principal, review.ShortID(p.Command), d.Reason)
 		}
 	}
 	j, err := newJob(c, batchOf(group)...)
@@ -161,7 +162,7 @@ func (j *job) signUnlessSigned(group []client.Pending) error {
 	if len(group) > 1 {
 		shell.PrintMessage(j.c, "You have signed these %d commands before.\n", len(group))
 	} else {
-		shell.PrintMessage(j.c, "You have signed %s %s before. Another admin signs with her own --key.\n", CommandName(e), ShortID(e))
+		shell.PrintMessage(j.c, "You have signed %s %s before. Another admin signs with her own --key.\n", CommandName(e), review.ShortID(e))
 	}
 	return j.guard()
 }
@@ -175,13 +176,13 @@ func commandDecline(c *cli.Context) error {
 			ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
 			failed, err := nodes.Decline(ctx, p, c.String("reason"))
 			if cancel(); client.IsCode(err, string(fsm.NonceReplay)) {
-				return shell.WithAdvice(fmt.Errorf("it is too late: the others have signed %s %s meanwhile", CommandName(p.Command), ShortID(p.Command)), "This shows what it did: tallyvault explain %s", phrase.Quote(ShortID(p.Command)))
+				return shell.WithAdvice(fmt.Errorf("it is too late: the others have signed %s %s meanwhile", CommandName(p.Command), review.ShortID(p.Command)), "This shows what it did: tallyvault explain %s", phrase.Quote(review.ShortID(p.Command)))
 			}
 			if err != nil {
 				return err
 			}
 			nodes.ReportFailed(c, failed)
-			if err := shell.Printf(c, "declined: %s %s\n", CommandName(p.Command), ShortID(p.Command)); err != nil {
+			if err := shell.Printf(c, "declined: %s %s\n", CommandName(p.Command), review.ShortID(p.Command)); err != nil {
 				return err
 			}
 		}

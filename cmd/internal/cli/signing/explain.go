@@ -9,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -29,18 +30,18 @@ func (d description) print(c *cli.Context) {
 }
 
 // goal returns the place to which the job takes its commands.
-func (j *job) goal() Goal {
+func (j *job) goal() review.Goal {
 	switch {
 	case j.reads:
-		return ToRead
+		return review.ToRead
 	case j.mode.Check:
-		return ToCheck
+		return review.ToCheck
 	case j.mode.ToFile():
-		return ToFile
+		return review.ToFile
 	case j.mode.Post:
-		return ToPost
+		return review.ToPost
 	}
-	return ToSubmit
+	return review.ToSubmit
 }
 
 // explain reviews the commands of each kind, prints the findings, and returns the description.
@@ -91,12 +92,12 @@ func (j *job) guard() error {
 		return err
 	}
 	for _, kind := range words.GroupBy(j.list, CommandName) {
-		if parsed, err := command.Parse(kind[0]); err != nil || DemandOf(parsed) != Guarded {
+		if parsed, err := command.Parse(kind[0]); err != nil || review.DemandOf(parsed) != review.Guarded {
 			continue // the cluster refuses a malformed one, with the reason
 		}
-		report, err := j.review(kind, func(ctx context.Context, q Request) (Report, error) {
+		report, err := j.review(kind, func(ctx context.Context, q review.Request) (review.Report, error) {
 			q.Keys = nil
-			return Guard(ctx, q)
+			return review.Guard(ctx, q)
 		})
 		j.print(report.Findings)
 		if err != nil {
@@ -110,8 +111,8 @@ func (j *job) guard() error {
 func (j *job) signs() bool { return !j.reads && !j.mode.Previews() && j.c.IsSet("key") }
 
 // review calls a check of the package review for commands of one kind.
-func (j *job) review(kind batch, check func(context.Context, Request) (Report, error)) (Report, error) {
-	q := Request{
+func (j *job) review(kind batch, check func(context.Context, review.Request) (review.Report, error)) (review.Report, error) {
+	q := review.Request{
 		Commands: kind, Earlier: j.earlier, Goal: j.goal(), Author: j.author, OwnAnswer: j.c.Bool("json"),
 		Words: shell.Describer(j.c, j.g),
 	}
@@ -120,22 +121,22 @@ func (j *job) review(kind batch, check func(context.Context, Request) (Report, e
 		for _, path := range j.c.StringSlice("key") {
 			key, err := shell.ReadKey(j.c, path)
 			if err != nil {
-				return Report{}, err
+				return review.Report{}, err
 			}
 			q.Keys = append(q.Keys, key.ID())
 		}
 	}
 	parsed, err := command.Parse(kind[0])
 	if err != nil {
-		return Report{}, err
+		return review.Report{}, err
 	}
-	if demand := DemandOf(parsed); j.asksNode(demand) {
+	if demand := review.DemandOf(parsed); j.asksNode(demand) {
 		// A signer may be offline, so only the requests of a guard are repeated.
-		config := client.Config{URLs: j.c.StringSlice("api"), NoRetry: demand != Guarded || !j.mode.Sends()}
+		config := client.Config{URLs: j.c.StringSlice("api"), NoRetry: demand != review.Guarded || !j.mode.Sends()}
 		if q.Node, err = shell.DialReader(j.c, config); err == nil {
 			defer q.Node.Close()
 		} else if keysign.Failed(err) && j.c.IsSet("key") {
-			return Report{}, err
+			return review.Report{}, err
 		}
 	}
 	ctx, cancel := context.WithTimeout(j.c.Context, Patience(j.c))
@@ -145,15 +146,15 @@ func (j *job) review(kind batch, check func(context.Context, Request) (Report, e
 
 // asksNode reports whether a review needs a node, and has a key to ask it. Commands for a file use the saved key only
 // if their signers would miss much without it.
-func (j *job) asksNode(demand Demand) bool {
-	if j.g == nil || demand == NoNode {
+func (j *job) asksNode(demand review.Demand) bool {
+	if j.g == nil || demand == review.NoNode {
 		return false
 	}
-	usesSavedKey := !j.mode.ToFile() || demand >= ComparesMuch
+	usesSavedKey := !j.mode.ToFile() || demand >= review.ComparesMuch
 	return j.c.IsSet("key") || usesSavedKey && shell.ReadingKey(j.c) != ""
 }
 
-func (j *job) print(findings []Finding) {
+func (j *job) print(findings []review.Finding) {
 	for _, f := range findings {
 		shell.PrintMessage(j.c, "%s\n", f)
 	}
@@ -161,8 +162,8 @@ func (j *job) print(findings []Finding) {
 
 // refuse adds advice to the error of a review. Scripts read the outcome of a command that takes effect at once, so it
 // prints the refusal as if the cluster had given it.
-func (j *job) refuse(report Report, err error, advice string) error {
-	doomed, is := errors.AsType[*Doomed](err)
+func (j *job) refuse(report review.Report, err error, advice string) error {
+	doomed, is := errors.AsType[*review.Doomed](err)
 	if !is {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -94,6 +95,6 @@ type waiting struct {
 func printWaiting(c *cli.Context, e envelope.Envelope, posted client.Posted) error {
 	result := waiting{ID: e.Identity().String(), Command: CommandName(e), Missing: posted.Missing, Nodes: posted.Kept}
 	text := fmt.Sprintf("%s %s waits for %s, who can approve it: tallyvault command approve %s\n",
-		result.Command, ShortID(e), moreAdmins(posted.Missing), phrase.Quote(ShortID(e)))
+		result.Command, review.ShortID(e), moreAdmins(posted.Missing), phrase.Quote(review.ShortID(e)))
 	return shell.PrintProse(c, result, text)
 }

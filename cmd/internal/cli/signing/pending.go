@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/terminal"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -115,7 +116,7 @@ func commandPending(c *cli.Context) error {
 		}
 		if len(group) > 1 && in.MaySign && slices.ContainsFunc(group, func(p client.Pending) bool { return p.WaitsFor(in.Reader) }) {
 			together += fmt.Sprintf("%s to %s were posted together. Approve all %d with one question: tallyvault command approve %s\n",
-				ShortID(group[0].Command), ShortID(group[len(group)-1].Command), len(group), phrase.Quote(batchOf(group).id()))
+				review.ShortID(group[0].Command), review.ShortID(group[len(group)-1].Command), len(group), phrase.Quote(batchOf(group).id()))
 		}
 	}
 	for _, p := range in.Commands {
@@ -132,7 +133,7 @@ func commandPending(c *cli.Context) error {
 	if c.Bool("json") {
 		return shell.PrintJSON(c, rows)
 	}
-	admins, err := ReadAdminRules(ctx, nodes.Client)
+	admins, err := review.ReadAdminRules(ctx, nodes.Client)
 	if err != nil {
 		shell.PrintMessage(c, "The commands that wait for the admins' delay could not be read: %s\n", words.Reason(err))
 	}
@@ -157,7 +158,7 @@ func pendingRowOf(p client.Pending, describer words.Describer) (pendingRow, erro
 // text describes a command for the list.
 func (r pendingRow) text(p client.Pending, in client.Inbox, width terminal.Width) string {
 	var b strings.Builder
-	id := ShortID(p.Command)
+	id := review.ShortID(p.Command)
 	fmt.Fprintf(&b, "%s  %s\n", id, r.Command)
 	for _, line := range r.Does {
 		b.WriteString("  " + width.Paragraph(line, 110, "    "))

@@ -11,6 +11,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -24,13 +25,13 @@ import (
 var errRaised = errors.New("the activation was signed")
 
 // checkAfterRules is the review's check for commands that may wait for a protocol version.
-func (j *job) checkAfterRules(ctx context.Context, q Request) (report Report, err error) {
+func (j *job) checkAfterRules(ctx context.Context, q review.Request) (report review.Report, err error) {
 	if q.Node != nil && !j.reads {
 		if q.RulesInactive, err = j.checkRules(ctx, q.Node, q.Commands); err != nil {
 			return report, err
 		}
 	}
-	return Check(ctx, q)
+	return review.Check(ctx, q)
 }
 
 // needsRules2 reports whether a cluster with rules 1 refuses a command.
@@ -137,7 +138,7 @@ func awaitTurn(c *cli.Context, node *client.Client, accepted, next envelope.Enve
 	}
 	if err != nil {
 		return shell.WithAdvice(fmt.Errorf("waiting for rules %d: %w", first, err),
-			"Approve or submit command %s for rules %d once they are active: tallyvault rules show", ShortID(next), first+1)
+			"Approve or submit command %s for rules %d once they are active: tallyvault rules show", review.ShortID(next), first+1)
 	}
 	return nil
 }

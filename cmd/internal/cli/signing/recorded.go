@@ -4,6 +4,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 )
 
@@ -53,10 +54,10 @@ func (j *job) warnIfRecorded() {
 
 // findRecord describes the cluster's record that has the form of the only command, or returns "".
 func (j *job) findRecord() (string, error) {
-	if len(j.list) > 1 || !j.mode.MayRepeat() || !MayBeRecorded(j.list[0]) {
+	if len(j.list) > 1 || !j.mode.MayRepeat() || !review.MayBeRecorded(j.list[0]) {
 		return "", nil
 	}
-	report, err := j.review(j.list, FindRecord)
+	report, err := j.review(j.list, review.FindRecord)
 	j.print(report.Findings)
 	return report.Record, err
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -44,7 +45,7 @@ func (l Results) report(c *cli.Context, title string) (err error) {
 	}
 	for _, r := range l {
 		if r.Reason != "" && len(l) > 1 { // The outcome of a lone command says enough.
-			shell.PrintMessage(c, "%s: %s %s: %s\n", title, CommandName(r.Command), ShortID(r.Command), r.Reason)
+			shell.PrintMessage(c, "%s: %s %s: %s\n", title, CommandName(r.Command), review.ShortID(r.Command), r.Reason)
 		}
 		if r.Failed {
 			err = &shell.SentError{Status: shell.ExitRefused}
@@ -192,7 +193,7 @@ func (j *job) endsWith(e envelope.Envelope) bool {
 func (j *job) noteSent(e envelope.Envelope, state string) {
 	advice := j.resume
 	if advice == "" {
-		advice = fmt.Sprintf("The command %s %s, so do not sign it again. This shows it: tallyvault explain %s", CommandName(e), state, phrase.Quote(ShortID(e)))
+		advice = fmt.Sprintf("The command %s %s, so do not sign it again. This shows it: tallyvault explain %s", CommandName(e), state, phrase.Quote(review.ShortID(e)))
 	}
 	shell.NoteSent(j.c, advice)
 }

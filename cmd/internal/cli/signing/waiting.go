@@ -9,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -80,7 +81,7 @@ anew. The first digits of the id are enough. "tallyvault admin rules" lists the 
 
 // WaitingNamed finds the command that waits for the admins' delay and whose id begins with the digits.
 func WaitingNamed(ctx context.Context, node *client.Client, typed string) (w api.WaitingCommand, found bool, err error) {
-	rules, err := ReadAdminRules(ctx, node)
+	rules, err := review.ReadAdminRules(ctx, node)
 	digits := shell.IDDigits(api.KindCommand, typed)
 	list := slices.DeleteFunc(rules.Waiting, func(w api.WaitingCommand) bool { return digits == "" || !strings.HasPrefix(w.ID, digits) })
 	switch {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/conditions"
@@ -48,7 +49,7 @@ func (s clusterStatus) toReport() []api.Condition {
 			continue
 		}
 		sentence := fmt.Sprintf("%s waits for signatures. Signed by %s.", signing.CommandName(a.Command), strings.Join(a.Signers, ", "))
-		list = append(list, conditions.ToApprove.About(signing.ShortID(a.Command), a.Issued.UnixMilli(), sentence))
+		list = append(list, conditions.ToApprove.About(review.ShortID(a.Command), a.Issued.UnixMilli(), sentence))
 	}
 	return list
 }

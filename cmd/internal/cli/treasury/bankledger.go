@@ -18,6 +18,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/migrate"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/decimal"
@@ -135,7 +136,7 @@ func waitingCommands(ctx context.Context, c *cli.Context, nodes signing.Inboxes)
 			return nil, err
 		}
 		if len(p.Signers) > 0 {
-			list = append(list, waitingCommand{signing.ShortID(p.Command), p.Issued, parsed.Body()})
+			list = append(list, waitingCommand{review.ShortID(p.Command), p.Issued, parsed.Body()})
 		}
 	}
 	return list, nil

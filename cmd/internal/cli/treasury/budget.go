@@ -11,6 +11,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -65,7 +66,7 @@ destination, or to all together. A payment that does not fit waits until it does
 // fetchBudgets returns the budgets in force, and prints the changes that wait for the admins' delay.
 func fetchBudgets(ctx context.Context, c *cli.Context, node *client.Client) ([]api.Budget, error) {
 	rules, err := client.Read(ctx, node, api.GetTreasuryRules, nil)
-	admins, err2 := signing.ReadAdminRules(ctx, node)
+	admins, err2 := review.ReadAdminRules(ctx, node)
 	d, err3 := shell.DescriberFrom(ctx, c, node)
 	if list := slices.DeleteFunc(admins.Waiting, func(w api.WaitingCommand) bool { return w.Command != fsm.TypeSetBudget.String() }); len(list) > 0 {
 		shell.PrintMessage(c, "%s\n", d.WaitingList(list))

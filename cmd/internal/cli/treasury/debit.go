@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/fsm/strict"
@@ -103,7 +104,7 @@ func reverseDeposit(c *cli.Context) error {
 	}
 	back := payouts.Encode(payouts.ReturnOf + d.Reference)
 	if stated != amount || c.IsSet("account") && c.String("account") != d.Account {
-		return shell.WithAdvice(fmt.Errorf("this is another deposit than you describe: %s", signing.DepositWords(d, money)),
+		return shell.WithAdvice(fmt.Errorf("this is another deposit than you describe: %s", review.DepositWords(d, money)),
 			"Give the account and the amount that were recorded, not the right ones. If the bank took back only a part: tallyvault treasury debit --account %s --amount PART --reference %s --note TEXT --post",
 			phrase.Quote(d.Account), phrase.Quote(back))
 	}

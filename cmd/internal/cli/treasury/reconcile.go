@@ -16,6 +16,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/migrate"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -68,7 +69,7 @@ func treasuryReconcile(c *cli.Context) error {
 		return shell.WithAdvice(errors.New("this is a report on rejected transfers (pain.002), and has no movements"), "Record it: tallyvault treasury record-payout --statement %s --check", phrase.Quote(c.Args().First()))
 	}
 	var owners matching.Ledger
-	admins, err := signing.ReadAdminRules(ctx, node)
+	admins, err := review.ReadAdminRules(ctx, node)
 	if err := cmp.Or(err, addOwners(ctx, node, &owners)); err != nil {
 		return err
 	}
@@ -95,7 +96,7 @@ func treasuryReconcile(c *cli.Context) error {
 
 // markWaitingDebits replaces the advice to sign a debit that waits for the admins' delay already.
 func markWaitingDebits(list []accounting.Difference, waiting []api.WaitingCommand) {
-	for _, parsed := range signing.Waiting(api.AdminRules{Waiting: waiting}) {
+	for _, parsed := range review.Waiting(api.AdminRules{Waiting: waiting}) {
 		debit, is := parsed.Body().(*fsm.Debit)
 		for i := range list {
 			if is && strings.Contains(list[i].Next, " --reference "+phrase.Quote(debit.Reference)+" --note ") {

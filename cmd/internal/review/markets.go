@@ -1,11 +1,10 @@
-package signing
+package review
 
 import (
 	"cmp"
 	"context"
 	"fmt"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -15,7 +14,7 @@ import (
 // marketChanges lists the parameters that change. A command has all of them, and a changed one is hard to find.
 func (r *reviewer) marketChanges(ctx context.Context) error {
 	for _, b := range bodies[fsm.SetMarket](r) {
-		m, err := review.ReadMarket(ctx, r.Node, r.Words, b.Market.Market)
+		m, err := ReadMarket(ctx, r.Node, r.Words, b.Market.Market)
 		if err != nil {
 			return err
 		}
@@ -28,7 +27,7 @@ func (r *reviewer) marketChanges(ctx context.Context) error {
 
 func (r *reviewer) marketRollbacks(ctx context.Context) error {
 	for _, b := range bodies[fsm.RollbackMarket](r) {
-		m, err := review.ReadMarket(ctx, r.Node, r.Words, b.Market)
+		m, err := ReadMarket(ctx, r.Node, r.Words, b.Market)
 		if err != nil {
 			return err
 		}
@@ -47,7 +46,7 @@ func (r *reviewer) newMeters(ctx context.Context) error {
 			list = append(list, fsm.MeterChange{Market: &b.Market, Provider: &m.Provider, Payer: &m.Payer, Capacity: &m.Capacity, Decimals: &m.Decimals, CountsFrom: &m.CountsFrom})
 		}
 	}
-	k, err := review.CompareMeters(ctx, r.Node, r.money(), r.Words.Verbose, nil)
+	k, err := CompareMeters(ctx, r.Node, r.money(), r.Words.Verbose, nil)
 	if err != nil {
 		return err
 	}
@@ -61,7 +60,7 @@ func (r *reviewer) meterChanges(ctx context.Context) error {
 	for _, b := range bodies[fsm.SetMeters](r) {
 		list = append(list, b.Meters...)
 	}
-	k, err := review.CompareMeters(ctx, r.Node, r.money(), r.Words.Verbose, list)
+	k, err := CompareMeters(ctx, r.Node, r.money(), r.Words.Verbose, list)
 	if err != nil {
 		return err
 	}
@@ -72,7 +71,7 @@ func (r *reviewer) meterChanges(ctx context.Context) error {
 
 func (r *reviewer) rebases(ctx context.Context) error {
 	for _, b := range bodies[fsm.RebaseMeter](r) {
-		k, err := review.CompareMeters(ctx, r.Node, r.money(), r.Words.Verbose, []fsm.MeterChange{{Meter: b.Meter}})
+		k, err := CompareMeters(ctx, r.Node, r.money(), r.Words.Verbose, []fsm.MeterChange{{Meter: b.Meter}})
 		if err != nil {
 			return err
 		}
