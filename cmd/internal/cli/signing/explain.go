@@ -88,6 +88,7 @@ func (j *job) recheck() error {
 
 // guard makes the checks that also hold for commands that are signed already.
 func (j *job) guard() error {
+	j.signed = true
 	if err := checkReferencesIn(j.c, j.list...); err != nil {
 		return err
 	}
@@ -95,10 +96,7 @@ func (j *job) guard() error {
 		if parsed, err := command.Parse(kind[0]); err != nil || review.DemandOf(parsed) != review.Guarded {
 			continue // the cluster refuses a malformed one, with the reason
 		}
-		report, err := j.review(kind, func(ctx context.Context, q review.Request) (review.Report, error) {
-			q.Keys = nil
-			return review.Guard(ctx, q)
-		})
+		report, err := j.review(kind, review.Guard)
 		j.print(report.Findings)
 		if err != nil {
 			return j.refuse(report, err, "This run has sent nothing. When that is resolved, send the same command again.")
@@ -108,7 +106,9 @@ func (j *job) guard() error {
 }
 
 // signs reports whether the run adds signatures.
-func (j *job) signs() bool { return !j.reads && !j.mode.Previews() && j.c.IsSet("key") }
+func (j *job) signs() bool {
+	return !j.reads && !j.signed && !j.mode.Previews() && j.c.IsSet("key")
+}
 
 // review calls a check of the package review for commands of one kind.
 func (j *job) review(kind batch, check func(context.Context, review.Request) (review.Report, error)) (review.Report, error) {
@@ -135,7 +135,7 @@ func (j *job) review(kind batch, check func(context.Context, review.Request) (re
 		config := client.Config{URLs: j.c.StringSlice("api"), NoRetry: demand != review.Guarded || !j.mode.Sends()}
 		if q.Node, err = shell.DialReader(j.c, config); err == nil {
 			defer q.Node.Close()
-		} else if keysign.Failed(err) && j.c.IsSet("key") {
+		} else if keysign.Failed(err) && j.c.IsSet("key") && !j.signed {
 			return review.Report{}, err
 		}
 	}

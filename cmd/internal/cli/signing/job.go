@@ -25,6 +25,7 @@ type job struct {
 
 	author  bool  // the verb has built the commands
 	reads   bool  // the person only reads them
+	signed  bool  // they have the signatures of this person already
 	earlier batch // the commands of the steps before
 
 	out            string // the file for the commands, or ""

@@ -105,17 +105,19 @@ func (j *job) sendAll() (results Results, err error) {
 	return results, nil
 }
 
-// connect returns the nodes to send to. A submission needs no key, since the command is signed itself.
+// connect returns the nodes to send to. A submission needs no key, since the command is signed itself. Only a verb's
+// batch has one, for the higher rate.
 func (j *job) connect() (nodes Inboxes, done func(), err error) {
-	if j.mode.Post {
+	switch {
+	case j.mode.Post:
 		_, nodes, done, err = ConnectToInboxes(j.c)
-		return nodes, done, err
+	case j.author && len(j.list) > 1:
+		_, nodes.Client, done, err = shell.Connect(j.c)
+	default:
+		nodes.Client, err = shell.Dial(j.c, nil)
+		done = func() { nodes.Close() }
 	}
-	node, err := shell.Dial(j.c, nil)
-	if err != nil {
-		return nodes, nil, err
-	}
-	return Inboxes{Client: node}, node.Close, nil
+	return nodes, done, err
 }
 
 // leaveOut returns the results of commands for which the inboxes have no room.

@@ -17,11 +17,12 @@ func SubmitCommand() *cli.Command {
 		Description: `Sends each file and retries with other nodes until the outcome is known. You can send
 a command again at any time: it takes effect once, and you get the same outcome. Exit
 status 3 means that the outcome is unknown: send the same file again. A refusal counts
-when two nodes agree; with a single --api, you trust that node.
+when two nodes agree; with a single --api, you trust that node. A payout is first compared
+with the books, which takes the key of an admin or an auditor.
 
    tallyvault submit deposit-2.json --genesis genesis.json
    tallyvault submit a.json b.json --api https://a.example:8443 --json --wait-final`,
-		Flags:  append(shell.ClusterFlags(), shell.JSONFlag(), WaitFinalFlag(), UsedReferencesFlag()),
+		Flags:  append(shell.ClusterFlags(), shell.ReaderKeyFlag(), shell.JSONFlag(), WaitFinalFlag(), UsedReferencesFlag()),
 		Action: submit,
 	}
 }
