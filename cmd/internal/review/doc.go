@@ -1,2 +1,30 @@
-// Package review has all that is checked and shown before a signature.
+// Package review has all that is checked and shown before a signature. Every signer gets the same review: in a verb,
+// in "command approve" and "sign", and in the browser. The package takes values and returns findings as data; it
+// prints nothing and knows no flag.
+//
+// [Check] runs these steps on commands of one kind:
+//
+//  1. The form: the checks of the rules that need no state.
+//  2. The trial: a node applies threshold commands to a copy of its state. So no rule is written here a second time.
+//     A refusal stops a signature only if a second node agrees.
+//  3. The guard: obstacles for which money would be lost although the rules accept the command. Guards use ordinary
+//     reads, so they work with nodes that have no trial. [Guard] runs them for commands that are signed already.
+//  4. The names: all principals, markets and meters that are missing or taken, with their rows. They explain a refusal.
+//  5. The cautions, and the values before and after.
+//
+// The [Goal] of a run decides what a refusal means. It stops the last signature, and a run that only checks. It is a
+// warning for a command that goes to a file, or that may pass once other posted commands have.
+//
+// All of this is the word of nodes. It never replaces the description that package words decodes from the bytes.
+//
+// rows.go has one row for each command, and a test fails for a command without one. The other files, in reading order:
+//
+//	reviewer.go, findings.go   the steps, and their results
+//	trial.go                   the form and the trial
+//	mentions.go, names.go      the things that a command names
+//	changes.go, inforce.go     the values before and after
+//	others.go, record.go       posted and waiting commands; a command that the cluster has already
+//	money.go                   payouts, debits, recalls and budgets
+//	cautions.go                houses and accounts
+//	markets.go                 markets, meters and disputes, with marketstate.go, meters.go and meterfacts.go
 package review

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
@@ -24,7 +25,7 @@ func TestEveryCommandHasARow(t *testing.T) {
 // The functions of a row take the payload of that row's command, and no other.
 func TestRowsFitTheirCommands(t *testing.T) {
 	for _, name := range fsm.CommandNames() {
-		text, _, err := command.Template(name, command.Headers{}, "0", 1, nil)
+		text, _, err := command.Template(name, command.Headers{}, "0", 1, new(envelope.KeyID))
 		if err != nil {
 			t.Fatal(err)
 		}
