@@ -50,7 +50,7 @@ func TestEverySignerIsGuarded(t *testing.T) {
 	posted := postedID.FindStringSubmatch(f.run("claim pay grant/sola/%s --post --yes --key ann.key", month))[1]
 	const pay = "treasury payout --to sola --amount 10.00 --reference sola-1 --yes --key ann.key"
 	f.run(pay + " --out half.json")
-	f.run(pay + " --key ben.key --out whole.json")
+	f.run("sign half.json --key ben.key --yes --out whole.json")
 
 	out, status := f.answerLate("command approve "+posted+" --key ben.key", func() {
 		f.run("treasury debit --account provider/sola --amount 10.00 --reference by-hand --note paid" + desk)
