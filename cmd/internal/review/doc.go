@@ -12,8 +12,8 @@
 //  4. The names: all principals, markets and meters that are missing or taken, with their rows. They explain a refusal.
 //  5. The cautions, and the values before and after.
 //
-// The [Goal] of a run decides what a refusal means. It stops the last signature, and a run that only checks. It is a
-// warning for a command that goes to a file, or that may pass once other posted commands have.
+// The [Goal] of a run decides what a refusal means. It stops a submission, and a run that only checks. It is a warning
+// for a command that goes to a file, that may pass once other posted commands have, or that waits in the inboxes.
 //
 // All of this is the word of nodes. It never replaces the description that package words decodes from the bytes.
 //

@@ -49,30 +49,6 @@ func Posted(ctx context.Context, node *client.Client) iter.Seq2[client.Pending, 
 	}
 }
 
-// Viable is [Posted] without the commands that two nodes refuse for good, such as a change that the state has overtaken.
-// Nobody can approve those, so they must not keep a verb from posting a new one.
-func Viable(ctx context.Context, node *client.Client) iter.Seq2[client.Pending, *fsm.Command] {
-	posted := Posted(ctx, node)
-	var list []envelope.Envelope
-	for p := range posted {
-		list = append(list, p.Command)
-	}
-	tried, _ := node.Try(ctx, list) // without a trial, all count
-	doomed := map[string]bool{}
-	for _, t := range tried {
-		if refusal := t.Now.Refusal; t.Confirmed && refusal != nil {
-			doomed[t.ID] = refusal.Code != string(fsm.NotFound) // the missing thing may be registered later
-		}
-	}
-	return func(yield func(client.Pending, *fsm.Command) bool) {
-		for p, parsed := range posted {
-			if !doomed[parsed.Identity().String()] && !yield(p, parsed) {
-				return
-			}
-		}
-	}
-}
-
 // otherPosted returns the posted commands that are not under review. It reads the inboxes once.
 func (r *reviewer) otherPosted(ctx context.Context) iter.Seq2[client.Pending, *fsm.Command] {
 	if r.posted == nil {

@@ -94,6 +94,9 @@ func (r *reviewer) judgeTrial(ctx context.Context) {
 			f.Level, f.Text = Warning, "one node would refuse this, and no other confirms that: "+f.Text
 		case r.Goal == ToFile || r.lenient():
 			f.Level, f.Text = Warning, "the cluster would refuse this now: "+f.Text
+		case r.last && r.Goal == ToPost && !r.Author:
+			// Only the cluster's refusal takes a command out of the inboxes, and scripts of v1.1.1 rely on that.
+			f.Level, f.Text = Warning, "the cluster would refuse this now. With your signature that is final, and the command no longer waits: "+f.Text
 		case r.last && r.signsWithDeadKey(ctx):
 			continue // The trial checks no signatures, and the cluster's answer about the key comes first.
 		case !r.last && r.passesAfterPosted(ctx, i):

@@ -93,7 +93,7 @@ func TestTheRulesAreAskedBeforeASignature(t *testing.T) {
 	f.expect(0, "treasury unpause --scope all --key vera.key --check", "NOT COMPARED .* only the key of an admin")
 
 	posted := postedID.FindStringSubmatch(f.expect(0, unpause+" --post --yes", "warning: the cluster would refuse this now"))[1]
-	f.expect(1, "command approve "+posted+" --key ben.key --yes", "NOT approved", "command decline")
+	f.expect(1, "command approve "+posted+" --key ben.key", "warning: the cluster would refuse this now. With your signature", "not signed")
 	f.run("treasury pause --scope all --reason test --key ben.key --yes")
 	f.expect(0, "command approve "+posted+" --key ben.key --yes", "accepted: unpause")
 }

@@ -88,7 +88,7 @@ func (s *state) read(ctx context.Context, node *client.Client, posted bool) erro
 }
 
 func (s *state) readPosted(ctx context.Context) {
-	for _, parsed := range review.Viable(ctx, s.node) {
+	for _, parsed := range review.Posted(ctx, s.node) {
 		*parsed.ThresholdHeader() = fsm.ThresholdHeader{}
 		s.posted[encode(parsed.Body())] = true
 		if b, is := parsed.Body().(*fsm.RegisterPrincipal); is {

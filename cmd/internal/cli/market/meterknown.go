@@ -82,7 +82,7 @@ func postedMeters(ctx context.Context, c *cli.Context, node *client.Client) (row
 		return nil, nil
 	}
 	rows = map[string]postedMeter{}
-	for p, parsed := range review.Viable(ctx, node) {
+	for p, parsed := range review.Posted(ctx, node) {
 		b, is := parsed.Body().(*fsm.RegisterMeters)
 		if !is || b.Market != c.String("market") || len(c.StringSlice("key")) >= p.Required {
 			continue
@@ -125,7 +125,7 @@ func posted[Body any](ctx context.Context, c *cli.Context, node *client.Client) 
 	if signing.ModeOf(c).Submit {
 		return nil
 	}
-	for _, parsed := range review.Viable(ctx, node) {
+	for _, parsed := range review.Posted(ctx, node) {
 		if b, is := parsed.Body().(*Body); is {
 			list = append(list, b)
 		}

@@ -54,9 +54,7 @@ func (j *job) checkRules(ctx context.Context, node *client.Client, list batch) (
 	if !needs && raisedBy(list[0]) <= fsm.OldestRules().Number+1 {
 		return false, nil
 	}
-	if !needs {
-		node.CatchUp(ctx)
-	}
+	node.CatchUp(ctx) // a status is one node's own
 	s, err := awaitStatus(ctx, node, func(s api.Status) bool { return !activationDue(s) })
 	if err != nil || !needs || s.Rules.Active > 1 {
 		return false, nil //nolint:nilerr // without an answer, the cluster decides
