@@ -286,6 +286,8 @@ func bodyData(schema, media string) string {
 		return "@commands.ndjson"
 	case strings.HasPrefix(media, "text/plain"):
 		return "@request.txt"
+	case schema == "TrialRequest":
+		return `"{\"commands\": [$(cat multisig.json)]}"`
 	case schema == "Posting":
 		return `"{\"envelope\": $(cat command.json)}"`
 	}

@@ -50,6 +50,7 @@ func (r *reader) reference() {
 	setup := []string{"set -e", "export CURL_HOME=$PWD"}
 	r.must(`printf '%s\n' silent show-error fail-with-body 'max-time = 20' > .curlrc`)
 	r.must("cp node-a/api.crt api.crt && echo old 0 > request.txt")
+	r.must("tallyvault treasury unpause --scope all --out multisig.json")
 	// The meter of the page was read moments ago, so the examples read another one.
 	r.must("tallyvault meter register --meter roof-2 --provider sunny --payer city --capacity 5 --interval 1s --key ann.key --key ben.key --submit --yes")
 	for _, b := range blocks {
