@@ -24,6 +24,7 @@ import (
 	"github.com/tallyvault/tallyvault/cluster/witness"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/format"
 )
 
@@ -102,7 +103,7 @@ func New(c Config) (*Node, error) {
 	if err := n.open(logKey); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}
-	if err := format.StampDir(c.Dir, cosign.WriteFile); err != nil {
+	if err := format.StampDir(c.Dir, durable.Private); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}
 	return n, nil

@@ -11,7 +11,6 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
-	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
@@ -106,7 +105,7 @@ func Claim(dir string, g *genesis.Signed) error {
 		return err
 	}
 	// The stamp comes second, because a directory with any file and no genesis is no backup.
-	return format.StampDir(dir, cosign.WriteFile)
+	return format.StampDir(dir, durable.Private)
 }
 
 // claimGenesis writes the genesis to an empty directory, or checks the one that is there.

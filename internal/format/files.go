@@ -12,6 +12,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/tallyvault/tallyvault/internal/durable"
 )
 
 // DirFile is the file with the stamp of a directory: that of a node, a backup or a mirror. Its
@@ -134,8 +136,8 @@ func checkDirFile(path string, in io.Reader) error {
 	return fmt.Errorf("%s is damaged: %w; it only states the version of the directory: remove it alone, unless a newer release has used the directory", path, err)
 }
 
-// StampDir gives a directory its stamp, unless it has one. write must be atomic.
-func StampDir(dir string, write func(path string, data []byte) error) error {
+// StampDir gives a directory its stamp, unless it has one.
+func StampDir(dir string, mode fs.FileMode) error {
 	path := filepath.Join(dir, DirFile)
 	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -144,7 +146,7 @@ func StampDir(dir string, write func(path string, data []byte) error) error {
 	if err != nil {
 		return err
 	}
-	return write(path, append(data, '\n'))
+	return durable.Replace(path, append(data, '\n'), mode)
 }
 
 // IsNewer reports whether an error has a [NewerError] as its cause.

@@ -53,7 +53,7 @@ func TestDirectory(t *testing.T) {
 		if err := write(filepath.Join(dir, c.file), []byte(c.text)); err != nil {
 			t.Fatal(err)
 		}
-		if err := StampDir(dir, write); err != nil { // it must not replace a stamp
+		if err := StampDir(dir, 0o600); err != nil { // it must not replace a stamp
 			t.Fatal(err)
 		}
 		if err := CheckDir(dir, files); (err != nil) != (c.want != "") || err != nil && !strings.Contains(err.Error(), c.want) {

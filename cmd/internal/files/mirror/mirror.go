@@ -71,7 +71,10 @@ func (m *Mirror) Write() (before uint64, err error) {
 			return 0, ErrOtherHistory
 		}
 	}
-	if err := format.StampDir(m.Dir, func(_ string, stamp []byte) error { return m.write(format.DirFile, stamp) }); err != nil {
+	if err := os.MkdirAll(m.Dir, m.mode()); err != nil {
+		return 0, err
+	}
+	if err := format.StampDir(m.Dir, m.mode()&^0o111); err != nil {
 		return 0, err
 	}
 	if err := m.copyTiles(old.Size); err != nil {

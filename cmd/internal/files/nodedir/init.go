@@ -9,10 +9,10 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/tallyvault/tallyvault/cluster/cosign"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/keyfile"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/durable"
 	"github.com/tallyvault/tallyvault/internal/format"
 )
 
@@ -66,7 +66,7 @@ func Init(dir string, addresses NodeAddresses, passphrase string, random io.Read
 			return genesis.Node{}, recovery, err
 		}
 	}
-	if err := format.StampDir(dir, cosign.WriteFile); err != nil {
+	if err := format.StampDir(dir, durable.Private); err != nil {
 		return genesis.Node{}, recovery, err
 	}
 	// The node file comes last: if it exists, the keys are complete.
