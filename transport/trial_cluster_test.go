@@ -124,7 +124,7 @@ func (s *story) trialLimits(t *testing.T) {
 		deposits = append(deposits, bankDeposit(fmt.Sprint("statement ", i)))
 	}
 	for i, one := range s.try(deposits...) {
-		if one.Now.Refusal != nil || one.Detached != (i == api.MaxTrialCommands) {
+		if one.Now.Refusal != nil {
 			t.Fatalf("deposit %d: %+v", i, one)
 		}
 	}

@@ -26,13 +26,11 @@ type Tried struct {
 	// Confirmed means that the command or one of its rows is refused, now or after the delay, and that a second node
 	// refuses the same. A client with one URL trusts that node. Any other refusal is only a reason for a warning.
 	Confirmed bool
-	// Detached means that the list was too long for one trial, and that the node has tried this command without the
-	// first ones. Its refusal may be wrong, so it is never confirmed.
-	Detached bool
 }
 
 // Try lets a node apply threshold commands, in order, to a copy of its state, and returns one result for each.
 // Signatures are not sent, and nothing changes. If anything is refused, a second node tries the commands too.
+// A list that is too long for one trial is tried in parts. A later part lacks the earlier ones, so its refusals are never confirmed.
 //
 // Try sends its request to each node at most once, whatever Config.NoRetry says. Its error is [ErrNoTrial],
 // [ErrNotAdmin], [ErrUnavailable] or a *Refused.
@@ -54,7 +52,7 @@ func (c *Client) Try(ctx context.Context, commands []envelope.Envelope) ([]Tried
 		}
 		for i, one := range first {
 			confirmed := second != nil && isRefused(one) && refusalsOf(one) == refusalsOf(second[i])
-			results = append(results, Tried{TriedCommand: one, Confirmed: confirmed, Detached: detached})
+			results = append(results, Tried{TriedCommand: one, Confirmed: confirmed})
 		}
 	}
 	return results, nil

@@ -102,7 +102,7 @@ func TestTrySplitsALongList(t *testing.T) {
 	}
 	const fitting = 52
 	for i, one := range tried {
-		if one.ID != commands[i].Identity().String() || one.Detached != (i >= fitting) || one.Confirmed == one.Detached {
+		if one.ID != commands[i].Identity().String() || one.Confirmed != (i < fitting) {
 			t.Errorf("command %d: %+v", i, one)
 		}
 	}
