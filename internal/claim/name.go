@@ -65,6 +65,12 @@ func (n Name) Reference(part int) string {
 	return fmt.Sprintf("TVC%02d%02d%X-%02d", n.Month/12%100, n.Month%12+1, sum[:4], part)
 }
 
+// HasReference reports whether a bank reference is that of a payment of this claim.
+func (n Name) HasReference(reference string) bool {
+	own, _, _ := strings.Cut(n.Reference(1), "-")
+	return strings.HasPrefix(strings.ToUpper(reference), own+"-")
+}
+
 // PaymentIDs returns the ids that the withdrawal of a payment can have: the usual one, and that after a recovery has lost it.
 // Both have the same reference, so at most one exists.
 func (n Name) PaymentIDs(part int) []fsm.Identity {

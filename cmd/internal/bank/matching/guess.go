@@ -4,9 +4,13 @@ import (
 	"fmt"
 	"maps"
 	"math/big"
+	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -65,14 +69,27 @@ func (m *matcher) guessPayouts() {
 		if r.Reversal {
 			continue
 		}
+		named := claimText.FindStringSubmatch(r.Text)
+		free := func(p *Record) bool { return !m.taken[p] && (named == nil || mayPayClaim(p, named[1])) }
 		if id := files[r.Amount.String()]; id != "" {
 			r.settle(Open, "perhaps it is the sum of the payouts of "+id+", whose results are not recorded", fromNotification)
-		} else if p := m.near(r, r.Amount, func(p *Record) bool { return !m.taken[p] && p.underWay() }); p != nil {
+		} else if p := m.near(r, r.Amount, func(p *Record) bool { return free(p) && p.underWay() }); p != nil {
 			m.taken[p] = true
 			r.settle(Open, fmt.Sprintf("perhaps it is the payout %q to %s, whose result is not recorded", p.Reference, p.Party), resultCommand(p, treasury.Paid))
-		} else if p := m.near(r, r.Amount, func(p *Record) bool { return !m.taken[p] && p.Booked() && !p.ofOtherDay(r) }); p != nil {
+		} else if p := m.near(r, r.Amount, func(p *Record) bool { return free(p) && p.Booked() && !p.ofOtherDay(r) }); p != nil {
 			m.taken[p], r.Records, r.Likely = true, []*Record{p}, true
 			r.settle(Foreign, p.perhaps(), p.Lookup())
+		} else if named != nil {
+			r.settle(Open, "its text names the claim "+named[1]+", which has no such payment. A recovery may have lost it", "tallyvault claim show "+phrase.Quote(named[1]))
 		}
 	}
+}
+
+// claimText matches the name of a claim in the text of its transfer. That of v1.1.1 has nothing else.
+var claimText = regexp.MustCompile(`\bClaim ([a-z][\w.-]*/[a-z][\w.-]*/\d{4}-\d\d)\b`)
+
+// mayPayClaim reports whether a payout can belong to a claim: it does not have the reference of another one.
+func mayPayClaim(p *Record, text string) bool {
+	name, err := claim.ParseName(text)
+	return err != nil || !payouts.IsClaim(p.Reference) || name.HasReference(p.Reference)
 }

@@ -3,6 +3,8 @@ package matching
 import (
 	"strings"
 	"testing"
+
+	"github.com/tallyvault/tallyvault/internal/claim"
 )
 
 const (
@@ -90,4 +92,17 @@ func TestRecipientsAreCompared(t *testing.T) {
 		"borne by the treasury":   {records{debited(lostOne, "paid", "treasury", 30)}, moves{out}, wants{"before:"}},
 		"an address that is none": {records{paidTo(lostOne, "paid", city, "by post")}, moves{out}, wants{"before:"}},
 	})
+}
+
+func TestAGuessFitsTheClaimInTheText(t *testing.T) {
+	september, err := claim.ParseName("grant/sola/2026-09")
+	if err != nil {
+		t.Fatal(err)
+	}
+	l := ledgerOf(records{paidTo(september.Reference(1), "sent", "provider/sola", ibanOfCity)})
+	for month, want := range map[string]string{"09": "perhaps it is the payout", "10": "open: its text names the claim grant/sola/2026-10"} {
+		if r := Match(statementOf(moves{on(23, -30, "Claim grant/sola/2026-"+month)}), l)[0]; !strings.Contains(r.String(), want) {
+			t.Errorf("%s: %v", month, r)
+		}
+	}
 }
