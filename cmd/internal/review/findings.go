@@ -57,8 +57,11 @@ func (d *Doomed) Error() string {
 	return fmt.Sprintf("the cluster would refuse %s: %s", d.Name, reasons)
 }
 
-// Refusal returns the first refusal of the cluster among the reasons, or nil.
+// Refusal returns the first refusal of the cluster among the reasons, or nil. After a hold the cluster is not asked at all.
 func (d *Doomed) Refusal() *api.Problem {
+	if slices.ContainsFunc(d.Reasons, func(f Finding) bool { return f.Level == Hold }) {
+		return nil
+	}
 	for _, f := range d.Reasons {
 		if f.Refusal != nil {
 			return f.Refusal

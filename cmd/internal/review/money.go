@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
@@ -24,9 +25,6 @@ func (r *reviewer) guardPayouts(ctx context.Context) error {
 	var all []fsm.PayoutRow
 	var places []place
 	for i, b := range bodies[fsm.Payout](r) {
-		if r.isLogged(ctx, i) { // The books have its payments already, and sending it again only gives its outcome.
-			continue
-		}
 		for at, row := range words.PayoutRows(b) {
 			all, places = append(all, row), append(places, place{i, at})
 		}
@@ -40,24 +38,47 @@ func (r *reviewer) guardPayouts(ctx context.Context) error {
 	}
 	for _, found := range books.Check(all) {
 		f := Finding{Level: Caution, Text: found.String()}
-		switch {
-		case found.New:
+		if found.New {
 			f.Level = Note
-		case found.Holds && r.Goal >= ToCheck && !r.losesOnlyRow(places[found.Row].command, places[found.Row].position):
-			f.Level, f.Command = Hold, places[found.Row].command
+		}
+		if found.Holds {
+			// The cluster pays nothing under a used reference. If this command has used it, its money is gone already.
+			if _, used, _ := r.payoutUnder(ctx, all[found.Row].Reference); used {
+				continue
+			}
+			if at := places[found.Row]; r.Goal >= ToCheck && !r.losesOnlyRow(at.command, at.position) {
+				f.Level, f.Command = Hold, at.command
+			}
 		}
 		r.findings = append(r.findings, f)
 	}
 	return nil
 }
 
-// isLogged reports whether the cluster has decided a command.
-func (r *reviewer) isLogged(ctx context.Context, command int) bool {
-	if r.Author {
-		return false
+// payoutCautions names the claims whose money a payout under another reference takes.
+func (r *reviewer) payoutCautions(ctx context.Context) error {
+	for _, one := range r.list {
+		for _, row := range spendingOf(one) {
+			provider, isProvider := strings.CutPrefix(row.Account, "provider/")
+			if !isProvider || !row.IsUnrequested() || payouts.IsClaim(row.Reference) {
+				continue
+			}
+			if name := PayableClaim(ctx, r.Node, provider); name != "" {
+				r.add(Caution, "this is paid from the balance of %s, which has the money of claim %s. What exceeds its other money is missing in that claim's "+
+					"results and proof. To pay the claim: tallyvault claim pay %s --post", provider, name, phrase.Quote(name))
+			}
+		}
 	}
-	outcome, _ := r.Node.Outcome(ctx, r.Commands[command].Identity()) // without an answer, the guard runs
-	return outcome.ID != ""
+	return r.takenReferences(ctx)
+}
+
+// PayableClaim returns the name of a provider's claim that waits for its payment, or "".
+func PayableClaim(ctx context.Context, node *client.Client, provider string) string {
+	claims, _ := client.Read(ctx, node, api.GetClaims, url.Values{"provider": {provider}}) // an older node has none
+	if i := slices.IndexFunc(claims.Claims, func(one api.Claim) bool { return one.Monthly && one.Payable != "0" }); i >= 0 {
+		return claims.Claims[i].Name()
+	}
+	return ""
 }
 
 // losesOnlyRow reports whether two nodes would refuse a row of a list by itself. It then need not stop the other rows.
@@ -106,7 +127,10 @@ func (r *reviewer) takenReferences(ctx context.Context) error {
 	}
 	for _, other := range r.otherPosted(ctx) {
 		check(other, "the reference counts once, and the posted command %s has it",
-			"If that one is right: tallyvault command approve %s. Otherwise its signers take it back: tallyvault command decline %[1]s --reason TEXT")
+			"Only one of the two is needed. If that one is right: tallyvault command approve %s. Otherwise its signers take it back: tallyvault command decline %[1]s --reason TEXT")
+	}
+	if r.inboxErr != nil {
+		r.add(Note, "NOT COMPARED with the posted commands: %s.", words.Reason(r.inboxErr))
 	}
 	return nil
 }
@@ -121,11 +145,18 @@ func (r *reviewer) payoutUnder(ctx context.Context, reference string) (w api.Wit
 	return used.Payouts[0].Withdrawal, true, nil
 }
 
-// usedReference names the record that has the reference of a refused debit or payout.
+// bearsLoss reports whether a debit makes the treasury take over the payout that is owed under its reference.
+func bearsLoss(debit fsm.PayoutRow, owed api.Withdrawal) bool {
+	sameMoney := owed.State == api.StateOwed && owed.Amount == debit.Amount.String()
+	return sameMoney && debit.Account == string(treasury.Treasury) && owed.Account != debit.Account
+}
+
+// usedReference names the record that has the reference of a debit or payout.
 func (r *reviewer) usedReference(ctx context.Context, c *fsm.Command) string {
-	reference := spendingOf(c)[0].Reference
-	w, found, _ := r.payoutUnder(ctx, reference) // the refusal has words of its own
-	if !found {
+	row := spendingOf(c)[0]
+	reference := row.Reference
+	w, found, _ := r.payoutUnder(ctx, reference) // a refusal has words of its own
+	if !found || bearsLoss(row, w) {
 		return ""
 	}
 	return fmt.Sprintf("the reference %q is used: %s from %s, %s since %s. If this is the same money, it is recorded already. Only other money gets a reference of its own.",
@@ -146,7 +177,7 @@ func (r *reviewer) debits(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if found && w.State == api.StateOwed && w.Account != b.Account && r.refusalOf(i) == nil {
+		if found && bearsLoss(spendingOf(r.list[i])[0], w) {
 			r.add(Note, "%s owes this amount under this reference. The treasury bears the loss instead.", w.Account)
 		}
 		if err := r.reversedDeposit(ctx, b); err != nil {

@@ -40,6 +40,10 @@ func Waiting(rules api.AdminRules) iter.Seq2[int, *fsm.Command] {
 // Posted returns the threshold commands that wait for more signatures. Only admins see them, so a failure gives none.
 func Posted(ctx context.Context, node *client.Client) iter.Seq2[client.Pending, *fsm.Command] {
 	in, _ := node.Inbox(ctx)
+	return postedIn(in)
+}
+
+func postedIn(in client.Inbox) iter.Seq2[client.Pending, *fsm.Command] {
 	return func(yield func(client.Pending, *fsm.Command) bool) {
 		for _, p := range in.Commands {
 			if parsed, err := command.Parse(p.Command); err == nil && len(p.Signers) > 0 && parsed.ThresholdHeader() != nil && !yield(p, parsed) {
@@ -52,7 +56,8 @@ func Posted(ctx context.Context, node *client.Client) iter.Seq2[client.Pending, 
 // otherPosted returns the posted commands that are not under review. It reads the inboxes once.
 func (r *reviewer) otherPosted(ctx context.Context) iter.Seq2[client.Pending, *fsm.Command] {
 	if r.posted == nil {
-		r.posted = Posted(ctx, r.Node)
+		in, err := r.Node.Inbox(ctx)
+		r.posted, r.inboxErr = postedIn(in), err
 	}
 	return func(yield func(client.Pending, *fsm.Command) bool) {
 		for p, parsed := range r.posted {

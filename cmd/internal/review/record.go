@@ -60,9 +60,8 @@ func (r *reviewer) mayBeReversed(ctx context.Context, d api.Deposit) bool {
 	if r.admins.Threshold == 0 { // A node with only rules 1 has no debits.
 		return false
 	}
-	back := payouts.Normal(payouts.Encode(payouts.ReturnOf + d.Reference))
-	debits, err := client.Read(ctx, r.Node, api.GetPayouts, url.Values{"reference": {back}, "limit": {"1"}})
-	return err != nil || len(debits.Payouts) > 0 && debits.Payouts[0].Reference == back
+	_, found, err := r.payoutUnder(ctx, payouts.ReturnOf+d.Reference)
+	return found || err != nil
 }
 
 func (r *reviewer) recordOfMeters(ctx context.Context) string {

@@ -73,7 +73,8 @@ type reviewer struct {
 	untried error          // why tried is empty although a trial was due
 
 	posted   iter.Seq2[client.Pending, *fsm.Command] // nil until the inboxes are read
-	misnamed map[int]bool                            // the commands whose refusal a finding about a name explains
+	inboxErr error
+	misnamed map[int]bool // the commands whose refusal a finding about a name explains
 	findings []Finding
 	remarks  string // on the values in force
 }
@@ -117,7 +118,8 @@ func (r *reviewer) hasEnoughSignatures() bool {
 	return g != nil && len(r.Commands[0].Signatures)+len(r.Keys) >= int(cmp.Or(r.admins.Threshold, g.AdminThreshold))
 }
 
-// mustGuard reports whether the run signs and sends commands that have a guard. It must not go on without the books.
+// mustGuard reports whether the run signs and sends commands that have a guard. It must not go on if its nodes
+// fail to state the books. Without a genesis it has no nodes to ask, and only gets a note.
 func (r *reviewer) mustGuard() bool { return r.row.guard != nil && len(r.Keys) > 0 && r.Goal >= ToPost }
 
 // Check reviews commands before a signature. Its error is a [*Doomed] if nobody should sign them; the report then has

@@ -24,7 +24,8 @@ type row struct {
 	cautions func(*reviewer, context.Context) error
 	unread   string
 
-	// cause explains the trial's refusal of a command better than its code does, or returns "".
+	// cause returns a reason for a refusal that ordinary reads prove, or "". It explains more than the trial's code, and
+	// takes its place with older nodes.
 	cause func(*reviewer, context.Context, *fsm.Command) string
 	// record describes the cluster's record that has the form of the only command, or returns "".
 	record func(*reviewer, context.Context) string
@@ -110,7 +111,7 @@ var rows = map[fsm.Type]row{
 	// Money that enters or leaves.
 	fsm.TypeWithdraw: {}, fsm.TypeCancelWithdrawal: {}, fsm.TypeRecordPayout: {},
 	fsm.TypeDeposit: {names: of(namesOfDeposit), record: (*reviewer).recordOfDeposit},
-	fsm.TypePayout:  {guard: (*reviewer).guardPayouts, cautions: (*reviewer).takenReferences, cause: (*reviewer).usedReference},
+	fsm.TypePayout:  {guard: (*reviewer).guardPayouts, cautions: (*reviewer).payoutCautions, cause: (*reviewer).usedReference},
 	fsm.TypeRecall:  {cautions: (*reviewer).recalls, unread: unreadBooks, cause: (*reviewer).closedWithdrawal},
 	fsm.TypeDebit: {
 		names:    of(func(b *fsm.Debit) []mention { return owner(b.Account) }),

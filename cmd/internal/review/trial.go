@@ -80,6 +80,9 @@ func (r *reviewer) lenient() bool {
 
 // judgeTrial turns the refusals of the trial into findings, unless other findings have explained them.
 func (r *reviewer) judgeTrial(ctx context.Context) {
+	if r.tried == nil {
+		r.judgeWithoutTrial(ctx)
+	}
 	for i, tried := range r.tried {
 		refusal := r.refusalOf(i)
 		if refusal == nil {
@@ -103,6 +106,16 @@ func (r *reviewer) judgeTrial(ctx context.Context) {
 			f.Level, f.Text = Warning, "the posted commands must take effect first (tallyvault command pending). Until then: "+f.Text
 		}
 		r.findings = append(r.findings, f)
+	}
+}
+
+// judgeWithoutTrial stops an author for the causes that ordinary reads prove. Older nodes have no trial.
+func (r *reviewer) judgeWithoutTrial(ctx context.Context) {
+	if r.Node == nil || r.row.cause == nil || !r.Author || r.Goal < ToCheck || r.lenient() {
+		return
+	}
+	if cause := r.row.cause(r, ctx, r.list[0]); cause != "" {
+		r.add(Stop, "%s", cause)
 	}
 }
 
@@ -175,7 +188,7 @@ func (r *reviewer) adminsAfter(c *fsm.Command) (admins, threshold int) {
 
 func (r *reviewer) tooFewAdmins(_ context.Context, c *fsm.Command) string {
 	admins, threshold := r.adminsAfter(c)
-	if admins >= threshold {
+	if len(r.admins.Admins) == 0 || admins >= threshold { // the first: the node has not named them
 		return ""
 	}
 	return fmt.Sprintf("%s could sign, and the threshold would be %d: first register another admin, or choose a lower threshold with tallyvault admin rules",

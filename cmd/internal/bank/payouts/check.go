@@ -84,8 +84,11 @@ func (b Books) check(list []api.Withdrawal) (found []Finding) {
 		}
 		if fact, next := b.obstacle(w, needed); fact != "" {
 			found = append(found, Finding{Row: i, Holds: true, Cause: w.Account + " " + fact, Next: next, inList: "its account " + fact})
-		} else if w.ID == "" {
-			taken[w.Account] = needed
+		} else {
+			found = append(found, b.coveredDebit(i, w)...)
+			if w.ID == "" {
+				taken[w.Account] = needed
+			}
 		}
 		for _, f := range b.cautions(w) {
 			f.Row = i
@@ -137,6 +140,17 @@ func (b Books) replacement(w api.Withdrawal) *fsm.Command {
 
 func waitOrVeto(c *fsm.Command) string {
 	return "Wait for it. If it is wrong: tallyvault command veto " + phrase.Quote(c.Identity().String()[:12]) + " --reason TEXT"
+}
+
+// coveredDebit names a waiting debit that does not hold a transfer back. It may be for the same money all the same.
+func (b Books) coveredDebit(row int, w api.Withdrawal) []Finding {
+	_, debit := claim.AfterDebits(w.Account, new(big.Int), b.Waiting)
+	if debit == nil {
+		return nil
+	}
+	id := debit.Identity().String()[:12]
+	cause := fmt.Sprintf("%s: the debit %s of this account waits for the admins' delay", Describe(w, b.Money), id)
+	return []Finding{{Row: row, Cause: cause, Next: "Check that it is not for the same money: tallyvault command show " + phrase.Quote(id)}}
 }
 
 // cautions returns the facts about a transfer that do not hold it back.

@@ -89,7 +89,7 @@ func TestEveryObstacleOnEveryWay(t *testing.T) {
 		"none":                       {},
 		"a debit of the same money":  {facts{waiting: []*fsm.Command{debit(t, sunny, 5001)}}, true, "cannot cover the debit"},
 		"two debits":                 {facts{waiting: []*fsm.Command{debit(t, sunny, 3000), debit(t, sunny, 3000)}}, true, "cannot cover the debit"},
-		"a debit of other money":     {facts: facts{waiting: []*fsm.Command{debit(t, sunny, 5000)}}},
+		"a debit of other money":     {facts{waiting: []*fsm.Command{debit(t, sunny, 5000)}}, false, "of this account waits"},
 		"a debit of another account": {facts: facts{waiting: []*fsm.Command{debit(t, "provider/kivu", 90000)}}},
 		"an owed debit":              {facts{owes: "20000"}, true, "owes 200.00 EUR"},
 		"a new account that waits":   {facts{waiting: change("sunny", sunnysNew)}, true, "loses this bank account"},
@@ -131,7 +131,9 @@ func TestPayoutsWithoutARequestShareTheirAccount(t *testing.T) {
 	rows := []fsm.PayoutRow{unrequested("a", 10000), unrequested("b", 5001), unrequested("c", 4000), unrequested("d", 1000)}
 	held := func(b Books) (text string) {
 		for _, f := range b.Check(rows) {
-			text += fmt.Sprintf("%d: %.30s; ", f.Row, f.Cause)
+			if f.Holds {
+				text += fmt.Sprintf("%d: %.30s; ", f.Row, f.Cause)
+			}
 		}
 		return text
 	}

@@ -70,6 +70,9 @@ func Plan(candidates []api.Withdrawal, bank Bank) (ready, apart []Transfer) {
 // SetText sets the text of a recorded transfer for its recipient.
 func (t *Transfer) SetText(text string) { t.Text = t.Withdrawal.Reference + " " + text }
 
+// Held reports whether a fact of the books holds the transfer back, which may end.
+func (t Transfer) Held() bool { return t.held.Holds }
+
 // Why returns the reason for which a transfer is apart, with the next step.
 func (t Transfer) Why() string {
 	if t.held.Holds {

@@ -77,13 +77,22 @@ func (j *job) explain() (all description, err error) {
 	return all, nil
 }
 
-// recheck repeats the review after a question, since the cluster has gone on while the person read.
-func (j *job) recheck() error {
+// recheck repeats the review after a question, since the cluster has gone on while the person read. It prints the
+// cautions that she has not seen, and reports whether there are any.
+func (j *job) recheck() (news bool, err error) {
 	if j.c.Bool("yes") || !j.mode.Sends() {
-		return nil
+		return false, nil
 	}
-	report, err := j.review(j.list, j.checkAfterRules)
-	return j.refuse(report, err, "That has changed since the question. Nothing was signed.")
+	for _, kind := range words.GroupBy(j.list, CommandName) {
+		report, err := j.review(kind, j.checkAfterRules)
+		if err != nil {
+			return false, j.refuse(report, err, "That has changed since the question. Nothing was signed.")
+		}
+		unseen := slices.DeleteFunc(report.Findings, func(f review.Finding) bool { return f.Level != review.Caution || j.shown[f.Text] })
+		j.print(unseen)
+		news = news || len(unseen) > 0
+	}
+	return news, nil
 }
 
 // guard makes the checks that also hold for commands that are signed already.
@@ -135,13 +144,22 @@ func (j *job) review(kind batch, check func(context.Context, review.Request) (re
 		config := client.Config{URLs: j.c.StringSlice("api"), NoRetry: demand != review.Guarded || !j.mode.Sends()}
 		if q.Node, err = shell.DialReader(j.c, config); err == nil {
 			defer q.Node.Close()
-		} else if keysign.Failed(err) && j.c.IsSet("key") && !j.signed {
+		} else if j.needsKey(err) {
 			return review.Report{}, err
 		}
 	}
 	ctx, cancel := context.WithTimeout(j.c.Context, Patience(j.c))
 	defer cancel()
 	return check(ctx, q)
+}
+
+// needsKey reports whether the failure to use the reader's key ends the run. Signed commands can be sent without a key,
+// unless the person has typed one for their guard.
+func (j *job) needsKey(failure error) bool {
+	if j.signed {
+		return shell.IsTyped(j.c, "key")
+	}
+	return keysign.Failed(failure) && j.c.IsSet("key")
 }
 
 // asksNode reports whether a review needs a node, and has a key to ask it. Commands for a file use the saved key only
@@ -157,6 +175,7 @@ func (j *job) asksNode(demand review.Demand) bool {
 func (j *job) print(findings []review.Finding) {
 	for _, f := range findings {
 		shell.PrintMessage(j.c, "%s\n", f)
+		j.shown[f.Text] = true
 	}
 }
 

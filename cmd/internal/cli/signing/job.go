@@ -32,6 +32,7 @@ type job struct {
 	keep           func(signed []envelope.Envelope) (resume string, err error)
 	summary, quiet bool // as in [Sequence]
 
+	shown  map[string]bool   // the texts of the findings that the person has seen
 	files  map[string]string // the file that has a signed command, by its text
 	resume string            // the advice of a verb that has kept the commands
 }
@@ -39,7 +40,7 @@ type job struct {
 // newJob returns a job that writes to --out.
 func newJob(c *cli.Context, list ...envelope.Envelope) (*job, error) {
 	g, err := shell.OptionalGenesis(c)
-	return &job{c: c, g: g, mode: ModeOf(c), list: list, out: c.String("out"), files: map[string]string{}}, err
+	return &job{c: c, g: g, mode: ModeOf(c), list: list, out: c.String("out"), shown: map[string]bool{}, files: map[string]string{}}, err
 }
 
 // run takes the commands as far as the flags say.
@@ -99,9 +100,6 @@ func (j *job) sign() error {
 	if err := j.confirm("Sign"); err != nil {
 		return err
 	}
-	if err := j.recheck(); err != nil {
-		return err
-	}
 	for i, e := range j.list {
 		if j.list[i], err = command.SignWith(e, keys...); err != nil {
 			return err
@@ -126,12 +124,20 @@ func (j *job) signers() (keys []crypto.Signer, who string, err error) {
 	return keys, who, nil
 }
 
-// confirm asks one question for all commands.
+// confirm asks one question for all commands. It asks again if a new caution has come up meanwhile.
 func (j *job) confirm(action string) error {
-	if len(j.list) == 1 {
-		return shell.Confirm(j.c, action+" this?")
+	question := action + " this?"
+	if len(j.list) > 1 {
+		question = fmt.Sprintf("%s these %s?", action, phrase.Count(uint64(len(j.list)), "command"))
 	}
-	return shell.Confirm(j.c, fmt.Sprintf("%s these %s?", action, phrase.Count(uint64(len(j.list)), "command")))
+	for {
+		if err := shell.Confirm(j.c, question); err != nil {
+			return err
+		}
+		if news, err := j.recheck(); err != nil || !news {
+			return err
+		}
+	}
 }
 
 // deliver writes the signed commands, and sends them if the flags say so.
@@ -143,6 +149,7 @@ func (j *job) deliver() (results Results, err error) {
 		if j.resume, err = j.keep(j.list); err != nil {
 			return nil, err
 		}
+		shell.NoteSent(j.c, j.resume) // the next run sends them
 	}
 	return j.sendAll()
 }
