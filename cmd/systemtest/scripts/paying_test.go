@@ -97,11 +97,14 @@ func TestAClaimIsInOneBankFile(t *testing.T) {
 	// Nothing is recorded that the bank would refuse.
 	f.expect(1, "claim pay "+sola+" "+kivu+" --out first.xml --format sepa --holder Fund --iban GB29NWBK60161331926819"+desk, "--holder-address")
 	f.run("claim pay %s %s --post --yes --key ann.key --key ben.key", sola, kivu)
-	f.expect(0, write+"first.xml "+sola, "also pays other claims", "2 transfers")
+	f.expect(1, write+"first.xml "+sola, "also has 1 other transfer", "--again TVC-")
+	f.expect(0, write+"first.xml "+sola+" "+kivu, "2 transfers")
 	first := sepa.ID(f.file("first.xml"))
+	f.expect(0, "treasury payouts --key ann.key --format csv --out first.csv --again "+first, "2 transfers")
 
 	f.run("claim pay --month %s --post --yes --key ann.key --key ben.key", month)
 	f.expect(1, write+"second.xml --month "+month, "NOT in the file: .* of "+kivu, "--again "+first)
+	f.expect(0, "claim pay --key ann.key --out all.csv --month "+month, "WARNING: an earlier command has recorded .* of "+kivu)
 	second := f.file("second.xml")
 	if sepa.ID(second) == first || bytes.Count(second, []byte("<EndToEndId>")) != 1 || !bytes.Contains(second, []byte(companyIBANs["mwanga"])) {
 		t.Errorf("the second file is\n%s", second)
@@ -119,7 +122,7 @@ func TestAClaimIsInOneBankFile(t *testing.T) {
 
 	// Repeated transfers have a file of their own, also for claim pay.
 	f.run("treasury payouts --retry --out third.xml" + asFile + desk)
-	f.run("%s", write+"same.xml "+kivu)
+	f.run("%s", write+"same.xml "+sola+" "+kivu)
 	if id := sepa.ID(f.file("same.xml")); id != sepa.ID(f.file("third.xml")) {
 		t.Errorf("a repeated transfer is also in the file %s", id)
 	}
@@ -132,7 +135,9 @@ func TestAnInterruptedClaimPayContinues(t *testing.T) {
 	reference := strings.Replace(f.claim("grant/sola/" + month).Payments[0].Reference, "-01", "-02", 1)
 	f.run("deposit --account provider/sola --amount 1.00 --reference bonus" + desk)
 	f.run("treasury payout --to sola --amount 1.00 --reference %s --key ann.key --key ben.key --yes --out t.csv.command", reference)
-	f.expect(0, "claim pay --out t.csv --month "+month+desk, "Continuing with", "Not in the list")
+	f.expect(1, "claim pay --out t.csv grant/kivu/"+month+desk, "not among those of this run")
+	f.expect(1, "treasury payouts --by-hand --format csv --out t.csv"+desk, "not among those of this run")
+	f.expect(1, "claim pay --out t.csv --month "+month+desk, "Continuing with", "Not in the list", "provider/kivu.*the interrupted run did not have it")
 	if rows := f.read("t.csv"); len(rows) != 2 || rows[1][0] != reference {
 		t.Errorf("the list is %q", rows)
 	}
@@ -181,4 +186,44 @@ func TestLostPaymentsOfAllVerbs(t *testing.T) {
 	f.expect(0, record, "nothing to record")
 	f.run("treasury unpause --scope all" + desk)
 	f.expect(0, "claim pay --out again.csv --month "+month+desk, "The bank has paid 10.00", "there is no list")
+}
+
+// Another run has paid the claim meanwhile, and has written its transfer.
+func TestAnOvertakenClaimPayWritesNothing(t *testing.T) {
+	t.Parallel()
+	f, month := payableFund(t)
+	sola := "grant/sola/" + month
+	reference := payoutsReference.FindString(f.run("claim pay %s --check --key ann.key", sola))
+	f.run("treasury payout --to sola --amount 10.00 --reference %s --key ann.key --key ben.key --yes --out a.csv.command", reference)
+	f.run("claim pay %s --out b.csv"+desk, sola)
+	f.expect(1, "claim pay "+sola+" --out a.csv"+desk, "recorded already")
+	for _, name := range []string{"a.csv", "a.csv.command"} {
+		if _, err := os.Stat(f.path(name)); err == nil {
+			t.Errorf("%s exists", name)
+		}
+	}
+}
+
+var payoutsReference = regexp.MustCompile(`TVC[0-9A-F]{12}-01`)
+
+// A file that lacked a held transfer would repeat the others when it is written again.
+func TestAFileWaitsForItsHeldTransfer(t *testing.T) {
+	t.Parallel()
+	f, _ := payableFund(t)
+	f.expect(0, "treasury payout --to sola --amount 1.00 --reference extra --check --key ann.key", "CAUTION: .* has the money of claim grant/sola/")
+	f.run("treasury withdraw --amount 10.00 --key sola.key --yes")
+	f.run("treasury withdraw --amount 10.00 --key kivu.key --yes")
+	id := regexp.MustCompile(`--again (\S+)`).FindStringSubmatch(f.run("treasury payouts --post --yes --key ann.key --key ben.key"))[1]
+	f.run("admin rules --delay 1h" + desk)
+	f.run("account set sola GB29NWBK60161331926819" + desk)
+	write := "treasury payouts --key ann.key --out file.xml --again " + id + asFile
+	out := f.expect(1, write, "loses this bank account", "Nothing was written")
+	if _, err := os.Stat(f.path("file.xml")); err == nil {
+		t.Fatal("the file is written without the held transfer")
+	}
+	f.run("%s", regexp.MustCompile(`treasury record-payout \S+ --reference \S+ --result failed`).FindString(out)+desk)
+	f.expect(1, write, "which has failed", "1 transfer, 10.00 EUR")
+	if file := f.file("file.xml"); sepa.ID(file) != id || bytes.Contains(file, []byte(companyIBANs["sola"])) {
+		t.Errorf("the file is\n%s", file)
+	}
 }

@@ -70,13 +70,16 @@ func TestEverySignerIsGuarded(t *testing.T) {
 	f.expect(0, "command show "+posted+" --key ben.key", "CAUTION: provider/sola cannot cover the debit")
 	f.expect(0, "sign half.json --key ben.key --yes --out later.json", "CAUTION: provider/sola cannot cover the debit")
 	f.expect(1, "submit whole.json --key ben.key", "cannot cover the debit")
+	f.expect(1, "submit whole.json --key misspelt.key", "misspelt.key")
 	if payments := f.claim("grant/sola/" + month).Payments; len(payments) > 0 {
 		t.Fatalf("paid: %+v", payments)
 	}
 
 	// A command that took effect gets its outcome again, although its money is gone.
 	f.vetoWaiting()
-	f.expect(0, "submit whole.json --key ben.key", "accepted: payout")
+	f.run("deposit --account provider/sola --amount 1.00 --reference bonus" + desk)
+	f.run("treasury debit --account provider/sola --amount 1.00 --reference covered --note paid" + desk)
+	f.expect(0, "submit whole.json --key ben.key", "the debit [0-9a-f]{12} of this account waits", "accepted: payout")
 	f.expect(0, "submit whole.json --key ben.key", "accepted: payout")
 	f.expect(0, "sign half.json --key ben.key --yes --submit", "accepted: payout")
 }
@@ -131,5 +134,14 @@ func TestShownIdentitiesAreSent(t *testing.T) {
 	shown, sent := digits(shownIdentity, out), digits(sentIdentity, out)
 	if status != 0 || strings.Count(out, "[yes/no]") != 2 || len(shown) != 2 || len(sent) != 1 || sent[0] != shown[1] {
 		t.Errorf("status %d, shown %v, sent %v:\n%s", status, shown, sent, out)
+	}
+}
+
+func TestANewCautionBringsANewQuestion(t *testing.T) {
+	t.Parallel()
+	f, month := payableFund(t)
+	out, status := f.answerLate("claim pay grant/sola/"+month+" --post --key ann.key", func() { f.run("provider suspend sola --reason test" + desk) })
+	if status != 0 || !regexp.MustCompile(`(?s)yes/no.*SUSPENDED.*yes/no`).MatchString(out) {
+		t.Errorf("status %d:\n%s", status, out)
 	}
 }

@@ -56,8 +56,9 @@ are in several files, the newest is written, and the others are named.`,
 // paying is a run of claim pay.
 type paying struct {
 	*run
-	claims []api.Claim
-	left   []string // the reason for each claim that is not paid
+	claims  []api.Claim
+	left    []string // the reason for each claim that is not paid
+	planned bool     // false in a run that continues an interrupted one
 }
 
 func pay(r *run) (err error) {
@@ -68,7 +69,7 @@ func pay(r *run) (err error) {
 	if signing.ModeOf(r.c).ToFile() {
 		err = p.writeApproved()
 	} else {
-		err = clitreasury.Payment{Plan: p.plan, Write: p.write}.Run(r.c)
+		err = clitreasury.Payment{Plan: p.plan, Write: p.write, Owns: p.owns}.Run(r.c)
 	}
 	if len(p.left) == 0 {
 		return err
@@ -80,8 +81,13 @@ func pay(r *run) (err error) {
 	return fmt.Errorf("not paid:\n%s", listed(p.left))
 }
 
-// due returns the transfers that can be recorded, and notes the claims that must wait.
-func (p *paying) due() ([]payouts.Transfer, error) {
+// owns reports whether a reference is that of a named claim.
+func (p *paying) owns(reference string) bool {
+	return slices.ContainsFunc(p.claims, func(c api.Claim) bool { return nameOf(c).HasReference(reference) })
+}
+
+// due returns the transfers that can be recorded, and notes the claims that must wait. It leaves out some references.
+func (p *paying) due(sent ...string) ([]payouts.Transfer, error) {
 	ctx, cancel := p.step()
 	defer cancel()
 	bank, err := clitreasury.ReadBank(ctx, p.c, p.node)
@@ -97,6 +103,8 @@ func (p *paying) due() ([]payouts.Transfer, error) {
 	for _, note := range payments.Notes {
 		p.say("%s\n", note)
 	}
+	p.planned = true
+	payments.Due = slices.DeleteFunc(payments.Due, func(row fsm.PayoutRow) bool { return slices.Contains(sent, row.Reference) })
 	ready, apart := payouts.Plan(words.Each(payments.Due, bank.Unrequested), bank)
 	p.left = payments.Left
 	for _, t := range apart {
@@ -144,6 +152,15 @@ func (p *paying) writeApproved() error {
 
 // write writes the transfers that this run has sent. Without any, it writes all for which the bank has not answered.
 func (p *paying) write(sent []string) error {
+	if !p.planned {
+		rest, err := p.due(sent...)
+		if err != nil {
+			return err
+		}
+		for _, t := range rest {
+			p.left = append(p.left, payouts.Describe(t.Withdrawal, p.money)+": the interrupted run did not have it, so run the command again with another --out")
+		}
+	}
 	references := sent
 	for _, c := range p.claims {
 		for _, made := range c.Payments {

@@ -3,6 +3,7 @@ package treasury
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/urfave/cli/v2"
@@ -31,11 +32,14 @@ func WriteClaims(c *cli.Context, references []string, put func(table.Sheet) erro
 			return nil
 		}
 		files := words.GroupBy(waiting, func(r payouts.Recorded) string { return r.File })
+		slices.SortStableFunc(files, func(a, b []payouts.Recorded) int {
+			return cmp.Compare(b[0].Withdrawal.Changed.At, a[0].Withdrawal.Changed.At)
+		})
 		if !w.bank.ByHand {
 			return w.writeNewest(ctx, files, all)
 		}
-		if len(files) > 1 {
-			shell.PrintMessage(c, "%d commands have recorded these transfers. An earlier list or file may have some of them.\n", len(files))
+		for _, file := range files[1:] {
+			shell.PrintMessage(c, "WARNING: an earlier command has recorded %s. If an earlier list has that, do not make it again.\n", namesOf(file))
 		}
 		return w.write(ctx, "The list", waiting, func(ready []payouts.Transfer) error {
 			return put(payouts.List(ready, w.bank.Money, payouts.OfClaims))
@@ -66,32 +70,43 @@ func (w *writer) waitingAmong(all []payouts.Recorded, references []string) (wait
 	return waiting, nil
 }
 
-// writeNewest writes the newest of the files of some transfers, and names the transfers of the others.
+func namesOf(file []payouts.Recorded) string {
+	return phrase.List(words.Each(file, func(r payouts.Recorded) string { return r.Withdrawal.Reference + " of " + r.Claim.String() }), "and")
+}
+
+// writeNewest writes the first of some files that it can, which is the newest, and names the transfers of the others.
 func (w *writer) writeNewest(ctx context.Context, files [][]payouts.Recorded, all []payouts.Recorded) error {
-	slices.SortStableFunc(files, func(a, b []payouts.Recorded) int {
-		return cmp.Compare(b[0].Withdrawal.Changed.At, a[0].Withdrawal.Changed.At)
-	})
-	newest := ""
+	var newest []payouts.Recorded
 	for _, file := range files {
-		id := file[0].File
-		transfers := phrase.List(words.Each(file, func(r payouts.Recorded) string { return r.Withdrawal.Reference + " of " + r.Claim.String() }), "and")
+		id, transfers := file[0].File, namesOf(file)
 		switch {
 		case id == "":
 			w.leaveOut("%s, recorded for a transfer by hand.", transfers)
-		case newest == "" && !payouts.IsList(id):
-			newest = id
-			if slices.ContainsFunc(all, func(r payouts.Recorded) bool { return r.File == id && r.Waits() && !slices.Contains(file, r) }) {
-				shell.PrintMessage(w.c, "WARNING: the file %s also pays other claims, which the same command has recorded. There is no second file for them.\n", id)
-			}
+		case newest == nil && !payouts.IsList(id):
+			newest = file
 		default:
 			w.leaveOut("%s, recorded by another command. If the bank does not have that yet: %s", transfers, againCommand(id))
 		}
 	}
-	switch {
-	case newest == "":
+	if newest == nil {
 		return nil
-	case payouts.IsClaimFile(newest):
-		return w.writeFile(ctx, newest, all)
 	}
-	return w.writeID(ctx, newest) // it repeats failed transfers
+	return w.writeWhole(ctx, newest, all)
+}
+
+// writeWhole writes the file of some transfers, unless it has others too. A script that asks for a file for each claim
+// would otherwise get every transfer several times.
+func (w *writer) writeWhole(ctx context.Context, named, all []payouts.Recorded) (err error) {
+	id := named[0].File
+	if !payouts.IsClaimFile(id) { // it repeats failed transfers
+		if all, err = w.recorded(ctx, id+"-"); err != nil {
+			return err
+		}
+	}
+	waiting := slices.DeleteFunc(slices.Clone(all), func(r payouts.Recorded) bool { return r.File != id || !r.Waits() })
+	if others := len(waiting) - len(named); others > 0 {
+		return shell.WithAdvice(fmt.Errorf("the file %s also has %s that the same command has recorded, so it is not written for a part", id, phrase.Count(uint64(others), "other transfer")),
+			"Write it whole, and give it to the bank once: %s", againCommand(id))
+	}
+	return w.writeFile(ctx, id, all)
 }

@@ -59,7 +59,7 @@ func withWriter(c *cli.Context, work func(context.Context, *writer) error) error
 // writeAgain writes the file or the list with an ID.
 func writeAgain(c *cli.Context, id string) error {
 	switch _, undated := payouts.TimeOf(id); {
-	case c.String("format") != formatSEPA && !payouts.IsList(id):
+	case c.String("format") != formatSEPA && !payouts.IsList(id) && !payouts.IsClaimFile(id):
 		return shell.Usage("--again writes a file for the bank: add --format sepa. The ID of a list looks like TV2612233F9A")
 	case c.String("format") == formatSEPA && undated != nil && !payouts.IsClaimFile(id):
 		return shell.Usage("--again: %v", undated)
@@ -88,6 +88,11 @@ func (w *writer) writeFile(ctx context.Context, id string, all []payouts.Recorde
 	for _, r := range list {
 		switch {
 		case r.Waits():
+		case r.Withdrawal.State == treasury.Unknown.String():
+			return shell.WithAdvice(fmt.Errorf("%s was open at a recovery, so the bank may have this file already", strings.ToUpper(r.Reference)),
+				"Compare its statement first: runbooks/recover-committee.md#compare-the-bank-statement")
+		case payouts.IsFile(id) && r.Withdrawal.State == treasury.Failed.String():
+			w.leaveOut("%s, which has failed. If that is the bank's answer, it has this file already.", strings.ToUpper(r.Reference))
 		case payouts.IsFile(id):
 			return fmt.Errorf("the bank has answered for %s, so it has this file already", strings.ToUpper(r.Reference))
 		case w.bank.ByHand:
@@ -135,14 +140,21 @@ func (w *writer) write(ctx context.Context, name string, list []payouts.Recorded
 	}
 	ready, apart := payouts.Plan(candidates, w.bank)
 	for _, t := range apart {
-		w.leaveOut("%s: %s If the bank does not have it, you can record: tallyvault treasury record-payout %s --reference %s --result failed --post",
+		w.leaveOut("%s: %s\n  If the bank does not have it, you can record: tallyvault treasury record-payout %s --reference %s --result failed --post",
 			payouts.Describe(t.Withdrawal, w.bank.Money), t.Why(), phrase.Quote(t.Withdrawal.ID), phrase.Quote(t.Withdrawal.Reference))
 	}
 	if len(ready) == 0 {
 		return nil
 	}
+	if slices.ContainsFunc(apart, payouts.Transfer.Held) { // Written again after the hold, it would repeat the others.
+		return shell.WithAdvice(errLeftOut, "Nothing was written, since a file is written whole. Write it again when the hold has ended, or when that transfer is recorded as failed.")
+	}
 	for i := range ready {
-		ready[i].SetText(texts[ready[i].Withdrawal.ID])
+		t := &ready[i]
+		t.SetText(texts[t.Withdrawal.ID])
+		if !w.bank.ByHand && sepa.CutsText(t.Text) {
+			shell.PrintMessage(w.c, "WARNING: a bank takes 140 characters, so the recipient does not get the end of %+q. Tell her if it names the invoice.\n", t.Text)
+		}
 	}
 	for _, f := range w.bank.Cautions(ready) {
 		shell.PrintMessage(w.c, "WARNING: %s\n", f)

@@ -19,6 +19,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/internal/limited"
+	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
@@ -35,6 +36,8 @@ type Payment struct {
 	Plan func() ([][]fsm.PayoutRow, error)
 	// Write writes the transfers with the references that this run has sent, which may be none.
 	Write func(references []string) error
+	// Owns reports whether a run with these arguments can have made a reference. Only then does it continue with it.
+	Owns func(reference string) bool
 }
 
 // Run takes the payment as far as the flags say. With --submit it also writes the transfers. The signed commands are
@@ -52,7 +55,7 @@ func (p Payment) Run(c *cli.Context) error {
 	if out != "" && out != "-" {
 		saved = out + ".command"
 	}
-	earlier, err := interrupted(c, saved)
+	earlier, err := p.interrupted(c, saved)
 	if err != nil {
 		return err
 	}
@@ -72,18 +75,20 @@ func (p Payment) Run(c *cli.Context) error {
 
 // finish writes the transfers of the commands that were sent, and then removes the saved ones.
 func (p Payment) finish(c *cli.Context, results signing.Results, saved string, resumed bool) error {
-	references := referencesIn(words.Each(results, func(r signing.Result) envelope.Envelope { return r.Command }))
-	if len(references) == 0 {
+	if len(results) == 0 {
 		return p.Write(nil)
 	}
-	refused, err := results.Err(c), p.Write(references)
+	refused, err := results.Err(c), errNotRecorded
+	references := ownReferences(results)
+	if len(references) > 0 {
+		err = p.Write(references)
+	}
 	switch {
 	case refused != nil && errors.Is(err, errNotRecorded): // the outcome has the reason
 		err = refused
 	case err != nil && !errors.Is(err, errLeftOut):
 		return err
-	case err == nil && !resumed && !payouts.IsFile(payouts.FileOf(references[0])):
-		// Two refusals leave nothing unpaid: that of a repeated command, and that of a cancelled withdrawal in a file.
+	case err == nil && !isComplete(references[0], resumed):
 		err = refused
 	}
 	if saved != "" {
@@ -92,6 +97,27 @@ func (p Payment) finish(c *cli.Context, results signing.Results, saved string, r
 		}
 	}
 	return err
+}
+
+// ownReferences returns the references that only these commands can have recorded. Those of a file or a list have the
+// command's own ID. Another command may have recorded that of a claim, and written its transfer.
+func ownReferences(results signing.Results) (own []string) {
+	for _, r := range results {
+		for i, reference := range referencesIn([]envelope.Envelope{r.Command}) {
+			refused := slices.ContainsFunc(r.Outcome.Refused, func(rows api.RefusedReadings) bool { return slices.Contains(rows.Positions, i) })
+			if payouts.FileOf(reference) != "" || r.Outcome.Accepted && !refused {
+				own = append(own, reference)
+			}
+		}
+	}
+	return own
+}
+
+// isComplete reports whether written transfers leave nothing unpaid, whatever was refused. An owner may cancel her
+// withdrawal in a file, and a repeated command may have expired since it took effect.
+func isComplete(reference string, resumed bool) bool {
+	id := payouts.FileOf(reference)
+	return payouts.IsFile(id) || id != "" && resumed
 }
 
 // Submits reports whether a run records references at once, so that it can write their transfers.
@@ -131,7 +157,7 @@ func save(path string, signed []envelope.Envelope) error {
 }
 
 // interrupted returns the commands that an interrupted run has saved, if their transfers are not written yet.
-func interrupted(c *cli.Context, saved string) (signed []envelope.Envelope, err error) {
+func (p Payment) interrupted(c *cli.Context, saved string) (signed []envelope.Envelope, err error) {
 	text, err := limited.ReadFile(saved, maxSavedCommands)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -152,6 +178,10 @@ func interrupted(c *cli.Context, saved string) (signed []envelope.Envelope, err 
 	references := referencesIn(signed)
 	if len(references) == 0 || !payouts.IsReference(references[0]) {
 		return nil, fmt.Errorf("%s is no command with the transfers of a file", saved)
+	}
+	if i := slices.IndexFunc(references, func(reference string) bool { return !p.Owns(reference) }); i >= 0 {
+		return nil, shell.WithAdvice(fmt.Errorf("an interrupted run has signed the payment %s in %s, which is not among those of this run", references[i], saved),
+			"Repeat that run with its own arguments, since its payments may be recorded. For this one, name another --out.")
 	}
 	file, _ := limited.ReadFile(c.String("out"), maxBankFile) // usually there is none
 	if slices.ContainsFunc(references, func(reference string) bool { return bytes.Contains(file, []byte(reference)) }) {

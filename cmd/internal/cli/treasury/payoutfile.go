@@ -59,7 +59,8 @@ func recordPayouts(c *cli.Context) error {
 		}
 		return writeAgain(c, payouts.FileOf(references[0]))
 	}
-	if err := (Payment{Plan: plan, Write: write}).Run(c); err != nil || !signing.ModeOf(c).Post {
+	owns := func(reference string) bool { return payouts.FileOf(reference) != "" }
+	if err := (Payment{Plan: plan, Write: write, Owns: owns}).Run(c); err != nil || !signing.ModeOf(c).Post {
 		return err
 	}
 	shell.PrintMessage(c, "When it is approved, write the transfers: %s\n", againCommand(id))

@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -71,9 +72,8 @@ func withdrawalAddress(ctx context.Context, c *cli.Context, node *client.Client,
 	if a.Account == "" {
 		return address, nil
 	}
-	claims, _ := client.Read(ctx, node, api.GetClaims, url.Values{"provider": {owner.Principal}}) // an older node has none
-	if i := slices.IndexFunc(claims.Claims, func(one api.Claim) bool { return one.Monthly && one.Payable != "0" }); i >= 0 {
-		shell.PrintMessage(c, "warning: the admins pay claim %s without a request. What you withdraw is missing in its results and its proof.\n", claims.Claims[i].Name())
+	if name := review.PayableClaim(ctx, node, owner.Principal); name != "" {
+		shell.PrintMessage(c, "warning: the admins pay claim %s without a request. What you withdraw is missing in its results and its proof.\n", name)
 	}
 	if !signing.ModeOf(c).Check { // the cluster answers at once
 		return address, nil
@@ -166,7 +166,13 @@ func requestedPayout(c *cli.Context) (id [32]byte, terms fsm.PaymentTerms, err e
 		if e.Withdrawal == nil {
 			return fmt.Errorf("withdrawal %s was cancelled by its owner, or recalled", shell.ArgumentID(c))
 		}
-		terms, err = payouts.Terms(*e.Withdrawal)
+		if terms, err = payouts.Terms(*e.Withdrawal); err != nil {
+			return err
+		}
+		problem, err := problemOf(ctx, c, node, func(payouts.Bank) api.Withdrawal { return *e.Withdrawal })
+		if problem != "" { // This verb is the way to record such a withdrawal on purpose.
+			shell.PrintMessage(c, "CAUTION: no list would have this transfer: %s\n", problem)
+		}
 		return err
 	})(c)
 	return id, terms, err
@@ -193,29 +199,30 @@ func unrequestedPayout(c *cli.Context) (none [32]byte, terms fsm.PaymentTerms, e
 		case a.PayoutAddress == "":
 			return shell.WithAdvice(fmt.Errorf("%s has no registered account, so only its owner can request a payout", a.Account), "Register one: tallyvault account set --help")
 		}
-		return planUnrequested(ctx, c, node, fsm.PayoutRow{Reference: payouts.Encode(c.String("reference")), PaymentTerms: terms})
+		problem, err := problemOf(ctx, c, node, func(bank payouts.Bank) api.Withdrawal { return bank.Unrequested(fsm.PayoutRow{PaymentTerms: terms}) })
+		if problem != "" {
+			return shell.WithAdvice(errors.New(problem), "Nothing was signed.")
+		}
+		return err
 	})(c)
 	return none, terms, err
 }
 
-// planUnrequested refuses a payout without a request that the planner holds back, unless its command is only written.
-func planUnrequested(ctx context.Context, c *cli.Context, node *client.Client, row fsm.PayoutRow) error {
+// problemOf returns why the planner sets a lone transfer apart, or "". It leaves a hold to the review, which every signer
+// gets. candidate returns the withdrawal.
+func problemOf(ctx context.Context, c *cli.Context, node *client.Client, candidate func(payouts.Bank) api.Withdrawal) (string, error) {
 	if signing.ModeOf(c).ToFile() {
-		return nil
+		return "", nil
 	}
 	bank, err := ReadBank(ctx, c, node)
 	if err != nil {
-		return err
+		return "", err
 	}
-	used, err := client.Read(ctx, node, api.GetPayouts, url.Values{"reference": {cmp.Or(row.Reference, "-")}, "limit": {"1"}})
-	if err != nil || len(used.Payouts) > 0 && used.Payouts[0].Reference == payouts.Normal(row.Reference) {
-		return err // the money of a repeated payout is gone, and the review names the better cause
+	bank.ByHand, bank.Retry = true, true
+	if _, apart := payouts.Plan([]api.Withdrawal{candidate(bank)}, bank); len(apart) > 0 && !apart[0].Held() {
+		return apart[0].Why(), nil
 	}
-	bank.ByHand = true
-	if _, apart := payouts.Plan([]api.Withdrawal{bank.Unrequested(row)}, bank); len(apart) > 0 {
-		return shell.WithAdvice(errors.New(apart[0].Why()), "Nothing was signed.")
-	}
-	return nil
+	return "", nil
 }
 
 func treasuryRecallCommand() *cli.Command {

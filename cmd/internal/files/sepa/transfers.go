@@ -194,3 +194,6 @@ func ID(file []byte) string {
 	}
 	return string(found[1])
 }
+
+// CutsText reports whether a file has only the beginning of a text for a recipient.
+func CutsText(text string) bool { return latin(text, maxText) != latin(text, 2*maxText) }

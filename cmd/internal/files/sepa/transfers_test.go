@@ -113,3 +113,9 @@ func TestAddresses(t *testing.T) {
 }
 
 func second(_ []byte, err error) error { return err }
+
+func TestCutsText(t *testing.T) {
+	if text := strings.Repeat("a", maxText); CutsText(text) || !CutsText(text+"b") {
+		t.Errorf("the limit is not %d characters", maxText)
+	}
+}
