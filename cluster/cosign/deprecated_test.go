@@ -1,6 +1,7 @@
 package cosign
 
 import (
+	"os"
 	"path/filepath"
 	"testing"
 
@@ -40,5 +41,20 @@ func TestDeprecatedNames(t *testing.T) {
 	}
 	if _, err := Open(path, c.Origin, "a", newKey(t)); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestWriteFileReplacesAPrivateFile(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "file")
+	for _, text := range []string{"old", "new"} {
+		if err := WriteFile(path, []byte(text)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if text, err := os.ReadFile(path); err != nil || string(text) != "new" {
+		t.Errorf("%q, %v", text, err)
+	}
+	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
+		t.Errorf("%v, %v", info, err)
 	}
 }
