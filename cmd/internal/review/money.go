@@ -25,6 +25,9 @@ func (r *reviewer) guardPayouts(ctx context.Context) error {
 	var all []fsm.PayoutRow
 	var places []place
 	for i, b := range bodies[fsm.Payout](r) {
+		if r.isLogged(ctx, i) { // The balances have its payments already.
+			continue
+		}
 		for at, row := range words.PayoutRows(b) {
 			all, places = append(all, row), append(places, place{i, at})
 		}
@@ -42,7 +45,7 @@ func (r *reviewer) guardPayouts(ctx context.Context) error {
 			f.Level = Note
 		}
 		if found.Holds {
-			// The cluster pays nothing under a used reference. If this command has used it, its money is gone already.
+			// The cluster pays nothing under a used reference. Its refusal says more than the hold.
 			if _, used, _ := r.payoutUnder(ctx, all[found.Row].Reference); used {
 				continue
 			}
@@ -53,6 +56,15 @@ func (r *reviewer) guardPayouts(ctx context.Context) error {
 		r.findings = append(r.findings, f)
 	}
 	return nil
+}
+
+// isLogged reports whether the cluster has decided a command.
+func (r *reviewer) isLogged(ctx context.Context, command int) bool {
+	if r.Author {
+		return false
+	}
+	outcome, _ := r.Node.Outcome(ctx, r.Commands[command].Identity()) // without an answer, the guard runs
+	return outcome.ID != ""
 }
 
 // payoutCautions names the claims whose money a payout under another reference takes.

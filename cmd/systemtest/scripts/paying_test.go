@@ -217,12 +217,14 @@ func TestAFileWaitsForItsHeldTransfer(t *testing.T) {
 	f.run("admin rules --delay 1h" + desk)
 	f.run("account set sola GB29NWBK60161331926819" + desk)
 	write := "treasury payouts --key ann.key --out file.xml --again " + id + asFile
-	out := f.expect(1, write, "loses this bank account", "Nothing was written")
+	out := f.expect(1, write, "loses this bank account", "nothing was written", "--again "+id)
 	if _, err := os.Stat(f.path("file.xml")); err == nil {
 		t.Fatal("the file is written without the held transfer")
 	}
 	f.run("%s", regexp.MustCompile(`treasury record-payout \S+ --reference \S+ --result failed`).FindString(out)+desk)
-	f.expect(1, write, "which has failed", "1 transfer, 10.00 EUR")
+	f.expect(1, write, "has this file already", "--not-at-bank")
+	f.run("treasury recall %s"+desk, regexp.MustCompile(`record-payout (\S+)`).FindStringSubmatch(out)[1])
+	f.expect(0, write+" --not-at-bank", "which has ended", "1 transfer, 10.00 EUR")
 	if file := f.file("file.xml"); sepa.ID(file) != id || bytes.Contains(file, []byte(companyIBANs["sola"])) {
 		t.Errorf("the file is\n%s", file)
 	}

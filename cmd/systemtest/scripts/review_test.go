@@ -145,3 +145,14 @@ func TestANewCautionBringsANewQuestion(t *testing.T) {
 		t.Errorf("status %d:\n%s", status, out)
 	}
 }
+
+// The money of the first command is gone, so it must not count against the second.
+func TestAHalfSentBatchGoesOn(t *testing.T) {
+	t.Parallel()
+	f, _ := payableFund(t)
+	for _, name := range []string{"a", "b"} {
+		f.run("treasury payout --to sola --amount 5.00 --reference %s --key ann.key --key ben.key --yes --out %[1]s.json", name)
+	}
+	f.run("submit a.json --key ben.key")
+	f.expect(0, "submit a.json b.json --key ben.key", "(?s)accepted: payout.*accepted: payout")
+}

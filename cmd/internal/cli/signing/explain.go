@@ -78,7 +78,7 @@ func (j *job) explain() (all description, err error) {
 }
 
 // recheck repeats the review after a question, since the cluster has gone on while the person read. It prints the
-// cautions that she has not seen, and reports whether there are any.
+// warnings and cautions that she has not seen, and reports whether there are any.
 func (j *job) recheck() (news bool, err error) {
 	if j.c.Bool("yes") || !j.mode.Sends() {
 		return false, nil
@@ -88,7 +88,7 @@ func (j *job) recheck() (news bool, err error) {
 		if err != nil {
 			return false, j.refuse(report, err, "That has changed since the question. Nothing was signed.")
 		}
-		unseen := slices.DeleteFunc(report.Findings, func(f review.Finding) bool { return f.Level != review.Caution || j.shown[f.Text] })
+		unseen := slices.DeleteFunc(report.Findings, func(f review.Finding) bool { return f.Level < review.Warning || j.shown[f.Text] })
 		j.print(unseen)
 		news = news || len(unseen) > 0
 	}

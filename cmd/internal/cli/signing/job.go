@@ -124,20 +124,23 @@ func (j *job) signers() (keys []crypto.Signer, who string, err error) {
 	return keys, who, nil
 }
 
-// confirm asks one question for all commands. It asks again if a new caution has come up meanwhile.
+// confirm asks one question for all commands. It asks once more if a new warning or caution has come up meanwhile.
 func (j *job) confirm(action string) error {
 	question := action + " this?"
 	if len(j.list) > 1 {
 		question = fmt.Sprintf("%s these %s?", action, phrase.Count(uint64(len(j.list)), "command"))
 	}
-	for {
-		if err := shell.Confirm(j.c, question); err != nil {
-			return err
-		}
-		if news, err := j.recheck(); err != nil || !news {
-			return err
-		}
+	if err := shell.Confirm(j.c, question); err != nil {
+		return err
 	}
+	if news, err := j.recheck(); err != nil || !news {
+		return err
+	}
+	if err := shell.Confirm(j.c, question); err != nil {
+		return err
+	}
+	_, err := j.recheck() // A finding may name the present height, so a third question could be followed by a fourth.
+	return err
 }
 
 // deliver writes the signed commands, and sends them if the flags say so.

@@ -27,6 +27,13 @@ var (
 	errNotRecorded = errors.New("no transfer is recorded")
 )
 
+const (
+	// notAtBank is the flag with which a person states that a file was never uploaded. The books cannot tell.
+	notAtBank = "not-at-bank"
+	// claimList names the list of some claims, which has no ID.
+	claimList = "The list"
+)
+
 // A writer writes recorded transfers to --out: as a file for the bank with --format sepa, and else as a list.
 type writer struct {
 	c    *cli.Context
@@ -88,13 +95,14 @@ func (w *writer) writeFile(ctx context.Context, id string, all []payouts.Recorde
 	for _, r := range list {
 		switch {
 		case r.Waits():
-		case r.Withdrawal.State == treasury.Unknown.String():
-			return shell.WithAdvice(fmt.Errorf("%s was open at a recovery, so the bank may have this file already", strings.ToUpper(r.Reference)),
-				"Compare its statement first: runbooks/recover-committee.md#compare-the-bank-statement")
-		case payouts.IsFile(id) && r.Withdrawal.State == treasury.Failed.String():
-			w.leaveOut("%s, which has failed. If that is the bank's answer, it has this file already.", strings.ToUpper(r.Reference))
+		case !w.bank.ByHand && r.Withdrawal.State == treasury.Unknown.String():
+			return shell.WithAdvice(fmt.Errorf("the result of %s is unknown, so the bank may have this file already", strings.ToUpper(r.Reference)),
+				"Record its statement first: tallyvault treasury record-payout --statement FILE --post")
+		case payouts.IsFile(id) && w.c.Bool(notAtBank) && r.Withdrawal.State != treasury.Paid.String():
+			shell.PrintMessage(w.c, "Not in the file: %s, which has ended.\n", strings.ToUpper(r.Reference))
 		case payouts.IsFile(id):
-			return fmt.Errorf("the bank has answered for %s, so it has this file already", strings.ToUpper(r.Reference))
+			return shell.WithAdvice(fmt.Errorf("the bank has answered for %s, so it has this file already", strings.ToUpper(r.Reference)),
+				"If the admins have recorded it as failed before the file was ever written, add --%s.", notAtBank)
 		case w.bank.ByHand:
 			shell.PrintMessage(w.c, "Not in the list: %s, which is %s now.\n", strings.ToUpper(r.Reference), r.Withdrawal.State)
 		default:
@@ -143,11 +151,16 @@ func (w *writer) write(ctx context.Context, name string, list []payouts.Recorded
 		w.leaveOut("%s: %s\n  If the bank does not have it, you can record: tallyvault treasury record-payout %s --reference %s --result failed --post",
 			payouts.Describe(t.Withdrawal, w.bank.Money), t.Why(), phrase.Quote(t.Withdrawal.ID), phrase.Quote(t.Withdrawal.Reference))
 	}
+	if slices.ContainsFunc(apart, payouts.Transfer.Held) { // Written again after the hold, it would repeat the others.
+		next := "Or name only the other claims."
+		if name != claimList {
+			next = "Then: " + againCommand(name)
+		}
+		return shell.WithAdvice(errors.New("nothing was written, since a file or list is written whole"),
+			"Wait until the hold has ended, or record that transfer as failed. %s", next)
+	}
 	if len(ready) == 0 {
 		return nil
-	}
-	if slices.ContainsFunc(apart, payouts.Transfer.Held) { // Written again after the hold, it would repeat the others.
-		return shell.WithAdvice(errLeftOut, "Nothing was written, since a file is written whole. Write it again when the hold has ended, or when that transfer is recorded as failed.")
 	}
 	for i := range ready {
 		t := &ready[i]

@@ -67,10 +67,13 @@ func (p Payment) Run(c *cli.Context) error {
 			return resumeAdvice(saved, signed), save(saved, signed)
 		})
 	}
-	if err != nil {
-		return err
+	if err == nil {
+		err = p.finish(c, results, saved, len(earlier) > 0)
 	}
-	return p.finish(c, results, saved, len(earlier) > 0)
+	if _, gone := os.Lstat(saved); err != nil && len(earlier) > 0 && gone == nil {
+		shell.PrintMessage(c, "Each run with this --out continues with %s. For other payments, name another --out.\n", saved)
+	}
+	return err
 }
 
 // finish writes the transfers of the commands that were sent, and then removes the saved ones.
