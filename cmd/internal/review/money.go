@@ -84,13 +84,18 @@ func (r *reviewer) payoutCautions(ctx context.Context) error {
 	return r.takenReferences(ctx)
 }
 
-// PayableClaim returns the name of a provider's claim that waits for its payment, or "".
+// PayableClaim returns the name of a provider's oldest claim that waits for its payment, or "". Other outflows reduce that one first.
 func PayableClaim(ctx context.Context, node *client.Client, provider string) string {
-	claims, _ := client.Read(ctx, node, api.GetClaims, url.Values{"provider": {provider}}) // an older node has none
-	if i := slices.IndexFunc(claims.Claims, func(one api.Claim) bool { return one.Monthly && one.Payable != "0" }); i >= 0 {
-		return claims.Claims[i].Name()
+	claims, _ := client.ReadAll(ctx, node, api.GetClaims, url.Values{"provider": {provider}}) // an older node has none
+	return oldestPayable(claims)
+}
+
+func oldestPayable(claims []api.Claim) string {
+	payable := slices.DeleteFunc(claims, func(one api.Claim) bool { return !one.Monthly || one.Payable == "0" })
+	if len(payable) == 0 {
+		return ""
 	}
-	return ""
+	return slices.MinFunc(payable, func(a, b api.Claim) int { return cmp.Compare(a.Month, b.Month) }).Name()
 }
 
 // losesOnlyRow reports whether two nodes would refuse a row of a list by itself. It then need not stop the other rows.

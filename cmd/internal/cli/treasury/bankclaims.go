@@ -28,7 +28,7 @@ func WriteClaims(c *cli.Context, references []string, put func(table.Sheet) erro
 			return err
 		}
 		if len(waiting) == 0 {
-			shell.PrintMessage(c, "No transfer waits for the bank, so there is no list.\n")
+			shell.PrintMessage(c, "No transfer is to be made now, so there is no list.\n")
 			return nil
 		}
 		files := words.GroupBy(waiting, func(r payouts.Recorded) string { return r.File })
