@@ -33,6 +33,7 @@ func TestSystemThreeNodes(t *testing.T) {
 	t.Run("steady figures", s.steadyFigures)
 	t.Run("treasury", func(t *testing.T) { s.treasury(t, clock) })
 	t.Run("approvals", s.approvals)
+	t.Run("trial", s.trialByRole)
 	t.Run("lists", s.lists)
 	t.Run("changes of a market", s.marketChanges)
 	t.Run("records of providers and oracles", s.records)
