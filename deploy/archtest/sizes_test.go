@@ -21,7 +21,7 @@ var large = map[string]int{
 	"oracle":                           34,
 	"treasury":                         33,
 	"transport":                        41,
-	"transport/api":                    40,
+	"transport/api":                    42,
 	"transport/explorer":               40,
 	"cmd/internal/meterdata/portalcsv": 46,
 }

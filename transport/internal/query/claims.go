@@ -48,32 +48,6 @@ func (in *ClaimInput) name(s State, r rights.Reader) (claim.Name, error) {
 	return n, nil
 }
 
-// openRows returns the open readings of the selected claims by meter, in order of measuring.
-func openRows(s State, selects func(claim.Name) bool) map[claim.Name]map[string][]waiting.ClaimReading {
-	all, examined := map[claim.Name]map[string][]waiting.ClaimReading{}, 0
-	waiting.ClaimReadings(s.View, func(n claim.Name, r waiting.ClaimReading) {
-		if examined++; selects(n) {
-			if all[n] == nil {
-				all[n] = map[string][]waiting.ClaimReading{}
-			}
-			all[n][r.Meter] = append(all[n][r.Meter], r)
-		}
-	})
-	s.OweRows(examined)
-	return all
-}
-
-// sumsOfRow returns the sums of a meter with its open readings, and those readings. The index can be ahead of the state,
-// so it may have settled some of them.
-func sumsOfRow(index *statements.Reader, n claim.Name, meter string, open []waiting.ClaimReading) (*claim.Sums, []waiting.ClaimReading, error) {
-	row, err := index.ClaimRow(n, meter)
-	open = slices.DeleteFunc(slices.Clone(open), func(r waiting.ClaimReading) bool { return r.MeasuredAt <= row.Until })
-	for _, r := range open {
-		row.Part(claim.Open).Add(r.Terms.Measure(r.Units))
-	}
-	return row, open, err
-}
-
 // gathered is a claim before it is described.
 type gathered struct {
 	markets map[string]*claim.Sums
