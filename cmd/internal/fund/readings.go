@@ -52,8 +52,15 @@ func (s *submission) plan(m api.Meter, list []delivery) {
 	if slices.ContainsFunc(market.Scheduled, func(next api.ScheduledMarket) bool { return s.firstRejection(m, w, points, next.MaxGapMs) != "" }) {
 		s.urgent++
 	}
+	before := uint64(m.Base.Register + m.Waiting)
 	for _, p := range points {
-		s.add(m, w.line, p)
+		for _, r := range s.open[m.Meter] {
+			if r.MeasuredAt < p.at && claim.MonthOf(r.MeasuredAt) < s.name.Month {
+				before = max(before, uint64(*r.Register))
+			}
+		}
+		s.add(m, w.line, p, p.register-before)
+		before = p.register
 	}
 	if len(s.readings) == planned {
 		s.unchanged++
@@ -213,8 +220,12 @@ func rejection(m api.Meter, w row, before, p point, refunded uint64, maxGapMs in
 }
 
 // add adds a reading unless the cluster has it. It replaces another one of the same time.
-func (s *submission) add(m api.Meter, line int, p point) {
-	next := command.Reading{Market: m.Market, Meter: m.Meter, Register: p.register, MeasuredAt: time.UnixMilli(p.at)}
+func (s *submission) add(m api.Meter, line int, p point, units uint64) {
+	quality := claim.Stating(units)
+	next := command.Reading{
+		Market: m.Market, Meter: m.Meter, Register: p.register, MeasuredAt: time.UnixMilli(p.at),
+		ClockSync: quality.ClockSync, MeterStatus: quality.MeterStatus,
+	}
 	open := s.open[m.Meter]
 	if i := slices.IndexFunc(open, func(r api.Reading) bool { return r.MeasuredAt == p.at }); i >= 0 {
 		if uint64(*open[i].Register) == p.register {

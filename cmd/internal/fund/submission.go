@@ -141,13 +141,8 @@ func (s *submission) payloads(most int) (parts []*fsm.SubmitReadings) {
 	slices.SortStableFunc(rest, func(a, b command.Reading) int { return strings.Compare(a.Market, b.Market) })
 	for len(rest) > 0 {
 		n := command.Fit(rest[:min(len(rest), most)])
-		b := &fsm.SubmitReadings{Market: rest[0].Market}
-		for _, r := range rest[:n] {
-			b.Readings = append(b.Readings, fsm.ReadingRow{
-				Meter: r.Meter, Register: r.Register, MeasuredAt: r.MeasuredAt.UnixMilli(), Supersedes: (*[32]byte)(r.Supersedes),
-			})
-		}
-		parts, rest = append(parts, b), rest[n:]
+		parts = append(parts, command.ReadingsPayload(rest[:n]))
+		rest = rest[n:]
 	}
 	return parts
 }

@@ -74,15 +74,22 @@ func (s Signer) Readings(readings []Reading, lane string, nonce uint64, now time
 	if n := Fit(readings); n < len(readings) || n == 0 {
 		return envelope.Envelope{}, fmt.Errorf("one signature can cover %d of these %d readings", n, len(readings))
 	}
-	first := readings[0]
-	b := &fsm.SubmitReadings{Market: first.Market, Quality: fsm.Quality{ClockSync: first.ClockSync, MeterStatus: first.MeterStatus}}
+	b := ReadingsPayload(readings)
 	if _, err := rand.Read(b.Salt[:]); err != nil {
 		return envelope.Envelope{}, fmt.Errorf("drawing a salt: %w", err)
 	}
+	return s.Build(b, lane, nonce, now, life)
+}
+
+// ReadingsPayload returns the payload for at least one reading, and at most as many as [Fit] allows.
+// The caller adds the header and a random salt.
+func ReadingsPayload(readings []Reading) *fsm.SubmitReadings {
+	first := readings[0]
+	b := &fsm.SubmitReadings{Market: first.Market, Quality: fsm.Quality{ClockSync: first.ClockSync, MeterStatus: first.MeterStatus}}
 	for _, r := range readings {
 		b.Readings = append(b.Readings, r.row(first))
 	}
-	return s.Build(b, lane, nonce, now, life)
+	return b
 }
 
 // Rotation signs the replacement of the signer's key by another key of the same principal
