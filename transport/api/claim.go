@@ -40,8 +40,11 @@ type Claim struct {
 	DecidedAt           int64          `json:"decided_at,omitempty" doc:"its last verdict or end of a dispute, unix ms; absent while one is open"`
 	Amounts             ClaimAmounts   `json:"amounts"`
 	Results             []ClaimResults `json:"results" doc:"by market"`
-	Payable             string         `json:"payable" doc:"released money without a payment, as far as the provider's account still has it"`
-	Payments            []ClaimPayment `json:"payments"`
+	Payable             string         `json:"payable" doc:"its part of the provider's balance: released, and neither paid nor set off"`
+	Payments            []ClaimPayment `json:"payments" doc:"without those that came back after they were paid"`
+	Returns             []ClaimPayment `json:"returns,omitempty" doc:"transfers that came back after they were recorded as paid"`
+	SetOffs             []ClaimSetOff  `json:"set_offs,omitempty" doc:"the amount that is set off, by cause"`
+	NextPart            int            `json:"next_part,omitempty" doc:"the part after the highest one whose reference is used; signers accept no other"`
 }
 
 // Name returns the name of the claim, such as grant/sola/2026-11.
@@ -55,7 +58,11 @@ func (c Claim) Days() string {
 	return strconv.FormatFloat(float64(c.DecidedAt-c.SubmittedAt)/float64(24*time.Hour.Milliseconds()), 'f', 1, 64)
 }
 
-// ClaimAmounts are minor units. Claimed = open + struck + beyond + accepted, and the fractions of the results.
+// ClaimAmounts are minor units. Nodes of v1.1.1 state none from Owed on.
+//
+//	claimed = open + struck + beyond + accepted, and the fractions of the results
+//	owed = accepted - refunded - corrected
+//	owed = rehearsed + fee + unfunded + held + the claim's payable + sent + paid + set off - overpaid
 type ClaimAmounts struct {
 	Claimed   string `json:"claimed"`
 	Open      string `json:"open" doc:"waits for the verdict"`
@@ -67,28 +74,101 @@ type ClaimAmounts struct {
 	Unfunded  string `json:"unfunded" doc:"waits for the payer's money"`
 	Held      string `json:"held" doc:"for the provider, until the dispute windows end"`
 	Released  string `json:"released" doc:"for the provider, paid or not"`
-	Paid      string `json:"paid" doc:"confirmed by the bank"`
+	Paid      string `json:"paid" doc:"confirmed by the bank, and not returned"`
+
+	Owed      string `json:"owed,omitempty" doc:"accepted, less refunded and corrected"`
+	Corrected string `json:"corrected,omitempty" doc:"taken back after the dispute window, collected or not"`
+	Forfeited string `json:"forfeited,omitempty" doc:"waited above the ceiling, and was lost by a false reading or a rebase"`
+	Rehearsed string `json:"rehearsed,omitempty" doc:"owed in a rehearsal, so no money moves"`
+	Fee       string `json:"fee,omitempty" doc:"the treasury's part"`
+	Sent      string `json:"sent,omitempty" doc:"in transfers that the bank has not confirmed, or that failed and are not recalled"`
+	SetOff    string `json:"set_off,omitempty" doc:"left the provider's account in another way than by a payment of this claim"`
+	Overpaid  string `json:"overpaid,omitempty" doc:"paid or payable above the owed amount; the provider's other money or other claims cover it"`
 }
 
 // Lines returns the amounts that are not zero, and the paid one, with a title for people as their reason.
-func (a ClaimAmounts) Lines() (lines []ClaimReason) {
-	for _, line := range [][2]string{
-		{"Claimed", a.Claimed}, {"Accepted", a.Accepted}, {"Refunded", a.Refunded}, {"Waiting for the payer's money", a.Unfunded}, {"Held", a.Held}, {"Released", a.Released},
-	} {
-		if line[1] != "0" {
-			lines = append(lines, ClaimReason{line[0], ClaimPart{Amount: line[1]}})
+func (a ClaimAmounts) Lines() []ClaimReason {
+	return Claim{Amounts: a}.Lines()
+}
+
+// Lines returns the amounts of a claim that are not zero, and the paid one, with a title for people as their reason.
+func (c Claim) Lines() (lines []ClaimReason) {
+	add := func(title, amount string) {
+		if amount != "" && amount != "0" {
+			lines = append(lines, ClaimReason{title, ClaimPart{Amount: amount}})
 		}
 	}
-	return append(lines, ClaimReason{"Paid", ClaimPart{Amount: a.Paid}})
+	a := c.Amounts
+	add("Claimed", a.Claimed)
+	add("Forfeited", a.Forfeited)
+	add("Accepted", a.Accepted)
+	add("Refunded", a.Refunded)
+	add("Corrected", a.Corrected)
+	if a.Owed != "" && a.Accepted != "0" {
+		lines = append(lines, ClaimReason{"Owed", ClaimPart{Amount: a.Owed}})
+	}
+	add("Rehearsed, without money", a.Rehearsed)
+	add("Fee", a.Fee)
+	add("Waiting for the payer's money", a.Unfunded)
+	add("Held", a.Held)
+	add("Released", a.Released)
+	add("Payable", c.Payable)
+	if len(c.SetOffs) == 0 {
+		add("Set off", a.SetOff)
+	}
+	for _, s := range c.SetOffs {
+		add("Set off: "+s.Words(), s.Amount)
+	}
+	add("Sent", a.Sent)
+	lines = append(lines, ClaimReason{"Paid", ClaimPart{Amount: a.Paid}})
+	add("Overpaid", a.Overpaid)
+	return lines
 }
 
 // ClaimPayment is a bank transfer for a claim.
 type ClaimPayment struct {
-	Part       int    `json:"part" doc:"from 1"`
+	Part       int      `json:"part" doc:"from 1"`
+	Withdrawal string   `json:"withdrawal"`
+	Reference  string   `json:"reference"`
+	Amount     string   `json:"amount"`
+	State      string   `json:"state" doc:"as for withdrawals"`
+	Failed     []string `json:"failed,omitempty" doc:"the references under which it has failed or was rejected, the oldest first"`
+	Returned   string   `json:"returned,omitempty" doc:"only in returns: the amount that came back"`
+}
+
+// ClaimSetOff is money of a claim that has left the provider's account for another cause than its payment.
+type ClaimSetOff struct {
+	Cause  string `json:"cause" enum:"withdrawal,payout,debit,fine,bond,correction,overpayment,shortfall"`
+	Claim  string `json:"claim,omitempty" doc:"the claim that was corrected or overpaid, if it has the same payer"`
+	Amount string `json:"amount"`
+}
+
+// Words describes the cause for people.
+func (s ClaimSetOff) Words() string {
+	switch {
+	case s.Claim != "":
+		return s.Cause + " of " + s.Claim
+	case s.Cause == "payout":
+		return "payout under another reference"
+	case s.Cause == "shortfall":
+		return "shortfall of a returned transfer"
+	}
+	return s.Cause
+}
+
+// ClaimAccount divides the balance of a provider. Balance = payable + other.
+type ClaimAccount struct {
+	Provider    string            `json:"provider"`
+	Payable     string            `json:"payable" doc:"of all its claims, to all payers"`
+	Other       string            `json:"other" doc:"money that belongs to no claim"`
+	Withdrawals []ClaimWithdrawal `json:"withdrawals,omitempty" doc:"open withdrawals that have taken money of monthly claims"`
+}
+
+// ClaimWithdrawal is the money that an open withdrawal has taken from one claim.
+type ClaimWithdrawal struct {
 	Withdrawal string `json:"withdrawal"`
-	Reference  string `json:"reference"`
+	Claim      string `json:"claim"`
 	Amount     string `json:"amount"`
-	State      string `json:"state" doc:"as for withdrawals"`
 }
 
 // ClaimMonth adds up the claims of one month.
@@ -100,8 +180,9 @@ type ClaimMonth struct {
 // ClaimList is a page of claims, the newest month first.
 type ClaimList struct {
 	Page
-	Claims []Claim      `json:"claims"`
-	Months []ClaimMonth `json:"months" doc:"sums of all claims that the filter selects, on all pages"`
+	Claims   []Claim        `json:"claims"`
+	Months   []ClaimMonth   `json:"months" doc:"sums of all claims that the filter selects, on all pages"`
+	Accounts []ClaimAccount `json:"accounts,omitempty" doc:"on the first page: of the selected providers whose account the reader may read"`
 }
 
 // OneClaim is the answer about a single claim.
@@ -129,4 +210,5 @@ type ClaimEvidence struct {
 	Bundle   Bundle          `json:"bundle"`
 	Commands []SignedCommand `json:"commands"`
 	Readings []Reading       `json:"readings" doc:"with their text, if their command also has readings of others"`
+	More     *Bundle         `json:"more,omitempty" doc:"only on request: receipts that verifiers of v1.1.1 would refuse or misread. The other bundle may then be empty"`
 }
