@@ -16,18 +16,28 @@ const Decimals = 9
 // Measure is a quantity in 10^-Decimals of a market's unit, with its price in 10^-Decimals minor units.
 type Measure struct{ Units, Value big.Int }
 
-// The parts of [Sums]. Those from Fractions on have only a value.
+// The parts of [Sums] that have units. The package comment shows how they add up.
 const (
-	Open      = "open"    // it waits for the verdict; only nodes add this part
-	Struck    = "struck " // followed by the reason
-	Beyond    = "beyond"  // outside the dates of the agreement, or above its ceiling
-	Accepted  = "accepted"
-	Contested = "contested" // in open disputes
-	Restored  = "restored"  // struck out, until a contest was upheld
-	Refunded  = "refunded"  // accepted, until a dispute was upheld
-	Rehearsed = "rehearsed" // accepted, without money
+	Open       = "open"      // it waits for the verdict; only nodes add this part
+	OpenStated = "stated"    // by the company, for the open readings; only nodes add this part
+	Struck     = "struck "   // followed by the reason
+	Cut        = "cut"       // outside the dates of the agreement, or above its ceiling
+	Forfeited  = "forfeited" // above the ceiling, until a false reading or a rebase ended their waiting
+	Added      = "added"     // cut in an earlier month, and accepted or struck in this one
+	Accepted   = "accepted"
+	Contested  = "contested" // in open disputes
+	Restored   = "restored"  // struck out, until a contest was upheld
+	Refunded   = "refunded"  // accepted, until a dispute was upheld
+	Corrected  = "corrected" // accepted, until a correction was opened
+	Rehearsed  = "rehearsed" // accepted without money; refunds lower only its value
+)
+
+// The parts of [Sums] that have only a value.
+const (
+	Repriced  = "repriced"  // the loss of added units to the lowest price
 	Fractions = "fractions" // of a minor unit, which each meter carries to its next settlement
-	Unfunded  = "unfunded"
+	Fee       = "fee"       // of funded settlements, after refunds
+	Unfunded  = "unfunded"  // with the fee, and after refunds
 	Held      = "held"
 	Released  = "released"
 )
@@ -56,13 +66,22 @@ func (s *Sums) Part(name string) *Measure {
 	return s.Parts[name]
 }
 
+// Owed returns the accepted units that were neither refunded nor corrected.
+func (s *Sums) Owed() *Measure {
+	owed := s.Part(Refunded).Negative()
+	owed.Add(s.Part(Corrected).Negative())
+	owed.Add(s.Part(Accepted))
+	return owed
+}
+
 // Add adds another measure.
 func (m *Measure) Add(more *Measure) {
 	m.Units.Add(&m.Units, &more.Units)
 	m.Value.Add(&m.Value, &more.Value)
 }
 
-func (m *Measure) negative() *Measure {
+// Negative returns the measure with the other sign.
+func (m *Measure) Negative() *Measure {
 	out := new(Measure)
 	out.Units.Neg(&m.Units)
 	out.Value.Neg(&m.Value)
@@ -172,7 +191,7 @@ func Add(b Books, leaf uint64, body any) {
 	case *fsm.ReleaseReceipt:
 		follow(r.Market, r.Settlement, func(t *Terms, s both) {
 			if s.count(-1, 0); !r.Rehearsal {
-				s.add(Held, t.exactly(0, r.Net).negative())
+				s.add(Held, t.exactly(0, r.Net).Negative())
 				s.add(Released, t.exactly(0, r.Net))
 			}
 		})
@@ -187,7 +206,7 @@ func Add(b Books, leaf uint64, body any) {
 			w.Units, w.Leaves = w.Units+units, append(w.Leaves, leaf)
 		}
 		follow(market, parse(number), func(t *Terms, s both) {
-			s.add(Beyond, t.Measure(parse(r.Fact("outside"))+parse(r.Fact("waiting"))+parse(r.Fact("lost"))))
+			s.add(Cut, t.Measure(parse(r.Fact("outside"))+parse(r.Fact("waiting"))+parse(r.Fact("lost"))))
 		})
 	}
 }
@@ -205,9 +224,9 @@ func settle(b Books, r *fsm.SettlementReceipt) {
 	s := sumsOf(b, t.Name, r.Market, r.Meter)
 	s.count(1, 0)
 	accepted, fractions := t.exactly(r.Delta, r.Gross), t.Measure(r.Delta)
-	fractions.Add(accepted.negative())
+	fractions.Add(accepted.Negative())
 	if r.UnitPrice == 0 { // no line of the agreement covers its time
-		s.add(Beyond, accepted)
+		s.add(Cut, accepted)
 	} else {
 		s.add(Accepted, accepted)
 	}
@@ -219,11 +238,11 @@ func settle(b Books, r *fsm.SettlementReceipt) {
 		t.Reason = cmp.Or(reading.Reason, t.Reason)
 	}
 	struck := t.Measure(r.ExcludedAfter)
-	struck.Add(t.Measure(r.ExcludedBefore).negative())
+	struck.Add(t.Measure(r.ExcludedBefore).Negative())
 	s.add(Struck+t.Reason, struck)
 
 	w := b.Waiting(r.Meter) // it credits them, or the next notice states them again
-	s.add(Beyond, t.Measure(w.Units).negative())
+	s.add(Cut, t.Measure(w.Units).Negative())
 	for _, leaf := range w.Leaves {
 		b.Cite(t.Name, leaf)
 	}
@@ -235,7 +254,7 @@ func settle(b Books, r *fsm.SettlementReceipt) {
 // fund adds the money of a settlement. It has a second receipt if its payer lacked money at first.
 func (s both) fund(t *Terms, r *fsm.SettlementReceipt, second bool) {
 	if second {
-		s.add(Unfunded, t.exactly(0, r.Gross).negative())
+		s.add(Unfunded, t.exactly(0, r.Gross.Sub(r.Refunded)).Negative())
 	}
 	switch r.Status {
 	case fsm.StatusReceivable:
@@ -244,6 +263,7 @@ func (s both) fund(t *Terms, r *fsm.SettlementReceipt, second bool) {
 		s.add(Rehearsed, t.exactly(r.Delta, r.Gross))
 	default:
 		s.add(Held, t.exactly(0, r.Net.Add(r.RefundedFee).Sub(r.Refunded)))
+		s.add(Fee, t.exactly(0, r.Fee.Sub(r.RefundedFee)))
 	}
 	for _, one := range s {
 		one.Release = max(one.Release, int64(r.ReleaseHeight))
@@ -260,10 +280,10 @@ func (s both) dispute(t *Terms, r *fsm.DisputeReceipt) {
 		return
 	}
 	s.count(0, -1)
-	s.add(Contested, t.Measure(r.Units).negative())
+	s.add(Contested, t.Measure(r.Units).Negative())
 	s[0].DecidedAt, s[1].DecidedAt = r.At, r.At
 	if r.Reason == oracle.WronglyExcluded {
-		s.add(Struck+t.Reason, t.Measure(r.Upheld).negative())
+		s.add(Struck+t.Reason, t.Measure(r.Upheld).Negative())
 		s.add(Restored, t.Measure(r.Upheld))
 	} else {
 		s.add(Refunded, t.exactly(r.Upheld, r.Refund))
@@ -271,7 +291,7 @@ func (s both) dispute(t *Terms, r *fsm.DisputeReceipt) {
 	own := "provider/" + r.Provider
 	for _, l := range r.Legs {
 		if l.From == own+"/held" {
-			if s.add(Held, t.exactly(0, l.Amount).negative()); l.To == own {
+			if s.add(Held, t.exactly(0, l.Amount).Negative()); l.To == own {
 				s.add(Released, t.exactly(0, l.Amount))
 			}
 		}

@@ -20,21 +20,28 @@ type ClaimResults struct {
 	Unit      string        `json:"unit"`
 	Claimed   ClaimPart     `json:"claimed"`
 	Open      ClaimPart     `json:"open,omitzero"`
+	Stated    ClaimPart     `json:"stated,omitzero" doc:"the units that the provider stated for the open readings"`
 	Struck    ClaimPart     `json:"struck,omitzero"`
 	Reasons   []ClaimReason `json:"reasons,omitempty" doc:"the struck units by reason"`
-	Beyond    ClaimPart     `json:"beyond,omitzero"`
+	Beyond    ClaimPart     `json:"beyond,omitzero" doc:"cut + forfeited - added + repriced"`
+	Cut       ClaimPart     `json:"cut,omitzero" doc:"of this month: outside the dates, or above the ceiling"`
+	Forfeited ClaimPart     `json:"forfeited,omitzero" doc:"of this month: above the ceiling, until a false reading or a rebase ended their waiting; no part of cut"`
+	Added     ClaimPart     `json:"added,omitzero" doc:"cut in earlier months and decided in this one, at their earlier value"`
+	Repriced  string        `json:"repriced,omitempty" doc:"minor units that waiting units lost, since all of a meter get the lowest of their prices"`
 	Accepted  ClaimPart     `json:"accepted,omitzero"`
 	Fractions string        `json:"fractions,omitempty" doc:"minor units: the fractions of one that each meter carries to its next month; below zero if those of earlier months were paid"`
 	Contested ClaimPart     `json:"contested,omitzero"`
 	Restored  ClaimPart     `json:"restored,omitzero" doc:"struck out until a contest was upheld; no part of struck"`
 	Refunded  ClaimPart     `json:"refunded,omitzero"`
+	Corrected ClaimPart     `json:"corrected,omitzero" doc:"taken back by the admins after the release, collected or not"`
+	Owed      ClaimPart     `json:"owed,omitzero" doc:"accepted - refunded - corrected, paid or not"`
 }
 
 // Lines returns the parts that have units, with a title for people as their reason.
 func (r ClaimResults) Lines() []ClaimReason {
 	lines := []ClaimReason{{"Claimed", r.Claimed}}
 	add := func(title string, p ClaimPart) {
-		if p.Units != "" {
+		if p != (ClaimPart{}) {
 			lines = append(lines, ClaimReason{title, p})
 		}
 	}
@@ -42,17 +49,30 @@ func (r ClaimResults) Lines() []ClaimReason {
 	for _, struck := range r.Reasons {
 		add("Struck out: "+strings.ReplaceAll(struck.Reason, "_", " "), struck.ClaimPart)
 	}
-	if earlier, is := strings.CutPrefix(r.Beyond.Units, "-"); is {
-		add("Added from earlier months", ClaimPart{earlier, strings.TrimPrefix(r.Beyond.Amount, "-")})
-	} else {
-		add("Beyond the agreement", r.Beyond)
-	}
-	if r.Fractions != "" {
-		lines = append(lines, ClaimReason{"Rounding, carried between months", ClaimPart{Amount: r.Fractions}})
-	}
+	cut, added := r.cutAndAdded()
+	add("Beyond the agreement", cut)
+	add("Forfeited above the ceiling", r.Forfeited)
+	add("Added from earlier months", added)
+	add("Lost to the lowest price", ClaimPart{Amount: r.Repriced})
+	add("Rounding, carried between months", ClaimPart{Amount: r.Fractions})
 	add("Accepted", r.Accepted)
 	add("Of these, restored after a contest", r.Restored)
 	add("Contested now", r.Contested)
 	add("Refunded after a dispute", r.Refunded)
+	add("Corrected after the release", r.Corrected)
+	if r.Owed != r.Accepted && r.Accepted.Units != "" {
+		add("Owed", r.Owed)
+	}
 	return lines
+}
+
+// cutAndAdded returns these two parts. A node of an older release states only their difference, and no owed part.
+func (r ClaimResults) cutAndAdded() (cut, added ClaimPart) {
+	if r.Owed.Units != "" {
+		return r.Cut, r.Added
+	}
+	if earlier, is := strings.CutPrefix(r.Beyond.Units, "-"); is {
+		return ClaimPart{}, ClaimPart{earlier, strings.TrimPrefix(r.Beyond.Amount, "-")}
+	}
+	return r.Beyond, ClaimPart{}
 }

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/internal/claim"
-	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -34,29 +33,69 @@ func Part(m *claim.Measure) api.ClaimPart {
 	return api.ClaimPart{Units: units(&m.Units), Amount: minor(m).String()}
 }
 
+// partOrZero writes a measure that is never absent.
+func partOrZero(m *claim.Measure) api.ClaimPart {
+	return cmp.Or(Part(m), api.ClaimPart{Units: "0", Amount: "0"})
+}
+
+// A total adds up lines of a table. Its amount is the sum of the amounts that they show.
+type total struct {
+	exact claim.Measure
+	shown big.Int // minor units
+}
+
+func (t *total) add(lines ...*claim.Measure) {
+	for _, m := range lines {
+		t.exact.Add(m)
+		t.shown.Add(&t.shown, minor(m))
+	}
+}
+
+func (t *total) rounded() *claim.Measure {
+	m := new(claim.Measure)
+	m.Units.Set(&t.exact.Units)
+	m.Value.Mul(&t.shown, claim.Scale(0))
+	return m
+}
+
+// amount writes minor units. Zero is absent.
+func amount(n *big.Int) string {
+	if n.Sign() == 0 {
+		return ""
+	}
+	return n.String()
+}
+
 // Results divides the units of some sums. The fractions take up all rounding, so a table adds up.
 func Results(market, unit string, s *claim.Sums) api.ClaimResults {
 	part := func(name string) api.ClaimPart { return Part(s.Part(name)) }
 	out := api.ClaimResults{
-		Market: market, Unit: unit, Open: part(claim.Open), Beyond: part(claim.Beyond), Accepted: part(claim.Accepted),
-		Contested: part(claim.Contested), Restored: part(claim.Restored), Refunded: part(claim.Refunded),
+		Market: market, Unit: unit,
+		Open: part(claim.Open), Stated: part(claim.OpenStated),
+		Cut: part(claim.Cut), Forfeited: part(claim.Forfeited), Added: part(claim.Added),
+		Repriced: amount(minor(s.Part(claim.Repriced))),
+		Accepted: part(claim.Accepted), Contested: part(claim.Contested), Restored: part(claim.Restored),
+		Refunded: part(claim.Refunded), Corrected: part(claim.Corrected), Owed: partOrZero(s.Owed()),
 	}
-	var claimed, struck claim.Measure
-	rounded := new(big.Int)
+
+	var struck, beyond, claimed total
 	for _, name := range slices.Sorted(maps.Keys(s.Parts)) {
 		if reason, is := strings.CutPrefix(name, claim.Struck); is && s.Parts[name].Units.Sign() != 0 {
 			out.Reasons = append(out.Reasons, api.ClaimReason{Reason: reason, ClaimPart: part(name)})
-			struck.Add(s.Parts[name])
-			rounded.Add(rounded, minor(s.Parts[name]))
+			struck.add(s.Parts[name])
+			claimed.add(s.Parts[name])
 		}
 	}
-	for _, m := range []*claim.Measure{&struck, s.Part(claim.Open), s.Part(claim.Beyond), s.Part(claim.Accepted), s.Part(claim.Fractions)} {
-		claimed.Add(m)
-	}
-	struck.Value.Mul(rounded, claim.Scale(0))
-	out.Claimed, out.Struck = cmp.Or(Part(&claimed), api.ClaimPart{Units: "0", Amount: "0"}), Part(&struck)
-	if rest := minor(&claimed); rest.Sub(rest, decimal.MustSum(out.Open.Amount, out.Struck.Amount, out.Beyond.Amount, out.Accepted.Amount)).Sign() != 0 {
-		out.Fractions = rest.String()
-	}
+	out.Struck = Part(struck.rounded())
+
+	ofAgreement := []*claim.Measure{s.Part(claim.Cut), s.Part(claim.Forfeited), s.Part(claim.Added).Negative(), s.Part(claim.Repriced)}
+	beyond.add(ofAgreement...)
+	out.Beyond = Part(beyond.rounded())
+
+	claimed.add(ofAgreement...)
+	claimed.add(s.Part(claim.Open), s.Part(claim.Accepted))
+	claimed.exact.Add(s.Part(claim.Fractions))
+	out.Claimed = partOrZero(&claimed.exact)
+	out.Fractions = amount(new(big.Int).Sub(minor(&claimed.exact), &claimed.shown))
 	return out
 }
