@@ -1,6 +1,7 @@
 package claim
 
 import (
+	"fmt"
 	"strconv"
 	"strings"
 
@@ -47,4 +48,42 @@ func (s Start) Fits(register, stated uint64) bool {
 // and its verdict lowers the excluded total.
 func (s Start) IsRepair(register, stated uint64) bool {
 	return s.Highest > 0 && register == s.Register && stated > 0 && stated <= s.Excluded
+}
+
+// A Fit compares an open reading with its start, in register units.
+type Fit struct {
+	// Units are the stated ones, or Grown for a reading without the words.
+	Units uint64
+	// Grown is the growth of the register since the start.
+	Grown uint64
+
+	Stated bool // the reading has the words
+	Repair bool // see [Start.IsRepair]
+	Misfit bool // the rules would count other units than the stated ones
+}
+
+// Take compares the next open reading of a meter with the start, and moves the start behind it.
+// The readings must come in order of measuring.
+func (s *Start) Take(register uint64, clockSync, meterStatus string) Fit {
+	grown := register - min(register, s.Register)
+	f := Fit{Units: grown, Grown: grown}
+	if units, stated := Stated(clockSync, meterStatus); stated {
+		f.Units = units
+		f.Stated = true
+		f.Repair = s.IsRepair(register, units)
+		f.Misfit = s.misfits(register, units)
+	}
+	if f.Repair {
+		s.Excluded -= f.Units // so a second repair does not fit
+	}
+	s.Register += grown
+	return f
+}
+
+// misfits is the objection to a reading, which nodes and signers share.
+func (s Start) misfits(register, stated uint64) bool { return !s.Fits(register, stated) }
+
+// Cause describes a misfit in a clause. quantity writes register units.
+func (f Fit) Cause(quantity func(uint64) string) string {
+	return fmt.Sprintf("it states %s, but its register would now count %s", quantity(f.Units), quantity(f.Grown))
 }

@@ -37,3 +37,23 @@ func TestFits(t *testing.T) {
 		}
 	}
 }
+
+func TestEachReadingStartsAtTheOneBefore(t *testing.T) {
+	take := func(s *Start, register, stated uint64) Fit {
+		q := Stating(stated)
+		return s.Take(register, q.ClockSync, q.MeterStatus)
+	}
+	energy := &Start{Register: 100}
+	house := &Start{Register: 1, Excluded: 1, Highest: 1}
+	for i, c := range []struct{ got, want Fit }{
+		{take(energy, 340, 40), Fit{Units: 40, Grown: 240, Stated: true, Misfit: true}},
+		{take(energy, 350, 10), Fit{Units: 10, Grown: 10, Stated: true}},
+		{energy.Take(357, "ntp", "units.1"), Fit{Units: 7, Grown: 7}},
+		{take(house, 1, 1), Fit{Units: 1, Stated: true, Repair: true}},
+		{take(house, 1, 1), Fit{Units: 1, Stated: true, Misfit: true}},
+	} {
+		if c.got != c.want {
+			t.Errorf("reading %d: %+v, want %+v", i, c.got, c.want)
+		}
+	}
+}

@@ -34,7 +34,7 @@ func (s *Sight) overdueClaims() (found []Finding) {
 	}
 	late := map[claim.Name][]waiting.ClaimReading{}
 	waiting.ClaimReadings(s.View, func(n claim.Name, r waiting.ClaimReading) {
-		if isLate(r.Reading, s.Height()) && claim.IsMonthly(s.View, r.Market) {
+		if r.Returned == "" && isLate(r.Reading, s.Height()) && claim.IsMonthly(s.View, r.Market) {
 			late[n] = append(late[n], r)
 		}
 	})

@@ -1,12 +1,15 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"maps"
+	"math/bits"
 	"slices"
 
 	"github.com/tallyvault/tallyvault/cluster/statements"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/claimview"
@@ -28,18 +31,31 @@ func ClaimRows(ctx context.Context, s State, r rights.Reader, in *claimRowsInput
 	facts, err := readStatements(ctx, s, func(index *statements.Reader) error {
 		p := listOf(s, &out.Page, &out.Rows, in.Limit)
 		meters, err := index.ClaimMeters(n, in.After, in.Limit+1)
+		if err != nil {
+			return err
+		}
+		past, err := readPast(index, n)
+		if err != nil {
+			return err
+		}
 		meters = slices.AppendSeq(meters, maps.Keys(open))
 		slices.Sort(meters)
 		for _, meter := range slices.Compact(meters) {
-			if err != nil || meter <= in.After || !p.take(meter) {
+			if meter <= in.After || !p.take(meter) {
 				continue
 			}
-			sums, readings, failed := sumsOfRow(index, n, meter, open[meter])
+			sums, readings, err := sumsOfRow(index, n, meter, open[meter])
+			if err != nil {
+				return err
+			}
 			row := claimRow(s, meter, sums, readings)
-			row.Disputes, err = contests[meter], failed
+			row.Disputes = contests[meter]
+			if row.Before, err = past.eventsOf(row.Market, meter); err != nil {
+				return err
+			}
 			out.Rows = append(out.Rows, row)
 		}
-		return err
+		return nil
 	})
 	out.Facts = facts
 	return out, err
@@ -63,10 +79,22 @@ func contestsOf(s State, n claim.Name) map[string][]api.ClaimRuling {
 
 func claimRow(s State, meter string, sums *claim.Sums, open []waiting.ClaimReading) api.ClaimRow {
 	m, _ := s.Oracle().Meter(meter)
-	row := api.ClaimRow{Meter: meter, Decimals: m.Decimals, ClaimResults: claimview.Results(m.Market, UnitOf(s, m.Market), sums), Stage: api.ClaimClosed}
+	row := api.ClaimRow{
+		Meter: meter, Decimals: m.Decimals, Highest: api.Uint64(m.Highest), Stage: api.ClaimClosed,
+		ClaimResults: claimview.Results(m.Market, UnitOf(s, m.Market), sums),
+		Resent:       sums.Returned > 0 && len(open) > 0,
+	}
+	if slices.ContainsFunc(open, func(r waiting.ClaimReading) bool { return r.Stated }) {
+		row.Stated = cmp.Or(row.Stated, api.ClaimPart{Units: "0", Amount: "0"})
+	}
 	switch {
+	case len(open) > 0 && open[0].Returned != "":
+		row.Stage, row.Why = api.ClaimReturned, open[0].Returned
+		row.Cause = waiting.ReturnCause(open, func(n uint64) string { return unit.ForPeople(unit.Plain(n, m.Decimals), row.Unit) })
 	case len(open) > 0:
-		row.Stage = api.ClaimVerifying
+		row.Stage, row.Open = api.ClaimVerifying, growthOf(open)
+		row.Voted, row.Awaits = votersOf(open)
+		row.Proposed = proposalOf(m, open)
 	case sums.Returned > 0:
 		row.Stage, row.Why = api.ClaimReturned, sums.Why
 	case sums.Disputes > 0:
@@ -74,25 +102,52 @@ func claimRow(s State, meter string, sums *claim.Sums, open []waiting.ClaimReadi
 	case sums.Unreleased > 0:
 		row.Stage = api.ClaimHeld
 	}
-	most := m.Excluded
-	for i, r := range open {
-		var voted []string
-		for _, v := range votesOn(s, r.Reading) {
-			if i == 0 || slices.Contains(row.Voted, v.Oracle) {
-				voted = append(voted, v.Oracle)
-			}
-		}
-		row.Voted = voted
-		for _, x := range r.Exclusions {
-			if x.Total > most {
-				most, row.Proposed = x.Total, api.ClaimReason{Reason: x.Reason, ClaimPart: claimview.Part(r.Terms.Measure(x.Total - m.Excluded))}
-			}
-		}
-	}
-	if slices.ContainsFunc(open, func(r waiting.ClaimReading) bool { return r.Reject != 0 }) {
-		row.Proposed = api.ClaimReason{Reason: api.Resubmit}
-	}
 	return row
+}
+
+// growthOf returns the growth of a register. Released verifiers refuse a sheet if a row's open part is anything else.
+func growthOf(open []waiting.ClaimReading) api.ClaimPart {
+	var grown claim.Measure
+	for _, r := range open {
+		grown.Add(r.Terms.Measure(r.Grown))
+	}
+	return claimview.Part(&grown)
+}
+
+// votersOf returns the oracles that have voted on all open readings of a row, and those whose vote one of them lacks.
+func votersOf(open []waiting.ClaimReading) (voted, awaits []string) {
+	voted = slices.Clone(open[0].Ballot.Voted)
+	for _, r := range open {
+		voted = slices.DeleteFunc(voted, func(name string) bool { return !slices.Contains(r.Ballot.Voted, name) })
+		awaits = append(awaits, r.Ballot.Awaits...)
+	}
+	slices.Sort(awaits)
+	return voted, slices.Compact(awaits)
+}
+
+// proposalOf returns the most units that an oracle strikes out of the open readings of a row.
+func proposalOf(m oracle.Meter, open []waiting.ClaimReading) (proposal api.ClaimReason) {
+	var most uint64
+	accepting := m.Excluded // the total of a vote that strikes nothing out
+	for _, r := range open {
+		if r.Reject != 0 {
+			return api.ClaimReason{Reason: api.Resubmit}
+		}
+		totals := r.Exclusions
+		if r.Repair {
+			accepting -= r.Units
+			if bits.OnesCount64(r.Accept) > len(totals) { // a vote without a total leaves the house excluded
+				totals = append(slices.Clone(totals), oracle.StatedExclusion{Total: m.Excluded, Reason: oracle.ExcludedNoEvidence})
+			}
+		}
+		for _, x := range totals {
+			if x.Total > accepting+most {
+				most = x.Total - accepting
+				proposal = api.ClaimReason{Reason: x.Reason, ClaimPart: claimview.Part(r.Terms.Measure(most))}
+			}
+		}
+	}
+	return proposal
 }
 
 // openRows returns the open readings of the selected claims by meter, in order of measuring.
@@ -116,7 +171,13 @@ func sumsOfRow(index *statements.Reader, n claim.Name, meter string, open []wait
 	row, err := index.ClaimRow(n, meter)
 	open = slices.DeleteFunc(slices.Clone(open), func(r waiting.ClaimReading) bool { return r.MeasuredAt <= row.Until })
 	for _, r := range open {
-		row.Part(claim.Open).Add(r.Terms.Measure(r.Units))
+		units := r.Terms.Measure(r.Units)
+		if r.Stated {
+			row.Part(claim.OpenStated).Add(units)
+		}
+		if r.Returned == "" {
+			row.Part(claim.Open).Add(units)
+		}
 	}
 	return row, open, err
 }
