@@ -19,7 +19,7 @@ const (
 
 // SetAdminRules replaces the threshold and the delay.
 type SetAdminRules struct {
-	ThresholdHeader `doc:"Replaces the threshold of the admins, and the delay for which set_treasury, set_admin_rules, set_account, debit and set_budget wait. Any admin can veto a waiting command."`
+	ThresholdHeader `doc:"Replaces the threshold of the admins, and the delay for which set_treasury, set_admin_rules, set_account, debit, set_budget and correct wait. Any admin can veto a waiting command."`
 	Threshold       uint32 `json:"threshold" doc:"from 1 to the number of admins who can sign"`
 	DelayEpochs     uint64 `json:"delay_epochs" doc:"at most 30 days; 0 for none"`
 }
@@ -103,6 +103,8 @@ func (c *Command) delayedObject() string {
 		return Subject("reference", b.Reference)
 	case *SetBudget:
 		return Subject("budget", b.Destination)
+	case *Correct:
+		return Subject("agreement", b.Payer+"/"+b.Provider)
 	}
 	return ""
 }
@@ -155,6 +157,8 @@ func (a *apply) endDelayed(d *Delayed, event string, facts ...Field) {
 		named = append(named, Field{"account", string(a.s.accountOf(b.Principal))})
 	case *Debit:
 		named = append(named, Field{"account", b.Account}, Field{"reference", b.Reference})
+	case *Correct:
+		named = append(named, pairFacts(b.Payer, b.Provider)...)
 	}
 	a.notice(event, append(named, facts...)...)
 }

@@ -82,6 +82,9 @@ func (a *apply) recordCutUnits(f oracle.Cut) {
 	if f.Ceiling.Limited {
 		facts = append(facts, Field{"ceiling", f.Ceiling.Amount.String()})
 	}
+	if !f.Corrected.IsZero() {
+		facts = append(facts, Field{"corrected", f.Corrected.String()})
+	}
 	a.notice(NoticeCut, facts...)
 }
 

@@ -176,6 +176,8 @@ func (c *Command) Work() int {
 		return 1 + len(b.Meters)
 	case *SetMeters:
 		return 1 + min(len(b.Meters), MaxMetersPerCommand) // a frame holds more short rows than an entry has units
+	case *Correct:
+		return 1 + min(len(b.Rows), oracle.MaxCorrectionRows)
 	case *Recall:
 		return 1 + len(b.Withdrawals)
 	case *SubmitReadings:

@@ -23,7 +23,10 @@ func (s *state) consistent() error {
 	if s.book.Params().EpochBlocks != s.genesis.EpochBlocks || s.book.Height() > s.clock.height {
 		return fmt.Errorf("the treasury has epochs of %d blocks, at height %d of %d", s.book.Params().EpochBlocks, s.book.Height(), s.clock.height)
 	}
-	for _, check := range []func() error{s.consistentRules, s.consistentCuts, s.consistentMembers, s.consistentPeople, s.consistentDebts, s.consistentHeld, s.consistentDue, s.consistentDelayed} {
+	for _, check := range []func() error{
+		s.consistentRules, s.consistentCuts, s.consistentMembers, s.consistentPeople, s.consistentDebts,
+		s.consistentHeld, s.consistentDue, s.consistentDelayed, s.consistentCorrections,
+	} {
 		if err := check(); err != nil {
 			return err
 		}

@@ -13,7 +13,7 @@ type DisputeReceipt struct {
 	Meter       string       `json:"meter"`
 	Provider    string       `json:"provider"`
 	Payer       string       `json:"payer"`
-	Opener      string       `json:"opener"`
+	Opener      string       `json:"opener" doc:"a principal, or the words 'a correction' for a row of the command correct, which has no deadline"`
 	Reason      string       `json:"reason" enum:"false_reading,not_owed,excluded"`
 	Note        string       `json:"note,optional" doc:"an explanation of the opener, or at the end of the admins"`
 	Units       uint64       `json:"units" doc:"disputed register units"`

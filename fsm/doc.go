@@ -102,6 +102,7 @@
 //	131  debit                 threshold   threshold       admins, from rules 2 on
 //	132  recall                threshold   threshold       admins, from rules 2 on
 //	133  set_budget            threshold   threshold       admins, from rules 2 on
+//	134  correct               threshold   threshold       admins, from rules 3 on
 //
 // The table is append-only. A threshold command needs the signatures of several
 // admins; genesis or set_admin_rules says how many. The payload type of a command is
@@ -147,6 +148,24 @@
 // its reference), or by lapsed (too few signers can still sign, the rule refuses it now, or an era began).
 // revoke_principal ends all keys of a principal, unless fewer admins than the threshold would remain
 // (InvalidTransition, last_admins). register_key readmits it.
+//
+// # Rules 3
+//
+// Rules 3 add the command correct, and change nothing that rules 2 accept. It takes units back from
+// settlements that have left the state; package oracle checks its rows. It waits for the delay, and its
+// object is the agreement. It is refused while admins' keys are new from a recovery.
+//
+// A correction is a late dispute. Each row takes the next dispute number of its market, and becomes an
+// owed payout of the provider with a tail ([treasury.Correction]). The dispute is in no table: it has no
+// bond, deadline or fine, and neither agree nor resolve finds it ([DisputeReceipt.IsCorrection]).
+//
+//	when                        state                        receipts
+//	the command                 corrected grows              for each row: notice owed, dispute open
+//	the balance covers a row    provider pays the payer      dispute upheld, with that one leg
+//	record_payout drops a row   corrected falls              notice dropped, dispute dismissed
+//
+// Both notices have the tail as further facts ([NoticeReceipt.Correction]). The notice cut states the
+// used amount less the corrections, and the difference as the fact corrected.
 //
 // # Order of checks
 //
@@ -354,8 +373,8 @@
 //     4 KiB if it has a short text such as a reason, an address or a reference. Only
 //     commands with lists or long texts (submit_readings, attest, propose, amend,
 //     register_meters, set_house, set_treasury, payout, record_payout, add_nodes, set_witnesses,
-//     set_agreement, set_meters and recall) may fill a frame of 60 KiB. A longer payload is
-//     malformed, and so is one above 4 KiB with more than three quarters of white space.
+//     set_agreement, set_meters, recall and correct) may fill a frame of 60 KiB. A longer payload
+//     is malformed, and so is one above 4 KiB with more than three quarters of white space.
 //
 // # Snapshots
 //
@@ -425,6 +444,7 @@
 //	marketrules                markets, meters, oracle weights and deposits
 //	keys, keyrules, principal  keys and principals, with providerrules
 //	adminrules, agreementrules the threshold and the delay; agreements and changes of meters
+//	correctionrules            corrections of settlements that have left the state
 //	members, changes           seats, and changes of the committee, with changerules
 //	witnesses                  the witnesses outside the committee
 //	era                        new nodes continue after a recovery

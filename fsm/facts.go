@@ -32,7 +32,7 @@ func isAmount(f Field, fields []Field) bool {
 		return false
 	}
 	switch f.Name {
-	case "amount", "balance", "needed", "sum", "used", "ceiling":
+	case "amount", "balance", "needed", "sum", "used", "ceiling", "corrected":
 		return true
 	case "owed":
 		return slices.ContainsFunc(fields, func(other Field) bool { return other.Name == "balance" || other.Value == treasury.ReasonLostPayout })

@@ -154,6 +154,8 @@ func checkRows(payload any) (int, *Refusal) {
 			return 0, refusal
 		}
 		return each(len(b.Meters), b.checkRow)
+	case *Correct:
+		return b.checkForm()
 	case *Recall:
 		return 0, fromTreasury(treasury.ValidateRecalls(treasuryIDs(b.Withdrawals)))
 	case *Payout:

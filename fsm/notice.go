@@ -19,7 +19,7 @@ const (
 	NoticeLapsed   = "lapsed"
 	NoticeExecuted = "executed"
 
-	NoticeOwed    = "owed" // an account lacks the money for a lost payout or a debit
+	NoticeOwed    = "owed" // an account owes a lost payout, a debit or a row of a correction
 	NoticeDropped = "dropped"
 )
 

@@ -135,14 +135,23 @@ func (a *apply) recordLostPayout(signers []string, row PayoutResult) ([]treasury
 func (a *apply) recordDropped(p treasury.LostPayout, signers []string) {
 	p.By = joinNames(signers)
 	a.owedNotice(NoticeDropped, p)
+	if p.IsCorrection() {
+		a.dismissCorrection(p)
+	}
 	a.s.resumePayer(p.Account)
 }
 
 func (a *apply) owedNotice(event string, p treasury.LostPayout) {
-	if a.s.rules.number >= rules2 {
-		a.notice(event, Field{"account", string(p.Account)}, Field{"amount", p.Amount.String()}, Field{"reference", p.Reference},
-			Field{"payee", p.Payee}, Field{"by", p.By})
+	if a.s.rules.number < rules2 {
+		return
 	}
+	facts := []Field{
+		{"account", string(p.Account)}, {"amount", p.Amount.String()}, {"reference", p.Reference}, {"payee", p.Payee}, {"by", p.By},
+	}
+	if p.IsCorrection() {
+		facts = append(correctionFacts(p), facts...)
+	}
+	a.notice(event, facts...)
 }
 
 // resumeOwedPayouts schedules a debit if an account has the money for a lost payout that it owes.

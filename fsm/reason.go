@@ -48,14 +48,20 @@ var reasonTable = map[Code][]Reason{
 		{oracle.ReasonCredited, "Oracles have credited the excluded units since.", "See the newest settlements of the meter: tallyvault explain METER."},
 		{oracle.ReasonRestored, "The settlement is the result of a dispute, which is decided.", "No further step is possible."},
 		{oracle.ReasonExpired, "Nobody submitted such a reading in time.", "No units are lost: the next reading covers them."},
+		{oracle.ReasonNotSettled, "The meter's market has no settlement with this number yet.", "Take the number from the claim's sheet, and write the correction again."},
+		{oracle.ReasonStillOpen, "The settlement is not released yet, or it has an open dispute.", "Dispute it while its money is held. Otherwise correct it after its release and the end of its disputes."},
 		{oracle.ReasonRetired, "The meter is retired, and the reading was measured after that.", "Submit a reading of its last moment (until), and later ones for its successor: tallyvault explain METER."},
 		{oracle.ReasonAboveHighest, "The register is above the highest one that the meter may show.", "Check the register. The admins can raise the limit: tallyvault meter set METER --highest REGISTER --post."},
+	},
+	MeterMismatch: {
+		{oracle.ReasonOtherPair, "The meter has another payer or provider than the correction.", "Write a correction for the meter's own agreement: tallyvault explain METER shows its parties."},
 	},
 	Expired: {
 		{reasonThresholdChanged, "The admins have lowered the threshold since the command was written.", "Write and sign the command again."},
 	},
 	InvalidTransition: {
-		{oracle.ReasonChangedSince, "The agreement has changed since the command was written.", "Read it again (tallyvault agreement show), then write and sign the change again."},
+		{oracle.ReasonChangedSince, "The agreement has changed, or was corrected, since the command was written.", "Read it again (tallyvault agreement show), then write and sign the change again."},
+		{oracle.ReasonAboveUsed, "The corrections would take back more than was ever settled under the agreement.", "Compare the rows with their settlements and with earlier corrections: tallyvault agreement show."},
 		{oracle.ReasonBackdated, "The amendment would lower a price or end a line in the past, and the agreement is in use.", "Let the change begin now or later. Correct an overpayment by a dispute with the reason not_owed."},
 		{oracle.ReasonCredited, "The market has credited readings, so its row cannot be replaced from the start.", "Change it from a later epoch on, without --from-start."},
 		{reasonLastAdmins, "Fewer admins than the threshold would be able to sign.", "Register another admin first, or lower the threshold: tallyvault admin rules."},
@@ -100,7 +106,7 @@ var reasonTable = map[Code][]Reason{
 	InsufficientFunds: {
 		{"receivables", "The payer owes settlements, and cannot withdraw money before they are paid.", "Deposit what is missing: tallyvault explain PAYER shows how much."},
 		{"fines", "The provider owes fines for false readings.", "Withdraw at most the balance without the amount owed."},
-		{treasury.ReasonLostPayout, "The account owes a debit, or a payout that a recovery has lost.", "Wait until the account has that amount: it is then debited. Deposit only money that the bank has received. Cancelled withdrawals count too."},
+		{treasury.ReasonLostPayout, "The account owes a debit, a correction, or a payout that a recovery has lost.", "Wait until the account has that amount: it is then debited. Deposit only money that the bank has received. Cancelled withdrawals count too."},
 		{"bond", "The bond of a dispute is higher than the balance.", "Deposit the difference, or dispute fewer settlements."},
 		{"open_readings", "A part of the money is owed for readings that are not settled yet.", "Withdraw at most the balance without the amount owed."},
 	},

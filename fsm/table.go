@@ -66,6 +66,8 @@ const (
 	TypeDebit           Type = 131
 	TypeRecall          Type = 132
 	TypeSetBudget       Type = 133
+
+	TypeCorrect Type = 134
 )
 
 const (
@@ -168,6 +170,7 @@ var commandTable = append([]commandRow{
 	newRow[Debit](TypeDebit, "debit", scopeThreshold, textPayload),
 	newRow[Recall](TypeRecall, "recall", scopeThreshold, longPayload),
 	newRow[SetBudget](TypeSetBudget, "set_budget", scopeThreshold, shortPayload),
+	newRow[Correct](TypeCorrect, "correct", scopeThreshold, longPayload),
 }, nextCommands...)
 
 func newRow[T any](tag Type, name, scope string, maxPayload int) commandRow {

@@ -47,6 +47,8 @@ func (a *apply) recordTreasury(effects []treasury.Effect) {
 		case treasury.WithdrawalStep:
 			a.trackTransfers(f.Legs)
 			a.receipt(KindWithdrawal, a.movedReceipt(f))
+		case treasury.CorrectionPaid:
+			a.upholdCorrection(f)
 		default:
 			panic(fmt.Sprintf("fsm: no rule for effect %T", effect))
 		}

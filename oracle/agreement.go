@@ -86,9 +86,16 @@ type Agreement struct {
 	Document        [32]byte // hash of the contract, or zero
 	// Ceilings fall from the first, which holds from the beginning, to the last, which holds now.
 	Ceilings []Ceiling
-	// Used is the gross of all agreed settlements and open spans, minus refunds.
+	// Used is the gross of all agreed settlements and open spans, minus refunds. Corrections never lower it: a
+	// zero would allow backdating. People see [Agreement.NetUsed].
 	Used Amount
+	// Corrections counts the corrections of the pair. Corrected is the gross of their rows, except the dropped ones.
+	Corrections uint64
+	Corrected   Amount
 }
+
+// NetUsed returns the amount that counts against the ceiling: Used less Corrected, and at least zero.
+func (a Agreement) NetUsed() Amount { return a.Used.Sub(least(a.Used, a.Corrected)) }
 
 // Ceiling returns the ceiling for readings that are measured from now on.
 func (a Agreement) Ceiling() Ceiling { return a.Ceilings[len(a.Ceilings)-1] }
@@ -103,7 +110,7 @@ func (a Agreement) ceilingAt(measuredAt int64) Ceiling {
 }
 
 // Remaining returns the part of a ceiling that is not used.
-func (a Agreement) Remaining(c Ceiling) Amount { return c.bound().Sub(least(c.bound(), a.Used)) }
+func (a Agreement) Remaining(c Ceiling) Amount { return c.bound().Sub(least(c.bound(), a.NetUsed())) }
 
 // linesOf returns the lines of one market.
 func (a Agreement) linesOf(market string) []Line {
@@ -159,7 +166,7 @@ func sortedLines(lines []Line) []Line {
 }
 
 // SetAgreement creates or amends the agreement of a pair. It reads the last ceiling of next, and ignores its
-// used amount. The caller has checked that the payer exists.
+// used amount and its corrections. The caller has checked that the payer exists.
 func (s *State) SetAgreement(c Clock, next Agreement) *Refusal {
 	if ref := s.checkAgreement(next); ref != nil {
 		return ref
@@ -167,14 +174,16 @@ func (s *State) SetAgreement(c Clock, next Agreement) *Refusal {
 	key := pairKey(next.Payer, next.Provider)
 	old, known := s.agreements.Get(key)
 	if next.Version != old.Version+1 {
-		return refuse(InvalidTransition, Field{"reason", ReasonChangedSince}, Field{"current", u64(old.Version)}, Field{"allowed", u64(old.Version + 1)})
+		return changedSince(old.Version)
 	}
 	if !known && s.agreements.Len() >= MaxAgreementRows {
 		return limitExceeded(LimitAgreementRows, MaxAgreementRows)
 	}
 	ceiling := next.Ceiling()
 	ceiling.Since = 0
-	next.Lines, next.Ceilings, next.Used = sortedLines(next.Lines), []Ceiling{ceiling}, old.Used
+	next.Lines = sortedLines(next.Lines)
+	next.Ceilings = []Ceiling{ceiling}
+	next.Used, next.Corrections, next.Corrected = old.Used, old.Corrections, old.Corrected
 	if !old.Used.IsZero() {
 		if ref := s.checkPast(old, next, c.Now); ref != nil {
 			return ref
@@ -183,6 +192,11 @@ func (s *State) SetAgreement(c Clock, next Agreement) *Refusal {
 	}
 	s.agreements.Set(key, next)
 	return nil
+}
+
+// changedSince refuses a command whose number is not the one after the current number.
+func changedSince(current uint64) *Refusal {
+	return refuse(InvalidTransition, Field{"reason", ReasonChangedSince}, Field{"current", u64(current)}, Field{"allowed", u64(current + 1)})
 }
 
 // checkAgreement checks the terms, and that the provider and the markets exist.

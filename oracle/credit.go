@@ -167,6 +167,10 @@ func (k *closing) cut(meter meterRow, settlement uint64, measuredAt int64, repor
 	k.s.putBack(meter, waiting)
 	a := k.s.agreementOf(meter.spec)
 	report.Market, report.Settlement, report.Meter, report.Decimals = meter.spec.market, settlement, meter.spec.id, meter.spec.decimals
-	report.Payer, report.Provider, report.Waiting, report.Used, report.Ceiling = a.Payer, a.Provider, waiting.units, a.Used, a.ceilingAt(measuredAt)
+	report.Payer, report.Provider = a.Payer, a.Provider
+	report.Waiting = waiting.units
+	report.Used = a.NetUsed()
+	report.Corrected = a.Used.Sub(report.Used)
+	report.Ceiling = a.ceilingAt(measuredAt)
 	k.effects = append(k.effects, report)
 }

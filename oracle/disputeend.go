@@ -26,10 +26,10 @@ func (s *State) CheckAgree(principal, market string, number uint64) *Refusal {
 	b, d := s.openDispute(market, number)
 	// The answer is the same for unknown disputes, or anybody could find out which exist.
 	if d == nil || principal != d.Provider && principal != d.Payer {
-		return notFound(KindDispute, disputeName(market, number))
+		return notFound(KindDispute, numberName(market, number))
 	}
 	if principal == d.Provider && d.ProviderAgrees || principal == d.Payer && d.PayerAgrees {
-		return refuse(InvalidTransition, Field{"dispute", disputeName(market, number)}, Field{"current", "agreed"}, Field{"allowed", "none"})
+		return refuse(InvalidTransition, Field{"dispute", numberName(market, number)}, Field{"current", "agreed"}, Field{"allowed", "none"})
 	}
 	if !d.ProviderAgrees && !d.PayerAgrees {
 		return nil // the other party must agree too
@@ -56,7 +56,7 @@ func (s *State) Agree(c Clock, principal, market string, number uint64) []Effect
 
 // CheckVerdict checks whether a verdict fits its dispute.
 func (s *State) CheckVerdict(market string, v Verdict) *Refusal {
-	name := Field{"dispute", disputeName(market, v.Number)}
+	name := Field{"dispute", numberName(market, v.Number)}
 	_, d := s.openDispute(market, v.Number)
 	switch {
 	case d == nil:
@@ -103,7 +103,8 @@ func (s *State) openDispute(market string, number uint64) (*book, *Dispute) {
 	return b, d
 }
 
-func disputeName(market string, number uint64) string { return market + "/" + u64(number) }
+// numberName names a dispute or a settlement by its market and number.
+func numberName(market string, number uint64) string { return market + "/" + u64(number) }
 
 // endDispute ends a dispute with a verdict, whose number and reason are those of the dispute.
 func (k *closing) endDispute(d *Dispute, v Verdict, how string) {

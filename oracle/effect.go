@@ -82,8 +82,9 @@ type Cut struct {
 	// Outside units lie outside the dates, and Lost ones were restored after a rebase. Neither are ever paid.
 	// Waiting units are credited with a later reading, as far as there is room then.
 	Outside, Lost, Waiting uint64
-	Used                   Amount
+	Used                   Amount // less corrections
 	Ceiling                Ceiling
+	Corrected              Amount // by which corrections have lowered Used
 }
 
 // Closed reports a reading that closed and credited nothing. Required and Actual

@@ -273,6 +273,9 @@ func loadAgreement(s *State, r *coder) error {
 	if !slices.Equal(a.Lines, sortedLines(a.Lines)) || s.agreements.Len() == MaxAgreementRows {
 		return errors.New("its lines are out of order, or there are too many agreements")
 	}
+	if a.Corrections == 0 && !a.Corrected.IsZero() {
+		return errors.New("it has a corrected amount without a correction")
+	}
 	s.agreements.Set(pairKey(a.Payer, a.Provider), a)
 	return nil
 }

@@ -61,6 +61,11 @@ const (
 	ReasonRetired        = "retired"
 	ReasonAboveHighest   = "above_highest"
 	ReasonMissing        = "missing"
+	ReasonTwice          = "twice"
+	ReasonOtherPair      = "other_pair"
+	ReasonNotSettled     = "not_settled"
+	ReasonStillOpen      = "still_open"
+	ReasonAboveUsed      = "above_used"
 )
 
 // The values of the field "limit" of a LimitExceeded. The set is closed.
@@ -79,15 +84,17 @@ const (
 	LimitAgreements       = "agreements_per_settlement"
 	LimitAgreementRows    = "agreements"
 	LimitLines            = "lines"
+	LimitCorrectionRows   = "correction_rows"
 )
 
 // The values of the field "kind" of a NotFound. The set is closed.
 const (
-	KindMarket   = "market"
-	KindMeter    = "meter"
-	KindProvider = "provider"
-	KindReading  = "reading"
-	KindDispute  = "dispute"
+	KindMarket    = "market"
+	KindMeter     = "meter"
+	KindProvider  = "provider"
+	KindReading   = "reading"
+	KindDispute   = "dispute"
+	KindAgreement = "agreement"
 )
 
 // Field is one named fact of a refusal, with its value as a canonical string.

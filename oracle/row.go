@@ -212,4 +212,8 @@ func (c *coder) agreement(a *Agreement) {
 	c.Amount(&a.Used)
 	row.Each(&c.Coder, row.Short, &a.Lines, MaxLines, func(l *Line) { c.id(&l.Market); c.I64(&l.From, &l.Until); c.Flag(&l.Priced); c.U64(&l.UnitPrice) })
 	row.Each(&c.Coder, row.Short, &a.Ceilings, MaxCeilings, func(l *Ceiling) { c.I64(&l.Since); c.Flag(&l.Limited); c.Amount(&l.Amount) })
+	c.Tail(func() {
+		c.U64(&a.Corrections)
+		c.Amount(&a.Corrected)
+	})
 }

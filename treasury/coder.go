@@ -98,6 +98,11 @@ func (c *coder) lostPayout(p *LostPayout) {
 	c.Text(&p.Reference)
 	c.Text(&p.By)
 	c.moment(&p.Recorded)
+	c.Tail(func() {
+		t := &p.Correction
+		c.Text(&t.Payer, &t.Market, &t.Meter)
+		c.U64(&t.Settlement, &t.Dispute, &t.Units)
+	})
 }
 
 func (c *coder) params(p *Params) {

@@ -26,8 +26,8 @@ func (b *Book) DoubtWithdrawals(c Clock, by string) []Effect {
 // MaxOwedPayouts bounds the lost payouts that wait for money.
 const MaxOwedPayouts = 4_096
 
-// A LostPayout is a payment outside whose withdrawal was lost in a recovery, or a debit. While its account
-// lacks the money, the book keeps it as owed.
+// A LostPayout is a payment outside whose withdrawal was lost in a recovery, a debit, or a row of a correction.
+// While its account lacks the money, the book keeps it as owed.
 type LostPayout struct {
 	ID        ID // of the withdrawal that it becomes
 	Account   AccountID
@@ -36,6 +36,8 @@ type LostPayout struct {
 	Reference string // on the bank statement; it counts once
 	By        string
 	Recorded  Moment
+
+	Correction Correction // zero for a lost payout and a debit
 }
 
 // owedKey orders the owed payouts by account.
@@ -52,11 +54,16 @@ func (p *LostPayout) validate() *Refusal {
 		return malformed("payee", ReasonOutOfRange)
 	case p.Amount.IsZero() || p.Amount.Cmp(maxMoney) > 0:
 		return refuse(InvalidTarget, Field{"reason", ReasonAmount})
+	case p.IsCorrection() && !p.fitsCorrection():
+		return malformed("correction", ReasonOutOfRange)
 	}
 	return nil
 }
 
 func (p *LostPayout) legs() []Leg {
+	if p.IsCorrection() {
+		return []Leg{{p.Account, Payer(p.Correction.Payer), p.Amount}}
+	}
 	return []Leg{{p.Account, Leaving, p.Amount}, {Leaving, External(Asset), p.Amount}}
 }
 
@@ -89,9 +96,10 @@ func (b *Book) RecordLostPayout(l *Ledger, c Clock, p LostPayout) ([]Effect, *Re
 // matches and recalls no withdrawal. There are no effects if it is owed.
 //
 // A debit of the treasury replaces an owed payout of another account with its reference and amount, and returns it.
+// It cannot replace the row of a correction.
 func (b *Book) Debit(l *Ledger, c Clock, p LostPayout) (effects []Effect, replaced *LostPayout, refused *Refusal) {
 	trial := b
-	if old, owed := b.OwedPayout(p.Reference); owed && p.Account == Treasury && old.Account != Treasury && old.Amount == p.Amount {
+	if old, owed := b.OwedPayout(p.Reference); owed && p.replaces(old) {
 		replaced, trial = &old, b.Copy()
 		trial.deleteOwed(old)
 	}
@@ -107,6 +115,11 @@ func (b *Book) Debit(l *Ledger, c Clock, p LostPayout) (effects []Effect, replac
 	}
 	r.debit(p)
 	return r.effects, replaced, nil
+}
+
+// replaces reports whether a debit takes the place of an owed payout with its reference.
+func (p *LostPayout) replaces(old LostPayout) bool {
+	return p.Account == Treasury && old.Account != Treasury && old.Amount == p.Amount && !old.IsCorrection()
 }
 
 // owe keeps a lost payout until its account has the money.
@@ -266,20 +279,26 @@ func (b *Book) findOwed(account AccountID, matches func(LostPayout) bool) (LostP
 // Collectable returns an owed payout that the balance of the treasury, a payer or a provider covers now.
 func (b *Book) Collectable(l *Ledger, account AccountID) (LostPayout, bool) {
 	return b.findOwed(account, func(p LostPayout) bool {
-		return !account.IsPayee() && b.withdrawals.Len() < MaxWithdrawals && l.Check(p.legs()) == nil
+		hasRoom := p.IsCorrection() || b.withdrawals.Len() < MaxWithdrawals // a correction makes no withdrawal
+		return !account.IsPayee() && hasRoom && l.Check(p.legs()) == nil
 	})
 }
 
 // Collect debits an account for one owed payout, if there is a collectable one.
 func (b *Book) Collect(l *Ledger, c Clock, account AccountID) []Effect {
 	r := &operation{b: b, l: l, c: c}
-	if p, ok := b.Collectable(l, account); ok {
+	switch p, ok := b.Collectable(l, account); {
+	case !ok:
+	case p.IsCorrection():
+		r.payCorrection(p)
+	default:
 		r.debit(p)
 	}
 	return r.effects
 }
 
-// Owed returns the sum of the lost payouts and debits that an account owes. A payee owes nothing: the treasury pays for her.
+// Owed returns the sum of the lost payouts, debits and corrections that an account owes. A payee owes nothing: the
+// treasury pays for her.
 func (b *Book) Owed(account AccountID) (sum Amount) {
 	b.findOwed(account, func(p LostPayout) bool {
 		if !account.IsPayee() {
