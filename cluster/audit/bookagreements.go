@@ -32,6 +32,7 @@ type agreement struct {
 	Markets        map[string]*beginning // that ever had a line
 	Waiting        map[string]bool       // meters whose next settlement may credit waiting units
 	Sure, Doubtful big.Int               // gross less refunds
+	Corrections    corrections
 }
 
 // A ceiling is that of one version.
@@ -62,19 +63,38 @@ func (b agreementBook) record(body any) error {
 			delete(b.realTime, r.Fact("market"))
 		case fsm.TypeSetAgreement.String():
 			return b.amend(r)
+		case fsm.TypeCorrect.String():
+			return b.correct(r)
 		}
 	case *fsm.SettlementReceipt:
 		if a := b.rows[pair{r.Payer, r.Provider}]; a != nil && r.Status != fsm.StatusRehearsal {
 			return b.settlement(a, r)
 		}
 	case *fsm.DisputeReceipt:
-		if used := b.sumOf(b.rows[pair{r.Payer, r.Provider}], r.Market, r.Settlement); used != nil && used.Sub(used, r.Refund.Big()).Sign() < 0 {
-			return fmt.Errorf("%v: more is refunded than it has used", pair{r.Payer, r.Provider})
-		}
+		return b.dispute(r)
 	case *fsm.NoticeReceipt:
 		if r.Event == fsm.NoticeCut {
 			return b.cut(r)
 		}
+		if tail, ok := r.Correction(); ok {
+			return b.correctionNotice(r, tail)
+		}
+	}
+	return nil
+}
+
+// dispute subtracts a refund from the used amount. The dispute of a correction leaves that amount as it is.
+func (b agreementBook) dispute(r *fsm.DisputeReceipt) error {
+	p := pair{r.Payer, r.Provider}
+	a := b.rows[p]
+	if a != nil && a.Corrections.has(r) {
+		return a.Corrections.dispute(r)
+	}
+	if r.IsCorrection() {
+		return fmt.Errorf("dispute %s is a correction without a notice", fsm.NumberKey(r.Market, r.Dispute))
+	}
+	if used := b.sumOf(a, r.Market, r.Settlement); used != nil && used.Sub(used, r.Refund.Big()).Sign() < 0 {
+		return fmt.Errorf("%v: more is refunded than it has used", p)
 	}
 	return nil
 }
@@ -142,8 +162,11 @@ func (b agreementBook) settlement(a *agreement, r *fsm.SettlementReceipt) error 
 	if !b.realTime[r.Market] { // since its readings closed, earlier ones may have used a higher ceiling
 		measured = 0
 	}
-	if most := a.highest(measured); most != nil && a.Sure.Cmp(most) > 0 {
-		return fmt.Errorf("settlement %s lifts %v to %v, above its ceiling of %v", fsm.NumberKey(r.Market, r.Settlement), pair{r.Payer, r.Provider}, &a.Sure, most)
+	// A correction may have made room that was filled before the admins dropped it.
+	net := new(big.Int).Sub(&a.Sure, &a.Corrections.Ever)
+	if most := a.highest(measured); most != nil && net.Cmp(most) > 0 {
+		return fmt.Errorf("settlement %s lifts %v to %v, above its ceiling of %v",
+			fsm.NumberKey(r.Market, r.Settlement), pair{r.Payer, r.Provider}, net, most)
 	}
 	return nil
 }
@@ -204,12 +227,14 @@ func (b agreementBook) batched(a *agreement) bool {
 // cut checks the used amount that a notice states.
 func (b agreementBook) cut(r *fsm.NoticeReceipt) error {
 	p := pair{r.Fact("payer"), r.Fact("provider")}
-	used, err := numberIn(r, "used")
-	switch a := b.rows[p]; {
+	a := b.rows[p]
+	if a == nil {
+		return fmt.Errorf("%v cuts units, and does not exist", p)
+	}
+	used, err := a.Corrections.usedIn(r)
+	switch {
 	case err != nil:
 		return err
-	case a == nil:
-		return fmt.Errorf("%v cuts units, and does not exist", p)
 	case used.Cmp(&a.Sure) < 0 || used.Cmp(new(big.Int).Add(&a.Sure, &a.Doubtful)) > 0 && !b.batched(a):
 		return fmt.Errorf("%v has used %v, but its settlements add up to %v", p, used, &a.Sure)
 	case r.Fact("waiting") != "0":
@@ -250,6 +275,9 @@ func (b agreementBook) openSpans(s *oracle.State) map[pair]fsm.Amount {
 
 func (a *agreement) compare(has oracle.Agreement, open fsm.Amount) error {
 	if err := differ("its version", has.Version, len(a.Versions)); err != nil {
+		return err
+	}
+	if err := a.Corrections.compare(has); err != nil {
 		return err
 	}
 	var limit *big.Int

@@ -27,6 +27,8 @@ func (b *Books) dispute(r *fsm.DisputeReceipt) error {
 	switch _, open := b.disputes[key]; {
 	case open == (r.Status == fsm.DisputeOpen):
 		err = errors.New("it is opened twice, or changed without being open")
+	case r.IsCorrection():
+		err = b.correction(key, r)
 	case r.Status == fsm.DisputeOpen:
 		err = b.openDispute(key, r)
 	case r.Status != fsm.DisputeAgreed:
@@ -36,6 +38,17 @@ func (b *Books) dispute(r *fsm.DisputeReceipt) error {
 		return fmt.Errorf("dispute %s: %w", key, err)
 	}
 	return nil
+}
+
+// correction records a step of a correction's dispute, which holds nothing of a settlement.
+func (b *Books) correction(key string, r *fsm.DisputeReceipt) error {
+	if r.Status == fsm.DisputeOpen {
+		b.disputes[key] = disputedAmounts{}
+		b.Disputes++
+	} else {
+		delete(b.disputes, key)
+	}
+	return checkCorrectionMoney(r)
 }
 
 func (b *Books) openDispute(key string, r *fsm.DisputeReceipt) error {

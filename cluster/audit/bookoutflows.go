@@ -31,10 +31,18 @@ type outflowBook struct {
 	needs fsm.Type
 }
 
-// An owedPayout is a lost payout or a debit for which an account lacks the money.
-type owedPayout struct{ Account, Amount string }
+// An owedPayout is a lost payout, a debit or a row of a correction for which an account lacks the money.
+type owedPayout struct {
+	Account, Amount string
+	Tail            treasury.Correction
+}
 
-func (p owedPayout) String() string { return p.Amount + " of " + p.Account }
+func (p owedPayout) String() string {
+	if p.Tail != (treasury.Correction{}) {
+		return fmt.Sprintf("%s of %s for the correction %+v", p.Amount, p.Account, p.Tail)
+	}
+	return p.Amount + " of " + p.Account
+}
 
 func newOutflowBook(g *genesis.Signed, balances map[string]*big.Int) outflowBook {
 	return outflowBook{
@@ -69,6 +77,11 @@ func (b *outflowBook) record(body any) error {
 		return b.notice(r)
 	case *fsm.DisbursementReceipt:
 		return b.disbursement(r)
+	case *fsm.DisputeReceipt:
+		if r.IsCorrection() && r.Status == fsm.DisputeUpheld {
+			row := rowOf(r)
+			return b.endOwed(row.Tail.Reference(), owedPayout{"provider/" + row.Provider, row.Amount, row.Tail})
+		}
 	}
 	return nil
 }
@@ -84,7 +97,7 @@ func (b *outflowBook) disbursement(r *fsm.DisbursementReceipt) error {
 		need := new(big.Int).Add(&b.setAside, r.Amount.Big())
 		if free := cmp.Or(b.balances["treasury"], new(big.Int)); b.setAside.Sign() > 0 && free.Cmp(need) < 0 {
 			for p := range maps.Values(b.owed) {
-				if isPayee(p.Account) && p == (owedPayout{r.Destination, r.Amount.String()}) && free.Cmp(&b.setAside) >= 0 {
+				if isPayee(p.Account) && p == (owedPayout{Account: r.Destination, Amount: r.Amount.String()}) && free.Cmp(&b.setAside) >= 0 {
 					return nil
 				}
 			}
@@ -126,7 +139,7 @@ func (b *outflowBook) payout(r *fsm.WithdrawalReceipt) error {
 	}
 	b.references[reference] = true
 	if _, owed := b.owed[reference]; owed {
-		return b.endOwed(r.Reference, owedPayout{r.Account, r.Amount.String()})
+		return b.endOwed(r.Reference, owedPayout{Account: r.Account, Amount: r.Amount.String()})
 	}
 	if madeBy(fsm.TypeDebit, r) || r.Account == "treasury" {
 		return b.await(fsm.TypeDebit, r)
@@ -177,9 +190,9 @@ func (b *outflowBook) command(r *fsm.ThresholdReceipt) (err error) {
 	case fsm.TypeDebit.String():
 		booked := b.owed[normal(r.Fact("reference"))]
 		if len(steps) > 0 && madeBy(fsm.TypeDebit, steps[0]) && steps[0].Reference == r.Fact("reference") {
-			booked = owedPayout{steps[0].Account, steps[0].Amount.String()}
+			booked = owedPayout{Account: steps[0].Account, Amount: steps[0].Amount.String()}
 		}
-		if stated := (owedPayout{r.Fact("account"), r.Fact("amount")}); booked != stated {
+		if stated := (owedPayout{Account: r.Fact("account"), Amount: r.Fact("amount")}); booked != stated {
 			return fmt.Errorf("debit %q is %v, but no such amount has left or is owed", r.Fact("reference"), stated)
 		}
 	case fsm.TypeSetAccount.String():
@@ -191,7 +204,9 @@ func (b *outflowBook) command(r *fsm.ThresholdReceipt) (err error) {
 }
 
 func (b *outflowBook) notice(r *fsm.NoticeReceipt) error {
-	p, reference := owedPayout{r.Fact("account"), r.Fact("amount")}, r.Fact("reference")
+	tail, _ := r.Correction()
+	p := owedPayout{r.Fact("account"), r.Fact("amount"), tail}
+	reference := r.Fact("reference")
 	_, owed := b.owed[normal(reference)]
 	switch {
 	case r.Event == fsm.NoticeDropped && (owed || !b.inherited):
@@ -226,7 +241,7 @@ func (b *outflowBook) compare(v *fsm.View) (err error) {
 	book, has := v.Book(), v.Book().Balance()
 	known, setAside := 0, new(big.Int).Set(&b.setAside)
 	book.OwedPayouts(func(row treasury.LostPayout) bool {
-		p := owedPayout{string(row.Account), row.Amount.String()}
+		p := owedPayout{string(row.Account), row.Amount.String(), row.Correction}
 		if booked, ok := b.owed[normal(row.Reference)]; ok || !b.inherited {
 			known, err = known+1, differ(fmt.Sprintf("the owed payout %q", row.Reference), p, booked)
 		} else if b.active && p.ofTreasury() {
