@@ -51,6 +51,7 @@ var rows = map[fsm.Type]row{
 		names:    of(func(b *fsm.Resolve) []mention { return needs(kindMarket, b.Market) }),
 		cautions: (*reviewer).decisions, unread: unreadDisputes,
 	},
+	fsm.TypeCorrect: {},
 
 	// Markets, meters and agreements.
 	fsm.TypeSetMarket: {

@@ -140,6 +140,8 @@ func (d Describer) describeMarkets(body any) []string {
 			fmt.Sprintf("Credits %s to account %s, for money received from outside.", d.amountOf(b.Asset, b.Amount), name(b.Account)),
 			fmt.Sprintf("The reference %+q can be used once only.", b.Reference),
 		}
+	case *fsm.Correct:
+		return d.correct(b)
 	case *fsm.SetAsset:
 		example := b.Asset.Phrase().Number("1250")
 		return []string{
