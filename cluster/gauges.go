@@ -171,7 +171,10 @@ func collectTreasury(v *fsm.View, out gaugeSink) {
 	out.gauge(descOverdue, float64(v.Book().Health().Overdue))
 	count, owed := 0.0, 0.0
 	for p := range v.Book().OwedPayouts {
-		count, owed = count+1, owed+metrics.Float(p.Amount)
+		if !p.IsCorrection() { // its money has not left the bank
+			count++
+			owed += metrics.Float(p.Amount)
+		}
 	}
 	out.gauge(descOwedCount, count)
 	out.gauge(descOwed, owed)

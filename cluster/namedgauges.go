@@ -116,7 +116,7 @@ func collectAgreements(s *oracle.State, now int64, names bool, out gaugeSink) {
 	var others usage
 	count := 0
 	s.Agreements("", "", func(a oracle.Agreement) bool {
-		u := usageOf(a.Used, a.Ceiling().Amount)
+		u := usageOf(a.NetUsed(), a.Ceiling().Amount)
 		if !a.Ceiling().Limited {
 			u.ratio = 0
 		}

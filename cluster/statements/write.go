@@ -144,6 +144,9 @@ func concerned(body any) []string {
 	case ok && r.Event == fsm.NoticeCut:
 		return parties(r.Fact("provider"), r.Fact("payer"))
 	case ok && (r.Event == fsm.NoticeOwed || r.Event == fsm.NoticeDropped):
+		if c, is := r.Correction(); is {
+			return parties(r.Fact("provider"), c.Payer)
+		}
 		return []string{r.Fact("account")}
 	}
 	return nil

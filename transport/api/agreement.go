@@ -12,7 +12,9 @@ type Agreement struct {
 	Ends                int64              `json:"ends,omitempty" doc:"the last instant of all lines, unix ms; absent if one has no end"`
 	Ceiling             string             `json:"ceiling,omitempty" doc:"minor units, for readings that are measured from now on; absent if there is no limit"`
 	Earlier             []EarlierCeiling   `json:"earlier_ceilings,omitempty" doc:"higher ceilings that still hold for earlier readings, the oldest first"`
-	Used                string             `json:"used" doc:"gross of all its settlements and credited readings, minus refunds"`
+	Used                string             `json:"used" doc:"gross of all its settlements and credited readings, minus refunds and corrections"`
+	Corrected           string             `json:"corrected,omitempty" doc:"gross of its corrections, collected or not, without dropped ones"`
+	Corrections         Uint64             `json:"corrections,omitempty" doc:"number of its commands correct; the next one states the next number"`
 	Remaining           string             `json:"remaining,omitempty" doc:"the part of the ceiling that is not used; absent if there is no limit"`
 	Waiting             string             `json:"waiting" doc:"price of the units above the ceiling. They are no debt; a meter's next reading credits them as far as there is room"`
 	WaitingMeters       Uint64             `json:"waiting_meters" doc:"number of meters with such units"`

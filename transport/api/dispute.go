@@ -30,6 +30,8 @@ type Dispute struct {
 	Fine       string    `json:"fine,omitempty" doc:"imposed on the provider"`
 	BondLost   bool      `json:"bond_lost,omitempty" doc:"whether the other party got the bond"`
 	Decision   string    `json:"decision,omitempty" doc:"explanation of the admins"`
+	Correction bool      `json:"correction,omitempty" doc:"the admins opened it with correct. It has no deadline: it is upheld when the provider's balance covers it, or dismissed if they drop it"`
+	Mistake    string    `json:"mistake,omitempty" doc:"how a correction contradicts its settlement; it then counts in no claim and no walk"`
 	Receipts   []Receipt `json:"receipts,omitempty" doc:"journal leaves about the dispute; only in the answer about a single dispute"`
 }
 

@@ -28,6 +28,7 @@ type Settlement struct {
 	ReleaseHeight  *Uint64   `json:"release_height,omitempty" doc:"height at which its dispute window ends"`
 	Disputed       string    `json:"disputed,omitempty" doc:"part of the gross that open disputes concern; the rest is released on time"`
 	Refunded       string    `json:"refunded,omitempty" doc:"part of the gross that the payer got back after disputes"`
+	Corrected      string    `json:"corrected,omitempty" doc:"part of the gross that corrections took back after its release, collected or not"`
 	ToRelease      string    `json:"to_release,omitempty" doc:"what the provider gets when the dispute window ends: the net amount without that part"`
 	Disputes       uint32    `json:"disputes,omitempty" doc:"number of open disputes"`
 	Restores       Uint64    `json:"restores,omitempty" doc:"the settlement that excluded these units, before a dispute was upheld"`

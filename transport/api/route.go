@@ -68,6 +68,7 @@ const (
 	GetSettlements       Route[Settlements]       = "/v1/settlements"
 	GetSettlement        Route[OneSettlement]     = "/v1/settlements/{market}/{number}"
 	GetSettledReadings   Route[Readings]          = "/v1/settlements/{market}/{number}/readings"
+	GetSettledEvidence   Route[SettledEvidence]   = "/v1/markets/{market}/evidence"
 	GetStatement         Route[Statement]         = "/v1/statements/{account}"
 	GetStatementMeters   Route[StatementMeters]   = "/v1/statements/{account}/meters"
 	GetStatementReadings Route[StatementReadings] = "/v1/statements/{account}/readings"

@@ -77,11 +77,11 @@ type Movement struct {
 type StatementNotice struct {
 	Leaf       Uint64 `json:"leaf" doc:"its receipt: /v1/receipts/{leaf}"`
 	At         int64  `json:"at" doc:"replicated time, unix ms"`
-	Event      string `json:"event" doc:"cut: an agreement took units out of a settlement. owed: the account lacked the money for a debit or a lost payout. dropped: it no longer owes that"`
+	Event      string `json:"event" doc:"cut: an agreement took units out of a settlement. owed: the account lacked the money for a debit or a lost payout, or a provider owes a correction. dropped: it no longer owes that"`
 	Text       string `json:"text" doc:"the event in words"`
 	Meter      string `json:"meter,omitempty"`
 	Settlement string `json:"settlement,omitempty" example:"energy/12"`
-	Reference  string `json:"reference,omitempty" doc:"of the debit or the payout"`
+	Reference  string `json:"reference,omitempty" doc:"of the debit, the payout or the correction"`
 }
 
 // StatementMeters has the money of a provider or payer in one month, by meter.
@@ -100,7 +100,7 @@ type StatementMeter struct {
 	Units       string `json:"units" doc:"settled, in unit" example:"18.5"`
 	Unit        string `json:"unit" example:"kWh"`
 	Amount      string `json:"amount" doc:"minor units, without refunds; below zero for a payer"`
-	Refunds     string `json:"refunds" doc:"minor units after disputes; below zero for a provider"`
+	Refunds     string `json:"refunds" doc:"minor units after disputes and corrections; below zero for a provider"`
 	Outside     string `json:"outside,omitempty" doc:"units outside the dates of the agreement, which are never paid"`
 	Waiting     string `json:"waiting,omitempty" doc:"units above the ceiling of the agreement, which waited after the last settlement of the month"`
 	Lost        string `json:"lost,omitempty" doc:"restored units above the ceiling that could not wait, because the meter was rebased"`

@@ -283,7 +283,7 @@ type TreasurySummary struct {
 // Withdrawal is money that is leaving the cluster.
 type Withdrawal struct {
 	ID          string `json:"id" doc:"identity of the command that requested it, or id of the disbursement to a payee outside the cluster"`
-	State       string `json:"state" enum:"requested,sent,unknown,failed,paid,recalled,owed" doc:"owed occurs only in the lists of payouts and of owed payouts: the money is gone from the bank, and the account lacks it"`
+	State       string `json:"state" enum:"requested,sent,unknown,failed,paid,recalled,owed" doc:"owed occurs only in the lists of payouts and of owed payouts: the money is gone from the bank or due for a correction, and the account lacks it"`
 	Account     string `json:"account"`
 	DisplayName string `json:"display_name,omitempty" doc:"name of its owner for people"`
 	Asset       string `json:"asset"`
@@ -295,9 +295,11 @@ type Withdrawal struct {
 	NotSent     bool   `json:"not_sent,omitempty" doc:"it failed in a recovery without a payment; its owner may have cancelled it in the lost part"`
 	Registered  string `json:"registered,omitempty" doc:"the registered account of the owner of an open withdrawal; a payout to any other is refused"`
 	NewAddress  bool   `json:"new_address,omitempty" doc:"the withdrawal is open, and its owner has never been paid to this address"`
-	AccountOwes string `json:"account_owes,omitempty" doc:"sum of the lost payouts that the account owes; until they are debited, an open withdrawal cannot be paid"`
+	AccountOwes string `json:"account_owes,omitempty" doc:"sum of the lost payouts, debits and corrections that the account owes; until they are debited, an open withdrawal cannot be paid"`
 	Requested   Moment `json:"requested"`
 	Changed     Moment `json:"changed"`
+
+	Correction *Correction `json:"correction,omitempty" doc:"the row is owed to a payer inside the cluster, and has nothing to do with the bank"`
 }
 
 // StateOwed is the state of a lost payout that has no withdrawal yet.

@@ -133,6 +133,8 @@ type Sight struct {
 	ClockError                    time.Duration
 	// Rejected returns the reading of a meter that was rejected last, if there is one.
 	Rejected func(meter string) (r api.Reading, known bool)
+	// Mistakes returns the corrections that contradict their settlements.
+	Mistakes func() []api.Dispute
 
 	memory *memory
 }

@@ -275,7 +275,8 @@ func (s *Sight) unsentWithdrawals() (found []Finding) {
 // owedPayouts finds the lost payouts and debits that wait for money. Everybody reads how many there are. The voters read those
 // that the treasury must pay, and a provider or a payer her own.
 func (s *Sight) owedPayouts() (found []Finding) {
-	all := slices.SortedStableFunc(s.Book().OwedPayouts, func(a, b treasury.LostPayout) int { return cmp.Compare(a.Recorded.At, b.Recorded.At) })
+	all, _ := waiting.Owed(s.View)
+	slices.SortStableFunc(all, func(a, b treasury.LostPayout) int { return cmp.Compare(a.Recorded.At, b.Recorded.At) })
 	if len(all) == 0 {
 		return nil
 	}

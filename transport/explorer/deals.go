@@ -44,6 +44,16 @@ func (v *visit) account(kind, name string) api.Account {
 	return *cmp.Or(found.Account, new(api.Account))
 }
 
+// Corrections returns the rows of corrections among owed payouts.
+func (frame) Corrections(owed []api.Withdrawal) []api.Withdrawal {
+	return slices.DeleteFunc(slices.Clone(owed), func(w api.Withdrawal) bool { return w.Correction == nil })
+}
+
+// GoneFromBank returns the lost payouts and debits among owed payouts.
+func (frame) GoneFromBank(owed []api.Withdrawal) []api.Withdrawal {
+	return slices.DeleteFunc(slices.Clone(owed), func(w api.Withdrawal) bool { return w.Correction != nil })
+}
+
 // Owner names the owner of the money of a withdrawal.
 func (f frame) Owner(w api.Withdrawal) string {
 	_, id, _ := strings.Cut(w.Account, "/")

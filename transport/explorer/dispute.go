@@ -7,6 +7,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
 type disputeView struct {
@@ -38,6 +39,9 @@ func disputePage(v *visit) any {
 
 // Headline says who disputes, or who was right.
 func (d disputeView) Headline() string {
+	if d.Dispute.Correction {
+		return d.correctionHeadline()
+	}
 	opener, amount := d.Person(d.Dispute.Opener), d.Amount(d.Dispute.Gross)
 	switch d.Dispute.Status {
 	case fsm.DisputeOpen:
@@ -47,6 +51,26 @@ func (d disputeView) Headline() string {
 	}
 	return opener + " was not right about " + amount + "."
 }
+
+func (d disputeView) correctionHeadline() string {
+	provider, payer := d.Person(d.Dispute.Provider), d.Person(d.Dispute.Payer)
+	switch amount := d.Amount(d.Dispute.Gross); d.Dispute.Status {
+	case fsm.DisputeOpen:
+		return provider + " owes " + amount + " to " + payer + " for a correction."
+	case fsm.DisputeUpheld:
+		return provider + " paid " + amount + " back to " + payer + " for a correction."
+	default:
+		return "The admins dropped a correction of " + amount + "."
+	}
+}
+
+// Reference is the reference under which a correction is owed.
+func (d disputeView) Reference() string {
+	return treasury.Correction{Market: d.Dispute.Market, Dispute: uint64(d.Dispute.Number)}.Reference()
+}
+
+// PlainGross is the amount as a command line takes it.
+func (d disputeView) PlainGross() string { return d.money.Plain(d.Dispute.Gross) }
 
 // Claim is the opener's reason.
 func (d disputeView) Claim() string { return sentence.Capital(fsm.DisputeClaim(d.Dispute.Reason)) }

@@ -200,7 +200,7 @@ func (f frame) fact(name, value string) fact {
 		out.Link = f.object(name, value)
 	case "account", "destination":
 		out.Link = f.Account(value)
-	case "amount", "used", "ceiling":
+	case "amount", "used", "ceiling", "corrected":
 		out.Value = f.Amount(value)
 	case "line":
 		out.Value = f.line(value)

@@ -34,6 +34,7 @@ func explainAgreement(s state, name string) (*api.Explanation, error) {
 	for _, w := range shown.Warnings {
 		out.Status, out.Sentence = w.Kind, out.Sentence+". "+warningClause(w)
 	}
+	addCorrected(s, out, a)
 	s.Oracle().WaitingMeters(payer, provider, func(m oracle.Meter) bool {
 		out.Related = append(out.Related, api.KindMeter+"/"+m.ID)
 		if w := roomWait(s, m); len(out.Waits) == 0 && !waiting.IsRetired(m, s.Now()) {

@@ -19,6 +19,9 @@ func explainDispute(s state, market string, number uint64) (*api.Explanation, er
 		return nil, err
 	}
 	d := found.Dispute
+	if d.Correction {
+		return explainCorrection(s, d), nil
+	}
 	m, _ := s.Oracle().Meter(d.Meter)
 	out := &api.Explanation{
 		Status: d.Status, Dispute: &d, Runbook: disputesRunbook,

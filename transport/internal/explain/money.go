@@ -45,6 +45,9 @@ func explainSettlement(s state, market string, number uint64) (*api.Explanation,
 	if set.Refunded != "" {
 		out.Sentence += fmt.Sprintf("; after disputes, %s of its price went back to %s", s.Sum(set.Refunded), s.Called(set.Payer))
 	}
+	if set.Corrected != "" {
+		out.Sentence += fmt.Sprintf("; corrections have taken back %s of its price since", s.Amount(set.Corrected))
+	}
 	last := set.Receipts[len(set.Receipts)-1]
 	awaitFinality(s, out, uint64(last.Leaf), query.ReceiptTime(query.BodyOf(&last)))
 	return out, addCut(s, out, market, number, set.Meter)

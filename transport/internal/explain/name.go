@@ -327,10 +327,15 @@ func withReference(s state, text string) ([]object, error) {
 // notBooked returns the payout or debit with a reference that has moved no money: it is owed, was dropped, or had to
 // wait for the admins' delay. It returns nil if there is none.
 func notBooked(s state, reference string) (*object, error) {
-	if p, owed := s.Book().OwedPayout(reference); owed && s.reader.ReadsAccount(p.Account) {
+	if p, owed := s.Book().OwedPayout(reference); owed && !p.IsCorrection() && s.reader.ReadsAccount(p.Account) {
 		return &object{api.KindWithdrawal, p.ID.String()}, nil
 	}
 	n, leaf, err := lastNotice(s, "reference", reference)
+	if n != nil {
+		if c, is := n.Correction(); is && s.reader.ReadsMeter(s.View, c.Meter) {
+			return &object{api.KindDispute, fsm.NumberKey(c.Market, c.Dispute)}, nil
+		}
+	}
 	switch {
 	case n == nil || !s.reader.ReadsAccount(treasury.AccountID(n.Fact("account"))):
 		return nil, err

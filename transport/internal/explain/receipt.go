@@ -102,6 +102,9 @@ func receiptText(s state, body any) string {
 	case *fsm.ReadingReceipt:
 		return fmt.Sprintf("states that reading %s closed: %s", fsm.NumberKey(b.Market, b.Number), query.ClosedText(api.Reading{Status: b.Status, Reason: b.Reason}))
 	case *fsm.DisputeReceipt:
+		if b.IsCorrection() {
+			return fmt.Sprintf("states a step of correction %s: %s", fsm.NumberKey(b.Market, b.Dispute), correctionSteps[b.Status])
+		}
 		return fmt.Sprintf("states a step of dispute %s: %s", fsm.NumberKey(b.Market, b.Dispute), b.Status)
 	case *fsm.FineReceipt:
 		return fmt.Sprintf("states fines of provider %s: %s imposed, %s paid, %s owed", b.Provider,

@@ -127,6 +127,9 @@ func explainOwed(s state, name string) (*api.Explanation, error) {
 		if s.OweRows(1); p.ID != treasury.ID(id) || !s.reader.ReadsAccount(p.Account) {
 			continue
 		}
+		if p.IsCorrection() {
+			return explainDispute(s, p.Correction.Market, p.Correction.Dispute)
+		}
 		what, w := "Lost payout", owedWait(s, p.Account, p.Amount)
 		if id == fsm.DebitID(p.Reference) {
 			what = "Debit"
@@ -155,9 +158,12 @@ func owedWait(s state, id treasury.AccountID, owed fsm.Amount) api.Wait {
 // addAccount adds to the explanation of an account or its owner what it owes, its payout address, and the waiting commands
 // about it.
 func addAccount(s state, out *api.Explanation, id treasury.AccountID) {
-	if owed := s.Book().Owed(id); !owed.IsZero() {
+	gone, corrections := waiting.Owed(s.View)
+	ofOthers := func(p treasury.LostPayout) bool { return p.Account != id }
+	addOwedCorrections(s, out, slices.DeleteFunc(corrections, ofOthers))
+	if own := slices.DeleteFunc(gone, ofOthers); len(own) > 0 && !id.IsPayee() {
+		owed := waiting.SumOwed(own)
 		w := owedWait(s, id, owed)
-		own := slices.DeleteFunc(slices.Collect(s.Book().OwedPayouts), func(p treasury.LostPayout) bool { return p.Account != id })
 		w.Sentence = "owes " + s.Amount(owed.String()) + " for lost payouts or debits: " + waiting.OwedText(s.View, own)
 		out.Waits, out.Runbook = append(out.Waits, w), owedRunbook
 		out.Sentence += ". It " + w.Sentence + "; each is debited as soon as the account has its whole amount, and no money leaves it until then"

@@ -56,7 +56,7 @@ func agreementOf(s State, a oracle.Agreement) api.Agreement {
 func CutOf(s State, market string, settlement uint64) (cut *api.Cut, notices []api.Receipt, err error) {
 	found, err := ReceiptsAbout(s, fsm.RefSubject, fsm.Subject("settlement", fsm.NumberKey(market, settlement)))
 	for _, f := range found {
-		if b, is := f.Body.(*fsm.NoticeReceipt); is {
+		if b, is := f.Body.(*fsm.NoticeReceipt); is && b.Event == fsm.NoticeCut {
 			cut, notices = cutIn(b, cmp.Or(cut, new(api.Cut))), append(notices, f.Shown)
 		}
 	}

@@ -65,6 +65,9 @@ func endedDisputes(s State, in *disputesInput, yield func(api.Dispute) bool) (be
 		if err != nil {
 			return 0, err
 		}
+		if d.Status == fsm.DisputeOpen { // an owed correction is in no table of disputes
+			continue
+		}
 		d.Receipts, d.Note, d.Decision = nil, "", ""
 		if !yield(d) {
 			return 0, nil
@@ -127,7 +130,10 @@ func disputeFromReceipts(s State, market string, number uint64) (api.Dispute, er
 	}
 	m, _ := s.Oracle().Meter(out.Meter)
 	out.Decimals = m.Decimals
-	return out, nil
+	if out.Correction {
+		out.Mistake, err = mistakeIn(s, market, uint64(out.Settlement), number)
+	}
+	return out, err
 }
 
 // addStep adds what a receipt states to the description of a dispute.
@@ -138,7 +144,7 @@ func addStep(out *api.Dispute, b *fsm.DisputeReceipt) {
 			Market: b.Market, Number: api.Uint64(b.Dispute), Status: b.Status, Settlement: api.Uint64(b.Settlement),
 			Meter: b.Meter, Provider: b.Provider, Payer: b.Payer, Opener: b.Opener, Reason: b.Reason, Note: b.Note, Units: api.Uint64(b.Units),
 			Asset: b.Asset, Gross: b.Gross.String(), Fee: b.Fee.String(), Bond: b.Bond.String(), Agreed: []string{},
-			OpenedAt: b.At, Overdue: api.Uint64(b.Overdue), Ends: api.Uint64(b.Ends), Receipts: out.Receipts,
+			OpenedAt: b.At, Overdue: api.Uint64(b.Overdue), Ends: api.Uint64(b.Ends), Receipts: out.Receipts, Correction: b.IsCorrection(),
 		}
 		if b.Opener == b.Provider || b.Opener == b.Payer {
 			out.Agreed = append(out.Agreed, b.Opener)

@@ -46,6 +46,9 @@ func (s State) event(r rights.Reader, body any) api.Happening {
 		}
 		return api.Happening{Headline: "Meter " + b.Meter + " earned nothing", Detail: fmt.Sprintf("for reading %d: %s", b.Number, closedCause(b))}
 	case *fsm.DisputeReceipt:
+		if b.IsCorrection() {
+			return s.corrected(b)
+		}
 		return s.disputed(b)
 	case *fsm.FineReceipt:
 		if b.Imposed.IsZero() {
@@ -234,6 +237,7 @@ var decisions = map[fsm.Type]string{
 	fsm.TypeSetAccount:         "set the bank account|of {account}: {address}",
 	fsm.TypeDebit:              "recorded a debit|of {account} with reference {reference}: {note}",
 	fsm.TypeRecall:             "recalled withdrawals|for their owners",
+	fsm.TypeCorrect:            "corrected settlements|of {payer} and {provider} by {amount}: {note}",
 	fsm.TypeSetBudget:          "set the budget|for payments to {destination}: {amount} in {epochs} epochs",
 }
 
@@ -291,6 +295,9 @@ func upper(text string) string {
 
 // noticed describes a notice.
 func (s State) noticed(b *fsm.NoticeReceipt) api.Happening {
+	if _, is := b.Correction(); is {
+		return s.owedCorrection(b)
+	}
 	command, owner := "The command "+b.Fact("command"), upper(s.owner(b.Fact("account")))
 	switch b.Event {
 	case fsm.NoticeCut:

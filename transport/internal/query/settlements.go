@@ -88,14 +88,13 @@ func settlementOf(s State, set oracle.Settlement) api.Settlement {
 func Settlement(s State, reader rights.Reader, in *NumberedInput) (api.OneSettlement, error) {
 	out := api.OneSettlement{Facts: s.Facts()}
 	key := in.key()
-	receipts, err := ReceiptsAbout(s, fsm.RefSettlement, key)
+	history, receipts, err := historyOf(s, key)
 	if err != nil {
 		return out, err
 	}
 	if len(receipts) == 0 {
 		return out, Missing("settlement", key)
 	}
-	var refunded fsm.Amount
 	for _, r := range receipts {
 		switch b := r.Body.(type) {
 		case *fsm.SettlementReceipt:
@@ -109,8 +108,6 @@ func Settlement(s State, reader rights.Reader, in *NumberedInput) (api.OneSettle
 			}
 		case *fsm.ReleaseReceipt:
 			out.Status = statusReleased
-		case *fsm.DisputeReceipt:
-			refunded = refunded.Add(b.Refund)
 		}
 		out.Receipts = append(out.Receipts, r.Shown)
 	}
@@ -119,7 +116,9 @@ func Settlement(s State, reader rights.Reader, in *NumberedInput) (api.OneSettle
 		out.Disputed, out.Disputes, out.ToRelease = now.Disputed, now.Disputes, now.ToRelease
 		out.Agreed, out.ReleaseHeight = now.Agreed, cmp.Or(now.ReleaseHeight, out.ReleaseHeight)
 	}
-	out.Refunded, out.Final = unlessZero(refunded), receipts[len(receipts)-1].Shown.Final
+	out.Refunded = unlessZero(history.Refunded)
+	out.Corrected = unlessZero(history.Corrected)
+	out.Final = receipts[len(receipts)-1].Shown.Final
 	out.Cut, out.Notices, err = CutOf(s, in.Market, in.number())
 	return out, err
 }

@@ -316,6 +316,9 @@ func otherOf(role, provider, payer string) string {
 }
 
 func disputeMovement(b *fsm.DisputeReceipt, reason statements.Reason, in bool) string {
+	if b.IsCorrection() {
+		return fmt.Sprintf("correction %s: the admins took back paid units of %s", fsm.NumberKey(b.Market, b.Dispute), b.Meter)
+	}
 	text := fmt.Sprintf("dispute %s about %s", fsm.NumberKey(b.Market, b.Dispute), b.Meter)
 	switch {
 	case reason != statements.Bond:

@@ -131,18 +131,21 @@ func OwedPayouts(s State, r rights.Reader, in *ListInput) (api.Withdrawals, erro
 	slices.SortFunc(all, func(a, b api.Withdrawal) int { return cmp.Compare(a.ID, b.ID) })
 	page := listOf(s, &out.Page, &out.Withdrawals, in.Limit)
 	for _, w := range all {
-		if w.ID > in.After && r.ReadsAccount(treasury.AccountID(w.Account)) && !page.add(w.ID, w) {
+		reads := r.ReadsAccount(treasury.AccountID(w.Account)) || w.Correction != nil && r.Is(w.Correction.Payer)
+		if w.ID > in.After && reads && !page.add(w.ID, w) {
 			break
 		}
 	}
 	return out, nil
 }
 
-// owedPayouts describes the withdrawals that the owed payouts and debits will become, by account.
+// owedPayouts describes the owed payouts, debits and corrections in the form of withdrawals, by account.
 func owedPayouts(s State) (list []api.Withdrawal) {
 	for p := range s.Book().OwedPayouts {
 		w := treasury.Withdrawal{ID: p.ID, Account: p.Account, Amount: p.Amount, Payee: p.Payee, Reference: p.Reference, Requested: p.Recorded, Changed: p.Recorded}
-		list = append(list, WithdrawalOf(s, &w))
+		shown := WithdrawalOf(s, &w)
+		shown.Correction = correctionOf(p)
+		list = append(list, shown)
 	}
 	return list
 }

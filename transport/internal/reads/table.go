@@ -85,6 +85,8 @@ func moneyReads(g Group) {
 	Read(g, "settled-readings", api.GetSettledReadings, query.SettledReadings, rights.OfMeters,
 		"The readings of a settlement in order of measuring, with the commands that submitted them",
 		"A command that also has readings of other payers is left out for those who may not read it. The reading then has its text, from which its identity follows.")
+	readWaiting(g, "settled-evidence", api.GetSettledEvidence, query.SettledEvidence, rights.OfMeters, "The receipts of several settlements with their proof",
+		"It has their releases, disputes and corrections, also a correction that contradicts its settlement. It leaves out the settlements that the caller may not read.")
 	readWaiting(g, "statement", api.GetStatement, query.Statement, rights.OfMoney,
 		"How the money of a provider or payer changed in a period",
 		"Days are in UTC. The answer is complete up to the log entry in index. A node that has just been replaced first reads the journal for it, and answers 503 with its progress until then. "+
@@ -113,8 +115,8 @@ func treasuryReads(g Group) {
 		"Days are in UTC. With the receipts of /v1/treasury/receipts, these sums give the balances with which books begin.")
 	readWaiting(g, "payment-receipts", api.GetPaymentReceipts, query.PaymentReceipts, rights.Restricted, "The receipts of deposits, disbursements and withdrawals, the oldest first")
 	Read(g, "owed-payouts", api.GetOwedPayouts, query.OwedPayouts, rights.OfMoney,
-		"Lost payouts and debits for which an account lacked the money, by id",
-		"Each is debited as soon as its account has the money.")
+		"Lost payouts, debits and corrections for which an account lacked the money, by id",
+		"Each is debited as soon as its account has the money. A payer also reads the corrections that are owed to it.")
 	Read(g, "payees", api.GetPayees, query.Payees, rights.Restricted, "Recipients outside the cluster with their payment addresses, by name")
 	Read(g, "payouts", api.GetPayouts, query.Payouts, rights.Restricted,
 		"Payments outside the cluster, by reference",

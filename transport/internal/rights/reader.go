@@ -71,6 +71,8 @@ func (r Reader) ReadsDelayed(v *fsm.View, c *fsm.Command) bool {
 		return r.Is(b.Principal)
 	case *fsm.Debit:
 		return r.ReadsAccount(treasury.AccountID(b.Account))
+	case *fsm.Correct:
+		return r.Is(b.Provider) || r.Is(b.Payer)
 	}
 	return r.ReadsTreasury(v)
 }

@@ -24,7 +24,10 @@ const (
 func Agreement(v *fsm.View, a oracle.Agreement) api.Agreement {
 	out := api.Agreement{
 		Payer: a.Payer, Provider: a.Provider, PayerDisplayName: v.DisplayName(a.Payer), ProviderDisplayName: v.DisplayName(a.Provider),
-		Version: api.Uint64(a.Version), Ceiling: limitOf(a.Ceiling()), Used: a.Used.String(),
+		Version: api.Uint64(a.Version), Ceiling: limitOf(a.Ceiling()), Used: a.NetUsed().String(), Corrections: api.Uint64(a.Corrections),
+	}
+	if !a.Corrected.IsZero() {
+		out.Corrected = a.Corrected.String()
 	}
 	if a.Document != [32]byte{} {
 		out.Document = hex.EncodeToString(a.Document[:])
@@ -71,7 +74,7 @@ func ceilingWarning(v *fsm.View, a oracle.Agreement, shown api.Agreement) []api.
 	money, ceiling := v.Money().Phrase(), a.Ceiling()
 	waits := fmt.Sprintf("Units for %s wait on %s", money.Amount(shown.Waiting), phrase.Count(uint64(shown.WaitingMeters), "meter"))
 	kind, text := api.CeilingReached, ""
-	switch near := ceiling.Limited && a.Used.Mul64(100).Cmp(ceiling.Amount.Mul64(ceilingNearPercent)) >= 0; {
+	switch near := ceiling.Limited && a.NetUsed().Mul64(100).Cmp(ceiling.Amount.Mul64(ceilingNearPercent)) >= 0; {
 	case shown.WaitingMeters > 0 && !fits(v, a):
 		text = fmt.Sprintf("The ceiling of %s is reached. %s until it is raised.", money.Amount(shown.Ceiling), waits)
 	case shown.Remaining == "0":

@@ -48,6 +48,8 @@ func AccountOf(v *fsm.View, c *fsm.Command) treasury.AccountID {
 		return treasury.AccountID(p.Role + "/" + p.Name)
 	case *fsm.Debit:
 		return treasury.AccountID(b.Account)
+	case *fsm.Correct:
+		return treasury.Provider(b.Provider)
 	}
 	return ""
 }
@@ -64,8 +66,11 @@ func CommandText(v *fsm.View, d fsm.Delayed) string {
 
 // Changes lists the values that a command would change now.
 func Changes(v *fsm.View, c *fsm.Command) []api.Change {
-	if debit, is := c.Body().(*fsm.Debit); is {
-		return []api.Change{debitChange(v, debit)}
+	switch b := c.Body().(type) {
+	case *fsm.Debit:
+		return []api.Change{debitChange(v, b)}
+	case *fsm.Correct:
+		return []api.Change{correctionChange(v, b)}
 	}
 	money := v.Money().Phrase()
 	words := values.Words{
