@@ -46,10 +46,7 @@ type row struct {
 
 func (a Answers) rowsOf(n claim.Name) (rows []row) {
 	for _, r := range a.Rows[n] {
-		units := func(p api.ClaimPart) uint64 {
-			n, _ := words.ParseQuantity(cmp.Or(p.Units, "0"), r.Unit, r.Decimals) // a part below zero counts as 0
-			return n
-		}
+		units := row{ClaimRow: r}.unitsOf
 		w := row{ClaimRow: r, claim: n, claimed: units(r.Claimed), open: units(r.Open), struck: units(r.Struck)}
 		w.proposed, w.restored = units(r.Proposed.ClaimPart), units(r.Restored)
 		for _, d := range r.Disputes {
@@ -58,6 +55,12 @@ func (a Answers) rowsOf(n claim.Name) (rows []row) {
 		rows = append(rows, w)
 	}
 	return rows
+}
+
+// unitsOf returns a part of the row in register units. A part below zero counts as 0.
+func (w row) unitsOf(p api.ClaimPart) uint64 {
+	n, _ := words.ParseQuantity(cmp.Or(p.Units, "0"), w.Unit, w.Decimals)
+	return n
 }
 
 // verdict returns the units that the votes so far strike out, and a reason.

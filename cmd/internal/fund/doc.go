@@ -10,6 +10,7 @@
 //	[Approve]  a second oracle  attest            none
 //	[Contest]  the company      dispute           from [SheetOf], with Contest
 //	[Decide]   the admins       resolve           from [SheetOf], with Upheld
+//	[Correct]  the admins       correct           from [SheetOf], with Eligible
 //	[Pay]      the admins       rows of a payout  none
 //
 // The rules judge a reading only when it closes, after the verdict. Submit therefore checks each reading
@@ -24,6 +25,7 @@
 //	readings.go            the readings of one meter, and their checks
 //	verdict.go, votes.go   Sign and Approve; dividing votes into commands
 //	disputes.go            Contest and Decide
+//	correct.go             Correct; correctunits.go finds a row's units in its settlements
 //	pay.go                 Pay
 //
 // The tests drive all plans against an [fsm.Machine], and take their answers from the node's own reads.

@@ -1,0 +1,147 @@
+package fund
+
+import (
+	"strconv"
+
+	"lukechampine.com/uint128"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/claim"
+)
+
+// A claimMeter names a row of a claim.
+type claimMeter struct {
+	claim claim.Name
+	meter string
+}
+
+// A settled is a settlement of a claim with all that has happened to it.
+type settled struct {
+	claim.History
+	outside uint64 // the units that it leaves out, since they lie outside the dates of its agreement
+	waiting uint64 // the units in a correction that waits for the admins' delay
+}
+
+// gone returns the units that disputes and corrections have taken, or will take.
+func (s *settled) gone() uint64 {
+	return min(s.Delta-s.Rest.Units+s.Disputed+s.waiting, s.Delta)
+}
+
+// settlementsIn returns the settlements of each row, the oldest first.
+func settlementsIn(facts CorrectionFacts) map[claimMeter][]*settled {
+	byRow, byKey := map[claimMeter][]*settled{}, map[string]*settled{}
+	for _, body := range facts.Receipts {
+		key := claim.SettlementOf(body)
+		if r, is := body.(*fsm.SettlementReceipt); is && byKey[key] == nil {
+			w := claimMeter{claim.Name{Payer: r.Payer, Provider: r.Provider, Month: claim.MonthOf(r.ToMeasuredAt)}, r.Meter}
+			byKey[key] = new(settled)
+			byRow[w] = append(byRow[w], byKey[key])
+		}
+		if s := byKey[key]; s != nil {
+			s.add(body)
+		}
+	}
+	for _, s := range byKey {
+		if old := claim.WaitingCorrection(facts.Waiting, s.Payer, s.Provider); old != nil {
+			s.addWaiting(old.Body().(*fsm.Correct))
+		}
+	}
+	return byRow
+}
+
+func (s *settled) add(body any) {
+	s.Add(body)
+	if r, is := body.(*fsm.NoticeReceipt); is && r.Event == fsm.NoticeCut {
+		units, _ := strconv.ParseUint(r.Fact("outside"), 10, 64) // 0 if the notice has none
+		s.outside += units
+	}
+}
+
+func (s *settled) addWaiting(b *fsm.Correct) {
+	for _, row := range b.Rows {
+		if row.Meter == s.Meter && row.Settlement == s.Settlement {
+			s.waiting = row.Units
+		}
+	}
+}
+
+// A division says where the units of a row are that its verdict accepts.
+type division struct {
+	counting uint64 // all of them
+	inside   uint64 // those within the dates of the agreement, and in no rehearsal
+	lost     uint64 // those among them that can no longer be paid
+
+	own          []*settled // the settlements that have paid them
+	ownUnits     uint64
+	credits      []*settled // the settlements that have only paid waiting units of earlier months
+	earlierUnits uint64     // all such units, also those in own
+	rehearsed    bool
+}
+
+// divide finds the units of a row in its settlements. A reading credits the waiting units of its meter first.
+func divide(w row, all []*settled) division {
+	d := division{counting: w.claimed - min(w.struck, w.claimed), lost: w.unitsOf(w.Forfeited)}
+	var free uint64
+	for _, s := range all {
+		free += s.outside
+		d.rehearsed = d.rehearsed || s.Status == fsm.StatusRehearsal
+		if s.Status == fsm.StatusRehearsal || s.UnitPrice == 0 {
+			free += s.Delta
+		} else if s.Delta > 0 {
+			d.own = append(d.own, s)
+		}
+	}
+	d.inside = d.counting - min(free, d.counting)
+	d.earlierUnits = min(w.unitsOf(w.Added), deltaOf(d.own))
+	d.ownUnits = deltaOf(d.own) - d.earlierUnits
+	for len(d.own) > 0 && deltaOf(d.credits)+d.own[0].Delta <= d.earlierUnits {
+		d.credits = append(d.credits, d.own[0])
+		d.own = d.own[1:]
+	}
+	return d
+}
+
+// payable returns how many of some false units were paid or still wait. They are spread over the month like all its
+// units, so some lie outside the dates of the agreement.
+func (d division) payable(units uint64) uint64 {
+	if units == 0 {
+		return 0
+	}
+	inside := d.inside - proportion(d.inside, d.counting-min(units, d.counting), d.counting)
+	return inside - min(d.lost, inside)
+}
+
+// proportion returns n x part / whole, rounded down. part must not exceed whole.
+func proportion(n, part, whole uint64) uint64 {
+	return uint128.From64(n).Mul64(part).Div64(whole).Lo
+}
+
+func deltaOf(list []*settled) (sum uint64) {
+	for _, s := range list {
+		sum += s.Delta
+	}
+	return sum
+}
+
+func goneOf(list []*settled) (sum uint64) {
+	for _, s := range list {
+		sum += s.gone()
+	}
+	return sum
+}
+
+// sharesOf returns the further units that each settlement must lose, so that all lose a total. They may have several
+// prices, so they share the loss in proportion to their remaining units, as the readings of a month share a verdict.
+func sharesOf(list []*settled, total uint64) []uint64 {
+	shares, gone := make([]uint64, len(list)), goneOf(list)
+	left := deltaOf(list) - gone
+	wanted := min(total-min(gone, total), left)
+	for i, s := range list {
+		if has := s.Delta - s.gone(); has > 0 {
+			shares[i] = proportion(wanted, has, left)
+			wanted -= shares[i]
+			left -= has
+		}
+	}
+	return shares
+}
