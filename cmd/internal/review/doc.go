@@ -25,6 +25,7 @@
 //	changes.go, inforce.go     the values before and after
 //	others.go, record.go       posted and waiting commands; a command that the cluster has already
 //	money.go                   payouts, debits, recalls and budgets
+//	corrections.go             corrections, with correctionfacts.go
 //	cautions.go                houses and accounts
 //	markets.go                 markets, meters and disputes, with marketstate.go, meters.go and meterfacts.go
 package review

@@ -14,6 +14,7 @@ import (
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
+	"github.com/tallyvault/tallyvault/transport/client/receipt"
 )
 
 // A Goal is the place to which a run takes its commands.
@@ -45,6 +46,8 @@ type Request struct {
 
 	Words words.Describer // its genesis may be nil
 	Node  *client.Client  // may be nil
+	// VerifyBundle checks that the committee has cosigned some receipts. If it is nil, the policy of Node's genesis does.
+	VerifyBundle func(api.Bundle) ([]receipt.Proven, error)
 }
 
 // A Report is the result of a review.

@@ -51,7 +51,10 @@ var rows = map[fsm.Type]row{
 		names:    of(func(b *fsm.Resolve) []mention { return needs(kindMarket, b.Market) }),
 		cautions: (*reviewer).decisions, unread: unreadDisputes,
 	},
-	fsm.TypeCorrect: {},
+	fsm.TypeCorrect: {
+		names: of(namesOfCorrection), guard: (*reviewer).guardCorrections, cause: (*reviewer).changedSinceCorrection,
+		cautions: (*reviewer).correctionCautions, unread: unreadBooks,
+	},
 
 	// Markets, meters and agreements.
 	fsm.TypeSetMarket: {
@@ -110,10 +113,11 @@ var rows = map[fsm.Type]row{
 	fsm.TypeSetPayee: {inForce: (*reviewer).payees, replaces: of(func(b *fsm.SetPayee) []object { return named("payee", b.Payee) })},
 
 	// Money that enters or leaves.
-	fsm.TypeWithdraw: {}, fsm.TypeCancelWithdrawal: {}, fsm.TypeRecordPayout: {},
-	fsm.TypeDeposit: {names: of(namesOfDeposit), record: (*reviewer).recordOfDeposit},
-	fsm.TypePayout:  {guard: (*reviewer).guardPayouts, cautions: (*reviewer).payoutCautions, cause: (*reviewer).usedReference},
-	fsm.TypeRecall:  {cautions: (*reviewer).recalls, unread: unreadBooks, cause: (*reviewer).closedWithdrawal},
+	fsm.TypeWithdraw: {}, fsm.TypeCancelWithdrawal: {},
+	fsm.TypeRecordPayout: {cautions: (*reviewer).droppedCorrections},
+	fsm.TypeDeposit:      {names: of(namesOfDeposit), record: (*reviewer).recordOfDeposit},
+	fsm.TypePayout:       {guard: (*reviewer).guardPayouts, cautions: (*reviewer).payoutCautions, cause: (*reviewer).usedReference},
+	fsm.TypeRecall:       {cautions: (*reviewer).recalls, unread: unreadBooks, cause: (*reviewer).closedWithdrawal},
 	fsm.TypeDebit: {
 		names:    of(func(b *fsm.Debit) []mention { return owner(b.Account) }),
 		cautions: (*reviewer).debits, unread: unreadBooks, cause: (*reviewer).usedReference,
