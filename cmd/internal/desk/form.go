@@ -48,6 +48,7 @@ var verbs = map[string]verb{
 	"approve-claim": {title: "Repeat the verdicts of a claim", words: "claim approve", rows: true},
 	"contest-sheet": {title: "Contest the rows of a sheet", words: "claim contest", fields: "note", sheet: true, rows: true},
 	"decide-sheet":  {title: "Decide the contests of a sheet", words: "claim decide --post", fields: "note", sheet: true, rows: true},
+	"correct-sheet": {title: "Correct the rows of a sheet", words: "claim correct --post", fields: "note", sheet: true, rows: true},
 }
 
 // A Line is a command line without the flags for the cluster and the key.

@@ -35,7 +35,7 @@ func (f *claimFinder) of(ctx context.Context, body any) (name string, err error)
 			name, err = f.named(ctx, claim.Name{Payer: r.Payer, Provider: r.Provider, Month: claim.MonthOf(r.ToMeasuredAt)})
 		}
 	case *fsm.DisputeReceipt:
-		name, err = f.ofSettlement(ctx, r.Market, r.Settlement)
+		name, err = f.ofDispute(ctx, r)
 	case *fsm.WithdrawalReceipt:
 		name, err = f.ofPayment(ctx, r)
 	}
@@ -73,6 +73,17 @@ func (f *claimFinder) ofSettlement(ctx context.Context, market string, number ui
 		return "", err
 	}
 	return f.named(ctx, claim.Name{Payer: s.Payer, Provider: s.Provider, Month: claim.MonthOf(s.ToMeasuredAt)})
+}
+
+// ofDispute returns the claim of a dispute's settlement. A correction that contradicts its settlement has none.
+func (f *claimFinder) ofDispute(ctx context.Context, r *fsm.DisputeReceipt) (string, error) {
+	if r.IsCorrection() {
+		d, err := client.Read(ctx, f.client, api.GetDispute.Of(r.Market, r.Dispute), url.Values{"consistency": {fresh}})
+		if err != nil || d.Mistake != "" {
+			return "", err
+		}
+	}
+	return f.ofSettlement(ctx, r.Market, r.Settlement)
 }
 
 // ofPayment finds the claim from whose name the id of a withdrawal follows.

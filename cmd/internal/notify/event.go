@@ -41,7 +41,8 @@ var Types = strings.Fields(`settlement.held settlement.receivable settlement.reh
 	payment.rolled_back payment.rejected payment.cancelled payment.expired
 	withdrawal.requested withdrawal.sent withdrawal.unknown withdrawal.failed withdrawal.paid withdrawal.recalled
 	dispute.open dispute.agreed dispute.upheld dispute.dismissed
-	claim.settled claim.contested claim.decided claim.sent claim.paid claim.failed`)
+	claim.settled claim.contested claim.decided claim.sent claim.paid claim.failed
+	claim.corrected claim.repaid claim.correction_dropped`)
 
 // streamKinds are the events of a node that a feed reads.
 var streamKinds = []string{fsm.KindSettlement, fsm.KindRelease, fsm.KindDisbursement, fsm.KindWithdrawal, fsm.KindDispute, fsm.KindThreshold, api.EventCheckpoint}
@@ -54,6 +55,12 @@ func Selects(only []string, eventType string) bool {
 
 // A change is what a receipt means for its own object, and for a claim if it belongs to one.
 type change struct{ object, ownType, claimType string }
+
+// The events of a claim for each status of a dispute, and of a correction.
+var (
+	disputeEvents    = map[string]string{fsm.DisputeOpen: "claim.contested", fsm.DisputeUpheld: "claim.decided", fsm.DisputeDismissed: "claim.decided"}
+	correctionEvents = map[string]string{fsm.DisputeOpen: "claim.corrected", fsm.DisputeUpheld: "claim.repaid", fsm.DisputeDismissed: "claim.correction_dropped"}
+)
 
 // changeOf returns zero for a receipt that causes no event, such as that of a vote.
 func changeOf(body any) change {
@@ -73,7 +80,10 @@ func changeOf(body any) change {
 		}
 		return change{r.Withdrawal.String(), "withdrawal." + r.State, claimType}
 	case *fsm.DisputeReceipt:
-		claimType := map[string]string{fsm.DisputeOpen: "claim.contested", fsm.DisputeUpheld: "claim.decided", fsm.DisputeDismissed: "claim.decided"}[r.Status]
+		claimType := disputeEvents[r.Status]
+		if r.IsCorrection() {
+			claimType = correctionEvents[r.Status]
+		}
 		return change{"dispute/" + fsm.NumberKey(r.Market, r.Dispute), "dispute." + r.Status, claimType}
 	}
 	return change{}

@@ -53,6 +53,9 @@ func resolve(b *fsm.Resolve) []string {
 
 // disputeStep describes a receipt of a dispute.
 func (d Describer) disputeStep(b *fsm.DisputeReceipt) []string {
+	if b.IsCorrection() {
+		return d.correctionStep(b)
+	}
 	lines := []string{fmt.Sprintf("Dispute %d of market %s, about settlement %d of meter %s: %s.", b.Dispute, b.Market, b.Settlement, b.Meter, disputeEvent(b))}
 	lines = append(lines, fmt.Sprintf("%s disputes %s register units that cost %s: %s.", name(b.Opener), phrase.Number(b.Units),
 		d.Amount(b.Gross), DisputeReason(b.Reason)))

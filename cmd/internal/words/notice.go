@@ -25,6 +25,9 @@ func (d Describer) notice(b *fsm.NoticeReceipt) []string {
 		fsm.NoticeOwed:     fmt.Sprintf("Account %s owes %s. It is debited as soon as it has the money.", name(b.Fact("account")), debt),
 		fsm.NoticeDropped:  fmt.Sprintf("Account %s no longer owes %s.", name(b.Fact("account")), debt),
 	}[b.Event]
+	if _, is := b.Correction(); is {
+		text = d.owedCorrection(b)
+	}
 	if !known {
 		text = fmt.Sprintf("The event %s is NOT UNDERSTOOD by this program: install a newer release to have it explained.", name(b.Event))
 	}

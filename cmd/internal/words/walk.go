@@ -27,7 +27,7 @@ func (d Describer) WalkSummary(w receipt.Walked) string {
 	if !w.Bonds.IsZero() {
 		text += fmt.Sprintf("Bonds of disputes gave the provider another %s, which pays for no reading.\n", d.Amount(w.Bonds))
 	}
-	return text + WalkedDisputes(w)
+	return text + WalkedDisputes(w) + d.walkedCorrections(w)
 }
 
 // WalkedDisputes counts the disputes of a walk by their ends. It returns "" if there are none.
@@ -36,7 +36,9 @@ func WalkedDisputes(w receipt.Walked) string {
 	for _, s := range w.Settlements {
 		last := map[uint64]*fsm.DisputeReceipt{}
 		for _, p := range s.Disputes {
-			last[p.Body.(*fsm.DisputeReceipt).Dispute] = p.Body.(*fsm.DisputeReceipt)
+			if b := p.Body.(*fsm.DisputeReceipt); !b.IsCorrection() {
+				last[b.Dispute] = b
+			}
 		}
 		for _, b := range last {
 			switch {
@@ -101,6 +103,9 @@ func (d Describer) Walk(w receipt.Walked) string {
 
 // walkedDispute describes the effect of a dispute on the settlement of a walk.
 func (d Describer) walkedDispute(b *fsm.DisputeReceipt, decimals uint8) string {
+	if b.IsCorrection() {
+		return fmt.Sprintf("Correction %d of %s units: %s", b.Dispute, phrase.Decimal(b.Units, decimals), d.correctionEvent(b))
+	}
 	text := fmt.Sprintf("Dispute %d about %s: %s.", b.Dispute, d.Amount(b.Gross), disputeEvent(b))
 	if b.Upheld > 0 && b.Upheld < b.Units {
 		text += fmt.Sprintf(" The opener was right about %s of the %s units.", phrase.Decimal(b.Upheld, decimals), phrase.Decimal(b.Units, decimals))

@@ -39,6 +39,10 @@ func describe(receipt any) description {
 		}
 		return description{r.Account, r.StepText() + " (" + r.Payee + ")", r.Reference}
 	case *fsm.DisputeReceipt:
+		if r.IsCorrection() {
+			text := fmt.Sprintf("correction %s/%d of settlement %d: meter %s, paid back to %s", r.Market, r.Dispute, r.Settlement, r.Meter, r.Payer)
+			return description{string(treasury.Provider(r.Provider)), text, ""}
+		}
 		party := treasury.Payer(r.Payer)
 		if r.Opener == r.Provider {
 			party = treasury.Provider(r.Provider)

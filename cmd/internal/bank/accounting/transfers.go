@@ -40,16 +40,21 @@ func (b *Books) note(leaf string, at time.Time, receipt any) {
 	b.keep(t)
 }
 
-// noteOwed keeps a payout or a debit that has left the bank, and that no receipt has booked yet.
+// noteOwed keeps a debt that no receipt has booked yet. A payout or a debit has left the bank; a correction never will.
 func (b *Books) noteOwed(w api.Withdrawal) error {
 	t, err := matching.RecordOf(w)
 	if err != nil {
 		return err
 	}
 	t.Party, t.State, t.At = phrase.Called(w.DisplayName, ownerOf(w.Account)), api.StateOwed, t.At.UTC()
-	b.keep(*t)
+	text := fmt.Sprintf("not booked yet: %s owes %s ", w.Account, b.money.Amount(w.Amount))
+	if c := w.Correction; c != nil {
+		text += fmt.Sprintf("to %s for a correction of meter %s (%s)", treasury.Payer(c.Payer), c.Meter, w.Payee)
+	} else {
+		text += fmt.Sprintf("that have left the bank (%s)", w.Payee)
+		b.keep(*t)
+	}
 	if !b.period.ended(timeOf(b.export.Now)) {
-		text := fmt.Sprintf("not booked yet: %s owes %s that have left the bank (%s)", w.Account, b.money.Amount(w.Amount), w.Payee)
 		b.owed = append(b.owed, transaction{at: t.At, about: description{t.Party, text, w.Reference}})
 	}
 	return nil

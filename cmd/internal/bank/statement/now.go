@@ -3,6 +3,7 @@ package statement
 import (
 	"fmt"
 	"math/big"
+	"slices"
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
@@ -60,7 +61,15 @@ func (d Data) now() table {
 		unless0("disputed", d.Payer.Disputed, "paid for units that open disputes concern")
 	}
 	for _, w := range d.Owed {
-		add("owed to the committee", w.Amount, fmt.Sprintf("for %q, reference %q; it is debited as soon as the account has that much, and nothing can be withdrawn before", w.Payee, w.Reference))
+		const until = "as soon as the account has that much, and nothing can be withdrawn before"
+		switch c := w.Correction; {
+		case c == nil:
+			add("owed to the committee", w.Amount, fmt.Sprintf("for %q, reference %q; it is debited %s", w.Payee, w.Reference, until))
+		case d.Payer != nil:
+			add("to come back", w.Amount, fmt.Sprintf("for %s of meter %s, %q; as soon as %s has that much", w.Reference, c.Meter, w.Payee, w.Account))
+		default:
+			add("owed to "+c.Payer, w.Amount, fmt.Sprintf("for %s of meter %s, %q; it is paid back %s", w.Reference, c.Meter, w.Payee, until))
+		}
 	}
 	return t
 }
@@ -90,7 +99,7 @@ func (d Data) waiting() table {
 		}[w.State]
 		switch {
 		case w.AccountOwes != "":
-			state = "waits, because the account owes " + d.Money.Amount(w.AccountOwes) + " for a debit, or for a payout that a recovery has lost"
+			state = "waits, because the account owes " + d.Money.Amount(w.AccountOwes) + " for " + d.debts()
 		case w.Reference == "" && w.State == treasury.Unknown.String():
 			state = "was open at a recovery; the committee compares the statement of its bank"
 		case w.Reference == "" && w.State == treasury.Failed.String():
@@ -101,6 +110,14 @@ func (d Data) waiting() table {
 		t.Rows = append(t.Rows, []string{time.UnixMilli(w.Requested.At).UTC().Format(time.DateOnly), d.Money.Number(w.Amount), w.Payee, state})
 	}
 	return t
+}
+
+// debts names the kinds of debts that the account has.
+func (d Data) debts() string {
+	if slices.ContainsFunc(d.Owed, func(w api.Withdrawal) bool { return w.Correction != nil }) {
+		return "the debts that are listed under Now"
+	}
+	return "a debit, or for a payout that a recovery has lost"
 }
 
 // Empty says that nothing happened in the period, so that nobody takes an empty table for a fault.

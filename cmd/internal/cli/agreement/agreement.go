@@ -165,6 +165,9 @@ func amountsTable(money phrase.Money, a api.Agreement) string {
 		rows = append(rows, []string{"", limit(money, e.Ceiling), "for readings that were measured up to " + words.Time(e.Until)})
 	}
 	rows = append(rows, []string{"used", money.Amount(a.Used)}, []string{"remaining", limit(money, a.Remaining)}, []string{"waiting", money.Amount(a.Waiting)})
+	if a.Corrected != "" {
+		rows = append(rows, []string{"corrected", money.Amount(a.Corrected), "taken back after the release, and not in used"})
+	}
 	text := words.Columns(rows, 1)
 	if a.Document != "" {
 		text += "\nSHA-256 of the contract: " + a.Document + "\n"

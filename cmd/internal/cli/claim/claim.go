@@ -36,7 +36,7 @@ company may contest, the admins decide and pay, and anybody can check its proof.
    tallyvault claim list`,
 		Subcommands: []*cli.Command{
 			submitCommand(), sampleCommand(), sheetCommand(), signCommand(), approveCommand(), contestCommand(), decideCommand(), payCommand(),
-			showCommand(), listCommand(), proofCommand(),
+			correctCommand(), showCommand(), listCommand(), proofCommand(),
 		},
 	}
 }

@@ -127,6 +127,9 @@ func disputeShow(c *cli.Context) error {
 
 // disputeText describes a dispute for those who decide it.
 func disputeText(money phrase.Money, d api.Dispute, counted string) string {
+	if d.Correction { // its explanation has all other facts
+		return fmt.Sprintf("Dispute %s/%d is a correction. The admins say: %s\n", d.Market, d.Number, phrase.Escape(d.Note))
+	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "Dispute %s/%d, opened by %s on %s: %s.\n", d.Market, d.Number, d.Opener, words.Time(d.OpenedAt), words.DisputeReason(d.Reason))
 	fmt.Fprintf(&b, "  Settlement %s/%d of meter %s: %s pays %s.\n", d.Market, d.Settlement, d.Meter, d.Payer, d.Provider)

@@ -148,8 +148,27 @@ func readDisbursements(ctx context.Context, node *client.Client, query url.Value
 
 func listWithdrawals(ctx context.Context, _ *cli.Context, node *client.Client) ([]api.Withdrawal, error) {
 	list, err := client.ReadAll(ctx, node, api.GetWithdrawals, nil)
-	owed, err2 := fetchNewer(ctx, node, api.GetOwedPayouts, nil)
-	return append(list, owed...), cmp.Or(err, err2)
+	if err != nil {
+		return nil, err
+	}
+	owed, err := fetchNewer(ctx, node, api.GetOwedPayouts, nil)
+	if err != nil {
+		return nil, err
+	}
+	gone, _ := divideOwed(owed)
+	return append(list, gone...), nil
+}
+
+// divideOwed separates the payouts and debits, whose money has left the bank, from corrections.
+func divideOwed(owed []api.Withdrawal) (gone, corrections []api.Withdrawal) {
+	for _, w := range owed {
+		if w.Correction == nil {
+			gone = append(gone, w)
+		} else {
+			corrections = append(corrections, w)
+		}
+	}
+	return gone, corrections
 }
 
 func treasuryBalance(ctx context.Context, c *cli.Context, node *client.Client) error {
@@ -168,7 +187,8 @@ func treasuryBalance(ctx context.Context, c *cli.Context, node *client.Client) e
 	if err != nil {
 		return err
 	}
-	return shell.Printf(c, "%s%s", words.Columns([][]string{
+	gone, corrections := divideOwed(owed)
+	return shell.Printf(c, "%s%s%s", words.Columns([][]string{
 		{"initial", money.Amount(b.Initial), ""},
 		{"accrued", money.Amount(b.Accrued), "all deposits, fees and fines so far"},
 		{"executed", money.Amount(b.Executed), "all payments so far"},
@@ -184,7 +204,7 @@ func treasuryBalance(ctx context.Context, c *cli.Context, node *client.Client) e
 		{"disputed", money.Amount(b.Disputes.Disputed), "held until disputes of settlements end"},
 		{"refunded", money.Amount(b.Disputes.Refunded), "all earnings that went back to payers"},
 		{"fined", money.Amount(b.Disputes.Fined), "all fines of providers, of which " + money.Amount(b.Disputes.FinesOwed) + " are not paid yet"},
-	}, 1), owedWords(owed, money))
+	}, 1), owedWords(gone, money), correctionWords(corrections, money))
 }
 
 // owedWords lists the payouts and debits for which accounts lack the money.
@@ -199,6 +219,18 @@ func owedWords(list []api.Withdrawal, money phrase.Money) string {
 	return "\nOwed: gone from the bank, and still in the books until the account has the money.\n" + words.Columns(rows, 1)
 }
 
+// correctionWords lists the corrections for which providers lack the money.
+func correctionWords(list []api.Withdrawal, money phrase.Money) string {
+	if len(list) == 0 {
+		return ""
+	}
+	rows := [][]string{{"  ACCOUNT", "AMOUNT", "TO", "METER", "SINCE", "REFERENCE"}}
+	for _, w := range list {
+		rows = append(rows, []string{"  " + w.Account, money.Amount(w.Amount), w.Correction.Payer, w.Correction.Meter, words.Time(w.Changed.At), fmt.Sprintf("%+q", w.Reference)})
+	}
+	return "\nOwed for corrections: no bank transfer is due. Each goes to its payer once the account has the money.\n" + words.Columns(rows, 1)
+}
+
 func AccountsCommand() *cli.Command {
 	command := shell.MoneyListCommand("accounts", "the accounts of the ledger", "tallyvault accounts", nil,
 		func(ctx context.Context, _ *cli.Context, node *client.Client) ([]api.Account, error) {
@@ -208,10 +240,18 @@ func AccountsCommand() *cli.Command {
 		func(money phrase.Money, a api.Account) []string {
 			purpose := treasury.AccountID(a.Account).Purpose()
 			if a.OwedPayouts != "" {
-				purpose += "; OWES " + money.Amount(a.OwedPayouts) + " for debits or lost payouts"
+				purpose += "; OWES " + money.Amount(a.OwedPayouts) + " for " + debtsOf(treasury.AccountID(a.Account))
 			}
 			return []string{phrase.Called(a.DisplayName, a.Account), money.Amount(a.Balance), money.Amount(a.Credits), money.Amount(a.Debits), purpose}
 		})
 	command.Description += "\n\nThe bank accounts to which providers and payers are paid:\n\n   tallyvault account list"
 	return command
+}
+
+// debtsOf names the debts that an account can have. Only a provider can owe corrections.
+func debtsOf(account treasury.AccountID) string {
+	if strings.HasPrefix(string(account), string(treasury.Provider(""))) {
+		return "debits or lost payouts, or for corrections"
+	}
+	return "debits or lost payouts"
 }

@@ -32,7 +32,12 @@ During the pause, --all-lost records all of them whose account the statement nam
 An account that lacks the money owes it; the same command with --result failed takes that back:
 
    tallyvault treasury record-payout --lost payer/city --amount 12.50 --payee "City, AT61 1904 3002 3457 3201" \
-      --reference "wire 9" --key ann.key --post` + signing.ThresholdHelp,
+      --reference "wire 9" --key ann.key --post
+
+That also drops an owed correction that was a mistake:
+
+   tallyvault treasury record-payout --lost provider/sola --amount 350.00 --reference "correction connections/1" \
+      --result failed --key ann.key --post` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(append([]cli.Flag{
 			&cli.StringFlag{Name: "lost", Usage: "`ACCOUNT` whose withdrawal was paid and then lost in a recovery"},
 			shell.AmountToType("amount", "with --lost: money that the bank paid"),
@@ -52,6 +57,8 @@ func checkRecordPayout(c *cli.Context) error {
 		return shell.Usage("--lost records one transfer that has no ID: give neither an ID nor --statement")
 	case c.Bool("all-lost") && !hasStatement(c):
 		return shell.Usage("--all-lost needs --statement, which has the transfers")
+	case c.IsSet("lost") && c.String("result") == "failed": // the reference names the owed row
+		return shell.RequireFlags(c, "amount", "reference")
 	case c.IsSet("lost"):
 		return shell.RequireFlags(c, "amount", "payee", "reference")
 	case c.IsSet("amount") || c.IsSet("payee"):

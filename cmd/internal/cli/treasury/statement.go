@@ -225,7 +225,10 @@ func fetchNow(ctx context.Context, node *client.Client, d *statement.Data) error
 		return err
 	}
 	ofOthers := func(w api.Withdrawal) bool { return w.Account != account } // admins read those of all
-	d.Waiting, d.Owed = slices.DeleteFunc(waiting, ofOthers), slices.DeleteFunc(owed, ofOthers)
+	d.Waiting = slices.DeleteFunc(waiting, ofOthers)
+	d.Owed = slices.DeleteFunc(owed, func(w api.Withdrawal) bool {
+		return ofOthers(w) && (w.Correction == nil || w.Correction.Payer != d.Account)
+	})
 	if d.Role == genesis.RolePayer {
 		position, err := client.Read(ctx, node, api.GetPayerPosition.Of(d.Account), nil)
 		d.Payer = &position

@@ -1,0 +1,141 @@
+package claim
+
+import (
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client/receipt"
+)
+
+func correctCommand() *cli.Command {
+	return &cli.Command{
+		Name: "correct", Usage: "take back units of a claim whose money is released or paid", ArgsUsage: "FILE",
+		Description: `FILE comes from "claim sheet". Lower Eligible to the units that count in the end. The company
+owes their price, with the fee, and is paid nothing until later income or a repayment covers it.
+The ceiling has that room again. Each signer compares the rows with the cosigned receipts.
+
+   tallyvault claim correct visits.xlsx --note "second visit on 3 March" --key ann.key --post
+
+For money that is still held, it prints the dispute instead, and the exit status is 1. The same
+sheet takes nothing a second time. It needs rules 3, and waits for the admins' delay.` + signing.ThresholdHelp,
+		Flags: signing.ThresholdFlags(noteFlag("the company"), shell.RowsFlag()), Before: shell.Needs("genesis"),
+		Action: connected(correct),
+	}
+}
+
+func correct(r *run) error {
+	sheet, a, err := r.readFilled(fund.CorrectionColumns)
+	if err != nil {
+		return err
+	}
+	if err := r.addLaterClaims(&a, sheet.Claims()); err != nil {
+		return err
+	}
+	facts, err := r.correctionFacts(a)
+	if err != nil {
+		return err
+	}
+	plan := fund.Correct(a, sheet, r.c.String("note"), facts, r.mostRows())
+	if err := r.show(plan.Findings); err != nil {
+		return err
+	}
+	if len(plan.Payloads)+len(plan.Left) == 0 {
+		r.say("This sheet takes nothing more back, so there is nothing to sign. To correct a row, lower its Eligible.\n")
+		return nil
+	}
+	err = signing.RunSeveral(r.c, "correct", len(plan.Payloads), func(i int, h fsm.ThresholdHeader) any {
+		plan.Payloads[i].ThresholdHeader = h
+		return plan.Payloads[i]
+	})
+	if len(plan.Left) == 0 {
+		return err
+	}
+	left := "  " + strings.Join(plan.Left, "\n  ") // all of them, since each has a command of its own
+	if err != nil {                                // its status and advice come first
+		r.say("Not corrected:\n%s\n", left)
+		return err
+	}
+	return fmt.Errorf("not corrected:\n%s", left)
+}
+
+// addLaterClaims adds the rows of the claims that may have paid the units which some claims left waiting above a ceiling.
+func (r *run) addLaterClaims(a *fund.Answers, names []claim.Name) error {
+	for _, n := range names {
+		if !slices.ContainsFunc(a.Rows[n], func(w api.ClaimRow) bool { return w.Cut.Units != "" }) {
+			continue
+		}
+		claims, err := readAll(r, api.GetClaims, url.Values{"payer": {n.Payer}, "provider": {n.Provider}})
+		if err != nil {
+			return err
+		}
+		later := slices.DeleteFunc(words.Each(claims, nameOf), func(other claim.Name) bool { return other.Month < n.Month || a.Rows[other] != nil })
+		rows, err := r.rows(later)
+		if err != nil {
+			return err
+		}
+		maps.Copy(a.Rows, rows)
+	}
+	return nil
+}
+
+// correctionFacts reads the agreements and the receipts of the claims whose rows are known. The numbers of the corrections
+// come first: if another one takes effect meanwhile, the cluster refuses this one.
+func (r *run) correctionFacts(a fund.Answers) (facts fund.CorrectionFacts, err error) {
+	if facts.Agreements, err = readAll(r, api.GetAgreements, nil); err != nil {
+		return facts, err
+	}
+	ctx, cancel := r.step()
+	defer cancel()
+	admins, err := review.ReadAdminRules(ctx, r.node)
+	if err != nil {
+		return facts, err
+	}
+	facts.Delayed = admins.DelayEpochs > 0
+	for _, c := range review.Waiting(admins) {
+		facts.Waiting = append(facts.Waiting, c)
+	}
+	byLeaf := map[api.Uint64]any{}
+	for n := range a.Rows {
+		if err := r.addReceipts(n, byLeaf); err != nil {
+			return facts, fmt.Errorf("requesting the receipts of %s: %w", n, err)
+		}
+	}
+	for _, leaf := range slices.Sorted(maps.Keys(byLeaf)) {
+		facts.Receipts = append(facts.Receipts, byLeaf[leaf])
+	}
+	return facts, nil
+}
+
+// addReceipts adds the decoded receipts of a claim. The review verifies those that a command relies on.
+func (r *run) addReceipts(n claim.Name, byLeaf map[api.Uint64]any) error {
+	for query := (url.Values{}); ; {
+		page, err := read(r, routeOf(api.GetClaimEvidence, n), query)
+		if err != nil {
+			return err
+		}
+		for _, leaf := range page.Bundle.Leaves {
+			content, err := receipt.Parse([]byte(leaf.Text))
+			if err != nil {
+				return err
+			}
+			byLeaf[leaf.Leaf] = content.Body
+		}
+		if page.Next == "" || page.Next == query.Get("after") {
+			return nil
+		}
+		query.Set("after", page.Next)
+	}
+}
