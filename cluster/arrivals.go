@@ -10,10 +10,6 @@ import (
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
-// arrivalsFor is how long the arrival of readings is of interest, in ms. It is longer than [serviceFor] and an epoch.
-// An index that is made again knows no reading of a meter whose interval is longer still, until the next one comes.
-const arrivalsFor = 4 * serviceFor
-
 // An arrivalReader finds accepted readings while somebody reads the leaves of the journal in order. Each logged
 // command has one outcome, in the same order.
 type arrivalReader struct {
@@ -23,8 +19,8 @@ type arrivalReader struct {
 	found   bool   // whether there is a next command
 }
 
-// newArrivalReader returns a reader for the commands from a leaf on that were logged at a time or later.
-func newArrivalReader(j *journal.Journal, leaf uint64, since int64) (*arrivalReader, error) {
+// newArrivalReader returns a reader for the commands from a leaf on.
+func newArrivalReader(j *journal.Journal, leaf uint64) (*arrivalReader, error) {
 	var failed error
 	count := j.OutcomeCount()
 	a := &arrivalReader{journal: j}
@@ -34,7 +30,7 @@ func newArrivalReader(j *journal.Journal, leaf uint64, since int64) (*arrivalRea
 			failed = err
 			return true
 		}
-		return o.Leaf >= leaf && o.At >= since
+		return o.Leaf >= leaf
 	}))
 	if failed != nil || a.ordinal == count {
 		return a, failed

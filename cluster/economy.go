@@ -20,8 +20,6 @@ const (
 	economyEvery = 5 * time.Second
 	// economyMs is the time whose epochs are compared, in ms.
 	economyMs = 28 * 24 * 60 * 60 * 1_000
-	// hoursFor is how long the hours of measurements are of interest, in ms.
-	hoursFor = 3 * economyMs
 	// economyEpochs bounds their number. Four weeks of epochs of a minute are fewer.
 	economyEpochs = 50_000
 )

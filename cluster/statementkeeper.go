@@ -10,8 +10,6 @@ import (
 
 	"github.com/tallyvault/tallyvault/cluster/statements"
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/oracle"
-	"github.com/tallyvault/tallyvault/treasury"
 )
 
 const (
@@ -87,7 +85,9 @@ func (k *statementKeeper) run(ctx context.Context) {
 		}
 		err := k.follow(ctx, view)
 		if _, damaged := errors.AsType[*statements.DamagedError](err); damaged {
-			err = k.replace(err)
+			if err = k.replace(err); err == nil {
+				err = k.follow(ctx, view)
+			}
 		}
 		if ctx.Err() == nil {
 			k.report(err)
@@ -136,25 +136,13 @@ func (k *statementKeeper) follow(ctx context.Context, view *fsm.View) error {
 
 // write adds the next batch of leaves.
 func (k *statementKeeper) write(ctx context.Context, view *fsm.View) (next statements.Position, err error) {
-	g := view.Genesis()
-	facts := statements.Facts{
-		EpochBlocks: g.EpochBlocks, BlockMs: uint64(g.BlockMs), AllowanceMs: uint64(g.AllowanceMs), Since: view.Now() - hoursFor,
-		Meter: func(id string) oracle.Meter {
-			m, _ := view.Oracle().Meter(id)
-			return m
-		},
-		IsDebit: func(id fsm.Identity) bool {
-			w, known := view.Book().Withdrawal(treasury.ID(id))
-			return known && id == fsm.DebitID(w.Reference)
-		},
-	}
-	err = k.index.Write(facts, func(w *statements.Writer, at statements.Position) (statements.Position, error) {
+	err = k.index.Write(statements.FactsOf(view.Genesis()), func(w *statements.Writer, at statements.Position) (statements.Position, error) {
 		next = statements.Position{Leaves: min(view.TreeSize(), at.Leaves+statementsBatch), Entry: at.Entry}
 		if next.Leaves == view.TreeSize() {
 			next.Entry = view.Number()
 		}
 		k.read = at.Leaves
-		arrivals, err := newArrivalReader(k.replica.journal, at.Leaves, view.Now()-arrivalsFor)
+		arrivals, err := newArrivalReader(k.replica.journal, at.Leaves)
 		if err != nil {
 			return next, err
 		}

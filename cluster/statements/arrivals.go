@@ -56,8 +56,8 @@ func (a *Arrivals) encode() []byte {
 }
 
 // add adds the arrivals of a row.
-func (a *Arrivals) add(key, value []byte) error {
-	d := checked(key, value)
+func (a *Arrivals) add(value []byte) error {
+	d := decoderOf(value)
 	for len(d.rest) > 0 && d.err == nil {
 		step := d.uint()
 		a.late[step] += d.uint()
@@ -71,7 +71,11 @@ func (w *Writer) Arrive(height uint64, at int64, readings []oracle.SubmitReading
 		return nil
 	}
 	epoch := height / w.facts.EpochBlocks
-	sum, err := w.arrivalsOf(w.facts.Meter(readings[0].Meter).Provider, epoch)
+	first, err := w.meter(readings[0].Meter)
+	if err != nil {
+		return err
+	}
+	sum, err := w.arrivalsOf(first.provider, epoch)
 	if err != nil {
 		return err
 	}
@@ -81,7 +85,11 @@ func (w *Writer) Arrive(height uint64, at int64, readings []oracle.SubmitReading
 		if err != nil {
 			return err
 		}
-		s.inEpoch(epoch).add(r.MeasuredAt, w.facts.Meter(r.Meter).IntervalMs, at)
+		terms, err := w.meter(r.Meter)
+		if err != nil {
+			return err
+		}
+		s.inEpoch(epoch).add(r.MeasuredAt, terms.intervalMs, at)
 	}
 	return nil
 }
@@ -92,9 +100,9 @@ func (w *Writer) arrivalsOf(provider string, epoch uint64) (*Arrivals, error) {
 	if err != nil {
 		return nil, err
 	}
-	return kept(w, bucketArrivals, rowKey(a.id, uint32(epoch)), newArrivals, func(key, value []byte) (Arrivals, error) {
+	return kept(w, bucketArrivals, rowKey(a.id, uint32(epoch)), newArrivals, func(_, value []byte) (Arrivals, error) {
 		sum := newArrivals()
-		return sum, sum.add(key, value)
+		return sum, sum.add(value)
 	})
 }
 
@@ -107,11 +115,11 @@ func (r *Reader) Arrivals(provider string, first, end uint64) (Arrivals, error) 
 	if err != nil || id == 0 {
 		return out, err
 	}
-	err = scan(r.tx.Bucket(bucketArrivals), rowKey(id, uint32(first)), order.AppendUint32(nil, id), func(key, value []byte) (bool, error) {
+	err = r.scan(bucketArrivals, rowKey(id, uint32(first)), order.AppendUint32(nil, id), func(key, value []byte) (bool, error) {
 		if uint64(periodOf(key)) >= end {
 			return false, nil
 		}
-		return true, out.add(key, value)
+		return true, out.add(value)
 	})
 	return out, err
 }

@@ -14,8 +14,9 @@ type change struct {
 	total, held big.Int
 }
 
-// changesOf returns the changes that transfers make to providers and payers, in order.
-func (f Facts) changesOf(body any, legs []fsm.ReceiptLeg) []*change {
+// changesOf returns the changes that transfers make to providers and payers, in order. debit is true for the
+// withdrawal of a debit.
+func changesOf(body any, legs []fsm.ReceiptLeg, debit bool) []*change {
 	var list []*change
 	add := func(name string, reason Reason, amount *big.Int) {
 		account, held := strings.CutSuffix(name, "/held")
@@ -41,15 +42,15 @@ func (f Facts) changesOf(body any, legs []fsm.ReceiptLeg) []*change {
 		if l.Amount.IsZero() {
 			continue
 		}
-		reason, amount := f.reasonOf(body, l), l.Amount.Big()
+		reason, amount := reasonOf(body, l, debit), l.Amount.Big()
 		add(l.To, reason, amount)
 		add(l.From, reason, new(big.Int).Neg(amount))
 	}
 	return list
 }
 
-func (f Facts) reasonOf(body any, l fsm.ReceiptLeg) Reason {
-	switch r := body.(type) {
+func reasonOf(body any, l fsm.ReceiptLeg, debit bool) Reason {
+	switch body.(type) {
 	case *fsm.SettlementReceipt, *fsm.ReleaseReceipt:
 		return Settlement
 	case *fsm.DisputeReceipt:
@@ -62,7 +63,7 @@ func (f Facts) reasonOf(body any, l fsm.ReceiptLeg) Reason {
 	case *fsm.DisbursementReceipt:
 		return Disbursement
 	case *fsm.WithdrawalReceipt:
-		if f.IsDebit != nil && f.IsDebit(r.Withdrawal) {
+		if debit {
 			return Debit
 		}
 		return Withdrawal

@@ -3,9 +3,6 @@ package statements
 import (
 	"bytes"
 	"cmp"
-	"encoding/binary"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
@@ -17,8 +14,10 @@ const (
 	claimTotals  = 't' // pair, month, market
 	claimRows    = 'r' // pair, month, meter
 	claimLeaves  = 'l' // pair, month, leaf; month 0 has the versions of the agreement
+	claimMore    = 'm' // pair, month, leaf that older verifiers must not get
 	claimTerms   = 's' // market, settlement
 	claimWaiting = 'w' // meter
+	claimMistake = 'x' // market, dispute
 )
 
 func pairKey(kind byte, pair string) []byte { return append(append([]byte{kind}, pair...), 0) }
@@ -42,13 +41,19 @@ func (w *Writer) addToClaim(leaf uint64, body any) error {
 			n := claim.Name{Payer: r.Fact("payer"), Provider: r.Fact("provider")}
 			b.Cite(n, leaf)
 			w.agreed[n.Pair()] = true
-		} else if r.Command == fsm.TypeRebaseMeter.String() {
-			*b.Waiting(r.Fact("meter")) = claim.Waiting{}
 		}
+		claim.Add(b, leaf, body)
 	case *fsm.ReadingReceipt:
-		m := w.facts.Meter(r.Meter)
-		if n := (claim.Name{Payer: m.Payer, Provider: m.Provider, Month: claim.MonthOf(r.MeasuredAt)}); b.hasAgreement(n) {
+		m, err := w.meter(r.Meter)
+		if err != nil {
+			return err
+		}
+		if n := (claim.Name{Payer: m.payer, Provider: m.provider, Month: claim.MonthOf(r.MeasuredAt)}); b.hasAgreement(n) {
 			claim.Return(b, n, r)
+		}
+	case *fsm.DisputeReceipt:
+		if b.hasAgreement(claim.Name{Payer: r.Payer, Provider: r.Provider}) {
+			claim.Add(b, leaf, body)
 		}
 	case *fsm.SettlementReceipt:
 		first := len(r.Readings.List) > 0
@@ -61,12 +66,19 @@ func (w *Writer) addToClaim(leaf uint64, body any) error {
 	return b.err
 }
 
+// fail keeps an error, unless there is one already.
+func (b *claimBooks) fail(err error) {
+	if b.err == nil {
+		b.err = err
+	}
+}
+
 func (b *claimBooks) hasAgreement(n claim.Name) bool {
 	has, known := b.agreed[n.Pair()]
 	if !known {
-		prefix := pairKey(claimLeaves, n.Pair())
-		key, _ := b.tx.Bucket(bucketClaims).Cursor().Seek(prefix)
-		has = bytes.HasPrefix(key, prefix)
+		versions, err := b.stored.ClaimLeaves(claim.Name{Payer: n.Payer, Provider: n.Provider}, 0, 1)
+		b.fail(err)
+		has = len(versions) > 0
 		b.agreed[n.Pair()] = has
 	}
 	return has
@@ -74,9 +86,9 @@ func (b *claimBooks) hasAgreement(n claim.Name) bool {
 
 // keptClaim is kept for the bucket of claims. After an error, changes of the result are lost.
 func keptClaim[T any, P pointerTo[T]](b *claimBooks, key []byte, decode func(key, value []byte) (T, error)) P {
-	row, err := kept[T, P](b.Writer, bucketClaims, key, func() (zero T) { return zero }, decode)
+	row, err := kept[T, P](b.Writer, bucketClaims, key, zero[T], decode)
 	if err != nil {
-		b.err = cmp.Or(b.err, err)
+		b.fail(err)
 		return new(T)
 	}
 	return row
@@ -98,88 +110,22 @@ func (b *claimBooks) Waiting(meter string) *claim.Waiting {
 	return (*claim.Waiting)(keptClaim(b, pairKey(claimWaiting, meter), decodeWaiting))
 }
 
+func (b *claimBooks) Mistake(market string, dispute uint64) *claim.Mistake {
+	return (*claim.Mistake)(keptClaim(b, order.AppendUint64(pairKey(claimMistake, market), dispute), decodeMistake))
+}
+
+func (b *claimBooks) CiteMore(n claim.Name, leaf uint64) {
+	b.put(bucketClaims, order.AppendUint64(claimKey(claimMore, n), leaf), nil)
+}
+
 func (b *claimBooks) Cite(n claim.Name, leaf uint64) {
 	b.put(bucketClaims, order.AppendUint64(claimKey(claimLeaves, n), leaf), nil)
-}
-
-type (
-	storedSums    claim.Sums
-	storedTerms   claim.Terms
-	storedWaiting claim.Waiting
-)
-
-func appendText(to []byte, text string) []byte {
-	return append(binary.AppendUvarint(to, uint64(len(text))), text...)
-}
-
-func (s *storedSums) numbers() []*int64 {
-	return []*int64{&s.Rows, &s.Returned, &s.Unreleased, &s.Disputes, &s.First, &s.Until, &s.DecidedAt, &s.Release}
-}
-
-func (s *storedSums) encode() []byte {
-	out := appendText(nil, s.Why)
-	for _, n := range s.numbers() {
-		out = binary.AppendVarint(out, *n)
-	}
-	for _, name := range slices.Sorted(maps.Keys(s.Parts)) {
-		out = appendInt(appendInt(appendText(out, name), &s.Parts[name].Units), &s.Parts[name].Value)
-	}
-	return out
-}
-
-func decodeClaimSums(key, value []byte) (storedSums, error) {
-	d := checked(key, value)
-	s := storedSums{Why: d.text()}
-	for _, n := range s.numbers() {
-		*n = d.signed()
-	}
-	for len(d.rest) > 0 && d.err == nil {
-		part := (*claim.Sums)(&s).Part(d.text())
-		part.Units.Set(d.int())
-		part.Value.Set(d.int())
-	}
-	return s, d.err
-}
-
-// encode returns nil for a settlement that belongs to no claim, so that it gets no row.
-func (t *storedTerms) encode() (out []byte) {
-	if t.Meter == "" {
-		return nil
-	}
-	for _, text := range []string{t.Payer, t.Provider, t.Meter, t.Reason} {
-		out = appendText(out, text)
-	}
-	return binary.AppendUvarint(binary.AppendUvarint(binary.AppendUvarint(out, uint64(t.Month)), t.Price), uint64(t.Decimals))
-}
-
-func decodeTerms(key, value []byte) (t storedTerms, err error) {
-	d := checked(key, value)
-	t.Payer, t.Provider, t.Meter, t.Reason = d.text(), d.text(), d.text(), d.text()
-	t.Month, t.Price, t.Decimals = claim.Month(d.uint()), d.uint(), uint8(d.uint())
-	return t, d.err
-}
-
-func (w *storedWaiting) encode() []byte {
-	out := binary.AppendUvarint(nil, w.Units)
-	for _, leaf := range w.Leaves {
-		out = binary.AppendUvarint(out, leaf)
-	}
-	return out
-}
-
-func decodeWaiting(key, value []byte) (storedWaiting, error) {
-	d := checked(key, value)
-	w := storedWaiting{Units: d.uint()}
-	for len(d.rest) > 0 && d.err == nil {
-		w.Leaves = append(w.Leaves, d.uint())
-	}
-	return w, d.err
 }
 
 // Claims calls yield for the sums of each month and market of an agreement, such as grant/sola.
 func (r *Reader) Claims(pair string, yield func(month claim.Month, market string, s *claim.Sums)) error {
 	prefix := pairKey(claimTotals, pair)
-	return scan(r.tx.Bucket(bucketClaims), prefix, prefix, func(key, value []byte) (bool, error) {
+	return r.scan(bucketClaims, prefix, prefix, func(key, value []byte) (bool, error) {
 		s, err := decodeClaimSums(key, value)
 		if rest := key[len(prefix):]; err == nil {
 			yield(claim.Month(order.Uint32(rest)), string(rest[4:]), (*claim.Sums)(&s))
@@ -191,9 +137,9 @@ func (r *Reader) Claims(pair string, yield func(month claim.Month, market string
 // ClaimRow returns the sums of one meter in a claim, which are zero if none of its readings has closed.
 func (r *Reader) ClaimRow(n claim.Name, meter string) (*claim.Sums, error) {
 	key := claimKey(claimRows, n, []byte(meter)...)
-	value := r.tx.Bucket(bucketClaims).Get(key)
-	if value == nil {
-		return &claim.Sums{}, nil
+	value, err := r.get(bucketClaims, key)
+	if err != nil || value == nil {
+		return &claim.Sums{}, err
 	}
 	s, err := decodeClaimSums(key, value)
 	return (*claim.Sums)(&s), err
@@ -202,7 +148,7 @@ func (r *Reader) ClaimRow(n claim.Name, meter string) (*claim.Sums, error) {
 // ClaimMeters returns the first meters of a claim behind a name, of which a reading has closed.
 func (r *Reader) ClaimMeters(n claim.Name, after string, most int) (meters []string, err error) {
 	prefix := claimKey(claimRows, n)
-	err = scan(r.tx.Bucket(bucketClaims), claimKey(claimRows, n, []byte(after+"\x00")...), prefix, func(key, _ []byte) (bool, error) {
+	err = r.scan(bucketClaims, claimKey(claimRows, n, []byte(after+"\x00")...), prefix, func(key, _ []byte) (bool, error) {
 		meters = append(meters, strings.TrimPrefix(string(key), string(prefix)))
 		return len(meters) < most, nil
 	})
@@ -212,12 +158,33 @@ func (r *Reader) ClaimMeters(n claim.Name, after string, most int) (meters []str
 // ClaimLeaves returns the first leaves from one on that the proof of a claim needs. Month 0 has those of the agreement.
 func (r *Reader) ClaimLeaves(n claim.Name, from uint64, most int) (leaves []uint64, err error) {
 	prefix := claimKey(claimLeaves, n)
-	err = scan(r.tx.Bucket(bucketClaims), order.AppendUint64(bytes.Clone(prefix), from), prefix, func(key, value []byte) (bool, error) {
-		if d := checked(key, value); d.err != nil {
-			return false, d.err
-		}
+	err = r.scan(bucketClaims, order.AppendUint64(bytes.Clone(prefix), from), prefix, func(key, _ []byte) (bool, error) {
 		leaves = append(leaves, order.Uint64(key[len(prefix):]))
 		return len(leaves) < most, nil
 	})
 	return leaves, err
+}
+
+// ClaimMoreLeaves is [Reader.ClaimLeaves] for the further leaves that only newer verifiers may get. No leaf is in both lists.
+func (r *Reader) ClaimMoreLeaves(n claim.Name, from uint64, most int) (leaves []uint64, err error) {
+	prefix := claimKey(claimMore, n)
+	err = r.scan(bucketClaims, order.AppendUint64(bytes.Clone(prefix), from), prefix, func(key, _ []byte) (bool, error) {
+		leaf := key[len(prefix):]
+		cited, err := r.get(bucketClaims, claimKey(claimLeaves, n, leaf...))
+		if cited == nil {
+			leaves = append(leaves, order.Uint64(leaf))
+		}
+		return len(leaves) < most, err
+	})
+	return leaves, err
+}
+
+// Contradicted calls yield for the rows of corrections that are in no claim, unless they were dropped, until it returns
+// false. Such a row contradicts its settlement, or that is older than its agreement. The leaf has the row's opening.
+func (r *Reader) Contradicted(yield func(leaf uint64) bool) error {
+	prefix := []byte{claimMistake}
+	return r.scan(bucketClaims, prefix, prefix, func(key, value []byte) (bool, error) {
+		m, err := decodeMistake(key, value)
+		return err == nil && (m.Dropped || yield(m.Leaf)), err
+	})
 }

@@ -15,11 +15,16 @@
 //
 // The index is a bbolt file beside the journal. It contains nothing that the journal lacks, and no
 // rule reads it. [Open] begins a new file if there is none, or if it is damaged, belongs to another
-// cluster or has an older format. Its user then adds all receipts again from leaf 0 on. The rows, with
-// numbers in big-endian order:
+// cluster or has an older format. Its user then adds all leaves again from 0 on.
 //
-//	state                                     format and owner, leaves read, log entry, replicated time
+// The rows are a function of the journal and of the constants in [Facts]. They depend neither on the present state nor
+// on the time or the size of the writes. So the index keeps the terms of meters and the ids of debits from their commands.
+// The rows, with numbers in big-endian order:
+//
+//	progress                                  leaves read, log entry, replicated time, the entry's commands about meters
 //	accounts   name                           number of the account
+//	terms      meter                          its provider, payer, capacity and interval
+//	debits     id of a withdrawal             nothing: a debit makes it
 //	days       account, day                   balance and held part at its end, sums by reason
 //	movements  account, day, leaf, reason     amount, balance after it
 //	meters     account, month, meter          settlements, units, amount, refunds, cut units
@@ -36,7 +41,13 @@
 //	turnovers  account of the ledger, day     its debits and credits up to the day's end, without payments
 //	payments   leaf                           nothing: the leaf is about a deposit, a disbursement or a withdrawal
 //
-// Days and months are in UTC. Days without a change have no row. Every value ends with a checksum of
-// its row, and a reader checks that each balance follows from the one before. So damage
-// causes no wrong balance.
+// Days and months are in UTC. Days without a change have no row.
+//
+// # Damage
+//
+// All rows are in one sorted table, below a tree of checksums. About 32 neighbours form a group with one checksum, and
+// about 32 checksums form a group of the next level. A read or a write checks each group that it touches, and the four
+// above it. So a row that is changed, lost, added or from an older state gives a [DamagedError] as soon as it matters, and
+// never counts as zero. Opening checks only the groups above the position, and a read a few hundred rows more than it
+// needs. The checksums find accidents. They do not stop somebody who can write the file.
 package statements

@@ -4,7 +4,6 @@ import (
 	"math/big"
 
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/oracle"
 )
 
 // An EpochSum adds up the settlements of a market in one epoch.
@@ -27,7 +26,11 @@ func (w *Writer) addToEpoch(body any) error {
 		if err != nil {
 			return err
 		}
-		sum := settledBy(r, w.facts.Meter(r.Meter))
+		terms, err := w.meter(r.Meter)
+		if err != nil {
+			return err
+		}
+		sum := settledBy(r, terms)
 		if r.ToMeasuredAt == s.now.Newest { // the reading has credited waiting units before, and its time counts once
 			sum.Intervals, sum.Possible, sum.Priced, sum.Credited = nil, nil, nil, nil
 		}
@@ -55,6 +58,9 @@ func (w *Writer) changeEpoch(market string, at fsm.ReceiptHead, from, to int64, 
 		return err
 	}
 	e.Add(sum)
+	if to < max(at.At-hoursFor, w.facts.Since) {
+		return nil
+	}
 	return w.changeHours(market, from, to, at.Height/w.facts.EpochBlocks, sum)
 }
 
@@ -75,22 +81,12 @@ func (r *Reader) Epochs(market string, first, last uint64) ([]EpochSum, error) {
 }
 
 // periods calls use for the rows of an account from the first to the last epoch, day or hour.
-func (r *Reader) periods(bucket []byte, account string, first, last uint32, use func(key, value []byte) error) error {
+func (r *Reader) periods(in bucket, account string, first, last uint32, use func(key, value []byte) error) error {
 	id, err := r.account(account)
 	if err != nil || id == 0 {
 		return err
 	}
-	return scanUntil(r.tx.Bucket(bucket), id, rowKey(id, first), Day(last), func(key, value []byte) (bool, error) {
+	return r.scanUntil(in, id, rowKey(id, first), Day(last), func(key, value []byte) (bool, error) {
 		return true, use(key, value)
 	})
-}
-
-// Facts are needed for the index and are not in the journal.
-type Facts struct {
-	EpochBlocks, BlockMs, AllowanceMs uint64
-	// Meter returns a meter as it is now. A receipt counts with the capacity and interval at the time of its indexing.
-	Meter func(id string) oracle.Meter
-	// IsDebit reports whether a debit made a withdrawal; its first receipt does not show that. It may be nil.
-	IsDebit func(withdrawal fsm.Identity) bool
-	Since   int64 // nobody reads the hours of measurements before that time, unix ms
 }

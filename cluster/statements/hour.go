@@ -6,6 +6,9 @@ const (
 
 	// mostHours is the longest time, before the last measurement, over which a settlement is spread.
 	mostHours = 7 * 24
+	// hoursFor is the greatest age, in ms, of a measurement that a receipt still adds to the hours. Their only reader
+	// compares four weeks.
+	hoursFor = 12 * 7 * dayMs
 )
 
 // An Hour counts hours from 1970-01-01.
@@ -17,9 +20,6 @@ func HourOf(ms int64) Hour { return Hour(ms / hourMs) }
 // changeHours spreads sums evenly over the hours between two times. So one settlement a day gives the same as
 // many, whenever it comes. Each epoch has its own sums, so that later settlements change no answer about it.
 func (w *Writer) changeHours(market string, from, to int64, epoch uint64, sum Settled) error {
-	if to < w.facts.Since {
-		return nil
-	}
 	a, err := w.account(marketAccount(market))
 	if err != nil {
 		return err

@@ -21,32 +21,16 @@ import (
 // rows change, and nodes make the file again.
 const (
 	formatPrefix  = "tallyvault statements "
-	formatVersion = 10
+	formatVersion = 11
 )
 
 // lockTimeout is how long Open waits for another process that has the file open.
 const lockTimeout = 5 * time.Second
 
-// fillPercent is the part of a page that is full when bbolt splits it. Most rows are appended to
-// those of their account.
-const fillPercent = 0.9
-
+// The buckets of bbolt. All releases look for the format in the first one.
 var (
-	bucketState     = []byte("state")
-	bucketAccounts  = []byte("accounts")
-	bucketDays      = []byte("days")
-	bucketMovements = []byte("movements")
-	bucketMeters    = []byte("meters")
-	bucketReadings  = []byte("readings")
-	bucketMarkets   = []byte("markets")
-	bucketEpochs    = []byte("epochs")
-	bucketHours     = []byte("hours")
-	bucketArrivals  = []byte("arrivals")
-	bucketServices  = []byte("services")
-	bucketNotices   = []byte("notices")
-	bucketClaims    = []byte("claims")
-	bucketTurnovers = []byte("turnovers")
-	bucketPayments  = []byte("payments")
+	bucketState = []byte("state")
+	bucketRows  = []byte("rows")
 )
 
 // A DamagedError reports that the file has unreadable or wrong content. [Index.Reset] makes a new one.
@@ -138,18 +122,27 @@ func (x *Index) claim(tx *bbolt.Tx) error {
 		if got := string(state.Get([]byte("format"))); got != want {
 			return damaged("its format is %.200q, want %q", got, want)
 		}
-		_, err := readPosition(tx)
+		_, err := newReader(tx).Position()
 		return err
 	}
-	for _, name := range [][]byte{bucketState, bucketAccounts, bucketDays, bucketMovements, bucketMeters, bucketReadings, bucketMarkets, bucketEpochs, bucketHours, bucketArrivals, bucketServices, bucketNotices, bucketClaims, bucketTurnovers, bucketPayments} {
-		if _, err := tx.CreateBucket(name); err != nil {
-			return fmt.Errorf("create the index of statements: %w", err)
-		}
+	if name, _ := tx.Cursor().First(); name != nil {
+		return damaged("it names no format")
 	}
-	if err := tx.Bucket(bucketState).Put([]byte("format"), []byte(want)); err != nil {
+	if err := create(tx, want); err != nil {
+		return fmt.Errorf("create the index of statements: %w", err)
+	}
+	return nil
+}
+
+func create(tx *bbolt.Tx, format string) error {
+	state, err := tx.CreateBucket(bucketState)
+	if err != nil {
 		return err
 	}
-	return writePosition(tx, Position{})
+	if err := state.Put([]byte("format"), []byte(format)); err != nil {
+		return err
+	}
+	return createTable(tx)
 }
 
 // Reset replaces the file by an empty one.
@@ -187,7 +180,10 @@ func (x *Index) Read(f func(*Reader) error) error {
 		return x.missing()
 	}
 	return guarded(func() error {
-		return x.db.View(func(tx *bbolt.Tx) error { return f(&Reader{tx}) })
+		return x.db.View(func(tx *bbolt.Tx) error {
+			r := newReader(tx)
+			return r.result(f(r))
+		})
 	})
 }
 

@@ -66,7 +66,7 @@ func (w *Writer) addToLedger(leaf uint64, day Day, body any, legs []fsm.ReceiptL
 func (w *Writer) turnover(account string, day Day, leaf uint64) (t *turnoverDay, err error) {
 	if t = w.turnovers[account]; t == nil {
 		t = new(turnoverDay)
-		if t.Turnover, err = (&Reader{w.tx}).Turnover(account, maxDay); err != nil {
+		if t.Turnover, err = w.stored.Turnover(account, maxDay); err != nil {
 			return nil, err
 		}
 		w.turnovers[account] = t
@@ -87,11 +87,11 @@ func turnoverKey(account string, day Day) []byte {
 // Turnover returns the turnover of an account of the ledger before a day.
 func (r *Reader) Turnover(account string, day Day) (Turnover, error) {
 	limit := turnoverKey(account, day)
-	key, value := lastRow(r.tx.Bucket(bucketTurnovers), limit[:len(limit)-4], limit)
-	if key == nil {
-		return Turnover{new(big.Int), new(big.Int), 0}, nil
+	last, err := r.lastRow(bucketTurnovers, limit[:len(limit)-4], limit)
+	if err != nil || last.key == nil {
+		return Turnover{new(big.Int), new(big.Int), 0}, err
 	}
-	d := checked(key, value)
+	d := decoderOf(last.value)
 	out := Turnover{d.int(), d.int(), d.uint()}
 	return out, d.err
 }
@@ -104,8 +104,7 @@ func (r *Reader) LastTransfer(day Day) (uint64, error) {
 
 // Payments calls yield for the leaves of payments from one on, until it returns false.
 func (r *Reader) Payments(from uint64, yield func(leaf uint64) bool) error {
-	return scan(r.tx.Bucket(bucketPayments), order.AppendUint64(nil, from), []byte{}, func(key, value []byte) (bool, error) {
-		d := checked(key, value)
-		return d.err == nil && yield(order.Uint64(key)), d.err
+	return r.scan(bucketPayments, order.AppendUint64(nil, from), nil, func(key, _ []byte) (bool, error) {
+		return yield(order.Uint64(key)), nil
 	})
 }

@@ -27,7 +27,7 @@ func (m *MarketDay) encode() []byte {
 }
 
 func decodeMarket(key, value []byte) (MarketDay, error) {
-	d := checked(key, value)
+	d := decoderOf(value)
 	out := MarketDay{Day: Day(periodOf(key)), Settlements: d.uint(), Rejected: d.uint(), Units: d.int(), Gross: d.int(), Rehearsed: d.uint()}
 	return out, d.err
 }

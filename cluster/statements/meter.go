@@ -66,7 +66,11 @@ func (w *Writer) addCut(day Day, r *fsm.NoticeReceipt) error {
 func (w *Writer) clearWaiting(day Day, r *fsm.SettlementReceipt) error {
 	for _, name := range parties(r.Provider, r.Payer) {
 		key, err := w.meterKey(name, day, r.Meter)
-		if err == nil && (w.sums[rowID{string(bucketMeters), string(key)}] != nil || w.tx.Bucket(bucketMeters).Get(key) != nil) {
+		if err != nil {
+			return err
+		}
+		has, err := w.has(bucketMeters, key)
+		if has {
 			err = w.changeMeter([]string{name}, day, r.Meter, func(_ string, sum *MeterSum) { sum.Waiting.SetInt64(0) })
 		}
 		if err != nil {

@@ -3,26 +3,7 @@ package statements
 import (
 	"bytes"
 	"math/big"
-
-	"go.etcd.io/bbolt"
 )
-
-// A Reader reads one consistent content of the index. It is valid during the call that receives it.
-type Reader struct{ tx *bbolt.Tx }
-
-// Position returns how far the index was.
-func (r *Reader) Position() (Position, error) { return readPosition(r.tx) }
-
-// account returns the number of an account, or 0 if it never had money.
-func (r *Reader) account(name string) (uint32, error) {
-	value := r.tx.Bucket(bucketAccounts).Get([]byte(name))
-	if value == nil {
-		return 0, nil
-	}
-	d := checked([]byte(name), value)
-	out := uint32(d.uint())
-	return out, d.err
-}
 
 // Opening returns the balance of an account at the beginning of a day.
 func (r *Reader) Opening(account string, day Day) (Balance, error) {
@@ -30,81 +11,28 @@ func (r *Reader) Opening(account string, day Day) (Balance, error) {
 	if err != nil || id == 0 {
 		return newBalance(), err
 	}
-	return r.balance(id, day)
-}
-
-// balance returns the balance at the beginning of a day. The newest day before it and the newest movement
-// must agree, so that missing rows are noticed.
-func (r *Reader) balance(account uint32, day Day) (Balance, error) {
-	last, err := lastDay(r.tx.Bucket(bucketDays), account, day)
-	if err != nil {
-		return Balance{}, err
-	}
-	moved, err := r.movedBefore(account, rowKey(account, uint32(day)))
-	if err != nil {
-		return Balance{}, err
-	}
-	return last.Closing, last.Closing.leads(moved)
-}
-
-// movedBefore returns the balance after the last movement of an account before a key.
-func (r *Reader) movedBefore(account uint32, limit []byte) (*big.Int, error) {
-	key, value := before(r.tx.Bucket(bucketMovements), account, limit)
-	if key == nil {
-		return new(big.Int), nil
-	}
-	m, err := decodeMovement(key, value)
-	return m.Balance, err
-}
-
-// leads returns an error unless movements lead to the balance.
-func (b Balance) leads(to *big.Int) error {
-	if b.Total.Cmp(to) != 0 {
-		return damaged("rows are missing between the balances %s and %s", b.Total, to)
-	}
-	return nil
+	last, err := r.lastDay(id, day)
+	return last.Closing, err
 }
 
 // lastDay returns the last row of an account before a day, or an empty one.
-func lastDay(days *bbolt.Bucket, account uint32, day Day) (DaySum, error) {
-	key, value := before(days, account, rowKey(account, uint32(day)))
-	if key == nil {
-		return DaySum{Closing: newBalance()}, nil
+func (r *Reader) lastDay(account uint32, day Day) (DaySum, error) {
+	last, err := r.before(bucketDays, account, rowKey(account, uint32(day)))
+	if err != nil || last.key == nil {
+		return DaySum{Closing: newBalance()}, err
 	}
-	return decodeDay(key, value)
+	return decodeDay(last.key, last.value)
 }
 
 // Days calls yield for the days from first to last on which the money of an account changed.
 func (r *Reader) Days(account string, first, last Day, yield func(DaySum)) error {
-	id, err := r.account(account)
-	if err != nil || id == 0 {
-		return err
-	}
-	at, err := r.balance(id, first)
-	if err != nil {
-		return err
-	}
-	err = scanUntil(r.tx.Bucket(bucketDays), id, rowKey(id, uint32(first)), last, func(key, value []byte) (bool, error) {
+	return r.periods(bucketDays, account, uint32(first), uint32(last), func(key, value []byte) error {
 		day, err := decodeDay(key, value)
 		if err == nil {
-			at = day.Closing
 			yield(day)
 		}
-		return true, err
+		return err
 	})
-	if err != nil {
-		return err
-	}
-	return r.endsWith(id, last, at.Total)
-}
-
-// endsWith returns an error unless an account has a balance at the end of a day.
-func (r *Reader) endsWith(account uint32, last Day, total *big.Int) error {
-	closing, err := r.balance(account, max(last, last+1)) // there is no day after the last one
-	if err != nil {
-		return err
-	}
-	return closing.leads(total)
 }
 
 // A Movement changed the balance of an account.
@@ -137,31 +65,14 @@ func (r *Reader) Movements(account string, first, last Day, after Place, yield f
 	if err != nil || id == 0 {
 		return err
 	}
-	from := firstKey(id, first, after)
-	balance, err := r.movedBefore(id, from)
-	if err != nil {
-		return err
-	}
-	whole := true
-	err = scanUntil(r.tx.Bucket(bucketMovements), id, from, last, func(key, value []byte) (bool, error) {
+	return r.scanUntil(bucketMovements, id, firstKey(id, first, after), last, func(key, value []byte) (bool, error) {
 		m, err := decodeMovement(key, value)
-		if err != nil {
-			return false, err
-		}
-		if balance.Add(balance, m.Amount).Cmp(m.Balance) != 0 {
-			return false, damaged("a movement before leaf %d is missing", m.Leaf)
-		}
-		whole = yield(m)
-		return whole, nil
+		return err == nil && yield(m), err
 	})
-	if err != nil || !whole {
-		return err
-	}
-	return r.endsWith(id, last, balance)
 }
 
 func decodeMovement(key, value []byte) (Movement, error) {
-	d := checked(key, value)
+	d := decoderOf(value)
 	out := Movement{Place: placeOf(key), Amount: d.int(), Balance: d.int()}
 	return out, d.err
 }
@@ -178,14 +89,13 @@ func (r *Reader) Notices(account string, first, last Day, after Place, yield fun
 	return r.listed(bucketNotices, account, first, last, after, yield)
 }
 
-func (r *Reader) listed(bucket []byte, account string, first, last Day, after Place, yield func(Place) bool) error {
+func (r *Reader) listed(in bucket, account string, first, last Day, after Place, yield func(Place) bool) error {
 	id, err := r.account(account)
 	if err != nil || id == 0 {
 		return err
 	}
-	return scanUntil(r.tx.Bucket(bucket), id, firstKey(id, first, after), last, func(key, value []byte) (bool, error) {
-		d := checked(key, value)
-		return d.err == nil && yield(placeOf(key)), d.err
+	return r.scanUntil(in, id, firstKey(id, first, after), last, func(key, _ []byte) (bool, error) {
+		return yield(placeOf(key)), nil
 	})
 }
 
@@ -201,14 +111,11 @@ func (r *Reader) ReadingsOfMeter(meter string, place Place, yield func(Place) bo
 		limit = order.AppendUint64(rowKey(id, uint32(place.Day)), place.Leaf)
 	}
 	for {
-		key, value := before(r.tx.Bucket(bucketReadings), id, limit)
-		if key == nil {
-			return nil
+		last, err := r.before(bucketReadings, id, limit)
+		if err != nil || last.key == nil || !yield(placeOf(last.key)) {
+			return err
 		}
-		if d := checked(key, value); d.err != nil || !yield(placeOf(key)) {
-			return d.err
-		}
-		limit = key
+		limit = last.key
 	}
 }
 
@@ -237,7 +144,7 @@ func (r *Reader) Meters(account string, month Month, after string, yield func(Me
 	if after != "" {
 		from = append(from, 0)
 	}
-	return scan(r.tx.Bucket(bucketMeters), from, prefix, func(key, value []byte) (bool, error) {
+	return r.scan(bucketMeters, from, prefix, func(key, value []byte) (bool, error) {
 		sum, err := decodeMeter(key, value)
 		return err == nil && yield(sum), err
 	})

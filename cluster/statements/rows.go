@@ -1,14 +1,10 @@
 package statements
 
 import (
-	"bytes"
 	"encoding/binary"
 	"errors"
-	"hash/crc32"
 	"math/big"
 	"time"
-
-	"go.etcd.io/bbolt"
 )
 
 // A Day counts days in UTC from 1970-01-01.
@@ -45,24 +41,42 @@ func rowKey(account uint32, period uint32, rest ...byte) []byte {
 // periodOf returns the day or the month in a key.
 func periodOf(key []byte) uint32 { return order.Uint32(key[4:]) }
 
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+// A bucket is a kind of rows. In the table, it is the first byte of their keys.
+type bucket byte
 
-func checksum(key, value []byte) uint32 {
-	return crc32.Update(crc32.Checksum(key, castagnoli), castagnoli, value)
+const (
+	bucketProgress bucket = iota + 1
+	bucketAccounts
+	bucketTerms
+	bucketDebits
+	bucketDays
+	bucketMovements
+	bucketMeters
+	bucketReadings
+	bucketMarkets
+	bucketEpochs
+	bucketHours
+	bucketArrivals
+	bucketServices
+	bucketNotices
+	bucketClaims
+	bucketTurnovers
+	bucketPayments
+)
+
+func (b bucket) key(key []byte) []byte {
+	return append(append(make([]byte, 0, 1+len(key)), byte(b)), key...)
 }
 
-// put writes a row with its checksum.
-func put(b *bbolt.Bucket, key, value []byte) error {
-	return b.Put(key, order.AppendUint32(value, checksum(key, value)))
+func appendText(to []byte, text string) []byte {
+	return append(binary.AppendUvarint(to, uint64(len(text))), text...)
 }
 
-// checked returns a decoder for the value of a row.
-func checked(key, value []byte) *decoder {
-	end := len(value) - 4
-	if end < 0 || checksum(key, value[:end]) != order.Uint32(value[end:]) {
-		return &decoder{err: damaged("the checksum of row %x is wrong", key)}
+func appendUints(to []byte, numbers ...uint64) []byte {
+	for _, n := range numbers {
+		to = binary.AppendUvarint(to, n)
 	}
-	return &decoder{rest: value[:end]}
+	return to
 }
 
 // appendInt appends a number with its sign and length.
@@ -80,6 +94,8 @@ type decoder struct {
 	rest []byte
 	err  error
 }
+
+func decoderOf(value []byte) *decoder { return &decoder{rest: value} }
 
 var errShort = &DamagedError{errors.New("a row ends early")}
 
@@ -121,62 +137,4 @@ func (d *decoder) int() *big.Int {
 		n.Neg(n)
 	}
 	return n
-}
-
-// A Position is the part of the journal that an index covers.
-type Position struct {
-	Leaves uint64 // number of leaves
-	Entry  uint64 // the last log entry of which all leaves are read
-}
-
-var positionKey = []byte("position")
-
-func writePosition(tx *bbolt.Tx, p Position) error {
-	return put(tx.Bucket(bucketState), positionKey, binary.AppendUvarint(binary.AppendUvarint(nil, p.Leaves), p.Entry))
-}
-
-func readPosition(tx *bbolt.Tx) (Position, error) {
-	d := checked(positionKey, tx.Bucket(bucketState).Get(positionKey))
-	out := Position{Leaves: d.uint(), Entry: d.uint()}
-	return out, d.err
-}
-
-// scan calls yield for the rows from a key on that begin with prefix, until it returns false.
-func scan(b *bbolt.Bucket, from, prefix []byte, yield func(key, value []byte) (more bool, err error)) error {
-	c := b.Cursor()
-	for key, value := c.Seek(from); key != nil && bytes.HasPrefix(key, prefix); key, value = c.Next() {
-		if more, err := yield(key, value); err != nil || !more {
-			return err
-		}
-	}
-	return nil
-}
-
-// scanUntil is scan for the rows of an account up to the end of a day.
-func scanUntil(b *bbolt.Bucket, account uint32, from []byte, last Day, yield func(key, value []byte) (more bool, err error)) error {
-	return scan(b, from, order.AppendUint32(nil, account), func(key, value []byte) (bool, error) {
-		if Day(periodOf(key)) > last {
-			return false, nil
-		}
-		return yield(key, value)
-	})
-}
-
-// before returns the last row of an account before a key, or nil.
-func before(b *bbolt.Bucket, account uint32, limit []byte) (key, value []byte) {
-	return lastRow(b, order.AppendUint32(nil, account), limit)
-}
-
-// lastRow returns the last row before a key if it begins with prefix, or nil.
-func lastRow(b *bbolt.Bucket, prefix, limit []byte) (key, value []byte) {
-	c := b.Cursor()
-	if next, _ := c.Seek(limit); next == nil {
-		key, value = c.Last()
-	} else {
-		key, value = c.Prev()
-	}
-	if !bytes.HasPrefix(key, prefix) {
-		return nil, nil
-	}
-	return key, value
 }

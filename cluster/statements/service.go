@@ -5,8 +5,6 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"go.etcd.io/bbolt"
-
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/oracle"
 )
@@ -146,19 +144,11 @@ func (w *Writer) addToService(body any) error {
 
 // service returns the row of a meter.
 func (w *Writer) service(meter string) (*service, error) {
-	if known := w.services[meter]; known != nil {
-		return known, nil
-	}
 	a, err := w.account(meterAccount(meter))
 	if err != nil {
 		return nil, err
 	}
-	s, err := readService(w.tx, a.id)
-	if err != nil {
-		return nil, err
-	}
-	w.services[meter] = s
-	return s, nil
+	return kept(w, bucketServices, rowKey(a.id, 0), zero[service], decodeService)
 }
 
 func (s *service) encode() []byte {
@@ -176,15 +166,9 @@ func (s *service) encode() []byte {
 	return out
 }
 
-// readService returns the row of a meter's account, or an empty one.
-func readService(tx *bbolt.Tx, account uint32) (*service, error) {
-	key := rowKey(account, 0)
-	value := tx.Bucket(bucketServices).Get(key)
-	if value == nil {
-		return &service{}, nil
-	}
-	d := checked(key, value)
-	s := &service{epoch: d.uint()}
+func decodeService(_, value []byte) (service, error) {
+	d := decoderOf(value)
+	s := service{epoch: d.uint()}
 	for _, one := range []*Delivery{&s.now, &s.older} {
 		one.Since, one.Newest, one.DelayMs = int64(d.uint()), int64(d.uint()), int64(d.uint())
 		for n, last := d.uint(), one.Newest; n > 0 && d.err == nil; n-- {
@@ -202,7 +186,11 @@ func (r *Reader) Delivery(meter string, epoch uint64) (Delivery, error) {
 	if err != nil || id == 0 {
 		return Delivery{}, err
 	}
-	s, err := readService(r.tx, id)
+	value, err := r.get(bucketServices, rowKey(id, 0))
+	if err != nil || value == nil {
+		return Delivery{}, err
+	}
+	s, err := decodeService(nil, value)
 	if err != nil {
 		return Delivery{}, err
 	}

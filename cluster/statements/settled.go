@@ -4,7 +4,6 @@ import (
 	"math/big"
 
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/oracle"
 )
 
 const million = 1_000_000
@@ -78,19 +77,19 @@ func (s *Settled) encode() (out []byte) {
 }
 
 func decodeSettled(key, value []byte) (Settled, error) {
-	d := checked(key, value)
+	d := decoderOf(value)
 	sum := Settled{d.int(), d.int(), d.int(), d.int(), d.int(), d.int(), d.int(), d.int(), d.int()}
 	return sum, d.err
 }
 
 // settledBy returns the sums of one settlement.
-func settledBy(r *fsm.SettlementReceipt, m oracle.Meter) Settled {
+func settledBy(r *fsm.SettlementReceipt, m meterTerms) Settled {
 	elapsed := big.NewInt(r.ToMeasuredAt - r.FromMeasuredAt)
 	intervals := new(big.Int).Mul(elapsed, big.NewInt(million))
-	if m.IntervalMs > 0 {
-		intervals.Quo(intervals, big.NewInt(m.IntervalMs))
+	if m.intervalMs > 0 {
+		intervals.Quo(intervals, big.NewInt(m.intervalMs))
 	}
-	most := new(big.Int).SetUint64(m.Capacity) // in an hour
+	most := new(big.Int).SetUint64(m.capacity) // in an hour
 	most.Mul(most, elapsed).Quo(most, big.NewInt(hourMs))
 	return Settled{
 		Intervals: intervals, Gross: r.Gross.Big(), Net: r.Net.Big(), Fees: r.Fee.Big(),

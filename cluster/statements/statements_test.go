@@ -229,11 +229,6 @@ func TestDamageIsNeverAWrongBalance(t *testing.T) {
 		t.Fatal(err)
 	}
 	found := 0
-	// The keys of meters and readings can be damaged without a trace in other rows.
-	money := func(lines []string) []string {
-		return slices.DeleteFunc(lines, func(line string) bool { return strings.HasPrefix(line, "roof") || strings.HasPrefix(line, "readings") })
-	}
-	want = money(want)
 	try := func(name string, data []byte) {
 		path := filepath.Join(t.TempDir(), "damaged.db")
 		if err := os.WriteFile(path, data, 0o600); err != nil {
@@ -249,7 +244,7 @@ func TestDamageIsNeverAWrongBalance(t *testing.T) {
 		switch {
 		case replaced != nil || noticed:
 			found++
-		case err != nil || !slices.Equal(money(got), want):
+		case err != nil || !slices.Equal(got, want):
 			t.Errorf("%s: %v\n%q", name, err, got)
 		}
 	}
@@ -284,10 +279,6 @@ func TestBugIsNoDamage(t *testing.T) {
 	}
 	if p, err := x.Position(); err != nil || p.Leaves != uint64(len(story())) {
 		t.Errorf("afterwards: %+v, %v", p, err)
-	}
-	err := x.Read(func(r *Reader) error { r.tx.Bucket([]byte("lost")).Get(nil); return nil })
-	if _, damaged := errors.AsType[*DamagedError](err); !damaged {
-		t.Errorf("a lost bucket: %v", err)
 	}
 }
 

@@ -99,7 +99,7 @@ func (d *DaySum) encode() []byte {
 }
 
 func decodeDay(key, value []byte) (DaySum, error) {
-	d := checked(key, value)
+	d := decoderOf(value)
 	out := DaySum{Day: Day(periodOf(key)), Closing: Balance{Total: d.int(), Held: d.int()}}
 	for len(d.rest) > 0 && d.err == nil {
 		out.Sums = append(out.Sums, Sum{Reason: Reason(d.uint()), Movements: d.uint(), In: d.int(), Out: d.int()})
@@ -134,7 +134,7 @@ func (m *MeterSum) encode() []byte {
 }
 
 func decodeMeter(key, value []byte) (MeterSum, error) {
-	d, out := checked(key, value), newMeterSum(string(key[8:]))
+	d, out := decoderOf(value), newMeterSum(string(key[8:]))
 	out.Settlements, out.Units, out.Amount, out.Refunds = d.uint(), d.int(), d.int(), d.int()
 	if len(d.rest) > 0 {
 		out.Outside, out.Lost, out.Waiting = d.int(), d.int(), d.int()

@@ -2,10 +2,8 @@ package statements
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"slices"
 
 	"go.etcd.io/bbolt"
 
@@ -24,49 +22,71 @@ func (x *Index) Write(facts Facts, f func(*Writer, Position) (Position, error)) 
 	}
 	return guarded(func() error {
 		return x.db.Update(func(tx *bbolt.Tx) error {
-			at, err := readPosition(tx)
-			if err != nil {
-				return err
-			}
-			time, err := readTime(tx)
-			if err != nil {
-				return err
-			}
-			w := &Writer{
-				tx: tx, facts: facts, time: time,
-				accounts: map[string]*account{}, sums: map[rowID]encoder{}, services: map[string]*service{}, rows: map[string][]row{},
-				agreed: map[string]bool{}, turnovers: map[string]*turnoverDay{},
-			}
-			if at, err = f(w, at); err != nil {
-				return err
-			}
-			if err := w.flush(); err != nil {
-				return err
-			}
-			return errors.Join(writeTime(tx, w.time), writePosition(tx, at))
+			stored := newReader(tx)
+			return stored.result(write(stored, facts, f))
 		})
 	})
 }
 
-// A Writer adds receipts to the index, in order of their leaves. It keeps sums in memory and stores
-// each of them once.
-type Writer struct {
-	tx        *bbolt.Tx
-	facts     Facts
-	time      fsm.JournalTime // after the entry of the last leaf
-	accounts  map[string]*account
-	sums      map[rowID]encoder
-	services  map[string]*service     // by meter
-	rows      map[string][]row        // by bucket; they wait until flush
-	turnovers map[string]*turnoverDay // by account of the ledger
-	agreed    map[string]bool         // whether a pair has an agreement
+func write(stored *Reader, facts Facts, f func(*Writer, Position) (Position, error)) error {
+	at, err := stored.Position()
+	if err != nil {
+		return err
+	}
+	w, err := newWriter(stored, facts)
+	if err != nil {
+		return err
+	}
+	if at, err = f(w, at); err != nil {
+		return err
+	}
+	w.put(bucketProgress, positionKey, appendUints(nil, at.Leaves, at.Entry))
+	return w.flush()
 }
 
-type row struct{ key, value []byte }
+// A Writer adds the leaves of the journal to the index, in order. It keeps sums in memory and stores
+// each of them once.
+type Writer struct {
+	stored   *Reader // the rows before this write
+	facts    Facts
+	progress *progress
+	commands *meterCommands
 
-type rowID struct{ bucket, key string }
+	accounts  map[string]*account
+	sums      map[rowID]keptRow
+	turnovers map[string]*turnoverDay // by account of the ledger
+	agreed    map[string]bool         // whether a pair has an agreement
+	debits    map[fsm.Identity]bool   // those of this write
+	rows      []row                   // they wait until flush
+}
 
-// An encoder is the value of a row with sums. A row that it encodes as nil is not stored.
+func newWriter(stored *Reader, facts Facts) (w *Writer, err error) {
+	w = &Writer{
+		stored: stored, facts: facts,
+		accounts: map[string]*account{}, sums: map[rowID]keptRow{}, turnovers: map[string]*turnoverDay{},
+		agreed: map[string]bool{}, debits: map[fsm.Identity]bool{},
+	}
+	if w.progress, err = kept(w, bucketProgress, progressKey, zero[progress], decodeProgress); err != nil {
+		return nil, err
+	}
+	if w.commands, err = kept(w, bucketProgress, meterCommandsKey, zero[meterCommands], decodeMeterCommands); err != nil {
+		return nil, err
+	}
+	return w, nil
+}
+
+type rowID struct {
+	in  bucket
+	key string
+}
+
+// A keptRow is the decoded value of a row, with the bytes that it had before this write, or nil.
+type keptRow struct {
+	now    encoder
+	before []byte
+}
+
+// An encoder is the value of a row with sums. A value that it encodes as nil has no row.
 type encoder interface{ encode() []byte }
 
 type pointerTo[T any] interface {
@@ -81,12 +101,19 @@ type account struct {
 	changed bool
 }
 
-// Add adds the receipt in a leaf, or the time in the header of an entry. Other leaves, and receipts that concern
-// no provider or payer, add nothing.
+// Add adds the next leaf: a receipt, the time in the header of an entry, or the facts of a command that its receipts lack.
+// Other leaves, and receipts that concern no provider or payer, add nothing.
 func (w *Writer) Add(leaf uint64, text []byte) error {
 	if len(text) > 0 && text[0] == fsm.LeafHeader {
+		w.commands.list = nil
 		if err := w.passTime(text); err != nil {
 			return fmt.Errorf("leaf %d, the header of an entry: %w", leaf, err)
+		}
+		return nil
+	}
+	if len(text) > 0 && text[0] == fsm.LeafCommand {
+		if err := w.addCommand(text[1:]); err != nil {
+			return fmt.Errorf("leaf %d, a command: %w", leaf, err)
 		}
 		return nil
 	}
@@ -111,12 +138,16 @@ func (w *Writer) add(leaf uint64, body any) error {
 	}
 	day := DayOf(body.(interface{ Head() fsm.ReceiptHead }).Head().At)
 	if err := errors.Join(
-		w.list(bucketReadings, w.closedReadings(body), day, leaf), w.list(bucketNotices, concerned(body), day, leaf),
+		w.addToTerms(body), w.listReadings(body, day, leaf), w.list(bucketNotices, concerned(body), day, leaf),
 		w.addToMarket(day, body), w.addToEpoch(body), w.addToService(body), w.addToClaim(leaf, body), w.addToLedger(leaf, day, body, legs),
 	); err != nil {
 		return err
 	}
-	changes := w.facts.changesOf(body, legs)
+	debit, err := w.isDebit(body)
+	if err != nil {
+		return err
+	}
+	changes := changesOf(body, legs, debit)
 	for _, c := range changes {
 		if err := w.change(leaf, day, c); err != nil {
 			return err
@@ -126,13 +157,13 @@ func (w *Writer) add(leaf uint64, body any) error {
 }
 
 // list adds a leaf to the lists of some accounts in a bucket.
-func (w *Writer) list(bucket []byte, accounts []string, day Day, leaf uint64) error {
+func (w *Writer) list(in bucket, accounts []string, day Day, leaf uint64) error {
 	for _, name := range accounts {
 		a, err := w.account(name)
 		if err != nil {
 			return err
 		}
-		w.put(bucket, order.AppendUint64(rowKey(a.id, uint32(day)), leaf), nil)
+		w.put(in, order.AppendUint64(rowKey(a.id, uint32(day)), leaf), nil)
 	}
 	return nil
 }
@@ -156,8 +187,8 @@ func parties(provider, payer string) []string {
 	return []string{string(treasury.Provider(provider)), string(treasury.Payer(payer))}
 }
 
-// closedReadings returns the names of the provider and the meter whose readings a receipt closed.
-func (w *Writer) closedReadings(body any) []string {
+// listReadings adds a receipt that closed readings to the lists of their provider and their meter.
+func (w *Writer) listReadings(body any, day Day, leaf uint64) error {
 	provider, meter := "", ""
 	switch r := body.(type) {
 	case *fsm.SettlementReceipt:
@@ -165,12 +196,16 @@ func (w *Writer) closedReadings(body any) []string {
 			provider, meter = r.Provider, r.Meter
 		}
 	case *fsm.ReadingReceipt:
-		provider, meter = w.facts.Meter(r.Meter).Provider, r.Meter
+		terms, err := w.meter(r.Meter)
+		if err != nil {
+			return err
+		}
+		provider, meter = terms.provider, r.Meter
 	}
 	if provider == "" {
 		return nil
 	}
-	return []string{string(treasury.Provider(provider)), meterAccount(meter)}
+	return w.list(bucketReadings, []string{string(treasury.Provider(provider)), meterAccount(meter)}, day, leaf)
 }
 
 // change adds a change to the account's day, and stores it as a movement unless it only moved held
@@ -203,22 +238,16 @@ func (w *Writer) account(name string) (*account, error) {
 	if a := w.accounts[name]; a != nil {
 		return a, nil
 	}
-	id, err := (&Reader{w.tx}).account(name)
+	id, err := w.stored.account(name)
 	if err != nil {
 		return nil, err
 	}
 	a := &account{id: id, DaySum: DaySum{Closing: newBalance()}}
 	if id == 0 {
-		accounts := w.tx.Bucket(bucketAccounts)
-		next, err := accounts.NextSequence()
-		if err != nil {
-			return nil, err
-		}
-		a.id = uint32(next)
-		if err := put(accounts, []byte(name), binary.AppendUvarint(nil, next)); err != nil {
-			return nil, err
-		}
-	} else if a.DaySum, err = lastDay(w.tx.Bucket(bucketDays), id, maxDay); err != nil {
+		w.progress.accounts++
+		a.id = w.progress.accounts
+		w.put(bucketAccounts, []byte(name), appendUints(nil, uint64(a.id)))
+	} else if a.DaySum, err = w.stored.lastDay(id, maxDay); err != nil {
 		return nil, err
 	}
 	w.accounts[name] = a
@@ -227,18 +256,34 @@ func (w *Writer) account(name string) (*account, error) {
 
 // kept returns the sums in a row of a bucket. It reads the row once, and keeps the sums for flush. empty returns the
 // sums of a new row.
-func kept[T any, P pointerTo[T]](w *Writer, bucket, key []byte, empty func() T, decode func(key, value []byte) (T, error)) (_ P, err error) {
-	if known := w.sums[rowID{string(bucket), string(key)}]; known != nil {
-		return known.(P), nil
+func kept[T any, P pointerTo[T]](w *Writer, in bucket, key []byte, empty func() T, decode func(key, value []byte) (T, error)) (P, error) {
+	if known, is := w.sums[rowID{in, string(key)}]; is {
+		return known.now.(P), nil
+	}
+	value, err := w.stored.get(in, key)
+	if err != nil {
+		return nil, err
 	}
 	sum := empty()
-	if value := w.tx.Bucket(bucket).Get(key); value != nil {
+	if value != nil {
 		if sum, err = decode(key, value); err != nil {
 			return nil, err
 		}
 	}
-	w.sums[rowID{string(bucket), string(key)}] = P(&sum)
+	w.sums[rowID{in, string(key)}] = keptRow{P(&sum), value}
 	return &sum, nil
+}
+
+// zero is the argument empty of [kept] for a type whose zero value is ready for use.
+func zero[T any]() (value T) { return value }
+
+// has reports whether a row is stored, or kept in this write.
+func (w *Writer) has(in bucket, key []byte) (bool, error) {
+	if _, is := w.sums[rowID{in, string(key)}]; is {
+		return true, nil
+	}
+	value, err := w.stored.get(in, key)
+	return value != nil, err
 }
 
 func (w *Writer) store(a *account) {
@@ -248,35 +293,27 @@ func (w *Writer) store(a *account) {
 	a.changed = false
 }
 
-func (w *Writer) put(bucket, key, value []byte) {
-	w.rows[string(bucket)] = append(w.rows[string(bucket)], row{key, value})
+// put adds or replaces a row. Its value may be nil.
+func (w *Writer) put(in bucket, key, value []byte) {
+	if value == nil {
+		value = []byte{}
+	}
+	w.rows = append(w.rows, row{in.key(key), value})
 }
 
-// flush stores all rows in the order of their keys, which is much faster in bbolt than any other.
+// flush stores all rows that have changed.
 func (w *Writer) flush() error {
 	for _, a := range w.accounts {
 		w.store(a)
 	}
 	for id, sum := range w.sums {
-		if value := sum.encode(); value != nil {
-			w.put([]byte(id.bucket), []byte(id.key), value)
+		value := sum.now.encode()
+		if !bytes.Equal(value, sum.before) || (value == nil) != (sum.before == nil) {
+			w.rows = append(w.rows, row{id.in.key([]byte(id.key)), value})
 		}
 	}
 	for _, t := range w.turnovers {
 		w.put(bucketTurnovers, t.key, t.encode())
 	}
-	for meter, s := range w.services {
-		w.put(bucketServices, rowKey(w.accounts[meterAccount(meter)].id, 0), s.encode())
-	}
-	for name, rows := range w.rows {
-		bucket := w.tx.Bucket([]byte(name))
-		bucket.FillPercent = fillPercent
-		slices.SortFunc(rows, func(a, b row) int { return bytes.Compare(a.key, b.key) })
-		for _, r := range rows {
-			if err := put(bucket, r.key, r.value); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
+	return w.stored.table.apply(w.rows)
 }

@@ -9,13 +9,20 @@
 //
 // [Add] divides the units of a claim into parts, and each unit is in one of them:
 //
-//	claimed = open + struck + beyond + accepted
+//	claimed = open + struck + cut + forfeited - added + accepted
+//	owed = accepted - refunded - corrected
 //
-// Prices have one more part: the fractions of a minor unit, which each meter carries to its next settlement.
+// Prices have two more parts of claimed. Fractions of a minor unit are carried to each meter's next settlement. Repriced
+// is the value that waiting units lose to their lowest price. Up to the release, the money adds up too:
 //
-// Units that wait above a ceiling are beyond the agreement in the month of their delivery. The month whose reading
-// credits them has them as accepted, and below zero as beyond. So each month keeps its own claimed units, and the sum
-// of all months has the units that still wait. An upheld contest moves units from struck to accepted.
+//	accepted - refunded = rehearsed + fee + unfunded + held + released
+//
+// Units that wait above a ceiling are cut in the month of their delivery. The month whose reading credits them has them
+// as added, at their first value, and as accepted. So each month keeps its own claimed units. A false reading or a rebase
+// moves them from cut to forfeited, in their own month. See [Waiting]. An upheld contest moves units from struck to
+// accepted. A verdict that lowers a meter's excluded total, as for a repaired house, adds to claimed and accepted.
+//
+// A correction counts from its opening, until the admins drop it. A row that contradicts its settlement is a [Mistake].
 //
 // # Samples
 //

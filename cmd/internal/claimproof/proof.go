@@ -71,37 +71,10 @@ type Drawn struct {
 	sample *claim.Sample
 }
 
-// memory keeps the sums of one claim.
-type memory struct {
-	markets, meters map[string]*claim.Sums
-	terms           map[string]*claim.Terms
-	waiting         map[string]*claim.Waiting
-}
-
-func entry[T any](m map[string]*T, key string) *T {
-	if m[key] == nil {
-		m[key] = new(T)
-	}
-	return m[key]
-}
-
-func (m memory) Sums(_ claim.Name, market, meter string) *claim.Sums {
-	if meter == "" {
-		return entry(m.markets, market)
-	}
-	return entry(m.meters, meter)
-}
-
-func (m memory) Terms(market string, n uint64) *claim.Terms {
-	return entry(m.terms, fsm.NumberKey(market, n))
-}
-func (m memory) Waiting(meter string) *claim.Waiting { return entry(m.waiting, meter) }
-func (m memory) Cite(claim.Name, uint64)             {}
-
 // checker adds the receipts of a proof, in the order of their leaves.
 type checker struct {
 	Report
-	memory
+	books    claim.Memory
 	name     claim.Name
 	newest   *fsm.ThresholdReceipt // version of the agreement so far
 	linked   []receipt.Proven
@@ -121,7 +94,7 @@ func Verify(v *receipt.Verifier, file []byte) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
-	c := checker{name: name, memory: memory{map[string]*claim.Sums{}, map[string]*claim.Sums{}, map[string]*claim.Terms{}, map[string]*claim.Waiting{}}}
+	c := checker{name: name}
 	if err := c.addBundles(v, f.Bundles); err != nil {
 		return Report{}, err
 	}
@@ -134,7 +107,7 @@ func Verify(v *receipt.Verifier, file []byte) (Report, error) {
 			f.Units[m.Market] = m.Unit
 		}
 	}
-	c.Claim = claimview.Claim(name, c.markets, c.payments, func(market string) string { return cmp.Or(f.Units[market], "units") })
+	c.Claim = claimview.Claim(name, c.books.Markets(name), c.payments, func(market string) string { return cmp.Or(f.Units[market], "units") })
 	if short, is := strings.CutPrefix(c.Claim.Payable, "-"); is {
 		c.Unexplained = short
 	}
@@ -171,20 +144,20 @@ func (c *checker) add(p receipt.Proven) bool {
 		if c.name != (claim.Name{Payer: b.Payer, Provider: b.Provider, Month: claim.MonthOf(b.ToMeasuredAt)}) {
 			return false
 		}
-		if c.Terms(b.Market, b.Settlement).Meter == "" { // the second receipt only brings the payer's money
+		if c.books.Terms(b.Market, b.Settlement).Meter == "" { // the second receipt only brings the payer's money
 			c.linked, c.agreement = append(c.linked, p), c.newest
 		}
 	case *fsm.NoticeReceipt:
 		if b.Fact("agreement") != c.name.Pair() {
 			return false
 		}
-		if c.terms[b.Fact("settlement")] != nil { // others state the waiting units of an earlier month
+		if claim.CutTerms(&c.books, b).Meter != "" { // others state the waiting units of an earlier month
 			c.linked = append(c.linked, p)
 		}
 	default:
 		c.linked = append(c.linked, p)
 	}
-	claim.Add(c.memory, p.Leaf, p.Body)
+	claim.Add(&c.books, p.Leaf, p.Body)
 	return true
 }
 
@@ -231,7 +204,7 @@ func (c *checker) addSamples(g *genesis.Signed, samples []*claim.Sample) error {
 			}
 		}
 		for _, meter := range d.Meters {
-			if r := claimview.Results("", "", entry(c.meters, meter)); r.Struck.Units+r.Restored.Units != "" {
+			if r := claimview.Results("", "", c.books.Sums(c.name, "", meter)); r.Struck.Units+r.Restored.Units != "" {
 				d.Struck++
 			}
 		}

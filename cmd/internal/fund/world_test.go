@@ -233,12 +233,7 @@ func (w *world) ReadingCommand(string, uint64, *fsm.Outcome) (*fsm.Command, *fsm
 }
 
 func (w *world) Statements(_ context.Context, _ uint64, read func(*statements.Reader) error) error {
-	v, g := w.View(), w.genesis
-	facts := statements.Facts{
-		EpochBlocks: g.EpochBlocks, BlockMs: uint64(g.BlockMs), AllowanceMs: uint64(g.AllowanceMs), Since: v.Now(),
-		Meter:   func(id string) oracle.Meter { m, _ := v.Oracle().Meter(id); return m },
-		IsDebit: func(fsm.Identity) bool { return false },
-	}
+	v, facts := w.View(), statements.FactsOf(w.genesis)
 	if must(w.index.Position()).Entry < v.Number() {
 		err := w.index.Write(facts, func(index *statements.Writer, at statements.Position) (_ statements.Position, err error) {
 			for i := at.Leaves; i < v.TreeSize() && err == nil; i++ {
