@@ -143,6 +143,9 @@ func (w *Writer) add(leaf uint64, body any) error {
 	); err != nil {
 		return err
 	}
+	if err := w.addToClaimMoney(leaf, body, legs); err != nil {
+		return err
+	}
 	debit, err := w.isDebit(body)
 	if err != nil {
 		return err

@@ -24,6 +24,22 @@
 //
 // A correction counts from its opening, until the admins drop it. A row that contradicts its settlement is a [Mistake].
 //
+// # Money
+//
+// [Fold] assigns each transfer of a provider's available money once, in the order of the journal. The balance is always
+// the payable money of its claims, to all payers, plus its other money.
+//
+//	release, payment, retry, recall   that claim's; a payment above its payable money is overpaid
+//	deposit "return of REFERENCE"     payable again, if that transfer was paid; a shortfall is set off
+//	correction                        overpaid from its opening; collecting takes the claim's payable money first
+//	other income                      other money
+//	other outflow                     other money first, and then the oldest claims, as set off with the cause
+//
+// The excess of a payment or a correction is another outflow. An outflow that comes back goes where it came from, and
+// so does money that reaches an overpaid claim. For each claim, with no term below zero:
+//
+//	released - corrected = payable + sent + paid + set off - overpaid
+//
 // # Samples
 //
 // A [Sample] has three signed parts:

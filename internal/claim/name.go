@@ -65,10 +65,30 @@ func (n Name) Reference(part int) string {
 	return fmt.Sprintf("TVC%02d%02d%X-%02d", n.Month/12%100, n.Month%12+1, sum[:4], part)
 }
 
+// ReferencePrefix returns the beginning that the references of all its payments share.
+func (n Name) ReferencePrefix() string {
+	own, _, _ := strings.Cut(n.Reference(1), "-")
+	return own + "-"
+}
+
 // HasReference reports whether a bank reference is that of a payment of this claim.
 func (n Name) HasReference(reference string) bool {
-	own, _, _ := strings.Cut(n.Reference(1), "-")
-	return strings.HasPrefix(strings.ToUpper(reference), own+"-")
+	return strings.HasPrefix(strings.ToUpper(reference), n.ReferencePrefix())
+}
+
+// PaidBy returns the claim of a pair that a bank reference pays, and the part. That is 0 for any other reference.
+func PaidBy(payer, provider, reference string) (n Name, part int) {
+	var year, month int
+	var pair string
+	reference = strings.ToUpper(normal(reference))
+	if _, err := fmt.Sscanf(reference, "TVC%2d%2d%8s-%2d", &year, &month, &pair, &part); err != nil {
+		return Name{}, 0
+	}
+	n = Name{payer, provider, Month((2000+year)*12 + month - 1)}
+	if part < 1 || part > MaxParts || n.Reference(part) != reference {
+		return Name{}, 0
+	}
+	return n, part
 }
 
 // PaymentIDs returns the ids that the withdrawal of a payment can have: the usual one, and that after a recovery has lost it.

@@ -1,0 +1,195 @@
+package claim
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/decimal"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// ReturnOf begins the reference of a record that takes another one back.
+const ReturnOf = "return of "
+
+// A ReturnDeposit is a deposit whose reference says that a transfer came back.
+type ReturnDeposit struct {
+	Account   string
+	Reference string // of the transfer, as the rules compare it
+	Amount    fsm.Amount
+}
+
+// ReturnIn returns the deposit in a receipt, if it names a transfer that came back.
+func ReturnIn(r *fsm.ThresholdReceipt) (ReturnDeposit, bool) {
+	reference, names := strings.CutPrefix(normal(r.Fact("reference")), ReturnOf)
+	amount, err := decimal.Amount(r.Fact("amount"))
+	return ReturnDeposit{r.Fact("account"), reference, amount}, r.Command == fsm.TypeDeposit.String() && names && err == nil
+}
+
+// providerOf returns the owner of an account with available money.
+func providerOf(account string) (provider string, is bool) {
+	provider, is = strings.CutPrefix(account, string(treasury.Provider("")))
+	return provider, is && !strings.Contains(provider, "/")
+}
+
+// Fold assigns the transfers of a receipt that enter or leave a provider's available money. legs are all its transfers.
+// It must get all receipts in the order of their leaves, each after [Add]. The error is for a receipt that overdraws an account.
+func Fold(b Books, a Accounts, leaf uint64, body any, legs []fsm.ReceiptLeg) error {
+	open := func(provider string) purse { return purse{a.Account(provider), provider, a} }
+	switch r := body.(type) {
+	case *fsm.WithdrawalReceipt:
+		if provider, is := providerOf(r.Account); is {
+			return open(provider).withdrawalStep(r)
+		}
+		return nil
+	case *fsm.DisputeReceipt:
+		return open(r.Provider).disputeStep(b, r)
+	case *fsm.FineReceipt:
+		_, err := open(r.Provider).take(r.Paid, Cause{Kind: ByFine})
+		return err
+	case *fsm.ReleaseReceipt:
+		if !r.Rehearsal {
+			open(r.Provider).credit(b.Terms(r.Market, r.Settlement).Name, r.Net)
+		}
+		return nil
+	case *fsm.ThresholdReceipt:
+		if r.Command == fsm.TypeSetAgreement.String() {
+			open(r.Fact("provider")).addPayer(r.Fact("payer"))
+		}
+		d, returns := ReturnIn(r)
+		if provider, is := providerOf(d.Account); is && returns {
+			open(provider).returned(leaf, d)
+			return nil
+		}
+	}
+	for _, l := range legs { // deposits and disbursements
+		if provider, is := providerOf(l.To); is {
+			open(provider).credit(Name{}, l.Amount)
+		}
+	}
+	return nil
+}
+
+func (p purse) addPayer(payer string) {
+	if !slices.Contains(p.Payers, payer) {
+		p.Payers = append(p.Payers, payer)
+	}
+}
+
+// withdrawalStep follows a withdrawal from its request to its result.
+func (p purse) withdrawalStep(r *fsm.WithdrawalReceipt) error {
+	if treasury.Action(r.Action) == treasury.ActWithdraw {
+		shares, err := p.take(r.Amount, Cause{Kind: ByWithdrawal})
+		p.Open = append(p.Open, Transfer{Withdrawal: r.Withdrawal, Shares: shares})
+		return err
+	}
+	i := slices.IndexFunc(p.Open, func(t Transfer) bool { return t.Withdrawal == r.Withdrawal })
+	if i < 0 {
+		return nil
+	}
+	t := &p.Open[i]
+	if t.Part == 0 && treasury.Action(r.Action) == treasury.ActPayout {
+		if err := p.identify(t, r); err != nil {
+			return err
+		}
+	}
+	if t.Part > 0 {
+		p.books.Money(t.Pays).Payments.Record(t.Part, r)
+	}
+	switch r.State {
+	case treasury.Recalled.String():
+		p.credit(t.Pays, p.giveBack(&t.Shares, r.Amount))
+	case treasury.Paid.String():
+		if t.concernsClaims() {
+			*p.books.Transfer(p.provider, paidKey(r.Reference)) = *t
+		}
+	default:
+		return nil
+	}
+	p.Open = slices.Delete(p.Open, i, i+1)
+	return nil
+}
+
+// identify assigns a withdrawal again if its id follows from its reference. The admins have then made it, in the same
+// entry, and its first receipt had no reference yet.
+func (p purse) identify(t *Transfer, r *fsm.WithdrawalReceipt) (err error) {
+	for _, payer := range p.Payers {
+		n, part := PaidBy(payer, p.provider, r.Reference)
+		if part > 0 && slices.Contains(n.PaymentIDs(part), r.Withdrawal) {
+			p.giveBack(&t.Shares, r.Amount)
+			t.Pays, t.Part = n, part
+			return p.charge(n, r.Amount, ByOverpayment)
+		}
+	}
+	var cause Cause
+	switch r.Withdrawal {
+	case fsm.DebitID(r.Reference):
+		cause.Kind = ByDebit
+	case fsm.PayoutID(r.Reference):
+		cause.Kind = ByPayout
+	default:
+		return nil
+	}
+	p.giveBack(&t.Shares, r.Amount)
+	t.Shares, err = p.take(r.Amount, cause)
+	return err
+}
+
+func paidKey(reference string) string { return "paid " + normal(reference) }
+
+// returned assigns a deposit that names a transfer. Without a paid transfer of that name it is other money.
+func (p purse) returned(leaf uint64, d ReturnDeposit) {
+	t := p.books.Transfer(p.provider, paidKey(d.Reference))
+	excess := p.giveBack(&t.Shares, d.Amount)
+	if t.Part > 0 {
+		m := p.books.Money(t.Pays)
+		if payment := m.Payments.Return(leaf, d); payment != nil {
+			back := least(payment.Amount, d.Amount)
+			m.addSetOff(Cause{Kind: ByShortfall}, payment.Amount.Sub(back))
+			p.credit(t.Pays, back)
+			excess = d.Amount.Sub(back)
+		}
+	}
+	p.credit(Name{}, excess)
+}
+
+// disputeStep assigns bonds, the money that a dispute releases, and corrections.
+func (p purse) disputeStep(b Books, r *fsm.DisputeReceipt) (err error) {
+	if n, corrects := CorrectedClaim(b, r); corrects {
+		return p.correctionStep(n, r)
+	}
+	own, bond := string(treasury.Provider(p.provider)), "bond "+fsm.NumberKey(r.Market, r.Dispute)
+	for _, l := range r.Legs {
+		switch {
+		case l.From == own && l.To == string(treasury.Bonds):
+			var t Transfer
+			t.Shares, err = p.take(l.Amount, Cause{Kind: ByBond})
+			if t.concernsClaims() {
+				*p.books.Transfer(p.provider, bond) = t
+			}
+		case l.From == own: // a correction that belongs to no claim
+			_, err = p.take(l.Amount, Cause{Kind: ByCorrection})
+		case l.To == own && l.From == string(treasury.Bonds):
+			p.credit(Name{}, p.giveBack(&p.books.Transfer(p.provider, bond).Shares, l.Amount))
+		case l.To == own:
+			p.credit(b.Terms(r.Market, r.Settlement).Name, l.Amount)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p purse) correctionStep(n Name, r *fsm.DisputeReceipt) error {
+	m := p.books.Money(n)
+	if r.Status == fsm.DisputeOpen {
+		m.Correcting = m.Correcting.Add(r.Gross)
+		return nil
+	}
+	m.Correcting = m.Correcting.Sub(r.Gross)
+	if r.Status == fsm.DisputeUpheld {
+		return p.charge(n, r.Gross, ByCorrection)
+	}
+	return nil
+}
