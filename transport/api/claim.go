@@ -1,6 +1,7 @@
 package api
 
 import (
+	"slices"
 	"strconv"
 	"time"
 )
@@ -34,8 +35,9 @@ type Claim struct {
 	Command             string         `json:"command,omitempty" doc:"the next command to run"`
 	Rehearsal           bool           `json:"rehearsal,omitempty" doc:"some of its settlements move no money"`
 	Monthly             bool           `json:"monthly,omitempty" doc:"its oracles have seven days or more to vote, so people verify and pay it as a whole"`
+	Needs               []string       `json:"needs,omitzero" doc:"while it is verified: the oracles without whose vote a row cannot reach its quorum"`
 	Rows                Uint64         `json:"rows" doc:"number of meters"`
-	Returned            Uint64         `json:"returned" doc:"meters whose reading was rejected, and not sent again; their units are in no figure"`
+	Returned            Uint64         `json:"returned" doc:"meters whose reading was rejected or cannot count, and was not sent again; their units are in no figure"`
 	SubmittedAt         int64          `json:"submitted_at,omitempty" doc:"arrival of its first reading, unix ms"`
 	DecidedAt           int64          `json:"decided_at,omitempty" doc:"its last verdict or end of a dispute, unix ms; absent while one is open"`
 	Amounts             ClaimAmounts   `json:"amounts"`
@@ -43,6 +45,7 @@ type Claim struct {
 	Payable             string         `json:"payable" doc:"its part of the provider's balance: released, and neither paid nor set off"`
 	Payments            []ClaimPayment `json:"payments" doc:"without those that came back after they were paid"`
 	Returns             []ClaimPayment `json:"returns,omitempty" doc:"transfers that came back after they were recorded as paid"`
+	Failures            []ClaimFailure `json:"failures,omitempty" doc:"the references under which a payment has failed or was rejected, the oldest of each part first"`
 	SetOffs             []ClaimSetOff  `json:"set_offs,omitempty" doc:"the amount that is set off, by cause"`
 	NextPart            int            `json:"next_part,omitempty" doc:"the part after the highest one whose reference is used; signers accept no other"`
 }
@@ -91,49 +94,93 @@ func (a ClaimAmounts) Lines() []ClaimReason {
 	return Claim{Amounts: a}.Lines()
 }
 
-// Lines returns the amounts of a claim that are not zero, and the paid one, with a title for people as their reason.
-func (c Claim) Lines() (lines []ClaimReason) {
-	add := func(title, amount string) {
-		if amount != "" && amount != "0" {
-			lines = append(lines, ClaimReason{title, ClaimPart{Amount: amount}})
-		}
+// claimLines collects amounts with their titles.
+type claimLines []ClaimReason
+
+// add leaves out an amount of zero.
+func (l *claimLines) add(title, amount string) {
+	if amount != "" && amount != "0" {
+		*l = append(*l, ClaimReason{title, ClaimPart{Amount: amount}})
 	}
+}
+
+// Lines returns the amounts of a claim that are not zero, and the paid one, with a title for people as their reason.
+func (c Claim) Lines() []ClaimReason {
+	var lines claimLines
 	a := c.Amounts
-	add("Claimed", a.Claimed)
-	add("Forfeited", a.Forfeited)
-	add("Accepted", a.Accepted)
-	add("Refunded", a.Refunded)
-	add("Corrected", a.Corrected)
+	lines.add("Claimed", a.Claimed)
+	lines.add("Forfeited", a.Forfeited)
+	lines.add("Accepted", a.Accepted)
+	lines.add("Refunded", a.Refunded)
+	lines.add("Corrected", a.Corrected)
+	lines.add("Released", a.Released)
 	if a.Owed != "" && a.Accepted != "0" {
 		lines = append(lines, ClaimReason{"Owed", ClaimPart{Amount: a.Owed}})
 	}
-	add("Rehearsed, without money", a.Rehearsed)
-	add("Fee", a.Fee)
-	add("Waiting for the payer's money", a.Unfunded)
-	add("Held", a.Held)
-	add("Released", a.Released)
-	add("Payable", c.Payable)
+	return append(lines, c.OwedLines()...)
+}
+
+// OwedLines returns the last of the [Claim.Lines]. Their sum is the owed amount, if the overpaid one is subtracted.
+func (c Claim) OwedLines() []ClaimReason {
+	var lines claimLines
+	a := c.Amounts
+	lines.add("Rehearsed, without money", a.Rehearsed)
+	lines.add("Fee", a.Fee)
+	lines.add("Waiting for the payer's money", a.Unfunded)
+	lines.add("Held", a.Held)
+	lines.add("Payable", c.Payable)
 	if len(c.SetOffs) == 0 {
-		add("Set off", a.SetOff)
+		lines.add("Set off", a.SetOff)
 	}
 	for _, s := range c.SetOffs {
-		add("Set off: "+s.Words(), s.Amount)
+		lines.add("Set off: "+s.Words(), s.Amount)
 	}
-	add("Sent", a.Sent)
+	lines.add("Sent", a.Sent)
 	lines = append(lines, ClaimReason{"Paid", ClaimPart{Amount: a.Paid}})
-	add("Overpaid", a.Overpaid)
+	lines.add("Overpaid", a.Overpaid)
 	return lines
 }
 
 // ClaimPayment is a bank transfer for a claim.
 type ClaimPayment struct {
-	Part       int      `json:"part" doc:"from 1"`
-	Withdrawal string   `json:"withdrawal"`
-	Reference  string   `json:"reference"`
-	Amount     string   `json:"amount"`
-	State      string   `json:"state" doc:"as for withdrawals"`
-	Failed     []string `json:"failed,omitempty" doc:"the references under which it has failed or was rejected, the oldest first"`
-	Returned   string   `json:"returned,omitempty" doc:"only in returns: the amount that came back"`
+	Part       int    `json:"part" doc:"from 1"`
+	Withdrawal string `json:"withdrawal"`
+	Reference  string `json:"reference"`
+	Amount     string `json:"amount"`
+	State      string `json:"state" doc:"as for withdrawals"`
+	Returned   string `json:"returned,omitempty" doc:"only in returns: the amount that came back"`
+}
+
+// ClaimFailure is a reference under which a payment has not arrived.
+type ClaimFailure struct {
+	Part      int    `json:"part"`
+	Reference string `json:"reference"`
+}
+
+// StateOf describes the state of a payment for people, with the references under which it has failed before.
+func (c Claim) StateOf(p ClaimPayment) string {
+	text := p.State
+	switch {
+	case p.Returned != "":
+		text = "came back after it was recorded as paid"
+	case p.State == "sent":
+		text = "not confirmed by the bank yet"
+	case p.State == "recalled" && slices.Contains(c.Failures, ClaimFailure{p.Part, p.Reference}):
+		text = "failed, and recalled"
+	}
+	for _, f := range c.Failures {
+		if f.Part == p.Part && f.Reference != p.Reference {
+			text += "; failed before as " + f.Reference
+		}
+	}
+	return text
+}
+
+// Transfers returns the payments and the returns of a claim, ascending by part.
+func (c Claim) Transfers() []ClaimPayment {
+	all := slices.Concat(c.Payments, c.Returns)
+	slices.SortStableFunc(all, func(a, b ClaimPayment) int { return a.Part - b.Part })
+	return all
 }
 
 // ClaimSetOff is money of a claim that has left the provider's account for another cause than its payment.

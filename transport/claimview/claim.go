@@ -11,7 +11,10 @@ import (
 )
 
 func amountsOf(a *api.ClaimAmounts) []*string {
-	return []*string{&a.Claimed, &a.Open, &a.Struck, &a.Beyond, &a.Accepted, &a.Contested, &a.Refunded, &a.Unfunded, &a.Held, &a.Released, &a.Paid}
+	return []*string{
+		&a.Claimed, &a.Open, &a.Struck, &a.Beyond, &a.Forfeited, &a.Accepted, &a.Contested, &a.Refunded, &a.Corrected, &a.Owed,
+		&a.Rehearsed, &a.Fee, &a.Unfunded, &a.Held, &a.Released, &a.SetOff, &a.Sent, &a.Paid, &a.Overpaid,
+	}
 }
 
 // CheckAmounts returns an error if an amount of a node's answer is no number.
@@ -32,35 +35,88 @@ func AddAmounts(a *api.ClaimAmounts, b api.ClaimAmounts) {
 	}
 }
 
-// Claim returns the figures of a claim from its sums by market, without its stage.
-func Claim(n claim.Name, markets map[string]*claim.Sums, payments []api.ClaimPayment, unitOf func(market string) string) api.Claim {
-	out := api.Claim{Payer: n.Payer, Provider: n.Provider, Month: n.Month.String(), Results: []api.ClaimResults{}, Payments: append([]api.ClaimPayment{}, payments...)}
-	for _, market := range slices.Sorted(maps.Keys(markets)) {
-		s := markets[market]
-		r := Results(market, unitOf(market), s)
-		AddAmounts(&out.Amounts, api.ClaimAmounts{
-			Claimed: r.Claimed.Amount, Open: r.Open.Amount, Struck: r.Struck.Amount, Beyond: r.Beyond.Amount, Accepted: r.Accepted.Amount,
-			Contested: r.Contested.Amount, Refunded: r.Refunded.Amount,
-			Unfunded: minor(s.Part(claim.Unfunded)).String(), Held: minor(s.Part(claim.Held)).String(), Released: minor(s.Part(claim.Released)).String(),
-		})
-		out.Results, out.Rows, out.Returned = append(out.Results, r), out.Rows+api.Uint64(s.Rows), out.Returned+api.Uint64(s.Returned)
-		out.Rehearsal, out.DecidedAt = out.Rehearsal || s.Part(claim.Rehearsed).Units.Sign() > 0, max(out.DecidedAt, s.DecidedAt)
-	}
-	for _, p := range payments {
-		if p.State == "paid" {
-			AddAmounts(&out.Amounts, api.ClaimAmounts{Paid: p.Amount})
+// Claim returns the figures of a claim from its sums by market and its money, without its stage.
+func Claim(n claim.Name, markets map[string]*claim.Sums, m *claim.Money, unitOf func(market string) string) api.Claim {
+	out := decided(n, markets, unitOf)
+	addPayments(&out, n, m.Payments)
+	AddAmounts(&out.Amounts, api.ClaimAmounts{SetOff: m.SetOff().String(), Overpaid: m.Overpaid().String()})
+	out.Payable = m.Payable.String()
+	for _, s := range m.SetOffs {
+		one := api.ClaimSetOff{Cause: s.Kind, Amount: s.Amount.String()}
+		if s.Claim.Payer == n.Payer { // the readers of this claim may not know the other payers
+			one.Claim = s.Claim.String()
 		}
+		out.SetOffs = append(out.SetOffs, one)
 	}
-	out.Payable = Unpaid(decimal.MustSum(out.Amounts.Released), payments).String()
 	return out
 }
 
-// Unpaid subtracts the payments of a claim from its released money.
-func Unpaid(released *big.Int, payments []api.ClaimPayment) *big.Int {
+// Proven is [Claim] for a proof, which lacks the provider's other transfers. Its payable amount is all money that was not
+// paid under the claim, with the set-offs.
+func Proven(n claim.Name, markets map[string]*claim.Sums, payments claim.Payments, unitOf func(market string) string) api.Claim {
+	out := decided(n, markets, unitOf)
+	addPayments(&out, n, payments)
+	a := out.Amounts
+	setPayable(&out, difference(a.Released, a.Corrected, a.Sent, a.Paid))
+	return out
+}
+
+// setPayable sets a claim's payable amount, or its overpaid one for a rest below zero.
+func setPayable(c *api.Claim, rest *big.Int) {
+	c.Payable = rest.String()
+	if rest.Sign() < 0 {
+		c.Payable = "0"
+		c.Amounts.Overpaid = new(big.Int).Neg(rest).String()
+	}
+}
+
+// difference subtracts some amounts from one.
+func difference(from string, less ...string) *big.Int {
+	return new(big.Int).Sub(decimal.MustSum(from), decimal.MustSum(less...))
+}
+
+// decided returns the figures of a claim up to the release.
+func decided(n claim.Name, markets map[string]*claim.Sums, unitOf func(market string) string) api.Claim {
+	out := api.Claim{Payer: n.Payer, Provider: n.Provider, Month: n.Month.String(), Results: []api.ClaimResults{}}
+	for _, market := range slices.Sorted(maps.Keys(markets)) {
+		s := markets[market]
+		r := Results(market, unitOf(market), s)
+		value := func(part string) string { return minor(s.Part(part)).String() }
+		AddAmounts(&out.Amounts, api.ClaimAmounts{
+			Claimed: r.Claimed.Amount, Open: r.Open.Amount, Struck: r.Struck.Amount, Beyond: r.Beyond.Amount,
+			Forfeited: r.Forfeited.Amount, Accepted: r.Accepted.Amount, Contested: r.Contested.Amount,
+			Refunded: r.Refunded.Amount, Corrected: r.Corrected.Amount, Owed: r.Owed.Amount,
+			Rehearsed: value(claim.Rehearsed), Fee: value(claim.Fee), Unfunded: value(claim.Unfunded),
+			Held: value(claim.Held), Released: value(claim.Released),
+		})
+		out.Results = append(out.Results, r)
+		out.Rows += api.Uint64(s.Rows)
+		out.Returned += api.Uint64(s.Returned)
+		out.Rehearsal = out.Rehearsal || s.Part(claim.Rehearsed).Units.Sign() > 0
+		out.DecidedAt = max(out.DecidedAt, s.DecidedAt)
+	}
+	return out
+}
+
+func addPayments(c *api.Claim, n claim.Name, payments claim.Payments) {
+	c.Payments = []api.ClaimPayment{}
 	for _, p := range payments {
-		if p.State != "recalled" {
-			released.Sub(released, decimal.MustSum(p.Amount))
+		one := api.ClaimPayment{
+			Part: p.Part, Withdrawal: p.Withdrawal.String(), Reference: p.Reference, Amount: p.Amount.String(), State: p.State,
+		}
+		if one.Reference == "" { // a proof may end with the payment's first receipt
+			one.Reference = n.Reference(p.Part)
+		}
+		for _, reference := range p.Failed {
+			c.Failures = append(c.Failures, api.ClaimFailure{Part: p.Part, Reference: reference})
+		}
+		if p.IsReturned() {
+			one.Returned = p.Returned.String()
+			c.Returns = append(c.Returns, one)
+		} else {
+			c.Payments = append(c.Payments, one)
 		}
 	}
-	return released
+	sent, paid := payments.Sums()
+	AddAmounts(&c.Amounts, api.ClaimAmounts{Sent: sent.String(), Paid: paid.String()})
 }

@@ -33,8 +33,8 @@ func Part(m *claim.Measure) api.ClaimPart {
 	return api.ClaimPart{Units: units(&m.Units), Amount: minor(m).String()}
 }
 
-// partOrZero writes a measure that is never absent.
-func partOrZero(m *claim.Measure) api.ClaimPart {
+// PartOrZero writes a measure that is never absent.
+func PartOrZero(m *claim.Measure) api.ClaimPart {
 	return cmp.Or(Part(m), api.ClaimPart{Units: "0", Amount: "0"})
 }
 
@@ -75,7 +75,7 @@ func Results(market, unit string, s *claim.Sums) api.ClaimResults {
 		Cut: part(claim.Cut), Forfeited: part(claim.Forfeited), Added: part(claim.Added),
 		Repriced: amount(minor(s.Part(claim.Repriced))),
 		Accepted: part(claim.Accepted), Contested: part(claim.Contested), Restored: part(claim.Restored),
-		Refunded: part(claim.Refunded), Corrected: part(claim.Corrected), Owed: partOrZero(s.Owed()),
+		Refunded: part(claim.Refunded), Corrected: part(claim.Corrected), Owed: PartOrZero(s.Owed()),
 	}
 
 	var struck, beyond, claimed total
@@ -95,7 +95,7 @@ func Results(market, unit string, s *claim.Sums) api.ClaimResults {
 	claimed.add(ofAgreement...)
 	claimed.add(s.Part(claim.Open), s.Part(claim.Accepted))
 	claimed.exact.Add(s.Part(claim.Fractions))
-	out.Claimed = partOrZero(&claimed.exact)
+	out.Claimed = PartOrZero(&claimed.exact)
 	out.Fractions = amount(new(big.Int).Sub(minor(&claimed.exact), &claimed.shown))
 	return out
 }

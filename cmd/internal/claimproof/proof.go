@@ -16,9 +16,11 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/claimview"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
 // Format is the value of the member "format" in the file.
@@ -37,6 +39,8 @@ type File struct {
 	Commands []api.SignedCommand   `json:"commands"`
 	Readings []receipt.ReadingText `json:"readings"`
 	Samples  []*claim.Sample       `json:"samples"`
+	// More has the receipts that the verifier of v1.1.1 would refuse or misread. That one ignores the member.
+	More []api.Bundle `json:"more,omitempty"`
 }
 
 // Is reports whether a file begins like the proof of a claim, also after another program has indented it.
@@ -78,7 +82,7 @@ type checker struct {
 	name     claim.Name
 	newest   *fsm.ThresholdReceipt // version of the agreement so far
 	linked   []receipt.Proven
-	payments []api.ClaimPayment
+	payments claim.Payments
 }
 
 // Verify checks all parts of a proof, and that they belong together. The error is about the first contradiction.
@@ -95,7 +99,7 @@ func Verify(v *receipt.Verifier, file []byte) (Report, error) {
 		return Report{}, err
 	}
 	c := checker{name: name}
-	if err := c.addBundles(v, f.Bundles); err != nil {
+	if err := c.addBundles(v, f); err != nil {
 		return Report{}, err
 	}
 	if c.walked, err = (receipt.Walk{Commands: f.Commands, Readings: f.Readings}).Follow(c.linked); err != nil {
@@ -107,30 +111,77 @@ func Verify(v *receipt.Verifier, file []byte) (Report, error) {
 			f.Units[m.Market] = m.Unit
 		}
 	}
-	c.Claim = claimview.Claim(name, c.books.Markets(name), c.payments, func(market string) string { return cmp.Or(f.Units[market], "units") })
-	if short, is := strings.CutPrefix(c.Claim.Payable, "-"); is {
-		c.Unexplained = short
-	}
+	c.Claim = claimview.Proven(name, c.books.Markets(name), c.payments, func(market string) string { return cmp.Or(f.Units[market], "units") })
+	c.Unexplained = unexplained(c.Claim.Amounts)
 	err = c.addSamples(g, f.Samples)
 	return c.Report, err
 }
 
-func (c *checker) addBundles(v *receipt.Verifier, bundles []api.Bundle) error {
-	next := uint64(0)
-	for _, b := range bundles {
-		list, err := v.VerifyBundle(b)
-		if err != nil {
-			return err
+// unexplained returns the part of the payments that the releases do not cover, or "".
+func unexplained(a api.ClaimAmounts) string {
+	short := decimal.MustSum(a.Sent, a.Paid)
+	if short.Sub(short, decimal.MustSum(a.Released)).Sign() <= 0 {
+		return ""
+	}
+	return short.String()
+}
+
+// addBundles adds the receipts of both members, in the order of their leaves.
+func (c *checker) addBundles(v *receipt.Verifier, f File) error {
+	list, err := verifyAll(v, f.Bundles)
+	if err != nil {
+		return err
+	}
+	more, err := verifyAll(v, f.More)
+	if err != nil {
+		return err
+	}
+	for next := uint64(0); len(list)+len(more) > 0; {
+		from, add := &list, c.add
+		if len(list) == 0 || len(more) > 0 && more[0].Leaf < list[0].Leaf {
+			from, add = &more, c.addMore
 		}
-		for _, p := range list {
-			if p.Leaf < next || !c.add(p) {
-				return fmt.Errorf("the receipt in leaf %d is there twice, or does not belong to claim %s", p.Leaf, c.name)
-			}
-			next = p.Leaf + 1
+		p := (*from)[0]
+		*from = (*from)[1:]
+		if p.Leaf < next || !add(p) {
+			return fmt.Errorf("the receipt in leaf %d is there twice, or does not belong to claim %s", p.Leaf, c.name)
 		}
+		next = p.Leaf + 1
 	}
 	return nil
 }
+
+func verifyAll(v *receipt.Verifier, bundles []api.Bundle) (all []receipt.Proven, err error) {
+	for _, b := range bundles {
+		list, err := v.VerifyBundle(b)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, list...)
+	}
+	return all, nil
+}
+
+// addMore is add for the further receipts: transfers that came back, and the history of units that waited above a
+// ceiling. They are no part of the walk, so none may be a settlement of the claim itself.
+func (c *checker) addMore(p receipt.Proven) bool {
+	switch b := p.Body.(type) {
+	case *fsm.WithdrawalReceipt:
+		return c.addPayment(b)
+	case *fsm.ThresholdReceipt:
+		if d, returns := claim.ReturnIn(b); returns {
+			return d.Account == c.account() && c.payments.Return(p.Leaf, d) != nil
+		}
+	case *fsm.SettlementReceipt:
+		if b.Payer != c.name.Payer || b.Provider != c.name.Provider || claim.MonthOf(b.ToMeasuredAt) == c.name.Month {
+			return false
+		}
+	}
+	claim.Add(&c.books, p.Leaf, p.Body)
+	return true
+}
+
+func (c *checker) account() string { return string(treasury.Provider(c.name.Provider)) }
 
 // add reports whether a receipt can belong to the claim. The walk checks the links of releases and disputes.
 func (c *checker) add(p receipt.Proven) bool {
@@ -163,10 +214,8 @@ func (c *checker) add(p receipt.Proven) bool {
 
 func (c *checker) addPayment(b *fsm.WithdrawalReceipt) bool {
 	for part := 1; part <= claim.MaxParts; part++ {
-		if slices.Contains(c.name.PaymentIDs(part), b.Withdrawal) && b.Account == "provider/"+c.name.Provider {
-			c.payments = append(slices.DeleteFunc(c.payments, func(p api.ClaimPayment) bool { return p.Part == part }), api.ClaimPayment{
-				Part: part, Withdrawal: b.Withdrawal.String(), Reference: cmp.Or(b.Reference, c.name.Reference(part)), Amount: b.Amount.String(), State: b.State,
-			})
+		if slices.Contains(c.name.PaymentIDs(part), b.Withdrawal) && b.Account == c.account() {
+			c.payments.Record(part, b)
 			return true
 		}
 	}

@@ -15,11 +15,28 @@ const limits = `This does not prove:
   - that the claim has no further rows, that no money went another way, or that nothing happened after this file was made.
 `
 
+// Summary returns a clause with the main amounts.
+func (r Report) Summary(money phrase.Money) string {
+	a := r.Claim.Amounts
+	parts := []string{money.Amount(a.Accepted) + " accepted"}
+	if a.Corrected != "0" {
+		parts = append(parts, money.Amount(a.Corrected)+" corrected")
+	}
+	if a.Owed != a.Accepted {
+		parts = append(parts, money.Amount(a.Owed)+" owed")
+	}
+	parts = append(parts, money.Amount(a.Paid)+" paid")
+	if n := len(r.Claim.Returns); n > 0 {
+		parts = append(parts, phrase.Count(uint64(n), "transfer")+" came back")
+	}
+	return strings.Join(parts, ", ")
+}
+
 // Words describes a verified proof.
 func (r Report) Words(d words.Describer, money phrase.Money) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "Claim %s: %s, %s accepted, %s paid.\n\n%s\n", r.Claim.Name(), phrase.Count(uint64(r.Claim.Rows), "meter"),
-		money.Amount(r.Claim.Amounts.Accepted), money.Amount(r.Claim.Amounts.Paid), words.ClaimTable(money, r.Claim))
+	fmt.Fprintf(&b, "Claim %s: %s, %s.\n\n", r.Claim.Name(), phrase.Count(uint64(r.Claim.Rows), "meter"), r.Summary(money))
+	fmt.Fprintf(&b, "%s\n", words.ProvenClaimTable(money, r.Claim))
 	if r.agreement != nil {
 		fmt.Fprintf(&b, "Agreement: version %s, signed by %s.\n", r.agreement.Fact("version"), phrase.List(r.agreement.Signers, "and"))
 	}

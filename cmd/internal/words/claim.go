@@ -1,7 +1,6 @@
 package words
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 
@@ -12,6 +11,21 @@ import (
 
 // ClaimTable writes the results of a claim by market, and where its money is.
 func ClaimTable(money phrase.Money, c api.Claim) string {
+	return claimTable(money, c, c.Lines())
+}
+
+// ProvenClaimTable is [ClaimTable] for a proof, which cannot tell payable money from money that was set off.
+func ProvenClaimTable(money phrase.Money, c api.Claim) string {
+	unpaid := api.ClaimReason{Reason: "Not paid under this claim", ClaimPart: api.ClaimPart{Amount: c.Payable}}
+	c.Payable = ""
+	lines := c.Lines()
+	if unpaid.Amount != "0" {
+		lines = append(lines, unpaid)
+	}
+	return claimTable(money, c, lines)
+}
+
+func claimTable(money phrase.Money, c api.Claim, amounts []api.ClaimReason) string {
 	var rows [][]string
 	for _, r := range c.Results {
 		rows = append(rows, []string{r.Market, "", ""})
@@ -20,13 +34,16 @@ func ClaimTable(money phrase.Money, c api.Claim) string {
 		}
 	}
 	rows = append(rows, []string{"In all", "", ""})
-	for _, line := range c.Amounts.Lines() {
+	for _, line := range amounts {
 		rows = append(rows, []string{"  " + line.Reason, "", money.Amount(line.Amount)})
 	}
 	var b strings.Builder
 	b.WriteString(Columns(rows, 1, 2))
-	for _, p := range c.Payments {
-		fmt.Fprintf(&b, "Bank reference %s: %s, %s.\n", p.Reference, money.Amount(p.Amount), cmp.Or(map[string]string{"sent": "not confirmed by the bank yet"}[p.State], p.State))
+	for _, p := range c.Transfers() {
+		fmt.Fprintf(&b, "Bank reference %s: %s, %s.\n", p.Reference, money.Amount(p.Amount), c.StateOf(p))
+		if p.Returned != "" && p.Returned != p.Amount {
+			fmt.Fprintf(&b, "  The amount that came back is %s.\n", money.Amount(p.Returned))
+		}
 	}
 	if c.Rehearsal {
 		b.WriteString("Settlements in a rehearsal move no money.\n")

@@ -5,14 +5,12 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"math/big"
 	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cluster"
 	"github.com/tallyvault/tallyvault/cluster/statements"
 	"github.com/tallyvault/tallyvault/internal/claim"
-	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/claimview"
@@ -51,60 +49,83 @@ func (in *ClaimInput) name(s State, r rights.Reader) (claim.Name, error) {
 // gathered is a claim before it is described.
 type gathered struct {
 	markets map[string]*claim.Sums
-	open    []waiting.ClaimReading
-	later   *big.Int // unpaid money of its provider's later claims
+	open    []waiting.ClaimReading // ascending by meter
+	money   *claim.Money
 }
 
-// gatherClaims reads the claims of some agreements, in one month unless that is 0.
-func gatherClaims(ctx context.Context, s State, pairs map[string]oracle.Agreement, month claim.Month) (all map[claim.Name]*gathered, facts api.Facts, err error) {
+// gathering reads the claims of some agreements from one state of the index.
+type gathering struct {
+	index *statements.Reader
+	all   map[claim.Name]*gathered
+	rows  int // read so far
+}
+
+func (g *gathering) sums(n claim.Name, market string) *claim.Sums {
+	if g.all[n] == nil {
+		g.all[n] = &gathered{markets: map[string]*claim.Sums{}}
+	}
+	if g.all[n].markets[market] == nil {
+		g.all[n].markets[market] = &claim.Sums{}
+	}
+	return g.all[n].markets[market]
+}
+
+// addClosed adds the sums of the readings that have closed.
+func (g *gathering) addClosed(a oracle.Agreement, selects func(claim.Name) bool) error {
+	n := claim.Name{Payer: a.Payer, Provider: a.Provider}
+	return g.index.Claims(n.Pair(), func(month claim.Month, market string, closed *claim.Sums) {
+		g.rows++
+		n.Month = month
+		if selects(n) {
+			*g.sums(n, market) = *closed
+		}
+	})
+}
+
+// addOpen adds the open readings of a claim's meters.
+func (g *gathering) addOpen(n claim.Name, meters map[string][]waiting.ClaimReading) error {
+	for _, meter := range slices.Sorted(maps.Keys(meters)) {
+		row, readings, err := sumsOfRow(g.index, n, meter, meters[meter])
+		if err != nil {
+			return err
+		}
+		if len(readings) == 0 {
+			continue
+		}
+		total := g.sums(n, readings[0].Market)
+		total.Part(claim.Open).Add(row.Part(claim.Open))
+		total.Part(claim.OpenStated).Add(row.Part(claim.OpenStated))
+		total.Rows += 1 - row.Rows
+		total.Returned -= row.Returned
+		if readings[0].Returned != "" {
+			total.Returned++
+		}
+		g.all[n].open = append(g.all[n].open, readings...)
+	}
+	return nil
+}
+
+// gatherClaims reads the selected claims of some agreements, with their open readings.
+func gatherClaims(s State, index *statements.Reader, pairs map[string]oracle.Agreement, month claim.Month) (_ map[claim.Name]*gathered, err error) {
 	selects := func(n claim.Name) bool { return pairs[n.Pair()].Version > 0 && cmp.Or(month, n.Month) == n.Month }
-	open, related, released := openRows(s, selects), pairsOfProviders(s, pairs), map[claim.Name][]string{}
-	sums := func(n claim.Name, market string) *claim.Sums {
-		all[n] = cmp.Or(all[n], &gathered{markets: map[string]*claim.Sums{}, later: new(big.Int)})
-		all[n].markets[market] = cmp.Or(all[n].markets[market], &claim.Sums{})
-		return all[n].markets[market]
+	g := gathering{index: index, all: map[claim.Name]*gathered{}}
+	for _, a := range pairs {
+		if err := g.addClosed(a, selects); err != nil {
+			return nil, err
+		}
 	}
-	facts, err = readStatements(ctx, s, func(index *statements.Reader) (err error) {
-		all = map[claim.Name]*gathered{}
-		clear(released)
-		for _, pair := range related {
-			err = errors.Join(err, index.Claims(pair.Pair(), func(month claim.Month, market string, closed *claim.Sums) {
-				n := claim.Name{Payer: pair.Payer, Provider: pair.Provider, Month: month}
-				if released[n] = append(released[n], claimview.Part(closed.Part(claim.Released)).Amount); selects(n) {
-					*sums(n, market) = *closed
-				}
-			}))
+	for n, meters := range openRows(s, selects) {
+		if err := g.addOpen(n, meters); err != nil {
+			return nil, err
 		}
-		for n, meters := range open {
-			for meter, readings := range meters {
-				row, readings, failed := sumsOfRow(index, n, meter, readings)
-				if err = cmp.Or(err, failed); len(readings) > 0 {
-					total := sums(n, readings[0].Market)
-					total.Part(claim.Open).Add(row.Part(claim.Open))
-					total.Rows, total.Returned, all[n].open = total.Rows+1-row.Rows, total.Returned-row.Returned, append(all[n].open, readings...)
-				}
-			}
-		}
-		return err
-	})
-	s.OweRows(len(released) + RowsPerText*len(all))
-	addLater(s, all, released)
-	return all, facts, err
-}
-
-// pairsOfProviders returns all agreements of the providers in some, as names without a month.
-func pairsOfProviders(s State, some map[string]oracle.Agreement) (all []claim.Name) {
-	providers := map[string]bool{}
-	for _, a := range some {
-		providers[a.Provider] = true
 	}
-	s.Oracle().Agreements("", "", func(a oracle.Agreement) bool {
-		if providers[a.Provider] {
-			all = append(all, claim.Name{Payer: a.Payer, Provider: a.Provider})
+	for n, one := range g.all {
+		if one.money, err = index.ClaimMoney(n); err != nil {
+			return nil, err
 		}
-		return true
-	})
-	return all
+	}
+	s.OweRows(g.rows + RowsPerText*len(g.all))
+	return g.all, nil
 }
 
 // newestFirst orders claims by month, and then by name.
@@ -112,27 +133,17 @@ func newestFirst(a, b claim.Name) int {
 	return cmp.Or(cmp.Compare(b.Month, a.Month), strings.Compare(a.Pair(), b.Pair()))
 }
 
-// addLater tells each claim how much of its provider's balance belongs to later ones, given the amounts that all have released.
-func addLater(s State, all map[claim.Name]*gathered, released map[claim.Name][]string) {
-	unpaid, left := map[string]string{}, len(all)
-	for _, n := range slices.SortedFunc(maps.Keys(released), newestFirst) {
-		if g := all[n]; g != nil {
-			g.later, left = decimal.MustSum(unpaid[n.Provider]), left-1
-		}
-		if left == 0 {
-			return
-		}
-		if due := claimview.Unpaid(decimal.MustSum(released[n]...), waiting.ClaimPayments(s.View, n)); due.Sign() > 0 {
-			unpaid[n.Provider] = decimal.MustSum(unpaid[n.Provider], due.String()).String()
-		}
-	}
+// figures returns a claim without its stage.
+func (g *gathered) figures(s State, n claim.Name) api.Claim {
+	return claimview.Claim(n, g.markets, g.money, func(market string) string { return UnitOf(s, market) })
 }
 
-func (g *gathered) describe(s State, n claim.Name) api.Claim {
-	out := claimview.Claim(n, g.markets, waiting.ClaimPayments(s.View, n), func(market string) string { return UnitOf(s, market) })
-	out.PayerDisplayName, out.ProviderDisplayName = s.DisplayName(n.Payer), s.DisplayName(n.Provider)
-	waiting.ClaimStage(s.View, &out, g.markets, g.open, g.later)
-	return out
+// describe adds the names, the stage and the time of submission to the figures.
+func (g *gathered) describe(s State, c *api.Claim) (err error) {
+	c.PayerDisplayName, c.ProviderDisplayName = s.DisplayName(c.Payer), s.DisplayName(c.Provider)
+	waiting.ClaimStage(s.View, c, g.markets, g.open, g.money)
+	c.SubmittedAt, err = g.submittedAt(s)
+	return err
 }
 
 // submittedAt returns when the first reading of a claim arrived.
@@ -156,17 +167,8 @@ func (g *gathered) submittedAt(s State) (at int64, err error) {
 	return at, nil
 }
 
-func Claims(ctx context.Context, s State, r rights.Reader, in *claimsInput) (out api.ClaimList, err error) {
-	var month claim.Month
-	var after claim.Name
-	if in.Month != "" {
-		if month, err = claim.ParseMonth(in.Month); err != nil {
-			return out, Malformed("month", err)
-		}
-	}
-	if after, err = claim.ParseName(in.After); err != nil && in.After != "" {
-		return out, Malformed("after", err)
-	}
+// pairs returns the agreements that the filter selects and the reader may read.
+func (in *claimsInput) pairs(s State, r rights.Reader) map[string]oracle.Agreement {
 	pairs := map[string]oracle.Agreement{}
 	s.Oracle().Agreements("", "", func(a oracle.Agreement) bool {
 		if cmp.Or(in.Payer, a.Payer) == a.Payer && cmp.Or(in.Provider, a.Provider) == a.Provider && r.ReadsAgreement(s.View, a) {
@@ -174,24 +176,65 @@ func Claims(ctx context.Context, s State, r rights.Reader, in *claimsInput) (out
 		}
 		return true
 	})
+	return pairs
+}
+
+// bounds returns the month of the filter and the last claim of the page before. Both can be zero.
+func (in *claimsInput) bounds() (month claim.Month, after claim.Name, err error) {
+	if in.Month != "" {
+		if month, err = claim.ParseMonth(in.Month); err != nil {
+			return 0, after, Malformed("month", err)
+		}
+	}
+	if in.After != "" {
+		if after, err = claim.ParseName(in.After); err != nil {
+			return 0, after, Malformed("after", err)
+		}
+	}
+	return month, after, nil
+}
+
+func Claims(ctx context.Context, s State, r rights.Reader, in *claimsInput) (out api.ClaimList, err error) {
+	month, after, err := in.bounds()
+	if err != nil {
+		return out, err
+	}
+	pairs := in.pairs(s, r)
 	p := listOf(s, &out.Page, &out.Claims, in.Limit)
-	if out.Months = []api.ClaimMonth{}; len(pairs) == 0 {
+	out.Months = []api.ClaimMonth{}
+	if len(pairs) == 0 {
 		return out, nil
 	}
-	all, facts, err := gatherClaims(ctx, s, pairs, month)
-	out.Facts = facts
-	for _, n := range slices.SortedFunc(maps.Keys(all), newestFirst) {
-		c := all[n].describe(s, n)
-		if last := len(out.Months) - 1; last < 0 || out.Months[last].Month != c.Month {
-			out.Months = append(out.Months, api.ClaimMonth{Month: c.Month})
+	var all map[claim.Name]*gathered
+	out.Facts, err = readStatements(ctx, s, func(index *statements.Reader) (err error) {
+		all, err = gatherClaims(s, index, pairs, month)
+		if err == nil && in.After == "" {
+			out.Accounts, err = claimAccounts(s, r, index, pairs)
 		}
-		claimview.AddAmounts(&out.Months[len(out.Months)-1].Amounts, c.Amounts)
-		if err == nil && (in.After == "" || newestFirst(after, n) < 0) && p.take(n.String()) {
-			c.SubmittedAt, err = all[n].submittedAt(s)
+		return err
+	})
+	if err != nil {
+		return out, err
+	}
+	for _, n := range slices.SortedFunc(maps.Keys(all), newestFirst) {
+		c := all[n].figures(s, n)
+		addToMonth(&out, c)
+		if (in.After == "" || newestFirst(after, n) < 0) && p.take(n.String()) {
+			if err := all[n].describe(s, &c); err != nil {
+				return out, err
+			}
 			out.Claims = append(out.Claims, c)
 		}
 	}
-	return out, err
+	return out, nil
+}
+
+// addToMonth adds a claim to the sums of its month. The claims of a month must follow each other.
+func addToMonth(list *api.ClaimList, c api.Claim) {
+	if last := len(list.Months) - 1; last < 0 || list.Months[last].Month != c.Month {
+		list.Months = append(list.Months, api.ClaimMonth{Month: c.Month})
+	}
+	claimview.AddAmounts(&list.Months[len(list.Months)-1].Amounts, c.Amounts)
 }
 
 func Claim(ctx context.Context, s State, r rights.Reader, in *ClaimInput) (api.OneClaim, error) {

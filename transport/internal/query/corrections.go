@@ -122,23 +122,3 @@ func correctionOf(p treasury.LostPayout) *api.Correction {
 		Settlement: api.Uint64(c.Settlement), Dispute: api.Uint64(c.Dispute), Units: api.Uint64(c.Units),
 	}
 }
-
-// bundleOf returns the receipts at some leaves with their proof.
-func bundleOf(ctx context.Context, s State, leaves []uint64) (api.Bundle, error) {
-	out := api.Bundle{Leaves: []api.BundleLeaf{}, Hashes: []string{}}
-	if len(leaves) == 0 {
-		return out, nil
-	}
-	proven, err := s.Node.Bundle(ctx, leaves)
-	if err != nil {
-		return out, err
-	}
-	out.Anchor = string(proven.Anchor)
-	for _, hash := range proven.Hashes {
-		out.Hashes = append(out.Hashes, hash.String())
-	}
-	for i, text := range proven.Leaves {
-		out.Leaves = append(out.Leaves, api.BundleLeaf{Leaf: api.Uint64(leaves[i]), Text: string(text)})
-	}
-	return out, nil
-}

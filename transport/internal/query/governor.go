@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cluster/governor"
+	"github.com/tallyvault/tallyvault/cluster/statements"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/oracle"
@@ -71,14 +72,11 @@ func monthlyClaims(ctx context.Context, s State, r rights.Reader, monthly map[st
 	if len(monthly) == 0 {
 		return nil, nil
 	}
-	pairs := map[string]oracle.Agreement{}
-	s.Oracle().Agreements("", "", func(a oracle.Agreement) bool {
-		if r.ReadsAgreement(s.View, a) {
-			pairs[a.Payer+"/"+a.Provider] = a
-		}
-		return true
+	var all map[claim.Name]*gathered
+	_, err = readStatements(ctx, s, func(index *statements.Reader) (err error) {
+		all, err = gatherClaims(s, index, new(claimsInput).pairs(s, r), 0)
+		return err
 	})
-	all, _, err := gatherClaims(ctx, s, pairs, 0)
 	for _, n := range slices.SortedFunc(maps.Keys(all), newestFirst) {
 		for _, market := range slices.Sorted(maps.Keys(all[n].markets)) {
 			if sums := all[n].markets[market]; monthly[market] {

@@ -61,7 +61,7 @@ func writeProof(r *run) error {
 	switch {
 	case err != nil:
 		return shell.WithAdvice(fmt.Errorf("the evidence does not verify: %w", err), "Download it from another node with --api URL, and report this one to its operator.")
-	case len(report.Claim.Payments) < len(c.Payments):
+	case len(report.Claim.Transfers()) < len(c.Transfers()):
 		return shell.WithAdvice(fmt.Errorf("your key may not read the bank transfers of %s", c.Provider), "Use the key of an admin, an auditor or the provider.")
 	}
 	policy, err := r.node.Policy(ctx)
@@ -83,8 +83,8 @@ func writeProof(r *run) error {
 	if err := cmp.Or(smallfile.Replace(name+".json", bytes.NewReader(file), 0o644), smallfile.Replace(name+".html", bytes.NewReader(page), 0o644)); err != nil {
 		return err
 	}
-	r.say("Wrote %s.html and %[1]s.json: %s accepted, %s paid.\nAnybody can check them: tallyvault receipt verify %s --genesis genesis.json\n",
-		name, r.money.Amount(report.Claim.Amounts.Accepted), r.money.Amount(report.Claim.Amounts.Paid), phrase.Quote(name+".json"))
+	r.say("Wrote %s.html and %[1]s.json: %s.\nAnybody can check them: tallyvault receipt verify %s --genesis genesis.json\n",
+		name, report.Summary(r.money), phrase.Quote(name+".json"))
 	if c.Stage != api.ClaimPaid && c.Stage != api.ClaimClosed {
 		r.say("warning: the claim is not complete, so write the proof again later. %s\n", c.Sentence)
 	}
@@ -114,12 +114,18 @@ func (r *run) evidence(c api.Claim) (_ []byte, err error) {
 	}
 	bar, seen, receipts := shell.NewProgressOf(r.c, "receipts"), map[string]bool{}, uint64(0)
 	defer bar.End()
-	for query := (url.Values{}); ; {
+	for query := (url.Values{"more": {"true"}}); ; {
 		page, err := read(r, routeOf(api.GetClaimEvidence, nameOf(c)), query)
 		if err != nil {
 			return nil, fmt.Errorf("requesting the receipts of %s: %w", c.Name(), err)
 		}
-		f.Bundles, receipts = append(f.Bundles, page.Bundle), receipts+uint64(len(page.Bundle.Leaves))
+		if len(page.Bundle.Leaves) > 0 {
+			f.Bundles = append(f.Bundles, page.Bundle)
+		}
+		if page.More != nil {
+			f.More = append(f.More, *page.More)
+		}
+		receipts += uint64(len(page.Bundle.Leaves))
 		bar.Show(receipts, max(receipts, 2*uint64(c.Rows)))
 		for _, signed := range page.Commands {
 			if !seen[signed.Signed.Payload] {
