@@ -1,0 +1,251 @@
+package claim
+
+import (
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/fund"
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/claimview"
+)
+
+func listCommand() *cli.Command {
+	return &cli.Command{
+		Name: "list", Usage: "list the results by month of delivery, for each company and in all",
+		Description: `Statements and exports show money in the month in which it moved. This list shows it in the month
+of the delivery. OWED is the accepted amount, less refunds and corrections. DAYS is the time from
+the claim to its last decision.
+
+With --from or --until, the list ends with the totals of that period: the net units of each market,
+and the money. --json then prints an object with the members claims and totals.
+
+   tallyvault claim list
+   tallyvault claim list --from 2026-10 --until 2026-12
+   tallyvault claim list --month 2026-11 --out results.xlsx`,
+		Flags: shell.ReadFlags(monthFlag(),
+			&cli.StringFlag{Name: "from", Usage: "first `MONTH` of a period, such as 2026-10"},
+			&cli.StringFlag{Name: "until", Usage: "last `MONTH` of a period, which is included"},
+			&cli.StringFlag{Name: "payer", Usage: "only claims to this `PAYER`"},
+			&cli.StringFlag{Name: "provider", Usage: "only claims of this `PROVIDER`"},
+			shell.OutFlag("a sheet, xlsx or CSV, with the units and reasons,")),
+		Before: shell.NeedsAnd(checkPeriod),
+		Action: connected(list),
+	}
+}
+
+// A period is the months that the flags select. Their texts sort like the months, and either can be "".
+type period struct {
+	From  string `json:"from,omitempty"`
+	Until string `json:"until,omitempty"`
+}
+
+func periodOf(c *cli.Context) period { return period{c.String("from"), c.String("until")} }
+
+func (p period) has(month string) bool {
+	return month >= p.From && (p.Until == "" || month <= p.Until)
+}
+
+func (p period) String() string {
+	switch {
+	case p.Until == "":
+		return "from " + p.From
+	case p.From == "":
+		return "until " + p.Until
+	}
+	return "from " + p.From + " until " + p.Until
+}
+
+func checkPeriod(c *cli.Context) error {
+	for _, flag := range []string{"from", "until"} {
+		if !c.IsSet(flag) {
+			continue
+		}
+		if _, err := claim.ParseMonth(c.String(flag)); err != nil {
+			return shell.Usage("--%s: %v", flag, err)
+		}
+		if c.IsSet("month") {
+			return shell.Usage("give --month or --%s, but not both", flag)
+		}
+	}
+	if p := periodOf(c); !p.has(p.From) {
+		return shell.Usage("--from %s is after --until %s", p.From, p.Until)
+	}
+	return checkMonth(c)
+}
+
+// listing is the JSON output for a period.
+type listing struct {
+	period
+	Claims []api.Claim `json:"claims"`
+	Totals fund.Totals `json:"totals"`
+}
+
+func list(r *run) error {
+	l, err := r.listing()
+	if err != nil {
+		return err
+	}
+	var output any = l
+	if l.period == (period{}) {
+		output = l.Claims
+	}
+	switch {
+	case r.c.IsSet("out"):
+		return r.write(r.results(l))
+	case len(l.Claims) == 0:
+		return shell.Print(r.c, output, "There is no claim that your key may read.\n")
+	}
+	text := r.overview(l.Claims) + "Amounts are in " + r.money.Symbol + ".\n"
+	if l.period != (period{}) {
+		text += "\n" + r.totals(l)
+	}
+	return shell.Print(r.c, output, text)
+}
+
+// listing reads the claims that the flags select.
+func (r *run) listing() (l listing, err error) {
+	query := url.Values{}
+	for _, filter := range []string{"month", "payer", "provider"} {
+		if r.c.IsSet(filter) {
+			query.Set(filter, r.c.String(filter))
+		}
+	}
+	answers, err := readAll(r, api.GetClaims, query)
+	if err != nil {
+		return l, err
+	}
+	l = listing{period: periodOf(r.c), Claims: []api.Claim{}}
+	for _, answer := range answers {
+		c, err := claimview.Complete(answer)
+		if err != nil {
+			return l, err
+		}
+		if l.has(c.Month) {
+			l.Claims = append(l.Claims, c)
+		}
+	}
+	l.Totals, err = fund.AddUp(l.Claims)
+	return l, err
+}
+
+// overview writes a line for each claim, and the sums of each month and of all.
+func (r *run) overview(claims []api.Claim) string {
+	rows := [][]string{{
+		"CLAIM", "CLAIMED", "STRUCK", "BEYOND", "CONTESTED", "ACCEPTED", "REFUNDED", "CORRECTED", "OWED", "HELD", "PAID", "DAYS", "STAGE",
+	}}
+	add := func(name string, a api.ClaimAmounts, days, stage string) {
+		claimview.AddAmounts(&a, api.ClaimAmounts{}) // an older node leaves some out
+		amounts := []string{a.Claimed, a.Struck, a.Beyond, a.Contested, a.Accepted, a.Refunded, a.Corrected, a.Owed, a.Held, a.Paid}
+		rows = append(rows, slices.Concat([]string{name}, words.Each(amounts, r.money.Number), []string{days, stage}))
+	}
+	var all api.ClaimAmounts
+	months := words.GroupBy(claims, func(c api.Claim) string { return c.Month })
+	for _, month := range months {
+		var sum api.ClaimAmounts
+		for _, c := range month {
+			add(c.Name(), c.Amounts, c.Days(), stageOf(c))
+			claimview.AddAmounts(&sum, c.Amounts)
+		}
+		claimview.AddAmounts(&all, sum)
+		if len(month) > 1 {
+			add("  all of "+month[0].Month, sum, "", "")
+		}
+	}
+	if len(months) > 1 {
+		add("  all months", all, "", "")
+	}
+	if all.Corrected == "0" { // most funds never need the column
+		dropColumn(rows, "CORRECTED")
+	}
+	var numbers []int
+	for column := 1; column < len(rows[0])-1; column++ {
+		numbers = append(numbers, column)
+	}
+	return words.Columns(rows, numbers...)
+}
+
+func dropColumn(rows [][]string, title string) {
+	column := slices.Index(rows[0], title)
+	for i := range rows {
+		rows[i] = slices.Delete(rows[i], column, column+1)
+	}
+}
+
+// totals writes the net units and the money of a period.
+func (r *run) totals(l listing) string {
+	var rows [][]string
+	for _, net := range l.Totals.Net {
+		rows = append(rows, []string{"  " + net.Market + ", net", unit.ForPeople(net.Units, net.Unit), r.money.Amount(net.Amount)})
+	}
+	for _, line := range l.Totals.Lines() {
+		rows = append(rows, []string{"  " + line.Reason, "", r.money.Amount(line.Amount)})
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "Totals of %s %s:\n%s", count(len(l.Claims), "claim"), l.period, words.Columns(rows, 1, 2))
+	if l.Totals.Undecided > 0 {
+		fmt.Fprintf(&b, "The totals will change: a verdict or a decision is missing in %s.\n", count(l.Totals.Undecided, "claim"))
+	}
+	return b.String()
+}
+
+// results returns one row for each figure, so that a pivot table can add them up in any way. The totals of a period
+// have titles of their own.
+func (r *run) results(l listing) table.Sheet {
+	s := table.Sheet{
+		Rows:    [][]string{{"Month", "Payer", "Provider", "Stage", "Days", "Market", "Result", "Units", "Unit", "Amount", "Currency"}},
+		Numbers: []string{"Days", "Units", "Amount"},
+	}
+	add := func(claimCells []string, market, unit string, line api.ClaimReason) {
+		figure := []string{market, line.Reason, "", "", r.money.Plain(line.Amount), r.money.Symbol}
+		if market != "" {
+			figure[2], figure[3] = fund.Cell(line.Units, unit), fund.ShownUnit(unit)
+		}
+		s.Rows = append(s.Rows, slices.Concat(claimCells, figure))
+	}
+	for _, c := range l.Claims {
+		cells := []string{c.Month, c.Payer, c.Provider, stageOf(c), c.Days()}
+		for _, one := range c.Results {
+			for _, line := range resultLines(one) {
+				add(cells, one.Market, one.Unit, line)
+			}
+		}
+		for _, line := range moneyLines(c) {
+			add(cells, "", "", line)
+		}
+	}
+	if l.period == (period{}) {
+		return s
+	}
+	cells := []string{l.period.String(), "", "", "", ""}
+	for _, net := range l.Totals.Net {
+		add(cells, net.Market, net.Unit, api.ClaimReason{Reason: "Total: Net", ClaimPart: net.ClaimPart})
+	}
+	for _, line := range l.Totals.Lines() {
+		line.Reason = "Total: " + line.Reason
+		add(cells, "", "", line)
+	}
+	return s
+}
+
+// resultLines returns the lines of a market, always with the owed units, so that their sum over all claims is right.
+func resultLines(r api.ClaimResults) []api.ClaimReason {
+	const title = "Owed"
+	lines := slices.DeleteFunc(r.Lines(), func(line api.ClaimReason) bool { return line.Reason == title })
+	return append(lines, api.ClaimReason{Reason: title, ClaimPart: r.Owed})
+}
+
+// moneyLines returns the terms of a claim's owed amount. Held and Paid are there even if they are zero.
+func moneyLines(c api.Claim) []api.ClaimReason {
+	lines := slices.DeleteFunc(c.OwedLines(), func(line api.ClaimReason) bool { return line.Reason == "Held" })
+	held := api.ClaimReason{Reason: "Held", ClaimPart: api.ClaimPart{Amount: c.Amounts.Held}}
+	return slices.Insert(lines, 0, held)
+}
