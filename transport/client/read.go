@@ -116,8 +116,9 @@ func (c *Client) read(ctx context.Context, r request) (*attempt, error) {
 			return nil, err
 		}
 		failed = failed.with(ctx, all)
-		c.reportIndexing(all)
-		if c.config.NoRetry || len(r.except) > 0 || !pause(ctx, round, requestedPause(all)) {
+		indexing := c.reportIndexing(all)
+		repeats := len(r.except) == 0 || r.awaitsIndex && indexing
+		if c.config.NoRetry || !repeats || !pause(ctx, round, requestedPause(all)) {
 			return nil, fmt.Errorf("%w: %w", ErrUnavailable, failed.or(errors.New("there is no other node")))
 		}
 		if c.config.Stuck == nil {
@@ -133,7 +134,8 @@ func (c *Client) read(ctx context.Context, r request) (*attempt, error) {
 	}
 }
 
-func (c *Client) reportIndexing(all []attempt) {
+// reportIndexing passes on the progress of the nodes that are reading their journal, and reports whether there is one.
+func (c *Client) reportIndexing(all []attempt) bool {
 	var best, of uint64
 	for _, t := range all {
 		if indexed, leaves := t.answer.problem.Indexing(); leaves > 0 && indexed >= best {
@@ -143,6 +145,7 @@ func (c *Client) reportIndexing(all []attempt) {
 	if of > 0 && c.config.OnIndexing != nil {
 		c.config.OnIndexing(best, of)
 	}
+	return of > 0
 }
 
 // acceptStale lets a node answer without its leader.

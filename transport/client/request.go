@@ -37,6 +37,7 @@ type request struct {
 	contentType  string
 	timeout      time.Duration // 0 means Config.Timeout
 	holds        bool          // the node may keep the request for the whole timeout, because there may be nothing to report
+	awaitsIndex  bool          // repeat it in spite of except, while a node is reading its journal
 	except       []string      // nodes whose answer does not count, as URLs or names
 }
 

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"net/url"
 
@@ -19,6 +20,25 @@ func Read[T any](ctx context.Context, c *Client, route api.Route[T], query url.V
 		err = c.Get(ctx, string(route), query, &answer)
 	}
 	return answer, err
+}
+
+// ReadFromTwo returns the answers of two nodes to a route, since a single node may lie or have a damaged index. A client
+// with one URL trusts that node, and gets one answer. If no second node answers, the error is [ErrUnavailable].
+func ReadFromTwo[T any](ctx context.Context, c *Client, route api.Route[T], query url.Values) ([]T, error) {
+	r := getRequest(string(route), query)
+	r.awaitsIndex = true
+	answers := make([]T, min(len(c.endpoints()), 2))
+	for i := range answers {
+		a, err := c.read(ctx, r)
+		if err != nil {
+			return nil, err
+		}
+		if err := decode(a.answer.body, &answers[i]); err != nil {
+			return nil, fmt.Errorf("reading the answer of %s to %s: %w", a.answer.by, route, err)
+		}
+		r.except = []string{a.node.base, a.answer.by}
+	}
+	return answers, nil
 }
 
 // ReadAll returns the items on all pages of a list. The result is never nil without an error.

@@ -127,7 +127,7 @@ func (w *world) pay(n claim.Name) int {
 		for _, a := range must(nodeless.Read(w, nodeless.Accounts, page(""))).Accounts {
 			accounts[a.Account] = a
 		}
-		return Pay([]api.Claim{w.claim(n)}, accounts, 0, w.View().Money().Phrase())
+		return Pay([]api.Claim{w.claim(n)}, accounts, Order{}, w.View().Money().Phrase())
 	}
 	p := plan()
 	if len(p.Due) != 1 || len(p.Left) > 0 {

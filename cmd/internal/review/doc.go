@@ -26,6 +26,7 @@
 //	others.go, record.go       posted and waiting commands; a command that the cluster has already
 //	money.go                   payouts, debits, recalls and budgets
 //	corrections.go             corrections, with correctionfacts.go
+//	claimpayments.go           payouts under the reference of a claim
 //	cautions.go                houses and accounts
 //	markets.go                 markets, meters and disputes, with marketstate.go, meters.go and meterfacts.go
 package review

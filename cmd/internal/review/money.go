@@ -39,9 +39,13 @@ func (r *reviewer) guardPayouts(ctx context.Context) error {
 	if _, readsAll := books.Accounts[string(treasury.Treasury)]; !readsAll {
 		return errors.New("this key does not read all accounts")
 	}
-	for _, found := range books.Check(all) {
+	ofClaims, err := r.checkClaims(ctx, all)
+	if err != nil {
+		return err
+	}
+	for _, found := range append(books.Check(all), ofClaims...) {
 		f := Finding{Level: Caution, Text: found.String()}
-		if found.New {
+		if found.New || found.Informs {
 			f.Level = Note
 		}
 		if found.Holds {

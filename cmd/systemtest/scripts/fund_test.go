@@ -316,7 +316,7 @@ func TestClaimsAfterOtherMonths(t *testing.T) {
 
 	sent := f.claim(third).Payments[0]
 	f.run("treasury record-payout %s --reference %s --result failed"+desk, sent.Withdrawal, sent.Reference)
-	f.expect(1, "claim pay --out again.csv "+third+desk, "a transfer has failed")
+	f.expect(1, "claim pay --out again.csv "+third+desk, "a transfer has failed", "--retry")
 }
 
 // A rehearsal has all figures, and pays nothing.

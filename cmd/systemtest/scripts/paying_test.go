@@ -131,9 +131,8 @@ func TestAClaimIsInOneBankFile(t *testing.T) {
 func TestAnInterruptedClaimPayContinues(t *testing.T) {
 	t.Parallel()
 	f, month := payableFund(t)
-	f.run("claim pay grant/sola/%s --post --yes --key ann.key --key ben.key", month)
+	f.run("claim pay grant/sola/%s --share 90 --post --yes --key ann.key --key ben.key", month)
 	reference := strings.Replace(f.claim("grant/sola/" + month).Payments[0].Reference, "-01", "-02", 1)
-	f.run("deposit --account provider/sola --amount 1.00 --reference bonus" + desk)
 	f.run("treasury payout --to sola --amount 1.00 --reference %s --key ann.key --key ben.key --yes --out t.csv.command", reference)
 	f.expect(1, "claim pay --out t.csv grant/kivu/"+month+desk, "not among those of this run")
 	f.expect(1, "treasury payouts --by-hand --format csv --out t.csv"+desk, "not among those of this run")

@@ -3,8 +3,11 @@ package payouts
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
+	"strings"
+	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -18,12 +21,13 @@ import (
 // Books are the facts of a cluster that decide whether a transfer may be made. Nodes of all releases state them.
 type Books struct {
 	Money     phrase.Money
-	Accounts  map[string]api.Account    // by name
-	Open      map[string]api.Withdrawal // by id: those without a final result
-	Paid      []api.Withdrawal          // of the accounts that are paid without a request
-	Waiting   []*fsm.Command            // for the admins' delay
-	Suspended []string                  // accounts of providers
-	Paused    bool                      // all payments
+	Accounts  map[string]api.Account           // by name
+	Open      map[string]api.Withdrawal        // by id: those without a final result
+	Paid      []api.Withdrawal                 // of the accounts that are paid without a request
+	Waiting   []*fsm.Command                   // for the admins' delay
+	Suspended []string                         // accounts of providers
+	Taken     map[string][]api.ClaimWithdrawal // by id: the money of claims in open withdrawals; nodes of v1.1.1 state none
+	Paused    bool                             // all payments
 }
 
 // ReadBooks reads the books for a check of rows. Payouts of withdrawals need not be among the rows.
@@ -44,7 +48,32 @@ func ReadBooks(ctx context.Context, node *client.Client, money phrase.Money, row
 		return b, fmt.Errorf("requesting the pauses: %w", err)
 	}
 	b.Paused = slices.Contains(summary.Paused, treasury.ScopeAll)
+	b.readTaken(ctx, node)
 	return b, nil
+}
+
+// readTaken reads the claims whose money open withdrawals have taken. That is only a mark, so a failure stops nothing.
+func (b *Books) readTaken(ctx context.Context, node *client.Client) {
+	b.Taken = map[string][]api.ClaimWithdrawal{}
+	if !slices.ContainsFunc(slices.Collect(maps.Values(b.Open)), awaitsTransferToProvider) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, takenTimeout)
+	defer cancel()
+	list, _ := client.Read(ctx, node, api.GetClaims, url.Values{"limit": {"1"}})
+	for _, a := range list.Accounts {
+		for _, w := range a.Withdrawals {
+			b.Taken[w.Withdrawal] = append(b.Taken[w.Withdrawal], w)
+		}
+	}
+}
+
+// takenTimeout is the time for which payouts wait for a node that is making its index again.
+const takenTimeout = 5 * time.Second
+
+func awaitsTransferToProvider(w api.Withdrawal) bool {
+	awaits := w.State == treasury.Requested.String() || w.State == treasury.Failed.String()
+	return awaits && strings.HasPrefix(w.Account, string(treasury.Provider("")))
 }
 
 func (b *Books) readWaiting(ctx context.Context, node *client.Client) error {
@@ -53,7 +82,7 @@ func (b *Books) readWaiting(ctx context.Context, node *client.Client) error {
 		return err
 	}
 	for _, w := range rules.Waiting {
-		if w.Account == "" {
+		if w.Account == "" && w.Command != fsm.TypeCorrect.String() {
 			continue
 		}
 		e, err := w.Unsigned()

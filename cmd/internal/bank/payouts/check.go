@@ -20,11 +20,12 @@ const AllRows = -1
 
 // A Finding is a fact of the books that the signers of a transfer must know.
 type Finding struct {
-	Row   int    // counted from 0, or AllRows
-	Holds bool   // the transfer must wait; otherwise the fact is only named
-	Cause string // a clause
-	Next  string // sentences, or ""
-	New   bool   // it is the mark NEW, which tables of transfers have too
+	Row     int    // counted from 0, or AllRows
+	Holds   bool   // the transfer must wait; otherwise the fact is only named
+	Cause   string // a clause
+	Next    string // sentences, or ""
+	New     bool   // it is the mark NEW, which tables of transfers have too
+	Informs bool   // it describes the transfer, and is no reason for doubt
 
 	inList string // the cause in a line that has the account already
 }
@@ -102,18 +103,15 @@ func (b Books) check(list []api.Withdrawal) (found []Finding) {
 func (b Books) obstacle(w api.Withdrawal, needed *big.Int) (fact, next string) {
 	a, explain := b.Accounts[w.Account], "tallyvault explain "+phrase.Quote(w.Account)
 	free := new(big.Int).Sub(decimal.MustSum(a.Balance), decimal.MustSum(a.Owed))
-	left, debit := claim.AfterDebits(w.Account, decimal.MustSum(a.Balance), b.Waiting)
-	if w.ID == "" {
-		left.Sub(left, decimal.MustSum(a.Owed))
-	}
-	switch change := b.replacement(w); {
+	debit, change := b.uncoveredDebit(w, needed), claim.Replacement(w.Account, w.Payee, b.Waiting)
+	switch {
 	case w.AccountOwes != "":
-		return "owes " + b.Money.Amount(w.AccountOwes) + " for a debit or a lost payout, and is paid nothing until that has ended", "See what it owes: " + explain
+		return "owes " + b.Money.Amount(w.AccountOwes) + " for a debit, a correction or a lost payout, and is paid nothing until that has ended", "See what it owes: " + explain
 	case w.ID == "" && free.Cmp(needed) < 0:
 		return "has only " + b.Money.Amount(free.String()) + " to pay out",
 			"Earnings are held until their dispute windows end, and money stays for open readings and fines: " + explain
-	case debit != nil && left.Cmp(needed) < 0:
-		return fmt.Sprintf("cannot cover the debit %.12s, which waits for the admins' delay", debit.Identity()), waitOrVeto(debit)
+	case debit != nil:
+		return fmt.Sprintf("cannot cover the %s %.12s, which waits for the admins' delay", claim.DebitNoun(debit), debit.Identity()), waitOrVeto(debit)
 	case change != nil:
 		return fmt.Sprintf("loses this bank account by the command %.12s, which waits for the admins' delay", change.Identity()), waitOrVeto(change)
 	case w.Registered != "" && !treasury.AccountID(w.Account).IsPaidTo(w.Payee, w.Registered):
@@ -123,19 +121,17 @@ func (b Books) obstacle(w api.Withdrawal, needed *big.Int) (fact, next string) {
 	return "", ""
 }
 
-// replacement returns the waiting command after which a transfer would not go to its owner's account, or nil.
-func (b Books) replacement(w api.Withdrawal) *fsm.Command {
-	account := treasury.AccountID(w.Account)
-	for _, c := range b.Waiting {
-		set, is := c.Body().(*fsm.SetAccount)
-		if !is || account != treasury.Provider(set.Principal) && account != treasury.Payer(set.Principal) {
-			continue
-		}
-		if !account.IsPaidTo(w.Payee, set.Address) {
-			return c
-		}
+// uncoveredDebit returns a waiting debit or correction if the balance after a transfer would not cover them all, or nil.
+func (b Books) uncoveredDebit(w api.Withdrawal, needed *big.Int) *fsm.Command {
+	a := b.Accounts[w.Account]
+	left, debit := claim.AfterDebits(w.Account, decimal.MustSum(a.Balance), b.Waiting)
+	if w.ID == "" {
+		left.Sub(left, decimal.MustSum(a.Owed))
 	}
-	return nil
+	if left.Cmp(needed) >= 0 {
+		return nil
+	}
+	return debit
 }
 
 func waitOrVeto(c *fsm.Command) string {
@@ -149,7 +145,7 @@ func (b Books) coveredDebit(row int, w api.Withdrawal) []Finding {
 		return nil
 	}
 	id := debit.Identity().String()[:12]
-	cause := fmt.Sprintf("%s: the debit %s of this account waits for the admins' delay", Describe(w, b.Money), id)
+	cause := fmt.Sprintf("%s: the %s %s of this account waits for the admins' delay", Describe(w, b.Money), claim.DebitNoun(debit), id)
 	return []Finding{{Row: row, Cause: cause, Next: "Check that it is not for the same money: tallyvault command show " + phrase.Quote(id)}}
 }
 
@@ -162,6 +158,10 @@ func (b Books) cautions(w api.Withdrawal) (found []Finding) {
 	if w.NewAddress {
 		found = append(found, Finding{Cause: transfer + ": " + NewMark(w), New: true})
 	}
+	if mark := b.ClaimMark(w); mark != "" {
+		next := "The claim then shows that as set off, and not as paid. To pay the claim instead: tallyvault treasury recall " + phrase.Quote(w.ID) + " --post"
+		found = append(found, Finding{Cause: transfer + ": it " + mark, Next: next})
+	}
 	if NotSent(w) {
 		found = append(found, Finding{Cause: transfer + ": NOT SENT before a recovery", Next: "Its owner may have cancelled it in the lost part: ask her before you pay."})
 	}
@@ -171,6 +171,15 @@ func (b Books) cautions(w api.Withdrawal) (found []Finding) {
 // Describe returns the amount, the account and the address of a transfer.
 func Describe(w api.Withdrawal, money phrase.Money) string {
 	return fmt.Sprintf("%s from %s to %+q", money.Amount(w.Amount), w.Account, w.Payee)
+}
+
+// ClaimMark names the claims whose money a withdrawal takes, or returns "".
+func (b Books) ClaimMark(w api.Withdrawal) string {
+	if len(b.Taken[w.ID]) == 0 {
+		return ""
+	}
+	parts := words.Each(b.Taken[w.ID], func(t api.ClaimWithdrawal) string { return b.Money.Amount(t.Amount) + " of claim " + t.Claim })
+	return "TAKES " + phrase.List(parts, "and")
 }
 
 // NewMark warns of an account to which its owner has never been paid.

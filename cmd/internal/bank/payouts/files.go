@@ -33,10 +33,19 @@ func (p Pairs) ClaimOf(reference string) (n claim.Name, known bool) {
 	if parts == nil {
 		return n, false
 	}
-	month, err := claim.ParseMonth("20" + parts[1] + "-" + parts[2])
 	n, known = p[parts[3]]
-	n.Month = month
-	return n, known && err == nil
+	n.Month, _ = MonthOf(reference)
+	return n, known
+}
+
+// MonthOf returns the month in the reference of a claim.
+func MonthOf(reference string) (month claim.Month, isClaim bool) {
+	parts := validClaim.FindStringSubmatch(strings.ToUpper(reference))
+	if parts == nil {
+		return 0, false
+	}
+	month, err := claim.ParseMonth("20" + parts[1] + "-" + parts[2])
+	return month, err == nil
 }
 
 // Recorded is a transfer whose reference the cluster has recorded.

@@ -18,8 +18,9 @@ type Transfer struct {
 	Withdrawal api.Withdrawal
 	To         sepa.Recipient
 	Cents      uint64
-	Text       string // for the recipient; it begins with the reference
-	Problem    string // why no file for the bank can contain it
+	Text       string                // for the recipient; it begins with the reference
+	Claims     []api.ClaimWithdrawal `json:",omitempty"` // the money that it takes from claims
+	Problem    string                // why no file for the bank can contain it
 
 	held Finding // the problem, if it is a fact of the books
 }
@@ -86,7 +87,7 @@ func NotSent(w api.Withdrawal) bool { return w.State == treasury.Failed.String()
 
 // newTransfer reads the recipient of a withdrawal.
 func (b Bank) newTransfer(w api.Withdrawal) Transfer {
-	t := Transfer{Withdrawal: w}
+	t := Transfer{Withdrawal: w, Claims: b.Taken[w.ID]}
 	to, err := sepa.FindRecipient(w.Payee)
 	if err != nil && (!b.ByHand || IsMistyped(w.Payee)) {
 		t.Problem = err.Error()

@@ -10,6 +10,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -17,7 +18,7 @@ import (
 const (
 	// ReturnOf begins the reference of a record that takes another one back. Under rules 1 it also begins the address
 	// of the withdrawal that corrects a deposit, for which no transfer is made.
-	ReturnOf = "return of "
+	ReturnOf = claim.ReturnOf
 	// CorrectionOf begins the reference of the record that replaces a wrong one.
 	CorrectionOf = "correction of "
 )

@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	clitreasury "github.com/tallyvault/tallyvault/cmd/internal/cli/treasury"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -21,7 +22,8 @@ import (
 
 func payCommand() *cli.Command {
 	flags := signing.ThresholdFlags(append(clitreasury.AccountFlags(), monthFlag(), shell.RowsFlag(),
-		&cli.IntFlag{Name: "part", Usage: "`NUMBER` of the payment: 1 pays what is released although the claim is still open, 2 the rest"},
+		&cli.IntFlag{Name: "part", Usage: "`NUMBER` of the payment: 1 pays what is released although the claim is still open, 2 the rest once 1 is recorded"},
+		&cli.StringFlag{Name: "share", Usage: "pay only this `PERCENT` of the payable money, such as 90, and retain the rest for the next --part"},
 		&cli.StringFlag{Name: "format", Usage: "`FORMAT` sepa, for a file that the bank takes (default: a list, xlsx or CSV by the name in --out)"})...)
 	return &cli.Command{
 		Name: "pay", Usage: "record the bank transfers for claims, and write their list", ArgsUsage: "[CLAIM...]",
@@ -33,29 +35,50 @@ command and the others approve it. Then write the list, and make each transfer o
    tallyvault command approve ID --key ben.key
    tallyvault claim pay --month 2026-11 --out transfers.csv
 
+To retain a tenth, pay with --share 90, and later with --part 2. Each part follows the highest
+recorded one, also after a transfer that was recalled or came back. "claim show" names it.
+
 If all keys are at hand, give --key for each, --submit and --out. A claim that is still open is left
-out, and the exit status is 1. So is one whose money a waiting debit takes, or whose account is
-being replaced. A SEPA file has all transfers of one command, and always the same ID. If the claims
-are in several files, the newest is written, and the others are named.`,
-		Flags: append(slices.DeleteFunc(flags, func(f cli.Flag) bool { return f.Names()[0] == "out" || f.Names()[0] == "dry-run" }), shell.OutFlag("the transfers")),
-		Before: shell.NeedsAnd(func(c *cli.Context) error {
-			switch mode, part := signing.ModeOf(c), c.Int("part"); {
-			case c.IsSet("part") && (part < 1 || part > claim.MaxParts):
-				return shell.Usage("--part %d: want 1 to %d", part, claim.MaxParts)
-			case c.IsSet("format") && c.String("format") != "sepa":
-				return shell.Usage("--format %q: want sepa, or leave it out for a list", c.String("format"))
-			case mode.Post == c.IsSet("out") && !mode.Check:
-				return shell.Usage("give --post to propose the transfers, or --out FILE for their list, with --submit if all keys are at hand")
-			}
-			return needsClaims(c)
-		}, "genesis"),
+out, and the exit status is 1. So is one whose money a waiting debit or correction takes, or
+whose account is being replaced. A SEPA file has all transfers of one command, and always the same
+ID. If the claims are in several files, the newest is written, and the others are named.`,
+		Flags:  append(slices.DeleteFunc(flags, func(f cli.Flag) bool { return f.Names()[0] == "out" || f.Names()[0] == "dry-run" }), shell.OutFlag("the transfers")),
+		Before: shell.NeedsAnd(checkPayFlags, "genesis"),
 		Action: connected(pay),
 	}
+}
+
+func checkPayFlags(c *cli.Context) error {
+	if _, err := orderOf(c); err != nil {
+		return err
+	}
+	switch mode := signing.ModeOf(c); {
+	case c.IsSet("format") && c.String("format") != "sepa":
+		return shell.Usage("--format %q: want sepa, or leave it out for a list", c.String("format"))
+	case mode.Post == c.IsSet("out") && !mode.Check:
+		return shell.Usage("give --post to propose the transfers, or --out FILE for their list, with --submit if all keys are at hand")
+	}
+	return needsClaims(c)
+}
+
+// orderOf reads the flags that say which money to pay.
+func orderOf(c *cli.Context) (order fund.Order, err error) {
+	order = fund.Order{Part: c.Int("part"), Lists: signing.ModeOf(c).ToFile()}
+	if c.IsSet("part") && (order.Part < 1 || order.Part > claim.MaxParts) {
+		return order, shell.Usage("--part %d: want 1 to %d", order.Part, claim.MaxParts)
+	}
+	if c.IsSet("share") {
+		if order.Share, err = fund.ParseShare(c.String("share")); err != nil {
+			return order, shell.Usage("--share: %v", err)
+		}
+	}
+	return order, nil
 }
 
 // paying is a run of claim pay.
 type paying struct {
 	*run
+	order   fund.Order
 	claims  []api.Claim
 	left    []string // the reason for each claim that is not paid
 	planned bool     // false in a run that continues an interrupted one
@@ -63,6 +86,9 @@ type paying struct {
 
 func pay(r *run) (err error) {
 	p := &paying{run: r}
+	if p.order, err = orderOf(r.c); err != nil {
+		return err
+	}
 	if p.claims, err = r.claims(); err != nil {
 		return err
 	}
@@ -99,7 +125,7 @@ func (p *paying) due(sent ...string) ([]payouts.Transfer, error) {
 			return nil, err
 		}
 	}
-	payments := fund.Pay(p.claims, bank.Accounts, p.c.Int("part"), p.money)
+	payments := fund.Pay(p.claims, bank.Accounts, p.order, p.money)
 	for _, note := range payments.Notes {
 		p.say("%s\n", note)
 	}
@@ -123,6 +149,9 @@ func (p *paying) plan() (commands [][]fsm.PayoutRow, err error) {
 	if err != nil {
 		return nil, err
 	}
+	if signing.ModeOf(p.c).Post {
+		rest = p.withoutPosted(rest)
+	}
 	if len(rest) == 0 && !clitreasury.Submits(p.c) {
 		p.say("Nothing is to be signed.\n")
 	}
@@ -135,6 +164,31 @@ func (p *paying) plan() (commands [][]fsm.PayoutRow, err error) {
 		commands, rest = append(commands, rows), rest[len(rows):]
 	}
 	return commands, nil
+}
+
+// withoutPosted leaves out the rows that a posted command has already, and names that command. A posted command with
+// other terms for one of the claims is out of date, so its rows are posted again.
+func (p *paying) withoutPosted(due []fsm.PayoutRow) []fsm.PayoutRow {
+	ctx, cancel := p.step()
+	defer cancel()
+	rest := slices.Clone(due)
+	for _, posted := range review.Posted(ctx, p.node) {
+		b, pays := posted.Body().(*fsm.Payout)
+		if !pays {
+			continue
+		}
+		rows := words.PayoutRows(b)
+		if slices.ContainsFunc(rows, func(row fsm.PayoutRow) bool { return p.owns(row.Reference) && !slices.Contains(due, row) }) {
+			continue
+		}
+		before := len(rest)
+		rest = slices.DeleteFunc(rest, func(row fsm.PayoutRow) bool { return slices.Contains(rows, row) })
+		if len(rest) < before {
+			p.say("Posted before: %s. The next admin signs with: tallyvault command approve %s\n",
+				count(before-len(rest), "transfer"), phrase.Quote(posted.Identity().String()[:12]))
+		}
+	}
+	return rest
 }
 
 // writeApproved writes the transfers that the admins have recorded, and notes those that they have not.

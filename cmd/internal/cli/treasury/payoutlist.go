@@ -157,7 +157,9 @@ func (p pendingPayouts) table() string {
 		if p.bank.ByHand {
 			to = t.Withdrawal.Payee
 		}
-		rows = append(rows, []string{p.bank.Money.Amount(t.Withdrawal.Amount), fmt.Sprintf("%q", to), cmp.Or(t.To.IBAN, "-"), t.Withdrawal.Account, payouts.NewMark(t.Withdrawal)})
+		w := t.Withdrawal
+		marks := slices.DeleteFunc([]string{payouts.NewMark(w), p.bank.ClaimMark(w)}, func(mark string) bool { return mark == "" })
+		rows = append(rows, []string{p.bank.Money.Amount(w.Amount), fmt.Sprintf("%q", to), cmp.Or(t.To.IBAN, "-"), w.Account, strings.Join(marks, "; ")})
 	}
 	return words.Columns(rows)
 }

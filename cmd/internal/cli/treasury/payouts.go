@@ -27,7 +27,8 @@ func treasuryPayoutsCommand() *cli.Command {
 		Name: "payouts", Usage: "list the bank transfers to make, and write them as a file for the bank",
 		Description: `Lists the withdrawals and the payments to payees that wait for a bank transfer. Those
 without a valid IBAN, and those that failed or were not sent before a recovery, are listed apart
-with the reason. NEW marks an account to which its owner has never been paid.
+with the reason. NEW marks an account to which its owner has never been paid. TAKES marks a
+withdrawal with the money of a monthly claim, which "claim pay" should pay instead.
 
    tallyvault treasury payouts
    tallyvault treasury payouts --format csv --out 2026-12-24.csv
