@@ -228,6 +228,17 @@ func (s *State) Dispute(market string, number uint64) (Dispute, bool) {
 	return *d, true
 }
 
+// StillExcluded returns the most units that an open dispute with the reason [WronglyExcluded] can restore. Oracles may have
+// lowered the total of its meter since it was opened.
+func (s *State) StillExcluded(d Dispute) uint64 {
+	set, open := s.bookOrEmpty(d.Market).settlements.Get(d.Settlement)
+	if !open {
+		return 0
+	}
+	meter, _ := s.meters.Get(d.Meter)
+	return *meter.excludedSince(set)
+}
+
 // Disputes yields the open disputes of a market with numbers above after.
 func (s *State) Disputes(market string, after uint64, yield func(Dispute) bool) {
 	s.bookOrEmpty(market).disputes.Ascend(after, func(n uint64, d *Dispute) bool { return n == after || yield(*d) })

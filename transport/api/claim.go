@@ -33,6 +33,7 @@ type Claim struct {
 	Sentence            string         `json:"sentence" doc:"what the claim waits for"`
 	Actor               string         `json:"actor,omitempty" doc:"who can act"`
 	Command             string         `json:"command,omitempty" doc:"the next command to run"`
+	Needs               []string       `json:"needs,omitzero" doc:"while it is verified: the oracles without whose vote a row cannot reach its quorum"`
 	Rehearsal           bool           `json:"rehearsal,omitempty" doc:"some of its settlements move no money"`
 	Monthly             bool           `json:"monthly,omitempty" doc:"its oracles have seven days or more to vote, so people verify and pay it as a whole"`
 	Needs               []string       `json:"needs,omitzero" doc:"while it is verified: the oracles without whose vote a row cannot reach its quorum"`

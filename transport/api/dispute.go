@@ -33,6 +33,9 @@ type Dispute struct {
 	Correction bool      `json:"correction,omitempty" doc:"the admins opened it with correct. It has no deadline: it is upheld when the provider's balance covers it, or dismissed if they drop it"`
 	Mistake    string    `json:"mistake,omitempty" doc:"how a correction contradicts its settlement; it then counts in no claim and no walk"`
 	Receipts   []Receipt `json:"receipts,omitempty" doc:"journal leaves about the dispute; only in the answer about a single dispute"`
+
+	Claim         string  `json:"claim,omitempty" doc:"the claim of its settlement, if the parties have an agreement; only while it is open" example:"grant/sola/2026-11"`
+	StillExcluded *Uint64 `json:"still_excluded,omitempty" doc:"the most register units that its meter can still get back; only while a dispute with the reason excluded is open"`
 }
 
 // Disputes is a list of disputes.

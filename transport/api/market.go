@@ -225,6 +225,7 @@ type Reading struct {
 	Base           *Base    `json:"base,omitempty" doc:"the current base of its meter; absent if the meter has none, and for closed readings"`
 	Tally          *Tally   `json:"tally,omitempty"`
 	Votes          []Vote   `json:"votes,omitempty" doc:"the first vote of each oracle on an open reading"`
+	Awaits         []string `json:"awaits,omitempty" doc:"the oracles that have not voted on an open reading; only once one has"`
 	Receipt        *Receipt `json:"receipt,omitempty" doc:"the journal leaf that records the result; absent while a credited reading waits for its settlement"`
 	SettlesHeight  *Uint64  `json:"settles_height,omitempty" doc:"a credited reading is settled at this height at the latest"`
 	AcceptedBy     []string `json:"accepted_by,omitempty" doc:"the oracles that accepted a settled reading"`

@@ -3,12 +3,8 @@ package review
 import (
 	"cmp"
 	"context"
-	"fmt"
 
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/internal/unit"
-	"github.com/tallyvault/tallyvault/transport/api"
-	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 // marketChanges lists the parameters that change. A command has all of them, and a changed one is hard to find.
@@ -85,29 +81,4 @@ func (r *reviewer) note(paragraph string) {
 	if paragraph != "" {
 		r.add(Note, "%s", paragraph)
 	}
-}
-
-// decisions describes the disputes that the commands decide, since these have only their numbers.
-func (r *reviewer) decisions(ctx context.Context) error {
-	if _, err := r.readMarkets(ctx); err != nil {
-		return err
-	}
-	for _, b := range bodies[fsm.Resolve](r) {
-		for _, decision := range b.Resolutions {
-			d, err := client.Read(ctx, r.Node, api.GetDispute.Of(b.Market, decision.Dispute), nil)
-			if err != nil {
-				return err
-			}
-			quantity := func(n uint64) string {
-				return unit.ForPeople(unit.Plain(n, d.Decimals), cmp.Or(r.Words.Units[b.Market], "units"))
-			}
-			text := fmt.Sprintf("%s/%d, meter %s of %s: %s disputes %s for %s, and is right about %s.", b.Market, decision.Dispute, d.Meter, d.Provider, d.Opener,
-				quantity(uint64(d.Units)), r.money().Amount(d.Gross), quantity(decision.Upheld))
-			if d.Note != "" {
-				text += fmt.Sprintf(" The opener says: %+q.", d.Note)
-			}
-			r.remark("%s", text)
-		}
-	}
-	return nil
 }

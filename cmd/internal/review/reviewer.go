@@ -43,6 +43,10 @@ type Request struct {
 	OwnAnswer bool
 	// RulesInactive means that the commands wait for a protocol version, so a trial would say nothing about them.
 	RulesInactive bool
+	// Planned means that a plan has just made the checks of the guard, so their reads are not repeated.
+	Planned bool
+	// Advisory means that the signer may overrule the guard of votes, whose objections are then cautions.
+	Advisory bool
 
 	Words words.Describer // its genesis may be nil
 	Node  *client.Client  // may be nil
@@ -104,7 +108,7 @@ func newReviewer(ctx context.Context, q Request) (*reviewer, error) {
 	if r.Node != nil {
 		admins, err := ReadAdminRules(ctx, r.Node)
 		if err != nil && r.mustGuard() {
-			return nil, fmt.Errorf("comparing the payments with the books: %w", err)
+			return nil, r.guardFailed(err)
 		}
 		r.admins, r.unasked = admins, nil
 		if err != nil {
@@ -123,7 +127,9 @@ func (r *reviewer) hasEnoughSignatures() bool {
 
 // mustGuard reports whether the run signs and sends commands that have a guard. It must not go on if its nodes
 // fail to state the books. Without a genesis it has no nodes to ask, and only gets a note.
-func (r *reviewer) mustGuard() bool { return r.row.guard != nil && len(r.Keys) > 0 && r.Goal >= ToPost }
+func (r *reviewer) mustGuard() bool {
+	return r.row.guard != nil && !r.Advisory && len(r.Keys) > 0 && r.Goal >= ToPost
+}
 
 // Check reviews commands before a signature. Its error is a [*Doomed] if nobody should sign them; the report then has
 // the other findings.
@@ -169,7 +175,7 @@ func Guard(ctx context.Context, q Request) (Report, error) {
 
 // guard runs the guard of the row.
 func (r *reviewer) guard(ctx context.Context) error {
-	if r.row.guard == nil {
+	if r.row.guard == nil || r.Planned {
 		return nil
 	}
 	err := r.unasked
@@ -177,12 +183,24 @@ func (r *reviewer) guard(ctx context.Context) error {
 		err = r.row.guard(r, ctx)
 	}
 	if err != nil && r.Node != nil && r.mustGuard() {
-		return fmt.Errorf("comparing the payments with the books: %w", err)
+		return r.guardFailed(err)
 	}
-	if err != nil {
+	switch {
+	case err == nil:
+	case r.row.guardsClaims:
+		r.add(Note, "NOT COMPARED with the open claims: %s. That matters only for meters with an agreement.", words.Reason(err))
+	default:
 		r.add(Note, "NOT COMPARED with the books: %s. Check the accounts yourself.", words.Reason(err))
 	}
 	return nil
+}
+
+// guardFailed returns the error of a run whose guard got no answer.
+func (r *reviewer) guardFailed(err error) error {
+	if r.row.guardsClaims {
+		return fmt.Errorf("comparing %s with the open claims: %w", r.list[0].Name(), err)
+	}
+	return fmt.Errorf("comparing the payments with the books: %w", err)
 }
 
 // compare collects the cautions of the row.

@@ -20,6 +20,8 @@ type row struct {
 	// guard finds obstacles for which money would be lost although the cluster accepts the commands. It must work with
 	// nodes that have no trial, and also runs for commands that are signed already.
 	guard func(*reviewer, context.Context) error
+	// guardsClaims means that the guard reads open claims, and not the books.
+	guardsClaims bool
 	// cautions finds what else a signer must know. unread is the note for a signer without an answer of a node.
 	cautions func(*reviewer, context.Context) error
 	unread   string
@@ -46,9 +48,13 @@ const (
 // rows has a row for each command. An empty one states that the form and the trial are all there is to check.
 var rows = map[fsm.Type]row{
 	// Readings, votes and disputes.
-	fsm.TypeSubmitReading: {}, fsm.TypeSubmitReadings: {}, fsm.TypeAttest: {}, fsm.TypeSettle: {}, fsm.TypeDispute: {}, fsm.TypeAgree: {},
+	fsm.TypeSubmitReading: {}, fsm.TypeSubmitReadings: {}, fsm.TypeSettle: {},
+	fsm.TypeAttest:  {guard: (*reviewer).guardVotes, guardsClaims: true},
+	fsm.TypeDispute: {guard: guardDisputes((*reviewer).opened), guardsClaims: true},
+	fsm.TypeAgree:   {guard: guardDisputes((*reviewer).agreed), guardsClaims: true},
 	fsm.TypeResolve: {
-		names:    of(func(b *fsm.Resolve) []mention { return needs(kindMarket, b.Market) }),
+		names: of(func(b *fsm.Resolve) []mention { return needs(kindMarket, b.Market) }),
+		guard: guardDisputes((*reviewer).resolved), guardsClaims: true,
 		cautions: (*reviewer).decisions, unread: unreadDisputes,
 	},
 	fsm.TypeCorrect: {
@@ -88,7 +94,7 @@ var rows = map[fsm.Type]row{
 	fsm.TypeSetDisplayName:    {names: of(namesOfDisplayName)},
 	fsm.TypeRevokePrincipal: {
 		names:    of(func(b *fsm.RevokePrincipal) []mention { return needs(kindPrincipal, b.Principal) }),
-		cautions: (*reviewer).allAdminsNeeded, cause: (*reviewer).tooFewAdmins,
+		cautions: (*reviewer).removals, cause: (*reviewer).tooFewAdmins,
 	},
 	fsm.TypeSetAdminRules: {
 		replaces: theOnlyObject, inForce: (*reviewer).adminRules,

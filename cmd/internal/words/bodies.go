@@ -14,7 +14,7 @@ import (
 // describe returns the description of a command. One of the functions below has a case for every command.
 func (d Describer) describe(body any) ([]string, error) {
 	d.Money.Unproven = true
-	for _, describe := range []func(any) []string{describeReadings, d.describeKeys, d.describeMarkets, d.describeTerms, d.describeTreasury, d.describeTreasuryThreshold} {
+	for _, describe := range []func(any) []string{d.describeReadings, d.describeKeys, d.describeMarkets, d.describeTerms, d.describeTreasury, d.describeTreasuryThreshold} {
 		if lines := describe(body); lines != nil {
 			return lines, nil
 		}
@@ -23,7 +23,7 @@ func (d Describer) describe(body any) ([]string, error) {
 }
 
 // describeReadings describes commands about readings and their disputes, and returns nil for others.
-func describeReadings(body any) []string {
+func (d Describer) describeReadings(body any) []string {
 	switch b := body.(type) {
 	case *fsm.SubmitReading:
 		lines := []string{
@@ -52,7 +52,7 @@ func describeReadings(body any) []string {
 			"Once provider and payer both agree, a dispute is upheld: its amount moves at once. This cannot be undone.",
 		}
 	case *fsm.Resolve:
-		return resolve(b)
+		return d.resolve(b)
 	}
 	return nil
 }

@@ -39,6 +39,8 @@ type Describer struct {
 	Threshold uint32
 	Units     map[string]string
 	Waiting   []api.WaitingCommand
+	// Decimals has those of each dispute's meter, by [fsm.NumberKey], if a node has stated them.
+	Decimals map[string]uint8
 }
 
 // ErrNoWords means that this program has no description for a command.

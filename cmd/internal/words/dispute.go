@@ -6,6 +6,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
@@ -35,14 +36,18 @@ func withNote(lines []string, note string) []string {
 	return append(lines, fmt.Sprintf("Note: %+q.", note))
 }
 
-func resolve(b *fsm.Resolve) []string {
+func (d Describer) resolve(b *fsm.Resolve) []string {
 	lines := []string{fmt.Sprintf("Decides %s of market %s. This cannot be undone.", phrase.Count(uint64(len(b.Resolutions)), "dispute"), name(b.Market))}
 	for _, r := range b.Resolutions {
 		if r.Upheld == 0 {
 			lines = append(lines, fmt.Sprintf("Dispute %d is dismissed.", r.Dispute))
 			continue
 		}
-		line := fmt.Sprintf("Dispute %d: the opener is right about %s register units.", r.Dispute, phrase.Number(r.Upheld))
+		upheld := phrase.Number(r.Upheld) + " register units"
+		if decimals, known := d.Decimals[fsm.NumberKey(b.Market, r.Dispute)]; known && d.Units[b.Market] != "" {
+			upheld = unit.ForPeople(unit.Plain(r.Upheld, decimals), d.Units[b.Market])
+		}
+		line := fmt.Sprintf("Dispute %d: the opener is right about %s.", r.Dispute, upheld)
 		if r.Reason != "" {
 			line += " The reason is another one: " + DisputeReason(r.Reason) + "."
 		}

@@ -4,6 +4,7 @@ import (
 	"math/big"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
@@ -88,6 +89,9 @@ func Dispute(s State, r rights.Reader, in *NumberedInput) (api.OneDispute, error
 	if !r.ReadsDeal(s.View, d.Market, d.Provider, d.Payer) {
 		return out, Missing(oracle.KindDispute, in.key())
 	}
+	if open, is := s.Oracle().Dispute(in.Market, in.number()); is {
+		addPresent(s, &d, open)
+	}
 	out.Dispute = d
 	out.Final = d.Receipts[len(d.Receipts)-1].Final
 	return out, nil
@@ -108,7 +112,24 @@ func disputeOf(s State, d oracle.Dispute) api.Dispute {
 	if d.PayerAgrees {
 		out.Agreed = append(out.Agreed, d.Payer)
 	}
+	addPresent(s, &out, d)
 	return out
+}
+
+// addPresent adds the facts of an open dispute that no receipt has.
+func addPresent(s State, out *api.Dispute, d oracle.Dispute) {
+	if _, agreed := s.Oracle().Agreement(d.Payer, d.Provider); agreed {
+		out.Claim = claimOf(s, d).String()
+	}
+	if d.Reason == oracle.WronglyExcluded {
+		out.StillExcluded = new(api.Uint64(s.Oracle().StillExcluded(d)))
+	}
+}
+
+// claimOf returns the claim of an open dispute's settlement.
+func claimOf(s State, d oracle.Dispute) claim.Name {
+	set, _ := s.Oracle().Settlement(d.Market, d.Settlement)
+	return claim.Name{Payer: d.Payer, Provider: d.Provider, Month: claim.MonthOf(set.ToMeasuredAt)}
 }
 
 // disputeFromReceipts describes a dispute by its receipts.

@@ -91,33 +91,35 @@ func Readings(s State, reader rights.Reader, in *ReadingsInput) api.Readings {
 func LiveReading(s State, r oracle.Reading) api.Reading {
 	accept, reject, total, required := s.Oracle().Tally(r)
 	meter, _ := s.Oracle().Meter(r.Meter)
+	votes, awaits := votesOn(s, r)
 	return api.Reading{
 		Market: r.Market, Number: api.Uint64(r.Number), Identity: r.Identity.String(), Status: r.State.String(),
 		Meter: r.Meter, Register: new(api.Uint64(r.Register)), MeasuredAt: r.MeasuredAt, IssuedAt: r.IssuedAt,
 		ClockSync: r.Quality.ClockSync, MeterStatus: r.Quality.MeterStatus,
 		AcceptedAt: r.AcceptedAt, AcceptedHeight: new(api.Uint64(r.AcceptedHeight)), Base: baseOf(meter),
-		Votes: votesOn(s, r),
+		Votes: votes, Awaits: awaits,
 		Tally: &api.Tally{Accept: api.Uint64(accept), Reject: api.Uint64(reject), Total: api.Uint64(total), Required: api.Uint64(required)},
 	}
 }
 
-// votesOn lists the first vote of each oracle. A restarted oracle finds its earlier votes
-// here.
-func votesOn(s State, r oracle.Reading) []api.Vote {
+// votesOn lists the first vote of each oracle, and the other oracles if there is one. A restarted oracle finds its
+// earlier votes here.
+func votesOn(s State, r oracle.Reading) (votes []api.Vote, awaits []string) {
 	electorate, ok := s.Oracle().Electorate(r.Market, r.Electorate)
 	if !ok || r.Accept|r.Reject == 0 {
-		return nil
+		return nil, nil
 	}
-	var votes []api.Vote
 	for i, member := range electorate.Members {
 		switch bit := uint64(1) << i; {
 		case r.Accept&bit != 0:
 			votes = append(votes, api.Vote{Oracle: member.Oracle, Vote: "accept"})
 		case r.Reject&bit != 0:
 			votes = append(votes, api.Vote{Oracle: member.Oracle, Vote: "reject"})
+		default:
+			awaits = append(awaits, member.Oracle)
 		}
 	}
-	return votes
+	return votes, awaits
 }
 
 func Reading(s State, reader rights.Reader, in *NumberedInput) (api.OneReading, error) {

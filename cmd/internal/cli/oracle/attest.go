@@ -33,7 +33,9 @@ duplicate, ineligible, no_evidence or sample. The total is in the unit of the ma
 its own, such as 18.5kWh.
 
    tallyvault oracle attest --market energy --from 10 --to 10 --exclude 10:18.5:step \
-      --key oracle-a.key --genesis genesis.json`,
+      --key oracle-a.key --genesis genesis.json
+
+It warns if a reading of a claim would count other units than it states. Use "claim sign" there.`,
 		Flags: append([]cli.Flag{
 			shell.MarketFlag(),
 			&cli.Uint64Flag{Name: "from", Usage: "`NUMBER` of the first reading"},
@@ -95,7 +97,7 @@ func oracleAttest(c *cli.Context) error {
 			parts[i].Header = h
 			return parts[i]
 		}),
-		Summary: len(parts) > 1,
+		Summary: len(parts) > 1, Advisory: true,
 		Resume: func(done int) string {
 			return fmt.Sprintf("To go on, run this again with --from %d.", parts[done].Ranges[0].From)
 		},

@@ -74,6 +74,7 @@ func (j *job) explain() (all description, err error) {
 		}
 		all.signed, all.inForce = all.signed+said, all.inForce+report.InForce
 	}
+	j.planned = false
 	return all, nil
 }
 
@@ -123,7 +124,7 @@ func (j *job) signs() bool {
 func (j *job) review(kind batch, check func(context.Context, review.Request) (review.Report, error)) (review.Report, error) {
 	q := review.Request{
 		Commands: kind, Earlier: j.earlier, Goal: j.goal(), Author: j.author, OwnAnswer: j.c.Bool("json"),
-		Words: shell.Describer(j.c, j.g),
+		Planned: j.planned, Advisory: j.advisory, Words: shell.Describer(j.c, j.g),
 	}
 	q.Words.Summary = j.summary && !shell.InPage(j.c)
 	if j.signs() {

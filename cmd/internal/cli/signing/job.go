@@ -32,6 +32,8 @@ type job struct {
 	keep           func(signed []envelope.Envelope) (resume string, err error)
 	summary, quiet bool // as in [Sequence]
 
+	planned, advisory bool // likewise; planned ends with the first review
+
 	shown  map[string]bool   // the texts of the findings that the person has seen
 	files  map[string]string // the file that has a signed command, by its text
 	resume string            // the advice of a verb that has kept the commands

@@ -62,6 +62,10 @@ type Sequence struct {
 	Summary bool
 	// Quiet means that the verb reports the result. An accepted command then prints no outcome, and its refused rows are no failure.
 	Quiet bool
+	// Planned means that the verb has just made the checks of the guard. It then runs only after a question or a new attempt.
+	Planned bool
+	// Advisory means that the guard only warns.
+	Advisory bool
 
 	// Confirmed, if set, runs once after the person's confirmation, before the first signature.
 	Confirmed func() error
@@ -105,6 +109,7 @@ func (s Sequence) Run(c *cli.Context) error {
 		return err
 	}
 	r.summary, r.quiet = s.Summary, s.Quiet
+	r.planned, r.advisory = s.Planned, s.Advisory
 	for attempts := 0; ; attempts++ {
 		err = r.attempt()
 		if !errors.Is(err, errNonceUsed) && !errors.Is(err, errAged) || attempts == maxRenumberings {
