@@ -36,7 +36,6 @@ type Claim struct {
 	Needs               []string       `json:"needs,omitzero" doc:"while it is verified: the oracles without whose vote a row cannot reach its quorum"`
 	Rehearsal           bool           `json:"rehearsal,omitempty" doc:"some of its settlements move no money"`
 	Monthly             bool           `json:"monthly,omitempty" doc:"its oracles have seven days or more to vote, so people verify and pay it as a whole"`
-	Needs               []string       `json:"needs,omitzero" doc:"while it is verified: the oracles without whose vote a row cannot reach its quorum"`
 	Rows                Uint64         `json:"rows" doc:"number of meters"`
 	Returned            Uint64         `json:"returned" doc:"meters whose reading was rejected or cannot count, and was not sent again; their units are in no figure"`
 	SubmittedAt         int64          `json:"submitted_at,omitempty" doc:"arrival of its first reading, unix ms"`
