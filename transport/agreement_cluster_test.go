@@ -82,6 +82,7 @@ func (s *story) rules2(t *testing.T) {
 	expectText(t, "claimed", own.Results[0].Claimed.Units, "0.2")
 	s.get(t, s.claims("/rows")[0], nil, new(api.ClaimRows))
 	s.get(t, s.claims("/evidence")[0], nil, new(api.ClaimEvidence))
+	s.get(t, "/v1/markets/energy/evidence", url.Values{"settlements": {"1,2"}}, new(api.SettledEvidence))
 	s.get(t, "/v1/admin-rules", nil, new(api.AdminRules))
 	s.get(t, "/v1/treasury/owed", nil, new(api.Withdrawals))
 	s.pagesOfTheBooks(t)

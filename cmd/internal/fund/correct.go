@@ -86,7 +86,11 @@ func (k *correction) addClaim(rows []row, unpaid map[string]uint64) {
 		if removed == 0 && unpaid[w.Meter] == 0 {
 			continue
 		}
-		paid := divide(w, k.settlements[claimMeter{w.claim, w.Meter}])
+		settlements := k.settlements[claimMeter{w.claim, w.Meter}]
+		if len(settlements) == 0 && removed > 0 {
+			k.Problem(w.line, "the node has sent no receipt of meter %s: run this again, or ask another node with --api URL", w.Meter)
+		}
+		paid := divide(w, settlements)
 		ofEarlier := min(unpaid[w.Meter], paid.earlierUnits)
 		ofOwn := paid.payable(removed)
 		inOwn := min(ofOwn, paid.ownUnits)
