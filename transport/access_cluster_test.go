@@ -52,9 +52,14 @@ func readsEverything(who string) bool { return who == "alice" || who == "ada" }
 
 // twoHouseholds starts a cluster with two households that share a market and nothing else.
 func twoHouseholds(t *testing.T) *story {
+	return householdsHeldFor(t, 3_600) // no settlement is released during the test
+}
+
+// householdsHeldFor is twoHouseholds with a dispute window of so many blocks.
+func householdsHeldFor(t *testing.T, window uint64) *story {
 	// The test opens hundreds of pages a second, as nobody does.
 	c := startWith(t, func(c *transport.Config) { c.Limits.ChecksPerSecond, c.Limits.ChecksBurst = 1e6, 1e6 }, func(g *genesis.Genesis) {
-		g.Markets[0].DisputeWindowBlocks = 3_600 // no settlement is released during the test
+		g.Markets[0].DisputeWindowBlocks = window
 		heat := g.Markets[0]
 		heat.Market = "heat"
 		g.Markets = append(g.Markets, heat)

@@ -81,6 +81,10 @@ func (srv *Server) sight() *conditions.Sight {
 			}
 			return newest[0], true
 		},
+		Mistakes: func() []api.Dispute {
+			found, _ := query.Mistakes(context.Background(), s) // an index that is being made again has none yet
+			return found
+		},
 	}
 	full := query.Pauses(s, rights.Reader{All: true})
 	for i, p := range query.Pauses(s, rights.Reader{}) {

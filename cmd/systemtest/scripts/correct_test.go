@@ -1,0 +1,130 @@
+//go:build system
+
+package scripts
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
+)
+
+// paidHouses returns a fund under rules 2 that has paid sola for three houses at 350.00, two months ago.
+func paidHouses(t *testing.T) (f *fund, name string) {
+	f = newFund(t, "", "--dispute-window 1s --max-reading-age 120d")
+	from := monthAgo(2) + "-01"
+	f.run("key new --principal sola --role provider --out sola.key")
+	f.write("agreements.csv", agreementTitles, "grant|sola|connections|"+from+"||350.00|9000.00|sola.json|Sola Ltd, account 1")
+	meters := []string{meterTitles}
+	for i := range 5 {
+		meters = append(meters, house(fmt.Sprint("h-", i+1), "sola", from))
+	}
+	f.write("meters.csv", meters...)
+	f.run("agreement set agreements.csv --meters meters.csv" + desk)
+	f.run("deposit --account payer/grant --amount 9000.00 --reference tranche-1" + desk)
+	name = f.claimHouses(monthAgo(2), "h-1|1", "h-2|1", "h-3|1")
+	f.await("payable", "claim show --key ann.key "+name)
+	f.run("claim pay %s --out transfers.csv"+desk, name)
+	f.bankPays("transfers.csv")
+	return f, name
+}
+
+// claimHouses has sola submit a month, and vera accept all of it.
+func (f *fund) claimHouses(month string, rows ...string) (name string) {
+	name = "grant/sola/" + month
+	f.write("in.csv", append([]string{"Meter|Connections"}, rows...)...)
+	f.run("claim submit in.csv --key sola.key --yes --month %s", month)
+	f.run("claim sheet %s --out %s.csv --key vera.key", name, month)
+	f.run("claim sign %s.csv --key vera.key --yes", month)
+	return name
+}
+
+// approve signs the command that an output has posted.
+func (f *fund) approve(posted string, patterns ...string) {
+	f.Helper()
+	f.expect(0, "command approve "+postedID.FindStringSubmatch(posted)[1]+" --key ben.key --yes", patterns...)
+}
+
+// Three paid houses do not exist. The admins drop one row as a mistake, later income covers one, and sola repays the last.
+func TestCorrectAPaidClaim(t *testing.T) {
+	t.Parallel()
+	f, name := paidHouses(t)
+	f.put("events.txt", "", 0o600)
+	f.background("watch --events --only claim --key grant.key --exec", `echo "$EVENT $CLAIM" >>events.txt`)
+	f.fill(monthAgo(2)+".csv", "visits.csv", "h-1 Eligible=0 Reason=not_found", "h-2 Eligible=0", "h-3 Eligible=0")
+	f.expect(1, "claim correct visits.csv"+desk, "needs rules 3", "rules raise")
+	f.run("rules raise --newest --wait-final" + desk)
+	f.await("follows rules 3", "rules show --key ann.key")
+
+	posted := f.run("claim correct visits.csv --post --yes --key ann.key")
+	f.checkForgedCorrection()
+	f.approve(posted, "Claim "+name+" loses 1,050.00 USD", "meter h-2: 1 connection", "lacks 1,050.00 USD")
+	f.expect(0, "claim correct visits.csv"+desk, "nothing to sign")
+	f.expect(0, "agreement show grant/sola --key sola.key", `used +0\.00`, `corrected +1,050\.00`)
+	f.checkOwedCorrections()
+
+	explained := strings.Join(strings.Fields(f.run("explain dispute/connections/3 --key ann.key")), " ")
+	drop := regexp.MustCompile(`tallyvault (treasury record-payout .*?--post)`).FindStringSubmatch(explained)[1]
+	f.approve(f.run("%s --yes --key ann.key", drop), "drops the correction of meter h-3")
+	later := f.claimHouses(monthAgo(1), "h-4|1")
+	f.await("paid that back", "explain dispute/connections/1 --key grant.key")
+	f.run("deposit --account provider/sola --amount 350.00 --reference repaid-1" + desk)
+	f.await("paid that back", "explain dispute/connections/2 --key grant.key")
+
+	if a, b := f.claim(name), f.claim(later); a.Amounts.Owed != "35000" || a.Amounts.Corrected != "70000" || b.Amounts.Owed != "35000" {
+		t.Errorf("the claims are %+v and %+v", a.Amounts, b.Amounts)
+	}
+	f.expect(0, "agreement show grant/sola --key sola.key", `used +700\.00`)
+	f.checkCollectedCorrections(name)
+	rig.Await(f, "the events", func() error {
+		return rig.Lacks(string(f.file("events.txt")), "claim.corrected "+name, "claim.correction_dropped "+name, "claim.repaid "+name)
+	})
+}
+
+// checkForgedCorrection changes the amount in a file. Nobody signs it, although the rules would accept it.
+func (f *fund) checkForgedCorrection() {
+	f.put("wrong.json", `{"payer": "grant", "provider": "sola", "number": "1", "note": "by hand",
+		"rows": [{"meter": "h-1", "settlement": "1", "units": "1", "amount": "36000"}]}`, 0o600)
+	f.run("command new correct wrong.json --out unsigned.json")
+	f.expect(1, "sign unsigned.json --key ann.key --key ben.key --yes --submit", "held back", "still has 1 connection for 350.00 USD")
+}
+
+// checkOwedCorrections reads three owed rows. None is a bank transfer.
+func (f *fund) checkOwedCorrections() {
+	f.expect(0, "statement --key sola.key", `owed to grant +350\.00`)
+	f.expect(0, "statement --key grant.key", `to come back +350\.00`)
+	f.expect(0, "treasury export --format hledger --key ann.key", "owes 350.00 USD to payer/grant for a correction of meter h-1")
+	f.expect(0, "treasury balance --key ann.key", "Owed for corrections")
+	f.await("sola owes 1,050.00 USD for corrections", "status --key ann.key")
+	for _, line := range []string{"treasury withdrawals", "treasury payouts", "treasury reconcile bank.csv"} {
+		if out := f.run("%s --key ann.key", line); strings.Contains(out, "correction") {
+			f.Errorf("%s takes a correction for a bank transfer:\n%s", line, out)
+		}
+	}
+}
+
+// checkCollectedCorrections compares statements, books, the bank, a walk, the proof and the audit.
+func (f *fund) checkCollectedCorrections(name string) {
+	f.expect(0, "statement --format csv --key sola.key", `refund.*correction connections/1.*-350\.00|refund.*-350\.00.*correction connections/1`)
+	f.expect(0, "statement --format json --key grant.key", `"reason": ?"refund",\s*"movements": ?"2",\s*"in": ?"70000"`)
+	f.expect(0, "treasury export --format hledger --key ann.key", `meter h-2, paid back to grant\n.*providers:sola +350\.00 USD\n.*payers:grant +-350\.00 USD`)
+	f.expect(0, "treasury export --format csv --balances --key ann.key --month "+thisMonth.String(), `payers:grant.*8300\.00`)
+
+	today := time.Now().UTC().Format(time.DateOnly)
+	lines := fmt.Sprintf("%s%s,tranche-1,9000.00\n%[2]s,repaid-1,350.00\n", f.file("bank.csv"), today)
+	f.must(os.WriteFile(f.path("all.csv"), []byte(lines), 0o600))
+	f.expect(0, "treasury reconcile all.csv --key ann.key", "3 of 3 movements", "books end with 8,300.00 USD")
+
+	f.run("receipt get --settlement 1 --market connections --walk --notices --out walk.json --key sola.key")
+	f.expect(0, "receipt verify walk.json --walk", "Corrections took back 350.00 USD")
+	f.run("receipt get --dispute 1 --market connections --out paid.tlog-proof --key sola.key")
+	f.expect(0, "receipt verify paid.tlog-proof", "sola paid 350.00 USD back to grant")
+	f.run("claim proof %s --out proof --key ann.key", name)
+	f.run("receipt verify proof.json")
+	f.stopNodes()
+	f.run("audit --journal fund/journal")
+}
