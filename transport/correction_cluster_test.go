@@ -32,7 +32,7 @@ func releasedViews(t *testing.T) views {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v.accepted(t, "sunny", "1", &fsm.Withdraw{Amount: all, Asset: "BLOCK", Payee: "Sunny, AT61"})
+	v.accepted(t, "sunny", "1", &fsm.Withdraw{Amount: all, Payee: "Sunny, AT61"})
 	return v
 }
 

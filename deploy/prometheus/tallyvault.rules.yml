@@ -299,6 +299,24 @@ groups:
           who_can_act: "the admins"
           next_step: "tallyvault status"
           runbook: "runbooks/recover-committee.md#a-lost-payout-is-owed"
+      - alert: CorrectionOwed
+        expr: "max by (condition) (tallyvault_condition{condition=\"correction_owed\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Has corrected money come back? A provider lacks the money for a correction."
+          who_can_act: "the admins"
+          next_step: "tallyvault status"
+          runbook: "runbooks/corrections.md#the-company-repays"
+      - alert: CorrectionMistaken
+        expr: "max by (condition) (tallyvault_condition{condition=\"correction_mistaken\"}) > 0"
+        keep_firing_for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Do corrections fit their settlements? A correction contradicts its settlement, and is owed or was collected within 45 days."
+          who_can_act: "the admins"
+          next_step: "tallyvault status"
+          runbook: "runbooks/corrections.md#a-correction-is-a-mistake"
       - alert: DisputeOverdue
         expr: "max by (condition) (tallyvault_condition{condition=\"dispute_overdue\"}) > 0"
         keep_firing_for: 1m

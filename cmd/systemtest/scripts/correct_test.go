@@ -3,6 +3,8 @@
 package scripts
 
 import (
+	"bytes"
+	"encoding/json"
 	"fmt"
 	"os"
 	"regexp"
@@ -87,9 +89,17 @@ func TestCorrectAPaidClaim(t *testing.T) {
 
 // checkForgedCorrection changes the amount in a file. Nobody signs it, although the rules would accept it.
 func (f *fund) checkForgedCorrection() {
-	f.put("wrong.json", `{"payer": "grant", "provider": "sola", "number": "1", "note": "by hand",
-		"rows": [{"meter": "h-1", "settlement": "1", "units": "1", "amount": "36000"}]}`, 0o600)
-	f.run("command new correct wrong.json --out unsigned.json")
+	f.run("claim correct visits.csv --out right.json")
+	var file struct {
+		PayloadType string `json:"payloadType"`
+		Payload     []byte `json:"payload"`
+		Signatures  []any  `json:"signatures"`
+	}
+	f.must(json.Unmarshal(f.file("right.json"), &file))
+	file.Payload = bytes.Replace(file.Payload, []byte(`"35000"`), []byte(`"34999"`), 1)
+	forged, err := json.Marshal(file)
+	f.must(err)
+	f.put("unsigned.json", string(forged), 0o600)
 	f.expect(1, "sign unsigned.json --key ann.key --key ben.key --yes --submit", "held back", "still has 1 connection for 350.00 USD")
 }
 
