@@ -17,7 +17,7 @@ type (
 )
 
 func (s *storedSums) numbers() []*int64 {
-	return []*int64{&s.Rows, &s.Returned, &s.Unreleased, &s.Disputes, &s.First, &s.Until, &s.DecidedAt, &s.Release}
+	return []*int64{&s.Rows, &s.Returned, &s.Unreleased, &s.Disputes, &s.First, &s.Until, &s.DecidedAt, &s.Release, &s.Withdrawn}
 }
 
 func (s *storedSums) encode() []byte {

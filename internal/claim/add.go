@@ -12,10 +12,14 @@ import (
 
 // Return adds a reading of a claim that closed without a settlement.
 func Return(b Books, n Name, r *fsm.ReadingReceipt) {
-	if status := oracle.Status(r.Status); status == oracle.Rejected || status == oracle.QuorumFailed {
-		if s := sumsOf(b, n, r.Market, r.Meter); r.MeasuredAt > s[0].Until {
-			s.decide(r.Number, r.At, cmp.Or(r.Reason, r.Status))
-		}
+	status := oracle.Status(r.Status)
+	if status != oracle.Rejected && status != oracle.QuorumFailed && status != oracle.Superseded {
+		return
+	}
+	s := sumsOf(b, n, r.Market, r.Meter)
+	s[0].Withdrawn++
+	if status != oracle.Superseded && r.MeasuredAt > s[0].Until {
+		s.decide(r.Number, r.At, cmp.Or(r.Reason, r.Status))
 	}
 }
 

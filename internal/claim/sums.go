@@ -49,6 +49,7 @@ type Sums struct {
 	Until                int64  // last settled measurement, unix ms
 	DecidedAt            int64  // last verdict or end of a dispute, unix ms
 	Release              int64  // height at which the last dispute window ends
+	Withdrawn            int64  // of a single meter: its readings that were superseded or rejected, or have expired
 	Why                  string // of a single meter: why its newest reading was rejected
 }
 

@@ -87,7 +87,7 @@ func Excesses(s State, decisions []Decision) (found []Objection) {
 		}
 		if most := excluded.Restore(d.Dispute, m, d.Upheld); most < d.Upheld {
 			quantity := quantityOf(m)
-			found = append(found, d.objection("this upholds %s, but a later verdict has accepted them except for %s. The admins uphold no more than that, or dismiss the contest",
+			found = append(found, d.objection("this upholds %s, but only %s are still excluded after a later verdict. The admins uphold no more than that, or dismiss the contest",
 				quantity(d.Upheld), quantity(most)))
 		}
 	}

@@ -1,9 +1,9 @@
 package fund
 
 import (
-	"cmp"
-	"slices"
+	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/claimcheck"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
@@ -15,6 +15,7 @@ import (
 // More meters, readings or claims than its own do no harm.
 type Answers struct {
 	Now         int64 // unix ms
+	Money       phrase.Money
 	Agreement   api.Agreement
 	Markets     []api.Market
 	Meters      map[string]api.Meter
@@ -26,12 +27,7 @@ type Answers struct {
 
 // openByMeter returns the open readings of each meter in order of measuring.
 func (a Answers) openByMeter() map[string][]api.Reading {
-	byTime := func(x, y api.Reading) int { return cmp.Compare(x.MeasuredAt, y.MeasuredAt) }
-	open := map[string][]api.Reading{}
-	for _, r := range slices.SortedFunc(slices.Values(a.Open), byTime) {
-		open[r.Meter] = append(open[r.Meter], r)
-	}
-	return open
+	return claimcheck.ByMeter(a.Open)
 }
 
 // A row is one meter of a claim, with its quantities in register units.
@@ -40,26 +36,53 @@ type row struct {
 	claim                                                claim.Name
 	claimed, open, struck, proposed, restored, contested uint64
 
-	line  int               // in the sheet, or 0 if the sheet lacks the row
-	cells map[string]string // of that line, by title
+	// These need the answers Meters and Open.
+	base         api.Base // of an open row's meter; its refunded units are without the waiting ones
+	wordless     bool     // an open reading states no units
+	unseenRepair bool     // it is a repaired house, and the node shows neither its price nor the verdicts on it
+
+	written uint64            // the cell Claimed
+	line    int               // in the sheet, or 0 if the sheet lacks the row
+	cells   map[string]string // of that line, by title
 }
 
-func (a Answers) rowsOf(n claim.Name) (rows []row) {
-	for _, r := range a.Rows[n] {
-		units := row{ClaimRow: r}.unitsOf
-		w := row{ClaimRow: r, claim: n, claimed: units(r.Claimed), open: units(r.Open), struck: units(r.Struck)}
-		w.proposed, w.restored = units(r.Proposed.ClaimPart), units(r.Restored)
-		for _, d := range r.Disputes {
-			w.contested += uint64(d.Units)
+func (a Answers) rowsOf(n claim.Name) []row {
+	rows := make([]row, len(a.Rows[n]))
+	open := a.openByMeter()
+	for i, r := range a.Rows[n] {
+		rows[i] = rowOf(n, r)
+		if m, known := a.Meters[r.Meter]; known {
+			rows[i].compare(m, open[r.Meter])
 		}
-		rows = append(rows, w)
 	}
 	return rows
 }
 
+func rowOf(n claim.Name, r api.ClaimRow) row {
+	w := row{ClaimRow: r, claim: n}
+	w.claimed = w.unitsOf(r.Claimed)
+	w.open = w.unitsOf(r.Open)
+	w.struck = w.unitsOf(r.Struck)
+	w.proposed = w.unitsOf(r.Proposed.ClaimPart)
+	w.restored = w.unitsOf(r.Restored)
+	if r.Stage == api.ClaimVerifying {
+		w.open = max(w.open, w.unitsOf(r.Stated)) // the register of a repaired house does not grow
+	}
+	if repaired, is := strings.CutPrefix(r.Struck.Units, "-"); is { // as an older node shows a repaired house
+		w.claimed += w.unitsOf(api.ClaimPart{Units: repaired})
+	}
+	for _, d := range r.Disputes {
+		w.contested += uint64(d.Units)
+	}
+	return w
+}
+
 // unitsOf returns a part of the row in register units. A part below zero counts as 0.
 func (w row) unitsOf(p api.ClaimPart) uint64 {
-	n, _ := words.ParseQuantity(cmp.Or(p.Units, "0"), w.Unit, w.Decimals)
+	if p.Units == "" {
+		return 0
+	}
+	n, _ := words.ParseQuantity(p.Units, w.Unit, w.Decimals)
 	return n
 }
 

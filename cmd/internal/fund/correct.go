@@ -32,7 +32,6 @@ type CorrectionFacts struct {
 // Corrections are the commands that take paid units back.
 type Corrections struct {
 	Plan[*fsm.Correct]
-	Left []string // the next step for each row that they do not settle; it does not stop the others
 }
 
 // A correction collects the rows of the commands.

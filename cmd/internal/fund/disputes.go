@@ -83,53 +83,6 @@ func (k *contests) add(w row) {
 	}
 }
 
-// Decide plans the admins' decisions from a sheet with [DecisionColumns], at most so many in one command.
-// It needs the answers Rows and Open.
-func Decide(a Answers, sheet Sheet, note string, most int) (p Plan[*fsm.Resolve]) {
-	open, decisions := a.openByMeter(), map[string][]fsm.Resolution{}
-	for _, w := range slices.Concat(p.match(a, sheet)...) {
-		if len(w.Disputes) > 0 {
-			decisions[w.Market] = append(decisions[w.Market], p.resolutions(w, open[w.Meter])...)
-		} else {
-			p.checkDecided(w)
-		}
-	}
-	for market, some := range inCommands(decisions, most, func(r fsm.Resolution) uint64 { return r.Dispute }) {
-		p.Payloads = append(p.Payloads, &fsm.Resolve{Market: market, Resolutions: some, Note: note})
-	}
-	return p
-}
-
-// checkDecided records a problem if the sheet upholds more of a row without an open contest than is restored.
-func (f *Findings) checkDecided(w row) {
-	all := w.struck + w.restored
-	upheld := f.share(w, "upheld", all)
-	if w.restored > 0 && upheld >= all { // after a decision on a part of the struck units, "all" is that part
-		return
-	}
-	if upheld > w.restored {
-		f.Problem(w.line, "meter %s has no open contest, and %s of it are restored. Empty its cell, or ask the company to contest it", w.Meter, w.quantity(w.restored))
-	}
-}
-
-// resolutions returns the decisions on the open contests of a row. open are the readings of its later months.
-func (f *Findings) resolutions(w row, open []api.Reading) (list []fsm.Resolution) {
-	if w.cells["upheld"] == "" {
-		f.Problem(w.line, "%s: meter %s is contested, and has no decision in the column Upheld: write all, none or a number", w.claim, w.Meter)
-	}
-	left := f.share(w, "upheld", w.contested+w.restored)
-	left -= min(left, w.restored)
-	if left > 0 && slices.ContainsFunc(open, func(r api.Reading) bool { return len(r.Votes) > 0 }) {
-		f.Problem(w.line, "meter %s has a verdict for a later month that would strike these units out again: decide when all oracles have signed that month", w.Meter)
-	}
-	f.Note("%s, meter %s: upholds %s of the contested %s.", w.claim, w.Meter, w.quantity(left), w.quantity(w.contested))
-	for _, d := range w.Disputes {
-		upheld := min(left, uint64(d.Units))
-		list, left = append(list, fsm.Resolution{Dispute: uint64(d.Dispute), Upheld: upheld}), left-upheld
-	}
-	return list
-}
-
 // inCommands yields the rows of each market by their numbers, in parts that fit one command.
 func inCommands[Row any](byMarket map[string][]Row, most int, number func(Row) uint64) iter.Seq2[string, []Row] {
 	return func(yield func(string, []Row) bool) {

@@ -19,12 +19,14 @@
 // # Files, in reading order
 //
 //	plan.go, answers.go    the results and the inputs of all plans, and the rows of a claim
+//	fits.go                a row against its open readings, and the past of its meter
 //	sheet.go               writing and reading sheets
 //	submission.go          Submit
 //	deliveries.go          the rows of a company's sheet
 //	readings.go            the readings of one meter, and their checks
 //	verdict.go, votes.go   Sign and Approve; dividing votes into commands
-//	disputes.go            Contest and Decide
+//	outcome.go             comparing the settlements with the verdicts
+//	disputes.go, decide.go Contest and Decide
 //	correct.go             Correct; correctunits.go finds a row's units in its settlements
 //	pay.go                 Pay
 //

@@ -12,6 +12,8 @@ type Plan[Payload any] struct {
 type Findings struct {
 	Notes    []string // lines that describe the payloads, and warnings
 	Problems []Problem
+	// Left has the cause and the next step for each row that the payloads leave out. They are sent, and the verb then fails.
+	Left []string
 }
 
 // Problem is a reason to sign nothing. Its text names the cause and the next step.

@@ -95,12 +95,13 @@ func TestSubmitHasTheBoundsOfTheRules(t *testing.T) {
 				plan, want := planFor(c.most), "[]"
 				if beyond {
 					plan.Payloads[0].Readings[0].Register += uint64(c.step)
+					plan.Payloads[0].Readings[0].Quality = &fsm.Quality{ClockSync: "ntp"} // or it would not fit
 					want = fmt.Sprintf("[%s, meter e-1: %s]", c.claim, c.reason)
 				}
 				carryOut(w, "sola", plan)
-				before := w.answers().Rows
-				carryOut(w, "vera", w.sign(c.claim))
-				if got := fmt.Sprint(Rejected(before, w.answers().Rows)); got != want {
+				before, votes := w.answers(), w.sign(c.claim)
+				carryOut(w, "vera", votes)
+				if got := fmt.Sprint(SignedBy(before, votes.Payloads).Rejected(w.answers())); got != want {
 					t.Errorf("the rules rejected %s, want %s", got, want)
 				}
 			})
@@ -165,7 +166,7 @@ func TestProblemsOfVerdicts(t *testing.T) {
 
 	stale, sheet := w.answers(), w.filled(december, VerdictColumns)
 	for i := range stale.Open {
-		stale.Open[i].Register = new(api.Uint64(7))
+		stale.Open[i].Register, stale.Open[i].ClockSync = new(api.Uint64(7)), "ntp"
 	}
 	wantProblem(t, Sign(stale, sheet, "vera", unlimited).Findings, "differ from its row")
 	stale.Open = nil
@@ -201,10 +202,6 @@ func TestProblemsOfContestsAndDecisions(t *testing.T) {
 	} {
 		wantProblem(t, w.decide(december, change).Findings, want)
 	}
-	w.passUntil(january)
-	carryOut(w, "sola", w.submit(january, "Meter,kWh", "e-1,1"))
-	carryOut(w, "vera", w.sign(january))
-	wantProblem(t, w.decide(december, "e-1 Upheld=all").Findings, "a verdict for a later month")
 	w.release()
 	wantProblem(t, w.contest(december, "h-0 Contest=x").Findings, "ended when its money was released")
 }

@@ -29,10 +29,12 @@ func claimColumns(own ...table.Column) []table.Column {
 func quantityColumn(title string) table.Column { return table.Column{Title: title, Units: []string{}} }
 
 // SheetOf returns the rows of claims as a sheet to fill in. drawn has the meters of samples, as CLAIM/METER.
-// It needs the answer Rows.
+// It needs the answer Rows, and those that [NeedsReadings] demands.
 func SheetOf(a Answers, claims []claim.Name, drawn map[string]bool, money phrase.Money) table.Sheet {
 	s := table.Sheet{
-		Rows:    [][]string{{"Claim", "Meter", "Sample", "Unit", "Claimed", "Eligible", "Reason", "Contest", "Upheld", "Beyond", "Accepted", "Amount", "Stage"}},
+		Rows: [][]string{{
+			"Claim", "Meter", "Sample", "Unit", "Claimed", "Eligible", "Reason", "Contest", "Upheld", "Beyond", "Accepted", "Amount", "Stage", "Before",
+		}},
 		Numbers: []string{"Claimed", "Eligible", "Contest", "Beyond", "Accepted", "Amount"},
 	}
 	for _, n := range claims {
@@ -45,15 +47,25 @@ func SheetOf(a Answers, claims []claim.Name, drawn map[string]bool, money phrase
 			if w.contested > 0 {
 				contest = cell(w.contested)
 			}
-			v := w.verdict()
-			stage := w.Stage + unit.Beside(strings.Replace(w.Why, string(oracle.Outvoted), api.Resubmit, 1))
+			v := w.firstVerdict()
 			s.Rows = append(s.Rows, []string{
 				n.String(), w.Meter, sample, ShownUnit(w.Unit), cell(w.claimed), cell(w.claimed - v.struck), v.reason, contest, "",
-				Cell(w.Beyond.Units, w.Unit), Cell(w.Accepted.Units, w.Unit), money.Plain(cmp.Or(w.Accepted.Amount, "0")), stage,
+				Cell(w.Beyond.Units, w.Unit), Cell(w.Accepted.Units, w.Unit), money.Plain(cmp.Or(w.Accepted.Amount, "0")), w.stage(), w.history(),
 			})
 		}
 	}
 	return s
+}
+
+// stage returns the cell Stage.
+func (w row) stage() string {
+	switch disputed := w.unitsOf(w.Contested); {
+	case w.Why == string(oracle.Outvoted):
+		return w.Stage + unit.Beside(api.Resubmit)
+	case w.Why == "" && disputed > w.contested:
+		return w.Stage + unit.Beside("a dispute would take back "+w.quantity(disputed-w.contested))
+	}
+	return w.Stage + unit.Beside(cmp.Or(w.Cause, w.Why))
 }
 
 // ShownUnit returns the unit in which people count a market's units.
@@ -161,10 +173,18 @@ func (f *Findings) attach(w *row, l table.Row, columns []table.Column) {
 	for i, column := range columns {
 		w.cells[column.Title] = l.Cells[i]
 	}
-	if claimed, ok := f.quantity(*w, "claimed"); ok && claimed != w.claimed && w.Stage != api.ClaimReturned {
+	claimed, ok := f.quantity(*w, "claimed")
+	w.written = claimed
+	if ok && claimed != w.claimed && w.Stage != api.ClaimReturned && !w.hasFailedAgain() {
 		f.Problem(l.Line, "meter %s has %s in the column Claimed, but its signed readings claim %s: change only your own columns, or write the sheet again",
 			w.Meter, w.quantity(claimed), w.quantity(w.claimed))
 	}
+}
+
+// hasFailedAgain reports whether a row can be a house that was claimed as repaired, and struck out again. Its settlement
+// has no units, so only the sheet still has its claim.
+func (w row) hasFailedAgain() bool {
+	return w.Stage != api.ClaimVerifying && w.claimed < w.written && w.written <= uint64(w.Highest)
 }
 
 // quantity reads a cell as register units, or records a problem.
@@ -186,10 +206,10 @@ func (f *Findings) quantity(w row, title string) (uint64, bool) {
 
 // share reads a cell that names all of some units with a mark, none of them, or a part.
 func (f *Findings) share(w row, title string, all uint64) uint64 {
-	switch strings.ToLower(w.cells[title]) {
-	case "x", "yes", "all":
+	if isAll(w.cells[title]) {
 		return all
-	case "", "no", "none":
+	}
+	if slices.Contains([]string{"", "no", "none"}, strings.ToLower(w.cells[title])) {
 		return 0
 	}
 	n, _ := f.quantity(w, title)
@@ -197,4 +217,8 @@ func (f *Findings) share(w row, title string, all uint64) uint64 {
 		f.Problem(w.line, "meter %s, column %s: %s is more than the %s in question", w.Meter, title, w.quantity(n), w.quantity(all))
 	}
 	return n
+}
+
+func isAll(cell string) bool {
+	return slices.Contains([]string{"x", "yes", "all"}, strings.ToLower(cell))
 }

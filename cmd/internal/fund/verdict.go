@@ -4,15 +4,18 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math/big"
 	"slices"
 	"strings"
 
 	"lukechampine.com/uint128"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/claimcheck"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -21,7 +24,7 @@ import (
 const Reasons = "not_found, not_working, duplicate, ineligible, no_evidence or sample"
 
 // Sign plans an oracle's votes from a sheet with [VerdictColumns], at most so many in one command.
-// It needs the answers Rows, Meters and Open.
+// It leaves out the rows that must be sent again. It needs the answers Money, Rows, Meters and Open.
 func Sign(a Answers, sheet Sheet, voter string, most int) Plan[*fsm.Attest] {
 	b := newBallot(a, voter)
 	for _, rows := range b.match(a, sheet) {
@@ -50,6 +53,7 @@ type verdict struct {
 type ballot struct {
 	Findings
 	voter  string
+	money  phrase.Money
 	meters map[string]api.Meter
 	open   map[string][]api.Reading
 
@@ -59,24 +63,42 @@ type ballot struct {
 }
 
 func newBallot(a Answers, voter string) *ballot {
-	return &ballot{voter: voter, meters: a.Meters, open: a.openByMeter(), rejects: map[string]bool{}, totals: map[string]fsm.Exclusion{}}
+	return &ballot{
+		voter: voter, money: a.Money, meters: a.Meters, open: a.openByMeter(),
+		rejects: map[string]bool{}, totals: map[string]fsm.Exclusion{},
+	}
 }
 
 // addClaim adds the votes on the rows that have a verdict to sign.
 func (b *ballot) addClaim(n claim.Name, rows []row, verdictOf func(row) (verdict, bool)) {
-	signed, verdicts, groups := 0, map[string]verdict{}, map[string][]row{} // by meter; by reason and market
+	var signed []row
+	verdicts := map[string]verdict{} // by meter
 	for _, w := range rows {
-		v, ok := verdictOf(w)
-		if !ok || !b.add(w, v) {
-			continue
-		}
-		signed++
-		if v.reason != "" {
-			key := v.reason + " " + w.Market
-			verdicts[w.Meter], groups[key] = v, append(groups[key], w)
+		if w.Stage == api.ClaimReturned {
+			b.leaveReturned(w)
+		} else if v, ok := verdictOf(w); ok && b.add(w, v) {
+			signed = append(signed, w)
+			verdicts[w.Meter] = v
 		}
 	}
-	b.Note("Claim %s: %s of its %s to sign.", n, phrase.Number(uint64(signed)), counted(len(rows), "row"))
+	b.Note("Claim %s: %s of its %s to sign.", n, phrase.Number(uint64(len(signed))), counted(len(rows), "row"))
+	b.noteReasons(signed, verdicts)
+	b.noteAmount(signed, verdicts)
+	for _, w := range signed {
+		if doubt := w.doubt(); doubt != "" {
+			b.Note("  warning: meter %s: %s.", w.Meter, doubt)
+		}
+	}
+}
+
+// noteReasons adds up the verdicts by reason and market.
+func (b *ballot) noteReasons(signed []row, verdicts map[string]verdict) {
+	groups := map[string][]row{}
+	for _, w := range signed {
+		if reason := verdicts[w.Meter].reason; reason != "" {
+			groups[reason+" "+w.Market] = append(groups[reason+" "+w.Market], w)
+		}
+	}
 	for _, key := range slices.Sorted(maps.Keys(groups)) {
 		group := groups[key]
 		if reason := verdicts[group[0].Meter].reason; reason == api.Resubmit {
@@ -86,6 +108,64 @@ func (b *ballot) addClaim(n claim.Name, rows []row, verdictOf func(row) (verdict
 			b.Note("  %s, struck out as %s: %s on %s", group[0].Market, reason, struck, counted(len(group), "row"))
 		}
 	}
+}
+
+// noteAmount states the price of the units that the verdicts accept.
+func (b *ballot) noteAmount(signed []row, verdicts map[string]verdict) {
+	var claimed, eligible big.Int
+	unpriced := 0
+	for _, w := range signed {
+		v := verdicts[w.Meter]
+		price, priced := new(big.Int).SetString(w.openAmount(), 10)
+		accepted := w.open - min(w.open, w.strikes(v))
+		switch {
+		case w.unseenRepair && accepted > 0 && v.reason != api.Resubmit:
+			unpriced++
+		case !priced || w.open == 0:
+		case v.reason == api.Resubmit:
+			claimed.Add(&claimed, price)
+		default:
+			claimed.Add(&claimed, price)
+			price.Mul(price, new(big.Int).SetUint64(accepted))
+			eligible.Add(&eligible, price.Quo(price, new(big.Int).SetUint64(w.open)))
+		}
+	}
+	if len(signed) > 0 {
+		b.Note("  You accept %s of the %s that they claim. A ceiling can pay less.", b.money.Amount(eligible.String()), b.money.Amount(claimed.String()))
+	}
+	if unpriced > 0 {
+		b.Note("  You also accept %s, whose price the node does not state.", counted(unpriced, "repaired house"))
+	}
+}
+
+// openAmount returns the price of the units that wait for the verdict, or "".
+func (w row) openAmount() string {
+	if w.unitsOf(w.Open) < w.open {
+		return w.Stated.Amount
+	}
+	return w.Open.Amount
+}
+
+// strikes returns the open units that a verdict strikes out. An interrupted run has signed the others.
+func (w row) strikes(v verdict) uint64 { return v.struck - min(v.struck, w.struck) }
+
+// leave records a row that gets no vote.
+func (b *ballot) leave(w row, format string, args ...any) {
+	b.Left = append(b.Left, fmt.Sprintf("%s, meter %s: ", w.claim, w.Meter)+fmt.Sprintf(format, args...))
+}
+
+// leaveReturned names a returned row, unless the sheet returns it too, or has it as rejected.
+func (b *ballot) leaveReturned(w row) {
+	outdated := w.line > 0 && w.written != w.claimed
+	if w.reason() != api.Resubmit && (w.isStalled() || outdated) {
+		b.leave(w, "it is returned%s. %s must send it again", unit.Beside(cmp.Or(w.Cause, w.Why)), w.claim.Provider)
+	}
+}
+
+// reason returns the cell Reason as a word of the rules.
+func (w row) reason() string {
+	isBreak := func(c rune) bool { return c == ' ' || c == '-' }
+	return strings.Join(strings.FieldsFunc(strings.ToLower(w.cells["reason"]), isBreak), "_")
 }
 
 // awaits reports whether a row lacks the vote of this oracle.
@@ -99,6 +179,10 @@ func (b *ballot) repeatedVerdict(w row) (verdict, bool) {
 		b.Problem(0, "%s: no verifier has signed meter %s yet", w.claim, w.Meter)
 		return verdict{}, false
 	}
+	if b.awaits(w) && w.unseenRepair {
+		b.leave(w, "the node is too old to show the verdict on a repaired house. Sign it in a sheet: tallyvault claim sign --help")
+		return verdict{}, false
+	}
 	return w.verdict(), b.awaits(w)
 }
 
@@ -108,11 +192,10 @@ func (b *ballot) filledVerdict(w row) (verdict, bool) {
 	if w.line == 0 && awaits {
 		b.Problem(0, "%s: meter %s is missing in the sheet. Show all rows before you save it, or write it again", w.claim, w.Meter)
 	}
-	if w.line == 0 || w.Stage == api.ClaimReturned {
+	if w.line == 0 || w.unseenRepair && !awaits {
 		return verdict{}, false
 	}
-	isBreak := func(c rune) bool { return c == ' ' || c == '-' }
-	reason := strings.Join(strings.FieldsFunc(strings.ToLower(w.cells["reason"]), isBreak), "_")
+	reason := w.reason()
 	if reason == api.Resubmit && (awaits || before.reason == reason) {
 		return verdict{reason: reason}, awaits
 	}
@@ -121,6 +204,8 @@ func (b *ballot) filledVerdict(w row) (verdict, bool) {
 	differs := reason == api.Resubmit || struck < before.struck || struck > before.struck+w.restored
 	switch {
 	case !ok:
+	case eligible > w.claimed && w.hasFailedAgain():
+		b.Problem(w.line, "meter %s is decided with %s, and a verdict is final. The company can claim it again", w.Meter, w.quantity(w.claimed))
 	case eligible > w.claimed:
 		b.Problem(w.line, "meter %s has %s as eligible, but claims only %s", w.Meter, w.quantity(eligible), w.quantity(w.claimed))
 	case !awaits && differs:
@@ -146,12 +231,20 @@ func (b *ballot) add(w row, v verdict) bool {
 		b.Problem(w.line, "meter %s has just changed: run this again", w.Meter)
 		return false
 	}
+	if len(w.Awaits) > 0 && !slices.Contains(w.Awaits, b.voter) {
+		b.leave(w, "it was sent before you had a vote, and waits for %s. If the admins remove that oracle, %s can send it again", phrase.List(w.Awaits, "and"), w.claim.Provider)
+		return false
+	}
 	if month := claim.MonthOf(open[0].MeasuredAt); month < w.claim.Month { // its verdict changes the total that this one builds on
-		b.Problem(w.line, "meter %s is still open for %s: that month must be decided first", w.Meter, month)
+		if claimcheck.Fits(b.meters[w.Meter], open)[0].Misfit {
+			b.leave(w, "it builds on %s, which is returned. %s must send that month again, and then this one", month, w.claim.Provider)
+		} else {
+			b.Problem(w.line, "meter %s is still open for %s: that month must be decided first", w.Meter, month)
+		}
 		return false
 	}
 	if v.reason != api.Resubmit {
-		return b.accept(w, v, slices.DeleteFunc(slices.Clone(open), func(r api.Reading) bool { return claim.MonthOf(r.MeasuredAt) > w.claim.Month }))
+		return b.accept(w, v, ofMonth(open, w.claim.Month))
 	}
 	for _, r := range open { // later months build on this one
 		b.rejects[r.Identity] = true
@@ -160,21 +253,34 @@ func (b *ballot) add(w row, v verdict) bool {
 	return true
 }
 
+func ofMonth(readings []api.Reading, month claim.Month) []api.Reading {
+	return slices.DeleteFunc(slices.Clone(readings), func(r api.Reading) bool { return claim.MonthOf(r.MeasuredAt) != month })
+}
+
 // accept adds the votes that accept the open readings of a row. Several share the struck units in proportion.
+// The units of a repaired house leave the excluded total, and return to it if they are struck out again.
 func (b *ballot) accept(w row, v verdict, own []api.Reading) bool {
-	first := b.open[w.Meter][0]
-	base := cmp.Or(first.Base, &api.Base{Register: *first.Register})
-	start := uint64(base.Register + b.meters[w.Meter].Waiting)
-	grown := func(r api.Reading) uint64 { return uint64(*r.Register) - min(start, uint64(*r.Register)) }
-	if len(own) == 0 || grown(own[len(own)-1]) != w.open {
+	fits := claimcheck.Fits(b.meters[w.Meter], own)
+	var open uint64
+	for _, fit := range fits {
+		open += fit.Units
+	}
+	if len(own) == 0 || open != w.open {
 		b.Problem(w.line, "the signed readings of meter %s differ from its row: write the sheet again", w.Meter)
 		return false
 	}
-	struck := v.struck - min(v.struck, w.struck) // an interrupted run has signed the others
-	for _, r := range own {
-		if struck > 0 {
-			part := uint128.From64(struck).Mul64(min(grown(r), w.open)).Div64(max(w.open, struck)).Lo
-			b.totals[r.Identity] = fsm.Exclusion{Number: uint64(r.Number), Total: uint64(base.Excluded) + part, Reason: v.reason}
+	excluded := claimcheck.StartOf(b.meters[w.Meter], own[0]).Excluded
+	struck := w.strikes(v)
+	reason := cmp.Or(v.reason, oracle.ExcludedNotWorking) // a lower total needs one too
+	var units, repaired uint64                            // up to a reading
+	for i, r := range own {
+		units += fits[i].Units
+		if fits[i].Repair {
+			repaired += fits[i].Units
+		}
+		if struck > 0 || repaired > 0 {
+			part := uint128.From64(struck).Mul64(units).Div64(max(open, struck)).Lo
+			b.totals[r.Identity] = fsm.Exclusion{Number: uint64(r.Number), Total: excluded - repaired + part, Reason: reason}
 		}
 		b.vote(r)
 	}
@@ -211,21 +317,4 @@ func (b *ballot) plan(most int) Plan[*fsm.Attest] {
 		}
 	}
 	return Plan[*fsm.Attest]{payloads, b.Findings}
-}
-
-// Rejected names the rows that were open before a verdict, and that the rules have rejected although the oracles accept them.
-func Rejected(before, after map[claim.Name][]api.ClaimRow) (lines []string) {
-	for n, rows := range after {
-		wasOpen := map[string]bool{}
-		for _, w := range before[n] {
-			wasOpen[w.Meter] = w.Stage == api.ClaimVerifying
-		}
-		for _, w := range rows {
-			if wasOpen[w.Meter] && w.Stage == api.ClaimReturned && w.Why != string(oracle.Outvoted) {
-				lines = append(lines, fmt.Sprintf("%s, meter %s: %s", n, w.Meter, w.Why))
-			}
-		}
-	}
-	slices.Sort(lines)
-	return lines
 }

@@ -259,7 +259,7 @@ func (w *world) claim(n claim.Name) api.Claim {
 
 func (w *world) answers() Answers {
 	a := Answers{
-		Now: w.now.UnixMilli(), Meters: map[string]api.Meter{}, Rows: map[claim.Name][]api.ClaimRow{},
+		Now: w.now.UnixMilli(), Money: w.View().Money().Phrase(), Meters: map[string]api.Meter{}, Rows: map[claim.Name][]api.ClaimRow{},
 		Agreement: must(nodeless.Read(w, nodeless.Agreements, page(""))).Agreements[0],
 		Markets:   must(nodeless.Read(w, nodeless.Markets, page(""))).Markets,
 	}

@@ -82,7 +82,7 @@ func claimRow(s State, meter string, sums *claim.Sums, open []waiting.ClaimReadi
 	row := api.ClaimRow{
 		Meter: meter, Decimals: m.Decimals, Highest: api.Uint64(m.Highest), Stage: api.ClaimClosed,
 		ClaimResults: claimview.Results(m.Market, UnitOf(s, m.Market), sums),
-		Resent:       sums.Returned > 0 && len(open) > 0,
+		Resent:       sums.Withdrawn > 0 && (sums.Returned == 0 || len(open) > 0),
 	}
 	if slices.ContainsFunc(open, func(r waiting.ClaimReading) bool { return r.Stated }) {
 		row.Stated = cmp.Or(row.Stated, api.ClaimPart{Units: "0", Amount: "0"})

@@ -262,16 +262,21 @@ func signerFlags(whose string, own ...cli.Flag) []cli.Flag {
 
 // sendAll gives the commands of a plan to the sender. accepted may be nil.
 func (r *run) sendAll(commands []signing.Single, accepted func(i int, o api.Outcome) error) error {
+	return r.send(signing.Sequence{Commands: commands, Accepted: accepted})
+}
+
+// send runs a sequence in the manner of all verbs of a claim.
+func (r *run) send(s signing.Sequence) error {
 	again := "The same command line continues with the others."
 	if shell.InPage(r.c) {
 		again = "The same upload continues with the others."
 	}
-	err := signing.Sequence{
-		Commands: commands, Node: r.node, Summary: true, Quiet: true, Accepted: accepted,
-		Resume: func(int) string { return again },
-	}.Run(r.c)
-	if err == nil && len(commands) > 1 && signing.ModeOf(r.c).Sends() {
-		r.say("Sent %s. The node is adding them up.\n", count(len(commands), "command"))
+	s.Node = r.node
+	s.Summary, s.Quiet = true, true
+	s.Resume = func(int) string { return again }
+	err := s.Run(r.c)
+	if err == nil && len(s.Commands) > 1 && signing.ModeOf(r.c).Sends() {
+		r.say("Sent %s. The node is adding them up.\n", count(len(s.Commands), "command"))
 	}
 	return err
 }

@@ -88,10 +88,11 @@ func (r *run) addDisputes(a *fund.Answers) error {
 
 func decideCommand() *cli.Command {
 	return &cli.Command{
-		Name: "decide", Usage: "create the commands that decide the contests in a sheet", ArgsUsage: "FILE",
+		Name: "decide", Usage: "create the commands that decide the disputes in a sheet", ArgsUsage: "FILE",
 		Description: `FILE comes from "claim sheet", written after the contest. In the column Upheld, write all, none,
-or the number of units that count after all. They are paid with the claim. Every signer sees the
-company's note.
+or the number of units about which the opener is right. Contested units then count, and are paid
+with the claim. Units that the fund or a verifier disputes are refunded. Every signer sees the
+opener's note. A decision waits while a later month of the meter has only some of its votes.
 
    tallyvault claim decide decisions.xlsx --note "second visit on 20 December" --key ann.key --post` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(noteFlag("the company"), shell.RowsFlag()), Before: shell.Needs("genesis"),
@@ -104,7 +105,7 @@ func decide(r *run) error {
 	if err != nil {
 		return err
 	}
-	if a.Meters, a.Open, err = r.openReadings(sheet.Claims()...); err != nil {
+	if err := r.addOpenDisputes(&a); err != nil {
 		return err
 	}
 	plan := fund.Decide(a, sheet, r.c.String("note"), r.mostRows())
@@ -119,4 +120,34 @@ func decide(r *run) error {
 		plan.Payloads[i].ThresholdHeader = h
 		return plan.Payloads[i]
 	})
+}
+
+// addOpenDisputes reads the open disputes of the markets in which rows are contested. A node of an older release names
+// no claim in them, so their settlements and meters are read too.
+func (r *run) addOpenDisputes(a *fund.Answers) (err error) {
+	markets := map[string]bool{}
+	for _, w := range slices.Concat(slices.Collect(maps.Values(a.Rows))...) {
+		if w.Contested.Units != "" {
+			markets[w.Market] = true
+		}
+	}
+	for market := range markets {
+		disputes, err := readAll(r, api.GetDisputes, url.Values{"market": {market}})
+		if err != nil {
+			return err
+		}
+		a.Disputes = append(a.Disputes, disputes...)
+		if slices.ContainsFunc(disputes, func(d api.Dispute) bool { return d.Claim != "" }) {
+			continue
+		}
+		settlements, err := readAll(r, api.GetSettlements, url.Values{"market": {market}})
+		if err != nil {
+			return err
+		}
+		a.Settlements = append(a.Settlements, settlements...)
+	}
+	if len(a.Settlements) > 0 {
+		a.Meters, err = r.meters(slices.Collect(maps.Keys(a.Rows))...)
+	}
+	return err
 }

@@ -29,6 +29,10 @@ never sent. Leave Claim, Meter, Unit and Claimed as they are, and fill in your o
    the company    Contest, for "claim contest"
    the admins     Upheld, for "claim decide"
 
+The column Before says that a row was sent again, or that its meter was struck out, refunded or
+corrected in another month. A house begins with Eligible 0 if it was taken back, or struck out as
+duplicate, ineligible or sample.
+
    tallyvault claim sheet --month 2026-11 --out check.xlsx
    tallyvault claim sheet grant/sola/2026-11 --sample sola-sample.json --out check.csv`,
 		Flags:  append([]cli.Flag{monthFlag(), sampleFlag("its meters are marked"), shell.OutFlag("the sheet"), shell.ReaderKeyFlag()}, shell.ClusterFlags()...),
@@ -45,6 +49,14 @@ func writeSheet(r *run) error {
 	_, drawn, err := r.samples(words.Each(names, claim.Name.String))
 	if err != nil {
 		return err
+	}
+	if fund.NeedsReadings(a) {
+		if a.Meters, a.Open, err = r.openReadings(names...); err != nil {
+			return err
+		}
+	}
+	if doubts := fund.Doubts(a, names); len(doubts) > 0 {
+		r.say("warning: ask the company for its figure of %s:\n%s\n", count(len(doubts), "row"), listed(doubts))
 	}
 	s := fund.SheetOf(a, names, drawn, r.money)
 	r.say("%s of %s.\n", count(len(s.Rows)-1, "row"), count(len(names), "claim"))

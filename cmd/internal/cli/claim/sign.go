@@ -1,16 +1,22 @@
 package claim
 
 import (
+	"errors"
 	"fmt"
+	"net/url"
+	"strconv"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund"
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 func signCommand() *cli.Command {
@@ -20,7 +26,7 @@ func signCommand() *cli.Command {
 ` + fund.Reasons + `.
 The reason resubmit rejects the row instead, so that the company sends it again.
 The sheet is checked against the company's signed readings. A verdict is final, and months are
-signed in order.
+signed in order. A row that is returned gets no vote: the others are signed, and the command fails.
 
    tallyvault claim sign check.xlsx --key vera.key`,
 		Flags: signerFlags("the verifier"), Before: shell.Needs("key", "genesis"),
@@ -52,6 +58,7 @@ func sign(r *run) error {
 	if a.Meters, a.Open, err = r.openReadings(sheet.Claims()...); err != nil {
 		return err
 	}
+	a.Money = r.money
 	return r.vote(fund.Sign(a, sheet, voter, r.mostRows()), sheet.Claims(), a)
 }
 
@@ -67,35 +74,95 @@ func approve(r *run) error {
 	if a.Meters, a.Open, err = r.openReadings(names...); err != nil {
 		return err
 	}
+	a.Money = r.money
 	return r.vote(fund.Approve(a, names, voter, r.mostRows()), names, a)
 }
 
-// vote sends the votes on some claims. It fails if the rules then reject a row that the verdict accepts.
+// vote sends the votes on some claims. It fails unless each row got its vote, and counts as the verdict says.
 func (r *run) vote(plan fund.Plan[*fsm.Attest], names []claim.Name, before fund.Answers) error {
 	if err := r.show(plan.Findings); err != nil {
 		return err
 	}
-	err := r.sendAll(signing.Singles("attest", len(plan.Payloads), func(i int, h fsm.Header) any {
-		plan.Payloads[i].Header = h
-		return plan.Payloads[i]
-	}), nil)
-	if err != nil || signing.ModeOf(r.c).Check {
+	var failures []error
+	if len(plan.Left) > 0 {
+		r.say("Left out, and named at the end: %s.\n", count(len(plan.Left), "row"))
+		failures = append(failures, fmt.Errorf("no vote is cast on %s:\n%s", count(len(plan.Left), "row"), listed(plan.Left)))
+	}
+	uncounted, err := r.sendVotes(plan.Payloads)
+	if err != nil {
 		return err
 	}
-	var returned []claim.Name
+	if uncounted > 0 {
+		failures = append(failures, fmt.Errorf("%s did not count: the readings were closed, or sent before you had a vote. Write the sheet again to see their stage",
+			count(uncounted, "vote")))
+	}
+	if !signing.ModeOf(r.c).Check {
+		failures = append(failures, r.checkSettled(fund.SignedBy(before, plan.Payloads), names))
+	}
+	return errors.Join(failures...)
+}
+
+// sendVotes returns the number of votes that the cluster did not count.
+func (r *run) sendVotes(payloads []*fsm.Attest) (uncounted int, err error) {
+	commands := signing.Singles("attest", len(payloads), func(i int, h fsm.Header) any {
+		payloads[i].Header = h
+		return payloads[i]
+	})
+	err = r.send(signing.Sequence{Commands: commands, Planned: true, Accepted: func(_ int, o api.Outcome) error {
+		for _, cause := range []string{"late", "not_in_electorate", "equivocations"} {
+			n, _ := strconv.Atoi(o.Result[cause]) // the outcome of every attest has them
+			uncounted += n
+		}
+		return nil
+	}})
+	return uncounted, err
+}
+
+// checkSettled prints the stage of each claim. It reads the rows of those whose totals differ from the verdicts.
+func (r *run) checkSettled(signed fund.Signed, names []claim.Name) (err error) {
+	var differing []claim.Name
 	for _, n := range names {
 		c, err := r.report(n)
 		if err != nil {
 			return err
 		}
-		if c.Returned > 0 {
-			returned = append(returned, n)
+		if !signed.AddsUp(n, c) {
+			differing = append(differing, n)
 		}
 	}
-	after, err := r.rows(returned)
-	if lost := fund.Rejected(before.Rows, after); len(lost) > 0 {
-		err = fmt.Errorf("the rules have rejected %s:\n%s", count(len(lost), "row"), listed(lost))
-		return shell.WithAdvice(err, "Their provider must correct them and send them again.")
+	if len(differing) == 0 {
+		return nil
 	}
-	return err
+	var after fund.Answers
+	if after.Rows, err = r.rows(differing); err != nil {
+		return err
+	}
+	if after.Markets, err = readAll(r, api.GetMarkets, nil); err != nil {
+		return err
+	}
+	var rejected error
+	if lost := signed.Rejected(after); len(lost) > 0 {
+		rejected = fmt.Errorf("the rules have rejected %s:\n%s", count(len(lost), "row"), listed(lost))
+		rejected = shell.WithAdvice(rejected, "Their provider must correct them and send them again.")
+	}
+	return errors.Join(r.mend(signed.Differences(after)), rejected)
+}
+
+// mend returns an error with the disputes that make the settlements of some rows agree with their verdicts.
+func (r *run) mend(differences []fund.Difference) error {
+	if len(differences) == 0 {
+		return nil
+	}
+	var lines []string
+	for _, some := range words.GroupBy(differences, func(d fund.Difference) string { return d.Market }) {
+		settlements, err := readAll(r, api.GetSettlements, url.Values{"market": {some[0].Market}})
+		if err != nil {
+			return fmt.Errorf("%s are settled otherwise than you signed; requesting their settlements: %w", count(len(differences), "row"), err)
+		}
+		for _, d := range some {
+			lines = append(lines, d.Describe(settlements))
+		}
+	}
+	return fmt.Errorf("a decision or another oracle's verdict has changed the result of %s. The money is still held, and these disputes mend it:\n  %s",
+		count(len(lines), "row"), strings.Join(lines, "\n  "))
 }

@@ -1,0 +1,125 @@
+package fund
+
+import (
+	"slices"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/claimcheck"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
+)
+
+// decisions collects the resolutions of a sheet.
+type decisions struct {
+	Findings
+	meters   map[string]api.Meter
+	excluded claimcheck.Excluded
+	byMarket map[string][]fsm.Resolution
+}
+
+// Decide plans the admins' decisions on all open disputes of the rows in a sheet with [DecisionColumns], at most so many
+// in one command. It needs the answers Rows and Disputes. Nodes of an older release name no claim in a dispute; then it
+// also needs Settlements and Meters. The review holds a decision back while it would change another month's verdict.
+func Decide(a Answers, sheet Sheet, note string, most int) Plan[*fsm.Resolve] {
+	k := decisions{meters: a.Meters, excluded: claimcheck.Excluded{}, byMarket: map[string][]fsm.Resolution{}}
+	open := a.openDisputes()
+	for _, w := range slices.Concat(k.match(a, sheet)...) {
+		if disputes := open[w.claim.String()+"/"+w.Meter]; len(disputes) > 0 {
+			k.add(w, disputes)
+		} else {
+			k.checkDecided(w)
+		}
+	}
+	var payloads []*fsm.Resolve
+	for market, some := range inCommands(k.byMarket, most, func(r fsm.Resolution) uint64 { return r.Dispute }) {
+		payloads = append(payloads, &fsm.Resolve{Market: market, Resolutions: some, Note: note})
+	}
+	return Plan[*fsm.Resolve]{payloads, k.Findings}
+}
+
+// openDisputes returns the open disputes by CLAIM/METER.
+func (a Answers) openDisputes() map[string][]api.Dispute {
+	months := map[string]claim.Month{} // by settlement
+	for _, s := range a.Settlements {
+		months[fsm.NumberKey(s.Market, uint64(s.Number))] = claim.MonthOf(s.ToMeasuredAt)
+	}
+	open := map[string][]api.Dispute{}
+	for _, d := range a.Disputes {
+		if d.Claim == "" {
+			d.Claim = claim.Name{Payer: d.Payer, Provider: d.Provider, Month: months[fsm.NumberKey(d.Market, uint64(d.Settlement))]}.String()
+		}
+		if d.Status == fsm.DisputeOpen {
+			open[d.Claim+"/"+d.Meter] = append(open[d.Claim+"/"+d.Meter], d)
+		}
+	}
+	return open
+}
+
+// checkDecided records a problem if the cell of a row without an open dispute differs from what was decided.
+func (k *decisions) checkDecided(w row) {
+	if w.cells["upheld"] == "" {
+		return
+	}
+	refunded := w.unitsOf(w.Refunded)
+	upheld := w.restored + refunded
+	if isAll(w.cells["upheld"]) && upheld > 0 { // of the units that were disputed
+		return
+	}
+	wanted := k.share(w, "upheld", w.claimed+w.restored)
+	if isAll(w.cells["upheld"]) || wanted != upheld && (wanted == 0 || wanted != w.restored && wanted != refunded) {
+		k.Problem(w.line, "meter %s has no open contest or other dispute, and %s of it were upheld. Empty its cell, or have the row disputed first", w.Meter, w.quantity(upheld))
+	}
+}
+
+// add adds the decisions on the open disputes of a row. Its first disputes take the upheld units.
+func (k *decisions) add(w row, disputes []api.Dispute) {
+	var disputed, contests uint64
+	for _, d := range disputes {
+		disputed += uint64(d.Units)
+		if d.Reason == oracle.WronglyExcluded {
+			contests++
+		}
+	}
+	switch {
+	case w.cells["upheld"] != "":
+	case contests > 0:
+		k.Problem(w.line, "%s: meter %s is contested, and has no decision in the column Upheld: write all, none or a number", w.claim, w.Meter)
+		return
+	default:
+		k.Note("warning: %s, meter %s: its dispute has no decision in the column Upheld. It is dismissed if nobody decides it.", w.claim, w.Meter)
+		return
+	}
+	var before uint64 // an interrupted run has upheld them
+	onlyContests := contests == uint64(len(disputes))
+	if onlyContests {
+		before = w.restored
+	}
+	left := k.share(w, "upheld", disputed+before)
+	left -= min(left, before)
+	if !onlyContests && len(disputes) > 1 && left != 0 && left != disputed {
+		k.Problem(w.line, "meter %s has %s, so a number is unclear. Write all or none, or decide each by itself: tallyvault dispute resolve --help",
+			w.Meter, counted(len(disputes), "different dispute"))
+		return
+	}
+	all := left == disputed
+	for _, d := range disputes {
+		upheld := min(left, uint64(d.Units))
+		left -= upheld
+		k.resolve(w, d, upheld, all)
+	}
+}
+
+// resolve adds one decision. To uphold all of a contest means the units that are still excluded.
+func (k *decisions) resolve(w row, d api.Dispute, upheld uint64, all bool) {
+	if d.Reason != oracle.WronglyExcluded {
+		k.Note("%s, meter %s: takes back %s of the %s that %s disputes as %s.", w.claim, w.Meter, w.quantity(upheld), w.quantity(uint64(d.Units)), d.Opener, d.Reason)
+	} else {
+		if most := k.excluded.Restore(d, k.meters[w.Meter], upheld); most < upheld && all {
+			k.Note("warning: %s, meter %s: a later verdict has accepted %s already, and they count once.", w.claim, w.Meter, w.quantity(upheld-most))
+			upheld = most
+		}
+		k.Note("%s, meter %s: upholds %s of the contested %s.", w.claim, w.Meter, w.quantity(upheld), w.quantity(uint64(d.Units)))
+	}
+	k.byMarket[w.Market] = append(k.byMarket[w.Market], fsm.Resolution{Dispute: uint64(d.Number), Upheld: upheld})
+}
