@@ -8,10 +8,11 @@ import (
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// Complete checks the numbers of a node's answer. It adds the members that paying and lists need, if the node is of
-// v1.1.1 and states none: the owed amount and the next part. Such a node states an overpayment as a negative payable amount.
+// Complete checks the numbers of a node's answer. If the node is of v1.1.1, it adds the members that paying and lists need:
+// the owed and sent amounts, and the next part. Such a node states an overpayment as a negative payable amount.
 func Complete(c api.Claim) (api.Claim, error) {
 	if err := CheckAmounts(c.Amounts); err != nil {
 		return c, fmt.Errorf("reading the amounts of claim %s: %w", c.Name(), err)
@@ -22,7 +23,9 @@ func Complete(c api.Claim) (api.Claim, error) {
 	}
 	setPayable(&c, payable)
 	if c.Amounts.Owed == "" {
-		c.Amounts.Owed = difference(c.Amounts.Accepted, c.Amounts.Refunded).String()
+		if err := completeAmounts(&c.Amounts, c.Payments); err != nil {
+			return c, fmt.Errorf("reading the payments of claim %s: %w", c.Name(), err)
+		}
 	}
 	c.Results = slices.Clone(c.Results)
 	for i := range c.Results {
@@ -35,6 +38,23 @@ func Complete(c api.Claim) (api.Claim, error) {
 		c.NextPart = max(c.NextPart, p.Part+1)
 	}
 	return c, nil
+}
+
+// completeAmounts adds the owed and the sent amount.
+func completeAmounts(a *api.ClaimAmounts, payments []api.ClaimPayment) error {
+	var amounts []string
+	for _, p := range payments {
+		if p.State != treasury.Paid.String() && p.State != treasury.Recalled.String() {
+			amounts = append(amounts, p.Amount)
+		}
+	}
+	sent, err := decimal.Sum(amounts...)
+	if err != nil {
+		return err
+	}
+	a.Sent = sent.String()
+	a.Owed = difference(a.Accepted, a.Refunded).String()
+	return nil
 }
 
 // completeResults adds the owed part. An older node also states only the difference of the cut and the added units.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/url"
 	"strings"
@@ -13,9 +14,11 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/claimproof"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/smallfile"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
 	"github.com/tallyvault/tallyvault/transport/explorer"
 )
@@ -63,6 +66,8 @@ func writeProof(r *run) error {
 		return shell.WithAdvice(fmt.Errorf("the evidence does not verify: %w", err), "Download it from another node with --api URL, and report this one to its operator.")
 	case len(report.Claim.Transfers()) < len(c.Transfers()):
 		return shell.WithAdvice(fmt.Errorf("your key may not read the bank transfers of %s", c.Provider), "Use the key of an admin, an auditor or the provider.")
+	case len(report.Claim.Returns) < len(c.Returns):
+		return shell.WithAdvice(errors.New("the evidence lacks a transfer that came back"), "Download it from an upgraded node with --api URL.")
 	}
 	policy, err := r.node.Policy(ctx)
 	if err != nil {
@@ -116,6 +121,10 @@ func (r *run) evidence(c api.Claim) (_ []byte, err error) {
 	defer bar.End()
 	for query := (url.Values{"more": {"true"}}); ; {
 		page, err := read(r, routeOf(api.GetClaimEvidence, nameOf(c)), query)
+		if query.Has("more") && client.IsCode(err, string(fsm.MalformedPayload)) { // a node of v1.1.1 has no further receipts
+			query.Del("more")
+			continue
+		}
 		if err != nil {
 			return nil, fmt.Errorf("requesting the receipts of %s: %w", c.Name(), err)
 		}
