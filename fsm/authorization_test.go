@@ -64,6 +64,7 @@ var authorized = map[string][]string{
 	"debit":                {"admin"},
 	"recall":               {"admin"},
 	"set_budget":           {"admin"},
+	"correct":              {"admin"},
 	"note":                 {"admin"}, // only with the tag nextrules
 }
 

@@ -18,7 +18,11 @@ import (
 // restart must accept the state.
 func TestExtremePayloads(t *testing.T) {
 	r := busy(t)
-	models := r.oneOfEach()
+	r.checkExtremes(t, r.oneOfEach())
+}
+
+// checkExtremes applies mutations of the models to copies of the rig's machine.
+func (r *rig) checkExtremes(t *testing.T, models []*Command) {
 	property.Check(t, func(rt *rapid.T) {
 		a, b := r.twin(), r.twin()
 		now := r.now

@@ -19,6 +19,9 @@ import (
 func TestRandomHistories(t *testing.T) {
 	property.CheckCostly(t, 15, func(rt *rapid.T) {
 		r := world(t)
+		if rapid.Bool().Draw(rt, "begins with released settlements") {
+			r = correctable(t, 2)
+		}
 		r.must(r.threshold(&SetPayee{Payee: "acme", Address: "IBAN"}))
 		var sent []*Command
 		for range rapid.IntRange(5, 40).Draw(rt, "steps") {
@@ -59,6 +62,9 @@ func TestRandomHistories(t *testing.T) {
 func (r *rig) anyCommand(t *rapid.T, sent []*Command) *Command {
 	last := r.m.state.oracle.LastNumber("energy")
 	kinds := []string{"tick", "reading", "reading", "reading", "attest", "attest", "resend", "deposit", "weight", "treasury", "treasury", "treasury", "rules 2", "rules 2"}
+	if r.m.View().Rules() >= rules2 {
+		kinds = append(kinds, "rules 3", "rules 3", "rules 3")
+	}
 	switch rapid.SampledFrom(kinds).Draw(t, "kind") {
 	case "reading":
 		meter := rapid.SampledFrom([]string{"m-1", "m-2"}).Draw(t, "meter")
@@ -94,6 +100,8 @@ func (r *rig) anyCommand(t *rapid.T, sent []*Command) *Command {
 		return r.anyTreasury(t)
 	case "rules 2":
 		return r.anyOfRules2(t)
+	case "rules 3":
+		return r.anyOfRules3(t)
 	case "weight":
 		weight := rapid.Uint64Range(1, 20).Draw(t, "weight")
 		return r.threshold(&SetOracleWeight{OracleWeight: genesis.OracleWeight{Market: "energy", Oracle: "oracle-b", Weight: weight}})
@@ -118,6 +126,22 @@ func (r *rig) anyOfRules2(t *rapid.T) *Command {
 		&Recall{Withdrawals: [][32]byte{r.findWithdrawal(treasury.Requested)}},
 		&SetBudget{Amount: amount(500), Epochs: n},
 	}).Draw(t, "command"))
+}
+
+// anyOfRules3 draws a correction or the drop of an owed row, or asks for the activation of rules 3.
+func (r *rig) anyOfRules3(t *rapid.T) *Command {
+	if r.m.View().Rules() < rules3 {
+		return r.threshold(&RaiseRules{Rules: rules3, Release: "v1.2.0"})
+	}
+	for p := range r.m.View().Book().OwedPayouts {
+		if rapid.Bool().Draw(t, "drop") {
+			terms := PaymentTerms{Account: string(p.Account), Amount: p.Amount}
+			return r.threshold(&RecordPayout{Reference: p.Reference, Result: "failed", PaymentTerms: terms})
+		}
+	}
+	b := r.correction(rapid.IntRange(1, 3).Draw(t, "rows"))
+	b.Rows[0].Amount = amount(rapid.SampledFrom([]uint64{1, 99, 199, 200}).Draw(t, "amount"))
+	return r.threshold(b)
 }
 
 // checkCredits adds up the settlements of every meter from the journal.

@@ -11,7 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// rules2Threshold returns the payloads of rules 2. Their times count from the start of the script.
+// rules2Threshold returns the payloads of rules 2 and 3. Their times count from the start of the script.
 func (s *script) rules2Threshold(c *call) any {
 	switch c.verb {
 	case "set-agreement":
@@ -35,8 +35,15 @@ func (s *script) rules2Threshold(c *call) any {
 	case "set-account":
 		return &SetAccount{Principal: c.text("name", ""), Address: c.text("address", "")}
 	case "debit":
-		b := &Debit{Account: c.text("account", "treasury"), Amount: amount(c.number("amount", 0)), Reference: c.text("ref", ""), Note: c.text("note", "gone")}
+		b := &Debit{Account: c.text("account", "treasury"), Amount: amount(c.number("amount", 0)), Reference: c.reference(), Note: c.text("note", "gone")}
 		s.ids["debit-"+strings.ToLower(b.Reference)] = DebitID(b.Reference)
+		return b
+	case "correct":
+		b := &Correct{Payer: "city", Provider: "sunny", Number: c.number("number", 1), Note: "fraud"}
+		for _, row := range c.list("rows", "") { // meter:settlement:units:amount
+			parts := strings.Split(row, ":")
+			b.Rows = append(b.Rows, CorrectionRow{parts[0], s.parse(parts[1]), s.parse(parts[2]), amount(s.parse(parts[3]))})
+		}
 		return b
 	case "recall":
 		b := new(Recall)
@@ -49,6 +56,9 @@ func (s *script) rules2Threshold(c *call) any {
 	}
 	return nil
 }
+
+// reference reads the argument ref, in which an underscore stands for a space.
+func (c *call) reference() string { return strings.ReplaceAll(c.text("ref", ""), "_", " ") }
 
 // stated returns the value of an argument, or nil if it is absent.
 func stated[T any](c *call, name string, parse func(string) T) *T {
@@ -111,6 +121,9 @@ func (s *script) showRules2(c *call) {
 				line := fmt.Sprintf("%s/%s version %d: used %v", a.Payer, a.Provider, a.Version, a.Used)
 				if a.Ceiling().Limited {
 					line += fmt.Sprint(" of ", a.Ceiling().Amount)
+				}
+				if a.Corrections > 0 {
+					line += fmt.Sprintf("; corrections %d, corrected %v, net %v", a.Corrections, a.Corrected, a.NetUsed())
 				}
 				s.printf("%s", line)
 				return true

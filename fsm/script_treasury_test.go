@@ -80,7 +80,7 @@ func (s *script) treasuryThreshold(c *call) any {
 		return &Payout{Withdrawal: id, Reference: c.text("ref", ""), PaymentTerms: terms}
 	case "record-payout":
 		id, terms := s.payment(c)
-		return &RecordPayout{Withdrawal: id, Reference: c.text("ref", ""), Result: c.text("result", ""), PaymentTerms: terms}
+		return &RecordPayout{Withdrawal: id, Reference: c.reference(), Result: c.text("result", ""), PaymentTerms: terms}
 	}
 	return s.rules2Threshold(c)
 }

@@ -272,7 +272,7 @@
 //
 // # Agreements
 //
-// [State.SetAgreement] replaces the [Agreement] of a payer and a provider, and keeps its used amount.
+// [State.SetAgreement] replaces the [Agreement] of a payer and a provider, and keeps its used amount and its corrections.
 //
 //	1 to 64 lines                       LimitExceeded       lines
 //	lines of a market do not overlap    MalformedPayload    overlap
@@ -310,8 +310,9 @@
 //	bond            A dispute about the excluded units of an agreed settlement takes none.
 //	rehearsal       Prices and dates apply. The ceiling does not, the used amount stays, and waiting units keep waiting.
 //
-// So the used amount is the gross of all agreed settlements and open spans, minus refunds. No reading lifts it above
-// its ceiling, and no unit is paid twice. After an agreed reading outside a rehearsal, units wait only if no further one fits.
+// So the used amount is the gross of all agreed settlements and open spans, minus refunds. No reading lifts it, less
+// corrections, above its ceiling, and no unit is paid twice. After an agreed reading outside a rehearsal, units wait only if no
+// further one fits.
 //
 // For example, a line pays 20 per kWh from 0:00 to 3:00, with a ceiling of 100. The base at 0:00 is zero.
 //
@@ -377,6 +378,25 @@
 //
 // In a rehearsal the same happens without money.
 //
+// # Corrections
+//
+// A [Correction] takes units back from settlements of one pair that have left the state.
+//
+//	1 to 256 rows                       LimitExceeded       correction_rows
+//	the pair has an agreement           NotFound
+//	the number is its corrections + 1   InvalidTransition   changed_since
+//	units and amount are above zero     MalformedPayload    out_of_range
+//	the meter is of this pair           MeterMismatch       other_pair
+//	its market has made the settlement  SettlementConflict  not_settled
+//	the settlement has left the state   SettlementConflict  still_open
+//	no other row names it               MalformedPayload    twice
+//	corrected stays at most used        InvalidTransition   above_used
+//
+// Each row takes the next dispute number of its market, and enters no table. The corrected amount of the agreement
+// grows, and falls again if the admins drop the row. The used amount and the meter's base stay. Only
+// [Agreement.NetUsed] counts against a ceiling, so waiting units can fill the room. Nothing compares a row with its
+// settlement, which the state has forgotten: the signers must.
+//
 // # Example
 //
 // A market pays 25 per kWh with a fee of 100 bps; meters count watt-hours (3
@@ -424,7 +444,7 @@
 //	close.go plausibility.go exclusion.go          the decision on a reading
 //	agreement.go credit.go                         agreements, and the units that a reading credits
 //	span.go settlement.go                          credited readings, and the amounts owed
-//	dispute*.go part.go                            disputes about settlements
+//	dispute*.go part.go correction.go              disputes about settlements, and corrections after them
 //	reputation.go record.go                        how reliable providers and oracles were
 //	effect.go refusal.go query.go                  results of calls, and reads
 //	image.go row.go load*.go consistent.go         the state as rows

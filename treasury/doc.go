@@ -315,13 +315,19 @@
 //     and its amount counts as compensated.
 //   - [Book.Debit] books a withdrawal from request to paid, or as owed. Unlike a lost payout it matches
 //     and recalls no withdrawal, and can be the treasury's. Such a debit replaces an owed payout with
-//     its reference and amount.
+//     its reference and amount, except the row of a correction.
 //   - [Book.SetBudget] sets a budget for one destination or for all. It counts from its creation on,
 //     also through changes, and a rollback frees nothing. A change retries waiting payments at once.
 //
 // [Book.UseRules] changes two older rules. The treasury sets aside its owed debits and the owed
 // payouts to payees: a disbursement reserves only money beyond that sum, less one owed payout with its
 // own destination and amount. And a lost payout pays a failed withdrawal only if both have the same address.
+//
+// # Rules 3
+//
+// [Book.OweCorrections] adds owed payouts with a [Correction] as their tail, up to 2,048 owed payouts in all. They
+// stop their provider's withdrawals and payouts like the others, and can be dropped like them. [Book.Collect] moves
+// the money to the payer in one leg ([CorrectionPaid]). That makes no withdrawal, so the reference is free again.
 //
 // # Example: a disbursement
 //
