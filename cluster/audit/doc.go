@@ -27,7 +27,7 @@
 //     that none is held or released twice; the steps and transfers of each disbursement and
 //     withdrawal, including reservations and rollbacks; and that only external accounts have
 //     a negative balance.
-//   - The books also agree with the state about the rows of rules 2, and no receipt breaks one.
+//   - The books also agree with the state about the rows of rules 2 and 3, and no receipt breaks one.
 //
 // # Rules 2
 //
@@ -49,6 +49,15 @@
 //   - No receipt states whether a settlement is agreed. That is in doubt for a meter's first one in mode batch after
 //     the beginning of the lines has changed, and for waiting units whose lines are gone. The used amount may then
 //     lie between two sums.
+//
+// # Rules 3
+//
+//   - Corrections: their numbers, and the corrected amount in the state and in each notice of a cut. Each row has
+//     its notice, then its dispute, and ends once: with the whole amount from provider to payer, or dropped.
+//   - Ceilings: the bound allows for all that was ever corrected, since a dropped row may have made room.
+//
+// The settlement of a row is only the admins' word, so the books never look it up. No row that the rules accept
+// makes the books disagree.
 //
 // # Result
 //

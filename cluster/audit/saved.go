@@ -20,7 +20,8 @@ import (
 )
 
 // A file with saved books has a first line with its version, the parts of the books in package gob's encoding, the rest
-// of an audit's result if it is one, and the SHA-256 of all that. Raise the version when a part changes.
+// of an audit's result if it is one, and the SHA-256 of all that. Raise the version when a part changes,
+// unless it only gains fields that are zero under the released rules: package gob reads such files in both directions.
 const (
 	savedPrefix  = "tallyvault-audit "
 	savedVersion = 1
