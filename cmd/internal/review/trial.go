@@ -75,7 +75,7 @@ func (r *reviewer) refusalOf(command int) *api.Problem {
 // lenient reports whether the commands are only posted, and v1.0.0 had them. Its scripts may post them in any order,
 // and twice. Nothing is lost by that, because the last signature is checked again.
 func (r *reviewer) lenient() bool {
-	return r.Goal == ToPost && !r.last && !words.NeedsRules2(r.list[0].Body())
+	return r.Goal == ToPost && !r.last && words.RulesNeeded(r.list[0].Body()) == 1
 }
 
 // judgeTrial turns the refusals of the trial into findings, unless other findings have explained them.

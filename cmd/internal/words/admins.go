@@ -15,7 +15,7 @@ import (
 )
 
 // Delayed lists the changes that wait for the admins' delay.
-const Delayed = "changes of the treasury's rules, of the admins' rules, of accounts and of budgets, and debits"
+const Delayed = "changes of the treasury's rules, of the admins' rules, of accounts and of budgets, debits and corrections"
 
 // describeTerms describes commands about the admins and about the terms of parties, and returns nil for others.
 func (d Describer) describeTerms(body any) []string {
@@ -103,8 +103,19 @@ func (d Describer) Delay(o api.Outcome) string {
 	return fmt.Sprintf("  NOT IN EFFECT YET: it waits for the admins' delay until %s.\n  %s\n", until, howToVeto(o.ID))
 }
 
-// NeedsRules2 reports whether a payload is refused under rules 1 in every state.
-func NeedsRules2(body any) bool {
+// RulesNeeded returns the number of the first rules that can accept a payload.
+func RulesNeeded(body any) uint32 {
+	if _, is := body.(*fsm.Correct); is {
+		return 3
+	}
+	if cameWithRules2(body) {
+		return 2
+	}
+	return 1
+}
+
+// cameWithRules2 reports whether rules 2 are the first that can accept a payload.
+func cameWithRules2(body any) bool {
 	switch b := body.(type) {
 	case *fsm.SetAgreement, *fsm.SetMeters, *fsm.SetAdminRules, *fsm.RevokePrincipal, *fsm.SetAccount, *fsm.Debit, *fsm.Recall, *fsm.SetBudget:
 		return true
@@ -144,7 +155,7 @@ func notes(list []envelope.Envelope) (text string) {
 func consequences(body any) []string {
 	switch b := body.(type) {
 	case *fsm.SetWitnesses:
-		if NeedsRules2(b) {
+		if RulesNeeded(b) > 1 {
 			return []string{"The web UI and the libraries for Python and Node.js verify receipts without the ML-DSA-44 witnesses."}
 		}
 	case *fsm.SetAgreement:
@@ -165,7 +176,7 @@ func consequences(body any) []string {
 	return nil
 }
 
-// notListed holds for every command that came with rules 2.
+// notListed holds for every command that came after rules 1.
 const notListed = "Older Go programs leave this command out of the pending ones."
 
 // forOlderPrograms returns the main effect of a command on programs of an earlier release, or "".
@@ -174,7 +185,7 @@ func forOlderPrograms(body any) string {
 	if b, is := body.(*fsm.RaiseRules); is && b.Release != "" {
 		return "Nodes and audits of an older release stop then; gateways and verifiers go on."
 	}
-	if !NeedsRules2(body) {
+	if RulesNeeded(body) == 1 {
 		return ""
 	}
 	switch b := body.(type) {
@@ -182,6 +193,8 @@ func forOlderPrograms(body any) string {
 		return "Older Go programs cannot collect the walk of a payout without a request."
 	case *fsm.SetWitnesses:
 		return "Older programs ignore ML-DSA-44 witnesses, and call this command not valid."
+	case *fsm.Correct:
+		return "Older programs show each row as a dispute, and then as a refund."
 	case *fsm.SetAgreement:
 		return "Older programs can see a settlement with fewer units than its reading shows."
 	case *fsm.SetAdminRules:

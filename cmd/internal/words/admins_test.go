@@ -83,7 +83,7 @@ func TestOnlyPayoutsWithoutARequestNeedRules2(t *testing.T) {
 		{Payouts: []fsm.PayoutRow{requested}}:                        false,
 		{Payouts: []fsm.PayoutRow{requested, {PaymentTerms: terms}}}: true,
 	} {
-		if NeedsRules2(b) != want {
+		if needs := RulesNeeded(b) == 2; needs != want {
 			t.Errorf("%+v: want %t", b, want)
 		}
 	}

@@ -94,6 +94,17 @@ var examples = map[string]example{
 		fsm.SetAccount{ThresholdHeader: threshold, Principal: "sola", Address: "Sola, AT61 1904 3002 3457 3201"},
 		[]string{"the only payment address of sola", "AT611904300234573201"},
 	},
+	"correct": {
+		fsm.Correct{ThresholdHeader: threshold, Payer: "grant", Provider: "sola", Number: 2, Note: "no such house", Rows: []fsm.CorrectionRow{
+			{Meter: "house-1", Settlement: 7, Units: 1, Amount: fsm.Amount{Lo: 35_000}},
+			{Meter: "m-002", Settlement: 9, Units: 40_000, Amount: fsm.Amount{Lo: 500}},
+		}},
+		[]string{
+			"Corrects 2 released settlements: sola must return 355.00 EUR", "to grant. It is correction 2 of",
+			"house-1, settlement 7: takes back 1 register unit, for 350.00 EUR", "m-002, settlement 9: takes back 40,000 register units, for 5.00 EUR",
+			"no such house", "show each row as a dispute",
+		},
+	},
 	"rollback_market": {
 		fsm.RollbackMarket{ThresholdHeader: threshold, Market: "energy", ActivationEpoch: 17},
 		[]string{"Undoes the change of market energy that applies from epoch 17 on", "return with the next epoch"},

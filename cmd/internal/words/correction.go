@@ -13,8 +13,8 @@ func (d Describer) correct(b *fsm.Correct) []string {
 	lines := []string{fmt.Sprintf("Corrects %s: %s must return %s to %s. It is correction %s of their agreement.",
 		phrase.Count(uint64(len(b.Rows)), "released settlement"), provider, d.Amount(b.Total()), payer, phrase.Number(b.Number))}
 	for _, row := range b.Rows {
-		lines = append(lines, fmt.Sprintf("  %s, settlement %d: takes back %s register units, for %s",
-			name(row.Meter), row.Settlement, phrase.Number(row.Units), d.Amount(row.Amount)))
+		lines = append(lines, fmt.Sprintf("  %s, settlement %d: takes back %s, for %s",
+			name(row.Meter), row.Settlement, phrase.Count(row.Units, "register unit"), d.Amount(row.Amount)))
 	}
 	lines = append(lines,
 		fmt.Sprintf("The amounts include the fee, which %s bears. Each moves as soon as its balance covers it, and that cannot be undone.", provider),

@@ -21,7 +21,7 @@ import (
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
-// errRaised means that the person has signed the activation of rules 2, so the review begins again.
+// errRaised means that the person has signed an activation, so the review begins again.
 var errRaised = errors.New("the activation was signed")
 
 // checkAfterRules is the review's check for commands that may wait for a protocol version.
@@ -34,43 +34,48 @@ func (j *job) checkAfterRules(ctx context.Context, q review.Request) (report rev
 	return review.Check(ctx, q)
 }
 
-// needsRules2 reports whether a cluster with rules 1 refuses a command.
-func needsRules2(ctx context.Context, node *client.Client, e envelope.Envelope) bool {
+// rulesNeeded returns the number of the first rules that can accept a command.
+func rulesNeeded(ctx context.Context, node *client.Client, e envelope.Envelope) uint32 {
 	parsed, err := command.Parse(e)
 	if err != nil {
-		return false // the review rejects it
+		return 1 // the review rejects it
 	}
 	if b, is := parsed.Body().(*fsm.SetMarket); is && b.ActivationEpoch == 0 {
-		_, exists, _ := intake.Market(ctx, node, b.Market.Market) // without an answer, the cluster decides
-		return exists
+		if _, exists, _ := intake.Market(ctx, node, b.Market.Market); exists { // without an answer, the cluster decides
+			return 2
+		}
 	}
-	return words.NeedsRules2(parsed.Body())
+	return words.RulesNeeded(parsed.Body())
 }
 
-// checkRules stops commands that need rules 2 while the committee follows rules 1. If nobody signs now, it only warns
+// checkRules stops commands that need newer rules than the committee follows. If nobody signs now, it only warns
 // and reports that they are inactive. It waits for an activation that is due, which takes a tick.
 func (j *job) checkRules(ctx context.Context, node *client.Client, list batch) (inactive bool, err error) {
-	needs := slices.ContainsFunc(list, func(e envelope.Envelope) bool { return needsRules2(ctx, node, e) })
-	if !needs && raisedBy(list[0]) <= fsm.OldestRules().Number+1 {
+	oldest := fsm.OldestRules().Number
+	needed := oldest
+	for _, e := range list {
+		needed = max(needed, rulesNeeded(ctx, node, e))
+	}
+	if needed == oldest && raisedBy(list[0]) <= oldest+1 {
 		return false, nil
 	}
 	node.CatchUp(ctx) // a status is one node's own
 	s, err := awaitStatus(ctx, node, func(s api.Status) bool { return !activationDue(s) })
-	if err != nil || !needs || s.Rules.Active > 1 {
+	if err != nil || max(s.Rules.Active, oldest) >= needed {
 		return false, nil //nolint:nilerr // without an answer, the cluster decides
 	}
-	stop := fmt.Errorf("%s needs rules 2, and the committee follows rules 1", CommandName(list[0]))
-	first, noted := "The admins activate them: tallyvault rules raise --newest --post", shell.Noted(j.c)
+	stop := fmt.Errorf("%s needs rules %d, and the committee follows rules %d", CommandName(list[0]), needed, s.Rules.Active)
+	noted := shell.Noted(j.c)
+	first := obstacleToRaise(s, needed)
 	switch {
-	case s.Rules.Next != nil:
-		first = fmt.Sprintf("They become active at height %s or later: tallyvault rules show", phrase.Number(uint64(s.Rules.Next.FromHeight)))
-	case s.Rules.Known < 2 || slices.ContainsFunc(s.Peers, func(p api.Peer) bool { return p.KnownRules < 2 }):
-		first = "Not every node is known to have them. Upgrade the nodes (tallyvault rules show), and activate the rules: tallyvault rules raise --newest --post"
+	case first != "":
 	case noted[errRaised]:
 		first = "The other admins must approve the activation first: tallyvault command pending"
 	case j.mode.Sends() && !j.c.Bool("yes") && shell.OnTerminal(j.c.App.ErrWriter):
 		noted[errRaised] = true
-		return true, offerRaise(j.c, stop, s.Rules.NextRelease)
+		return true, offerRaise(j.c, stop, s.Rules.Active, needed)
+	default:
+		first = "The admins activate them: tallyvault rules raise --newest --post"
 	}
 	if j.signs() {
 		return true, shell.WithAdvice(stop, "Nothing of it was signed. Run it again once they are active. %s", first)
@@ -80,6 +85,22 @@ func (j *job) checkRules(ctx context.Context, node *client.Client, list batch) (
 		shell.PrintMessage(j.c, "warning: %v. %s\n", stop, first)
 	}
 	return true, nil
+}
+
+// obstacleToRaise says why the admins cannot activate the needed rules now, or returns "".
+func obstacleToRaise(s api.Status, needed uint32) string {
+	if next := s.Rules.Next; next != nil {
+		height := phrase.Number(uint64(next.FromHeight))
+		if next.Rules < needed {
+			return fmt.Sprintf("Rules %d come first, at height %s or later. Then: tallyvault rules raise --newest --post", next.Rules, height)
+		}
+		return fmt.Sprintf("They become active at height %s or later: tallyvault rules show", height)
+	}
+	if s.Rules.Known < needed || slices.ContainsFunc(s.Peers, func(p api.Peer) bool { return p.KnownRules < needed }) {
+		return "Not every node is known to have them. Upgrade the nodes (tallyvault rules show), " +
+			"and activate the rules: tallyvault rules raise --newest --post"
+	}
+	return ""
 }
 
 // awaitStatus reads the status until it passes a test. It returns the last one when the time is nearly over.
@@ -92,11 +113,13 @@ func awaitStatus(ctx context.Context, node *client.Client, test func(api.Status)
 	return s, err
 }
 
-// offerRaise lets the person sign and post the activation. --yes never does that, since it cannot be undone.
-func offerRaise(c *cli.Context, stop error, release string) error {
+// offerRaise lets the person sign and post one activation for each number up to the needed one. --yes never does
+// that, since it cannot be undone.
+func offerRaise(c *cli.Context, stop error, active, needed uint32) error {
 	shell.PrintMessage(c, "%v. Their activation comes first.\n", stop)
-	raise := Multisig{Name: "raise_rules", N: 1, Build: func(_ int, h fsm.ThresholdHeader) (any, error) {
-		return fsm.RaiseRules{ThresholdHeader: h, Rules: 2, Release: release}, nil
+	raise := Multisig{Name: "raise_rules", N: int(needed - active), Build: func(i int, h fsm.ThresholdHeader) (any, error) {
+		next, _ := fsm.RulesNumbered(active + 1 + uint32(i)) // this program has the command, so it knows these rules
+		return fsm.RaiseRules{ThresholdHeader: h, Rules: next.Number, Release: next.Release}, nil
 	}}
 	j, err := raise.job(c)
 	if err != nil {
