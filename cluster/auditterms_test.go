@@ -22,7 +22,7 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// A busyHistory is a state machine with random commands of both rules, in short epochs.
+// A busyHistory is a state machine with random commands of rules 1 and 2, in short epochs.
 type busyHistory struct {
 	simActor
 	committee *simCommittee
@@ -53,7 +53,6 @@ func newBusyHistory(t *testing.T, seed uint64, steps int, reached simReached) *b
 		meters.Meters = append(meters.Meters, fsm.MeterRow{Meter: fmt.Sprint("m-", i), Provider: "sunny", Payer: "city", Capacity: 1_000_000, IntervalMs: 1, Decimals: 3})
 	}
 	h.apply(reached, h.sign("register_meters", meters), h.sign("set_payee", &fsm.SetPayee{Payee: "acme", Address: simAddresses[0]}))
-	own := []func() []*fsm.Command{h.read, h.read, h.read, h.deposit, h.dispute, h.resolve, h.disburse, h.payRequest, h.rebase, h.postpone}
 	for step := range steps {
 		var commands []*fsm.Command
 		switch {
@@ -61,21 +60,37 @@ func newBusyHistory(t *testing.T, seed uint64, steps int, reached simReached) *b
 			commands = append(commands, h.sign("raise_rules", &fsm.RaiseRules{Rules: 2, Release: "v1.1.0"}))
 		case seed%4 == 3 && step%100 == 0:
 			commands = h.changeMode()
-		case h.random.IntN(3) == 0:
-			commands = append(commands, simSteps[h.random.IntN(len(simSteps))](&h.simActor))
 		default:
-			commands = own[h.random.IntN(len(own))]()
+			commands = h.draw(h.ownActs())
 		}
-		for _, cmd := range commands {
-			h.apply(reached, cmd)
-		}
-		h.now += 500 + h.random.Int64N(2_000)
-		h.apply(reached)
+		h.run(reached, commands)
 		if step%97 == 0 {
 			h.restartBooks()
 		}
 	}
 	return h
+}
+
+// ownActs returns what a history does besides the steps of the actor.
+func (h *busyHistory) ownActs() []func() []*fsm.Command {
+	return []func() []*fsm.Command{h.read, h.read, h.read, h.deposit, h.dispute, h.resolve, h.disburse, h.payRequest, h.rebase, h.postpone}
+}
+
+// draw returns the commands of one of the acts, or of a step of the actor.
+func (h *busyHistory) draw(acts []func() []*fsm.Command) []*fsm.Command {
+	if h.random.IntN(3) == 0 {
+		return []*fsm.Command{simSteps[h.random.IntN(len(simSteps))](&h.simActor)}
+	}
+	return acts[h.random.IntN(len(acts))]()
+}
+
+// run applies each command in an entry of its own, and then lets time pass.
+func (h *busyHistory) run(reached simReached, commands []*fsm.Command) {
+	for _, cmd := range commands {
+		h.apply(reached, cmd)
+	}
+	h.now += 500 + h.random.Int64N(2_000)
+	h.apply(reached)
 }
 
 // restartBooks continues with books that were saved and read again.
@@ -92,20 +107,29 @@ func (h *busyHistory) restartBooks() {
 
 // apply applies commands, or a tick, and checks the result.
 func (h *busyHistory) apply(reached simReached, commands ...*fsm.Command) {
-	if len(commands) > 0 && (commands[0] == nil || h.view.Rules() == 1 && commands[0].Type >= fsm.TypeSetAgreement) {
+	if len(commands) > 0 && (commands[0] == nil || simNeeds(commands[0]) > h.view.Rules()) {
 		return // no leader logs it
 	}
+	h.applyEntry(reached, &fsm.Entry{Commands: commands})
+}
+
+// applyEntry gives an entry its number and time, and makes it a tick if it has no commands.
+func (h *busyHistory) applyEntry(reached simReached, e *fsm.Entry) {
 	v := h.view
-	e := &fsm.Entry{Number: v.Number() + 1, At: h.now, Commands: commands}
-	for i := 0; i < 2 && len(commands) == 0; i++ {
-		s := fsm.ClockStatement{Node: uint8(i), At: h.now, Rules: 2}
+	e.Number, e.At = v.Number()+1, h.now
+	for i := 0; i < 2 && len(e.Commands) == 0; i++ {
+		s := fsm.ClockStatement{Node: uint8(i), At: h.now, Rules: fsm.NewestRules().Number}
 		copy(s.Sig[:], ed25519.Sign(h.committee.keys[i].node, fsm.ClockStatementMessage(v.Cluster(), v.Era(), v.Tick()+1, h.now, s.Rules)))
 		e.ClockStatements = append(e.ClockStatements, s)
 	}
-	result := h.machine.Apply(e.Encode(), e)
+	h.check(reached, h.machine.Apply(e.Encode(), e))
+}
+
+// check gives the result of an entry to the second ledger, which must agree with the state.
+func (h *busyHistory) check(reached simReached, result *fsm.Result) {
 	h.view = h.machine.View()
 	if err := h.journal.check(h.machine, result); err != nil || result.Refused || len(h.view.Alarms()) > 0 {
-		h.t.Fatalf("entry %d: %v, refused: %t, alarms %v", e.Number, err, result.Refused, h.view.Alarms())
+		h.t.Fatalf("entry %d: %v, refused: %t, alarms %v", result.Number, err, result.Refused, h.view.Alarms())
 	}
 	for _, r := range result.Receipts {
 		reached.count(r.Body)

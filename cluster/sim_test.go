@@ -96,7 +96,7 @@ func TestSimulation(t *testing.T) {
 }
 
 // TestSimulationOfEras runs short histories in which the rare events are frequent: most disks are
-// lost, and newer rules become active. The tag nextrules adds a second activation.
+// lost, and newer rules become active. The tag nextrules adds one more activation.
 func TestSimulationOfEras(t *testing.T) {
 	testrun.FullOnly(t)
 	skipIfShort(t)

@@ -17,7 +17,7 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// A simActor signs the commands of rules 2, and those that lead to them. It derives each from a state that may be
+// A simActor signs the commands of rules 2 and 3, and those that lead to them. It derives each from a state that may be
 // stale, and also signs them before the activation. So the rules refuse many.
 type simActor struct {
 	t      testing.TB
@@ -245,6 +245,18 @@ func (a *simActor) debitTreasury() *fsm.Command {
 		return nil
 	}
 	return a.sign("debit", &fsm.Debit{Account: "treasury", Amount: a.beyond(treasury.Treasury), Reference: a.reference(), Note: "wrong deposit"})
+}
+
+// correct takes a little back from the first settlement, which is the first to leave the state.
+func (a *simActor) correct() *fsm.Command {
+	if a.waits(fsm.TypeCorrect) {
+		return nil
+	}
+	old, _ := a.view.Oracle().Agreement("city", "sunny")
+	return a.sign("correct", &fsm.Correct{
+		Payer: "city", Provider: "sunny", Number: old.Corrections + 1, Note: "fraud",
+		Rows: []fsm.CorrectionRow{{Meter: "m-0", Settlement: 1, Units: 1, Amount: a.amount(3)}},
+	})
 }
 
 // endOwed drops an owed payout, or lets the treasury take it over.

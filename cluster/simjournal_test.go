@@ -11,7 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 )
 
-// simReached counts the events of rules 2 in receipts, by name.
+// simReached counts the events of rules 2 and 3 in receipts, by name.
 type simReached map[string]int
 
 // simGoals are the events that every simulation must reach.
@@ -27,6 +27,9 @@ func (s simReached) count(body any) {
 		s[r.Command]++
 	case *fsm.NoticeReceipt:
 		s["notice "+r.Event]++
+		if r.Event == fsm.NoticeCut && r.Fact("corrected") != "" {
+			s["cut after a correction"]++
+		}
 		for _, units := range []string{"outside", "waiting", "lost"} {
 			if r.Event == fsm.NoticeCut && strings.Trim(r.Fact(units), "0") != "" {
 				s["cut "+units]++
@@ -50,7 +53,11 @@ func (s simReached) count(body any) {
 			s["restored"]++
 		}
 	case *fsm.DisputeReceipt:
-		s["dispute "+r.Status]++
+		if r.IsCorrection() {
+			s["correction "+r.Status]++
+		} else {
+			s["dispute "+r.Status]++
+		}
 	}
 }
 
@@ -96,7 +103,7 @@ func (j *simJournal) check(m *fsm.Machine, result *fsm.Result) error {
 func (j *simJournal) checkDelay(body any, epochBlocks uint64) error {
 	switch r := body.(type) {
 	case *fsm.ThresholdReceipt:
-		delayed := slices.Contains([]string{"set_treasury", "set_admin_rules", "set_account", "debit", "set_budget"}, r.Command)
+		delayed := slices.Contains([]string{"set_treasury", "set_admin_rules", "set_account", "debit", "set_budget", "correct"}, r.Command)
 		if due, waited := j.waiting[r.Identity.String()]; r.Height < due || !waited && delayed && j.delay > 0 {
 			return fmt.Errorf("%s takes effect at height %d, and is due at %d with a delay of %d epochs", r.Command, r.Height, due, j.delay)
 		}

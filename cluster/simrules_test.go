@@ -19,10 +19,15 @@ type simNote struct {
 	Text string `json:"text"`
 }
 
+// simNoteRules is the number of the rules of the tag nextrules.
+const simNoteRules = 4
+
 // simNeeds returns the number of the rules that a command needs.
 func simNeeds(c *fsm.Command) uint32 {
 	switch {
 	case c.Name() == "note":
+		return simNoteRules
+	case c.Type == fsm.TypeCorrect:
 		return 3
 	case c.Type >= fsm.TypeSetAgreement && c.Type <= fsm.TypeSetBudget:
 		return 2
@@ -33,10 +38,11 @@ func simNeeds(c *fsm.Command) uint32 {
 // simRefusals are the refusals that the actor never deserves.
 var simRefusals = []fsm.Code{fsm.MalformedPayload, fsm.Unauthorized, fsm.UnknownKey, fsm.SignatureInvalid, fsm.WrongCluster, fsm.WrongEra}
 
-// administer returns a client that takes the steps of an actor in turn, whether rules 2 are active or not.
+// administer returns a client that takes the steps of an actor in turn, whether their rules are active or not.
 func (l *simLoad) administer() func(*rand.Rand) {
 	actor, steps, turn := &simActor{t: l.w.t, people: l.w.people, gapMs: l.w.pace.each.Milliseconds()}, slices.Clone(simSteps), 0
-	if fsm.NewestRules().Number > 2 {
+	steps = append(steps, (*simActor).correct)
+	if fsm.NewestRules().Number >= simNoteRules {
 		steps = append(steps, func(a *simActor) *fsm.Command { return a.sign("note", &simNote{Text: "hello"}) })
 	}
 	return func(random *rand.Rand) {
@@ -206,10 +212,11 @@ func (s *simInvariants) reachedSoFar() simReached {
 
 // missing returns the goals that the entries so far have not reached.
 func (s *simInvariants) missing() []string {
-	if fsm.NewestRules().Number > 2 {
-		return s.reachedSoFar().missing(append([]string{"note"}, simGoals...))
+	goals := append([]string{"correct"}, simGoals...)
+	if fsm.NewestRules().Number >= simNoteRules {
+		goals = append(goals, "note")
 	}
-	return s.reachedSoFar().missing(simGoals)
+	return s.reachedSoFar().missing(goals)
 }
 
 // checkRules requires that each activation follows its raise, at its height, and with the statements of k
