@@ -19,6 +19,8 @@ var (
 	replacedLines = map[string]string{
 		// Today's nodes know rules 2, and the script goes on under rules 1.
 		"dbe36273 three_nodes:47": "",
+		// Today's nodes know rules 3, and the script goes on under rules 2.
+		"65fe5e51 three_nodes:52": "",
 		// These meters can be posted today, but the script posts them later and needs that id.
 		"65fe5e51 lists:50": "",
 	}

@@ -29,7 +29,6 @@ var commands = script.Commands{
 	"ends":       ends,
 	"halt":       halt,
 	"interrupt":  interrupt,
-	"nextrules":  useNextRules,
 	"hangup":     hangup,
 	"await":      await,
 	"leader":     leader,

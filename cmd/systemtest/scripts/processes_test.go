@@ -3,11 +3,9 @@
 package scripts
 
 import (
-	"cmp"
 	"context"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -23,9 +21,8 @@ type runKey struct{}
 // A scriptRun is a running script, as the test that the rig needs.
 type scriptRun struct {
 	testing.TB
-	script  *testscript.TestScript
-	nodes   map[string]*rig.Process
-	program string // of the nodes, if it is not the one under test
+	script *testscript.TestScript
+	nodes  map[string]*rig.Process
 }
 
 func runOf(ts *testscript.TestScript) *scriptRun {
@@ -59,15 +56,6 @@ func scriptProcess(ts *testscript.TestScript, program string, args ...string) *e
 	return cmd
 }
 
-// nextrules: builds the program that knows one more number of rules, and uses it for the rest of the script.
-func useNextRules(ts *testscript.TestScript, neg bool, args []string) {
-	run := runOf(ts)
-	program, err := rig.Build(run.TempDir(), "-tags", "nextrules")
-	ts.Check(err)
-	run.program = program
-	ts.Setenv("PATH", filepath.Dir(program)+string(os.PathListSeparator)+ts.Getenv("PATH"))
-}
-
 // serve NAME FLAG...: runs tallyvault serve in the background and returns when it has printed
 // its addresses. Its output is in NAME.out, its log in NAME.log.
 func serveProcess(ts *testscript.TestScript, neg bool, args []string) {
@@ -79,7 +67,7 @@ func serveProcess(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(err)
 	defer out.Close()
 	cmd := rig.Shell{TB: run, Dir: ts.MkAbs(".")}.Command(context.Background(), "serve", args[1:]...)
-	cmd.Path, cmd.Stdout = cmp.Or(run.program, cmd.Path), out
+	cmd.Stdout = out
 	node := rig.StartLogged(run, cmd, ts.MkAbs(name+".log"))
 	run.nodes[name] = node
 	rig.Await(run, "the addresses of "+name, func() error {

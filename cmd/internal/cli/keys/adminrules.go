@@ -28,7 +28,7 @@ func adminRulesCommand() *cli.Command {
 		Description: `Without --threshold and --delay, it shows both, and the commands that wait for the delay.
 
 With a delay, changes of the treasury's rules, of the admins' rules, of accounts and of budgets,
-and debits, wait after their last signature. Any admin can stop one meanwhile: tallyvault
+debits and corrections wait after their last signature. Any admin can stop one meanwhile: tallyvault
 command veto. A change of the delay itself waits for the old one.
 
    tallyvault admin rules --key ann.key --genesis genesis.json

@@ -26,9 +26,9 @@ func LastSteps(s *genesis.Signed) string {
 	delay := time.Duration(min(epochs, uint64(fsm.MaxDelayMs*time.Millisecond/epoch))) * epoch
 	return fmt.Sprintf(`When all nodes run (tallyvault serve), the admins end the founding. One posts each command, the others approve it:
   tallyvault rules raise --newest --genesis FILE --key FILE --post
-    activates rules 2: agreements, registered accounts, budgets and corrections.
+    activates the newest rules: agreements, registered accounts, budgets and corrections.
   tallyvault admin rules --delay %s --genesis FILE --key FILE --post
-    is optional: changes of rules, accounts and budgets, and debits, then wait so long, and any admin can veto them.
+    is optional: changes of rules, accounts and budgets, debits and corrections then wait so long, and any admin can veto them.
 `, phrase.Quote(words.Duration(delay)))
 }
 

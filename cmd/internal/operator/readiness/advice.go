@@ -11,16 +11,30 @@ import (
 // shownProviders bounds a list of names in an advice.
 const shownProviders = 10
 
+// lackedBy returns the sentence about the main things that the rules after a number bring, or "".
+func lackedBy(rules uint32) string {
+	switch rules {
+	case 1:
+		return "Agreements, registered accounts, budgets and the delay need rules 2. "
+	case 2:
+		return "The correction of a paid claim needs rules 3. "
+	}
+	return ""
+}
+
 // advice names protections that the admins have not chosen. It changes no row. One node can hide a gap, so the
 // answer of any node counts.
 func advice(s *Snapshot) (list []string) {
-	var old, noDelay bool
+	var noDelay bool
+	var oldRules uint32 // the lowest active number of a node that knows a higher one
 	var without []string
 	for _, n := range s.Nodes {
 		if n.Silent != "" {
 			continue
 		}
-		old = old || n.Status.Rules.Active < max(n.Status.Rules.Known, 2)
+		if r := n.Status.Rules; r.Active < max(r.Known, 2) && (oldRules == 0 || r.Active < oldRules) {
+			oldRules = max(r.Active, 1)
+		}
 		noDelay = noDelay || n.Status.Rules.Active < 2 || n.Admins.Err == nil && n.Admins.Value.DelayEpochs == 0
 		for _, a := range n.Accounts.Value {
 			if name, is := strings.CutPrefix(a.Account, "provider/"); is && !strings.Contains(name, "/") && a.PayoutAddress == "" {
@@ -28,8 +42,8 @@ func advice(s *Snapshot) (list []string) {
 			}
 		}
 	}
-	if old {
-		list = append(list, "The committee follows old rules. Agreements, registered accounts, budgets and the delay need rules 2. Next: tallyvault rules show (runbooks/upgrade.md)")
+	if oldRules > 0 {
+		list = append(list, "The committee follows old rules. "+lackedBy(oldRules)+"Next: tallyvault rules show (runbooks/upgrade.md)")
 	}
 	if noDelay {
 		list = append(list, "The admins have no delay, so a change of the treasury's rules or of an account takes effect before anybody can veto it. "+
