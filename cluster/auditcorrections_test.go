@@ -21,7 +21,8 @@ import (
 func newCorrectedHistory(t *testing.T, seed uint64, steps int, reached simReached) *busyHistory {
 	h := newBusyHistory(t, seed, 120, reached)
 	h.apply(reached, h.sign("raise_rules", &fsm.RaiseRules{Rules: 3, Release: "v1.2.0"}))
-	acts := append(h.ownActs(), h.read, h.read, h.correctAnything, h.correctAnything, h.drainProvider, h.repay, h.imitateCorrection)
+	acts := append(h.ownActs(), h.read, h.read, h.correctAnything, h.correctAnything)
+	acts = append(acts, h.drainProvider, h.repay, h.dropCorrection, h.imitateCorrection)
 	for step := range steps {
 		if step%150 == 100 {
 			h.beginEra(reached)
@@ -65,6 +66,17 @@ func (h *busyHistory) drainProvider() []*fsm.Command {
 
 func (h *busyHistory) repay() []*fsm.Command {
 	return []*fsm.Command{h.sign("deposit", &fsm.Deposit{Account: "provider/sunny", Asset: "BLOCK", Amount: h.amount(10), Reference: h.reference()})}
+}
+
+// dropCorrection drops an owed row, which may have made room that is filled by now.
+func (h *busyHistory) dropCorrection() []*fsm.Command {
+	for p := range h.view.Book().OwedPayouts {
+		if p.IsCorrection() && h.random.IntN(2) == 0 {
+			terms := fsm.PaymentTerms{Account: string(p.Account), Amount: p.Amount}
+			return []*fsm.Command{h.sign("record_payout", &fsm.RecordPayout{Reference: p.Reference, Result: "failed", PaymentTerms: terms})}
+		}
+	}
+	return nil
 }
 
 // imitateCorrection uses the reference of a past dispute for a debit or a payout.
@@ -149,6 +161,7 @@ func TestBooksFollowUnreviewedCorrections(t *testing.T) {
 			newCorrectedHistory(t, *simSeed+seed, testrun.Size(300, 900), reached)
 		})
 	}
+	t.Log(reached)
 	goals := []string{"correct", "correction upheld", "correction dismissed", "cut after a correction", "new era"}
 	if missing := reached.missing(goals); len(missing) > 0 && testrun.Full() {
 		t.Errorf("no history has %q: %v", missing, reached)
