@@ -202,7 +202,7 @@ func (c *checker) add(p receipt.Proven) bool {
 		if b.Fact("agreement") != c.name.Pair() {
 			return false
 		}
-		if claim.CutTerms(&c.books, b).Meter != "" { // others state the waiting units of an earlier month
+		if claim.CutTerms(&c.books, b).Name == c.name { // others state the waiting units of an earlier month
 			c.linked = append(c.linked, p)
 		}
 	default:
