@@ -1,10 +1,11 @@
-// Package nodeless gives tests outside package transport the real reads of the API, without a server or a running node.
+// Package nodeless gives tests outside package transport the real reads of the API, without a running node.
 // It lies below testdata, so no program contains it, and it is no part of the module's API.
 package nodeless
 
 import (
 	"context"
 	"encoding/json"
+	"math"
 
 	"github.com/tallyvault/tallyvault/transport/internal/query"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
@@ -24,6 +25,7 @@ var (
 	Meters      = query.Meters
 	Claims      = query.Claims
 	ClaimRows   = query.ClaimRows
+	Evidence    = query.ClaimEvidence
 )
 
 func waits[I, B any](f func(query.State, rights.Reader, *I) (B, error)) func(context.Context, query.State, rights.Reader, *I) (B, error) {
@@ -31,7 +33,9 @@ func waits[I, B any](f func(query.State, rights.Reader, *I) (B, error)) func(con
 }
 
 // State returns the source of a read.
-func State(n Node) query.State { return query.State{View: n.View(), Node: n, Budget: unlimited{}} }
+func State(n Node) query.State {
+	return query.State{View: n.View(), Node: n, Budget: unlimited{}, FinalSize: n.View().TreeSize(), SignedBytes: math.MaxInt}
+}
 
 // Read answers a request of an admin. Its parameters are a JSON object.
 func Read[I, B any](n Node, f func(context.Context, query.State, rights.Reader, *I) (B, error), parameters string) (body B, err error) {
