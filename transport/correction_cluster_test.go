@@ -53,7 +53,7 @@ func TestSystemViewsOfCorrections(t *testing.T) {
 	v.explain("city", "settlement/energy/1", "released", "corrections have taken back 300 BLOCK", "not: cut")
 	owed := readAs[api.Withdrawals](t, v.story, "city", "/v1/treasury/owed").Withdrawals[0]
 	for _, id := range []string{"dispute/energy/1", "correction energy/1", owed.ID} {
-		v.explain("sunny", id, fsm.DisputeOpen, "took back 3 kWh of meter "+meterA, "is owed to city", drop, "not: ost payout")
+		v.explain("sunny", id, fsm.DisputeOpen, "took back 3.000 kWh of meter "+meterA, "is owed to city", drop, "not: ost payout")
 		v.hidden("windy", id)
 	}
 	if w := v.explain("city", "correction energy/1", fsm.DisputeOpen).Waits[0]; w.Have != "" {
@@ -61,6 +61,7 @@ func TestSystemViewsOfCorrections(t *testing.T) {
 	}
 	v.condition("correction_owed", parties, "sunny owes 300 BLOCK for corrections")
 	v.condition("payout_owed", "")
+	expectText(t, "payouts for the matcher", len(readAs[api.Payouts](t, v.story, "ada", "/v1/treasury/payouts").Payouts), "0")
 	expectText(t, "ended disputes", len(readAs[api.Disputes](t, v.story, "ada", "/v1/disputes?market=energy&ended=true").Disputes), "0")
 	v.page("city", "/disputes/energy/1", "sunny owes 300 BLOCK to city for a correction", "<i>second</i> visit", "--result failed", "not: was right")
 	v.page("sunny", "/providers/sunny", "Owed corrections", "not: gone from the bank")

@@ -70,7 +70,7 @@ type Account struct {
 	Balance       string `json:"balance" doc:"credits minus debits; only external accounts can be negative"`
 	External      bool   `json:"external,omitempty"`
 	Owed          string `json:"owed,omitempty" doc:"money that cannot be withdrawn: of a payer, the price of credited readings that are not settled yet; of a provider, its unpaid fines"`
-	OwedPayouts   string `json:"owed_payouts,omitempty" doc:"sum of the lost payouts and debits for which the account lacked the money; /v1/treasury/owed lists them"`
+	OwedPayouts   string `json:"owed_payouts,omitempty" doc:"sum of the lost payouts, debits and corrections for which the account lacked the money; /v1/treasury/owed lists them"`
 	PayoutAddress string `json:"payout_address,omitempty" doc:"the registered account of its owner: the only payment address to which it is paid"`
 }
 

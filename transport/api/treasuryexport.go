@@ -16,7 +16,7 @@ type TreasuryExport struct {
 	Now            int64                  `json:"now" doc:"current replicated time, unix ms"`
 	Paused         []string               `json:"paused" doc:"paused scopes"`
 	Money          TreasuryMoney          `json:"money"`
-	Owed           []Withdrawal           `json:"owed,omitempty" doc:"lost payouts and debits whose accounts lack the money, by account; the ledger does not have them yet"`
+	Owed           []Withdrawal           `json:"owed,omitempty" doc:"lost payouts, debits and corrections whose accounts lack the money, by account; the ledger does not have them yet"`
 	Accounts       []Account              `json:"accounts" doc:"the whole ledger, by name"`
 	Disbursements  []ExportedDisbursement `json:"disbursements" doc:"oldest proposal first"`
 	Withdrawals    []Withdrawal           `json:"withdrawals" doc:"by id"`

@@ -75,9 +75,20 @@ const showReceipt = (() => {
     replaced: (f) => [`A decision of the admins was replaced: ${words(f.command)}`, 'It has no effect.'],
     lapsed: (f) => [`A decision of the admins lapsed: ${words(f.command)}`, 'It has no effect.'],
     executed: (f) => [`A decision of the admins took effect: ${words(f.command)}`, 'Its delay had passed.'],
-    owed: (f) => [`${f.account} owes ${f.amount}`, `The money is gone from the bank, with reference ${f.reference}.`],
+    owed: (f) => [
+      `${f.account} owes ${f.amount}`,
+      f.dispute ? `The admins corrected meter ${f.meter}, so the money is due to ${f.payer}.` : `The money is gone from the bank, with reference ${f.reference}.`,
+    ],
     dropped: (f) => [`${f.account} no longer owes ${f.amount}`, `The admins deleted the debt with reference ${f.reference}.`],
   };
+
+  // The steps of a correction, whose receipts are those of a dispute.
+  const corrections = {
+    open: (b, amount) => `${b.provider} owes ${amount} back to ${b.payer}`,
+    upheld: (b, amount) => `${b.provider} paid ${amount} back to ${b.payer}`,
+    dismissed: (b, amount) => `The admins dropped a correction of ${amount}`,
+  };
+  const correction = (b, money) => [corrections[b.status]?.(b, money(b.gross)), `A correction of meter ${b.meter} in settlement ${b.settlement} of market ${b.market}.`];
 
   // Other kinds: a title, a sentence, and all facts of the receipt.
   const others = {
@@ -85,10 +96,11 @@ const showReceipt = (() => {
     disbursement: (b, money) => [`${money(b.amount)} for “${b.title}”`, `A payment to ${b.destination}. With this step it became: ${words(b.status)}.`],
     withdrawal: (b, money) => [`${money(b.amount)} to ${b.payee}`, `From ${b.account}. With this step the transfer became: ${words(b.state)}.`],
     reading: (b) => [`A reading of ${b.meter}: ${words(b.status)}`, b.reason ? `Reason: ${words(b.reason)}.` : ''],
+    dispute: (b, money) => (b.opener === 'a correction' ? correction(b, money) : undefined),
     threshold: (b) => [`Decision of the admins: ${words(b.command)}`, `Signed by ${b.signers.join(' and ')}.`],
     notice: (b, _, stated) => notices[b.event]?.(Object.fromEntries(stated)),
   };
-  const amounts = new Set(['net', 'gross', 'fee', 'amount', 'refund', 'fine', 'bond', 'imposed', 'paid', 'owed', 'used', 'ceiling']);
+  const amounts = new Set(['net', 'gross', 'fee', 'amount', 'refund', 'fine', 'bond', 'imposed', 'paid', 'owed', 'used', 'ceiling', 'corrected']);
   const internal = new Set(['kind', 'salt', 'entry', 'height', 'treasury_height', 'step', 'asset', 'facts']);
   const readable = (name, value, money) => {
     if (amounts.has(name)) return money(value);

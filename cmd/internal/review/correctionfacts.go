@@ -137,8 +137,9 @@ func (r *reviewer) describeTaken(taken []takenRow) {
 		sum := new(big.Int)
 		lines := words.Each(rows, func(t takenRow) string {
 			sum.Add(sum, t.Amount.Big())
-			return fmt.Sprintf("  meter %s: %s of the %s in settlement %s, at %s: %s", t.Meter, quantityOf(t.meter, t.Units), quantityOf(t.meter, t.settlement.Delta),
-				fsm.NumberKey(t.meter.Market, t.Settlement), unit.Price(r.money(), t.settlement.UnitPrice, t.meter.Unit), r.money().Amount(t.Amount.String()))
+			price := unit.Price(r.money(), t.settlement.UnitPrice, t.meter.Unit)
+			return fmt.Sprintf("  meter %s: %s at %s, so %s; settlement %s paid for %s", t.Meter, quantityOf(t.meter, t.Units), price,
+				r.money().Amount(t.Amount.String()), fsm.NumberKey(t.meter.Market, t.Settlement), quantityOf(t.meter, t.settlement.Delta))
 		})
 		if !r.Words.Verbose {
 			lines = words.FirstOf(lines, words.ShownProblems)

@@ -280,6 +280,9 @@ func (r *reviewer) closedWithdrawal(ctx context.Context, c *fsm.Command) string 
 	}
 	owed, _ := client.ReadAll(ctx, r.Node, api.GetOwedPayouts, nil) // the last text is true without them
 	for _, w := range owed {
+		if w.ID == ids[closed] && w.Correction != nil {
+			return fmt.Sprintf("%.12s is no withdrawal, but a correction that %s owes. See tallyvault explain %s", w.ID, w.Account, phrase.Quote(w.Reference))
+		}
 		if w.ID == ids[closed] {
 			return fmt.Sprintf("%.12s is no withdrawal: %s owes %s under the reference %q. A debit or a lost payout cannot be recalled. "+
 				"To end it, see runbooks/recover-committee.md#a-lost-payout-is-owed", w.ID, w.Account, r.money().Amount(w.Amount), w.Reference)

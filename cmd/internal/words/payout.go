@@ -42,6 +42,9 @@ func (d Describer) payoutResults(b *fsm.RecordPayout) []string {
 	if len(rows) == 0 {
 		rows = []fsm.PayoutResult{{Withdrawal: b.Withdrawal, Reference: b.Reference, Result: b.Result, PaymentTerms: b.PaymentTerms}}
 	}
+	if r := rows[0]; len(rows) == 1 && r.IsLost() && r.Result == "failed" && r.Payee == "" { // it names no bank transfer
+		return []string{fmt.Sprintf("Drops a debt: %s NO LONGER OWES %s under the reference %+q, and can withdraw that money.", name(r.Account), d.Amount(r.Amount), r.Reference)}
+	}
 	var list, meanings []string
 	var terms []fsm.PaymentTerms
 	explained := map[string]bool{}

@@ -27,13 +27,14 @@ func explainCorrection(s state, d api.Dispute) *api.Explanation {
 		Sentence: fmt.Sprintf("Correction %s: on %s the admins took back %s of meter %s in settlement %s, which cost %s", fsm.NumberKey(d.Market, uint64(d.Number)),
 			query.TimeText(d.OpenedAt), unitsOf(s, m, uint64(d.Units)), d.Meter, settlement, s.Amount(d.Gross)),
 	}
+	owed, isOwed := s.Book().OwedPayout(treasury.Correction{Market: d.Market, Dispute: uint64(d.Number)}.Reference())
 	switch d.Status {
 	case fsm.DisputeUpheld:
 		out.Sentence += fmt.Sprintf("; %s paid that back to %s on %s", s.Called(d.Provider), s.Called(d.Payer), query.TimeText(d.EndedAt))
 	case fsm.DisputeDismissed:
 		out.Sentence += "; they dropped it on " + query.TimeText(d.EndedAt) + ", so the units count as before"
 	default:
-		addOwedCorrection(s, out, d)
+		addOwedCorrection(s, out, owed)
 	}
 	if d.Mistake != "" {
 		out.Sentence += ". It contradicts the settlement, so it counts in no claim: " + d.Mistake
@@ -42,19 +43,20 @@ func explainCorrection(s state, d api.Dispute) *api.Explanation {
 	}
 	last := d.Receipts[len(d.Receipts)-1]
 	awaitFinality(s, out, uint64(last.Leaf), query.ReceiptTime(query.BodyOf(&last)))
+	if isOwed && d.Status == fsm.DisputeOpen { // a command ends the text, so that it can be copied
+		out.Sentence += ". If it is a mistake, the admins drop it: " + waiting.DropCommand(s.View, owed)
+	}
 	return out
 }
 
-// addOwedCorrection adds the two ways in which an owed row ends.
-func addOwedCorrection(s state, out *api.Explanation, d api.Dispute) {
-	p, _ := s.Book().OwedPayout(treasury.Correction{Market: d.Market, Dispute: uint64(d.Number)}.Reference())
+// addOwedCorrection adds the wait for the money of an owed row.
+func addOwedCorrection(s state, out *api.Explanation, p treasury.LostPayout) {
 	w := repaymentWait(s, p.Account, p.Amount)
-	w.Sentence = fmt.Sprintf("is owed to %s, and is collected as soon as the balance of %s covers it, from later income or a repayment", s.Called(d.Payer), s.Called(d.Provider))
+	w.Sentence = fmt.Sprintf("is owed to %s, and is collected as soon as the balance of %s covers it, from later income or a repayment", s.Called(p.Correction.Payer), s.Called(p.Provider()))
 	if !s.reader.ReadsAccount(p.Account) { // the amounts would show the provider's balance
 		w.Need, w.Have, w.Short, w.Unit = "", "", "", ""
 	}
 	addWait(out, "; it ", w)
-	out.Sentence += ". If it is a mistake, the admins drop it: " + waiting.DropCommand(s.View, p)
 }
 
 // repaymentWait returns the wait for money with which a provider pays corrections, without its sentence.
