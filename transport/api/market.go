@@ -162,6 +162,7 @@ type Meter struct {
 	Until               int64  `json:"until,omitempty" doc:"unix ms at which it is retired; readings that are measured later are refused"`
 	Highest             Uint64 `json:"highest,omitempty" doc:"readings with a higher register are refused"`
 	Fresh               bool   `json:"fresh,omitempty" doc:"set_meters set it up, and it has credited no reading since; so all its terms can still change"`
+	RebasedAt           int64  `json:"rebased_at,omitempty" doc:"unix ms at which its register began: the time of its start, its baseline or its last exchange"`
 	Waiting             Uint64 `json:"waiting,omitempty" doc:"register units that wait for room below the ceiling of an agreement; they are the refunded units of its base"`
 	WaitingGross        string `json:"waiting_gross,omitempty" doc:"their price in minor units"`
 	Base                *Base  `json:"base,omitempty" doc:"absent until the first reading is closed"`

@@ -156,6 +156,7 @@ func MeterOf(s State, m oracle.Meter) api.Meter {
 		IntervalMs: m.IntervalMs, Decimals: m.Decimals, Base: baseOf(m), Remainder: api.Uint64(m.Remainder), Pending: m.Pending,
 		Unit: UnitOf(s, m.Market), CountsFrom: m.CountsFrom, ProviderDisplayName: s.DisplayName(m.Provider), PayerDisplayName: s.DisplayName(m.Payer),
 		Until: m.Until, Highest: api.Uint64(m.Highest), Fresh: m.Fresh, Waiting: api.Uint64(m.Waiting), WaitingGross: unlessZero(m.WaitingGross),
+		RebasedAt: m.RebasedAt,
 	}
 	if sp := m.Span; sp.Readings > 0 {
 		out.Span = &api.Span{
