@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -22,6 +23,7 @@ const (
 	dateCell
 	monthCell
 	unitCell
+	previousCell
 	deliveredCell
 	registerCell
 	connectionsCell
@@ -35,10 +37,14 @@ var DeliveryColumns = []table.Column{
 	{Title: "date", Also: []string{"day"}, Optional: true},
 	{Title: "month", Optional: true},
 	{Title: "unit", Optional: true},
+	{Title: "previous register", Units: energyUnits, Optional: true},
 	{Title: "delivered", Also: []string{"wh", "kwh", "mwh", "kwh delivered", "energy", "consumption", "usage", "quantity", "claimed"}, Units: energyUnits, Optional: true},
 	{Title: "register", Also: []string{"reading", "meter reading", "end reading"}, Units: energyUnits, Optional: true},
 	{Title: "connections", Also: []string{"connection", "connected"}, Optional: true},
 }
+
+// HasRegisters reports whether a sheet with [DeliveryColumns] has the column Register.
+func (s Sheet) HasRegisters() bool { return s.Titles[registerCell] != "" }
 
 // A delivery is one row of a company's sheet.
 type delivery struct {
@@ -46,20 +52,32 @@ type delivery struct {
 	at              int64 // its end, unix ms
 	units           uint64
 	dated, register bool
+
+	// A row with a register has the device's counter at its end, and may have that at its beginning. Its units follow from them.
+	counter  uint64
+	previous *uint64
 }
 
-// apply returns the register of the meter after the delivery.
-func (d delivery) apply(register uint64) uint64 {
-	if d.register {
-		return d.units
-	}
-	return register + d.units
-}
-
-// conflicts reports whether two rows of one meter cannot both count.
+// conflicts reports whether two rows of one meter cannot both count. Two devices can have rows for the same day.
 func (d delivery) conflicts(other delivery) bool {
-	return d.at == other.at || d.dated != other.dated || d.register != other.register
+	if d.dated != other.dated || d.register != other.register {
+		return true
+	}
+	twoDevices := d.previous != nil && other.previous != nil && d.counter != other.counter
+	return d.at == other.at && !twoDevices
 }
+
+// totalUpTo returns the units of the rows that end by some time.
+func totalUpTo(list []delivery, at int64) (units uint64) {
+	for _, d := range list {
+		if d.at <= at {
+			units = plus(units, d.units)
+		}
+	}
+	return units
+}
+
+func totalOf(list []delivery) uint64 { return totalUpTo(list, math.MaxInt64) }
 
 // readDeliveries returns the rows of the sheet by meter, in order of time.
 func (s *submission) readDeliveries(sheet Sheet) map[string][]delivery {
@@ -85,27 +103,34 @@ func (s *submission) readDeliveries(sheet Sheet) map[string][]delivery {
 		}
 	}
 	for _, rows := range all {
-		slices.SortFunc(rows, func(a, b delivery) int { return cmp.Compare(a.at, b.at) })
+		slices.SortStableFunc(rows, func(a, b delivery) int { return cmp.Compare(a.at, b.at) })
 	}
 	return all
 }
 
 // hint returns the next step for an unknown meter.
 func (s *submission) hint(name string) string {
-	const advice = "Format that column as text, and copy the ids again."
-	if strings.Contains(strings.ToUpper(name), "E+") {
-		return "A spreadsheet has rounded it. " + advice
-	}
-	const mostSearches = 100 // each reads all ids
-	for _, id := range s.ids {
-		if name == "" || len(s.Problems) >= mostSearches {
-			break
-		}
-		if strings.TrimLeft(strings.TrimPrefix(id, "m-"), "0") == name {
-			return "A spreadsheet may have dropped the zeros of " + id + ". " + advice
-		}
+	if damage := s.damageOf(name); damage != "" {
+		return damage + " Format that column as text, and copy the ids again."
 	}
 	return "Correct it, or ask the admins to register it."
+}
+
+// damageOf describes how a spreadsheet may have changed the id of a meter, or returns "".
+func (s *submission) damageOf(name string) string {
+	if strings.Contains(strings.ToUpper(name), "E+") {
+		return "A spreadsheet has rounded it."
+	}
+	if s.byDigits == nil {
+		s.byDigits = map[string]string{}
+		for _, id := range slices.Backward(s.ids) {
+			s.byDigits[strings.TrimLeft(strings.TrimPrefix(id, "m-"), "0")] = id
+		}
+	}
+	if id, found := s.byDigits[name]; found && name != "" {
+		return "A spreadsheet may have dropped the zeros of " + id + "."
+	}
+	return ""
 }
 
 func (s *submission) delivery(m api.Meter, l table.Row) (d delivery, err error) {
@@ -122,19 +147,37 @@ func (s *submission) delivery(m api.Meter, l table.Row) (d delivery, err error) 
 	if len(values) != 1 {
 		return d, fmt.Errorf("it has %d values: fill one of the columns Delivered, Register and Connections, with 0 if there was nothing", len(values))
 	}
-	text, isEnergy := values[0], ShownUnit(m.Unit) == unit.KWh
+	if d.units, err = unitsIn(m, l, values[0]); err != nil || !d.register {
+		return d, err
+	}
+	d.counter, d.units = d.units, 0
+	if text := l.Cells[previousCell]; text != "" {
+		previous, err := unitsIn(m, l, text)
+		if err != nil {
+			return d, fmt.Errorf("column Previous register: %w", err)
+		}
+		d.previous = &previous
+	}
+	return d, nil
+}
+
+// connectedMarks are the words that stand for a number of connections.
+var connectedMarks = map[string]string{"yes": "1", "x": "1", "no": "0"}
+
+// unitsIn reads a value of a row as register units.
+func unitsIn(m api.Meter, l table.Row, text string) (uint64, error) {
+	isEnergy := ShownUnit(m.Unit) == unit.KWh
 	switch number, typed := words.SplitQuantity(text); {
 	case l.Cells[connectionsCell] != "" && isEnergy:
-		return d, errors.New("it counts energy, and a connection has a meter id of its own")
+		return 0, errors.New("it counts energy, and a connection has a meter id of its own")
 	case l.Cells[connectionsCell] != "":
-		text = cmp.Or(map[string]string{"yes": "1", "x": "1", "no": "0"}[strings.ToLower(text)], text)
+		text = cmp.Or(connectedMarks[strings.ToLower(text)], text)
 	case typed == "" && l.Cells[unitCell] != "":
 		text += " " + l.Cells[unitCell]
 	case typed == "" && isEnergy && strings.Trim(number, "0123456789.") == "":
-		return d, fmt.Errorf("%s has no unit: write it into the title, as in Delivered (kWh)", text)
+		return 0, fmt.Errorf("%s has no unit: write it into the title, as in Delivered (kWh)", text)
 	}
-	d.units, err = words.ParseQuantity(text, m.Unit, m.Decimals)
-	return d, err
+	return words.ParseQuantity(text, m.Unit, m.Decimals)
 }
 
 // endOfDay returns the end of a day in the month. The month decides whether the day comes first.

@@ -16,14 +16,20 @@
 // The rules judge a reading only when it closes, after the verdict. Submit therefore checks each reading
 // before, with [oracle.MostUnits], and against the same base and open readings as the rules.
 //
+// Each reading states its units: those of the sheet, less the settled ones of that month, on top of the meter's start.
+// So the same sheet supersedes a returned row, and months can arrive in any order until a later one is decided.
+//
 // # Files, in reading order
 //
 //	plan.go, answers.go    the results and the inputs of all plans, and the rows of a claim
 //	fits.go                a row against its open readings, and the past of its meter
 //	sheet.go               writing and reading sheets
 //	submission.go          Submit
-//	deliveries.go          the rows of a company's sheet
+//	deliveries.go          the rows of a company's sheet; houses.go lists the unknown ones
+//	entry.go, times.go     the state of one meter in the month, and the times of its readings
+//	registers.go           the units of a sheet with counters
 //	readings.go            the readings of one meter, and their checks
+//	summary.go             the notes of Submit, and the months that a verdict closes
 //	verdict.go, votes.go   Sign and Approve; dividing votes into commands
 //	outcome.go             comparing the settlements with the verdicts
 //	disputes.go, decide.go Contest and Decide

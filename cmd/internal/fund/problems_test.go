@@ -47,7 +47,6 @@ func TestProblemsOfSubmit(t *testing.T) {
 		wantProblem(t, w.submit(nameOf(c.month), strings.Split(c.sheet, "|")...).Findings, c.want)
 	}
 	carryOut(w, "sola", w.submit(february, "Meter,Date,kWh", "e-1,2028-02-29,1"))
-	wantProblem(t, w.submit(january, "Meter,kWh", "e-1,1").Findings, "a later month that builds on this one")
 	carryOut(w, "vera", w.sign(february))
 	wantProblem(t, w.submit(january, "Meter,kWh", "e-1,1").Findings, "a later month of meter e-1 is decided")
 	w.pass(40 * day)

@@ -1,9 +1,10 @@
 package fund
 
 import (
-	"fmt"
+	"slices"
 	"testing"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -13,9 +14,11 @@ func TestReadingOpensTheFirstPaidMonth(t *testing.T) {
 	month, _ := claim.ParseMonth("2026-11")
 	begins, meter := (month - 1).End(), api.Meter{Market: "mwh", IntervalMs: 3_600_000}
 	s := submission{name: claim.Name{Month: month}, markets: map[string]api.Market{"mwh": {LiveSince: begins - 86_400_000}}}
-	for since, want := range map[int64][]int64{(month - 3).End(): {begins + 1}, begins: nil} {
-		if opening, times := s.timesOf(meter, since); fmt.Sprint(opening, times) != fmt.Sprint(want, []int64{month.End()}) {
-			t.Errorf("since %d: %v and %v", since, opening, times)
+	for since, want := range map[int64][]int64{(month - 3).End(): {begins + 1, month.End()}, begins: {month.End()}} {
+		e := &entry{meter: meter, start: point{at: since}}
+		e.Market = meter.Market
+		if times := words.Each(s.stopsOf(e), func(st stop) int64 { return st.at }); !slices.Equal(times, want) {
+			t.Errorf("since %d: %v", since, times)
 		}
 	}
 }

@@ -52,10 +52,11 @@ type verdict struct {
 // A ballot collects the votes of one oracle.
 type ballot struct {
 	Findings
-	voter  string
-	money  phrase.Money
-	meters map[string]api.Meter
-	open   map[string][]api.Reading
+	voter     string
+	money     phrase.Money
+	agreement api.Agreement // of one claim, if it was read
+	meters    map[string]api.Meter
+	open      map[string][]api.Reading
 
 	readings []api.Reading            // to vote on
 	rejects  map[string]bool          // by identity
@@ -64,7 +65,7 @@ type ballot struct {
 
 func newBallot(a Answers, voter string) *ballot {
 	return &ballot{
-		voter: voter, money: a.Money, meters: a.Meters, open: a.openByMeter(),
+		voter: voter, money: a.Money, agreement: a.Agreement, meters: a.Meters, open: a.openByMeter(),
 		rejects: map[string]bool{}, totals: map[string]fsm.Exclusion{},
 	}
 }
@@ -84,6 +85,7 @@ func (b *ballot) addClaim(n claim.Name, rows []row, verdictOf func(row) (verdict
 	b.Note("Claim %s: %s of its %s to sign.", n, phrase.Number(uint64(len(signed))), counted(len(rows), "row"))
 	b.noteReasons(signed, verdicts)
 	b.noteAmount(signed, verdicts)
+	b.noteClosedMonths(n, signed, verdicts)
 	for _, w := range signed {
 		if doubt := w.doubt(); doubt != "" {
 			b.Note("  warning: meter %s: %s.", w.Meter, doubt)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -49,4 +50,16 @@ func claimTable(money phrase.Money, c api.Claim, amounts []api.ClaimReason) stri
 		b.WriteString("Settlements in a rehearsal move no money.\n")
 	}
 	return b.String()
+}
+
+// LinesOf returns the lines of an agreement in the form of the rules.
+func LinesOf(a api.Agreement) []oracle.Line {
+	return Each(a.Lines, func(l api.AgreementLine) oracle.Line {
+		line := oracle.Line{Market: l.Market, From: l.From, Until: l.Until}
+		if l.UnitPrice != nil {
+			line.Priced = true
+			line.UnitPrice = uint64(*l.UnitPrice)
+		}
+		return line
+	})
 }

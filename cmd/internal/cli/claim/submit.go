@@ -1,21 +1,27 @@
 package claim
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/rand"
 	"fmt"
 	"net/url"
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
 	"github.com/tallyvault/tallyvault/cmd/internal/fund"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/limited"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -29,11 +35,15 @@ func submitCommand() *cli.Command {
    Connections       1 for a house that is connected now, with its own meter id
 
 Other columns, such as the names of customers, are never sent. The column Date is needed if the
-price or the ceiling of the agreement changed within the month.
+price or the ceiling of the agreement changed within the month; a Register is then needed for the
+day before the change. "Previous register (kWh)" can give the counter at which a row's units began.
+That is needed after a false reading, and for a month with two devices.
 
    tallyvault claim submit november.xlsx --month 2026-11 --key sola.key
 
-You can give a corrected file until the verifier has signed. Only the changed rows are sent.`,
+You can give a corrected file until the verifier has signed. Only the changed rows are sent.
+The same file sends returned rows again. A house that was struck out can be claimed in a later month.
+For unknown houses, FILE-new-houses.csv is written, with which the admins register them.`,
 		Flags:  signerFlags("the provider", monthFlag(), &cli.StringFlag{Name: "payer", Usage: "`NAME` of the payer, if you have agreements with several"}),
 		Before: shell.NeedsAnd(checkMonth, "month", "key", "genesis"),
 		Action: connected(submit),
@@ -51,21 +61,6 @@ func submit(r *run) error {
 		return err
 	}
 	n := claim.Name{Payer: agreement.Payer, Provider: provider, Month: month}
-	claims, err := readAll(r, api.GetClaims, url.Values{"payer": {n.Payer}, "provider": {n.Provider}})
-	if err != nil {
-		return err
-	}
-	claims = slices.DeleteFunc(claims, func(c api.Claim) bool { return c.Returned == 0 && nameOf(c) != n })
-	a := fund.Answers{Now: r.node.Now().UnixMilli(), Agreement: agreement}
-	if a.Markets, err = readAll(r, api.GetMarkets, nil); err != nil {
-		return err
-	}
-	if a.Meters, a.Open, err = r.openReadings(n); err != nil {
-		return err
-	}
-	if a.Rows, err = r.rows(words.Each(claims, nameOf)); err != nil {
-		return err
-	}
 	sheet, err := r.readSheet(fund.DeliveryColumns)
 	if err != nil {
 		return err
@@ -73,8 +68,13 @@ func submit(r *run) error {
 	if len(sheet.Ignored) > 0 {
 		r.say("Not read, and never sent: the columns %.40q.\n", sheet.Ignored)
 	}
+	a, err := r.submissionAnswers(agreement, n, sheet.HasRegisters())
+	if err != nil {
+		return err
+	}
 	plan := fund.Submit(a, sheet, month, r.mostRows())
 	if err := r.show(plan.Findings); err != nil {
+		r.writeNewHouses(fund.NewHouses(a, sheet, month))
 		return err
 	}
 	if err := r.sendReadings(plan.Payloads); err != nil || signing.ModeOf(r.c).Check {
@@ -82,6 +82,83 @@ func submit(r *run) error {
 	}
 	_, err = r.report(n)
 	return err
+}
+
+// submissionAnswers reads the answers that [fund.Submit] needs.
+func (r *run) submissionAnswers(agreement api.Agreement, n claim.Name, registers bool) (a fund.Answers, err error) {
+	a = fund.Answers{Now: r.node.Now().UnixMilli(), Agreement: agreement}
+	claims, err := readAll(r, api.GetClaims, url.Values{"payer": {n.Payer}, "provider": {n.Provider}})
+	if err != nil {
+		return a, err
+	}
+	var names []claim.Name
+	refunded := map[string]bool{} // by market
+	for _, c := range claims {
+		needed := c.Returned > 0 || nameOf(c) == n
+		for _, results := range c.Results {
+			if registers && results.Refunded != (api.ClaimPart{}) {
+				refunded[results.Market] = true
+				needed = true
+			}
+		}
+		if needed {
+			names = append(names, nameOf(c))
+		}
+	}
+	for market := range refunded {
+		ended, err := readAll(r, api.GetDisputes, url.Values{"market": {market}, "ended": {"true"}})
+		if err != nil {
+			return a, err
+		}
+		a.Disputes = append(a.Disputes, ended...)
+	}
+	if a.Markets, err = readAll(r, api.GetMarkets, nil); err != nil {
+		return a, err
+	}
+	if a.Meters, a.Open, err = r.openReadings(n); err != nil {
+		return a, err
+	}
+	a.Rows, err = r.rows(names)
+	return a, err
+}
+
+// writeNewHouses writes the sheet with which the admins register unknown houses. The claim has failed already, so a
+// failure here is only a warning.
+func (r *run) writeNewHouses(houses table.Sheet) {
+	if len(houses.Rows) == 0 || shell.InPage(r.c) {
+		return
+	}
+	unknown := count(len(houses.Rows)-1, "unknown house")
+	if signing.ModeOf(r.c).Check {
+		r.say("The file has %s. Without --check, this writes the sheet with which the admins register them.\n", unknown)
+		return
+	}
+	input := r.c.Args().First()
+	path, err := createBeside(strings.TrimSuffix(input, filepath.Ext(input))+"-new-houses", houses)
+	if err != nil {
+		r.say("warning: the sheet of %s was not written: %v\n", unknown, err)
+		return
+	}
+	r.say("%s has %s. Check their ids, and send it to the admins, who register them:\n  tallyvault meter set --file %s --post\n",
+		path, unknown, phrase.Quote(path))
+}
+
+// createBeside writes a CSV file under the first name that is free or has this content, and returns that name.
+func createBeside(stem string, s table.Sheet) (string, error) {
+	var file bytes.Buffer
+	if err := s.CSV(&file); err != nil {
+		return "", err
+	}
+	path := stem + ".csv"
+	for n := 2; ; n++ {
+		if _, err := os.Lstat(path); err != nil {
+			return path, shell.CreateFile(path, file.Bytes())
+		}
+		if old, err := limited.ReadFile(path, file.Len()); err == nil && bytes.Equal(old, file.Bytes()) {
+			return path, nil
+		}
+		path = fmt.Sprintf("%s-%d.csv", stem, n)
+	}
 }
 
 // agreementOf returns the only agreement of a provider, or that with --payer.
