@@ -42,8 +42,6 @@ func (b *SetAgreement) Agreement() oracle.Agreement {
 	return a
 }
 
-// apply states each line in its receipt as "market from until unit_price", with 0 for no end and "market" for
-// the market's price.
 func (b *SetAgreement) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	if refusal := a.s.checkRole(b.Payer, genesis.RolePayer); refusal != nil {
 		return nil, refusal
@@ -51,6 +49,12 @@ func (b *SetAgreement) apply(a *apply, _ []string) ([]Field, *Refusal) {
 	if refusal := a.s.oracle.SetAgreement(oracleClock(a.s), b.Agreement()); refusal != nil {
 		return nil, fromOracle(refusal)
 	}
+	return b.Facts(), nil
+}
+
+// Facts returns those of the command's receipt. They state each line as "market from until unit_price", with 0 for no end
+// and "market" for the market's price.
+func (b *SetAgreement) Facts() []Field {
 	facts := append(pairFacts(b.Payer, b.Provider), number("version", b.Version))
 	if b.Ceiling != nil {
 		facts = append(facts, Field{"ceiling", b.Ceiling.String()})
@@ -65,7 +69,7 @@ func (b *SetAgreement) apply(a *apply, _ []string) ([]Field, *Refusal) {
 		}
 		facts = append(facts, Field{"line", fmt.Sprint(l.Market, " ", l.From, " ", l.Until, " ", price)})
 	}
-	return facts, nil
+	return facts
 }
 
 func pairFacts(payer, provider string) []Field {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/receipt"
@@ -129,8 +128,7 @@ func (r *reviewer) changedSince(ctx context.Context) (text string, err error) {
 				return text, err
 			}
 			if b, is := content.Body.(*fsm.ThresholdReceipt); is && b.Command == name && r.replaces(b.Facts) {
-				text += fmt.Sprintf("  CAUTION: CHANGED SINCE this command was issued, by %s %.12s of %s on %s. This command may undo that.\n",
-					name, b.Identity, phrase.List(b.Signers, "and"), words.Time(b.At-b.At%1000))
+				text += fmt.Sprintf("  CAUTION: CHANGED SINCE this command was issued, by %s. This command may undo that.\n", byCommand(b))
 			}
 		}
 		if len(later) == 200 {

@@ -23,6 +23,7 @@
 //	trial.go                   the form and the trial
 //	mentions.go, names.go      the things that a command names
 //	changes.go, inforce.go     the values before and after
+//	reverts.go                 values that an old sheet would put back
 //	others.go, record.go       posted and waiting commands; a command that the cluster has already
 //	money.go                   payouts, debits, recalls and budgets
 //	corrections.go             corrections, with correctionfacts.go

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 )
 
@@ -62,7 +63,7 @@ func (r *reviewer) meterChanges(ctx context.Context) error {
 	}
 	r.Words.Units = k.Units
 	r.note(k.Text(list))
-	return nil
+	return r.revertedMeters(ctx, k, list)
 }
 
 func (r *reviewer) rebases(ctx context.Context) error {
@@ -72,6 +73,17 @@ func (r *reviewer) rebases(ctx context.Context) error {
 			return err
 		}
 		r.note(k.Rebase(b))
+		m := k.meters[b.Meter]
+		if _, agreed := k.agreed[[3]string{m.Payer, m.Provider, m.Market}]; !agreed || m.Base == nil {
+			continue
+		}
+		a, err := client.Read(ctx, r.Node, api.GetAgreement.Of(m.Payer, m.Provider), nil)
+		if err != nil {
+			return err
+		}
+		for _, text := range exchangeCautions(m, words.LinesOf(a.Agreement), b) {
+			r.add(Caution, "%s", text)
+		}
 	}
 	return nil
 }

@@ -184,23 +184,6 @@ func (k MeterComparison) waiting(m api.Meter) string {
 	return QuantityOf(m, m.Waiting) + " for " + k.money.Amount(m.WaitingGross) + " that wait for room below a ceiling"
 }
 
-// Rebase describes the register of a meter before and after a rebase.
-func (k MeterComparison) Rebase(b *fsm.RebaseMeter) (text string) {
-	m := k.meters[b.Meter]
-	if m.Base == nil {
-		return ""
-	}
-	if m.Span != nil {
-		text = phrase.Count(uint64(m.Span.Readings), "credited reading") + " of the old device will be settled first.\n"
-	}
-	text += fmt.Sprintf("Old device: settled up to %s, measured %s. What it counted later is never paid.\nNew device: paid from %s on, measured %s.\n",
-		RegisterText(m, m.Base.Register), words.Time(m.Base.MeasuredAt), RegisterText(m, api.Uint64(b.Register)), words.Time(b.MeasuredAt))
-	if m.Waiting > 0 {
-		text += fmt.Sprintf("CAUTION: meter %s has %s. A rebase drops them, so they are never paid.\n", m.Meter, k.waiting(m))
-	}
-	return text
-}
-
 // sizesOf states the steps and quantities of new meters in the unit that their market has now. Rows of meter register have no
 // ids here, and get a text only if that unit is larger than a kWh.
 func sizesOf(added []fsm.MeterChange, counted string) string {

@@ -82,7 +82,7 @@ var rows = map[fsm.Type]row{
 		cautions: (*reviewer).rebases, unread: unreadParameters,
 	},
 	fsm.TypeSetAgreement: {
-		names: of(namesOfAgreement), inForce: (*reviewer).agreements,
+		names: of(namesOfAgreement), inForce: (*reviewer).agreements, cautions: (*reviewer).revertedAgreements,
 		replaces: of(func(b *fsm.SetAgreement) []object { return named("agreement", b.Payer+"/"+b.Provider) }),
 	},
 
@@ -130,7 +130,8 @@ var rows = map[fsm.Type]row{
 	},
 	fsm.TypeSetAccount: {
 		names:    of(func(b *fsm.SetAccount) []mention { return needs(kindPrincipal, b.Principal) }),
-		replaces: of(objectsOfAccount), inForce: (*reviewer).accounts, cautions: (*reviewer).sharedAccounts,
+		replaces: of(objectsOfAccount), inForce: (*reviewer).accounts,
+		cautions: (*reviewer).accountCautions,
 	},
 
 	// The committee.

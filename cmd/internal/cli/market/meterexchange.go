@@ -28,6 +28,10 @@ runbooks/meter-exchange.md has all steps.
    tallyvault meter exchange --meter roof-1 --register 0.2 --measured-at 2026-11-23T10:00:00Z \
       --key ann.key --genesis genesis.json --post
 
+If a company claims the meter by month, submit no reading by hand: its register may not be the
+device's counter. A sheet with Delivered needs no exchange. Each signer is told the unclaimed
+months that an exchange would close.
+
 With --reason rollover it does the same for a register that began again at zero.` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(
 			&cli.StringFlag{Name: "meter", Usage: "`ID` of the meter"},
@@ -76,7 +80,8 @@ func newBase(c *cli.Context, node *client.Client, m api.Meter) (fsm.RebaseMeter,
 		return b, err
 	}
 	if at < m.Base.MeasuredAt {
-		return b, shell.Usage("--measured-at %s is before the last settled reading of the meter, which was measured %s", words.Time(at), words.Time(m.Base.MeasuredAt))
+		return b, shell.Usage("--measured-at %s is before the last settled reading of the meter, which was measured %s. "+
+			"Give that time or a later one, with the value that the new device had then", words.Time(at), words.Time(m.Base.MeasuredAt))
 	}
 	if m.Until != 0 && at > m.Until {
 		return b, shell.WithAdvice(fmt.Errorf("meter %s is retired since %s", m.Meter, words.Time(m.Until)), "tallyvault meter show %s has its terms.", phrase.Quote(m.Meter))

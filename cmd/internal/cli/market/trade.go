@@ -21,6 +21,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -180,6 +181,9 @@ func register64(ctx context.Context, c *cli.Context, node *client.Client, at int
 	}
 	text := c.String("register")
 	n, err := typedQuantity(ctx, node, "--register", text, meter.Market, meter.Decimals)
+	if err == nil {
+		warnOfHistory(ctx, c, node, meter, n)
+	}
 	asKWh, unfit := words.ParseQuantity(text+" "+unit.KWh, meter.Unit, meter.Decimals) // this fails if the text has a unit
 	if err != nil || unfit != nil || asKWh >= n || !isWithinCapacity(meter, asKWh, at, math.MaxInt64) {
 		return n, err
@@ -189,6 +193,25 @@ func register64(ctx context.Context, c *cli.Context, node *client.Client, at int
 			text, review.QuantityOf(meter, api.Uint64(n)), meter.Meter)
 	}
 	return n, nil
+}
+
+// warnOfHistory says how much a reading claims if the meter has an agreement, and stands at 0 or at the end of a month.
+// With a start of 0, the register of such a meter is the sum of its claims, and not the device's counter.
+func warnOfHistory(ctx context.Context, c *cli.Context, node *client.Client, m api.Meter, register uint64) {
+	mark := intake.MarkOf(m)
+	if mark == nil || register <= mark.Register {
+		return
+	}
+	startsAtZero := m.Fresh && mark.Register == 0
+	if !startsAtZero && mark.MeasuredAt != claim.MonthOf(mark.MeasuredAt).End() {
+		return
+	}
+	if _, err := client.Read(ctx, node, api.GetAgreement.Of(m.Payer, m.Provider), nil); err != nil {
+		return
+	}
+	shell.PrintMessage(c, "warning: this claims %s since %s. If meter %s is claimed with Delivered, its register is not the device's counter, "+
+		"and this claims the device's history: see runbooks/meter-exchange.md.\n",
+		review.QuantityOf(m, api.Uint64(register-mark.Register)), words.Time(mark.MeasuredAt), m.Meter)
 }
 
 // isWithinCapacity reports whether a meter can have counted from its newest register to another one by some time.

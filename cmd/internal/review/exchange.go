@@ -1,0 +1,52 @@
+package review
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
+)
+
+// Rebase describes the register of a meter before and after a rebase.
+func (k MeterComparison) Rebase(b *fsm.RebaseMeter) (text string) {
+	m := k.meters[b.Meter]
+	if m.Base == nil {
+		return ""
+	}
+	if m.Span != nil {
+		text = phrase.Count(uint64(m.Span.Readings), "credited reading") + " of the old device will be settled first.\n"
+	}
+	later := "is never paid"
+	if _, agreed := k.agreed[[3]string{m.Payer, m.Provider, m.Market}]; agreed {
+		later += ", unless a claim states it as Delivered"
+	}
+	text += fmt.Sprintf("Old device: settled up to %s, measured %s. What it counted later %s.\nNew device: paid from %s on, measured %s.\n",
+		RegisterText(m, m.Base.Register), words.Time(m.Base.MeasuredAt), later, RegisterText(m, api.Uint64(b.Register)), words.Time(b.MeasuredAt))
+	if m.Waiting > 0 {
+		text += fmt.Sprintf("CAUTION: meter %s has %s. A rebase drops them, so they are never paid, and their claim shows them as forfeited. "+
+			"The company can claim them again, for a new verdict.\n", m.Meter, k.waiting(m))
+	}
+	return text
+}
+
+// exchangeCautions names what a rebase does to the claims of a meter with these lines of an agreement.
+func exchangeCautions(m api.Meter, lines []oracle.Line, b *fsm.RebaseMeter) (cautions []string) {
+	if m.Highest > 0 {
+		if counted := m.Base.Register + m.Waiting - min(m.Base.Register, m.Base.Excluded); api.Uint64(b.Register) < counted {
+			cautions = append(cautions, fmt.Sprintf("meter %s has counted %s of at most %s. With this register they can be claimed and PAID AGAIN.",
+				m.Meter, QuantityOf(m, counted), QuantityOf(m, m.Highest)))
+		}
+		return cautions
+	}
+	months := words.Each(claim.Unclaimed(lines, m.Market, m.Base.MeasuredAt, b.MeasuredAt), claim.Month.String)
+	if len(months) > 0 {
+		cautions = append(cautions, fmt.Sprintf("%s has not claimed %s for meter %s, and this exchange closes that time. Wait for the claim and its verdict. "+
+			"Otherwise its units can only join the next claim: the company must %s.", m.Provider, strings.Join(months, ", "), m.Meter, claim.LateUnits))
+	}
+	return cautions
+}

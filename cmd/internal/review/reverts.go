@@ -1,0 +1,180 @@
+package review
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"slices"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/receipt"
+)
+
+// The admins give their sheets again to add rows. An old sheet then builds commands that undo later changes, and nothing in
+// such a command says so. The cautions of this file compare it with the receipts of its object.
+
+const (
+	oldSheet        = "If this comes from an old sheet, do not sign: correct the sheet."
+	receiptsPerPage = "200"
+)
+
+// A history has the receipts of one kind of command, the newest first.
+type history []*fsm.ThresholdReceipt
+
+// readHistory reads the receipts of the reviewed kind of command that have a fact.
+func (r *reviewer) readHistory(ctx context.Context, fact, value string) (h history, err error) {
+	query := url.Values{"kind": {fsm.KindThreshold}, "about": {fact + " " + value}, "limit": {receiptsPerPage}}
+	for {
+		page, err := client.Read(ctx, r.Node, api.GetReceiptList, query)
+		if err != nil {
+			return nil, err
+		}
+		for _, listed := range page.Receipts {
+			one, err := client.Read(ctx, r.Node, api.GetReceipt.Of(listed.Leaf), nil)
+			if err != nil {
+				return nil, err
+			}
+			content, err := receipt.Parse(one.Body)
+			if err != nil {
+				return nil, err
+			}
+			if b, is := content.Body.(*fsm.ThresholdReceipt); is && b.Command == r.list[0].Name() {
+				h = append(h, b)
+			}
+		}
+		if page.Next == "" {
+			return h, nil
+		}
+		query.Set("before", page.Next)
+	}
+}
+
+// valuesOf returns the values of all facts with a name, in order of value.
+func valuesOf(facts []fsm.Field, name string) (values []string) {
+	for _, f := range facts {
+		if f.Name == name {
+			values = append(values, f.Value)
+		}
+	}
+	slices.Sort(values)
+	return values
+}
+
+// replacer returns the receipt of the command that last replaced these values of a fact. It returns nil if they are in
+// force, or never were.
+func (h history) replacer(name string, values []string) *fsm.ThresholdReceipt {
+	at := slices.IndexFunc(h, func(b *fsm.ThresholdReceipt) bool { return slices.Equal(valuesOf(b.Facts, name), values) })
+	if at <= 0 {
+		return nil
+	}
+	return h[at-1]
+}
+
+// byCommand names the command of a receipt, with its signers and its time.
+func byCommand(b *fsm.ThresholdReceipt) string {
+	return fmt.Sprintf("%s %.12s of %s on %s", b.Command, b.Identity, phrase.List(b.Signers, "and"), words.Time(b.At-b.At%1000))
+}
+
+// accountCautions warns of an account that is shared, or that was replaced before.
+func (r *reviewer) accountCautions(ctx context.Context) error {
+	if err := r.sharedAccounts(ctx); err != nil {
+		return err
+	}
+	ledger, err := client.ReadAll(ctx, r.Node, api.GetAccounts, nil)
+	if err != nil {
+		return err
+	}
+	for _, b := range bodies[fsm.SetAccount](r) {
+		at := slices.IndexFunc(ledger, func(a api.Account) bool {
+			return a.Account == "provider/"+b.Principal || a.Account == "payer/"+b.Principal
+		})
+		if at < 0 {
+			continue
+		}
+		h, err := r.readHistory(ctx, "account", ledger[at].Account)
+		if err != nil {
+			return err
+		}
+		if by := h.replacer("address", []string{b.Address}); by != nil && b.Address != "" {
+			r.add(Caution, "this PUTS BACK an earlier account of %s, %+q, which was replaced by %s. %s", b.Principal, b.Address, byCommand(by), oldSheet)
+		}
+	}
+	return nil
+}
+
+// revertedAgreements warns of a ceiling, lines or a document that an amendment has replaced.
+func (r *reviewer) revertedAgreements(ctx context.Context) error {
+	for _, b := range bodies[fsm.SetAgreement](r) {
+		if b.Version <= 2 { // it has no amendment to undo
+			continue
+		}
+		name := b.Payer + "/" + b.Provider
+		h, err := r.readHistory(ctx, "agreement", name)
+		if err != nil {
+			return err
+		}
+		for _, term := range [][2]string{{"ceiling", "an earlier ceiling"}, {"line", "earlier prices and dates"}, {"document", "an earlier document"}} {
+			if by := h.replacer(term[0], valuesOf(b.Facts(), term[0])); by != nil {
+				r.add(Caution, "this PUTS BACK %s of %s, replaced by %s. %s", term[1], name, byCommand(by), oldSheet)
+			}
+		}
+	}
+	return nil
+}
+
+// revertedMeters warns of changes to meters that an earlier command has changed or exchanged. Receipts do not have the terms of
+// meters, so the signer must compare them.
+func (r *reviewer) revertedMeters(ctx context.Context, k MeterComparison, list []fsm.MeterChange) error {
+	var changed []string
+	for _, ch := range list {
+		m, known := k.meters[ch.Meter]
+		if !known {
+			continue
+		}
+		ch = WithoutEqual(ch, m)
+		if ch.Start != nil && m.Fresh && m.RebasedAt > m.CountsFrom {
+			r.add(Caution, "meter %s has had another register since %s, and this PUTS BACK a start. %s", m.Meter, words.Time(m.RebasedAt), oldSheet)
+		}
+		if m.Until == 0 {
+			ch.Until = nil // a first retirement undoes nothing
+		}
+		if ch != (fsm.MeterChange{Meter: ch.Meter}) {
+			changed = append(changed, ch.Meter)
+		}
+	}
+	if len(changed) == 0 {
+		return nil
+	}
+	h, err := r.readHistory(ctx, "command", r.list[0].Name())
+	if err != nil {
+		return err
+	}
+	if amended, by := h.amended(changed); len(amended) > 0 {
+		r.add(Caution, "this may PUT BACK earlier terms of %s. Meter %s was last changed by %s. %s",
+			phrase.Count(uint64(len(amended)), "meter"), amended[0], byCommand(by), oldSheet)
+	}
+	return nil
+}
+
+// amended returns those meters that more than one command names, and the newest command of the first.
+func (h history) amended(meters []string) (amended []string, by *fsm.ThresholdReceipt) {
+	named := map[string]history{}
+	for _, b := range h {
+		for _, id := range valuesOf(b.Facts, "meter") {
+			named[id] = append(named[id], b)
+		}
+	}
+	for _, id := range meters {
+		if len(named[id]) > 1 {
+			amended = append(amended, id)
+		}
+	}
+	if len(amended) == 0 {
+		return nil, nil
+	}
+	return amended, named[amended[0]][0]
+}
