@@ -1,9 +1,7 @@
 package conditions
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -24,13 +22,9 @@ func (s *Sight) overdueClaims() (found []Finding) {
 	if !monthly {
 		return nil
 	}
-	for n, sent := range s.expectedClaims() {
-		if !sent {
-			found = append(found, Finding{
-				Object: n.String(), Since: n.Month.End() + claimGrace.Milliseconds(), Records: Records{Provider: n.Provider, Payer: n.Payer},
-				Sentence: fmt.Sprintf("%s has sent no claim to %s for %s.", s.Called(n.Provider), s.Called(n.Payer), n.Month),
-			})
-		}
+	due := claim.MonthOf(s.Now()-claimGrace.Milliseconds()) - 1
+	for _, n := range waiting.MissingClaims(s.View, due, func(oracle.Meter) bool { return true }) {
+		found = append(found, s.missingClaim(n))
 	}
 	late := map[claim.Name][]waiting.ClaimReading{}
 	waiting.ClaimReadings(s.View, func(n claim.Name, r waiting.ClaimReading) {
@@ -53,26 +47,16 @@ func isLate(r oracle.Reading, height uint64) bool {
 	return height >= r.ExpiresHeight-(r.ExpiresHeight-r.AcceptedHeight)/stalledQuarter
 }
 
-// expectedClaims returns the claims of the newest month whose grace is over, and whether each has arrived. A pair owes
-// one if a meter could deliver within a line of its agreement.
-func (s *Sight) expectedClaims() map[claim.Name]bool {
-	month, expected := claim.MonthOf(s.Now()-claimGrace.Milliseconds())-1, map[claim.Name]bool{}
-	begins, ends := (month - 1).End(), month.End()
-	s.Oracle().Meters("", func(m oracle.Meter) bool {
-		if !claim.IsClaimed(s.View, m) || m.CountsFrom >= ends {
-			return true
-		}
-		n := claim.Name{Payer: m.Payer, Provider: m.Provider, Month: month}
-		a, _ := s.Oracle().Agreement(m.Payer, m.Provider)
-		covers := func(l oracle.Line) bool {
-			return l.Market == m.Market && l.From < ends && cmp.Or(l.Until, ends) > begins
-		}
-		if newest, _ := s.Oracle().NewestReadingOfMeter(m.ID); max(m.BaseMeasuredAt, newest.MeasuredAt) > max(begins, m.CountsFrom) {
-			expected[n] = true
-		} else if !expected[n] && m.Highest == 0 && cmp.Or(m.Until, ends) > begins && slices.ContainsFunc(a.Lines, covers) { // a connection may never come
-			expected[n] = false
-		}
-		return true
-	})
-	return expected
+// missingClaim asks a company for its oldest missing month.
+func (s *Sight) missingClaim(n waiting.Missing) Finding {
+	sentence := fmt.Sprintf("%s has sent no claim to %s for %s.", s.Called(n.Provider), s.Called(n.Payer), n.Month)
+	if n.Later > 0 {
+		sentence += fmt.Sprintf(" It must come before the %s that %s missing too.",
+			phrase.Count(uint64(n.Later), "later month"), phrase.Verb(uint64(n.Later), "is", "are"))
+	}
+	return Finding{
+		Object: n.String(), Since: n.Month.End() + claimGrace.Milliseconds(), Sentence: sentence,
+		Records: Records{Provider: n.Provider, Payer: n.Payer},
+		Advice:  &Advice{Actor: waiting.Provider, Command: waiting.SubmitCommand(n.Month), Runbook: "fund.md#a-claim-is-overdue"},
+	}
 }

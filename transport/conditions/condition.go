@@ -96,7 +96,7 @@ type Found struct {
 
 // Who returns the id of the only principal that can act, or "" if there are several.
 func (f Found) Who() string {
-	if f.Advice != nil {
+	if f.Advice != nil && f.Advice.Actor != f.Actor {
 		return "" // the admins
 	}
 	switch f.Actor {

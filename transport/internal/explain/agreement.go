@@ -3,9 +3,11 @@ package explain
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/sentence"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
@@ -46,10 +48,27 @@ func explainAgreement(s state, name string) (*api.Explanation, error) {
 	if len(out.Waits) == 0 && len(shown.Warnings) > 0 {
 		out.Sentence += ". The admins can amend it: " + amend(payer, provider, " --until DATE")
 	}
+	addMissingClaim(s, out, a)
 	if ofClaim {
 		out.Sentence += ". This shows its claim: tallyvault claim show " + phrase.Quote(name+"/"+month)
 	}
 	return out, nil
+}
+
+// addMissingClaim names the oldest month that has ended, and for which the provider has sent no claim.
+func addMissingClaim(s state, out *api.Explanation, a oracle.Agreement) {
+	if !slices.ContainsFunc(a.Lines, func(l oracle.Line) bool { return claim.IsMonthly(s.View, l.Market) }) {
+		return
+	}
+	examined := 0
+	missing := waiting.MissingClaims(s.View, claim.MonthOf(s.Now())-1, func(m oracle.Meter) bool {
+		examined++
+		return m.Payer == a.Payer && m.Provider == a.Provider
+	})
+	s.OweRows(examined)
+	for _, n := range missing {
+		out.Sentence += fmt.Sprintf(". %s has sent no claim for %s yet: %s", s.Called(a.Provider), n.Month, waiting.SubmitCommand(n.Month))
+	}
 }
 
 // amend returns the command that changes the ceiling of an agreement, with further flags.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -80,6 +81,14 @@ func oldestReceivable(s state, m oracle.Meter) (number uint64, owed bool) {
 // awaitReading completes the explanation of a meter without open readings.
 func awaitReading(s state, m oracle.Meter, out *api.Explanation) {
 	w := api.Wait{For: api.WaitReading, Who: out.Related, Do: "send a reading"}
+	if month, missing := waiting.MissingMonth(s.View, m); missing && claim.IsClaimed(s.View, m) {
+		out.Status = "overdue"
+		w.Do = "send the claim"
+		w.Sentence = fmt.Sprintf("is waiting for the claim of %s for %s: %s", s.Called(m.Provider), month, waiting.SubmitCommand(month))
+		addWait(out, " and ", w)
+		out.Sentence += unsettled(s, m)
+		return
+	}
 	w.Sentence = fmt.Sprintf("is waiting for a reading from %s", s.Called(m.Provider))
 	if m.HasBase {
 		if late := s.Now() - m.BaseMeasuredAt - m.IntervalMs; late > 0 {
@@ -91,7 +100,7 @@ func awaitReading(s state, m oracle.Meter, out *api.Explanation) {
 	}
 	addWait(out, " and ", w)
 	out.Sentence += unsettled(s, m)
-	if out.Status == "overdue" {
+	if out.Status == "overdue" && !claim.IsClaimed(s.View, m) {
 		suggestExchange(out, m.ID)
 	}
 }
