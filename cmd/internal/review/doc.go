@@ -29,6 +29,6 @@
 //	corrections.go             corrections, with correctionfacts.go
 //	claimpayments.go           payouts under the reference of a claim
 //	cautions.go                houses and accounts
-//	markets.go                 markets and meters, with marketstate.go, meters.go and meterfacts.go
+//	markets.go                 markets and meters, with marketstate.go, meters.go, meterfacts.go and exchange.go
 //	votes.go, disputes.go      votes, decisions and the removal of an oracle, with the reads in claimstate.go
 package review

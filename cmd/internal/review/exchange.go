@@ -1,6 +1,7 @@
 package review
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/client"
 )
 
 // Rebase describes the register of a meter before and after a rebase.
@@ -22,7 +24,7 @@ func (k MeterComparison) Rebase(b *fsm.RebaseMeter) (text string) {
 		text = phrase.Count(uint64(m.Span.Readings), "credited reading") + " of the old device will be settled first.\n"
 	}
 	later := "is never paid"
-	if _, agreed := k.agreed[[3]string{m.Payer, m.Provider, m.Market}]; agreed {
+	if k.isAgreed(m) {
 		later += ", unless a claim states it as Delivered"
 	}
 	text += fmt.Sprintf("Old device: settled up to %s, measured %s. What it counted later %s.\nNew device: paid from %s on, measured %s.\n",
@@ -32,6 +34,27 @@ func (k MeterComparison) Rebase(b *fsm.RebaseMeter) (text string) {
 			"The company can claim them again, for a new verdict.\n", m.Meter, k.waiting(m))
 	}
 	return text
+}
+
+// exchangedClaims adds the cautions of a rebase, if its meter has an agreement.
+func (r *reviewer) exchangedClaims(ctx context.Context, k MeterComparison, b *fsm.RebaseMeter) error {
+	m := k.meters[b.Meter]
+	if !k.isAgreed(m) || m.Base == nil {
+		return nil
+	}
+	a, err := client.Read(ctx, r.Node, api.GetAgreement.Of(m.Payer, m.Provider), nil)
+	if err != nil {
+		return err
+	}
+	for _, text := range exchangeCautions(m, words.LinesOf(a.Agreement), b) {
+		r.add(Caution, "%s", text)
+	}
+	return nil
+}
+
+func (k MeterComparison) isAgreed(m api.Meter) bool {
+	_, agreed := k.agreed[[3]string{m.Payer, m.Provider, m.Market}]
+	return agreed
 }
 
 // exchangeCautions names what a rebase does to the claims of a meter with these lines of an agreement.

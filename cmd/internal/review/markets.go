@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 )
 
@@ -73,16 +72,8 @@ func (r *reviewer) rebases(ctx context.Context) error {
 			return err
 		}
 		r.note(k.Rebase(b))
-		m := k.meters[b.Meter]
-		if _, agreed := k.agreed[[3]string{m.Payer, m.Provider, m.Market}]; !agreed || m.Base == nil {
-			continue
-		}
-		a, err := client.Read(ctx, r.Node, api.GetAgreement.Of(m.Payer, m.Provider), nil)
-		if err != nil {
+		if err := r.exchangedClaims(ctx, k, b); err != nil {
 			return err
-		}
-		for _, text := range exchangeCautions(m, words.LinesOf(a.Agreement), b) {
-			r.add(Caution, "%s", text)
 		}
 	}
 	return nil

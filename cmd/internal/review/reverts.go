@@ -25,6 +25,15 @@ const (
 // A history has the receipts of one kind of command, the newest first.
 type history []*fsm.ThresholdReceipt
 
+// historyOf is readHistory with a note for the signer if it fails.
+func (r *reviewer) historyOf(ctx context.Context, fact, value string) (history, error) {
+	h, err := r.readHistory(ctx, fact, value)
+	if err != nil {
+		r.add(Note, "NOT COMPARED with earlier values: %s. Check that this does not come from an old sheet.", words.Reason(err))
+	}
+	return h, err
+}
+
 // readHistory reads the receipts of the reviewed kind of command that have a fact.
 func (r *reviewer) readHistory(ctx context.Context, fact, value string) (h history, err error) {
 	query := url.Values{"kind": {fsm.KindThreshold}, "about": {fact + " " + value}, "limit": {receiptsPerPage}}
@@ -95,7 +104,7 @@ func (r *reviewer) accountCautions(ctx context.Context) error {
 		if at < 0 {
 			continue
 		}
-		h, err := r.readHistory(ctx, "account", ledger[at].Account)
+		h, err := r.historyOf(ctx, "account", ledger[at].Account)
 		if err != nil {
 			return err
 		}
@@ -113,7 +122,7 @@ func (r *reviewer) revertedAgreements(ctx context.Context) error {
 			continue
 		}
 		name := b.Payer + "/" + b.Provider
-		h, err := r.readHistory(ctx, "agreement", name)
+		h, err := r.historyOf(ctx, "agreement", name)
 		if err != nil {
 			return err
 		}
@@ -149,7 +158,7 @@ func (r *reviewer) revertedMeters(ctx context.Context, k MeterComparison, list [
 	if len(changed) == 0 {
 		return nil
 	}
-	h, err := r.readHistory(ctx, "command", r.list[0].Name())
+	h, err := r.historyOf(ctx, "command", r.list[0].Name())
 	if err != nil {
 		return err
 	}
