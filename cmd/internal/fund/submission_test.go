@@ -14,15 +14,15 @@ import (
 )
 
 const (
-	delivered = "Meter,kWh"
-	registers = "Meter,Register (kWh)"
-	daily     = "Meter,Date,Register (kWh)"
-	ranges    = "Meter,Previous register (kWh),Register (kWh)"
-	houses    = "Meter,Connections"
+	delivered   = "Meter,kWh"
+	registers   = "Meter,Register (kWh)"
+	daily       = "Meter,Date,Register (kWh)"
+	ranges      = "Meter,Previous register (kWh),Register (kWh)"
+	connections = "Meter,Connections"
 )
 
-// sendMonth sends a sheet once its month has ended, and checks that a second run sends nothing. It returns the notes.
-func (w *world) sendMonth(n claim.Name, lines ...string) Findings {
+// sendSheet sends a sheet once its month has ended, and checks that a second run sends nothing. It returns the notes.
+func (w *world) sendSheet(n claim.Name, lines ...string) Findings {
 	w.t.Helper()
 	if w.now.UnixMilli() < n.Month.End() {
 		w.passUntil(n)
@@ -36,7 +36,7 @@ func (w *world) sendMonth(n claim.Name, lines ...string) Findings {
 // settleMonth sends a sheet and has all of it accepted. The same sheet then sends nothing.
 func (w *world) settleMonth(n claim.Name, lines ...string) Findings {
 	w.t.Helper()
-	f := w.sendMonth(n, lines...)
+	f := w.sendSheet(n, lines...)
 	carryOut(w, "vera", w.sign(n))
 	wantNothing(w.t, w.submit(n, lines...))
 	return f
@@ -76,7 +76,7 @@ func withoutWords(p Plan[*fsm.SubmitReadings]) Plan[*fsm.SubmitReadings] {
 func TestEachReadingStatesItsUnits(t *testing.T) {
 	w := newWorld(t, "vera")
 	w.settleMonth(january, delivered, "e-1,5")
-	w.sendMonth(february, "Meter,Date,kWh", "e-1,2028-02-15,10", "e-1,2028-02-16,30", "e-2,2028-02-16,30")
+	w.sendSheet(february, "Meter,Date,kWh", "e-1,2028-02-15,10", "e-1,2028-02-16,30", "e-2,2028-02-16,30")
 	var got []string
 	for _, r := range w.answers().Open {
 		got = append(got, fmt.Sprint(r.Meter, " ", *r.Register, " ", r.ClockSync, " ", r.MeterStatus))
@@ -116,7 +116,7 @@ func TestTheSameFileSupersedesARowThatNoLongerFits(t *testing.T) {
 		t.Run(sheets[0], func(t *testing.T) {
 			w := newWorld(t, "vera")
 			w.settleMonth(december, sheets[0], sheets[1])
-			w.sendMonth(january, sheets[0], sheets[2])
+			w.sendSheet(january, sheets[0], sheets[2])
 			w.concede("mwh", oracle.FalseReading, 1, 100*kWh)
 			wantNote(t, w.settleMonth(january, sheets[0], sheets[2]), "Returned, and sent again: 1 meter, such as e-1")
 			w.wantUsed("1400")
@@ -126,10 +126,10 @@ func TestTheSameFileSupersedesARowThatNoLongerFits(t *testing.T) {
 
 func TestAReturnedRowLosesItsVotes(t *testing.T) {
 	w := newWorld(t, "vera", "officer")
-	w.sendMonth(december, delivered, "e-1,300")
+	w.sendSheet(december, delivered, "e-1,300")
 	carryOut(w, "vera", w.sign(december))
 	carryOut(w, "officer", Approve(w.answers(), []claim.Name{december}, "officer", unlimited))
-	w.sendMonth(january, delivered, "e-1,40")
+	w.sendSheet(january, delivered, "e-1,40")
 	carryOut(w, "vera", w.sign(january))
 	w.concede("mwh", oracle.FalseReading, 1, 100*kWh)
 	wantNote(t, w.settleMonth(january, delivered, "e-1,40"), "Their votes are dropped")
@@ -159,7 +159,7 @@ func (w *world) returnFirst() {
 func TestAMonthComesAgainBelowAnOpenOne(t *testing.T) {
 	for _, released := range []bool{false, true} {
 		w := newWorld(t, "vera")
-		w.sendMonth(december, delivered, "e-1,100")
+		w.sendSheet(december, delivered, "e-1,100")
 		w.passUntil(january)
 		plan := w.submit(january, delivered, "e-1,40")
 		if released {
@@ -194,7 +194,7 @@ func TestASkippedMonthIsNamed(t *testing.T) {
 		{registers, "e-1,400", "e-1,480", "2027-12 is not claimed for 1 meter, such as e-1, so its units are part of these registers"},
 	} {
 		w := newWorld(t, "vera")
-		wantNote(t, w.sendMonth(january, c.title, c.next), c.note)
+		wantNote(t, w.sendSheet(january, c.title, c.next), c.note)
 		wantNote(t, w.sign(january).Findings, "2027-12 is not claimed for 1 meter, such as e-1, and this verdict closes it")
 		wantNote(t, w.settleMonth(december, c.title, c.late), "Send that month's file again")
 		w.settleMonth(january, c.title, c.next)
@@ -214,21 +214,21 @@ func TestUnitsOfAClosedMonthJoinTheNextClaim(t *testing.T) {
 
 func TestAHouseCountsOnce(t *testing.T) {
 	w := newWorld(t, "vera")
-	w.sendMonth(december, houses, "h-0,1", "h-1,1", "h-2,1", "h-3,1")
+	w.sendSheet(december, connections, "h-0,1", "h-1,1", "h-2,1", "h-3,1")
 	carryOut(w, "vera", w.sign(december, "h-0 Eligible=0 Reason=not_working"))
 	w.concede("connections", oracle.NotOwed, 3, 0)
 	w.concede("connections", oracle.FalseReading, 4, 0)
 	w.passUntil(january)
 	for _, counted := range []string{"h-1,1", "h-2,1"} {
-		wantProblem(t, w.submit(january, houses, counted).Findings, "a connection is claimed once")
+		wantProblem(t, w.submit(january, connections, counted).Findings, "a connection is claimed once")
 	}
-	wantNote(t, w.submit(january, houses, "h-3,1").Findings, "a false reading has taken units back from 1 meter, such as h-3")
-	wantNote(t, w.sendMonth(january, houses, "h-0,1"), "claimed again for a new verdict: 1 meter, such as h-0")
+	wantNote(t, w.submit(january, connections, "h-3,1").Findings, "a false reading has taken units back from 1 meter, such as h-3")
+	wantNote(t, w.sendSheet(january, connections, "h-0,1"), "claimed again for a new verdict: 1 meter, such as h-0")
 	if r := w.answers().Open[0]; *r.Register != 1 || r.MeterStatus != "units.1" {
 		t.Errorf("%+v", r)
 	}
 	w.passUntil(february)
-	wantProblem(t, w.submit(february, houses, "h-0,1").Findings, "a connection is claimed once")
+	wantProblem(t, w.submit(february, connections, "h-0,1").Findings, "a connection is claimed once")
 }
 
 func TestForfeitedUnitsCanBeClaimedAgain(t *testing.T) {
@@ -272,7 +272,7 @@ func TestRegistersAfterAFalseReading(t *testing.T) {
 
 func TestRegistersDoNotClaimStruckUnitsAgain(t *testing.T) {
 	w := newWorld(t, "vera")
-	w.sendMonth(december, registers, "e-1,300")
+	w.sendSheet(december, registers, "e-1,300")
 	carryOut(w, "vera", w.sign(december, "e-1 Eligible=100 Reason=sample"))
 	w.settleMonth(january, registers, "e-1,340")
 	w.wantUsed("1400")
