@@ -125,8 +125,9 @@ func (k *statementKeeper) follow(ctx context.Context, view *fsm.View) error {
 		k.log.Info("reading the journal for statements", "first", at.Leaves, "leaves", size)
 		defer func() { k.log.Info("read the journal for statements", "last", k.read, "leaves", size) }()
 	}
-	for at.Entry < view.Number() {
-		if at, err = k.write(ctx, view); err != nil {
+	facts, end := statements.FactsOf(view.Genesis()), statements.Position{Leaves: view.TreeSize(), Entry: view.Number()}
+	for at.Entry < end.Entry {
+		if at, err = k.write(ctx, facts, end); err != nil {
 			return err
 		}
 		k.moved.fire()
@@ -134,12 +135,12 @@ func (k *statementKeeper) follow(ctx context.Context, view *fsm.View) error {
 	return nil
 }
 
-// write adds the next batch of leaves.
-func (k *statementKeeper) write(ctx context.Context, view *fsm.View) (next statements.Position, err error) {
-	err = k.index.Write(statements.FactsOf(view.Genesis()), func(w *statements.Writer, at statements.Position) (statements.Position, error) {
-		next = statements.Position{Leaves: min(view.TreeSize(), at.Leaves+statementsBatch), Entry: at.Entry}
-		if next.Leaves == view.TreeSize() {
-			next.Entry = view.Number()
+// write adds the next batch of the leaves before a position.
+func (k *statementKeeper) write(ctx context.Context, facts statements.Facts, end statements.Position) (next statements.Position, err error) {
+	err = k.index.Write(facts, func(w *statements.Writer, at statements.Position) (statements.Position, error) {
+		next = end
+		if at.Leaves+statementsBatch < end.Leaves {
+			next = statements.Position{Leaves: at.Leaves + statementsBatch, Entry: at.Entry}
 		}
 		k.read = at.Leaves
 		arrivals, err := newArrivalReader(k.replica.journal, at.Leaves)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,7 +12,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"go.etcd.io/bbolt"
+
+	"github.com/tallyvault/tallyvault/cluster/journal"
 	"github.com/tallyvault/tallyvault/cluster/statements"
+	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
@@ -122,4 +128,77 @@ func TestStatementsNameTheirFailure(t *testing.T) {
 			}
 		}
 	})
+}
+
+// indexedRows returns all rows of an index that reads a journal in writes which end before the given leaves.
+func indexedRows(t *testing.T, g *genesis.Signed, j *journal.Journal, ends []uint64) map[string]string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "statements.db")
+	index, _, err := statements.Open(path, "test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	k := &statementKeeper{leafFollower: leafFollower{replica: &replica{journal: j}}, index: index}
+	for _, end := range ends {
+		if _, err := k.write(t.Context(), statements.FactsOf(g), statements.Position{Leaves: end}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := index.Close(); err != nil {
+		t.Fatal(err)
+	}
+	db, err := bbolt.Open(path, 0, &bbolt.Options{ReadOnly: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	rows := map[string]string{}
+	if err := db.View(func(tx *bbolt.Tx) error {
+		return tx.Bucket([]byte("rows")).ForEach(func(key, value []byte) error {
+			rows[string(key)] = string(value)
+			return nil
+		})
+	}); err != nil {
+		t.Fatal(err)
+	}
+	return rows
+}
+
+// Indexing after each entry and once at the end give the same rows, for the journals of all releases.
+func TestIndexIsAFunctionOfTheJournal(t *testing.T) {
+	dirs, err := filepath.Glob("../deploy/journals/*/journal")
+	if err != nil || len(dirs) == 0 {
+		t.Fatal(dirs, err)
+	}
+	for _, dir := range dirs {
+		t.Run(filepath.Base(filepath.Dir(dir)), func(t *testing.T) {
+			t.Parallel()
+			file, err := os.ReadFile(filepath.Join(dir, "../genesis.json"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			g, err := genesis.Parse(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			j, err := journal.OpenReadOnly(dir)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer j.Close()
+			var ends []uint64
+			if err := j.Leaves(0, j.Size(), func(i uint64, leaf []byte) error {
+				if leaf[0] == fsm.LeafHeader {
+					ends = append(ends, i)
+				}
+				return nil
+			}); err != nil {
+				t.Fatal(err)
+			}
+			once := indexedRows(t, g, j, []uint64{j.Size()})
+			if often := indexedRows(t, g, j, append(ends, j.Size())); len(once) < 100 || !maps.Equal(often, once) {
+				t.Errorf("%d writes give %d rows, and one gives %d others", len(ends), len(often), len(once))
+			}
+		})
+	}
 }
