@@ -2,6 +2,7 @@ package statements
 
 import (
 	"fmt"
+	"math/big"
 	"slices"
 	"testing"
 
@@ -90,5 +91,23 @@ func TestLongSettlement(t *testing.T) {
 		return err
 	}); err != nil || sum.Gross.Int64() != 1_000_000 || sum.Net.Int64() != 900_000 {
 		t.Errorf("%v, %v", sum, err)
+	}
+}
+
+// Each hour of a spread gets the sum of the parts that each settlement alone would give it.
+func TestSpreadRoundsEachSettlement(t *testing.T) {
+	const count = 7
+	s := spread{each: NewSettled(), extra: make([][settledSums]int64, count)}
+	var want [count]int64
+	for _, gross := range []int64{0, 1, 6, 7, 100, 1_000_003, -10} {
+		s.add(Settled{Gross: big.NewInt(gross)})
+		for i := range int64(count) {
+			want[i] += gross*(i+1)/count - gross*i/count
+		}
+	}
+	for i, extra := range s.extra {
+		if got := s.each.Gross.Int64() + extra[1]; got != want[i] {
+			t.Errorf("hour %d has %d, want %d", i, got, want[i])
+		}
 	}
 }

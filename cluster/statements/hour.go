@@ -1,5 +1,7 @@
 package statements
 
+import "math/big"
+
 const (
 	hourMs = 60 * 60 * 1_000
 	dayMs  = 24 * hourMs
@@ -26,19 +28,58 @@ func (w *Writer) changeHours(market string, from, to int64, epoch uint64, sum Se
 	}
 	last := HourOf(max(from, to-1))
 	first := max(HourOf(from), last-min(last, mostHours-1))
-	given, parts := NewSettled(), int64(last-first)+1
-	for i := range parts {
-		known, err := kept(w, bucketHours, order.AppendUint32(rowKey(a.id, uint32(first)+uint32(i)), uint32(epoch)), NewSettled, decodeSettled)
-		if err != nil {
-			return err
+	period := hours{market: a.id, first: first, count: int(last-first) + 1, epoch: uint32(epoch)}
+	if w.spreads[period] == nil {
+		w.spreads[period] = &spread{each: NewSettled(), extra: make([][settledSums]int64, period.count)}
+	}
+	w.spreads[period].add(sum)
+	return nil
+}
+
+// hours are the rows of a market over which a settlement of one epoch is spread.
+type hours struct {
+	market, epoch uint32
+	first         Hour
+	count         int
+}
+
+// A spread adds up the settlements of one write that cover the same hours, as the rows of a claim do. So the write
+// changes each hour once.
+type spread struct {
+	each  Settled              // the part that each hour gets
+	extra [][settledSums]int64 // by hour: its part of the remainders
+}
+
+// add divides sums into nearly equal parts. A cent that is split goes to one of them, and not always to the same.
+func (s *spread) add(sum Settled) {
+	count, each := int64(len(s.extra)), s.each.all()
+	var part, rest big.Int
+	for k, whole := range sum.all() {
+		part.QuoRem(whole, big.NewInt(count), &rest)
+		each[k].Add(each[k], &part)
+		remainder, given := rest.Int64(), int64(0)
+		for i := 0; given != remainder; i++ {
+			next := remainder * int64(i+1) / count
+			s.extra[i][k] += next - given
+			given = next
 		}
-		next := sum
-		if i+1 < parts {
-			next = sum.first(i+1, parts)
+	}
+}
+
+// addSpreads adds the spreads to the rows of their hours.
+func (w *Writer) addSpreads() error {
+	for period, s := range w.spreads {
+		for i, extra := range s.extra {
+			key := order.AppendUint32(rowKey(period.market, uint32(period.first)+uint32(i)), period.epoch)
+			known, err := kept(w, bucketHours, key, NewSettled, decodeSettled)
+			if err != nil {
+				return err
+			}
+			known.Add(s.each)
+			for k, sum := range known.all() {
+				sum.Add(sum, big.NewInt(extra[k]))
+			}
 		}
-		known.Add(next)
-		known.Subtract(given)
-		given = next
 	}
 	return nil
 }

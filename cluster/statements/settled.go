@@ -32,8 +32,11 @@ func NewSettled() (s Settled) {
 	return s
 }
 
+// settledSums is the number of fields of [Settled].
+const settledSums = 9
+
 // all returns the sums. One that is nil becomes 0.
-func (s *Settled) all() (out [9]*big.Int) {
+func (s *Settled) all() (out [settledSums]*big.Int) {
 	for i, n := range [...]**big.Int{&s.Intervals, &s.Gross, &s.Net, &s.Fees, &s.Delivered, &s.Possible, &s.Priced, &s.Credited, &s.Rejected} {
 		if *n == nil {
 			*n = new(big.Int)
@@ -57,16 +60,6 @@ func (s *Settled) Subtract(less Settled) {
 	for i, n := range s.all() {
 		n.Sub(n, others[i])
 	}
-}
-
-// first returns i of n nearly equal parts. So a cent that is split goes to one of them, and not always to the same.
-func (s *Settled) first(i, n int64) Settled {
-	var out Settled
-	parts := out.all()
-	for k, whole := range s.all() {
-		parts[k].Mul(whole, big.NewInt(i)).Quo(parts[k], big.NewInt(n))
-	}
-	return out
 }
 
 func (s *Settled) encode() (out []byte) {

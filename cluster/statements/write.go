@@ -54,6 +54,7 @@ type Writer struct {
 
 	accounts  map[string]*account
 	sums      map[rowID]keptRow
+	spreads   map[hours]*spread
 	turnovers map[string]*turnoverDay // by account of the ledger
 	agreed    map[string]bool         // whether a pair has an agreement
 	debits    map[fsm.Identity]bool   // those of this write
@@ -64,7 +65,7 @@ func newWriter(stored *Reader, facts Facts) (w *Writer, err error) {
 	w = &Writer{
 		stored: stored, facts: facts,
 		accounts: map[string]*account{}, sums: map[rowID]keptRow{}, turnovers: map[string]*turnoverDay{},
-		agreed: map[string]bool{}, debits: map[fsm.Identity]bool{},
+		agreed: map[string]bool{}, debits: map[fsm.Identity]bool{}, spreads: map[hours]*spread{},
 	}
 	if w.progress, err = kept(w, bucketProgress, progressKey, zero[progress], decodeProgress); err != nil {
 		return nil, err
@@ -306,6 +307,9 @@ func (w *Writer) put(in bucket, key, value []byte) {
 
 // flush stores all rows that have changed.
 func (w *Writer) flush() error {
+	if err := w.addSpreads(); err != nil {
+		return err
+	}
 	for _, a := range w.accounts {
 		w.store(a)
 	}
