@@ -6,9 +6,13 @@ const claimProof = (verifyReceipt) => {
 
   /** @typedef {Record<string, any>} Body */
   /** @typedef {{anchor: string, leaves: {leaf: string, text: string}[], hashes: string[]}} Bundle */
-  /** @typedef {{units: bigint, value: bigint}} Measure */
+  /** @typedef {{title: string, sign: string, units?: bigint, amount: bigint}} Line */
+  /** @typedef {{market: string, lines: Line[], accepted: bigint, corrected: bigint}} Table */
+  /** @typedef {{body: Body, isMore: boolean}} Receipt a receipt in the member more can be of another month */
 
   const { sha256, hex, equal, signedBy, check } = verifyReceipt;
+  /** @type {() => {add: (b: Body) => void, tables: (month: string) => Table[], monthOf: (ms: number) => string}} */
+  const claimUnits = /** @type {any} */ (globalThis).claimUnits;
   const STEP = 10n ** 9n;
   /** @param {string} digits */
   const bytes = (digits) => Uint8Array.from(digits.match(/../g) ?? [], (pair) => parseInt(pair, 16));
@@ -54,58 +58,82 @@ const claimProof = (verifyReceipt) => {
     return ranks.sort().slice(0, s.count).map((rank) => rank.slice(64));
   };
 
-  /** @param {string} name of the claim @param {Body[]} receipts @param {Set<string>} withdrawals ids of its payments */
-  const addUp = (name, receipts, withdrawals) => {
-    const [payer, provider, month] = name.split('/');
-    /** @type {Map<string, Map<string, Measure>>} */
-    const markets = new Map();
-    const [settlements, payments] = /** @type {Map<string, Body>[]} */ ([new Map(), new Map()]);
-    /** @type {[Map<string, bigint>, Map<string, string>]} */
-    const [waiting, disputes] = [new Map(), new Map()];
-    let released = 0n;
-    /** @param {Body} s @param {string} part @param {bigint} count @param {string} [exact] */
-    const add = (s, part, count, exact) => {
-      const parts = markets.get(s.market) ?? new Map();
-      const [{ units, value }, steps] = [parts.get(part) ?? { units: 0n, value: 0n }, count * 10n ** BigInt(9 - s.decimals)];
-      markets.set(s.market, parts.set(part, { units: units + steps, value: value + (exact ? BigInt(exact) * STEP : steps * BigInt(s.unit_price)) }));
-    };
+  /** @param {Body} b @returns {Record<string, string>} */
+  const factsOf = (b) => Object.fromEntries((b.facts ?? []).map((/** @type {Body} */ f) => [f.name, f.value]));
+  /** @param {string} reference @returns it as the rules compare it */
+  const normal = (reference) => reference.trim().split(/ +/).join(' ').toLowerCase();
+
+  /** @param {string} account of the provider @param {Body[]} receipts @param {Set<string>} withdrawals ids of the claim's payments */
+  const paymentsIn = (account, receipts, withdrawals) => {
+    /** @type {Map<string, Body>} */
+    const payments = new Map();
     for (const b of receipts) {
-      const fact = Object.fromEntries((b.facts ?? []).map((/** @type {Body} */ f) => [f.name, f.value]));
-      const key = fact.settlement ?? `${b.market}/${b.settlement}`;
-      const s = settlements.get(key);
-      if (b.kind === 'settlement' && !s) {
-        check(b.payer === payer && b.provider === provider && new Date(b.to_measured_at - 1).toISOString().startsWith(`${month}-`), 'claim', 'a settlement belongs to another one');
-        b.struck = `Struck out: ${(b.readings.list?.findLast((/** @type {Body} */ r) => r.reason)?.reason ?? '').replaceAll('_', ' ')}`;
-        settlements.set(key, b);
-        const priced = BigInt(b.unit_price) > 0n;
-        add(b, priced ? 'Accepted' : 'Beyond the agreement', BigInt(b.delta), b.gross);
-        if (priced) add(b, 'Exact', BigInt(b.delta));
-        if (b.restores) continue;
-        add(b, b.struck, BigInt(b.excluded_after ?? 0) - BigInt(b.excluded_before ?? 0));
-        add(b, 'Beyond the agreement', -(waiting.get(b.meter) ?? 0n));
-        waiting.delete(b.meter);
-      } else if (b.kind === 'notice') {
-        check(fact.agreement === `${payer}/${provider}`, 'claim', 'a notice belongs to another one');
-        waiting.set(fact.meter, (waiting.get(fact.meter) ?? 0n) + BigInt(fact.waiting));
-        if (s) add(s, 'Beyond the agreement', BigInt(fact.outside) + BigInt(fact.waiting) + BigInt(fact.lost ?? 0));
-      } else if (b.kind === 'withdrawal') {
-        check(withdrawals.has(b.withdrawal) && b.account === `provider/${provider}`, 'claim', 'a payment belongs to another one');
-        payments.set(b.withdrawal, b);
-      } else if (b.kind === 'release' || b.kind === 'dispute') {
-        check(s, 'claim', 'a receipt lacks its settlement');
-        if (!s) continue;
-        if (b.kind === 'release' && !b.rehearsal) released += BigInt(b.net);
-        if (b.kind === 'release') continue;
-        disputes.set(`${b.market}/${b.dispute}`, b.status === 'upheld' && b.upheld !== b.units ? 'partly upheld' : b.status.replace('agreed', 'open'));
-        if (b.upheld) add(s, b.reason === 'excluded' ? s.struck : 'Refunded after a dispute', b.reason === 'excluded' ? -BigInt(b.upheld) : BigInt(b.upheld), b.refund);
-        for (const l of b.legs ?? []) if (l.from === `provider/${provider}/held` && l.to === `provider/${provider}`) released += BigInt(l.amount);
+      if (b.kind === 'withdrawal') {
+        check(withdrawals.has(b.withdrawal) && b.account === account, 'claim', 'a payment belongs to another one');
+        const failed = new Set(payments.get(b.withdrawal)?.failed);
+        if (b.state === 'failed') failed.add(b.reference);
+        payments.set(b.withdrawal, { ...b, failed });
+      } else if (b.command === 'deposit') {
+        const fact = factsOf(b);
+        const isNamed = (/** @type {Body} */ p) => p.state === 'paid' && normal(fact.reference) === `return of ${normal(p.reference)}`;
+        const returned = [...payments.values()].find(isNamed);
+        check(returned && fact.account === account, 'claim', 'a returned transfer belongs to another one');
+        if (returned) returned.state = 'returned';
       }
     }
-    /** @param {(p: Body) => boolean} counts */
-    const sum = (counts) => [...payments.values()].filter(counts).reduce((n, p) => n + BigInt(p.amount), 0n);
-    check(settlements.size > 0 && sum((p) => p.state !== 'recalled') <= released, 'claim', 'its receipts do not cover its payments');
-    return { payer, provider, month, markets, settlements: [...settlements.values()], payments: [...payments.values()], disputes: [...disputes.values()], paid: sum((p) => p.state === 'paid') };
+    return [...payments.values()];
   };
+
+  /** @param {Body} b a release or a step of a dispute @param {string} account @returns {bigint} the money that it releases */
+  const releasedBy = (b, account) => {
+    if (b.kind === 'release') return b.rehearsal ? 0n : BigInt(b.net);
+    const leg = b.legs?.find((/** @type {Body} */ l) => l.from === `${account}/held` && l.to === account);
+    return BigInt(leg?.amount ?? 0);
+  };
+
+  /** @param {Body} b the newest step of a dispute */
+  const endOf = (b) => (b.status === 'upheld' && b.upheld !== b.units ? 'partly upheld' : b.status.replace('agreed', 'open'));
+
+  /** @param {string} name of the claim @param {Receipt[]} receipts @param {Set<string>} withdrawals ids of its payments */
+  const addUp = (name, receipts, withdrawals) => {
+    const [payer, provider, month] = name.split('/');
+    const account = `provider/${provider}`;
+    const units = claimUnits();
+    /** @type {Map<string, Body>} */
+    const settlements = new Map();
+    /** @type {Map<string, string>} */
+    const disputes = new Map();
+    let released = 0n;
+    for (const { body: b, isMore } of receipts) {
+      const key = `${b.market}/${b.settlement}`;
+      if (b.kind === 'settlement') {
+        const isOwn = units.monthOf(b.to_measured_at) === month;
+        check(b.payer === payer && b.provider === provider && isOwn !== isMore, 'claim', 'a settlement belongs to another one');
+        if (isOwn && !settlements.has(key)) settlements.set(key, b);
+      } else if (b.kind === 'notice') {
+        check(factsOf(b).agreement === `${payer}/${provider}`, 'claim', 'a notice belongs to another one');
+      } else if ((b.kind === 'release' || b.kind === 'dispute') && !isMore) {
+        check(settlements.has(key), 'claim', 'a receipt lacks its settlement');
+        released += releasedBy(b, account);
+        if (b.kind === 'dispute' && b.opener !== 'a correction') disputes.set(`${b.market}/${b.dispute}`, endOf(b));
+      }
+      units.add(b);
+    }
+    const payments = paymentsIn(account, receipts.map((r) => r.body), withdrawals);
+    /** @param {(state: string) => boolean} counts */
+    const sum = (counts) => payments.filter((p) => counts(p.state)).reduce((n, p) => n + BigInt(p.amount), 0n);
+    const sentOrPaid = sum((state) => state !== 'recalled' && state !== 'returned');
+    check(settlements.size > 0 && sentOrPaid <= released, 'claim', 'its receipts do not cover its payments');
+    const tables = units.tables(month);
+    return {
+      payer, provider, month, tables, payments, settlements: [...settlements.values()], disputes: [...disputes.values()],
+      paid: sum((state) => state === 'paid'),
+      unpaid: tables.reduce((rest, table) => rest - table.corrected, released - sentOrPaid),
+    };
+  };
+
+  /** @param {Bundle[]} bundles @param {boolean} isMore */
+  const leavesOf = (bundles, isMore) => bundles.flatMap((b) => b.leaves.map((l) => ({ leaf: Number(l.leaf), body: JSON.parse(l.text), isMore })));
 
   /** @typedef {{readings: Record<string, string[]>, earlier: number, meters: string[]}} Drawn */
   /** @typedef {ReturnType<typeof addUp> & {samples: Drawn[], unitOf: Record<string, string>}} Verified */
@@ -116,15 +144,16 @@ const claimProof = (verifyReceipt) => {
     check(proof.format === 'tallyvault claim v1' && proof.bundles.length > 0, 'header', 'this is no proof of a claim of this version');
     let signed;
     for (const bundle of proof.bundles) signed = await verifyBundle(bundle, policies);
-    const leaves = proof.bundles.flatMap((/** @type {Bundle} */ b) => b.leaves);
-    check(leaves.every((/** @type {Body} */ l, /** @type {number} */ i) => i === 0 || Number(l.leaf) > Number(leaves[i - 1].leaf)), 'index', 'a receipt is there twice');
+    for (const bundle of proof.more ?? []) await verifyBundle(bundle, policies);
+    const leaves = [...leavesOf(proof.bundles, false), ...leavesOf(proof.more ?? [], true)].sort((a, b) => a.leaf - b.leaf);
+    check(leaves.every((l, i) => i === 0 || l.leaf > leaves[i - 1].leaf), 'index', 'a receipt is there twice');
     const [payer, provider, month] = proof.claim.split('/');
     const reference = `tvc${month.slice(2).replace('-', '')}${hex(await sha256(`${payer}/${provider}`)).slice(0, 8)}-`;
     const ids = await Promise.all(['payout', 'lost withdrawal'].flatMap((kind) =>
       Array.from({ length: 20 }, async (_, i) => hex(await sha256(`${kind} ${reference}${String(i + 1).padStart(2, '0')}`)))));
     check(proof.samples.every((/** @type {Body} */ s) => s.claim === proof.claim), 'sample', 'it belongs to another claim');
     const samples = await Promise.all(proof.samples.map(async (/** @type {Body} */ s) => ({ readings: s.readings, earlier: Number(s.earlier ?? 0), meters: await draw(s) })));
-    return { ...signed, ...addUp(proof.claim, leaves.map((/** @type {Body} */ l) => JSON.parse(l.text)), new Set(ids)), samples, unitOf: proof.units };
+    return { ...signed, ...addUp(proof.claim, leaves, new Set(ids)), samples, unitOf: proof.units };
   };
 
   /** @param {Verified} r */
@@ -144,6 +173,21 @@ const claimProof = (verifyReceipt) => {
     ];
   };
 
+  /** @param {Body} p a payment @param {(minor: string) => string} money */
+  const transfer = (p, money) => {
+    /** @type {Record<string, string>} */
+    const states = { sent: 'not confirmed by the bank yet', returned: 'came back after it was recorded as paid' };
+    const earlier = [...p.failed].filter((reference) => reference !== p.reference);
+    const failures = earlier.length ? `; failed before as ${earlier.join(', ')}` : '';
+    return `${money(p.amount)} with reference ${p.reference ?? 'none'}: ${states[p.state] ?? p.state}${failures}.`;
+  };
+
+  /** @param {bigint} unpaid released money, less corrections and payments @param {(minor: string) => string} money */
+  const rest = (unpaid, money) => {
+    if (unpaid < 0n) return [['Overpaid', money(String(-unpaid))]];
+    return unpaid > 0n ? [['Not paid under this claim', money(String(unpaid))]] : [];
+  };
+
   /**
    * @param {Verified} r
    * @param {{element: Function, facts: Function, sums: Function, units: Function, money: (minor: string) => string, names: Record<string, string>}} tools
@@ -153,31 +197,24 @@ const claimProof = (verifyReceipt) => {
     const called = (id) => (names[id] ? `${names[id]} (${id})` : id);
     /** @param {string} title @param {unknown[]} content */
     const section = (title, ...content) => element('section', [element('h2', title), ...content]);
-    let accepted = 0n;
-    const tables = [...r.markets].sort().map(([market, parts]) => {
+    const accepted = r.tables.reduce((sum, table) => sum + table.accepted, 0n);
+    const tables = r.tables.map(({ market, lines }) => {
       const unit = r.unitOf[market] ?? 'units';
       /** @param {bigint} n */
       const quantity = (n) => (unit === 'MWh' ? `${units(String(n * 1000n), 9)} kWh` : `${units(String(n), 9)} ${unit}${unit === 'connection' && n !== STEP ? 's' : ''}`);
-      /** @param {string} title @param {Measure} m @param {string} sign */
-      const line = (title, m, sign = '') => [title, quantity(m.units), sign + money(String(m.value / STEP))];
-      const taken = [...parts].filter(([title, m]) => m.units !== 0n && /^(Struck|Beyond)/.test(title)).sort().reverse();
-      const [kept, refunded] = [parts.get('Accepted') ?? { units: 0n, value: 0n }, parts.get('Refunded after a dispute')];
-      const claimed = taken.reduce((sum, [, m]) => ({ units: sum.units + m.units, value: sum.value + m.value }), parts.get('Exact') ?? kept);
-      const fractions = taken.reduce((rest, [, m]) => rest - m.value / STEP, claimed.value / STEP - kept.value / STEP);
-      accepted += kept.value / STEP;
-      return section(unit === 'MWh' ? 'Energy' : market[0].toUpperCase() + market.slice(1), sums([
-        line('Claimed', claimed), ...taken.map(([title, m]) => (m.units > 0n ? line(title, m, '−') : line('Added from earlier months', { units: -m.units, value: -m.value }, '+'))),
-        ...(fractions ? [['Rounding', 'carried between months', (fractions > 0n ? '−' : '+') + money(String(fractions).replace('-', ''))]] : []),
-        line('Accepted', kept), ...(refunded ? [line('Refunded after a dispute', refunded, '−')] : []),
-      ]));
+      const rows = lines.map((l) => {
+        const note = l.title === 'Rounding' ? 'carried between months' : '';
+        return [l.title, l.units === undefined ? note : quantity(l.units), l.sign + money(String(l.amount))];
+      });
+      return section(unit === 'MWh' ? 'Energy' : market[0].toUpperCase() + market.slice(1), sums(rows));
     });
     const month = new Date(`${r.month}-15`).toLocaleDateString('en-GB', { month: 'long', year: 'numeric' });
-    const bank = r.payments.map((p) => `${money(p.amount)} with reference ${p.reference ?? 'none'}: ${p.state === 'sent' ? 'not confirmed by the bank yet' : p.state}.`);
+    const bank = r.payments.map((p) => transfer(p, money));
     const rehearsal = r.settlements.every((s) => s.status === 'rehearsal');
     return {
       title: r.paid ? `${called(r.payer)} paid ${money(String(r.paid))} to ${called(r.provider)}` : `${money(String(accepted))} accepted for ${called(r.provider)}, ${rehearsal ? 'in a rehearsal' : 'without a recorded payment'}`,
       lead: `For the verified results of ${month}.`,
-      parts: [...tables, section('From the meters to the bank', facts([...steps(r), ['Bank', bank.join(' ') || 'No transfer is recorded for this claim.']])),
+      parts: [...tables, section('From the meters to the bank', facts([...steps(r), ['Bank', bank.join(' ') || 'No transfer is recorded for this claim.'], ...rest(r.unpaid, money)])),
         section('What this does not prove', element('ul', [
           'That the meters exist and show these values. The verifier vouches for that.',
           'That the money arrived. The admins have recorded the answer of the bank.',

@@ -25,6 +25,9 @@ var verifier string
 //go:embed paper.js
 var paperScript string
 
+//go:embed claimunits.js
+var claimUnitsScript string
+
 //go:embed claim.js
 var claimScript string
 
@@ -75,7 +78,7 @@ var paperPage = template.Must(template.ParseFS(files, "pages/paper.html"))
 func (p Paper) HTML() ([]byte, error) {
 	data := paperData{Proof: p.Proof, Policy: p.Policy, Known: p.Known}
 	data.Asset.Symbol, data.Asset.Decimals = p.Symbol, p.Digits
-	script := verifier + claimScript + paperScript + startPaper
+	script := verifier + claimUnitsScript + claimScript + paperScript + startPaper
 	title := "Receipt " + p.Leaf
 	if p.Claim != "" {
 		title = "Claim " + p.Claim
