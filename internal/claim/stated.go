@@ -22,6 +22,9 @@ func Stating(units uint64) fsm.Quality {
 // Stated returns the register units that the quality of a reading states. It needs both words, in the spelling of
 // [Stating], since a gateway may send any word. The caller checks that the meter has an agreement.
 func Stated(clockSync, meterStatus string) (units uint64, stated bool) {
+	if clockSync != statedClock { // as for nearly all readings
+		return 0, false
+	}
 	units, err := strconv.ParseUint(strings.TrimPrefix(meterStatus, statedPrefix), 10, 64)
 	if err != nil || Stating(units) != (fsm.Quality{ClockSync: clockSync, MeterStatus: meterStatus}) {
 		return 0, false

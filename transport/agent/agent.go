@@ -205,6 +205,7 @@ type marketVoter struct {
 
 	recoveries []client.Recovery // that the cursor belongs to
 
+	sawClaim  bool              // it has warned of a reading with stated units
 	caughtUp  bool              // with the readings that were live at the agent's start
 	cursor    uint64            // number of the last processed reading
 	nonce     uint64            // the lane's next nonce; 0 while it is unknown

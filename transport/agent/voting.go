@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/tallyvault/tallyvault/fsm/envelope"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -124,7 +125,18 @@ func (w *marketVoter) decide(r *api.Reading, v Verdict) Decision {
 	w.evaluator.Record(w.reading(*r), v)
 	w.agent.metrics.verdicts.WithLabelValues(w.market, string(v.Vote), string(v.Reason)).Inc()
 	w.logVerdict(r, v)
+	if v.Vote == Accept {
+		w.warnOfClaim(r)
+	}
 	return decisionOn(r, v, w.agent.now().UnixMilli())
+}
+
+// warnOfClaim warns once that a policy judges registers only. A gateway may send any words, so they change no vote.
+func (w *marketVoter) warnOfClaim(r *api.Reading) {
+	if _, stated := claim.Stated(r.ClockSync, r.MeterStatus); stated && !w.sawClaim {
+		w.sawClaim = true
+		w.log.Warn("accepting readings of a claim without checking their stated units: its quorum must need a verifier's vote", "meter", r.Meter)
+	}
 }
 
 // logVerdict logs a verdict. Values of meters appear at the level debug only.

@@ -1,0 +1,80 @@
+//go:build system
+
+package scripts
+
+import (
+	"strings"
+	"testing"
+)
+
+// sendAndFill submits the energy of some meters, and fills in the claim's sheet as v.csv.
+func (f *fund) sendAndFill(month string, lines []string, changes ...string) (name string) {
+	f.Helper()
+	name = "grant/sola/" + month
+	f.write("in.csv", append([]string{"Meter|Date|kWh"}, lines...)...)
+	f.run("claim submit in.csv --key sola.key --yes --month %s", month)
+	f.run("claim sheet %s --out %s.csv --key vera.key", name, month)
+	f.fill(month+".csv", "v.csv", changes...)
+	return name
+}
+
+// No way to uphold a dispute changes a verdict that only one of two oracles has signed.
+func TestEveryDecisionWaitsForOpenVotes(t *testing.T) {
+	t.Parallel()
+	f := smallFund(t, "--with-oracle officer", "--dispute-window 1h", "none")
+	deliver := func(ago int) []string { return []string{"roof|" + monthAgo(ago) + "-20|100"} }
+	first := f.sendAndFill(monthAgo(3), deliver(3), "roof Eligible=50 Reason=no_evidence")
+	f.expect(0, "claim sign v.csv --key vera.key --yes", `You accept 5\.00 USD of the 10\.00 USD`)
+	f.run("claim approve --key officer.key --yes %s", first)
+	f.run("dispute open mwh/1 --reason excluded --owed 80kWh --key sola.key --yes")
+	f.run("claim sheet %s --out open.csv --key ann.key", first)
+	f.fill("open.csv", "d.csv", "roof Upheld=all")
+	posted := postedID.FindStringSubmatch(f.expect(0, "claim decide d.csv --post --yes --key ann.key",
+		"Dispute 1: the opener is right about 30 kWh", "Claim "+first+", dispute mwh/1"))[1]
+	f.run("dispute resolve mwh/1 --uphold --key ann.key --key ben.key --yes --out whole.json")
+
+	second := f.sendAndFill(monthAgo(1), deliver(1), "roof Eligible=90 Reason=sample")
+	const waits = "waits for the vote of officer"
+	out, status := f.answerLate("command approve "+posted+" --key ben.key", func() { f.run("claim sign v.csv --key vera.key --yes") })
+	if status != 1 || !strings.Contains(out, waits) {
+		t.Errorf("a vote during the question gives status %d:\n%s", status, out)
+	}
+	for _, line := range []string{
+		"claim decide d.csv" + desk,
+		"dispute resolve mwh/1 --uphold" + desk,
+		"submit whole.json --key ann.key",
+		"dispute agree mwh/1 --key grant.key --yes",
+		"dispute open mwh/1 --reason excluded --key grant.key --yes",
+		"dispute open mwh/1 --owed 10kWh --key sola.key --yes",
+	} {
+		f.expect(1, line, "is held back", "meter roof: this would change the verdict on "+second, waits)
+	}
+	f.expect(0, "oracle remove officer --check --key ann.key", "STRANDS 1 claim", second+": tallyvault claim submit FILE --month")
+	f.run("claim approve --key officer.key --yes %s", second)
+	f.run("command approve %s --key ben.key --yes", posted)
+	if one, other := f.claim(first).Amounts, f.claim(second).Amounts; one.Accepted != "800" || other.Accepted != "1800" {
+		t.Errorf("the months have %+v and %+v", one, other)
+	}
+}
+
+// A refund moves the start of an open reading, before the vote is sent.
+func TestNoVoteOnAReadingThatDoesNotFit(t *testing.T) {
+	t.Parallel()
+	f := smallFund(t, "", "--dispute-window 1h", "none")
+	f.sendAndFill(monthAgo(3), []string{"roof|" + monthAgo(3) + "-20|300"})
+	f.run("claim sign v.csv --key vera.key --yes")
+	second := f.sendAndFill(monthAgo(1), []string{"roof|" + monthAgo(1) + "-20|40", "000123|" + monthAgo(1) + "-20|5"})
+
+	const cause = "would now count 200 kWh"
+	out, status := f.answerLate("claim sign v.csv --key vera.key", func() {
+		f.expect(0, "dispute open mwh/1 --owed 100kWh --key sola.key --yes", "returns its row of "+second)
+	})
+	if status != 1 || !strings.Contains(out, cause) || !strings.Contains(out, "has changed since the question") {
+		t.Errorf("a refund during the question gives status %d:\n%s", status, out)
+	}
+	f.expect(1, "claim sign v.csv --key vera.key --yes", "no vote is cast on 1 row", "meter roof: it is returned", cause)
+	if c := f.claim(second); c.Stage != "returned" || c.Amounts.Accepted != "100" {
+		t.Errorf("the claim is %+v", c)
+	}
+	f.expect(0, "oracle attest --market mwh --from 1 --to 99 --key vera.key --yes", "CAUTION: "+second+", meter roof: reading", cause)
+}
