@@ -18,6 +18,7 @@ const (
 	claimTerms   = 's' // market, settlement
 	claimWaiting = 'w' // meter
 	claimMistake = 'x' // market, dispute
+	claimLosses  = 'v' // pair, meter, month
 )
 
 func pairKey(kind byte, pair string) []byte { return append(append([]byte{kind}, pair...), 0) }
@@ -50,15 +51,22 @@ func (w *Writer) addToClaim(leaf uint64, body any) error {
 		}
 		if n := (claim.Name{Payer: m.payer, Provider: m.provider, Month: claim.MonthOf(r.MeasuredAt)}); b.hasAgreement(n) {
 			claim.Return(b, n, r)
+			if isLost(r) {
+				b.markLoss(n, r.Meter)
+			}
 		}
 	case *fsm.DisputeReceipt:
 		if b.hasAgreement(claim.Name{Payer: r.Payer, Provider: r.Provider}) {
 			claim.Add(b, leaf, body)
+			b.markSettlement(r.Market, r.Settlement)
 		}
 	case *fsm.SettlementReceipt:
 		first := len(r.Readings.List) > 0
 		if b.hasAgreement(claim.Name{Payer: r.Payer, Provider: r.Provider}) && (first || b.Terms(r.Market, cmp.Or(r.Restores, r.Settlement)).Meter != "") {
 			claim.Add(b, leaf, body)
+			if r.ExcludedAfter > r.ExcludedBefore {
+				b.markSettlement(r.Market, r.Settlement)
+			}
 		}
 	default:
 		claim.Add(b, leaf, body)

@@ -35,10 +35,6 @@ func ClaimRows(ctx context.Context, s State, r rights.Reader, in *claimRowsInput
 		if err != nil {
 			return err
 		}
-		past, err := readPast(index, n)
-		if err != nil {
-			return err
-		}
 		meters = slices.AppendSeq(meters, maps.Keys(open))
 		slices.Sort(meters)
 		for _, meter := range slices.Compact(meters) {
@@ -51,12 +47,9 @@ func ClaimRows(ctx context.Context, s State, r rights.Reader, in *claimRowsInput
 			}
 			row := claimRow(s, meter, sums, readings)
 			row.Disputes = contests[meter]
-			if row.Before, err = past.eventsOf(row.Market, meter); err != nil {
-				return err
-			}
 			out.Rows = append(out.Rows, row)
 		}
-		return nil
+		return addPast(index, n, out.Rows)
 	})
 	out.Facts = facts
 	return out, err
@@ -182,31 +175,28 @@ func sumsOfRow(index *statements.Reader, n claim.Name, meter string, open []wait
 	return row, open, err
 }
 
-// claimPast finds the losses of a claim's meters in the other months of its agreement.
-type claimPast struct {
-	index  *statements.Reader
-	claims map[string][]claim.Name // by market: those in which any meter has a loss, the oldest first
-}
-
-func readPast(index *statements.Reader, own claim.Name) (claimPast, error) {
-	past := claimPast{index: index, claims: map[string][]claim.Name{}}
-	err := index.Claims(own.Pair(), func(month claim.Month, market string, sums *claim.Sums) {
-		if month != own.Month && len(lossesOf(month, sums)) > 0 {
-			past.claims[market] = append(past.claims[market], claim.Name{Payer: own.Payer, Provider: own.Provider, Month: month})
-		}
-	})
-	return past, err
-}
-
-func (p claimPast) eventsOf(market, meter string) (events []api.ClaimEvent, err error) {
-	for _, n := range p.claims[market] {
-		sums, err := p.index.ClaimRow(n, meter)
-		if err != nil {
-			return nil, err
-		}
-		events = append(events, lossesOf(n.Month, sums)...)
+// addPast adds the losses of each meter in the other months of its agreement. The rows are in order of meter.
+func addPast(index *statements.Reader, own claim.Name, rows []api.ClaimRow) error {
+	if len(rows) == 0 {
+		return nil
 	}
-	return events, nil
+	months, err := index.ClaimLosses(own.Pair(), rows[0].Meter, rows[len(rows)-1].Meter)
+	if err != nil {
+		return err
+	}
+	for i, row := range rows {
+		for _, month := range months[row.Meter] {
+			if month == own.Month {
+				continue
+			}
+			sums, err := index.ClaimRow(claim.Name{Payer: own.Payer, Provider: own.Provider, Month: month}, row.Meter)
+			if err != nil {
+				return err
+			}
+			rows[i].Before = append(rows[i].Before, lossesOf(month, sums)...)
+		}
+	}
+	return nil
 }
 
 // lossesOf returns the events in the sums of a month.
