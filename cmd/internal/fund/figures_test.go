@@ -1,6 +1,7 @@
 package fund
 
 import (
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/claimview"
 )
 
 // withWaitingUnits returns a fund with a ceiling of 10.00. January has 300 kWh at 0.10, of which 10 are struck.
@@ -194,4 +196,18 @@ func TestRefundLowersMoneyThatNeverMoved(t *testing.T) {
 		t.Errorf("after the deposit: %+v", got)
 	}
 	f.checkFigures()
+}
+
+// The proof of an older release has only the notices of earlier months, and not their settlements.
+func TestProofWithoutMoreKnowsTheWaitingUnits(t *testing.T) {
+	f := withWaitingUnits(t)
+	f.ceiling(2_000)
+	f.on("2028-02-10")
+	f.deliver("e-1", 40*kWh, 5*kWh)
+	n := nameOf("2028-02")
+	plain, _ := f.cited(n.Month)
+	got := claimview.Results("mwh", "MWh", f.replay(plain).Sums(n, "mwh", ""))
+	if want := f.claim(n).Results[0]; want.Added.Units == "" || !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v\nwant %+v", got, want)
+	}
 }

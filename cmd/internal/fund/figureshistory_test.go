@@ -144,11 +144,7 @@ func (h *figureHistory) checkUnits() {
 func (f rawFund) checkFigures() {
 	f.t.Helper()
 	for month, markets := range f.sums() {
-		var proven claim.Memory
-		for _, leaf := range f.proof(month) {
-			_, body, _ := fsm.ParseReceipt(f.leaves[leaf])
-			claim.Add(&proven, leaf, body)
-		}
+		proven := f.replay(f.proof(month))
 		for market, s := range markets {
 			got := claimview.Results("", "", proven.Sums(claim.Name{Payer: "grant", Provider: "sola", Month: month}, market, ""))
 			if want := claimview.Results("", "", s); !reflect.DeepEqual(got, want) {

@@ -130,6 +130,16 @@ func (f rawFund) proof(month claim.Month) []uint64 {
 	return slices.Sorted(slices.Values(slices.Concat(plain, more)))
 }
 
+// replay adds up some leaves, as the verifier of a proof does.
+func (f rawFund) replay(leaves []uint64) *claim.Memory {
+	books := new(claim.Memory)
+	for _, leaf := range leaves {
+		_, body, _ := fsm.ParseReceipt(f.leaves[leaf])
+		claim.Add(books, leaf, body)
+	}
+	return books
+}
+
 // want compares the lines of a claim with one market. Each has its title, its units and its minor units.
 func (f rawFund) want(month string, lines ...string) {
 	f.t.Helper()
