@@ -1,0 +1,73 @@
+//go:build system
+
+package scripts
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// A company is late, has new houses and exchanges a device. Each signer is told before anything is closed.
+func TestALateCompany(t *testing.T) {
+	t.Parallel()
+	f := smallFund(t, "", "--dispute-window 1h --max-reading-age 200d", "none")
+	oldest, newest := monthAgo(3), monthAgo(1)
+	submit := "claim submit in.csv --key sola.key --yes --month "
+	f.await("has sent no claim to grant for "+oldest, "status --key sola.key --json")
+	f.expect(0, "explain agreement/grant/sola --key sola.key", `--month\s+`+oldest)
+	f.expect(0, "explain meter/roof --key sola.key", `--month\s+`+oldest)
+	f.expect(0, "meter exchange --meter roof --register 0 --measured-at "+newest+"-03T10:00:00Z --key ann.key --check",
+		"CAUTION: sola has not claimed "+oldest+", "+monthAgo(2)+" for meter roof")
+
+	f.write("in.csv", "Meter|kWh", "roof|80")
+	f.expect(0, submit+newest, oldest+" is not claimed for 1 meter", monthAgo(2)+" is not claimed")
+	f.run("claim sheet --month %s --out late.csv --key vera.key", newest)
+	f.expect(0, "claim sign late.csv --key vera.key --check", oldest+" is not claimed for 1 meter, such as roof, and this verdict closes it")
+
+	f.write("in-new-houses.csv", "somebody's|file")
+	kept := string(f.file("in-new-houses.csv"))
+	f.write("in.csv", "Meter|Customer|Register (kWh)|Connections", "roof|Amina Okello|100|", "House 7|Amina Okello||1")
+	for range 2 {
+		f.expect(1, submit+oldest, "is no meter of grant/sola", "meter set --file in-new-houses-2.csv --post")
+	}
+	if string(f.file("in-new-houses.csv")) != kept || strings.Contains(string(f.file("in-new-houses-2.csv")), "Okello") {
+		t.Errorf("a file was overwritten, or has the name of a customer")
+	}
+	f.run("meter set --file in-new-houses-2.csv" + desk)
+	f.expect(0, submit+oldest, "60.00 USD claimed", "Send that month's file again")
+	f.run("claim sheet --month %s --out first.csv --key vera.key", oldest)
+	f.run("claim sign first.csv --key vera.key --yes")
+	f.write("in.csv", "Meter|kWh", "roof|80")
+	f.expect(0, submit+newest, "Returned, and sent again: 1 meter", "16.00 USD claimed")
+
+	f.run("dispute open settlement/mwh/1 --owed 90kWh --note photo --key sola.key --yes")
+	f.write("in.csv", "Meter|Date|Register (kWh)", "roof|"+monthAgo(2)+"-15|140")
+	f.expect(1, submit+monthAgo(2), "had 10 kWh taken back as a false reading")
+	f.expect(0, "mwh submit-reading --meter m-000123 --register 900kWh --measured-at "+oldest+"-28T10:00:00Z --key sola.key", "claims the device's history")
+}
+
+// The first sheets are given again after an account, a ceiling and a capacity have changed.
+func TestOldSheetsPutNothingBackUnnoticed(t *testing.T) {
+	t.Parallel()
+	f := smallFund(t, "", "", "500.00")
+	changes := f.run("account set sola Sola-new-bank"+desk) + f.run("agreement set --payer grant --provider sola --ceiling 900.00"+desk) +
+		f.run("meter set --meter roof --capacity 5kW"+desk)
+	if strings.Contains(changes, "BACK") {
+		t.Errorf("a first change gets a caution: %s", changes)
+	}
+	cautions := []string{"PUTS BACK an earlier account of sola", "PUTS BACK an earlier ceiling of grant/sola", "may PUT BACK earlier terms of 1 meter"}
+	posted := f.expect(0, "agreement set agreements.csv --meters meters.csv --key ann.key --post --yes", cautions...)
+	approved, seen := "", map[string]bool{}
+	for _, id := range regexp.MustCompile(`command approve ([0-9a-f]{8,})`).FindAllStringSubmatch(posted, -1) {
+		if !seen[id[1]] {
+			seen[id[1]] = true
+			approved += f.run("command approve %s --key ben.key --yes", id[1])
+		}
+	}
+	for _, caution := range cautions {
+		if !strings.Contains(approved, caution) {
+			t.Errorf("the approver is not told %q: %s", caution, approved)
+		}
+	}
+}
