@@ -126,6 +126,10 @@ func (k *correction) removedUnits(w row) uint64 {
 		if oracle.ValidExclusionReason(reason) { // any other text could name a customer
 			k.reasons[reason] = true
 		}
+		if counting-eligible == w.restored {
+			k.Note("warning: %s, meter %s: this takes back exactly the %s that a contest has restored. If the sheet is older than that, write it again.",
+				w.claim, w.Meter, w.quantity(w.restored))
+		}
 		return counting - eligible
 	}
 	return 0

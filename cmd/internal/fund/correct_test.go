@@ -113,6 +113,7 @@ func TestCorrectTwoPricesAndRestoredUnits(t *testing.T) {
 	carryOut(w, "sola", w.contest(n, "e-2 Contest=30"))
 	carryOut(w, "ann", w.decide(n, "e-2 Upheld=all"))
 	w.release()
+	wantText(t, w.correct(n, unlimited, "e-2 Eligible=40").Notes, "exactly the 30 kWh that a contest has restored")
 	// A verdict for half would have settled 0.7 + 500.25 cents, and then 0.2 + 3,001.5 with the fraction that was carried.
 	w.wantCorrected(7_004-3_501, n, "e-1 Eligible=200.1")
 	w.wantCorrected(7_004, n, "e-1 Eligible=0")
