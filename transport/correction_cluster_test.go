@@ -53,7 +53,7 @@ func TestSystemViewsOfCorrections(t *testing.T) {
 	v.explain("city", "settlement/energy/1", "released", "corrections have taken back 300 BLOCK", "not: cut")
 	owed := readAs[api.Withdrawals](t, v.story, "city", "/v1/treasury/owed").Withdrawals[0]
 	for _, id := range []string{"dispute/energy/1", "correction energy/1", owed.ID} {
-		v.explain("sunny", id, fsm.DisputeOpen, "took back 3.000 kWh of meter "+meterA, "is owed to city", drop, "not: ost payout")
+		v.explain("sunny", id, fsm.DisputeOpen, "took back 3.000 kWh of meter "+meterA, "is owed to city", drop, "deposit --account provider/sunny", "not: ost payout")
 		v.hidden("windy", id)
 	}
 	if w := v.explain("city", "correction energy/1", fsm.DisputeOpen).Waits[0]; w.Have != "" {

@@ -29,14 +29,9 @@ type CorrectionFacts struct {
 	Waiting    []*fsm.Command // the commands that wait for it
 }
 
-// Corrections are the commands that take paid units back.
-type Corrections struct {
-	Plan[*fsm.Correct]
-}
-
 // A correction collects the rows of the commands.
 type correction struct {
-	Corrections
+	Plan[*fsm.Correct]
 	facts       CorrectionFacts
 	settlements map[claimMeter][]*settled
 	rows        map[string][]fsm.CorrectionRow // by pair
@@ -46,11 +41,12 @@ type correction struct {
 // Correct plans the corrections of a sheet with [CorrectionColumns], at most so many rows in one command.
 //
 // Eligible is the number of units that count in the end. The plan takes back the difference to the verdict, less
-// all that disputes and corrections have taken. So the same sheet plans nothing a second time.
+// all that disputes and corrections have taken. So the same sheet plans nothing a second time. Left has the next step for
+// each row that it does not settle, such as the dispute for money that is still held.
 //
 // It needs the answer Rows. Units that waited above a ceiling are paid with a later claim of the pair. They are taken
 // back there if Rows has that claim.
-func Correct(a Answers, sheet Sheet, note string, facts CorrectionFacts, most int) Corrections {
+func Correct(a Answers, sheet Sheet, note string, facts CorrectionFacts, most int) Plan[*fsm.Correct] {
 	k := correction{facts: facts, settlements: settlementsIn(facts), rows: map[string][]fsm.CorrectionRow{}, reasons: map[string]bool{}}
 	filled := map[claim.Name][]row{}
 	for _, rows := range k.match(a, sheet) {
@@ -71,7 +67,7 @@ func Correct(a Answers, sheet Sheet, note string, facts CorrectionFacts, most in
 	for _, pair := range slices.Sorted(maps.Keys(k.rows)) {
 		k.addCommands(pair, note, min(most, oracle.MaxCorrectionRows))
 	}
-	return k.Corrections
+	return k.Plan
 }
 
 func compareNames(a, b claim.Name) int {
@@ -93,7 +89,8 @@ func (k *correction) addClaim(rows []row, unpaid map[string]uint64) {
 		ofEarlier := min(unpaid[w.Meter], paid.earlierUnits)
 		ofOwn := paid.payable(removed)
 		inOwn := min(ofOwn, paid.ownUnits)
-		if unpaid[w.Meter] += ofOwn - inOwn - ofEarlier; unpaid[w.Meter] == 0 {
+		unpaid[w.Meter] = unpaid[w.Meter] - ofEarlier + ofOwn - inOwn
+		if unpaid[w.Meter] == 0 {
 			delete(unpaid, w.Meter)
 		}
 		inCredits := min(ofEarlier, deltaOf(paid.credits))

@@ -28,7 +28,7 @@ func (w *world) correctionFacts() CorrectionFacts {
 	return facts
 }
 
-func (w *world) correct(n claim.Name, most int, changes ...string) Corrections {
+func (w *world) correct(n claim.Name, most int, changes ...string) Plan[*fsm.Correct] {
 	return Correct(w.answers(), w.filled(n, CorrectionColumns, changes...), "", w.correctionFacts(), most)
 }
 
@@ -46,11 +46,11 @@ func (w *world) settle(month string, lines []string, verdicts ...string) claim.N
 func (w *world) wantCorrected(cents int, n claim.Name, changes ...string) {
 	w.t.Helper()
 	plan := w.correct(n, unlimited, changes...)
-	carryOut(w, "ann", plan.Plan)
+	carryOut(w, "ann", plan)
 	if got := w.answers().Agreement.Corrected; got != strconv.Itoa(cents) || len(plan.Left) > 0 {
 		w.t.Fatalf("%q corrects %s cents in all, want %d: %+v", changes, got, cents, plan)
 	}
-	wantNothing(w.t, w.correct(n, unlimited, changes...).Plan)
+	wantNothing(w.t, w.correct(n, unlimited, changes...))
 }
 
 func wantText(t *testing.T, texts []string, pattern string) {
@@ -65,7 +65,7 @@ func TestCorrectAPaidClaim(t *testing.T) {
 	n := w.settle("2027-12", []string{"h-1,2027-12-15,,1", "h-2,2027-12-15,,1", "e-1,2027-12-15,100,"}, "e-1 Eligible=90 Reason=sample")
 	w.release()
 	w.pay(n)
-	wantNothing(t, w.correct(n, unlimited).Plan)
+	wantNothing(t, w.correct(n, unlimited))
 	if note := w.correct(n, unlimited, "h-2 Eligible=0 Reason=not_found", "e-1 Eligible=1 Reason=Amina").Payloads[0].Note; note != "not_found" {
 		t.Errorf("the journal gets the note %q", note)
 	}
@@ -92,7 +92,7 @@ func TestCorrectNamesTheStepForUnreleasedMoney(t *testing.T) {
 	wantText(t, w.correct(n, unlimited, "e-1 Eligible=60").Left, "no verdict yet")
 	carryOut(w, "vera", w.sign(n))
 	held := w.correct(n, unlimited, "e-1 Eligible=60")
-	wantNothing(t, held.Plan)
+	wantNothing(t, held)
 	wantText(t, held.Left, `tallyvault dispute open mwh/1 --owed 0\.06 --reason not_owed$`)
 
 	w.send("grant", &fsm.Dispute{Market: "mwh", Reason: oracle.NotOwed, Disputes: []fsm.DisputedSettlement{{Settlement: 1, Owed: 60 * kWh}}})
@@ -150,7 +150,7 @@ func TestCorrectInSeveralCommands(t *testing.T) {
 	n := w.settle("2027-12", houses(5, "h-%d,2027-12-15,,1"))
 	w.release()
 	plan := w.correct(n, 2, houses(5, "h-%d Eligible=0")...)
-	carryOut(w, "ann", plan.Plan)
+	carryOut(w, "ann", plan)
 	if a := w.answers().Agreement; a.Corrections != 3 || a.Used != "0" {
 		t.Errorf("five rows in commands of two: %+v", a)
 	}
@@ -161,14 +161,14 @@ func TestCorrectIncludesTheWaitingRows(t *testing.T) {
 	n := w.settle("2027-12", append(houses(3, "h-%d,2027-12-15,,1"), "e-1,2027-12-15,100,"))
 	w.release()
 	w.asAdmin(&fsm.SetAdminRules{Threshold: 1, DelayEpochs: 1})
-	carryOut(w, "ann", w.correct(n, 3, "h-0 Eligible=0 Reason=duplicate", "e-1 Eligible=90").Plan)
-	wantNothing(t, w.correct(n, 3, "h-0 Eligible=0", "e-1 Eligible=90").Plan)
+	carryOut(w, "ann", w.correct(n, 3, "h-0 Eligible=0 Reason=duplicate", "e-1 Eligible=90"))
+	wantNothing(t, w.correct(n, 3, "h-0 Eligible=0", "e-1 Eligible=90"))
 
 	more := []string{"e-1 Eligible=70", "h-1 Eligible=0 Reason=not_found", "h-2 Eligible=0"}
 	plan := w.correct(n, 3, more...)
 	wantText(t, plan.Notes, "replaces the waiting command [0-9a-f]{12}, and includes its 2 rows")
 	wantText(t, append(plan.Left, plan.Payloads[0].Note), "no room is left for 1 row.*\nduplicate; not_found")
-	carryOut(w, "ann", plan.Plan)
+	carryOut(w, "ann", plan)
 	if full := w.correct(n, 3, more...); len(full.Payloads) > 0 || len(full.Left) != 1 {
 		t.Errorf("a full command is replaced by the same: %+v", full)
 	}
@@ -184,7 +184,7 @@ func TestCorrectIncludesTheWaitingRows(t *testing.T) {
 }
 
 // oneRow plans a sheet for a claim with one row of 100 kWh, whose receipts are given.
-func oneRow(eligible string, receipts ...any) Corrections {
+func oneRow(eligible string, receipts ...any) Plan[*fsm.Correct] {
 	n := nameOf("2027-12")
 	results := api.ClaimResults{Market: "mwh", Unit: "MWh", Claimed: api.ClaimPart{Units: "0.1"}}
 	a := Answers{Rows: map[claim.Name][]api.ClaimRow{n: {{Meter: "e-1", Decimals: 6, Stage: api.ClaimClosed, ClaimResults: results}}}}
@@ -203,7 +203,7 @@ func TestCorrectSettlementsWithoutMoney(t *testing.T) {
 	}
 	release := &fsm.ReleaseReceipt{Market: "mwh", Settlement: 1}
 	rehearsed := oneRow("0", settlement(fsm.StatusRehearsal, 100), release)
-	wantNothing(t, rehearsed.Plan)
+	wantNothing(t, rehearsed)
 	wantText(t, rehearsed.Notes, "a rehearsal moved no money")
 	wantText(t, oneRow("0", settlement(fsm.StatusReceivable, 100)).Left, "dispute open mwh/1 --owed 0 ")
 

@@ -43,8 +43,9 @@ func explainCorrection(s state, d api.Dispute) *api.Explanation {
 	}
 	last := d.Receipts[len(d.Receipts)-1]
 	awaitFinality(s, out, uint64(last.Leaf), query.ReceiptTime(query.BodyOf(&last)))
-	if isOwed && d.Status == fsm.DisputeOpen { // a command ends the text, so that it can be copied
-		out.Sentence += ". If it is a mistake, the admins drop it: " + waiting.DropCommand(s.View, owed)
+	if isOwed && d.Status == fsm.DisputeOpen { // the commands end the text
+		out.Sentence += ". The admins record a repayment once the bank has it: " + waiting.RepayCommand(owed.Account)
+		out.Sentence += ". If it is a mistake, they drop it: " + waiting.DropCommand(s.View, owed)
 	}
 	return out
 }
