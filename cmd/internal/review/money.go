@@ -19,47 +19,61 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
+// A placedRow is a row of a payout with its place among the commands.
+type placedRow struct {
+	fsm.PayoutRow
+	command, position int
+}
+
 // guardPayouts checks the rows of all payouts together, since they share the money of their accounts.
 func (r *reviewer) guardPayouts(ctx context.Context) error {
-	type place struct{ command, position int }
-	var all []fsm.PayoutRow
-	var places []place
+	var placed []placedRow
 	for i, b := range bodies[fsm.Payout](r) {
 		if r.isLogged(ctx, i) { // The balances have its payments already.
 			continue
 		}
 		for at, row := range words.PayoutRows(b) {
-			all, places = append(all, row), append(places, place{i, at})
+			placed = append(placed, placedRow{row, i, at})
 		}
 	}
-	books, err := payouts.ReadBooks(ctx, r.Node, r.money(), all)
+	rows := words.Each(placed, func(p placedRow) fsm.PayoutRow { return p.PayoutRow })
+	books, err := payouts.ReadBooks(ctx, r.Node, r.money(), rows)
 	if err != nil {
 		return err
 	}
 	if _, readsAll := books.Accounts[string(treasury.Treasury)]; !readsAll {
 		return errors.New("this key does not read all accounts")
 	}
-	ofClaims, err := r.checkClaims(ctx, all)
+	ofClaims, err := r.checkClaims(ctx, rows)
 	if err != nil {
 		return err
 	}
-	for _, found := range append(books.Check(all), ofClaims...) {
-		f := Finding{Level: Caution, Text: found.String()}
-		if found.New || found.Informs {
-			f.Level = Note
-		}
-		if found.Holds {
-			// The cluster pays nothing under a used reference. Its refusal says more than the hold.
-			if _, used, _ := r.payoutUnder(ctx, all[found.Row].Reference); used {
-				continue
-			}
-			if at := places[found.Row]; r.Goal >= ToCheck && !r.losesOnlyRow(at.command, at.position) {
-				f.Level, f.Command = Hold, at.command
-			}
-		}
-		r.findings = append(r.findings, f)
+	for _, found := range books.Check(rows) {
+		r.addPayoutFinding(ctx, found, placed, r.losesOnlyRow)
+	}
+	for _, found := range ofClaims {
+		r.addPayoutFinding(ctx, found, placed, r.passesWithoutRow)
 	}
 	return nil
+}
+
+// addPayoutFinding gives a finding its level. A hold stops the whole command, unless its row is harmless.
+func (r *reviewer) addPayoutFinding(ctx context.Context, found payouts.Finding, rows []placedRow, isHarmless func(command, position int) bool) {
+	f := Finding{Level: Caution, Text: found.String()}
+	if found.New || found.Informs {
+		f.Level = Note
+	}
+	if found.Holds {
+		row := rows[found.Row]
+		// The cluster pays nothing under a used reference. Its refusal says more than the hold.
+		if _, used, _ := r.payoutUnder(ctx, row.Reference); used {
+			return
+		}
+		if r.Goal >= ToCheck && !isHarmless(row.command, row.position) {
+			f.Level, f.Command = Hold, row.command
+		}
+	}
+	r.findings = append(r.findings, f)
 }
 
 // isLogged reports whether the cluster has decided a command.
@@ -108,6 +122,11 @@ func (r *reviewer) losesOnlyRow(command, position int) bool {
 		return false
 	}
 	return slices.ContainsFunc(r.tried[command].Now.Rows, func(row api.RefusedRow) bool { return row.Position == position })
+}
+
+// passesWithoutRow reports whether two nodes would refuse a row of a list, and record others.
+func (r *reviewer) passesWithoutRow(command, position int) bool {
+	return r.losesOnlyRow(command, position) && r.refusalOf(command) == nil
 }
 
 // spendingOf returns the references, accounts and amounts of a debit or a payout.

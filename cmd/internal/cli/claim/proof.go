@@ -2,7 +2,6 @@ package claim
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -54,38 +53,12 @@ func writeProof(r *run) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := r.step()
-	defer cancel()
-	verifier, err := r.node.Verifier(ctx)
-	if err != nil {
-		return err
-	}
-	report, err := claimproof.Verify(verifier, file)
-	switch {
-	case err != nil:
-		return shell.WithAdvice(fmt.Errorf("the evidence does not verify: %w", err), "Download it from another node with --api URL, and report this one to its operator.")
-	case len(report.Claim.Transfers()) < len(c.Transfers()):
-		return shell.WithAdvice(fmt.Errorf("your key may not read the bank transfers of %s", c.Provider), "Use the key of an admin, an auditor or the provider.")
-	case len(report.Claim.Returns) < len(c.Returns):
-		return shell.WithAdvice(errors.New("the evidence lacks a transfer that came back"), "Download it from an upgraded node with --api URL.")
-	}
-	policy, err := r.node.Policy(ctx)
-	if err != nil {
-		return err
-	}
-	page, err := explorer.Paper{
-		Cluster: verifier.Genesis.Name, Claim: c.Name(), Proof: string(file), Symbol: r.money.Symbol, Digits: r.money.Decimals,
-		Policy: string(policy),
-		Known:  explorer.Known{Names: map[string]string{c.Payer: c.PayerDisplayName, c.Provider: c.ProviderDisplayName}},
-	}.HTML()
+	report, page, err := r.prove(c, file)
 	if err != nil {
 		return err
 	}
 	name := strings.TrimSuffix(strings.TrimSuffix(r.c.String("out"), ".html"), ".json")
-	if err := cmp.Or(checkReplaceable(name+".json", c), checkReplaceable(name+".html", c)); err != nil {
-		return err
-	}
-	if err := cmp.Or(smallfile.Replace(name+".json", bytes.NewReader(file), 0o644), smallfile.Replace(name+".html", bytes.NewReader(page), 0o644)); err != nil {
+	if err := saveProof(name, c, file, page); err != nil {
 		return err
 	}
 	r.say("Wrote %s.html and %[1]s.json: %s.\nAnybody can check them: tallyvault receipt verify %s --genesis genesis.json\n",
@@ -94,6 +67,58 @@ func writeProof(r *run) error {
 		r.say("warning: the claim is not complete, so write the proof again later. %s\n", c.Sentence)
 	}
 	return nil
+}
+
+// prove verifies the evidence of a claim, and returns its facts and its page.
+func (r *run) prove(c api.Claim, file []byte) (report claimproof.Report, page []byte, err error) {
+	ctx, cancel := r.step()
+	defer cancel()
+	verifier, err := r.node.Verifier(ctx)
+	if err != nil {
+		return report, nil, err
+	}
+	if report, err = claimproof.Verify(verifier, file); err != nil {
+		advice := "Download it from another node with --api URL, and report this one to its operator."
+		return report, nil, shell.WithAdvice(fmt.Errorf("the evidence does not verify: %w", err), "%s", advice)
+	}
+	if err := checkTransfers(c, report.Claim); err != nil {
+		return report, nil, err
+	}
+	policy, err := r.node.Policy(ctx)
+	if err != nil {
+		return report, nil, err
+	}
+	page, err = explorer.Paper{
+		Cluster: verifier.Genesis.Name, Claim: c.Name(), Proof: string(file), Symbol: r.money.Symbol, Digits: r.money.Decimals,
+		Policy: string(policy),
+		Known:  explorer.Known{Names: map[string]string{c.Payer: c.PayerDisplayName, c.Provider: c.ProviderDisplayName}},
+	}.HTML()
+	return report, page, err
+}
+
+// checkTransfers refuses a proof that lacks a transfer of its claim, or the return of one.
+func checkTransfers(stated, proven api.Claim) error {
+	switch {
+	case len(proven.Transfers()) < len(stated.Transfers()):
+		err := fmt.Errorf("your key may not read the bank transfers of %s", stated.Provider)
+		return shell.WithAdvice(err, "Use the key of an admin, an auditor or the provider.")
+	case len(proven.Returns) < len(stated.Returns):
+		return shell.WithAdvice(errors.New("the evidence lacks a transfer that came back"), "Download it from an upgraded node with --api URL.")
+	}
+	return nil
+}
+
+// saveProof writes the file and the page, unless one of them would replace something else.
+func saveProof(name string, c api.Claim, file, page []byte) error {
+	for _, ending := range []string{".json", ".html"} {
+		if err := checkReplaceable(name+ending, c); err != nil {
+			return err
+		}
+	}
+	if err := smallfile.Replace(name+".json", bytes.NewReader(file), 0o644); err != nil {
+		return err
+	}
+	return smallfile.Replace(name+".html", bytes.NewReader(page), 0o644)
 }
 
 // checkReplaceable refuses to overwrite anything but an earlier proof of the same claim.
