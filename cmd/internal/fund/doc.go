@@ -34,7 +34,7 @@
 //	outcome.go             comparing the settlements with the verdicts
 //	disputes.go, decide.go Contest and Decide
 //	correct.go             Correct; correctunits.go finds a row's units in its settlements
-//	pay.go                 Pay
+//	pay.go, totals.go      Pay; the totals of a period
 //
 // The tests drive all plans against an [fsm.Machine], and take their answers from the node's own reads.
 package fund
