@@ -73,14 +73,19 @@ func valuesOf(facts []fsm.Field, name string) (values []string) {
 	return values
 }
 
-// replacer returns the receipt of the command that last replaced these values of a fact. It returns nil if they are in
-// force, or never were.
+// replacer returns the receipt of the command that last replaced these values of a fact, or one of them. It returns nil
+// if they are in force, or never were.
 func (h history) replacer(name string, values []string) *fsm.ThresholdReceipt {
-	at := slices.IndexFunc(h, func(b *fsm.ThresholdReceipt) bool { return slices.Equal(valuesOf(b.Facts, name), values) })
-	if at <= 0 {
-		return nil
+	had := words.Each(h, func(b *fsm.ThresholdReceipt) []string { return valuesOf(b.Facts, name) })
+	if at := slices.IndexFunc(had, func(old []string) bool { return slices.Equal(old, values) }); at > 0 {
+		return h[at-1]
 	}
-	return h[at-1]
+	for _, value := range values {
+		if at := slices.IndexFunc(had, func(old []string) bool { return slices.Contains(old, value) }); at > 0 {
+			return h[at-1]
+		}
+	}
+	return nil
 }
 
 // byCommand names the command of a receipt, with its signers and its time.

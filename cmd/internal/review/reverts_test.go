@@ -22,6 +22,16 @@ func TestReplacerOfACeiling(t *testing.T) {
 	}
 }
 
+// An old sheet with a further row puts a line back too.
+func TestReplacerOfALine(t *testing.T) {
+	h := history{{Facts: []fsm.Field{{Name: "line", Value: "dear"}}}, {Facts: []fsm.Field{{Name: "line", Value: "cheap"}}}}
+	for lines, want := range map[string]*fsm.ThresholdReceipt{"cheap more": h[0], "dear more": nil} {
+		if got := h.replacer("line", strings.Fields(lines)); got != want {
+			t.Errorf("lines %q: %+v", lines, got)
+		}
+	}
+}
+
 func TestCautionsOfAnExchange(t *testing.T) {
 	lines := []oracle.Line{{Market: "energy", From: november}}
 	roof := api.Meter{Meter: "roof", Market: "energy", Provider: "sola", Base: &api.Base{MeasuredAt: november}}
