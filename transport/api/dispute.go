@@ -49,3 +49,13 @@ type OneDispute struct {
 	Facts
 	Dispute
 }
+
+// Correction says for which units a provider owes money back to a payer.
+type Correction struct {
+	Payer      string `json:"payer"`
+	Meter      string `json:"meter"`
+	Market     string `json:"market"`
+	Settlement Uint64 `json:"settlement"`
+	Dispute    Uint64 `json:"dispute" doc:"the number under which its receipts appear"`
+	Units      Uint64 `json:"units" doc:"register units"`
+}

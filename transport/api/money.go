@@ -99,3 +99,9 @@ type PaymentReceipts struct {
 	Page
 	Receipts []Receipt `json:"receipts"`
 }
+
+// SettledEvidence is a page of the receipts of several settlements.
+type SettledEvidence struct {
+	Page
+	Bundle *Bundle `json:"bundle,omitempty" doc:"absent if there is no receipt"`
+}

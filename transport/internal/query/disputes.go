@@ -1,8 +1,11 @@
 package query
 
 import (
+	"context"
 	"math/big"
+	"slices"
 
+	"github.com/tallyvault/tallyvault/cluster/statements"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/oracle"
@@ -206,4 +209,49 @@ func disputedMoney(s State) api.DisputedMoney {
 		Open: api.Uint64(open), Bonds: s.account(treasury.Bonds).Balance, Refunded: lost.Refunded.String(), Fined: lost.Fined.String(), FinesOwed: lost.Owed.String(),
 		Disputed: disputedSum(s, grossOf, func(oracle.Dispute) bool { return true }).String(),
 	}
+}
+
+// mistakeIn returns how a correction contradicts its settlement, or "".
+func mistakeIn(s State, market string, settlement, dispute uint64) (string, error) {
+	history, _, err := historyOf(s, fsm.NumberKey(market, settlement))
+	return history.Mistakes[dispute], err
+}
+
+// maxMistakes bounds the result of [Mistakes].
+const maxMistakes = 2_048
+
+// Mistakes returns the newest corrections that contradict their settlements and were not dropped. It does not wait for the
+// index to reach the state.
+func Mistakes(ctx context.Context, s State) (found []api.Dispute, err error) {
+	var leaves []uint64
+	err = s.Node.Statements(ctx, 0, func(index *statements.Reader) error {
+		return index.Contradicted(func(leaf uint64) bool {
+			if leaf < s.TreeSize() {
+				leaves = append(leaves, leaf)
+			}
+			return true
+		})
+	})
+	if err != nil {
+		return nil, err
+	}
+	slices.Sort(leaves)
+	for _, leaf := range leaves[max(len(leaves)-maxMistakes, 0):] {
+		opening, err := receiptAt(s, leaf)
+		if err != nil {
+			return nil, err
+		}
+		b, is := opening.Body.(*fsm.DisputeReceipt)
+		if !is {
+			return nil, errOtherKind
+		}
+		d, err := disputeFromReceipts(s, b.Market, b.Dispute)
+		if err != nil {
+			return nil, err
+		}
+		if d.Mistake != "" { // the index also lists a row that fits a settlement from before the agreement
+			found = append(found, d)
+		}
+	}
+	return found, nil
 }

@@ -330,3 +330,29 @@ func (s State) cutUnits(b *fsm.NoticeReceipt) string {
 	}
 	return phrase.List(parts, "and")
 }
+
+// corrected describes a step of a correction.
+func (s State) corrected(b *fsm.DisputeReceipt) api.Happening {
+	h := api.Happening{Amount: b.Gross.String(), Detail: fmt.Sprintf("for meter %s in settlement %s", b.Meter, fsm.NumberKey(b.Market, b.Settlement))}
+	switch b.Status {
+	case fsm.DisputeOpen:
+		h.Headline = "The admins corrected a payment to " + s.name(b.Provider)
+	case fsm.DisputeUpheld:
+		h.Headline = s.name(b.Provider) + " paid a correction back to " + s.name(b.Payer)
+	default:
+		h.Headline = "The admins dropped a correction of " + s.name(b.Provider)
+	}
+	return h
+}
+
+// owedCorrection describes the notice that a row of a correction is owed, or was dropped.
+func (s State) owedCorrection(b *fsm.NoticeReceipt) api.Happening {
+	verb := " owes "
+	if b.Event == fsm.NoticeDropped {
+		verb = " no longer owes "
+	}
+	return api.Happening{
+		Headline: s.name(b.Fact("provider")) + verb + s.name(b.Fact("payer")), Amount: b.Fact("amount"),
+		Detail: fmt.Sprintf("for %s of meter %s in settlement %s", b.Fact("reference"), b.Fact("meter"), b.Fact("settlement")),
+	}
+}

@@ -2,8 +2,13 @@ package query
 
 import (
 	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
@@ -195,3 +200,68 @@ func settlementIn(b *fsm.SettlementReceipt, receipts []api.Receipt) api.Settleme
 
 // statusReleased is the status of a settlement whose dispute window is over.
 const statusReleased = "released"
+
+type settledEvidenceInput struct {
+	Input
+	Market      string `path:"market" maxLength:"64"`
+	Settlements string `query:"settlements" required:"true" maxLength:"5376" pattern:"^[0-9]+(,[0-9]+)*$" doc:"up to 256 numbers, separated by commas" example:"1,2"`
+	After       uint64 `query:"after" doc:"next from the previous page; absent for the first page"`
+}
+
+// SettledEvidence answers [api.GetSettledEvidence]. The signers of a correction compare its rows with it.
+func SettledEvidence(ctx context.Context, s State, r rights.Reader, in *settledEvidenceInput) (api.SettledEvidence, error) {
+	out := api.SettledEvidence{Page: api.Page{Facts: s.Facts()}}
+	numbers := strings.Split(in.Settlements, ",")
+	if len(numbers) > oracle.MaxCorrectionRows {
+		return out, Malformed("settlements", fmt.Errorf("want at most %d numbers", oracle.MaxCorrectionRows))
+	}
+	var leaves []uint64
+	for _, number := range numbers {
+		more, err := readableLeaves(s, r, fsm.NumberKey(in.Market, ParseNumber(number)))
+		if err != nil {
+			return out, err
+		}
+		leaves = append(leaves, slices.DeleteFunc(more, func(leaf uint64) bool { return leaf <= in.After })...)
+	}
+	leaves = slices.Compact(slices.Sorted(slices.Values(leaves)))
+	if len(leaves) == 0 {
+		return out, nil
+	}
+	if len(leaves) > evidenceLeaves {
+		leaves = leaves[:evidenceLeaves]
+		out.Next = Decimal(leaves[evidenceLeaves-1])
+	}
+	bundle, err := bundleOf(ctx, s, leaves)
+	out.Bundle = &bundle
+	return out, err
+}
+
+// readableLeaves returns the leaves of the receipts about a settlement, as far as the reader may read them.
+func readableLeaves(s State, r rights.Reader, settlement string) (leaves []uint64, err error) {
+	receipts, err := ReceiptsAbout(s, fsm.RefSettlement, settlement)
+	if err != nil {
+		return nil, err
+	}
+	s.OweRows(1 + receiptRows*len(receipts))
+	for _, f := range receipts {
+		readable, err := r.ReadsReceipt(s.Node, s.View, f.Body)
+		if err != nil {
+			return nil, err
+		}
+		if readable {
+			leaves = append(leaves, uint64(f.Shown.Leaf))
+		}
+	}
+	return leaves, nil
+}
+
+// historyOf returns the history of a settlement and its receipts, without those of corrections that contradict it.
+func historyOf(s State, settlement string) (history claim.History, receipts []Found, err error) {
+	all, err := ReceiptsAbout(s, fsm.RefSettlement, settlement)
+	for _, f := range all {
+		if history.Add(f.Body) {
+			receipts = append(receipts, f)
+		}
+	}
+	return history, receipts, err
+}

@@ -226,3 +226,15 @@ func Payees(s State, _ rights.Reader, in *ListInput) (api.Payees, error) {
 	})
 	return out, nil
 }
+
+// correctionOf returns the tail of an owed payout, or nil if it has none.
+func correctionOf(p treasury.LostPayout) *api.Correction {
+	if !p.IsCorrection() {
+		return nil
+	}
+	c := p.Correction
+	return &api.Correction{
+		Payer: c.Payer, Meter: c.Meter, Market: c.Market,
+		Settlement: api.Uint64(c.Settlement), Dispute: api.Uint64(c.Dispute), Units: api.Uint64(c.Units),
+	}
+}
