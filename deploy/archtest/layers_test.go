@@ -84,6 +84,7 @@ var layers = [][]layer{
 		{path: "cmd/internal/fund", what: "the plans of a claim"},
 		{path: "cmd/internal/review", what: "the checks before a signature"},
 	},
+	{{path: "cmd/internal/fund/twin", what: "seeded histories of a fund"}},
 	{{path: "cmd/internal/cli/shell", what: "what all commands share"}},
 	{{path: "cmd/internal/cli/signing", what: "signing and sending"}},
 	{{path: "cmd/internal/cli/importer", what: "the import of meter data"}},
