@@ -45,7 +45,7 @@ func Misfits(s State, b *fsm.Attest) (found []Objection) {
 // ended are disputes of its market.
 func StaleTotals(s State, b *fsm.Attest, ended []api.Dispute) (found []Objection) {
 	for _, d := range ended {
-		if d.Reason != oracle.WronglyExcluded || d.Upheld == 0 || d.EndedAt <= b.IssuedAt {
+		if d.Reason != oracle.WronglyExcluded || d.Upheld == 0 || d.EndedAt < b.IssuedAt {
 			continue
 		}
 		m, claimed := s.Meters[d.Meter]
