@@ -23,6 +23,7 @@ import (
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/testrun"
 	"github.com/tallyvault/tallyvault/transport/client"
+	"github.com/tallyvault/tallyvault/transport/client/command"
 	"github.com/tallyvault/tallyvault/transport/testdata/nodeless"
 )
 
@@ -181,6 +182,9 @@ func (h *history) sendWaiting() {
 }
 
 func (h *history) approvePosted() {
+	h.posted = slices.DeleteFunc(h.posted, func(e envelope.Envelope) bool {
+		return must(command.Parse(e)).ThresholdHeader().ExpiresAt < h.now.UnixMilli()
+	})
 	if e, found := take(h, &h.posted); found {
 		h.approve(e)
 	}
