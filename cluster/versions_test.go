@@ -34,7 +34,7 @@ func TestVersionsOfDirectory(t *testing.T) {
 	}{
 		{d.lastBackup(), `"version": 1`, `"version": 2`, func() error { _, err := New(config); return err }},
 		{filepath.Join(d.journal(), "mark"), "mark 1", "mark 2", func() error { _, err := journal.Open(d.journal()); return err }},
-		{d.statements(), "statements 11 of", "statements 12 of", func() error { _, _, err := statements.Open(d.statements(), ""); return err }},
+		{d.statements(), "statements 10 layout", "statements 11 layout", func() error { _, _, err := statements.Open(d.statements(), ""); return err }},
 	} {
 		content, _ := os.ReadFile(file.path)
 		content = bytes.ReplaceAll(content, []byte(file.old), []byte(file.newer))

@@ -17,11 +17,12 @@ import (
 	"github.com/tallyvault/tallyvault/internal/format"
 )
 
-// The file names the layout of its rows with this prefix and version. Raise the version when the
-// rows change, and nodes make the file again.
+// The file names its format with this prefix, version and layout. Raise the layout when the rows change, and nodes
+// of every release make the file again. Older releases refuse a higher version, so an operator could not go back.
 const (
 	formatPrefix  = "tallyvault statements "
-	formatVersion = 11
+	formatVersion = 10
+	formatLayout  = 2
 )
 
 // lockTimeout is how long Open waits for another process that has the file open.
@@ -117,7 +118,7 @@ func (x *Index) claim(tx *bbolt.Tx) error {
 	if file.Size() < tx.Size() {
 		return damaged("%d of %d bytes are there", file.Size(), tx.Size())
 	}
-	want := fmt.Sprintf("%s%d of %s", formatPrefix, formatVersion, x.owner)
+	want := fmt.Sprintf("%s%d layout %d of %s", formatPrefix, formatVersion, formatLayout, x.owner)
 	if state := tx.Bucket(bucketState); state != nil {
 		if got := string(state.Get([]byte("format"))); got != want {
 			return damaged("its format is %.200q, want %q", got, want)

@@ -176,7 +176,7 @@ func TestNodeOfNewerRelease(t *testing.T) {
 		{"raft/snapshots/*[0-9]/state.bin", "snapshot v2", "snapshot v4"},
 		{"raft/snapshots/*[0-9]/state.bin", "image v4", "image v5"},
 		{"start.state", "", "tallyvault-snapshot v10 written_by v9.1.0\n"},
-		{"statements.db", "statements 8 of", "statements 12 o"},
+		{"statements.db", "statements 8 of", "statements 11 o"},
 		{"keys/sealing.key", "key v1 x25519\n", "key v2 x25519\n# written_by v9.1.0\n"},
 		{"node.json", "node.v1", "node.v2"},
 		{"genesis.json", "genesis.v1", "genesis.v2"},
