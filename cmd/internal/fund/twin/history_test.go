@@ -8,7 +8,6 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -268,19 +267,22 @@ var situations = []string{
 	"stopped attest", "stopped resolve", "stopped payout", "stopped correct",
 }
 
-// seedsVariable selects the seeds FIRST-LAST, for one history or a long search.
-const seedsVariable = "TALLYVAULT_TEST_HISTORIES"
+var (
+	fixedSeeds = flag.Int("histories", 8, "number of fixed seeds; the full run adds a quarter of new ones")
+	onlySeeds  = flag.String("seeds", "", "play only the seeds FIRST-LAST")
+	omissions  = flag.Bool("omissions", false, "play histories without each check")
+)
 
 func TestHistories(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(800))
-	seeds, chosen := testrun.Histories(t, testrun.Size(8, 1_600)), os.Getenv(seedsVariable) // a quarter more in the full run
-	if chosen != "" {
-		seeds = seedsIn(t, chosen)
+	seeds := testrun.Histories(t, *fixedSeeds)
+	if *onlySeeds != "" {
+		seeds = seedsIn(t, *onlySeeds)
 	}
 	seen := playAll(t, seeds)
 	t.Logf("%d histories had %v", len(seeds), seen)
 	for _, situation := range situations {
-		if seen[situation] == 0 && chosen == "" && !t.Failed() {
+		if seen[situation] == 0 && *onlySeeds == "" && !t.Failed() {
 			t.Errorf("no history has a %s", situation)
 		}
 	}
@@ -289,7 +291,7 @@ func TestHistories(t *testing.T) {
 func seedsIn(t *testing.T, text string) (seeds []uint64) {
 	var first, last uint64
 	if _, err := fmt.Sscanf(text, "%d-%d", &first, &last); err != nil {
-		t.Fatalf("%s=%s: want two seeds, such as 7-7", seedsVariable, text)
+		t.Fatalf("-seeds %s: want two seeds, such as 7-7", text)
 	}
 	for seed := first; seed <= last; seed++ {
 		seeds = append(seeds, seed)

@@ -12,8 +12,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/tallyvault/tallyvault/internal/testrun"
 )
 
 // A check is a function whose zero results mean "no objection".
@@ -37,16 +35,15 @@ var checks = []check{
 }
 
 // Each check is left out in turn, and then one of the histories must fail. The compiler gets the changed file as an
-// overlay, so the product has no switch for it. The default run only verifies that the functions exist.
+// overlay, so the product has no switch for it. Without -omissions, it only verifies that the functions exist.
 func TestEachCheckIsNeeded(t *testing.T) {
 	for _, c := range checks {
 		t.Run(c.function, func(t *testing.T) {
 			overlay := overlayWithout(t, c)
-			if !testrun.Full() {
+			if !*omissions {
 				return
 			}
-			histories := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-vet=off", "-count=1", "-failfast", "-run", "^TestHistories$", ".")
-			histories.Env = append(os.Environ(), seedsVariable+"=0-199")
+			histories := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-vet=off", "-count=1", "-failfast", "-run", "^TestHistories$", ".", "-seeds", "0-199")
 			out, _ := histories.CombinedOutput() // the text says more than the status
 			failure := failedHistory.FindSubmatch(out)
 			if failure == nil {
