@@ -126,7 +126,7 @@ func (w row) history() string {
 	if doubt := w.doubt(); doubt != "" {
 		clauses = append(clauses, "warning: "+doubt)
 	}
-	return strings.Join(clauses, "; ")
+	return strings.Join(clauses, ", ")
 }
 
 // lastingReasons are those that no repair of a house ends.

@@ -2,6 +2,7 @@ package words
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
@@ -195,8 +196,9 @@ func attest(b *fsm.Attest) []string {
 	if n := len(b.Rejects); n > 0 {
 		vote = fmt.Sprintf("rejects %d and accepts the others", n)
 	}
-	if n := len(b.Exclusions); n > 0 {
-		vote += fmt.Sprintf(", but strikes units out of %d", n)
+	striking := slices.DeleteFunc(slices.Clone(b.Exclusions), func(x fsm.Exclusion) bool { return x.Total == 0 })
+	if len(striking) > 0 {
+		vote += fmt.Sprintf(", but strikes units out of %d", len(striking))
 	}
 	lines := []string{
 		fmt.Sprintf("Votes on %s of market %s: %s.", phrase.Count(attested(b), "reading"), name(b.Market), vote),
@@ -213,9 +215,16 @@ func attest(b *fsm.Attest) []string {
 		lines = append(lines, "Values observed by the oracle, in register units: "+strings.Join(values, ", ")+".")
 	}
 	for _, x := range b.Exclusions {
-		lines = append(lines, fmt.Sprintf("With reading %d, %s register units of its meter do not count in all (%s).", x.Number, phrase.Number(x.Total), name(x.Reason)))
+		lines = append(lines, exclusion(x))
 	}
 	return lines
+}
+
+func exclusion(x fsm.Exclusion) string {
+	if x.Total == 0 { // as for a repaired house
+		return fmt.Sprintf("With reading %d, all units of its meter count, also those that were struck out (%s).", x.Number, name(x.Reason))
+	}
+	return fmt.Sprintf("With reading %d, %s register units of its meter do not count in all (%s).", x.Number, phrase.Number(x.Total), name(x.Reason))
 }
 
 func setProvider(b *fsm.SetProvider) []string {
