@@ -97,7 +97,7 @@ func (r *reviewer) judgeTrial(ctx context.Context) {
 			f.Level, f.Text = Warning, "one node would refuse this, and no other confirms that: "+f.Text
 		case r.Goal == ToFile || r.lenient():
 			f.Level, f.Text = Warning, "the cluster would refuse this now: "+f.Text
-		case r.last && r.Goal == ToPost && !r.Author:
+		case r.endsWaiting(ctx, i):
 			// Only the cluster's refusal takes a command out of the inboxes, and scripts of v1.1.1 rely on that.
 			f.Level, f.Text = Warning, "the cluster would refuse this now. With your signature that is final, and the command no longer waits: "+f.Text
 		case r.last && r.signsWithDeadKey(ctx):
@@ -141,6 +141,16 @@ func (r *reviewer) causeOf(ctx context.Context, command int, refusal *api.Proble
 		cause = r.row.cause(r, ctx, r.list[command])
 	}
 	return cmp.Or(cause, words.Problem(r.money(), refusal))
+}
+
+// endsWaiting reports whether the last signature of a posted command is given although the cluster refuses it. An
+// activation that comes before its turn is kept, since it passes once the rules before it are active.
+func (r *reviewer) endsWaiting(ctx context.Context, command int) bool {
+	if !r.last || r.Goal != ToPost || r.Author {
+		return false
+	}
+	c := r.list[command]
+	return c.Type != fsm.TypeRaiseRules || r.skippedRules(ctx, c) == ""
 }
 
 // signsWithDeadKey reports whether a key of this run has ended.
