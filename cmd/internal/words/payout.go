@@ -55,7 +55,8 @@ func (d Describer) payoutResults(b *fsm.RecordPayout) []string {
 		if r.IsLost() {
 			which = "its withdrawal was lost in the recovery, so this DEBITS THE ACCOUNT without the signature of its owner, as soon as it has the money"
 			if r.Result == "failed" {
-				which, meaning = "a lost payout", "failed: the account NO LONGER OWES the lost payout, and can withdraw that money."
+				which = "an owed payout, debit or row of a correction"
+				meaning = "failed: the account NO LONGER OWES it, and can withdraw that money. The units of a correction count again."
 			}
 		}
 		list = append(list, fmt.Sprintf("  %s: %s, with the reference %+q (%s)", name(r.Result), d.terms(r.PaymentTerms), r.Reference, which))
@@ -111,6 +112,9 @@ func recall(b *fsm.Recall) []string {
 func (d Describer) terms(t fsm.PaymentTerms) string {
 	if t == (fsm.PaymentTerms{}) {
 		return "an unnamed amount to an unnamed account"
+	}
+	if t.Payee == "" { // an owed row is dropped without one
+		return fmt.Sprintf("%s from %s", d.Amount(t.Amount), name(t.Account))
 	}
 	return fmt.Sprintf("%s from %s to %+q", d.Amount(t.Amount), name(t.Account), t.Payee)
 }
