@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/cloudflare/circl/sign/ed25519"
 
+	"github.com/tallyvault/tallyvault/cluster/statements"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/fsm/proof"
@@ -144,6 +146,26 @@ func (h *busyHistory) checkpoint() []byte {
 	return proof.Assemble(cp, line, cosigned)
 }
 
+// contradictedRows indexes the journal, and counts the rows that contradict their settlements.
+func (h *busyHistory) contradictedRows() (n int) {
+	index, _, err := statements.Open(filepath.Join(h.t.TempDir(), "statements.db"), "history")
+	h.must(err)
+	defer index.Close()
+	h.must(index.Write(statements.FactsOf(h.committee.genesis), func(w *statements.Writer, _ statements.Position) (statements.Position, error) {
+		for i, leaf := range h.leaves {
+			h.must(w.Add(uint64(i), leaf))
+		}
+		return statements.Position{Leaves: h.view.TreeSize(), Entry: h.view.Number()}, nil
+	}))
+	h.must(index.Read(func(r *statements.Reader) error {
+		return r.Contradicted(func(uint64) bool {
+			n++
+			return true
+		})
+	}))
+	return n
+}
+
 func (h *busyHistory) must(err error) {
 	h.t.Helper()
 	if err != nil {
@@ -152,17 +174,17 @@ func (h *busyHistory) must(err error) {
 }
 
 // No correction that the rules accept makes the second ledger disagree, whatever its rows state. That alarm would stop
-// all cosigning.
+// all cosigning. Nor does one stop the index of statements.
 func TestBooksFollowUnreviewedCorrections(t *testing.T) {
 	t.Parallel()
 	reached := simReached{}
 	for _, seed := range testrun.Histories(t, *simHistories*4) {
 		t.Run(fmt.Sprint("seed ", *simSeed+seed), func(t *testing.T) {
-			newCorrectedHistory(t, *simSeed+seed, testrun.Size(300, 900), reached)
+			h := newCorrectedHistory(t, *simSeed+seed, testrun.Size(300, 900), reached)
+			reached["contradicted row"] += h.contradictedRows()
 		})
 	}
-	t.Log(reached)
-	goals := []string{"correct", "correction upheld", "correction dismissed", "cut after a correction", "new era"}
+	goals := []string{"correct", "correction upheld", "correction dismissed", "cut after a correction", "new era", "contradicted row"}
 	if missing := reached.missing(goals); len(missing) > 0 && testrun.Full() {
 		t.Errorf("no history has %q: %v", missing, reached)
 	}

@@ -29,7 +29,7 @@ type busyHistory struct {
 	machine   *fsm.Machine
 	journal   *simJournal
 	registers [simMeters]uint64
-	leaves    [][]byte // of the receipts
+	leaves    [][]byte // of the whole journal
 }
 
 // newBusyHistory runs a history. Odd seeds have a market in mode batch, and every fourth one changes the mode.
@@ -133,8 +133,8 @@ func (h *busyHistory) check(reached simReached, result *fsm.Result) {
 	}
 	for _, r := range result.Receipts {
 		reached.count(r.Body)
-		h.leaves = append(h.leaves, result.Leaves[r.Leaf-result.FirstLeaf])
 	}
+	h.leaves = append(h.leaves, result.Leaves...)
 }
 
 // read sends a reading, which two oracles accept. Now and then they exclude some of its units.
@@ -350,6 +350,9 @@ func TestBooksFindForgeriesOfRules2(t *testing.T) {
 func (h *busyHistory) audit(forge forgery, view *fsm.View) error {
 	books := audit.NewJournalBooks(h.committee.genesis)
 	for _, leaf := range h.leaves {
+		if leaf[0] != fsm.LeafReceipt {
+			continue
+		}
 		_, body, err := fsm.ParseReceipt(leaf)
 		if forged, applies := forge(body); applies {
 			body = forged
