@@ -63,6 +63,21 @@ func (f *fund) approve(posted string, patterns ...string) {
 	f.expect(0, "command approve "+postedID.FindStringSubmatch(posted)[1]+" --key ben.key --yes", patterns...)
 }
 
+// On a terminal, the admins of a fund under rules 2 are offered the activation first. The correction goes on after it.
+func TestCorrectOffersTheActivation(t *testing.T) {
+	t.Parallel()
+	f, _ := paidHouses(t)
+	f.fill(monthAgo(2)+".csv", "visits.csv", "h-1 Eligible=0 Reason=not_found")
+	f.await("3 nodes know rules 3", "rules show --key ann.key")
+	term := rig.StartInTerminal(t, f.command(t.Context(), "claim correct visits.csv --key ann.key --key ben.key --submit"))
+	for _, question := range []string{`Their\s+activation\s+comes\s+first.*Activates rules 3`, `accepted: raise_rules.*Corrects 1 released settlement`} {
+		awaitScreen(t, term, `(?s)`+question+`.*\[yes/no\]`)
+		term.Type(t, "yes\n")
+	}
+	f.must(term.Wait(t))
+	f.await(`used +700\.00`, "agreement show grant/sola --key ann.key")
+}
+
 // Three paid houses do not exist. The admins drop one row as a mistake, later income covers one, and sola repays the last.
 func TestCorrectAPaidClaim(t *testing.T) {
 	t.Parallel()
