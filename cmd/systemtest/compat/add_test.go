@@ -23,6 +23,7 @@ const (
 	erasPorts    = 25120
 	clientPorts  = 25140
 	upgradePorts = 25160
+	claimPorts   = 25180
 )
 
 // TestReleasedFilesAreAdded writes the files that a release lacks, with its own program and sources. It replaces

@@ -13,11 +13,13 @@
 //     statuses and JSON members. (scripts_test.go, oldscripts_test.go, rewrite_test.go, testdata/recorder.go, members_test.go)
 //   - TestUpgradeUnderLoad upgrades a living committee of the last release with rules 1, and uses all
 //     commands of rules 2 while that release's gateways send. (upgrade_test.go, load_test.go)
+//   - TestUpgradeOfAFund upgrades a fund of the last release with rules 2, activates rules 3 and corrects an old
+//     claim. That release's gateways, proofs, verifier and books go on. (claims_test.go)
 //
 // "make compat" runs them all. The name of each test that needs the history of git begins with TestReleased or
 // TestUpgrade; the others run for each commit. "make compat-add RELEASE=COMMIT" adds a release. (add_test.go,
 // files_test.go, and the directory scripts)
 //
 // A genesis names its addresses for good, so the stored nodes listen on fixed ports of 127.0.0.1:
-// 24701 to 24713, and 25101 to 25179. All keys in the stored data are for these tests only.
+// 24701 to 24713, and 25101 to 25199. All keys in the stored data are for these tests only.
 package compat

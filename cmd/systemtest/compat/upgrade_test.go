@@ -36,9 +36,7 @@ func TestUpgradeUnderLoad(t *testing.T) {
 	load := startLoad(old)
 	load.awaitProgress()
 	for i, node := range nodes {
-		rig.Stop(w.t, running[i])
-		running[i] = w.start(w.serve(node))
-		rig.Await(w.t, "all nodes being ready", w.allReady)
+		running[i] = w.upgrade(running[i], node)
 		load.awaitProgress()
 	}
 	w.run(w.tv("rules raise" + admins))
@@ -62,6 +60,15 @@ func TestUpgradeUnderLoad(t *testing.T) {
 		w.audit(node)
 	}
 	old.refuses(old.tv("audit --genesis genesis.json --journal a/journal"), "install release v1.1.0")
+}
+
+// upgrade stops a node, and starts it with the program of this world.
+func (w *world) upgrade(running *rig.Process, node string) *rig.Process {
+	w.t.Helper()
+	rig.Stop(w.t, running)
+	started := w.start(w.serve(node))
+	rig.Await(w.t, "all nodes being ready", w.allReady)
+	return started
 }
 
 // awaitOutput waits until the program prints a text.

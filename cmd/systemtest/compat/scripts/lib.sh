@@ -134,6 +134,25 @@ is() { says "$1" tv treasury list --status "$2" --json; }
 # withdraw KEY AMOUNT NAME prints the id of a new withdrawal.
 withdraw() { tv treasury withdraw --amount "$2" --payee "$3, AT61 1904 3002 3457 3201" --key "keys/$1.key" --yes --json | first_id; }
 
+# month N prints the month N months ago.
+month() { date -d "$(date +%Y-%m-15) -$1 month" +%Y-%m; }
+
+# reduce SHEET METER ELIGIBLE REASON fills in the row of a meter.
+reduce() {
+	awk -F, -v OFS=, -v meter="$2" -v eligible="$3" -v reason="$4" '
+		{ sub(/\r$/, "") }
+		NR == 1 { for (i = 1; i <= NF; i++) column[$i] = i }
+		index($0, meter ",") { $column["Eligible"] = eligible; $column["Reason"] = reason }
+		{ print }' "$1" >"$SCRATCH/sheet"
+	mv "$SCRATCH/sheet" "$1"
+}
+
+# has_stage MONTH STAGE is about the claim of grant and sola.
+has_stage() { tv claim show "grant/sola/$1" --json | jq -e --arg stage "$2" '(.stage // .claim.stage) == $stage'; }
+
+# bank_statement TRANSFERS prints the statement of a bank that has made these transfers today.
+bank_statement() { awk -F, -v day="$(date +%F)" 'NR == 1 { print "Date,Reference,Amount" } NR > 1 { print day "," $1 ",-" $2 }' "$1"; }
+
 # facts [QUESTION...] prints the answers of the running nodes, by question.
 # shellcheck disable=SC2120 # most scripts have no further question
 facts() {
