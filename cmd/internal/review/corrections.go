@@ -105,7 +105,7 @@ func lostRows(b *fsm.Correct, waiting *fsm.Command) string {
 	for _, old := range waiting.Body().(*fsm.Correct).Rows {
 		if !slices.ContainsFunc(b.Rows, func(row fsm.CorrectionRow) bool { return includes(row, old) }) {
 			id := waiting.Identity().String()[:12]
-			return fmt.Sprintf("it replaces the waiting command %s, and lacks its units of meter %s. Run tallyvault claim correct again, which includes them. "+
+			return fmt.Sprintf("it replaces the waiting command %s, and lacks its units of meter %s. A new run includes them: tallyvault claim correct FILE --post. "+
 				"If they are a mistake: tallyvault command veto %s --reason TEXT", id, old.Meter, phrase.Quote(id))
 		}
 	}
@@ -124,7 +124,7 @@ func rowObjection(b *fsm.Correct, row fsm.CorrectionRow, meter api.Meter, histor
 	}
 	rest := history.Rest
 	stated := &fsm.DisputeReceipt{Payer: b.Payer, Provider: b.Provider, Meter: row.Meter, Units: row.Units, Gross: row.Amount}
-	const next = " Write the sheet of the claim again, and run tallyvault claim correct"
+	const next = " Plan it anew from the sheet of its claim: tallyvault claim correct FILE --post"
 	if why := rest.Contradiction(stated); why != "" {
 		return fmt.Sprintf("%s. The row takes %s for %s. By its receipts, meter %s still has %s for %s there.%s", why, quantityOf(meter, row.Units),
 			money.Amount(row.Amount.String()), rest.Meter, quantityOf(meter, rest.Units), money.Amount(rest.Gross.String()), next)
@@ -142,7 +142,7 @@ func (r *reviewer) changedSinceCorrection(ctx context.Context, c *fsm.Command) s
 	if err != nil || b.Number > uint64(agreement.Corrections) { // the refusal has words of its own
 		return ""
 	}
-	return fmt.Sprintf("another correction of %s has taken effect since this one was planned. tallyvault claim correct with the same sheet plans what is left", agreement.Name())
+	return fmt.Sprintf("another correction of %s has taken effect since this one was planned. The same sheet plans the rest: tallyvault claim correct FILE --post", agreement.Name())
 }
 
 // correctionCautions says where the money comes from.
