@@ -28,5 +28,5 @@
 //	disbursements.go, disbursementtext.go   disbursements, their texts, and payments of the same invoice
 //	transfers.go                     deposits, withdrawals, payouts and payees
 //	receipts.go, receiptwords.go     receipts, the newest first, each in one sentence
-//	keys.go, names.go                keys, lanes and the admins' rules; the search for a part of a name
+//	keys.go                          keys, lanes and the admins' rules
 package query

@@ -1,5 +1,5 @@
 // Package reads gives reads their routes, readers and descriptions. Its table has those that take a token
-// and need only package query; package transport registers the others with the same functions.
+// and need no running node; package transport registers the others with the same functions.
 //
 // The compiler generates the HTTP library's handler anew for each read, which takes as long as all of
 // package transport. Here it does so once, and not again for each change and each test of the server.

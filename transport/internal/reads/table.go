@@ -3,11 +3,12 @@ package reads
 import (
 	"github.com/tallyvault/tallyvault/cluster/governor"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/explain"
 	"github.com/tallyvault/tallyvault/transport/internal/query"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
-// RegisterQueries registers the reads that package query answers for the holder of a token.
+// RegisterQueries registers the reads that packages query and explain answer for the holder of a token.
 func RegisterQueries(srv Server) {
 	marketReads(srv.Group("markets"))
 	readingReads(srv.Group("readings"))
@@ -136,7 +137,7 @@ func evidenceReads(g Group) {
 }
 
 func explainReads(g Group) {
-	Read(g, "names", api.GetNames, query.Names, rights.OfMeters,
+	Read(g, "names", api.GetNames, explain.Names, rights.OfMeters,
 		"Markets, providers, payers and meters whose id or name contains a text",
 		"Letters can be small or capital.")
 }

@@ -1,4 +1,4 @@
-package query
+package explain
 
 import (
 	"strings"
@@ -7,17 +7,18 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/internal/query"
 	"github.com/tallyvault/tallyvault/transport/internal/rights"
 )
 
 type namesInput struct {
-	Input
+	query.Input
 	Text  string `query:"text" required:"true" minLength:"1" maxLength:"128"`
 	Limit int    `query:"limit" minimum:"1" maximum:"1000" default:"100" doc:"maximum number of names in the answer"`
 }
 
 // Names searches all markets, providers, payers and meters that the reader may read.
-func Names(s State, r rights.Reader, in *namesInput) (api.Names, error) {
+func Names(s query.State, r rights.Reader, in *namesInput) (api.Names, error) {
 	out, text, examined := api.Names{Facts: s.Facts(), Names: []api.Name{}}, strings.ToLower(in.Text), 0
 	add := func(kind, id, displayName string) bool {
 		if !strings.Contains(strings.ToLower(id), text) && !strings.Contains(strings.ToLower(displayName), text) {
