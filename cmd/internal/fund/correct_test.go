@@ -17,7 +17,7 @@ import (
 // correctionFacts gives the planner all receipts of the journal.
 func (w *world) correctionFacts() CorrectionFacts {
 	facts := CorrectionFacts{Agreements: []api.Agreement{w.answers().Agreement}, Delayed: w.View().AdminRules().DelayEpochs > 0}
-	for _, leaf := range w.leaves {
+	for _, leaf := range w.Leaves {
 		if _, body, err := fsm.ParseReceipt(leaf); err == nil {
 			facts.Receipts = append(facts.Receipts, body)
 		}

@@ -175,10 +175,10 @@ func (f rawFund) checkParts(month claim.Month, s *claim.Sums) {
 func (f rawFund) indexedRows(leaves uint64) map[string]string {
 	path := filepath.Join(f.t.TempDir(), "statements.db")
 	index, _, err := statements.Open(path, "test")
-	for size := uint64(len(f.leaves)); err == nil && must(index.Position()).Leaves < size; {
+	for size := uint64(len(f.Leaves)); err == nil && must(index.Position()).Leaves < size; {
 		err = index.Write(statements.FactsOf(f.genesis), func(w *statements.Writer, at statements.Position) (_ statements.Position, err error) {
 			for end := min(at.Leaves+leaves, size); at.Leaves < end && err == nil; at.Leaves++ {
-				err = w.Add(at.Leaves, f.leaves[at.Leaves])
+				err = w.Add(at.Leaves, f.Leaves[at.Leaves])
 			}
 			return at, err
 		})
@@ -213,7 +213,7 @@ func (f rawFund) pageProofs() (proofs []pageProof) {
 	for month, markets := range f.sums() {
 		p := pageProof{Month: month.String()}
 		for _, leaf := range f.proof(month) {
-			p.Receipts = append(p.Receipts, f.leaves[leaf])
+			p.Receipts = append(p.Receipts, f.Leaves[leaf])
 		}
 		r := claimview.Results("", "", markets["mwh"])
 		for _, l := range r.Lines() {

@@ -40,7 +40,7 @@ func (f rawFund) deliver(id string, units, struck int64) {
 
 // receiptsOf returns all receipts of one type.
 func receiptsOf[R any](f rawFund) (all []*R) {
-	for _, leaf := range f.leaves {
+	for _, leaf := range f.Leaves {
 		if _, body, err := fsm.ParseReceipt(leaf); err == nil {
 			if r, is := body.(*R); is {
 				all = append(all, r)
@@ -134,7 +134,7 @@ func (f rawFund) proof(month claim.Month) []uint64 {
 func (f rawFund) replay(leaves []uint64) *claim.Memory {
 	books := new(claim.Memory)
 	for _, leaf := range leaves {
-		_, body, _ := fsm.ParseReceipt(f.leaves[leaf])
+		_, body, _ := fsm.ParseReceipt(f.Leaves[leaf])
 		claim.Add(books, leaf, body)
 	}
 	return books

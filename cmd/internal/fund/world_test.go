@@ -2,12 +2,10 @@ package fund
 
 import (
 	"bytes"
-	"context"
 	"crypto/rand"
 	"crypto/sha256"
 	"fmt"
 	"math"
-	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -16,8 +14,6 @@ import (
 
 	"github.com/cloudflare/circl/sign/ed25519"
 
-	"github.com/tallyvault/tallyvault/cluster"
-	"github.com/tallyvault/tallyvault/cluster/statements"
 	"github.com/tallyvault/tallyvault/cmd/internal/operator/founding"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/fsm"
@@ -39,17 +35,13 @@ const (
 // A world is a fund on one state machine, with its journal and its index. The real reads of the API describe it.
 // The payer grant pays sola 0.10 for a kWh, 0.20 from 16 February 2028 on, and 50.00 for a house.
 type world struct {
-	nodeless.Node // the methods that no read of a claim calls
-	t             *testing.T
-	genesis       *genesis.Signed
-	machine       *fsm.Machine
-	index         *statements.Index
-	leaves        [][]byte
-	refs          map[fsm.Ref][]uint64
-	now           time.Time
-	ticks         uint64
-	nonces        map[string]uint64
-	version       uint64 // of the agreement
+	*nodeless.Memory
+	t       *testing.T
+	genesis *genesis.Signed
+	now     time.Time
+	ticks   uint64
+	nonces  map[string]uint64
+	version uint64 // of the agreement
 }
 
 func keyOf(name string) ed25519.PrivateKey {
@@ -73,12 +65,10 @@ func nameOf(month string) claim.Name { return must(claim.ParseName("grant/sola/"
 // newWorld begins on 1 December 2027, with the meters e-1 to e-3 of 2 kW and the houses h-0 to h-13.
 // A capacity counts for at most 40 days. All oracles must sign.
 func newWorld(t *testing.T, oracles ...string) *world {
-	w := &world{t: t, now: date("2027-12-01"), refs: map[fsm.Ref][]uint64{}, nonces: map[string]uint64{}}
+	w := &world{t: t, now: date("2027-12-01"), nonces: map[string]uint64{}}
 	w.genesis = must(genesis.Assemble(rand.Reader, foundFund(w.now, oracles)))
-	w.machine = must(fsm.New(w.genesis))
-	index, _, err := statements.Open(filepath.Join(t.TempDir(), "statements.db"), "test")
-	w.index = must(index, err)
-	t.Cleanup(func() { _ = index.Close() })
+	w.Memory = must(nodeless.Open(w.genesis, t.TempDir()))
+	t.Cleanup(func() { _ = w.Close() })
 	w.pass(time.Second)
 	for n := w.View().Rules() + 1; n <= fsm.NewestRules().Number; n++ {
 		rules, _ := fsm.RulesNumbered(n)
@@ -147,18 +137,8 @@ func (w *world) agree(ceiling *fsm.Amount) {
 }
 
 func (w *world) apply(e *fsm.Entry) *fsm.Result {
-	e.Number, e.At = w.machine.Number()+1, w.now.UnixMilli()
-	raw := e.Encode()
-	e = must(fsm.DecodeEntry(raw))
-	fsm.VerifyCommands(rand.Reader, w.machine.Keys(), e.Commands)
-	result := w.machine.Apply(raw, e)
-	w.leaves = append(w.leaves, result.Leaves...)
-	for _, r := range result.Receipts {
-		for _, ref := range r.Refs {
-			w.refs[ref] = append(w.refs[ref], r.Leaf)
-		}
-	}
-	return result
+	e.At = w.now.UnixMilli()
+	return must(w.Apply(e))
 }
 
 // pass moves the clock in one tick, which counts as at most 15 heights.
@@ -219,33 +199,6 @@ func carryOut[P any](w *world, who string, p Plan[P]) {
 	for _, payload := range p.Payloads {
 		w.send(who, payload)
 	}
-}
-
-func (w *world) View() *fsm.View               { return w.machine.View() }
-func (w *world) Leaf(i uint64) ([]byte, error) { return w.leaves[i], nil }
-
-func (w *world) Refs(kind byte, key string) ([]uint64, error) {
-	return w.refs[fsm.Ref{Kind: kind, Key: key}], nil
-}
-
-func (w *world) ReadingCommand(string, uint64, *fsm.Outcome) (*fsm.Command, *fsm.Outcome, error) {
-	return nil, nil, cluster.ErrIncomplete // only the time of a claim's submission needs it
-}
-
-func (w *world) Statements(_ context.Context, _ uint64, read func(*statements.Reader) error) error {
-	v, facts := w.View(), statements.FactsOf(w.genesis)
-	if must(w.index.Position()).Entry < v.Number() {
-		err := w.index.Write(facts, func(index *statements.Writer, at statements.Position) (_ statements.Position, err error) {
-			for i := at.Leaves; i < v.TreeSize() && err == nil; i++ {
-				err = index.Add(i, w.leaves[i])
-			}
-			return statements.Position{Leaves: v.TreeSize(), Entry: v.Number()}, err
-		})
-		if err != nil {
-			return err
-		}
-	}
-	return w.index.Read(read)
 }
 
 // page returns the parameters of a request for a whole list.

@@ -15,13 +15,13 @@ func (m *Memory) Bundle(_ context.Context, leaves []uint64) (cluster.Bundle, err
 	size, last := m.FinalSize(), leaves[len(leaves)-1]
 	var b cluster.Bundle
 	for _, leaf := range leaves {
-		b.Leaves = append(b.Leaves, m.leaves[leaf])
+		b.Leaves = append(b.Leaves, m.Leaves[leaf])
 	}
 	proof.RootAround(size, leaves, func(i int) tlog.Hash { return m.rootOf(leaves[i], leaves[i]+1) }, func(from, to uint64) tlog.Hash {
 		b.Hashes = append(b.Hashes, m.rootOf(from, to))
 		return tlog.Hash{}
 	})
-	b.Anchor = proof.FormatProof(m.leaves[last], last, m.pathOf(last, 0, size), m.Checkpoint())
+	b.Anchor = proof.FormatProof(m.Leaves[last], last, m.pathOf(last, 0, size), m.Checkpoint())
 	return b, nil
 }
 
@@ -44,7 +44,7 @@ func (m *Memory) rootOf(from, to uint64) tlog.Hash {
 	case known:
 		return root
 	case to-from == 1:
-		root = tlog.RecordHash(m.leaves[from])
+		root = tlog.RecordHash(m.Leaves[from])
 	default:
 		middle := middleOf(from, to)
 		root = tlog.NodeHash(m.rootOf(from, middle), m.rootOf(middle, to))

@@ -24,13 +24,13 @@ type Memory struct {
 	Node    // the methods that no test has needed
 	Machine *fsm.Machine
 	Inbox   *inbox.Inbox
+	Leaves  [][]byte
 	// Checkpoint returns the cosigned note of the whole journal. Only [Memory.Bundle] calls it.
 	Checkpoint func() []byte
 
 	founding *genesis.Signed
 	view     *fsm.View
 	index    *statements.Index
-	leaves   [][]byte
 	roots    map[[2]uint64]tlog.Hash // of subtrees, by their leaves
 	refs     map[fsm.Ref][]uint64
 	outcomes map[fsm.Identity]*fsm.Outcome
@@ -74,7 +74,7 @@ func (m *Memory) Apply(e *fsm.Entry) (*fsm.Result, error) {
 // Append adds the machine's newest result to the journal.
 func (m *Memory) Append(result *fsm.Result) {
 	m.view = m.Machine.View()
-	m.leaves = append(m.leaves, result.Leaves...)
+	m.Leaves = append(m.Leaves, result.Leaves...)
 	for _, r := range result.Receipts {
 		for _, ref := range r.Refs {
 			m.refs[ref] = append(m.refs[ref], r.Leaf)
@@ -116,14 +116,14 @@ func (m *Memory) ResetIndex() error { return m.index.Reset() }
 func (m *Memory) View() *fsm.View { return m.view }
 
 // FinalSize implements [Node].
-func (m *Memory) FinalSize() uint64 { return uint64(len(m.leaves)) }
+func (m *Memory) FinalSize() uint64 { return uint64(len(m.Leaves)) }
 
 // Leaf implements [Node].
 func (m *Memory) Leaf(i uint64) ([]byte, error) {
 	if i >= m.FinalSize() {
 		return nil, cluster.ErrNoLeaf
 	}
-	return m.leaves[i], nil
+	return m.Leaves[i], nil
 }
 
 // Refs implements [Node].
@@ -155,7 +155,7 @@ func (m *Memory) ReadingCommand(market string, number uint64, _ *fsm.Outcome) (*
 	if o == nil {
 		return nil, nil, nil
 	}
-	c, err := fsm.ParseFrame(m.leaves[o.Leaf][1:])
+	c, err := fsm.ParseFrame(m.Leaves[o.Leaf][1:])
 	return c, o, err
 }
 
@@ -164,7 +164,7 @@ func (m *Memory) ReadingFrames(market string, numbers []uint64, yield func(first
 	var last *fsm.Outcome
 	for i, number := range numbers {
 		o := m.submitted(market, number)
-		if o != last && !yield(i, m.leaves[o.Leaf][1:]) {
+		if o != last && !yield(i, m.Leaves[o.Leaf][1:]) {
 			break
 		}
 		last = o
@@ -187,7 +187,7 @@ func (m *Memory) Statements(_ context.Context, _ uint64, read func(*statements.R
 func (m *Memory) writeIndex() error {
 	return m.index.Write(statements.FactsOf(m.founding), func(w *statements.Writer, at statements.Position) (statements.Position, error) {
 		for i := at.Leaves; i < m.FinalSize(); i++ {
-			if err := w.Add(i, m.leaves[i]); err != nil {
+			if err := w.Add(i, m.Leaves[i]); err != nil {
 				return at, err
 			}
 		}
