@@ -253,6 +253,7 @@ func TestClaimsAboveACeiling(t *testing.T) {
 		return name
 	}
 	first := month(3, "Meter|Register (MWh)", "roof|0.08")
+	f.write("in.csv", "Meter|kWh", "000123|40")
 	f.expect(1, "claim submit in.csv --key sola.key --yes --month "+monthAgo(2), "the agreement changes on "+monthAgo(2)+"-16", "Add the column Date")
 	second := month(2, "Meter|Date|kWh", "000123|"+monthAgo(2)+"-15|10", "000123|"+monthAgo(2)+"-16|30", "roof|"+monthAgo(2)+"-01|0")
 	f.expect(1, "claim sign 2.csv --key vera.key --yes", "must be decided first")
