@@ -160,15 +160,15 @@ func (w *simWorld) checkFinality(l *simLoad) {
 	}
 }
 
-// checkIndexes requires that each node finds the receipts of rules 2, whether it applied their entries or fetched
+// checkIndexes requires that each node finds the receipts of rules 2 and 3, whether it applied their entries or fetched
 // them. Ticks may still add some.
 func (w *simWorld) checkIndexes() {
 	for i := range w.nodes {
 		m := w.member(i)
 		w.within(fmt.Sprintf("the indexes of node %d are complete", i), func() error {
-			var cuts, debits int
+			var notices, debits int
 			err := m.Statements(context.Background(), m.View().Number(), func(r *statements.Reader) error {
-				cuts, debits = 0, 0
+				notices, debits = 0, 0
 				today := statements.DayOf(m.View().Now())
 				if err := r.Days("payer/city", 0, today, func(d statements.DaySum) {
 					if at := slices.IndexFunc(d.Sums, func(s statements.Sum) bool { return s.Reason == statements.Debit }); at >= 0 {
@@ -178,7 +178,7 @@ func (w *simWorld) checkIndexes() {
 					return err
 				}
 				return r.Notices("payer/city", 0, today, statements.Place{}, func(statements.Place) bool {
-					cuts++
+					notices++
 					return true
 				})
 			})
@@ -187,8 +187,10 @@ func (w *simWorld) checkIndexes() {
 			}
 			leaves, err := m.Refs(fsm.RefSubject, fsm.Subject("agreement", "city/sunny"))
 			s := w.invariants.reachedSoFar()
-			if got, want := [...]int{cuts, debits, len(leaves)}, [...]int{s["notice cut"], s["debit of payer"], s["notice cut"] + s["set_agreement"]}; got != want {
-				return fmt.Errorf("cuts, debits and receipts of the agreement: %v, want %v", got, want)
+			got := [...]int{notices, debits, len(leaves)}
+			want := [...]int{s["notice cut"] + s["notice of a corrected row"], s["debit of payer"], s["receipt of the agreement"]}
+			if got != want {
+				return fmt.Errorf("notices, debits and receipts of the agreement: %v, want %v", got, want)
 			}
 			return err
 		})

@@ -25,8 +25,17 @@ func (s simReached) count(body any) {
 	switch r := body.(type) {
 	case *fsm.ThresholdReceipt:
 		s[r.Command]++
+		if r.Fact("agreement") != "" {
+			s["receipt of the agreement"]++
+		}
 	case *fsm.NoticeReceipt:
 		s["notice "+r.Event]++
+		if r.Fact("agreement") != "" {
+			s["receipt of the agreement"]++
+		}
+		if _, ofRow := r.Correction(); ofRow {
+			s["notice of a corrected row"]++
+		}
 		if r.Event == fsm.NoticeCut && r.Fact("corrected") != "" {
 			s["cut after a correction"]++
 		}
