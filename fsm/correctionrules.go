@@ -12,7 +12,20 @@ import (
 	"github.com/tallyvault/tallyvault/treasury"
 )
 
-// Correct takes units back from settlements whose money is released.
+// Correct takes units back from settlements that have left the state; [oracle.Correction] has the checks of its rows.
+// It waits for the delay, and its object is the agreement. It is refused while admins' keys are new from a recovery.
+//
+// A correction is a late dispute. Each row takes the next dispute number of its market, and becomes an
+// owed payout of the provider with a tail ([treasury.Correction]). The dispute is in no table: it has no
+// bond, deadline or fine, and neither agree nor resolve finds it ([DisputeReceipt.IsCorrection]).
+//
+//	when                        state                        receipts
+//	the command                 corrected grows              for each row: notice owed, dispute open
+//	the balance covers a row    provider pays the payer      dispute upheld, with that one leg
+//	record_payout drops a row   corrected falls              notice dropped, dispute dismissed
+//
+// Both notices have the tail as further facts ([NoticeReceipt.Correction]). The notice cut states the
+// used amount less the corrections, and the difference as the fact corrected.
 type Correct struct {
 	ThresholdHeader `doc:"Takes units back from released settlements of one agreement: either all rows or none. The provider owes each row's amount to the payer, and pays it as soon as its balance covers it. The cluster has forgotten these settlements, so each signer compares the rows with their receipts."`
 	Payer           string          `json:"payer" form:"id"`

@@ -104,10 +104,9 @@
 //	133  set_budget            threshold   threshold       admins, from rules 2 on
 //	134  correct               threshold   threshold       admins, from rules 3 on
 //
-// The table is append-only. A threshold command needs the signatures of several
-// admins; genesis or set_admin_rules says how many. The payload type of a command is
-// application/vnd.tallyvault.<name>.v1+json. The payload is one strict JSON object
-// (package strict): the members of the header, then those of the body.
+// The table is append-only. A threshold command needs the signatures of several admins; genesis or
+// set_admin_rules says how many. The payload type of a command is application/vnd.tallyvault.<name>.v1+json.
+// The payload is one strict JSON object (package strict): the members of the header, then those of the body.
 //
 // # Rules and releases
 //
@@ -126,12 +125,12 @@
 // A node that does not know the active number applies no further entry. It stops with an
 // error that names the release it needs, and continues on the same data with that release.
 //
-// # Rules 2
+// # Rules 2 and 3
 //
 // Rules 2 add the commands 126 to 133, whose lists count whole or not at all. Package oracle has the
 // rules of agreements and meters, and package treasury those of accounts, debits, recalls and budgets.
-// Three older commands accept more: set_market with epoch 0, attest with six more reasons of
-// exclusions, and payout with terms and without a withdrawal ([PayoutID]).
+// Three older commands accept more: set_market with epoch 0, attest with six more reasons of exclusions, and payout
+// with terms and without a withdrawal ([PayoutID]). Rules 3 add only the command [Correct], whose comment specifies it.
 //
 // Released programs parse receipts strictly, so no older receipt has a new member, and money moves only
 // with the older kinds. New facts are in the receipt notice: an event and an open list of facts. A notice
@@ -142,30 +141,12 @@
 //
 // set_admin_rules replaces the threshold and the delay, also for later eras. When the threshold falls,
 // commands that were issued before are refused (Expired, threshold_changed). With a delay, set_treasury,
-// set_admin_rules, set_account, debit and set_budget are checked and then wait, also during a pause.
+// set_admin_rules, set_account, debit, set_budget and correct are checked and then wait, also during a pause.
 // Their outcome is accepted, with the height waits_until. The notice waiting is followed by executed, by
 // vetoed (a veto names the identity), by replaced (a newer command has the same object; that of a debit is
 // its reference), or by lapsed (too few signers can still sign, the rule refuses it now, or an era began).
 // revoke_principal ends all keys of a principal, unless fewer admins than the threshold would remain
 // (InvalidTransition, last_admins). register_key readmits it.
-//
-// # Rules 3
-//
-// Rules 3 add the command correct, and change nothing that rules 2 accept. It takes units back from
-// settlements that have left the state; package oracle checks its rows. It waits for the delay, and its
-// object is the agreement. It is refused while admins' keys are new from a recovery.
-//
-// A correction is a late dispute. Each row takes the next dispute number of its market, and becomes an
-// owed payout of the provider with a tail ([treasury.Correction]). The dispute is in no table: it has no
-// bond, deadline or fine, and neither agree nor resolve finds it ([DisputeReceipt.IsCorrection]).
-//
-//	when                        state                        receipts
-//	the command                 corrected grows              for each row: notice owed, dispute open
-//	the balance covers a row    provider pays the payer      dispute upheld, with that one leg
-//	record_payout drops a row   corrected falls              notice dropped, dispute dismissed
-//
-// Both notices have the tail as further facts ([NoticeReceipt.Correction]). The notice cut states the
-// used amount less the corrections, and the difference as the fact corrected.
 //
 // # Order of checks
 //
@@ -443,8 +424,7 @@
 //	settlementrules            settlements: their money, receipts and releases; settlementsums checks receipts
 //	marketrules                markets, meters, oracle weights and deposits
 //	keys, keyrules, principal  keys and principals, with providerrules
-//	adminrules, agreementrules the threshold and the delay; agreements and changes of meters
-//	correctionrules            corrections of settlements that have left the state
+//	adminrules, agreementrules the threshold and the delay; agreements and changes of meters, with correctionrules
 //	members, changes           seats, and changes of the committee, with changerules
 //	witnesses                  the witnesses outside the committee
 //	era                        new nodes continue after a recovery

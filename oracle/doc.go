@@ -380,22 +380,7 @@
 //
 // # Corrections
 //
-// A [Correction] takes units back from settlements of one pair that have left the state.
-//
-//	1 to 256 rows                       LimitExceeded       correction_rows
-//	the pair has an agreement           NotFound
-//	the number is its corrections + 1   InvalidTransition   changed_since
-//	units and amount are above zero     MalformedPayload    out_of_range
-//	the meter is of this pair           MeterMismatch       other_pair
-//	its market has made the settlement  SettlementConflict  not_settled
-//	the settlement has left the state   SettlementConflict  still_open
-//	no other row names it               MalformedPayload    twice
-//	corrected stays at most used        InvalidTransition   above_used
-//
-// Each row takes the next dispute number of its market, and enters no table. The corrected amount of the agreement
-// grows, and falls again if the admins drop the row. The used amount and the meter's base stay. Only
-// [Agreement.NetUsed] counts against a ceiling, so waiting units can fill the room. Nothing compares a row with its
-// settlement, which the state has forgotten: the signers must.
+// A [Correction] takes units back from settlements that have left the state. Its comment has the rules.
 //
 // # Example
 //

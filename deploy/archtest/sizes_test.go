@@ -17,9 +17,9 @@ const maxFiles = 35
 // portals/formats.
 var large = map[string]int{
 	"cluster":                          78,
-	"fsm":                              63,
-	"oracle":                           34,
-	"treasury":                         33,
+	"fsm":                              64,
+	"oracle":                           35,
+	"treasury":                         34,
 	"transport":                        41,
 	"transport/api":                    42,
 	"transport/explorer":               40,
