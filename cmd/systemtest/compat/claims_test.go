@@ -7,7 +7,6 @@ import (
 	"encoding/csv"
 	"encoding/json"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -95,7 +94,6 @@ func openFund(t *testing.T) *upgradedFund {
 // goBackAndForth returns an upgraded node to the release as the runbook says, and upgrades it again.
 func (f *upgradedFund) goBackAndForth(running *rig.Process, node string) *rig.Process {
 	rig.Stop(f.t, running)
-	must(f.t, os.Remove(f.path(node+"/statements.db")))
 	released := f.start(f.old.serve(node))
 	rig.Await(f.t, "all nodes being ready", f.allReady)
 	f.awaitOutput(`"digests_equal": true`, "status --digests --json")
