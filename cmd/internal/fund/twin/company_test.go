@@ -76,7 +76,14 @@ func (h *history) giveFile(n claim.Name, file []line) {
 	for len(file) > 0 {
 		plan := fund.Submit(h.read(n.Payer), sheetOf(file), n.Month, math.MaxInt)
 		if !h.isRefused(fmt.Sprint("the file ", n, file), plan.Findings) {
-			h.soonOrLater(func() { h.sendReadings(n, file, plan.Payloads) })
+			planned := h.view()
+			h.soonOrLater(func() {
+				isFresh := h.view() == planned
+				h.sendReadings(n, file, plan.Payloads)
+				if isFresh {
+					h.checkFits(n, file)
+				}
+			})
 			return
 		}
 		const firstLine = 2

@@ -80,6 +80,15 @@ func (h *history) checkValue(n claim.Name, shown api.ClaimRow, w *row) {
 	}
 }
 
+// checkFits follows a file that was sent as soon as it was planned.
+func (h *history) checkFits(n claim.Name, file []line) {
+	for _, w := range h.claims().Rows[n] {
+		if w.Why == api.ClaimMisfit && slices.ContainsFunc(file, func(l line) bool { return l.meter == w.Meter }) {
+			h.fail("invariant 1: %s of %s does not fit although its file was given again: %s", w.Meter, n, jsonOf(w))
+		}
+	}
+}
+
 // checkMeter adds up the months of a meter.
 func (h *history) checkMeter(m meter, a *answers) {
 	var owed, waiting, forfeited int64
