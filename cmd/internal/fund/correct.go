@@ -36,6 +36,7 @@ type correction struct {
 	settlements map[claimMeter][]*settled
 	rows        map[string][]fsm.CorrectionRow // by pair
 	reasons     map[string]bool
+	pooled      map[string][]string // by meter, from pooledClaims
 }
 
 // Correct plans the corrections of a sheet with [CorrectionColumns], at most so many rows in one command.
@@ -45,13 +46,14 @@ type correction struct {
 // each row that it does not settle, such as the dispute for money that is still held.
 //
 // It needs the answer Rows. Units that waited above a ceiling are paid with a later claim of the pair. They are taken
-// back there if Rows has that claim.
+// back there if Rows has that claim, and the other claims of the pair that left units waiting.
 func Correct(a Answers, sheet Sheet, note string, facts CorrectionFacts, most int) Plan[*fsm.Correct] {
 	k := correction{facts: facts, settlements: settlementsIn(facts), rows: map[string][]fsm.CorrectionRow{}, reasons: map[string]bool{}}
 	filled := map[claim.Name][]row{}
 	for _, rows := range k.match(a, sheet) {
 		filled[rows[0].claim] = rows
 	}
+	k.pooled = k.pooledClaims(a, filled)
 	unpaid := map[string]uint64{} // by meter: false units that were not paid in their own claim
 	for _, n := range slices.SortedFunc(maps.Keys(a.Rows), compareNames) {
 		if rows, inSheet := filled[n]; inSheet {
@@ -74,6 +76,28 @@ func compareNames(a, b claim.Name) int {
 	return cmp.Or(strings.Compare(a.Pair(), b.Pair()), cmp.Compare(a.Month, b.Month))
 }
 
+// pooledClaims returns the quoted names of the claims for which the sheet lacks a meter's row that left units waiting.
+// It leaves out the meters of whose credited units none are gone. For the others, no receipt says which month has lost them.
+func (k *correction) pooledClaims(a Answers, filled map[claim.Name][]row) map[string][]string {
+	names, gone := map[string][]string{}, map[string]uint64{}
+	for _, n := range slices.SortedFunc(maps.Keys(a.Rows), compareNames) {
+		rows, inSheet := filled[n]
+		if !inSheet {
+			rows = a.rowsOf(n)
+		}
+		for _, w := range rows {
+			if w.line == 0 && w.unitsOf(w.Cut) > 0 {
+				names[w.Meter] = append(names[w.Meter], phrase.Quote(n.String()))
+			}
+			if w.unitsOf(w.Added) > 0 {
+				gone[w.Meter] += goneOf(divide(w, k.settlements[claimMeter{n, w.Meter}]).credits)
+			}
+		}
+	}
+	maps.DeleteFunc(names, func(meter string, _ []string) bool { return gone[meter] == 0 })
+	return names
+}
+
 // addClaim adds the rows of one claim. The claims of a pair must come in the order of their months.
 func (k *correction) addClaim(rows []row, unpaid map[string]uint64) {
 	for _, w := range rows {
@@ -89,13 +113,23 @@ func (k *correction) addClaim(rows []row, unpaid map[string]uint64) {
 		ofEarlier := min(unpaid[w.Meter], paid.earlierUnits)
 		ofOwn := paid.payable(removed)
 		inOwn := min(ofOwn, paid.ownUnits)
+		waited := ofOwn > inOwn
+		if others := k.pooled[w.Meter]; waited && len(others) > 0 {
+			k.leave(w, "its units above the ceiling were paid together with those of other months, and some of all these are taken back already. "+
+				"Give one sheet with all those months, and in each the Eligible that counts in the end: tallyvault claim sheet %s %s --out FILE",
+				phrase.Quote(w.claim.String()), strings.Join(others, " "))
+			ofOwn = inOwn
+		}
 		unpaid[w.Meter] = unpaid[w.Meter] - ofEarlier + ofOwn - inOwn
 		if unpaid[w.Meter] == 0 {
 			delete(unpaid, w.Meter)
 		}
 		inCredits := min(ofEarlier, deltaOf(paid.credits))
 		taken := k.take(w, paid.credits, inCredits) + k.take(w, paid.own, inOwn+ofEarlier-inCredits)
-		if gone := goneOf(paid.own); taken == 0 && removed > 0 && gone >= inOwn {
+		if goneOf(paid.credits) > inCredits && ofEarlier > 0 {
+			k.noteSettled(w, paid, goneOf(paid.credits)-inCredits)
+		}
+		if gone := goneOf(paid.own); taken == 0 && removed > 0 && !waited && gone >= inOwn {
 			k.noteSettled(w, paid, gone-inOwn)
 		}
 	}

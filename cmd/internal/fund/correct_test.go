@@ -138,6 +138,30 @@ func TestCorrectUnitsThatWaited(t *testing.T) {
 	w.wantCorrected(1_500, second, "e-1 Eligible=0")
 }
 
+// One settlement credits the waiting units of two months, and its receipts do not say whose units a correction took.
+func TestCorrectMonthsThatWaitedTogether(t *testing.T) {
+	w := newWorld(t, "vera")
+	w.agree(&fsm.Amount{Lo: 100})
+	first := w.settle("2027-12", []string{"e-1,2027-12-15,110,"})
+	second := w.settle("2028-01", []string{"e-1,2028-01-15,100,"})
+	w.agree(nil)
+	w.settle("2028-02", []string{"e-1,2028-02-15,0,"})
+	w.release()
+	w.wantCorrected(1_100, first, "e-1 Eligible=0")
+
+	alone := w.correct(second, unlimited, "e-1 Eligible=0")
+	wantNothing(t, alone)
+	wantText(t, alone.Left, "one sheet with all those months.*claim sheet grant/sola/2028-01 grant/sola/2027-12 --out")
+
+	both := w.filled(first, CorrectionColumns, "e-1 Eligible=0")
+	both.Rows = append(both.Rows, w.filled(second, CorrectionColumns, "e-1 Eligible=0").Rows...)
+	plan := Correct(w.answers(), both, "", w.correctionFacts(), unlimited)
+	carryOut(w, "ann", plan)
+	if a := w.answers().Agreement; a.Used != "0" || len(plan.Left)+len(plan.Notes) > 0 {
+		t.Errorf("%s cents stay used after %+v", a.Used, plan)
+	}
+}
+
 func houses(n int, format string) (lines []string) {
 	for i := range n {
 		lines = append(lines, fmt.Sprintf(format, i))

@@ -41,7 +41,7 @@ func correct(r *run) error {
 	if err != nil {
 		return err
 	}
-	if err := r.addLaterClaims(&a, sheet.Claims()); err != nil {
+	if err := r.addPooledClaims(&a, sheet.Claims()); err != nil {
 		return err
 	}
 	facts, err := r.correctionFacts(a)
@@ -71,8 +71,9 @@ func correct(r *run) error {
 	return fmt.Errorf("not corrected:\n%s", left)
 }
 
-// addLaterClaims adds the rows of the claims that may have paid the units which some claims left waiting above a ceiling.
-func (r *run) addLaterClaims(a *fund.Answers, names []claim.Name) error {
+// addPooledClaims adds the rows of the claims that may have paid the units which some claims left waiting above a ceiling,
+// or that left units waiting too.
+func (r *run) addPooledClaims(a *fund.Answers, names []claim.Name) error {
 	for _, n := range names {
 		if !slices.ContainsFunc(a.Rows[n], func(w api.ClaimRow) bool { return w.Cut.Units != "" }) {
 			continue
@@ -81,8 +82,10 @@ func (r *run) addLaterClaims(a *fund.Answers, names []claim.Name) error {
 		if err != nil {
 			return err
 		}
-		later := slices.DeleteFunc(words.Each(claims, nameOf), func(other claim.Name) bool { return other.Month < n.Month || a.Rows[other] != nil })
-		rows, err := r.rows(later)
+		claims = slices.DeleteFunc(claims, func(other api.Claim) bool {
+			return a.Rows[nameOf(other)] != nil || !slices.ContainsFunc(other.Results, hasWaitingUnits)
+		})
+		rows, err := r.rows(words.Each(claims, nameOf))
 		if err != nil {
 			return err
 		}
@@ -90,6 +93,8 @@ func (r *run) addLaterClaims(a *fund.Answers, names []claim.Name) error {
 	}
 	return nil
 }
+
+func hasWaitingUnits(r api.ClaimResults) bool { return r.Cut.Units != "" || r.Added.Units != "" }
 
 // correctionFacts reads the agreements and the receipts of the claims whose rows are known. The numbers of the corrections
 // come first: if another one takes effect meanwhile, the cluster refuses this one.

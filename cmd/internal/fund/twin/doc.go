@@ -15,7 +15,8 @@
 //  5. The parts of a claim add up to what is owed, and none is negative. Payable and other money add up to the balance.
 //  6. The auditor's books agree with the state.
 //
-// In the end everybody finishes her work, and all that is owed must be paid.
+// In the end everybody finishes her work, and all that is owed must be paid. The model does not know in which month units above a
+// ceiling are paid. So for a meter that had such units or a false reading, it compares no price, and no correction with its sheet.
 //
 // # Files, in reading order
 //
