@@ -87,6 +87,10 @@ func (w *storedWaiting) encode() []byte {
 		}
 	}
 	out = appendUints(appendUints(out, uint64(len(w.Notices))), w.Notices...)
+	out = appendUints(out, uint64(len(w.Cited)))
+	for _, c := range w.Cited {
+		out = appendUints(out, uint64(c.Month), c.Steps)
+	}
 	for _, step := range w.History {
 		out = appendUints(out, step.Leaf, uint64(step.Month))
 	}
@@ -106,6 +110,9 @@ func decodeWaiting(_, value []byte) (w storedWaiting, err error) {
 	}
 	for n := d.uint(); n > 0 && d.err == nil; n-- {
 		w.Notices = append(w.Notices, d.uint())
+	}
+	for n := d.uint(); n > 0 && d.err == nil; n-- {
+		w.Cited = append(w.Cited, claim.Citation{Month: claim.Month(d.uint()), Steps: d.uint()})
 	}
 	for len(d.rest) > 0 && d.err == nil {
 		w.History = append(w.History, claim.Step{Leaf: d.uint(), Month: claim.Month(d.uint())})

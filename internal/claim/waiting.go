@@ -30,6 +30,8 @@ type Waiting struct {
 	Notices []uint64
 	// History has the receipts from which a verifier computes this value.
 	History []Step
+	// Cited says how much of it the claims have.
+	Cited []Citation
 	// Repeated is the notice of a quiet reading that made no lot, and RepeatedPrice is the reading's price.
 	Repeated, RepeatedPrice uint64
 }
@@ -46,6 +48,12 @@ type Step struct {
 	Month Month
 }
 
+// A Citation is the number of the first steps of a history that the proof of a month's claim has.
+type Citation struct {
+	Month Month
+	Steps uint64
+}
+
 // IsActive reports whether earlier receipts change the effect of the meter's next one. Otherwise only Rebase is set.
 func (w *Waiting) IsActive() bool { return len(w.Lots) > 0 || len(w.Unshown) > 0 || w.Doubtful }
 
@@ -59,6 +67,14 @@ type queue struct {
 func queueOf(b Books, meter string) queue { return queue{b.Waiting(meter), b, meter} }
 
 func (q queue) name(month Month) Name { return Name{q.Payer, q.Provider, month} }
+
+// setParties names the pair whose claims have the units. Those of another pair have cited nothing.
+func (q queue) setParties(payer, provider string) {
+	if q.Payer != payer || q.Provider != provider {
+		q.Payer, q.Provider = payer, provider
+		q.Cited = nil
+	}
+}
 
 func (q queue) sums(month Month) both { return sumsOf(q.books, q.name(month), q.Market, q.meter) }
 
@@ -132,7 +148,7 @@ func (q queue) struckLots() uint64 { return min(q.Struck, unitsOf(q.Unshown)) }
 
 // wait applies a notice of waiting units.
 func (q queue) wait(t *Terms, n notice) {
-	q.Payer, q.Provider = n.payer, n.provider
+	q.setParties(n.payer, n.provider)
 	q.Market = n.market
 	q.Decimals = n.decimals
 	q.record(t.Leaf, t.Month)
@@ -186,6 +202,9 @@ func (q queue) shortenHistory(t *Terms, noticeLeaf uint64) {
 	end := len(q.History) - perReading
 	if end >= perReading && q.History[end-1] == (Step{q.Repeated, t.Month}) && q.RepeatedPrice == t.Price {
 		q.History = slices.Delete(q.History, end-perReading, end)
+		for i := range q.Cited {
+			q.Cited[i].Steps = min(q.Cited[i].Steps, uint64(end-perReading))
+		}
 	}
 	q.Repeated = noticeLeaf
 	q.RepeatedPrice = t.Price
@@ -197,7 +216,7 @@ func (q queue) falseReading(t *Terms, leaf uint64, r *fsm.DisputeReceipt) {
 		q.books.CiteMore(t.Name, q.Rebase)
 		return
 	}
-	q.Payer, q.Provider = r.Payer, r.Provider
+	q.setParties(r.Payer, r.Provider)
 	q.record(leaf, t.Month)
 	q.forfeitAll()
 	q.Doubtful = true
@@ -242,13 +261,22 @@ func (q queue) record(leaf uint64, month Month) {
 	}
 }
 
-// cite adds the history to the proof of a month's claim.
+// cite adds the history to the proof of a month's claim, as far as that lacks it.
 func (q queue) cite(month Month) {
-	for _, step := range q.History {
-		if month != 0 && step.Month != month {
+	if month == 0 {
+		return
+	}
+	at := slices.IndexFunc(q.Cited, func(c Citation) bool { return c.Month == month })
+	if at < 0 {
+		at = len(q.Cited)
+		q.Cited = append(q.Cited, Citation{Month: month})
+	}
+	for _, step := range q.History[q.Cited[at].Steps:] {
+		if step.Month != month {
 			q.books.CiteMore(q.name(month), step.Leaf)
 		}
 	}
+	q.Cited[at].Steps = uint64(len(q.History))
 }
 
 // endIfEmpty forgets the history when nothing waits. Each claim in it gets all of it first, so that its verifier sees
@@ -257,12 +285,8 @@ func (q queue) endIfEmpty() {
 	if q.IsActive() {
 		return
 	}
-	var cited []Month
 	for _, step := range q.History {
-		if !slices.Contains(cited, step.Month) {
-			cited = append(cited, step.Month)
-			q.cite(step.Month)
-		}
+		q.cite(step.Month)
 	}
 	*q.Waiting = Waiting{Rebase: q.Rebase}
 }
