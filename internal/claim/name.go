@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
@@ -103,7 +104,12 @@ const monthlyExpiry = 7 * 24 * time.Hour
 // IsMonthly reports whether people verify the readings of a market, so that silence between two claims is normal.
 func IsMonthly(v *fsm.View, market string) bool {
 	m, _ := v.Oracle().Market(market)
-	return m.ExpiryBlocks >= uint64(monthlyExpiry.Milliseconds())/uint64(v.Genesis().BlockMs)
+	return IsMonthlyExpiry(v.Genesis(), m.ExpiryBlocks)
+}
+
+// IsMonthlyExpiry is [IsMonthly] for a market whose oracles have so many blocks to vote.
+func IsMonthlyExpiry(g *genesis.Signed, blocks uint64) bool {
+	return blocks >= uint64(monthlyExpiry.Milliseconds())/uint64(g.BlockMs)
 }
 
 // IsClaimed reports whether the readings of a meter come in monthly claims.

@@ -33,13 +33,19 @@ func OpenVotes(s State, decisions []Decision) (found []Objection) {
 		m, claimed := s.Meters[d.Dispute.Meter]
 		open := s.Open[d.Dispute.Meter]
 		voted := slices.IndexFunc(open, func(r api.Reading) bool { return len(r.Votes) > 0 })
-		if !claimed || !d.MovesStart() || voted < 0 {
+		if !claimed || !d.MovesStart() || voted < 0 || s.expectsRefund(d, open[voted]) {
 			continue
 		}
 		found = append(found, d.objection("this would change the verdict on %s, which waits for %s. Do this when that row is decided, or sent again",
 			nameOf(m, open[voted]), s.missingVotes(open[voted])))
 	}
 	return found
+}
+
+// expectsRefund reports whether the votes on a reading hold after a decision too. A gateway's reading has a counter and
+// no units, so after a false reading it is meant to count the refunded ones.
+func (s State) expectsRefund(d Decision, r api.Reading) bool {
+	return d.Reason == oracle.FalseReading && s.IsSteady && !IsStated(r)
 }
 
 // missingVotes names the oracles for which a reading waits. A node of an older release does not state its electorate.

@@ -62,9 +62,10 @@ func IsStated(r api.Reading) bool {
 
 // State has meters with an agreement, and all their open readings. The checks skip other meters.
 type State struct {
-	Market api.Market
-	Meters map[string]api.Meter
-	Open   map[string][]api.Reading // from [ByMeter]
+	Market   api.Market
+	IsSteady bool // the market is known to expect no monthly claims
+	Meters   map[string]api.Meter
+	Open     map[string][]api.Reading // from [ByMeter]
 }
 
 // An Objection is the result of a check that has failed.

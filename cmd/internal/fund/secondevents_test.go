@@ -300,6 +300,21 @@ func TestADecisionWaitsForOpenVotes(t *testing.T) {
 	}
 }
 
+// A gateway under an agreement nearly always has a reading with some of its votes. That must not block its disputes.
+func TestAFalseReadingOfAGatewayDoesNotWait(t *testing.T) {
+	w := submitted(t, "vera", "officer")
+	carryOut(w, "vera", w.sign(december))
+	carryOut(w, "officer", w.approve(december))
+	w.dispute("vera", december, "e-2", oracle.FalseReading, 0)
+	w.passUntil(january)
+	carryOut(w, "sola", withoutWords(w.submit(january, "Meter,kWh", "e-2,100")))
+	carryOut(w, "vera", w.sign(january))
+	state, decisions := w.checked(w.decide(december, "e-2 Upheld=all"))
+	wantMatch(t, claimcheck.OpenVotes(state, decisions), `waits for the vote of officer`)
+	state.IsSteady = true
+	wantMatch(t, claimcheck.OpenVotes(state, decisions), `^\[\]$`)
+}
+
 func TestAFalseReadingForfeitsWaitingUnits(t *testing.T) {
 	w := newWorld(t, "vera")
 	w.agree(&fsm.Amount{Lo: 600})

@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -89,6 +90,7 @@ func (r *reviewer) readDisputed(ctx context.Context, list []upholding, agreement
 	market := list[0].Dispute.Market
 	if i := slices.IndexFunc(markets, func(m api.Market) bool { return m.Market == market }); i >= 0 {
 		s.Market = markets[i]
+		s.IsSteady = r.Words.Genesis != nil && !claim.IsMonthlyExpiry(r.Words.Genesis, uint64(s.Market.ExpiryBlocks))
 	}
 	s.Open, err = r.readOpenOf(ctx, market, s.Meters)
 	return s, err
