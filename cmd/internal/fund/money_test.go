@@ -47,6 +47,7 @@ func TestACorrectionIsSetOffUntilItsClaimComesBack(t *testing.T) {
 	january := w.settle("2028-01", []string{"e-1,2028-01-15,100,"})
 	w.release()
 	w.wantMoney(january, "Payable 1000, Paid 0", api.ClaimHeld, "explain provider/sola")
+	wantText(t, []string{w.claim(january).Sentence}, `sola owes money, and`) // its debts to others are no business of this payer
 	w.depositToSola(4_300, "repayment")
 	w.wantMoney(january, "Payable 300, Set off: correction of grant/sola/2027-12 700, Paid 0", api.ClaimPayable, "claim pay")
 

@@ -126,7 +126,7 @@ func (s claimStage) isHeldBack(needed fsm.Amount, address string) bool {
 	switch {
 	case !owes.IsZero():
 		s.c.Command = "tallyvault explain " + phrase.Quote(string(s.account()))
-		s.add("%s owes %s, and is paid nothing until its balance has covered that.", provider, s.amount(owes.String()))
+		s.add("%s owes money, and is paid nothing until its balance has covered that.", provider) // a payer may not read how much
 	case taker != nil && left.Cmp(needed.Big()) < 0:
 		s.c.Command = "tallyvault admin rules"
 		s.add("A %s of %s waits for the admins' delay, and takes some of this money.", claim.DebitNoun(taker), provider)
