@@ -77,6 +77,9 @@ func (e *entry) hasSettled() bool {
 	return e.Stage != api.ClaimReturned && len(e.own) == 0
 }
 
+// leastGap returns the shortest time between two readings that the rules accept.
+func (e *entry) leastGap() int64 { return max((e.meter.IntervalMs+1)/2, 1) }
+
 func (e *entry) hasReadingAt(at int64) bool {
 	return e.meter.Base.MeasuredAt == at || slices.ContainsFunc(e.own, func(r api.Reading) bool { return r.MeasuredAt == at })
 }

@@ -179,6 +179,9 @@ func (s *submission) checkLaterMonth(e *entry, chain []link) {
 	fit := walk.Take(uint64(*next.Register), next.ClockSync, next.MeterStatus)
 	hasExpired := len(e.own) == 0 && e.Stage == api.ClaimReturned // the next reading was built on it
 	switch {
+	case next.MeasuredAt-chain[len(chain)-1].at < e.leastGap():
+		s.Problem(e.line, "meter %s has a reading that opens the next month, and the rules take none so shortly before it. "+
+			"Ask the verifier for the verdict %s on %s, and send both months again", e.Meter, api.Resubmit, claim.MonthOf(next.MeasuredAt))
 	case fit.Stated && !fit.Misfit, !fit.Stated && register == before:
 	case next.Status == statusAccepted:
 		s.Problem(e.line, "meter %s has a later month that builds on this one, and has its votes. Give the units that you sent before", e.Meter)

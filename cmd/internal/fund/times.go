@@ -49,7 +49,7 @@ func (s *submission) changedBefore(e *entry) bool {
 // nothing is estimated. If the terms changed before the month, a reading without units opens it.
 func (s *submission) stopsOf(e *entry) (stops []stop) {
 	begins, ends := s.beginningOf(e.meter), s.endOf(e.meter)
-	gap := max(e.meter.IntervalMs/2, 1) // the cluster refuses closer readings
+	gap := e.leastGap()
 	before := begins
 	if s.changedBefore(e) && begins-e.start.at >= gap && ends-begins > gap {
 		before++ // the first instant belongs to the month before

@@ -178,7 +178,7 @@ func (b *ballot) awaits(w row) bool {
 // repeatedVerdict returns the verdict of the other oracles, and whether it is to be signed.
 func (b *ballot) repeatedVerdict(w row) (verdict, bool) {
 	if b.awaits(w) && len(w.Voted) == 0 {
-		b.Problem(0, "%s: no verifier has signed meter %s yet", w.claim, w.Meter)
+		b.lacksVerdict(w)
 		return verdict{}, false
 	}
 	if b.awaits(w) && w.unseenRepair {
@@ -186,6 +186,15 @@ func (b *ballot) repeatedVerdict(w row) (verdict, bool) {
 		return verdict{}, false
 	}
 	return w.verdict(), b.awaits(w)
+}
+
+// lacksVerdict records a row that the verifier has not signed. It stops the others only if she could have.
+func (b *ballot) lacksVerdict(w row) {
+	if open := b.open[w.Meter]; len(open) > 0 && claim.MonthOf(open[0].MeasuredAt) < w.claim.Month {
+		b.leave(w, "no verifier has signed it yet, since %s must be decided first", claim.MonthOf(open[0].MeasuredAt))
+		return
+	}
+	b.Problem(0, "%s: no verifier has signed meter %s yet", w.claim, w.Meter)
 }
 
 // filledVerdict returns the verdict in the sheet, and whether it is to be signed.
@@ -245,6 +254,10 @@ func (b *ballot) add(w row, v verdict) bool {
 		}
 		return false
 	}
+	if later := changedVerdict(w, v, open); later != 0 {
+		b.leave(w, "striking units out would change the verdict on %s, which has some of its votes. %s must first send that month again", later, w.claim.Provider)
+		return false
+	}
 	if v.reason != api.Resubmit {
 		return b.accept(w, v, ofMonth(open, w.claim.Month))
 	}
@@ -253,6 +266,17 @@ func (b *ballot) add(w row, v verdict) bool {
 		b.vote(r)
 	}
 	return true
+}
+
+// changedVerdict returns a later month whose votes build on the excluded total that a verdict raises, or 0.
+// Such votes are from before this month was sent.
+func changedVerdict(w row, v verdict, open []api.Reading) claim.Month {
+	for _, r := range open {
+		if month := claim.MonthOf(r.MeasuredAt); month > w.claim.Month && len(r.Votes) > 0 && w.strikes(v) > 0 {
+			return month
+		}
+	}
+	return 0
 }
 
 func ofMonth(readings []api.Reading, month claim.Month) []api.Reading {

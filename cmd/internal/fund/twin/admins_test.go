@@ -147,10 +147,19 @@ func (h *history) finishVerdicts(n claim.Name) {
 	}
 	h.checkInvariants()
 	for _, w := range h.claims().Rows[n] {
-		if w.Stage == api.ClaimVerifying {
+		if w.Stage == api.ClaimVerifying && !h.waitsForAnExpiry(n, w.Meter) {
 			h.fail("meter %s of %s cannot be decided: %s", w.Meter, n, jsonOf(w))
 		}
 	}
+}
+
+// waitsForAnExpiry reports whether a meter has an open reading of an earlier month that is too old to be sent again.
+func (h *history) waitsForAnExpiry(n claim.Name, meter string) (waits bool) {
+	h.view().Oracle().LiveReadingsOfMeter(meter, 0, func(r oracle.Reading) bool {
+		waits = claim.MonthOf(r.MeasuredAt) < n.Month && h.now.Sub(time.UnixMilli(r.MeasuredAt)) > oldestReading
+		return false
+	})
+	return waits
 }
 
 // finishPayments pays each claim as its next part.

@@ -27,6 +27,7 @@ var checks = []check{
 	{"cmd/internal/claimcheck/decisions.go", "OpenVotes"},
 	{"cmd/internal/claimcheck/decisions.go", "Excesses"},
 	{"cmd/internal/fund/entry.go", "isReturned"},
+	{"cmd/internal/fund/verdict.go", "changedVerdict"},
 	{"cmd/internal/review/claimpayments.go", "notNextPart"},
 	{"cmd/internal/review/claimpayments.go", "abovePayable"},
 	{"cmd/internal/bank/payouts/check.go", "uncoveredDebit"},

@@ -51,7 +51,7 @@ func (h *history) sign(n claim.Name) {
 		stated := h.row(rowName{w.Meter, n.Month})
 		eligible, reason := stated.stated(), ""
 		switch {
-		case h.oneIn(15):
+		case h.oneIn(15), stated.statements[n.Month.End()] == nil: // the cluster has refused a part, and the company says so
 			return cells{"Reason": api.Resubmit}
 		case isHouse(w.Meter) && h.oneIn(2):
 			eligible = 0 // so that it comes again

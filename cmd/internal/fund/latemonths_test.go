@@ -1,0 +1,57 @@
+package fund
+
+import (
+	"testing"
+
+	"github.com/tallyvault/tallyvault/oracle"
+)
+
+// The price changes in the skipped month, so a reading opens the next one at its first instant.
+func TestASkippedMonthBeforeAnOpeningReading(t *testing.T) {
+	w := newWorld(t, "vera")
+	february, march := nameOf("2028-02"), nameOf("2028-03")
+	skipped := []string{"Meter,Date,kWh", "e-1,2028-02-15,10", "e-1,2028-02-29,20"}
+	w.settleMonth(january, delivered, "e-1,0")
+	w.sendSheet(march, delivered, "e-1,40")
+	wantProblem(t, w.submit(february, skipped...).Findings, "verdict resubmit on 2028-03, and send both months again")
+
+	carryOut(w, "vera", w.sign(march, "e-1 Reason=resubmit"))
+	w.settleMonth(february, skipped...)
+	w.settleMonth(march, delivered, "e-1,40")
+	w.wantUsed("1300")
+}
+
+func TestAStrikeWaitsForTheVotesOfALaterMonth(t *testing.T) {
+	w := newWorld(t, "vera", "officer")
+	w.sendSheet(january, connections, "h-0,1")
+	carryOut(w, "vera", w.sign(january))
+	w.sendSheet(december, connections, "h-0,1")
+	strike := w.sign(december, "h-0 Eligible=0 Reason=not_working")
+	wantNothing(t, strike)
+	wantText(t, strike.Left, "would change the verdict on 2028-01.*sola must first send that month again")
+
+	w.sendSheet(january, connections, "h-0,0")
+	carryOut(w, "vera", w.sign(december, "h-0 Eligible=0 Reason=not_working"))
+	carryOut(w, "officer", w.approve(december))
+	if struck := w.claim(december).Amounts.Struck; struck != "5000" {
+		t.Errorf("%s cents are struck out", struck)
+	}
+}
+
+func TestARowBehindAReturnedMonthStopsNoApproval(t *testing.T) {
+	w := submitted(t, "vera", "officer")
+	carryOut(w, "vera", w.sign(december))
+	carryOut(w, "officer", w.approve(december))
+	february := nameOf("2028-02")
+	w.sendMonth(january, "e-1,40,")
+	w.sendSheet(february, "Meter,Date,kWh,Connections", "e-1,2028-02-15,10,", "h-5,2028-02-15,,1")
+	w.dispute("sola", december, "e-1", oracle.FalseReading, 0)
+	carryOut(w, "vera", w.sign(february))
+
+	approval := w.approve(february)
+	carryOut(w, "officer", approval)
+	wantText(t, approval.Left, "meter e-1: no verifier has signed it yet, since 2028-01 must be decided first")
+	if accepted := w.claim(february).Amounts.Accepted; accepted != "5000" {
+		t.Errorf("%s cents are accepted", accepted)
+	}
+}
