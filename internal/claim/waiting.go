@@ -76,6 +76,7 @@ func (q queue) setParties(payer, provider string) {
 	}
 }
 
+// sums gives the meter a row in a month. Only a notice sets the market, so the queue must have had a lot or a notice.
 func (q queue) sums(month Month) both { return sumsOf(q.books, q.name(month), q.Market, q.meter) }
 
 func (q queue) measure(l Lot) *Measure { return measure(l.Units, l.Price, q.Decimals) }
@@ -95,7 +96,9 @@ func (q queue) settle(t *Terms, r *fsm.SettlementReceipt, struck uint64) {
 	if struck > 0 {
 		q.Quiet = false
 		q.Struck = struck
-		q.sums(t.Month).add(Added, t.Measure(q.struckLots()))
+		if units := q.struckLots(); units > 0 {
+			q.sums(t.Month).add(Added, t.Measure(units))
+		}
 	}
 	q.cite(t.Month)
 	q.endIfEmpty()
@@ -127,10 +130,10 @@ func (q queue) creditsLots(r *fsm.SettlementReceipt) bool {
 // credit takes the oldest units for a settlement. They keep their value, and their loss is a part of its own.
 func (q queue) credit(t *Terms, units uint64) {
 	q.Quiet = false
-	s := q.sums(t.Month)
 	var credited []Lot
 	credited, q.Unshown = splitLots(q.Unshown, units)
 	for _, l := range credited {
+		s := q.sums(t.Month)
 		l.Price = cmp.Or(l.Price, t.Price)
 		value := q.measure(l)
 		if l.Month == t.Month {

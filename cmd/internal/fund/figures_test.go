@@ -211,3 +211,18 @@ func TestProofWithoutMoreKnowsTheWaitingUnits(t *testing.T) {
 		t.Errorf("got %+v\nwant %+v", got, want)
 	}
 }
+
+func TestAFalseReadingWithoutWaitingUnitsAddsNoMarket(t *testing.T) {
+	for _, c := range []struct{ units, struck int64 }{{40 * kWh, 0}, {40 * kWh, 5 * kWh}, {40 * kWh, 40 * kWh}} {
+		f := rawFund{newWorld(t, "vera")}
+		f.on("2028-01-20")
+		f.deliver("e-1", 100*kWh, 0)
+		f.uphold("mwh", 1, oracle.FalseReading, 10*kWh)
+		f.on("2028-02-10")
+		f.deliver("e-1", c.units, c.struck)
+		if got := f.claim(nameOf("2028-02")); len(got.Results) != 1 || got.Results[0].Market != "mwh" || got.Rows != 1 {
+			t.Errorf("%+v: the claim has %d rows, and %+v", c, got.Rows, got.Results)
+		}
+		f.checkFigures()
+	}
+}

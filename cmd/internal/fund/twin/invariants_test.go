@@ -130,6 +130,8 @@ func (h *history) checkMoney(n claim.Name, c api.Claim) {
 		h.fail("invariant 5: the parts of %s add up to %d: %s", n, sum, jsonOf(c))
 	case centsIn(a.Sent) != sent || centsIn(a.Paid) != paid:
 		h.fail("invariant 5: the bank has %d sent and %d paid for %s: %s", sent, paid, n, jsonOf(c))
+	case slices.ContainsFunc(c.Results, func(r api.ClaimResults) bool { return r.Market == "" }):
+		h.fail("%s has a market without a name: %s", n, jsonOf(c))
 	case a.SetOff != "0":
 		h.seenOnce("set-off")
 	}
