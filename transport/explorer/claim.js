@@ -184,7 +184,7 @@ const claimProof = (verifyReceipt) => {
 
   /** @param {bigint} unpaid released money, less corrections and payments @param {(minor: string) => string} money */
   const rest = (unpaid, money) => {
-    if (unpaid < 0n) return [['Overpaid', money(String(-unpaid))]];
+    if (unpaid < 0n) return [['Paid above the owed amount', money(String(-unpaid))]];
     return unpaid > 0n ? [['Not paid under this claim', money(String(unpaid))]] : [];
   };
 

@@ -15,13 +15,20 @@ func ClaimTable(money phrase.Money, c api.Claim) string {
 	return claimTable(money, c, c.Lines())
 }
 
-// ProvenClaimTable is [ClaimTable] for a proof, which cannot tell payable money from money that was set off.
+// ProvenClaimTable is [ClaimTable] for a proof, which cannot see money that was set off. So its payable and overpaid
+// amounts can differ from a node's, and have other titles.
 func ProvenClaimTable(money phrase.Money, c api.Claim) string {
-	unpaid := api.ClaimReason{Reason: "Not paid under this claim", ClaimPart: api.ClaimPart{Amount: c.Payable}}
+	rests := []api.ClaimReason{
+		{Reason: "Paid above the owed amount", ClaimPart: api.ClaimPart{Amount: c.Amounts.Overpaid}},
+		{Reason: "Not paid under this claim", ClaimPart: api.ClaimPart{Amount: c.Payable}},
+	}
 	c.Payable = ""
+	c.Amounts.Overpaid = ""
 	lines := c.Lines()
-	if unpaid.Amount != "0" {
-		lines = append(lines, unpaid)
+	for _, rest := range rests {
+		if rest.Amount != "" && rest.Amount != "0" {
+			lines = append(lines, rest)
+		}
 	}
 	return claimTable(money, c, lines)
 }
