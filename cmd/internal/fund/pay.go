@@ -176,7 +176,7 @@ func otherPart(c api.Claim, part int, payable string) string {
 	case part < c.NextPart:
 		return fmt.Sprintf("a rest of %s takes --part %d", payable, c.NextPart)
 	case part > c.NextPart:
-		return fmt.Sprintf("part %d is not recorded yet, and part %d can only follow it. If it is posted, approve it first: tallyvault command list", c.NextPart, part)
+		return fmt.Sprintf("part %d is not recorded yet, and part %d can only follow it. If it is posted, approve it first: tallyvault command pending", c.NextPart, part)
 	}
 	return ""
 }

@@ -33,7 +33,7 @@ func TestPayChoosesWhatIsDue(t *testing.T) {
 		"a rest, on demand":       {claim: api.Claim{Stage: api.ClaimPayable, Payable: "500", Payments: first("sent")}, asked: 2, due: 2, note: "-02"},
 		"the same part again":     {claim: api.Claim{Stage: api.ClaimPayable, Payable: "500", Payments: first("sent")}, asked: 1, note: "Its stage."},
 		"a failed transfer":       {claim: api.Claim{Stage: api.ClaimPayable, Payable: "500", Payments: first("failed")}, asked: 2, left: "--retry"},
-		"a part too far":          {claim: api.Claim{Stage: api.ClaimPayable, Payable: "500"}, asked: 2, left: "part 1 is not recorded yet"},
+		"a part too far":          {claim: api.Claim{Stage: api.ClaimPayable, Payable: "500"}, asked: 2, left: "approve it first: tallyvault command pending"},
 		"a part that was skipped": {claim: api.Claim{Stage: api.ClaimPayable, Payable: "500", NextPart: 3}, asked: 1, note: "Its stage."},
 		"after a return":          {claim: api.Claim{Stage: api.ClaimPayable, Payable: "500", Returns: first("paid")}, left: "takes --part 2"},
 		"after the last part":     {claim: api.Claim{Stage: api.ClaimPayable, Payable: "500", NextPart: claim.MaxParts + 1}, left: "all 20 parts are used"},

@@ -198,7 +198,7 @@ func (p *paying) writeApproved() error {
 		return err
 	}
 	for _, t := range ready {
-		p.left = append(p.left, fmt.Sprintf("%s: the admins have not approved %s yet; propose it with --post, or find it with tallyvault command list",
+		p.left = append(p.left, fmt.Sprintf("%s: the admins have not approved %s yet; propose it with --post, or find it with tallyvault command pending",
 			t.Withdrawal.Account, p.money.Amount(t.Withdrawal.Amount)))
 	}
 	return p.write(nil)
