@@ -11,7 +11,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
-	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -196,7 +195,7 @@ func (k *correction) takeFrom(w row, s *settled, units uint64) {
 	amount := s.Rest.Amount(s.waiting + units)
 	switch {
 	case !s.Released && s.Restores == 0:
-		owed := unit.Plain(s.Delta-s.gone()-units, s.Decimals)
+		owed := w.typed(s.Delta - s.gone() - units)
 		k.leave(w, "its money is not released, so dispute it: tallyvault dispute open %s --owed %s --reason not_owed", phrase.Quote(name), phrase.Quote(owed))
 	case !s.HasLeft():
 		k.leave(w, "its settlement has not ended. Run this again then: tallyvault explain %s", phrase.Quote(api.KindSettlement+"/"+name))

@@ -93,7 +93,7 @@ func TestCorrectNamesTheStepForUnreleasedMoney(t *testing.T) {
 	carryOut(w, "vera", w.sign(n))
 	held := w.correct(n, unlimited, "e-1 Eligible=60")
 	wantNothing(t, held)
-	wantText(t, held.Left, `tallyvault dispute open mwh/1 --owed 0\.06 --reason not_owed$`)
+	wantText(t, held.Left, `tallyvault dispute open mwh/1 --owed 60kWh --reason not_owed$`)
 
 	w.send("grant", &fsm.Dispute{Market: "mwh", Reason: oracle.NotOwed, Disputes: []fsm.DisputedSettlement{{Settlement: 1, Owed: 60 * kWh}}})
 	if again := w.correct(n, unlimited, "e-1 Eligible=60"); len(again.Left)+len(again.Payloads) > 0 {
@@ -229,7 +229,7 @@ func TestCorrectSettlementsWithoutMoney(t *testing.T) {
 	rehearsed := oneRow("0", settlement(fsm.StatusRehearsal, 100), release)
 	wantNothing(t, rehearsed)
 	wantText(t, rehearsed.Notes, "a rehearsal moved no money")
-	wantText(t, oneRow("0", settlement(fsm.StatusReceivable, 100)).Left, "dispute open mwh/1 --owed 0 ")
+	wantText(t, oneRow("0", settlement(fsm.StatusReceivable, 100)).Left, "dispute open mwh/1 --owed 0kWh ")
 
 	cut := &fsm.NoticeReceipt{Event: fsm.NoticeCut, Facts: []fsm.Field{{Name: "settlement", Value: "mwh/1"}, {Name: "outside", Value: "30000"}}}
 	if row := oneRow("80", settlement(fsm.StatusHeld, 70), cut, release).Payloads[0].Rows[0]; row.Units != 14*kWh || row.Amount.Lo != 140 {
