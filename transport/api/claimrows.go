@@ -15,6 +15,7 @@ type ClaimRow struct {
 	Disputes []ClaimRuling `json:"disputes,omitempty" doc:"its open contests"`
 
 	Highest Uint64       `json:"highest,omitempty" doc:"the highest register of its meter; a house has one"`
+	Waiting Uint64       `json:"waiting,omitempty" doc:"while it is verified: register units of its meter above the ceiling, which the verdict credits as far as there is room"`
 	Resent  bool         `json:"resent,omitempty" doc:"a reading of this month was superseded, rejected or has expired, and the provider has sent another"`
 	Before  []ClaimEvent `json:"before,omitempty" doc:"the losses of its meter in the other months of the agreement, the oldest first"`
 }

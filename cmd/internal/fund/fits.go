@@ -30,6 +30,7 @@ func (w *row) compare(m api.Meter, open []api.Reading) {
 	if w.Stage != api.ClaimVerifying {
 		return
 	}
+	w.Waiting = m.Waiting
 	if m.Base != nil {
 		w.base = *m.Base
 		w.base.Refunded -= m.Waiting
@@ -42,6 +43,7 @@ func (w *row) compare(m api.Meter, open []api.Reading) {
 			w.Stage, w.Why, w.Cause = api.ClaimReturned, api.ClaimMisfit, fit.Cause(w.quantity)
 			w.claimed -= min(w.claimed, w.open)
 			w.open, w.proposed = 0, 0
+			w.Waiting = 0
 			return
 		case fit.Repair:
 			repaired += fit.Units
@@ -122,6 +124,9 @@ func (w row) history() string {
 			clause += " in " + e.Month + ": " + unit.ForPeople(e.Units, w.Unit)
 		}
 		clauses = append(clauses, clause)
+	}
+	if w.Waiting > 0 {
+		clauses = append(clauses, "waiting above the ceiling, and credited with this row: "+w.quantity(uint64(w.Waiting)))
 	}
 	if doubt := w.doubt(); doubt != "" {
 		clauses = append(clauses, "warning: "+doubt)

@@ -40,6 +40,7 @@ func (s *submission) plan(m api.Meter, list []delivery) {
 		s.compareDecided(e, totalOf(list))
 	} else if chain := s.chainOf(e, stops, list); chain != nil {
 		s.addChain(e, chain)
+		e.Waiting = e.meter.Waiting
 	}
 	if len(s.readings) == planned {
 		s.count(unchanged, e)

@@ -350,3 +350,33 @@ func TestDecideCoversAllDisputesOfARow(t *testing.T) {
 	}
 	wantProblem(t, w.decide(december, "h-0 Upheld=none").Findings, "1 connection of it were upheld")
 }
+
+func TestEachSignerSeesTheWaitingUnitsThatARowCredits(t *testing.T) {
+	w := newWorld(t, "vera", "officer")
+	decide := func(n claim.Name) {
+		carryOut(w, "vera", w.sign(n))
+		carryOut(w, "officer", w.approve(n))
+	}
+	w.agree(&fsm.Amount{Lo: 5_000})
+	w.sendMonth(december, "h-0,,1", "h-1,,1", "h-2,,1")
+	decide(december)
+	w.agree(nil)
+
+	const credits = `also credits 2 connections \(10,000 BLOCK\) that waited on 2 meters, as far as the ceiling has room`
+	january := nameOf("2028-01")
+	w.passUntil(january)
+	submission := w.submit(january, "Meter,kWh", "e-1,10")
+	wantMatch(t, submission.Notes, credits)
+	carryOut(w, "sola", submission)
+	rowsOnly := w.answers()
+	rowsOnly.Meters, rowsOnly.Open = nil, nil
+	wantMatch(t, lineOf(rowsOnly, january, "h-2"), `\|waiting above the ceiling, and credited with this row: 1 connection$`)
+	wantMatch(t, w.sign(january, "h-2 Reason=resubmit").Notes, `also credits 1 connection \(5,000 BLOCK\)`)
+	verdict := w.sign(january)
+	wantMatch(t, verdict.Notes, credits)
+	carryOut(w, "vera", verdict)
+	approval := w.approve(january)
+	wantMatch(t, approval.Notes, credits)
+	carryOut(w, "officer", approval)
+	wantMatch(t, w.claim(january).Amounts.Accepted, "^10100$")
+}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -19,6 +20,7 @@ type submission struct {
 	Findings
 	name     claim.Name
 	now      int64
+	money    phrase.Money
 	lines    []oracle.Line
 	lowered  []int64 // the times at which the ceiling fell
 	markets  map[string]api.Market
@@ -40,7 +42,7 @@ type submission struct {
 }
 
 // Submit plans the readings of a month from a sheet with [DeliveryColumns], at most so many in one command.
-// The caller gives each payload a random salt. It needs the answers Now, Agreement, Markets, Meters and Open,
+// The caller gives each payload a random salt. It needs the answers Now, Money, Agreement, Markets, Meters and Open,
 // and the Rows of this claim and of the earlier ones that have returned rows. If the sheet [Sheet.HasRegisters],
 // it also needs the Rows of the claims with refunds, and the ended Disputes of their markets.
 func Submit(a Answers, sheet Sheet, month claim.Month, most int) Plan[*fsm.SubmitReadings] {
@@ -87,6 +89,7 @@ func newSubmission(a Answers, month claim.Month) *submission {
 		returned: map[string]claim.Month{}, refundedIn: map[string]claim.Month{},
 		remarks: map[remark][]string{}, closes: closings{}, joins: closings{},
 	}
+	s.money = a.Money
 	s.lowered = words.Each(a.Agreement.Earlier, func(c api.EarlierCeiling) int64 { return c.Until })
 	for _, m := range a.Markets {
 		s.markets[m.Market] = m

@@ -2,6 +2,7 @@ package fund
 
 import (
 	"maps"
+	"math/big"
 	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
@@ -71,6 +72,7 @@ func (s *submission) summarize() {
 			s.Note("    This month is a rehearsal there, so it moves no money.")
 		}
 	}
+	s.noteWaiting("The verdict", s.claimed, s.meters, s.money)
 	for _, month := range s.closes.months() {
 		s.Note("  warning: %s is not claimed for %s, and the verdict on %s closes it. Send it before: tallyvault claim submit FILE --month %s",
 			month, someMeters(s.closes[month]), s.name.Month, phrase.Quote(month.String()))
@@ -89,6 +91,22 @@ func (s *submission) summarize() {
 		default:
 			s.Note("  "+text, someMeters(ids))
 		}
+	}
+}
+
+// noteWaiting names the units above the ceiling that the verdict on some rows credits, beside their own.
+func (f *Findings) noteWaiting(subject string, rows []row, meters map[string]api.Meter, money phrase.Money) {
+	rows = slices.DeleteFunc(slices.Clone(rows), func(w row) bool { return w.Waiting == 0 })
+	for _, group := range words.GroupBy(rows, func(w row) string { return w.Market }) {
+		var amount big.Int
+		for _, w := range group {
+			if gross, priced := new(big.Int).SetString(meters[w.Meter].WaitingGross, 10); priced {
+				amount.Add(&amount, gross)
+			}
+		}
+		units := sumOf(group, func(w row) uint64 { return uint64(w.Waiting) })
+		f.Note("  %s also credits %s (%s) that waited on %s, as far as the ceiling has room.",
+			subject, units, money.Amount(amount.String()), counted(len(group), "meter"))
 	}
 }
 

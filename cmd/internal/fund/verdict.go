@@ -85,6 +85,8 @@ func (b *ballot) addClaim(n claim.Name, rows []row, verdictOf func(row) (verdict
 	b.Note("Claim %s: %s of its %s to sign.", n, phrase.Number(uint64(len(signed))), counted(len(rows), "row"))
 	b.noteReasons(signed, verdicts)
 	b.noteAmount(signed, verdicts)
+	accepted := slices.DeleteFunc(slices.Clone(signed), func(w row) bool { return verdicts[w.Meter].reason == api.Resubmit })
+	b.noteWaiting("This", accepted, b.meters, b.money)
 	b.noteClosedMonths(n, signed, verdicts)
 	for _, w := range signed {
 		if doubt := w.doubt(); doubt != "" {

@@ -88,6 +88,7 @@ func claimRow(s State, meter string, sums *claim.Sums, open []waiting.ClaimReadi
 		row.Stage, row.Open = api.ClaimVerifying, growthOf(open)
 		row.Voted, row.Awaits = votersOf(open)
 		row.Proposed = proposalOf(m, open)
+		row.Waiting = api.Uint64(m.Waiting)
 	case sums.Returned > 0:
 		row.Stage, row.Why = api.ClaimReturned, sums.Why
 	case sums.Disputes > 0:

@@ -86,7 +86,7 @@ func submit(r *run) error {
 
 // submissionAnswers reads the answers that [fund.Submit] needs.
 func (r *run) submissionAnswers(agreement api.Agreement, n claim.Name, registers bool) (a fund.Answers, err error) {
-	a = fund.Answers{Now: r.node.Now().UnixMilli(), Agreement: agreement}
+	a = fund.Answers{Now: r.node.Now().UnixMilli(), Money: r.money, Agreement: agreement}
 	claims, err := readAll(r, api.GetClaims, url.Values{"payer": {n.Payer}, "provider": {n.Provider}})
 	if err != nil {
 		return a, err
