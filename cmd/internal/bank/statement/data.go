@@ -29,6 +29,7 @@ type Data struct {
 
 	Money    phrase.Money     `json:"-"`
 	Decimals map[string]uint8 `json:"-"` // of the registers, by meter
+	ByClaims bool             `json:"-"` // available money belongs to monthly claims
 	Cluster  string           `json:"-"` // name or id of the cluster
 	Node     string           `json:"-"` // URL at which the proofs are
 }

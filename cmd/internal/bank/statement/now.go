@@ -41,7 +41,11 @@ func (d Data) now() table {
 	}
 	if d.Provider != nil {
 		p := d.Provider.Totals
-		add("available", p.Available, "tallyvault treasury withdraw requests its payment")
+		advice := "tallyvault treasury withdraw requests its payment"
+		if d.ByClaims {
+			advice = "includes money of claims, which the admins pay, so do not withdraw it; see tallyvault claim list"
+		}
+		add("available", p.Available, advice)
 		add("held", p.Held, "until the dispute windows end")
 		add("receivable", p.Receivable, "settled, but the payer's account lacks the money")
 		readings := uint64(0)

@@ -31,3 +31,12 @@ func TestWithdrawalsThatHaveNotArrived(t *testing.T) {
 		}
 	}
 }
+
+func TestMoneyOfClaimsIsNotToBeWithdrawn(t *testing.T) {
+	for byClaims, want := range map[bool]string{false: "treasury withdraw requests", true: "do not withdraw it"} {
+		d := Data{Money: phrase.Money{Symbol: "EUR", Decimals: 2}, Provider: &api.Position{}, ByClaims: byClaims}
+		if got := d.now().Rows[0][2]; !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

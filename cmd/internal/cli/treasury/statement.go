@@ -15,6 +15,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/accounting"
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/statement"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
@@ -135,6 +136,9 @@ func fetchNotices(ctx context.Context, node *client.Client, query url.Values, d 
 	}
 	if d.Agreements, err = client.ReadAll(ctx, node, api.GetAgreements, url.Values{d.Role: {d.Account}}); err != nil {
 		return err
+	}
+	if d.Provider != nil && len(d.Agreements) > 0 {
+		d.ByClaims = review.PayableClaim(ctx, node, d.Account) != ""
 	}
 	query.Set("list", "notices")
 	for query.Set("limit", "1000"); ; {
