@@ -35,8 +35,6 @@ type Order struct {
 	Part int
 	// Share is the part of the payable money, in hundredths of a percent. 0 is all of it.
 	Share uint64
-	// Lists means that the run only writes the transfers that the admins have recorded.
-	Lists bool
 }
 
 var percentForm = regexp.MustCompile(`^([0-9]{1,3})(?:\.([0-9]{1,2}))?%?$`)
@@ -132,6 +130,8 @@ func hasPayment(c api.Claim, state treasury.WithdrawalState) bool {
 	return slices.ContainsFunc(c.Payments, func(made api.ClaimPayment) bool { return made.State == state.String() })
 }
 
+func hasComeBack(c api.Claim) bool { return len(c.Returns) > 0 || hasPayment(c, treasury.Recalled) }
+
 // needsNothing returns a note on a claim for which the order is carried out already, or "".
 func needsNothing(c api.Claim, order Order, money phrase.Money) string {
 	recorded := cmp.Or(order.Part, 1) < c.NextPart
@@ -146,10 +146,13 @@ func needsNothing(c api.Claim, order Order, money phrase.Money) string {
 	return ""
 }
 
-// isRetained reports whether a run expects a rest after the recorded payments.
+// isRetained reports whether a run expects a rest after the recorded payments. Only its share says so: a claim does not
+// show whether a rest was retained or released late. Money that came back is never expected.
 func isRetained(c api.Claim, order Order) bool {
-	sent := hasPayment(c, treasury.Sent)
-	return order.Share > 0 && (sent || hasPayment(c, treasury.Paid)) || order.Lists && sent
+	if order.Share == 0 || order.Share == WholeShare || hasComeBack(c) {
+		return false
+	}
+	return hasPayment(c, treasury.Sent) || hasPayment(c, treasury.Paid)
 }
 
 // mustWait returns why the order cannot pay a claim now, or "".
@@ -173,8 +176,10 @@ func mustWait(c api.Claim, order Order, money phrase.Money) string {
 // otherPart returns why a part is not the next one of a claim, or "".
 func otherPart(c api.Claim, part int, payable string) string {
 	switch {
+	case part < c.NextPart && hasComeBack(c):
+		return fmt.Sprintf("a transfer came back or was recalled, so a rest of %s takes --part %d", payable, c.NextPart)
 	case part < c.NextPart:
-		return fmt.Sprintf("a rest of %s takes --part %d", payable, c.NextPart)
+		return fmt.Sprintf("a rest of %s takes --part %d. If it is retained on purpose, give the --share of its payment", payable, c.NextPart)
 	case part > c.NextPart:
 		return fmt.Sprintf("part %d is not recorded yet, and part %d can only follow it. If it is posted, approve it first: tallyvault command pending", c.NextPart, part)
 	}

@@ -18,7 +18,6 @@ func TestPayChoosesWhatIsDue(t *testing.T) {
 		claim      api.Claim
 		asked, due int // parts
 		share      uint64
-		lists      bool
 		amount     string // of the payment, if it is not 500
 		note, left string
 	}{
@@ -40,7 +39,9 @@ func TestPayChoosesWhatIsDue(t *testing.T) {
 		"a share":                 {claim: api.Claim{Stage: api.ClaimPayable, Payable: "501"}, share: 9_250, due: 1, amount: "463", note: "0.38 EUR are retained"},
 		"a share of too little":   {claim: api.Claim{Stage: api.ClaimPayable, Payable: "1"}, share: 9_000, left: "rounds down to nothing"},
 		"a share again":           {claim: api.Claim{Stage: api.ClaimPayable, Payable: "50", Payments: first("paid")}, share: 9_000, note: "only with --part 2"},
-		"the list of a share":     {claim: api.Claim{Stage: api.ClaimPayable, Payable: "50", Payments: first("sent")}, lists: true, note: "only with --part 2"},
+		"the list of a share":     {claim: api.Claim{Stage: api.ClaimPayable, Payable: "50", Payments: first("sent")}, share: 9_000, note: "only with --part 2"},
+		"a rest, unconfirmed":     {claim: api.Claim{Stage: api.ClaimPayable, Payable: "50", Payments: first("sent")}, left: "takes --part 2"},
+		"a share after a return":  {claim: api.Claim{Stage: api.ClaimPayable, Payable: "50", Payments: first("paid"), Returns: first("paid")}, share: 9_000, left: "came back"},
 		"held by its account":     {claim: api.Claim{Stage: api.ClaimHeld, Actor: "admins", Payable: "500"}, due: 1},
 		"no account":              {claim: api.Claim{Stage: api.ClaimPayable, Payable: "500", Provider: "kivu"}, left: "no registered account"},
 		"a malformed amount":      {claim: api.Claim{Stage: api.ClaimPayable, Payable: "5,00"}, left: "describes it wrongly"},
@@ -51,7 +52,7 @@ func TestPayChoosesWhatIsDue(t *testing.T) {
 		if c.Provider == "" {
 			c.Provider = "sola"
 		}
-		p := Pay([]api.Claim{c}, accounts, Order{Part: test.asked, Share: test.share, Lists: test.lists}, phrase.Money{Symbol: "EUR", Decimals: 2})
+		p := Pay([]api.Claim{c}, accounts, Order{Part: test.asked, Share: test.share}, phrase.Money{Symbol: "EUR", Decimals: 2})
 		notes, left := strings.Join(p.Notes, "\n"), strings.Join(p.Left, "\n")
 		if !strings.Contains(notes, test.note) || !strings.Contains(left, test.left) || (left == "") != (test.left == "") || len(p.Due) != min(test.due, 1) {
 			t.Errorf("%s: %+v", title, p)

@@ -71,8 +71,10 @@ func TestEachSignerChecksTheMoneyOfAClaim(t *testing.T) {
 	f.expect(0, "claim pay --share 90 --post --yes --key ann.key "+sola, "Posted before: 1 transfer", "Nothing is to be signed")
 	f.expect(1, "claim pay --part 2 --post --yes --key ann.key "+sola, "part 1 is not recorded yet")
 	f.expect(0, "command approve --yes --key ben.key "+id, "Claim "+sola+", part 1, gets 9.00 EUR: 10.00 EUR owed, 0.00 EUR paid, 1.00 EUR left payable")
-	f.expect(0, "claim pay --key ann.key --out share.csv "+sola, "only with --part 2")
+	f.expect(1, "claim pay --key ann.key --out rest.csv "+sola, "a rest of 1.00 EUR takes --part 2", "give the --share")
+	f.expect(0, "claim pay --share 90 --key ann.key --out share.csv "+sola, "only with --part 2")
 	f.expect(1, "claim pay --post --yes --key ann.key "+sola, "a rest of 1.00 EUR takes --part 2")
+	f.expect(0, "statement sola --key sola.key", `available +1\.00 +includes money of claims`)
 	f.followNext(sola, "--part 2")
 
 	// The company takes some of the claim's money while its payment is posted. A deposit then covers the payment again.

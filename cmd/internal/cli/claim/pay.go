@@ -37,6 +37,7 @@ command and the others approve it. Then write the list, and make each transfer o
 
 To retain a tenth, pay with --share 90, and later with --part 2. Each part follows the highest
 recorded one, also after a transfer that was recalled or came back. "claim show" names it.
+Give the list the same --share or --part: without them, a rest makes the exit status 1.
 
 If all keys are at hand, give --key for each, --submit and --out. A claim that is still open is left
 out, and the exit status is 1. So is one whose money a waiting debit or correction takes, or
@@ -63,7 +64,7 @@ func checkPayFlags(c *cli.Context) error {
 
 // orderOf reads the flags that say which money to pay.
 func orderOf(c *cli.Context) (order fund.Order, err error) {
-	order = fund.Order{Part: c.Int("part"), Lists: signing.ModeOf(c).ToFile()}
+	order = fund.Order{Part: c.Int("part")}
 	if c.IsSet("part") && (order.Part < 1 || order.Part > claim.MaxParts) {
 		return order, shell.Usage("--part %d: want 1 to %d", order.Part, claim.MaxParts)
 	}
