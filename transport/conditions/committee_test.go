@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -289,6 +290,13 @@ func TestOracleHistory(t *testing.T) {
 		if (h.silentSince != 0) != step.silent {
 			t.Errorf("step %d: silent since %d", i, h.silentSince)
 		}
+	}
+}
+
+func TestExcludedUnitsPointToTheirMeter(t *testing.T) {
+	f := exclusionFinding(oracle.Meter{ID: "roof", Decimals: 3}, "kWh", 700)
+	if f.Advice.Command != "tallyvault explain meter/roof" || !strings.Contains(f.Sentence, "excluded 0.700 kWh") {
+		t.Errorf("%s Next: %+v", f.Sentence, f.Advice)
 	}
 }
 

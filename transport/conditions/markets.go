@@ -92,8 +92,7 @@ func (s *Sight) metersNotCounting() []Finding {
 		}
 		if m.Uncredited < fruitless {
 			row, _ := s.Oracle().Market(m.Market)
-			return Finding{Since: m.BaseMeasuredAt, Sentence: fmt.Sprintf("Meter %s sends more than the oracles believe: they excluded %s %s of its last reading, which are not paid.",
-				m.ID, phrase.Decimal(lost, m.Decimals), row.Unit)}, true
+			return exclusionFinding(m, row.Unit, lost), true
 		}
 		next := "The next accepted one covers their units."
 		if !m.HasBase {
@@ -112,6 +111,20 @@ func (s *Sight) metersNotCounting() []Finding {
 		}
 	}
 	return found
+}
+
+// exclusionFinding describes a meter whose last reading has lost units. That reading was accepted, so the list of
+// rejected ones lacks it.
+func exclusionFinding(m oracle.Meter, unit string, lost uint64) Finding {
+	return Finding{
+		Since: m.BaseMeasuredAt,
+		Sentence: fmt.Sprintf("Meter %s sends more than the oracles believe: they excluded %s %s of its last reading, which are not paid.",
+			m.ID, phrase.Decimal(lost, m.Decimals), unit),
+		Advice: &Advice{
+			Actor: waiting.Provider, Command: "tallyvault explain " + phrase.Quote("meter/"+m.ID),
+			Runbook: "energy-stalled.md#a-meter-sends-and-nothing-counts",
+		},
+	}
 }
 
 // addFall says that the counter of a meter fell, if that is why its last reading did not count. The provider
