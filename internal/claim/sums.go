@@ -50,7 +50,7 @@ type Sums struct {
 	DecidedAt            int64  // last verdict or end of a dispute, unix ms
 	Release              int64  // height at which the last dispute window ends
 	Withdrawn            int64  // of a single meter: its readings that were superseded or rejected, or have expired
-	Why                  string // of a single meter: why its newest reading was rejected
+	Why                  string // why a meter's newest reading was rejected; of a market, the last such reason
 }
 
 // Part returns a part, which is zero at first.
@@ -171,6 +171,9 @@ func (s both) count(unreleased, disputes int64) {
 func (s both) decide(reading uint64, at int64, why string) {
 	change := min(int64(len(why)), 1) - s[0].Returned
 	s[0].Why = why
+	if why != "" {
+		s[1].Why = why
+	}
 	for _, one := range s {
 		one.Returned += change
 		one.DecidedAt = at

@@ -363,7 +363,6 @@ func TestEachSignerSeesTheWaitingUnitsThatARowCredits(t *testing.T) {
 	w.agree(nil)
 
 	const credits = `also credits 2 connections \(10,000 BLOCK\) that waited on 2 meters, as far as the ceiling has room`
-	january := nameOf("2028-01")
 	w.passUntil(january)
 	submission := w.submit(january, "Meter,kWh", "e-1,10")
 	wantMatch(t, submission.Notes, credits)
@@ -379,4 +378,28 @@ func TestEachSignerSeesTheWaitingUnitsThatARowCredits(t *testing.T) {
 	wantMatch(t, approval.Notes, credits)
 	carryOut(w, "officer", approval)
 	wantMatch(t, w.claim(january).Amounts.Accepted, "^10100$")
+}
+
+func TestAnExpiredMonthSaysSo(t *testing.T) {
+	w := newWorld(t, "vera")
+	energy := w.genesis.Markets[1]
+	energy.ExpiryBlocks = 100
+	w.asAdmin(&fsm.SetMarket{Market: energy})
+	w.passUntil(january)
+	carryOut(w, "sola", w.submit(december, "Meter,kWh", "e-1,100"))
+	w.release()
+	carryOut(w, "sola", w.submit(january, "Meter,kWh", "e-1,30"))
+	w.pass(time.Minute)
+	w.pass(time.Minute)
+	expired := w.claim(december)
+	wantMatch(t, expired.Sentence, "^sola must send 1 row again. Readings have expired")
+	wantMatch(t, expired.Days(), "^$")
+	wantMatch(t, w.claim(january).Sentence, "If 2027-12 has expired or was returned, sola must send that month again first")
+}
+
+func TestAClaimWithNothingAcceptedHoldsNoMoney(t *testing.T) {
+	w := newWorld(t, "vera")
+	w.sendMonth(december, "e-1,100,")
+	carryOut(w, "vera", w.sign(december, "e-1 Eligible=0 Reason=not_found"))
+	wantMatch(t, w.claim(december).Sentence, "^No money is held. Until .*, sola can contest struck rows.$")
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
@@ -41,6 +42,7 @@ func ClaimStage(v *fsm.View, c *api.Claim, markets map[string]*claim.Sums, open 
 	if !s.beforeRelease(markets, open) {
 		s.afterRelease()
 	}
+	s.addExpiry(markets)
 	s.addReturnCause(open)
 	s.addMoneyNotes()
 }
@@ -74,6 +76,9 @@ func (s claimStage) beforeRelease(markets map[string]*claim.Sums, open []ClaimRe
 		s.set(api.ClaimReturned, Provider, submit, "%s must send %s again.", provider, phrase.Count(uint64(c.Returned), "row"))
 	case all.Unreleased > 0 && c.Rehearsal && c.Amounts.Held == "0":
 		s.set(api.ClaimHeld, "", "", "It is a rehearsal, so no money moves. %s can still contest struck rows.", provider)
+	case all.Unreleased > 0 && c.Amounts.Held == "0":
+		until := Date(TimeOf(v, uint64(all.Release)))
+		s.set(api.ClaimHeld, "", "", "No money is held. Until %s, %s can contest struck rows.", until, provider)
 	case all.Unreleased > 0:
 		until := Date(TimeOf(v, uint64(all.Release)))
 		s.set(api.ClaimHeld, "", "", "The money is held until %s. Until then %s can contest struck rows.", until, provider)
@@ -98,6 +103,30 @@ func (s claimStage) addUp(markets map[string]*claim.Sums) (all claim.Sums, resen
 	return all, resendable
 }
 
+// addExpiry says that returned rows have expired. An expiry is no decision.
+func (s claimStage) addExpiry(markets map[string]*claim.Sums) {
+	expired, decided := false, false
+	for _, sums := range markets {
+		expired = expired || sums.Returned > 0 && sums.Why == string(oracle.QuorumFailed)
+		decided = decided || sums.Returned < sums.Rows
+	}
+	if !expired {
+		return
+	}
+	s.add("Readings have expired, since the verdict did not come in time.")
+	if !decided {
+		s.c.DecidedAt = 0
+	}
+}
+
+// addEarlierMonth names the month on which a misfit may have built, if the meter has no settled reading of it.
+func (s claimStage) addEarlierMonth(r ClaimReading) {
+	m, _ := s.v.Oracle().Meter(r.Meter)
+	if month := claim.MonthOf(m.BaseMeasuredAt) + 1; r.Returned == api.ClaimMisfit && month < s.name.Month {
+		s.add("If %s has expired or was returned, %s must send that month again first.", month, s.v.Called(s.c.Provider))
+	}
+}
+
 // addReturnCause says why the first row is returned whose readings are still open.
 func (s claimStage) addReturnCause(open []ClaimReading) {
 	var row []ClaimReading
@@ -110,6 +139,7 @@ func (s claimStage) addReturnCause(open []ClaimReading) {
 		if len(row) > 0 && results.Market == row[0].Market {
 			quantity := func(n uint64) string { return unit.ForPeople(unit.Plain(n, row[0].Terms.Decimals), results.Unit) }
 			s.add("Meter %s is returned: %s.", row[0].Meter, ReturnCause(row, quantity))
+			s.addEarlierMonth(row[0])
 		}
 	}
 }

@@ -37,7 +37,7 @@ func (r *run) describe(c api.Claim) string {
 	}
 	fmt.Fprintf(&b, "\n%s", words.ClaimTable(r.money, c))
 	if c.Returned > 0 {
-		fmt.Fprintf(&b, "Rejected, and in no figure: %s. The sheet names them.\n", count(int(c.Returned), "row"))
+		fmt.Fprintf(&b, "Rejected or expired, and in no figure: %s. The sheet names them.\n", count(int(c.Returned), "row"))
 	}
 	if c.Days() != "" {
 		fmt.Fprintf(&b, "Submitted on %s, and decided %s days later.\n", words.Time(c.SubmittedAt-c.SubmittedAt%1000), c.Days())
