@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/claimcheck"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intake"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
@@ -19,34 +20,64 @@ import (
 // guardVotes finds votes that would count other units than a claim states, or than the oracle accepts.
 func (r *reviewer) guardVotes(ctx context.Context) error {
 	agreements, err := r.readAgreements(ctx)
-	if err != nil || len(agreements) == 0 {
+	if err != nil {
 		return err
 	}
 	all := bodies[fsm.Attest](r)
 	for _, votes := range words.GroupBy(all, func(b *fsm.Attest) string { return b.Market }) {
-		state, err := r.readVoted(ctx, votes, agreements)
-		if client.IsCode(err, string(fsm.NotFound)) { // the cluster refuses an unknown market
+		state, ended, err := r.readVotedWithDisputes(ctx, votes)
+		switch {
+		case client.IsCode(err, string(fsm.NotFound)): // the cluster refuses an unknown market
 			continue
-		}
-		if err != nil {
+		case err != nil && len(agreements) == 0:
+			r.add(Note, "NOT COMPARED with the open claims: %s. That matters only for meters with an agreement.", words.Reason(err))
+			continue
+		case err != nil:
 			return err
 		}
-		var ended []api.Dispute
-		if len(state.Meters) > 0 && slices.ContainsFunc(votes, func(b *fsm.Attest) bool { return len(b.Exclusions) > 0 }) {
-			ended, err = client.ReadAll(ctx, r.Node, api.GetDisputes, url.Values{"market": {votes[0].Market}, "ended": {"true"}})
-		}
-		if err != nil {
-			return err
-		}
+		agreed, others := splitByAgreement(state, agreements)
 		for _, b := range votes {
-			r.object(ctx, slices.Index(all, b), slices.Concat(claimcheck.Misfits(state, b), claimcheck.StaleTotals(state, b, ended)))
+			r.object(ctx, slices.Index(all, b), voteObjections(agreed, b, ended))
+			for _, o := range voteObjections(others, b, ended) {
+				r.add(Caution, "%s. This holds if the meter has an agreement: it has none that your key may read.", o.Text)
+			}
 		}
 	}
 	return nil
 }
 
+func voteObjections(s claimcheck.State, b *fsm.Attest, ended []api.Dispute) []claimcheck.Objection {
+	return slices.Concat(claimcheck.Misfits(s, b), claimcheck.StaleTotals(s, b, ended))
+}
+
+// splitByAgreement divides the meters of a state. The others may have an agreement too: an oracle reads only those
+// in all of whose markets it votes. Without one, the words of a reading state nothing.
+func splitByAgreement(s claimcheck.State, agreements map[string]api.Agreement) (agreed, others claimcheck.State) {
+	agreed = claimcheck.State{Meters: map[string]api.Meter{}, Open: s.Open}
+	others = claimcheck.State{Meters: map[string]api.Meter{}, Open: s.Open}
+	for id, m := range s.Meters {
+		if _, known := agreements[m.Payer+"/"+m.Provider]; known {
+			agreed.Meters[id] = m
+		} else {
+			others.Meters[id] = m
+		}
+	}
+	return agreed, others
+}
+
+// readVotedWithDisputes is readVoted, with the ended disputes of the market if a vote excludes units.
+func (r *reviewer) readVotedWithDisputes(ctx context.Context, votes []*fsm.Attest) (s claimcheck.State, ended []api.Dispute, err error) {
+	if s, err = r.readVoted(ctx, votes); err != nil || len(s.Meters) == 0 {
+		return s, nil, err
+	}
+	if slices.ContainsFunc(votes, func(b *fsm.Attest) bool { return len(b.Exclusions) > 0 }) {
+		ended, err = client.ReadAll(ctx, r.Node, api.GetDisputes, url.Values{"market": {votes[0].Market}, "ended": {"true"}})
+	}
+	return s, ended, err
+}
+
 // readVoted reads the meters for which the votes of one market cover a reading with stated units.
-func (r *reviewer) readVoted(ctx context.Context, votes []*fsm.Attest, agreements map[string]api.Agreement) (s claimcheck.State, err error) {
+func (r *reviewer) readVoted(ctx context.Context, votes []*fsm.Attest) (s claimcheck.State, err error) {
 	voted := span{first: math.MaxUint64}
 	for _, b := range votes {
 		for _, one := range b.Ranges {
@@ -66,7 +97,7 @@ func (r *reviewer) readVoted(ctx context.Context, votes []*fsm.Attest, agreement
 			ids = append(ids, one.Meter)
 		}
 	}
-	if s.Meters, err = r.readClaimedMeters(ctx, ids, agreements); err != nil || len(s.Meters) == 0 {
+	if s.Meters, err = intake.Meters(ctx, r.Node, slices.Compact(slices.Sorted(slices.Values(ids)))); err != nil || len(s.Meters) == 0 {
 		return s, err
 	}
 	for _, others := range []span{voted.before(), voted.behind()} { // a month that was sent again has higher numbers
