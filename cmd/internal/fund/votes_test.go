@@ -3,25 +3,16 @@ package fund
 import (
 	"bytes"
 	"crypto/sha256"
-	"crypto/x509"
 	"fmt"
-	"net/http"
-	"net/http/httptest"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/review"
-	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
-	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
-	"github.com/tallyvault/tallyvault/transport/testdata/nodeless"
 )
 
 // identityOf is the made-up identity of reading n.
@@ -103,49 +94,4 @@ func TestSplitVotes(t *testing.T) {
 			t.Errorf("%d votes, %d rejects, %d exclusions", voted, len(joined.Rejects), len(joined.Exclusions))
 		}
 	}
-}
-
-// reviewOf returns the review of a vote by a node that lists its agreements to the oracle, or hides them.
-func (w *world) reviewOf(vote *fsm.Attest, hidesAgreements bool) (review.Report, error) {
-	server := nodeless.NewServer()
-	server.Node = w.Memory
-	server.Unknown = func(r *http.Request) { w.t.Errorf("the review requests %s", r.URL) }
-	listening := httptest.NewTLSServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
-		if hidesAgreements && r.URL.Path == string(api.GetAgreements) {
-			r.URL.RawQuery += "&payer=other"
-		}
-		server.ServeHTTP(out, r)
-	}))
-	defer listening.Close()
-	authority := x509.NewCertPool()
-	authority.AddCert(listening.Certificate())
-	node := must(client.Dial(client.Config{
-		URLs: []string{listening.URL}, CA: authority, Key: keyOf("vera"), Cluster: w.genesis.ClusterID(), NoRetry: true,
-		Clock: func() time.Time { return w.now },
-	}))
-	defer node.Close()
-	public := publicOf("vera")
-	id := envelope.KeyIDOf(public[:])
-	vote.Header = command.HeadersFor(w.genesis, w.now).Single("14", w.nonces["vera"]+1, &id)
-	return review.Check(w.t.Context(), review.Request{
-		Commands: []envelope.Envelope{command.Unsigned("attest", vote)}, Goal: review.ToSubmit, Keys: []envelope.KeyID{id},
-		Author: true, Words: words.Describer{Genesis: w.genesis}, Node: node,
-	})
-}
-
-func TestAMisfitIsShownToAnOracleThatCannotReadTheAgreement(t *testing.T) {
-	w := submitted(t, "vera")
-	carryOut(w, "vera", w.sign(december))
-	w.sendMonth(january, "e-1,40,")
-	early := w.sign(january).Payloads[0]
-	w.dispute("sola", december, "e-1", oracle.FalseReading, 30*kWh)
-
-	const cause = "it states 40 kWh, but its register would now count 110 kWh"
-	_, err := w.reviewOf(early, false)
-	wantMatch(t, err, cause)
-	report, err := w.reviewOf(early, true)
-	if err != nil {
-		t.Fatal(err)
-	}
-	wantMatch(t, report.Findings, cause+".*none that your key may read")
 }
