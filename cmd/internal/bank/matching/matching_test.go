@@ -298,6 +298,8 @@ func TestPayouts(t *testing.T) {
 		"paid long before":             {in("paid"), moves{on(28, -40, "order="+one)}, wants{"open: paid twice"}},
 		"back after it was paid":       {in("paid"), moves{out, returned}, wants{"before:", "open: --account provider/sun --amount 40.00 --reference 'return of " + one + "'"}},
 		"and deposited":                {append(in("paid"), deposit("return of "+one, "provider/sun", 40)), moves{out, returned}, wants{"before:", "before:"}},
+		"back less a charge":           {in("paid"), moves{out, on(25, 37, "RETURN "+one)}, wants{"before:", "open: 3.00 EUR less than was paid -> tallyvault deposit --account provider/sun --amount 37.00 --reference 'return of " + one + "'"}},
+		"and that deposited":           {append(in("paid"), deposit("return of "+one, "provider/sun", 37)), moves{out, on(25, 37, "RETURN "+one)}, wants{"before:", "before:"}},
 		"recorded as failed":           {in("failed"), moves{out}, wants{"open: it must come back"}},
 		"paid again":                   {records{with(payout(one, "failed", 40), func(r *Record) { r.Repeated = "wire 9" })}, moves{out}, wants{"before: paid again with the reference wire 9"}},
 		"owed":                         {in("owed"), moves{out}, wants{"before: provider/sun owes it"}},

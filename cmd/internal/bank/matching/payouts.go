@@ -176,6 +176,7 @@ func (m *matcher) otherAmount(r *Result, list []*Record) []*Record {
 	switch fee := len(list) == 1 && rest.Sign() < 0; {
 	case fee && p.is(result):
 		r.rest, r.withRest = rest, p
+	case fee && p.Booked() && r.Amount.Sign() == credit: // a return less a charge, which gets a deposit like any other
 	case fee && p.underWay():
 		r.settle(Open, fmt.Sprintf("the books have another amount for %q, %s", name, m.amount(p.Amount)), "if the bank took the difference as a fee: "+resultCommand(p, result))
 	default:
@@ -284,7 +285,7 @@ func (m *matcher) concludeReturned(r *Result, p *Record) {
 			r.Income = false
 			return
 		}
-		if r.Amount.CmpAbs(p.Amount) != 0 {
+		if r.Amount.CmpAbs(p.Amount) > 0 {
 			r.note(Open, "a file of payouts came back after they were recorded as paid", "record a deposit for each of them")
 			return
 		}
@@ -311,7 +312,11 @@ func (m *matcher) cameBackLate(r *Result, p *Record) {
 			return
 		}
 	}
-	r.note(Open, "the payout came back"+r.because()+" after it was recorded as paid, so the money belongs to "+p.Party+" again", command)
+	reason := "the payout came back" + r.because() + " after it was recorded as paid, so the money belongs to " + p.Party + " again"
+	if charge := new(big.Int).Sub(new(big.Int).Abs(p.Amount), r.Amount); charge.Sign() > 0 {
+		reason += "; it is " + m.amount(charge) + " less than was paid"
+	}
+	r.note(Open, reason, command)
 }
 
 func (m *matcher) concludeRejected(r *Result, p *Record) {
