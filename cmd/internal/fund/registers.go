@@ -24,6 +24,9 @@ func (s *submission) fromRegisters(e *entry, stops []stop, list []delivery) []de
 	if e.isDecided(stops) {
 		return s.fromDecidedRegisters(e, list)
 	}
+	if !s.hasClearRanges(e, list) {
+		return nil
+	}
 	settled, rest := s.splitAtBase(e, list)
 	if len(rest) == 0 {
 		return settled
@@ -108,6 +111,9 @@ func (s *submission) counterBefore(e *entry, rows []delivery) (counter uint64, k
 	if previous := rows[0].previous; previous != nil {
 		if *previous != e.start.register && !s.beginsWithExchange(e) {
 			s.count(otherCounter, e)
+			if *previous < e.start.register && !e.hasSettled() {
+				s.count(countedBefore, e)
+			}
 		}
 		return *previous, true
 	}

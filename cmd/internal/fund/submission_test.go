@@ -270,6 +270,32 @@ func TestRegistersAfterAFalseReading(t *testing.T) {
 	w.wantUsed("1800")
 }
 
+func TestRangesCountNoUnitsTwice(t *testing.T) {
+	const dated = "Meter,Date,Previous register (kWh),Register (kWh)"
+	w := newWorld(t, "vera")
+	w.passUntil(december)
+	for _, lines := range [][]string{
+		{dated, "e-1,2027-12-10,0,100", "e-1,2027-12-20,0,200", "e-1,2027-12-28,0,300"},
+		{dated, "e-1,2027-12-10,,100", "e-1,2027-12-20,0,200"},
+		{ranges, "e-1,0,150", "e-1,0,160"},
+		{ranges, "e-1,0,150", "e-1,20,60"},
+		{ranges, "e-1,20,60", "e-1,0,150"},
+		{ranges, "e-1,0,150", "e-1,100,200"},
+	} {
+		wantProblem(t, w.submit(december, lines...).Findings, "overlaps that of line 2")
+	}
+	wantProblem(t, w.submit(december, ranges, "e-1,0,10", "e-1,20,30", "e-1,40,50").Findings, "continues no other row")
+	w.settleMonth(december, ranges, "e-1,60,100", "e-1,0,20", "e-1,20,60")
+	w.wantUsed("1000")
+
+	w.passUntil(january)
+	wantProblem(t, w.submit(january, ranges, "e-1,0,100").Findings, "has counted up to 100 kWh already")
+	wantProblem(t, w.submit(january, ranges, "e-1,0,100", "e-1,100,130").Findings, "has counted up to 100 kWh already")
+	wantNote(t, w.submit(january, ranges, "e-1,0,130").Findings, "claimed TWICE")
+	w.settleMonth(january, ranges, "e-1,100,120", "e-1,0,110")
+	w.wantUsed("2300")
+}
+
 func TestRegistersDoNotClaimStruckUnitsAgain(t *testing.T) {
 	w := newWorld(t, "vera")
 	w.sendSheet(december, registers, "e-1,300")
