@@ -166,12 +166,20 @@ func appendPayment(to []byte, p claim.Payment) []byte {
 	to = append(binary.AppendUvarint(to, uint64(p.Part)), p.Withdrawal[:]...)
 	to = appendText(appendText(appendAmount(to, p.Amount), p.Reference), p.State)
 	to = appendList(to, p.Failed, appendText)
-	return binary.AppendUvarint(appendAmount(to, p.Returned), p.ReturnLeaf)
+	return appendList(to, p.Deposits, appendReturn)
 }
 
 func (d *decoder) payment() claim.Payment {
 	return claim.Payment{
 		Part: int(d.uint()), Withdrawal: d.identity(), Amount: d.amount(), Reference: d.text(), State: d.text(),
-		Failed: decodeList(d, d.text), Returned: d.amount(), ReturnLeaf: d.uint(),
+		Failed: decodeList(d, d.text), Deposits: decodeList(d, d.returnDeposit),
 	}
+}
+
+func appendReturn(to []byte, r claim.ReturnDeposit) []byte {
+	return appendAmount(appendText(binary.AppendUvarint(to, r.Leaf), r.Reference), r.Amount)
+}
+
+func (d *decoder) returnDeposit() claim.ReturnDeposit {
+	return claim.ReturnDeposit{Leaf: d.uint(), Reference: d.text(), Amount: d.amount()}
 }

@@ -22,7 +22,7 @@ import (
 const (
 	formatPrefix  = "tallyvault statements "
 	formatVersion = 10
-	formatLayout  = 4
+	formatLayout  = 5
 )
 
 // lockTimeout is how long Open waits for another process that has the file open.

@@ -31,6 +31,7 @@
 //
 //	release, payment, retry, recall   that claim's; a payment above its payable money is overpaid
 //	deposit "return of REFERENCE"     payable again, if that transfer was paid; a shortfall is set off
+//	its reversal                      as before that deposit; "correction of return of REFERENCE" is the right one
 //	correction                        overpaid from its opening; collecting takes the claim's payable money first
 //	other income                      other money
 //	other outflow                     other money first, and then the oldest claims, as set off with the cause

@@ -5,26 +5,8 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
-	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/treasury"
 )
-
-// ReturnOf begins the reference of a record that takes another one back.
-const ReturnOf = "return of "
-
-// A ReturnDeposit is a deposit whose reference says that a transfer came back.
-type ReturnDeposit struct {
-	Account   string
-	Reference string // of the transfer, as the rules compare it
-	Amount    fsm.Amount
-}
-
-// ReturnIn returns the deposit in a receipt, if it names a transfer that came back.
-func ReturnIn(r *fsm.ThresholdReceipt) (ReturnDeposit, bool) {
-	reference, names := strings.CutPrefix(normal(r.Fact("reference")), ReturnOf)
-	amount, err := decimal.Amount(r.Fact("amount"))
-	return ReturnDeposit{r.Fact("account"), reference, amount}, r.Command == fsm.TypeDeposit.String() && names && err == nil
-}
 
 // providerOf returns the owner of an account with available money.
 func providerOf(account string) (provider string, is bool) {
@@ -56,9 +38,9 @@ func Fold(b Books, a Accounts, leaf uint64, body any, legs []fsm.ReceiptLeg) err
 		if r.Command == fsm.TypeSetAgreement.String() {
 			open(r.Fact("provider")).addPayer(r.Fact("payer"))
 		}
-		d, returns := ReturnIn(r)
-		if provider, is := providerOf(d.Account); is && returns {
-			open(provider).returned(leaf, d)
+		d, account, returns := ReturnIn(leaf, r)
+		if provider, is := providerOf(account); is && returns {
+			open(provider).returned(d)
 			return nil
 		}
 	}
@@ -100,7 +82,11 @@ func (p purse) withdrawalStep(r *fsm.WithdrawalReceipt) error {
 	case treasury.Recalled.String():
 		p.credit(t.Pays, p.giveBack(&t.Shares, r.Amount))
 	case treasury.Paid.String():
-		if t.concernsClaims() {
+		reverses, err := p.reverseReturn(t, r)
+		if err != nil {
+			return err
+		}
+		if !reverses && t.concernsClaims() {
 			*p.books.Transfer(p.provider, paidKey(r.Reference)) = *t
 		}
 	default:
@@ -121,13 +107,8 @@ func (p purse) identify(t *Transfer, r *fsm.WithdrawalReceipt) (err error) {
 			return p.charge(n, r.Amount, ByOverpayment)
 		}
 	}
-	var cause Cause
-	switch r.Withdrawal {
-	case fsm.DebitID(r.Reference):
-		cause.Kind = ByDebit
-	case fsm.PayoutID(r.Reference):
-		cause.Kind = ByPayout
-	default:
+	cause := causeOf(r.Withdrawal, r.Reference)
+	if cause.Kind == ByWithdrawal {
 		return nil
 	}
 	p.giveBack(&t.Shares, r.Amount)
@@ -135,22 +116,15 @@ func (p purse) identify(t *Transfer, r *fsm.WithdrawalReceipt) (err error) {
 	return err
 }
 
-func paidKey(reference string) string { return "paid " + normal(reference) }
-
-// returned assigns a deposit that names a transfer. Without a paid transfer of that name it is other money.
-func (p purse) returned(leaf uint64, d ReturnDeposit) {
-	t := p.books.Transfer(p.provider, paidKey(d.Reference))
-	excess := p.giveBack(&t.Shares, d.Amount)
-	if t.Part > 0 {
-		m := p.books.Money(t.Pays)
-		if payment := m.Payments.Return(leaf, d); payment != nil {
-			back := least(payment.Amount, d.Amount)
-			m.addSetOff(Cause{Kind: ByShortfall}, payment.Amount.Sub(back))
-			p.credit(t.Pays, back)
-			excess = d.Amount.Sub(back)
-		}
+// causeOf returns the cause of a withdrawal that pays no claim.
+func causeOf(withdrawal fsm.Identity, reference string) Cause {
+	switch withdrawal {
+	case fsm.DebitID(reference):
+		return Cause{Kind: ByDebit}
+	case fsm.PayoutID(reference):
+		return Cause{Kind: ByPayout}
 	}
-	p.credit(Name{}, excess)
+	return Cause{Kind: ByWithdrawal}
 }
 
 // disputeStep assigns bonds, the money that a dispute releases, and corrections.

@@ -141,6 +141,10 @@ func (r *foldRig) deposit(reference string, amount int64) {
 	r.add(&fsm.ThresholdReceipt{Command: "deposit", Facts: facts}, leg("external/X", sola, amount))
 }
 
+func (r *foldRig) reverse(deposit string, amount int64) {
+	r.paid(r.send(fsm.DebitID(ReturnOf+deposit), ReturnOf+deposit, amount))
+}
+
 func (r *foldRig) fine(amount int64) {
 	r.add(&fsm.FineReceipt{Provider: "sola", Paid: minorUnits(amount)}, leg(sola, "treasury", amount))
 }
@@ -222,6 +226,39 @@ func TestFold(t *testing.T) {
 			r.deposit("return of "+october.Reference(1), 93)
 			r.deposit("return of "+november.Reference(1), 304)
 			r.want("payable 93, shortfall 7 | payable 200 | payable 300 | 14")
+		},
+		"the return of another account is corrected": func(r *foldRig) {
+			r.paid(r.pay(october, 1, 100))
+			r.deposit("correction of return of "+october.Reference(1), 100)
+			r.want("payable 100 | payable 200 | payable 300 | 10")
+		},
+		"a return with a wrong amount is reversed and corrected": func(r *foldRig) {
+			r.paid(r.pay(november, 1, 300))
+			reference := "return of " + november.Reference(1)
+			for _, wrong := range []int64{30, 3000} {
+				r.deposit(reference, wrong)
+				r.reverse(reference, wrong)
+				r.want("payable 100 | payable 200 | paid 300 | 10")
+				reference = "correction of " + reference
+			}
+			r.deposit(reference, 300)
+			r.want("payable 100 | payable 200 | payable 300 | 10")
+		},
+		"the right return comes before the reversal": func(r *foldRig) {
+			r.paid(r.pay(november, 1, 300))
+			reference := "return of " + november.Reference(1)
+			r.deposit(reference, 30)
+			r.paid(r.pay(november, 2, 30))
+			r.deposit("correction of "+reference, 290)
+			r.reverse(reference, 30)
+			r.want("payable 100 | payable 200 | payable 260, paid 30, shortfall 10 | 10")
+		},
+		"the return of a withdrawal is corrected": func(r *foldRig) {
+			r.paid(r.send(fsm.Identity{2}, "TV2", 150))
+			r.deposit("return of TV2", 15)
+			r.reverse("return of TV2", 15)
+			r.deposit("correction of return of TV2", 150)
+			r.want("payable 100 | payable 200 | payable 300 | 10")
 		},
 		"a transfer without a result cannot come back by a deposit": func(r *foldRig) {
 			r.pay(october, 1, 100)

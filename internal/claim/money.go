@@ -95,15 +95,11 @@ type Payment struct {
 	Part       int
 	Withdrawal fsm.Identity
 	Amount     fsm.Amount
-	Reference  string   // the newest one
-	State      string   // of the withdrawal
-	Failed     []string // references
-	Returned   fsm.Amount
-	ReturnLeaf uint64 // of the deposit that has brought it back, or 0
+	Reference  string          // the newest one
+	State      string          // of the withdrawal
+	Failed     []string        // references
+	Deposits   []ReturnDeposit // that have brought it back, without the reversed ones
 }
-
-// IsReturned reports whether the payment came back after it was recorded as paid.
-func (p Payment) IsReturned() bool { return p.ReturnLeaf != 0 }
 
 // Payments are those of one claim, ascending by part.
 type Payments []Payment
@@ -119,18 +115,6 @@ func (list *Payments) Record(part int, r *fsm.WithdrawalReceipt) {
 	if r.State == treasury.Failed.String() && !slices.Contains(p.Failed, r.Reference) {
 		p.Failed = append(p.Failed, r.Reference)
 	}
-}
-
-// Return marks the paid transfer that a deposit names. It returns nil if there is none.
-func (list Payments) Return(leaf uint64, d ReturnDeposit) *Payment {
-	for i := range list {
-		p := &list[i]
-		if p.State == treasury.Paid.String() && !p.IsReturned() && normal(p.Reference) == d.Reference {
-			p.Returned, p.ReturnLeaf = d.Amount, leaf
-			return p
-		}
-	}
-	return nil
 }
 
 // Sums returns the money that is on its way to the provider, and the money that has arrived. A failed transfer is on its

@@ -111,7 +111,7 @@ func addPayments(c *api.Claim, n claim.Name, payments claim.Payments) {
 			c.Failures = append(c.Failures, api.ClaimFailure{Part: p.Part, Reference: reference})
 		}
 		if p.IsReturned() {
-			one.Returned = p.Returned.String()
+			one.Returned = p.Returned().String()
 			c.Returns = append(c.Returns, one)
 		} else {
 			c.Payments = append(c.Payments, one)

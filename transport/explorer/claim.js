@@ -75,7 +75,8 @@ const claimProof = (verifyReceipt) => {
         payments.set(b.withdrawal, { ...b, failed });
       } else if (b.command === 'deposit') {
         const fact = factsOf(b);
-        const isNamed = (/** @type {Body} */ p) => p.state === 'paid' && normal(fact.reference) === `return of ${normal(p.reference)}`;
+        const movement = normal(fact.reference).replace(/^(correction of )+/, '');
+        const isNamed = (/** @type {Body} */ p) => ['paid', 'returned'].includes(p.state) && movement === `return of ${normal(p.reference)}`;
         const returned = [...payments.values()].find(isNamed);
         check(returned && fact.account === account, 'claim', 'a returned transfer belongs to another one');
         if (returned) returned.state = 'returned';

@@ -169,8 +169,8 @@ func (c *checker) addMore(p receipt.Proven) bool {
 	case *fsm.WithdrawalReceipt:
 		return c.addPayment(b)
 	case *fsm.ThresholdReceipt:
-		if d, returns := claim.ReturnIn(b); returns {
-			return d.Account == c.account() && c.payments.Return(p.Leaf, d) != nil
+		if d, account, returns := claim.ReturnIn(p.Leaf, b); returns {
+			return account == c.account() && c.payments.Return(d)
 		}
 	case *fsm.SettlementReceipt:
 		if b.Payer != c.name.Payer || b.Provider != c.name.Provider || claim.MonthOf(b.ToMeasuredAt) == c.name.Month {

@@ -90,7 +90,10 @@ func (e *evidence) addPayments(s State, payments claim.Payments) error {
 			return err
 		}
 		if p.IsReturned() {
-			e.more = append(append(e.more, steps...), p.ReturnLeaf)
+			e.more = append(e.more, steps...)
+			for _, d := range p.Deposits {
+				e.more = append(e.more, d.Leaf)
+			}
 		} else {
 			e.leaves = append(e.leaves, steps...)
 		}

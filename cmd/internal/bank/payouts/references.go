@@ -20,7 +20,7 @@ const (
 	// of the withdrawal that corrects a deposit, for which no transfer is made.
 	ReturnOf = claim.ReturnOf
 	// CorrectionOf begins the reference of the record that replaces a wrong one.
-	CorrectionOf = "correction of "
+	CorrectionOf = claim.CorrectionOf
 )
 
 // IsCorrection reports whether an address is that of a withdrawal that corrects a deposit.
