@@ -121,7 +121,7 @@ var rows = map[fsm.Type]row{
 	// Money that enters or leaves.
 	fsm.TypeWithdraw: {}, fsm.TypeCancelWithdrawal: {},
 	fsm.TypeRecordPayout: {cautions: (*reviewer).droppedCorrections},
-	fsm.TypeDeposit:      {names: of(namesOfDeposit), record: (*reviewer).recordOfDeposit},
+	fsm.TypeDeposit:      {names: of(namesOfDeposit), cautions: (*reviewer).returnedTransfers, record: (*reviewer).recordOfDeposit},
 	fsm.TypePayout:       {guard: (*reviewer).guardPayouts, cautions: (*reviewer).payoutCautions, cause: (*reviewer).usedReference},
 	fsm.TypeRecall:       {cautions: (*reviewer).recalls, unread: unreadBooks, cause: (*reviewer).closedWithdrawal},
 	fsm.TypeDebit: {
