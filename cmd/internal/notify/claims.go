@@ -38,6 +38,8 @@ func (f *claimFinder) of(ctx context.Context, body any) (name string, err error)
 		name, err = f.ofDispute(ctx, r)
 	case *fsm.WithdrawalReceipt:
 		name, err = f.ofPayment(ctx, r)
+	case *fsm.ThresholdReceipt:
+		name, err = f.ofReturn(ctx, r)
 	}
 	if hidden(err) {
 		return "", nil
@@ -88,18 +90,51 @@ func (f *claimFinder) ofDispute(ctx context.Context, r *fsm.DisputeReceipt) (str
 
 // ofPayment finds the claim from whose name the id of a withdrawal follows.
 func (f *claimFinder) ofPayment(ctx context.Context, r *fsm.WithdrawalReceipt) (string, error) {
-	provider, is := strings.CutPrefix(r.Account, string(treasury.Provider("")))
-	if !is {
+	name, _, err := f.findTransfer(ctx, r.Account, func(n claim.Name, p api.ClaimPayment) bool {
+		return slices.Contains(n.PaymentIDs(p.Part), r.Withdrawal)
+	})
+	return name, err
+}
+
+// ofReturn finds the claim whose transfer a deposit brings back. That must have been paid by then.
+func (f *claimFinder) ofReturn(ctx context.Context, r *fsm.ThresholdReceipt) (string, error) {
+	d, account, returns := claim.ReturnIn(0, r)
+	if !returns {
 		return "", nil
+	}
+	name, payment, err := f.findTransfer(ctx, account, func(_ claim.Name, p api.ClaimPayment) bool {
+		return p.State == treasury.Paid.String() && d.Names(p.Reference)
+	})
+	if name == "" {
+		return "", err
+	}
+	query := url.Values{"reference": {strings.ToLower(payment.Reference)}, "limit": {"1"}, "consistency": {fresh}}
+	found, err := client.Read(ctx, f.client, api.GetPayouts, query)
+	if err != nil && !hidden(err) { // a key may read the claim, but not its withdrawal
+		return "", err
+	}
+	for _, p := range found.Payouts {
+		if p.Withdrawal.ID == payment.Withdrawal && p.Withdrawal.Changed.At > r.At {
+			return "", nil
+		}
+	}
+	return name, nil
+}
+
+// findTransfer returns the first matching transfer of an account's claims, also one that came back, and its claim.
+func (f *claimFinder) findTransfer(ctx context.Context, account string, matches func(claim.Name, api.ClaimPayment) bool) (string, api.ClaimPayment, error) {
+	provider, is := strings.CutPrefix(account, string(treasury.Provider("")))
+	if !is {
+		return "", api.ClaimPayment{}, nil
 	}
 	claims, err := client.ReadAll(ctx, f.client, api.GetClaims, url.Values{"provider": {provider}, "consistency": {fresh}})
 	for _, c := range claims {
 		n, _ := claim.ParseName(c.Name()) // a wrong one has other references
-		for _, p := range c.Payments {
-			if slices.Contains(n.PaymentIDs(p.Part), r.Withdrawal) {
-				return n.String(), nil
+		for _, p := range c.Transfers() {
+			if matches(n, p) {
+				return n.String(), p, nil
 			}
 		}
 	}
-	return "", err
+	return "", api.ClaimPayment{}, err
 }

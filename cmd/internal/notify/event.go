@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -41,7 +42,7 @@ var Types = strings.Fields(`settlement.held settlement.receivable settlement.reh
 	payment.rolled_back payment.rejected payment.cancelled payment.expired
 	withdrawal.requested withdrawal.sent withdrawal.unknown withdrawal.failed withdrawal.paid withdrawal.recalled
 	dispute.open dispute.agreed dispute.upheld dispute.dismissed
-	claim.settled claim.contested claim.decided claim.sent claim.paid claim.failed
+	claim.settled claim.contested claim.decided claim.sent claim.paid claim.failed claim.returned
 	claim.corrected claim.repaid claim.correction_dropped`)
 
 // streamKinds are the events of a node that a feed reads.
@@ -85,6 +86,10 @@ func changeOf(body any) change {
 			claimType = correctionEvents[r.Status]
 		}
 		return change{"dispute/" + fsm.NumberKey(r.Market, r.Dispute), "dispute." + r.Status, claimType}
+	case *fsm.ThresholdReceipt:
+		if _, _, returns := claim.ReturnIn(0, r); returns {
+			return change{claimType: "claim.returned"}
+		}
 	}
 	return change{}
 }

@@ -111,12 +111,13 @@ func (r *feedRun) follow(ctx context.Context) error {
 		return err
 	}
 	for e, err := range r.Client.Follow(ctx, client.EventFilter{Kinds: streamKinds}, r.at.Next-1) {
+		if e.Kind == fsm.KindThreshold {
+			clear(r.claims.exists)
+		}
 		switch {
 		case err != nil:
 		case e.Checkpoint != nil:
 			err = r.pass(ctx, e.Checkpoint)
-		case e.Kind == fsm.KindThreshold:
-			clear(r.claims.exists)
 		case uint64(e.Leaf) >= r.at.Next:
 			err = r.deliverLeaf(ctx, e)
 		}

@@ -22,6 +22,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/proof"
 	"github.com/tallyvault/tallyvault/fsm/strict"
+	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client"
 )
@@ -106,6 +107,36 @@ func (n *node) run(t *testing.T, most int, only ...string) (events []string, err
 var all = []string{
 	"settlement.held settlement/mwh/1", "claim.settled grant/sola/2026-11", "settlement.held settlement/mwh/2",
 	"settlement.held settlement/mwh/3", "claim.settled grant/sola/2026-11",
+}
+
+func TestAReturnedTransferKeepsItsEvents(t *testing.T) {
+	name, err := claim.ParseName("grant/sola/2026-11")
+	must(t, err)
+	reference := name.Reference(1)
+	deposit := func(entry uint64, at int64, reference string) []byte {
+		facts := []fsm.Field{{Name: "account", Value: "provider/sola"}, {Name: "amount", Value: "255"}, {Name: "reference", Value: reference}}
+		return strict.Encode(fsm.ThresholdReceipt{ReceiptHead: fsm.ReceiptHead{Kind: fsm.KindThreshold, Entry: entry, At: at}, Command: "deposit", Facts: facts})
+	}
+	paid := strict.Encode(fsm.WithdrawalReceipt{
+		ReceiptHead: fsm.ReceiptHead{Kind: fsm.KindWithdrawal, Entry: 4, At: 20},
+		Withdrawal:  fsm.PayoutID(reference), Account: "provider/sola", State: "paid", Reference: reference,
+	})
+	n := newNode(t)
+	n.grow(t, deposit(3, 10, claim.ReturnOf+reference), paid, deposit(5, 30, "tranche 2"), deposit(6, 40, claim.CorrectionOf+claim.ReturnOf+reference))
+	n.lie = func(path string, answer []byte) []byte {
+		switch {
+		case path == string(api.GetClaims):
+			const list = `{"claims": [{"payer": "grant", "provider": "sola", "month": "2026-11", "returns": [{"part": 1, "withdrawal": "w", "state": "paid", "reference": %q}]}]}`
+			return fmt.Appendf(nil, list, reference)
+		case path == string(api.GetPayouts):
+			return []byte(`{"payouts": [{"withdrawal": {"id": "w", "changed": {"at": 20}}}]}`)
+		}
+		return answer
+	}
+	got, err := n.run(t, 2, "claim.paid", "claim.returned")
+	if want := []string{"claim.paid " + name.String(), "claim.returned " + name.String()}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q: %v", got, want, err)
+	}
 }
 
 // After a crash at any event, only that one comes again.
