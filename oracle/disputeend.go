@@ -150,6 +150,15 @@ func (k *closing) endDispute(d *Dispute, v Verdict, how string) {
 	}
 }
 
+// DecidedFine returns the fine for a refund that the admins decide, if the payer had funded the settlement.
+func DecidedFine(reason string, refund Amount, slashingBps uint32) Amount {
+	if reason == NotOwed || reason == WronglyExcluded {
+		return Amount{}
+	}
+	share, _ := fee(refund, slashingBps, 0)
+	return share
+}
+
 // fineFor returns the provider's fine. For a false reading it is a share of the refund, and half of it if
 // the parties agreed on a dispute that the provider did not open.
 //
@@ -157,8 +166,8 @@ func (k *closing) endDispute(d *Dispute, v Verdict, how string) {
 // without one. It also costs at least one minor unit, because the refund may be rounded down by less than
 // that, and the meter can count the units again.
 func fineFor(d *Dispute, ended DisputeEnded, unitPrice uint64) Amount {
-	share, _ := fee(ended.Refund.Gross, d.SlashingBps, 0)
-	if d.Reason == NotOwed || !ended.Funded {
+	share := DecidedFine(d.Reason, ended.Refund.Gross, d.SlashingBps)
+	if !ended.Funded {
 		share = Amount{}
 	}
 	switch {

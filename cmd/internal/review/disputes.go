@@ -13,7 +13,9 @@ import (
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/internal/decimal"
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -211,8 +213,13 @@ func (r *reviewer) signersRole(ctx context.Context) (string, error) {
 
 // decisions describes the disputes that the commands decide, since these have only their numbers.
 func (r *reviewer) decisions(ctx context.Context) error {
-	if _, err := r.readMarkets(ctx); err != nil {
+	markets, err := r.readMarkets(ctx)
+	if err != nil {
 		return err
+	}
+	rates := map[string]uint32{}
+	for _, m := range markets {
+		rates[m.Market] = m.SlashingRateBps
 	}
 	r.Words.Decimals = map[string]uint8{}
 	for _, b := range bodies[fsm.Resolve](r) {
@@ -222,7 +229,7 @@ func (r *reviewer) decisions(ctx context.Context) error {
 				return err
 			}
 			r.Words.Decimals[fsm.NumberKey(b.Market, decision.Dispute)] = d.Decimals
-			r.remark("%s", r.decisionText(d.Dispute, decision.Upheld))
+			r.remark("%s%s", r.decisionText(d.Dispute, decision.Upheld), fineText(d.Dispute, decision, rates[b.Market], r.money()))
 		}
 	}
 	return nil
@@ -241,4 +248,15 @@ func (r *reviewer) decisionText(d api.Dispute, upheld uint64) string {
 		text += fmt.Sprintf(" The opener says: %+q.", d.Note)
 	}
 	return text
+}
+
+// fineText returns a sentence about the fine that a decision imposes, or "". The fine for all disputed units is its bound.
+func fineText(d api.Dispute, decision fsm.Resolution, rateBps uint32, money phrase.Money) string {
+	gross, err := decimal.Amount(d.Gross)
+	fine := oracle.DecidedFine(cmp.Or(decision.Reason, d.Reason), gross, rateBps)
+	if err != nil || decision.Upheld == 0 || fine.IsZero() {
+		return ""
+	}
+	return fmt.Sprintf(" For a false reading, %s is also FINED %s of the refund: up to %s, at the market's present rate.",
+		d.Provider, phrase.Percent(uint64(rateBps)*100), money.Amount(fine.String()))
 }
