@@ -173,12 +173,12 @@ func (r *reviewer) correctionCautions(ctx context.Context) error {
 
 // describeCover compares a sum with the balance of an account. If that is too low, it names the withdrawals to recall.
 func (r *reviewer) describeCover(accounts []api.Account, open map[string]api.Withdrawal, account string, sum *big.Int) {
-	free := new(big.Int)
-	if at := slices.IndexFunc(accounts, func(a api.Account) bool { return a.Account == account }); at >= 0 {
-		if decimal.Check(accounts[at].Balance, accounts[at].OwedPayouts) == nil {
-			free.Sub(decimal.MustSum(accounts[at].Balance), decimal.MustSum(accounts[at].OwedPayouts))
-		}
+	at := slices.IndexFunc(accounts, func(a api.Account) bool { return a.Account == account })
+	if at < 0 || decimal.Check(accounts[at].Balance, accounts[at].OwedPayouts) != nil {
+		r.add(Note, "Your key cannot read the balance of %s. An admin's key shows whether it covers the %s.", account, r.money().Amount(sum.String()))
+		return
 	}
+	free := new(big.Int).Sub(decimal.MustSum(accounts[at].Balance), decimal.MustSum(accounts[at].OwedPayouts))
 	if free.Cmp(sum) >= 0 {
 		r.add(Note, "%s has %s, which covers the %s.", account, r.money().Amount(free.String()), r.money().Amount(sum.String()))
 		return

@@ -1,6 +1,7 @@
 package review
 
 import (
+	"math/big"
 	"strings"
 	"testing"
 
@@ -37,5 +38,13 @@ func TestRowsAreComparedWithTheirSettlement(t *testing.T) {
 	}
 	if rowObjection(b, fsm.CorrectionRow{}, api.Meter{}, nil, money) == "" {
 		t.Error("a row passes without a receipt of its settlement")
+	}
+}
+
+func TestAnUnreadBalanceIsNotZero(t *testing.T) {
+	r := new(reviewer)
+	r.describeCover([]api.Account{{Account: "payer/grant", Balance: "5"}}, nil, "provider/sola", big.NewInt(1_000))
+	if len(r.findings) != 1 || !strings.Contains(r.findings[0].Text, "cannot read the balance") {
+		t.Errorf("got %+v", r.findings)
 	}
 }
