@@ -101,6 +101,8 @@ func list(r *run) error {
 	switch {
 	case r.c.IsSet("out"):
 		return r.write(r.results(l))
+	case len(l.Claims) == 0 && l.period != (period{}):
+		return shell.Print(r.c, output, "This period has no claim, as far as your key may read. Without --from and --until, you see the other months.\n")
 	case len(l.Claims) == 0:
 		return shell.Print(r.c, output, "There is no claim that your key may read.\n")
 	}
