@@ -29,7 +29,7 @@ func Complete(c api.Claim) (api.Claim, error) {
 	}
 	c.Results = slices.Clone(c.Results)
 	for i := range c.Results {
-		if err := completeResults(&c.Results[i]); err != nil {
+		if err := CompleteResults(&c.Results[i]); err != nil {
 			return c, fmt.Errorf("reading the results of claim %s: %w", c.Name(), err)
 		}
 	}
@@ -57,8 +57,8 @@ func completeAmounts(a *api.ClaimAmounts, payments []api.ClaimPayment) error {
 	return nil
 }
 
-// completeResults adds the owed part. An older node also states only the difference of the cut and the added units.
-func completeResults(r *api.ClaimResults) error {
+// CompleteResults adds the owed part. An older node also states only the difference of the cut and the added units.
+func CompleteResults(r *api.ClaimResults) error {
 	if r.Owed != (api.ClaimPart{}) {
 		return nil
 	}

@@ -128,7 +128,10 @@ func (k *correction) addClaim(rows []row, unpaid map[string]uint64) {
 		if goneOf(paid.credits) > inCredits && ofEarlier > 0 {
 			k.noteSettled(w, paid, goneOf(paid.credits)-inCredits)
 		}
-		if gone := goneOf(paid.own); taken == 0 && removed > 0 && !waited && gone >= inOwn {
+		undecided := slices.Concat(undecidedIn(paid.credits, inCredits), undecidedIn(paid.own, inOwn+ofEarlier-inCredits))
+		if len(undecided) > 0 {
+			k.leaveUndecided(w, undecided)
+		} else if gone := goneOf(paid.own); taken == 0 && removed > 0 && !waited && gone >= inOwn {
 			k.noteSettled(w, paid, gone-inOwn)
 		}
 	}
@@ -209,6 +212,12 @@ func (k *correction) takeFrom(w row, s *settled, units uint64) {
 
 func (k *correction) leave(w row, format string, args ...any) {
 	k.Left = append(k.Left, fmt.Sprintf("%s, meter %s: ", w.claim, w.Meter)+fmt.Sprintf(format, args...))
+}
+
+// leaveUndecided names the disputes on whose decision a row depends.
+func (k *correction) leaveUndecided(w row, disputes []string) {
+	k.leave(w, "dispute %s is not decided, and takes nothing back until it is upheld. Fill in Upheld, and run tallyvault claim decide FILE --post. "+
+		"Then run this again", strings.Join(disputes, ", "))
 }
 
 // addCommands divides the rows of a pair into commands with consecutive numbers.

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/tallyvault/tallyvault/fsm"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
@@ -96,13 +97,18 @@ func TestCorrectNamesTheStepForUnreleasedMoney(t *testing.T) {
 	wantText(t, held.Left, `tallyvault dispute open mwh/1 --owed 60kWh --reason not_owed$`)
 
 	w.send("grant", &fsm.Dispute{Market: "mwh", Reason: oracle.NotOwed, Disputes: []fsm.DisputedSettlement{{Settlement: 1, Owed: 60 * kWh}}})
-	if again := w.correct(n, unlimited, "e-1 Eligible=60"); len(again.Left)+len(again.Payloads) > 0 {
-		t.Errorf("after the dispute: %+v", again)
-	}
+	disputed := w.correct(n, unlimited, "e-1 Eligible=60")
+	wantNothing(t, disputed)
+	wantText(t, disputed.Left, "dispute mwh/1 is not decided.*claim decide")
+	wantText(t, w.decide(n).Notes, "dispute mwh/1 has no decision.*Write all, none or a number")
 	w.release()
 	wantText(t, w.correct(n, unlimited, "e-1 Eligible=50").Left, "its settlement has not ended")
 	w.asAdmin(&fsm.Resolve{Market: "mwh", Resolutions: []fsm.Resolution{{Dispute: 1, Upheld: 40 * kWh}}})
 	w.wantCorrected(100, n, "e-1 Eligible=50") // the refund has taken the other 40 kWh
+	row := SheetOf(w.answers(), []claim.Name{n}, nil, phrase.Money{Decimals: 2}).Rows[1]
+	if got := strings.Join(row[len(row)-2:], " "); got != "50 5.00" || row[5] != "100" {
+		t.Errorf("the sheet has %q", row)
+	}
 }
 
 func TestCorrectTwoPricesAndRestoredUnits(t *testing.T) {

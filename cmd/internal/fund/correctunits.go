@@ -1,12 +1,14 @@
 package fund
 
 import (
+	"slices"
 	"strconv"
 
 	"lukechampine.com/uint128"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/claim"
+	"github.com/tallyvault/tallyvault/oracle"
 )
 
 // A claimMeter names a row of a claim.
@@ -18,8 +20,9 @@ type claimMeter struct {
 // A settled is a settlement of a claim with all that has happened to it.
 type settled struct {
 	claim.History
-	outside uint64 // the units that it leaves out, since they lie outside the dates of its agreement
-	waiting uint64 // the units in a correction that waits for the admins' delay
+	outside   uint64   // the units that it leaves out, since they lie outside the dates of its agreement
+	waiting   uint64   // the units in a correction that waits for the admins' delay
+	undecided []string // its open disputes of paid units
 }
 
 // gone returns the units that disputes and corrections have taken, or will take.
@@ -51,10 +54,36 @@ func settlementsIn(facts CorrectionFacts) map[claimMeter][]*settled {
 
 func (s *settled) add(body any) {
 	s.Add(body)
+	if r, is := body.(*fsm.DisputeReceipt); is && !r.IsCorrection() && r.Reason != oracle.WronglyExcluded {
+		s.followDispute(r)
+	}
 	if r, is := body.(*fsm.NoticeReceipt); is && r.Event == fsm.NoticeCut {
 		units, _ := strconv.ParseUint(r.Fact("outside"), 10, 64) // 0 if the notice has none
 		s.outside += units
 	}
+}
+
+func (s *settled) followDispute(r *fsm.DisputeReceipt) {
+	name := fsm.NumberKey(r.Market, r.Dispute)
+	switch r.Status {
+	case fsm.DisputeOpen:
+		s.undecided = append(s.undecided, name)
+	case fsm.DisputeUpheld, fsm.DisputeDismissed:
+		s.undecided = slices.DeleteFunc(s.undecided, func(other string) bool { return other == name })
+	}
+}
+
+// undecidedIn returns the open disputes without which some settlements would not have lost so many units.
+func undecidedIn(list []*settled, units uint64) (names []string) {
+	gone := goneOf(list)
+	for _, s := range list {
+		gone -= min(gone, s.Disputed)
+		names = append(names, s.undecided...)
+	}
+	if gone >= units {
+		return nil
+	}
+	return names
 }
 
 func (s *settled) addWaiting(b *fsm.Correct) {

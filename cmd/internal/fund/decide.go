@@ -87,7 +87,10 @@ func (k *decisions) add(w row, disputes []api.Dispute) {
 		k.Problem(w.line, "%s: meter %s is contested, and has no decision in the column Upheld: write all, none or a number", w.claim, w.Meter)
 		return
 	default:
-		k.Note("warning: %s, meter %s: its dispute has no decision in the column Upheld. It is dismissed if nobody decides it.", w.claim, w.Meter)
+		for _, d := range disputes {
+			k.Note("warning: %s, meter %s: its dispute %s has no decision in the column Upheld. It is dismissed if nobody decides it. "+
+				"Write all, none or a number, and run this again.", w.claim, w.Meter, fsm.NumberKey(d.Market, uint64(d.Number)))
+		}
 		return
 	}
 	var before uint64 // an interrupted run has upheld them

@@ -28,6 +28,7 @@
 //	deliveries.go          the rows of a company's sheet; houses.go lists the unknown ones
 //	entry.go, times.go     the state of one meter in the month, and the times of its readings
 //	registers.go           the units of a sheet with counters
+//	ranges.go              the check that ranges of a register count no units twice
 //	readings.go            the readings of one meter, and their checks
 //	summary.go             the notes of Submit, and the months that a verdict closes
 //	verdict.go, votes.go   Sign and Approve; dividing votes into commands

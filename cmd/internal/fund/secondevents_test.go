@@ -106,7 +106,7 @@ func TestARefundReturnsTheOpenMonth(t *testing.T) {
 	if c := w.claim(january); c.Returned != 1 || c.Amounts.Claimed != "100" {
 		t.Errorf("the claim is %+v", c)
 	}
-	wantMatch(t, lineOf(w.answers(), january, "e-1"), `returned \(`+cause+`\)\|refunded in 2027-12: 70 kWh$`)
+	wantMatch(t, lineOf(w.answers(), january, "e-1"), `returned \(`+cause+`\)\|refunded in 2027-12: 70 kWh\|0\|0$`)
 	state, _ := w.checked(Plan[*fsm.Resolve]{})
 	wantMatch(t, claimcheck.Misfits(state, early.Payloads[0]), `^\[\{\d+ grant/sola/2028-01, meter e-1: [^{]*`+cause+`[^{]*$`)
 
@@ -210,9 +210,9 @@ func TestARepairedHouseCountsOnce(t *testing.T) {
 	if r := w.rowOfMeter(january, "h-0"); r.Claimed.Units != "1" || r.Stated.Amount != "5000" || r.Open.Units != "" || w.claim(january).Amounts.Open != "5000" {
 		t.Errorf("the repaired house is %+v", r)
 	}
-	wantMatch(t, lineOf(w.answers(), january, "h-0"), `\|1\|1\|\|.*\|struck as not_working in 2027-12: 1 connection$`)
+	wantMatch(t, lineOf(w.answers(), january, "h-0"), `\|1\|1\|\|.*\|struck as not_working in 2027-12: 1 connection\|0\|0$`)
 	older := asOlderNode(w.answers(), january, map[string]string{"h-0": "0"})
-	wantMatch(t, lineOf(older, january, "h-0"), `\|1\|1\|\|.*\|struck$`)
+	wantMatch(t, lineOf(older, january, "h-0"), `\|1\|1\|\|.*\|struck\|0\|0$`)
 	wantMatch(t, Sign(older, w.filled(january, VerdictColumns), "vera", unlimited).Payloads[0].Exclusions, `^\[\{\d+ 0 not_working\}\]$`)
 	signBoth(january, "h-0 Eligible=0 Reason=not_working")
 	wantProblem(t, w.contest(january, "h-0 Contest=x").Findings, "no struck units to contest")
@@ -240,14 +240,14 @@ func TestTheSheetKnowsThePastOfAHouse(t *testing.T) {
 	w := newWorld(t, "vera")
 	w.sendMonth(december, "h-0,,1", "h-1,,1", "e-1,5,")
 	w.sendMonth(december, "e-1,6,")
-	wantMatch(t, lineOf(w.answers(), december, "e-1"), `\|verifying\|sent again$`)
+	wantMatch(t, lineOf(w.answers(), december, "e-1"), `\|verifying\|sent again\|0\|0$`)
 	carryOut(w, "vera", w.sign(december, "h-0 Eligible=0 Reason=duplicate"))
 	w.dispute("sola", december, "h-1", oracle.FalseReading, 0)
 	w.sendHouses(february, "h-0", "h-1", "h-2")
 	for meter, want := range map[string]string{
-		"h-0": `\|1\|0\|duplicate\|.*\|struck as duplicate in 2027-12: 1 connection$`,
-		"h-1": `\|1\|0\|ineligible\|.*\|refunded in 2027-12: 1 connection$`,
-		"h-2": `\|1\|1\|\|.*\|verifying\|$`,
+		"h-0": `\|1\|0\|duplicate\|.*\|struck as duplicate in 2027-12: 1 connection\|0\|0$`,
+		"h-1": `\|1\|0\|ineligible\|.*\|refunded in 2027-12: 1 connection\|0\|0$`,
+		"h-2": `\|1\|1\|\|.*\|verifying\|\|0\|0$`,
 	} {
 		wantMatch(t, lineOf(w.answers(), february, meter), want)
 	}
@@ -336,7 +336,7 @@ func TestDecideCoversAllDisputesOfARow(t *testing.T) {
 	wantMatch(t, lineOf(w.answers(), december, "h-0"), `contested \(a dispute would take back 1 connection\)`)
 	wantProblem(t, w.decide(december, "e-1 Upheld=10").Findings, "2 different disputes, so a number is unclear")
 	wantProblem(t, w.decide(december, "e-1 Upheld=all", "e-2 Upheld=all").Findings, `^\[line 3: meter e-2 has no open contest or other dispute`)
-	wantMatch(t, w.decide(december, "e-1 Upheld=all").Notes, "warning: grant/sola/2027-12, meter h-0: its dispute has no decision")
+	wantMatch(t, w.decide(december, "e-1 Upheld=all").Notes, "warning: grant/sola/2027-12, meter h-0: its dispute connections/1 has no decision")
 
 	sheet := w.filled(december, DecisionColumns, "e-1 Upheld=all", "e-2 Upheld=none", "h-0 Upheld=1")
 	older := w.answers()
@@ -369,7 +369,7 @@ func TestEachSignerSeesTheWaitingUnitsThatARowCredits(t *testing.T) {
 	carryOut(w, "sola", submission)
 	rowsOnly := w.answers()
 	rowsOnly.Meters, rowsOnly.Open = nil, nil
-	wantMatch(t, lineOf(rowsOnly, january, "h-2"), `\|waiting above the ceiling, and credited with this row: 1 connection$`)
+	wantMatch(t, lineOf(rowsOnly, january, "h-2"), `\|waiting above the ceiling, and credited with this row: 1 connection\|0\|0$`)
 	wantMatch(t, w.sign(january, "h-2 Reason=resubmit").Notes, `also credits 1 connection \(5,000 BLOCK\)`)
 	verdict := w.sign(january)
 	wantMatch(t, verdict.Notes, credits)

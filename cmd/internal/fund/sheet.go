@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/internal/unit"
 	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/api"
+	"github.com/tallyvault/tallyvault/transport/claimview"
 )
 
 // The columns that the plans read of a sheet from [SheetOf].
@@ -34,8 +35,9 @@ func SheetOf(a Answers, claims []claim.Name, drawn map[string]bool, money phrase
 	s := table.Sheet{
 		Rows: [][]string{{
 			"Claim", "Meter", "Sample", "Unit", "Claimed", "Eligible", "Reason", "Contest", "Upheld", "Beyond", "Accepted", "Amount", "Stage", "Before",
+			"Taken back", "Amount owed",
 		}},
-		Numbers: []string{"Claimed", "Eligible", "Contest", "Beyond", "Accepted", "Amount"},
+		Numbers: []string{"Claimed", "Eligible", "Contest", "Beyond", "Accepted", "Amount", "Taken back", "Amount owed"},
 	}
 	for _, n := range claims {
 		for _, w := range a.rowsOf(n) {
@@ -51,10 +53,20 @@ func SheetOf(a Answers, claims []claim.Name, drawn map[string]bool, money phrase
 			s.Rows = append(s.Rows, []string{
 				n.String(), w.Meter, sample, ShownUnit(w.Unit), cell(w.claimed), cell(w.claimed - v.struck), v.reason, contest, "",
 				Cell(w.Beyond.Units, w.Unit), Cell(w.Accepted.Units, w.Unit), money.Plain(cmp.Or(w.Accepted.Amount, "0")), w.stage(), w.history(),
+				cell(w.unitsOf(w.Refunded) + w.unitsOf(w.Corrected)), w.owed(money),
 			})
 		}
 	}
 	return s
+}
+
+// owed returns the cell Amount owed, which nodes of older releases do not state. It is empty if their answer is unreadable.
+func (w row) owed(money phrase.Money) string {
+	results := w.ClaimResults
+	if claimview.CompleteResults(&results) != nil {
+		return ""
+	}
+	return money.Plain(cmp.Or(results.Owed.Amount, "0"))
 }
 
 // stage returns the cell Stage.

@@ -113,7 +113,7 @@ func decide(r *run) error {
 		return err
 	}
 	if len(plan.Payloads) == 0 {
-		r.say("No contest of this sheet is open, so there is nothing to sign.\n")
+		r.say("This sheet decides no open contest or other dispute, so there is nothing to sign.\n")
 		return nil
 	}
 	return signing.RunSeveral(r.c, "resolve", len(plan.Payloads), func(i int, h fsm.ThresholdHeader) any {

@@ -29,8 +29,9 @@ The ceiling has that room again. Each signer compares the rows with the cosigned
 
    tallyvault claim correct visits.xlsx --note "second visit on 3 March" --key ann.key --post
 
-For money that is still held, it prints the dispute instead, and the exit status is 1. The same
-sheet takes nothing a second time. It needs rules 3, and waits for the admins' delay.` + signing.ThresholdHelp,
+For money that is still held, it prints the dispute instead. The exit status is 1 until that
+is decided. The same sheet takes nothing a second time. It needs rules 3, and waits for the
+admins' delay.` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(noteFlag("the company"), shell.RowsFlag()), Before: shell.Needs("genesis"),
 		Action: connected(correct),
 	}
