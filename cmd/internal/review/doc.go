@@ -26,6 +26,7 @@
 //	reverts.go                 values that an old sheet would put back
 //	others.go, record.go       posted and waiting commands; a command that the cluster has already
 //	money.go                   payouts, debits, recalls and budgets
+//	returns.go                 deposits that bring a transfer back
 //	corrections.go             corrections, with correctionfacts.go
 //	claimpayments.go           payouts under the reference of a claim
 //	cautions.go                houses and accounts
