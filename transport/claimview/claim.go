@@ -31,7 +31,9 @@ func CheckAmounts(a api.ClaimAmounts) error {
 func AddAmounts(a *api.ClaimAmounts, b api.ClaimAmounts) {
 	more := amountsOf(&b)
 	for i, amount := range amountsOf(a) {
-		*amount = decimal.MustSum(*amount, *more[i]).String()
+		if addsNothing := *more[i] == "" || *more[i] == "0"; !addsNothing || *amount == "" { // most are zero
+			*amount = decimal.MustSum(*amount, *more[i]).String()
+		}
 	}
 }
 
