@@ -254,6 +254,7 @@ func (h *history) sendAsOf(issued time.Time, who string, payload any) {
 // post lets the first admin review and sign a payload. The second one approves it at a later step.
 func (h *history) post(payload any) {
 	if e := h.unsigned("", payload); h.passesReview(e, "ann", review.ToPost, true) {
+		h.prepared[e.Identity()] = preparation{true, len(h.transfers)}
 		h.postSigned(signedBy(e, "ann"))
 	}
 }
@@ -270,7 +271,6 @@ func (h *history) postSigned(e envelope.Envelope) {
 	}
 	h.say("posted %s %s", must(command.Parse(e)).Name(), withoutHeader(e))
 	h.posted = append(h.posted, e)
-	h.notePrepared(e)
 }
 
 // approve lets the second admin review a posted command, and send it.

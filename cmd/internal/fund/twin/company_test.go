@@ -31,13 +31,29 @@ func (h *history) submitClaim() {
 	if again, found := h.chooseClaim(returned); found && h.oneIn(2) {
 		n = again
 	}
-	if n.Month < firstMonth {
+	skips := h.tardy && (n.Month-firstMonth)%2 == 0 && h.files[n] == nil
+	if n.Month < firstMonth || skips {
 		return
 	}
 	if h.files[n] == nil || h.oneIn(6) {
 		h.files[n] = h.writeFile(n)
 	}
 	h.giveFile(n, h.files[n])
+}
+
+// catchUp lets a tardy company send the month before a claim, with the houses of that claim too.
+func (h *history) catchUp(n claim.Name) {
+	late := nameOf(n.Payer, n.Month-1)
+	if !h.tardy || late.Month < firstMonth || h.files[late] != nil {
+		return
+	}
+	h.files[late] = slices.DeleteFunc(h.writeFile(late), func(l line) bool { return isHouse(l.meter) })
+	for _, l := range h.files[n] {
+		if isHouse(l.meter) {
+			h.files[late] = append(h.files[late], line{l.meter, late.Month.End(), 1})
+		}
+	}
+	h.giveFile(late, h.files[late])
 }
 
 // writeFile returns a sheet. The company also claims houses that it has claimed before.

@@ -44,11 +44,13 @@ type history struct {
 	ticks    uint64
 	nonce    uint64
 
-	tariff   tariff
-	delayed  bool     // the admins have a delay
-	oracles  []string // the verifier, and maybe the fund's officer
-	ceilings map[string]int64
-	files    map[claim.Name][]line
+	replacedAt uint64 // the tick after which the verifier has come
+	tardy      bool   // the company sends every second month only after the next one
+	tariff     tariff
+	delayed    bool     // the admins have a delay
+	oracles    []string // the verifier, and maybe the fund's officer
+	ceilings   map[string]int64
+	files      map[claim.Name][]line
 
 	waiting    []func()            // commands with one signature that are planned, and not sent yet
 	posted     []envelope.Envelope // those that wait for the second admin
@@ -239,7 +241,7 @@ func newStage(t *testing.T) stage {
 func (s stage) begin(t *testing.T, seed uint64) *history {
 	h := &history{
 		model: newModel(), t: t, random: rand.New(rand.NewPCG(seed, 0)), seen: map[string]int{}, now: founded, answers: &answers{},
-		oracles: []string{"vera"}, ceilings: map[string]int64{}, files: map[claim.Name][]line{},
+		tardy: seed%8 == 7, oracles: []string{"vera"}, ceilings: map[string]int64{}, files: map[claim.Name][]line{},
 	}
 	if !h.oneIn(3) {
 		h.oracles = append(h.oracles, "officer")

@@ -2,6 +2,7 @@ package twin
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/claim"
@@ -47,6 +48,10 @@ func (h *history) checkRow(n claim.Name, shown api.ClaimRow) {
 			h.fail("invariant 5: %s of %s has a part below zero: %s", shown.Meter, n, jsonOf(shown))
 		}
 	}
+	hasLeft := func(oracle string) bool { return !slices.Contains(h.oracles, oracle) }
+	if shown.Stage == api.ClaimVerifying && slices.ContainsFunc(shown.Awaits, hasLeft) {
+		h.fail("invariant 1: %s of %s waits for an oracle who has left: %s", shown.Meter, n, jsonOf(shown))
+	}
 	failedAgain := isHouse(shown.Meter) && w.decided && units(shown.Claimed) == 0 // it leaves no trace in the receipts
 	if shown.Stage == api.ClaimReturned || failedAgain {
 		return
@@ -83,8 +88,10 @@ func (h *history) checkValue(n claim.Name, shown api.ClaimRow, w *row) {
 // checkFits follows a file that was sent as soon as it was planned.
 func (h *history) checkFits(n claim.Name, file []line) {
 	for _, w := range h.claims().Rows[n] {
-		if w.Why == api.ClaimMisfit && slices.ContainsFunc(file, func(l line) bool { return l.meter == w.Meter }) {
-			h.fail("invariant 1: %s of %s does not fit although its file was given again: %s", w.Meter, n, jsonOf(w))
+		hasOracles := h.ticks > h.replacedAt+epochTicks // a successor's weight counts from the next epoch
+		isStuck := w.Why == api.ClaimMisfit || w.Why == api.ClaimNoQuorum && hasOracles
+		if isStuck && slices.ContainsFunc(file, func(l line) bool { return l.meter == w.Meter }) {
+			h.fail("invariant 1: %s of %s is still returned although its file was given again: %s", w.Meter, n, jsonOf(w))
 		}
 	}
 }
@@ -163,10 +170,17 @@ func (h *history) checkPayment(t *transfer) {
 	if t.cents > centsIn(c.Payable) {
 		h.fail("invariant 3: %d are paid, and only %s were payable: %s", t.cents, c.Payable, jsonOf(c))
 	}
-	for _, other := range h.transfers[h.prepared[h.paying.Identity()]:] {
-		if other.claim == t.claim {
+	part, prepared := 1, h.prepared[h.paying.Identity()]
+	for i, other := range h.transfers {
+		if other.claim != t.claim {
+			continue
+		}
+		if part++; prepared.isPlanned && i >= prepared.transfers {
 			h.fail("invariant 4: %s and %s were prepared from one state, and both pass", other.reference, t.reference)
 		}
+	}
+	if !strings.EqualFold(t.reference, t.claim.Reference(part)) { // the next part could then be checked against the same state
+		h.fail("invariant 4: %s passes before part %d", t.reference, part)
 	}
 	h.checkWaitingCommands()
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/oracle"
-	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
 const (
@@ -62,10 +61,16 @@ type model struct {
 	settled   map[string]rowName    // by market and settlement
 	transfers []*transfer
 
-	disturbed map[string]bool           // meters whose units may have another price than that of their month
-	doubted   map[string]bool           // meters that may have forfeited units
-	prepared  map[envelope.Identity]int // by posted payment: the number of transfers when it was prepared
-	outflows  int64                     // all money that left the company's account in another way than for a claim
+	disturbed map[string]bool                   // meters whose units may have another price than that of their month
+	doubted   map[string]bool                   // meters that may have forfeited units
+	prepared  map[envelope.Identity]preparation // by posted command
+	outflows  int64                             // all money that left the company's account in another way than for a claim
+}
+
+// A preparation is the state from which a plan has made a command. One that is typed by hand has none.
+type preparation struct {
+	isPlanned bool
+	transfers int // their number
 }
 
 type rowName struct {
@@ -108,7 +113,7 @@ type transfer struct {
 func newModel() model {
 	return model{
 		rows: map[rowName]*row{}, owed: map[claim.Name]int64{}, readings: map[string]*statement{}, settled: map[string]rowName{},
-		disturbed: map[string]bool{}, doubted: map[string]bool{}, prepared: map[envelope.Identity]int{},
+		disturbed: map[string]bool{}, doubted: map[string]bool{}, prepared: map[envelope.Identity]preparation{},
 	}
 }
 
@@ -127,12 +132,6 @@ func (m *model) centsOf(n claim.Name, states ...string) (cents int64) {
 		}
 	}
 	return cents
-}
-
-func (m *model) notePrepared(e envelope.Envelope) {
-	if _, pays := must(command.Parse(e)).Body().(*fsm.Payout); pays {
-		m.prepared[e.Identity()] = len(m.transfers)
-	}
 }
 
 func cents(a fsm.Amount) int64 { return int64(a.Lo) }

@@ -15,24 +15,27 @@ import (
 )
 
 // A check is a function whose zero results mean "no objection".
-type check struct{ file, function string }
+type check struct {
+	file, function string
+	seed           int // of a history that has needed it; after a change of the histories, the test searches for another one
+}
 
 // checks are those that keep the invariants.
 var checks = []check{
-	{"internal/claim/stated.go", "misfits"},
-	{"internal/claim/debits.go", "Replacement"},
-	{"transport/internal/waiting/ballots.go", "isStranded"},
-	{"cmd/internal/claimcheck/votes.go", "Misfits"},
-	{"cmd/internal/claimcheck/votes.go", "StaleTotals"},
-	{"cmd/internal/claimcheck/decisions.go", "OpenVotes"},
-	{"cmd/internal/claimcheck/decisions.go", "Excesses"},
-	{"cmd/internal/fund/entry.go", "isReturned"},
-	{"cmd/internal/fund/verdict.go", "changedVerdict"},
-	{"cmd/internal/review/claimpayments.go", "notNextPart"},
-	{"cmd/internal/review/claimpayments.go", "abovePayable"},
-	{"cmd/internal/bank/payouts/check.go", "uncoveredDebit"},
-	{"cmd/internal/review/corrections.go", "rowObjection"},
-	{"cmd/internal/review/corrections.go", "lostRows"},
+	{"internal/claim/stated.go", "misfits", 99},
+	{"internal/claim/debits.go", "Replacement", 100},
+	{"transport/internal/waiting/ballots.go", "isStranded", 142},
+	{"cmd/internal/claimcheck/votes.go", "Misfits", 83},
+	{"cmd/internal/claimcheck/votes.go", "StaleTotals", 98},
+	{"cmd/internal/claimcheck/decisions.go", "OpenVotes", 177},
+	{"cmd/internal/claimcheck/decisions.go", "Excesses", 170},
+	{"cmd/internal/fund/entry.go", "isReturned", 396},
+	{"cmd/internal/fund/verdict.go", "changedVerdict", 15},
+	{"cmd/internal/review/claimpayments.go", "notNextPart", 0},
+	{"cmd/internal/review/claimpayments.go", "abovePayable", 0},
+	{"cmd/internal/bank/payouts/check.go", "uncoveredDebit", 0},
+	{"cmd/internal/review/corrections.go", "rowObjection", 0},
+	{"cmd/internal/review/corrections.go", "lostRows", 0},
 }
 
 // Each check is left out in turn, and then one of the histories must fail. The compiler gets the changed file as an
@@ -44,15 +47,33 @@ func TestEachCheckIsNeeded(t *testing.T) {
 			if !*omissions {
 				return
 			}
-			histories := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-vet=off", "-count=1", "-failfast", "-run", "^TestHistories$", ".", "-seeds", "0-199")
-			out, _ := histories.CombinedOutput() // the text says more than the status
-			failure := failedHistory.FindSubmatch(out)
-			if failure == nil {
-				t.Fatalf("no history fails without this check:\n%s", out)
+			failure := firstFailure(t, overlay, c.seed, c.seed)
+			if failure == "" {
+				failure = firstFailure(t, overlay, 0, searchedSeeds-1)
 			}
-			t.Logf("seed %s: %.200s", failure[1], failure[2])
+			if failure == "" {
+				t.Fatal("no history fails without this check")
+			}
+			t.Log(failure)
 		})
 	}
+}
+
+// searchedSeeds are among those that pass with all checks in the full run.
+const searchedSeeds = 400
+
+// firstFailure plays some seeds with an overlay, and describes a history that fails.
+func firstFailure(t *testing.T, overlay string, first, last int) string {
+	out, err := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-vet=off", "-count=1", "-failfast", "-timeout=1h",
+		"-run", "^TestHistories$", ".", "-seeds", fmt.Sprintf("%d-%d", first, last)).CombinedOutput()
+	if err == nil {
+		return ""
+	}
+	failure := failedHistory.FindSubmatch(out)
+	if failure == nil {
+		t.Fatalf("%v:\n%s", err, out)
+	}
+	return fmt.Sprintf("seed %s: %.160s", failure[1], failure[2])
 }
 
 var failedHistory = regexp.MustCompile(`--- FAIL: TestHistories/seed/(\d+).*\n.*?: (.*)`)

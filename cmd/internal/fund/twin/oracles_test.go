@@ -38,6 +38,7 @@ func (h *history) signClaim() {
 	}
 	if n, found := h.chooseClaim(h.claimsWith(awaits(h.oracles[0]))); found {
 		h.sign(n)
+		h.catchUp(n)
 	}
 }
 
@@ -120,6 +121,6 @@ func (h *history) replaceVerifier() {
 		h.decree(&fsm.SetOracleWeight{OracleWeight: genesis.OracleWeight{Market: market, Oracle: old}})
 	}
 	h.decree(&fsm.RevokePrincipal{Principal: old})
-	h.oracles[0] = successor
+	h.oracles[0], h.replacedAt = successor, h.ticks
 	h.count("replaced verifier")
 }
