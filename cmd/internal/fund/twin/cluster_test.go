@@ -212,7 +212,11 @@ func (h *history) submit(e envelope.Envelope) *fsm.Outcome {
 	if c.Type == fsm.TypePayout {
 		h.paying, h.before = c, h.claims()
 	}
+	waiting := h.view().Delayed()
 	o := &h.apply(&fsm.Entry{Commands: []*fsm.Command{c}}).Outcomes[0]
+	if b, corrects := c.Body().(*fsm.Correct); corrects && o.Refusal == nil {
+		h.checkReplacement(b, waiting)
+	}
 	if o.Refusal != nil {
 		h.say("  refused: %v", o.Refusal)
 	}

@@ -57,6 +57,24 @@ func (h *history) checkCorrection(payloads []*fsm.Correct, meter string, want in
 	}
 }
 
+// checkReplacement compares an accepted correction with the one that was waiting for the delay.
+func (h *history) checkReplacement(b *fsm.Correct, waiting []fsm.Delayed) {
+	for _, d := range waiting {
+		old, corrects := d.Command.Body().(*fsm.Correct)
+		if !corrects || old.Payer != b.Payer {
+			continue
+		}
+		for _, row := range old.Rows {
+			isKept := func(r fsm.CorrectionRow) bool {
+				return r.Meter == row.Meter && r.Settlement == row.Settlement && r.Units >= row.Units
+			}
+			if !slices.ContainsFunc(b.Rows, isKept) {
+				h.fail("invariant 2: a correction replaces one that waited, and lacks its row %+v", row)
+			}
+		}
+	}
+}
+
 func (h *history) correct() {
 	for _, payload := range h.planCorrection() {
 		h.post(payload)

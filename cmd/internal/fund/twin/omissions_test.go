@@ -32,8 +32,8 @@ var checks = []check{
 	{"cmd/internal/fund/entry.go", "isReturned", 396},
 	{"cmd/internal/fund/verdict.go", "changedVerdict", 15},
 	{"cmd/internal/review/claimpayments.go", "notNextPart", 0},
-	{"cmd/internal/review/claimpayments.go", "abovePayable", 0},
-	{"cmd/internal/bank/payouts/check.go", "uncoveredDebit", 0},
+	{"cmd/internal/review/claimpayments.go", "abovePayable", 399},
+	{"cmd/internal/bank/payouts/check.go", "uncoveredDebit", 71},
 	{"cmd/internal/review/corrections.go", "rowObjection", 0},
 	{"cmd/internal/review/corrections.go", "lostRows", 0},
 }
@@ -60,7 +60,7 @@ func TestEachCheckIsNeeded(t *testing.T) {
 }
 
 // searchedSeeds are among those that pass with all checks in the full run.
-const searchedSeeds = 400
+const searchedSeeds = 800
 
 // firstFailure plays some seeds with an overlay, and describes a history that fails.
 func firstFailure(t *testing.T, overlay string, first, last int) string {
