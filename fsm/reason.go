@@ -61,7 +61,7 @@ var reasonTable = map[Code][]Reason{
 	},
 	InvalidTransition: {
 		{oracle.ReasonChangedSince, "The agreement has changed, or was corrected, since the command was written.", "Read it again (tallyvault agreement show), then write and sign the change again."},
-		{oracle.ReasonAboveUsed, "The corrections would take back more than was ever settled under the agreement.", "Compare the rows with their settlements and with earlier corrections: tallyvault agreement show."},
+		{oracle.ReasonAboveUsed, "The corrections would take back more than was ever settled under the agreement.", "Compare the rows with their settlements and with earlier corrections (tallyvault agreement show)."},
 		{oracle.ReasonBackdated, "The amendment would lower a price or end a line in the past, and the agreement is in use.", "Let the change begin now or later. Correct an overpayment by a dispute with the reason not_owed."},
 		{oracle.ReasonCredited, "The market has credited readings, so its row cannot be replaced from the start.", "Change it from a later epoch on, without --from-start."},
 		{reasonLastAdmins, "Fewer admins than the threshold would be able to sign.", "Register another admin first, or lower the threshold: tallyvault admin rules."},

@@ -115,8 +115,8 @@ func (k *correction) addClaim(rows []row, unpaid map[string]uint64) {
 		waited := ofOwn > inOwn
 		if others := k.pooled[w.Meter]; waited && len(others) > 0 {
 			k.leave(w, "its units above the ceiling were paid together with those of other months, and some of all these are taken back already. "+
-				"Give one sheet with all those months, and in each the Eligible that counts in the end: tallyvault claim sheet %s %s --out FILE",
-				phrase.Quote(w.claim.String()), strings.Join(others, " "))
+				"Give one sheet with all those months, and in each the Eligible that counts in the end: tallyvault claim sheet %s --out FILE",
+				phrase.Quote(w.claim.String())+" "+strings.Join(others, " "))
 			ofOwn = inOwn
 		}
 		unpaid[w.Meter] = unpaid[w.Meter] - ofEarlier + ofOwn - inOwn

@@ -166,7 +166,8 @@ func mustWait(c api.Claim, order Order, money phrase.Money) string {
 	case c.Payable == "0":
 		return c.Sentence
 	case c.NextPart > claim.MaxParts:
-		return fmt.Sprintf("all %d parts are used, so pay the rest of %s with tallyvault treasury payout --to %s", claim.MaxParts, payable, phrase.Quote(c.Provider))
+		return fmt.Sprintf("all %d parts are used, so pay the rest of %s with "+
+			"tallyvault treasury payout --to %s --amount AMOUNT --reference TEXT --post", claim.MaxParts, payable, phrase.Quote(c.Provider))
 	case !isDecided(c) && order.Part == 0:
 		return fmt.Sprintf("%s --part %d pays the %s that are released.", c.Sentence, c.NextPart, payable)
 	}

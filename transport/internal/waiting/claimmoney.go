@@ -95,11 +95,11 @@ func (s claimStage) payable() {
 	if s.isHeldBack(s.money.Payable, address) {
 		return
 	}
-	pay := "tallyvault claim pay " + phrase.Quote(c.Name())
+	payment := phrase.Quote(c.Name())
 	if c.NextPart > 1 {
-		pay += " --part " + strconv.Itoa(c.NextPart)
+		payment += " --part " + strconv.Itoa(c.NextPart)
 	}
-	s.set(api.ClaimPayable, Admins, pay+" --post", "The admins can pay %s.", s.amount(c.Payable))
+	s.set(api.ClaimPayable, Admins, "tallyvault claim pay "+payment+" --post", "The admins can pay %s.", s.amount(c.Payable))
 	switch {
 	case address == "":
 		c.Command = "tallyvault account set " + phrase.Quote(c.Provider) + " ADDRESS --post"
