@@ -35,7 +35,7 @@ var checks = []check{
 	{"cmd/internal/review/claimpayments.go", "abovePayable", 399},
 	{"cmd/internal/bank/payouts/check.go", "uncoveredDebit", 71},
 	{"cmd/internal/review/corrections.go", "rowObjection", 0},
-	{"cmd/internal/review/corrections.go", "lostRows", 0},
+	{"cmd/internal/review/corrections.go", "lostRows", 148},
 }
 
 // Each check is left out in turn, and then one of the histories must fail. The compiler gets the changed file as an
