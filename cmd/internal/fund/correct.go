@@ -35,7 +35,8 @@ type correction struct {
 	settlements map[claimMeter][]*settled
 	rows        map[string][]fsm.CorrectionRow // by pair
 	reasons     map[string]bool
-	pooled      map[string][]string // by meter, from pooledClaims
+	removed     map[claimMeter]uint64 // the units by which the sheet lowers a row
+	pooled      map[string][]string   // by meter: the claims that left units waiting, and that the sheet does not lower
 }
 
 // Correct plans the corrections of a sheet with [CorrectionColumns], at most so many rows in one command.
@@ -52,7 +53,7 @@ func Correct(a Answers, sheet Sheet, note string, facts CorrectionFacts, most in
 	for _, rows := range k.match(a, sheet) {
 		filled[rows[0].claim] = rows
 	}
-	k.pooled = k.pooledClaims(a, filled)
+	k.readRows(a, filled)
 	unpaid := map[string]uint64{} // by meter: false units that were not paid in their own claim
 	for _, n := range slices.SortedFunc(maps.Keys(a.Rows), compareNames) {
 		if rows, inSheet := filled[n]; inSheet {
@@ -75,32 +76,44 @@ func compareNames(a, b claim.Name) int {
 	return cmp.Or(strings.Compare(a.Pair(), b.Pair()), cmp.Compare(a.Month, b.Month))
 }
 
-// pooledClaims returns the quoted names of the claims for which the sheet lacks a meter's row that left units waiting.
-// It leaves out the meters of whose credited units none are gone. For the others, no receipt says which month has lost them.
-func (k *correction) pooledClaims(a Answers, filled map[claim.Name][]row) map[string][]string {
-	names, gone := map[string][]string{}, map[string]uint64{}
+// readRows notes which rows the sheet lowers, and which it does not.
+func (k *correction) readRows(a Answers, filled map[claim.Name][]row) {
+	k.removed, k.pooled = map[claimMeter]uint64{}, map[string][]string{}
 	for _, n := range slices.SortedFunc(maps.Keys(a.Rows), compareNames) {
 		rows, inSheet := filled[n]
 		if !inSheet {
 			rows = a.rowsOf(n)
 		}
 		for _, w := range rows {
-			if w.line == 0 && w.unitsOf(w.Cut) > 0 {
-				names[w.Meter] = append(names[w.Meter], phrase.Quote(n.String()))
-			}
-			if w.unitsOf(w.Added) > 0 {
-				gone[w.Meter] += goneOf(divide(w, k.settlements[claimMeter{n, w.Meter}]).credits)
+			if removed := k.removedUnits(w); removed > 0 {
+				k.removed[claimMeter{n, w.Meter}] = removed
+			} else if w.unitsOf(w.Cut) > 0 && k.hasLostOwnUnits(w) {
+				k.pooled[w.Meter] = append(k.pooled[w.Meter], n.String())
 			}
 		}
 	}
-	maps.DeleteFunc(names, func(meter string, _ []string) bool { return gone[meter] == 0 })
-	return names
+}
+
+// hasLostOwnUnits reports whether nothing is left of a row in its own claim. Only then does a correction take those
+// of its units that a later claim has paid.
+func (k *correction) hasLostOwnUnits(w row) bool {
+	paid := divide(w, k.settlements[claimMeter{w.claim, w.Meter}])
+	return goneOf(paid.own) >= paid.ownUnits
+}
+
+// leavePooled names the credited units that are gone already, if another month may have lost them. No receipt says which.
+func (k *correction) leavePooled(w row, units uint64) {
+	if others := k.pooled[w.Meter]; units > 0 && len(others) > 0 {
+		k.leave(w, "it paid the units that waited in several months, and %s of them were taken back before. If that was for this sheet's month, nothing is left to do. "+
+			"If it was for %s, write one sheet with both claims, and lower Eligible in both to the units that count in the end",
+			w.quantity(units), phrase.List(others, "or"))
+	}
 }
 
 // addClaim adds the rows of one claim. The claims of a pair must come in the order of their months.
 func (k *correction) addClaim(rows []row, unpaid map[string]uint64) {
 	for _, w := range rows {
-		removed := k.removedUnits(w)
+		removed := k.removed[claimMeter{w.claim, w.Meter}]
 		if removed == 0 && unpaid[w.Meter] == 0 {
 			continue
 		}
@@ -113,17 +126,12 @@ func (k *correction) addClaim(rows []row, unpaid map[string]uint64) {
 		ofOwn := paid.payable(removed)
 		inOwn := min(ofOwn, paid.ownUnits)
 		waited := ofOwn > inOwn
-		if others := k.pooled[w.Meter]; waited && len(others) > 0 {
-			k.leave(w, "its units above the ceiling were paid together with those of other months, and some of all these are taken back already. "+
-				"Give one sheet with all those months, and in each the Eligible that counts in the end: tallyvault claim sheet %s --out FILE",
-				phrase.Quote(w.claim.String())+" "+strings.Join(others, " "))
-			ofOwn = inOwn
-		}
 		unpaid[w.Meter] = unpaid[w.Meter] - ofEarlier + ofOwn - inOwn
 		if unpaid[w.Meter] == 0 {
 			delete(unpaid, w.Meter)
 		}
 		inCredits := min(ofEarlier, deltaOf(paid.credits))
+		k.leavePooled(w, min(goneOf(paid.credits), inCredits))
 		taken := k.take(w, paid.credits, inCredits) + k.take(w, paid.own, inOwn+ofEarlier-inCredits)
 		if goneOf(paid.credits) > inCredits && ofEarlier > 0 {
 			k.noteSettled(w, paid, goneOf(paid.credits)-inCredits)

@@ -153,15 +153,24 @@ func TestCorrectMonthsThatWaitedTogether(t *testing.T) {
 	w.agree(nil)
 	w.settle("2028-02", []string{"e-1,2028-02-15,0,"})
 	w.release()
-	w.wantCorrected(1_100, first, "e-1 Eligible=0")
+	plan := w.correct(first, unlimited, "e-1 Eligible=0")
+	carryOut(w, "ann", plan)
+	if corrected := w.answers().Agreement.Corrected; corrected != "1100" || len(plan.Left) > 0 {
+		t.Fatalf("%s cents are corrected by %+v", corrected, plan)
+	}
 
-	alone := w.correct(second, unlimited, "e-1 Eligible=0")
-	wantNothing(t, alone)
-	wantText(t, alone.Left, "one sheet with all those months.*claim sheet grant/sola/2028-01 grant/sola/2027-12 --out")
+	// The first month is missing, or has its verdict as a new sheet shows it.
+	stale := w.filled(first, CorrectionColumns)
+	stale.Rows = append(stale.Rows, w.filled(second, CorrectionColumns, "e-1 Eligible=0").Rows...)
+	for _, sheet := range []Sheet{w.filled(second, CorrectionColumns, "e-1 Eligible=0"), stale} {
+		plan = Correct(w.answers(), sheet, "", w.correctionFacts(), unlimited)
+		wantNothing(t, plan)
+		wantText(t, plan.Left, "were taken back before.*If it was for grant/sola/2027-12, write one sheet with both claims, and lower Eligible in both")
+	}
 
 	both := w.filled(first, CorrectionColumns, "e-1 Eligible=0")
 	both.Rows = append(both.Rows, w.filled(second, CorrectionColumns, "e-1 Eligible=0").Rows...)
-	plan := Correct(w.answers(), both, "", w.correctionFacts(), unlimited)
+	plan = Correct(w.answers(), both, "", w.correctionFacts(), unlimited)
 	carryOut(w, "ann", plan)
 	if a := w.answers().Agreement; a.Used != "0" || len(plan.Left)+len(plan.Notes) > 0 {
 		t.Errorf("%s cents stay used after %+v", a.Used, plan)
