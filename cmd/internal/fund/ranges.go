@@ -32,6 +32,9 @@ func (s *submission) hasClearRanges(e *entry, rows []delivery) bool {
 	case len(devices) > 2:
 		s.Problem(devices[2].first.line, "meter %s: the range from %s continues no other row, and neither does that of line %d. %s",
 			e.Meter, e.quantity(devices[2].from), devices[1].first.line, advice)
+	case len(devices) > 1:
+		s.count(twoDevices, e)
+		return true
 	default:
 		return true
 	}

@@ -292,7 +292,7 @@ func TestRangesCountNoUnitsTwice(t *testing.T) {
 	wantProblem(t, w.submit(january, ranges, "e-1,0,100").Findings, "has counted up to 100 kWh already")
 	wantProblem(t, w.submit(january, ranges, "e-1,0,100", "e-1,100,130").Findings, "has counted up to 100 kWh already")
 	wantNote(t, w.submit(january, ranges, "e-1,0,130").Findings, "claimed TWICE")
-	w.settleMonth(january, ranges, "e-1,100,120", "e-1,0,110")
+	wantNote(t, w.settleMonth(january, ranges, "e-1,100,120", "e-1,0,110"), "an old and a new device.*claimed TWICE")
 	w.wantUsed("2300")
 }
 

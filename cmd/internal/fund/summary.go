@@ -22,6 +22,7 @@ const (
 	afterRefund
 	otherCounter
 	countedBefore
+	twoDevices
 	afterExchange
 	displaces
 	belowUnstated
@@ -44,6 +45,7 @@ var remarkTexts = [...]string{
 	afterRefund:   "warning: a false reading has taken units back from %s. If this file claims them again, they need a new verdict.",
 	otherCounter:  "warning: Previous register is not the register that the cluster has for %s. The file's units count. Keep that column for them.",
 	countedBefore: "warning: the range begins below what the cluster has counted for %s. Unless the device was exchanged, those units are claimed TWICE.",
+	twoDevices:    "warning: the rows of %s are read as an old and a new device, and both count. Otherwise those units are claimed TWICE.",
 	afterExchange: "warning: the device was exchanged in the month before for %s. If that claim had both devices, the register is too high: give Previous register.",
 	displaces:     "warning: a later open month builds on %s, and no longer fits. Send that month's file again afterwards.",
 	belowUnstated: "warning: a later open month of %s does not state its units, and keeps the rest of its register. Send that month's file again afterwards.",
