@@ -27,15 +27,24 @@ func TotalOf(b *fsm.Attest, r api.Reading) (total uint64, stated bool) {
 	return b.Exclusions[i].Total, true
 }
 
-// Misfits finds the readings that a command accepts although they do not fit.
+// Misfits finds the readings that a command accepts although they do not fit, or fit only as a repair that it does not make.
 func Misfits(s State, b *fsm.Attest) (found []Objection) {
 	for id, m := range s.Meters {
 		for i, fit := range Fits(m, s.Open[id]) {
-			if r := s.Open[id][i]; fit.Misfit && Accepts(b, r) {
-				text := fmt.Sprintf("%s, meter %s: reading %d does not fit: %s. Leave it out: %s must send that month again",
-					nameOf(m, r), id, r.Number, fit.Cause(quantityOf(m)), m.Provider)
-				found = append(found, Objection{uint64(r.Number), text})
+			r := s.Open[id][i]
+			_, statesTotal := TotalOf(b, r)
+			var text string
+			switch {
+			case !Accepts(b, r):
+				continue
+			case fit.Misfit:
+				text = fmt.Sprintf("does not fit: %s. Leave it out: %s must send that month again", fit.Cause(quantityOf(m)), m.Provider)
+			case fit.Repair && !statesTotal:
+				text = "claims a house that is struck out by now, and this vote would count nothing. Sign the sheet again"
+			default:
+				continue
 			}
+			found = append(found, Objection{uint64(r.Number), fmt.Sprintf("%s, meter %s: reading %d %s", nameOf(m, r), id, r.Number, text)})
 		}
 	}
 	return byNumber(found)

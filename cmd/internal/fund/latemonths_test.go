@@ -3,6 +3,8 @@ package fund
 import (
 	"testing"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/claimcheck"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
@@ -36,6 +38,20 @@ func TestAStrikeWaitsForTheVotesOfALaterMonth(t *testing.T) {
 	if struck := w.claim(december).Amounts.Struck; struck != "5000" {
 		t.Errorf("%s cents are struck out", struck)
 	}
+}
+
+func TestASavedVerdictOnAHouseThatIsStruckSince(t *testing.T) {
+	w := newWorld(t, "vera")
+	w.sendSheet(january, connections, "h-0,1")
+	saved := w.sign(january)
+	w.sendSheet(december, connections, "h-0,1")
+	carryOut(w, "vera", w.sign(december, "h-0 Eligible=0 Reason=not_working"))
+	state, _ := w.checked(Plan[*fsm.Resolve]{})
+	wantMatch(t, claimcheck.Misfits(state, saved.Payloads[0]), "this vote would count nothing")
+	again := w.sign(january)
+	wantMatch(t, claimcheck.Misfits(state, again.Payloads[0]), `^\[\]$`)
+	carryOut(w, "vera", again)
+	w.wantUsed("5000")
 }
 
 func TestARowBehindAReturnedMonthStopsNoApproval(t *testing.T) {

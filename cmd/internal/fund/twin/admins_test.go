@@ -156,7 +156,9 @@ func (h *history) finishVerdicts(n claim.Name) {
 // waitsForAnExpiry reports whether a meter has an open reading of an earlier month that is too old to be sent again.
 func (h *history) waitsForAnExpiry(n claim.Name, meter string) (waits bool) {
 	h.view().Oracle().LiveReadingsOfMeter(meter, 0, func(r oracle.Reading) bool {
-		waits = claim.MonthOf(r.MeasuredAt) < n.Month && h.now.Sub(time.UnixMilli(r.MeasuredAt)) > oldestReading
+		month := claim.MonthOf(r.MeasuredAt)
+		begins := time.UnixMilli((month - 1).End()) // it may need a reading that opens it
+		waits = month < n.Month && h.now.Sub(begins) > oldestReading
 		return false
 	})
 	return waits
