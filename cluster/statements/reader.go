@@ -7,9 +7,9 @@ import (
 )
 
 // A Reader reads one consistent content of the index. It is valid during the call that receives it, and for one goroutine.
-type Reader struct{ table table }
+type Reader struct{ table *table }
 
-func newReader(tx *bbolt.Tx) *Reader { return &Reader{table{tx: tx}} }
+func newReader(tx *bbolt.Tx) *Reader { return &Reader{&table{tx: tx}} }
 
 // result returns the error of a call that had the reader. Damage comes first, also if the call ignored it.
 func (r *Reader) result(err error) error {
