@@ -104,8 +104,7 @@ func (h *history) finish() {
 		h.deposit("payer/"+payer, 1_000_000, "last tranche of "+payer)
 	}
 	h.waitTicks(2 * epochTicks)
-	last := h.month() - 1
-	for month := last - 3; month <= last; month++ {
+	for month := firstMonth; month < h.month(); month++ {
 		for _, payer := range payers {
 			h.finishVerdicts(nameOf(payer, month))
 		}
@@ -137,8 +136,10 @@ func (h *history) finishVerdicts(n claim.Name) {
 	if h.files[n] == nil {
 		h.files[n] = h.writeFile(n)
 	}
-	h.giveFile(n, h.files[n])
-	h.checkInvariants()
+	if h.now.Sub(time.UnixMilli(n.Month.End())) <= oldestReading {
+		h.giveFile(n, h.files[n])
+		h.checkInvariants()
+	}
 	if slices.ContainsFunc(h.claims().Rows[n], awaits(h.oracles[0])) {
 		h.sign(n)
 	}
@@ -146,8 +147,12 @@ func (h *history) finishVerdicts(n claim.Name) {
 		h.repeatVerdicts(n)
 	}
 	h.checkInvariants()
-	for _, w := range h.claims().Rows[n] {
-		if w.Stage == api.ClaimVerifying && !h.waitsForAnExpiry(n, w.Meter) {
+	rows := h.claims().Rows[n]
+	if slices.ContainsFunc(rows, func(w api.ClaimRow) bool { return h.waitsForAnExpiry(n, w.Meter) }) {
+		return // months are signed in order, and a sheet as a whole
+	}
+	for _, w := range rows {
+		if w.Stage == api.ClaimVerifying {
 			h.fail("meter %s of %s cannot be decided: %s", w.Meter, n, jsonOf(w))
 		}
 	}
