@@ -80,7 +80,7 @@ func TestTableIsASortedMap(t *testing.T) {
 			changes = append(changes, c)
 		}
 		applyTo(t, x, changes)
-		succeed(t, x.Read(func(r *Reader) error { return compareTable(&r.table, keys, model) }))
+		succeed(t, x.Read(func(r *Reader) error { return compareTable(r.table, keys, model) }))
 
 		var all []row
 		for key, value := range model {
