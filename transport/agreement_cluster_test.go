@@ -16,13 +16,16 @@ import (
 	"github.com/tallyvault/tallyvault/transport/api"
 )
 
-// raiseRules activates rules 2 on all nodes.
+// raiseRules activates the newest rules on all nodes.
 func (c *threeNodes) raiseRules() {
 	c.t.Helper()
-	c.Threshold(&fsm.RaiseRules{Rules: 2, Release: "v1.1.0"})
-	c.Until("rules 2", func() bool {
-		return !slices.ContainsFunc(c.Nodes[:], func(n *oneNode) bool { return n.Cluster.View().Rules() < 2 })
-	})
+	for n := uint32(2); n <= fsm.NewestRules().Number; n++ {
+		rules, _ := fsm.RulesNumbered(n)
+		c.Threshold(&fsm.RaiseRules{Rules: n, Release: rules.Release})
+		c.Until(fmt.Sprint("rules ", n), func() bool {
+			return !slices.ContainsFunc(c.Nodes[:], func(node *oneNode) bool { return node.Cluster.View().Rules() < n })
+		})
+	}
 }
 
 // agreementOf returns the first version of an agreement with a price of 1.00 for a kWh.

@@ -17,10 +17,6 @@ import (
 func releasedViews(t *testing.T) views {
 	v := views{householdsHeldFor(t, 1), t, map[string]browser{}, new(uint64)}
 	v.raiseRules()
-	v.Threshold(&fsm.RaiseRules{Rules: 3, Release: "v1.2.0"})
-	v.Until("rules 3", func() bool {
-		return !slices.ContainsFunc(v.Nodes[:], func(n *oneNode) bool { return n.Cluster.View().Rules() < 3 })
-	})
 	v.attest(t)
 	v.Threshold(agreementOf("city", "sunny", 2_000))
 	v.deliver(t, "sunny", meterA, 0, base)
