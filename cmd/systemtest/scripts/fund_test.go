@@ -103,6 +103,7 @@ func TestThreeMonthsOfAFund(t *testing.T) {
 		}
 		f.sameAsProof("grant/sola/"+month, "sola-"+month+".json")
 	}
+	f.run("rules raise --newest" + desk) // those months needed only rules 2
 	f.await(`"conditions": \[(\s*\]|(\s*\{\s*"condition": "(payer_low|backup_old)"[^}]*\},?)+\s*\])`, "status --key ann.key --json")
 	f.must(filepath.WalkDir(f.path("fund"), func(path string, d fs.DirEntry, err error) error {
 		if file, _ := os.ReadFile(path); bytes.Contains(bytes.ToLower(file), []byte("okello")) {
