@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/transport/client"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -32,8 +33,8 @@ func (b batch) hash() []byte {
 // id names the batch as [ShortID] names a command.
 func (b batch) id() string { return fmt.Sprintf("%x", b.hash()[:6]) }
 
-// batchesOf groups waiting commands, in the order of the first of each group. Activations of rules are in the
-// order in which the cluster accepts them.
+// batchesOf groups waiting commands, in the order of the first of each group. Activations of rules and corrections
+// are in the order in which the cluster accepts them.
 func batchesOf(list []client.Pending) [][]client.Pending {
 	groups := words.GroupBy(list, func(p client.Pending) string {
 		parsed, err := command.Parse(p.Command)
@@ -45,11 +46,21 @@ func batchesOf(list []client.Pending) [][]client.Pending {
 		return fmt.Sprint(parsed.Name(), h, slices.Sorted(slices.Values(p.Signers)))
 	})
 	for _, group := range groups {
-		if raisedBy(group[0].Command) > 0 {
-			slices.SortStableFunc(group, func(a, b client.Pending) int { return cmp.Compare(raisedBy(a.Command), raisedBy(b.Command)) })
+		if turnOf(group[0].Command) > 0 {
+			slices.SortStableFunc(group, func(a, b client.Pending) int { return cmp.Compare(turnOf(a.Command), turnOf(b.Command)) })
 		}
 	}
 	return groups
+}
+
+// turnOf returns the number of a command that the cluster accepts only after those with lower ones, or 0.
+func turnOf(e envelope.Envelope) uint64 {
+	if parsed, err := command.Parse(e); err == nil {
+		if b, corrects := parsed.Body().(*fsm.Correct); corrects {
+			return b.Number
+		}
+	}
+	return uint64(raisedBy(e))
 }
 
 func batchOf(group []client.Pending) batch {
