@@ -173,7 +173,7 @@ func (h *busyHistory) must(err error) {
 	}
 }
 
-// No correction that the rules accept makes the second ledger disagree, whatever its rows state. That alarm would stop
+// The second ledger agrees with the state after any correction that the rules accept. A disagreement would stop
 // all cosigning. Nor does one stop the index of statements.
 func TestBooksFollowUnreviewedCorrections(t *testing.T) {
 	t.Parallel()

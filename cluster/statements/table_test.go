@@ -202,7 +202,7 @@ func manglings(key, value []byte, older string) map[string]func(*bbolt.Bucket) e
 	return all
 }
 
-// Whatever happens to a row of a real index, the next read of its key and the next write to it find the damage.
+// After any change to a row of a real index, the next read of its key and the next write to it find the damage.
 func TestEveryMangledRowIsFound(t *testing.T) {
 	x := index(t)
 	facts, leaves := releasedJournal(t, "65fe5e51")
