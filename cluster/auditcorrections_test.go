@@ -174,7 +174,7 @@ func (h *busyHistory) must(err error) {
 }
 
 // The second ledger agrees with the state after any correction that the rules accept. A disagreement would stop
-// all cosigning. Nor does one stop the index of statements.
+// all cosigning. The index of statements also accepts each such correction.
 func TestBooksFollowUnreviewedCorrections(t *testing.T) {
 	t.Parallel()
 	reached := simReached{}
