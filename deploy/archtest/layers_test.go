@@ -59,6 +59,7 @@ var layers = [][]layer{
 	{{path: "transport/internal/explain", what: "the explanations of the API"}},
 	{{path: "transport/internal/reads", what: "the routes of the reads"}},
 	{{path: "transport", what: "the API server"}},
+	{{path: "cmd/internal/doubt", what: "the questions of readers"}},
 	{
 		{path: "deploy/grafana", what: "the queries of the dashboards"},
 		{path: "deploy/examples", what: "the example files that the program prints"},

@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -35,18 +36,23 @@ func Confirm(c *cli.Context, question string) error {
 		in = terminal
 	}
 	PrintMessage(c, "%s [yes/no] ", question)
-	// A read from a terminal cannot be cancelled. After a signal, this goroutine stays
-	// blocked until the process ends, which follows at once.
+	said, err := awaitAnswer(c.Context, in)
+	if err != nil || said == "yes" || said == "y" {
+		return err
+	}
+	return fmt.Errorf("%w: the answer was %q, not yes (--yes signs without asking)", ErrDeclined, said)
+}
+
+// awaitAnswer waits for a line. A read from a terminal cannot be cancelled. After a signal, its goroutine stays
+// blocked until the process ends, which follows at once.
+func awaitAnswer(ctx context.Context, in io.Reader) (string, error) {
 	answer := make(chan string, 1)
 	go func() { answer <- readAnswer(in) }()
 	select {
-	case <-c.Context.Done():
-		return c.Context.Err()
+	case <-ctx.Done():
+		return "", ctx.Err()
 	case said := <-answer:
-		if said == "yes" || said == "y" {
-			return nil
-		}
-		return fmt.Errorf("%w: the answer was %q, not yes (--yes signs without asking)", ErrDeclined, said)
+		return said, nil
 	}
 }
 

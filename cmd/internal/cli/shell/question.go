@@ -1,0 +1,63 @@
+package shell
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
+)
+
+// ReadAsking reads a person's file. On a terminal it asks the questions that the file leaves open, and returns her
+// answers. Elsewhere such a question is the error, which names the flags. --yes answers no question.
+func ReadAsking[T any](c *cli.Context, r doubt.Reader[T]) (T, []doubt.Flag, error) {
+	reading, answers, err := doubt.Resolve(r, func(q *doubt.Question) (doubt.Answer, bool) {
+		if !mayAsk(c) {
+			return doubt.Answer{}, false
+		}
+		return chooseAnswer(c, q)
+	})
+	if err == nil && len(answers) > 0 {
+		PrintMessage(c, "Your answers as flags: %s\n", doubt.Typed(answers))
+	}
+	return reading, answers, err
+}
+
+// mayAsk reports whether a person sees the messages and types the input.
+func mayAsk(c *cli.Context) bool {
+	input, isFile := c.App.Reader.(io.Writer)
+	if !isFile || InPage(c) || c.Bool("yes") {
+		return false
+	}
+	return OnTerminal(input) && OnTerminal(c.App.ErrWriter)
+}
+
+// chooseAnswer shows the answers with numbers, and reads one of them.
+func chooseAnswer(c *cli.Context, q *doubt.Question) (doubt.Answer, bool) {
+	choices := slices.DeleteFunc(slices.Clone(q.Answers), func(a doubt.Answer) bool { return len(a.Flags) == 0 })
+	if len(choices) == 0 {
+		return doubt.Answer{}, false
+	}
+	var text strings.Builder
+	fmt.Fprintf(&text, "The file leaves a question open: %s.\n", q.Problem)
+	for i, a := range choices {
+		fmt.Fprintf(&text, "  %d  %s\n", i+1, a)
+		if a.Result != "" {
+			fmt.Fprintf(&text, "     %s\n", a.Result)
+		}
+	}
+	PrintMessage(c, "%sType the number of the right answer, or anything else to stop: ", text.String())
+	said, err := awaitAnswer(c.Context, c.App.Reader)
+	if err != nil {
+		return doubt.Answer{}, false
+	}
+	n, err := strconv.Atoi(said)
+	if err != nil || n < 1 || n > len(choices) {
+		return doubt.Answer{}, false
+	}
+	return choices[n-1], true
+}
