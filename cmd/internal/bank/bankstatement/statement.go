@@ -38,6 +38,12 @@ type Movement struct {
 	Order      string   // the reference of the one who pays (EndToEndId)
 	File       string   // the ID of the file of transfers, if the bank repeats it
 
+	// Marks are the cells of a table's row that tell it from another row with its day and amount: first the codes in
+	// columns without a role, such as the number of a receipt, then the time of day as 15:04:05. A running number
+	// of the rows is no mark, because it changes with the download.
+	Marks   []string
+	Balance *big.Int // after the row of a table, or nil
+
 	Party string   // name of the other side
 	IBAN  string   // of the account to which a debit went, or ""
 	Text  string   // what the one who pays has written
