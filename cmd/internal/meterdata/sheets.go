@@ -8,9 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/portalcsv"
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
-	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
 // addWorkbook lists the sheets of a workbook as CSV files. Several sheets often have the same energy, for example by
@@ -27,7 +26,7 @@ func (u *unpacker) addWorkbook(name string, file *io.SectionReader) (err error) 
 		}
 	}
 	var sheets []part
-	var answers []string
+	var answers []doubt.Answer
 	for _, sheet := range book.Sheets() {
 		p := part{name: within(name, sheet), content: content{name: "a sheet that --worksheet does not name"}, sheet: sheet}
 		if len(u.sheets) == 0 || slices.ContainsFunc(u.sheets, func(pattern string) bool { return matches(pattern, sheet) }) {
@@ -36,7 +35,7 @@ func (u *unpacker) addWorkbook(name string, file *io.SectionReader) (err error) 
 			}
 		}
 		if p.format != "" {
-			answers = append(answers, "--worksheet "+phrase.Quote(sheet))
+			answers = append(answers, doubt.With("worksheet", sheet))
 		}
 		if p.content.name != table.Empty {
 			sheets = append(sheets, p)
@@ -52,7 +51,8 @@ func (u *unpacker) addWorkbook(name string, file *io.SectionReader) (err error) 
 	case len(answers) == 0 && name == "":
 		return fmt.Errorf("no sheet has rows with a date and a number: name one of %.40q with --worksheet", book.Sheets())
 	case len(answers) > 1 && len(u.sheets) == 0:
-		return &portalcsv.Question{Problem: "several sheets have readings, maybe of the same energy", Answers: append(answers, "--worksheet '*' (all of them, as parts of the same meters)")}
+		all := doubt.With("worksheet", "*").Means("all of them, as parts of the same meters")
+		return doubt.Ask("several sheets have readings, maybe of the same energy", append(answers, all)...)
 	}
 	u.parts = append(u.parts, sheets...)
 	return nil

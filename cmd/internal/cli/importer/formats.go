@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/settings"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
@@ -89,18 +90,22 @@ func chooseFormat(name string) (meterdata.Format, intervals.Options, error) {
 	return meterdata.Auto, f.Answers(), savedErr
 }
 
-// saveFormat saves how the file was read, for the next file of the same portal.
-func saveFormat(c *cli.Context, o intervals.Options, s intervals.Summary) error {
+// SaveFormat saves the flags, the answers and the file's own decisions under the name in --save-format, if it has one.
+func (s Source) SaveFormat(c *cli.Context, answers []doubt.Flag, read intervals.Summary) error {
 	name := c.String("save-format")
 	switch {
 	case name == "":
 		return nil
 	case isShipped(name):
 		return shell.Usage("--save-format %s: the program has a format with this name; choose another one", name)
-	case s.Format != string(meterdata.CSV):
-		return shell.Usage("--save-format is for csv files; %s files need no answers", s.Format)
+	case read.Format != string(meterdata.CSV):
+		return shell.Usage("--save-format is for csv files; %s files need no answers", read.Format)
 	}
-	path, err := settings.WriteFormat(name, portals.NewFormat(name, o, s.Understood).String())
+	o, err := s.Options(answers)
+	if err != nil {
+		return err
+	}
+	path, err := settings.WriteFormat(name, portals.NewFormat(name, o, read.Understood).String())
 	if err != nil {
 		return fmt.Errorf("saving the format: %w", err)
 	}

@@ -34,7 +34,8 @@ end of each interval. It reads csv, xlsx, nem12 (AEMO's NEM12 and NEM13), greenb
 and dsmr (P1 telegrams), also packed with zip, gzip or tar; the content shows the format.
 Exports of portals are read as downloaded. Import prints how it understood the file, and the
 energy of one day: compare it with the portal. If the file leaves a question open, import
-stops and names the flag that answers it; --save-format keeps the answers for the next file.
+shows the sum of each answer and asks; without a terminal it stops and names the flags.
+--save-format keeps the answers for the next file.
 
 Register values continue from the meter's newest one in the cluster. You can therefore import
 the same or an overlapping file again, also after a crash or from another machine: nothing is
@@ -59,7 +60,7 @@ You can always run the command again.`, market),
 			&cli.StringFlag{Name: "market", Value: market, Hidden: true, Usage: "`ID` of the market", EnvVars: shell.Env("READING_MARKET")},
 		}, FormatFlags()...),
 			&cli.StringSliceFlag{Name: "meter", Usage: "`NAME[=ID]` of a meter in the file and its id in the cluster, repeatable; '*' adds all others (default: all meters)"},
-			&cli.StringFlag{Name: "save-format", Usage: "csv: save the answers under a `NAME`, for --format NAME next time"},
+			SaveFormatFlag(),
 			&cli.BoolFlag{Name: "strict", Usage: "stop at the first row that cannot be used"},
 			&cli.BoolFlag{Name: "skip-rejected", Usage: "go on after rejected readings whose energy the file lacks; that energy is never paid"},
 			&cli.BoolFlag{Name: "dry-run", Usage: "show what would be sent, and send nothing"},

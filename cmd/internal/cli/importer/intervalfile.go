@@ -1,10 +1,7 @@
 package importer
 
 import (
-	"errors"
 	"fmt"
-	"runtime/debug"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -21,7 +18,13 @@ func FormatFlags() []cli.Flag {
 		&cli.StringFlag{Name: "layout", Usage: "csv: long (one value per row) or wide (one meter per column) (default: detected)"},
 		&cli.StringFlag{Name: "meter-column", Usage: "csv: column with the name of the meter, in a long file"},
 		&cli.StringFlag{Name: "time-column", Usage: "csv: column with the time of the interval"},
+		&cli.StringFlag{Name: "clock-column", Usage: "csv: column with the time of day, or the number of the interval, beside a date"},
+		&cli.StringFlag{Name: "end-column", Usage: "csv: column with the end of the interval"},
 		&cli.StringFlag{Name: "value-column", Usage: "csv: column with the energy, if there are others"},
+		&cli.StringFlag{Name: "opening-column", Usage: "csv: column with the reading at the start, which is subtracted from --value-column"},
+		&cli.StringFlag{Name: "unit-column", Usage: "csv: column with the unit of each value"},
+		&cli.StringFlag{Name: "type-column", Usage: "csv: column that names the register or direction of each row"},
+		&cli.StringSliceFlag{Name: "ignore-column", Usage: "csv: `COLUMN` that is not read, repeatable. Each flag for columns takes a title, or a number from 1"},
 		&cli.StringFlag{Name: "export-column", Usage: "csv: column with the energy fed into the grid, in a long file; becomes a second meter"},
 		&cli.StringFlag{Name: "quality-column", Usage: "csv: column with the quality of each value, in a long file"},
 		&cli.StringFlag{Name: "meter-columns", Usage: "csv: columns with meters, in a wide file, separated by commas; * and ? are wildcards"},
@@ -37,42 +40,9 @@ func FormatFlags() []cli.Flag {
 	}
 }
 
-// csvFlags are for CSV files only. Files of the other formats contain these facts.
-var csvFlags = []string{
-	"layout", "meter-column", "time-column", "value-column", "export-column", "quality-column", "meter-columns", "start", "interval", "unit",
-	"dates", "decimal", "labels", "values", "negative",
-}
-
-// ReadIntervals reads the file that the flags describe.
-func ReadIntervals(c *cli.Context, path string, limit intervals.Limit) (intervals.File, error) {
-	format, answers, err := chooseFormat(c.String("format"))
-	if err != nil {
-		return intervals.File{}, shell.Usage("--format: %v", err)
-	}
-	options := intervals.Options{Limit: limit, Strict: c.Bool("strict")}
-	if err := csvOptions(c, &options); err != nil {
-		return intervals.File{}, err
-	}
-	options.Answer(answers)
-	if err := checkCSVFlags(c, format); err != nil {
-		return intervals.File{}, err
-	}
-	// The values have no pointers, so frequent collections cost little, and halve the memory for a large file.
-	usual := debug.SetGCPercent(10)
-	file, err := meterdata.ReadFile(path, format, options)
-	debug.SetGCPercent(usual)
-	if err == nil && format == meterdata.Auto {
-		err = checkCSVFlags(c, meterdata.Format(file.Summary.Format))
-	}
-	if err != nil {
-		if s := file.Summary; s.Skipped > 1 || s.Skipped == 1 && !errors.Is(err, s.Errors[0]) { // the error may be the only problem
-			PrintProblems(c, file.Summary)
-		}
-		return file, fmt.Errorf("%s: %w", path, err)
-	}
-	PrintProblems(c, file.Summary)
-	file.Meters = options.Meters
-	return file, saveFormat(c, options, file.Summary)
+// SaveFormatFlag is the flag that [Source.SaveFormat] reads.
+func SaveFormatFlag() cli.Flag {
+	return &cli.StringFlag{Name: "save-format", Usage: "csv: save the answers under a `NAME`, for --format NAME next time"}
 }
 
 // maxProblems is the number of problems printed as text. import --json has all of them.
@@ -108,46 +78,4 @@ func PrintProblems(c *cli.Context, s intervals.Summary) {
 	for _, note := range s.Notes[:min(len(s.Notes), maxProblems)] {
 		shell.PrintMessage(c, "note: %s\n", note)
 	}
-}
-
-// csvOptions converts the flags to options.
-func csvOptions(c *cli.Context, o *intervals.Options) error {
-	o.Layout = intervals.Layout(c.String("layout"))
-	o.MeterColumn, o.TimeColumn, o.ValueColumn = c.String("meter-column"), c.String("time-column"), c.String("value-column")
-	o.ExportColumn, o.QualityColumn = c.String("export-column"), c.String("quality-column")
-	o.Interval, o.Unit = c.Duration("interval"), intervals.Unit(strings.ToLower(c.String("unit")))
-	o.Dates, o.Decimal = intervals.DateOrder(c.String("dates")), intervals.DecimalMark(c.String("decimal"))
-	o.Labels, o.Values, o.Negative = intervals.Labels(c.String("labels")), intervals.Kind(c.String("values")), intervals.Negative(c.String("negative"))
-	o.Meters, o.Sheets = c.StringSlice("meter"), c.StringSlice("worksheet")
-	if list := c.String("meter-columns"); list != "" {
-		o.MeterColumns = strings.Split(list, ",")
-	}
-	var err error
-	if tz := c.String("tz"); tz != "" {
-		if o.TZ, err = intervals.ParseZone(tz); err != nil {
-			return shell.Usage("--tz: %v", err)
-		}
-	}
-	if start := c.String("start"); start != "" {
-		if o.Start, err = intervals.ParseTime(start, o.TZ); err != nil {
-			return shell.Usage("--start: %v", err)
-		}
-	}
-	return nil
-}
-
-// checkCSVFlags rejects flags that could contradict a file of another format.
-func checkCSVFlags(c *cli.Context, f meterdata.Format) error {
-	if f == meterdata.CSV || f == meterdata.Auto {
-		return nil
-	}
-	for _, name := range csvFlags {
-		if c.IsSet(name) {
-			return shell.Usage("--%s is for csv files; %s files contain this themselves", name, f)
-		}
-	}
-	if c.IsSet("tz") && f == meterdata.NEM12 {
-		shell.PrintMessage(c, "--tz is not needed: %s files define their time zone.\n", f)
-	}
-	return nil
 }

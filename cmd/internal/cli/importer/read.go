@@ -35,11 +35,14 @@ type flow struct {
 	DaySum    string `json:"day_sum_kwh"`
 }
 
+// directions are in the order of the sums.
+var directions = []intervals.Direction{intervals.Import, intervals.Export, intervals.Net, ""}
+
 // understand describes the selected meters of a file.
 func understand(file intervals.File, named []NamedSeries) understood {
 	s := file.Summary
 	u := understood{Format: s.Format, Understood: s.Understood, Zone: s.Zone.String(), Day: s.Day.Date, Columns: s.Columns, zone: s.Zone, interval: s.Interval}
-	for _, direction := range []intervals.Direction{intervals.Import, intervals.Export, intervals.Net, ""} {
+	for _, direction := range directions {
 		sum, day, found := new(big.Rat), new(big.Rat), false
 		for _, n := range named {
 			if n.Series.Direction == direction {

@@ -110,6 +110,19 @@ type Options struct {
 	// or wide file. An empty name selects the first column with a usual name.
 	MeterColumn, TimeColumn, ValueColumn string
 
+	// ClockColumn has the time of day or the number of the interval beside a date, and EndColumn the end of the
+	// interval. Each option for a column takes its title or its number, from 1.
+	ClockColumn, EndColumn string
+
+	// OpeningColumn has the reading of a register at the start of the interval. ValueColumn then has that at its end.
+	OpeningColumn string
+
+	// UnitColumn has the unit of each value, and TypeColumn the register or the direction of each row.
+	UnitColumn, TypeColumn string
+
+	// IgnoredColumns get no role.
+	IgnoredColumns []string
+
 	// ExportColumn of a long file holds the energy that the meter fed into the grid. It
 	// becomes a second meter, with the suffix -export.
 	ExportColumn string
@@ -171,6 +184,11 @@ func (o *Options) Answer(with Options) {
 	o.Labels, o.Values, o.Negative = cmp.Or(o.Labels, with.Labels), cmp.Or(o.Values, with.Values), cmp.Or(o.Negative, with.Negative)
 	o.TZ, o.Interval = cmp.Or(o.TZ, with.TZ), cmp.Or(o.Interval, with.Interval)
 	o.QualityColumn = cmp.Or(o.QualityColumn, with.QualityColumn)
+	o.ClockColumn = cmp.Or(o.ClockColumn, with.ClockColumn)
+	o.EndColumn = cmp.Or(o.EndColumn, with.EndColumn)
+	o.UnitColumn = cmp.Or(o.UnitColumn, with.UnitColumn)
+	o.TypeColumn = cmp.Or(o.TypeColumn, with.TypeColumn)
+	o.IgnoredColumns = slices.Concat(with.IgnoredColumns, o.IgnoredColumns)
 	if len(o.Meters) == 0 {
 		o.Meters = with.Meters
 	}
@@ -182,6 +200,7 @@ func (o *Options) Answer(with Options) {
 	}
 	if o.ValueColumn == "" && o.ExportColumn == "" && len(o.MeterColumns) == 0 && o.MeterColumn == "" && o.Layout == Auto {
 		o.Layout = with.Layout
+		o.OpeningColumn = cmp.Or(o.OpeningColumn, with.OpeningColumn)
 		o.ValueColumn, o.ExportColumn, o.MeterColumns, o.MeterColumn = with.ValueColumn, with.ExportColumn, with.MeterColumns, with.MeterColumn
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 )
 
 // zones has the UTC offsets in hours of abbreviations that are clear without knowing the country.
@@ -15,10 +17,10 @@ var zones = map[string]int{
 
 // sharedZones are abbreviations that several countries use, with the option for two of them.
 var sharedZones = map[string][]string{
-	"est": {"--tz America/New_York", "--tz Australia/Sydney"},
-	"edt": {"--tz America/New_York", "--tz Australia/Sydney"},
-	"cst": {"--tz America/Chicago", "--tz Asia/Shanghai"},
-	"cdt": {"--tz America/Chicago", "--tz America/Havana"},
+	"est": {"America/New_York", "Australia/Sydney"},
+	"edt": {"America/New_York", "Australia/Sydney"},
+	"cst": {"America/Chicago", "Asia/Shanghai"},
+	"cdt": {"America/Chicago", "America/Havana"},
 }
 
 func isZone(word string) bool {
@@ -37,8 +39,8 @@ func offsetOf(word string, year int, zone *time.Location) (seconds int, err erro
 			}
 		}
 	}
-	if answers := sharedZones[word]; answers != nil {
-		return 0, &Question{fmt.Sprintf("several countries call their time %s", strings.ToUpper(word)), answers}
+	if names := sharedZones[word]; names != nil {
+		return 0, doubt.Ask(fmt.Sprintf("several countries call their time %s", strings.ToUpper(word)), oneOf("tz", names...)...)
 	}
 	return zones[word] * 3600, nil
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
@@ -106,25 +107,27 @@ func (c *collector) traitsOf(column int) traits {
 
 // askColumns asks whether a column counts beside another one.
 func (c *collector) askColumns(unclear, known *group, groups []*group) error {
-	exported, answers, all := "", []string{}, []string{}
-	for _, g := range groups {
-		all = append(all, g.label.text)
-		if g.flow == string(intervals.Export) {
-			exported = " " + flag("export-column", g.label.text)
-		}
-	}
+	var answers []doubt.Answer
 	for _, g := range []*group{known, unclear} {
-		answer := flag("value-column", g.label.text)
-		if g.flow == string(intervals.Import) {
-			answer += exported
+		answer := doubt.With("value-column", c.columnOf(g).ref())
+		exported := slices.IndexFunc(groups, func(g *group) bool { return g.flow == string(intervals.Export) })
+		if g.flow == string(intervals.Import) && exported >= 0 {
+			answer = answer.And("export-column", c.columnOf(groups[exported]).ref())
 		}
 		answers = append(answers, answer)
 	}
+	var all []string
+	for _, g := range groups {
+		all = append(all, c.columnOf(g).ref())
+	}
 	if len(all) > mostNames {
-		all = []string{"NAME", "NAME"}
+		answers = append(answers, doubt.Like("--meter-columns NAME,NAME").Means("all of them"))
+	} else if len(c.layout.ids) == 0 {
+		answers = append(answers, doubt.With("meter-columns", strings.Join(all, ",")).Means("all of them"))
 	}
-	if len(c.layout.ids) == 0 {
-		answers = append(answers, flag("meter-columns", strings.Join(all, ","))+" (all of them)")
-	}
-	return &Question{fmt.Sprintf("the energy in %q may be a part of that in %q, or not from the meter", unclear.label.text, known.label.text), answers}
+	return doubt.Ask(fmt.Sprintf("the energy in %q may be a part of that in %q, or not from the meter", unclear.label.text, known.label.text), answers...)
+}
+
+func (c *collector) columnOf(g *group) *column {
+	return c.layout.columns[c.layout.values[g.column].index]
 }

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
@@ -267,7 +268,7 @@ func (c *collector) entryOf(r record, id string) (e entry, err error) {
 		c.times.keep(string(c.key), t)
 	}
 	start, end, text, err := t.start, t.end, t.text, t.err
-	if question, is := errors.AsType[*Question](err); is {
+	if question, is := errors.AsType[*doubt.Question](err); is {
 		return e, fmt.Errorf("line %d, time %.40q: %w", r.line, text, question)
 	}
 	if err != nil || c.layout.isPositional() && r.count(numberCell) == 0 {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
@@ -102,8 +103,8 @@ func TestUnclearColumns(t *testing.T) {
 	} {
 		text := hours("Zeit;Verbrauch 2026 (kWh);"+other, "0,5;0,7", "0,4;0,6", "0,5;0,9")
 		_, err := readFile(text, intervals.Options{TZ: time.UTC})
-		question, is := errors.AsType[*Question](err)
-		if !is || !strings.Contains(strings.Join(question.Answers, " "), "--value-column 'Verbrauch 2026 (kWh)'") {
+		question, is := errors.AsType[*doubt.Question](err)
+		if !is || !strings.Contains(question.Error(), "--value-column 'Verbrauch 2026 (kWh)'") {
 			t.Errorf("%s: %v, want a question", name, err)
 		}
 		file, err := readFile(text, intervals.Options{TZ: time.UTC, ValueColumn: "Verbrauch 2026 (kWh)"})

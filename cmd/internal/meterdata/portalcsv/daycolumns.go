@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
@@ -63,12 +64,12 @@ func (l *layout) findDayColumns(wanted []valueColumn) (found bool, err error) {
 
 // askForGroup asks which of several groups of columns has the energy.
 func (l *layout) askForGroup(groups [][]valueColumn) error {
-	var answers []string
+	var answers []doubt.Answer
 	for _, group := range groups {
 		prefix := ordinal.FindStringSubmatch(strings.TrimSpace(withoutUnit(l.names[group[0].index])))[1]
-		answers = append(answers, flag("meter-columns", prefix+"[0-9]*"))
+		answers = append(answers, doubt.With("meter-columns", prefix+"[0-9]*"))
 	}
-	return &Question{fmt.Sprintf("%d groups of columns have the intervals of a day", len(groups)), answers}
+	return doubt.Ask(fmt.Sprintf("%d groups of columns have the intervals of a day", len(groups)), answers...)
 }
 
 // ignoreBeside reports the columns of numbers beside the intervals. As many of them as there are

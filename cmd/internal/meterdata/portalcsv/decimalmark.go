@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
@@ -153,7 +154,7 @@ func (c *collector) decideMark(separator rune) error {
 	for _, m := range columns {
 		for i, other := range decimalMarks {
 			if given != "" && decided && other == mark && mark != given && m.example[i] != "" {
-				return &Question{fmt.Sprintf("--decimal is %s, but the file has numbers such as %s", given, m.example[i]), []string{flag("decimal", string(mark))}}
+				return doubt.Ask(fmt.Sprintf("--decimal is %s, but the file has numbers such as %s", given, m.example[i]), doubt.With("decimal", string(mark)))
 			}
 		}
 	}
@@ -162,7 +163,8 @@ func (c *collector) decideMark(separator rune) error {
 		c.mark = given
 		return nil
 	case mark == "" && c.shown == "":
-		return &Question{"the values have decimal points and decimal commas", []string{"--decimal point", "--decimal comma (the others are then not used)"}}
+		return doubt.Ask("the values have decimal points and decimal commas",
+			doubt.With("decimal", "point"), doubt.With("decimal", "comma").Means("the others are then not used"))
 	case mark == "":
 		return c.askDecimal()
 	}
@@ -172,7 +174,7 @@ func (c *collector) decideMark(separator rune) error {
 }
 
 func (c *collector) askDecimal() error {
-	return &Question{fmt.Sprintf("numbers such as %s may have a fraction or thousands", c.shown), []string{"--decimal point", "--decimal comma"}}
+	return doubt.Ask(fmt.Sprintf("numbers such as %s may have a fraction or thousands", c.shown), oneOf("decimal", "point", "comma")...)
 }
 
 // settleOpen decides whether the open numbers have a fraction or thousands, if the file has no other

@@ -4,7 +4,7 @@
 // spreadsheets. No two portals agree on separators, dates, names of columns or the meaning
 // of a value. The reader therefore decides each of these by the whole file, and never by a
 // single row. If the file leaves a decision open that would change a sum or a time, the
-// reader returns a [Question] that names the option with the answer.
+// reader returns a [doubt.Question] that names the option with the answer.
 //
 // # Steps
 //

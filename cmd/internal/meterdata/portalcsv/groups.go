@@ -56,7 +56,9 @@ func suggestZone(err error, header []string) error {
 }
 
 // noEnergy is the question of a table whose columns are all something else than energy.
-type noEnergy struct{ *Question }
+type noEnergy struct{ error }
+
+func (n *noEnergy) Unwrap() error { return n.error }
 
 // groupTables opens all parts and groups those with the same columns.
 func groupTables(parts []Part) (groups [][]*table, err error) {

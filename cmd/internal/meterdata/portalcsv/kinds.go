@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
@@ -217,16 +218,15 @@ func (c *collector) decideKind(g *group) error {
 	default:
 	}
 	if power > mostSite {
-		return &Question{
-			fmt.Sprintf("the values of %q would be an average power of %d kW", l.name, power/1000),
-			[]string{"--values register", "--unit wh", "--values interval"},
-		}
+		return doubt.Ask(fmt.Sprintf("the values of %q would be an average power of %d kW", l.name, power/1000),
+			doubt.With("values", "register"), doubt.With("unit", "wh"), doubt.With("values", "interval"))
 	}
 	return g.checkUnit(l.name, high)
 }
 
 func askKind(fact, column string) error {
-	return &Question{fmt.Sprintf("the values of %q %s: they may be energy of intervals, or the readings of a register", column, fact), []string{"--values interval", "--values register"}}
+	return doubt.Ask(fmt.Sprintf("the values of %q %s: they may be energy of intervals, or the readings of a register", column, fact),
+		oneOf("values", "interval", "register")...)
 }
 
 // checkUnit returns a question if the file names no unit, and the power would be too much for a home
@@ -235,10 +235,8 @@ func (g *group) checkUnit(column string, power int64) error {
 	if g.unit.kind != noUnit || power <= 2*mostHome {
 		return nil
 	}
-	return &Question{
-		fmt.Sprintf("the file names no unit, and the values of %q would be %d kW if they were in kWh", column, power/1000),
-		[]string{"--unit wh", "--unit w", "--unit kwh"},
-	}
+	return doubt.Ask(fmt.Sprintf("the file names no unit, and the values of %q would be %d kW if they were in kWh", column, power/1000),
+		oneOf("unit", "wh", "w", "kwh")...)
 }
 
 // usualPowers returns the median of the average powers without values of zero, and one that few

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -104,12 +105,14 @@ func checkOptions(o intervals.Options) error {
 		return fmt.Errorf("the file has one column per meter: name the columns with --meter-columns, and no meter column")
 	case len(o.MeterColumns) > 0 && o.ValueColumn != "":
 		return fmt.Errorf("--value-column and --meter-columns exclude each other: give one of them")
+	case o.OpeningColumn != "" && o.ValueColumn == "":
+		return fmt.Errorf("--opening-column needs --value-column, which names the reading at the end")
 	}
 	return nil
 }
 
 // find returns the index of the column that an option names, without regard to letter case, or
-// to a unit in brackets.
+// to a unit in brackets. A number that is no title counts the columns of the file.
 func (l *layout) find(name, kind string) (int, error) {
 	for _, same := range []func(string) bool{
 		func(other string) bool { return other == name },
@@ -117,6 +120,11 @@ func (l *layout) find(name, kind string) (int, error) {
 		func(other string) bool { return fold(withoutUnit(other)) == fold(withoutUnit(name)) },
 	} {
 		if at := slices.IndexFunc(l.names, same); at >= 0 {
+			return at, nil
+		}
+	}
+	if number, err := strconv.Atoi(strings.TrimPrefix(name, "column ")); err == nil {
+		if at := slices.IndexFunc(l.columns, func(c *column) bool { return c.number == number }); at >= 0 {
 			return at, nil
 		}
 	}
@@ -135,7 +143,7 @@ func withoutUnit(name string) string {
 // isUsed reports whether a column has a role that excludes others.
 func (l *layout) isUsed(i int) bool {
 	return i == l.start || i == l.startClock || i == l.end || i == l.endClock || i == l.period || i == l.hourPart.column || slices.Contains(l.units, i) || i == l.quality ||
-		slices.Contains(l.calendar, i) || slices.Contains(l.ids, i) || slices.Contains(l.categories, i)
+		slices.Contains(l.calendar, i) || slices.Contains(l.ids, i) || slices.Contains(l.categories, i) || l.columns[i].hidden
 }
 
 // findKeys finds the columns that name the meter, its registers, units and the quality.
@@ -144,6 +152,9 @@ func (l *layout) findKeys(o intervals.Options) (err error) {
 		if l.quality, err = l.find(o.QualityColumn, "quality"); err != nil {
 			return err
 		}
+	}
+	if err := l.takeKeys(o); err != nil {
+		return err
 	}
 	if o.MeterColumn != "" {
 		id, err := l.find(o.MeterColumn, "meter")
@@ -161,11 +172,11 @@ func (l *layout) findKeys(o intervals.Options) (err error) {
 		if c.hasMoments() && !l.isUsed(i) {
 			l.otherTimes = append(l.otherTimes, i)
 		}
-		if l.isUsed(i) || c.hasMoments() || o.ValueColumn == c.name || o.ExportColumn == c.name || c.texts+c.numbers == 0 {
+		if l.isUsed(i) || c.hasMoments() || l.isNamed(i, o.ValueColumn, o.ExportColumn) || c.texts+c.numbers == 0 {
 			continue
 		}
 		switch {
-		case c.hasUnits():
+		case c.hasUnits() && o.UnitColumn == "":
 			l.units = append(l.units, i)
 		case c.texts > 0 && !c.many && c.hasDirections(), c.texts > c.numbers && !c.many && (len(c.values) > 1 || c.namesGas()) && c.label.is(topicCategory) && !c.label.is(topicQuality):
 			l.categories = append(l.categories, i)
@@ -177,6 +188,49 @@ func (l *layout) findKeys(o intervals.Options) (err error) {
 		return c.isCalledUnit() && !c.hasUnits() && (len(l.ids) == 0 || c != l.columns[l.ids[0]])
 	})
 	l.typed = slices.IndexFunc(l.columns, (*column).namesUnits)
+	return nil
+}
+
+// takeKeys gives the columns of units and of types the roles that the options name.
+func (l *layout) takeKeys(o intervals.Options) error {
+	if o.UnitColumn != "" {
+		at, err := l.find(o.UnitColumn, "unit")
+		if err != nil {
+			return err
+		}
+		l.units = []int{at}
+	}
+	if o.TypeColumn != "" {
+		at, err := l.find(o.TypeColumn, "type")
+		if err != nil {
+			return err
+		}
+		l.categories = []int{at}
+	}
+	return nil
+}
+
+// isNamed reports whether one of some options names a column.
+func (l *layout) isNamed(i int, names ...string) bool {
+	c := l.columns[i]
+	return slices.ContainsFunc(names, func(name string) bool {
+		return name != "" && (name == c.name || name == strconv.Itoa(c.number) && !slices.Contains(l.names, name))
+	})
+}
+
+// hideColumns removes all facts about the columns that the options ignore, so that they get no role.
+func hideColumns(columns []*column, o intervals.Options) error {
+	if len(o.IgnoredColumns) == 0 {
+		return nil
+	}
+	l := newLayout(columns)
+	for _, name := range o.IgnoredColumns {
+		at, err := l.find(name, "ignored")
+		if err != nil {
+			return err
+		}
+		*columns[at] = column{name: columns[at].name, number: columns[at].number, hidden: true}
+	}
 	return nil
 }
 

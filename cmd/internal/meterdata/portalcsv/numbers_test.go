@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
@@ -134,7 +135,7 @@ func TestQuestions(t *testing.T) {
 	} {
 		c.options.TZ = time.UTC
 		_, err := readFile(c.text, c.options)
-		if _, is := errors.AsType[*Question](err); !is || !strings.Contains(err.Error(), c.want) {
+		if _, is := errors.AsType[*doubt.Question](err); !is || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want a question with %s", name, err, c.want)
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 )
 
 // joinParts joins the streams that each file of an archive begins. It returns an error if files
@@ -19,7 +21,7 @@ func (c *collector) joinParts() error {
 	for _, list := range together {
 		if list[0].id == "" && contradict(list) {
 			return fmt.Errorf("%s and %s in the archive have other values for the same times: import each file or --worksheet alone, and give its meter an id with %s",
-				c.parts[list[0].part].Name, c.parts[list[1].part].Name, flag("meter", c.nameOf(list[0])+"=ID"))
+				c.parts[list[0].part].Name, c.parts[list[1].part].Name, doubt.With("meter", c.nameOf(list[0])+"=ID"))
 		}
 		c.streams = append(c.streams, joined(list))
 	}
@@ -80,10 +82,10 @@ func joined(list []*stream) *stream {
 // know the column that distinguishes them.
 func (c *collector) checkKeys() error {
 	l := c.layout
-	var answers []string
+	var answers []doubt.Answer
 	for i, column := range l.columns {
 		if !l.isUsed(i) && !column.hasMoments() && column.texts > column.numbers && (column.many || len(column.values) > 1) {
-			answers = append(answers, flag("meter-column", column.name))
+			answers = append(answers, doubt.With("meter-column", column.ref()))
 		}
 	}
 	if len(l.ids) > 0 || len(answers) == 0 {
@@ -98,7 +100,7 @@ func (c *collector) checkKeys() error {
 			rows[e.label()] = e.row
 		}
 		if repeated*10 > len(s.entries) {
-			return &Question{fmt.Sprintf("%d rows have the time of another row: does a column name the meter?", repeated), answers}
+			return doubt.Ask(fmt.Sprintf("%d rows have the time of another row: does a column name the meter?", repeated), answers...)
 		}
 	}
 	return nil

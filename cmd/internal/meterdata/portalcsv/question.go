@@ -2,21 +2,11 @@ package portalcsv
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 
-	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 )
-
-// Question is a decision that the file leaves open. The reader stops, because a wrong guess
-// would change sums or times.
-type Question struct {
-	Problem string
-	Answers []string // options of the command, each with a value
-}
-
-func (q *Question) Error() string {
-	return fmt.Sprintf("%s: answer with %s", q.Problem, strings.Join(q.Answers, " or "))
-}
 
 // mostNames of columns are listed in a message.
 const mostNames = 12
@@ -29,5 +19,42 @@ func quoteNames(names []string) string {
 	return fmt.Sprintf("%.40q", names)
 }
 
-// flag formats an option with a value that the shell keeps as one word.
-func flag(name, value string) string { return "--" + name + " " + phrase.Quote(value) }
+// oneOf returns an answer for each value of a flag.
+func oneOf(flag string, values ...string) []doubt.Answer {
+	answers := make([]doubt.Answer, len(values))
+	for i, value := range values {
+		answers[i] = doubt.With(flag, value)
+	}
+	return answers
+}
+
+// ref returns the text by which a flag names a column: its title, or its number if a flag cannot carry the title.
+func (c *column) ref() string {
+	if c.name == "" || strings.ContainsAny(c.name, ",\n") {
+		return strconv.Itoa(c.number)
+	}
+	return c.name
+}
+
+// eachColumn returns an answer for each of the first columns.
+func eachColumn(flag string, columns []*column) []doubt.Answer {
+	var answers []doubt.Answer
+	for _, c := range columns[:min(len(columns), mostNames)] {
+		answers = append(answers, doubt.With(flag, c.ref()))
+	}
+	if len(answers) == 0 || len(columns) > mostNames {
+		answers = append(answers, doubt.Like("--"+flag+" NAME"))
+	}
+	return answers
+}
+
+// askValueColumn asks which of the columns of numbers has the energy.
+func (l *layout) askValueColumn(problem string) error {
+	var candidates []*column
+	for i, c := range l.columns {
+		if !l.isUsed(i) && c.hasNumbers() {
+			candidates = append(candidates, c)
+		}
+	}
+	return doubt.Ask(problem, eachColumn("value-column", candidates)...)
+}

@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 	tables "github.com/tallyvault/tallyvault/cmd/internal/table"
 )
@@ -30,6 +31,9 @@ func readTables(b *intervals.Builder, tables []*table, several bool) error {
 	o := b.Options()
 	all, err := survey(tables)
 	if err != nil {
+		return err
+	}
+	if err := hideColumns(all, o); err != nil {
 		return err
 	}
 	from, to, err := chooseTable(all, o)
@@ -113,7 +117,7 @@ func (c *collector) decideDates(o intervals.Options, hint intervals.DateOrder) e
 		switch {
 		case o.Dates != "":
 			if decided && own != o.Dates && e.firstBig+e.secondBig > 0 {
-				return &Question{fmt.Sprintf("--dates is %s, but the file has dates such as %s", o.Dates, e.bigExample), []string{flag("dates", string(own))}}
+				return doubt.Ask(fmt.Sprintf("--dates is %s, but the file has dates such as %s", o.Dates, e.bigExample), doubt.With("dates", string(own)))
 			}
 			own = o.Dates
 		case !decided && hint != "":
@@ -121,7 +125,7 @@ func (c *collector) decideDates(o intervals.Options, hint intervals.DateOrder) e
 		case !decided && c.mark == intervals.DecimalComma && (!c.open || c.likely):
 			own = intervals.DayFirst // No country writes 1,5 and the month first.
 		case !decided && order == "":
-			return &Question{fmt.Sprintf("dates such as %s may have the day or the month first", e.example), []string{"--dates day-first", "--dates month-first"}}
+			return doubt.Ask(fmt.Sprintf("dates such as %s may have the day or the month first", e.example), oneOf("dates", "day-first", "month-first")...)
 		case !decided:
 			continue
 		}

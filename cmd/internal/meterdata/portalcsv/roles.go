@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
@@ -31,7 +32,7 @@ func (l *layout) roles(ignored []intervals.Ignored) (list []intervals.Column) {
 		}
 	}
 	for i, c := range l.columns {
-		if c.numbers+c.moments+c.texts > 0 {
+		if c.numbers+c.moments+c.texts > 0 || c.hidden {
 			list = append(list, intervals.Column{Name: c.name, Role: cmp.Or(roles[i], intervals.IgnoredRole)})
 		}
 	}
@@ -74,10 +75,10 @@ func chooseTable(columns []*column, o intervals.Options) (from, to int, err erro
 		named, _ = l.namedValues(o) // findLayout reports a wrong name
 	}
 	starts := append(tableStarts(columns), len(columns))
-	var answers []string
+	var answers []doubt.Answer
 	for n, start := range starts[:len(starts)-1] {
 		if at := slices.IndexFunc(columns[start:starts[n+1]], (*column).mayHaveEnergy); at >= 0 {
-			answers = append(answers, flag("value-column", columns[start+at].name))
+			answers = append(answers, doubt.With("value-column", columns[start+at].ref()))
 		}
 		if len(named) > 0 && named[0].index >= start {
 			from, to = start, starts[n+1]
@@ -88,7 +89,7 @@ func chooseTable(columns []*column, o intervals.Options) (from, to int, err erro
 	case len(answers) < 2, o.TimeColumn != "" && len(named) > 0 && (timeAt < from || timeAt >= to):
 		return 0, len(columns), nil
 	case len(named) == 0 || slices.ContainsFunc(named, func(v valueColumn) bool { return v.index < from || v.index >= to }):
-		return 0, 0, &Question{"tables with times of their own stand beside each other, and one import reads one of them", answers}
+		return 0, 0, doubt.Ask("tables with times of their own stand beside each other, and one import reads one of them", answers...)
 	}
 	return from, to, nil
 }

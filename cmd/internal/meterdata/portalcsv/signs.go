@@ -3,6 +3,7 @@ package portalcsv
 import (
 	"fmt"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
@@ -31,21 +32,19 @@ func (c *collector) negativeOf(g *group, d intervals.Direction) (intervals.Negat
 	imported, exported := c.hasOther(v, intervals.Import), c.hasOther(v, intervals.Export)
 	small := deepest <= mostOwnUse && -f.negative <= f.positive/ownUseShare
 	produces := l.is(topicProduction)
+	otherDirection := doubt.With("negative", "export").Means("energy in the other direction")
 	switch {
 	case f.positive == 0 && d == intervals.Export && !imported && o.ExportColumn == "":
-		return "", &Question{
+		return "", doubt.Ask(
 			fmt.Sprintf("all values of %q are below zero: energy into the grid with a minus sign, or energy from it", l.text),
-			[]string{flag("export-column", l.text), "--negative export (energy in the other direction)"},
-		}
+			doubt.With("export-column", c.layout.columns[v.index].ref()), otherDirection)
 	case f.positive == 0 && (!produces || deepest > mostOwnUse):
 		return intervals.NegativeExport, nil
 	case small && (produces || exported || d == "" && power(-f.deepestByDay) <= noise && power(f.highestByNight) <= mostOwnUse && (deepest <= noise || f.idle >= f.values/leastIdle)):
 		return intervals.NegativeZero, nil
 	case produces || exported || d == intervals.Export && imported:
-		return "", &Question{
-			fmt.Sprintf("the column %q has values below zero", c.layout.names[v.index]),
-			[]string{"--negative zero", "--negative export (energy in the other direction)"},
-		}
+		return "", doubt.Ask(fmt.Sprintf("the column %q has values below zero", c.layout.names[v.index]),
+			doubt.With("negative", "zero"), otherDirection)
 	}
 	return intervals.NegativeExport, nil
 }

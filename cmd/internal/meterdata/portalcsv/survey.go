@@ -12,8 +12,10 @@ import (
 // column holds the facts about one column in all rows of the file. They decide its role, the
 // order of its dates and the form of its numbers.
 type column struct {
-	name  string
-	label label
+	name   string
+	number int // in the file, from 1
+	label  label
+	hidden bool // the options ignore it
 
 	blank, numbers, moments, texts int
 
@@ -61,8 +63,8 @@ func (t *table) survey(columns []*column) ([]*column, error) {
 		return nil, fmt.Errorf("the file has more than %d columns", maxColumns)
 	}
 	if columns == nil {
-		for _, name := range t.header {
-			columns = append(columns, &column{name: name, label: newLabel(name), values: map[string]int{}, low: math.MaxInt64, high: math.MinInt64})
+		for i, name := range t.header {
+			columns = append(columns, &column{name: name, number: i + 1, label: newLabel(name), values: map[string]int{}, low: math.MaxInt64, high: math.MinInt64})
 		}
 	}
 	parsed := memo[*content]{}

@@ -31,6 +31,11 @@ func (l *layout) findTimes(o intervals.Options) error {
 	if end := l.dated(func(c *column) bool { return c.label.isEnd() }); end != l.start {
 		l.end = end
 	}
+	if o.EndColumn != "" {
+		if err := l.takeEnd(o); err != nil {
+			return err
+		}
+	}
 	if l.start == none && l.end == none {
 		l.findStamps()
 	}
@@ -43,9 +48,48 @@ func (l *layout) findTimes(o intervals.Options) error {
 	if i := max(l.start, l.end); l.columns[i].withDate > 0 && l.columns[i].moments > 3*l.columns[i].withDate {
 		return fmt.Errorf("in the column %q a date has a row of its own, as a heading for times of day: write the date before each time, or download another export", l.names[i])
 	}
+	if o.ClockColumn != "" {
+		return l.takeClock(o.ClockColumn)
+	}
 	if date := l.columns[max(l.start, l.end)]; (l.stamp <= stampDay || l.stamp == stampSheet && date.isWhole()) && date.withClock == 0 {
 		l.findClocks()
 	}
+	return nil
+}
+
+// takeEnd gives the end of the intervals to the column that the options name.
+func (l *layout) takeEnd(o intervals.Options) error {
+	at, err := l.find(o.EndColumn, "end")
+	if err != nil {
+		return err
+	}
+	end := l.columns[at]
+	if end.moments > 0 && end.withDate == 0 {
+		l.endClock = at
+		return nil
+	}
+	l.end = at
+	l.stamp = end.stampForm()
+	if o.TimeColumn == "" {
+		l.start = l.dated(func(c *column) bool { return c != end && !c.label.isEnd() })
+	}
+	return nil
+}
+
+// takeClock gives the time of day to the column that the options name. It may number the intervals of the day.
+func (l *layout) takeClock(name string) error {
+	at, err := l.find(name, "clock")
+	if err != nil {
+		return err
+	}
+	c := l.columns[at]
+	first, last, numbered := c.periods()
+	if !numbered || c.hasClockNumbers() {
+		l.startClock = at
+		return nil
+	}
+	l.period, l.periodFirst = at, first
+	l.periodLength = periodLength(c, last+1-first)
 	return nil
 }
 

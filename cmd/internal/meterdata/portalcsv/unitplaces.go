@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
@@ -18,20 +19,20 @@ func (l *layout) setUnit(v *valueColumn, o intervals.Options, above []unit, expl
 	v.unitAt = l.unitColumn(v.index, hasOwn)
 	switch beside := l.otherUnit(*v); {
 	case hasOwn && beside != "" && o.Unit == "":
-		return &Question{fmt.Sprintf("the title %q names another unit than %q beside its values", l.names[v.index], beside), []string{flag("unit", string(v.unit.name)), "another one"}}
+		return doubt.Ask(fmt.Sprintf("the title %q names another unit than %q beside its values", l.names[v.index], beside),
+			doubt.With("unit", string(v.unit.name)), unitAnswer(beside))
 	case hasOwn && beside != "":
 		v.unit, v.unitAt = given, none
 	case o.Unit != "" && (!hasOwn || explicit):
 		v.unit = given
 	case o.Unit != "" && v.unit.name != given.name:
-		return &Question{
-			fmt.Sprintf("the column %q has values in %s, but --unit is %s", l.names[v.index], v.unit.name, o.Unit),
-			[]string{flag("unit", string(v.unit.name)), flag("value-column", l.names[v.index]) + " beside --unit"},
-		}
+		return doubt.Ask(fmt.Sprintf("the column %q has values in %s, but --unit is %s", l.names[v.index], v.unit.name, o.Unit),
+			doubt.With("unit", string(v.unit.name)), doubt.With("value-column", l.columns[v.index].ref()).Means("beside --unit"))
 	case hasOwn:
 	case l.strangeUnits != none:
-		name := l.names[l.strangeUnits]
-		return &Question{fmt.Sprintf("the column %q has no known unit", name), []string{"--unit kwh", "--unit wh", flag("meter-column", name)}}
+		strange := l.columns[l.strangeUnits]
+		return doubt.Ask(fmt.Sprintf("the column %q has no known unit", strange.name),
+			doubt.With("unit", "kwh"), doubt.With("unit", "wh"), doubt.With("meter-column", strange.ref()))
 	case len(above) > 1:
 		return askUnit("the lines above the header name several units for the column %q", l.names[v.index])
 	case len(above) == 1:
@@ -82,7 +83,15 @@ func (l *layout) otherUnit(v valueColumn) (found string) {
 }
 
 func askUnit(problem, column string) error {
-	return &Question{fmt.Sprintf(problem, column), []string{"--unit kw", "--unit w", "--unit kwh"}}
+	return doubt.Ask(fmt.Sprintf(problem, column), oneOf("unit", "kw", "w", "kwh")...)
+}
+
+// unitAnswer returns the answer for the unit that a text names.
+func unitAnswer(text string) doubt.Answer {
+	if u := unitOf(text); u.name != "" {
+		return doubt.With("unit", string(u.name))
+	}
+	return doubt.Like("another one")
 }
 
 // isPower reports whether a name is that of power. English names such as "Power usage" mean energy.

@@ -45,7 +45,7 @@ func (l *layout) findValues(o intervals.Options, above []unit) (err error) {
 		chosen = l.values
 	} else if len(chosen) == 0 {
 		if l.unnamed {
-			return &Question{"the rows have more numbers than the header has names; if they are the decimals of 0,5, export the file with semicolons", []string{"--value-column NAME"}}
+			return l.askValueColumn("the rows have more numbers than the header has names; if they are the decimals of 0,5, export the file with semicolons")
 		}
 		if chosen, err = l.recognizeValues(); err != nil {
 			return err
@@ -73,6 +73,13 @@ func (l *layout) namedValues(o intervals.Options) (list []valueColumn, err error
 		}
 		list = append(list, l.newValue(at))
 	}
+	if o.OpeningColumn != "" && len(list) > 0 {
+		at, err := l.find(o.OpeningColumn, "opening")
+		if err != nil {
+			return nil, err
+		}
+		list[0].opening = at + 1
+	}
 	for _, pattern := range o.MeterColumns {
 		found := false
 		for i, name := range l.names {
@@ -80,7 +87,7 @@ func (l *layout) namedValues(o intervals.Options) (list []valueColumn, err error
 			if err != nil {
 				return nil, fmt.Errorf("meter column pattern %q: %w", pattern, err)
 			}
-			if !matches && name != pattern && !strings.EqualFold(withoutUnit(name), pattern) || i == l.start || i == l.end {
+			if !matches && !l.isNamed(i, pattern) && !strings.EqualFold(withoutUnit(name), pattern) || i == l.start || i == l.end || l.columns[i].hidden {
 				continue
 			}
 			found = true
@@ -142,7 +149,7 @@ func (l *layout) recognizeValues() ([]valueColumn, error) {
 			continue
 		}
 		if c.label.is(factors) && c.isWhole() && c.low > 0 && c.high > million {
-			return nil, &Question{fmt.Sprintf("the column %q has a factor such as %d, and the import multiplies nothing; if the values need it, multiply them in a spreadsheet, else name their column", c.name, c.high/million), []string{"--value-column NAME"}}
+			return nil, l.askValueColumn(fmt.Sprintf("the column %q has a factor such as %d, and the import multiplies nothing; if the values need it, multiply them in a spreadsheet, else name their column", c.name, c.high/million))
 		}
 		v := l.newValue(i)
 		reason := c.notEnergy(v.unit)
@@ -159,7 +166,7 @@ func (l *layout) recognizeValues() ([]valueColumn, error) {
 	if l.nameless {
 		list = slices.DeleteFunc(list, l.isOneNumber)
 		if len(list) != 1 {
-			return nil, &Question{"the file has no names of columns, and several have numbers", []string{"--value-column 'column 1'", "another number"}}
+			return nil, l.askValueColumn("the file has no names of columns, and several have numbers")
 		}
 	}
 	list, err := l.dropUnknown(list)
@@ -173,7 +180,7 @@ func (l *layout) recognizeValues() ([]valueColumn, error) {
 	list = l.dropHouse(list)
 	if len(list) == 0 {
 		if len(l.ignored) > 0 {
-			return nil, &noEnergy{&Question{fmt.Sprintf("no column of energy: %q is %s", l.names[l.ignored[0].index], l.ignored[0].reason), []string{"--value-column NAME"}}}
+			return nil, &noEnergy{l.askValueColumn(fmt.Sprintf("no column of energy: %q is %s", l.names[l.ignored[0].index], l.ignored[0].reason))}
 		}
 		return nil, fmt.Errorf("no column of numbers in the header %s: name the column with --value-column, or those of several meters with --meter-columns", quoteNames(l.names))
 	}
@@ -234,7 +241,7 @@ func (l *layout) dropUnknown(list []valueColumn) ([]valueColumn, error) {
 		case withUnit || column.isWhole():
 			l.ignored = append(l.ignored, ignoredColumn{c.index, "its name is not one of energy"})
 		default:
-			return nil, &Question{fmt.Sprintf("the column %q may have energy or something else", column.name), []string{"--value-column NAME", "--meter-columns NAME,NAME"}}
+			return nil, l.askValueColumn(fmt.Sprintf("the column %q may have energy or something else", column.name))
 		}
 	}
 	return kept, nil

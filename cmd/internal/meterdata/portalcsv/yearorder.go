@@ -3,6 +3,7 @@ package portalcsv
 import (
 	"fmt"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
@@ -79,10 +80,8 @@ func (c *collector) hasYearFirst(given, hint intervals.DateOrder) (bool, error) 
 			first = hint == intervals.YearFirst
 		case !decided:
 			e := column.years.before
-			return false, &Question{
-				fmt.Sprintf("dates such as %02d/%02d/%02d may have the year first or last", e.day, e.month, e.year-2000),
-				[]string{flag("dates", string(intervals.YearFirst)), flag("dates", string(intervals.DayFirst)), flag("dates", string(intervals.MonthFirst))},
-			}
+			problem := fmt.Sprintf("dates such as %02d/%02d/%02d may have the year first or last", e.day, e.month, e.year-2000)
+			return false, doubt.Ask(problem, oneOf("dates", "year-first", "day-first", "month-first")...)
 		}
 		if first {
 			return true, nil
