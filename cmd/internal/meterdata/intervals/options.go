@@ -167,6 +167,8 @@ type Options struct {
 
 	Limit Limit
 
+	Claim ClaimOptions
+
 	// Strict turns the first unusable row into an error. Otherwise rows are counted.
 	Strict bool
 }
@@ -189,6 +191,7 @@ func (o *Options) Answer(with Options) {
 	o.UnitColumn = cmp.Or(o.UnitColumn, with.UnitColumn)
 	o.TypeColumn = cmp.Or(o.TypeColumn, with.TypeColumn)
 	o.IgnoredColumns = slices.Concat(with.IgnoredColumns, o.IgnoredColumns)
+	o.Claim.answer(with.Claim)
 	if len(o.Meters) == 0 {
 		o.Meters = with.Meters
 	}
@@ -217,6 +220,8 @@ func (o Options) checkAnswers() error {
 		{"place of labels", string(o.Labels), []string{string(LabelStart), string(LabelEnd)}},
 		{"kind of values", string(o.Values), []string{string(IntervalEnergy), string(RegisterValue)}},
 		{"meaning of negative values", string(o.Negative), []string{string(NegativeExport), string(NegativeZero)}},
+		{"treatment of other months", o.Claim.OtherMonths, []string{SkipOtherMonths}},
+		{"start of counters", o.Claim.CountFrom, []string{FromFile, FromCluster}},
 		{"unit", string(o.Unit), []string{string(KWh), string(Wh), string(MWh), string(W), string(KW)}},
 	} {
 		if answer.given != "" && !slices.Contains(answer.known, answer.given) {

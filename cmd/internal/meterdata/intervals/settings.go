@@ -59,6 +59,11 @@ var settings = []Setting{
 	word("labels", func(o *Options) *Labels { return &o.Labels }),
 	word("values", func(o *Options) *Kind { return &o.Values }),
 	word("negative", func(o *Options) *Negative { return &o.Negative }),
+	list("count-status", func(o *Options) *[]string { return &o.Claim.CountedStatus }),
+	list("skip-status", func(o *Options) *[]string { return &o.Claim.SkippedStatus }),
+	list("channel", func(o *Options) *[]string { return &o.Claim.Channels }),
+	word("other-months", func(o *Options) *string { return &o.Claim.OtherMonths }),
+	word("count-from", func(o *Options) *string { return &o.Claim.CountFrom }),
 }
 
 // word returns the setting for an answer of one word, or for a column.

@@ -127,3 +127,31 @@ func (l label) withoutDirection() string {
 func hasPart(text string, parts ...string) bool {
 	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(text, part) })
 }
+
+// Meaning is the meaning of a title by its words alone. The reader of a company's sheet shares the vocabulary.
+type Meaning struct {
+	Words []string // in lower case, and without accents
+	Unit  string   // of energy, in lower case; empty if the title names none
+
+	Meter, Quality   bool
+	Opening, Closing bool // the reading at one end of an interval
+	Register, Usage  bool
+	Energy           bool // a general word, such as energy or value
+	Export           bool
+	Money, Other     bool // no energy
+}
+
+// MeaningOf returns the meaning of a title.
+func MeaningOf(title string) Meaning {
+	l, u := newLabel(title), headerUnit(title)
+	m := Meaning{
+		Words: l.words, Meter: l.is(topicMeter), Quality: l.is(topicQuality), Opening: l.is(openingWords), Closing: l.is(closingWords),
+		Register: l.is(topicRegister), Usage: l.is(topicImport), Energy: l.is(topicEnergy), Export: l.is(topicExport),
+		Money: u.reason == money || u.kind != energyUnit && l.is(topicCost),
+		Other: u.kind == otherUnit || u.kind == powerUnit || l.is(topicGas),
+	}
+	if u.kind == energyUnit {
+		m.Unit = string(u.name)
+	}
+	return m
+}

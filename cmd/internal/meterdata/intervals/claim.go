@@ -1,0 +1,36 @@
+package intervals
+
+import (
+	"cmp"
+	"slices"
+)
+
+// ClaimOptions are the answers that only a claim needs. They are among the [Settings], so that one saved format has
+// all answers for a company's files. The readers of meter data ignore them.
+type ClaimOptions struct {
+	CountedStatus []string // words of a status with which a row counts
+	SkippedStatus []string // and those with which it is left out
+	Channels      []string // the channels that count, if a meter has several
+	OtherMonths   string   // [SkipOtherMonths], or empty
+	CountFrom     string   // [FromFile], [FromCluster], or empty
+}
+
+// The values of [ClaimOptions].
+const (
+	SkipOtherMonths = "skip"
+	FromFile        = "file"    // a counter counts from its first value in the file
+	FromCluster     = "cluster" // it counts from the register that the cluster has
+)
+
+// answer fills in those answers that the options leave open.
+func (o *ClaimOptions) answer(with ClaimOptions) {
+	o.OtherMonths = cmp.Or(o.OtherMonths, with.OtherMonths)
+	o.CountFrom = cmp.Or(o.CountFrom, with.CountFrom)
+	if len(o.Channels) == 0 {
+		o.Channels = with.Channels
+	}
+	given := slices.Concat(o.CountedStatus, o.SkippedStatus)
+	isGiven := func(word string) bool { return slices.Contains(given, word) }
+	o.CountedStatus = slices.Concat(slices.DeleteFunc(slices.Clone(with.CountedStatus), isGiven), o.CountedStatus)
+	o.SkippedStatus = slices.Concat(slices.DeleteFunc(slices.Clone(with.SkippedStatus), isGiven), o.SkippedStatus)
+}
