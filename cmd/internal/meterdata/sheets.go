@@ -14,12 +14,11 @@ import (
 
 // addWorkbook lists the sheets of a workbook as CSV files. Several sheets often have the same energy, for example by
 // the hour and by the day, so only the user can choose among them.
-func (u *unpacker) addWorkbook(name string, file *io.SectionReader) (err error) {
+func (u *unpacker) addWorkbook(name string, file *io.SectionReader) error {
 	book, err := table.OpenWorkbook(file, file.Size())
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, book.Close()) }()
 	for _, pattern := range u.sheets {
 		if !slices.ContainsFunc(book.Sheets(), func(sheet string) bool { return matches(pattern, sheet) }) {
 			return fmt.Errorf("--worksheet %.40q: the workbook has the sheets %.40q", pattern, book.Sheets())

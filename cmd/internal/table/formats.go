@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 	"unicode"
-
-	"github.com/xuri/excelize/v2"
 )
 
 // keptDigits is the precision of a number in a spreadsheet.
@@ -26,36 +24,61 @@ type formats struct {
 // format is the meaning of a number.
 type format struct {
 	date, clock bool   // it counts days, and the cell shows its day or its time of day
+	percent     bool   // the cell shows it multiplied by 100
+	boolean     bool   // the cell shows a tick or a word such as TRUE instead
 	unit        string // a text beside the digits, such as a currency
 	thousands   int    // the cell shows the number divided by 1,000 so many times
 	digits      int    // zeros fill a whole number to this length, as in the number of a meter
 }
 
-func formatsOf(file *excelize.File) (formats, error) {
-	f := formats{epoch: time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC)}
-	properties, err := file.GetWorkbookProps()
-	if properties.Date1904 != nil && *properties.Date1904 {
-		f.epoch = time.Date(1904, 1, 1, 0, 0, 0, 0, time.UTC)
+// AnyCurrency stands behind a number in one of Excel's built-in formats for money. These show the currency of the
+// computer that opens the file.
+const AnyCurrency = "¤"
+
+// styleSheet is the part of a workbook with the formats of its cells.
+type styleSheet struct {
+	Codes []struct {
+		ID   int    `xml:"numFmtId,attr"`
+		Code string `xml:"formatCode,attr"`
+	} `xml:"numFmts>numFmt"`
+	Styles []struct {
+		ID int `xml:"numFmtId,attr"`
+	} `xml:"cellXfs>xf"`
+}
+
+// formats returns the meaning of each style.
+func (s styleSheet) formats() []format {
+	own := map[int]format{}
+	for _, one := range s.Codes {
+		own[one.ID] = formatOf(one.ID, one.Code)
 	}
-	if c := file.WorkBook.CalcPr; c != nil && c.FullCalcOnLoad != nil {
-		f.uncalculated = *c.FullCalcOnLoad
-	}
-	if err != nil || file.Styles == nil || file.Styles.CellXfs == nil {
-		return f, err
-	}
-	codes := map[int]string{}
-	if own := file.Styles.NumFmts; own != nil {
-		for _, one := range own.NumFmt {
-			codes[one.NumFmtID] = one.FormatCode
+	styles := make([]format, len(s.Styles))
+	for i, style := range s.Styles {
+		var has bool
+		if styles[i], has = own[style.ID]; !has {
+			styles[i] = builtIn(style.ID)
 		}
 	}
-	f.styles = make([]format, len(file.Styles.CellXfs.Xf))
-	for i, style := range file.Styles.CellXfs.Xf {
-		if id := style.NumFmtID; id != nil {
-			f.styles[i] = formatOf(*id, codes[*id])
-		}
+	return styles
+}
+
+// builtIn returns the meaning of a format that has no code (ECMA-376, 18.8.30). Those from 27 to 36 and from 50 to 58
+// are East Asian, and those from 59 to 81 are Thai.
+func builtIn(id int) format {
+	within := func(from, to int) bool { return id >= from && id <= to }
+	switch {
+	case within(5, 8), id == 42, id == 44, within(63, 66):
+		return format{unit: AnyCurrency}
+	case within(9, 10), within(67, 68):
+		return format{percent: true}
+	case id == 22, id == 77:
+		return format{date: true, clock: true}
+	case within(14, 17), within(27, 31), id == 36, within(50, 58), within(71, 74), id == 81:
+		return format{date: true}
+	case within(18, 21), within(32, 35), within(45, 47), within(75, 80):
+		return format{clock: true}
 	}
-	return f, nil
+	return format{}
 }
 
 var (
@@ -82,17 +105,19 @@ func unitIn(code string) (unit string) {
 // formatOf returns the meaning of a format, which has a code unless it is built in.
 func formatOf(id int, code string) format {
 	if code == "" {
-		within := func(from, to int) bool { return id >= from && id <= to }
-		return format{
-			date:  within(14, 17) || id == 22 || within(27, 31) || id == 36 || within(50, 58),
-			clock: within(18, 22) || within(32, 35) || within(45, 47),
-		}
+		return builtIn(id)
+	}
+	if showsTick(code) {
+		return format{boolean: true}
 	}
 	letters := strings.ToLower(literals.ReplaceAllString(code, ""))
 	f := format{clock: strings.ContainsAny(letters, "hs")}
 	f.date = strings.ContainsAny(letters, "dy") || !f.clock && strings.Contains(letters, "m")
 	if f.isTime() {
 		return f
+	}
+	if strings.Contains(letters, "%") {
+		return format{percent: true}
 	}
 	f.unit = unitIn(code)
 	if found := scaled.FindStringSubmatch(letters); found != nil && f.unit != "" {
@@ -102,6 +127,13 @@ func formatOf(id int, code string) format {
 		f.digits = len(code)
 	}
 	return f
+}
+
+// showsTick reports whether a format has a tick instead of digits, as LibreOffice's "TRUE";"TRUE";"FALSE" does.
+func showsTick(code string) bool {
+	first, _, _ := strings.Cut(code, ";")
+	ticked, _ := Tick(strings.Trim(first, `"\ `))
+	return ticked || strings.EqualFold(code, "boolean")
 }
 
 func (f formats) of(style int) format {
@@ -115,17 +147,47 @@ func (f format) isTime() bool { return f.date || f.clock }
 
 // text writes a number as its style means it.
 func (f formats) text(number string, style int) string {
-	const day, lastDay = 24 * 60 * 60, 2_958_465 // of the year 9999
 	value, err := strconv.ParseFloat(number, 64)
 	if err != nil {
 		return number
 	}
-	as := f.of(style)
-	if !as.isTime() || !(value >= 0 && value <= lastDay) {
-		if as.thousands > 0 {
-			number, value = "", value/math.Pow10(3*as.thousands)
-		}
-		return strings.TrimSpace(numberText(number, value, as.digits) + " " + as.unit)
+	switch as := f.of(style); {
+	case as.boolean:
+		return booleanText(value != 0)
+	case as.percent:
+		return numberText("", value*100, 0) + "%"
+	case as.isTime():
+		return f.timeText(value, as)
+	case as.thousands > 0:
+		return numberText("", value/math.Pow10(3*as.thousands), 0) + " " + as.unit
+	case as.unit != "":
+		return numberText(number, value, as.digits) + " " + as.unit
+	default:
+		return numberText(number, value, as.digits)
+	}
+}
+
+func booleanText(is bool) string {
+	if is {
+		return "TRUE"
+	}
+	return "FALSE"
+}
+
+// isoText writes a cell that has its time as ISO 8601. A midnight is a day, unless the cell shows the time.
+func (f formats) isoText(iso string, style int) string {
+	day, clock, _ := strings.Cut(iso, "T")
+	if day != "" && strings.Trim(clock, "0:.Z") == "" && !f.of(style).clock {
+		return day
+	}
+	return strings.TrimPrefix(iso, "T")
+}
+
+// timeText writes a number of days. One that is no day gets a mark, so that no reader takes it for a number.
+func (f formats) timeText(value float64, as format) string {
+	const day, lastDay = 24 * 60 * 60, 2_958_465 // of the year 9999
+	if isDay := value >= 0 && value <= lastDay; !isDay {
+		return numberText("", value, 0) + " (as a date)"
 	}
 	seconds := int64(math.Round(value * day))
 	at := time.Unix(f.epoch.Unix()+seconds, 0).UTC()
@@ -147,11 +209,8 @@ func numberText(number string, value float64, digits int) string {
 	case math.Abs(value) >= 1e15 && (!whole || len(strings.TrimRight(number, "0")) <= keptDigits):
 		return strconv.FormatFloat(value, 'E', -1, 64)
 	case !whole:
-		// The difference of two numbers has noise in its last digits: 1000.1 - 1000 is 0.100000000000023.
-		const decimals = 11
 		number = strconv.FormatFloat(value, 'e', keptDigits-1, 64)
 		value, _ = strconv.ParseFloat(number, 64) // it is a number
-		value, _ = strconv.ParseFloat(strconv.FormatFloat(value, 'f', decimals, 64), 64)
 		number = strconv.FormatFloat(value, 'f', -1, 64)
 	}
 	switch _, fraction, _ := strings.Cut(number, "."); {
@@ -168,12 +227,15 @@ var (
 	typedOpen    = regexp.MustCompile(`^-?[1-9][0-9]{0,2}[.,][0-9]{3}$`)
 )
 
+// asText marks a number whose decimal mark is open, although the numbers around it have a point.
+const asText = " (as text)"
+
 // amongNumbers writes a text in a column of numbers. Those have a decimal point, which says nothing about a
 // number that somebody typed as text. One that may have thousands is marked, so that no reader takes it.
 func amongNumbers(text string) string {
 	switch {
 	case typedOpen.MatchString(text):
-		return text + " (as text)"
+		return text + asText
 	case typedDecimal.MatchString(text):
 		value, _ := strconv.ParseFloat(strings.Replace(text, ",", ".", 1), 64) // it is a number
 		return numberText("", value, 0)

@@ -1,12 +1,14 @@
 package table
 
 import (
-	"errors"
 	"fmt"
-	"regexp"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 )
 
 // Column is a column that a list is known to have. Letter case, spaces, underscores and a remark in brackets make no
@@ -21,90 +23,213 @@ type Column struct {
 // List is the rows of a file below its titles.
 type List struct {
 	Rows    []Row    // with one cell for each of the known columns, in their order
+	Totals  []Row    // likewise; see [List.CheckTotals]
 	Titles  []string // of the known columns as the file has them; "" for one that it lacks
 	Remarks []string // of the known columns, such as kW for "Capacity (kW)"
 	Ignored []string // titles of the other columns that have cells
 	Unread  []string // names of the other sheets that have cells
 	Short   int      // line of the last row of a CSV file, if only that has fewer cells than the titles: the file may be cut off
-	// others has the filled cells of each column in Ignored.
-	others [][]string
-	// separator is between the cells of the file.
-	separator rune
+
+	Header Row   // all titles
+	Whole  []Row // all cells of each of Rows, as the file has them
+	Places []int // of the known columns in Header and Whole, or -1
+
+	ignored   []int // the places of Ignored
+	numbers   []int // the places of the known columns that have units
+	separator rune  // between the cells of the file
+	decimal   string
+}
+
+// ListOptions are a person's answers to the questions of a list.
+type ListOptions struct {
+	Decimal string            // "point", "comma", or "" if the file must show it
+	Places  map[string]string // by [Column.Title]: the title that the file has for it, or its number from 1
+}
+
+// With returns the options with further flags: decimal, and TITLE-column for the place of a column.
+func (o ListOptions) With(flags []doubt.Flag) (ListOptions, error) {
+	for _, f := range flags {
+		if err := o.Set(f.Name, f.Value); err != nil {
+			return o, err
+		}
+	}
+	return o, nil
+}
+
+// Set applies one flag. Copies of the options do not change.
+func (o *ListOptions) Set(flag, value string) error {
+	if title, is := strings.CutSuffix(flag, "-column"); is {
+		places := map[string]string{}
+		maps.Copy(places, o.Places)
+		places[strings.ReplaceAll(title, "-", " ")] = value
+		o.Places = places
+		return nil
+	}
+	if flag != decimalFlag {
+		return fmt.Errorf("--%s is no option of a list", flag)
+	}
+	if _, known := marks[value]; !known {
+		return fmt.Errorf("--%s %.20q: want point or comma", flag, value)
+	}
+	o.Decimal = value
+	return nil
+}
+
+// ReadList is [ListOptions.ReadList] without any answers.
+func ReadList(file []byte, columns []Column) (List, error) {
+	return ListOptions{}.ReadList(file, columns)
 }
 
 // ReadList reads a text or workbook with known columns, in any order. Lines may stand above the titles. It leaves
-// out rows that repeat the titles, have a total, or have none of the known cells.
-func ReadList(file []byte, columns []Column) (List, error) {
-	known := func(r Row) (count int) {
-		for _, c := range columns {
-			if slices.ContainsFunc(r.Cells, c.has) {
-				count++
-			}
-		}
-		return count
-	}
+// out rows that repeat the titles or have none of the known cells, and sets rows of totals apart.
+func (o ListOptions) ReadList(file []byte, columns []Column) (List, error) {
 	chance := min(1, strings.Count(required(columns), ",")) // One title may be there by chance, unless the list needs no more.
-	t, err := Read(file, func(r Row) int { return max(0, known(r)-chance) })
+	t, err := Read(file, func(r Row) int { return max(0, o.titlesIn(r, columns)-chance) })
 	if err != nil {
 		return List{}, err
 	}
-	rows, separator, first := t.Rows, t.Separator, 0
-	for i, r := range rows[:min(len(rows), sampleRows)] {
-		if known(r) > known(rows[first]) {
-			first = i
-		}
-	}
-	if len(rows) == 0 {
+	if len(t.Rows) == 0 {
 		return List{}, fmt.Errorf("no line has the titles of the columns: want %s", required(columns))
 	}
-	titles, l := rows[first], List{Unread: t.Unread, separator: separator}
-	places, err := l.findColumns(titles, columns)
-	if err != nil {
-		return l, fmt.Errorf("line %d: %w", titles.Line, err)
-	}
-	for _, r := range rows[:first] {
-		if !slices.ContainsFunc(places, func(place int) bool { return place >= 0 && r.Cell(place) == "" }) && slices.ContainsFunc(r.Cells, withPoint.MatchString) {
-			return l, fmt.Errorf("line %d looks like a row of the list, but stands above its titles in line %d: move or delete it", r.Line, titles.Line)
+	first, most := 0, 0
+	for i, r := range t.Rows[:min(len(t.Rows), sampleRows)] {
+		if count := o.titlesIn(r, columns); count > most {
+			first, most = i, count
 		}
 	}
-	used := make([][]string, len(titles.Cells))
-	for _, r := range rows[first+1:] {
-		if slices.Equal(r.Filled(), titles.Filled()) || len(r.Filled()) < len(titles.Filled())-1 && total.MatchString(r.Filled()[0]) {
+	l := List{Unread: t.Unread, Header: t.Rows[first], separator: t.Separator, decimal: o.Decimal}
+	if err := l.findColumns(columns, o.Places); err != nil {
+		return l, fmt.Errorf("line %d: %w", l.Header.Line, err)
+	}
+	if at := slices.IndexFunc(t.Rows[:first], l.looksLikeRow); at >= 0 {
+		return l, fmt.Errorf("line %d looks like a row of the list, but stands above its titles in line %d: move or delete it", t.Rows[at].Line, l.Header.Line)
+	}
+	if err := l.addRows(t.Rows[first+1:]); err != nil {
+		return l, err
+	}
+	l.findIgnored(t.Rows[first+1:])
+	l.findShort(t.Rows[first+1:])
+	return l, nil
+}
+
+// titlesIn returns the number of known columns whose titles a row has.
+func (o ListOptions) titlesIn(r Row, columns []Column) (count int) {
+	for _, c := range columns {
+		var has bool
+		if name, chosen := o.Places[c.Title]; chosen {
+			has = placeOf(name, r) >= 0
+		} else {
+			has = slices.ContainsFunc(r.Cells, c.has)
+		}
+		if has {
+			count++
+		}
+	}
+	return count
+}
+
+// placeOf returns the place of the title that a person has named or counted, or -1.
+func placeOf(name string, titles Row) int {
+	name = strings.TrimSpace(name)
+	if n, err := strconv.Atoi(name); err == nil && strings.ContainsFunc(titles.Cell(n-1), unicode.IsLetter) {
+		return n - 1
+	}
+	return slices.IndexFunc(titles.Cells, func(title string) bool { return title != "" && strings.EqualFold(title, name) })
+}
+
+// looksLikeRow reports whether a row has a number, and a cell in each known column.
+func (l List) looksLikeRow(r Row) bool {
+	lacks := func(place int) bool { return place >= 0 && r.Cell(place) == "" }
+	return !slices.ContainsFunc(l.Places, lacks) && slices.ContainsFunc(r.Cells, withPoint.MatchString)
+}
+
+// addRows takes the known cells of the rows below the titles.
+func (l *List) addRows(rows []Row) error {
+	titles := l.Header.Filled()
+	for _, r := range rows {
+		filled := r.Filled()
+		if slices.Equal(filled, titles) {
 			continue
 		}
-		if beyond := (Row{Cells: r.Cells[min(len(used), len(r.Cells)):]}); len(beyond.Filled()) > 0 && separator == ',' {
-			return l, fmt.Errorf("line %d has more cells than the titles: write decimals with a point, and put a text with a comma in quotation marks", r.Line)
+		known := Row{Line: r.Line, Cells: make([]string, len(l.Places))}
+		for i, place := range l.Places {
+			known.Cells[i] = r.Cell(place)
 		}
-		row := Row{Line: r.Line}
-		for _, place := range places {
-			row.Cells = append(row.Cells, r.Cell(place))
-		}
-		if len(row.Filled()) > 0 {
-			l.Rows = append(l.Rows, row)
-		}
-		for i := range used {
-			if r.Cell(i) != "" {
-				used[i] = append(used[i], r.Cell(i))
-			}
-		}
-	}
-	for i, title := range titles.Cells {
-		if used[i] != nil && !slices.Contains(places, i) {
-			l.Ignored, l.others = append(l.Ignored, title), append(l.others, used[i])
+		beyond := Row{Cells: r.Cells[min(l.width(), len(r.Cells)):]}
+		switch {
+		case len(filled) < len(titles)-1 && IsTotal(filled[0]):
+			l.Totals = append(l.Totals, known)
+		case l.separator == ',' && !beyond.isEmpty():
+			return fmt.Errorf("line %d has more cells than the titles: write decimals with a point, and put a text with a comma in quotation marks", r.Line)
+		case !known.isEmpty():
+			l.Rows = append(l.Rows, known)
+			l.Whole = append(l.Whole, r)
 		}
 	}
-	short := slices.IndexFunc(rows[first:], func(r Row) bool { return len(r.Cells) < len(titles.Cells) })
-	if separator != '\t' && first+short == len(rows)-1 && len(l.Rows) > 0 && l.Rows[len(l.Rows)-1].Line == rows[first+short].Line {
-		l.Short = rows[first+short].Line
+	return nil
+}
+
+// width returns the number of cells for which the titles have room. [Read] drops many empty ones at their end.
+func (l List) width() int {
+	if cells := l.Header.Cells; len(cells) == paddedCells && cells[paddedCells-1] == "" {
+		return maxCells
 	}
-	return l, nil
+	return len(l.Header.Cells)
+}
+
+// findIgnored lists the unknown columns that have cells.
+func (l *List) findIgnored(rows []Row) {
+	titles := l.Header.Filled()
+	used := make([]bool, len(l.Header.Cells))
+	for _, r := range rows {
+		_, isTotal := slices.BinarySearchFunc(l.Totals, r.Line, func(total Row, line int) int { return total.Line - line })
+		if isTotal || slices.Equal(r.Filled(), titles) {
+			continue
+		}
+		for i, cell := range r.Cells[:min(len(used), len(r.Cells))] {
+			used[i] = used[i] || cell != ""
+		}
+	}
+	for i, title := range l.Header.Cells {
+		if used[i] && !slices.Contains(l.Places, i) {
+			l.Ignored = append(l.Ignored, title)
+			l.ignored = append(l.ignored, i)
+		}
+	}
+}
+
+// findShort sets Short.
+func (l *List) findShort(rows []Row) {
+	if l.separator == '\t' || len(l.Rows) == 0 {
+		return
+	}
+	short := slices.IndexFunc(rows, func(r Row) bool { return len(r.Cells) < min(len(l.Header.Cells), paddedCells) })
+	if short == len(rows)-1 && rows[short].Line == l.Rows[len(l.Rows)-1].Line {
+		l.Short = rows[short].Line
+	}
 }
 
 // IgnoredWith returns the titles of the ignored columns in which at least half of the filled cells are of a kind.
 func (l List) IgnoredWith(kind func(cell string) bool) (titles []string) {
-	for i, cells := range l.others {
-		if 2*len(slices.DeleteFunc(slices.Clone(cells), kind)) <= len(cells) {
-			titles = append(titles, l.Ignored[i])
+	filled := make([]int, len(l.ignored))
+	ofKind := make([]int, len(l.ignored))
+	for _, r := range l.Whole {
+		for i, place := range l.ignored {
+			if place >= len(r.Cells) {
+				break
+			}
+			if r.Cells[place] == "" {
+				continue
+			}
+			filled[i]++
+			if kind(r.Cells[place]) {
+				ofKind[i]++
+			}
+		}
+	}
+	for i, title := range l.Ignored {
+		if ofKind[i] > 0 && 2*ofKind[i] >= filled[i] {
+			titles = append(titles, title)
 		}
 	}
 	return titles
@@ -118,20 +243,38 @@ func IsDate(cell string) bool {
 	return dayFirst || monthFirst || month
 }
 
-// findColumns returns the place of each column among the titles, or -1.
-func (l *List) findColumns(titles Row, columns []Column) (places []int, err error) {
-	for _, c := range columns {
-		at := slices.IndexFunc(titles.Cells, c.has)
-		switch {
-		case at < 0 && !c.Optional:
-			return nil, fmt.Errorf("no column has the title %q: want %s", c.Title, required(columns))
-		case at >= 0 && slices.ContainsFunc(titles.Cells[at+1:], c.has):
-			return nil, fmt.Errorf("two columns can be %q: rename or delete one of them", c.Title)
+// findColumns finds the place of each column among the titles. A column that a person has chosen has no other role.
+func (l *List) findColumns(columns []Column, chosen map[string]string) error {
+	free := slices.Clone(l.Header.Cells)
+	for _, title := range slices.Sorted(maps.Keys(chosen)) {
+		at := placeOf(chosen[title], l.Header)
+		if at < 0 {
+			return fmt.Errorf("there is no column %.40q: the titles are %.40q", chosen[title], l.Header.Filled())
 		}
-		remark, _ := c.remarkIn(titles.Cell(at))
-		places, l.Titles, l.Remarks = append(places, at), append(l.Titles, titles.Cell(at)), append(l.Remarks, remark)
+		if free[at] == "" {
+			return fmt.Errorf("the column %.40q is named for two roles", l.Header.Cells[at])
+		}
+		free[at] = ""
 	}
-	return places, nil
+	for _, c := range columns {
+		at := slices.IndexFunc(free, c.has)
+		switch name, isChosen := chosen[c.Title]; {
+		case isChosen:
+			at = placeOf(name, l.Header)
+		case at < 0 && !c.Optional:
+			return fmt.Errorf("no column has the title %q: want %s", c.Title, required(columns))
+		case at >= 0 && slices.ContainsFunc(free[at+1:], c.has):
+			return fmt.Errorf("two columns can be %q: rename or delete one of them", c.Title)
+		}
+		remark, _ := c.remarkIn(l.Header.Cell(at))
+		l.Places = append(l.Places, at)
+		l.Titles = append(l.Titles, l.Header.Cell(at))
+		l.Remarks = append(l.Remarks, remark)
+		if c.Units != nil {
+			l.numbers = append(l.numbers, at)
+		}
+	}
+	return nil
 }
 
 func required(columns []Column) string {
@@ -151,6 +294,9 @@ func (c Column) has(title string) bool {
 
 // remarkIn returns the remark of a title, if that is one of the column.
 func (c Column) remarkIn(title string) (remark string, has bool) {
+	if title == "" {
+		return "", false
+	}
 	name, remark := splitTitle(title)
 	for _, unit := range c.Units {
 		lower := strings.ToLower(unit)
@@ -168,59 +314,4 @@ func splitTitle(title string) (name, remark string) {
 		title, remark = title[:at], strings.Trim(title[at:], "()[]:* ")
 	}
 	return strings.Join(strings.FieldsFunc(strings.ToLower(title), func(r rune) bool { return strings.ContainsRune(" \u00a0\n_-:*#", r) }), " "), remark
-}
-
-var (
-	// withPoint and withComma match numbers by their decimal mark. The other one, spaces or apostrophes may separate
-	// thousands.
-	withPoint = regexp.MustCompile(`^\+?([0-9]+|[1-9][0-9]{0,2}([,'’ \x{a0}\x{202f}][0-9]{3})+)(\.[0-9]+)?$`)
-	withComma = regexp.MustCompile(`^\+?([0-9]+|[1-9][0-9]{0,2}([.'’ \x{a0}\x{202f}][0-9]{3})+)(,[0-9]+)?$`)
-
-	power = regexp.MustCompile(`^[0-9]([.,][0-9]{1,14})?[eE][-+]?[0-9]{1,2}$`) // of ten
-	total = regexp.MustCompile(`(?i)^(totals?|sum|summe|gesamt|totaal):?$`)
-
-	errMixed = errors.New("the column has decimal points and decimal commas: write all its numbers in one way")
-)
-
-// SettleNumbers rewrites the numbers of a column as 1234.5. The whole column shows its decimal mark. If it leaves
-// that open, as 1,250 does, only the usual mark of a file with this separator is accepted. Against the usual mark,
-// thousands need a cell that can only have them, such as 1.250,5. Other cells stay as they are.
-func (l List) SettleNumbers(column int) error {
-	var point, comma, grouped bool
-	for _, r := range l.Rows {
-		asPoint, asComma := withPoint.MatchString(r.Cells[column]), withComma.MatchString(r.Cells[column])
-		grouped = grouped || (asPoint || asComma) && strings.Count(r.Cells[column], ".")+strings.Count(r.Cells[column], ",") > 1
-		if point, comma = point || asPoint && !asComma, comma || asComma && !asPoint; point && comma {
-			return fmt.Errorf("line %d: %w", r.Line, errMixed)
-		}
-	}
-	usual := map[rune]string{',': ".", ';': ","}[l.separator]
-	for _, r := range l.Rows {
-		if power.MatchString(r.Cells[column]) {
-			value, _ := strconv.ParseFloat(strings.Replace(r.Cells[column], ",", ".", 1), 64) // it is a number
-			r.Cells[column] = strconv.FormatFloat(value, 'f', -1, 64)
-			continue
-		}
-		cell, form, mark := r.Cells[column], withPoint, '.'
-		if comma || !point && usual == "," {
-			form, mark = withComma, ','
-		}
-		unusual := usual != string(mark)
-		if thousands := strings.ContainsAny(cell, ".,") && !strings.ContainsRune(cell, mark); form.MatchString(cell) &&
-			(!point && !comma && (thousands || unusual && strings.ContainsRune(cell, mark)) || thousands && unusual && !grouped) {
-			return fmt.Errorf("line %d: %q may have decimals or thousands: leave out a separator of thousands, or add a 0 to the decimals", r.Line, cell)
-		}
-		if form.MatchString(cell) {
-			r.Cells[column] = strings.Map(func(c rune) rune {
-				switch {
-				case c == mark:
-					return '.'
-				case c < '0' || c > '9':
-					return -1
-				}
-				return c
-			}, cell)
-		}
-	}
-	return nil
 }

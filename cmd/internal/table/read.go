@@ -9,8 +9,17 @@ import (
 	"strings"
 )
 
-// maxText limits the text of a sheet that is read into memory.
-const maxText = 64 << 20
+const (
+	// maxText limits the text of a sheet that is read into memory, and maxTableCells its cells. A cell needs 16 bytes.
+	maxText       = 64 << 20
+	maxTableCells = 1 << 23
+	// paddedCells is the width up to which a row keeps the empty cells at its end.
+	paddedCells = 64
+	// rowCells is the memory of a row itself, counted in cells.
+	rowCells = 4
+)
+
+var errTooLarge = errors.New("the table is too large")
 
 // Table is the rows of a file that are not empty, without spaces around their cells.
 type Table struct {
@@ -26,10 +35,10 @@ func Read(file []byte, score func(Row) int) (t Table, err error) {
 	case "":
 		text := Decode(file)
 		if d, _, most := bestDialect(text, score); most > 0 {
-			t.Rows, _ = split(text, d.Separator, 0)
+			t.Rows, _, err = split(text, d.Separator, 0)
 			t.Separator = d.Separator
 		}
-		return t, nil
+		return t, err
 	case Excel:
 		return readSheet(file, score)
 	default:
@@ -56,16 +65,17 @@ func readSheet(file []byte, score func(Row) int) (found Table, err error) {
 	if err != nil {
 		return Table{}, err
 	}
-	defer func() { err = errors.Join(err, w.Close()) }()
 	var names []string
 	for _, name := range w.Sheets() {
-		var text limitedText
-		if err := w.WriteText(name, &text); err != nil {
+		var kept keeper
+		if err := w.each(name, paddedCells, kept.add); err != nil {
 			return Table{}, fmt.Errorf("sheet %q: %w", name, err)
 		}
-		if rows, _ := split(text.text.String(), '\t', 0); sum(rows, score) > 0 {
-			found.Rows, found.Separator, names = rows, '\t', append(names, name)
-		} else if len(rows) > 0 {
+		if sum(kept.rows, score) > 0 {
+			found.Rows = kept.rows
+			found.Separator = '\t'
+			names = append(names, name)
+		} else if len(kept.rows) > 0 {
 			found.Unread = append(found.Unread, name)
 		}
 	}
@@ -75,11 +85,39 @@ func readSheet(file []byte, score func(Row) int) (found Table, err error) {
 	return found, nil
 }
 
-type limitedText struct{ text strings.Builder }
+// A keeper copies rows into memory, and counts their cells.
+type keeper struct {
+	rows        []Row
+	most        int // rows, or 0
+	cells, text int
+}
 
-func (l *limitedText) Write(p []byte) (int, error) {
-	if l.text.Len()+len(p) > maxText {
-		return 0, fmt.Errorf("it has more than %d MiB of text: split it", maxText>>20)
+// add keeps a row unless it is empty.
+func (k *keeper) add(r Row) error {
+	filled := len(r.Cells)
+	for filled > 0 && strings.TrimSpace(r.Cells[filled-1]) == "" {
+		filled--
 	}
-	return l.text.Write(p)
+	if filled == 0 {
+		return nil
+	}
+	width := len(r.Cells)
+	if k.most == 0 { // A sample is small, and has the rows as a large file passes them.
+		width = max(filled, min(width, paddedCells))
+	}
+	cells := make([]string, width)
+	for i, cell := range r.Cells[:filled] {
+		cells[i] = strings.TrimSpace(cell)
+		k.text += len(cell)
+	}
+	if k.cells += len(cells) + rowCells; k.cells > maxTableCells {
+		return fmt.Errorf("%w: it has more than %d cells up to line %d, so split it or delete columns", errTooLarge, maxTableCells, r.Line)
+	}
+	if k.text > maxText {
+		return fmt.Errorf("%w: it has more than %d MiB of text, so split it", errTooLarge, maxText>>20)
+	}
+	if k.rows = append(k.rows, Row{r.Line, cells}); len(k.rows) == k.most {
+		return errEnough
+	}
+	return nil
 }

@@ -1,6 +1,7 @@
 package table
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
 	"encoding/csv"
@@ -8,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -37,6 +39,10 @@ func (r Row) Filled() (cells []string) {
 	return cells
 }
 
+func (r Row) isEmpty() bool {
+	return !slices.ContainsFunc(r.Cells, func(cell string) bool { return cell != "" })
+}
+
 // Separators are the characters between cells, the most usual one first.
 var Separators = []struct {
 	Mark rune
@@ -47,6 +53,7 @@ var Separators = []struct {
 type Dialect struct {
 	Separator rune
 	Lazy      bool // quotation marks within cells are ordinary characters
+	Padded    bool // spaces or tabs follow closing quotation marks
 }
 
 // Each calls do for all rows of a text with line feeds, until it returns an error. The cells are reused.
@@ -83,6 +90,9 @@ func (d Dialect) Each(text io.Reader, do func(Row) error) error {
 
 // eachQuoted reads the rows that follow some lines.
 func (d Dialect) eachQuoted(text io.Reader, before int, do func(Row) error) error {
+	if d.Padded {
+		text = &unpadded{lines: bufio.NewReader(text), separator: byte(d.Separator)}
+	}
 	counted := &cellCounter{text: text, separator: []byte(string(d.Separator))}
 	records := csv.NewReader(counted)
 	records.Comma, records.LazyQuotes, records.TrimLeadingSpace = d.Separator, d.Lazy, d.Separator != '\t'
@@ -105,6 +115,44 @@ func (d Dialect) eachQuoted(text io.Reader, before int, do func(Row) error) erro
 		}
 		if err := do(Row{before + line, cells}); err != nil {
 			return err
+		}
+	}
+}
+
+// unpadded drops the spaces and tabs between a closing quotation mark and the end of its cell. Some banks write a tab
+// there, so that a spreadsheet keeps a number as text.
+type unpadded struct {
+	lines     *bufio.Reader
+	separator byte
+	quoted    bool
+}
+
+func (u *unpadded) Read(p []byte) (int, error) {
+	for n := range p {
+		c, err := u.lines.ReadByte()
+		if err != nil {
+			return n, err
+		}
+		p[n] = c
+		if c != '"' {
+			continue
+		}
+		if u.quoted = !u.quoted; !u.quoted {
+			u.skipPadding()
+		}
+	}
+	return len(p), nil
+}
+
+func (u *unpadded) skipPadding() {
+	for n := 0; ; n++ {
+		next, err := u.lines.Peek(n + 1)
+		if errors.Is(err, io.EOF) || err == nil && (next[n] == u.separator || next[n] == '\n') {
+			_, _ = u.lines.Discard(n) // they are in the buffer
+			return
+		}
+		if err != nil || next[n] != ' ' && next[n] != '\t' {
+			return
 		}
 	}
 }
@@ -160,9 +208,9 @@ func bestDialect(text string, score func(Row) int) (d Dialect, sample []Row, mos
 		text = text[:cmp.Or(strings.LastIndexByte(text[:sampleBytes], '\n')+1, sampleBytes)]
 	}
 	for i, s := range Separators {
-		rows, lazy := split(text, s.Mark, sampleRows)
+		rows, dialect, _ := split(text, s.Mark, sampleRows) // a sample has fewer bytes than a table may have cells
 		if total := sum(rows, score); total > most || i == 0 {
-			d, sample, most = Dialect{s.Mark, lazy}, rows, total
+			d, sample, most = dialect, rows, total
 		}
 	}
 	return d, sample, most
@@ -181,38 +229,50 @@ var separatorLine = regexp.MustCompile(`^"?sep=."?\n`)
 var errEnough = errors.New("enough rows")
 
 // split returns the rows of a text, or only the first ones if most is not 0. If a quotation mark has no partner, each
-// line is a row: else the row would swallow all lines up to the next mark. lazy reports such a mark within a cell.
-func split(text string, separator rune, most int) (rows []Row, lazy bool) {
+// line is a row: else the row would swallow all lines up to the next mark.
+func split(text string, separator rune, most int) ([]Row, Dialect, error) {
 	if line := separatorLine.FindString(text); line != "" {
 		text = text[len(line)-1:]
 	}
+	d := Dialect{Separator: separator}
+	kept := keeper{most: most}
+	strict := d.Each(strings.NewReader(text), kept.add)
+	if errors.Is(strict, csv.ErrQuote) {
+		padded := Dialect{Separator: separator, Padded: true}
+		kept = keeper{most: most}
+		if err := padded.Each(strings.NewReader(text), kept.add); hasRead(err) {
+			d, strict = padded, err
+		}
+	}
+	if !hasRead(strict) {
+		d.Lazy = errors.Is(strict, csv.ErrBareQuote)
+		kept = keeper{most: most}
+		strict = kept.addLines(text, separator)
+	}
+	if errors.Is(strict, errTooLarge) {
+		return nil, d, strict
+	}
+	return kept.rows, d, nil
+}
+
+// hasRead reports whether the form of a text has let [Dialect.Each] read as far as it should.
+func hasRead(err error) bool {
+	return err == nil || errors.Is(err, errEnough) || errors.Is(err, errTooLarge)
+}
+
+// addLines takes each line as a row.
+func (k *keeper) addLines(text string, separator rune) error {
+	lazy := Dialect{Separator: separator, Lazy: true}
 	before := 0
-	keep := func(r Row) error {
-		kept := Row{before + r.Line, make([]string, len(r.Cells))}
-		for i, cell := range r.Cells {
-			kept.Cells[i] = strings.TrimSpace(cell)
-		}
-		if len(kept.Filled()) == 0 {
-			return nil
-		}
-		if rows = append(rows, kept); len(rows) == most {
-			return errEnough
-		}
-		return nil
-	}
-	strict := Dialect{Separator: separator}.Each(strings.NewReader(text), keep)
-	if strict == nil || errors.Is(strict, errEnough) {
-		return rows, false
-	}
-	rows = nil
 	for line := range strings.Lines(text) {
-		err := Dialect{separator, true}.Each(strings.NewReader(strings.TrimSuffix(line, "\n")), keep)
-		if errors.Is(err, errEnough) {
-			break
+		err := lazy.eachQuoted(strings.NewReader(strings.TrimSuffix(line, "\n")), before, k.add)
+		before++
+		if !hasRead(err) {
+			err = k.add(Row{before, []string{line}})
 		}
-		if before++; err != nil {
-			rows = append(rows, Row{before, []string{line}})
+		if err != nil {
+			return err
 		}
 	}
-	return rows, errors.Is(strict, csv.ErrBareQuote)
+	return nil
 }

@@ -104,6 +104,7 @@ func TestRead(t *testing.T) {
 		"a\t\tb\n":                          `[{1 ["a" "" "b"]}]`,
 		"a,=\"007\"\n":                      `[{1 ["a" "007"]}]`,
 		"a,\"b,1\nc,d,2\n":                  `[{1 ["a" "b,1"]} {2 ["c" "d" "2"]}]`,
+		"a,\"1,0\"\t,\"b \"\" ,\" \n":       `[{1 ["a" "1,0" "b \" ,"]}]`,
 		"one cell\n":                        `[]`,
 	} {
 		if got := read([]byte(text)); got != want {

@@ -8,177 +8,238 @@ import (
 	"fmt"
 	"io"
 	"path"
-	"slices"
+	"strconv"
 	"strings"
+	"time"
 
-	"github.com/xuri/excelize/v2"
+	"golang.org/x/text/encoding/htmlindex"
 )
 
 const (
 	// maxWorkbook limits the unpacked size of a workbook, and maxInMemory that of its parts which stay in memory.
 	maxWorkbook = 1 << 30
 	maxInMemory = 128 << 20
-	// largeSheet is the size above which a sheet is read from a temporary file.
-	largeSheet = 4 << 20
+	// maxWorkbookCells limits the cells of all sheets that are read. No workbook within maxWorkbook has so many filled ones.
+	maxWorkbookCells = 1 << 27
 )
 
-// Workbook is an xlsx file.
+// Workbook is an xlsx file. Its sheets are read row by row.
 type Workbook struct {
-	archive *zip.Reader
-	file    *excelize.File
+	parts   map[string]*zip.File // by their names in lower case
+	names   []string             // of the sheets
+	sheets  map[string]link      // by name
+	texts   sharedTexts
 	formats formats
+	cells   int // that were read
 }
 
-// OpenWorkbook opens an xlsx file. The caller must close it.
-func OpenWorkbook(file io.ReaderAt, size int64) (_ *Workbook, err error) {
-	defer survive(&err)
-	w := &Workbook{}
-	if w.archive, err = zip.NewReader(file, size); err != nil {
+// A link leads to another part of the workbook.
+type link struct {
+	ID     string `xml:"Id,attr"`
+	Type   string `xml:",attr"`
+	Target string `xml:",attr"`
+}
+
+// part returns the name of the part to which a link leads.
+func (l link) part() string {
+	name := strings.ReplaceAll(l.Target, `\`, "/")
+	if !path.IsAbs(name) {
+		name = path.Join("/xl", name)
+	}
+	return strings.ToLower(name[1:])
+}
+
+// OpenWorkbook opens an xlsx file.
+func OpenWorkbook(file io.ReaderAt, size int64) (*Workbook, error) {
+	archive, err := zip.NewReader(file, size)
+	if err != nil {
 		return nil, damaged(err)
 	}
-	if err := checkSize(w.archive, size); err != nil {
+	if err := checkSize(archive); err != nil {
 		return nil, err
 	}
-	w.file, err = excelize.OpenReader(io.NewSectionReader(file, 0, size), excelize.Options{RawCellValue: true, UnzipSizeLimit: maxWorkbook, UnzipXMLSizeLimit: largeSheet})
-	if err == nil {
-		w.formats, err = formatsOf(w.file)
+	w := &Workbook{parts: map[string]*zip.File{}, sheets: map[string]link{}}
+	for _, f := range archive.File {
+		w.parts[strings.ToLower(strings.ReplaceAll(f.Name, `\`, "/"))] = f
 	}
-	if err != nil {
-		if w.file != nil {
-			_ = w.Close() // the first error says more
-		}
-		return nil, damaged(err)
+	var list struct {
+		Links []link `xml:"Relationship"`
+	}
+	if err := w.decode("xl/_rels/workbook.xml.rels", &list); err != nil {
+		return nil, err
+	}
+	if err := w.readContents(list.Links); err != nil {
+		return nil, err
+	}
+	var styles styleSheet
+	if err := w.decode(partOf(list.Links, "styles"), &styles); err != nil {
+		return nil, err
+	}
+	w.formats.styles = styles.formats()
+	if err := w.read(partOf(list.Links, "sharedStrings"), w.texts.read); err != nil {
+		return nil, err
 	}
 	return w, nil
+}
+
+// partOf returns the name of the only part of a type. Without a link it has the usual name.
+func partOf(links []link, kind string) string {
+	for _, l := range links {
+		if path.Base(l.Type) == kind {
+			return l.part()
+		}
+	}
+	return link{Target: kind + ".xml"}.part()
+}
+
+// readContents reads the list of sheets, and the settings that change the meaning of cells.
+func (w *Workbook) readContents(links []link) error {
+	var book struct {
+		Properties struct {
+			From1904 string `xml:"date1904,attr"`
+		} `xml:"workbookPr"`
+		Calculation struct {
+			OnLoad string `xml:"fullCalcOnLoad,attr"`
+		} `xml:"calcPr"`
+		Sheets []struct {
+			Name string `xml:"name,attr"`
+			Link string `xml:"id,attr"`
+		} `xml:"sheets>sheet"`
+	}
+	if err := w.decode("xl/workbook.xml", &book); err != nil {
+		return err
+	}
+	if len(book.Sheets) == 0 {
+		return damaged(errors.New("it has no sheet"))
+	}
+	w.formats.uncalculated = isTrue(book.Calculation.OnLoad)
+	w.formats.epoch = time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC)
+	if isTrue(book.Properties.From1904) {
+		w.formats.epoch = time.Date(1904, 1, 1, 0, 0, 0, 0, time.UTC)
+	}
+	byID := map[string]link{}
+	for _, l := range links {
+		byID[l.ID] = l
+	}
+	taken := map[string]bool{}
+	for _, sheet := range book.Sheets {
+		l, linked := byID[sheet.Link]
+		if _, twice := w.sheets[sheet.Name]; twice || linked && taken[l.part()] {
+			return damaged(fmt.Errorf("the sheet %.40q is listed twice", sheet.Name))
+		}
+		taken[l.part()] = true
+		w.names = append(w.names, sheet.Name)
+		w.sheets[sheet.Name] = l
+	}
+	return nil
+}
+
+func isTrue(value string) bool {
+	is, _ := strconv.ParseBool(value) // an absent one is false
+	return is
+}
+
+// read passes the XML of a part to a function, unless the workbook lacks it.
+func (w *Workbook) read(name string, do func(io.Reader) error) error {
+	part := w.parts[name]
+	if part == nil {
+		return nil
+	}
+	content, err := part.Open()
+	if err != nil {
+		return damaged(err)
+	}
+	defer content.Close() //nolint:errcheck // it was only read
+	return do(content)
+}
+
+// decode reads a part that stays in memory.
+func (w *Workbook) decode(name string, into any) error {
+	return w.read(name, func(content io.Reader) error {
+		if w.parts[name].UncompressedSize64 > maxInMemory {
+			return errLargeWorkbook
+		}
+		if err := decoderOf(content).Decode(into); err != nil {
+			return damaged(err)
+		}
+		return nil
+	})
+}
+
+func decoderOf(content io.Reader) *xml.Decoder {
+	tokens := xml.NewDecoder(content)
+	tokens.CharsetReader = func(name string, content io.Reader) (io.Reader, error) {
+		encoding, err := htmlindex.Get(name)
+		if err != nil {
+			return nil, err
+		}
+		return encoding.NewDecoder().Reader(content), nil
+	}
+	return tokens
 }
 
 func damaged(err error) error {
 	return fmt.Errorf("the workbook is damaged, download or save it again: %w", err)
 }
 
-// survive turns a panic of the library, which trusts some numbers in a file, into an error.
-func survive(err *error) {
-	if cause := recover(); cause != nil {
-		*err = damaged(fmt.Errorf("%v", cause))
-	}
-}
+var errLargeWorkbook = fmt.Errorf("the workbook unpacks to more than %d MiB, or needs more than %d MiB of memory: save the sheet as CSV, or split it",
+	maxWorkbook>>20, maxInMemory>>20)
 
 // checkSize adds up the sizes that an archive states. Its reader fails on a part that has more bytes.
-func checkSize(archive *zip.Reader, packed int64) error {
-	all, inMemory := uint64(0), uint64(packed)
+func checkSize(archive *zip.Reader) error {
+	var all uint64
 	for _, f := range archive.File {
-		size, name := min(f.UncompressedSize64, maxWorkbook+1), strings.ToLower(f.Name)
-		if all += size; size <= largeSheet || !strings.HasPrefix(name, "xl/worksheets/sheet") && name != "xl/sharedstrings.xml" {
-			inMemory += size
+		if all += min(f.UncompressedSize64, maxWorkbook+1); all > maxWorkbook {
+			return errLargeWorkbook
 		}
-	}
-	if all > maxWorkbook || inMemory > maxInMemory {
-		return fmt.Errorf("the workbook unpacks to more than %d MiB, or needs more than %d MiB of memory: save the sheet as CSV, or split it", maxWorkbook>>20, maxInMemory>>20)
 	}
 	return nil
 }
 
-// Close removes the temporary files.
-func (w *Workbook) Close() error { return w.file.Close() }
-
 // Sheets returns the names of the sheets, also of hidden ones.
-func (w *Workbook) Sheets() []string { return w.file.GetSheetList() }
+func (w *Workbook) Sheets() []string { return w.names }
 
 // WriteText writes a sheet as a text with tabs between the cells. Each row has the line of its number. Cells have
 // their values, not the rounded ones that a spreadsheet shows; days and times are written as 2026-11-30 14:00:00.
-func (w *Workbook) WriteText(sheet string, out io.Writer) (err error) {
-	defer survive(&err)
-	content, err := w.open(sheet)
-	if err != nil || content == nil {
-		return err
-	}
-	merged, err := findMerged(content)
-	if err = errors.Join(err, content.Close()); err != nil {
-		return err
-	}
-	if content, err = w.open(sheet); err != nil {
-		return err
-	}
-	defer content.Close() //nolint:errcheck // it was only read
-	rows, err := w.file.Rows(sheet)
-	if err != nil {
-		return damaged(err)
-	}
-	defer rows.Close() //nolint:errcheck // it was only read
-	styles := &styleReader{tokens: xml.NewDecoder(content), uncalculated: w.formats.uncalculated, taken: true}
-	// By column: the last line with a plain number, and how many such lines came after its last title.
-	lines, numeric, counts := csv.NewWriter(out), map[int]int{}, map[int]int{}
+func (w *Workbook) WriteText(sheet string, out io.Writer) error {
+	lines := csv.NewWriter(out)
 	lines.Comma = '\t'
-	for line, width := 1, 0; rows.Next(); line++ {
-		cells, err := rows.Columns()
-		if err != nil {
-			return damaged(err)
+	written := 0
+	err := w.each(sheet, sheetColumns, func(r Row) error {
+		for written++; written < r.Line; written++ {
+			_ = lines.Write(nil) // the next write returns the error too
 		}
-		numbers, err := styles.of(line)
-		if err != nil {
-			return err
-		}
-		if width = max(width, len(cells)); len(cells) > 0 {
-			cells = append(cells, make([]string, width-len(cells))...)
-		}
-		for _, n := range numbers {
-			if n.column < len(cells) {
-				if cells[n.column] = w.formats.text(cells[n.column], n.style); !w.formats.of(n.style).isTime() {
-					numeric[n.column] = line
-					counts[n.column]++
-				}
-			}
-		}
-		for i, cell := range cells {
-			if last := numeric[i]; last != line {
-				if cells[i] = strings.Join(strings.Fields(cell), " "); counts[i] > 0 {
-					cells[i] = amongNumbers(cells[i])
-				}
-				if cell != "" && strings.Trim(cell, "0123456789.,- ") != "" {
-					counts[i] = 0
-				}
-			}
-		}
-		merged.fill(line, cells, func(i int) bool {
-			return numeric[i] == line || plainNumber.MatchString(strings.Replace(cells[i], ",", ".", 1))
-		})
-		if err := lines.Write(cells); err != nil {
-			return err
-		}
+		return lines.Write(r.Cells)
+	})
+	if err != nil {
+		return err
 	}
 	lines.Flush()
-	return errors.Join(styles.end(), lines.Error())
+	return lines.Error()
 }
 
-// open returns the XML of a sheet, or nil for one that has only a chart.
-func (w *Workbook) open(sheet string) (io.ReadCloser, error) {
-	var list struct {
-		Links []struct {
-			ID     string `xml:"Id,attr"`
-			Type   string `xml:",attr"`
-			Target string `xml:",attr"`
-		} `xml:"Relationship"`
+// each calls do for the rows of a sheet that have cells. A row is as wide as those above it, but gets empty cells at its
+// end only up to a width. The cells are reused.
+func (w *Workbook) each(sheet string, padded int, do func(Row) error) error {
+	l := w.sheets[sheet]
+	if l.Type != "" && path.Base(l.Type) != "worksheet" { // it has only a chart
+		return nil
 	}
-	text, _ := w.file.Pkg.Load("xl/_rels/workbook.xml.rels")
-	links, _ := text.([]byte)
-	if err := xml.Unmarshal(links, &list); err != nil {
-		return nil, damaged(err)
+	if w.parts[l.part()] == nil {
+		return damaged(fmt.Errorf("the sheet %q is missing", sheet))
 	}
-	id := w.file.WorkBook.Sheets.Sheet[slices.Index(w.Sheets(), sheet)].ID
-	for _, link := range list.Links {
-		if link.ID != id {
-			continue
-		}
-		if path.Base(link.Type) != "worksheet" {
-			return nil, nil
-		}
-		name := strings.ReplaceAll(link.Target, `\`, "/")
-		if !path.IsAbs(name) {
-			name = path.Join("/xl", name)
-		}
-		if content, err := w.archive.Open(name[1:]); err == nil {
-			return content, nil
-		}
+	var shape outline
+	if err := w.read(l.part(), shape.read); err != nil {
+		return err
 	}
-	return nil, damaged(fmt.Errorf("the sheet %q is missing", sheet))
+	rows := newRowWriter(&shape, padded)
+	return w.read(l.part(), func(content io.Reader) error {
+		return newCellReader(w, content).each(func(line int, cells []cell) error {
+			row := rows.of(line, cells)
+			if w.cells += len(row.Cells); w.cells > maxWorkbookCells {
+				return fmt.Errorf("%w: the workbook has more than %d cells, so split it or delete columns", errTooLarge, maxWorkbookCells)
+			}
+			return do(row)
+		})
+	})
 }

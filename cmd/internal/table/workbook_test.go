@@ -53,7 +53,7 @@ func TestCellsOfWorkbooks(t *testing.T) {
 		`<c><v>0.30000000000000004</v></c>`:        "0.3",
 		`<c><v>1.234</v></c>`:                      "1.2340",
 		`<c t="s"><v>0</v></c>`:                    "1.250",
-		`<c><v>0.100000000000023</v></c>`:          "0.1",
+		`<c><v>0.10000000000002274</v></c>`:        "0.100000000000023",
 		`<c><v>20261222004170000000</v></c>`:       "2.026122200417E+19",
 		`<c><v>1E-7</v></c>`:                       "0.0000001",
 		`<c><v>123456789012345678</v></c>`:         "123456789012345678",
@@ -121,11 +121,9 @@ func TestWorkbooks(t *testing.T) {
 }
 
 func TestLargeWorkbooksAreRefused(t *testing.T) {
-	for name, size := range map[string]uint64{"xl/worksheets/sheet1.xml": maxWorkbook + 1, "xl/media/a.png": maxInMemory + 1} {
-		archive := &zip.Reader{File: []*zip.File{{FileHeader: zip.FileHeader{Name: name, UncompressedSize64: size}}}}
-		if checkSize(archive, 0) == nil {
-			t.Errorf("%s may have %d bytes", name, size)
-		}
+	large := &zip.File{FileHeader: zip.FileHeader{Name: "xl/worksheets/sheet1.xml", UncompressedSize64: maxWorkbook + 1}}
+	if checkSize(&zip.Reader{File: []*zip.File{large}}) == nil {
+		t.Errorf("a sheet may have %d bytes", large.UncompressedSize64)
 	}
 }
 

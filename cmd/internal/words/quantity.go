@@ -14,9 +14,8 @@ import (
 )
 
 var (
-	// typedNumber matches a number that people type, and the unit after it. cellNumber matches one in a sheet.
+	// typedNumber matches a number that people type, and the unit after it.
 	typedNumber = regexp.MustCompile(`^([0-9]+(?:\.[0-9]+)?)\s*([\pL\p{Sc}/].*)?$`)
-	cellNumber  = regexp.MustCompile(`^([+0-9](?:[0-9.,'’ \x{a0}\x{202f}]*[0-9])?(?:[eE][-+]?[0-9]+)?)[\s\x{a0}\x{202f}]*([\pL\p{Sc}/].*)?$`)
 
 	// divisor matches the end of a price or a rate, such as "/kWh" or "per hour".
 	divisor = regexp.MustCompile(`(?i)\s*(?:/|\bper\b)\s*(.*)$`)
@@ -131,14 +130,13 @@ func SettleQuantities(list table.List, column int) error {
 	title := strings.TrimPrefix(list.Remarks[column], "in ")
 	units := make([]string, len(list.Rows))
 	for i, r := range list.Rows {
-		m := cellNumber.FindStringSubmatch(r.Cells[column])
-		if m == nil {
-			continue
-		}
-		switch r.Cells[column], units[i] = m[1], m[2]; {
-		case strings.HasPrefix(title, m[2]):
+		var isNumber bool
+		r.Cells[column], units[i], isNumber = table.SplitUnit(r.Cells[column])
+		switch {
+		case !isNumber:
+		case strings.HasPrefix(title, units[i]):
 			units[i] = title
-		case !divisor.MatchString(m[2]):
+		case !divisor.MatchString(units[i]):
 			units[i] += " " + divisor.FindString(title)
 		}
 	}

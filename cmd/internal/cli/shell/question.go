@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
 )
 
 // ReadAsking reads a person's file. On a terminal it asks the questions that the file leaves open, and returns her
@@ -25,6 +26,29 @@ func ReadAsking[T any](c *cli.Context, r doubt.Reader[T]) (T, []doubt.Flag, erro
 		PrintMessage(c, "Your answers as flags: %s\n", doubt.Typed(answers))
 	}
 	return reading, answers, err
+}
+
+// DecimalFlag answers the question of a list with numbers such as 1,250.
+func DecimalFlag() cli.Flag {
+	return &cli.StringFlag{Name: "decimal", Usage: "decimal `MARK` of the sheet, point or comma, if its numbers leave that open"}
+}
+
+// ReadList is [ReadAsking] for a list whose only question is that of [DecimalFlag].
+func ReadList[T any](c *cli.Context, read func(table.ListOptions) (T, error), sum func(T) string) (list T, err error) {
+	var own table.ListOptions
+	if c.IsSet("decimal") {
+		if err := own.Set("decimal", c.String("decimal")); err != nil {
+			return list, Usage("%v", err)
+		}
+	}
+	list, _, err = ReadAsking(c, doubt.Reader[T]{Sum: sum, Read: func(answers []doubt.Flag) (none T, _ error) {
+		options, err := own.With(answers)
+		if err != nil {
+			return none, err
+		}
+		return read(options)
+	}})
+	return list, err
 }
 
 // mayAsk reports whether a person sees the messages and types the input.
