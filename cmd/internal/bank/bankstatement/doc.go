@@ -2,7 +2,7 @@
 // movements of one account and currency.
 //
 // The formats are camt.052, camt.053 and camt.054 of ISO 20022 in all versions, MT940, CSV, and zip archives
-// of them. A report on a file of transfers (pain.002) adds the transfers that the bank has rejected.
+// of them. A report on a file of transfers (pain.002) adds the transfers that the bank rejects or holds.
 //
 // # Amounts
 //
@@ -14,7 +14,7 @@
 //
 // A notification and a statement can have the same movement, each with other references. Two movements are one if
 // they share a reference of the bank and their amounts and days agree, also as a sum and its parts. It keeps the
-// references of both.
+// references of both. Without a reference, their [Identity] decides: the codes, the time and the words of their rows.
 //
 // # Columns
 //
@@ -36,6 +36,7 @@
 //	read.go       which format a file has
 //	merge.go      one statement from several
 //	overlaps.go   the movements that they have in common
+//	identity.go   the cells that tell two movements apart
 //	camt.go       camt.052, camt.053 and camt.054
 //	status.go     pain.002
 //	mt940.go      MT940

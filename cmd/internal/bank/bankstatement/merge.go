@@ -35,6 +35,7 @@ func merge(pages []page, o Options) (s Statement, err error) {
 		p := &pages[i]
 		slices.SortStableFunc(p.Movements, byDay)
 		p.checkBalances(o.Money)
+		p.takeLayout()
 		s.Rejections, s.Unbooked, s.Unread = append(s.Rejections, p.Rejections...), append(s.Unbooked, p.Unbooked...), append(s.Unread, p.Unread...)
 		s.Notes = filled(append(s.Notes, p.Notes...)...)
 		for _, gap := range p.Gaps {
@@ -42,13 +43,20 @@ func merge(pages []page, o Options) (s Statement, err error) {
 		}
 	}
 	doubtRejections(s.Rejections, pages)
+	s.Rejections = withoutSettled(s.Rejections, pages)
 	slices.SortStableFunc(pages, earlier)
 	m := merger{byKey: map[string][]*merged{}}
 	for i := range pages {
 		m.add(&pages[i])
+		if i < len(pages)-1 {
+			m.index()
+		}
 	}
 	m.dissolveSums()
 	if err := m.checkKinds(o.Money); err != nil {
+		return Statement{}, err
+	}
+	if err := m.checkUnclear(o.Money); err != nil {
 		return Statement{}, err
 	}
 	balanced := true
@@ -68,6 +76,17 @@ func merge(pages []page, o Options) (s Statement, err error) {
 }
 
 func byDay(a, b Movement) int { return a.Date.Compare(b.Date) }
+
+// takeLayout makes tables with other titles another kind of file. In other formats, the kind is the layout.
+func (p *page) takeLayout() {
+	if len(p.Movements) > 0 && p.Movements[0].Layout != "" {
+		p.kind += " " + p.Movements[0].Layout
+		return
+	}
+	for i := range p.Movements {
+		p.Movements[i].Layout = p.kind
+	}
+}
 
 // ownPages returns the pages about the expected account, and lists the movements of the others.
 func (s *Statement) ownPages(pages []page, o Options) (own []page, err error) {

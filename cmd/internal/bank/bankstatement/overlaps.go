@@ -15,33 +15,63 @@ import (
 type merged struct {
 	Movement
 	pages     []*page
-	keys      []string // by which it is found
-	balanced  bool     // one of them has a balance
-	dissolved bool     // it is a sum whose parts are known
+	keys      []string  // by which it is found
+	known     *Identity // or nil, until it is needed
+	balanced  bool      // one of them has a balance
+	dissolved bool      // it is a sum whose parts are known
 }
 
 // merger finds the movements that are in a file more than once.
 type merger struct {
 	list     []*merged
 	byKey    map[string][]*merged
+	touched  []*merged // added or repeated, and not yet in byKey
+	unclear  []unclearCopy
 	repeated uint64
 }
 
-// keysOf returns what a movement has in common with its copies. One without references has only its text.
-func keysOf(m Movement) (keys []string) {
-	place := m.Date.Format(time.DateOnly) + " " + m.Amount.String() + " "
-	for _, r := range slices.Concat(m.References, m.SumReferences()) {
-		keys = append(keys, place+"r"+strings.ToLower(r))
+// unclearCopy is a movement of which a later page may have a copy, or a second payment.
+type unclearCopy struct {
+	*merged
+	later *page
+}
+
+// checkUnclear refuses such a movement, unless that page has its true copy too.
+func (m *merger) checkUnclear(money phrase.Money) error {
+	for _, u := range m.unclear {
+		if !slices.Contains(u.pages, u.later) {
+			return fmt.Errorf("%s and %s both have %s on %s, which may be the same payment: download one file with that whole day",
+				u.pages[0].name, u.later.name, money.Amount(u.Amount.String()), u.Date.Format(time.DateOnly))
+		}
 	}
-	return append(keys, place+"t"+strings.Join(strings.Fields(strings.ToLower(m.Order+m.Text)), ""))
+	return nil
+}
+
+// referenceKeys returns the references that a movement has in common with its copies, each with the day and the amount.
+func referenceKeys(m Movement) (keys []string) {
+	for _, r := range slices.Concat(m.References, m.SumReferences()) {
+		keys = append(keys, keyOf(m, "r", strings.ToLower(r)))
+	}
+	return keys
+}
+
+// textKeys returns the texts that a movement has in common with its copies. The second one does not depend on the
+// order and the numbers of a table's columns and rows.
+func textKeys(m Movement) []string {
+	text := strings.Join(strings.Fields(strings.ToLower(m.Order+m.Text)), "")
+	return []string{keyOf(m, "t", text), keyOf(m, "w", strings.Join(m.words(), " "))}
+}
+
+func keyOf(m Movement, kind, value string) string {
+	return m.Date.Format(time.DateOnly) + " " + m.Amount.String() + " " + kind + value
 }
 
 // add adds the movements of a page. Each is the copy of at most one movement of the pages before.
 func (m *merger) add(p *page) {
 	own := map[string]map[string]bool{} // by amount, since the opposite amount came last
-	var touched []*merged
 	for _, movement := range p.Movements {
-		amount, whole := movement.Amount.String(), fmt.Sprint(movement.Date.Unix(), movement.References, movement.Texts)
+		amount := movement.Amount.String()
+		whole := fmt.Sprint(movement.Date.Unix(), movement.References, movement.Texts, movement.Marks)
 		delete(own, new(big.Int).Neg(movement.Amount).String()) // what follows its reversal is booked again
 		if own[amount][whole] && len(movement.References) > 0 && !p.proven() {
 			m.repeated++
@@ -60,38 +90,88 @@ func (m *merger) add(p *page) {
 		}
 		own[amount][whole] = true
 		one.pages, one.balanced = append(one.pages, p), one.balanced || p.Opening != nil || p.Closing != nil
-		touched = append(touched, one)
+		m.touched = append(m.touched, one)
 	}
-	for _, one := range touched {
-		for _, key := range keysOf(one.Movement) {
+}
+
+// index lets later pages find the movements that were added since the last call.
+func (m *merger) index() {
+	for _, one := range m.touched {
+		for _, key := range append(referenceKeys(one.Movement), textKeys(one.Movement)...) {
 			if !slices.Contains(one.keys, key) {
 				one.keys, m.byKey[key] = append(one.keys, key), append(m.byKey[key], one)
 			}
 		}
 	}
+	m.touched = nil
 }
 
 // take returns the copy of a movement on an earlier page, or nil.
 func (m *merger) take(movement Movement, p *page) *merged {
-	keys := keysOf(movement)
-	for i, key := range keys {
+	if len(m.byKey) == 0 {
+		return nil
+	}
+	references := referenceKeys(movement)
+	for _, key := range references {
 		for _, other := range m.byKey[key] {
-			switch {
-			case other.pages[len(other.pages)-1] == p: // another movement of this page is its copy
-			case i > 0 && i == len(keys)-1 && len(other.References)+len(other.SumReferences()) > 0: // both have references, and share none
-			case differ(other.Order, movement.Order) || other.Text != movement.Text && slices.ContainsFunc(other.pages, p.continues):
-			default:
+			if other.mayBe(movement, p) && !other.hasOtherMarks(movement) {
 				return other
 			}
 		}
 	}
+	var similar *merged
+	identity := movement.Identity()
+	for _, key := range textKeys(movement) {
+		for _, other := range m.byKey[key] {
+			bothHaveReferences := len(references) > 0 && len(other.References)+len(other.SumReferences()) > 0
+			if bothHaveReferences || !other.mayBe(movement, p) {
+				continue
+			}
+			likeness := other.identity().Compare(identity)
+			if likeness == Same {
+				return other
+			}
+			if likeness == Unclear && len(movement.Marks) > 0 && !slices.ContainsFunc(other.pages, p.continues) {
+				similar = other
+			}
+		}
+	}
+	if similar != nil {
+		m.unclear = append(m.unclear, unclearCopy{similar, p})
+	}
 	return nil
+}
+
+// mayBe reports whether a movement of a page can be a copy of this one.
+func (m *merged) mayBe(movement Movement, p *page) bool {
+	if m.pages[len(m.pages)-1] == p { // another movement of this page is its copy
+		return false
+	}
+	if differ(m.Order, movement.Order) {
+		return false
+	}
+	return m.Text == movement.Text || !slices.ContainsFunc(m.pages, p.continues)
+}
+
+// hasOtherMarks reports whether the cells of two rows prove two movements, although their reference is the same.
+func (m *merged) hasOtherMarks(movement Movement) bool {
+	return len(m.Marks) > 0 && len(movement.Marks) > 0 && m.identity().Compare(movement.Identity()) == Different
+}
+
+// identity returns the identity that the movement has in its first page.
+func (m *merged) identity() Identity {
+	if m.known == nil {
+		identity := m.Identity()
+		m.known = &identity
+	}
+	return *m.known
 }
 
 func differ(a, b string) bool { return a != "" && b != "" && !strings.EqualFold(a, b) }
 
 // absorb adds what a copy says of a movement. The references of a transaction stay before those of its entry.
 func (m *merged) absorb(other Movement, p *page) {
+	m.identity() // the texts of the copy must not change it
 	copies := m.Copies
 	if m.has(p.kind) {
 		copies++
@@ -151,6 +231,14 @@ func (m *merged) has(kind string) bool {
 // shift is by how many days two kinds of files can differ about one movement: its value date may not be that of its booking.
 const shift = 5 * 24 * time.Hour
 
+// mayRepeat reports whether two similar movements from different kinds of files can be one payment.
+func (m *merged) mayRepeat(other *merged) bool {
+	if m.has(other.pages[0].kind) || other.has(m.pages[0].kind) {
+		return false
+	}
+	return !differ(m.Order, other.Order) && m.Date.Sub(other.Date).Abs() <= shift && !m.hasOtherMarks(other.Movement)
+}
+
 // checkKinds refuses two movements that may be one payment, of which each is only in one kind of file. They have the
 // same day and amount, or a reference in common.
 func (m *merger) checkKinds(money phrase.Money) error {
@@ -167,7 +255,7 @@ func (m *merger) checkKinds(money phrase.Money) error {
 		}
 		for _, key := range keys {
 			for _, other := range similar[key] {
-				if !one.has(other.pages[0].kind) && !other.has(one.pages[0].kind) && !differ(one.Order, other.Order) && one.Date.Sub(other.Date).Abs() <= shift {
+				if one.mayRepeat(other) {
 					return fmt.Errorf("%s has %s on %s, and %s has %s on %s, which may be the same payment: take the files of one kind",
 						other.pages[0].name, money.Amount(other.Amount.String()), other.Date.Format(time.DateOnly), one.pages[0].name, money.Amount(one.Amount.String()), one.Date.Format(time.DateOnly))
 				}

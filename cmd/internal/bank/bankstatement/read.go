@@ -52,6 +52,7 @@ type page struct {
 	kind        string // its format, and for XML its element
 	account     string
 	accepted    []string  // files and transfers that a report accepts
+	settled     []string  // those of them that the bank has paid
 	from, until time.Time // days of its balances
 }
 

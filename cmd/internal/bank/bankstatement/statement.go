@@ -16,7 +16,7 @@ import (
 // Statement has the booked movements on a bank account.
 type Statement struct {
 	Movements  []Movement // the oldest first
-	Rejections []Movement // transfers that the bank will not make; their amounts are zero
+	Rejections []Movement // transfers that the bank rejects or holds; their amounts are zero
 	Unbooked   []Unread   // rows that moved no money, such as pending ones
 	Unread     []Unread
 	Gaps       []string // where the movements do not lead from one balance to the next
@@ -43,6 +43,10 @@ type Movement struct {
 	// of the rows is no mark, because it changes with the download.
 	Marks   []string
 	Balance *big.Int // after the row of a table, or nil
+	// Layout is equal for all exports of one kind. For a table it has the sorted titles.
+	Layout string
+	// Unsigned is set if a table shows no direction, so that its amounts count as money that came in.
+	Unsigned bool
 
 	Party string   // name of the other side
 	IBAN  string   // of the account to which a debit went, or ""
@@ -55,6 +59,9 @@ type Movement struct {
 	Plain    bool   // the file has no transactions of it, so it may be such a sum
 	Copies   int    // how often files of one kind repeat it
 	Problem  string // why its details cannot be used
+
+	// Hold is set for a transfer in a report (pain.002) that the bank neither rejects nor makes.
+	Hold *Hold
 }
 
 // Sum is an entry with several transactions.
