@@ -20,7 +20,7 @@ func (u *unpacker) addWorkbook(name string, file *io.SectionReader) error {
 		return err
 	}
 	for _, pattern := range u.sheets {
-		if !slices.ContainsFunc(book.Sheets(), func(sheet string) bool { return matches(pattern, sheet) }) {
+		if !slices.ContainsFunc(book.Sheets(), func(sheet string) bool { return MatchesSheet(pattern, sheet) }) {
 			return fmt.Errorf("--worksheet %.40q: the workbook has the sheets %.40q", pattern, book.Sheets())
 		}
 	}
@@ -28,7 +28,7 @@ func (u *unpacker) addWorkbook(name string, file *io.SectionReader) error {
 	var answers []doubt.Answer
 	for _, sheet := range book.Sheets() {
 		p := part{name: within(name, sheet), content: content{name: "a sheet that --worksheet does not name"}, sheet: sheet}
-		if len(u.sheets) == 0 || slices.ContainsFunc(u.sheets, func(pattern string) bool { return matches(pattern, sheet) }) {
+		if len(u.sheets) == 0 || slices.ContainsFunc(u.sheets, func(pattern string) bool { return MatchesSheet(pattern, sheet) }) {
 			if err := u.readSheet(&p, book, sheet); err != nil {
 				return fmt.Errorf("sheet %q: %w", sheet, err)
 			}
@@ -57,7 +57,8 @@ func (u *unpacker) addWorkbook(name string, file *io.SectionReader) error {
 	return nil
 }
 
-func matches(pattern, sheet string) bool {
+// MatchesSheet reports whether a pattern of --worksheet names a sheet.
+func MatchesSheet(pattern, sheet string) bool {
 	is, _ := path.Match(strings.ToLower(pattern), strings.ToLower(sheet)) // a name may have any character
 	return is || strings.EqualFold(pattern, sheet)
 }

@@ -19,18 +19,25 @@ const (
 	rowCells = 4
 )
 
-var errTooLarge = errors.New("the table is too large")
+// ErrTooLarge concerns a table that is not read into memory.
+var ErrTooLarge = errors.New("the table is too large")
 
 // Table is the rows of a file that are not empty, without spaces around their cells.
 type Table struct {
 	Rows      []Row
 	Separator rune
+	Sheet     string   // its name, in a workbook
 	Unread    []string // names of the other sheets that have cells
 }
 
 // Read reads a text or workbook. The separator is the one with which the first rows have the highest score. There are
 // no rows if that is zero. Only one sheet of a workbook may have a score.
-func Read(file []byte, score func(Row) int) (t Table, err error) {
+func Read(file []byte, score func(Row) int) (Table, error) {
+	return ReadChosen(file, func(string) bool { return true }, score)
+}
+
+// ReadChosen is like [Read], and looks only at the chosen sheets of a workbook.
+func ReadChosen(file []byte, isChosen func(sheet string) bool, score func(Row) int) (t Table, err error) {
 	switch kind := KindOf(file); kind {
 	case "":
 		text := Decode(file)
@@ -40,7 +47,7 @@ func Read(file []byte, score func(Row) int) (t Table, err error) {
 		}
 		return t, err
 	case Excel:
-		return readSheet(file, score)
+		return readSheet(file, isChosen, score)
 	default:
 		return t, KindError{kind}
 	}
@@ -60,13 +67,16 @@ func KindOf(file []byte) string {
 }
 
 // readSheet returns the rows of the sheet that has a score.
-func readSheet(file []byte, score func(Row) int) (found Table, err error) {
+func readSheet(file []byte, isChosen func(string) bool, score func(Row) int) (found Table, err error) {
 	w, err := OpenWorkbook(bytes.NewReader(file), int64(len(file)))
 	if err != nil {
 		return Table{}, err
 	}
 	var names []string
 	for _, name := range w.Sheets() {
+		if !isChosen(name) {
+			continue
+		}
 		var kept keeper
 		if err := w.each(name, paddedCells, kept.add); err != nil {
 			return Table{}, fmt.Errorf("sheet %q: %w", name, err)
@@ -74,15 +84,23 @@ func readSheet(file []byte, score func(Row) int) (found Table, err error) {
 		if sum(kept.rows, score) > 0 {
 			found.Rows = kept.rows
 			found.Separator = '\t'
+			found.Sheet = name
 			names = append(names, name)
 		} else if len(kept.rows) > 0 {
 			found.Unread = append(found.Unread, name)
 		}
 	}
 	if len(names) > 1 {
-		return Table{}, fmt.Errorf("the sheets %q all have such a table: save the one that counts in a file of its own", names)
+		return Table{}, SheetsError{names}
 	}
 	return found, nil
+}
+
+// SheetsError says that several sheets of a workbook have a table.
+type SheetsError struct{ Names []string }
+
+func (e SheetsError) Error() string {
+	return fmt.Sprintf("the sheets %q all have such a table: save the one that counts in a file of its own", e.Names)
 }
 
 // A keeper copies rows into memory, and counts their cells.
@@ -111,10 +129,10 @@ func (k *keeper) add(r Row) error {
 		k.text += len(cell)
 	}
 	if k.cells += len(cells) + rowCells; k.cells > maxTableCells {
-		return fmt.Errorf("%w: it has more than %d cells up to line %d, so split it or delete columns", errTooLarge, maxTableCells, r.Line)
+		return fmt.Errorf("%w: it has more than %d cells up to line %d, so split it or delete columns", ErrTooLarge, maxTableCells, r.Line)
 	}
 	if k.text > maxText {
-		return fmt.Errorf("%w: it has more than %d MiB of text, so split it", errTooLarge, maxText>>20)
+		return fmt.Errorf("%w: it has more than %d MiB of text, so split it", ErrTooLarge, maxText>>20)
 	}
 	if k.rows = append(k.rows, Row{r.Line, cells}); len(k.rows) == k.most {
 		return errEnough

@@ -249,7 +249,7 @@ func split(text string, separator rune, most int) ([]Row, Dialect, error) {
 		kept = keeper{most: most}
 		strict = kept.addLines(text, separator)
 	}
-	if errors.Is(strict, errTooLarge) {
+	if errors.Is(strict, ErrTooLarge) {
 		return nil, d, strict
 	}
 	return kept.rows, d, nil
@@ -257,7 +257,7 @@ func split(text string, separator rune, most int) ([]Row, Dialect, error) {
 
 // hasRead reports whether the form of a text has let [Dialect.Each] read as far as it should.
 func hasRead(err error) bool {
-	return err == nil || errors.Is(err, errEnough) || errors.Is(err, errTooLarge)
+	return err == nil || errors.Is(err, errEnough) || errors.Is(err, ErrTooLarge)
 }
 
 // addLines takes each line as a row.

@@ -237,7 +237,7 @@ func (w *Workbook) each(sheet string, padded int, do func(Row) error) error {
 		return newCellReader(w, content).each(func(line int, cells []cell) error {
 			row := rows.of(line, cells)
 			if w.cells += len(row.Cells); w.cells > maxWorkbookCells {
-				return fmt.Errorf("%w: the workbook has more than %d cells, so split it or delete columns", errTooLarge, maxWorkbookCells)
+				return fmt.Errorf("%w: the workbook has more than %d cells, so split it or delete columns", ErrTooLarge, maxWorkbookCells)
 			}
 			return do(row)
 		})

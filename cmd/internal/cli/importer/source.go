@@ -126,7 +126,7 @@ func SumOf(file intervals.File) string {
 }
 
 // generalFlags are the settings that also apply to files other than CSV.
-var generalFlags = []string{"tz", "meter", "worksheet", "count-status", "skip-status", "channel", "other-months", "count-from"}
+var generalFlags = []string{"tz", "meter", "worksheet", "count-status", "skip-status", "channel", "other-months", "unusable-rows", "count-from"}
 
 // checkCSVFlags rejects flags that could contradict a file of another format.
 func checkCSVFlags(c *cli.Context, f meterdata.Format) error {

@@ -11,20 +11,22 @@ type ClaimOptions struct {
 	CountedStatus []string // words of a status with which a row counts
 	SkippedStatus []string // and those with which it is left out
 	Channels      []string // the channels that count, if a meter has several
-	OtherMonths   string   // [SkipOtherMonths], or empty
+	OtherMonths   string   // [Skip], or empty
+	UnusableRows  string   // likewise
 	CountFrom     string   // [FromFile], [FromCluster], or empty
 }
 
 // The values of [ClaimOptions].
 const (
-	SkipOtherMonths = "skip"
-	FromFile        = "file"    // a counter counts from its first value in the file
-	FromCluster     = "cluster" // it counts from the register that the cluster has
+	Skip        = "skip"
+	FromFile    = "file"    // a counter counts from its first value in the file
+	FromCluster = "cluster" // it counts from the register that the cluster has
 )
 
 // answer fills in those answers that the options leave open.
 func (o *ClaimOptions) answer(with ClaimOptions) {
 	o.OtherMonths = cmp.Or(o.OtherMonths, with.OtherMonths)
+	o.UnusableRows = cmp.Or(o.UnusableRows, with.UnusableRows)
 	o.CountFrom = cmp.Or(o.CountFrom, with.CountFrom)
 	if len(o.Channels) == 0 {
 		o.Channels = with.Channels

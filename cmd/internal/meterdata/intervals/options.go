@@ -220,7 +220,8 @@ func (o Options) checkAnswers() error {
 		{"place of labels", string(o.Labels), []string{string(LabelStart), string(LabelEnd)}},
 		{"kind of values", string(o.Values), []string{string(IntervalEnergy), string(RegisterValue)}},
 		{"meaning of negative values", string(o.Negative), []string{string(NegativeExport), string(NegativeZero)}},
-		{"treatment of other months", o.Claim.OtherMonths, []string{SkipOtherMonths}},
+		{"treatment of other months", o.Claim.OtherMonths, []string{Skip}},
+		{"treatment of unusable rows", o.Claim.UnusableRows, []string{Skip}},
 		{"start of counters", o.Claim.CountFrom, []string{FromFile, FromCluster}},
 		{"unit", string(o.Unit), []string{string(KWh), string(Wh), string(MWh), string(W), string(KW)}},
 	} {

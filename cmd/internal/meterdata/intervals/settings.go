@@ -63,6 +63,7 @@ var settings = []Setting{
 	list("skip-status", func(o *Options) *[]string { return &o.Claim.SkippedStatus }),
 	list("channel", func(o *Options) *[]string { return &o.Claim.Channels }),
 	word("other-months", func(o *Options) *string { return &o.Claim.OtherMonths }),
+	word("unusable-rows", func(o *Options) *string { return &o.Claim.UnusableRows }),
 	word("count-from", func(o *Options) *string { return &o.Claim.CountFrom }),
 }
 
