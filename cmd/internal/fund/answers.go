@@ -47,6 +47,9 @@ type row struct {
 }
 
 func (a Answers) rowsOf(n claim.Name) []row {
+	if len(a.Rows[n]) == 0 { // a sheet may name many unknown claims
+		return nil
+	}
 	rows := make([]row, len(a.Rows[n]))
 	open := a.openByMeter()
 	for i, r := range a.Rows[n] {

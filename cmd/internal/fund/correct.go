@@ -16,7 +16,7 @@ import (
 )
 
 // CorrectionColumns are the columns that [Correct] reads of a sheet from [SheetOf].
-var CorrectionColumns = claimColumns(quantityColumn("eligible"), table.Column{Title: "reason", Optional: true})
+var CorrectionColumns = claimColumns(shareColumn("eligible"), table.Column{Title: "reason", Optional: true})
 
 // CorrectionFacts are the inputs of [Correct] beside its [Answers].
 type CorrectionFacts struct {
@@ -54,6 +54,7 @@ func Correct(a Answers, sheet Sheet, note string, facts CorrectionFacts, most in
 		filled[rows[0].claim] = rows
 	}
 	k.readRows(a, filled)
+	k.noteRounding()
 	unpaid := map[string]uint64{} // by meter: false units that were not paid in their own claim
 	for _, n := range slices.SortedFunc(maps.Keys(a.Rows), compareNames) {
 		if rows, inSheet := filled[n]; inSheet {
@@ -150,9 +151,12 @@ func (k *correction) removedUnits(w row) uint64 {
 	if w.line == 0 || w.Stage == api.ClaimReturned {
 		return 0
 	}
-	eligible, ok := k.quantity(w, "eligible")
 	verdict := w.verdict()
 	counting := w.claimed - verdict.struck
+	eligible, ok := k.quantity(w, "eligible", w.claimed)
+	if isAll(w.cells["eligible"]) { // it takes nothing back
+		eligible = counting
+	}
 	reason := strings.Join(strings.Fields(strings.ToLower(strings.ReplaceAll(w.cells["reason"], "-", " "))), "_")
 	switch {
 	case !ok:

@@ -31,6 +31,7 @@ func Decide(a Answers, sheet Sheet, note string, most int) Plan[*fsm.Resolve] {
 			k.checkDecided(w)
 		}
 	}
+	k.noteRounding()
 	var payloads []*fsm.Resolve
 	for market, some := range inCommands(k.byMarket, most, func(r fsm.Resolution) uint64 { return r.Dispute }) {
 		payloads = append(payloads, &fsm.Resolve{Market: market, Resolutions: some, Note: note})
@@ -66,7 +67,11 @@ func (k *decisions) checkDecided(w row) {
 	if isAll(w.cells["upheld"]) && upheld > 0 { // of the units that were disputed
 		return
 	}
-	wanted := k.share(w, "upheld", w.claimed+w.restored)
+	if share, isShare := shareIn(w.cells["upheld"]); isShare && share.Sign() > 0 && upheld > 0 { // likewise, and the row no longer has them
+		k.Note("warning: %s, meter %s: it is decided with %s upheld, so its share is left out.", w.claim, w.Meter, w.quantity(upheld))
+		return
+	}
+	wanted := k.part(w, "upheld", w.claimed+w.restored)
 	if isAll(w.cells["upheld"]) || wanted != upheld && (wanted == 0 || wanted != w.restored && wanted != refunded) {
 		k.Problem(w.line, "meter %s has no open contest or other dispute, and %s of it were upheld. Empty its cell, or have the row disputed first", w.Meter, w.quantity(upheld))
 	}
@@ -98,7 +103,7 @@ func (k *decisions) add(w row, disputes []api.Dispute) {
 	if onlyContests {
 		before = w.restored
 	}
-	left := k.share(w, "upheld", disputed+before)
+	left := k.part(w, "upheld", disputed+before)
 	left -= min(left, before)
 	if !onlyContests && len(disputes) > 1 && left != 0 && left != disputed {
 		k.Problem(w.line, "meter %s has %s, so a number is unclear. Write all or none, or decide each by itself: tallyvault dispute resolve --help",

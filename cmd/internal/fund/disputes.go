@@ -5,7 +5,6 @@ import (
 	"iter"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/internal/claim"
@@ -37,11 +36,12 @@ func Contest(a Answers, sheet Sheet, note string, most int) Plan[*fsm.Dispute] {
 	}
 	marked := false
 	for _, w := range slices.Concat(k.match(a, sheet)...) {
-		if !slices.Contains([]string{"", "no", "0"}, strings.ToLower(w.cells["contest"])) {
+		if !isNone(w.cells["contest"]) {
 			marked = true
 			k.add(w)
 		}
 	}
+	k.noteRounding()
 	if !marked {
 		k.Problem(0, "no row is marked in the column Contest")
 	}
@@ -63,7 +63,7 @@ func (k *contests) add(w row) {
 	case len(settlements) == 0 && len(w.Disputes) == 0:
 		k.Problem(w.line, "the time to contest meter %s ended when its money was released: unmark it, and talk to the admins", w.Meter)
 	}
-	wanted := k.share(w, "contest", struck)
+	wanted := k.part(w, "contest", struck)
 	left, added := wanted, uint64(0)
 	for _, s := range settlements {
 		units := min(left, uint64(s.ExcludedAfter-s.ExcludedBefore))
@@ -78,6 +78,8 @@ func (k *contests) add(w row) {
 		k.Note("%s, meter %s: contests %s of the %s struck out.", w.claim, w.Meter, w.quantity(added), w.quantity(struck))
 	case len(w.Disputes) > 0 && wanted != w.contested:
 		k.Problem(w.line, "meter %s is contested with %s, and a contest cannot be changed: unmark it", w.Meter, w.quantity(w.contested))
+	case wanted == 0:
+		k.Note("warning: %s, meter %s: its cell Contest is less than one step of the meter, so it is left out.", w.claim, w.Meter)
 	default:
 		k.Note("%s, meter %s: contested before, so it is left out.", w.claim, w.Meter)
 	}

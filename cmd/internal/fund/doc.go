@@ -23,7 +23,7 @@
 //
 //	plan.go, answers.go    the results and the inputs of all plans, and the rows of a claim
 //	fits.go                a row against its open readings, and the past of its meter
-//	sheet.go               writing and reading sheets
+//	sheet.go               writing and reading sheets; cells.go has their quantities, shares and ticks
 //	submission.go          Submit
 //	deliveries.go          the rows of a company's sheet; houses.go lists the unknown ones
 //	entry.go, times.go     the state of one meter in the month, and the times of its readings

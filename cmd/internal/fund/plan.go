@@ -1,6 +1,10 @@
 package fund
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/words"
+)
 
 // Plan has the commands that a verb must still send. Nobody may sign them if it has a problem.
 type Plan[Payload any] struct {
@@ -14,6 +18,8 @@ type Findings struct {
 	Problems []Problem
 	// Left has the cause and the next step for each row that the payloads leave out. They are sent, and the verb then fails.
 	Left []string
+
+	rounded words.Rounding // of the cells in a sheet from [SheetOf]
 }
 
 // Problem is a reason to sign nothing. Its text names the cause and the next step.

@@ -3,9 +3,11 @@ package fund
 import (
 	"cmp"
 	"fmt"
+	"math/big"
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -18,16 +20,29 @@ import (
 
 // The columns that the plans read of a sheet from [SheetOf].
 var (
-	VerdictColumns  = claimColumns(quantityColumn("eligible"), table.Column{Title: "reason"})
-	ContestColumns  = claimColumns(quantityColumn("contest"))
-	DecisionColumns = claimColumns(quantityColumn("upheld"))
+	VerdictColumns  = claimColumns(shareColumn("eligible"), table.Column{Title: "reason"})
+	ContestColumns  = claimColumns(shareColumn("contest"))
+	DecisionColumns = claimColumns(shareColumn("upheld"))
+)
+
+// The cells with which each of these rows begins. The person's own quantity follows them.
+const (
+	claimPlace = iota
+	meterPlace
+	unitPlace
+	claimedPlace
+	ownPlace
 )
 
 func claimColumns(own ...table.Column) []table.Column {
-	return append([]table.Column{{Title: "claim"}, {Title: "meter"}, {Title: "unit"}, quantityColumn("claimed")}, own...)
+	claimed := table.Column{Title: "claimed", Units: []string{}}
+	return append([]table.Column{{Title: "claim"}, {Title: "meter"}, {Title: "unit"}, claimed}, own...)
 }
 
-func quantityColumn(title string) table.Column { return table.Column{Title: title, Units: []string{}} }
+// percentTitles are the remarks of a title that make shares of the numbers below it.
+var percentTitles = []string{"%", "percent", "per cent"}
+
+func shareColumn(title string) table.Column { return table.Column{Title: title, Units: percentTitles} }
 
 // SheetOf returns the rows of claims as a sheet to fill in. drawn has the meters of samples, as CLAIM/METER.
 // It needs the answer Rows, and those that [NeedsReadings] demands.
@@ -118,8 +133,13 @@ func ReadSheetWith(name string, file []byte, columns []table.Column, o table.Lis
 	if err != nil {
 		return Sheet{}, fmt.Errorf("%s: %w", name, err)
 	}
+	if columns[claimPlace].Title == "claim" {
+		if err := settleFilled(&list); err != nil {
+			return Sheet{}, fmt.Errorf("%s: %w", name, err)
+		}
+	}
 	for i, column := range columns {
-		if column.Units == nil {
+		if column.Units == nil || columns[claimPlace].Title == "claim" {
 			continue
 		}
 		// A title that is a unit itself, such as kWh, gives it to the cells.
@@ -140,17 +160,76 @@ func ReadSheetWith(name string, file []byte, columns []table.Column, o table.Lis
 	return Sheet{list, columns}, nil
 }
 
+// settleFilled writes the names and numbers of a sheet from [SheetOf] as the cluster does, and checks its totals.
+func settleFilled(list *table.List) error {
+	list.MoveTotals(isTotal)
+	for _, r := range list.Rows {
+		r.Cells[claimPlace] = strings.ToLower(table.Western(r.Cells[claimPlace]))
+	}
+	if err := markShares(*list); err != nil {
+		return err
+	}
+	for _, place := range []int{claimedPlace, ownPlace} {
+		if err := words.SettleQuantities(*list, place); err != nil {
+			return err
+		}
+		if err := list.CheckTotals(place); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// isTotal reports whether a row names no claim and no meter, but has a label or the sum of Claimed.
+func isTotal(r table.Row) bool {
+	names := table.Row{Cells: r.Cells[:unitPlace]}.Filled()
+	if len(names) == 0 {
+		return r.Cells[claimedPlace] != ""
+	}
+	return len(names) == 1 && table.IsTotal(names[0])
+}
+
+// markShares adds the sign to the numbers below a title such as "Eligible (%)". There, 0.8 could also be 80%.
+func markShares(list table.List) error {
+	if !slices.Contains(percentTitles, strings.TrimPrefix(strings.ToLower(list.Remarks[ownPlace]), "in ")) {
+		return nil
+	}
+	list.Remarks[ownPlace] = ""
+	for _, r := range list.Rows {
+		cell := r.Cells[ownPlace]
+		share, isNumber := table.Share(cell + "%")
+		if !isNumber {
+			continue
+		}
+		if share.Sign() > 0 && share.Cmp(big.NewRat(1, 100)) <= 0 {
+			return fmt.Errorf("line %d: %q below %.40q may be a percentage or a part of 1: write it with its sign, as in 80%%", r.Line, cell, list.Titles[ownPlace])
+		}
+		r.Cells[ownPlace] += "%"
+	}
+	return nil
+}
+
+// Sum describes the quantities of a sheet from [SheetOf], for a question about its numbers.
+func (s Sheet) Sum() string {
+	var sums []string
+	for _, place := range []int{claimedPlace, ownPlace} {
+		cells := words.Each(s.Rows, func(r table.Row) string { return withUnit(r.Cells[place], r.Cells[unitPlace]) })
+		sums = append(sums, s.Columns[place].Title+" "+words.SumOfCells(cells))
+	}
+	return strings.Join(sums, "; ")
+}
+
 // ByClaim returns the lines of a sheet from [SheetOf] for each claim, in order of name.
 func (s Sheet) ByClaim() [][]table.Row {
-	groups := words.GroupBy(s.Rows, func(l table.Row) string { return l.Cells[0] })
-	slices.SortFunc(groups, func(a, b []table.Row) int { return strings.Compare(a[0].Cells[0], b[0].Cells[0]) })
+	groups := words.GroupBy(s.Rows, func(l table.Row) string { return l.Cells[claimPlace] })
+	slices.SortFunc(groups, func(a, b []table.Row) int { return strings.Compare(a[0].Cells[claimPlace], b[0].Cells[claimPlace]) })
 	return groups
 }
 
 // Claims returns the claims of a sheet from [SheetOf]. A wrong name is left out, and is a problem of the plan.
 func (s Sheet) Claims() (names []claim.Name) {
 	for _, lines := range s.ByClaim() {
-		if n, err := claim.ParseName(lines[0].Cells[0]); err == nil {
+		if n, err := claim.ParseName(lines[0].Cells[claimPlace]); err == nil {
 			names = append(names, n)
 		}
 	}
@@ -160,17 +239,18 @@ func (s Sheet) Claims() (names []claim.Name) {
 // match compares a sheet with the cluster. It returns all rows of its claims, by claim, also those that the sheet lacks.
 func (f *Findings) match(a Answers, s Sheet) (all [][]row) {
 	for _, lines := range s.ByClaim() {
-		n, err := claim.ParseName(lines[0].Cells[0])
+		n, err := claim.ParseName(lines[0].Cells[claimPlace])
 		if err != nil {
 			f.Problem(lines[0].Line, "%v", err)
 			continue
 		}
 		rows := a.rowsOf(n)
 		for _, l := range lines {
-			i, found := slices.BinarySearchFunc(rows, l.Cells[1], func(w row, meter string) int { return strings.Compare(w.Meter, meter) })
+			id, _ := intervals.MeterID(l.Cells[meterPlace]) // no meter has the id of a wrong name
+			i, found := slices.BinarySearchFunc(rows, id, func(w row, meter string) int { return strings.Compare(w.Meter, meter) })
 			switch {
 			case !found:
-				f.Problem(l.Line, "claim %s has no meter %.70q", n, l.Cells[1])
+				f.Problem(l.Line, "claim %s has no meter %.70q", n, l.Cells[meterPlace])
 			case rows[i].line > 0:
 				f.Problem(l.Line, "meter %s is in line %d too: delete one of them", rows[i].Meter, rows[i].line)
 			default:
@@ -190,7 +270,7 @@ func (f *Findings) attach(w *row, l table.Row, columns []table.Column) {
 	for i, column := range columns {
 		w.cells[column.Title] = l.Cells[i]
 	}
-	claimed, ok := f.quantity(*w, "claimed")
+	claimed, ok := f.quantity(*w, "claimed", 0)
 	w.written = claimed
 	if ok && claimed != w.claimed && w.Stage != api.ClaimReturned && !w.hasFailedAgain() {
 		f.Problem(l.Line, "meter %s has %s in the column Claimed, but its signed readings claim %s: change only your own columns, or write the sheet again",
@@ -202,40 +282,4 @@ func (f *Findings) attach(w *row, l table.Row, columns []table.Column) {
 // has no units, so only the sheet still has its claim.
 func (w row) hasFailedAgain() bool {
 	return w.Stage != api.ClaimVerifying && w.claimed < w.written && w.written <= uint64(w.Highest)
-}
-
-// quantity reads a cell as register units, or records a problem.
-func (f *Findings) quantity(w row, title string) (uint64, bool) {
-	text := w.cells[title]
-	if text == "" {
-		f.Problem(w.line, "meter %s has no value in the column %s", w.Meter, title)
-		return 0, false
-	}
-	if _, typed := words.SplitQuantity(text); typed == "" {
-		text += " " + cmp.Or(w.cells["unit"], ShownUnit(w.Unit))
-	}
-	n, err := words.ParseQuantity(text, w.Unit, w.Decimals)
-	if err != nil {
-		f.Problem(w.line, "meter %s, column %s: %v", w.Meter, title, err)
-	}
-	return n, err == nil
-}
-
-// share reads a cell that names all of some units with a mark, none of them, or a part.
-func (f *Findings) share(w row, title string, all uint64) uint64 {
-	if isAll(w.cells[title]) {
-		return all
-	}
-	if slices.Contains([]string{"", "no", "none"}, strings.ToLower(w.cells[title])) {
-		return 0
-	}
-	n, _ := f.quantity(w, title)
-	if n > all {
-		f.Problem(w.line, "meter %s, column %s: %s is more than the %s in question", w.Meter, title, w.quantity(n), w.quantity(all))
-	}
-	return n
-}
-
-func isAll(cell string) bool {
-	return slices.Contains([]string{"x", "yes", "all"}, strings.ToLower(cell))
 }

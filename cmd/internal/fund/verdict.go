@@ -30,6 +30,7 @@ func Sign(a Answers, sheet Sheet, voter string, most int) Plan[*fsm.Attest] {
 	for _, rows := range b.match(a, sheet) {
 		b.addClaim(rows[0].claim, rows, b.filledVerdict)
 	}
+	b.noteRounding()
 	return b.plan(most)
 }
 
@@ -212,7 +213,7 @@ func (b *ballot) filledVerdict(w row) (verdict, bool) {
 	if reason == api.Resubmit && (awaits || before.reason == reason) {
 		return verdict{reason: reason}, awaits
 	}
-	eligible, ok := b.quantity(w, "eligible")
+	eligible, ok := b.quantity(w, "eligible", w.claimed)
 	struck := w.claimed - min(w.claimed, eligible)
 	differs := reason == api.Resubmit || struck < before.struck || struck > before.struck+w.restored
 	switch {

@@ -18,6 +18,7 @@ type Column struct {
 	Also     []string // other titles for it
 	Units    []string // remarks that need no brackets, as in "Capacity in kW"
 	Optional bool
+	Coarse   bool // its numbers have fewer than three decimals, so the usual mark of a file does not make 50.000 one
 }
 
 // List is the rows of a file below its titles.
@@ -34,8 +35,8 @@ type List struct {
 	Whole  []Row // all cells of each of Rows, as the file has them
 	Places []int // of the known columns in Header and Whole, or -1
 
+	columns   []Column
 	ignored   []int // the places of Ignored
-	numbers   []int // the places of the known columns that have units
 	separator rune  // between the cells of the file
 	decimal   string
 }
@@ -97,7 +98,7 @@ func (o ListOptions) ReadList(file []byte, columns []Column) (List, error) {
 			first, most = i, count
 		}
 	}
-	l := List{Unread: t.Unread, Header: t.Rows[first], separator: t.Separator, decimal: o.Decimal}
+	l := List{Unread: t.Unread, Header: t.Rows[first], columns: columns, separator: t.Separator, decimal: o.Decimal}
 	if err := l.findColumns(columns, o.Places); err != nil {
 		return l, fmt.Errorf("line %d: %w", l.Header.Line, err)
 	}
@@ -270,9 +271,6 @@ func (l *List) findColumns(columns []Column, chosen map[string]string) error {
 		l.Places = append(l.Places, at)
 		l.Titles = append(l.Titles, l.Header.Cell(at))
 		l.Remarks = append(l.Remarks, remark)
-		if c.Units != nil {
-			l.numbers = append(l.numbers, at)
-		}
 	}
 	return nil
 }
@@ -309,7 +307,7 @@ func (c Column) remarkIn(title string) (remark string, has bool) {
 
 // splitTitle returns the words of a title in lower case, and its remark.
 func splitTitle(title string) (name, remark string) {
-	title = strings.TrimPrefix(title, "ï»¿") // a byte order mark that a spreadsheet has read as Latin-1
+	title = strings.TrimPrefix(Western(title), "ï»¿") // a byte order mark that a spreadsheet has read as Latin-1
 	if at := strings.IndexAny(title, "(["); at > 0 {
 		title, remark = title[:at], strings.Trim(title[at:], "()[]:* ")
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 )
 
 // listOf returns the rows of a list with names and numbers, or the error.
@@ -62,4 +64,74 @@ func FuzzList(f *testing.F) {
 			}
 		}
 	})
+}
+
+// sizesOf returns the numbers of a list's second column after the check of its totals, or the error.
+func sizesOf(file []byte, flags ...doubt.Flag) string {
+	o, err := ListOptions{}.With(flags)
+	if err != nil {
+		return err.Error()
+	}
+	l, err := o.ReadList(file, []Column{{Title: "meter"}, {Title: "size", Units: []string{}}, {Title: "other", Units: []string{}, Optional: true}})
+	if err != nil {
+		return err.Error()
+	}
+	l.MoveTotals(func(r Row) bool { return IsTotal(r.Cells[0]) })
+	if err := l.SettleNumbers(1); err != nil {
+		return err.Error()
+	}
+	if err := l.CheckTotals(1); err != nil {
+		return err.Error()
+	}
+	var sizes []string
+	for _, r := range l.Rows {
+		sizes = append(sizes, r.Cells[1])
+	}
+	return strings.Join(sizes, " ")
+}
+
+func TestTheDecimalMarkIsProvenOrAsked(t *testing.T) {
+	const asks = "answer with --decimal point (1,250.5) or --decimal comma (1.250,5)"
+	text := func(s string) string { return `<c t="inlineStr"><is><t>` + s + `</t></is></c>` }
+	book := workbookOf(t, "", "<row>"+text("meter")+text("size")+"</row><row>"+firstCell+"<c><v>2.125</v></c></row><row>"+firstCell+text("1.250")+"</row>")
+	for _, c := range []struct{ file, plain, point, comma string }{
+		{"meter;size\na;4.000\n", asks, "4.000", "4000"},
+		{"meter;size;other\na;4.000;2,5 kW\n", "4000", "4.000", "4000"},
+		{"meter;size;other\na;1,250;2.5\n", asks, "1250", "1.250"},
+		{"meter;size;other\na;1.250;2.5\n", asks, "1.250", "1250"},
+		{"meter\tsize\na\t1.250\nb\t750\nTotal\t2000\n", "1250 750", "but all rows add up to 751.25", "1250 750"},
+		{"meter\tsize\na\t1.250\nTotal\t1.250\n", asks, "1.250", "1250"},
+		{"meter;size\na;1.250\nb;6,5\n", "1250 6.5", "line 3 has another decimal mark than --decimal point: correct the number, or leave the flag out", "1250 6.5"},
+		{string(book), asks, "2.1250 1.250", "2.1250 1250"},
+	} {
+		for want, flags := range map[*string][]doubt.Flag{
+			&c.plain: nil, &c.point: doubt.With("decimal", "point").Flags, &c.comma: doubt.With("decimal", "comma").Flags,
+		} {
+			got := sizesOf([]byte(c.file), flags...)
+			if isMessage := strings.HasPrefix(got, "line "); got != *want && (!isMessage || !strings.Contains(got, *want)) {
+				t.Errorf("%.60q with %v: %s, want %s", c.file, flags, got, *want)
+			}
+		}
+	}
+}
+
+func TestTotals(t *testing.T) {
+	for rows, fits := range map[string]bool{
+		"a,1|b,2|Total,3": true,
+		"Total,3|a,1|b,2": true,
+		"a,1|Subtotal,1|b,2|Subtotal,2|Grand total,3": true,
+		"a,1.26|b,2.26|Total,3.5":                     true,
+		"a,1.3|b,2.3|c,0.3|Total,3.8":                 true,
+		"a,x|b,2|Total,2":                             true,
+		"a,1|b,2|Total,":                              true,
+		"a,1|b,2|Total,4":                             false,
+		"a,1|b,2|Total,0":                             false,
+		"a,1.5|b,2.5|Summe:,4.5":                      false,
+		"a,1|b,2|Total,\"3,000.0\"":                   false,
+	} {
+		got := sizesOf([]byte("meter,size\n" + strings.ReplaceAll(rows, "|", "\n") + "\n"))
+		if strings.Contains(got, "has the total") == fits {
+			t.Errorf("%s: %s", rows, got)
+		}
+	}
 }

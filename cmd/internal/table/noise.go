@@ -18,7 +18,7 @@ const (
 // text is returned as it is.
 func WithoutNoise(number string, decimals int) string {
 	point := strings.IndexByte(number, '.')
-	if point < 0 || len(number)-point-1 <= decimals+noiseDigits || !plainNumber.MatchString(number) {
+	if point < 0 || len(number)-point-1 < decimals+noiseDigits || !plainNumber.MatchString(number) {
 		return number
 	}
 	digits, negative := strings.CutPrefix(number, "-")

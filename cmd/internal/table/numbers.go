@@ -149,7 +149,7 @@ func (l List) markFor(column int, e evidence) (rune, error) {
 	if mark := l.markOfTotals(column); mark != 0 {
 		return mark, nil
 	}
-	if usual := usualMarks[l.separator]; e.mark == 0 && l.suits(usual, e) {
+	if usual := usualMarks[l.separator]; e.mark == 0 && l.suits(column, usual, e) {
 		return usual, nil
 	}
 	first := e.open[0]
@@ -171,11 +171,18 @@ func (l List) provenMark(e evidence) rune {
 
 // suits reports whether the usual mark of the file holds for a column that proves none. No other quantity may have
 // the other mark. Thousands also need a quantity that has the usual one.
-func (l List) suits(usual rune, e evidence) bool {
+func (l List) suits(column int, usual rune, e evidence) bool {
+	hasDecimals := func(r Row) bool { return strings.ContainsRune(r.Cells[0], usual) }
+	if usual == 0 || l.columns[column].Coarse && slices.ContainsFunc(e.open, hasDecimals) {
+		return false
+	}
 	confirmed := false
-	for _, r := range l.Whole {
-		for _, place := range l.numbers {
-			number, _, _ := SplitUnit(r.Cell(place))
+	for i, other := range l.columns {
+		if other.Units == nil {
+			continue
+		}
+		for _, r := range l.Whole {
+			number, _, _ := SplitUnit(r.Cell(l.Places[i]))
 			mark, _ := markOf(number)
 			if mark != 0 && mark != usual {
 				return false
@@ -183,5 +190,5 @@ func (l List) suits(usual rune, e evidence) bool {
 			confirmed = confirmed || mark != 0
 		}
 	}
-	return usual != 0 && (confirmed || e.allHave(usual))
+	return confirmed || e.allHave(usual)
 }

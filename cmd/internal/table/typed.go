@@ -4,6 +4,10 @@ import (
 	"math/big"
 	"regexp"
 	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/text/width"
 )
 
 // ticks has the cells of a ticked box and of an empty one: TRUE and FALSE as spreadsheets save them in their languages,
@@ -32,15 +36,37 @@ func Tick(cell string) (ticked, isBox bool) {
 }
 
 // percentage matches 80%, 12,5 % and %80. A share has no thousands, so either mark is the decimal one.
-var percentage = regexp.MustCompile(`(?i)^(?:` + shareDigits + `[\s\p{Zs}]*(?:[%％٪]|per ?cent)|% ?` + shareDigits + `)$`)
+var percentage = regexp.MustCompile(`(?i)^(?:` + shareDigits + `[\s\p{Zs}]*(?:[%٪]|per ?cent)|% ?` + shareDigits + `)$`)
 
 const shareDigits = `([0-9]{1,20}(?:[.,][0-9]{1,40})?)`
 
 // Share reads a percentage as a part of 1.
 func Share(cell string) (*big.Rat, bool) {
-	found := percentage.FindStringSubmatch(cell)
+	found := percentage.FindStringSubmatch(Western(cell))
 	if found == nil {
 		return nil, false
 	}
 	return new(big.Rat).SetString(strings.Replace(found[1]+found[2], ",", ".", 1) + "e-2")
+}
+
+// Western returns a text with the digits 0 to 9 for those of other scripts, and with the usual forms of wide
+// characters, as East Asian keyboards type them.
+func Western(text string) string {
+	if !strings.ContainsFunc(text, func(r rune) bool { return r >= utf8.RuneSelf }) {
+		return text
+	}
+	return strings.Map(func(r rune) rune {
+		const arabicPoint = '٫'
+		if r == arabicPoint {
+			return '.'
+		}
+		if !unicode.IsDigit(r) {
+			return r
+		}
+		zero := r // Unicode has the digits of each script in a row.
+		for unicode.IsDigit(zero - 1) {
+			zero--
+		}
+		return '0' + (r-zero)%10
+	}, width.Fold.String(text))
 }

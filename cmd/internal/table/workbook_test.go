@@ -9,14 +9,14 @@ import (
 	"testing"
 )
 
-// workbookOf returns a workbook with the XML of rows. The styles 1 to 6 have the formats of numberFormats.
+// workbookOf returns a workbook with the XML of rows. The styles 1 to 7 have the formats of numberFormats.
 func workbookOf(t testing.TB, properties string, sheets ...string) []byte {
 	t.Helper()
 	const (
 		main          = ` xmlns="http://schemas.openxmlformats.org/spreadsheetml/2006/main"`
 		links         = "http://schemas.openxmlformats.org/officeDocument/2006/relationships"
 		numberFormats = `<numFmts><numFmt numFmtId="164" formatCode="[$-407]dd\.mm\.yy hh:mm;@"/><numFmt numFmtId="165" formatCode="[Red]#,##0.0 &quot;Wh&quot;"/><numFmt numFmtId="166" formatCode="00000"/></numFmts>
-			<cellXfs><xf numFmtId="0"/><xf numFmtId="14"/><xf numFmtId="20"/><xf numFmtId="164"/><xf numFmtId="165"/><xf numFmtId="166"/><xf numFmtId="1"/></cellXfs>`
+			<cellXfs><xf numFmtId="0"/><xf numFmtId="14"/><xf numFmtId="20"/><xf numFmtId="164"/><xf numFmtId="165"/><xf numFmtId="166"/><xf numFmtId="1"/><xf numFmtId="9"/></cellXfs>`
 	)
 	parts := map[string]string{"xl/styles.xml": "<styleSheet" + main + ">" + numberFormats + "</styleSheet>", "xl/sharedStrings.xml": "<sst" + main + "><si><t>1.250</t></si></sst>"}
 	var names, targets string

@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/unit"
+	"github.com/tallyvault/tallyvault/oracle"
 )
 
 var (
@@ -47,23 +48,50 @@ func sizeOf(typed, market string) (int, error) {
 	return 0, fmt.Errorf("the market counts %s, not %s", name(market), name(typed))
 }
 
+// Origin says whether a number may have the noise of floating point.
+type Origin bool
+
+// A flag is exact. A sheet may have calculated its cells.
+const (
+	FromFlag  Origin = false
+	FromSheet Origin = true
+)
+
+// steps multiplies a number by 10^n, so that it counts the smallest steps of its reader.
+func (o Origin) steps(number string, n int) string {
+	if o == FromSheet {
+		return table.WithoutNoise(unit.Shift(number, n), 0)
+	}
+	return unit.Shift(number, n)
+}
+
 // ParseQuantity reads a quantity such as "12.5kWh" as register units of a meter. market is the unit of its
 // market, which a bare number has too. It refuses a value that the register cannot hold exactly.
 func ParseQuantity(text, market string, decimals uint8) (uint64, error) {
-	number, typed := SplitQuantity(text)
-	return registerUnits(text, number, typed, market, decimals)
+	return FromFlag.Quantity(text, market, decimals)
 }
 
 // ParseCapacity is like [ParseQuantity] for the most that a meter counts in an hour: "5kW", "5 kWp" and "5 kWh/h" are the same.
 func ParseCapacity(text, market string, decimals uint8) (uint64, error) {
+	return FromFlag.Capacity(text, market, decimals)
+}
+
+// Quantity is [ParseQuantity] for a number of this origin.
+func (o Origin) Quantity(text, market string, decimals uint8) (uint64, error) {
+	number, typed := SplitQuantity(text)
+	return o.registerUnits(text, number, typed, market, decimals)
+}
+
+// Capacity is [ParseCapacity] for a number of this origin.
+func (o Origin) Capacity(text, market string, decimals uint8) (uint64, error) {
 	number, typed := SplitQuantity(text)
 	if _, err := sizeOf(typed, market); err != nil {
 		typed = hourly.ReplaceAllString(watts.ReplaceAllString(typed, "${1}${2}h"), "")
 	}
-	return registerUnits(text, number, typed, market, decimals)
+	return o.registerUnits(text, number, typed, market, decimals)
 }
 
-func registerUnits(text, number, typed, market string, decimals uint8) (uint64, error) {
+func (o Origin) registerUnits(text, number, typed, market string, decimals uint8) (uint64, error) {
 	n, err := sizeOf(typed, market)
 	if !typedNumber.MatchString(number) {
 		err = errNumber
@@ -71,7 +99,7 @@ func registerUnits(text, number, typed, market string, decimals uint8) (uint64, 
 	if err != nil {
 		return 0, fmt.Errorf("%.64q: %w", text, err)
 	}
-	steps := unit.Shift(number, n+int(decimals))
+	steps := o.steps(number, n+int(decimals))
 	if strings.Contains(steps, ".") {
 		return 0, fmt.Errorf("%.64q has more than the %d decimals of its meter, which counts steps of %s", text, decimals, unit.Quantity(1, decimals, market))
 	}
@@ -85,6 +113,11 @@ func registerUnits(text, number, typed, market string, decimals uint8) (uint64, 
 // ParsePrice reads a price such as "0.0812/kWh" or "81.20 EUR per MWh" as minor units for one unit of a market, which
 // a bare number is for too. Zero is a price. It refuses one that the market cannot hold exactly, or that may have thousands.
 func ParsePrice(text string, money phrase.Money, market string) (uint64, error) {
+	return FromFlag.Price(text, money, market)
+}
+
+// Price is [ParsePrice] for a number of this origin.
+func (o Origin) Price(text string, money phrase.Money, market string) (uint64, error) {
 	number, rest := SplitQuantity(text)
 	var typed string
 	if m := divisor.FindStringSubmatch(rest); m != nil && m[1] != "" {
@@ -98,7 +131,7 @@ func ParsePrice(text string, money phrase.Money, market string) (uint64, error) 
 	if err != nil {
 		return 0, fmt.Errorf("%.64q: %w", text, err)
 	}
-	minor := unit.Shift(number, int(money.Decimals)-n)
+	minor := o.steps(number, int(money.Decimals)-n)
 	if strings.Contains(minor, ".") {
 		return 0, fmt.Errorf("%s has more than %s behind the point as a price for one %s%s", phrase.Escape(text),
 			phrase.Count(uint64(money.Decimals), "digit"), name(cmp.Or(market, "unit")), largerMarket(minor, money, market))
@@ -131,7 +164,7 @@ func SettleQuantities(list table.List, column int) error {
 	units := make([]string, len(list.Rows))
 	for i, r := range list.Rows {
 		var isNumber bool
-		r.Cells[column], units[i], isNumber = table.SplitUnit(r.Cells[column])
+		r.Cells[column], units[i], isNumber = table.SplitUnit(table.Western(r.Cells[column]))
 		switch {
 		case !isNumber:
 		case strings.HasPrefix(title, units[i]):
@@ -148,4 +181,12 @@ func SettleQuantities(list table.List, column int) error {
 		r.Cells[column] = strings.TrimSpace(r.Cells[column] + " " + units[i])
 	}
 	return err
+}
+
+// NameIn returns the name of a principal or a market in a cell, which may have capitals. Any other text stays as it is.
+func NameIn(cell string) string {
+	if name := strings.ToLower(table.Western(cell)); oracle.ValidID(name) {
+		return name
+	}
+	return cell
 }

@@ -28,7 +28,7 @@ func ExactQuantity(text, market string, decimals uint8) (*big.Rat, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%.64q: %w", text, err)
 	}
-	steps, _ := new(big.Rat).SetString(table.WithoutNoise(unit.Shift(number, n+int(decimals)), 0)) // it is a number
+	steps, _ := new(big.Rat).SetString(FromSheet.steps(number, n+int(decimals))) // it is a number
 	if negative && steps.Sign() != 0 {
 		return nil, fmt.Errorf("%.64q: %w", text, errNumber)
 	}
@@ -105,4 +105,29 @@ func firstDigits(n *big.Rat) string {
 	const significant = 4
 	zeros := len(new(big.Int).Quo(n.Denom(), n.Num()).String()) - 1
 	return unit.Shift(n.FloatString(zeros+significant), 0)
+}
+
+// SumOfCells adds up quantities such as "12.5 kWh" for each unit, and leaves other cells out.
+func SumOfCells(cells []string) string {
+	const shownDecimals = 9
+	sums := map[string]*big.Rat{}
+	for _, cell := range cells {
+		number, typed := SplitQuantity(cell)
+		if len(cell) > longestCell || !typedNumber.MatchString(number) {
+			continue
+		}
+		value, _ := new(big.Rat).SetString(number) // it is a number
+		if before := sums[typed]; before != nil {
+			value.Add(value, before)
+		}
+		sums[typed] = value
+	}
+	var texts []string
+	for _, typed := range slices.Sorted(maps.Keys(sums)) {
+		texts = append(texts, strings.TrimSpace(unit.Shift(sums[typed].FloatString(shownDecimals), 0)+" "+phrase.Escape(typed)))
+	}
+	if len(texts) == 0 {
+		return "nothing"
+	}
+	return phrase.List(FirstOf(texts, ShownProblems), "and")
 }

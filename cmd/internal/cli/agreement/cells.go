@@ -3,6 +3,7 @@ package agreement
 import (
 	"crypto/sha256"
 	"io"
+	"iter"
 	"maps"
 	"os"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 	"lukechampine.com/uint128"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -30,7 +32,7 @@ func (p *plan) line(d *draft, r row) line {
 	l := line{fsm.AgreementLine{Market: r.cells[marketCell], From: p.instant(d, r, fromCell), Until: p.instant(d, r, untilCell)}, r}
 	m, known := p.markets[l.Market]
 	if !known && (p.node != nil || !oracle.ValidID(l.Market)) {
-		p.problem(r, marketCell, "there is no such market%s", hint(l.Market, slices.Sorted(maps.Keys(p.markets)), "tallyvault market list"))
+		p.problem(r, marketCell, "there is no such market%s", p.hint(l.Market, maps.Keys(p.markets), "tallyvault market list"))
 	} else if r.has(priceCell) && !r.is(priceCell, "market") {
 		l.UnitPrice = new(p.price(r, m.Unit, uint64(m.UnitPrice)))
 	}
@@ -43,6 +45,17 @@ func hint(typed string, known []string, otherwise string) string {
 		return "; did you mean " + phrase.List(similar, "or") + "?"
 	}
 	return ": " + otherwise
+}
+
+// hintedProblems is the number of problems that get a search for similar names. A refusal shows only the first ones.
+const hintedProblems = 4 * words.ShownProblems
+
+// hint is [hint] for a problem of the plan. Each search compares all known names, so only the first problems get one.
+func (p *plan) hint(typed string, known iter.Seq[string], otherwise string) string {
+	if len(p.problems) >= hintedProblems {
+		return hint(typed, nil, otherwise)
+	}
+	return hint(typed, slices.Sorted(known), otherwise)
 }
 
 // perUnit matches a text that says for which unit a price is.
@@ -59,8 +72,8 @@ func (p *plan) price(r row, marketUnit string, ofMarket uint64) uint64 {
 	if per != "" && (own == "" || strings.EqualFold(own, p.money.Symbol)) {
 		text = number + " " + per
 	}
-	price, err := words.ParsePrice(text, p.money, marketUnit)
-	if same, other := words.ParsePrice(number+" "+per, p.money, marketUnit); per != "" && err == nil && (other != nil || same != price) {
+	price, err := r.origin().Price(text, p.money, marketUnit)
+	if same, other := r.origin().Price(number+" "+per, p.money, marketUnit); per != "" && err == nil && (other != nil || same != price) {
 		p.problem(r, unitCell, "the price %q has another unit", text)
 	}
 	if err != nil {
@@ -119,6 +132,9 @@ func (p *plan) ceiling(r row) *fsm.Amount {
 		return nil
 	}
 	number, symbol := words.SplitQuantity(r.cells[ceilingCell])
+	if r.origin() == words.FromSheet {
+		number = table.WithoutNoise(number, int(p.money.Decimals))
+	}
 	minor, err := words.ParseAmount(number, p.money)
 	switch {
 	case symbol != "" && !strings.EqualFold(symbol, p.money.Symbol):

@@ -76,17 +76,18 @@ func (p *plan) checkRole(name string, wanted ...string) error {
 	case role != "":
 		return fmt.Errorf("it has the role %s, and is no %s", role, phrase.List(wanted, "or"))
 	}
-	var known []string
-	for other, role := range p.roles {
-		if slices.Contains(wanted, role) {
-			known = append(known, other)
+	known := func(yield func(string) bool) {
+		for other, role := range p.roles {
+			if slices.Contains(wanted, role) && !yield(other) {
+				return
+			}
 		}
 	}
 	next := "register it first, with \"tallyvault " + phrase.Quote(wanted[0]) + " register\""
 	if p.sheet != "" && slices.Equal(wanted, []string{genesis.RoleProvider}) {
 		next = "name its public key file in the column \"key file\" of the agreements"
 	}
-	return fmt.Errorf("no such %s is registered%s", phrase.List(wanted, "or"), hint(name, slices.Sorted(slices.Values(known)), next))
+	return fmt.Errorf("no such %s is registered%s", phrase.List(wanted, "or"), p.hint(name, known, next))
 }
 
 // addMeters plans the meters of the sheet in --meters. Their parties may be those of the agreements.

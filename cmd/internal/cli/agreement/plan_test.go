@@ -183,13 +183,21 @@ func TestSheetsWithMistakes(t *testing.T) {
 		head + "sola,energy,,,0.12,,\n":                                                          "~line 2, column from: it is empty",
 		head + "sola,energy,2026-11-01,,,,\n":                                                    "~grant/sola has no price in line 2",
 		head + "grant,energy,2026-11-01,,0.12,,\n":                                               `~line 2, column provider: "grant": it has the role payer`,
-		head + "Sola,energy,2026-11-01,,0.12,,\n":                                                "~did you mean sola?",
+		head + "So la,energy,2026-11-01,,0.12,,\n":                                               "~did you mean sola?",
 		head + "sola,mwh,2026-11-01,,0.12/kWh,,MWh\n":                                            `~line 2, column unit: "MWh": the price "0.12 /kWh" has another unit`,
 		head + "sola,energy,2026-11-01,,0.12 EUR,,kWh\n":                                         "~line 2, column price: ",
 		head + strings.Repeat("sola,energy,2026-11-01,,0.12,,\n", 65):                            "~the agreement would have 65 lines",
 		head + strings.Repeat("sola,energy,2026-11-01,,0.12,,\n", 10_001):                        "~it has 10001 rows",
 		head + "sola,mwh,2026-11-01,,80,5,\nsola,energy,2026-11-01,,0.1":                         "~line 3 has fewer cells than the titles",
 		head + "sola,mwh,2026-11-01,,80\nsola,energy,2026-11-01,,0.12\n":                         "energy 2026-11-01..no end 12, mwh 2026-11-01..no end 8000",
+		head + "SOLA,Energy,2026-11-01,,0.12 ¤,5 ¤,\n":                                           "energy 2026-11-01..no end 12, ceiling 500",
+		head + "sola,energy,2026-11-01,,0.120000000000005,4.99999999999998,\n":                   "energy 2026-11-01..no end 12, ceiling 500",
+		head + "sola,energy,2026-11-01,,0.125,,\n":                                               "~line 2, column price: ",
+		head + "sola,energy,2026-11-01,,0.12,50.000,\n":                                          `~"50.000" may have decimals or thousands`,
+		head + "sola,energy,2026-11-01,,12%,,\n":                                                 "~line 2, column price: ",
+		head + "sola,energy,2026-11-01,,0.12,TRUE,\n":                                            "~line 2, column ceiling: ",
+		head + "sola,energy,2026-11-01,,1,\"50,000\",\n":                                         "~with --decimal point: the prices add up to 1; the ceilings add up to 50000\n",
+		head + "sola,energy,2026-11-01,,0.12,5,\nTotal,,,,,7,\n":                                 `~warning: -: line 3 has the total "7"`,
 		head: "~it has 0 rows",
 		"provider,market,from,price,expiry\nsola,energy,2026-11-01,0.12,31.10.2027\n":                      `~the column "expiry" is not read, and none is called "until"`,
 		"provider,market,from,price,budget\nsola,energy,2026-11-01,0.12,\"$50,000\"\n":                     `~the column "budget" is not read, and none is called "ceiling"`,
@@ -208,6 +216,21 @@ func TestSheetsWithMistakes(t *testing.T) {
 		if got := newFund(t).set("", sheet); !matches(got, want) {
 			t.Errorf("%.200q:\n got %s\nwant %s", sheet, got, want)
 		}
+	}
+}
+
+// The search for similar names compares all known ones, so its work must not grow with the rows.
+func TestUnknownNamesTakeLinearWork(t *testing.T) {
+	allocations := func(n int) float64 {
+		f, sheet := newFund(t), "provider,market,from,price\n"
+		for i := range n {
+			f.roles[fmt.Sprint("known-", i)] = "provider"
+			sheet += fmt.Sprintf("Unknown %d,energy,2026-11-01,0.12\n", i)
+		}
+		return testing.AllocsPerRun(1, func() { f.set("", sheet) })
+	}
+	if few, many := allocations(100), allocations(400); many > 6*few {
+		t.Errorf("%.0f allocations for 100 rows, and %.0f for 400", few, many)
 	}
 }
 

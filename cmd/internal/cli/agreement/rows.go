@@ -2,7 +2,6 @@ package agreement
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"reflect"
 	"regexp"
@@ -75,6 +74,8 @@ func (r row) has(cell int) bool { return r.cells != nil && r.cells[cell] != "" }
 
 func (r row) is(cell int, word string) bool { return strings.EqualFold(r.cells[cell], word) }
 
+func (r row) origin() words.Origin { return r.line > 0 }
+
 // where returns the end of a clause that refers to a row of a sheet.
 func (r row) where() string {
 	if r.line == 0 {
@@ -113,17 +114,16 @@ func (p *plan) parseSheet(file []byte, required []int) (rows []row, err error) {
 	for cell, names := range titles {
 		columns = append(columns, table.Column{Title: names[0], Also: names[1:], Units: units, Optional: flags.has(cell) || !slices.Contains(required, cell)})
 	}
-	list, err := table.ReadList(file, columns)
-	switch n := len(list.Rows); {
-	case err != nil:
+	columns[ceilingCell].Coarse = p.money.Decimals < 3
+	list, err := shell.ReadList(p.c, func(o table.ListOptions) (table.List, error) { return p.readList(file, columns, o) }, sumOf)
+	if err != nil {
 		return nil, err
-	case n == 0 || n > maxRows:
-		return nil, fmt.Errorf("it has %d rows below its titles, but needs 1 to %d", n, maxRows)
-	case list.Short > 0:
-		return nil, fmt.Errorf("line %d has fewer cells than the titles, so the file may be cut off: get it again, or add the separators of the empty cells", list.Short)
 	}
-	if err := errors.Join(p.reportUnread(list), settleAmounts(list, p.money.Symbol)); err != nil {
+	if err := p.reportUnread(list); err != nil {
 		return nil, err
+	}
+	if err := list.CheckTotals(ceilingCell); err != nil { // A ceiling may stand in several rows, and count once.
+		p.warn("%s: %v.", p.sheet, err)
 	}
 	for _, listed := range list.Rows {
 		r, before := row{listed.Line, listed.Cells}, len(p.problems)
@@ -137,6 +137,38 @@ func (p *plan) parseSheet(file []byte, required []int) (rows []row, err error) {
 		}
 	}
 	return rows, nil
+}
+
+// readList returns the rows of a file, with names and amounts as people type them into flags.
+func (p *plan) readList(file []byte, columns []table.Column, o table.ListOptions) (table.List, error) {
+	list, err := o.ReadList(file, columns)
+	switch n := len(list.Rows); {
+	case err != nil:
+		return list, err
+	case n == 0 || n > maxRows:
+		return list, fmt.Errorf("it has %d rows below its titles, but needs 1 to %d", n, maxRows)
+	case list.Short > 0:
+		return list, fmt.Errorf("line %d has fewer cells than the titles, so the file may be cut off: get it again, or add the separators of the empty cells", list.Short)
+	}
+	for _, r := range list.Rows {
+		for _, cell := range []int{payerCell, providerCell, marketCell} {
+			r.Cells[cell] = words.NameIn(r.Cells[cell])
+		}
+		r.Cells[accountCell] = table.Western(r.Cells[accountCell])
+	}
+	return list, settleAmounts(list, p.money.Symbol)
+}
+
+// sumOf describes the amounts of a list, for a question about its numbers.
+func sumOf(list table.List) string {
+	var sums []string
+	for _, cell := range []int{priceCell, ceilingCell} {
+		if list.Titles[cell] != "" {
+			cells := words.Each(list.Rows, func(r table.Row) string { return r.Cells[cell] })
+			sums = append(sums, "the "+titles[cell][0]+"s add up to "+words.SumOfCells(cells))
+		}
+	}
+	return strings.Join(sums, "; ")
 }
 
 // mayMean reports whether an unknown title may be meant for the column of a cell. Swapped letters count for all columns.
@@ -183,8 +215,8 @@ func settleAmounts(list table.List, asset string) error {
 		list.Remarks[priceCell] += "/" + m[1]
 	}
 	for _, cell := range []int{priceCell, ceilingCell} {
-		for _, r := range list.Rows {
-			r.Cells[cell] = cmp.Or(strings.TrimSpace(strings.TrimPrefix(strings.Trim(r.Cells[cell], sign), asset)), r.Cells[cell])
+		for _, r := range slices.Concat(list.Rows, list.Totals) {
+			r.Cells[cell] = cmp.Or(strings.TrimSpace(strings.TrimPrefix(strings.Trim(r.Cells[cell], sign+table.AnyCurrency), asset)), r.Cells[cell])
 		}
 		list.Remarks[cell] = strings.Replace(list.Remarks[cell], sign, "", 1)
 		if err := words.SettleQuantities(list, cell); err != nil {

@@ -46,7 +46,7 @@ All rows are checked first. Rows that change nothing are left out, so you can gi
 
 Days are in UTC unless you give --tz. The day in "until" is included.` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(
-			shell.RowsFlag(),
+			shell.RowsFlag(), shell.DecimalFlag(),
 			&cli.StringFlag{Name: "payer", Usage: "`NAME` of the payer"},
 			&cli.StringFlag{Name: "provider", Usage: "`NAME` of the provider"},
 			&cli.StringFlag{Name: "market", Usage: "`ID` of the line's market (default: the only one; with --until alone, all)"},

@@ -22,11 +22,12 @@ func noteFlag(reader string) cli.Flag {
 func contestCommand() *cli.Command {
 	return &cli.Command{
 		Name: "contest", Usage: "contest the struck rows that are marked in a sheet", ArgsUsage: "FILE",
-		Description: `FILE comes from "claim sheet". In the column Contest, write x for all struck units of a row, or
-their number. It costs nothing, and is possible as long as the money of the claim is held.
+		Description: `FILE comes from "claim sheet". In the column Contest, write x or tick a box for all struck units of
+a row, or write a number or a percentage of them. It costs nothing, and is possible as long as the
+money of the claim is held.
 
    tallyvault claim contest struck.xlsx --note "photos sent on 14 December" --key sola.key`,
-		Flags: signerFlags("the provider", noteFlag("the admins")), Before: shell.Needs("key", "genesis"),
+		Flags: signerFlags("the provider", noteFlag("the admins"), shell.DecimalFlag()), Before: shell.Needs("key", "genesis"),
 		Action: connected(contest),
 	}
 }
@@ -90,12 +91,13 @@ func decideCommand() *cli.Command {
 	return &cli.Command{
 		Name: "decide", Usage: "create the commands that decide the disputes in a sheet", ArgsUsage: "FILE",
 		Description: `FILE comes from "claim sheet", written after the contest. In the column Upheld, write all, none,
-or the number of units about which the opener is right. Contested units then count, and are paid
-with the claim. Units that the fund or a verifier disputes are refunded. Every signer sees the
-opener's note. A decision waits while a later month of the meter has only some of its votes.
+or the number or percentage of the disputed units about which the opener is right. Contested units
+then count, and are paid with the claim. Units that the fund or a verifier disputes are refunded.
+Every signer sees the opener's note.
+A decision waits while a later month of the meter has only some of its votes.
 
    tallyvault claim decide decisions.xlsx --note "second visit on 20 December" --key ann.key --post` + signing.ThresholdHelp,
-		Flags: signing.ThresholdFlags(noteFlag("the company"), shell.RowsFlag()), Before: shell.Needs("genesis"),
+		Flags: signing.ThresholdFlags(noteFlag("the company"), shell.RowsFlag(), shell.DecimalFlag()), Before: shell.Needs("genesis"),
 		Action: connected(decide),
 	}
 }

@@ -32,7 +32,7 @@ The ceiling has that room again. Each signer compares the rows with the cosigned
 For money that is still held, it prints the dispute instead. The exit status is 1 until that
 is decided. The same sheet takes nothing a second time. It needs rules 3, and waits for the
 admins' delay.` + signing.ThresholdHelp,
-		Flags: signing.ThresholdFlags(noteFlag("the company"), shell.RowsFlag()), Before: shell.Needs("genesis"),
+		Flags: signing.ThresholdFlags(noteFlag("the company"), shell.RowsFlag(), shell.DecimalFlag()), Before: shell.Needs("genesis"),
 		Action: connected(correct),
 	}
 }

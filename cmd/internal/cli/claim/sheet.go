@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -81,7 +82,9 @@ func (r *run) readSheet(columns []table.Column) (fund.Sheet, error) {
 	if err != nil {
 		return fund.Sheet{}, err
 	}
-	sheet, err := fund.ReadSheet(r.c.Args().First(), file, columns)
+	sheet, err := shell.ReadList(r.c, func(o table.ListOptions) (fund.Sheet, error) {
+		return fund.ReadSheetWith(r.c.Args().First(), file, columns, o)
+	}, fund.Sheet.Sum)
 	if len(sheet.Unread) > 0 {
 		r.say("Not read: the sheets %.40q, which lack the titles.\n", sheet.Unread)
 	}
@@ -104,20 +107,22 @@ func (r *run) readFilled(columns []table.Column) (sheet fund.Sheet, a fund.Answe
 
 // quote adds the filled-in rows of one claim to the confirmation page, because the commands name no meter.
 func (r *run) quote(lines []table.Row, columns []table.Column) {
-	text, filled := "", 0
+	var text strings.Builder
+	filled := 0
 	for _, l := range lines {
 		if l.Cells[len(columns)-1] == "" {
 			continue
 		}
-		text += "  " + l.Cells[1]
+		text.WriteString("  " + l.Cells[1])
 		for i := slices.IndexFunc(columns, func(c table.Column) bool { return c.Title == "claimed" }); i < len(columns); i++ {
-			text += ", " + columns[i].Title + " " + l.Cells[i]
+			text.WriteString(", " + columns[i].Title + " " + l.Cells[i])
 			if _, err := strconv.ParseFloat(l.Cells[i], 64); err == nil {
-				text += " " + l.Cells[2]
+				text.WriteString(" " + l.Cells[2])
 			}
 		}
-		text, filled = text+"\n", filled+1
+		text.WriteString("\n")
+		filled++
 	}
 	shell.Describe(r.c, fmt.Sprintf("Your sheet has %s of claim %s, %d of them with an entry in the column %s.\n%s",
-		count(len(lines), "row"), lines[0].Cells[0], filled, sentence.Capital(columns[len(columns)-1].Title), text))
+		count(len(lines), "row"), lines[0].Cells[0], filled, sentence.Capital(columns[len(columns)-1].Title), text.String()))
 }

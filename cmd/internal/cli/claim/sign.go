@@ -24,12 +24,13 @@ func signCommand() *cli.Command {
 		Name: "sign", Usage: "sign the verifier's verdicts in a sheet", ArgsUsage: "FILE",
 		Description: `FILE comes from "claim sheet". To strike units out, lower Eligible and give a Reason:
 ` + fund.Reasons + `.
+Eligible is a number, a percentage of Claimed, or a tick for all. Further decimals are rounded down.
 The reason resubmit rejects the row instead, so that the company sends it again.
 The sheet is checked against the company's signed readings. A verdict is final, and months are
 signed in order. A row that is returned gets no vote: the others are signed, and the command fails.
 
    tallyvault claim sign check.xlsx --key vera.key`,
-		Flags: signerFlags("the verifier"), Before: shell.Needs("key", "genesis"),
+		Flags: signerFlags("the verifier", shell.DecimalFlag()), Before: shell.Needs("key", "genesis"),
 		Action: connected(sign),
 	}
 }

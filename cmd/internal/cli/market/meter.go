@@ -53,7 +53,7 @@ Units are paid from the registration on. To pay for a backlog from before, name 
 the first reading with --counts-from.` + signing.ThresholdHelp,
 		Flags: signing.ThresholdFlags(append([]cli.Flag{
 			shell.MarketFlag(), meterFileFlag(), &cli.StringFlag{Name: "meter", Usage: "`ID` of the meter"},
-			shell.RowsFlag(),
+			shell.RowsFlag(), shell.DecimalFlag(),
 		}, termFlags()...)...),
 		Before: shell.NeedsAnd(checkMeterFlags),
 		Action: meterRegister,
@@ -157,13 +157,14 @@ func metersToRegister(c *cli.Context, market, counted string) (l meterList, err 
 func (l meterList) registrations(market, counted string, from int64) (rows []fsm.MeterRow, err error) {
 	calendar := l.calendar(words.Calendar{Now: time.Now()})
 	err = l.each(func(r listedMeter) error {
+		r.markNew()
 		if err := r.require(importer.MeterColumns...); err != nil {
 			return err
 		}
 		if other := r.cells["market"]; other != "" && other != market {
 			return fmt.Errorf("the market is %.64q, but --market is %s: a file has the meters of one market", other, market)
 		}
-		ch, err := parseTerms(r.cells, counted, calendar)
+		ch, err := parseTerms(r, counted, calendar)
 		if err == nil {
 			rows = append(rows, fsm.MeterRow{
 				Meter: ch.Meter, Provider: *ch.Provider, Payer: *ch.Payer, Capacity: *ch.Capacity, IntervalMs: *ch.IntervalMs, Decimals: *ch.Decimals,

@@ -68,6 +68,7 @@ func (s meterState) differences(l meterList, market string) (rows []fsm.MeterCha
 			r.cells["start"], unreadStarts = "", unreadStarts+1
 		}
 		if !known {
+			r.markNew()
 			r.cells["market"] = cmp.Or(r.cells["market"], market)
 		}
 		ch, err := s.terms(r, m)
@@ -111,7 +112,7 @@ func (s meterState) terms(r listedMeter, m api.Meter) (ch fsm.MeterChange, err e
 	if err != nil {
 		return ch, err
 	}
-	if ch, err = parseTerms(r.cells, market.Unit, s.calendar); err != nil || m.Meter == "" {
+	if ch, err = parseTerms(r, market.Unit, s.calendar); err != nil || m.Meter == "" {
 		return ch, err
 	}
 	return ch, carryOver(&ch, m, market.Unit)

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
@@ -95,7 +96,7 @@ func TestMeterSheet(t *testing.T) {
 		{"meter,counts from\nunread,2027-01-01", "want a time in the past"},
 	} {
 		s := testMeters()
-		l, err := readMeters([]byte(test[0]), meterColumns(1, "kWh", setTitles...))
+		l, err := readMeters([]byte(test[0]), meterColumns(1, "kWh", setTitles...), table.ListOptions{})
 		l.path, s.calendar = "f", l.calendar(*s.calendar)
 		rows, _, failed := s.differences(l, "energy")
 		var got string
@@ -127,7 +128,7 @@ func TestSheetToEnd(t *testing.T) {
 		{retire, "meter,capacity\nused,6", "does not have the capacity 6"},
 		{retire, "meter,until,installed\nused,2036-12-31,2020-01-01", "<nil>"},
 	} {
-		l, err := readMeters([]byte(test.sheet), meterColumns(1, "kWh", slices.Concat(test.titles, registeredTitles)...))
+		l, err := readMeters([]byte(test.sheet), meterColumns(1, "kWh", slices.Concat(test.titles, registeredTitles)...), table.ListOptions{})
 		if err == nil {
 			err = testMeters().checkEnding(l)
 		}
@@ -208,7 +209,7 @@ func TestPairsStayTogether(t *testing.T) {
 func FuzzMeterSheet(f *testing.F) {
 	f.Add([]byte("meter;market;capacity kW;start;until;decimals\nfresh;mwh;0,35;12,5 kWh;30.11.2036;6"))
 	f.Fuzz(func(_ *testing.T, file []byte) {
-		if l, err := readMeters(file, meterColumns(1, "kWh", setTitles...)); err == nil {
+		if l, err := readMeters(file, meterColumns(1, "kWh", setTitles...), table.ListOptions{}); err == nil {
 			_, _, _ = testMeters().differences(l, "energy")
 		}
 	})

@@ -1,16 +1,17 @@
 package market
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
-	"slices"
+	"regexp"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/shell"
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/signing"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 	"github.com/tallyvault/tallyvault/cmd/internal/review"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
@@ -18,6 +19,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/fsm/signature"
 	"github.com/tallyvault/tallyvault/internal/limited"
+	"github.com/tallyvault/tallyvault/oracle"
 	"github.com/tallyvault/tallyvault/transport/client/command"
 )
 
@@ -35,6 +37,7 @@ type meterList struct {
 type listedMeter struct {
 	cells map[string]string
 	line  int
+	name  string // of the meter as the file has it
 }
 
 // meterColumns returns the columns with these titles. The first ones are required. unit is that of the usual market.
@@ -56,7 +59,7 @@ func readMeterFile(c *cli.Context, path string, columns []table.Column) (meterLi
 	if err != nil {
 		return meterList{}, fmt.Errorf("reading the meters: %w", err)
 	}
-	l, err := readMeters(file, columns)
+	l, err := shell.ReadList(c, func(o table.ListOptions) (meterList, error) { return readMeters(file, columns, o) }, meterList.sum)
 	if l.path = path; err != nil {
 		return l, l.named(err)
 	}
@@ -66,29 +69,27 @@ func readMeterFile(c *cli.Context, path string, columns []table.Column) (meterLi
 	return l, nil
 }
 
-func readMeters(file []byte, columns []table.Column) (l meterList, err error) {
-	list, err := table.ReadList(file, withOtherTerms(columns))
-	switch n := len(list.Rows); {
-	case err != nil:
+func readMeters(file []byte, columns []table.Column, o table.ListOptions) (l meterList, err error) {
+	list, err := o.ReadList(file, withOtherTerms(columns))
+	if err != nil {
 		return l, err
+	}
+	list.MoveTotals(func(r table.Row) bool { return table.IsTotal(r.Cells[0]) && !oracle.ValidID(r.Cells[0]) })
+	switch n := len(list.Rows); {
 	case n == 0:
 		return l, errors.New("it names no meters")
 	case n > importer.MaxListedMeters:
 		return l, fmt.Errorf("it names %d meters, more than %d: split the file", n, importer.MaxListedMeters)
 	}
-	for i, column := range columns {
-		if column.Units != nil || column.Title == "interval" && list.Remarks[i] != "" {
-			err = cmp.Or(err, words.SettleQuantities(list, i))
-		}
+	if err := settleQuantities(list, columns); err != nil {
+		return l, err
 	}
-	err = cmp.Or(err, checkUnread(list, columns))
+	if err := checkUnread(list, columns); err != nil {
+		return l, err
+	}
 	l.dated = list.IgnoredWith(table.IsDate)
 	for _, r := range list.Rows {
-		row := listedMeter{map[string]string{}, r.Line}
-		for i, column := range columns {
-			row.cells[column.Title] = r.Cells[i]
-		}
-		l.rows = append(l.rows, row)
+		l.rows = append(l.rows, listedIn(r, columns))
 	}
 	if len(list.Ignored) > 0 {
 		l.unread = append(l.unread, fmt.Sprintf("the columns %.40q", list.Ignored))
@@ -96,7 +97,76 @@ func readMeters(file []byte, columns []table.Column) (l meterList, err error) {
 	if len(list.Unread) > 0 {
 		l.unread = append(l.unread, fmt.Sprintf("the sheets %.40q, which lack the titles", list.Unread))
 	}
-	return l, err
+	return l, nil
+}
+
+// settleQuantities rewrites the numbers of a list, and checks their totals.
+func settleQuantities(list table.List, columns []table.Column) error {
+	for i, column := range columns {
+		countsTime := column.Title == "interval" && list.Remarks[i] != ""
+		if column.Units == nil && !countsTime {
+			continue
+		}
+		if err := words.SettleQuantities(list, i); err != nil {
+			return err
+		}
+		if err := list.CheckTotals(i); err != nil && !countsTime {
+			return err
+		}
+	}
+	return nil
+}
+
+// listedIn returns a row of a file, with its names spelled as the cluster has them.
+func listedIn(r table.Row, columns []table.Column) listedMeter {
+	row := listedMeter{cells: map[string]string{}, line: r.Line, name: r.Cells[0]}
+	for i, column := range columns {
+		cell := r.Cells[i]
+		switch column.Title {
+		case "meter":
+			if id, err := intervals.MeterID(cell); err == nil {
+				cell = id
+			}
+		case "successor":
+			cell = newID(cell)
+		case "market", "provider", "payer", "to market", "to provider", "to payer":
+			cell = words.NameIn(cell)
+		}
+		row.cells[column.Title] = cell
+	}
+	return row
+}
+
+// typedName matches the cells of other types than text and whole numbers that could pass for an id.
+var typedName = regexp.MustCompile(`^(-.*|[0-9]+\.[0-9]+|[0-9]{4}-[0-9]{2}-[0-9]{2}|TRUE|FALSE)$`)
+
+// newID returns the id for the name of a new meter, if they differ only in capitals and in the prefix of a number.
+// Any other name stays, so that its row is refused: it may be a remark, or a spreadsheet may have changed it.
+func newID(name string) string {
+	id, err := intervals.MeterID(name)
+	if err != nil || !strings.HasSuffix(id, strings.ToLower(name)) || typedName.MatchString(name) {
+		return name
+	}
+	return id
+}
+
+// markNew gives a row the id under which its meter is registered.
+func (r listedMeter) markNew() {
+	if r.name != "" {
+		r.cells["meter"] = newID(r.name)
+	}
+}
+
+// sum describes the quantities of a list, for a question about its numbers.
+func (l meterList) sum() string {
+	var sums []string
+	for _, title := range []string{"capacity", "start", "highest", "interval"} {
+		cells := words.Each(l.rows, func(r listedMeter) string { return r.cells[title] })
+		if strings.Join(cells, "") != "" && (title != "interval" || sums == nil) {
+			sums = append(sums, title+" "+words.SumOfCells(cells))
+		}
+	}
+	return strings.Join(sums, "; ")
 }
 
 // ids returns the ids of the meters.
@@ -143,11 +213,14 @@ func (l meterList) send(c *cli.Context, name string, n int, build func(i int, h 
 	if !is || l.path == "" {
 		return err
 	}
-	ids := l.ids()
+	lines := map[string]int{}
+	for _, r := range l.rows {
+		lines[r.cells["meter"]] = r.line
+	}
 	return shell.WithAdvice(l.named(errors.New(d.List(func(r review.Finding) string {
 		id := meterAt(r.Command, r.Row-1)
-		if at := slices.Index(ids, id); at >= 0 {
-			return fmt.Sprint("line ", l.rows[at].line)
+		if line, listed := lines[id]; listed {
+			return fmt.Sprint("line ", line)
 		}
 		return "meter " + id
 	}))), "Nothing was signed.")

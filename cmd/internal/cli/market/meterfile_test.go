@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/cli/importer"
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/envelope"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -26,6 +27,15 @@ func TestReadMeters(t *testing.T) {
 		"meter,provider,payer,capacity (kWh/day),interval,decimals\na,p,q,1,1h,0":                     `line 2: capacity "1 kWh/day": the market counts kWh, not kWh/day`,
 		"unit," + titles + "kW,a,p,q,1,1h,0\nWatt,b,p,q,1,1h,0\n":                                     `line 3: capacity "1 Watt": the market counts kWh, not Watt`,
 		"meter,provider,payer,Capacity kW,interval,decimals\na,p,q,1,1h,0\nTotal,,,1,,\n":             "[{a p q 1 3600000 0 7}]",
+		titles + "4700012,SUNNY,City,1,1h,0\nM-07,p,q,1,1h,0\n":                                       "[{m-4700012 sunny city 1 3600000 0 7} {m-07 p q 1 3600000 0 7}]",
+		titles + "4700012,p,q,1,1h,0\nM-4700012,p,q,1,1h,0\n":                                         "line 3: meter m-4700012 is in line 2 too",
+		titles + "4.7E+10,p,q,1,1h,0\n":                                                               `line 2: meter "4.7E+10": an id has`,
+		titles + "TRUE,p,q,1,1h,0\n":                                                                  `line 2: meter "TRUE": an id has`,
+		titles + "a,p,q,6.499999999999998,1h,3\n":                                                     "[{a p q 6500 3600000 3 7}]",
+		titles + "a,p,q,80%,1h,3\n":                                                                   `line 2: capacity "80%": want digits`,
+		titles + "a,p,q,5 ¤,1h,3\n":                                                                   `line 2: capacity "5 ¤": the market counts kWh`,
+		titles + "a,p,q,1,1h,TRUE\n":                                                                  `line 2: decimals "TRUE"`,
+		titles + "a,p,q,1,1h,0\nTotal,,,3,,\n":                                                        `line 3 has the total "3" in the column "capacity", but all rows add up to 1`,
 		"until," + titles + "2036-12-31,a,p,q,1,1h,0\n":                                               `this verb does not take the column "until"`,
 		titles + "a,p,q,-1,1h,0\n":                                                                    `line 2: capacity "-1": want digits`,
 		titles + "a,p,q,1,1h,0\nBarn 2,p,q,1,1h,0\n":                                                  `line 3: meter "Barn 2": an id has up to 64 lower-case letters`,
@@ -36,7 +46,7 @@ func TestReadMeters(t *testing.T) {
 		titles + strings.Repeat("a,p,q,1,1h,0\n", importer.MaxListedMeters+1):                         "it names 10001 meters, more than 10000",
 	} {
 		var meters []fsm.MeterRow
-		l, err := readMeters([]byte(text), registerColumns("kWh"))
+		l, err := readMeters([]byte(text), registerColumns("kWh"), table.ListOptions{})
 		if err == nil {
 			meters, err = l.registrations("energy", "kWh", 7)
 		}

@@ -75,7 +75,7 @@ name a time by which all admins have signed. To undo a retirement: meter set --u
 }
 
 func meterListFlags(own ...cli.Flag) []cli.Flag {
-	own = append([]cli.Flag{&cli.StringSliceFlag{Name: "meter", Usage: "`ID` of a meter, repeatable; the same as an argument"}, meterFileFlag()}, own...)
+	own = append([]cli.Flag{&cli.StringSliceFlag{Name: "meter", Usage: "`ID` of a meter, repeatable; the same as an argument"}, meterFileFlag(), shell.DecimalFlag()}, own...)
 	return signing.ThresholdFlags(append(own, shell.RowsFlag(), &cli.StringFlag{Name: "tz", Value: "UTC", Usage: "time `ZONE` of days, such as Africa/Nairobi or +03:00"})...)
 }
 

@@ -145,7 +145,7 @@ func (s meterState) successorOf(old api.Meter, terms map[string]string, counted 
 		}
 	}
 	terms["start"], terms["interval"] = carried(old, old.Base.Register+old.Waiting, counted), strconv.FormatInt(old.IntervalMs, 10)+"ms"
-	if ch, err = parseTerms(terms, counted, &words.Calendar{}); err != nil {
+	if ch, err = parseTerms(listedMeter{cells: terms}, counted, &words.Calendar{}); err != nil {
 		return ch, fmt.Errorf("the successor of meter %s: %w", old.Meter, err)
 	}
 	err = carryOver(&ch, old, counted)

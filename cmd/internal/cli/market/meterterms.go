@@ -57,7 +57,9 @@ func usualInterval(market string) string {
 }
 
 // parseTerms reads the stated terms of a meter whose market counts in a unit. The cells must have the decimals.
-func parseTerms(cells map[string]string, counted string, calendar *words.Calendar) (fsm.MeterChange, error) {
+func parseTerms(r listedMeter, counted string, calendar *words.Calendar) (fsm.MeterChange, error) {
+	cells := r.cells
+	origin := words.Origin(r.line > 0)
 	digit := wholeNumber.FindStringSubmatch(cells["decimals"])
 	if digit == nil {
 		return fsm.MeterChange{}, fmt.Errorf("decimals %.20q: want 0 to %d", cells["decimals"], oracle.MaxDecimals)
@@ -65,8 +67,8 @@ func parseTerms(cells map[string]string, counted string, calendar *words.Calenda
 	p := termParser{cells: cells, counted: counted, decimals: digit[1][0] - '0'}
 	ch := fsm.MeterChange{
 		Meter: cells["meter"], Market: p.text("market"), Provider: p.text("provider"), Payer: p.text("payer"), Decimals: &p.decimals,
-		IntervalMs: p.interval(), Capacity: p.quantity("capacity", words.ParseCapacity),
-		Start: p.quantity("start", words.ParseQuantity), Highest: p.quantity("highest", words.ParseQuantity),
+		IntervalMs: p.interval(), Capacity: p.quantity("capacity", origin.Capacity),
+		Start: p.quantity("start", origin.Quantity), Highest: p.quantity("highest", origin.Quantity),
 		CountsFrom: p.time("counts from", calendar.Begin), Until: p.time("until", calendar.End),
 	}
 	if p.err == nil && ch.CountsFrom != nil && *ch.CountsFrom > calendar.Now.UnixMilli() {

@@ -67,7 +67,7 @@ func (s meterState) checkEnding(l meterList) error {
 		if err != nil {
 			return err
 		}
-		listed := listedMeter{cells: map[string]string{"meter": m.Meter}}
+		listed := listedMeter{cells: map[string]string{"meter": m.Meter}, line: r.line}
 		for _, title := range registeredTitles {
 			listed.cells[title], r.cells[title] = r.cells[title], ""
 		}
