@@ -2,6 +2,7 @@ package accounting
 
 import (
 	"math/big"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -46,13 +47,16 @@ func checkSums(t *testing.T, r Reconciliation) {
 	}
 }
 
+// digests matches the identity of a row in a reference.
+var digests = regexp.MustCompile(`~[\w.]+`)
+
 // inShort returns one line for each difference.
 func inShort(list []Difference) string {
 	var lines []string
 	for _, d := range list {
 		line := d.Amount + " " + d.Reason
 		if d.Next != "" {
-			line += " -> " + d.Next
+			line += " -> " + digests.ReplaceAllString(d.Next, "~")
 		}
 		lines = append(lines, line)
 	}
@@ -75,7 +79,7 @@ func TestReconcile(t *testing.T) {
 	}
 	r := reconcile(t, b, "2026-10-31;another month;1,00",
 		"2026-11-01;bank 3;200,00", "2026-11-02;=WIRE,7;-3,00", "2026-11-02;=wire, 7;-3,00", "2026-11-05;bank 5 city;70,00",
-		"2026-11-06;bank 2;500,00", "2026-11-07;wire 8;-3,00", "2026-11-09;bank 6;1,00", "2026-11-10;payer/city, thanks;99,00")
+		"2026-11-06;bank 2;500,00", "2026-11-07;wire 8;-3,00", "2026-11-09;bank 6;1,00", "2026-11-10;payer/city;99,00")
 	if r.Movements != 8 || r.Matched != 3 || len(r.Books) != 1 || r.Books[0].Reference != "bank 4" || r.InBooks != (Side{"150000", "179800"}) || r.First != "2026-11-01" {
 		t.Errorf("%+v", r)
 	}
@@ -103,9 +107,9 @@ func TestAdvice(t *testing.T) {
 		"came back, newest first": {"unknown", []string{"2026-11-10;RETURN WIRE 9;4.00", "2026-11-09;wire 9;-4.00"}, "-400 a payout that came back: see the movement with the return\n400 the payout came back -> " + fail},
 		"came back later":         {"paid", []string{"2026-11-09;wire 9;-4.00", "2026-11-10;wire 9;4.00"}, "400 the payout came back after it was recorded as paid, so the money belongs to Sun again -> tallyvault deposit --account provider/sun --amount 4.00 --reference 'return of wire 9' --post"},
 		"recorded as failed":      {"failed", []string{"2026-11-09;wire 9;-4.00", "2026-11-10;wire 9;4.00"}, "-400 a payout that came back: see the movement with the return\n400 a payout that came back, recorded as failed"},
-		"returned without text":   {"sent", []string{"2026-11-10;payout to provider/sun;4.00"}, "400 perhaps it is the payout \"wire 9\": the payout came back -> " + fail},
-		"sent without text":       {"sent", []string{"2026-11-10;Sun;-4.00"}, "-400 perhaps it is the payout \"wire 9\" to Sun, whose result is not recorded -> " + pay},
-		"another amount":          {"paid", []string{"2026-11-09;wire 9;-3.00"}, "-300 the books have another amount for \"wire 9\", -4.00 EUR -> tallyvault explain receipt/90"},
+		"returned without text":   {"sent", []string{"2026-11-10;payout to provider/sun;4.00"}, "400 perhaps it is the payout \"wire 9\" to Sun, which came back: nothing else explains its amount -> if it brings back the payout \"wire 9\" to Sun: " + fail + "\nif it is other money: tallyvault deposit --account ACCOUNT --amount 4.00 --reference '2026-11-10 4.00 provider/sun' --post"},
+		"sent without text":       {"sent", []string{"2026-11-10;Sun;-4.00"}, "-400 perhaps it is the payout \"wire 9\" to Sun, whose result is not recorded -> " + pay + "\nif it is a fee or another payment: tallyvault treasury debit --account treasury --amount 4.00 --reference 'debit 2026-11-10 4.00' --note 'payment past the ledger' --post"},
+		"another amount":          {"paid", []string{"2026-11-09;wire 9;-3.00"}, "-300 the books have another amount for \"wire 9\", -4.00 EUR -> if it is a fee: tallyvault treasury debit --account treasury --amount 3.00 --reference 'debit 2026-11-09 3.00 ~' --note 'fee of the bank' --post\nif the bank paid too little, ask the bank: tallyvault explain receipt/90"},
 		"chargeback":              {"paid", []string{"2026-11-09;RE-77;60.00", "2026-11-10;RE-77 chargeback;-60.00"}, "-6000 the bank took back the deposit \"RE-77\" of City -> tallyvault deposit reverse RE-77 --post"},
 		"the same text again":     {"paid", []string{"2026-11-09;RE-77;60.00", "2026-11-10;RE-77;60.00"}, "6000 no deposit has its reference or amount, and its text names no account such as payer/city -> tallyvault deposit --account ACCOUNT --amount 60.00 --reference '2026-11-10 60.00' --post"},
 		"the balance is no match": {"paid", []string{"2026-11-09;RE-77;6.00;60.00", "2026-11-10;x;0.01;60.01"}, "600 the books have another amount for \"RE-77\", 60.00 EUR -> if it is other money: tallyvault deposit --account ACCOUNT --amount 6.00 --reference '2026-11-09 6.00' --post\n1 no deposit has its reference or amount, and its text names no account such as payer/city -> tallyvault deposit --account ACCOUNT --amount 0.01 --reference '2026-11-10 0.01' --post"},

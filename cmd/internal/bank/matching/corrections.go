@@ -3,16 +3,13 @@ package matching
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"math/big"
 	"regexp"
 	"slices"
-	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
-	"github.com/tallyvault/tallyvault/treasury"
 )
 
 // partOfCorrection matches the end of the reference of a second part.
@@ -73,98 +70,10 @@ func (m *matcher) unsigned(amount *big.Int) string {
 	return m.Money.Plain(new(big.Int).Abs(amount).String())
 }
 
-// feeForm matches the reference of a debit for a fee. It is the same in every format of the bank.
-var feeForm = regexp.MustCompile(`^debit (\d{4}-\d\d-\d\d) `)
-
-// fee returns the debit that stands for a fee on the day of a movement, or else the reference for one.
-func (m *matcher) fee(r *Result, amount *big.Int) (*Record, string) {
-	family := fmt.Sprintf("debit %s %s", day(r.Date), m.unsigned(amount))
-	for {
-		reference := family
-		if m.fees[family]++; m.fees[family] > 1 {
-			reference = fmt.Sprintf("%s #%d", family, m.fees[family])
-		}
-		switch p := m.named[debit][reference]; {
-		case p == nil:
-			return nil, reference
-		case p.Amount.Cmp(amount) == 0 && !m.taken[p]:
-			m.taken[p] = true
-			return p, ""
-		}
-	}
-}
-
-// ofOtherDay reports whether a record is the debit for a fee of another time than that of a movement.
-func (r *Record) ofOtherDay(of *Result) bool {
-	part := feeForm.FindStringSubmatch(r.Reference)
-	if part == nil {
-		return false
-	}
-	on, _ := time.Parse(time.DateOnly, part[1])
-	return on.Sub(of.Date).Abs() > shift
-}
-
-// findFees finds the debits that are recorded for fees, also for those that the bank has added to a payout.
-func (m *matcher) findFees() {
-	for _, r := range m.results {
-		switch {
-		case r.rest != nil && r.Outcome == Before:
-			p, reference := m.fee(r, r.rest)
-			if r.Reason += "; the other " + m.amount(r.rest) + " are a fee"; p == nil {
-				m.proposeFee(r, r.rest, reference)
-			} else if r.Amount.Sign() == debit {
-				r.Records = []*Record{r.withRest, p}
-			}
-		case r.Outcome == 0 && r.Amount.Sign() == debit:
-			var p *Record
-			if p, r.feeReference = m.fee(r, r.Amount); p != nil {
-				r.Records = []*Record{p}
-				r.settle(Before, "recorded as a debit of "+p.Account+owedBy(p), "")
-			}
-		}
-	}
-}
-
 // owedBy returns a clause for a debit whose account lacks the money, or "".
 func owedBy(p *Record) string {
 	if p.Booked() {
 		return ""
 	}
 	return ", and " + p.Account + " owes it"
-}
-
-// proposeDebit gives its outcome to money that went out without any record. After a recovery, a transfer to a known
-// account may be a lost payout whose reference the admins typed.
-func (m *matcher) proposeDebit(r *Result) {
-	r.settle(Foreign, "money went out, and no payout has its reference: a fee of the bank, or a payment past the ledger", "")
-	switch owner := m.ownerOf(r); {
-	case owner != "" && m.RecordLost:
-		lost := &Record{Reference: payouts.Encode(cmp.Or(r.Order, r.feeReference)), Account: owner, Amount: r.Amount, Payee: payeeOf(r)}
-		r.settle(Open, "money went to "+owner+", and no payout has its reference: the recovery may have lost that", m.lostCommand(lost, treasury.Paid))
-	case treasury.AccountID(owner).Spendable():
-		r.Next = m.debitCommand(owner, r.Amount, r.feeReference, "payment past the ledger")
-	default:
-		m.proposeFee(r, r.Amount, r.feeReference)
-	}
-}
-
-// proposeFee names the debit for a fee. The treasury bears it, or else the payer with the most money. An account
-// without the money would owe the fee, and be paid nothing meanwhile.
-func (m *matcher) proposeFee(r *Result, amount *big.Int, reference string) {
-	account := string(treasury.Treasury)
-	covers := func(account string) bool {
-		money := m.Balances[account]
-		return money != nil && money.Sign() > 0 && money.CmpAbs(amount) >= 0
-	}
-	if !covers(account) && len(m.Balances) > 0 {
-		richest := slices.MaxFunc(slices.Sorted(maps.Keys(m.Balances)), func(a, b string) int { return m.Balances[a].Cmp(m.Balances[b]) })
-		if covers(richest) {
-			account = richest
-			r.Reason += "; the treasury lacks the money, so the admins choose who bears it"
-		}
-	}
-	if covers(account) { // the next fee finds less
-		m.Balances[account] = new(big.Int).Add(m.Balances[account], amount)
-	}
-	r.Next = m.debitCommand(account, amount, reference, "fee of the bank")
 }

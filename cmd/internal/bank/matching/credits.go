@@ -14,7 +14,7 @@ import (
 // a deposit by hand is more likely about the one that stayed.
 func (m *matcher) decideDeposits() {
 	list := m.pending(credit)
-	spare, names := m.spare(), map[string]int{}
+	spare := m.spare()
 	for _, r := range list {
 		if r.reversed == nil {
 			m.doubt(r, spare)
@@ -31,13 +31,13 @@ func (m *matcher) decideDeposits() {
 		if r.Income = true; r.reversed != nil {
 			continue
 		}
-		reference := m.newReference(r, names)
+		reference := m.referenceOf(r)
 		command := m.depositCommand(r.account, r.Amount, reference)
 		switch other := troubled(r); {
 		case r.Outcome != 0 && r.Next == "" && r.Batch:
 			r.Next = fromNotification
 		case r.Outcome != 0 && r.Next == "":
-			r.Next = "if it is other money: " + command
+			r.Next = m.ifOther(r) + ifSame(r)
 		case r.Outcome != 0:
 		case r.Batch:
 			r.settle(Open, cmp.Or(r.Problem, "it is the sum of several payments, and the file does not have them"), fromNotification)
@@ -138,9 +138,17 @@ const (
 	fromNotification = "download the notification (camt.054) that lists its payments, and record that"
 )
 
-// newReference returns the reference under which a credit can be recorded. names counts those that are given out.
+// referenceOf returns the reference under which a credit can be recorded. No two credits of a file get the same.
+func (m *matcher) referenceOf(r *Result) string {
+	if r.reference == "" {
+		r.reference = m.newReference(r, m.names)
+	}
+	return r.reference
+}
+
+// newReference gives out a reference for a credit. names counts those that are given out.
 func (m *matcher) newReference(r *Result, names map[string]int) string {
-	family := m.derived(r, r.Date)
+	var family string
 	own := usable(r.References)
 	if len(own) == 0 && len(r.References) > 0 {
 		own = usable([]string{payouts.Encode(r.References[0])})
@@ -150,6 +158,8 @@ func (m *matcher) newReference(r *Result, names map[string]int) string {
 		if family = own[0]; m.byReference[normal(family)] != nil || names[normal(family)] > 0 || r.Date.AddDate(0, 0, -1).After(m.Now) {
 			family = dated(family, r)
 		}
+	} else if family = m.derived(r, r.Date); r.saysMoreThanAccount() {
+		family = r.identified(family)
 	}
 	key := normal(family)
 	if names[key] == 0 {
@@ -167,7 +177,20 @@ func (m *matcher) newReference(r *Result, names map[string]int) string {
 
 // ifOther returns the advice for a credit that may be recorded.
 func (m *matcher) ifOther(r *Result) string {
-	return "if it is other money: " + m.depositCommand(r.account, r.Amount, m.newReference(r, map[string]int{}))
+	return "if it is other money: " + m.depositCommand(r.account, r.Amount, m.referenceOf(r))
+}
+
+// ifSame returns the advice for a credit that another download may have with other cells. A deposit stands for the row
+// of one download, so the new one replaces the old one.
+func ifSame(r *Result) string {
+	if !r.Likely || len(r.Records) != 1 || r.Records[0].identity == nil {
+		return ""
+	}
+	return "\nif it is the same money, run that too, and then: " + reverseCommand(r.Records[0].Reference)
+}
+
+func reverseCommand(reference string) string {
+	return "tallyvault deposit reverse " + phrase.Quote(payouts.Encode(reference)) + " --post"
 }
 
 func (m *matcher) depositCommand(account string, amount *big.Int, reference string) string {

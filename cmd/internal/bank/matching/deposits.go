@@ -19,7 +19,7 @@ var (
 	// collective matches the words of banks for the sum of several payments.
 	collective = regexp.MustCompile(`(?i)\b(sammel|sammler|collective|batch|verzamel)`)
 	// derivedForm matches the reference of a payment for which the bank gives none.
-	derivedForm = regexp.MustCompile(`^(\d{4}-\d\d-\d\d) [\d.]+( treasury| (payer|provider)/\S+)?( #\d+)?$`)
+	derivedForm = regexp.MustCompile(`^(\d{4}-\d\d-\d\d) [\d.]+( treasury| (payer|provider)/\S+)?( ~[\w.]+( [\d:]+)?)?( #\d+)?$`)
 )
 
 // familiesOf returns the names under which a deposit is looked up: its reference without an ordinal, and for the part
@@ -63,6 +63,9 @@ func timely(d *Record, r *Result) bool { return fits(d, r) && !d.At.Before(r.Dat
 // reference without one can stand for any payment that has it.
 func (m *matcher) findDeposits() {
 	for _, r := range m.pending(credit) {
+		m.claimIdentified(r, m.exactRecord)
+	}
+	for _, r := range m.pending(credit) {
 		m.claimDated(r)
 	}
 	for _, r := range m.pending(credit) {
@@ -88,9 +91,24 @@ func (m *matcher) claimDated(r *Result) {
 	for _, reference := range r.References {
 		m.claim(r, dated(reference, r), fits)
 	}
-	if len(usable(r.References)) == 0 {
-		m.claim(r, m.derived(r, r.Date), sameAmount)
-		m.claim(r, m.derived(r, r.Date)+" "+string(treasury.Treasury), sameAmount)
+	m.claimIdentified(r, m.likeRecord)
+	if r.Outcome != 0 || len(usable(r.References)) > 0 {
+		return
+	}
+	family := m.derived(r, r.Date)
+	if m.claim(r, family, sameAmount) && len(r.Marks) > 0 && r.Next == "" {
+		r.Next = "its deposit has only the day and the amount. If that is another payment, give one file with both"
+	}
+	m.claim(r, family+" "+string(treasury.Treasury), sameAmount)
+}
+
+// claimIdentified lets a deposit whose reference has an identity stand for a movement.
+func (m *matcher) claimIdentified(r *Result, find func(r *Result, family string) *Record) {
+	if r.Outcome != 0 || len(m.derivedRecords.identified) == 0 {
+		return
+	}
+	if d := find(r, m.derived(r, r.Date)); d != nil && (r.account == "" || fits(d, r) || written(r.Text) != "") {
+		m.recorded(r, d)
 	}
 }
 

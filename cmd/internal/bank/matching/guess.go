@@ -6,7 +6,6 @@ import (
 	"math/big"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
@@ -25,38 +24,6 @@ func (m *matcher) near(r *Result, amount *big.Int, possible func(*Record) bool) 
 	return closest
 }
 
-// guessReturn finds a payout with the amount of a credit that came back without its reference. It can be one
-// that the file has: it went out before it came back.
-func (m *matcher) guessReturn(r *Result, stories map[*Record]*story) *Record {
-	// This program writes "payout of" to the recipient.
-	if !r.saysBack() && !strings.Contains(r.Text, "payout") || r.account != "" && !r.Reversal {
-		return nil
-	}
-	out := func(p *Record) bool {
-		s := stories[p]
-		return s == nil || !s.disturbed && !slices.ContainsFunc(s.events, func(e *Result) bool { return e.Amount.Sign() == credit })
-	}
-	p := m.near(r, new(big.Int).Neg(r.Amount), func(p *Record) bool { return (p.Booked() || p.underWay()) && !p.isDebit() && out(p) })
-	if p == nil { // the banks may have kept a fee, of up to a quarter
-		most := new(big.Int).Add(r.Amount, new(big.Int).Div(r.Amount, big.NewInt(3)))
-		for _, other := range m.payouts[max(0, len(m.payouts)-compared):] {
-			if other.underWay() && other.Amount.CmpAbs(r.Amount) > 0 && other.Amount.CmpAbs(most) <= 0 && (p == nil || other.Amount.CmpAbs(p.Amount) < 0) && out(other) {
-				p = other
-			}
-		}
-	}
-	switch {
-	case p == nil:
-		return nil
-	case p.Booked():
-		m.concludeReturned(r, p)
-	default:
-		r.settle(Open, "the payout came back"+r.because(), resultCommand(p, treasury.Failed))
-	}
-	r.Reason = fmt.Sprintf("perhaps it is the payout %q: %s", p.Reference, r.Reason)
-	return p
-}
-
 // guessPayouts finds payouts with the amount of a debit that lacks their reference.
 func (m *matcher) guessPayouts() {
 	files := map[string]string{} // with payouts under way, by their sum
@@ -66,7 +33,11 @@ func (m *matcher) guessPayouts() {
 		}
 	}
 	for _, r := range m.pending(debit) {
-		if r.Reversal {
+		if r.Reversal || r.lessThan != nil {
+			continue
+		}
+		if r.feeOf != nil {
+			m.guessFee(r)
 			continue
 		}
 		named := claimText.FindStringSubmatch(r.Text)
@@ -75,14 +46,37 @@ func (m *matcher) guessPayouts() {
 			r.settle(Open, "perhaps it is the sum of the payouts of "+id+", whose results are not recorded", fromNotification)
 		} else if p := m.near(r, r.Amount, func(p *Record) bool { return free(p) && p.underWay() }); p != nil {
 			m.taken[p] = true
-			r.settle(Open, fmt.Sprintf("perhaps it is the payout %q to %s, whose result is not recorded", p.Reference, p.Party), resultCommand(p, treasury.Paid))
-		} else if p := m.near(r, r.Amount, func(p *Record) bool { return free(p) && p.Booked() && !p.ofOtherDay(r) }); p != nil {
-			m.taken[p], r.Records, r.Likely = true, []*Record{p}, true
-			r.settle(Foreign, p.perhaps(), p.Lookup())
+			r.settle(Open, fmt.Sprintf("perhaps it is the payout %q to %s, whose result is not recorded", p.Reference, p.Party),
+				resultCommand(p, treasury.Paid)+"\n"+m.ifAnotherDebit(r))
+		} else if p := m.near(r, r.Amount, func(p *Record) bool { return free(p) && p.mayStandFor(r) }); p != nil {
+			m.perhapsRecorded(r, p)
 		} else if named != nil {
 			r.settle(Open, "its text names the claim "+named[1]+", which has no such payment. A recovery may have lost it", "tallyvault claim show "+phrase.Quote(named[1]))
 		}
 	}
+}
+
+// mayStandFor reports whether a payout or a debit in the books can be about a movement that lacks its reference.
+func (r *Record) mayStandFor(movement *Result) bool {
+	return r.Booked() && !r.ofOtherDay(movement) && !r.isOfOther(movement)
+}
+
+// guessFee finds a debit that may stand for the fee of a payout. Equal fees are usual, so the debit for another
+// day's line does not count.
+func (m *matcher) guessFee(r *Result) {
+	possible := func(p *Record) bool {
+		ofOtherLine := p.identity == nil && feeForm.MatchString(p.Reference)
+		return !m.taken[p] && p.isDebit() && !ofOtherLine && p.mayStandFor(r)
+	}
+	if p := m.near(r, r.Amount, possible); p != nil {
+		m.perhapsRecorded(r, p)
+	}
+}
+
+func (m *matcher) perhapsRecorded(r *Result, p *Record) {
+	m.taken[p] = true
+	r.Records, r.Likely = []*Record{p}, true
+	r.settle(Foreign, p.perhaps(), p.Lookup()+"\n"+m.ifAnotherDebit(r))
 }
 
 // claimText matches the name of a claim in the text of its transfer. That of v1.1.1 has nothing else.

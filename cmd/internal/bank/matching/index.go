@@ -103,7 +103,7 @@ type spaced struct {
 }
 
 func newSpaced(text string) spaced {
-	text = strings.ToLower(text)
+	text = strings.ToLower(narrow(text))
 	s := spaced{gaps: make([]bool, len(text)+1)}
 	var b strings.Builder
 	for word := range strings.FieldsSeq(strings.ReplaceAll(text, "-", " ")) {

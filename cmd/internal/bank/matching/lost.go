@@ -85,11 +85,12 @@ func (m *matcher) findLost() {
 func (m *matcher) relatedTo(r *Result) (others int, back *Result) {
 	for _, o := range m.results {
 		opposite := o.Amount.Sign() == credit && o.Amount.CmpAbs(r.Amount) == 0
-		if o == r || o.lost != r.lost && (o.Outcome != 0 || !opposite || !o.Reversal) {
+		mayBringBack := opposite && o.Outcome == 0 && !o.namesPayer()
+		if o == r || o.lost != r.lost && !mayBringBack {
 			continue
 		}
 		named := o.lost == r.lost || slices.ContainsFunc(o.References, func(own string) bool { return slices.Contains(r.References, own) })
-		if others++; named && opposite && o.saysBack() {
+		if others++; named && opposite {
 			back = o
 		}
 	}

@@ -36,7 +36,8 @@ type Record struct {
 	Repeated          string     // the reference under which it was paid again after it failed
 	Proposals         []Proposal // for its result
 
-	corrects string // the reference of the reversed deposit that it replaces
+	corrects string                  // the reference of the reversed deposit that it replaces
+	identity *bankstatement.Identity // of its movement, if its reference has that
 }
 
 // RecordOf returns the record of a withdrawal.
@@ -120,6 +121,32 @@ func SumsOf(results []*Result) (sums []Sum) {
 	return sums
 }
 
+// ReportSum is the total of the transfers with one outcome in a report of the bank.
+type ReportSum struct {
+	Outcome   Outcome
+	Transfers int
+	Amount    *big.Int // minor units; a transfer without a payout has no known amount
+}
+
+// ReportSumsOf returns the totals of the four outcomes for the transfers that a bank rejects or holds.
+func ReportSumsOf(results []*Result) (sums []ReportSum) {
+	for outcome := Now; outcome <= Open; outcome++ {
+		sum := ReportSum{Outcome: outcome, Amount: new(big.Int)}
+		for _, r := range results {
+			if r.Outcome != outcome || r.Amount.Sign() != 0 {
+				continue
+			}
+			sum.Transfers += len(r.reported)
+			sum.Amount.Sub(sum.Amount, sumOf(r.reported))
+			if len(r.reported) == 0 && outcome != Before {
+				sum.Transfers++
+			}
+		}
+		sums = append(sums, sum)
+	}
+	return sums
+}
+
 // Result is a movement with its outcome.
 type Result struct {
 	bankstatement.Movement
@@ -135,15 +162,24 @@ type Result struct {
 	Changes []Change
 	Lost    bool // [Ledger.RecordLost] would record it
 
-	lost         string   // its reference, if this program made it and no record has it
-	feeReference string   // for a debit that records it
-	withRest     *Record  // the payout from which its amount differs
-	account      string   // that its text names
-	why          string   // why it names none
-	rest         *big.Int // what its amount differs from that of its payout, which has its result; or nil
-	typed        *Record  // a deposit with another amount whose reference is in its text
-	reverses     *Result  // the movement that it takes back
-	reversed     *Result  // the one that takes it back
+	place        int                     // in the statement
+	lost         string                  // its reference, if this program made it and no record has it
+	reference    string                  // for a deposit that records it
+	feeReference string                  // for a debit that records it
+	identity     *bankstatement.Identity // or nil, until it is needed
+	account      string                  // that its text names
+	why          string                  // why it names none
+	typed        *Record                 // a deposit with another amount whose reference is in its text
+	reverses     *Result                 // the movement that it takes back
+	reversed     *Result                 // the one that takes it back
+
+	withRest *Record   // the payout from which its amount differs
+	rest     *big.Int  // by how much: a fee below zero, and above zero fees that came back
+	feeOf    *Record   // the payout that it names, and that another movement has with its exact amount
+	lessThan []*Record // the payouts that it names with too small an amount, if there is no such movement
+	isReturn bool      // a reference or a decision proves that it brings a payout back
+	reported []*Record // the payouts that it rejects or holds
+	choices  []string  // next steps, one for each decision
 }
 
 // Change is the result of a payout that is to be recorded.
@@ -171,7 +207,10 @@ type matcher struct {
 	corrections       map[string][]*Record       // payouts that take a deposit back, by their reference without a part
 	named             map[int]map[string]*Record // by sign and reference
 	owners            map[string][]string        // accounts, by the IBAN to which they are paid
-	fees              map[string]int             // how many references of each family are given out
+	names, fees       map[string]int             // how many references of each family are given out
+	derivedRecords    derivedRecords
+	stories           map[*Record]*story
+	unclear           []*Result // debits that may take a credit back
 	depositIndex      index
 	payoutIndex       index
 }
@@ -180,7 +219,7 @@ type matcher struct {
 func Match(s bankstatement.Statement, l Ledger) []*Result {
 	m := newMatcher(l)
 	for _, movement := range slices.Concat(s.Movements, s.Rejections) {
-		r := &Result{Movement: movement}
+		r := &Result{Movement: movement, place: len(m.results)}
 		r.account, r.why = m.accounts.in(movement.Text)
 		r.Batch = r.Batch || r.account == "" && collective.MatchString(r.Text)
 		m.results = append(m.results, r)
@@ -189,10 +228,12 @@ func Match(s bankstatement.Statement, l Ledger) []*Result {
 	m.findPayouts()
 	m.findLost()
 	m.findMentioned()
-	m.netReversals()
-	m.decideDeposits()
+	held := m.netReversals()
 	m.findFees()
+	m.holdCredits(held)
+	m.decideDeposits()
 	m.guessPayouts()
+	m.doubtDebits()
 	for _, r := range m.pending(debit) {
 		m.proposeDebit(r)
 	}
@@ -204,6 +245,7 @@ func newMatcher(l Ledger) *matcher {
 		Ledger: l, accounts: accountsOf(l.Accounts), taken: map[*Record]bool{}, holders: map[*Record]*Result{},
 		byReference: map[string][]*Record{}, byAmount: map[string][]*Record{}, corrections: map[string][]*Record{},
 		named: map[int]map[string]*Record{credit: {}, debit: {}, 0: {}}, owners: map[string][]string{}, fees: map[string]int{},
+		names: map[string]int{}, stories: map[*Record]*story{}, derivedRecords: newDerivedRecords(),
 	}
 	m.Balances = maps.Clone(l.Balances)
 	for account, address := range l.Addresses {
@@ -219,6 +261,7 @@ func newMatcher(l Ledger) *matcher {
 	}
 	for _, r := range m.withoutReplaced(all) {
 		m.byAmount[r.Amount.String()] = append(m.byAmount[r.Amount.String()], r)
+		m.derivedRecords.add(r)
 		if r.State != Deposited {
 			if m.payouts = append(m.payouts, r); !r.isDebit() && !payouts.IsCorrection(r.Payee) {
 				m.addOwner(r.Account, r.Payee)

@@ -40,6 +40,15 @@ func on(day int, amount int64, details ...string) movement {
 			m.Copies = 1
 		case "plain":
 			m.Plain = true
+		case "unsigned":
+			m.Unsigned = true
+		case "marks":
+			m.Marks = strings.Fields(value)
+		case "layout":
+			m.Layout = value
+		case "hold":
+			m.Hold = &bankstatement.Hold{Meaning: value, BeforeDebit: value != "BLCK"}
+			m.Problem = value
 		case "problem":
 			m.Problem = value
 		default:
@@ -152,17 +161,30 @@ type (
 func TestAccounts(t *testing.T) {
 	tests := map[string]comparison{}
 	for text, want := range map[string]string{
-		"payer/city December":                     `now: payer/city "$(id)"`,
-		"Strom provider/sun-coop.north.":          "now: provider/sun-coop.north",
-		"PAYER/TOWN":                              "now: payer/town",
-		"payer/city, Brückenweg refund":           "now: payer/city",
-		"provider/sun coop":                       "open: can mean provider/sun or provider/sun-coop",
-		"provider/sun east 12":                    "open: can mean provider/sun or provider/sun_east",
-		"payer/cit":                               `open: "payer/cit", which does not exist`,
-		"payer/city.north":                        `open: "payer/city.north", which does not exist`,
-		"payer/city payer/town":                   "open: names payer/city and payer/town",
-		"xpayer/city":                             "open: names no account such as payer/city -> tallyvault deposit --account ACCOUNT --amount 1.00 --reference '$(id)'",
-		"TV-20261223-221530-3F9A-0001 payer/city": "open: came back",
+		"payer/city December":                      `now: payer/city "$(id)"`,
+		"Strom provider/sun-coop.north.":           "now: provider/sun-coop.north",
+		"PAYER/TOWN":                               "now: payer/town",
+		"payer/city, Brückenweg refund":            "now: payer/city",
+		"provider/sun coop":                        "open: can mean provider/sun or provider/sun-coop",
+		"provider/sun east 12":                     "open: can mean provider/sun or provider/sun_east",
+		"payer/cit":                                `open: "payer/cit", which does not exist`,
+		"payer/city.north":                         `open: "payer/city.north", which does not exist`,
+		"payer/city payer/town":                    "open: names payer/city and payer/town",
+		"ОПЛАТАPAYER/CITYЗА ДЕКАБРЬ":               "now: payer/city",
+		"دفعة\u200fpayer/\u200ecity\u200eDecember": "now: payer/city",
+		"دفعةpayer/city٥٠٠":                        "now: payer/city",
+		"付款ＰＡＹＥＲ／ＴＯＷＮ十二月":                          "now: payer/town",
+		"付款payer/city１２月":                          "now: payer/city",
+		"PAYER/CİTY":                               "now: payer/city",
+		"payer/ci\u200bty":                         "now: payer/city",
+		"payer/cityé":                              `open: "payer/cityé...", which does not exist`,
+		"payer/city\u0301":                         "open: which does not exist",
+		"provider/sun\u200e-coop":                  "now: provider/sun-coop",
+		"provider/sun－ｃｏｏｐ":                        "now: provider/sun-coop",
+		"PROVIDER/SUN-СООР":                        "open: can mean provider/sun or provider/sun-coop",
+		"ｐａｙｅｒ／ｔｏｗｎ payer/city":                    "open: names payer/town and payer/city",
+		"xpayer/city":                              "open: names no account such as payer/city -> tallyvault deposit --account ACCOUNT --amount 1.00 --reference '$(id)'",
+		"TV-20261223-221530-3F9A-0001 payer/city":  "open: came back",
 	} {
 		tests[text] = comparison{nil, moves{on(23, 1, text, "ref=$(id)")}, wants{want}}
 	}
@@ -254,7 +276,7 @@ func TestReversals(t *testing.T) {
 		"before its credit":      {nil, moves{back, again}, wants{"open:", "open:"}},
 		"of a fee":               {nil, moves{on(22, -5, "fee"), on(23, 5, "back")}, wants{"foreign:", "foreign: takes back the debit"}},
 		"of an unknown payout":   {nil, moves{on(23, 5, city, "back=AC04")}, wants{"open: a transfer came back (AC04), and the bank does not say which one"}},
-		"no reversal":            {nil, moves{first, on(23, -5, "rent")}, wants{"now:", "foreign:"}},
+		"another amount":         {nil, moves{first, on(23, -4, "rent")}, wants{"now:", "foreign:"}},
 	})
 }
 
@@ -279,13 +301,13 @@ func TestPayouts(t *testing.T) {
 		"paid with a fee":              {in("paid"), moves{on(24, -42, "order="+one)}, wants{"before: the other -2.00 EUR are a fee"}},
 		"failed with a fee":            {in("failed"), moves{out, on(25, 38, "order="+one, "back=AC04")}, wants{"before:", "before: the other -2.00 EUR are a fee"}},
 		"less a fee, no reference":     {in("sent"), moves{out, on(25, 38, "fund: payout of sun")}, wants{"open:", "open: perhaps it is the payout"}},
-		"a file without signs":         {in("sent"), moves{on(24, 40, one+" fund: payout of sun")}, wants{"open: does not say that this is a return"}},
+		"a file without signs":         {in("sent"), moves{on(24, 40, one+" fund: payout of sun", "unsigned")}, wants{"open: does not show whether money came in"}},
 		"back by the bank's reference": {in("sent"), moves{out, on(24, 40, "see above", "ref=E1")}, wants{"open:", "open:"}},
 		"one of two copies back":       {in("sent"), moves{on(24, -40, "order="+one, "copies"), reversal}, wants{"open: booked it again", "open:"}},
 		"a sum without its name":       {both(), moves{on(24, -100, "collective")}, wants{"open: the sum of the payouts of " + file}},
 		"a result that waits":          {records{with(in("sent")[0], func(r *Record) { r.Proposals = []Proposal{{"9f3a", "paid"}} })}, moves{out}, wants{"before: approve 9f3a"}},
 		"another one":                  {records{with(in("sent")[0], func(r *Record) { r.Proposals = []Proposal{{"9f3a", "failed"}} })}, moves{out}, wants{"open: decline 9f3a"}},
-		"back without a mark":          {in("sent"), moves{out, on(25, 40, "order="+one)}, wants{"open:", "open: does not say that this is a return"}},
+		"back without a mark":          {in("sent"), moves{out, on(25, 40, "order="+one)}, wants{"now:", "now: is failed;"}},
 		"back without reference":       {in("sent"), moves{out, on(25, 40, "back=AC04")}, wants{"open:", "open: perhaps it is the payout"}},
 		"out without reference":        {in("sent"), moves{on(24, -40, "Sun")}, wants{"open: --result paid"}},
 		"a sum":                        {both(), moves{on(24, -100, "file="+file)}, wants{"now: " + one + " is paid; " + two + " is paid;"}},

@@ -3,20 +3,12 @@ package matching
 import (
 	"fmt"
 	"math/big"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/treasury"
 )
-
-// comesBack matches the words of banks for money that is taken back. A CSV file has nothing else to say so.
-var comesBack = regexp.MustCompile(`(?i)return|reject|refund|revers|recall|chargeback|retour|\br(ü|ue?)ck|unzustellbar|devolu|storno|annul|extourne|terugb|korrektur|correction|fehlbuchung`)
-
-func (r *Result) saysBack() bool {
-	return r.Reversal || comesBack.MatchString(strings.Join(r.Texts, " "))
-}
 
 // A link is how well a reversal fits a credit of its amount.
 type link int
@@ -57,8 +49,8 @@ func linkOf(reversal, c *Result, mentioned []*Record) link {
 	return byAmount
 }
 
-// netReversals finds what each reversal takes back, in the order of the file.
-func (m *matcher) netReversals() {
+// netReversals finds what each reversal takes back, in the order of the file. It returns those that need a decision.
+func (m *matcher) netReversals() holds {
 	standing := map[string][]*Result{} // earlier movements that nothing has taken back, by amount
 	held := holds{}
 	for _, r := range m.results {
@@ -66,12 +58,24 @@ func (m *matcher) netReversals() {
 		switch {
 		case r.Outcome == 0 && r.Amount.Sign() == credit && r.Reversal:
 			standing[opposite] = m.takeDebitBack(r, standing[opposite])
-		case r.Outcome == 0 && r.Amount.Sign() == debit:
+		case r.Outcome == 0 && r.Amount.Sign() == debit && r.feeOf == nil:
 			if standing[opposite] = m.takeCreditBack(r, standing[opposite], held); r.Outcome == 0 && r.reverses == nil {
 				standing[r.Amount.String()] = append(standing[r.Amount.String()], r)
 			}
 		case r.Outcome == 0 || r.Income:
 			standing[r.Amount.String()] = append(standing[r.Amount.String()], r)
+		}
+	}
+	return held
+}
+
+// holdCredits keeps credits from being recorded while a reversal that may belong to them needs a decision.
+func (m *matcher) holdCredits(held holds) {
+	m.findDecidedReversals()
+	for _, r := range m.unclear {
+		if r.Outcome == 0 && (r.Reversal || r.account != "") {
+			r.settle(Open, "the bank took back a credit"+r.because()+", and does not say which one of this amount", "ask the bank. If it is recorded, "+correctIt)
+			held.earlier(r)
 		}
 	}
 	for _, r := range m.pending(credit) {
@@ -86,7 +90,7 @@ func (m *matcher) netReversals() {
 func (m *matcher) takeDebitBack(r *Result, debits []*Result) []*Result {
 	if len(debits) == 0 {
 		r.settle(Open, fmt.Sprintf("a transfer came back%s, and the bank does not say which one", r.because()),
-			"if it is no fee, find it by its amount with tallyvault treasury withdrawals, and record it as failed")
+			"if it is no fee, find it by its amount with tallyvault treasury withdrawals, and record it as failed\n"+m.ifOther(r))
 		return nil
 	}
 	original := debits[len(debits)-1]
@@ -108,7 +112,6 @@ func (m *matcher) takeCreditBack(r *Result, credits []*Result, held holds) []*Re
 	if m.correctedInPart(r, mentioned) {
 		return credits
 	}
-	marked := r.saysBack()
 	best, at, rivals := contradicted, -1, 0
 	for i := len(credits) - 1; i >= max(0, len(credits)-compared) && best != byReference; i-- {
 		switch l := linkOf(r, credits[i], mentioned); {
@@ -122,8 +125,8 @@ func (m *matcher) takeCreditBack(r *Result, credits []*Result, held holds) []*Re
 	// Netting a part of a sum would record the other parts alone, so it takes more than an equal amount and account.
 	weak := best < byText && at >= 0 && credits[at].Sum != nil && credits[at].Outcome == 0
 	switch sure := max(best, known); {
-	case sure < byAccount && !marked && r.account == "", sure == contradicted && !r.Reversal && r.account == "":
-		return credits // an ordinary debit
+	case sure < byAccount && !r.Reversal && r.account == "":
+		m.unclear = append(m.unclear, r)
 	case known > best && known >= byAccount:
 		m.taken[d] = true
 		m.depositReversed(r, d, held)
@@ -137,8 +140,7 @@ func (m *matcher) takeCreditBack(r *Result, credits []*Result, held holds) []*Re
 		}
 		return slices.Delete(credits, at, at+1)
 	case sure > contradicted:
-		r.settle(Open, "the bank took back a credit"+r.because()+", and does not say which one of this amount", "ask the bank. If it is recorded, "+correctIt)
-		held.earlier(r)
+		m.unclear = append(m.unclear, r)
 	default:
 		r.settle(Open, "the bank took back a credit"+r.because()+" that is neither in this file nor in the books with this amount", "if it is recorded, "+correctIt+"; else download a statement that has both")
 		held.earlier(r)
@@ -192,7 +194,7 @@ func (m *matcher) depositTakenBack(r *Result, mentioned []*Record) (found *Recor
 			continue
 		case slices.Contains(mentioned, d) && (r.Reversal || len(d.Reference) > shortReference):
 			l = byReference
-		case r.account != "" || correction != nil && r.saysBack():
+		case r.account != "" || correction != nil && r.Reversal:
 			l = byAccount
 		case d.At.Before(r.Date.Add(-nearby)):
 			continue
@@ -237,7 +239,7 @@ func (m *matcher) depositReversed(r *Result, d *Record, held holds) {
 		r.settle(Before, fmt.Sprintf("it takes back the deposit %q, which is corrected%s", d.Reference, owedBy(done[0])), "")
 		return
 	}
-	r.settle(Open, fmt.Sprintf("the bank took back the deposit %q of %s", d.Reference, d.Party), "tallyvault deposit reverse "+phrase.Quote(d.Reference)+" --post")
+	r.settle(Open, fmt.Sprintf("the bank took back the deposit %q of %s", d.Reference, d.Party), reverseCommand(d.Reference))
 	begun := m.begun(d)
 	if len(done) > 0 {
 		r.Reason, r.Next = r.Reason+", of which "+m.amount(new(big.Int).Neg(sumOf(done)))+" are corrected", correctIt

@@ -20,7 +20,7 @@ func (m *matcher) spare() spareDeposits {
 	isSpare := func(d *Record) bool { return m.holders[d] == nil }
 	for _, d := range m.deposits {
 		// If its movement is also recorded by its day, it is about another payment with that reference.
-		if r := m.holders[d]; r != nil && (len(r.References) == 0 || !slices.ContainsFunc(m.byReference[normal(m.derived(r, r.Date))], isSpare)) {
+		if r := m.holders[d]; r != nil && (len(r.References) == 0 || !slices.ContainsFunc(m.ofItsDay(r), isSpare)) {
 			continue
 		}
 		if part := derivedForm.FindStringSubmatch(normal(d.name())); part != nil {
@@ -34,6 +34,12 @@ func (m *matcher) spare() spareDeposits {
 	return s
 }
 
+// ofItsDay returns the deposits whose references have the day, the amount and the account of a movement.
+func (m *matcher) ofItsDay(r *Result) []*Record {
+	family := normal(m.derived(r, r.Date))
+	return slices.Concat(m.byReference[family], m.derivedRecords.identified[family])
+}
+
 // since returns the end of a list, with the deposits that were recorded at a time or later.
 func since(list []*Record, from time.Time) []*Record {
 	i, _ := slices.BinarySearchFunc(list, from, func(d *Record, from time.Time) int { return cmp.Or(d.At.Compare(from), 1) })
@@ -45,8 +51,9 @@ func since(list []*Record, from time.Time) []*Record {
 func (s spareDeposits) like(r *Result) (found []*Record) {
 	if r.Date.Day() <= 12 && len(r.References) == 0 { // a file can have its day and month the other way round
 		swapped := time.Date(r.Date.Year(), time.Month(r.Date.Day()), int(r.Date.Month()), 0, 0, 0, 0, time.UTC)
-		for _, d := range s.byReference[normal(s.derived(r, swapped))] {
-			if !s.taken[d] {
+		family := normal(s.derived(r, swapped))
+		for _, d := range slices.Concat(s.byReference[family], s.derivedRecords.identified[family]) {
+			if !s.taken[d] && !d.isOfOther(r) {
 				return []*Record{d}
 			}
 		}
@@ -85,7 +92,7 @@ func (s spareDeposits) withAmount(r *Result, account string, amount *big.Int, ol
 // possible reports whether the time of a deposit, or the day in its reference, fits a credit.
 func (s spareDeposits) possible(d *Record, r *Result, older bool) bool {
 	if on, named := s.days[d]; named {
-		return on.Sub(r.Date).Abs() <= shift
+		return on.Sub(r.Date).Abs() <= shift && !d.isOfOther(r)
 	}
 	return older || inTime(d, r) || s.Expected != nil && s.Expected(d)
 }

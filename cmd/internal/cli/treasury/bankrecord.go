@@ -201,7 +201,10 @@ func (r recording) describe(m *matching.Result) string {
 	if m.Amount.Sign() < 0 {
 		party = " to %q"
 	} else if m.Amount.Sign() == 0 {
-		text = "rejection"
+		text, party = "rejection", " of the transfer to %q"
+	}
+	if m.Hold != nil {
+		text = "hold"
 	}
 	for _, part := range []struct{ format, text string }{
 		{party, m.Party}, {", %q", m.Text}, {", order %q", m.Order}, {", file %q", m.File}, {", reference %q", m.Reference()},
@@ -252,7 +255,12 @@ func (r recording) end(c *cli.Context) error {
 	case mode.Post:
 		now += ", once it is approved"
 	}
-	shell.PrintMessage(c, "%s", words.Columns(sumRows(matching.SumsOf(r.results), r.money, now), 1, 2, 3))
+	if len(r.Movements) > 0 || len(r.Rejections) == 0 {
+		shell.PrintMessage(c, "%s", words.Columns(sumRows(matching.SumsOf(r.results), r.money, now), 1, 2, 3))
+	}
+	if len(r.Rejections) > 0 {
+		shell.PrintMessage(c, "%s", words.Columns(reportRows(matching.ReportSumsOf(r.results), r.money, now), 1, 2))
+	}
 	if len(r.with(matching.Open))+len(r.Unread) > 0 {
 		return errUnrecorded
 	}
@@ -264,6 +272,16 @@ func sumRows(sums []matching.Sum, money phrase.Money, now string) [][]string {
 	rows := [][]string{{"", "movements", "came in", "went out"}}
 	for _, s := range sums {
 		rows = append(rows, []string{s.Outcome, phrase.Number(uint64(s.Movements)), money.Amount(s.In), money.Amount(s.Out)})
+	}
+	rows[1][0] = now
+	return rows
+}
+
+// reportRows returns the same table for the transfers that the bank rejects or holds.
+func reportRows(sums []matching.ReportSum, money phrase.Money, now string) [][]string {
+	rows := [][]string{{"", "transfers", "rejected or held"}}
+	for _, s := range sums {
+		rows = append(rows, []string{s.Outcome.String(), phrase.Number(uint64(s.Transfers)), money.Amount(s.Amount.String())})
 	}
 	rows[1][0] = now
 	return rows

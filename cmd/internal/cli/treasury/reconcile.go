@@ -66,7 +66,7 @@ func treasuryReconcile(c *cli.Context) error {
 		return err
 	}
 	if len(statement.Rejections) > 0 && len(statement.Movements) == 0 {
-		return shell.WithAdvice(errors.New("this is a report on rejected transfers (pain.002), and has no movements"), "Record it: tallyvault treasury record-payout --statement %s --check", phrase.Quote(c.Args().First()))
+		return shell.WithAdvice(errors.New("this is a report on rejected or held transfers (pain.002), and has no movements"), "Record it: tallyvault treasury record-payout --statement %s --check", phrase.Quote(c.Args().First()))
 	}
 	var owners matching.Ledger
 	admins, err := review.ReadAdminRules(ctx, node)

@@ -1,0 +1,169 @@
+package matching
+
+import (
+	"maps"
+	"math/big"
+	"slices"
+	"sort"
+	"time"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// outflow is money that a credit can bring back: one payout, or all of a file of transfers.
+type outflow struct {
+	payouts []*Record
+	amount  *big.Int  // above zero
+	debit   *Result   // nil if the statement does not have it
+	from    time.Time // the first day on which it can come back
+	doubted bool      // its debit needs a decision
+}
+
+// outflows finds them by the amount of a credit.
+type outflows struct {
+	equal  map[string][]*outflow // also by their amounts with fees; the earliest first
+	single []*outflow            // of one payout, the smallest first
+}
+
+// outflows returns the payouts that may have left the account, and that the file does not bring back by a reference.
+func (m *matcher) outflows() outflows {
+	x := outflows{equal: map[string][]*outflow{}}
+	for _, p := range m.payouts {
+		if m.mayComeBack(p) {
+			o := m.newOutflow(p)
+			x.single = append(x.single, o)
+			x.add(o, m.amountsOf(o))
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(m.payoutIndex.files)) {
+		file := slices.DeleteFunc(slices.Clone(m.payoutIndex.files[id]), func(p *Record) bool { return !m.mayComeBack(p) })
+		debited := slices.DeleteFunc(slices.Clone(file), func(p *Record) bool { return m.stories[p] == nil })
+		if len(debited) > 1 && len(debited) < len(file) { // the bank may have rejected the others
+			o := m.newOutflow(debited...)
+			x.add(o, m.amountsOf(o))
+		}
+		if len(file) > 1 {
+			o := m.newOutflow(file...)
+			x.add(o, m.amountsOf(o))
+		}
+	}
+	for _, list := range x.equal {
+		slices.SortStableFunc(list, func(a, b *outflow) int { return a.from.Compare(b.from) })
+	}
+	slices.SortStableFunc(x.single, func(a, b *outflow) int { return a.amount.Cmp(b.amount) })
+	return x
+}
+
+func (x outflows) add(o *outflow, amounts []*big.Int) {
+	for _, amount := range amounts {
+		if key := amount.String(); len(x.equal[key]) == 0 || x.equal[key][len(x.equal[key])-1] != o {
+			x.equal[key] = append(x.equal[key], o)
+		}
+	}
+}
+
+// mayComeBack reports whether a record is a transfer whose return the file does not have.
+func (m *matcher) mayComeBack(p *Record) bool {
+	if p.isDebit() || p.isOwed() || payouts.IsCorrection(p.Reference) {
+		return false
+	}
+	if s := m.stories[p]; s != nil && (s.debit != nil || s.back != nil || s.rejection != nil) {
+		return s.out > 0
+	}
+	return p.underWay() || p.Booked() || p.is(treasury.Failed)
+}
+
+func (m *matcher) newOutflow(list ...*Record) *outflow {
+	o := &outflow{payouts: list, amount: new(big.Int).Neg(sumOf(list))}
+	p := list[0]
+	switch s := m.stories[p]; {
+	case s != nil && s.out > 1 && len(s.events) > 0:
+		o.debit, o.from = s.debit, s.events[0].Date
+	case s != nil && s.debit != nil:
+		o.debit, o.from = s.debit, s.debit.Date
+	case p.is(treasury.Sent):
+		o.from = p.At.Add(-early)
+	default: // the admins may have recorded its result late
+		o.from = p.At.Add(-nearby)
+	}
+	return o
+}
+
+// amountsOf returns the amounts with which an outflow can come back: as it is, with its fees, or as the admins decided.
+func (m *matcher) amountsOf(o *outflow) []*big.Int {
+	amounts := []*big.Int{o.amount}
+	if d := m.named[credit][normal(returnOf+o.payouts[0].Reference)]; d != nil && len(o.payouts) == 1 {
+		amounts = append(amounts, d.Amount)
+	}
+	if o.debit == nil {
+		return amounts
+	}
+	withFees := new(big.Int).Set(o.amount)
+	for _, p := range o.payouts {
+		if s := m.stories[p]; s != nil {
+			for _, fee := range s.fees {
+				withFees.Sub(withFees, fee.Amount)
+			}
+		}
+	}
+	amounts = append(amounts, withFees)
+	if len(o.payouts) == 1 && o.debit.Batch || o.debit.Amount.CmpAbs(o.amount) < 0 {
+		return amounts // the debit is for more or for fewer payouts
+	}
+	return slices.Concat(amounts, m.withNeighbours(o.debit, 1), m.withNeighbours(o.debit, -1))
+}
+
+// feeLines is how many lines beside a debit can be its fees without its text.
+const feeLines = 3
+
+// withNeighbours returns the amount of a debit, and its sums with the small debits that follow in one direction.
+func (m *matcher) withNeighbours(r *Result, step int) []*big.Int {
+	sums := []*big.Int{new(big.Int).Neg(r.Amount)}
+	small := tenth(r.Amount)
+	for at := r.place + step; at >= 0 && at < len(m.results) && len(sums) <= feeLines; at += step {
+		next := m.results[at]
+		if next.Amount.Sign() != debit || next.Amount.CmpAbs(small) > 0 {
+			break
+		}
+		sums = append(sums, new(big.Int).Sub(sums[len(sums)-1], next.Amount))
+	}
+	return sums
+}
+
+func tenth(amount *big.Int) *big.Int { return new(big.Int).Quo(amount, big.NewInt(10)) }
+
+// withAmount returns the outflows that have the amount of a credit and are not later.
+func (x outflows) withAmount(r *Result) []*outflow {
+	list := x.equal[r.Amount.String()]
+	return list[:sort.Search(len(list), func(i int) bool { return list[i].from.After(r.Date) })]
+}
+
+// above returns the outflows that a credit can be after the banks have kept a charge. That is up to a tenth of it, or
+// a third if the credit is marked as a reversal or has a text of this program.
+func (x outflows) above(r *Result) []*outflow {
+	charge := tenth(r.Amount)
+	if r.Reversal || r.hasOwnText() {
+		charge.Quo(r.Amount, big.NewInt(3))
+	}
+	most := charge.Add(charge, r.Amount)
+	begin := sort.Search(len(x.single), func(i int) bool { return x.single[i].amount.Cmp(r.Amount) > 0 })
+	end := sort.Search(len(x.single), func(i int) bool { return x.single[i].amount.Cmp(most) > 0 })
+	return x.single[begin:min(end, begin+compared)]
+}
+
+// hasOwnText reports whether a movement has words that this program writes to a recipient.
+func (r *Result) hasOwnText() bool {
+	return payoutOf.MatchString(r.Text) || claimText.MatchString(r.Text)
+}
+
+// isRecent reports whether a credit comes soon enough to bring an outflow back. One under way can come back at any time.
+func (o *outflow) isRecent(r *Result) bool {
+	last := o.payouts[0].At
+	if o.debit != nil {
+		last = o.debit.Date
+	}
+	return !o.from.After(r.Date) && (o.isUnderWay() || !r.Date.After(last.Add(nearby)))
+}
+
+func (o *outflow) isUnderWay() bool { return slices.ContainsFunc(o.payouts, (*Record).underWay) }

@@ -1,0 +1,326 @@
+package matching
+
+import (
+	"fmt"
+	"math/big"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/tallyvault/tallyvault/fsm/phrase"
+	"github.com/tallyvault/tallyvault/treasury"
+)
+
+// findReturns compares the credits that nothing explains with the payouts, by their amounts alone. Such a credit is the
+// return of a payout if the admins have recorded that. Until then it needs a decision, and so do those payouts.
+func (m *matcher) findReturns(unlinked []*Result) {
+	if len(m.payouts) == 0 {
+		return
+	}
+	x := m.outflows()
+	for _, r := range unlinked {
+		if r.Amount.Sign() != credit {
+			continue
+		}
+		equal := x.withAmount(r)
+		all, open, decided := equal, []*outflow(nil), []*outflow(nil)
+		if len(equal) > 0 {
+			open, decided = m.sortOutflows(r, equal[max(0, len(equal)-compared):])
+		}
+		if len(open)+len(decided) == 0 {
+			open, decided = m.sortOutflows(r, x.above(r))
+			open = slices.DeleteFunc(open, func(o *outflow) bool { return !o.isUnderWay() })
+			all = nil
+		}
+		if len(open)+len(decided) == 0 || m.isMentioned(r) {
+			continue
+		}
+		if o := m.decidedFor(r, decided, open); o != nil {
+			m.linkReturn(r, o)
+		} else if len(open) > 0 {
+			m.askAboutReturn(r, open, decided)
+			m.doubtEarlier(r, all[:max(0, len(all)-compared)])
+		}
+	}
+}
+
+// namesPayer reports whether a credit explains itself: its text names an account, and the bank marks no reversal.
+func (r *Result) namesPayer() bool { return !r.Reversal && r.account != "" }
+
+// isMentioned reports whether the text of a credit has the reference of a free deposit with its amount.
+func (m *matcher) isMentioned(r *Result) bool {
+	mentioned, _ := m.depositIndex.find(r.Texts)
+	return !r.Reversal && slices.ContainsFunc(mentioned, func(d *Record) bool {
+		return !m.taken[d] && fits(d, r) && len(d.Reference) > shortReference && !isReturnDeposit(d)
+	})
+}
+
+func isReturnDeposit(d *Record) bool { return strings.HasPrefix(normal(d.name()), returnOf) }
+
+// sortOutflows returns the outflows that a credit may bring back, and those whose return the admins have recorded.
+func (m *matcher) sortOutflows(r *Result, list []*outflow) (open, decided []*outflow) {
+	namesPayer, typed := r.namesPayer(), m.typedDeposit(r)
+	for _, o := range list {
+		switch {
+		case namesPayer && !o.isTextOf(r), !o.isRecent(r):
+		case slices.ContainsFunc(o.payouts, func(p *Record) bool { return !m.mayComeBack(p) }): // an earlier credit is its return
+		case !slices.ContainsFunc(o.payouts, func(p *Record) bool { return !m.isBack(r, p) }):
+			decided = append(decided, o)
+		case o.isUnderWay() || typed == nil:
+			open = append(open, o)
+		}
+	}
+	return open, decided
+}
+
+// isTextOf reports whether the account that a credit names may stand for the recipient of an outflow, and not for a payer.
+func (o *outflow) isTextOf(r *Result) bool {
+	if o.debit != nil && same(o.debit.account, r.account) {
+		return true
+	}
+	return r.account == o.payouts[0].Account && strings.HasPrefix(r.account, string(treasury.Provider("")))
+}
+
+// typedDeposit returns a deposit that may stand for a credit under a reference that somebody typed, or nil.
+func (m *matcher) typedDeposit(r *Result) *Record {
+	if r.Reversal {
+		return nil
+	}
+	list := since(m.byAmount[r.Amount.String()], r.Date.Add(-early))
+	for _, d := range list[:min(len(list), compared)] {
+		if !m.taken[d] && !isReturnDeposit(d) && !derivedForm.MatchString(normal(d.name())) && !m.isReversed(d) {
+			return d
+		}
+	}
+	return nil
+}
+
+// isBack reports whether the admins have recorded or proposed what follows from the return of a payout.
+func (m *matcher) isBack(r *Result, p *Record) bool {
+	switch {
+	case p.underWay():
+		return slices.ContainsFunc(p.Proposals, func(w Proposal) bool { return w.State == treasury.Failed.String() })
+	case p.Booked():
+		return m.isDebitedTwice(p) || m.returnDeposit(r, p) != nil
+	}
+	return true
+}
+
+func (m *matcher) isDebitedTwice(p *Record) bool { return m.stories[p] != nil && m.stories[p].out > 1 }
+
+// returnDeposit returns the free deposit that gives a paid payout back with the amount of a credit, or nil.
+func (m *matcher) returnDeposit(r *Result, p *Record) *Record {
+	for _, d := range m.byReference[normal(returnOf+p.Reference)] {
+		if !m.taken[d] && d.Amount.Cmp(returned(r, p)) == 0 {
+			return d
+		}
+	}
+	return nil
+}
+
+// returned returns the part of a credit that belongs to a payout.
+func returned(r *Result, p *Record) *big.Int {
+	if r.Amount.CmpAbs(p.Amount) > 0 {
+		return new(big.Int).Abs(p.Amount)
+	}
+	return r.Amount
+}
+
+// decidedFor returns the outflow whose recorded return is a credit, or nil. A debit in the file proves that. Without
+// one, the record may be about an earlier credit, so it must be later than this one and than the results of its rivals.
+func (m *matcher) decidedFor(r *Result, decided, rivals []*outflow) *outflow {
+	if i := slices.IndexFunc(decided, func(o *outflow) bool { return o.debit != nil }); i >= 0 {
+		return decided[i]
+	}
+	earliest := r.Date.Add(-early)
+	for _, rival := range rivals {
+		if rival.debit != nil && rival.isUnderWay() {
+			return nil // it would be recorded as paid, which is final
+		}
+		earliest = later(earliest, r.Date)
+		if rival.debit == nil {
+			earliest = later(earliest, rival.payouts[0].At.Add(time.Millisecond))
+		}
+	}
+	for _, o := range decided {
+		if !m.decidedAt(r, o).Before(earliest) {
+			return o
+		}
+	}
+	return nil
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}
+
+// decidedAt returns when the admins recorded the return of an outflow.
+func (m *matcher) decidedAt(r *Result, o *outflow) (at time.Time) {
+	for _, p := range o.payouts {
+		at = later(at, p.At)
+		if p.underWay() { // it is proposed
+			at = later(at, m.Now)
+		}
+		if d := m.returnDeposit(r, p); d != nil {
+			at = later(at, d.At)
+		}
+	}
+	return at
+}
+
+// linkReturn makes a credit the return of an outflow.
+func (m *matcher) linkReturn(r *Result, o *outflow) {
+	r.isReturn = true
+	r.takeRest(o.payouts)
+	for _, p := range o.payouts {
+		s := m.storyOf(p)
+		s.add(r)
+		if last := len(s.events) - 1; s.out > 0 && last > 0 { // the bank booked it again after this
+			s.events[last-1], s.events[last] = r, s.events[last-1]
+		}
+	}
+}
+
+// listed bounds the payouts or credits that one decision lists with their commands.
+const listed = 10
+
+// askAboutReturn asks whether a credit brings one of some outflows back, and keeps these from being recorded as paid.
+func (m *matcher) askAboutReturn(r *Result, open, decided []*outflow) {
+	slices.Reverse(open) // the latest first
+	slices.SortStableFunc(open, func(a, b *outflow) int { return a.rank() - b.rank() })
+	for _, o := range open[:min(len(open), listed)] {
+		r.choices = append(r.choices, "if it brings back "+m.nameOf(o)+": "+m.returnCommands(r, o.payouts))
+	}
+	if more := len(open) - listed; more > 0 {
+		r.choices = append(r.choices, fmt.Sprintf("for the other %d, take the ID and the reference from: tallyvault treasury withdrawals", more))
+	}
+	r.choices = append(r.choices, m.ifOther(r))
+	if d := m.typedDeposit(r); d != nil && open[0].isUnderWay() {
+		r.choices = append(r.choices, fmt.Sprintf("if it is the deposit %q, record each of these payouts as paid: %s", d.Reference, resultCommand(open[0].payouts[0], treasury.Paid)))
+	}
+	if len(decided) > 0 {
+		r.choices = append(r.choices, "if it is the recorded return of "+m.nameOf(decided[0])+": give a statement that also has its debit")
+	}
+	reason := "perhaps it is " + m.nameOf(open[0])
+	if len(open) > 1 {
+		reason += " or " + phrase.Count(uint64(len(open)-1), "other")
+	}
+	r.settle(Open, reason+", which came back"+r.because()+": nothing else explains its amount", "")
+	for _, o := range open {
+		m.doubtOutflow(r, o)
+	}
+}
+
+// rank orders outflows by how likely they are to come back in this file.
+func (o *outflow) rank() int {
+	switch {
+	case o.debit != nil && o.isUnderWay():
+		return 0
+	case o.debit != nil || o.isUnderWay():
+		return 1
+	}
+	return 2
+}
+
+func (m *matcher) nameOf(o *outflow) string {
+	p := o.payouts[0]
+	if len(o.payouts) > 1 {
+		return fmt.Sprintf("the %d payouts of %s", len(o.payouts), m.fileOf(p))
+	}
+	return fmt.Sprintf("the payout %q to %s", p.Reference, p.Party)
+}
+
+// doubtEarlier doubts outflows beyond those that a credit was compared with. An earlier credit has doubted a beginning of them.
+func (m *matcher) doubtEarlier(r *Result, list []*outflow) {
+	for i := len(list) - 1; i >= 0 && !list[i].doubted; i-- {
+		m.doubtOutflow(r, list[i])
+	}
+}
+
+// doubtOutflow keeps the payouts of an outflow from being recorded as paid while a credit needs a decision.
+func (m *matcher) doubtOutflow(r *Result, o *outflow) {
+	if o.doubted {
+		return
+	}
+	o.doubted = true
+	for _, p := range o.payouts {
+		s := m.stories[p]
+		if s == nil || s.debit == nil || !p.underWay() {
+			continue
+		}
+		s.disturbed = true
+		s.debit.settle(Open, fmt.Sprintf("the credit of %s on %s may bring it back, and needs a decision first", m.amount(r.Amount), day(r.Date)), "")
+		if len(o.payouts) == 1 && !s.debit.Batch {
+			s.debit.Next = "if it came back: " + m.returnCommands(r, o.payouts)
+		}
+	}
+}
+
+// returnCommands returns the commands that record a credit as the return of some payouts, one on each line.
+func (m *matcher) returnCommands(r *Result, list []*Record) string {
+	var commands []string
+	for _, p := range list {
+		if !m.isBack(r, p) {
+			commands = append(commands, m.returnCommand(r, p))
+		}
+	}
+	if refund := new(big.Int).Add(r.Amount, sumOf(list)); refund.Sign() > 0 {
+		commands = append(commands, m.refundCommand(list[0], refund))
+	}
+	return strings.Join(commands, "\nand: ")
+}
+
+func (m *matcher) returnCommand(r *Result, p *Record) string {
+	switch {
+	case p.Booked():
+		return m.depositCommand(holderOf(p.Account), returned(r, p), returnOf+p.Reference)
+	case m.isDebitedTwice(p): // the second debit stands
+		return resultCommand(p, treasury.Paid)
+	}
+	return resultCommand(p, treasury.Failed)
+}
+
+// findRepeats compares the debits that name no payout with the payouts that came back. Such a debit may be the one that
+// the return takes back, or the bank may have booked the payout again.
+func (m *matcher) findRepeats(unlinked []*Result) {
+	back := map[string][]*story{}
+	for _, p := range m.payouts {
+		if s := m.stories[p]; s != nil && s.back != nil && s.out <= 0 {
+			back[p.Amount.String()] = append(back[p.Amount.String()], s)
+		}
+	}
+	for _, r := range unlinked {
+		if len(back) == 0 || r.Amount.Sign() != debit || r.account != "" {
+			continue
+		}
+		key := r.Amount.String()
+		list := back[key][:min(len(back[key]), compared)]
+		if i := slices.IndexFunc(list, func(s *story) bool { return m.linkRepeat(r, s) }); i >= 0 {
+			back[key] = slices.Delete(back[key], i, i+1)
+		}
+	}
+}
+
+// linkRepeat reports whether a debit is or may be about a payout that came back.
+func (m *matcher) linkRepeat(r *Result, s *story) bool {
+	p := s.payout
+	switch {
+	case s.debit == nil && !r.Date.After(s.back.Date) && p.is(treasury.Failed):
+		s.debit = r
+		s.events = slices.Insert(s.events, 0, r)
+	case r.place < s.back.place || r.Date.After(s.back.Date.Add(nearby)):
+		return false
+	case p.underWay():
+		r.settle(Open, fmt.Sprintf("perhaps the bank booked the payout %q again, after it came back", p.Reference),
+			"if it did: "+resultCommand(p, treasury.Paid)+"\nif this is another payment: "+resultCommand(p, treasury.Failed))
+		s.disturbed = true
+	case p.Booked() && inTime(p, r) && m.returnDeposit(s.back, p) == nil:
+		s.add(r)
+	default:
+		return false
+	}
+	return true
+}
