@@ -19,7 +19,7 @@ const (
 		`<entry><link rel="self" href="/ReadingType/1"/><content><ReadingType><flowDirection>1</flowDirection><uom>72</uom></ReadingType></content></entry>` +
 		`<entry><link rel="up" href="/UsagePoint/1/MeterReading/1/IntervalBlock"/><content><IntervalBlock><IntervalReading><timePeriod><duration>3600</duration><start>1704067200</start></timePeriod><value>10000</value></IntervalReading></IntervalBlock></content></entry></feed>`
 	log = "/X\n\n0-0:1.0.0(240101000000W)\n1-0:1.8.0(5*kWh)\n!\n/X\n\n0-0:1.0.0(240101010000W)\n1-0:1.8.0(15*kWh)\n!\n"
-	csv = "meter,time,kwh\nA,2024-01-01T00:00:00Z,4\nA,2024-01-01T01:00:00Z,6\n"
+	csv = "meter,time,kwh\nA,2024-01-01T00:00:00Z,6\nA,2024-01-01T01:00:00Z,4\n"
 )
 
 func zipOf(t *testing.T, files ...string) string {
@@ -93,7 +93,7 @@ func TestDetected(t *testing.T) {
 		"a zip archive":            {zipOf(t, "a.xml", feed), GreenButton, 0},
 		"an archive with clutter":  {zipOf(t, with("data/a.xml", feed)...), GreenButton, 8},
 		"CSV with clutter":         {zipOf(t, with("a.csv", csv)...), CSV, 8},
-		"columns of times":         {zipOf(t, with("a.csv", "id,unit,2024-01-01T00:00:00Z,2024-01-01T01:00:00Z\nA,kWh,4,6\n")...), CSV, 8},
+		"columns of times":         {zipOf(t, with("a.csv", "id,unit,2024-01-01T00:00:00Z,2024-01-01T01:00:00Z\nA,kWh,6,4\n")...), CSV, 8},
 		"NEM12 with clutter":       {zipOf(t, with("a.csv", nem)...), NEM12, 8},
 		"telegrams with clutter":   {zipOf(t, with("a.log", log)...), DSMR, 8},
 		"a tar archive":            {tarOf(t, with("a.xml", feed)...), GreenButton, 8},

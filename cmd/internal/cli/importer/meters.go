@@ -86,11 +86,15 @@ func capacityFor(peakW uint64) string {
 // ProposedCapacity returns twice a power in W, or the least capacity.
 func ProposedCapacity(peakW uint64) uint64 { return max(leastCapacity, 2*min(peakW, 1<<50)) }
 
-// decimalsOf returns the decimals that a register needs for a sum: at least those for
-// watt-hours, at most the maximum of a register.
+// decimalsOf returns the decimals of a register for a sum: those for watt-hours, or for tenths of them if the sum ends
+// there. Longer fractions come from floating point or from average power. They add up to whole steps, and finer
+// steps would exceed the limits of the oracles' policies, which count steps.
 func decimalsOf(kwh string) int {
 	_, fraction, _ := strings.Cut(kwh, ".")
-	return min(max(len(fraction), intervals.DefaultDecimals), intervals.MaxDecimals)
+	if len(fraction) == intervals.DefaultDecimals+1 {
+		return len(fraction)
+	}
+	return intervals.DefaultDecimals
 }
 
 // MeterColumns are the columns of a list of meters, and the flags for a single one.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/evidence"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
@@ -53,14 +54,61 @@ func (l label) quantity() string {
 	return strings.Join(kept, " ")
 }
 
-// checkAlternatives returns a question if the energy of a column may be a part of another one, or
-// something else. Columns count beside each other if they have different flows, are parts of one by
-// tariff or phase, or if all have names of their own, as in a file of many meters.
+// suspicion is a reason why a column may not count beside another one.
+type suspicion struct {
+	other *group
+	words string // with %q for the title of the other one
+}
+
+func (g *group) suspect(other *group, words string) {
+	g.suspicions = append(g.suspicions, suspicion{other, words})
+}
+
+// checkAlternatives returns a question if a column that nothing explains may still be no further energy. Columns
+// count beside each other if they have different flows, are parts of one by tariff or phase, or are alike and
+// have names of their own, as in a sheet of meters.
 func (c *collector) checkAlternatives(groups []*group) error {
 	o := c.b.Options()
-	if o.ValueColumn != "" || len(o.MeterColumns) > 0 || o.ExportColumn != "" || len(groups) > 0 && c.layout.values[groups[0].column].length > 0 {
+	named := o.ValueColumn != "" || len(o.MeterColumns) > 0
+	if named || len(groups) == 0 || c.layout.values[groups[0].column].length > 0 {
 		return nil
 	}
+	if g := groups[0]; len(groups) == 1 && c.isDoubtful(g) {
+		return c.layout.askValueColumn(fmt.Sprintf("the column %q may have energy or something else", g.label.text))
+	}
+	if o.ExportColumn == "" {
+		c.suspectFlows(groups)
+	}
+	usual := usualGroup(groups)
+	for i, g := range groups {
+		if words := c.unlike(g, usual, len(groups)); words != "" {
+			g.suspect(usual, words)
+		}
+		if c.isDoubtful(g) {
+			g.suspect(groups[(i+1)%len(groups)], unknownMeaning)
+		}
+	}
+	for _, g := range groups {
+		for _, s := range g.suspicions {
+			if s.other.reason == "" && (o.Layout != intervals.Wide || s.words == mayBePart) {
+				return c.askColumns(g, s, groups)
+			}
+		}
+	}
+	return nil
+}
+
+const (
+	mayBePart      = "may be a part of the energy in %q, or not from the meter"
+	unknownMeaning = "has an unknown meaning beside %q"
+)
+
+func (c *collector) isDoubtful(g *group) bool {
+	return c.layout.values[g.column].doubtful && !g.explains
+}
+
+// suspectFlows suspects each column whose flow another one has, and each of unknown meaning beside a known flow.
+func (c *collector) suspectFlows(groups []*group) {
 	known := map[string]*group{} // the first column of each flow; "" for the first of all
 	for _, g := range groups {
 		if g.flow != "" && !g.foreign {
@@ -69,11 +117,93 @@ func (c *collector) checkAlternatives(groups []*group) error {
 	}
 	for _, g := range groups {
 		other := known[g.flow]
+		if g.flow == string(intervals.Net) {
+			other = cmp.Or(known[string(intervals.Import)], other)
+		}
 		if other != nil && other.column != g.column && (g.flow == "" || !c.areParts(g, other)) {
-			return c.askColumns(g, other, groups)
+			g.suspect(other, mayBePart)
 		}
 	}
-	return nil
+}
+
+// usualGroup returns the group that most probably has energy: one that explains others, else a middle one of those
+// with intervals, else a middle one of all.
+func usualGroup(groups []*group) *group {
+	list := groups
+	for _, wanted := range []func(*group) bool{
+		func(g *group) bool { return !g.figures.IsZero() },
+		func(g *group) bool { return g.flow != string(intervals.Export) && g.flow != production },
+		func(g *group) bool { return g.explains },
+		func(g *group) bool { return g.shape == evidence.Intervals },
+	} {
+		if some := slices.DeleteFunc(slices.Clone(list), func(g *group) bool { return !wanted(g) }); len(some) > 0 {
+			list = some
+		}
+	}
+	list = slices.SortedStableFunc(slices.Values(list), func(a, b *group) int { return cmp.Compare(a.figures.Highest, b.figures.Highest) })
+	return list[(len(list)-1)/2]
+}
+
+// unlike returns the words for a difference between two groups that two meters would not have, or "".
+func (c *collector) unlike(g, usual *group, columns int) string {
+	peers, few := arePeers(g, usual), columns <= fewColumns
+	switch {
+	case g.column == usual.column, g.figures.IsZero(), haveOwnFlows(g, usual), g.explains && !c.isUnknownBesideMeter(g):
+		return ""
+	case c.isUnknownBesideMeter(g):
+		return unknownMeaning
+	case peers && c.b.Options().Values != "" && !few:
+		return ""
+	case g.mayCount() != usual.mayCount() || g.shape == evidence.Falling:
+		return "may be a counter or a balance beside %q"
+	case g.isSparserThan(usual):
+		return "has fewer values than %q, as a sum or a counter of each day has"
+	case few && g.isOutOfScale(usual):
+		return "has values of another size than %q"
+	case few && !peers && g.foreign && (usual.explains || g.unit.kind == noUnit && g.figures.Values < 3):
+		return unknownMeaning
+	}
+	return ""
+}
+
+// isUnknownBesideMeter reports whether a title is unknown, and cannot name a meter because each row does.
+func (c *collector) isUnknownBesideMeter(g *group) bool {
+	return len(c.layout.ids) > 0 && g.foreign && !g.label.is(series)
+}
+
+// mayCount reports whether a group may be a register.
+func (g *group) mayCount() bool { return g.shape.IsRegister() || g.shape == evidence.Unclear }
+
+// isSparserThan reports whether a group has at most a value a day, and another one several.
+func (g *group) isSparserThan(other *group) bool {
+	isDaily := g.step >= dayMs-hourMs || g.figures.Values == len(g.streams)
+	return isDaily && other.figures.Values >= 2*g.figures.Values
+}
+
+// isOutOfScale reports whether the values of a group are far above those of another, as those of a voltage, a
+// balance or another unit are. Many values with a unit of energy may be those of a large customer.
+func (g *group) isOutOfScale(other *group) bool {
+	const manyValues = 10
+	f := g.figures
+	scale := max(other.figures.Highest, -other.figures.Lowest)
+	switch {
+	case g.mayCount() && other.mayCount() && f.Varies():
+		return false
+	case g.shape.IsRegister() && other.shape.IsRegister(), g.unit.kind != noUnit && f.Values >= manyValues:
+		return false
+	case f.IsLevel():
+		return f.Lowest/otherScale > scale
+	}
+	return f.Highest/otherScale/otherScale > scale && !arePeers(g, other)
+}
+
+// arePeers reports whether two titles differ only in a number, a letter, a tariff or a phase.
+func arePeers(a, b *group) bool { return a.quantity == b.quantity && a.unit == b.unit }
+
+// haveOwnFlows reports whether the titles of two groups name different flows.
+func haveOwnFlows(a, b *group) bool {
+	isNamed := func(g *group) bool { return g.flow != "" && g.flow != string(intervals.Net) }
+	return isNamed(a) && isNamed(b) && a.flow != b.flow
 }
 
 // areParts reports whether two columns of one flow are parts of it, by tariff or phase. They are not if other times
@@ -106,26 +236,72 @@ func (c *collector) traitsOf(column int) traits {
 }
 
 // askColumns asks whether a column counts beside another one.
-func (c *collector) askColumns(unclear, known *group, groups []*group) error {
+func (c *collector) askColumns(unclear *group, s suspicion, groups []*group) error {
 	var answers []doubt.Answer
-	for _, g := range []*group{known, unclear} {
+	exported := slices.IndexFunc(groups, func(g *group) bool { return g.flow == string(intervals.Export) })
+	for _, g := range []*group{s.other, unclear} {
 		answer := doubt.With("value-column", c.columnOf(g).ref())
-		exported := slices.IndexFunc(groups, func(g *group) bool { return g.flow == string(intervals.Export) })
 		if g.flow == string(intervals.Import) && exported >= 0 {
 			answer = answer.And("export-column", c.columnOf(groups[exported]).ref())
 		}
 		answers = append(answers, answer)
 	}
+	if len(groups) > 2 {
+		for _, g := range toIgnore(unclear, s.other, groups) {
+			answers = append(answers, doubt.With("ignore-column", c.columnOf(g).ref()))
+		}
+	}
+	answers = append(answers, c.asOpeningAndClosing(unclear, s.other)...)
+	answers = append(answers, c.allColumns(groups).Means("all of them"))
+	problem := fmt.Sprintf("the column %q "+s.words, unclear.label.text, s.other.label.text)
+	return doubt.Ask(problem, answers...)
+}
+
+// toIgnore returns the groups that a person may want to leave out, the two in question first.
+func toIgnore(unclear, other *group, groups []*group) []*group {
+	const shown = 6
+	list := []*group{unclear, other}
+	for _, g := range groups {
+		if len(groups) <= shown && !slices.Contains(list, g) {
+			list = append(list, g)
+		}
+	}
+	return list
+}
+
+// asOpeningAndClosing returns the answer that two groups have the readings at both ends of each interval, if they can.
+func (c *collector) asOpeningAndClosing(opening, closing *group) []doubt.Answer {
+	if opening.figures.Highest > closing.figures.Highest {
+		opening, closing = closing, opening
+	}
+	a, b := opening.figures, closing.figures
+	if a.Falls+b.Falls > 0 || a.Values != b.Values || a.Lowest > b.Lowest || a.Highest < b.Highest/2 {
+		return nil
+	}
+	answer := doubt.With("value-column", c.columnOf(closing).ref()).And("opening-column", c.columnOf(opening).ref())
+	return []doubt.Answer{answer.Means("their difference")}
+}
+
+// allColumns returns the answer that each group counts.
+func (c *collector) allColumns(groups []*group) doubt.Answer {
+	if len(groups) > mostNames {
+		hasPart := func(g *group) bool {
+			return slices.ContainsFunc(g.suspicions, func(s suspicion) bool { return s.words == mayBePart })
+		}
+		if len(c.layout.ids) > 0 || slices.ContainsFunc(groups, hasPart) {
+			return doubt.Like("--meter-columns NAME,NAME")
+		}
+		return doubt.With("layout", string(intervals.Wide))
+	}
 	var all []string
 	for _, g := range groups {
 		all = append(all, c.columnOf(g).ref())
 	}
-	if len(all) > mostNames {
-		answers = append(answers, doubt.Like("--meter-columns NAME,NAME").Means("all of them"))
-	} else if len(c.layout.ids) == 0 {
-		answers = append(answers, doubt.With("meter-columns", strings.Join(all, ",")).Means("all of them"))
+	answer := doubt.With("meter-columns", strings.Join(all, ","))
+	if len(c.layout.ids) > 0 {
+		answer = answer.And("meter-column", c.layout.columns[c.layout.ids[0]].ref())
 	}
-	return doubt.Ask(fmt.Sprintf("the energy in %q may be a part of that in %q, or not from the meter", unclear.label.text, known.label.text), answers...)
+	return answer
 }
 
 func (c *collector) columnOf(g *group) *column {

@@ -190,7 +190,7 @@ func TestWinterTime(t *testing.T) {
 
 // TestFirstRow reads a file whose first time cannot be read. The row is no header.
 func TestFirstRow(t *testing.T) {
-	file, err := readFile("Date;kWh\nthe first;5\n2026-09-02;4\n2026-09-03;6\n", intervals.Options{TZ: time.UTC})
+	file, err := readFile("Date;kWh\nthe first;5\n2026-09-02;6\n2026-09-03;4\n", intervals.Options{TZ: time.UTC})
 	if err != nil || file.Summary.Meters[0].KWh != "10" || file.Summary.Skipped != 1 {
 		t.Errorf("%v, %+v", err, file.Summary)
 	}

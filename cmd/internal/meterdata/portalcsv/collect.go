@@ -12,6 +12,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/evidence"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
@@ -142,7 +143,7 @@ func (c *collector) skip(r record, id string, reason error) error {
 		text := strings.TrimSpace(cell(r.cells, v.index))
 		u, wrong := c.unitOf(r, v, text)
 		if number, err := c.numberOf(text, u); err == nil && wrong == nil && u.kind != otherUnit {
-			sum = saturated(sum, number.Abs().Micros())
+			sum = evidence.Sum(sum, number.Abs().Micros())
 			energy = intervals.FromMicros(sum).WithUnit(u.kind == powerUnit)
 		}
 	}

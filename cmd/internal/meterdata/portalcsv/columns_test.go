@@ -22,7 +22,7 @@ func hours(header string, values ...string) string {
 // columnFiles have columns that must not count beside the energy from and into the grid.
 func columnFiles() []portalCase {
 	list := []portalCase{
-		{name: "charge and discharge", text: hours("Time;PV Yield (kWh);Inverter Yield (kWh);Export (kWh);Import (kWh);Charge (kWh);Discharge (kWh)", "5;4,9;2;1;0,5;0,4", "6;5,9;3;1;0,5;0,4"), want: "Export export 5; Import import 2; PV Yield  11"},
+		{name: "charge and discharge", text: hours("Time;PV Yield (kWh);Inverter Yield (kWh);Export (kWh);Import (kWh);Charge (kWh);Discharge (kWh)", "6;5,9;3;1;0,5;0,4", "5;4,9;2;1;0,5;0,4"), want: "Export export 5; Import import 2; PV Yield  11"},
 		{name: "consumption beside the energy from the grid", text: hours("Time;Import from grid (kWh);Total consumption (kWh)", "0,5;0,7", "0,5;0,9"), want: "Import from grid import 1"},
 		{name: "a total of phases in W", text: hours("Zeit;Leistung L1 (W);Leistung L2 (W);Leistung gesamt (W)", "100;200;300", "150;250;400"), want: "Leistung L1  0.25; Leistung L2  0.45"},
 		{name: "names of rooms", text: hours("Zeit;Küche (kWh);Bad (kWh);Wärmepumpe (kWh)", "0,5;0,25;2", "0,5;0,25;2"), want: "Bad  0.5; Küche  1; Wärmepumpe  4"},

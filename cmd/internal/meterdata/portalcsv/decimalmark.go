@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/evidence"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
@@ -177,21 +178,26 @@ func (c *collector) askDecimal() error {
 	return doubt.Ask(fmt.Sprintf("numbers such as %s may have a fraction or thousands", c.shown), oneOf("decimal", "point", "comma")...)
 }
 
-// settleOpen decides whether the open numbers have a fraction or thousands, if the file has no other
-// ones. The average power shows it: a home draws neither 0.4 W nor 400 kW.
+// settleOpen decides whether the open numbers have a fraction or thousands, if the file has no other ones. The
+// separator of the columns shows it, or a reading that is impossible: no meter counts thousandths of a watt, and few
+// count megawatts.
 func (c *collector) settleOpen(groups []*group) error {
 	if !c.open {
 		return nil
 	}
-	asFraction := c.isUsual(groups)
+	_, asFraction := powersOf(groups)
+	tiny := asFraction > 0 && asFraction < evidence.LeastHome
+	coarse := !slices.ContainsFunc(groups, func(g *group) bool { return g.unit.name != intervals.Wh && g.unit.name != intervals.W })
+	if c.likely && (!tiny || !coarse && c.table.Separator == ',') {
+		return nil
+	}
 	if err := c.scaleOpen(groups, 3); err != nil {
 		return err
 	}
-	asThousands := c.isUsual(groups)
-	switch {
-	case asFraction && !asThousands, c.likely && asFraction == asThousands:
+	switch asThousands, _ := powersOf(groups); {
+	case asThousands > evidence.MostSite:
 		return c.scaleOpen(groups, -3)
-	case asThousands && !asFraction && !c.likely:
+	case tiny && coarse && !c.likely:
 		c.mark = decimalMarks[1-slices.Index(decimalMarks[:], c.mark)]
 		c.b.Summary().Understood.Decimal = c.mark
 		return nil
@@ -216,22 +222,20 @@ func (c *collector) scaleOpen(groups []*group, power int) (err error) {
 	return nil
 }
 
-// isUsual reports whether the values need no question, and the greatest power is that of a home.
-func (c *collector) isUsual(groups []*group) bool {
-	if c.decideKinds(groups) != nil {
-		return false
-	}
-	most := int64(0)
+// powersOf returns the lowest and the highest usual power of the groups that have one, in W.
+func powersOf(groups []*group) (lowest, highest int64) {
 	for _, g := range groups {
-		_, power := g.usualPowers()
-		switch g.kind {
-		case intervals.AveragePower:
-			power = g.figures.highest / million
-		case intervals.RegisterValue:
-			power = watts(g.figures.counted, g.figures.span)
-		default:
+		power := g.highPower
+		switch {
+		case g.unit.kind == powerUnit:
+			power = g.figures.Highest / million
+		case g.figures.Rises > 0 && (g.shape.IsRegister() || g.mayCount() && g.figures.Creeps()):
+			power = evidence.Watts(g.figures.Counted, g.figures.Span)
 		}
-		most = max(most, power)
+		if power > 0 && (lowest == 0 || power < lowest) {
+			lowest = power
+		}
+		highest = max(highest, power)
 	}
-	return isHome(most)
+	return lowest, highest
 }

@@ -33,7 +33,8 @@
 //	timeline               instants, also on days when clocks change
 //	parts                  files of an archive, and rows of meters without a name
 //	rows, signs            rows that repeat others, and values below zero
-//	kinds, twice, totals   intervals or registers, and columns that repeat others
+//	totals                 rows with the sum of others
+//	kinds, explain         intervals or registers, and columns that follow from others
 //	alternatives           the question about columns that may count the same energy
 //	emitter, holds         intervals for the builder, and the time for which a value lasts
 //
@@ -43,15 +44,17 @@
 //
 // A number above 12 shows which part of a date is the day. Otherwise, the part that changes
 // from row to row does. A digit group such as 1,650 is a fraction or thousands, by the other
-// numbers of the file, else by the average power.
+// numbers of the file, else by the separator of the columns, else if one reading is impossible.
 //
-// Values are the readings of a register if they never fall and are large compared with their
-// steps. The average power of both readings decides close cases: a home does not draw 33 MW.
-// The energy of a register is the difference of its readings.
+// Package evidence judges whether values are intervals or the readings of a register, whose
+// energy is their difference. A column that proves neither follows similar columns, or is a question.
 //
-// Columns count beside each other if they have different flows, such as import and export, or if
-// they are the tariffs, phases or meters of one. The reader asks about any other column beside
-// energy from or into the grid, unless its name shows that it must not count.
+// A column counts as further energy only if nothing explains it: neither its title, nor a relation
+// of its numbers to another column, which package evidence tests. The remaining columns count beside
+// each other if they have different flows, such as import and export, are the tariffs or phases of
+// one, or are alike, as in a sheet of meters. The reader asks about all others.
+//
+// Two columns of times that differ by the interval of the rows are the start and the end of one table.
 //
 // A column with values below zero becomes two meters, NAME for energy from the grid and
 // NAME-export for energy into it. If positive values are energy into the grid, the other meter is

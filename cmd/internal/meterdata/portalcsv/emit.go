@@ -6,21 +6,32 @@ import (
 	"slices"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/evidence"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
 // group is the streams of one column in one unit. They share all decisions.
 type group struct {
-	column   int
-	unit     unit
-	streams  []*stream
-	figures  figures
-	step     int64
-	kind     intervals.Kind
-	restarts bool // registers that begin at zero every day
-	negative intervals.Negative
+	column  int
+	unit    unit
+	streams []*stream
 	traits
-	large bool // most values belong to a large site, or the user has confirmed them
+
+	figures          evidence.Figures
+	signs            signs
+	step             int64
+	power, highPower int64 // see usualPowers
+	shape            evidence.Shape
+	compared         evidence.Column // see numbers
+
+	reason     string // why it does not count, if other groups explain it
+	explains   bool   // it explains another group
+	suspicions []suspicion
+
+	kind     intervals.Kind
+	restarts bool // registers that begin at zero every day or month
+	negative intervals.Negative
+	large    bool // most values belong to a large site, or the user has confirmed them
 }
 
 // skipEntry reports a value that is not used.
@@ -50,12 +61,6 @@ func (c *collector) emit() error {
 	}
 	groups, err := c.decide()
 	if err != nil {
-		return err
-	}
-	if groups, err = c.dropCopies(groups); err != nil {
-		return err
-	}
-	if err := c.checkAlternatives(groups); err != nil {
 		return err
 	}
 	given := c.b.Options().Interval > 0
@@ -177,8 +182,7 @@ func overlap(list []*stream) bool {
 	return same*50 > all
 }
 
-// decide groups the streams and decides the kind of each group. Columns of one file mostly have
-// the same kind, so a register that did not move follows the others.
+// decide groups the streams, and returns the groups that count, each with its kind.
 func (c *collector) decide() (groups []*group, err error) {
 	type key struct {
 		column int
@@ -192,53 +196,24 @@ func (c *collector) decide() (groups []*group, err error) {
 	if err := c.settleOpen(groups); err != nil {
 		return nil, err
 	}
-	if err := c.decideKinds(groups); err != nil {
+	if groups, err = c.explain(groups); err != nil {
 		return nil, err
 	}
+	followOthers(groups)
+	if err := c.checkAlternatives(groups); err != nil {
+		return nil, err
+	}
+	c.streams = nil
 	for _, g := range groups {
+		if err := c.decideKind(g); err != nil {
+			return nil, err
+		}
 		if g.negative, err = c.negativeOf(g, c.directionOf(g.streams[0])); err != nil {
 			return nil, err
 		}
+		c.streams = append(c.streams, g.streams...)
 	}
 	return groups, nil
-}
-
-// measure collects the facts that decide the kind of each group.
-func (c *collector) measure(groups []*group) {
-	for _, g := range groups {
-		g.figures = figures{}
-		for _, s := range g.streams {
-			g.figures.add(s, cmp.Or(c.layout.clocks(), time.UTC))
-		}
-		g.step = cmp.Or(stepOf(g.streams), c.b.Options().Interval.Milliseconds())
-	}
-}
-
-// decideKinds decides the kind of each group. A column that alone could be either is a register
-// if one with the same name but for the direction is one, such as Import T1 and Export T1.
-func (c *collector) decideKinds(groups []*group) error {
-	questions := make([]error, len(groups))
-	siblings := map[string]bool{}
-	var rising *group
-	for i, g := range groups {
-		questions[i] = c.decideKind(g)
-		if g.kind == intervals.RegisterValue {
-			siblings[g.label.withoutDirection()] = true
-		}
-		if g.kind == intervals.RegisterValue || g.unit.kind != powerUnit && g.figures.falls == 0 && g.figures.rises >= fewRises {
-			rising = g
-		}
-	}
-	for i, g := range groups {
-		switch f := g.figures; {
-		case g.kind == intervals.RegisterValue || g.unit.kind == powerUnit || f.falls > 0 || c.b.Options().Values != "":
-		case siblings[g.label.withoutDirection()]:
-			g.kind, questions[i] = intervals.RegisterValue, nil
-		case rising != nil && f.rises == 0 && f.positive > 0 && !isReadingOf(rising, g):
-			questions[i] = askKind("stand still beside a column that only rises", g.label.text)
-		}
-	}
-	return cmp.Or(questions...)
 }
 
 // directionOf returns the flow of a stream: that of its category, else that of its column.

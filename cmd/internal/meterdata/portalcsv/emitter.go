@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/evidence"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
@@ -43,7 +44,7 @@ func (e *emitter) emit() error {
 		case holds != nil && e.group.kind == intervals.AveragePower:
 			continue
 		}
-		if power := e.powerOf(one, cmp.Or(length, e.step)); power > mostSite && !e.group.large {
+		if power := e.powerOf(one, cmp.Or(length, e.step)); power > evidence.MostSite && !e.group.large {
 			if err := e.c.skipEntry(e.stream, one, fmt.Errorf("value %s: it would be an average power of %d kW, unlike the others", one.number, power/1000)); err != nil {
 				return err
 			}
@@ -78,7 +79,7 @@ func (e *emitter) powerOf(one entry, length int64) int64 {
 	if e.group.kind == intervals.AveragePower {
 		return one.number.Abs().Micros() / million
 	}
-	return watts(one.number.Abs().Micros(), length)
+	return evidence.Watts(one.number.Abs().Micros(), length)
 }
 
 // openMeters creates the meters of the stream. A stream with values below zero has two, unless
@@ -88,11 +89,11 @@ func (e *emitter) openMeters() (bool, error) {
 	negative := e.group.negative == intervals.NegativeExport && slices.ContainsFunc(e.stream.entries, func(one entry) bool { return one.number.Sign() < 0 })
 	var above, below intervals.Direction
 	if negative {
-		above, below = e.c.signsOf(e.stream, e.group.figures.positive > 0)
+		above, below = e.c.signsOf(e.stream, e.group.signs.positive > 0)
 	}
 	var err error
 	switch {
-	case negative && e.group.figures.positive > 0:
+	case negative && e.group.signs.positive > 0:
 		if e.reverse, err = e.open(name+"-"+string(below), below); err != nil {
 			break
 		}

@@ -37,8 +37,15 @@ func TestKindOfValues(t *testing.T) {
 		{"a plant with a steady load", "x", "60 60.1", ask},
 		{"some readings of a new meter", "x", rising(80, 0.5, 5), "2"},
 		{"many readings of a new meter", "x", rising(12, 0.1, 20), "1.9"},
-		{"a home whose use hardly rises", "x", rising(0.1, 0.002, 8), "0.85"},
-		{"a few values that rise by chance", "x", "0.5 0.7 1.1", "2.3"},
+		{"a home whose use hardly rises", "x", rising(0.1, 0.002, 8), ask},
+		{"a few values that rise by chance", "x", "0.5 0.7 1.1", ask},
+		{"a lone register that stands still", "Import", "41.207 41.207", ask},
+		{"a small one", "Export", "0.31 0.31 0.31", ask},
+		{"one below the title of use", "Consumption", "41.207 41.207 41.207", ask},
+		{"nothing at all", "x", "0 0 0", "0"},
+		{"a short register with an exchanged meter", "x", "41.2 41.5 41.7 0.1 0.4", ask},
+		{"a short register by its name, with a wrong reading", "Meterstand", "41.2 0 41.7", ask},
+		{"a balance alone", "x", rising(50, -0.3, 8), "--values interval"},
 		{"usage that rises", "Usage", rising(0.5, 0.5, 9), "22.5"},
 		{"usage that only rises, or a new register", "Usage", rising(0.5, 0.5, 12), ask},
 		{"the production of a morning, or a new register", "x", rising(0, 0.5, 12), ask},
@@ -48,7 +55,7 @@ func TestKindOfValues(t *testing.T) {
 			text += time.Date(2026, 9, 14, i, 0, 0, 0, time.UTC).Format("2006-01-02 15:04;") + value + "\n"
 		}
 		got := strings.Replace(outcomeOf(text, intervals.Options{TZ: time.UTC}), "; ", ", ", 1)
-		if !strings.HasSuffix(got, c.want) || c.want != ask && !strings.HasSuffix(got, " "+c.want) {
+		if !strings.HasSuffix(got, c.want) || !strings.HasPrefix(c.want, "--") && !strings.HasSuffix(got, " "+c.want) {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 		}
 	}

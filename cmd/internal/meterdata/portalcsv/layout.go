@@ -52,6 +52,7 @@ type layout struct {
 	values       []valueColumn
 	directions   map[intervals.Direction]int // of the values
 	ignored      []ignoredColumn
+	hasUnknown   bool // a column is ignored only because its title is unknown
 
 	zone       *time.Location // of the file, if given
 	fixed      *time.Location // of the clocks in the file, if it names an offset
@@ -288,12 +289,8 @@ func (l *layout) findMeter() {
 		if l.isUsed(i) || !l.hasNumbersBeside(i) || !c.label.is(topicMeter) || !c.canName() || c.label.is(topicQuality) || c.label.is(topicRegister) || c.hasDirections() {
 			continue
 		}
-		different := len(c.values)
-		if c.many {
-			different = maxDistinct + 1
-		}
-		if different > most {
-			best, most = i, different
+		if c.variety() > most {
+			best, most = i, c.variety()
 		}
 	}
 	if best != none {

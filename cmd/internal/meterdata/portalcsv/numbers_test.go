@@ -24,6 +24,7 @@ func every(step time.Duration, before, after string, values ...string) string {
 // numberFiles have numbers whose last three digits may be a fraction or thousands.
 func numberFiles() []portalCase {
 	const english, german, day = "Time,Energy (Wh)\n", "Zeit;Verbrauch (kWh)\n", 24 * time.Hour
+	point := intervals.Options{Decimal: intervals.DecimalPoint}
 	comma := intervals.Options{Decimal: intervals.DecimalComma}
 	return append(append(unitPlaces(), powerTimes()...), []portalCase{
 		{name: "thousandths of Wh", zone: "UTC", text: english + hourly("", ",", "412.125", "388.500", "401.375"), want: "Energy  1.202"},
@@ -33,13 +34,13 @@ func numberFiles() []portalCase {
 		{name: "thousandths beside many plain zeros", zone: "UTC", text: german + every(day, "", ";", "2,340", "0", "0", "0", "5,125", "5,120", "5,130", "5,140", "5,120", "5,120", "5,125", "5,125"), want: "Verbrauch import 43.345"},
 		{name: "thousands of Wh beside a small number", zone: "UTC", text: english + hourly("", ",", `"1,251"`, "950", "870"), want: "Energy  3.071"},
 		{name: "thousands of Wh with points", zone: "UTC", text: "Zeit;Verbrauch (Wh)\n" + hourly("", ";", "1.251", "1.950", "2.870"), want: "Verbrauch import 6.071"},
-		{name: "thousands of kWh in months", zone: "UTC", text: "Month,kWh\n2026-01,\"1,310\"\n2026-02,\"1,280\"\n2026-03,\"1,310\"\n", want: "kWh  3900"},
-		{name: "a comma where the point is usual", zone: "UTC", text: english + hourly("", ",", `"412,125"`, `"388,500"`, `"401,375"`), want: "Energy  1.202"},
+		{name: "thousands of kWh in months", zone: "UTC", options: point, text: "Month,kWh\n2026-01,\"1,310\"\n2026-02,\"1,280\"\n2026-03,\"1,310\"\n", want: "kWh  3900"},
+		{name: "a point where the comma is usual", zone: "UTC", text: german + hourly("", ";", "2.125", "1.500", "1.375"), want: "Verbrauch import 5"},
 		{name: "the given mark", zone: "UTC", options: comma, text: english + hourly("", ",", `"1,125"`, `"1,500"`, `"1,375"`), want: "Energy  0.004"},
 		{name: "decimal commas without quotes", zone: "UTC", text: "Datum,Verbrauch kWh\n" + hourly("", ",", "0", "0,412", "1,388", "0,401 kWh"), want: "Verbrauch kWh import 2.201"},
 		{name: "decimal commas without quotes in two columns", zone: "UTC", text: "Datum,Stunde,Bezug kWh,Einspeisung kWh,Status\n01.09.2026,1,0,412,0,1,ok\n01.09.2026,2,0,388,0,1,ok\n", want: "Bezug kWh import 0.8; Einspeisung kWh export 0.2"},
 		{name: "decimal commas without quotes or a known name", zone: "UTC", text: "Zeit,A\n" + hourly("", ",", "0,4", "1,388", "0,401"), want: "A  2.189"},
-		{name: "thousands without quotes", zone: "UTC", text: english + hourly("", ",", "950", "1,250", "1,300"), want: "Energy  3.5"},
+		{name: "thousands without quotes", zone: "UTC", text: english + hourly("", ",", "1,250", "950", "1,300"), want: "Energy  3.5"},
 		{name: "Datadis with points", zone: "Europe/Madrid", text: "CUPS,Fecha,Hora,Consumo_kWh\nES01,2026/09/14,01:00,0.512\nES01,2026/09/14,02:00,0.4\nES01,2026/09/14,03:00,1.125\n", want: "ES01 import 2.037"},
 	}...)
 }
@@ -128,6 +129,7 @@ func TestQuestions(t *testing.T) {
 	}{
 		"a home of 1 W, or 1 kW":            {text: "Zeit;Verbrauch (Wh)\n" + hourly("", ";", "1,251", "1,950", "2,870"), want: "--decimal point"},
 		"an answer that the file disproves": {text: "Time,kWh\n" + hourly("", ",", "0.512", "0.125"), options: intervals.Options{Decimal: intervals.DecimalComma}, want: "--decimal point"},
+		"a household or a factory":          {text: "Day,kWh\n" + every(24*time.Hour, "", ",", `"1,450"`, `"1,280"`, `"1,310"`), want: "--decimal point or --decimal comma"},
 		"a number without a name":           {text: "Time,kWh\n" + hourly("", ",", "0.5,7", "0.4,8"), want: "--value-column"},
 		"halves of one number only":         {text: "Time,Import kWh,Export kWh\n" + hourly("", ",", "0,5,0", "0,4,0"), want: "semicolons"},
 		"power without a unit":              {text: "Zeit;Wirkleistung\n" + hourly("", ";", "1,5", "1,2"), want: "--unit kw"},

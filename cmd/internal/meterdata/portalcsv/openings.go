@@ -17,23 +17,27 @@ var (
 // pairReadings finds a column with the reading at the start of each interval beside one with that
 // at its end. The energy is their difference.
 func (l *layout) pairReadings(list []valueColumn) []valueColumn {
-	if len(list) != 2 {
-		return list
-	}
-	for i := range list {
-		opening, closing := l.columns[list[i].index], l.columns[list[1-i].index]
-		if opening.label.without(openingWords) != closing.label.without(closingWords) || !opening.label.is(openingWords) || !closing.label.is(closingWords) {
+	for _, opening := range slices.Clone(list) {
+		if !l.columns[opening.index].label.is(openingWords) {
 			continue
 		}
-		if opening.low > closing.low || opening.high > closing.high {
-			continue
+		at := slices.IndexFunc(list, func(v valueColumn) bool {
+			return v.opening == 0 && closes(l.columns[opening.index], l.columns[v.index])
+		})
+		if at >= 0 {
+			list[at].opening = opening.index + 1
+			list = l.drop(list, "the reading at the start, which was subtracted from that at the end", func(v valueColumn) bool { return v.index == opening.index })
 		}
-		l.ignored = append(l.ignored, ignoredColumn{list[i].index, "the reading at the start, which was subtracted from that at the end"})
-		pair := list[1-i]
-		pair.opening = list[i].index + 1
-		return []valueColumn{pair}
 	}
 	return list
+}
+
+// closes reports whether a column has the readings at the end of the intervals whose start another one has.
+func closes(opening, closing *column) bool {
+	if opening == closing || !closing.label.is(closingWords) || opening.low > closing.low || opening.high > closing.high {
+		return false
+	}
+	return opening.label.without(openingWords) == closing.label.without(closingWords)
 }
 
 // without returns the words of a label except some.

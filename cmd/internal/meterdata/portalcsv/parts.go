@@ -82,13 +82,13 @@ func joined(list []*stream) *stream {
 // know the column that distinguishes them.
 func (c *collector) checkKeys() error {
 	l := c.layout
-	var answers []doubt.Answer
+	var candidates []*column
 	for i, column := range l.columns {
-		if !l.isUsed(i) && !column.hasMoments() && column.texts > column.numbers && (column.many || len(column.values) > 1) {
-			answers = append(answers, doubt.With("meter-column", column.ref()))
+		if !l.isUsed(i) && column.mayNameMeters() && (len(l.ids) == 0 || column.variety() > l.columns[l.ids[0]].variety()) {
+			candidates = append(candidates, column)
 		}
 	}
-	if len(l.ids) > 0 || len(answers) == 0 {
+	if c.b.Options().MeterColumn != "" || len(candidates) == 0 {
 		return nil
 	}
 	for _, s := range c.streams {
@@ -100,8 +100,22 @@ func (c *collector) checkKeys() error {
 			rows[e.label()] = e.row
 		}
 		if repeated*10 > len(s.entries) {
-			return doubt.Ask(fmt.Sprintf("%d rows have the time of another row: does a column name the meter?", repeated), answers...)
+			return doubt.Ask(fmt.Sprintf("%d rows have the time of another row: does a column name the meter?", repeated),
+				eachColumn("meter-column", candidates)...)
 		}
 	}
 	return nil
+}
+
+// mayNameMeters reports whether a column has several texts, or several whole numbers below the title of a meter.
+func (c *column) mayNameMeters() bool {
+	return !c.hasMoments() && c.variety() > 1 && (c.texts > c.numbers || c.label.is(topicMeter) && c.canName())
+}
+
+// variety returns the number of different texts and whole numbers in a column, as far as they are counted.
+func (c *column) variety() int {
+	if c.many {
+		return maxDistinct + 1
+	}
+	return len(c.values)
 }

@@ -111,7 +111,7 @@ func TestRead(t *testing.T) {
 		},
 		{
 			name:    "energy below a watt-hour is carried into the next interval",
-			options: intervals.Options{TZ: utc},
+			options: intervals.Options{TZ: utc, Values: intervals.IntervalEnergy},
 			input: `meter,time,kwh
 				a,2022-01-01 00:00,0.0004
 				a,2022-01-01 00:30,0.0004
@@ -170,7 +170,7 @@ func TestRead(t *testing.T) {
 		},
 		{
 			name:    "gaps and an unordered file",
-			options: intervals.Options{TZ: utc, Interval: 30 * time.Minute},
+			options: intervals.Options{TZ: utc, Values: intervals.IntervalEnergy, Interval: 30 * time.Minute},
 			input: `meter,time,kwh
 				a,2022-01-01 03:00,3
 				a,2022-01-01 00:00,1
@@ -203,7 +203,7 @@ func TestRead(t *testing.T) {
 		},
 		{
 			name:    "clocks go back, the second row is the later hour",
-			options: intervals.Options{TZ: sydney},
+			options: intervals.Options{TZ: sydney, Values: intervals.IntervalEnergy},
 			input: `customer_id,reading_datetime,kwh
 				1,2013-04-07 01:30:00,1
 				1,2013-04-07 02:00:00,2

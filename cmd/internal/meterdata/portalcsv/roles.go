@@ -2,8 +2,11 @@ package portalcsv
 
 import (
 	"cmp"
+	"maps"
+	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
@@ -45,24 +48,82 @@ func (c *column) mayHaveEnergy() bool {
 }
 
 // tableStarts returns the first column of each table, if several stand beside each other. One begins where other
-// times follow values. Columns before its times belong to it if the first table has them too.
+// times follow values, unless they are the other end of the same intervals. Columns before its times belong to it if
+// the first table has them too.
 func tableStarts(columns []*column) []int {
-	starts, first, values := []int{0}, none, false
+	starts := []int{0}
+	first, own := none, none // the first times of the file, and of the last table
+	values, hasEnds := false, false
 	for i, c := range columns {
 		switch {
 		case !c.hasMoments() || c.withDate == 0:
 			values = values || first != none && c.mayHaveEnergy()
 		case first == none:
-			first = i
-		case values && c.times != columns[first].times && !c.label.is(topicIssued) && !c.label.isEnd() && !c.label.is(closingWords):
+			first, own = i, i
+		case !hasEnds && areEnds(columns[own], c):
+			hasEnds = true
+		case values && c.times != columns[first].times && c.mayBeginTable():
 			before := 0
 			for before < first && strings.HasPrefix(columns[i-before-1].name, columns[first-before-1].name) {
 				before++
 			}
-			starts, values = append(starts, max(i-before, starts[len(starts)-1]+1)), false
+			starts = append(starts, max(i-before, starts[len(starts)-1]+1))
+			own = i
+			values, hasEnds = false, false
 		}
 	}
 	return starts
+}
+
+func (c *column) mayBeginTable() bool {
+	return !c.label.is(topicIssued) && !c.label.isEnd() && !c.label.is(closingWords)
+}
+
+// areEnds reports whether two columns have the start and the end of the same intervals, in either order.
+func areEnds(a, b *column) bool {
+	return endsAfter(a, b) || endsAfter(b, a) || a.label.isEnd() && b.label.is(topicStart) && a.moments == b.moments
+}
+
+// endsAfter reports whether the times of one column follow those of another by the interval of the rows.
+func endsAfter(start, end *column) bool {
+	if !isNear(int64(start.moments), int64(end.moments), 10) || start.spans+end.spans > 0 {
+		return false
+	}
+	return endsAfterIn(intervals.DayFirst, start, end) || start.order.swappable > 0 && endsAfterIn(intervals.MonthFirst, start, end)
+}
+
+func endsAfterIn(order intervals.DateOrder, start, end *column) bool {
+	starts, ends := start.earlyTimes(order), end.earlyTimes(order)
+	sorted := slices.Compact(slices.Sorted(maps.Values(starts)))
+	shortest := int64(math.MaxInt64)
+	for i := 1; i < len(sorted); i++ {
+		shortest = min(shortest, sorted[i]-sorted[i-1])
+	}
+	slack := time.Minute.Milliseconds() // An end may be written as 00:59, or as the last day.
+	if start.withClock+end.withClock == 0 {
+		slack = dayMs
+	}
+	fitting := 0
+	for line, from := range starts {
+		to, found := ends[line]
+		at, _ := slices.BinarySearch(sorted, from)
+		isEnd := func(length int64) bool { return to-from <= length && to-from >= length-slack }
+		if found && to > from && (isEnd(shortest) || at+1 < len(sorted) && isEnd(sorted[at+1]-from)) {
+			fitting++
+		}
+	}
+	return fitting > 0 && fitting*2 >= len(starts)
+}
+
+// earlyTimes returns the first times of a column by their lines.
+func (c *column) earlyTimes(order intervals.DateOrder) map[int]int64 {
+	times := make(map[int]int64, len(c.early))
+	for _, one := range c.early {
+		if at, err := one.place(order, nil); err == nil {
+			times[one.line] = at.at
+		}
+	}
+	return times
 }
 
 // chooseTable returns the range of the columns that the options mean, if tables with times of their own stand beside

@@ -41,7 +41,7 @@ func TestEveryColumnCounts(t *testing.T) {
 		options    intervals.Options
 		want       string
 	}{
-		{"a register that stands still", patterned("time,Import kWh,Export kWh", "T,12.406,R", 8), intervals.Options{}, "stand still beside a column that only rises: they may be energy of intervals, or the readings of a register"},
+		{"a register that stands still", patterned("time,Import kWh,Export kWh", "T,12.406,R", 8), intervals.Options{}, "never change: they may be energy of intervals, or the readings of a register"},
 		{"the same with the answer", patterned("time,Import kWh,Export kWh", "T,12.406,R", 8), intervals.Options{Values: intervals.RegisterValue}, "Export kWh 0.14; Import kWh 0"},
 		{"steady use beside its register", patterned("time,Usage kWh,Meterstand kWh", "T,0.02,R", 8), intervals.Options{}, "Usage kWh 0.16"},
 		{"such a register alone", patterned("time,Export kWh", "T,312.5", 24), intervals.Options{}, "--values interval or --values register"},
@@ -53,17 +53,17 @@ func TestEveryColumnCounts(t *testing.T) {
 
 		{"two tables", sideBySide(twice, false), intervals.Options{}, "beside each other, and one import reads one of them: answer with --value-column kWh or --value-column 'kWh 2'"},
 		{"the left one", sideBySide(twice, false), intervals.Options{ValueColumn: "kWh"}, "a1 19.2"},
-		{"the right one", sideBySide(twice, false), intervals.Options{ValueColumn: "kWh 2"}, "b2 19.2"},
+		{"the right one", sideBySide(twice, false), intervals.Options{ValueColumn: "kWh 2", Values: intervals.IntervalEnergy}, "b2 19.2"},
 		{"the longer one on the right", sideBySide(twice, true), intervals.Options{ValueColumn: "kWh 2"}, "a1 19.2"},
 		{"both", sideBySide(twice, true), intervals.Options{MeterColumns: []string{"kWh*"}}, "one import reads one of them"},
 		{"tables with other titles", sideBySide("Meter;Hour;Usage (kWh);Device;Day;Daily usage (kWh)", false), intervals.Options{}, "one import reads one of them"},
 		{"the same times again", patterned("time,Import kWh,time,Export kWh", "T,V,T,V", 4), intervals.Options{}, "Export kWh 1.6; Import kWh 1.6"},
 		{"the same table again", patterned("time,kWh,,time,kWh", "T,V,,T,V", 4), intervals.Options{}, "answer with --value-column kWh or --value-column 'kWh 2'"},
-		{"the same energy in Wh", patterned("time,kWh,Wh", "T,V,V00e3", 4), intervals.Options{}, "answer with --value-column kWh or --value-column Wh"},
+		{"the same energy in Wh", patterned("time,kWh,Wh", "T,V,V00e3", 4), intervals.Options{}, "Wh 1.6"},
 		{"a table for each meter", "Meter: A1\n" + patterned("Start,Energy (kWh)", "T,V", 2) + "Meter: B2\nStart,Energy (kWh)\n2026-11-18 00:00,2\n2026-11-18 01:00,1\n", intervals.Options{}, "Meter: A1 0.8; Meter: B2 3"},
 		{"the time of a change", patterned("time,kWh,updated,cost", "T,V,2026-12-01 08:00,V", 4), intervals.Options{}, "kWh 1.6"},
 
-		{"hours and quarters", quarters, intervals.Options{}, "answer with --value-column Usage or --value-column 'Usage 2'"},
+		{"hours and quarters", quarters, intervals.Options{}, "Usage 2 2"},
 		{"the quarters with their unit", quarters, intervals.Options{ValueColumn: "Usage 2"}, "Usage 2 2"},
 		{"units before their values", patterned("time,Unit,Import,Unit,Export", "T,kWh,V,Wh,V", 4), intervals.Options{}, "Export 0.0016; Import 1.6"},
 		{"cubic metres", patterned("time,Usage,Unit", "T,V,m3", 4), intervals.Options{}, "no energy in the file: Usage: a volume"},

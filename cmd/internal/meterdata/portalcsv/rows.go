@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/evidence"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
@@ -75,7 +76,7 @@ func isTotalOf(s *stream) bool {
 func sumBeside(s *stream, list []*stream) (sum int64, others int) {
 	for _, other := range list {
 		if other != s && other.direction == s.direction {
-			sum = saturated(sum, sumOf(other))
+			sum = evidence.Sum(sum, sumOf(other))
 			others++
 		}
 	}
@@ -84,7 +85,7 @@ func sumBeside(s *stream, list []*stream) (sum int64, others int) {
 
 func sumOf(s *stream) (sum int64) {
 	for _, e := range s.entries {
-		sum = saturated(sum, e.number.Micros())
+		sum = evidence.Sum(sum, e.number.Micros())
 	}
 	return sum
 }

@@ -2,8 +2,10 @@ package portalcsv
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/evidence"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
@@ -15,18 +17,49 @@ const (
 	leastIdle   = 4   // at least 1/4 of the values are not positive, as at night
 )
 
+// signs are the facts about the values of a column on both sides of zero, in millionths of a kWh or W.
+type signs struct {
+	negative, positive int64 // sums
+	deepest            int64
+	deepestByDay       int64 // from 9 to 16 o'clock, when an inverter does not rest
+	highestByNight     int64 // from 23 to 3 o'clock, when no inverter produces
+	idle               int   // values of zero or less
+}
+
+func (f *signs) add(s *stream, zone *time.Location) {
+	for _, e := range s.entries {
+		value := e.number.Micros()
+		if value > 0 {
+			f.positive = evidence.Sum(f.positive, value)
+		} else {
+			f.negative = evidence.Sum(f.negative, value)
+			f.deepest = min(f.deepest, value)
+			f.idle++
+		}
+		if value <= f.highestByNight && value >= f.deepestByDay {
+			continue
+		}
+		switch hour := time.UnixMilli(e.label()).In(zone).Hour(); {
+		case hour >= 23 || hour < 3:
+			f.highestByNight = max(f.highestByNight, value)
+		case hour >= 9 && hour < 16:
+			f.deepestByDay = min(f.deepestByDay, value)
+		}
+	}
+}
+
 // negativeOf decides the meaning of values below zero.
 func (c *collector) negativeOf(g *group, d intervals.Direction) (intervals.Negative, error) {
-	v, o, f := c.layout.values[g.column], c.b.Options(), g.figures
+	v, o, f := c.layout.values[g.column], c.b.Options(), g.signs
 	l := c.layout.columns[v.index].label
-	if f.lowest >= 0 || o.Negative != "" {
+	if g.figures.Lowest >= 0 || o.Negative != "" {
 		return o.Negative, nil
 	}
 	power := func(value int64) int64 {
 		if g.kind == intervals.AveragePower {
 			return value / million
 		}
-		return watts(value, g.step)
+		return evidence.Watts(value, g.step)
 	}
 	deepest := power(-f.deepest)
 	imported, exported := c.hasOther(v, intervals.Import), c.hasOther(v, intervals.Export)
@@ -40,7 +73,7 @@ func (c *collector) negativeOf(g *group, d intervals.Direction) (intervals.Negat
 			doubt.With("export-column", c.layout.columns[v.index].ref()), otherDirection)
 	case f.positive == 0 && (!produces || deepest > mostOwnUse):
 		return intervals.NegativeExport, nil
-	case small && (produces || exported || d == "" && power(-f.deepestByDay) <= noise && power(f.highestByNight) <= mostOwnUse && (deepest <= noise || f.idle >= f.values/leastIdle)):
+	case small && (produces || exported || d == "" && power(-f.deepestByDay) <= noise && power(f.highestByNight) <= mostOwnUse && (deepest <= noise || f.idle >= g.figures.Values/leastIdle)):
 		return intervals.NegativeZero, nil
 	case produces || exported || d == intervals.Export && imported:
 		return "", doubt.Ask(fmt.Sprintf("the column %q has values below zero", c.layout.names[v.index]),

@@ -33,6 +33,7 @@ type column struct {
 	years      yearEvidence
 	last       moment
 	times      int64         // a hash of all moments
+	early      []timed       // the first moments that differ from the one before
 	moved      bool          // not all moments are the same
 	latest     time.Duration // time of day; at least 24 hours if the last label of a day is 24:00
 
@@ -77,6 +78,7 @@ func (t *table) survey(columns []*column) ([]*column, error) {
 			switch c.add(r.cells[i], parsed) {
 			case momentCell:
 				moments++
+				c.noteEarly(r.line)
 			case numberCell:
 				numbers++
 			default:
@@ -136,6 +138,20 @@ func (c *column) addMoment(m moment) {
 	}
 	if m.hasOffset || m.zone != "" {
 		c.withOffset++
+	}
+}
+
+// timed is a moment with its line.
+type timed struct {
+	line int
+	moment
+}
+
+// noteEarly keeps the last moment, if it is one of the first different ones.
+func (c *column) noteEarly(line int) {
+	const sample = 200
+	if n := len(c.early); n < sample && c.last.hasDate && (n == 0 || c.early[n-1].moment != c.last) {
+		c.early = append(c.early, timed{line, c.last})
 	}
 }
 

@@ -31,6 +31,9 @@ func (l *layout) findTimes(o intervals.Options) error {
 	if end := l.dated(func(c *column) bool { return c.label.isEnd() }); end != l.start {
 		l.end = end
 	}
+	if o.TimeColumn == "" && o.EndColumn == "" && l.start != none && l.end == none {
+		l.findOtherEnd()
+	}
 	if o.EndColumn != "" {
 		if err := l.takeEnd(o); err != nil {
 			return err
@@ -56,6 +59,35 @@ func (l *layout) findTimes(o intervals.Options) error {
 	}
 	return nil
 }
+
+// findOtherEnd finds the other end of the intervals in a column whose title does not name it. Times of one instant in
+// two zones can differ by an interval too.
+func (l *layout) findOtherEnd() {
+	known := l.columns[l.start]
+	for i, c := range l.columns {
+		if i == l.start || !c.hasMoments() || c.label.is(topicIssued) || !haveOneZone(c, known) {
+			continue
+		}
+		switch {
+		case endsAfter(known, c):
+			l.end = i
+			return
+		case endsAfter(c, known) && !known.label.is(topicStart):
+			l.start, l.end = i, l.start
+			return
+		}
+	}
+}
+
+// haveOneZone reports whether neither the cells nor the titles of two columns show different zones.
+func haveOneZone(a, b *column) bool {
+	zoneOf := func(c *column) []string {
+		return slices.DeleteFunc(slices.Clone(c.label.words), func(word string) bool { return !zoneWords.has(word) && !isZone(word) })
+	}
+	return (a.withOffset > 0) == (b.withOffset > 0) && slices.Equal(zoneOf(a), zoneOf(b))
+}
+
+var zoneWords = topicOf(`utc gmt local- lokal-`)
 
 // takeEnd gives the end of the intervals to the column that the options name.
 func (l *layout) takeEnd(o intervals.Options) error {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/evidence"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
 )
 
@@ -37,7 +38,7 @@ type subtotal struct {
 }
 
 func (s *subtotal) add(number intervals.Decimal) {
-	s.all, s.since = saturated(s.all, number.Micros()), saturated(s.since, number.Micros())
+	s.all, s.since = evidence.Sum(s.all, number.Micros()), evidence.Sum(s.since, number.Micros())
 	s.rows++
 }
 
@@ -77,7 +78,7 @@ func (c *collector) hasBrokenTime(r record) bool {
 
 // isRounded reports whether a number is a sum, but for rounding.
 func isRounded(sum, number int64) bool {
-	difference := saturated(sum, -number)
+	difference := evidence.Sum(sum, -number)
 	return max(difference, -difference) <= max(number, -number)/100
 }
 
@@ -139,7 +140,7 @@ func newSums(entries []entry, finest extent) (s sums) {
 	sum := int64(0)
 	for _, v := range values {
 		s.times, s.before = append(s.times, v.at), append(s.before, sum)
-		sum = saturated(sum, v.micros)
+		sum = evidence.Sum(sum, v.micros)
 	}
 	s.before = append(s.before, sum)
 	return s

@@ -46,7 +46,7 @@ var units = func() map[string]unit {
 		known[same] = known[as]
 	}
 	for reason, names := range map[string]string{
-		money:                   "€ $ £ eur euro euros usd gbp chf sek nok dkk pln czk huf aud nzd cad p pence penny ct ct. cent cents c$ kr zl kc ft",
+		money:                   "€ $ £ ¤ eur euro euros usd gbp chf sek nok dkk pln czk huf aud nzd cad p pence penny ct ct. cent cents c$ kr zl kc ft",
 		volume:                  "m3 nm3 sm3 ft3 ccf mcf l liter litre liters litres gal",
 		"gas or heat":           "therm therms btu mj gj j kj mmbtu",
 		"a temperature":         "°c °f c f k celsius fahrenheit",

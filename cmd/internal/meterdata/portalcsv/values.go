@@ -20,6 +20,7 @@ type valueColumn struct {
 	opening   int    // the number of the column with the reading before, from 1; 0 if there is none
 	unitAt    int    // the column with the unit of each value, or none
 	known     bool   // its unit or name is one of energy
+	doubtful  bool   // it is unknown beside such columns, and counts only if it explains them
 	assumed   bool   // its unit is that of the lines above the header, or kWh
 	// after is the start of the interval within the day, if each row has a whole day.
 	after  time.Duration
@@ -169,10 +170,7 @@ func (l *layout) recognizeValues() ([]valueColumn, error) {
 			return nil, l.askValueColumn("the file has no names of columns, and several have numbers")
 		}
 	}
-	list, err := l.dropUnknown(list)
-	if err != nil {
-		return nil, err
-	}
+	list = l.dropUnknown(list)
 	list = l.pairReadings(list)
 	l.nameDelivery(list)
 	list = l.dropPower(list)
@@ -200,13 +198,18 @@ func (c *column) notEnergy(u unit) string {
 		return "energy used where it was produced"
 	case u.kind == powerUnit && l.is(topicPeak):
 		return "a highest or lowest power, not an average"
-	case u.kind == noUnit && l.is(topicOther):
+	case u.kind == noUnit && l.is(topicOther) && !l.isCurrentReading():
 		return "not energy"
 	}
 	if u.kind == energyUnit && c.label.is(averages) {
 		return comparison
 	}
 	return c.label.asideReason()
+}
+
+// isCurrentReading reports whether "current" in a title means the latest one, and not amperes.
+func (l label) isCurrentReading() bool {
+	return l.has("current") && (l.isRegister() || slices.Equal(l.words, []string{"current", "reading"}))
 }
 
 // isIdentifier reports whether all numbers are larger than any energy, as those of products are.
@@ -222,15 +225,12 @@ func (l *layout) isOneNumber(v valueColumn) bool {
 }
 
 // dropUnknown leaves out columns without a unit of energy or a usual name, if others have one.
-// Where no column has a unit, an unknown column with fractions may be energy: the reader asks.
-func (l *layout) dropUnknown(list []valueColumn) ([]valueColumn, error) {
+// Where no column has a unit, an unknown column with fractions may be energy, and stays as doubtful.
+func (l *layout) dropUnknown(list []valueColumn) []valueColumn {
 	known := slices.ContainsFunc(list, func(c valueColumn) bool { return c.known })
 	withUnit := slices.ContainsFunc(list, func(c valueColumn) bool { return c.unit.kind != noUnit })
-	if !known { // A constant number may be that of a product or contract.
-		if slices.ContainsFunc(list, func(c valueColumn) bool { return !l.isOneNumber(c) }) {
-			list = slices.DeleteFunc(list, l.isOneNumber)
-		}
-		return list, nil
+	if !known {
+		return l.dropCodes(list)
 	}
 	var kept []valueColumn
 	for _, c := range list {
@@ -240,11 +240,33 @@ func (l *layout) dropUnknown(list []valueColumn) ([]valueColumn, error) {
 			kept = append(kept, c)
 		case withUnit || column.isWhole():
 			l.ignored = append(l.ignored, ignoredColumn{c.index, "its name is not one of energy"})
+			l.hasUnknown = true
 		default:
-			return nil, l.askValueColumn(fmt.Sprintf("the column %q may have energy or something else", column.name))
+			c.doubtful = true
+			kept = append(kept, c)
 		}
 	}
-	return kept, nil
+	return kept
+}
+
+// dropCodes leaves out the columns that always have the same whole number, such as that of a product or a contract.
+// A few rows do not show that. In a row of titles such as m1 and m2, each is a meter.
+func (l *layout) dropCodes(list []valueColumn) []valueColumn {
+	const someRows = 3
+	if !slices.ContainsFunc(list, l.isOneNumber) {
+		return list
+	}
+	varying := map[string]bool{}
+	for _, v := range list {
+		if !l.isOneNumber(v) {
+			varying[l.columns[v.index].label.quantity()] = true
+		}
+	}
+	return l.drop(list, "always the same number", func(v valueColumn) bool {
+		c := l.columns[v.index]
+		isMeter := c.high > 0 && c.high < 1000*million && (c.numbers < someRows || varying[c.label.quantity()])
+		return len(varying) > 0 && l.isOneNumber(v) && !isMeter
+	})
 }
 
 const production = "production"

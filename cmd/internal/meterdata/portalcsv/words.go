@@ -43,7 +43,10 @@ var (
 	topicDaily  = topicOf(`today- daily- tages- heute- eday day jour- dia diario- giornalier- dag- vandaag- etoday`)
 	topicPower  = topicOf(`leistung- -leistung puissance- potencia- potenza- vermogen- effekt effekten moc`)
 	topicUsage  = topicOf(`usage use used consum- import- export- purchas- bought sold`)
-	topicTotal  = topicOf(`total- merged- combined- sum summe somme suma somma gesamt- totaal- subtotal- average- avg mittelwert- durchschnitt- moyenne- media gemiddelde- min max minimum maximum count anzahl zwischensumme- i.alt razem`)
+	// topicInterval names the energy of an interval. Import and export are also the names of registers.
+	topicInterval = topicOf(`usage use used consum- consom- conso -verbrauch verbruik forbrug forbruk- kulutus zuzycie interval- delta`)
+	topicBalance  = topicOf(`balance remaining remain left saldo solde guthaben- restguthaben- restant- prepaid`)
+	topicTotal    = topicOf(`total- merged- combined- sum summe somme suma somma gesamt- totaal- subtotal- average- avg mittelwert- durchschnitt- moyenne- media gemiddelde- min max minimum maximum count anzahl zwischensumme- i.alt razem`)
 )
 
 // term is one word of a topic.
