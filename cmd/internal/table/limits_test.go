@@ -62,7 +62,7 @@ func TestAWideGapShrinks(t *testing.T) {
 		t.Errorf("%q, %v", &text, err)
 	}
 	w.cells = maxWorkbookCells - 10
-	if err := w.WriteText("S0", io.Discard); !errors.Is(err, errTooLarge) {
+	if err := w.WriteText("S0", io.Discard); !errors.Is(err, ErrTooLarge) {
 		t.Errorf("beyond the limit of the workbook: %v", err)
 	}
 }
@@ -78,7 +78,7 @@ func TestEmptyCellsAtTheEndOfCSV(t *testing.T) {
 func TestTheLimitOfCells(t *testing.T) {
 	line := strings.Repeat(",", 1<<15) + "x\n"
 	_, err := Read([]byte(strings.Repeat(line, 300)), cells)
-	if !errors.Is(err, errTooLarge) || !strings.Contains(err.Error(), "up to line 256") {
+	if !errors.Is(err, ErrTooLarge) || !strings.Contains(err.Error(), "up to line 256") {
 		t.Errorf("got %v", err)
 	}
 }

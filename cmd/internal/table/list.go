@@ -35,7 +35,8 @@ type List struct {
 	Whole  []Row // all cells of each of Rows, as the file has them
 	Places []int // of the known columns in Header and Whole, or -1
 
-	columns   []Column
+	numbers   []int // the places of the known columns that have units
+	coarse    []int // and of those that are [Column.Coarse]
 	ignored   []int // the places of Ignored
 	separator rune  // between the cells of the file
 	decimal   string
@@ -98,7 +99,7 @@ func (o ListOptions) ReadList(file []byte, columns []Column) (List, error) {
 			first, most = i, count
 		}
 	}
-	l := List{Unread: t.Unread, Header: t.Rows[first], columns: columns, separator: t.Separator, decimal: o.Decimal}
+	l := List{Unread: t.Unread, Header: t.Rows[first], separator: t.Separator, decimal: o.Decimal}
 	if err := l.findColumns(columns, o.Places); err != nil {
 		return l, fmt.Errorf("line %d: %w", l.Header.Line, err)
 	}
@@ -271,6 +272,12 @@ func (l *List) findColumns(columns []Column, chosen map[string]string) error {
 		l.Places = append(l.Places, at)
 		l.Titles = append(l.Titles, l.Header.Cell(at))
 		l.Remarks = append(l.Remarks, remark)
+		if c.Units != nil {
+			l.numbers = append(l.numbers, at)
+		}
+		if c.Coarse {
+			l.coarse = append(l.coarse, at)
+		}
 	}
 	return nil
 }

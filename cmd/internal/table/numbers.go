@@ -173,16 +173,13 @@ func (l List) provenMark(e evidence) rune {
 // the other mark. Thousands also need a quantity that has the usual one.
 func (l List) suits(column int, usual rune, e evidence) bool {
 	hasDecimals := func(r Row) bool { return strings.ContainsRune(r.Cells[0], usual) }
-	if usual == 0 || l.columns[column].Coarse && slices.ContainsFunc(e.open, hasDecimals) {
+	if usual == 0 || slices.Contains(l.coarse, l.Places[column]) && slices.ContainsFunc(e.open, hasDecimals) {
 		return false
 	}
 	confirmed := false
-	for i, other := range l.columns {
-		if other.Units == nil {
-			continue
-		}
+	for _, place := range l.numbers {
 		for _, r := range l.Whole {
-			number, _, _ := SplitUnit(r.Cell(l.Places[i]))
+			number, _, _ := SplitUnit(r.Cell(place))
 			mark, _ := markOf(number)
 			if mark != 0 && mark != usual {
 				return false
