@@ -80,6 +80,23 @@ func TestCellsOfEligible(t *testing.T) {
 	}
 }
 
+func TestRowsThatNameNoMeter(t *testing.T) {
+	for row, want := range map[string]string{
+		"Total,,,41.5,20,":  "[20000]",
+		",Sum,kWh,41.5,20,": "[20000]",
+		",,,41.5,20,":       "[20000]",
+		"Total,,,41.5,25,":  `line 3 has the total "25" in the column "Eligible", but all rows add up to 20`,
+		",,,50,20,":         `line 3 has the total "50" in the column "Claimed"`,
+		",,,kWh,%,":         `line 3: "" is no claim`,
+	} {
+		file := "Claim,Meter,Unit,Claimed,Eligible,Reason\ngrant/sola/2027-12,m-1000,kWh,41.5,20,sample\n" + row + "\n"
+		eligible, _, err := eligibleIn(claimOfWh(41_500), []byte(file), nil)
+		if got := fmt.Sprint(eligible, err); !strings.Contains(got, want) {
+			t.Errorf("%s: %s, want %s", row, got, want)
+		}
+	}
+}
+
 func TestSharesFromVerdictToDecision(t *testing.T) {
 	w := newWorld(t, "vera")
 	w.passUntil(december)

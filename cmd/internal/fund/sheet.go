@@ -184,7 +184,8 @@ func settleFilled(list *table.List) error {
 func isTotal(r table.Row) bool {
 	names := table.Row{Cells: r.Cells[:unitPlace]}.Filled()
 	if len(names) == 0 {
-		return r.Cells[claimedPlace] != ""
+		_, _, isSum := table.SplitUnit(r.Cells[claimedPlace])
+		return isSum
 	}
 	return len(names) == 1 && table.IsTotal(names[0])
 }

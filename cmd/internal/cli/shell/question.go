@@ -30,17 +30,18 @@ func ReadAsking[T any](c *cli.Context, r doubt.Reader[T]) (T, []doubt.Flag, erro
 
 // DecimalFlag answers the question of a list with numbers such as 1,250.
 func DecimalFlag() cli.Flag {
-	return &cli.StringFlag{Name: "decimal", Usage: "decimal `MARK` of the sheet, point or comma, if its numbers leave that open"}
+	check := func(_ *cli.Context, mark string) error { // also without a sheet, where --decimals was meant
+		if err := new(table.ListOptions).Set("decimal", mark); err != nil {
+			return Usage("%v", err)
+		}
+		return nil
+	}
+	return &cli.StringFlag{Name: "decimal", Usage: "decimal `MARK` of the sheet, point or comma, if its numbers leave that open", Action: check}
 }
 
 // ReadList is [ReadAsking] for a list whose only question is that of [DecimalFlag].
 func ReadList[T any](c *cli.Context, read func(table.ListOptions) (T, error), sum func(T) string) (list T, err error) {
-	var own table.ListOptions
-	if c.IsSet("decimal") {
-		if err := own.Set("decimal", c.String("decimal")); err != nil {
-			return list, Usage("%v", err)
-		}
-	}
+	own := table.ListOptions{Decimal: c.String("decimal")}
 	list, _, err = ReadAsking(c, doubt.Reader[T]{Sum: sum, Read: func(answers []doubt.Flag) (none T, _ error) {
 		options, err := own.With(answers)
 		if err != nil {
