@@ -1,26 +1,20 @@
 package bankstatement
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"math/big"
 	"regexp"
 	"strings"
 
+	"golang.org/x/text/currency"
+
+	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
-var (
-	// written matches an amount without spaces, in upper case: sign, currency, digits, currency, sign.
-	written = regexp.MustCompile(`^(\(?[-+]?)([A-Z]{3}|\p{Sc}|)([-+]?)(\d[\d.,']*|[.,]\d\d?)([A-Z]{3}|\p{Sc}|)([-+]?)(DR|CR|D|C|S|H|)\)?$`)
-	// grouped matches the digits before the point.
-	grouped = regexp.MustCompile(`^(\d*|[1-9]\d{0,2}([.,']\d{2,3})*[.,']\d{3})$`)
-	signs   = strings.NewReplacer("−", "-", "–", "-", "’", "'")
-	digits  = strings.NewReplacer(".", "", ",", "", "'", "")
-	// decimal matches an amount of XML, whose point is never anything else.
-	decimal = regexp.MustCompile(`^\+?(\d{1,40}\.?\d{0,40}|\.\d{1,40})$`)
-)
+// decimal matches an amount of XML, whose point is never anything else.
+var decimal = regexp.MustCompile(`^\+?(\d{1,40}\.?\d{0,40}|\.\d{1,40})$`)
 
 var (
 	errNoAmount = errors.New("its amount cannot be read")
@@ -39,11 +33,20 @@ func (e otherCurrencyError) Error() string {
 var currencySigns = map[string]*regexp.Regexp{
 	"€": regexp.MustCompile(`^EURO?$`), "EURO": regexp.MustCompile(`^EUR$`), "£": regexp.MustCompile(`^(GB|GI|EG)P$`),
 	"$": regexp.MustCompile(`^([A-Z]{2}D|MXN|ARS|CLP|COP|BRL)$`), "¥": regexp.MustCompile(`^(JPY|CNY)$`), "₹": regexp.MustCompile(`^INR$`), "₦": regexp.MustCompile(`^NGN$`),
+	"₽": regexp.MustCompile(`^RU[BR]$`), "₴": regexp.MustCompile(`^UAH$`), "₪": regexp.MustCompile(`^ILS$`), "₺": regexp.MustCompile(`^TRY$`),
+	"₩": regexp.MustCompile(`^KRW$`), "฿": regexp.MustCompile(`^THB$`), "₸": regexp.MustCompile(`^KZT$`),
+	table.AnyCurrency: regexp.MustCompile(`.`),
 }
 
 // checkCurrency returns an error unless a code or a sign means the money of the cluster. "" does.
 func checkCurrency(currency string, money phrase.Money) error {
+	if currency == "" {
+		return nil
+	}
 	found, kept := strings.ToUpper(strings.TrimSpace(currency)), strings.ToUpper(money.Symbol)
+	if found != kept {
+		found = localCurrencies.Replace(found)
+	}
 	stands := func(sign, code string) bool {
 		return currencySigns[sign] != nil && currencySigns[sign].MatchString(code)
 	}
@@ -78,63 +81,11 @@ func minorUnits(whole, fraction string, money phrase.Money) (*big.Int, error) {
 	return minor, nil
 }
 
-// numeral is an amount as a CSV file has it.
-type numeral struct {
-	digits     string // with points and commas
-	sign       string
-	currencies [2]string
-}
+// localCurrencies turns the names of currencies in their own languages into signs or codes.
+var localCurrencies = strings.NewReplacer("РУБ.", "₽", "РУБ", "₽", "ГРН.", "₴", "ГРН", "₴", "ЛВ.", "BGN", "ZŁ", "PLN", "KČ", "CZK",
+	"人民币", "CNY", "元", "¥", "円", "¥", "￥", "¥", "원", "₩")
 
-func splitAmount(cell string) (n numeral, ok bool) {
-	if len(cell) > 80 || !strings.ContainsAny(cell, "0123456789") {
-		return n, false
-	}
-	part := written.FindStringSubmatch(signs.Replace(strings.ToUpper(strings.Join(strings.Fields(cell), ""))))
-	if part == nil {
-		return n, false
-	}
-	return numeral{part[4], part[1] + part[3] + part[6] + part[7], [2]string{part[2], part[5]}}, true
-}
-
-// point returns the character before the fraction, as far as the digits show it, or 0. One mark before three
-// digits can also separate thousands.
-func (n numeral) point() byte {
-	i := strings.LastIndexAny(n.digits, ".,")
-	switch {
-	case i < 0:
-		return 0
-	case len(n.digits)-i != 4 || i == 0 || n.digits[0] == '0' || i > 3 && !strings.Contains(n.digits[:i], n.digits[i:i+1]):
-		return n.digits[i]
-	case i > 3:
-		return '.' + ',' - n.digits[i] // the other one
-	}
-	return 0
-}
-
-// parseAmount returns the minor units of an amount as banks write it, and whether it has a sign. point is the
-// character before the fraction in the other amounts of the file, or 0.
-func parseAmount(cell string, money phrase.Money, point byte) (minor *big.Int, signed bool, err error) {
-	n, ok := splitAmount(cell)
-	if !ok {
-		return nil, false, errNoAmount
-	}
-	if err := cmp.Or(checkCurrency(n.currencies[0], money), checkCurrency(n.currencies[1], money)); err != nil {
-		return nil, false, err
-	}
-	if point = cmp.Or(n.point(), point); point == 0 && strings.ContainsAny(n.digits, ".,") && money.Decimals > 0 {
-		if _, err := minorUnits("", n.digits[len(n.digits)-3:], money); err == nil {
-			return nil, false, fmt.Errorf("no other amount shows whether %s has a fraction or thousands: take the file as the bank wrote it", n.digits)
-		}
-	}
-	whole, fraction, _ := strings.Cut(n.digits, string(rune(point)))
-	if !grouped.MatchString(whole) || strings.ContainsAny(fraction, ".,'") {
-		return nil, false, errNoAmount
-	}
-	if minor, err = minorUnits(digits.Replace(whole), fraction, money); err != nil {
-		return nil, false, err
-	}
-	if strings.ContainsAny(n.sign, "(-DS") {
-		minor.Neg(minor)
-	}
-	return minor, n.sign != "", nil
+func isCurrency(word string) bool {
+	_, err := currency.ParseISO(word)
+	return err == nil || currencySigns[word] != nil
 }

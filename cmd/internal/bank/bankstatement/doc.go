@@ -16,19 +16,24 @@
 // they share a reference of the bank and their amounts and days agree, also as a sum and its parts. It keeps the
 // references of both. Without a reference, their [Identity] decides: the codes, the time and the words of their rows.
 //
-// # Columns
+// # Tables
 //
-// Banks agree neither on the columns of a CSV file nor on their names. The package finds the columns of
-// the amounts by their titles, in the languages of most banks in SEPA, or by the balance: that of a row
-// is the balance of the row before plus its amount. If several columns remain possible, [Read] returns an
-// error that names them, and the caller has to choose. It never guesses which column is money.
+// Banks agree neither on the columns of a table nor on their names. A reading says which columns have the amounts, fees
+// and balances, where the signs are, which decimal mark applies, and in which order the rows were booked. The sign can be in
+// the amount (-5.00, 5.00-, (5.00), 5.00 DR), in the choice of two columns, in a column of words, or only in the balance.
 //
-// The sign can be in the amount (-5.00, 5.00-, (5.00), 5.00 DR), in the choice of two columns (paid out,
-// paid in), or in a column of its own (S and H, D and K). If it is nowhere, the balance shows it. Columns with a
-// status, a currency or a fee change what a row means.
+// The package forms all readings that the flags allow, tests each against the file, and keeps the best supported:
+//
+//  1. those that known titles or flags name, and the balances fit;
+//  2. those with one of these two proofs;
+//  3. those of the only column with amounts, if these have signs.
+//
+// If they all give the same movements, the table is read. Otherwise [Read] returns a [doubt.Question]. Balances never
+// prove a scale: 750.250 needs another amount that shows the decimal mark, or money with fewer decimals. A title such as
+// Amount says that amounts without a sign came in, unless a column may have words for the sign.
 //
 // Every row below the titles is a movement or a balance, or it is in [Statement.Unbooked] or [Statement.Unread] with
-// the reason. The only other rows are empty, repeat the titles, or have a total.
+// the reason. The only other rows have no amount, or a total. Totals are compared with the movements.
 //
 // # Files, in reading order
 //
@@ -40,9 +45,26 @@
 //	camt.go       camt.052, camt.053 and camt.054
 //	status.go     pain.002
 //	mt940.go      MT940
-//	rows.go       the table in a CSV file
-//	columns.go    the meaning of its columns
-//	cells.go      amounts, currencies and days
-//	signs.go      whether money came in or went out
-//	table.go      its movements and balances
+//	cells.go      currencies, and the amounts of these formats
+//
+// A table:
+//
+//	options.go     the flags, and saved answers
+//	rows.go        its titles and rows
+//	titles.go      the titles and words that are known
+//	numerals.go    amounts as people write them
+//	days.go        days as people write them
+//	columns.go     the columns without amounts
+//	lines.go       what a row is under any reading
+//	money.go       the columns with numbers
+//	signs.go       the columns with words for the sign
+//	sequence.go    the orders of the rows
+//	reading.go     a reading, and a row under it
+//	candidates.go  all readings
+//	evidence.go    what speaks for each
+//	totals.go      rows with totals
+//	decide.go      the choice among the readings
+//	questions.go   the flags that tell them apart
+//	table.go       the movements and balances of the chosen one
+//	texts.go       the texts of a movement
 package bankstatement

@@ -38,6 +38,9 @@ func merge(pages []page, o Options) (s Statement, err error) {
 		p.takeLayout()
 		s.Rejections, s.Unbooked, s.Unread = append(s.Rejections, p.Rejections...), append(s.Unbooked, p.Unbooked...), append(s.Unread, p.Unread...)
 		s.Notes = filled(append(s.Notes, p.Notes...)...)
+		if s.Answers == nil {
+			s.Answers = p.Answers
+		}
 		for _, gap := range p.Gaps {
 			s.Gaps = append(s.Gaps, p.name+": "+gap)
 		}

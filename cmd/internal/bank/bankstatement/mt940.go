@@ -22,8 +22,8 @@ var (
 	// swiftBalance matches sign, day, currency and amount.
 	swiftBalance = regexp.MustCompile(`^([CD])(\d{6})([A-Z]{3})(\d+,?\d*)$`)
 	// swiftEntry matches value date, booking date, sign, amount, kind, the references of the one who pays and of the
-	// bank, and details.
-	swiftEntry = regexp.MustCompile(`^(\d{6})(\d{4}| {4})?(R?[CD])[A-Z]?(\d+,\d*)([NFS].{3})(.*?)(?://(.*))?(?:\n((?s).*))?$`)
+	// bank, and details. Some banks leave out the kind and the first reference.
+	swiftEntry = regexp.MustCompile(`^(\d{6})(\d{4}| {4})?(R?[CD])[A-Z]?(\d+,\d*)(?:([NFS].{3}| {4})(.*?)| *)(?://(.*))?(?:\n((?s).*))?$`)
 )
 
 // field is a tag of MT940 with its lines.
@@ -156,8 +156,8 @@ func swiftMovement(entry, text, currency string, money phrase.Money) (m Movement
 	}
 	m.References, m.Plain = filled(reference(part[7])), true
 	kind := m.takeDetails(text)
-	if part[5][1:] == "RTI" {
-		m.Returned = cmp.Or(m.Returned, part[5][1:])
+	if strings.HasSuffix(part[5], "RTI") {
+		m.Returned = cmp.Or(m.Returned, "RTI")
 	}
 	m.Reversal = part[3][0] == 'R' || m.Returned != ""
 	m.Texts = filled(slices.Concat([]string{m.Party, m.Text, m.Order, m.File, reference(part[6])}, m.References, []string{kind, part[8], m.Returned})...)

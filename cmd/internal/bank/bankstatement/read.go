@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/limited"
@@ -20,28 +21,7 @@ const (
 	maxFile     = 64 << 20 // bytes; in an archive, of all files together
 	maxFiles    = 1_000    // in an archive
 	maxBookings = 100_000
-	maxColumns  = 256 // of a CSV file; the search for amounts compares each pair
-)
-
-// Options say whose statement is expected, and answer the questions that a CSV file can raise.
-type Options struct {
-	Money phrase.Money
-	// Account is the IBAN of the account, or the number by which the file names it. If it is empty, the file
-	// must have only one.
-	Account string
-
-	Amount string   // title of the column with all amounts, or only with money that came in
-	Out    string   // title of the column with money that went out
-	In     string   // the word that marks money that came in, in a column for the sign
-	Booked []string // further words for a booked row, in a column for the status
-	Ignore []string // titles of columns that mean nothing
-	Dates  string   // DayFirst or MonthFirst
-}
-
-// The orders of a date such as 03/04/26.
-const (
-	DayFirst   = "day-first"
-	MonthFirst = "month-first"
+	maxColumns  = 256 // of a table
 )
 
 // page is one statement, report or notification as the bank wrote it. A file can have several.
@@ -67,6 +47,20 @@ func Read(path string, o Options) (Statement, error) {
 		return Statement{}, fmt.Errorf("%s: %w", path, err)
 	}
 	return s, nil
+}
+
+// Reader reads a file of a bank with the answers to its questions.
+func Reader(path string, o Options) doubt.Reader[Statement] {
+	return doubt.Reader[Statement]{
+		Read: func(answers []doubt.Flag) (Statement, error) {
+			answered, err := o.with(answers)
+			if err != nil {
+				return Statement{}, err
+			}
+			return Read(path, answered)
+		},
+		Sum: func(s Statement) string { return s.Sums(o.Money) },
+	}
 }
 
 // Parse reads the content of such a file.

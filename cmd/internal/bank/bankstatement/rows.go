@@ -6,37 +6,48 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
-	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
 	"github.com/tallyvault/tallyvault/cmd/internal/table"
 )
-
-// isDay and isAmount report whether a cell could be a day or an amount.
-func isDay(cell string) bool {
-	_, dayFirst := table.ParseDay(cell, false)
-	_, monthFirst := table.ParseDay(cell, true)
-	return dayFirst || monthFirst
-}
-
-func isAmount(cell string) bool {
-	_, ok := splitAmount(cell)
-	return ok && !isDay(cell)
-}
 
 // isData reports whether a row could be a movement.
 func isData(r table.Row) bool {
 	return slices.ContainsFunc(r.Cells, isDay) && slices.ContainsFunc(r.Cells, isAmount)
 }
 
-// rounded matches a long number that a spreadsheet has written as a power of ten.
-var rounded = regexp.MustCompile(`^[1-9]([.,][0-9]+)?E\+[0-9]{2}$`)
-
 var errNoMovement = errors.New("no row has a date and an amount, so it is empty, or a spreadsheet has changed them: " + wanted)
 
-// readTable reads a CSV file or a workbook, with the separator that gives the most rows with a day and an amount.
+// readTable reads a CSV file or a workbook.
 func readTable(file []byte, o Options) (page, error) {
+	all, err := readRows(file)
+	if err != nil {
+		return page{}, err
+	}
+	t := newSheet(all.Rows, o)
+	t.commas = all.Separator == ','
+	t.workbook = table.KindOf(file) == table.Excel
+	if err := t.prepare(); err != nil {
+		return page{}, err
+	}
+	r, err := t.decide()
+	if err != nil {
+		return page{}, err
+	}
+	p := t.page(r)
+	for _, name := range all.Unread {
+		p.Notes = append(p.Notes, fmt.Sprintf("The sheet %q is not read: check that it names your account and currency.", name))
+	}
+	if len(p.Movements)+len(p.Unread)+len(p.Unbooked) == 0 && p.Closing == nil { // all amounts are 0
+		return page{}, errNoMovement
+	}
+	return p, nil
+}
+
+// readRows splits a file with the separator that gives the most rows with a day and an amount.
+func readRows(file []byte) (table.Table, error) {
 	all, err := table.Read(file, func(r table.Row) int {
 		switch {
 		case isTitles(r):
@@ -47,167 +58,190 @@ func readTable(file []byte, o Options) (page, error) {
 		return 0
 	})
 	if err != nil {
-		return page{}, err
+		return all, err
 	}
-	rows := all.Rows
-	if len(rows) > 2*maxBookings {
-		return page{}, errTooMany
+	if len(all.Rows) > 2*maxBookings {
+		return all, errTooMany
 	}
-	if i := slices.IndexFunc(rows, func(r table.Row) bool { return len(r.Cells) > maxColumns }); i >= 0 {
-		return page{}, fmt.Errorf("line %d has more than %d columns, so it is no table of movements: %s", rows[i].Line, maxColumns, wanted)
+	for _, r := range all.Rows {
+		if len(r.Cells) > maxColumns {
+			return all, fmt.Errorf("line %d has more than %d columns, so it is no table of movements: %s", r.Line, maxColumns, wanted)
+		}
 	}
-	if !slices.ContainsFunc(rows, isData) {
-		return page{}, errNoMovement
+	if !slices.ContainsFunc(all.Rows, isData) {
+		return all, errNoMovement
 	}
-	t := newSheet(rows, o)
-	t.commas = all.Separator == ','
-	if err := t.findColumns(); err != nil {
-		return page{}, err
-	}
-	if i := slices.IndexFunc(t.rows, func(r table.Row) bool { return rounded.MatchString(r.Cell(t.reference)) }); i >= 0 {
-		return page{}, fmt.Errorf("line %d: a spreadsheet has rounded the reference to %s, so two payments could pass for one: take the file as the bank wrote it", t.rows[i].Line, t.rows[i].Cell(t.reference))
-	}
-	p, err := t.page()
-	for _, name := range all.Unread {
-		p.Notes = append(p.Notes, fmt.Sprintf("The sheet %q is not read: check that it names your account and currency.", name))
-	}
-	if err == nil && len(p.Movements)+len(p.Unread)+len(p.Unbooked) == 0 && p.Closing == nil { // all amounts are 0
-		return page{}, errNoMovement
-	}
-	return p, err
+	return all, nil
 }
 
-// sheet is the part of a CSV file that has the movements.
+// sheet is a table with all that is known of it before a reading is chosen.
 type sheet struct {
 	Options
-	above      []table.Row // before the titles
-	titles     table.Row   // in lower case; without cells if there are none
-	rows       []table.Row
-	width      int
-	commas     bool // they separate the cells
-	point      byte // before the fraction of an amount, or 0
-	monthFirst bool
-	undecided  bool // the days exist in both orders
+	above    []table.Row // before the titles
+	titles   table.Row   // in lower case; without cells if there are none
+	rows     []table.Row
+	width    int
+	commas   bool // they separate the cells
+	workbook bool
+
+	monthFirst  bool
+	undecided   bool   // the days exist in both orders
+	provenDates string // the order that a flag or a day shows
 
 	columns
+	ownAccount  string
+	ownCurrency string // as the rows above the titles name it
+	lines       []line
+	sequences   []sequence
+	profiles    []profile // of each column
+	money       moneyColumns
+
+	statesBalances bool  // a line has the name of a balance
+	statedMarks    marks // of the balances outside the columns
+
+	// What was found once.
+	values     map[valuesKey][]value
+	partnersOf map[int][]int
 }
 
-// newSheet finds the titles: the row before the movements that has most of their words, and as many cells. Balances
-// with their days may stand above it.
+// prepare finds all that does not depend on the reading of the amounts.
+func (t *sheet) prepare() error {
+	if t.shape != "" && t.shape != t.describeShape() {
+		return fmt.Errorf("the saved format is for a table with %s, and this one has %s", t.shape, t.describeShape())
+	}
+	if err := t.findColumns(); err != nil {
+		return err
+	}
+	if err := t.findLines(); err != nil {
+		return err
+	}
+	t.profileColumns()
+	t.findSequences()
+	return t.findMoney()
+}
+
+// describeShape returns what two tables must have in common, so that the number of a column means the same in both.
+func (t *sheet) describeShape() string {
+	if t.titles.Cells == nil {
+		return fmt.Sprintf("%d columns and no titles", t.width)
+	}
+	return fmt.Sprintf("the titles %q", t.titles.Filled())
+}
+
 func newSheet(rows []table.Row, o Options) *sheet {
-	t, widths, usual := &sheet{Options: o}, map[int]int{}, 0
-	for _, r := range rows {
-		if n := len(r.Cells); isData(r) {
-			if widths[n]++; widths[n] >= widths[usual] {
-				usual = n
-			}
-		}
-	}
-	first := slices.IndexFunc(rows, isData)
-	begin := first
-	for begin > 0 && len(rows[begin-1].Cells) == len(rows[first].Cells) && len(rows[begin-1].Filled()) > 1 {
-		begin--
-	}
-	best := 0
-	for i, r := range rows[:min(len(rows), first+headLines)] {
-		score := titleScore(r)
-		if score < 0 || i > first && score < 2 {
-			continue
-		}
-		if len(r.Cells) >= usual && len(r.Filled()) > usual/2 {
-			score += 2
-		}
-		if score > best {
-			t.titles, begin, best = table.Row{Line: r.Line}, i+1, score
-			for _, title := range r.Cells {
-				t.titles.Cells = append(t.titles.Cells, fold(title))
-			}
+	t := &sheet{Options: o, values: map[valuesKey][]value{}, partnersOf: map[int][]int{}}
+	at, begin := findTitles(rows)
+	if at >= 0 {
+		t.titles.Line = rows[at].Line
+		for _, title := range rows[at].Cells {
+			t.titles.Cells = append(t.titles.Cells, fold(title))
 		}
 	}
 	t.above, t.rows = rows[:begin], rows[begin:]
+	if len(o.IgnoreLines) > 0 {
+		t.above = slices.DeleteFunc(slices.Clone(t.above), t.isIgnored)
+		t.rows = slices.DeleteFunc(slices.Clone(t.rows), t.isIgnored)
+	}
+	t.width = len(t.titles.Cells)
 	for _, r := range t.rows {
 		t.width = max(t.width, len(r.Cells))
 	}
 	return t
 }
 
+func (t *sheet) isIgnored(r table.Row) bool {
+	return slices.Contains(t.IgnoreLines, strconv.Itoa(r.Line))
+}
+
 // headLines is how far below the first row with a day and an amount the titles can be.
 const headLines = 20
 
+// findTitles returns the index of the titles, or -1, and that of the table's first row. The titles are the row before the
+// movements that has most of their words, and as many cells. Balances with their days may stand above it.
+func findTitles(rows []table.Row) (at, begin int) {
+	first := slices.IndexFunc(rows, isData)
+	usual := usualWidth(rows[first:])
+	at = -1
+	best, fullest := 0, 0 // the score of the titles, and the most cells of a row with a day and an amount above
+	for i, r := range rows[:min(len(rows), first+headLines)] {
+		known := titleScore(r)
+		cells := len(r.Filled())
+		if isData(r) {
+			fullest = max(fullest, cells)
+		}
+		belowHead := fullest < cells && fullest <= headCells && i+1 < len(rows) && isData(rows[i+1])
+		if known < 0 || i > first && known < 2 && !belowHead {
+			continue
+		}
+		score := known
+		if len(r.Cells) >= usual && cells > usual/2 {
+			score += 2
+		}
+		if score > best || score == best && score > 0 && cells > len(rows[at].Filled()) {
+			at, best = i, score
+		}
+	}
+	if at >= 0 {
+		return at, at + 1
+	}
+	begin = first
+	for begin > 0 && len(rows[begin-1].Cells) == len(rows[first].Cells) && len(rows[begin-1].Filled()) > 1 {
+		begin--
+	}
+	return -1, begin
+}
+
+// headCells is the number of cells of a row that states a balance: its name, its day and its amount.
+const headCells = 3
+
+// usualWidth returns the most frequent number of cells among the first rows with a day and an amount.
+func usualWidth(rows []table.Row) (usual int) {
+	widths := map[int]int{}
+	for _, r := range rows[:min(len(rows), 10*headLines)] {
+		if n := len(r.Cells); isData(r) {
+			if widths[n]++; widths[n] >= widths[usual] {
+				usual = n
+			}
+		}
+	}
+	return usual
+}
+
 // fold returns a title or a word as it is compared.
 func fold(text string) string {
-	return strings.Join(strings.Fields(strings.ReplaceAll(strings.ToLower(strings.TrimPrefix(text, "#")), "_", " ")), " ")
+	text = strings.ToLower(strings.TrimPrefix(plain(text), "#"))
+	return strings.Join(strings.Fields(strings.ReplaceAll(text, "_", " ")), " ")
 }
 
 func isTitles(r table.Row) bool { return len(r.Cells) > 1 && titleScore(r) > 1 }
 
 // titleScore counts the cells of a row that look like titles of days and amounts. It is below zero if one is either.
 func titleScore(r table.Row) (score int) {
-	if slices.ContainsFunc(r.Cells, isDay) || slices.ContainsFunc(r.Cells, isAmount) {
+	if slices.ContainsFunc(r.Cells, isDay) || slices.ContainsFunc(r.Cells, isNoTitle) {
 		return -1
 	}
 	for _, cell := range r.Cells {
-		if slices.ContainsFunc([]*regexp.Regexp{titleDay, titleAmount, titleOut, titleIn}, func(title *regexp.Regexp) bool { return title.MatchString(fold(cell)) }) {
+		title := fold(cell)
+		if titleDay.MatchString(title) || titleAmount.MatchString(title) || titleOut.MatchString(title) || titleIn.MatchString(title) {
 			score++
 		}
 	}
 	return score
 }
 
-// findDays chooses the column with the day of the booking, or else that with the most days.
-func (t *sheet) findDays() {
-	most := 0
-	for column := range t.width {
-		days := 0
-		for _, r := range t.rows {
-			if isDay(r.Cell(column)) {
-				days++
-			}
-		}
-		if days > 0 && titleBooked.MatchString(t.titles.Cell(column)) && !t.ignored[column] {
-			t.day = column
-			break
-		}
-		if days > most && !t.ignored[column] {
-			t.day, most = column, days
-		}
-	}
-	t.findOrder()
-}
+// numberedTitle matches a title that looks like an amount behind its currency, such as VWZ1.
+var numberedTitle = regexp.MustCompile(`^\pL{3} ?\d\d?$`)
 
-// findOrder chooses the order of day and month in which more of the days exist, and else the one with the shorter
-// time between the first and the last.
-func (t *sheet) findOrder() {
-	var days [2][]time.Time
-	slashes := false
-	for _, r := range t.rows {
-		for order := range days {
-			if day, ok := table.ParseDay(r.Cell(t.day), order == 1); ok {
-				days[order], slashes = append(days[order], day), slashes || strings.Contains(r.Cell(t.day), "/")
-			}
-		}
-	}
-	span := func(list []time.Time) time.Duration {
-		return slices.MaxFunc(list, time.Time.Compare).Sub(slices.MinFunc(list, time.Time.Compare))
-	}
-	switch {
-	case t.Dates != "":
-		t.monthFirst = t.Dates == MonthFirst
-	case len(days[0]) != len(days[1]):
-		t.monthFirst = len(days[1]) > len(days[0])
-	case slashes && !slices.Equal(days[0], days[1]): // nobody writes the month first with points
-		t.monthFirst, t.undecided = span(days[1]) < span(days[0]), true
-	}
-}
+func isNoTitle(cell string) bool { return isAmount(cell) && !numberedTitle.MatchString(cell) }
 
-var (
-	ownAccount = regexp.MustCompile(`^(iban )?(auftragskonto|kontoinhaber)|^own (account|iban)|^rekening(nummer)?$|^numéro de compte$|^iban/bban$|^account( number| no\.?| iban)?$`)
-	// headCurrency matches a cell above the titles that may name the account's currency.
-	headCurrency = regexp.MustCompile(`(?:^|: *|\d )([A-Z]{3})$`)
-)
+// headCurrency matches a cell above the titles that may name the account's currency.
+var headCurrency = regexp.MustCompile(`(?:^|: *|\d )([A-Z]{3})$`)
 
 // ibanIn returns the one IBAN in a cell, or "".
 func ibanIn(cell string) string {
+	if cell == "" {
+		return ""
+	}
 	own, _ := sepa.FindRecipient(cell) // most cells have none
 	return own.IBAN
 }

@@ -1,112 +1,202 @@
 package bankstatement
 
 import (
-	"errors"
 	"fmt"
-	"math/big"
-	"regexp"
+	"maps"
 	"slices"
 	"strings"
 )
 
-var (
-	// wordIn and wordOut match the words that banks write in a column for the sign.
-	wordIn  = regexp.MustCompile(`^(\+|c|cr|crdt|credit|crédit|credito|crédito|k|kredit|kreedit|h|haben|haber|avere|bij|in|incoming|eingang|gutschrift|deposit|ma)$`)
-	wordOut = regexp.MustCompile(`^(-|d|dr|db|dbit|debit|débit|debito|débito|debet|deebet|s|soll|debe|dare|af|out|outgoing|ausgang|belastung|lastschrift|withdrawal|wn)$`)
-	// titleSide matches the title of that column.
-	titleSide = regexp.MustCompile(`^([dcsh]|dr|cr)[ /-]?([dcksh]|cr|dr)$|(deb|soll|\baf\b).*(cred|kre|haben|bij)|(cred|haben).*(deb|soll)|cdtdbt|^sign$|direction|richtung|^sens$|^in ?/ ?out$`)
-	// titleKind matches that of a column which may have such words.
-	titleKind = regexp.MustCompile(`(typ|type|tipo|kind|soort|rodzaj|\bart|sart)$`)
-	// oneWord matches a cell that could be a word for the sign in any language.
-	oneWord = regexp.MustCompile(`^\pL{1,16}\.?$`)
-)
+// emptyWord stands for an empty cell among the words for the sign.
+const emptyWord = "(empty)"
 
-// cameIn reports what a word in the column for the sign means.
-func (t *sheet) cameIn(word string) (in, known bool) {
-	if word = fold(word); t.In != "" {
-		return word == fold(t.In), word != ""
-	}
-	return wordIn.MatchString(word), wordIn.MatchString(word) || wordOut.MatchString(word)
+// knownSign reports whether a word is known to mark money that came in or went out.
+func knownSign(word string) (in, known bool) {
+	in = wordIn.MatchString(word)
+	return in, in || wordOut.MatchString(word)
 }
 
-// findSide finds the column with words for the sign. If amounts have no sign and a column could have such words, it asks.
-func (t *sheet) findSide() error {
-	if t.out >= 0 {
-		return nil
+// signOf reports what the flags or the known words say of a word in the column for the sign.
+func (t *sheet) signOf(word string) (in, known bool) {
+	switch {
+	case hasWord(t.InWords, word):
+		return true, true
+	case hasWord(t.OutWords, word):
+		return false, true
+	case t.InWords != nil && t.OutWords == nil && !t.saved:
+		return false, word != emptyWord
 	}
-	known := func(word string) bool {
-		in, known := t.cameIn(word)
-		return in || known && t.In == ""
-	}
-	signed := t.hasSigns(t.amount)
-	if t.side = t.one(titleSide); t.side == t.amount || t.side < 0 {
-		t.side = t.having(known)
-	}
-	unclear := -1
-	for column := range t.width {
-		if t.side >= 0 || signed && t.In == "" || !t.isFree(column) {
+	return knownSign(word)
+}
+
+// signWord returns the cell of a line in a column for the sign.
+func (t *sheet) signWord(i, column int) string {
+	return first(fold(t.lines[i].Cell(column)), emptyWord)
+}
+
+// signColumn is a column that has, or may have, the signs of the amounts in words.
+type signColumn struct {
+	column  int
+	known   map[string]bool // the words with a meaning, and whether money came in
+	unknown []string        // the other words beside amounts without a sign
+	certain bool
+}
+
+// readSignColumn collects the words beside the amounts.
+func (t *sheet) readSignColumn(column, amount int) signColumn {
+	c := signColumn{column: column, known: map[string]bool{}}
+	amounts := t.valuesOf(amount, '.')
+	seen := map[string]bool{}
+	for i := range t.lines {
+		l := &t.lines[i]
+		if l.kind != dated || l.problem != nil || seen[l.Cell(column)] || amounts[i].isBlank() {
 			continue
 		}
-		switch list := t.words(column); {
-		case slices.ContainsFunc(list, known):
-			t.side = column
-		case t.balance >= 0 || len(list) == 0:
-		case titleKind.MatchString(t.titles.Cell(column)) || len(list) > 1 && only(list, oneWord.MatchString):
-			unclear = column
+		word := t.signWord(i, column)
+		if in, known := t.signOf(word); known {
+			c.known[word] = in
+		} else if !l.mayMove() || amounts[i].signed || !t.hasMoney(i, amount) {
+			continue
+		} else if len(c.unknown) <= fewWords && !slices.Contains(c.unknown, word) {
+			c.unknown = append(c.unknown, word)
+		}
+		seen[l.Cell(column)] = true
+	}
+	return c
+}
+
+// signColumns returns the one column that certainly has the signs of the amounts, or else those that may have them.
+func (t *sheet) signColumns(amount int) (list []signColumn) {
+	if column := t.certainSignColumn(amount); column != none {
+		c := t.readSignColumn(column, amount)
+		c.certain = true
+		return []signColumn{c}
+	}
+	if t.profiles[amount].signed || t.InWords != nil || t.OutWords != nil {
+		return nil
+	}
+	for column := range t.width {
+		if column == amount || !t.isFree(column) || t.profiles[column].amounts > 0 || len(t.words(column)) == 0 {
+			continue
+		}
+		if c := t.readSignColumn(column, amount); t.maySign(c) {
+			list = append(list, c)
 		}
 	}
-	switch {
-	case t.side >= 0:
-	case t.In != "":
-		return fmt.Errorf("no column has the word %q: leave out --in-word, or check its spelling", t.In)
-	case unclear >= 0:
-		return fmt.Errorf("no amount has a sign, and the column %q has %s. If one word marks money that came in, name it with --in-word. If all of it came in, add --ignore-column %q",
-			t.name(unclear), strings.Join(t.words(unclear), ", "), t.name(unclear))
-	}
-	return nil
+	return list
 }
 
-// debits counts the amounts with and without a minus among those that the file marks as debits in another way. Some
-// banks write the minus always, and the others only when they take a debit back.
-type debits struct{ minus, plain int }
-
-func (d *debits) count(amount *big.Int) {
-	switch amount.Sign() {
-	case -1:
-		d.minus++
-	case 1:
-		d.plain++
+// certainSignColumn returns the column that a flag, its title or all of its words show to have the signs, or none.
+func (t *sheet) certainSignColumn(amount int) int {
+	if t.money.sign != none {
+		return t.money.sign
 	}
-}
-
-// signed returns the movement of such an amount: below zero, unless it takes a debit back.
-func (d debits) signed(amount *big.Int) (*big.Int, error) {
-	switch {
-	case d.minus <= d.plain:
-		return new(big.Int).Neg(amount), nil
-	case amount.Sign() > 0:
-		return nil, errors.New("it is a debit without a minus, and most have one: it is not clear whether it takes one back")
+	isFlagged := func(word string) bool { return hasWord(t.InWords, word) || hasWord(t.OutWords, word) }
+	isKnown := func(word string) bool {
+		_, known := knownSign(word)
+		return known || isFlagged(word)
 	}
-	return amount, nil
-}
-
-// findSigns takes the signs from the balance if the amounts have none. That of the oldest movement stays
-// unknown then.
-func (t *sheet) findSigns(entries []entry, p *page) []entry {
-	if t.out >= 0 || t.side >= 0 || slices.ContainsFunc(entries, func(e entry) bool { return e.signed }) {
-		return entries
-	}
-	wentOut := false
-	for i := 1; i < len(entries); i++ {
-		before, e := entries[i-1].balance, entries[i]
-		if before != nil && e.balance != nil && e.Amount.Sign() != 0 && new(big.Int).Sub(before, e.Amount).Cmp(e.balance) == 0 {
-			e.Amount.Neg(e.Amount)
-			wentOut = true
+	for _, column := range t.titled(titleSide) {
+		if column != amount && !t.profiles[column].fraction {
+			return column
 		}
 	}
-	if oldest := &entries[0]; wentOut && oldest.Amount.Sign() != 0 {
-		p.leaveOut(oldest.row.Line, oldest.row.Filled(), errors.New("no column shows whether this money came in or went out"))
-		oldest.Amount = new(big.Int)
+	found := none
+	for column := range t.width {
+		if column == amount || !t.isFree(column) {
+			continue
+		}
+		if slices.ContainsFunc(t.words(column), isFlagged) {
+			return column
+		}
+		if found == none && t.InWords == nil && t.hasOnlySigns(column, isKnown) {
+			found = column
+		}
 	}
-	return entries
+	return found
+}
+
+// hasOnlySigns reports whether a column has only known words. One of nothing but dashes is empty.
+func (t *sheet) hasOnlySigns(column int, isKnown func(word string) bool) bool {
+	list := t.words(column)
+	return only(list, isKnown) && (!only(list, isBlank) || t.profiles[column].others > 0)
+}
+
+// maySign reports whether a column without a known title could have the signs of amounts that have none.
+func (t *sheet) maySign(c signColumn) bool {
+	switch {
+	case len(c.known) > 0:
+		return !only(t.words(c.column), isBlank)
+	case len(c.unknown) > fewWords || slices.Contains(c.unknown, emptyWord) || only(c.unknown, wordMeans.MatchString):
+		return false
+	case t.hasTitle(c.column, titleKind):
+		return len(c.unknown) > 0
+	case t.hasTitle(c.column, titleAside):
+		return false
+	case t.titles.Cells == nil && len(c.unknown) == 1 && t.isOnlyText(c.column):
+		return false
+	}
+	repeats := len(c.unknown) <= 2 && t.profiles[c.column].others > 2
+	return only(c.unknown, anyWord.MatchString) || repeats && only(c.unknown, twoWords.MatchString)
+}
+
+// isOnlyText reports whether no other column can have the texts of the movements.
+func (t *sheet) isOnlyText(column int) bool {
+	for other, p := range t.profiles {
+		if other != column && p.others > 0 && !t.hasRole(other) {
+			return false
+		}
+	}
+	return true
+}
+
+// meanings returns the ways to understand the words of a column: each of its unknown words as the only one for money
+// that came in, none of them, and both of two.
+func (c signColumn) meanings() (list []map[string]bool) {
+	with := func(in ...string) map[string]bool {
+		words := maps.Clone(c.known)
+		for _, word := range c.unknown {
+			words[word] = slices.Contains(in, word)
+		}
+		return words
+	}
+	for _, word := range c.unknown {
+		list = append(list, with(word))
+	}
+	if len(c.unknown) == 2 || len(c.unknown) > 2 && c.certain {
+		list = append(list, with(c.unknown...))
+	}
+	return append(list, with())
+}
+
+// isUnsigned reports whether a reading takes amounts for money that came in, only because nothing gives them a sign.
+func (t *sheet) isUnsigned(r *reading) bool {
+	return r.amount != none && r.side == none && !r.byBalance && !t.profiles[r.amount].signed
+}
+
+// hasMinusDebits reports whether most amounts that a reading marks as debits have a minus too.
+func (t *sheet) hasMinusDebits(r *reading) bool {
+	if r.out != none {
+		return t.profiles[r.out].minus > t.profiles[r.out].plain
+	}
+	if r.side == none || t.profiles[r.amount].minus == 0 {
+		return false
+	}
+	lead := 0
+	for i, v := range t.valuesOf(r.amount, '.') {
+		if in, known := r.words[t.signWord(i, r.side)]; known && !in && v.minor != nil && t.lines[i].mayMove() {
+			lead -= v.minor.Sign()
+		}
+	}
+	return lead > 0
+}
+
+// checkSignWords refuses a word for the sign that no column has.
+func (t *sheet) checkSignWords(r *reading) error {
+	words := slices.Concat(t.InWords, t.OutWords)
+	if len(words) == 0 || r.amount == none || r.side != none || r.byBalance {
+		return nil
+	}
+	return fmt.Errorf("no column has the word %q: leave out --in-word and --out-word, check the spelling, or add --sign-column",
+		strings.Join(words, ", "))
 }

@@ -9,8 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/files/sepa"
 	"github.com/tallyvault/tallyvault/cmd/internal/words"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
 // Statement has the booked movements on a bank account.
@@ -21,6 +23,9 @@ type Statement struct {
 	Unread     []Unread
 	Gaps       []string // where the movements do not lead from one balance to the next
 	Notes      []string // what the reader should know of the file
+
+	// Answers are the flags that describe how a table was read, for the next file of its bank. Other formats have none.
+	Answers []doubt.Flag
 
 	// Opening and Closing are the balances before the first and after the last movement, in minor units.
 	// Both are nil if the file has none.
@@ -116,6 +121,23 @@ func (s Statement) Check() error {
 
 // Total returns the sum of the movements.
 func (s Statement) Total() *big.Int { return total(s.Movements) }
+
+// Sums describes the money that came in and the money that went out.
+func (s Statement) Sums(money phrase.Money) string {
+	in, out := new(big.Int), new(big.Int)
+	for _, m := range s.Movements {
+		if m.Amount.Sign() > 0 {
+			in.Add(in, m.Amount)
+		} else {
+			out.Sub(out, m.Amount)
+		}
+	}
+	text := fmt.Sprintf("%s in, %s out", money.Amount(in.String()), money.Amount(out.String()))
+	if s.Check() != nil {
+		text += ", but rows are unread or do not add up"
+	}
+	return text
+}
 
 func total(list []Movement) *big.Int {
 	sum := new(big.Int)

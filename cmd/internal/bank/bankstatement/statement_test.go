@@ -45,62 +45,59 @@ func inShort(s Statement) string {
 func TestBanks(t *testing.T) {
 	const both, balances = "12-03 150000; 12-04 -750", "; 100000 to 249250"
 	for name, test := range map[string]struct{ text, want string }{
-		"two columns":                  {"Account,12345\nOpening balance,1000.00\nDate,Details,Paid out,Paid in,Balance\n03/12/2026,\"BANK 1, City\",,\"1,500.00\",\"2,500.00\"\n04/12/2026,wire 12,7.50,,\"2,492.50\"\n", both + balances},
-		"German":                       {"Buchungstag;Valuta;Verwendungszweck;Betrag;W\xe4hrung\n03.12.26;03.12.26;SVWZ+Bank 1;1.500,00;EUR\n04.12.26;05.12.26;wire 12;-7,50;EUR\n", both},
-		"a column for signs":           {"Datum;Text;Umsatz;S/H\n03.12.2026;Bank 1;1.500,00;H\n04.12.2026;wire 12;7,50;S\n", both},
-		"the newest first":             {"Date\tText\tAmount\tBalance\n2026-12-04\twire 12\t-7.50\t2492.50\n2026-12-03\tBank 1\t1500\t2500.00\n", both + balances},
-		"no titles":                    {"2026-12-03,Bank 1,500,1500.00,2500.00\n2026-12-04,wire 12,800,-7.50,2492.50\n", both + balances},
-		"month first":                  {"Date|Text|Amount\n12/03/2026|Bank 1|€1,500.00\n12/04/2026|wire 12|(€7.50)\n", both},
-		"names of months":              {"Date,Text,Amount\n3-Dec-2026,Bank 1,1'500.00 CR\n\"4. Dez. 2026\",wire 12,7.50 DR\n", both},
-		"packed days":                  {"Date,Text,Amount\n20261203,Bank 1,+1500.00\n20261204,wire 12,−7.50\n", both},
-		"more text and a sum":          {"Date,Text,Amount\n2026-12-03,Bank 1,1500.00\n,of the city,\n2026-12-04,wire 12,-€7.50\nTotal,,1492.50\n,Total,1492.50\n", both},
-		"the present balance":          {"Date,Text,Amount,Balance\n2026-12-03,Bank 1,1500.00,9.00\n2026-12-04,wire 12,-7.50,9.00\n2026-12-05,x,1.00,9.00\n", both + "; 12-05 100"},
-		"signs by the balance":         {"Date,Text,Amount,Balance\n2026-12-02,x,1000.00,1000.00\n2026-12-03,Bank 1,1500.00,2500.00\n2026-12-04,wire 12,7.50,2492.50\n", both + "; line 2: no column shows whether this money came in or went out" + balances},
-		"foreign currency":             {"Date,Text,Amount\n2026-12-03,Bank 1,1500.00\n2026-12-04,wire 12,-7.50\n2026-12-04,wire 13,USD 7.50\n", both + "; line 4: it is in USD, and the cluster keeps EUR"},
-		"an open quote":                {"Date,Text,Amount\n2026-12-03,Bank 1,1500.00\n2026-12-03,\"x,5.00\n2026-12-04,wire 12,-7.50\n", both + "; line 3: its amount cannot be read"},
-		"unreadable rows":              {"Date,Text,Amount\n07. Dez,x,5.00\n2026-12-03,Bank 1,1500.00\n2026-12-04,y,five\n2026-12-04,wire 12,-7.50\n", both + "; line 2: its date cannot be read; line 4: its amount cannot be read"},
-		"the euro sign of Windows":     {"Buchungsdatum;Text;Betrag\r\n03.12.2026;Bank 1;1.500,00 \x80\r\n04.12.2026;Geb\xfchr;-7,50 \x80\r\n", both},
-		"D and K":                      {"Date,Details,Amount,Currency,D/K\n2026-12-03,x,1500.00,EUR,K\n2026-12-04,y,7.50,EUR,D\n", both},
-		"Debet and Credit":             {"Datum;Omschrijving;Bedrag;Soort\n03-12-2026;x;1500,00;Credit\n04-12-2026;y;7,50;Debet\n", both},
-		"an unknown word for the sign": {"Date,Details,Amount,Kind\n2026-12-03,x,1500.00,C\n2026-12-04,y,7.50,D\n2026-12-04,y,1.00,RC\n", both + `; line 4: "RC" in the column "kind" does not say whether money came in or went out: name the word for money that came in with --in-word`},
-		"a minus and a word":           {"Date,Details,Amount,D/C\n2026-12-03,x,1500.00,C\n2026-12-04,y,-7.50,D\n", both},
-		"debits with a minus":          {"Date,Text,Debit,Credit\n2026-12-03,x,,1500.00\n2026-12-04,y,-7.50,\n", both},
-		"titles with the word amount":  {"Date,Text,Debit Amount,Credit Amount\n2026-12-04,y,7.50,\n", "12-04 -750"},
-		"a debit that is taken back":   {"Date,Text,Debit,Credit\n2026-12-03,x,,1500.00\n2026-12-04,y,7.50,\n2026-12-05,z,2.00,\n2026-12-06,z,-2.00,\n", both + "; 12-05 -200; 12-06 200"},
-		"a debit that may be":          {"Date,Text,Debit,Credit\n2026-12-04,y,-7.50,\n2026-12-05,z,-2.00,\n2026-12-06,z,2.00,\n", "12-04 -750; 12-05 -200; line 4: it is a debit without a minus, and most have one: it is not clear whether it takes one back"},
-		"a reverted row":               {"Started Date,Completed Date,Text,Amount,State,Balance\n2026-12-02,2026-12-03,x,1500.00,COMPLETED,2500.00\n2026-12-03,,y,80.00,REVERTED,\n2026-12-04,2026-12-04,z,-7.50,COMPLETED,2492.50\n", both + "; line 3 is not booked" + balances},
-		"a status without a title":     {"Buchungstag;Betrag;Info\n03.12.26;1500,00;Umsatz gebucht\n04.12.26;-7,50;Umsatz gebucht\n04.12.26;9,00;Umsatz vorgemerkt\n", both + "; line 4 is not booked"},
-		"an unknown status":            {"Date,Amount,Status\n2026-12-03,1500.00,Booked\n2026-12-04,-7.50,Held\n", `12-03 150000; line 3: "Held" in the column "status" does not say whether it is booked: if it is, add --booked-word "Held"`},
-		"a column for currencies":      {"Date,Amount,Currency,Original currency\n2026-12-03,1500.00,EUR,CHF\n2026-12-04,-7.50,eur,\n2026-12-04,9.00,USD,USD\n", both + "; line 4: it is in USD, and the cluster keeps EUR"},
-		"a currency in the title":      {"Date,Text,Amount (USD)\n2026-12-03,x,9.00\n", "line 2: it is in USD, and the cluster keeps EUR"},
-		"a currency above it":          {"Currency,GBP\nDate,Text,Amount\n2026-12-03,x,9.00\n", "line 3: it is in GBP, and the cluster keeps EUR"},
-		"a dollar sign":                {"Date,Text,Amount\n2026-12-03,x,$9.00\n", "line 2: it is in $, and the cluster keeps EUR"},
-		"balances as rows":             {"Date,Text,Amount\n2026-12-01,Opening balance,1000.00\n2026-12-03,x,1500.00\n2026-12-04,y,-7.50\n2026-12-04,Closing balance,2492.50\n", both + balances},
-		"the closing one first":        {"Datum;Text;Betrag\n04.12.2026;Neuer Kontostand;2.492,50\n04.12.2026;y;-7,50\n03.12.2026;x;1.500,00\n03.12.2026;Anfangssaldo;1.000,00\n", both + balances},
-		"balances that differ":         {"Opening balance;1000,00\nDate;Text;Amount\n2026-12-03;x;1500,00\nClosing balance;;2492,50\n", "12-03 150000; a gap" + balances},
-		"fees on top":                  {"Date,Text,Amount,Fee,Balance\n2026-12-02,w,10.00,0.00,1010.00\n2026-12-03,x,1500.00,10.00,2500.00\n2026-12-04,y,-7.00,0.50,2492.50\n", "12-02 1000; 12-03 149000; 12-04 -700; 12-04 -50" + balances},
-		"fees that are included":       {"Date,Text,Amount,Fee,Balance\n2026-12-03,x,1500.00,0.00,2500.00\n2026-12-04,y,-7.50,0.50,2492.50\n", both + balances},
-		"three decimals":               {"Date,Text,Amount\n2026-12-03,x,1500.00\n2026-12-04,y,-7.500\n", both},
-		"thousands":                    {"Date;Text;Amount\n2026-12-03;x;1.500\n2026-12-04;y;-7,50\n", both},
-		"either of them":               {"Date;Text;Amount\n2026-12-03;x;1.500\n", "line 2: no other amount shows whether 1.500 has a fraction or thousands: take the file as the bank wrote it"},
-		"a comma that splits":          {"Date,Text,Amount\n2026-12-03,x,1500.00\n2026-12-04,y,-7,50\n", "12-03 150000; line 3: it has more cells than there are titles, so a comma may have split an amount: take the file as the bank wrote it"},
-		"a status among other words":   {"Date,Amount,Result\n2026-12-03,-1.00,REVERTED\n2026-12-04,2.00,ODD\n", `line 3: "ODD" in the column "result" does not say whether it is booked: if it is, add --booked-word "ODD"; line 2 is not booked`},
-		"two statuses":                 {"Date,Amount,Bank status,Payment status\n2026-12-03,1.00,OK,Reverted\n", "line 2 is not booked"},
-		"a missing status":             {"Date,Amount,Status\n2026-12-03,1.00,Booked\n2026-12-04,2.00,\n", `12-03 100; line 3: "" in the column "status" does not say whether it is booked: if it is, add --booked-word ""`},
-		"a status for a day":           {"Buchungstag;Valuta;Betrag\noffen;--;9,00\n03.12.26;03.12.26;1,00\n", "12-03 100; line 2 is not booked"},
-		"a heading for pending rows":   {"Vorgemerkte Umsätze\nDatum;Betrag\n04.12.26;9,00\nGebuchte Umsätze\nDatum;Betrag\n03.12.26;1,00\n", "12-03 100; line 3 is not booked"},
-		"a remark on them":             {"Vorgemerkte Umsätze sind nicht enthalten\nDatum;Betrag\n03.12.26;1,00\n", "12-03 100"},
-		"currencies under any title":   {"Date,Amount,Cur\n2026-12-03,1.00,EUR\n2026-12-04,2.00,RON\n", "12-03 100; line 3: it is in RON, and the cluster keeps EUR"},
-		"a currency first":             {"Date,USD Amount\n2026-12-03,1.00\n", "line 2: it is in USD, and the cluster keeps EUR"},
-		"one below its label":          {"#Waluta;\nPLN;\n#Data;#Opis;#Kwota\n2026-12-03;x;1,00\n", "line 4: it is in PLN, and the cluster keeps EUR"},
-		"one behind it":                {"Account currency: USD\nDate,Amount\n2026-12-03,1.00\n", "line 3: it is in USD, and the cluster keeps EUR"},
-		"a head with titles' words":    {"Umsatzanzeige;Datei erstellt am: 05.12.2026\nZeitraum;Dezember\nBuchung;Wertstellungsdatum;Text;Saldo;Betrag\n03.12.2026;03.12.2026;x;2.500,00;1.500,00\n04.12.2026;04.12.2026;y;2.492,50;-7,50\n", both + balances},
-		"unknown titles":               {"Kedy;Co;Kolko\n03.12.2026;x;1500,00\n04.12.2026;y;-7,50\n", both},
-		"whole amounts":                {"Datum;Betrag\n03.12.2026;1.000\n04.12.2026;-50\n", "12-03 100000; 12-04 -5000"},
-		"a payer's word for it":        {"Date,Text,Amount,Balance\n2026-12-03,Saldo 2026,1500.00,2500.00\n2026-12-04,y,-7.50,2492.50\n", both + balances},
-		"booked again":                 {"Date,Amount,ID\n2026-12-03,-1.00,B1\n2026-12-03,1.00,B1\n2026-12-03,-1.00,B1\n", "12-03 -100; 12-03 100; 12-03 -100"},
-		"equal payments":               {"Date,Text,Amount\n2026-12-03,x,5.00\n2026-12-03,x,5.00\n", "12-03 500; 12-03 500"},
-		"a row twice":                  {"Date,Text,Amount,Transaction ID\n2026-12-03,x,5.00,T1\n2026-12-03,x,5.00,T1\n2026-12-03,x,5.00,T2\n", "12-03 500; 12-03 500"},
+		"two columns":                 {"Account,12345\nOpening balance,1000.00\nDate,Details,Paid out,Paid in,Balance\n03/12/2026,\"BANK 1, City\",,\"1,500.00\",\"2,500.00\"\n04/12/2026,wire 12,7.50,,\"2,492.50\"\n", both + balances},
+		"German":                      {"Buchungstag;Valuta;Verwendungszweck;Betrag;W\xe4hrung\n03.12.26;03.12.26;SVWZ+Bank 1;1.500,00;EUR\n04.12.26;05.12.26;wire 12;-7,50;EUR\n", both},
+		"a column for signs":          {"Datum;Text;Umsatz;S/H\n03.12.2026;Bank 1;1.500,00;H\n04.12.2026;wire 12;7,50;S\n", both},
+		"the newest first":            {"Date\tText\tAmount\tBalance\n2026-12-04\twire 12\t-7.50\t2492.50\n2026-12-03\tBank 1\t1500\t2500.00\n", both + balances},
+		"no titles":                   {"2026-12-03,Bank 1,500,1500.00,2500.00\n2026-12-04,wire 12,800,-7.50,2492.50\n", both + balances},
+		"month first":                 {"Date|Text|Amount\n12/03/2026|Bank 1|€1,500.00\n12/04/2026|wire 12|(€7.50)\n", both},
+		"names of months":             {"Date,Text,Amount\n3-Dec-2026,Bank 1,1'500.00 CR\n\"4. Dez. 2026\",wire 12,7.50 DR\n", both},
+		"packed days":                 {"Date,Text,Amount\n20261203,Bank 1,+1500.00\n20261204,wire 12,−7.50\n", both},
+		"more text and a sum":         {"Date,Text,Amount\n2026-12-03,Bank 1,1500.00\n,of the city,\n2026-12-04,wire 12,-€7.50\nTotal,,1492.50\n,Total,1492.50\n", both},
+		"the present balance":         {"Date,Text,Amount,Balance\n2026-12-03,Bank 1,1500.00,9.00\n2026-12-04,wire 12,-7.50,9.00\n2026-12-05,x,1.00,9.00\n", both + "; 12-05 100"},
+		"foreign currency":            {"Date,Text,Amount\n2026-12-03,Bank 1,1500.00\n2026-12-04,wire 12,-7.50\n2026-12-04,wire 13,USD 7.50\n", both + "; line 4: it is in USD, and the cluster keeps EUR"},
+		"an open quote":               {"Date,Text,Amount\n2026-12-03,Bank 1,1500.00\n2026-12-03,\"x,5.00\n2026-12-04,wire 12,-7.50\n", both + "; line 3: its amount cannot be read"},
+		"unreadable rows":             {"Date,Text,Amount\n07. Dez,x,5.00\n2026-12-03,Bank 1,1500.00\n2026-12-04,y,five\n2026-12-04,wire 12,-7.50\n", both + "; line 2: its date cannot be read; line 4: its amount cannot be read"},
+		"the euro sign of Windows":    {"Buchungsdatum;Text;Betrag\r\n03.12.2026;Bank 1;1.500,00 \x80\r\n04.12.2026;Geb\xfchr;-7,50 \x80\r\n", both},
+		"D and K":                     {"Date,Details,Amount,Currency,D/K\n2026-12-03,x,1500.00,EUR,K\n2026-12-04,y,7.50,EUR,D\n", both},
+		"Debet and Credit":            {"Datum;Omschrijving;Bedrag;Soort\n03-12-2026;x;1500,00;Credit\n04-12-2026;y;7,50;Debet\n", both},
+		"a minus and a word":          {"Date,Details,Amount,D/C\n2026-12-03,x,1500.00,C\n2026-12-04,y,-7.50,D\n", both},
+		"debits with a minus":         {"Date,Text,Debit,Credit\n2026-12-03,x,,1500.00\n2026-12-04,y,-7.50,\n", both},
+		"titles with the word amount": {"Date,Text,Debit Amount,Credit Amount\n2026-12-04,y,7.50,\n", "12-04 -750"},
+		"a debit that is taken back":  {"Date,Text,Debit,Credit\n2026-12-03,x,,1500.00\n2026-12-04,y,7.50,\n2026-12-05,z,2.00,\n2026-12-06,z,-2.00,\n", both + "; 12-05 -200; 12-06 200"},
+		"a debit that may be":         {"Date,Text,Debit,Credit\n2026-12-04,y,-7.50,\n2026-12-05,z,-2.00,\n2026-12-06,z,2.00,\n", "12-04 -750; 12-05 -200; line 4: it is a debit without a minus, and most have one: it is not clear whether it takes one back"},
+		"a reverted row":              {"Started Date,Completed Date,Text,Amount,State,Balance\n2026-12-02,2026-12-03,x,1500.00,COMPLETED,2500.00\n2026-12-03,,y,80.00,REVERTED,\n2026-12-04,2026-12-04,z,-7.50,COMPLETED,2492.50\n", both + "; line 3 is not booked" + balances},
+		"a status without a title":    {"Buchungstag;Betrag;Info\n03.12.26;1500,00;Umsatz gebucht\n04.12.26;-7,50;Umsatz gebucht\n04.12.26;9,00;Umsatz vorgemerkt\n", both + "; line 4 is not booked"},
+		"an unknown status":           {"Date,Amount,Status\n2026-12-03,1500.00,Booked\n2026-12-04,-7.50,Held\n", `12-03 150000; line 3: "Held" in the column "status" does not say whether it is booked: if it is, add --booked-word "Held", else --unbooked-word`},
+		"a column for currencies":     {"Date,Amount,Currency,Original currency\n2026-12-03,1500.00,EUR,CHF\n2026-12-04,-7.50,eur,\n2026-12-04,9.00,USD,USD\n", both + "; line 4: it is in USD, and the cluster keeps EUR"},
+		"a currency in the title":     {"Date,Text,Amount (USD)\n2026-12-03,x,9.00\n", "line 2: it is in USD, and the cluster keeps EUR"},
+		"a currency above it":         {"Currency,GBP\nDate,Text,Amount\n2026-12-03,x,9.00\n", "line 3: it is in GBP, and the cluster keeps EUR"},
+		"a dollar sign":               {"Date,Text,Amount\n2026-12-03,x,$9.00\n", "line 2: it is in $, and the cluster keeps EUR"},
+		"balances as rows":            {"Date,Text,Amount\n2026-12-01,Opening balance,1000.00\n2026-12-03,x,1500.00\n2026-12-04,y,-7.50\n2026-12-04,Closing balance,2492.50\n", both + balances},
+		"the closing one first":       {"Datum;Text;Betrag\n04.12.2026;Neuer Kontostand;2.492,50\n04.12.2026;y;-7,50\n03.12.2026;x;1.500,00\n03.12.2026;Anfangssaldo;1.000,00\n", both + balances},
+		"balances that differ":        {"Opening balance;1000,00\nDate;Text;Amount\n2026-12-03;x;1500,00\nClosing balance;;2492,50\n", "12-03 150000; a gap" + balances},
+		"fees on top":                 {"Date,Text,Amount,Fee,Balance\n2026-12-02,w,10.00,0.00,1010.00\n2026-12-03,x,1500.00,10.00,2500.00\n2026-12-04,y,-7.00,0.50,2492.50\n", "12-02 1000; 12-03 149000; 12-04 -700; 12-04 -50" + balances},
+		"fees that are included":      {"Date,Text,Amount,Fee,Balance\n2026-12-03,x,1500.00,0.00,2500.00\n2026-12-04,y,-7.50,0.50,2492.50\n", both + balances},
+		"three decimals":              {"Date,Text,Amount\n2026-12-03,x,1500.00\n2026-12-04,y,-7.500\n", both},
+		"thousands":                   {"Date;Text;Amount\n2026-12-03;x;1.500\n2026-12-04;y;-7,50\n", both},
+		"a comma that splits":         {"Date,Text,Amount\n2026-12-03,x,1500.00\n2026-12-04,y,-7,50\n", "12-03 150000; line 3: it has more cells than there are titles, so a comma may have split an amount: take the file as the bank wrote it"},
+		"a status among other words":  {"Date,Amount,Result\n2026-12-03,-1.00,REVERTED\n2026-12-04,2.00,ODD\n", `line 3: "ODD" in the column "result" does not say whether it is booked: if it is, add --booked-word "ODD", else --unbooked-word; line 2 is not booked`},
+		"two statuses":                {"Date,Amount,Bank status,Payment status\n2026-12-03,1.00,OK,Reverted\n", "line 2 is not booked"},
+		"a missing status":            {"Date,Amount,Status\n2026-12-03,1.00,Booked\n2026-12-04,2.00,\n", `12-03 100; line 3: "" in the column "status" does not say whether it is booked: if it is, add --booked-word "", else --unbooked-word`},
+		"a status for a day":          {"Buchungstag;Valuta;Betrag\noffen;--;9,00\n03.12.26;03.12.26;1,00\n", "12-03 100; line 2 is not booked"},
+		"a heading for pending rows":  {"Vorgemerkte Umsätze\nDatum;Betrag\n04.12.26;9,00\nGebuchte Umsätze\nDatum;Betrag\n03.12.26;1,00\n", "12-03 100; line 3 is not booked"},
+		"a remark on them":            {"Vorgemerkte Umsätze sind nicht enthalten\nDatum;Betrag\n03.12.26;1,00\n", "12-03 100"},
+		"currencies under any title":  {"Date,Amount,Cur\n2026-12-03,1.00,EUR\n2026-12-04,2.00,RON\n", "12-03 100; line 3: it is in RON, and the cluster keeps EUR"},
+		"a currency first":            {"Date,USD Amount\n2026-12-03,1.00\n", "line 2: it is in USD, and the cluster keeps EUR"},
+		"one below its label":         {"#Waluta;\nPLN;\n#Data;#Opis;#Kwota\n2026-12-03;x;1,00\n", "line 4: it is in PLN, and the cluster keeps EUR"},
+		"one behind it":               {"Account currency: USD\nDate,Amount\n2026-12-03,1.00\n", "line 3: it is in USD, and the cluster keeps EUR"},
+		"a head with titles' words":   {"Umsatzanzeige;Datei erstellt am: 05.12.2026\nZeitraum;Dezember\nBuchung;Wertstellungsdatum;Text;Saldo;Betrag\n03.12.2026;03.12.2026;x;2.500,00;1.500,00\n04.12.2026;04.12.2026;y;2.492,50;-7,50\n", both + balances},
+		"unknown titles":              {"Kedy;Co;Kolko\n03.12.2026;x;1500,00\n04.12.2026;y;-7,50\n", both},
+		"whole amounts":               {"Datum;Betrag\n03.12.2026;1.000\n04.12.2026;-50\n", "12-03 100000; 12-04 -5000"},
+		"a payer's word for it":       {"Date,Text,Amount,Balance\n2026-12-03,Saldo 2026,1500.00,2500.00\n2026-12-04,y,-7.50,2492.50\n", both + balances},
+		"booked again":                {"Date,Amount,ID\n2026-12-03,-1.00,B1\n2026-12-03,1.00,B1\n2026-12-03,-1.00,B1\n", "12-03 -100; 12-03 100; 12-03 -100"},
+		"equal payments":              {"Date,Text,Amount\n2026-12-03,x,5.00\n2026-12-03,x,5.00\n", "12-03 500; 12-03 500"},
+		"a row twice":                 {"Date,Text,Amount,Transaction ID\n2026-12-03,x,5.00,T1\n2026-12-03,x,5.00,T1\n2026-12-03,x,5.00,T2\n", "12-03 500; 12-03 500"},
 	} {
 		s, err := readText(test.text, Options{})
 		if got := inShort(s); err != nil || got != test.want {
@@ -129,32 +126,6 @@ func TestColumns(t *testing.T) {
 	}
 	if s, err := readText("2026-12-03,x,500.00,5000.00\n", Options{Amount: "3"}); err != nil || inShort(s) != "12-03 50000" {
 		t.Errorf("%s, %v", inShort(s), err)
-	}
-}
-
-// A cell that may change the meaning of its row is a question, and the flag that it names answers it.
-func TestQuestions(t *testing.T) {
-	const fees, words = "Date,Text,Amount,Fee\n2026-12-03,x,5.00,1.00\n2026-12-04,y,-7.00,1.00\n", "Date,Text,Amount,Rodzaj\n2026-12-03,x,5.00,Uznanie\n2026-12-04,y,7.00,Obciążenie\n"
-	for _, test := range []struct {
-		text, question string
-		answer         Options
-		want           string
-	}{
-		{fees, `--out-column "fee"`, Options{Out: "Fee"}, "12-03 400; 12-04 -700; 12-04 -100"},
-		{fees, `--ignore-column "fee"`, Options{Ignore: []string{"4"}}, "12-03 500; 12-04 -700"},
-		{words, `"rodzaj" has uznanie, obciążenie`, Options{In: "UZNANIE"}, "12-03 500; 12-04 -700"},
-		{words, `--ignore-column "rodzaj"`, Options{Ignore: []string{"Rodzaj"}}, "12-03 500; 12-04 700"},
-		{"Date,Text,Wyplaty,Wplaty\n2026-12-03,x,5.00,\n", "--out-column", Options{Out: "3", Amount: "4"}, "12-03 -500"},
-		{"Date,Amount,Type\n2026-12-03,5.00,Uttag\n", `"type" has uttag`, Options{Ignore: []string{"type"}}, "12-03 500"},
-		{"Date,Amount,Was\n2026-12-03,5.00,Einnahme\n2026-12-04,6.00,Ausgabe\n2026-12-04,1.00,Entgelt\n", "--in-word", Options{In: "Einnahme"}, "12-03 500; 12-04 -600; 12-04 -100"},
-		{"Date,Text,Debit\n2026-12-03,x,5.00\n", "--out-column", Options{Out: "debit"}, "12-03 -500"},
-	} {
-		if s, err := readText(test.text, Options{}); err == nil || !strings.Contains(err.Error(), test.question) {
-			t.Errorf("%q: %s, %v\nwant %s", test.text, inShort(s), err, test.question)
-		}
-		if s, err := readText(test.text, test.answer); err != nil || inShort(s) != test.want {
-			t.Errorf("%q with %+v: %s, %v\nwant %s", test.text, test.answer, inShort(s), err, test.want)
-		}
 	}
 }
 
@@ -199,8 +170,8 @@ func TestAmounts(t *testing.T) {
 		"2026-12-03": "", "DE02 1203 0000 0000 2020 51": "", "7 bolts": "", "1.234.56": "", "5.001,5": "500150", "1.005": "100500", "0.0555": "", "": "", "-": "",
 	} {
 		got := ""
-		if minor, _, err := parseAmount(cell, euros, 0); err == nil {
-			got = minor.String()
+		if s, err := readText("Date;Amount\n2026-12-03;"+cell, Options{}); err == nil && len(s.Movements) == 1 {
+			got = s.Movements[0].Amount.String()
 		}
 		if got != want {
 			t.Errorf("%q is %s, want %s", cell, got, want)

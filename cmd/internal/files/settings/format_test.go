@@ -41,6 +41,19 @@ func TestFormats(t *testing.T) {
 	}
 }
 
+func TestFormatsOfBanksAndMetersAreApart(t *testing.T) {
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	if _, err := WriteBankFormat("city", "decimal comma\n"); err != nil {
+		t.Fatal(err)
+	}
+	if text, err := ReadBankFormat("city"); err != nil || !strings.HasSuffix(text, "\ndecimal comma\n") {
+		t.Errorf("read %q, %v", text, err)
+	}
+	if names, err := FormatNames(); err != nil || len(names) > 0 {
+		t.Errorf("the formats of meter files are %v, %v", names, err)
+	}
+}
+
 func TestFormatOfNewerReleaseIsKept(t *testing.T) {
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 	path, err := WriteFormat("city", "tz UTC\n")

@@ -1,0 +1,377 @@
+package bankstatement
+
+import (
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// profile is what the cells of a column show before any of them is an amount of money.
+type profile struct {
+	amounts, others int  // cells in the rows with a day
+	minus, plain    int  // amounts of possible movements, apart from zeros
+	signed          bool // one of these has a sign
+	fraction        bool // an amount has a point or a comma
+	changes         bool // the amounts are not all equal
+	counts          bool // they number the rows
+	code            bool // one has zeros before it, or is too long for money
+
+	marks marks
+}
+
+// marks is what amounts show of their decimal mark.
+type marks struct {
+	shown, open, fine string // sets of marks: certain; before three digits; and these have more decimals than the money
+	whole             bool   // an amount has no mark, and is not 0
+	typed             bool   // one is a text among the numbers of a workbook
+	example           string // an amount with an open mark
+}
+
+func (m *marks) add(n numeral, decimals int) {
+	m.typed = m.typed || n.typed
+	switch open := n.openMark(); {
+	case n.mark != 0:
+		m.shown = withMark(m.shown, n.mark)
+	case open == 0:
+		m.whole = m.whole || !n.isZero()
+	default:
+		m.open = withMark(m.open, open)
+		m.example = first(m.example, n.digits)
+		if len(strings.TrimRight(n.digits[len(n.digits)-3:], "0")) > decimals {
+			m.fine = withMark(m.fine, open)
+		}
+	}
+}
+
+func (m *marks) join(other marks) {
+	for _, mark := range []byte{'.', ','} {
+		if hasMark(other.shown, mark) {
+			m.shown = withMark(m.shown, mark)
+		}
+	}
+	m.open += other.open
+	m.fine += other.fine
+	m.whole = m.whole || other.whole
+}
+
+func withMark(set string, mark byte) string {
+	if hasMark(set, mark) {
+		return set
+	}
+	return set + string(rune(mark))
+}
+
+func hasMark(set string, mark byte) bool { return strings.IndexByte(set, mark) >= 0 }
+
+func (p profile) moves() bool { return p.minus+p.plain > 0 }
+
+func (t *sheet) profileColumns() {
+	t.profiles = make([]profile, t.width)
+	for column := range t.width {
+		if column != t.day && !t.ignored[column] {
+			t.profiles[column] = t.profileOf(column)
+		}
+	}
+	for _, l := range t.lines {
+		t.statesBalances = t.statesBalances || l.label != ""
+		if l.kind == stated {
+			n, _ := splitAmount(l.Cell(0)) // it is one
+			t.statedMarks.add(n, int(t.Money.Decimals))
+		}
+	}
+}
+
+// codeDigits is the length of a whole number that is rather a reference than an amount.
+const codeDigits = 15
+
+func (t *sheet) profileOf(column int) (p profile) {
+	var before numeral
+	steps := 0 // from one whole number to the next
+	for i := range t.lines {
+		l := &t.lines[i]
+		cell := l.Cell(column)
+		if l.kind != dated || isBlank(cell) {
+			continue
+		}
+		n, ok := splitAmount(cell)
+		if !ok || n.isCode(t.Money) || t.isDayAmongDays(cell, column) {
+			p.others++
+			continue
+		}
+		if p.amounts++; p.amounts > 1 {
+			p.changes = p.changes || n != before
+			steps += stepBetween(before.digits, n.digits)
+		}
+		before = n
+		p.add(n, l)
+		if l.problem == nil {
+			p.marks.add(n, int(t.Money.Decimals))
+		}
+	}
+	p.counts = p.amounts > 1 && !p.signed && max(steps, -steps) == p.amounts-1
+	return p
+}
+
+// isDayAmongDays tells a day such as 20261203 from an amount with the same digits.
+func (t *sheet) isDayAmongDays(cell string, column int) bool {
+	return isDay(cell) && only(t.words(column), isDay) && !t.hasTitle(column, titleAmount)
+}
+
+func (p *profile) add(n numeral, l *line) {
+	whole := !strings.ContainsAny(n.digits, ".,")
+	p.fraction = p.fraction || !whole
+	p.code = p.code || whole && !n.isZero() && (n.digits[0] == '0' || len(n.digits) >= codeDigits)
+	if !l.mayMove() || n.isZero() {
+		return
+	}
+	p.signed = p.signed || n.sign != ""
+	if n.isNegative() {
+		p.minus++
+	} else {
+		p.plain++
+	}
+}
+
+// stepBetween returns 1 or -1 if two whole numbers follow each other, and else 0.
+func stepBetween(before, after string) int {
+	if strings.ContainsAny(before+after, ".,") {
+		return 0
+	}
+	a, _ := strconv.Atoi(before) // 0 for a number that is too long
+	b, _ := strconv.Atoi(after)
+	if step := b - a; step == 1 || step == -1 {
+		return step
+	}
+	return 0
+}
+
+// moneyColumns are the columns with numbers, by the roles that flags or known titles give them.
+type moneyColumns struct {
+	flagged  bool  // a flag names the amounts, so no other column can have them
+	amounts  []int // each may have all amounts
+	in, out  int
+	sign     int
+	balances []int
+	fees     []int // that the amounts may include
+	charged  []int // fees that a flag puts on top of the amounts
+	possible []int // all that could have amounts or balances, and are neither balances nor fees by name
+}
+
+// findMoney gives the columns with numbers the roles that flags and titles state.
+func (t *sheet) findMoney() error {
+	flags := lookup{sheet: t}
+	m := &t.money
+	amount := flags.or(t.Amount, none)
+	m.in = flags.or(t.In, none)
+	m.out = flags.or(t.Out, none)
+	m.sign = flags.or(t.Sign, none)
+	m.charged = flags.all(t.Fees)
+	m.balances = flags.all([]string{t.Balance})
+	if flags.err != nil {
+		return flags.err
+	}
+	if amount != none && m.in != none {
+		return errors.New("--amount-column and --in-column exclude each other, also in a saved format: give one of them")
+	}
+	if t.hasTitle(m.out, titleFee) && m.in == none {
+		m.charged = append(m.charged, m.out)
+		m.out = none
+	}
+	if m.out != none && m.in == none {
+		m.in, amount = amount, none
+	}
+	if amount != none {
+		m.amounts = []int{amount}
+	}
+	m.flagged = amount != none || m.in != none || m.out != none
+	t.sortNumbers(slices.Concat([]int{amount, m.in, m.out, m.sign}, m.charged, m.balances))
+	t.takeTitles()
+	return nil
+}
+
+// sortNumbers finds the balances, the fees and the other columns with numbers, apart from those that flags have taken.
+func (t *sheet) sortNumbers(taken []int) {
+	m := &t.money
+	for column, p := range t.profiles {
+		switch {
+		case p.amounts == 0 || t.hasRole(column) || slices.Contains(taken, column):
+		case p.amounts < p.others && (t.titles.Cells == nil || t.hasTitle(column, titleText)):
+		case t.hasTitle(column, titleBalance):
+			if t.Balance == "" {
+				m.balances = append(m.balances, column)
+			}
+		case t.hasTitle(column, titleFee):
+			if m.charged == nil {
+				m.fees = append(m.fees, column)
+			}
+		case t.mayHaveMoney(column):
+			m.possible = append(m.possible, column)
+		}
+	}
+}
+
+// mayHaveMoney tells a column of amounts from one with codes, or with the numbers of the rows.
+func (t *sheet) mayHaveMoney(column int) bool {
+	p := t.profiles[column]
+	switch {
+	case t.directionOf(column) != "" || t.hasTitle(column, titleAmount):
+		return true
+	case p.amounts < p.others:
+		return false
+	case p.fraction || p.signed:
+		return true
+	}
+	return !p.code && !t.hasTitle(column, titleText) && !t.hasTitle(column, titleAside)
+}
+
+// directionOf returns the direction of the money that a title states, or "".
+func (t *sheet) directionOf(column int) string {
+	in, out := t.hasTitle(column, titleIn), t.hasTitle(column, titleOut)
+	switch {
+	case in == out || t.hasTitle(column, titleAside):
+		return ""
+	case in:
+		return cameIn
+	}
+	return wentOut
+}
+
+// takeTitles finds the amounts by their titles. Beside a flag, a title only adds the other one of two columns.
+func (t *sheet) takeTitles() {
+	m := &t.money
+	in, out := t.onlyColumnFor(cameIn), t.onlyColumnFor(wentOut)
+	isPair := in != none && out != none && t.profiles[in].amounts+t.profiles[out].amounts > 0
+	if m.flagged {
+		if isPair && (m.in == in && m.out == none || m.out == out && m.in == none) {
+			m.in, m.out = in, out
+		}
+		return
+	}
+	m.amounts = t.titledAmounts()
+	switch {
+	case isPair:
+		m.in, m.out = in, out
+	case len(m.amounts) > 0:
+	case slices.Contains(m.possible, in):
+		m.in = in
+	case slices.Contains(m.possible, out):
+		m.out = out
+	}
+}
+
+// onlyColumnFor returns the one column whose title states a direction, or none. It is empty if no money went that way.
+func (t *sheet) onlyColumnFor(direction string) int {
+	found := none
+	for column, p := range t.profiles {
+		hasText := p.amounts == 0 && p.others > 0
+		isOther := t.hasRole(column) || t.hasTitle(column, titleBalance) || t.hasTitle(column, titleFee)
+		if hasText || isOther || t.directionOf(column) != direction {
+			continue
+		}
+		if found != none {
+			return none
+		}
+		found = column
+	}
+	return found
+}
+
+// titledAmounts returns the columns whose titles state that they have all amounts.
+func (t *sheet) titledAmounts() []int {
+	var titled, exact []int
+	for _, column := range t.money.possible {
+		bothWays := t.hasTitle(column, titleIn) && t.hasTitle(column, titleOut)
+		isAmounts := t.hasTitle(column, titleAmount) || bothWays
+		if !isAmounts || t.directionOf(column) != "" || t.hasTitle(column, titleSent) && !t.hasTitle(column, exactAmount) {
+			continue
+		}
+		titled = append(titled, column)
+		if t.hasTitle(column, exactAmount) {
+			exact = append(exact, column)
+		}
+	}
+	if len(exact) == 1 {
+		return exact
+	}
+	return titled
+}
+
+// currencyInTitle returns the currency in the title of a column, or "".
+func (t *sheet) currencyInTitle(column int) string {
+	for _, word := range titleCurrency.FindAllString(t.titles.Cell(column), -1) {
+		if isCurrency(word) && word != "all" {
+			return word
+		}
+	}
+	return ""
+}
+
+type valuesKey struct {
+	column int
+	mark   byte
+}
+
+// valuesOf returns the cells of a column as amounts, one for each line, or nil for no column.
+func (t *sheet) valuesOf(column int, mark byte) []value {
+	if column == none {
+		return nil
+	}
+	if t.profiles[column].marks.open == "" {
+		mark = t.likelyMark(column)
+	}
+	key := valuesKey{column, mark}
+	if t.values[key] == nil {
+		list := make([]value, len(t.lines))
+		for i := range t.lines {
+			list[i] = parseValue(t.lines[i].Cell(column), t.Money, mark)
+		}
+		t.values[key] = list
+	}
+	return t.values[key]
+}
+
+// likelyMark returns the decimal mark for the totals of a column whose movements leave no doubt.
+func (t *sheet) likelyMark(column int) byte {
+	if shown := t.profiles[column].marks.shown; shown != "" {
+		return shown[0]
+	}
+	return 0
+}
+
+// hasMoney reports whether a line has an amount other than 0 in a column.
+func (t *sheet) hasMoney(i, column int) bool {
+	v := t.valuesOf(column, '.')[i]
+	if v.err != nil {
+		return isAmount(t.lines[i].Cell(column))
+	}
+	return v.minor != nil && v.minor.Sign() != 0
+}
+
+// alternate reports whether both columns have amounts, and no movement has one in both.
+func (t *sheet) alternate(a, b int) bool {
+	if a == b || !t.profiles[a].moves() || !t.profiles[b].moves() {
+		return false
+	}
+	for i := range t.lines {
+		if t.lines[i].mayMove() && t.hasMoney(i, a) && t.hasMoney(i, b) {
+			return false
+		}
+	}
+	return true
+}
+
+// partners returns the columns that have amounts just where a column has none.
+func (t *sheet) partners(column int) []int {
+	return slices.DeleteFunc(slices.Clone(t.money.possible), func(other int) bool { return !t.alternate(column, other) })
+}
+
+// hasBlankNeighbour reports whether a column may be one of two, of which the other has no movement in this file.
+func (t *sheet) hasBlankNeighbour(column int) bool {
+	return slices.ContainsFunc([]int{column - 1, column + 1}, func(other int) bool {
+		if other < 0 || other >= t.width || !t.isFree(other) || t.hasTitle(other, titleAside) || t.hasTitle(other, titleFee) {
+			return false
+		}
+		return !t.profiles[other].moves() && t.profiles[other].others == 0
+	})
+}
