@@ -61,6 +61,7 @@ func (c Column) Increases() Column {
 type Finding struct {
 	Relation Relation
 	Checks   int     // comparisons that fit
+	Exact    int     // those of them that fit to the last digit
 	Breaks   int     // restarts, top-ups, and comparisons across missing rows
 	Bits     float64 // chance gives these fits once in 2^Bits times
 }
@@ -69,6 +70,12 @@ type Finding struct {
 func (f Finding) Proven(pairs int) bool {
 	const enough = 12
 	return f.Checks > 1 && f.Bits >= enough+math.Log2(float64(max(pairs, 1)))
+}
+
+// Plausible reports whether a finding is more than a loose fit of a few values.
+func (f Finding) Plausible() bool {
+	const some = 8
+	return f.Exact > 0 || f.Bits >= some
 }
 
 // Relate returns the relation in which a column most probably stands to the energy of intervals in another. If
@@ -129,7 +136,7 @@ func ratio(derived, energy Column) float64 {
 // hypotheses lists each relation with the times that a value can cover.
 func hypotheses(derived, energy Column, zone *time.Location) []hypothesis {
 	running := []window{sinceLast.closed(), sinceLast}
-	periods := []window{calendar(zone, dayOf, 0), calendar(zone, dayOf, 1), calendar(zone, monthOf, 0), calendar(zone, monthOf, 1)}
+	periods := []window{calendar(zone, dayOf, 0), calendar(zone, dayOf, 1), calendar(zone, monthOf, 0), calendar(zone, monthOf, 1), wholeFile}
 	if derived.Step != energy.Step { // The first row of a day may have the value of its end.
 		running = append(running, untilNext, untilNext.closed())
 		periods = append(periods, running...)
@@ -157,6 +164,8 @@ func sameRow(s Series, i int) (from, to int64) {
 	from, _ = s.At(i)
 	return from, from + 1
 }
+
+func wholeFile(Series, int) (from, to int64) { return always, forever }
 
 var sinceLast window = func(s Series, i int) (from, to int64) {
 	from = always

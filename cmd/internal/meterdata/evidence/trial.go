@@ -142,6 +142,7 @@ func (t *trial) fail(excused bool) {
 func (t *trial) check(value int64, a amount) {
 	bits := t.weight(a)
 	if t.isExact(value, a) {
+		t.found.Exact++
 		bits = 1 + math.Log2(float64(a.energy)/float64(min(t.derived.Resolution, t.energy.Resolution)))
 	}
 	if bits >= 1 {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/evidence"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
@@ -160,20 +161,29 @@ func (x *explainer) findTotal(list []*group) {
 			counting++
 		}
 	}
-	titled := total.label.is(topicTotal)
 	switch {
 	case sum == 0 || !isNear(sum, total.energy(), 50):
-	case titled && isNear(sum, total.energy(), 1000):
-		total.reason = "the sum of other columns"
+	case total.label.is(topicTotal) && isNear(sum, total.energy(), 1000):
+		total.reason = isTotal
 	case counting > 1:
-		found := evidence.Relate(total.numbers(), sumOfColumns(parts), x.c.days())
-		if found.Relation == evidence.Copy && (titled || found.Proven(1) && total.figures.Varies() && !arePeers(total, parts[0])) {
-			total.reason = "the sum of other columns"
-		} else if found.Relation == evidence.Copy && !arePeers(total, parts[0]) {
-			total.suspect(parts[0], "may be the sum of other columns, such as %q")
-		}
+		x.compareTotal(total, parts)
 	}
 }
+
+// compareTotal compares a group with the sum of others in each row. A title such as m3 beside m1 is that of a meter.
+func (x *explainer) compareTotal(total *group, parts []*group) {
+	found := evidence.Relate(total.numbers(), sumOfColumns(parts), x.c.days())
+	isNumbered := arePeers(total, parts[0]) && strings.ContainsAny(total.label.text, "0123456789")
+	switch {
+	case found.Relation != evidence.Copy:
+	case total.label.is(topicTotal), !isNumbered && found.Proven(1) && total.figures.Varies():
+		total.reason = isTotal
+	case !isNumbered && found.Plausible():
+		total.suspect(parts[0], "may be the sum of other columns, such as %q")
+	}
+}
+
+const isTotal = "the sum of other columns"
 
 // sumOfColumns adds up some groups, row by row.
 func sumOfColumns(groups []*group) evidence.Column {
@@ -382,7 +392,7 @@ func (x *explainer) drop(found evidence.Finding, g, source *group, asRegister bo
 // isSuspicious reports whether a relation without proof is worth a question.
 func isSuspicious(found evidence.Finding, g, source *group) bool {
 	switch {
-	case found.Checks == 0, haveOwnFlows(g, source):
+	case !found.Plausible(), haveOwnFlows(g, source):
 		return false
 	case found.Relation == evidence.Multiple:
 		return g.unit.kind == noUnit && g.figures.Varies() && !arePeers(g, source)

@@ -103,7 +103,7 @@ func (g *group) families() []string {
 	switch {
 	case g.unit.kind == powerUnit:
 		return nil
-	case g.foreign:
+	case g.foreign, g.flow == "":
 		return []string{g.label.withoutDirection(), ofMeters}
 	}
 	return []string{g.label.withoutDirection()}

@@ -278,13 +278,17 @@ var usualIDs = []string{"meter", "meter_id", "customer_id", "customer", "nmi", "
 // findMeter selects the column that names the meter: one with a usual name, else the one with
 // the most different values.
 func (l *layout) findMeter() {
+	best, most := none, 0
 	for _, name := range usualIDs {
 		if at := slices.IndexFunc(l.names, func(other string) bool { return strings.EqualFold(other, name) }); at >= 0 && !l.isUsed(at) && l.columns[at].canName() {
-			l.ids = []int{at}
-			return
+			best, most = at, l.columns[at].variety()
+			break
 		}
 	}
-	best, most := none, 0
+	if best != none && !l.columns[best].label.has("site") { // A site may have several meters.
+		l.ids = []int{best}
+		return
+	}
 	for i, c := range l.columns {
 		if l.isUsed(i) || !l.hasNumbersBeside(i) || !c.label.is(topicMeter) || !c.canName() || c.label.is(topicQuality) || c.label.is(topicRegister) || c.hasDirections() {
 			continue
