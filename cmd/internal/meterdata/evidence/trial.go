@@ -70,9 +70,7 @@ func (t *trial) follow(s Series, used *cursor) {
 		return
 	}
 	_, anchor := s.At(0)
-	if first := used.take(t.window(s, 0)); t.relation == Counter && s.Count > 1 && t.isExact(anchor, first) {
-		t.check(anchor, first) // The counter begins at zero.
-	}
+	first := used.take(t.window(s, 0))
 	before, since := anchor, amount{}
 	for i := 1; i < s.Count && !t.isLost(); i++ {
 		_, value := s.At(i)
@@ -81,6 +79,9 @@ func (t *trial) follow(s Series, used *cursor) {
 		change := value - anchor
 		if t.relation == Balance {
 			change = -change
+		}
+		if i == 1 && t.relation == Counter && t.isExact(anchor, first) && t.isExact(change, since) {
+			t.check(anchor, first) // The counter begins at zero.
 		}
 		switch {
 		case !t.fits(change, since):

@@ -126,8 +126,8 @@ func (c *collector) suspectFlows(groups []*group) {
 	}
 }
 
-// usualGroup returns the group that most probably has energy: one that explains others, else a middle one of those
-// with intervals, else a middle one of all.
+// usualGroup returns the group that most probably has energy: a small one of those that explain others, else of those
+// with intervals, else of all.
 func usualGroup(groups []*group) *group {
 	list := groups
 	for _, wanted := range []func(*group) bool{
@@ -141,7 +141,7 @@ func usualGroup(groups []*group) *group {
 		}
 	}
 	list = slices.SortedStableFunc(slices.Values(list), func(a, b *group) int { return cmp.Compare(a.figures.Highest, b.figures.Highest) })
-	return list[(len(list)-1)/2]
+	return list[(len(list)-1)/4]
 }
 
 // unlike returns the words for a difference between two groups that two meters would not have, or "".
@@ -158,7 +158,7 @@ func (c *collector) unlike(g, usual *group, columns int) string {
 		return "may be a counter or a balance beside %q"
 	case g.isSparserThan(usual):
 		return "has fewer values than %q, as a sum or a counter of each day has"
-	case few && g.isOutOfScale(usual):
+	case few && c.isOutOfScale(g, usual):
 		return "has values of another size than %q"
 	case few && !peers && g.foreign && (usual.explains || g.unit.kind == noUnit && g.figures.Values < 3):
 		return unknownMeaning
@@ -182,12 +182,12 @@ func (g *group) isSparserThan(other *group) bool {
 
 // isOutOfScale reports whether the values of a group are far above those of another, as those of a voltage, a
 // balance or another unit are. Many values with a unit of energy may be those of a large customer.
-func (g *group) isOutOfScale(other *group) bool {
+func (c *collector) isOutOfScale(g, other *group) bool {
 	const manyValues = 10
 	f := g.figures
 	scale := max(other.figures.Highest, -other.figures.Lowest)
 	switch {
-	case g.mayCount() && other.mayCount() && f.Varies():
+	case g.mayCount() && other.mayCount() && f.Varies() && c.b.Options().Values != intervals.IntervalEnergy:
 		return false
 	case g.shape.IsRegister() && other.shape.IsRegister(), g.unit.kind != noUnit && f.Values >= manyValues:
 		return false

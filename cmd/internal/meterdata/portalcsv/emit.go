@@ -213,6 +213,7 @@ func (c *collector) decide() (groups []*group, err error) {
 		}
 		c.streams = append(c.streams, g.streams...)
 	}
+	c.noteFlatRate(groups)
 	return groups, nil
 }
 

@@ -75,7 +75,7 @@ func TestFurtherColumns(t *testing.T) {
 		{"a site with several meters", "time,site_id,meter_serial,kWh", "<,s1,a,{use}\n<,s1,b,{other}", 3, "a 0.8; b 0.485"},
 	} {
 		got := outcomeOf(metered(c.header, c.pattern, c.rows), intervals.Options{})
-		if got != c.want && !(strings.Contains(got, "answer with") && strings.Contains(got, c.want)) {
+		if isAsked := strings.Contains(got, "answer with") && strings.Contains(got, c.want); got != c.want && !isAsked {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 		}
 	}

@@ -103,7 +103,7 @@ func (g *group) families() []string {
 	switch {
 	case g.unit.kind == powerUnit:
 		return nil
-	case g.foreign, g.flow == "":
+	case g.foreign, g.flow == "", g.quantity == "":
 		return []string{g.label.withoutDirection(), ofMeters}
 	}
 	return []string{g.label.withoutDirection()}
@@ -165,6 +165,14 @@ func (c *collector) decideKind(g *group) error {
 	}
 	g.kind = intervals.IntervalEnergy
 	return g.checkUnit(g.highPower)
+}
+
+// noteFlatRate names the first group that counts as intervals only because its value is small and round.
+func (c *collector) noteFlatRate(groups []*group) {
+	at := slices.IndexFunc(groups, func(g *group) bool { return g.shape == evidence.FlatRate && !g.figures.IsZero() })
+	if at >= 0 && c.b.Options().Values == "" {
+		c.b.Note("the small, round values of %q count as energy of each interval; for readings of a register, give --values register", groups[at].label.text)
+	}
 }
 
 func (g *group) askKind() error {
