@@ -83,15 +83,14 @@ func (m *matcher) findDecidedReversals() {
 	if len(m.unclear) == 0 || len(m.corrections) == 0 {
 		return
 	}
-	all, reversed := m.inflows(), map[string][]*inflow{}
-	for amount, list := range all {
-		reversed[amount] = slices.DeleteFunc(slices.Clone(list), func(in *inflow) bool { return !m.isUndone(in) })
+	reversed := m.inflows()
+	for amount, list := range reversed {
+		reversed[amount] = slices.DeleteFunc(list, func(in *inflow) bool { return !m.isUndone(in) })
 	}
 	for _, r := range m.unclear {
 		list := before(reversed, r)
-		hasRivals := len(before(all, r)) > len(list)
 		for _, in := range list[max(0, len(list)-compared):] {
-			if r.Outcome == 0 && m.isDecidedFor(r, in, hasRivals) {
+			if r.Outcome == 0 && m.isDecidedFor(r, in) {
 				m.depositReversed(r, in.deposit, holds{})
 			}
 		}
@@ -103,15 +102,15 @@ func (m *matcher) isUndone(in *inflow) bool {
 	return in.deposit != nil && len(m.corrections) > 0 && m.isReversed(in.deposit)
 }
 
-// isDecidedFor reports whether the reversal of a deposit can be the record of a debit. If the debit may take back
-// another deposit too, that record must not be older than it.
-func (m *matcher) isDecidedFor(r *Result, in *inflow, hasRivals bool) bool {
+// isDecidedFor reports whether the reversal of a deposit can be the record of a debit. If the file begins after
+// the credit, that record may be about an earlier debit, so it must not be older than this one.
+func (m *matcher) isDecidedFor(r *Result, in *inflow) bool {
 	correction := m.corrected(in.deposit)[0]
 	if m.taken[correction] || !in.mayBeTakenBy(r) {
 		return false
 	}
-	if hasRivals && in.credit == nil {
-		return !correction.At.Before(r.Date)
+	if in.credit == nil {
+		return !correction.At.Before(m.firstDecision(r))
 	}
 	return inTime(correction, r)
 }

@@ -128,6 +128,27 @@ func TestExplainedMovementsNeedNoDecision(t *testing.T) {
 	})
 }
 
+// TestAReturnWithTheTextAndTheFees gives them back in one line, and in lines of their own.
+func TestAReturnWithTheTextAndTheFees(t *testing.T) {
+	out := moves{on(24, -900, firstRef), on(24, -6, "COMMISSION "+firstRef)}
+	for _, test := range []struct {
+		back   moves
+		choice string
+	}{
+		{moves{on(25, 906, "冲正 "+firstRef)}, "came back"},
+		{moves{on(25, 900, "冲正 "+firstRef), on(25, 6, "冲正 "+firstRef)}, "--account ACCOUNT"},
+	} {
+		a, s := &admins{t, ledgerOf(payoutsIn("sent", 900)())}, statementOf(slices.Concat(out, test.back))
+		results := a.give(s)
+		if !a.choose(results[len(results)-1], test.choice) {
+			t.Fatal(listing(a.Ledger, results))
+		}
+		if a.finish(s); a.states() != "[failed]" || a.money("") != 0 {
+			t.Error(listing(a.Ledger, a.give(s)))
+		}
+	}
+}
+
 // TestARecordedReturnHidesNoOther has a payout that came back in an earlier statement, and one of the same amount.
 func TestARecordedReturnHidesNoOther(t *testing.T) {
 	failed := func(day int) *Record {

@@ -13,6 +13,9 @@
 //	STO-7 2026-12-21              the bank uses its reference for several payments
 //	2026-12-21 45.00 payer/city   it gives none
 //
+// A row that says more than its account adds its [bankstatement.Identity], such as "~k3fa.b2xq.7mde 09:41:07". A deposit
+// with one stands for the same row in any download, and for no other. One without stands for any row of its day.
+//
 // Equal ones get " #2" and so on. Each deposit stands for one movement of a file, and only for one with its amount
 // and account that the bank booked before it was recorded.
 //
@@ -22,25 +25,45 @@
 // MT940 may keep only 16 characters of either. Such a beginning counts if it fits one payout or file with that amount.
 // A name of the grammar that the cluster lacks always needs a decision.
 //
+// A smaller debit with the text of a payout is a fee if the file also has the exact amount.
+//
+// # Opposite movements
+//
+// The words of a bank mean nothing. A credit is explained by its deposit, by the account that it names, or by the
+// reference of a payout. Any other one needs a decision if it has the amount of a payout, and so does that payout.
+// The same holds for a debit without a record that has the amount of a credit or a deposit.
+//
+// The books keep each decision as an ordinary record: a failed payout, a deposit, its reversal, or a debit. The first
+// and the third do not name their movement, so they stand for it by amount and time.
+//
 // # Corrections
 //
 // Nothing is deleted, so a correction is a further record whose reference is derived from the wrong one:
 //
-//	return of B4            takes the deposit or the paid payout B4 back
-//	correction of B4        is the right record, and stands for the movement from then on
-//	debit 2026-12-31 4.90   is a fee of the bank on that day
+//	return of B4              takes the deposit or the paid payout B4 back
+//	correction of B4          is the right record, and stands for the movement from then on
+//	debit 2026-12-31 4.90     is a fee of the bank on that day
+//	refund of the fees of B4  came back together with the payout B4
 //
 // # Files, in reading order
 //
 //	matching.go     the steps, and what they return
 //	index.go        references in the texts of a bank
 //	deposits.go     the deposit that stands for a credit
-//	credits.go      credits without one
+//	derived.go      records with the identity of a row
+//	credits.go      credits without a deposit
 //	spare.go        deposits that may be the same money under another reference
-//	accounts.go     the account that its text names
+//	accounts.go     the account that a text names
 //	reversals.go    movements that take others back
-//	payouts.go      transfers of the committee
+//	chargebacks.go  debits that may do so
+//	payouts.go      transfers of the committee, and their results
+//	naming.go       the payouts that a movement names
+//	reports.go      those that the bank rejects or holds
+//	returns.go      credits that may bring them back
+//	outflows.go     the amounts with which they can come back
+//	repeats.go      debits that may pay them again
 //	lost.go         those whose records a recovery has lost, and the check of the recipient
-//	corrections.go  reversed deposits, and debits for fees
-//	guess.go        payouts that a movement without their reference may be
+//	corrections.go  reversed deposits
+//	fees.go         debits for fees
+//	guess.go        payouts that a debit without their reference may be
 package matching

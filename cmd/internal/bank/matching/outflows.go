@@ -5,6 +5,7 @@ import (
 	"math/big"
 	"slices"
 	"sort"
+	"strings"
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
@@ -22,30 +23,33 @@ type outflow struct {
 
 // outflows finds them by the amount of a credit.
 type outflows struct {
-	equal  map[string][]*outflow // also by their amounts with fees; the earliest first
-	single []*outflow            // of one payout, the smallest first
+	equal    map[string][]*outflow // also by their amounts with fees; the earliest first
+	single   []*outflow            // of one payout, the smallest first
+	accounts map[string]bool       // that their texts may name
 }
 
 // outflows returns the payouts that may have left the account, and that the file does not bring back by a reference.
 func (m *matcher) outflows() outflows {
-	x := outflows{equal: map[string][]*outflow{}}
+	x := outflows{equal: map[string][]*outflow{}, accounts: map[string]bool{}}
 	for _, p := range m.payouts {
 		if m.mayComeBack(p) {
 			o := m.newOutflow(p)
 			x.single = append(x.single, o)
+			x.accounts[o.account()] = true
 			x.add(o, m.amountsOf(o))
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(m.payoutIndex.files)) {
 		file := slices.DeleteFunc(slices.Clone(m.payoutIndex.files[id]), func(p *Record) bool { return !m.mayComeBack(p) })
 		debited := slices.DeleteFunc(slices.Clone(file), func(p *Record) bool { return m.stories[p] == nil })
-		if len(debited) > 1 && len(debited) < len(file) { // the bank may have rejected the others
-			o := m.newOutflow(debited...)
-			x.add(o, m.amountsOf(o))
-		}
-		if len(file) > 1 {
-			o := m.newOutflow(file...)
-			x.add(o, m.amountsOf(o))
+		unfailed := slices.DeleteFunc(slices.Clone(file), m.isUnpaid)
+		lists := [][]*Record{file, debited, unfailed} // the bank may have rejected some
+		for i, list := range lists {
+			isNew := !slices.ContainsFunc(lists[:i], func(other []*Record) bool { return slices.Equal(other, list) })
+			if len(list) > 1 && isNew {
+				o := m.newOutflow(list...)
+				x.add(o, m.amountsOf(o))
+			}
 		}
 	}
 	for _, list := range x.equal {
@@ -93,8 +97,10 @@ func (m *matcher) newOutflow(list ...*Record) *outflow {
 // amountsOf returns the amounts with which an outflow can come back: as it is, with its fees, or as the admins decided.
 func (m *matcher) amountsOf(o *outflow) []*big.Int {
 	amounts := []*big.Int{o.amount}
-	if d := m.named[credit][normal(returnOf+o.payouts[0].Reference)]; d != nil && len(o.payouts) == 1 {
-		amounts = append(amounts, d.Amount)
+	if len(o.payouts) == 1 {
+		for _, d := range m.byReference[normal(returnOf+o.payouts[0].Reference)] {
+			amounts = append(amounts, d.Amount)
+		}
 	}
 	if o.debit == nil {
 		return amounts
@@ -167,3 +173,14 @@ func (o *outflow) isRecent(r *Result) bool {
 }
 
 func (o *outflow) isUnderWay() bool { return slices.ContainsFunc(o.payouts, (*Record).underWay) }
+
+// account returns the account that the return of an outflow may name without being a deposit for it, or "".
+func (o *outflow) account() string {
+	if o.debit != nil && o.debit.account != "" {
+		return o.debit.account
+	}
+	if own := o.payouts[0].Account; strings.HasPrefix(own, string(treasury.Provider(""))) {
+		return own
+	}
+	return ""
+}

@@ -74,12 +74,21 @@ func (m *matcher) findPayouts() {
 		}
 	}
 	for _, r := range m.results {
-		if r.Outcome == Open && r.choices != nil {
-			r.Next = strings.Join(r.choices, "\n")
-		}
-		if r.Outcome == 0 && r.Amount.Sign() == 0 {
-			r.settle(Before, "the report names each of its transfers", "")
-		}
+		r.finishPayouts()
+	}
+}
+
+// finishPayouts completes the outcome of a movement, once each of its payouts has added to it.
+func (r *Result) finishPayouts() {
+	if r.Outcome == Open && r.choices != nil {
+		r.Next = strings.Join(r.choices, "\n")
+	}
+	if r.Outcome == 0 && r.Amount.Sign() == 0 {
+		r.settle(Before, "the report names each of its transfers", "")
+	}
+	isReturnOfSum := r.isReturn && r.rest == nil && r.Records != nil
+	if isReturnOfSum && sumOf(r.Records).Cmp(r.Amount) != 0 { // only some of its payouts have a deposit
+		r.Records, r.Likely = nil, false
 	}
 }
 

@@ -19,30 +19,34 @@ func (m *matcher) findReturns(unlinked []*Result) {
 	}
 	x := m.outflows()
 	for _, r := range unlinked {
-		if r.Amount.Sign() != credit {
+		if r.Amount.Sign() != credit || r.namesPayer() && !x.accounts[r.account] {
 			continue
 		}
 		equal := x.withAmount(r)
-		all, open, decided := equal, []*outflow(nil), []*outflow(nil)
-		if len(equal) > 0 {
-			open, decided = m.sortOutflows(r, equal[max(0, len(equal)-compared):])
-		}
-		if len(open)+len(decided) == 0 {
-			open, decided = m.sortOutflows(r, x.above(r))
-			open = slices.DeleteFunc(open, func(o *outflow) bool { return !o.isUnderWay() })
-			all = nil
+		beyond := max(0, len(equal)-compared)
+		open, decided := m.sortOutflows(r, equal[beyond:])
+		if len(open) == 0 && m.decidedFor(r, decided, nil) == nil {
+			smaller, decidedSmaller := m.sortOutflows(r, x.above(r))
+			open = slices.DeleteFunc(smaller, func(o *outflow) bool { return !o.isUnderWay() })
+			decided = append(decided, decidedSmaller...)
 		}
 		if len(open)+len(decided) == 0 || m.isMentioned(r) {
 			continue
 		}
 		if o := m.decidedFor(r, decided, open); o != nil {
 			m.linkReturn(r, o)
-		} else if len(open) > 0 {
+			continue
+		}
+		decided = slices.DeleteFunc(decided, func(o *outflow) bool { return m.decidedAt(r, o).Before(r.Date.Add(-zones)) })
+		if len(open)+len(decided) > 0 {
 			m.askAboutReturn(r, open, decided)
-			m.doubtEarlier(r, all[:max(0, len(all)-compared)])
+			m.doubtEarlier(r, equal[:beyond])
 		}
 	}
 }
+
+// zones is by how much the day of a bank can begin before that of UTC.
+const zones = 14 * time.Hour
 
 // namesPayer reports whether a credit explains itself: its text names an account, and the bank marks no reversal.
 func (r *Result) namesPayer() bool { return !r.Reversal && r.account != "" }
@@ -59,26 +63,21 @@ func isReturnDeposit(d *Record) bool { return strings.HasPrefix(normal(d.name())
 
 // sortOutflows returns the outflows that a credit may bring back, and those whose return the admins have recorded.
 func (m *matcher) sortOutflows(r *Result, list []*outflow) (open, decided []*outflow) {
-	namesPayer, typed := r.namesPayer(), m.typedDeposit(r)
+	namesPayer := r.namesPayer()
 	for _, o := range list {
 		switch {
-		case namesPayer && !o.isTextOf(r), !o.isRecent(r):
-		case slices.ContainsFunc(o.payouts, func(p *Record) bool { return !m.mayComeBack(p) }): // an earlier credit is its return
+		case namesPayer && o.account() != r.account, !o.isRecent(r):
+		case slices.ContainsFunc(o.payouts, m.cameBack): // with an earlier credit
 		case !slices.ContainsFunc(o.payouts, func(p *Record) bool { return !m.isBack(r, p) }):
 			decided = append(decided, o)
-		case o.isUnderWay() || typed == nil:
+		default:
 			open = append(open, o)
 		}
 	}
-	return open, decided
-}
-
-// isTextOf reports whether the account that a credit names may stand for the recipient of an outflow, and not for a payer.
-func (o *outflow) isTextOf(r *Result) bool {
-	if o.debit != nil && same(o.debit.account, r.account) {
-		return true
+	if len(open) > 0 && m.typedDeposit(r) != nil { // nothing final depends on it, and recording deposits asks
+		open = slices.DeleteFunc(open, func(o *outflow) bool { return !o.isUnderWay() })
 	}
-	return r.account == o.payouts[0].Account && strings.HasPrefix(r.account, string(treasury.Provider("")))
+	return open, decided
 }
 
 // typedDeposit returns a deposit that may stand for a credit under a reference that somebody typed, or nil.
@@ -104,6 +103,12 @@ func (m *matcher) isBack(r *Result, p *Record) bool {
 		return m.isDebitedTwice(p) || m.returnDeposit(r, p) != nil
 	}
 	return true
+}
+
+// cameBack reports whether the file has a return for each debit of a payout.
+func (m *matcher) cameBack(p *Record) bool {
+	s := m.stories[p]
+	return s != nil && s.back != nil && s.out <= 0
 }
 
 func (m *matcher) isDebitedTwice(p *Record) bool { return m.stories[p] != nil && m.stories[p].out > 1 }
@@ -132,12 +137,11 @@ func (m *matcher) decidedFor(r *Result, decided, rivals []*outflow) *outflow {
 	if i := slices.IndexFunc(decided, func(o *outflow) bool { return o.debit != nil }); i >= 0 {
 		return decided[i]
 	}
-	earliest := r.Date.Add(-early)
+	earliest := m.firstDecision(r)
 	for _, rival := range rivals {
 		if rival.debit != nil && rival.isUnderWay() {
 			return nil // it would be recorded as paid, which is final
 		}
-		earliest = later(earliest, r.Date)
 		if rival.debit == nil {
 			earliest = later(earliest, rival.payouts[0].At.Add(time.Millisecond))
 		}
@@ -148,6 +152,14 @@ func (m *matcher) decidedFor(r *Result, decided, rivals []*outflow) *outflow {
 		}
 	}
 	return nil
+}
+
+// firstDecision returns the earliest time of a decision on a movement: its day, unless that has not begun in UTC.
+func (m *matcher) firstDecision(r *Result) time.Time {
+	if r.Date.After(m.Now) {
+		return r.Date.Add(-early)
+	}
+	return r.Date
 }
 
 func later(a, b time.Time) time.Time {
@@ -198,13 +210,13 @@ func (m *matcher) askAboutReturn(r *Result, open, decided []*outflow) {
 		r.choices = append(r.choices, fmt.Sprintf("for the other %d, take the ID and the reference from: tallyvault treasury withdrawals", more))
 	}
 	r.choices = append(r.choices, m.ifOther(r))
-	if d := m.typedDeposit(r); d != nil && open[0].isUnderWay() {
+	if d := m.typedDeposit(r); d != nil && len(open) > 0 && open[0].isUnderWay() {
 		r.choices = append(r.choices, fmt.Sprintf("if it is the deposit %q, record each of these payouts as paid: %s", d.Reference, resultCommand(open[0].payouts[0], treasury.Paid)))
 	}
 	if len(decided) > 0 {
 		r.choices = append(r.choices, "if it is the recorded return of "+m.nameOf(decided[0])+": give a statement that also has its debit")
 	}
-	reason := "perhaps it is " + m.nameOf(open[0])
+	reason := "perhaps it is " + m.nameOf(slices.Concat(open, decided)[0])
 	if len(open) > 1 {
 		reason += " or " + phrase.Count(uint64(len(open)-1), "other")
 	}
@@ -281,46 +293,4 @@ func (m *matcher) returnCommand(r *Result, p *Record) string {
 		return resultCommand(p, treasury.Paid)
 	}
 	return resultCommand(p, treasury.Failed)
-}
-
-// findRepeats compares the debits that name no payout with the payouts that came back. Such a debit may be the one that
-// the return takes back, or the bank may have booked the payout again.
-func (m *matcher) findRepeats(unlinked []*Result) {
-	back := map[string][]*story{}
-	for _, p := range m.payouts {
-		if s := m.stories[p]; s != nil && s.back != nil && s.out <= 0 {
-			back[p.Amount.String()] = append(back[p.Amount.String()], s)
-		}
-	}
-	for _, r := range unlinked {
-		if len(back) == 0 || r.Amount.Sign() != debit || r.account != "" {
-			continue
-		}
-		key := r.Amount.String()
-		list := back[key][:min(len(back[key]), compared)]
-		if i := slices.IndexFunc(list, func(s *story) bool { return m.linkRepeat(r, s) }); i >= 0 {
-			back[key] = slices.Delete(back[key], i, i+1)
-		}
-	}
-}
-
-// linkRepeat reports whether a debit is or may be about a payout that came back.
-func (m *matcher) linkRepeat(r *Result, s *story) bool {
-	p := s.payout
-	switch {
-	case s.debit == nil && !r.Date.After(s.back.Date) && p.is(treasury.Failed):
-		s.debit = r
-		s.events = slices.Insert(s.events, 0, r)
-	case r.place < s.back.place || r.Date.After(s.back.Date.Add(nearby)):
-		return false
-	case p.underWay():
-		r.settle(Open, fmt.Sprintf("perhaps the bank booked the payout %q again, after it came back", p.Reference),
-			"if it did: "+resultCommand(p, treasury.Paid)+"\nif this is another payment: "+resultCommand(p, treasury.Failed))
-		s.disturbed = true
-	case p.Booked() && inTime(p, r) && m.returnDeposit(s.back, p) == nil:
-		s.add(r)
-	default:
-		return false
-	}
-	return true
 }
