@@ -34,10 +34,12 @@ const (
 
 var (
 	clockForm = regexp.MustCompile(`^\d\d:\d\d(:\d\d)?$`)
-	// fraction matches a number with decimals. That is money, perhaps a second balance, and identifies nothing.
-	fraction = regexp.MustCompile(`^[-+]?[\d.,']*[.,]\d{1,3}$`)
+	// fraction matches a number with decimals. That is money, perhaps a second balance, and proves no difference.
+	fraction = regexp.MustCompile(`\d[\d.,']*[.,]\d{1,3}\b`)
 	// smallNumber matches a number that may count rows, pages or statements.
-	smallNumber = regexp.MustCompile(`^\d{1,3}$`)
+	smallNumber = regexp.MustCompile(`^\d{1,4}$`)
+	// longNumber matches a cell with nothing but a longer one.
+	longNumber = regexp.MustCompile(`^\d[\d /-]{4,}$`)
 	// identityForm matches the result of [Identity.String].
 	identityForm = regexp.MustCompile(`^~([a-z2-7]{4}(?:\.[a-z2-7]{4})+)(?: (\d\d:\d\d(?::\d\d)?))?$`)
 )
@@ -46,12 +48,19 @@ var (
 func (m Movement) Identity() Identity {
 	id := Identity{layout: digest(nil, m.Layout)}
 	words := m.words()
-	codes := slices.DeleteFunc(slices.Clone(words), func(word string) bool { return !strings.ContainsFunc(word, unicode.IsDigit) })
+	var codes []string
+	for _, text := range m.otherTexts() {
+		if longNumber.MatchString(text) {
+			words = append(words, wordsOf(text)...)
+		} else if strings.ContainsFunc(text, unicode.IsLetter) {
+			codes = append(codes, codesOf(text)...)
+		}
+	}
 	for _, mark := range m.Marks {
 		switch {
 		case clockForm.MatchString(mark):
 			id.clock = mark
-		case fraction.MatchString(mark), mark == "1":
+		case mark == "1", fraction.FindString(mark) == strings.TrimLeft(mark, "+-"):
 		case smallNumber.MatchString(mark):
 			words = append(words, mark)
 		default:
@@ -68,18 +77,31 @@ func (m Movement) Identity() Identity {
 	return id
 }
 
-// words returns the sorted words in the texts of a movement, without its marks, references, days and bare numbers.
+// otherTexts returns the texts of a movement without its marks, references and days.
+func (m Movement) otherTexts() []string {
+	return slices.DeleteFunc(slices.Clone(m.Texts), func(text string) bool {
+		_, dayFirst := table.ParseDay(text, false)
+		_, monthFirst := table.ParseDay(text, true)
+		return dayFirst || monthFirst || slices.Contains(m.Marks, text) || slices.Contains(m.References, text)
+	})
+}
+
+// words returns the sorted words of those that are no bare numbers.
 func (m Movement) words() (list []string) {
-	for _, text := range m.Texts {
-		if slices.Contains(m.Marks, text) || slices.Contains(m.References, text) {
-			continue
-		}
-		if _, isDay := table.ParseDay(text, false); !isDay && strings.ContainsFunc(text, unicode.IsLetter) {
+	for _, text := range m.otherTexts() {
+		if strings.ContainsFunc(text, unicode.IsLetter) {
 			list = append(list, wordsOf(text)...)
 		}
 	}
 	slices.Sort(list)
 	return slices.Compact(list)
+}
+
+// codesOf returns the words of a text that have a digit, apart from amounts.
+func codesOf(text string) []string {
+	return slices.DeleteFunc(wordsOf(fraction.ReplaceAllString(text, " ")), func(word string) bool {
+		return !strings.ContainsFunc(word, unicode.IsDigit)
+	})
 }
 
 // wordsOf splits a text into words in lower case. Banks drop dashes, and spreadsheets drop leading zeros.

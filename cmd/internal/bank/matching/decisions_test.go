@@ -240,6 +240,7 @@ func TestTwoDownloads(t *testing.T) {
 		"both, in another layout": {first, row("b", "", "TLA9X8Y7Z6 09:07:45"), Now},
 		"other words":             {row("a", "January", ""), row("a", "February", ""), Open},
 		"another layout's code":   {first, row("b", "", "99881234"), Open},
+		"a balance in the text":   {row("a", "balance 1,005.00", ""), row("a", "balance 1,010.00", ""), Open},
 		"another time zone":       {first, row("a", "Pay Bill", "TLA1B2C3D4 254700000001 12:01:10"), Open},
 	} {
 		for choice, payments := range map[string]int64{"other money": 2, "same money": 1} {

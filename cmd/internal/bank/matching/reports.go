@@ -1,8 +1,6 @@
 package matching
 
 import (
-	"fmt"
-
 	"github.com/tallyvault/tallyvault/cmd/internal/bank/payouts"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -66,7 +64,7 @@ func (m *matcher) concludeReport(s *story, debited bool) {
 	case !p.underWay() && (r.Hold.BeforeDebit || !p.Booked()):
 		r.note(Before, "the bank held it"+r.because()+", and its result is recorded", "")
 	case p.Booked():
-		r.choices = append(r.choices, fmt.Sprintf("%q to %s is recorded as paid: ask the bank. If it comes back, give that statement", p.Reference, p.Party))
+		r.choices = append(r.choices, p.withRecipient()+" is recorded as paid: ask the bank. If it comes back, give that statement")
 		r.note(Open, r.Problem+r.because(), "")
 	case s.back != nil || debited && r.Hold.BeforeDebit:
 		r.note(Before, "the bank held it"+r.because()+", and the statement has its result", "")
@@ -99,7 +97,7 @@ func (r *Result) askForResult(p *Record) {
 		r.choices = []string{"ask the bank, and check the recipient before you release a transfer there. The statement then records it"}
 	}
 	r.choices = append(r.choices,
-		fmt.Sprintf("if the bank will never pay %q to %s (%q): %s", p.Reference, p.Party, p.Payee, resultCommand(p, treasury.Failed)),
+		"if the bank will never pay "+p.withRecipient()+": "+resultCommand(p, treasury.Failed),
 		"if it has paid that: "+resultCommand(p, treasury.Paid))
 	r.note(Open, r.Problem+r.because(), "")
 }

@@ -242,7 +242,16 @@ func (m *matcher) nameOf(o *outflow) string {
 	if len(o.payouts) > 1 {
 		return fmt.Sprintf("the %d payouts of %s", len(o.payouts), m.fileOf(p))
 	}
-	return fmt.Sprintf("the payout %q to %s", p.Reference, p.Party)
+	return "the payout " + p.withRecipient()
+}
+
+// withRecipient returns the reference of a payout, its account and its address.
+func (r *Record) withRecipient() string {
+	text := fmt.Sprintf("%q to %s", r.Reference, r.Party)
+	if r.Payee != "" {
+		text += fmt.Sprintf(" (%q)", r.Payee)
+	}
+	return text
 }
 
 // doubtEarlier doubts outflows beyond those that a credit was compared with. An earlier credit has doubted a beginning of them.
