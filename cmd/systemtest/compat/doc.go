@@ -15,6 +15,8 @@
 //     commands of rules 2 while that release's gateways send. (upgrade_test.go, load_test.go)
 //   - TestUpgradeOfAFund upgrades a fund of the last release with rules 2, activates rules 3 and corrects an old
 //     claim. That release's gateways, proofs, verifier and books go on. (claims_test.go)
+//   - TestUpgradeKeepsRecordedStatements gives today's program the rows of a bank that this release recorded
+//     under derived references. (statements_test.go)
 //
 // "make compat" runs them all. The name of each test that needs the history of git begins with TestReleased or
 // TestUpgrade; the others run for each commit. "make compat-add RELEASE=COMMIT" adds a release. (add_test.go,
