@@ -13,9 +13,10 @@ import (
 func recordPayoutCommand() *cli.Command {
 	return &cli.Command{
 		Name: "record-payout", Usage: "record the results of bank transfers", ArgsUsage: "[ID]",
-		Description: `Reads a statement of the bank, or its report on rejected transfers (pain.002). It finds the
-transfers by their references and compares the amounts. Before you sign, it lists every
-movement and what becomes of it. If one needs a decision, the exit status is 1.
+		Description: `Reads a statement of the bank, or its report on the status of transfers (pain.002). It finds
+the transfers by their references and compares the amounts. Before you sign, it lists every
+movement and what becomes of it. If one needs a decision, the exit status is 1. That includes
+an unexplained credit with the amount of a transfer, and a transfer that the bank holds.
 
    tallyvault treasury record-payout --statement statement.xml --key ann.key --post
 
