@@ -35,7 +35,7 @@ const (
 // A cellReader reads the XML of a sheet.
 type cellReader struct {
 	book   *Workbook
-	tokens *xml.Decoder
+	tokens *tokenReader
 	row    int
 	column int // of the last cell, from 1
 	size   int // of the row's texts
@@ -46,18 +46,18 @@ type cellReader struct {
 }
 
 func newCellReader(book *Workbook, content io.Reader) *cellReader {
-	return &cellReader{book: book, tokens: decoderOf(content)}
+	return &cellReader{book: book, tokens: newTokenReader(content)}
 }
 
 // each calls do for each row that has filled cells.
 func (r *cellReader) each(do func(line int, cells []cell) error) error {
 	for {
-		token, err := r.tokens.Token()
+		token, err := r.tokens.next()
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
 		if err != nil {
-			return damaged(err)
+			return err
 		}
 		switch t := token.(type) {
 		case xml.StartElement:
@@ -83,9 +83,7 @@ func (r *cellReader) begin(element xml.StartElement) error {
 	case "c":
 		return r.readCell(element)
 	case "extLst": // Extensions have elements of the same names.
-		if err := r.tokens.Skip(); err != nil {
-			return damaged(err)
-		}
+		return r.tokens.skip()
 	}
 	return nil
 }
@@ -192,12 +190,12 @@ func (r *cellReader) numberOf(element xml.StartElement, number string) cell {
 }
 
 // readValue reads up to the end of a cell or of a shared text. It joins the runs of a text with several fonts.
-func readValue(tokens *xml.Decoder) (value string, isFormula bool, err error) {
+func readValue(tokens *tokenReader) (value string, isFormula bool, err error) {
 	var text []byte
 	for depth, inValue := 1, false; depth > 0; {
-		token, err := tokens.Token()
+		token, err := tokens.next()
 		if err != nil {
-			return "", false, damaged(err)
+			return "", false, err
 		}
 		switch t := token.(type) {
 		case xml.StartElement:
@@ -208,12 +206,15 @@ func readValue(tokens *xml.Decoder) (value string, isFormula bool, err error) {
 			}
 			if t.Name.Local != "rPh" { // the pronunciation of a Japanese text
 				depth++
-			} else if err := tokens.Skip(); err != nil {
-				return "", false, damaged(err)
+			} else if err := tokens.skip(); err != nil {
+				return "", false, err
 			}
 		case xml.CharData:
 			if inValue {
 				text = append(text, t...)
+			}
+			if len(text) > maxPart {
+				return "", false, errLargeWorkbook
 			}
 		case xml.EndElement:
 			inValue = false
@@ -251,13 +252,13 @@ type sharedTexts struct {
 
 func (s *sharedTexts) read(content io.Reader) error {
 	const endBytes = 4
-	for tokens := decoderOf(content); ; {
-		token, err := tokens.Token()
+	for tokens := newTokenReader(content); ; {
+		token, err := tokens.next()
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
 		if err != nil {
-			return damaged(err)
+			return err
 		}
 		if element, is := token.(xml.StartElement); !is || element.Name.Local != "si" {
 			continue

@@ -18,7 +18,9 @@ type formats struct {
 	styles []format
 	// uncalculated marks the workbook of a program that saves 0 as the result of each formula.
 	uncalculated bool
-	epoch        time.Time // the day with the number 0
+	// decimals are those of the steps against which noise is judged. With 0, the reader of the cells does that.
+	decimals int
+	epoch    time.Time // the day with the number 0
 }
 
 // format is the meaning of a number.
@@ -161,10 +163,24 @@ func (f formats) text(number string, style int) string {
 	case as.thousands > 0:
 		return numberText("", value/math.Pow10(3*as.thousands), 0) + " " + as.unit
 	case as.unit != "":
-		return numberText(number, value, as.digits) + " " + as.unit
+		return f.amountText(number, value, as) + " " + as.unit
 	default:
-		return numberText(number, value, as.digits)
+		return f.amountText(number, value, as)
 	}
+}
+
+// amountText is [numberText] without noise, if the steps are known.
+func (f formats) amountText(number string, value float64, as format) string {
+	text := numberText(number, value, as.digits)
+	if f.decimals == 0 {
+		return text
+	}
+	clean := WithoutNoise(text, f.decimals)
+	if clean == text {
+		return text
+	}
+	value, _ = strconv.ParseFloat(clean, 64) // it is a number
+	return numberText(clean, value, as.digits)
 }
 
 func booleanText(is bool) string {

@@ -61,9 +61,20 @@ func TestAWideGapShrinks(t *testing.T) {
 	if err := w.WriteText("S0", &text); err != nil || text.String() != "x\t\t1\t\t\t\t2\n\t\t\t\t3\t\t\n" {
 		t.Errorf("%q, %v", &text, err)
 	}
-	w.cells = maxWorkbookCells - 10
+	w.cells = maxWorkbookCells - sheetColumns - 10
 	if err := w.WriteText("S0", io.Discard); !errors.Is(err, ErrTooLarge) {
 		t.Errorf("beyond the limit of the workbook: %v", err)
+	}
+}
+
+func TestLimitsOfXML(t *testing.T) {
+	for sheet, want := range map[string]string{
+		strings.Repeat("<a>", maxNesting):                       "more than 64 levels",
+		"<!--" + strings.Repeat(" ", maxPart+HeadBytes) + "-->": "needs too much memory",
+	} {
+		if got := read(workbookOf(t, "", sheet)); !strings.Contains(got, want) {
+			t.Errorf("%.20s: %s, want %s", sheet, got, want)
+		}
 	}
 }
 

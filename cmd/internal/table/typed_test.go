@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestBuiltInFormats(t *testing.T) {
@@ -14,12 +15,8 @@ func TestBuiltInFormats(t *testing.T) {
 		"2026-11-17 12:00:00": {14, 17, 18, 22, 27, 31, 32, 35, 36, 45, 47, 50, 58, 71, 74, 75, 77, 80, 81},
 	} {
 		for _, id := range ids {
-			w, err := openBytes(workbookOf(t, "", ""))
-			if err != nil {
-				t.Fatal(err)
-			}
-			w.formats.styles = []format{builtIn(id)}
-			if got := w.formats.text("46343.5", 0); got != want {
+			f := formats{styles: []format{builtIn(id)}, epoch: time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC)}
+			if got := f.text("46343.5", 0); got != want {
 				t.Errorf("format %d: %s, want %s", id, got, want)
 			}
 		}
@@ -105,6 +102,17 @@ func TestTicksAndShares(t *testing.T) {
 				t.Errorf("%q: %s, want %s", cell, got, want)
 			}
 		}
+	}
+}
+
+func TestMeterDataHaveNoNoise(t *testing.T) {
+	w, err := openBytes(workbookOf(t, "", `<row><c><v>0.1249999999999091</v></c><c s="4"><v>413.30000000001746</v></c><c><v>-2.8E-14</v></c></row>`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var text strings.Builder
+	if err := w.WriteText("S0", &text); err != nil || text.String() != "0.1250\t413.3 Wh\t0\n" {
+		t.Errorf("%q, %v", &text, err)
 	}
 }
 

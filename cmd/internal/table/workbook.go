@@ -3,7 +3,6 @@ package table
 import (
 	"archive/zip"
 	"encoding/csv"
-	"encoding/xml"
 	"errors"
 	"fmt"
 	"io"
@@ -11,12 +10,10 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"golang.org/x/text/encoding/htmlindex"
 )
 
 const (
-	// maxWorkbook limits the unpacked size of a workbook, and maxInMemory that of its parts which stay in memory.
+	// maxWorkbook limits the unpacked size of a workbook, and maxInMemory that of its shared texts.
 	maxWorkbook = 1 << 30
 	maxInMemory = 128 << 20
 	// maxWorkbookCells limits the cells of all sheets that are read. No workbook within maxWorkbook has so many filled ones.
@@ -156,7 +153,7 @@ func (w *Workbook) read(name string, do func(io.Reader) error) error {
 // decode reads a part that stays in memory.
 func (w *Workbook) decode(name string, into any) error {
 	return w.read(name, func(content io.Reader) error {
-		if w.parts[name].UncompressedSize64 > maxInMemory {
+		if w.parts[name].UncompressedSize64 > maxPart {
 			return errLargeWorkbook
 		}
 		if err := decoderOf(content).Decode(into); err != nil {
@@ -166,24 +163,11 @@ func (w *Workbook) decode(name string, into any) error {
 	})
 }
 
-func decoderOf(content io.Reader) *xml.Decoder {
-	tokens := xml.NewDecoder(content)
-	tokens.CharsetReader = func(name string, content io.Reader) (io.Reader, error) {
-		encoding, err := htmlindex.Get(name)
-		if err != nil {
-			return nil, err
-		}
-		return encoding.NewDecoder().Reader(content), nil
-	}
-	return tokens
-}
-
 func damaged(err error) error {
 	return fmt.Errorf("the workbook is damaged, download or save it again: %w", err)
 }
 
-var errLargeWorkbook = fmt.Errorf("the workbook unpacks to more than %d MiB, or needs more than %d MiB of memory: save the sheet as CSV, or split it",
-	maxWorkbook>>20, maxInMemory>>20)
+var errLargeWorkbook = fmt.Errorf("the workbook unpacks to more than %d MiB, or needs too much memory: save the sheet as CSV, or split it", maxWorkbook>>20)
 
 // checkSize adds up the sizes that an archive states. Its reader fails on a part that has more bytes.
 func checkSize(archive *zip.Reader) error {
@@ -201,7 +185,10 @@ func (w *Workbook) Sheets() []string { return w.names }
 
 // WriteText writes a sheet as a text with tabs between the cells. Each row has the line of its number. Cells have
 // their values, not the rounded ones that a spreadsheet shows; days and times are written as 2026-11-30 14:00:00.
+// Numbers are without the noise that [WithoutNoise] finds in steps of millionths, which meter data have.
 func (w *Workbook) WriteText(sheet string, out io.Writer) error {
+	const millionths = 6
+	w.formats.decimals = millionths
 	lines := csv.NewWriter(out)
 	lines.Comma = '\t'
 	written := 0
@@ -228,6 +215,9 @@ func (w *Workbook) each(sheet string, padded int, do func(Row) error) error {
 	if w.parts[l.part()] == nil {
 		return damaged(fmt.Errorf("the sheet %q is missing", sheet))
 	}
+	if err := w.count(sheetColumns); err != nil { // even an empty sheet takes this much work
+		return err
+	}
 	var shape outline
 	if err := w.read(l.part(), shape.read); err != nil {
 		return err
@@ -236,10 +226,18 @@ func (w *Workbook) each(sheet string, padded int, do func(Row) error) error {
 	return w.read(l.part(), func(content io.Reader) error {
 		return newCellReader(w, content).each(func(line int, cells []cell) error {
 			row := rows.of(line, cells)
-			if w.cells += len(row.Cells); w.cells > maxWorkbookCells {
-				return fmt.Errorf("%w: the workbook has more than %d cells, so split it or delete columns", ErrTooLarge, maxWorkbookCells)
+			if err := w.count(len(row.Cells)); err != nil {
+				return err
 			}
 			return do(row)
 		})
 	})
+}
+
+// count adds cells that were read.
+func (w *Workbook) count(cells int) error {
+	if w.cells += cells; w.cells > maxWorkbookCells {
+		return fmt.Errorf("%w: the workbook has more than %d cells, so split it or delete columns", ErrTooLarge, maxWorkbookCells)
+	}
+	return nil
 }
