@@ -102,12 +102,16 @@ func ReadIntervals(c *cli.Context, path string, limit intervals.Limit) (interval
 
 // SumOf describes the energy of a file beside the answer to a question, such as "13.2 kWh import in 2 meters".
 func SumOf(file intervals.File) string {
+	named, err := SelectedMeters(file)
+	if err != nil {
+		return err.Error()
+	}
 	var sums []string
 	for _, direction := range directions {
 		sum, found := new(big.Rat), false
-		for _, s := range file.Series {
-			if s.Direction == direction {
-				sum.Add(sum, s.KWh())
+		for _, n := range named {
+			if n.Series.Direction == direction {
+				sum.Add(sum, n.Series.KWh())
 				found = true
 			}
 		}
@@ -115,7 +119,7 @@ func SumOf(file intervals.File) string {
 			sums = append(sums, strings.TrimSpace(intervals.FormatExact(sum)+" kWh "+string(direction)))
 		}
 	}
-	text := strings.Join(sums, ", ") + " in " + phrase.Count(uint64(len(file.Series)), "meter")
+	text := strings.Join(sums, ", ") + " in " + phrase.Count(uint64(len(named)), "meter")
 	if file.Summary.Day.Date != "" {
 		text += ", with values on " + file.Summary.Day.Date
 	}

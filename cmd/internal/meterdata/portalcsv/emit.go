@@ -16,6 +16,7 @@ type group struct {
 	unit    unit
 	streams []*stream
 	traits
+	isType bool // the traits are those of a type of rows, see explainTypes
 
 	figures          evidence.Figures
 	signs            signs
@@ -200,6 +201,9 @@ func (c *collector) decide() (groups []*group, err error) {
 		return nil, err
 	}
 	followOthers(groups)
+	if groups, err = c.explainRows(groups); err != nil {
+		return nil, err
+	}
 	if err := c.checkAlternatives(groups); err != nil {
 		return nil, err
 	}

@@ -37,11 +37,16 @@ func (c *collector) explain(groups []*group) ([]*group, error) {
 	x.asTotals()
 	x.byRelations()
 	x.asBalances()
+	return x.report()
+}
+
+// report names the explained groups as ignored, and returns the others.
+func (x *explainer) report() ([]*group, error) {
 	var kept []*group
-	for _, g := range groups {
+	for _, g := range x.groups {
 		if g.reason == "" {
 			kept = append(kept, g)
-		} else if err := c.b.Ignore(g.label.text, g.reason, g.figures.Values); err != nil {
+		} else if err := x.c.b.Ignore(g.label.text, g.reason, g.figures.Values); err != nil {
 			return nil, err
 		}
 	}
@@ -192,10 +197,10 @@ func sumOfColumns(groups []*group) evidence.Column {
 	for _, g := range groups {
 		resolution = max(resolution, g.numbers().Resolution)
 		for _, s := range g.streams {
-			if sums[s.key()] == nil {
-				sums[s.key()] = map[int64]int64{}
+			if sums[g.keyOf(s)] == nil {
+				sums[g.keyOf(s)] = map[int64]int64{}
 			}
-			byTime := sums[s.key()]
+			byTime := sums[g.keyOf(s)]
 			for _, e := range s.entries {
 				byTime[e.label()] = evidence.Sum(byTime[e.label()], e.number.Micros())
 			}
@@ -209,8 +214,13 @@ func sumOfColumns(groups []*group) evidence.Column {
 	return column
 }
 
-// key names the meter of a stream within its group.
-func (s *stream) key() string { return s.id + "\x00" + s.category }
+// keyOf names the meter of a stream within its group.
+func (g *group) keyOf(s *stream) string {
+	if g.isType {
+		return s.id
+	}
+	return s.id + "\x00" + s.category
+}
 
 // numbers returns the values of a group for comparisons.
 func (g *group) numbers() evidence.Column {
@@ -219,7 +229,7 @@ func (g *group) numbers() evidence.Column {
 	}
 	meters := make(map[string]evidence.Series, len(g.streams))
 	for _, s := range g.streams {
-		meters[s.key()] = s.series()
+		meters[g.keyOf(s)] = s.series()
 	}
 	whole := int64(evidence.KWh)
 	if one, err := intervals.FromMicros(whole).TimesTenTo(g.unit.exponent); err == nil {
@@ -286,7 +296,7 @@ func (x *explainer) around(at, reach int) []*group {
 // mayBeSource reports whether a group may have the energy from which another follows, as intervals or as a register.
 func mayBeSource(source, derived *group, asRegister bool) bool {
 	switch {
-	case source.reason != "", source.column == derived.column, source.unit.kind == powerUnit, contradictFlows(source, derived):
+	case source.reason != "", source.label.text == derived.label.text, source.unit.kind == powerUnit, contradictFlows(source, derived):
 		return false
 	case source.isNamedBalance():
 		return false

@@ -71,6 +71,8 @@ func TestFurtherColumns(t *testing.T) {
 		{"a price", "time,Kiasi,Bei", "<,{use},{price}", 24, "may be a multiple of"},
 		{"a voltage", "time,Kiasi,Volteji", "<,{use},23{use}", 24, `"Volteji" has values of another size`},
 		{"an unknown column beside a meter", "time,meter,Kiasi,Ziada", "<,m7,{use},{other}", 24, "has an unknown meaning"},
+		{"the use, the counter and the credit in rows", "time,meter,type,kWh", "<,m7,Usage,{use}\n<,m7,Kipimo,{counter}\n<,m7,Salio,{credit}", 6, "m7/Usage 1.6"},
+		{"rows of another counter", "time,meter,type,kWh", "<,m7,Usage,{use}\n<,m7,Gesi,{gas}", 6, "--meter m7/Usage or --meter m7/Gesi"},
 		{"the end before the start", "period_end,power_avg,serial,period_start,site,kilowatt_hours", ">,{Wh},m7,<,s1,{use}", 3, "m7 0.8"},
 		{"a site with several meters", "time,site_id,meter_serial,kWh", "<,s1,a,{use}\n<,s1,b,{other}", 3, "a 0.8; b 0.485"},
 	} {

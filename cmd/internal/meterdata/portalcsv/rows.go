@@ -5,8 +5,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tallyvault/tallyvault/cmd/internal/doubt"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/evidence"
 	"github.com/tallyvault/tallyvault/cmd/internal/meterdata/intervals"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 )
 
 // category is the meaning of a text that distinguishes the registers of a meter.
@@ -88,4 +90,97 @@ func sumOf(s *stream) (sum int64) {
 		sum = evidence.Sum(sum, e.number.Micros())
 	}
 	return sum
+}
+
+// explainRows explains the types of rows in each group.
+func (c *collector) explainRows(groups []*group) ([]*group, error) {
+	var all []*group
+	for _, g := range groups {
+		parts, err := c.explainTypes(g)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, parts...)
+	}
+	return all, nil
+}
+
+// explainTypes treats the types of rows like columns, since some platforms write the use, the counter and the credit
+// below each other. It returns the group itself if the types are alike, else a group for each type that counts.
+func (c *collector) explainTypes(g *group) ([]*group, error) {
+	if !slices.ContainsFunc(g.streams, func(s *stream) bool { return s.category != "" }) {
+		return []*group{g}, nil
+	}
+	types := groupBy(g.streams, func(s *stream) string { return s.category })
+	if len(types) < 2 || len(types) > fewColumns || g.unit.kind == powerUnit {
+		return []*group{g}, nil
+	}
+	var parts []*group
+	for _, streams := range types {
+		parts = append(parts, g.partOf(streams))
+	}
+	c.measure(parts)
+	x := explainer{c: c, groups: parts}
+	x.byRelations()
+	x.asBalances()
+	kept, err := x.report()
+	if err != nil {
+		return nil, err
+	}
+	followOthers(kept)
+	usual := usualGroup(kept)
+	if err := c.checkTypes(kept, usual); err != nil {
+		return nil, err
+	}
+	if len(kept) == len(parts) && !slices.ContainsFunc(kept, usual.isOtherKind) {
+		return []*group{g}, nil
+	}
+	for _, part := range kept {
+		part.traits = g.traits
+		part.suspicions = g.suspicions
+	}
+	return kept, nil
+}
+
+// partOf returns a group for the streams of one type, which takes the place of the title.
+func (g *group) partOf(streams []*stream) *group {
+	l := newLabel(streams[0].category)
+	if g.label.isRegister() {
+		l.words = append(l.words, g.label.words...)
+	}
+	flow := string(streams[0].direction)
+	if flow == "" && l.is(topicProduction) {
+		flow = production
+	}
+	t := traits{label: l, named: flow, flow: flow, quantity: l.quantity(), foreign: l.isForeign(), daily: l.is(topicDaily)}
+	return &group{column: g.column, unit: g.unit, streams: streams, traits: t, isType: true}
+}
+
+// isOtherKind reports whether only one of two groups with energy is a register or a balance.
+func (g *group) isOtherKind(other *group) bool {
+	isUse := func(g *group) bool { return !g.mayCount() && g.shape != evidence.Falling }
+	return isUse(g) != isUse(other) && !g.figures.IsZero() && !other.figures.IsZero()
+}
+
+// checkTypes asks which types of rows count if one may be no further energy, unless the options choose among them.
+func (c *collector) checkTypes(parts []*group, usual *group) error {
+	at := slices.IndexFunc(parts, func(g *group) bool {
+		isSuspect := slices.ContainsFunc(g.suspicions, func(s suspicion) bool { return s.other.reason == "" })
+		return isSuspect || g.isOtherKind(usual) && !haveOwnFlows(g, usual)
+	})
+	if o := c.b.Options(); at < 0 || len(o.Meters) > 0 || len(o.Claim.Channels) > 0 {
+		return nil
+	}
+	var answers []doubt.Answer
+	for _, part := range parts {
+		answer := doubt.Like("--meter " + phrase.Quote("NAME/"+part.label.text))
+		if len(part.streams) <= mostNames {
+			for _, s := range part.streams {
+				answer = answer.And("meter", c.nameOf(s))
+			}
+		}
+		answers = append(answers, answer)
+	}
+	answers = append(answers, doubt.With("meter", "*").Means("all of them"))
+	return doubt.Ask(fmt.Sprintf("the rows of %q may be a counter, a balance or a sum beside the other rows", parts[at].label.text), answers...)
 }
